@@ -73,9 +73,10 @@ With --follow, copy then keeps copying the changes on the source until Ctrl-C.
 With --switch, it ends at a moment when clients may switch to the target: the
 source then holds writes, and the target has every acknowledged one.
 
-The exit code is 0 if the target has every key that the filters select, and
---verify found no difference. It is 1 otherwise, also if slots of the source
-could not be read.`,
+The exit code is 0 only if the target's own answers show that it has every key
+that the filters select, that its replicas have them too, and that --verify found
+no difference. Otherwise copy says what is wrong or unknown, and exits with 1.
+Ctrl-C is the regular end of --follow, but not of --switch.`,
 		Example: `  loadgen copy redis://10.0.0.1:6379 redis://10.0.1.1:6379
   loadgen copy dump.rdb 127.0.0.1:6379 --match 'user:*' --dry-run
   loadgen copy redis://old:6379 redis://new:6379 --max-rate 50mb
@@ -116,6 +117,7 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	f.DurationVar(&o.switchLimits.MaxLag, "max-lag", time.Second, "with --switch: how far the target may be `behind` when the source's writes are held")
 	f.DurationVar(&o.switchLimits.Pause, "max-pause", 10*time.Second, "with --switch: `time` for which the source holds writes while the rest is copied, and again while clients switch")
 	f.StringSliceVar(&o.options.Without, "without", nil, "with --switch: `features` that the target lacks and that clients do not need: "+strings.Join(transfer.Needs(), ", "))
+	f.StringSliceVar(&o.options.Assume, "assume", nil, "`facts` that copy cannot find out: deleted (keys that a restarted or emptied source lacks may be deleted on the target), replicated (the target's replicas need no check)")
 	f.StringVar(&o.options.Snapshot, "snapshot", "", "with --on-conflict replace: `folder` in which to keep the replaced values")
 	f.StringVar(&o.binary, "binary", "", "server that loads an append-only file (default: redis-server or valkey-server)")
 	f.StringVar(&o.undo, "undo", "", "put back the replaced values from this `folder` of a copy with --snapshot")
@@ -329,10 +331,7 @@ func (o *copyOptions) transfer(ctx context.Context, source transfer.Source, targ
 	if err != nil && ctx.Err() != nil && o.options.Log != "" {
 		err = fmt.Errorf("%w; to resume, start the same command again (%s records what was written)", err, o.options.Log)
 	}
-	if err := errors.Join(err, o.print(summary)); err != nil {
-		return err
-	}
-	return incomplete(summary)
+	return errors.Join(err, o.print(summary))
 }
 
 // putBack restores the values that earlier copies overwrote on the target.

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/targets/nodes"
 	"slotbench/targets/tend"
@@ -102,6 +101,7 @@ func copySummary(s *transfer.Summary, dry bool) string {
 		{s.Kept, "not copied: the target has them already"},
 		{s.LeftOut, "left out by the filters"},
 		{s.Expired, "expired or were deleted before they could be copied"},
+		{s.Unserved, "NOT copied: the source holds them in slots that it does not serve"},
 		{s.OtherDBs, "not copied: they are in databases other than 0"},
 	} {
 		if line.keys > 0 {
@@ -144,24 +144,4 @@ func copySummary(s *transfer.Summary, dry bool) string {
 `, w.Until.Format("15:04:05"), human.Seconds(w.Held.Seconds()))
 	}
 	return b.String()
-}
-
-// incomplete returns an error that says why a finished copy is incomplete, or
-// nil if it is complete.
-func incomplete(s *transfer.Summary) error {
-	var why []string
-	refused := lists.SumOf(s.Refused, func(r transfer.Refusal) int64 { return r.Keys })
-	if refused > 0 {
-		why = append(why, fmt.Sprintf("the target cannot hold %s", human.Counted(refused, "key")))
-	}
-	for _, u := range s.Unread {
-		why = append(why, fmt.Sprintf("no node serves slots %s", u.Slots))
-	}
-	if s.Verified != nil && s.Verified.Different > 0 {
-		why = append(why, fmt.Sprintf("%s differ", human.Counted(s.Verified.Different, "key")))
-	}
-	if len(why) == 0 {
-		return nil
-	}
-	return fmt.Errorf("the copy is not complete: %s", strings.Join(why, ", "))
 }

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/slot"
 )
@@ -21,6 +22,7 @@ type changes struct {
 	mu    sync.Mutex
 	names map[string]struct{}
 	heavy map[string]time.Time // by key name: the earliest time at which a large value may be copied again
+	gone  [][]byte             // keys that the current round has not found on the source
 	room  sync.Cond            // wakes add when names were removed
 	ended bool
 }
@@ -82,6 +84,29 @@ func (c *changes) putBack(names []string) {
 	}
 }
 
+// count returns the number of keys that wait to be copied.
+func (c *changes) count() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.names)
+}
+
+// addGone adds a copy of the name of a key that the source no longer has.
+func (c *changes) addGone(name []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.gone = append(c.gone, slices.Clone(name))
+}
+
+// takeGone removes and returns the names that addGone has added.
+func (c *changes) takeGone() [][]byte {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	gone := c.gone
+	c.gone = nil
+	return gone
+}
+
 // end wakes all goroutines that wait in add.
 func (c *changes) end() {
 	c.mu.Lock()
@@ -118,6 +143,9 @@ type changedKeys struct {
 	keys    []keyspec.Key
 	// emptied holds the slots that the last command has emptied.
 	emptied []slot.Range
+	// beside reports whether the last command may have changed another database,
+	// or the functions.
+	beside bool
 }
 
 // appendNames appends the names of the keys in database 0 that a command may
@@ -126,6 +154,7 @@ type changedKeys struct {
 // the command may have changed every key.
 func (s *changedKeys) appendNames(names [][]byte, args [][]byte) (_ [][]byte, all bool) {
 	name := strings.ToUpper(string(args[0][:min(len(args[0]), 16)]))
+	s.beside = s.otherDB && name != "PING" || name == "FUNCTION" || name == "SWAPDB" || name == "MOVE" || name == "COPY"
 	if s.emptied = emptiedSlots(name, args); s.emptied != nil {
 		return names, false
 	}
@@ -185,6 +214,13 @@ func (f *flushes) add(addr string, ranges []slot.Range) {
 	}
 }
 
+// any reports whether there are slots to take.
+func (f *flushes) any() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.nodes) > 0
+}
+
 // take returns the slots and removes them.
 func (f *flushes) take() map[slot.Slot]string {
 	f.mu.Lock()
@@ -209,37 +245,17 @@ func (f *follower) copyFlushed(ctx context.Context) error {
 				delete(flushed, s) // the slot has moved, and this node only deletes its old keys
 			}
 		}
-		err = f.copyEarlier(ctx, func(name []byte) bool {
+		err = f.c.journal.inGroups(func(name []byte) bool {
 			_, empty := flushed[slot.Of(name)]
-			return empty && f.c.owned.has(name)
+			return empty && f.c.picks(name) && f.c.owned.has(name)
+		}, func(names [][]byte) error {
+			return f.copy(ctx, lists.Map(names, func(name []byte) string { return string(name) }))
 		})
 	}
 	if err != nil {
 		for s, addr := range flushed {
 			f.flushes.add(addr, []slot.Range{{First: s, Last: s}})
 		}
-	}
-	return err
-}
-
-// copyEarlier copies again the logged keys that the filter selects by name. It
-// deletes keys that the source no longer has.
-func (f *follower) copyEarlier(ctx context.Context, which func(name []byte) bool) error {
-	var names []string
-	err := f.c.journal.earlier(func(name []byte) error {
-		if !f.c.picks(name) || !which(name) {
-			return nil
-		}
-		names = append(names, string(name))
-		if len(names) < flushedAtOnce {
-			return nil
-		}
-		err := f.copy(ctx, names)
-		names = nil
-		return err
-	})
-	if err == nil {
-		err = f.copy(ctx, names)
 	}
 	return err
 }
@@ -285,7 +301,7 @@ func (n named) read(ctx context.Context, c *copying) error {
 	for _, name := range n.names {
 		node := topology.Owner(slot.Of([]byte(name)))
 		if node == slot.NoOwner {
-			return fmt.Errorf("nobody owns slot %d of the source", slot.Of([]byte(name)))
+			return fmt.Errorf("a key of the source has changed, but %w, %d", errUnowned, slot.Of([]byte(name)))
 		}
 		at[node] = append(at[node], []byte(name))
 	}

@@ -19,7 +19,9 @@ func (c *copying) checkSides(ctx context.Context, from Source) (err error) {
 	if c.before, err = c.to.all.Stats(ctx); err != nil {
 		return fmt.Errorf("target: %w", err)
 	}
-	c.compareClocks(ctx, from)
+	if _, err := c.compareClocks(ctx, from); err != nil {
+		return err
+	}
 	source, isRunning := from.(running)
 	if loaded, isLog := from.(loaded); isLog {
 		source = loaded.running
@@ -34,7 +36,7 @@ func (c *copying) checkSides(ctx context.Context, from Source) (err error) {
 		return err
 	}
 	if c.Switch != nil {
-		if err := checkServed(ctx, source.nodes, has.topology, nil); err != nil {
+		if err := source.checkServed(ctx, c.from); err != nil {
 			return fmt.Errorf("source: %w", err)
 		}
 		if err := c.refuseSwitch(ctx, source); err != nil {
@@ -42,7 +44,7 @@ func (c *copying) checkSides(ctx context.Context, from Source) (err error) {
 		}
 	}
 	c.warnAboutEviction(ctx, source, has.infos)
-	return c.warnIfDry(c.checkRoom(ctx, source, has.infos))
+	return c.warnIfDry(c.checkRoom(ctx, source, has))
 }
 
 // checkSourceAtEnd records the slots of the source that no node serves. It is
@@ -50,11 +52,18 @@ func (c *copying) checkSides(ctx context.Context, from Source) (err error) {
 func (c *copying) checkSourceAtEnd(ctx context.Context, source running) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), nodes.CallTimeout)
 	defer cancel()
-	t, err := source.nodes.Topology(ctx)
+	state, err := source.readSlotState(ctx, c.from)
 	if err != nil {
 		return fmt.Errorf("the source does not answer any more, and the target may lack its last changes: %w", err)
 	}
-	return c.noteUnread(ctx, source.nodes, t, nil)
+	missed := len(c.unreadSlots()) > 0
+	if err := c.noteUnread(ctx, source.nodes, state.owners, nil); err != nil {
+		return err
+	}
+	if missed && len(c.unreadSlots()) == 0 { // they are served now, but were not read
+		c.stale = allSlots
+	}
+	return nil
 }
 
 // explainNetworkError returns a network error with an explanation. It names the

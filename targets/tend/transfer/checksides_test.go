@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -26,6 +27,17 @@ func refused(t *testing.T, from Source, to *nodes.Nodes, o Options, want string)
 	if s, err := Copy(t.Context(), from, to, o); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("Copy = %+v, %v; want an error with %q", s, err, want)
 	}
+}
+
+// incomplete fails the test unless a copy runs to its end, and finds that it is
+// not done for the wanted reason.
+func incomplete(t *testing.T, from Source, to *nodes.Nodes, o Options, want string) *Summary {
+	t.Helper()
+	s, err := Copy(t.Context(), from, to, o)
+	if _, is := errors.AsType[Incomplete](err); !is || !strings.Contains(err.Error(), want) || s.Switched != nil {
+		t.Fatalf("Copy = %+v, %v; want Incomplete with %q", s, err, want)
+	}
+	return s
 }
 
 // TestSameServer uses one server as source and target, under two names.
@@ -86,7 +98,7 @@ func TestDeadShard(t *testing.T) {
 		return err == nil && topology.Slots(slot.NoOwner) > 0
 	})
 	fill("after")
-	s := mustCopy(t, Running(n), target.nodes(), o)
+	s := incomplete(t, Running(n), target.nodes(), o, "no node of the source serves slots 10923-16383")
 	if s.Keys == 0 || s.Keys == 300 || s.Deleted != 0 || len(s.Unread) != 1 || s.Unread[0].Slots != "10923-16383" || s.Unread[0].Node != n.List()[2].Addr() {
 		t.Errorf("with node 2 dead: got %+v, want some keys copied, none deleted, and that node's slots unread", s)
 	}
@@ -168,7 +180,7 @@ func TestDeadPrimary(t *testing.T) {
 		topology, err := n.Topology(t.Context())
 		return err == nil && topology.Slots(slot.NoOwner) > 0
 	})
-	s := mustCopy(t, Running(n), target.nodes(), Options{Verify: true})
+	s := incomplete(t, Running(n), target.nodes(), Options{Verify: true}, "no node of the source serves")
 	if s.Keys != 300 || s.Verified.Same != 300 || len(s.Unread) != 1 || !s.Unread[0].FromReplica {
 		t.Errorf("got %+v, verification %+v; want 300 identical keys and one shard read from its replica", s, s.Verified)
 	}
@@ -209,7 +221,7 @@ func TestCompareClocks(t *testing.T) {
 	target := map[string]time.Duration{"b:1": 10 * time.Second, "b:2": 5 * time.Second}
 	to := []slot.Node{{Host: "b", Port: 1}, {Host: "b", Port: 2}, {Host: "b", Port: 3}}
 	k, text := compareAll(source, target, to)
-	got := fmt.Sprint(k.sourceAhead("a:1", false), k.sourceAhead("a:2", false), k.sourceAhead("a:3", false), k.sourceAhead("a:1", true),
+	got := fmt.Sprint(k.source["a:1"], k.source["a:2"], k.source["a:3"], k.here,
 		k.targetAhead(0), k.targetAhead(1), k.targetAhead(2), k.targetAhead(9))
 	if got != "0 0 60000 -10000 0 -5000 0 0" {
 		t.Errorf("clock offsets = %s, want 0 0 60000 -10000 0 -5000 0 0", got)

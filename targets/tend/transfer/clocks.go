@@ -30,16 +30,6 @@ type clocks struct {
 	here   int64            // for this machine's clock
 }
 
-// sourceAhead returns the offset of the clock that a source server's expiry
-// times refer to. That is usually the server's own clock. An old server reports
-// only the remaining time to live, so this machine's clock applies instead.
-func (k *clocks) sourceAhead(addr string, old bool) int64 {
-	if old {
-		return k.here
-	}
-	return k.source[addr]
-}
-
 // targetAhead returns how far a target node's clock is ahead of the reference
 // clock. For a node added after the comparison, it returns the first node's
 // offset.
@@ -67,9 +57,9 @@ func aheadMillis(clock, of time.Duration) int64 {
 // not converted, since the clock of the server that wrote the file is unknown.
 //
 // The result reports whether the conversion of expiry times has changed.
-func (c *copying) compareClocks(ctx context.Context, from Source) (changed bool) {
+func (c *copying) compareClocks(ctx context.Context, from Source) (changed bool, err error) {
 	if _, undo := from.(snapshot); undo { // the expiry times in a snapshot come from the target's own clock
-		return false
+		return false, nil
 	}
 	to := c.to.now.Load()
 	target, err := c.clocksOf(ctx, c.to.all, to)
@@ -81,23 +71,26 @@ func (c *copying) compareClocks(ctx context.Context, from Source) (changed bool)
 			clocks, err = c.clocksOf(ctx, source.nodes, t)
 		}
 	}
+	if isTemporary(err) {
+		return false, fmt.Errorf("compare the clocks: %w", err)
+	}
 	if err != nil {
 		c.warn(fmt.Sprintf("the clocks of both sides could not be compared, so keys may expire early or late on the target (%v)", err))
-		return false
+		return false, nil
 	}
 	k, differ := compareAll(clocks, target, to.Nodes)
 	if !isRunning {
 		if differ != "" {
 			c.warn(differ + ". Keys from the file expire according to the target's clock")
 		}
-		return false
+		return false, nil
 	}
 	if differ != "" {
 		c.warn(differ + ". Keys keep their remaining TTL. Once the clocks are right, start the same command again, which corrects the expiries")
 	}
 	changed = !k.same(&c.clocks, to.Nodes)
 	c.clocks = k
-	return changed
+	return changed, nil
 }
 
 // same reports whether k and other convert all expiry times in the same way.
@@ -161,6 +154,9 @@ func clockOf(ctx context.Context, n *nodes.Nodes, i int) (ahead time.Duration, e
 	fastest := time.Duration(math.MaxInt64)
 	for range clockReadings {
 		one, took, err := n.ClockAhead(ctx, i)
+		if nodes.IsAnswer(err) {
+			one, took, err = clockInInfo(ctx, n, i, err)
+		}
 		if err != nil {
 			return 0, err
 		}
@@ -172,6 +168,22 @@ func clockOf(ctx context.Context, n *nodes.Nodes, i int) (ahead time.Duration, e
 		return 0, fmt.Errorf("TIME takes %v", fastest)
 	}
 	return ahead, nil
+}
+
+// clockInInfo is like Nodes.ClockAhead, for a server that refuses TIME. It returns
+// that refusal if INFO has no time either.
+func clockInInfo(ctx context.Context, n *nodes.Nodes, i int, refusal error) (ahead, took time.Duration, err error) {
+	begun := time.Now()
+	info, err := n.Fields(ctx, i, "INFO", "server")
+	if err != nil {
+		return 0, 0, err
+	}
+	took = time.Since(begun)
+	micros, err := info.Number("server_time_usec").Get()
+	if err != nil {
+		return 0, 0, refusal
+	}
+	return time.UnixMicro(micros).Sub(begun.Add(took / 2)), took, nil
 }
 
 // clocksOf returns, by address, how far each primary's clock is ahead of this

@@ -36,6 +36,10 @@ const (
 	EventDeleted LogEvent = "deleted" // keys that the copy had written and that no longer exist at the source
 	EventEnd     LogEvent = "end"     // the copy is complete
 
+	// EventOrigins records where the data of both sides come from. The last such
+	// line counts.
+	EventOrigins LogEvent = "origins"
+
 	EventFollowed LogEvent = "followed" // everything is copied, and the copy continues with changes at the source
 	EventSwitched LogEvent = "switched" // clients may now use the target, so the copy cannot be continued
 
@@ -58,8 +62,10 @@ type LogLine struct {
 	Why    string   `json:"why,omitempty"`    // Refused
 	// Followed, Switched: Changes is the number of keys that were written
 	// or deleted after everything had been copied.
-	Changes int64    `json:"changes,omitempty"`
-	Keys    []LogKey `json:"keys,omitempty"`
+	Changes  int64    `json:"changes,omitempty"`
+	OfSource *Lineage `json:"of_source,omitempty"` // Origins; nil for a file
+	OfTarget *Lineage `json:"of_target,omitempty"` // Origins
+	Keys     []LogKey `json:"keys,omitempty"`
 }
 
 // LogKey is a key in the log. For Write, it has a checksum of the value.

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/tend"
 )
 
@@ -36,9 +36,9 @@ type fetcher struct {
 	l           *link
 	redirecting *redirectingClient
 	sink        *sink
-	mean        int    // mean size of the last values
-	expiryWord  []byte // the command that reads a key's expiry time
-	ahead       int64  // clock offset of the server's expiry times; see clocks.sourceAhead
+	mean        int      // mean size of the last values
+	ahead       int64    // how far the server's clock is ahead of the reference clock; see clocks
+	unowned     *SlotSet // slots whose keys the server does not serve; nil if there are none
 	wanted      [][]byte
 	sizes       []int // sizes of the wanted values in the server's memory; 0: unknown
 }
@@ -52,13 +52,9 @@ func (c *copying) fetch(ctx context.Context, from *route, addr string, named <-c
 	defer func() { from.done(l, err) }()
 	f := &fetcher{c: c, l: l, redirecting: newRedirectingClient(ctx, from), sink: c.newSink(ctx), mean: firstGuess}
 	defer f.redirecting.close()
-	if !l.used {
-		_, err := l.ask("PEXPIRETIME", "{}")
-		l.old = err != nil && strings.Contains(err.Error(), "unknown command")
-	}
-	f.expiryWord, f.ahead = wordExpiry, c.clocks.sourceAhead(addr, l.old)
-	if l.old {
-		f.expiryWord = []byte("PTTL")
+	f.ahead = c.clocks.source[addr]
+	if !from.unowned.isEmpty() && !from.replicas[addr] {
+		f.unowned = &from.unowned
 	}
 	for names := range named {
 		if err = f.read(names); err != nil {
@@ -90,6 +86,10 @@ func (f *fetcher) readGroup(names [][]byte) error {
 	ended := "" // key prefix of a run that has ended
 	for _, name := range names {
 		if !f.c.wants(name) {
+			continue
+		}
+		if f.unowned != nil && f.unowned.has(slot.Of(name)) {
+			f.c.count.Unserved.Add(1)
 			continue
 		}
 		if prefix := tend.RunPrefix(name); prefix != "" && prefix != ended && !f.c.Follow {
@@ -215,11 +215,7 @@ func (f *fetcher) readLarge() error {
 			f.wanted, f.sizes = append(f.wanted, name), append(f.sizes, from)
 			continue
 		}
-		f.l.queue(f.expiryWord, name)
-		if err := f.l.send(); err != nil {
-			return err
-		}
-		expireMillis, err := f.expiry(f.l.next)
+		expireMillis, err := f.expiry(name)
 		if err != nil {
 			return err
 		}
@@ -248,6 +244,9 @@ func (f *fetcher) pickKinds() error {
 		if err != nil {
 			return err
 		}
+		if reply.IsError() && !redirects(reply) {
+			return f.l.withAddr(fmt.Errorf("TYPE: %w", serverError(reply.Text)))
+		}
 		if redirects(reply) || slices.Contains(f.c.Kinds, rdb.ParseKind(string(reply.Text))) {
 			picked = append(picked, name)
 			continue
@@ -268,35 +267,38 @@ func (f *fetcher) pickKinds() error {
 // gets the new expiry time, and the key cannot expire earlier on the target
 // than on the source.
 func (f *fetcher) readValues(names [][]byte) error {
+	q := f.redirecting.to.expiryQuestion()
 	for _, name := range names {
 		f.l.queue(wordDump, name)
-		f.l.queue(f.expiryWord, name)
+		f.l.queue(q.word(), name)
 	}
 	if err := f.l.send(); err != nil {
 		return err
 	}
 	total := 0
-	for _, name := range names {
+	for n, name := range names {
 		reply, err := f.l.next()
 		if err != nil {
 			return err
 		}
+		if n == 0 {
+			q.answered = time.Now()
+		}
 		away := redirects(reply)
 		if reply.IsError() && !away {
-			return f.l.withAddr(serverError(reply.Text))
+			return f.l.withAddr(fmt.Errorf("DUMP: %w", serverError(reply.Text)))
 		}
 		gone := reply.Kind == resp.Null
 		payload := reply.Text
 		if !f.expiryBuffered() { // copy the value, since reading the next reply may overwrite the link's buffer
 			payload = append([]byte(nil), payload...)
 		}
-		expireMillis, err := f.expiry(f.l.next)
-		if err != nil {
+		if reply, err = f.l.next(); err != nil {
 			return err
 		}
 		total += len(payload)
-		switch {
-		case away:
+		switch expireMillis, unknown := q.parse(reply, f.ahead-f.c.clocks.here).Get(); {
+		case away || unknown != nil:
 			err = f.readMoved(name)
 		case gone:
 			err = f.sink.deleteKey(name)
@@ -319,7 +321,8 @@ func (f *fetcher) expiryBuffered() bool {
 	return f.l.Buffered() >= answerBytes
 }
 
-// readMoved reads a key whose slot is moving or has moved.
+// readMoved reads a key that a pipeline could not read, for example because its
+// slot is moving.
 func (f *fetcher) readMoved(name []byte) error {
 	reply, err := f.redirecting.ask(name, wordDump, name)
 	if err != nil {
@@ -332,7 +335,7 @@ func (f *fetcher) readMoved(name []byte) error {
 		return f.sink.deleteKey(name)
 	}
 	payload := append([]byte(nil), reply.Text...)
-	expireMillis, err := f.expiry(func() (resp.Reply, error) { return f.redirecting.ask(name, f.expiryWord, name) })
+	expireMillis, err := f.expiry(name)
 	if err != nil {
 		return err
 	}
@@ -354,30 +357,14 @@ func (f *fetcher) put(name, payload []byte, expireMillis int64) error {
 	return f.sink.put(name, payload, expireMillis)
 }
 
-var (
-	wordDump   = []byte("DUMP")
-	wordExpiry = []byte("PEXPIRETIME")
-)
+var wordDump = []byte("DUMP")
 
-// goneMillis is a server's reply for a key that does not exist.
-const goneMillis = -2
-
-// expiry calls next to read the reply to the command f.expiryWord. It returns
-// the key's expiry time in Unix milliseconds, 0 if the key never expires, or
-// goneMillis if the key does not exist.
-func (f *fetcher) expiry(next func() (resp.Reply, error)) (int64, error) {
-	reply, err := next()
-	if err != nil || reply.IsError() {
-		return 0, err // an error reply means that the key is on another node
+// expiry reads the expiry time of one key. It returns a Unix time in milliseconds,
+// 0 if the key never expires, or goneMillis if the key does not exist.
+func (f *fetcher) expiry(name []byte) (int64, error) {
+	millis, err := f.redirecting.expiry(name, f.ahead-f.c.clocks.here)
+	if f.redirecting.to.relative.Load() {
+		f.c.relative.Store(true)
 	}
-	millis, err := strconv.ParseInt(string(reply.Text), 10, 64)
-	switch {
-	case err != nil || millis == goneMillis:
-		return goneMillis, err
-	case millis < 0:
-		return 0, nil
-	case f.l.old:
-		return time.Now().UnixMilli() + millis, nil
-	}
-	return millis, nil
+	return millis, err
 }

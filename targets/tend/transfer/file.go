@@ -24,10 +24,10 @@ func File(path string) Source { return file{path} }
 
 func (f file) Names() []string { return []string{filepath.Base(f.path)} }
 
-// holds returns a function that always returns false. It is only called for
-// keys that the file does not contain.
-func (f file) holds(context.Context) (func([]byte) (bool, error), func(), error) {
-	return func([]byte) (bool, error) { return false, nil }, func() {}, nil
+// holds returns a function that finds no key. It is only called for keys that the
+// file does not contain.
+func (f file) holds(context.Context) (func([][]byte) ([]int64, error), func(), error) {
+	return func(names [][]byte) ([]int64, error) { return make([]int64, len(names)), nil }, func() {}, nil
 }
 
 // read reads the file from beginning to end. It writes the values to the target

@@ -3,14 +3,16 @@ package transfer
 import (
 	"context"
 	"errors"
-	"io"
-	"net"
+	"fmt"
 	"slices"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 	"slotbench/targets/nodes"
+	"slotbench/targets/tend"
 )
 
 // The intervals of a follower.
@@ -19,7 +21,14 @@ const (
 	retryPause     = 200 * time.Millisecond
 	primariesEvery = time.Second // how often to look for new primaries
 	logEvery       = time.Minute // how often to log that the copy is still following the source
-	lastRoundLimit = 10 * time.Second
+	auditShare     = 20          // the audits of a target that others change take at most 1/auditShare of the time
+)
+
+// The time limits after a plain follow was told to end.
+const (
+	lastRoundLimit   = 10 * time.Second // for the round that is under way
+	lastChangesLimit = 2 * time.Second  // for the changes since, and for a server that does not answer
+	lastCheckLimit   = 30 * time.Second // for establishing that the copy is done
 )
 
 // follower keeps the target equal to a running source.
@@ -39,6 +48,8 @@ type follower struct {
 	changed *changes
 	flushes flushes
 	counts  *Progress // counters of the whole copy; each round has its own as well
+	// besideKeys is set when the source changes another database or its functions.
+	besideKeys atomic.Bool
 
 	mu       sync.Mutex
 	watchers map[string]*watcher
@@ -47,7 +58,6 @@ type follower struct {
 	troubles map[string]string // the last error of each node, by address
 	failure  error
 
-	copied    bool      // everything was copied once
 	watchedAt time.Time // time of the last search for new primaries
 	noted     time.Time // time of the last call of note
 	tried     time.Time // end of the last attempt to let clients switch to the target
@@ -63,42 +73,42 @@ type mark struct {
 	offsets map[string]int64
 }
 
-// follow copies everything, and then all changes. It ends when ctx ends, or
-// when clients may switch to the target. If ctx ends after everything was
-// copied, that is not an error. follow then still writes the keys that it has
-// begun to copy.
+// follow copies everything, and then all changes, until clients may switch to the
+// target. Without a switch, the end of ctx is its regular end once everything was
+// copied.
 func (c *copying) follow(ctx context.Context, source running) (err error) {
 	work, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
-	defer cancel(nil)
-	f := &follower{c: c, source: source, changed: newChanges(), counts: c.count, watchers: map[string]*watcher{}, troubles: map[string]string{}}
+	f := &follower{c: c, source: source, from: c.from, changed: newChanges(), counts: c.count,
+		watchers: map[string]*watcher{}, troubles: map[string]string{}}
 	c.prober.enter(before)
 	c.tell("asking the source for its changes; it may take a few seconds to start sending them")
 	defer context.AfterFunc(ctx, func() {
-		if f.counts.Following.Load() { // let the current round end
+		if f.counts.Following.Load() && c.Switch == nil { // let the current round end
 			time.AfterFunc(lastRoundLimit, func() { cancel(context.Cause(ctx)) })
 		} else {
 			cancel(context.Cause(ctx))
 		}
 	})()
-	if f.from, err = newRoute(work, source.nodes); err != nil {
-		return err
-	}
-	defer f.from.close()
 	defer f.watching.Wait()
 	defer f.changed.end()
 	defer cancel(nil)
 	for {
-		if ctx.Err() != nil && f.copied {
-			return f.note(false)
+		if _, isFull := errors.AsType[errFull](context.Cause(ctx)); isFull {
+			return context.Cause(ctx)
+		}
+		if ctx.Err() != nil && c.following && c.Switch == nil {
+			return f.finish(work)
 		}
 		done, err := f.step(work)
 		switch {
+		case done:
+			return nil
+		case work.Err() != nil && c.Switch != nil:
+			return fmt.Errorf("%w before clients could switch: they must stay with the source", context.Cause(work))
 		case work.Err() != nil:
 			return context.Cause(work)
 		case err != nil && !isTemporary(err):
 			return err
-		case done:
-			return f.note(true)
 		case err != nil:
 			f.reportTrouble("", err)
 			_ = c.to.refresh(work) // perhaps a replica has replaced a primary; if no node answers, the next attempt fails too
@@ -110,6 +120,37 @@ func (c *copying) follow(ctx context.Context, source running) (err error) {
 	}
 }
 
+// finish ends a copy that has followed its source without a switch. The source
+// may still be changing, so the target may lag.
+func (f *follower) finish(ctx context.Context) error {
+	var equal bool
+	var err error
+	for until := time.Now().Add(lastChangesLimit); ; _ = nodes.Pause(ctx, retryPause) {
+		equal, err = f.catchUp(ctx, until)
+		if err == nil || !isTemporary(err) || time.Now().After(until) {
+			break
+		}
+	}
+	if err != nil {
+		return err
+	}
+	late := fmt.Errorf("the target could not be checked within %v after the end of following", lastCheckLimit)
+	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), lastCheckLimit, late)
+	defer cancel()
+	if err := f.c.checkSourceAtEnd(ctx, f.source); err != nil {
+		return err
+	}
+	if f.mustReadAgain() {
+		f.c.stale = allSlots
+	} else if !equal {
+		f.c.warn(fmt.Sprintf("the target lacks the last changes of the source: it was %s behind", human.Seconds(f.lag().Seconds())))
+	}
+	if err := f.c.establish(ctx, f.source, ending{hurried: true, patience: lastChangesLimit}); err != nil {
+		return err
+	}
+	return f.note(false)
+}
+
 // step does the next part of the work: it reads every key, or copies the
 // changed keys. done reports whether clients may switch to the target.
 func (f *follower) step(ctx context.Context) (done bool, err error) {
@@ -117,17 +158,8 @@ func (f *follower) step(ctx context.Context) (done bool, err error) {
 		return false, err
 	}
 	if now := time.Now(); now.Sub(f.watchedAt) >= primariesEvery {
-		if err := f.watchPrimaries(ctx); err != nil {
+		if err := f.watchSides(ctx); err != nil {
 			return false, err
-		}
-		if f.copied {
-			copiedAgain, err := f.c.copyFailedAgain(ctx, f.source)
-			if copiedAgain { // keys that were considered deleted may exist again
-				f.readAgain()
-			}
-			if err != nil {
-				return false, err
-			}
 		}
 		f.watchedAt = now
 	}
@@ -136,23 +168,13 @@ func (f *follower) step(ctx context.Context) (done bool, err error) {
 	case !ready:
 		return false, nil
 	case again:
-		if err := f.readAll(ctx, flush); err != nil {
-			f.readAgain()
-			if flush {
-				f.recordFlush()
-			}
-			return false, err
-		}
-		if !f.copied {
-			f.copied = true
-			f.counts.Following.Store(true)
-			f.c.recordEnd()
-			f.c.tell("everything is copied, and new changes are copied as they happen")
-			if f.c.Verify {
-				f.c.verified, err = f.c.verify(ctx, f.source)
-			}
-		}
-		return false, err
+		return false, f.readAll(ctx, flush)
+	case !f.c.stale.isEmpty():
+		return false, f.c.mend(ctx, f.source)
+	case f.c.lost.keys > 0: // the next round might delete them
+		return false, f.c.establish(ctx, f.source, ending{})
+	case f.c.Verify && f.c.verified == nil:
+		return false, f.c.verifyAll(ctx, f.source)
 	}
 	if err := f.round(ctx, time.Now()); err != nil {
 		return false, err
@@ -161,7 +183,9 @@ func (f *follower) step(ctx context.Context) (done bool, err error) {
 		if err := f.note(false); err != nil {
 			return false, err
 		}
-		if f.c.compareClocks(ctx, f.source) { // somebody has corrected a clock
+		if corrected, err := f.c.compareClocks(ctx, f.source); err != nil {
+			return false, err
+		} else if corrected {
 			f.readAgain()
 		}
 	}
@@ -171,21 +195,58 @@ func (f *follower) step(ctx context.Context) (done bool, err error) {
 	return f.switchOver(ctx)
 }
 
+// watchSides looks for new primaries of the source, and for keys that either side
+// has lost.
+func (f *follower) watchSides(ctx context.Context) error {
+	c := f.c
+	if err := f.watchPrimaries(ctx); err != nil {
+		return err
+	}
+	if err := c.observeSource(ctx); err != nil {
+		return err
+	}
+	for _, p := range c.source.primaries {
+		if _, err := p.offset.Get(); err != nil && c.Switch != nil {
+			return errNoOffset(p.Node, err)
+		}
+	}
+	if _, err := c.observeTarget(ctx); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(c.target.primaries, func(p primary) bool { return p.demoted || c.target.hasEvicted(&p) }) {
+		return c.establish(ctx, f.source, ending{}) // it waits for a failover to end, or says why the copy cannot go on
+	}
+	due := time.Since(c.census.auditedAt) >= auditShare*c.census.auditTook
+	if due && c.stale.isEmpty() && !c.census.agrees(c.countKeys(ctx)) {
+		return c.audit(ctx)
+	}
+	return nil
+}
+
 // due reports whether every primary has an active watcher (ready), whether
 // every key must be read again, and whether the source was flushed. If ready is
 // true, it clears f.again and f.flush.
 func (f *follower) due() (ready, again, flush bool) {
+	ready = f.hearsAll()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	ready = len(f.watchers) > 0
-	for _, w := range f.watchers {
-		ready = ready && w.begun.Load()
-	}
 	again, flush = f.again, f.flush
 	if ready {
 		f.again, f.flush = false, false
 	}
 	return ready, again, flush
+}
+
+// hearsAll reports whether every primary has a watcher that has begun.
+func (f *follower) hearsAll() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, w := range f.watchers {
+		if !w.begun.Load() {
+			return false
+		}
+	}
+	return len(f.watchers) > 0
 }
 
 // mustReadAgain reports whether every key must be read again.
@@ -278,37 +339,81 @@ func (f *follower) readAll(ctx context.Context, flush bool) error {
 	if f.c.took == 0 { // so far the copy has only waited for the source to accept it as a replica
 		f.c.recordBegin()
 	}
-	f.c.owned.startReading()
 	f.counts.restart()
-	if err := f.c.pass(ctx, f.source, f.c.write); err != nil {
+	f.c.stale = allSlots
+	if err := f.c.readStale(ctx, f.source, flush); err != nil {
+		f.readAgain()
+		if flush {
+			f.recordFlush()
+		}
 		return err
 	}
-	if has, gone := f.c.owned.counts(); !flush && (emptied(has, gone) || f.c.Kinds != nil) {
-		return f.c.tidy(ctx, f.source) // tidy does not delete keys in these cases
+	if !f.c.following && f.c.lost.keys == 0 {
+		f.c.following = true
+		f.counts.Following.Store(true)
+		f.c.recordEnd()
+		f.c.tell("everything is copied, and new changes are copied as they happen")
 	}
-	return f.copyEarlier(ctx, func(name []byte) bool {
-		left := f.c.owned.isLeft(name) && !f.c.unreadable(name)
-		if left {
-			f.c.owned.adopt(name)
-		}
-		return left
-	})
+	return nil
 }
 
-// flushedAtOnce limits how many names of deleted keys are held in memory.
-const flushedAtOnce = 100_000
-
-// copy copies the keys with the given names. It deletes keys that the source no
-// longer has.
+// copy copies the keys with the given names. It first deletes those that the source
+// no longer has, which makes room for the others.
 func (f *follower) copy(ctx context.Context, names []string) error {
-	if len(names) == 0 {
+	var rest []string
+	for group := range slices.Chunk(names, namesAtOnce) {
+		keys := slices.DeleteFunc(bytesOf(group), func(name []byte) bool { return tend.IsLock(name) || !f.c.picks(name) })
+		there, err := f.from.askEach(ctx, wordExists, keys)
+		if err != nil {
+			return err
+		}
+		present, absent := split(keys, there)
+		if err := f.remove(ctx, absent); err != nil {
+			return err
+		}
+		for _, name := range present {
+			rest = append(rest, string(name))
+		}
+	}
+	if len(rest) == 0 {
 		return nil
 	}
 	f.c.changed, f.c.count = f.changed, new(Progress)
-	err := f.c.pass(ctx, named{f.source, f.from, names}, f.c.write)
-	f.counts.Followed.Add(f.c.count.Keys.Load() + f.c.count.Deleted.Load())
+	err := f.c.pass(ctx, named{f.source, f.from, rest}, f.c.write)
+	f.counts.Followed.Add(f.c.count.Keys.Load() + f.c.count.Again.Load())
 	f.c.changed, f.c.count = nil, f.counts
-	return err
+	gone := f.changed.takeGone()
+	if err != nil {
+		return err
+	}
+	return f.remove(ctx, gone)
+}
+
+// remove deletes those keys on the target that the copy has written. The source has
+// just said that it lacks them.
+func (f *follower) remove(ctx context.Context, gone [][]byte) error {
+	gone = slices.DeleteFunc(gone, func(name []byte) bool { return !f.c.owned.has(name) })
+	if len(gone) == 0 {
+		return nil
+	}
+	// A source that was restarted lacks keys that nobody has deleted. Its slots are
+	// then stale, and tidy decides about them.
+	if err := f.c.observeSource(ctx); err != nil {
+		return err
+	}
+	gone = slices.DeleteFunc(gone, func(name []byte) bool { return f.c.stale.has(slot.Of(name)) })
+	for names := range slices.Chunk(gone, namesAtOnce) {
+		deleted, err := f.c.to.askEach(ctx, wordDelete, names)
+		if err != nil {
+			return err
+		}
+		for n, keys := range deleted {
+			f.c.owned.markGone(names[n])
+			f.c.census.added.Add(-keys)
+			f.counts.Followed.Add(keys)
+		}
+	}
+	return nil
 }
 
 // round copies the changed keys. It postpones large values that were copied
@@ -337,10 +442,10 @@ func (f *follower) round(ctx context.Context, now time.Time) error {
 // answer, it returns an empty mark. The reported lag then grows.
 func (f *follower) measure(ctx context.Context) mark {
 	m, t := mark{at: time.Now(), offsets: map[string]int64{}}, f.from.now.Load()
-	infos, err := nodes.AskServing(t, func(i int) (nodes.Info, error) { return f.source.nodes.Fields(ctx, i, "INFO", "replication") })
+	all, err := nodes.AskServing(t, func(i int) (primary, error) { return readPrimary(ctx, f.source.nodes, i, "INFO", "replication") })
 	for i, node := range t.Serving() {
-		offset := infos[i].Int("master_repl_offset")
-		if err != nil || offset < 0 {
+		offset, unknown := all[i].offset.Get()
+		if err != nil || unknown != nil {
 			return mark{}
 		}
 		m.offsets[node.Addr()] = offset
@@ -380,20 +485,8 @@ func (f *follower) note(switched bool) error {
 	if switched {
 		event = EventSwitched
 	}
-	return f.c.journal.write(&LogLine{Event: event, Time: f.noted.UTC().Format(time.RFC3339), Changes: f.counts.Followed.Load()})
-}
-
-// isTemporary reports whether an error may clear up by itself, for example when
-// a server comes back or slots finish moving.
-func isTemporary(err error) bool {
-	var network net.Error
-	if errors.As(err, &network) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, context.DeadlineExceeded) {
-		return true
+	if err := f.c.logLineages(); err != nil { // with the newest offsets
+		return err
 	}
-	return containsAny(err.Error(), "CLUSTERDOWN", "LOADING", "MASTERDOWN", "TRYAGAIN", "READONLY", "MOVED", "nobody owns")
-}
-
-// containsAny reports whether text contains any of the substrings.
-func containsAny(text string, parts ...string) bool {
-	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
+	return f.c.journal.write(&LogLine{Event: event, Time: f.noted.UTC().Format(time.RFC3339), Changes: f.counts.Followed.Load()})
 }

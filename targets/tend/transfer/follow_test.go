@@ -333,8 +333,8 @@ func TestSwitchTakesTooLong(t *testing.T) {
 	source.Text("SET", "a", "3") // the source does not reply while its writes are paused
 	until(t, "the copy resumes", func() bool { return target.Text("GET", "a") == "3" })
 	cancel(errors.New("the test ends"))
-	if err := <-ended; err != nil {
-		t.Error(err)
+	if err := <-ended; err == nil || !strings.Contains(err.Error(), "before clients could switch") {
+		t.Errorf("an interrupted switch returned %v, want an error that says so", err)
 	}
 }
 

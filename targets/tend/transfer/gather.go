@@ -3,6 +3,7 @@ package transfer
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/maphash"
 	"math"
@@ -205,7 +206,9 @@ func (g *gathering) scan() (whole bool, err error) {
 		for part, ok := parts.Next(); ok; part, ok = parts.Next() {
 			texts = append(texts, part.Text)
 		}
-		if err := g.take(texts, width); err != nil {
+		if err := g.take(texts, width); errors.Is(err, errOnlyDump) {
+			return false, nil
+		} else if err != nil {
 			return false, err
 		}
 		if string(cursor) == "0" {
@@ -247,6 +250,9 @@ func (g *gathering) take(texts [][]byte, width int) error {
 	return nil
 }
 
+// errOnlyDump means that a server does not say whether fields expire.
+var errOnlyDump = errors.New("the value cannot be read in pieces")
+
 // expiries returns the expiry times of a hash's fields. They are -1 for fields
 // that never expire.
 func (g *gathering) expiries(texts [][]byte) ([]int64, error) {
@@ -259,7 +265,10 @@ func (g *gathering) expiries(texts [][]byte) ([]int64, error) {
 		words = append(words, texts[2*n])
 	}
 	reply, ok, err := g.request(words...)
-	if !ok { // the server does not support fields that expire
+	if err == nil && !ok && !isUnknownCommand(string(reply.Text)) {
+		err = errOnlyDump
+	}
+	if !ok { // without the command, the server has no fields that expire
 		return times, err
 	}
 	n := 0

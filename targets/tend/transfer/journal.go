@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
 
@@ -26,23 +27,23 @@ import (
 // copy has begun to write, even if this program is killed. A nil journal writes
 // nothing.
 type journal struct {
-	file  *os.File
-	size  int64 // size of the log
-	mu    sync.Mutex
-	buf   []byte
-	batch atomic.Int64
+	file    *os.File
+	size    int64 // size of the log
+	mu      sync.Mutex
+	buf     []byte
+	batch   atomic.Int64
+	failure error // of the first write that failed; a line after a partial one would make the log unreadable
 }
 
-// openJournal opens or creates a log, and records in o the keys that earlier
-// runs have written. The arguments source and target list the node addresses of
+// openJournal opens or creates a log, and records in r what earlier runs
+// have written. The arguments source and target list the node addresses of
 // the two sides. It returns an error if the log belongs to another copy. If dry
 // is true, it only reads the log, and returns no journal.
-func openJournal(path string, source, target []string, o *owned, dry bool) (j *journal, err error) {
+func openJournal(path string, source, target []string, r *resumeState, dry bool) (j *journal, err error) {
 	flags := os.O_RDWR | os.O_CREATE
 	if dry {
 		flags = os.O_RDONLY
 	}
-	r := resumeState{owned: o}
 	j, err = openLog(path, flags, r.line)
 	if err == nil && r.begin != nil && !isOf(r.begin, source, target) {
 		err = errors.Join(fmt.Errorf("log %s belongs to a copy from %s to %s: choose another log with --log", path, strings.Join(r.begin.Source, ", "), strings.Join(r.begin.Target, ", ")),
@@ -57,6 +58,17 @@ func openJournal(path string, source, target []string, o *owned, dry bool) (j *j
 		return nil, j.file.Close()
 	}
 	return j, j.write(&LogLine{Event: EventBegin, Schema: LogSchema, Time: time.Now().UTC().Format(time.RFC3339), Source: source, Target: target})
+}
+
+// scratchJournal returns a log that no later copy can find. A copy needs the names
+// of its keys to check the target, even if the user wants no log.
+func scratchJournal() (*journal, error) {
+	file, err := os.CreateTemp("", "slotbench-copy-")
+	if err != nil {
+		return nil, fmt.Errorf("log: %w", err)
+	}
+	j := &journal{file: file}
+	return j, errors.Join(os.Remove(file.Name()), j.write(&LogLine{Event: EventBegin, Schema: LogSchema}))
 }
 
 // openLog opens and reads a log, and locks it against other programs. New lines
@@ -92,6 +104,24 @@ type resumeState struct {
 	begin   *LogLine           // first line of the latest run; earlier runs may name other nodes
 	pending map[int64][]LogKey // batches not yet logged as written
 	twice   map[uint64]bool    // hashes of keys that were written twice, so their last value is unknown
+
+	source, target *Lineage // from the last EventOrigins
+	wrote          string   // when the last run began that wrote keys or was complete
+}
+
+// lineages returns what the log knows about the data of both sides.
+func (r *resumeState) lineages() (source, target Lineage) {
+	if r.target != nil {
+		target = *r.target
+	} else if r.wrote != "" { // an earlier release wrote the log
+		target.Doubted = allSlots
+	}
+	if r.source != nil {
+		source = *r.source
+	} else if at, err := time.Parse(time.RFC3339, r.wrote); err == nil {
+		source = *lineageSince(at)
+	}
+	return source, target
 }
 
 // line reads the next line of the log.
@@ -101,28 +131,41 @@ func (r *resumeState) line(l *LogLine) error {
 	case EventBegin:
 		r.begin = l
 		r.pending, r.twice = map[int64][]LogKey{}, map[uint64]bool{}
+	case EventOrigins:
+		r.source = l.OfSource
+		r.target = l.OfTarget
+	case EventEnd:
+		r.wrote = r.begin.Time
 	case EventWrite:
+		r.wrote = r.begin.Time
 		r.pending[l.Batch] = l.Keys
 		for _, k := range l.Keys {
 			if k.Sum == unknownSum {
 				r.twice[o.hash(k.Name)] = true
 			}
-			o.earlier[o.hash(k.Name)] = unknownSum
+			o.earlier[o.hash(k.Name)] = entry{sum: unknownSum, slot: slot.Of(k.Name)}
+			delete(o.deleted, o.hash(k.Name))
 		}
 	case EventWritten:
 		for _, k := range r.pending[l.Batch] {
 			at := o.hash(k.Name)
-			if _, ours := o.earlier[at]; ours && !r.twice[at] {
-				o.earlier[at] = k.Sum
+			if e, ours := o.earlier[at]; ours && !r.twice[at] {
+				e.sum = k.Sum
+				o.earlier[at] = e
 			}
 		}
 		delete(r.pending, l.Batch)
 	case EventSwitched:
 		return fmt.Errorf("clients were told at %s to switch to the target: another copy would overwrite what they have written there since. "+
 			"If none of them did, name another log with --log, and --on-conflict replace", l.Time)
-	case EventKept, EventRefused, EventDeleted:
+	case EventDeleted:
+		for _, k := range l.Keys {
+			o.forget(k.Name)
+		}
+	case EventKept, EventRefused:
 		for _, k := range l.Keys {
 			delete(o.earlier, o.hash(k.Name))
+			delete(o.deleted, o.hash(k.Name))
 		}
 	}
 	return nil
@@ -147,11 +190,22 @@ func (j *journal) write(l *LogLine) error {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	if j.failure != nil {
+		return j.failure
+	}
 	j.buf = l.Append(j.buf[:0])
 	n, err := j.file.Write(j.buf)
 	j.size += int64(n)
 	if err != nil {
-		return fmt.Errorf("log: %w", err)
+		j.failure = fmt.Errorf("the log cannot be written: %w. Make room for it, then start the same command again", err)
+	}
+	return j.failure
+}
+
+// sync writes the log to its disk.
+func (j *journal) sync() error {
+	if err := j.file.Sync(); err != nil {
+		return fmt.Errorf("the log cannot be written: %w", err)
 	}
 	return nil
 }
@@ -191,24 +245,44 @@ func (j *journal) close(complete bool) error {
 	if complete {
 		err = j.write(&LogLine{Event: EventEnd, Time: time.Now().UTC().Format(time.RFC3339)})
 	}
-	return errors.Join(err, j.file.Sync(), j.file.Close())
+	return errors.Join(err, j.sync(), j.file.Close())
 }
 
-// earlier calls each with the name of every logged key that the copy has begun
-// to write. It may pass the same name several times.
-func (j *journal) earlier(each func(name []byte) error) error {
+// earlier calls each with every logged key that the copy has begun to write. It
+// may pass the same key several times.
+func (j *journal) earlier(each func(LogKey) error) error {
 	_, err := ReadLog(io.NewSectionReader(j.file, 0, j.size), func(l *LogLine) error {
 		if l.Event != EventWrite {
 			return nil
 		}
 		for _, k := range l.Keys {
-			if err := each(k.Name); err != nil {
+			if err := each(k); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
 	return err
+}
+
+// inGroups is like earlier, but passes on groups of the names that which selects.
+func (j *journal) inGroups(which func(name []byte) bool, each func(names [][]byte) error) error {
+	var names [][]byte
+	err := j.earlier(func(k LogKey) error {
+		if which(k.Name) {
+			names = append(names, k.Name)
+		}
+		if len(names) < namesAtOnce {
+			return nil
+		}
+		group := names
+		names = nil
+		return each(group)
+	})
+	if err != nil || len(names) == 0 {
+		return err
+	}
+	return each(names)
 }
 
 // knownAs returns the names by which the log of a copy identifies the source or

@@ -162,7 +162,7 @@ func askUsers(ctx context.Context, n *nodes.Nodes, i int, into map[string]bool) 
 // otherwise. A server without the command has nothing that the command would
 // list.
 func unlessUnknown(err error) error {
-	if containsAny(strings.ToLower(err.Error()), "unknown command", "unknown subcommand", "is not supported") { // the last wording is used by the reference server
+	if isUnknownCommand(err.Error()) {
 		return nil
 	}
 	return err

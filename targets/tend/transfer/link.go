@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,8 +28,6 @@ type link struct {
 	ctx       context.Context // context of the copy; canceling it aborts blocked reads
 	out       []byte          // commands to send
 
-	used bool // the link was used before, and then kept for later use
-	old  bool // the server is older than Redis 7.0, and has no PEXPIRETIME
 	// sizeless is true if the server does not report the sizes of its
 	// values.
 	sizeless bool
@@ -106,6 +105,7 @@ func (l *link) next() (resp.Reply, error) {
 // route holds the owner of each slot of the source or target, and connections
 // to the nodes.
 type route struct {
+	side   string // "source" or "target"
 	all    *nodes.Nodes
 	access targets.Access
 	now    atomic.Pointer[slot.Topology]
@@ -114,13 +114,18 @@ type route struct {
 	// primaries do not answer. An address is added before the replica is
 	// read.
 	replicas map[string]bool
+	// unowned holds the slots that had no owner when the reading of the source
+	// began. Nodes may list keys of them, but do not serve these.
+	unowned SlotSet
+
+	relative atomic.Bool // a server refuses PEXPIRETIME, but accepts PTTL
 
 	mu   sync.Mutex
 	idle map[string][]*link // unused connections, by address
 }
 
-func newRoute(ctx context.Context, all *nodes.Nodes) (*route, error) {
-	r := &route{all: all, access: all.Access(), replicas: map[string]bool{}, idle: map[string][]*link{}}
+func newRoute(ctx context.Context, all *nodes.Nodes, side string) (*route, error) {
+	r := &route{side: side, all: all, access: all.Access(), replicas: map[string]bool{}, idle: map[string][]*link{}}
 	return r, r.refresh(ctx)
 }
 
@@ -128,7 +133,7 @@ func newRoute(ctx context.Context, all *nodes.Nodes) (*route, error) {
 func (r *route) refresh(ctx context.Context) error {
 	t, err := r.all.Topology(ctx)
 	if err != nil {
-		return fmt.Errorf("read the owners of the slots: %w", err)
+		return fmt.Errorf("read the owners of the %s's slots: %w", r.side, err)
 	}
 	r.now.Store(t)
 	return nil
@@ -185,7 +190,6 @@ func (r *route) done(l *link, err error) {
 		delete(r.idle, l.announced)
 		return
 	}
-	l.used = true
 	r.idle[l.announced] = append(r.idle[l.announced], l)
 }
 
@@ -215,5 +219,55 @@ func (r *route) owner(ctx context.Context, key []byte) (int, error) {
 	if node := r.now.Load().Owner(s); node != slot.NoOwner {
 		return node, nil
 	}
-	return 0, fmt.Errorf("nobody owns slot %d", s)
+	return 0, fmt.Errorf("key %.200q of the %s: %w, %d", key, r.side, errUnowned, s)
+}
+
+// askEach sends a command for each key to the key's owner, and returns the
+// replies, which must be integers.
+func (r *route) askEach(ctx context.Context, word []byte, keys [][]byte) ([]int64, error) {
+	byNode := map[int][]int{}
+	for n, key := range keys {
+		node, err := r.owner(ctx, key)
+		if err != nil {
+			return nil, err
+		}
+		byNode[node] = append(byNode[node], n)
+	}
+	numbers := make([]int64, len(keys))
+	for node, which := range byNode {
+		if err := r.askNode(ctx, r.nodes()[node].Addr(), word, keys, which, numbers); err != nil {
+			return nil, err
+		}
+	}
+	return numbers, nil
+}
+
+// askNode does the work of askEach for the keys with the indexes in which.
+func (r *route) askNode(ctx context.Context, addr string, word []byte, keys [][]byte, which []int, numbers []int64) (err error) {
+	l, err := r.link(ctx, addr)
+	if err != nil {
+		return err
+	}
+	defer func() { r.done(l, err) }()
+	redirecting := newRedirectingClient(ctx, r)
+	defer redirecting.close()
+	for _, n := range which {
+		l.queue(word, keys[n])
+	}
+	if err := l.send(); err != nil {
+		return err
+	}
+	for _, n := range which {
+		reply, err := l.next()
+		if err == nil && redirects(reply) {
+			reply, err = redirecting.ask(keys[n], word, keys[n])
+		}
+		if err != nil {
+			return err
+		}
+		if numbers[n], err = strconv.ParseInt(string(reply.Text), 10, 64); err != nil {
+			return l.withAddr(fmt.Errorf("%s: %w", word, serverError(reply.Text)))
+		}
+	}
+	return nil
 }

@@ -2,29 +2,40 @@ package transfer
 
 import (
 	"hash/maphash"
-	"maps"
+	"math"
 	"sync"
+
+	"slotbench/internal/redis/slot"
 )
 
 // owned records the keys that the copy itself has written, in this run or,
-// according to the log, in earlier ones. For each key it holds a checksum of
-// the written value. It stores hashes instead of names, and so needs only 16
-// bytes per key.
+// according to the log, in earlier ones. It stores hashes instead of names, and
+// so needs only 24 bytes per key.
 type owned struct {
 	seed         maphash.Seed
 	mu           sync.Mutex
-	sums         map[uint64]uint64 // checksums by hash, for keys that this run has written or found unchanged
-	twice        map[uint64]bool   // hashes of the keys that claim recorded more than once in this run
-	earlier      map[uint64]uint64 // checksums by hash, for keys of earlier runs that this run has not reached yet; unknownSum: perhaps not written
-	unknownInLog map[uint64]bool   // hashes of keys whose checksums the log already marks as unknown
+	now          map[uint64]entry // by hash, for keys that this run has written or found unchanged
+	earlier      map[uint64]entry // by hash, for keys of earlier runs that this run has not reached yet
+	deleted      map[uint64]bool  // hashes of keys that the copy had written, and has seen gone on both sides
+	unknownInLog map[uint64]bool  // hashes of keys whose checksums the log already marks as unknown
 }
 
-// unknownSum stands for the checksum of a key that was being written when the
-// copy was killed.
+// entry is what the copy has written to one key.
+type entry struct {
+	sum           uint64 // of the value and its expiry; unknownSum if the target has not acknowledged it
+	expireSeconds uint32 // Unix time by the target's clock; 0: never, or after 2106
+	slot          slot.Slot
+	twice         bool // claim has recorded the key more than once in this run
+	gone          bool // the target does not have the key
+}
+
+// unknownSum stands for the checksum of a key that may or may not have been
+// written.
 const unknownSum = 0
 
 func newOwned() *owned {
-	return &owned{seed: maphash.MakeSeed(), sums: map[uint64]uint64{}, twice: map[uint64]bool{}, earlier: map[uint64]uint64{}, unknownInLog: map[uint64]bool{}}
+	return &owned{seed: maphash.MakeSeed(), now: map[uint64]entry{}, earlier: map[uint64]entry{},
+		deleted: map[uint64]bool{}, unknownInLog: map[uint64]bool{}}
 }
 
 func (o *owned) hash(key []byte) uint64 { return maphash.Bytes(o.seed, key) }
@@ -37,31 +48,44 @@ type claimed struct {
 }
 
 // claim records that the copy writes a key. If the copy has never written the
-// key before, claim records it only if free is true.
+// key before, claim records it only if free is true. A caller whose write is not
+// acknowledged must call markUnsure or remove.
 func (o *owned) claim(i *item, free bool) (c claimed) {
-	at, sum := o.hash(i.key), i.sum()
+	at := o.hash(i.key)
+	e := entry{sum: i.sum(), slot: slot.Of(i.key)}
+	if seconds := i.expireMillis / 1000; i.expireMillis != 0 && seconds <= math.MaxUint32 {
+		e.expireSeconds = uint32(max(1, seconds))
+	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	before, known := o.earlier[at]
-	_, c.again = o.sums[at]
-	c.ours, c.same = known || c.again, known && !c.again && before == sum
-	if c.again {
-		o.twice[at] = true
-	}
+	_, c.again = o.now[at]
+	c.ours = known || c.again
+	c.same = known && !c.again && before.sum == e.sum
+	e.twice = c.again
 	if c.ours || free {
 		delete(o.earlier, at)
-		o.sums[at] = sum
+		delete(o.deleted, at)
+		o.now[at] = e
 	}
 	return c
 }
 
-// startReading prepares for reading the whole source again. The keys of this
-// run then count as keys of an earlier run until they are read again.
-func (o *owned) startReading() {
+// startReading prepares for reading some slots of the source again. Their keys
+// then count as keys of an earlier run until they are read.
+func (o *owned) startReading(slots SlotSet) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	maps.Copy(o.earlier, o.sums)
-	o.sums, o.twice = map[uint64]uint64{}, map[uint64]bool{}
+	for at, e := range o.now {
+		if !slots.has(e.slot) {
+			continue
+		}
+		if e.twice { // either value may have been written last
+			e.sum = unknownSum
+		}
+		o.earlier[at] = e
+		delete(o.now, at)
+	}
 }
 
 // counts returns the number of keys that this run has reached, and the number
@@ -69,17 +93,62 @@ func (o *owned) startReading() {
 func (o *owned) counts() (now, left int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return len(o.sums), len(o.earlier)
+	return len(o.now), len(o.earlier)
 }
 
-// adopt records a key of an earlier run as a key of this run, with an unknown
-// value.
-func (o *owned) adopt(key []byte) {
+// bySlot returns how many keys this run has found on the source in each slot.
+func (o *owned) bySlot() *perSlot {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	keys := new(perSlot)
+	for _, e := range o.now {
+		if !e.gone {
+			keys[e.slot]++
+		}
+	}
+	return keys
+}
+
+// leftSlots returns the slots with keys of earlier runs that this run has not
+// reached.
+func (o *owned) leftSlots() (slots SlotSet) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, e := range o.earlier {
+		slots.add(e.slot)
+	}
+	return slots
+}
+
+// change changes the entry of a key of this run, if there is one.
+func (o *owned) change(key []byte, how func(*entry)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	at := o.hash(key)
-	delete(o.earlier, at)
-	o.sums[at], o.twice[at] = unknownSum, true
+	if e, ours := o.now[at]; ours {
+		how(&e)
+		o.now[at] = e
+	}
+}
+
+// markUnsure records that the target has not acknowledged the write of a key.
+func (o *owned) markUnsure(key []byte) {
+	o.change(key, func(e *entry) { e.sum = unknownSum })
+}
+
+// markGone records that the target does not have a key. The key stays the copy's,
+// in case a failover brings it back.
+func (o *owned) markGone(key []byte) {
+	o.change(key, func(e *entry) {
+		e.sum = unknownSum
+		e.gone = true
+	})
+}
+
+// livesAt reports whether the target must have a key of this run at a time.
+func (o *owned) livesAt(key []byte, unixMillis int64) bool {
+	e, ours := o.find(key)
+	return ours && !e.gone && (e.expireSeconds == 0 || int64(e.expireSeconds)*1000 > unixMillis)
 }
 
 // isUnknownInLog reports whether the log already marks the checksum of a key as
@@ -107,7 +176,7 @@ func (o *owned) has(key []byte) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	at := o.hash(key)
-	_, now := o.sums[at]
+	_, now := o.now[at]
 	_, earlier := o.earlier[at]
 	return now || earlier
 }
@@ -116,14 +185,13 @@ func (o *owned) has(key []byte) bool {
 func (o *owned) remove(key []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	delete(o.sums, o.hash(key))
+	delete(o.now, o.hash(key))
 }
 
 // claimedTwice reports whether claim recorded a key more than once in this run.
 func (o *owned) claimedTwice(key []byte) bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.twice[o.hash(key)]
+	e, _ := o.find(key)
+	return e.twice
 }
 
 // isLeft reports whether an earlier run wrote a key that this run has not
@@ -139,14 +207,31 @@ func (o *owned) isLeft(key []byte) bool {
 func (o *owned) forget(key []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	delete(o.earlier, o.hash(key))
+	at := o.hash(key)
+	delete(o.earlier, at)
+	o.deleted[at] = true
 }
 
-// find returns the checksum of a key that this run has written or found
-// unchanged. ours is false if there is no such key.
-func (o *owned) find(key []byte) (sum uint64, ours bool) {
+// hasDeleted reports whether wasDeleted is true of any key.
+func (o *owned) hasDeleted() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	sum, ours = o.sums[o.hash(key)]
-	return sum, ours
+	return len(o.deleted) > 0
+}
+
+// wasDeleted reports whether a key of the copy was deleted, and not written
+// since.
+func (o *owned) wasDeleted(key []byte) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.deleted[o.hash(key)]
+}
+
+// find returns the entry of a key that this run has written or found unchanged.
+// ours is false if there is no such key.
+func (o *owned) find(key []byte) (e entry, ours bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	e, ours = o.now[o.hash(key)]
+	return e, ours
 }

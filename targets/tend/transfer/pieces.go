@@ -240,6 +240,9 @@ func (p *pieces) number(command, key []byte) int64 {
 	reply, err := p.redirecting.ask(key, command, key)
 	n, bad := strconv.ParseInt(string(reply.Text), 10, 64)
 	p.err = err
+	if err == nil && reply.IsError() {
+		p.refusal = string(reply.Text)
+	}
 	if err != nil || bad != nil {
 		return -1
 	}

@@ -92,8 +92,8 @@ func TestTooLarge(t *testing.T) {
 			source.Text("CONFIG", "SET", "rdbcompression", "no")
 			source.Text("SET", "large", strings.Repeat("some text", 1<<18))
 			s, err := Copy(t.Context(), Running(source.nodes()), target.nodes(), Options{})
-			if err != nil {
-				t.Fatal(err)
+			if (err != nil) != (refused > 0) || s == nil {
+				t.Fatalf("Copy returned %v with %d keys to refuse", err, refused)
 			}
 			if len(s.Refused) != refused || refused > 0 && s.Refused[0].Example != "large" {
 				t.Errorf("Refused = %+v, want %d entries for the large key", s.Refused, refused)

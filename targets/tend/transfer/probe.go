@@ -98,6 +98,7 @@ type prober struct {
 	source, target *sideProbes // source is nil for a file
 	probing        sync.WaitGroup
 	end            context.CancelFunc
+	awaited        bool // awaitAfter was called
 }
 
 // newProber starts the probes, and returns once it has measured the latency
@@ -124,14 +125,23 @@ func (p *prober) enter(phase int32) {
 	}
 }
 
+// awaitAfter waits until the latency after the copy has been measured.
+func (p *prober) awaitAfter(ctx context.Context) {
+	if p == nil || p.awaited {
+		return
+	}
+	p.awaited = true
+	if p.target.latency().After.Probes < probesAfter {
+		_ = nodes.Pause(ctx, probeMargin)
+	}
+}
+
 // finish measures the latency after the copy, and ends the probes.
 func (p *prober) finish(ctx context.Context) *Latencies {
 	if p == nil {
 		return nil
 	}
-	if p.target.latency().After.Probes < probesAfter {
-		_ = nodes.Pause(ctx, probeMargin)
-	}
+	p.awaitAfter(ctx)
 	p.end()
 	p.probing.Wait()
 	l := &Latencies{Target: p.target.latency()}

@@ -25,6 +25,7 @@ type Progress struct {
 	Kept        atomic.Int64 // keys that the target already had, and whose value was not changed
 	LeftOut     atomic.Int64 // keys that the filters exclude
 	Expired     atomic.Int64 // keys that expired before they could be copied
+	Unserved    atomic.Int64 // keys that a node of the source holds in slots that no node serves
 	OtherDBs    atomic.Int64 // keys in other databases, which are not copied
 
 	Following atomic.Bool  // everything is copied, and the copy now follows the changes of the source
@@ -34,7 +35,7 @@ type Progress struct {
 
 // restart resets the counters, so that the whole source can be read again.
 func (p *Progress) restart() {
-	for _, n := range []*atomic.Int64{&p.Expected, &p.Seen, &p.Unchanged, &p.Kept, &p.LeftOut, &p.Expired, &p.OtherDBs} {
+	for _, n := range []*atomic.Int64{&p.Expected, &p.Seen, &p.Unchanged, &p.Kept, &p.LeftOut, &p.Expired, &p.OtherDBs, &p.Unserved} {
 		n.Store(0)
 	}
 }
@@ -59,6 +60,7 @@ type Summary struct {
 	LeftOut   int64     `json:"left_out"`
 	Expired   int64     `json:"expired"`
 	OtherDBs  int64     `json:"other_databases"`
+	Unserved  int64     `json:"unserved,omitempty"` // keys that were seen in the slots of Unread
 	Refused   []Refusal `json:"refused"`
 	Followed  int64     `json:"followed,omitempty"` // number of keys that were written or deleted after everything had been copied
 	// BytesPerSecond and KeysPerSecond cover the initial copy of all keys,
@@ -84,9 +86,9 @@ func (c *copying) summary() *Summary {
 	s := &Summary{
 		Keys: n.Keys.Load(), Bytes: n.Bytes.Load(), Replaced: n.Replaced.Load(), Kept: n.Kept.Load(),
 		Unchanged: n.Unchanged.Load(), Deleted: n.Deleted.Load(), Rewritten: n.Rewritten.Load(),
-		LeftOut: n.LeftOut.Load(), Expired: n.Expired.Load(), OtherDBs: n.OtherDBs.Load(), Took: c.took, Refused: []Refusal{},
+		LeftOut: n.LeftOut.Load(), Expired: n.Expired.Load(), OtherDBs: n.OtherDBs.Load(), Took: c.took, Refused: c.refusals(),
 		Followed: n.Followed.Load(), Verified: c.verified, Switched: c.switched, Latency: c.latency,
-		Unread: c.unreadSlots(), Lacks: c.lacks,
+		Unread: c.unreadSlots(), Lacks: c.lacks, Unserved: n.Unserved.Load(),
 	}
 	if seconds := c.took.Seconds(); seconds > 0 {
 		s.BytesPerSecond, s.KeysPerSecond = int64(float64(s.Bytes)/seconds), int64(float64(s.Keys)/seconds)
@@ -94,10 +96,18 @@ func (c *copying) summary() *Summary {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s.Warnings = c.warnings
-	for _, kind := range slices.Sorted(maps.Keys(c.refused)) {
-		s.Refused = append(s.Refused, c.refused[kind])
-	}
 	return s
+}
+
+// refusals returns the keys that the target cannot store, by type.
+func (c *copying) refusals() []Refusal {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	all := []Refusal{}
+	for _, kind := range slices.Sorted(maps.Keys(c.refused)) {
+		all = append(all, c.refused[kind])
+	}
+	return all
 }
 
 // refuse records a key that the target cannot store.

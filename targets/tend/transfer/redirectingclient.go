@@ -3,7 +3,6 @@ package transfer
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"slotbench/internal/redis/resp"
@@ -37,16 +36,7 @@ func (r *redirectingClient) close() {
 
 // redirects reports whether a reply means that the command must be sent to
 // another node, or again later.
-func redirects(reply resp.Reply) bool {
-	if !reply.IsError() {
-		return false
-	}
-	switch word, _, _ := strings.Cut(string(reply.Text), " "); word {
-	case "MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "LOADING", "MASTERDOWN", "READONLY":
-		return true
-	}
-	return false
-}
+func redirects(reply resp.Reply) bool { return reply.IsError() && meansLater(string(reply.Text)) }
 
 // ask sends a command for a key, and retries until the node that has the key
 // replies. The reply may be an error. It is valid until the next call.
@@ -87,7 +77,7 @@ func (r *redirectingClient) run(key []byte, name string, ex exchange, once bool)
 			if err == nil {
 				err = serverError(reply.Text)
 			}
-			return reply, fmt.Errorf("key %.200q: %s was refused for %v: %w", key, name, redirectLimit, err)
+			return reply, fmt.Errorf("key %.200q: the %s refused %s for %v: %w", key, r.to.side, name, redirectLimit, err)
 		}
 		if err := nodes.Pause(r.ctx, redirectPause); err != nil {
 			return reply, err

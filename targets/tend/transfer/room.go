@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
+	"time"
 
+	"slotbench/internal/base/known"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -24,30 +25,73 @@ const sampledKeys = 100
 // to a small server would stop long before the server is full.
 const growthShare = 0.02
 
+// buffersAge is how old the sizes of the clients' buffers in INFO can be.
+const buffersAge = 1200 * time.Millisecond
+
+// dataBytes returns the memory that a server's keys take.
+func dataBytes(info nodes.Info) known.Value[int64] {
+	if bytes, err := info.Number("used_memory_dataset").Get(); err == nil {
+		return known.Is(bytes)
+	}
+	used, err := info.Number("used_memory").Get()
+	return known.Of(used-max(0, info.Int("used_memory_overhead"), info.Int("used_memory_startup")), err)
+}
+
+// measureSource returns the memory that the keys of each node take.
+//
+// A server subtracts its clients' buffers from its memory, by sizes that it has
+// noted earlier. Just after a large command, it therefore reports too little. If
+// that could matter, measureSource asks again when the sizes have been renewed.
+func (c *copying) measureSource(ctx context.Context, source running, t *slot.Topology, from []nodes.Info) ([]float64, error) {
+	sizes := make([]float64, len(t.Nodes))
+	most := make([]float64, len(t.Nodes))
+	for i, node := range t.Serving() {
+		bytes, err := dataBytes(from[i]).Get()
+		if err != nil {
+			c.warn(fmt.Sprintf("whether the keys fit is known only while they are written, since node %s of the source does not say "+
+				"how large they are: %v", node.Addr(), err))
+			continue
+		}
+		sizes[i] = float64(bytes)
+		most[i] = float64(bytes + max(0, from[i].Int("mem_clients_normal")))
+	}
+	if c.tooLarge(t, most) == nil || c.tooLarge(t, sizes) != nil {
+		return sizes, nil
+	}
+	if err := nodes.Pause(ctx, buffersAge); err != nil {
+		return nil, err
+	}
+	for i := range t.Serving() {
+		info, err := source.nodes.Info(ctx, i)
+		if err != nil {
+			return nil, fmt.Errorf("source: %w", err)
+		}
+		if bytes, err := dataBytes(info).Get(); err == nil {
+			sizes[i] = max(sizes[i], float64(bytes))
+		}
+	}
+	return sizes, nil
+}
+
 // checkRoom returns an error if the target has too little memory for the copy,
 // which could make it evict other data. It compares the memory used by the
 // source's keys with the free memory of the target's nodes.
 //
 // The memory that two products need for the same keys can differ by about a
 // fifth. guardRoom covers such cases.
-func (c *copying) checkRoom(ctx context.Context, source running, from []nodes.Info) (err error) {
-	t, err := source.nodes.Topology(ctx)
-	if err != nil {
+func (c *copying) checkRoom(ctx context.Context, source running, from side) error {
+	sizes, err := c.measureSource(ctx, source, from.topology, from.infos)
+	if err != nil || c.tooLarge(from.topology, sizes) == nil {
 		return err
 	}
-	share := slices.Repeat([]float64{1}, len(t.Nodes)) // share of each source node's keys that the target must receive
-	if c.tooLarge(t, from, share) == nil {
-		return nil
-	}
-	for i := range share {
-		if t.Slots(i) == 0 {
-			continue
+	for i := range from.topology.Serving() {
+		share, err := c.newShare(ctx, source, i)
+		if err != nil {
+			return fmt.Errorf("find out whether the keys fit in the target: %w", err)
 		}
-		if share[i], err = c.newShare(ctx, source, i); err != nil {
-			return nil // there is no estimate without RANDOMKEY, so only guardRoom protects the target
-		}
+		sizes[i] *= share
 	}
-	return c.tooLarge(t, from, share)
+	return c.tooLarge(from.topology, sizes)
 }
 
 // checkFileRoom is like checkRoom, but for an RDB file, whose size is a lower
@@ -63,7 +107,7 @@ func (c *copying) checkFileRoom(from Source) error {
 		return err
 	}
 	one := slot.Even(slot.DefaultCount, make([]slot.Node, 1))
-	return c.warnIfDry(c.tooLarge(one, []nodes.Info{{"used_memory_dataset": strconv.FormatInt(info.Size(), 10)}}, []float64{1}))
+	return c.warnIfDry(c.tooLarge(one, []float64{float64(info.Size())}))
 }
 
 // warnIfDry returns err. In a dry run, it turns err into a warning.
@@ -76,17 +120,16 @@ func (c *copying) warnIfDry(err error) error {
 }
 
 // tooLarge returns an error that names a target node with too little memory, or
-// nil if there is none. For source node i, share[i] is the fraction of its keys
-// that must be copied.
-func (c *copying) tooLarge(t *slot.Topology, from []nodes.Info, share []float64) error {
+// nil if there is none. sizes holds the bytes that must be copied from each node
+// of the source.
+func (c *copying) tooLarge(t *slot.Topology, sizes []float64) error {
 	to := c.to.now.Load()
 	needs := make([]float64, len(to.Nodes))
-	for i := range min(len(from), len(share)) {
-		bytes := float64(from[i].Int("used_memory_dataset"))
+	for i, bytes := range sizes {
 		if bytes <= 0 || t.Slots(i) == 0 {
 			continue
 		}
-		bytes *= share[i] / float64(t.Slots(i))
+		bytes /= float64(t.Slots(i))
 		for s := range slot.Slot(slot.DefaultCount) {
 			if owner := to.Owner(s); t.Owner(s) == i && owner != slot.NoOwner && (c.Slots == nil || c.Slots[s]) {
 				needs[owner] += bytes
@@ -110,17 +153,12 @@ func (c *copying) tooLarge(t *slot.Topology, from []nodes.Info, share []float64)
 func (c *copying) newShare(ctx context.Context, source running, node int) (float64, error) {
 	target := newRedirectingClient(ctx, c.to)
 	defer target.close()
-	asked, fresh := 0, 0
-	for range sampledKeys {
-		reply, err := source.nodes.Do(ctx, node, "RANDOMKEY")
-		if err != nil {
-			return 0, err
-		}
-		name, ok := reply.(string)
-		if !ok {
-			break // the node has no keys
-		}
-		asked++
+	names, err := sampleNames(ctx, source.nodes, node)
+	if err != nil {
+		return 0, err
+	}
+	fresh := 0
+	for _, name := range names {
 		if c.Match != "" && !resp.MatchPattern([]byte(c.Match), []byte(name)) {
 			continue
 		}
@@ -141,7 +179,35 @@ func (c *copying) newShare(ctx context.Context, source running, node int) (float
 			fresh++
 		}
 	}
-	return float64(fresh) / float64(max(1, asked)), nil
+	return float64(fresh) / float64(max(1, len(names))), nil
+}
+
+// sampleNames returns the names of some keys of a node. Without RANDOMKEY, it takes
+// the first ones of SCAN, which come in the order of their hashes.
+func sampleNames(ctx context.Context, n *nodes.Nodes, node int) (names []string, err error) {
+	for range sampledKeys {
+		reply, err := n.Do(ctx, node, "RANDOMKEY")
+		if nodes.IsAnswer(err) {
+			return scanNames(ctx, n, node)
+		}
+		name, ok := reply.(string)
+		if !ok { // the node has no keys, or does not answer
+			return names, err
+		}
+		names = append(names, name)
+	}
+	return names, nil
+}
+
+func scanNames(ctx context.Context, n *nodes.Nodes, node int) (names []string, err error) {
+	reply, err := n.Do(ctx, node, "SCAN", 0, "COUNT", sampledKeys)
+	if page, _ := reply.([]any); len(page) == 2 {
+		found, _ := page[1].([]any)
+		for _, name := range found {
+			names = append(names, fmt.Sprint(name))
+		}
+	}
+	return names, err
 }
 
 // errFull is the cancellation cause when the target runs out of memory.
@@ -157,7 +223,7 @@ func (c *copying) guardRoom(ctx context.Context) (_ context.Context, end func())
 		last.UsedBytes = max(last.UsedBytes, now.UsedBytes-int64(growthShare*float64(now.LimitBytes)))
 		return tend.Crowding(before, last, now)
 	}
-	if c.foreignKeys() == 0 {
+	if !c.mayHaveForeignKeys(ctx) {
 		crowding = func(before, _, now targets.NodeStats) string { return tend.Evicted(before, now) }
 	}
 	stop := tend.WatchRoom(ctx, c.before, c.to.all.Stats, crowding, func(full error) {
@@ -169,12 +235,16 @@ func (c *copying) guardRoom(ctx context.Context) (_ context.Context, end func())
 	}
 }
 
-// foreignKeys estimates how many keys the target has that the copy has not
-// written.
-func (c *copying) foreignKeys() (keys int64) {
-	for _, node := range c.before {
-		keys += max(0, node.Keys)
-	}
+// mayHaveForeignKeys reports whether the target has more keys than the copy has
+// written, or does not say.
+func (c *copying) mayHaveForeignKeys(ctx context.Context) bool {
 	_, ours := c.owned.counts()
-	return max(0, keys-int64(ours))
+	left := int64(ours)
+	for i := range c.to.now.Load().Serving() {
+		keys, err := c.to.all.Keyspace(ctx, i).Total().Get()
+		if left -= keys; err != nil || left < 0 {
+			return true
+		}
+	}
+	return false
 }

@@ -13,11 +13,6 @@ import (
 func TestRoom(t *testing.T) {
 	source := start(t)
 	source.setKeys("key:", 1000, strings.Repeat("x", 10_000))
-	// For a moment, Redis still subtracts the large command's buffer from the size of its data.
-	until(t, "the source counts its keys", func() bool {
-		bytes, err := strconv.Atoi(source.infoField("used_memory_dataset"))
-		return err == nil && bytes >= 1000*10_000
-	})
 	target := start(t, "--maxmemory", "8mb")
 	target.Text("SET", "theirs", "v")
 	o := Options{Log: filepath.Join(t.TempDir(), "log")}

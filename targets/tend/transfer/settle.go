@@ -4,172 +4,250 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
-	"slotbench/internal/redis/slot"
+	"slotbench/internal/base/known"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/targets/nodes"
 )
 
-// The limits for the end of a copy. The target may lose keys that it has
-// acknowledged. After a failover, the new primary lacks what it had not
-// received yet. A restarted server lacks what it had not saved.
-//
-// A copy therefore ends only when the replicas have everything. If a node has
-// failed in the meantime, the keys of its slots are copied again.
+// The limits for the end of a copy.
 const (
-	replicaLimit = time.Minute // how long a lagging replica may go without progress
-	replicaPause = 50 * time.Millisecond
-	settleTries  = 5
+	settleTries = 5                     // how often lost keys are copied again
+	firstLook   = time.Millisecond      // the pause between two looks at the servers doubles from this
+	lastLook    = 50 * time.Millisecond // to this
+	quietWait   = 2 * time.Second       // a longer wait is reported
+	// quickAudit is the longest time for which it is worth asking the target for
+	// every key while clients wait.
+	quickAudit = 20 * time.Millisecond
 )
 
-// history identifies the origin of a primary's data. Two equal histories mean
-// that no data was lost in between.
-type history struct {
-	run    string // id of its process
-	id     string // id of its replication history
-	before string // id of the history of the primary that it replaced; "" if there is none
+// An ending is a way in which a copy ends.
+type ending struct {
+	// source returns the facts about a source whose clients are to switch. It is
+	// nil otherwise.
+	source func(context.Context) (*sourceFacts, error)
+	// paused is set while the source holds its writes. Nothing slow is begun then.
+	paused bool
+	// hurried is set if somebody waits for the result. A target that others write
+	// to, and whose keys took long to check, is then checked by a sample.
+	hurried bool
+	// patience is how long servers may be unreachable, as during a failover.
+	patience time.Duration
 }
 
-func historyOf(info nodes.Info) history {
-	return history{info["run_id"], info["master_replid"], strings.Trim(info["master_replid2"], "0")}
+// errNotNow is the error for a pause of the source that cannot end in a switch.
+type errNotNow struct{ finding }
+
+func (e errNotNow) Error() string { return e.text }
+
+// inquiry is one attempt to establish that a copy is done.
+type inquiry struct {
+	ending
+	c       *copying
+	written map[string]int64 // replication offset of each node of the target after the last write
+	audited bool             // the target has been asked for every key
+	mends   int
+
+	waitsFor finding // the last finding that it has waited for
+	since    time.Time
+	told     bool
 }
 
-// continues reports whether a primary still has all the writes it had
-// acknowledged when the earlier history was read. If there is no earlier
-// history (known is false), it reports whether this primary has never replaced
-// another one.
-func (h history) continues(earlier history, known bool) bool {
-	if !known {
-		return h.before == ""
-	}
-	// A primary also begins a new history when it gets its first replica,
-	// but then it has replaced no other primary.
-	return h.run == earlier.run && (h.id == earlier.id || h.before == "")
-}
-
-// readHistories reads the histories of the target's primaries.
-func (c *copying) readHistories(ctx context.Context) (map[string]history, error) {
-	all := map[string]history{}
-	for i, node := range c.to.now.Load().Serving() {
-		info, err := c.to.all.Info(ctx, i)
-		if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
+// establish is the only way to the end of a successful copy. It reads the
+// servers, lets judgeDone decide, and applies the remedies:
+//
+//	read facts ─► judgeDone ─► no findings: done
+//	    ▲             ├──────► no remedy: Incomplete
+//	    └─────────────┘ wait, copy again, ask for each key, or compare values
+func (c *copying) establish(ctx context.Context, from Source, e ending) error {
+	q := &inquiry{ending: e, c: c, written: map[string]int64{}}
+	q.audited = e.hurried && c.census.shared && c.census.auditTook > quickAudit
+	for answered := time.Now(); ; {
+		f, err := q.readFacts(ctx)
+		if err == nil {
+			found := judgeDone(f)
+			if len(found) == 0 {
+				return nil
+			}
+			err = q.act(ctx, from, found)
 		}
+		switch {
+		case err == nil:
+			answered = time.Now()
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case !isTemporary(err) || time.Since(answered) >= e.patience:
+			return err
+		default:
+			_ = nodes.Pause(ctx, retryPause)
+		}
+	}
+}
+
+// act applies the first remedy. It returns an error if there is none.
+func (q *inquiry) act(ctx context.Context, from Source, found findings) (err error) {
+	next, ok := found.next()
+	if !ok {
+		return found.failure(noRemedy)
+	}
+	if q.paused && !slices.Contains([]remedy{awaitReplicas, awaitStream, askByName}, next.remedy) {
+		if next.remedy == copyAgain {
+			next.text = "keys must be copied again"
+		}
+		return errNotNow{next}
+	}
+	switch next.remedy {
+	case copyAgain:
+		if q.mends == settleTries {
+			return found.failure(copyAgain)
+		}
+		q.audited = false
+		clear(q.written)
+		if err = q.c.mend(ctx, from); err == nil {
+			q.mends++
+		}
+	case askByName:
+		err = q.c.audit(ctx)
+		q.audited = err == nil
+	case compareValues:
+		q.audited = false
+		err = q.c.verifyAll(ctx, from)
+	default:
+		if !q.wait(ctx, next) {
+			return found.failure(next.remedy)
+		}
+		return nil
+	}
+	q.waitsFor = finding{}
+	return err
+}
+
+// wait waits a moment for a finding to pass. It reports false if the finding has
+// lasted too long.
+func (q *inquiry) wait(ctx context.Context, f finding) bool {
+	if f.remedy != q.waitsFor.remedy || f.patience != q.waitsFor.patience || f.left < q.waitsFor.left {
+		if f.remedy == awaitReplicas && q.waitsFor.remedy != awaitReplicas {
+			q.c.hurryReplicas(ctx)
+		}
+		q.since = time.Now()
+	}
+	q.waitsFor = f
+	waited := time.Since(q.since)
+	if waited > quietWait && !q.told {
+		q.told = true
+		problem, _, _ := strings.Cut(f.text, ". ")
+		q.c.tell(fmt.Sprintf("waiting up to %v: %s", f.patience, problem))
+	}
+	if waited > f.patience {
+		return false
+	}
+	_ = nodes.Pause(ctx, min(max(firstLook, waited), lastLook))
+	return true
+}
+
+// hurryReplicas makes the target's primaries ask their replicas for their
+// offsets, which replicas otherwise report once a second. A WAIT for more
+// replicas than there are does that. Its reply does not matter.
+func (c *copying) hurryReplicas(ctx context.Context) {
+	for _, p := range c.target.primaries {
+		if replicas, _ := p.replicas.Get(); len(replicas) > 0 {
+			c.hurrying.Go(func() { _, _ = c.to.all.Do(ctx, p.index, "WAIT", len(replicas)+1, 1) })
+		}
+	}
+}
+
+// readFacts asks the servers. It asks the source last, so that its pause has
+// lasted through everything else.
+func (q *inquiry) readFacts(ctx context.Context) (f *facts, err error) {
+	c := q.c
+	f = &facts{unread: c.unreadSlots(), lost: c.lost, back: c.back}
+	f.refused = lists.SumOf(c.refusals(), func(r Refusal) int64 { return r.Keys })
+	if !c.DryRun {
+		if f.target, err = q.readTarget(ctx); err != nil {
+			return nil, err
+		}
+		if err := c.observeSource(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if q.source != nil {
+		if f.source, err = q.source(ctx); err != nil {
+			return nil, err
+		}
+	}
+	f.stale = c.stale
+	f.interrupted = context.Cause(ctx)
+	return f, nil
+}
+
+var errCounts = errors.New("its number of keys is not what the copy expects")
+
+// readTarget asks the target for its nodes, replicas and keys.
+func (q *inquiry) readTarget(ctx context.Context) (*targetFacts, error) {
+	c := q.c
+	unsure, err := c.observeTarget(ctx)
+	if err != nil {
+		return nil, err
+	}
+	t := &targetFacts{verified: c.verified, mustVerify: c.Verify || !unsure.isEmpty()}
+	t.assumeReplicated = slices.Contains(c.Assume, AssumeReplicated)
+	for _, p := range c.target.primaries {
+		written, marked := q.written[p.Node]
+		if !marked || written > p.Offset {
+			written = p.Offset
+			q.written[p.Node] = written
+		}
+		n := targetNode{addr: p.Node, isPrimary: p.isPrimary, evicted: c.target.evictions(&p), written: written, replicas: p.replicas}
+		t.nodes = append(t.nodes, n)
+	}
+	if t.absent, err = c.absentReplicas(ctx); err != nil {
+		return nil, err
+	}
+	switch {
+	case c.census.agrees(c.countKeys(ctx)):
+		t.present = known.Is(true)
+	case q.audited: // others change the target
+		present, err := c.spotCheck(ctx)
 		if err != nil {
 			return nil, err
 		}
-		all[node.Addr()] = historyOf(info)
+		t.present = known.Is(present)
+	default:
+		t.present = known.Not[bool](errCounts)
 	}
-	return all, nil
+	return t, nil
 }
 
-// findFailed compares the current histories with c.histories, and returns the
-// slots and addresses of nodes that may have lost data in between.
-func (c *copying) findFailed(now map[string]history) (slots *[slot.DefaultCount]bool, addrs []string) {
-	topology := c.to.now.Load()
-	for i, node := range topology.Nodes {
-		h, serves := now[node.Addr()]
-		earlier, known := c.histories[node.Addr()]
-		if !serves || h.continues(earlier, known) {
-			continue
+// absentReplicas returns how many replicas of the target are not connected,
+// although they were during the copy, or the cluster takes them to be well.
+func (c *copying) absentReplicas(ctx context.Context) (int, error) {
+	expected := c.target.most
+	if c.to.access.Cluster {
+		view, err := c.to.all.FirstView(ctx)
+		if err != nil {
+			return 0, fmt.Errorf("target: %w", err)
 		}
-		if slots == nil {
-			slots = new([slot.DefaultCount]bool)
-		}
-		addrs = append(addrs, node.Addr())
-		for s := range slot.In(topology.Owned(i)) {
-			slots[s] = c.Slots == nil || c.Slots[s]
-		}
-	}
-	return slots, addrs
-}
-
-// settle waits until the failure of a single node can no longer make the target
-// lose copied keys.
-func (c *copying) settle(ctx context.Context, from Source) error {
-	if c.DryRun {
-		return nil
-	}
-	for left, deadline := settleTries, time.Now().Add(redirectLimit); left > 0; {
-		again := false
-		err := c.awaitReplicas(ctx)
-		if err == nil {
-			again, err = c.copyFailedAgain(ctx, from)
-		}
-		switch {
-		case ctx.Err() != nil:
-			return context.Cause(ctx)
-		case err != nil && isTemporary(err) && time.Now().Before(deadline): // a failover may be in progress
-			_ = nodes.Pause(ctx, retryPause)
-		case err != nil || !again:
-			return err
-		default:
-			left, deadline = left-1, time.Now().Add(redirectLimit)
-		}
-	}
-	return errors.New("nodes of the target keep failing while keys are written: see their logs, then start the copy again")
-}
-
-// copyFailedAgain recopies the slots of nodes that may have lost data, and
-// reports whether there were any such nodes.
-func (c *copying) copyFailedAgain(ctx context.Context, from Source) (copiedAgain bool, err error) {
-	if err := c.to.refresh(ctx); err != nil {
-		return false, err
-	}
-	now, err := c.readHistories(ctx)
-	if err != nil {
-		return false, err
-	}
-	slots, addrs := c.findFailed(now)
-	if slots == nil {
-		c.histories = now
-		return false, nil
-	}
-	c.tell(fmt.Sprintf("%s took over or was restarted, and may have lost keys: the keys in its slots are copied again", strings.Join(addrs, ", ")))
-	count, picked := c.count, c.Slots
-	c.count, c.Slots = new(Progress), slots
-	defer func() {
-		count.Rewritten.Add(c.count.Keys.Load() + c.count.Again.Load())
-		c.count, c.Slots = count, picked
-	}()
-	if err := c.pass(ctx, from, c.write); err != nil {
-		return true, err
-	}
-	c.histories = now
-	return true, nil
-}
-
-// awaitReplicas waits until the connected replicas of the target have all
-// writes that their primaries had acknowledged at the time of the call.
-func (c *copying) awaitReplicas(ctx context.Context) error {
-	for i, node := range c.to.now.Load().Serving() {
-		want, best, since := int64(-1), int64(-1), time.Now()
-		for {
-			info, err := c.to.all.Info(ctx, i)
-			if err != nil {
-				return err
-			}
-			offset := info.Int("master_repl_offset")
-			has := offset - info.Behind()
-			if want < 0 {
-				want = offset
-			}
-			if has >= want || info["role"] != "master" { // if the role has changed, copyFailedAgain will find that
-				break
-			}
-			if has > best {
-				best, since = has, time.Now()
-			}
-			if time.Since(since) > replicaLimit {
-				return fmt.Errorf("node %s has everything, but one of its replicas lacks the last %s and makes no progress: if it took over now, keys would be lost. See its log, then start the copy again",
-					node.Addr(), human.Bytes(want-has))
-			}
-			if err := nodes.Pause(ctx, replicaPause); err != nil {
-				return err
+		listed := slices.DeleteFunc(view.Replicas, func(r nodes.Replica) bool {
+			return !slices.ContainsFunc(c.target.primaries, func(p primary) bool {
+				_, unknown := p.replicas.Get()
+				return p.ID == r.Of && unknown == nil
+			})
+		})
+		expected = max(expected, len(listed))
+		down := 0
+		for _, s := range view.Statuses {
+			if slices.Contains(s.Flags, "fail") && !slices.Contains(s.Flags, "master") {
+				down++
 			}
 		}
+		if down > 0 {
+			c.warn(fmt.Sprintf("the target's cluster has marked %s as failed: a replica gets the keys only when it is back",
+				human.Counted(down, "replica")))
+		}
 	}
-	return nil
+	return max(0, expected-len(c.target.connected())), nil
 }

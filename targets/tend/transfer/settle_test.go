@@ -45,24 +45,3 @@ func TestTargetLosesKeys(t *testing.T) {
 		t.Errorf("the target has %d of %d keys; %d were written again", n, keys, s.Rewritten)
 	}
 }
-
-func TestHistory(t *testing.T) {
-	first := history{run: "r1", id: "a"}
-	for _, c := range []struct {
-		what  string
-		now   history
-		known bool
-		want  bool
-	}{
-		{"nothing has happened", first, true, true},
-		{"it got its first replica", history{"r1", "b", ""}, true, true},
-		{"it was restarted", history{"r2", "b", ""}, true, false},
-		{"it was a replica meanwhile", history{"r1", "c", "b"}, true, false},
-		{"slots have moved to a new node", history{"r9", "z", ""}, false, true},
-		{"a replica took over", history{"r3", "b", "a"}, false, false},
-	} {
-		if got := c.now.continues(first, c.known); got != c.want {
-			t.Errorf("%s: continues = %v, want %v", c.what, got, c.want)
-		}
-	}
-}

@@ -43,52 +43,70 @@ func (w *writer) refusedCreate(i *item, text string) {
 // current owner of its slot.
 func (w *writer) single(i *item) error {
 	for {
-		there, err := w.redirecting.ask(i.key, wordExists, i.key)
+		reply, err := w.redirecting.ask(i.key, wordExists, i.key)
 		if err != nil {
 			return err
 		}
-		if there.IsError() {
-			return fmt.Errorf("the target answers EXISTS with %q", there.Text)
+		if reply.IsError() {
+			return fmt.Errorf("the target answers EXISTS with %q", reply.Text)
 		}
-		act, err := w.c.judge(i, string(there.Text) != "0")
+		there := string(reply.Text) != "0"
+		act, err := w.c.judge(i, there)
+		if act == doubted {
+			act = w.c.rewrite(i)
+		}
 		if act == keep && !w.c.DryRun { // correct the log, which may list the key as written by the copy
 			err = errors.Join(err, w.c.journal.record(EventKept, "", LogKey{Name: i.key}))
 		}
 		if err != nil || !act.writes() || w.c.DryRun {
 			return err
 		}
-		if act == replaceForeign && w.c.snapshot != nil {
-			if err := w.keepKeys([][]byte{i.key}, w.redirecting.ask); err != nil {
-				return err
-			}
-		}
-		number := int64(0)
-		if act != remove {
-			if number, err = w.c.journal.begin("", []LogKey{i.logKey(act)}); err != nil {
-				return err
-			}
-		}
-		refusal, err := w.set(i, act)
-		if err != nil {
-			return err
-		}
-		if refusal == "" {
-			return w.c.journal.written(number)
-		}
-		again, err := w.refusal(i, refusal)
-		if err == nil && !again && (act == replace || act == replaceAgain) { // delete the old value, which is outdated
-			_, err = w.redirecting.ask(i.key, wordDelete, i.key)
-		}
-		if err != nil || !again {
+		if again, err := w.attempt(i, act, there); err != nil || !again {
 			return err
 		}
 	}
 }
 
-// set writes or deletes one key. If the target refuses, set returns its error
+// attempt writes one key once, and reports whether to try again. there reports
+// whether the target had the key.
+func (w *writer) attempt(i *item, act action, there bool) (again bool, err error) {
+	logged := false
+	defer func() {
+		if _, ours := w.c.owned.find(i.key); err != nil && ours {
+			w.c.abandon(i, act, logged)
+		}
+	}()
+	if act == replaceForeign && w.c.snapshot != nil {
+		if err := w.keepKeys([][]byte{i.key}, w.redirecting.ask); err != nil {
+			return false, err
+		}
+	}
+	number, err := w.c.journal.begin("", []LogKey{i.logKey(act)})
+	if err != nil {
+		return false, err
+	}
+	logged = true
+	refusal, err := w.set(i, act)
+	if err != nil {
+		return false, err
+	}
+	if refusal == "" {
+		if !there {
+			w.c.census.added.Add(1)
+		}
+		return false, w.c.journal.written(number)
+	}
+	again, err = w.refusal(i, refusal)
+	if err == nil && !again && (act == replace || act == replaceAgain) { // delete the old value, which is outdated
+		_, err = w.redirecting.ask(i.key, wordDelete, i.key)
+	}
+	return again, err
+}
+
+// set writes one key. If the target refuses, set returns its error
 // reply as the refusal.
 func (w *writer) set(i *item, act action) (refusal string, err error) {
-	inPieces := act != remove && needsPieces(i)
+	inPieces := needsPieces(i)
 	if !inPieces {
 		refusal, err = w.whole(i, act)
 		tooLong := strings.Contains(refusal, answerTooLong) || refusal == answerCloses

@@ -80,14 +80,15 @@ func (s *sink) route(key, payload []byte, expireMillis int64) error {
 	return nil
 }
 
-// deleteKey adds a key that the source no longer has, so that it is deleted on
-// the target.
+// deleteKey records a key that the source no longer has. While the copy follows
+// its source, the follower then deletes it on the target.
 func (s *sink) deleteKey(key []byte) error {
 	if s.c.changed == nil {
 		s.c.count.Expired.Add(1)
-		return nil
+	} else {
+		s.c.changed.addGone(key)
 	}
-	return s.route(key, nil, 0)
+	return nil
 }
 
 // flush passes the batch for a node to the goroutines that write to the node.
@@ -123,8 +124,8 @@ const (
 // item is a key to write, with the value that was read from the source. Its
 // slices point into the data of its batch.
 type item struct {
-	key, payload []byte // if payload is nil, the source no longer has the key
-	expireMillis int64  // Unix time in milliseconds; 0: never
+	key, payload []byte
+	expireMillis int64 // Unix time in milliseconds; 0: never
 }
 
 // sum returns a checksum of the value and the expiry. It is never 0.

@@ -25,7 +25,7 @@ func openSnapshot(folder string, target []string, log string) (*journal, error) 
 		return nil, fmt.Errorf("snapshot: %w", err)
 	}
 	names := []string{snapshotFile} // all saved values are from the target, so the source's names do not matter
-	j, err := openJournal(filepath.Join(folder, snapshotFile), names, target, newOwned(), false)
+	j, err := openJournal(filepath.Join(folder, snapshotFile), names, target, &resumeState{owned: newOwned()}, false)
 	if err != nil || log == "" {
 		return j, err
 	}
@@ -81,15 +81,18 @@ func (w *writer) keepKeys(names [][]byte, ask func(key []byte, words ...[]byte) 
 		if err != nil {
 			return err
 		}
-		switch {
-		case dump.IsError():
+		if dump.IsError() {
 			failed = serverError(k.Dump)
-		case expiry.IsError():
-			failed = serverError(expiry.Text)
-		case isKey:
-			if k.ExpireMillis, err = expiryOf(expiry); err != nil {
-				return err
+		}
+		if !isKey {
+			continue
+		}
+		if k.ExpireMillis, err = (expiryQuestion{}).parse(expiry, 0).Get(); err != nil {
+			if k.ExpireMillis, err = w.redirecting.expiry(name, w.c.targetClock(name)); err != nil {
+				return fmt.Errorf("snapshot: %w", err)
 			}
+		}
+		if k.ExpireMillis != goneMillis {
 			kept = append(kept, k)
 		}
 	}
@@ -166,8 +169,8 @@ func (s snapshot) disown() error {
 
 func (s snapshot) Names() []string { return []string{snapshotFile} }
 
-func (s snapshot) holds(context.Context) (func([]byte) (bool, error), func(), error) {
-	return func([]byte) (bool, error) { return true, nil }, func() {}, nil
+func (s snapshot) holds(context.Context) (func([][]byte) ([]int64, error), func(), error) {
+	return func(names [][]byte) ([]int64, error) { return slices.Repeat([]int64{1}, len(names)), nil }, func() {}, nil
 }
 
 // read emits each key with the value it had before any copy replaced it. It

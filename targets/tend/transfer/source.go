@@ -41,29 +41,23 @@ type loaded struct {
 
 func (l loaded) Names() []string { return []string{l.file} }
 
-func (r running) holds(ctx context.Context) (func([]byte) (bool, error), func(), error) {
-	from, err := newRoute(ctx, r.nodes)
+func (r running) holds(ctx context.Context) (func([][]byte) ([]int64, error), func(), error) {
+	from, err := newRoute(ctx, r.nodes, "source")
 	if err != nil {
 		return nil, nil, err
 	}
-	client := newRedirectingClient(ctx, from)
-	return func(name []byte) (bool, error) {
-		reply, err := client.ask(name, wordExists, name)
-		if err == nil && reply.IsError() {
-			err = serverError(reply.Text)
-		}
-		return string(reply.Text) != "0", err
-	}, client.close, nil
+	return func(names [][]byte) ([]int64, error) { return from.askEach(ctx, wordExists, names) }, from.close, nil
 }
 
 // read scans all nodes in parallel. It then rereads the slots that moved in the
 // meantime, because their keys may have gone from an unscanned node to one that
 // was already scanned.
 func (r running) read(ctx context.Context, c *copying) error {
-	from, err := newRoute(ctx, r.nodes)
+	from, err := newRoute(ctx, r.nodes, "source")
 	if err != nil {
 		return err
 	}
+	defer from.close()
 	if err := r.expect(ctx, from, c.count); err != nil {
 		return err
 	}
@@ -71,8 +65,9 @@ func (r running) read(ctx context.Context, c *copying) error {
 	if err != nil {
 		return err
 	}
+	from.unowned = setOf(before.owners.Owned(slot.NoOwner)...)
 	readers, reading := errgroup.WithContext(ctx)
-	for _, node := range from.now.Load().Serving() {
+	for _, node := range before.owners.Serving() {
 		readers.Go(func() error { return r.readNode(reading, c, from, node.Addr(), (*link).scan) })
 	}
 	if err := readers.Wait(); err != nil {
@@ -88,6 +83,9 @@ func (r running) read(ctx context.Context, c *copying) error {
 func (r running) expect(ctx context.Context, from *route, count *Progress) error {
 	for i := range from.now.Load().Serving() {
 		size, err := r.nodes.Do(ctx, i, "DBSIZE")
+		if nodes.IsAnswer(err) { // the numbers are only shown
+			continue
+		}
 		if err != nil {
 			return err
 		}
@@ -190,7 +188,7 @@ func (r running) readSlotState(ctx context.Context, from *route) (p slotState, e
 	if err := from.refresh(ctx); err != nil {
 		return p, err
 	}
-	p.owners = from.now.Load()
+	p.owners = from.now.Load().Clone()
 	for i, node := range p.owners.Nodes {
 		if node.Away {
 			continue
@@ -202,8 +200,38 @@ func (r running) readSlotState(ctx context.Context, from *route) (p slotState, e
 		for s := range view.Open {
 			p.open[s] = true
 		}
+		believeOwner(p.owners, i, view)
 	}
 	return p, nil
+}
+
+// believeOwner corrects a topology, which is one node's opinion, by the view of
+// node i. That node knows best whether it serves a slot.
+func believeOwner(t *slot.Topology, i int, view nodes.View) {
+	var owned, own SlotSet
+	for _, p := range view.Primaries {
+		owned = owned.with(setOf(p.Owned...))
+		if p.ID == view.Myself {
+			own = setOf(p.Owned...)
+		}
+	}
+	for s := range slot.Slot(slot.DefaultCount) {
+		switch owner := t.Owner(s); {
+		case owner == i && !owned.has(s):
+			t.SetOwner(s, slot.NoOwner)
+		case owner == slot.NoOwner && own.has(s):
+			t.SetOwner(s, i)
+		}
+	}
+}
+
+// checkServed returns an error if a slot is not served by any node.
+func (r running) checkServed(ctx context.Context, from *route) error {
+	state, err := r.readSlotState(ctx, from)
+	if err != nil {
+		return err
+	}
+	return checkServed(ctx, r.nodes, state.owners, nil)
 }
 
 // movedSlots compares two states of the cluster, and returns the slots whose
@@ -239,6 +267,7 @@ func (r running) readMoved(ctx context.Context, c *copying, from *route, before 
 		if len(moved) == 0 {
 			return c.noteUnread(ctx, r.nodes, after.owners, from.replicas)
 		}
+		from.unowned = setOf(after.owners.Owned(slot.NoOwner)...)
 		for _, owned := range []bool{true, false} {
 			for i, node := range after.owners.Nodes {
 				var here []slot.Slot
@@ -282,7 +311,7 @@ func (l *link) listSlots(slots []slot.Slot, each func([][]byte) error) error {
 	for _, s := range slots {
 		number := strconv.Itoa(int(s))
 		count, err := l.ask("CLUSTER", "COUNTKEYSINSLOT", number)
-		if err != nil && containsAny(err.Error(), "wrong number of arguments", "unknown", "Unknown") {
+		if err != nil && containsAny(err.Error(), "wrong number of arguments", "unknown", "Unknown", "NOPERM") {
 			return l.scanSlots(slots, each) // Dragonfly cannot list the keys of a slot
 		}
 		if err != nil {

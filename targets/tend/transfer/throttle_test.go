@@ -14,7 +14,7 @@ func TestOtherClientsAreCounted(t *testing.T) {
 	t.Parallel()
 	source := start(t)
 	source.fill(4)
-	from, err := newRoute(t.Context(), source.nodes())
+	from, err := newRoute(t.Context(), source.nodes(), "source")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,65 +3,235 @@ package transfer
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
-// tidy deletes the keys that earlier runs of the copy have written, but that
-// the source no longer has. An interrupted copy then ends with the same result
-// as one without an interruption. Keys that the filters exclude stay.
-//
-// If the source has lost most of its keys, tidy deletes nothing. The source may
-// have been started without its data, or emptied after the copy.
-func (c *copying) tidy(ctx context.Context, from Source) error {
-	if c.journal == nil || c.DryRun || c.Kinds != nil || len(c.owned.earlier) == 0 {
-		return nil
+// perSlot holds a number of keys for each slot.
+type perSlot [slot.DefaultCount]int
+
+func (n *perSlot) sum(slots SlotSet) (keys int) {
+	for s := range slot.Slot(slot.DefaultCount) {
+		if slots.has(s) {
+			keys += n[s]
+		}
 	}
-	has, done, err := from.holds(ctx)
-	if err != nil {
-		return err
-	}
-	defer done()
-	to := newRedirectingClient(ctx, c.to)
-	defer to.close()
-	lost, isEmptied := 0, emptied(len(c.owned.sums), len(c.owned.earlier))
-	err = c.journal.earlier(func(name []byte) error {
-		if !c.owned.isLeft(name) || !c.picks(name) || c.unreadable(name) {
-			return nil
-		}
-		if there, err := has(name); err != nil || there {
-			return err
-		}
-		if isEmptied {
-			reply, err := to.ask(name, wordExists, name)
-			if string(reply.Text) == "1" {
-				lost++
-			}
-			c.owned.forget(name)
-			return err
-		}
-		reply, err := to.ask(name, wordDelete, name)
-		if err == nil && reply.IsError() {
-			err = fmt.Errorf("delete %.200q, which the source no longer has: %w", name, serverError(reply.Text))
-		}
-		if err != nil {
-			return err
-		}
-		c.owned.forget(name)
-		if string(reply.Text) != "0" { // 0 means that the key has also expired on the target
-			c.count.Deleted.Add(1)
-		}
-		return c.journal.record(EventDeleted, "", LogKey{Name: name})
-	})
-	if err == nil && lost > 0 {
-		err = fmt.Errorf("the source has lost most of the keys that were copied before (%d): they stay on the target. "+
-			"If they were deleted on purpose, delete them there yourself", lost)
-	}
-	return err
+	return keys
 }
 
-// fewKeys is the number of keys that may be missing without suggesting data loss,
-// provided that the source still has some keys.
-const fewKeys = 1000
+// The numbers of keys that may be missing without suggesting a loss of data.
+const (
+	fewKeys      = 1000 // if the source, or its node, still has some
+	fewShardKeys = 10   // if one node of a cluster has none left
+)
 
 // emptied reports whether a source has probably lost its data, given how many
 // keys it holds (has) and how many copied keys it no longer holds (gone).
 func emptied(has, gone int) bool { return has == 0 || gone > max(fewKeys, has) }
+
+// emptiedShards returns the slots in which so many keys are gone that the source
+// has probably lost them.
+func emptiedShards(source *Lineage, has, gone *perSlot) (slots SlotSet) {
+	if emptied(has.sum(allSlots), gone.sum(allSlots)) {
+		return allSlots
+	}
+	for _, o := range source.Origins {
+		if missing := gone.sum(o.Slots); missing >= fewShardKeys && emptied(has.sum(o.Slots), missing) {
+			slots = slots.with(o.Slots)
+		}
+	}
+	if gone.sum(source.Vacated) > has.sum(source.Vacated) {
+		slots = slots.with(source.Vacated)
+	}
+	return slots
+}
+
+// tidy deletes the keys that the copy has written earlier, but that the source no
+// longer has. An interrupted copy then ends with the same result as one without
+// an interruption. Keys that the filters exclude stay.
+//
+// The target may have the last copy of a key that the source has lost. So tidy
+// deletes nothing in slots whose source was restarted or has lost most of its
+// keys, unless the copy has seen the command that emptied it (flushed). It counts
+// these keys in c.lost.
+func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
+	if _, left := c.owned.counts(); left == 0 || c.Kinds != nil && !c.Follow {
+		return nil
+	}
+	gone, goneBySlot, err := c.findGone(ctx, from)
+	if err != nil || len(gone) == 0 {
+		return err
+	}
+	if err := c.observeSource(ctx); err != nil { // its answers count only if it has not been restarted before them
+		return err
+	}
+	suspect := c.source.Doubted
+	if !flushed && c.Kinds == nil {
+		suspect = suspect.with(emptiedShards(&c.source.Lineage, c.owned.bySlot(), goneBySlot))
+	}
+	if slices.Contains(c.Assume, AssumeDeleted) {
+		suspect = SlotSet{}
+	}
+	return c.journal.inGroups(func(name []byte) bool {
+		at := c.owned.hash(name)
+		if !gone[at] {
+			return false
+		}
+		delete(gone, at)
+		if s := slot.Of(name); suspect.has(s) {
+			if !c.stale.has(s) { // otherwise the slot is read again first
+				c.lost.add(name)
+			}
+			return false
+		}
+		return c.Kinds == nil // the log does not know the type of a key
+	}, func(names [][]byte) error { return c.deleteKeys(ctx, names) })
+}
+
+// findGone returns the hashes of the copied keys that the target has and the
+// source lacks, and their number in each slot. It disowns keys that both lack.
+func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bool, bySlot *perSlot, err error) {
+	holds, done, err := from.holds(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer done()
+	gone = map[uint64]bool{}
+	bySlot = new(perSlot)
+	asked := map[uint64]bool{}
+	err = c.journal.inGroups(func(name []byte) bool {
+		at := c.owned.hash(name)
+		if asked[at] || !c.owned.isLeft(name) || !c.picks(name) || c.unreadable(name) {
+			return false
+		}
+		asked[at] = true
+		return true
+	}, func(names [][]byte) error {
+		there, err := holds(names)
+		if err != nil {
+			return err
+		}
+		_, names = split(names, there)
+		if there, err = c.to.askEach(ctx, wordExists, names); err != nil {
+			return err
+		}
+		present, absent := split(names, there)
+		for _, name := range present {
+			gone[c.owned.hash(name)] = true
+			bySlot[slot.Of(name)]++
+		}
+		return c.forgetKeys(absent)
+	})
+	return gone, bySlot, err
+}
+
+// split divides names by their replies to EXISTS.
+func split(names [][]byte, there []int64) (present, absent [][]byte) {
+	for n, name := range names {
+		if there[n] == 0 {
+			absent = append(absent, name)
+		} else {
+			present = append(present, name)
+		}
+	}
+	return present, absent
+}
+
+// deleteKeys deletes keys of the copy on the target.
+func (c *copying) deleteKeys(ctx context.Context, names [][]byte) error {
+	deleted, err := c.to.askEach(ctx, wordDelete, names)
+	if err != nil {
+		return fmt.Errorf("delete keys that the source no longer has: %w", err)
+	}
+	for _, keys := range deleted { // 0 if the key has just expired
+		c.count.Deleted.Add(keys)
+		c.census.added.Add(-keys)
+	}
+	return c.forgetKeys(names)
+}
+
+// forgetKeys records that keys of the copy no longer exist.
+func (c *copying) forgetKeys(names [][]byte) error {
+	var keys []LogKey
+	for _, name := range names {
+		c.owned.forget(name)
+		keys = append(keys, LogKey{Name: name})
+	}
+	return c.journal.record(EventDeleted, "", keys...)
+}
+
+// tidyRevived looks for keys that the copy had deleted, and that a target with
+// older data has again. It deletes those with a value that the copy wrote. The
+// others may be a client's: it counts them in c.back, and returns their slots.
+func (c *copying) tidyRevived(ctx context.Context) (slots SlotSet, err error) {
+	if c.target.Doubted.isEmpty() || !c.owned.hasDeleted() {
+		return slots, nil
+	}
+	sums := map[string][]uint64{}
+	err = c.journal.earlier(func(k LogKey) error {
+		if c.owned.wasDeleted(k.Name) && c.target.Doubted.has(slot.Of(k.Name)) && c.picks(k.Name) {
+			sums[string(k.Name)] = append(sums[string(k.Name)], k.Sum)
+		}
+		return nil
+	})
+	if err != nil {
+		return slots, err
+	}
+	target := newRedirectingClient(ctx, c.to)
+	defer target.close()
+	for group := range slices.Chunk(slices.Sorted(maps.Keys(sums)), namesAtOnce) {
+		names := bytesOf(group)
+		there, err := c.to.askEach(ctx, wordExists, names)
+		if err != nil {
+			return slots, err
+		}
+		var ours [][]byte
+		present, _ := split(names, there)
+		for _, name := range present {
+			sum, err := sumOnTarget(target, name)
+			switch {
+			case err != nil:
+				return slots, err
+			case sum != unknownSum && slices.Contains(sums[string(name)], sum):
+				ours = append(ours, name)
+			case c.OnConflict != Skip:
+				c.back.add(name)
+				slots.add(slot.Of(name))
+			}
+		}
+		if err := c.deleteKeys(ctx, ours); err != nil {
+			return slots, err
+		}
+	}
+	return slots, nil
+}
+
+// sumOnTarget returns the checksum that the log would have for a key of the
+// target, or unknownSum if the target does not show the key.
+func sumOnTarget(target *redirectingClient, name []byte) (uint64, error) {
+	reply, err := target.ask(name, wordDump, name)
+	if err != nil || reply.Kind != resp.Bulk {
+		return unknownSum, err
+	}
+	i := item{payload: slices.Clone(reply.Text)}
+	rdb.Widen(i.payload)
+	if reply, err = target.ask(name, wordExpiry, name); err != nil {
+		return unknownSum, err
+	}
+	if i.expireMillis, err = (expiryQuestion{}).parse(reply, 0).Get(); err != nil {
+		return unknownSum, nil
+	}
+	return i.sum(), nil
+}
+
+func bytesOf(names []string) [][]byte {
+	all := make([][]byte, len(names))
+	for n, name := range names {
+		all[n] = []byte(name)
+	}
+	return all
+}

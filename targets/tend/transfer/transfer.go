@@ -4,17 +4,23 @@
 // only the copied keys to its target. The options determine what happens to
 // keys that the target already has.
 //
-//	checksides.go refuses impossible copies    room.go     checks the target's memory
-//	source.go     keys of running servers      file.go     keys of RDB files
-//	link.go       connections to the nodes     sink.go     picks keys and routes them
-//	write.go      writes batches               single.go   retries keys that failed in a batch
-//	pieces.go     writes large values          settle.go   recopies what a failed node has lost
-//	journal.go    finds and writes the log     owned.go    the keys that the copy has written
-//	verify.go     compares source and target   tidy.go     deletes keys that the source has deleted
-//	follow.go     copies further changes       watcher.go  reads the changes of one source node
-//	changes.go    names of changed keys        switch.go   finds a moment for clients to switch
-//	clocks.go     adjusts for clock skew       lacks.go    what clients need besides the keys
-//	probe.go      the latency of both sides    snapshot.go saves replaced values, to restore them
+// A copy succeeds only through copying.establish, which reads the servers and
+// lets the pure function judgeDone decide.
+//
+//	checksides.go refuses impossible copies    room.go      checks the target's memory
+//	source.go     keys of running servers      file.go      keys of RDB files
+//	link.go       connections to the nodes     sink.go      picks keys and routes them
+//	write.go      writes batches               single.go    retries keys that failed in a batch
+//	pieces.go     writes large values          expiry.go    reads expiry times
+//	journal.go    finds and writes the log     owned.go     the keys that the copy has written
+//	done.go       judges whether it is done    settle.go    reads the facts, applies the remedies
+//	primaries.go  what a node says of itself   lineage.go   finds restarts and failovers
+//	observe.go    watches both sides for them  census.go    counts and looks up the target's keys
+//	verify.go     compares source and target   tidy.go      deletes keys that the source has deleted
+//	follow.go     copies further changes       watcher.go   reads the changes of one source node
+//	changes.go    names of changed keys        switch.go    finds a moment for clients to switch
+//	clocks.go     adjusts for clock skew       lacks.go     what clients need besides the keys
+//	probe.go      the latency of both sides    snapshot.go  saves replaced values, to restore them
 package transfer
 
 import (
@@ -79,6 +85,9 @@ type Options struct {
 	// Without lists the kinds of server state (see Needs) that clients do
 	// not need after the switch.
 	Without []string
+	// Assume lists what the copy takes for granted where it cannot find out;
+	// see Assumptions.
+	Assume []string
 	// Probe measures the latency of source and target before, during and
 	// after the copy. The copy then takes one second longer.
 	Probe bool
@@ -129,6 +138,11 @@ func (o *Options) Validate() error {
 			errs = append(errs, fmt.Errorf("without %q: want any of %s", what, strings.Join(Needs(), ", ")))
 		}
 	}
+	for _, what := range o.Assume {
+		if !slices.Contains(Assumptions(), what) {
+			errs = append(errs, fmt.Errorf("assume %q: want any of %s", what, strings.Join(Assumptions(), ", ")))
+		}
+	}
 	if o.MaxLatency < 0 || o.LatencyFactor < 0 || o.LatencyFactor > 0 && o.LatencyFactor < 1 {
 		errs = append(errs, errors.New("max latency: want a time above 0, or a factor of 1 or more"))
 	}
@@ -143,10 +157,10 @@ type Source interface {
 	// read passes every key to a sink. Each goroutine that reads has its
 	// own sink.
 	read(ctx context.Context, c *copying) error
-	// holds returns a function that reports whether the source has a key at
-	// the moment. The caller must call done when it no longer needs that
-	// function.
-	holds(ctx context.Context) (has func(name []byte) (bool, error), done func(), err error)
+	// holds returns a function that says for each of some keys whether the source
+	// has it at the moment, as EXISTS does. The caller must call done when it no
+	// longer needs that function.
+	holds(ctx context.Context) (exist func(names [][]byte) ([]int64, error), done func(), err error)
 	// Names returns the addresses of the source's nodes, or the name of its
 	// file.
 	Names() []string
@@ -155,6 +169,7 @@ type Source interface {
 // copying is the state of a copy in progress.
 type copying struct {
 	Options
+	from    *route // nil unless the source is running
 	to      *route
 	pace    *tend.Pace
 	owned   *owned
@@ -164,21 +179,29 @@ type copying struct {
 	journal *journal
 	// snapshot saves the values that the copy replaces. It is nil if they
 	// are not saved.
-	snapshot  *journal
-	begun     time.Time
-	took      time.Duration      // time until everything was copied
-	histories map[string]history // origins of the data on the target's primaries, by address; see history
-	throttle  *throttle          // limits the speed if other clients use the source; may be nil
-	prober    *prober            // measures latencies; nil without Options.Probe
-	latency   *Latencies
-	verified  *Verified
-	switched  *Switched
+	snapshot *journal
+	begun    time.Time
+	took     time.Duration // time until everything was copied
+	throttle *throttle     // limits the speed if other clients use the source; may be nil
+	prober   *prober       // measures latencies; nil without Options.Probe
+	latency  *Latencies
+	verified *Verified // nil if keys were read since the last comparison
+	switched *Switched
+
+	source, target watched
+	census         census
+	stale          SlotSet        // slots that must be read, for the first time or again
+	following      bool           // everything was copied once, and the changes of the source are followed
+	lost, back     tally          // see facts
+	hurrying       sync.WaitGroup // the requests of hurryReplicas
+	relative       *atomic.Bool   // some expiry times of the source were computed from PTTL
+
 	// changed holds the names of changed keys while the copy follows its
 	// source. It is nil during a full read, after which c.tidy deletes the
 	// keys that the source no longer has.
 	changed *changes
 	older   atomic.Bool              // the target is older than the source and needs older encodings: see rdb.Older
-	wanted  *[slot.DefaultCount]bool // Options.Slots as the user set it; c.settle changes Slots temporarily
+	wanted  *[slot.DefaultCount]bool // Options.Slots as the user set it; c.readStale changes Slots temporarily
 	clocks  clocks
 	before  []targets.NodeStats    // statistics of the target's nodes before the copy
 	unread  atomic.Pointer[unread] // slots that no node served; nil before the source was read, and without a cluster
@@ -191,80 +214,162 @@ type copying struct {
 	warnings []string
 }
 
-// Copy copies keys to the nodes of a target. It returns a summary of its work
+// Copy copies keys to the nodes of a target. It returns no error only if it has
+// established that the target has everything. It returns a summary of its work
 // even if it also returns an error.
 func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary *Summary, err error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
-	c := &copying{Options: o, wanted: o.Slots, begun: time.Now(), count: cmp.Or(o.Progress, new(Progress)), owned: newOwned(), refused: map[string]Refusal{}, runs: map[string]bool{}}
-	c.pace = &tend.Pace{Rate: float64(o.MaxRate), Credit: paceCredit}
-	if c.to, err = newRoute(ctx, to); err != nil {
-		return nil, err
-	}
-	defer c.to.close()
-	if c.histories, err = c.readHistories(ctx); err != nil {
-		return nil, err
-	}
+	defer func() {
+		if cause := context.Cause(ctx); cause != nil && !errors.Is(err, cause) && (errors.Is(err, context.Canceled) || isTemporary(err)) {
+			err = cause // the end of ctx has closed the connections
+		}
+	}()
 	source, isRunning := from.(running)
 	if o.Follow && (!isRunning || o.Log == "") {
 		return nil, errors.New("follow: want a running source, and a log")
 	}
+	c := &copying{Options: o, wanted: o.Slots, begun: time.Now(), count: cmp.Or(o.Progress, new(Progress)), owned: newOwned(),
+		refused: map[string]Refusal{}, runs: map[string]bool{}, stale: allSlots, relative: new(atomic.Bool)}
+	c.pace = &tend.Pace{Rate: float64(o.MaxRate), Credit: paceCredit}
+	if c.to, err = newRoute(ctx, to, "target"); err != nil {
+		return nil, err
+	}
+	defer c.to.close()
+	if isRunning {
+		if c.from, err = newRoute(ctx, source.nodes, "source"); err != nil {
+			return nil, err
+		}
+		defer c.from.close()
+	}
 	if err := c.checkSides(ctx, from); err != nil {
 		return nil, err
 	}
-	if o.Log != "" {
-		if c.journal, err = openJournal(o.Log, knownAs(ctx, from), knownAs(ctx, Running(to)), c.owned, o.DryRun); err != nil {
-			return nil, err
-		}
-		defer func() { err = errors.Join(err, c.journal.close(err == nil)) }()
+	if err := c.open(ctx, from); err != nil {
+		return nil, errors.Join(err, c.close(false))
 	}
-	if o.Snapshot != "" && !o.DryRun {
-		if c.snapshot, err = openSnapshot(o.Snapshot, addresses(to), o.Log); err != nil {
-			return nil, err
-		}
-		defer func() { err = errors.Join(err, c.snapshot.close(err == nil)) }()
-	}
-	if o.Probe && !o.DryRun {
-		var probed *route
-		if isRunning {
-			if probed, err = newRoute(ctx, source.nodes); err != nil {
-				return nil, err
-			}
-		}
-		if isRunning && (o.MaxLatency > 0 || o.LatencyFactor > 0) {
-			c.throttle = newThrottle(ctx, probed, o.MaxLatency, o.LatencyFactor, c.tell)
-			defer c.throttle.finish()
-		}
-		c.prober = newProber(ctx, probed, c.to, c.throttle)
-	}
-	c.recordBegin()
-	guarded, end := c.guardRoom(ctx)
-	if o.Follow {
-		err = c.follow(guarded, source)
-	} else if err = c.pass(guarded, from, c.write); err == nil {
-		if err = c.tidy(guarded, from); err == nil {
-			err = c.settle(guarded, from)
-		}
-	}
-	end()
-	switch full, isFull := errors.AsType[errFull](context.Cause(guarded)); {
-	case err == nil && isFull:
-		err = full // a copy that follows its source returns no error when its context ends
-	case err == nil && o.Follow:
-		err = c.checkSourceAtEnd(ctx, source)
-	case err != nil && ctx.Err() == nil && isTemporary(err):
-		err = c.explainNetworkError(ctx, from, err)
-	}
+	err = c.run(ctx, from)
 	if s, undo := from.(snapshot); undo && err == nil && !o.DryRun {
 		err = s.disown()
 	}
-	c.recordEnd()
-	c.latency = c.prober.finish(ctx)
-	if err == nil && o.Verify && !o.DryRun && !o.Follow {
-		c.verified, err = c.verify(ctx, from)
+	if err = errors.Join(err, c.close(err == nil)); err != nil {
+		c.switched = nil
+	}
+	if w := c.switched; w != nil { // clients have waited for the log too
+		now := time.Now()
+		w.Held += now.Sub(w.At)
+		w.At = now
 	}
 	return c.summary(), err
+}
+
+// open opens the log and the snapshot, and compares both sides with what the log
+// knows of them.
+func (c *copying) open(ctx context.Context, from Source) (err error) {
+	earlier := &resumeState{owned: c.owned}
+	switch {
+	case c.Log != "":
+		c.journal, err = openJournal(c.Log, knownAs(ctx, from), knownAs(ctx, Running(c.to.all)), earlier, c.DryRun)
+	case !c.DryRun:
+		c.journal, err = scratchJournal()
+	}
+	if err != nil {
+		return err
+	}
+	c.source.Lineage, c.target.Lineage = earlier.lineages()
+	if c.Snapshot != "" && !c.DryRun {
+		if c.snapshot, err = openSnapshot(c.Snapshot, addresses(c.to.all), c.Log); err != nil {
+			return err
+		}
+	}
+	if err := c.observeSource(ctx); err != nil {
+		return err
+	}
+	if _, err := c.observeTarget(ctx); err != nil {
+		return err
+	}
+	c.census.restart(c.countKeys(ctx))
+	return nil
+}
+
+// close closes the log and the snapshot.
+func (c *copying) close(complete bool) (err error) {
+	if complete {
+		err = c.logLineages()
+	}
+	return errors.Join(err, c.snapshot.close(complete), c.journal.close(complete && err == nil))
+}
+
+// run copies the keys, while it watches the latency of both sides and the memory
+// of the target.
+func (c *copying) run(ctx context.Context, from Source) (err error) {
+	if c.Probe && !c.DryRun {
+		if c.from != nil && (c.MaxLatency > 0 || c.LatencyFactor > 0) {
+			c.throttle = newThrottle(ctx, c.from, c.MaxLatency, c.LatencyFactor, c.tell)
+			defer c.throttle.finish()
+		}
+		c.prober = newProber(ctx, c.from, c.to, c.throttle)
+	}
+	c.recordBegin()
+	guarded, end := c.guardRoom(ctx)
+	if c.Follow {
+		err = c.follow(guarded, from.(running))
+	} else if err = c.readStale(guarded, from, false); err == nil {
+		err = c.establish(guarded, from, ending{patience: redirectLimit})
+	}
+	end()
+	c.hurrying.Wait()
+	if full, isFull := errors.AsType[errFull](context.Cause(guarded)); isFull {
+		err = full
+	} else if err != nil && ctx.Err() == nil && isTemporary(err) {
+		err = c.explainNetworkError(ctx, from, err)
+	}
+	c.recordEnd()
+	c.finishProbes(ctx)
+	return err
+}
+
+// readStale makes the target equal to the source in the stale slots. flushed
+// reports whether a command has emptied the source.
+func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err error) {
+	slots := c.stale
+	c.stale = SlotSet{}
+	c.Slots = slots.filter(c.wanted)
+	defer func() {
+		c.Slots = c.wanted
+		if err != nil {
+			c.stale = c.stale.with(slots)
+		}
+	}()
+	c.verified = nil
+	c.owned.startReading(slots)
+	if err := c.pass(ctx, from, c.write); err != nil || c.DryRun {
+		return err
+	}
+	if err := c.tidy(ctx, from, flushed); err != nil {
+		return err
+	}
+	revived, err := c.tidyRevived(ctx)
+	if err != nil {
+		return err
+	}
+	settled := slots.except(c.stale).except(c.owned.leftSlots())
+	c.source.resolve(settled)
+	c.target.resolve(settled.except(revived))
+	return c.logLineages()
+}
+
+// mend reads the stale slots again, after either side may have lost keys.
+func (c *copying) mend(ctx context.Context, from Source) error {
+	count := c.count
+	c.count = new(Progress)
+	defer func() {
+		count.Rewritten.Add(c.count.Keys.Load() + c.count.Again.Load() + c.count.Rewritten.Load())
+		count.Deleted.Add(c.count.Deleted.Load())
+		c.count = count
+	}()
+	return c.readStale(ctx, from, false)
 }
 
 // pass reads the source once. For each target node, several goroutines call
@@ -329,6 +434,13 @@ func (c *copying) recordEnd() {
 	if c.took == 0 {
 		c.took = time.Since(c.begun)
 		c.prober.enter(after)
+	}
+}
+
+// finishProbes ends the probes, unless they have ended.
+func (c *copying) finishProbes(ctx context.Context) {
+	if c.latency == nil {
+		c.latency = c.prober.finish(ctx)
 	}
 }
 

@@ -2,7 +2,8 @@ package transfer
 
 import (
 	"context"
-	"strconv"
+	"fmt"
+	"time"
 
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
@@ -24,24 +25,34 @@ type Verified struct {
 	ButRead int64 `json:"same_but_entries_read,omitempty"`
 }
 
-// verify reads the source again, and compares every key that the copy has
+// verifyAll reads the source again, and compares every key that the copy has
 // written with the target. Clients may write to both sides at the same time.
-func (c *copying) verify(ctx context.Context, from Source) (*Verified, error) {
-	again := &copying{Options: c.Options, wanted: c.wanted, to: c.to, pace: c.pace, owned: c.owned, clocks: c.clocks, count: new(Progress), throttle: c.throttle, runs: c.runs}
+func (c *copying) verifyAll(ctx context.Context, from Source) error {
+	if !c.Follow {
+		c.recordEnd()
+		c.finishProbes(ctx)
+	}
+	again := &copying{Options: c.Options, wanted: c.wanted, to: c.to, pace: c.pace, owned: c.owned, clocks: c.clocks,
+		count: new(Progress), throttle: c.throttle, runs: c.runs, relative: c.relative}
 	c.count.Verifying.Store(true)
+	defer c.count.Verifying.Store(false)
 	v := &Verified{Examples: []string{}}
 	err := again.pass(ctx, from, func(ctx context.Context, node int) error {
 		w := &verifier{c: c, all: v, redirecting: newRedirectingClient(ctx, c.to)}
 		defer w.redirecting.close()
 		return again.serve(ctx, node, func(l *link, b *batch) error { return w.batch(l, b) })
 	})
+	if err != nil {
+		return fmt.Errorf("compare the values: %w", err)
+	}
 	if missed := again.unread.Load(); missed != nil && len(missed.all) > 0 {
 		c.unread.Store(missed)
 	}
-	return v, err
+	c.verified = v
+	return nil
 }
 
-// verifier compares batches with the target.
+// verifier compares items with the target.
 type verifier struct {
 	c           *copying
 	all         *Verified
@@ -53,36 +64,51 @@ func (w *verifier) batch(l *link, b *batch) error {
 	if len(b.data) > batchBytes { // the batch holds a single large value
 		return w.compareLarge(l, &b.items[0])
 	}
-	for n := range b.items {
-		l.queue(wordDump, b.items[n].key)
-		l.queue(wordExpiry, b.items[n].key)
+	return w.compare(l, b.items, func(n int, same bool) { w.judge(&b.items[n], same) })
+}
+
+// compare compares items with the keys of one node, and passes on each result.
+// After an error reply it still reads all other replies, so the link stays usable.
+func (w *verifier) compare(l *link, items []item, result func(n int, same bool)) (refusal error) {
+	q := w.c.to.expiryQuestion()
+	for n := range items {
+		l.queue(wordDump, items[n].key)
+		l.queue(q.word(), items[n].key)
 	}
 	if err := l.send(); err != nil {
 		return err
 	}
-	for n := range b.items {
-		i := &b.items[n]
+	for n := range items {
+		i := &items[n]
 		reply, err := l.next()
 		if err != nil {
 			return err
 		}
+		if n == 0 {
+			q.answered = time.Now()
+		}
 		away := redirects(reply)
-		if reply.IsError() && !away {
-			return l.withAddr(serverError(reply.Text))
+		if reply.IsError() && !away && refusal == nil {
+			refusal = l.withAddr(fmt.Errorf("DUMP: %w", serverError(reply.Text)))
 		}
 		same := reply.Kind == resp.Bulk && w.same(reply.Text, i.payload)
 		if reply, err = l.next(); err != nil {
 			return err
 		}
-		same = same && expiresAt(reply, i)
-		if away {
-			if same, err = w.compareMoved(i); err != nil {
-				return err
-			}
+		switch millis, unknown := q.parse(reply, w.c.targetClock(i.key)).Get(); {
+		case refusal != nil:
+		case away:
+			same, refusal = w.compareMoved(i)
+		case same && unknown != nil:
+			same, refusal = w.compareExpiry(i)
+		default:
+			same = same && sameExpiry(millis, i.expireMillis, w.toleranceMillis())
 		}
-		w.judge(i, same)
+		if refusal == nil {
+			result(n, same)
+		}
 	}
-	return nil
+	return refusal
 }
 
 // same reports whether the payloads from the target and from the source encode
@@ -101,45 +127,35 @@ func (w *verifier) same(theirs, payload []byte) bool {
 // target.
 func (w *verifier) compareMoved(i *item) (bool, error) {
 	reply, err := w.redirecting.ask(i.key, wordDump, i.key)
+	if err == nil && reply.IsError() {
+		err = fmt.Errorf("DUMP: %w", serverError(reply.Text))
+	}
 	if err != nil || reply.Kind != resp.Bulk || !w.same(reply.Text, i.payload) {
 		return false, err
 	}
-	reply, err = w.redirecting.ask(i.key, wordExpiry, i.key)
-	return expiresAt(reply, i), err
+	return w.compareExpiry(i)
 }
 
-// shiftMillis is the largest difference between two expiry times that count as
-// equal. When a slot moves key by key, each key gets its remaining time to live
-// at the new node. Its expiry is therefore delayed by the duration of
-// the transfer.
-const shiftMillis = 5
-
-// expiresAt reports whether a reply to PEXPIRETIME agrees with the expiry time
-// of an item. It returns true for servers before Redis 7.0, which lack this
-// command.
-func expiresAt(reply resp.Reply, i *item) bool {
-	if reply.IsError() {
-		return true
-	}
-	millis, err := expiryOf(reply)
-	if millis == 0 || i.expireMillis == 0 {
-		return err == nil && millis == i.expireMillis
-	}
-	return err == nil && max(millis-i.expireMillis, i.expireMillis-millis) <= shiftMillis
+// compareExpiry compares the expiry time of one key.
+func (w *verifier) compareExpiry(i *item) (bool, error) {
+	millis, err := w.redirecting.expiry(i.key, w.c.targetClock(i.key))
+	return err == nil && sameExpiry(millis, i.expireMillis, w.toleranceMillis()), err
 }
 
-// expiryOf parses a reply to PEXPIRETIME. It returns a Unix time in
-// milliseconds, or 0 if the key never expires.
-func expiryOf(reply resp.Reply) (int64, error) {
-	millis, err := strconv.ParseInt(string(reply.Text), 10, 64)
-	return max(0, millis), err
+// toleranceMillis returns by how much equal expiry times may differ.
+func (w *verifier) toleranceMillis() int64 {
+	if w.c.relative.Load() || w.c.to.relative.Load() {
+		return relativeShiftMillis
+	}
+	return shiftMillis
 }
 
 // judge counts the result for a compared key. If the key differs, the checksum
 // of the copied value shows whether the source has changed the key since.
 func (w *verifier) judge(i *item, same bool) {
-	sum, ours := w.c.owned.find(i.key)
+	copied, ours := w.c.owned.find(i.key)
 	theirs := !ours && !same && w.c.count.Kept.Load() > 0 // the target has kept its own value for this key
+	unchanged := !same && ours && !copied.twice && i.hasSum(copied.sum, w.c.relative.Load())
 	w.c.mu.Lock()
 	defer w.c.mu.Unlock()
 	_, refused := w.c.refused[kindOf(i).String()]
@@ -147,7 +163,7 @@ func (w *verifier) judge(i *item, same bool) {
 	case theirs, refused && !ours && !same: // do not count the key; the report already names keys that the target refused
 	case same:
 		v.Same++
-	case !ours || sum != i.sum() || w.c.owned.claimedTwice(i.key):
+	case !unchanged:
 		v.Changed++
 	default:
 		v.Different++
@@ -155,6 +171,21 @@ func (w *verifier) judge(i *item, same bool) {
 			v.Examples = append(v.Examples, string(i.key))
 		}
 	}
+}
+
+// hasSum reports whether an item has a checksum. If its expiry time is computed
+// from PTTL (relative), a slightly different time counts too.
+func (i item) hasSum(sum uint64, relative bool) bool {
+	if !relative || i.expireMillis == 0 {
+		return i.sum() == sum
+	}
+	last := i.expireMillis + relativeShiftMillis
+	for i.expireMillis -= relativeShiftMillis; i.expireMillis <= last; i.expireMillis++ {
+		if i.sum() == sum {
+			return true
+		}
+	}
+	return false
 }
 
 // compareLarge compares a large value. It reads the target's value in pieces.
@@ -166,10 +197,8 @@ func (w *verifier) compareLarge(l *link, i *item) error {
 	var same bool
 	if payload == nil { // only DUMP can read the value, or it is on another node
 		same, err = w.compareMoved(i)
-	} else {
-		var expiry resp.Reply
-		expiry, err = w.redirecting.ask(i.key, wordExpiry, i.key)
-		same = rdb.Same(payload, i.payload) && expiresAt(expiry, i)
+	} else if rdb.Same(payload, i.payload) {
+		same, err = w.compareExpiry(i)
 	}
 	if err == nil {
 		w.judge(i, same)

@@ -2,10 +2,10 @@ package transfer
 
 import (
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"slotbench/internal/base/suite"
-	"slotbench/internal/redis/resp"
 )
 
 // TestVerify changes keys on both sides after the copy. The next run must
@@ -26,7 +26,7 @@ func TestVerify(t *testing.T) {
 	target.Value("SADD", "many", "another")
 	target.Value("PERSIST", "expires:1")
 	target.Value("XADD", "stream:1", "*", "f", "v")
-	v := mustCopy(t, from, to, o).Verified
+	v := incomplete(t, from, to, o, "3 keys differ").Verified
 	slices.Sort(v.Examples)
 	if want := []string{"expires:1", "many", "stream:1"}; v.Same != keys-3 || !slices.Equal(v.Examples, want) || v.Different != 3 {
 		t.Errorf("%+v, want %q to differ", v, want)
@@ -36,7 +36,7 @@ func TestVerify(t *testing.T) {
 // TestChangedKeyIsNotDifferent changes a key on the source after the copy. The
 // key must count as changed, not as different.
 func TestChangedKeyIsNotDifferent(t *testing.T) {
-	c := &copying{owned: newOwned(), count: new(Progress)}
+	c := &copying{owned: newOwned(), count: new(Progress), relative: new(atomic.Bool)}
 	before, after := &item{key: []byte("k"), payload: []byte("payload 1")}, &item{key: []byte("k"), payload: []byte("payload 2")}
 	c.owned.claim(before, true)
 	w := &verifier{c: c, all: new(Verified)}
@@ -52,17 +52,16 @@ func TestChangedKeyIsNotDifferent(t *testing.T) {
 	}
 }
 
-func TestExpiresAt(t *testing.T) {
+func TestSameExpiry(t *testing.T) {
 	for _, test := range []struct {
-		answer string
-		copied int64
-		want   bool
+		target, source int64
+		want           bool
 	}{
-		{"-1", 0, true}, {"-1", 5000, false}, {"-2", 5000, false}, {"3", 0, false},
-		{"5000", 5000, true}, {"5005", 5000, true}, {"4995", 5000, true}, {"5006", 5000, false}, {"4994", 5000, false},
+		{0, 0, true}, {0, 5000, false}, {goneMillis, 5000, false}, {goneMillis, 0, false}, {3, 0, false},
+		{5000, 5000, true}, {5005, 5000, true}, {4995, 5000, true}, {5006, 5000, false}, {4994, 5000, false},
 	} {
-		if got := expiresAt(resp.Reply{Kind: resp.Int, Text: []byte(test.answer)}, &item{expireMillis: test.copied}); got != test.want {
-			t.Errorf("expiresAt(reply %s, copied expiry %d) = %v, want the opposite", test.answer, test.copied, got)
+		if got := sameExpiry(test.target, test.source, shiftMillis); got != test.want {
+			t.Errorf("sameExpiry(%d, %d) = %v, want the opposite", test.target, test.source, got)
 		}
 	}
 }

@@ -90,14 +90,12 @@ func (w *watcher) serve(ctx context.Context) error {
 		if err != nil {
 			return l.withAddr(fmt.Errorf("full sync: %w", err))
 		}
+		w.f.readAgain() // before the new offset, which would mean that all changes are recorded
 		w.id, w.commands = g.ID, changedKeys{}
 		w.offset.Store(g.Offset)
-	} else if g.ID != "" {
-		g.Full = g.ID != w.id // a replica has replaced the primary, and may lack changes that were read from the old one
-		w.id = g.ID
-	}
-	if g.Full {
+	} else if g.ID != "" && g.ID != w.id { // a replica has replaced the primary, and may lack changes that were read from the old one
 		w.f.readAgain()
+		w.id = g.ID
 	}
 	w.begun.Store(true)
 	w.f.reportTrouble(w.addr, nil)
@@ -141,6 +139,9 @@ func (w *watcher) stream(conn *timeoutConn, in *bufio.Reader) error {
 			names, all = w.commands.appendNames(names[:0], args)
 			if all {
 				w.f.recordFlush()
+			}
+			if w.commands.beside {
+				w.f.besideKeys.Store(true)
 			}
 			w.f.flushes.add(w.addr, w.commands.emptied)
 			w.f.changed.add(names)

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
 )
 
 // action says how the copy changes a key on the target.
@@ -19,11 +20,11 @@ const (
 	replaceAgain          // replace a value that this run wrote, since the key was read twice
 	keep                  // leave the target's value
 	unchanged             // leave the value, since an earlier run wrote the same one
-	remove                // delete the key, since the source no longer has it
+	doubted               // as unchanged, but the target may have lost the write: compare the value first
 	undecided             // writer.single decides later, since the key's slot is moving
 )
 
-func (a action) writes() bool { return a <= replaceAgain || a == remove }
+func (a action) writes() bool { return a <= replaceAgain }
 
 // writer writes batches to one node of the target. It first asks which of the
 // keys exist, because some existing keys must not be overwritten.
@@ -32,6 +33,7 @@ type writer struct {
 	l           *link
 	redirecting *redirectingClient
 	actions     []action
+	there       []bool  // for each item, whether the target had the key
 	later       []*item // items that the batch could not write; writer.single writes them
 	number      []byte
 	keys        []LogKey
@@ -49,8 +51,10 @@ func (c *copying) write(ctx context.Context, node int) error {
 }
 
 // batch writes one batch.
-func (w *writer) batch(b *batch) error {
+func (w *writer) batch(b *batch) (err error) {
 	w.later = w.later[:0]
+	w.actions = w.actions[:0]
+	w.there = w.there[:0]
 	if w.c.older.Load() {
 		for n := range b.items {
 			b.items[n].payload = rdb.Older(b.items[n].payload)
@@ -60,18 +64,29 @@ func (w *writer) batch(b *batch) error {
 		return w.single(&b.items[0])
 	}
 	conflict := error(nil) // returned only at the end, since the other keys of the batch are still written
+	logged := false
+	defer func() {
+		if err != nil && !errors.Is(err, conflict) {
+			for n, act := range w.actions {
+				w.c.abandon(&b.items[n], act, logged)
+			}
+		}
+	}()
 	if err := w.decide(b, &conflict); err != nil {
+		return err
+	}
+	if err := w.confirm(b); err != nil {
 		return err
 	}
 	number := int64(0)
 	if !w.c.DryRun {
-		var err error
 		if err = w.keep(b); err != nil {
 			return err
 		}
 		if number, err = w.logBatch(b); err != nil {
 			return err
 		}
+		logged = true
 		if err := w.restore(b); err != nil {
 			return err
 		}
@@ -82,6 +97,64 @@ func (w *writer) batch(b *batch) error {
 		}
 	}
 	return errors.Join(conflict, w.c.journal.written(number))
+}
+
+// abandon takes back what judge has recorded, after the write of a key has failed.
+// A write counts as made only when it is acknowledged. logged reports whether the
+// write may have been sent.
+func (c *copying) abandon(i *item, act action, logged bool) {
+	switch {
+	case act == keep || act == unchanged || act == undecided:
+		return
+	case !logged && (act == create || act == replaceForeign):
+		c.owned.remove(i.key)
+	default:
+		c.owned.markUnsure(i.key)
+	}
+	if act.writes() && act != replaceAgain {
+		c.count.Keys.Add(-1)
+		c.count.Bytes.Add(-int64(len(i.payload)))
+	}
+}
+
+// confirm compares the doubted keys of a batch with the target. Those that differ,
+// or that the target does not show, are written again.
+func (w *writer) confirm(b *batch) error {
+	var items []item
+	var places []int
+	for n, act := range w.actions {
+		if act == doubted {
+			items = append(items, b.items[n])
+			places = append(places, n)
+		}
+	}
+	if len(items) == 0 {
+		return nil
+	}
+	v := &verifier{c: w.c, all: new(Verified), redirecting: w.redirecting}
+	err := v.compare(w.l, items, func(n int, same bool) {
+		if same {
+			w.actions[places[n]] = unchanged
+			w.c.count.Unchanged.Add(1)
+		}
+	})
+	if _, refused := errors.AsType[serverError](err); err != nil && !refused {
+		return err
+	}
+	for _, n := range places {
+		if w.actions[n] == doubted {
+			w.actions[n] = w.c.rewrite(&b.items[n])
+		}
+	}
+	return nil
+}
+
+// rewrite returns the action for a doubted key that is not known to be right, and
+// counts it.
+func (c *copying) rewrite(i *item) action {
+	c.count.Keys.Add(1)
+	c.count.Bytes.Add(int64(len(i.payload)))
+	return replace
 }
 
 // logBatch records in the log which keys of a batch will be written next.
@@ -95,7 +168,7 @@ func (w *writer) logBatch(b *batch) (number int64, err error) {
 		switch i := &b.items[n]; w.actions[n] {
 		case keep:
 			kept = append(kept, LogKey{Name: i.key})
-		case unchanged, remove, undecided:
+		case unchanged, undecided:
 		default:
 			if w.actions[n] == replaceAgain && w.c.owned.isUnknownInLog(i.key) {
 				continue // the log already marks the checksum as unknown
@@ -132,7 +205,6 @@ func (w *writer) decide(b *batch, conflict *error) error {
 	if err := w.l.send(); err != nil {
 		return err
 	}
-	w.actions = w.actions[:0]
 	for n := range b.items {
 		i := &b.items[n]
 		reply, err := w.l.next()
@@ -151,6 +223,7 @@ func (w *writer) decide(b *batch, conflict *error) error {
 			}
 		}
 		w.actions = append(w.actions, act)
+		w.there = append(w.there, string(reply.Text) != "0")
 	}
 	return nil
 }
@@ -158,15 +231,10 @@ func (w *writer) decide(b *batch, conflict *error) error {
 // judge chooses the action for a key, and counts it. The second argument
 // reports whether the target has the key.
 func (c *copying) judge(i *item, there bool) (action, error) {
-	if len(i.payload) == 0 {
-		if !there || !c.owned.has(i.key) {
-			return unchanged, nil
-		}
-		c.count.Deleted.Add(1)
-		return remove, nil
-	}
 	before := c.owned.claim(i, !there || c.OnConflict == Replace)
 	switch {
+	case before.same && there && c.target.Doubted.has(slot.Of(i.key)):
+		return doubted, nil
 	case before.same && there:
 		c.count.Unchanged.Add(1)
 		return unchanged, nil
@@ -205,7 +273,7 @@ func conflictError(key []byte) error {
 		"--on-conflict skip keeps the target's value, --on-conflict replace takes the source's", key)
 }
 
-// restore writes or deletes the keys of a batch according to their actions.
+// restore writes the keys of a batch according to their actions.
 func (w *writer) restore(b *batch) error {
 	for n := range b.items {
 		if w.actions[n].writes() {
@@ -229,6 +297,8 @@ func (w *writer) restore(b *batch) error {
 		if reply.IsError() {
 			w.refusedCreate(&b.items[n], string(reply.Text))
 			w.later = append(w.later, &b.items[n])
+		} else if !w.there[n] {
+			w.c.census.added.Add(1)
 		}
 	}
 	return nil
@@ -245,10 +315,6 @@ var (
 // next call.
 func (w *writer) restoreWords(i *item, act action) [][]byte {
 	w.number = strconv.AppendInt(w.number[:0], i.expireMillis, 10)
-	if act == remove {
-		w.words = [6][]byte{wordDelete, i.key}
-		return w.words[:2]
-	}
 	w.words = [6][]byte{wordRestore, i.key, w.number, i.payload, wordAbsolute, wordReplace}
 	if act == create {
 		return w.words[:5]
