@@ -34,6 +34,8 @@ type Operation struct {
 	Insert  bool    // the operation writes new keys, which the preload did not write
 	Removes bool    // the operation may delete its key or set a time to live
 	Keys    int     // largest number of keys in a request
+
+	OtherKeys bool // the operation names keys outside the families, such as a literal one
 }
 
 // Workload is a compiled spec. It never changes, so any number of goroutines
@@ -57,6 +59,7 @@ type Workload struct {
 	// streams.
 	needsStreams bool
 	hasForms     bool // at least one program has a form
+	reach        Reach
 }
 
 // pick is an operation with one of its families. Each request is chosen by
@@ -86,7 +89,9 @@ func (s *Spec) Compile(o Options) (*Workload, error) {
 	if w.needsStreams && o.Streams <= 0 {
 		return nil, fmt.Errorf("workload %s: inserts and sequential keys are divided among the streams; set Options.Streams to their number", s.Name)
 	}
+	w.reach.Prefix = o.Prefix
 	w.compileOperations()
+	w.completeReach()
 	w.compileLives()
 	return w, nil
 }

@@ -57,12 +57,13 @@ func (w *Workload) addOperation(m *Mix, share float64) {
 // addCall adds one command to a program.
 func (w *Workload) addCall(p *program, op *Operation, m *Mix, family int) {
 	parsed, _ := m.call()
-	made := w.spec.newCall(m, family)
+	made := w.spec.newCall(m, family, &w.reach)
 	p.calls = append(p.calls, made)
 	p.write = p.write || parsed.write
 	op.Keys += made.mostKeys()
 	op.Command = cmp.Or(op.Command, parsed.form.name)
 	op.Write = p.write
+	op.OtherKeys = op.OtherKeys || made.otherKeys
 	op.Stamped = op.Stamped || parsed.form.has(argValue, argPairs)
 	op.Removes = op.Removes || parsed.removes || m.TTL != ""
 	w.commands = append(w.commands, parsed.form.name)

@@ -38,6 +38,8 @@ type callProgram struct {
 	each   int       // number of array elements in one repetition
 	varies bool      // whether the length of the array varies
 	names  bool      // whether the repeated steps write names of elements, which must all be different
+
+	otherKeys bool // whether it names keys outside the families
 }
 
 // ownFamily stands for the family from which the operation's key is drawn.
@@ -51,13 +53,15 @@ type step struct {
 	text   []byte // for argText: the word as a bulk string
 	low    uint64 // for argNumber: the smallest number; the largest is low+span
 	span   uint64
+	prefix string // is put before what the step writes, because that is a key outside the families
 	sizes  *sizes // for argValue; nil means the sizes of the family
 }
 
 // newCall compiles a validated command. family is the index of the family that
-// contains the command's keys, or ownFamily.
-func (s *Spec) newCall(m *Mix, family int) callProgram {
+// contains the command's keys, or ownFamily. It adds the command to reach.
+func (s *Spec) newCall(m *Mix, family int, reach *Reach) callProgram {
 	parsed, _ := m.call()
+	otherKeys := reach.otherKeys(s, m, &parsed)
 	p := callProgram{verb: parsed.form.name, family: family, args: 1, items: compileSizes(m.repeat())}
 	if m.TTL != "" {
 		life, _ := parseTTL(m.TTL)
@@ -65,6 +69,12 @@ func (s *Spec) newCall(m *Mix, family int) callProgram {
 	}
 	for i, w := range parsed.form.words {
 		steps := s.stepsOf(m, w)
+		if slices.Contains(otherKeys, i) {
+			p.otherKeys = true
+			for j := range steps {
+				reach.addPrefix(s, &steps[j], parsed.write)
+			}
+		}
 		switch {
 		case parsed.form.repeated(i):
 			if i == parsed.form.from {

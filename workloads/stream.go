@@ -201,7 +201,9 @@ func (s *stream) repeat(p *callProgram, d *drawn) {
 func (s *stream) steps(r *request.Request, steps []step, p *callProgram, d *drawn) {
 	f := d.family
 	for i := range steps {
-		switch step := &steps[i]; step.kind {
+		step := &steps[i]
+		at := len(s.frame)
+		switch step.kind {
 		case argKey:
 			s.ownKey(r, step.family, d)
 		case argValue:
@@ -230,6 +232,9 @@ func (s *stream) steps(r *request.Request, steps []step, p *callProgram, d *draw
 			s.number(uint64(d.n))
 		default:
 			s.number(s.drawNumber(step.kind, &f.elements))
+		}
+		if step.prefix != "" {
+			s.prepend(at, step.prefix)
 		}
 	}
 }

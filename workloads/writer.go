@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"bytes"
 	"slices"
 	"time"
 
@@ -105,6 +106,16 @@ func (m *writer) unique() {
 	m.frame = append(m.frame, '-')
 	m.frame = appendNumber(m.frame, m.seq, false, 0)
 	m.frame = append(m.frame, '\r', '\n')
+}
+
+// prepend puts text before the content of the last bulk string, which begins at
+// the given offset.
+func (m *writer) prepend(at int, text string) {
+	content := at + bytes.IndexByte(m.frame[at:], '\n') + 1
+	size := len(m.frame) - content - len("\r\n")
+	var room [24]byte
+	head := append(appendNumber(append(room[:0], '$'), uint64(size+len(text)), false, 0), "\r\n"...)
+	m.frame = slices.Replace(m.frame, at, content, append(head, text...)...)
 }
 
 // ttl appends a random time to live in the given unit.

@@ -2,12 +2,15 @@ package replay
 
 import (
 	"bytes"
+	"crypto/sha1"
+	"fmt"
 	"slices"
 	"strings"
 
 	"slotbench/internal/keys/unpack"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/scriptkeys"
 )
 
 // monitorTrace reads the output of MONITOR:
@@ -23,6 +26,9 @@ type monitorTrace struct {
 
 	found         []keyspec.Key
 	keys, written []int
+
+	confined bool            // see Options.Confined
+	scripts  map[string]bool // whether a script changes only its KEYS, by its SHA-1
 }
 
 func (m *monitorTrace) tickNanos() int64 { return 1e3 }
@@ -91,6 +97,9 @@ func (m *monitorTrace) fillEntry(l *unpack.Monitor, e *entry) error {
 	if err != nil {
 		return err
 	}
+	if m.confined && c.Writes() && !m.staysWithin(c, e.args) {
+		return skip("may change keys of others, which --overwrite allows")
+	}
 	m.keys, m.written = m.keys[:0], m.written[:0]
 	for _, k := range found {
 		m.keys = append(m.keys, k.Arg)
@@ -102,6 +111,34 @@ func (m *monitorTrace) fillEntry(l *unpack.Monitor, e *entry) error {
 	name, _, _ := strings.Cut(c.Name, " ")
 	e.write, e.name, e.keys, e.written = c.Writes(), name, m.keys, m.written
 	return nil
+}
+
+// maxScripts is the number of scripts of a trace that are remembered.
+const maxScripts = 4096
+
+// staysWithin reports whether a command changes only the keys that it names. An
+// EVALSHA does if an earlier EVAL of the trace has shown its script.
+func (m *monitorTrace) staysWithin(c *keyspec.Command, args [][]byte) bool {
+	switch c.Name {
+	case "FCALL":
+		return false
+	case "EVALSHA":
+		return m.scripts[strings.ToLower(string(args[1]))]
+	case "EVAL":
+		sum := fmt.Sprintf("%x", sha1.Sum(args[1]))
+		stays, known := m.scripts[sum]
+		if !known {
+			extends, err := scriptkeys.Check(string(args[1]))
+			stays = err == nil && !extends // the removal would not find a longer key
+		}
+		if len(m.scripts) < maxScripts {
+			m.scripts[sum] = stays
+		}
+		return stays
+	case "COPY":
+		return !keyspec.LeavesDatabase(args)
+	}
+	return true
 }
 
 // refusedCommands maps each reason for not replaying a command to the commands

@@ -63,7 +63,7 @@ func (o *Options) eachTrace(ctx context.Context, name string, use func(*input) e
 		if file.Name != "" {
 			in.name += ":" + file.Name
 		}
-		err = in.openParser(file.Reader)
+		err = in.openParser(file.Reader, o.Confined)
 		if err == nil && in.untimed && o.Speed > 0 {
 			err = errUntimed
 		}
@@ -91,8 +91,8 @@ func interruptible(ctx context.Context, in io.Reader) io.Reader {
 }
 
 // openParser creates the parser for in.format. It replaces the format Auto with
-// the format that it recognises.
-func (in *input) openParser(reader *bufio.Reader) error {
+// the format that it recognises. confined is [Options.Confined].
+func (in *input) openParser(reader *bufio.Reader, confined bool) error {
 	head, err := reader.Peek(sniffBytes)
 	if len(head) == 0 && err != nil && !errors.Is(err, io.EOF) {
 		return err
@@ -117,7 +117,7 @@ func (in *input) openParser(reader *bufio.Reader) error {
 		return fmt.Errorf("the format of this trace is not recognised; it begins with %s: name the format with --trace-format (%s)",
 			snippet(head), strings.Join(Formats()[1:], ", "))
 	case Monitor:
-		in.parser = &monitorTrace{lines: lines{in: text}}
+		in.parser = &monitorTrace{lines: lines{in: text}, confined: confined, scripts: map[string]bool{}}
 	default:
 		head, _ = text.Peek(sniffBytes)
 		trace := newCSVTrace(text, in.format, head)

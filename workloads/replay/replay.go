@@ -71,6 +71,9 @@ type Options struct {
 	Even    bool      // whether to spread the operations of a tick evenly instead of randomly
 	Prefix  string    // prefix of every key; must not contain braces
 	Seed    uint64    // seed of the values, and of the times within a tick
+	// Confined skips the commands that may change keys without the prefix:
+	// scripts of which the opposite is not proven, and COPY to another database.
+	Confined bool
 }
 
 // Validate returns an error that lists every fault.
