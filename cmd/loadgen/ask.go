@@ -23,8 +23,8 @@ const busyServer = 100
 // inUse describes what other users have on an attached target: their keys and
 // their load.
 type inUse struct {
-	keys   int64
-	perSec int64 // requests per second from other clients
+	keys   string // such as "holds 3 keys"; "" if the user need not agree to any
+	perSec int64  // requests per second from other clients
 }
 
 // askUse opens the target, and asks each node for its number of keys and its
@@ -44,22 +44,15 @@ func useOf(ctx context.Context, cluster targets.Cluster) (found inUse, err error
 	if err != nil {
 		return found, err
 	}
-	for i, node := range stats {
-		if node.Replica {
-			continue
-		}
-		found.keys += max(0, node.Keys)
-		info, err := cluster.Command(ctx, i, "INFO", "stats")
-		if err != nil {
-			continue // the run itself checks its nodes later, and reports the error
-		}
-		found.perSec += max(0, nodes.ParseInfo(info).Int("instantaneous_ops_per_sec"))
-	}
-	if found.perSec < busyServer {
+	found.keys = engine.CountOthers(ctx, cluster, stats, 0).Finding()
+	if !seemsBusy(ctx, cluster, stats) {
 		return found, nil
 	}
 	// The servers' own rate is the mean of the last seconds, which may be those
 	// of a run that has ended. Only their counters show what goes on now.
+	if stats, err = cluster.Stats(ctx); err != nil {
+		return found, err
+	}
 	began := time.Now()
 	if err := nodes.Pause(ctx, useSample); err != nil {
 		return found, err
@@ -71,6 +64,23 @@ func useOf(ctx context.Context, cluster targets.Cluster) (found inUse, err error
 	return found, err
 }
 
+// seemsBusy reports whether the primaries' own rates add up to busyServer, or one
+// of them is unknown.
+func seemsBusy(ctx context.Context, cluster targets.Cluster, stats []targets.NodeStats) bool {
+	perSec := int64(0)
+	for i, node := range stats {
+		if node.Replica || node.Commands < 0 { // without the counter, there is nothing more to learn
+			continue
+		}
+		info, _ := cluster.Command(ctx, i, "INFO", "stats")
+		own, err := nodes.ParseInfo(info).Number("instantaneous_ops_per_sec").Get()
+		if perSec += own; err != nil {
+			return true
+		}
+	}
+	return perSec >= busyServer
+}
+
 // useSample is the time for which useOf counts the commands of a target that
 // seems busy.
 const useSample = 400 * time.Millisecond
@@ -78,7 +88,7 @@ const useSample = 400 * time.Millisecond
 // othersPerSec returns the rate of commands on the primaries between two
 // readings of their statistics, without those that useOf sent.
 func othersPerSec(before, after []targets.NodeStats, elapsed time.Duration) int64 {
-	const own = 2 // INFO twice
+	const own = 1 // the first INFO
 	commands := int64(0)
 	for i, node := range before[:min(len(before), len(after))] {
 		if !node.Replica && node.Commands >= 0 {
@@ -92,8 +102,8 @@ func othersPerSec(before, after []targets.NodeStats, elapsed time.Duration) int6
 // probes reports whether the run will measure the target's capacity.
 func (u inUse) warning(target string, probes bool) string {
 	var parts []string
-	if u.keys > 0 {
-		parts = append(parts, fmt.Sprintf("%s holds %s, which the run will not touch.", target, human.Counted(u.keys, "key")))
+	if u.keys != "" {
+		parts = append(parts, fmt.Sprintf("%s %s, which the run will not touch.", target, u.keys))
 	}
 	if u.perSec >= busyServer {
 		text := fmt.Sprintf("%s gets about %s requests a second from other clients, which will notice the load", target, human.Count(u.perSec))
@@ -124,7 +134,7 @@ func (o *runCommand) askFirst(ctx context.Context, probes bool) error {
 		return err
 	}
 	if o.allowData {
-		found.keys = 0 // --allow-data permits a target that holds keys
+		found.keys = "" // --allow-data permits a target that holds keys
 	}
 	warning := found.warning(o.redacted(), probes)
 	switch {
@@ -132,7 +142,7 @@ func (o *runCommand) askFirst(ctx context.Context, probes bool) error {
 		return nil
 	case !isTerminal(os.Stdin) || !isTerminal(o.stderr):
 		if found.perSec >= busyServer {
-			found.keys = 0
+			found.keys = ""
 			fmt.Fprintln(o.stderr, "loadgen:", found.warning(o.redacted(), probes))
 		}
 		return nil

@@ -19,9 +19,9 @@ func TestWarningAboutOtherUsers(t *testing.T) {
 	}{
 		{inUse{}, true, ""},
 		{inUse{perSec: busyServer - 1}, true, ""},
-		{inUse{keys: 3}, true, "x holds 3 keys, which the run will not touch."},
+		{inUse{keys: "holds 3 keys"}, true, "x holds 3 keys, which the run will not touch."},
 		{inUse{perSec: 1200}, false, "x gets about 1,200 requests a second from other clients, which will notice the load."},
-		{inUse{keys: 1, perSec: 1200}, true, "x holds 1 key, which the run will not touch. x gets about 1,200 requests a second from other clients, which will notice the load: " +
+		{inUse{keys: "holds 1 key", perSec: 1200}, true, "x holds 1 key, which the run will not touch. x gets about 1,200 requests a second from other clients, which will notice the load: " +
 			"for 3 seconds the probe takes all of the capacity, unless you give a --rate."},
 	} {
 		if got := test.found.warning("x", test.probes); got != test.want {

@@ -46,19 +46,20 @@ const (
 // migrateOptions holds the flags of the migrate command.
 type migrateOptions struct {
 	*program
-	targets     []string
-	strategies  []string
-	sizes       []string
-	bytes       []string
-	valueBytes  int
-	slots       int
-	rate        float64
-	nodes       int
-	binary      string
-	adminOffset int
-	out         string
-	format      string
-	allowData   bool
+	targets       []string
+	strategies    []string
+	sizes         []string
+	bytes         []string
+	valueBytes    int
+	slots         int
+	rate          float64
+	nodes         int
+	binary        string
+	adminOffset   int
+	out           string
+	format        string
+	allowData     bool
+	allowEviction bool
 }
 
 func newMigrate(p *program) *cobra.Command {
@@ -95,6 +96,7 @@ Each row is a run, whose folder contains the workload file and the record.`,
 	f.StringVar(&o.format, "format", formatTable, "format of the table on stdout: table, csv or json")
 	p.progress.register(f)
 	f.BoolVar(&o.allowData, "allow-data", false, "run although the target holds keys; the run does not touch them")
+	registerAllowEviction(f, &o.allowEviction)
 	return cmd
 }
 
@@ -280,6 +282,7 @@ func (o *migrateOptions) measure(ctx context.Context, target string, row *report
 	run.target, run.probes = target, "1ms"
 	if run.attached() {
 		run.adminOffset, run.allowData = o.adminOffset, o.allowData
+		run.allowEviction = o.allowEviction
 	} else {
 		run.nodes = o.nodes
 	}

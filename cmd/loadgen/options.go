@@ -57,11 +57,13 @@ type runOptions struct {
 	interval    time.Duration
 	clientCPUs  string
 
-	calibration string
-	metrics     string
-	allowData   bool
-	keep        bool
-	keyPrefix   *string
+	calibration   string
+	metrics       string
+	allowData     bool
+	overwrite     bool
+	allowEviction bool
+	keep          bool
+	keyPrefix     *string
 }
 
 // defaultSeed is used if the user gives no seed.
@@ -142,9 +144,15 @@ func (o *runOptions) registerChanges(f *pflag.FlagSet) {
 		f.StringVar(&o.strategy, "strategy", "", "how slots move: key-by-key (SETSLOT and MIGRATE), atomic (by the servers: Valkey 9, Redis 8.4), pushed (Dragonfly's own) (default: the first that the target supports)")
 		f.StringVar(&o.readFrom, "read-from", string(targets.ReadPrimary), "which nodes of a cluster answer reads: primary, replica (the replicas of the slot's owner in turn), or any (both)")
 		f.BoolVar(&o.allowData, "allow-data", false, "run although the target holds keys; the run does not touch them, and needs memory beside them")
+		f.BoolVar(&o.overwrite, "overwrite", false, "with --allow-data, let the run change keys that may not be its own: those under --key-prefix, and those that scripts name")
+		registerAllowEviction(f, &o.allowEviction)
 		f.BoolVar(&o.keep, "keep", false, "leave the run's keys on an attached target")
 		pointerFlag(f, &o.keyPrefix, (*pflag.FlagSet).StringVar, "key-prefix", "", "with --keep, `text` before every key on an attached target; may be empty (default: slotbench:SEED:, or a unique text with --allow-data)")
 	})
+}
+
+func registerAllowEviction(f *pflag.FlagSet, to *bool) {
+	f.BoolVar(to, "allow-eviction", false, "run beside other keys although the target does not report its memory, and may evict them")
 }
 
 // defaultThreads returns a quarter of the CPUs, but at most 8. The other CPUs
@@ -172,6 +180,8 @@ func (o runOptions) resolve(p *program) (*setup, error) {
 	c.ServerArgs = s.serverArgs
 	c.WaitReplicas, c.WaitLimit = s.waitFor, cmp.Or(s.waitLimit, engine.DefaultWaitLimit)
 	c.FillMisses = s.fillMisses
+	c.Overwrite = s.overwrite
+	c.AllowEviction = s.allowEviction
 	c.AllowData, c.Keep, c.ServerCPUs, c.ClientCPUs = s.allowData, s.keep, s.serverCPUs, s.runOptions.clientCPUs
 	s.plan.Name, s.plan.Command = s.spec.Name, s.hideToken(hidePasswords(os.Args, s.target, s.redacted()))
 	s.plan.Target, s.plan.Driver, s.plan.Pending = s.redacted(), s.driver, p.pending
@@ -292,6 +302,10 @@ func (s *setup) setMigration() error {
 		return misusef("--key-prefix requires an attached target and --keep: to remove its keys, the run must be able to distinguish them from others")
 	case s.keep && !s.attached():
 		return misusef("--keep: the servers of %s end with the run, so their keys cannot be kept", s.redacted())
+	case s.overwrite && !s.attached():
+		return misusef("--overwrite: the servers of %s are new and empty", s.redacted())
+	case s.allowEviction && !s.attached():
+		return misusef("--allow-eviction: the servers of %s are new and empty", s.redacted())
 	case s.allowData && !s.attached():
 		return misusef("--allow-data: the servers of %s are new and empty", s.redacted())
 	case s.strategy != "" && c.Migrate == 0 && !s.migrates():

@@ -126,7 +126,7 @@ On an attached target, a run writes keys with a prefix of its own and removes
 exactly these, however it ends; after a second Ctrl-C, it prints the command
 that removes the rest. Before it writes anything, it checks the permissions and
 the memory that it needs. If the target holds other keys, it stops before a node
-evicts any.
+evicts any. It refuses what it cannot check, and names the flag that allows it.
 
 An attached cluster is left as it was: migrated slots return, and replicas that
 took over become replicas again. If the run could not restore something, the
@@ -198,6 +198,7 @@ func (o runOptions) prepare(p *program, started time.Time) (*setup, error) {
 		return nil, err
 	}
 	s.plan.Prefix = valueOr(s.keyPrefix, "")
+	s.plan.GivenPrefix = s.keyPrefix != nil
 	if s.attached() && s.keyPrefix == nil {
 		s.plan.Prefix = ownPrefix(s.plan.Seed, s.allowData, started)
 	}

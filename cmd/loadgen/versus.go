@@ -199,6 +199,8 @@ func (o runOptions) withTarget(target string) runOptions {
 		o.nodes, o.serverCPUs = 0, ""
 	} else {
 		o.allowData, o.keep, o.keyPrefix, o.maps = false, false, nil, nil
+		o.overwrite = false
+		o.allowEviction = false
 	}
 	if o.attached() || o.target == targetDragonfly || from == targetDragonfly { // Dragonfly's server arguments differ from those of all other servers
 		o.serverArgs = nil

@@ -14,7 +14,6 @@ import (
 
 	"slotbench/cmd/loadgen/engine"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -116,8 +115,8 @@ func (s *series) checkSides(ctx context.Context, setups []*setup) error {
 		if err != nil {
 			return fmt.Errorf("side %s: %w", c.name, err)
 		}
-		if found.keys > 0 && c.attached() && !c.allowData { // a launched server may have loaded keys itself, which does not matter
-			return misusef("side %s: %s holds %s: use an empty target, or add --allow-data to run beside them", c.name, c.redacted(), human.Counted(found.keys, "key"))
+		if found.keys != "" && c.attached() && !c.allowData { // a launched server may have loaded keys itself, which does not matter
+			return misusef("side %s: %s %s: use an empty target, or add --allow-data to run beside them", c.name, c.redacted(), found.keys)
 		}
 	}
 	return nil

@@ -259,7 +259,7 @@ func loadgenRate(ctx context.Context, o benchOptions, addr string, l clientLoad)
 		if err != nil {
 			return 0, err
 		}
-		flags = []string{"--workload", workload, "--keep", "--key-prefix", ""}
+		flags = []string{"--workload", workload, "--keep", "--key-prefix", "", "--overwrite"}
 	}
 	rec, err := o.runLoadgen(ctx, addr, append(flags, "--allow-data", "--rate", "0", "--connections", strconv.Itoa(l.connections),
 		"--pipeline", strconv.Itoa(l.pipeline), "--requests", strconv.Itoa(l.requests(o)))...)

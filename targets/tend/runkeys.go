@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
 
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/keyspace"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 
@@ -42,15 +45,24 @@ func RunPrefix(key []byte) string {
 	return RunsPrefix + id + ":"
 }
 
+// IsRunPrefix reports whether a prefix is one that a run chooses for itself. Only
+// under such a prefix is every key a run's.
+func IsRunPrefix(prefix string) bool { return prefix != "" && RunPrefix([]byte(prefix)) == prefix }
+
 // scanCount is the number of keys that a node examines for one SCAN.
 const scanCount = 1000
 
 // RemoveKeys deletes every key that begins with the run's prefix, on all
-// primaries.
+// primaries. It leaves the keys under a prefix that a user chose.
 func RemoveKeys(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcome {
 	left := c.clone()
 	o := Outcome{Left: &left}
 	if c.Prefix == "" {
+		return o
+	}
+	if !IsRunPrefix(c.Prefix) {
+		o.Kept = []string{fmt.Sprintf("the keys under %q stay: no run chose that prefix, so they may belong to others", c.Prefix)}
+		left.Prefix = ""
 		return o
 	}
 	access := cluster.Access()
@@ -58,6 +70,9 @@ func RemoveKeys(ctx context.Context, cluster targets.Cluster, c *RunChanges) Out
 	if err != nil {
 		o.Stuck = []string{err.Error()}
 		return o
+	}
+	if unowned := t.Owned(slot.NoOwner); len(unowned) > 0 {
+		o.Stuck = append(o.Stuck, fmt.Sprintf("keys under %q in slots %s, which have no owner", c.Prefix, slot.Text(unowned)))
 	}
 	for _, node := range t.Nodes {
 		if node.Away {
@@ -81,26 +96,29 @@ func RemoveKeys(ctx context.Context, cluster targets.Cluster, c *RunChanges) Out
 
 // removeKeys deletes the keys that begin with a prefix on one server.
 func removeKeys(ctx context.Context, client *redis.Client, prefix string) error {
+	command := "DEL"
+	remove := func(keys []string) error {
+		_, err := client.Pipelined(ctx, func(pipe redis.Pipeliner) error {
+			for _, key := range keys { // the keys may be in different slots
+				pipe.Do(ctx, command, key)
+			}
+			return nil
+		})
+		return err
+	}
 	for cursor := uint64(0); ; {
-		keys, next, err := client.Scan(ctx, cursor, literal(prefix)+"*", scanCount).Result()
+		keys, next, err := client.Scan(ctx, cursor, keyspace.Beginning(prefix), scanCount).Result()
 		if err != nil {
 			return err
 		}
-		if _, err := client.Pipelined(ctx, func(pipe redis.Pipeliner) error {
-			for _, key := range keys { // the keys may be in different slots
-				pipe.Del(ctx, key)
-			}
-			return nil
-		}); err != nil {
+		// A proxy or another product may read the pattern differently.
+		keys = slices.DeleteFunc(keys, func(key string) bool { return !strings.HasPrefix(key, prefix) })
+		if err = remove(keys); redis.HasErrorPrefix(err, "NOPERM") {
+			command = "UNLINK" // a run needs the right to only one of the two
+			err = remove(keys)
+		}
+		if cursor = next; err != nil || cursor == 0 {
 			return err
 		}
-		if cursor = next; cursor == 0 {
-			return nil
-		}
 	}
-}
-
-// literal returns a pattern that matches only the given text.
-func literal(text string) string {
-	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`, `]`, `\]`).Replace(text)
 }

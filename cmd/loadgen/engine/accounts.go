@@ -181,7 +181,7 @@ const maxPlaced = 20_000_000
 // exact. So a difference means that client and servers assign a key to
 // different slots, or that somebody else uses the target.
 func (e *engine) checkPlaced(ctx context.Context) {
-	clean := e.present == 0 && e.rec.Preload != nil && e.rec.Preload.Errors == 0 && !e.Workload.PreloadExpires()
+	clean := e.others.None() && e.rec.Preload != nil && e.rec.Preload.Errors == 0 && !e.Workload.PreloadExpires()
 	total := e.Workload.Preloaded()
 	if !clean || total == 0 || total > maxPlaced || total != e.Workload.Keys() || e.about.Mode != modeCluster {
 		return

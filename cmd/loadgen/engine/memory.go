@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"slotbench/cmd/loadgen/engine/machine"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/tend"
@@ -79,6 +80,12 @@ func (e *engine) plannedLoad() (requests, seconds float64) {
 	return e.rate * seconds, seconds
 }
 
+// totalNeed returns the bytes that the run needs on all nodes together.
+func (e *engine) totalNeed() float64 {
+	requests, seconds := e.plannedLoad()
+	return lists.SumOf(memoryNeed(e.Workload, e.topology, requests, seconds, e.Connections), need.total)
+}
+
 // CheckTogether checks plans whose targets are launched on this machine at the
 // same time. It returns an error if the machine has too little memory for all
 // of them.
@@ -126,7 +133,7 @@ func (e *engine) checkMemory(stats []targets.NodeStats, preloaded bool) error {
 		}
 		text := e.tooLarge(needs[i], has, stats[i].Addr, where)
 		switch {
-		case e.present > 0:
+		case e.shared():
 			return refusef("%s", text)
 		case !preloaded:
 			e.warn("%s", text)
@@ -187,7 +194,7 @@ func (e *engine) checkGrowth(ctx context.Context) error {
 // watchMemory watches the nodes that hold keys of other users, until stop is
 // called. If a node's memory runs low, watchMemory calls full(err).
 func (e *engine) watchMemory(ctx context.Context, full func(error)) (stop func()) {
-	if !e.attached() || e.present == 0 {
+	if !e.shared() {
 		return func() {}
 	}
 	return tend.WatchRoom(ctx, e.before, e.Cluster.Stats, tend.Crowding, full)
@@ -208,7 +215,7 @@ func (e *engine) untilMemoryLow(ctx context.Context) (_ context.Context, end fun
 // reportEvictions reports nodes that evicted keys during the run, since these
 // keys may belong to other users.
 func (e *engine) reportEvictions(ctx context.Context) {
-	if !e.attached() || e.present == 0 {
+	if !e.shared() {
 		return
 	}
 	asking, cancel := cleanupWithin(ctx, statsTimeout)

@@ -173,7 +173,9 @@ func (e *engine) removeLeftProbes(ctx context.Context) {
 			}
 		}
 		if err != nil {
-			e.logKeys(e.Prefix)
+			if e.cleansUp() { // a repair removes every key under the prefix
+				e.logKeys(e.Prefix)
+			}
 			e.recordHarm("keys of a pause probe are left on %s: %v", e.Target, err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/keyspace"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -179,7 +180,7 @@ func (m *missing) add(command []any, err error) {
 // refusal returns an error that lists the missing permissions. It returns nil
 // if there are none.
 func (m *missing) refusal(access targets.Access, nodes []string) error {
-	pattern := globbed(m.prefix) + "*"
+	pattern := keyspace.Beginning(m.prefix)
 	if strings.HasPrefix(m.prefix, tend.RunsPrefix) {
 		pattern = tend.RunsPrefix + "*" // every run has its own prefix, which begins with this one
 	}

@@ -64,8 +64,10 @@ func (e *engine) countPreloaded(ctx context.Context) error {
 	if e.FillMisses {
 		tell = e.note // the target is used as a cache, which may drop keys
 	}
-	held, want := totalKeys(stats), e.present+e.Workload.Preloaded()+int64(len(e.lockedKeys()))
-	if held > want || held < want && !e.Workload.PreloadExpires() {
+	before, uncounted := e.others.Total.Get()
+	held, want := totalKeys(stats), before+e.Workload.Preloaded()+int64(len(e.lockedKeys()))
+	counted := uncounted == nil && !slices.ContainsFunc(stats, func(node targets.NodeStats) bool { return node.Keys < 0 && !node.Replica })
+	if counted && (held > want || held < want && !e.Workload.PreloadExpires()) {
 		tell("after the preload the nodes hold %d keys, not %d", held, want)
 	}
 	e.evictions(stats, func(node targets.NodeStats, keys int64) {

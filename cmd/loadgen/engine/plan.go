@@ -69,28 +69,30 @@ const (
 // for the whole run, not per thread or node. DefaultConfig sets all defaults;
 // Run adds none.
 type Config struct {
-	Rate        float64           // requests a second; RateProbe: half of the measured capacity; 0: closed loop
-	Arrival     workloads.Arrival // Closed if and only if Rate is 0
-	Connections int               // number of logical clients; each has at most one connection to each node
-	Threads     int               // threads that run the clients
-	Pipeline    int               // largest number of requests in flight on one connection
-	Requests    int64             // end the load after this number of requests; 0: no limit
-	Duration    time.Duration     // end the load after this time; 0: no limit
-	Extends     bool              // the run may take longer than Duration, if events need that
-	Warmup      time.Duration     // duration of the warm-up; 0: none
-	Replays     bool              // the load is the Trace of the Plan, which ends by itself
-	Phases      []workloads.Phase // phases with their own rates, whose durations add up to Duration; empty: one steady measurement
-	Probe       time.Duration     // duration of the capacity probe
-	Drain       time.Duration     // longest time to wait for the last answers
-	Interval    time.Duration     // length of an interval in the time series
-	Migrate     int               // number of slots to move during the run; 0: none
-	MigrateAt   float64           // start of this migration as a share of the run, above 0 and below 1
-	Events      []timeline.Event  // further events
-	UntilEvents bool              // end the load shortly after the last event, but no later than after Duration
-	Strategy    targets.Strategy  // how slots move; "": the target's default
-	Seed        uint64
-	AllowData   bool // run even if the target already holds keys
-	Keep        bool // leave the run's keys on an attached target
+	Rate          float64           // requests a second; RateProbe: half of the measured capacity; 0: closed loop
+	Arrival       workloads.Arrival // Closed if and only if Rate is 0
+	Connections   int               // number of logical clients; each has at most one connection to each node
+	Threads       int               // threads that run the clients
+	Pipeline      int               // largest number of requests in flight on one connection
+	Requests      int64             // end the load after this number of requests; 0: no limit
+	Duration      time.Duration     // end the load after this time; 0: no limit
+	Extends       bool              // the run may take longer than Duration, if events need that
+	Warmup        time.Duration     // duration of the warm-up; 0: none
+	Replays       bool              // the load is the Trace of the Plan, which ends by itself
+	Phases        []workloads.Phase // phases with their own rates, whose durations add up to Duration; empty: one steady measurement
+	Probe         time.Duration     // duration of the capacity probe
+	Drain         time.Duration     // longest time to wait for the last answers
+	Interval      time.Duration     // length of an interval in the time series
+	Migrate       int               // number of slots to move during the run; 0: none
+	MigrateAt     float64           // start of this migration as a share of the run, above 0 and below 1
+	Events        []timeline.Event  // further events
+	UntilEvents   bool              // end the load shortly after the last event, but no later than after Duration
+	Strategy      targets.Strategy  // how slots move; "": the target's default
+	Seed          uint64
+	AllowData     bool // run even if the target already holds keys
+	Overwrite     bool // change keys that are not proven to be the run's own
+	AllowEviction bool // write beside other keys to nodes whose room is unknown
+	Keep          bool // leave the run's keys on an attached target
 	// PauseProbe is the interval between probes of a slot around the time
 	// of an event. 0 chooses the shortest interval at which the probes
 	// remain a small share of the load. NoPauseProbes disables the probes.
@@ -226,6 +228,9 @@ type Plan struct {
 	Workload *workloads.Workload
 	Trace    *replay.Trace // sent instead of the workload's load; nil: no replay
 	Cluster  targets.Cluster
+	// GivenPrefix is true if the user chose Prefix, so that other keys may
+	// have it.
+	GivenPrefix bool
 	// Reads selects the nodes that answer reads; nil means the primaries.
 	// Run adds the list of replicas to it before it opens the driver for
 	// the load.

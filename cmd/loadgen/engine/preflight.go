@@ -35,13 +35,9 @@ func (e *engine) preflight(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("target %s: %w", e.Target, err)
 	}
-	e.before, e.present = stats, max(0, totalKeys(stats)-int64(len(e.lockedKeys())))
-	switch {
-	case e.present > 0 && e.attached() && !e.AllowData:
-		return refusef("target %s holds %d keys: use an empty target, or let the benchmark write its own keys alongside them: %s --allow-data",
-			e.Target, e.present, strings.Join(e.Command, " "))
-	case e.present > 0:
-		e.note("the target held %d keys before the run", e.present)
+	e.before = stats
+	if err := e.checkOthers(ctx); err != nil {
+		return err
 	}
 	if err := e.checkFiles(); err != nil {
 		return err
@@ -114,7 +110,8 @@ func (e *engine) checkFiles() error {
 }
 
 // totalKeys adds up the keys of all nodes. It skips nodes that do not report
-// the number, and replicas, which hold the same keys as their primaries.
+// the number, and replicas, which hold the same keys as their primaries. It is
+// for figures that are only shown; a decision reads [Others].
 func totalKeys(stats []targets.NodeStats) int64 {
 	var total int64
 	for _, node := range stats {

@@ -223,7 +223,7 @@ func (m *remover) findKeys() {
 			continue
 		}
 		m.keys = m.finder.appendWritten(m.keys, &m.again)
-		m.keys = slices.DeleteFunc(m.keys, m.removedRecently)
+		m.keys = slices.DeleteFunc(m.keys, func(key string) bool { return !strings.HasPrefix(key, m.rest[0].prefix) || m.removedRecently(key) })
 		if len(m.keys) > 0 {
 			return
 		}
@@ -251,7 +251,7 @@ func (e *engine) removeKeys(ctx context.Context) error {
 		remove = func() error { return e.removeTraceKeys(ctx) }
 	}
 	if e.lostAgents() == nil {
-		if err := remove(); e.lostAgents() == nil {
+		if err := remove(); e.lostAgents() == nil && (err != nil || !e.Workload.Reach().Hidden) {
 			return err
 		}
 	}
@@ -281,7 +281,7 @@ func (e *engine) removeWritten(ctx context.Context, wrote *written) error {
 
 // removeByPrefix removes all keys that begin with the run's prefix. This is
 // necessary if agents were lost, because it is then unknown which keys they
-// wrote last.
+// wrote last, and if scripts make the names of keys.
 func (e *engine) removeByPrefix(ctx context.Context) error {
 	all := tend.RunChanges{Schema: tend.ChangesSchema, Prefix: e.Prefix}
 	if o := tend.RemoveKeys(ctx, e.Cluster, &all); len(o.Stuck) > 0 {

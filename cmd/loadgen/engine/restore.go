@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"slotbench/internal/redis/keyspace"
 	"slotbench/targets"
 	"slotbench/targets/tend"
 )
@@ -127,16 +128,11 @@ func removalLine(access targets.Access, addrs []string, prefix string) string {
 		removeOptions += " -c"
 	}
 	return fmt.Sprintf(`for n in %s; do redis-cli -u %s://$n%s --scan --pattern %s | sed 's/[\\"]/\\&/g;s/^/UNLINK "/;s/$/"/' | redis-cli -u %s://$n%s >/dev/null; done`,
-		strings.Join(addrs, " "), scheme, options, quoted(globbed(prefix)+"*"), scheme, removeOptions)
+		strings.Join(addrs, " "), scheme, options, quoted(keyspace.Beginning(prefix)), scheme, removeOptions)
 }
 
 // quoted quotes a string so that a shell reads it as one word.
 func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
-
-// globbed returns a pattern for SCAN that matches only the given text.
-func globbed(text string) string {
-	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "]", `\]`).Replace(text)
-}
 
 // cleanupKey is the context key under which WithCleanupContext stores its
 // second context.

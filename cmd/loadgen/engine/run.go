@@ -52,7 +52,7 @@ type system struct {
 	about    targets.Description
 	topology *slot.Topology      // owners of the slots before the run
 	before   []targets.NodeStats // statistics of the nodes before anything was sent
-	present  int64               // number of keys before anything was sent
+	others   Others              // keys before anything was sent
 	locks    locks
 	guard    *nodeGuard
 

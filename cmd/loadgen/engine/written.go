@@ -78,17 +78,18 @@ type regenerator struct {
 	source request.Source
 	made   uint64 // sequence number of the request that was generated last
 	until  uint64
+	prefix string               // a key without it is not the run's
 	counts [request.MaxOps]bool // for each operation, whether to collect the keys that it writes
 }
 
 // regenerators returns the regenerators that find all written keys. If the
 // preload has written every key of the workload, the other streams can only add
-// keys by inserting them. In that case, only the keys of their insert
-// operations are collected.
+// keys by inserting them, or by naming keys outside the families. In that case,
+// only the keys of such operations are collected.
 func (w *written) regenerators(workload *workloads.Workload) []regenerator {
 	var all []regenerator
 	preloads, streams := w.sums()
-	every := regenerator{}
+	every := regenerator{prefix: workload.Reach().Prefix}
 	for i := range every.counts {
 		every.counts[i] = true
 	}
@@ -102,7 +103,7 @@ func (w *written) regenerators(workload *workloads.Workload) []regenerator {
 	if workload.Preloaded() == workload.Keys() {
 		added.counts = [request.MaxOps]bool{}
 		for i, op := range workload.Ops() {
-			added.counts[i] = op.Insert
+			added.counts[i] = op.Insert || op.OtherKeys
 		}
 		if !slices.Contains(added.counts[:], true) {
 			return all

@@ -10,7 +10,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"slotbench/internal/base/known"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/keyspace"
 )
 
 // MaxDB is the highest possible database index.
@@ -79,22 +81,13 @@ func databases(ctx context.Context, options *redis.Options, o *Options) ([]int, 
 	}
 	client := newClient(options)
 	defer client.Close()
-	text, err := client.Info(ctx, "keyspace").Result()
-	if isErrorReply(err) {
-		return nil, fmt.Errorf("INFO keyspace, which lists the databases (with --db 0, analyze does not need it): %w", err)
+	held := keyspace.Read(ctx, client)
+	others, err := held.Others().Get()
+	if err != nil {
+		return nil, fmt.Errorf("list the databases (with --db 0, analyze does not need to): %w", err)
 	}
-	return keyspaces(text), err
-}
-
-// keyspaces returns the database indexes in a reply to INFO, which has
-// lines such as "db3:keys=5,…".
-func keyspaces(text string) (dbs []int) {
-	for line := range strings.Lines(text) {
-		name, _, found := strings.Cut(line, ":keys=")
-		number, isDB := strings.CutPrefix(name, "db")
-		if db, err := strconv.Atoi(number); found && isDB && err == nil && db >= 0 {
-			dbs = append(dbs, db)
-		}
+	if known.Same(held.Holds(0), known.Is(false)) {
+		return others, nil
 	}
-	return dbs
+	return append([]int{0}, others...), nil
 }

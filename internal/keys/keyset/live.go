@@ -16,6 +16,7 @@ import (
 
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/keyspace"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 )
@@ -117,7 +118,7 @@ func topologyNow(ctx context.Context, url string, access Access) (*slot.Topology
 		err = endpoint.ExplainTLS(ctx, options.Addr, err)
 	}
 	switch {
-	case isErrorReply(err) && !isAccessDenied(err): // the server is not in a cluster
+	case isErrorReply(err) && !isAccessDenied(err) && isAlone(ctx, client, err):
 		n := slot.Node{Host: host}
 		if n.Port, err = strconv.Atoi(port); err != nil {
 			return nil, fmt.Errorf("port %s: %w", port, err)
@@ -137,6 +138,16 @@ func topologyNow(ctx context.Context, url string, access Access) (*slot.Topology
 	}
 	nameHosts(ctx, client, t, host, access)
 	return t, nil
+}
+
+// isAlone reports whether a server that has refused CLUSTER NODES is outside a
+// cluster. It may also be busy, or have the command renamed.
+func isAlone(ctx context.Context, client *redis.Client, refusal error) bool {
+	if redis.HasErrorPrefix(refusal, "LOADING") || redis.HasErrorPrefix(refusal, "BUSY") {
+		return false
+	}
+	text, _ := client.Info(ctx, "cluster").Result()
+	return keyspace.Fields(text)["cluster_enabled"] != "1"
 }
 
 // isAccessDenied reports whether an error reply means that the user lacks

@@ -73,11 +73,13 @@ func openOn(ctx context.Context, options *redis.Options) (open []clustermap.Open
 	return open, true, nil
 }
 
-// isDragonfly reports whether a server identifies itself as Dragonfly. If the
-// user may not run INFO, it assumes Redis with ACLs and returns false.
+// isDragonfly reports whether a server is Dragonfly. If INFO names no product, the
+// server is asked a command that only Dragonfly has.
 func isDragonfly(ctx context.Context, client *redis.Client) bool {
-	about, err := client.Info(ctx, "server").Result()
-	return err == nil && strings.Contains(about, "dragonfly_version")
+	if about, _ := client.Info(ctx, "server").Result(); strings.Contains(about, "_version:") {
+		return strings.Contains(about, "dragonfly_version")
+	}
+	return client.Do(ctx, "DFLYCLUSTER", "SLOT-MIGRATION-STATUS").Err() == nil
 }
 
 // copiedSlots returns the slots whose keys a node may hold although another node

@@ -11,6 +11,7 @@ package keyspace
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -34,6 +35,15 @@ type Keyspace struct {
 // Unknown returns a Keyspace of which nothing is known, for the given reason.
 func Unknown(why error) Keyspace {
 	return Keyspace{known.Not[count](why), known.Not[map[int]count](why)}
+}
+
+// Counted returns the Keyspace of a server that has only database 0, with a number
+// of keys. A negative number is unknown.
+func Counted(keys int64) Keyspace {
+	if keys < 0 {
+		return Unknown(errors.New("it does not report the number of its keys"))
+	}
+	return Keyspace{known.Is(count{keys: keys}), known.Is(map[int]count{})}
 }
 
 // Holds reports whether a database holds any key. That can be known where the

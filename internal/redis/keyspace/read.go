@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -147,8 +148,8 @@ func isLastDatabase(err error) bool {
 	if !isReply(err) {
 		return false
 	}
-	text := strings.ToLower(err.Error())
-	return strings.Contains(text, "out of range") || strings.Contains(text, "cluster mode") || strings.Contains(text, "invalid db index")
+	return slices.ContainsFunc([]string{"out of range", "cluster mode", "invalid db index", "only 0th"},
+		func(words string) bool { return strings.Contains(strings.ToLower(err.Error()), words) })
 }
 
 // Scan calls visit with each key that matches a pattern ("" for all keys), until
@@ -182,6 +183,11 @@ func Scan(ctx context.Context, to Doer, pattern string, pages int, visit func(ke
 		}
 	}
 	return fmt.Errorf("SCAN has not ended after %d pages", pages)
+}
+
+// Beginning returns the pattern for the keys that begin with a text.
+func Beginning(text string) string {
+	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`, `]`, `\]`).Replace(text) + "*"
 }
 
 var errNoPage = errors.New("SCAN: the reply is not a cursor and a list of keys")

@@ -10,6 +10,7 @@ package counters
 
 import (
 	"fmt"
+	"slices"
 
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -63,10 +64,10 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 	if out.Expired == nil {
 		return out
 	}
-	if evicted := growth(func(n targets.NodeStats) int64 { return n.Evicted }); evicted != nil && !c.Removes {
+	if evicted := growth(func(n targets.NodeStats) int64 { return n.Evicted }); evicted != nil && !c.Removes && countKeys(before) && countKeys(after) {
 		out.Findings = append(out.Findings, keys(primaryKeys(before), primaryKeys(after), *out.Expired+*evicted))
 	}
-	if !c.Expires {
+	if !c.Expires && !slices.ContainsFunc(before, func(n targets.NodeStats) bool { return n.Expiring < 0 }) {
 		expiring := sum(before, func(n targets.NodeStats) int64 { return n.Expiring })
 		out.Findings = append(out.Findings, expirations(expiring, *out.Expired, alone))
 	}
@@ -119,6 +120,11 @@ func sum(nodes []targets.NodeStats, count func(targets.NodeStats) int64) (total 
 		total += count(n)
 	}
 	return total
+}
+
+// countKeys reports whether every primary reports the number of its keys.
+func countKeys(nodes []targets.NodeStats) bool {
+	return !slices.ContainsFunc(nodes, func(n targets.NodeStats) bool { return !n.Replica && n.Keys < 0 })
 }
 
 func primaryKeys(nodes []targets.NodeStats) (total int64) {
