@@ -89,18 +89,12 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 	// If slots are open, accept a cluster that reports itself as down. A
 	// node that was importing a slot from a node that has died reports
 	// the cluster as down until the slot is closed.
-	access := o.reading.live.access
-	options := redis.AttachOptions{AnyState: report == nil, TLS: access.TLS, Reach: access.Reach}
-	n, err := redis.Connect(ctx, o.url, options)
+	n, err := o.connect(ctx, report == nil)
 	if err != nil {
 		return err
 	}
-	cluster, err := redis.Over(n, o.url, options)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
-	balancer, lockedCtx, err := tend.BeginBalance(ctx, n, cluster, tend.BalanceOptions{
+	defer func() { err = errors.Join(err, n.Close()) }()
+	balancer, lockedCtx, err := tend.BeginBalance(ctx, n, tend.BalanceOptions{
 		Strategy: o.strategy, Keep: func(l *tend.MoveLine) error { o.metrics.observeLine(l); return log.write(l) }, Left: log.left, Limits: o.limits, Why: o.reason(report),
 		Say: func(text string) { fmt.Fprintln(p.stderr, "analyze:", text) },
 	})
@@ -117,6 +111,29 @@ func (p *program) apply(ctx context.Context, o *balanceOptions, until time.Time)
 		return err
 	}
 	return errors.Join(err, p.print(o.format, w.report))
+}
+
+// connect connects to the primaries. If anyState is true, it accepts a cluster
+// that reports itself as down.
+func (o *balanceOptions) connect(ctx context.Context, anyState bool) (*nodes.Nodes, error) {
+	access := o.reading.live.access
+	return redis.Connect(ctx, o.url, redis.AttachOptions{AnyState: anyState, TLS: access.TLS, Reach: access.Reach})
+}
+
+// checkStrays returns an error if keys lie on nodes that do not own their slots.
+// After a failover, nothing else may show that an earlier move was left
+// unfinished. If it cannot count the keys, it only says so.
+func (p *program) checkStrays(ctx context.Context, o *balanceOptions) error {
+	n, err := o.connect(ctx, true)
+	if err == nil {
+		defer n.Close()
+		err = n.CheckStrays(ctx)
+	}
+	if err != nil && !errors.Is(err, nodes.ErrStrays) {
+		fmt.Fprintln(p.stderr, "analyze: warning: cannot tell whether every key is on the owner of its slot:", err)
+		return nil
+	}
+	return err
 }
 
 // errStopped is returned when a signal has stopped the balancer.

@@ -128,7 +128,10 @@ func (p *program) balanceOnce(ctx context.Context, o *balanceOptions, span rebal
 		return err
 	}
 	if o.apply && !o.times.dryRun {
-		return p.apply(ctx, o, span.End)
+		if err := p.apply(ctx, o, span.End); err != nil {
+			return err
+		}
+		return p.checkStrays(ctx, o)
 	}
 	if o.times.dryRun {
 		o.schedule(span)

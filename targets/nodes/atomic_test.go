@@ -325,7 +325,7 @@ func TestUnclearOwner(t *testing.T) {
 	for _, c := range []struct {
 		name, want string
 		leave      int
-	}{{"they disagree", `slot 10 belongs to "node-0" according to `, -1}, {"destination away", "refused", 1}, {"source away", "refused", 0}} {
+	}{{"they disagree", "slot 10 belongs to 127.0.0.1:", -1}, {"destination away", "refused", 1}, {"source away", "refused", 0}} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			f, n := newAtomicFake(t, true, "failed")
@@ -334,7 +334,7 @@ func TestUnclearOwner(t *testing.T) {
 			if c.leave >= 0 {
 				f.Leave(c.leave)
 			}
-			r := &rangeMigration{nodes: n.all(), by: valkeyMover{n}, patience: 2 * time.Second}
+			r := &rangeMigration{all: n, nodes: n.all(), by: valkeyMover{n}, patience: 2 * time.Second}
 			moved, where := r.findOwner(context.Background(), batches(atomicMoves())[0], "task-1")
 			if moved || !strings.Contains(where, "not certain") || !strings.Contains(where, c.want) || !strings.Contains(where, "GETSLOTMIGRATIONS") {
 				t.Errorf("findOwner = %v, %s; want false and a message that contains %q", moved, where, c.want)

@@ -2,275 +2,326 @@ package nodes
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
-	"strings"
+	"slices"
 	"time"
 
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 
-// close ends the unfinished move of a slot, and returns a description of the
-// outcome. closed reports whether that succeeded. If the source does not
-// answer, close waits until the deadline for a replica to replace it.
-func (m *mover) close(ctx context.Context, p *movingSlot, deadline time.Time) (outcome string, closed bool) {
-	completed, err := m.tryClose(ctx, p)
-	for err != nil && time.Now().Before(deadline) && ctx.Err() == nil && m.isReachable(ctx, p.To) && !m.isReachable(ctx, p.From) {
-		_ = Pause(ctx, settlePoll)
-		completed, err = m.tryClose(ctx, p)
-	}
-	p.completed = completed
-	switch {
-	case err != nil:
-		return fmt.Sprintf("and slot %d could not be closed: %v.\n%s", p.Slot, err, m.manualCommands(p.Move)), false
-	case completed:
-		return "the move of the slot was completed", true
-	}
-	return "the slot was closed and stays where it was", true
-}
-
-// replacementLimit is the longest wait for a replica to replace the source.
-const replacementLimit = 10 * time.Second
-
-func (m *mover) isReachable(ctx context.Context, node int) bool {
-	_, err := m.nodes[node].do(ctx, "PING")
-	return err == nil
-}
-
-// tryClose ends the unfinished move of a slot without losing keys, even while
-// clients write. It does not rely on earlier replies, because a command may
-// have been carried out although its reply was lost.
+// Every move that does not end by itself ends in mover.close: after a failure,
+// after a signal, and in the next run or repair after a crash. It trusts no
+// earlier reply, because a command may have been carried out although its reply
+// was lost, and any node may have been replaced or restarted since. It repeats:
 //
-// tryClose first asks the destination, and stops the import, so that no further
-// key can arrive. If the destination has no key of the slot, the slot stays at
-// the source. Otherwise tryClose completes the move.
-func (m *mover) tryClose(ctx context.Context, p *movingSlot) (completed bool, err error) {
-	move := p.Move
-	to := m.nodes[move.To]
-	view, err := to.view(ctx)
-	if err != nil {
-		return false, err
-	}
-	owner := view.Owner(move.Slot)
-	if owner == to.ID {
-		return true, m.handOverOne(ctx, move)
-	}
-	if source, _ := view.Primary(m.nodes[move.From].ID); owner != "" && owner != source.ID && len(source.Owned) > 0 {
-		return false, m.leaveSlot(ctx, move, owner)
-	}
-	if move, err = m.followFailover(ctx, move, view); err != nil {
-		return false, err
-	}
-	from := m.nodes[move.From]
-	own, err := from.view(ctx)
-	if err != nil {
-		return false, err
-	}
-	if id := newOwner(own, move.Slot, from, to); id != "" {
-		return false, m.leaveSlot(ctx, move, id)
-	}
-	if own.Owner(move.Slot) == "" { // releaseLastSlot made the source give up the slot; the source holds none of its keys
-		return true, m.handOverOne(ctx, move)
-	}
-	if _, importing := view.Open[move.Slot]; importing {
-		if err := to.setSlot(ctx, move.Slot, "STABLE"); err != nil {
-			return false, err
-		}
-	}
-	counts, err := to.countKeys(ctx, []slot.Slot{move.Slot})
-	if err != nil {
-		return false, err
-	}
-	if counts[0] == 0 {
-		if _, migrating := own.Open[move.Slot]; migrating {
-			err = from.setSlot(ctx, move.Slot, "STABLE")
-		}
-		return false, err
-	}
-	m.awaitNewOwner(ctx, move)
-	again := []*movingSlot{{Move: move, replace: !p.busy}}
-	_, err = m.open(ctx, again)
-	if err == nil {
-		_, err = m.moveKeys(ctx, again)
-	}
-	p.keys += again[0].keys
-	if err != nil {
-		return false, err
-	}
-	return true, m.handOverOne(ctx, move)
+//	find the primaries that now serve for source and destination   (shards.go)
+//	count their keys of the slot in every database                 (databases.go)
+//	decide on one step                                             (ending.go)
+//	take it
+//
+// until the servers' own answers show one owner that has all keys. While a side
+// cannot be asked, it changes nothing.
+
+// The limits for ending an unfinished move.
+const (
+	troubleLimit     = 10 * time.Second // how long a step that fails is tried again
+	replacementLimit = 25 * time.Second // the same while a replica may replace a silent primary, which takes a node timeout and an election
+	troublePoll      = 100 * time.Millisecond
+	maxRemedies      = 16 // steps that succeed; five are enough unless somebody works against them
+)
+
+// ErrLeftOpen means that a move could not be ended. The keys of its slot may be
+// on two nodes, even if no node has the slot open.
+var ErrLeftOpen = errors.New("could not be closed")
+
+// unfinished is a move that has to be ended.
+type unfinished struct {
+	*movingSlot
+	source, destination string // ids of the primaries between which it began
 }
 
-// followFailover returns the move with its current source. The source changes
-// if a replica has taken over the slot.
-func (m *mover) followFailover(ctx context.Context, move targets.Move, view View) (targets.Move, error) {
-	from, owner := m.nodes[move.From], view.Owner(move.Slot)
-	if owner == "" || owner == from.ID {
-		return move, nil
+// close ends the unfinished move of a slot without losing keys, even while
+// clients write. It sets u.completed if the slot ends in the destination's
+// shard. Its limits count from began, so that several slots can share them.
+func (m *mover) close(ctx context.Context, u unfinished, began time.Time) error {
+	for steps := 0; steps < maxRemedies; {
+		done, err := m.takeStep(ctx, u)
+		switch {
+		case err == nil && done:
+			return nil
+		case err == nil:
+			steps++
+		case time.Since(began) >= patienceFor(err) || Pause(ctx, troublePoll) != nil:
+			return err
+		}
 	}
-	if _, err := m.all.Topology(ctx); err != nil { // add the new primary to the list
-		return move, err
+	return fmt.Errorf("%w: it is not closed after %d steps", errTaken, maxRemedies)
+}
+
+// patienceFor returns how long it is worth trying again after an error.
+func patienceFor(err error) time.Duration {
+	if silent, is := errors.AsType[silentShard](err); is && silent.replicas {
+		return replacementLimit
 	}
+	_, differ := errors.AsType[twinsDiffer](err)
+	if differ || errors.Is(err, targets.ErrUnreachable) || isRefusal(err, "NOPERM") || isRefusal(err, "OOM") {
+		return 0
+	}
+	return troubleLimit
+}
+
+// takeStep looks at both sides of a move, and takes the next step towards its
+// end. It reports whether the move had ended.
+func (m *mover) takeStep(ctx context.Context, u unfinished) (done bool, err error) {
+	source, destination, err := m.findSides(ctx, u)
+	if err != nil {
+		return false, err
+	}
+	s := u.Slot
+	next, owner, other := nextRemedy(s, source, destination)
+	move := targets.Move{Slot: s, From: owner.node, To: other.node}
+	switch next {
+	case findOwner:
+		return m.findOwner(ctx, u, source, destination)
+	case awaitGossip:
+		return false, fmt.Errorf("%s and %s both claim the slot, and both hold keys of it",
+			m.nodes[source.node].Addr(), m.nodes[destination.node].Addr())
+	case tellOther:
+		return false, m.tellOwner(ctx, s, owner, other)
+	case leaveToThird:
+		return true, m.leaveSlot(ctx, s, other, thirdNode(owner.view, s, other.id()), owner.id())
+	case finishMove:
+		return false, m.finishMove(ctx, u.movingSlot, move)
+	case closeOther:
+		return false, m.nodes[other.node].setSlot(ctx, s, "STABLE")
+	case closeOwner:
+		return false, m.nodes[owner.node].setSlot(ctx, s, "STABLE")
+	}
+	u.completed = owner.id() == destination.id() && owner.id() != u.source
+	if u.completed {
+		for _, n := range m.others(move) {
+			_ = n.setSlot(ctx, s, "NODE", owner.id()) // a node that does not answer learns it by gossip
+		}
+	}
+	return true, nil
+}
+
+// findSides asks the primaries that now serve for the source and the destination
+// of a move. It fails unless it learns how many keys each of them holds.
+func (m *mover) findSides(ctx context.Context, u unfinished) (source, destination side, err error) {
+	if _, err = m.all.Topology(ctx); err != nil { // finds the nodes that have failed or become replicas
+		return source, destination, err
+	}
+	if destination.view, err = m.all.presentPrimary(ctx, u.destination); err != nil {
+		return source, destination, err
+	}
+	if source.view, err = m.all.presentPrimary(ctx, u.source); err != nil {
+		// Nobody may know the replicas of a dead source. Whoever owns the slot
+		// now serves in its place.
+		var found bool
+		if source.view, found = m.claimant(ctx, u.Slot, destination.view); !found {
+			return source, destination, err
+		}
+	}
+	source.node = m.all.enlist(source.view)
+	destination.node = m.all.enlist(destination.view)
 	m.nodes = m.all.all()
-	move.From = indexByID(m.nodes, owner)
-	if move.From < 0 {
-		return move, fmt.Errorf("the new owner of slot %d is not known yet", move.Slot)
+	u.From = source.node
+	u.To = destination.node
+	if source.keys, err = m.nodes[source.node].countHidden(ctx, u.Slot, source, destination.id()); err != nil {
+		return source, destination, err
 	}
-	return move, nil
+	destination.keys, err = m.nodes[destination.node].countHidden(ctx, u.Slot, destination, source.id())
+	return source, destination, err
 }
 
-// awaitNewOwner waits until the destination is healthy again and reports the
-// slot's new owner. While a node imports a slot, it ignores changes of the
-// slot's owner. If the source has died in that time, the destination considers
-// the cluster down and accepts no keys.
-//
-// awaitNewOwner waits for a limited time and returns no error. The next MIGRATE
-// then reports the problem.
-func (m *mover) awaitNewOwner(ctx context.Context, move targets.Move) {
-	from, to := m.nodes[move.From], m.nodes[move.To]
-	_ = settle(ctx, settleLimit, func(ctx context.Context) error {
-		view, err := to.view(ctx)
-		if err != nil {
-			return err
+// claimant returns the view of a primary that claims a slot. It asks the
+// primaries that a view lists.
+func (m *mover) claimant(ctx context.Context, s slot.Slot, listed View) (_ View, found bool) {
+	for _, primary := range listed.Primaries {
+		if view, err := m.all.viewOf(ctx, primary.ID); err == nil && view.claims(s) {
+			return view, true
 		}
-		info, err := to.fields(ctx, "CLUSTER", "INFO")
-		if err != nil {
-			return err
-		}
-		if state := info["cluster_state"]; view.Owner(move.Slot) != from.ID || state != "ok" {
-			return fmt.Errorf("node %s: cluster_state %s, slot %d is owned by %q", to.Addr(), state, move.Slot, view.Owner(move.Slot))
-		}
-		return nil
+	}
+	return View{}, false
+}
+
+// countHidden counts a node's keys of a slot in all databases. Since it has
+// atomic migrations, Redis says 0 of a slot that it neither owns nor imports,
+// whatever it holds. Such a node imports the slot from peer for the moment of
+// counting.
+func (n node) countHidden(ctx context.Context, s slot.Slot, own side, peer string) (int64, error) {
+	counts, err := n.countEverywhere(ctx, []slot.Slot{s})
+	if err != nil {
+		return 0, err
+	}
+	if counts[0] > 0 || own.claims(s) || own.hasOpen(s) || peer == own.id() {
+		return counts[0], nil
+	}
+	if hides, err := n.hidesKeys(ctx); err != nil || !hides {
+		return 0, err
+	}
+	answers, err := n.pipeline(ctx, CallTimeout, [][]any{
+		{"CLUSTER", "SETSLOT", int(s), "IMPORTING", peer}, countCommand(s), {"CLUSTER", "SETSLOT", int(s), "STABLE"},
 	})
+	if err != nil {
+		return 0, err
+	}
+	if err := errors.Join(answers[0].Err(), answers[1].Err(), answers[2].Err()); err != nil {
+		return 0, fmt.Errorf("node %s: count the keys of slot %d: %w", n.Addr(), s, err)
+	}
+	return answers[1].Int64()
 }
 
-// CloseSlot ends an unfinished move of a slot between two primaries. Afterwards
-// one of them has the slot and all of its keys.
-func (n *Nodes) CloseSlot(ctx context.Context, s slot.Slot, from, to string) error {
-	if _, err := n.Topology(ctx); err != nil {
+// hidesKeys reports whether a node may be a Redis with atomic migrations.
+func (n node) hidesKeys(ctx context.Context) (bool, error) {
+	_, err := n.do(ctx, "CLUSTER", "MIGRATION", "STATUS", "ALL")
+	if err != nil && !IsAnswer(err) {
+		return false, err
+	}
+	return (err == nil || isRefusal(err, "NOPERM")) && !n.servesDuringMigrate(ctx), nil
+}
+
+// tellOwner tells the other side who owns a slot. A node that imports a slot
+// ignores what gossip says of it. If the source is replaced in that time, the
+// node considers the cluster down and accepts no keys.
+func (m *mover) tellOwner(ctx context.Context, s slot.Slot, owner, other side) error {
+	if rival := other.view.Owner(s); rival != "" && rival != other.id() {
+		view, err := m.all.viewOf(ctx, rival)
+		if err == nil && view.claims(s) && view.Statuses[rival].Epoch > owner.epoch() {
+			return fmt.Errorf("%s has not heard yet that %s has taken the slot", m.nodes[owner.node].Addr(), m.all.Name(rival))
+		}
+	}
+	return m.nodes[other.node].setSlot(ctx, s, "NODE", owner.id())
+}
+
+// finishMove opens a slot again, moves its remaining keys, and hands it over. Of
+// a key that is on both nodes it keeps the owner's value, which is the one that
+// clients read. Where that may be the older one, it first checks that the two
+// are the same.
+func (m *mover) finishMove(ctx context.Context, p *movingSlot, move targets.Move) error {
+	again := []*movingSlot{{Move: move, replace: true}}
+	defer func() { p.keys += again[0].keys }()
+	if _, err := m.open(ctx, again); err != nil {
 		return err
 	}
-	nodes := n.all()
-	move := targets.Move{Slot: s, From: indexByID(nodes, from), To: indexByID(nodes, to)}
-	if min(move.From, move.To) < 0 || move.From == move.To {
-		return fmt.Errorf("close slot %d: %s and %s are not two primaries of the cluster", s, from, to)
+	if why := m.doubtOwner(ctx, p, m.nodes[move.From]); why != "" {
+		if err := checkTwins(ctx, m.nodes[move.From], m.nodes[move.To], move.Slot, why); err != nil {
+			return err
+		}
 	}
-	m := &mover{all: n, nodes: nodes, how: withDefaults(targets.Migration{KeepPrimary: true}), auth: n.auth(), owned: map[int]int{}, ports: map[[2]int]int{}}
-	err := m.assignOwner(ctx, move)
-	if err == nil {
-		_, err = m.tryClose(ctx, &movingSlot{Move: move})
+	if _, err := m.drain(ctx, again); err != nil {
+		return err
 	}
-	if err != nil {
-		return fmt.Errorf("close slot %d between %s and %s: %w", s, nodes[move.From].Addr(), nodes[move.To].Addr(), err)
+	if err := awaitEpochs(ctx, m.nodes, []targets.Move{move}); err != nil { // a replica that takes over has a new epoch
+		return err
+	}
+	clear(m.runIDs) // a restart before this attempt does not matter to it
+	_, err := m.handOver(ctx, []targets.Move{move})
+	return err
+}
+
+// findOwner deals with a slot that neither side claims. If a third node claims
+// it, that node gets the keys of both sides. Otherwise the slot gets an owner:
+// the source if it has keys, else the node with the most keys, else the
+// destination.
+//
+// A slot loses its owner when the source gives up its last slot, or when two
+// programs move slots of the same nodes: each node then considers another one
+// the owner. If the owner may be a node that does not answer, findOwner changes
+// nothing.
+func (m *mover) findOwner(ctx context.Context, u unfinished, source, destination side) (done bool, err error) {
+	s := u.Slot
+	if third, found := m.claimant(ctx, s, destination.view); found {
+		if third.Myself == source.id() || third.Myself == destination.id() {
+			return false, nil // it has just taken the slot
+		}
+		return true, errors.Join(
+			m.leaveSlot(ctx, s, destination, third.Myself, third.Myself), m.leaveSlot(ctx, s, source, third.Myself, third.Myself))
+	}
+	chosen, most := destination.node, destination.keys
+	if source.keys > 0 {
+		chosen, most = source.node, math.MaxInt64
+	}
+	answered := []string{"", u.source, u.destination, source.id(), destination.id()} // or was replaced by one that did
+	named := []string{source.view.named(s), destination.view.named(s)}
+	for _, n := range m.others(u.Move) {
+		view, err := m.all.viewOf(ctx, n.ID)
+		if err != nil || view.IsReplica() {
+			continue
+		}
+		held, err := n.countEverywhere(ctx, []slot.Slot{s})
+		if err != nil {
+			return false, err
+		}
+		answered = append(answered, n.ID)
+		named = append(named, view.named(s))
+		if held[0] > most {
+			chosen, most = indexByID(m.nodes, n.ID), held[0]
+		}
+	}
+	for _, id := range named {
+		if !slices.Contains(answered, id) {
+			return false, fmt.Errorf("the slot may belong to %s, which does not answer as a primary", m.all.Name(id))
+		}
+	}
+	move := targets.Move{Slot: s, From: source.node, To: chosen}
+	if chosen == source.node {
+		move.From = destination.node
+	}
+	m.awaitOthers(ctx, []targets.Move{move})
+	if _, err := m.nodes[chosen].setSlots(ctx, []targets.Move{move}, "NODE", m.nodes[chosen].ID); err != nil {
+		return false, err
+	}
+	_, _ = m.announce(ctx, []targets.Move{move}) // the next step sees whether the two sides agree
+	return false, nil
+}
+
+// CloseSlot ends an unfinished move of a slot between two servers, given by their
+// ids. If replicas have replaced them, it ends the move between these.
+// Afterwards one node has the slot and all of its keys.
+func (n *Nodes) CloseSlot(ctx context.Context, s slot.Slot, from, to string) error {
+	if from == to {
+		return fmt.Errorf("close slot %d: %s is both source and destination", s, n.Name(from))
+	}
+	m := n.plainMover(n.all(), targets.Migration{KeepPrimary: true})
+	n.mu.Lock()
+	m.since = n.movingSince
+	n.mu.Unlock()
+	p := &movingSlot{Move: targets.Move{Slot: s, From: indexByID(m.nodes, from), To: indexByID(m.nodes, to)}}
+	if err := m.close(ctx, unfinished{p, from, to}, time.Now()); err != nil {
+		return fmt.Errorf("between %s and %s, %w", n.Name(from), n.Name(to), m.leftOpen(p.Move, err))
 	}
 	return nil
 }
 
-// assignOwner gives an owner to a slot that no node owns. It chooses the source
-// if the source has keys in the slot. Otherwise it chooses the node with the
-// most keys, or the destination if no node has any.
-//
-// A slot can lose its owner when two programs move slots of the same nodes:
-// each node then considers another one the owner. If the owner may be a node
-// that does not answer, assignOwner changes nothing.
-func (m *mover) assignOwner(ctx context.Context, move targets.Move) error {
-	newOwner, most := move.To, int64(0)
-	answers, owners := map[string]bool{}, map[string]bool{}
-	for i, n := range m.nodes {
-		if n.gone || n.passive {
-			continue
-		}
-		view, err := n.view(ctx)
-		if err != nil {
-			continue
-		}
-		id := view.Owner(move.Slot)
-		if id == n.ID {
-			return nil
-		}
-		answers[n.ID] = true
-		if id != "" {
-			owners[id] = true
-		}
-		held, err := n.countKeys(ctx, []slot.Slot{move.Slot})
-		if err != nil {
-			return err
-		}
-		if held[0] > 0 && i == move.From {
-			newOwner, most = i, math.MaxInt64
-		} else if held[0] > most {
-			newOwner, most = i, held[0]
+// closeAll ends the moves of all slots, because one of them has failed. It
+// returns where the failed slot is now, or else the slots that are left open.
+func (m *mover) closeAll(ctx context.Context, moving []*movingSlot, failed int) (outcome string, open error) {
+	ctx, cancel := context.WithTimeout(ctx, closePatience)
+	defer cancel()
+	defer func(pace func(context.Context, int64) error) { m.how.Pace = pace }(m.how.Pace)
+	m.how.Pace = nil
+	source := m.nodes[moving[0].From].ID
+	destination := m.nodes[moving[0].To].ID
+	began := time.Now()
+	for _, p := range moving {
+		if err := m.close(ctx, unfinished{p, source, destination}, began); err != nil {
+			open = errors.Join(open, m.leftOpen(p.Move, err))
 		}
 	}
-	for id := range owners {
-		if !answers[id] {
-			return nil
+	p := moving[failed]
+	outcome = "the slot was closed and stays where it was"
+	if p.completed {
+		outcome = "the move of the slot was completed"
+	}
+	for id, now := range map[string]node{source: m.nodes[p.From], destination: m.nodes[p.To]} {
+		if now.ID != source && now.ID != destination {
+			outcome += fmt.Sprintf("; %s has taken over from %s", now.Addr(), m.all.Name(id))
 		}
 	}
-	other := move.From
-	if newOwner == other {
-		other = move.To
-	}
-	return m.handOverOne(ctx, targets.Move{Slot: move.Slot, From: other, To: newOwner})
-}
-
-// manualCommands returns shell commands for the user to run once the slot's
-// nodes are reachable again. The commands complete the move, which is safe no
-// matter where it stopped.
-func (m *mover) manualCommands(move targets.Move) string {
-	from, to := m.nodes[move.From], m.nodes[move.To]
-	var text strings.Builder
-	line := func(n node, format string, args ...any) {
-		fmt.Fprintf(&text, "  %s %s\n", m.all.cli(n), fmt.Sprintf(format, args...))
-	}
-	text.WriteString("When both nodes answer, run these commands to close the slot; if a key is on both nodes, the source's value is kept")
-	if m.auth != nil {
-		text.WriteString(" (with the password in the environment: export REDISCLI_AUTH)")
-	}
-	text.WriteString(":\n")
-	line(to, "CLUSTER SETSLOT %d IMPORTING %s", move.Slot, from.ID)
-	line(from, "CLUSTER SETSLOT %d MIGRATING %s", move.Slot, to.ID)
-	auth := ""
-	switch len(m.auth) {
-	case 2:
-		auth = ` AUTH "$REDISCLI_AUTH"`
-	case 3:
-		auth = fmt.Sprintf(` AUTH2 %s "$REDISCLI_AUTH"`, quoted(fmt.Sprint(m.auth[1])))
-	}
-	fmt.Fprintf(&text, `  while [ "$(%[1]s CLUSTER COUNTKEYSINSLOT %[2]d)" -gt 0 ]; do %[1]s CLUSTER GETKEYSINSLOT %[2]d %[3]d | tr '\n' '\0' | xargs -0 %[1]s -e MIGRATE %[4]s %[5]d "" 0 %[6]d REPLACE%[7]s KEYS || break; done`+"\n",
-		m.all.cli(from), move.Slot, m.how.Batch, to.Host, m.knownPort(move), m.how.Timeout.Milliseconds(), auth)
-	for _, n := range append([]node{to, from}, m.others(move)...) {
-		line(n, "CLUSTER SETSLOT %d NODE %s", move.Slot, to.ID)
-	}
-	return strings.TrimRight(text.String(), "\n")
-}
-
-// cli returns the redis-cli command line that connects to a node.
-func (n *Nodes) cli(at node) string {
-	text := fmt.Sprintf("redis-cli -h %s -p %d", at.Host, at.Port)
-	if n.options.Username != "" {
-		text += " --user " + quoted(n.options.Username)
-	}
-	if n.options.TLS != nil {
-		text += " --tls"
-	}
-	return text
-}
-
-// quoted quotes a word for a shell.
-func quoted(word string) string {
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
-
-// others returns the primaries that are neither source nor destination of a
-// move. It leaves out replicas, because they refuse SETSLOT and get the new
-// owner from other nodes.
-func (m *mover) others(move targets.Move) []node {
-	var others []node
-	for i, node := range m.nodes {
-		if i != move.To && i != move.From && !node.passive && !node.gone {
-			others = append(others, node)
-		}
-	}
-	return others
+	return outcome, open
 }

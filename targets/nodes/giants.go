@@ -70,11 +70,20 @@ func (n *Nodes) Giants(ctx context.Context, slots []slot.Slot) ([]Giant, error) 
 	}
 	var found []Giant
 	for owner, slots := range byOwner {
-		giants, err := n.node(owner).giants(ctx, slots)
+		databases, err := n.node(owner).databases(ctx)
 		if err != nil {
-			return nil, err
+			databases = []int{0} // slots of such a node move only atomically
 		}
-		found = append(found, giants...)
+		for _, db := range databases {
+			if n.node(owner).reach(ctx, db) != nil {
+				continue // likewise
+			}
+			giants, err := n.node(owner).in(db).giants(ctx, slots)
+			if err != nil {
+				return nil, err
+			}
+			found = append(found, giants...)
+		}
 	}
 	slices.SortFunc(found, func(a, b Giant) int {
 		return cmp.Or(cmp.Compare(b.Takes, a.Takes), cmp.Compare(a.Slot, b.Slot), strings.Compare(a.Key, b.Key))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/base/known"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -18,7 +19,7 @@ import (
 //
 //	closed ──IMPORTING to the destination──▶ importing
 //	importing ──MIGRATING to the source──▶ open
-//	open ──MIGRATE until the source has no key──▶ empty
+//	open ──MIGRATE until the source has no key in any database──▶ empty
 //	empty ──NODE to the destination──▶ claimed
 //	claimed ──NODE to the source, then to all others──▶ closed, moved
 //
@@ -30,15 +31,13 @@ import (
 // the owner by gossip, even if they receive no command. In the opposite order,
 // there would be a moment without an owner.
 //
-// Keys are never replaced at the destination, with one exception: after an
-// interrupted MIGRATE, keys may exist on both nodes. The source's keys are then
-// the newer ones, because it answers requests for keys that it has.
+// Keys are replaced at the destination only after an interruption (twins.go).
 //
 // If a slot is already being moved, or the destination has keys in it,
 // migrateKeyByKey returns an error and changes nothing. After a failure, or
 // when ctx ends, it ends the unfinished move of the current slot. The slot
 // stays at the source if the destination has none of its keys. Otherwise the
-// move is completed.
+// move is completed (close.go).
 func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how targets.Migration) ([]targets.Moved, error) {
 	m, err := n.newMover(ctx, moves, how)
 	if err == nil {
@@ -65,7 +64,7 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 			return moved, err
 		}
 	}
-	if err := checkEmptied(ctx, m.nodes, moved, n.CountKeys); err != nil {
+	if err := checkEmptied(ctx, m.nodes, moved, n.countEverywhere); err != nil {
 		return moved, err
 	}
 	return moved, settle(ctx, settleLimit, func(ctx context.Context) error { return checkAgreed(ctx, m.nodes, moved) })
@@ -93,10 +92,14 @@ type mover struct {
 
 	batches map[int]*batching // by source; nil if the number of keys in a MIGRATE is not adapted
 	largest int               // number of keys in the largest MIGRATE of the current slots
+
+	runIDs   map[string]known.Value[string] // by node id: the process that last counted its keys
+	since    time.Time                      // when the current slots began to move; zero if unknown
+	takeover time.Time                      // when their owner began to change
 }
 
 // newMover returns a mover. It returns an error if the owners of the slots, the
-// user's permissions or the nodes' ports prevent the moves.
+// user's permissions, or the nodes' databases or ports prevent the moves.
 func (n *Nodes) newMover(ctx context.Context, moves []targets.Move, how targets.Migration) (*mover, error) {
 	nodes, err := n.checkMoves(ctx, moves)
 	if err != nil {
@@ -105,7 +108,12 @@ func (n *Nodes) newMover(ctx context.Context, moves []targets.Move, how targets.
 	if err := n.checkAllowed(ctx, nodes, moves); err != nil {
 		return nil, err
 	}
-	m := &mover{all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(), owned: map[int]int{}, ports: map[[2]int]int{}}
+	for _, b := range batches(moves) {
+		if err := checkDatabases(ctx, nodes[b.From], nodes[b.To], b.slots()); err != nil {
+			return nil, fmt.Errorf("migrate: nothing was moved: %w", err)
+		}
+	}
+	m := n.plainMover(nodes, how)
 	if how.Batch <= 0 && how.BatchBytes <= 0 && how.Pace == nil {
 		m.batches = map[int]*batching{}
 	}
@@ -120,9 +128,17 @@ func (n *Nodes) newMover(ctx context.Context, moves []targets.Move, how targets.
 	return m, nil
 }
 
-// prepare waits for the sources' epochs, and reads how many slots the nodes own
-// and how large the slots are. It returns an error if a key is too large to
-// move.
+// plainMover returns a mover without checking anything.
+func (n *Nodes) plainMover(nodes []node, how targets.Migration) *mover {
+	return &mover{
+		all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(),
+		owned: map[int]int{}, ports: map[[2]int]int{}, runIDs: map[string]known.Value[string]{},
+	}
+}
+
+// prepare waits for the sources' epochs, and reads their run ids, how many slots
+// the nodes own, and how large the slots are. It returns an error if a key is
+// too large to move.
 func (m *mover) prepare(ctx context.Context, moves []targets.Move) error {
 	if err := awaitEpochs(ctx, m.nodes, moves); err != nil {
 		return err
@@ -133,6 +149,11 @@ func (m *mover) prepare(ctx context.Context, moves []targets.Move) error {
 	}
 	for _, move := range moves {
 		m.owned[move.From], m.owned[move.To] = topology.Slots(move.From), topology.Slots(move.To)
+		if _, counted := m.runIDs[m.nodes[move.From].ID]; !counted {
+			if _, err := m.count(ctx, m.nodes[move.From], []targets.Move{move}); err != nil {
+				return err
+			}
+		}
 	}
 	m.bytes = slotSizes(ctx, moves, m.how, m.all.Bytes)
 	return m.all.refuseGiants(ctx, moves, m.bytes)
@@ -195,7 +216,7 @@ func (n *Nodes) checkMoves(ctx context.Context, moves []targets.Move) ([]node, e
 			if peer, open := views[i].Open[move.Slot]; open {
 				return nil, fmt.Errorf("migrate: slot %d is open already at %s, with %s: "+
 					"another migration is running, or one was left unfinished (redis-cli --cluster fix %s)",
-					move.Slot, nodes[i].Addr(), peer, nodes[i].Addr())
+					move.Slot, nodes[i].Addr(), n.Name(peer), nodes[i].Addr())
 			}
 		}
 	}

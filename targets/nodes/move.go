@@ -17,24 +17,43 @@ import (
 )
 
 // open marks slots as moving, first at the destination and then at the source.
-// It also lists their first keys.
 func (m *mover) open(ctx context.Context, moving []*movingSlot) (failed int, err error) {
 	from, to := m.nodes[moving[0].From], m.nodes[moving[0].To]
 	moves := lists.Map(moving, func(p *movingSlot) targets.Move { return p.Move })
 	if failed, err = to.setSlots(ctx, moves, "IMPORTING", from.ID); err != nil {
 		return failed, err
 	}
-	if failed, err = from.setSlots(ctx, moves, "MIGRATING", to.ID); err != nil {
-		return failed, err
-	}
-	commands := lists.Map(moving, func(p *movingSlot) []any { return m.listCommand(ctx, p, 0) })
-	answers, err := from.pipeline(ctx, CallTimeout, commands)
+	return from.setSlots(ctx, moves, "MIGRATING", to.ID)
+}
+
+// drain moves the keys of open slots, one database after the other. Clients
+// cannot add keys to an open slot at its source, so a database that is empty now
+// stays empty.
+func (m *mover) drain(ctx context.Context, moving []*movingSlot) (failed int, err error) {
+	from, to := m.nodes[moving[0].From], m.nodes[moving[0].To]
+	databases, err := from.databases(ctx)
 	if err != nil {
 		return 0, err
 	}
-	for i, p := range moving {
-		if p.batch, err = from.listedKeys(answers[i], p.Slot); err != nil {
-			return i, err
+	for _, db := range databases {
+		answers, err := forEach(ctx, from.in(db), moving, func(p *movingSlot) []any { return m.listCommand(ctx, p, 0) })
+		if err != nil {
+			return 0, err
+		}
+		for i, p := range moving {
+			if p.batch, err = from.listedKeys(answers[i], p.Slot); err != nil {
+				return i, err
+			}
+		}
+		first := slices.IndexFunc(moving, func(p *movingSlot) bool { return len(p.batch) > 0 })
+		if first < 0 {
+			continue
+		}
+		if err := to.reach(ctx, db); err != nil { // MIGRATE would write the keys to database 0
+			return first, fmt.Errorf("database %d: %w", db, err)
+		}
+		if failed, err := m.moveKeys(ctx, moving, db); err != nil {
+			return failed, err
 		}
 	}
 	return 0, nil
@@ -88,10 +107,10 @@ func (n node) setSlot(ctx context.Context, s slot.Slot, how ...any) error {
 	return err
 }
 
-// moveKeys moves keys until the source has none. Each round trip moves a batch
-// of keys from every slot, and also lists each slot's next keys.
-func (m *mover) moveKeys(ctx context.Context, moving []*movingSlot) (failed int, err error) {
-	from := m.nodes[moving[0].From]
+// moveKeys moves keys of one database until the source has none. Each round trip
+// moves a batch of keys from every slot, and also lists each slot's next keys.
+func (m *mover) moveKeys(ctx context.Context, moving []*movingSlot, db int) (failed int, err error) {
+	from := m.nodes[moving[0].From].in(db)
 	for {
 		var commands [][]any
 		sent := 0
@@ -102,7 +121,7 @@ func (m *mover) moveKeys(ctx context.Context, moving []*movingSlot) (failed int,
 			if p.batch, err = m.fitBatch(ctx, from, p.batch); err != nil {
 				return i, err
 			}
-			command, err := m.migrateCommand(ctx, p)
+			command, err := m.migrateCommand(ctx, p, db)
 			if err != nil {
 				return i, err
 			}
@@ -158,10 +177,9 @@ func (m *mover) handleReplies(p *movingSlot, from node, migrated, listed *redis.
 		p.replace = true
 	case strings.Contains(answer, "BUSYKEY"): // it follows "ERR Target instance replied with error:"
 		p.busy = true
-		return fmt.Errorf("the destination already has a key of the same name, "+
-			"which is not replaced because it may be newer: %s", answer)
+		return fmt.Errorf("the destination already has a key of the same name: %s", answer)
 	case strings.HasPrefix(answer, "MOVED ") || strings.HasPrefix(answer, "ASK "):
-		return fmt.Errorf("%w: %s", errTaken, answer)
+		return fmt.Errorf("%s was replaced, or %w: %s", from.Addr(), errTaken, answer)
 	default:
 		return errors.New(answer)
 	}
@@ -169,12 +187,12 @@ func (m *mover) handleReplies(p *movingSlot, from node, migrated, listed *redis.
 }
 
 // migrateCommand returns the MIGRATE command for a slot's batch.
-func (m *mover) migrateCommand(ctx context.Context, p *movingSlot) ([]any, error) {
+func (m *mover) migrateCommand(ctx context.Context, p *movingSlot, db int) ([]any, error) {
 	port, err := m.migratePort(ctx, p.Move)
 	if err != nil {
 		return nil, err
 	}
-	args := []any{"MIGRATE", m.nodes[p.To].Host, port, "", 0, m.how.Timeout.Milliseconds()}
+	args := []any{"MIGRATE", m.nodes[p.To].Host, port, "", db, m.how.Timeout.Milliseconds()}
 	if p.replace {
 		args = append(args, "REPLACE")
 	}
@@ -212,90 +230,4 @@ func (m *mover) migratePort(ctx context.Context, move targets.Move) (int, error)
 // not ask a node.
 func (m *mover) knownPort(move targets.Move) int {
 	return cmp.Or(m.ports[[2]int{move.From, move.To}], m.nodes[move.To].Port)
-}
-
-// noReplicas is the start of Valkey's error if its replicas do not acknowledge
-// the change of a slot. The node gets the new owner later by gossip.
-const noReplicas = "NOREPLICAS"
-
-// handOver makes the destination the owner of slots: first at the destination,
-// then at the source, then at all other nodes.
-func (m *mover) handOver(ctx context.Context, moves []targets.Move) (failed int, err error) {
-	from, to := moves[0].From, moves[0].To
-	undo, err := m.releaseLastSlot(ctx, moves[0])
-	if err != nil {
-		return 0, err
-	}
-	if failed, err := m.nodes[to].setSlots(ctx, moves, "NODE", m.nodes[to].ID); err != nil {
-		undo()
-		return failed, err
-	}
-	m.owned[from] -= len(moves)
-	m.owned[to] += len(moves)
-	for _, node := range append([]node{m.nodes[from]}, m.others(moves[0])...) {
-		failed, err := node.setSlots(ctx, moves, "NODE", m.nodes[to].ID)
-		if err != nil && !strings.Contains(err.Error(), noReplicas) && !node.isReplica(ctx) {
-			return failed, err
-		}
-	}
-	return 0, nil
-}
-
-// handOverOne hands over a single slot.
-func (m *mover) handOverOne(ctx context.Context, move targets.Move) error {
-	moves := []targets.Move{move}
-	m.awaitOthers(ctx, moves)
-	_, err := m.handOver(ctx, moves)
-	return err
-}
-
-// isReplica reports whether a node sees itself as a replica. Other nodes may
-// still consider it a primary. A replica refuses to change slots, and gets
-// their owners from other nodes.
-func (n node) isReplica(ctx context.Context) bool {
-	view, err := n.view(ctx)
-	return err == nil && view.IsReplica()
-}
-
-// releaseLastSlot makes a node give up its last slot before the destination
-// takes it. It does so only if the node must stay a primary. When a primary
-// loses its last slot to another node, it becomes a replica of that node
-// (cluster-allow-replica-migration), and so do its own replicas. A node that
-// has already given up the slot has none to lose.
-//
-// The node has no keys left in the slot at that time. For a moment, no node
-// serves the slot, until the destination becomes its owner.
-//
-// If the destination does not take the slot, the caller must call undo, which
-// returns the slot to the node.
-func (m *mover) releaseLastSlot(ctx context.Context, move targets.Move) (undo func(), err error) {
-	nothing := func() {}
-	from := m.nodes[move.From]
-	if !m.how.KeepPrimary || m.owned[move.From] > 1 {
-		return nothing, nil
-	}
-	view, err := from.view(ctx)
-	if err != nil {
-		return nothing, err
-	}
-	if !isLast(view, move.Slot) {
-		return nothing, nil
-	}
-	for _, replica := range view.Replicas {
-		if replica.Of == from.ID {
-			_, _ = m.all.Ask(ctx, replica.Node, "CLUSTER", "DELSLOTS", int(move.Slot)) // if the replica does not answer, it gets the change later by gossip
-		}
-	}
-	if _, err := from.do(ctx, "CLUSTER", "DELSLOTS", int(move.Slot)); err != nil {
-		return nothing, err
-	}
-	return func() {
-		_, _ = from.do(context.WithoutCancel(ctx), "CLUSTER", "ADDSLOTS", int(move.Slot)) // if this fails, tryClose finds the slot without an owner
-	}, nil
-}
-
-// isLast reports whether s is the only slot of the node that returned view.
-func isLast(view View, s slot.Slot) bool {
-	own, _ := view.Primary(view.Myself)
-	return len(own.Owned) == 1 && own.Owned[0] == slot.Range{First: s, Last: s}
 }

@@ -57,6 +57,9 @@ type Nodes struct {
 
 	abandoned  map[openSlot]bool // slots that were marked as moving although nobody moves them
 	othersSeen time.Time         // when another tool was last seen moving slots
+
+	shards      shards
+	movingSince time.Time // see Recall
 }
 
 // node holds a primary and its client.
@@ -66,6 +69,7 @@ type node struct {
 	passive bool // it was not a primary in the latest topology
 	gone    bool // it was removed: its index remains in use, but it receives no requests
 	client  *redis.Client
+	others  *otherDatabases
 	err     error // returned for every request, because the node does not exist or was removed
 }
 
@@ -95,7 +99,7 @@ func (n *Nodes) add(primary slot.Node) {
 	if n.options.names != nil {
 		n.options.names.learn(primary)
 	}
-	n.nodes = append(n.nodes, node{Node: primary, client: redis.NewClient(dialAlways(&redis.Options{
+	options := redis.Options{
 		Addr:        targets.Access{Reach: n.options.Reach}.Dial(primary.Addr()),
 		Username:    n.options.Username,
 		Password:    n.options.Password,
@@ -109,7 +113,9 @@ func (n *Nodes) add(primary slot.Node) {
 		PoolSize:                 poolSize,
 		DisableIdentity:          true,
 		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
-	}))})
+	}
+	others := &otherDatabases{options: options}
+	n.nodes = append(n.nodes, node{Node: primary, client: redis.NewClient(dialAlways(&options)), others: others})
 }
 
 // List returns the primaries, in order.
@@ -219,7 +225,7 @@ func (n *Nodes) Forget(i int) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.nodes[i].gone, n.nodes[i].Away = true, true
-	return n.nodes[i].client.Close()
+	return n.nodes[i].close()
 }
 
 // Gone reports whether a node was removed.
@@ -238,7 +244,7 @@ func (n *Nodes) Close() error {
 	var errs []error
 	for _, node := range n.all() {
 		if !node.gone {
-			errs = append(errs, node.client.Close())
+			errs = append(errs, node.close())
 		}
 	}
 	return errors.Join(errs...)

@@ -26,13 +26,13 @@ var errTaken = errors.New("another tool is moving the slot")
 // be open. If a slot fails the check, checkUnmoved returns its index and an
 // error.
 func (m *mover) checkUnmoved(ctx context.Context, moves []targets.Move, towards string) (failed int, err error) {
-	if towards != "" {
-		m.awaitOthers(ctx, moves)
-	}
 	from := m.nodes[moves[0].From]
 	view, err := from.view(ctx)
 	if err != nil {
 		return 0, err
+	}
+	if view.IsReplica() {
+		return 0, fmt.Errorf("%s has become a replica", from.Addr())
 	}
 	for i, move := range moves {
 		if view.Owner(move.Slot) != from.ID || view.Open[move.Slot] != towards {
@@ -124,53 +124,28 @@ func (n *Nodes) markAbandoned(one openSlot) {
 	n.abandoned[one] = true
 }
 
-// newOwner returns the id of a third node to which another tool is moving or
-// has moved a slot, according to sourceView. It returns "" if there is no such
-// node. A slot may also be open towards a dead node that the source or
-// destination has replaced; such a node does not count.
-func newOwner(sourceView View, s slot.Slot, from, to node) string {
-	if sourceView.IsReplica() {
-		return "" // the node that replaced the source has the slot
+// leaveSlot ends one side's part in a slot that another tool is moving, or has
+// moved, to a third node. It sends that node the side's keys. The arguments third
+// and owner are ids.
+func (m *mover) leaveSlot(ctx context.Context, s slot.Slot, leaving side, third, owner string) error {
+	holder := m.nodes[leaving.node]
+	if leaving.keys == 0 && !leaving.hasOpen(s) {
+		return nil
 	}
-	third := func(id string) bool { return id != "" && id != from.ID && id != to.ID }
-	if peer, isPrimary := sourceView.Primary(sourceView.Open[s]); isPrimary && third(peer.ID) {
-		return peer.ID
-	}
-	if id := sourceView.Owner(s); third(id) {
-		return id
-	}
-	return ""
-}
-
-// leaveSlot ends our move of a slot that another tool is moving to a third
-// node. It sends that node the keys that have already arrived at our
-// destination.
-func (m *mover) leaveSlot(ctx context.Context, move targets.Move, id string) error {
-	if _, err := m.all.Topology(ctx); err != nil { // add a new primary to the list
-		return err
-	}
-	m.nodes = m.all.all()
-	from, to := m.nodes[move.From], m.nodes[move.To]
-	third := indexByID(m.nodes, id)
-	if third < 0 {
-		return fmt.Errorf("%w to a node that is not known: %s", errTaken, id)
-	}
-	// A node can only send keys of a slot that it owns or imports.
-	if err := to.setSlot(ctx, move.Slot, "IMPORTING", from.ID); err != nil {
-		return err
-	}
-	away := &movingSlot{Move: targets.Move{Slot: move.Slot, From: move.To, To: third}}
-	answers, err := to.pipeline(ctx, CallTimeout, [][]any{m.listCommand(ctx, away, 0)})
+	view, err := m.all.viewOf(ctx, third)
 	if err != nil {
 		return err
 	}
-	if away.batch, err = answers[0].StringSlice(); err != nil {
+	away := &movingSlot{Move: targets.Move{Slot: s, From: leaving.node, To: m.all.enlist(view)}}
+	m.nodes = m.all.all()
+	// A node can only send keys of a slot that it owns or imports.
+	if err := holder.setSlot(ctx, s, "IMPORTING", owner); err != nil {
 		return err
 	}
-	if _, err := m.moveKeys(ctx, []*movingSlot{away}); err != nil {
-		return fmt.Errorf("%w to %s, and keys that had arrived at %s cannot follow: %w", errTaken, m.nodes[third].Addr(), to.Addr(), err)
+	if _, err := m.drain(ctx, []*movingSlot{away}); err != nil {
+		return fmt.Errorf("%w to %s, and keys that had arrived at %s cannot follow: %w", errTaken, m.all.Name(third), holder.Addr(), err)
 	}
-	return to.setSlot(ctx, move.Slot, "STABLE")
+	return holder.setSlot(ctx, s, "STABLE")
 }
 
 // epochLimit is the longest wait until a node has received another node's

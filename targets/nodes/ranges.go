@@ -80,7 +80,7 @@ func (n *Nodes) MigrateRanges(ctx context.Context, moves []targets.Move, how tar
 	if err != nil {
 		return nil, err
 	}
-	r := &rangeMigration{nodes: nodes, by: by, how: how, bytes: slotSizes(ctx, moves, how, by.Bytes)}
+	r := &rangeMigration{all: n, nodes: nodes, by: by, how: how, bytes: slotSizes(ctx, moves, how, by.Bytes)}
 	moved := make([]targets.Moved, 0, len(moves))
 	for _, batch := range batches(moves) {
 		if err := ctx.Err(); err != nil {
@@ -143,6 +143,7 @@ func (b Batch) slots() []slot.Slot {
 
 // rangeMigration holds the state of MigrateRanges.
 type rangeMigration struct {
+	all   *Nodes
 	nodes []node
 	by    RangeMover
 	how   targets.Migration
@@ -199,7 +200,7 @@ func refuseLeftovers(to node, moves []targets.Move, counts []int64) error {
 	for i, count := range counts {
 		if count != 0 {
 			return fmt.Errorf("migrate: slot %d: %s already holds %d keys of it, "+
-				"leftovers of another migration; nothing was touched", moves[i].Slot, to.Addr(), count)
+				"leftovers of another migration; nothing was touched. %s", moves[i].Slot, to.Addr(), count, strayAdvice(to.Addr()))
 		}
 	}
 	return nil
@@ -236,6 +237,10 @@ func (r *rangeMigration) end(ctx context.Context, b Batch, task string, cause er
 	defer cancel()
 	cancelErr := r.by.Cancel(ctx, b, task)
 	progress, err := r.await(ctx, b, task)
+	if err != nil && r.wasReplaced(ctx, b) { // the migration has died with its node
+		moved, where := r.findOwner(ctx, b, task)
+		return Progress{Moved: moved}, r.moveError(b, cause, "a replica has taken over; "+where)
+	}
 	switch {
 	case err != nil && cancelErr != nil:
 		return progress, r.moveError(b, cause, fmt.Sprintf("and it could not be cancelled: %v.\n%s", cancelErr, r.by.ManualCommands(b, task)))
@@ -247,6 +252,14 @@ func (r *rangeMigration) end(ctx context.Context, b Batch, task string, cause er
 	moved, where := r.findOwner(ctx, b, task)
 	progress.Moved = moved
 	return progress, r.moveError(b, cause, "it was cancelled, "+where)
+}
+
+// wasReplaced reports whether another primary now serves for a node of a batch.
+func (r *rangeMigration) wasReplaced(ctx context.Context, b Batch) bool {
+	return slices.ContainsFunc([]node{r.nodes[b.From], r.nodes[b.To]}, func(n node) bool {
+		view, err := r.all.presentPrimary(ctx, n.ID)
+		return err == nil && view.Myself != n.ID
+	})
 }
 
 func (r *rangeMigration) moveError(b Batch, cause error, outcome string) error {
@@ -294,33 +307,39 @@ func (r *rangeMigration) findOwner(ctx context.Context, b Batch, task string) (m
 	return false, "the slots stay where they were"
 }
 
-// hasMoved reports whether the destination owns all slots of a batch. It
-// returns an error if the two nodes disagree or one does not answer.
+// hasMoved reports whether the destination owns all slots of a batch. It asks the
+// primaries that now serve for the two nodes. It returns an error if they
+// disagree or one does not answer.
 func (r *rangeMigration) hasMoved(ctx context.Context, b Batch) (bool, error) {
-	from, to := r.nodes[b.From], r.nodes[b.To]
+	theirs, err := r.all.presentPrimary(ctx, r.nodes[b.To].ID)
+	if err != nil {
+		return false, err
+	}
 	// Ask the destination first. If it has not begun to take the slots by
 	// now, it will not do so later.
+	to := r.all.node(r.all.enlist(theirs))
 	tasks, err := to.atomicMigrations(ctx)
 	if err != nil {
 		return false, err
 	}
-	theirs, err := to.view(ctx)
+	if theirs, err = to.view(ctx); err != nil {
+		return false, err
+	}
+	own, err := r.all.presentPrimary(ctx, r.nodes[b.From].ID)
 	if err != nil {
 		return false, err
 	}
-	own, err := from.view(ctx)
-	if err != nil {
-		return false, err
-	}
+	name := r.all.Name
 	owner := theirs.Owner(b.Moves[0].Slot)
 	for _, move := range b.Moves {
 		s := move.Slot
 		if slices.ContainsFunc(tasks, func(t Transit) bool { return t.Holds(s) && t.To == to.ID }) {
 			return false, fmt.Errorf("%s still imports slot %d", to.Addr(), s)
 		}
-		if a, b := own.Owner(s), theirs.Owner(s); a != b || b != owner || owner != from.ID && owner != to.ID {
-			return false, fmt.Errorf("slot %d belongs to %q according to %s, but to %q according to %s", s, a, from.Addr(), b, to.Addr())
+		if a, b := own.Owner(s), theirs.Owner(s); a != b || b != owner || owner != own.Myself && owner != to.ID {
+			return false, fmt.Errorf("slot %d belongs to %s according to %s, but to %s according to %s",
+				s, name(a), name(own.Myself), name(b), to.Addr())
 		}
 	}
-	return owner == to.ID, nil
+	return owner == to.ID && owner != r.nodes[b.From].ID, nil
 }

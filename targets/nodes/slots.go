@@ -22,7 +22,8 @@ func (n *Nodes) clusterOnly(what string) error {
 	return fmt.Errorf("%s: the server is not part of a cluster: %w", what, targets.ErrUnsupported)
 }
 
-// CountKeys returns the number of keys that a node holds in each of the slots.
+// CountKeys returns the number of keys that a node holds in each of the slots, in
+// database 0.
 func (n *Nodes) CountKeys(ctx context.Context, i int, slots []slot.Slot) ([]int64, error) {
 	if err := n.clusterOnly("count the keys of slots"); err != nil {
 		return nil, err
@@ -30,19 +31,31 @@ func (n *Nodes) CountKeys(ctx context.Context, i int, slots []slot.Slot) ([]int6
 	return n.node(i).countKeys(ctx, slots)
 }
 
+// countKeys counts the keys of slots in the database of the node's client.
 func (n node) countKeys(ctx context.Context, slots []slot.Slot) ([]int64, error) {
 	counts := make([]int64, 0, len(slots))
 	for part := range slices.Chunk(slots, maxPipeline) {
-		answers, err := forEach(ctx, n, part, func(s slot.Slot) []any { return []any{"CLUSTER", "COUNTKEYSINSLOT", int(s)} })
+		answers, err := forEach(ctx, n, part, countCommand)
 		if err != nil {
 			return nil, err
 		}
-		for i, answer := range answers {
-			count, err := answer.Int64()
-			if err != nil {
-				return nil, fmt.Errorf("node %s: count the keys of slot %d: %w", n.Addr(), part[i], err)
-			}
-			counts = append(counts, count)
+		more, err := n.counted(answers, part)
+		if err != nil {
+			return nil, err
+		}
+		counts = append(counts, more...)
+	}
+	return counts, nil
+}
+
+func countCommand(s slot.Slot) []any { return []any{"CLUSTER", "COUNTKEYSINSLOT", int(s)} }
+
+// counted returns the numbers in the node's replies to countCommand.
+func (n node) counted(answers []*redis.Cmd, slots []slot.Slot) (counts []int64, err error) {
+	counts = make([]int64, len(slots))
+	for i, answer := range answers {
+		if counts[i], err = answer.Int64(); err != nil {
+			return nil, fmt.Errorf("node %s: count the keys of slot %d: %w", n.Addr(), slots[i], err)
 		}
 	}
 	return counts, nil
@@ -199,7 +212,7 @@ func (n *Nodes) Bytes(ctx context.Context, moves []targets.Move) map[slot.Slot]i
 		}
 		for part := range slices.Chunk(slots, sizedAtOnce) {
 			if left > 0 && ctx.Err() == nil {
-				left -= from.addLengths(ctx, part, bytes)
+				left -= from.measure(ctx, part, bytes)
 			}
 		}
 	}
@@ -219,6 +232,28 @@ func (n node) reportedBytes(ctx context.Context, first, last slot.Slot, bytes ma
 		}
 	}
 	return known
+}
+
+// measure sets the sizes of slots to the sum of addLengths over all databases. It
+// returns the number of keys that it measured.
+func (n node) measure(ctx context.Context, slots []slot.Slot, bytes map[slot.Slot]int64) (measured int) {
+	databases, _ := n.databases(ctx) // if they are unknown, so are the sizes
+	for _, db := range databases {
+		more := map[slot.Slot]int64{}
+		measured += n.in(db).addLengths(ctx, slots, more)
+		for _, s := range slots {
+			size, known := more[s]
+			switch {
+			case !known || size < 0:
+				bytes[s] = -1
+			case db == 0:
+				bytes[s] = size
+			case bytes[s] >= 0:
+				bytes[s] += size
+			}
+		}
+	}
+	return measured
 }
 
 // addLengths adds up the lengths of the keys and strings in the given slots. It

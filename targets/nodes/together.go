@@ -3,7 +3,6 @@ package nodes
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"slotbench/targets"
@@ -56,7 +55,7 @@ func (m *mover) nextGroup(ctx context.Context, moves []targets.Move) []targets.M
 // after an error.
 func (m *mover) moveTogether(ctx context.Context, moves []targets.Move) (moved []targets.Moved, err error) {
 	from, to := m.nodes[moves[0].From], m.nodes[moves[0].To]
-	counts, err := to.countKeys(ctx, Batch{Moves: moves}.slots())
+	counts, err := m.count(ctx, to, moves)
 	if err != nil {
 		return nil, err
 	}
@@ -75,55 +74,35 @@ func (m *mover) moveTogether(ctx context.Context, moves []targets.Move) (moved [
 	}
 	m.largest = 0
 	done := targets.Moved{Started: time.Now()}
+	m.since = done.Started
 	failed, err := m.open(ctx, moving)
 	if err == nil {
 		done.Phases.Snapshot.Began = time.Now()
-		failed, err = m.moveKeys(ctx, moving)
+		failed, err = m.drain(ctx, moving)
 		done.Phases.Snapshot.Took = time.Since(done.Phases.Snapshot.Began)
 	}
 	if err == nil {
-		failed, err = m.checkUnmoved(ctx, moves, to.ID)
+		failed, err = m.handOver(ctx, moves)
 	}
 	if err == nil {
-		done.Phases.Takeover.Began = time.Now()
-		failed, err = m.handOver(ctx, moves)
-		done.Phases.Takeover.Took = time.Since(done.Phases.Takeover.Began)
-	}
-	outcomes := ""
-	if err != nil {
-		outcomes = m.closeAll(context.WithoutCancel(ctx), moving, failed)
+		done.Phases.Takeover = targets.Phase{Began: m.takeover, Took: time.Since(m.takeover)}
+	} else {
+		err = fmt.Errorf("migrate slot %d from %s to %s: %w", moves[failed].Slot, from.Addr(), to.Addr(), err)
+		if outcome, open := m.closeAll(context.WithoutCancel(ctx), moving, failed); open != nil {
+			err = fmt.Errorf("%w; and %w", err, open)
+		} else {
+			err = fmt.Errorf("%w; %s", err, outcome)
+		}
 	}
 	done.Took, done.Batch = time.Since(done.Started), m.largest
-	for _, p := range moving {
+	for i, p := range moving {
 		if err == nil || p.completed {
 			one := done
-			one.Move, one.Keys, one.Bytes = p.Move, p.keys, m.bytes[p.Slot]
+			one.Move, one.Keys, one.Bytes = moves[i], p.keys, m.bytes[p.Slot]
 			moved = append(moved, one)
 		}
 	}
-	if err != nil {
-		err = fmt.Errorf("migrate slot %d from %s to %s: %w; %s", moves[failed].Slot, from.Addr(), to.Addr(), err, outcomes)
-	}
 	return moved, err
-}
-
-// closeAll ends the moves of all slots, because one of them has failed. It
-// returns a message that describes the failed slot and any slots whose moves
-// could not be ended.
-func (m *mover) closeAll(ctx context.Context, moving []*movingSlot, failed int) string {
-	ctx, cancel := context.WithTimeout(ctx, closePatience)
-	defer cancel()
-	defer func(pace func(context.Context, int64) error) { m.how.Pace = pace }(m.how.Pace)
-	m.how.Pace = nil
-	deadline := time.Now().Add(replacementLimit)
-	var outcomes []string
-	for i, p := range moving {
-		outcome, closed := m.close(ctx, p, deadline)
-		if i == failed || !closed {
-			outcomes = append(outcomes, outcome)
-		}
-	}
-	return strings.Join(outcomes, "\n")
 }
 
 // The number of keys in one MIGRATE, if the caller does not set it. Redis and

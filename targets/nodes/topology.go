@@ -274,6 +274,7 @@ func (n *Nodes) TopologyOf(ctx context.Context, i int) (*slot.Topology, error) {
 // view.
 func (n *Nodes) topologyFrom(view View) *slot.Topology {
 	n.mu.Lock()
+	n.shards.learn(view)
 	index := make([]int, len(view.Primaries))
 	for i := range n.nodes {
 		n.nodes[i].passive = true

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"slotbench/internal/redis/slot"
 )
 
 // valkeyMover controls Valkey's atomic migration. The source receives CLUSTER
@@ -43,6 +45,16 @@ func (m valkeyMover) Begin(ctx context.Context, b Batch) (string, error) {
 		}
 	}
 	return "", fmt.Errorf("node %s: CLUSTER GETSLOTMIGRATIONS does not show the migration that it began", from.Addr())
+}
+
+// CountKeys counts the keys of slots in all databases. The servers move them all,
+// so database 0 is enough where the user may not look into the others.
+func (m valkeyMover) CountKeys(ctx context.Context, node int, slots []slot.Slot) ([]int64, error) {
+	counts, err := m.countEverywhere(ctx, node, slots)
+	if IsAnswer(err) {
+		return m.Nodes.CountKeys(ctx, node, slots)
+	}
+	return counts, err
 }
 
 // Progress returns the progress that the source reports.

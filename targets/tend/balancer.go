@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"slotbench/internal/base/lists"
@@ -43,7 +42,6 @@ type BalanceOptions struct {
 // Balancer moves slots while it holds the lock on a cluster.
 type Balancer struct {
 	nodes     *nodes.Nodes
-	cluster   targets.Cluster
 	options   BalanceOptions
 	lock      *Lock
 	stop      func()        // ends the context of Begin
@@ -56,13 +54,13 @@ type Balancer struct {
 // balancer left slots half moved, it completes or undoes their moves. The
 // returned context ends if the lock is lost; the caller must then stop moving
 // slots. The caller must call End.
-func BeginBalance(ctx context.Context, n *nodes.Nodes, cluster targets.Cluster, o BalanceOptions) (*Balancer, context.Context, error) {
+func BeginBalance(ctx context.Context, n *nodes.Nodes, o BalanceOptions) (*Balancer, context.Context, error) {
 	own := NewHolder("analyze balance")
 	lock, dead, err := Take(ctx, n.Access(), Options{Own: own, Before: o.Left.Run, Say: o.Say})
 	if err != nil {
 		return nil, nil, err
 	}
-	b := &Balancer{nodes: n, cluster: cluster, options: o, lock: lock, allClosed: true}
+	b := &Balancer{nodes: n, options: o, lock: lock, allClosed: true}
 	held, stop := lock.Under(ctx)
 	b.stop = stop
 	if err := b.begin(held, own, dead); err != nil {
@@ -111,7 +109,7 @@ func (b *Balancer) begin(ctx context.Context, own, dead Holder) (err error) {
 	left := b.options.Left
 	if left.Step == nil && len(dead.Slots) > 0 && dead.Run != left.Run {
 		left = LeftOpen{Run: dead.Run, Servers: line.Servers, Slots: slices.Collect(slot.In(dead.Slots)),
-			Step: &MoveLine{Slots: dead.Slots, From: dead.From, To: dead.To}}
+			Step: &MoveLine{Time: dead.Since, Slots: dead.Slots, From: dead.From, To: dead.To}}
 	}
 	if left.Step != nil {
 		if err := b.closeLeft(ctx, left); err != nil {
@@ -144,20 +142,10 @@ func (b *Balancer) checkNothingMoves(ctx context.Context) error {
 	t := transits[0]
 	if t.Task != "" {
 		return fmt.Errorf("slots %s are moving from %s to %s by atomic migration %s, which this balancer did not start: start again when it has ended",
-			slot.Text(t.Slots), b.name(t.From), b.name(t.To), t.Task)
+			slot.Text(t.Slots), b.nodes.Name(t.From), b.nodes.Name(t.To), t.Task)
 	}
 	return fmt.Errorf("slot %s is open between %s and %s, and this balancer did not open it: another program is moving it, or has left it half moved; "+
-		"if no program is moving it, close it: redis-cli --cluster fix %s", t.Slots[0], b.name(t.From), b.name(t.To), b.name(t.From))
-}
-
-// name returns a node's address, or its id if the address is unknown.
-func (b *Balancer) name(id string) string {
-	for _, n := range b.nodes.List() {
-		if n.ID == id {
-			return n.Addr()
-		}
-	}
-	return id
+		"if no program is moving it, close it: redis-cli --cluster fix %s", t.Slots[0], b.nodes.Name(t.From), b.nodes.Name(t.To), b.nodes.Name(t.From))
 }
 
 // Step is a group of slots that move from one node to another.
@@ -218,7 +206,7 @@ func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, er
 				Slots: SlotRanges{{First: m.Slot, Last: m.Slot}}, Keys: m.Keys, Bytes: m.Bytes, Seconds: m.Took.Seconds()}))
 		},
 	})
-	if open := b.leftOpen(context.WithoutCancel(ctx), s); err != nil && open != nil {
+	if open := b.leftOpen(context.WithoutCancel(ctx), s, err); open != nil {
 		b.allClosed = false
 		return moved, errors.Join(err, open)
 	}
@@ -233,8 +221,16 @@ func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, er
 // next run completes or undoes these moves.
 var ErrSlotsOpen = errors.New("slots are left half moved; start the same command again when the servers answer, and it closes them first")
 
-// leftOpen returns an error if slots of a step are still half moved.
-func (b *Balancer) leftOpen(ctx context.Context, s *Step) error {
+// leftOpen returns an error if slots of a step are still half moved after the
+// step has ended with the given error. A failover may have wiped out the marks of
+// an open slot, so their absence is not enough.
+func (b *Balancer) leftOpen(ctx context.Context, s *Step, failure error) error {
+	switch {
+	case failure == nil:
+		return nil
+	case errors.Is(failure, nodes.ErrLeftOpen):
+		return ErrSlotsOpen
+	}
 	transits, err := b.nodes.Transits(ctx)
 	if err != nil {
 		return errors.Join(ErrSlotsOpen, err)
@@ -280,32 +276,46 @@ func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
 	if err := b.awaitTasks(ctx, left.Slots); err != nil {
 		return err
 	}
-	transits, err := b.nodes.Transits(ctx)
+	slots, err := halfMoved(ctx, b.nodes, left)
 	if err != nil {
 		return err
 	}
-	// Slots move one after the other. Apart from the slots marked as
-	// moving, only the first slot not logged as moved can be inconsistent:
-	// some nodes may not know its new owner yet.
-	var slots []slot.Slot
-	for i, s := range left.Slots {
-		if i == 0 || slices.ContainsFunc(transits, func(t nodes.Transit) bool { return t.Holds(s) }) {
-			slots = append(slots, s)
-		}
+	if len(slots) > 0 {
+		b.options.Say(fmt.Sprintf("the last run was interrupted while slots moved: closing %s", slot.Text(slot.Ranges(slots))))
 	}
-	b.options.Say(fmt.Sprintf("the last run was interrupted while slots moved: closing %s", slot.Text(slot.Ranges(slots))))
-	var errs []error
+	recall(b.nodes, left.Servers, left.Step.Time)
 	for _, s := range slots {
 		if err := b.nodes.CloseSlot(ctx, s, left.Step.From, left.Step.To); err != nil {
-			errs = append(errs, err)
-		}
-	}
-	if len(errs) > 0 { // perhaps replicas have replaced the primaries
-		if err := b.putBack(ctx, left, slots); err != nil {
-			return errors.Join(append(errs, err)...)
+			return errors.Join(err, ErrSlotsOpen)
 		}
 	}
 	return b.options.Keep(&MoveLine{Event: EventClosed, Time: stamp(time.Now()), Slots: slot.Ranges(left.Slots), Seconds: time.Since(begun).Seconds()})
+}
+
+// halfMoved returns the slots of an interrupted step that may need closing.
+//
+// Slots move one after the other. Apart from the slots that are marked as moving
+// or have keys on two nodes, only the first slot not logged as moved can be
+// inconsistent: some nodes may not know its new owner yet.
+func halfMoved(ctx context.Context, n *nodes.Nodes, left LeftOpen) (slots []slot.Slot, err error) {
+	if left.Step.How == string(targets.Atomic) {
+		return nil, nil // the servers end it, and delete the copies
+	}
+	transits, err := n.Transits(ctx)
+	if err != nil {
+		return nil, err
+	}
+	strays, err := n.Strays(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i, s := range left.Slots {
+		marked := slices.ContainsFunc(transits, func(t nodes.Transit) bool { return t.Holds(s) })
+		if i == 0 || marked || slices.ContainsFunc(strays, func(stray nodes.Stray) bool { return stray.Slot == s }) {
+			slots = append(slots, s)
+		}
+	}
+	return slots, nil
 }
 
 // awaitTasks waits until no atomic migration contains any of the slots.
@@ -328,18 +338,4 @@ func (b *Balancer) awaitTasks(ctx context.Context, slots []slot.Slot) error {
 			return err
 		}
 	}
-}
-
-// putBack ends the unfinished moves of slots, even if replicas have replaced
-// the nodes.
-func (b *Balancer) putBack(ctx context.Context, left LeftOpen, slots []slot.Slot) error {
-	changes := &RunChanges{Servers: left.Servers, Slots: []ChangedSlots{{Ranges: slot.Ranges(slots), Home: left.Step.From, At: left.Step.To, Stay: true}}}
-	outcome := PutBack(ctx, b.cluster, changes)
-	for _, kept := range outcome.Kept {
-		b.options.Say(kept)
-	}
-	if len(outcome.Left.Slots) > 0 {
-		return fmt.Errorf("%w: %s", ErrSlotsOpen, strings.Join(outcome.Stuck, "; "))
-	}
-	return nil
 }

@@ -67,11 +67,7 @@ func TestBalancer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cluster, err := redis.Over(n, url, redis.AttachOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer cluster.Close(ctx)
+	defer n.Close()
 	topology, err := n.Topology(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -98,7 +94,7 @@ func TestBalancer(t *testing.T) {
 	do(1, "CLUSTER", "SETSLOT", int(s), "IMPORTING", ids[0].ID)
 	do(0, "CLUSTER", "SETSLOT", int(s), "MIGRATING", ids[1].ID)
 	do(0, append([]any{"MIGRATE", ids[1].Host, ids[1].Port, "", 0, 5000, "KEYS"}, words(keys[:20])...)...)
-	if _, _, err := BeginBalance(ctx, n, cluster, options); err == nil || !strings.Contains(err.Error(), "is open between") {
+	if _, _, err := BeginBalance(ctx, n, options); err == nil || !strings.Contains(err.Error(), "is open between") {
 		t.Fatalf("BeginBalance while another program is moving a slot: got %v, want a refusal", err)
 	}
 	if answer := do(topology.Owner(LockSlot()), "EXISTS", LockKey); answer != any(int64(0)) {
@@ -115,7 +111,7 @@ func TestBalancer(t *testing.T) {
 	}
 	do(topology.Owner(LockSlot()), "SET", LockKey, `{"run":"dead","by":"nobody","since":""}`, "PX", 60_000)
 	options.Left = log.left(t)
-	b, held, err := BeginBalance(ctx, n, cluster, options)
+	b, held, err := BeginBalance(ctx, n, options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,7 +125,7 @@ func TestBalancer(t *testing.T) {
 	// A second balancer must detect that the first one renews its lock.
 	busy := options
 	busy.Say = func(string) { do(topology.Owner(LockSlot()), "PEXPIRE", LockKey, 90_000) }
-	if _, _, err := BeginBalance(ctx, n, cluster, busy); err == nil || !strings.Contains(err.Error(), "moves slots of this cluster since") {
+	if _, _, err := BeginBalance(ctx, n, busy); err == nil || !strings.Contains(err.Error(), "moves slots of this cluster since") {
 		t.Errorf("second BeginBalance: got %v, want an error that the cluster is locked", err)
 	}
 

@@ -17,6 +17,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
@@ -34,6 +35,7 @@ type RunChanges struct {
 	Promoted []string       `json:"promoted,omitempty"` // ids of primaries that were replaced by a replica during the run
 	Commands []UndoCommand  `json:"commands,omitempty"` // the inverses of the user's commands, in the order those ran
 	Prefix   string         `json:"prefix,omitempty"`   // prefix of the run's keys, or "" if there are none to remove
+	Since    string         `json:"since,omitempty"`    // when the servers were listed, in RFC 3339
 }
 
 // ServerBefore describes a server before a run or a rebalancing.
@@ -124,6 +126,7 @@ func (u *UndoLog) Servers(members []targets.Member) {
 		return
 	}
 	u.changes.Servers = lists.Map(members, serverBefore)
+	u.changes.Since = stamp(time.Now())
 }
 
 func serverBefore(m targets.Member) ServerBefore { return ServerBefore{m.ID, m.Addr(), m.Of} }
@@ -147,6 +150,7 @@ func (u *UndoLog) Left(left *RunChanges) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	left.Servers = u.changes.Servers
+	left.Since = u.changes.Since
 	u.changes = *left
 	_ = u.keep() // if this fails, a later repair only checks more than necessary
 }

@@ -81,12 +81,15 @@ func (v *clusterView) serving(id string) string {
 
 // name returns the address of a server, or its id if that is unknown.
 func (v *clusterView) name(id string) string {
-	return cmp.Or(v.before[id].Addr, v.byID[id].Addr(), id)
+	if m, there := v.byID[id]; there {
+		return cmp.Or(v.before[id].Addr, m.Addr())
+	}
+	return cmp.Or(v.before[id].Addr, id)
 }
 
-// decide returns the next steps. The set leftover holds slots that are back on
-// their old node but still have keys on the other node. The set lost holds
-// slots that no server owns.
+// decide returns the next steps. The set leftover holds slots that belong to one
+// node of their move and have keys on the other. The set lost holds slots that
+// no server owns.
 func decide(c *RunChanges, members []targets.Member, leftover, lost map[slot.Slot]bool) plan {
 	v := newClusterView(c.Servers, members)
 	var p plan
@@ -139,7 +142,7 @@ func (v *clusterView) slots(c *RunChanges, leftover, lost map[slot.Slot]bool, p 
 		case len(v.owners[s]) > 1:
 			p.stuck = append(p.stuck, fmt.Sprintf("slot %d is claimed by %d nodes", s, len(v.owners[s])))
 		case home == at: // one node has replaced the other: nothing to move
-		case owner == "" && (open || lost[s]), owner == at && open:
+		case owner == "" && (open || lost[s]), owner == at && (open || leftover[s]):
 			p.closing = append(p.closing, move{s, at, home})
 		case owner == home && (open || leftover[s]):
 			p.closing = append(p.closing, move{s, home, at})

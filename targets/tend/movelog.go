@@ -87,7 +87,10 @@ type LeftOpen struct {
 func (l *LeftOpen) add(line *MoveLine) {
 	switch line.Event {
 	case EventBegin:
-		l.Run, l.Servers = line.Run, line.Servers // keep Step: an unfinished step of an earlier run stays unfinished until EventClosed
+		l.Run = line.Run   // keep Step: an unfinished step of an earlier run stays unfinished until EventClosed
+		if l.Step == nil { // otherwise keep the servers of that run, of which some may have died since
+			l.Servers = line.Servers
+		}
 	case EventMove:
 		l.Step, l.Slots = line, slices.Collect(slot.In(line.Slots))
 	case EventMoved, EventClosed:

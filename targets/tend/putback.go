@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -38,6 +37,7 @@ func PutBack(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcom
 	if len(c.Slots)+len(c.Promoted) == 0 {
 		return Outcome{Left: &left}
 	}
+	recall(cluster, c.Servers, c.Since)
 	var p plan
 	var errs []error
 	for progress := time.Now(); ; {
@@ -45,7 +45,11 @@ func PutBack(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcom
 		if err != nil {
 			p, errs = plan{stuck: []string{err.Error()}}, nil
 		} else {
-			p = decide(c, members, r.leftover(ctx, c, members), r.lost(ctx, c, members))
+			leftover, uncounted := leftovers(ctx, cluster, c, members)
+			p = decide(c, members, leftover, r.lost(ctx, c, members))
+			if uncounted != nil {
+				p.stuck = append(p.stuck, fmt.Sprintf("cannot tell whether keys of the moved slots were left behind: %v", uncounted))
+			}
 			if p.idle() && len(p.stuck) == 0 {
 				left.Slots, left.Promoted = nil, nil
 				return Outcome{Left: &left, Kept: p.theirs}
@@ -179,37 +183,6 @@ func (r *restoration) move(ctx context.Context, moves []move) (done int, err err
 		list = list[min(len(moved)+1, len(list)):]
 	}
 	return done, cmp.Or(errs...)
-}
-
-// leftover returns the slots that are on their old node, but still have keys at
-// the other one, because a move was interrupted.
-func (r *restoration) leftover(ctx context.Context, c *RunChanges, members []targets.Member) map[slot.Slot]bool {
-	leftover := map[slot.Slot]bool{}
-	t, err := r.cluster.Topology(ctx)
-	if err != nil {
-		return leftover
-	}
-	n := newClusterView(c.Servers, members)
-	atHome := map[string][]slot.Slot{}
-	for s, change := range c.SlotChanges() {
-		at := n.serving(change.At)
-		if owner := t.Owner(s); owner >= 0 && at != "" && t.Nodes[owner].ID != at {
-			atHome[at] = append(atHome[at], s)
-		}
-	}
-	for _, at := range slices.Sorted(maps.Keys(atHome)) {
-		i := indexOf(t, at)
-		if i < 0 {
-			continue
-		}
-		counts, err := r.cluster.CountKeys(ctx, i, atHome[at])
-		for j := range counts {
-			if err == nil && counts[j] > 0 {
-				leftover[atHome[at][j]] = true
-			}
-		}
-	}
-	return leftover
 }
 
 // lost returns the slots that no server claims. This can happen when another

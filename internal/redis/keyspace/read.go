@@ -125,7 +125,7 @@ func selectEach(ctx context.Context, like *redis.Client, doubted bool) (map[int]
 	defer conn.Close()
 	others := map[int]count{}
 	for db := 1; db <= maxSelected; db++ {
-		if err := ask(ctx, conn, "SELECT", db).Err(); isLastDatabase(err) {
+		if err := ask(ctx, conn, "SELECT", db).Err(); IsLastDatabase(err) {
 			return others, nil
 		} else if err != nil {
 			return nil, fmt.Errorf("SELECT: %w", err)
@@ -141,10 +141,10 @@ func selectEach(ctx context.Context, like *redis.Client, doubted bool) (map[int]
 	return nil, fmt.Errorf("it has more than %d databases", maxSelected)
 }
 
-// isLastDatabase reports whether an answer to SELECT says that the database does
+// IsLastDatabase reports whether an answer to SELECT says that the database does
 // not exist. A refusal of the user, or of a command that may only be renamed,
 // does not say that.
-func isLastDatabase(err error) bool {
+func IsLastDatabase(err error) bool {
 	if !isReply(err) {
 		return false
 	}

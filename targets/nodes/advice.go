@@ -1,0 +1,77 @@
+package nodes
+
+import (
+	"fmt"
+	"strings"
+
+	"slotbench/targets"
+)
+
+// leftOpen returns the error of a move that could not be ended, with commands
+// that end it. The error wraps ErrLeftOpen.
+func (m *mover) leftOpen(move targets.Move, why error) error {
+	advice := ""
+	if min(move.From, move.To) >= 0 && move.From != move.To {
+		advice = ".\n" + m.manualCommands(move)
+	}
+	return fmt.Errorf("slot %d %w: %w%s", move.Slot, ErrLeftOpen, why, advice)
+}
+
+// manualCommands returns shell commands that complete a move, wherever it has
+// stopped. Each runs only if the one before has succeeded. The source gives the
+// slot away first, because it refuses to while it holds a key in any database.
+func (m *mover) manualCommands(move targets.Move) string {
+	from, to := m.nodes[move.From], m.nodes[move.To]
+	source, destination := m.all.cli(from), m.all.cli(to)
+	setSlot := func(at, state, peer string) string {
+		return fmt.Sprintf(`%s -e CLUSTER SETSLOT %d %s "$(%s CLUSTER MYID)"`, at, move.Slot, state, peer)
+	}
+	databases := "0"
+	if !from.others.none.Load() {
+		databases = fmt.Sprintf(`0 $(%s INFO keyspace | sed -n 's/^db\([1-9][0-9]*\):.*/\1/p')`, source)
+	}
+	auth, password := "", ""
+	switch len(m.auth) {
+	case 2:
+		auth = ` AUTH "$REDISCLI_AUTH"`
+	case 3:
+		auth = fmt.Sprintf(` AUTH2 %s "$REDISCLI_AUTH"`, quoted(fmt.Sprint(m.auth[1])))
+	}
+	if auth != "" {
+		password = " (with the password in the environment: export REDISCLI_AUTH)"
+	}
+	drain := fmt.Sprintf(`for n in %[1]s; do while [ "$(%[2]s CLUSTER COUNTKEYSINSLOT %[3]d)" -gt 0 ]; do `+
+		`%[2]s CLUSTER GETKEYSINSLOT %[3]d %[4]d | tr '\n' '\0' | xargs -0 %[2]s -e MIGRATE %[5]s %[6]d "" "$n" %[7]d REPLACE%[8]s KEYS || break; `+
+		`done; done`,
+		databases, source+` -n "$n"`, move.Slot, m.how.Batch, to.Host, m.knownPort(move), m.how.Timeout.Milliseconds(), auth)
+	lines := []string{
+		setSlot(source, "MIGRATING", destination),
+		setSlot(destination, "NODE", source), // see tellOwner
+		setSlot(destination, "IMPORTING", source),
+		drain,
+		setSlot(source, "NODE", destination),
+		setSlot(destination, "NODE", destination),
+	}
+	for _, n := range m.others(move) {
+		lines = append(lines, setSlot(m.all.cli(n), "NODE", destination))
+	}
+	return fmt.Sprintf("When both nodes answer, run these commands to close the slot%s. If a replica has replaced a node, use its address. "+
+		"If a key is on both nodes, the value on %s is kept:\n  %s", password, from.Addr(), strings.Join(lines, " &&\n  "))
+}
+
+// cli returns the redis-cli command line that connects to a node.
+func (n *Nodes) cli(at node) string {
+	text := fmt.Sprintf("redis-cli -h %s -p %d", at.Host, at.Port)
+	if n.options.Username != "" {
+		text += " --user " + quoted(n.options.Username)
+	}
+	if n.options.TLS != nil {
+		text += " --tls"
+	}
+	return text
+}
+
+// quoted quotes a word for a shell.
+func quoted(word string) string {
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}

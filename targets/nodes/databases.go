@@ -1,0 +1,204 @@
+package nodes
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/redis/go-redis/v9"
+
+	"slotbench/internal/base/known"
+	"slotbench/internal/redis/keyspace"
+	"slotbench/internal/redis/slot"
+)
+
+// A node of Valkey 9 may have several databases. A slot belongs to a node in
+// all of them, but COUNTKEYSINSLOT, GETKEYSINSLOT and MIGRATE see only the
+// database of their connection. A node that loses a slot deletes its keys in
+// every database.
+
+// otherDatabases holds a node's clients for the databases after 0. Each has its
+// own connections, so that no command can reach the wrong database.
+type otherDatabases struct {
+	none atomic.Bool // the node has said that it has only database 0
+
+	options redis.Options // those of the client for database 0
+	mu      sync.Mutex
+	clients map[int]*redis.Client
+}
+
+// client returns the client for a database.
+func (o *otherDatabases) client(db int) *redis.Client {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.clients[db] != nil {
+		return o.clients[db]
+	}
+	options := o.options
+	options.OnConnect = func(ctx context.Context, conn *redis.Conn) error {
+		if login := o.options.OnConnect; login != nil {
+			if err := login(ctx, conn); err != nil {
+				return err
+			}
+		}
+		return conn.Select(ctx, db).Err()
+	}
+	if o.clients == nil {
+		o.clients = map[int]*redis.Client{}
+	}
+	o.clients[db] = redis.NewClient(dialAlways(&options))
+	return o.clients[db]
+}
+
+// close closes all connections to a node.
+func (n node) close() error {
+	n.others.mu.Lock()
+	defer n.others.mu.Unlock()
+	for _, client := range n.others.clients {
+		_ = client.Close() // it fails only if it is closed already
+	}
+	return n.client.Close()
+}
+
+// in returns the node with a client for the given database.
+func (n node) in(db int) node {
+	if db != 0 && n.err == nil {
+		n.client = n.others.client(db)
+	}
+	return n
+}
+
+// reach returns an error if the user cannot use a database of the node.
+func (n node) reach(ctx context.Context, db int) error {
+	if db == 0 {
+		return nil
+	}
+	_, err := n.in(db).do(ctx, "SELECT", db)
+	return err
+}
+
+// databases returns 0, followed by the other databases that hold keys. It fails
+// if the node does not tell which these are.
+func (n node) databases(ctx context.Context) ([]int, error) {
+	if n.err != nil {
+		return nil, n.err
+	}
+	if n.others.none.Load() {
+		return []int{0}, nil
+	}
+	switch err := n.reach(ctx, 1); {
+	case keyspace.IsLastDatabase(err):
+		n.others.none.Store(true)
+		return []int{0}, nil
+	case err != nil && !IsAnswer(err):
+		return nil, err
+	}
+	others, err := keyspace.Read(ctx, n.client).Others().Get()
+	if err != nil {
+		return nil, fmt.Errorf("node %s: cannot tell which databases hold keys: %w", n.Addr(), err)
+	}
+	return append([]int{0}, others...), nil
+}
+
+// CountInOtherDatabases works like CountKeys for the databases after 0, and adds
+// them up.
+func (n *Nodes) CountInOtherDatabases(ctx context.Context, i int, slots []slot.Slot) ([]int64, error) {
+	counts := make([]int64, len(slots))
+	return counts, n.node(i).addOtherDatabases(ctx, slots, counts)
+}
+
+// addOtherDatabases adds the keys of the databases after 0 to the counts of
+// slots.
+func (n node) addOtherDatabases(ctx context.Context, slots []slot.Slot, counts []int64) error {
+	databases, err := n.databases(ctx)
+	if err != nil {
+		return err
+	}
+	for _, db := range databases[1:] {
+		if err := n.reach(ctx, db); err != nil {
+			return fmt.Errorf("cannot count the keys of database %d: %w", db, err)
+		}
+		more, err := n.in(db).countKeys(ctx, slots)
+		if err != nil {
+			return err
+		}
+		for i := range more {
+			counts[i] += more[i]
+		}
+	}
+	return nil
+}
+
+// countEverywhere returns the number of keys that a node holds in each of the
+// slots, in all databases together.
+func (n node) countEverywhere(ctx context.Context, slots []slot.Slot) ([]int64, error) {
+	counts, err := n.countKeys(ctx, slots)
+	if err != nil {
+		return nil, err
+	}
+	return counts, n.addOtherDatabases(ctx, slots, counts)
+}
+
+func (n *Nodes) countEverywhere(ctx context.Context, i int, slots []slot.Slot) ([]int64, error) {
+	return n.node(i).countEverywhere(ctx, slots)
+}
+
+// inventory is what a node holds of some slots, and which process said so.
+type inventory struct {
+	keys  []int64 // for each slot, in all databases together
+	runID known.Value[string]
+}
+
+// inventory counts the keys of a few slots. It needs one round trip if the node
+// has one database.
+func (n node) inventory(ctx context.Context, slots []slot.Slot) (inventory, error) {
+	commands := [][]any{{"INFO", "server"}}
+	for _, s := range slots {
+		commands = append(commands, countCommand(s))
+	}
+	answers, err := n.pipeline(ctx, CallTimeout, commands)
+	if err != nil {
+		return inventory{}, err
+	}
+	keys, err := n.counted(answers[1:], slots)
+	if err != nil {
+		return inventory{}, err
+	}
+	text, _ := answers[0].Text() // without INFO, the run id is unknown
+	return inventory{keys, ParseInfo(text).Text("run_id")}, n.addOtherDatabases(ctx, slots, keys)
+}
+
+// checkDatabases returns an error if the slots have keys at one node in a
+// database that cannot be used at the other.
+func checkDatabases(ctx context.Context, from, to node, slots []slot.Slot) error {
+	databases, err := from.databases(ctx)
+	if err != nil {
+		return err
+	}
+	for _, db := range databases[1:] {
+		if err := from.reach(ctx, db); err != nil {
+			return fmt.Errorf("slots move with their keys in all databases, but database %d is closed to this user; "+
+				"allow it, or move the slots atomically: %w", db, err)
+		}
+		counts, err := from.in(db).countKeys(ctx, slots)
+		if err != nil {
+			return err
+		}
+		for i, count := range counts {
+			if count == 0 {
+				continue
+			}
+			if err := to.reach(ctx, db); err != nil {
+				return fmt.Errorf("slot %d has keys in database %d, which its destination cannot take (see cluster-databases): %w", slots[i], db, err)
+			}
+			break
+		}
+	}
+	return nil
+}
+
+// isRefusal reports whether an error is, or passes on, a reply that begins with
+// the given code.
+func isRefusal(err error, code string) bool { return strings.Contains(err.Error(), code+" ") }
