@@ -92,7 +92,7 @@ func (m *mover) takeStep(ctx context.Context, u unfinished) (done bool, err erro
 	case tellOther:
 		return false, m.tellOwner(ctx, s, owner, other)
 	case leaveToThird:
-		return true, m.leaveSlot(ctx, s, other, thirdNode(owner.view, s, other.id()), owner.id())
+		return true, m.leaveSlot(ctx, s, other, thirdNode(s, owner, other), owner.id())
 	case finishMove:
 		return false, m.finishMove(ctx, u.movingSlot, move)
 	case closeOther:
@@ -126,6 +126,8 @@ func (m *mover) findSides(ctx context.Context, u unfinished) (source, destinatio
 			return source, destination, err
 		}
 	}
+	_, source.shard, _ = m.all.server(source.id())
+	_, destination.shard, _ = m.all.server(destination.id())
 	source.node = m.all.enlist(source.view)
 	destination.node = m.all.enlist(destination.view)
 	m.nodes = m.all.all()

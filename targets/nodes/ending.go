@@ -11,6 +11,8 @@ type side struct {
 	node int // its index
 	view View
 	keys int64 // in all databases; a side whose keys are unknown does not exist
+
+	shard []string // ids of the servers that it has replaced, or that could replace it
 }
 
 func (d side) id() string { return d.view.Myself }
@@ -77,7 +79,7 @@ func nextRemedy(s slot.Slot, source, destination side) (next remedy, owner, othe
 		owner, other = destination, source
 	}
 	switch {
-	case thirdNode(owner.view, s, other.id()) != "":
+	case thirdNode(s, owner, other) != "":
 		return leaveToThird, owner, other
 	case other.view.Owner(s) != owner.id():
 		return tellOther, owner, other
@@ -92,11 +94,11 @@ func nextRemedy(s slot.Slot, source, destination side) (next remedy, owner, othe
 }
 
 // thirdNode returns the id of the primary to which the owner is moving a slot,
-// unless that is the expected one. It returns "" if there is none. A slot may
-// also be open towards a node that was replaced; such a node does not count.
-func thirdNode(owner View, s slot.Slot, expected string) string {
-	peer, isPrimary := owner.Primary(owner.Open[s])
-	if !isPrimary || peer.ID == expected || peer.ID == owner.Myself {
+// unless that is the other side. It returns "" if there is none. A slot may also
+// be open towards a node that was replaced; such a node does not count.
+func thirdNode(s slot.Slot, owner, other side) string {
+	peer, isPrimary := owner.view.Primary(owner.view.Open[s])
+	if !isPrimary || slices.Contains(slices.Concat(owner.shard, other.shard, []string{owner.id(), other.id()}), peer.ID) {
 		return ""
 	}
 	return peer.ID

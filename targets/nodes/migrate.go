@@ -209,6 +209,7 @@ func (n *Nodes) checkMoves(ctx context.Context, moves []targets.Move) ([]node, e
 				if views[i], err = nodes[i].view(ctx); err != nil {
 					return nil, err
 				}
+				n.remember(views[i]) // a node knows its own replicas first
 				for s, peer := range views[i].Open { // somebody else was moving these slots before
 					n.markAbandoned(openSlot{nodes[i].ID, peer, s})
 				}

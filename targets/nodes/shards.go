@@ -116,10 +116,15 @@ func (n *Nodes) viewOf(ctx context.Context, id string) (View, error) {
 	if view.Myself != id {
 		return View{}, fmt.Errorf("node %s was reset, or another server has its address now", at.Addr())
 	}
+	n.remember(view)
+	return view, nil
+}
+
+// remember records the servers of a view.
+func (n *Nodes) remember(view View) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.shards.learn(view)
-	return view, nil
 }
 
 // silentShard is the error of a shard in which no primary answers.
