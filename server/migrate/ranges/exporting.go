@@ -8,6 +8,9 @@ package ranges
 //	     |
 //	     +-> succeeded, when the control plane shows the target as the owner
 //
+// Events come from several goroutines. The target may ask for the pause before
+// the copying goroutine reports its end; the state following is then skipped.
+//
 // After a failure before the grant, the state is failed, and clients continue
 // to write at the source. After the grant, the target may own the slots
 // although the source has not heard so yet. So the source holds back writes
@@ -22,29 +25,38 @@ type exporting struct {
 // step changes the state after an event. It returns the action that the source
 // must carry out.
 func (x *exporting) step(e Event, text string, nowMillis int64) Action {
+	defer x.note(x.state, e, nowMillis)
 	if x.state.Over() {
 		return Nothing
 	}
 	if x.state == Granted {
 		return x.stepGranted(e, nowMillis)
 	}
+	// next makes the transition from -> to. In any other state, it ignores the
+	// event.
+	next := func(from, to State, do Action) Action {
+		if x.state != from {
+			return Nothing
+		}
+		return x.change(to, do)
+	}
 	switch e {
 	case Connected:
-		x.state = Authenticating
+		return next(Connecting, Authenticating, Nothing)
 	case Authenticated:
-		return x.change(Establishing, Introduce)
+		return next(Authenticating, Establishing, Introduce)
 	case Established:
-		return x.change(Copying, Copy)
+		return next(Establishing, Copying, Copy)
 	case Copied:
-		x.state = Following
+		return next(Copying, Following, Nothing)
 	case Drained:
-		if x.state == WaitingToPause {
+		if x.state == WaitingToPause && x.sinceMillis == 0 {
 			x.sinceMillis = nowMillis
 			return Hold
 		}
 	case Held:
-		if x.state == WaitingToPause {
-			return x.change(Paused, TellPaused)
+		if x.sinceMillis != 0 {
+			return next(WaitingToPause, Paused, TellPaused)
 		}
 	case PauseAsked:
 		if x.state != Following && x.state != Copying {
@@ -66,6 +78,8 @@ func (x *exporting) step(e Event, text string, nowMillis int64) Action {
 			return x.fail("Timed out before streaming completed")
 		case nowMillis-x.heardMillis > silenceMillis:
 			return x.fail("Timed out after too long with no interaction")
+		case x.stalled(nowMillis):
+			return x.fail(x.stallMessage())
 		}
 	case Lost:
 		return x.fail("Connection lost to target. Check CLUSTER GETSLOTMIGRATIONS on the target node for more information.")
@@ -95,6 +109,11 @@ func (x *exporting) stepGranted(e Event, nowMillis int64) Action {
 		if !x.lost && nowMillis-x.sinceMillis > grantMillis {
 			x.lost = true
 			return Close
+		}
+		if !x.overdue && x.stalled(nowMillis) {
+			x.overdue = true
+			x.message = "The target was granted the slots, and nobody knows whether it took them. Writes to them wait until that is known"
+			return GiveUp
 		}
 	case NotTaken, Dead:
 		if x.lost && nowMillis-x.sinceMillis > grantMillis {

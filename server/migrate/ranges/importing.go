@@ -1,5 +1,7 @@
 package ranges
 
+import "cmp"
+
 // importing is the target's side of a migration, as a state machine:
 //
 //	waiting for ack -> receiving -> waiting for pause -> requested -> taking over -> succeeded
@@ -14,17 +16,12 @@ type importing struct {
 // step changes the state after an event. It returns the action that the target
 // must carry out.
 func (m *importing) step(e Event, text string, nowMillis int64) Action {
+	defer m.note(m.state, e, nowMillis)
 	if m.state.Over() {
 		return Nothing
 	}
-	if m.state == CleaningUp {
-		if e == CleanedUp {
-			m.state = Failed
-			if m.cancelled {
-				m.state = Cancelled
-			}
-		}
-		return Nothing
+	if m.state >= TakingOver {
+		return m.stepLocal(e, text, nowMillis)
 	}
 	// next makes the transition from -> to. If m.state differs from the
 	// expected state, the event is an error, and the migration fails.
@@ -49,29 +46,43 @@ func (m *importing) step(e Event, text string, nowMillis int64) Action {
 			return m.fail("The grant came too late")
 		}
 		return next(Requested, TakingOver, TakeOver)
-	case TookOver:
-		return m.change(Succeeded, Release)
 	case Ticked:
-		if nowMillis-m.heardMillis > silenceMillis && m.state != TakingOver {
+		switch {
+		case nowMillis-m.heardMillis > silenceMillis:
 			return m.fail("Timed out after too long with no interaction")
+		case m.stalled(nowMillis):
+			return m.fail(m.stallMessage())
 		}
 	case Lost:
-		if m.state != TakingOver {
-			return m.fail("Connection lost to source. Check CLUSTER GETSLOTMIGRATIONS on the source node for more information.")
-		}
+		return m.fail("Connection lost to source. Check CLUSTER GETSLOTMIGRATIONS on the source node for more information.")
 	case Refused:
 		return m.fail(text)
 	case Disowned:
-		if m.state != TakingOver {
-			return m.fail("Slots are no longer owned by source node")
-		}
+		return m.fail("Slots are no longer owned by source node")
 	case Emptied:
 		return m.fail("Data was flushed")
 	case CancelOrdered:
-		if m.state != TakingOver {
-			m.cancelled = true
-			return m.fail("")
-		}
+		m.cancelled = true
+		return m.fail("")
+	}
+	return Nothing
+}
+
+// stepLocal implements m.step for the states in which the target waits for its
+// own node. Nothing interrupts them: a takeover that has begun may succeed.
+func (m *importing) stepLocal(e Event, text string, nowMillis int64) Action {
+	switch {
+	case m.state == TakingOver && e == TookOver:
+		return m.change(Succeeded, Release)
+	case m.state == TakingOver && e == Refused:
+		return m.fail(text)
+	case m.state == CleaningUp && e == CleanedUp && m.cancelled:
+		m.state = Cancelled
+	case m.state == CleaningUp && e == CleanedUp:
+		m.state = Failed
+	case e == Ticked && m.stalled(nowMillis):
+		m.overdue = true
+		m.message = cmp.Or(m.message, m.stallMessage())
 	}
 	return Nothing
 }

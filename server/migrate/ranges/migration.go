@@ -2,6 +2,7 @@ package ranges
 
 import (
 	"bytes"
+	"cmp"
 	"net"
 	"slices"
 	"strconv"
@@ -24,6 +25,7 @@ type migration struct {
 
 	// Counters: keys copied, bytes copied, and changes sent as commands.
 	keys, bytes, commands atomic.Int64
+	counted               atomic.Int64 // what advanced last saw of them
 
 	// mu guards the fields below, and the state machine. A goroutine that holds
 	// mu must not lock a slot.
@@ -41,6 +43,7 @@ func (m *migration) begin(moves *Moves, o command.SlotOrder, p *progress) {
 	m.moves, m.order, m.slots, m.progress = moves, o, slices.Collect(slot.In(o.Ranges)), p
 	m.heard()
 	m.created, m.updated = m.acked, m.acked
+	p.advancedMillis = p.heardMillis
 }
 
 // heard records that a message from the other node has arrived.
@@ -49,6 +52,16 @@ func (m *migration) heard() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.acked, m.progress.heardMillis = now.Unix(), now.UnixMilli()
+}
+
+// advanced reports whether keys were copied since its last call. Valkey sends
+// them as commands, so a target counts those too.
+func (m *migration) advanced() bool {
+	sum := m.bytes.Load()
+	if m.state() == Receiving {
+		sum += m.commands.Load()
+	}
+	return m.counted.Swap(sum) != sum
 }
 
 // state returns the state of the state machine.
@@ -68,6 +81,8 @@ func (m *migration) entered(now time.Time) {
 		m.copyBegan = micros
 	case Following, WaitingForPause:
 		m.copyDone = micros
+	case WaitingToPause:
+		m.copyDone = cmp.Or(m.copyDone, micros)
 	case Paused:
 		m.caughtUp = micros
 	case Requested:
@@ -85,7 +100,7 @@ func (m *migration) report() command.SlotMigration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return command.SlotMigration{
-		SlotOrder: m.order, State: m.progress.state.String(), Message: m.progress.message,
+		SlotOrder: m.order, State: m.progress.shown().String(), Message: m.progress.message,
 		CreatedSeconds: m.created, UpdatedSeconds: m.updated, AcknowledgedSeconds: m.acked,
 		Phases: []command.SlotPhase{
 			{Name: "snapshot_began_us", Value: m.copyBegan}, {Name: "snapshot_done_us", Value: m.copyDone}, {Name: "caught_up_us", Value: m.caughtUp},

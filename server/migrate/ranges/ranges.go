@@ -12,6 +12,9 @@
 // So it holds back writes until the control plane shows the owner. Otherwise an
 // acknowledged write could be lost.
 //
+// Every state has a limit, after which the migration fails. If the owner is still
+// unknown then, the migration is shown as failed, and the writes stay held.
+//
 // Two state machines make the decisions: type exporting at the source, and type
 // importing at the target. Diagrams of their states are in their comments. The
 // types source and target carry out the machines' actions. The owners of the
@@ -123,6 +126,7 @@ type changeReceiver struct {
 type job interface {
 	describe() command.SlotMigration
 	state() State
+	advanced() bool
 	concerns(s slot.Slot) bool
 	handle(e Event, text string)
 	checkOwner(m *topology.Map, members []topology.Member)
@@ -200,6 +204,9 @@ func (m *Moves) watch() {
 		}
 		for _, j := range jobs {
 			j.checkOwner(known, members)
+			if ticked && j.advanced() {
+				j.handle(Advanced, "")
+			}
 			if ticked {
 				j.handle(Ticked, "")
 			}

@@ -3,6 +3,7 @@ package ranges
 import (
 	"context"
 	"net"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -63,7 +64,7 @@ func (s *source) serveTarget() {
 		s.handle(Refused, "Unable to connect to target node: target node not found")
 		return
 	}
-	conn, err := s.moves.config.Dial(s.moves.ctx, known.Nodes()[at].Node.Addr())
+	conn, err := s.moves.config.Dial(s.running, known.Nodes()[at].Node.Addr())
 	if err != nil {
 		s.handle(Refused, "Unable to connect to target node: "+err.Error())
 		return
@@ -213,6 +214,8 @@ func (s *source) act(a Action) {
 			s.moves.config.Cluster.Reclaim(s.order.Name)
 			s.release()
 		})
+	case GiveUp:
+		s.moves.running.Go(func() { s.moves.config.Ended(s.describe(), false) })
 	case Release:
 		if s.held {
 			s.held = false
@@ -261,17 +264,15 @@ func (s *source) checkOwner(known *topology.Map, members []topology.Member) {
 	s.mu.Lock()
 	lostMillis := s.lostMillis
 	s.mu.Unlock()
-	if lostMillis == 0 {
+	if lostMillis == 0 || members == nil {
 		return
 	}
-	for _, m := range members {
-		switch {
-		case m.ID != s.order.Target:
-		case m.Failed:
-			s.handle(Dead, "")
-		case m.PongMillis > lostMillis+leaseMillis:
-			s.handle(NotTaken, "")
-		}
+	i := slices.IndexFunc(members, func(m topology.Member) bool { return m.ID == s.order.Target })
+	switch {
+	case i < 0 || members[i].Failed:
+		s.handle(Dead, "")
+	case members[i].PongMillis > lostMillis+leaseMillis:
+		s.handle(NotTaken, "")
 	}
 }
 

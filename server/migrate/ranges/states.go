@@ -41,17 +41,63 @@ func (s State) String() string {
 // Over reports whether the migration has ended.
 func (s State) Over() bool { return s >= Succeeded }
 
-// progress holds the fields that both state machines share.
+// limitMillis returns how long a migration may stay in a state without advancing.
+// The other node's ACKs do not count: two healthy nodes may wait for each other.
+func (s State) limitMillis() int64 {
+	switch s {
+	case Copying, Following, Receiving, WaitingForPause:
+		return stallMillis
+	case Paused:
+		return pauseMillis
+	case Requested:
+		return leaseMillis
+	}
+	return stepMillis
+}
+
+// progress holds the fields that both state machines share. Its times are in
+// Unix milliseconds.
 type progress struct {
-	state       State
-	message     string // why the migration has failed
-	heardMillis int64  // when the other node's last message arrived, in Unix milliseconds
+	state          State  // never goes back
+	message        string // why the migration has failed
+	heardMillis    int64  // when the other node's last message arrived
+	advancedMillis int64  // when the state was entered, or keys last moved in it
+
+	// overdue means that a state which cannot be left on a guess has exceeded
+	// its limit. The migration is shown as failed, and the machine keeps waiting.
+	overdue bool
 }
 
 // change enters a state, and returns the given action.
 func (p *progress) change(to State, do Action) Action {
 	p.state = to
 	return do
+}
+
+// note updates the progress after an event has found the machine in state was.
+func (p *progress) note(was State, e Event, nowMillis int64) {
+	if p.state != was || e == Advanced && (was == Copying || was == Receiving) {
+		p.advancedMillis = nowMillis
+	}
+	if p.state == Succeeded {
+		p.message = ""
+	}
+}
+
+// stalled reports whether the state has exceeded its limit.
+func (p *progress) stalled(nowMillis int64) bool {
+	return nowMillis-p.advancedMillis > p.state.limitMillis()
+}
+
+// stallMessage is the message of a migration that has stalled.
+func (p *progress) stallMessage() string { return "Timed out in state " + p.state.String() }
+
+// shown returns the state that operators see.
+func (p progress) shown() State {
+	if p.overdue && !p.state.Over() {
+		return Failed
+	}
+	return p.state
 }
 
 // Event is an event that a state machine handles.
@@ -70,7 +116,7 @@ const (
 	TakeoverAsked       // the target has received all changes, and asks for the slots
 	Taken               // the target owns the slots
 	NotTaken            // the target is alive long after the grant, but has not taken the slots
-	Dead                // the cluster has marked the target as failed
+	Dead                // the cluster has marked the target as failed, or forgotten it
 
 	Acknowledged
 	CopyReceived
@@ -80,6 +126,7 @@ const (
 	CleanedUp
 
 	Ticked
+	Advanced      // keys have been copied since the last tick
 	Lost          // the connection ended
 	Refused       // the other node sent something that cannot be used
 	Disowned      // a third node owns the slots
@@ -102,6 +149,7 @@ const (
 	Close              // close the connection, and wait until the control plane shows the owner
 	Reclaim            // make sure that the target cannot take the slots any more, and then let writes continue
 	Release            // let writes continue at the current owner of the slots
+	GiveUp             // tell the control plane that the migration has failed; writes stay held
 	AskPause           // send REQUEST-PAUSE
 	AskTakeover        // send REQUEST-FAILOVER
 	TakeOver           // make this node the owner of the slots
@@ -124,4 +172,9 @@ const (
 	grantMillis = 5000
 	// A connection counts as lost if no message has arrived for silenceMillis.
 	silenceMillis = 60_000
+	// stallMillis is how long the copy may go on without moving a key, and how
+	// long the target may take to catch up. One value may have 512 MiB.
+	stallMillis = 180_000
+	// stepMillis is the limit of every other state.
+	stepMillis = 60_000
 )

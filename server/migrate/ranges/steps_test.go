@@ -55,8 +55,7 @@ func (w *world) source(e Event) {
 			w.toTarget = append(w.toTarget, write{key, value})
 		}
 		w.streams = true
-		w.toTarget = append(w.toTarget, CopyReceived)
-		w.source(Copied)
+		w.toTarget = append(w.toTarget, CopyReceived) // Copied follows at any later time
 	case Hold:
 		w.held = true
 		w.source(Held)
@@ -184,6 +183,8 @@ func (w *world) randomStep() {
 	case n == 389:
 		w.note("cut")
 		w.cut = true
+	case n > 390:
+		w.source(Copied)
 	case n == 390 && !w.ownsThere:
 		w.note("the target is flushed")
 		w.target(Emptied)
