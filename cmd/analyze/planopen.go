@@ -78,6 +78,9 @@ func nodeName(t *slot.Topology, id string) string {
 	return "node " + id
 }
 
+// severalDatabases follows the advice to use redis-cli.
+const severalDatabases = "\n(if the cluster has several databases, use valkey-cli: redis-cli loses all but database 0)"
+
 // openSlotsError returns an error that names the open slots, and the command to close
 // them.
 func openSlotsError(open []clustermap.Open, dragonfly bool, o *planOptions) error {
@@ -95,9 +98,10 @@ func openSlotsError(open []clustermap.Open, dragonfly bool, o *planOptions) erro
 		ask = to
 	}
 	if strings.HasPrefix(ask, "node ") {
-		return errors.New(what + "\nclose them with redis-cli --cluster fix HOST:PORT; then plan again")
+		return errors.New(what + "\nclose them with redis-cli --cluster fix HOST:PORT; then plan again" + severalDatabases)
 	}
-	return fmt.Errorf("%s\nif nobody is moving them at this moment, close them: redis-cli --cluster fix %s%s\nthen plan again", what, ask, cliOptions(o.topology))
+	return fmt.Errorf("%s\nif nobody is moving them at this moment, close them: redis-cli --cluster fix %s%s\nthen plan again%s",
+		what, ask, cliOptions(o.topology), severalDatabases)
 }
 
 // cliOptions returns the options that redis-cli needs to connect to a URL.

@@ -1,7 +1,9 @@
 package nodes
 
 import (
+	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/targets"
@@ -57,6 +59,23 @@ func (m *mover) manualCommands(move targets.Move) string {
 	}
 	return fmt.Sprintf("When both nodes answer, run these commands to close the slot%s. If a replica has replaced a node, use its address. "+
 		"If a key is on both nodes, the value on %s is kept:\n  %s", password, from.Addr(), strings.Join(lines, " &&\n  "))
+}
+
+// fixCommand returns the command with which the servers' own tool closes slots.
+// redis-cli would lose the keys of all databases but 0.
+func (n node) fixCommand(ctx context.Context) string {
+	if n.reach(ctx, 1) == nil {
+		return "valkey-cli --cluster fix " + n.Addr()
+	}
+	return "redis-cli --cluster fix " + n.Addr()
+}
+
+// FixCommand returns the command with which the servers' own tool closes a slot
+// that is open between the servers with the given ids.
+func (n *Nodes) FixCommand(ctx context.Context, from, to string) string {
+	all := n.all()
+	i := slices.IndexFunc(all, func(n node) bool { return !n.passive && !n.gone && (n.ID == from || n.ID == to) })
+	return n.node(max(i, 0)).fixCommand(ctx)
 }
 
 // cli returns the redis-cli command line that connects to a node.

@@ -216,8 +216,8 @@ func (n *Nodes) checkMoves(ctx context.Context, moves []targets.Move) ([]node, e
 			}
 			if peer, open := views[i].Open[move.Slot]; open {
 				return nil, fmt.Errorf("migrate: slot %d is open already at %s, with %s: "+
-					"another migration is running, or one was left unfinished (redis-cli --cluster fix %s)",
-					move.Slot, nodes[i].Addr(), n.Name(peer), nodes[i].Addr())
+					"another migration is running, or one was left unfinished (%s)",
+					move.Slot, nodes[i].Addr(), n.Name(peer), nodes[i].fixCommand(ctx))
 			}
 		}
 	}

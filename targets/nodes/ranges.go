@@ -159,7 +159,7 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	if err != nil {
 		return nil, err
 	}
-	if err := refuseLeftovers(r.nodes[b.To], b.Moves, counts); err != nil {
+	if err := refuseLeftovers(ctx, r.nodes[b.To], b.Moves, counts); err != nil {
 		return nil, err
 	}
 	if r.how.Begin != nil {
@@ -196,11 +196,11 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 
 // refuseLeftovers returns an error if the destination already has keys in one
 // of the slots. counts holds the number of keys for each move.
-func refuseLeftovers(to node, moves []targets.Move, counts []int64) error {
+func refuseLeftovers(ctx context.Context, to node, moves []targets.Move, counts []int64) error {
 	for i, count := range counts {
 		if count != 0 {
 			return fmt.Errorf("migrate: slot %d: %s already holds %d keys of it, "+
-				"leftovers of another migration; nothing was touched. %s", moves[i].Slot, to.Addr(), count, strayAdvice(to.Addr()))
+				"leftovers of another migration; nothing was touched. %s", moves[i].Slot, to.Addr(), count, to.strayAdvice(ctx))
 		}
 	}
 	return nil

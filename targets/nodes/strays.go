@@ -88,12 +88,14 @@ func (n *Nodes) CheckStrays(ctx context.Context) error {
 	if len(strays) == 0 {
 		return err
 	}
-	first := n.node(strays[0].Node).Addr()
+	first := n.node(strays[0].Node)
 	return fmt.Errorf("an unfinished move has left %s on nodes that do not own their slots, such as slot %d on %s: %w. %s",
-		human.Counted(lists.SumOf(strays, func(s Stray) int64 { return s.Keys }), "key"), strays[0].Slot, first, ErrStrays, strayAdvice(first))
+		human.Counted(lists.SumOf(strays, func(s Stray) int64 { return s.Keys }), "key"),
+		strays[0].Slot, first.Addr(), ErrStrays, first.strayAdvice(ctx))
 }
 
-// strayAdvice returns the command that sends strays to the owners of their slots.
-func strayAdvice(addr string) string {
-	return fmt.Sprintf("To send them to their slot's owner: redis-cli --cluster fix %s --cluster-search-multiple-owners", addr)
+// strayAdvice returns the command that sends a node's strays to the owners of
+// their slots.
+func (n node) strayAdvice(ctx context.Context) string {
+	return fmt.Sprintf("To send them to their slot's owner: %s --cluster-search-multiple-owners", n.fixCommand(ctx))
 }

@@ -145,7 +145,7 @@ func (b *Balancer) checkNothingMoves(ctx context.Context) error {
 			slot.Text(t.Slots), b.nodes.Name(t.From), b.nodes.Name(t.To), t.Task)
 	}
 	return fmt.Errorf("slot %s is open between %s and %s, and this balancer did not open it: another program is moving it, or has left it half moved; "+
-		"if no program is moving it, close it: redis-cli --cluster fix %s", t.Slots[0], b.nodes.Name(t.From), b.nodes.Name(t.To), b.nodes.Name(t.From))
+		"if no program is moving it, close it: %s", t.Slots[0], b.nodes.Name(t.From), b.nodes.Name(t.To), b.nodes.FixCommand(ctx, t.From, t.To))
 }
 
 // Step is a group of slots that move from one node to another.

@@ -52,7 +52,8 @@ const keysAbout = `Moves slots key by key: SETSLOT, GETKEYSINSLOT, MIGRATE.
 #
 # Before it opens a slot, it checks that the nodes are those of the plan, and that
 # they can send keys to each other. If it is interrupted, it finishes the few slots
-# that are open. Run it again to move the rest.
+# that are open. Run it again to move the rest, also after a replica has replaced a
+# node. Slots move with their keys in all databases.
 #
 # MIGRATE_AUTH  how nodes log in at each other when they send keys: "AUTH password"
 #               or "AUTH2 user password" (default: as in CLI or REDISCLI_AUTH)
@@ -126,7 +127,7 @@ func (s script) emit(w io.Writer, p *Plan, _ *slot.Topology) error {
 		fmt.Fprintf(&places, "\t%d) host=%s port=%s wanted=%s ;;\n", i, host, port, node.ID)
 	}
 	fmt.Fprintf(text, "NODES=%d ALL=%d\n", len(p.Nodes), p.Len())
-	fmt.Fprintf(text, "where() { case $1 in # wanted is the node's id in the plan\n%s\tesac; }\n", places.String())
+	fmt.Fprintf(text, "where() { case $1 in # wanted is the node's id in the plan\n%s\tesac; replaced \"$1\"; }\n", places.String())
 	text.WriteString("# first slot, last slot, from, to\nMOVES='\n")
 	for _, m := range p.Moves {
 		fmt.Fprintf(text, "%d %d %d %d\n", m.Start, m.End, m.From, m.To)

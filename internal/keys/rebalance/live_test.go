@@ -31,9 +31,15 @@ type live struct {
 // startLive starts a real cluster with the given slot owners.
 func startLive(t *testing.T, owners *slot.Topology, options ...string) *live {
 	t.Helper()
+	return startLiveWith(t, peer.Start, owners, options...)
+}
+
+// startLiveWith works like startLive, and starts each server with the given function.
+func startLiveWith(t *testing.T, start func(testing.TB, ...string) string, owners *slot.Topology, options ...string) *live {
+	t.Helper()
 	c := &live{t: t}
 	for i := range owners.Nodes {
-		addr := peer.Start(t, append([]string{"--cluster-enabled", "yes"}, options...)...)
+		addr := start(t, append([]string{"--cluster-enabled", "yes"}, options...)...)
 		conn := peer.Dial(t, addr)
 		if at := slices.Index(options, "--requirepass"); at >= 0 {
 			conn.Text("AUTH", options[at+1])

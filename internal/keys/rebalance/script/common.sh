@@ -8,7 +8,47 @@ fail() { echo "$*" >&2; exit 1; }
 name() { where "$1"; echo "node $1 ($host:$port)"; }
 at() { where "$1"; shift; $CLI -h "$host" -p "$port" --no-auth-warning "$@"; }
 
-fix() { where "$1"; echo "redis-cli --cluster fix $host:$port (with the options that CLI has)"; }
+fix() { # redis-cli would lose the keys of all databases but 0
+	case $(at "$1" SELECT 1 </dev/null 2>&1) in OK*) tool=valkey-cli ;; *) tool=redis-cli ;; esac
+	where "$1"
+	echo "$tool --cluster fix $host:$port (with the options that CLI has)"
+}
+
+# REPLACED has a line for each node of the plan whose replica has taken over, the
+# latest first: "R", the node's number, its id, and the replica's host, port and id.
+REPLACED=''
+replaced() { # node
+	case $NL$REPLACED in *"${NL}R $1 "*) ;; *) return 0 ;; esac
+	entry=$NL$REPLACED
+	entry=${entry#*"${NL}R $1 "}
+	set -- ${entry%%"$NL"*}
+	host=$2 port=$3 wanted=$4
+}
+
+# follow adds to REPLACED. A node that has become a replica names its primary. A dead
+# node was replaced if it has no slots left, and one primary outside the plan has some.
+follow() {
+	REPLACED=$(i=0; while [ "$i" -lt "$NODES" ]; do
+		where "$i"
+		echo "P $i $host:$port $wanted"
+		at "$i" CLUSTER NODES </dev/null 2>/dev/null | tr -d '\r'
+		i=$((i + 1))
+	done | awk '
+	function say(i, old, new) { match(at[new], /:[0-9]+$/); print "R", i, old, substr(at[new], 1, RSTART - 1), substr(at[new], RSTART + 1), new }
+	$1 == "P" { asked = $2; nodes++; addr[asked] = $3; id[asked] = $4; next }
+	NF >= 8 {
+		if ($3 ~ /myself/) { id[asked] = $1; answers[asked] = 1; if ($3 ~ /slave/) follows[asked] = $4; if (NF > 8) owns[$1] = 1; next }
+		sub(/[@,].*/, "", $2); at[$1] = $2; named[$2] = $1
+		if (NF > 8) owns[$1] = 1
+	}
+	END {
+		for (i = 0; i < nodes; i++) { if (id[i] == "") id[i] = named[addr[i]]; planned[id[i]] = 1 }
+		for (i in follows) if (!(follows[i] in planned) && follows[i] in at) { say(i, id[i], follows[i]); planned[follows[i]] = 1 }
+		for (i = 0; i < nodes; i++) if (!answers[i]) { dead = i; silent++ }
+		for (one in owns) if (!(one in planned)) { heir = one; heirs++ }
+		if (silent == 1 && heirs == 1 && id[dead] in at && !(id[dead] in owns)) say(dead, id[dead], heir)
+	}')$NL$REPLACED
+}
 
 say() { # node command...: the answer must be OK
 	answer=$(at "$@" </dev/null) || fail "$(name "$1"): $answer"
@@ -21,11 +61,12 @@ say() { # node command...: the answer must be OK
 # look sets STATE to one line for each node: "N", its number, and the line about
 # itself in its CLUSTER NODES.
 look() {
-	STATE=$(i=0; while [ "$i" -lt "$NODES" ]; do
-		where "$i"
-		printf 'connect %s %s\nCLUSTER NODES\n' "$host" "$port"
-		i=$((i + 1))
-	done | at 0 2>&1 | awk '$3 ~ /^myself/ { sub(/\r$/, ""); print "N", n++, $0 }')
+	look_once
+	case $NL$STATE in
+	*' myself,slave'*) follow; look_once ;;
+	*"${NL}N $((NODES - 1)) "*) ;;
+	*) follow; look_once ;;
+	esac
 	case $NL$STATE in
 	*"${NL}N $((NODES - 1)) "*) ;;
 	*) STATE=$(look_each) ;; # to name the node that did not answer
@@ -39,6 +80,14 @@ look() {
 	done <<END
 $STATE
 END
+}
+
+look_once() {
+	STATE=$(i=0; while [ "$i" -lt "$NODES" ]; do
+		where "$i"
+		printf 'connect %s %s\nCLUSTER NODES\n' "$host" "$port"
+		i=$((i + 1))
+	done | at 0 2>&1 | awk '$3 ~ /^myself/ { sub(/\r$/, ""); print "N", n++, $0 }')
 }
 
 look_each() { # the same, with one client for each node
@@ -87,11 +136,11 @@ each() { # slots format
 }
 
 # left compares the plan with STATE, and prints the moves that are left, one line for
-# each pair of nodes: FROM TO SLOTS, and "open" if an earlier run has begun to move
-# the slots, else "closed". A line that begins with "!" is a reason to move nothing.
-# The last line is the number of slots that are left.
+# each pair of nodes: FROM TO SLOTS, and "closed", or "open" if an earlier run has begun
+# to move the slots, or "open-taken" if TO owns them already. A line that begins with
+# "!" is a reason to move nothing. The last line is the number of slots that are left.
 left() {
-	printf '%s\n' "$STATE" "$MOVES" | awk '
+	printf '%s\n' "$STATE" "$REPLACED" "$MOVES" | awk '
 	function add(way, s) {
 		total++
 		if (!(way in slots)) { ways[++many] = way; slots[way] = s }
@@ -101,6 +150,7 @@ left() {
 	}
 	function close_run(way) { if (run[way]) slots[way] = slots[way] last[way]; run[way] = 0 }
 	!NF { next }
+	$1 == "R" { node[$3] = $2; next }
 	$1 == "N" {
 		node[$3] = $2
 		for (i = 11; i <= NF; i++)
@@ -108,7 +158,6 @@ left() {
 				text = substr($i, 2, length($i) - 2); peer = text
 				s = text + 0; sub(/^[0-9]+-[<>]-/, "", peer)
 				open[s] = open[s] " " (index(text, "->-") ? $3 " " peer : peer " " $3)
-				if (index(text, "->-")) sends[$2, s] = 1
 			} else { k = split($i, end, "-"); for (s = end[1] + 0; s <= end[k] + 0; s++) owns[$2, s] = 1 }
 		next
 	}
@@ -121,8 +170,8 @@ left() {
 				ours = 1
 			}
 			if (!owns[$3, s] && !owns[$4, s]) { print "!slot " s " is neither on node " $3 " nor on node " $4 ": the plan is for another layout. Make a new one."; exit }
-			if (owns[$3, s] && !sends[$3, s]) add($3 " " $4 " closed", s) # its new node has no clients yet
-			else if (owns[$3, s] || ours) add($3 " " $4 " open", s)
+			if (!owns[$4, s]) add($3 " " $4 (ours ? " open" : " closed"), s)
+			else if (owns[$3, s] || ours) add($3 " " $4 " open-taken", s)
 		}
 	}
 	END {

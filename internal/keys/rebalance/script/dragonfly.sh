@@ -1,3 +1,5 @@
+follow() { :; } # a configuration names the nodes, so no replica takes over by itself
+
 ADMIN_SHIFT=${ADMIN_SHIFT:-0}
 WAIT=${WAIT:-30} # seconds that a migration may take to connect
 

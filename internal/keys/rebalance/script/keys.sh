@@ -48,19 +48,21 @@ tally() { # how many numbers there must be
 # prepare makes the destination import the open slots. Keys that an earlier reshard left
 # there stay, except for keys that the source has too: clients know the source's.
 prepare() {
+	# A node that imports a slot does not hear that a replica has taken it over.
+	[ "$begun" = closed ] || setslot "$to" "$open" NODE "$old"
 	held=$(each "$open" "CLUSTER SETSLOT %d IMPORTING $old\nCLUSTER COUNTKEYSINSLOT %d" | at "$to" 2>&1 | tally "$count")
 	case $held in
 	0) ;;
 	*[!0-9]*) fail "SETSLOT IMPORTING on $(name "$to"), slots $(short "$open"): $held" ;;
-	*) echo "$(name "$to") holds $held keys of slots that it does not own yet, as an earlier reshard may leave them: they join the others" >&2 ;;
+	*) [ "$begun" != closed ] || echo "$(name "$to") holds $held keys of slots that it does not own yet, as an earlier reshard may leave them: they join the others" >&2 ;;
 	esac
 }
 
 # list sets orders to MIGRATE commands for the keys that GETKEYSINSLOT returns for the
-# open slots. redis-cli quotes the keys, so they may contain any bytes.
-list() { # command to send before each GETKEYSINSLOT
-	orders=$(each "$open" "$1CLUSTER GETKEYSINSLOT %d $((BATCH * 10))" | at "$from" --no-raw 2>&1 | LOGIN=$LOGIN awk -v to="$target" -v batch="$BATCH" -v many="$count" '
-		function put() { if (n) print "MIGRATE " to " \"\" 0 60000 REPLACE " ENVIRON["LOGIN"] " KEYS" keys; n = 0; keys = "" }
+# open slots in database db. redis-cli quotes the keys, so they may contain any bytes.
+list() {
+	orders=$(each "$open" "CLUSTER GETKEYSINSLOT %d $((BATCH * 10))" | at "$from" -n "$db" --no-raw 2>&1 | LOGIN=$LOGIN awk -v to="$target" -v db="$db" -v batch="$BATCH" -v many="$count" '
+		function put() { if (n) print "MIGRATE " to " \"\" " db " 60000 REPLACE " ENVIRON["LOGIN"] " KEYS" keys; n = 0; keys = "" }
 		/^ *1\) "/ || /^\(empty / { put(); lists++ }
 		/^ *[0-9]+\) "/ { if (n == batch) put(); sub(/^ *[0-9]+\) /, ""); keys = keys " " $0; n++; next }
 		NF && !/^(\(empty |OK\r?$|\([0-9.]+s\)$)/ { print "!" $0; bad = 1; exit }
@@ -68,16 +70,52 @@ list() { # command to send before each GETKEYSINSLOT
 	case $orders in !* | *"$NL!"*) fail "GETKEYSINSLOT on $(name "$from"), slots $(short "$open"): ${orders##*!}" ;; esac
 }
 
-# drain moves the keys of the open slots until the source counts none.
-drain() {
-	while [ -n "$orders" ]; do
-		rest=$({ printf '%s\n' "$orders"; each "$open" 'CLUSTER COUNTKEYSINSLOT %d'; } | at "$from" 2>&1 | tally "$count")
-		case $rest in
-		0) return 0 ;;
-		*[!0-9]*) fail "MIGRATE from $(name "$from") to $(name "$to"), slots $(short "$open"): $rest" ;;
-		esac
-		list ''
+# databases sets others to the databases after 0 in which the source holds keys. It
+# checks that both nodes let the script use them.
+databases() { # from to
+	answer=$(at "$1" INFO keyspace </dev/null 2>&1) || :
+	case $answer in
+	*'# Keyspace'*) others=$(printf '%s\n' "$answer" | sed -n 's/^db\([1-9][0-9]*\):.*/\1/p') ;;
+	*) case $(at "$1" SELECT 1 </dev/null 2>&1) in
+		*'cluster mode'* | *'out of range'*) others='' ;;
+		*) fail "$(name "$1") does not say which databases hold keys: INFO keyspace: $answer" ;;
+		esac ;;
+	esac
+	for db in $others; do
+		for node in "$1" "$2"; do
+			answer=$(at "$node" SELECT "$db" </dev/null 2>&1) || :
+			[ "$answer" = OK ] || fail "slots move with their keys in database $db, which cannot be used on $(name "$node"): $answer"
+		done
 	done
+}
+
+# drain moves the keys of the open slots until the source counts none in any database.
+drain() {
+	databases "$from" "$to"
+	for db in 0 $others; do
+		list
+		while [ -n "$orders" ]; do
+			rest=$({ printf '%s\n' "$orders"; each "$open" 'CLUSTER COUNTKEYSINSLOT %d'; } | at "$from" -n "$db" 2>&1 | tally "$count")
+			case $rest in
+			0) break ;;
+			*[!0-9]*) fail "MIGRATE from $(name "$from") to $(name "$to"), slots $(short "$open"): $rest" ;;
+			esac
+			steady # before keys are replaced with those of an older snapshot
+			list
+		done
+	done
+}
+
+# process prints what changes when a node restarts or becomes a replica.
+process() { # node
+	printf 'INFO server\nCLUSTER NODES\n' | at "$1" 2>&1 | awk '/^run_id:/ { print } $3 ~ /^myself/ { print $1, $3 }'
+}
+
+# steady ends the script unless both nodes are still the primaries that the move began
+# with. A node that has restarted empty looks like one whose keys have all moved.
+steady() {
+	[ "$(process "$from")" = "$sender" ] || fail "$(name "$from") has restarted or was replaced during the move"
+	[ "$(process "$to")" = "$receiver" ] || fail "$(name "$to") has restarted or was replaced during the move"
 }
 
 # leave runs when the script ends. It moves the remaining keys of open slots, so that no
@@ -87,6 +125,12 @@ leave() {
 	trap - EXIT
 	[ -n "$open" ] || exit "$code"
 	trap 'helpless; exit 130' INT TERM HUP
+	now=$(process "$from")
+	if [ "$now" != "$sender" ] && [ "${now#*"$NL"}" = "${sender#*"$NL"}" ]; then
+		echo "$(name "$from") has restarted. If it has loaded an older snapshot, going on replaces keys on $(name "$to") with its older values; to keep one, DEL it on $(name "$from") first." >&2
+		helpless
+		exit "$code"
+	fi
 	echo "ending early: moving at most $count open slots to their end (interrupt again to stop at once)" >&2
 	if (mend >/dev/null); then echo "no slot is open; run this script again to go on" >&2; else helpless; fi
 	exit "$code"
@@ -94,10 +138,7 @@ leave() {
 mend() {
 	check
 	while read -r a b c d; do
-		case $d in
-		open) survey "$a" "$c"; move "$a" "$b" open $batches ;;
-		closed) setslot "$b" "$c" STABLE ;;
-		esac
+		case $d in open*) survey "$a" "$c"; move "$a" "$b" "$d" $batches ;; esac
 	done <<END
 $TODO
 END
@@ -133,20 +174,20 @@ survey() { # node slots
 	[ -n "$batches" ] || fail "$(name "$1") does not count the keys of slots $(short "$2")"
 }
 
-move() { # from to open|closed batches...
+move() { # from to closed|open|open-taken batches...
 	from=$1 to=$2 begun=$3 done=0 all='' old=$(id "$1") new=$(id "$2")
 	where "$to"
 	target="$host $port"
+	sender=$(process "$from") receiver=$(process "$to")
 	shift 3
 	for batch; do
 		count=${batch%%:*} open=${batch#*:}
-		if [ "$begun" = closed ]; then
+		if [ "$begun" != open-taken ]; then
 			prepare
-			list "CLUSTER SETSLOT %d MIGRATING $new\n"
-		else
-			list ''
+			setslot "$from" "$open" MIGRATING "$new"
 		fi
 		drain
+		steady
 		setslot "$to" "$open" NODE "$new"
 		setslot "$from" "$open" NODE "$new"
 		all="$all,$open" open='' done=$((done + count))
@@ -191,7 +232,8 @@ LOGIN=$(login) open='' plan=''
 while read -r a b c d; do
 	[ -n "$a" ] || continue
 	survey "$a" "$c"
-	[ "$d" = open ] || try "$a" "$b"
+	databases "$a" "$b"
+	try "$a" "$b"
 	plan="$plan$a $b $d $batches$NL"
 done <<END
 $TODO
