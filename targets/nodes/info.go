@@ -233,15 +233,10 @@ func (f Info) replicaLags() (lags []int64) {
 }
 
 // ReplicaWithin reports whether some replica is online and at most behindBytes
-// behind its primary in the replication stream.
+// behind its primary in the replication stream. A decision asks
+// [Nodes.ReplicaLags], which can say that this is unknown.
 func (f Info) ReplicaWithin(behindBytes int64) bool {
 	return slices.ContainsFunc(f.replicaLags(), func(lag int64) bool { return lag <= behindBytes })
-}
-
-// Behind returns the replication lag of the slowest replica, in bytes. It
-// returns 0 if there are no replicas.
-func (f Info) Behind() int64 {
-	return slices.Max(append(f.replicaLags(), 0))
 }
 
 // Replicas returns the addresses of a server's replicas from its INFO. It

@@ -169,7 +169,7 @@ func (e *engine) planMigration(m *moveModel, s *step) (err error) {
 	if s.Keep {
 		return nil
 	}
-	return e.checkEmptied(m)
+	return e.checkEmptied(m, s.strategy)
 }
 
 // replicaSetting is a server setting. If it is "yes", a primary that loses its
@@ -179,14 +179,16 @@ const replicaSetting = "cluster-allow-replica-migration"
 
 // checkEmptied returns an error if a step takes all slots of a node on an
 // attached cluster, and the node would then become a replica. The run could not
-// give the slots back to it.
-func (e *engine) checkEmptied(m *moveModel) error {
-	if !e.attached() || e.about.Settings[replicaSetting] != "yes" {
+// give the slots back to it. Where CONFIG is forbidden, the setting is unknown;
+// only a move key by key keeps the node a primary whatever it is.
+func (e *engine) checkEmptied(m *moveModel, strategy targets.Strategy) error {
+	_, unread := e.about.Settings["CONFIG GET"]
+	if !e.attached() || e.about.Settings[replicaSetting] != "yes" && (!unread || strategy != targets.Atomic) {
 		return nil
 	}
 	for i, node := range e.topology.Nodes {
 		if e.topology.Slots(i) > 0 && m.Topology.Slots(i) == 0 {
-			return fmt.Errorf("it leaves %s without slots, so that it becomes a replica of another node (%s) and cannot take them back: leave it some, or use keep=yes",
+			return fmt.Errorf("it leaves %s without slots, so that it may become a replica of another node (%s) and cannot take them back: leave it some, or use keep=yes",
 				node.Addr(), replicaSetting)
 		}
 	}

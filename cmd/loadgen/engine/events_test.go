@@ -365,3 +365,19 @@ func TestNodesThatJoinAfterAPromotion(t *testing.T) {
 		t.Errorf("%+v, want %+v", s, want)
 	}
 }
+
+// TestEmptiedWithoutConfig takes all slots of a node whose settings cannot be read.
+func TestEmptiedWithoutConfig(t *testing.T) {
+	e := &engine{}
+	e.about.Settings = map[string]string{"CONFIG GET": "NOPERM"}
+	e.topology = newFakeCluster(2, false).topology
+	m := newMoveModel(e.topology, e.about)
+	for s := range slot.Slot(e.topology.Count()) {
+		m.Topology.SetOwner(s, 0)
+	}
+	for strategy, refused := range map[targets.Strategy]bool{targets.KeyByKey: false, targets.Atomic: true} {
+		if err := e.checkEmptied(m, strategy); (err != nil) != refused {
+			t.Errorf("%s: %v", strategy, err)
+		}
+	}
+}

@@ -223,7 +223,9 @@ func (m *remover) findKeys() {
 			continue
 		}
 		m.keys = m.finder.appendWritten(m.keys, &m.again)
-		m.keys = slices.DeleteFunc(m.keys, func(key string) bool { return !strings.HasPrefix(key, m.rest[0].prefix) || m.removedRecently(key) })
+		m.keys = slices.DeleteFunc(m.keys, func(key string) bool {
+			return !strings.HasPrefix(key, m.rest[0].prefix) || m.removedRecently(key)
+		})
 		if len(m.keys) > 0 {
 			return
 		}
