@@ -74,9 +74,9 @@ With --switch, it ends at a moment when clients may switch to the target: the
 source then holds writes, and the target has every acknowledged one.
 
 The exit code is 0 only if the target's own answers show that it has every key
-that the filters select, that its replicas have them too, and that --verify found
-no difference. Otherwise copy says what is wrong or unknown, and exits with 1.
-Ctrl-C is the regular end of --follow, but not of --switch.`,
+that the filters select, that its replicas have them too, and that --verify
+found no difference. Otherwise copy says what is wrong or unknown, and exits
+with 1. Ctrl-C is the regular end of --follow, but not of --switch.`,
 		Example: `  loadgen copy redis://10.0.0.1:6379 redis://10.0.1.1:6379
   loadgen copy dump.rdb 127.0.0.1:6379 --match 'user:*' --dry-run
   loadgen copy redis://old:6379 redis://new:6379 --max-rate 50mb

@@ -97,7 +97,7 @@ func copySummary(s *transfer.Summary, dry bool) string {
 		{s.Replaced, "of them replaced a key of the target"},
 		{s.Unchanged, "were copied before, and are unchanged"},
 		{s.Deleted, "deleted on the target: they were copied before, and the source no longer has them"},
-		{s.Rewritten, "written again, since a node of the target had failed and may have lost them"},
+		{s.Rewritten, "written again, since the target had lost them or may have"},
 		{s.Kept, "not copied: the target has them already"},
 		{s.LeftOut, "left out by the filters"},
 		{s.Expired, "expired or were deleted before they could be copied"},
@@ -138,10 +138,11 @@ func copySummary(s *transfer.Summary, dry bool) string {
 		}
 	}
 	if w := s.Switched; w != nil {
-		fmt.Fprintf(&b, `CLIENTS MAY SWITCH to the target: it has everything that the source has acknowledged.
-  The source holds writes until %s, and has done so for %s. What it acknowledges after that is
-  not copied: by then, have every client use the target, or stop the source.
-`, w.Until.Format("15:04:05"), human.Seconds(w.Held.Seconds()))
+		fmt.Fprintf(&b, `CLIENTS MAY SWITCH to the target: it has everything that the source has
+  acknowledged. From pausing the source to this all-clear took %s.
+  The source holds writes until %s. What it acknowledges after that is not
+  copied: by then, have every client use the target, or stop the source.
+`, human.Seconds(w.Held.Seconds()), w.Until.Format("15:04:05"))
 	}
 	return b.String()
 }

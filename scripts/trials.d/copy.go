@@ -22,36 +22,41 @@ values and expiry times of source and target, and checks the log of the copy.
   scripts/copy -speed -bytes 100mb                MB/s, keys/s and p99 of a copy, of
                                                   redis-cli --cluster import, and of
                                                   DUMP and RESTORE key by key
+  scripts/copy -switch -bytes 100mb               time from pausing the source to the
+                                                  all-clear, at 1,000 writes a second
 
 Pairs whose servers are not installed are left out.
 ` + trial.ServerHelp
 
 // copyMain kills loadgen copy at random moments while clients write to its
 // source, and compares source and target at the end. With -speed, it measures
-// loadgen copy and other ways to copy a Redis server.
+// loadgen copy and other ways to copy a Redis server; with -switch, the pause of a
+// switch.
 func copyMain() {
 	o := copyOptions{}
 	flag.IntVar(&o.kills, "kills", 50, "number of times to kill the copy of each pair")
 	flag.StringVar(&o.pairs, "pairs", "", "pairs source:target of products, separated by commas (default: all pairs of different products)")
 	flag.Uint64Var(&o.seed, "seed", 1, "seed for the load and the moments of the kills")
 	flag.BoolVar(&o.speed, "speed", false, "measure the speed instead")
-	flag.StringVar(&o.size, "bytes", "100mb", "size of the data to copy with -speed, up to 1gb")
+	flag.BoolVar(&o.switches, "switch", false, "measure the pause of --switch instead")
+	flag.StringVar(&o.size, "bytes", "100mb", "size of the data to copy with -speed or -switch, up to 1gb")
 	trial.Main("copy", copyUsage, func(ctx context.Context) error { return copyRun(ctx, o) })
 }
 
 // copyOptions holds the flags.
 type copyOptions struct {
-	kills int
-	pairs string
-	seed  uint64
-	speed bool
-	size  string
+	kills    int
+	pairs    string
+	seed     uint64
+	speed    bool
+	switches bool
+	size     string
 
 	dir, loadgen string
 }
 
 func copyRun(ctx context.Context, o copyOptions) (err error) {
-	if o.kills < 1 {
+	if o.kills < 1 || o.speed && o.switches {
 		return trial.ErrUsage
 	}
 	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen", "slotbench/cmd/server")
@@ -67,6 +72,8 @@ func copyRun(ctx context.Context, o copyOptions) (err error) {
 	run := o.kill
 	if o.speed {
 		run = o.measure
+	} else if o.switches {
+		run = o.measureSwitch
 	}
 	for _, p := range pairs {
 		if err := run(ctx, p); err != nil {
@@ -79,7 +86,7 @@ func copyRun(ctx context.Context, o copyOptions) (err error) {
 // choose returns the pairs of source and target whose servers are installed.
 func (o *copyOptions) choose() (pairs [][2]string, err error) {
 	asked := strings.Split(o.pairs, ",")
-	if o.pairs == "" && o.speed {
+	if o.pairs == "" && (o.speed || o.switches) {
 		asked = []string{"redis7:redis7"}
 	} else if o.pairs == "" {
 		asked = nil

@@ -87,24 +87,46 @@ func nodeInventory(ctx context.Context, n *nodes.Nodes, i int, info nodes.Info) 
 		h.keys[strconv.Itoa(db)] = keys
 		unlisted = cmp.Or(unlisted, err)
 	}
-	if policy := info["maxmemory_policy"]; info.Int("maxmemory") > 0 && policy != "noeviction" {
-		h.evicts = policy
-	}
-	if calls, err := n.Fields(ctx, i, "INFO", "commandstats"); err == nil {
-		h.usesEvalSHA = calls["cmdstat_evalsha"] != ""
-	}
+	calls, err := n.Fields(ctx, i, "INFO", "commandstats")
+	h.usesEvalSHA = calls["cmdstat_evalsha"] != "" || err != nil || len(calls) == 0 && h.scripts > 0
 	note := func(what string, err error) {
 		if err != nil {
 			h.unknown[what] = err
 		}
 	}
-	var err error
+	h.evicts, err = evictionPolicy(ctx, n, i, info)
+	note(Settings, err)
 	h.events, err = n.Setting(ctx, i, "notify-keyspace-events")
 	note(Settings, err)
 	note(Databases, unlisted)
-	note(Functions, askFunctions(ctx, n, i, h.functions))
+	if libraries, unknown := info.Number("number_of_libraries").Get(); unknown != nil || libraries > 0 {
+		note(Functions, askFunctions(ctx, n, i, h.functions))
+		if unknown == nil && len(h.functions) == 0 && h.unknown[Functions] == nil {
+			note(Functions, errors.New("FUNCTION LIST shows none of the libraries that INFO counts"))
+		}
+	}
 	note(Users, askUsers(ctx, n, i, h.users))
 	return h
+}
+
+// evictionPolicy returns the policy by which a node evicts keys, or "" if it never
+// does. What INFO lacks is read with CONFIG GET.
+func evictionPolicy(ctx context.Context, n *nodes.Nodes, i int, info nodes.Info) (string, error) {
+	read := func(field, setting string) (string, error) {
+		if text, err := info.Text(field).Get(); err == nil {
+			return text, nil
+		}
+		return n.Setting(ctx, i, setting)
+	}
+	limit, err := read("maxmemory", "maxmemory")
+	if err != nil || limit == "0" {
+		return "", err
+	}
+	policy, err := read("maxmemory_policy", "maxmemory-policy")
+	if policy == "noeviction" {
+		policy = ""
+	}
+	return policy, err
 }
 
 // merge adds the inventory of another node. It is used for the source.
@@ -189,6 +211,9 @@ func (from *inventory) compare(to *inventory) (lacks []Lack) {
 		add(Scripts, "%s for EVALSHA, but %s on the target: clients that do not send EVAL after NOSCRIPT need SCRIPT LOAD there",
 			human.Counted(from.scripts, "cached script"), human.Count(to.scripts))
 	}
+	if from.usesEvalSHA && from.scripts != 0 && min(from.scripts, to.scripts) < 0 {
+		add(Scripts, "scripts for EVALSHA that could not be compared (INFO has no number_of_cached_scripts)")
+	}
 	if events := without(from.events, to.events); events != "" && to.unknown[Settings] == nil {
 		add(Settings, "keyspace notifications: notify-keyspace-events is %q, and %q on the target", from.events, to.events)
 	}
@@ -242,6 +267,11 @@ func (c *copying) lacking(ctx context.Context, source running) ([]Lack, error) {
 		return nil, err
 	}
 	from, target := inventoryOf(ctx, source.nodes, has.infos, true), inventoryOf(ctx, c.to.all, to.infos, false)
+	for _, what := range Needs() {
+		if err := errors.Join(from.unknown[what], target.unknown[what]); isTemporary(err) { // the server may answer next time
+			return nil, err
+		}
+	}
 	return slices.DeleteFunc(from.compare(target), func(l Lack) bool { return slices.Contains(c.Without, l.What) }), nil
 }
 

@@ -23,7 +23,8 @@ type Origin struct {
 	Node    string  `json:"node,omitempty"` // its address; empty for a log without origins
 	ID      string  `json:"id,omitempty"`   // its id in a cluster
 	Slots   SlotSet `json:"slots"`
-	Run     string  `json:"run,omitempty"`     // id of its process
+	Run     string  `json:"run,omitempty"` // id of its process
+	PID     int64   `json:"pid,omitempty"`
 	Started int64   `json:"started,omitempty"` // Unix time at which its process began
 	History string  `json:"history,omitempty"` // its replication id
 	Offset  int64   `json:"offset,omitempty"`  // how far that history had come
@@ -65,10 +66,12 @@ func (o *Origin) sameProcess(earlier *Origin) known.Value[bool] {
 	switch {
 	case o.Run != "" && earlier.Run != "":
 		return known.Is(o.Run == earlier.Run)
-	case o.History != "" && earlier.History != "":
-		return known.Is(o.History == earlier.History)
+	case o.History != "" && o.History == earlier.History:
+		return known.Is(true)
 	case o.Started != 0 && earlier.Started != 0:
-		return known.Is(o.Started <= earlier.Started+startedTolerance)
+		return known.Is(o.Started <= earlier.Started+startedTolerance && (o.PID == earlier.PID || earlier.PID == 0))
+	case o.History != "" && earlier.History != "":
+		return known.Is(false)
 	}
 	return known.Not[bool](errNoRun)
 }

@@ -56,6 +56,7 @@ func TestFindBreaks(t *testing.T) {
 		{"only the same replication id", only(a, "ha", 0), anyFailoverLoses, "[] [] []"},
 		{"only another replication id", only(a, "h2", 0), anyFailoverLoses, "[0-9] [] []"},
 		{"only a long uptime", only(a, "", 1001), anyFailoverLoses, "[] [] []"},
+		{"a long uptime, and a first replica", only(a, "h2", 1001), anyFailoverLoses, "[] [] []"},
 		{"only a short uptime", only(a, "", 1010), anyFailoverLoses, "[0-9] [] []"},
 		{"it says nothing", only(a, "", 0), anyFailoverLoses, "[] [0-9] []"},
 	} {

@@ -102,6 +102,7 @@ func primaryOf(info nodes.Info, now time.Time) primary {
 	}
 	if uptime, err := info.Number("uptime_in_seconds").Get(); err == nil {
 		p.Started = now.Unix() - uptime
+		p.PID = max(0, info.Int("process_id"))
 	}
 	role, err := info.Text("role").Get()
 	p.isPrimary = known.Of(role == "master", err)
