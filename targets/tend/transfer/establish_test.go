@@ -137,27 +137,28 @@ func TestTargetDropsKeys(t *testing.T) {
 }
 
 // TestTargetFromOlderSnapshot restarts the target between two copies. It then has
-// an old value, and two keys that the copy had deleted, one with a client's value.
+// an old value, and three keys that the copy had deleted, one with a client's value.
 func TestTargetFromOlderSnapshot(t *testing.T) {
 	t.Parallel()
 	source, target := start(t), restartable(t)
-	source.Text("MSET", "same", "v", "changed", "old", "deleted", "v", "reused", "v")
+	source.Text("MSET", "same", "v", "changed", "old", "deleted", "v", "reused", "v", "recreated", "old")
 	o := logged(t)
 	mustCopy(t, Running(source.nodes()), target.nodes(), o)
 	target.Text("SAVE")
 	source.Text("SET", "changed", "new")
-	source.Value("DEL", "deleted", "reused")
+	source.Value("DEL", "deleted", "reused", "recreated")
 	mustCopy(t, Running(source.nodes()), target.nodes(), o)
 	target.restart()
 	target.Text("SET", "reused", "theirs")
+	source.Text("SET", "recreated", "new")
 	s := incomplete(t, Running(source.nodes()), target.nodes(), o, `had deleted (1), such as "reused"`)
-	if got := target.Text("GET", "changed"); got != "new" || s.Keys != 1 || s.Unchanged != 1 || s.Deleted != 1 {
+	if got := target.Text("GET", "changed"); got != "new" || s.Keys != 2 || s.Unchanged != 1 || s.Deleted != 2 {
 		t.Errorf("the target has the %s value after %+v", got, s)
 	}
 	incomplete(t, Running(source.nodes()), target.nodes(), o, "reused")
 	o.OnConflict = Skip
 	mustCopy(t, Running(source.nodes()), target.nodes(), o)
-	target.wantKeys(3)
+	target.wantKeys(4)
 }
 
 // TestSourceFromOlderSnapshot restarts the source without one of its keys. However

@@ -123,6 +123,7 @@ func (c *copying) follow(ctx context.Context, source running) (err error) {
 // finish ends a copy that has followed its source without a switch. The source
 // may still be changing, so the target may lag.
 func (f *follower) finish(ctx context.Context) error {
+	f.c.prober.awaitAfter(ctx)
 	var equal bool
 	var err error
 	for until := time.Now().Add(lastChangesLimit); ; _ = nodes.Pause(ctx, retryPause) {

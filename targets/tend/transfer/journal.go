@@ -204,6 +204,9 @@ func (j *journal) write(l *LogLine) error {
 
 // sync writes the log to its disk.
 func (j *journal) sync() error {
+	if j == nil {
+		return nil
+	}
 	if err := j.file.Sync(); err != nil {
 		return fmt.Errorf("the log cannot be written: %w", err)
 	}

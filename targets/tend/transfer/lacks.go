@@ -269,7 +269,7 @@ func (c *copying) lacking(ctx context.Context, source running) ([]Lack, error) {
 	from, target := inventoryOf(ctx, source.nodes, has.infos, true), inventoryOf(ctx, c.to.all, to.infos, false)
 	for _, what := range Needs() {
 		if err := errors.Join(from.unknown[what], target.unknown[what]); isTemporary(err) { // the server may answer next time
-			return nil, err
+			return nil, fmt.Errorf("compare the %s of source and target: %w", what, err)
 		}
 	}
 	return slices.DeleteFunc(from.compare(target), func(l Lack) bool { return slices.Contains(c.Without, l.What) }), nil

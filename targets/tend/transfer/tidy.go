@@ -166,10 +166,10 @@ func (c *copying) forgetKeys(names [][]byte) error {
 
 // tidyRevived looks for keys that the copy had deleted, and that a target with
 // older data has again. It deletes those with a value that the copy wrote. The
-// others may be a client's: it counts them in c.back, and returns their slots.
-func (c *copying) tidyRevived(ctx context.Context) (slots SlotSet, err error) {
-	if c.target.Doubted.isEmpty() || !c.owned.hasDeleted() {
-		return slots, nil
+// others may be a client's: it returns their names, unless the user keeps such keys.
+func (c *copying) tidyRevived(ctx context.Context) (others [][]byte, err error) {
+	if c.DryRun || c.target.Doubted.isEmpty() || !c.owned.hasDeleted() {
+		return nil, nil
 	}
 	sums := map[string][]uint64{}
 	err = c.journal.earlier(func(k LogKey) error {
@@ -179,7 +179,7 @@ func (c *copying) tidyRevived(ctx context.Context) (slots SlotSet, err error) {
 		return nil
 	})
 	if err != nil {
-		return slots, err
+		return nil, err
 	}
 	target := newRedirectingClient(ctx, c.to)
 	defer target.close()
@@ -187,7 +187,7 @@ func (c *copying) tidyRevived(ctx context.Context) (slots SlotSet, err error) {
 		names := bytesOf(group)
 		there, err := c.to.askEach(ctx, wordExists, names)
 		if err != nil {
-			return slots, err
+			return nil, err
 		}
 		var ours [][]byte
 		present, _ := split(names, there)
@@ -195,19 +195,18 @@ func (c *copying) tidyRevived(ctx context.Context) (slots SlotSet, err error) {
 			sum, err := sumOnTarget(target, name)
 			switch {
 			case err != nil:
-				return slots, err
+				return nil, err
 			case sum != unknownSum && slices.Contains(sums[string(name)], sum):
 				ours = append(ours, name)
 			case c.OnConflict != Skip:
-				c.back.add(name)
-				slots.add(slot.Of(name))
+				others = append(others, name)
 			}
 		}
 		if err := c.deleteKeys(ctx, ours); err != nil {
-			return slots, err
+			return nil, err
 		}
 	}
-	return slots, nil
+	return others, nil
 }
 
 // sumOnTarget returns the checksum that the log would have for a key of the

@@ -315,8 +315,8 @@ func (c *copying) run(ctx context.Context, from Source) (err error) {
 	guarded, end := c.guardRoom(ctx)
 	if c.Follow {
 		err = c.follow(guarded, from.(running))
-	} else if err = c.readStale(guarded, from, false); err == nil {
-		err = c.establish(guarded, from, ending{patience: redirectLimit})
+	} else {
+		err = c.copyOnce(guarded, from)
 	}
 	end()
 	c.hurrying.Wait()
@@ -328,6 +328,19 @@ func (c *copying) run(ctx context.Context, from Source) (err error) {
 	c.recordEnd()
 	c.finishProbes(ctx)
 	return err
+}
+
+// copyOnce copies the keys without following the source.
+func (c *copying) copyOnce(ctx context.Context, from Source) error {
+	if err := c.readStale(ctx, from, false); err != nil {
+		return err
+	}
+	c.recordEnd()
+	c.finishProbes(ctx)
+	if err := c.journal.sync(); err != nil { // nothing that takes time may follow the last look at the target
+		return err
+	}
+	return c.establish(ctx, from, ending{patience: redirectLimit})
 }
 
 // readStale makes the target equal to the source in the stale slots. flushed
@@ -344,6 +357,9 @@ func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err
 	}()
 	c.verified = nil
 	c.owned.startReading(slots)
+	if _, err := c.tidyRevived(ctx); err != nil { // or they would pass for keys of the target's own
+		return err
+	}
 	if err := c.pass(ctx, from, c.write); err != nil || c.DryRun {
 		return err
 	}
@@ -354,9 +370,14 @@ func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err
 	if err != nil {
 		return err
 	}
+	var doubted SlotSet
+	for _, name := range revived {
+		c.back.add(name)
+		doubted.add(slot.Of(name))
+	}
 	settled := slots.except(c.stale).except(c.owned.leftSlots())
 	c.source.resolve(settled)
-	c.target.resolve(settled.except(revived))
+	c.target.resolve(settled.except(doubted))
 	return c.logLineages()
 }
 
