@@ -89,7 +89,7 @@ var parameters = withOldNames(slices.Concat(replicaParameters, clusterParameters
 	word("maxmemory-policy", true, func(c *Config) *string { return &c.Eviction.Policy }, command.EvictionPolicies(),
 		"which keys are evicted at maxmemory: "+strings.Join(command.EvictionPolicies(), ", ")+" (commands that may need memory are refused)"),
 	number("maxmemory-samples", true, func(c *Config) *int { return &c.Eviction.Samples },
-		"keys that are compared for each evicted one").between(1, math.MaxInt32),
+		"keys that are compared for each evicted one; at most 1024 have an effect").between(1, math.MaxInt32),
 	number("maxmemory-eviction-tenacity", true, func(c *Config) *int { return &c.Eviction.Tenacity },
 		"0 to 100: how long clients may wait while many keys are evicted; 10: 0.5 ms").between(0, 100),
 	number("lfu-log-factor", true, func(c *Config) *int { return &c.Eviction.Frequency.LogFactor },

@@ -135,6 +135,7 @@ func (s *Server) Run(ctx context.Context, config command.Config) error {
 		return err
 	}
 	s.fitDescriptors()
+	runtime.GC() // used_memory counts what the last collection has found, so that must include the loops
 	reserveProcessors(len(s.loops))
 	defer loopsRunning.Add(-int64(len(s.loops)))
 	s.log.Info("Ready to accept connections", "port", s.Port(), "engine", s.engine)

@@ -157,8 +157,8 @@ func (l *loop) parse(c *conn) {
 		limit = 1
 	}
 	c.reader.Unauthenticated = !c.client.Authenticated
-	c.reader.MaxBulk = int(l.config.MaxBulkBytes)
 	b, d := &l.batch, l.server.dispatcher
+	c.reader.MaxBulk = min(int(l.config.MaxBulkBytes), d.LongestValue())
 	brief := (b.gets || b.sets) && c.client.Brief() && c.reader.Fresh()
 	at, end := 0, len(c.turn)
 	for commands := 0; at < end && !c.closing && !c.parked; commands++ {
@@ -237,7 +237,7 @@ func (l *loop) endTurn(c *conn) {
 		l.again(c) // other clients get a turn before the next large reply
 	}
 	c.repliedBytes = 0
-	if bytes := int64(len(c.in)) + c.client.HeldBytes(); bytes > l.config.QueryLimitBytes {
+	if bytes := int64(len(c.in)) + c.client.HeldBytes(); bytes > l.queryLimitBytes() {
 		l.server.log.Warn("closing a client beyond client-query-buffer-limit", "addr", c.client.Addr, "bytes", bytes)
 		l.server.queryLimitHits.Add(1)
 		l.close(c)
@@ -273,4 +273,13 @@ func (l *loop) command(c *conn, p command.Prepared, args [][]byte, size int, tex
 	case command.Blocked:
 		l.block(c)
 	}
+}
+
+// queryLimitBytes returns client-query-buffer-limit. A process that has too
+// little address space for the longest values has a lower limit here too.
+func (l *loop) queryLimitBytes() int64 {
+	if longest := l.server.dispatcher.LongestValue(); longest < DefaultMaxBulkBytes {
+		return min(l.config.QueryLimitBytes, 2*int64(longest))
+	}
+	return l.config.QueryLimitBytes
 }

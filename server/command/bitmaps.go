@@ -97,6 +97,10 @@ func (c *Context) openBitmap(key []byte, bits int64) (b bitmap, ok bool) {
 		return b, false
 	}
 	b = bitmap{table: c.TableOf(key), key: key, value: e.Value, bytes: max(len(e.Value), int((bits+7)>>3))}
+	if b.bytes > c.longestValue {
+		c.Error(errTooLong)
+		return b, false
+	}
 	b.longer = !found || b.bytes > len(e.Value)
 	b.embedded = found && e.Form != store.Changed && len(e.Value) <= maxEmbedded
 	return b, true

@@ -24,6 +24,8 @@ type Dispatcher struct {
 	occupied occupancy
 	blocked  blocked
 	paused   pause
+
+	longestValue int // in bytes
 	// shutdownAborted is closed by SHUTDOWN ABORT. It is nil, except while
 	// SHUTDOWN waits for replicas.
 	shutdownAborted atomic.Pointer[chan struct{}]
@@ -126,6 +128,7 @@ func NewDispatcher(config Config) *Dispatcher {
 		config.NowMillis = func() int64 { return time.Now().UnixMilli() }
 	}
 	d := &Dispatcher{Config: config, table: newTable(append(groups(), config.Commands)), applying: make(chan struct{}, 1)}
+	d.longestValue = store.MaxValueBytes
 	d.Flights.count = config.Store.Count()
 	d.blocked.queues = make(map[string]*waitQueue)
 	d.blocked.waiters = make(map[int64]*Waiter)
@@ -134,13 +137,14 @@ func NewDispatcher(config Config) *Dispatcher {
 	d.occupied.slots = make(map[slot.Slot]int)
 	d.SetSlowLog(DefaultSlowMicros, DefaultSlowEntries)
 	if arena, ok := config.Store.(*store.Arena); ok {
+		d.longestValue = arena.LongestValue()
 		d.arena, d.eviction.evictor = arena, store.NewEvictor(arena, rand.Uint64, d.mayEvict)
 	}
 	d.scripting.open(d)
 	if watched, ok := config.Router.(interface{ OnChange(func()) }); ok {
 		watched.OnChange(d.topologyChanged)
 	}
-	d.vitals.startup = readMemory().used + d.footprint().Used
+	d.vitals.startup = d.measureMemory(readMemory(), d.footprint())
 	return d
 }
 

@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"math"
 	"testing"
 
 	"slotbench/internal/redis/slot"
@@ -94,4 +95,26 @@ func TestDeletedObjectsCauseNoEviction(t *testing.T) {
 	if used > otherBytes+(1<<20) {
 		t.Errorf("%d bytes count as in use, want %d", used, otherBytes)
 	}
+}
+
+func TestUsedMemoryLeavesOutGarbage(t *testing.T) {
+	b := newTestContext(t, nil)
+	const liveBytes = 5 << 20
+	for _, m := range []memoryFigures{
+		{cycles: 1, live: liveBytes, allocated: liveBytes},
+		{cycles: 1, live: liveBytes, allocated: 2 * liveBytes},
+		{cycles: 2, live: liveBytes + noiseBytes/2, allocated: 2 * liveBytes},
+	} {
+		if used := b.measureMemory(m, store.Footprint{}); used != liveBytes {
+			t.Errorf("%+v: %d bytes count as in use, want %d", m, used, liveBytes)
+		}
+	}
+}
+
+func TestEvictionWithCountlessSamples(t *testing.T) {
+	b := newTestContext(t, nil)
+	b.SetEviction(Eviction{Policy: "allkeys-lru", Samples: math.MaxInt32, Tenacity: 100})
+	b.expect("SET k 1", "+OK\r\n")
+	b.SetMaxMemory(1)
+	b.expect("EXISTS k", ":0\r\n")
 }

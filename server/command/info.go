@@ -154,7 +154,7 @@ func infoMemory(p *infoPage) {
 		"used_memory_startup", m.startup,
 		"used_memory_dataset", m.dataset,
 		"used_memory_dataset_perc", percent(m.dataset, m.used-m.startup),
-		"allocator_allocated", m.used,
+		"allocator_allocated", m.allocated,
 		"allocator_active", m.active,
 		"allocator_resident", m.resident,
 		"gc_heap_goal", m.heapGoal,
@@ -169,11 +169,11 @@ func infoMemory(p *infoPage) {
 	sized("total_system_memory", p.node.SystemBytes)
 	sized("maxmemory", p.maxmemory.bytes.Load())
 	p.line("maxmemory_policy", p.evictionPolicy().Policy)
-	ratio("allocator_frag_ratio", "allocator_frag_bytes", m.active, m.used)
+	ratio("allocator_frag_ratio", "allocator_frag_bytes", m.active, m.allocated)
 	ratio("allocator_rss_ratio", "allocator_rss_bytes", m.resident, m.active)
 	ratio("rss_overhead_ratio", "rss_overhead_bytes", m.rss, m.resident)
 	ratio("mem_fragmentation_ratio", "mem_fragmentation_bytes", m.rss, m.used)
-	p.lines("mem_not_counted_for_evict", max(0, m.used-p.measureMemory(readMemory(), p.footprint())), "mem_total_replication_buffers", p.replication.keptBytes(),
+	p.lines("mem_not_counted_for_evict", 0, "mem_total_replication_buffers", p.replication.keptBytes(),
 		"mem_replication_backlog", p.replication.keptBytes(), "mem_aof_buffer", p.appendOnlyState().BufferBytes,
 		"mem_clients_normal", p.node.ClientBytes, "mem_clients_slaves", p.node.ReplicaBytes,
 		"mem_allocator", "go", "active_defrag_running", 0)

@@ -25,6 +25,11 @@ type memoryLimit struct {
 	excess  atomic.Int64 // bytes above maxmemory when enforceLimit last ran
 }
 
+// noiseBytes is the smallest change of memoryLimit.others that counts. A garbage
+// collection takes for live whatever was allocated while it ran, so its results
+// differ even if nothing has changed.
+const noiseBytes = 128 << 10
+
 // SetMaxMemory sets the value of maxmemory. 0 means no limit.
 func (d *Dispatcher) SetMaxMemory(bytes int64) {
 	d.maxmemory.bytes.Store(bytes)
@@ -44,8 +49,8 @@ func (d *Dispatcher) tickMemory(nowMillis int64) {
 	d.enforceLimit(nowMillis)
 }
 
-// measureMemory returns the memory in use, without garbage. Call it several
-// times a second, even if there is no limit.
+// measureMemory returns the memory in use, without garbage, which INFO shows as
+// used_memory. Call it several times a second, even if there is no limit.
 //
 // The last garbage collection has counted all live objects, and perhaps also
 // objects that the store has dropped since. measureMemory subtracts the dropped
@@ -55,7 +60,10 @@ func (d *Dispatcher) measureMemory(m memoryFigures, f store.Footprint) int64 {
 	l := &d.maxmemory
 	dropped := f.Dropped - l.dropped.Swap(f.Dropped)
 	if m.cycles == 0 || m.cycles != l.cycles.Load() {
-		l.others.Store(max(0, m.live-f.Objects-dropped))
+		others := max(0, m.live-f.Objects-dropped)
+		if change := others - l.others.Load(); max(change, -change) >= noiseBytes {
+			l.others.Store(others)
+		}
 		l.cycles.Store(m.cycles)
 	}
 	return d.storeBytes() + l.others.Load()
@@ -139,3 +147,6 @@ func (c *Context) overMaxMemory() bool {
 func (r *scriptRun) outOfMemory(cmd *Command) bool {
 	return cmd.Flags&DenyOOM != 0 && r.script.Flags&script.AllowOOM == 0 && !r.runner.Wrote() && r.inner.overMaxMemory()
 }
+
+// LongestValue returns the length in bytes that a value or an argument may have.
+func (d *Dispatcher) LongestValue() int { return d.longestValue }

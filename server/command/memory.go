@@ -43,8 +43,9 @@ func memoryUsage(c *Context) {
 // memoryFigures says how much memory the process uses, and for what. All sizes
 // are in bytes.
 type memoryFigures struct {
-	used      int64 // all memory in use: keys, connections and everything else
-	active    int64 // memory that the allocator has reserved for `used`
+	used      int64 // all memory in use: keys, connections and everything else, but no garbage
+	allocated int64 // the same with garbage
+	active    int64 // memory that the allocator has reserved for `allocated`
 	resident  int64 // memory obtained from the system and not yet released
 	runtime   int64 // memory of the Go runtime itself, such as stacks
 	dataset   int64 // memory of all keys
@@ -75,11 +76,11 @@ func readMemory() (m memoryFigures) {
 	metrics.Read(samples)
 	at := func(i int) int64 { return int64(samples[i].Value.Uint64()) }
 	objects, unused, released, total, free := at(0), at(1), at(2), at(3), at(4)
-	m.used, m.active, m.resident = objects, objects+unused, total-released
+	m.allocated, m.active, m.resident = objects, objects+unused, total-released
 	m.runtime = total - objects - unused - released - free
 	m.heapGoal, m.cycles, m.live = at(5), at(6), at(7)
 	if m.cycles == 0 {
-		m.live = m.used
+		m.live = m.allocated
 	}
 	return m
 }
@@ -97,8 +98,12 @@ func (c *Context) memory(node NodeInfo, account store.Account) memoryFigures {
 	m := readMemory()
 	m.rss, m.dataset, m.keys = node.RSSBytes, account.Bytes, account.Keys
 	f := c.footprint()
-	m.used, m.active, m.resident = m.used+f.Used, m.active+f.Taken, m.resident+f.Taken
-	m.startup, m.peak = c.vitals.startup, c.vitals.notePeak(m.used)
+	m.used = c.measureMemory(m, f)
+	m.allocated += f.Used
+	m.active += f.Taken
+	m.resident += f.Taken
+	m.startup = min(c.vitals.startup, m.used)
+	m.peak = c.vitals.notePeak(m.used)
 	if m.keys > 0 {
 		m.keysBytes = m.dataset / m.keys
 	}
@@ -128,9 +133,9 @@ func memoryStats(c *Context) {
 		"overhead.total", m.overhead(), "keys.count", m.keys, "keys.bytes-per-key", m.keysBytes,
 		"dataset.bytes", m.dataset, "dataset.percentage", 100*share(m.dataset, m.used-m.startup),
 		"peak.percentage", 100*share(m.used, m.peak),
-		"allocator.allocated", m.used, "allocator.active", m.active, "allocator.resident", m.resident,
+		"allocator.allocated", m.allocated, "allocator.active", m.active, "allocator.resident", m.resident,
 		"runtime.overhead", m.runtime,
-		"allocator-fragmentation.ratio", share(m.active, m.used), "allocator-fragmentation.bytes", m.active-m.used,
+		"allocator-fragmentation.ratio", share(m.active, m.allocated), "allocator-fragmentation.bytes", m.active-m.allocated,
 		"allocator-rss.ratio", share(m.resident, m.active), "allocator-rss.bytes", m.resident-m.active,
 		"rss-overhead.ratio", share(m.rss, m.resident), "rss-overhead.bytes", m.rss-m.resident,
 		"fragmentation", share(m.rss, m.used), "fragmentation.bytes", m.rss-m.used,

@@ -112,7 +112,9 @@ func objectRefCount(c *Context) {
 	if !found {
 		return
 	}
-	if e.Type == store.String && stringEncoding(e) == "int" {
+	by := c.EvictedBy()
+	ownClocks := c.maxmemory.bytes.Load() != 0 && (by == store.ByUse || by == store.ByFrequency) // Redis then shares nothing
+	if e.Type == store.String && stringEncoding(e) == "int" && !ownClocks {
 		if n, _ := parseInt(e.Value); n >= 0 && n < sharedIntegers {
 			c.Int(sharedReferences)
 			return

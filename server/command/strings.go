@@ -300,7 +300,7 @@ func appendTo(c *Context) {
 		return
 	}
 	length := len(value)
-	if length+len(suffix) > store.MaxValueBytes {
+	if length+len(suffix) > c.longestValue {
 		c.Error(errTooLong)
 		return
 	}
@@ -351,7 +351,7 @@ func setRange(c *Context) {
 		c.Int(int64(len(value)))
 		return
 	}
-	if offset > store.MaxValueBytes || int(offset)+len(part) > store.MaxValueBytes {
+	if offset > store.MaxValueBytes || int(offset)+len(part) > c.longestValue {
 		c.Error(errTooLong)
 		return
 	}

@@ -83,16 +83,15 @@ func (d *Dispatcher) sampleVitals(nowMillis int64) {
 		return
 	}
 	m, f := readMemory(), d.footprint()
-	d.vitals.notePeak(m.used + f.Used)
-	d.measureMemory(m, f)
-	if d.vitals.garbage.due(m.used, f.Dropped, m.cycles) {
-		if d.vitals.garbage.left(m.used, f.Dropped) < returnedBytes {
+	d.vitals.notePeak(d.measureMemory(m, f))
+	if d.vitals.garbage.due(m.allocated, f.Dropped, m.cycles) {
+		if d.vitals.garbage.left(m.allocated, f.Dropped) < returnedBytes {
 			runtime.GC()
 		} else {
 			systemdebug.FreeOSMemory()
 		}
 		m = readMemory()
-		d.vitals.garbage.collected(m.used, f.Dropped, m.cycles)
+		d.vitals.garbage.collected(m.allocated, f.Dropped, m.cycles)
 	}
 }
 

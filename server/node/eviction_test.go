@@ -26,7 +26,7 @@ func TestEvictionsReachReplicasAndFiles(t *testing.T) {
 
 	const keys, valueBytes, room = 10_000, 1000, 3 << 20
 	figures := dial(t, addr)
-	primary.Do("CONFIG", "SET", "maxmemory", strconv.Itoa(infoField(t, figures, "used_memory")-infoField(t, figures, "mem_not_counted_for_evict")+room))
+	primary.Do("CONFIG", "SET", "maxmemory", strconv.Itoa(infoField(t, figures, "used_memory")+room))
 	value := strings.Repeat("v", valueBytes)
 	const together = 20
 	for first := 0; first < keys; first += together {

@@ -108,6 +108,10 @@ func nowMillis() int64 { return time.Now().UnixMilli() }
 // assemble creates the parts of the node.
 func (n *Node) assemble() error {
 	st := store.NewArena(n.config.Slots, n.config.Server.Loops)
+	if longest := st.LongestValue(); longest < store.MaxValueBytes {
+		n.config.Log.Warn("the process has little address space, so values must be shorter than usual; raise ulimit -v to store more",
+			"bytes", longest)
+	}
 	flights := new(command.Flights)
 	n.mover = migrate.New(migrate.Config{Store: st, Flights: flights, NowMillis: nowMillis,
 		AppendDump: value.AppendDump, Dial: new(net.Dialer).DialContext})

@@ -2,7 +2,6 @@ package store
 
 import (
 	"hash/maphash"
-	"math/bits"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -22,6 +21,8 @@ type Arena struct {
 	shards []shard // their number is a power of two
 	groups []group
 
+	heapBytes int64 // see space.heapBytes
+
 	objects  atomic.Int64 // total size of all Objects
 	dropped  atomic.Int64 // total bytes released by removing or shrinking Objects
 	expired  atomic.Int64
@@ -39,23 +40,21 @@ type Arena struct {
 
 var _ Store = (*Arena)(nil)
 
-// maxShards is the largest number of shards. There must be a limit, since each
-// shard reserves address space.
-const maxShards = 8
-
 // NewArena returns a Store with n slots. processors is the number of processors
 // that may use it at the same time.
 func NewArena(n slot.Count, processors int) *Arena {
+	space := planSpace(processors, freeSpace)
 	a := &Arena{
-		tables: make([]table, n),
-		groups: make([]group, n/GroupSlots),
-		short:  make(chan struct{}, 1),
-		shards: make([]shard, 1<<bits.Len(uint(min(max(processors, 1), maxShards)-1))),
+		heapBytes: space.heapBytes,
+		tables:    make([]table, n),
+		groups:    make([]group, n/GroupSlots),
+		short:     make(chan struct{}, 1),
+		shards:    make([]shard, space.shards),
 	}
 	hugePages(unsafe.Pointer(unsafe.SliceData(a.tables)), uintptr(n)*unsafe.Sizeof(table{}))
 	seed := maphash.MakeSeed()
 	for i := range a.shards {
-		a.shards[i].init(a, seed)
+		a.shards[i].init(a, seed, uintptr(space.reachBytes))
 	}
 	for i := range a.tables {
 		t := &a.tables[i]
@@ -129,8 +128,10 @@ const (
 	leastReserve = MaxValueBytes + MaxValueBytes/4
 )
 
-// Full reports whether a slot's shard has too little free memory for a command
-// of the given size.
-func (a *Arena) Full(s slot.Slot, bytes int64) bool { return a.shardOf(s).full(bytes) }
+// Full reports whether a slot's shard, or Go's heap, has too little free memory
+// for a command of the given size.
+func (a *Arena) Full(s slot.Slot, bytes int64) bool {
+	return a.shardOf(s).full(bytes) || a.heapFull(bytes)
+}
 
 func (s *shard) full(bytes int64) bool { return s.room.Load() < bytes+s.reserveBytes() }

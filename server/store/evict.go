@@ -15,6 +15,10 @@ type Eviction struct {
 	Samples  int // average number of keys that are compared for each deletion
 }
 
+// MaxSamples is the largest value of Eviction.Samples that has an effect. Clients
+// wait while keys are compared, and more samples would hardly find better keys.
+const MaxSamples = 1024
+
 // Criterion is the property by which an Eviction compares keys.
 type Criterion uint8
 
@@ -111,7 +115,7 @@ func (v *Evictor) Evict(e Eviction, nowMillis int64, more func() bool) (found bo
 // evictOne looks for candidates, and deletes the best one. It returns false if
 // it cannot delete any key.
 func (v *Evictor) evictOne(nowMillis int64) bool {
-	v.toExamine += v.policy.Samples
+	v.toExamine += min(v.policy.Samples, MaxSamples)
 	for failures := 0; failures < maxFailures; failures++ {
 		if v.toExamine > 0 || v.n == 0 {
 			seen, anyKeys := v.sample(nowMillis)

@@ -42,6 +42,20 @@ func reserve[T any](owner *T, n uintptr) unsafe.Pointer {
 	return unsafe.Add(whole.begin, -uintptr(whole.begin)&(chunkBytes-1))
 }
 
+// freeSpace returns about how many bytes the process can still reserve, or most
+// if it can reserve that many. It tries smaller and smaller sizes, since that
+// finds a limit of any kind.
+func freeSpace(most uint64) uint64 {
+	for n := min(most, uint64(^uintptr(0)/2)); n >= minReachBytes; n -= n / 8 {
+		p, err := unix.MmapPtr(-1, 0, nil, uintptr(n), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE|mapNoReserve)
+		if err == nil {
+			_ = unix.MunmapPtr(p, uintptr(n))
+			return n
+		}
+	}
+	return 0
+}
+
 // release returns the memory of an address range to the system. The contents
 // are lost.
 func release(p unsafe.Pointer, n uintptr) {

@@ -13,4 +13,7 @@ func reserve[T any](_ *T, n uintptr) unsafe.Pointer {
 	return unsafe.Pointer(unsafe.SliceData(make([]byte, n)))
 }
 
+// freeSpace returns most, since Go does not say how much memory it can get.
+func freeSpace(most uint64) uint64 { return most }
+
 func release(unsafe.Pointer, uintptr) {}

@@ -47,12 +47,12 @@ type shard struct {
 
 const cacheLineBytes = 64
 
-// init reserves the shard's address range.
-func (s *shard) init(a *Arena, seed maphash.Seed) {
+// init reserves the shard's address range, of reach bytes if possible.
+func (s *shard) init(a *Arena, seed maphash.Seed, reach uintptr) {
 	s.arena, s.seed = a, seed
-	s.reach = uintptr(min(maxReachBytes, uint64(^uintptr(0)/8+1)))
+	s.reach = reach
 	for s.base = reserve(a, s.reach); s.base == nil && s.reach > minReachBytes; s.base = reserve(a, s.reach) {
-		s.reach /= 2
+		s.reach = s.reach / 2 / chunkBytes * chunkBytes
 	}
 	if s.base == nil {
 		panic("store: cannot reserve address space")
