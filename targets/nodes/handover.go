@@ -23,12 +23,11 @@ const noReplicas = "NOREPLICAS"
 // the source still has the slots open, which keeps clients from adding keys.
 func (m *mover) handOver(ctx context.Context, moves []targets.Move) (failed int, err error) {
 	from, to := m.nodes[moves[0].From], m.nodes[moves[0].To]
-	m.awaitOthers(ctx, moves)
-	left, err := m.count(ctx, from, moves)
-	if err != nil {
-		return 0, err
+	left, err := m.countBoth(ctx, moves)
+	if err == nil && m.awaitOthers(ctx, moves) { // as late as possible, since another tool may begin at any moment
+		left, err = m.countBoth(ctx, moves)
 	}
-	if _, err := m.count(ctx, to, moves); err != nil {
+	if err != nil {
 		return 0, err
 	}
 	if failed, err := m.checkUnmoved(ctx, moves, to.ID); err != nil {
@@ -53,6 +52,15 @@ func (m *mover) handOver(ctx context.Context, moves []targets.Move) (failed int,
 	m.owned[moves[0].From] -= len(moves)
 	m.owned[moves[0].To] += len(moves)
 	return m.announce(ctx, moves)
+}
+
+// countBoth counts the keys on both sides, and returns those left at the source.
+func (m *mover) countBoth(ctx context.Context, moves []targets.Move) (left []int64, err error) {
+	if left, err = m.count(ctx, m.nodes[moves[0].From], moves); err != nil {
+		return nil, err
+	}
+	_, err = m.count(ctx, m.nodes[moves[0].To], moves)
+	return left, err
 }
 
 // count returns the number of keys that a node holds in the slots of moves, in

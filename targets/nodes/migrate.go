@@ -94,6 +94,7 @@ type mover struct {
 	largest int               // number of keys in the largest MIGRATE of the current slots
 
 	runIDs   map[string]known.Value[string] // by node id: the process that last counted its keys
+	shares   shares                         // at the last look for other tools
 	since    time.Time                      // when the current slots began to move; zero if unknown
 	takeover time.Time                      // when their owner began to change
 }
@@ -209,7 +210,7 @@ func (n *Nodes) checkMoves(ctx context.Context, moves []targets.Move) ([]node, e
 				if views[i], err = nodes[i].view(ctx); err != nil {
 					return nil, err
 				}
-				n.remember(views[i]) // a node knows its own replicas first
+				n.remember(views[i])                 // a node knows its own replicas first
 				for s, peer := range views[i].Open { // somebody else was moving these slots before
 					n.markAbandoned(openSlot{nodes[i].ID, peer, s})
 				}

@@ -57,7 +57,7 @@ type openSlot struct {
 }
 
 // awaitOthers waits until nobody else moves slots from or to the two nodes of
-// our moves. Abandoned slots do not count.
+// our moves, and reports whether it had to wait. Abandoned slots do not count.
 //
 // A node that takes a slot gets a new epoch, and the claim with the highest
 // epoch decides who owns a slot. Suppose that another tool is moving a
@@ -67,15 +67,18 @@ type openSlot struct {
 //
 // The other tool would lose its slot in this way if our destination took a slot
 // now. We would lose ours if our source took a slot from somebody else.
-func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) {
+func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) (waited bool) {
 	begun, seen := time.Now(), map[openSlot]time.Time{}
 	for ; ctx.Err() == nil && time.Since(begun) < othersLimit; _ = Pause(ctx, settlePoll) {
 		openNow := false
-		for _, i := range []int{moves[0].From, moves[0].To} {
+		now := shares{from: moves[0].From, to: moves[0].To}
+		for side, i := range []int{now.from, now.to} {
 			view, err := m.nodes[i].view(ctx)
 			if err != nil {
-				return // the next command to the node reports the error
+				return waited // the next command to the node reports the error
 			}
+			own, _ := view.Primary(view.Myself)
+			now.owned[side] = own.Owned
 			for s, peer := range view.Open {
 				one := openSlot{view.Myself, peer, s}
 				if slices.ContainsFunc(moves, func(move targets.Move) bool { return move.Slot == s }) || m.all.isAbandoned(one) {
@@ -91,19 +94,53 @@ func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) {
 				}
 			}
 		}
-		if m.all.othersAreQuiet(openNow) {
-			return
+		movedSince := now.againstOurMoves(m.shares)
+		m.shares = now
+		if m.all.othersAreQuiet(openNow || movedSince) {
+			return waited
+		}
+		waited = true
+	}
+	return waited
+}
+
+// shares holds the slots that a source and a destination own, as each says itself.
+type shares struct {
+	from, to int
+	owned    [2][]slot.Range
+}
+
+// againstOurMoves reports whether the source has gained a slot since an earlier
+// look at the same nodes, or the destination has lost one. That shows another
+// tool even if none of its slots was seen open, and an empty slot is open for
+// only a moment.
+func (now shares) againstOurMoves(before shares) bool {
+	if now.from != before.from || now.to != before.to {
+		return false
+	}
+	return !within(now.owned[0], before.owned[0]) || !within(before.owned[1], now.owned[1])
+}
+
+// within reports whether all slots of some ranges are in others. Both lists are
+// as CLUSTER NODES has them: sorted, with neighbours joined.
+func within(some, others []slot.Range) bool {
+	for _, r := range some {
+		for len(others) > 0 && others[0].Last < r.Last {
+			others = others[1:]
+		}
+		if len(others) == 0 || others[0].First > r.First {
+			return false
 		}
 	}
+	return true
 }
 
 // othersAreQuiet reports whether quietTime has passed since another tool last
-// had a slot open. The caller sets openNow if such a slot is open at this
-// moment.
-func (n *Nodes) othersAreQuiet(openNow bool) bool {
+// moved a slot. The caller sets active if it has just seen such a move.
+func (n *Nodes) othersAreQuiet(active bool) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if openNow {
+	if active {
 		n.othersSeen = time.Now()
 	}
 	return time.Since(n.othersSeen) > quietTime
