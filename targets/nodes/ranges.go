@@ -159,7 +159,7 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	if err != nil {
 		return nil, err
 	}
-	if err := refuseLeftovers(ctx, r.nodes[b.To], b.Moves, counts); err != nil {
+	if err := r.all.refuseLeftovers(ctx, b.Moves, counts, r.how.Strategy == targets.Atomic); err != nil {
 		return nil, err
 	}
 	if r.how.Begin != nil {
@@ -195,15 +195,19 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 }
 
 // refuseLeftovers returns an error if the destination already has keys in one
-// of the slots. counts holds the number of keys for each move.
-func refuseLeftovers(ctx context.Context, to node, moves []targets.Move, counts []int64) error {
-	for i, count := range counts {
-		if count != 0 {
-			return fmt.Errorf("migrate: slot %d: %s already holds %d keys of it, "+
-				"leftovers of another migration; nothing was touched. %s", moves[i].Slot, to.Addr(), count, to.strayAdvice(ctx))
-		}
+// of the slots. counts holds the number of keys for each move. If advise is true,
+// the error has commands that need SETSLOT and MIGRATE.
+func (n *Nodes) refuseLeftovers(ctx context.Context, moves []targets.Move, counts []int64, advise bool) error {
+	i := slices.IndexFunc(counts, func(keys int64) bool { return keys != 0 })
+	if i < 0 {
+		return nil
 	}
-	return nil
+	advice := ""
+	if advise {
+		advice = n.strayAdvice(ctx, moves[i])
+	}
+	return fmt.Errorf("migrate: slot %d: %s already holds %d keys of it, leftovers of another migration; nothing was touched%s",
+		moves[i].Slot, n.node(moves[i].To).Addr(), counts[i], advice)
 }
 
 // await waits until a batch has ended. It returns an error if ctx ends, or if

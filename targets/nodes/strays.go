@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/targets"
 )
 
 // Stray describes keys on a primary that neither owns nor imports their slot. No
@@ -81,21 +82,29 @@ var ErrStrays = errors.New("no client can read them")
 // CheckStrays returns an error that wraps ErrStrays if the cluster has strays.
 // Any other error means that this is unknown.
 func (n *Nodes) CheckStrays(ctx context.Context) error {
-	if _, err := n.Topology(ctx); err != nil {
+	topology, err := n.Topology(ctx)
+	if err != nil {
 		return err
 	}
 	strays, err := n.Strays(ctx)
 	if len(strays) == 0 {
 		return err
 	}
-	first := n.node(strays[0].Node)
-	return fmt.Errorf("an unfinished move has left %s on nodes that do not own their slots, such as slot %d on %s: %w. %s",
-		human.Counted(lists.SumOf(strays, func(s Stray) int64 { return s.Keys }), "key"),
-		strays[0].Slot, first.Addr(), ErrStrays, first.strayAdvice(ctx))
+	first := strays[0]
+	keys := lists.SumOf(strays, func(s Stray) int64 { return s.Keys })
+	return fmt.Errorf("an unfinished move has left %s on nodes that do not own their slots, so %w. The first is slot %d on %s%s",
+		human.Counted(keys, "key"), ErrStrays, first.Slot, n.node(first.Node).Addr(),
+		n.strayAdvice(ctx, targets.Move{Slot: first.Slot, From: topology.Owner(first.Slot), To: first.Node}))
 }
 
-// strayAdvice returns the command that sends a node's strays to the owners of
-// their slots.
-func (n node) strayAdvice(ctx context.Context) string {
-	return fmt.Sprintf("To send them to their slot's owner: %s --cluster-search-multiple-owners", n.fixCommand(ctx))
+// strayAdvice returns the end of a message about the strays at the destination of
+// a move. Nobody knows where they come from, so the user has to decide: they may
+// also be old copies of keys that clients have deleted.
+func (n *Nodes) strayAdvice(ctx context.Context, move targets.Move) string {
+	if move.From < 0 || move.From == move.To {
+		return ""
+	}
+	m := n.plainMover(n.all(), targets.Migration{})
+	_, _ = m.migratePort(ctx, move) // if this fails, the commands name the clients' port
+	return ". Finishing the move makes these keys readable, even those that clients have deleted since.\n" + m.manualCommands(move)
 }

@@ -59,7 +59,7 @@ func (m *mover) moveTogether(ctx context.Context, moves []targets.Move) (moved [
 	if err != nil {
 		return nil, err
 	}
-	if err := refuseLeftovers(ctx, to, moves, counts); err != nil {
+	if err := m.all.refuseLeftovers(ctx, moves, counts, true); err != nil {
 		return nil, err
 	}
 	if failed, err := m.checkUnmoved(ctx, moves, ""); err != nil {

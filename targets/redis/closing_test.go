@@ -268,14 +268,29 @@ func TestCloseSlotAfterFailovers(t *testing.T) {
 		r.abandon()
 		r.must(r.c.Failover(soon(t), 1))
 		r.must(r.c.Failover(soon(t), 0))
-		if product == "redis" {
-			checker := r.c.(interface{ CheckStrays(context.Context) error })
-			if err := checker.CheckStrays(soon(t)); !errors.Is(err, nodes.ErrStrays) {
-				t.Errorf("CheckStrays = %v, want ErrStrays", err)
-			}
-		}
 		r.must(r.c.(targets.Restorable).CloseSlot(soon(t), rigSlot, r.ids[0], r.ids[1]))
 		r.checkWhole("new")
+	})
+}
+
+// TestAdviceReunitesStrays closes a half moved slot on both nodes. CheckStrays must
+// find the keys that nobody reads, and its commands must bring them back.
+func TestAdviceReunitesStrays(t *testing.T) {
+	forProducts(t, func(t *testing.T, product string) {
+		peer.CLI(t)
+		r := newRig(t, product, 0)
+		r.abandon()
+		for node := range 2 {
+			r.do(node, "CLUSTER", "SETSLOT", strconv.Itoa(int(rigSlot)), "STABLE")
+		}
+		checker := r.c.(interface{ CheckStrays(context.Context) error })
+		err := checker.CheckStrays(soon(t))
+		if !errors.Is(err, nodes.ErrStrays) || !strings.Contains(err.Error(), fmt.Sprintf("left %d key", len(r.databases))) {
+			t.Fatalf("CheckStrays = %v, want one stray in each database", err)
+		}
+		r.follow(err)
+		r.checkWhole("new")
+		r.must(checker.CheckStrays(soon(t)))
 	})
 }
 

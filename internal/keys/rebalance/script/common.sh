@@ -69,7 +69,7 @@ look() {
 	esac
 	case $NL$STATE in
 	*"${NL}N $((NODES - 1)) "*) ;;
-	*) STATE=$(look_each) ;; # to name the node that did not answer
+	*) STATE=$(look_each) || exit 1 ;; # to name the node that did not answer
 	esac
 	while read -r _ i id _; do
 		where "$i"
