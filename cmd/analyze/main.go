@@ -91,7 +91,10 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 		return exitOK
 	}
 	for line := range strings.SplitSeq(endpoint.RemoveSecrets(err.Error(), args), "\n") {
-		fmt.Fprintln(stderr, "analyze:", line)
+		if !strings.HasPrefix(line, "  ") { // an indented line is a command for the user to copy
+			line = "analyze: " + line
+		}
+		fmt.Fprintln(stderr, line)
 	}
 	if isMisuse(err) {
 		return exitUsage
