@@ -207,7 +207,8 @@ func (all *findings) judgeNodes(t *targetFacts) {
 				"node %s of the target has become a replica, and may have lost keys: copy to the new primary", n.addr)
 		}
 		if evicted, err := n.evicted.Get(); err == nil && evicted > 0 {
-			all.add(finding{remedy: stopNow}, "node %s of the target evicted %s during the copy: give it more memory, then start the copy again",
+			all.add(finding{remedy: stopNow},
+				"node %s of the target evicted %s during the copy: give it more memory, then start the copy again",
 				n.addr, human.Counted(evicted, "key"))
 		}
 	}

@@ -9,10 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets/nodes"
-	"slotbench/targets/tend"
 )
 
 // The intervals of a follower.
@@ -67,12 +65,6 @@ type follower struct {
 	watching  sync.WaitGroup
 }
 
-// mark holds the replication offsets of all source primaries at one instant.
-type mark struct {
-	at      time.Time // zero if the mark is empty
-	offsets map[string]int64
-}
-
 // follow copies everything, and then all changes, until clients may switch to the
 // target. Without a switch, the end of ctx is its regular end once everything was
 // copied.
@@ -97,7 +89,10 @@ func (c *copying) follow(ctx context.Context, source running) (err error) {
 			return context.Cause(ctx)
 		}
 		if ctx.Err() != nil && c.following && c.Switch == nil {
-			return f.finish(work)
+			if err = f.finish(work); isTemporary(err) {
+				err = Incomplete{fmt.Sprintf("the servers could not be checked at the end: %v", err)}
+			}
+			return err
 		}
 		done, err := f.step(work)
 		switch {
@@ -356,127 +351,6 @@ func (f *follower) readAll(ctx context.Context, flush bool) error {
 		f.c.tell("everything is copied, and new changes are copied as they happen")
 	}
 	return nil
-}
-
-// copy copies the keys with the given names. It first deletes those that the source
-// no longer has, which makes room for the others.
-func (f *follower) copy(ctx context.Context, names []string) error {
-	var rest []string
-	for group := range slices.Chunk(names, namesAtOnce) {
-		keys := slices.DeleteFunc(bytesOf(group), func(name []byte) bool { return tend.IsLock(name) || !f.c.picks(name) })
-		there, err := f.from.askEach(ctx, wordExists, keys)
-		if err != nil {
-			return err
-		}
-		present, absent := split(keys, there)
-		if err := f.remove(ctx, absent); err != nil {
-			return err
-		}
-		for _, name := range present {
-			rest = append(rest, string(name))
-		}
-	}
-	if len(rest) == 0 {
-		return nil
-	}
-	f.c.changed, f.c.count = f.changed, new(Progress)
-	err := f.c.pass(ctx, named{f.source, f.from, rest}, f.c.write)
-	f.counts.Followed.Add(f.c.count.Keys.Load() + f.c.count.Again.Load())
-	f.c.changed, f.c.count = nil, f.counts
-	gone := f.changed.takeGone()
-	if err != nil {
-		return err
-	}
-	return f.remove(ctx, gone)
-}
-
-// remove deletes those keys on the target that the copy has written. The source has
-// just said that it lacks them.
-func (f *follower) remove(ctx context.Context, gone [][]byte) error {
-	gone = slices.DeleteFunc(gone, func(name []byte) bool { return !f.c.owned.has(name) })
-	if len(gone) == 0 {
-		return nil
-	}
-	// A source that was restarted lacks keys that nobody has deleted. Its slots are
-	// then stale, and tidy decides about them.
-	if err := f.c.observeSource(ctx); err != nil {
-		return err
-	}
-	gone = slices.DeleteFunc(gone, func(name []byte) bool { return f.c.stale.has(slot.Of(name)) })
-	for names := range slices.Chunk(gone, namesAtOnce) {
-		deleted, err := f.c.to.askEach(ctx, wordDelete, names)
-		if err != nil {
-			return err
-		}
-		for n, keys := range deleted {
-			f.c.owned.markGone(names[n])
-			f.c.census.added.Add(-keys)
-			f.counts.Followed.Add(keys)
-		}
-	}
-	return nil
-}
-
-// round copies the changed keys. It postpones large values that were copied
-// shortly before now. If now is zero, no key is postponed.
-func (f *follower) round(ctx context.Context, now time.Time) error {
-	if f.mark.at.IsZero() {
-		f.mark = f.measure(ctx)
-	}
-	reached := f.reached(f.mark)
-	if err := f.copyFlushed(ctx); err != nil {
-		return err
-	}
-	names, left := f.changed.take(now)
-	if err := f.copy(ctx, names); err != nil {
-		f.changed.putBack(names)
-		return err
-	}
-	if reached && !left {
-		f.current, f.mark = f.mark.at, mark{}
-	}
-	f.counts.LagNanos.Store(int64(f.lag()))
-	return nil
-}
-
-// measure reads the replication offsets of all primaries. If a primary does not
-// answer, it returns an empty mark. The reported lag then grows.
-func (f *follower) measure(ctx context.Context) mark {
-	m, t := mark{at: time.Now(), offsets: map[string]int64{}}, f.from.now.Load()
-	all, err := nodes.AskServing(t, func(i int) (primary, error) { return readPrimary(ctx, f.source.nodes, i, "INFO", "replication") })
-	for i, node := range t.Serving() {
-		offset, unknown := all[i].offset.Get()
-		if err != nil || unknown != nil {
-			return mark{}
-		}
-		m.offsets[node.Addr()] = offset
-	}
-	return m
-}
-
-// reached reports whether the watchers have read all changes up to the offsets
-// in m.
-func (f *follower) reached(m mark) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if m.at.IsZero() {
-		return false
-	}
-	for addr, offset := range m.offsets {
-		if w := f.watchers[addr]; w == nil || !w.begun.Load() || w.offset.Load() < offset {
-			return false
-		}
-	}
-	return true
-}
-
-// lag returns how far the target is behind: the age of the latest source state
-// that it holds completely.
-func (f *follower) lag() time.Duration {
-	if f.current.IsZero() {
-		return time.Since(f.c.begun)
-	}
-	return time.Since(f.current)
 }
 
 // note writes the state of the copy into the log.

@@ -91,7 +91,12 @@ func (r running) expect(ctx context.Context, from *route, count *Progress) error
 		}
 		keys, _ := size.(int64)
 		count.Expected.Add(keys)
-		count.OtherDBs.Add(max(0, r.nodes.Keyspace(ctx, i).AtLeast()-keys))
+		held := r.nodes.Keyspace(ctx, i)
+		others, _ := held.Others().Get()
+		for _, db := range others {
+			keys, _ := held.Keys(db).Get()
+			count.OtherDBs.Add(keys)
+		}
 	}
 	return nil
 }

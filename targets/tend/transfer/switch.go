@@ -161,7 +161,8 @@ func (f *follower) pauseAndFinish(ctx context.Context) error {
 	}
 	if err == nil {
 		now := time.Now()
-		f.c.switched = &Switched{At: now, Until: held.Add(pause), Held: now.Sub(begun), Tries: f.tries, Rest: f.counts.Followed.Load() - before}
+		rest := f.counts.Followed.Load() - before
+		f.c.switched = &Switched{At: now, Until: held.Add(pause), Held: now.Sub(begun), Tries: f.tries, Rest: rest}
 	}
 	return err
 }
@@ -230,31 +231,8 @@ func (f *follower) pausedFacts(ctx context.Context, owners *slot.Topology) (*sou
 
 // errNoOffset returns the error for a source that hides its replication offset.
 func errNoOffset(addr string, why error) error {
-	return fmt.Errorf("node %s of the source does not say how far its changes go, so no moment is safe for a switch: %v, and it refuses ROLE",
-		addr, why)
-}
-
-// catchUp copies changes until the target has all that the source had at the time
-// of the call, or the deadline passes. It reports whether the target has them.
-func (f *follower) catchUp(ctx context.Context, until time.Time) (equal bool, err error) {
-	limited, cancel := context.WithDeadline(ctx, until)
-	defer cancel()
-	for m := (mark{}); limited.Err() == nil; _ = nodes.Pause(limited, time.Millisecond) {
-		if m.at.IsZero() {
-			m = f.measure(limited)
-			f.mark = m
-		}
-		noted := f.reached(m)
-		if err := f.round(limited, time.Time{}); err != nil && time.Now().Before(until) {
-			return false, err
-		} else if err != nil || f.mustReadAgain() || !f.c.stale.isEmpty() {
-			break
-		}
-		if noted {
-			return true, nil
-		}
-	}
-	return false, context.Cause(ctx)
+	return fmt.Errorf("node %s of the source does not say how far its changes go, so no moment is safe for a switch: "+
+		"%v, and it refuses ROLE", addr, why)
 }
 
 func sameOwners(a, b *slot.Topology) bool {
