@@ -100,7 +100,7 @@ func TestConfigurationReplacedDuringMigration(t *testing.T) {
 // TestCloseSlot closes a migration whose loadgen was killed. The servers have
 // finished the migration, but no configuration contains the result.
 func TestCloseSlot(t *testing.T) {
-	d := start(t, 0, "SYNC", "FINISHED")
+	d := start(t, 0, "SYNC", "SYNC", "FINISHED")
 	c := open(t, d, 0).(*cluster)
 	m := &mover{cluster: c}
 	ctx := context.Background()

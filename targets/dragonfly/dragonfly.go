@@ -101,7 +101,7 @@ func Over(ctx context.Context, n *nodes.Nodes, adminOffset int) (targets.Cluster
 	}
 	c := &cluster{Cluster: pushed.Over(n), portOffset: adminOffset}
 	_, err := c.SlotInfo(ctx, 0, []slot.Slot{0})
-	c.emulated = err != nil // the only such error is "Cluster is disabled"
+	c.emulated = nodes.IsAnswer(err) && strings.Contains(err.Error(), "Cluster is disabled")
 	return c, nil
 }
 

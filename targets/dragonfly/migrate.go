@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -47,6 +48,7 @@ type mover struct {
 	before    nodes.Pushed // the configuration before the batch
 	finished  bool
 	cancelled bool
+	outdated  bool // the nodes no longer fit the configurations that follow from before
 	errors    int
 }
 
@@ -54,7 +56,7 @@ var _ nodes.RangeMover = (*mover)(nil)
 
 // Begin pushes a configuration with the migration.
 func (m *mover) Begin(ctx context.Context, b nodes.Batch) (string, error) {
-	m.before, m.finished, m.cancelled, m.errors = nodes.Pushed{}, false, false, 0
+	*m = mover{cluster: m.cluster}
 	before, err := m.closedConfiguration(ctx)
 	if err != nil {
 		return "", err
@@ -63,10 +65,21 @@ func (m *mover) Begin(ctx context.Context, b nodes.Batch) (string, error) {
 	to := before.Topology.Nodes[b.To]
 	order := before
 	order.Migrations = []nodes.PushedMigration{{From: b.From, To: b.To, Ranges: b.Ranges, Port: to.Port + m.portOffset}}
-	if err := m.Push(ctx, order); err != nil {
-		return "", errors.Join(err, m.Push(context.WithoutCancel(ctx), before))
+	switch err := m.push(ctx, order); {
+	case errors.Is(err, pushed.ErrRefused):
+		m.before = nodes.Pushed{}
+		return "", err
+	case err != nil:
+		return "", errors.Join(err, m.push(context.WithoutCancel(ctx), before))
 	}
 	return to.ID, nil
+}
+
+// push pushes a configuration, and notes whether it was refused as harmful.
+func (m *mover) push(ctx context.Context, p nodes.Pushed) error {
+	err := m.Push(ctx, p)
+	m.outdated = errors.Is(err, pushed.ErrRefused)
+	return err
 }
 
 // Progress returns the progress that the source reports. If the migration has
@@ -92,21 +105,27 @@ func (m *mover) Progress(ctx context.Context, b nodes.Batch, task string) (nodes
 		return m.close(ctx, b)
 	case status.State == "FATAL":
 		progress.Ended = true
-		return progress, m.Push(ctx, m.before)
+		return progress, m.push(ctx, m.before)
 	case status.State != "ERROR" && status.Message == "" || status.State == "SYNC":
 		m.errors = 0
 	default:
 		m.errors++
 		if m.errors >= maxErrors {
 			progress.Ended = true
-			if !m.Launched { // launched nodes always have the right port
+			if strings.Contains(status.Message, "NOAUTH") || strings.Contains(status.Message, "WRONGPASS") {
+				progress.Message += "; " + passwordAdvice
+			} else if !m.Launched { // launched nodes always have the right port
 				progress.Message += "; " + m.portAdvice(b)
 			}
-			return progress, m.Push(ctx, m.before)
+			return progress, m.push(ctx, m.before)
 		}
 	}
 	return progress, nil
 }
+
+// passwordAdvice is the hint for a destination that does not let the source in.
+const passwordAdvice = "the source logs in at the destination with its own masterauth (and masteruser): " +
+	"set these on every node, as with CONFIG SET masterauth PASSWORD"
 
 // portAdvice returns a hint that names the migration's destination port and the
 // flag that changes it.
@@ -121,7 +140,7 @@ func (m *mover) portAdvice(b nodes.Batch) string {
 // the new owner.
 func (m *mover) close(ctx context.Context, b nodes.Batch) (nodes.Progress, error) {
 	progress := nodes.Progress{State: pushed.Finished, Ended: true, Moved: true}
-	if err := m.Push(ctx, m.after(b)); err != nil && !m.hasArrived(ctx, b) {
+	if err := m.push(ctx, m.after(b)); err != nil && !m.hasArrived(ctx, b) {
 		return nodes.Progress{State: pushed.Finished}, fmt.Errorf("the closing configuration: %w", err)
 	}
 	return progress, nil
@@ -165,7 +184,7 @@ func (m *mover) handleUnknown(ctx context.Context, b nodes.Batch) (nodes.Progres
 			m.finished = true
 			return m.close(ctx, b)
 		default:
-			return progress, m.Push(ctx, m.before)
+			return progress, m.push(ctx, m.before)
 		}
 	}
 	return progress, nil
@@ -218,7 +237,7 @@ func (m *mover) Cancel(ctx context.Context, b nodes.Batch, task string) error {
 	if m.finished {
 		return errors.New("it has FINISHED, and its destination serves the slots")
 	}
-	if err := m.Push(ctx, m.before); err != nil {
+	if err := m.push(ctx, m.before); err != nil {
 		return err
 	}
 	m.cancelled = true
@@ -230,6 +249,10 @@ func (m *mover) Cancel(ctx context.Context, b nodes.Batch, task string) error {
 func (m *mover) ManualCommands(b nodes.Batch, _ string) string {
 	if m.before.Topology == nil {
 		return "nothing was pushed"
+	}
+	if m.outdated {
+		return "Compare CLUSTER NODES and DFLYCLUSTER SLOT-MIGRATION-STATUS on all nodes. " +
+			"Then push a configuration that gives each slot to the node that has its keys."
 	}
 	before, errBefore := m.before.Config(slot.DefaultCount)
 	after, errAfter := m.after(b).Config(slot.DefaultCount)

@@ -15,6 +15,8 @@ import (
 // it refuses the source, which then waits before it tries again. Push ends with
 // the replicas. If a node fails, Push continues with the others. It ignores
 // errors of replicas that are not online.
+//
+// If a server would lose keys, Push sends nothing and returns ErrRefused.
 func (c *Cluster) Push(ctx context.Context, p nodes.Pushed) error {
 	c.pushing.Lock()
 	defer c.pushing.Unlock()
@@ -23,6 +25,9 @@ func (c *Cluster) Push(ctx context.Context, p nodes.Pushed) error {
 
 // push sends the configuration to the nodes with the given indexes and to the
 // replicas. The caller must hold c.pushing.
+//
+// No other function sends a configuration. This one first asks each of these
+// servers what it would lose, and sends nothing to one that does not say.
 func (c *Cluster) push(ctx context.Context, p nodes.Pushed, to []int) error {
 	own, err := c.OwnSlots(ctx)
 	if err != nil {
@@ -32,13 +37,28 @@ func (c *Cluster) push(ctx context.Context, p nodes.Pushed, to []int) error {
 	if err != nil {
 		return err
 	}
+	primaries := c.askPrimaries(ctx, to)
+	for i, node := range to {
+		primaries[i].ID = p.Topology.Nodes[node].ID
+	}
+	replicas := c.askReplicas(ctx, p.Replicas)
+	if err := checkHarmless(p.Topology, slices.Concat(primaries, replicas)); err != nil {
+		return err
+	}
 	var errs []error
-	for _, i := range to {
-		_, err := c.Do(ctx, i, "DFLYCLUSTER", "CONFIG", text)
+	for _, i := range closingOrder(primaries) {
+		_, err := primaries[i].state.Get()
+		if err == nil {
+			_, err = c.Do(ctx, to[i], "DFLYCLUSTER", "CONFIG", text)
+		}
 		errs = append(errs, err)
 	}
-	for _, replica := range p.Replicas {
-		if _, err := c.Ask(ctx, replica.Node, "DFLYCLUSTER", "CONFIG", text); err != nil && replica.Health == "" {
+	for i, replica := range p.Replicas {
+		_, err := replicas[i].state.Get()
+		if err == nil {
+			_, err = c.Ask(ctx, replica.Node, "DFLYCLUSTER", "CONFIG", text)
+		}
+		if err != nil && replica.Health == "" {
 			errs = append(errs, fmt.Errorf("replica %w", err))
 		}
 	}
@@ -61,9 +81,47 @@ func pushOrder(p nodes.Pushed) []int {
 	return append(first, rest...)
 }
 
+// closingOrder returns the indexes of the reports, those of nodes that have
+// handed slots over last. If this program dies between two nodes, the migration
+// is then still open on its source, where the next program finds and closes it.
+func closingOrder(reports []report) []int {
+	var first, last []int
+	for i, r := range reports {
+		if s, err := r.state.Get(); err == nil && len(s.migrated(false)) > 0 {
+			last = append(last, i)
+		} else {
+			first = append(first, i)
+		}
+	}
+	return append(first, last...)
+}
+
 // Configuration returns the current configuration. A new configuration must
-// repeat all of it, because nodes discard whatever the new one omits.
+// repeat all of it, because nodes discard whatever the new one omits. It returns
+// an error unless all primaries answer and agree.
 func (c *Cluster) Configuration(ctx context.Context) (nodes.Pushed, error) {
+	p, err := c.firstConfiguration(ctx)
+	if err != nil {
+		return p, err
+	}
+	reports := c.askPrimaries(ctx, pushOrder(p))
+	err = checkAgreed(reports)
+	if !errors.Is(err, errDiffer) {
+		return p, err
+	}
+	err = fmt.Errorf("%w. A node deletes the keys of the slots that a configuration takes from it, so none is pushed", err)
+	if agreed, unknown := common(p.Topology, reports).Get(); unknown == nil {
+		own, errCount := c.OwnSlots(ctx)
+		if text, errText := (nodes.Pushed{Topology: agreed, Replicas: p.Replicas}).Config(own); errCount == nil && errText == nil {
+			return p, fmt.Errorf("%w. This one leaves each node the slots that it serves; send it to every node and replica:\n"+
+				"  DFLYCLUSTER CONFIG '%s'", err, text)
+		}
+	}
+	return p, fmt.Errorf("%w: compare CLUSTER NODES on all nodes, and push the right configuration to those that missed it", err)
+}
+
+// firstConfiguration returns the configuration of the first node that answers.
+func (c *Cluster) firstConfiguration(ctx context.Context) (nodes.Pushed, error) {
 	topology, err := c.Topology(ctx)
 	if err != nil {
 		return nodes.Pushed{}, err

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"slotbench/internal/redis/slot"
@@ -92,8 +93,7 @@ func (c *Cluster) Describe(ctx context.Context) (targets.Description, error) {
 }
 
 // Start restarts a killed node on the same port, without its keys. It gives the
-// node the slots that it owned before, as the first other node that answers
-// reports them.
+// node the slots that it owned before, as the other nodes report them.
 func (c *Cluster) Start(ctx context.Context, node int) error {
 	if err := c.Restart(ctx, node); err != nil {
 		return err
@@ -121,9 +121,9 @@ func (c *Cluster) Start(ctx context.Context, node int) error {
 	return c.push(ctx, known, pushOrder(known))
 }
 
-// configurationOfOthers returns the configuration as a node other than the
-// given one reports it. If there is no other node, the given one gets all
-// slots.
+// configurationOfOthers returns the configuration as the nodes other than the
+// given one report it. They may be migrating, so each has the last word on its
+// own slots. If there is no other node, the given one gets all slots.
 func (c *Cluster) configurationOfOthers(ctx context.Context, node int) (nodes.Pushed, error) {
 	var errs []error
 	for i := range c.List() {
@@ -136,7 +136,10 @@ func (c *Cluster) configurationOfOthers(ctx context.Context, node int) (nodes.Pu
 			continue
 		}
 		replicas, err := c.replicas(ctx, i)
-		return nodes.Pushed{Topology: topology, Replicas: replicas}, err
+		p := nodes.Pushed{Topology: topology, Replicas: replicas}
+		others := slices.DeleteFunc(pushOrder(p), func(other int) bool { return other == node })
+		p.Topology = byOwnWord(topology, c.askPrimaries(ctx, others))
+		return p, err
 	}
 	if len(c.List()) == 1 {
 		return nodes.Pushed{Topology: slot.Even(slot.DefaultCount, c.List())}, nil

@@ -105,8 +105,9 @@ func (c *Cluster) Migrate(ctx context.Context, moves []targets.Move, strategy ta
 	defer cancel()
 	c.pushing.Lock()
 	defer c.pushing.Unlock()
-	config, errPush := c.Configuration(ctx)
-	if errPush == nil {
+	config, errPush := c.firstConfiguration(ctx)
+	if errPush == nil { // another migration may be running, so the nodes need not agree
+		config.Topology = byOwnWord(config.Topology, c.askPrimaries(ctx, pushOrder(config)))
 		errPush = c.push(ctx, config, nil)
 	}
 	return moved, errors.Join(err, errPush)

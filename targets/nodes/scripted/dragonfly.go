@@ -66,6 +66,10 @@ type member struct {
 	in     []*dflyMove
 }
 
+func newMember() *member {
+	return &member{keys: map[string]string{}, reads: map[slot.Slot]int64{}, writes: map[slot.Slot]int64{}}
+}
+
 // dflyMove is one node's record of a migration.
 type dflyMove struct {
 	order   dflyOrder
@@ -106,9 +110,7 @@ func StartDragonfly(t testing.TB, primaries, replicas int) *Dragonfly {
 	t.Helper()
 	d := &Dragonfly{primaries: primaries}
 	for range primaries + replicas {
-		d.members = append(d.members, &member{
-			keys: map[string]string{}, reads: map[slot.Slot]int64{}, writes: map[slot.Slot]int64{},
-		})
+		d.members = append(d.members, newMember())
 	}
 	d.Cluster = Start(t, primaries+replicas, d.answer)
 	topology := slot.Even(slot.DefaultCount, d.Nodes[:primaries])
@@ -144,6 +146,13 @@ func (d *Dragonfly) SetHealth(replica int, health string) {
 			}
 		}
 	}
+}
+
+// Restart makes a node lose its keys, its migrations and its configuration.
+func (d *Dragonfly) Restart(node int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.members[node] = newMember()
 }
 
 // Accepted returns the configurations that nodes have accepted, in order.

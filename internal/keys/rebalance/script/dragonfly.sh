@@ -81,6 +81,29 @@ config() {
 	}'
 }
 
+# claimed_twice names a slot that two nodes call their own, unless an earlier run has left
+# a migration between them half closed.
+claimed_twice() {
+	printf '%s\n' "$STATE" | awk -v resumed="$resumed" -v todo="$(printf '%s\n' "$TODO" | tr '\n' ';')" '
+	BEGIN {
+		for (m = split(todo, moves, ";"); m > 0; m--)
+			if (split(moves[m], w, " ") > 3 && index(resumed, " " w[1] " "))
+				for (i = split(w[3], parts, ","); i > 0; i--) {
+					k = split(parts[i], end, "-")
+					for (s = end[1] + 0; s <= end[k] + 0; s++) closing[s, w[1], w[2]] = closing[s, w[2], w[1]] = 1
+				}
+	}
+	$1 == "N" {
+		for (i = 11; i <= NF; i++) {
+			k = split($i, end, "-")
+			for (s = end[1] + 0; s <= end[k] + 0; s++) {
+				if (s in owner && !((s, owner[s], $2) in closing)) { print "nodes " owner[s] " and " $2 " both own slot " s; exit }
+				owner[s] = $2
+			}
+		}
+	}'
+}
+
 # push gives all nodes the same configuration. Nodes that only receive slots get it
 # first, because a source waits half a second if its destination is not prepared.
 push() { # configuration
@@ -165,6 +188,9 @@ Once it has FINISHED, its destination takes the writes: push the configuration t
 	esac
 	i=$((i + 1))
 done
+[ "$LEFT" -eq 0 ] || twice=$(claimed_twice)
+[ -z "${twice:-}" ] || fail "$twice: one of them has missed a configuration.
+A node deletes the keys of the slots that a configuration takes from it, so none is pushed. Compare CLUSTER NODES on all nodes, and push the right one to those that missed it."
 if [ "$LEFT" -gt 0 ]; then
 	trap leave EXIT
 	trap 'exit 130' INT
