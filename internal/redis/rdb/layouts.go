@@ -54,7 +54,7 @@ var layouts = [...]layout{
 // valkeyLayouts holds the layouts of Valkey's own types.
 var valkeyLayouts = map[Type]layout{
 	TypeHashExpiring:  {Hash, valkeyExpiring(2), skipHash(nil, expiryAfter)},
-	valkeySetExpiring: {Set, valkeyExpiring(1), (*Skimmer).setExpiring},
+	valkeySetExpiring: {Set, valkeyExpiring(1), skipSetExpiring(expiryAfter)},
 	valkeyPathHash:    {PathHash, refuse(ErrPathHash), (*Skimmer).pathHash},
 }
 
@@ -63,6 +63,8 @@ func layoutOf(t Type, version uint16) layout {
 	switch {
 	case t >= TypeHashExpiring && version >= ValkeyVersion:
 		return valkeyLayouts[t]
+	case isDragonflyType(t, version):
+		return dragonflyLayouts[t]
 	case int(t) < len(layouts):
 		return layouts[t]
 	}

@@ -10,6 +10,7 @@
 //	layouts.go the table of types, with the functions that read and skip each
 //	names.go   kinds and encodings, as named by TYPE and OBJECT ENCODING
 //	skim*.go   whole files: the keys and their memory, without the values
+//	dragonfly.go  the types and opcodes that only Dragonfly has
 //	memory.go  the memory that values need on a server
 package rdb
 

@@ -95,6 +95,8 @@ func (s *Skimmer) refuses(op byte) bool {
 	case opFunction:
 		code := w.string()
 		w.fail(fmt.Errorf("the function library %q cannot be loaded: functions are not supported", libraryName(code)))
+	case opKeyFlags:
+		w.fail(errors.New("a key with Dragonfly's flags (STICK, memcached) cannot be loaded"))
 	case opModuleAux:
 		id := w.count()
 		w.fail(fmt.Errorf("data of the module %q cannot be loaded: modules are not supported", moduleName(id)))

@@ -9,26 +9,37 @@ import (
 // Same reports whether two DUMP payloads hold the same value. It works for
 // payloads from different servers, which may use different encodings and order
 // set members differently. It ignores the active times of stream consumers.
-func Same(a, b []byte) bool {
+func Same(a, b []byte) bool { return SameAt(a, b, 0) }
+
+// SameAt is like Same, but ignores the fields and members that have expired at a
+// time in Unix milliseconds. A server may dump them until it has noticed.
+func SameAt(a, b []byte, nowMillis int64) bool {
 	if len(a) <= footerBytes || len(b) <= footerBytes {
 		return false
 	}
 	if bytes.Equal(a[:len(a)-footerBytes], b[:len(b)-footerBytes]) {
 		return true
 	}
-	return sameDigest(a, b, false)
+	return sameDigest(a, b, digest{nowMillis: nowMillis})
+}
+
+// AllExpired reports whether a payload holds a hash or set whose elements have all
+// expired at a time in Unix milliseconds.
+func AllExpired(payload []byte, nowMillis int64) bool {
+	d := digest{kind: KindOf(payload), nowMillis: nowMillis}
+	return (d.kind == Hash || d.kind == Set) && WalkDump(&d, payload) == nil && d.elements == 0
 }
 
 // SameButRead reports whether two payloads hold streams that differ only in
 // their groups' entries-read counters. Servers compute the lag from this
 // counter, and Dragonfly does not store it.
 func SameButRead(a, b []byte) bool {
-	return KindOf(a) == Stream && KindOf(b) == Stream && !Same(a, b) && sameDigest(a, b, true)
+	return KindOf(a) == Stream && KindOf(b) == Stream && !Same(a, b) && sameDigest(a, b, digest{ignoreRead: true})
 }
 
-func sameDigest(a, b []byte, ignoreRead bool) bool {
-	sumA, okA := digestOf(a, ignoreRead)
-	sumB, okB := digestOf(b, ignoreRead)
+func sameDigest(a, b []byte, empty digest) bool {
+	sumA, okA := digestOf(a, empty)
+	sumB, okB := digestOf(b, empty)
 	return okA && okB && sumA == sumB
 }
 
@@ -43,12 +54,14 @@ type digest struct {
 	elements   uint64
 	ignoreRead bool   // ignore the groups' entries-read counters
 	field      uint64 // hash of the last field or member, to which the next text or score belongs
+	before     uint64 // sum before the last field or member
+	nowMillis  int64  // elements that expire until then do not count
 }
 
 // digestOf returns the digest of the value in a payload. ok is false if the
 // value can't be read.
-func digestOf(payload []byte, ignoreRead bool) (sum uint64, ok bool) {
-	d := digest{kind: KindOf(payload), ignoreRead: ignoreRead}
+func digestOf(payload []byte, d digest) (sum uint64, ok bool) {
+	d.kind = KindOf(payload)
 	if d.kind == Stream {
 		payload = Older(payload)
 		if Type(payload[0]) != TypeStream2 {
@@ -70,6 +83,9 @@ func chain(before, next uint64) uint64 {
 func (d *digest) Text(text []byte) {
 	sum := maphash.Bytes(digestSeed, text)
 	d.elements++
+	if d.kind != Hash || d.elements%2 == 1 {
+		d.before = d.sum
+	}
 	switch {
 	case d.kind == SortedSet, d.kind == Hash && d.elements%2 == 1:
 		d.field = sum
@@ -86,8 +102,19 @@ func (d *digest) Text(text []byte) {
 // Score adds a score.
 func (d *digest) Score(score float64) { d.sum += chain(d.field, math.Float64bits(score+0)) }
 
-// Expires adds the expiry of an element.
-func (d *digest) Expires(atMillis int64) { d.sum += chain(d.field, ^uint64(atMillis)) }
+// Expires adds the expiry of an element, or takes the element back if it has
+// expired.
+func (d *digest) Expires(atMillis int64) {
+	if atMillis > d.nowMillis {
+		d.sum += chain(d.field, ^uint64(atMillis))
+		return
+	}
+	d.sum = d.before
+	d.elements--
+	if d.kind == Hash {
+		d.elements--
+	}
+}
 
 // addPart adds a part of a stream to a digest.
 func addPart[T comparable](d *digest, part T) {

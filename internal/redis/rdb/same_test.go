@@ -50,6 +50,7 @@ func TestSame(t *testing.T) {
 }
 
 func FuzzSame(f *testing.F) {
+	f.Add([]byte(dragonflySet), []byte(dragonflyHash))
 	f.Add([]byte(packedSet), []byte(newStream))
 	f.Fuzz(func(t *testing.T, a, b []byte) {
 		if Same(a, b) != Same(b, a) {

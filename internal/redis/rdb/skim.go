@@ -89,6 +89,7 @@ type Info struct {
 	// primaries send to their replicas. It is "" if there was none.
 	SlotImports []SlotImport
 	SlotTask    string
+	Dragonfly   DragonflyInfo
 }
 
 // SlotImport is an import of slots to the server that wrote the file.
@@ -305,7 +306,7 @@ const (
 )
 
 func isOpcode(op byte) bool {
-	return op >= firstOpcode || op == opEnterpriseAge || op == opEnterpriseSlot
+	return op >= firstOpcode || op == opEnterpriseAge || op == opEnterpriseSlot || op == opKeyFlags
 }
 
 // maxIdleSeconds caps a key's idle time so that it fits in a time.Duration.
@@ -339,6 +340,8 @@ func (s *Skimmer) opcode(op byte) {
 		} else {
 			s.keyMeta()
 		}
+	case opKeyFlags:
+		s.keyFlags()
 	case opSlotInfo: // slot, number of keys, number of keys that expire
 		w.counts(3)
 		s.info.Cluster = true
@@ -425,6 +428,8 @@ func (s *Skimmer) aux() {
 		s.info.UsedMemory, _ = strconv.ParseUint(value, 10, 64)
 	case "aof-base", "aof-preamble":
 		s.info.Preamble = value == "1"
+	default:
+		s.info.Dragonfly.note(name, value)
 	}
 }
 

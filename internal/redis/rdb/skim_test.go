@@ -358,6 +358,7 @@ func TestAllocated(t *testing.T) {
 }
 
 func FuzzSkim(f *testing.F) {
+	f.Add(dragonflyFile())
 	f.Add(redisFile())
 	f.Add(valkeyFile())
 	f.Add([]byte("REDIS0009\xfe\x00\x00\x01a\xc3\x05\x10abcde"))

@@ -22,16 +22,19 @@ const (
 // element expires. -1 means never.
 func expiryAfter(w *window) bool { return w.fixed64() != -1 }
 
-func (s *Skimmer) setExpiring() uint64 {
-	bytes := uint64(0)
-	s.elements(EncodingHashtable, func() {
-		length := s.w.skipString()
-		if expiryAfter(&s.w) {
-			length += fieldExpiryBytes
-		}
-		bytes += s.model.member(length)
-	})
-	return s.model.set(s.entry.Elements, bytes)
+// skipSetExpiring returns a function that skips members. after reads the data after
+// each, and reports whether the member expires.
+func skipSetExpiring(after func(*window) bool) func(*Skimmer) uint64 {
+	return func(s *Skimmer) (bytes uint64) {
+		s.elements(EncodingHashtable, func() {
+			length := s.w.skipString()
+			if after(&s.w) {
+				length += fieldExpiryBytes
+			}
+			bytes += s.model.member(length)
+		})
+		return s.model.set(s.entry.Elements, bytes)
+	}
 }
 
 // pathHash skips a value that consists of small hashes, each stored under a
