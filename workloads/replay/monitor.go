@@ -24,6 +24,9 @@ type monitorTrace struct {
 	text  []byte // text of the arguments
 	name  []byte
 
+	dragonfly bool // the times have Dragonfly's form
+	standard  bool // a time was seen that Dragonfly cannot have written
+
 	found         []keyspec.Key
 	keys, written []int
 
@@ -60,7 +63,7 @@ func (m *monitorTrace) parse(line []byte, e *entry) error {
 	if !ok {
 		return faultf("want SECONDS.MICROSECONDS [DB CLIENT] \"COMMAND\" …: %s", snippet(line))
 	}
-	nanos, ok := unpack.Nanos(l.Stamp)
+	nanos, ok := m.stampNanos(l.Stamp)
 	if !ok {
 		return faultf("%s is not a timestamp in seconds", snippet(l.Stamp))
 	}

@@ -117,7 +117,8 @@ func (in *input) openParser(reader *bufio.Reader, confined bool) error {
 		return fmt.Errorf("the format of this trace is not recognised; it begins with %s: name the format with --trace-format (%s)",
 			snippet(head), strings.Join(Formats()[1:], ", "))
 	case Monitor:
-		in.parser = &monitorTrace{lines: lines{in: text}, confined: confined, scripts: map[string]bool{}}
+		head, _ = text.Peek(sniffBytes)
+		in.parser = &monitorTrace{lines: lines{in: text}, confined: confined, scripts: map[string]bool{}, dragonfly: hasDragonflyStamps(head)}
 	default:
 		head, _ = text.Peek(sniffBytes)
 		trace := newCSVTrace(text, in.format, head)
