@@ -149,6 +149,9 @@ func (a Access) Dial(announced string) string {
 type Switch struct {
 	At       time.Time
 	From, To string // addresses
+	// Noticed is set if no Sentinel announced the change, and At is when it was
+	// noticed.
+	Noticed bool
 }
 
 // NodeStats holds the figures that a node reports about itself, and those that
@@ -182,6 +185,10 @@ type NodeStats struct {
 	Hits           int64  // keys that reads found since the node started
 	Misses         int64  // keys that reads did not find
 	Expiring       int64  // keys that have a time to live
+	// A node that evicts before it has reached LimitBytes, as Dragonfly does, begins
+	// when UsedBytes or RSSBytes reaches these. They are 0 for other nodes.
+	EvictsFromUsedBytes int64
+	EvictsFromRSSBytes  int64
 }
 
 // SlotStats holds the figures that a node reports for one slot that it serves.

@@ -113,6 +113,7 @@ var _ targets.Restorable = (*cluster)(nil)
 // Members asks every server for its role and slots. Slots of a migration that
 // is not closed count as open on both nodes.
 func (c *cluster) Members(ctx context.Context) ([]targets.Member, error) {
+	c.closed.Store(nil)
 	members, err := c.Nodes.Members(ctx)
 	if err != nil || c.emulated {
 		return members, err
@@ -148,8 +149,12 @@ func (c *cluster) Members(ctx context.Context) ([]targets.Member, error) {
 // CloseSlot ends the migration to which a slot belongs. The servers continue a
 // migration even if the program that started it has ended. If the migration has
 // finished, the destination becomes the owner of the slots. If the source
-// cannot connect to the destination, CloseSlot undoes the migration.
+// cannot connect to the destination, or the destination has lost the slots,
+// CloseSlot undoes the migration.
 func (c *cluster) CloseSlot(ctx context.Context, s slot.Slot, from, to string) error {
+	if closed := c.closed.Load(); closed != nil && slot.Holds(*closed, s) {
+		return nil
+	}
 	config, err := c.Configuration(ctx)
 	if err != nil {
 		return err
@@ -170,14 +175,28 @@ func (c *cluster) CloseSlot(ctx context.Context, s slot.Slot, from, to string) e
 	}
 	switch one.State {
 	case pushed.Finished:
-		for _, r := range one.Ranges {
-			config.Topology.SetRange(r, one.to)
+		err = c.Push(ctx, withOwner(config, one.Ranges, one.to))
+		if errors.Is(err, pushed.ErrRefused) && c.Push(ctx, withOwner(config, one.Ranges, one.from)) == nil {
+			err = nil
 		}
 	case "ERROR", "FATAL":
+		err = c.Push(ctx, config)
 	default:
 		return fmt.Errorf("slot %d is still migrating from %s to %s (%s)", s, addrOf(config.Topology, one.from), addrOf(config.Topology, one.to), one.State)
 	}
-	return c.Push(ctx, config)
+	if err == nil {
+		c.closed.Store(&one.Ranges)
+	}
+	return err
+}
+
+// withOwner returns a configuration in which some slots have the given owner.
+func withOwner(p nodes.Pushed, ranges []slot.Range, owner int) nodes.Pushed {
+	p.Topology = p.Topology.Clone()
+	for _, r := range ranges {
+		p.Topology.SetRange(r, owner)
+	}
+	return p
 }
 
 var errRoles = errors.New("the servers of a Dragonfly cluster keep their roles")

@@ -13,6 +13,9 @@ import (
 	"slotbench/targets/pushed"
 )
 
+// firstSlots are the slots that the tests migrate.
+var firstSlots = []slot.Range{{First: 0, Last: 9}}
+
 // keyOfNode1 is in slot 9189, which node 1 of three owns at first.
 const keyOfNode1 = "key1"
 
@@ -87,7 +90,7 @@ func begin(t *testing.T, d *scripted.Dragonfly, c *cluster) (*mover, nodes.Batch
 	ctx := context.Background()
 	d.States = []string{"FINISHED"}
 	m := &mover{cluster: c}
-	b := nodes.Batch{From: 0, To: 1, Ranges: []slot.Range{{First: 0, Last: 9}}, Moves: moves(0, 9)}
+	b := nodes.Batch{From: 0, To: 1, Ranges: firstSlots, Moves: moves(0, 9)}
 	task, err := m.Begin(ctx, b)
 	if err == nil {
 		_, err = c.Migrations(ctx, 0)
@@ -98,28 +101,29 @@ func begin(t *testing.T, d *scripted.Dragonfly, c *cluster) (*mover, nodes.Batch
 	return m, b, task
 }
 
-// TestDestinationLostTheKeys checks that a finished migration is not closed if
-// the source has the last copies of its keys.
-func TestDestinationLostTheKeys(t *testing.T) {
-	for name, lose := range map[string]func(*scripted.Dragonfly, int){
-		"restarted": (*scripted.Dragonfly).Restart,
-		"gone":      (*scripted.Dragonfly).Leave,
-	} {
-		t.Run(name, func(t *testing.T) {
-			d := scripted.StartDragonfly(t, 3, 0)
-			d.Put(0, tag0+"a", "old")
-			m, b, task := begin(t, d, open(t, d, 0).(*cluster))
-			lose(d, 1)
-			if progress, err := m.Progress(context.Background(), b, task); !errors.Is(err, pushed.ErrRefused) || progress.Moved {
-				t.Errorf("Progress = %+v, %v; want a refusal", progress, err)
-			}
-			if _, held := d.Value(0, tag0+"a"); !held {
-				t.Error("the source has deleted the last copy of the key")
-			}
-			if advice := m.ManualCommands(b, task); strings.Contains(advice, "DFLYCLUSTER CONFIG '") {
-				t.Errorf("the advice contains a configuration that was refused: %s", advice)
-			}
-		})
+// TestDestinationIsGone checks that a finished migration is not closed while the
+// source may have the last copies of its keys, and that the source serves them
+// again if the destination returns empty.
+func TestDestinationIsGone(t *testing.T) {
+	d := scripted.StartDragonfly(t, 3, 0)
+	d.Put(0, tag0+"a", "old")
+	c := open(t, d, 0).(*cluster)
+	ctx := context.Background()
+	m, b, task := begin(t, d, c)
+	d.Leave(1)
+	if progress, err := m.Progress(ctx, b, task); !errors.Is(err, pushed.ErrRefused) || progress.Ended {
+		t.Errorf("Progress = %+v, %v; want a refusal", progress, err)
+	}
+	if advice := m.ManualCommands(b, task); strings.Contains(advice, "DFLYCLUSTER CONFIG '") {
+		t.Errorf("the advice contains a configuration that was refused: %s", advice)
+	}
+	d.Restart(1)
+	d.Return(t, 1)
+	if progress, err := m.Progress(ctx, b, task); err != nil || !progress.Ended || progress.Moved {
+		t.Errorf("Progress = %+v, %v; want the migration undone", progress, err)
+	}
+	if value, err := c.Command(ctx, 0, "GET", tag0+"a"); value != "old" {
+		t.Errorf("the source answers GET with %q, %v", value, err)
 	}
 }
 

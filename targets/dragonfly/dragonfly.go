@@ -3,6 +3,7 @@
 // externally configured cluster or a single node that emulates a cluster.
 //
 // The tests use nodes that replay replies recorded from Dragonfly v1.40.1.
+// docs/dragonfly.md says what was tried on a real one.
 package dragonfly
 
 import (
@@ -14,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/shirou/gopsutil/v3/mem"
 
@@ -99,6 +101,7 @@ func Over(ctx context.Context, n *nodes.Nodes, adminOffset int) (targets.Cluster
 			return nil, errors.Join(fmt.Errorf("attach: admin port offset %d added to port %d gives the invalid port %d", adminOffset, node.Port, port), n.Close())
 		}
 	}
+	n.FollowTakeovers()
 	c := &cluster{Cluster: pushed.Over(n), portOffset: adminOffset}
 	_, err := c.SlotInfo(ctx, 0, []slot.Slot{0})
 	c.emulated = nodes.IsAnswer(err) && strings.Contains(err.Error(), "Cluster is disabled")
@@ -112,6 +115,9 @@ type cluster struct {
 	emulated   bool
 	fileless   bool // launched without a file name for snapshots
 	portOffset int  // difference between the node's port for migrations and its ordinary port
+	// closed holds the slots of the migration that CloseSlot has ended since the last
+	// call of Members, which may have listed thousands of them as open.
+	closed atomic.Pointer[[]slot.Range]
 }
 
 var (
@@ -154,6 +160,17 @@ func (c *cluster) SlotStats(ctx context.Context) ([][]targets.SlotStats, error) 
 		return nil, fmt.Errorf("statistics of slots: the cluster is emulated: %w", targets.ErrUnsupported)
 	}
 	return c.Cluster.SlotStats(ctx)
+}
+
+// Switches returns the replicas that have taken over since the target was attached.
+func (c *cluster) Switches() []targets.Switch { return c.Takeovers() }
+
+// Standby returns the statistics of the replicas. A run calls it regularly, so it
+// also looks for takeovers, which no server announces.
+func (c *cluster) Standby(ctx context.Context) ([]targets.NodeStats, error) {
+	_, _ = c.Topology(ctx) // Standby reports the nodes that do not answer
+	stats, err := c.Cluster.Standby(ctx)
+	return slices.DeleteFunc(stats, func(s targets.NodeStats) bool { return s.Addr != "" && !s.Replica }), err
 }
 
 // CountKeys returns the number of keys that a node holds in each of the slots.

@@ -39,6 +39,7 @@ const maxErrors = 300
 // mover controls one migration at a time:
 //
 //	ordered ──FINISHED──▶ finished ──closing configuration──▶ closed
+//	finished ──the destination has lost the slots──▶ undone
 //	ordered ──Cancel: the configuration from before──▶ cancelled
 //
 // A finished migration is never cancelled, because the destination serves the
@@ -137,10 +138,16 @@ func (m *mover) portAdvice(b nodes.Batch) string {
 
 // close pushes the configuration with the new owners. If the push fails at some
 // node, the migration still counts as closed if its source and destination know
-// the new owner.
+// the new owner. If the destination says that it no longer has the slots, close
+// gives them back to the source, which has the last copies of their keys.
 func (m *mover) close(ctx context.Context, b nodes.Batch) (nodes.Progress, error) {
 	progress := nodes.Progress{State: pushed.Finished, Ended: true, Moved: true}
-	if err := m.push(ctx, m.after(b)); err != nil && !m.hasArrived(ctx, b) {
+	err := m.push(ctx, m.after(b))
+	if errors.Is(err, pushed.ErrRefused) && m.push(ctx, m.before) == nil {
+		const why = "the destination has lost the slots, with the writes that it took after the migration had finished"
+		return nodes.Progress{State: "undone", Message: why, Ended: true}, nil
+	}
+	if err != nil && !m.hasArrived(ctx, b) {
 		return nodes.Progress{State: pushed.Finished}, fmt.Errorf("the closing configuration: %w", err)
 	}
 	return progress, nil
@@ -191,14 +198,7 @@ func (m *mover) handleUnknown(ctx context.Context, b nodes.Batch) (nodes.Progres
 }
 
 // after returns the configuration with the new owner of the batch's slots.
-func (m *mover) after(b nodes.Batch) nodes.Pushed {
-	after := m.before
-	after.Topology = m.before.Topology.Clone()
-	for _, r := range b.Ranges {
-		after.Topology.SetRange(r, b.To)
-	}
-	return after
-}
+func (m *mover) after(b nodes.Batch) nodes.Pushed { return withOwner(m.before, b.Ranges, b.To) }
 
 // status returns the migration's status according to the source, and whether
 // the source knows the migration at all. If the source does not answer, status

@@ -223,6 +223,9 @@ func subfields(text string) Info {
 // replicaLags returns the number of bytes by which each online replica is
 // behind in the replication stream.
 func (f Info) replicaLags() (lags []int64) {
+	if f.IsDragonfly() {
+		return f.journalLags()
+	}
 	for _, fields := range f.replicaLines() {
 		offset, err := strconv.ParseInt(fields["offset"], 10, 64)
 		if err == nil && fields["state"] == "online" {

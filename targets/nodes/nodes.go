@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -49,7 +50,8 @@ type Options struct {
 
 // Nodes is an ordered set of primaries. A node's index never changes.
 type Nodes struct {
-	options Options
+	options   Options
+	takeovers atomic.Pointer[takeovers] // nil unless they are followed
 
 	mu    sync.Mutex // guards the fields below
 	nodes []node
@@ -273,7 +275,7 @@ func (n node) do(ctx context.Context, args ...any) (any, error) {
 	defer cancel()
 	answer, err := n.client.Do(ctx, args...).Result()
 	if err != nil && !errors.Is(err, redis.Nil) {
-		return nil, fmt.Errorf("node %s: %s: %w", n.Addr(), commandName(args), err)
+		return nil, fmt.Errorf("node %s: %s: %w", n.Addr(), commandName(args), endpoint.ExplainLoading(err))
 	}
 	return answer, nil
 }

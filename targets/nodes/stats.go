@@ -30,7 +30,7 @@ func (n *Nodes) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 	}
 	err := n.each(func(i int, node node) error {
 		info, err := node.fields(ctx, "INFO")
-		if err != nil && node.passive && !n.options.Cluster { // this server was replaced, perhaps because it died
+		if err != nil && node.passive && (!n.options.Cluster || n.takeovers.Load() != nil) { // this server was replaced, perhaps because it died
 			stats[i] = fromInfo(Info{})
 			stats[i].Addr, stats[i].Replica = node.Addr(), true
 			return nil
@@ -100,8 +100,12 @@ func fromInfo(info Info) targets.NodeStats {
 	if cpu >= 0 {
 		children = max(0, info.seconds("used_cpu_user_children")) + max(0, info.seconds("used_cpu_sys_children"))
 	}
+	evictsFromUsed, evictsFromRSS := info.evictsFrom()
 	return targets.NodeStats{
 		ChildrenCPU: children,
+
+		EvictsFromUsedBytes: evictsFromUsed,
+		EvictsFromRSSBytes:  evictsFromRSS,
 
 		RunID:     info["run_id"],
 		Replica:   info["role"] == "slave",

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -58,7 +59,7 @@ var errNoView = errors.New("not the text of CLUSTER NODES")
 // line is empty. ParseView then uses the argument host.
 func ParseView(text, host string) (View, error) {
 	view := View{Open: map[slot.Slot]string{}, Statuses: map[string]Status{}}
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(clustermap.NamePrimary(text)) {
 		line = strings.TrimRight(line, "\r\n")
 		if line == "" {
 			continue
@@ -249,7 +250,7 @@ func (n *Nodes) Topology(ctx context.Context) (*slot.Topology, error) {
 		t.SetRange(slot.Range{First: 0, Last: slot.Slot(slot.DefaultCount - 1)}, alone)
 		return t, nil
 	}
-	view, err := n.FirstView(ctx)
+	view, err := n.currentView(ctx)
 	if err != nil {
 		return nil, err
 	}

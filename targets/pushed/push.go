@@ -120,6 +120,21 @@ func (c *Cluster) Configuration(ctx context.Context) (nodes.Pushed, error) {
 	return p, fmt.Errorf("%w: compare CLUSTER NODES on all nodes, and push the right configuration to those that missed it", err)
 }
 
+// Served returns the node that serves each slot, by the nodes' own word. That is
+// the destination of a finished migration, although no configuration says so yet.
+// sure is false if a node did not say.
+func (c *Cluster) Served(ctx context.Context) (t *slot.Topology, sure bool, err error) {
+	if t, err = c.Topology(ctx); err != nil {
+		return nil, false, err
+	}
+	reports := c.askPrimaries(ctx, pushOrder(nodes.Pushed{Topology: t}))
+	sure = !slices.ContainsFunc(reports, func(r report) bool {
+		_, err := r.state.Get()
+		return err != nil
+	})
+	return byOwnWord(t, reports), sure, nil
+}
+
 // firstConfiguration returns the configuration of the first node that answers.
 func (c *Cluster) firstConfiguration(ctx context.Context) (nodes.Pushed, error) {
 	topology, err := c.Topology(ctx)

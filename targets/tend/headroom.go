@@ -37,6 +37,10 @@ func memory(n targets.NodeStats) (limit, used float64, err error) {
 		return math.Inf(1), 0, nil
 	case n.UsedBytes < 0:
 		return 0, 0, fmt.Errorf("node %s reports its used memory neither in INFO nor by MEMORY STATS", n.Addr)
+	case n.EvictsFromRSSBytes > 0 && n.EvictsFromRSSBytes-n.RSSBytes < n.EvictsFromUsedBytes-n.UsedBytes:
+		return float64(n.EvictsFromRSSBytes), float64(n.RSSBytes), nil
+	case n.EvictsFromUsedBytes > 0:
+		return float64(n.EvictsFromUsedBytes), float64(n.UsedBytes), nil
 	}
 	return float64(n.LimitBytes), float64(n.UsedBytes - n.UncountedBytes), nil
 }
@@ -76,6 +80,8 @@ func AtLimit(policy string) string {
 	switch policy {
 	case "noeviction":
 		return "beyond which it refuses all writes"
+	case "eviction": // Dragonfly's
+		return "from 70 to 90 % of which it evicts keys: cache_mode"
 	case "":
 		return "beyond which it evicts keys or refuses writes"
 	}

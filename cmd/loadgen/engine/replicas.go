@@ -65,8 +65,8 @@ type (
 	standbys interface {
 		Standby(ctx context.Context) ([]targets.NodeStats, error)
 	}
-	// switcher is implemented by clusters with Sentinels, which may replace
-	// primaries.
+	// switcher is implemented by clusters whose primaries may be replaced from
+	// outside, by Sentinels or by a takeover.
 	switcher interface{ Switches() []targets.Switch }
 )
 
@@ -98,7 +98,7 @@ func (e *engine) joinedFrom(m *measurement, addr string) targets.NodeStats {
 	return targets.NodeStats{Commands: -1, CPU: -1}
 }
 
-// noteSwitches adds a note for each primary that Sentinels replaced during the
+// noteSwitches reports each primary that was replaced during the
 // measurement.
 func (e *engine) noteSwitches(end time.Time) {
 	cluster, ok := e.Cluster.(switcher)
@@ -106,7 +106,11 @@ func (e *engine) noteSwitches(end time.Time) {
 		return
 	}
 	for _, s := range cluster.Switches() {
-		if at := s.At.Sub(e.rec.Measured); at >= 0 && s.At.Before(end) {
+		switch at := s.At.Sub(e.rec.Measured); {
+		case at < 0 || !s.At.Before(end):
+		case s.Noticed:
+			e.warn("a failover, noticed %.1f s into the measurement: the replica %s took over from %s", at.Seconds(), s.To, s.From)
+		default:
 			e.note("%.2f s into the measurement the Sentinels promoted %s to replace %s", at.Seconds(), s.To, s.From)
 		}
 	}

@@ -23,6 +23,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"slotbench/internal/redis/rdb"
+
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/unpack"
 )
@@ -321,8 +323,8 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 	}
 	in.note.UnpackBusy = file.Waited()
 	if err == nil && in.note.Lines+counter.line == in.headerLines {
-		if strings.HasSuffix(p.name, "-summary.dfs") {
-			err = errors.New("the summary of a Dragonfly snapshot, which holds no keys: have Dragonfly write an RDB file with SAVE RDB")
+		if strings.HasSuffix(p.name, "-summary.dfs") || in.note.Dump.Dragonfly.Files > 0 {
+			err = rdb.ErrSummary
 		}
 		in.note.Remark = "holds no keys"
 	}

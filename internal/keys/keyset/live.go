@@ -137,6 +137,9 @@ func topologyNow(ctx context.Context, url string, access Access) (*slot.Topology
 		}
 	}
 	nameHosts(ctx, client, t, host, access)
+	if len(t.Nodes) > 1 && isDragonfly(ctx, client) {
+		followMigrations(ctx, url, access, t)
+	}
 	return t, nil
 }
 
@@ -258,7 +261,7 @@ func eachNode(t *slot.Topology, url string, access Access, call func(node int, o
 		own.Addr = access.addressOf(&t.Nodes[i])
 		group.Go(func() {
 			if err := call(i, &own); err != nil {
-				failures[i] = access.fault(&t.Nodes[i], err)
+				failures[i] = access.fault(&t.Nodes[i], endpoint.ExplainLoading(err))
 			}
 		})
 	}
@@ -310,9 +313,13 @@ func (w *worker) scanDB(ctx context.Context, options *redis.Options, o *Options)
 	pace := &pace{client: client}
 	memory, _ := client.Info(ctx, "memory").Result() // if the server refuses this, the keys' LFU counters are not read
 	lfu := strings.Contains(memory, "maxmemory_policy:") && strings.Contains(memory, "-lfu")
+	dragonfly := isDragonfly(ctx, client)
 	for _, kind := range kinds {
 		s := newScanner(w, client, options.DB, kind)
 		s.lfu = lfu
+		if dragonfly {
+			s.entryBytes = dragonflyEntryBytes
+		}
 		err := scanKeys(ctx, client, match, kind, pace, func(keys []string) error {
 			if w.copies != nil {
 				keys = slices.DeleteFunc(keys, func(key string) bool { return w.copies[slot.Of([]byte(key))] })

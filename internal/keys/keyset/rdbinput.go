@@ -73,6 +73,9 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 	if n := in.note.Dump.Commands; n > 0 {
 		in.note.Remark = fmt.Sprintf("the dump also holds %s received while it was written: analyze leaves them out", human.Counted(n, "command"))
 	}
+	if in.note.Dump.Dragonfly.Version != "" {
+		in.note.Remark = "Dragonfly wrote this dump: the sizes are those that the keys would have on Redis " + in.note.Dump.Server
+	}
 	d.endDB(0)
 	if err == nil {
 		err = d.trailer()

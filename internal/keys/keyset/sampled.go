@@ -25,6 +25,7 @@ type scanner struct {
 
 	largest, longest topWeights // the weights of the largest and the longest keys so far; such keys are always measured
 	lfu              bool       // the server counts how often keys are used (an LFU policy)
+	entryBytes       uint64     // the memory of each key that MEMORY USAGE leaves out
 
 	chosen []keyLength // the keys to measure in the current group; the slice is reused
 }
@@ -115,6 +116,11 @@ func (s *scanner) addPart(ctx context.Context, keys []string) error {
 	measured, spread, err := measure(ctx, s.client, s.chosen, s.whole, s.w.o.Now)
 	if err != nil {
 		return err
+	}
+	for i := range measured {
+		if measured[i].HasBytes {
+			measured[i].Bytes += s.entryBytes
+		}
 	}
 	s.byLength(measured)
 	s.spread += spread

@@ -51,6 +51,7 @@ func OpenSlots(text []byte) (open []Open, reporter string, err error) {
 
 // nodesText strips redis-cli's quotes or the RESP header from a text.
 func nodesText(text []byte) []byte {
+	text = []byte(NamePrimary(string(text)))
 	trimmed := bytes.TrimSpace(text)
 	if len(trimmed) > 0 && trimmed[0] == '"' {
 		if plain, ok := resp.Unquote(nil, trimmed); ok {

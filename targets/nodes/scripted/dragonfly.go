@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -41,6 +42,9 @@ type Dragonfly struct {
 	Asked func(times int)
 	// Emulated simulates --cluster_mode=emulated: one node with all slots.
 	Emulated bool
+	// LoginError, if set, is the error of every migration, whose source cannot log
+	// in at its destination.
+	LoginError string
 	// Refuses, if not nil, reports whether a node refuses a configuration.
 	Refuses func(node int, config string) bool
 
@@ -64,6 +68,9 @@ type member struct {
 	writes map[slot.Slot]int64
 	out    []*dflyMove
 	in     []*dflyMove
+
+	replaced bool // a replica has taken over from it
+	promoted bool // it has taken over from its primary
 }
 
 func newMember() *member {
@@ -153,6 +160,22 @@ func (d *Dragonfly) Restart(node int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.members[node] = newMember()
+}
+
+// Takeover does what REPLTAKEOVER on a replica does. Only the replica and its
+// primary, which is the first node, learn of it.
+func (d *Dragonfly) Takeover(replica int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	old, successor := d.members[0], d.members[replica]
+	shards := slices.Clone(old.shards)
+	shards[0].Master = d.node(replica)
+	shards[0].Replicas = &[]dflyNode{}
+	old.shards = shards
+	old.replaced = true
+	successor.shards = shards
+	successor.promoted = true
+	successor.keys = maps.Clone(old.keys)
 }
 
 // Accepted returns the configurations that nodes have accepted, in order.
@@ -282,6 +305,9 @@ func (d *Dragonfly) step(source int, move *dflyMove) {
 	in := d.incoming(source, move)
 	switch {
 	case move.state == "FINISHED" || move.state == "FATAL":
+		return
+	case d.LoginError != "":
+		move.state, move.message = "ERROR", d.LoginError
 		return
 	case !d.listens(move):
 		move.state, move.message = "ERROR", "Connection refused: Couldn't connect to source."

@@ -8,14 +8,24 @@ import (
 	"strconv"
 	"strings"
 
+	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 )
+
+// keyCommands lists the supported commands whose first argument is a key.
+var keyCommands = []string{"GET", "SET", "DEL", "EXISTS", "TYPE", "STRLEN", "DUMP", "PTTL", "PEXPIRETIME"}
 
 // answer returns a node's reply to a command, in the format recorded from a
 // real Dragonfly.
 func (d *Dragonfly) answer(node int, words []string) []byte {
 	m := d.members[node]
+	if m.replaced && !slices.Contains(keyCommands, words[0]) && words[0] != "PING" {
+		return resp.AppendError(nil, "LOADING Dragonfly is loading the dataset in memory")
+	}
+	if slices.Contains(keyCommands, words[0]) {
+		return d.answerForKey(node, words)
+	}
 	switch words[0] {
 	case "PING":
 		return resp.AppendSimple(nil, "PONG")
@@ -31,8 +41,10 @@ func (d *Dragonfly) answer(node int, words []string) []byte {
 		return resp.AppendInt(nil, int64(len(m.keys)))
 	case "SCAN":
 		return List(resp.AppendBulk(nil, "0"), Fields(slices.Sorted(maps.Keys(m.keys))...))
-	case "GET", "SET", "DEL", "EXISTS":
-		return d.answerForKey(node, words)
+	case "MEMORY": // USAGE: the table holds short names and values itself
+		return resp.AppendInt(nil, 0)
+	case "FUNCTION":
+		return resp.AppendError(nil, "ERR wrong number of arguments for 'function' command")
 	}
 	return resp.AppendError(nil, "ERR unknown command `"+words[0]+"`")
 }
@@ -63,6 +75,10 @@ func (d *Dragonfly) answerForKey(node int, words []string) []byte {
 		}
 		m.reads[s]++
 		return resp.AppendBulk(nil, value)
+	case "STRLEN":
+		return resp.AppendInt(nil, int64(len(value)))
+	case "TYPE", "DUMP", "PTTL", "PEXPIRETIME":
+		return describe(words[0], value, held)
 	}
 	if !held {
 		return resp.AppendInt(nil, 0)
@@ -72,6 +88,23 @@ func (d *Dragonfly) answerForKey(node int, words []string) []byte {
 		m.writes[s]++
 	}
 	return resp.AppendInt(nil, 1)
+}
+
+// describe returns the reply to a command that describes a key. No key expires.
+func describe(command, value string, held bool) []byte {
+	switch {
+	case command == "TYPE" && held:
+		return resp.AppendSimple(nil, "string")
+	case command == "TYPE":
+		return resp.AppendSimple(nil, "none")
+	case command == "DUMP" && held:
+		return resp.AppendBulk(nil, string(rdb.AppendDump(nil, rdb.TypeString, []byte(value))))
+	case command == "DUMP":
+		return []byte("$-1\r\n")
+	case held:
+		return resp.AppendInt(nil, -1)
+	}
+	return resp.AppendInt(nil, -2)
 }
 
 // route returns the node to which a node sends clients for a slot. After a
@@ -275,7 +308,7 @@ func (d *Dragonfly) config(words []string) []byte {
 // info returns the reply to INFO, with the fields that this program reads.
 func (d *Dragonfly) info(node int) string {
 	role, replicas := "master", ""
-	if node >= d.primaries {
+	if node >= d.primaries && !d.members[node].promoted {
 		role = "slave"
 	}
 	if node == 0 {
@@ -283,6 +316,7 @@ func (d *Dragonfly) info(node int) string {
 			replicas += fmt.Sprintf("slave%d:ip=%s,port=%d,state=online,lag=0\r\n", i, n.Host, n.Port)
 		}
 	}
+	replicas = fmt.Sprintf("connected_slaves:%d\r\n%s", strings.Count(replicas, "\n"), replicas)
 	return "# Server\r\nredis_version:7.4.0\r\ndragonfly_version:df-v1.40.1\r\nredis_mode:cluster\r\n" +
 		"uptime_in_seconds:45\r\n\r\n# Replication\r\nrole:" + role + "\r\n" + replicas +
 		"\r\n# Keyspace\r\ndb0:keys=" + strconv.Itoa(len(d.members[node].keys)) + ",expires=0,hits=1,misses=1,hit_ratio=50.00,avg_ttl=-1\r\n\r\n" +

@@ -1,0 +1,84 @@
+// The functions in this file read those parts of Dragonfly's INFO whose meaning
+// differs from Redis's.
+
+package nodes
+
+import (
+	"context"
+
+	"slotbench/internal/base/known"
+)
+
+// AnyInfo returns a section of the INFO of the first node that answers.
+func (n *Nodes) AnyInfo(ctx context.Context, section string) (Info, error) {
+	return n.anyFields(ctx, "INFO", section)
+}
+
+// IsDragonfly reports whether the INFO is Dragonfly's.
+func (f Info) IsDragonfly() bool {
+	_, is := f["dragonfly_version"]
+	return is
+}
+
+// With cache_mode, Dragonfly evicts before it has reached maxmemory. These are
+// its defaults, which no command reports.
+const (
+	// It evicts in the background if its used or its resident memory leaves less
+	// than this share of maxmemory.
+	cacheReserve = 0.1
+	// With less than tableReserve left, a write evicts a key rather than let the
+	// table grow, unless tableMargin of the table's free places could be filled
+	// with values of average size.
+	tableReserve = 0.3
+	tableMargin  = 0.4
+	// segmentPlaces is the number of places by which each thread's table grows.
+	segmentPlaces = 840
+)
+
+// evictsFrom returns the used and the resident memory from which a server evicts
+// keys although it is below its maxmemory. Both are 0 if it does not.
+func (f Info) evictsFrom() (usedBytes, rssBytes int64) {
+	limit := float64(f.Int("maxmemory"))
+	if !f.IsDragonfly() || f["cache_mode"] == "store" || f["maxmemory_policy"] == "noeviction" || limit <= 0 {
+		return 0, 0
+	}
+	reserve := tableReserve * limit
+	if needed, err := f.bytesToGrow().Get(); err == nil {
+		reserve = min(reserve, max(needed, cacheReserve*limit))
+	}
+	return int64(limit - reserve), int64((1 - cacheReserve) * limit)
+}
+
+// bytesToGrow returns the free memory that Dragonfly requires to let its table
+// grow.
+func (f Info) bytesToGrow() known.Value[float64] {
+	var figures [4]float64
+	for i, name := range []string{"prime_capacity", "num_entries", "object_used_memory", "thread_count"} {
+		n, err := f.Number(name).Get()
+		if err != nil {
+			return known.Not[float64](err)
+		}
+		figures[i] = float64(n)
+	}
+	places, keys, bytes, threads := figures[0], figures[1], figures[2], figures[3]
+	return known.Is(tableMargin * (places - keys + threads*segmentPlaces) * bytes / max(keys, 1))
+}
+
+// journalEntryBytes is the size that is assumed for an entry of Dragonfly's
+// journal. A replica confirms every 1,024 entries, so a healthy one counts as at
+// most 64 KiB behind.
+const journalEntryBytes = 64
+
+// journalLags returns how far each synchronised replica of a Dragonfly is behind,
+// in assumed bytes. Dragonfly reports no offsets, but a number of changes:
+//
+//	slave0:ip=127.0.0.1,port=6380,state=online,lag=0
+func (f Info) journalLags() (lags []int64) {
+	for _, fields := range f.replicaLines() {
+		entries, err := fields.Number("lag").Get()
+		if err == nil && (fields["state"] == "online" || fields["state"] == "stable_sync") {
+			lags = append(lags, entries*journalEntryBytes)
+		}
+	}
+	return lags
+}
