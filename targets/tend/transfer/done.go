@@ -26,6 +26,7 @@ type facts struct {
 	unread      []Unread // slots of the source that no node serves
 	lost        tally    // keys that stay on the target, because the source may have lost them
 	back        tally    // keys that the copy had deleted, and that the target has again
+	cut         tally    // keys whose expiry the target has brought forward
 	stale       SlotSet  // slots that must be read again, since either side may have lost keys
 
 	target *targetFacts // nil in a dry run
@@ -149,6 +150,10 @@ func judgeDone(f *facts) (all findings) {
 	if f.back.keys > 0 {
 		all.add(finding{}, "since its restart or failover, the target again has keys that the copy had deleted (%d), such as %.200q: "+
 			"delete them there, or keep them with --on-conflict skip", f.back.keys, f.back.example)
+	}
+	if f.cut.keys > 0 {
+		all.add(finding{}, "Dragonfly keeps a key for at most 8.5 years, so it has shortened later expiries (%d), such as that of %.200q: "+
+			"shorten or remove them on the source, and copy again", f.cut.keys, f.cut.example)
 	}
 	if f.source != nil {
 		all.judgeSource(f.source)

@@ -85,7 +85,7 @@ func (f *fetcher) readGroup(names [][]byte) error {
 	f.wanted = f.wanted[:0]
 	ended := "" // key prefix of a run that has ended
 	for _, name := range names {
-		if !f.c.wants(name) {
+		if f.redirecting.to.isCopy(f.l.addr, name) || !f.c.wants(name) {
 			continue
 		}
 		if f.unowned != nil && f.unowned.has(slot.Of(name)) {

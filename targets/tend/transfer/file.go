@@ -38,8 +38,15 @@ func (f file) read(ctx context.Context, c *copying) error {
 		return err
 	}
 	defer in.Close()
-	if err := f.check(ctx, in); err != nil {
+	dragonfly, err := checkDragonflyFile(ctx, in)
+	if err == nil && dragonfly.Version == "" {
+		err = f.check(ctx, in)
+	}
+	if err != nil {
 		return fmt.Errorf("%s: %w", f.path, err)
+	}
+	if dragonfly.Snapshot {
+		c.warn(f.path + " has only the keys of one thread of Dragonfly: copy each numbered file of the snapshot")
 	}
 	if info, err := in.Stat(); err == nil {
 		c.count.Expected.Store(info.Size())

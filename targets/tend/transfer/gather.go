@@ -206,6 +206,9 @@ func (g *gathering) scan() (whole bool, err error) {
 		for part, ok := parts.Next(); ok; part, ok = parts.Next() {
 			texts = append(texts, part.Text)
 		}
+		if needs, err := g.needsDump(texts, width); needs || err != nil {
+			return false, err
+		}
 		if err := g.take(texts, width); errors.Is(err, errOnlyDump) {
 			return false, nil
 		} else if err != nil {

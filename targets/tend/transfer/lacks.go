@@ -154,6 +154,9 @@ func (h *inventory) intersect(other *inventory) {
 // askFunctions reads the libraries of a server with their code.
 func askFunctions(ctx context.Context, n *nodes.Nodes, i int, into map[string]string) error {
 	reply, err := n.Do(ctx, i, "FUNCTION", "LIST", "WITHCODE")
+	if err != nil && lacksFunctions(err) {
+		return nil
+	}
 	if err != nil {
 		return unlessUnknown(err)
 	}

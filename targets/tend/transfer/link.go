@@ -30,8 +30,10 @@ type link struct {
 
 	// sizeless is true if the server does not report the sizes of its
 	// values.
-	sizeless bool
-	throttle *throttle // limits the speed of reading if it delays other clients; nil: no limit
+	sizeless    bool
+	hasFieldTTL bool      // the server has answered FIELDTTL
+	noFieldTTL  bool      // the server does not have that command
+	throttle    *throttle // limits the speed of reading if it delays other clients; nil: no limit
 }
 
 // dial connects to a server and logs in. announced is the server's address as
@@ -118,6 +120,10 @@ type route struct {
 	// began. Nodes may list keys of them, but do not serve these.
 	unowned SlotSet
 
+	dragonfly bool        // the nodes are Dragonflies
+	hasCopies atomic.Bool // nodes may list keys that others serve, and it is certain which: see isCopy
+	cut       cutLives    // of a Dragonfly that is the target
+
 	relative atomic.Bool // a server refuses PEXPIRETIME, but accepts PTTL
 
 	mu   sync.Mutex
@@ -126,12 +132,15 @@ type route struct {
 
 func newRoute(ctx context.Context, all *nodes.Nodes, side string) (*route, error) {
 	r := &route{side: side, all: all, access: all.Access(), replicas: map[string]bool{}, idle: map[string][]*link{}}
+	if r.dragonfly = isDragonfly(ctx, all); r.dragonfly {
+		all.FollowTakeovers()
+	}
 	return r, r.refresh(ctx)
 }
 
 // refresh reads the owners of the slots again.
 func (r *route) refresh(ctx context.Context) error {
-	t, err := r.all.Topology(ctx)
+	t, err := r.readOwners(ctx)
 	if err != nil {
 		return fmt.Errorf("read the owners of the %s's slots: %w", r.side, err)
 	}

@@ -106,6 +106,9 @@ func (w *writer) attempt(i *item, act action, there bool) (again bool, err error
 // set writes one key. If the target refuses, set returns its error
 // reply as the refusal.
 func (w *writer) set(i *item, act action) (refusal string, err error) {
+	if rdb.OnlyDragonfly(i.payload) {
+		return w.setDragonflys(i, act)
+	}
 	inPieces := needsPieces(i)
 	if !inPieces {
 		refusal, err = w.whole(i, act)

@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"slices"
+	"time"
 
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
@@ -49,6 +50,12 @@ func (s *sink) put(key, payload []byte, expireMillis int64) error {
 		s.c.count.LeftOut.Add(1)
 		return nil
 	}
+	if rdb.OnlyDragonfly(payload) && rdb.AllExpired(payload, time.Now().UnixMilli()+s.c.clocks.here) {
+		return s.deleteKey(key)
+	}
+	if s.c.to.dragonfly {
+		s.c.to.cut.note(key, expireMillis, time.Now())
+	}
 	if err := s.c.pace.Wait(s.ctx, int64(len(payload))); err != nil {
 		return err
 	}
@@ -83,6 +90,9 @@ func (s *sink) route(key, payload []byte, expireMillis int64) error {
 // deleteKey records a key that the source no longer has. While the copy follows
 // its source, the follower then deletes it on the target.
 func (s *sink) deleteKey(key []byte) error {
+	if s.c.to.dragonfly {
+		s.c.to.cut.note(key, 0, time.Now())
+	}
 	if s.c.changed == nil {
 		s.c.count.Expired.Add(1)
 	} else {

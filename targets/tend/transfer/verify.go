@@ -111,7 +111,7 @@ func (w *verifier) compare(l *link, items []item, result func(n int, same bool))
 // the same value.
 func (w *verifier) same(theirs, payload []byte) bool {
 	if !rdb.SameButRead(theirs, payload) {
-		return rdb.Same(theirs, payload)
+		return rdb.SameAt(theirs, payload, time.Now().UnixMilli()+w.c.clocks.here)
 	}
 	w.c.mu.Lock()
 	defer w.c.mu.Unlock()
