@@ -27,8 +27,8 @@ type memoryLimit struct {
 
 // noiseBytes is the smallest change of memoryLimit.others that counts. A garbage
 // collection takes for live whatever was allocated while it ran, so its results
-// differ even if nothing has changed.
-const noiseBytes = 128 << 10
+// differ even if nothing has changed. Each difference would evict keys.
+const noiseBytes = 512 << 10
 
 // SetMaxMemory sets the value of maxmemory. 0 means no limit.
 func (d *Dispatcher) SetMaxMemory(bytes int64) {
