@@ -118,7 +118,8 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	f.DurationVar(&o.switchLimits.Pause, "max-pause", 10*time.Second, "with --switch: `time` for which the source holds writes while the rest is copied, and again while clients switch")
 	f.StringSliceVar(&o.options.Without, "without", nil, "with --switch: `features` that the target lacks and that clients do not need: "+strings.Join(transfer.Needs(), ", "))
 	f.StringSliceVar(&o.options.Assume, "assume", nil, "`facts` to take for granted: deleted, that keys which a restarted or "+
-		"emptied source lacks were deleted on purpose, or replicated, that the target's replicas have everything")
+		"emptied source lacks were deleted on purpose; replicated, that the target's replicas have everything; "+
+		"room, that the keys fit in a target that hides its memory")
 	f.StringVar(&o.options.Snapshot, "snapshot", "", "with --on-conflict replace: `folder` in which to keep the replaced values")
 	f.StringVar(&o.binary, "binary", "", "server that loads an append-only file (default: redis-server or valkey-server)")
 	f.StringVar(&o.undo, "undo", "", "put back the replaced values from this `folder` of a copy with --snapshot")

@@ -14,10 +14,11 @@ import (
 const (
 	AssumeDeleted    = "deleted"    // copied keys that the source lacks were deleted on purpose
 	AssumeReplicated = "replicated" // the target's replicas need no check
+	AssumeRoom       = "room"       // the keys fit in a target that does not say how much memory it has
 )
 
 // Assumptions returns the possible values of Options.Assume.
-func Assumptions() []string { return []string{AssumeDeleted, AssumeReplicated} }
+func Assumptions() []string { return []string{AssumeDeleted, AssumeReplicated, AssumeRoom} }
 
 // facts is everything that decides whether a copy is done.
 type facts struct {

@@ -110,6 +110,28 @@ func (c *copying) checkFileRoom(from Source) error {
 	return c.warnIfDry(c.tooLarge(one, []float64{float64(info.Size())}))
 }
 
+// checkRoomKnown returns an error if the copy could evict keys of others, and
+// would not see that coming.
+func (c *copying) checkRoomKnown(ctx context.Context) error {
+	err := unknownRoom(c.to.now.Load(), c.before)
+	if err == nil || slices.Contains(c.Assume, AssumeRoom) || !c.mayHaveForeignKeys(ctx) {
+		return nil
+	}
+	return fmt.Errorf("%w. It holds other keys, which it might evict: allow INFO memory or CONFIG GET there, "+
+		"or pass --assume %s if the copy fits", err, AssumeRoom)
+}
+
+// unknownRoom returns an error that names a serving node which may evict keys at
+// an unknown point, or nil if there is none.
+func unknownRoom(t *slot.Topology, stats []targets.NodeStats) error {
+	for i, node := range stats {
+		if _, err := tend.SafeRoom(node, 0).Get(); err != nil && i < len(t.Nodes) && t.Slots(i) > 0 {
+			return fmt.Errorf("the room on the target's node %s is unknown: %w", node.Addr, err)
+		}
+	}
+	return nil
+}
+
 // warnIfDry returns err. In a dry run, it turns err into a warning.
 func (c *copying) warnIfDry(err error) error {
 	if err != nil && c.DryRun {

@@ -6,6 +6,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"slotbench/internal/redis/slot"
+	"slotbench/targets"
 )
 
 // TestRoom copies to a server that is short of memory: first while it holds an
@@ -40,6 +43,23 @@ func TestFileRoom(t *testing.T) {
 	source.Text("SET", "a", strings.Repeat("x", 4<<20))
 	source.Text("SAVE")
 	refused(t, File(filepath.Join(dir, "dump.rdb")), target.nodes(), Options{}, "has room for")
+}
+
+func TestUnknownRoom(t *testing.T) {
+	one := slot.Even(slot.DefaultCount, make([]slot.Node, 1))
+	silent := targets.NodeStats{Addr: "silent", LimitBytes: -1, UsedBytes: -1}
+	if err := unknownRoom(one, []targets.NodeStats{silent}); err == nil || !strings.Contains(err.Error(), "silent") {
+		t.Errorf("a node without figures gives %v, want an error that names it", err)
+	}
+	for name, stats := range map[string][]targets.NodeStats{
+		"without a limit":  {{UsedBytes: 5}},
+		"without eviction": {{LimitBytes: -1, UsedBytes: -1, Policy: "noeviction"}},
+		"without slots":    {{UsedBytes: 5}, silent},
+	} {
+		if err := unknownRoom(one, stats); err != nil {
+			t.Errorf("a node %s gives %v", name, err)
+		}
+	}
 }
 
 func usedBytes(t *testing.T, s *server) int {

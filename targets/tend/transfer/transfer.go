@@ -303,6 +303,9 @@ func (c *copying) close(complete bool) (err error) {
 // run copies the keys, while it watches the latency of both sides and the memory
 // of the target.
 func (c *copying) run(ctx context.Context, from Source) (err error) {
+	if err := c.warnIfDry(c.checkRoomKnown(ctx)); err != nil {
+		return err
+	}
 	if c.Probe && !c.DryRun {
 		if c.from != nil && (c.MaxLatency > 0 || c.LatencyFactor > 0) {
 			c.throttle = newThrottle(ctx, c.from, c.MaxLatency, c.LatencyFactor, c.tell)
