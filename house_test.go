@@ -145,7 +145,7 @@ func TestArchitectureNamesEveryPackage(t *testing.T) {
 	}
 	packages := listPackages(t)
 	for path := range packages {
-		if !named[path] {
+		if !named[path] && !strings.HasPrefix(path, "scripts/trials.d/") { // the trials share one row
 			t.Errorf("ARCHITECTURE.md has no row for the package %s", path)
 		}
 	}

@@ -25,3 +25,17 @@ func Await(ctx context.Context, limit time.Duration, check func() error) error {
 	}
 	return fmt.Errorf("after %v: %w", limit, err)
 }
+
+// Interruptible returns the result of run. If ctx ends first, it returns false at
+// once, without waiting for run. It is for computations that take minutes, and
+// lose nothing if the program ends meanwhile.
+func Interruptible[T any](ctx context.Context, run func() T) (result T, ended bool) {
+	results := make(chan T, 1)
+	go func() { results <- run() }()
+	select {
+	case result = <-results:
+		return result, true
+	case <-ctx.Done():
+		return result, false
+	}
+}

@@ -11,6 +11,8 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"slotbench/targets/launch"
 )
 
 // ErrUsage is returned by a trial whose flags are invalid. Main then prints the
@@ -31,6 +33,7 @@ func Main(name, usage string, run func(context.Context) error) {
 
 // MainWithArgs works like Main, for trials that take arguments after the flags.
 func MainWithArgs(name, usage string, run func(ctx context.Context, args []string) error) {
+	BeGuard()
 	flag.Usage = func() { fmt.Fprint(flag.CommandLine.Output(), usage); flag.PrintDefaults() }
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
@@ -46,5 +49,13 @@ func MainWithArgs(name, usage string, run func(ctx context.Context, args []strin
 	case err != nil:
 		fmt.Fprintf(os.Stderr, "scripts/%s: %v\n", name, err)
 		os.Exit(1)
+	}
+}
+
+// BeGuard does not return if this process was started to stop the servers of its
+// parent. Main calls it, and so must the TestMain of tests that launch servers.
+func BeGuard() {
+	if len(os.Args) > 1 && os.Args[1] == launch.GuardArg {
+		os.Exit(launch.Guard())
 	}
 }

@@ -1,0 +1,214 @@
+//go:build linux
+
+// Command bench measures the speed and memory of the reference server and of
+// loadgen beside other programs. It pins processes and reads their CPU time,
+// which only Linux offers.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/olekukonko/tablewriter"
+	"golang.org/x/term"
+
+	"slotbench/internal/base/lists"
+	"slotbench/results"
+	"slotbench/scripts/trial"
+)
+
+const benchUsage = `Compares the reference server and loadgen with real servers and redis-benchmark.
+
+  scripts/bench                        everything; scripts/bench-server measures only the server
+  scripts/bench -only plain,types      operations per server CPU second, and latency at one rate for all
+  scripts/bench -only memory           resident bytes a key, and after churn
+  scripts/bench -only tail             p99.9 with 2M keys at half load
+  scripts/bench -only client           requests per client CPU second
+  scripts/bench -only migrate          slots that move under load; also scripts/bench-migrate
+  scripts/bench -only stall            p99 with a server that stops for a second, beside the
+                                       value that follows from a formula
+  scripts/bench -quick -rounds 3       only the most informative loads
+  scripts/bench -only plain -engine portable
+  scripts/bench -only plain -match ^SET -appendfsync always
+  scripts/bench -only plain -match '^GET 100 B, 50 .*pipeline 1$'
+  scripts/bench-loadgen -match '^GET, 50 .*pipeline (1|16|64)$'
+
+The real servers are redis-server and valkey-server from PATH, or the command lines
+in REDIS_SERVER, REDIS8_SERVER and VALKEY_SERVER, such as "chroot DIR
+/usr/bin/valkey-server". The load generators are redis-benchmark, valkey-benchmark
+and memtier_benchmark from PATH, or from REDIS_BENCHMARK and so on.
+
+`
+
+// benchParts holds the names of the measurements, in the order in which they run.
+var benchParts = []string{"plain", "types", "memory", "tail", "client", "migrate", "stall"}
+
+// benchmarks maps the name of each measurement to its function.
+var benchmarks = map[string]func(context.Context, benchOptions) error{
+	"plain": func(ctx context.Context, o benchOptions) error {
+		return benchServers(ctx, o, "GET and SET", matching(o, plainLoads(o.quick)))
+	},
+	"types": func(ctx context.Context, o benchOptions) error {
+		return benchServers(ctx, o, "Types", matching(o, typeLoads()))
+	},
+	"memory":  benchMemory,
+	"tail":    benchTail,
+	"client":  benchClients,
+	"migrate": benchMoves,
+	"stall":   benchStall,
+}
+
+// benchOptions holds the flags.
+type benchOptions struct {
+	rounds    int
+	only      []string
+	quick     bool
+	match     *regexp.Regexp
+	serverCPU int
+	clientCPU int
+	engine    string
+	fsync     string // fsync policy of the append-only file, or "" for no such file
+	seconds   float64
+
+	dir, loadgen string    // folder of the built programs, and the path of loadgen
+	servers      []product // the reference server, followed by the real ones
+}
+
+// matching returns the loads whose names match -match.
+func matching[L fmt.Stringer](o benchOptions, loads []L) []L {
+	return slices.DeleteFunc(loads, func(l L) bool { return !o.match.MatchString(l.String()) })
+}
+
+func main() {
+	if len(os.Args) > 1 && (os.Args[1] == bareServer || os.Args[1] == bareClient) {
+		runBare(os.Args[1:])
+		return
+	}
+	var o benchOptions
+	var only, match string
+	flag.IntVar(&o.rounds, "rounds", 5, "number of interleaved rounds; the medians are printed")
+	flag.StringVar(&only, "only", strings.Join(benchParts, ","), "parts to measure, separated by commas")
+	flag.StringVar(&match, "match", "", "measure only loads whose name matches this regular expression, such as '^GET.*pipeline 1$' (plain, types, client, migrate)")
+	flag.BoolVar(&o.quick, "quick", false, "measure fewer loads")
+	flag.IntVar(&o.serverCPU, "server-cpu", 0, "core for the server")
+	flag.IntVar(&o.clientCPU, "client-cpu", 1, "core for the client")
+	flag.StringVar(&o.engine, "engine", "auto", "--io-engine of the reference server: auto, epoll or portable")
+	flag.StringVar(&o.fsync, "appendfsync", "", "let all servers write an append-only file with this policy: everysec, always or no (plain, types)")
+	flag.Float64Var(&o.seconds, "seconds", 1, "approximate length of one measurement")
+	trial.Main("bench", benchUsage, func(ctx context.Context) error {
+		o.only = strings.Split(only, ",")
+		pattern, badMatch := regexp.Compile(match)
+		o.match = pattern
+		unknown := slices.ContainsFunc(o.only, func(part string) bool { return !slices.Contains(benchParts, part) })
+		if o.rounds < 1 || unknown || badMatch != nil {
+			return trial.ErrUsage
+		}
+		return benchRun(ctx, o)
+	})
+}
+
+// benchRun builds the programs, finds the real servers, and makes the chosen
+// measurements.
+func benchRun(ctx context.Context, o benchOptions) error {
+	wanted := func(part string) bool { return slices.Contains(o.only, part) }
+	if trial.Installed("taskset") == nil {
+		return errors.New("taskset is not on PATH: scripts/peers installs it")
+	}
+	programs := []string{"slotbench/cmd/server"}
+	if wanted("client") || wanted("migrate") || wanted("stall") {
+		programs = append(programs, "slotbench/cmd/loadgen")
+	}
+	_ = os.Setenv("CGO_ENABLED", "0") // releases are built without cgo
+	dir, remove, err := trial.Programs(ctx, programs...)
+	if err != nil {
+		return err
+	}
+	defer remove()
+	o.dir, o.loadgen = dir, filepath.Join(dir, "loadgen")
+	o.servers = []product{{"slotbench", []string{filepath.Join(dir, "server"), "--io-engine", o.engine}}}
+	for _, name := range []string{"redis-server", "redis8-server", "valkey-server"} {
+		if command := trial.Find(name); command != nil {
+			o.servers = append(o.servers, product{name + versionOf(ctx, command), command})
+		}
+	}
+	if len(o.servers) == 1 {
+		return errors.New("redis-server is not on PATH: install it with scripts/peers")
+	}
+	for _, part := range benchParts {
+		if !wanted(part) {
+			continue
+		}
+		if err := benchmarks[part](ctx, o); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// product is a server program to compare.
+type product struct {
+	name    string
+	command []string
+}
+
+// versionOf returns a space and the version of a server, or "" if the server
+// reports none.
+func versionOf(ctx context.Context, command []string) string {
+	r, _ := trial.Run(ctx, append(command, "--version")...)
+	for word := range strings.FieldsSeq(string(r.Stdout)) {
+		if version, ok := strings.CutPrefix(word, "v="); ok {
+			return " " + version
+		}
+	}
+	return ""
+}
+
+// serverNames returns the names of the servers.
+func (o benchOptions) serverNames() []string {
+	return lists.Map(o.servers, func(p product) string { return p.name })
+}
+
+// onClientCPU wraps a command line so that it runs on the client's core.
+func (o benchOptions) onClientCPU(line ...string) []string {
+	return append([]string{"taskset", "-c", strconv.Itoa(o.clientCPU)}, line...)
+}
+
+// runLoadgen runs loadgen against a server from the client's core, and returns
+// its record.
+func (o benchOptions) runLoadgen(ctx context.Context, addr string, flags ...string) (rec results.Record, err error) {
+	out := filepath.Join(o.dir, "run")
+	defer os.RemoveAll(out) // otherwise the next run would report this record again
+	line := o.onClientCPU(o.loadgen, "run", "--target", "redis://"+addr, "--warmup", "0s", "--format", "json", "--quiet", "--files=false", "--out", out)
+	_, err = trial.RunJSON(ctx, &rec, append(line, flags...)...)
+	return rec, err
+}
+
+// printGrid prints a table with lines between its cells.
+func printGrid(header []string, rows [][]string) error {
+	table := tablewriter.NewTable(os.Stdout, tablewriter.WithHeaderAutoFormat(-1))
+	table.Header(header)
+	return errors.Join(table.Bulk(rows), table.Render())
+}
+
+// cells formats the cells of a row. Tabs separate them in format.
+func cells(format string, args ...any) []string {
+	return strings.Split(fmt.Sprintf(format, args...), "\t")
+}
+
+// progress replaces the progress line on a terminal.
+func progress(format string, args ...any) {
+	if term.IsTerminal(int(os.Stderr.Fd())) {
+		fmt.Fprintf(os.Stderr, "\r\x1b[K"+format, args...)
+	}
+}
+
+// progressEnd clears the progress line.
+func progressEnd() { progress("") }
