@@ -36,7 +36,8 @@ type facts struct {
 
 // targetFacts holds the target's own answers.
 type targetFacts struct {
-	nodes []targetNode
+	nodes  []targetNode
+	shared bool // it held keys of others when the copy began
 	// present is whether the target has every key that was written. It is unknown
 	// if its counts do not show that, until it was asked for each key.
 	present known.Value[bool]
@@ -213,9 +214,7 @@ func (all *findings) judgeNodes(t *targetFacts) {
 				"node %s of the target has become a replica, and may have lost keys: copy to the new primary", n.addr)
 		}
 		if evicted, err := n.evicted.Get(); err == nil && evicted > 0 {
-			all.add(finding{remedy: stopNow},
-				"node %s of the target evicted %s during the copy: give it more memory, then start the copy again",
-				n.addr, human.Counted(evicted, "key"))
+			all.add(finding{remedy: stopNow}, "%s. %s", evictedText(n.addr, evicted, t.shared), adviceFull)
 		}
 	}
 }

@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"slotbench/internal/base/known"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/tend"
@@ -235,6 +237,33 @@ func scanNames(ctx context.Context, n *nodes.Nodes, node int) (names []string, e
 // errFull is the cancellation cause when the target runs out of memory.
 type errFull struct{ error }
 
+const adviceFull = "Give it more memory, then start the same command again"
+
+// withEvictions returns the error for a copy that has stopped at a full target. If
+// keys were evicted, it has their final number, since writes were still on their way.
+func (c *copying) withEvictions(ctx context.Context, full error) error {
+	now, _ := c.to.all.Stats(ctx) // a node that does not answer has no count
+	var texts []string
+	for i := range min(len(now), len(c.before)) {
+		if keys := now[i].Evicted - c.before[i].Evicted; c.before[i].Evicted >= 0 && keys > 0 {
+			texts = append(texts, evictedText(now[i].Addr, keys, c.rations != nil))
+		}
+	}
+	if texts == nil {
+		return full
+	}
+	return errFull{fmt.Errorf("%s. %s", strings.Join(texts, "; "), adviceFull)}
+}
+
+// evictedText reports evictions. shared is whether the target held keys of others.
+func evictedText(addr string, keys int64, shared bool) string {
+	text := fmt.Sprintf("node %s of the target evicted %s during the copy", addr, human.Counted(keys, "key"))
+	if shared {
+		text += ", which may have been the target's own"
+	}
+	return text
+}
+
 // guardRoom ends the copy if a node of the target evicts keys or runs out of
 // memory. If the target holds only keys of this copy, guardRoom checks only for
 // evictions, since a full node then harms no other data. The copy must use the
@@ -247,9 +276,11 @@ func (c *copying) guardRoom(ctx context.Context) (_ context.Context, end func())
 	}
 	if !c.mayHaveForeignKeys(ctx) {
 		crowding = func(before, _, now targets.NodeStats) string { return tend.Evicted(before, now) }
+	} else if !c.DryRun {
+		c.rations = newRations(c.before)
 	}
 	stop := tend.WatchRoom(ctx, c.before, c.to.all.Stats, crowding, func(full error) {
-		cancel(errFull{fmt.Errorf("%w. Give it more memory, then start the same command again", full)})
+		cancel(errFull{fmt.Errorf("%w. %s", full, adviceFull)})
 	})
 	return ctx, func() {
 		stop()

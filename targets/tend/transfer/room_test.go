@@ -90,3 +90,40 @@ func TestEvictionEndsCopy(t *testing.T) {
 		t.Errorf("copy returned %+v, %v; want errFull", s, err)
 	}
 }
+
+// TestValuesGrow copies sets that take twenty times as much memory on the target.
+func TestValuesGrow(t *testing.T) {
+	t.Parallel()
+	source := start(t, "--set-max-intset-entries", "10000")
+	target := start(t, "--maxmemory", "5mb", "--maxmemory-policy", "allkeys-lru")
+	target.setKeys("theirs:", 500, strings.Repeat("x", 1000))
+	words := []string{"SADD", "set:0"}
+	for i := range 3000 {
+		words = append(words, strconv.Itoa(i))
+	}
+	source.Value(words...)
+	for i := 1; i < 50; i++ {
+		source.Value("COPY", "set:0", "set:"+strconv.Itoa(i))
+	}
+	o := logged(t)
+	refused(t, Running(source.nodes()), target.nodes(), o, "the writing stopped before")
+	if evicted := target.infoField("evicted_keys"); evicted != "0" {
+		t.Errorf("the target has evicted %s keys", evicted)
+	}
+	target.Text("CONFIG", "SET", "maxmemory", "16mb")
+	mustCopy(t, Running(source.nodes()), target.nodes(), o)
+	target.wantKeys(550)
+}
+
+func TestFinalEvictions(t *testing.T) {
+	t.Parallel()
+	target := start(t, "--maxmemory-policy", "allkeys-lru")
+	c := &copying{to: &route{all: target.nodes()}, before: make([]targets.NodeStats, 1), rations: map[int]*ration{}}
+	target.setKeys("theirs:", 3, "v")
+	target.Text("CONFIG", "SET", "maxmemory", "1")
+	until(t, "all keys are evicted", func() bool { return target.Text("DBSIZE") == "0" })
+	const want = "evicted 3 keys during the copy, which may have been the target's own"
+	if err := c.withEvictions(t.Context(), errors.New("evicted 1 key")); !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}

@@ -193,7 +193,7 @@ func (q *inquiry) readTarget(ctx context.Context) (*targetFacts, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &targetFacts{verified: c.verified, mustVerify: c.Verify || !unsure.isEmpty()}
+	t := &targetFacts{verified: c.verified, mustVerify: c.Verify || !unsure.isEmpty(), shared: c.rations != nil}
 	t.assumeReplicated = slices.Contains(c.Assume, AssumeReplicated)
 	for _, p := range c.target.primaries {
 		written, marked := q.written[p.Node]

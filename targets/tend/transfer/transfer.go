@@ -21,6 +21,7 @@
 //	follow.go     copies further changes       watcher.go   reads the changes of one source node
 //	changes.go    names of changed keys        switch.go    finds a moment for clients to switch
 //	clocks.go     adjusts for clock skew       lacks.go     what clients need besides the keys
+//	ration.go     writes no more than fits
 //	probe.go      the latency of both sides    snapshot.go  saves replaced values, to restore them
 package transfer
 
@@ -189,11 +190,12 @@ type copying struct {
 
 	source, target watched
 	census         census
-	stale          SlotSet        // slots that must be read, for the first time or again
-	following      bool           // everything was copied once, and the changes of the source are followed
-	lost, back     tally          // see facts
-	hurrying       sync.WaitGroup // the requests of hurryReplicas
-	relative       *atomic.Bool   // some expiry times of the source were computed from PTTL
+	rations        map[int]*ration // by node of the target; nil unless it holds keys of others
+	stale          SlotSet         // slots that must be read, for the first time or again
+	following      bool            // everything was copied once, and the changes of the source are followed
+	lost, back     tally           // see facts
+	hurrying       sync.WaitGroup  // the requests of hurryReplicas
+	relative       *atomic.Bool    // some expiry times of the source were computed from PTTL
 
 	// changed holds the names of changed keys while the copy follows its
 	// source. It is nil during a full read, after which c.tidy deletes the
@@ -326,6 +328,9 @@ func (c *copying) run(ctx context.Context, from Source) (err error) {
 		err = full
 	} else if err != nil && ctx.Err() == nil && isTemporary(err) {
 		err = c.explainNetworkError(ctx, from, err)
+	}
+	if _, isFull := errors.AsType[errFull](err); isFull {
+		err = c.withEvictions(ctx, err)
 	}
 	c.recordEnd()
 	c.finishProbes(ctx)

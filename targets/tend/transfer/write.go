@@ -46,6 +46,9 @@ func (c *copying) write(ctx context.Context, node int) error {
 	defer w.redirecting.close()
 	return c.serve(ctx, node, func(l *link, b *batch) error {
 		w.l = l
+		if r := c.rations[node]; r != nil {
+			return w.rationed(ctx, node, r, b)
+		}
 		return w.batch(b)
 	})
 }
