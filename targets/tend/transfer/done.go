@@ -45,6 +45,9 @@ type targetFacts struct {
 	// restart of the target would not be noticed.
 	mustVerify bool
 	verified   *Verified // nil if values were written since the last comparison
+	// lapsed is set if copied keys may have expired, and the source was not asked
+	// whether it still has them.
+	lapsed bool
 	// absent is the number of replicas that should be connected, and are not.
 	absent           int
 	assumeReplicated bool
@@ -105,6 +108,7 @@ const (
 	awaitStream                 // the rest of a replication stream is on its way
 	askByName                   // ask the target for each key
 	compareValues               // compare all values
+	askSource                   // copy the expired keys again that the source still has
 	pauseAgain                  // this pause is of no use
 )
 
@@ -258,6 +262,8 @@ func (all *findings) judgeKeys(t *targetFacts) {
 		all.add(finding{remedy: compareValues}, "the values were not compared")
 	case t.verified != nil && t.verified.Different > 0:
 		all.add(finding{}, "%s differ", human.Counted(t.verified.Different, "key"))
+	case t.lapsed:
+		all.add(finding{remedy: askSource}, "keys have expired on the target that the source may still have")
 	}
 }
 

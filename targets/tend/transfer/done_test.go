@@ -64,6 +64,7 @@ func TestJudgeDone(t *testing.T) {
 		{"a key is missing", func(f *facts) { f.target.present = known.Is(false) }, "lacks keys", askByName},
 		{"not compared", func(f *facts) { f.target.mustVerify = true }, "not compared", compareValues},
 		{"values differ", func(f *facts) { f.target.verified = &Verified{Different: 3} }, "3 keys differ", noRemedy},
+		{"keys have expired", func(f *facts) { f.target.lapsed = true }, "source may still have", askSource},
 		{"values are the same", func(f *facts) { f.target.mustVerify, f.target.verified = true, &Verified{Same: 3} }, "", 0},
 	} {
 		f := soundFacts()

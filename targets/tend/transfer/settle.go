@@ -50,6 +50,7 @@ type inquiry struct {
 	c       *copying
 	written map[string]int64 // replication offset of each node of the target after the last write
 	audited bool             // the target has been asked for every key
+	renewed bool             // the source has been asked for the keys that have expired on the target
 	mends   int
 
 	waitsFor finding // the last finding that it has waited for
@@ -106,6 +107,7 @@ func (q *inquiry) act(ctx context.Context, from Source, found findings) (err err
 			return found.failure(copyAgain)
 		}
 		q.audited = false
+		q.renewed = false
 		clear(q.written)
 		if err = q.c.mend(ctx, from); err == nil {
 			q.mends++
@@ -116,6 +118,11 @@ func (q *inquiry) act(ctx context.Context, from Source, found findings) (err err
 	case compareValues:
 		q.audited = false
 		err = q.c.verifyAll(ctx, from)
+	case askSource:
+		clear(q.written)
+		err = q.c.copyRenewed(ctx)
+		q.renewed = err == nil
+		q.audited = false
 	default:
 		if !q.wait(ctx, next) {
 			return found.failure(next.remedy)
@@ -194,6 +201,7 @@ func (q *inquiry) readTarget(ctx context.Context) (*targetFacts, error) {
 		return nil, err
 	}
 	t := &targetFacts{verified: c.verified, mustVerify: c.Verify || !unsure.isEmpty(), shared: c.rations != nil}
+	t.lapsed = !q.renewed && c.mayHaveLapsed()
 	t.assumeReplicated = slices.Contains(c.Assume, AssumeReplicated)
 	for _, p := range c.target.primaries {
 		written, marked := q.written[p.Node]

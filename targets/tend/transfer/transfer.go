@@ -21,7 +21,7 @@
 //	follow.go     copies further changes       watcher.go   reads the changes of one source node
 //	changes.go    names of changed keys        switch.go    finds a moment for clients to switch
 //	clocks.go     adjusts for clock skew       lacks.go     what clients need besides the keys
-//	ration.go     writes no more than fits
+//	ration.go     writes no more than fits     renewed.go   copies keys that expired too early
 //	probe.go      the latency of both sides    snapshot.go  saves replaced values, to restore them
 package transfer
 
