@@ -60,6 +60,7 @@ type targetNode struct {
 	evicted   known.Value[int64] // since the copy began
 	written   int64              // its replication offset after the copy's last write
 	replicas  known.Value[[]standby]
+	short     []shortfall // of the replicas that answer; not read while the source is paused
 }
 
 // sourceFacts holds the facts about a source whose clients are to switch.
@@ -114,6 +115,7 @@ const (
 
 // How long a finding may last without progress.
 const (
+	shortLimit   = time.Second // a replica may have been read just after a FLUSHALL of another client
 	roleLimit    = 10 * time.Second
 	absentLimit  = 15 * time.Second
 	replicaLimit = time.Minute
@@ -243,6 +245,15 @@ func (all *findings) judgeReplicas(t *targetFacts) {
 					"%s of the target's node %s lacks the last %s: if it took over now, keys would be lost. %s",
 					name, n.addr, human.Bytes(lacks), advice)
 			}
+		}
+		for _, s := range n.short {
+			cure := "Make it load its primary's data anew"
+			if s.evicted > 0 {
+				cure = fmt.Sprintf("It has evicted %s: give it more memory, and make it load its primary's data anew", human.Count(s.evicted))
+			}
+			all.add(finding{remedy: awaitReplicas, patience: shortLimit},
+				"replica %s of the target's node %s lacks %s: if it took over now, keys would be lost. %s. %s",
+				s.addr, n.addr, human.Counted(s.keys, "key"), cure, advice)
 		}
 	}
 	if t.absent > 0 {

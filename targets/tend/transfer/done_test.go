@@ -56,6 +56,7 @@ func TestJudgeDone(t *testing.T) {
 		{"replica behind", replica(standby{addr: "t:2", online: true, offset: 99}), "t:2 of the target's node t:1 lacks", awaitReplicas},
 		{"replica ahead", replica(standby{addr: "t:2", online: true, offset: 137}), "", 0},
 		{"replica loading", replica(standby{addr: "t:2", offset: 100}), "has not loaded", awaitReplicas},
+		{"replica short", func(f *facts) { f.target.nodes[0].short = []shortfall{{"t:2", 7, 9}} }, "lacks 7 keys", awaitReplicas},
 		{"replica gone", func(f *facts) { f.target.absent = 1 }, "connection to 1 replica", awaitReplicas},
 		{"replicas hidden", func(f *facts) { f.target.nodes[0].replicas = known.Not[[]standby](hidden) }, "--assume replicated", noRemedy},
 		{"replicas assumed", func(f *facts) { f.target.absent, f.target.assumeReplicated = 1, true }, "", 0},

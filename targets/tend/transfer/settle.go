@@ -51,6 +51,7 @@ type inquiry struct {
 	written map[string]int64 // replication offset of each node of the target after the last write
 	audited bool             // the target has been asked for every key
 	renewed bool             // the source has been asked for the keys that have expired on the target
+	silent  map[string]bool  // replicas that do not say what they hold; only their offsets count
 	mends   int
 
 	waitsFor finding // the last finding that it has waited for
@@ -65,7 +66,7 @@ type inquiry struct {
 //	    ▲             ├──────► no remedy: Incomplete
 //	    └─────────────┘ wait, copy again, ask for each key, or compare values
 func (c *copying) establish(ctx context.Context, from Source, e ending) error {
-	q := &inquiry{ending: e, c: c, written: map[string]int64{}}
+	q := &inquiry{ending: e, c: c, written: map[string]int64{}, silent: map[string]bool{}}
 	q.audited = e.hurried && c.census.shared && c.census.auditTook > quickAudit
 	for answered := time.Now(); ; {
 		f, err := q.readFacts(ctx)
@@ -211,6 +212,9 @@ func (q *inquiry) readTarget(ctx context.Context) (*targetFacts, error) {
 		}
 		n := targetNode{addr: p.Node, isPrimary: p.isPrimary, evicted: c.target.evictions(&p), written: written, replicas: p.replicas}
 		t.nodes = append(t.nodes, n)
+	}
+	if !q.paused && !t.assumeReplicated && !c.to.dragonfly {
+		q.findShortfalls(ctx, t)
 	}
 	if t.absent, err = c.absentReplicas(ctx); err != nil {
 		return nil, err

@@ -22,6 +22,7 @@
 //	changes.go    names of changed keys        switch.go    finds a moment for clients to switch
 //	clocks.go     adjusts for clock skew       lacks.go     what clients need besides the keys
 //	ration.go     writes no more than fits     renewed.go   copies keys that expired too early
+//	replicas.go   counts the replicas' keys
 //	probe.go      the latency of both sides    snapshot.go  saves replaced values, to restore them
 package transfer
 
@@ -190,12 +191,13 @@ type copying struct {
 
 	source, target watched
 	census         census
-	rations        map[int]*ration // by node of the target; nil unless it holds keys of others
-	stale          SlotSet         // slots that must be read, for the first time or again
-	following      bool            // everything was copied once, and the changes of the source are followed
-	lost, back     tally           // see facts
-	hurrying       sync.WaitGroup  // the requests of hurryReplicas
-	relative       *atomic.Bool    // some expiry times of the source were computed from PTTL
+	replicasBefore map[string]holding // the target's replicas when the copy began, by address
+	rations        map[int]*ration    // by node of the target; nil unless it holds keys of others
+	stale          SlotSet            // slots that must be read, for the first time or again
+	following      bool               // everything was copied once, and the changes of the source are followed
+	lost, back     tally              // see facts
+	hurrying       sync.WaitGroup     // the requests of hurryReplicas
+	relative       *atomic.Bool       // some expiry times of the source were computed from PTTL
 
 	// changed holds the names of changed keys while the copy follows its
 	// source. It is nil during a full read, after which c.tidy deletes the
@@ -289,6 +291,9 @@ func (c *copying) open(ctx context.Context, from Source) (err error) {
 	}
 	if _, err := c.observeTarget(ctx); err != nil {
 		return err
+	}
+	if !c.DryRun && !slices.Contains(c.Assume, AssumeReplicated) {
+		c.replicasBefore = c.to.readReplicas(ctx, c.target.connected())
 	}
 	c.census.restart(c.countKeys(ctx))
 	return nil
