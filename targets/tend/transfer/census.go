@@ -23,11 +23,12 @@ const (
 )
 
 // census predicts the number of keys on the target. If the target's own count
-// agrees, nobody has removed or added keys. Otherwise only an audit, which asks
-// for each key by name, tells whether the missing ones are the copy's.
+// agrees, and no other client has written, nobody has removed keys. Otherwise only
+// an audit, which asks for each key by name, tells whether the copy's are there.
 type census struct {
-	base  known.Value[int64] // the target's count at some moment
-	added atomic.Int64       // keys that the target has acknowledged as created since, less those deleted
+	base   known.Value[int64] // the target's count at some moment
+	added  atomic.Int64       // keys that the target has acknowledged as created since, less those deleted
+	writes known.Value[int64] // the result of countWrites at that moment
 
 	sample    [][]byte // some keys that the last audit found
 	shared    bool     // the last audit found every key, so others change the target
@@ -70,11 +71,40 @@ func (c *copying) countKeys(ctx context.Context) known.Value[int64] {
 	return known.Is(total)
 }
 
+// harmlessCommands cannot remove a key, whoever sends them.
+var harmlessCommands = strings.Fields("auth hello info ping time role wait replconf psync client config cluster command acl function " +
+	"asking select dbsize scan keys exists type memory dump pttl ttl pexpiretime get mget restore")
+
+// countWrites returns how many commands the target's primaries have run that may
+// have removed keys, apart from the deletions of the copy.
+func (c *copying) countWrites(ctx context.Context) known.Value[int64] {
+	total := -c.to.deletions.Load()
+	for _, p := range c.target.primaries {
+		stats, err := c.to.all.Fields(ctx, p.index, "INFO", "commandstats")
+		if err != nil || stats["cmdstat_info"] == "" {
+			return known.Not[int64](fmt.Errorf("node %s does not count its commands", p.Node))
+		}
+		for field, value := range stats {
+			name, isCommand := strings.CutPrefix(field, "cmdstat_")
+			if name, _, _ = strings.Cut(name, "|"); !isCommand || slices.Contains(harmlessCommands, name) {
+				continue
+			}
+			var calls int64
+			if _, err := fmt.Sscanf(value, "calls=%d", &calls); err != nil {
+				return known.Not[int64](fmt.Errorf("node %s: %s: %w", p.Node, field, err))
+			}
+			total += calls
+		}
+	}
+	return known.Is(total)
+}
+
 // audit asks the target for every key that it should have. The slots of missing
 // keys become stale. The target must have been observed just before.
 func (c *copying) audit(ctx context.Context) error {
 	begun := time.Now()
 	count := c.countKeys(ctx)
+	writes := c.countWrites(ctx)
 	written, _ := c.owned.counts()
 	every := written/sampleKeys + 1
 	var sample [][]byte
@@ -101,9 +131,10 @@ func (c *copying) audit(ctx context.Context) error {
 	if missing.keys > 0 {
 		c.tell(fmt.Sprintf("the target has lost %s, such as %.200q: copying again", human.Counted(missing.keys, "key"), missing.example))
 	}
+	c.census.shared = missing.keys == 0 && (c.census.shared || !c.census.agrees(count))
 	c.census.restart(count)
+	c.census.writes = writes
 	c.census.sample = sample
-	c.census.shared = missing.keys == 0
 	c.census.auditedAt = time.Now()
 	c.census.auditTook = time.Since(begun)
 	return nil

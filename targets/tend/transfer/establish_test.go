@@ -124,6 +124,8 @@ func TestTargetDropsKeys(t *testing.T) {
 	}{
 		{[][]string{{"FLUSHALL"}}, 100},
 		{[][]string{{"DEL", "key:7"}, {"MSET", "x", "v", "y", "v"}}, 1},
+		{[][]string{{"DEL", "key:7"}, {"SET", "x", "v"}}, 1},
+		{[][]string{{"RENAME", "key:7", "x"}}, 1},
 		{[][]string{{"DEL", "theirs:7"}}, 0},
 	} {
 		target.Text("FLUSHALL")

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -124,7 +125,8 @@ type route struct {
 	hasCopies atomic.Bool // nodes may list keys that others serve, and it is certain which: see isCopy
 	cut       cutLives    // of a Dragonfly that is the target
 
-	relative atomic.Bool // a server refuses PEXPIRETIME, but accepts PTTL
+	relative  atomic.Bool  // a server refuses PEXPIRETIME, but accepts PTTL
+	deletions atomic.Int64 // the number of DEL commands that askEach has run
 
 	mu   sync.Mutex
 	idle map[string][]*link // unused connections, by address
@@ -247,6 +249,9 @@ func (r *route) askEach(ctx context.Context, word []byte, keys [][]byte) ([]int6
 		if err := r.askNode(ctx, r.nodes()[node].Addr(), word, keys, which, numbers); err != nil {
 			return nil, err
 		}
+	}
+	if bytes.Equal(word, wordDelete) {
+		r.deletions.Add(int64(len(keys)))
 	}
 	return numbers, nil
 }

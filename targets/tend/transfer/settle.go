@@ -192,7 +192,7 @@ func (q *inquiry) readFacts(ctx context.Context) (f *facts, err error) {
 	return f, nil
 }
 
-var errCounts = errors.New("its number of keys is not what the copy expects")
+var errCounts = errors.New("its numbers of keys and writes are not what the copy expects")
 
 // readTarget asks the target for its nodes, replicas and keys.
 func (q *inquiry) readTarget(ctx context.Context) (*targetFacts, error) {
@@ -220,7 +220,9 @@ func (q *inquiry) readTarget(ctx context.Context) (*targetFacts, error) {
 		return nil, err
 	}
 	switch {
-	case c.census.agrees(c.countKeys(ctx)):
+	// A client may have deleted as many keys as it has created. While the source is
+	// paused, there is no time to find that out.
+	case c.census.agrees(c.countKeys(ctx)) && (q.paused || known.Same(c.census.writes, c.countWrites(ctx))):
 		t.present = known.Is(true)
 	case q.audited: // others change the target
 		present, err := c.spotCheck(ctx)

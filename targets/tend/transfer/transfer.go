@@ -295,6 +295,7 @@ func (c *copying) open(ctx context.Context, from Source) (err error) {
 	if !c.DryRun && !slices.Contains(c.Assume, AssumeReplicated) {
 		c.replicasBefore = c.to.readReplicas(ctx, c.target.connected())
 	}
+	c.census.writes = c.countWrites(ctx)
 	c.census.restart(c.countKeys(ctx))
 	return nil
 }
