@@ -156,7 +156,7 @@ func (o *copyOptions) checkSourceAndTarget() (fromFile bool, err error) {
 		return false, misusef("source %s: want redis://host:port, an RDB file or an append-only file; there is no such file", endpoint.Redacted(o.source))
 	}
 	if err := redis.CheckURL(o.source); err != nil {
-		return false, misusef("source: %w", err)
+		return false, misusef("source %s", strings.TrimPrefix(err.Error(), "target "))
 	}
 	return false, nil
 }

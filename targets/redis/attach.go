@@ -277,7 +277,7 @@ func parseURL(text string) (address, error) {
 func checkPlain(u endpoint.URL) error {
 	switch path := strings.Trim(u.Path, "/"); {
 	case path != "" && path != "0":
-		return fmt.Errorf("target URL: path %q: only database 0 can be measured", u.Path)
+		return fmt.Errorf("target URL: path %q: only database 0 is supported", u.Path)
 	case len(u.Query) > 0 || u.Fragment != "":
 		return fmt.Errorf("target URL: takes no parameters after the address")
 	}
@@ -307,7 +307,7 @@ func (a *address) readSentinel(u endpoint.URL) error {
 	case a.master == "":
 		return fmt.Errorf("target URL: the primary's name is missing: want redis+sentinel://host:port/NAME")
 	case len(rest) > 1 || len(rest) == 1 && rest[0] != "" && rest[0] != "0":
-		return fmt.Errorf("target URL: path %q: only database 0 can be measured", u.Path)
+		return fmt.Errorf("target URL: path %q: only database 0 is supported", u.Path)
 	}
 	return nil
 }

@@ -271,7 +271,9 @@ func (all *findings) judgeKeys(t *targetFacts) {
 		all.add(finding{remedy: askByName}, "the target lacks keys that were copied")
 	case t.verified == nil && t.mustVerify:
 		all.add(finding{remedy: compareValues}, "the values were not compared")
-	case t.verified != nil && t.verified.Different > 0:
+	case t.verified != nil && t.verified.Different == 1:
+		all.add(finding{}, "1 key differs")
+	case t.verified != nil && t.verified.Different > 1:
 		all.add(finding{}, "%s differ", human.Counted(t.verified.Different, "key"))
 	case t.lapsed:
 		all.add(finding{remedy: askSource}, "keys have expired on the target that the source may still have")

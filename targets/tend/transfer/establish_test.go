@@ -97,7 +97,7 @@ func TestExpiryForbidden(t *testing.T) {
 		t.Errorf("with PTTL: the session lives for %s s, verified %+v", got, s.Verified)
 	}
 	target.Value("EXPIRE", "forever", "3600")
-	incomplete(t, Running(source.nodes()), target.nodes(), o, "1 key differ")
+	incomplete(t, Running(source.nodes()), target.nodes(), o, "1 key differs")
 	target.Text("ACL", "SETUSER", "default", "-pttl")
 	refused(t, Running(source.nodes()), target.nodes(), o, "the target does not say when")
 	source.Text("ACL", "SETUSER", "default", "-pttl")

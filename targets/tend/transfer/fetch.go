@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"slotbench/internal/redis/rdb"
@@ -286,7 +287,7 @@ func (f *fetcher) readValues(names [][]byte) error {
 		}
 		away := redirects(reply)
 		if reply.IsError() && !away {
-			return f.l.withAddr(fmt.Errorf("DUMP: %w", serverError(reply.Text)))
+			return f.l.withAddr(errDump(name, reply.Text))
 		}
 		gone := reply.Kind == resp.Null
 		payload := reply.Text
@@ -329,7 +330,7 @@ func (f *fetcher) readMoved(name []byte) error {
 		return err
 	}
 	if reply.IsError() {
-		return serverError(reply.Text)
+		return errDump(name, reply.Text)
 	}
 	if reply.Kind == resp.Null {
 		return f.sink.deleteKey(name)
@@ -358,6 +359,15 @@ func (f *fetcher) put(name, payload []byte, expireMillis int64) error {
 }
 
 var wordDump = []byte("DUMP")
+
+// errDump returns the error for a key whose DUMP the source refuses.
+func errDump(name, reply []byte) error {
+	err := fmt.Errorf("key %.200q of the source: DUMP: %w", name, serverError(reply))
+	if strings.HasPrefix(string(reply), "ERR") && strings.Contains(string(reply), "type") {
+		return fmt.Errorf("%w. Copy the other keys with --type or --match, and those of this type in another way", err)
+	}
+	return err
+}
 
 // expiry reads the expiry time of one key. It returns a Unix time in milliseconds,
 // 0 if the key never expires, or goneMillis if the key does not exist.

@@ -35,6 +35,9 @@ type Lack struct {
 	Text string `json:"text"`
 }
 
+// uncompared is in the text of a Lack that the target may well have.
+const uncompared = "that could not be compared"
+
 // inventory holds what a server or cluster offers its clients, apart from the
 // keys of database 0.
 type inventory struct {
@@ -172,7 +175,10 @@ func askFunctions(ctx context.Context, n *nodes.Nodes, i int, into map[string]st
 func askUsers(ctx context.Context, n *nodes.Nodes, i int, into map[string]bool) error {
 	reply, err := n.Do(ctx, i, "ACL", "LIST")
 	if err != nil {
-		return unlessUnknown(err)
+		if err = unlessUnknown(err); err == nil {
+			into["default"] = true // a server without ACL has only this user
+		}
+		return err
 	}
 	lines, _ := reply.([]any)
 	for _, line := range lines {
@@ -215,7 +221,7 @@ func (from *inventory) compare(to *inventory) (lacks []Lack) {
 			human.Counted(from.scripts, "cached script"), human.Count(to.scripts))
 	}
 	if from.usesEvalSHA && from.scripts != 0 && min(from.scripts, to.scripts) < 0 {
-		add(Scripts, "scripts for EVALSHA that could not be compared (INFO has no number_of_cached_scripts)")
+		add(Scripts, "scripts for EVALSHA "+uncompared+" (INFO has no number_of_cached_scripts)")
 	}
 	if events := without(from.events, to.events); events != "" && to.unknown[Settings] == nil {
 		add(Settings, "keyspace notifications: notify-keyspace-events is %q, and %q on the target", from.events, to.events)
@@ -228,7 +234,7 @@ func (from *inventory) compare(to *inventory) (lacks []Lack) {
 	}
 	for _, what := range Needs() {
 		if err := cmp.Or(from.unknown[what], to.unknown[what]); err != nil {
-			add(what, "%s that could not be compared (%v)", what, err)
+			add(what, "%s "+uncompared+" (%v)", what, err)
 		}
 	}
 	return lacks
@@ -286,13 +292,31 @@ func (c *copying) refuseSwitch(ctx context.Context, source running) error {
 		return err
 	}
 	c.lacks = lacks
-	var texts, kinds []string
+	return errLacks(lacks)
+}
+
+// errLacks returns the error that refuses a switch.
+func errLacks(lacks []Lack) error {
+	var absent, unsure, kinds []string
 	for _, l := range lacks {
-		texts = append(texts, l.Text)
+		if strings.Contains(l.Text, uncompared) {
+			unsure = append(unsure, l.Text)
+		} else {
+			absent = append(absent, l.Text)
+		}
 		if !slices.Contains(kinds, l.What) {
 			kinds = append(kinds, l.What)
 		}
 	}
-	return errors.New("clients that switch may need things that the target lacks: " + strings.Join(texts, "; ") +
-		". Create them there. If clients do not need them, pass --without " + strings.Join(kinds, ","))
+	const need = "clients that switch may need "
+	const lacked = need + "things that the target lacks: %s. Create them there. "
+	const check = "Allow the commands, or compare them yourself. If clients have what they need, pass --without %s"
+	names := strings.Join(kinds, ",")
+	switch {
+	case unsure == nil:
+		return fmt.Errorf(lacked+"If clients do not need them, pass --without %s", strings.Join(absent, "; "), names)
+	case absent == nil:
+		return fmt.Errorf(need+"%s. "+check, strings.Join(unsure, "; "), names)
+	}
+	return fmt.Errorf(lacked+"They may also need %s. "+check, strings.Join(absent, "; "), strings.Join(unsure, "; "), names)
 }

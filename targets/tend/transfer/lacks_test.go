@@ -78,3 +78,10 @@ func TestServerWithoutACL(t *testing.T) {
 		}
 	}
 }
+
+func TestUncomparedAdvice(t *testing.T) {
+	from := inventory{unknown: map[string]error{Settings: errors.New("NOPERM")}}
+	if text := errLacks(from.compare(new(inventory))).Error(); strings.Contains(text, "Create") || !strings.Contains(text, "--without settings") {
+		t.Errorf("got %q, want only advice for settings that are unknown", text)
+	}
+}

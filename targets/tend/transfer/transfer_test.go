@@ -311,3 +311,10 @@ func TestFilters(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusedDump(t *testing.T) {
+	text := errDump([]byte("events"), []byte("ERR Invalid or Not supported object type")).Error()
+	if !strings.Contains(text, `"events"`) || !strings.Contains(text, "--type") {
+		t.Errorf("got %q, want the key and a remedy", text)
+	}
+}
