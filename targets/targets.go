@@ -230,6 +230,10 @@ type Migration struct {
 	// error, the migration ends. Migrate then finishes or undoes the
 	// unfinished move without calling Pace.
 	Pace func(ctx context.Context, bytes int64) error
+	// MayEvict lets a destination evict keys to make room. Otherwise the
+	// migration stops before that, and an eviction is an error, unless the
+	// node was evicting keys already.
+	MayEvict bool
 	// Sizes, if not nil, returns the size of a slot in bytes. Migrate then
 	// need not ask the servers for it.
 	Sizes func(slot.Slot) int64

@@ -198,7 +198,7 @@ func (w *planExecutor) run(ctx context.Context) error {
 		defer cancel()
 	}
 	begun := time.Now()
-	if err = w.steps(ctx); err != nil && ctx.Err() != nil && !errors.Is(err, tend.ErrSlotsOpen) {
+	if err = w.steps(ctx); err != nil && ctx.Err() != nil && !errors.Is(err, tend.ErrSlotsOpen) && !errors.Is(err, nodes.ErrEvicted) {
 		err = context.Cause(ctx) // the balancer has closed the open slot
 	}
 	report.Applied.Seconds = time.Since(begun).Seconds()

@@ -67,7 +67,7 @@ func patienceFor(err error) time.Duration {
 		return replacementLimit
 	}
 	_, differ := errors.AsType[twinsDiffer](err)
-	if differ || errors.Is(err, targets.ErrUnreachable) || isRefusal(err, "NOPERM") || isRefusal(err, "OOM") {
+	if differ || errors.Is(err, errNoRoom) || errors.Is(err, targets.ErrUnreachable) || isRefusal(err, "NOPERM") || isRefusal(err, "OOM") {
 		return 0
 	}
 	return troubleLimit
@@ -215,6 +215,9 @@ func (m *mover) finishMove(ctx context.Context, p *movingSlot, move targets.Move
 			return err
 		}
 	}
+	if err := m.expect(ctx, []targets.Move{move}); err != nil {
+		return err
+	}
 	if _, err := m.drain(ctx, again); err != nil {
 		return err
 	}
@@ -284,7 +287,8 @@ func (m *mover) findOwner(ctx context.Context, u unfinished, source, destination
 
 // CloseSlot ends an unfinished move of a slot between two servers, given by their
 // ids. If replicas have replaced them, it ends the move between these.
-// Afterwards one node has the slot and all of its keys.
+// Afterwards one node has the slot and all of its keys, even if the error is only
+// ErrEvicted.
 func (n *Nodes) CloseSlot(ctx context.Context, s slot.Slot, from, to string) error {
 	if from == to {
 		return fmt.Errorf("close slot %d: %s is both source and destination", s, n.Name(from))
@@ -295,9 +299,10 @@ func (n *Nodes) CloseSlot(ctx context.Context, s slot.Slot, from, to string) err
 	n.mu.Unlock()
 	p := &movingSlot{Move: targets.Move{Slot: s, From: indexByID(m.nodes, from), To: indexByID(m.nodes, to)}}
 	if err := m.close(ctx, unfinished{p, from, to}, time.Now()); err != nil {
-		return fmt.Errorf("between %s and %s, %w", n.Name(from), n.Name(to), m.leftOpen(p.Move, err))
+		err = fmt.Errorf("between %s and %s, %w", n.Name(from), n.Name(to), m.leftOpen(p.Move, err))
+		return errors.Join(err, m.intakes.evictions(ctx))
 	}
-	return nil
+	return m.intakes.evictions(ctx)
 }
 
 // closeAll ends the moves of all slots, because one of them has failed. It

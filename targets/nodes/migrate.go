@@ -37,8 +37,9 @@ import (
 // migrateKeyByKey returns an error and changes nothing. After a failure, or
 // when ctx ends, it ends the unfinished move of the current slot. The slot
 // stays at the source if the destination has none of its keys. Otherwise the
-// move is completed (close.go).
-func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how targets.Migration) ([]targets.Moved, error) {
+// move is completed (close.go), unless the destination would evict keys for it
+// (intake.go): then the slot stays open.
+func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how targets.Migration) (moved []targets.Moved, err error) {
 	m, err := n.newMover(ctx, moves, how)
 	if err == nil {
 		err = m.prepare(ctx, moves)
@@ -46,7 +47,8 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 	if err != nil {
 		return nil, err
 	}
-	moved := make([]targets.Moved, 0, len(moves))
+	defer func() { err = errors.Join(err, m.intakes.evictions(ctx)) }()
+	moved = make([]targets.Moved, 0, len(moves))
 	for len(moves) > 0 {
 		if err := ctx.Err(); err != nil {
 			return moved, fmt.Errorf("migration ended before slot %d: %w", moves[0].Slot, err)
@@ -60,7 +62,7 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 				m.how.End(one)
 			}
 		}
-		if err != nil {
+		if err != nil || len(moves) > 0 && m.intakes[next[0].To].evictions() != nil {
 			return moved, err
 		}
 	}
@@ -90,6 +92,7 @@ type mover struct {
 	auth  []any               // MIGRATE's AUTH or AUTH2 with its arguments; nil without a password
 	bytes map[slot.Slot]int64 // size of each slot, as Bytes returns it
 
+	intakes intakes
 	batches map[int]*batching // by source; nil if the number of keys in a MIGRATE is not adapted
 	largest int               // number of keys in the largest MIGRATE of the current slots
 
@@ -132,7 +135,7 @@ func (n *Nodes) newMover(ctx context.Context, moves []targets.Move, how targets.
 // plainMover returns a mover without checking anything.
 func (n *Nodes) plainMover(nodes []node, how targets.Migration) *mover {
 	return &mover{
-		all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(),
+		all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(), intakes: intakes{},
 		owned: map[int]int{}, ports: map[[2]int]int{}, runIDs: map[string]known.Value[string]{},
 	}
 }
@@ -309,7 +312,7 @@ func (n *Nodes) Migrate(ctx context.Context, moves []targets.Move, how targets.M
 		return nil, err
 	}
 	if strategy == targets.Atomic {
-		return n.MigrateRanges(ctx, moves, how, atomic)
+		return n.migrateInParts(ctx, moves, how, atomic)
 	}
 	own, err := n.OwnSlots(ctx)
 	if err != nil {

@@ -28,7 +28,7 @@ func (m *mover) open(ctx context.Context, moving []*movingSlot) (failed int, err
 
 // drain moves the keys of open slots, one database after the other. Clients
 // cannot add keys to an open slot at its source, so a database that is empty now
-// stays empty.
+// stays empty. The caller has called expect.
 func (m *mover) drain(ctx context.Context, moving []*movingSlot) (failed int, err error) {
 	from, to := m.nodes[moving[0].From], m.nodes[moving[0].To]
 	databases, err := from.databases(ctx)
@@ -111,6 +111,7 @@ func (n node) setSlot(ctx context.Context, s slot.Slot, how ...any) error {
 // moves a batch of keys from every slot, and also lists each slot's next keys.
 func (m *mover) moveKeys(ctx context.Context, moving []*movingSlot, db int) (failed int, err error) {
 	from := m.nodes[moving[0].From].in(db)
+	to := m.intakes[moving[0].To]
 	for {
 		var commands [][]any
 		sent := 0
@@ -118,7 +119,7 @@ func (m *mover) moveKeys(ctx context.Context, moving []*movingSlot, db int) (fai
 			if len(p.batch) == 0 {
 				continue
 			}
-			if p.batch, err = m.fitBatch(ctx, from, p.batch); err != nil {
+			if p.batch, err = m.fitBatch(ctx, from, to, p.batch); err != nil {
 				return i, err
 			}
 			command, err := m.migrateCommand(ctx, p, db)
@@ -145,6 +146,9 @@ func (m *mover) moveKeys(ctx context.Context, moving []*movingSlot, db int) (fai
 				return i, err
 			}
 			answers = answers[2:]
+		}
+		if err := to.arrived(ctx); err != nil {
+			return 0, err
 		}
 	}
 }

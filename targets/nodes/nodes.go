@@ -50,6 +50,8 @@ type Options struct {
 
 // Nodes is an ordered set of primaries. A node's index never changes.
 type Nodes struct {
+	growths sync.Map // a growth for each pair of source and destination, by their indexes
+
 	options   Options
 	takeovers atomic.Pointer[takeovers] // nil unless they are followed
 

@@ -179,6 +179,9 @@ func (m *mover) leaveSlot(ctx context.Context, s slot.Slot, leaving side, third,
 	if err := holder.setSlot(ctx, s, "IMPORTING", owner); err != nil {
 		return err
 	}
+	if err := m.expect(ctx, []targets.Move{away.Move}); err != nil {
+		return err
+	}
 	if _, err := m.drain(ctx, []*movingSlot{away}); err != nil {
 		return fmt.Errorf("%w to %s, and keys that had arrived at %s cannot follow: %w", errTaken, m.all.Name(third), holder.Addr(), err)
 	}

@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -65,6 +66,9 @@ func (m *mover) moveTogether(ctx context.Context, moves []targets.Move) (moved [
 	if failed, err := m.checkUnmoved(ctx, moves, ""); err != nil {
 		return nil, fmt.Errorf("migrate: slot %d: %w; nothing was touched", moves[failed].Slot, err)
 	}
+	if err := m.expect(ctx, moves); err != nil {
+		return nil, fmt.Errorf("migrate: slot %d stays where it is: %w", moves[0].Slot, err)
+	}
 	moving := make([]*movingSlot, len(moves))
 	for i, move := range moves {
 		moving[i] = &movingSlot{Move: move}
@@ -88,9 +92,12 @@ func (m *mover) moveTogether(ctx context.Context, moves []targets.Move) (moved [
 		done.Phases.Takeover = targets.Phase{Began: m.takeover, Took: time.Since(m.takeover)}
 	} else {
 		err = fmt.Errorf("migrate slot %d from %s to %s: %w", moves[failed].Slot, from.Addr(), to.Addr(), err)
-		if outcome, open := m.closeAll(context.WithoutCancel(ctx), moving, failed); open != nil {
+		switch outcome, open := m.closeAll(context.WithoutCancel(ctx), moving, failed); {
+		case errors.Is(err, errNoRoom) && errors.Is(open, errNoRoom): // both say the same
+			err = fmt.Errorf("migrate from %s to %s: %w", from.Addr(), to.Addr(), open)
+		case open != nil:
 			err = fmt.Errorf("%w; and %w", err, open)
-		} else {
+		default:
 			err = fmt.Errorf("%w; %s", err, outcome)
 		}
 	}
@@ -158,29 +165,44 @@ func (b *batching) learn(keys int, took time.Duration) {
 	b.keys = max(1, min(fitting, growth*keys, maxBudgetBatch))
 }
 
+// expect returns an error if the destination would evict keys to take what the
+// source has of the slots.
+func (m *mover) expect(ctx context.Context, moves []targets.Move) error {
+	in, err := m.intakes.of(ctx, m.all, moves[0], m.how)
+	if err != nil {
+		return err
+	}
+	return in.expect(ctx, Batch{Moves: moves}.slots())
+}
+
 // fitBatch returns as many keys from the start of a batch as one MIGRATE may
 // move. Before it returns, it waits as long as m.how.Pace requires.
-func (m *mover) fitBatch(ctx context.Context, from node, batch []string) ([]string, error) {
+func (m *mover) fitBatch(ctx context.Context, from node, to *intake, batch []string) (_ []string, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	bytes := int64(0)
-	if m.how.BatchBytes > 0 {
-		answers, err := from.memoryOf(ctx, batch)
-		if err != nil {
+	sizes := make([]int64, len(batch))
+	if m.how.BatchBytes > 0 || to.limited() {
+		if sizes, err = from.keySizes(ctx, batch); err != nil {
 			return nil, err
 		}
-		for i, answer := range answers {
-			size, _ := answer.Int64() // 0 if the key is gone or MEMORY USAGE is not allowed
-			if i > 0 && bytes+size > m.how.BatchBytes {
-				batch = batch[:i]
-				break
-			}
-			bytes += size
+	}
+	bytes := int64(0)
+	for i, size := range sizes {
+		if bytes += size; i > 0 && m.how.BatchBytes > 0 && bytes > m.how.BatchBytes {
+			sizes = sizes[:i]
+			break
 		}
 	}
-	if m.how.Pace == nil {
-		return batch, nil
+	if m.how.Pace != nil {
+		sizes = sizes[:to.fitting(sizes)]
+		if err := m.how.Pace(ctx, sum(sizes)); err != nil {
+			return nil, err
+		}
 	}
-	return batch, m.how.Pace(ctx, bytes)
+	if err := to.refresh(ctx); err != nil { // clients may have filled it during the wait
+		return nil, err
+	}
+	sizes = sizes[:to.fitting(sizes)]
+	return batch[:len(sizes)], to.admit(sum(sizes))
 }

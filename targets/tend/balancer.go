@@ -219,7 +219,7 @@ func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, er
 
 // ErrSlotsOpen means that slots are half moved, with keys on two nodes. The
 // next run completes or undoes these moves.
-var ErrSlotsOpen = errors.New("slots are left half moved; start the same command again when the servers answer, and it closes them first")
+var ErrSlotsOpen = errors.New("slots are left half moved; start the same command again when the servers answer and have room, and it closes them first")
 
 // leftOpen returns an error if slots of a step are still half moved after the
 // step has ended with the given error. A failover may have wiped out the marks of
@@ -285,7 +285,10 @@ func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
 	}
 	recall(b.nodes, left.Servers, left.Step.Time)
 	for _, s := range slots {
-		if err := b.nodes.CloseSlot(ctx, s, left.Step.From, left.Step.To); err != nil {
+		switch err := b.nodes.CloseSlot(ctx, s, left.Step.From, left.Step.To); {
+		case errors.Is(err, nodes.ErrEvicted) && !errors.Is(err, nodes.ErrLeftOpen):
+			return err
+		case err != nil:
 			return errors.Join(err, ErrSlotsOpen)
 		}
 	}

@@ -30,9 +30,19 @@ type Outcome struct {
 
 // PutBack restores the primaries, then the owners of slots, then the replicas.
 // After each step it reads the state of the cluster again, until nothing is
-// left or ctx ends.
+// left or ctx ends. It moves no slot to a node that would evict keys for it.
 func PutBack(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcome {
-	r := &restoration{cluster: cluster, servers: restorable(cluster), changes: c, closed: map[slot.Slot]int{}}
+	return putBack(ctx, cluster, c, false)
+}
+
+// PutBackOwn is like PutBack for a cluster that holds only the run's own keys,
+// which the nodes may evict.
+func PutBackOwn(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcome {
+	return putBack(ctx, cluster, c, true)
+}
+
+func putBack(ctx context.Context, cluster targets.Cluster, c *RunChanges, mayEvict bool) Outcome {
+	r := &restoration{cluster: cluster, servers: restorable(cluster), changes: c, closed: map[slot.Slot]int{}, mayEvict: mayEvict}
 	left := c.clone()
 	if len(c.Slots)+len(c.Promoted) == 0 {
 		return Outcome{Left: &left}
@@ -60,7 +70,8 @@ func PutBack(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcom
 				progress = time.Now()
 			}
 		}
-		if ctx.Err() != nil || time.Since(progress) > maxStall || slices.ContainsFunc(errs, isUnreachable) {
+		if ctx.Err() != nil || time.Since(progress) > maxStall || slices.ContainsFunc(errs, isUnreachable) ||
+			slices.ContainsFunc(errs, hasEvicted) {
 			break
 		}
 		_ = nodes.Pause(ctx, retryPause) // the loop checks whether ctx has ended
@@ -79,6 +90,10 @@ func PutBack(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcom
 // does not repeat a move after this error, because the source serves no clients
 // while it tries to connect.
 func isUnreachable(err error) bool { return errors.Is(err, targets.ErrUnreachable) }
+
+// hasEvicted reports whether a move has cost keys. PutBack ends with this error,
+// so that no later success hides it.
+func hasEvicted(err error) bool { return errors.Is(err, nodes.ErrEvicted) }
 
 // UndoCommands undoes the user's commands in reverse order. Undo commands that
 // fail remain in Outcome.Left.
@@ -114,6 +129,8 @@ type restoration struct {
 	changes *RunChanges
 	unowned map[slot.Slot]bool // slots without an owner at the last call of lost
 	closed  map[slot.Slot]int  // how often each slot's unfinished move was ended
+
+	mayEvict bool
 }
 
 // carryOut executes a plan. It returns the number of steps that succeeded.
@@ -167,10 +184,13 @@ func (r *restoration) move(ctx context.Context, moves []move) (done int, err err
 	}
 	var errs []error
 	for failures := 0; len(list) > 0 && failures < maxFailures && ctx.Err() == nil; {
-		moved, err := r.cluster.Migrate(ctx, list, targets.Migration{KeepPrimary: true})
+		moved, err := r.cluster.Migrate(ctx, list, targets.Migration{KeepPrimary: true, MayEvict: r.mayEvict})
 		done += len(moved)
 		if err == nil {
 			break
+		}
+		if hasEvicted(err) {
+			return done, err
 		}
 		errs = append(errs, err)
 		if isUnreachable(err) {

@@ -21,7 +21,7 @@ func (s *eventRunner) moveFor(ctx context.Context, step *step, moves []targets.M
 		}
 	}()
 	began := time.Now()
-	options := targets.Migration{Strategy: step.strategy, Batch: step.Batch, KeepPrimary: s.e.attached() && !step.Keep}
+	options := targets.Migration{Strategy: step.strategy, Batch: step.Batch, KeepPrimary: s.e.attached() && !step.Keep, MayEvict: !s.e.shared()}
 	for {
 		moved, err := s.e.Cluster.Migrate(ctx, moves, options)
 		step.moved = moved

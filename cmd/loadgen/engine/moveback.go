@@ -130,6 +130,9 @@ func (e *engine) returnSlots(ctx context.Context) tend.Outcome {
 	}
 	ctx, stop := e.underLock(ctx)
 	defer stop()
+	if !e.shared() {
+		return tend.PutBackOwn(ctx, e.Cluster, pending)
+	}
 	return tend.PutBack(ctx, e.Cluster, pending)
 }
 

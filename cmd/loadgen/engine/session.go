@@ -155,7 +155,7 @@ func (s *Session) trialWithMigration(ctx context.Context, rate float64, warmup, 
 	stop := inBackground(moving, func(moving context.Context) {
 		next := moves
 		for moving.Err() == nil {
-			done, err := e.Cluster.Migrate(moving, next, targets.Migration{Strategy: strategy, KeepPrimary: e.attached()})
+			done, err := e.Cluster.Migrate(moving, next, targets.Migration{Strategy: strategy, KeepPrimary: e.attached(), MayEvict: !e.shared()})
 			moved = append(moved, done...)
 			if err != nil {
 				err = lostLock(moving, err)

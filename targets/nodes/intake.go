@@ -1,0 +1,293 @@
+package nodes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+	"slotbench/targets"
+)
+
+// The limits for watching the destinations of moves.
+const (
+	limitPoll     = 100 * time.Millisecond // how often a node that cannot evict is asked whether that is still so
+	cacheWatch    = time.Second            // how long a full node is watched for evictions that no move causes
+	cacheFullness = 0.95                   // share of maxmemory from which a node counts as full
+	weighedKeys   = 200                    // keys from which the size of a slot is estimated
+)
+
+// intake keeps moves from making one destination evict keys (room.go).
+type intake struct {
+	all  *Nodes
+	node int
+	// exempt is true if the node's evictions are not the move's concern: the caller
+	// allows them, or the node is a cache that was evicting before anything was sent.
+	exempt bool
+
+	now      targets.NodeStats // at the last look
+	looked   time.Time
+	evicted  int64 // since the first look
+	from     int   // the node that sends
+	expected int64 // bytes that the current slots still have at their source
+	sending  int64 // bytes admitted since the last look
+}
+
+// intakes holds the intake of each destination, by its index.
+type intakes map[int]*intake
+
+// of returns the intake for a move.
+func (all intakes) of(ctx context.Context, n *Nodes, move targets.Move, how targets.Migration) (*intake, error) {
+	if all[move.To] == nil {
+		in := &intake{all: n, node: move.To, exempt: how.MayEvict}
+		if err := in.begin(ctx); err != nil {
+			return nil, err
+		}
+		all[move.To] = in
+	}
+	all[move.To].from = move.From
+	return all[move.To], nil
+}
+
+// evictions returns an error that wraps ErrEvicted if a destination has evicted keys.
+func (all intakes) evictions(ctx context.Context) (err error) {
+	for _, in := range all {
+		if canEvict(in.now) {
+			_ = in.look(context.WithoutCancel(ctx)) // the last answer counts for a node that has fallen silent
+		}
+		err = errors.Join(err, in.evictions())
+	}
+	return err
+}
+
+func (in *intake) evictions() error {
+	if in.exempt || in.evicted == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s evicted %s %w: raise its maxmemory", in.now.Addr, human.Counted(in.evicted, "key"), ErrEvicted)
+}
+
+// begin takes the first look, and finds out whether the node evicts by itself.
+func (in *intake) begin(ctx context.Context) error {
+	if err := in.look(ctx); err != nil {
+		return err
+	}
+	if !canEvict(in.now) || in.now.Evicted <= 0 || float64(in.now.UsedBytes) < cacheFullness*float64(in.now.LimitBytes) {
+		return nil
+	}
+	for end := time.Now().Add(cacheWatch); in.evicted == 0 && time.Now().Before(end); {
+		if err := errors.Join(Pause(ctx, limitPoll), in.look(ctx)); err != nil {
+			return err
+		}
+	}
+	in.exempt = in.evicted > 0
+	return nil
+}
+
+// look reads the node's memory. A node that refuses INFO has unknown room.
+func (in *intake) look(ctx context.Context) error {
+	if in.exempt {
+		return nil
+	}
+	now, err := in.all.InfoStats(ctx, in.node)
+	if err != nil && !IsAnswer(err) {
+		return err
+	}
+	if !in.looked.IsZero() && in.now.Evicted >= 0 {
+		in.evicted += max(0, now.Evicted-in.now.Evicted)
+	}
+	in.now = now
+	in.looked = time.Now()
+	in.sending = 0
+	return nil
+}
+
+// refresh looks at the node, but only now and then if its room is not limited.
+func (in *intake) refresh(ctx context.Context) error {
+	if in.sending > 0 || !in.limited() && time.Since(in.looked) < limitPoll {
+		return nil
+	}
+	return in.look(ctx)
+}
+
+// limited reports whether the node's room limits the move.
+func (in *intake) limited() bool { return !in.exempt && !math.IsInf(roomToEviction(in.now), 1) }
+
+// growth returns what all moves between the two nodes have measured.
+func (in *intake) growth() growth {
+	measured, _ := in.all.growths.Load([2]int{in.from, in.node})
+	g, _ := measured.(growth)
+	return g
+}
+
+// expect returns errNoRoom unless the keys that the source has in slots fit.
+func (in *intake) expect(ctx context.Context, slots []slot.Slot) error {
+	in.sending = 0
+	in.expected = 0
+	if err := in.refresh(ctx); err != nil || !in.limited() {
+		return err
+	}
+	sizes, err := in.all.node(in.from).weighSlots(ctx, slots)
+	if in.expected = sum(sizes); err != nil || in.expected == 0 {
+		return err
+	}
+	return checkRoom(in.now, in.expected, in.growth())
+}
+
+// fitting returns how many of the keys may be sent at once, by the last look.
+func (in *intake) fitting(sizes []int64) int {
+	if !in.limited() {
+		return len(sizes)
+	}
+	return surelyFitting(sizes, roomToEviction(in.now)-float64(worstGrowth*in.sending))
+}
+
+// admit notes that keys of the given size are about to be sent. It returns
+// errNoRoom if they, or the rest of their slots, do not fit.
+func (in *intake) admit(bytes int64) error {
+	if !in.limited() {
+		return nil
+	}
+	in.sending += bytes
+	return checkRoom(in.now, max(in.sending, in.expected), in.growth())
+}
+
+// arrived measures what the admitted keys take at the node.
+func (in *intake) arrived(ctx context.Context) error {
+	if !in.limited() {
+		return nil
+	}
+	sent, before, evicted := in.sending, in.now, in.evicted
+	if err := in.look(ctx); err != nil {
+		return err
+	}
+	in.expected -= sent
+	gained := in.now.UsedBytes - in.now.UncountedBytes - (before.UsedBytes - before.UncountedBytes)
+	if in.evicted > evicted { // evictions hide the growth
+		gained = worstGrowth * sent
+	}
+	in.all.growths.Store([2]int{in.from, in.node}, in.growth().with(sent, gained))
+	return nil
+}
+
+func sum(sizes []int64) int64 { return lists.SumOf(sizes, func(size int64) int64 { return size }) }
+
+// keySizes returns the memory of each key: 0 if it is gone, or if MEMORY USAGE is not allowed.
+func (n node) keySizes(ctx context.Context, keys []string) ([]int64, error) {
+	answers, err := n.memoryOf(ctx, keys)
+	sizes := make([]int64, len(answers))
+	for i, answer := range answers {
+		sizes[i], _ = answer.Int64()
+	}
+	return sizes, err
+}
+
+// weighSlots estimates the memory of each slot's keys in all databases that the
+// user can reach.
+func (n node) weighSlots(ctx context.Context, slots []slot.Slot) ([]int64, error) {
+	databases, err := n.databases(ctx)
+	if err != nil {
+		databases = []int{0} // slots of such a node move only atomically
+	}
+	bytes := make([]int64, len(slots))
+	for _, db := range databases {
+		if n.reach(ctx, db) != nil {
+			continue // likewise
+		}
+		counts, err := n.in(db).countKeys(ctx, slots)
+		if err != nil {
+			return nil, err
+		}
+		for i, count := range counts {
+			more, err := n.in(db).weighSlot(ctx, slots[i], count)
+			if err != nil {
+				return nil, err
+			}
+			bytes[i] += more
+		}
+	}
+	return bytes, nil
+}
+
+// weighSlot estimates the memory of a slot with count keys from the first of them.
+// The largest of these stands only for itself.
+func (n node) weighSlot(ctx context.Context, s slot.Slot, count int64) (int64, error) {
+	if count == 0 {
+		return 0, nil
+	}
+	answers, err := n.listKeys(ctx, []slot.Slot{s}, weighedKeys)
+	if err != nil {
+		return 0, err
+	}
+	keys, _ := answers[0].StringSlice() // an atomic move does not need the right to list keys
+	sizes, err := n.keySizes(ctx, keys)
+	if err != nil || len(sizes) < 2 {
+		return sum(sizes), err
+	}
+	largest := slices.Max(sizes)
+	return largest + (sum(sizes)-largest)*(count-1)/int64(len(sizes)-1), nil
+}
+
+// migrateInParts moves slots atomically. Nobody can stop such a move in time, so
+// a node that can evict gets only as many slots at once as surely fit.
+func (n *Nodes) migrateInParts(ctx context.Context, moves []targets.Move, how targets.Migration,
+	by RangeMover) (moved []targets.Moved, err error) {
+	if _, err := n.checkMoves(ctx, moves); err != nil {
+		return nil, err
+	}
+	watched := intakes{}
+	defer func() { err = errors.Join(err, watched.evictions(ctx)) }()
+	limited := false
+	for _, b := range batches(moves) {
+		in, err := watched.of(ctx, n, b.Moves[0], how)
+		if err != nil {
+			return nil, err
+		}
+		limited = limited || in.limited()
+	}
+	if !limited {
+		return n.MigrateRanges(ctx, moves, how, by)
+	}
+	for _, b := range batches(moves) {
+		in := watched[b.To]
+		in.from = b.From
+		sizes, err := n.node(b.From).weighSlots(ctx, b.slots())
+		if err != nil {
+			return moved, err
+		}
+		for left := b.Moves; len(left) > 0; {
+			part, err := in.admitSlots(ctx, sizes)
+			if err != nil {
+				return moved, fmt.Errorf("migrate: slot %d stays where it is: %w", left[0].Slot, err)
+			}
+			done, err := n.MigrateRanges(ctx, left[:part], how, by)
+			moved = append(moved, done...)
+			if err != nil {
+				return moved, err
+			}
+			if err := in.arrived(ctx); err != nil || in.evictions() != nil {
+				return moved, err
+			}
+			left = left[part:]
+			sizes = sizes[part:]
+		}
+	}
+	return moved, nil
+}
+
+// admitSlots returns how many of the slots with the given sizes may move at once.
+func (in *intake) admitSlots(ctx context.Context, sizes []int64) (int, error) {
+	if err := in.look(ctx); err != nil {
+		return 0, err
+	}
+	part := in.fitting(lists.Map(sizes, func(size int64) int64 { return max(1, size) })) // 0 would mean unknown
+	if bytes := sum(sizes[:part]); bytes > 0 {
+		return part, in.admit(bytes)
+	}
+	return part, nil
+}
