@@ -119,7 +119,8 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	f.StringSliceVar(&o.options.Without, "without", nil, "with --switch: `features` that the target lacks and that clients do not need: "+strings.Join(transfer.Needs(), ", "))
 	f.StringSliceVar(&o.options.Assume, "assume", nil, "`facts` to take for granted: deleted, that keys which a restarted or "+
 		"emptied source lacks were deleted on purpose; replicated, that the target's replicas have everything; "+
-		"room, that the keys fit in a target that hides its memory")
+		"room, that the keys fit in a target that hides its memory; "+
+		"unchanged, that no client has written to copied keys whose values cannot be checked")
 	f.StringVar(&o.options.Snapshot, "snapshot", "", "with --on-conflict replace: `folder` in which to keep the replaced values")
 	f.StringVar(&o.binary, "binary", "", "server that loads an append-only file (default: redis-server or valkey-server)")
 	f.StringVar(&o.undo, "undo", "", "put back the replaced values from this `folder` of a copy with --snapshot")
@@ -338,14 +339,14 @@ func (o *copyOptions) transfer(ctx context.Context, source transfer.Source, targ
 
 // putBack restores the values that earlier copies overwrote on the target.
 func (o *copyOptions) putBack(ctx context.Context, args []string, given func(string) bool) error {
-	if o.options.Snapshot != "" || given("on-conflict") || given("log") {
-		return misusef("--undo replaces what a copy has written: --snapshot, --on-conflict and --log do not apply")
+	if o.options.Snapshot != "" || given("log") {
+		return misusef("--undo replaces what a copy has written: --snapshot and --log do not apply")
 	}
 	source, addrs, err := transfer.Snapshot(o.undo)
 	if err != nil {
 		return misusef("--undo: %w", err)
 	}
-	o.source, o.target, o.onConflict = "redis://snapshot", addrs[0], string(transfer.Replace)
+	o.source, o.target = "redis://snapshot", addrs[0]
 	if len(args) > 0 {
 		o.target = args[0]
 	}

@@ -83,9 +83,10 @@ func copyLatency(b *strings.Builder, side string, l *transfer.Latency) {
 // copySummary returns the summary of a copy as text.
 func copySummary(s *transfer.Summary, dry bool) string {
 	var b strings.Builder
-	did := "copied"
+	did, deleted := "copied", "deleted"
 	if dry {
 		did = "to be copied"
+		deleted = "to be deleted"
 	}
 	seconds := max(s.Took.Seconds(), 1e-3)
 	fmt.Fprintf(&b, "%s %s, %s in %s: %s/s, %s keys/s\n", human.Counted(s.Keys, "key"), did, human.Bytes(s.Bytes),
@@ -96,7 +97,7 @@ func copySummary(s *transfer.Summary, dry bool) string {
 	}{
 		{s.Replaced, "of them replaced a key of the target"},
 		{s.Unchanged, "were copied before, and are unchanged"},
-		{s.Deleted, "deleted on the target: they were copied before, and the source no longer has them"},
+		{s.Deleted, deleted + " on the target: they were copied before, and the source no longer has them"},
 		{s.Rewritten, "written again, since the target had lost them or may have"},
 		{s.Kept, "not copied: the target has them already"},
 		{s.LeftOut, "left out by the filters"},

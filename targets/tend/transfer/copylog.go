@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	"slotbench/internal/redis/rdb"
 	"slotbench/targets/tend"
 )
 
@@ -72,20 +73,24 @@ type LogLine struct {
 type LogKey struct {
 	Name []byte
 	Sum  uint64 // checksum; 0: none
-	// For Replaced: the result of DUMP, and the Unix time in milliseconds
-	// at which the key expires; 0 means never.
-	Dump         []byte
+	// For Write: identifies the value on any server. Earlier releases wrote none.
+	Value rdb.Fingerprint
+	Dump  []byte // for Replaced: the result of DUMP
+	// With Value or Dump: the Unix time in milliseconds at which the key expires;
+	// 0 means never.
 	ExpireMillis int64
 }
 
 // keyForm is the JSON form of a key. KeyBytes holds the key's name if the name
 // is not valid UTF-8.
 type keyForm struct {
-	Key      string `json:"key"`
-	KeyBytes []byte `json:"key_base64,omitempty"`
-	Sum      string `json:"sum,omitempty"`
-	Dump     []byte `json:"dump,omitempty"`
-	Expires  int64  `json:"expires_ms,omitempty"`
+	Key      string      `json:"key"`
+	KeyBytes []byte      `json:"key_base64,omitempty"`
+	Sum      string      `json:"sum,omitempty"`
+	Value    string      `json:"value,omitempty"`
+	Fading   *rdb.Fading `json:"fading,omitempty"`
+	Dump     []byte      `json:"dump,omitempty"`
+	Expires  int64       `json:"expires_ms,omitempty"`
 }
 
 // MarshalJSON returns the JSON form of a key.
@@ -101,6 +106,15 @@ func (k LogKey) append(dst []byte) []byte {
 	}
 	if k.Sum != 0 {
 		dst = append(strconv.AppendUint(append(dst, `,"sum":"`...), k.Sum, 16), '"')
+	}
+	if k.Value.Sum != 0 {
+		dst = append(strconv.AppendUint(append(dst, `,"value":"`...), k.Value.Sum, 16), '"')
+	}
+	if k.Value.Fading != nil {
+		dst = append(append(dst, `,"fading":`...), tend.Marshal(k.Value.Fading)...)
+	}
+	if len(k.Dump) == 0 && k.ExpireMillis != 0 {
+		dst = strconv.AppendInt(append(dst, `,"expires_ms":`...), k.ExpireMillis, 10)
 	}
 	if len(k.Dump) > 0 {
 		dst = base64.StdEncoding.AppendEncode(append(dst, `,"dump":"`...), k.Dump)
@@ -132,11 +146,14 @@ func (k *LogKey) UnmarshalJSON(text []byte) error {
 	if form.KeyBytes != nil {
 		k.Name = form.KeyBytes
 	}
-	if form.Sum == "" {
-		return nil
-	}
+	k.Value.Fading = form.Fading
 	var err error
-	k.Sum, err = strconv.ParseUint(form.Sum, 16, 64)
+	if form.Sum != "" {
+		k.Sum, err = strconv.ParseUint(form.Sum, 16, 64)
+	}
+	if form.Value != "" && err == nil {
+		k.Value.Sum, err = strconv.ParseUint(form.Value, 16, 64)
+	}
 	return err
 }
 

@@ -14,11 +14,14 @@ import (
 const (
 	AssumeDeleted    = "deleted"    // copied keys that the source lacks were deleted on purpose
 	AssumeReplicated = "replicated" // the target's replicas need no check
+	AssumeUnchanged  = "unchanged"  // copied keys whose values cannot be checked still hold what a copy wrote
 	AssumeRoom       = "room"       // the keys fit in a target that does not say how much memory it has
 )
 
 // Assumptions returns the possible values of Options.Assume.
-func Assumptions() []string { return []string{AssumeDeleted, AssumeReplicated, AssumeRoom} }
+func Assumptions() []string {
+	return []string{AssumeDeleted, AssumeReplicated, AssumeRoom, AssumeUnchanged}
+}
 
 // facts is everything that decides whether a copy is done.
 type facts struct {
@@ -26,6 +29,7 @@ type facts struct {
 	refused     int64    // keys that the target cannot hold
 	unread      []Unread // slots of the source that no node serves
 	lost        tally    // keys that stay on the target, because the source may have lost them
+	unproved    tally    // keys that stay on the target, because others may have written them
 	back        tally    // keys that the copy had deleted, and that the target has again
 	cut         tally    // keys whose expiry the target has brought forward
 	stale       SlotSet  // slots that must be read again, since either side may have lost keys
@@ -154,6 +158,10 @@ func judgeDone(f *facts) (all findings) {
 	if f.lost.keys > 0 {
 		all.add(finding{}, "the source may have lost keys that were copied before (%d), such as %.200q: they stay on the target. "+
 			"If they were deleted on purpose, pass --assume %s", f.lost.keys, f.lost.example, AssumeDeleted)
+	}
+	if f.unproved.keys > 0 {
+		all.add(finding{}, "keys that the source no longer has stay on the target (%d), such as %.200q: %s. Delete them with --assume %s, "+
+			"or keep them with --on-conflict skip", f.unproved.keys, f.unproved.example, unprovedText, AssumeUnchanged)
 	}
 	if f.back.keys > 0 {
 		all.add(finding{}, "since its restart or failover, the target again has keys that the copy had deleted (%d), such as %.200q: "+

@@ -29,6 +29,7 @@ import (
 type journal struct {
 	file    *os.File
 	size    int64 // size of the log
+	dry     bool  // the log is only read
 	mu      sync.Mutex
 	buf     []byte
 	batch   atomic.Int64
@@ -38,7 +39,7 @@ type journal struct {
 // openJournal opens or creates a log, and records in r what earlier runs
 // have written. The arguments source and target list the node addresses of
 // the two sides. It returns an error if the log belongs to another copy. If dry
-// is true, it only reads the log, and returns no journal.
+// is true, the journal writes nothing, and is nil if there is no log.
 func openJournal(path string, source, target []string, r *resumeState, dry bool) (j *journal, err error) {
 	flags := os.O_RDWR | os.O_CREATE
 	if dry {
@@ -55,7 +56,8 @@ func openJournal(path string, source, target []string, r *resumeState, dry bool)
 	case err != nil:
 		return nil, err
 	case dry:
-		return nil, j.file.Close()
+		j.dry = true
+		return j, syscall.Flock(int(j.file.Fd()), syscall.LOCK_UN)
 	}
 	return j, j.write(&LogLine{Event: EventBegin, Schema: LogSchema, Time: time.Now().UTC().Format(time.RFC3339), Source: source, Target: target})
 }
@@ -144,6 +146,7 @@ func (r *resumeState) line(l *LogLine) error {
 				r.twice[o.hash(k.Name)] = true
 			}
 			o.earlier[o.hash(k.Name)] = entry{sum: unknownSum, slot: slot.Of(k.Name)}
+			o.history.add(o.hash(k.Name), k.version())
 			delete(o.deleted, o.hash(k.Name))
 		}
 	case EventWritten:
@@ -152,6 +155,7 @@ func (r *resumeState) line(l *LogLine) error {
 			if e, ours := o.earlier[at]; ours && !r.twice[at] {
 				e.sum = k.Sum
 				o.earlier[at] = e
+				o.history.outdate(at, 1)
 			}
 		}
 		delete(r.pending, l.Batch)
@@ -161,9 +165,11 @@ func (r *resumeState) line(l *LogLine) error {
 	case EventDeleted:
 		for _, k := range l.Keys {
 			o.forget(k.Name)
+			o.history.outdate(o.hash(k.Name), 0)
 		}
 	case EventKept, EventRefused:
 		for _, k := range l.Keys {
+			o.history.drop(o.hash(k.Name))
 			delete(o.earlier, o.hash(k.Name))
 			delete(o.deleted, o.hash(k.Name))
 		}
@@ -185,7 +191,7 @@ func overlap(a, b []string) bool {
 
 // write appends a line to the log.
 func (j *journal) write(l *LogLine) error {
-	if j == nil {
+	if j == nil || j.dry {
 		return nil
 	}
 	j.mu.Lock()
@@ -204,7 +210,7 @@ func (j *journal) write(l *LogLine) error {
 
 // sync writes the log to its disk.
 func (j *journal) sync() error {
-	if j == nil {
+	if j == nil || j.dry {
 		return nil
 	}
 	if err := j.file.Sync(); err != nil {

@@ -10,14 +10,14 @@ import (
 
 // owned records the keys that the copy itself has written, in this run or,
 // according to the log, in earlier ones. It stores hashes instead of names, and
-// so needs only 24 bytes per key.
+// so needs only 24 bytes per key, beside the history of earlier runs.
 type owned struct {
-	seed         maphash.Seed
-	mu           sync.Mutex
-	now          map[uint64]entry // by hash, for keys that this run has written or found unchanged
-	earlier      map[uint64]entry // by hash, for keys of earlier runs that this run has not reached yet
-	deleted      map[uint64]bool  // hashes of keys that the copy had written, and has seen gone on both sides
-	unknownInLog map[uint64]bool  // hashes of keys whose checksums the log already marks as unknown
+	seed    maphash.Seed
+	mu      sync.Mutex
+	now     map[uint64]entry // by hash, for keys that this run has written or found unchanged
+	earlier map[uint64]entry // by hash, for keys of earlier runs that this run has not reached yet
+	deleted map[uint64]bool  // hashes of keys that the copy had written, and has seen gone on both sides
+	history history
 }
 
 // entry is what the copy has written to one key.
@@ -35,7 +35,7 @@ const unknownSum = 0
 
 func newOwned() *owned {
 	return &owned{seed: maphash.MakeSeed(), now: map[uint64]entry{}, earlier: map[uint64]entry{},
-		deleted: map[uint64]bool{}, unknownInLog: map[uint64]bool{}}
+		deleted: map[uint64]bool{}}
 }
 
 func (o *owned) hash(key []byte) uint64 { return maphash.Bytes(o.seed, key) }
@@ -63,6 +63,9 @@ func (o *owned) claim(i *item, free bool) (c claimed) {
 	c.ours = known || c.again
 	c.same = known && !c.again && before.sum == e.sum
 	e.twice = c.again
+	if !c.ours && free { // what the log says of a deleted key no longer matters
+		o.history.drop(at)
+	}
 	if c.ours || free {
 		delete(o.earlier, at)
 		delete(o.deleted, at)
@@ -151,22 +154,30 @@ func (o *owned) livesAt(key []byte, unixMillis int64) bool {
 	return ours && !e.gone && (e.expireSeconds == 0 || int64(e.expireSeconds)*1000 > unixMillis)
 }
 
-// isUnknownInLog reports whether the log already marks the checksum of a key as
-// unknown.
-func (o *owned) isUnknownInLog(key []byte) bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.unknownInLog[o.hash(key)]
+// isInherited reports whether only the log says that a key is the copy's.
+func (o *owned) isInherited(key []byte) bool {
+	return len(o.history.of(o.hash(key))) > 0 && o.has(key)
 }
 
-// noteUnknown records which of the logged keys have an unknown checksum.
-func (o *owned) noteUnknown(keys []LogKey) {
+// isSame reports whether claim would find that an earlier run wrote the same value.
+func (o *owned) isSame(i *item) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for i := range keys {
-		if keys[i].Sum == unknownSum {
-			o.unknownInLog[o.hash(keys[i].Name)] = true
-		}
+	before, known := o.earlier[o.hash(i.key)]
+	return known && before.sum == i.sum()
+}
+
+// confirm records that an inherited key holds nothing that others have written.
+func (o *owned) confirm(key []byte) { o.history.drop(o.hash(key)) }
+
+// release records that an inherited key is the target's own. It does nothing if
+// another writer has confirmed the key, and may have written it, in the meantime.
+func (o *owned) release(key []byte) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if at := o.hash(key); o.history.drop(at) {
+		delete(o.earlier, at)
+		delete(o.now, at)
 	}
 }
 

@@ -25,10 +25,10 @@ func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err
 	if _, err := c.tidyRevived(ctx); err != nil { // or they would pass for keys of the target's own
 		return err
 	}
-	if err := c.pass(ctx, from, c.write); err != nil || c.DryRun {
+	if err := c.pass(ctx, from, c.write); err != nil {
 		return err
 	}
-	if err := c.tidy(ctx, from, flushed); err != nil {
+	if err := c.tidy(ctx, from, flushed); err != nil || c.DryRun {
 		return err
 	}
 	revived, err := c.tidyRevived(ctx)

@@ -13,6 +13,7 @@ import (
 
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/rdb"
 )
 
 // TestResume interrupts copies at random times while the source changes. At the
@@ -67,7 +68,8 @@ func TestResumeFromLog(t *testing.T) {
 	source.Text("MSET", "written", "new", "begun", "new", "theirs", "new")
 	from, to := Running(source.nodes()), target.nodes()
 	begin := LogLine{Event: EventBegin, Schema: 1, Source: from.Names(), Target: []string{target.addr}}
-	key := func(name string) []LogKey { return []LogKey{{Name: []byte(name), Sum: 5}} }
+	old := rdb.FingerprintOf(rdb.AppendDump(nil, rdb.TypeString, []byte("old")))
+	key := func(name string) []LogKey { return []LogKey{{Name: []byte(name), Sum: 5, Value: old}} }
 	for _, test := range []struct {
 		name  string
 		lines []LogLine

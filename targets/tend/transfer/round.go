@@ -62,11 +62,17 @@ func (f *follower) remove(ctx context.Context, gone [][]byte) error {
 	}
 	gone = slices.DeleteFunc(gone, func(name []byte) bool { return f.c.stale.has(slot.Of(name)) })
 	for names := range slices.Chunk(gone, namesAtOnce) {
+		names, err := f.c.deletable(ctx, names)
+		if err != nil {
+			return err
+		}
+		f.c.warnOfKept()
 		deleted, err := f.c.to.askEach(ctx, wordDelete, names)
 		if err != nil {
 			return err
 		}
 		for n, keys := range deleted {
+			f.c.owned.confirm(names[n])
 			f.c.owned.markGone(names[n])
 			f.c.census.added.Add(-keys)
 			f.counts.Followed.Add(keys)

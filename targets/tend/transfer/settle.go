@@ -172,7 +172,7 @@ func (c *copying) hurryReplicas(ctx context.Context) {
 // lasted through everything else.
 func (q *inquiry) readFacts(ctx context.Context) (f *facts, err error) {
 	c := q.c
-	f = &facts{unread: c.unreadSlots(), lost: c.lost, back: c.back, cut: c.to.cut.tally()}
+	f = &facts{unread: c.unreadSlots(), lost: c.lost, back: c.back, unproved: c.unproved, cut: c.to.cut.tally()}
 	f.refused = lists.SumOf(c.refusals(), func(r Refusal) int64 { return r.Keys })
 	if !c.DryRun {
 		if f.target, err = q.readTarget(ctx); err != nil {

@@ -51,6 +51,9 @@ func (w *writer) single(i *item) error {
 			return fmt.Errorf("the target answers EXISTS with %q", reply.Text)
 		}
 		there := string(reply.Text) != "0"
+		if err := w.settleSingle(i, there); err != nil {
+			return err
+		}
 		act, err := w.c.judge(i, there)
 		if act == doubted {
 			act = w.c.rewrite(i)

@@ -140,12 +140,15 @@ type item struct {
 
 // sum returns a checksum of the value and the expiry. It is never 0.
 func (i *item) sum() uint64 {
-	sum := uint64(i.expireMillis) * 0x9E3779B97F4A7C15
+	sum := expirySum(i.expireMillis)
 	for n, b := range i.payload[max(0, len(i.payload)-8):] {
 		sum ^= uint64(b) << (8 * n)
 	}
 	return max(sum, 1)
 }
+
+// expirySum returns the part of a checksum that comes from the expiry.
+func expirySum(millis int64) uint64 { return uint64(millis) * 0x9E3779B97F4A7C15 }
 
 func kindOf(i *item) rdb.Kind { return rdb.KindOf(i.payload) }
 

@@ -106,6 +106,7 @@ func (w *writer) keepKeys(names [][]byte, ask func(key []byte, words ...[]byte) 
 type snapshot struct {
 	folder string
 	target []string
+	newer  map[string]bool // keys that are not put back
 }
 
 // Snapshot returns a source with the replaced values that copies have saved in
@@ -187,7 +188,7 @@ func (s snapshot) read(ctx context.Context, c *copying) error {
 			return nil
 		}
 		for _, k := range l.Keys {
-			if first.claim(&item{key: k.Name}, true).again || !c.wants(k.Name) {
+			if first.claim(&item{key: k.Name}, true).again || s.newer[string(k.Name)] || !c.wants(k.Name) {
 				continue
 			}
 			if err := sink.put(k.Name, k.Dump, k.ExpireMillis); err != nil {

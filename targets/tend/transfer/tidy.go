@@ -6,8 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"slotbench/internal/redis/rdb"
-	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 )
 
@@ -23,15 +21,18 @@ func (n *perSlot) sum(slots SlotSet) (keys int) {
 	return keys
 }
 
-// The numbers of keys that may be missing without suggesting a loss of data.
+// The limits for missing keys that suggest a loss of data.
 const (
-	fewKeys      = 1000 // if the source, or its node, still has some
-	fewShardKeys = 10   // if one node of a cluster has none left
+	manyKeys     = 1000 // more than these, if they are more than the source still has
+	fewShardKeys = 10   // at least these, if they are fewKeysRatio times as many as it, or one of its nodes, still has
+	fewKeysRatio = 4
 )
 
 // emptied reports whether a source has probably lost its data, given how many
 // keys it holds (has) and how many copied keys it no longer holds (gone).
-func emptied(has, gone int) bool { return has == 0 || gone > max(fewKeys, has) }
+func emptied(has, gone int) bool {
+	return has == 0 || gone > max(manyKeys, has) || gone >= max(fewShardKeys, fewKeysRatio*has)
+}
 
 // emptiedShards returns the slots in which so many keys are gone that the source
 // has probably lost them.
@@ -52,7 +53,8 @@ func emptiedShards(source *Lineage, has, gone *perSlot) (slots SlotSet) {
 
 // tidy deletes the keys that the copy has written earlier, but that the source no
 // longer has. An interrupted copy then ends with the same result as one without
-// an interruption. Keys that the filters exclude stay.
+// an interruption. Keys that the filters exclude stay, and so do
+// those that others have written since.
 //
 // The target may have the last copy of a key that the source has lost. So tidy
 // deletes nothing in slots whose source was restarted or has lost most of its
@@ -62,6 +64,7 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 	if _, left := c.owned.counts(); left == 0 || c.Kinds != nil && !c.Follow {
 		return nil
 	}
+	defer c.warnOfKept()
 	gone, goneBySlot, err := c.findGone(ctx, from)
 	if err != nil || len(gone) == 0 {
 		return err
@@ -89,7 +92,13 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 			return false
 		}
 		return c.Kinds == nil // the log does not know the type of a key
-	}, func(names [][]byte) error { return c.deleteKeys(ctx, names) })
+	}, func(names [][]byte) error {
+		names, err := c.deletable(ctx, names) // looks again, since findGone may have taken long
+		if err != nil {
+			return err
+		}
+		return c.deleteKeys(ctx, names)
+	})
 }
 
 // findGone returns the hashes of the copied keys that the target has and the
@@ -120,6 +129,9 @@ func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bo
 			return err
 		}
 		present, absent := split(names, there)
+		if present, _, err = c.withoutOthers(ctx, present); err != nil {
+			return err
+		}
 		for _, name := range present {
 			gone[c.owned.hash(name)] = true
 			bySlot[slot.Of(name)]++
@@ -143,6 +155,10 @@ func split(names [][]byte, there []int64) (present, absent [][]byte) {
 
 // deleteKeys deletes keys of the copy on the target.
 func (c *copying) deleteKeys(ctx context.Context, names [][]byte) error {
+	if c.DryRun {
+		c.count.Deleted.Add(int64(len(names)))
+		return nil
+	}
 	deleted, err := c.to.askEach(ctx, wordDelete, names)
 	if err != nil {
 		return fmt.Errorf("delete keys that the source no longer has: %w", err)
@@ -171,19 +187,17 @@ func (c *copying) tidyRevived(ctx context.Context) (others [][]byte, err error) 
 	if c.DryRun || c.target.Doubted.isEmpty() || !c.owned.hasDeleted() {
 		return nil, nil
 	}
-	sums := map[string][]uint64{}
+	sent := map[string][]version{}
 	err = c.journal.earlier(func(k LogKey) error {
 		if c.owned.wasDeleted(k.Name) && c.target.Doubted.has(slot.Of(k.Name)) && c.picks(k.Name) {
-			sums[string(k.Name)] = append(sums[string(k.Name)], k.Sum)
+			sent[string(k.Name)] = append(sent[string(k.Name)], k.version())
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	target := newRedirectingClient(ctx, c.to)
-	defer target.close()
-	for group := range slices.Chunk(slices.Sorted(maps.Keys(sums)), namesAtOnce) {
+	for group := range slices.Chunk(slices.Sorted(maps.Keys(sent)), namesAtOnce) {
 		names := bytesOf(group)
 		there, err := c.to.askEach(ctx, wordExists, names)
 		if err != nil {
@@ -191,40 +205,22 @@ func (c *copying) tidyRevived(ctx context.Context) (others [][]byte, err error) 
 		}
 		var ours [][]byte
 		present, _ := split(names, there)
-		for _, name := range present {
-			sum, err := sumOnTarget(target, name)
-			switch {
-			case err != nil:
-				return nil, err
-			case sum != unknownSum && slices.Contains(sums[string(name)], sum):
+		err = c.lookAtEach(ctx, present, func(name []byte, s *sight) {
+			switch who := authorOf(s, sent[string(name)], true); {
+			case who == byCopy:
 				ours = append(ours, name)
-			case c.OnConflict != Skip:
+			case who != byNobody && c.OnConflict != Skip:
 				others = append(others, name)
 			}
+		})
+		if err != nil {
+			return nil, err
 		}
 		if err := c.deleteKeys(ctx, ours); err != nil {
 			return nil, err
 		}
 	}
 	return others, nil
-}
-
-// sumOnTarget returns the checksum that the log would have for a key of the
-// target, or unknownSum if the target does not show the key.
-func sumOnTarget(target *redirectingClient, name []byte) (uint64, error) {
-	reply, err := target.ask(name, wordDump, name)
-	if err != nil || reply.Kind != resp.Bulk {
-		return unknownSum, err
-	}
-	i := item{payload: slices.Clone(reply.Text)}
-	rdb.Widen(i.payload)
-	if reply, err = target.ask(name, wordExpiry, name); err != nil {
-		return unknownSum, err
-	}
-	if i.expireMillis, err = (expiryQuestion{}).parse(reply, 0).Get(); err != nil {
-		return unknownSum, nil
-	}
-	return i.sum(), nil
 }
 
 func bytesOf(names []string) [][]byte {

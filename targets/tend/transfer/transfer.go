@@ -14,6 +14,7 @@
 //	write.go      writes batches               single.go    retries keys that failed in a batch
 //	pieces.go     writes large values          expiry.go    reads expiry times
 //	journal.go    finds and writes the log     owned.go     the keys that the copy has written
+//	history.go    the values in the log        whose.go     finds keys that others have written since
 //	done.go       judges whether it is done    settle.go    reads the facts, applies the remedies
 //	primaries.go  what a node says of itself   lineage.go   finds restarts and failovers
 //	observe.go    watches both sides for them  census.go    counts and looks up the target's keys
@@ -24,6 +25,7 @@
 //	ration.go     writes no more than fits     renewed.go   copies keys that expired too early
 //	replicas.go   counts the replicas' keys
 //	probe.go      the latency of both sides    snapshot.go  saves replaced values, to restore them
+//	undo.go       finds replaced keys that others have written since
 package transfer
 
 import (
@@ -196,8 +198,11 @@ type copying struct {
 	stale          SlotSet            // slots that must be read, for the first time or again
 	following      bool               // everything was copied once, and the changes of the source are followed
 	lost, back     tally              // see facts
-	hurrying       sync.WaitGroup     // the requests of hurryReplicas
-	relative       *atomic.Bool       // some expiry times of the source were computed from PTTL
+	unproved       tally              // see facts
+	theirs         tally              // keys that were not deleted, because others have written them
+	repeats        repeats
+	hurrying       sync.WaitGroup // the requests of hurryReplicas
+	relative       *atomic.Bool   // some expiry times of the source were computed from PTTL
 
 	// changed holds the names of changed keys while the copy follows its
 	// source. It is nil during a full read, after which c.tidy deletes the
@@ -248,6 +253,11 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 	}
 	if err := c.checkSides(ctx, from); err != nil {
 		return nil, err
+	}
+	if s, undo := from.(snapshot); undo {
+		if from, err = c.prepareUndo(ctx, s); err != nil {
+			return nil, err
+		}
 	}
 	if err := c.open(ctx, from); err != nil {
 		return nil, errors.Join(err, c.close(false))
@@ -302,7 +312,10 @@ func (c *copying) open(ctx context.Context, from Source) (err error) {
 
 // close closes the log and the snapshot.
 func (c *copying) close(complete bool) (err error) {
-	if complete {
+	if c.switched == nil { // no copy continues after a switch
+		err = c.repeats.flush(c.journal, c.owned)
+	}
+	if complete && err == nil {
 		err = c.logLineages()
 	}
 	return errors.Join(err, c.snapshot.close(complete), c.journal.close(complete && err == nil))

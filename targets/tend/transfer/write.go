@@ -34,6 +34,7 @@ type writer struct {
 	redirecting *redirectingClient
 	actions     []action
 	there       []bool  // for each item, whether the target had the key
+	moving      []bool  // for each item, whether its slot is moving
 	later       []*item // items that the batch could not write; writer.single writes them
 	number      []byte
 	keys        []LogKey
@@ -58,6 +59,7 @@ func (w *writer) batch(b *batch) (err error) {
 	w.later = w.later[:0]
 	w.actions = w.actions[:0]
 	w.there = w.there[:0]
+	w.moving = w.moving[:0]
 	if w.c.older.Load() {
 		for n := range b.items {
 			b.items[n].payload = rdb.Older(b.items[n].payload)
@@ -172,28 +174,28 @@ func (w *writer) logBatch(b *batch) (number int64, err error) {
 		case keep:
 			kept = append(kept, LogKey{Name: i.key})
 		case unchanged, undecided:
-		default:
-			if w.actions[n] == replaceAgain && w.c.owned.isUnknownInLog(i.key) {
-				continue // the log already marks the checksum as unknown
+		case replaceAgain:
+			if k, log := w.c.repeats.filter(i.logKey(replaceAgain)); log {
+				w.keys = append(w.keys, k)
 			}
+		default:
 			w.keys = append(w.keys, i.logKey(w.actions[n]))
 		}
 	}
 	if err := w.c.journal.record(EventKept, "", kept...); err != nil {
 		return 0, err
 	}
-	number, err = w.c.journal.begin(w.l.addr, w.keys)
-	w.c.owned.noteUnknown(w.keys)
-	return number, err
+	return w.c.journal.begin(w.l.addr, w.keys)
 }
 
 // logKey returns the entry for the log. If the key was read twice, its checksum
 // is unknown, since either value may be written last.
 func (i *item) logKey(act action) LogKey {
-	if act == replaceAgain {
-		return LogKey{Name: i.key, Sum: unknownSum}
+	k := LogKey{Name: i.key, Value: rdb.FingerprintOf(i.payload), ExpireMillis: i.expireMillis}
+	if act != replaceAgain {
+		k.Sum = i.sum()
 	}
-	return LogKey{Name: i.key, Sum: i.sum()}
+	return k
 }
 
 var wordExists = []byte("EXISTS")
@@ -208,25 +210,31 @@ func (w *writer) decide(b *batch, conflict *error) error {
 	if err := w.l.send(); err != nil {
 		return err
 	}
-	for n := range b.items {
-		i := &b.items[n]
+	for range b.items {
 		reply, err := w.l.next()
 		if err != nil {
 			return err
 		}
-		act := undecided
-		switch {
-		case redirects(reply):
-			w.later = append(w.later, i)
-		case reply.IsError():
+		if reply.IsError() && !redirects(reply) {
 			return w.l.withAddr(fmt.Errorf("EXISTS: %w", serverError(reply.Text)))
-		default:
-			if act, err = w.c.judge(i, string(reply.Text) != "0"); err != nil && *conflict == nil {
-				*conflict = err
-			}
+		}
+		w.moving = append(w.moving, redirects(reply))
+		w.there = append(w.there, string(reply.Text) != "0")
+	}
+	if err := w.settleBatch(b); err != nil {
+		return err
+	}
+	for n := range b.items {
+		if w.moving[n] {
+			w.later = append(w.later, &b.items[n])
+			w.actions = append(w.actions, undecided)
+			continue
+		}
+		act, err := w.c.judge(&b.items[n], w.there[n])
+		if *conflict == nil {
+			*conflict = err
 		}
 		w.actions = append(w.actions, act)
-		w.there = append(w.there, string(reply.Text) != "0")
 	}
 	return nil
 }
