@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/scripts/trial"
 )
 
 // The keys of the cluster. The keys in the first third of the slots are large,
@@ -89,7 +89,7 @@ func newFixed(i int) fixed {
 func (f *fixed) holds(reply resp.Value) bool {
 	found := []string{reply.Text}
 	if f.want[0] != reply.Text {
-		found = lists.Map(reply.Elems, func(e resp.Value) string { return e.Text })
+		found = trial.Texts(reply)
 	}
 	if f.sorted {
 		slices.Sort(found)

@@ -196,9 +196,8 @@ func checkSecond(s *side, names []string) error {
 // complaint returns an error that names some of the keys, or nil if there are
 // none.
 func complaint(s *side, what string, keys []string) error {
-	const shown = 5
 	if len(keys) == 0 {
 		return nil
 	}
-	return fmt.Errorf("in the %s, %d keys %s: %s", s.name, len(keys), what, strings.Join(keys[:min(len(keys), shown)], "; "))
+	return fmt.Errorf("in the %s, %d keys %s: %s", s.name, len(keys), what, strings.Join(keys[:min(len(keys), trial.ShownKeys)], "; "))
 }

@@ -188,7 +188,7 @@ func (r *round) last() *command { return r.commands[len(r.commands)-1] }
 
 // upTo returns a random time below a limit.
 func (r *round) upTo(limit time.Duration) time.Duration {
-	return time.Duration(r.random.Int64N(int64(limit)))
+	return trial.RandomDuration(r.random, limit)
 }
 
 // path returns the path of a file in the round's folder.
