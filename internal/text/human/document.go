@@ -14,12 +14,16 @@ import (
 	"unicode"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 )
 
 // Document is a report with a title and sections.
 type Document struct {
 	Title    string
+	Origin   Origin
 	Sections []Section
+	// Notices qualify the results. Every medium shows them, so no section repeats them.
+	Notices notice.List
 	// More says where to find the details that a terminal had no room for, such as
 	// "More: --details". It is shown only if a section was left out.
 	More string
@@ -55,6 +59,7 @@ const (
 	InMarkdown             // a single text, with charts drawn in characters
 	InMarkdownFiles        // Markdown with its images as files beside it
 	OnPage
+	InCSV // no reader sees it; see Table.Named
 
 	OffTerminal = InMarkdown | InMarkdownFiles | OnPage
 	OffPage     = OnTerminal | InMarkdown | InMarkdownFiles
@@ -119,8 +124,10 @@ func (l Line) As(t Tone) Line {
 }
 
 // Filled returns the sections that a medium shows and that are not empty there, with
-// their sentences and tables cleaned by Clean.
-func (d *Document) Filled(medium Medium) []Section { return filled(d.Sections, medium) }
+// their sentences and tables cleaned by Clean. The notices are among them.
+func (d *Document) Filled(medium Medium) []Section {
+	return withNotices(filled(d.Sections, medium), d.Notices, medium)
+}
 
 func filled(sections []Section, medium Medium) (shown []Section) {
 	for _, s := range sections {

@@ -17,6 +17,9 @@ func (d *Document) Markdown(w io.Writer) error { return d.MarkdownWith(w, nil) }
 func (d *Document) MarkdownWith(w io.Writer, file func(name string, image Image) string) error {
 	var out bytes.Buffer
 	fmt.Fprintf(&out, "# %s\n", escape(Clean(d.Title)))
+	if origin := d.Origin.String(); origin != "" {
+		markdownLines(&out, Say(origin))
+	}
 	medium := InMarkdown
 	if file != nil {
 		medium = InMarkdownFiles

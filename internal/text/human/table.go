@@ -30,6 +30,8 @@ type Column struct {
 type Table struct {
 	Columns []Column
 	Rows    [][]string
+	Name    string    // see Named
+	Data    [][]Field // the rows of its CSV
 }
 
 // NewTable returns a table with the given headers. The first column contains
@@ -63,7 +65,7 @@ func (t *Table) setKind(kind ColumnKind, columns []int) *Table {
 	return t
 }
 
-// Add adds a row.
+// Add adds a row only for people, such as a total. Put adds one to the CSV too.
 func (t *Table) Add(cells ...string) {
 	if len(cells) != len(t.Columns) {
 		panic(fmt.Sprintf("human: a row of %d cells in a table of %d columns", len(cells), len(t.Columns)))
@@ -101,11 +103,13 @@ func (t *Table) Heads() []string {
 	return lists.Map(t.Columns, func(c Column) string { return c.Head })
 }
 
-// only returns a table with the given columns.
+// only returns a table that shows the given columns. Its CSV keeps all.
 func (t *Table) only(columns []int) *Table {
 	return &Table{
 		Columns: pick(t.Columns, columns),
 		Rows:    lists.Map(t.Rows, func(row []string) []string { return pick(row, columns) }),
+		Name:    t.Name,
+		Data:    t.Data,
 	}
 }
 

@@ -3,11 +3,12 @@
 //
 //	                       ┌─ table      human.Document.Terminal
 //	        ┌─ Document ───┼─ markdown   human.Document.Markdown
-//	Report ─┤              └─ html       package page; package plot draws the charts
+//	        │              ├─ html       package page; package plot draws the charts
+//	Report ─┤              └─ csv-NAME   the values behind a human.Table, such as csv-summary
 //	        └─ Exports ────── csv, json, and the formats of other tools
 //
-// A report describes its content once, as a human.Document, and gets the three formats
-// for people from that. The package knows no particular report, and opens no file.
+// A report describes its content once, as a human.Document, and gets the formats for
+// people and a CSV of each table from that. The package knows no particular report, and opens no file.
 package output
 
 import (
@@ -32,10 +33,12 @@ const (
 	Markdown = "markdown"
 	JSON     = "json"
 	HTML     = "html"
+	// CSVSummary is the answer of a report as one table with one kind of row.
+	CSVSummary = tablePrefix + human.Summary
 )
 
 // Standard lists the formats of every report.
-var Standard = []string{Table, CSV, Markdown, JSON, HTML}
+var Standard = []string{Table, CSV, CSVSummary, Markdown, JSON, HTML}
 
 // Report is a result in all its formats. The zero Report has no result, and writes nothing.
 type Report struct {
@@ -70,6 +73,19 @@ func (r Report) Formats() []string {
 			formats = append(formats, e.Format)
 		}
 	}
+	if r.Document != nil {
+		formats = append(formats, tableFormats(r.Document(View{Medium: human.InCSV}))...)
+	}
+	return ordered(formats)
+}
+
+// ordered returns each format once, in the order of Report.Formats.
+func ordered(all []string) (formats []string) {
+	for _, format := range all {
+		if !slices.Contains(formats, format) {
+			formats = append(formats, format)
+		}
+	}
 	rank := func(format string) int {
 		family, _, _ := strings.Cut(format, "-")
 		if i := slices.Index(Standard, family); i >= 0 {
@@ -94,9 +110,6 @@ func (r Report) Write(w io.Writer, format string, style human.Style) error {
 	if r.Document == nil {
 		return nil
 	}
-	if err := Check(format, r.Formats()); err != nil {
-		return err
-	}
 	switch format {
 	case Table:
 		return r.Document(View{human.OnTerminal, style}).Terminal(w, style)
@@ -105,7 +118,13 @@ func (r Report) Write(w io.Writer, format string, style human.Style) error {
 	case HTML:
 		return page.Write(w, r.Document(View{Medium: human.OnPage}))
 	}
-	return lists.Find(r.Exports, func(e *Export) bool { return e.Format == format }).Write(w)
+	if e := lists.Find(r.Exports, func(e *Export) bool { return e.Format == format }); e != nil && format != "" {
+		return e.Write(w)
+	}
+	if strings.HasPrefix(format, tablePrefix) {
+		return writeTable(w, r.Document(View{Medium: human.InCSV}), format)
+	}
+	return Check(format, r.Formats())
 }
 
 // File is a file of a report.
@@ -114,8 +133,8 @@ type File struct {
 	Content []byte
 }
 
-// Files returns the page, the Markdown with its images, and the exports that have a
-// file. If some fail, it still returns the others, with an error that names each failure.
+// Files returns the page, the Markdown with its images, the summary as CSV, and the exports
+// that have a file. If some fail, it still returns the others, with an error that names each failure.
 func (r Report) Files() (files []File, failed error) {
 	add := func(name string, write func(io.Writer) error) {
 		var out bytes.Buffer
@@ -138,6 +157,9 @@ func (r Report) Files() (files []File, failed error) {
 	add(r.Name+".md", func(w io.Writer) error {
 		return r.Document(View{Medium: human.InMarkdownFiles}).MarkdownWith(w, addImage)
 	})
+	if doc := r.Document(View{Medium: human.InCSV}); slices.Contains(tableFormats(doc), CSVSummary) {
+		add(r.Name+"-summary.csv", func(w io.Writer) error { return writeTable(w, doc, CSVSummary) })
+	}
 	for _, e := range r.Exports {
 		if e.File != "" {
 			add(e.File, e.Write)

@@ -48,6 +48,7 @@ type page struct {
 // article is a document, or one of its chapters.
 type article struct {
 	ID, Title string
+	Origin    string
 	Sections  []section
 }
 
@@ -117,7 +118,7 @@ func (b *builder) article(doc *human.Document, id string) article {
 			b.anchors[s.ID] = anchor(i)
 		}
 	}
-	a := article{ID: id, Title: human.Clean(doc.Title)}
+	a := article{ID: id, Title: human.Clean(doc.Title), Origin: doc.Origin.String()}
 	var titled []section
 	for i, s := range filled {
 		view := b.section(s, anchor(i))

@@ -1,0 +1,38 @@
+package human
+
+import (
+	"slices"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+)
+
+// NoticesID is the ID of the section with a document's errors and warnings.
+const NoticesID = "notices"
+
+var noticeTones = map[notice.Severity]Tone{notice.Error: Bad, notice.Warning: Fair}
+
+// NoticeLine returns a notice as every report and message shows it.
+func NoticeLine(n notice.Notice) Line {
+	return Item(string(n.Severity) + ": " + n.Text).As(noticeTones[n.Severity])
+}
+
+// withNotices adds notices to the sections of a document. Notes come last. Errors and
+// warnings stand where the reader looks first: below the answer, but on a terminal at
+// the end, next to the prompt.
+func withNotices(sections []Section, notices notice.List, medium Medium) []Section {
+	notices = notice.Merge(notices)
+	serious := notices.Serious()
+	warnings := Section{ID: NoticesID, Lead: lists.Map(serious, NoticeLine)}
+	notes := Section{Role: Detail, Lead: lists.Map(notices[len(serious):], NoticeLine)}
+	if medium == OnTerminal {
+		return append(sections, filled([]Section{notes, warnings}, medium)...)
+	}
+	warnings.Title = "Warnings"
+	notes.Title = "Notes"
+	at := min(1, len(sections))
+	for at < len(sections) && sections[at].Title == "" { // still a part of the answer
+		at++
+	}
+	return slices.Concat(sections[:at], filled([]Section{warnings}, medium), sections[at:], filled([]Section{notes}, medium))
+}

@@ -1,0 +1,101 @@
+package output
+
+import (
+	"encoding/csv"
+	"fmt"
+	"io"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
+)
+
+// tablePrefix and the name of a table make its format.
+const tablePrefix = "csv-"
+
+// noticesColumn is the last column of every summary. It is in every row, since rows get
+// filtered and appended.
+const noticesColumn = "notices"
+
+// WithTables returns the standard formats and those of the named tables. A command
+// checks its flag against them before it has a report.
+func WithTables(names ...string) []string {
+	return ordered(slices.Concat(Standard, lists.Map(names, tableFormat)))
+}
+
+func tableFormat(name string) string { return tablePrefix + name }
+
+// tableFormats returns the formats of a document's tables.
+func tableFormats(doc *human.Document) []string {
+	return ordered(lists.Map(doc.NamedTables(), func(t *human.Table) string { return tableFormat(t.Name) }))
+}
+
+// writeTable writes the tables of a document that have a format.
+func writeTable(w io.Writer, doc *human.Document, format string) error {
+	var rows [][]human.Field
+	for _, t := range doc.NamedTables() {
+		if tableFormat(t.Name) == format {
+			rows = append(rows, t.Data...)
+		}
+	}
+	if len(rows) == 0 {
+		return fmt.Errorf("format %q: this result has no such rows; it has %s", format, human.Enumerate(tableFormats(doc), "and"))
+	}
+	if format == CSVSummary {
+		for i, row := range rows {
+			if !slices.ContainsFunc(row, func(f human.Field) bool { return f.Name == noticesColumn }) {
+				rows[i] = append(slices.Clip(row), NoticeCodes(doc.Notices))
+			}
+		}
+	}
+	return csv.NewWriter(w).WriteAll(sheet(rows))
+}
+
+// NoticeCodes returns the codes of errors and warnings as the last field of a summary's
+// row. A row without that field gets those of its document.
+func NoticeCodes(notices notice.List) human.Field {
+	return human.Field{Name: noticesColumn, Value: strings.Join(notice.Merge(notices).Serious().Codes(), " ")}
+}
+
+// sheet returns a header with the names of all fields, and the rows below it.
+func sheet(rows [][]human.Field) [][]string {
+	var header []string
+	for _, row := range rows {
+		for _, f := range row {
+			if !slices.Contains(header, f.Name) {
+				header = append(header, f.Name)
+			}
+		}
+	}
+	lines := [][]string{header}
+	for _, row := range rows {
+		line := make([]string, len(header))
+		for _, f := range row {
+			line[slices.Index(header, f.Name)] = fieldText(f.Value)
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// fieldText returns the value of a human.Field as a cell.
+func fieldText(value any) string {
+	v := reflect.Indirect(reflect.ValueOf(value))
+	if !v.IsValid() {
+		return ""
+	}
+	if t, ok := v.Interface().(time.Time); ok {
+		if t.IsZero() {
+			return ""
+		}
+		return t.UTC().Format(time.RFC3339)
+	}
+	if v.Kind() == reflect.String {
+		return human.SheetText(human.Clean(v.String()))
+	}
+	return scalarText(v)
+}
