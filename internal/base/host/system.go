@@ -1,0 +1,82 @@
+package host
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// Self stands for the process id of this process.
+const Self = 0
+
+// System reads the kernel's files. What it cannot read is unknown, and no error.
+type System struct {
+	root   fs.FS
+	mounts []mount
+}
+
+// NewSystem returns the system whose folders proc and sys are in root.
+func NewSystem(root fs.FS) System {
+	s := System{root: root}
+	s.mounts = parseMounts(s.read(procDir(Self), "mountinfo"))
+	return s
+}
+
+// Local returns the system on which this process runs.
+func Local() System { return local() }
+
+var local = sync.OnceValue(func() System { return NewSystem(os.DirFS("/")) })
+
+// Machine returns what a process may use. It has no cores if the system does not tell.
+func (s System) Machine(pid int) Machine {
+	m := Machine{
+		CPUModel: cpuModel(s.read("proc/cpuinfo")),
+		Cores:    s.cores(pid),
+		CPUQuota: s.quota(pid),
+	}
+	pools, _ := s.Pools(pid)
+	for _, pool := range pools {
+		if pool.Group == "" {
+			m.MemoryBytes = pool.LimitBytes
+		} else if m.MemoryLimitBytes == 0 || pool.LimitBytes < m.MemoryLimitBytes {
+			m.MemoryLimitBytes = pool.LimitBytes
+		}
+	}
+	return m
+}
+
+func procDir(pid int) string {
+	if pid == Self {
+		return "proc/self"
+	}
+	return "proc/" + strconv.Itoa(pid)
+}
+
+// read returns the trimmed text of a small file, or "".
+func (s System) read(elements ...string) string {
+	text, _ := fs.ReadFile(s.root, strings.TrimPrefix(path.Join(elements...), "/"))
+	return strings.TrimSpace(string(text))
+}
+
+// field returns the value of the first line of the form "name value" or "name : value".
+func field(text, name string) string {
+	for line := range strings.Lines(text) {
+		if rest, ok := strings.CutPrefix(line, name); ok && strings.IndexAny(rest, " \t:") == 0 {
+			return strings.TrimSpace(strings.TrimLeft(rest, " \t:"))
+		}
+	}
+	return ""
+}
+
+// count parses a decimal number, or returns -1. Its 60 bits keep sums from overflowing,
+// and exclude the number by which control groups of version 1 say "no limit".
+func count(digits string) int64 {
+	n, err := strconv.ParseUint(digits, 10, 60)
+	if err != nil {
+		return -1
+	}
+	return int64(n)
+}
