@@ -93,6 +93,9 @@ type Record struct {
 	// asked for it.
 	Clients []ClientRequests `json:"clients,omitempty" csv:"-"`
 
+	// Gates holds the limits that the user set on this run, with their outcomes.
+	Gates []GateResult `json:"gates,omitempty" csv:"-"`
+
 	Labels map[string]string `json:"labels,omitempty"` // the user's own facts about the run, such as a commit
 }
 

@@ -227,6 +227,7 @@ func (o *runCommand) claim(out string) (undoFolder string, release func(), err e
 // writeAndPrint writes the record and prints its report. It returns an error if
 // the run failed.
 func (o *runCommand) writeAndPrint(record *results.Record, out string) error {
+	record.Gates = compare.JudgeRun(o.gates, record)
 	var path string
 	var unwritten error
 	if !o.unrecorded {
@@ -252,7 +253,7 @@ func (o *runCommand) writeAndPrint(record *results.Record, out string) error {
 	if record.Partial != "" {
 		fmt.Fprintln(o.stderr, "loadgen: the run is partial:", record.Partial)
 	}
-	gates := o.enforce(o.stderr, compare.JudgeRun(o.gates, record))
+	gates := o.enforce(o.stderr, record.Gates)
 	failed := record.Verdict.Status == results.Errors && !compare.AcceptsErrors(o.gates, record)
 	if record.Partial != "" || failed || (unwritten != nil && gates == nil) {
 		return errReported

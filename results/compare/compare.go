@@ -334,7 +334,7 @@ func newFigure(m *Metric, values, logs []float64, allPositive bool, seed uint64)
 	where := location(logs, seed)
 	f.Center = exp(where.estimate)
 	if len(values) >= MinRuns {
-		f.Interval = &Interval{exp(where.interval.Low), exp(where.interval.High)}
+		f.Interval = &Interval{Low: exp(where.interval.Low), High: exp(where.interval.High)}
 	}
 	return f
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/size"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
@@ -134,26 +135,13 @@ func ParseGates(texts []string) ([]Gate, error) {
 
 // The outcomes of a gate.
 const (
-	Held       = "held"
-	Broken     = "broken"
-	CannotTell = "cannot tell"
+	Held       = gate.Held
+	Broken     = gate.Broken
+	CannotTell = gate.CannotTell
 )
 
 // GateResult is the outcome of a gate for one side.
-type GateResult struct {
-	Gate     string    `json:"gate"`
-	Metric   string    `json:"metric"`
-	Relative bool      `json:"relative"`
-	Unit     Unit      `json:"unit"` // of an absolute gate's value
-	Side     string    `json:"side"` // "": there is only one run
-	Outcome  string    `json:"outcome"`
-	Value    *float64  `json:"value"`    // the change (such as 0.05) for a relative gate, otherwise in the metric's unit; null: not measured
-	Interval *Interval `json:"interval"` // of Value; null: not enough runs, or a single run
-	Limit    float64   `json:"limit"`
-	Why      string    `json:"why"` // a sentence
-	// LowerBound is true if Value is only a lower bound; see Metric.IsLowerBound.
-	LowerBound bool `json:"lower_bound,omitempty"`
-}
+type GateResult = gate.Result
 
 // Judge applies every gate to every side other than the base, or to the only
 // side. A gate holds if the metric's whole interval is within the limit, and is
@@ -199,7 +187,7 @@ func judge(g Gate, all []Gate, p *Pair, s *Summary) GateResult {
 		}
 		whyUndecided = func() string { return change.whyUndecided(g, r.Outcome) }
 		if change.Interval != nil {
-			r.Interval = &Interval{change.Interval.Low - 1, change.Interval.High - 1}
+			r.Interval = &Interval{Low: change.Interval.Low - 1, High: change.Interval.High - 1}
 		}
 	} else {
 		values, logs, why := s.logs(g.Metric)
@@ -215,14 +203,14 @@ func judge(g Gate, all []Gate, p *Pair, s *Summary) GateResult {
 		r.LowerBound = f.LowerBound
 		whyUndecided = func() string { return s.whyUndecided(g, f, r.Outcome) }
 		if why != "" && len(values) >= MinRuns { // zeros have no logarithm, so there is no interval: all runs must agree
-			r.Interval = &Interval{slices.Min(values), slices.Max(values)}
+			r.Interval = &Interval{Low: slices.Min(values), High: slices.Max(values)}
 		}
 	}
 	claim := ""
 	if g.Metric.Unit != Share {
 		claim = p.Claim
 	}
-	r.decide(g, claim)
+	decide(&r, g, claim)
 	if why := s.lowerBound(g.Metric); why != "" && claim == "" && (r.Outcome != Broken || !g.Less) {
 		r.Outcome = CannotTell
 		r.Why = why
@@ -257,7 +245,7 @@ func (c *Comparison) GatesDecided(gates []Gate) bool {
 }
 
 // decide compares the interval with the limit.
-func (r *GateResult) decide(g Gate, claim string) {
+func decide(r *GateResult, g Gate, claim string) {
 	switch {
 	case claim != "":
 		r.Why = claim

@@ -172,7 +172,7 @@ func stretched(estimate float64, estimates []float64, groups int) shift {
 	at := int((1 - Confidence) / 2 * float64(len(estimates)))
 	below := factor * max(0, estimate-estimates[at])
 	above := factor * max(0, estimates[len(estimates)-1-at]-estimate)
-	s.interval = Interval{estimate - below, estimate + above}
+	s.interval = Interval{Low: estimate - below, High: estimate + above}
 	s.half = (below + above) / 2
 	towardsZero := below
 	if estimate < 0 {
@@ -228,7 +228,7 @@ func (s *Summary) pooled(m *Metric, f *Figure, seed uint64) {
 		return
 	}
 	where := together(func([]int) float64 { return 1 }, p, len(runs), seed)
-	f.Center, f.Interval = exp(where.estimate), &Interval{exp(where.interval.Low), exp(where.interval.High)}
+	f.Center, f.Interval = exp(where.estimate), &Interval{Low: exp(where.interval.Low), High: exp(where.interval.High)}
 }
 
 // turnWarnings returns warnings about systems that used CPU time in the turns

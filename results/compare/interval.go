@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/dist"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 )
 
 // The parameters of intervals.
@@ -33,13 +34,7 @@ const (
 )
 
 // Interval is a range of ratios or of a metric's own unit.
-type Interval struct {
-	Low  float64 `json:"low"`
-	High float64 `json:"high"`
-}
-
-// Holds reports whether x lies in the interval.
-func (i Interval) Holds(x float64) bool { return i.Low <= x && x <= i.High }
+type Interval = gate.Interval
 
 // shift is a bootstrap's estimate of a location, or of the difference between
 // two locations. The values are natural logarithms.
@@ -173,7 +168,7 @@ func expanded(estimate float64, estimates []float64, n, freedom float64) shift {
 	q := dist.NormalCDF(factor * t.Quantile((1-Confidence)/2))
 	at := int(q * float64(len(estimates)))
 	s := shift{estimate: estimate, freedom: freedom}
-	s.interval = Interval{estimates[at], estimates[len(estimates)-1-at]}
+	s.interval = Interval{Low: estimates[at], High: estimates[len(estimates)-1-at]}
 	s.half = (s.interval.High - s.interval.Low) / 2
 	s.p = min(1, 2*t.CDF(tailZ(estimate, estimates)/factor))
 	return s

@@ -6,21 +6,22 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
 // Unit is the unit of a metric's values.
-type Unit string
+type Unit = gate.Unit
 
-// The units.
+// The units. Some metrics that only gates use have the units "count" and "ratio".
 const (
-	PerSecond Unit = "op/s"
-	Micros    Unit = "µs"
-	Seconds   Unit = "s"
-	Millis    Unit = "ms"
-	CPUMicros Unit = "CPU µs/op"
-	Bytes     Unit = "B"
-	Share     Unit = "share" // 0 … 1
+	PerSecond = gate.PerSecond
+	Micros    = gate.Micros
+	Seconds   = gate.Seconds
+	Millis    = gate.Millis
+	CPUMicros = gate.CPUMicros
+	Bytes     = gate.Bytes
+	Share     = gate.Share // 0 … 1
 )
 
 // Metric is one figure of a run.

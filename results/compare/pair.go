@@ -90,7 +90,7 @@ func newChange(base, other *Summary, m *Metric, seed uint64) Change {
 // of runs per side.
 func (change *Change) setEstimate(s shift, runs int) {
 	change.shift = s
-	change.Interval = &Interval{exp(s.interval.Low), exp(s.interval.High)}
+	change.Interval = &Interval{Low: exp(s.interval.Low), High: exp(s.interval.High)}
 	change.Ratio = min(max(change.Ratio, change.Interval.Low), change.Interval.High)
 	change.P = &s.p
 	change.Detectable = new(min(math.Expm1(s.detectable()), math.MaxFloat64))

@@ -77,5 +77,5 @@ func jackknife(value float64, logsWithout []float64, comparisons int) *Interval 
 	if high := value * factor; !(value > 0) || math.IsNaN(high) || math.IsInf(high, 0) {
 		return nil
 	}
-	return &Interval{value / factor, value * factor}
+	return &Interval{Low: value / factor, High: value * factor}
 }
