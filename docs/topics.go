@@ -18,6 +18,7 @@ var subjects = map[string]string{
 	"failover": "events", "kill": "events", "migration": "events", "reshard": "resharding",
 	"verdict": "reading-results", "verdicts": "reading-results", "latency": "reading-results", "throughput": "reading-results",
 	"slow": "why-is-it-slow", "slowlog": "why-is-it-slow", "stalls": "why-is-it-slow", "spikes": "why-is-it-slow",
+	"csv": "reports", "markdown": "reports", "formats": "reports", "notices": "reports",
 	"ci": "ci-example", "tls": "connecting", "password": "connecting",
 	"elasticache": "managed-services", "kubernetes": "managed-services", "acl": "managed-services",
 }
