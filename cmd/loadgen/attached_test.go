@@ -22,7 +22,7 @@ import (
 // ending is a test case: one way in which a run on an attached cluster can end.
 type ending struct {
 	name   string
-	quick  bool // this case always runs; scripts/attached also runs the others
+	quick  bool // this case always runs; scripts/trials attached also runs the others
 	shape  clusterShape
 	args   []string
 	before func(c *foreignCluster)

@@ -46,7 +46,7 @@ func TestOutputIsThatOfRedisBenchmark(t *testing.T) {
 }
 
 // TestOutputIsThatOfMemtier compares with golden files, since few machines have the
-// original. Before you rewrite them, run scripts/originals -outputs.
+// original. Before you rewrite them, run scripts/trials originals -outputs.
 func TestOutputIsThatOfMemtier(t *testing.T) {
 	s := newSession(t)
 	_, port, _ := strings.Cut(s.addr, ":")

@@ -10,7 +10,7 @@ import (
 )
 
 // TestRunReadsItsNodesForCauses checks that the evidence reaches the record. Which requests
-// are slow is left to chance here; scripts/causes plants causes.
+// are slow is left to chance here; scripts/trials causes plants causes.
 func TestRunReadsItsNodesForCauses(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()

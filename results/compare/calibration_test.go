@@ -64,7 +64,7 @@ const fewReplicates = 1000
 
 // TestSameSystemsRarelyDiffer simulates sides that are the same system. At most
 // 5 % of comparisons may show a difference, whatever the runs' distribution. The
-// seeds are fixed; scripts/calibrate-compare does the same with many more runs.
+// seeds are fixed; scripts/trials calibrate-compare does the same with many more runs.
 func TestSameSystemsRarelyDiffer(t *testing.T) {
 	t.Parallel()
 	const cases = 400

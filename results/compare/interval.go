@@ -57,7 +57,7 @@ type shift struct {
 //
 // With so few runs, the plain percentile and BCa intervals are too narrow: at
 // five runs per side their false positive rate is 10 %
-// (scripts/calibrate-compare -methods). That of a permutation test is 13 % if
+// (scripts/trials calibrate-compare -methods). That of a permutation test is 13 % if
 // the sides scatter differently. That of this interval is 3 to 5 %, or 6.5 % if
 // a side with five runs scatters far more than the other.
 func distance(a, b []float64, seed uint64) shift { return distanceIn(replicates, a, b, seed) }

@@ -2,29 +2,74 @@ package main
 
 import (
 	"cmp"
+	"flag"
 	"strings"
+
+	"slotbench/scripts/trials.d/balance"
+	"slotbench/scripts/trials.d/bench"
+	"slotbench/scripts/trials.d/benchanalyze"
+	"slotbench/scripts/trials.d/benchcores"
+	"slotbench/scripts/trials.d/benchsnapshot"
+	"slotbench/scripts/trials.d/cache"
+	"slotbench/scripts/trials.d/calibratecompare"
+	"slotbench/scripts/trials.d/calibrateversus"
+	"slotbench/scripts/trials.d/causes"
+	"slotbench/scripts/trials.d/checkrdb"
+	"slotbench/scripts/trials.d/copy"
+	"slotbench/scripts/trials.d/failover"
+	"slotbench/scripts/trials.d/harm"
+	"slotbench/scripts/trials.d/histories"
+	"slotbench/scripts/trials.d/hits"
+	"slotbench/scripts/trials.d/libraries"
+	"slotbench/scripts/trials.d/moves"
+	"slotbench/scripts/trials.d/noise"
+	"slotbench/scripts/trials.d/originals"
+	"slotbench/scripts/trials.d/pairs"
+	"slotbench/scripts/trials.d/replication"
+	"slotbench/scripts/trials.d/reshardings"
+	"slotbench/scripts/trials.d/roundtrip"
+	"slotbench/scripts/trials.d/simulate"
+	"slotbench/scripts/trials.d/sizes"
+	"slotbench/scripts/trials.d/soak"
+	"slotbench/scripts/trials.d/trial"
+	"slotbench/scripts/trials.d/truth"
+	"slotbench/scripts/trials.d/unfriendly"
 )
 
 // entry describes a trial.
 type entry struct {
-	part    string // what it tests; the heading in the list
-	name    string
-	does    string
-	after   string // completes "Run it after a change of …"
-	command string // "": scripts/NAME
-	full    string // the arguments for the whole trial, quoted as in a shell
+	part  string // what it tests; the heading in the list
+	name  string
+	does  string
+	after string // completes "Run it after a change of …"
+	full  string // the arguments for the whole trial, quoted as in a shell
+
+	// A trial is a package of this program, a command line, or else the script shell/NAME.
+	define     func(*flag.FlagSet) trial.Trial
+	command    string
+	noPrograms bool // the package runs none of loadgen, analyze and server
+	withoutCgo bool // they are built like a release
 
 	// The short form takes seconds, and passes on a busy machine too.
-	short    string   // its arguments, in which scratchFolder stands for an empty folder
-	shortEnv []string // its additional environment
-	needs    []need
+	short     string   // its arguments, in which scratchFolder stands for an empty folder
+	alsoShort []string // the arguments of further runs, for a trial with several parts
+	shortEnv  []string // its additional environment
+	needs     []need
 }
 
 // scratchFolder is replaced by a folder that is deleted after the trial.
 const scratchFolder = "SCRATCH"
 
 // program returns the command line of a trial without its arguments.
-func (e entry) program() []string { return strings.Fields(cmp.Or(e.command, "scripts/"+e.name)) }
+func (e entry) program() []string {
+	if e.define != nil {
+		return []string{trial.Self(), e.name}
+	}
+	return strings.Fields(cmp.Or(e.command, "scripts/trials.d/shell/"+e.name))
+}
+
+// shortForms returns the arguments of each run of the short form.
+func (e entry) shortForms() []string { return append([]string{e.short}, e.alsoShort...) }
 
 const (
 	ofServer  = "The server"
@@ -33,7 +78,7 @@ const (
 	ofAll     = "All programs"
 )
 
-// trials lists every trial. A test fails if a script is missing here.
+// trials lists every trial. A test fails if a package or a script is missing here.
 var trials = []entry{
 	{
 		part: ofServer, name: "differential",
@@ -54,13 +99,13 @@ var trials = []entry{
 		part: ofServer, name: "bullmq",
 		does:    "Counts the jobs that BullMQ leaves or duplicates while slots move and a node dies",
 		after:   "scripts, blocking commands or redirections",
-		command: "scripts/clients bullmq",
+		command: "scripts/trials.d/shell/clients bullmq",
 		full:    "45",
 		short:   "0",
 		needs:   []need{redis, redisCLI, npm},
 	},
 	{
-		part: ofServer, name: "simulate",
+		part: ofServer, name: "simulate", define: simulate.Define, noPrograms: true,
 		does:  "Simulates 10,000 clusters with partitions, crashes and elections",
 		after: "server/gossip, or with -control raft of server/raft",
 		short: "-seeds 20",
@@ -72,20 +117,20 @@ var trials = []entry{
 		needs: []need{redisCLI},
 	},
 	{
-		part: ofServer, name: "replication",
+		part: ofServer, name: "replication", define: replication.Define,
 		does:  "Cuts the link of a real replica, and compares the data",
 		after: "server/replication or the journal",
 		short: "-for 3s -cuts 2",
 		needs: []need{redis},
 	},
 	{
-		part: ofServer, name: "histories",
+		part: ofServer, name: "histories", define: histories.Define,
 		does:  "Checks that what clients see is linearizable",
 		after: "replication, migrations or failovers",
 		short: "-for 5s -kill=false",
 	},
 	{
-		part: ofServer, name: "moves",
+		part: ofServer, name: "moves", define: moves.Define,
 		does: "Moves slots between Valkey and the reference server, and kills nodes meanwhile; with -replicas mixed, " +
 			"replicas of other products take over",
 		after: "server/migrate/ranges, server/gossip or server/replication",
@@ -93,7 +138,7 @@ var trials = []entry{
 		needs: []need{valkey},
 	},
 	{
-		part: ofServer, name: "pairs",
+		part: ofServer, name: "pairs", define: pairs.Define,
 		does:  "Runs the server's features two at a time on 1 and 8 event loops, and looks for lost writes and stalls",
 		after: "server/command, server/migrate or the event loops",
 		short: "-for 10s -round 1s",
@@ -105,70 +150,46 @@ var trials = []entry{
 		short: "2",
 	},
 	{
-		part: ofServer, name: "hits",
+		part: ofServer, name: "hits", define: hits.Define,
 		does:  "Compares hit ratios with those of redis-server",
 		after: "evictions",
 		short: "-workloads twitter-52 -shares 30 -requests 20000 -unjudged",
 		needs: []need{redis},
 	},
 	{
-		part: ofServer, name: "bench",
-		does:  "Compares speed and memory with those of real servers and load generators; the next three run parts of it",
+		part: ofServer, name: "bench", define: bench.Define, withoutCgo: true,
+		does:  "Compares speed and memory with those of real servers and load generators; -only chooses parts",
 		after: "anything on the path of a request",
 		short: "-quick -rounds 1 -only stall",
-		needs: []need{linux, twoCPUs, taskset},
-	},
-	{
-		part: ofServer, name: "bench-server",
-		does:  "Compares speed and memory with those of real servers",
-		after: "the store or the commands",
-		full:  "-quick",
-		short: "-only plain -quick -rounds 1 -seconds 0.2 -match '^GET 100 B, 50 .*pipeline 1$'",
+		alsoShort: []string{
+			"-quick -rounds 1 -only plain -seconds 0.2 -match '^GET 100 B, 50 .*pipeline 1$'",
+			"-quick -rounds 1 -only migrate -match '^10 MB'",
+			"-quick -rounds 1 -only client -seconds 0.2 -match '^GET, 50 .*pipeline 16$'",
+		},
 		needs: []need{linux, twoCPUs, taskset, redisBenchmark},
 	},
 	{
-		part: ofServer, name: "bench-migrate",
-		does:  "Measures the speed of slot migrations and their effect on clients",
-		after: "migrations",
-		full:  "-quick -rounds 1",
-		short: "-quick -rounds 1 -match '^10 MB'",
-		needs: []need{linux, twoCPUs, taskset},
-	},
-	{
-		part: ofServer, name: "bench-loadgen",
-		does:  "Compares loadgen's speed with that of other load generators",
-		after: "the client",
-		short: "-quick -rounds 1 -seconds 0.2 -match '^GET, 50 .*pipeline 16$'",
-		needs: []need{linux, twoCPUs, taskset},
-	},
-	{
-		part: ofServer, name: "bench-cores",
+		part: ofServer, name: "bench-cores", define: benchcores.Define,
 		does:  "Measures how throughput grows with cores",
 		after: "event loops or locks; then also run differential, histories, crash and replication with SLOTBENCH_LOOPS=8",
 		short: "-only loops -rounds 1 -for 300ms -connections 16",
 		needs: []need{linux, twoCPUs},
 	},
 	{
-		part: ofServer, name: "bench-snapshot",
+		part: ofServer, name: "bench-snapshot", define: benchsnapshot.Define,
 		does:  "Measures the time and memory of snapshots, and their effect on latency",
 		after: "snapshots",
 		short: "-keys 20000",
 		needs: []need{linux, redis},
 	},
 	{
-		part: ofLoadgen, name: "originals",
+		part: ofLoadgen, name: "originals", define: originals.Define,
 		does: "Runs command lines of memtier_benchmark and redis-benchmark with the originals and with loadgen, and " +
-			"compares the server's counters",
-		after: "internal/app/experiment/compat or commands in workloads",
-		short: "-lines scripts/trials.d/originals/short.txt",
-		needs: []need{redis, redisBenchmark},
-	},
-	{
-		part: ofLoadgen, name: "originals-outputs", command: "scripts/originals -outputs",
-		does:  "Compares what memtier_benchmark, redis-benchmark and loadgen write for the same lines, with the numbers masked",
-		after: "the formats of other tools in results/report",
-		short: "-draw 3 -long=false",
-		needs: []need{redis, redisBenchmark},
+			"compares the server's counters; -outputs compares what they write",
+		after:     "internal/app/experiment/compat or commands in workloads",
+		short:     "-lines scripts/trials.d/originals/short.txt",
+		alsoShort: []string{"-outputs -draw 3 -long=false"},
+		needs:     []need{redis, redisBenchmark},
 	},
 	{
 		part: ofLoadgen, name: "skew",
@@ -199,14 +220,14 @@ var trials = []entry{
 		needs: []need{redis},
 	},
 	{
-		part: ofLoadgen, name: "failover",
+		part: ofLoadgen, name: "failover", define: failover.Define,
 		does:  "Compares reported outages with the servers' logs",
 		after: "reports of outages",
 		short: "-node-timeout 1s -duration 8s -kill-at 1s -restart-after 0 -rate 500 -tolerance 1m",
 		needs: []need{redis},
 	},
 	{
-		part: ofLoadgen, name: "truth",
+		part: ofLoadgen, name: "truth", define: truth.Define,
 		does: "Plants delays, limits, stalls, stragglers, errors, eviction and outages, and compares the reports with the " +
 			"truth; -short makes one draw of each instrument, and -curves all checks curves",
 		after: "how a metric is measured",
@@ -227,29 +248,22 @@ var trials = []entry{
 		needs: []need{redis, redisCLI},
 	},
 	{
-		part: ofLoadgen, name: "noise",
-		does:  "Counts VALID runs, also while other processes use the CPUs",
-		after: "internal/app/engine/machine",
-		short: "-runs 1 -valid 0",
-		needs: []need{linux},
+		part: ofLoadgen, name: "noise", define: noise.Define,
+		does: "Counts VALID runs, also while other processes use the CPUs; -nightly counts how often the manual's nightly " +
+			"job passes an unchanged server and fails a slower one",
+		after:     "internal/app/engine/machine or gates",
+		short:     "-runs 1 -valid 0",
+		alsoShort: []string{"-nightly -runs 1 -valid 0"},
+		needs:     []need{linux, valkey, program("cc", "install a C compiler")},
 	},
 	{
-		part: ofLoadgen, name: "nightly",
-		does:    "Counts how often the documented nightly job passes an unchanged server and fails a slower one",
-		after:   "gates, or the nightly job of the manual",
-		command: "scripts/noise -nightly",
-		full:    "-runs 20",
-		short:   "-runs 1 -valid 0",
-		needs:   []need{linux, valkey, program("cc", "install a C compiler")},
-	},
-	{
-		part: ofLoadgen, name: "calibrate-compare",
+		part: ofLoadgen, name: "calibrate-compare", define: calibratecompare.Define, noPrograms: true,
 		does:  "Counts how often compare reports a difference between equal systems",
 		after: "results/compare",
 		short: "-cases 2",
 	},
 	{
-		part: ofLoadgen, name: "calibrate-versus",
+		part: ofLoadgen, name: "calibrate-versus", define: calibrateversus.Define,
 		does:  "Does the same with real servers, for hours; a stopped trial resumes",
 		after: "loadgen versus",
 		short: "-comparisons 1 -kinds equal -time 10s -noise 0 -out SCRATCH",
@@ -271,7 +285,7 @@ var trials = []entry{
 		short:   "-benchtime 1x -short",
 	},
 	{
-		part: ofLoadgen, name: "libraries",
+		part: ofLoadgen, name: "libraries", define: libraries.Define,
 		does:  "Compares client libraries while a node is killed or frozen, or slots move",
 		after: "targets/library",
 		short: "-trials steady -drivers go-redis -out SCRATCH",
@@ -290,14 +304,14 @@ var trials = []entry{
 		short: "1 500",
 	},
 	{
-		part: ofLoadgen, name: "copy",
+		part: ofLoadgen, name: "copy", define: copy.Define,
 		does:  "Kills copies at random moments; -speed measures them, and -switch the pause of a switch",
 		after: "internal/app/keycopy",
 		short: "-kills 2 -pairs redis7:reference",
 		needs: []need{redis},
 	},
 	{
-		part: ofLoadgen, name: "reshardings",
+		part: ofLoadgen, name: "reshardings", define: reshardings.Define,
 		does:  "Compares the bytes, time and longest pause that a rehearsal predicts with real reshardings, and with redis-cli",
 		after: "loadgen rehearse or analyze balance",
 		short: "-products redis7 -keyspaces mixed -megabytes 30 -unjudged",
@@ -311,14 +325,14 @@ var trials = []entry{
 		needs:    []need{valkey, redisCLI},
 	},
 	{
-		part: ofAnalyze, name: "balance",
+		part: ofAnalyze, name: "balance", define: balance.Define,
 		does:  "Balances a real cluster under load; -kill 50 kills the balancer",
 		after: "analyze balance",
 		short: "-megabytes 20 -before 500ms -kill 1 -seed 1",
 		needs: []need{redis, redisCLI},
 	},
 	{
-		part: ofAnalyze, name: "sizes",
+		part: ofAnalyze, name: "sizes", define: sizes.Define,
 		does: "Loads real clusters of the proposed size and of one node fewer, and compares their memory with the " +
 			"headroom",
 		after: "analyze size or the memory of tables",
@@ -326,7 +340,7 @@ var trials = []entry{
 		needs: []need{redis},
 	},
 	{
-		part: ofAnalyze, name: "cache",
+		part: ofAnalyze, name: "cache", define: cache.Define,
 		does: "Compares predicted hit ratios with those of real servers under maxmemory; -libraries uses real " +
 			"libraries, and -speed measures 100 million requests",
 		after: "analyze cache",
@@ -334,13 +348,13 @@ var trials = []entry{
 		needs: []need{redis},
 	},
 	{
-		part: ofAnalyze, name: "roundtrip",
+		part: ofAnalyze, name: "roundtrip", define: roundtrip.Define,
 		does:  "Loads a cluster with a fitted workload, and reads it back",
 		after: "analyze fit",
 		short: "-keys 20000",
 	},
 	{
-		part: ofAnalyze, name: "check-rdb",
+		part: ofAnalyze, name: "check-rdb", define: checkrdb.Define, noPrograms: true,
 		does:  "Compares RDB files, as read here, with what real servers report",
 		after: "internal/redis/rdb",
 		short: "-keys 10",
@@ -360,19 +374,19 @@ var trials = []entry{
 		short: "mix 20000",
 	},
 	{
-		part: ofAnalyze, name: "unfriendly",
+		part: ofAnalyze, name: "unfriendly", define: unfriendly.Define,
 		does:  "Checks time, memory and Ctrl-C on keys that are hard to group",
 		after: "internal/keys/prefixtree",
 		short: "-keys 10000 -times 0 -unjudged",
 	},
 	{
-		part: ofAnalyze, name: "bench-analyze",
+		part: ofAnalyze, name: "bench-analyze", define: benchanalyze.Define,
 		does:  "Measures the speed of the readers by number of threads",
 		after: "the readers of keys",
 		short: "-mb 5 -rounds 1 -server none",
 	},
 	{
-		part: ofAll, name: "harm",
+		part: ofAll, name: "harm", define: harm.Define,
 		does: "Copies, moves and loads clusters with known keys while connections break, commands are forbidden and " +
 			"nodes fail, for half an hour",
 		after: "anything that changes a cluster",
@@ -380,7 +394,7 @@ var trials = []entry{
 		needs: []need{redis, redisCLI},
 	},
 	{
-		part: ofAll, name: "causes",
+		part: ofAll, name: "causes", define: causes.Define,
 		does: "Plants ten causes of slow requests in real servers, and checks that loadgen run and analyze latency name " +
 			"them and no others",
 		after: "the explanation of slow requests",
@@ -388,13 +402,13 @@ var trials = []entry{
 		needs: []need{linux, redis},
 	},
 	{
-		part: ofAll, name: "soak",
+		part: ofAll, name: "soak", define: soak.Define,
 		does:  "Checks every reply and the memory under load, for half an hour",
 		after: "anything, before a release",
 		short: "-for 3s -workers 4",
 	},
 	{
-		part: ofAll, name: "docs-commands",
+		part: ofAll, name: "docs-commands", command: "scripts/docs-commands",
 		does:  "Runs the commands of README.md and docs/, and checks the output that they show; -update writes that anew",
 		after: "commands or their documentation",
 		short: "README.md",

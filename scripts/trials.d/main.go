@@ -1,25 +1,27 @@
 // Command trials is the entry point of the long trials: it lists them, runs one,
 // or runs them in a short form. scripts/trials starts it.
 //
-// list.go has a row for each trial. A trial is a script in scripts/, which may
-// start a program in a folder below this one. Those programs share only the
-// harness scripts/trial.
+// list.go has a row for each trial. A trial is a package below this folder, or a
+// script in shell/. The packages share only the harness, package trial.
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"strings"
 	"syscall"
 	"time"
 
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
+	"slotbench/scripts/trials.d/writes"
 )
 
 const usage = `The trials take long or need other software, so scripts/test does not run them.
@@ -30,17 +32,47 @@ const usage = `The trials take long or need other software, so scripts/test does
   scripts/trials -short [NAME…]    runs the short form of all, or of some
 
 A short form shows that a trial still works, and judges no speed. One that needs a
-missing program is skipped; with FORBID_SKIPS=1, that is a failure. The programs
-are built once, or taken from the folder that PROGRAMS names.
+missing program is skipped; with FORBID_SKIPS=1, that is a failure.
+
+  PROGRAMS=FOLDER      has loadgen, analyze and server (default: built once)
+  TRIAL_FOLDER=FOLDER  a new folder in which a trial in Go leaves its files
 
 `
 
 func main() {
-	short := flag.Bool("short", false, "run the short forms, and print a summary")
+	trial.BeGuard()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	_ = os.Setenv("TRIALS", trial.Self()) // for the scripts
+	err := parse(ctx, define, os.Args[1:])()
+	stop()
+	if err == nil {
+		return
+	}
+	fmt.Fprintln(os.Stderr, "scripts/trials:", err)
+	if errors.Is(err, trial.ErrUsage) {
+		os.Exit(2)
+	}
+	os.Exit(1)
+}
+
+// parse parses the arguments of a trial, and returns a function that runs it.
+func parse(ctx context.Context, define func(*flag.FlagSet) trial.Trial, args []string) func() error {
+	flags := flag.NewFlagSet("", flag.ExitOnError)
+	t := define(flags)
+	flags.Usage = func() {
+		fmt.Fprint(flags.Output(), t.Usage)
+		flags.PrintDefaults()
+	}
+	_ = flags.Parse(args) // exits on an error
+	return func() error { return t.Run(ctx, flags.Args()) }
+}
+
+func define(flags *flag.FlagSet) trial.Trial {
+	short := flags.Bool("short", false, "run the short forms, and print a summary")
 	var r runner
-	flag.StringVar(&r.logs, "logs", "", "with -short: keep the output of each trial in this `folder`")
-	flag.DurationVar(&r.limit, "limit", 10*time.Minute, "with -short: stop a trial after this time, and count it as failed")
-	trial.MainWithArgs("trials", usage, func(ctx context.Context, args []string) error {
+	flags.StringVar(&r.logs, "logs", "", "with -short: keep the output of each trial in this `folder`")
+	flags.DurationVar(&r.limit, "limit", 10*time.Minute, "with -short: stop a trial after this time, and count it as failed")
+	return trial.WithArgs(usage, func(ctx context.Context, args []string) error {
 		switch {
 		case *short:
 			chosen, err := choose(args)
@@ -49,9 +81,11 @@ func main() {
 			}
 			r.out = os.Stdout
 			r.forbidSkips = os.Getenv("FORBID_SKIPS") != ""
-			return r.runShort(ctx, chosen)
+			return trial.Prepare(ctx, true, func() error { return r.runShort(ctx, chosen) })
+		case len(args) > 0 && args[0] == "writes":
+			return parse(ctx, writes.Define, args[1:])()
 		case len(args) > 0:
-			return runFull(args[0], args[1:])
+			return runFull(ctx, args[0], args[1:])
 		}
 		printList(os.Stdout)
 		return nil
@@ -82,9 +116,9 @@ func find(name string) (entry, error) {
 	return entry{}, fmt.Errorf("there is no trial %q; scripts/trials lists them", name)
 }
 
-// runFull replaces this process by a trial. args take the place of the trial's
+// runFull runs a trial. args take the place of the trial's
 // usual arguments.
-func runFull(name string, args []string) error {
+func runFull(ctx context.Context, name string, args []string) error {
 	e, err := find(name)
 	if err != nil {
 		return err
@@ -93,6 +127,12 @@ func runFull(name string, args []string) error {
 		if args, err = shell.Split(e.full); err != nil {
 			return err
 		}
+	}
+	if e.define != nil {
+		if e.withoutCgo {
+			_ = os.Setenv("CGO_ENABLED", "0")
+		}
+		return trial.Prepare(ctx, !e.noPrograms, parse(ctx, e.define, args))
 	}
 	line := append(e.program(), args...)
 	path, err := exec.LookPath(line[0])

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,24 +12,22 @@ import (
 
 	"slotbench/internal/base/suite"
 	"slotbench/internal/text/shell"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
-// tools are the scripts that are no trials. CI runs those that check something.
-var tools = []string{"cover", "docs-reference", "licenses", "lint", "lint-others", "module", "newcomer", "package", "peers", "test", "trials"}
-
 func TestEveryTrialIsListed(t *testing.T) {
-	for _, folder := range []string{"..", "."} {
-		files, err := os.ReadDir(folder)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, file := range files {
-			isScript := folder == ".." && !file.IsDir()
-			isProgram := folder == "." && file.IsDir()
-			if _, err := find(file.Name()); err != nil && (isProgram || (isScript && !slices.Contains(tools, file.Name()))) {
-				t.Errorf("%s has no row in list.go", filepath.Join("scripts/trials.d", folder, file.Name()))
-			}
+	packages, _ := filepath.Glob("*/trial.go")
+	scripts, _ := filepath.Glob("shell/*")
+	if len(packages) == 0 || len(scripts) == 0 {
+		t.Fatalf("found the packages %v and the scripts %v", packages, scripts)
+	}
+	listed := []string{"trial/trial.go", "writes/trial.go"}
+	for _, e := range trials {
+		listed = append(listed, strings.ReplaceAll(e.name, "-", "")+"/trial.go", "shell/"+e.name, "shell/"+e.name+".d")
+	}
+	for _, path := range slices.Concat(packages, scripts) {
+		if !slices.Contains(listed, path) {
+			t.Errorf("%s has no row in list.go", path)
 		}
 	}
 }
@@ -44,8 +43,16 @@ func TestRowsAreValid(t *testing.T) {
 		if trial.Installed(e.program()[0]) == nil {
 			t.Errorf("%s: %s is no program", e.name, e.program()[0])
 		}
-		if _, err := shell.Split(e.full + " " + e.short); err != nil {
-			t.Errorf("%s: %v", e.name, err)
+		for _, form := range append(e.shortForms(), e.full) {
+			args, err := shell.Split(form)
+			if err == nil && e.define != nil && linux.isMet() { // elsewhere, bench has no flags
+				flags := flag.NewFlagSet(e.name, flag.ContinueOnError)
+				e.define(flags)
+				err = flags.Parse(args)
+			}
+			if err != nil {
+				t.Errorf("%s %s: %v", e.name, form, err)
+			}
 		}
 		for _, path := range regexp.MustCompile(`[a-z]+(/[a-z-]+)+(\.[a-z]+)?`).FindAllString(e.after, -1) {
 			if _, err := os.Stat(path); err != nil {
@@ -57,6 +64,7 @@ func TestRowsAreValid(t *testing.T) {
 
 func TestSummary(t *testing.T) {
 	t.Setenv(trial.ProgramsVariable, t.TempDir())
+	t.Setenv(trial.FolderVariable, t.TempDir())
 	passes := entry{name: "passes", command: "sh -c", short: `'test -d "$PROGRAMS" && test -d SCRATCH && test "$A" = b'`, shortEnv: []string{"A=b"}}
 	fails := entry{name: "fails", command: "sh -c", short: "'echo lost a key; exit 1'"}
 	gone := entry{name: "gone", command: "sh -c", short: `'echo "ok [no tests to run]"'`}

@@ -5,7 +5,7 @@ import (
 	"os"
 	"runtime"
 
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // need is something without which a trial cannot run.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"slotbench/internal/text/shell"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 const (
@@ -31,22 +31,8 @@ type runner struct {
 	forbidSkips bool
 }
 
-// runShort builds the programs, runs the trials, and prints a summary.
+// runShort runs the trials, and prints a summary.
 func (r *runner) runShort(ctx context.Context, chosen []entry) error {
-	programs := os.Getenv(trial.ProgramsVariable)
-	if programs == "" {
-		fmt.Fprintln(os.Stderr, "building the programs")
-		dir, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen", "slotbench/cmd/analyze", "slotbench/cmd/server")
-		if err != nil {
-			return err
-		}
-		defer remove()
-		programs = dir
-	}
-	programs, err := filepath.Abs(programs)
-	if err != nil {
-		return err
-	}
 	began := time.Now()
 	var failed, skipped []string
 	for _, e := range chosen {
@@ -55,7 +41,7 @@ func (r *runner) runShort(ctx context.Context, chosen []entry) error {
 			skipped = append(skipped, e.name)
 			continue
 		}
-		passed := r.report(ctx, e, programs)
+		passed := r.report(ctx, e)
 		if ctx.Err() != nil {
 			return errors.New("interrupted")
 		}
@@ -75,9 +61,18 @@ func (r *runner) runShort(ctx context.Context, chosen []entry) error {
 }
 
 // report runs a trial and prints its line. For a failure, it adds the end of the output.
-func (r *runner) report(ctx context.Context, e entry, programs string) (passed bool) {
+func (r *runner) report(ctx context.Context, e entry) (passed bool) {
 	began := time.Now()
-	output, err := r.run(ctx, e, programs)
+	var output []byte
+	var err error
+	for _, form := range e.shortForms() {
+		var more []byte
+		more, err = r.run(ctx, e, form)
+		output = append(output, more...)
+		if err != nil {
+			break
+		}
+	}
 	if r.logs != "" {
 		err = errors.Join(err, os.MkdirAll(r.logs, 0o755), os.WriteFile(filepath.Join(r.logs, e.name+".log"), output, 0o644))
 	}
@@ -95,13 +90,12 @@ func (r *runner) report(ctx context.Context, e entry, programs string) (passed b
 
 // run runs the short form of a trial in its own process group, so that a stop also
 // reaches the programs that its script has started.
-func (r *runner) run(ctx context.Context, e entry, programs string) ([]byte, error) {
-	scratch, err := os.MkdirTemp("", "slotbench-trial-")
+func (r *runner) run(ctx context.Context, e entry, form string) ([]byte, error) {
+	scratch, err := os.MkdirTemp(trial.Folder(), e.name)
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(scratch)
-	args, err := shell.Split(e.short)
+	args, err := shell.Split(form)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +107,7 @@ func (r *runner) run(ctx context.Context, e entry, programs string) ([]byte, err
 	defer cancel()
 	var output bytes.Buffer
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
-	cmd.Env = slices.Concat(os.Environ(), []string{trial.ProgramsVariable + "=" + programs}, e.shortEnv)
+	cmd.Env = slices.Concat(os.Environ(), []string{trial.FolderVariable + "=" + scratch}, e.shortEnv)
 	cmd.Stdout = &output
 	cmd.Stderr = &output
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

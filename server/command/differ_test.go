@@ -21,7 +21,7 @@ import (
 // to live of the keys. It also restores the dumps of each server on the other
 // one.
 
-// The script scripts/differential sets these environment variables.
+// The script scripts/trials differential sets these environment variables.
 const (
 	stepsVariable = "SLOTBENCH_DIFFERENTIAL_STEPS"
 	seedVariable  = "SLOTBENCH_DIFFERENTIAL_SEED"
@@ -34,7 +34,7 @@ const (
 	minForms     = 200
 )
 
-// shortSeeds holds the seeds that the test uses unless scripts/differential
+// shortSeeds holds the seeds that the test uses unless scripts/trials differential
 // runs it.
 var shortSeeds = []uint64{1, 2}
 

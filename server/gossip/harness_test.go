@@ -48,7 +48,7 @@ type end struct {
 	link Link
 }
 
-var worldSeed = flag.Uint64("seed", 1, "seed of the nodes' random choices; scripts/simulate tries many")
+var worldSeed = flag.Uint64("seed", 1, "seed of the nodes' random choices; scripts/trials simulate tries many")
 
 func newWorld(t testing.TB, nodes int) *world {
 	w := &world{t: t, seed: *worldSeed, now: 1_700_000_000_000}

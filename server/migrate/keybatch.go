@@ -22,7 +22,7 @@ type keyBatch struct {
 }
 
 // plantedFault is empty in a normal build. The linker can set it to plant a bug
-// that "scripts/histories -planted" must find. If it is "lost-writes", writes
+// that "scripts/trials histories -planted" must find. If it is "lost-writes", writes
 // do not wait for a key in flight.
 var plantedFault string
 

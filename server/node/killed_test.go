@@ -88,7 +88,7 @@ func (w *sequenceWriter) check(t *testing.T, c *peer.Conn, killed time.Time, los
 }
 
 // killsPerPolicy is the number of kills for each value of appendfsync.
-// scripts/crash sets CRASH_KILLS to raise it.
+// scripts/trials crash sets CRASH_KILLS to raise it.
 const killsPerPolicy = 3
 
 // TestKilledNodes kills a node again and again: under load, during a rewrite,

@@ -9,7 +9,7 @@ const raftSeedsTested = 60
 // raftSeedsBroken holds seeds that exposed bugs, which have since been fixed.
 var raftSeedsBroken = []uint64{208, 333, 1064, 1469, 1737, 2053, 2340, 2359, 4698, 9070, 9509, 9724}
 
-// TestRaftInvariants runs many seeds. scripts/simulate -control raft runs more.
+// TestRaftInvariants runs many seeds. scripts/trials simulate -control raft runs more.
 func TestRaftInvariants(t *testing.T) {
 	seeds := uint64(raftSeedsTested)
 	if testing.Short() {
@@ -23,7 +23,7 @@ func TestRaftInvariants(t *testing.T) {
 		}
 		r := RunRaft(Options{Seed: seed})
 		if r.Violation != nil {
-			t.Fatalf("scripts/simulate -control raft -seed %d\n%s", seed, RunRaft(Options{Seed: seed, Record: true}).Transcript)
+			t.Fatalf("scripts/trials simulate -control raft -seed %d\n%s", seed, RunRaft(Options{Seed: seed, Record: true}).Transcript)
 		}
 		takeovers, decisions, elections = takeovers+r.Promotions, decisions+r.Decisions, elections+r.Elections
 	}

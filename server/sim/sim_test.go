@@ -12,7 +12,7 @@ import (
 // processor time.
 const seedsTested = 300
 
-// TestInvariants runs many seeds; scripts/simulate runs more. The runs must contain
+// TestInvariants runs many seeds; scripts/trials simulate runs more. The runs must contain
 // enough failovers and lost writes to test the invariants.
 func TestInvariants(t *testing.T) {
 	suite.Long(t)
@@ -31,7 +31,7 @@ func TestInvariants(t *testing.T) {
 	var lost int64
 	for i, r := range results {
 		if r.Violation != nil {
-			t.Fatalf("scripts/simulate -seed %d\n%s", i+1, Run(Options{Seed: uint64(i + 1), Record: true}).Transcript)
+			t.Fatalf("scripts/trials simulate -seed %d\n%s", i+1, Run(Options{Seed: uint64(i + 1), Record: true}).Transcript)
 		}
 		promotions += r.Promotions
 		votes += r.Votes
@@ -48,7 +48,7 @@ func TestInvariants(t *testing.T) {
 func TestManualFailoverOutlastsAgreement(t *testing.T) {
 	for _, seed := range []uint64{3903, 4881} {
 		if r := Run(Options{Seed: seed, Record: true}); r.Violation != nil {
-			t.Errorf("scripts/simulate -seed %d\n%s", seed, r.Transcript)
+			t.Errorf("scripts/trials simulate -seed %d\n%s", seed, r.Transcript)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/keys/keyset"
 )
 
-// groupingKeys is the number of keys in TestGrouping. scripts/templates sets a
+// groupingKeys is the number of keys in TestGrouping. scripts/trials templates sets a
 // larger one.
 var groupingKeys = flag.Int("grouping-keys", 20_000, "how many keys TestGrouping mines")
 

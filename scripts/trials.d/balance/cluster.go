@@ -1,4 +1,4 @@
-package main
+package balance
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // balanceCluster is a cluster of three nodes, with the flags of the trial.

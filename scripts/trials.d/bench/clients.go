@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package bench
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // writeWorkload writes a workload file with the same keys and values that
@@ -88,7 +88,7 @@ func findClients(ctx context.Context, o benchOptions, s *benchServer, to clientP
 	}
 	found = append(found, generator{"loadgen", func(l clientLoad) (float64, error) { return loadgenRate(ctx, o, to, l) }})
 	itself, err := os.Executable()
-	add("bare loop", []string{itself}, clientPort{port: strconv.Itoa(s.Node.Port)}, bareArgs)
+	add("bare loop", []string{itself, "bench"}, clientPort{port: strconv.Itoa(s.Node.Port)}, bareArgs)
 	return found, err
 }
 

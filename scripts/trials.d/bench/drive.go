@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package bench
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/load/request"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets"
 	"slotbench/targets/wire"
 )

@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package bench
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // catchUpLimit is how long a replica may take to connect, or to receive all

@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package bench
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/resp"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 const (

@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package bench
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"slotbench/internal/redis/resp"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets/launch"
 )
 
@@ -226,7 +226,7 @@ func driveBare(ctx context.Context, o benchOptions, l benchLoad) (figure, error)
 		return figure{}, err
 	}
 	p, port, err := launch.OnFreePort(ctx, "127.0.0.1", func(port int) launch.Spec {
-		return launch.Spec{Path: program, Args: []string{bareServer, strconv.Itoa(port), strconv.Itoa(size), strconv.Itoa(answer)}, CPUs: []int{o.serverCPU}}
+		return launch.Spec{Path: program, Args: []string{"bench", bareServer, strconv.Itoa(port), strconv.Itoa(size), strconv.Itoa(answer)}, CPUs: []int{o.serverCPU}}
 	}, func(ctx context.Context, _ *launch.Process, port int) error {
 		return trial.Await(ctx, bareStartLimit, func() error {
 			conn, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))

@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package bench
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/results/tables"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // benchMove describes slots that move under load, and their data.

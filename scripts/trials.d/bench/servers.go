@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package bench
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // benchKeys is the number of keys for GET and SET. All exist before the load

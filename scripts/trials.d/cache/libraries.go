@@ -1,4 +1,4 @@
-package main
+package cache
 
 import (
 	"bufio"
@@ -18,7 +18,7 @@ import (
 
 	"slotbench/internal/keys/report/caching"
 	"slotbench/internal/text/human"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // drivers holds the applications. Each takes the name of a library and a port. It reads
@@ -213,12 +213,12 @@ func runLibraries(ctx context.Context, o options, dir string) error {
 			verdict = "off, with a warning: " + r.Doubts[0].Text
 		default:
 			verdict = "off"
-			failures[i] = limitJudge.Verdict(fmt.Errorf("case %d: the prediction is off by more than 3 points, without a warning", i+1))
+			failures[i] = trial.Verdict(fmt.Errorf("case %d: the prediction is off by more than 3 points, without a warning", i+1))
 		}
 		fmt.Printf(row, i+1, c.name, c.product, c.policy, recorded, application, keyspace, verdict)
 	}
 	if 4*within < 3*len(libraryCases) {
-		failures = append(failures, limitJudge.Verdict(fmt.Errorf("only %d of %d predictions are within 3 points", within, len(libraryCases))))
+		failures = append(failures, trial.Verdict(fmt.Errorf("only %d of %d predictions are within 3 points", within, len(libraryCases))))
 	}
 	return errors.Join(failures...)
 }

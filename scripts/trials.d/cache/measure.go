@@ -1,4 +1,4 @@
-package main
+package cache
 
 import (
 	"bufio"
@@ -16,7 +16,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/resp"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 const (

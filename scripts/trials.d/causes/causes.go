@@ -1,4 +1,4 @@
-package main
+package causes
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/resp"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // cause is a row of the table of causes.

@@ -1,4 +1,4 @@
-package main
+package causes
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/resp"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets/redis"
 )
 

@@ -1,4 +1,4 @@
-package main
+package causes
 
 import (
 	"errors"
@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/serverinfo"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // evidence is what the victim has shown of a measurement. The trial reads it by

@@ -1,4 +1,4 @@
-package main
+package causes
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 	"slotbench/internal/base/tcpproxy"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/serverinfo"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets/redis"
 )
 

@@ -1,4 +1,4 @@
-package main
+package copy
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 
 	"slotbench/internal/app/keycopy"
 	"slotbench/internal/redis/peer"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // Time limits, long enough for a busy machine.

@@ -1,4 +1,4 @@
-package main
+package copy
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // The size of the load. Each writer changes keys of a single slot, so that it

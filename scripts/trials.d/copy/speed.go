@@ -1,4 +1,4 @@
-package main
+package copy
 
 import (
 	"cmp"
@@ -16,7 +16,7 @@ import (
 	"slotbench/internal/base/size"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/text/human"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // partLimit is how long each slow method is measured. It may copy only some of

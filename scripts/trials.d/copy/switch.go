@@ -1,4 +1,4 @@
-package main
+package copy
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 	"slotbench/internal/app/keycopy"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/text/human"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets/redis"
 )
 

@@ -1,4 +1,4 @@
-package main
+package failover
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/results"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // stage is a point in a failover. Its cause field explains the delay since the

@@ -1,4 +1,4 @@
-package main
+package failover
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/base/await"
 	"slotbench/results"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets"
 	"slotbench/targets/redis"
 )

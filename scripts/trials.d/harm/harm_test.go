@@ -1,4 +1,4 @@
-package main
+package harm
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 func TestMain(m *testing.M) {
@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 // harmTestLimit is the timeout for the whole test.
 const harmTestLimit = 7 * time.Minute
 
-// TestNothingIsLost runs one round of the trial that scripts/harm repeats for
+// TestNothingIsLost runs one round of the trial that scripts/trials harm repeats for
 // half an hour. With this seed, analyze balance starts while loadgen run is
 // migrating, and that migration covers only about a hundred slots.
 func TestNothingIsLost(t *testing.T) {

@@ -1,4 +1,4 @@
-package main
+package harm
 
 import (
 	"context"
@@ -7,7 +7,7 @@ import (
 	"maps"
 	"strings"
 
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // ownLibrary is the name of the function library that every node has.

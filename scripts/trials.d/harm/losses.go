@@ -1,4 +1,4 @@
-package main
+package harm
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"syscall"
 
 	"slotbench/internal/base/await"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets"
 )
 

@@ -1,4 +1,4 @@
-package main
+package harm
 
 import (
 	"cmp"
@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // maxRemedies is the number of commands that may fail in a row before mend

@@ -1,4 +1,4 @@
-package main
+package harm
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets/admin"
 )
 

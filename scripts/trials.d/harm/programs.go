@@ -1,4 +1,4 @@
-package main
+package harm
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // command is a program that works on the cluster.

@@ -1,4 +1,4 @@
-package main
+package harm
 
 import (
 	"context"
@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets/redis"
 )
 

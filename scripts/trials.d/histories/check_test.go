@@ -1,4 +1,4 @@
-package main
+package histories
 
 import (
 	"math/rand/v2"

@@ -1,4 +1,4 @@
-package main
+package histories
 
 import (
 	"cmp"
@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/resp"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // retryPause is the longest pause after a node refused a command without naming

@@ -1,4 +1,4 @@
-package main
+package histories
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/slot"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets"
 )
 

@@ -1,4 +1,4 @@
-package main
+package histories
 
 import (
 	"cmp"
@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // maxOperations limits the memory of the histories to about a gigabyte.

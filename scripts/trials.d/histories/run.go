@@ -1,4 +1,4 @@
-package main
+package histories
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/peer"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets"
 	"slotbench/targets/reference"
 )

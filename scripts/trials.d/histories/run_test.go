@@ -1,4 +1,4 @@
-package main
+package histories
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/suite"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 func TestMain(m *testing.M) {

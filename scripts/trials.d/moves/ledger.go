@@ -1,4 +1,4 @@
-package main
+package moves
 
 import (
 	"cmp"
@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"slotbench/internal/redis/resp"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // kinds holds, for each type of key, the command that adds an entry, the

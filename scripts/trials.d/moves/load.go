@@ -1,4 +1,4 @@
-package main
+package moves
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // The size of the load.

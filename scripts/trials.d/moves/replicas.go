@@ -1,4 +1,4 @@
-package main
+package moves
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets"
 )
 

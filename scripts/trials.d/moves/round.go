@@ -1,4 +1,4 @@
-package main
+package moves
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/slot"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // cases holds the events that can interrupt a move partway through. "succeeds"

@@ -1,4 +1,4 @@
-package main
+package noise
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // printCost makes pairs of open loops against one redis-server, with and without a

@@ -1,4 +1,4 @@
-package main
+package noise
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"slotbench/docs"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 const (

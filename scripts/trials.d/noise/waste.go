@@ -1,4 +1,4 @@
-package main
+package noise
 
 import (
 	"bytes"
@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // plantedWaste is the share of CPU time that the wasteful server uses in addition.

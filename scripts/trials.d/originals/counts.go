@@ -1,4 +1,4 @@
-package main
+package originals
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"slotbench/internal/base/lists"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // The tolerances of a comparison.

@@ -1,4 +1,4 @@
-package main
+package originals
 
 import (
 	"bytes"
@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"slotbench/internal/app/experiment/compat/compattest"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets/redis"
 )
 

@@ -1,4 +1,4 @@
-package main
+package originals
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/shell"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // A specification is cut to these sizes. Its load ends after a number of requests

@@ -1,4 +1,4 @@
-package main
+package pairs
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/resp"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // blockingForm is a blocking command, and the command that ends its wait. In both,

@@ -1,4 +1,4 @@
-package main
+package pairs
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // The longest durations of events.

@@ -1,4 +1,4 @@
-package main
+package pairs
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 const (

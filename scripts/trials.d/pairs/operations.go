@@ -1,4 +1,4 @@
-package main
+package pairs
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/resp"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // count increments a counter, or writes a new key with a plain SET.

@@ -1,4 +1,4 @@
-package main
+package pairs
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/server/node"
 )
 

@@ -1,4 +1,4 @@
-package main
+package pairs
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // round runs one pair of features on servers of its own.

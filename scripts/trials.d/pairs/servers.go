@@ -1,4 +1,4 @@
-package main
+package pairs
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // server is a launched server.

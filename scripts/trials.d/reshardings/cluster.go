@@ -1,4 +1,4 @@
-package main
+package reshardings
 
 import (
 	"cmp"
@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	launcher "slotbench/targets/redis"
 )
 

@@ -1,4 +1,4 @@
-package main
+package reshardings
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 const (

@@ -1,4 +1,4 @@
-package main
+package reshardings
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // inventory records what a cluster holds, and where.

@@ -1,4 +1,4 @@
-package main
+package reshardings
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/resp"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 const (

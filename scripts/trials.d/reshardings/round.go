@@ -1,4 +1,4 @@
-package main
+package reshardings
 
 import (
 	"cmp"
@@ -16,7 +16,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // rehearsedOn holds the name by which loadgen launches each product.

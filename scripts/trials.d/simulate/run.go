@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"cmp"
@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/server/sim"
 )
 
@@ -79,7 +79,7 @@ func (o *simulateOptions) runAll(ctx context.Context) error {
 	}
 	fmt.Println()
 	err := o.show(ctx, t.broken)
-	again := fmt.Sprintf("scripts/simulate -control %s -seed %d", o.control, t.broken)
+	again := fmt.Sprintf("scripts/trials simulate -control %s -seed %d", o.control, t.broken)
 	if o.nodes != 0 {
 		again += fmt.Sprintf(" -nodes %d", o.nodes)
 	}

@@ -1,4 +1,4 @@
-package main
+package sizes
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // formLimit is the longest wait for a cluster to form.

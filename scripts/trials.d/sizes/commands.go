@@ -1,4 +1,4 @@
-package main
+package sizes
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 
 	"slotbench/internal/keys/report/sizing"
 	"slotbench/internal/text/human"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // The nodes on which the commands run. The base leaves room for the buffers of the

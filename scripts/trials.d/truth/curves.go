@@ -1,4 +1,4 @@
-package main
+package truth
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 	"slotbench/internal/app/experiment/sweep"
 	"slotbench/internal/base/lists"
 	"slotbench/results/compare"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // curveTolerance is how far a point of a curve may lie from the truth, as a share.

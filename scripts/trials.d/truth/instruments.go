@@ -1,4 +1,4 @@
-package main
+package truth
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"slotbench/results/compare"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // The instruments of loadgen.

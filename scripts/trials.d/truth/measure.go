@@ -1,4 +1,4 @@
-package main
+package truth
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 	"slotbench/internal/app/experiment/sweep"
 	"slotbench/results"
 	"slotbench/results/compare"
-	"slotbench/scripts/trial"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // workload has only the commands that the proxy delays, and few keys.

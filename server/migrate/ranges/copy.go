@@ -209,7 +209,7 @@ func (s *source) touched(keys [][]byte, change []byte) {
 }
 
 // plantedFault is empty in a normal build. The linker can set it to plant a bug
-// that "scripts/histories -planted" must find. If it is "lost-tail", changes to
+// that "scripts/trials histories -planted" must find. If it is "lost-tail", changes to
 // copied slots are not sent.
 var plantedFault string
 

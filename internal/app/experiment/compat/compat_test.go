@@ -45,7 +45,7 @@ func describe(t *Translation) string {
 	return text
 }
 
-// The wanted values are those of the originals; scripts/originals runs both.
+// The wanted values are those of the originals; scripts/trials originals runs both.
 func TestTranslations(t *testing.T) {
 	for line, want := range map[string]string{
 		"m": "10000001 keys memtier-%d from 0, 32 bytes, 200 connections, pipeline 1, as fast as it goes, 2000000 requests, 1 node if local, " +

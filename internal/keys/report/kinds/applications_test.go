@@ -14,7 +14,7 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// applicationKeys is the number of keys of each application. scripts/templates
+// applicationKeys is the number of keys of each application. scripts/trials templates
 // sets a larger one.
 var applicationKeys = flag.Int("application-keys", 5000, "how many keys each application gets")
 

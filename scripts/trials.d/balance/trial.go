@@ -1,0 +1,111 @@
+// Package balance runs "analyze balance" on a real cluster under load. Then it
+// checks the result.
+package balance
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"slotbench/scripts/trials.d/trial"
+	launcher "slotbench/targets/redis"
+)
+
+const balanceUsage = `Starts a cluster of three nodes on free ports of this machine. Each node has the
+same number of slots, but the first node has at least twice the mean memory, because a
+few of its slots hold large values. Under load, the trial then checks that
+
+  redis-cli --cluster rebalance does nothing,
+  analyze balance --apply brings max/mean to 1.05 or to the floor that it prints,
+  no key is lost, and
+  the p99 latency of the load is at most 1.5 times the p99 without moves.
+
+  scripts/trials balance                                    redis-server from PATH
+  scripts/trials balance -server /opt/valkey/valkey-server  Valkey
+  scripts/trials balance -server reference                  the reference server
+  scripts/trials balance -kill 50                           kills the balancer 50 times
+
+With -kill, the balancer is killed (kill -9) at a random moment again and again, and
+resumes its work after each restart. Afterwards no slot may be open, no key lost, and
+the audit log must be complete.
+
+The exit code is 1 if any of these checks fails.
+
+`
+
+// balanceOptions holds the flags.
+type balanceOptions struct {
+	server    string
+	megabytes int
+	rate      int
+	before    time.Duration
+	kill      int
+	seed      int64
+	flags     string
+	keep      bool
+}
+
+// Define defines the flags of the trial, and returns it.
+func Define(flags *flag.FlagSet) trial.Trial {
+	var o balanceOptions
+	flags.StringVar(&o.server, "server", "redis-server", "binary of redis-server or valkey-server, or reference")
+	flags.IntVar(&o.megabytes, "megabytes", 120, "size of the large values in MB")
+	flags.IntVar(&o.rate, "rate", 1000, "requests per second of the load")
+	flags.DurationVar(&o.before, "before", 10*time.Second, "time for measuring the load before each of the three rounds")
+	flags.IntVar(&o.kill, "kill", 0, "number of times to kill the balancer")
+	flags.Int64Var(&o.seed, "seed", time.Now().UnixNano(), "seed for the moments at which the balancer is killed")
+	flags.StringVar(&o.flags, "flags", "", "more flags for analyze balance, separated by spaces")
+	flags.BoolVar(&o.keep, "keep", false, "keep the folder with the audit log, and print its path")
+	return trial.New(balanceUsage, func(ctx context.Context) error { return balanceTry(ctx, o) })
+}
+
+// balanceTry starts a cluster, balances it, and checks the result.
+func balanceTry(ctx context.Context, o balanceOptions) error {
+	if o.megabytes < 1 || o.rate < 1 || o.kill < 0 {
+		return trial.ErrUsage
+	}
+	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/analyze", "slotbench/cmd/server")
+	if err != nil {
+		return err
+	}
+	if o.keep {
+		fmt.Println("folder:", dir)
+	} else {
+		defer remove()
+	}
+	s, err := trial.Launch(ctx, trial.Server(dir, o.server), launcher.LaunchOptions{Nodes: 3})
+	if err != nil {
+		return err
+	}
+	defer s.End()
+	about, err := s.Describe(ctx)
+	if err != nil {
+		return err
+	}
+	fmt.Printf("%s %s, %d nodes\n", about.Product, about.Version, len(s.Addrs))
+	c := &balanceCluster{System: s, balanceOptions: o, analyze: filepath.Join(dir, "analyze"), log: filepath.Join(dir, "balance.jsonl")}
+	c.client = redis.NewClusterClient(&redis.ClusterOptions{Addrs: s.Addrs, MaxRedirects: 20, DisableIdentity: true})
+	defer c.client.Close()
+	values, err := c.fill(ctx, o.megabytes)
+	if err != nil {
+		return err
+	}
+	if err := c.rebalanceByCount(ctx); err != nil {
+		return err
+	}
+	l := beginBalanceLoad(ctx, c.client, o.rate)
+	if o.kill > 0 {
+		err = c.balanceWithKills(ctx)
+	} else {
+		err = c.balanceInRounds(ctx, l)
+	}
+	if err := errors.Join(err, l.Stop()); err != nil {
+		return err
+	}
+	return l.check(ctx, values)
+}

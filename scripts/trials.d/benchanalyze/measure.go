@@ -1,0 +1,81 @@
+package benchanalyze
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"strconv"
+	"syscall"
+	"time"
+
+	"slotbench/internal/base/lists"
+	"slotbench/scripts/trials.d/trial"
+)
+
+// cost holds the time and memory that one run of a program took.
+type cost struct {
+	wall, cpu time.Duration
+	peak      int64 // bytes of memory
+}
+
+// threadCounts returns the thread counts to measure: 1, 2, 4 and so on, ending
+// with the given maximum.
+func threadCounts(most int) (counts []int) {
+	for n := 1; n < most; n *= 2 {
+		counts = append(counts, n)
+	}
+	return append(counts, most)
+}
+
+// measure prints the table rows of one input file.
+func (o *analyzeOptions) measure(ctx context.Context, analyze string, in input, table io.Writer) error {
+	info, err := os.Stat(in.path)
+	if err != nil {
+		return err
+	}
+	megabytes := float64(info.Size()) / 1e6
+	counts := threadCounts(o.threads)
+	lines := [][]string{{"wc", "-l", in.path}}
+	for _, threads := range counts {
+		lines = append(lines, []string{"env", "GOMAXPROCS=" + strconv.Itoa(threads), analyze, "keys", in.path})
+	}
+	runs := make([][]trial.Result, len(lines))
+	for range 1 + o.rounds {
+		for i, line := range lines {
+			r, err := trial.Run(ctx, line...)
+			if err != nil {
+				return err
+			}
+			runs[i] = append(runs[i], r)
+		}
+	}
+	costs := lists.Map(runs, func(all []trial.Result) cost { return medianCost(all[1:]) }) // the first round only fills the page cache
+	wc, one := costs[0], costs[1]
+	fmt.Fprintf(table, "%s\t%.0f\twc -l\t1\t%.0f\t\t\t%.2f\t%.0f\t\n", in.name, megabytes, megabytes/wc.wall.Seconds(), wc.cpu.Seconds(), float64(wc.peak)/1e6)
+	for i, threads := range counts {
+		took := costs[1+i]
+		fmt.Fprintf(table, "\t\tanalyze\t%d\t%.0f\t%.2f\t%.2f\t%.2f\t%.0f\t\n", threads, megabytes/took.wall.Seconds(),
+			wc.wall.Seconds()/took.wall.Seconds(), one.wall.Seconds()/took.wall.Seconds(), took.cpu.Seconds(), float64(took.peak)/1e6)
+	}
+	return nil
+}
+
+// peakBytes returns the peak resident memory of a program.
+func peakBytes(r trial.Result) int64 {
+	peak := int64(r.State.SysUsage().(*syscall.Rusage).Maxrss)
+	if runtime.GOOS == "darwin" {
+		return peak
+	}
+	return peak << 10 // macOS reports bytes, all others kilobytes
+}
+
+// medianCost returns the median of each field over all runs.
+func medianCost(runs []trial.Result) cost {
+	return cost{
+		lists.Median(lists.Map(runs, func(r trial.Result) time.Duration { return r.Wall })),
+		lists.Median(lists.Map(runs, func(r trial.Result) time.Duration { return r.CPU })),
+		lists.Median(lists.Map(runs, peakBytes)),
+	}
+}

@@ -1,0 +1,167 @@
+// Package benchsnapshot makes the reference server and redis-server load and
+// save the same keys. It compares the time, the additional memory, and the
+// latency of GETs.
+package benchsnapshot
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/rdb"
+	"slotbench/scripts/trials.d/trial"
+)
+
+// Define defines the flags of the trial, and returns it.
+func Define(flags *flag.FlagSet) trial.Trial {
+	keys := flags.Int("keys", 1_000_000, "number of keys, each with a name of 16 bytes and a value of 100 bytes that does not compress")
+	writes := flags.Int("writes", 10, "percentage of SETs among the requests while a snapshot is written")
+	redis := flags.String("redis", "redis-server", "server to compare with; \"\" means none")
+	return trial.New("", func(ctx context.Context) error { return snapshotRun(ctx, *keys, *writes, *redis) })
+}
+
+// snapshotRun writes an RDB file, and makes both servers load it and save it
+// again.
+func snapshotRun(ctx context.Context, keys, writes int, redis string) error {
+	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/server")
+	if err != nil {
+		return err
+	}
+	defer remove()
+	ours := filepath.Join(dir, "server")
+	file := filepath.Join(dir, "dump.rdb")
+	if err := writeKeys(file, keys); err != nil {
+		return err
+	}
+	fmt.Printf("%-14s %8s %8s %10s %10s %22s %22s\n", "", "load", "save", "memory", "increase", "p50/p99/p99.9 before", "during the save")
+	for _, binary := range []string{ours, redis} {
+		if binary == "" {
+			continue
+		}
+		m, err := measureSnapshot(ctx, binary, dir, keys, writes)
+		if err != nil {
+			return fmt.Errorf("%s: %w", binary, err)
+		}
+		fmt.Printf("%-14s %6.2f s %6.2f s %7d MB %7d MB %22s %22s\n", filepath.Base(binary), m.load.Seconds(), m.save.Seconds(),
+			m.memory>>20, m.increase>>20, percentiles(m.before), percentiles(m.during))
+	}
+	return nil
+}
+
+func keyName(i int) string { return fmt.Sprintf("key:%012d", i) }
+
+const textBytes = 100
+
+// writeKeys writes an RDB file.
+func writeKeys(name string, keys int) error {
+	file, err := os.Create(name)
+	if err != nil {
+		return err
+	}
+	w := rdb.NewWriter(file, rdb.Format{Checksum: true})
+	_ = w.Begin() // w.End returns the errors of all calls
+	_ = w.Database(0, uint64(keys), 0)
+	var e rdb.Encoder
+	random := rand.NewChaCha8([32]byte{1})
+	text := make([]byte, textBytes)
+	for i := range keys {
+		_, _ = random.Read(text) // never fails
+		e.Key(rdb.TypeString, []byte(keyName(i)), 0)
+		e.Text(text)
+		if len(e.Data) >= rdb.FullBytes || i == keys-1 {
+			_ = w.Chunk(e.Chunk)
+			e.Data = e.Data[:0]
+		}
+	}
+	return errors.Join(w.End(), file.Close())
+}
+
+// snapshotFigures holds the time, memory and latency that a server needed to
+// load and save the keys.
+type snapshotFigures struct {
+	load, save       time.Duration
+	memory, increase int64 // bytes in use after loading, and peak growth during the save
+	before, during   []time.Duration
+}
+
+// measureSnapshot starts a server that loads the RDB file in dir, and makes it
+// save a snapshot while requests arrive.
+func measureSnapshot(ctx context.Context, binary, dir string, keys, writes int) (m snapshotFigures, err error) {
+	s, err := trial.Serve(ctx, []string{binary}, nil, "--dir", dir)
+	if err != nil {
+		return m, err
+	}
+	defer s.Close()
+	m.load = s.Loaded
+	c := s.Client
+	random := rand.New(rand.NewPCG(1, 1))
+	ask := func(writes int) time.Duration {
+		command := []string{"GET", keyName(random.IntN(keys))}
+		if random.IntN(100) < writes {
+			command = []string{"SET", keyName(random.IntN(keys)), strings.Repeat("x", textBytes)}
+		}
+		began := time.Now()
+		c.Ask(command...)
+		return time.Since(began)
+	}
+	const baseline = 50_000
+	for range baseline {
+		m.before = append(m.before, ask(0))
+	}
+	m.memory = memoryWithChildren(s.PID())
+	if err := c.Ask("BGSAVE").Err(); err != nil {
+		return m, err
+	}
+	began := time.Now()
+	for polled := began; c.Err == nil && ctx.Err() == nil; {
+		m.during = append(m.during, ask(writes))
+		if time.Since(polled) < snapshotPollInterval {
+			continue
+		}
+		polled = time.Now()
+		m.increase = max(m.increase, memoryWithChildren(s.PID())-m.memory)
+		if c.Info("rdb_bgsave_in_progress") == "0" {
+			m.save = time.Since(began)
+			return m, c.Err
+		}
+	}
+	return m, errors.Join(c.Err, ctx.Err())
+}
+
+// snapshotPollInterval is the interval at which memory and progress are read.
+const snapshotPollInterval = 50 * time.Millisecond
+
+func percentiles(all []time.Duration) string {
+	at := func(percent float64) time.Duration { return trial.Percentile(all, percent).Round(time.Microsecond) }
+	return fmt.Sprintf("%v/%v/%v", at(50), at(99), at(99.9))
+}
+
+// memoryWithChildren returns the resident memory of a process and its child
+// processes. Pages that they share count once.
+func memoryWithChildren(pid int) int64 {
+	own := strconv.Itoa(pid)
+	children, _ := os.ReadFile(filepath.Join("/proc", own, "task", own, "children")) // there may be none
+	return lists.SumOf(append(strings.Fields(string(children)), own), proportionalMemory)
+}
+
+// proportionalMemory returns the Pss of a process: its resident memory, with
+// shared pages divided among their users. It returns 0 if the process has
+// ended.
+func proportionalMemory(pid string) int64 {
+	text, _ := os.ReadFile(filepath.Join("/proc", pid, "smaps_rollup"))
+	for line := range strings.Lines(string(text)) {
+		if words := strings.Fields(line); len(words) == 3 && words[0] == "Pss:" {
+			kilobytes, _ := strconv.ParseInt(words[1], 10, 64)
+			return kilobytes << 10
+		}
+	}
+	return 0
+}

@@ -1,0 +1,109 @@
+// Package failover kills a primary under load. It compares the failover
+// timeline that loadgen reports with the timestamps in the servers' logs.
+package failover
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"slotbench/scripts/trials.d/trial"
+)
+
+const failoverUsage = `Starts servers on free ports of this machine, runs loadgen on them as an attached
+target, kills a primary, restarts it, and prints the times that loadgen reports beside
+those in the servers' logs.
+
+  scripts/trials failover                                 3 primaries and 3 replicas
+  scripts/trials failover -server valkey-server           the same with Valkey
+  scripts/trials failover -sentinel                       1 primary, 2 replicas, 3 Sentinels
+
+It fails if a time differs from that in the logs by more than -tolerance.
+
+  scripts/trials failover -kills 10 -node-timeout 3s      compared with the reference server
+
+With -kills, it kills primaries of both products in turn, each in a new cluster, and
+prints the median, the shortest and the longest time of each stage.
+
+`
+
+// failoverOptions holds the flags.
+type failoverOptions struct {
+	server      string
+	sentinel    bool
+	nodeTimeout time.Duration
+	rate        int
+	duration    time.Duration
+	killAt      time.Duration // since the start of the measurement
+	restart     time.Duration // after the kill; 0: never
+	tolerance   time.Duration
+	loadgen     string
+	driver      string
+	keep        bool
+	kills       int // kills per product, for the medians; 0 runs a single failover and checks it against the logs
+}
+
+// Define defines the flags of the trial, and returns it.
+func Define(flags *flag.FlagSet) trial.Trial {
+	var o failoverOptions
+	flags.StringVar(&o.server, "server", "redis-server", "binary of redis-server or valkey-server")
+	flags.BoolVar(&o.sentinel, "sentinel", false, "use a primary that Sentinels monitor, instead of a cluster")
+	flags.DurationVar(&o.nodeTimeout, "node-timeout", 2*time.Second, "cluster-node-timeout, or the Sentinels' down-after-milliseconds")
+	flags.IntVar(&o.rate, "rate", 2000, "requests per second of the load")
+	flags.DurationVar(&o.duration, "duration", 14*time.Second, "length of the measurement")
+	flags.DurationVar(&o.killAt, "kill-at", 3*time.Second, "time of the kill, from the start of the measurement")
+	flags.DurationVar(&o.restart, "restart-after", 7*time.Second, "time from the kill to the restart of the primary; 0 means no restart")
+	flags.DurationVar(&o.tolerance, "tolerance", 100*time.Millisecond, "largest allowed difference between loadgen's times and those in the logs")
+	flags.StringVar(&o.loadgen, "loadgen", "", "path of loadgen (default: built from this repository)")
+	flags.StringVar(&o.driver, "driver", "wire", "driver of loadgen: wire or go-redis")
+	flags.BoolVar(&o.keep, "keep", false, "keep the logs and the record, and print their path")
+	flags.IntVar(&o.kills, "kills", 0, "compare the reference server with -server, with this number of kills of each")
+	return trial.New(failoverUsage, func(ctx context.Context) error { return failoverTry(ctx, o) })
+}
+
+// failoverTry starts the servers, kills the primary under load, and compares
+// the times.
+func failoverTry(ctx context.Context, o failoverOptions) error {
+	if o.killAt <= 0 || o.killAt >= o.duration || o.rate < 1 {
+		return trial.ErrUsage
+	}
+	dir, err := os.MkdirTemp("", "slotbench-failover-")
+	if err != nil {
+		return err
+	}
+	if o.keep {
+		fmt.Println("logs and record:", dir)
+	} else {
+		defer os.RemoveAll(dir)
+	}
+	if o.loadgen == "" {
+		o.loadgen = filepath.Join(dir, "loadgen")
+		if err := trial.Build(ctx, dir, "slotbench/cmd/loadgen"); err != nil {
+			return err
+		}
+	}
+	if o.kills > 0 {
+		return failoverMedians(ctx, o, dir)
+	}
+	s := &failoverServers{log: filepath.Join(dir, "servers.log")}
+	defer s.close()
+	start := s.launchCluster
+	if o.sentinel {
+		start = s.launchSentinels
+	}
+	if err := start(ctx, o); err != nil {
+		return err
+	}
+	rec, killed, err := s.load(ctx, o, filepath.Join(dir, "run"))
+	if err != nil {
+		return err
+	}
+	logged, err := readLogs(dir, killed)
+	if err != nil {
+		return err
+	}
+	return failoverCompare(os.Stdout, rec, s.victim, killed, logged, o.tolerance)
+}

@@ -1,0 +1,229 @@
+// Package noise counts how many runs are VALID, also while other processes use
+// the CPUs.
+package noise
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"slotbench/internal/base/await"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+	"slotbench/scripts/trials.d/trial"
+)
+
+const noiseUsage = `Repeats loadgen's default run, and prints the verdict of each, and p99 and p99.9 of all
+requests and of the undisturbed time. It fails if the share of VALID runs is below -valid.
+
+  scripts/trials noise                        on a quiet machine, 9 of 10 should be VALID
+  scripts/trials noise -neighbours 0.08 -valid 0.8    beside processes of real-time
+                                       priority that take 8 % of each CPU (as root)
+  scripts/trials noise -neighbours 0.08 -stall 300ms  also pauses a server, which both values of
+                                       p99.9 must show
+  scripts/trials noise -above ...             the run itself has real-time priority, so that
+                                       ordinary processes do not count (as root)
+  scripts/trials noise -cost 2000,5000        instead measures what the wakers cost p50 and p99
+                                       at these rates, in -runs pairs of runs;
+                                       with -of diagnosis, what the diagnosis costs
+  scripts/trials noise -nightly -runs 20      instead runs the nightly job of docs/ci-example.md next
+                                       to a busy process: -runs times unchanged, and half as
+                                       often with 30 % more CPU time (needs valkey-server and
+                                       cc; half a minute a job)
+
+`
+
+// The real-time priorities of a run with -above, and of the neighbours: the
+// processes that take CPU time from the run.
+const (
+	abovePriority     = 1
+	neighbourPriority = 50
+)
+
+// noiseTrial holds the flags.
+type noiseTrial struct {
+	runs       int
+	valid      float64
+	neighbours float64
+	burst      time.Duration
+	stall      time.Duration
+	above      bool
+	loadgen    string
+	cost, of   string
+	nightly    bool
+}
+
+// Define defines the flags of the trial, and returns it.
+func Define(flags *flag.FlagSet) trial.Trial {
+	var n noiseTrial
+	beNeighbour := flags.Bool("be-neighbour", false, "only use CPU time, as -neighbours and -burst specify")
+	flags.IntVar(&n.runs, "runs", 10, "number of runs")
+	flags.Float64Var(&n.valid, "valid", 0.9, "smallest permitted share of VALID runs, or of unchanged jobs that pass")
+	flags.Float64Var(&n.neighbours, "neighbours", 0, "share of each CPU that neighbours take in bursts")
+	flags.DurationVar(&n.burst, "burst", 3*time.Millisecond, "mean length of a burst")
+	flags.DurationVar(&n.stall, "stall", 0, "stop a server for this time in each run")
+	flags.BoolVar(&n.above, "above", false, "give the run real-time priority")
+	flags.StringVar(&n.cost, "cost", "", "compare runs with and without wakers at these `rates`, separated by commas")
+	flags.StringVar(&n.of, "of", "wakers", "the `part` of a run whose cost -cost measures: wakers or diagnosis")
+	flags.BoolVar(&n.nightly, "nightly", false, "count how often the documented nightly job passes")
+	flags.StringVar(&n.loadgen, "loadgen", "", "path of loadgen (default: built from this repository)")
+	return trial.New(noiseUsage, func(ctx context.Context) error {
+		switch {
+		case n.runs < 1 || n.neighbours < 0 || n.neighbours >= 1 || n.burst <= 0:
+			return trial.ErrUsage
+		case *beNeighbour:
+			return n.takeTime(ctx)
+		}
+		return n.run(ctx)
+	})
+}
+
+// takeTime burns CPU time in bursts of random length, at random intervals.
+func (n *noiseTrial) takeTime(ctx context.Context) error {
+	if n.neighbours == 0 {
+		return trial.ErrUsage
+	}
+	pause := float64(n.burst) * (1 - n.neighbours) / n.neighbours
+	for ctx.Err() == nil {
+		time.Sleep(time.Duration(rand.ExpFloat64() * pause))
+		for end := time.Now().Add(time.Duration(rand.ExpFloat64() * float64(n.burst))); time.Now().Before(end); {
+		}
+	}
+	return nil
+}
+
+// run starts the neighbours, performs the runs, and prints their verdicts.
+func (n *noiseTrial) run(ctx context.Context) error {
+	dir, err := os.MkdirTemp("", "slotbench-noise-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	if n.loadgen == "" {
+		if err := trial.Build(ctx, dir, "slotbench/cmd/loadgen"); err != nil {
+			return err
+		}
+		n.loadgen = filepath.Join(dir, "loadgen")
+	}
+	if n.nightly {
+		return tryNightlyJob(ctx, n.loadgen, dir, n.runs, n.valid)
+	}
+	if n.cost != "" {
+		return printCost(ctx, n.loadgen, dir, n.of, strings.Split(n.cost, ","), n.runs)
+	}
+	if n.neighbours > 0 {
+		itself, err := os.Executable()
+		if err != nil {
+			return err
+		}
+		for cpu := range runtime.NumCPU() {
+			neighbour, err := trial.Start(ctx, "chrt", "-f", strconv.Itoa(neighbourPriority), "taskset", "-c", strconv.Itoa(cpu),
+				itself, "noise", "-be-neighbour", "-neighbours", fmt.Sprint(n.neighbours), "-burst", n.burst.String())
+			if err != nil {
+				return err
+			}
+			defer neighbour.Kill()
+		}
+	}
+	valid := 0
+	var faults []error
+	fmt.Println("verdict         p99      p99.9    undisturbed: share, p99, p99.9, loadgen's lag")
+	for i := range n.runs {
+		rec, err := n.measure(ctx, filepath.Join(dir, strconv.Itoa(i)))
+		if err != nil {
+			return err
+		}
+		all, calm := rec.Totals.Response, cmp.Or(rec.Undisturbed, &results.Undisturbed{})
+		fmt.Printf("%-14s  %-7s  %-7s  %.0f %%, %s, %s, %s\n", rec.Verdict.Status, human.Micros(all.P99), human.Micros(all.P999),
+			100*calm.Share, human.Micros(calm.Response.P99), human.Micros(calm.Response.P999), human.Micros(calm.Lag.P99))
+		for _, reason := range rec.Verdict.Reasons {
+			fmt.Println("  " + reason)
+		}
+		if rec.Verdict.Status == results.Valid {
+			valid++
+		}
+		if least := float64(n.stall.Microseconds()) / 2; min(all.P999, calm.Response.P999) < least {
+			faults = append(faults, fmt.Errorf("run %d hides the stall of %s", i+1, n.stall))
+		}
+	}
+	fmt.Printf("%d of %d runs are VALID\n", valid, n.runs)
+	if float64(valid) < n.valid*float64(n.runs) {
+		faults = append(faults, fmt.Errorf("too few runs are VALID, want %.0f %%", 100*n.valid))
+	}
+	return errors.Join(faults...)
+}
+
+// measure performs one run. With -stall, it suspends a server for part of the run.
+func (n *noiseTrial) measure(ctx context.Context, out string) (*results.Record, error) {
+	command := []string{n.loadgen, "--out", out}
+	if n.above {
+		command = append([]string{"chrt", "-r", strconv.Itoa(abovePriority)}, command...)
+	}
+	run, err := trial.Start(ctx, command[0], command[1:]...)
+	if err != nil {
+		return nil, err
+	}
+	defer run.Kill()
+	if n.stall > 0 {
+		if err := n.stop(ctx, run); err != nil {
+			return nil, err
+		}
+	}
+	if code := run.Code(); code != 0 {
+		return nil, errors.New(run.String())
+	}
+	return results.ReadRun(filepath.Join(out, "run.json"))
+}
+
+// stop suspends one of the run's servers for n.stall in the middle of the
+// measurement.
+func (n *noiseTrial) stop(ctx context.Context, run *trial.Command) error {
+	const begins, limit, middle = "target rate ", time.Minute, 3 * time.Second
+	if err := run.Await(ctx, limit, func() error {
+		if !strings.Contains(run.Output(), begins) {
+			return errors.New("loadgen has not printed its target rate")
+		}
+		return nil
+	}); err != nil {
+		return fmt.Errorf("%w\n%s", err, run)
+	}
+	if err := await.Pause(ctx, middle); err != nil {
+		return err
+	}
+	servers := serversOf(run.PID())
+	if len(servers) == 0 {
+		return fmt.Errorf("no server found among the descendants of process %d", run.PID())
+	}
+	if err := syscall.Kill(servers[0], syscall.SIGSTOP); err != nil {
+		return err
+	}
+	defer func() { _ = syscall.Kill(servers[0], syscall.SIGCONT) }()
+	return await.Pause(ctx, n.stall)
+}
+
+// serversOf returns the descendants of a process that were started with --port.
+func serversOf(pid int) (found []int) {
+	children, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
+	for _, file := range children {
+		text, _ := os.ReadFile(file)
+		for _, child := range strings.Fields(string(text)) {
+			child, _ := strconv.Atoi(child)
+			command, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", child))
+			if strings.Contains(string(command), "--port") {
+				found = append(found, child)
+			}
+			found = append(found, serversOf(child)...)
+		}
+	}
+	return found
+}

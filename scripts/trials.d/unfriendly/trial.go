@@ -1,0 +1,174 @@
+// Package unfriendly checks the time and memory that analyze needs for keys that
+// are hard to group.
+package unfriendly
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"slotbench/scripts/trials.d/trial"
+)
+
+const usage = `Gives "analyze keys" a dump of each of ten shapes of keys, through a pipe.
+
+  scripts/trials unfriendly                 a million keys and ten million; takes some minutes
+  scripts/trials unfriendly -times 0        only a million
+  scripts/trials unfriendly slugs binary    only these shapes
+  scripts/trials unfriendly -write slugs    writes the dump to standard output
+
+It fails if a million keys take more than 5 s of CPU time or 200 MB, if ten
+times as many take more than twelve times as long, or if analyze needs more than
+a second to end after Ctrl-C. Only the last depends on a quiet machine.
+
+`
+
+// The limits, for a million keys.
+const (
+	maxCPU    = 5 * time.Second
+	maxMB     = 200
+	maxGrowth = 1.2 // of the time for each key
+	maxEnding = time.Second
+)
+
+type options struct {
+	keys, times int
+	analyze     string
+	write       bool
+}
+
+// Define defines the flags of the trial, and returns it.
+func Define(flags *flag.FlagSet) trial.Trial {
+	var o options
+	flags.IntVar(&o.keys, "keys", 1_000_000, "number of keys")
+	flags.IntVar(&o.times, "times", 10, "also try this many times as many keys; 0: do not")
+	flags.StringVar(&o.analyze, "analyze", "", "the program to try (default: build it)")
+	flags.BoolVar(&o.write, "write", false, "write the dump of one shape, and try nothing")
+	trial.DefineUnjudged(flags)
+	return trial.WithArgs(usage, o.run)
+}
+
+func (o *options) run(ctx context.Context, names []string) error {
+	chosen := slices.DeleteFunc(slices.Clone(shapes), func(s shape) bool { return len(names) > 0 && !slices.Contains(names, s.name) })
+	if len(chosen) < len(names) || o.keys < 1 || o.write && len(chosen) != 1 {
+		return fmt.Errorf("want a number of keys, and names of shapes as the trial prints them: %w", trial.ErrUsage)
+	}
+	if o.write {
+		return chosen[0].write(os.Stdout, o.keys)
+	}
+	if o.analyze == "" {
+		folder, remove, err := trial.Programs(ctx, "slotbench/cmd/analyze")
+		if err != nil {
+			return err
+		}
+		defer remove()
+		o.analyze = filepath.Join(folder, "analyze")
+	}
+	var failed []string
+	fmt.Printf("%-11s %6s %4s %9s   %s\n", "shape", "CPU s", "MB", "Ctrl-C s", "with more keys")
+	for _, s := range chosen {
+		holds, err := o.try(ctx, s)
+		if err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
+		}
+		if !holds {
+			failed = append(failed, s.name)
+		}
+	}
+	if len(failed) > 0 {
+		return trial.Verdict(fmt.Errorf("beyond the limits: %s", strings.Join(failed, ", ")))
+	}
+	return nil
+}
+
+// try prints the row of a shape, and reports whether it is within the limits.
+func (o *options) try(ctx context.Context, s shape) (bool, error) {
+	few, err := o.measure(ctx, s, o.keys, false)
+	if err != nil {
+		return false, err
+	}
+	stopped, err := o.measure(ctx, s, o.keys, true)
+	if err != nil {
+		return false, err
+	}
+	holds := few.cpu <= maxCPU && few.megabytes <= maxMB && stopped.ending <= maxEnding
+	more := ""
+	if o.times > 0 {
+		many, err := o.measure(ctx, s, o.times*o.keys, false)
+		if err != nil {
+			return false, err
+		}
+		growth := many.cpu.Seconds() / few.cpu.Seconds()
+		holds = holds && growth <= maxGrowth*float64(o.times) && many.megabytes <= maxMB
+		more = fmt.Sprintf("%.1f times as long, %d MB", growth, many.megabytes)
+	}
+	fmt.Printf("%-11s %6.2f %4d %9.2f   %s\n", s.name, few.cpu.Seconds(), few.megabytes, stopped.ending.Seconds(), more)
+	return holds, nil
+}
+
+// cost is what one run of analyze took.
+type cost struct {
+	cpu       time.Duration
+	ending    time.Duration // from the last key or from Ctrl-C until the program has ended
+	megabytes int64
+}
+
+// measure runs analyze on n keys. If interrupt is set, it presses Ctrl-C after
+// the last key, when analyze has the most to do for its partial report.
+func (o *options) measure(ctx context.Context, s shape, n int, interrupt bool) (cost, error) {
+	var report, complaints bytes.Buffer
+	cmd := exec.CommandContext(ctx, o.analyze, "keys", "-", "--format", "json")
+	cmd.Stdout, cmd.Stderr = &report, &complaints
+	in, err := cmd.StdinPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return cost{}, err
+	}
+	err = s.write(in, n)
+	last := time.Now()
+	if interrupt {
+		err = errors.Join(err, cmd.Process.Signal(os.Interrupt))
+		_ = cmd.Wait() // an interrupted analyze exits with an error
+		return cost{ending: time.Since(last)}, err
+	}
+	if err = errors.Join(err, in.Close(), cmd.Wait()); err != nil {
+		return cost{}, fmt.Errorf("%w: %s", err, &complaints)
+	}
+	peak := int64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)
+	if runtime.GOOS != "darwin" {
+		peak *= 1024
+	}
+	used := cost{cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), time.Since(last), peak / 1e6}
+	return used, checkTotal(report.Bytes(), n)
+}
+
+// checkTotal returns an error unless the kinds of a report add up to n keys.
+func checkTotal(text []byte, n int) error {
+	var report struct {
+		Prefixes struct{ Tree []struct{ Keys int } }
+	}
+	if err := json.Unmarshal(text, &report); err != nil {
+		return err
+	}
+	sum := 0
+	for _, row := range report.Prefixes.Tree {
+		sum += row.Keys
+	}
+	if sum != n {
+		return fmt.Errorf("the kinds have %d keys, want %d", sum, n)
+	}
+	return nil
+}
