@@ -1,7 +1,6 @@
 package results
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"sync/atomic"
@@ -114,6 +113,13 @@ func (s *clientSeries) add(at int, from clientSecond) {
 // Result returns the requests of each client, and a warning if the series have reached
 // their limit. Call it after the workers have ended.
 func (r *ClientRecorder) Result() (clients []ClientRequests, checks []Check) {
+	var rec Record
+	r.Fill(&rec)
+	return rec.Clients, rec.Checks
+}
+
+// Fill is like Result, but adds the clients and the warning to a record.
+func (r *ClientRecorder) Fill(rec *Record) {
 	cut := false
 	for client := range r.clients {
 		var ops []ClientOperation
@@ -124,13 +130,11 @@ func (r *ClientRecorder) Result() (clients []ClientRequests, checks []Check) {
 				ops = append(ops, sum.result(name))
 			}
 		}
-		clients = append(clients, ClientRequests{ops})
+		rec.Clients = append(rec.Clients, ClientRequests{ops})
 	}
 	if cut {
-		text := fmt.Sprintf("the series by client cover only the first %d s, because there are so many clients", r.seconds)
-		checks = append(checks, Check{Level: LevelWarning, Text: text})
+		rec.Notify(clientSeriesCut.Newf("the series by client cover only the first %d s, because there are so many clients", r.seconds))
 	}
-	return clients, checks
 }
 
 // merged returns the sum of all workers' series with an index.

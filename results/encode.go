@@ -14,18 +14,16 @@ import (
 // on one line. It first normalises rec in place. A Schema of 0 becomes the
 // current one, and a nil list an empty one. A NaN or infinity, such as the result
 // of dividing by zero, becomes null or 0 because JSON cannot represent it, and a
-// Check reports the replacement. The rest of the record is still written.
+// notice reports the replacement. The rest of the record is still written.
 func Marshal(rec *Record) ([]byte, error) {
 	if rec.Schema == 0 {
 		rec.Schema = Schema
 	}
+	rec.Notices = rec.AllNotices()
 	var bad []string
 	complete(reflect.ValueOf(rec).Elem(), "", &bad)
 	if len(bad) > 0 {
-		rec.Checks = append(rec.Checks, Check{
-			Level: LevelWarning,
-			Text:  "could not be computed: " + strings.Join(bad, ", "),
-		})
+		rec.Notify(notComputable.New("could not be computed: " + strings.Join(bad, ", ")))
 	}
 	text, err := json.Marshal(rec)
 	if err != nil {
@@ -49,6 +47,9 @@ func complete(v reflect.Value, path string, bad *[]string) (ok bool) {
 			v.SetZero()
 		}
 	case reflect.Struct:
+		if v.Type() == reflect.TypeFor[Notice]() { // it has no numbers, and omits an empty list
+			break
+		}
 		for i := range v.NumField() {
 			field := v.Type().Field(i)
 			if field.IsExported() && v.Field(i).CanSet() {

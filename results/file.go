@@ -124,6 +124,9 @@ func Unmarshal(text []byte) (*Record, error) {
 		return nil, withLine(text, err)
 	}
 	rec.Totals.deriveLowerBounds()
+	if rec.Notices == nil { // an older record
+		rec.Notices = rec.AllNotices()
+	}
 	return rec, nil
 }
 

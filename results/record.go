@@ -56,7 +56,12 @@ type Record struct {
 	Integrity   *Integrity   `json:"integrity"` // null: nothing was checked
 	Events      []Event      `json:"events"`
 	Certificate *Certificate `json:"certificate"` // compares the sent requests with the workload; null: nothing was measured
-	Checks      []Check      `json:"checks"`      // remarks on problems before, during and after the run
+	Checks      []Check      `json:"checks"`      // the Notices, without codes
+
+	// Notices qualifies the results. Add to it with Notify.
+	Notices Notices `json:"notices" csv:"-"`
+	// ErrorExamples quotes some of the servers' error replies.
+	ErrorExamples string `json:"error_examples,omitempty" csv:"-"`
 
 	// Calibration is null if the load generator was not calibrated on this
 	// machine.
@@ -267,18 +272,6 @@ type Replica struct {
 	OpsShare float64 `json:"ops_share"` // share of all operations
 	Response Latency `json:"response_us"`
 	Service  Latency `json:"service_us"`
-}
-
-// The levels of a Check.
-const (
-	LevelNote    = "note"
-	LevelWarning = "warning"
-)
-
-// Check is a remark that readers need to judge the numbers.
-type Check struct {
-	Level string `json:"level"` // LevelNote or LevelWarning
-	Text  string `json:"text"`
 }
 
 // Replay describes how a run replayed a trace.

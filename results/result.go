@@ -2,7 +2,6 @@ package results
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -39,7 +38,8 @@ type Result struct {
 	TagsOneIn    int
 	TagSamples   int64
 	Windows      []EventWindow // in the order in which they were opened
-	Checks       []Check
+	Notices      Notices
+	Checks       []Check // the Notices, without codes
 }
 
 // NodeResult holds the figures of one node.
@@ -97,7 +97,8 @@ func (r *Recorder) Result(t request.Tally, ratePerSec float64) Result {
 		result.TagsOneIn = r.options.TagsOneIn
 		result.HottestTags = hottestTags(sketches, TopTags)
 	}
-	result.Checks = r.checks(m, result.Totals)
+	result.Notices = r.notices(m, result.Totals)
+	result.Checks = checksOf(result.Notices)
 	return result
 }
 
@@ -304,47 +305,43 @@ func hottestSlots(counts []int64, top int) (used int, hottest []HotSlot) {
 // replies to get a note.
 const notedOverrun = 1.05
 
-// checks returns remarks that readers need to judge the numbers.
-func (r *Recorder) checks(m *shard, t Totals) []Check {
-	var found []Check
-	note := func(level, format string, a ...any) {
-		found = append(found, Check{Level: level, Text: fmt.Sprintf(format, a...)})
-	}
+// notices returns what readers need to judge the numbers.
+func (r *Recorder) notices(m *shard, t Totals) (found Notices) {
 	var over, negative int64
 	for i := range m.ops {
 		over += m.ops[i].response.over
 		negative += m.ops[i].response.negative
 	}
 	if over > 0 {
-		note(LevelWarning, "%d response times were longer than an hour; the percentiles count them as an hour", over)
+		found.Addf(latencyCapped, "%d response times were longer than an hour; the percentiles count them as an hour", over)
 	}
 	if negative > 0 {
-		note(LevelWarning, "%d requests ended before their scheduled send time; their latencies are counted as 0", negative)
+		found.Addf(latencyNegative, "%d requests ended before their scheduled send time; their latencies are counted as 0", negative)
 	}
 	if t.AtLeast > 0 {
-		note(LevelNote, "%d of %d response times are lower bounds: these requests ended without an answer", t.AtLeast, t.Response.Count)
+		found.Addf(latencyLowerBounds, "%d of %d response times are lower bounds: these requests ended without an answer", t.AtLeast, t.Response.Count)
 	}
 	if t.Late > 0 && t.Seconds > notedOverrun*t.WindowSeconds {
-		note(LevelNote, "%d of the replies came up to %.3g s after the load had ended; they count for latency, but not for throughput",
+		found.Addf(lateReplies, "%d of the replies came up to %.3g s after the load had ended; they count for latency, but not for throughput",
 			t.Late, t.Seconds-t.WindowSeconds)
 	}
 	if n := r.windows.refused; n > 0 {
-		note(LevelWarning, "%d events have no p99, because a record stores the p99 of at most %d events", n, MaxWindows)
+		found.Addf(tooManyEvents, "%d events have no p99, because a record stores the p99 of at most %d events", n, MaxWindows)
 	}
 	for i := MaxSeriesOps; i < len(m.ops); i++ {
 		if m.ops[i].requests > 0 {
-			note(LevelNote, "only the first %d operations have a time series of their own", MaxSeriesOps)
+			found.Addf(tooManyOperations, "only the first %d operations have a time series of their own", MaxSeriesOps)
 			break
 		}
 	}
 	if last := &m.ops[max(0, len(m.ops)-1)]; r.options.Fills && last.errors > 0 {
-		note(LevelWarning, "%d of %d writes after misses failed", last.errors, last.requests)
+		found.Addf(fillsFailed, "%d of %d writes after misses failed", last.errors, last.requests)
 	}
 	if len(m.nodes) > MaxTimedNodes {
-		note(LevelNote, "service times by node cover only the first %d of %d nodes", MaxTimedNodes, len(m.nodes))
+		found.Addf(tooManyNodes, "service times by node cover only the first %d of %d nodes", MaxTimedNodes, len(m.nodes))
 	}
 	if width := r.series.width; width > int64(r.options.Interval) {
-		note(LevelNote, "the time series has intervals of %g s, because it is limited to %d intervals", float64(width)/1e9, MaxIntervals)
+		found.Addf(intervalsWidened, "the time series has intervals of %g s, because it is limited to %d intervals", float64(width)/1e9, MaxIntervals)
 	}
 	return found
 }

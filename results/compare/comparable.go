@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 )
 
 // Limits for reporting differences between the sides.
@@ -66,12 +67,12 @@ func (c *Comparison) checkLoops() error {
 
 // kindWarnings maps each kind of property to the warning that is issued when
 // the sides differ in a property of that kind.
-var kindWarnings = map[facetKind]string{
-	ofLoad:     "the load differs between the systems; ignore this if it is what you are comparing",
-	ofClient:   "the load generator differs between the systems; ignore this if it is what you are comparing",
-	ofMethod:   "local servers report resident memory and existing servers used_memory, which distorts this metric",
-	ofPriority: "the servers ran at different priorities, so other processes delayed one of them more",
-	ofMachine:  "the systems were measured on different machines",
+var kindWarnings = map[facetKind]notice.Notice{
+	ofLoad:     loadDiffers.New("the load differs between the systems; ignore this if it is what you are comparing"),
+	ofClient:   clientDiffers.New("the load generator differs between the systems; ignore this if it is what you are comparing"),
+	ofMethod:   memoryMethodDiffers.New("local servers report resident memory and existing servers used_memory, which distorts this metric"),
+	ofPriority: priorityDiffers.New("the servers ran at different priorities, so other processes delayed one of them more"),
+	ofMachine:  machineDiffers.New("the systems were measured on different machines"),
 }
 
 // Difference is a property in which the sides differ.
@@ -96,14 +97,12 @@ func (d Difference) sentence(sides []Summary) string {
 // findDifferences finds the differences between the sides, and adds a warning
 // for each that makes the comparison doubtful.
 func (c *Comparison) findDifferences() {
-	warnings := append([]string{}, c.lengthWarnings()...)
-	warnings = append(warnings, c.runWarnings()...)
-	warnings = append(warnings, c.launchWarnings()...)
-	warn := func(text string, paths ...string) {
-		warnings = append(warnings, text)
+	c.Notices = slices.Concat(c.lengthWarnings(), c.runWarnings(), c.launchWarnings())
+	warn := func(n notice.Notice, paths ...string) {
 		if c.Sides[0].InTurns() && !slices.ContainsFunc(paths, func(path string) bool { return !slices.Contains(chosenInTurns, path) }) {
-			c.ownChoices = append(c.ownChoices, text)
+			n = sliceTimesDiffer.New(n.Text).About(n.Subject)
 		}
+		c.Notices.Add(n)
 	}
 	c.Differs, c.Differences = []string{}, []Difference{}
 	all := collectFacets(c.Sides)
@@ -124,33 +123,26 @@ func (c *Comparison) findDifferences() {
 			c.Differs = append(c.Differs, d.sentence(c.Sides))
 		}
 		for i, side := range c.Sides {
-			if len(s.values[i]) > 1 && !(facet{path: path}).identifiesServer() { // RunWarnings names the changes of a server
-				warn(fmt.Sprintf("the runs of %s are not alike: %s is %s", side.Name, path, s.text(i)), path)
+			if len(s.values[i]) > 1 && !(facet{path: path}).identifiesServer() { // RunNotices names the changes of a server
+				warn(runsDiffer.Newf("the runs of %s are not alike: %s is %s", side.Name, path, s.text(i)).About(side.Name), path)
 			}
 		}
 	}
 	for _, kind := range []facetKind{ofLoad, ofClient, ofMethod, ofPriority, ofMachine} {
 		if paths := kinds[kind]; len(paths) > 0 {
-			warn(fmt.Sprintf("%s: %s", kindWarnings[kind], listed(paths)), paths...)
+			n := kindWarnings[kind]
+			n.Text += ": " + listed(paths)
+			warn(n, paths...)
 		}
 	}
 	if n := len(c.Differs); n > maxDiffers {
 		c.Differs = append(c.Differs[:maxDiffers], fmt.Sprintf("… and %d more", n-maxDiffers))
 	}
-	warnings = append(warnings, c.rateWarnings()...)
-	warnings = append(warnings, c.seedWarnings()...)
-	warnings = append(warnings, c.turnWarnings()...)
-	c.Warnings = append(warnings, c.orderWarnings()...)
+	c.Notices = slices.Concat(c.Notices, c.rateWarnings(), c.seedWarnings(), c.turnWarnings(), c.orderWarnings())
 }
 
 // chosenInTurns holds the properties that follow from the order of the turns.
 var chosenInTurns = []string{"duration", "warm-up"}
-
-// Doubts returns the warnings, except those that only tell which durations loadgen
-// chose for turns.
-func (c *Comparison) Doubts() []string {
-	return slices.DeleteFunc(slices.Clone(c.Warnings), func(text string) bool { return slices.Contains(c.ownChoices, text) })
-}
 
 // maxListed is the largest number of names in a sentence.
 const maxListed = 6
@@ -164,7 +156,7 @@ func listed(names []string) string {
 
 // rateWarnings returns a warning if the runs probed their own rates and those
 // rates differ by more than rateScatter.
-func (c *Comparison) rateWarnings() []string {
+func (c *Comparison) rateWarnings() notice.List {
 	var rates []float64
 	for _, side := range c.Sides {
 		for _, run := range side.runs {
@@ -180,11 +172,11 @@ func (c *Comparison) rateWarnings() []string {
 	if high <= low*(1+rateScatter) {
 		return nil
 	}
-	return []string{fmt.Sprintf("each run derived its own target rate, %.0f to %.0f ops/s: latencies at different rates are not comparable; use the same --rate for all runs", low, high)}
+	return notice.List{ratesDiffer.Newf("each run derived its own target rate, %.0f to %.0f ops/s: latencies at different rates are not comparable; use the same --rate for all runs", low, high)}
 }
 
 // seedWarnings returns a warning if the sides received different requests.
-func (c *Comparison) seedWarnings() []string {
+func (c *Comparison) seedWarnings() notice.List {
 	sets := make([][]uint64, len(c.Sides))
 	for i, side := range c.Sides {
 		sets[i] = lists.Map(side.runs, func(run Run) uint64 { return run.Record.Config.Seed })
@@ -193,29 +185,28 @@ func (c *Comparison) seedWarnings() []string {
 	}
 	for i, set := range sets[1:] {
 		if !slices.Equal(set, sets[0]) {
-			return []string{fmt.Sprintf("%s and %s did not have the same seeds: they were sent different keys and arrivals", c.Sides[0].Name, c.Sides[1+i].Name)}
+			return notice.List{seedsDiffer.Newf("%s and %s did not have the same seeds: they were sent different keys and arrivals", c.Sides[0].Name, c.Sides[1+i].Name)}
 		}
 	}
 	return nil
 }
 
 // runWarnings returns what the runs themselves have noticed.
-func (c *Comparison) runWarnings() (warnings []string) {
+func (c *Comparison) runWarnings() (warnings notice.List) {
 	for _, side := range c.Sides {
 		if side.LeftOut > 0 {
-			warnings = append(warnings, fmt.Sprintf("%s: %d of %d runs are partial or measured nothing, and were left out", side.Name, side.LeftOut, side.LeftOut+side.Runs))
+			warnings.Add(runsLeftOut.Newf("%s: %d of %d runs are partial or measured nothing, and were left out", side.Name, side.LeftOut, side.LeftOut+side.Runs).About(side.Name))
 		}
 	}
-	return append(warnings, RunWarnings(lists.Map(c.Sides, func(s Summary) Side { return Side{Name: s.Name, Runs: s.runs} }))...)
+	return append(warnings, RunNotices(lists.Map(c.Sides, func(s Summary) Side { return Side{Name: s.Name, Runs: s.runs} }))...)
 }
 
 // stallWarnings returns a warning for each side with a few runs that were much worse
 // than its typical one, in the primary metric or else in the tail of the latency.
-func (c *Comparison) stallWarnings(primary *Metric) []string {
-	warnings := []string{}
+func (c *Comparison) stallWarnings(primary *Metric) (warnings notice.List) {
 	for i := range c.Sides {
 		if text := cmp.Or(c.Sides[i].stall(primary), c.Sides[i].stall(knownMetric("p99"))); text != "" {
-			warnings = append(warnings, text)
+			warnings.Add(stallInFewRuns.New(text).About(c.Sides[i].Name))
 		}
 	}
 	return warnings
@@ -223,7 +214,7 @@ func (c *Comparison) stallWarnings(primary *Metric) []string {
 
 // orderWarnings returns a warning if the sides were measured one after the
 // other.
-func (c *Comparison) orderWarnings() (warnings []string) {
+func (c *Comparison) orderWarnings() (warnings notice.List) {
 	span := func(s Summary) (first, last int64) {
 		starts := lists.Map(s.runs, func(run Run) int64 { return run.Record.Started.UnixNano() })
 		return slices.Min(starts), slices.Max(starts)
@@ -233,8 +224,8 @@ func (c *Comparison) orderWarnings() (warnings []string) {
 	for _, side := range c.Sides[1:] {
 		firstB, lastB := span(side)
 		if min(base.Runs, side.Runs) >= minOrderRuns && (lastA < firstB || lastB < firstA) {
-			warnings = append(warnings, fmt.Sprintf("%s and %s were measured one after the other: "+
-				"a drift of the machine's speed looks like a difference between them; loadgen run --vs interleaves them", base.Name, side.Name))
+			warnings.Add(notInterleaved.Newf("%s and %s were measured one after the other: "+
+				"a drift of the machine's speed looks like a difference between them; loadgen run --vs interleaves them", base.Name, side.Name).About(side.Name))
 		}
 	}
 	return warnings

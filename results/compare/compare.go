@@ -63,9 +63,10 @@ type Comparison struct {
 	// targets. One of them may be the subject of the comparison.
 	Differs []string `json:"differs"`
 	// Differences holds the same differences, complete and as a table.
-	Differences []Difference `json:"differences"`
-	Warnings    []string     `json:"warnings"`
-	Against     []Pair       `json:"against"` // compares every other side with the base
+	Differences []Difference    `json:"differences"`
+	Notices     results.Notices `json:"notices"`
+	Warnings    []string        `json:"warnings"` // the texts of the Notices
+	Against     []Pair          `json:"against"`  // compares every other side with the base
 	// Among compares the sides other than the base with each other. The p values
 	// of these pairs are corrected separately, so they do not affect the p
 	// values in Against.
@@ -73,8 +74,6 @@ type Comparison struct {
 	// Gates is empty after Compare. A caller can store the results of Judge
 	// in it.
 	Gates []GateResult `json:"gates"`
-
-	ownChoices []string // those of the warnings that only tell which durations loadgen chose
 }
 
 // Schema is the version of Comparison's JSON.
@@ -187,7 +186,7 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 			c.Sides[i].Figures = append(c.Sides[i].Figures, Figure{Metric: "capacity", Unit: PerSecond, Center: rate, Values: []float64{rate}})
 		}
 	}
-	c.Warnings = append(c.stallWarnings(primary), c.Warnings...)
+	c.Notices = append(c.stallWarnings(primary), c.Notices...)
 	for i := range c.Sides[1:] {
 		c.Against = append(c.Against, newPair(&c.Sides[0], &c.Sides[1+i], shown, primary, o.Seed))
 	}
@@ -198,6 +197,7 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 			pairs[i].conclude()
 		}
 	}
+	c.Warnings = append([]string{}, c.Notices.Texts()...)
 	return c, nil
 }
 
@@ -210,8 +210,8 @@ func (c *Comparison) among(metrics []*Metric, primary *Metric, seed uint64) []Pa
 	pairs := []Pair{}
 	others := c.Sides[1:]
 	if len(others) > maxAmong {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("of the %d sides other than %s, only the first %d are compared with each other",
-			len(others), c.Sides[0].Name, maxAmong))
+		c.Notices.Addf(tooManySides, "of the %d sides other than %s, only the first %d are compared with each other",
+			len(others), c.Sides[0].Name, maxAmong)
 		others = others[:maxAmong]
 	}
 	for i := range others {

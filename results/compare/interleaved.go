@@ -13,6 +13,7 @@ import (
 
 	"slotbench/internal/base/dist"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -204,14 +205,13 @@ func (s *Summary) InTurns() bool { return len(s.runs) > 0 && s.runs[0].Record.Tu
 
 // lengthWarnings returns a warning if turns were too short. The runs of all
 // sides say the same about that.
-func (c *Comparison) lengthWarnings() []string {
+func (c *Comparison) lengthWarnings() notice.List {
 	base := &c.Sides[0]
 	if why := base.tooShort(); why != "" {
-		return []string{why + ": the results leave that out; without --turns, loadgen chooses longer turns or whole runs"}
+		return notice.List{slicesTooShort.New(why + ": the results leave that out; without --turns, loadgen chooses longer turns or whole runs")}
 	}
 	if t := base.runs[0].Record.Turns; t != nil && t.Lengthened != "" {
-		c.ownChoices = append(c.ownChoices, t.Lengthened)
-		return []string{t.Lengthened}
+		return notice.List{slicesLengthened.New(t.Lengthened)}
 	}
 	return nil
 }
@@ -233,9 +233,9 @@ func (s *Summary) pooled(m *Metric, f *Figure, seed uint64) {
 
 // turnWarnings returns warnings about systems that used CPU time in the turns
 // of others, and about processes that were never restarted.
-func (c *Comparison) turnWarnings() (warnings []string) {
+func (c *Comparison) turnWarnings() (warnings notice.List) {
 	if text := c.disturbance(); text != "" {
-		warnings = append(warnings, text)
+		warnings.Add(slicesDisturbed.New(text))
 	}
 	var attached []string
 	for _, side := range c.Sides {
@@ -252,19 +252,19 @@ func (c *Comparison) turnWarnings() (warnings []string) {
 		}
 		away /= runs
 		if away > awayLimit {
-			warnings = append(warnings, fmt.Sprintf("%s used %.0f %% of a CPU outside its turns, while other systems were measured (for example for snapshots, expiry or replicas): "+
-				"this slows the others down, not only itself; turn that off, or launch one system at a time with loadgen run --vs", side.Name, 100*away))
+			warnings.Add(busyBetweenSlices.Newf("%s used %.0f %% of a CPU outside its turns, while other systems were measured (for example for snapshots, expiry or replicas): "+
+				"this slows the others down, not only itself; turn that off, or launch one system at a time with loadgen run --vs", side.Name, 100*away).About(side.Name))
 		} else if forks > 0 {
-			warnings = append(warnings, fmt.Sprintf("%s forked %s, for snapshots or the like: its child processes also work in the time slices of the other systems",
-				side.Name, human.Counted(forks, "time")))
+			warnings.Add(forkedInSlices.Newf("%s forked %s, for snapshots or the like: its child processes also work in the time slices of the other systems",
+				side.Name, human.Counted(forks, "time")).About(side.Name))
 		}
 		if !side.runs[0].Record.Target.Launched {
 			attached = append(attached, side.Name)
 		}
 	}
 	if len(attached) > 0 {
-		warnings = append(warnings, fmt.Sprintf("existing servers, and therefore never restarted: %s. The result holds for these processes; "+
-			"two processes of one program differ by some per cent for as long as they live", listed(attached)))
+		warnings.Addf(neverRestarted, "existing servers, and therefore never restarted: %s. The result holds for these processes; "+
+			"two processes of one program differ by some per cent for as long as they live", listed(attached))
 	}
 	return warnings
 }

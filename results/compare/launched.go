@@ -1,16 +1,16 @@
 package compare
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/notice"
 	"slotbench/results"
 )
 
 // launchWarnings returns a warning for each side that loadgen launched in a way
 // that differs from another side, although the user did not ask for it.
-func (c *Comparison) launchWarnings() (warnings []string) {
+func (c *Comparison) launchWarnings() (warnings notice.List) {
 	for _, side := range c.Sides {
 		rec := side.runs[0].Record
 		if !rec.Target.Launched {
@@ -25,7 +25,7 @@ func (c *Comparison) launchWarnings() (warnings []string) {
 			choices = append(choices, "in cluster mode, which costs time and memory, while another system is standalone")
 		}
 		if len(choices) > 0 {
-			warnings = append(warnings, fmt.Sprintf("loadgen started %s %s", side.Name, strings.Join(choices, ", and ")))
+			warnings.Add(launchDiffers.Newf("loadgen started %s %s", side.Name, strings.Join(choices, ", and ")).About(side.Name))
 		}
 	}
 	return warnings

@@ -3,11 +3,11 @@ package compare
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -41,52 +41,65 @@ func records(runs []Run) []*results.Record {
 	return lists.Map(runs, func(run Run) *results.Record { return run.Record })
 }
 
-// RunWarnings returns what the runs of an experiment have noticed, the gravest first:
-// errors with their text, causes of slow requests, warnings, the other verdicts with a reason, stalls in dropped
-// runs, and changes of the target between the runs of a side. Each appears once, with its sides.
-func RunWarnings(sides []Side) []string {
-	var notices []*notice
-	for i, side := range sides {
-		for _, run := range side.Runs {
-			for _, n := range noticesOf(run.Record) {
-				at := slices.IndexFunc(notices, func(other *notice) bool { return other.key == n.key })
-				if at < 0 {
-					n.runs = make([]int, len(sides))
-					at = len(notices)
-					notices = append(notices, &n)
-				}
-				notices[at].runs[i]++
-				notices[at].varies = notices[at].varies || notices[at].text != n.text
-			}
-		}
+// RunWarnings returns the texts of RunNotices.
+func RunWarnings(sides []Side) []string { return RunNotices(sides).Texts() }
+
+// RunNotices returns what the runs of an experiment have noticed, the gravest first:
+// failed requests, causes of slow requests, warnings, the other verdicts with a reason,
+// stalls in dropped runs, and changes of the target between the runs of a side. Each
+// appears once, and its text names its sides.
+func RunNotices(sides []Side) (notices results.Notices) {
+	for _, shared := range sharedNotices(sides) {
+		n := shared.Notice
+		n.Text = shared.sentence(sides)
+		notices.Add(n)
 	}
-	notices = slices.DeleteFunc(notices, func(n *notice) bool { return n.expected && !slices.Contains(n.runs, 0) })
-	slices.SortStableFunc(notices, func(a, b *notice) int { return a.rank - b.rank })
-	warnings := lists.Map(notices, func(n *notice) string { return n.sentence(sides) })
 	for _, side := range sides {
 		if stall := lostStall(side.Runs); stall > 0 {
-			warnings = append(warnings, lostStallText(side.Name, stall))
+			notices.Add(stallUnmeasured.New(lostStallText(side.Name, stall)).About(side.Name))
 		}
 		if changes := TargetChanges(records(side.Runs)...); changes != "" {
-			warnings = append(warnings, fmt.Sprintf("the runs of %s are not alike: %s", side.Name, changes))
+			notices.Add(targetChanged.Newf("the runs of %s are not alike: %s", side.Name, changes).About(side.Name))
 		}
 	}
-	return warnings
+	return notices
 }
 
-// notice is a verdict or a warning that several runs may share.
-type notice struct {
-	key     string // the same for notices that differ only in numbers
-	verdict string // "" for a warning
-	text    string // of the first run
-	varies  bool   // other runs have other texts
+// sharedNotice is a verdict or a warning that several runs may have.
+type sharedNotice struct {
+	notice.Notice        // of the first run
+	verdict       string // "" for a warning
+	varies        bool   // it also occurs with other texts
 	// expected is true for what the load causes itself. That is news only if a side lacks it.
 	expected bool
 	rank     int
 	runs     []int // by side
 }
 
-var numbers = regexp.MustCompile(`[0-9][0-9.,]* ?(µs|ms|s|[kMG]?B)?`)
+// sharedNotices merges the notices of all runs by code and subject, and counts their runs.
+func sharedNotices(sides []Side) (all []*sharedNotice) {
+	for i, side := range sides {
+		for _, run := range side.Runs {
+			counted := map[int]bool{}
+			for _, n := range noticesOf(run.Record) {
+				at := slices.IndexFunc(all, func(other *sharedNotice) bool { return other.Same(n.Notice) })
+				if at < 0 {
+					n.runs = make([]int, len(sides))
+					at = len(all)
+					all = append(all, &n)
+				}
+				if !counted[at] {
+					counted[at] = true
+					all[at].runs[i]++
+				}
+				all[at].varies = all[at].varies || all[at].Text != n.Text
+			}
+		}
+	}
+	all = slices.DeleteFunc(all, func(n *sharedNotice) bool { return n.expected && !slices.Contains(n.runs, 0) })
+	slices.SortStableFunc(all, func(a, b *sharedNotice) int { return a.rank - b.rank })
+	return all
+}
 
 // noticedShare is the share of a run's slow requests, or of its waiting, from which an
 // experiment names a cause.
@@ -94,39 +107,37 @@ const noticedShare = 0.25
 
 // noticesOf returns a run's verdict, unless that is VALID, the main causes of its slow
 // requests, and its warnings.
-func noticesOf(rec *results.Record) (all []notice) {
+func noticesOf(rec *results.Record) (all []sharedNotice) {
 	const warningRank = 1
 	switch status := rec.Verdict.Status; {
 	case status == results.Errors:
-		text := Failure(rec)
-		all = append(all, notice{key: status + numbers.ReplaceAllString(text, "0"), verdict: status, text: text})
+		errorKinds := strings.Join(slices.Sorted(maps.Keys(rec.Totals.ErrorKinds)), ", ")
+		all = append(all, sharedNotice{Notice: verdictKinds[status].New(Failure(rec)).About(errorKinds), verdict: status})
 	case rec.Verdict.Cause != "" && (status == results.ClientBound || status == results.Unsteady):
-		text := "noise from " + rec.Verdict.Cause
 		verdict := results.ClientBound + " or " + results.Unsteady
 		advice := "; use a quieter machine"
 		if rec.Diagnosis.MainCause() != nil {
 			advice = ""
 		}
-		all = append(all, notice{key: text, verdict: verdict, text: text + " delayed requests" + advice, rank: warningRank + len(worstFirst)})
+		n := verdictNoise.Newf("noise from %s delayed requests%s", rec.Verdict.Cause, advice).About(rec.Verdict.Cause)
+		all = append(all, sharedNotice{Notice: n, verdict: verdict, rank: warningRank + len(worstFirst)})
 	case slices.Contains(worstFirst, status):
-		n := notice{key: status, verdict: status, rank: warningRank + slices.Index(worstFirst, status)}
+		n := sharedNotice{Notice: verdictKinds[status].New(""), verdict: status, rank: warningRank + slices.Index(worstFirst, status)}
 		if len(rec.Verdict.Reasons) > 0 {
-			n.text = rec.Verdict.Reasons[0]
+			n.Text = rec.Verdict.Reasons[0]
 		}
 		all = append(all, n)
 	}
 	for _, c := range rec.Diagnosis.TargetCauses() {
 		if max(c.Share, c.WaitShare) >= noticedShare {
-			own := c.Client == results.OwnClient || c.Kind == results.CauseEvent || c.Client == "" && len(rec.Events) > 0
-			all = append(all, notice{key: c.Kind + " " + c.Label, text: "slow requests fell into " + c.Text, expected: own, rank: warningRank})
+			own := c.Client == results.OwnClient || c.Kind == results.CauseEvent || (c.Client == "" && len(rec.Events) > 0)
+			n := slowRequests.New("slow requests fell into " + c.Text).About(strings.TrimSpace(c.Kind + " " + c.Label))
+			all = append(all, sharedNotice{Notice: n, expected: own, rank: warningRank})
 		}
 	}
-	for _, check := range rec.Checks {
-		key := numbers.ReplaceAllString(check.Text, "0")
-		repeats := slices.ContainsFunc(all, func(n notice) bool { return n.key == key })
-		quoted := rec.Verdict.Status == results.Errors && check.ErrorReplies() != ""
-		if check.Level == results.LevelWarning && !repeats && !quoted {
-			all = append(all, notice{key: key, text: check.Text, rank: warningRank})
+	for _, n := range rec.AllNotices().Serious() {
+		if quoted := rec.Verdict.Status == results.Errors && n.Code == results.RequestsFailed.Code; !quoted {
+			all = append(all, sharedNotice{Notice: n, rank: warningRank})
 		}
 	}
 	return all
@@ -135,7 +146,7 @@ func noticesOf(rec *results.Record) (all []notice) {
 // maxCountedSides is the largest number of sides whose runs a notice counts one by one.
 const maxCountedSides = 3
 
-func (n *notice) sentence(sides []Side) string {
+func (n *sharedNotice) sentence(sides []Side) string {
 	var names, counts []string
 	for i, side := range sides {
 		if n.runs[i] == 0 {
@@ -159,9 +170,9 @@ func (n *notice) sentence(sides []Side) string {
 		where += ", for example"
 	}
 	if n.verdict == "" {
-		return where + ": " + n.text
+		return where + ": " + n.Text
 	}
-	return strings.TrimSuffix(fmt.Sprintf("the verdict is %s in %s: %s", n.verdict, where, n.text), ": ")
+	return strings.TrimSuffix(fmt.Sprintf("the verdict is %s in %s: %s", n.verdict, where, n.Text), ": ")
 }
 
 // TargetChanges describes how the server or the machine differs between runs that

@@ -166,8 +166,9 @@ type OperatingCosts struct {
 	SlotCounts []SlotCountCost `json:"slot_counts,omitempty"`
 	// NodeTimeoutSeconds is the cluster-node-timeout of all systems; 0: not known.
 	NodeTimeoutSeconds float64 `json:"node_timeout_seconds,omitempty"`
-	// Warnings holds what the runs of the tasks have noticed.
-	Warnings []string `json:"warnings,omitempty"`
+	// Notices holds what the runs of the tasks have noticed, and Warnings their texts.
+	Notices  results.Notices `json:"notices"`
+	Warnings []string        `json:"warnings,omitempty"`
 }
 
 // Document returns the costs as tables, and then the commands.

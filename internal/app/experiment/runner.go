@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/base/notice"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -88,8 +89,8 @@ func (r *Runner) Run(ctx context.Context, spec RunSpec) (*results.Record, error)
 // those of other parts.
 func (r *Runner) Part() *Runner { return &Runner{Runner: r.Runner.Part(), Folder: r.Folder} }
 
-// Warnings returns what the runs of all Tables so far have noticed.
-func (r *Runner) Warnings() []string { return compare.RunWarnings(r.points) }
+// Notices returns what the runs of all Tables so far have noticed.
+func (r *Runner) Notices() notice.List { return compare.RunNotices(r.points) }
 
 // Path returns the path of a file or folder within the runner's folder.
 func (r *Runner) Path(name string) string { return filepath.Join(r.Folder, name) }

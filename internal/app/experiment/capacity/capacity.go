@@ -118,7 +118,8 @@ func (s *System) measure(ctx context.Context, runner *experiment.Runner) (Record
 		}
 		return err
 	})
-	record.Warnings = compare.RunWarnings([]compare.Side{{Name: s.Name, Runs: runs}})
+	record.Notices = compare.RunNotices([]compare.Side{{Name: s.Name, Runs: runs}})
+	record.Warnings = record.Notices.Texts()
 	return record, err
 }
 

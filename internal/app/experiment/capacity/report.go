@@ -9,6 +9,8 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 )
@@ -21,14 +23,17 @@ type Record struct {
 	*results.Capacity
 	System string                  `json:"system,omitempty"` // its name; older records have none
 	Curve  []results.CapacityTrial `json:"curve,omitempty"`  // the trials for the curve, in their order
-	// Warnings holds what the preload and the clean-up have noticed.
+	// Notices qualifies the capacity.
+	Notices notice.List `json:"notices"`
+	// Warnings holds the texts of what the preload and the clean-up have noticed.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
 // several is the content of severalFile.
 type several struct {
-	Schema  int      `json:"schema"`
-	Systems []Record `json:"systems"`
+	Schema  int         `json:"schema"`
+	Systems []Record    `json:"systems"`
+	Notices notice.List `json:"notices"`
 }
 
 // Report holds the capacity of each system, and all trials. It implements
@@ -42,13 +47,18 @@ type Report struct {
 // Partial returns why the last search did not come to its end, or "".
 func (r *Report) Partial() string { return r.Systems[len(r.Systems)-1].Partial }
 
+// Notices returns the notices of all systems.
+func (r *Report) Notices() notice.List {
+	return notice.Merge(lists.Map(r.Systems, func(s Record) notice.List { return s.Notices })...)
+}
+
 // Output implements experiment.Report.
 func (r *Report) Output() output.Report { return experiment.Output(r, r.dir) }
 
 // JSON implements experiment.Content.
 func (r *Report) JSON() any {
 	if r.several {
-		return several{results.Schema, r.Systems}
+		return several{results.Schema, r.Systems, r.Notices()}
 	}
 	return r.Systems[0]
 }
@@ -101,7 +111,10 @@ func read(dir string) (experiment.Report, error) {
 	if len(all.Systems) == 0 || slices.ContainsFunc(all.Systems, func(s Record) bool { return s.Capacity == nil }) {
 		return nil, app.Usagef("%s holds no result of a search", path)
 	}
-	for _, s := range all.Systems {
+	for i, s := range all.Systems {
+		if s.Notices == nil { // an older file
+			all.Systems[i].Notices = notice.FromSentences(notice.Warning, s.Warnings...)
+		}
 		if s.Schema < 1 || s.Schema > results.Schema {
 			return nil, app.Usagef("%s: schema %d: this program reads 1 to %d", path, s.Schema, results.Schema)
 		}

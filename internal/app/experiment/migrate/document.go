@@ -50,7 +50,7 @@ func (r *Report) Document() *human.Document {
 	clients.Charts = slices.Concat(
 		bySize(methods, "pause of a slot, or the probes' resolution", pauseMicros),
 		bySize(methods, "p99 during the move", func(row tables.MigrationRow) *float64 { return row.P99DuringUS }))
-	sections := slices.Concat([]human.Section{answer}, tables.MigrationTables(r.Rows), []human.Section{experiment.WarningsSection(r.warnings), clients})
+	sections := slices.Concat([]human.Section{answer}, tables.MigrationTables(r.Rows), []human.Section{experiment.WarningsSection(r.Notices.Texts()), clients})
 	return &human.Document{Title: "Moving slots under load", Sections: sections}
 }
 

@@ -86,7 +86,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 			removeWorkload(runner.Path(runFolder(target, strategies[0], e.keys[0])))
 		}
 		found.Rows = append(found.Rows, rows...)
-		found.warnings = runner.Warnings()
+		found.Notices = runner.Notices()
 		failures = append(failures, err)
 	}
 	return found, experiment.Failure(ctx, failures...)

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -18,9 +19,9 @@ import (
 
 // Report holds a row for each run.
 type Report struct {
-	Rows     []tables.MigrationRow
-	warnings []string
-	dir      string
+	Rows    []tables.MigrationRow
+	Notices notice.List
+	dir     string
 }
 
 // Output implements experiment.Report. Without rows it is empty.
@@ -78,6 +79,6 @@ func read(dir string) (experiment.Report, error) {
 		found.Rows = append(found.Rows, row)
 		points = append(points, compare.Side{Name: pointName(row.Target, row.Strategy, row.Keys), Runs: []compare.Run{run}})
 	}
-	found.warnings = compare.RunWarnings(points)
+	found.Notices = compare.RunNotices(points)
 	return found, nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/output"
 	"slotbench/results/tables"
 )
@@ -33,6 +34,10 @@ var Reader = experiment.Reader{
 	Holds: experiment.HoldsFile(costsFile),
 	Read: func(dir string) (experiment.Report, error) {
 		found := &Report{dir: dir}
-		return found, rundir.ReadJSON(filepath.Join(dir, costsFile), &found.Costs)
+		err := rundir.ReadJSON(filepath.Join(dir, costsFile), &found.Costs)
+		if found.Costs.Notices == nil { // an older file
+			found.Costs.Notices = notice.FromSentences(notice.Warning, found.Costs.Warnings...)
+		}
+		return found, err
 	},
 }

@@ -255,7 +255,7 @@ func writePlan(path string, plan *rebalance.Plan) error {
 // finish recommends a method, and stores the plan and the report.
 func (r *rehearsal) finish(ctx context.Context) error {
 	report := r.report
-	report.Warnings = r.runner.Warnings()
+	report.Warnings = r.runner.Notices().Texts()
 	if ctx.Err() != nil {
 		report.Warnings = nil // they would blame the events that were not reached
 		report.Doubts = append(report.Doubts, "The rehearsal was interrupted, so its results rest on less than was planned.")

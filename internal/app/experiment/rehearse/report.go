@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -55,6 +56,7 @@ type Report struct {
 	Rehearsal Setup   `json:"rehearsal"`
 	Network   Network `json:"network"`
 
+	Notices  notice.List          `json:"notices"`
 	Doubts   []string             `json:"doubts"`   // why all results may be wrong
 	Warnings []string             `json:"warnings"` // what the runs have noticed
 	Gates    []compare.GateResult `json:"gates"`

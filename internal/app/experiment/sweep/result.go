@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -20,19 +21,20 @@ const (
 
 // Result is what a sweep has found. It is the output of --format json.
 type Result struct {
-	Schema        int       `json:"schema"`
-	Workload      string    `json:"workload"`
-	Metric        string    `json:"metric"` // the primary one, which the answer is about
-	Confidence    float64   `json:"confidence"`
-	Varied        []Setting `json:"varied"`
-	Rounds        int       `json:"rounds"` // complete ones
-	PlannedRounds int       `json:"planned_rounds"`
-	TurnMillis    float64   `json:"turn_millis"` // 0: whole runs
-	Answer        []string  `json:"answer"`
-	Curves        []Curve   `json:"curves"`
-	Warnings      []string  `json:"warnings"` // what the runs have noticed
-	Started       time.Time `json:"started"`  // when the first run began
-	Ended         time.Time `json:"ended"`    // when the last run ended
+	Schema        int         `json:"schema"`
+	Workload      string      `json:"workload"`
+	Metric        string      `json:"metric"` // the primary one, which the answer is about
+	Confidence    float64     `json:"confidence"`
+	Varied        []Setting   `json:"varied"`
+	Rounds        int         `json:"rounds"` // complete ones
+	PlannedRounds int         `json:"planned_rounds"`
+	TurnMillis    float64     `json:"turn_millis"` // 0: whole runs
+	Answer        []string    `json:"answer"`
+	Curves        []Curve     `json:"curves"`
+	Notices       notice.List `json:"notices"`
+	Warnings      []string    `json:"warnings"` // the texts of what the runs have noticed
+	Started       time.Time   `json:"started"`  // when the first run began
+	Ended         time.Time   `json:"ended"`    // when the last run ended
 
 	metric  *compare.Metric
 	journal *journal
@@ -123,7 +125,8 @@ func analyse(j *journal, read func(folder string) (*results.Record, error)) (*Re
 		}
 		curve.Points = append(curve.Points, p)
 	}
-	r.Warnings = append([]string{}, compare.RunWarnings(sides)...)
+	r.Notices = compare.RunNotices(sides)
+	r.Warnings = append([]string{}, r.Notices.Texts()...)
 	r.relate()
 	r.Answer = r.answer()
 	return r, nil

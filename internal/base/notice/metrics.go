@@ -1,0 +1,20 @@
+package notice
+
+import "slices"
+
+// Groups of a run's metrics that notices affect together.
+var (
+	// Response holds the latencies that count from the scheduled send time.
+	Response = slices.Concat(percentiles(""), percentiles("undisturbed."))
+	// Latency holds all latencies of requests.
+	Latency = slices.Concat(Response, percentiles("service."))
+	// Delivery holds the latencies of messages.
+	Delivery = percentiles("delivery.")
+)
+
+func percentiles(prefix string) (names []string) {
+	for _, name := range []string{"p50", "p90", "p95", "p99", "p99.9", "max"} {
+		names = append(names, prefix+name)
+	}
+	return names
+}

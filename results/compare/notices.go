@@ -1,0 +1,56 @@
+package compare
+
+import (
+	"slices"
+
+	"slotbench/internal/base/notice"
+	"slotbench/results"
+)
+
+// The notices about the runs of a side.
+var (
+	verdictKinds = map[string]notice.Kind{
+		results.Errors:       notice.Define("verdict_errors", notice.Warning),
+		results.ClientBound:  notice.Define("verdict_client_bound", notice.Warning),
+		results.ShortOffered: notice.Define("verdict_short_offered", notice.Warning),
+		results.Unsteady:     notice.Define("verdict_unsteady", notice.Warning),
+	}
+	verdictNoise    = notice.Define("verdict_noise", notice.Warning)
+	slowRequests    = notice.Define("slow_requests", notice.Warning, notice.Latency...)
+	stallUnmeasured = notice.Define("stall_unmeasured", notice.Warning, notice.Latency...)
+	stallInFewRuns  = notice.Define("stall_in_few_runs", notice.Warning)
+	targetChanged   = notice.Define("target_changed", notice.Warning)
+	runsDiffer      = notice.Define("runs_differ", notice.Warning)
+	runsLeftOut     = notice.Define("runs_left_out", notice.Warning)
+)
+
+// The notices about the fairness of a comparison.
+var (
+	loadDiffers         = notice.Define("load_differs", notice.Warning)
+	clientDiffers       = notice.Define("client_differs", notice.Warning)
+	memoryMethodDiffers = notice.Define("memory_method_differs", notice.Warning, "memory", "memory.key")
+	priorityDiffers     = notice.Define("priority_differs", notice.Warning)
+	machineDiffers      = notice.Define("machine_differs", notice.Warning)
+	ratesDiffer         = notice.Define("rates_differ", notice.Warning)
+	seedsDiffer         = notice.Define("seeds_differ", notice.Warning)
+	launchDiffers       = notice.Define("launch_differs", notice.Warning)
+	notInterleaved      = notice.Define("not_interleaved", notice.Warning)
+	tooManySides        = notice.Define("too_many_sides", notice.Warning)
+)
+
+// The notices about interleaved time slices.
+var (
+	slicesTooShort    = notice.Define("slices_too_short", notice.Warning)
+	slicesLengthened  = notice.Define("slices_lengthened", notice.Note)
+	sliceTimesDiffer  = notice.Define("slice_times_differ", notice.Note)
+	slicesDisturbed   = notice.Define("slices_disturbed", notice.Warning)
+	busyBetweenSlices = notice.Define("busy_between_slices", notice.Warning)
+	forkedInSlices    = notice.Define("forked_in_slices", notice.Warning)
+	neverRestarted    = notice.Define("never_restarted", notice.Warning)
+)
+
+// Doubts returns the Warnings, except those that are only notes.
+func (c *Comparison) Doubts() []string {
+	notes := c.Notices.Where(func(n notice.Notice) bool { return !n.Serious() }).Texts()
+	return slices.DeleteFunc(slices.Clone(c.Warnings), func(text string) bool { return slices.Contains(notes, text) })
+}

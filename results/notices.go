@@ -1,0 +1,66 @@
+package results
+
+import (
+	"fmt"
+	"slices"
+
+	"slotbench/internal/base/notice"
+)
+
+// What qualifies a result. For all fields and methods, run
+//
+//	go doc -all slotbench/internal/base/notice
+type (
+	// Notice has a Code, a Severity, the Metrics that it affects, and a Text.
+	Notice = notice.Notice
+	// Notices holds the notices of a result.
+	Notices = notice.List
+	// NoticeKind is what all notices of one code have in common.
+	NoticeKind = notice.Kind
+	// NoticeCode identifies a kind of notice. Unlike its text, it never changes.
+	NoticeCode = notice.Code
+	// NoticeSeverity is "error", "warning" or "note".
+	NoticeSeverity = notice.Severity
+)
+
+// RequestsFailed is the kind of the notice that quotes a run's error replies.
+var RequestsFailed = notice.Define("requests_failed", notice.Warning)
+
+// The notices of the recorders, and of Marshal.
+var (
+	latencyCapped      = notice.Define("latency_capped", notice.Warning, notice.Latency...)
+	latencyNegative    = notice.Define("latency_negative", notice.Warning, notice.Response...)
+	latencyLowerBounds = notice.Define("latency_lower_bounds", notice.Note, notice.Latency...)
+	lateReplies        = notice.Define("late_replies", notice.Note, "throughput")
+	tooManyEvents      = notice.Define("too_many_events", notice.Warning)
+	tooManyOperations  = notice.Define("too_many_operations", notice.Note)
+	fillsFailed        = notice.Define("fills_failed", notice.Warning, "hits")
+	tooManyNodes       = notice.Define("too_many_nodes", notice.Note)
+	intervalsWidened   = notice.Define("intervals_widened", notice.Note)
+	clientSeriesCut    = notice.Define("client_series_cut", notice.Warning)
+	notComputable      = notice.Define("not_computable", notice.Error)
+)
+
+// Notify adds notices to the record, and a Check for each.
+func (r *Record) Notify(notices ...Notice) {
+	r.Notices.Add(notices...)
+	r.Checks = append(r.Checks, checksOf(notices)...)
+}
+
+// AllNotices returns the record's Notices, and one for each Check that has none, such as
+// those that another program has added.
+func (r *Record) AllNotices() Notices {
+	all := slices.Clone(r.Notices)
+	covered := checksOf(all)
+	for _, check := range r.Checks {
+		if !slices.Contains(covered, check) {
+			all.Add(check.notice())
+		}
+	}
+	return all
+}
+
+// Harmf adds a change to an attached target that the run could not undo.
+func (r *Record) Harmf(format string, args ...any) {
+	r.Harm = append(r.Harm, fmt.Sprintf(format, args...))
+}
