@@ -5,6 +5,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/shell"
 )
 
 // NoticesID is the ID of the section with a document's errors and warnings.
@@ -14,7 +15,8 @@ var noticeTones = map[notice.Severity]Tone{notice.Error: Bad, notice.Warning: Fa
 
 // NoticeLine returns a notice as every report and message shows it.
 func NoticeLine(n notice.Notice) Line {
-	return Item(string(n.Severity) + ": " + n.Text).As(noticeTones[n.Severity])
+	text, script := shell.CutScript(n.Text)
+	return Line{Text: string(n.Severity) + ": " + text, Script: script, Item: true, Tone: noticeTones[n.Severity]}
 }
 
 // withNotices adds notices to the sections of a document. Notes come last. Errors and

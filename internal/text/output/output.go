@@ -46,6 +46,9 @@ type Report struct {
 	// the sections that suit only some media instead.
 	Document func(View) *human.Document
 	Exports  []Export
+	// Tables names the tables that the document may have, so that a command can check
+	// a format before it has a result.
+	Tables []string
 	// Name is the name of the page and the Markdown file without their extensions,
 	// or "" if the report is not stored as files.
 	Name string
@@ -65,7 +68,7 @@ type Export struct {
 }
 
 // Formats returns the formats of the report: the standard ones in their usual order,
-// each followed by its variants such as csv-nodes, and then the rest.
+// each followed by its variants such as csv-nodes, and then the rest. It needs no result.
 func (r Report) Formats() []string {
 	formats := []string{Table, Markdown, HTML}
 	for _, e := range r.Exports {
@@ -73,10 +76,13 @@ func (r Report) Formats() []string {
 			formats = append(formats, e.Format)
 		}
 	}
-	if r.Document != nil {
-		formats = append(formats, tableFormats(r.Document(View{Medium: human.InCSV}))...)
-	}
-	return ordered(formats)
+	return ordered(append(formats, lists.Map(r.Tables, tableFormat)...))
+}
+
+// FilledFormats is like Formats, but has the tables in which this result has rows.
+func (r Report) FilledFormats() []string {
+	r.Tables = nil
+	return ordered(append(r.Formats(), tableFormats(r.Document(View{Medium: human.InCSV}))...))
 }
 
 // ordered returns each format once, in the order of Report.Formats.
@@ -124,7 +130,7 @@ func (r Report) Write(w io.Writer, format string, style human.Style) error {
 	if strings.HasPrefix(format, tablePrefix) {
 		return writeTable(w, r.Document(View{Medium: human.InCSV}), format)
 	}
-	return Check(format, r.Formats())
+	return Check(format, r.FilledFormats())
 }
 
 // File is a file of a report.

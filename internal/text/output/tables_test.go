@@ -42,8 +42,8 @@ func TestOneDescriptionGivesEveryFormat(t *testing.T) {
 		if err := r.Write(&out, format, human.Style{}); err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("%s: %v\n%s\nwant in it:\n%s", format, err, out.String(), want)
 		}
-		if !slices.Contains(r.Formats(), format) {
-			t.Errorf("%s is not among %q", format, r.Formats())
+		if !slices.Contains(r.FilledFormats(), format) {
+			t.Errorf("%s is not among %q", format, r.FilledFormats())
 		}
 	}
 }
