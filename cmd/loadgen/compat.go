@@ -161,11 +161,8 @@ func (o *compatCommand) runLine(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	for _, note := range o.line.Notes {
-		o.progress.Say("note: %s", note)
-	}
-	if o.line.Warning != "" {
-		o.progress.Say("warning: %s", o.line.Warning)
+	for _, n := range o.line.Notices {
+		o.progress.Notify(n)
 	}
 	if o.printsOnly {
 		return o.printScript(o.stdout, slices.Concat(flags, ours))

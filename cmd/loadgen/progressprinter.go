@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"strings"
 	"sync"
 	"unicode/utf8"
 
@@ -11,6 +10,7 @@ import (
 	"golang.org/x/term"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 )
 
@@ -20,7 +20,7 @@ type progressPrinter struct {
 	mu    sync.Mutex
 	w     io.Writer
 	quiet bool
-	// onlyWarnings silences all but notes, and messages that begin with "warning:".
+	// onlyWarnings silences all but Note and serious notices.
 	onlyWarnings bool
 	terminal     bool
 	phase        string
@@ -44,13 +44,25 @@ const eraseLine = "\r\x1b[K"
 
 // Say prints a message on a line of its own.
 func (t *progressPrinter) Say(format string, args ...any) {
+	if !t.onlyWarnings {
+		t.say(fmt.Sprintf(format, args...))
+	}
+}
+
+// Notify prints a notice on a line of its own.
+func (t *progressPrinter) Notify(n notice.Notice) {
+	if n.Serious() || !t.onlyWarnings {
+		t.say(string(n.Severity) + ": " + n.Text)
+	}
+}
+
+func (t *progressPrinter) say(text string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.quiet || (t.onlyWarnings && !strings.HasPrefix(format, "warning:")) {
-		return
+	if !t.quiet {
+		t.erase()
+		fmt.Fprintln(t.w, text)
 	}
-	t.erase()
-	fmt.Fprintf(t.w, format+"\n", args...)
 }
 
 // Note prints a message in spite of --quiet.

@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/output"
@@ -22,6 +23,8 @@ import (
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
+
+var recordNotKept = notice.Define("record_not_kept", notice.Note)
 
 const runExamples = `  # a running server or cluster; the run removes its keys at the end
   loadgen run redis://127.0.0.1:6379
@@ -215,7 +218,7 @@ func (o *runCommand) claim(out string) (undoFolder string, release func(), err e
 			return out, release, err
 		}
 		o.unrecorded = true
-		o.progress.Say("note: no record is kept, since %s cannot be written; --out names another folder", out)
+		o.progress.Notify(recordNotKept.Newf("no record is kept, since %s cannot be written; --out names another folder", out))
 	}
 	temporary, err := os.MkdirTemp("", "loadgen-")
 	if err != nil {

@@ -149,7 +149,7 @@ func TestSeveralSides(t *testing.T) {
 	for i := range maxAmong + 3 {
 		many = append(many, side(string(rune('A'+i)), 1, 1))
 	}
-	if got := comparison(t, many...); len(got.Among) != maxAmong*(maxAmong-1)/2 || !strings.Contains(strings.Join(got.Warnings, "\n"), "only the first 10") {
+	if got := comparison(t, many...); len(got.Among) != maxAmong*(maxAmong-1)/2 || !got.Notices.Has(tooManySides) {
 		t.Errorf("%d pairs of %d sides; warnings %q", len(got.Among), len(many), got.Warnings)
 	}
 }
@@ -197,30 +197,29 @@ func TestRefusals(t *testing.T) {
 
 func TestWarnings(t *testing.T) {
 	for want, change := range map[string]func(*results.Record){
-		"the load differs between": func(r *results.Record) { r.Config.Workload = map[string]any{"keys": map[string]any{"zipf": 1.2}} },
-		"keys":                     func(r *results.Record) { r.Config.Keys = 7 },
-		"load generator differs":   func(r *results.Record) { r.Config.Driver = "go-redis" },
-		"different machines":       func(r *results.Record) { r.Environment.CPUModel = "Another 8" },
-		"same seeds":               func(r *results.Record) { r.Config.Seed += 100 },
-		"CLIENT-BOUND":             func(r *results.Record) { r.Verdict.Status = results.ClientBound },
-		"drift of the machine":     func(r *results.Record) { r.Started = r.Started.Add(24 * time.Hour) },
+		"load_differs":         func(r *results.Record) { r.Config.Workload = map[string]any{"keys": map[string]any{"zipf": 1.2}} },
+		"load_differs: keys":   func(r *results.Record) { r.Config.Keys = 7 },
+		"client_differs":       func(r *results.Record) { r.Config.Driver = "go-redis" },
+		"machine_differs":      func(r *results.Record) { r.Environment.CPUModel = "Another 8" },
+		"seeds_differ":         func(r *results.Record) { r.Config.Seed += 100 },
+		"verdict_client_bound": func(r *results.Record) { r.Verdict.Status = results.ClientBound },
+		"not_interleaved":      func(r *results.Record) { r.Started = r.Started.Add(24 * time.Hour) },
 	} {
 		b := side("B", 5, 1)
 		for _, run := range b.Runs {
 			change(run.Record)
 		}
-		if warnings := strings.Join(comparison(t, side("A", 5, 1), b).Warnings, "\n"); !strings.Contains(warnings, want) {
-			t.Errorf("warnings %q, want %q", warnings, want)
+		code, fact, _ := strings.Cut(want, ": ")
+		c := comparison(t, side("A", 5, 1), b)
+		if !slices.Equal(c.Notices.Codes(), []string{code}) || !strings.Contains(c.Warnings[0], fact) {
+			t.Errorf("got %+v, want %s", c.Notices, want)
 		}
 	}
 	mixed := side("B", 5, 1)
 	mixed.Runs[0].Record.Config.Pipeline = 16
 	mixed.Runs[1].Record.Partial = "interrupted"
-	text := strings.Join(comparison(t, side("A", 5, 1), mixed).Warnings, "\n")
-	for _, want := range []string{"not alike: pipeline", "1 of 5 runs are partial"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("warnings %q, want %q", text, want)
-		}
+	if got := comparison(t, side("A", 5, 1), mixed).Notices; !got.Has(runsDiffer) || !got.Has(runsLeftOut) {
+		t.Errorf("got %+v for another pipeline and a partial run", got)
 	}
 	if c := comparison(t, side("A", 5, 1), side("B", 5, 1)); len(c.Warnings) != 0 || len(c.Differs) != 1 {
 		t.Errorf("two targets: warnings %q, differs %q", c.Warnings, c.Differs)

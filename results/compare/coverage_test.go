@@ -3,7 +3,6 @@ package compare
 import (
 	"math"
 	"math/rand/v2"
-	"strings"
 	"testing"
 
 	"slotbench/internal/base/suite"
@@ -86,7 +85,7 @@ func TestLaunchWarnings(t *testing.T) {
 		return Summary{Name: product, runs: []Run{{Record: rec}}}
 	}
 	c := &Comparison{Sides: []Summary{side("redis", "standalone"), side("dragonfly", "cluster")}}
-	if got := c.launchWarnings(); len(got) != 1 || !strings.Contains(got[0], "dragonfly with one thread") || !strings.Contains(got[0], "cluster mode") {
+	if got := c.launchWarnings(); len(got) != 1 || !states(got[0], launchDiffers, "dragonfly", "proactor_threads", "cluster") {
 		t.Errorf("warnings %q", got)
 	}
 	c.Sides[0] = c.Sides[1]

@@ -3,9 +3,9 @@ package compare
 import (
 	"math"
 	"slices"
-	"strings"
 	"testing"
 
+	"slotbench/internal/base/notice"
 	"slotbench/results"
 )
 
@@ -168,32 +168,6 @@ func TestSystematicErrorsLimitConclusionsAndGates(t *testing.T) {
 	}
 }
 
-func TestRunWarnings(t *testing.T) {
-	evicts := func(r *results.Record) { r.Warnf("the server evicted %d keys", 10+r.Config.Seed) }
-	fails := func(r *results.Record) {
-		r.Verdict = results.Verdict{Status: results.Errors, Reasons: []string{"3 of 1000 requests failed"}}
-		r.Warnf("%s%q", results.FailedWith, "OOM command not allowed")
-	}
-	syncs := func(value string) func(*results.Record) {
-		return func(r *results.Record) { r.Target.Settings = map[string]string{"appendonly": value} }
-	}
-	a := changed(changed(side("A", 5, 1), 5, syncs("no")), 2, clientBound, evicts, syncs("yes"))
-	b := changed(changed(side("B", 5, 1), 3, evicts, func(r *results.Record) { r.Notef("a note") }), 1, fails)
-	want := []string{
-		`the verdict is ERRORS in 1 of 5 runs of B: 3 of 1000 requests failed: "OOM command not allowed"`,
-		"2 of 5 runs of A and 3 of 5 runs of B, for example: the server evicted 10 keys",
-		"the verdict is CLIENT-BOUND in 2 of 5 runs of A",
-		"the runs of A are not alike: setting appendonly is yes or no",
-	}
-	if got := RunWarnings([]Side{a, b}); !slices.Equal(got, want) {
-		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
-	}
-	c := comparison(t, a, b)
-	if !slices.Contains(c.Warnings, want[1]) || !strings.Contains(c.Against[0].Claim, "OOM") {
-		t.Errorf("the comparison has the warnings %q, and no conclusion because %s", c.Warnings, c.Against[0].Claim)
-	}
-}
-
 // TestStallInOneRun lets half of the requests of one run in ten wait for 3 s, so that
 // the p99 of all requests is 3 s, while nine runs have that of the baseline.
 func TestStallInOneRun(t *testing.T) {
@@ -224,7 +198,7 @@ func TestStallInOneRun(t *testing.T) {
 		if got, want := *c.Against[0].Primary().Pooled, []float64{1, slow / fast}[stalled]; math.Abs(got/want-1) > 0.02 {
 			t.Errorf("%d runs with a stall: the pooled ratio is %g, want %g", stalled, got, want)
 		}
-		named := slices.ContainsFunc(c.Warnings, func(text string) bool { return strings.HasSuffix(text, "B0") })
+		named := slices.ContainsFunc(c.Notices, func(n notice.Notice) bool { return states(n, stallInFewRuns, "B0") })
 		if named != (stalled > 0) {
 			t.Errorf("%d runs with a stall: warnings %q", stalled, c.Warnings)
 		}

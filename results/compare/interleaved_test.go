@@ -152,10 +152,10 @@ func TestTurnWarnings(t *testing.T) {
 		run.Record.Turns.DisturbedShare, run.Record.Environment = &share, results.Environment{LateShare: 0.1, OthersShare: 0.3}
 	}
 	warnings := c.turnWarnings()
-	if len(warnings) != 3 || !strings.Contains(warnings[0], "other processes took CPUs of this machine in 40 % of the time") {
+	if len(warnings) != 3 || !states(warnings[0], slicesDisturbed, "40 %") {
 		t.Fatalf("warnings = %q, want 3, the first about other processes", warnings)
 	}
-	if warnings = warnings[1:]; !strings.Contains(warnings[0], "saving used 30 % of a CPU") || !strings.Contains(warnings[1], "never restarted: theirs.") {
+	if warnings = warnings[1:]; !states(warnings[0], busyBetweenSlices, "saving", "30 %") || !states(warnings[1], neverRestarted, "theirs") {
 		t.Errorf("remaining warnings = %q, want one about CPU use out of turn and one about a process that was never restarted", warnings)
 	}
 }
@@ -164,7 +164,7 @@ func TestTurnWarnings(t *testing.T) {
 func TestDisturbedTurnsOfAClosedLoop(t *testing.T) {
 	rec := &results.Record{Turns: &results.Turns{}, Environment: results.Environment{NoWakers: results.NoWakersClosedLoop, StealShare: 0.08}}
 	c := &Comparison{Sides: []Summary{{runs: []Run{{Record: rec}}}}}
-	if got, want := c.disturbance(), "the host took CPUs of this machine in 8 % of the time"; !strings.HasPrefix(got, want) {
+	if got, want := c.disturbance(), "8 %"; !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -175,7 +175,7 @@ func TestWarningAboutForks(t *testing.T) {
 		return Summary{Name: name, runs: []Run{{Record: rec}, {Record: rec}}}
 	}
 	c := &Comparison{Sides: []Summary{side("quiet", 0), side("saving", 3)}}
-	if warnings := c.turnWarnings(); len(warnings) != 1 || !strings.HasPrefix(warnings[0], "saving forked 6 times") {
+	if warnings := c.turnWarnings(); len(warnings) != 1 || !states(warnings[0], forkedInSlices, "saving", "6") {
 		t.Errorf("warnings = %q, want one about the forks of both runs of saving", warnings)
 	}
 }

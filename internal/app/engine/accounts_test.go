@@ -1,14 +1,13 @@
 package engine
 
 import (
-	"strings"
+	"slices"
 	"testing"
 	"testing/synctest"
 
 	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
-	"slotbench/results"
 )
 
 // TestPlacedKeysAgree checks that after a normal preload the servers have as
@@ -47,17 +46,8 @@ func TestPlacedKeysDiffer(t *testing.T) {
 			k.Apart[0].Server != k.Apart[0].Client+1 {
 			t.Errorf("%+v", k)
 		}
-		if !warned(rec, "hold a different number of keys than were written") {
-			t.Errorf("no warning among %+v", rec.Checks)
+		if !slices.Contains(rec.Notices.Codes(), "preload_slots_differ") {
+			t.Errorf("no warning among %+v", rec.Notices)
 		}
 	})
-}
-
-func warned(rec *results.Record, text string) bool {
-	for _, check := range rec.Checks {
-		if check.Level == results.LevelWarning && strings.Contains(check.Text, text) {
-			return true
-		}
-	}
-	return false
 }

@@ -30,17 +30,19 @@ func (e *engine) checkCounters(ctx context.Context, m *measurement) {
 	e.rec.Counters = e.compareCounters(ctx, m)
 	if e.Participant != nil && e.rec.Totals.HitRatio != nil && claimOf(e.rec, m.Result.Operations, e.Workload, 0).Expires {
 		e.rec.WithholdHitRatios()
-		e.rec.Warnf("no hit ratio is stated, because keys go on expiring during the time slices of other systems: use loadgen run for it")
+		e.rec.Notify(hitsWithheld.New("no hit ratio is stated, because keys go on expiring during the time slices of other systems: use loadgen run for it"))
 	}
 	for _, f := range e.rec.Counters.Findings {
 		switch {
 		case f.Outcome == results.Disagrees && f.Figure == results.FigureHits:
 			e.rec.WithholdHitRatios()
-			e.rec.Warnf("no hit ratio is stated: %s", f.Text)
+			e.rec.Notify(hitsDisputed.Newf("no hit ratio is stated: %s", f.Text))
 		case f.Outcome == results.Disagrees && f.Figure == results.FigureRequests:
-			e.rec.Warnf("%s: something else answered, INFO is not that of all servers, or it was reset", f.Text)
-		case f.Outcome == results.Disagrees, f.Outcome == results.Others && f.Figure == results.FigureRequests:
-			e.rec.Warnf("%s", f.Text)
+			e.rec.Notify(requestsDisputed.Newf("%s: something else answered, INFO is not that of all servers, or it was reset", f.Text))
+		case f.Outcome == results.Disagrees:
+			e.rec.Notify(counterDisagrees.New(f.Text).About(f.Figure))
+		case f.Outcome == results.Others && f.Figure == results.FigureRequests:
+			e.rec.Notify(otherClients.New(f.Text))
 		}
 	}
 }

@@ -179,11 +179,17 @@ func (e *engine) lostAgents() error {
 	return e.driverFault()
 }
 
-// errorTexts returns a suffix for a message about errors of the given kinds. A
-// kind is only one word, such as ERR, so the suffix adds a colon and quotes the
-// first error reply of each kind. errorTexts returns "" if no such error is
-// known.
+// errorTexts returns errorExamples as the end of a message, behind a colon.
 func (e *engine) errorTexts(kinds map[string]int64) string {
+	if examples := e.errorExamples(kinds); examples != "" {
+		return ": " + examples
+	}
+	return ""
+}
+
+// errorExamples quotes the first error reply of each kind, since a kind is only one
+// word, such as ERR. It returns "" if no such error is known.
+func (e *engine) errorExamples(kinds map[string]int64) string {
 	var quotes map[string]string
 	if e.coordinator != nil {
 		quotes = e.coordinator.Quotes()
@@ -200,10 +206,7 @@ func (e *engine) errorTexts(kinds map[string]int64) string {
 	if hint := e.proxyHint(kinds); hint != "" {
 		texts = append(texts, hint)
 	}
-	if len(texts) == 0 {
-		return ""
-	}
-	return ": " + strings.Join(texts, ", ")
+	return strings.Join(texts, ", ")
 }
 
 // proxyHint explains requests whose connection a proxy has closed. It returns "" if

@@ -22,9 +22,7 @@ func (e *engine) fill(m *measurement) {
 	e.fillTotals(m)
 	e.fillClient(m)
 	if m.clients != nil {
-		var checks []results.Check
-		rec.Clients, checks = m.clients.Result()
-		e.note(checks)
+		m.clients.Fill(rec)
 	}
 	e.fillNoise(m)
 	m.library.fill(rec, e.LibraryOptions)
@@ -36,9 +34,9 @@ func (e *engine) fill(m *measurement) {
 		correctForSlices(rec, m)
 	}
 	addrs := lists.Map(rec.Nodes, func(n results.Node) string { return n.Addr })
-	outcomes, checks := m.runner.Outcomes(&m.Measurement, addrs, e.driverFault() != nil)
+	outcomes, notices := m.runner.Outcomes(&m.Measurement, addrs, e.driverFault() != nil)
 	e.fillOutcomes(outcomes)
-	e.note(checks)
+	e.note(notices)
 	e.fillDiagnosis(m)
 	e.fillSlots(m)
 	if m.sample != nil {
@@ -49,15 +47,15 @@ func (e *engine) fill(m *measurement) {
 		e.note(metrics.CheckScripts(&rec.Totals))
 		e.note(metrics.CheckCold(e.Trace, &rec.Totals))
 	}
-	if texts := e.errorTexts(rec.Totals.ErrorKinds); texts != "" {
-		rec.Warnf("%s%s", results.FailedWith, strings.TrimPrefix(texts, ": "))
+	if rec.ErrorExamples = e.errorExamples(rec.Totals.ErrorKinds); rec.ErrorExamples != "" {
+		rec.Notify(results.RequestsFailed.New(results.FailedWith + rec.ErrorExamples))
 	}
 	if n := m.Tally.Postponed; n > 0 && rec.Pacing != nil {
 		rec.Pacing.Postponed = n
-		rec.Notef("the rate is a cap, and the target held back %s, whose latency counts from when they were sent", human.Counted(n, "request"))
+		rec.Notify(requestsPostponed.Newf("the rate is a cap, and the target held back %s, whose latency counts from when they were sent", human.Counted(n, "request")))
 	}
 	if m.Tally.Aborted != "" {
-		rec.Warnf("the load ended early: %s", m.Tally.Aborted)
+		rec.Notify(loadEndedEarly.Newf("the load ended early: %s", m.Tally.Aborted))
 	}
 }
 
@@ -71,7 +69,7 @@ func (e *engine) fillTotals(m *measurement) {
 		profiles, _ := e.profiles(e.measuredPhases()) // can't fail, because the load was computed from the same profiles
 		rec.Intervals = metrics.WithOffered(&m.Result, &rec.Config, rec.Phases, profiles)
 	}
-	e.note(m.Result.Checks)
+	e.note(m.Result.Notices)
 	rec.Operations = metrics.WithRequests(m.Result.Operations)
 	sent := m.digest.Sum()
 	rec.Sent = &results.SentDigest{Requests: int64(sent.Requests), Digest: sent.String()}
@@ -94,7 +92,7 @@ func (e *engine) fillClient(m *measurement) {
 	}
 	e.note(e.metrics.CheckConnections(m.Tally, e.Closed(), rec.Totals.Requests, e.errorTexts(rec.Totals.ErrorKinds)))
 	if hint := e.proxyHint(rec.Totals.ErrorKinds); hint != "" {
-		rec.Warnf("%s", hint)
+		rec.Notify(proxyClosedConnections.New(hint))
 	}
 	fillUsage(rec, m.Before.Host, m.After.Host)
 	if e.coordinator != nil {
@@ -172,12 +170,12 @@ func (e *engine) fillSlots(m *measurement) {
 	if e.Mover != nil { // a balancer keeps its lock there, and sends its probes there
 		touched = append(touched, admin.LockSlot())
 	}
-	agreement, apart, checks := e.metrics.CompareAccounts(&m.Measurement, e.whyIncomparable(), touched)
+	agreement, apart, notices := e.metrics.CompareAccounts(&m.Measurement, e.whyIncomparable(), touched)
 	rec.Skew.Accounts = agreement
 	if apart != nil {
 		e.accounts().OpsApart = apart
 	}
-	e.note(checks)
+	e.note(notices)
 	rec.BySlot = m.Result.BySlot
 	rec.BySlot.Keys = m.keys
 	rec.BySlot.Keeping = m.keySource
@@ -210,12 +208,12 @@ func (e *engine) fillDeliveries(ctx context.Context) {
 	if e.receivers == nil {
 		return
 	}
-	deliveries, checks := e.receivers.Deliveries(ctx, e.rec.Totals.RateSeconds())
+	deliveries, notices := e.receivers.Deliveries(ctx, e.rec.Totals.RateSeconds())
 	e.rec.Deliveries = append(e.rec.Deliveries, deliveries...)
-	e.note(checks)
+	e.note(notices)
 	if e.coordinator != nil && len(deliveries) > 0 {
-		e.rec.Notef("agents sent the messages, and this machine received them: delivery latencies may be off by %.0f µs, "+
-			"the error of the agents' clocks", e.coordinator.ClockErrorMicros())
+		e.rec.Notify(deliveryClockOffset.Newf("agents sent the messages, and this machine received them: delivery latencies may be off by %.0f µs, "+
+			"the error of the agents' clocks", e.coordinator.ClockErrorMicros()))
 	}
 }
 

@@ -75,7 +75,7 @@ func (e *engine) measureOwnCost(ctx context.Context) {
 	e.watch.Enter(progress.TimingLibrary, 0, 0, nil)
 	cost, err := e.LibraryCost(ctx, e.rec.Config.RatePerSec)
 	if err != nil {
-		e.rec.Notef("the cost of the client library itself was not measured: %v", err)
+		e.rec.Notify(libraryCostUnknown.Newf("the cost of the client library itself was not measured: %v", err))
 		return
 	}
 	e.rec.Library.Own = cost

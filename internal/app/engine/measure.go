@@ -197,7 +197,7 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 	}
 	m.AfterErr = m.After.ReadNodes(asking, e.target)
 	if m.AfterErr != nil && !e.nodes.AnyDown() { // a node that is down can't answer
-		e.rec.Warnf("after the measurement: %v", m.AfterErr)
+		e.rec.Notify(finalStatsMissing.Newf("after the measurement: %v", m.AfterErr))
 	}
 	mayCount := !e.Workload.Verbatim() && e.statement.PerSec == 0 // counting takes a command for each slot
 	if m.AfterErr == nil && (m.After.Slots != nil || mayCount) {

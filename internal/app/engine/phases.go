@@ -56,7 +56,7 @@ func (e *engine) probe(ctx context.Context) error {
 	}
 	phase.LowPerSec, phase.HighPerSec = probeRange(phase.OpsPerSec, rates, e.rec.Environment.SharedHost)
 	if phase.Errors > 0 {
-		e.rec.Warnf("%d of %d requests of the probe failed", phase.Errors, phase.Requests)
+		e.rec.Notify(peakProbeErrors.Newf("%d of %d requests of the probe failed", phase.Errors, phase.Requests))
 	}
 	share, from := e.offeredShare()
 	e.rate = math.Floor(share * phase.OpsPerSec)

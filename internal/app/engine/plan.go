@@ -21,14 +21,14 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/events"
+	"slotbench/internal/app/engine/interleave"
+	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/readback"
 	"slotbench/internal/app/engine/rollback"
 	"slotbench/internal/app/engine/runconfig"
-
-	"slotbench/internal/app/engine/interleave"
-	"slotbench/internal/app/engine/machine"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/redisclient"
@@ -209,7 +209,7 @@ type Plan struct {
 	Watch func(progress.State)
 	// Warn, if not nil, is called before the load to warn that the run will
 	// be unable to measure something.
-	Warn func(text string)
+	Warn func(notice.Notice)
 	// Tell, if not nil, is called with a message when the run does
 	// something other than sending its load.
 	Tell func(text string)

@@ -62,19 +62,19 @@ func (e *engine) preload(ctx context.Context) (err error) {
 	if e.rec.Preload, err = e.sendPreload(ctx, parts, e.Workload.Preloaded()); err != nil || ctx.Err() != nil {
 		return err
 	}
-	checks, err := e.metrics.CountPreloaded(ctx, e.locks.Keys())
+	notices, err := e.metrics.CountPreloaded(ctx, e.locks.Keys())
 	if err != nil {
 		return err
 	}
-	e.note(checks)
+	e.note(notices)
 	if e.rec.Preload.Errors > 0 {
 		return nil
 	}
-	placed, checks := e.metrics.CheckPlaced(ctx, e.locks.Keys())
+	placed, notices := e.metrics.CheckPlaced(ctx, e.locks.Keys())
 	if placed != nil {
 		e.accounts().Keys = placed
 	}
-	e.note(checks)
+	e.note(notices)
 	return nil
 }
 

@@ -137,21 +137,21 @@ func (e *engine) beginRecord(target targetstate.Target) {
 	e.rec = e.newRecord(target)
 	e.rec.Environment.SharedHost = target.SharesHost()
 	if why := target.About.Unseen; why != "" {
-		e.rec.Warnf("the target %s: the servers' keys, memory, evictions, CPU time and counts of commands could not be checked", why)
+		e.rec.Notify(serversUnobserved.Newf("the target %s: the servers' keys, memory, evictions, CPU time and counts of commands could not be checked", why))
 	}
 	warnings := e.timeline.Warnings()
 	if e.Trace == nil {
-		for _, doubt := range e.Workload.Spec().Doubts {
-			warnings = append(warnings, "the workload is in doubt: "+human.Clean(doubt))
+		for i, doubt := range e.Workload.Spec().Doubts {
+			warnings.Add(workloadDoubt.New("the workload is in doubt: " + human.Clean(doubt)).About(fmt.Sprint(i + 1)))
 		}
 	}
 	if where := target.About.Bypassed; where != "" {
-		warnings = append(warnings, where+"; --address-only measures a proxy")
+		warnings.Addf(proxyBypassed, "%s; --address-only measures a proxy", where)
 	}
-	for _, text := range warnings {
-		e.rec.Warnf("%s", text)
-		if e.Warn != nil {
-			e.Warn(text)
+	e.note(warnings)
+	if e.Warn != nil {
+		for _, n := range warnings {
+			e.Warn(n)
 		}
 	}
 }
@@ -239,9 +239,9 @@ func (e *engine) measureProxy(ctx context.Context) error {
 	}
 	micros := func(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1e3 }
 	e.rec.Target.Proxy = &results.Proxy{DirectUS: micros(cost.Direct), RoundTripUS: micros(cost.Proxied)}
-	e.rec.Notef("replication and the cluster bus go through a loadgen proxy, "+
+	e.rec.Notify(busProxied.Newf("replication and the cluster bus go through a loadgen proxy, "+
 		"which creates the partition and adds %.0f µs to a round trip (%.0f µs directly, measured before the load); "+
 		"the load bypasses the proxy",
-		micros(cost.Proxied-cost.Direct), micros(cost.Direct))
+		micros(cost.Proxied-cost.Direct), micros(cost.Direct)))
 	return nil
 }

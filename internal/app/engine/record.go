@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/results"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
@@ -48,12 +49,11 @@ func (e *engine) newRecord(target targetstate.Target) *results.Record {
 		Nodes:      nodes,
 		Migrations: []results.Migration{},
 		Events:     []results.Event{},
-		Checks:     []results.Check{},
 	}
 }
 
-// note adds notes and warnings to the record.
-func (e *engine) note(checks results.Checks) { e.rec.Checks = append(e.rec.Checks, checks...) }
+// note adds notices to the record.
+func (e *engine) note(notices notice.List) { e.rec.Notify(notices...) }
 
 // recordedConfig returns the options of the run in the form that the record uses.
 func (e *engine) recordedConfig() results.Config {

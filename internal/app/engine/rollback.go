@@ -17,7 +17,7 @@ func (e *engine) leaveTarget(ctx context.Context) {
 	e.rollBack(ctx)
 	e.changes.ReportEvictions(ctx)
 	report := e.changes.Report()
-	e.note(report.Checks)
+	e.note(report.Notices)
 	e.rec.Harm = report.Harm
 	e.rec.EvictedKeys = report.EvictedKeys
 	e.locks.Release(ctx)

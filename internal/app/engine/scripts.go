@@ -18,6 +18,9 @@ func dropScripts(rec *results.Record) {
 	for i := range rec.Migrations {
 		rec.Migrations[i].Error = shell.DropScript(rec.Migrations[i].Error)
 	}
+	for i := range rec.Notices {
+		rec.Notices[i].Text = shell.DropScript(rec.Notices[i].Text)
+	}
 	for i := range rec.Checks {
 		rec.Checks[i].Text = shell.DropScript(rec.Checks[i].Text)
 	}

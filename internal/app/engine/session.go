@@ -78,10 +78,8 @@ func (s *Session) Close(ctx context.Context) error {
 	for _, harm := range s.e.rec.Harm {
 		left = errors.Join(left, errors.New(harm))
 	}
-	for _, check := range s.e.rec.Checks {
-		if check.Level == results.LevelWarning {
-			left = errors.Join(left, errors.New(check.Text))
-		}
+	for _, n := range s.e.rec.Notices.Serious() {
+		left = errors.Join(left, errors.New(n.Text))
 	}
 	return errors.Join(left, s.e.driver.Close())
 }
@@ -134,7 +132,7 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 	}
 	t.Result = recorder.Result(tally, rate)
 	t.BusyShare = tally.BusyShare
-	t.ErrorTexts = strings.TrimPrefix(e.errorTexts(t.Totals.ErrorKinds), ": ")
+	t.ErrorTexts = e.errorExamples(t.Totals.ErrorKinds)
 	t.CPUSeconds = float64(lists.Sum(tally.CPUNanos)) / 1e9
 	judged := results.Record{Totals: t.Totals, Pacing: t.Pacing, Client: results.Client{BusyShare: t.BusyShare}}
 	t.ClientBehind = verdict.ClientBehind(&judged)

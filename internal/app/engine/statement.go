@@ -52,9 +52,9 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	if e.statement, err = run.State(ctx); err != nil {
 		return err
 	}
-	e.note(e.statement.Checks)
-	checks, err := run.CheckMachine(e.rec.Environment.CPUs)
-	e.note(checks)
+	e.note(e.statement.Notices)
+	notices, err := run.CheckMachine(e.rec.Environment.CPUs)
+	e.note(notices)
 	return err
 }
 

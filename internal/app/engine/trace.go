@@ -10,11 +10,10 @@ import (
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/app/engine/targetstate"
-	"slotbench/results"
-	"slotbench/workloads"
-
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
+	"slotbench/workloads"
 	"slotbench/workloads/replay"
 )
 
@@ -59,7 +58,7 @@ func (e *engine) sendTrace(ctx context.Context, m *measurement, sink request.Sin
 	e.nameOps(phase.Operations)
 	phase.Operations = metrics.WithRequests(phase.Operations)
 	e.rec.Phases = append(e.rec.Phases, phase)
-	var warnings results.Checks
+	var warnings notice.List
 	e.rec.Replay, warnings, m.traceErr = metrics.Replay(t)
 	e.note(warnings)
 	return tally, nil

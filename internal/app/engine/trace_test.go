@@ -132,9 +132,9 @@ func TestReplayNotesAnEmptyCache(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := slices.ContainsFunc(rec.Checks, func(c results.Check) bool { return strings.Contains(c.Text, "100 % of the reads found nothing") })
+		told := slices.Contains(rec.Notices.Codes(), "trace_cold_start")
 		if told == fill {
-			t.Errorf("fill %t: got checks %+v, want a note about the empty cache only without fill", fill, rec.Checks)
+			t.Errorf("fill %t: got checks %+v, want a note about the empty cache only without fill", fill, rec.Notices)
 		}
 	}
 }

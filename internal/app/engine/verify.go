@@ -63,10 +63,10 @@ func (e *engine) verify(ctx context.Context) error {
 	outcomes := events.Outcomes{Events: e.rec.Events, Migrations: e.rec.Migrations}
 	e.fillOutcomes(e.nodes.WithLosses(outcomes, topology, examined, findings))
 	if n := integrity.Misreported; n > 0 {
-		e.rec.Notef("%d keys hold the value of a write that failed for the client: the server had carried it out", n)
+		e.rec.Notify(failedWritesApplied.Newf("%d keys hold the value of a write that failed for the client: the server had carried it out", n))
 	}
 	if integrity.Unknown > 0 && integrity.Note != "" {
-		e.rec.Notef("read back: %s", integrity.Note)
+		e.rec.Notify(readbackIncomplete.Newf("read back: %s", integrity.Note))
 	}
 	return nil
 }

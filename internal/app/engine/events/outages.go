@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app/engine/guard"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -100,26 +101,27 @@ func (n *Nodes) endOutage(outage *step, at time.Time) {
 // OutageWarnings warns of every outage. That includes outages before and after the
 // measurement, which are not among the Outcomes. measured is the start of the
 // measurement, or zero if there was none.
-func (n *Nodes) OutageWarnings(measured, end time.Time) (warnings results.Checks) {
+func (n *Nodes) OutageWarnings(measured, end time.Time) (warnings notice.List) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, outage := range n.outages {
-		when := "before the measurement"
+		phase := "before"
 		switch {
 		case outage.haveClock:
-			when = "in the measurement"
+			phase = "during"
 		case !measured.IsZero() && outage.begun.After(measured):
-			when = "after the measurement"
+			phase = "after"
 		}
+		when := phase + " the measurement"
 		what := "the process of node " + n.target.Topology.Nodes[outage.node].Addr() + " ended " + when
 		if !outage.processEnded {
 			what = "requests to the slots of node " + n.target.Topology.Nodes[outage.node].Addr() + " failed " + when
 		}
 		if !outage.survey.nameChanged.IsZero() { // this outage may have been noticed only at its end
-			warnings.Warnf("the target failed over %s: its name now leads to the promoted replica %s", when, outage.survey.successor)
+			warnings.Addf(unplannedFailover, "the target failed over %s: its name now leads to the promoted replica %s", when, outage.survey.successor)
 			continue
 		}
-		warnings.Warnf("%s, and %s", what, outage.describeEnd(end))
+		warnings.Add(nodeOutage.Newf("%s, and %s", what, outage.describeEnd(end)).About(phase))
 	}
 	return warnings
 }

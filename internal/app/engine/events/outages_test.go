@@ -73,9 +73,9 @@ func TestOutageIsAnEvent(t *testing.T) {
 	n.nodeAway(2, base.Add(11*time.Second), true)
 	m := measured(r)
 	rec.Totals = m.Result.Totals
-	outcomes, checks := r.Outcomes(m, addrsOf(rec), false)
+	outcomes, notices := r.Outcomes(m, addrsOf(rec), false)
 	rec.Events = outcomes.Events
-	rec.Checks = append(checks, n.OutageWarnings(base, base.Add(12*time.Second))...)
+	rec.Notify(append(notices, n.OutageWarnings(base, base.Add(12*time.Second))...)...)
 
 	if len(rec.Events) != 1 {
 		t.Fatalf("got %d events; want only the outage during the measurement: %+v", len(rec.Events), rec.Events)
@@ -87,10 +87,8 @@ func TestOutageIsAnEvent(t *testing.T) {
 	if event.During == nil || event.During.Errors != 300 || event.After == nil || event.After.Errors != 0 {
 		t.Errorf("during %+v, after %+v", event.During, event.After)
 	}
-	for i, want := range []string{"in the measurement, and the node answered again within 3 s", "after the measurement, and the node was not back 1 s later"} {
-		if i >= len(rec.Checks) || !strings.Contains(rec.Checks[i].Text, want) {
-			t.Errorf("%+v, want %q", rec.Checks, want)
-		}
+	if got := rec.Notices.Of(nodeOutage); len(got) != 2 || got[0].Subject != "during" || got[1].Subject != "after" || !strings.Contains(got[0].Text, "3 s") {
+		t.Errorf("%+v, want an outage of 3 s in the measurement, and one after it", rec.Notices)
 	}
 	if v := verdict.Judge(rec); v.Status != results.Errors || !slices.ContainsFunc(v.Reasons, func(text string) bool {
 		return strings.Contains(text, "300 of ") && strings.Contains(text, "although no event stopped it")

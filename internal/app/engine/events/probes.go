@@ -73,9 +73,9 @@ func (f *filler) warnOfProbe(s *step) {
 		return
 	}
 	for _, problem := range s.probe.Result().Problems {
-		f.checks.Warnf("pause probe: %s", problem)
+		f.notices.Addf(pauseProbeProblem, "pause probe: %s", problem)
 	}
 	if s.probeLeft != nil && !f.target.Attached() { // on an attached target, the Tracker tries again
-		f.checks.Warnf("pause probe: %s", s.probeLeft)
+		f.notices.Addf(pauseProbeKeysLeft, "pause probe: %s", s.probeLeft)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/app/engine/outage"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
 	"slotbench/results"
 	"slotbench/targets"
@@ -29,14 +30,14 @@ type filler struct {
 	m       *metrics.Measurement
 	clients []outage.Part // the availability of the slots as clients saw it; nil: not recorded
 
-	out    Outcomes
-	checks results.Checks
+	out     Outcomes
+	notices notice.List
 }
 
 // Outcomes returns the outcomes of all events and outages. Call it once, after Finish.
 // addrs holds the addresses of the nodes. If the load's driver itself failed, outages
 // that only its requests show are dropped.
-func (r *Runner) Outcomes(m *metrics.Measurement, addrs []string, driverFailed bool) (Outcomes, results.Checks) {
+func (r *Runner) Outcomes(m *metrics.Measurement, addrs []string, driverFailed bool) (Outcomes, notice.List) {
 	f := &filler{target: r.target, nodes: r.nodes, runner: r, addrs: addrs, m: m}
 	f.out = Outcomes{Events: []results.Event{}, Migrations: []results.Migration{}}
 	if r.witness != nil {
@@ -44,7 +45,7 @@ func (r *Runner) Outcomes(m *metrics.Measurement, addrs []string, driverFailed b
 	}
 	f.fillOutages(driverFailed)
 	f.fillEvents()
-	return f.out, f.checks
+	return f.out, f.notices
 }
 
 // fillEvents records the outcomes of all events.
@@ -55,9 +56,9 @@ func (f *filler) fillEvents() {
 		event := f.newEvent(s)
 		if s.begun.IsZero() {
 			if s.Kind == timeline.Migrate {
-				f.checks.Warnf("nothing was migrated: the measurement ended before the migration was due")
+				f.notices.Add(migrationNotReached.New("nothing was migrated: the measurement ended before the migration was due"))
 			} else {
-				f.checks.Warnf("the event %q was not reached: the measurement ended before it was due", s.Text)
+				f.notices.Add(eventNotReached.Newf("the event %q was not reached: the measurement ended before it was due", s.Text).About(s.Text))
 			}
 			if !s.byFlag {
 				f.addEvent(s, event)
@@ -65,7 +66,7 @@ func (f *filler) fillEvents() {
 			continue
 		}
 		if s.outlivedLoad {
-			f.checks.Warnf("the load ended before an event did (%s): lengthen --duration", s.Kind.Description().Title)
+			f.notices.Addf(eventOutlastedLoad, "the load ended before an event did (%s): lengthen --duration", s.Kind.Description().Title)
 		}
 		if s.Kind.Has(timeline.MovesSlots) {
 			event.Detail = f.migration(s, &event)
@@ -74,7 +75,7 @@ func (f *filler) fillEvents() {
 		probeKeys += s.probeKeysMoved()
 	}
 	if probeKeys > 0 {
-		f.checks.Notef("%d of the moved keys belong to the pause probes", probeKeys)
+		f.notices.Addf(probeKeysMoved, "%d of the moved keys belong to the pause probes", probeKeys)
 	}
 }
 

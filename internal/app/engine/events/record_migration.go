@@ -72,10 +72,10 @@ func largestBatch(passes [][]targets.Moved) (keys int) {
 func (f *filler) fillProbes(p pauses.Result, out *results.Migration) {
 	out.ProbeRequests = p.Requests
 	if p.Failures > 0 && !f.nodes.disturbed.Load() {
-		f.checks.Warnf("pause probe: %d of %d requests failed", p.Failures, out.ProbeRequests)
+		f.notices.Addf(pauseProbeErrors, "pause probe: %d of %d requests failed", p.Failures, out.ProbeRequests)
 	}
 	if load := f.m.Result.Totals.Requests; float64(out.ProbeRequests) > notedProbeShare*float64(load) {
-		f.checks.Notef("the pause probes sent %d requests to the nodes of the migration, and the load %d: "+
+		f.notices.Addf(pauseProbeLoad, "the pause probes sent %d requests to the nodes of the migration, and the load %d: "+
 			"the results of the load exclude the probes, the CPU time and the counts of the servers include them",
 			out.ProbeRequests, load)
 	}

@@ -2,7 +2,6 @@ package events
 
 import (
 	"reflect"
-	"strings"
 	"testing"
 	"time"
 
@@ -42,9 +41,9 @@ func TestManyProbesAreNoted(t *testing.T) {
 		f.m.Result.Totals.Requests = load
 		var out results.Migration
 		f.fillProbes(pauses.Result{Requests: 1000}, &out)
-		told := len(f.checks) == 1 && strings.Contains(f.checks[0].Text, "sent 1000 requests")
+		told := len(f.notices) == 1 && f.notices.Has(pauseProbeLoad)
 		if told != want || out.ProbeRequests != 1000 {
-			t.Errorf("load of %d requests: %+v, %d", load, f.checks, out.ProbeRequests)
+			t.Errorf("load of %d requests: %+v, %d", load, f.notices, out.ProbeRequests)
 		}
 	}
 }

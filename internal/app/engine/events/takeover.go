@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
@@ -55,18 +56,18 @@ func (s *step) neededDuration(timeout, duration time.Duration) time.Duration {
 	return duration
 }
 
-// Warnings returns a text for each event that is meant to cause a failover, but is
+// Warnings returns a notice for each event that is meant to cause a failover, but is
 // too short or too late for that.
-func (t *Timeline) Warnings() (texts []string) {
+func (t *Timeline) Warnings() (warnings notice.List) {
 	for _, s := range t.steps {
-		for _, doubt := range s.doubts {
-			texts = append(texts, fmt.Sprintf("the plan %s is in doubt: %s", s.File, human.Clean(doubt)))
+		for i, doubt := range s.doubts {
+			warnings.Add(planDoubt.Newf("the plan %s is in doubt: %s", s.File, human.Clean(doubt)).About(fmt.Sprint(i + 1)))
 		}
 		if text := s.noTakeover(nodeTimeout(t.target.About), t.duration); text != "" {
-			texts = append(texts, text)
+			warnings.Add(noFailoverExpected.New(text).About(s.Text))
 		}
 	}
-	return texts
+	return warnings
 }
 
 // noTakeover returns the reason why a kill or partition will cause no failover

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/serverinfo"
@@ -107,13 +108,13 @@ func (r *Receivers) Await(ctx context.Context) {
 
 // Reset waits until the messages of the warm-up have arrived, and
 // then resets the counters for the measurement.
-func (r *Receivers) Reset(ctx context.Context) (notes results.Checks) {
+func (r *Receivers) Reset(ctx context.Context) (notes notice.List) {
 	if r == nil {
 		return nil
 	}
 	r.Await(ctx)
 	if behind := r.deliveries.Outstanding(); behind > 0 && ctx.Err() == nil {
-		notes.Notef("when the measurement began, receivers still lacked %d messages of the warm-up", behind)
+		notes.Addf(warmupMessagesPending, "when the measurement began, receivers still lacked %d messages of the warm-up", behind)
 	}
 	r.deliveries.Reset()
 	r.received = r.receivers.Counts()

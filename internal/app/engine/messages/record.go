@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets/receive"
@@ -13,11 +14,11 @@ import (
 
 // Deliveries returns which messages the receivers got, and when, in a measurement
 // of the given length.
-func (r *Receivers) Deliveries(ctx context.Context, seconds float64) (_ []results.Delivery, checks results.Checks) {
+func (r *Receivers) Deliveries(ctx context.Context, seconds float64) (_ []results.Delivery, notices notice.List) {
 	all, err := r.deliveries.Results(seconds)
 	if err != nil {
-		checks.Warnf("deliveries: %v", err)
-		return nil, checks
+		notices.Addf(deliveriesUnknown, "deliveries: %v", err)
+		return nil, notices
 	}
 	counts := r.receivers.Counts()
 	receptions := r.workload.Receptions()
@@ -30,27 +31,27 @@ func (r *Receivers) Deliveries(ctx context.Context, seconds float64) (_ []result
 		if d.Group != nil {
 			r.fillGroup(ctx, d, c, receptions[i].Receivers)
 		}
-		checks = append(checks, checkDelivery(d)...)
+		notices = append(notices, checkDelivery(d)...)
 	}
-	return all, checks
+	return all, notices
 }
 
 // checkDelivery warns if a problem makes the results of a delivery doubtful.
-func checkDelivery(d *results.Delivery) (checks results.Checks) {
+func checkDelivery(d *results.Delivery) (notices notice.List) {
 	if d.Lost != nil && *d.Lost > 0 {
-		checks.Warnf("%s: %d of %d messages were not received", d.Name, *d.Lost, d.Expected)
+		notices.Add(messagesLost.Newf("%s: %d of %d messages were not received", d.Name, *d.Lost, d.Expected).About(d.Name))
 	}
 	if late := d.Expected - d.Delivered; d.Group != nil && late > 0 {
-		checks.Warnf("%s: %d of %d entries had not been delivered when the run ended: the consumers do not keep up",
-			d.Name, late, d.Expected)
+		notices.Add(consumersBehind.Newf("%s: %d of %d entries had not been delivered when the run ended: the consumers do not keep up",
+			d.Name, late, d.Expected).About(d.Name))
 	}
 	if d.Untold > 0 {
-		checks.Warnf("%s: %d messages were not tracked: more than a million were in flight at once", d.Name, d.Untold)
+		notices.Add(messagesUntracked.Newf("%s: %d messages were not tracked: more than a million were in flight at once", d.Name, d.Untold).About(d.Name))
 	}
 	if d.Reconnects > 0 {
-		checks.Notef("%s: %d connections of receivers had to be opened again", d.Name, d.Reconnects)
+		notices.Add(receiversReconnected.Newf("%s: %d connections of receivers had to be opened again", d.Name, d.Reconnects).About(d.Name))
 	}
-	return checks
+	return notices
 }
 
 // fillGroup asks the servers for the lag of a consumer group. Some entries may

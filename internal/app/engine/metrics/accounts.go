@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -35,13 +36,13 @@ func maxNotFound(op workloads.Operation, sent results.Operation) int64 {
 // leftOut holds the slots that were scheduled to migrate. In these slots, two nodes
 // each counted a part of the operations, and the pause probe sent requests too.
 func (r Run) CompareAccounts(m *Measurement, whyNot string, leftOut []slot.Slot,
-) (a *results.Agreement, apart []results.SlotDifference, checks results.Checks) {
+) (a *results.Agreement, apart []results.SlotDifference, notices notice.List) {
 	if m.Before.Slots == nil || m.After.Slots == nil {
 		return nil, nil, nil
 	}
 	if whyNot != "" {
-		checks.Notef("the servers' accounts by slot were not compared: %s", whyNot)
-		return nil, nil, checks
+		notices.Addf(slotCountsUnchecked, "the servers' accounts by slot were not compared: %s", whyNot)
+		return nil, nil, notices
 	}
 	server, counted := slotOps(m.Before.Slots, m.After.Slots, len(m.Result.Slots))
 	moving := make([]bool, len(m.Result.Slots))
@@ -69,11 +70,11 @@ func (r Run) CompareAccounts(m *Measurement, whyNot string, leftOut []slot.Slot,
 		apart, _ = differingSlots(server, m.Result.Slots)
 	}
 	if a != nil && !a.Explained {
-		checks.Warnf("in %d slots the servers counted a different number of operations than the load generator sent (%d "+
+		notices.Addf(slotCountsDiffer, "in %d slots the servers counted a different number of operations than the load generator sent (%d "+
 			"against %d): somebody else uses the target, or one of the two is wrong",
 			a.SlotsApart, a.ServerOps, a.ClientOps)
 	}
-	return a, apart, checks
+	return a, apart, notices
 }
 
 // slotOps returns how many operations the nodes counted in each slot between

@@ -1,11 +1,9 @@
 package metrics
 
 import (
-	"fmt"
-	"strings"
-
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
-	"slotbench/results"
+	"slotbench/internal/text/human"
 	"slotbench/targets"
 )
 
@@ -14,33 +12,44 @@ import (
 // the text of a warning.
 var interference = []struct {
 	count          func(targets.NodeStats) int64 // occurrences since the server started; negative: unknown
-	text           string                        // format of the warning, given the node's address and the count
-	causes         timeline.Traits               // each event with this trait causes the activity once
-	normalForCache bool                          // the activity is normal where evictions are expected
+	kind           notice.Kind
+	text           string // its format, given the node's address and the counted noun
+	noun           string
+	causes         timeline.Traits // each event with this trait causes the activity once
+	normalForCache bool            // the activity is normal where evictions are expected
 }{
 	{
-		count: func(n targets.NodeStats) int64 { return n.ForkedSaves },
-		text: "node %s forked %d times in the measurement (RDB, AOF rewrite, full sync or atomic migration): " +
-			"this affects the latencies",
+		count:  func(n targets.NodeStats) int64 { return n.ForkedSaves },
+		kind:   serverForked,
+		text:   "node %s made %s in the measurement (RDB, AOF rewrite, full sync or atomic migration): this affects the latencies",
+		noun:   "fork",
 		causes: timeline.Forks,
 	},
 	{
 		count:          func(n targets.NodeStats) int64 { return n.Evicted },
-		text:           "node %s evicted %d keys in the measurement",
+		kind:           serverEvicted,
+		text:           "node %s evicted %s in the measurement",
+		noun:           "key",
 		normalForCache: true,
 	},
 	{
 		count: func(n targets.NodeStats) int64 { return n.FullSyncs },
-		text:  "node %s sent %d replicas a full copy in the measurement: this affects the latencies",
+		kind:  serverFullSync,
+		text:  "node %s sent %s a full copy in the measurement: this affects the latencies",
+		noun:  "replica",
 	},
 	{
 		count:  func(n targets.NodeStats) int64 { return n.AOFRewrites },
-		text:   "node %s rewrote its append-only file %d times in the measurement: this affects the latencies",
+		kind:   serverRewroteAOF,
+		text:   "node %s made %s of its append-only file in the measurement: this affects the latencies",
+		noun:   "rewrite",
 		causes: timeline.RewritesLog,
 	},
 	{
 		count: func(n targets.NodeStats) int64 { return n.Rejected },
-		text:  "node %s rejected %d connections in the measurement (maxclients)",
+		kind:  connectionsRejected,
+		text:  "node %s rejected %s in the measurement (maxclients)",
+		noun:  "connection",
 	},
 }
 
@@ -53,24 +62,24 @@ const stealWarning = 0.02
 // how many events with a trait were carried out on a node.
 func (r Run) Interference(before, after []targets.NodeStats, stealShare float64,
 	eventsOn func(node int, trait timeline.Traits) int64,
-) (checks results.Checks) {
+) (notices notice.List) {
 	for i, node := range before {
 		if i >= len(after) || after[i].Addr == "" {
 			continue
 		}
-		for _, kind := range interference {
-			first, last := kind.count(node), kind.count(after[i])
-			if more := last - first - eventsOn(i, kind.causes); first >= 0 && more > 0 {
-				tell := checks.Warnf
-				if kind.normalForCache && r.expectsEvictions() {
-					tell = checks.Notef
+		for _, activity := range interference {
+			first, last := activity.count(node), activity.count(after[i])
+			if more := last - first - eventsOn(i, activity.causes); first >= 0 && more > 0 {
+				kind := activity.kind
+				if activity.normalForCache && r.expectsEvictions() {
+					kind = cacheEvicted
 				}
-				tell("%s", strings.Replace(fmt.Sprintf(kind.text, after[i].Addr, more), " 1 times", " once", 1))
+				notices.Addf(kind, activity.text, after[i].Addr, human.Counted(more, activity.noun))
 			}
 		}
 	}
 	if stealShare > stealWarning {
-		checks.Warnf("the hypervisor took %.1f %% of the CPU time in the measurement", 100*stealShare)
+		notices.Addf(cpuStolen, "the hypervisor took %.1f %% of the CPU time in the measurement", 100*stealShare)
 	}
-	return checks
+	return notices
 }

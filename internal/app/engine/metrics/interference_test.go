@@ -13,7 +13,7 @@ func TestInterferenceIsNoted(t *testing.T) {
 	after := targets.NodeStats{Addr: "a:1", ForkedSaves: 2, Evicted: 7, FullSyncs: 2, AOFRewrites: 3, Rejected: 4}
 	none := func(int, timeline.Traits) int64 { return 0 }
 	c := Run{}.Interference([]targets.NodeStats{before, before}, []targets.NodeStats{after, {}}, 0, none)
-	if len(c) != 2 || !strings.Contains(c[0].Text, "forked once") || !strings.Contains(c[1].Text, "append-only file 3 times") {
+	if len(c) != 2 || !c.Has(serverForked) || !c.Has(serverRewroteAOF) || !strings.Contains(c[1].Text, "3") {
 		t.Errorf("%+v", c)
 	}
 	oneSave := func(_ int, trait timeline.Traits) int64 {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/workloads"
@@ -12,23 +13,23 @@ import (
 // CheckConnections notes how the clients of a load have connected, and warns if there
 // were fewer than planned. requests is the number of requests that ended, and
 // errorTexts quotes their errors.
-func (r Run) CheckConnections(tally request.Tally, closedLoop bool, requests int64, errorTexts string) (checks results.Checks) {
+func (r Run) CheckConnections(tally request.Tally, closedLoop bool, requests int64, errorTexts string) (notices notice.List) {
 	if r.ConnectRamp > 0 {
-		checks.Notef("the results include the first %g s, in which not all clients had begun (--connect-ramp)", r.ConnectRamp.Seconds())
+		notices.Addf(connectRampIncluded, "the results include the first %g s, in which not all clients had begun (--connect-ramp)", r.ConnectRamp.Seconds())
 	}
 	if tally.Connections == 0 {
-		return checks
+		return notices
 	}
 	if tally.Dropped > 0 {
-		checks.Notef("%d connections of the load were closed during the measurement", tally.Dropped)
+		notices.Addf(connectionsDropped, "%d connections of the load were closed during the measurement", tally.Dropped)
 	}
 	stay := !closedLoop && r.ReconnectEvery == 0 // all clients connect, and stay connected
 	if tally.Connections < r.Connections && stay && requests > 0 {
-		checks.Warnf("only %d of %d clients were connected at once: the target accepted no more (maxclients or its listen "+
+		notices.Addf(clientsNotConnected, "only %d of %d clients were connected at once: the target accepted no more (maxclients or its listen "+
 			"backlog), or the measurement was too short%s",
 			tally.Connections, r.Connections, errorTexts)
 	}
-	return checks
+	return notices
 }
 
 // WithOffered returns the intervals of a result with the number of requests that were

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
@@ -153,7 +154,7 @@ func growth(before []targets.NodeStats, after targets.NodeStats, launched bool) 
 
 // Switches reports each primary that was replaced during the
 // measurement.
-func (r Run) Switches(start, end time.Time) (checks results.Checks) {
+func (r Run) Switches(start, end time.Time) (notices notice.List) {
 	cluster, ok := r.Target.Cluster.(targets.SwitchReporter)
 	if !ok {
 		return nil
@@ -162,16 +163,16 @@ func (r Run) Switches(start, end time.Time) (checks results.Checks) {
 		switch at := s.At.Sub(start); {
 		case at < 0 || !s.At.Before(end) || s.Refused != "":
 		case s.Name != "":
-			checks.Notef("the name %s got another address %s; the load went to the promoted replica %s from %.1f s on",
+			notices.Addf(nameSwitched, "the name %s got another address %s; the load went to the promoted replica %s from %.1f s on",
 				s.Name, sinceStart(s.NameChanged.Sub(start)), s.To, at.Seconds())
 		case s.Noticed:
-			checks.Warnf("a failover, noticed %.1f s into the measurement: the replica %s took over from %s",
+			notices.Addf(replicaTookOver, "a failover, noticed %.1f s into the measurement: the replica %s took over from %s",
 				at.Seconds(), s.To, s.From)
 		default:
-			checks.Notef("%.2f s into the measurement the Sentinels promoted %s to replace %s", at.Seconds(), s.To, s.From)
+			notices.Addf(sentinelPromoted, "%.2f s into the measurement the Sentinels promoted %s to replace %s", at.Seconds(), s.To, s.From)
 		}
 	}
-	return checks
+	return notices
 }
 
 // sinceStart words a time that is counted from the start of the measurement.
@@ -183,16 +184,16 @@ func sinceStart(at time.Duration) string {
 }
 
 // RefusedSwitches warns if the target's name leads to a server that the run has not used.
-func (r Run) RefusedSwitches() (checks results.Checks) {
+func (r Run) RefusedSwitches() (notices notice.List) {
 	cluster, ok := r.Target.Cluster.(targets.SwitchReporter)
 	if !ok {
 		return nil
 	}
 	for _, s := range cluster.Switches() {
 		if s.Refused != "" {
-			checks.Warnf("the name %s now leads to %s, where the run has neither written nor deleted, "+
+			notices.Addf(nameNotFollowed, "the name %s now leads to %s, where the run has neither written nor deleted, "+
 				"because that server is not known to be the promoted replica: %s", s.Name, s.To, s.Refused)
 		}
 	}
-	return checks
+	return notices
 }

@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
@@ -14,25 +15,25 @@ import (
 
 // CountPreloaded compares the number of keys on the nodes with the number of
 // keys that the preload wrote. lockKeys hold the locks of the run.
-func (r Run) CountPreloaded(ctx context.Context, lockKeys []string) (checks results.Checks, err error) {
+func (r Run) CountPreloaded(ctx context.Context, lockKeys []string) (notices notice.List, err error) {
 	stats, err := r.Target.Cluster.Stats(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("after the preload: %w", err)
 	}
-	tell := checks.Warnf
+	miscounted, evicted := preloadCountDiffers, preloadEvicted
 	if r.expectsEvictions() {
-		tell = checks.Notef // the target is used as a cache, which may drop keys
+		miscounted, evicted = cacheCountDiffers, cacheEvicted // the target is used as a cache, which may drop keys
 	}
 	before, uncounted := r.Target.Others.Counted().Get()
 	held, want := targetstate.TotalKeys(stats), before+r.Workload.Preloaded()+int64(len(lockKeys))
 	counted := uncounted == nil && !slices.ContainsFunc(stats, func(node targets.NodeStats) bool { return node.Keys < 0 && !node.Replica })
 	if counted && (held > want || held < want && !r.Workload.PreloadExpires()) {
-		tell("after the preload the nodes hold %d keys, not %d", held, want)
+		notices.Addf(miscounted, "after the preload the nodes hold %d keys, not %d", held, want)
 	}
 	r.Target.Evictions(stats, func(node targets.NodeStats, keys int64) {
-		tell("node %s evicted %d keys in the preload: its memory is too small for the data", node.Addr, keys)
+		notices.Addf(evicted, "node %s evicted %d keys in the preload: its memory is too small for the data", node.Addr, keys)
 	})
-	return checks, nil
+	return notices, nil
 }
 
 // expectsEvictions reports whether the run uses its target as a cache, or may evict
@@ -49,7 +50,7 @@ const maxPlaced = 20_000_000
 // keys on the servers with the number that the preload wrote. Both numbers are
 // exact. So a difference means that client and servers assign a key to
 // different slots, or that somebody else uses the target.
-func (r Run) CheckPlaced(ctx context.Context, lockKeys []string) (k *results.KeyAgreement, checks results.Checks) {
+func (r Run) CheckPlaced(ctx context.Context, lockKeys []string) (k *results.KeyAgreement, notices notice.List) {
 	clean := r.Target.Others.None() && !r.Workload.PreloadExpires()
 	total := r.Workload.Preloaded()
 	if !clean || total == 0 || total > maxPlaced || total != r.Workload.Keys() || !r.Target.IsCluster() {
@@ -77,11 +78,11 @@ func (r Run) CheckPlaced(ctx context.Context, lockKeys []string) (k *results.Key
 	k = &results.KeyAgreement{Server: lists.Sum(server), Client: lists.Sum(client), Bytes: accountedBytes(accounts), Keeping: keySource}
 	k.Apart, k.SlotsApart = differingSlots(server, client)
 	if k.SlotsApart > 0 && !r.FillMisses { // with --fill-misses the target is a cache, which may have evicted keys
-		checks.Warnf("after the preload %d slots hold a different number of keys than were written (%d held, %d written; "+
+		notices.Addf(preloadSlotsDiffer, "after the preload %d slots hold a different number of keys than were written (%d held, %d written; "+
 			"slot %d: %d held, %d written): somebody else uses the target, keys are evicted, or one of the two counts is wrong",
 			k.SlotsApart, k.Server, k.Client, k.Apart[0].Slot, k.Apart[0].Server, k.Apart[0].Client)
 	}
-	return k, checks
+	return k, notices
 }
 
 // accountedBytes returns how much memory the nodes report for all slots

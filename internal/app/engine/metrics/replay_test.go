@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/notice"
 	"slotbench/results"
 	"slotbench/workloads/replay"
 )
@@ -12,16 +13,13 @@ func TestSkippedOperationsAreAWarning(t *testing.T) {
 	const scripted = "called by a script, which is replayed itself"
 	for _, c := range []struct {
 		skipped map[string]int64 // of 2000 operations
-		want    string
+		facts   []string         // that the warning names
 	}{
-		{nil, ""},
-		{map[string]int64{"pub/sub": 99}, ""},
-		{map[string]int64{scripted: 1500}, ""},
-		{map[string]int64{scripted: 1000, "pub/sub": 50}, "(50 of 1000 operations); the main reason: pub/sub; loadgen help"},
-		{
-			map[string]int64{"in a database other than 0": 1790, "pub/sub": 10},
-			"% of the trace was not replayed (1800 of 2000 operations); the main reason: in a database other than 0; to replay database 1",
-		},
+		{nil, nil},
+		{map[string]int64{"pub/sub": 99}, nil},
+		{map[string]int64{scripted: 1500}, nil},
+		{map[string]int64{scripted: 1000, "pub/sub": 50}, []string{"50", "1000", "pub/sub"}},
+		{map[string]int64{"in a database other than 0": 1790, "pub/sub": 10}, []string{"1800", "2000", "in a database other than 0"}},
 	} {
 		trace := replay.New(replay.Options{})
 		trace.Take(replay.Reading{Counts: replay.Counts{Read: 2000, Skipped: c.skipped}})
@@ -29,22 +27,24 @@ func TestSkippedOperationsAreAWarning(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		checkWarning(t, checks, c.want)
+		checkWarning(t, checks, traceSkipped, c.facts...)
 	}
 }
 
 func TestMissingScriptsAreExplained(t *testing.T) {
-	checkWarning(t, CheckScripts(&results.Totals{ErrorKinds: map[string]int64{"NOSCRIPT": 3}}), "not SCRIPT LOAD")
-	checkWarning(t, CheckScripts(&results.Totals{ErrorKinds: map[string]int64{"ERR": 3}}), "")
+	checkWarning(t, CheckScripts(&results.Totals{ErrorKinds: map[string]int64{"NOSCRIPT": 3}}), traceScriptsMissing, "3")
+	checkWarning(t, CheckScripts(&results.Totals{ErrorKinds: map[string]int64{"ERR": 3}}), traceScriptsMissing)
 }
 
-// checkWarning expects one warning that contains want, or no check if want is "".
-func checkWarning(t *testing.T, checks results.Checks, want string) {
+// checkWarning expects one notice of a kind that names the facts, or none without facts.
+func checkWarning(t *testing.T, got notice.List, kind notice.Kind, facts ...string) {
 	t.Helper()
-	if want == "" && len(checks) == 0 {
-		return
+	if len(got) != min(1, len(facts)) {
+		t.Fatalf("got %+v for the facts %q", got, facts)
 	}
-	if want == "" || len(checks) != 1 || checks[0].Level != results.LevelWarning || !strings.Contains(checks[0].Text, want) {
-		t.Errorf("got %+v, want a warning with %q", checks, want)
+	for _, fact := range facts {
+		if !got.Has(kind) || !strings.Contains(got[0].Text, fact) {
+			t.Errorf("got %+v, want %s with %q", got, kind.Code, fact)
+		}
 	}
 }

@@ -5,15 +5,15 @@ import (
 	"strings"
 
 	"slotbench/internal/app"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/resp"
-	"slotbench/results"
 	"slotbench/workloads"
 )
 
 // checkCommands checks a workload that has commands. It returns an error if a
 // cluster would refuse them, and notes what makes their metrics special.
-func (r *Run) checkCommands() (notes results.Checks, err error) {
+func (r *Run) checkCommands() (notes notice.List, err error) {
 	w := r.Workload
 	switch {
 	case !w.HasCommands():
@@ -22,16 +22,16 @@ func (r *Run) checkCommands() (notes results.Checks, err error) {
 		return nil, app.Usagef("--fill-misses needs a workload with families, whose values it knows; %s has commands", r.Name)
 	}
 	if i := slices.IndexFunc(w.Ops(), func(op workloads.Operation) bool { return op.Waits }); i >= 0 {
-		notes.Notef("%s may block: its times include the wait for other clients or replicas", w.Ops()[i].Name)
+		notes.Addf(blockingCommand, "%s may block: its times include the wait for other clients or replicas", w.Ops()[i].Name)
 	}
 	if doubts := w.Reach().Doubts; len(doubts) > 0 && r.Prefix != "" && !r.GivenPrefix {
-		notes.Notef("only the keys among a command's arguments get the run's prefix and are removed; %s", doubts[0])
+		notes.Addf(keysOutsidePrefix, "only the keys among a command's arguments get the run's prefix and are removed; %s", doubts[0])
 	}
 	if !r.Target.IsCluster() {
 		return notes, nil
 	}
 	if slices.ContainsFunc(w.Ops(), func(op workloads.Operation) bool { return op.Keys == 0 }) {
-		notes.Notef("commands without a key went to all primaries, in proportion to their slots")
+		notes.Add(keylessCommands.New("commands without a key went to all primaries, in proportion to their slots"))
 	}
 	count := r.Target.Topology.Count()
 	for _, commands := range exampleRequests(w) {

@@ -29,7 +29,7 @@ func (s *Statement) findKept(ctx context.Context) (kept bool, err error) {
 	case err != nil:
 		return false, app.Usagef("--reuse: cannot tell whether %s holds the workload's keys: %v", target, err)
 	case sample.Asked == 0:
-		s.Checks.Notef("the run used the keys that were there; it has no preload to hold them against")
+		s.Notices.Add(reusedKeysUnchecked.New("the run used the keys that were there; it has no preload to hold them against"))
 	case found == 0:
 		advice := "run it once with --keep instead"
 		if other := KeptPrefix(ctx, r.Target.Cluster); other != "" && other != r.Prefix {
@@ -41,14 +41,14 @@ func (s *Statement) findKept(ctx context.Context) (kept bool, err error) {
 		return false, app.Usagef("--reuse: %s holds only %d of %d sampled keys of workload %s: give the --keys of the run that kept them",
 			target, found, sample.Asked, r.Name)
 	case held > wanted*sizeTolerance || wanted > held*sizeTolerance:
-		s.Checks.Warnf("the kept values are %.3g times as large as the workload's, and reads return them until they are overwritten", held/wanted)
+		s.Notices.Addf(reusedSizesDiffer, "the kept values are %.3g times as large as the workload's, and reads return them until they are overwritten", held/wanted)
 		fallthrough
 	default:
-		note := s.Checks.Notef
+		kind := keysReused
 		if found < sample.Asked {
-			note = s.Checks.Warnf
+			kind = reusedKeysMissing
 		}
-		note("nothing was preloaded: the target held %d of %d sampled keys from an earlier run", found, sample.Asked)
+		s.Notices.Addf(kind, "nothing was preloaded: the target held %d of %d sampled keys from an earlier run", found, sample.Asked)
 	}
 	return r.AllowData || s.leftByARun(ctx, sample.Found), nil
 }

@@ -7,8 +7,8 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/machine"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
-	"slotbench/results"
 	"slotbench/targets/receive"
 )
 
@@ -20,7 +20,7 @@ const (
 
 // CheckMachine returns an error if this machine lacks the files or ports that the run
 // needs. Its checks say whether servers share the machine, which has cpus CPUs.
-func (r *Run) CheckMachine(cpus int) (checks results.Checks, err error) {
+func (r *Run) CheckMachine(cpus int) (notices notice.List, err error) {
 	if err := r.checkFiles(); err != nil {
 		return nil, err
 	}
@@ -32,13 +32,13 @@ func (r *Run) CheckMachine(cpus int) (checks results.Checks, err error) {
 	if !r.Target.SharesHost() {
 		return nil, nil
 	}
-	checks.Notef("%s", machine.SharedNote(cpus))
+	notices.Add(sharedCPUs.New(machine.SharedNote(cpus)))
 	memory, err := mem.VirtualMemory()
 	data := r.Workload.DataBytes()
 	if err == nil && !r.Target.Attached() && float64(data) > memoryShareLimit*float64(memory.Available) {
-		checks.Warnf("the data set is about %s, and %s of memory are available", human.Bytes(data), human.Bytes(memory.Available))
+		notices.Addf(machineMemoryLow, "the data set is about %s, and %s of memory are available", human.Bytes(data), human.Bytes(memory.Available))
 	}
-	return checks, nil
+	return notices, nil
 }
 
 // checkFiles returns an error if the run needs more connections than this

@@ -94,9 +94,9 @@ func (s *Statement) needRoom(stats []targets.NodeStats) {
 	for _, lack := range m.lacks(stats, m.planned) {
 		switch {
 		case !lack.binds && s.Shared: // the user has agreed
-			s.Checks.Notef("%s", lack.Reason)
+			s.Notices.Add(evictionExpected.New(lack.Reason))
 		case !lack.binds:
-			s.Checks.Warnf("%s: %s", lack.Reason, m.lowerNeed(lack.need, lack.has))
+			s.Notices.Addf(serverMemoryLow, "%s: %s", lack.Reason, m.lowerNeed(lack.need, lack.has))
 		case !slices.ContainsFunc(s.Needs, func(n Need) bool { return n.Flag == lack.Flag }): // one node stands for all
 			s.Needs = append(s.Needs, lack.Need)
 		}
@@ -132,7 +132,7 @@ func (s *Statement) needRoomKnown() {
 				"if you know that the target has room for "+room+", add --allow-eviction")
 			return
 		}
-		s.Checks.Notef("%v: the run could not check that there is room for its keys", unknown)
+		s.Notices.Addf(roomUnchecked, "%v: the run could not check that there is room for its keys", unknown)
 	}
 }
 

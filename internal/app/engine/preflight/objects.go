@@ -126,7 +126,7 @@ func (s *Statement) findObjects(ctx context.Context) {
 	if varies {
 		const reason = "the name of a function library or search index has a placeholder, so the run can neither protect nor remove it"
 		doubt(reason)
-		s.Checks.Warnf(reason)
+		s.Notices.Add(objectUnprotected.New(reason))
 	}
 	for _, o := range objects {
 		o.stays = r.Keep

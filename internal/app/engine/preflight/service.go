@@ -16,7 +16,7 @@ func (s *Statement) checkRole() error {
 		return app.Usagef("%s is a replica of %s, and the run would write: use the primary. A replica takes a workload that only reads "+
 			"and has no preload: write its keys on the primary with --keep, and read them here with --reuse", target.Name, primary)
 	default:
-		s.Checks.Notef("the target is a replica of %s", primary)
+		s.Notices.Addf(targetIsReplica, "the target is a replica of %s", primary)
 	}
 	return nil
 }
@@ -33,6 +33,6 @@ func (s *Statement) checkQuota() {
 	case slices.ContainsFunc(phases, func(p Phase) bool { return p.ByProbe }):
 		s.need("", service.String()+" meters requests, and the probe for the peak throughput"+risk, "choose a rate, such as --rate 100")
 	case slices.ContainsFunc(phases, func(p Phase) bool { return p.saturates() && p.Requests == 0 }):
-		s.Checks.Notef("%s meters requests, and a load without a rate%s", service, risk)
+		s.Notices.Addf(requestsMetered, "%s meters requests, and a load without a rate%s", service, risk)
 	}
 }

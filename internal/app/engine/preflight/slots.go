@@ -7,9 +7,9 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
-	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 )
@@ -51,7 +51,7 @@ func Served(ctx context.Context, target targetstate.Target) error {
 // if a migration would fail or leave a slot half moved, because a permission is
 // missing or another migration is under way. It ignores open slots that the run
 // does not move.
-func Moves(ctx context.Context, target targetstate.Target, planned []targets.Move) (notes results.Checks, err error) {
+func Moves(ctx context.Context, target targetstate.Target, planned []targets.Move) (notes notice.List, err error) {
 	checker, can := target.Cluster.(targets.MoveChecker)
 	if !can || !target.Attached() {
 		return nil, nil
@@ -82,7 +82,7 @@ func Moves(ctx context.Context, target targetstate.Target, planned []targets.Mov
 		}
 	}
 	if len(open) > 0 {
-		notes.Notef("slots are open in a migration that this run did not start, and stay as they are: %s",
+		notes.Addf(foreignMigration, "slots are open in a migration that this run did not start, and stay as they are: %s",
 			strings.Join(open[:min(len(open), maxOpenNamed)], ", "))
 	}
 	return notes, nil

@@ -10,12 +10,12 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/scriptkeys"
 	"slotbench/internal/text/shell"
-	"slotbench/results"
 	"slotbench/workloads"
 )
 
@@ -46,9 +46,9 @@ type Statement struct {
 	Throttle *redisclient.Throttle
 	// Shared is true if the target may hold keys that neither this run nor an
 	// earlier run of the same command has written.
-	Shared bool
-	Needs  []Need         // empty if the run may begin
-	Checks results.Checks // notes and warnings for the record
+	Shared  bool
+	Needs   []Need      // empty if the run may begin
+	Notices notice.List // for the record
 
 	run     *Run
 	others  targetstate.Others
@@ -65,7 +65,7 @@ func (r *Run) State(ctx context.Context) (*Statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Statement{run: r, Checks: notes, Writes: r.writes(ctx), others: r.Earlier.others(ctx, r.Target)}
+	s := &Statement{run: r, Notices: notes, Writes: r.writes(ctx), others: r.Earlier.others(ctx, r.Target)}
 	if err := s.checkRole(); err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func (r *Run) State(ctx context.Context) (*Statement, error) {
 		s.need(AllowData, "the target "+finding, "use an empty target, or add --allow-data to run the load on this one")
 	}
 	if s.others.AtLeast > 0 {
-		s.Checks.Notef("the target %s before the run", strings.Replace(s.others.Finding(), "holds", "held", 1))
+		s.Notices.Addf(targetNotEmpty, "the target held %s before the run", s.others.Amount())
 	}
 	s.findForeignKeys(ctx)
 	s.findObjects(ctx)

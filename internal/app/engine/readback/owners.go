@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
-	"slotbench/results"
 	"slotbench/targets"
 )
+
+var ownersNotSettled = notice.Define("owners_not_settled", notice.Warning, "migration")
 
 // The time limit and the interval for waiting until the nodes agree on the owners.
 const (
@@ -22,7 +24,7 @@ const (
 // that owners may have changed in an unplanned way.
 func AwaitOwners(ctx context.Context, cluster targets.Cluster, owners map[slot.Slot]int,
 	disturbed func() bool,
-) (_ *slot.Topology, warnings results.Checks, _ error) {
+) (_ *slot.Topology, warnings notice.List, _ error) {
 	for deadline := time.Now().Add(settleLimit); ; {
 		topology, err := cluster.Topology(ctx)
 		if err != nil {
@@ -38,7 +40,7 @@ func AwaitOwners(ctx context.Context, cluster targets.Cluster, owners map[slot.S
 			return topology, nil, nil
 		}
 		if time.Now().After(deadline) {
-			warnings.Warnf("%s after the migration only %d of %d moved slots have their new owner", settleLimit, arrived, len(owners))
+			warnings.Addf(ownersNotSettled, "%s after the migration only %d of %d moved slots have their new owner", settleLimit, arrived, len(owners))
 			return topology, warnings, nil
 		}
 		_ = await.Pause(ctx, settlePoll)

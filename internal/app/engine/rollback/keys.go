@@ -68,7 +68,7 @@ func (k *Tracker) RemoveProbeKeys(ctx context.Context, keys []string) {
 // keys.
 func (k *Tracker) logKeys(prefix string) {
 	if err := k.pending.Undo.Note(func(c *admin.RunChanges) { c.Prefix = prefix }); err != nil {
-		k.report.Checks.Warnf("%v", err)
+		k.report.Notices.Addf(rollbackLogFailed, "%v", err)
 	}
 }
 

@@ -85,7 +85,7 @@ func (k *Tracker) noteEmptied(pending *admin.RunChanges) {
 	for i, node := range k.target.Topology.Nodes {
 		received := slices.ContainsFunc(pending.Slots, func(s admin.ChangedSlots) bool { return s.At == node.ID && !s.Stay })
 		if received && k.target.Topology.Slots(i) == 0 {
-			k.report.Checks.Notef("%s has no slots, as before the run: it gave up the last one itself, "+
+			k.report.Notices.Addf(emptyNodeRestored, "%s has no slots, as before the run: it gave up the last one itself, "+
 				"because the server turns a primary that loses its last slot into a replica (%s); it is still a primary",
 				node.Addr(), targetstate.ReplicaSetting)
 		}

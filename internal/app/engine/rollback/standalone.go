@@ -67,13 +67,13 @@ func (k *Tracker) CheckServer(ctx context.Context, wrote bool) (ours bool) {
 		return false
 	case now.Addr != k.server.Addr: // the report describes this failover
 		if k.forgetKeys != nil {
-			k.report.Checks.Warnf("the clean-up ran only on the new primary %s: if %s is still a primary, it keeps the run's keys; to remove them:\n  %s",
+			k.report.Notices.Addf(keysOnOldPrimary, "the clean-up ran only on the new primary %s: if %s is still a primary, it keeps the run's keys; to remove them:\n  %s",
 				now.Addr, k.server.Addr, k.removalAt(k.server.Addr))
 		}
 	case kinship == targets.RestartedServer:
-		k.report.Checks.Warnf("the server at %s was restarted or replaced during the run: writes may have been lost without an error, and %s", now.Addr, counters)
+		k.report.Notices.Addf(serverRestarted, "the server at %s was restarted or replaced during the run: writes may have been lost without an error, and %s", now.Addr, counters)
 	default:
-		k.report.Checks.Warnf("another server took over at %s during the run, as in a failover: writes may have been lost without an error, "+
+		k.report.Notices.Addf(serverFailedOver, "another server took over at %s during the run, as in a failover: writes may have been lost without an error, "+
 			"%s, and the clean-up does not reach the old server", now.Addr, counters)
 	}
 	k.logServer(now)
@@ -84,7 +84,7 @@ func (k *Tracker) CheckServer(ctx context.Context, wrote bool) (ours bool) {
 func (k *Tracker) reportOtherServer(now *targets.Identity, wrote bool) {
 	text := fmt.Sprintf("another server took over at %s during the run, and its replication ids do not show it to be a replica of the first", now.Addr)
 	if !wrote {
-		k.report.Checks.Warnf("%s: the results mix two servers", text)
+		k.report.Notices.Addf(serversMixed, "%s: the results mix two servers", text)
 		return
 	}
 	k.harmf("%s: the run may have written or overwritten keys under %q there, and its keys remain on the first server (run_id %s); "+
@@ -100,7 +100,7 @@ func (k *Tracker) reportOtherServer(now *targets.Identity, wrote bool) {
 // may have missed deletions that its primary acknowledged.
 func (k *Tracker) checkServerAfterRemoval(ctx context.Context) {
 	if now, kinship := k.currentServer(ctx); kinship != targets.SameServer {
-		k.report.Checks.Warnf("another server took over during the clean-up, so keys under %q may remain on both; to remove them from the new one:\n  %s",
+		k.report.Notices.Addf(failoverInCleanup, "another server took over during the clean-up, so keys under %q may remain on both; to remove them from the new one:\n  %s",
 			k.prefix, k.removalAt(now.Addr))
 	}
 }

@@ -41,11 +41,11 @@ func TestServerChanges(t *testing.T) {
 		afterLoad, afterRemoval targets.Identity
 		harm                    bool
 	}{
-		"[] []":                    {first, first, false},
-		"as in a failover":         {promoted, promoted, false},
-		"during the clean-up":      {first, promoted, false},
-		"if a is still a primary":  {server("b", "2", "y", "x"), server("b", "2", "y", "x"), false},
-		"nothing was removed from": {server("a", "2", "y"), first, true},
+		"[] 0":                    {first, first, false},
+		"[server_failed_over] 0":  {promoted, promoted, false},
+		"[failover_in_cleanup] 0": {first, promoted, false},
+		"[keys_on_old_primary] 0": {server("b", "2", "y", "x"), server("b", "2", "y", "x"), false},
+		"[] 1":                    {server("a", "2", "y"), first, true},
 	} {
 		cluster := &replaceable{id: first}
 		k := NewTracker(targetstate.Target{Cluster: cluster}, &Pending{}, nil, "slotbench:1:")
@@ -61,8 +61,8 @@ func TestServerChanges(t *testing.T) {
 				return nil
 			})
 		}
-		got := fmt.Sprint(k.report.Checks, k.report.Harm)
-		if !strings.Contains(got, want) || ours == c.harm || (len(k.report.Harm) > 0) != c.harm {
+		got := fmt.Sprint(k.report.Notices.Codes(), len(k.report.Harm))
+		if got != want || ours == c.harm {
 			t.Errorf("got %s and a clean-up: %t, want %q", got, ours, want)
 		}
 		if left := k.pending.Undo.Changes(); c.harm && (left.Prefix == "" || left.Standalone.RunID != first.RunID) {

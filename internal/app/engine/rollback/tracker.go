@@ -12,8 +12,8 @@ import (
 	"slotbench/internal/app/engine/locks"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/cleanup"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
-	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 )
@@ -44,7 +44,7 @@ func NewTracker(s targetstate.Target, pending *Pending, held *locks.Locks, prefi
 
 // Report says what a Tracker has found, and what it could not undo.
 type Report struct {
-	Checks      results.Checks
+	Notices     notice.List
 	Harm        []string // changes to the target that remain
 	EvictedKeys *int64   // on a target with keys of others; nil: not counted
 }
@@ -80,7 +80,7 @@ func (k *Tracker) RollBack(ctx context.Context) {
 func (k *Tracker) recordRollback(o admin.Outcome) {
 	k.pending.Undo.Left(o.Left)
 	for _, kept := range o.Kept {
-		k.report.Checks.Notef("%s", kept)
+		k.report.Notices.Add(changeKept.New(kept))
 	}
 	for _, stuck := range o.Stuck {
 		k.harmf("%s is not as it was before the run: %s", k.target.Name, stuck)
@@ -105,7 +105,7 @@ func (k *Tracker) ReportEvictions(ctx context.Context) {
 		text := fmt.Sprintf("node %s evicted %s in the run, perhaps of other applications (maxmemory-policy %s)",
 			node.Addr, human.Counted(keys, "key"), node.Policy)
 		if k.target.MayEvict {
-			k.report.Checks.Warnf("%s", text)
+			k.report.Notices.Add(foreignKeysEvicted.New(text))
 		} else {
 			k.harmf("%s: its memory is too small for both", text)
 		}
@@ -115,6 +115,6 @@ func (k *Tracker) ReportEvictions(ctx context.Context) {
 	}
 	k.report.EvictedKeys = &total
 	if total == 0 && slices.ContainsFunc(stats, func(node targets.NodeStats) bool { return node.LimitBytes > 0 }) {
-		k.report.Checks.Notef("no node evicted a key during the run: evicted_keys did not change")
+		k.report.Notices.Add(nothingEvicted.New("no node evicted a key during the run: evicted_keys did not change"))
 	}
 }

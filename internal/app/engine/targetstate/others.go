@@ -70,15 +70,20 @@ func (o Others) None() bool { return known.Same(o.Total, known.Is[int64](0)) }
 // keys", or "" if nothing. Databases that the run neither sees nor uses need no
 // agreement, but the run does not take the target for empty either.
 func (o Others) Finding() string {
-	_, uncounted := o.Counted().Get()
 	_, unseen := o.Beside.Get()
 	switch {
-	case o.AtLeast > 0 && uncounted != nil:
-		return "holds at least " + human.Counted(o.AtLeast, "key")
 	case o.AtLeast > 0:
-		return "holds " + human.Counted(o.AtLeast, "key")
+		return "holds " + o.Amount()
 	case unseen != nil:
 		return fmt.Sprintf("may hold keys (%v)", unseen)
 	}
 	return ""
+}
+
+// Amount returns the number of the keys in words, such as "at least 5 keys".
+func (o Others) Amount() string {
+	if _, uncounted := o.Counted().Get(); uncounted != nil {
+		return "at least " + human.Counted(o.AtLeast, "key")
+	}
+	return human.Counted(o.AtLeast, "key")
 }

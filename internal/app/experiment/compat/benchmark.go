@@ -128,7 +128,7 @@ func (b *benchmark) loadOptions() []option {
 		valued("--num-keys-in-fcall", whole(&b.functionKeys, 0, 10_000)),
 		valued("--dataset", func(path string) error {
 			if b.dataset = path; strings.HasSuffix(path, ".xml") || strings.HasSuffix(path, ".npy") {
-				return errors.New("is not supported: " + onlyTables)
+				return fmt.Errorf("%w: %s", errUnsupported, onlyTables)
 			}
 			return nil
 		}),
@@ -243,10 +243,10 @@ func (b *benchmark) addCommand(words []string, input io.Reader) error {
 		}
 	}
 	if b.tests != nil {
-		b.note("-t has no effect together with a command, as in %s", b.Program)
+		b.note(optionWithoutEffect, "-t has no effect together with a command, as in %s", b.Program)
 	}
 	if b.Program != ValkeyBenchmark && strings.Contains(title, "__data__") {
-		b.note("__data__ stands for a value of -d bytes, as in %s; %s sends it as text", ValkeyBenchmark, b.Program)
+		b.note(dataPlaceholder, "__data__ stands for a value of -d bytes, as in %s; %s sends it as text", ValkeyBenchmark, b.Program)
 	}
 	if b.readsInput {
 		last, err := io.ReadAll(io.LimitReader(input, maxInputBytes+1))

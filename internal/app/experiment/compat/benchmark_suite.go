@@ -86,7 +86,7 @@ func (b *benchmark) addTests() error {
 		return fmt.Errorf("-t %.60q names no test; there are %s", strings.Join(b.tests, ","), strings.Join(known, ", "))
 	}
 	if len(unknown) > 0 {
-		b.note("-t: there is no test %.60q; %s leaves it out too", strings.Join(unknown, ","), b.Program)
+		b.note(unknownTest, "-t: there is no test %.60q; %s leaves it out too", strings.Join(unknown, ","), b.Program)
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/base/notice"
 	"slotbench/workloads"
 )
 
@@ -32,8 +33,9 @@ type Translation struct {
 	Runs    []Run
 	Forever bool // the runs are repeated until the user stops them
 	Output  Output
-	Notes   []string // what the user should know before the load begins
-	Warning string   // why the line's figures will differ from the original's; even a script is told
+	// Notices holds what the user should know before the load begins. A warning says why
+	// the results will differ from the original's.
+	Notices notice.List
 	Shown   []string // the original's arguments, without passwords
 	// Realtime is the time between two reports of throughput and latency; 0: there are none.
 	Realtime time.Duration

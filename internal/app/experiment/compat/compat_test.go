@@ -28,7 +28,7 @@ func translate(line string) (*Translation, error) {
 
 // describe returns all that a translation says, as one text.
 func describe(t *Translation) string {
-	text := fmt.Sprintln(t.Server.URL(true), t.Flags, t.Shown, t.Notes)
+	text := fmt.Sprintln(t.Server.URL(true), t.Flags, t.Shown, t.Notices.Codes())
 	for _, run := range t.Runs {
 		s := run.Alone()
 		text += fmt.Sprintf("%s: %d keys %s from %d, %s bytes, %s, alike %v, blocks %v, %d stages:", run.Title, s.Keys, s.Commands.Key,

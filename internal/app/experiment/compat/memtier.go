@@ -108,7 +108,7 @@ func parseMemtier(args []string) (*memtier, error) {
 		return nil, err
 	}
 	if len(stray) > 0 {
-		m.Notes = append(m.Notes, fmt.Sprintf("%d words are no options and have no effect, as in %s: is a quote missing?", len(stray), MemtierProgram))
+		m.note(strayWords, "%d words are no options and have no effect, as in %s: is a quote missing?", len(stray), MemtierProgram)
 		for i, word := range p.shown {
 			if slices.Contains(stray, word) {
 				p.shown[i] = hidden // it may be the rest of a password
@@ -150,7 +150,7 @@ func (m *memtier) connectionOptions() []option {
 				m.Flags = append(m.Flags, "--resp", "3")
 			case "redis", "resp2":
 			default:
-				return errors.New("is not supported: loadgen speaks redis, resp2 and resp3; for a pipeline, memtier_benchmark has --pipeline")
+				return fmt.Errorf("%w: loadgen speaks redis, resp2 and resp3; for a pipeline, memtier_benchmark has --pipeline", errUnsupported)
 			}
 			return nil
 		}),
@@ -193,7 +193,7 @@ func (m *memtier) outputOptions() []option {
 		valued("--client-stats", text(&o.ClientPrefix)),
 		switched("-D --debug", func() {
 			m.debug++
-			m.note("--debug prints nothing here; MONITOR on the server shows the requests")
+			m.note(optionIgnored, "--debug prints nothing here; MONITOR on the server shows the requests")
 		}),
 		flag("-v --version", &o.Version),
 		lacking("--statsd-host --statsd-port --statsd-prefix --statsd-run-label --graphite-port", statsD),

@@ -37,25 +37,18 @@ func (m *memtier) workload() (*workloads.Spec, error) {
 		return nil, err
 	}
 	if spec.Commands.Alike && m.drawsKeys(spec) && spec.Run.Connections > 1 && !spec.Commands.Blocks {
-		m.note("all clients request the same keys in the same order, as in %s; --distinct-client-seed gives each its own", MemtierProgram)
+		m.note(clientsShareKeys, "all clients request the same keys in the same order, as in %s; --distinct-client-seed gives each its own", MemtierProgram)
 	}
 	for _, parts := range m.Output.round.transactions {
 		if commandsOf(parts) > int64(m.pipeline) {
-			m.Warning = fmt.Sprintf("loadgen sends a transaction in one piece, but with --pipeline %d, %s waits for replies within it, "+
+			m.note(transactionInOnePiece, "loadgen sends a transaction in one piece, but with --pipeline %d, %s waits for replies within it, "+
 				"and so reaches a lower rate; for comparable figures, make --pipeline a multiple of the transaction's commands", m.pipeline, MemtierProgram)
 		}
 	}
 	if m.Cluster && m.rate == 0 {
-		m.note("each client has one pipeline for the whole cluster, while %s has one for each shard", MemtierProgram)
+		m.note(onePipeline, "each client has one pipeline for the whole cluster, while %s has one for each shard", MemtierProgram)
 	}
 	return spec, firstFault(spec)
-}
-
-// note adds a note, unless the translation has it.
-func (t *Translation) note(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); !slices.Contains(t.Notes, text) {
-		t.Notes = append(t.Notes, text)
-	}
 }
 
 // drawsKeys reports whether a line has a key that is drawn at random.
@@ -170,10 +163,10 @@ func number(low, high int64) string {
 // addCommands adds the lines of --command.
 func (m *memtier) addCommands(spec *workloads.Spec) error {
 	if m.hasOwnKeys && m.pattern != "P:P" {
-		m.note("--key-pattern has no effect on a --command, as in %s; that has --command-key-pattern", MemtierProgram)
+		m.note(optionWithoutEffect, "--key-pattern has no effect on a --command, as in %s; that has --command-key-pattern", MemtierProgram)
 	}
 	if m.expiry[1] > 0 || m.multiGet > 0 || m.waitRatio[1] > 0 || m.offset > 0 {
-		m.note("--expiry-range, --multi-key-get, --wait-ratio and --data-offset have no effect on a --command, as in %s", MemtierProgram)
+		m.note(optionWithoutEffect, "--expiry-range, --multi-key-get, --wait-ratio and --data-offset have no effect on a --command, as in %s", MemtierProgram)
 	}
 	if spec.Commands.SizeByKey {
 		return errors.New("--data-size-pattern S is not supported with --command, where the original ignores the key")

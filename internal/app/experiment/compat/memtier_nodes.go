@@ -63,7 +63,7 @@ func (m *memtier) readOptions() []option {
 			case "secondary", "secondarypreferred":
 				m.readFrom = "replica"
 			case "nearest":
-				return errors.New("is not supported: loadgen does not choose a node by its latency; -- --read-from any reads from all in turn")
+				return fmt.Errorf("%w: loadgen does not choose a node by its latency; -- --read-from any reads from all in turn", errUnsupported)
 			default:
 				return errors.New("want primary, secondary, secondaryPreferred or nearest")
 			}
@@ -90,7 +90,7 @@ func (m *memtier) chooseReaders() error {
 		m.Flags = append(m.Flags, "--read-from", m.readFrom)
 	}
 	if m.readServers {
-		m.note("--read-server has no effect: with --read-preference secondary, reads go to the replicas that a cluster lists")
+		m.note(optionIgnored, "--read-server has no effect: with --read-preference secondary, reads go to the replicas that a cluster lists")
 	}
 	return nil
 }

@@ -12,6 +12,9 @@ import (
 	"slotbench/internal/text/human"
 )
 
+// errUnsupported follows the name of an option in a message.
+var errUnsupported = errors.New("is not supported")
+
 // option is a row in the table of a program's options.
 type option struct {
 	names  string // all spellings, separated by spaces
@@ -37,7 +40,7 @@ func flag(names string, field *bool) option { return switched(names, func() { *f
 // lacking returns an option that loadgen cannot honour. It is refused whether or not
 // a value follows.
 func lacking(names, why string) option {
-	return option{names: names, set: func(string) error { return errors.New("is not supported: " + why) }}
+	return option{names: names, set: func(string) error { return fmt.Errorf("%w: %s", errUnsupported, why) }}
 }
 
 // ignored returns an option with a value that changes nothing here.
@@ -47,7 +50,7 @@ func ignored(names string) option { return valued(names, func(string) error { re
 func only(names, value, why string) option {
 	return valued(names, func(given string) error {
 		if given != value {
-			return errors.New("is not supported: " + why)
+			return fmt.Errorf("%w: %s", errUnsupported, why)
 		}
 		return nil
 	})
@@ -164,7 +167,7 @@ func (p *parser) apply(o *option, name, value string, joined bool) error {
 	}
 	err := o.set(value)
 	switch {
-	case err != nil && strings.HasPrefix(err.Error(), "is "):
+	case errors.Is(err, errUnsupported):
 		return fmt.Errorf("%s%s %w", name, shown, err)
 	case err != nil:
 		return fmt.Errorf("%s%s: %w", name, shown, err)

@@ -62,7 +62,7 @@ func TestOutputCountsTheCommandsOfTransactions(t *testing.T) {
 	wantParts(t, printed(t, "v -n 350 -- multi ; get a ; exec ; multi ; 2 get b ; exec", "MULTI", "MULTI 4"),
 		"350 requests completed", "(cumulative count 350)", "350.00 requests per second")
 	for pipeline, warns := range map[string]bool{"1": true, "4": false} {
-		if translation, err := translate("m --pipeline " + pipeline + transaction); err != nil || (translation.Warning != "") != warns {
+		if translation, err := translate("m --pipeline " + pipeline + transaction); err != nil || translation.Notices.Has(transactionInOnePiece) != warns {
 			t.Errorf("--pipeline %s: error %v, or a warning is not %v", pipeline, err, warns)
 		}
 	}

@@ -135,14 +135,14 @@ func (c *client) workload(cluster bool, seed uint64) (*workloads.Spec, error) {
 	case len(m.Flags) > 0 || m.Server != (Server{Host: "localhost"}):
 		return nil, errors.New("options of the connection are not supported in a file; give them to loadgen")
 	case m.jitterMicros != [2]int64{}:
-		m.note("all clients connect at once; --connect-ramp spreads that")
+		m.note(optionIgnored, "all clients connect at once; --connect-ramp spreads that")
 	case m.runs > 1:
-		m.note("this is one run; --runs %d makes as many as the file", m.runs)
+		m.note(optionIgnored, "this is one run; --runs %d makes as many as the file", m.runs)
 	}
 	if m.randomize {
 		spec.Commands.Seed = seed
 	}
-	spec.Departs = strings.Join(slices.DeleteFunc(m.Notes, func(note string) bool { return strings.Contains(note, "as in ") }), "; ")
+	spec.Departs = strings.Join(m.Notices.Of(departures...).Texts(), "; ")
 	return spec, nil
 }
 

@@ -52,7 +52,7 @@ func (t *Translation) setLines(spec *workloads.Spec, lines []workloads.Line) err
 		return errors.New("a MULTI has no EXEC")
 	}
 	if share := requests / commands; share < 1 {
-		t.note("the output counts each command of a transaction, as in %s; the record and its gates count a transaction as one request", t.Program)
+		t.note(transactionCounts, "the output counts each command of a transaction, as in %s; the record and its gates count a transaction as one request", t.Program)
 		run := &spec.Run
 		if run.Requests > 0 {
 			run.Requests = max(1, int64(float64(run.Requests)*share+0.5))

@@ -2,7 +2,6 @@ package rehearse
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 
@@ -20,17 +19,14 @@ import (
 // disturbingShare is the share of the CPU time that others must take to change the times notably.
 const disturbingShare = 0.2
 
-// disturbed is the doubt about a run that lost so much, or whose verdict blames something outside it.
-const disturbed = "This machine was disturbed during the rehearsal, so times and pauses may be too long: repeat it on a quiet one."
-
 // fill fills the row of a method from its run.
 func (r *rehearsal) fill(row *Method, m *mover, record *results.Record) {
 	r.report.Rehearsal.Product = results.ProductText(record.Target.Product + " " + record.Target.Version)
 	moves := slices.DeleteFunc(slices.Clone(record.Events), func(e results.Event) bool { return e.Kind != string(timeline.Plan) })
 	row.Verdict = record.Verdict.Status
 	blamed := record.Verdict.Cause != "" && record.Verdict.Status != results.Valid
-	if (blamed || record.TakenShare() > disturbingShare) && !slices.Contains(r.report.Doubts, disturbed) {
-		r.report.Doubts = append(r.report.Doubts, disturbed)
+	if (blamed || record.TakenShare() > disturbingShare) && !r.report.doubts.Has(disturbed) {
+		r.report.doubts.Add(disturbed.New("This machine was disturbed during the rehearsal, so times and pauses may be too long: repeat it on a quiet one."))
 	}
 	row.Errors = record.Totals.Errors
 	row.Error = record.Partial
@@ -55,8 +51,8 @@ func (r *rehearsal) fill(row *Method, m *mover, record *results.Record) {
 		r.dropOverloaded(row)
 	} else if slices.ContainsFunc(moves, hadBacklog) {
 		row.P99DuringUS = nil
-		r.report.Doubts = append(r.report.Doubts, fmt.Sprintf("While slots moved %s, this machine did not keep up with %s, so p99 is unknown, "+
-			"and the time may be too long: lower --rate.", methodTitles[row.Method], human.Ops(r.report.Rehearsal.OpsPerSec)))
+		r.report.doubts.Add(backlogWhileMoving.Newf("While slots moved %s, this machine did not keep up with %s, so p99 is unknown, "+
+			"and the time may be too long: lower --rate.", methodTitles[row.Method], human.Ops(r.report.Rehearsal.OpsPerSec)).About(row.Method))
 	}
 }
 
@@ -78,9 +74,9 @@ func hadBacklog(event results.Event) bool {
 // dropOverloaded removes the predictions of a run whose requests were queuing before any
 // slot moved: they would describe that queue.
 func (r *rehearsal) dropOverloaded(row *Method) {
-	r.report.Doubts = append(r.report.Doubts, fmt.Sprintf("Moving %s has no result, since p99 was %s before any move: this machine did not "+
+	r.report.doubts.Add(overloaded.Newf("Moving %s has no result, since p99 was %s before any move: this machine did not "+
 		"carry %s. Lower --rate, or use a larger or quieter machine.",
-		methodTitles[row.Method], human.Micros(*row.P99BeforeUS), human.Ops(r.report.Rehearsal.OpsPerSec)))
+		methodTitles[row.Method], human.Micros(*row.P99BeforeUS), human.Ops(r.report.Rehearsal.OpsPerSec)).About(row.Method))
 	row.Seconds, row.SecondsLow, row.SecondsHigh = nil, nil, nil
 	row.PauseSeconds, row.P99DuringUS = nil, nil
 	row.PauseKey = ""

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/notice"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -37,12 +38,12 @@ func (r *Report) judge(g compare.Gate) compare.GateResult {
 		out.Interval = &compare.Interval{Low: *low, High: *high}
 	}
 	within := func(x float64) bool { return (g.Less && x < g.Limit) || (!g.Less && x > g.Limit) }
-	doubts := slices.DeleteFunc(slices.Clone(r.Doubts), func(doubt string) bool {
-		return doubt == disturbed && g.Less && within(*high) // noise only adds time
+	doubts := slices.DeleteFunc(slices.Clone(r.doubts), func(doubt notice.Notice) bool {
+		return doubt.Code == disturbed.Code && g.Less && within(*high) // noise only adds time
 	})
 	switch {
 	case len(doubts) > 0:
-		out.Why = "the report has doubts: " + strings.TrimSuffix(doubts[0], ".")
+		out.Why = "the report has doubts: " + strings.TrimSuffix(doubts[0].Text, ".")
 	case within(*low) != within(*high):
 		out.Why = "the limit lies within the range"
 	case !within(*low) && g.Metric.Name != "migration" && m.Verdict == results.ClientBound:

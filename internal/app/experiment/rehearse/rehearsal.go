@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/load/timeline"
@@ -98,7 +99,7 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 	nodes := nodesOf(r.plan, from, e.NodeMemoryBytes)
 	report := &Report{
 		Schema: schema, From: len(serving(from.owners)), MovedSlots: len(r.moves), Nodes: nodes, Imbalance: r.plan.Plan.Worst(),
-		Source: from.Source, Network: e.Network, Staying: staying, Doubts: slices.Clone(from.doubts), dir: r.runner.Folder,
+		Source: from.Source, Network: e.Network, Staying: staying, doubts: notice.FromSentences(notice.Warning, from.doubts...), dir: r.runner.Folder,
 		BytesAre: "memory, as MEMORY USAGE counts it",
 	}
 	if !from.sizesAreMemory() {
@@ -255,16 +256,17 @@ func writePlan(path string, plan *rebalance.Plan) error {
 // finish recommends a method, and stores the plan and the report.
 func (r *rehearsal) finish(ctx context.Context) error {
 	report := r.report
-	report.Warnings = r.runner.Notices().Texts()
+	ofRuns := r.runner.Notices()
 	if ctx.Err() != nil {
-		report.Warnings = nil // they would blame the events that were not reached
-		report.Doubts = append(report.Doubts, "The rehearsal was interrupted, so its results rest on less than was planned.")
+		ofRuns = nil // they would blame the events that were not reached
+		report.doubts.Addf(wasInterrupted, "The rehearsal was interrupted, so its results rest on less than was planned.")
 	}
 	if !r.sameProduct() && r.from.Product != "" {
-		report.Doubts = append(report.Doubts, fmt.Sprintf("The source is %s, but the rehearsal ran on %s, which moves keys at another speed "+
+		report.doubts.Add(otherProduct.Newf("The source is %s, but the rehearsal ran on %s, which moves keys at another speed "+
 			"and with other pauses.", results.ProductText(r.from.Product), report.Rehearsal.Target))
 	}
 	strategy := r.recommend(ctx.Err() != nil)
+	report.setNotices(ofRuns)
 	file, err := filepath.Abs(r.runner.Path(planFile))
 	if err != nil {
 		return err
@@ -287,7 +289,7 @@ func (r *rehearsal) recommend(interrupted bool) targets.Strategy {
 		if atomic != nil {
 			atomic.Recommended = true
 		}
-		r.report.Doubts = append(r.report.Doubts, "The command moves slots atomically, which was not measured to its end.")
+		r.report.doubts.Addf(atomicUnmeasured, "The command moves slots atomically, which was not measured to its end.")
 		return targets.Atomic
 	case len(methods) > 0:
 		methods[0].Recommended = true

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
@@ -61,7 +62,8 @@ type Report struct {
 	Warnings []string             `json:"warnings"` // what the runs have noticed
 	Gates    []compare.GateResult `json:"gates"`
 
-	dir string
+	doubts notice.List // until the rehearsal is finished
+	dir    string
 }
 
 // Setup describes the cluster and the load of the rehearsal.
@@ -197,6 +199,9 @@ func read(dir string) (experiment.Report, error) {
 	}
 	if r.Schema != schema {
 		return nil, app.Usagef("%s has schema %d, but this loadgen reads %d: use the version that wrote it", path, r.Schema, schema)
+	}
+	if r.Notices == nil { // an older file
+		r.Notices = notice.FromSentences(notice.Warning, slices.Concat(r.Doubts, r.Warnings)...)
 	}
 	return r, nil
 }

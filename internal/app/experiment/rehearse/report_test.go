@@ -64,7 +64,7 @@ func TestKeysThatDoNotFit(t *testing.T) {
 
 func TestGates(t *testing.T) {
 	safe, harmful, doubted := example(new(30.0)), example(new(5.0)), example(new(30.0))
-	doubted.Doubts = []string{"A node's keys are missing."}
+	doubted.doubts.Add(otherProduct.New("another product"))
 	for _, c := range []struct {
 		r          *Report
 		gate, want string

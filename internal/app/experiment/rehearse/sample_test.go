@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
@@ -22,6 +23,7 @@ type silent struct{}
 
 func (silent) Say(string, ...any)       {}
 func (silent) Note(string)              {}
+func (silent) Notify(notice.Notice)     {}
 func (silent) BeginRun(string, ...any)  {}
 func (silent) InSeries() bool           { return false }
 func (silent) Show(engine.State)        {}

@@ -9,10 +9,13 @@ import (
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/experiment/client"
 	"slotbench/internal/app/experiment/promexport"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/targets"
 )
+
+var sessionProblems = notice.Define("session_problems", notice.Warning)
 
 // Measure opens the target, carries out the plan, and closes the target. It
 // lists the changes to an attached target in a file in undoFolder, unless that is "".
@@ -71,7 +74,7 @@ func (s *Setup) WithSession(ctx context.Context, undoFolder string, use func(*en
 	}
 	err = use(session)
 	if left := session.Close(ctx); left != nil {
-		s.runner.Progress.Say("warning: %v", left)
+		s.runner.Progress.Notify(sessionProblems.New(left.Error()))
 	}
 	return err
 }
@@ -107,7 +110,7 @@ func (s *Setup) watch() (stop func() error, err error) {
 	progress := s.runner.Progress
 	s.Plan.Watch = progress.Show
 	s.Plan.Tell = func(text string) { progress.Say("%s", text) }
-	s.Plan.Warn = func(text string) { progress.Say("warning: %s", text) }
+	s.Plan.Warn = progress.Notify
 	if s.Metrics == "" {
 		return func() error { return nil }, nil
 	}

@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment/rollbacklog"
 	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/server/node/nodetest"
@@ -26,6 +27,7 @@ type silent struct{}
 
 func (silent) Say(string, ...any)       {}
 func (silent) Note(string)              {}
+func (silent) Notify(notice.Notice)     {}
 func (silent) BeginRun(string, ...any)  {}
 func (silent) InSeries() bool           { return false }
 func (silent) Show(engine.State)        {}

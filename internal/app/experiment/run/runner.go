@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/experiment/agents"
+	"slotbench/internal/base/notice"
 )
 
 // Progress shows the user what goes on. Its methods may be called from several
@@ -14,6 +15,8 @@ import (
 type Progress interface {
 	// Say prints a message on a line of its own, unless the user wants quiet.
 	Say(format string, args ...any)
+	// Notify prints a notice, unless the user wants quiet.
+	Notify(notice.Notice)
 	// Note prints a message that the user must see in any case.
 	Note(text string)
 	// BeginRun begins one of a series of runs, with the formatted text as heading.
@@ -69,6 +72,7 @@ type quiet struct{ loud Progress }
 
 func (q quiet) Note(text string)       { q.loud.Note(text) }
 func (quiet) Say(string, ...any)       {}
+func (quiet) Notify(notice.Notice)     {}
 func (quiet) BeginRun(string, ...any)  {}
 func (quiet) InSeries() bool           { return false }
 func (quiet) Show(engine.State)        {}

@@ -11,11 +11,14 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment/compat"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/admin"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
 )
+
+var settingsIgnored = notice.Define("server_settings_ignored", notice.Warning)
 
 // setWorkload applies the options that change the workload.
 func (s *Setup) setWorkload() error {
@@ -86,7 +89,7 @@ func (s *Setup) suggestSystem() error {
 	switch {
 	case system.Attached():
 		if len(settings) > 0 {
-			s.runner.Progress.Say("warning: the workload's server settings apply only to local servers: %s", strings.Join(settings, ", "))
+			s.runner.Progress.Notify(settingsIgnored.Newf("the workload's server settings apply only to local servers: %s", strings.Join(settings, ", ")))
 		}
 		return nil
 	case len(settings) > 0 && system.Product().OwnArgs:

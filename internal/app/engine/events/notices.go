@@ -1,0 +1,19 @@
+package events
+
+import "slotbench/internal/base/notice"
+
+// The notices about migrations, faults and outages.
+var (
+	unplannedFailover   = notice.Define("unplanned_failover", notice.Warning)
+	nodeOutage          = notice.Define("node_outage", notice.Warning)
+	pauseProbeProblem   = notice.Define("pause_probe_problem", notice.Warning, "pause")
+	pauseProbeKeysLeft  = notice.Define("pause_probe_keys_left", notice.Warning, "pause")
+	migrationNotReached = notice.Define("migration_not_reached", notice.Warning, "migration", "pause")
+	eventNotReached     = notice.Define("event_not_reached", notice.Warning)
+	eventOutlastedLoad  = notice.Define("event_outlasted_load", notice.Warning)
+	probeKeysMoved      = notice.Define("probe_keys_moved", notice.Note, "migration")
+	pauseProbeErrors    = notice.Define("pause_probe_errors", notice.Warning, "pause")
+	pauseProbeLoad      = notice.Define("pause_probe_load", notice.Note)
+	planDoubt           = notice.Define("plan_doubt", notice.Warning)
+	noFailoverExpected  = notice.Define("no_failover_expected", notice.Warning, "downtime")
+)

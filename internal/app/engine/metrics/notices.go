@@ -1,0 +1,34 @@
+package metrics
+
+import "slotbench/internal/base/notice"
+
+// The notices about what the servers, the connections and a trace did in a run.
+var (
+	slotCountsUnchecked = notice.Define("slot_counts_unchecked", notice.Note, "skew")
+	slotCountsDiffer    = notice.Define("slot_counts_differ", notice.Warning, "skew")
+	cpuStolen           = notice.Define("cpu_stolen", notice.Warning)
+	connectRampIncluded = notice.Define("connect_ramp_included", notice.Note)
+	connectionsDropped  = notice.Define("connections_dropped", notice.Note)
+	clientsNotConnected = notice.Define("clients_not_connected", notice.Warning)
+	nameSwitched        = notice.Define("name_switched", notice.Note)
+	replicaTookOver     = notice.Define("replica_took_over", notice.Warning)
+	sentinelPromoted    = notice.Define("sentinel_promoted", notice.Note)
+	nameNotFollowed     = notice.Define("name_not_followed", notice.Warning)
+	preloadSlotsDiffer  = notice.Define("preload_slots_differ", notice.Warning)
+	traceReaderLate     = notice.Define("trace_reader_late", notice.Warning, notice.Response...)
+	traceBadLines       = notice.Define("trace_bad_lines", notice.Warning)
+	traceOutOfOrder     = notice.Define("trace_out_of_order", notice.Warning)
+	traceBursts         = notice.Define("trace_bursts", notice.Warning, notice.Latency...)
+	traceSkipped        = notice.Define("trace_skipped", notice.Warning)
+	traceScriptsMissing = notice.Define("trace_scripts_missing", notice.Warning)
+	traceColdStart      = notice.Define("trace_cold_start", notice.Note, "hits")
+	serverForked        = notice.Define("server_forked", notice.Warning, notice.Latency...)
+	serverEvicted       = notice.Define("server_evicted", notice.Warning)
+	serverFullSync      = notice.Define("server_full_sync", notice.Warning, notice.Latency...)
+	serverRewroteAOF    = notice.Define("server_rewrote_aof", notice.Warning, notice.Latency...)
+	connectionsRejected = notice.Define("connections_rejected", notice.Warning)
+	preloadCountDiffers = notice.Define("preload_count_differs", notice.Warning)
+	preloadEvicted      = notice.Define("preload_evicted", notice.Warning)
+	cacheEvicted        = notice.Define("cache_evicted", notice.Note, "hits")
+	cacheCountDiffers   = notice.Define("cache_count_differs", notice.Note, "hits")
+)

@@ -1,0 +1,24 @@
+package preflight
+
+import "slotbench/internal/base/notice"
+
+// The notices about what is found before the load.
+var (
+	blockingCommand     = notice.Define("blocking_command", notice.Note, notice.Latency...)
+	keysOutsidePrefix   = notice.Define("keys_outside_prefix", notice.Note)
+	keylessCommands     = notice.Define("keyless_commands", notice.Note, "skew")
+	reusedKeysUnchecked = notice.Define("reused_keys_unchecked", notice.Note)
+	reusedSizesDiffer   = notice.Define("reused_sizes_differ", notice.Warning)
+	sharedCPUs          = notice.Define("shared_cpus", notice.Note)
+	machineMemoryLow    = notice.Define("machine_memory_low", notice.Warning)
+	evictionExpected    = notice.Define("eviction_expected", notice.Note)
+	serverMemoryLow     = notice.Define("server_memory_low", notice.Warning)
+	roomUnchecked       = notice.Define("room_unchecked", notice.Note)
+	objectUnprotected   = notice.Define("object_unprotected", notice.Warning)
+	targetIsReplica     = notice.Define("target_is_replica", notice.Note)
+	requestsMetered     = notice.Define("requests_metered", notice.Note)
+	foreignMigration    = notice.Define("foreign_migration", notice.Note)
+	targetNotEmpty      = notice.Define("target_not_empty", notice.Note)
+	keysReused          = notice.Define("keys_reused", notice.Note)
+	reusedKeysMissing   = notice.Define("reused_keys_missing", notice.Warning)
+)
