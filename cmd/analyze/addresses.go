@@ -13,7 +13,7 @@ import (
 )
 
 // acceptAddresses lets every command that reads running servers take them as
-// HOST:PORT, and as -h HOST -p PORT.
+// HOST:PORT, as --target URL, and as -h HOST -p PORT.
 func acceptAddresses(root *cobra.Command) {
 	for _, cmd := range root.Commands() {
 		if cmd.Flags().Lookup("password-file") == nil {
@@ -29,6 +29,9 @@ func acceptAddresses(root *cobra.Command) {
 			return run(cmd, lists.Map(args, keyset.FileOrURL))
 		}
 		cli.AddHostAndPort(cmd, func(url string, args []string) ([]string, error) { return append(args, url), nil })
+		targets := cmd.Flags().StringArray("target", nil, "`URL` of a running server or cluster, instead of the last argument")
+		check := cmd.Args // passes its arguments on to RunE
+		cmd.Args = func(cmd *cobra.Command, args []string) error { return check(cmd, slices.Concat(args, *targets)) }
 	}
 }
 
@@ -51,7 +54,10 @@ func namesInput(word string) bool {
 	return err == nil || word == "-" || keyset.IsLive(keyset.FileOrURL(word)) || !strings.HasPrefix(word, "-") && strings.ContainsAny(word, "./")
 }
 
-// namesServer reports whether a command line begins as that of redis-cli does.
+// namesServer reports whether a command line begins with a server, as that of redis-cli does.
 func namesServer(args []string) bool {
+	if strings.HasPrefix(args[0], "--target=") {
+		return true
+	}
 	return len(args) > 1 && (slices.Contains([]string{"-p", "--port", "--host"}, args[0]) || args[0] == "-h" && !strings.HasPrefix(args[1], "-"))
 }

@@ -138,7 +138,7 @@ func newBalance(p *program) *cobra.Command {
 	o.reading.addMonitor(f)
 	o.reading.live.add(f)
 	_ = f.MarkHidden("db") // a slot moves with the keys of all databases
-	addFormat(f, &o.format)
+	o.output.add(cmd)
 	addDetails(f)
 	return cmd
 }
@@ -316,7 +316,6 @@ func (p *program) balance(ctx context.Context, o *balanceOptions) (err error) {
 	if o.times.when != "" {
 		o.run.When = &o.times.condition
 	}
-	p.doubts = append(p.doubts, o.run.PlanDoubts()...)
 	metrics, err := balance.NewMetrics(o.metricsAddr)
 	if err != nil {
 		return misusef("--metrics %s: %w", o.metricsAddr, err)
@@ -325,5 +324,5 @@ func (p *program) balance(ctx context.Context, o *balanceOptions) (err error) {
 	if addr := metrics.Addr(); addr != "" {
 		p.say("metrics: http://" + addr + "/metrics")
 	}
-	return balance.Run(ctx, &o.run, &balanceHost{program: p, flags: o.planOptions, hasPlan: o.run.Plan != nil}, metrics)
+	return balance.Run(ctx, &o.run, &balanceHost{program: p, flags: o.planOptions, applies: o.run.Apply, hasPlan: o.run.Plan != nil}, metrics)
 }

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 )
 
 // balanceHost gives a balancer the flags and the streams of the program.
@@ -17,7 +18,8 @@ type balanceHost struct {
 	program *program
 	flags   planOptions // as they were given
 	round   planOptions // parsed for the nodes of the present round
-	hasPlan bool        // the moves are given, so that the sizes only set their pace
+	applies bool
+	hasPlan bool // the moves are given, so that the sizes only set their pace
 }
 
 // Wanted implements balance.Host.
@@ -37,10 +39,17 @@ func (h *balanceHost) Wanted(owners *slot.Topology) (*planning.Options, error) {
 // Read implements balance.Host.
 func (h *balanceHost) Read(ctx context.Context, sample int, useSlotStats bool) (*keyset.Summary, error) {
 	h.round.reading.live.sample = sample
+	h.program.inputs = nil // a report is about the latest reading
+	h.program.notices = nil
 	summary, err := h.program.readForPlan(ctx, &h.round, []string{h.round.topology}, keyset.Options{
 		UseSlotStats: useSlotStats,
 		Rough:        h.hasPlan,
 	})
+	if h.applies { // the report comes too late to stop the moves
+		for _, n := range h.program.notices.Serious() {
+			h.Say(human.NoticeLine(n).Cleaned().Text)
+		}
+	}
 	if summary != nil && summary.Keys > 0 && !summary.HasBytes && len(h.round.by) == 0 {
 		return nil, errors.Join(err,
 			errors.New("the servers do not answer MEMORY USAGE: balance the number of keys with --by keys, "+
@@ -60,7 +69,7 @@ func (h *balanceHost) Record(ctx context.Context) (*keyset.Summary, error) {
 func (h *balanceHost) Searching() (stop func()) { return watchSearch(h.program.stderr).stop }
 
 // Print implements balance.Host.
-func (h *balanceHost) Print(r *balance.Report) error { return h.program.print(h.flags.format, r) }
+func (h *balanceHost) Print(r *balance.Report) error { return h.program.print(h.flags.output, r) }
 
 // Say implements balance.Host.
 func (h *balanceHost) Say(text string) { h.program.say(text) }

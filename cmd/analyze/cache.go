@@ -81,7 +81,7 @@ func newCache(p *program) *cobra.Command {
 			return p.cache(cmd.Context(), o, args)
 		},
 	}
-	o.add(cmd.Flags())
+	o.add(cmd)
 	return cmd
 }
 
@@ -112,6 +112,9 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 	if err := refuseCopiedLogs(o.report.Inputs); err != nil {
 		return err
 	}
+	for _, in := range o.report.Inputs {
+		p.inputs = append(p.inputs, keyset.Note{Name: in.Name})
+	}
 	if ctx.Err() != nil { // what was read is still simulated; a second signal ends the program
 		ctx = context.WithoutCancel(ctx)
 	}
@@ -132,8 +135,8 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 	if err != nil {
 		return errors.Join(flaws, fmt.Errorf("%w during the simulations, so there is no curve", errInterrupted))
 	}
-	p.doubts = append(p.doubts, r.Doubts()...)
-	return errors.Join(flaws, p.print(o.format, r))
+	p.notices = append(p.notices, r.Doubts()...)
+	return errors.Join(flaws, p.print(o.output, r))
 }
 
 // finish returns the sample of everything that was read.
@@ -224,7 +227,7 @@ func (o *cacheOptions) cluster(ctx context.Context) (*slot.Topology, error) {
 func (p *program) readTraffic(ctx context.Context, o *cacheOptions, logs []string, stdin io.Reader, into *hitcurve.Recorder) error {
 	watch := watchProgress(p.stderr, logs)
 	set := keyset.CheckLogs(ctx, logs)
-	p.doubts = append(p.doubts, set.Doubts()...)
+	p.notices.Add(set.Coverage()...)
 	inputs, err := accesses.ReadSelected(ctx, logs, unpack.Options{Stdin: stdin, Progress: &watch.read}, set, o.picking(o.slots.noting(into.Add)))
 	watch.stop()
 	o.report.Inputs = inputs

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"slotbench/internal/base/size"
 	"slotbench/internal/keys/hitcurve"
@@ -28,7 +27,7 @@ type cacheOptions struct {
 	nodes                   int
 	nodesSet                bool // the user has set --nodes
 	baseSet, policySet      bool // and --empty-server, --policy
-	format                  string
+	output                  outputFlags
 	recorded                rdb.Info // the product whose keys were read
 
 	report caching.Options
@@ -42,7 +41,8 @@ const (
 	maxWarmUp       = 0.95
 )
 
-func (o *cacheOptions) add(f *pflag.FlagSet) {
+func (o *cacheOptions) add(cmd *cobra.Command) {
+	f := cmd.Flags()
 	f.StringSliceVar(&o.sizes, "maxmemory", nil, "`sizes` of a node to ask about, such as 8GB (powers of 1000) or 4GiB,8GiB (of 1024)")
 	f.StringVar(&o.hits, "hits", "", "find the smallest maxmemory that gives this `share` of hits, such as 95%")
 	f.StringSliceVar(&o.policies, "policy", []string{string(hitcurve.AllKeysLRU), string(hitcurve.AllKeysLFU)},
@@ -61,7 +61,7 @@ func (o *cacheOptions) add(f *pflag.FlagSet) {
 	f.StringVar(&o.reading.filters.match, "match", "", "only the keys that match this `pattern`, as in KEYS")
 	f.IntVar(&o.report.Model.Samples, "maxmemory-samples", hitcurve.DefaultSamples,
 		"number of keys that a server looks at for each eviction")
-	addFormat(f, &o.format)
+	o.output.add(cmd)
 	addDetails(f)
 	o.reading.addMonitor(f)
 	cli.RegisterCredentials(f, &o.reading.live.access.Credentials)
@@ -95,7 +95,7 @@ func (o *cacheOptions) validate(cmd *cobra.Command, args []string) error {
 	if o.nodesSet && o.reading.topology != "" {
 		f.addf("--nodes and --topology both say who owns the slots: give one")
 	}
-	checkFormat(f, o.format)
+	o.output.validate(f)
 	return f.err()
 }
 

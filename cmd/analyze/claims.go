@@ -20,7 +20,8 @@ Statements about products, which arithmetic cannot check, are marked. For those
 that a measurement can settle, it names the command. It takes a few seconds.`
 
 func newClaims(p *program) *cobra.Command {
-	format, folder := "table", ""
+	var out outputFlags
+	var folder string
 	cmd := &cobra.Command{
 		Use:   "claims",
 		Short: "Check common statements about hash slots",
@@ -36,7 +37,7 @@ func newClaims(p *program) *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f := &faults{}
-			checkFormat(f, format)
+			out.validate(f)
 			if err := f.err(); err != nil {
 				return err
 			}
@@ -47,10 +48,10 @@ func newClaims(p *program) *cobra.Command {
 					return err
 				}
 			}
-			return p.claims(cmd.Context(), run, format)
+			return p.claims(cmd.Context(), run, out)
 		},
 	}
-	addFormat(cmd.Flags(), &format)
+	out.add(cmd)
 	cmd.Flags().StringVar(&folder, "run", "",
 		"`folder` of a run of loadgen operate, which settles the claims about operating a cluster")
 	return cmd
@@ -59,28 +60,31 @@ func newClaims(p *program) *cobra.Command {
 // claims recomputes the claims. The table format prints each claim as soon as
 // it is ready. The other formats print at the end; after an interrupt, they
 // contain the claims that were ready.
-func (p *program) claims(ctx context.Context, run *claims.OperateRun, format string) error {
-	found := claims.Report{}
+func (p *program) claims(ctx context.Context, run *claims.OperateRun, out outputFlags) error {
+	found := &claims.Report{}
+	found.Source.Target = "statements about hash slots"
 	var failed error
 	err := claims.Recompute(ctx, run, func(f claims.Finding) {
-		found = append(found, f)
-		if format == output.Table {
+		found.Findings = append(found.Findings, f)
+		if out.format == output.Table {
 			failed = errors.Join(failed, p.printClaim(found))
 		}
 	})
-	if format != output.Table {
-		failed = p.print(format, found)
+	if out.format == output.Table {
+		failed = errors.Join(failed, out.save(p.complete(found)))
+	} else {
+		failed = p.print(out, found)
 	}
 	return errors.Join(err, failed)
 }
 
 // printClaim prints the last of the findings. It wraps lines at the width of the
 // terminal, or at pageWidth if the output is not a terminal.
-func (p *program) printClaim(found claims.Report) error {
+func (p *program) printClaim(found *claims.Report) error {
 	doc := found.Document()
 	doc.Title = ""
-	doc.Sections = doc.Sections[len(found)-1:]
-	if len(found) > 1 {
+	doc.Sections = doc.Sections[len(found.Findings)-1:]
+	if len(found.Findings) > 1 {
 		fmt.Fprintln(p.stdout)
 	}
 	style := human.StyleOf(p.stdout)

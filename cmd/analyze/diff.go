@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,7 +59,7 @@ type diffOptions struct {
 	nodes    int
 	interval string
 	gates    []string
-	format   string
+	output   outputFlags
 
 	inputs  [2][]string
 	compare growth.Options
@@ -88,7 +89,7 @@ func newDiff(p *program) *cobra.Command {
 	o.memory.add(f)
 	f.StringArrayVar(&o.gates, "gate", nil,
 		"a `limit` on full, headroom or growth that must hold, such as 'full > 30d'; may be repeated; exit code 3 if one fails")
-	addFormat(f, &o.format)
+	o.output.add(cmd)
 	addDetails(f)
 	o.reading.add(f)
 	return cmd
@@ -119,7 +120,7 @@ func (o *diffOptions) validate(cmd *cobra.Command, args []string) error {
 		}
 	}
 	f.checkRange("--top", o.compare.Top, 0, maxTop)
-	checkFormat(f, o.format)
+	o.output.validate(f)
 	return f.err()
 }
 
@@ -157,7 +158,7 @@ func (p *program) diff(ctx context.Context, o *diffOptions) error {
 	}
 	r, err := growth.New(older, newer, o.compare)
 	if err == nil {
-		err = p.print(o.format, r)
+		err = p.print(o.output, r)
 	}
 	if err := errors.Join(faultsOfOld, faultsOfNew, err); err != nil {
 		return err
@@ -171,10 +172,11 @@ func (p *program) readSide(ctx context.Context, o *diffOptions, side string, inp
 	owners := o.compare.Owners
 	read := keyset.Options{Visit: into.Visit, VisitPart: into.VisitPart, ClusterMode: owners != nil && len(owners.Nodes) > 1}
 	read.Allocated = o.dumps
-	earlier := len(p.doubts)
+	earlier := len(p.notices)
 	into.Summary, flaws = p.read(ctx, &o.reading, inputs, read)
-	for i := earlier; i < len(p.doubts); i++ {
-		p.doubts[i].Text = side + ": " + p.doubts[i].Text
+	for i := earlier; i < len(p.notices); i++ {
+		p.notices[i].Subject = cmp.Or(p.notices[i].Subject, side)
+		p.notices[i].Text = side + ": " + p.notices[i].Text
 	}
 	switch {
 	case ctx.Err() != nil:

@@ -122,7 +122,7 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 		return errors.Join(err, errors.New("there are no keys: nothing to fit"))
 	}
 	fitted := profile.Fit(shape)
-	fitted.Spec.Doubts = report.DoubtTexts(p.doubts)
+	fitted.Spec.Doubts = report.Doubts(s.Coverage())
 	w, failure := compileFitted(fitted.Spec)
 	if failure != nil {
 		return errors.Join(err, fmt.Errorf("cannot make a workload with the shape of the keyspace: %w", failure))

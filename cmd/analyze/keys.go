@@ -14,7 +14,6 @@ import (
 	"slotbench/internal/keys/report/overview"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
-	"slotbench/internal/text/output"
 )
 
 const keysExamples = `  # what fills the memory? as a table, and as a page to look at
@@ -142,7 +141,7 @@ type keysOptions struct {
 	slots     []int
 	top       int
 	by        string
-	format    string
+	output    outputFlags
 	topology  string
 	since     []string
 	templates bool
@@ -193,13 +192,12 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	flags.IntVar(&o.nodes, "nodes", 3, "divide the slots evenly over this many nodes")
 	flags.IntSliceVar(&o.slots, "slots", []int{int(slot.DefaultCount)},
 		"numbers of slots to report on, powers of two from 1024 to 32768")
-	flags.IntVar(&o.top, "top", 10, "number of slots and hash tags to list")
+	flags.IntVar(&o.top, "top", 10, "number of key patterns, slots and hash tags to list")
 	flags.StringVar(&o.by, "by", "keys", "rank slots and hash tags by keys, bytes or ops")
 	cli.SetChoices(flags, "by", "keys", "bytes", "ops")
 	flags.StringVar(&o.prefix, "prefix", "", "show the key patterns below this prefix, such as shop:cart: or 'user:*:'")
 	flags.BoolVar(&o.details, "details", false, "show the whole report, with slots, nodes, hash tags, types and TTLs")
-	flags.StringVar(&o.format, "format", output.Table, "table, csv, markdown, json, or html with a treemap")
-	cli.SetChoices(flags, "format", output.Standard...)
+	o.output.add(cmd)
 	o.reading.add(flags)
 	addSince(flags, &o.since)
 	o.reading.addMonitor(flags)
@@ -240,7 +238,10 @@ func (o *keysOptions) validate(inputs []string) error {
 	if o.measure, err = keyset.ParseMeasure(o.by); err != nil {
 		f.addf("--by: %w", err)
 	}
-	checkFormat(f, o.format)
+	if o.partial && o.output.folder != "" {
+		f.addf("--partial writes no report for --out: redirect the output, as in > node.part")
+	}
+	o.output.validate(f)
 	if o.noNames && !o.partial {
 		f.addf("--no-names needs --partial; reports on such a summary file then contain no names")
 	}
@@ -303,5 +304,5 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		Monitor:    o.reading.monitor,
 		Details:    o.details,
 	}
-	return errors.Join(err, p.print(o.format, overview.New(summary, shown, mined.Templates(), found)))
+	return errors.Join(err, p.print(o.output, overview.New(summary, shown, mined.Templates(), found)))
 }

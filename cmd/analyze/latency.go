@@ -45,7 +45,7 @@ type latencyOptions struct {
 	probe      probe.Options
 	connection connectionFlags
 	gates      []string
-	format     string
+	output     outputFlags
 }
 
 func newLatency(p *program) *cobra.Command {
@@ -69,7 +69,7 @@ func newLatency(p *program) *cobra.Command {
 	f.BoolVar(&o.probe.KeyNames, "key-names", false, "show the whole names of keys in the slow log, instead of their patterns")
 	f.StringArrayVar(&o.gates, "gate", nil,
 		"a `limit` on "+probe.GateMetrics()+" that must hold, such as 'p99 < 2ms'; may be repeated; exit code 3 if one fails")
-	addFormat(f, &o.format)
+	o.output.add(cmd)
 	addDetails(f)
 	o.connection.add(f)
 	return cmd
@@ -93,7 +93,7 @@ func (o *latencyOptions) validate(args []string) error {
 		}
 		o.probe.Gates = append(o.probe.Gates, g)
 	}
-	checkFormat(f, o.format)
+	o.output.validate(f)
 	return f.err()
 }
 
@@ -109,7 +109,7 @@ func (p *program) latency(ctx context.Context, o *latencyOptions) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", keyset.Redacted(o.probe.Cluster.URL), err)
 	}
-	if err := p.print(o.format, r); err != nil {
+	if err := p.print(o.output, r); err != nil {
 		return err
 	}
 	switch {

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/docs"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/base/process"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/endpoint"
@@ -45,7 +46,8 @@ type program struct {
 	stderr io.Writer // messages
 	whole  bool      // reports are not fitted to the screen
 
-	doubts []keyset.Doubt // about the inputs that were read; every output has them
+	inputs  []keyset.Note // what was read
+	notices notice.List   // about these inputs, until a report or a message has shown them
 }
 
 // usageError is an error in the command line.
@@ -94,6 +96,7 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	err := root.ExecuteContext(ctx)
+	p.sayNotices()
 	if err == nil {
 		return exitOK
 	}
@@ -135,11 +138,11 @@ const rootExamples = keysExamples + `
 var shortHelp = cli.Help{
 	Groups: []cli.Group{
 		{Title: "Only some keys", Flags: []string{"match", "type", "ttl", "idle", "min-bytes"}},
-		{Title: "Output", Flags: []string{"format", "details"}},
+		{Title: "Output", Flags: []string{"format", "out", "details"}},
 	},
 	Rare: []string{
 		"input", "checksum", "threads", "sample", "exact", "replication", "since", "no-names", "slot", "node", "addrs", "ids", "contiguity",
-		"map", "tls", "tls-ca", "tls-cert", "tls-key", "tls-server-name", "tls-skip-verify",
+		"target", "map", "tls", "tls-ca", "tls-cert", "tls-key", "tls-server-name", "tls-skip-verify",
 	},
 	More: []string{"anonymize", "schemes", "claims"},
 }

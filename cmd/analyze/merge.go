@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -73,8 +72,7 @@ func (p *program) writePart(ctx context.Context, o *keysOptions, inputs []string
 		return err
 	}
 	// A summary file is usually that of one node. What is missing shows when it is read.
-	p.doubts = slices.DeleteFunc(p.doubts, func(d keyset.Doubt) bool { return d.Kind == keyset.MissingKeys || d.Kind == keyset.MissingRequests })
-	p.sayDoubts()
+	p.dropNotices(keyset.MissingKeys, keyset.MissingRequests)
 	file, failure := c.Part(summary)
 	if failure == nil {
 		failure = partfile.Write(p.stdout, file)

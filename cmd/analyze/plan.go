@@ -104,7 +104,7 @@ type planOptions struct {
 	start       string
 	emit        string
 	whatIf      string
-	format      string
+	output      outputFlags
 	reading     readingOptions
 	since       []string
 
@@ -164,7 +164,7 @@ func newPlan(p *program) *cobra.Command {
 		"print only a script or file that executes the plan: "+strings.Join(rebalance.EmitNames(), ", "))
 	cli.SetChoices(f, "emit", rebalance.EmitNames()...)
 	f.StringVar(&o.whatIf, "what-if", "", "compare clusters of different sizes, such as 3..24 nodes")
-	addFormat(f, &o.format)
+	o.output.add(cmd)
 	addDetails(f)
 	o.reading.add(f)
 	o.reading.addMonitor(f)
@@ -184,7 +184,7 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 		sizes, failure := planning.WhatIf(ctx, &o.plan, summary, o.whatIfNodes[0], o.whatIfNodes[1])
 		search.stop()
 		if failure == nil {
-			failure = cmp.Or(p.print(o.format, sizes), context.Cause(ctx))
+			failure = cmp.Or(p.print(o.output, sizes), context.Cause(ctx))
 		}
 		return errors.Join(err, failure)
 	}
@@ -221,13 +221,16 @@ func (p *program) readForPlan(ctx context.Context, o *planOptions, inputs []stri
 
 func (p *program) printPlan(o *planOptions, r *planning.Report) error {
 	if o.emit == "" {
-		return p.print(o.format, r)
+		return p.print(o.output, r)
 	}
 	var text strings.Builder
-	if err := r.Emit(&text, o.emit, report.DoubtTexts(p.doubts)...); err != nil {
+	if err := r.Emit(&text, o.emit, report.Doubts(p.notices)...); err != nil {
 		return err
 	}
-	p.sayDoubts()
+	if err := o.output.save(p.complete(r)); err != nil {
+		return fmt.Errorf("write the report: %w", err)
+	}
+	p.sayNotices(r.Notices...)
 	for _, sentence := range r.Headline() {
 		fmt.Fprintln(p.stderr, "analyze:", sentence.Text)
 	}

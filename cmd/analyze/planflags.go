@@ -48,7 +48,7 @@ func (o *planOptions) validate(inputs []string, now time.Time) error {
 		f.addf("--pin: %w", err)
 	}
 	o.reading.validate(f, inputs, o.topology)
-	checkFormat(f, o.format)
+	o.output.validate(f)
 	if o.emit != "" && rebalance.Emitters[o.emit] == nil {
 		f.addf("--emit %q: want %s", o.emit, strings.Join(rebalance.EmitNames(), ", "))
 	}

@@ -1,10 +1,20 @@
 package main
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/base/notice"
+	"slotbench/internal/base/process"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
@@ -12,16 +22,64 @@ import (
 	"slotbench/internal/text/shell"
 )
 
-// addFormat adds the flag --format, which all commands with a report have.
-func addFormat(f *pflag.FlagSet, format *string) {
-	f.StringVar(format, "format", output.Table, human.Enumerate(output.Standard, "or"))
-	cli.SetChoices(f, "format", output.Standard...)
+// outputFlags holds the flags of every command with a report.
+type outputFlags struct {
+	format  string
+	folder  string
+	formats []string
+	name    string // begins the names of the files, so that none replaces an input such as keys.csv
 }
 
-func checkFormat(f *faults, format string) {
-	if err := output.Check(format, output.Standard); err != nil {
+// add adds the flags to a command whose report can have some tables besides its summary.
+func (o *outputFlags) add(cmd *cobra.Command, tables ...string) {
+	o.formats = output.WithTables(tables...)
+	o.name = "analyze-" + cmd.Name()
+	f := cmd.Flags()
+	f.StringVar(&o.format, "format", output.Table, human.Enumerate(o.formats, "or"))
+	cli.SetChoices(f, "format", o.formats...)
+	f.StringVar(&o.folder, "out", "", "also write the report in every format into this `folder`")
+}
+
+// validate checks the flags. It creates the folder, so that no scan is made in vain.
+func (o *outputFlags) validate(f *faults) {
+	if err := output.Check(o.format, o.formats); err != nil {
 		f.addf("--%w", err)
 	}
+	if o.folder == "" || f.err() != nil {
+		return
+	}
+	if err := os.MkdirAll(o.folder, 0o755); err != nil {
+		f.addf("--out: %w", err)
+	}
+}
+
+// save writes a report into the folder, if there is one. It removes the tables of an
+// earlier report that this one lacks.
+func (o *outputFlags) save(r output.Report) error {
+	if o.folder == "" {
+		return nil
+	}
+	has := r.Formats()
+	var failed error
+	for _, format := range o.formats {
+		path := filepath.Join(o.folder, o.name+fileEnding(format))
+		if slices.Contains(has, format) {
+			var text strings.Builder
+			err := r.Write(&text, format, human.Style{Width: pageWidth})
+			failed = cmp.Or(failed, err, os.WriteFile(path, []byte(text.String()), 0o644))
+		} else if err := os.Remove(path); !errors.Is(err, os.ErrNotExist) {
+			failed = cmp.Or(failed, err)
+		}
+	}
+	return failed
+}
+
+// fileEnding returns the end of the name of a format's file.
+func fileEnding(format string) string {
+	if table, ok := strings.CutPrefix(format, output.CSV+"-"); ok {
+		return "-" + table + ".csv"
+	}
+	return "." + cmp.Or(map[string]string{output.Table: "txt", output.Markdown: "md"}[format], format)
 }
 
 // addDetails adds the flag --details to a command whose report may be taller than
@@ -36,16 +94,28 @@ func wantsWhole(f *pflag.FlagSet) bool {
 	return details || f.Changed("format") || f.Changed("top")
 }
 
-// print writes a report in a format that checkFormat has accepted.
-func (p *program) print(format string, r report.Report) error {
+// complete adds what the program has read to a report, and returns it in all formats.
+func (p *program) complete(r report.Report) output.Report {
+	h := r.Head()
+	h.Source = cmp.Or(h.Source, report.SourceOf(p.inputs))
+	h.Notices = notice.Merge(p.notices, h.Notices)
+	h.Made = time.Now()
+	h.Release = process.Version()
+	return report.Output(r)
+}
+
+// print writes a report as the flags say.
+func (p *program) print(o outputFlags, r report.Report) error {
 	style := human.ScreenOf(p.stdout)
 	if p.whole {
 		style = human.StyleOf(p.stdout)
 	}
-	if format == output.CSV || format == output.JSON {
-		p.sayDoubts()
+	all := p.complete(r)
+	if o.format != output.Table { // the user may not look at the output
+		p.sayNotices(r.Head().Notices.Serious()...)
 	}
-	if err := report.Output(report.Doubted(r, p.doubts)).Write(p.stdout, format, style); err != nil {
+	p.notices = nil
+	if err := errors.Join(o.save(all), all.Write(p.stdout, o.format, style)); err != nil {
 		return fmt.Errorf("write the report: %w", err)
 	}
 	return nil
@@ -54,9 +124,17 @@ func (p *program) print(format string, r report.Report) error {
 // say prints a message on standard error.
 func (p *program) say(text string) { fmt.Fprintln(p.stderr, "analyze:", shell.AsInstalled(text)) }
 
-// sayDoubts prints the doubts about the inputs, when the output is not for reading.
-func (p *program) sayDoubts() {
-	for _, doubt := range p.doubts {
-		p.say(human.Clean(doubt.Text))
+// sayNotices prints the notices on the inputs, and some more, on standard error.
+func (p *program) sayNotices(more ...notice.Notice) {
+	for _, n := range notice.Merge(p.notices, more) {
+		p.say(human.NoticeLine(n).Cleaned().Text)
+	}
+	p.notices = nil
+}
+
+// dropNotices forgets the notices of some kinds, which do not apply to a command.
+func (p *program) dropNotices(kinds ...notice.Kind) {
+	for _, k := range kinds {
+		p.notices = p.notices.Where(func(n notice.Notice) bool { return n.Code != k.Code })
 	}
 }

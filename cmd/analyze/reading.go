@@ -15,7 +15,6 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/report"
-	"slotbench/internal/keys/report/overview"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
@@ -192,26 +191,13 @@ func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, 
 	}
 	summary, err := keyset.Read(ctx, inputs, own)
 	watch.stop()
-	for _, remark := range summary.Remarks(overview.MaxInputsListed) {
-		fmt.Fprintf(p.stderr, "analyze: %s\n", remark)
-	}
+	p.inputs = append(p.inputs, summary.Inputs...)
+	p.notices.Add(summary.Notices()...)
 	for _, bad := range summary.Bad {
 		fmt.Fprintf(p.stderr, "analyze: %s, line %d (offset %d): %s: %s\n", bad.Input, bad.Line, bad.Offset, bad.Reason, bad.Text)
 	}
 	if summary.Lines == 0 && err != nil {
 		return nil, err
-	}
-	p.doubts = append(p.doubts, summary.Doubts()...)
-	if summary.Unsized > 0 {
-		fmt.Fprintf(p.stderr, "analyze: %s without a size: counted as 0 bytes.\n", human.Counted(summary.Unsized, "key"))
-	}
-	if summary.NoSizes != "" {
-		fmt.Fprintf(p.stderr,
-			"analyze: sizes are estimated from DUMP and from samples of elements, since MEMORY USAGE gives none (%s).\n", summary.NoSizes)
-	}
-	if summary.Undated > 0 {
-		fmt.Fprintf(p.stderr, "analyze: %s counted without the time to live: %s\n", human.Counted(summary.Undated, "key"),
-			summary.UndatedText)
 	}
 	if own.Filter != nil {
 		fmt.Fprintf(p.stderr, "analyze: %s read; the others are left out by %s.\n", human.Counted(summary.Keys, "key"),
@@ -250,7 +236,7 @@ func (p *program) sayWarnings(s *keyset.Summary) {
 	if s == nil {
 		return
 	}
-	p.sayDoubts()
+	p.sayNotices()
 	for _, line := range slices.Concat(report.FullServers(s.Servers()), report.Disagreements(s.Servers())) {
 		p.say(line.Text)
 	}

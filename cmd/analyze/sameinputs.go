@@ -59,12 +59,12 @@ func (u *slotUse) noting(add func(*accesses.Access)) func(*accesses.Access) {
 // the keys of one node are complete if that node alone is asked about.
 func (p *program) doubtTraffic(o *cacheOptions, cluster bool) {
 	if !cluster {
-		p.doubts = slices.DeleteFunc(p.doubts, func(d keyset.Doubt) bool { return d.Kind == keyset.MissingKeys })
+		p.dropNotices(keyset.MissingKeys)
 	}
 	if (cluster || o.slots.keys != nil) && o.reading.monitor == 0 {
-		doubts := keyset.DoubtRequests(o.slots.requests[:], o.slots.keys)
-		p.doubts = append(p.doubts, doubts...)
-		o.report.LacksNodes = len(doubts) > 0
+		missing := keyset.RequestCoverage(o.slots.requests[:], o.slots.keys)
+		p.notices.Add(missing...)
+		o.report.LacksNodes = len(missing) > 0
 	}
 }
 

@@ -40,7 +40,7 @@ type schemesOptions struct {
 	pattern   string
 	virtual   []int
 	timing    time.Duration
-	format    string
+	output    outputFlags
 	reading   readingOptions
 }
 
@@ -68,7 +68,7 @@ func newSchemes(p *program) *cobra.Command {
 	f.StringVar(&o.pattern, "pattern", "user:%d", "pattern of generated keys; %d is their number")
 	f.IntSliceVar(&o.virtual, "virtual", []int{1, 100, 200, 1000}, "numbers of virtual nodes per node, for rings")
 	f.DurationVar(&o.timing, "timing", 150*time.Millisecond, "how long to time the look-ups of each scheme")
-	addFormat(f, &o.format)
+	o.output.add(cmd)
 	return cmd
 }
 
@@ -89,7 +89,7 @@ func (o *schemesOptions) validate(f *faults) {
 	if o.timing <= 0 || o.timing > maxTiming {
 		f.addf("--timing %v: want more than 0 and at most %v", o.timing, maxTiming)
 	}
-	checkFormat(f, o.format)
+	o.output.validate(f)
 }
 
 func (p *program) schemes(ctx context.Context, o *schemesOptions, inputs []string) error {
@@ -101,7 +101,10 @@ func (p *program) schemes(ctx context.Context, o *schemesOptions, inputs []strin
 	if failure != nil {
 		return failure
 	}
-	return errors.Join(err, p.print(o.format, r))
+	if len(inputs) == 0 {
+		r.Source.Target = "generated keys " + o.pattern
+	}
+	return errors.Join(err, p.print(o.output, r))
 }
 
 // errEnough stops the reading when there are enough keys.
@@ -121,6 +124,7 @@ func (p *program) keysFor(ctx context.Context, o *schemesOptions, inputs []strin
 	}
 	ctx, enough := context.WithCancelCause(ctx)
 	defer enough(nil)
+	o.reading.threads = 1 // so that --keys takes the same keys each time
 	visit := func(k *keyset.Key) {
 		switch {
 		case k.Count == 0: // an operation on a key that was already counted

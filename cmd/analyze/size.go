@@ -77,7 +77,7 @@ type sizeOptions struct {
 	rateReserve string
 	server      string
 	planFile    string
-	format      string
+	output      outputFlags
 
 	assumed sizing.Assumptions
 }
@@ -113,7 +113,7 @@ func newSize(p *program) *cobra.Command {
 	f.IntVar(&o.assumed.Replicas, "replicas", 0, "replicas of each primary, for the total of servers and memory")
 	f.StringVar(&o.server, "server", "", "`product` on which the keys of RDB files will be, such as redis-8.8 or valkey-9 (default: the one that wrote them)")
 	f.StringVar(&o.planFile, "save-plan", "", "`file` for the moves that give a new cluster the slots of the answer, for analyze balance --plan")
-	addFormat(f, &o.format)
+	o.output.add(cmd)
 	addDetails(f)
 	o.reading.addMonitor(f)
 	return cmd
@@ -154,7 +154,7 @@ func (o *sizeOptions) validate(f *faults, flags *pflag.FlagSet) {
 	if !flags.Changed("node") {
 		f.refuseWithout(flags, "node", "topology")
 	}
-	checkFormat(f, o.format)
+	o.output.validate(f)
 }
 
 func (o *sizeOptions) validateGrowth(f *faults, flags *pflag.FlagSet) {
@@ -278,7 +278,7 @@ func (p *program) size(ctx context.Context, o *sizeOptions, inputs []string) err
 	r, failure := sizing.New(summary, o.assumed, ctx.Done())
 	search.stop()
 	if failure == nil {
-		failure = cmp.Or(p.print(o.format, r), p.savePlan(o.planFile, r), r.Err())
+		failure = cmp.Or(p.print(o.output, r), p.savePlan(o.planFile, r), r.Err())
 	}
 	return errors.Join(err, failure)
 }
@@ -292,7 +292,7 @@ func (p *program) savePlan(path string, r *sizing.Report) error {
 	if plan == nil {
 		return nil
 	}
-	plan.Doubts = report.DoubtTexts(p.doubts)
+	plan.Doubts = report.Doubts(r.Notices)
 	var text bytes.Buffer
 	if err := cmp.Or(plan.Write(&text), os.WriteFile(path, text.Bytes(), 0o644)); err != nil {
 		return fmt.Errorf("--save-plan: %w", err)

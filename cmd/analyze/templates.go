@@ -47,10 +47,11 @@ append-only file deletes are not.
 Exit status: as for analyze keys.`
 
 type templatesOptions struct {
-	reading    readingOptions
-	by, format string
-	top        int
-	measure    keyset.Measure
+	reading readingOptions
+	by      string
+	output  outputFlags
+	top     int
+	measure keyset.Measure
 }
 
 func newTemplates(p *program) *cobra.Command {
@@ -67,7 +68,7 @@ func newTemplates(p *program) *cobra.Command {
 	cli.SetChoices(flags, "by", "keys", "bytes", "ops")
 	flags.IntVar(&o.top, "top", 30, "number of key patterns to list; 0: all")
 	o.reading.addMonitor(flags)
-	addFormat(flags, &o.format)
+	o.output.add(cmd)
 	return cmd
 }
 
@@ -77,7 +78,7 @@ func (o *templatesOptions) validate(f *faults) {
 		f.addf("--by: %w", err)
 	}
 	f.checkRange("--top", o.top, 0, maxTop)
-	checkFormat(f, o.format)
+	o.output.validate(f)
 }
 
 func (p *program) templates(ctx context.Context, o *templatesOptions, inputs []string) error {
@@ -90,5 +91,5 @@ func (p *program) templates(ctx context.Context, o *templatesOptions, inputs []s
 		return errors.Join(err, missing)
 	}
 	r := naming.NewReport(s, m.Templates(), o.measure, o.top)
-	return errors.Join(err, p.print(o.format, r))
+	return errors.Join(err, p.print(o.output, r))
 }

@@ -53,11 +53,12 @@ A key that occurs in several inputs is ranked once, with its highest value.
 Exit status: as for analyze keys.`
 
 type topOptions struct {
-	reading    readingOptions
-	by, format string
-	top        int
-	measure    *ranking.Measure
-	given      func(flag string) bool
+	reading readingOptions
+	by      string
+	output  outputFlags
+	top     int
+	measure *ranking.Measure
+	given   func(flag string) bool
 }
 
 func newTop(p *program) *cobra.Command {
@@ -74,7 +75,7 @@ func newTop(p *program) *cobra.Command {
 	cli.SetChoices(flags, "by", "bytes", "ops", "elements", "ttl", "idle")
 	flags.IntVar(&o.top, "top", 20, "number of keys to list")
 	o.reading.addMonitor(flags)
-	addFormat(flags, &o.format)
+	o.output.add(cmd)
 	o.given = flags.Changed
 	return cmd
 }
@@ -87,7 +88,7 @@ func (o *topOptions) validate(f *faults) {
 		f.addf("--by %q: want bytes, ops, elements, ttl or idle", o.by)
 	}
 	f.checkRange("--top", o.top, 1, maxTop)
-	checkFormat(f, o.format)
+	o.output.validate(f)
 }
 
 func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error {
@@ -115,5 +116,5 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 	if failure != nil {
 		return errors.Join(err, failure)
 	}
-	return errors.Join(err, p.print(o.format, ranked))
+	return errors.Join(err, p.print(o.output, ranked))
 }

@@ -183,7 +183,7 @@ func (w *planExecutor) run(ctx context.Context) error {
 	if len(w.left) == 0 || report.WhyNot != "" {
 		return nil
 	}
-	for _, doubt := range w.o.PlanDoubts() {
+	for _, doubt := range w.o.planNotices() {
 		w.o.host.Say(human.Clean(doubt.Text))
 	}
 	for _, sentence := range report.Headline() {

@@ -5,17 +5,19 @@ import (
 	"fmt"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/keyset"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/report/planning"
 )
 
-// PlanDoubts returns the doubts of the plan file, if there is one.
-func (o *Options) PlanDoubts() []keyset.Doubt {
+var doubtfulPlan = notice.Define("plan_file", notice.Warning)
+
+// planNotices returns the doubts of the plan file, if there is one.
+func (o *Options) planNotices() notice.List {
 	if o.Plan == nil {
 		return nil
 	}
-	return lists.Map(o.Plan.Doubts, func(text string) keyset.Doubt {
-		return keyset.Doubt{Kind: keyset.FromPlan, Text: "The plan was made from doubtful inputs: " + text}
+	return lists.Map(o.Plan.Doubts, func(text string) notice.Notice {
+		return doubtfulPlan.New("The plan was made from doubtful inputs: " + text)
 	})
 }
 
@@ -27,7 +29,7 @@ const unevenRatio = 1.1
 // requests may call for it. Together they do, unless the cluster gets more even.
 func (o *Options) refusal(r *planning.Report) string {
 	before, after := r.Before.Worst(), r.Plan.Worst() // before is negative if a node is to leave
-	if len(o.PlanDoubts()) == 0 || o.AcceptDoubts || r.Plan.SlotsMoved == 0 || after <= unevenRatio || after < before-DefaultTolerance {
+	if len(o.planNotices()) == 0 || o.AcceptDoubts || r.Plan.SlotsMoved == 0 || after <= unevenRatio || after < before-DefaultTolerance {
 		return ""
 	}
 	return fmt.Sprintf("Nothing moves, because the plan has doubts, and would leave the fullest node with %s times its fair share. "+

@@ -191,6 +191,7 @@ func (o *round) planOnce(ctx context.Context, sample int, useSlotStats bool) (*R
 		bytesBySlot:  planning.Loads(summary, slot.Count(o.plan.Slots))[planning.Bytes],
 		sizeMismatch: sizeMismatch(summary.Servers()),
 	}
+	r.Notices.Add(o.planNotices()...)
 	for _, g := range o.giants {
 		r.Stay = append(r.Stay, stayingSlot{g.Slot, report.Printable(g.Key), g.String() + ". The slot stays."})
 	}

@@ -6,11 +6,14 @@ package claims
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/report"
 	"slotbench/internal/text/human"
 )
 
@@ -33,6 +36,7 @@ type Finding struct {
 	How     string  `json:"how"`
 	// Figures holds the numbers in Truth by name.
 	Figures map[string]float64 `json:"figures,omitempty"`
+	Notices notice.List        `json:"notices"`
 }
 
 // claimRow holds a claim, a description of the computation that checks it, and
@@ -68,7 +72,7 @@ func Recompute(ctx context.Context, run *OperateRun, found func(Finding)) error 
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}
-		found(Finding{r.claim, verdict, truth, r.how, f})
+		found(Finding{r.claim, verdict, truth, r.how, f, nil})
 	}
 	return nil
 }
@@ -87,24 +91,33 @@ func joinNumbers(format string, numbers []float64) string {
 }
 
 // Report holds the recomputed claims.
-type Report []Finding
+type Report struct {
+	report.Header
+	Findings []Finding
+}
+
+// MarshalJSON writes the findings as a bare list.
+func (r *Report) MarshalJSON() ([]byte, error) {
+	return json.Marshal(append([]Finding{}, r.Findings...))
+}
 
 // Document returns a section for each claim.
-func (all Report) Document() *human.Document {
+func (r *Report) Document() *human.Document {
 	doc := &human.Document{Title: "Claims, recomputed"}
-	for i, f := range all {
+	for i, f := range r.Findings {
 		doc.Sections = append(doc.Sections, human.Section{
 			Title: fmt.Sprintf("%d. %s", i+1, f.Claim),
 			Lead:  human.Say(strings.ToUpper(string(f.Verdict))+". "+f.Truth, "How: "+f.How+"."),
 		})
+		doc.Sections[i].Table = report.Summary(report.Data("claim", f.Claim).With("verdict", f.Verdict).With("result", f.Truth).With("method", f.How)).Table
 	}
 	return doc
 }
 
 // Sheet returns a row for each claim.
-func (all Report) Sheet() [][]string {
+func (r *Report) Sheet() [][]string {
 	rows := [][]string{{"claim", "verdict", "truth", "how"}}
-	for _, f := range all {
+	for _, f := range r.Findings {
 		rows = append(rows, []string{f.Claim, string(f.Verdict), f.Truth, f.How})
 	}
 	return rows

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/unpack"
@@ -297,7 +298,7 @@ type Note struct {
 	Format     Format
 	Columns    []string           // for CSV: the meaning of each column
 	Packed     string             // how the input was packed, such as "gzip" or "gzip, tar"; "" for none
-	Remark     string             // a remark for the user, who may not expect the detected format
+	Notices    notice.List        // their texts continue the name of the input
 	Lines      int64              // the number of lines, records, commands, keys or slots
 	UnpackBusy float64            // the share of the reading time in which all threads waited for the decompression
 	Dump       rdb.Info           // for RDB, and for an AOF with an RDB preamble

@@ -261,7 +261,7 @@ func TestDumpOfUnknownVersion(t *testing.T) {
 func TestDumpWithCommands(t *testing.T) {
 	path := writeFile(t, "dump.rdb", "VALKEY082\xfe\x00\x00\x01a\x01v\xf2*2\r\n$3\r\nDEL\r\n$1\r\na\r\n\x00\x01b\x01v\xff"+strings.Repeat("\x00", 8))
 	s, err := Read(context.Background(), []string{path}, Options{})
-	if err != nil || s.Keys != 2 || !strings.Contains(s.Inputs[0].Remark, "the RDB file also holds 1 command received") {
+	if err != nil || s.Keys != 2 || !s.Notices().Has(RDBCommands) {
 		t.Errorf("%d keys, %+v, %v", s.Keys, s.Inputs, err)
 	}
 }

@@ -8,7 +8,7 @@
 // It prints nothing, and opens only the given inputs. Keys that occur twice
 // count twice, except that a MONITOR log beside a list of keys adds only its
 // operations, and that a copy of another input is left out. Several logs count
-// as CheckLogs decides. Summary.Doubts says whether the inputs overlap or are incomplete.
+// as CheckLogs decides. Summary.Coverage says whether the inputs overlap or are incomplete.
 package keyset
 
 import (
@@ -27,16 +27,16 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/footprint"
+	"slotbench/internal/keys/partfile"
+	"slotbench/internal/keys/unpack"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
-
-	"slotbench/internal/keys/effort"
-	"slotbench/internal/keys/footprint"
-	"slotbench/internal/keys/partfile"
-	"slotbench/internal/keys/unpack"
 )
 
 // The limits of an input. A line that exceeds a limit counts as a bad line.
@@ -229,7 +229,7 @@ type Summary struct {
 	// names of keys and hash tags.
 	NamesLeftOut bool
 	parts        parts
-	overlaps     []Doubt
+	overlaps     notice.List
 	prints       *fingerprints // nil for a single input
 
 	// Efforts holds what running servers did during Options.Monitor, the busiest first.
@@ -253,21 +253,6 @@ func (s *Summary) MayReplicate() bool {
 	return s.NoSizes == "" && !slices.ContainsFunc(s.Inputs, func(in Note) bool { return product.Named(in.Service).Refuses("PSYNC") })
 }
 
-// Remarks returns remarks on inputs whose detected format may surprise the
-// user. The argument limits their number; a last line says if there are more.
-func (s *Summary) Remarks(most int) (remarks []string) {
-	for _, in := range s.Inputs {
-		if in.Remark == "" {
-			continue
-		}
-		if len(remarks) == most {
-			return append(remarks, "… and so on for other inputs")
-		}
-		remarks = append(remarks, inputName(in.Name)+": "+in.Remark)
-	}
-	return remarks
-}
-
 // Read reads the inputs one after the other, each in parallel if possible. The
 // input "-" is standard input. A folder stands for its inputs (FilesOf).
 // If Read returns an error, the summary holds what was read so
@@ -289,7 +274,7 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 		s.prints = &fingerprints{}
 	}
 	o.surveyInputs(ctx, inputs)
-	s.overlaps = slices.Clone(o.logs.doubts)
+	s.overlaps = slices.Clone(o.logs.notices)
 	logSources := min(len(o.logs.uses), 1) // the logs that were checked together are one
 	o.longList = sizeOf(inputs) > longListBytes
 	workers := make([]*worker, o.Threads)
@@ -303,7 +288,7 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 	}
 	for i, name := range inputs {
 		var err error
-		partsBefore, notesBefore, doubtsBefore := s.parts.count, len(s.Inputs), len(s.overlaps)
+		partsBefore, notesBefore, noticesBefore := s.parts.count, len(s.Inputs), len(s.overlaps)
 		switch {
 		case ctx.Err() != nil:
 			name = Redacted(name)
@@ -323,7 +308,7 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 		default:
 			err = s.readFiles(ctx, name, &o, workers)
 		}
-		if s.noteDuplicate(name, err) || (err == nil && len(s.Inputs) == notesBefore && len(s.overlaps) > doubtsBefore) {
+		if s.noteDuplicate(name, err) || (err == nil && len(s.Inputs) == notesBefore && len(s.overlaps) > noticesBefore) {
 			continue
 		}
 		unchecked := func(in Note) bool {
@@ -333,7 +318,7 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 			logSources++
 		}
 		listsKeys := slices.ContainsFunc(s.Inputs[notesBefore:], func(in Note) bool { return in.Format.listsKeys() || in.Format == Live })
-		s.compareWithEarlier(name, workers, !listsKeys || slices.ContainsFunc(s.overlaps[doubtsBefore:], func(d Doubt) bool { return !d.Harmless() }))
+		s.compareWithEarlier(name, workers, !listsKeys || slices.ContainsFunc(s.overlaps[noticesBefore:], notice.Notice.Serious))
 		if s.parts.count == partsBefore { // a part adds the names of its own inputs
 			s.Names = append(s.Names, name)
 		}
@@ -445,7 +430,7 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 	o.noteFormat(in.note.Format)
 	if in.note.Format == Monitor && o.keysListed {
 		in.log.opsOnly = true
-		in.note.Remark = "only its operations are counted; the keys are those of the other inputs"
+		in.note.Notices.Addf(OpsOnly, "only its operations are counted; the keys are those of the other inputs")
 	}
 	if in.note.Format == RDB {
 		in.origins = o.origins
@@ -471,7 +456,7 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 		if strings.HasSuffix(p.name, "-summary.dfs") || in.note.Dump.Dragonfly.Files > 0 {
 			err = rdb.ErrSummary
 		}
-		in.note.Remark = "holds no keys"
+		in.note.Notices.Addf(EmptyInput, "holds no keys")
 	}
 	if in.log != nil && p.log == nil {
 		in.log.count(workers[0])

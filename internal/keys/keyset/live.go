@@ -3,11 +3,11 @@ package keyset
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"os"
 	"slices"
 	"sync"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
@@ -89,7 +89,7 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options) (workers
 		}
 		seen, err := w.readNode(ctx, options)
 		if shards > 1 {
-			seen.Remark = fmt.Sprintf("%d shards share the address %s, which was read once: keys are missing unless it lists those of all",
+			seen.Notices.Addf(SharedAddress, "%d shards share the address %s, which was read once: keys are missing unless it lists those of all",
 				shards, options.Addr)
 		}
 		server := w.holdAgainstServer(ctx, options, err == nil)
@@ -104,7 +104,7 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options) (workers
 		note.Scanned = seen.Scanned
 		note.Checksum = seen.Checksum
 		note.Service = cmp.Or(note.Service, seen.Service)
-		note.Remark = cmp.Or(note.Remark, seen.Remark)
+		note.Notices = notice.Merge(note.Notices, seen.Notices)
 		for _, d := range seen.DBs {
 			note.addDB(d)
 		}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/slot"
 )
@@ -19,8 +20,8 @@ import (
 
 // LogSet says which lines of several MONITOR logs count.
 type LogSet struct {
-	doubts []Doubt
-	uses   map[string]LogUse // by the name of the log
+	notices notice.List
+	uses    map[string]LogUse // by the name of the log
 }
 
 // LogUse says which lines of one log count. The zero value selects all.
@@ -30,8 +31,8 @@ type LogUse struct {
 	primary string   // in the log of a replica, the client whose commands another log has
 }
 
-// Doubts returns what was left out, and what could not be corrected.
-func (s LogSet) Doubts() []Doubt { return firstOfEachKind(s.doubts) }
+// Coverage returns what was left out, and what could not be corrected.
+func (s LogSet) Coverage() notice.List { return firstOfEachKind(s.notices) }
 
 // Use returns how a log counts. A file in an archive has the name ARCHIVE:FILE.
 func (s LogSet) Use(name string) LogUse { return s.uses[name] }
@@ -68,8 +69,8 @@ func CheckLogs(ctx context.Context, inputs []string) LogSet {
 		return cmp.Or(cmp.Compare(a.period.FromMicros, b.period.FromMicros), cmp.Compare(b.period.ToMicros, a.period.ToMicros))
 	})
 	set := LogSet{uses: map[string]LogUse{}}
-	for _, check := range []func([]*outline) []Doubt{dropCopies, dropReplicas, doubtSlots, alignTimes} {
-		set.doubts = append(set.doubts, check(logs)...)
+	for _, check := range []func([]*outline) notice.List{dropCopies, dropReplicas, doubtSlots, alignTimes} {
+		set.notices = append(set.notices, check(logs)...)
 		logs = slices.DeleteFunc(logs, func(l *outline) bool { return l.use.LeftOut })
 	}
 	for _, log := range all {
@@ -83,7 +84,7 @@ const copiedShare = 0.9
 
 // dropCopies leaves out the lines that an earlier log has too: those of a copy, of an excerpt,
 // or of a second MONITOR on the same server. The logs are in the order of their beginnings.
-func dropCopies(logs []*outline) (doubts []Doubt) {
+func dropCopies(logs []*outline) (notices notice.List) {
 	for i, log := range logs {
 		for _, other := range logs[:i] {
 			if found, of := other.shows(log.lineMarks, other.period); other.use.LeftOut || log.use.LeftOut || found == 0 || found < copiedShare*of {
@@ -91,16 +92,16 @@ func dropCopies(logs []*outline) (doubts []Doubt) {
 			}
 			if log.period.ToMicros <= other.period.ToMicros {
 				log.use.LeftOut = true
-				doubts = append(doubts, Doubt{Duplicate, fmt.Sprintf("%s is left out: %s has the same requests at the same times.", log.name, other.name)})
+				notices.Addf(Duplicate, "%s is left out: %s has the same requests at the same times.", log.name, other.name)
 				continue
 			}
 			log.period.FromMicros = max(log.period.FromMicros, other.period.ToMicros+1)
 			log.use.limit([]Period{{log.period.FromMicros, math.MaxInt64}})
-			doubts = append(doubts, Doubt{Duplicate, fmt.Sprintf("The beginning of %s is left out: %s has the same requests at the same times.",
-				log.name, other.name)})
+			notices.Addf(Duplicate, "The beginning of %s is left out: %s has the same requests at the same times.",
+				log.name, other.name)
 		}
 	}
-	return doubts
+	return notices
 }
 
 // shows returns how many different marks the log has, of how many within a period.
@@ -150,7 +151,7 @@ func (l *outline) writerPort() int {
 }
 
 // dropReplicas leaves out the writes in a replica's log, if another log has them.
-func dropReplicas(logs []*outline) (doubts []Doubt) {
+func dropReplicas(logs []*outline) (notices notice.List) {
 	logs = slices.Clone(logs)
 	slices.SortStableFunc(logs, func(a, b *outline) int { return cmp.Compare(a.writerPort(), b.writerPort()) })
 	for i, log := range logs {
@@ -162,16 +163,16 @@ func dropReplicas(logs []*outline) (doubts []Doubt) {
 			why := fmt.Sprintf("one client repeats the writes of %s there, so it is the log of a replica", other.name)
 			if log.reads == 0 {
 				log.use.LeftOut = true
-				doubts = append(doubts, Doubt{Duplicate, fmt.Sprintf("%s is left out: %s.", log.name, why)})
+				notices.Addf(Duplicate, "%s is left out: %s.", log.name, why)
 			} else {
 				log.use.primary = log.writer
-				doubts = append(doubts, Doubt{Overlap, fmt.Sprintf("The writes in %s are left out: %s. "+
-					"Its reads count as if the primary had served them: for the load of the primaries, leave it out.", log.name, why)})
+				notices.Addf(Overlap, "The writes in %s are left out: %s. "+
+					"Its reads count as if the primary had served them: for the load of the primaries, leave it out.", log.name, why)
 			}
 			break
 		}
 	}
-	return doubts
+	return notices
 }
 
 // The shares of the smaller log's slots that tell the logs of one shard from those of two.
@@ -214,9 +215,9 @@ func (l *outline) isApartFrom(other *outline) bool {
 	return shared < apartSlots && min(len(l.slots), len(other.slots)) > 0 && (many || inRanges)
 }
 
-// doubtSlots doubts the logs of a cluster if a shard seems to have two, or only a replica's.
+// doubtSlots notices the logs of a cluster if a shard seems to have two, or only a replica's.
 // Servers outside a cluster use the same slots anyway, and may serve different applications.
-func doubtSlots(logs []*outline) (doubts []Doubt) {
+func doubtSlots(logs []*outline) (notices notice.List) {
 	logs = slices.DeleteFunc(slices.Clone(logs), func(l *outline) bool { return l.use.primary != "" })
 	for i, log := range logs {
 		shards := slices.DeleteFunc(slices.Clone(logs), func(other *outline) bool { return !log.isApartFrom(other) })
@@ -230,12 +231,12 @@ func doubtSlots(logs []*outline) (doubts []Doubt) {
 		hasReads := func(other *outline) bool { return other.reads > other.writes/10 }
 		switch {
 		case twin >= 0:
-			doubts = append(doubts, Doubt{Overlap, fmt.Sprintf("%s has requests for the same slots as %s at the same time, and both count. "+
-				"If one is the log of a replica or of another cluster, leave it out.", log.name, logs[twin].name)})
+			notices.Addf(Overlap, "%s has requests for the same slots as %s at the same time, and both count. "+
+				"If one is the log of a replica or of another cluster, leave it out.", log.name, logs[twin].name)
 		case log.writer != "" && log.reads == 0 && !log.hasReplica && len(log.slots) >= leastUsedSlots && slices.ContainsFunc(shards, hasReads):
-			doubts = append(doubts, Doubt{MissingRequests, fmt.Sprintf("%s has only the writes of one client, as the log of a replica does. "+
-				"If it is one, the reads of its shard are missing: give the log of the primary.", log.name)})
+			notices.Addf(MissingRequests, "%s has only the writes of one client, as the log of a replica does. "+
+				"If it is one, the reads of its shard are missing: give the log of the primary.", log.name)
 		}
 	}
-	return doubts
+	return notices
 }

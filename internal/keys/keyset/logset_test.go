@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
 )
 
@@ -83,7 +83,7 @@ func writeLogs(t *testing.T, logs ...string) (paths []string) {
 }
 
 // expectRequests checks the number of requests to each node within 2 %, and the kinds of doubts.
-func expectRequests(t *testing.T, inputs []string, o Options, want [3]int, kinds ...string) {
+func expectRequests(t *testing.T, inputs []string, o Options, want [3]int, kinds ...notice.Kind) {
 	t.Helper()
 	o.Threads = 2
 	s, err := Read(t.Context(), inputs, o)
@@ -99,8 +99,8 @@ func expectRequests(t *testing.T, inputs []string, o Options, want [3]int, kinds
 			t.Errorf("node %d has %.0f requests, want %d", node, got[node], want[node])
 		}
 	}
-	if got := lists.Map(s.Doubts(), func(d Doubt) string { return d.Kind }); !slices.Equal(got, kinds) {
-		t.Errorf("doubts %q, want the kinds %q", s.Doubts(), kinds)
+	if got := s.Coverage(); !slices.EqualFunc(got, kinds, func(n notice.Notice, k notice.Kind) bool { return n.Code == k.Code }) {
+		t.Errorf("notices %v, want the kinds %v", got, kinds)
 	}
 }
 
@@ -123,25 +123,25 @@ func TestLogsOfAClusterCountAsASet(t *testing.T) {
 	for name, test := range map[string]struct {
 		logs  []string
 		count requests
-		kinds []string
+		kinds []notice.Kind
 	}{
 		"the same time":       {with(), abc, nil},
-		"one ends later":      {[]string{of(0, 0, 5).primary(), b.primary(), c.primary()}, abc, []string{CommonTime}},
-		"one is far longer":   {[]string{of(0, 0, 8).primary(), b.primary(), c.primary()}, abc, []string{DifferentTimes}},
-		"one begins later":    {[]string{a.primary(), b.primary(), of(2, 1, 4).primary()}, slices.Concat(of(0, 1, 3), of(1, 1, 3), of(2, 1, 3)), []string{CommonTime}},
-		"one after the other": {[]string{a.primary(), of(1, 3, 5).primary(), of(2, 5, 8).primary()}, slices.Concat(a, of(1, 3, 5), of(2, 5, 8)), []string{DifferentTimes}},
-		"a quiet node":        {[]string{a.primary(), b.primary(), quiet.primary()}, slices.Concat(a, b, quiet), []string{MissingRequests}},
+		"one ends later":      {[]string{of(0, 0, 5).primary(), b.primary(), c.primary()}, abc, []notice.Kind{CommonTime}},
+		"one is far longer":   {[]string{of(0, 0, 8).primary(), b.primary(), c.primary()}, abc, []notice.Kind{DifferentTimes}},
+		"one begins later":    {[]string{a.primary(), b.primary(), of(2, 1, 4).primary()}, slices.Concat(of(0, 1, 3), of(1, 1, 3), of(2, 1, 3)), []notice.Kind{CommonTime}},
+		"one after the other": {[]string{a.primary(), of(1, 3, 5).primary(), of(2, 5, 8).primary()}, slices.Concat(a, of(1, 3, 5), of(2, 5, 8)), []notice.Kind{DifferentTimes}},
+		"a quiet node":        {[]string{a.primary(), b.primary(), quiet.primary()}, slices.Concat(a, b, quiet), []notice.Kind{MissingRequests}},
 		"rotated":             {[]string{of(0, 1, 3).primary(), of(0, 0, 1).primary(), b.primary(), c.primary()}, abc, nil},
-		"a copy":              {with(b.primary()), abc, []string{Duplicate}},
-		"an excerpt":          {append([]string{of(1, 1, 2).primary()}, with()...), abc, []string{Duplicate}},
-		"two monitors":        {[]string{of(0, 0, 2).primary(), of(0, 1, 3).primary(), b.primary(), c.primary()}, abc, []string{Duplicate}},
-		"a replica":           {with(a.replica()), abc, []string{Duplicate}},
-		"two replicas first":  {append([]string{of(0, 0, 4).replica(), of(0, 1, 2).log("", primaryLink, 300)}, with()...), abc, []string{Duplicate, Duplicate}},
+		"a copy":              {with(b.primary()), abc, []notice.Kind{Duplicate}},
+		"an excerpt":          {append([]string{of(1, 1, 2).primary()}, with()...), abc, []notice.Kind{Duplicate}},
+		"two monitors":        {[]string{of(0, 0, 2).primary(), of(0, 1, 3).primary(), b.primary(), c.primary()}, abc, []notice.Kind{Duplicate}},
+		"a replica":           {with(a.replica()), abc, []notice.Kind{Duplicate}},
+		"two replicas first":  {append([]string{of(0, 0, 4).replica(), of(0, 1, 2).log("", primaryLink, 300)}, with()...), abc, []notice.Kind{Duplicate, Duplicate}},
 		"a replica with reads": {
-			[]string{writes.log("", application, 0), a.log(application, primaryLink, 300), b.primary(), c.primary()}, abc, []string{Overlap},
+			[]string{writes.log("", application, 0), a.log(application, primaryLink, 300), b.primary(), c.primary()}, abc, []notice.Kind{Overlap},
 		},
-		"a replica without writes": {with(reads.log("10.0.0.8:50000", "", 300)), slices.Concat(abc, reads), []string{Overlap}},
-		"only the replica":         {[]string{a.replica(), b.primary(), c.primary()}, slices.Concat(writes, b, c), []string{MissingRequests}},
+		"a replica without writes": {with(reads.log("10.0.0.8:50000", "", 300)), slices.Concat(abc, reads), []notice.Kind{Overlap}},
+		"only the replica":         {[]string{a.replica(), b.primary(), c.primary()}, slices.Concat(writes, b, c), []notice.Kind{MissingRequests}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			expectRequests(t, writeLogs(t, test.logs...), Options{}, countByNode(test.count), test.kinds...)

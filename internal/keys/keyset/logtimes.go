@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 )
 
@@ -100,10 +101,10 @@ func (t times) String() string {
 	return text
 }
 
-// doubt returns the doubt about logs that count in full although their times differ.
-func (t times) doubt() Doubt {
-	return Doubt{DifferentTimes, fmt.Sprintf("The logs cover different times: %s. All requests count, so the shares of the nodes "+
-		"are right only for equally long logs of steady traffic. Record all nodes at the same time.", t)}
+// warning returns the notice about logs that count in full although their times differ.
+func (t times) warning() notice.Notice {
+	return DifferentTimes.Newf("The logs cover different times: %s. All requests count, so the shares of the nodes "+
+		"are right only for equally long logs of steady traffic. Record all nodes at the same time.", t)
 }
 
 // The shares of a recording that may lie outside the time of the other ones.
@@ -114,13 +115,13 @@ const (
 )
 
 // alignTimes limits the logs to the time in which all nodes were recorded.
-func alignTimes(logs []*outline) []Doubt {
+func alignTimes(logs []*outline) notice.List {
 	t := compareTimes(logs)
 	switch {
 	case t.lost <= notableLoss:
 		return nil
 	case t.lost > maxLoss:
-		return []Doubt{t.doubt()}
+		return notice.List{t.warning()}
 	}
 	for _, log := range logs {
 		log.use.limit(t.common)
@@ -128,9 +129,9 @@ func alignTimes(logs []*outline) []Doubt {
 	text := fmt.Sprintf("Only the requests of the %s that the logs have in common count: %s.",
 		human.Seconds(secondsOf(intersect(t.common, t.longest.periods()))), t)
 	if t.lost > largeLoss {
-		return []Doubt{{DifferentTimes, text + " If a node was idle for the rest of the time, its share is too large."}}
+		return notice.List{DifferentTimes.New(text + " If a node was idle for the rest of the time, its share is too large.")}
 	}
-	return []Doubt{{CommonTime, text}}
+	return notice.List{CommonTime.New(text)}
 }
 
 // doubtUncheckedLogs compares logs that CheckLogs could not: those in pipes and in different
@@ -143,14 +144,14 @@ func (s *Summary) doubtUncheckedLogs() {
 		}
 		log := &outline{name: inputName(in.Name), period: in.Period, head: in.Period, lines: in.Lines}
 		if at := slices.IndexFunc(logs, func(l *outline) bool { return l.period == log.period && l.lines == log.lines }); at >= 0 {
-			s.overlaps = append(s.overlaps, Doubt{Overlap, fmt.Sprintf("%s has the times and the length of %s, and both count. "+
-				"If it is a copy, leave it out.", log.name, logs[at].name)})
+			s.overlaps.Addf(Overlap, "%s has the times and the length of %s, and both count. "+
+				"If it is a copy, leave it out.", log.name, logs[at].name)
 		}
 		logs = append(logs, log)
 	}
 	const notableUnchecked = 0.05 // above notableLoss, since the pauses of these logs are unknown
-	said := slices.ContainsFunc(s.overlaps, func(d Doubt) bool { return d.Kind == DifferentTimes })
+	said := s.overlaps.Has(DifferentTimes)
 	if t := compareTimes(logs); t.lost > notableUnchecked && !said {
-		s.overlaps = append(s.overlaps, t.doubt())
+		s.overlaps = append(s.overlaps, t.warning())
 	}
 }

@@ -113,9 +113,9 @@ func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, worke
 	for i := first; i < len(s.Inputs); i++ {
 		note := &s.Inputs[i]
 		note.Name = Redacted(url)
-		note.Remark = ""
+		note.Notices = nil
 		if note.Lines == 0 {
-			note.Remark = fmt.Sprintf("MONITOR showed no command in %s", o.Monitor)
+			note.Notices.Addf(EmptyInput, "MONITOR showed no command in %s", o.Monitor)
 		}
 	}
 	err = errors.Join(err, <-failure)

@@ -120,7 +120,12 @@ func open(p member, file *unpack.File, o *Options) (*input, error) {
 	if err != nil {
 		return nil, err
 	}
-	in.note.Format, in.note.Remark, in.csv, in.headerLines = found.format, found.remark, found.csv, fenceLines+found.skipLines
+	in.note.Format = found.format
+	in.csv = found.csv
+	in.headerLines = fenceLines + found.skipLines
+	if found.remark != "" {
+		in.note.Notices.Add(FormatGuessed.New(found.remark))
+	}
 	in.setUp(onDisk, skip+found.skipBytes, o)
 	if in.source != nil || in.data != nil {
 		return in, nil

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/redisclient"
@@ -136,7 +137,7 @@ func (e duplicateError) Error() string { return string(e) }
 func (s *Summary) noteDuplicate(name string, err error) bool {
 	why, is := err.(duplicateError)
 	if is {
-		s.overlaps = append(s.overlaps, Doubt{Duplicate, fmt.Sprintf("%s is left out: %s.", inputName(name), why)})
+		s.overlaps.Addf(Duplicate, "%s is left out: %s.", inputName(name), why)
 	}
 	return is
 }
@@ -144,13 +145,13 @@ func (s *Summary) noteDuplicate(name string, err error) bool {
 // claimPart is like claim for the dumps from which a part was made. Its sums cannot
 // be divided, so it counts, with a doubt, if only some of them are copies.
 func (s *Summary) claimPart(name string, rows []InputRow, all origins) error {
-	var copies []Doubt
+	var copies notice.List
 	var last error
 	for _, row := range rows {
 		if err := all.claim(name, rdb.Info{ReplicationID: row.ReplicationID, CreatedUnix: row.Period.FromMicros / 1e6}); err != nil {
 			last = err
-			copies = append(copies, Doubt{Overlap, fmt.Sprintf("The keys of %s in %s count twice: %s. "+
-				"Make the summary file again without it.", row.Name, name, err)})
+			copies.Addf(Overlap, "The keys of %s in %s count twice: %s. "+
+				"Make the summary file again without it.", row.Name, name, err)
 		}
 	}
 	if len(copies) == len(rows) {
@@ -239,8 +240,8 @@ func (s *Summary) compareWithEarlier(name string, workers []*worker, skip bool) 
 		return
 	}
 	if at := slices.IndexFunc(s.prints.earlier, f.resembles); at >= 0 {
-		s.overlaps = append(s.overlaps, Doubt{Overlap, fmt.Sprintf("%s seems to have the same keys as %s, and they count twice. "+
-			"If it is a replica or another copy, leave it out.", f.name, s.prints.earlier[at].name)})
+		s.overlaps.Addf(Overlap, "%s seems to have the same keys as %s, and they count twice. "+
+			"If it is a replica or another copy, leave it out.", f.name, s.prints.earlier[at].name)
 	} else if len(s.prints.earlier) < maxFingerprints {
 		s.prints.earlier = append(s.prints.earlier, f)
 	}

@@ -48,8 +48,8 @@ func TestPartMadeWithoutTopology(t *testing.T) {
 			t.Fatal(err)
 		}
 		for cluster, want := range map[bool]bool{false: false, true: differs} {
-			remarks := readString(t, file.String(), Options{ClusterMode: cluster}).Remarks(5)
-			if remarked := strings.Contains(strings.Join(remarks, ""), "was made without --topology"); remarked != want {
+			remarks := readString(t, file.String(), Options{ClusterMode: cluster}).Notices()
+			if remarked := remarks.Has(OtherTopology); remarked != want {
 				t.Errorf("server %s, cluster %v: wrong remarks: %q", server, cluster, remarks)
 			}
 		}
@@ -149,8 +149,8 @@ func TestPartRankedByAnotherMeasure(t *testing.T) {
 		t.Fatal(err)
 	}
 	for rank, want := range map[Measure]bool{Keys: false, Bytes: true} {
-		remarks := readString(t, file.String(), Options{RankTags: rank}).Remarks(5)
-		if got := strings.Contains(strings.Join(remarks, ""), "make it again with --by bytes"); got != want {
+		remarks := readString(t, file.String(), Options{RankTags: rank}).Notices()
+		if got := remarks.Has(TagsRankedOtherwise); got != want {
 			t.Errorf("ranked by %s: wrong remarks: %q", rank, remarks)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/sketch"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/text/shell"
 )
 
 // parts holds what is known about the parts that were read. A part is a file
@@ -24,7 +25,7 @@ type parts struct {
 // recipe returns the options that affect the sums of an input. live is set for
 // running servers.
 func (o *Options) recipe(live bool) partfile.Recipe {
-	r := partfile.Recipe{Flags: o.Flags, Cluster: o.ClusterMode}
+	r := partfile.Recipe{Flags: o.Flags, Cluster: o.ClusterMode, PicksSlots: o.Filter != nil && o.Filter.Slots != nil}
 	if live {
 		r.Sample = o.Sample
 	}
@@ -104,6 +105,7 @@ func (s *Summary) addPart(in *input, o *Options) error {
 	if err := p.check(); err != nil {
 		return partfile.Damaged(err)
 	}
+	f.Recipe.PicksSlots = f.Recipe.PicksSlots || namesSlots(f.Recipe.Flags)
 	if err := s.parts.checkRecipe(name, f.Recipe, o); err != nil {
 		return err
 	}
@@ -151,7 +153,7 @@ func remarkCluster(part string, notes []Note, cluster bool) {
 		if !cluster {
 			text = "%s was made with --topology. Its sizes include the 16 bytes of overhead per key on a cluster node: use --topology here too"
 		}
-		notes[i].Remark = fmt.Sprintf(text, part)
+		notes[i].Notices.Addf(OtherTopology, text, part)
 		return
 	}
 }
@@ -170,7 +172,7 @@ func (s *Summary) addSums(p *partSums, partIDs *sketch.PartIDs) error {
 		return err
 	}
 	if rank != s.Tags.rank && p.Tags.Error > 0 && len(notes) > 0 {
-		notes[0].Remark = fmt.Sprintf("a summary file keeps only its hash tags with the most %s, so tags with many %s may be missing: make it again with --by %[2]s", rank, s.Tags.rank)
+		notes[0].Notices.Addf(TagsRankedOtherwise, "a summary file keeps only its hash tags with the most %s, so tags with many %s may be missing: make it again with --by %[2]s", rank, s.Tags.rank)
 	}
 	p.Tags.Sums = reorder(reorder(p.Tags.Sums, rank), s.Tags.rank)
 	if err := p.Tags.AddTo(s.Tags.named, partIDs); err != nil {
@@ -210,7 +212,7 @@ func (s *Summary) addSums(p *partSums, partIDs *sketch.PartIDs) error {
 	s.Names = append(s.Names, p.Inputs...)
 	s.Since = append(s.Since, p.Since...)
 	s.Inputs = append(s.Inputs, notes...)
-	s.overlaps = append(s.overlaps, p.Overlaps...)
+	s.overlaps = append(s.overlaps, lists.Map(p.Overlaps, StoredNotice.Notice)...)
 	s.Lines += p.Lines
 	s.Partial = s.Partial || p.Partial
 	s.add(p.counters())
@@ -236,4 +238,16 @@ func (p *partSums) counters() *Summary {
 		s.Values.Idle, s.Values.Timed = *p.Idle, *p.Timed
 	}
 	return s
+}
+
+// namesSlots reports whether the flags of a part select slots. Parts of older releases
+// say so in no other way. Each of these flags has one value.
+func namesSlots(flags string) bool {
+	words, _ := shell.Split(flags) // damaged flags silence no warning
+	for pair := range slices.Chunk(words, 2) {
+		if pair[0] == "--slot" || pair[0] == "--node" {
+			return true
+		}
+	}
+	return false
 }

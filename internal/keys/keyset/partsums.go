@@ -23,11 +23,11 @@ const (
 // partSums holds the sums of a summary in the format of a part
 // (docs/part-format.md).
 type partSums struct {
-	Inputs   partfile.List[string]   `json:"inputs"` // the names of the inputs
-	Read     partfile.List[InputRow] `json:"read"`
-	Since    partfile.List[string]   `json:"since,omitempty"`
-	Partial  bool                    `json:"partial,omitempty"`
-	Overlaps partfile.List[Doubt]    `json:"overlaps,omitempty"`
+	Inputs   partfile.List[string]       `json:"inputs"` // the names of the inputs
+	Read     partfile.List[InputRow]     `json:"read"`
+	Since    partfile.List[string]       `json:"since,omitempty"`
+	Partial  bool                        `json:"partial,omitempty"`
+	Overlaps partfile.List[StoredNotice] `json:"overlaps,omitempty"`
 
 	// CRCs holds the CRC16 values that occur, in ascending order. Each is
 	// stored as the difference from the one before. Keys, Bytes and Ops
@@ -131,7 +131,7 @@ func (s *Summary) sums(pseudonyms *sketch.Pseudonyms) *partSums {
 		Inputs:        s.Names,
 		Since:         s.Since,
 		Partial:       s.Partial,
-		Overlaps:      s.overlaps,
+		Overlaps:      lists.Map(s.overlaps, Store),
 		HasBytes:      s.HasBytes,
 		HasOps:        s.HasOps,
 		ByteSquares:   s.byteSquares.column(),

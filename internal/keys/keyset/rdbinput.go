@@ -76,15 +76,15 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 	in.note.Lines = d.keys
 	in.note.Period = moment(in.note.Dump.CreatedUnix * 1e6)
 	if n := in.note.Dump.ModuleValues; n > 0 {
-		in.note.Remark = fmt.Sprintf("the memory of %s of modules is unknown: analyze counts their size in the RDB file, which may be "+
+		in.note.Notices.Addf(ModuleSizes, "the memory of %s of modules is unknown: analyze counts their size in the RDB file, which may be "+
 			"a fraction of it; the running server knows it", human.Counted(n, "key"))
 	}
 	if n := in.note.Dump.Commands; n > 0 {
-		in.note.Remark = fmt.Sprintf("the RDB file also holds %s received while it was written: analyze leaves them out",
+		in.note.Notices.Addf(RDBCommands, "the RDB file also holds %s received while it was written: analyze leaves them out",
 			human.Counted(n, "command"))
 	}
 	if in.note.Dump.Dragonfly.Version != "" {
-		in.note.Remark = "Dragonfly wrote this RDB file: the sizes are those that the keys would have on Redis " + in.note.Dump.Server
+		in.note.Notices.Addf(OtherProduct, "Dragonfly wrote this RDB file: the sizes are those that the keys would have on Redis %s", in.note.Dump.Server)
 	}
 	d.endDB(0)
 	workers[0].sums.Streams = append(workers[0].sums.Streams, d.streams...)

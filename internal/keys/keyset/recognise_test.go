@@ -11,6 +11,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/rdb"
 )
@@ -111,8 +112,8 @@ func TestSavedByHand(t *testing.T) {
 			if s.BadLines > 0 && test.name != "a log with a title" {
 				t.Errorf("unexpected bad lines: %+v", s.Bad)
 			}
-			if got := s.Inputs[0]; got.Format != test.format || got.Format == Lines && got.Remark != "" {
-				t.Errorf("read as %s, remark %q; want %s", got.Format, got.Remark, test.format)
+			if got := s.Inputs[0]; got.Format != test.format || got.Format == Lines && len(got.Notices) > 0 {
+				t.Errorf("read as %s, remark %q; want %s", got.Format, got.Notices, test.format)
 			}
 			if test.format == Inline { // the sizes of these keys follow from the commands
 				for i := range test.want {
@@ -148,19 +149,19 @@ func TestTotalRow(t *testing.T) {
 // TestRemarks checks the remarks on files whose content is not certain to be
 // keys.
 func TestRemarks(t *testing.T) {
-	for data, want := range map[string]string{
-		"user:1 100\nuser:2 90000\n":       "taken for its bytes",
-		"100 user:1\n90000 user:2\n":       "--input counted",
-		"user:1 \nuser:2 \n":               "blanks at line ends",
-		"\"A\\Model:1\"\n\"A\\Model:2\"\n": "read literally",
-		"redis_key\nuser:1\n":              `"redis_key", counts as a key`,
-		"17\nuser:1\nuser:2\n":             "SCAN's cursor",
-		"":                                 "holds no keys",
-		"key,bytes\n":                      "holds no keys",
-		"key,bytes\n\xf6l,5\n":             "not in UTF-8",
+	for data, want := range map[string]notice.Kind{
+		"user:1 100\nuser:2 90000\n":       FormatGuessed,
+		"100 user:1\n90000 user:2\n":       FormatGuessed,
+		"user:1 \nuser:2 \n":               FormatGuessed,
+		"\"A\\Model:1\"\n\"A\\Model:2\"\n": FormatGuessed,
+		"redis_key\nuser:1\n":              FormatGuessed,
+		"17\nuser:1\nuser:2\n":             FormatGuessed,
+		"":                                 EmptyInput,
+		"key,bytes\n":                      EmptyInput,
+		"key,bytes\n\xf6l,5\n":             FormatGuessed,
 	} {
 		s := readString(t, data, Options{})
-		if remarks := s.Remarks(1); len(remarks) != 1 || !strings.HasPrefix(remarks[0], "standard input: ") || !strings.Contains(remarks[0], want) {
+		if remarks := s.Notices(); len(remarks) != 1 || remarks[0].Subject != "standard input" || !remarks.Has(want) {
 			t.Errorf("%q: %q, want %q", data, remarks, want)
 		}
 	}
@@ -199,8 +200,8 @@ func TestFindings(t *testing.T) {
 	} {
 		s := readString(t, test.data, Options{})
 		expect(t, s, test.want)
-		if in := s.Inputs[0]; in.Format != Findings || strings.Contains(test.data, "Sampled") != strings.Contains(in.Remark, "among 5") {
-			t.Errorf("%s: %s, %q", name, in.Format, in.Remark)
+		if in := s.Inputs[0]; in.Format != Findings || !in.Notices.Has(OnlyFindings) {
+			t.Errorf("%s: %s, %q", name, in.Format, in.Notices)
 		}
 	}
 }

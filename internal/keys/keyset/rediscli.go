@@ -3,6 +3,7 @@ package keyset
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,12 +60,11 @@ func (in *input) readFindings(ctx context.Context, _ *Options, workers []*worker
 	for i := range f.entries {
 		workers[0].addKey(&f.entries[i])
 	}
-	in.note.Remark = fmt.Sprintf("redis-cli found these %d keys", len(f.entries))
-	if f.sampled != "" && f.sampled != strconv.Itoa(len(f.entries)) {
-		in.note.Remark += " among " + f.sampled + ": the others are not in the file"
+	if f.sampled != strconv.Itoa(len(f.entries)) {
+		in.note.Notices.Addf(OnlyFindings, "redis-cli found these %d keys among %s: the others are not in the file", len(f.entries), cmp.Or(f.sampled, "all"))
 	}
 	if f.hot {
-		in.note.Remark += "; their operations are LFU counters, which grow with the logarithm of accesses"
+		in.note.Notices.Addf(OpsFromLFU, "operations are LFU counters, which grow with the logarithm of accesses")
 	}
 	return ctx.Err()
 }

@@ -65,7 +65,7 @@ func (w *worker) scan(ctx context.Context, options redisclient.Options) (Note, e
 		n.add(&n.large[i])
 	}
 	if w.sums.HasOps && !w.sums.OpsAreMicros {
-		n.note.Remark = "operations are estimated from LFU counters"
+		n.note.Notices.Addf(OpsFromLFU, "operations are estimated from LFU counters, which are rough and fade with time")
 	}
 	return n.note, err
 }

@@ -55,6 +55,8 @@ type Recipe struct {
 	// Cluster means that dumps were treated as coming from cluster nodes, where
 	// keys take more memory up to Redis 7.2.
 	Cluster bool `json:"cluster,omitempty"`
+	// PicksSlots means that Flags leave out whole slots, so that these are not missing.
+	PicksSlots bool `json:"picks_slots,omitempty"`
 }
 
 const prefix = `{"slotbench_part":`

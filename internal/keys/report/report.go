@@ -9,6 +9,8 @@ import (
 	"io"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/keyset"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/shell"
@@ -16,29 +18,32 @@ import (
 
 // Report is a report of analyze. For JSON, the report itself is encoded.
 type Report interface {
+	// Head returns the Header that the report embeds.
+	Head() *Header
 	// Document returns the report in a readable form, with the answer first.
 	Document() *human.Document
 	// Sheet returns the report as rows of CSV, beginning with the header.
 	Sheet() [][]string
 }
 
-// A shortener is a report whose main table can do with fewer rows.
-type shortener interface {
-	// Shorten takes a row away, and reports false if there is none to spare.
-	Shorten() bool
-}
-
-// Output returns a report in all standard formats.
+// Output returns a report in all its formats. It completes the report's Header.
 func Output(r Report) output.Report {
+	h := r.Head()
+	h.Notices = notice.Merge(h.Notices)
+	h.InputDoubts = lists.Map(inputDoubts(h.Notices), keyset.Store)
 	return output.Report{
 		Document: func(view output.View) *human.Document {
+			doc := r.Document()
+			h.addTo(doc)
 			if view.Medium == human.OnTerminal {
-				return fitted(r, view.Style)
+				doc.Title = "" // the user has just typed the command, and needs no title
+				doc.More = moreDetails
+				doc.WarningsBelowAnswer = true
 			}
-			return asInstalled(r.Document())
+			return asInstalled(doc)
 		},
 		Exports: []output.Export{
-			{Format: output.CSV, Write: func(w io.Writer) error { return csv.NewWriter(w).WriteAll(r.Sheet()) }},
+			{Format: output.CSV, Write: func(w io.Writer) error { return csv.NewWriter(w).WriteAll(h.withInputDoubts(r.Sheet())) }},
 			{Format: output.JSON, Write: func(w io.Writer) error { return NewJSONEncoder(w).Encode(r) }},
 		},
 	}
@@ -47,30 +52,11 @@ func Output(r Report) output.Report {
 // moreDetails is the last line of a report whose details did not fit on the screen.
 const moreDetails = "Add --details for the whole report."
 
-// fitted returns the document for a terminal. If it is taller than the screen even
-// without its details, it is shortened, provided that this makes it fit.
-func fitted(r Report, style human.Style) *human.Document {
-	whole := forTerminal(r)
-	s, canShorten := r.(shortener)
-	doc := whole
-	for !doc.Fits(style) {
-		if !canShorten || !s.Shorten() {
-			return whole
-		}
-		doc = forTerminal(r)
-	}
-	return doc
-}
-
-func forTerminal(r Report) *human.Document {
-	doc := asInstalled(r.Document())
-	doc.Title = "" // the user has just typed the command, and needs no title
-	doc.More = moreDetails
-	return doc
-}
-
 // asInstalled makes the hints in a document name the programs as they are installed.
 func asInstalled(doc *human.Document) *human.Document {
+	for i := range doc.Notices {
+		doc.Notices[i].Text = shell.AsInstalled(doc.Notices[i].Text)
+	}
 	for _, s := range doc.Sections {
 		for _, lines := range [][]human.Line{s.Lead, s.Notes} {
 			for i := range lines {

@@ -24,6 +24,9 @@ type Document struct {
 	Sections []Section
 	// Notices qualify the results. Every medium shows them, so no section repeats them.
 	Notices notice.List
+	// WarningsBelowAnswer makes a terminal show errors and warnings after the first
+	// section. It suits a report whose tables only explain that section.
+	WarningsBelowAnswer bool
 	// More says where to find the details that a terminal had no room for, such as
 	// "More: --details". It is shown only if a section was left out.
 	More string
@@ -126,7 +129,7 @@ func (l Line) As(t Tone) Line {
 // Filled returns the sections that a medium shows and that are not empty there, with
 // their sentences and tables cleaned by Clean. The notices are among them.
 func (d *Document) Filled(medium Medium) []Section {
-	return withNotices(filled(d.Sections, medium), d.Notices, medium)
+	return d.withNotices(filled(d.Sections, medium), medium)
 }
 
 func filled(sections []Section, medium Medium) (shown []Section) {

@@ -22,15 +22,17 @@ func NoticeLine(n notice.Notice) Line {
 // withNotices adds notices to the sections of a document. Notes come last. Errors and
 // warnings stand where the reader looks first: below the answer, but on a terminal at
 // the end, next to the prompt.
-func withNotices(sections []Section, notices notice.List, medium Medium) []Section {
-	notices = notice.Merge(notices)
+func (d *Document) withNotices(sections []Section, medium Medium) []Section {
+	notices := notice.Merge(d.Notices)
 	serious := notices.Serious()
 	warnings := Section{ID: NoticesID, Lead: lists.Map(serious, NoticeLine)}
 	notes := Section{Role: Detail, Lead: lists.Map(notices[len(serious):], NoticeLine)}
-	if medium == OnTerminal {
+	if medium == OnTerminal && !d.WarningsBelowAnswer {
 		return append(sections, filled([]Section{notes, warnings}, medium)...)
 	}
-	warnings.Title = "Warnings"
+	if medium != OnTerminal {
+		warnings.Title = "Warnings"
+	}
 	notes.Title = "Notes"
 	at := min(1, len(sections))
 	for at < len(sections) && sections[at].Title == "" { // still a part of the answer

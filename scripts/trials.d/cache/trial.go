@@ -146,7 +146,7 @@ func predict(ctx context.Context, o options, c *testCase, m *measurement) (predi
 // report is the JSON of analyze cache.
 type report struct {
 	caching.Report
-	Doubts []keyset.Doubt `json:"input_doubts"`
+	Doubts []keyset.StoredNotice `json:"input_doubts"`
 }
 
 // analyzeInto runs analyze cache, and leaves its command line next to the first input.

@@ -13,6 +13,7 @@ import (
 
 // Report is the result of analyze latency. It implements report.Report.
 type Report struct {
+	report.Header
 	URL         string    `json:"url"` // without user and password
 	Began       time.Time `json:"began"`
 	Seconds     float64   `json:"seconds"`

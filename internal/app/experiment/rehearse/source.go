@@ -243,7 +243,7 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 	s.Bytes = sums.Bytes
 	s.templates = miners.Templates()
 	s.loads = planning.Loads(sums, slot.DefaultCount)
-	s.doubts = report.DoubtTexts(sums.Doubts())
+	s.doubts = report.Doubts(sums.Coverage())
 	if sums.BadLines > 0 {
 		s.doubts = append(s.doubts, fmt.Sprintf("The inputs have %s, whose keys are missing.", human.Counted(sums.BadLines, "bad line")))
 	}

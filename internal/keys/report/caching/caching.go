@@ -37,6 +37,7 @@ type Options struct {
 
 // Report is the report of analyze cache.
 type Report struct {
+	report.Header
 	Inputs  []accesses.Input `json:"inputs"`
 	Dumps   []string         `json:"dumps,omitempty"`
 	Partial bool             `json:"partial"` // the inputs were not read to their end

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/accesses"
-	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/text/human"
 )
@@ -21,18 +21,21 @@ const (
 	notableUndumped = 0.2
 )
 
-// The kinds of the report's own doubts.
-const (
-	ModelDisagrees = "model_disagrees"     // with the recorded server
-	ModelInexact   = "model_inexact"       // it agrees, but only just
-	LeftOut        = "commands_left_out"   // commands that the model lacks could change the answer
-	CountsKeys     = "fields_not_modelled" // the application caches single fields of hashes
-	RefusedWrites  = "writes_refused"      // by the recorded server, so the log lacks them
-	UnknownSizes   = "unknown_sizes"       // the inputs do not show the sizes of many keys
+// metricHits is the metric of the report.
+const metricHits = "hits"
+
+// The notices on the model.
+var (
+	ModelDisagrees = notice.Define("model_disagrees", notice.Warning, metricHits)     // with the recorded server
+	ModelInexact   = notice.Define("model_inexact", notice.Warning, metricHits)       // it agrees, but only just
+	LeftOut        = notice.Define("commands_left_out", notice.Warning, metricHits)   // commands that the model lacks could change the answer
+	CountsKeys     = notice.Define("fields_not_modelled", notice.Warning, metricHits) // the application caches single fields of hashes
+	RefusedWrites  = notice.Define("writes_refused", notice.Warning, metricHits)      // by the recorded server, so the log lacks them
+	UnknownSizes   = notice.Define("unknown_sizes", notice.Warning, metricHits)       // the inputs do not show the sizes of many keys
 )
 
 // Doubts returns what must be read before the answer.
-func (r *Report) Doubts() []keyset.Doubt {
+func (r *Report) Doubts() notice.List {
 	return slices.Concat(r.doubtOfRefusals(), r.doubtOfFields(), r.doubtOfPresent(), r.doubtsOfCommands(), r.doubtsOfSizes())
 }
 
@@ -42,15 +45,15 @@ func (r *Report) missesFields() bool {
 	return r.Traffic.FieldCache != nil && r.Traffic.FieldCache.Reads >= hitsTolerance
 }
 
-func (r *Report) doubtOfFields() []keyset.Doubt {
+func (r *Report) doubtOfFields() notice.List {
 	if !r.missesFields() {
 		return nil
 	}
 	c := r.Traffic.FieldCache
-	return []keyset.Doubt{{Kind: CountsKeys, Text: fmt.Sprintf(
-		"The hit ratios below count keys, not fields, so the application's may be far lower. It seems to fill hashes such as %s field by field: "+
+	return notice.List{CountsKeys.Newf(
+		"The hit ratios count keys, not fields, so the application's may be far lower. It seems to fill hashes such as %s field by field: "+
 			"%s of their reads are followed by a write of the same field. The model counts a missing field of an existing key as a hit.",
-		report.Printable(c.Pattern), human.Percent(c.Filled))}}
+		report.Printable(c.Pattern), human.Percent(c.Filled))}
 }
 
 // isNotable reports whether some memory is more than the model's usual error, in the cache
@@ -86,18 +89,18 @@ func nameSome(names []string) string {
 
 // doubtsOfCommands names the commands that are left out, if they are many, or if one of them
 // is enough to change the answer.
-func (r *Report) doubtsOfCommands() (doubts []keyset.Doubt) {
+func (r *Report) doubtsOfCommands() (found notice.List) {
 	names, total := r.leftOut()
 	if emptying := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !accesses.Empties(name) }); len(emptying) > 0 {
-		doubts = append(doubts, keyset.Doubt{Kind: LeftOut, Text: fmt.Sprintf(
-			"The model leaves out the traffic's %s, and keeps the keys: the hit ratios may be far too high.", nameSome(emptying))})
+		found.Addf(LeftOut,
+			"The model leaves out the traffic's %s, and keeps the keys: the hit ratios may be far too high.", nameSome(emptying))
 	}
 	if share := float64(total) / float64(total+r.Traffic.Reads+r.Traffic.Writes); share >= notableGap {
-		doubts = append(doubts, keyset.Doubt{Kind: LeftOut, Text: fmt.Sprintf(
+		found.Addf(LeftOut,
 			"The model leaves out %s of the commands, such as %s, since their effect on keys is unknown. They could change the answer.",
-			human.Percent(share), nameSome(names))})
+			human.Percent(share), nameSome(names))
 	}
-	return doubts
+	return found
 }
 
 // notablePartial is the share of the keys in use whose earlier elements may be unknown without
@@ -105,7 +108,7 @@ func (r *Report) doubtsOfCommands() (doubts []keyset.Doubt) {
 const notablePartial = 0.1
 
 // doubtsOfSizes warns if much of the memory is a guess.
-func (r *Report) doubtsOfSizes() (doubts []keyset.Doubt) {
+func (r *Report) doubtsOfSizes() (found notice.List) {
 	f := &r.Traffic
 	var names []string
 	var bytes int64
@@ -114,16 +117,16 @@ func (r *Report) doubtsOfSizes() (doubts []keyset.Doubt) {
 		bytes += o.Bytes
 	}
 	if bytes > 0 && r.isNotable(bytes) {
-		doubts = append(doubts, keyset.Doubt{Kind: LeftOut, Text: fmt.Sprintf(
+		found.Addf(LeftOut,
 			"The model leaves out what %s did to the sizes of keys, which a log does not show. That may be %s, and could change the answer.",
-			nameSome(names), human.Bytes(bytes))})
+			nameSome(names), human.Bytes(bytes))
 	}
 	if f.Partial > 0 && float64(f.Partial) >= notablePartial*float64(f.Sizes.Total()) {
-		doubts = append(doubts, keyset.Doubt{Kind: UnknownSizes, Text: fmt.Sprintf(
+		found.Addf(UnknownSizes,
 			"%s are changed in parts, and count with only what the traffic adds. If they are older, the hit ratios are too high: add an RDB file.",
-			human.Counted(f.Partial, "key"))})
+			human.Counted(f.Partial, "key"))
 	}
-	return doubts
+	return found
 }
 
 // doubtsOfDump returns warnings if the dump may not be the cache at the beginning of

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/hitcurve"
-	"slotbench/internal/keys/keyset"
 	"slotbench/internal/text/human"
 )
 
@@ -232,7 +232,7 @@ func (r *Report) sayChecks(agreeing bool) string {
 }
 
 // doubtOfPresent returns a doubt if a test has failed.
-func (r *Report) doubtOfPresent() []keyset.Doubt {
+func (r *Report) doubtOfPresent() notice.List {
 	if !r.disagrees() {
 		return r.doubtOfNearMiss()
 	}
@@ -246,8 +246,8 @@ func (r *Report) doubtOfPresent() []keyset.Doubt {
 			advice = "The server stores its keys more compactly than the model."
 		}
 	}
-	return []keyset.Doubt{{Kind: ModelDisagrees, Text: fmt.Sprintf(
-		"The model disagrees with the recorded server, which had %s, so the hit ratios below are unconfirmed. %s", r.sayChecks(false), advice)}}
+	return notice.List{ModelDisagrees.Newf(
+		"The model disagrees with the recorded server, which had %s, so the hit ratios are unconfirmed. %s", r.sayChecks(false), advice)}
 }
 
 // nearMiss is the difference from the recorded hit ratio from which a test that has passed
@@ -265,13 +265,13 @@ func (p *Present) hitsCheck() *Check {
 	return nil
 }
 
-func (r *Report) doubtOfNearMiss() []keyset.Doubt {
+func (r *Report) doubtOfNearMiss() notice.List {
 	c := r.Present.hitsCheck()
 	if c == nil || c.gap() < nearMiss {
 		return nil
 	}
-	return []keyset.Doubt{{Kind: ModelInexact, Text: fmt.Sprintf(
-		"The model is %.1f points off for the recorded server, which had %s. Expect errors of that size or more.", 100*c.gap(), c)}}
+	return notice.List{ModelInexact.Newf(
+		"The model is %.1f points off for the recorded server, which had %s. Expect errors of that size or more.", 100*c.gap(), c)}
 }
 
 // sayPresent says what the model was tested on.

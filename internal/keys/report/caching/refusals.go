@@ -3,7 +3,7 @@ package caching
 import (
 	"fmt"
 
-	"slotbench/internal/keys/keyset"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 )
 
@@ -22,7 +22,7 @@ func (r *Report) lacksWrites() bool {
 	return f != nil && (f.Writes == 0 || float64(f.Writes) >= notableMisses*float64(r.Traffic.Reads))
 }
 
-func (r *Report) doubtOfRefusals() []keyset.Doubt {
+func (r *Report) doubtOfRefusals() notice.List {
 	if !r.lacksWrites() {
 		return nil
 	}
@@ -31,7 +31,7 @@ func (r *Report) doubtOfRefusals() []keyset.Doubt {
 	if n := r.Refusals.Writes; n > 0 {
 		what = fmt.Sprintf("was full, and refused %s (OOM) with %s", human.Counted(n, "write"), policy)
 	}
-	return []keyset.Doubt{{Kind: RefusedWrites, Text: "The recorded server " + what + ". MONITOR does not show refused commands, " +
-		"so the hit ratios below are unconfirmed: more memory, or a policy that evicts, may give far more. " +
-		"Record again while the server accepts writes."}}
+	return notice.List{RefusedWrites.New("The recorded server " + what + ". MONITOR does not show refused commands, " +
+		"so the hit ratios are unconfirmed: more memory, or a policy that evicts, may give far more. " +
+		"Record again while the server accepts writes.")}
 }

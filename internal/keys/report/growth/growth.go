@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/prefixtree"
 	"slotbench/internal/keys/report"
@@ -37,6 +38,7 @@ const Version = 1
 
 // Report is the report of analyze diff, and its JSON output.
 type Report struct {
+	report.Header
 	Version int  `json:"slotbench_diff"`
 	Old     Side `json:"old"`
 	New     Side `json:"new"`
@@ -65,8 +67,6 @@ type Report struct {
 	Forecast   *Forecast     `json:"forecast,omitempty"`
 	Gates      []report.Gate `json:"gates,omitempty"`
 	Doubts     []string      `json:"doubts,omitempty"`
-	// InputDoubts is set only in a report that is read from JSON; see report.Doubted.
-	InputDoubts []keyset.Doubt `json:"input_doubts,omitempty"`
 
 	judge
 	top           int
@@ -186,8 +186,8 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 // isUnsure reports whether a keyset has a doubt that no gate may pass over. The files
 // of one node are enough if no other node is asked about.
 func isUnsure(s *keyset.Summary, o Options) bool {
-	return slices.ContainsFunc(s.Doubts(), func(d keyset.Doubt) bool {
-		return !d.Harmless() && (d.Kind != keyset.MissingKeys || o.Owners != nil)
+	return slices.ContainsFunc(s.Coverage(), func(n notice.Notice) bool {
+		return n.Serious() && (n.Code != keyset.MissingKeys.Code || o.Owners != nil)
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/sizing"
 	"slotbench/internal/redis/slot"
@@ -60,7 +61,7 @@ func Extend(text []byte, horizon time.Duration) (sizing.Growth, error) {
 		g.NodeBytes = o.Lasting / float64(o.Servers) * times
 		g.Remark = strings.TrimSpace(fmt.Sprintf("%s Outside its keys, each node gains %s, as used_memory did.", g.Remark, human.Bytes(g.NodeBytes)))
 	}
-	g.Doubts = slices.Concat(report.DoubtTexts(r.InputDoubts), lists.Map(r.Doubts, human.Clean))
+	g.Doubts = slices.Concat(report.Doubts(lists.Map(r.InputDoubts, keyset.StoredNotice.Notice)), lists.Map(r.Doubts, human.Clean))
 	if !(g.Share <= maxShare) {
 		return none, fmt.Errorf("%s is more than %s times the keyspace", g.From, human.Count(int(maxShare)))
 	}

@@ -19,6 +19,7 @@ import (
 
 // Report is the report of analyze templates.
 type Report struct {
+	report.Header
 	report.Totals
 	HasTTLs   bool   `json:"ttls_told"`
 	Sampled   bool   `json:"bytes_sampled,omitempty"` // some sizes of running servers are estimates

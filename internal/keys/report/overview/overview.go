@@ -19,6 +19,7 @@ import (
 
 // Report is the report of analyze keys, and its JSON output.
 type Report struct {
+	report.Header
 	report.Totals
 	keyset.Counters
 	Lines int64            `json:"lines"`

@@ -148,9 +148,6 @@ func describeDatabases(dbs []keyset.Database) string {
 	return "databases " + strings.Join(parts, ", ")
 }
 
-// MaxInputsListed limits how many inputs are listed individually.
-const MaxInputsListed = 8
-
 // describeInputs returns sentences about each input's detected format, and about
 // how it was read.
 func (r *Report) describeInputs() []string {
@@ -159,7 +156,7 @@ func (r *Report) describeInputs() []string {
 		if text := r.Read[i].describe(); text != "" {
 			lines = append(lines, text)
 		}
-		if len(lines) == MaxInputsListed {
+		if len(lines) == keyset.MaxInputsListed {
 			lines = append(lines, fmt.Sprintf("… %d inputs in all.", len(r.Read)))
 			break
 		}

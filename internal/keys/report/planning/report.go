@@ -16,6 +16,7 @@ import (
 
 // Report is the report of analyze plan, and its JSON output.
 type Report struct {
+	report.Header
 	report.Totals
 	// Measured counts the keys of running servers. Sampled is set if some of
 	// their sizes are estimates.

@@ -63,6 +63,7 @@ func (l whatIfLimit) describe() human.Line {
 
 // WhatIfReport is the report of analyze plan --what-if.
 type WhatIfReport struct {
+	report.Header
 	From       int           `json:"from_nodes"`
 	BalancedBy []string      `json:"balanced_by"`
 	CostUnit   string        `json:"cost_unit"`

@@ -14,6 +14,7 @@ import (
 
 // Report is the report of analyze top.
 type Report struct {
+	report.Header
 	Inputs   []string `json:"inputs"`
 	Partial  bool     `json:"partial"`
 	RankedBy string   `json:"ranked_by"`

@@ -31,6 +31,7 @@ type schemeRow struct {
 
 // Report is the report of analyze schemes.
 type Report struct {
+	report.Header
 	Keys     int         `json:"keys"`
 	Nodes    int         `json:"nodes"`
 	To       int         `json:"to_nodes"`

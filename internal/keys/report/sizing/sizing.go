@@ -97,6 +97,7 @@ func (t *Traffic) limitPerSec() float64 { return t.NodePerSec * (1 - t.Reserve) 
 
 // Report is the report of analyze size, and its JSON output.
 type Report struct {
+	report.Header
 	report.Totals
 	Nodes int `json:"nodes"` // the answer; 0 if no number of nodes will do
 	// DecidedBy is what one node fewer would lack: Memory or Requests. It is

@@ -234,7 +234,7 @@ func TestRateOfLogs(t *testing.T) {
 		if (err != nil) != (test.perSec == 0) {
 			t.Fatalf("%s: error %v", test.name, err)
 		}
-		if err == nil && (r.Assumed.Traffic.PerSec != test.perSec || (len(s.Doubts()) > 0) != test.doubt) {
+		if err == nil && (r.Assumed.Traffic.PerSec != test.perSec || (len(s.Coverage()) > 0) != test.doubt) {
 			t.Errorf("%s: want %v/s:\n%s", test.name, test.perSec, textOf(r))
 		}
 	}

@@ -1,0 +1,97 @@
+package keyset
+
+import (
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
+)
+
+// The metrics that notices on a keyspace can affect.
+const (
+	MetricKeys   = "keys"
+	MetricMemory = "memory"
+	MetricOps    = "ops"
+	MetricTTL    = "ttl"
+	MetricTags   = "tags"
+)
+
+// The notices of Summary.Coverage. They apply to all that is computed from the inputs.
+var (
+	Duplicate       = notice.Define("duplicate", notice.Note)           // an input was left out, since another has its keys or requests
+	Overlap         = notice.Define("overlap", notice.Warning)          // keys or requests probably count twice
+	MissingKeys     = notice.Define("missing_keys", notice.Warning)     // those of a node, probably
+	MissingRequests = notice.Define("missing_requests", notice.Warning) // those to a node, probably
+	CommonTime      = notice.Define("common_time", notice.Note)         // logs count only for the time that all of them cover
+	DifferentTimes  = notice.Define("different_times", notice.Warning)  // logs cover times that differ too much for that to be safe
+)
+
+// The notices on one input, which is their subject.
+var (
+	FormatGuessed       = notice.Define("format_guessed", notice.Warning)
+	EmptyInput          = notice.Define("empty_input", notice.Warning)
+	SharedAddress       = notice.Define("shared_address", notice.Warning)
+	OnlyFindings        = notice.Define("only_findings", notice.Warning, MetricKeys, MetricMemory)
+	RDBCommands         = notice.Define("rdb_commands_left_out", notice.Warning, MetricKeys, MetricMemory)
+	ModuleSizes         = notice.Define("module_sizes", notice.Warning, MetricMemory)
+	OtherProduct        = notice.Define("sizes_of_other_product", notice.Warning, MetricMemory)
+	OtherTopology       = notice.Define("sizes_of_other_topology", notice.Warning, MetricMemory)
+	TagsRankedOtherwise = notice.Define("tags_ranked_otherwise", notice.Warning, MetricTags)
+	OpsFromLFU          = notice.Define("ops_from_lfu", notice.Warning, MetricOps)
+	OpsOnly             = notice.Define("ops_only", notice.Note, MetricKeys)
+)
+
+// The notices on keys that could not be read in full.
+var (
+	Unsized         = notice.Define("keys_without_size", notice.Warning, MetricMemory)
+	SizesFromValues = notice.Define("sizes_from_values", notice.Warning, MetricMemory)
+	Undated         = notice.Define("ttl_unreadable", notice.Warning, MetricTTL)
+)
+
+// MaxInputsListed limits how many inputs are listed individually.
+const MaxInputsListed = 8
+
+// Notices returns all that reading has found, Coverage included.
+func (s *Summary) Notices() notice.List {
+	all := s.Coverage()
+	count := map[notice.Code]int{}
+	for _, in := range s.Inputs {
+		for _, n := range in.Notices {
+			name := inputName(in.Name)
+			count[n.Code]++
+			if count[n.Code] > MaxInputsListed {
+				name = "further inputs"
+			}
+			if count[n.Code] <= MaxInputsListed+1 {
+				n.Text = name + ": " + n.Text + "."
+				all.Add(n.About(name))
+			}
+		}
+	}
+	if s.Unsized > 0 {
+		all.Addf(Unsized, "%s without a size: counted as 0 bytes.", human.Counted(s.Unsized, "key"))
+	}
+	if s.NoSizes != "" {
+		all.Addf(SizesFromValues, "The sizes are estimated from DUMP and from samples of elements, since MEMORY USAGE gives none (%s).", s.NoSizes)
+	}
+	if s.Undated > 0 {
+		all.Addf(Undated, "%s counted without the time to live: %s", human.Counted(s.Undated, "key"), s.UndatedText)
+	}
+	return all
+}
+
+// StoredNotice is a notice as summary files and the field input_doubts hold it.
+type StoredNotice struct {
+	Code notice.Code `json:"kind"`
+	Text string      `json:"text"`
+}
+
+// Store returns the stored form of a notice.
+func Store(n notice.Notice) StoredNotice { return StoredNotice{n.Code, n.Text} }
+
+// Notice returns the notice with the severity that its code has.
+func (s StoredNotice) Notice() notice.Notice {
+	severity := notice.Warning
+	if s.Code == Duplicate.Code || s.Code == CommonTime.Code {
+		severity = notice.Note
+	}
+	return notice.Notice{Code: s.Code, Severity: severity, Text: s.Text}
+}

@@ -1,0 +1,41 @@
+package report
+
+import "slotbench/internal/text/human"
+
+// Data returns a cell that only CSV has.
+func Data(name string, value any) human.Cell { return human.Shown("").With(name, value) }
+
+// Known returns a value for CSV, or nil if it is not known.
+func Known[T any](value T, known bool) *T {
+	if !known {
+		return nil
+	}
+	return &value
+}
+
+// If returns a cell, or if its values are not known, an empty one with the same columns.
+func If(known bool, c human.Cell) (cell human.Cell) {
+	if known {
+		return c
+	}
+	for _, f := range c.Fields {
+		cell = cell.With(f.Name, nil)
+	}
+	return cell
+}
+
+// Summary returns the values behind an answer that people get as sentences. Each cell
+// is a row of csv-summary.
+func Summary(rows ...human.Cell) human.Section {
+	t := human.Facts().Named(human.Summary)
+	for _, row := range rows {
+		t.PutHidden(row)
+	}
+	return human.Section{Only: human.InCSV, Table: t}
+}
+
+// First returns a table that shows people its first rows, and no empty column. Its CSV has all.
+func First(rows int, t *human.Table) *human.Table {
+	t.Rows = t.Rows[:min(rows, len(t.Rows))]
+	return t.WithoutEmpty()
+}

@@ -1,0 +1,110 @@
+package report
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/text/human"
+)
+
+// Header holds what every report has. Reports embed it.
+type Header struct {
+	Source  Source      `json:"source"`
+	Notices notice.List `json:"notices"`
+	// InputDoubts is an older field, which Output fills from Notices.
+	InputDoubts []keyset.StoredNotice `json:"input_doubts,omitempty"`
+
+	// When and by which version the report was made. JSON and CSV have neither, so that
+	// the same files give the same bytes.
+	Made    time.Time `json:"-"`
+	Release string    `json:"-"`
+}
+
+// Head implements Report.
+func (h *Header) Head() *Header { return h }
+
+// Source says what was read.
+type Source struct {
+	Target  string    `json:"target"`            // files and URLs, without passwords
+	Product string    `json:"product,omitempty"` // of the server
+	Version string    `json:"version,omitempty"`
+	Time    time.Time `json:"time,omitzero"` // when the data was taken, if the inputs say so
+}
+
+// SourceOf describes some inputs. If they differ, it has the time of the latest, and
+// the version of the last.
+func SourceOf(inputs []keyset.Note) (s Source) {
+	var names []string
+	for _, in := range inputs {
+		names = append(names, in.Name)
+		for _, server := range []rdb.Info{in.Dump, in.Scanned} {
+			if server.Server != "" {
+				s.Product = server.Product.String()
+				s.Version = server.Server
+			}
+		}
+		if in.Period.Known() && in.Period.Middle().After(s.Time) {
+			s.Time = in.Period.Middle().UTC()
+		}
+	}
+	names = slices.Compact(names)
+	if i := slices.Index(names, "-"); i >= 0 {
+		names[i] = "standard input"
+	}
+	if more := len(names) - keyset.MaxInputsListed; more > 0 {
+		names = append(names[:keyset.MaxInputsListed], human.Counted(more, "more input"))
+	}
+	s.Target = strings.Join(names, ", ")
+	return s
+}
+
+// addTo gives a document the notices and the origin, and begins each row of its summary
+// with the source.
+func (h *Header) addTo(doc *human.Document) {
+	doc.Notices = notice.Merge(h.Notices, doc.Notices)
+	doc.Origin = human.Origin{Subject: h.Source.Target, Time: h.Made, Version: h.Release}
+	if h.Source.Version != "" {
+		doc.Origin.Subject += " (" + h.Source.Product + " " + h.Source.Version + ")"
+	}
+	source := Data("time", h.Source.Time).With("target", h.Source.Target).With("product", h.Source.Product).With("version", h.Source.Version)
+	for _, t := range doc.NamedTables() {
+		if t.Name == human.Summary {
+			t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field { return slices.Concat(source.Fields, row) })
+		}
+	}
+}
+
+// inputDoubtCodes are the codes that input_doubts had when notices superseded it. Scripts
+// act on the presence of that field, so it gets no others.
+var inputDoubtCodes = []notice.Code{
+	"duplicate", "overlap", "missing_keys", "missing_requests", "common_time", "different_times", "plan_file",
+	"model_disagrees", "model_inexact", "commands_left_out", "fields_not_modelled", "writes_refused", "unknown_sizes",
+}
+
+func inputDoubts(all notice.List) notice.List {
+	return all.Where(func(n notice.Notice) bool { return slices.Contains(inputDoubtCodes, n.Code) })
+}
+
+// Doubts returns the field doubts of a plan or workload whose inputs have some notices.
+func Doubts(all notice.List) []string {
+	return lists.Map(inputDoubts(all).Serious().Texts(), human.Clean)
+}
+
+// withInputDoubts adds that column to a sheet, if there are any.
+func (h *Header) withInputDoubts(rows [][]string) [][]string {
+	codes := inputDoubts(h.Notices).Codes()
+	if len(codes) == 0 {
+		return rows
+	}
+	cell := "input_doubts"
+	for i := range rows {
+		rows[i] = append(slices.Clip(rows[i]), cell)
+		cell = strings.Join(codes, " ")
+	}
+	return rows
+}
