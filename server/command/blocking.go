@@ -183,18 +183,28 @@ func (c *Context) serveQueue(q *waitQueue) {
 			return
 		case c.Flights.active.Load() && c.awaitFlights(w, q), c.awaitLateHold(w.command.Flags, q.wake):
 			return
-		case !w.claim():
-			tried = w
-			continue
 		}
-		reply, served := c.retry(w, q, held)
-		if !served {
-			w.unclaim()
+		if !c.serveWaiter(w, q, held) {
 			tried = w
-			continue
 		}
-		w.end(reply)
 	}
+}
+
+// serveWaiter runs the command of a blocked client again, and reports whether that has
+// ended its wait.
+func (c *Context) serveWaiter(w *Waiter, q *waitQueue, held *heldSlots) bool {
+	w.retrying.Lock()
+	defer w.retrying.Unlock()
+	if !w.claim() {
+		return false
+	}
+	reply, served := c.retry(w, q, held)
+	if served {
+		w.end(reply)
+	} else {
+		w.unclaim()
+	}
+	return served
 }
 
 // goneReply returns the error for a client whose key no longer exists. If the key has

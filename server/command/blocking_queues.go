@@ -77,6 +77,9 @@ type Waiter struct {
 	changed  int64    // the replicas must have the changes up to this offset
 	others   [][]byte // keys that the command uses, but for which it does not wait
 	state    atomic.Int32
+	// retrying is held while the command runs again. Whoever has changed another of its
+	// keys waits for the outcome, since the client must get that change if it stays blocked.
+	retrying sync.Mutex
 	// late holds a reply, such as a timeout reply, that arrived while the command
 	// was being retried. If the retry finds nothing, this reply ends the wait.
 	late atomic.Pointer[[]byte]
@@ -255,8 +258,8 @@ func (b *blocked) timed() (n int) {
 }
 
 // claim changes the state from waiting to serving. Only the caller may then
-// serve the client. It returns false if another goroutine serves the client, or
-// the wait has ended.
+// serve the client. It returns false if the wait has ended. The caller must hold
+// w.retrying.
 func (w *Waiter) claim() bool { return w.state.CompareAndSwap(waiting, serving) }
 
 // unclaim changes the state back to waiting. If a reply was stored in w.late in

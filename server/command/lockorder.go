@@ -16,6 +16,7 @@ import (
 //	Dispatcher.applying a primary's changes, from the first one until the journal has them
 //	scripting.roaming   the right to wait for a slot while holding others
 //	slots
+//	Waiter.retrying     one blocked command, while it runs again
 //	all other mutexes   their holders wait for nothing above
 //
 // Slots have rules of their own, since a script locks them in any order:
