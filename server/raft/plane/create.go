@@ -65,6 +65,10 @@ func (p *Plane) create(ctx context.Context, c raft.Creation) (again bool, err er
 		return false, conflict("this node has %d keys, and only empty nodes form a cluster", keys)
 	}
 	if at := slices.IndexFunc(others, func(n listed) bool { return !n.Alone }); at >= 0 {
+		if others[at].Leader == "" {
+			return true, conflict("node %s is in a cluster that has no leader: start that cluster's other nodes, "+
+				"or send this one CLUSTER RESET HARD", others[at].addr)
+		}
 		p.meeting.Lock()
 		defer p.meeting.Unlock()
 		err := p.enter(ctx, others[at].addr)

@@ -143,7 +143,7 @@ func (p *Plane) enter(ctx context.Context, addr string) error {
 	case contact.Slots != p.config.Store.Count():
 		return wrongCount(addr, contact, p.config.Store.Count())
 	}
-	owned := p.Map().Owned()
+	owned, wasAlone := p.Map().Owned(), p.alone()
 	err = p.begin(*p.self.Load(), contact.Bus, func(raft.Local) (raft.Disk, error) {
 		if !p.machine.MayJoin() || store.Keys(p.config.Store) > 0 {
 			return raft.Disk{}, errSettled
@@ -154,7 +154,10 @@ func (p *Plane) enter(ctx context.Context, addr string) error {
 		return raft.Disk{}, nil
 	})
 	if err == nil {
-		err = p.awaitAdmission(ctx, addr)
+		err = p.awaitAdmission(addr)
+		if err != nil && wasAlone {
+			return errors.Join(err, p.withdraw(owned))
+		}
 	}
 	if err != nil || len(owned) == 0 || len(owned) == int(contact.Slots) {
 		return err
@@ -165,12 +168,39 @@ func (p *Plane) enter(ctx context.Context, addr string) error {
 	return nil
 }
 
+// errAdmitted means that a node's admission has arrived after all.
+var errAdmitted = errors.New("the node has the state of its new cluster")
+
+// withdraw makes a node that was not admitted a cluster of its own again, with the slots
+// that it had. It has stored nothing of the other cluster, and keeps its id. So if that
+// cluster admits it later, another CLUSTER MEET completes the join.
+func (p *Plane) withdraw(owned []slot.Slot) error {
+	self := *p.self.Load()
+	all := len(owned) == int(p.config.Store.Count())
+	err := p.begin(self, "", func(raft.Local) (raft.Disk, error) {
+		if p.machine.State() != nil {
+			return raft.Disk{}, errAdmitted
+		}
+		return p.firstDisk(self, all), nil
+	})
+	switch {
+	case errors.Is(err, errAdmitted):
+		return nil
+	case err != nil || all || len(owned) == 0:
+		return err
+	}
+	return p.AddSlots(owned)
+}
+
 // askPause is the interval at which a node repeats its request to join while a
 // client waits.
 const askPause = 20 * awaitPause
 
 // awaitAdmission waits until this node is in a cluster with others, or is refused.
-func (p *Plane) awaitAdmission(ctx context.Context, addr string) error {
+// It outlasts a client that hangs up, since the request to join is on its way.
+func (p *Plane) awaitAdmission(addr string) error {
+	ctx, cancel := context.WithTimeout(p.ctx, orderTimeout)
+	defer cancel()
 	asked := time.Now()
 	for {
 		switch v := p.view.Load(); {
@@ -184,7 +214,7 @@ func (p *Plane) awaitAdmission(ctx context.Context, addr string) error {
 			p.inbox.add(func(l raft.Local) { p.machine.Beat(l) })
 		}
 		if await.Pause(ctx, awaitPause) != nil {
-			return topology.Refusal("the cluster of " + addr + " has not admitted this node yet; the node will keep asking")
+			return topology.Refusal("the cluster of " + addr + " has not admitted this node: repeat the request when most of its nodes are up")
 		}
 	}
 }

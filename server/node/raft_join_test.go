@@ -1,0 +1,28 @@
+package node
+
+import (
+	"strings"
+	"testing"
+
+	"slotbench/internal/base/suite"
+)
+
+// TestRaftJoinEndsWithoutAdmission asks a lone node to join the last node of a cluster,
+// which can decide nothing.
+func TestRaftJoinEndsWithoutAdmission(t *testing.T) {
+	suite.Long(t)
+	t.Parallel()
+	a, b, last := startThree(t, nil)
+	for _, m := range []*member{last, a, b} {
+		m.stop()
+	}
+	last.start(t)
+	awaitReply(t, last.client, "CLUSTER INFO", "cluster_known_nodes:3\r\n")
+	lone := startMember(t, nil, nil)
+	awaitReply(t, lone.client, "CLUSTER INFO", "cluster_state:ok")
+
+	if got := lone.meet(last); !strings.Contains(got, "has not admitted this node") {
+		t.Errorf("CLUSTER MEET = %q, want a refusal", got)
+	}
+	awaitReply(t, lone.client, "SET key value", "+OK")
+}
