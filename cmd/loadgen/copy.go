@@ -2,9 +2,7 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -21,6 +19,7 @@ import (
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/targets/redis"
 )
@@ -115,8 +114,8 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	f.StringVar(&o.job.Binary, "binary", "", "server that loads an append-only file (default: redis-server or valkey-server)")
 	f.StringVar(&o.undo, "undo", "", "restore the replaced values from this `folder` of a copy with --snapshot")
 	f.StringVar(&o.job.Options.Log, "log", "", "`file` in which copy logs what it writes (default: copy-SOURCE-TARGET.jsonl, with their first addresses)")
-	f.StringVar(&o.format, "format", output.Table, "format of the summary on stdout: table or json")
-	cli.SetChoices(f, "format", output.Table, output.JSON)
+	f.StringVar(&o.format, "format", output.Table, "format of the report on stdout: "+human.Enumerate(copying.Formats, "or"))
+	cli.SetChoices(f, "format", copying.Formats...)
 	o.progress.register(f)
 	cli.RegisterMap(f, &o.job.Maps, "a cluster")
 	cli.RegisterCredentials(f, &o.job.Credentials)
@@ -136,7 +135,7 @@ func (o *copyOptions) run(ctx context.Context, args []string, given func(string)
 	if summary == nil {
 		return err
 	}
-	return errors.Join(err, o.print(summary))
+	return errors.Join(err, summary.Output().Write(o.stdout, o.format, human.StyleOf(o.stdout)))
 }
 
 // readSides parses the source and the target. With --undo, the folder names both,
@@ -184,7 +183,7 @@ func (o *copyOptions) checkCombination(given func(string) bool) error {
 	if err := o.job.Credentials.Check(o.job.Source.URL, o.job.Target); err != nil {
 		return app.Usage(err)
 	}
-	return checkFormat(o.format, output.Table, output.JSON)
+	return checkFormat(o.format, copying.Formats...)
 }
 
 // check parses and checks the flags. given reports whether the user set a flag.
@@ -263,12 +262,3 @@ func (o *copyOptions) readLatency() error {
 
 // maxLatencyPercent is the largest percentage that --max-latency accepts.
 const maxLatencyPercent = 100_000
-
-// print writes the summary.
-func (o *copyOptions) print(s *keycopy.Summary) error {
-	if o.format == output.JSON {
-		return json.NewEncoder(o.stdout).Encode(s)
-	}
-	_, err := fmt.Fprint(o.stdout, copySummary(s, o.job.Options.DryRun))
-	return err
-}

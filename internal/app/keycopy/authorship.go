@@ -309,13 +309,13 @@ func (c *copying) deletable(ctx context.Context, names [][]byte) ([][]byte, erro
 // not fail because of them.
 func (c *copying) warnOfKept() {
 	if c.theirs.keys > 0 {
-		c.warn(fmt.Sprintf("keys that the source no longer has stay on the target, because others have written them since they were "+
+		c.warn(othersKeysKept.Newf("keys that the source no longer has stay on the target, because others have written them since they were "+
 			"copied (%d), such as %.200q", c.theirs.keys, c.theirs.example))
 		c.theirs = tally{}
 	}
 	if c.DryRun {
 		for _, f := range judgeDone(&facts{lost: c.lost, unproved: c.unproved}) {
-			c.warn(f.text)
+			c.warn(wouldFail.New(f.text))
 		}
 		c.lost = tally{}
 		c.unproved = tally{}

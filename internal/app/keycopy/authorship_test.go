@@ -48,7 +48,7 @@ func TestWrittenByOthers(t *testing.T) {
 			refused(t, from, to, o, `already has the key "changed"`)
 			o.OnConflict = Skip
 		}
-		if s := mustCopy(t, from, to, o); !strings.Contains(strings.Join(s.Warnings, ""), "since they were copied (2)") {
+		if s := mustCopy(t, from, to, o); !s.Notices.Has(othersKeysKept) {
 			t.Errorf("%s: the warnings are %q", rule, s.Warnings)
 		}
 		target.wantValues(want, keys...)

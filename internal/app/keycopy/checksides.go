@@ -95,7 +95,7 @@ func (c *copying) checkSourceFits(source running, from side) error {
 	case c.Switch != nil:
 		return fmt.Errorf("the source is a replica of %s, so it cannot hold the writes: copy from it without --switch, or from its primary", primary)
 	default:
-		c.warn(fmt.Sprintf("the source is a replica of %s: writes that it has not yet received are not copied", primary))
+		c.warn(sourceIsReplica.Newf("the source is a replica of %s: writes that it has not yet received are not copied", primary))
 	}
 	return nil
 }
@@ -205,7 +205,7 @@ func (c *copying) warnAboutEviction(ctx context.Context, source running, from []
 			if strings.Contains(err.Error(), "NOPERM") {
 				why = "the user may not send CLIENT NO-TOUCH (ACL SETUSER USER +client|no-touch)"
 			}
-			c.warn(fmt.Sprintf("the source evicts keys by LRU or LFU (%s), and the copy will count as an access to every key, because %s", policy, why))
+			c.warn(sourceTouched.Newf("the source evicts keys by LRU or LFU (%s), and the copy will count as an access to every key, because %s", policy, why))
 			return
 		}
 	}

@@ -75,18 +75,18 @@ func (c *copying) compareClocks(ctx context.Context, from Source) (changed bool,
 		return false, fmt.Errorf("compare the clocks: %w", err)
 	}
 	if err != nil {
-		c.warn(fmt.Sprintf("the clocks of both sides could not be compared, so keys may expire early or late on the target (%v)", err))
+		c.warn(clocksUnknown.Newf("the clocks of both sides could not be compared, so keys may expire early or late on the target (%v)", err))
 		return false, nil
 	}
 	k, differ := compareAll(clocks, target, to.Nodes)
 	if !isRunning {
 		if differ != "" {
-			c.warn(differ + ". Keys from the file expire according to the target's clock")
+			c.warn(clocksDiffer.New(differ + ". Keys from the file expire according to the target's clock"))
 		}
 		return false, nil
 	}
 	if differ != "" {
-		c.warn(differ + ". Keys keep their remaining TTL. Once the clocks are right, start the same command again, which corrects the expiries")
+		c.warn(clocksDiffer.New(differ + ". Keys keep their remaining TTL. Once the clocks are right, start the same command again, which corrects the expiries"))
 	}
 	changed = !k.same(&c.clocks, to.Nodes)
 	c.clocks = k

@@ -142,7 +142,7 @@ func (f *fetcher) isRunning(prefix string) (bool, error) {
 	f.c.mu.Lock()
 	f.c.runs[prefix] = true
 	f.c.mu.Unlock()
-	f.c.warn(fmt.Sprintf("the keys under %s are left out, because a run of loadgen is using them", prefix))
+	f.c.warn(runKeysLeftOut.Newf("the keys under %s are left out, because a run of loadgen is using them", prefix))
 	return true, nil
 }
 

@@ -46,7 +46,7 @@ func (f file) read(ctx context.Context, c *copying) error {
 		return fmt.Errorf("%s: %w", f.path, err)
 	}
 	if dragonfly.Snapshot {
-		c.warn(f.path + " has only the keys of one thread of Dragonfly: copy each numbered file of the snapshot")
+		c.warn(fileOfOneThread.New(f.path + " has only the keys of one thread of Dragonfly: copy each numbered file of the snapshot"))
 	}
 	if info, err := in.Stat(); err == nil {
 		c.count.Expected.Store(info.Size())

@@ -139,7 +139,7 @@ func (f *follower) finish(ctx context.Context) error {
 	if f.mustReadAgain() {
 		f.c.stale = allSlots
 	} else if !equal {
-		f.c.warn(fmt.Sprintf("the target lacks the last changes of the source: it was %s behind", human.Seconds(f.lag().Seconds())))
+		f.c.warn(targetBehind.Newf("the target lacks the last changes of the source: it was %s behind", human.Seconds(f.lag().Seconds())))
 	}
 	if err := f.c.establish(ctx, f.source, ending{hurried: true, timeout: lastChangesLimit}); err != nil {
 		return err

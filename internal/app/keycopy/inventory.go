@@ -34,10 +34,9 @@ func Needs() []string { return []string{Databases, Functions, Users, Scripts, Se
 type Lack struct {
 	What string `json:"what"` // one of Needs
 	Text string `json:"text"`
-}
 
-// uncompared is in the text of a Lack that the target may well have.
-const uncompared = "that could not be compared"
+	uncompared bool // the target may well have it
+}
 
 // inventory holds what a server or cluster offers its clients, apart from the
 // keys of database 0.
@@ -201,7 +200,10 @@ func unlessUnknown(err error) error {
 // that clients may need.
 func (from *inventory) compare(to *inventory) (lacks []Lack) {
 	add := func(what, format string, args ...any) {
-		lacks = append(lacks, Lack{what, fmt.Sprintf(format, args...)})
+		lacks = append(lacks, Lack{What: what, Text: fmt.Sprintf(format, args...)})
+	}
+	addUncompared := func(what, name, why string) {
+		lacks = append(lacks, Lack{What: what, Text: name + " that could not be compared (" + why + ")", uncompared: true})
 	}
 	for _, db := range slices.Sorted(maps.Keys(from.keys)) {
 		if has := to.keys[db]; has < from.keys[db] {
@@ -219,7 +221,7 @@ func (from *inventory) compare(to *inventory) (lacks []Lack) {
 			human.Counted(from.scripts, "cached script"), human.Count(to.scripts))
 	}
 	if from.usesEvalSHA && from.scripts != 0 && min(from.scripts, to.scripts) < 0 {
-		add(Scripts, "scripts for EVALSHA "+uncompared+" (INFO has no number_of_cached_scripts)")
+		addUncompared(Scripts, "scripts for EVALSHA", "INFO has no number_of_cached_scripts")
 	}
 	if events := without(from.events, to.events); events != "" && to.unknown[Settings] == nil {
 		add(Settings, "keyspace notifications: notify-keyspace-events is %q, and %q on the target", from.events, to.events)
@@ -232,7 +234,7 @@ func (from *inventory) compare(to *inventory) (lacks []Lack) {
 	}
 	for _, what := range Needs() {
 		if err := cmp.Or(from.unknown[what], to.unknown[what]); err != nil {
-			add(what, "%s "+uncompared+" (%v)", what, err)
+			addUncompared(what, what, err.Error())
 		}
 	}
 	return lacks
@@ -297,7 +299,7 @@ func (c *copying) refuseSwitch(ctx context.Context, source running) error {
 func errLacks(lacks []Lack) error {
 	var absent, unsure, kinds []string
 	for _, l := range lacks {
-		if strings.Contains(l.Text, uncompared) {
+		if l.uncompared {
 			unsure = append(unsure, l.Text)
 		} else {
 			absent = append(absent, l.Text)

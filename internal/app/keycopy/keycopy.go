@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
@@ -195,7 +196,7 @@ type copying struct {
 	runs    map[string]bool // key prefixes that loadgen runs were using
 	// warnings holds messages for the user about problems that do not end
 	// the copy.
-	warnings []string
+	warnings notice.List
 }
 
 // Copy copies keys to the nodes of a target. It returns no error only if it has
@@ -367,20 +368,6 @@ func (c *copying) recordEnd() {
 func (c *copying) finishProbes(ctx context.Context) {
 	if c.latency == nil {
 		c.latency = c.prober.finish(ctx)
-	}
-}
-
-// warn adds a warning to the summary and reports it at once. It ignores a
-// warning that was already given.
-func (c *copying) warn(text string) {
-	c.mu.Lock()
-	known := slices.Contains(c.warnings, text)
-	if !known {
-		c.warnings = append(c.warnings, text)
-	}
-	c.mu.Unlock()
-	if !known {
-		c.tell(text)
 	}
 }
 

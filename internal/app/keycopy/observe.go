@@ -123,7 +123,7 @@ func (c *copying) observeSource(ctx context.Context) error {
 	b, changed := c.source.update(now, rule)
 	c.stale = c.stale.with(b.restarted).with(b.ownerLeft)
 	if owners := c.source.ownersOf(b.restarted); owners != "" {
-		c.warn(fmt.Sprintf("%s of the source took over or was restarted, and may have lost writes that were copied before", owners))
+		c.warn(sourceRestarted.Newf("%s of the source took over or was restarted, and may have lost writes that were copied before", owners))
 	}
 	if changed {
 		return c.logLineages()

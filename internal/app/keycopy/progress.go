@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"slotbench/internal/base/notice"
 )
 
 // Progress holds the counters of a copy. They may be read at any time.
@@ -75,10 +77,11 @@ type Summary struct {
 	// may be missing on the target.
 	Unread []Unread `json:"unread,omitempty"`
 	// Lacks lists things other than keys of database 0 that clients may
-	// need but the target lacks. Warnings holds all other messages that a
-	// user should read.
-	Lacks    []Lack   `json:"target_lacks,omitempty"`
-	Warnings []string `json:"warnings,omitempty"`
+	// need but the target lacks. Warnings holds the texts of the notices that no
+	// other field explains.
+	Lacks    []Lack      `json:"target_lacks,omitempty"`
+	Warnings []string    `json:"warnings,omitempty"`
+	Notices  notice.List `json:"notices"`
 }
 
 func (c *copying) summary() *Summary {
@@ -95,7 +98,8 @@ func (c *copying) summary() *Summary {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s.Warnings = c.warnings
+	s.Warnings = c.warnings.Texts()
+	s.Notices = notice.Merge(s.shortfalls(), c.warnings)
 	return s
 }
 

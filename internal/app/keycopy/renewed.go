@@ -2,7 +2,6 @@ package keycopy
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -49,11 +48,11 @@ func (c *copying) copyRenewed(ctx context.Context) error {
 		case err != nil || lapsed.keys == 0:
 			return err
 		case try == renewTries:
-			c.warn(fmt.Sprintf("the target LACKS %s, such as %.200q: the source renews their expiries faster than they are copied. %s",
+			c.warn(renewedMissing.Newf("the target LACKS %s, such as %.200q: the source renews their expiries faster than they are copied. %s",
 				human.Counted(lapsed.keys, "key"), lapsed.example, advice))
 			return nil
 		case try == 0:
-			c.warn(fmt.Sprintf("%s, such as %.200q, had expired on the target after the source changed their expiry: "+
+			c.warn(renewedRewritten.Newf("%s, such as %.200q, had expired on the target after the source changed their expiry: "+
 				"copied again. %s", human.Counted(lapsed.keys, "key"), lapsed.example, advice))
 		}
 		count := c.count

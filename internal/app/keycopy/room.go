@@ -51,7 +51,7 @@ func (c *copying) measureSource(ctx context.Context, source running, t *slot.Top
 	for i, node := range t.Serving() {
 		bytes, err := dataBytes(from[i]).Get()
 		if err != nil {
-			c.warn(fmt.Sprintf("whether the keys fit is known only while they are written, since node %s of the source does not say "+
+			c.warn(sizeUnknown.Newf("whether the keys fit is known only while they are written, since node %s of the source does not say "+
 				"how large they are: %v", node.Addr(), err))
 			continue
 		}
@@ -141,7 +141,7 @@ func unknownRoom(t *slot.Topology, stats []targets.NodeStats) error {
 // warnIfDry returns err. In a dry run, it turns err into a warning.
 func (c *copying) warnIfDry(err error) error {
 	if err != nil && c.DryRun {
-		c.warn(err.Error())
+		c.warn(wouldFail.New(err.Error()))
 		return nil
 	}
 	return err

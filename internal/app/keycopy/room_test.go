@@ -22,7 +22,7 @@ func TestRoom(t *testing.T) {
 	o := Options{Log: filepath.Join(t.TempDir(), "log")}
 	from, to := Running(source.nodes()), target.nodes()
 	refused(t, from, to, o, "has room for")
-	if s := mustCopy(t, from, to, Options{DryRun: true}); len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0], "has room for") {
+	if s := mustCopy(t, from, to, Options{DryRun: true}); len(s.Warnings) != 1 || !s.Notices.Has(wouldFail) {
 		t.Errorf("dry run = %+v, want one warning about memory", s)
 	}
 	if has := target.Text("DBSIZE"); has != "1" {

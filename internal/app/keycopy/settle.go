@@ -269,7 +269,7 @@ func (c *copying) absentReplicas(ctx context.Context) (int, error) {
 			}
 		}
 		if down > 0 {
-			c.warn(fmt.Sprintf("the target's cluster has marked %s as failed: a replica gets the keys only when it is back",
+			c.warn(replicaFailed.Newf("the target's cluster has marked %s as failed: a replica gets the keys only when it is back",
 				human.Counted(down, "replica")))
 		}
 	}

@@ -45,7 +45,7 @@ func (c *copying) prepareUndo(ctx context.Context, s snapshot) (Source, error) {
 			"--on-conflict skip keeps their values, --on-conflict replace puts back all", newer.keys, newer.example)
 	}
 	if unknown.keys > 0 {
-		c.warn(fmt.Sprintf("keys are rolled back although no log shows whether others have written them since the copy (%d), such as %.200q",
+		c.warn(undoUnchecked.Newf("keys are rolled back although no log shows whether others have written them since the copy (%d), such as %.200q",
 			unknown.keys, unknown.example))
 	}
 	c.count.Kept.Add(newer.keys)

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/app/experiment/system"
@@ -32,8 +34,8 @@ type Job struct {
 }
 
 // Run opens both sides, copies, and closes them. Once the copy has begun, it
-// returns a summary even if there is an error.
-func (j *Job) Run(ctx context.Context) (summary *keycopy.Summary, err error) {
+// returns a report even if there is an error.
+func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
 	target, closeTarget, err := j.connect(ctx, j.Target, false)
 	if err != nil {
 		return nil, fmt.Errorf("target: %w", err)
@@ -50,13 +52,21 @@ func (j *Job) Run(ctx context.Context) (summary *keycopy.Summary, err error) {
 			return nil, err
 		}
 	}
+	r := &Report{Source: strings.Join(source.Names(), " "), Target: endpoint.Redacted(j.Target), Began: time.Now(), DryRun: options.DryRun}
+	if j.Source.URL != "" {
+		r.Source = endpoint.Redacted(j.Source.URL)
+	}
 	end := j.Watch()
-	summary, err = keycopy.Copy(ctx, source, target, options)
+	summary, err := keycopy.Copy(ctx, source, target, options)
 	end()
-	if summary != nil && err != nil && ctx.Err() != nil && options.Log != "" {
+	if summary == nil {
+		return nil, err
+	}
+	if err != nil && ctx.Err() != nil && options.Log != "" {
 		err = fmt.Errorf("%w; to resume, start the same command again (%s records what was written)", err, options.Log)
 	}
-	return summary, err
+	r.finish(summary, err)
+	return r, err
 }
 
 // openSource returns the source, and a function that closes it.
