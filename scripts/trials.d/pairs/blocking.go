@@ -20,6 +20,7 @@ type blockingForm struct {
 	wait, push string
 	filled     int  // elements go to this many keys, from A on; XREADGROUP would take one from each
 	shares     bool // all clients get the same element
+	touched    bool // B is an empty stream that keeps changing, so the clients are retried in vain
 }
 
 const (
@@ -38,12 +39,14 @@ var blockingForms = []blockingForm{
 	{wait: "BZPOPMAX A B C 0", push: pushToZset, filled: 3},
 	{wait: "BZMPOP 0 3 A B C MIN", push: pushToZset, filled: 3},
 	{wait: "XREAD COUNT 1 BLOCK 0 STREAMS A B 0 0", push: pushToStream, filled: 2, shares: true},
-	{wait: "XREADGROUP GROUP group reader COUNT 1 BLOCK 0 STREAMS B A > >", push: pushToStream, filled: 1},
+	{wait: "XREADGROUP GROUP group reader COUNT 1 BLOCK 0 STREAMS B A > >", push: pushToStream, filled: 1, touched: true},
+	{wait: "XREAD COUNT 1 BLOCK 0 STREAMS A B 0 0", push: pushToStream, filled: 1, shares: true, touched: true},
 }
 
 const (
 	blockedClients = 2
 	maxPushDelay   = 500 * time.Microsecond // so that the clients sometimes block, and sometimes find the element
+	touches        = 200                    // last about as long as maxPushDelay
 	elementPrefix  = "element-"
 )
 
@@ -52,26 +55,34 @@ const (
 func blockAndPush(ctx context.Context, c *client) error {
 	form := blockingForms[c.random.IntN(len(blockingForms))]
 	keys := []string{c.key("a", c.steps), c.key("b", c.steps), c.key("c", c.steps)}
-	if strings.HasPrefix(form.wait, "XREADGROUP") {
+	if form.touched {
 		for _, key := range keys[:2] {
 			if _, err := c.ask(ctx, "XGROUP", "CREATE", key, "group", "0", "MKSTREAM"); err != nil {
 				return err
 			}
 		}
 	}
-	for len(c.waiters) < blockedClients {
+	for len(c.waiters) < blockedClients+1 { // the last one touches
 		c.waiters = append(c.waiters, c.newSession())
 	}
 	var got [blockedClients]resp.Value
 	var errs [blockedClients]error
 	var waiting sync.WaitGroup
-	for i, w := range c.waiters {
+	for i, w := range c.waiters[:blockedClients] {
 		waiting.Go(func() {
 			got[i], errs[i] = w.do(ctx, fill(form.wait, map[string]string{"A": keys[0], "B": keys[1], "C": keys[2]}))
 		})
 	}
+	var errTouch error
+	if form.touched {
+		touch := []string{"XADD", keys[1], "MAXLEN", "0", "*", "field", "trimmed"}
+		waiting.Go(func() { _, errTouch = c.waiters[blockedClients].do(ctx, slices.Repeat([][]string{touch}, touches)...) })
+	}
 	repeated, err := c.push(ctx, form, keys)
 	waiting.Wait()
+	if err == nil && !errors.Is(errTouch, errRefused) {
+		err = errTouch
+	}
 	if err != nil {
 		return err
 	}
