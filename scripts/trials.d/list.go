@@ -9,7 +9,6 @@ import (
 	"slotbench/scripts/trials.d/bench"
 	"slotbench/scripts/trials.d/benchanalyze"
 	"slotbench/scripts/trials.d/benchcores"
-	"slotbench/scripts/trials.d/benchsnapshot"
 	"slotbench/scripts/trials.d/cache"
 	"slotbench/scripts/trials.d/calibratecompare"
 	"slotbench/scripts/trials.d/calibrateversus"
@@ -160,7 +159,7 @@ var trials = []entry{
 		part: ofServer, name: "bench", define: bench.Define, withoutCgo: true,
 		does:  "Compares speed and memory with those of real servers and load generators; -only chooses parts",
 		after: "anything on the path of a request",
-		short: "-quick -rounds 1 -only stall",
+		short: "-quick -rounds 1 -only stall,snapshot",
 		alsoShort: []string{
 			"-quick -rounds 1 -only plain -seconds 0.2 -match '^GET 100 B, 50 .*pipeline 1$'",
 			"-quick -rounds 1 -only migrate -match '^10 MB'",
@@ -174,13 +173,6 @@ var trials = []entry{
 		after: "event loops or locks; then also run differential, histories, crash and replication with SLOTBENCH_LOOPS=8",
 		short: "-only loops -rounds 1 -for 300ms -connections 16",
 		needs: []need{linux, twoCPUs},
-	},
-	{
-		part: ofServer, name: "bench-snapshot", define: benchsnapshot.Define,
-		does:  "Measures the time and memory of snapshots, and their effect on latency",
-		after: "snapshots",
-		short: "-keys 20000",
-		needs: []need{linux, redis},
 	},
 	{
 		part: ofLoadgen, name: "originals", define: originals.Define,

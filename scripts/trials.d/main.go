@@ -21,7 +21,6 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 	"slotbench/scripts/trials.d/trial"
-	"slotbench/scripts/trials.d/writes"
 )
 
 const usage = `The trials take long or need other software, so scripts/test does not run them.
@@ -82,8 +81,8 @@ func define(flags *flag.FlagSet) trial.Trial {
 			r.out = os.Stdout
 			r.forbidSkips = os.Getenv("FORBID_SKIPS") != ""
 			return trial.Prepare(ctx, true, func() error { return r.runShort(ctx, chosen) })
-		case len(args) > 0 && args[0] == "writes":
-			return parse(ctx, writes.Define, args[1:])()
+		case len(args) > 1 && args[0] == "writes":
+			return checkWrites(ctx, args[1:])
 		case len(args) > 0:
 			return runFull(ctx, args[0], args[1:])
 		}

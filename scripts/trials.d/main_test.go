@@ -21,7 +21,7 @@ func TestEveryTrialIsListed(t *testing.T) {
 	if len(packages) == 0 || len(scripts) == 0 {
 		t.Fatalf("found the packages %v and the scripts %v", packages, scripts)
 	}
-	listed := []string{"trial/trial.go", "writes/trial.go"}
+	listed := []string{"trial/trial.go"}
 	for _, e := range trials {
 		listed = append(listed, strings.ReplaceAll(e.name, "-", "")+"/trial.go", "shell/"+e.name, "shell/"+e.name+".d")
 	}

@@ -1,12 +1,11 @@
 package balance
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
 	"strings"
-
-	"github.com/redis/go-redis/v9"
 
 	"slotbench/internal/redis/slot"
 	"slotbench/scripts/trials.d/trial"
@@ -17,13 +16,12 @@ type balanceCluster struct {
 	*trial.System
 	balanceOptions
 	analyze, log string // paths of the program and of its audit log
-	client       *redis.ClusterClient
 }
 
 // fill writes the large values. It writes the given number of megabytes to a few
 // slots of the first node, and spreads another quarter of that amount over all
 // nodes. fill returns the value of each key.
-func (c *balanceCluster) fill(ctx context.Context, megabytes int) (map[string]string, error) {
+func (c *balanceCluster) fill(megabytes int) (map[string]string, error) {
 	const heavySlots, largest = 40, 200_000
 	owners := slot.Even(slot.DefaultCount, make([]slot.Node, len(c.Addrs)))
 	random := rand.New(rand.NewPCG(1, 2))
@@ -41,7 +39,7 @@ func (c *balanceCluster) fill(ctx context.Context, megabytes int) (map[string]st
 	put := func(key string, size int) error {
 		from := random.IntN(largest)
 		values[key] = string(text[from : from+size])
-		return c.client.Set(ctx, key, values[key], 0).Err()
+		return cmp.Or(c.Ask("SET", key, values[key]).Err(), c.Err())
 	}
 	for i, left := 0, megabytes*1_000_000; left > 0; i++ {
 		size := 1000 + random.IntN(largest-1000)

@@ -12,6 +12,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/scripts/trials.d/trial"
+	"slotbench/scripts/trials.d/trial/ledger"
 	"slotbench/targets/admin"
 )
 
@@ -53,24 +54,25 @@ var balanceRounds = []string{"1,1,1", "4,1,1", "1,1,1"}
 
 // balanceInRounds runs the balancer once for each of balanceRounds. It compares
 // the load's latency during these runs with its latency in the pauses.
-func (c *balanceCluster) balanceInRounds(ctx context.Context, l *balanceLoad) error {
+func (c *balanceCluster) balanceInRounds(ctx context.Context, l *ledger.Load) error {
 	var first, last balanceReport
+	var resting, moving []time.Duration
 	for i, weights := range balanceRounds {
-		l.phase.Store(0)
 		if err := await.Pause(ctx, c.before); err != nil {
 			return err
 		}
-		l.phase.Store(1)
+		resting = append(resting, l.Latencies()...)
 		var r balanceReport
 		if _, err := trial.RunJSON(ctx, &r, c.apply("--format", "json", "--weights", weights)...); err != nil {
 			return err
 		}
+		moving = append(moving, l.Latencies()...)
 		fmt.Printf("weights %s: %d slots with %.0f MB in %.1f s\n", weights, r.Applied.Slots, r.Applied.Bytes/1e6, r.Applied.Seconds)
 		if i == 0 {
 			first = r
 		}
 	}
-	_ = l.Stop() // its workers return no errors
+	_ = l.Stop() // Check returns its error
 	if _, err := trial.RunJSON(ctx, &last, c.analyze, "balance", c.URL(), "--sample", "1", "--format", "json"); err != nil {
 		return err
 	}
@@ -79,7 +81,8 @@ func (c *balanceCluster) balanceInRounds(ctx context.Context, l *balanceLoad) er
 	for _, f := range first.Floors {
 		floor = max(floor, f.Imbalance)
 	}
-	before, during := l.p99(0), l.p99(1)
+	before := trial.Percentile(resting, 99)
+	during := trial.Percentile(moving, 99)
 	slower := float64(during) / float64(before)
 	fmt.Printf("max/mean by bytes: %.3f before, %.3f after (floor %.3f)\n", first.Before.Imbalance["bytes"], after, floor)
 	fmt.Printf("99th percentile of the load: %.2f ms without moves, %.2f ms during moves, which is %.2f times as long\n", before.Seconds()*1e3, during.Seconds()*1e3, slower)

@@ -3,6 +3,7 @@
 package balance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -10,9 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"slotbench/scripts/trials.d/trial"
+	"slotbench/scripts/trials.d/trial/ledger"
 	launcher "slotbench/targets/redis"
 )
 
@@ -47,7 +47,6 @@ type balanceOptions struct {
 	kill      int
 	seed      int64
 	flags     string
-	keep      bool
 }
 
 // Define defines the flags of the trial, and returns it.
@@ -60,7 +59,6 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.IntVar(&o.kill, "kill", 0, "number of times to kill the balancer")
 	flags.Int64Var(&o.seed, "seed", time.Now().UnixNano(), "seed for the moments at which the balancer is killed")
 	flags.StringVar(&o.flags, "flags", "", "more flags for analyze balance, separated by spaces")
-	flags.BoolVar(&o.keep, "keep", false, "keep the folder with the audit log, and print its path")
 	return trial.New(balanceUsage, func(ctx context.Context) error { return balanceTry(ctx, o) })
 }
 
@@ -69,16 +67,8 @@ func balanceTry(ctx context.Context, o balanceOptions) error {
 	if o.megabytes < 1 || o.rate < 1 || o.kill < 0 {
 		return trial.ErrUsage
 	}
-	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/analyze", "slotbench/cmd/server")
-	if err != nil {
-		return err
-	}
-	if o.keep {
-		fmt.Println("folder:", dir)
-	} else {
-		defer remove()
-	}
-	s, err := trial.Launch(ctx, trial.Server(dir, o.server), launcher.LaunchOptions{Nodes: 3})
+	dir := trial.Folder()
+	s, err := trial.Launch(ctx, trial.Server(o.server), launcher.LaunchOptions{Nodes: 3})
 	if err != nil {
 		return err
 	}
@@ -88,24 +78,31 @@ func balanceTry(ctx context.Context, o balanceOptions) error {
 		return err
 	}
 	fmt.Printf("%s %s, %d nodes\n", about.Product, about.Version, len(s.Addrs))
-	c := &balanceCluster{System: s, balanceOptions: o, analyze: filepath.Join(dir, "analyze"), log: filepath.Join(dir, "balance.jsonl")}
-	c.client = redis.NewClusterClient(&redis.ClusterOptions{Addrs: s.Addrs, MaxRedirects: 20, DisableIdentity: true})
-	defer c.client.Close()
-	values, err := c.fill(ctx, o.megabytes)
+	c := &balanceCluster{System: s, balanceOptions: o, analyze: trial.Program("analyze"), log: filepath.Join(dir, "balance.jsonl")}
+	values, err := c.fill(o.megabytes)
 	if err != nil {
 		return err
 	}
 	if err := c.rebalanceByCount(ctx); err != nil {
 		return err
 	}
-	l := beginBalanceLoad(ctx, c.client, o.rate)
+	l, err := ledger.StartLoad(ctx, s.Addrs, ledger.NewCounters("small:", 5000), o.rate)
+	if err != nil {
+		return err
+	}
 	if o.kill > 0 {
 		err = c.balanceWithKills(ctx)
 	} else {
 		err = c.balanceInRounds(ctx, l)
 	}
-	if err := errors.Join(err, l.Stop()); err != nil {
+	if err := errors.Join(err, l.Check(ctx)); err != nil {
 		return err
 	}
-	return l.check(ctx, values)
+	for key, want := range values {
+		if c.Ask("GET", key).Text != want {
+			return cmp.Or(c.Err(), fmt.Errorf("%s is lost or has changed", key))
+		}
+	}
+	fmt.Printf("no key is lost or stale: %d large values, %v\n", len(values), l)
+	return nil
 }

@@ -156,9 +156,7 @@ func benchClients(ctx context.Context, o benchOptions) error {
 		return err
 	}
 	fmt.Printf("Clients: thousand requests per client CPU second, closed loop, %s on core %d, client on core %d, median of %d\n", s.name, o.serverCPU, o.clientCPU, o.rounds)
-	if err := printClients(loads, generators, rates); err != nil {
-		return err
-	}
+	printClients(loads, generators, rates)
 	if o.tls {
 		fmt.Println("All load generators use TLS, but the bare loop does not.")
 		return nil
@@ -167,7 +165,7 @@ func benchClients(ctx context.Context, o benchOptions) error {
 }
 
 // printClients prints the rates of the generators that findClients has returned.
-func printClients(loads []clientLoad, generators []generator, rates [][][]float64) error {
+func printClients(loads []clientLoad, generators []generator, rates [][][]float64) {
 	others := len(generators) - 2
 	thousands := func(rounds []float64) string { return fmt.Sprintf("%.0f", lists.Median(rounds)/1000) }
 	var rows [][]string
@@ -178,9 +176,8 @@ func printClients(loads []clientLoad, generators []generator, rates [][][]float6
 		rows = append(rows, slices.Concat([]string{load.String(), thousands(ours)}, lists.Map(theirs, thousands), ratios))
 	}
 	names := lists.Map(generators[:others], func(g generator) string { return g.name })
-	err := printGrid(slices.Concat([]string{"load", "loadgen"}, names, []string{"loadgen / best other", "bare loop", "loadgen / bare loop"}), rows)
+	printRows(slices.Concat([]string{"load", "loadgen"}, names, []string{"loadgen / best other", "bare loop", "loadgen / bare loop"}), rows)
 	fmt.Println("The bare loop only writes prepared requests and counts the bytes of the answers, so it shows the cost of epoll, recv and send.")
-	return err
 }
 
 // medianRatio computes a/b for each round, and returns the median. A virtual
@@ -223,7 +220,8 @@ func benchMixed(ctx context.Context, o benchOptions, s *benchServer, to clientPo
 		a, b, mixed := 1e9/lists.Median(rates[l][0]), 1e9/lists.Median(rates[l][1]), 1e9/lists.Median(rates[l][2])
 		rows = append(rows, cells("%d conn, pipeline %d\t%.0f\t%.0f\t%.0f\t%.2f\t%.2f", load.connections, load.pipeline, a, b, mixed, mixed/a, mixed/b))
 	}
-	return printGrid(cells("load\tGET of %d B, ns\tGET of %d B, ns\tmixed, ns\tmixed / first GET\tmixed / second GET", valueBytes, mixedBytes), rows)
+	printRows(cells("load\tGET of %d B, ns\tGET of %d B, ns\tmixed, ns\tmixed / first GET\tmixed / second GET", valueBytes, mixedBytes), rows)
+	return nil
 }
 
 // mixedPreset is the value of clientLoad.command that stands for the preset
@@ -263,7 +261,7 @@ func (a clientLoad) requests(o benchOptions) int { return int(expectedRates[a.pi
 func loadgenRate(ctx context.Context, o benchOptions, to clientPort, l clientLoad) (float64, error) {
 	flags := []string{"--workload", l.command} // the preset has its own keys, and deletes them afterwards
 	if l.command != mixedPreset {
-		workload, err := writeWorkload(o.dir, l.command)
+		workload, err := writeWorkload(trial.Folder(), l.command)
 		if err != nil {
 			return 0, err
 		}

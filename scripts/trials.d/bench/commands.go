@@ -66,7 +66,8 @@ func benchCommands(ctx context.Context, o benchOptions) error {
 		}
 		rows = append(rows, append(row, ratio))
 	}
-	return printGrid(slices.Concat([]string{"load"}, o.serverNames(), []string{"slotbench / best peer"}), rows)
+	printRows(slices.Concat([]string{"load"}, o.serverNames(), []string{"slotbench / best peer"}), rows)
+	return nil
 }
 
 // driveAfresh gives the servers only the keys of a load, and then measures it.

@@ -42,7 +42,8 @@ func benchDurable(ctx context.Context, o benchOptions) error {
 		rate := lists.Median(rates[i])
 		rows = append(rows, cells("%s\t%.0f\t%.2f", p.name, rate/1000, lists.Median(rates[0])/rate))
 	}
-	return printGrid([]string{"server", "thousand per CPU second", "slotbench / this"}, rows)
+	printRows([]string{"server", "thousand per CPU second", "slotbench / this"}, rows)
+	return nil
 }
 
 // driveDurable measures a new primary, and checks that its replica has got all

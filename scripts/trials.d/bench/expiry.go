@@ -40,7 +40,8 @@ func benchExpiry(ctx context.Context, o benchOptions) error {
 	for i, p := range o.servers {
 		rows = append(rows, cells("%s\t%.1f", p.name, lists.Median(took[i])))
 	}
-	return printGrid([]string{"server", "seconds until they are gone"}, rows)
+	printRows([]string{"server", "seconds until they are gone"}, rows)
+	return nil
 }
 
 // expireTogether returns the seconds from the keys' expiry until DBSIZE is 0.

@@ -221,12 +221,8 @@ func driveBare(ctx context.Context, o benchOptions, l benchLoad) (figure, error)
 		answer = 0
 	}
 	size := len(frame(nil, l.commands, 1, l.valueBytes, rand.New(rand.NewPCG(1, 2))))
-	program, err := os.Executable()
-	if err != nil {
-		return figure{}, err
-	}
 	p, port, err := launch.OnFreePort(ctx, "127.0.0.1", func(port int) launch.Spec {
-		return launch.Spec{Path: program, Args: []string{"bench", bareServer, strconv.Itoa(port), strconv.Itoa(size), strconv.Itoa(answer)}, CPUs: []int{o.serverCPU}}
+		return launch.Spec{Path: trial.Self(), Args: []string{"bench", bareServer, strconv.Itoa(port), strconv.Itoa(size), strconv.Itoa(answer)}, CPUs: []int{o.serverCPU}}
 	}, func(ctx context.Context, _ *launch.Process, port int) error {
 		return trial.Await(ctx, bareStartLimit, func() error {
 			conn, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))

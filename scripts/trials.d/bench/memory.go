@@ -58,9 +58,7 @@ func benchMemory(ctx context.Context, o benchOptions) error {
 	}
 	progressEnd()
 	fmt.Printf("Resident memory above a base of %d MB, by key, without keys and values themselves\n", baseBytes>>20)
-	if err := printGrid(append([]string{"resident bytes per key, without its payload"}, o.serverNames()...), rows); err != nil {
-		return err
-	}
+	printRows(append([]string{"resident bytes per key, without its payload"}, o.serverNames()...), rows)
 	return benchChurn(ctx, o)
 }
 

@@ -53,7 +53,7 @@ func findMovers(ctx context.Context, o benchOptions) ([]mover, error) {
 		{name: "slotbench, atomic", target: "reference", strategy: "atomic"},
 	}
 	for i, p := range o.servers[1:] {
-		binary, err := writeWrapper(p, filepath.Join(o.dir, "peer-"+strconv.Itoa(i)))
+		binary, err := writeWrapper(p, filepath.Join(trial.Folder(), "peer-"+strconv.Itoa(i)))
 		if err != nil {
 			return nil, err
 		}
@@ -103,9 +103,9 @@ func writeWrapper(p product, path string) (string, error) {
 
 // run moves slots once, under the load of loadgen migrate.
 func (m mover) run(ctx context.Context, o benchOptions, move benchMove) (row tables.MigrationRow, err error) {
-	out := filepath.Join(o.dir, "moves")
+	out := filepath.Join(trial.Folder(), "moves")
 	defer os.RemoveAll(out)
-	line := []string{o.loadgen, "migrate", "--target", m.target, "--strategy", m.strategy, "--sizes", "", "--bytes", strconv.FormatInt(move.bytes, 10) + "b",
+	line := []string{trial.Program("loadgen"), "migrate", "--target", m.target, "--strategy", m.strategy, "--sizes", "", "--bytes", strconv.FormatInt(move.bytes, 10) + "b",
 		"--value-size", strconv.Itoa(move.valueBytes), "--slots", strconv.Itoa(move.slots), "--format", "json", "--quiet", "--out", out}
 	if m.binary != "" {
 		line = append(line, "--binary", m.binary)
@@ -202,7 +202,7 @@ func printMoves(o benchOptions, move benchMove, movers []mover, rows [][]tables.
 		lines = append(lines, cells("%s\t%.1f\t%.0f\t%s\t%.3f\t%.1f\t%.2f\t%.2f\t%.1f\t%.1f",
 			m.name, speeds[i], keys, overBestMove(speeds[i], best[m.strategy]), speeds[i]/bare, perCPU, before, during, during/before, pause))
 	}
-	_ = printGrid([]string{"server", "MB/s", "keys/s", "speed / best real server", "speed / bare sockets", "MB per CPU second", "p99 before, ms", "during, ms", "ratio", "longest pause, ms"}, lines)
+	printRows([]string{"server", "MB/s", "keys/s", "speed / best real server", "speed / bare sockets", "MB per CPU second", "p99 before, ms", "during, ms", "ratio", "longest pause, ms"}, lines)
 	fmt.Printf("The same bytes over a loopback socket, by bare system calls: %.0f MB/s. The CPU time is that of the servers, including other requests.\n\n", bare)
 }
 

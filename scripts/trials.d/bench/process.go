@@ -24,7 +24,7 @@ type benchServer struct {
 
 // start starts a server on the core given by -server-cpu.
 func (o benchOptions) start(ctx context.Context, p product, extra ...string) (*benchServer, error) {
-	root, dir := "", o.dir
+	root, dir := "", trial.Folder()
 	if p.command[0] == "chroot" {
 		root, dir = p.command[1], filepath.Join(p.command[1], "tmp")
 	}

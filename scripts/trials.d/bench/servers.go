@@ -197,7 +197,8 @@ func benchServers(ctx context.Context, o benchOptions, title string, loads []ben
 		}
 	}
 	progressEnd()
-	return printServers(o, title, loads, all)
+	printServers(o, title, loads, all)
+	return nil
 }
 
 // medians returns, for each server, the median of one figure over the rounds.
@@ -219,7 +220,7 @@ func p50(f figure) float64    { return f.p50 }
 func p99(f figure) float64    { return f.p99 }
 func p999(f figure) float64   { return f.p999 }
 
-func printServers(o benchOptions, title string, loads []benchLoad, all []loadFigures) error {
+func printServers(o benchOptions, title string, loads []benchLoad, all []loadFigures) {
 	fmt.Printf("%s: thousand operations per server CPU second, closed loop; and p50 / p99 µs at the same rate for all, which is half the maximum of the slowest server\n", title)
 	fmt.Printf("client on core %d, server on core %d, medians of %d interleaved rounds of %g s\n", o.clientCPU, o.serverCPU, o.rounds, o.seconds)
 	var rows [][]string
@@ -241,9 +242,8 @@ func printServers(o benchOptions, title string, loads []benchLoad, all []loadFig
 			ratios = append(ratios, ratio)
 		}
 	}
-	err := printGrid(slices.Concat([]string{"load"}, o.serverNames(), []string{"CPU", "p50", "p99", "bare loop", "slotbench / bare loop"}), rows)
+	printRows(slices.Concat([]string{"load"}, o.serverNames(), []string{"CPU", "p50", "p99", "bare loop", "slotbench / bare loop"}), rows)
 	fmt.Println("The bare loop only reads the same bytes and writes fixed answers, so it shows the cost of epoll, recv and send. The column beside it divides slotbench's rate by that of the bare loop.")
 	fmt.Printf("CPU, p50 and p99 are the figures of slotbench divided by those of the best peer: CPU above 1 is better, latency below 1. CPU, geometric mean without scripts: %.2f\n\n",
 		math.Exp(lists.SumOf(ratios, math.Log)/float64(max(len(ratios), 1))))
-	return err
 }

@@ -52,9 +52,7 @@ func benchTail(ctx context.Context, o benchOptions) error {
 	for i, s := range running {
 		rows = append(rows, cells("%s\t%.0f\t%.0f\t%.0f", s.name, medians(rounds, p50)[i], medians(rounds, p99)[i], medians(rounds, p999)[i]))
 	}
-	if err := printGrid([]string{"server", "p50", "p99", "p99.9"}, rows); err != nil {
-		return err
-	}
+	printRows([]string{"server", "p50", "p99", "p99.9"}, rows)
 	cpu, gc, err := running[0].cpuAndGC()
 	if err != nil {
 		return err

@@ -18,7 +18,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/olekukonko/tablewriter"
 	"golang.org/x/term"
 
 	"slotbench/internal/base/lists"
@@ -28,18 +27,21 @@ import (
 
 const benchUsage = `Compares the reference server and loadgen with real servers and redis-benchmark.
 
-  scripts/trials bench                        everything; scripts/trials bench -only server measures only the server
-  scripts/trials bench -only plain,types      operations per server CPU second, and latency at one rate for all
-  scripts/trials bench -only commands         the same for INCR, HSET, SADD, LPUSH and RPOP at pipeline 64
-  scripts/trials bench -only durable          SETs per CPU second with a replica and an append-only file
-  scripts/trials bench -only expiry           seconds until 600,000 keys that are due together are gone
-  scripts/trials bench -only memory           resident bytes a key, and after churn
-  scripts/trials bench -only tail             p99.9 with 2M keys at half load
-  scripts/trials bench -only client           requests per client CPU second
-  scripts/trials bench -only migrate          slots that move under load; also scripts/trials bench -only migrate
-  scripts/trials bench -only paced            400 MB that move with and without a rate limit
-  scripts/trials bench -only stall            p99 with a server that stops for a second, beside the
-                                       value that follows from a formula
+The parts, of which -only chooses some:
+
+  plain, types  operations per server CPU second, and latency at one rate
+  commands      the same for INCR, HSET, SADD, LPUSH and RPOP at pipeline 64
+  durable       SETs per CPU second with a replica and an append-only file
+  expiry        seconds until 600,000 keys that are due together are gone
+  memory        resident bytes a key, and after churn
+  tail          p99.9 with 2M keys at half load
+  server        plain, types, memory and tail; 40 minutes
+  snapshot      time, memory and latency while a million keys are saved
+  client        requests per client CPU second
+  migrate       slots that move under load; 40 minutes
+  paced         400 MB that move with and without a rate limit
+  stall         p99 with a server that stops for a second, and by a formula
+
   scripts/trials bench -quick -rounds 3       only the most informative loads
   scripts/trials bench -only plain -engine portable
   scripts/trials bench -only plain -match ^SET -appendfsync always
@@ -55,7 +57,7 @@ and memtier_benchmark from PATH, or from REDIS_BENCHMARK and so on.
 `
 
 // benchParts holds the names of the measurements, in the order in which they run.
-var benchParts = []string{"plain", "types", "commands", "durable", "expiry", "memory", "tail", "client", "migrate", "paced", "stall"}
+var benchParts = []string{"plain", "types", "commands", "durable", "expiry", "memory", "tail", "snapshot", "client", "migrate", "paced", "stall"}
 
 // benchmarks maps the name of each measurement to its function.
 var benchmarks = map[string]func(context.Context, benchOptions) error{
@@ -70,6 +72,7 @@ var benchmarks = map[string]func(context.Context, benchOptions) error{
 	"expiry":   benchExpiry,
 	"memory":   benchMemory,
 	"tail":     benchTail,
+	"snapshot": benchSnapshot,
 	"client":   benchClients,
 	"migrate":  benchMoves,
 	"paced":    benchPaced,
@@ -89,8 +92,7 @@ type benchOptions struct {
 	fsync     string // fsync policy of the append-only file, or "" for no such file
 	seconds   float64
 
-	dir, loadgen string    // folder of the built programs, and the path of loadgen
-	servers      []product // the reference server, followed by the real ones
+	servers []product // the reference server, followed by the real ones
 }
 
 // matching returns the loads whose names match -match.
@@ -130,25 +132,14 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	})
 }
 
-// benchRun builds the programs, finds the real servers, and makes the chosen
+// benchRun finds the real servers, and makes the chosen
 // measurements.
 func benchRun(ctx context.Context, o benchOptions) error {
 	wanted := func(part string) bool { return slices.Contains(o.only, part) }
 	if trial.Installed("taskset") == nil {
 		return errors.New("taskset is not on PATH: scripts/peers installs it")
 	}
-	programs := []string{"slotbench/cmd/server"}
-	if wanted("client") || wanted("migrate") || wanted("paced") || wanted("stall") {
-		programs = append(programs, "slotbench/cmd/loadgen")
-	}
-	_ = os.Setenv("CGO_ENABLED", "0") // releases are built without cgo
-	dir, remove, err := trial.Programs(ctx, programs...)
-	if err != nil {
-		return err
-	}
-	defer remove()
-	o.dir, o.loadgen = dir, filepath.Join(dir, "loadgen")
-	o.servers = []product{{"slotbench", []string{filepath.Join(dir, "server"), "--io-engine", o.engine}}}
+	o.servers = []product{{"slotbench", []string{trial.Program("server"), "--io-engine", o.engine}}}
 	for _, name := range []string{"redis-server", "redis8-server", "valkey-server"} {
 		if command := trial.Find(name); command != nil {
 			o.servers = append(o.servers, product{name + versionOf(ctx, command), command})
@@ -199,18 +190,20 @@ func (o benchOptions) onClientCPU(line ...string) []string {
 // runLoadgen runs loadgen against a server from the client's core, and returns
 // its record.
 func (o benchOptions) runLoadgen(ctx context.Context, to clientPort, flags ...string) (rec results.Record, err error) {
-	out := filepath.Join(o.dir, "run")
+	out := filepath.Join(trial.Folder(), "run")
 	defer os.RemoveAll(out) // otherwise the next run would report this record again
-	line := o.onClientCPU(o.loadgen, "run", "--warmup", "0s", "--format", "json", "--quiet", "--files=false", "--out", out)
+	line := o.onClientCPU(trial.Program("loadgen"), "run", "--warmup", "0s", "--format", "json", "--quiet", "--files=false", "--out", out)
 	_, err = trial.RunJSON(ctx, &rec, slices.Concat(line, to.loadgenFlags(), flags)...)
 	return rec, err
 }
 
-// printGrid prints a table with lines between its cells.
-func printGrid(header []string, rows [][]string) error {
-	table := tablewriter.NewTable(os.Stdout, tablewriter.WithHeaderAutoFormat(-1))
-	table.Header(header)
-	return errors.Join(table.Bulk(rows), table.Render())
+// printRows prints a table of rows that were collected first.
+func printRows(header []string, rows [][]string) {
+	table := trial.NewTable(strings.Join(header, "\t"))
+	for _, row := range rows {
+		table.Cells(row...)
+	}
+	table.Print()
 }
 
 // cells formats the cells of a row. Tabs separate them in format.

@@ -2,8 +2,6 @@ package benchanalyze
 
 import (
 	"context"
-	"fmt"
-	"io"
 	"os"
 	"runtime"
 	"strconv"
@@ -20,23 +18,14 @@ type cost struct {
 	peak      int64 // bytes of memory
 }
 
-// threadCounts returns the thread counts to measure: 1, 2, 4 and so on, ending
-// with the given maximum.
-func threadCounts(most int) (counts []int) {
-	for n := 1; n < most; n *= 2 {
-		counts = append(counts, n)
-	}
-	return append(counts, most)
-}
-
 // measure prints the table rows of one input file.
-func (o *analyzeOptions) measure(ctx context.Context, analyze string, in input, table io.Writer) error {
+func (o *analyzeOptions) measure(ctx context.Context, analyze string, in input, table *trial.Table) error {
 	info, err := os.Stat(in.path)
 	if err != nil {
 		return err
 	}
 	megabytes := float64(info.Size()) / 1e6
-	counts := threadCounts(o.threads)
+	counts := trial.Doublings(o.threads)
 	lines := [][]string{{"wc", "-l", in.path}}
 	for _, threads := range counts {
 		lines = append(lines, []string{"env", "GOMAXPROCS=" + strconv.Itoa(threads), analyze, "keys", in.path})
@@ -53,10 +42,10 @@ func (o *analyzeOptions) measure(ctx context.Context, analyze string, in input, 
 	}
 	costs := lists.Map(runs, func(all []trial.Result) cost { return medianCost(all[1:]) }) // the first round only fills the page cache
 	wc, one := costs[0], costs[1]
-	fmt.Fprintf(table, "%s\t%.0f\twc -l\t1\t%.0f\t\t\t%.2f\t%.0f\t\n", in.name, megabytes, megabytes/wc.wall.Seconds(), wc.cpu.Seconds(), float64(wc.peak)/1e6)
+	table.Row("%s\t%.0f\twc -l\t1\t%.0f\t\t\t%.2f\t%.0f", in.name, megabytes, megabytes/wc.wall.Seconds(), wc.cpu.Seconds(), float64(wc.peak)/1e6)
 	for i, threads := range counts {
 		took := costs[1+i]
-		fmt.Fprintf(table, "\t\tanalyze\t%d\t%.0f\t%.2f\t%.2f\t%.2f\t%.0f\t\n", threads, megabytes/took.wall.Seconds(),
+		table.Row("\t\tanalyze\t%d\t%.0f\t%.2f\t%.2f\t%.2f\t%.0f", threads, megabytes/took.wall.Seconds(),
 			wc.wall.Seconds()/took.wall.Seconds(), one.wall.Seconds()/took.wall.Seconds(), took.cpu.Seconds(), float64(took.peak)/1e6)
 	}
 	return nil

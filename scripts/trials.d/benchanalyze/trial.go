@@ -6,12 +6,10 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"os"
 	"path/filepath"
 	"runtime"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 
 	"slotbench/internal/base/lists"
 	"slotbench/scripts/trials.d/trial"
@@ -62,25 +60,21 @@ func Define(flags *flag.FlagSet) trial.Trial {
 
 // analyzeRun prints a table with the measurements of the given files. If no
 // files are given, it creates some.
-func analyzeRun(ctx context.Context, o *analyzeOptions, files []string) error {
-	folder, remove, err := trial.Programs(ctx, "slotbench/cmd/analyze")
-	if err != nil {
-		return err
-	}
-	defer remove()
-	analyze := filepath.Join(folder, "analyze")
+func analyzeRun(ctx context.Context, o *analyzeOptions, files []string) (err error) {
+	folder := trial.Folder()
+	analyze := trial.Program("analyze")
 	inputs := lists.Map(files, func(file string) input { return input{filepath.Base(file), file} })
 	if len(files) == 0 {
 		if inputs, err = o.makeInputs(ctx, folder); err != nil {
 			return err
 		}
 	}
-	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(table, "file\tMB\t\tthreads\tMB/s\twc time / time\tspeedup\tCPU s\tpeak MB\t")
+	table := trial.NewTable("file\tMB\t\tthreads\tMB/s\twc time / time\tspeedup\tCPU s\tpeak MB")
 	for _, in := range inputs {
 		if err := o.measure(ctx, analyze, in, table); err != nil {
 			return fmt.Errorf("%s: %w", in.name, err)
 		}
 	}
-	return table.Flush()
+	table.Print()
+	return nil
 }

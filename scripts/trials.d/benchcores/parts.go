@@ -8,7 +8,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets/launch"
@@ -65,9 +67,9 @@ func (o options) loadFlags(threads int) []string {
 
 // measure sends the load to one node of a product with a number of threads.
 func (o options) measure(ctx context.Context, p product, threads, clientThreads int, more ...string) (figure, error) {
-	out := filepath.Join(o.dir, "run")
+	out := filepath.Join(trial.Folder(), "run")
 	defer os.RemoveAll(out)
-	line := slices.Concat([]string{o.loadgen, "run", "--nodes", "1", "--rate", "0", "--warmup", "300ms", "--duration", o.length.String()},
+	line := slices.Concat([]string{trial.Program("loadgen"), "run", "--nodes", "1", "--rate", "0", "--warmup", "300ms", "--duration", o.length.String()},
 		[]string{"--files=false", "--out", out}, p.flags, o.loadFlags(clientThreads), more)
 	for _, option := range p.threads(threads) {
 		line = append(line, "--server-arg", option)
@@ -85,7 +87,7 @@ func (o options) measure(ctx context.Context, p product, threads, clientThreads 
 // benchServers prints the throughput of each server by its number of cores.
 func benchServers(ctx context.Context, o options) error {
 	products, half := findProducts(), len(o.cpus)/2
-	counts, client := doublings(half), o.cpus[half:]
+	counts, client := trial.Doublings(half), o.cpus[half:]
 	all, err := interleave(o.rounds, len(counts)*len(products), func(i int) (figure, error) {
 		cores := counts[i/len(products)]
 		return o.measure(ctx, products[i%len(products)], cores, len(client), "--server-cpus", cpuList(o.cpus[:cores]), "--client-cpus", cpuList(client))
@@ -93,27 +95,26 @@ func benchServers(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	rows := []string{"cores"}
-	for _, p := range products {
-		rows[0] += "\t" + p.name
-	}
+	fmt.Println("\nServers: thousand requests a second (≥: loadgen was the limit)")
+	table := trial.NewTable("cores\t" + strings.Join(lists.Map(products, func(p product) string { return p.name }), "\t"))
 	for i, cores := range counts {
 		row := strconv.Itoa(cores)
 		for j := range products {
 			row += "\t" + all[i*len(products)+j].growth(all[j])
 		}
-		rows = append(rows, row)
+		table.Row("%s", row)
 	}
-	return printTable("Servers: thousand requests a second (≥: loadgen was the limit)", rows)
+	table.Print()
+	return nil
 }
 
 // benchLoadgen prints loadgen's throughput by its number of threads. A responder
 // has one thread, so there is one for each of the other CPUs.
 func benchLoadgen(ctx context.Context, o options) error {
 	half := len(o.cpus) / 2
-	counts, responders := doublings(min(half, wire.MaxThreads)), o.cpus[half:]
+	counts, responders := trial.Doublings(min(half, wire.MaxThreads)), o.cpus[half:]
 	all, err := interleave(o.rounds, len(counts), func(i int) (figure, error) {
-		line := slices.Concat([]string{o.loadgen, "calibrate", "--trial", (o.length / 2).String(), "--out", filepath.Join(o.dir, "calibration.json")},
+		line := slices.Concat([]string{trial.Program("loadgen"), "calibrate", "--trial", (o.length / 2).String(), "--out", filepath.Join(trial.Folder(), "calibration.json")},
 			[]string{"--client-cpus", cpuList(o.cpus[:counts[i]]), "--server-cpus", cpuList(responders)},
 			[]string{"--nodes", strconv.Itoa(min(len(responders), counts[i], launch.MaxServers))}, o.loadFlags(counts[i]))
 		var c results.CalibrationFile
@@ -123,28 +124,31 @@ func benchLoadgen(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	return printTable("loadgen against responders that do no work (≥: they were the limit)", costRows("threads", counts, all))
+	printCosts("loadgen against responders that do no work (≥: they were the limit)", "threads", counts, all)
+	return nil
 }
 
 // benchLoops prints the reference server's CPU time for a request by its number
 // of event loops.
 func benchLoops(ctx context.Context, o options) error {
 	half := len(o.cpus) / 2
-	counts := doublings(max(2, half))
+	counts := trial.Doublings(max(2, half))
 	all, err := interleave(o.rounds, len(counts), func(i int) (figure, error) {
 		return o.measure(ctx, reference, counts[i], half, "--server-cpus", cpuList(o.cpus)) // otherwise loadgen would lower the server's priority
 	})
 	if err != nil {
 		return err
 	}
-	return printTable("The reference server by event loops (≥: loadgen was the limit)", costRows("loops", counts, all))
+	printCosts("The reference server by event loops (≥: loadgen was the limit)", "loops", counts, all)
+	return nil
 }
 
-// costRows returns a table of throughput and CPU time.
-func costRows(counted string, counts []int, all []figure) []string {
-	rows := []string{counted + "\tthousand requests a second\tCPU µs a request\tover the first"}
+// printCosts prints a table of throughput and CPU time.
+func printCosts(title, counted string, counts []int, all []figure) {
+	fmt.Println("\n" + title)
+	table := trial.NewTable(counted + "\tthousand requests a second\tCPU µs a request\tover the first")
 	for i, f := range all {
-		rows = append(rows, fmt.Sprintf("%d\t%s\t%.3f\t%.2f", counts[i], f.growth(all[0]), f.cpuMicros, f.cpuMicros/all[0].cpuMicros))
+		table.Row("%d\t%s\t%.3f\t%.2f", counts[i], f.growth(all[0]), f.cpuMicros, f.cpuMicros/all[0].cpuMicros)
 	}
-	return rows
+	table.Print()
 }

@@ -7,12 +7,9 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"slotbench/internal/app/engine/machine"
@@ -44,9 +41,7 @@ type options struct {
 	rounds, connections, pipeline int
 	length                        time.Duration
 
-	cpus    []int // that this program may use
-	dir     string
-	loadgen string
+	cpus []int // that this program may use
 }
 
 var parts = map[string]func(context.Context, options) error{"server": benchServers, "loadgen": benchLoadgen, "loops": benchLoops}
@@ -74,12 +69,6 @@ func run(ctx context.Context, o options, wanted []string) error {
 	if len(o.cpus) < 2 {
 		return errors.New("needs Linux, to pin processes, and at least two CPUs")
 	}
-	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen")
-	if err != nil {
-		return err
-	}
-	defer remove()
-	o.dir, o.loadgen = dir, filepath.Join(dir, "loadgen")
 	fmt.Printf("%d CPUs, %d connections, pipeline %d; medians of %d rounds of %v\n", len(o.cpus), o.connections, o.pipeline, o.rounds, o.length)
 	for _, part := range wanted {
 		if err := parts[part](ctx, o); err != nil {
@@ -87,14 +76,6 @@ func run(ctx context.Context, o options, wanted []string) error {
 		}
 	}
 	return nil
-}
-
-// doublings returns 1, 2, 4 … and, as the last number, most.
-func doublings(most int) (counts []int) {
-	for n := 1; n < most; n *= 2 {
-		counts = append(counts, n)
-	}
-	return append(counts, most)
 }
 
 // cpuList returns CPUs in the form that loadgen's flags take.
@@ -137,14 +118,4 @@ func (f figure) growth(first figure) string {
 		mark = "≥ "
 	}
 	return fmt.Sprintf("%s%.0f (%.1f×)", mark, f.perSecond/1000, f.perSecond/first.perSecond)
-}
-
-// printTable prints rows whose cells are separated by tabs.
-func printTable(title string, rows []string) error {
-	fmt.Printf("\n%s\n", title)
-	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
-	for _, row := range rows {
-		fmt.Fprintln(table, row+"\t")
-	}
-	return table.Flush()
 }

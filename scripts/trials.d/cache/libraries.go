@@ -184,13 +184,13 @@ func runLibraries(ctx context.Context, o options, dir string) error {
 	var running sync.WaitGroup
 	for i, c := range libraryCases {
 		running.Go(func() {
-			measured[i], args[i], failures[i] = c.measure(ctx, o, dir, filepath.Join(o.dir, fmt.Sprint("library-", i+1)))
+			measured[i], args[i], failures[i] = c.measure(ctx, o, dir, filepath.Join(trial.Folder(), fmt.Sprint("library-", i+1)))
 		})
 	}
 	running.Wait()
-	const row = "%-2v %-8s %-7s %-13s %-9s %21s %21s  %s\n"
-	fmt.Printf(row, "", "library", "server", "policy", "recorded", "application", "keyspace_hits", "")
-	fmt.Printf(row, "", "", "", "", "", "measured, predicted", "measured, predicted", "")
+	table := trial.NewTable("\tlibrary\tserver\tpolicy\trecorded\tapplication\tkeyspace_hits")
+	defer table.Print()
+	table.Row("\t\t\t\t\tmeasured, predicted\tmeasured, predicted")
 	within := 0
 	for i, c := range libraryCases {
 		var r report
@@ -215,7 +215,7 @@ func runLibraries(ctx context.Context, o options, dir string) error {
 			verdict = "off"
 			failures[i] = trial.Verdict(fmt.Errorf("case %d: the prediction is off by more than 3 points, without a warning", i+1))
 		}
-		fmt.Printf(row, i+1, c.name, c.product, c.policy, recorded, application, keyspace, verdict)
+		table.Cells(strconv.Itoa(i+1), c.name, c.product, c.policy, recorded, application, keyspace, verdict)
 	}
 	if 4*within < 3*len(libraryCases) {
 		failures = append(failures, trial.Verdict(fmt.Errorf("only %d of %d predictions are within 3 points", within, len(libraryCases))))

@@ -102,7 +102,7 @@ func bytesOf(calls []call) (bytes int) {
 
 // start starts a server with room for some bytes of keys, or without a limit if that is 0.
 func start(ctx context.Context, c *testCase, room int64) (_ *application, emptyBytes int64, _ error) {
-	command := trial.Server("", c.product)
+	command := trial.Server(c.product)
 	if command == nil {
 		return nil, 0, fmt.Errorf("%s is not installed", c.product)
 	}

@@ -27,11 +27,11 @@ const (
 
 // measureSpeed writes a trace of 2.4 GB, and lets analyze read it.
 func measureSpeed(ctx context.Context, o options) error {
-	path := filepath.Join(o.dir, "long.bin")
+	path := filepath.Join(trial.Folder(), "long.bin")
 	if err := writeLongTrace(ctx, path, o.seed); err != nil {
 		return err
 	}
-	result, err := trial.Run(ctx, o.analyze, "cache", path)
+	result, err := trial.Run(ctx, trial.Program("analyze"), "cache", path)
 	if err != nil {
 		return err
 	}

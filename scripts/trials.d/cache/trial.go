@@ -10,6 +10,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -45,17 +46,15 @@ begin with a warning. PYTHON, PHP and NODE name the interpreters. On Debian:
 const tolerance = 0.02
 
 type options struct {
-	analyze, dir, trace string
-	duration            time.Duration
-	rate                int
-	seed                uint64
+	trace    string
+	duration time.Duration
+	rate     int
+	seed     uint64
 }
 
 // Define defines the flags of the trial, and returns it.
 func Define(flags *flag.FlagSet) trial.Trial {
 	var o options
-	flags.StringVar(&o.analyze, "analyze", "", "the program to test (default: it is built)")
-	flags.StringVar(&o.dir, "keep", "", "folder in which the logs and dumps stay (default: they are removed)")
 	flags.StringVar(&o.trace, "trace", "", "a trace in the format oracleGeneral, not compressed")
 	flags.DurationVar(&o.duration, "duration", 4*time.Minute, "length of each log")
 	flags.IntVar(&o.rate, "rate", 500, "requests a second in each case")
@@ -67,26 +66,11 @@ func Define(flags *flag.FlagSet) trial.Trial {
 		if o.rate < batchesPerSecond || o.duration < 10*time.Second {
 			return trial.ErrUsage
 		}
-		dir, err := os.MkdirTemp("", "cache")
-		if err != nil {
-			return err
-		}
-		defer os.RemoveAll(dir)
-		if o.dir == "" {
-			o.dir = dir
-		}
-		if o.analyze == "" {
-			o.analyze = filepath.Join(dir, "analyze")
-			err = trial.Build(ctx, dir, "slotbench/cmd/analyze")
-		}
-		if err = errors.Join(err, os.MkdirAll(o.dir, 0o755)); err != nil {
-			return err
-		}
 		if *speed {
 			return measureSpeed(ctx, o)
 		}
 		if *libraries {
-			return runLibraries(ctx, o, dir)
+			return runLibraries(ctx, o, trial.Folder())
 		}
 		return runCases(ctx, o)
 	})
@@ -99,19 +83,19 @@ func runCases(ctx context.Context, o options) error {
 	var running sync.WaitGroup
 	for i := range all {
 		running.Go(func() {
-			results[i], failures[i] = measure(ctx, o, &all[i], filepath.Join(o.dir, fmt.Sprint("case-", i+1)))
+			results[i], failures[i] = measure(ctx, o, &all[i], filepath.Join(trial.Folder(), fmt.Sprint("case-", i+1)))
 		})
 	}
 	running.Wait()
-	const row = "%-2v %-7s %-13s %-12s %-9s %9s %9s %9s %9s %7s\n"
-	fmt.Printf(row, "", "server", "policy", "traffic", "input", "maxmemory", "keys live", "measured", "predicted", "points")
+	table := trial.NewTable("\tserver\tpolicy\ttraffic\tinput\tmaxmemory\tkeys live\tmeasured\tpredicted\tpoints")
+	defer table.Print()
 	for i, c := range all {
 		m, predicted, measured := results[i], 0.0, 0.0
 		if failures[i] == nil {
 			predicted, measured, failures[i] = predict(ctx, o, &c, m)
 		}
 		if failures[i] == nil {
-			fmt.Printf(row, i+1, c.product, c.policy, c.name, c.input, human.Bytes(m.maxmemory), fmt.Sprintf("%.0f s", m.lifeSeconds),
+			table.Cells(strconv.Itoa(i+1), c.product, c.policy, c.name, c.input, human.Bytes(m.maxmemory), fmt.Sprintf("%.0f s", m.lifeSeconds),
 				human.Percent(measured), human.Percent(predicted), fmt.Sprintf("%+.1f", 100*(predicted-measured)))
 			if math.Abs(predicted-measured) > tolerance {
 				failures[i] = trial.Verdict(errors.New("the prediction is off by more than 2 points"))
@@ -151,7 +135,7 @@ type report struct {
 
 // analyzeInto runs analyze cache, and leaves its command line next to the first input.
 func analyzeInto(ctx context.Context, o options, r *report, args []string) error {
-	line := append([]string{o.analyze, "cache", "--format", "json"}, args...)
+	line := append([]string{trial.Program("analyze"), "cache", "--format", "json"}, args...)
 	if err := os.WriteFile(args[0]+".command", fmt.Appendln(nil, strings.Join(line, " ")), 0o644); err != nil {
 		return err
 	}

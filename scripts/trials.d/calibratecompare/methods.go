@@ -10,6 +10,8 @@ import (
 
 	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/gonum/stat/distuv"
+
+	"slotbench/scripts/trials.d/trial"
 )
 
 // estimator estimates the difference between the logarithms of the results on
@@ -193,21 +195,21 @@ const methodReplicates = 399
 // is twice the standard deviation of a run.
 func compareMethods(cases int, seed uint64) {
 	fmt.Printf("%d cases each, %d replicates: share with a difference at 5 %% where there is none / where b is 10 %% higher\n", cases, methodReplicates)
-	fmt.Printf("%-10s %4s %-15s", "world", "runs", "estimate")
+	header := "world    \truns\testimate      "
 	for _, m := range methods {
-		fmt.Printf(" %15s", m.name)
+		header += fmt.Sprintf("\t%13s", m.name)
 	}
-	fmt.Println()
+	table := trial.LiveTable(header)
 	for _, n := range runCounts {
 		for _, w := range worlds {
 			for _, e := range estimators {
 				row := make([]string, len(methods))
 				var all sync.WaitGroup
 				for i, m := range methods {
-					all.Go(func() { row[i] = fmt.Sprintf("%15s", methodCell(m, e, w, n, cases, seed)) })
+					all.Go(func() { row[i] = methodCell(m, e, w, n, cases, seed) })
 				}
 				all.Wait()
-				fmt.Printf("%-10s %4d %-15s %s\n", w.name, n, e.name, strings.Join(row, " "))
+				table.Row("%s\t%d\t%s\t%s", w.name, n, e.name, strings.Join(row, "\t"))
 			}
 		}
 	}

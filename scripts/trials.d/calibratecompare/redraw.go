@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/results/compare"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // slowdown returns a copy of a record that is slower by factor: its latencies
@@ -43,7 +44,7 @@ func redraw(folder string, cases int, seed uint64) error {
 		return fmt.Errorf("%s: %d runs, want %d or more", folder, len(runs), 2*compare.MinRuns)
 	}
 	fmt.Printf("%s: %d real runs of one system, %d draws each\n%s", folder, len(runs), cases, columnsHelp)
-	fmt.Printf("%4s %-12s %8s %8s %12s %9s %8s %9s\n", "runs", "primary", "same", "any", "detectable", "planted", "5 %", "expected")
+	table := trial.LiveTable("runs\tprimary   \tsame  \tany   \tdetectable\tplanted\t5 %   \texpected")
 	for _, n := range []int{5, 7, 10, 15} {
 		if 2*n > len(runs) {
 			break
@@ -52,7 +53,7 @@ func redraw(folder string, cases int, seed uint64) error {
 		if err != nil {
 			return err
 		}
-		fmt.Printf("%4d %-12s %7.1f%% %7.1f%% %11.1f%% %8.1f%% %7.1f%% %7.1f%%\n", n, same.primary, same.shown, same.any,
+		table.Row("%d\t%s\t%.1f%%\t%.1f%%\t%.1f%%\t%.1f%%\t%.1f%%\t%.1f%%", n, same.primary, same.shown, same.any,
 			same.detectable, planted.shown, five.shown, five.expected)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 
 	"slotbench/results"
 	"slotbench/results/compare"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // scatter is the standard deviation of the logarithm of a run's result in the
@@ -78,14 +79,14 @@ var runCounts = []int{5, 7, 10, 20}
 // simulateWorlds prints how often the comparison shows a difference in each world.
 func simulateWorlds(cases int, seed uint64) error {
 	fmt.Printf("%d cases each\n%s", cases, columnsHelp)
-	fmt.Printf("%-10s %4s %8s %11s %9s %8s %9s\n", "world", "runs", "same", "detectable", "planted", "5 %", "expected")
+	table := trial.LiveTable("world    \truns\tsame  \tdetectable\tplanted\t5 %   \texpected")
 	for _, w := range worlds {
 		for _, n := range runCounts {
 			same, planted, five, err := calibrate(seed, func(seed uint64, factor float64) [][]compare.Side { return w.cases(n, cases, seed, factor) })
 			if err != nil {
 				return err
 			}
-			fmt.Printf("%-10s %4d %7.1f%% %10.1f%% %8.1f%% %7.1f%% %8.1f%%\n", w.name, n, same.shown, same.detectable, planted.shown, five.shown, five.expected)
+			table.Row("%s\t%d\t%.1f%%\t%.1f%%\t%.1f%%\t%.1f%%\t%.1f%%", w.name, n, same.shown, same.detectable, planted.shown, five.shown, five.expected)
 		}
 	}
 	return nil

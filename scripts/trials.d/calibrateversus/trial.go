@@ -57,11 +57,11 @@ var versusKinds = []versusKind{
 }
 
 type versusTrial struct {
-	dir, programs, target, seconds string
-	loops                          int
-	wait                           time.Duration
-	noise                          float64
-	kinds                          []versusKind // the kinds to measure
+	dir, target, seconds string
+	loops                int
+	wait                 time.Duration
+	noise                float64
+	kinds                []versusKind // the kinds to measure
 }
 
 // Define defines the flags of the trial, and returns it.
@@ -71,7 +71,6 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	only := flags.Bool("only-print", false, "measure nothing")
 	kinds := flags.String("kinds", "", "measure only these kinds, such as 'equal;planted p99' (default: all)")
 	flags.StringVar(&v.dir, "out", "runs/calibrate-versus", "folder of the comparisons")
-	flags.StringVar(&v.programs, "programs", "", "folder that holds loadgen (default: built from this repository)")
 	flags.StringVar(&v.target, "target", "local:redis", "target for both sides")
 	flags.StringVar(&v.seconds, "time", "60s", "duration of each comparison")
 	flags.IntVar(&v.loops, "count-to", 8000, "the planted difference: how far the second server counts for one request in a hundred")
@@ -126,14 +125,6 @@ const versusFailures = 3
 
 // measure makes the comparisons that are missing from the folder.
 func (v *versusTrial) measure(ctx context.Context, comparisons int) error {
-	if v.programs == "" {
-		programs, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen")
-		if err != nil {
-			return err
-		}
-		defer remove()
-		v.programs = programs
-	}
 	if err := os.MkdirAll(v.dir, 0o755); err != nil {
 		return err
 	}
@@ -161,7 +152,7 @@ func (v *versusTrial) measure(ctx context.Context, comparisons int) error {
 				continue
 			}
 			fmt.Fprintf(os.Stderr, "scripts/trials calibrate-versus: %s, %d of %d\n", kind.name, n+1, comparisons)
-			err := v.compare(ctx, filepath.Join(v.programs, "loadgen"), out, n, &kind)
+			err := v.compare(ctx, out, n, &kind)
 			if err == nil {
 				failed = 0
 				continue
@@ -179,7 +170,7 @@ func (v *versusTrial) measure(ctx context.Context, comparisons int) error {
 func (v *versusTrial) workload(name string) string { return filepath.Join(v.dir, name+".yaml") }
 
 // compare makes one comparison and keeps its result.
-func (v *versusTrial) compare(ctx context.Context, loadgen, out string, n int, kind *versusKind) error {
+func (v *versusTrial) compare(ctx context.Context, out string, n int, kind *versusKind) error {
 	other := v.target + " -w " + v.workload(kind.second)
 	common := []string{
 		"-w", v.workload(kind.first), "--rate", kind.rate, "--name", "first", "--name", "second",
@@ -192,20 +183,18 @@ func (v *versusTrial) compare(ctx context.Context, loadgen, out string, n int, k
 	if err := os.RemoveAll(out); err != nil { // remove the folder of an interrupted comparison
 		return err
 	}
-	began := time.Now()
-	run := exec.CommandContext(ctx, loadgen, args...)
-	run.Cancel = func() error { return run.Process.Signal(os.Interrupt) }
-	text, err := run.CombinedOutput()
+	run, err := trial.Run(ctx, append([]string{trial.Program("loadgen")}, args...)...)
 	if ctx.Err() != nil {
 		return errors.New("interrupted; run the script again to resume")
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w\n%s", run, err, text)
-	}
-	if text, err = os.ReadFile(filepath.Join(out, "comparison.json")); err != nil {
 		return err
 	}
-	fmt.Fprintf(os.Stderr, "  after %s\n", time.Since(began).Round(time.Second))
+	text, err := os.ReadFile(filepath.Join(out, "comparison.json"))
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(os.Stderr, "  after %s\n", run.Wall.Round(time.Second))
 	part := out + ".part" // rename the file only when it is complete
 	return errors.Join(os.WriteFile(part, text, 0o644), os.Rename(part, out+".json"), os.RemoveAll(out))
 }
@@ -226,7 +215,8 @@ func disturb(ctx context.Context, share float64) {
 
 // print summarizes the comparisons in the folder.
 func (v *versusTrial) print() error {
-	found := false
+	table := trial.NewTable("kind\tmetric\tapart in\tmedian")
+	defer table.Print()
 	for _, kind := range versusKinds {
 		files, err := filepath.Glob(filepath.Join(v.dir, strings.ReplaceAll(kind.name, ", ", "-"), "*.json"))
 		if err != nil {
@@ -254,15 +244,11 @@ func (v *versusTrial) print() error {
 				}
 			}
 			if n := len(ratios); n > 0 {
-				found = true
 				slices.Sort(ratios)
 				slices.Sort(widths)
-				fmt.Printf("%-20s %-16s apart in %3d of %3d; median %+.1f %% ± %.1f\n", kind.name, metric, shown, n, 100*(ratios[n/2]-1), 100*widths[n/2])
+				table.Row("%s\t%s\t%d of %d\t%+.1f %% ± %.1f", kind.name, metric, shown, n, 100*(ratios[n/2]-1), 100*widths[n/2])
 			}
 		}
-	}
-	if !found {
-		fmt.Println("no comparison in", v.dir)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ type cost struct {
 func (b bench) checkCosts(ctx context.Context, out io.Writer, servers []string, length time.Duration) (tooHigh, err error) {
 	costs := make([]cost, len(servers))
 	err = trial.Go(ctx, len(servers), func(ctx context.Context, i int) error {
-		command := trial.Server(b.dir, servers[i])
+		command := trial.Server(servers[i])
 		if err := b.listCommands(ctx, command, &costs[i]); err != nil {
 			return err
 		}

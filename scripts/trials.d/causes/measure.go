@@ -134,7 +134,7 @@ func strikeAll(ctx context.Context, p *plant, s *site, began time.Time) (strikes
 
 func (b bench) commandLines(url, folder string) [len(programs)][]string {
 	return [...][]string{
-		{filepath.Join(b.dir, "loadgen"), "run", url, "--rate", "3000", "--keys", "1000", "--warmup", "500ms",
+		{trial.Program("loadgen"), "run", url, "--rate", "3000", "--keys", "1000", "--warmup", "500ms",
 			"--duration", duration.String(), "--allow-data", "--allow-eviction", "--preload-rate", "0",
 			"--out", filepath.Join(folder, "run"), "--format", "json"},
 		b.analyzeLine(url, duration),
@@ -142,7 +142,7 @@ func (b bench) commandLines(url, folder string) [len(programs)][]string {
 }
 
 func (b bench) analyzeLine(url string, length time.Duration) []string {
-	return []string{filepath.Join(b.dir, "analyze"), "latency", url, "--duration", length.String(), "--format", "json"}
+	return []string{trial.Program("analyze"), "latency", url, "--duration", length.String(), "--format", "json"}
 }
 
 // diagnose runs a program, keeps its output in folder, and returns its diagnosis. Without

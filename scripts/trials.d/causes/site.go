@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	batchSize   = 1000 // commands in a pipeline, or elements in a command
+	batchSize   = 1000 // elements in a command
 	gossipLimit = 30 * time.Second
 )
 
@@ -47,7 +47,7 @@ func launchSite(ctx context.Context, d *draw, dir string) (*site, error) {
 	for _, p := range d.plants {
 		options.Args = append(options.Args, p.serverArgs...)
 	}
-	system, err := trial.Launch(ctx, append(environment, trial.Server(dir, d.server)...), options)
+	system, err := trial.Launch(ctx, append(environment, trial.Server(d.server)...), options)
 	if err != nil {
 		return nil, err
 	}
@@ -116,29 +116,17 @@ func (s *site) info(sections ...string) (serverinfo.Info, error) {
 
 // send sends a pipeline, and returns the first error or error reply.
 func send(c *resp.Client, commands ...[]string) error {
-	for i, reply := range c.Send(commands...) {
-		if err := reply.Err(); err != nil {
-			return fmt.Errorf("%s: %w", commands[i][0], err)
-		}
-	}
-	return c.Err
+	_, err := trial.Send(c, commands...)
+	return err
 }
 
 // fill sends n commands in pipelines.
 func (s *site) fill(n int, command func(i int) []string) error {
-	c, err := resp.Dial(s.direct)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	for first := 0; first < n && err == nil; first += batchSize {
-		batch := make([][]string, min(batchSize, n-first))
-		for i := range batch {
-			batch[i] = command(first + i)
+	return trial.Fill(s.direct, func(add func(...string)) {
+		for i := range n {
+			add(command(i)...)
 		}
-		err = send(c, batch...)
-	}
-	return err
+	})
 }
 
 // fillCollection adds elements to a key with a command such as SADD.

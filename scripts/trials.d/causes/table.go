@@ -3,9 +3,9 @@ package causes
 import (
 	"errors"
 	"fmt"
-	"io"
-	"text/tabwriter"
 	"time"
+
+	"slotbench/scripts/trials.d/trial"
 )
 
 func millis(d time.Duration) string { return fmt.Sprintf("%.1f", 1000*d.Seconds()) }
@@ -24,26 +24,27 @@ func (r *result) expectation() string {
 }
 
 // printTable prints the draws and the totals. It returns an error if a program misses a bar.
-func printTable(out io.Writer, all []*result) error {
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "draw\tnodes\tp99 before\tp99\tnoise\tto name\t%s\t%s\n", programs[0], programs[1])
+func printTable(all []*result) error {
+	table := trial.NewTable("draw\tnodes\tp99 before\tp99\tnoise\tto name\t" + programs[0] + "\t" + programs[1])
 	for _, r := range all {
-		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\n", r.name, r.nodes, millis(r.baseline), millis(r.tail), millis(r.noise),
+		table.Row("%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s", r.name, r.nodes, millis(r.baseline), millis(r.tail), millis(r.noise),
 			r.expectation(), r.outcome(r.diagnoses[0]), r.outcome(r.diagnoses[1]))
 	}
-	fmt.Fprint(w, "\nTimes are those of the trial's own PINGs, in ms. Noise is their longest wait outside of the planted stalls.\n\n")
-	fmt.Fprintln(w, "\tnamed\tdraws with a wrong cause\tempty draws without a cause\tpairs with both named")
+	table.Print()
+	fmt.Print("\nTimes are those of the trial's own PINGs, in ms. Noise is their longest wait outside of the planted stalls.\n\n")
+	table = trial.NewTable("\tnamed\tdraws with a wrong cause\tempty draws without a cause\tpairs with both named")
 	var errs []error
 	for i, program := range programs {
 		t := count(all, i)
-		fmt.Fprintf(w, "%s\t%d of %d\t%d of %d\t%d of %d\t%d of %d\n", program,
+		table.Row("%s\t%d of %d\t%d of %d\t%d of %d\t%d of %d", program,
 			t.named, t.due, t.wrong, t.planted, t.silent, t.empty, t.bothNamed, t.pairs)
 		if !t.meetsBars() {
 			errs = append(errs, fmt.Errorf("%s misses a bar", program))
 		}
 	}
-	fmt.Fprintln(w, "bar\t9 of 10\tnone\tall\t-")
-	return errors.Join(append(errs, w.Flush())...)
+	table.Row("bar\t9 of 10\tnone\tall\t-")
+	table.Print()
+	return errors.Join(errs...)
 }
 
 // firstFailure returns the error of the first program that failed.

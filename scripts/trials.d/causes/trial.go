@@ -80,11 +80,7 @@ func (o *options) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen", "slotbench/cmd/analyze")
-	if err != nil {
-		return err
-	}
-	defer remove()
+	dir := trial.Folder()
 	if trial.Installed("cc") == nil {
 		draws = withoutLibraries(draws)
 	} else if err := compileLibraries(ctx, dir); err != nil {
@@ -95,7 +91,7 @@ func (o *options) run(ctx context.Context) error {
 	all, err := b.measureAll(ctx, draws)
 	var missed, tooHigh error
 	if len(all) > 0 {
-		missed = printTable(os.Stdout, all)
+		missed = printTable(all)
 	}
 	if err == nil && o.cost > 0 {
 		tooHigh, err = b.checkCosts(ctx, os.Stdout, servers, o.cost)
@@ -114,7 +110,7 @@ func (o *options) findServers() (servers []string, err error) {
 		switch {
 		case server == trial.Reference:
 			return nil, fmt.Errorf("-servers: the causes need a real server: %w", trial.ErrUsage)
-		case trial.Server("", server) != nil:
+		case trial.Server(server) != nil:
 			servers = append(servers, server)
 		case o.servers != "":
 			return nil, fmt.Errorf("-servers: %s is not installed: install it with scripts/peers", server)

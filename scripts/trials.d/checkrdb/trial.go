@@ -22,7 +22,6 @@ import (
 
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
-	"slotbench/internal/redis/slot"
 	"slotbench/scripts/trials.d/trial"
 )
 
@@ -77,8 +76,8 @@ func checkRDBRun(ctx context.Context, command, root string, cluster bool, keys i
 	}
 	defer s.Close()
 	if cluster {
-		_, err := trial.Ask(s.Addr, "CLUSTER", "ADDSLOTSRANGE", "0", fmt.Sprint(slot.DefaultCount-1))
-		if err := cmp.Or(err, trial.Await(ctx, 20*time.Second, func() error { return trial.Whole([]string{s.Addr}) })); err != nil {
+		alone := trial.Servers{s}
+		if err := alone.Form(ctx, "0-16383"); err != nil {
 			return err
 		}
 	}
@@ -160,10 +159,12 @@ func checkRDBCompare(file io.Reader, cluster bool, onServer map[string]reportedK
 	}
 	info := skimmer.Info()
 	fmt.Printf("%s %s, format %d, cluster %v, refused %v\n", info.Product, info.Server, info.Version, info.Cluster, refused)
+	table := trial.NewTable("shape\tkeys\tbytes\testimated\terror")
+	defer table.Print()
 	for _, name := range slices.Sorted(maps.Keys(shapes)) {
-		shapes[name].print(name, verbose)
+		shapes[name].print(table, name, verbose)
 	}
-	sum.print("all", false)
+	sum.print(table, "all", false)
 	if math.Abs(errorPercent(sum)) > maxErrorPercent {
 		faults = append(faults, fmt.Errorf("the error of the estimated memory of all keys is %.1f %%", errorPercent(sum)))
 	}
@@ -171,12 +172,11 @@ func checkRDBCompare(file io.Reader, cluster bool, onServer map[string]reportedK
 }
 
 // print prints the totals for one shape on one line.
-func (t rdbTally) print(name string, verbose bool) {
-	fmt.Printf("  %-18s %6d keys %12d bytes, estimated %12d: %+6.1f %%", name, t.keys, t.reported, t.estimated, errorPercent(t))
-	if verbose {
-		fmt.Printf("   %s", t.first)
+func (t rdbTally) print(table *trial.Table, name string, verbose bool) {
+	if !verbose {
+		t.first = ""
 	}
-	fmt.Println()
+	table.Row("%s\t%d\t%d\t%d\t%+.1f %%\t%s", name, t.keys, t.reported, t.estimated, errorPercent(t), t.first)
 }
 
 // errorPercent returns the error of an estimate as a percentage of the server's

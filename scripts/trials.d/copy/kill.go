@@ -47,7 +47,7 @@ func (o *copyOptions) kill(ctx context.Context, p [2]string) error {
 		return copyWrite(ctx, source, o.seed+uint64(i), streams, &writes)
 	})
 	defer writers.Stop()
-	c := &restartedCopy{o: o, log: filepath.Join(o.dir, p[0]+"-"+p[1]+".jsonl"), source: source, target: target}
+	c := &restartedCopy{o: o, log: filepath.Join(trial.Folder(), p[0]+"-"+p[1]+".jsonl"), source: source, target: target}
 	random := rand.New(rand.NewPCG(o.seed, 2))
 	began := time.Now()
 	first, err := c.startAndAwait(ctx)
@@ -95,7 +95,7 @@ type restartedCopy struct {
 }
 
 func (c *restartedCopy) start(ctx context.Context) (*trial.Command, error) {
-	return trial.Start(ctx, c.o.loadgen, "copy", c.source.URL(), c.target.URL(), "--follow", "--log", c.log)
+	return trial.Start(ctx, trial.Program("loadgen"), "copy", c.source.URL(), c.target.URL(), "--follow", "--log", c.log)
 }
 
 // startAndAwait starts the copy. It returns when the log records that all

@@ -12,9 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/keycopy"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/base/size"
-	"slotbench/internal/redis/resp"
 	"slotbench/internal/text/human"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -51,9 +49,9 @@ func (o *copyOptions) measure(ctx context.Context, p [2]string) error {
 	}
 	fmt.Printf("%s to %s, %s of mixed types (%s as DUMP has them), %d keys\n", p[0], p[1], human.Bytes(size), human.Bytes(s.Bytes), keys)
 	mean := float64(s.Bytes) / float64(s.Keys)
-	fmt.Printf("%-32s %9s %9s\n", "", "MB/s", "keys/s")
+	table := trial.NewTable("method\tMB/s\tkeys/s")
 	row := func(name string, perSecond float64, remark string) {
-		fmt.Printf("%-32s %9.2f %9.0f  %s\n", name, perSecond*mean/1e6, perSecond, remark)
+		table.Row("%s\t%.2f\t%.0f\t%s", name, perSecond*mean/1e6, perSecond, remark)
 	}
 	ours := float64(s.Keys) / s.Took.Seconds()
 	row("loadgen copy", ours, fmt.Sprintf("all %d keys; verified: %d same, %d different", s.Keys, s.Verified.Same, s.Verified.Different))
@@ -73,16 +71,14 @@ func (o *copyOptions) measure(ctx context.Context, p [2]string) error {
 		if err != nil && whole {
 			return fmt.Errorf("%s: %w", method.name, err)
 		}
-		copied := lists.SumOf(target.AskAll("DBSIZE"), func(size resp.Value) float64 {
-			n, _ := size.Int()
-			return float64(n)
-		})
+		copied := float64(target.KeyCount())
 		if copied == 0 {
 			return fmt.Errorf("%s has copied nothing: %w", method.name, err)
 		}
 		rate := copied / took.Seconds()
 		row(method.name, rate, fmt.Sprintf("%.0f %% of the keys in %v; copy is %.1f times as fast", 100*copied/float64(keys), took.Round(time.Second), ours/rate))
 	}
+	table.Print()
 	printP99("source", s.Latency.Source)
 	printP99("target", s.Latency.Target)
 	return errors.Join(source.Err(), target.Err())
@@ -103,52 +99,43 @@ func parseBytes(text string) (int64, error) {
 // fillMixed writes keys of five types with about size bytes of data in total.
 // Half of the keys expire.
 func fillMixed(s *trial.System, size int64, seed uint64) (keys int, err error) {
-	c, err := resp.Dial(s.Addrs[0])
-	if err != nil {
-		return 0, err
-	}
-	defer c.Close()
 	random := rand.New(rand.NewPCG(seed, 3))
 	field := func(_ *rand.Rand, i int) string { return "field" + strconv.Itoa(i) }
 	index := func(_ *rand.Rand, i int) string { return strconv.Itoa(i) }
-	var pipeline [][]string
-	for left := size; left > 0; keys++ {
-		name := strconv.Itoa(keys)
-		var command []string
-		switch keys % 5 {
-		case 0:
-			command = []string{"SET", "string:" + name, trial.RandomText(random, 50+random.IntN(2000))}
-		case 1:
-			command = append([]string{"HSET", "hash:" + name}, trial.Elements(random, 1+random.IntN(40), 20, field)...)
-		case 2:
-			command = append([]string{"RPUSH", "list:" + name}, trial.Elements(random, 1+random.IntN(50), 20, nil)...)
-		case 3:
-			command = append([]string{"SADD", "set:" + name}, trial.Elements(random, 1+random.IntN(50), 15, nil)...)
-		default:
-			command = append([]string{"ZADD", "sorted:" + name}, trial.Elements(random, 1+random.IntN(40), 15, index)...)
+	err = trial.Fill(s.Addrs[0], func(add func(...string)) {
+		for left := size; left > 0; keys++ {
+			name := strconv.Itoa(keys)
+			var command []string
+			switch keys % 5 {
+			case 0:
+				command = []string{"SET", "string:" + name, trial.RandomText(random, 50+random.IntN(2000))}
+			case 1:
+				command = append([]string{"HSET", "hash:" + name}, trial.Elements(random, 1+random.IntN(40), 20, field)...)
+			case 2:
+				command = append([]string{"RPUSH", "list:" + name}, trial.Elements(random, 1+random.IntN(50), 20, nil)...)
+			case 3:
+				command = append([]string{"SADD", "set:" + name}, trial.Elements(random, 1+random.IntN(50), 15, nil)...)
+			default:
+				command = append([]string{"ZADD", "sorted:" + name}, trial.Elements(random, 1+random.IntN(40), 15, index)...)
+			}
+			for _, word := range command {
+				left -= int64(len(word))
+			}
+			add(command...)
+			if keys%2 == 0 {
+				add("PEXPIREAT", command[1], "4000000000123")
+			}
 		}
-		for _, word := range command {
-			left -= int64(len(word))
-		}
-		pipeline = append(pipeline, command)
-		if keys%2 == 0 {
-			pipeline = append(pipeline, []string{"PEXPIREAT", command[1], "4000000000123"})
-		}
-		if len(pipeline) >= 500 {
-			c.Send(pipeline...)
-			pipeline = pipeline[:0]
-		}
-	}
-	c.Send(pipeline...)
-	return keys, c.Err
+	})
+	return keys, err
 }
 
 // copyOnce copies all keys with loadgen copy.
 func (o *copyOptions) copyOnce(ctx context.Context, source, target *trial.System) (*keycopy.Summary, error) {
-	log := filepath.Join(o.dir, "speed.jsonl")
+	log := filepath.Join(trial.Folder(), "speed.jsonl")
 	defer os.Remove(log) // the next pair starts a new log
 	s := new(keycopy.Summary)
-	r, err := trial.RunJSON(ctx, s, o.loadgen, "copy", source.URL(), target.URL(), "--quiet", "--verify", "--format", "json", "--log", log)
+	r, err := trial.RunJSON(ctx, s, trial.Program("loadgen"), "copy", source.URL(), target.URL(), "--quiet", "--verify", "--format", "json", "--log", log)
 	if err == nil {
 		fmt.Printf("loadgen copy --verify took %.2f s of CPU time\n", r.CPU.Seconds())
 	}

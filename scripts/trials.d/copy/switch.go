@@ -37,7 +37,7 @@ func (o *copyOptions) measureSwitch(ctx context.Context, p [2]string) error {
 		return err
 	}
 	defer source.End()
-	target, err := trial.Launch(ctx, trial.Server(o.dir, p[1]),
+	target, err := trial.Launch(ctx, trial.Server(p[1]),
 		redis.LaunchOptions{Nodes: 3, Replicas: 1, Args: []string{"--repl-diskless-sync-delay", "0"}})
 	if err != nil {
 		return err
@@ -48,13 +48,13 @@ func (o *copyOptions) measureSwitch(ctx context.Context, p [2]string) error {
 		return err
 	}
 	fmt.Printf("%s to %s with replicas, %s keys, %d writes a second\n", p[0], p[1], human.Count(keys), switchRate)
-	fmt.Printf("%16s %18s %18s %6s\n", "to the all-clear", "as a client saw it", "keys in the pause", "tries")
+	table := trial.LiveTable("to the all-clear\tas a client saw it\tkeys in the pause\ttries")
 	for range switchRounds {
 		s, seen, err := o.switchOnce(ctx, source, target)
 		if err != nil {
 			return err
 		}
-		fmt.Printf("%16s %18s %18d %6d\n", human.Seconds(s.Held.Seconds()), human.Seconds(seen.Seconds()), s.Rest, s.Tries)
+		table.Row("%s\t%s\t%d\t%d", human.Seconds(s.Held.Seconds()), human.Seconds(seen.Seconds()), s.Rest, s.Tries)
 	}
 	return errors.Join(source.Err(), target.Err())
 }
@@ -66,7 +66,7 @@ func (o *copyOptions) switchOnce(ctx context.Context, source, target *trial.Syst
 	for _, addr := range target.Addrs {
 		_, _ = trial.Ask(addr, "FLUSHALL") // the replicas refuse it
 	}
-	log := filepath.Join(o.dir, "switch.jsonl")
+	log := filepath.Join(trial.Folder(), "switch.jsonl")
 	defer os.Remove(log)
 	w := new(pacedWriter)
 	writers := trial.Go(ctx, 1, func(ctx context.Context, _ int) error { return w.run(ctx, source.Addrs[0]) })
@@ -75,7 +75,7 @@ func (o *copyOptions) switchOnce(ctx context.Context, source, target *trial.Syst
 		err = errors.Join(err, writers.Stop())
 	}()
 	s := new(keycopy.Summary)
-	_, err = trial.RunJSON(ctx, s, o.loadgen, "copy", source.URL(), target.URL(), "--quiet", "--switch", "--format", "json", "--log", log)
+	_, err = trial.RunJSON(ctx, s, trial.Program("loadgen"), "copy", source.URL(), target.URL(), "--quiet", "--switch", "--format", "json", "--log", log)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -8,7 +8,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -52,20 +51,12 @@ type copyOptions struct {
 	speed    bool
 	switches bool
 	size     string
-
-	dir, loadgen string
 }
 
 func copyRun(ctx context.Context, o copyOptions) (err error) {
 	if o.kills < 1 || o.speed && o.switches {
 		return trial.ErrUsage
 	}
-	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen", "slotbench/cmd/server")
-	if err != nil {
-		return err
-	}
-	defer remove()
-	o.dir, o.loadgen = dir, filepath.Join(dir, "loadgen")
 	pairs, err := o.choose()
 	if err != nil {
 		return err
@@ -104,7 +95,7 @@ func (o *copyOptions) choose() (pairs [][2]string, err error) {
 		if !slices.Contains(trial.Products, from) || !slices.Contains(trial.Products, to) {
 			return nil, fmt.Errorf("-pairs %s: want two of %s", pair, strings.Join(trial.Products, ", "))
 		}
-		if trial.Server(o.dir, from) != nil && trial.Server(o.dir, to) != nil {
+		if trial.Server(from) != nil && trial.Server(to) != nil {
 			pairs = append(pairs, [2]string{from, to})
 		} else {
 			fmt.Printf("%s to %s: left out, because a server is not installed\n", from, to)
@@ -115,7 +106,7 @@ func (o *copyOptions) choose() (pairs [][2]string, err error) {
 
 // launch starts nodes of a product.
 func (o *copyOptions) launch(ctx context.Context, product string, nodes int) (*trial.System, error) {
-	s, err := trial.Launch(ctx, trial.Server(o.dir, product), redis.LaunchOptions{Nodes: nodes, Args: []string{"--repl-diskless-sync-delay", "0"}})
+	s, err := trial.Launch(ctx, trial.Server(product), redis.LaunchOptions{Nodes: nodes, Args: []string{"--repl-diskless-sync-delay", "0"}})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", product, err)
 	}

@@ -3,18 +3,17 @@ package failover
 import (
 	"errors"
 	"fmt"
-	"io"
-	"text/tabwriter"
 	"time"
 
 	"slotbench/internal/base/lists"
 	"slotbench/results"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // failoverCompare prints two columns of times, in seconds since the kill: the
 // times that loadgen reports, and the times in the servers' logs. It returns an
 // error if they differ by more than tolerance.
-func failoverCompare(w io.Writer, rec *results.Record, victim string, killed time.Time, logged map[string]time.Time, tolerance time.Duration) error {
+func failoverCompare(rec *results.Record, victim string, killed time.Time, logged map[string]time.Time, tolerance time.Duration) error {
 	event := lists.Find(rec.Events, func(e *results.Event) bool { return e.Target == victim && e.Outage != nil })
 	if event == nil {
 		return fmt.Errorf("loadgen reports no outage of %s: %+v", victim, rec.Events)
@@ -30,22 +29,21 @@ func failoverCompare(w io.Writer, rec *results.Record, victim string, killed tim
 	}
 	logged["served"] = served
 	out := event.Outage
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "seconds after the kill\tloadgen\tservers' log\tdifference")
+	table := trial.NewTable("seconds after the kill\tloadgen\tservers' log\tdifference")
 	var faults []error
 	row := func(step string, reported *float64, log string, judged bool) {
 		at, known := logged[log]
 		switch {
 		case reported == nil:
-			fmt.Fprintf(table, "%s\t–\t\t\n", step)
+			table.Row("%s\t–", step)
 			if judged && known {
 				faults = append(faults, fmt.Errorf("%s: loadgen reports no time", step))
 			}
 		case !known:
-			fmt.Fprintf(table, "%s\t%.3f\t–\t\n", step, sinceKill(reported))
+			table.Row("%s\t%.3f\t–", step, sinceKill(reported))
 		default:
 			apart := sinceKill(reported) - at.Sub(killed).Seconds()
-			fmt.Fprintf(table, "%s\t%.3f\t%.3f\t%+.0f ms\n", step, sinceKill(reported), at.Sub(killed).Seconds(), 1e3*apart)
+			table.Row("%s\t%.3f\t%.3f\t%+.0f ms", step, sinceKill(reported), at.Sub(killed).Seconds(), 1e3*apart)
 			if judged && max(apart, -apart) > tolerance.Seconds() {
 				faults = append(faults, fmt.Errorf("%s: %+.0f ms apart, more than %s", step, 1e3*apart, tolerance))
 			}
@@ -59,11 +57,9 @@ func failoverCompare(w io.Writer, rec *results.Record, victim string, killed tim
 	row("last failed request", event.LastFailed, "served", false)
 	row("first success", out.Served, "served", true)
 	row("old node back", out.Returned, "", false)
-	if err := table.Flush(); err != nil {
-		return err
-	}
+	table.Print()
 	if event.Unavailable != nil {
-		fmt.Fprintf(w, "unavailable %.3f s by loadgen, %.3f s by the log; successor %s; back as %q\n",
+		fmt.Printf("unavailable %.3f s by loadgen, %.3f s by the log; successor %s; back as %q\n",
 			*event.Unavailable, served.Sub(killed).Seconds(), event.Successor, out.ReturnedAs)
 	}
 	return errors.Join(faults...)

@@ -4,12 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"text/tabwriter"
 	"time"
 
 	"slotbench/internal/base/lists"
@@ -59,18 +56,16 @@ func failoverMedians(ctx context.Context, o failoverOptions, dir string) error {
 			if err := s.kill(ctx, o, out); err != nil {
 				return fmt.Errorf("%s, kill %d: %w", s.name, i+1, err)
 			}
-			if !o.keep {
-				_ = os.RemoveAll(out) // an error does no harm, since the parent folder is deleted too
-			}
 		}
 	}
-	return compareMedians(os.Stdout, sides)
+	compareMedians(sides)
+	return nil
 }
 
 // kill runs loadgen with an event that kills a primary, and adds the time of
 // each stage to the side's results.
 func (s *failoverSide) kill(ctx context.Context, o failoverOptions, out string) error {
-	line := []string{o.loadgen, "run", "--nodes", "3", "--replicas", "1",
+	line := []string{trial.Program("loadgen"), "run", "--nodes", "3", "--replicas", "1",
 		"--workload", "seed-write", "--keys", "10000", "--rate", strconv.Itoa(o.rate), "--warmup", "500ms",
 		"--duration", (killedAt + o.nodeTimeout + afterwards).String(), "--event", fmt.Sprintf("at=%s kill node=0", killedAt),
 		"--server-arg", fmt.Sprint("cluster-node-timeout ", o.nodeTimeout.Milliseconds()),
@@ -96,23 +91,16 @@ func (s *failoverSide) kill(ctx context.Context, o failoverOptions, out string) 
 }
 
 // compareMedians prints the medians of both sides in one table.
-func compareMedians(w io.Writer, sides []*failoverSide) error {
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprint(table, "median seconds after the kill")
-	for _, s := range sides {
-		fmt.Fprintf(table, "\t%s\tfrom – to", s.name)
-	}
-	fmt.Fprint(table, "\tcause of the delay\n")
-	for i, stage := range failoverStages {
-		fmt.Fprint(table, stage.name)
-		for _, s := range sides {
-			if len(s.seconds[i]) == 0 {
-				fmt.Fprint(table, "\t–\t")
-				continue
-			}
-			fmt.Fprintf(table, "\t%.2f\t%.2f – %.2f", lists.Median(s.seconds[i]), slices.Min(s.seconds[i]), slices.Max(s.seconds[i]))
+func compareMedians(sides []*failoverSide) {
+	median := func(seconds []float64) string {
+		if len(seconds) == 0 {
+			return "–"
 		}
-		fmt.Fprintf(table, "\t%s\n", stage.cause)
+		return fmt.Sprintf("%.2f (%.2f – %.2f)", lists.Median(seconds), slices.Min(seconds), slices.Max(seconds))
 	}
-	return table.Flush()
+	table := trial.NewTable("median seconds after the kill\t" + sides[0].name + "\t" + sides[1].name + "\tcause of the delay")
+	for i, stage := range failoverStages {
+		table.Cells(stage.name, median(sides[0].seconds[i]), median(sides[1].seconds[i]), stage.cause)
+	}
+	table.Print()
 }

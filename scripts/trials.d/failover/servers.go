@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -34,13 +33,7 @@ type failoverServers struct {
 	victim  string // address of the primary to kill
 	kill    func(context.Context) error
 	restart func(context.Context) error
-	closers []func()
-}
-
-func (s *failoverServers) close() {
-	for _, stop := range slices.Backward(s.closers) {
-		stop()
-	}
+	close   func()
 }
 
 // launchCluster launches a cluster of three primaries with a replica each.
@@ -50,7 +43,9 @@ func (s *failoverServers) launchCluster(ctx context.Context, o failoverOptions) 
 	if err != nil {
 		return err
 	}
-	s.url, s.victim, s.closers = "redis://"+c.Addrs[1], c.Addrs[0], []func(){c.End}
+	s.url = "redis://" + c.Addrs[1]
+	s.victim = c.Addrs[0]
+	s.close = c.End
 	s.kill = func(ctx context.Context) error { return c.Signal(ctx, 0, targets.Kill) }
 	s.restart = func(ctx context.Context) error { return c.Start(ctx, 0) }
 	return nil
@@ -59,12 +54,10 @@ func (s *failoverServers) launchCluster(ctx context.Context, o failoverOptions) 
 // launchSentinels launches a primary, its replicas, and Sentinels that monitor
 // them.
 func (s *failoverServers) launchSentinels(ctx context.Context, o failoverOptions) error {
+	var all trial.Servers
+	s.close = all.Close
 	start := func(args ...string) (*trial.Instance, error) {
-		server, err := trial.Serve(ctx, append([]string{o.server}, args...), nil, "--repl-diskless-sync-delay", "0", "--logfile", s.log)
-		if err == nil {
-			s.closers = append(s.closers, server.Close)
-		}
-		return server, err
+		return all.Start(ctx, append([]string{o.server}, args...), "--repl-diskless-sync-delay", "0", "--logfile", s.log)
 	}
 	primary, err := start()
 	if err != nil {
@@ -126,19 +119,14 @@ const warmUp = time.Second
 // load runs loadgen with the given output folder, and kills the primary during the
 // measurement. It returns the record and the time of the kill.
 func (s *failoverServers) load(ctx context.Context, o failoverOptions, out string) (rec *results.Record, killed time.Time, err error) {
-	run, err := trial.Start(ctx, o.loadgen, "run", "--target", s.url, "--workload", "mixed", "--keys", "20000",
+	run, err := trial.Start(ctx, trial.Program("loadgen"), "run", "--target", s.url, "--workload", "mixed", "--keys", "20000",
 		"--rate", strconv.Itoa(o.rate), "--duration", o.duration.String(), "--warmup", warmUp.String(),
 		"--out", out, "--driver", o.driver, "--files", "--spin", "off")
 	if err != nil {
 		return nil, killed, err
 	}
 	defer run.Kill()
-	if err := run.Await(ctx, setUpLimit, func() error {
-		if !strings.Contains(run.Output(), progress.Measuring) {
-			return errors.New("loadgen has not begun to measure")
-		}
-		return nil
-	}); err != nil {
+	if err := run.AwaitPrinted(ctx, setUpLimit, progress.Measuring); err != nil {
 		return nil, killed, err
 	}
 	if run.EndsWithin(ctx, o.killAt) {

@@ -5,8 +5,6 @@ package failover
 import (
 	"context"
 	"flag"
-	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -40,9 +38,7 @@ type failoverOptions struct {
 	killAt      time.Duration // since the start of the measurement
 	restart     time.Duration // after the kill; 0: never
 	tolerance   time.Duration
-	loadgen     string
 	driver      string
-	keep        bool
 	kills       int // kills per product, for the medians; 0 runs a single failover and checks it against the logs
 }
 
@@ -57,9 +53,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.DurationVar(&o.killAt, "kill-at", 3*time.Second, "time of the kill, from the start of the measurement")
 	flags.DurationVar(&o.restart, "restart-after", 7*time.Second, "time from the kill to the restart of the primary; 0 means no restart")
 	flags.DurationVar(&o.tolerance, "tolerance", 100*time.Millisecond, "largest allowed difference between loadgen's times and those in the logs")
-	flags.StringVar(&o.loadgen, "loadgen", "", "path of loadgen (default: built from this repository)")
 	flags.StringVar(&o.driver, "driver", "wire", "driver of loadgen: wire or go-redis")
-	flags.BoolVar(&o.keep, "keep", false, "keep the logs and the record, and print their path")
 	flags.IntVar(&o.kills, "kills", 0, "compare the reference server with -server, with this number of kills of each")
 	return trial.New(failoverUsage, func(ctx context.Context) error { return failoverTry(ctx, o) })
 }
@@ -70,26 +64,12 @@ func failoverTry(ctx context.Context, o failoverOptions) error {
 	if o.killAt <= 0 || o.killAt >= o.duration || o.rate < 1 {
 		return trial.ErrUsage
 	}
-	dir, err := os.MkdirTemp("", "slotbench-failover-")
-	if err != nil {
-		return err
-	}
-	if o.keep {
-		fmt.Println("logs and record:", dir)
-	} else {
-		defer os.RemoveAll(dir)
-	}
-	if o.loadgen == "" {
-		o.loadgen = filepath.Join(dir, "loadgen")
-		if err := trial.Build(ctx, dir, "slotbench/cmd/loadgen"); err != nil {
-			return err
-		}
-	}
+	dir := trial.Folder()
 	if o.kills > 0 {
 		return failoverMedians(ctx, o, dir)
 	}
-	s := &failoverServers{log: filepath.Join(dir, "servers.log")}
-	defer s.close()
+	s := &failoverServers{log: filepath.Join(dir, "servers.log"), close: func() {}}
+	defer func() { s.close() }()
 	start := s.launchCluster
 	if o.sentinel {
 		start = s.launchSentinels
@@ -105,5 +85,5 @@ func failoverTry(ctx context.Context, o failoverOptions) error {
 	if err != nil {
 		return err
 	}
-	return failoverCompare(os.Stdout, rec, s.victim, killed, logged, o.tolerance)
+	return failoverCompare(rec, s.victim, killed, logged, o.tolerance)
 }

@@ -64,8 +64,8 @@ func (r *round) kill(ctx context.Context) error {
 // counters. What a copy has written last to a target's primary may be lost.
 func (r *round) killWithoutLoss(ctx context.Context, s *side, number int, addr string) error {
 	if r.replicas > 0 && !r.onTarget {
-		r.counters.writing.Lock()
-		defer r.counters.writing.Unlock()
+		r.writing.Lock()
+		defer r.writing.Unlock()
 		if err := awaitReplica(ctx, addr); err != nil {
 			return err
 		}

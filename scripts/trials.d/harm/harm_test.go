@@ -26,11 +26,11 @@ const harmTestLimit = 7 * time.Minute
 // migrating, and that migration covers only about a hundred slots.
 func TestNothingIsLost(t *testing.T) {
 	suite.Long(t)
-	t.Parallel()
 	peer.CLI(t)
+	t.Setenv(trial.ProgramsVariable, t.TempDir())
 	var out strings.Builder
-	o := options{servers: "redis7", rounds: 1, firstRound: 1, seed: 13281, only: "run,balance", dir: t.TempDir(), out: &out}
-	if err := trial.Build(t.Context(), o.dir, "slotbench/cmd/loadgen", "slotbench/cmd/analyze"); err != nil {
+	o := options{servers: "redis7", rounds: 1, firstRound: 1, seed: 13281, only: "run,balance", out: &out}
+	if err := trial.Build(t.Context(), trial.Program(""), "slotbench/cmd/loadgen", "slotbench/cmd/analyze"); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), harmTestLimit)

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/scripts/trials.d/trial"
+	"slotbench/scripts/trials.d/trial/ledger"
 	"slotbench/targets/admin"
 )
 
@@ -125,12 +126,12 @@ func (o *oracle) left() []fixed {
 // checkCluster returns an error unless the cluster has its keys and its library, and
 // no others.
 func (r *round) checkCluster(ctx context.Context) error {
-	return errors.Join(r.check(ctx, r.cluster, r.counters.now(), false), checkSecond(r.cluster, r.keys.second), checkLibraries(r.cluster))
+	return errors.Join(r.check(ctx, r.cluster, r.counters.Now(), false), checkSecond(r.cluster, r.keys.second), checkLibraries(r.cluster))
 }
 
 // checkTarget returns an error unless the target has the keys of the cluster,
 // and no others.
-func (r *round) checkTarget(ctx context.Context, least versions) error {
+func (r *round) checkTarget(ctx context.Context, least ledger.Mark) error {
 	// The keys of a killed run look like ordinary keys until loadgen repair
 	// removes them.
 	killed := slices.ContainsFunc(r.commands, func(c *command) bool { return c.deletesLog && c.again != nil })
@@ -152,11 +153,11 @@ func (r *round) checkLastCopies(ctx context.Context) error {
 
 // check compares database 0 of a side with what it must hold. If benchmarks is
 // set, it may also hold keys of loadgen's runs.
-func (r *round) check(ctx context.Context, s *side, least versions, benchmarks bool) error {
+func (r *round) check(ctx context.Context, s *side, least ledger.Mark, benchmarks bool) error {
 	ctx, cancel := context.WithTimeout(ctx, readLimit)
 	defer cancel()
 	if r.clusterLoses() {
-		least = versions{} // the lost node has acknowledged some of them
+		least = nil // the lost node has acknowledged some of them
 	}
 	held, err := census(s, 0)
 	if err != nil {
@@ -176,7 +177,7 @@ func (r *round) check(ctx context.Context, s *side, least versions, benchmarks b
 	}
 	return errors.Join(
 		checkValues(ctx, s, r.keys.left()),
-		r.counters.check(ctx, s, least),
+		r.checkCounters(ctx, s, least),
 		complaint(s, "should not exist", foreign),
 		complaint(s, "are on a server that does not own their slots", stray),
 	)

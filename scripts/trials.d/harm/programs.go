@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"slotbench/scripts/trials.d/trial"
+	"slotbench/scripts/trials.d/trial/ledger"
 )
 
 // command is a program that works on the cluster.
@@ -25,9 +26,9 @@ type command struct {
 	deletesLog bool
 	// check verifies the program's work after exit code 0. It gets the counters
 	// as they were when the program ended. It may be nil.
-	check func(context.Context, versions) error
+	check func(context.Context, ledger.Mark) error
 	// atEnd delivers these counters.
-	atEnd chan versions
+	atEnd chan ledger.Mark
 }
 
 // unfinished reports whether a program has ended without finishing its work.
@@ -44,10 +45,10 @@ func (r *round) start(ctx context.Context, c command, line ...string) (err error
 	if c.Command, err = trial.Start(ctx, line[0], line[1:]...); err != nil {
 		return err
 	}
-	c.atEnd = make(chan versions, 1)
+	c.atEnd = make(chan ledger.Mark, 1)
 	go func() {
 		<-c.Ended
-		c.atEnd <- r.counters.now()
+		c.atEnd <- r.counters.Now()
 	}()
 	r.commands = append(r.commands, &c)
 	return nil
@@ -82,8 +83,6 @@ func (c *command) awaitChange(ctx context.Context) {
 	}
 }
 
-func (r *round) program(name string) string { return filepath.Join(r.dir, name) }
-
 // await waits until a program ends. After commandLimit it stops the program,
 // and returns an error.
 func (c *command) await(ctx context.Context) error {
@@ -102,7 +101,7 @@ func (c *command) await(ctx context.Context) error {
 // finish its work, so signal stores the repair command in c.again.
 func (r *round) signal(c *command, s syscall.Signal) {
 	if s == syscall.SIGKILL && c.deletesLog {
-		c.again = []string{r.program("loadgen"), "repair", filepath.Dir(c.log)}
+		c.again = []string{trial.Program("loadgen"), "repair", filepath.Dir(c.log)}
 	}
 	c.Signal(s)
 }

@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/scripts/trials.d/trial"
+	"slotbench/scripts/trials.d/trial/ledger"
 )
 
 // Time limits, long enough for a busy machine.
@@ -33,7 +34,8 @@ type round struct {
 	cluster  *side
 	target   *side // the target of copies; nil if the round has none
 	keys     oracle
-	counters counters
+	counters ledger.Counters
+	writing  sync.Mutex // locked while their writer waits for an answer
 	commands []*command
 	heals    []func() error // undo the faults that last until the programs end
 
@@ -68,10 +70,8 @@ func (r *round) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	writer := trial.Go(ctx, 1, func(ctx context.Context, _ int) error {
-		r.counters.count(ctx, r.cluster.Addrs)
-		return nil
-	})
+	r.counters = ledger.NewCounters(counterPrefix, counterCount)
+	writer := trial.Go(ctx, 1, r.count)
 	err = r.harm(ctx)
 	if err == nil {
 		err = r.mend(ctx)

@@ -29,7 +29,7 @@ func (r *round) launchSide(ctx context.Context, name string, primaries int) (*si
 	if r.condition == database {
 		args = append(args, "--cluster-databases", "2")
 	}
-	system, err := trial.Launch(ctx, trial.Server(r.dir, r.product), redis.LaunchOptions{Nodes: primaries, Replicas: r.replicas, Args: args})
+	system, err := trial.Launch(ctx, trial.Server(r.product), redis.LaunchOptions{Nodes: primaries, Replicas: r.replicas, Args: args})
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/scripts/trials.d/trial"
+	"slotbench/scripts/trials.d/trial/ledger"
 )
 
 // maxRate limits the speed of the programs, so that the second action happens
@@ -20,11 +22,11 @@ const maxRate = "4mb"
 
 // copyLine returns the command line of a copy from the cluster to the target.
 func (r *round) copyLine(flags ...string) []string {
-	line := []string{r.program("loadgen"), "copy", r.cluster.url(), r.target.url(), "--quiet", "--log", r.path("copy.jsonl")}
+	line := []string{trial.Program("loadgen"), "copy", r.cluster.url(), r.target.url(), "--quiet", "--log", r.path("copy.jsonl")}
 	return slices.Concat(line, flags, r.cluster.mapFlags(), r.target.mapFlags())
 }
 
-func (r *round) startCopy(ctx context.Context, line, again []string, check func(context.Context, versions) error) error {
+func (r *round) startCopy(ctx context.Context, line, again []string, check func(context.Context, ledger.Mark) error) error {
 	return r.start(ctx, command{again: again, log: r.path("copy.jsonl"), word: `"event":"write"`, check: check}, line...)
 }
 
@@ -32,7 +34,7 @@ func (r *round) startCopy(ctx context.Context, line, again []string, check func(
 // since they change while it runs.
 func (r *round) copy(ctx context.Context) error {
 	line := r.copyLine("--max-rate", maxRate)
-	return r.startCopy(ctx, line, line, func(ctx context.Context, _ versions) error { return r.checkTarget(ctx, versions{}) })
+	return r.startCopy(ctx, line, line, func(ctx context.Context, _ ledger.Mark) error { return r.checkTarget(ctx, nil) })
 }
 
 // copyAndSwitch starts a copy that promises every acknowledged write.
@@ -42,7 +44,7 @@ func (r *round) copyAndSwitch(ctx context.Context) error {
 		return r.startCopy(ctx, line, line, r.checkTarget)
 	}
 	again := slices.Concat(line, []string{"--without", "databases"})
-	return r.startCopy(ctx, line, again, func(context.Context, versions) error { return errors.New("the target lacks database 1") })
+	return r.startCopy(ctx, line, again, func(context.Context, ledger.Mark) error { return errors.New("the target lacks database 1") })
 }
 
 // copyOnceMore repeats the copy when nothing changes any more. It must bring the
@@ -67,7 +69,7 @@ func (r *round) copyOnceMore(ctx context.Context) error {
 // balance starts analyze balance, which evens out the memory of the nodes.
 func (r *round) balance(ctx context.Context) error {
 	log := r.path("balance.jsonl")
-	line := []string{r.program("analyze"), "balance", r.cluster.url(), "--apply", "--max-rate", maxRate, "--log", log}
+	line := []string{trial.Program("analyze"), "balance", r.cluster.url(), "--apply", "--max-rate", maxRate, "--log", log}
 	line = append(line, r.cluster.mapFlags()...)
 	return r.start(ctx, command{again: line, log: log, word: `"event":"move"`}, line...)
 }
@@ -88,7 +90,7 @@ func (r *round) startRun(ctx context.Context, word string, flags ...string) erro
 func (r *round) startLoad(ctx context.Context, word string, args []string) error {
 	out := r.path("run-" + strconv.Itoa(len(r.commands)))
 	run := command{log: filepath.Join(out, "owed.json"), word: word, deletesLog: true}
-	line := slices.Concat([]string{r.program("loadgen")}, args, []string{"--out", out, "--files=false", "--quiet"}, r.cluster.mapFlags())
+	line := slices.Concat([]string{trial.Program("loadgen")}, args, []string{"--out", out, "--files=false", "--quiet"}, r.cluster.mapFlags())
 	return r.start(ctx, run, line...)
 }
 

@@ -16,7 +16,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -75,7 +74,6 @@ type options struct {
 	only       string
 	verbose    bool
 
-	dir string // folder of the programs
 	out io.Writer
 }
 
@@ -89,21 +87,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.Uint64Var(&o.seed, "seed", uint64(time.Now().Unix()), "seed for the choice of actions and moments")
 	flags.StringVar(&o.only, "only", "", "what to choose from, separated by commas (default all): "+strings.Join(everything().names(), ", "))
 	flags.BoolVar(&o.verbose, "v", false, "print the output of the programs for rounds without a fault too")
-	flags.StringVar(&o.dir, "programs", "", "folder with loadgen, analyze and server (default: built from this repository)")
-	return trial.New(usage, func(ctx context.Context) (err error) {
-		if o.dir == "" {
-			dir, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen", "slotbench/cmd/analyze", "slotbench/cmd/server")
-			if err != nil {
-				return err
-			}
-			defer remove()
-			o.dir = dir
-		}
-		if o.dir, err = filepath.Abs(o.dir); err != nil {
-			return err
-		}
-		return o.run(ctx)
-	})
+	return trial.New(usage, func(ctx context.Context) error { return o.run(ctx) })
 }
 
 // run runs the rounds, cycling through the products. It returns an error if a
@@ -146,7 +130,7 @@ func (o options) run(ctx context.Context) error {
 // others.
 func (o options) installed() []string {
 	return slices.DeleteFunc(strings.Split(o.servers, ","), func(name string) bool {
-		missing := trial.Server(o.dir, name) == nil
+		missing := trial.Server(name) == nil
 		if missing {
 			fmt.Fprintf(o.out, "%s is left out, because its server is not installed\n", name)
 		}

@@ -10,7 +10,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
 	"slotbench/internal/redis/peer"
@@ -56,12 +55,15 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.StringVar(&o.control, "control", "gossip", "control plane of the nodes: gossip or raft")
 	flags.StringVar(&o.strategy, "strategy", "both", "way in which slots move: key-by-key, atomic, or both in turn")
 	flags.StringVar(&o.planted, "planted", "", "build a server with a fault, and fail if the trial does not find it: lost-tail or lost-writes")
-	flags.StringVar(&o.server, "server", "", "binary of the server (default: built from this repository)")
 	return trial.New(historiesUsage, func(ctx context.Context) error {
 		if !o.valid() {
 			return trial.ErrUsage
 		}
-		err := buildAndRun(ctx, o)
+		var err error
+		if o.server, err = trial.PlantedServer(ctx, o.planted); err != nil {
+			return err
+		}
+		err = historiesRun(ctx, o, os.Stdout)
 		switch {
 		case o.planted == "":
 		case errors.Is(err, errBroken):
@@ -74,40 +76,10 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	})
 }
 
-// faults maps the name of each fault that can be built into the server to the
-// server's variable that enables it. "" stands for no fault.
-var faults = map[string]string{
-	"":            "",
-	"lost-tail":   "slotbench/server/migrate/ranges.plantedFault",
-	"lost-writes": "slotbench/server/migrate.plantedFault",
-}
-
 // valid reports whether the flags have permitted values.
 func (o historiesOptions) valid() bool {
-	_, known := faults[o.planted]
-	switch {
-	case !known, o.planted != "" && o.server != "": // a fault can only be built into our own server
-		return false
-	case o.strategies() == nil, o.control != "gossip" && o.control != "raft":
+	if o.strategies() == nil || (o.control != "gossip" && o.control != "raft") {
 		return false
 	}
 	return o.clients >= 1 && o.keys >= 1 && o.length > 0 && o.lag >= 0 && o.nodeTimeout >= time.Millisecond
-}
-
-// buildAndRun builds the server, with the planted fault if there is one, and
-// runs the trial.
-func buildAndRun(ctx context.Context, o historiesOptions) error {
-	if o.server == "" {
-		args := []string{"slotbench/cmd/server"}
-		if variable := faults[o.planted]; variable != "" {
-			args = []string{"-ldflags", "-X " + variable + "=" + o.planted, "slotbench/cmd/server"}
-		}
-		dir, remove, err := trial.Programs(ctx, args...)
-		if err != nil {
-			return err
-		}
-		defer remove()
-		o.server = filepath.Join(dir, "server")
-	}
-	return historiesRun(ctx, o, os.Stdout)
 }

@@ -9,7 +9,6 @@ import (
 	"flag"
 	"fmt"
 	"math"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -76,18 +75,13 @@ type hitsOptions struct {
 // hitsRun prints the hit ratios of both servers for each workload and share of
 // the memory.
 func hitsRun(ctx context.Context, o hitsOptions) error {
-	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/server")
-	if err != nil {
-		return err
-	}
-	defer remove()
-	caches, stop, err := startCaches(ctx, []string{filepath.Join(dir, "server"), o.redis}, o.policy)
+	caches, stop, err := startCaches(ctx, []string{trial.Program("server"), o.redis}, o.policy)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	fmt.Printf("%s, %d requests, seed %d\n%-12s %9s %10s %10s %8s %10s %10s\n", o.policy, o.requests, o.seed,
-		"workload", "maxmemory", "reference", "redis", "points", "keys", "keys")
+	fmt.Printf("%s, %d requests, seed %d\n", o.policy, o.requests, o.seed)
+	table := trial.LiveTable("workload  \tmaxmemory\treference\tredis  \tpoints\tour keys\ttheir keys")
 	lower := 0
 	for _, name := range o.workloads {
 		w, err := hitsWorkload(name, o.seed)
@@ -103,7 +97,7 @@ func hitsRun(ctx context.Context, o hitsOptions) error {
 				continue
 			}
 			apart := ours.ratio() - theirs.ratio()
-			fmt.Printf("%-12s %7.0f %% %8.2f %% %8.2f %% %+8.2f %10d %10d\n", name, 100*share, 100*ours.ratio(), 100*theirs.ratio(), 100*apart, ours.keys, theirs.keys)
+			table.Row("%s\t%.0f %%\t%.2f %%\t%.2f %%\t%+.2f\t%d\t%d", name, 100*share, 100*ours.ratio(), 100*theirs.ratio(), 100*apart, ours.keys, theirs.keys)
 			if apart < -hitsTolerance {
 				lower++
 			}

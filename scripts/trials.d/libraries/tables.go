@@ -3,7 +3,6 @@ package libraries
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // libraryTable describes the table of one kind of run.
@@ -30,12 +30,13 @@ var libraryTables = map[string]libraryTable{
 	libraryMove:   {"Slots move", []string{"p99", "Longest wait", "Failed"}, moveCells},
 }
 
-// printLibraryTables prints a Markdown table for each kind that has runs.
-func printLibraryTables(w io.Writer, runs map[string][]libraryRun, nodeTimeout time.Duration) {
+// printLibraryTables prints a table for each kind that has runs.
+func printLibraryTables(runs map[string][]libraryRun, nodeTimeout time.Duration) {
 	for _, kind := range libraryKinds {
 		table := libraryTables[kind]
 		title := table.title
-		var rows []string
+		found := false
+		rows := trial.NewTable("Library\t" + strings.Join(table.columns, "\t") + "\tVerdict")
 		for _, r := range runs[kind] {
 			if errors.Is(r.err, os.ErrNotExist) {
 				continue
@@ -44,11 +45,12 @@ func printLibraryTables(w io.Writer, runs map[string][]libraryRun, nodeTimeout t
 				title = fmt.Sprintf("%s: %s %s, node timeout %s, %.0f requests a second",
 					table.title, rec.Target.Product, rec.Target.Version, nodeTimeout, rec.Config.RatePerSec)
 			}
-			rows = append(rows, "| "+strings.Join(table.row(r), " | ")+" |")
+			rows.Cells(table.row(r)...)
+			found = true
 		}
-		if len(rows) > 0 {
-			fmt.Fprintf(w, "%s\n\n| Library | %s | Verdict |\n|---|%s---|\n%s\n\n",
-				title, strings.Join(table.columns, " | "), strings.Repeat("--:|", len(table.columns)), strings.Join(rows, "\n"))
+		if found {
+			fmt.Println("\n" + title)
+			rows.Print()
 		}
 	}
 }

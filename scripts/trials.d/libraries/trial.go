@@ -61,7 +61,7 @@ const (
 
 // librariesTrial holds the flags.
 type librariesTrial struct {
-	programs, out            string
+	out                      string
 	rate, waitingRate, slots int
 	time, nodeTimeout        time.Duration
 	drivers, clusters, kinds string
@@ -78,7 +78,6 @@ type libraryRun struct {
 // Define defines the flags of the trial, and returns it.
 func Define(flags *flag.FlagSet) trial.Trial {
 	var l librariesTrial
-	flags.StringVar(&l.programs, "programs", "", "folder that holds loadgen (default: built from this repository)")
 	flags.StringVar(&l.out, "out", "runs/libraries", "folder of the runs")
 	flags.StringVar(&l.drivers, "drivers", "wire,go-redis,go-redis ClusterStateReloadInterval=1s,redis-py,node-redis,ioredis,valkey-glide",
 		"names for loadgen run --driver, each with its options after spaces, separated by commas")
@@ -102,14 +101,6 @@ func Define(flags *flag.FlagSet) trial.Trial {
 
 // run makes the missing runs, and prints the tables of all runs so far.
 func (l *librariesTrial) run(ctx context.Context) error {
-	if !l.onlyPrint && l.programs == "" {
-		programs, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen")
-		if err != nil {
-			return err
-		}
-		defer remove()
-		l.programs = programs
-	}
 	failed := 0
 	for cluster := range strings.SplitSeq(l.clusters, ",") {
 		runs := map[string][]libraryRun{}
@@ -122,7 +113,7 @@ func (l *librariesTrial) run(ctx context.Context) error {
 				}
 			}
 		}
-		printLibraryTables(os.Stdout, runs, l.nodeTimeout)
+		printLibraryTables(runs, l.nodeTimeout)
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -201,7 +192,7 @@ func (l *librariesTrial) measure(ctx context.Context, folder string, length time
 	limited, cancel := context.WithTimeout(ctx, length+libraryExtraTime)
 	defer cancel()
 	_, failed := trial.Run(limited, append([]string{
-		filepath.Join(l.programs, "loadgen"), "run", "--replicas", "1", "--keys", "20000", "--warmup", "1s", "--duration", length.String(),
+		trial.Program("loadgen"), "run", "--replicas", "1", "--keys", "20000", "--warmup", "1s", "--duration", length.String(),
 		"--server-arg", fmt.Sprint("cluster-node-timeout ", l.nodeTimeout.Milliseconds()), "--files=false", "--out", folder,
 	}, args...)...)
 	if errors.Is(limited.Err(), context.DeadlineExceeded) {

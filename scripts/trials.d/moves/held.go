@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/scripts/trials.d/trial"
+	"slotbench/scripts/trials.d/trial/ledger"
 )
 
 // The keys of heldLoad.
@@ -25,10 +25,10 @@ const (
 // heldKey is a key whose only writer writes increasing versions. A version is
 // held if WAIT confirmed that a replica has it.
 type heldKey struct {
-	name                      string
-	slot                      slot.Slot
-	tried, acknowledged, held int
-	heldAt                    time.Time // when the held version was sent
+	*ledger.Counter
+	slot   slot.Slot
+	held   int64
+	heldAt time.Time // when the held version was sent
 }
 
 // heldLoad holds the keys of each writer.
@@ -42,7 +42,7 @@ func newHeldLoad() *heldLoad {
 	for i, wanted := 0, len(inSlot)*heldKeys; wanted > 0; i++ {
 		name := fmt.Sprintf("held{%d}", i)
 		if s := slot.Of([]byte(name)); int(s) < len(inSlot) && inSlot[s] < heldKeys {
-			l[s%heldWriters] = append(l[s%heldWriters], &heldKey{name: name, slot: s})
+			l[s%heldWriters] = append(l[s%heldWriters], &heldKey{Counter: &ledger.Counter{Key: name}, slot: s})
 			inSlot[s]++
 			wanted--
 		}
@@ -65,20 +65,17 @@ func (l *heldLoad) begin(ctx context.Context, addrs []string) *trial.Workers {
 // write writes the next version of a key, and waits until a replica confirms
 // it. It returns an error only for an error reply, which no server should send.
 func (k *heldKey) write(ctx context.Context, c *resp.Cluster) error {
-	k.tried++
 	sent := time.Now()
-	replies, err := c.AskTogether(ctx, k.name, []string{"SET", k.name, strconv.Itoa(k.tried)}, []string{"WAIT", "1", ackMillis})
-	switch {
-	case err != nil: // the write may have been executed
-		return nil
-	case replies[0].Kind == resp.Error:
-		return fmt.Errorf("SET %s: %w", k.name, replies[0].Err())
+	var replies []resp.Value
+	err := k.Write(func(version string) (err error) {
+		replies, err = c.AskTogether(ctx, k.Key, []string{"SET", k.Key, version}, []string{"WAIT", "1", ackMillis})
+		return cmp.Or(err, replies[0].Err())
+	})
+	if err == nil && replies[1].Kind == resp.Int && replies[1].Text != "0" {
+		k.held = k.Least()
+		k.heldAt = sent
 	}
-	k.acknowledged = k.tried
-	if replies[1].Kind == resp.Int && replies[1].Text != "0" {
-		k.held, k.heldAt = k.tried, sent
-	}
-	return nil
+	return replies[0].Err()
 }
 
 // heldSums holds key counts: all keys, keys with a held version, keys that
@@ -95,19 +92,18 @@ func (l *heldLoad) check(ctx context.Context, addrs []string, returning time.Tim
 	c := resp.NewCluster(addrs)
 	defer c.Close()
 	for _, k := range slices.Concat(l[:]...) {
-		reply, err := c.Ask(ctx, k.name, "GET", k.name)
+		reply, err := c.Ask(ctx, k.Key, "GET", k.Key)
 		if err := cmp.Or(err, reply.Err()); err != nil {
-			return sums, fmt.Errorf("read %s: %w", k.name, err)
+			return sums, fmt.Errorf("read %s: %w", k.Key, err)
 		}
-		version, _ := strconv.Atoi(reply.Text) // version 0 means that the key does not exist
 		sums.keys++
 		if k.held > 0 {
 			sums.held++
 		}
-		switch k.lostWrite(version, returning, !returning.IsZero() && k.slot < travelSlots) {
+		switch k.lostWrite(reply.Text, returning, !returning.IsZero() && k.slot < travelSlots) {
 		case lostHeld:
 			sums.lostHeld++
-			say("  slot %d: %s has version %d; a replica had confirmed %d, the last acknowledged was %d, the last attempted %d", k.slot, k.name, version, k.held, k.acknowledged, k.tried)
+			say("  slot %d: %v", k.slot, k.CheckFrom(k.held, reply.Text))
 		case lostOther:
 			sums.lostOthers++
 		}
@@ -125,13 +121,15 @@ const (
 // lostWrite reports which kind of write was lost, given the version that was
 // read from the key. If arriving is true, the key's slot was moving to the
 // killed primary, and began is the start time of that move.
-func (k *heldKey) lostWrite(found int, began time.Time, arriving bool) int {
+func (k *heldKey) lostWrite(found string, began time.Time, arriving bool) int {
+	held := k.held
+	if arriving && !k.heldAt.After(began) {
+		held = 0
+	}
 	switch {
-	case found > k.tried:
-		return lostHeld // the writer never wrote this version
-	case found < k.held && (!arriving || k.heldAt.After(began)):
+	case k.CheckFrom(held, found) != nil:
 		return lostHeld
-	case found < k.acknowledged:
+	case k.Check(found) != nil:
 		return lostOther
 	}
 	return lostNothing

@@ -1,9 +1,13 @@
 package moves
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"slotbench/internal/redis/resp"
+	"slotbench/scripts/trials.d/trial/ledger"
 )
 
 // TestHeldWrites checks which missing writes count as lost confirmed writes
@@ -11,7 +15,10 @@ import (
 // not count.
 func TestHeldWrites(t *testing.T) {
 	arrived := time.Unix(100, 0)
-	k := heldKey{tried: 9, acknowledged: 7, held: 5, heldAt: arrived.Add(-1)}
+	k := heldKey{Counter: &ledger.Counter{}, held: 5, heldAt: arrived.Add(-1)}
+	for _, err := range []error{7: resp.ErrUnanswered, 8: resp.ErrUnanswered} { // after seven acknowledged writes
+		_ = k.Write(func(string) error { return err })
+	}
 	again := k
 	again.heldAt = arrived.Add(1)
 	for _, c := range []struct {
@@ -24,7 +31,7 @@ func TestHeldWrites(t *testing.T) {
 		{k, 4, false, lostHeld}, {k, 0, false, lostHeld}, {k, 10, false, lostHeld},
 		{k, 0, true, lostOther}, {again, 4, true, lostHeld}, {again, 5, true, lostOther},
 	} {
-		if got := c.key.lostWrite(c.found, arrived, c.arriving); got != c.want {
+		if got := c.key.lostWrite(strconv.Itoa(c.found), arrived, c.arriving); got != c.want {
 			t.Errorf("key %+v, version read %d, slot arriving %v: lostWrite = %d, want %d", c.key, c.found, c.arriving, got, c.want)
 		}
 	}

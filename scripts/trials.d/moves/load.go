@@ -106,7 +106,7 @@ func (l *movesLoad) write(ctx context.Context, w int) (err error) {
 	for ctx.Err() == nil && err == nil {
 		k := l.keys[w][l.random[w].IntN(len(l.keys[w]))]
 		if !k.large && l.random[w].IntN(deleteEvery) == 0 {
-			err = l.change(ctx, c, k, movesChange{}, "DEL", k.name)
+			err = l.change(ctx, c, k, "", "DEL", k.name)
 		} else {
 			err = l.add(ctx, c, w, k, entryBytes)
 		}
@@ -119,16 +119,15 @@ func (l *movesLoad) write(ctx context.Context, w int) (err error) {
 func (l *movesLoad) add(ctx context.Context, c *resp.Cluster, w int, k *movesKey, bytes int) error {
 	k.written++
 	entry := fmt.Sprintf("%d:%s", k.written, strings.Repeat("x", bytes/2+l.random[w].IntN(bytes)))
-	return l.change(ctx, c, k, movesChange{entry: entry}, kinds[k.kind].add(k.name, entry, k.written)...)
+	return l.change(ctx, c, k, entry, kinds[k.kind].add(k.name, entry, k.written)...)
 }
 
 // change sends a command, and records the change and whether it was
 // acknowledged. It returns an error only for an error reply.
-func (l *movesLoad) change(ctx context.Context, c *resp.Cluster, k *movesKey, made movesChange, args ...string) error {
+func (l *movesLoad) change(ctx context.Context, c *resp.Cluster, k *movesKey, entry string, args ...string) error {
 	reply, err := c.Ask(ctx, k.name, args...)
 	switch {
-	case errors.Is(err, resp.ErrUnanswered):
-		made.unsure = true
+	case errors.Is(err, resp.ErrUnanswered): // it may have been executed
 	case err != nil:
 		return nil // no node has executed the command
 	case reply.Kind == resp.Error:
@@ -136,24 +135,24 @@ func (l *movesLoad) change(ctx context.Context, c *resp.Cluster, k *movesKey, ma
 	default:
 		l.acknowledged.Add(1)
 	}
-	k.since = append(k.since, made)
+	k.Record(entry, err == nil)
 	return nil
 }
 
-// check reads every key, and counts lost and doubled entries.
-func (l *movesLoad) check(ctx context.Context) (lost, doubled int, err error) {
+// check reads every key, and counts lost and duplicated entries.
+func (l *movesLoad) check(ctx context.Context) (lost, duplicated int, err error) {
 	c := resp.NewCluster(l.addrs)
 	defer c.Close()
 	for _, k := range slices.Concat(l.keys[:]...) {
 		reply, err := c.Ask(ctx, k.name, kinds[k.kind].read(k.name)...)
 		if err := errors.Join(err, reply.Err()); err != nil {
-			return lost, doubled, fmt.Errorf("read %s: %w", k.name, err)
+			return lost, duplicated, fmt.Errorf("read %s: %w", k.name, err)
 		}
-		missing, surplus, fault := k.judge(kinds[k.kind].entries(reply))
-		if fault != "" && lost+doubled < 20 {
-			say("  slot %d: %s", slot.Of([]byte(k.name)), fault)
+		missing, surplus, fault := k.Check(kinds[k.kind].entries(reply))
+		if fault != "" && lost+duplicated < 20 {
+			say("  slot %d: %s %s", slot.Of([]byte(k.name)), k.name, fault)
 		}
-		lost, doubled = lost+missing, doubled+surplus
+		lost, duplicated = lost+missing, duplicated+surplus
 	}
-	return lost, doubled, l.err
+	return lost, duplicated, l.err
 }

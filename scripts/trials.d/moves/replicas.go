@@ -5,10 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
-	"text/tabwriter"
+	"syscall"
 	"time"
 
 	"slotbench/internal/base/await"
@@ -86,14 +85,11 @@ func tryPairs(ctx context.Context, o movesOptions, rows []*pairRow, commands map
 // round kills the primary after the given delay. It waits until the replica has
 // taken over, and checks which writes are still there.
 func (r *pairRow) round(ctx context.Context, c *movesCluster, after time.Duration) (err error) {
-	defer c.close()
-	if err := c.form(ctx, r.primary, r.primary, r.primary); err != nil {
+	defer c.nodes.Close()
+	if err := c.form(ctx, r.primary, r.primary, r.primary, r.replica); err != nil {
 		return err
 	}
-	successor, err := c.addReplica(ctx, r.replica)
-	if err != nil {
-		return fmt.Errorf("the replica: %w", err)
-	}
+	successor := c.nodes[3]
 	victim := c.nodes[0]
 	defer func() {
 		if err != nil {
@@ -103,7 +99,7 @@ func (r *pairRow) round(ctx context.Context, c *movesCluster, after time.Duratio
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	load := newHeldLoad()
-	writers := load.begin(running, c.addrs())
+	writers := load.begin(running, c.nodes.Addrs())
 	t := &slotShuttle{all: nodesOf(c.nodes[:3]), strategy: r.strategy, addr: victim.Addr}
 	defer t.all.Close()
 	t.returning.Store(&time.Time{})
@@ -112,13 +108,13 @@ func (r *pairRow) round(ctx context.Context, c *movesCluster, after time.Duratio
 	if err := await.Pause(ctx, after); err != nil {
 		return err
 	}
-	resyncs, err := victim.resyncs()
+	resyncs, err := resyncsOf(victim)
 	if err != nil {
 		return err
 	}
 	returning, moves := *t.returning.Load(), int(t.moves.Load())
 	killed := time.Now()
-	if err := victim.kill(ctx); err != nil {
+	if err := victim.Signal(ctx, syscall.SIGKILL); err != nil {
 		return err
 	}
 	c.nodes = c.nodes[1:]
@@ -137,7 +133,7 @@ func (r *pairRow) round(ctx context.Context, c *movesCluster, after time.Duratio
 	if err := trial.Await(ctx, movesWholeLimit, func() error { return errors.Join(c.closeSlots(ctx, victim, successor), c.whole()) }); err != nil {
 		return err
 	}
-	sums, err := load.check(ctx, c.addrs(), returning)
+	sums, err := load.check(ctx, c.nodes.Addrs(), returning)
 	if err != nil {
 		return err
 	}
@@ -149,22 +145,22 @@ func (r *pairRow) round(ctx context.Context, c *movesCluster, after time.Duratio
 	return nil
 }
 
-// resyncs returns how many full synchronisations the node has served, not
+// resyncsOf returns how many full synchronisations the node has served, not
 // counting the first.
-func (n *node) resyncs() (int, error) {
+func resyncsOf(n *trial.Instance) (int, error) {
 	info, err := trial.Info(n.Addr)
 	return max(0, int(info.Int("sync_full"))-1), err
 }
 
 // checkTakenOver returns an error until successor owns the slots of its former
 // primary.
-func (c *movesCluster) checkTakenOver(successor *node) error {
+func (c *movesCluster) checkTakenOver(successor *trial.Instance) error {
 	view, err := trial.View(c.nodes[0].Addr)
 	if err != nil {
 		return err
 	}
-	if view.Owner(travelSlots) != successor.id {
-		return fmt.Errorf("the replica (%s) has not taken over", successor.name)
+	if view.Owner(travelSlots) != successor.Node.ID {
+		return fmt.Errorf("the replica (%s) has not taken over", successor.Addr)
 	}
 	return nil
 }
@@ -172,14 +168,14 @@ func (c *movesCluster) checkTakenOver(successor *node) error {
 // closeSlots closes the slots that are still open after the death of a primary.
 // successor, the replica that has replaced the primary, is now their source or
 // target.
-func (c *movesCluster) closeSlots(ctx context.Context, dead, successor *node) error {
+func (c *movesCluster) closeSlots(ctx context.Context, dead, successor *trial.Instance) error {
 	all := nodesOf(c.nodes)
 	defer all.Close()
 	open, err := all.Transits(ctx)
 	for _, o := range open {
 		for _, id := range []*string{&o.From, &o.To} {
-			if *id == dead.id {
-				*id = successor.id
+			if *id == dead.Node.ID {
+				*id = successor.Node.ID
 			}
 		}
 		if o.Task == "" && o.From != o.To {
@@ -193,13 +189,12 @@ func printPairs(rows []*pairRow) {
 	if len(rows) == 0 || rows[0].rounds == 0 {
 		return
 	}
-	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "primary\treplica\tslots move\trounds\tmoves\tresyncs\tkeys\theld\tlost held\tlost others\tbroken")
+	table := trial.NewTable("primary\treplica\tslots move\trounds\tmoves\tresyncs\tkeys\theld\tlost held\tlost others\tbroken")
 	for _, r := range rows {
 		if r.rounds > 0 {
-			fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\n", r.primary, r.replica, r.strategy, r.rounds, r.moves, r.resyncs,
+			table.Row("%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d", r.primary, r.replica, r.strategy, r.rounds, r.moves, r.resyncs,
 				r.sums.keys, r.sums.held, r.sums.lostHeld, r.sums.lostOthers, r.broken)
 		}
 	}
-	_ = table.Flush() // to standard output
+	table.Print()
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"slotbench/internal/base/await"
@@ -25,7 +26,7 @@ type movesRow struct {
 	from, to string // names of products
 	event    string // one of cases
 
-	rounds, moved, stayed, lost, doubled, broken int
+	rounds, moved, stayed, lost, duplicated, broken int
 
 	random  *rand.Rand
 	cluster *movesCluster
@@ -37,7 +38,7 @@ func say(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args.
 
 // run runs the rounds. It replaces a cluster that does not recover.
 func (r *movesRow) run(ctx context.Context, rounds int) error {
-	defer r.cluster.close()
+	defer r.cluster.nodes.Close()
 	for r.rounds < rounds {
 		if r.cluster.nodes == nil {
 			if err := r.begin(ctx); err != nil {
@@ -54,7 +55,7 @@ func (r *movesRow) run(ctx context.Context, rounds int) error {
 			for _, n := range r.cluster.nodes[:2] {
 				say("%s", n.Explain())
 			}
-			r.cluster.close()
+			r.cluster.nodes.Close()
 		}
 	}
 	return nil
@@ -66,7 +67,7 @@ func (r *movesRow) begin(ctx context.Context) (err error) {
 	if err := r.cluster.form(ctx, r.from, r.to, r.from); err != nil {
 		return err
 	}
-	r.load = newMovesLoad(r.cluster.addrs(), r.random.Uint64())
+	r.load = newMovesLoad(r.cluster.nodes.Addrs(), r.random.Uint64())
 	err = errors.Join(r.cluster.setFsync("no"), r.load.fill(ctx), r.cluster.setFsync(r.cluster.fsync)) // filling is faster without fsync
 	if err != nil {
 		return err
@@ -85,11 +86,11 @@ func (r *movesRow) begin(ctx context.Context) (err error) {
 // startMigration starts the migration of the slots, and returns its name.
 func (r *movesRow) startMigration(from, to int) (name string, err error) {
 	source := r.cluster.nodes[from]
-	_, err = source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", strconv.Itoa(movingSlots-1), "NODE", r.cluster.nodes[to].id)
+	err = source.Tell("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", strconv.Itoa(movingSlots-1), "NODE", r.cluster.nodes[to].Node.ID)
 	if err != nil {
-		return "", fmt.Errorf("%s: CLUSTER MIGRATESLOTS: %w", source.name, err)
+		return "", fmt.Errorf("%s: CLUSTER MIGRATESLOTS: %w", source.Addr, err)
 	}
-	moves, err := source.moves()
+	moves, err := movesOf(source)
 	if err != nil {
 		return "", err
 	}
@@ -105,15 +106,15 @@ func (r *movesRow) move(ctx context.Context, from, to int) (took time.Duration, 
 	}
 	var at move
 	err = trial.Await(ctx, movesWholeLimit, func() (err error) {
-		at, err = r.cluster.nodes[from].move(name)
+		at, err = moveOf(r.cluster.nodes[from], name)
 		if err == nil && !at.over() {
-			err = fmt.Errorf("%s: the migration is %s", r.cluster.nodes[from].name, at.state)
+			err = fmt.Errorf("%s: the migration is %s", r.cluster.nodes[from].Addr, at.state)
 		}
 		return err
 	})
 	took = time.Since(began)
 	if err == nil && at.state != "success" {
-		err = fmt.Errorf("%s: the migration is %s: %s", r.cluster.nodes[from].name, at.state, at.message)
+		err = fmt.Errorf("%s: the migration is %s: %s", r.cluster.nodes[from].Addr, at.state, at.message)
 	}
 	return took, errors.Join(err, trial.Await(ctx, movesWholeLimit, r.cluster.whole))
 }
@@ -138,7 +139,7 @@ func (r *movesRow) round(ctx context.Context) error {
 	}
 	var moved bool
 	for s := range slot.Slot(movingSlots) {
-		atTarget := owners[s] == r.cluster.nodes[1].id
+		atTarget := owners[s] == r.cluster.nodes[1].Node.ID
 		if s > 0 && atTarget != moved {
 			return fmt.Errorf("slot %d and slot 0 have different owners", s)
 		}
@@ -151,14 +152,14 @@ func (r *movesRow) round(ctx context.Context) error {
 	} else {
 		r.stayed++
 	}
-	lost, doubled, err := r.load.check(ctx)
+	lost, duplicated, err := r.load.check(ctx)
 	if err != nil {
 		return err
 	}
 	strays, err := r.cluster.awaitNoStrayKeys(ctx)
-	doubled += strays
-	r.lost, r.doubled = r.lost+lost, r.doubled+doubled
-	say("  %2d: %s; %s; %d lost, %d doubled of %d writes; %s", r.rounds, when, where, lost, doubled, r.load.acknowledged.Load(), states)
+	duplicated += strays
+	r.lost, r.duplicated = r.lost+lost, r.duplicated+duplicated
+	say("  %2d: %s; %s; %d lost, %d duplicated of %d writes; %s", r.rounds, when, where, lost, duplicated, r.load.acknowledged.Load(), states)
 	if err != nil || !moved {
 		return err
 	}
@@ -187,7 +188,7 @@ func (r *movesRow) fault(ctx context.Context) (name, when string, err error) {
 	victim := r.cluster.nodes[0]
 	switch r.event {
 	case "cancelled":
-		_, err := victim.ask("CLUSTER", "CANCELSLOTMIGRATIONS")
+		err := victim.Tell("CLUSTER", "CANCELSLOTMIGRATIONS")
 		if err != nil && strings.Contains(err.Error(), "No migrations ongoing") {
 			err = nil // the migration had already ended
 		}
@@ -195,7 +196,7 @@ func (r *movesRow) fault(ctx context.Context) (name, when string, err error) {
 	case "target killed":
 		victim = r.cluster.nodes[1]
 	}
-	if err := victim.kill(ctx); err != nil {
+	if err := victim.Signal(ctx, syscall.SIGKILL); err != nil {
 		return name, when, err
 	}
 	away := trial.RandomDuration(r.random, longestDowntime)
@@ -218,7 +219,7 @@ func (r *movesRow) awaitMoment(ctx context.Context, name string) (m move, err er
 		state, limit, more = "waiting-to-pause", movesWholeLimit, time.Duration(chance*float64(longestTakeover))
 	}
 	for began := time.Now(); err == nil && !m.reached(state) && time.Since(began) < limit; {
-		if m, err = r.cluster.nodes[0].move(name); err == nil {
+		if m, err = moveOf(r.cluster.nodes[0], name); err == nil {
 			err = await.Pause(ctx, statePollInterval)
 		}
 	}
@@ -228,7 +229,7 @@ func (r *movesRow) awaitMoment(ctx context.Context, name string) (m move, err er
 	if err != nil {
 		return m, err
 	}
-	return r.cluster.nodes[0].move(name)
+	return moveOf(r.cluster.nodes[0], name)
 }
 
 // The approximate durations of a move's last phases.
@@ -246,7 +247,7 @@ const longestDowntime = 3 * movesNodeTimeout
 func (r *movesRow) states(name string) string {
 	var states []string
 	for i, side := range []string{"source", "target"} {
-		m, err := r.cluster.nodes[i].move(name)
+		m, err := moveOf(r.cluster.nodes[i], name)
 		if err != nil {
 			m.message = err.Error()
 		}

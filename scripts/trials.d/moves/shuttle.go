@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
@@ -29,8 +30,8 @@ type slotShuttle struct {
 
 // nodesOf returns an admin client for the given nodes, of the kind that loadgen
 // uses.
-func nodesOf(c []*node) *nodes.Nodes {
-	list := lists.Map(c, func(n *node) slot.Node { return slot.Node{ID: n.id, Host: n.Node.Host, Port: n.Node.Port} })
+func nodesOf(c []*trial.Instance) *nodes.Nodes {
+	list := lists.Map(c, func(n *trial.Instance) slot.Node { return n.Node })
 	return nodes.New(nodes.Options{Cluster: true}, list)
 }
 

@@ -11,10 +11,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"slotbench/scripts/trials.d/trial"
 )
@@ -31,7 +29,7 @@ with its append-only file. Afterwards
   scripts/trials moves                              valkey-server to the reference server, and back
   scripts/trials moves -rounds 10 -pairs all        also from Valkey to Valkey, and between two of ours
   scripts/trials moves -pairs ours-valkey -cases 'target killed,source killed' -seed 7
-  scripts/trials moves -valkey 'chroot /newer /usr/bin/valkey-server'
+  VALKEY_SERVER='chroot /newer /usr/bin/valkey-server' scripts/trials moves
   scripts/trials moves -planted lost-tail           with a fault that must be found
 
 The table has a row for each direction and case: the number of rounds in which the slots
@@ -65,9 +63,6 @@ type movesOptions struct {
 	seed    uint64
 	pairs   string
 	cases   string
-	valkey  string
-	redis8  string
-	server  string
 	planted string
 	fsync   string
 
@@ -81,10 +76,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.Uint64Var(&o.seed, "seed", 1, "seed for the writes and for the moments of the events; how far a move has got by then differs between runs")
 	flags.StringVar(&o.pairs, "pairs", "mixed", "pairs source-target, separated by commas: ours-valkey, valkey-ours, valkey-valkey, ours-ours; mixed means the first two; or all")
 	flags.StringVar(&o.cases, "cases", strings.Join(cases, ","), "events during the moves, separated by commas")
-	flags.StringVar(&o.valkey, "valkey", "valkey-server", "command line of valkey-server 9.0 or newer")
-	flags.StringVar(&o.redis8, "redis8", os.Getenv("REDIS8_SERVER"), "command line of redis-server 8.4 or newer (default: REDIS8_SERVER)")
 	flags.StringVar(&o.replicas, "replicas", "", "test replicas instead: pairs primary-replica of ours, redis8 and valkey, separated by commas; or mixed or all")
-	flags.StringVar(&o.server, "server", "", "binary of the reference server (default: built from this repository)")
 	flags.StringVar(&o.planted, "planted", "", "build the reference server with a fault: lost-tail loses writes during a move")
 	flags.StringVar(&o.fsync, "fsync", "always", "appendfsync of all nodes")
 	return trial.New(movesUsage, func(ctx context.Context) error {
@@ -142,23 +134,19 @@ const (
 
 // movesTry runs every row. It returns an error if it finds a fault.
 func movesTry(ctx context.Context, o movesOptions, rows []*movesRow, pairs []*pairRow) error {
-	commands := map[string][]string{valkey: trial.Installed(o.valkey), redis8: trial.Installed(o.redis8)}
+	commands := map[string][]string{valkey: trial.Server(valkey), redis8: trial.Server(redis8)}
 	for name, command := range commands {
 		needed := slices.ContainsFunc(rows, func(r *movesRow) bool { return r.from == name || r.to == name }) ||
 			slices.ContainsFunc(pairs, func(r *pairRow) bool { return r.primary == name || r.replica == name })
 		if needed && command == nil {
-			return fmt.Errorf("there is no server for %s: install one with scripts/peers, or name it with -%s", name, name)
+			return fmt.Errorf("there is no server for %s: install one with scripts/peers, or name it in %s_SERVER", name, strings.ToUpper(name))
 		}
 	}
-	if o.server == "" {
-		dir, remove, err := trial.Programs(ctx, "-ldflags", "-X slotbench/server/migrate/ranges.plantedFault="+o.planted, "slotbench/cmd/server")
-		if err != nil {
-			return err
-		}
-		defer remove()
-		o.server = filepath.Join(dir, "server")
+	server, err := trial.PlantedServer(ctx, o.planted)
+	if err != nil {
+		return err
 	}
-	commands[ours] = []string{o.server, "--control", "gossip"}
+	commands[ours] = []string{server, "--control", "gossip"}
 	if len(pairs) > 0 {
 		return tryPairs(ctx, o, pairs, commands)
 	}
@@ -169,10 +157,10 @@ func movesTry(ctx context.Context, o movesOptions, rows []*movesRow, pairs []*pa
 		if err := r.run(ctx, o.rounds); err != nil {
 			return fmt.Errorf("%s to %s, %s: %w", r.from, r.to, r.event, err)
 		}
-		wrong = wrong || r.lost+r.doubled+r.broken > 0
+		wrong = wrong || r.lost+r.duplicated+r.broken > 0
 	}
 	if wrong {
-		return errors.New("writes were lost or doubled, or a cluster did not recover")
+		return errors.New("writes were lost or duplicated, or a cluster did not recover")
 	}
 	return nil
 }
@@ -181,12 +169,11 @@ func printMoveRows(rows []*movesRow) {
 	if len(rows) == 0 || rows[0].rounds == 0 {
 		return
 	}
-	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "direction\tcase\trounds\tmoved\tnot moved\tlost\tdoubled\tbroken")
+	table := trial.NewTable("direction\tcase\trounds\tmoved\tnot moved\tlost\tduplicated\tbroken")
 	for _, r := range rows {
 		if r.rounds > 0 {
-			fmt.Fprintf(table, "%s to %s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\n", r.from, r.to, r.event, r.rounds, r.moved, r.stayed, r.lost, r.doubled, r.broken)
+			table.Row("%s to %s\t%s\t%d\t%d\t%d\t%d\t%d\t%d", r.from, r.to, r.event, r.rounds, r.moved, r.stayed, r.lost, r.duplicated, r.broken)
 		}
 	}
-	_ = table.Flush() // to standard output
+	table.Print()
 }

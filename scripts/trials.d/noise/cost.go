@@ -17,7 +17,7 @@ import (
 // part of the run that a flag --no-PART turns off. For each rate it prints the medians,
 // and the quartiles of the pairs' ratios.
 func printCost(ctx context.Context, loadgen, dir, part string, rates []string, pairs int) error {
-	fmt.Println("rate     figure  without  with     ratio (quartiles)")
+	table := trial.LiveTable("rate  \tmetric\twithout\twith   \tratio (quartiles)")
 	for _, rate := range rates {
 		var sides [2][]results.Latency // without the part, and with it
 		for i := range 2 * pairs {
@@ -28,8 +28,8 @@ func printCost(ctx context.Context, loadgen, dir, part string, rates []string, p
 			}
 			sides[side] = append(sides[side], response)
 		}
-		printRatios(rate, "p50", sides, func(l results.Latency) float64 { return l.P50 })
-		printRatios(rate, "p99", sides, func(l results.Latency) float64 { return l.P99 })
+		printRatios(table, rate, "p50", sides, func(l results.Latency) float64 { return l.P50 })
+		printRatios(table, rate, "p99", sides, func(l results.Latency) float64 { return l.P99 })
 	}
 	return nil
 }
@@ -52,7 +52,7 @@ func briefOpenLoop(ctx context.Context, loadgen, out, rate, flag string) (result
 	return rec.Totals.Response, nil
 }
 
-func printRatios(rate, name string, sides [2][]results.Latency, figure func(results.Latency) float64) {
+func printRatios(table *trial.Table, rate, name string, sides [2][]results.Latency, figure func(results.Latency) float64) {
 	without := lists.Map(sides[0], figure)
 	with := lists.Map(sides[1], figure)
 	ratios := make([]float64, len(with))
@@ -61,6 +61,6 @@ func printRatios(rate, name string, sides [2][]results.Latency, figure func(resu
 	}
 	slices.Sort(ratios)
 	quarter := len(ratios) / 4
-	fmt.Printf("%-8s %-7s %-8s %-8s %.2f (%.2f to %.2f)\n", rate, name, human.Micros(lists.Median(without)), human.Micros(lists.Median(with)),
+	table.Row("%s\t%s\t%s\t%s\t%.2f (%.2f to %.2f)", rate, name, human.Micros(lists.Median(without)), human.Micros(lists.Median(with)),
 		lists.Median(ratios), ratios[quarter], ratios[len(ratios)-1-quarter])
 }

@@ -28,7 +28,7 @@ func tryNightlyJob(ctx context.Context, loadgen, dir string, nights int, leastPa
 	if err != nil {
 		return err
 	}
-	plain := trial.Server(dir, "valkey")
+	plain := trial.Server("valkey")
 	if plain == nil {
 		return errors.New("-nightly needs valkey-server: see scripts/peers")
 	}
@@ -44,9 +44,6 @@ func tryNightlyJob(ctx context.Context, loadgen, dir string, nights int, leastPa
 	if err := checkWaste(ctx, plain, wasteful); err != nil {
 		return err
 	}
-	if loadgen, err = filepath.Abs(loadgen); err != nil {
-		return err
-	}
 	job := nightlyJob{steps: steps, home: dir, workspace: filepath.Join(dir, "workspace")}
 	if err := errors.Join(job.install("loadgen", []string{loadgen}), job.install("release/src/valkey-server", plain)); err != nil {
 		return err
@@ -54,7 +51,7 @@ func tryNightlyJob(ctx context.Context, loadgen, dir string, nights int, leastPa
 
 	var passed, caught int
 	planted := nights / 2
-	fmt.Println("server     exit  seconds  load average  gate")
+	table := trial.LiveTable("server   \texit\tseconds\tload average\tgate")
 	for i := range nights + planted {
 		name, server := "unchanged", plain
 		isPlanted := i%3 == 2
@@ -69,7 +66,7 @@ func tryNightlyJob(ctx context.Context, loadgen, dir string, nights int, leastPa
 		if err != nil {
 			return err
 		}
-		fmt.Printf("%-9s  %4d  %7.0f  %12s  %s\n", name, code, time.Since(began).Seconds(), loadAverage(), cpuGate.FindString(output))
+		table.Row("%s\t%d\t%.0f\t%s\t%s", name, code, time.Since(began).Seconds(), loadAverage(), cpuGate.FindString(output))
 		switch {
 		case isPlanted && code == exitRegression:
 			caught++

@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/base/await"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -58,7 +59,6 @@ type noiseTrial struct {
 	burst      time.Duration
 	stall      time.Duration
 	above      bool
-	loadgen    string
 	cost, of   string
 	nightly    bool
 }
@@ -76,7 +76,6 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.StringVar(&n.cost, "cost", "", "compare runs with and without wakers at these `rates`, separated by commas")
 	flags.StringVar(&n.of, "of", "wakers", "the `part` of a run whose cost -cost measures: wakers or diagnosis")
 	flags.BoolVar(&n.nightly, "nightly", false, "count how often the documented nightly job passes")
-	flags.StringVar(&n.loadgen, "loadgen", "", "path of loadgen (default: built from this repository)")
 	return trial.New(noiseUsage, func(ctx context.Context) error {
 		switch {
 		case n.runs < 1 || n.neighbours < 0 || n.neighbours >= 1 || n.burst <= 0:
@@ -104,31 +103,17 @@ func (n *noiseTrial) takeTime(ctx context.Context) error {
 
 // run starts the neighbours, performs the runs, and prints their verdicts.
 func (n *noiseTrial) run(ctx context.Context) error {
-	dir, err := os.MkdirTemp("", "slotbench-noise-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	if n.loadgen == "" {
-		if err := trial.Build(ctx, dir, "slotbench/cmd/loadgen"); err != nil {
-			return err
-		}
-		n.loadgen = filepath.Join(dir, "loadgen")
-	}
+	dir := trial.Folder()
 	if n.nightly {
-		return tryNightlyJob(ctx, n.loadgen, dir, n.runs, n.valid)
+		return tryNightlyJob(ctx, trial.Program("loadgen"), dir, n.runs, n.valid)
 	}
 	if n.cost != "" {
-		return printCost(ctx, n.loadgen, dir, n.of, strings.Split(n.cost, ","), n.runs)
+		return printCost(ctx, trial.Program("loadgen"), dir, n.of, strings.Split(n.cost, ","), n.runs)
 	}
 	if n.neighbours > 0 {
-		itself, err := os.Executable()
-		if err != nil {
-			return err
-		}
 		for cpu := range runtime.NumCPU() {
 			neighbour, err := trial.Start(ctx, "chrt", "-f", strconv.Itoa(neighbourPriority), "taskset", "-c", strconv.Itoa(cpu),
-				itself, "noise", "-be-neighbour", "-neighbours", fmt.Sprint(n.neighbours), "-burst", n.burst.String())
+				trial.Self(), "noise", "-be-neighbour", "-neighbours", fmt.Sprint(n.neighbours), "-burst", n.burst.String())
 			if err != nil {
 				return err
 			}
@@ -137,14 +122,14 @@ func (n *noiseTrial) run(ctx context.Context) error {
 	}
 	valid := 0
 	var faults []error
-	fmt.Println("verdict         p99      p99.9    undisturbed: share, p99, p99.9, loadgen's lag")
+	table := trial.LiveTable("verdict      \tp99    \tp99.9  \tundisturbed: share, p99, p99.9, loadgen's lag")
 	for i := range n.runs {
 		rec, err := n.measure(ctx, filepath.Join(dir, strconv.Itoa(i)))
 		if err != nil {
 			return err
 		}
 		all, calm := rec.Totals.Response, cmp.Or(rec.Undisturbed, &results.Undisturbed{})
-		fmt.Printf("%-14s  %-7s  %-7s  %.0f %%, %s, %s, %s\n", rec.Verdict.Status, human.Micros(all.P99), human.Micros(all.P999),
+		table.Row("%s\t%s\t%s\t%.0f %%, %s, %s, %s", rec.Verdict.Status, human.Micros(all.P99), human.Micros(all.P999),
 			100*calm.Share, human.Micros(calm.Response.P99), human.Micros(calm.Response.P999), human.Micros(calm.Lag.P99))
 		for _, reason := range rec.Verdict.Reasons {
 			fmt.Println("  " + reason)
@@ -165,7 +150,7 @@ func (n *noiseTrial) run(ctx context.Context) error {
 
 // measure performs one run. With -stall, it suspends a server for part of the run.
 func (n *noiseTrial) measure(ctx context.Context, out string) (*results.Record, error) {
-	command := []string{n.loadgen, "--out", out}
+	command := []string{trial.Program("loadgen"), "--out", out}
 	if n.above {
 		command = append([]string{"chrt", "-r", strconv.Itoa(abovePriority)}, command...)
 	}
@@ -188,14 +173,9 @@ func (n *noiseTrial) measure(ctx context.Context, out string) (*results.Record, 
 // stop suspends one of the run's servers for n.stall in the middle of the
 // measurement.
 func (n *noiseTrial) stop(ctx context.Context, run *trial.Command) error {
-	const begins, limit, middle = "target rate ", time.Minute, 3 * time.Second
-	if err := run.Await(ctx, limit, func() error {
-		if !strings.Contains(run.Output(), begins) {
-			return errors.New("loadgen has not printed its target rate")
-		}
-		return nil
-	}); err != nil {
-		return fmt.Errorf("%w\n%s", err, run)
+	const middle = 2 * time.Second
+	if err := run.AwaitPrinted(ctx, time.Minute, progress.Measuring); err != nil {
+		return err
 	}
 	if err := await.Pause(ctx, middle); err != nil {
 		return err

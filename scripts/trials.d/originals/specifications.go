@@ -16,6 +16,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/shell"
+	"slotbench/results"
 	"slotbench/scripts/trials.d/trial"
 )
 
@@ -44,8 +45,8 @@ func drawSpecifications(folder, dir string, n int, seed uint64, ours program) (p
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 		pairs = append(pairs, pair{name: filepath.Base(file), original: original, ours: func(ctx context.Context, host, port string) error {
-			result, err := trial.Run(ctx, append([]string{ours.path, net.JoinHostPort(host, port), "-w", cut, "--timeout", "1m"}, ours.flags...)...)
-			if strings.Contains(string(result.Stdout), "Verdict: ERRORS") {
+			result, err := trial.Run(ctx, append([]string{ours.path, net.JoinHostPort(host, port), "-w", cut, "--timeout", "1m", "--format", "json"}, ours.flags...)...)
+			if rec, _ := results.Unmarshal(result.Stdout); rec != nil && rec.Verdict.Status == results.Errors {
 				return nil // a cut file may cause error replies, which the original gets too
 			}
 			return err

@@ -56,24 +56,14 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	outputs := flags.Bool("outputs", false, "compare what the programs write")
 	long := flags.Bool("long", true, "with -outputs, include the lines that run for over ten seconds")
 	seed := flags.Uint64("seed", 1, "seed for drawing them")
-	loadgen := flags.String("loadgen", "", "`path` of loadgen (default: build it)")
 	return trial.New(usage, func(ctx context.Context) error {
-		dir, err := os.MkdirTemp("", "originals")
-		if err != nil {
-			return err
-		}
-		defer os.RemoveAll(dir)
-		if *loadgen == "" {
-			*loadgen = filepath.Join(dir, "loadgen")
-			if err := trial.Build(ctx, dir, "./cmd/loadgen"); err != nil {
-				return err
-			}
-		}
+		dir := trial.Folder()
 		if *outputs {
-			return compareOutputs(ctx, *loadgen, dir, *draw, *seed, *long)
+			return compareOutputs(ctx, trial.Program("loadgen"), dir, *draw, *seed, *long)
 		}
-		ours := program{*loadgen, []string{"--quiet", "--files=false", "--out", filepath.Join(dir, "run")}}
+		ours := program{trial.Program("loadgen"), []string{"--quiet", "--files=false", "--out", filepath.Join(dir, "run")}}
 		var pairs []pair
+		var err error
 		if *folder != "" {
 			pairs, err = drawSpecifications(*folder, dir, *draw, *seed, ours)
 		} else {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/resp"
+	"slotbench/scripts/trials.d/trial/ledger"
 )
 
 // errRefused means that a request has failed for a reason that the round's
@@ -163,7 +164,7 @@ type client struct {
 	random  *rand.Rand
 	steps   int // operations or events that were begun
 
-	counters [2]counter
+	counters [2]ledger.Counter
 	kept     []string // keys that must exist
 	fleeting []fleetingKey
 	cached   int        // number of confirmed keys that may be evicted
@@ -173,7 +174,7 @@ type client struct {
 func (r *round) newClient(number int, f *feature) *client {
 	c := &client{session: r.newSession(), feature: f, number: number, random: rand.New(rand.NewPCG(r.seed, uint64(number)))}
 	for i := range c.counters {
-		c.counters[i].key = c.key("counter", i)
+		c.counters[i].Key = c.key("counter", i)
 	}
 	return c
 }
@@ -212,12 +213,11 @@ func (c *client) anySharedKey() string { return c.sharedKey(c.random.IntN(shared
 func (c *client) readBack(ctx context.Context) error {
 	for i := range c.counters {
 		k := &c.counters[i]
-		reply, _, err := c.insist(ctx, "GET", k.key)
+		reply, _, err := c.insist(ctx, "GET", k.Key)
 		if err != nil {
 			return err
 		}
-		value, _ := reply.Int() // 0 for a missing key
-		if err := k.saw(value); err != nil {
+		if err := k.Saw(reply.Text); err != nil {
 			return err
 		}
 	}

@@ -107,7 +107,7 @@ func fillDisk(ctx context.Context, c *client) error {
 	if err := lift(); err != nil {
 		return err
 	}
-	return c.await(ctx, func() error { return s.shows("aof_last_write_status:ok") })
+	return c.await(ctx, func() error { return s.Shows("aof_last_write_status:ok") })
 }
 
 func kill(ctx context.Context, c *client) error {
@@ -117,7 +117,7 @@ func kill(ctx context.Context, c *client) error {
 	s := c.anyPrimary()
 	s.disturbed.Lock()
 	defer s.disturbed.Unlock()
-	if s.ended() {
+	if s.HasEnded() {
 		return errors.New("a server has ended by itself")
 	}
 	return c.restart(ctx, s, syscall.SIGKILL)

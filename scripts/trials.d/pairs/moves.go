@@ -29,7 +29,7 @@ func (r *round) ends(ctx context.Context) (source, target *server, err error) {
 			return err
 		}
 		owners, err := trial.Owners(source.Addr)
-		if err == nil && owners[slotOf(tagMoving)] == target.id {
+		if err == nil && owners[slotOf(tagMoving)] == target.Node.ID {
 			source, target = target, source
 		}
 		return err
@@ -49,7 +49,7 @@ func (s *server) hasNoMove() error {
 }
 
 func beginMove(source, target *server) error {
-	return source.tell("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", movingSlot, movingSlot, "NODE", target.id)
+	return source.Tell("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", movingSlot, movingSlot, "NODE", target.Node.ID)
 }
 
 // moveSlot moves the slot as a whole. The move may fail, but it must end.
@@ -84,11 +84,11 @@ func moveKeys(ctx context.Context, c *client) error {
 	if err != nil {
 		return err
 	}
-	assign := []string{"CLUSTER", "SETSLOT", movingSlot, "NODE", target.id}
+	assign := []string{"CLUSTER", "SETSLOT", movingSlot, "NODE", target.Node.ID}
 	for _, step := range []func() error{
 		func() error { return migrateAll(source, target, c.stall) },
-		func() error { return target.tell(assign...) },
-		func() error { return source.tell(assign...) },
+		func() error { return target.Tell(assign...) },
+		func() error { return source.Tell(assign...) },
 	} {
 		if err := c.await(ctx, step); err != nil {
 			return err
@@ -99,10 +99,10 @@ func moveKeys(ctx context.Context, c *client) error {
 
 // migrateAll opens the slot, and sends all its keys to the target.
 func migrateAll(source, target *server, timeout time.Duration) error {
-	if err := target.tell("CLUSTER", "SETSLOT", movingSlot, "IMPORTING", source.id); err != nil {
+	if err := target.Tell("CLUSTER", "SETSLOT", movingSlot, "IMPORTING", source.Node.ID); err != nil {
 		return err
 	}
-	if err := source.tell("CLUSTER", "SETSLOT", movingSlot, "MIGRATING", target.id); err != nil {
+	if err := source.Tell("CLUSTER", "SETSLOT", movingSlot, "MIGRATING", target.Node.ID); err != nil {
 		return err
 	}
 	migrate := []string{"MIGRATE", trial.Host, strconv.Itoa(target.Node.Port), "", "0", strconv.FormatInt(timeout.Milliseconds(), 10), "REPLACE", "KEYS"}
@@ -111,7 +111,7 @@ func migrateAll(source, target *server, timeout time.Duration) error {
 		if err != nil || len(keys.Elems) == 0 {
 			return err
 		}
-		if err := source.tell(append(migrate, trial.Texts(keys)...)...); err != nil {
+		if err := source.Tell(append(migrate, trial.Texts(keys)...)...); err != nil {
 			return err
 		}
 	}
@@ -133,8 +133,8 @@ func moveToFullDisk(ctx context.Context, c *client) error {
 		return err
 	}
 	err = c.await(ctx, func() error {
-		_ = target.tell("SET", own, strings.Repeat("x", diskBytes)) // it fails as soon as the server has noticed
-		return target.shows("aof_last_write_status:err")
+		_ = target.Tell("SET", own, strings.Repeat("x", diskBytes)) // it fails as soon as the server has noticed
+		return target.Shows("aof_last_write_status:err")
 	})
 	if err != nil {
 		return err

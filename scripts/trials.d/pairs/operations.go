@@ -10,13 +10,14 @@ import (
 
 	"slotbench/internal/redis/resp"
 	"slotbench/scripts/trials.d/trial"
+	"slotbench/scripts/trials.d/trial/ledger"
 )
 
 // count increments a counter, or writes a new key with a plain SET.
 func count(ctx context.Context, c *client) error {
 	if c.steps%4 != 0 {
 		k := &c.counters[0]
-		return k.incremented(c.ask(ctx, "INCR", k.key))
+		return k.Incremented(c.ask(ctx, "INCR", k.Key))
 	}
 	key := c.key("plain", c.steps)
 	_, err := c.ask(ctx, "SET", key, "v")
@@ -41,18 +42,18 @@ const (
 )
 
 // countingScript returns a command that increments a counter in a script.
-func (c *client) countingScript(k *counter) []string {
+func (c *client) countingScript(k *ledger.Counter) []string {
 	iterations := "0"
 	if c.random.IntN(4) == 0 {
 		iterations = strconv.Itoa(slowIterations)
 	}
 	switch c.random.IntN(4) {
 	case 0:
-		return []string{"EVAL", countDeclared, "1", k.key, iterations}
+		return []string{"EVAL", countDeclared, "1", k.Key, iterations}
 	case 1:
-		return []string{"EVAL", countAndRead, "1", k.key, iterations, c.anySharedKey()}
+		return []string{"EVAL", countAndRead, "1", k.Key, iterations, c.anySharedKey()}
 	}
-	return []string{"EVAL", countUndeclared, "1", c.anySharedKey(), iterations, c.anySharedKey(), k.key}
+	return []string{"EVAL", countUndeclared, "1", c.anySharedKey(), iterations, c.anySharedKey(), k.Key}
 }
 
 // runScript counts in a script, or checks that a script's time does not precede
@@ -69,7 +70,7 @@ func runScript(ctx context.Context, c *client) error {
 		least = time.Now().UnixMilli() + longMillis
 	default:
 		k := &c.counters[0]
-		return k.incremented(c.do(ctx, c.countingScript(k)))
+		return k.Incremented(c.do(ctx, c.countingScript(k)))
 	}
 	reply, err := c.do(ctx, command)
 	if got, _ := reply.Int(); err == nil && got < least {
@@ -82,7 +83,7 @@ func runScript(ctx context.Context, c *client) error {
 // directly.
 func transact(ctx context.Context, c *client) error {
 	first, second := &c.counters[0], &c.counters[1]
-	queued := [][]string{{"INCR", first.key}, {"INCR", second.key}}
+	queued := [][]string{{"INCR", first.Key}, {"INCR", second.Key}}
 	if c.random.IntN(2) == 0 {
 		queued[0] = c.countingScript(first)
 	}
@@ -94,16 +95,16 @@ func transact(ctx context.Context, c *client) error {
 	}
 	reply, err := c.do(ctx, slices.Concat([][]string{{"MULTI"}}, queued, [][]string{{"EXEC"}})...)
 	if err != nil {
-		second.uncertain++
-		return first.incremented(reply, err)
+		_ = second.Incremented(reply, err) // returns err
+		return first.Incremented(reply, err)
 	}
 	if len(reply.Elems) != len(queued) {
 		return fmt.Errorf("EXEC has returned %d replies for %d commands", len(reply.Elems), len(queued))
 	}
-	if err := first.incremented(reply.Elems[0], nil); err != nil || len(queued) == 1 {
+	if err := first.Incremented(reply.Elems[0], nil); err != nil || len(queued) == 1 {
 		return err
 	}
-	return second.incremented(reply.Elems[1], nil)
+	return second.Incremented(reply.Elems[1], nil)
 }
 
 // sortByWeights sorts the numbers of the shared keys by their values, which fall.

@@ -2,14 +2,12 @@ package pairs
 
 import (
 	"context"
-	"errors"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"slotbench/internal/base/suite"
-	"slotbench/internal/redis/resp"
 	"slotbench/scripts/trials.d/trial"
 	"slotbench/server/node"
 )
@@ -51,33 +49,5 @@ func TestPairs(t *testing.T) {
 				t.Errorf("%v:\n%s", err, &out)
 			}
 		})
-	}
-}
-
-// TestCounter gives a counter the replies to its increments. "?" is a refusal.
-func TestCounter(t *testing.T) {
-	for replies, want := range map[string]string{
-		"1 2 3":   "",
-		"1 ? 2":   "",
-		"1 ? 3":   "",
-		"1 2 2":   "lost writes",
-		"1 ? 3 3": "lost writes",
-		"1 3":     "duplicated writes",
-		"1 ? 2 4": "duplicated writes",
-	} {
-		var k counter
-		got := ""
-		for reply := range strings.FieldsSeq(replies) {
-			var refusal error
-			if reply == "?" {
-				refusal = errRefused
-			}
-			if err := k.incremented(resp.Value{Text: reply}, refusal); err != nil && !errors.Is(err, errRefused) {
-				got, _, _ = strings.Cut(err.Error(), ":")
-			}
-		}
-		if got != want {
-			t.Errorf("%s: %q, want %q", replies, got, want)
-		}
 	}
 }

@@ -19,6 +19,7 @@ type round struct {
 	options
 	draw
 
+	servers   trial.Servers
 	primaries []*server  // one, or the two of a cluster
 	replica   *server    // of the first primary; nil: none
 	moving    sync.Mutex // held during a move, since two at once could get the same epoch

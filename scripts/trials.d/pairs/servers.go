@@ -16,7 +16,6 @@ import (
 // server is a launched server.
 type server struct {
 	*trial.Instance
-	id        string     // in a cluster
 	disturbed sync.Mutex // held while the process is stopped or being restarted
 }
 
@@ -50,75 +49,35 @@ func (r *round) serverArgs() []string {
 }
 
 func (r *round) startServers(ctx context.Context) error {
-	start := func() (*server, error) {
-		s, err := trial.Serve(ctx, r.server, nil, r.serverArgs()...)
-		if err != nil {
-			return nil, err
-		}
-		return &server{Instance: s}, nil
-	}
-	for len(r.primaries) == 0 || (r.clustered() && len(r.primaries) < 2) {
-		s, err := start()
-		if err != nil {
-			return err
-		}
-		r.primaries = append(r.primaries, s)
-	}
-	if r.has(replicas) {
-		var err error
-		if r.replica, err = start(); err != nil {
-			return err
-		}
-	}
-	first := r.primaries[0]
+	primaries := 1
 	if r.clustered() {
-		if err := r.formCluster(ctx); err != nil {
+		primaries = 2
+	}
+	for len(r.primaries) < primaries || (r.has(replicas) && r.replica == nil) {
+		s, err := r.servers.Start(ctx, r.server, r.serverArgs()...)
+		switch {
+		case err != nil:
 			return err
+		case len(r.primaries) < primaries:
+			r.primaries = append(r.primaries, &server{Instance: s})
+		default:
+			r.replica = &server{Instance: s}
 		}
 	}
-	if r.replica == nil {
-		return nil
+	switch own := slotOf(tagSecond); {
+	case r.clustered():
+		return r.servers.Form(ctx, fmt.Sprintf("0-%d,%d-%d", own-1, own+1, slot.DefaultCount-1), strconv.Itoa(own))
+	case r.replica != nil:
+		return r.replica.Tell("REPLICAOF", trial.Host, strconv.Itoa(r.primaries[0].Node.Port))
 	}
-	follow := []string{"REPLICAOF", trial.Host, strconv.Itoa(first.Node.Port)}
-	if r.clustered() {
-		follow = []string{"CLUSTER", "REPLICATE", first.id}
-	}
-	return r.await(ctx, func() error { return r.replica.tell(follow...) })
-}
-
-func (r *round) formCluster(ctx context.Context) error {
-	first, second := r.primaries[0], r.primaries[1]
-	own := slotOf(tagSecond)
-	err := errors.Join(
-		first.tell("CLUSTER", "ADDSLOTSRANGE", "0", strconv.Itoa(own-1), strconv.Itoa(own+1), strconv.Itoa(int(slot.DefaultCount)-1)),
-		second.tell("CLUSTER", "ADDSLOTS", strconv.Itoa(own)))
-	for i, s := range r.servers() {
-		id, errID := trial.Ask(s.Addr, "CLUSTER", "MYID")
-		s.id = id.Text
-		err = errors.Join(err, errID, s.tell("CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1)))
-	}
-	for _, s := range r.servers()[1:] {
-		err = errors.Join(err, s.tell("CLUSTER", "MEET", trial.Host, strconv.Itoa(first.Node.Port)))
-	}
-	if err != nil {
-		return err
-	}
-	return r.await(ctx, r.whole)
+	return nil
 }
 
 // whole returns nil if the primaries serve, and agree on the owner of each slot.
 func (r *round) whole() error { return trial.Whole([]string{r.primaries[0].Addr, r.primaries[1].Addr}) }
 
-func (r *round) servers() []*server {
-	all := append([]*server{}, r.primaries...)
-	if r.replica != nil {
-		all = append(all, r.replica)
-	}
-	return all
-}
-
 func (r *round) stopServers() {
-	for _, s := range r.servers() {
+	for _, s := range r.servers {
 		_ = s.Signal(context.Background(), syscall.SIGKILL) // the server may have ended
 		s.Close()
 	}
@@ -126,8 +85,8 @@ func (r *round) stopServers() {
 
 // explainEnded returns the last output of the servers that have ended.
 func (r *round) explainEnded() (err error) {
-	for _, s := range r.servers() {
-		if s.ended() {
+	for _, s := range r.servers {
+		if s.HasEnded() {
 			err = errors.Join(err, errors.New(s.Explain()))
 		}
 	}
@@ -147,7 +106,7 @@ func (r *round) await(ctx context.Context, check func() error) error {
 func (r *round) restart(ctx context.Context, s *server, signal syscall.Signal) error {
 	_ = s.Signal(ctx, signal) // the server may have ended because its disk is full
 	err := r.await(ctx, func() error {
-		if !s.ended() {
+		if !s.HasEnded() {
 			return errors.New("the server has not ended")
 		}
 		return nil
@@ -158,12 +117,12 @@ func (r *round) restart(ctx context.Context, s *server, signal syscall.Signal) e
 	if err := s.Restart(ctx); err != nil {
 		return err
 	}
-	return r.await(ctx, func() error { return s.tell("DBSIZE") })
+	return r.await(ctx, func() error { return s.Tell("DBSIZE") })
 }
 
 // restartOrderly restarts a server when its append-only file is complete.
 func (r *round) restartOrderly(ctx context.Context, s *server) error {
-	if err := r.await(ctx, func() error { return s.shows("aof_last_write_status:ok") }); err != nil {
+	if err := r.await(ctx, func() error { return s.Shows("aof_last_write_status:ok") }); err != nil {
 		return err
 	}
 	return r.restart(ctx, s, syscall.SIGTERM)
@@ -179,28 +138,4 @@ func (r *round) awaitReplica(ctx context.Context) error {
 		}
 		return errors.New("the replica's data differ from the primary's")
 	})
-}
-
-func (s *server) ended() bool {
-	select {
-	case <-s.Ended():
-		return true
-	default:
-		return false
-	}
-}
-
-// tell sends a command on a new connection.
-func (s *server) tell(args ...string) error {
-	_, err := trial.Ask(s.Addr, args...)
-	return err
-}
-
-// shows returns nil if INFO has a line.
-func (s *server) shows(line string) error {
-	info, err := trial.Ask(s.Addr, "INFO")
-	if err == nil && !strings.Contains(info.Text, line) {
-		return fmt.Errorf("INFO does not show %s", line)
-	}
-	return err
 }

@@ -28,7 +28,7 @@ while further clients increment counters. It checks that
   scripts/trials pairs                              for 20 minutes
   scripts/trials pairs -for 0                       every pair once
   scripts/trials pairs -features scripts,slot-moves -loops 8 -seed 7 -for 1m
-  scripts/trials pairs -server /old/bin/server      another build of the server
+  PROGRAMS=/old/bin scripts/trials pairs            another build of the server
   scripts/trials pairs -rate 500                    next to other work
 
 Each round prints a line. The exit code is 1 if there was a fault. The features:
@@ -48,7 +48,6 @@ type options struct {
 // Define defines the flags of the trial, and returns it.
 func Define(flags *flag.FlagSet) trial.Trial {
 	var o options
-	server := flags.String("server", "", "command line of the server (default: built from this repository)")
 	names := flags.String("features", "", "features from which pairs are drawn, separated by commas (default: all)")
 	loops := flags.String("loops", "1,8", "numbers of event loops, separated by commas")
 	flags.Uint64Var(&o.seed, "seed", 1, "seed for the order of the pairs, the requests and the faults; their timing differs between runs")
@@ -64,18 +63,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 		if err != nil {
 			return fmt.Errorf("%w: %w", err, trial.ErrUsage)
 		}
-		if *server != "" {
-			if o.server = trial.Installed(*server); o.server == nil {
-				return fmt.Errorf("-server %s is no program: %w", *server, trial.ErrUsage)
-			}
-			return try(ctx, o, draws, os.Stdout)
-		}
-		dir, remove, err := trial.Programs(ctx, "slotbench/cmd/server")
-		if err != nil {
-			return err
-		}
-		defer remove()
-		o.server = trial.Server(dir, trial.Reference)
+		o.server = trial.Server(trial.Reference)
 		return try(ctx, o, draws, os.Stdout)
 	})
 }

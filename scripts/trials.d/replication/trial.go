@@ -12,7 +12,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"net"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -70,12 +69,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 // line is given for the primary, the reference server is the primary; otherwise
 // it is the replica.
 func replicate(ctx context.Context, length time.Duration, cuts int, seed uint64, primary, replica []string) error {
-	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/server")
-	if err != nil {
-		return err
-	}
-	defer remove()
-	own := append([]string{filepath.Join(dir, "server")}, peer.LoopArgs()...)
+	own := append([]string{trial.Program("server")}, peer.LoopArgs()...)
 	roles := fmt.Sprintf("the reference server follows %s", strings.Join(primary, " "))
 	if len(primary) == 0 {
 		roles = fmt.Sprintf("%s follows the reference server", strings.Join(replica, " "))

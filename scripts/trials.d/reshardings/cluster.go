@@ -1,7 +1,6 @@
 package reshardings
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -9,7 +8,6 @@ import (
 	"strconv"
 	"time"
 
-	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/scripts/trials.d/trial"
@@ -61,14 +59,6 @@ func (c *cluster) owners() ([]string, error) {
 		}
 	}
 	return owners, nil
-}
-
-// keyCount returns the number of keys on all nodes. Err returns its error.
-func (c *cluster) keyCount() int64 {
-	return lists.SumOf(c.AskAll("DBSIZE"), func(size resp.Value) int64 {
-		keys, _ := size.Int()
-		return keys
-	})
 }
 
 // save puts a snapshot of each node into a new folder.
@@ -127,13 +117,7 @@ func (all connections) send(addr string, commands ...[]string) ([]resp.Value, er
 		}
 		all[addr] = client
 	}
-	replies := all[addr].Send(commands...)
-	for i, reply := range replies {
-		if err := cmp.Or(all[addr].Err, reply.Err()); err != nil {
-			return nil, fmt.Errorf("%s: %s: %w", addr, commands[i][0], err)
-		}
-	}
-	return replies, nil
+	return trial.Send(all[addr], commands...)
 }
 
 // sum works like send for commands that return integers, and adds those up.

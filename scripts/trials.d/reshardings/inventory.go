@@ -28,7 +28,7 @@ func (c *cluster) takeInventory(bigKeys []bigKey) (*inventory, error) {
 	if err != nil {
 		return nil, err
 	}
-	inv := &inventory{owners: owners, keys: make([]int64, len(owners)), total: c.keyCount(), lengths: map[string]string{}}
+	inv := &inventory{owners: owners, keys: make([]int64, len(owners)), total: c.KeyCount(), lengths: map[string]string{}}
 	nodes := connections{}
 	defer nodes.close()
 	for s, owner := range owners {

@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 	"slotbench/scripts/trials.d/trial"
+	"slotbench/scripts/trials.d/trial/ledger"
 )
 
 // rehearsedOn holds the name by which loadgen launches each product.
@@ -32,8 +33,7 @@ type round struct {
 	server   []string
 	keyspace string
 
-	programs string // folder with loadgen and analyze
-	dir      string // working folder of the commands
+	dir string // working folder of the commands
 }
 
 func (r *round) name() string { return r.product + " " + r.keyspace }
@@ -45,8 +45,8 @@ func (r *round) say(format string, args ...any) {
 
 // try rehearses and reshards. If only redis-cli fails, it returns an outcome as well
 // as the error.
-func (r *round) try(ctx context.Context, programs string) (*outcome, error) {
-	if err := r.makeFolder(programs); err != nil {
+func (r *round) try(ctx context.Context) (*outcome, error) {
+	if err := r.makeFolder(); err != nil {
 		return nil, err
 	}
 	c, err := launchCluster(ctx, r.server)
@@ -59,7 +59,7 @@ func (r *round) try(ctx context.Context, programs string) (*outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.say("filled with %s", human.Counted(c.keyCount(), "key"))
+	r.say("filled with %s", human.Counted(c.KeyCount(), "key"))
 	snapshots := filepath.Join(r.dir, "snapshots")
 	defer os.RemoveAll(snapshots)
 	if r.cli {
@@ -83,9 +83,8 @@ func (r *round) try(ctx context.Context, programs string) (*outcome, error) {
 
 // makeFolder makes the working folder. A link in it leads loadgen to the server under
 // test, whatever that is called.
-func (r *round) makeFolder(programs string) (err error) {
-	r.programs = programs
-	if r.dir, err = os.MkdirTemp(programs, r.product+"-"+r.keyspace+"-"); err != nil {
+func (r *round) makeFolder() (err error) {
+	if r.dir, err = os.MkdirTemp(trial.Folder(), r.product+"-"+r.keyspace+"-"); err != nil {
 		return err
 	}
 	server, err := exec.LookPath(r.server[0])
@@ -101,7 +100,7 @@ func (r *round) makeFolder(programs string) (err error) {
 // shellLine returns the words that run a line as a user would who has installed
 // slotbench.
 func (r *round) shellLine(line string) []string {
-	setup := fmt.Sprintf(`cd %s && PATH=%s:"$PATH" || exit`, shell.Word(r.dir), shell.Word(r.dir+":"+r.programs))
+	setup := fmt.Sprintf(`cd %s && PATH=%s:"$PATH" || exit`, shell.Word(r.dir), shell.Word(r.dir+":"+trial.Program("")))
 	return []string{"bash", "-c", setup + "\n" + line}
 }
 
@@ -177,7 +176,7 @@ func (r *round) reshard(ctx context.Context, c *cluster, bigKeys []bigKey, name,
 	if err := c.addNode(ctx); err != nil {
 		return nil, err
 	}
-	l, err := startLoad(ctx, c.Addrs, r.rate)
+	l, err := ledger.StartLoad(ctx, c.Addrs, ledger.NewCounters("load:", 1000), r.rate)
 	if err != nil {
 		return nil, err
 	}
@@ -203,7 +202,10 @@ func (r *round) reshard(ctx context.Context, c *cluster, bigKeys []bigKey, name,
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(before.compare(after), l.check(c), c.Err()); err != nil {
+	if l.Failed.Load() > 0 {
+		return nil, fmt.Errorf("the load: %v", l)
+	}
+	if err := errors.Join(before.compare(after), l.Check(ctx), c.Err()); err != nil {
 		return nil, fmt.Errorf("after %s: %w", line, err)
 	}
 	if m.moved, err = measureMoved(ctx, before, after); err != nil {

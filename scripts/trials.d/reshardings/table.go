@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
 	"slotbench/internal/text/human"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // How close a prediction must be.
@@ -103,16 +103,14 @@ func (o outcome) rows(noise time.Duration) []row {
 }
 
 // printTable prints the outcomes, and returns an error for each prediction that missed.
-func printTable(w io.Writer, outcomes []outcome, noise time.Duration) error {
-	const format = "%-7s %14s %14s %5s %9s  %-4s %14s\n"
-	if len(outcomes) > 0 {
-		fmt.Fprintf(w, format, "", "predicted", "true", "ratio", "bar", "", "redis-cli")
-	}
+func printTable(outcomes []outcome, noise time.Duration) error {
+	table := trial.NewTable("\tpredicted\ttrue\tratio\tbar\t\tredis-cli")
+	defer table.Print()
 	var misses []error
 	for _, o := range outcomes {
-		fmt.Fprintf(w, "%s (method: %s)\n", o.name, o.predicted.Name)
+		table.Row("%s (method: %s)", o.name, o.predicted.Name)
 		for _, r := range o.rows(noise) {
-			fmt.Fprintf(w, format, "  "+r.metric, r.predicted, r.truth, r.ratio, r.bar, r.verdict, r.cli)
+			table.Cells("  "+r.metric, r.predicted, r.truth, r.ratio, r.bar, string(r.verdict), r.cli)
 			if r.verdict == missed {
 				misses = append(misses, fmt.Errorf("%s, %s: predicted %s, true %s", o.name, r.metric, r.predicted, r.truth))
 			}

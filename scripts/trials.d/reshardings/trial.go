@@ -8,7 +8,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
@@ -52,7 +51,6 @@ type options struct {
 	rate      int
 	cli       bool
 	flags     string
-	keep      bool
 	noise     time.Duration
 }
 
@@ -67,7 +65,6 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.IntVar(&o.rate, "rate", 1000, "requests per second of the load")
 	flags.BoolVar(&o.cli, "cli", true, "reshard with redis-cli too")
 	flags.StringVar(&o.flags, "flags", "", "more flags for loadgen rehearse, quoted as in a shell")
-	flags.BoolVar(&o.keep, "keep", false, "keep the folder with the output of the commands, and print its path")
 	flags.DurationVar(&o.noise, "noise", 50*time.Millisecond, "the longest pause that this machine may cause by itself")
 	return trial.New(usage, o.run)
 }
@@ -78,19 +75,10 @@ func (o *options) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	programs, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen", "slotbench/cmd/analyze")
-	if err != nil {
-		return err
-	}
-	if o.keep {
-		fmt.Fprintln(os.Stderr, "folder:", programs)
-	} else {
-		defer remove()
-	}
 	var outcomes []outcome
 	var failures []error
 	for _, r := range rounds {
-		result, err := r.try(ctx, programs)
+		result, err := r.try(ctx)
 		if result != nil {
 			outcomes = append(outcomes, *result)
 		}
@@ -101,7 +89,7 @@ func (o *options) run(ctx context.Context) error {
 			break
 		}
 	}
-	misses := printTable(os.Stdout, outcomes, o.noise)
+	misses := printTable(outcomes, o.noise)
 	return errors.Join(append(failures, trial.Verdict(misses))...)
 }
 
@@ -114,7 +102,7 @@ func (o *options) rounds() (rounds []*round, err error) {
 		if rehearsedOn[product] == "" {
 			return nil, fmt.Errorf("-products %s: want redis7, redis8 or valkey: %w", product, trial.ErrUsage)
 		}
-		server := trial.Server("", product)
+		server := trial.Server(product)
 		if server == nil {
 			return nil, fmt.Errorf("%s is not installed: see scripts/trials reshardings -help", product)
 		}

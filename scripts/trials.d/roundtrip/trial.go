@@ -13,7 +13,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"text/tabwriter"
 
 	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets/redis"
@@ -57,15 +56,10 @@ func Define(flags *flag.FlagSet) trial.Trial {
 
 // roundtripRounds runs one round for each shape, and prints the results.
 func roundtripRounds(ctx context.Context, target string, keys int, seed uint64) error {
-	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/loadgen", "slotbench/cmd/analyze", "slotbench/cmd/server")
-	if err != nil {
-		return err
-	}
-	defer remove()
+	dir := trial.Folder()
 	fmt.Printf("fit, load %s, read back: seed %d\n", target, seed)
-	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	defer w.Flush()
-	fmt.Fprintln(w, "keyset\tkeys\tmissing\tslots\theaviest tags\ttemplates\tsizes\tmean size\tfullest slot")
+	table := trial.NewTable("keyset\tkeys\tmissing\tslots\theaviest tags\ttemplates\tsizes\tmean size\tfullest slot")
+	defer table.Print()
 	var faults []error
 	for i, s := range roundtripShapes {
 		fmt.Fprintln(os.Stderr, "scripts/trials roundtrip:", s.name)
@@ -73,7 +67,7 @@ func roundtripRounds(ctx context.Context, target string, keys int, seed uint64) 
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
-		fmt.Fprintf(w, "%s\t%d\t%d\t%s\t%s\t%s\t%s\t%+.2f %%\t%.4g× for %.4g×\n", s.name, r.keys, r.missing, r.slots, r.tags, r.templates, r.sizes,
+		table.Row("%s\t%d\t%d\t%s\t%s\t%s\t%s\t%+.2f %%\t%.4g× for %.4g×", s.name, r.keys, r.missing, r.slots, r.tags, r.templates, r.sizes,
 			100*r.meanSize, r.fullestFound, r.fullestFitted)
 		if r.missing != 0 {
 			faults = append(faults, fmt.Errorf("%s: %d keys are missing", s.name, r.missing))
@@ -99,17 +93,17 @@ func roundtripRound(ctx context.Context, dir, target string, keys []roundtripKey
 	if err := os.WriteFile(input, csv.Bytes(), 0o600); err != nil {
 		return nil, err
 	}
-	fit, err := trial.Run(ctx, filepath.Join(dir, "analyze"), "fit", input, "-o", file)
+	fit, err := trial.Run(ctx, trial.Program("analyze"), "fit", input, "-o", file)
 	if err != nil {
 		return nil, err
 	}
-	cluster, err := trial.Launch(ctx, trial.Server(dir, roundtripProducts[target]), redis.LaunchOptions{Nodes: 3})
+	cluster, err := trial.Launch(ctx, trial.Server(roundtripProducts[target]), redis.LaunchOptions{Nodes: 3})
 	if err != nil {
 		return nil, err
 	}
 	defer cluster.End()
 	defer os.RemoveAll(out)
-	_, err = trial.Run(ctx, filepath.Join(dir, "loadgen"), "run", "-w", file, "--target", cluster.URL(),
+	_, err = trial.Run(ctx, trial.Program("loadgen"), "run", "-w", file, "--target", cluster.URL(),
 		"--keep", "--key-prefix=", "--rate", "0", "--requests", "1000", "--warmup", "0s", "--files=false", "--quiet", "--out", out)
 	if err != nil {
 		return nil, err

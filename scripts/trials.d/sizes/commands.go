@@ -48,8 +48,8 @@ func (r round) tryCommands(ctx context.Context, dump string) error {
 		return err
 	}
 	size := answer.Size(answer.Nodes)
-	nodes, end, err := launchCluster(ctx, r.server, size.Ranges, "--maxmemory", memory)
-	defer end()
+	nodes, err := launchCluster(ctx, r.server, size.Ranges, "--maxmemory", memory)
+	defer nodes.Close()
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (r round) tryCommands(ctx context.Context, dump string) error {
 		if words[0] == "loadgen" {
 			words = slices.Concat(words, shortSearch, []string{"--out", filepath.Join(dir, "run")})
 		}
-		words[0] = filepath.Join(filepath.Dir(r.analyze), words[0])
+		words[0] = trial.Program(words[0])
 		if _, err := trial.Run(ctx, words...); err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func (r round) tryCommands(ctx context.Context, dump string) error {
 		return err
 	}
 	name := strings.TrimSuffix(filepath.Base(dump), ".rdb")
-	fmt.Printf(rowFormat, r.product, name, size.Nodes, "the answer", human.Bytes(size.UsedBytes), human.Bytes(used), human.Bytes(answer.LimitBytes))
+	r.table.Cells(r.product, name, strconv.Itoa(size.Nodes), "the answer", human.Bytes(size.UsedBytes), human.Bytes(used), human.Bytes(answer.LimitBytes))
 	for _, s := range nodes {
 		if s.Client.Info("errorstat_OOM") != "" {
 			return fmt.Errorf("%s has refused writes for lack of memory", s.Addr)
@@ -89,13 +89,13 @@ func (r round) propose(ctx context.Context, dump string) (answer *sizing.Report,
 	var keys struct {
 		Bytes float64 `json:"bytes"`
 	}
-	if _, err := trial.RunJSON(ctx, &keys, r.analyze, "keys", dump, "--format", "json"); err != nil {
+	if _, err := trial.RunJSON(ctx, &keys, trial.Program("analyze"), "keys", dump, "--format", "json"); err != nil {
 		return nil, "", err
 	}
 	for share := dumpsPerNode; share < 4; share *= 1.5 { // a big key or hash tag needs a larger node
 		answer = &sizing.Report{}
 		memory = strconv.Itoa(int(1.5 * (nodeBaseBytes + share*keys.Bytes)))
-		_, err = trial.RunJSON(ctx, answer, r.analyze, "size", dump, "--format", "json", "--node-memory", memory,
+		_, err = trial.RunJSON(ctx, answer, trial.Program("analyze"), "size", dump, "--format", "json", "--node-memory", memory,
 			"--empty-server", strconv.Itoa(nodeBaseBytes), "--reserve", "33%")
 		if err == nil {
 			break

@@ -12,6 +12,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"slotbench/internal/keys/report/sizing"
@@ -42,25 +43,12 @@ const nodeMemory = "20MB"
 // Define defines the flags of the trial, and returns it.
 func Define(flags *flag.FlagSet) trial.Trial {
 	products := flags.String("products", "redis7,valkey", "servers to test, separated by commas")
-	programs := flags.String("programs", "", "folder that has analyze and loadgen (default: build them)")
 	dumps := flags.String("dumps", "", "folder of RDB files for which the printed commands are tested")
 	return trial.New(usage, func(ctx context.Context) error {
-		dir, err := filepath.Abs(*programs)
-		if err != nil {
-			return err
-		}
-		if *programs == "" {
-			built, remove, err := trial.Programs(ctx, "slotbench/cmd/analyze", "slotbench/cmd/loadgen")
-			if err != nil {
-				return err
-			}
-			defer remove()
-			dir = built
-		}
-		fmt.Printf(rowFormat, "server", "keyset", "nodes", "analyze says", "predicted", "measured", "limit")
+		table := trial.LiveTable("server\tkeyset          \tnodes\tanalyze says \tpredicted\tmeasured\tlimit")
 		var faults []error
 		for product := range strings.SplitSeq(*products, ",") {
-			r := round{filepath.Join(dir, "analyze"), product, trial.Server(dir, product)}
+			r := round{table, product, trial.Server(product)}
 			if r.server == nil {
 				return fmt.Errorf("%s is not installed: see scripts/trials sizes -help", product)
 			}
@@ -78,11 +66,9 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	})
 }
 
-const rowFormat = "%-8s %-16s %5v  %-14s %9s %9s %9s\n"
-
 // round tests one product.
 type round struct {
-	analyze string
+	table   *trial.Table
 	product string
 	server  []string
 }
@@ -114,7 +100,7 @@ func (r round) try(ctx context.Context, k keyset) error {
 		} else if k.giant != "" {
 			says = "no size helps"
 		}
-		fmt.Printf(rowFormat, r.product, k.name, size.Nodes, says, human.Bytes(size.UsedBytes), human.Bytes(used), human.Bytes(answer.LimitBytes))
+		r.table.Cells(r.product, k.name, strconv.Itoa(size.Nodes), says, human.Bytes(size.UsedBytes), human.Bytes(used), human.Bytes(answer.LimitBytes))
 		if (used <= answer.LimitBytes) != (size.Nodes == answer.Nodes) || math.Abs(used/size.UsedBytes-1) > tolerance {
 			faults = append(faults, fmt.Errorf("the fullest of %d nodes uses %.0f bytes: %.0f were predicted, and the limit is %.0f",
 				size.Nodes, used, size.UsedBytes, answer.LimitBytes))
@@ -147,7 +133,7 @@ func (r round) ask(ctx context.Context, k keyset) (*sizing.Report, error) {
 		return nil, err
 	}
 	defer empty.Close()
-	result, err := trial.Run(ctx, r.analyze, "size", filepath.Join(dir, "dump.rdb"), "--format", "json",
+	result, err := trial.Run(ctx, trial.Program("analyze"), "size", filepath.Join(dir, "dump.rdb"), "--format", "json",
 		"--node-memory", nodeMemory, "--empty-server", empty.Client.Info("used_memory"))
 	answer := &sizing.Report{}
 	if json.Unmarshal(result.Stdout, answer) != nil { // the exit code is 1 if no size helps

@@ -9,7 +9,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -63,12 +62,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 
 // soak runs the cluster, its clients and the migrations.
 func soak(ctx context.Context, length time.Duration, seed uint64, workers, size int) error {
-	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/server")
-	if err != nil {
-		return err
-	}
-	defer remove()
-	cluster, err := reference.Launch(ctx, reference.Options{Command: []string{filepath.Join(dir, "server")}, Nodes: size})
+	cluster, err := reference.Launch(ctx, reference.Options{Command: []string{trial.Program("server")}, Nodes: size})
 	if err != nil {
 		return err
 	}

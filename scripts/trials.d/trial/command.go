@@ -89,6 +89,16 @@ func (c *Command) Await(ctx context.Context, limit time.Duration, check func() e
 	return Await(ctx, limit, check)
 }
 
+// AwaitPrinted waits like Await until the program has printed a text.
+func (c *Command) AwaitPrinted(ctx context.Context, limit time.Duration, text string) error {
+	return c.Await(ctx, limit, func() error {
+		if !strings.Contains(c.Output(), text) {
+			return fmt.Errorf("no %q in the output of\n%v", text, c)
+		}
+		return nil
+	})
+}
+
 // AwaitLogged waits like Await until a file contains text after the first skip
 // bytes.
 func (c *Command) AwaitLogged(ctx context.Context, limit time.Duration, path string, skip int, text string) error {

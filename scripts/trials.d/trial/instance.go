@@ -3,8 +3,10 @@ package trial
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/shirou/gopsutil/v3/process"
@@ -89,4 +91,29 @@ func (s *Instance) Usage() (cpuSeconds float64, residentBytes int64, err error) 
 		return 0, 0, err
 	}
 	return times.User + times.System, int64(memory.RSS), nil
+}
+
+// Tell sends a command on a new connection. It returns an error reply as an error.
+func (s *Instance) Tell(args ...string) error {
+	_, err := Ask(s.Addr, args...)
+	return err
+}
+
+// Shows returns nil if INFO has a line.
+func (s *Instance) Shows(line string) error {
+	info, err := Ask(s.Addr, "INFO")
+	if err == nil && !strings.Contains(info.Text, line) {
+		return fmt.Errorf("INFO of %s does not show %s", s.Addr, line)
+	}
+	return err
+}
+
+// HasEnded reports whether the server's process has ended.
+func (s *Instance) HasEnded() bool {
+	select {
+	case <-s.Ended():
+		return true
+	default:
+		return false
+	}
 }

@@ -1,9 +1,9 @@
 package trial
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"strconv"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/resp"
@@ -40,37 +40,37 @@ func Texts(v resp.Value) []string {
 // ShownKeys is the largest number of keys that a message names.
 const ShownKeys = 5
 
-// VersionedKey is a key whose only writer writes increasing numbers, so that a
-// reader can detect a lost write.
-type VersionedKey struct {
-	Name                string
-	Tried, Acknowledged int // the last version that was sent, and the last that was confirmed
+// Send sends a pipeline. It returns an error reply as an error.
+func Send(c *resp.Client, commands ...[]string) ([]resp.Value, error) {
+	replies := c.Send(commands...)
+	for i, reply := range replies {
+		if err := cmp.Or(c.Err, reply.Err()); err != nil {
+			return nil, fmt.Errorf("%s: %w", commands[i][0], err)
+		}
+	}
+	return replies, nil
 }
 
-// VersionedKeys returns n keys whose names are prefix followed by a number.
-func VersionedKeys(prefix string, n int) []VersionedKey {
-	keys := make([]VersionedKey, n)
-	for i := range keys {
-		keys[i].Name = prefix + strconv.Itoa(i)
+// Fill sends the commands that generate adds to a server, in pipelines.
+func Fill(addr string, generate func(add func(command ...string))) error {
+	const pipeline = 1000
+	c, err := resp.Dial(addr)
+	if err != nil {
+		return err
 	}
-	return keys
-}
-
-// Write calls the function set with the next version, and returns its error.
-func (k *VersionedKey) Write(set func(version string) error) error {
-	k.Tried++
-	err := set(strconv.Itoa(k.Tried))
-	if err == nil {
-		k.Acknowledged = k.Tried
+	defer c.Close()
+	var batch [][]string
+	flush := func() {
+		if err == nil {
+			_, err = Send(c, batch...)
+		}
+		batch = batch[:0]
 	}
+	generate(func(command ...string) {
+		if batch = append(batch, command); len(batch) == pipeline {
+			flush()
+		}
+	})
+	flush()
 	return err
-}
-
-// Check returns an error if value is not a possible value of the key. "" stands
-// for a missing key.
-func (k *VersionedKey) Check(value string) error {
-	if found, _ := strconv.Atoi(value); found < k.Acknowledged || found > k.Tried {
-		return fmt.Errorf("%s: %q, want %d to %d", k.Name, value, k.Acknowledged, k.Tried)
-	}
-	return nil
 }

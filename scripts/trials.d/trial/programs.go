@@ -51,53 +51,30 @@ func Prepare(ctx context.Context, build bool, run func() error) error {
 	return run()
 }
 
-// Build builds programs of this repository into a folder. Each program gets the
-// name of its package's folder. args are arguments of go build, such as
-// "slotbench/cmd/loadgen". If they are only programs that the folder in
-// ProgramsVariable holds, Build links to those instead.
+// Build builds programs of this repository into a folder. args are arguments of go
+// build, such as "slotbench/cmd/loadgen".
 func Build(ctx context.Context, dir string, args ...string) error {
-	if built := prebuilt(args); built != nil {
-		var errs []error
-		for _, program := range built {
-			errs = append(errs, os.Symlink(program, filepath.Join(dir, filepath.Base(program))))
-		}
-		return errors.Join(errs...)
-	}
 	_, err := Run(ctx, append([]string{"go", "build", "-o", dir + string(filepath.Separator)}, args...)...)
 	return err
 }
 
-// prebuilt returns the paths of the programs of the given packages, or nil unless
-// the folder in ProgramsVariable holds all of them.
-func prebuilt(packages []string) (paths []string) {
-	folder := os.Getenv(ProgramsVariable)
-	if folder == "" {
-		return nil
-	}
-	for _, p := range packages {
-		path, err := filepath.Abs(filepath.Join(folder, filepath.Base(p)))
-		if err != nil {
-			return nil
-		}
-		if info, err := os.Stat(path); err != nil || info.IsDir() {
-			return nil
-		}
-		paths = append(paths, path)
-	}
-	return paths
+// faultVariables maps each fault that can be built into the server to the variable
+// that turns it on.
+var faultVariables = map[string]string{
+	"lost-tail":   "slotbench/server/migrate/ranges.plantedFault",
+	"lost-writes": "slotbench/server/migrate.plantedFault",
 }
 
-// Programs builds Go programs into a new temporary folder, which the trial can
-// also use for its files. Calling remove deletes the folder.
-func Programs(ctx context.Context, args ...string) (dir string, remove func(), err error) {
-	if dir, err = os.MkdirTemp("", "slotbench-trial-"); err != nil {
-		return "", nil, err
+// PlantedServer returns the path of a reference server with a fault, or of the
+// ordinary one if fault is "".
+func PlantedServer(ctx context.Context, fault string) (string, error) {
+	if fault == "" {
+		return Program("server"), nil
 	}
-	remove = func() { _ = os.RemoveAll(dir) }
-	if err = Build(ctx, dir, args...); err != nil {
-		remove()
+	if faultVariables[fault] == "" {
+		return "", fmt.Errorf("-planted %s: want lost-tail or lost-writes: %w", fault, ErrUsage)
 	}
-	return dir, remove, err
+	return filepath.Join(Folder(), "server"), Build(ctx, Folder(), "-ldflags", "-X "+faultVariables[fault]+"="+fault, "slotbench/cmd/server")
 }
 
 // Reference is the name of this repository's own server.
@@ -113,11 +90,10 @@ are in REDIS_SERVER (default redis-server), REDIS8_SERVER and VALKEY_SERVER (def
 valkey-server).
 `
 
-// Server returns the command line of a product's server. It expects the
-// reference server in dir, where Build has put it. A name that is not in
+// Server returns the command line of a product's server. A name that is not in
 // Products is treated as a command line. Server returns nil if the product is not
 // installed.
-func Server(dir, name string) []string {
+func Server(name string) []string {
 	switch name {
 	case "redis7":
 		return Find("redis-server")
@@ -126,7 +102,7 @@ func Server(dir, name string) []string {
 	case "valkey":
 		return Find("valkey-server")
 	case Reference:
-		return []string{filepath.Join(dir, "server")}
+		return []string{Program("server")}
 	}
 	return Installed(name)
 }

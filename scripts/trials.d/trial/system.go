@@ -114,6 +114,14 @@ func (s *System) Owner(ctx context.Context, key string) (string, error) {
 	return now.Nodes[owner].Addr(), nil
 }
 
+// KeyCount returns the number of keys on all servers. Err returns its error.
+func (s *System) KeyCount() int64 {
+	return lists.SumOf(s.AskAll("DBSIZE"), func(size resp.Value) int64 {
+		keys, _ := size.Int()
+		return keys
+	})
+}
+
 // Err returns the first error of Ask and AskAll.
 func (s *System) Err() error {
 	s.mu.Lock()

@@ -1,6 +1,8 @@
-// Package trial is the harness of the trials. It builds the
-// programs of this repository and runs them, finds and launches servers of
-// several products, runs clients, and checks that a cluster is whole.
+// Package trial is the harness of the trials. It builds and runs the programs of
+// this repository, starts servers and clusters, and prints tables.
+//
+// Serve starts one server. Launch starts an even cluster of one product, with the
+// operations of targets.Cluster. Servers.Form makes any other cluster.
 package trial
 
 import (

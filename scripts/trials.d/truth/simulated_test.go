@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -74,11 +73,9 @@ func measureSimulated(t *testing.T, only string, draws int) {
 	for _, s := range situations {
 		synctest.Test(t, func(t *testing.T) { all = append(all, result{situation: s, reading: readSimulated(t, s)}) })
 	}
-	var table strings.Builder
-	if err := printTable(&table, all); err != nil {
+	if err := printTable(all); err != nil {
 		t.Errorf("seed %d: %v", seed, err)
 	}
-	t.Log("\n" + table.String())
 }
 
 func readSimulated(t *testing.T, s *situation) reading {

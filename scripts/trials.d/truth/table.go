@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"slotbench/internal/text/human"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // result is a situation that was measured.
@@ -24,12 +24,11 @@ type result struct {
 const (
 	tableWidth = 80
 	indent     = "  "
-	rowFormat  = indent + "%-15s %9s %9s %8s  %-21s %s\n"
 )
 
 // printResult prints a draw with a row for each figure.
-func printResult(w io.Writer, r result) {
-	printWrapped(w, "", r.name()+": "+r.situation.String())
+func printResult(table *trial.Table, r result) {
+	printWrapped(table, "", r.name()+": "+r.situation.String())
 	for _, name := range slices.Sorted(maps.Keys(r.truth)) {
 		truth := r.truth[name]
 		value, off, interval := "none", "", ""
@@ -42,35 +41,37 @@ func printResult(w io.Writer, r result) {
 				interval = show(name, s.low) + " … " + show(name, s.high)
 			}
 		}
-		fmt.Fprintf(w, rowFormat, name, show(name, truth), value, off, interval, r.outcomeOf(name))
+		table.Row("  %s\t%s\t%s\t%s\t%s\t%s", name, show(name, truth), value, off, interval, r.outcomeOf(name))
 	}
 	if said := cmp.Or(r.doubt, r.warning); said != "" {
-		printWrapped(w, indent, "loadgen says: "+said)
+		printWrapped(table, indent, "loadgen says: "+said)
 	}
 	if r.outcome() != right && r.proxyLate > 0 {
-		printWrapped(w, indent, fmt.Sprintf("the proxy itself was %v late (p99)", r.proxyLate.Round(100*time.Microsecond)))
+		printWrapped(table, indent, fmt.Sprintf("the proxy itself was %v late (p99)", r.proxyLate.Round(100*time.Microsecond)))
 	}
 }
 
 // printTable prints all draws and the sums by instrument, and returns an error for
 // each instrument that fails.
-func printTable(w io.Writer, all []result) (failed error) {
+func printTable(all []result) (failed error) {
 	var total tally
-	fmt.Fprintf(w, rowFormat, "figure", "truth", "loadgen", "off", "its interval", "outcome")
+	table := trial.NewTable("  figure\ttruth\tloadgen\toff\tits interval\toutcome")
 	sums := map[string]tally{}
 	for _, r := range all {
-		printResult(w, r)
+		printResult(table, r)
 		sum := sums[r.instrument]
 		sum[r.outcome()]++
 		sums[r.instrument] = sum
 		total[r.outcome()]++
 	}
-	const sumFormat = "%-10s %7v %7v %7v %7v\n"
-	fmt.Fprintf(w, "\n"+sumFormat, "", "draws", "right", "doubted", "wrong")
+	table.Row("")
+	table.Print()
+	table = trial.NewTable("\tdraws\tright\tdoubted\twrong")
+	defer table.Print()
 	sums["all"] = total
 	for _, name := range slices.Concat(instruments, []string{"all"}) {
 		if t, found := sums[name]; found {
-			fmt.Fprintf(w, sumFormat, name, t.draws(), t[right], t[doubted], t[wrong])
+			table.Row("%s\t%d\t%d\t%d\t%d", name, t.draws(), t[right], t[doubted], t[wrong])
 		}
 		if err := sums[name].check(); err != nil && name != "all" {
 			failed = errors.Join(failed, fmt.Errorf("%s: %w", name, err))
@@ -95,14 +96,6 @@ func show(name string, value float64) string {
 }
 
 // printWrapped prints a text in lines that fit the table.
-func printWrapped(w io.Writer, margin, text string) {
-	line := margin
-	for word := range strings.FieldsSeq(text) {
-		if len(line)+len(word) > tableWidth {
-			fmt.Fprintln(w, strings.TrimRight(line, " "))
-			line = indent + indent
-		}
-		line += word + " "
-	}
-	fmt.Fprintln(w, strings.TrimRight(line, " "))
+func printWrapped(table *trial.Table, margin, text string) {
+	table.Cells(margin + strings.Join(human.Wrap(text, tableWidth-2*len(indent)), "\n"+indent+indent))
 }

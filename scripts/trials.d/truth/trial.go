@@ -16,7 +16,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -57,8 +56,6 @@ type options struct {
 	only     string
 	parallel int
 	server   string
-	loadgen  string
-	keep     string
 	curves   string
 	short    bool
 }
@@ -72,8 +69,6 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.BoolVar(&o.short, "short", false, "make one draw for each instrument: "+shortDraws)
 	flags.IntVar(&o.parallel, "parallel", 7, "number of draws that are measured at the same time")
 	flags.StringVar(&o.server, "server", "", "`product` behind the proxy (default: redis7 if it is installed, else reference)")
-	flags.StringVar(&o.loadgen, "loadgen", "", "`program` to check (default: built from this source)")
-	flags.StringVar(&o.keep, "keep", "", "`folder` in which loadgen's records and messages are kept")
 	flags.StringVar(&o.curves, "curves", "", "check these `curves` instead: all, or some of "+strings.Join(curveNames(), ","))
 	trial.DefineUnjudged(flags)
 	return trial.New(usage, o.run)
@@ -90,12 +85,7 @@ func (o *options) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "slotbench-truth-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	b, err := o.prepare(ctx, dir)
+	b, err := o.prepare()
 	if err != nil {
 		return err
 	}
@@ -106,7 +96,7 @@ func (o *options) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return trial.Verdict(printTable(os.Stdout, all))
+	return trial.Verdict(printTable(all))
 }
 
 // drawAll returns the situations that a list of instruments and draws names.
@@ -134,26 +124,16 @@ func drawAll(seed uint64, only string, draws int) (all []*situation, err error) 
 	return all, nil
 }
 
-// prepare builds the programs that are needed into dir, and writes the workload.
-func (o *options) prepare(ctx context.Context, dir string) (bench, error) {
+// prepare finds the server, and writes the workload.
+func (o *options) prepare() (bench, error) {
 	product := o.server
-	if product == "" && trial.Server(dir, "redis7") != nil {
+	if product == "" && trial.Server("redis7") != nil {
 		product = "redis7"
 	}
 	product = cmp.Or(product, trial.Reference)
-	b := bench{loadgen: cmp.Or(o.loadgen, filepath.Join(dir, "loadgen")), server: trial.Server(dir, product), dir: cmp.Or(o.keep, dir)}
+	b := bench{loadgen: trial.Program("loadgen"), server: trial.Server(product), dir: trial.Folder()}
 	if b.server == nil {
 		return b, fmt.Errorf("-server %s is not installed: install it with scripts/peers", product)
-	}
-	for program, needed := range map[string]bool{"loadgen": o.loadgen == "", "server": product == trial.Reference} {
-		if needed {
-			if err := trial.Build(ctx, dir, "slotbench/cmd/"+program); err != nil {
-				return b, err
-			}
-		}
-	}
-	if err := os.MkdirAll(b.dir, 0o755); err != nil {
-		return b, err
 	}
 	return b, os.WriteFile(b.workloadFile(), []byte(workload), 0o644)
 }

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -44,7 +43,6 @@ const (
 
 type options struct {
 	keys, times int
-	analyze     string
 	write       bool
 }
 
@@ -53,7 +51,6 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	var o options
 	flags.IntVar(&o.keys, "keys", 1_000_000, "number of keys")
 	flags.IntVar(&o.times, "times", 10, "also try this many times as many keys; 0: do not")
-	flags.StringVar(&o.analyze, "analyze", "", "the program to try (default: build it)")
 	flags.BoolVar(&o.write, "write", false, "write the dump of one shape, and try nothing")
 	trial.DefineUnjudged(flags)
 	return trial.WithArgs(usage, o.run)
@@ -67,18 +64,10 @@ func (o *options) run(ctx context.Context, names []string) error {
 	if o.write {
 		return chosen[0].write(os.Stdout, o.keys)
 	}
-	if o.analyze == "" {
-		folder, remove, err := trial.Programs(ctx, "slotbench/cmd/analyze")
-		if err != nil {
-			return err
-		}
-		defer remove()
-		o.analyze = filepath.Join(folder, "analyze")
-	}
 	var failed []string
-	fmt.Printf("%-11s %6s %4s %9s   %s\n", "shape", "CPU s", "MB", "Ctrl-C s", "with more keys")
+	table := trial.LiveTable("shape      \tCPU s\tMB  \tCtrl-C s\twith more keys")
 	for _, s := range chosen {
-		holds, err := o.try(ctx, s)
+		holds, err := o.try(ctx, table, s)
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
@@ -93,7 +82,7 @@ func (o *options) run(ctx context.Context, names []string) error {
 }
 
 // try prints the row of a shape, and reports whether it is within the limits.
-func (o *options) try(ctx context.Context, s shape) (bool, error) {
+func (o *options) try(ctx context.Context, table *trial.Table, s shape) (bool, error) {
 	few, err := o.measure(ctx, s, o.keys, false)
 	if err != nil {
 		return false, err
@@ -113,7 +102,7 @@ func (o *options) try(ctx context.Context, s shape) (bool, error) {
 		holds = holds && growth <= maxGrowth*float64(o.times) && many.megabytes <= maxMB
 		more = fmt.Sprintf("%.1f times as long, %d MB", growth, many.megabytes)
 	}
-	fmt.Printf("%-11s %6.2f %4d %9.2f   %s\n", s.name, few.cpu.Seconds(), few.megabytes, stopped.ending.Seconds(), more)
+	table.Row("%s\t%.2f\t%d\t%.2f\t%s", s.name, few.cpu.Seconds(), few.megabytes, stopped.ending.Seconds(), more)
 	return holds, nil
 }
 
@@ -128,7 +117,7 @@ type cost struct {
 // the last key, when analyze has the most to do for its partial report.
 func (o *options) measure(ctx context.Context, s shape, n int, interrupt bool) (cost, error) {
 	var report, complaints bytes.Buffer
-	cmd := exec.CommandContext(ctx, o.analyze, "keys", "-", "--format", "json")
+	cmd := exec.CommandContext(ctx, trial.Program("analyze"), "keys", "-", "--format", "json")
 	cmd.Stdout, cmd.Stderr = &report, &complaints
 	in, err := cmd.StdinPipe()
 	if err == nil {

@@ -1,12 +1,10 @@
-// Package benchsnapshot makes the reference server and redis-server load and
-// save the same keys. It compares the time, the additional memory, and the
-// latency of GETs.
-package benchsnapshot
+//go:build linux
+
+package bench
 
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -20,37 +18,29 @@ import (
 	"slotbench/scripts/trials.d/trial"
 )
 
-// Define defines the flags of the trial, and returns it.
-func Define(flags *flag.FlagSet) trial.Trial {
-	keys := flags.Int("keys", 1_000_000, "number of keys, each with a name of 16 bytes and a value of 100 bytes that does not compress")
-	writes := flags.Int("writes", 10, "percentage of SETs among the requests while a snapshot is written")
-	redis := flags.String("redis", "redis-server", "server to compare with; \"\" means none")
-	return trial.New("", func(ctx context.Context) error { return snapshotRun(ctx, *keys, *writes, *redis) })
-}
+// snapshotWrites is the percentage of SETs among the requests during a snapshot.
+const snapshotWrites = 10
 
-// snapshotRun writes an RDB file, and makes both servers load it and save it
-// again.
-func snapshotRun(ctx context.Context, keys, writes int, redis string) error {
-	dir, remove, err := trial.Programs(ctx, "slotbench/cmd/server")
-	if err != nil {
-		return err
+// benchSnapshot writes an RDB file, and makes each server load it and save it again.
+func benchSnapshot(ctx context.Context, o benchOptions) error {
+	keys := 1_000_000
+	if o.quick {
+		keys = 20_000
 	}
-	defer remove()
-	ours := filepath.Join(dir, "server")
-	file := filepath.Join(dir, "dump.rdb")
-	if err := writeKeys(file, keys); err != nil {
-		return err
-	}
-	fmt.Printf("%-14s %8s %8s %10s %10s %22s %22s\n", "", "load", "save", "memory", "increase", "p50/p99/p99.9 before", "during the save")
-	for _, binary := range []string{ours, redis} {
-		if binary == "" {
-			continue
+	table := trial.NewTable("server\tload\tsave\tmemory\tincrease\tp50/p99/p99.9 before\tduring the save")
+	defer table.Print()
+	for _, p := range o.servers {
+		if p.command[0] == "chroot" {
+			continue // it cannot see the file
 		}
-		m, err := measureSnapshot(ctx, binary, dir, keys, writes)
+		if err := writeKeys(filepath.Join(trial.Folder(), "dump.rdb"), keys); err != nil {
+			return err
+		}
+		m, err := measureSnapshot(ctx, p, keys)
 		if err != nil {
-			return fmt.Errorf("%s: %w", binary, err)
+			return fmt.Errorf("%s: %w", p.name, err)
 		}
-		fmt.Printf("%-14s %6.2f s %6.2f s %7d MB %7d MB %22s %22s\n", filepath.Base(binary), m.load.Seconds(), m.save.Seconds(),
+		table.Row("%s\t%.2f s\t%.2f s\t%d MB\t%d MB\t%s\t%s", p.name, m.load.Seconds(), m.save.Seconds(),
 			m.memory>>20, m.increase>>20, percentiles(m.before), percentiles(m.during))
 	}
 	return nil
@@ -92,10 +82,10 @@ type snapshotFigures struct {
 	before, during   []time.Duration
 }
 
-// measureSnapshot starts a server that loads the RDB file in dir, and makes it
+// measureSnapshot starts a server that loads the RDB file, and makes it
 // save a snapshot while requests arrive.
-func measureSnapshot(ctx context.Context, binary, dir string, keys, writes int) (m snapshotFigures, err error) {
-	s, err := trial.Serve(ctx, []string{binary}, nil, "--dir", dir)
+func measureSnapshot(ctx context.Context, p product, keys int) (m snapshotFigures, err error) {
+	s, err := trial.Serve(ctx, p.command, nil, "--dir", trial.Folder())
 	if err != nil {
 		return m, err
 	}
@@ -112,8 +102,7 @@ func measureSnapshot(ctx context.Context, binary, dir string, keys, writes int) 
 		c.Ask(command...)
 		return time.Since(began)
 	}
-	const baseline = 50_000
-	for range baseline {
+	for range keys / 20 {
 		m.before = append(m.before, ask(0))
 	}
 	m.memory = memoryWithChildren(s.PID())
@@ -122,7 +111,7 @@ func measureSnapshot(ctx context.Context, binary, dir string, keys, writes int) 
 	}
 	began := time.Now()
 	for polled := began; c.Err == nil && ctx.Err() == nil; {
-		m.during = append(m.during, ask(writes))
+		m.during = append(m.during, ask(snapshotWrites))
 		if time.Since(polled) < snapshotPollInterval {
 			continue
 		}
