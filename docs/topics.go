@@ -19,7 +19,8 @@ var subjects = map[string]string{
 	"verdict": "reading-results", "verdicts": "reading-results", "latency": "reading-results", "throughput": "reading-results",
 	"slow": "why-is-it-slow", "slowlog": "why-is-it-slow", "stalls": "why-is-it-slow", "spikes": "why-is-it-slow",
 	"csv": "reports", "markdown": "reports", "formats": "reports", "notices": "reports",
-	"ci": "ci-example", "tls": "connecting", "password": "connecting",
+	"ci": "gates", "ci-example": "gates", "gate": "gates", "slo": "gates", "exit-codes": "gates",
+	"tls": "connecting", "password": "connecting",
 	"elasticache": "managed-services", "kubernetes": "managed-services", "acl": "managed-services",
 }
 

@@ -52,6 +52,9 @@ type CapacityFinding struct {
 	// LimitedBy is not "" if something other than the target's latency failed the
 	// deciding trials.
 	LimitedBy string `json:"limited_by,omitempty"`
+	// Gates holds the outcomes of the objectives in the passed trial nearest to PerSec, or
+	// in the failed one with the lowest rate if PerSec is 0.
+	Gates []GateResult `json:"gates,omitempty" csv:"-"`
 }
 
 // The values of CapacityFinding.LimitedBy.

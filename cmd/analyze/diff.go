@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report/growth"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/gate"
 )
 
 const diffExamples = `  # what grew between two RDB files?
@@ -58,7 +59,7 @@ type diffOptions struct {
 	memory   nodeFlags
 	nodes    int
 	interval string
-	gates    []string
+	gates    gate.Flags
 	output   outputFlags
 
 	inputs  [2][]string
@@ -87,8 +88,7 @@ func newDiff(p *program) *cobra.Command {
 	f.IntVar(&o.nodes, "nodes", 0, "instead of --topology, divide the slots evenly over this many nodes")
 	f.IntVar(&o.compare.Top, "top", 10, "number of key patterns in each table; half as many keys are listed")
 	o.memory.add(f)
-	f.StringArrayVar(&o.gates, "gate", nil,
-		"a `limit` on full, headroom or growth that must hold, such as 'full > 30d'; may be repeated; exit code 3 if one fails")
+	o.gates.Register(f, "full > 30d")
 	o.output.add(cmd)
 	addDetails(f)
 	o.reading.add(f)
@@ -163,7 +163,7 @@ func (p *program) diff(ctx context.Context, o *diffOptions) error {
 	if err := errors.Join(faultsOfOld, faultsOfNew, err); err != nil {
 		return err
 	}
-	return checkGates(r.Gates)
+	return o.gates.Check(r.Gates)
 }
 
 // readSide reads one of the keysets. After flaws, such as bad lines, it can still be

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/keys/report"
+	"slotbench/internal/text/gate"
 )
 
 // living returns keys of 100 bytes with a time to live.
@@ -141,7 +141,7 @@ func TestSizesBeyondUsedMemoryAreScaled(t *testing.T) {
 	before, after := dumpUsing(t, 10, 1e6), dumpUsing(t, 100, 2e6)
 	diff := []string{"diff", before, after, "--interval", "1d", "--node-memory", "12mb", "--empty-server", "0", "--key-overhead", "0"}
 	expect(t, append(diff, "--gate", "full > 9d", "--gate", "growth < 2mb"), "+1.00 MB in 1 day by used_memory", "10 days after NEW", "uses 2.00 MB")
-	if code, stdout, _ := analyze(t, "", append(diff, "--nodes", "2", "--gate", "full > 9d")...); code != exitGate {
+	if code, stdout, _ := analyze(t, "", append(diff, "--nodes", "2", "--gate", "full > 9d")...); code != gate.ExitBroken {
 		t.Errorf("with two nodes: exit %d: %s", code, stdout)
 	}
 	size := []string{"size", after, "--node-memory", "8mb", "--empty-server", "0", "--key-overhead", "0"}
@@ -169,16 +169,16 @@ func TestUnusedRoomIsDividedWithTheKeys(t *testing.T) {
 func TestDiffGates(t *testing.T) {
 	keys := numbered("user:%d", 2000, 100)
 	before, after := writeKeys(t, keys[:1000]), writeKeys(t, keys)
-	for gate, want := range map[string]int{
-		"full > 7d": exitOK, "full>9 days": exitGate, "headroom >= 2w": exitGate, "growth < +101%": exitOK, "growth < 99kB": exitGate,
+	for text, want := range map[string]int{
+		"full > 7d": exitOK, "full>9 days": gate.ExitBroken, "headroom >= 2w": gate.ExitBroken, "growth < +101%": exitOK, "growth < 99kB": gate.ExitBroken,
 		"full < 30d": exitUsage, "full > 30": exitUsage, "p99 < 2ms": exitUsage, "soon": exitUsage,
 	} {
-		if code, _, stderr := analyze(t, "", append([]string{"diff", before, after, "--interval", "1d", "--gate", gate}, bareNode...)...); code != want {
-			t.Errorf("%s: exit %d, want %d: %s", gate, code, want, stderr)
+		if code, _, stderr := analyze(t, "", append([]string{"diff", before, after, "--interval", "1d", "--gate", text}, bareNode...)...); code != want {
+			t.Errorf("%s: exit %d, want %d: %s", text, code, want, stderr)
 		}
 	}
 	code, stdout, _ := analyze(t, "", "diff", after, writeKeys(t, shard(keys, 0, 2)), "--gate", "growth < +1%", "--format", "json")
-	if code != exitGate || !strings.Contains(stdout, report.CannotTell) {
+	if code != gate.ExitBroken || !strings.Contains(stdout, gate.CannotTell) {
 		t.Errorf("with a node missing: exit %d: %s", code, stdout)
 	}
 }

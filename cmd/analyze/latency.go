@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/app/diagnosis/probe"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/inspect"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 )
 
@@ -44,7 +45,7 @@ after Ctrl-C; 2 for an invalid command line; 3 if a --gate did not pass.`
 type latencyOptions struct {
 	probe      probe.Options
 	connection connectionFlags
-	gates      []string
+	gates      gate.Flags
 	output     outputFlags
 }
 
@@ -67,8 +68,7 @@ func newLatency(p *program) *cobra.Command {
 	f.IntVar(&o.probe.Rate, "rate", probe.DefaultRate, "PINGs per second to each node; a higher rate finds shorter stalls")
 	f.BoolVar(&o.probe.PrimariesOnly, "primaries-only", false, "leave out the replicas of a cluster")
 	f.BoolVar(&o.probe.KeyNames, "key-names", false, "show the whole names of keys in the slow log, instead of their patterns")
-	f.StringArrayVar(&o.gates, "gate", nil,
-		"a `limit` on "+probe.GateMetrics()+" that must hold, such as 'p99 < 2ms'; may be repeated; exit code 3 if one fails")
+	o.gates.Register(f, "p99 < 2ms")
 	o.output.add(cmd)
 	addDetails(f)
 	o.connection.add(f)
@@ -86,12 +86,14 @@ func (o *latencyOptions) validate(args []string) error {
 		f.addf("--duration %s: want 1s to %.0fm", d, probe.MaxDuration.Minutes())
 	}
 	f.checkRange("--rate", o.probe.Rate, 1, probe.MaxRate)
-	for _, text := range o.gates {
-		g, err := probe.ParseGate(text)
-		if err != nil {
-			f.addf("--gate %q: %w", text, err)
+	var err error
+	if o.probe.Gates, err = o.gates.Parse(probe.GateMetrics); err != nil {
+		f.addf("%w", err)
+	}
+	for _, g := range o.probe.Gates {
+		if g.Metric == "p99" && float64(o.probe.Rate)*o.probe.Duration.Seconds() < probe.MinForP99 {
+			f.addf("--gate %q: p99 needs %d PINGs to each node: raise --rate or --duration, or limit max", g.Text, probe.MinForP99)
 		}
-		o.probe.Gates = append(o.probe.Gates, g)
 	}
 	o.output.validate(f)
 	return f.err()
@@ -118,5 +120,5 @@ func (p *program) latency(ctx context.Context, o *latencyOptions) error {
 	case !slices.ContainsFunc(r.Nodes, probe.Node.Answered):
 		return errors.New("no node answered a PING")
 	}
-	return checkGates(r.Gates)
+	return o.gates.Check(r.Gates)
 }

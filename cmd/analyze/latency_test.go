@@ -20,6 +20,7 @@ import (
 	"slotbench/internal/redis/imitation"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 )
@@ -61,7 +62,7 @@ func TestLatencyOfAClusterWithANodeThatIsDown(t *testing.T) {
 	down.Refuse()
 	r := untilRead(t,
 		func() probe.Report {
-			return latencyOf(t, exitGate, seed, "--map", other+"="+down.Addr(), "--gate", "max < 600s")
+			return latencyOf(t, gate.ExitBroken, seed, "--map", other+"="+down.Addr(), "--gate", "max < 600s")
 		},
 		func(r probe.Report) bool { return len(r.Nodes) == 4 && r.Nodes[2].Replica })
 	for i, n := range r.Nodes {
@@ -69,7 +70,7 @@ func TestLatencyOfAClusterWithANodeThatIsDown(t *testing.T) {
 			t.Errorf("node %d: %+v", i, n)
 		}
 	}
-	if g := r.Gates[0]; g.Outcome != report.CannotTell || !strings.Contains(g.Why, down.Addr()+" answered no PING") {
+	if g := r.Gates[0]; g.Outcome != gate.CannotTell || !strings.Contains(g.Why, down.Addr()+" answered no PING") {
 		t.Errorf("gate = %+v", g)
 	}
 }
@@ -164,7 +165,7 @@ func TestLatencyGatesInTheManual(t *testing.T) {
 	for _, page := range docs.Pages() {
 		for _, m := range regexp.MustCompile(`analyze latency .*--gate '([^']+)'`).FindAllStringSubmatch(page.Text, -1) {
 			gates++
-			if _, err := probe.ParseGate(m[1]); err != nil {
+			if _, err := probe.GateMetrics.Parse(m[1]); err != nil {
 				t.Errorf("%s: %s: %v", page.Name, m[1], err)
 			}
 		}

@@ -23,6 +23,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 )
@@ -32,7 +33,6 @@ const (
 	exitOK     = 0
 	exitFailed = 1 // an input failed or had bad lines, or reading was interrupted
 	exitUsage  = 2 // the command line is invalid; nothing was read
-	exitGate   = 3 // a --gate did not pass, or it is uncertain whether it did
 )
 
 func main() {
@@ -109,8 +109,8 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	if isMisuse(err) {
 		return exitUsage
 	}
-	if errors.Is(err, errGate) {
-		return exitGate
+	if failure, ok := errors.AsType[gate.Failure](err); ok {
+		return failure.ExitCode
 	}
 	return exitFailed
 }
@@ -176,7 +176,7 @@ analyze redis://HOST:PORT mean analyze keys.`,
 	root.AddCommand(newKeys(p), newLatency(p), newMerge(p), newTop(p), newDump(p), newDiff(p), newSize(p), newCache(p), newPlan(p), newBalance(p))
 	root.AddCommand(newTemplates(p), newAnonymize(p), newFit(p), newSchemes(p), newClaims(p))
 	acceptAddresses(root)
-	cli.AcceptSpellings(root, map[string]string{"warmup": "warm-up", "out": "output", "headroom": "reserve", "reserve": "headroom", "shards": "nodes"})
+	cli.AcceptSpellings(root, map[string]string{"warmup": "warm-up", "out": "output", "headroom": "reserve", "reserve": "headroom", "shards": "nodes", "slo": "gate"})
 	docs.AddTopics(root, misusef)
 	cli.AddMan(root, misusef)
 	cli.AddHelp(root, shortHelp)

@@ -75,7 +75,7 @@ func (o *compareOptions) run(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return app.Usagef("compare wants runs: A B, A1 A2 -- B1 B2, or a folder that run --vs wrote (see loadgen compare --help)")
 	}
-	if err := o.parseComparison(o.format, cmd.Flags().Changed, true); err != nil {
+	if err := o.parseComparison(o.format, true); err != nil {
 		return err
 	}
 	sides, err := versus.ReadSides(args, cmd.ArgsLenAtDash())
@@ -110,11 +110,11 @@ func (o *comparisonOptions) registerNames(f *pflag.FlagSet) {
 
 // parseComparison checks the format of a comparison, and parses its gates and
 // its primary metric. relative reports whether there are sides to compare.
-func (o *comparisonOptions) parseComparison(format string, given func(string) bool, relative bool) (err error) {
+func (o *comparisonOptions) parseComparison(format string, relative bool) (err error) {
 	if err := report.CheckComparisonFormat(format); err != nil {
 		return app.Usagef("--%w", err)
 	}
-	if err := o.parseGates(given, relative); err != nil || o.primary == "" {
+	if err := o.parseGates(relative); err != nil || o.primary == "" {
 		return err
 	}
 	if o.metric, err = compare.MetricNamed(o.primary); err != nil {

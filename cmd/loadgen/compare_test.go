@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/base/suite"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -64,7 +65,7 @@ func TestCompareExits(t *testing.T) {
 		{[]string{"--gate", "p99 < 100us", "--gate", "p99 < 10s", a, b}, exitGate, "failed"},
 		{[]string{"--gate", "p99 < +30%", a, b}, exitGate, "cannot tell"},
 		{[]string{"--gate", "p99 < +30%", "--cannot-tell-exit", "0", a, b}, exitOK, "cannot tell"},
-		{[]string{"--gate", "p99 < +30%", "--cannot-tell-exit", "4", a, b}, exitNoise, "cannot tell"},
+		{[]string{"--gate", "p99 < +30%", "--cannot-tell-exit", "4", a, b}, gate.ExitCannotTell, "cannot tell"},
 		{[]string{"--gate", "p99 < +30%", "--gate", "p99 < +5%", "--cannot-tell-exit", "4", a, b}, exitGate, "failed"},
 		{[]string{"--gate", "p99 < +5%", as[0], bs[0]}, exitGate, "fewer than 5 runs"},
 		{[]string{"--format", "json", a, b}, exitOK, `"outcome": "worse"`},

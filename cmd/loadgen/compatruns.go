@@ -24,6 +24,7 @@ import (
 	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/workloads"
@@ -127,7 +128,7 @@ func (o *compatCommand) runAll(cmd *cobra.Command) (err error) {
 				return o.presentRun(i%len(specs), record, path, series)
 			}
 		}
-		if err = o.run(cmd); errors.As(err, new(gateFailed)) {
+		if err = o.run(cmd); errors.As(err, new(gate.Failure)) {
 			gates, err = cmp.Or(gates, err), nil
 		}
 	}

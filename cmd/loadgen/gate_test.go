@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"slotbench/docs"
+	"slotbench/internal/text/gate"
 	"slotbench/results/compare"
 )
 
@@ -64,16 +65,16 @@ func TestTheExampleForCI(t *testing.T) {
 // gate fails. Only errors that reports have already shown may be left out.
 func TestAFailedGateHidesNothing(t *testing.T) {
 	left := errors.New("the cluster was not given back")
-	gate := gateFailed{exitGate}
+	failure := gate.Failure{ExitCode: exitGate}
 	for _, c := range []struct {
 		err  error
 		want string
 	}{
-		{errors.Join(left, gate), left.Error()},
+		{errors.Join(left, failure), left.Error()},
 		{errors.Join(errors.Join(left, errReported), syscall.EPIPE), left.Error()},
 		{fmt.Errorf("run 1 of 5: %w", left), "run 1 of 5: " + left.Error()},
-		{errors.Join(gate, errReported), ""},
-		{gate, ""},
+		{errors.Join(failure, errReported), ""},
+		{failure, ""},
 	} {
 		got := ""
 		if rest := unreported(c.err); rest != nil {

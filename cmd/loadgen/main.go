@@ -25,6 +25,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/gate"
 	"slotbench/server/node"
 	"slotbench/targets/launch"
 	"slotbench/targets/null"
@@ -35,8 +36,7 @@ const (
 	exitOK     = 0
 	exitFailed = 1 // the run failed or was interrupted, or its verdict is ERRORS
 	exitUsage  = 2 // the command line is invalid, and nothing was done
-	exitGate   = 3 // a --gate did not pass, or it is uncertain whether it did
-	exitNoise  = 4 // it is uncertain whether a --gate passed, and the user gave --cannot-tell-exit 4
+	exitGate   = gate.ExitBroken
 )
 
 func main() {
@@ -76,8 +76,8 @@ func execute(args []string, stdout, stderr io.Writer) int {
 	if rest := unreported(err); rest != nil {
 		fmt.Fprintln(stderr, "loadgen:", endpoint.RemoveSecrets(rest.Error(), args))
 	}
-	if gate, ok := errors.AsType[gateFailed](err); ok {
-		return gate.code
+	if failure, ok := errors.AsType[gate.Failure](err); ok {
+		return failure.ExitCode
 	}
 	if isUsageError(err) {
 		return exitUsage
@@ -97,7 +97,7 @@ func unreported(err error) error {
 	if all, ok := err.(interface{ Unwrap() []error }); ok && err.Error() == errors.Join(all.Unwrap()...).Error() {
 		return errors.Join(lists.Map(all.Unwrap(), unreported)...)
 	}
-	if errors.As(err, new(gateFailed)) || errors.Is(err, errReported) || errors.Is(err, syscall.EPIPE) {
+	if errors.As(err, new(gate.Failure)) || errors.Is(err, errReported) || errors.Is(err, syscall.EPIPE) {
 		return nil
 	}
 	return err

@@ -34,7 +34,7 @@ this machine with keys of the same shape, and moves its slots under load as
 analyze balance does. A large keyspace is sampled by slot, but its biggest keys
 keep their size.
 
-Gates may limit migration, pause and p99. For uniform keys of a chosen size, see
+"loadgen help gates" has the metrics. For uniform keys of a chosen size, see
 loadgen migrate. More: loadgen help resharding`
 
 // rehearseCommand holds the flags of loadgen rehearse.
@@ -117,7 +117,7 @@ func (o *rehearseCommand) parse(f *pflag.FlagSet, args []string) error {
 		o.Replicas = &o.replicas
 	}
 	o.Network.RTTSeconds = o.rtt.Seconds()
-	faults := []error{checkFormat(o.format, output.Standard...), checkOut(o.out, rehearse.Reader), o.parseGates(f.Changed, false)}
+	faults := []error{checkFormat(o.format, output.Standard...), checkOut(o.out, rehearse.Reader)}
 	amount := func(name, text string, parse func(string) (float64, error)) float64 {
 		if !f.Changed(name) {
 			return 0
@@ -135,6 +135,9 @@ func (o *rehearseCommand) parse(f *pflag.FlagSet, args []string) error {
 	o.NodeMemoryBytes = amount("node-memory", o.nodeMemory, size.Parse)
 	o.Network.BytesPerSecond = amount("bandwidth", o.bandwidth, parseBandwidth)
 	var err error
+	if o.Gates, err = o.gateFlags.Parse(rehearse.GateMetrics); err != nil {
+		faults = append(faults, app.Usage(err))
+	}
 	if o.Pin, err = slot.ParseRanges(o.pin, slot.DefaultCount); err != nil {
 		faults = append(faults, app.Usagef("--pin: %w", err))
 	}
@@ -145,7 +148,6 @@ func (o *rehearseCommand) parse(f *pflag.FlagSet, args []string) error {
 	o.Access.TLS = attach.TLS
 	o.Access.Reach = attach.Reach
 	o.AccessWords = cli.AccessWords(f, o.tls, o.maps)
-	o.Gates = o.gates
 	return errors.Join(append(faults, err)...)
 }
 

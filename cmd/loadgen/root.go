@@ -95,7 +95,6 @@ midway, and stops the cluster.
 	)
 	acceptHostAndPort(root)
 	cli.AcceptSpellings(root, map[string]string{"warm-up": "warmup", "output": "out", "slo": "gate"})
-	root.AddCommand(newGatesTopic())
 	docs.AddTopics(root, app.Usagef)
 	cli.AddMan(root, app.Usagef)
 	cli.AddHelp(root, shortHelp(root.Flags()))

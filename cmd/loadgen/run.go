@@ -170,7 +170,7 @@ func (o *runCommand) run(cmd *cobra.Command) error {
 	if o.several(given) {
 		return o.runVersus(cmd)
 	}
-	if err := o.parseGates(given, false); err != nil {
+	if err := o.parseGates(false); err != nil {
 		return err
 	}
 	if err := checkFormat(cmp.Or(o.format, output.Table), report.Formats()...); err != nil {
@@ -179,6 +179,9 @@ func (o *runCommand) run(cmd *cobra.Command) error {
 	started := time.Now()
 	setup, err := o.runner.Prepare(o.options, started)
 	if err != nil {
+		return err
+	}
+	if err := setup.CheckGates(o.gates, o.undecidedPasses()); err != nil {
 		return err
 	}
 	if ctx.Err() != nil {

@@ -45,8 +45,8 @@ A gate compares the newest batch of each series with the baseline of up to 20
 batches before it, and needs 5. 'p99 < +10%' passes if the batch is within the
 limit. It fails (exit code 3) if the batch is beyond the limit and the normal
 range, and noise does not explain that. In between it cannot tell (exit code 3
-too, or that of --cannot-tell-exit). The metrics are
-` + metricsHelp(),
+too, or that of --cannot-tell-exit).
+"loadgen help gates" lists the metrics.`,
 		Example: `  loadgen trend runs/nightly/*
   loadgen trend runs/nightly --gate 'p99 < +10%' --gate 'errors < 0.1%'
   loadgen trend runs/nightly --out trend    # a page, and Markdown with pictures`,
@@ -67,7 +67,7 @@ func (o *trendOptions) run(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return app.Usagef("trend wants runs or a folder of runs, such as runs/nightly (see loadgen trend --help)")
 	}
-	options, err := o.parse(cmd.Flags().Changed)
+	options, err := o.parse()
 	if err != nil {
 		return err
 	}
@@ -86,8 +86,8 @@ func (o *trendOptions) run(cmd *cobra.Command, args []string) error {
 	for _, text := range history.Omissions(o.format) {
 		fmt.Fprintln(o.stderr, "loadgen:", human.Clean(text))
 	}
-	if history.Unfit && o.cannotTellExit == exitOK {
-		o.cannotTellExit = exitGate // the flag lets noise pass, but no failed or unreadable run
+	if history.Unfit && o.undecidedPasses() {
+		o.gateFlags.CannotTellExit = exitGate // the flag lets noise pass, but no failed or unreadable run
 	}
 	if o.format == output.Table { // it begins with the gates
 		return o.enforce(io.Discard, history.Gates)
@@ -95,11 +95,11 @@ func (o *trendOptions) run(cmd *cobra.Command, args []string) error {
 	return o.enforce(o.stderr, history.Gates)
 }
 
-func (o *trendOptions) parse(given func(string) bool) (options trend.Options, err error) {
+func (o *trendOptions) parse() (options trend.Options, err error) {
 	if err := checkFormat(o.format, trend.Formats...); err != nil {
 		return options, err
 	}
-	if err := o.parseGates(given, true); err != nil {
+	if err := o.parseGates(true); err != nil {
 		return options, err
 	}
 	options.Gates = o.gates

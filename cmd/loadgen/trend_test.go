@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
@@ -69,7 +70,7 @@ func TestTrendExitCodes(t *testing.T) {
 	}{
 		{1000, results.Valid, "--cannot-tell-exit=4", exitOK},
 		{1500, results.Valid, "--cannot-tell-exit=4", exitGate},
-		{1000, results.Errors, "--cannot-tell-exit=4", exitNoise},
+		{1000, results.Errors, "--cannot-tell-exit=4", gate.ExitCannotTell},
 		{1000, results.Errors, "--cannot-tell-exit=0", exitGate},
 		{1000, results.Valid, "--metric=p98", exitUsage},
 		{1000, results.Valid, "--out=" + filepath.Join(dir, "0"), exitUsage},

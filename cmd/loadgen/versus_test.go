@@ -124,7 +124,7 @@ func TestVersusInterrupted(t *testing.T) {
 func TestGateOfOneRun(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	for gate, want := range map[string]int{"p99 < 100s": exitOK, "throughput > 1M": exitGate, "pause < 1s": exitGate} {
+	for gate, want := range map[string]int{"p99 < 100s": exitOK, "throughput > 1M": exitGate} {
 		// A closed loop, since no limit on a latency holds if a busy machine falls behind a rate.
 		p := start(t, quickly("--rate", "0", "-c", "1", "--timeout", suite.Timeout.String(), "--gate", gate)...)
 		if code := p.wait(); code != want || !strings.Contains(p.stderr.String(), gate) {
@@ -161,6 +161,11 @@ func TestVersusUsage(t *testing.T) {
 		{[]string{"--vs", "reference", "--gate", "p99"}, "METRIC"},
 		{[]string{"--gate", "p99 < +5%"}, "--vs TARGET"},
 		{[]string{"--gate", "p99"}, "METRIC"},
+		{[]string{"--gate", "downtime < 1s"}, "did you mean pause?"},
+		{[]string{"--gate", "pause < 1s", "--migrate", "0"}, "did you mean max?"},
+		{[]string{"--gate", "lost < 1", "--event", "at=1s kill node=0", "--runs", "5"}, "did you mean lost-writes?"},
+		{[]string{"--gate", "capacity > 1k", "--rate", "0"}, "did you mean throughput?"},
+		{[]string{"--gate", "undisturbed.p95 < 1s", "--rate", "0"}, "did you mean p95?"},
 		{[]string{"--cannot-tell-exit", "0"}, "requires a --gate"},
 	} {
 		var stdout, stderr bytes.Buffer

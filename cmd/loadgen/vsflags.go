@@ -80,7 +80,7 @@ func (o *versusOptions) checkVersus(given func(string) bool) error {
 // runVersus runs all sides, and prints their comparison.
 func (o *runCommand) runVersus(cmd *cobra.Command) error {
 	format := cmp.Or(o.format, output.Table)
-	if err := o.parseComparison(format, cmd.Flags().Changed, o.comparing()); err != nil {
+	if err := o.parseComparison(format, o.comparing()); err != nil {
 		return err
 	}
 	sides, err := o.parseSides()
@@ -89,6 +89,7 @@ func (o *runCommand) runVersus(cmd *cobra.Command) error {
 	}
 	found, stopped := experiment.Run(cmd.Context(), o.runner, o.out, &versus.Experiment{
 		Sides: sides, Runs: o.runs, Turns: o.turns, Adapts: o.adapts, Most: o.most, Primary: o.metric, Gates: o.gates,
+		UndecidedPasses: o.undecidedPasses(),
 	})
 	if found == nil {
 		return stopped

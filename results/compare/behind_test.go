@@ -34,7 +34,7 @@ func TestGateOfASystemThatFallsBehind(t *testing.T) {
 		for range MinRuns {
 			side.runs = append(side.runs, Run{Record: rec})
 		}
-		if got := judge(gate, nil, &Pair{}, side); got.Outcome != test.want {
+		if got := (&Comparison{Sides: []Summary{*side}}).Judge([]Gate{gate})[0]; got.Outcome != test.want {
 			t.Errorf("%+v, %d runs: got %q: %s", test, MinRuns, got.Outcome, got.Why)
 		}
 	}

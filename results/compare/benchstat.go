@@ -42,7 +42,7 @@ func (c *Comparison) Benchstat(w io.Writer) error {
 				}
 				value, ok := m.value(run.Record)
 				unit, known := benchUnits[m.Unit]
-				if !ok || !known {
+				if !ok || !known || m.hidden {
 					continue
 				}
 				fmt.Fprintf(&out, "Benchmark%s/%s %d %s %s\n", benchName(run.Record.Name), benchName(m.Title),

@@ -248,62 +248,17 @@ func (s *Summary) droppedStall(m *Metric) string {
 }
 
 // tailShares holds, in the place of each quantile, the share of the requests beyond it.
-var tailShares = results.Latency{P50: 0.5, P90: 0.1, P99: 0.01, P999: 0.001}
+var tailShares = results.Latency{P50: 0.5, P90: 0.1, P95: 0.05, P99: 0.01, P999: 0.001, P9999: 0.0001}
 
-// whyUndecided returns why a relative gate cannot tell although its interval lies on
-// one side of the limit, or "".
-func (change *Change) whyUndecided(g Gate, outcome string) string {
-	m := g.Metric
-	if g.Less == m.Higher { // the gate limits an improvement
-		return ""
-	}
-	limit := m.worseBy(1 + g.Limit)
-	ends := []float64{m.worseBy(change.Interval.Low), m.worseBy(change.Interval.High)}
-	if outcome == Broken {
-		if explained, why := change.bias.explains(true); why != "" && slices.Min(ends) < explained {
-			return why
-		}
-		return ""
-	}
-	if change.Pooled != nil && change.stall != "" && m.worseBy(*change.Pooled) > limit {
-		return change.stall
-	}
-	// A delay that the baseline includes hides a regression.
-	delay, worst := change.bias.base, slices.Max(ends)
-	switch {
+// hides returns how many times worse the other side may be, if it seems worse by the given
+// factor. A delay that the baseline includes hides a regression.
+func (b bias) hides(m *Metric, worse float64) float64 {
+	switch delay := b.base; {
 	case delay.Cause == "" || delay.Factor <= noiseTolerance:
-		return ""
-	case change.bias.other.Cause == "" && !change.bias.interleaved, delay.Cause == ByLoadgen && m.Unit == PerSecond:
-		worst *= delay.Factor
-	case m.Unit != PerSecond && worst > 1 && !math.IsInf(delay.Factor, 1): // both sides include it, which dilutes the change
-		worst = 1 + (worst-1)*delay.Factor
+	case b.other.Cause == "" && !b.interleaved, delay.Cause == ByLoadgen && m.Unit == PerSecond:
+		return worse * delay.Factor
+	case m.Unit != PerSecond && worse > 1 && !math.IsInf(delay.Factor, 1): // both sides include it, which dilutes the change
+		return 1 + (worse-1)*delay.Factor
 	}
-	if worst > limit {
-		return delay.Text + ", which may hide a regression"
-	}
-	return ""
-}
-
-// whyUndecided returns why an absolute gate cannot tell although the interval of the
-// side's figure lies on one side of the limit, or "".
-func (s *Summary) whyUndecided(g Gate, f *Figure, outcome string) string {
-	if outcome == Held && f.Pooled != nil && !g.keeps(*f.Pooled) {
-		return cmp.Or(s.stall(g.Metric), "the result over all requests together is beyond the limit")
-	}
-	if d := s.doubt(g.Metric); outcome == Broken && g.brokenBy(d, f.Center) {
-		return d.Text
-	}
-	return ""
-}
-
-// brokenBy reports whether a value may be beyond the limit only because of a delay
-// by noise or by the load generator.
-func (g Gate) brokenBy(d Doubt, value float64) bool {
-	if d.Cause != ByNoise && d.Cause != ByLoadgen {
-		return false
-	}
-	if g.Metric.Higher {
-		return g.keeps(value * d.Factor)
-	}
-	return g.keeps(value / d.Factor)
+	return worse
 }

@@ -50,7 +50,7 @@ var unbounded = math.Inf(1)
 func (m *Metric) Doubt(rec *results.Record) Doubt {
 	failure := Failure(rec)
 	switch {
-	case m.gateOnly: // these metrics count what went wrong
+	case m.countsHarm():
 		return Doubt{}
 	case failure != "" && !rec.RareErrors():
 		return Doubt{ByErrors, failure, unbounded}
@@ -77,7 +77,7 @@ func (m *Metric) Doubt(rec *results.Record) Doubt {
 		return Doubt{ByBacklog, whyBehind, unbounded}
 	}
 	if m.IsLowerBound(rec) {
-		return Doubt{ByErrors, whyLowerBound, unbounded}
+		return Doubt{ByErrors, m.whyLowerBound(rec), unbounded}
 	}
 	return Doubt{}
 }

@@ -43,46 +43,6 @@ func TestGatesAreRead(t *testing.T) {
 	}
 }
 
-func TestInvalidGates(t *testing.T) {
-	for text, want := range map[string]string{
-		"":                       "want METRIC",
-		"p99":                    "want METRIC",
-		"p99 = 5ms":              "want METRIC",
-		"p98 < 5ms":              "p98",
-		"p99 < 5%":               "+5% or -5%",
-		"p99 < 5":                "needs a unit",
-		"p99 < 5 parsecs":        "not a unit",
-		"p99 < fast":             "not a limit",
-		"p99 < -2ms":             "cannot be negative",
-		"throughput > -100%":     "cannot fall",
-		"errors < +5%":           "absolute limit",
-		"p99 < 1e999ms":          "not a number",
-		strings.Repeat("p", 300): "longer than",
-	} {
-		if _, err := ParseGate(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, want %q", text, err, want)
-		}
-	}
-}
-
-func FuzzParseGate(f *testing.F) {
-	for _, text := range []string{"p99 < +5%", "throughput > -3%", "p99<2ms", "errors < 0.1%", "cpu<20µs", "p99 < 5%", "<"} {
-		f.Add(text)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		g, err := ParseGate(text)
-		if err != nil {
-			return
-		}
-		if math.IsNaN(g.Limit) || math.IsInf(g.Limit, 0) || g.Metric == nil || g.Relative && g.Limit <= -1 || !g.Relative && g.Limit < 0 {
-			t.Errorf("%q: %+v", text, g)
-		}
-		if again, err := ParseGate(g.Text); err != nil || again.Limit != g.Limit {
-			t.Errorf("%q, trimmed: %v", text, err)
-		}
-	})
-}
-
 // TestGateOutcomes applies gates to runs that are slower by known amounts.
 func TestGateOutcomes(t *testing.T) {
 	slower := comparison(t, side("A", 10, 1), side("B", 10, 1.2)) // p99 +20 %, throughput -17 %

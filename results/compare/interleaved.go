@@ -58,6 +58,9 @@ type pool func(times []int) float64
 // runs.
 func poolOf(m *Metric, runs []*results.Record) (pool, error) {
 	for _, q := range quantiles {
+		if q.share == 0 {
+			continue
+		}
 		switch m.Name {
 		case q.name:
 			return quantileOf(runs, q.share, func(r *results.Record) string { return r.Totals.ResponseHDR })
@@ -75,7 +78,7 @@ func poolOf(m *Metric, runs []*results.Record) (pool, error) {
 		switch m.Name {
 		case "throughput":
 			weights[i] = r.Totals.Seconds
-		case "cpu":
+		case "cpu", "mean", "service.mean":
 			weights[i] = float64(r.Totals.Succeeded)
 		default:
 			weights[i] = 1

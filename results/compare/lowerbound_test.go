@@ -25,7 +25,7 @@ func TestNoGateHoldsForALowerBound(t *testing.T) {
 		if got := JudgeRun([]Gate{gate}, rec)[0]; got.Outcome != want {
 			t.Errorf("%s, one run: got %q, want %q: %s", text, got.Outcome, want, got.Why)
 		}
-		if got := judge(gate, nil, &Pair{}, side); got.Outcome != want {
+		if got := (&Comparison{Sides: []Summary{*side}}).Judge([]Gate{gate})[0]; got.Outcome != want {
 			t.Errorf("%s, several runs: got %q, want %q: %s", text, got.Outcome, want, got.Why)
 		}
 	}
@@ -33,8 +33,8 @@ func TestNoGateHoldsForALowerBound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pair := &Pair{Changes: []Change{newChange(side, side, gate.Metric, 1)}}
-	if got := judge(gate, nil, pair, side); got.Outcome != CannotTell {
+	c := &Comparison{Sides: []Summary{*side, *side}, Against: []Pair{{}}}
+	if got := c.Judge([]Gate{gate})[0]; got.Outcome != CannotTell {
 		t.Errorf("two equal lower bounds: got %q: %s", got.Outcome, got.Why)
 	}
 }

@@ -36,8 +36,12 @@ type Metric struct {
 	// Meaning is a sentence that explains a title which only experts know, or "".
 	Meaning string
 	// value returns the metric of a run; ok is false if the run has none.
-	value    func(*results.Record) (float64, bool)
-	gateOnly bool // only gates use the metric, because it does not compare the speed of systems
+	value func(*results.Record) (float64, bool)
+	// harm is not nil for a metric that counts errors or losses.
+	harm     func(*results.Record) harm
+	hidden   bool     // tables of several runs have no row for the metric
+	longest  bool     // the metric is a worst case, so every run must keep a limit
+	synonyms []string // as in gate.Metric
 	// shows reports whether the metric is of interest for a run. The metric
 	// is shown if it is of interest for any run. Nil means that it is of
 	// interest for every run that has a value.
@@ -46,9 +50,9 @@ type Metric struct {
 	queues bool
 	// whyNone says why a run has no value. It is nil if the record does not tell.
 	whyNone func(*results.Record) string
-	// bounds returns the lower bounds of the distribution that the metric is a quantile
-	// of. It is nil for other metrics, and is called only for a run that has a value.
-	bounds func(*results.Record) results.LowerBounds
+	// whyMore says why the value of a run is only a lower bound, or returns "". It may be
+	// nil, and is called only for a run that has a value.
+	whyMore func(*results.Record) string
 	// responseQuantile selects the metric's quantile from a latency. It is nil
 	// unless the metric is a quantile of the response time.
 	responseQuantile func(results.Latency) float64
@@ -60,11 +64,11 @@ type Metric struct {
 // Value returns the metric's value in a run, and whether the run has one.
 func (m *Metric) Value(rec *results.Record) (float64, bool) { return m.value(rec) }
 
-// IsLowerBound reports whether the metric's value in a run is only a lower bound,
-// because it is a percentile that falls among requests without a reply.
-func (m *Metric) IsLowerBound(rec *results.Record) bool {
-	value, ok := m.value(rec)
-	return ok && m.bounds != nil && m.bounds(rec).Include(value)
+func (m *Metric) countsHarm() bool { return m.harm != nil }
+
+// because returns a Metric.whyNone for a metric that is missing for only one reason.
+func because(why string) func(*results.Record) string {
+	return func(*results.Record) string { return why }
 }
 
 // explained adds to a text the reason why the run has no value, if it is known.
@@ -82,17 +86,18 @@ var Metrics = buildMetrics()
 // the pages of several runs all read it, so a new metric is one row here.
 func buildMetrics() []*Metric {
 	return slices.Concat(
-		[]*Metric{{Name: "throughput", Title: "throughput", Unit: PerSecond, Higher: true, Help: "successful operations (ops/s)", value: throughput}},
+		[]*Metric{{Name: "throughput", Title: "throughput", Unit: PerSecond, Higher: true, Help: "successful operations (ops/s)", value: throughput,
+			synonyms: []string{"ops", "qps", "rps", "rate"}}},
 		perQuantile("", "response", "response time", "requests were answered", func(m *Metric, q quantile) {
 			m.queues = true
 			m.responseQuantile = q.of
 			m.quantile = q.of
-			m.bounds = func(r *results.Record) results.LowerBounds { return r.Totals.Response.LowerBounds }
+			m.whyMore = func(r *results.Record) string { return q.whyMore(r.Totals.Response) }
 			m.value = func(r *results.Record) (float64, bool) { return q.of(r.Totals.Response), r.Totals.Response.Count > 0 }
 		}),
 		perQuantile("service.", "service", "service time", "requests were answered", func(m *Metric, q quantile) {
 			m.quantile = q.of
-			m.bounds = func(r *results.Record) results.LowerBounds { return r.Totals.Service.LowerBounds }
+			m.whyMore = func(r *results.Record) string { return q.whyMore(r.Totals.Service) }
 			m.value = func(r *results.Record) (float64, bool) { return q.of(r.Totals.Service), r.Totals.Service.Count > 0 }
 		}),
 		perQuantile("undisturbed.", "undisturbed", "response time while nothing else took this machine's CPUs",
@@ -100,7 +105,7 @@ func buildMetrics() []*Metric {
 				m.queues = true
 				m.quantile = q.of
 				m.whyNone = (*results.Record).WhyNoUndisturbed
-				m.bounds = func(r *results.Record) results.LowerBounds { return r.Undisturbed.Response.LowerBounds }
+				m.whyMore = func(r *results.Record) string { return q.whyMore(r.Undisturbed.Response) }
 				m.value = func(r *results.Record) (float64, bool) { return undisturbed(r, q.of) }
 				m.shows = func(r *results.Record) bool {
 					return q.name == "p99" && r.Turns != nil && r.Undisturbed != nil && r.Disturber() != ""
@@ -115,38 +120,75 @@ func buildMetrics() []*Metric {
 				Meaning: "Server CPU is the CPU time that the servers take for an operation."},
 			{Name: "memory", Title: "server memory", Unit: Bytes, Help: "resident memory of all servers", value: memory},
 			{Name: "memory.key", Title: "memory per key", Unit: Bytes, Help: "memory gained per key gained", value: memoryPerKey},
-			{Name: "capacity", Title: "probed capacity", Unit: PerSecond, Higher: true, Help: "peak throughput, from the probe", value: capacity},
+			{Name: "capacity", Title: "probed capacity", Unit: PerSecond, Higher: true, Help: "peak throughput, from the probe", value: capacity,
+				synonyms: []string{"peak", "peak-throughput"}},
 			{Name: "hits", Title: "hit ratio", Unit: Share, Higher: true, Help: "share of the reads that found their key", value: hits,
 				shows: func(r *results.Record) bool { ratio, ok := hits(r); return ok && ratio < 1 }},
-			{Name: "migration", Title: "migration", Unit: Seconds, Help: "time of all migrations together", value: migration},
-			{Name: "pause", Title: "pause", Unit: Millis, Help: "longest pause of a migrating slot", value: pause},
-			{Name: "errors", Title: "errors", Unit: Share, Help: "share of the requests that failed", value: failures, gateOnly: true},
-			{Name: "lost", Title: "messages lost", Unit: Share, Help: "share of the messages that were lost", value: undelivered, gateOnly: true},
+			{Name: "migration", Title: "migration", Unit: Seconds, Help: "time of all migrations together", value: migration,
+				whyMore: whyEventMissing},
+			{Name: "pause", Title: "pause", Unit: Millis, Help: "longest pause of a migrating slot, or else of any event", value: pause,
+				whyMore: whyLongerPause, shows: func(r *results.Record) bool { return len(r.Migrations) > 0 }},
+			counting(failures, Metric{Name: "errors", Title: "errors", Unit: Share, Help: "requests that failed",
+				synonyms: []string{"failed", "failures", "error-rate"}}),
+			counting(undelivered, Metric{Name: "lost", Title: "messages lost", Unit: Share, Help: "messages that were lost",
+				whyNone: because("no receiver counted its messages; for keys, use lost-writes")}),
+			counting(lostWrites, Metric{Name: "lost-writes", Title: "lost writes", Unit: gate.Count, Help: "keys that lost an acknowledged write",
+				whyNone: because("no key was read back"), whyMore: whyMoreLost, synonyms: []string{"lost-keys", "data-loss", "rpo"}}),
+			counting(duplicatedKeys, Metric{Name: "duplicated-keys", Title: "duplicated keys", Unit: gate.Count,
+				Help: "keys on two primaries after a migration", whyMore: whyEventMissing, synonyms: []string{"duplicated", "doubled"}}),
+			{Name: "downtime", Title: "downtime", Unit: Seconds, Help: "longest time without service for a slot", value: downtime,
+				hidden: true, longest: true, whyNone: because("no node was away under load"), whyMore: whyLongerOutage,
+				synonyms: []string{"unavailable", "outage", "failover", "recovery", "rto"}},
+			during("p50", func(w *results.Window) *float64 { return w.P50US }),
+			during("p99", func(w *results.Window) *float64 { return w.P99US }),
+			during("max", func(w *results.Window) *float64 { return w.MaxUS }),
+			skew("skew", "operations", func(s *results.Skew) results.NodeSkew { return s.Ops }),
+			skew("skew.keys", "keys", func(s *results.Skew) results.NodeSkew { return s.Keys }),
+			{Name: "requests", Title: "requests", Unit: gate.Count, Higher: true, Help: "requests in the measurement", hidden: true,
+				value: func(r *results.Record) (float64, bool) { return float64(r.Totals.Requests), true }},
 		},
 	)
+}
+
+func skew(name, things string, of func(*results.Skew) results.NodeSkew) *Metric {
+	return &Metric{
+		Name: name, Title: "skew of " + things, Unit: gate.Ratio, hidden: true, synonyms: []string{"imbalance", "slot-skew"},
+		Help:    things + " of the node with the most, over the mean",
+		whyNone: because("it needs several nodes with " + things),
+		value: func(r *results.Record) (float64, bool) {
+			s := of(&r.Skew)
+			return s.MaxOverMean, s.Nodes > 1 && s.MaxOverMean > 0
+		},
+	}
 }
 
 // quantile is a quantile of a latency that is compared.
 type quantile struct {
 	name  string
-	share float64
-	words string
+	share float64 // 0 for the mean
+	words string  // for the share; "": tables have no row for the quantile
 	of    func(results.Latency) float64
 }
 
 var quantiles = []quantile{
 	{"p50", 0.5, "half", func(l results.Latency) float64 { return l.P50 }},
 	{"p90", 0.9, "90 %", func(l results.Latency) float64 { return l.P90 }},
+	{"p95", 0.95, "", func(l results.Latency) float64 { return l.P95 }},
 	{"p99", 0.99, "99 %", func(l results.Latency) float64 { return l.P99 }},
 	{"p99.9", 0.999, "99.9 %", func(l results.Latency) float64 { return l.P999 }},
+	{"p99.99", 0.9999, "", func(l results.Latency) float64 { return l.P9999 }},
+	{"max", 1, "", func(l results.Latency) float64 { return l.Max }},
+	{"mean", 0, "", func(l results.Latency) float64 { return l.Mean }},
 }
 
 // perQuantile returns a metric for each quantile of a time. ends says what has
 // happened when the time is over, and complete adds how the metric is read.
 func perQuantile(prefix, title, help, ends string, complete func(*Metric, quantile)) []*Metric {
 	return lists.Map(quantiles, func(q quantile) *Metric {
-		m := &Metric{Name: prefix + q.name, Title: title + " " + q.name, Unit: Micros, Help: help}
-		m.Meaning = fmt.Sprintf("%s is the time within which %s of the %s.", strings.ToUpper(m.Title[:1])+m.Title[1:], q.words, ends)
+		m := &Metric{Name: prefix + q.name, Title: title + " " + q.name, Unit: Micros, Help: help, hidden: q.words == "", longest: q.share == 1}
+		if !m.hidden {
+			m.Meaning = fmt.Sprintf("%s is the time within which %s of the %s.", strings.ToUpper(m.Title[:1])+m.Title[1:], q.words, ends)
+		}
 		complete(m, q)
 		return m
 	})
@@ -154,7 +196,7 @@ func perQuantile(prefix, title, help, ends string, complete func(*Metric, quanti
 
 // ShownFor reports whether a table of these runs has a row for the metric.
 func (m *Metric) ShownFor(records []*results.Record) bool {
-	return !m.gateOnly && slices.ContainsFunc(records, func(rec *results.Record) bool {
+	return !m.hidden && slices.ContainsFunc(records, func(rec *results.Record) bool {
 		_, has := m.value(rec)
 		return has && (m.shows == nil || m.shows(rec))
 	})
@@ -163,12 +205,9 @@ func (m *Metric) ShownFor(records []*results.Record) bool {
 // MetricNamed finds a metric by the name that gates use. It also accepts
 // response.p99 for p99, and p999 for p99.9.
 func MetricNamed(name string) (*Metric, error) {
-	plain := strings.TrimPrefix(strings.ToLower(name), "response.")
-	plain = strings.Replace(plain, "p999", "p99.9", 1)
-	i := slices.IndexFunc(Metrics, func(m *Metric) bool { return m.Name == plain })
-	if i < 0 {
-		names := lists.Map(Metrics, func(m *Metric) string { return m.Name })
-		return nil, fmt.Errorf("metric %q: want one of %s", name, strings.Join(names, ", "))
+	i, err := gateMetrics.Index(name)
+	if err != nil {
+		return nil, err
 	}
 	return Metrics[i], nil
 }
@@ -211,22 +250,6 @@ func delivery(r *results.Record, quantile func(results.Latency) float64) (longes
 		}
 	}
 	return longest, ok
-}
-
-// undelivered returns the share of expected deliveries that never happened. It
-// reports false if that is unknown for any group of receivers.
-func undelivered(r *results.Record) (float64, bool) {
-	var lost, expected int64
-	for _, d := range r.Deliveries {
-		if d.Lost == nil {
-			return 0, false
-		}
-		lost, expected = lost+*d.Lost, expected+d.Expected
-	}
-	if expected == 0 {
-		return 0, false
-	}
-	return float64(lost) / float64(expected), true
 }
 
 func capacity(r *results.Record) (float64, bool) {
@@ -317,33 +340,4 @@ func wholeMemoryPerKey(r *results.Record) (float64, bool) {
 		return 0, false
 	}
 	return bytes / float64(keys), true
-}
-
-// migration returns the total duration of a run's migrations.
-func migration(r *results.Record) (float64, bool) {
-	var seconds float64
-	for _, m := range r.Migrations {
-		if m.Error != "" {
-			return 0, false
-		}
-		seconds += m.Seconds
-	}
-	return seconds, len(r.Migrations) > 0
-}
-
-// pause returns the longest pause of a run.
-func pause(r *results.Record) (longestMillis float64, ok bool) {
-	for _, m := range r.Migrations {
-		if m.PauseMillis != nil {
-			longestMillis, ok = max(longestMillis, *m.PauseMillis), true
-		}
-	}
-	return longestMillis, ok
-}
-
-func failures(r *results.Record) (float64, bool) {
-	if r.Totals.Requests == 0 {
-		return 0, false
-	}
-	return float64(r.Totals.Errors) / float64(r.Totals.Requests), true
 }

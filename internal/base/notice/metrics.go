@@ -13,7 +13,7 @@ var (
 )
 
 func percentiles(prefix string) (names []string) {
-	for _, name := range []string{"p50", "p90", "p95", "p99", "p99.9", "max"} {
+	for _, name := range []string{"p50", "p90", "p95", "p99", "p99.9", "p99.99", "max", "mean"} {
 		names = append(names, prefix+name)
 	}
 	return names

@@ -52,9 +52,9 @@ func (t Table) Index(name string) (int, error) {
 		return i, nil
 	}
 	if meant := t.suggest(plain); meant != "" {
-		return 0, fmt.Errorf("unknown metric %q: did you mean %s?", name, meant)
+		return 0, fmt.Errorf("metric %q: did you mean %s?", name, meant)
 	}
-	return 0, fmt.Errorf("unknown metric %q: want one of %s", name, t.Names())
+	return 0, fmt.Errorf("metric %q: want one of %s", name, t.Names())
 }
 
 // suggest returns the metric that an unknown name probably means, or "".

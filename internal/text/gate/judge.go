@@ -143,6 +143,13 @@ func (r Result) undecided(reason, text string) Result {
 	return r
 }
 
+// Overrule returns a result as one that cannot tell, for a reason that lies outside its reading.
+func Overrule(r Result, why string) Result {
+	r.Why = ""
+	r.Interval = nil
+	return r.undecided(InDoubt, why)
+}
+
 // Worst returns the outcome of all gates together: Broken if any is broken, otherwise
 // CannotTell if any has not held, otherwise Held.
 func Worst(all []Result) string {

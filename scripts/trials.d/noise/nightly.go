@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/goccy/go-yaml"
-
 	"slotbench/docs"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -108,7 +106,7 @@ func nightlySteps() (scripts []string, err error) {
 		}
 	}
 	if len(scripts) == 0 {
-		return nil, errors.New("docs/ci-example.md has no nightly job")
+		return nil, errors.New("docs/gates.md has no nightly job")
 	}
 	return scripts, nil
 }

@@ -2,105 +2,89 @@ package probe
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"strconv"
-	"strings"
+	"slices"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/report"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
-	"slotbench/results/compare"
 )
 
-// metric is something that a gate can limit: a latency of every node, or a count.
-type metric struct {
-	name    string
-	latency func(Node) *float64 // in microseconds
-	count   func(*Report) int
-	noun    string // what is counted
+// GateMetrics holds what a gate can limit.
+var GateMetrics = gate.Table{
+	{Name: "p50", Unit: gate.Micros, OneSided: true},
+	{Name: "p99", Unit: gate.Micros, OneSided: true},
+	{Name: "max", Unit: gate.Micros, OneSided: true, Synonyms: []string{"pause"}},
+	{Name: "stalls", Unit: gate.Count, OneSided: true},
+	{Name: "causes", Unit: gate.Count, OneSided: true},
+	{Name: "errors", Unit: gate.Count, OneSided: true, CountOrShare: true, Synonyms: []string{"failed"}},
+	{Name: "downtime", Unit: gate.Seconds, OneSided: true, Synonyms: []string{"outage", "unavailable"}},
 }
 
-var metrics = []metric{
-	{name: "p50", latency: func(n Node) *float64 { return n.P50US }},
-	{name: "p99", latency: func(n Node) *float64 { return n.P99US }},
-	{name: "max", latency: func(n Node) *float64 { return n.MaxUS }},
-	{name: "stalls", noun: "stall", count: func(r *Report) int { return r.Diagnosis.StallCount }},
-	{name: "causes", noun: "cause", count: func(r *Report) int { return len(r.Diagnosis.TargetCauses()) }},
-	{name: "errors", noun: "failed PING", count: (*Report).failed},
-}
-
-func metricNamed(name string) *metric {
-	return lists.Find(metrics, func(m *metric) bool { return m.name == name })
-}
-
-// GateMetrics lists the metrics that a gate can limit, for help and errors.
-func GateMetrics() string {
-	return human.Enumerate(lists.Map(metrics, func(m metric) string { return m.name }), "or")
-}
-
-// ParseGate parses an upper limit such as "p99 < 2ms" or "stalls < 1".
-func ParseGate(text string) (report.Gate, error) {
-	name, less, limit, _ := compare.SplitGate(text)
-	g := report.Gate{Text: strings.TrimSpace(text), Metric: strings.ToLower(name), Less: less, Inclusive: strings.Contains(text, "=")}
-	m := metricNamed(g.Metric)
-	switch {
-	case m == nil:
-		return g, fmt.Errorf("want a limit on %s, such as 'p99 < 2ms' or 'stalls < 1'", GateMetrics())
-	case !less:
-		return g, fmt.Errorf("a gate says what must hold: to fail above the limit, write '%s < %s'", name, limit)
-	case m.count != nil:
-		count, err := strconv.ParseUint(limit, 10, 31)
-		if err != nil {
-			return g, fmt.Errorf("%q is not a count: want one such as '%s < 1'", limit, name)
+// judge returns the outcome of a gate. No gate holds on a measurement with gaps.
+func (r *Report) judge(g gate.Gate) gate.Result {
+	var reading gate.Reading
+	switch g.Metric {
+	case "stalls":
+		reading.Value = new(float64(r.Diagnosis.StallCount))
+	case "causes":
+		reading.Value = new(float64(len(r.Diagnosis.TargetCauses())))
+		if len(r.Diagnosis.NotRead) > 0 && r.Diagnosis.StallCount > 0 {
+			reading.Add(gate.NoPass("some evidence could not be read"))
 		}
-		g.Limit = float64(count)
+	case "errors":
+		reading.Value = new(float64(r.failed()))
+		if g.Unit == gate.Share {
+			*reading.Value /= float64(r.pings())
+		}
+	case "downtime":
+		reading = r.longestOutage()
 	default:
-		parsed, err := compare.ParseGate("p99 < " + limit) // all latencies have the same units
-		if err != nil || parsed.Relative {
-			return g, fmt.Errorf("%q is not a time: want one such as 2ms or 500us", limit)
-		}
-		g.Limit = parsed.Limit
+		reading = r.highestLatency(g.Metric)
 	}
-	if g.Limit == 0 && !g.Inclusive {
-		return g, errors.New("nothing is below 0: want a higher limit, or <=")
+	reading.Doubts = slices.Insert(reading.Doubts, 0, gate.NoPass(r.gap()))
+	if g.Metric == "downtime" || g.Metric == "max" {
+		reading.Add(gate.AtLeast(r.openOutage()))
 	}
-	return g, nil
+	return g.Judge(reading)
 }
 
-// judge sets the outcome of a gate. No gate holds on a measurement with gaps.
-func (r *Report) judge(g report.Gate) report.Gate {
-	gap := r.gap()
-	if m := metricNamed(g.Metric); m.count != nil {
-		g.Value = new(float64(m.count(r)))
-		g.Why = "found " + human.Counted(m.count(r), m.noun)
-		if g.Metric == "causes" && len(r.Diagnosis.NotRead) > 0 && r.Diagnosis.StallCount > 0 {
-			gap = cmp.Or(gap, "some evidence could not be read")
+// highestLatency returns a latency of the slowest node.
+func (r *Report) highestLatency(metric string) gate.Reading {
+	tooFew := fmt.Sprintf("%s needs %d PINGs to each node", metric, MinForP99)
+	reading := gate.Missing(cmp.Or(r.gap(), tooFew))
+	for _, n := range r.Nodes {
+		switch value := map[string]*float64{"p50": n.P50US, "p99": n.P99US, "max": n.MaxUS}[metric]; {
+		case value == nil:
+			reading.Add(gate.NoPass(tooFew))
+		case reading.Value == nil || *value > *reading.Value:
+			reading.Value = value
+			reading.Detail = "on " + n.Addr
 		}
-	} else {
-		for _, n := range r.Nodes {
-			switch value := m.latency(n); {
-			case value == nil:
-				gap = cmp.Or(gap, fmt.Sprintf("%s needs %d PINGs to each node", m.name, MinForP99))
-			case g.Value == nil || *value > *g.Value:
-				g.Value = value
-				g.Why = fmt.Sprintf("the highest %s is %s, on %s", m.name, human.Micros(*value), n.Addr)
+	}
+	return reading
+}
+
+func (r *Report) longestOutage() gate.Reading {
+	reading := gate.Reading{Value: new(0.0)}
+	for _, n := range r.Nodes {
+		for _, o := range n.Outages {
+			if seconds := o.Millis / 1e3; seconds > *reading.Value {
+				reading = gate.Reading{Value: &seconds, Detail: "on " + n.Addr}
 			}
 		}
 	}
-	switch {
-	case g.Value == nil:
-		g.Outcome = report.CannotTell
-		g.Why = gap
-	case *g.Value > g.Limit, *g.Value == g.Limit && !g.Inclusive:
-		g.Outcome = report.Broken
-	case gap != "":
-		g.Outcome = report.CannotTell
-		g.Why += ", but " + gap
-	default:
-		g.Outcome = report.Held
+	return reading
+}
+
+// openOutage names a node whose outage the measurement saw only in part, or returns "".
+func (r *Report) openOutage() string {
+	for _, n := range r.Nodes {
+		if len(n.pings) > 0 && (n.pings[0].failed || n.pings[len(n.pings)-1].failed) {
+			return n.Addr + " was away at the start or the end of the measurement"
+		}
 	}
-	return g
+	return ""
 }
 
 // lateShare is the share of late PINGs above which a measurement has a gap.

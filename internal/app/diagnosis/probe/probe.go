@@ -16,10 +16,10 @@ import (
 	"slotbench/internal/app/diagnosis"
 	"slotbench/internal/base/background"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/report"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/text/gate"
 )
 
 // The defaults and limits of Options.
@@ -47,7 +47,7 @@ type Options struct {
 	Rate          int  // PINGs per second to each node
 	PrimariesOnly bool // replicas get no PINGs
 	KeyNames      bool // the report shows whole key names instead of patterns
-	Gates         []report.Gate
+	Gates         []gate.Gate
 	// Began, if not nil, is called before the first PING, with the number of nodes.
 	Began func(nodes int)
 }

@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/report"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 )
@@ -33,7 +34,7 @@ type Report struct {
 	Caveats []string `json:"caveats"`
 	// MissingRights lists the ACL rules that would show more, such as "+slowlog|get".
 	MissingRights []string      `json:"missing_rights"`
-	Gates         []report.Gate `json:"gates,omitempty"`
+	Gates         []gate.Result `json:"gates,omitempty"`
 }
 
 func newReport(url string, rate int) *Report {
@@ -89,7 +90,7 @@ func (r *Report) Sheet() [][]string {
 		s.Add(cells{"row": "caveat", "text": text})
 	}
 	for _, g := range r.Gates {
-		s.Add(cells{"row": "gate", "text": g.Line().Text})
+		s.Add(cells{"row": "gate", "text": gate.Line(g).Text})
 	}
 	return s.Rows()
 }

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
@@ -105,28 +106,32 @@ func TestGates(t *testing.T) {
 		report     *Report
 		gate, want string
 	}{
-		{quietReport(), "p99 < 1500us", report.Held},
-		{quietReport(), "max < 2ms", report.Broken},
-		{quietReport(), "max <= 2ms", report.Held},
-		{quietReport(), "stalls < 1", report.Held},
-		{quietReport(), "errors <= 0", report.Held},
-		{short, "p50 < 1s", report.Held},
-		{short, "p99 < 1s", report.CannotTell},
-		{late, "max < 1s", report.CannotTell},
-		{interrupted, "max < 1s", report.CannotTell},
-		{troubledReport(), "stalls < 1", report.Broken},
-		{troubledReport(), "causes < 1", report.Broken},
-		{troubledReport(), "errors < 3", report.Broken},
-		{troubledReport(), "max < 500ms", report.Broken}, // by the outage
-		{troubledReport(), "max < 1s", report.CannotTell},
+		{quietReport(), "p99 < 1500us", gate.Held},
+		{quietReport(), "max < 2ms", gate.Broken},
+		{quietReport(), "max <= 2ms", gate.Held},
+		{quietReport(), "stalls < 1", gate.Held},
+		{quietReport(), "errors <= 0", gate.Held},
+		{quietReport(), "errors < 0%", gate.Held},
+		{quietReport(), "downtime < 1ms", gate.Held},
+		{troubledReport(), "errors < 0.1%", gate.Broken},
+		{troubledReport(), "downtime < 100ms", gate.Broken},
+		{short, "p50 < 1s", gate.Held},
+		{short, "p99 < 1s", gate.CannotTell},
+		{late, "max < 1s", gate.CannotTell},
+		{interrupted, "max < 1s", gate.CannotTell},
+		{troubledReport(), "stalls < 1", gate.Broken},
+		{troubledReport(), "causes < 1", gate.Broken},
+		{troubledReport(), "errors < 3", gate.Broken},
+		{troubledReport(), "max < 500ms", gate.Broken}, // by the outage
+		{troubledReport(), "max < 1s", gate.CannotTell},
 	} {
-		g, err := ParseGate(c.gate)
-		if g = c.report.judge(g); err != nil || g.Outcome != c.want {
+		g, err := GateMetrics.Parse(c.gate)
+		if g := c.report.judge(g); err != nil || g.Outcome != c.want {
 			t.Errorf("%s: %s (%s), %v; want %s", c.gate, g.Outcome, g.Why, err, c.want)
 		}
 	}
-	for _, text := range []string{"", "p99", "p90 < 1ms", "p99 > 1ms", "p99 < 5", "p99 < +5%", "stalls < 0", "stalls < 1ms", "errors < -1"} {
-		if _, err := ParseGate(text); err == nil {
+	for _, text := range []string{"", "p99", "p90 < 1ms", "p99 > 1ms", "p99 < 5", "p99 < +5%", "stalls < 1ms", "errors < -1"} {
+		if _, err := GateMetrics.Parse(text); err == nil {
 			t.Errorf("the gate %q is accepted", text)
 		}
 	}

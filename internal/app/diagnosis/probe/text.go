@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/report"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	runreport "slotbench/results/report"
 )
@@ -46,7 +47,7 @@ func (r *Report) answer() []human.Line {
 	if len(r.Before.SlowLog) > 0 {
 		lines = append(lines, human.Line{Text: "From before this measurement, the slow log holds " + describeLog(r.Before.SlowLog) + "."})
 	}
-	return append(lines, lists.Map(r.Gates, report.Gate.Line)...)
+	return append(lines, lists.Map(r.Gates, gate.Line)...)
 }
 
 // findings names the causes of the slow PINGs, or says that there are none.

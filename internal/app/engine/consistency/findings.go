@@ -47,6 +47,7 @@ func (f *Findings) Add(key string, a *Account, value []byte, present bool, unrea
 		out.Keys++
 		out.Unknown++
 		f.Count(key, Damage{Unknown: 1})
+		out.Unchecked++
 		f.unreadable++
 		f.firstError = cmp.Or(f.firstError, unread)
 		return

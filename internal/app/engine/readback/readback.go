@@ -65,6 +65,7 @@ func (r *Reading) Read(ctx context.Context) (*results.Integrity, *consistency.Fi
 	for _, key := range byOwner[slot.NoOwner] {
 		findings.Unowned(key, out)
 	}
+	out.Unchecked += dropped
 	out.Note = findings.Note(dropped)
 	return out, &findings, nil
 }

@@ -1,59 +1,65 @@
 package rehearse
 
 import (
-	"slices"
 	"strings"
 
-	"slotbench/internal/base/notice"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
-	"slotbench/results/compare"
 )
 
-// gateMetrics returns a method's prediction for each metric that gates may name, in the
-// metric's unit, with its range. The value is nil if it was not measured.
-var gateMetrics = map[string]func(*Method) (value, low, high *float64){
-	"migration": func(m *Method) (_, _, _ *float64) { return m.Seconds, m.SecondsLow, m.SecondsHigh },
-	"p99":       func(m *Method) (_, _, _ *float64) { return m.P99DuringUS, m.P99DuringUS, m.P99DuringUS },
-	"pause": func(m *Method) (_, _, _ *float64) {
-		if m.PauseSeconds == nil {
-			return nil, nil, nil
-		}
-		millis := new(*m.PauseSeconds * 1e3)
-		return millis, millis, millis
-	},
+// GateMetrics holds what a gate can limit.
+var GateMetrics = gate.Table{
+	{Name: "migration", Unit: gate.Seconds, Synonyms: []string{"duration", "time"}},
+	{Name: "pause", Unit: gate.Millis, Synonyms: []string{"downtime", "max"}},
+	{Name: "p99", Unit: gate.Micros, Synonyms: []string{"during.p99"}},
+	{Name: "skew", Unit: gate.Ratio, Synonyms: []string{"imbalance"}},
+	{Name: "moved-slots", Unit: gate.Count},
+	{Name: "moved-keys", Unit: gate.Count},
+	{Name: "moved-bytes", Unit: gate.Bytes},
 }
 
-// judge returns the outcome of an absolute gate for the recommended method. A gate holds
-// only if all of the range is within its limit, and nothing casts doubt on that.
-func (r *Report) judge(g compare.Gate) compare.GateResult {
-	out := compare.GateResult{Gate: g.Text, Metric: g.Metric.Name, Unit: g.Metric.Unit, Limit: g.Limit, Outcome: compare.CannotTell}
-	m := r.recommended()
-	value, low, high := gateMetrics[g.Metric.Name](m)
-	if value == nil {
-		out.Why = "it was not measured"
-		return out
-	}
-	out.Value = value
-	if *low < *high {
-		out.Interval = &compare.Interval{Low: *low, High: *high}
-	}
-	within := func(x float64) bool { return (g.Less && x < g.Limit) || (!g.Less && x > g.Limit) }
-	doubts := slices.DeleteFunc(slices.Clone(r.doubts), func(doubt notice.Notice) bool {
-		return doubt.Code == disturbed.Code && g.Less && within(*high) // noise only adds time
-	})
-	switch {
-	case len(doubts) > 0:
-		out.Why = "the report has doubts: " + strings.TrimSuffix(doubts[0].Text, ".")
-	case within(*low) != within(*high):
-		out.Why = "the limit lies within the range"
-	case !within(*low) && g.Metric.Name != "migration" && m.Verdict == results.ClientBound:
-		out.Why = "the load generator lagged, which may have broken the limit by itself"
-	case !within(*low):
-		out.Outcome = compare.Broken
-	case m.Error != "" || len(r.obstacles()) > 0:
-		out.Why = "the plan cannot be carried out as it is"
+// prediction returns a metric of GateMetrics for a method. timed is false for a property of the plan.
+func (r *Report) prediction(m *Method, metric string) (reading gate.Reading, timed bool) {
+	switch metric {
+	case "migration":
+		reading.Value = m.Seconds
+		if m.Seconds != nil && *m.SecondsLow < *m.SecondsHigh {
+			reading.Interval = &gate.Interval{Low: *m.SecondsLow, High: *m.SecondsHigh}
+		}
+		return reading, true
+	case "pause":
+		if m.PauseSeconds != nil {
+			reading.Value = new(*m.PauseSeconds * 1e3)
+		}
+	case "p99":
+		reading.Value = m.P99DuringUS
 	default:
-		out.Outcome = compare.Held
+		planned := map[string]float64{
+			"skew": r.Imbalance, "moved-slots": float64(r.MovedSlots), "moved-keys": float64(r.MovedKeys), "moved-bytes": float64(r.MovedBytes),
+		}
+		return gate.Reading{Value: new(planned[metric])}, false
 	}
-	return out
+	if m.Verdict == results.ClientBound {
+		reading.Add(gate.NoFail("the load generator lagged, which may have broken the limit by itself"))
+	}
+	return reading, true
+}
+
+// judge returns the outcome of a gate for the recommended method.
+func (r *Report) judge(g gate.Gate) gate.Result {
+	m := r.recommended()
+	reading, timed := r.prediction(m, g.Metric)
+	for _, doubt := range r.doubts {
+		switch text := "the report has doubts: " + strings.TrimSuffix(doubt.Text, "."); {
+		case !doubt.Affects(g.Metric):
+		case doubt.Code != disturbed.Code:
+			reading.Add(gate.Void(text))
+		case timed: // noise only adds time
+			reading.Add(gate.MayBe(text, 0))
+		}
+	}
+	if m.Error != "" || len(r.obstacles()) > 0 {
+		reading.Add(gate.NoPass("the plan cannot be carried out as it is"))
+	}
+	return g.Judge(reading)
 }

@@ -29,7 +29,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
-	"slotbench/results/compare"
+	"slotbench/internal/text/gate"
 	"slotbench/targets"
 	"slotbench/targets/products"
 )
@@ -68,7 +68,7 @@ type Experiment struct {
 	Rate           float64
 	MaxMemoryBytes float64
 	Duration       time.Duration
-	Gates          []compare.Gate
+	Gates          []gate.Gate
 }
 
 // Prepare implements experiment.Experiment.
@@ -95,9 +95,6 @@ func (e *Experiment) Prepare(*run.Runner) (name string, err error) {
 	faultIf(e.Monitor > 0 && !slices.ContainsFunc(e.Inputs, keyset.IsLive), "--monitor needs a running cluster as the source")
 	faultIf(e.Target != "" && !products.Find(e.Target).Gossips, "--target %s: want %s; the rehearsal runs on servers that loadgen starts",
 		endpoint.Redacted(e.Target), system.Those(system.Gossips, "or"))
-	for _, g := range e.Gates {
-		faultIf(gateMetrics[g.Metric.Name] == nil, "--gate %q: a rehearsal predicts only migration, pause and p99", g.Text)
-	}
 	if len(faults) > 0 {
 		return "", app.Usage(errors.Join(faults...))
 	}

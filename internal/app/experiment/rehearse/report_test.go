@@ -80,7 +80,7 @@ func TestGates(t *testing.T) {
 		{doubted, "migration < 20m", compare.CannotTell},
 		{&Report{}, "p99 < 4ms", compare.CannotTell},
 	} {
-		gate, err := compare.ParseGate(c.gate)
+		gate, err := GateMetrics.Parse(c.gate)
 		if err != nil {
 			t.Fatal(err)
 		}

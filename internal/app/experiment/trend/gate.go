@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/app/experiment/trend/changes"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -26,11 +27,9 @@ func (h *History) judge(gates []compare.Gate) {
 		for _, g := range gates {
 			r := s.judge(g)
 			if why := s.whyAmbiguous(g, r.Outcome); why != "" {
-				r.Outcome = compare.CannotTell
+				r = gate.Overrule(r, why)
 				r.Value = nil
 				r.LowerBound = false
-				r.Interval = nil
-				r.Why = why
 			}
 			if len(h.Series) > 1 {
 				r.Side = s.Name
@@ -40,9 +39,7 @@ func (h *History) judge(gates []compare.Gate) {
 				veto = unreadable.Path + " cannot be read, and may be the newest run; remove it if it is not"
 			}
 			if veto != "" && r.Outcome != compare.Broken {
-				r.Outcome = compare.CannotTell
-				r.Interval = nil
-				r.Why = veto
+				r = gate.Overrule(r, veto)
 			}
 			h.Unfit = h.Unfit || veto != "" || (!anyValid && r.Outcome != compare.Held)
 			h.Gates = append(h.Gates, r)
@@ -74,7 +71,7 @@ func (s *Series) judge(g compare.Gate) compare.GateResult {
 }
 
 // judgeValue applies an absolute gate to each run of the newest batch. Most of the runs
-// that decide it must break it. For a share, such as that of errors, one is enough.
+// that decide it must break it. For a share or count, such as that of errors, one is enough.
 func (s *Series) judgeValue(g compare.Gate) compare.GateResult {
 	all := lists.Map(s.records[s.newestBatch().First:], func(rec *results.Record) compare.GateResult {
 		return compare.JudgeRun([]compare.Gate{g}, rec)[0]
@@ -90,8 +87,8 @@ func (s *Series) judgeValue(g compare.Gate) compare.GateResult {
 	}
 	held := slices.IndexFunc(decided, func(r compare.GateResult) bool { return r.Outcome == compare.Broken })
 	worst.Why = fmt.Sprintf("beyond the limit in %d of %d runs", len(decided)-held, len(decided))
-	if g.Metric.Unit != compare.Share {
-		worst.Outcome = compare.CannotTell
+	if worst.Unit != gate.Share && worst.Unit != gate.Count {
+		return gate.Overrule(worst, worst.Why)
 	}
 	return worst
 }
@@ -111,61 +108,57 @@ func worseSign(g compare.Gate) float64 {
 // However low the limit, chance therefore breaks it no more often than a batch leaves its
 // normal range on that side.
 func (s *Series) judgeChange(g compare.Gate) compare.GateResult {
-	r := compare.JudgeRun([]compare.Gate{g}, s.records[len(s.records)-1])[0]
-	r.Value = nil
-	r.LowerBound = false
+	plain := gate.Gate{Text: g.Text, Metric: g.Metric.Name, Less: g.Less, Strict: g.Strict, Relative: true, Limit: g.Limit}
 	mh := s.metricHistory(g.Metric)
 	value, doubt := s.newestValue(g, mh)
 	if math.IsNaN(value) {
-		r.Why = cmp.Or(mh.whyNoMedian(s.newestBatch()), "the newest run did not measure it")
-		return r
+		return plain.Judge(gate.Missing(cmp.Or(mh.whyNoMedian(s.newestBatch()), "the newest run did not measure it")))
 	}
 	earlier := s.baselineBatches(mh)
 	expected, known := changes.Expect(lists.Map(earlier, mh.median), g.Less)
 	if !known {
-		r.Why = s.whyNoBaseline(mh)
-		return r
+		return plain.Judge(gate.Missing(s.whyNoBaseline(mh)))
 	}
 	ratio := value / expected.Baseline
-	r.Value = new(ratio - 1)
-	r.Interval = &compare.Interval{Low: ratio/expected.Spread - 1, High: ratio*expected.Spread - 1}
-	r.Why = fmt.Sprintf("against %s, the baseline of %s from %s", mh.text(expected.Baseline), s.counted(expected.Count),
+	reading := gate.Reading{Value: new(ratio - 1)}
+	reading.Detail = fmt.Sprintf("against %s, the baseline of %s from %s", mh.text(expected.Baseline), s.counted(expected.Count),
 		s.calendar().span(earlier[expected.From].First, earlier[expected.To].First, "to"))
 
 	// In the direction of worse: by how much the batch, the limit and chance differ from the baseline.
 	sign := worseSign(g)
 	worse, limit, chance := sign*math.Log(ratio), sign*math.Log1p(g.Limit), math.Log(expected.Spread)
 	breaking := max(limit, chance+min(limit, 0)) // a gate that demands an improvement is broken by its absence
-	scatter := fmt.Sprintf("; single %s scatter up to %s", s.plural(), human.Change(math.Expm1(sign*chance)))
-	switch {
-	case worse <= limit:
-		if run, found := s.newOutlier(mh, sign, expected.Baseline, limit); found {
-			r.Why += fmt.Sprintf("; but %s has %s, far worse than any earlier run", s.Runs[run].Path, mh.text(*mh.Values[run]))
-			break
-		}
-		// A run against a target of its own may be the only run of its system.
-		ownTargets := s.records[s.newestBatch().First].Config.Target != s.records[len(s.records)-1].Config.Target
-		if runs := s.worsePart(mh, sign, expected.Baseline, max(limit, chance), ownTargets); len(runs) > 0 {
-			r.Why += "; but " + s.partText(mh, runs)
-			if ownTargets {
-				r.Why += ", and the runs' targets differ: " + labelAdvice
-			}
-			r.Interval = nil
-			break
-		}
-		r.Outcome = compare.Held
-		if limit > 0 && chance > limit {
-			r.Why += scatter + ", so a smaller regression can pass"
-		}
-	case worse <= breaking:
-		r.Why += scatter + ", so this may be chance"
-	case doubt.Cause != "" && worse-math.Log(doubt.Factor) <= breaking:
-		r.Interval = nil
-		r.Why += "; but " + doubt.Text + ", which may explain the change"
-	default:
-		r.Outcome = compare.Broken
+	scatter := fmt.Sprintf("single %s scatter up to %s", s.plural(), human.Change(math.Expm1(sign*chance)))
+	reading.Add(gate.NoPass(s.whyWorseRuns(mh, sign, expected.Baseline, limit, chance)))
+	if worse <= breaking {
+		reading.Add(gate.NoFail(scatter + ", so this may be chance"))
+	}
+	if doubt.Cause != "" && worse-math.Log(doubt.Factor) <= breaking {
+		reading.Add(gate.NoFail(doubt.Text + ", which may explain the change"))
+	}
+	r := plain.Judge(reading)
+	r.Interval = &compare.Interval{Low: ratio/expected.Spread - 1, High: ratio*expected.Spread - 1}
+	if r.Outcome == gate.Held && limit > 0 && chance > limit {
+		r.Why += "; " + scatter + ", so a smaller regression can pass"
 	}
 	return r
+}
+
+// whyWorseRuns names runs of the newest batch that its median hides, or returns "".
+func (s *Series) whyWorseRuns(mh MetricHistory, sign, baseline, limit, chance float64) string {
+	if run, found := s.newOutlier(mh, sign, baseline, limit); found {
+		return fmt.Sprintf("%s has %s, far worse than any earlier run", s.Runs[run].Path, mh.text(*mh.Values[run]))
+	}
+	// A run against a target of its own may be the only run of its system.
+	ownTargets := s.records[s.newestBatch().First].Config.Target != s.records[len(s.records)-1].Config.Target
+	switch runs := s.worsePart(mh, sign, baseline, max(limit, chance), ownTargets); {
+	case len(runs) == 0:
+		return ""
+	case ownTargets:
+		return s.partText(mh, runs) + ", and the runs' targets differ: " + labelAdvice
+	default:
+		return s.partText(mh, runs)
+	}
 }
 
 // newestValue returns the value of the newest batch, or NaN. If noise or the load

@@ -36,7 +36,7 @@ func (s *Series) metricHistory(m *compare.Metric) MetricHistory {
 	return mh
 }
 
-const whyLowerBound = "the percentile falls among requests that got no reply"
+const whyLowerBound = "the value is only a lower bound"
 
 // whyLeftOut says why a metric's value in a run does not describe the target, or returns "".
 // A VALID run keeps its values despite noise up to usualNoise.

@@ -30,6 +30,8 @@ type Experiment struct {
 	Most    time.Duration   // time budget of turns, after which no new run starts; 0: no limit
 	Primary *compare.Metric // nil selects the default
 	Gates   []compare.Gate
+	// UndecidedPasses allows gates whose metric the runs will not measure.
+	UndecidedPasses bool
 
 	setups []*run.Setup // one for each side; set by Prepare
 }
@@ -40,6 +42,11 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 	for i, c := range e.Sides {
 		if e.setups[i], err = runner.Prepare(c.Options, time.Now()); err != nil {
 			return "", fmt.Errorf("side %s: %w", c.Name, err)
+		}
+	}
+	for i := min(1, len(e.Sides)-1); i < len(e.Sides); i++ { // gates do not judge a baseline
+		if err := e.setups[i].CheckGates(e.Gates, e.UndecidedPasses); err != nil {
+			return "", fmt.Errorf("side %s: %w", e.Sides[i].Name, err)
 		}
 	}
 	EqualPriority(e.Sides, e.setups)

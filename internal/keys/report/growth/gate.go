@@ -2,9 +2,9 @@ package growth
 
 import (
 	"fmt"
+	"math"
 
-	"slotbench/internal/keys/report"
-	"slotbench/internal/text/human"
+	"slotbench/internal/text/gate"
 )
 
 // The metrics that a gate can limit.
@@ -14,59 +14,62 @@ const (
 	Growth   = "growth"   // the growth between the keysets, with that outside the keys
 )
 
-// judgeGate sets the outcome of a gate. A time is in days, and has no value beyond
-// MaxDays. No gate holds on inputs that are in doubt.
-func (r *Report) judgeGate(g report.Gate) report.Gate {
-	value, margin := float64(MaxDays), 0.0
-	if g.Metric == Growth {
-		value, margin = r.realGrowth(), r.Error
-		if r.Outside != nil {
-			value += r.Outside.Growth
-		}
-		g.Why = "the growth is " + r.signed(value)
-		if g.Relative {
-			old := max(r.oldAmount(), 1)
-			value /= old
-			margin /= old
-			g.Why = "the growth is " + human.Change(value)
-		}
-		g.Value = &value
-	} else {
-		event := "is full"
-		g.Value = r.firstFullDays
-		if g.Metric == Headroom {
-			event = "cuts into its headroom"
-			g.Value = r.Forecast.DaysToReserve
-		}
-		g.Why = "no node " + event + " if this goes on"
-		if g.Value != nil {
-			value = *g.Value
-			g.Why = fmt.Sprintf("a node %s %s after NEW", event, span(value*daySeconds))
-		}
-		if value == 0 {
-			g.Why = "a node " + event + " already"
-		}
+// GateMetrics describes the metrics to the parser.
+var GateMetrics = gate.Table{
+	{Name: Full, Unit: gate.Days, Higher: true, OneSided: true},
+	{Name: Headroom, Unit: gate.Days, Higher: true, OneSided: true, Synonyms: []string{"reserve"}},
+	{Name: Growth, Unit: gate.Bytes, IsChange: true, Synonyms: []string{"memory", "keys"}},
+}
+
+// judgeGate returns the outcome of a gate. No gate holds on inputs that are in doubt.
+func (r *Report) judgeGate(g gate.Gate) gate.Result {
+	var reading gate.Reading
+	switch g.Metric {
+	case Growth:
+		reading = r.growthReading(g.Relative)
+	case Full:
+		reading = r.daysReading(r.firstFullDays, "is full")
+	case Headroom:
+		reading = r.daysReading(r.Forecast.DaysToReserve, "cuts into its headroom")
 	}
-	slack := value - g.Limit
-	if g.Less {
-		slack = -slack
+	if r.unsure {
+		reading.Add(gate.NoPass("the inputs are in doubt"))
 	}
+	return g.Judge(reading)
+}
+
+func (r *Report) growthReading(relative bool) gate.Reading {
+	value := r.realGrowth()
+	if r.Outside != nil {
+		value += r.Outside.Growth
+	}
+	scale := 1.0
+	if relative {
+		scale = max(r.oldAmount(), 1)
+	}
+	reading := gate.Reading{Value: new(value / scale)}
+	if r.Error > 0 {
+		reading.Interval = &gate.Interval{Low: (value - r.Error) / scale, High: (value + r.Error) / scale}
+	}
+	return reading
+}
+
+// daysReading returns the time until an event, which is nil beyond MaxDays.
+func (r *Report) daysReading(days *float64, event string) gate.Reading {
+	reading := gate.Reading{Value: days}
 	switch {
-	case slack < -margin:
-		g.Outcome = report.Broken
-	case r.unsure:
-		g.Outcome = report.CannotTell
-		g.Why += ", but the inputs are in doubt"
-	case r.Overstated != nil && len(r.Nodes) > 0 && g.Metric != Growth:
-		g.Outcome = report.CannotTell
-		g.Why += ", but the sizes of the keys do not show which node grows"
-	case slack < margin:
-		g.Outcome = report.CannotTell
-		g.Why += ", which is within its error of the limit"
+	case days == nil:
+		reading = gate.Reading{Value: new(math.Inf(1)), Detail: "no node " + event + " if this goes on"}
+		reading.Add(gate.MayBe("the forecast does not reach as far as the limit", MaxDays+1))
+	case *days == 0:
+		reading.Detail = "a node " + event + " already"
 	default:
-		g.Outcome = report.Held
+		reading.Detail = fmt.Sprintf("a node %s %s after NEW", event, span(*days*daySeconds))
 	}
-	return g
+	if r.Overstated != nil && len(r.Nodes) > 0 {
+		reading.Add(gate.NoPass("the sizes of the keys do not show which node grows"))
+	}
+	return reading
 }
 
 // oldAmount returns the size of OLD, in the unit of the report.

@@ -20,6 +20,7 @@ import (
 	"slotbench/internal/keys/report/sizing"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 )
 
@@ -30,7 +31,7 @@ type Options struct {
 	Node     *sizing.Node    // nil: no forecast; without memory: each node is full at its maxmemory
 	Overhead sizing.Overhead // zero: as the new keyset suggests
 	Top      int             // the number of rows in each table
-	Gates    []report.Gate
+	Gates    []gate.Gate
 }
 
 // Version is the version of a Report in JSON, which analyze size reads.
@@ -65,7 +66,7 @@ type Report struct {
 	Outside    *Outside      `json:"outside_keys,omitempty"`
 	Overstated *Overstated   `json:"by_used_memory,omitempty"`
 	Forecast   *Forecast     `json:"forecast,omitempty"`
-	Gates      []report.Gate `json:"gates,omitempty"`
+	Gates      []gate.Result `json:"gates,omitempty"`
 	Doubts     []string      `json:"doubts,omitempty"`
 
 	judge

@@ -11,12 +11,13 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/sizing"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 )
 
 // Document returns the report in a readable form, with the answer first.
 func (r *Report) Document() *human.Document {
-	lead := slices.Concat(r.headline(), r.describeOutside(), r.trendLines(), r.forecastLines(), r.limitLines(), lists.Map(r.Gates, report.Gate.Line),
+	lead := slices.Concat(r.headline(), r.describeOutside(), r.trendLines(), r.forecastLines(), r.limitLines(), lists.Map(r.Gates, gate.Line),
 		report.FullServers(r.New.Servers))
 	for _, text := range r.Doubts {
 		lead = append(lead, human.Line{Text: text, Tone: human.Fair})
@@ -405,7 +406,7 @@ func (r *Report) Sheet() [][]string {
 		s.Add(map[string]string{"row": "by_used_memory", "growth": whole(o.Growth)})
 	}
 	for _, g := range r.Gates {
-		s.Add(map[string]string{"row": "gate", "name": human.SheetText(g.Text), "state": g.Outcome})
+		s.Add(map[string]string{"row": "gate", "name": human.SheetText(g.Gate), "state": g.Outcome})
 	}
 	for _, n := range r.Nodes {
 		add("node", n.Name, n.Growth, [4]uint64{n.OldKeys, n.NewKeys, n.OldBytes, n.NewBytes}, map[string]string{})

@@ -1,21 +1,27 @@
 package search
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
 	"slotbench/internal/app/engine/verdict"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 
 // Objective is an upper limit for one metric of the response time.
 type Objective struct {
-	Metric string // a key of metrics
-	Limit  time.Duration
+	Metric    string // a key of metrics
+	Limit     time.Duration
+	Inclusive bool // the limit itself meets the objective
 }
 
 // metrics maps each metric's name to a function that returns its value.
@@ -30,8 +36,10 @@ var metrics = map[string]func(results.Latency) float64{
 	"max":    func(l results.Latency) float64 { return l.Max },
 }
 
-// metricNames lists the names of the metrics for error messages.
-const metricNames = "mean, p50, p90, p95, p99, p99.9, p99.99 or max"
+// gateMetrics describes the metrics to the parser.
+var gateMetrics = gate.Table(lists.Map(slices.Sorted(maps.Keys(metrics)), func(name string) gate.Metric {
+	return gate.Metric{Name: name, Unit: gate.Micros, OneSided: true}
+}))
 
 // maxObjective is the largest limit that an objective may set.
 const maxObjective = time.Minute
@@ -40,18 +48,15 @@ const maxObjective = time.Minute
 func ParseObjectives(text string) ([]Objective, error) {
 	var all []Objective
 	for part := range strings.SplitSeq(text, ",") {
-		metric, limit, found := strings.Cut(strings.ReplaceAll(part, " ", ""), "<")
-		if !found {
-			return nil, fmt.Errorf("%q: want METRIC<TIME, such as p99<2ms", part)
+		g, err := gateMetrics.Parse(part)
+		if err != nil {
+			return nil, err
 		}
-		if metrics[metric] == nil {
-			return nil, fmt.Errorf("%q: unknown metric %q; want %s", part, metric, metricNames)
+		nanos := math.Round(g.Limit * 1e3)
+		if nanos <= 0 || nanos > float64(maxObjective) {
+			return nil, fmt.Errorf("%q: want a limit above 0 and at most %s", part, maxObjective)
 		}
-		d, err := time.ParseDuration(strings.TrimPrefix(limit, "="))
-		if err != nil || d <= 0 || d > maxObjective {
-			return nil, fmt.Errorf("%q: %q is not a duration above 0 and at most %s; write it as 2ms or 500us", part, limit, maxObjective)
-		}
-		all = append(all, Objective{metric, d})
+		all = append(all, Objective{g.Metric, time.Duration(nanos), !g.Strict})
 	}
 	return all, nil
 }
@@ -60,7 +65,41 @@ func ParseObjectives(text string) ([]Objective, error) {
 func (o Objective) Of(l results.Latency) float64 { return metrics[o.Metric](l) }
 
 // String returns the objective in the form that ParseObjectives accepts.
-func (o Objective) String() string { return fmt.Sprintf("%s<%s", o.Metric, o.Limit) }
+func (o Objective) String() string {
+	if o.Inclusive {
+		return fmt.Sprintf("%s<=%s", o.Metric, o.Limit)
+	}
+	return fmt.Sprintf("%s<%s", o.Metric, o.Limit)
+}
+
+// judge returns the outcome of the objective for the response times of a trial.
+func (o Objective) judge(l results.Latency) gate.Result {
+	reading := gate.Reading{Value: new(o.Of(l))}
+	if l.LowerBounds.Include(o.Of(l)) || (o.Metric == "mean" && l.LowerBounds > 0) {
+		reading.Add(gate.AtLeast("requests got no reply"))
+	}
+	g := gate.Gate{Text: o.String(), Metric: o.Metric, Less: true, Strict: !o.Inclusive, Unit: gate.Micros, Limit: float64(o.Limit) / 1e3}
+	return g.Judge(reading)
+}
+
+// gatesAt returns the outcomes of the objectives in the passed trial that is nearest to a
+// capacity. If that is 0, it takes the failed trial with the lowest rate.
+func (p *Plan) gatesAt(perSec float64, trials []results.CapacityTrial, during bool) []gate.Result {
+	trials = slices.DeleteFunc(slices.Clone(trials), func(t results.CapacityTrial) bool {
+		return t.During != during || t.Passed != (perSec > 0)
+	})
+	if len(trials) == 0 {
+		return nil
+	}
+	nearest := slices.MinFunc(trials, func(a, b results.CapacityTrial) int {
+		return cmp.Compare(math.Abs(a.RatePerSec-perSec), math.Abs(b.RatePerSec-perSec))
+	})
+	all := lists.Map(p.Objectives, func(o Objective) gate.Result { return o.judge(nearest.Response) })
+	if !nearest.Passed && gate.Worst(all) == gate.Held { // the trial failed for another reason
+		return lists.Map(all, func(r gate.Result) gate.Result { return gate.Overrule(r, nearest.Why) })
+	}
+	return all
+}
 
 // errorDeviations is the number of standard deviations by which a trial's errors may
 // exceed their allowed share. A short trial holds too few requests to show a share.
@@ -89,10 +128,10 @@ func (p *Plan) judge(r *results.Result) (why string, byErrors bool) {
 	}
 	for _, o := range p.Objectives {
 		micros := o.Of(t.Response)
-		switch {
-		case t.Response.LowerBounds.Include(micros), o.Metric == "mean" && t.Response.LowerBounds > 0:
+		switch outcome := o.judge(t.Response); {
+		case outcome.LowerBound:
 			return fmt.Sprintf("%s is at least %s: %s got no reply", o.Metric, human.Micros(micros), human.Counted(t.AtLeast, "request")), false
-		case micros >= float64(o.Limit)/1e3:
+		case outcome.Outcome != gate.Held:
 			return fmt.Sprintf("%s of %s misses the limit of %s", o.Metric, human.Micros(micros), o.Limit), false
 		}
 	}

@@ -118,8 +118,10 @@ func Find(ctx context.Context, s *engine.Session, p Plan) (*results.Capacity, er
 		out.Partial = err.Error()
 	}
 	explain(&out.Idle, out, false)
+	out.Idle.Gates = p.gatesAt(out.Idle.PerSec, out.Trials, false)
 	if out.During != nil {
 		explain(out.During, out, true)
+		out.During.Gates = p.gatesAt(out.During.PerSec, out.Trials, true)
 	}
 	out.Seconds = time.Since(out.Started).Seconds()
 	return out, nil

@@ -11,12 +11,13 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
 func TestParseObjectives(t *testing.T) {
 	got, err := ParseObjectives("p99<2ms, max <= 1s")
-	if err != nil || !slices.Equal(got, []Objective{{"p99", 2 * time.Millisecond}, {"max", time.Second}}) {
+	if err != nil || !slices.Equal(got, []Objective{{"p99", 2 * time.Millisecond, false}, {"max", time.Second, true}}) {
 		t.Errorf("%v, %v", got, err)
 	}
 	for _, text := range []string{"", "p99", "p99>2ms", "p98<2ms", "p99<2", "p99<-2ms", "p99<2h", "p99<2ms,"} {
@@ -39,7 +40,7 @@ func FuzzParseObjectives(f *testing.F) {
 }
 
 func TestJudgeTrial(t *testing.T) {
-	plan := Plan{Objectives: []Objective{{"p99", 2 * time.Millisecond}}, MaxErrorShare: DefaultMaxErrorShare}
+	plan := Plan{Objectives: []Objective{{"p99", 2 * time.Millisecond, false}}, MaxErrorShare: DefaultMaxErrorShare}
 	good := results.Totals{Requests: 1000, Seconds: 1, OpsPerSec: 1000, Response: results.Latency{P99: 1999}}
 	pacing := results.Pacing{Offered: 1000, Sent: 1000}
 	for name, test := range map[string]struct {
@@ -144,7 +145,7 @@ func noisyServer(idle, during, noise float64) trialFunc {
 }
 
 func TestCapacityAndTax(t *testing.T) {
-	plan := Plan{Resolution: 0.02, Searches: 9, Migrate: 10, Objectives: []Objective{{"p99", time.Millisecond}}}
+	plan := Plan{Resolution: 0.02, Searches: 9, Migrate: 10, Objectives: []Objective{{"p99", time.Millisecond, false}}}
 	out := &results.Capacity{TrialSeconds: 2}
 	if err := plan.searchAll(t.Context(), out, 10_000, noisyServer(40_000, 30_000, 0.01)); err != nil {
 		t.Fatal(err)
@@ -169,7 +170,7 @@ func TestCapacityAndTax(t *testing.T) {
 // TestCapacityKeepsWhatItFound checks that the results before an error are
 // kept.
 func TestCapacityKeepsWhatItFound(t *testing.T) {
-	plan := Plan{Resolution: 0.05, Searches: 5, Objectives: []Objective{{"p99", time.Millisecond}}}
+	plan := Plan{Resolution: 0.05, Searches: 5, Objectives: []Objective{{"p99", time.Millisecond, false}}}
 	server, trials := noisyServer(1000, 0, 0), 0
 	out := &results.Capacity{}
 	err := plan.searchAll(t.Context(), out, 900, func(ctx context.Context, rate float64, during bool) (results.CapacityTrial, error) {
@@ -185,3 +186,22 @@ func TestCapacityKeepsWhatItFound(t *testing.T) {
 }
 
 var errPlanned = errors.New("planned")
+
+func TestGatesOfAFinding(t *testing.T) {
+	plan := Plan{Objectives: []Objective{{"p99", 2 * time.Millisecond, true}}}
+	trials := []results.CapacityTrial{
+		{RatePerSec: 100, Passed: true, Response: results.Latency{P99: 500}},
+		{RatePerSec: 900, Passed: true, Response: results.Latency{P99: 2000}},
+		{RatePerSec: 950, Response: results.Latency{P99: 2001}},
+		{RatePerSec: 50, During: true, Why: "requests failed", Response: results.Latency{P99: 400}},
+	}
+	for _, test := range []struct {
+		perSec, micros float64
+		during         bool
+		want           string
+	}{{940, 2000, false, gate.Held}, {0, 2001, false, gate.Broken}, {0, 400, true, gate.CannotTell}} {
+		if got := plan.gatesAt(test.perSec, trials, test.during)[0]; got.Outcome != test.want || *got.Value != test.micros {
+			t.Errorf("%+v: %s", test, gate.Text(got))
+		}
+	}
+}

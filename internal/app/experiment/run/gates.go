@@ -1,0 +1,85 @@
+package run
+
+import (
+	"slices"
+	"strings"
+
+	"slotbench/internal/app"
+	"slotbench/internal/app/engine"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/load/timeline"
+	"slotbench/results/compare"
+	"slotbench/workloads"
+)
+
+var unmeasuredGate = notice.Define("gate_may_be_unmeasured", notice.Warning)
+
+// CheckGates returns a usage error for a gate whose metric the run will not measure. It
+// only warns if that depends on the target, or if such a gate is allowed to pass.
+func (s *Setup) CheckGates(gates []compare.Gate, mayPass bool) error {
+	for _, g := range gates {
+		switch why, certain := s.whyUnmeasured(g.Metric.Name); {
+		case why == "":
+		case certain && !mayPass:
+			return app.Usagef("--gate %q: this run cannot measure %s: %s", g.Text, g.Metric.Name, why)
+		default:
+			s.runner.Progress.Notify(unmeasuredGate.Newf("--gate %q may be unable to tell: %s", g.Text, why))
+		}
+	}
+	return nil
+}
+
+// whyUnmeasured says why the run will have no value of a metric, and which metric it has
+// instead. It returns "" if it expects one.
+func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
+	p := &s.Plan
+	family, quantile, _ := strings.Cut(metric, ".")
+	migrates := p.Migrate > 0 || s.migrates()
+	interrupts := timeline.First(s.events, timeline.Interrupts) != nil
+	// Somebody else may fail an existing node over, and a command may do anything.
+	mayFail := s.System.Attached() || slices.ContainsFunc(s.events, func(e timeline.Event) bool { return e.Kind == timeline.Command })
+	receives := p.Workload != nil && p.Workload.Receives()
+	instead := func(text, ifInterrupts, ifMigrates, otherwise string) string {
+		switch {
+		case interrupts:
+			otherwise = ifInterrupts
+		case migrates:
+			otherwise = ifMigrates
+		}
+		return text + "; did you mean " + otherwise + "?"
+	}
+	const (
+		noMigration = "no slot migrates (--migrate)"
+		noOutage    = "no --event takes a node away"
+		noReceivers = "it is about messages, and the workload has no receivers"
+	)
+	switch {
+	case metric == "migration" && !migrates, metric == "pause" && !migrates && !interrupts:
+		return instead(noMigration, "downtime", "", "max"), true
+	case metric == "duplicated-keys" && !migrates:
+		return instead(noMigration, "lost-writes", "", "errors"), true
+	case metric == "pause" && p.PauseProbe == engine.NoPauseProbes:
+		return instead("--pause-probes is off", "downtime", "during.max", ""), true
+	case metric == "downtime" && !interrupts:
+		return instead(noOutage, "", "pause", "max"), !mayFail
+	case metric == "lost-writes" && !interrupts && !migrates:
+		return instead("no key is read back, since "+noMigration+" and "+noOutage, "", "", "errors"), !mayFail
+	case family == "during" && !migrates && len(s.events) == 0:
+		return "there is no migration or event; did you mean " + quantile + "?", !mayFail
+	case metric == "lost" && !receives:
+		return instead(noReceivers, "lost-writes", "lost-writes", "errors"), true
+	case family == "delivery" && !receives:
+		return noReceivers + "; did you mean " + quantile + "?", true
+	case family == "undisturbed" && (p.Closed() || p.NoJitterProbes):
+		return "it needs an open loop (--rate) without --no-wakers; did you mean " + quantile + "?", true
+	case metric == "capacity" && p.Rate != engine.RateProbe:
+		return "only a run without a given rate probes the peak; did you mean throughput?", true
+	case family == "skew" && !s.System.Attached() && s.System.Nodes == 1 && !migrates:
+		return "there is only one node (--nodes)", true
+	case metric == "hits" && !p.Replays && !slices.ContainsFunc(p.Workload.Ops(), isRead):
+		return "the workload only writes", false // some writes also tell whether they found their key
+	}
+	return "", false
+}
+
+func isRead(op workloads.Operation) bool { return op.Weight > 0 && !op.Write }
