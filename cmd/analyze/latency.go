@@ -69,7 +69,7 @@ func newLatency(p *program) *cobra.Command {
 	f.BoolVar(&o.probe.PrimariesOnly, "primaries-only", false, "leave out the replicas of a cluster")
 	f.BoolVar(&o.probe.KeyNames, "key-names", false, "show the whole names of keys in the slow log, instead of their patterns")
 	o.gates.Register(f, "p99 < 2ms")
-	o.output.add(cmd)
+	o.output.add(cmd, probe.Tables...)
 	addDetails(f)
 	o.connection.add(f)
 	return cmd

@@ -1,11 +1,11 @@
 package probe
 
 import (
-	"fmt"
 	"slices"
 
 	"slotbench/internal/app/diagnosis"
 	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/text/human"
 )
@@ -27,12 +27,16 @@ func (r *Report) add(s *server, first diagnosis.Initial, keyNames bool) {
 	n := Node{Addr: s.member.Addr, Replica: s.member.Replica, Restarted: first.Restarted}
 	n.count(s.pinger.log.pings, s.pinger.log.outages)
 	r.Nodes = append(r.Nodes, n)
+	if p, version := product.Identify(s.info); version != "" {
+		r.Source.Product = p.String()
+		r.Source.Version = version
+	}
 	r.Before.add(n.Addr, first.Activity, orNull(s.info.Number("uptime_in_seconds")), keyNames)
 	r.SlowLog = append(r.SlowLog, groupSlowLog(n.Addr, loggedSince(first.Activity, s.last), s.last.ServerTime, keyNames)...)
 	slices.SortStableFunc(r.SlowLog, mostTimeFirst)
 
 	if s.pinger.log.forbidden {
-		r.Caveats = addOnce(r.Caveats, "The user may not run PING, so HELLO was timed instead.")
+		r.Notices.Addf(helloTimed, "The user may not run PING, so HELLO was timed instead.")
 		r.MissingRights = addOnce(r.MissingRights, "+ping")
 	}
 	for _, right := range rights {
@@ -41,7 +45,7 @@ func (r *Report) add(s *server, first diagnosis.Initial, keyNames bool) {
 		}
 	}
 	if refusal := first.Refused[inspect.SourceInfo]; refusal != nil && !redisclient.HasCode(refusal, "NOPERM") {
-		r.Caveats = addOnce(r.Caveats, "A proxy may answer PINGs itself, and then hides the stalls of its servers: if this is one, name them instead.")
+		r.Notices.Addf(perhapsProxy, "A proxy may answer PINGs itself, and then hides the stalls of its servers: if this is one, name them instead.")
 	}
 }
 
@@ -55,14 +59,14 @@ func (r *Report) noteUnlisted(refusal error) {
 	if !redisclient.HasCode(refusal, "BUSY") && !redisclient.HasCode(refusal, "LOADING") {
 		why = "refused CLUSTER NODES"
 	}
-	r.Caveats = append(r.Caveats, "The server "+why+", so other nodes of its cluster, if it has one, were not measured.")
+	r.Notices.Addf(nodesUnlisted, "The server %s, so other nodes of its cluster, if it has one, were not measured.", why)
 }
 
 // noteLate notes that the probe itself was held up.
 func (r *Report) noteLate(pings int) {
 	r.LatePings = pings
 	if pings > 0 {
-		r.Caveats = append(r.Caveats, fmt.Sprintf("analyze itself was held up, and sent %s late, so it may have missed a stall.", human.Counted(pings, "PING")))
+		r.Notices.Addf(pingsLate, "analyze itself was held up, and sent %s late, so it may have missed a stall.", human.Counted(pings, "PING"))
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 
 // sections returns the tables of what the nodes had recorded before the measurement.
 func (h History) sections() []human.Section {
-	log := slowLogSection("Before it started: the slow log", h.SlowLog)
+	log := slowLogSection("slow-log-before", "Before it started: the slow log", h.SlowLog)
 	if len(h.SlowLog) > 0 {
 		costliest := h.SlowLog[0].Command
 		_, remedy := diagnosis.Remedy(costliest)
@@ -34,15 +34,17 @@ func describeLog(log []SlowCommand) string {
 	return "1 entry, " + took
 }
 
-func slowLogSection(title string, log []SlowCommand) human.Section {
+func slowLogSection(name, title string, log []SlowCommand) human.Section {
 	if len(log) == 0 {
 		return human.Section{}
 	}
-	t := human.NewTable("node", "entries", "longest", "newest", "oldest", "command").Names(0, 5)
-	for _, c := range log[:min(len(log), maxRows)] {
-		t.Add(c.Node, human.Count(c.Entries), human.Millis(c.LongestMillis), ago(c.NewestAgeSeconds), ago(c.OldestAgeSeconds),
-			strings.TrimSpace(c.Command+" "+c.Key))
+	t := human.NewTable("node", "entries", "longest", "newest", "oldest", "command").Names(0, 5).Named(name)
+	for _, c := range log {
+		t.Put(human.Text("node", c.Node), human.Value("entries", c.Entries, human.Count[int]), human.Value("longest_ms", c.LongestMillis, human.Millis),
+			human.Value("newest_age_s", c.NewestAgeSeconds, ago), human.Value("oldest_age_s", c.OldestAgeSeconds, ago),
+			human.Shown(strings.TrimSpace(c.Command+" "+c.Key)).With("command", c.Command).With("key", c.Key))
 	}
+	t.Rows = t.Rows[:min(len(log), maxRows)]
 	return human.Section{Title: title, Table: t, Notes: leftOut(len(log))}
 }
 
@@ -70,35 +72,38 @@ func (h History) counterSection() human.Section {
 	if len(h.Counters) == 0 {
 		return human.Section{}
 	}
-	t := human.NewTable("node", "uptime", "forks", "last fork", "late fsyncs", "evicted", "expired").Names(0)
-	count := func(n *int64) string { return human.Optional(n, human.Count[int64]) }
+	t := human.NewTable("node", "uptime", "forks", "last fork", "late fsyncs", "evicted", "expired").Names(0).Named("counters")
+	count := func(name string, n *int64) human.Cell { return human.OptionalValue(name, n, human.Count[int64]) }
 	for _, c := range h.Counters {
 		fork := c.LatestForkUS
 		if fork != nil && *fork == 0 {
 			fork = nil
 		}
-		t.Add(c.Node, human.Optional(c.UptimeSeconds, span), count(c.Forks), human.Optional(fork, func(us int64) string { return human.Micros(float64(us)) }),
-			count(c.DelayedFsyncs), count(c.EvictedKeys), count(c.ExpiredKeys))
+		t.Put(human.Text("node", c.Node), human.OptionalValue("uptime_s", c.UptimeSeconds, span), count("forks", c.Forks),
+			human.OptionalValue("last_fork_us", fork, func(us int64) string { return human.Micros(float64(us)) }),
+			count("delayed_fsyncs", c.DelayedFsyncs), count("evicted_keys", c.EvictedKeys), count("expired_keys", c.ExpiredKeys))
 	}
 	return human.Section{Title: "Before it started: counters since each node's start or reset", Table: t}
 }
 
 func (h History) eventSection() human.Section {
-	t := human.NewTable("node", "event", "longest", "latest", "when").Names(0, 1)
+	t := human.NewTable("node", "event", "longest", "latest", "when").Names(0, 1).Named("events")
 	for _, c := range h.Counters {
 		for _, e := range c.LatencyEvents {
-			t.Add(c.Node, e.Name, human.Millis(float64(e.LongestMillis)), human.Millis(float64(e.LatestMillis)), ago(e.AgeSeconds))
+			t.Put(human.Text("node", c.Node), human.Text("event", e.Name), human.Value("longest_ms", float64(e.LongestMillis), human.Millis),
+				human.Value("latest_ms", float64(e.LatestMillis), human.Millis), human.Value("age_s", e.AgeSeconds, ago))
 		}
 	}
 	return sectionOf("Before it started: events of the latency monitor", t)
 }
 
 func (h History) commandSection() human.Section {
-	t := human.NewTable("node", "command", "calls", "in all", "each").Names(0, 1)
+	t := human.NewTable("node", "command", "calls", "in all", "each").Names(0, 1).Named("commands")
 	for _, c := range h.Counters {
 		for _, command := range c.CostlyCommands {
 			took := float64(command.Micros)
-			t.Add(c.Node, command.Name, human.Count(command.Calls), human.Micros(took), human.Micros(took/float64(max(1, command.Calls))))
+			t.Put(human.Text("node", c.Node), human.Text("command", command.Name), human.Value("calls", command.Calls, human.Count),
+				human.Value("total_us", took, human.Micros), human.Value("mean_us", took/float64(max(1, command.Calls)), human.Micros))
 		}
 	}
 	return sectionOf("Before it started: the costliest commands", t)

@@ -94,6 +94,7 @@ func Measure(ctx context.Context, o Options) (*Report, error) {
 	}
 	r.Nodes = append(r.Nodes, skipped...)
 	r.Gates = lists.Map(o.Gates, r.judge)
+	r.finish()
 	return r, nil
 }
 

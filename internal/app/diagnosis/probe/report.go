@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -30,7 +31,7 @@ type Report struct {
 	// fits a stall; the most time first.
 	SlowLog []SlowCommand `json:"slow_log"`
 	Before  History       `json:"before"`
-	// Caveats says what limits the measurement, besides Diagnosis.NotRead.
+	// Caveats is an older field, which finish fills from Notices.
 	Caveats []string `json:"caveats"`
 	// MissingRights lists the ACL rules that would show more, such as "+slowlog|get".
 	MissingRights []string      `json:"missing_rights"`
@@ -44,7 +45,6 @@ func newReport(url string, rate int) *Report {
 		Diagnosis:     &results.Diagnosis{Causes: []results.LatencyCause{}, Stalls: []results.Stall{}, RuledOut: []string{}, NotRead: []string{}},
 		SlowLog:       []SlowCommand{},
 		Before:        History{SlowLog: []SlowCommand{}, Counters: []Counters{}},
-		Caveats:       []string{},
 		MissingRights: []string{},
 	}
 }
@@ -86,7 +86,7 @@ func (r *Report) Sheet() [][]string {
 	}
 	addSlowLog(s, "slow-log", r.SlowLog)
 	addSlowLog(s, "slow-log-before", r.Before.SlowLog)
-	for _, text := range r.gaps() {
+	for _, text := range slices.Concat(r.Caveats, r.Notices.Of(evidenceUnread, rightsMissing).Texts()) {
 		s.Add(cells{"row": "caveat", "text": text})
 	}
 	for _, g := range r.Gates {

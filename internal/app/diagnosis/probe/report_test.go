@@ -69,6 +69,7 @@ func troubledReport() *Report {
 
 func written(t *testing.T, r *Report, format string) string {
 	t.Helper()
+	r.finish()
 	var out strings.Builder
 	if err := report.Output(r).Write(&out, format, human.Style{Width: 80}); err != nil {
 		t.Fatal(err)
@@ -80,6 +81,7 @@ func TestGolden(t *testing.T) {
 	suite.Golden(t, "testdata/quiet.txt", written(t, quietReport(), output.Table))
 	suite.Golden(t, "testdata/troubled.txt", written(t, troubledReport(), output.Table))
 	suite.Golden(t, "testdata/troubled.csv", written(t, troubledReport(), output.CSV))
+	suite.Golden(t, "testdata/troubled-summary.csv", written(t, troubledReport(), output.CSVSummary))
 	suite.Golden(t, "testdata/troubled.json", written(t, troubledReport(), output.JSON))
 }
 

@@ -24,17 +24,19 @@ const (
 	causeColumns = 80
 )
 
+// Tables names the tables that a report may have besides its summary.
+var Tables = []string{"gates", "stalls", "slow-log", "slow-log-before", "counters", "events", "commands"}
+
 // Document implements report.Report.
 func (r *Report) Document() *human.Document {
 	sections := []human.Section{
-		{Role: human.Answer, Lead: r.answer()},
-		{Title: "Latency of PINGs", Table: r.nodeTable(), Notes: r.nodeNotes()},
+		{Lead: r.answer()},
+		gate.Section(r.Gates),
+		report.Detail(human.Section{Title: "Latency of PINGs", Table: r.nodeTable(), Notes: r.nodeNotes()}),
+		{Title: "What to do", Lead: r.remedies()},
 		r.timelineSection(),
-		{Title: "Could not be seen", Lead: lists.Map(r.gaps(), human.Item)},
 	}
-	sections = append(sections, r.evidence()...)
-	sections = append(sections, r.Before.sections()...)
-	sections = append(sections, human.Section{Role: human.Answer, Title: "What to do", Lead: r.remedies()})
+	sections = slices.Concat(sections, r.evidence(), r.Before.sections())
 	return &human.Document{Title: "Latency of " + r.URL, Sections: sections}
 }
 
@@ -47,7 +49,7 @@ func (r *Report) answer() []human.Line {
 	if len(r.Before.SlowLog) > 0 {
 		lines = append(lines, human.Line{Text: "From before this measurement, the slow log holds " + describeLog(r.Before.SlowLog) + "."})
 	}
-	return append(lines, lists.Map(r.Gates, gate.Line)...)
+	return lines
 }
 
 // findings names the causes of the slow PINGs, or says that there are none.
@@ -125,15 +127,33 @@ func (n Node) errors() (classes []string) {
 }
 
 func (r *Report) nodeTable() *human.Table {
-	t := human.NewTable("node", "PINGs", "failed", "min", "p50", "p99", "max").Names(0)
+	t := human.NewTable("node", "PINGs", "failed", "min", "p50", "p99", "max").Names(0).Named(human.Summary)
+	outcome, gates := gate.Cells(r.Gates)
 	for _, n := range r.Nodes {
-		row := []string{n.name(), human.Count(n.Pings), human.Count(n.Failed)}
-		for _, us := range []*float64{n.MinUS, n.P50US, n.P99US, n.MaxUS} {
-			row = append(row, human.Optional(us, human.Micros))
-		}
-		t.Add(row...)
+		last := human.OptionalValue("max_us", n.MaxUS, human.Micros).With("causes", r.causesOn(n.Addr))
+		last.Fields = slices.Concat(last.Fields, outcome.Fields, gates.Fields)
+		t.Put(
+			human.Shown(n.name()).With("node", n.Addr).With("replica", n.Replica).With("duration_s", r.Seconds),
+			human.Value("requests", n.Pings, human.Count[int]),
+			human.Value("errors", n.Failed, human.Count[int]),
+			human.OptionalValue("min_us", n.MinUS, human.Micros),
+			human.OptionalValue("p50_us", n.P50US, human.Micros),
+			human.OptionalValue("p99_us", n.P99US, human.Micros),
+			last,
+		)
 	}
 	return t
+}
+
+// causesOn names the causes of a node's stalls.
+func (r *Report) causesOn(addr string) string {
+	var labels []string
+	for _, c := range r.Diagnosis.Causes {
+		if c.Node == addr {
+			labels = addOnce(labels, c.Label)
+		}
+	}
+	return strings.Join(labels, "; ")
 }
 
 func (n Node) name() string {
@@ -144,15 +164,8 @@ func (n Node) name() string {
 }
 
 func (r *Report) nodeNotes() []human.Line {
-	notes := []string{fmt.Sprintf("%d a second for %s. A stall may be missed if it is under %s, and may have begun that much before a PING met it.",
-		r.Rate, human.Seconds(r.Seconds), human.Seconds(2/float64(r.Rate)))}
-	if r.lacksP99() {
-		notes = append(notes, fmt.Sprintf("Too few PINGs for a p99, which needs %d.", MinForP99))
-	}
-	if slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Answered() && n.Failed > 0 }) {
-		notes = append(notes, "A failed PING counts as waiting until its outage ended.")
-	}
-	return human.Say(notes...)
+	return human.Say(fmt.Sprintf("%d a second for %s. A stall may be missed if it is under %s, and may have begun that much before a PING met it.",
+		r.Rate, human.Seconds(r.Seconds), human.Seconds(2/float64(r.Rate))))
 }
 
 // lacksP99 reports whether a node has answered, but got too few PINGs for a p99.
@@ -160,26 +173,17 @@ func (r *Report) lacksP99() bool {
 	return slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Answered() && n.P99US == nil })
 }
 
-// gaps lists what the measurement could not see.
-func (r *Report) gaps() []string {
-	gaps := slices.Concat(r.Caveats, lists.Map(r.Diagnosis.NotRead, sentence))
-	if len(r.MissingRights) > 0 {
-		gaps = append(gaps, "To see more, allow the user "+strings.Join(r.MissingRights, " ")+".")
-	}
-	return gaps
-}
-
 // evidence returns the sections on the measured time.
 func (r *Report) evidence() []human.Section {
 	d := *r.Diagnosis
-	d.NotRead = nil // gaps lists that
+	d.NotRead = nil // the notices have that
 	var sections []human.Section
 	if len(d.Causes) > 0 || d.StallCount > 0 {
 		sections = runreport.DiagnosisSections(&d)
 	} else if len(d.RuledOut) > 0 {
 		sections = []human.Section{{Title: "Ruled out", Lead: human.Say(sentence(strings.Join(d.RuledOut, ", ")))}}
 	}
-	return lists.Map(append(sections, slowLogSection("The slow log during the measurement", r.SlowLog)), report.Detail)
+	return lists.Map(append(sections, slowLogSection("slow-log", "The slow log during the measurement", r.SlowLog)), report.Detail)
 }
 
 // errorRemedies holds the advice for the errors of PINGs.
