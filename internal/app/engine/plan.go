@@ -94,6 +94,9 @@ type Config struct {
 	UntilEvents bool              // end the load shortly after the last event, but no later than after Duration
 	Strategy    targets.Strategy  // how slots move; "": the target's default
 	Seed        uint64
+	// MigrateForP99 repeats the migration of Migrate until it has met enough requests for a p99,
+	// if the run finds its own rate. Runs at a given rate stay comparable with stored ones.
+	MigrateForP99 bool
 	// RateLimit is the highest rate that the user has chosen for the load; 0: none.
 	RateLimit float64
 	// StreamPerClient gives an open loop a stream for each client, as a closed

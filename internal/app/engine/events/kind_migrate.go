@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
+	"slotbench/results"
 	"slotbench/targets"
 )
 
@@ -155,11 +156,28 @@ func (r *Runner) moveFor(ctx context.Context, s *step, moves []targets.Move) err
 		s.moved = moved
 		s.passes = append(s.passes, moved)
 		atDestination := len(s.passes)%2 == 1
-		if err != nil || atDestination && (time.Since(began) >= s.For || len(s.passes) >= maxPasses) {
+		if err != nil || (atDestination && r.movedEnough(s, time.Since(began))) {
 			return err
 		}
 		moves = Reversed(moves)
 	}
+}
+
+// requestsForP99 exceeds what a p99 needs by almost six standard deviations of Poisson arrivals.
+const requestsForP99 = 1.2 * results.MinWindowSamples
+
+// movedEnough reports whether the slots of a step can stay at their destination.
+func (r *Runner) movedEnough(s *step, elapsed time.Duration) bool {
+	if len(s.passes) >= maxPasses {
+		return true
+	}
+	if !s.forP99 {
+		return elapsed >= s.For
+	}
+	at, _ := s.Due(r.timeline.duration)
+	needed := time.Duration(requestsForP99 / r.setup.Rate * float64(time.Second))
+	backAndForth := 2 * elapsed / time.Duration(len(s.passes))
+	return elapsed >= needed || at+max(needed, elapsed+backAndForth) >= r.timeline.duration
 }
 
 // migrate moves slots once.

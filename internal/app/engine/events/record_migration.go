@@ -36,9 +36,7 @@ func (f *filler) migration(s *step, event *results.Event) (detail string) {
 	addMoved(&out, s.moved)
 	fillMovePhases(&out, s.moved)
 	out.CPUSeconds = s.cpuSeconds
-	if len(s.passes) == 1 && s.probe != nil {
-		out.ServedMillis = s.probe.ServedMillis(s.moved)
-	}
+	out.ServedMillis = servedMillis(s)
 	if event.During != nil {
 		out.P99BeforeUS = event.Before.P99US
 		out.P99DuringUS = event.During.P99US
@@ -54,6 +52,19 @@ func (f *filler) migration(s *step, event *results.Event) (detail string) {
 	f.out.Migrations = append(f.out.Migrations, out)
 	s.migration = len(f.out.Migrations)
 	return fmt.Sprintf("%d slots from %s to %s", out.Slots, out.From, out.To)
+}
+
+// servedMillis returns how soon the new owner served in the first pass, or nil if the
+// probe did not see that.
+func servedMillis(s *step) *float64 {
+	if s.probe == nil || len(s.passes) == 0 {
+		return nil
+	}
+	served := s.probe.ServedMillis(s.passes[0])
+	if served != nil && len(s.passes) > 1 && *served >= millis(movedFor(s.passes[1], 0)) {
+		return nil // the slots may have gone back meanwhile
+	}
+	return served
 }
 
 // largestBatch returns the largest number of keys that one command moved. It

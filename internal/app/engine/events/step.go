@@ -14,6 +14,7 @@ import (
 type step struct {
 	timeline.Event
 	byFlag   bool // the event comes from the flag --migrate
+	forP99   bool // see Settings.ForP99
 	moves    []targets.Move
 	doubts   []string         // those of a plan file
 	strategy targets.Strategy // how the slots are moved

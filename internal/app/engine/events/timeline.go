@@ -22,6 +22,7 @@ type Settings struct {
 	Events    []timeline.Event
 	Migrate   int              // number of slots that the flag --migrate moves; 0: none
 	MigrateAt float64          // start of that migration as a share of the run
+	ForP99    bool             // that migration is repeated until it has met enough requests for a p99
 	Strategy  targets.Strategy // how slots move unless an event says so; "": the target's default
 	Aimed     *slot.Slot       // the slot that gets all requests of the workload; nil: none
 	Duration  time.Duration    // of the measurement; 0: it ends in another way
@@ -37,7 +38,7 @@ func (c *Settings) steps(duration time.Duration) []*step {
 			Text:  fmt.Sprintf("at=%g%% migrate slots=%d", 100*c.MigrateAt, c.Migrate),
 			Share: c.MigrateAt, Kind: timeline.Migrate, Slots: c.Migrate,
 		}
-		steps = append(steps, &step{Event: event, byFlag: true})
+		steps = append(steps, &step{Event: event, byFlag: true, forP99: c.ForP99})
 	}
 	for _, event := range c.Events {
 		steps = append(steps, &step{Event: event})

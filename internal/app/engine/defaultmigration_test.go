@@ -1,0 +1,46 @@
+package engine
+
+import (
+	"math"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// TestDefaultMigrationGivesAP99 plants the time of a slot's move, on slow and fast machines.
+func TestDefaultMigrationGivesAP99(t *testing.T) {
+	for name, c := range map[string]struct {
+		service, move time.Duration
+		rate          float64
+		repeated, p99 bool
+	}{
+		"fast machine":       {time.Millisecond, 100 * time.Microsecond, RateProbe, true, true},
+		"slow machine":       {5 * time.Millisecond, 5 * time.Millisecond, RateProbe, true, true},
+		"one pass is enough": {2 * time.Millisecond, 30 * time.Millisecond, RateProbe, false, true},
+		"no time for a p99":  {10 * time.Millisecond, time.Millisecond, RateProbe, false, false},
+		"no time to go back": {5 * time.Millisecond, 30 * time.Millisecond, RateProbe, false, false},
+		"given rate":         {time.Millisecond, time.Millisecond, 500, false, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cluster := newFakeCluster(3, true)
+			cluster.moveTook = c.move
+			plan, driver := fakePlan(t, cluster)
+			driver.service = c.service
+			plan.Rate = c.rate
+			plan.Duration = DefaultDuration
+			plan.MigrateForP99 = true
+			plan.PauseProbe = NoPauseProbes
+			rec := mustRun(t, t.Context(), plan)
+			m := rec.Migrations[0]
+			if (m.P99DuringUS != nil) != c.p99 || (m.Legs > 1) != c.repeated {
+				t.Errorf("%s: %d requests in %d passes at %.0f ops/s", name, m.SamplesDuring, m.Legs, rec.Config.RatePerSec)
+			}
+			if want := float64(plan.Migrate) * c.move.Seconds(); math.Abs(m.Seconds-want) > 1e-6 || m.Slots != plan.Migrate {
+				t.Errorf("%s: %d slots moved in %g s, want %g s", name, m.Slots, m.Seconds, want)
+			}
+			if rec.Config.DurationSeconds != DefaultDuration.Seconds() || m.SamplesAfter == 0 || m.Lost+m.Doubled > 0 {
+				t.Errorf("%s: %+v in a run of %g s", name, m, rec.Config.DurationSeconds)
+			}
+		})
+	}
+}
