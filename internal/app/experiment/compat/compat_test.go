@@ -62,7 +62,7 @@ func TestTranslations(t *testing.T) {
 		"m -apw --uri=redis://:pw@h -S /s --randomize":                                                 "unix://:pw@/s [--seed 7] [-axxxxx --uri=xxxxx -S /s --randomize]",
 		"r -t get,set":                     "GET: 1 keys %012d from 0, 3 bytes, 50 connections, pipeline 1, as fast as it goes, 100000 requests",
 		"r -t get,SET,hget":                "1 stages: GET key:__rand_int__;",
-		"r -t get,hget":                    `no test "hget"`,
+		"r -t get,hget":                    "[unknown_test]",
 		"r -t zadd -r 9 --cluster":         "ZADD myzset{{slot}} {key} element:{key};",
 		"v -t zadd":                        "ZADD myzset 0 element:__rand_1st__;",
 		"v -t zadd -r 9":                   "ZADD myzset {key} element:{key:1};",
