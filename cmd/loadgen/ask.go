@@ -68,16 +68,6 @@ func (p *program) confirm(ctx context.Context, warning string) error {
 	return errDeclined
 }
 
-// printDryRun prints what a run would do.
-func (o *runCommand) printDryRun(ctx context.Context, setup *run.Setup) error {
-	statement, err := setup.DryRun(ctx)
-	if err != nil {
-		return err
-	}
-	o.progress.End()
-	return statement.Document().Terminal(o.stdout, human.StyleOf(o.stdout))
-}
-
 // confirmed prints a question, and reads lines until one says yes or no. If the
 // input ends first, the answer is no.
 func confirmed(in io.Reader, out io.Writer, warning string) bool {

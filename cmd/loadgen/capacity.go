@@ -12,7 +12,6 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/capacity"
 	"slotbench/internal/app/experiment/capacity/search"
-	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/output"
 )
@@ -84,6 +83,7 @@ p99<2ms; separate several with commas.`,
 	registerWarmup(f, &o.options)
 	registerChanges(f, &o.options)
 	o.registerOutput(f)
+	o.registerDryRun(f)
 	f.Lookup("out").Usage = "`folder` of the record (default: runs/TIME-capacity-NAME)"
 	f.Lookup("format").Usage = experimentFormatUsage
 	cli.SetChoices(f, "format", output.Standard...)
@@ -102,9 +102,6 @@ func (o *capacityOptions) run(cmd *cobra.Command, args []string) error {
 	if err := checkFormat(format, output.Standard...); err != nil {
 		return err
 	}
-	if len(args) > 0 && cmd.Flags().Changed("target") {
-		return app.Usagef("--target and %q both name a system: name all systems as arguments", endpoint.Redacted(args[0]))
-	}
 	systems, err := parseSystems(o.options, args, o.names)
 	if err != nil {
 		return err
@@ -115,6 +112,9 @@ func (o *capacityOptions) run(cmd *cobra.Command, args []string) error {
 			return app.Usagef("--%s does not apply to capacity: leave it out", nameOf(s.flags[i]))
 		}
 		e.Systems = append(e.Systems, &capacity.System{Name: s.name, Options: s.options})
+	}
+	if o.dryRun {
+		return o.printOutline(cmd, e)
 	}
 	found, err := experiment.Run(cmd.Context(), o.runner, o.out, e)
 	if found == nil {

@@ -118,7 +118,7 @@ var setByLine = []string{
 var describedByLine = []string{"workload", "command", "command-weight", "command-clients", "preload", "ratio", "slot", "fill-misses", "keep", "reuse"}
 
 func (o *compatCommand) runLine(cmd *cobra.Command, args []string) error {
-	theirs, ours := compat.Split(args)
+	theirs, ours := compat.Split(args, isSystem)
 	for _, own := range []string{"--print", "--help", "--help-all"} { // the originals have no use for these
 		if slices.Contains(theirs, own) {
 			theirs = slices.DeleteFunc(slices.Clone(theirs), func(word string) bool { return word == own })
@@ -135,10 +135,13 @@ func (o *compatCommand) runLine(cmd *cobra.Command, args []string) error {
 	if f.Changed("help") || f.Changed("help-all") {
 		return cmd.Help()
 	}
-	if rest := f.Args(); len(rest) > 0 {
+	rest, err := oneTarget(cmd, f.Args())
+	if err != nil {
+		return err
+	}
+	if len(rest) > 0 {
 		return app.Usagef("%.40q after -- is not a flag of loadgen", rest[0])
 	}
-	var err error
 	if o.line, err = o.translate(cmd.CalledAs(), theirs); err != nil {
 		return app.Usagef("%s: %w", cmd.Name(), err)
 	}

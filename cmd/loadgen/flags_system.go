@@ -1,10 +1,13 @@
 package main
 
 import (
+	"strings"
+
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
 	"slotbench/targets/products"
@@ -66,7 +69,7 @@ func registerAdminOffset(f *pflag.FlagSet, offset *int) {
 type systemValue string
 
 func (v *systemValue) Set(text string) error {
-	*v = systemValue(endpoint.AddScheme(text))
+	*v = systemValue(strings.Join(lists.Map(splitSystems(text), endpoint.AddScheme), ","))
 	return nil
 }
 

@@ -19,7 +19,7 @@ func newGossip(p *program) *cobra.Command {
 	e := &gossip.Experiment{Simulator: sim.Measure}
 	var format string
 	cmd := &cobra.Command{
-		Use:   "gossip",
+		Use:   "gossip [SYSTEM]",
 		Short: "Measure the cluster bus, by number of nodes and slots",
 		Long: `gossip measures idle clusters: the number of messages and bytes that their
 nodes exchange each second, the CPU time and the memory that this takes, and how

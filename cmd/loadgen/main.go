@@ -112,6 +112,7 @@ type program struct {
 	// screenRows is the height of the terminal on which a report's answer must remain
 	// visible. It is 0 for a pipe, and if the user has asked for a format or for details.
 	screenRows int
+	dryRun     bool
 }
 
 // newProgram returns a program that prints its progress on stderr.

@@ -17,7 +17,7 @@ func newMigrate(p *program) *cobra.Command {
 	e := &migrate.Experiment{}
 	var out, format string
 	cmd := &cobra.Command{
-		Use:   "migrate",
+		Use:   "migrate [SYSTEM…]",
 		Short: "Measure how long it takes to move slots",
 		Long: `migrate fills one slot, or --slots, with keys, sends a steady load to these and
 other slots, and moves them to another node. It prints a row for each size,
@@ -44,6 +44,9 @@ a slot did not return.`,
 			}
 			if isTerminal(os.Stdin) && isTerminal(p.stderr) {
 				e.Confirm = p.confirm
+			}
+			if p.dryRun {
+				return p.printOutline(cmd, e)
 			}
 			found, err := experiment.Run(cmd.Context(), p.runner, out, e)
 			if found == nil {
@@ -73,6 +76,7 @@ a slot did not return.`,
 	f.StringVar(&format, "format", output.Table, experimentFormatUsage)
 	cli.SetChoices(f, "format", output.Standard...)
 	p.progress.register(f)
+	p.registerDryRun(f)
 	f.BoolVar(&e.AllowData, "allow-data", false, "run although the target holds keys; the run does not touch them")
 	registerPreloadRate(f, &e.PreloadRate)
 	registerAllowEviction(f, &e.AllowEviction)

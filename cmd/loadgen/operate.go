@@ -19,7 +19,7 @@ func newOperate(p *program) *cobra.Command {
 	e := &operate.Experiment{}
 	var out, format string
 	cmd := &cobra.Command{
-		Use:   "operate",
+		Use:   "operate [SYSTEM…]",
 		Short: "Measure what it takes to operate a cluster",
 		Long: `operate does what the operator of a cluster does, while clients use it: create
 it, add a node and give it a share of the slots, remove one, move 100 slots,

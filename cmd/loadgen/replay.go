@@ -28,7 +28,7 @@ const replayExamples = `  # a Twitter cache trace on a reference cluster, ten ti
 func newReplay(p *program) *cobra.Command {
 	o := &runCommand{program: p}
 	cmd := &cobra.Command{
-		Use:   "replay FILE…",
+		Use:   "replay FILE… [SYSTEM]",
 		Short: "Replay recorded traffic: cache traces, MONITOR logs",
 		Long: `replay sends the operations of a trace to the nodes that own their keys' slots:
 each at its recorded time (--speed times as fast), or as fast as possible.

@@ -19,11 +19,9 @@ import (
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/process"
-	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
 	"slotbench/results/compare"
-	"slotbench/targets/redis"
 	"slotbench/workloads"
 )
 
@@ -37,7 +35,7 @@ const rootExamples = `  loadgen                                  # how fast is a
 func newRoot(p *program) *cobra.Command {
 	o := &runCommand{program: p}
 	root := &cobra.Command{
-		Use:   "loadgen [redis://HOST:PORT]",
+		Use:   "loadgen [SYSTEM]",
 		Short: "Benchmark a Redis or Valkey server or cluster, also while slots migrate",
 		Long: `loadgen benchmarks a Redis or Valkey server or cluster: its throughput and
 latency, also during a slot migration or a failover, and its slot skew.
@@ -93,7 +91,7 @@ midway, and stops the cluster.
 		newCopy(p),
 		newOperate(p), newGossip(p), newCalibrate(p), newDrivers(p), newAgent(p), newRepair(p), newVersion(p),
 	)
-	acceptHostAndPort(root)
+	acceptTargets(root)
 	cli.AcceptSpellings(root, map[string]string{"warm-up": "warmup", "output": "out", "slo": "gate"})
 	docs.AddTopics(root, app.Usagef)
 	cli.AddMan(root, app.Usagef)
@@ -104,18 +102,10 @@ midway, and stops the cluster.
 	return root
 }
 
-// noArgs checks the arguments of a command that expects none. It accepts the
-// address of a server, and uses it as --target. It returns an error for any
-// other argument, which is often a misspelt subcommand.
+// noArgs returns an error for any argument, which is often a misspelt subcommand.
 func noArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
-	}
-	if target := cmd.Flags().Lookup("target"); target != nil && redis.IsURL(endpoint.AddScheme(args[0])) {
-		if len(args) > 1 || target.Changed {
-			return app.Usagef("%s measures one target, not two targets; --vs compares them", cmd.CommandPath())
-		}
-		return cmd.Flags().Set("target", args[0])
 	}
 	return app.Usagef("unknown command or argument %q for %q%s (see %s --help)", args[0], cmd.CommandPath(), human.SuggestCommand(cmd.SuggestionsFor(args[0])), cmd.CommandPath())
 }

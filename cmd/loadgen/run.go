@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/app"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/base/notice"
@@ -67,7 +66,6 @@ type runCommand struct {
 	format  string // report format; if empty, only a summary is printed
 	details bool
 	files   bool
-	dryRun  bool
 	asked   bool // askFirst has been called
 	claimed bool // an earlier run of the same line has found room for its record
 	// recordIsOptional lets the run go on if its folder cannot be written. unrecorded is
@@ -90,7 +88,7 @@ func (o *runCommand) register(f *pflag.FlagSet) {
 // registerReport adds the flags for the report of a run.
 func (o *runCommand) registerReport(f *pflag.FlagSet) {
 	o.registerOutput(f)
-	f.BoolVar(&o.dryRun, "dry-run", false, "only print what the run would do")
+	o.registerDryRun(f)
 	f.BoolVar(&o.files, "files", true, "also write report.html, Markdown with pictures, HDR histograms and the files of other tools")
 }
 
@@ -108,7 +106,7 @@ func (o *runCommand) registerOutput(f *pflag.FlagSet) {
 func newRun(p *program) *cobra.Command {
 	o := &runCommand{program: p}
 	cmd := &cobra.Command{
-		Use:   "run [redis://HOST:PORT]",
+		Use:   "run [SYSTEM]",
 		Short: "Run a benchmark and report it (the default command)",
 		Long: `run checks the target, preloads the workload's keys, finds the peak throughput
 in a short closed loop, warms up, and measures latency in an open loop at half
@@ -164,8 +162,8 @@ func (o *runCommand) run(cmd *cobra.Command) error {
 	if err := o.checkVersus(given); err != nil {
 		return err
 	}
-	if o.dryRun && (o.several(given) || o.format != "") {
-		return app.Usagef("--dry-run describes one run, as text: leave out --vs, --vs-flag, --runs and --format")
+	if o.dryRun && o.format != "" {
+		return errDryRunFormat
 	}
 	if o.several(given) {
 		return o.runVersus(cmd)

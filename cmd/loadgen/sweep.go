@@ -62,8 +62,10 @@ one.`,
 	pointerFlag(f, &o.sweep.Turn, (*pflag.FlagSet).DurationVar, "turns", sweep.DefaultTurn,
 		"interleave the points in time slices of this length, or 0 for one run after the other; without this flag, whole runs are used where slices do not suit")
 	o.registerNames(f)
+	registerTargets(f)
 	registerRun(f, &o.options)
 	o.registerOutput(f)
+	o.registerDryRun(f)
 	f.Lookup("name").Usage = "`name` of a system in all output; repeat the flag in the order of the systems"
 	cli.SetDefault(f, "nodes", "1")
 	f.Lookup("rate").Usage = "requests per second of an open loop, such as 20k (default: a closed loop)"
@@ -88,6 +90,9 @@ func (o *sweepCommand) run(cmd *cobra.Command, args []string) error {
 	}
 	if err := checkOut(o.out, sweep.Reader); err != nil {
 		return err
+	}
+	if o.dryRun {
+		return o.printOutline(cmd, &o.sweep)
 	}
 	found, stopped := experiment.Run(cmd.Context(), o.runner, o.out, &o.sweep)
 	if found == nil {

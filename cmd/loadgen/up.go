@@ -36,7 +36,7 @@ type upOptions struct {
 func newUp(p *program) *cobra.Command {
 	o := &upOptions{program: p}
 	cmd := &cobra.Command{
-		Use:   "up",
+		Use:   "up [SYSTEM]",
 		Short: "Start a cluster on this machine and keep it until Ctrl-C",
 		Example: `  # three reference nodes on free ports
   loadgen up

@@ -54,8 +54,10 @@ is a closed loop; --rate makes it an open loop.`,
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
+	registerTargets(f)
 	registerRun(f, &o.options)
 	o.registerOutput(f)
+	o.registerDryRun(f)
 	o.registerComparison(f)
 	cli.Hide(f, "phase", "requests", "migrate", "migrate-at", "strategy", "event", "pause-probes")
 	cli.Hide(f, "agents", "join", "listen", "token", "link-ca", "link-cert", "link-key")

@@ -87,10 +87,14 @@ func (o *runCommand) runVersus(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	found, stopped := experiment.Run(cmd.Context(), o.runner, o.out, &versus.Experiment{
+	e := &versus.Experiment{
 		Sides: sides, Runs: o.runs, Turns: o.turns, Adapts: o.adapts, Most: o.most, Primary: o.metric, Gates: o.gates,
 		UndecidedPasses: o.undecidedPasses(),
-	})
+	}
+	if o.dryRun {
+		return o.printOutline(cmd, e)
+	}
+	found, stopped := experiment.Run(cmd.Context(), o.runner, o.out, e)
 	if found == nil {
 		return stopped
 	}

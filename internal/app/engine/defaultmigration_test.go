@@ -10,22 +10,23 @@ import (
 // TestDefaultMigrationGivesAP99 plants the time of a slot's move, on slow and fast machines.
 func TestDefaultMigrationGivesAP99(t *testing.T) {
 	for name, c := range map[string]struct {
-		service, move time.Duration
+		peak          int // ops/s, of which the run sends half
+		move          time.Duration
 		rate          float64
 		repeated, p99 bool
 	}{
-		"fast machine":       {time.Millisecond, 100 * time.Microsecond, RateProbe, true, true},
-		"slow machine":       {5 * time.Millisecond, 5 * time.Millisecond, RateProbe, true, true},
-		"one pass is enough": {2 * time.Millisecond, 30 * time.Millisecond, RateProbe, false, true},
-		"no time for a p99":  {10 * time.Millisecond, time.Millisecond, RateProbe, false, false},
-		"no time to go back": {5 * time.Millisecond, 30 * time.Millisecond, RateProbe, false, false},
-		"given rate":         {time.Millisecond, time.Millisecond, 500, false, false},
+		"fast machine":       {4000, 100 * time.Microsecond, RateProbe, true, true},
+		"slow machine":       {800, 5 * time.Millisecond, RateProbe, true, true},
+		"one pass is enough": {2000, 30 * time.Millisecond, RateProbe, false, true},
+		"no time for a p99":  {400, time.Millisecond, RateProbe, false, false},
+		"no time to go back": {800, 30 * time.Millisecond, RateProbe, false, false},
+		"given rate":         {4000, time.Millisecond, 500, false, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			cluster := newFakeCluster(3, true)
 			cluster.moveTook = c.move
 			plan, driver := fakePlan(t, cluster)
-			driver.service = c.service
+			driver.service = time.Second / time.Duration(c.peak)
 			plan.Rate = c.rate
 			plan.Duration = DefaultDuration
 			plan.MigrateForP99 = true

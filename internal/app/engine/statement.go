@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"slotbench/internal/app/engine/distributed"
+	"slotbench/internal/app/engine/events"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/app/engine/targetstate"
@@ -18,6 +19,30 @@ import (
 
 // DryRun returns what a run of a plan would do. It only reads from the target.
 func DryRun(ctx context.Context, plan Plan) (*Statement, error) {
+	e, err := surveyed(ctx, plan, false)
+	if err != nil {
+		return nil, err
+	}
+	return e.statement, nil
+}
+
+// DryRunSession is DryRun for the session that Open would return.
+func DryRunSession(ctx context.Context, plan Plan) (*Statement, error) {
+	slots := plan.Migrate
+	plan.Migrate = 0
+	plan.Events = nil
+	e, err := surveyed(ctx, plan, true)
+	if err == nil && slots > 0 {
+		_, err = events.PlanMigration(e.target, e.eventSettings(), slots)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return e.statement, nil
+}
+
+// surveyed returns a silent engine that has planned a run or a session for its target.
+func surveyed(ctx context.Context, plan Plan, isSession bool) (*engine, error) {
 	plan.Tell = nil
 	plan.Warn = nil
 	plan.Reservations = nil
@@ -25,14 +50,12 @@ func DryRun(ctx context.Context, plan Plan) (*Statement, error) {
 	if err != nil {
 		return nil, err
 	}
+	e.isSession = isSession
 	about, err := e.describeTarget(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := e.survey(ctx, about); err != nil {
-		return nil, err
-	}
-	return e.statement, nil
+	return e, e.survey(ctx, about)
 }
 
 // state makes the run's statement.

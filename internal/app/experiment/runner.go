@@ -49,9 +49,8 @@ const (
 	maxEventRunDuration = 10 * time.Minute
 )
 
-// Run makes a run on a system that it opens and closes, and writes its record. Once
-// the run has begun, it returns a record even if there is an error.
-func (r *Runner) Run(ctx context.Context, spec RunSpec) (*results.Record, error) {
+// setup prepares the run that spec describes.
+func (r *Runner) setup(spec RunSpec) (*run.Setup, error) {
 	if spec.UntilEvents {
 		spec.Options.Duration = maxEventRunDuration
 		spec.Options.Warmup = new(eventsWarmup)
@@ -65,6 +64,16 @@ func (r *Runner) Run(ctx context.Context, spec RunSpec) (*results.Record, error)
 	setup.Plan.Participant = spec.Participant
 	for _, other := range spec.Among {
 		setup.Plan.Command = run.HidePasswords(setup.Plan.Command, other.Target, other.Redacted())
+	}
+	return setup, nil
+}
+
+// Run makes a run on a system that it opens and closes, and writes its record. Once
+// the run has begun, it returns a record even if there is an error.
+func (r *Runner) Run(ctx context.Context, spec RunSpec) (*results.Record, error) {
+	setup, err := r.setup(spec)
+	if err != nil {
+		return nil, err
 	}
 	if spec.Title != "" {
 		r.Progress.Say("%s", spec.Title)

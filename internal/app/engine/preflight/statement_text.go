@@ -59,6 +59,15 @@ func (s *Statement) PreloadNote() string {
 		rate(s.PerSec), duration(preload.Seconds), cleanUp)
 }
 
+// OmitProbe removes the probe from a run that has one, if its caller finds the peak
+// throughput in another way.
+func (s *Statement) OmitProbe() {
+	s.run.Phases = slices.DeleteFunc(slices.Clone(s.run.Phases), func(p Phase) bool { return !p.ByProbe })
+}
+
+// DryRunTitle is the title of what --dry-run prints.
+const DryRunTitle = "Dry run: nothing was written"
+
 // Document returns the whole statement, for --dry-run.
 func (s *Statement) Document() *human.Document {
 	facts := human.Facts()
@@ -93,7 +102,7 @@ func (s *Statement) Document() *human.Document {
 			outcome = append(outcome, human.Item(need.Reason+": "+need.Remedy))
 		}
 	}
-	return &human.Document{Title: "Dry run: nothing was written", Sections: []human.Section{{Table: facts}, {Table: phases}, {Lead: outcome}}}
+	return &human.Document{Title: DryRunTitle, Sections: []human.Section{{Table: facts}, {Table: phases}, {Lead: outcome}}}
 }
 
 // duration formats a planned time, which needs no decimals if it is whole seconds.

@@ -153,11 +153,11 @@ func stageOf(spec *workloads.Spec) workloads.Stage {
 }
 
 // Split divides arguments into those of the original and those of loadgen, which
-// follow "--". A "--" before a word that is no flag stays, because valkey-benchmark
-// has one before its command.
-func Split(args []string) (theirs, ours []string) {
+// follow "--". A "--" before a word that is neither a flag nor a system stays, because
+// valkey-benchmark has one before its command.
+func Split(args []string, isSystem func(string) bool) (theirs, ours []string) {
 	for i, arg := range args {
-		if arg == "--" && (i+1 == len(args) || strings.HasPrefix(args[i+1], "-")) {
+		if arg == "--" && (i+1 == len(args) || strings.HasPrefix(args[i+1], "-") || isSystem(args[i+1])) {
 			return args[:i], args[i+1:]
 		}
 	}

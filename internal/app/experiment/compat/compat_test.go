@@ -122,7 +122,7 @@ func TestSplit(t *testing.T) {
 	for line, want := range map[string]string{
 		"-c 1 -- --keep x": "[-c 1] [--keep x]", "-- get a -- -q": "[-- get a] [-q]", "get a --": "[get a] []", "-q": "[-q] []",
 	} {
-		if got := fmt.Sprint(Split(strings.Fields(line))); got != want {
+		if got := fmt.Sprint(Split(strings.Fields(line), func(string) bool { return false })); got != want {
 			t.Errorf("%s: %s, want %s", line, got, want)
 		}
 	}

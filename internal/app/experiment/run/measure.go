@@ -45,12 +45,21 @@ func (s *Setup) Measure(ctx context.Context, undoFolder string) (record *results
 }
 
 // DryRun opens the target, and returns what the run would do to it. It writes nothing.
-func (s *Setup) DryRun(ctx context.Context) (statement *engine.Statement, err error) {
+func (s *Setup) DryRun(ctx context.Context) (*engine.Statement, error) {
+	return s.dryRun(ctx, engine.DryRun)
+}
+
+// DryRunSession is DryRun for WithSession.
+func (s *Setup) DryRunSession(ctx context.Context) (*engine.Statement, error) {
+	return s.dryRun(ctx, engine.DryRunSession)
+}
+
+func (s *Setup) dryRun(ctx context.Context, state func(context.Context, engine.Plan) (*engine.Statement, error)) (statement *engine.Statement, err error) {
 	s.findEarlier()
 	err = s.System.With(ctx, func(cluster targets.Cluster) (err error) {
 		dry := *s
 		dry.connect(cluster)
-		statement, err = engine.DryRun(ctx, dry.Plan)
+		statement, err = state(ctx, dry.Plan)
 		return err
 	})
 	return statement, err

@@ -147,9 +147,7 @@ func (s *series) wholeRuns(ctx context.Context, round int) error {
 		}
 		s.progress.BeginRun("%s: %s", s.heading(round, float64(n)/float64(len(s.points))), s.points[index].Name)
 		r := s.run(round, index)
-		if r.Options.Warmup == nil && len(s.points[index].setup.Plan.Phases) == 0 {
-			r.Options.Warmup = new(DefaultWarmup)
-		}
+		r.Options.Warmup = s.points[index].warmup()
 		record, err := s.runner.Run(ctx, r)
 		if err := runError(record, err); err != nil {
 			if err := cmp.Or(s.leaveOut(index, record, err), ctx.Err()); err != nil {

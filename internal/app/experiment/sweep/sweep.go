@@ -137,6 +137,14 @@ func (p *point) prepare(runner *run.Runner) (err error) {
 	return err
 }
 
+// warmup returns the warm-up of the point's whole runs.
+func (p *point) warmup() *time.Duration {
+	if p.Options.Warmup == nil && len(p.setup.Plan.Phases) == 0 {
+		return new(DefaultWarmup)
+	}
+	return p.Options.Warmup
+}
+
 // isSteady reports whether the load is the same throughout, and ends by the clock.
 func (p *point) isSteady() bool {
 	c := &p.setup.Plan.Config

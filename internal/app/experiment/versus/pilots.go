@@ -52,11 +52,15 @@ func checkSide(ctx context.Context, side *run.Setup) (writes bool, err error) {
 	return statement.Writes, statement.Refusal()
 }
 
+func (e *Experiment) needsPilots() bool {
+	return slices.ContainsFunc(e.setups, (*run.Setup).ProbesRate)
+}
+
 // pilots picks a common rate for the sides that would otherwise choose their
 // own, because latencies are comparable only at the same rate. To find the
 // rate, it measures each side's capacity in a short run.
 func (s *series) pilots(ctx context.Context) error {
-	if !slices.ContainsFunc(s.setups, (*run.Setup).ProbesRate) {
+	if !s.needsPilots() {
 		return nil
 	}
 	least := math.Inf(1)

@@ -1,0 +1,26 @@
+package capacity
+
+import (
+	"context"
+	"fmt"
+
+	"slotbench/internal/app/experiment"
+	"slotbench/internal/text/human"
+)
+
+// Outline implements experiment.Outliner.
+func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline experiment.Outline, err error) {
+	outline.Schedule = fmt.Sprintf("Each system is filled once, and saturated to find its peak throughput. Its capacity is then searched %s, "+
+		"in trials of %s, some of which overload it.", human.Counted(e.Search.Searches, "time"), e.Search.Trial)
+	for _, s := range e.Systems {
+		statement, err := s.setup.DryRunSession(ctx)
+		if err != nil {
+			return outline, e.blame(s, err)
+		}
+		outline.Add(s.Name, statement)
+		if e.Migrating {
+			outline.Schedule += fmt.Sprintf(" Each search of %s is repeated during a migration of %s, back and forth.", s.Name, human.Counted(s.search.Migrate, "slot"))
+		}
+	}
+	return outline, nil
+}

@@ -1,0 +1,34 @@
+package sweep
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"slotbench/internal/app/experiment"
+	"slotbench/internal/app/experiment/versus"
+	"slotbench/internal/text/human"
+)
+
+// Outline implements experiment.Outliner.
+func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (outline experiment.Outline, err error) {
+	inTurns := e.plan.turn() != 0
+	outline.Schedule = fmt.Sprintf("Each of these runs is made %s, in about %s in all.",
+		human.Counted(e.Rounds, "time"), roughly(time.Duration(e.Rounds)*e.roundLength(inTurns)))
+	if inTurns {
+		outline.Schedule += " " + versus.TurnsOutline(e.plan.turn(), e.Turn == nil)
+	}
+	for _, p := range e.points {
+		options := p.Options
+		options.Warmup = p.warmup()
+		if inTurns {
+			options.Warmup = new(time.Duration)
+		}
+		statement, err := runner.DryRun(ctx, experiment.RunSpec{Options: options})
+		if err != nil {
+			return outline, fmt.Errorf("%s: %w", p.Name, err)
+		}
+		outline.Add(p.Name, statement)
+	}
+	return outline, nil
+}

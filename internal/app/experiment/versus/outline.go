@@ -1,0 +1,53 @@
+package versus
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"slotbench/internal/app/experiment"
+	"slotbench/internal/text/human"
+	"slotbench/results/compare"
+)
+
+// Outline implements experiment.Outliner.
+func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (outline experiment.Outline, err error) {
+	outline.Schedule = fmt.Sprintf("Each system gets %s.", human.Counted(e.Runs, "run"))
+	if e.Most > 0 {
+		outline.Schedule = fmt.Sprintf("Each system gets %d runs, and more until the result is clear or %s have passed.", compare.MinRuns, e.Most)
+	}
+	if e.Turns != 0 {
+		outline.Schedule += " " + TurnsOutline(e.Turns, e.Adapts)
+	}
+	for i, c := range e.Sides {
+		if e.needsPilots() {
+			pilot, err := runner.DryRun(ctx, experiment.RunSpec{Options: c.Options.ClosedLoop(pilotDuration, pilotWarmup)})
+			if err != nil {
+				return outline, fmt.Errorf("pilot of %s: %w", c.Name, err)
+			}
+			outline.Add(c.Name+": one pilot run, for its peak throughput", pilot)
+		}
+		setup := *e.setups[i]
+		if e.Turns != 0 {
+			setup.Plan.Warmup = 0
+		}
+		statement, err := setup.DryRun(ctx)
+		if err != nil {
+			return outline, fmt.Errorf("side %s: %w", c.Name, err)
+		}
+		if setup.ProbesRate() {
+			statement.OmitProbe()
+		}
+		outline.Add(c.Name+": each run", statement)
+	}
+	return outline, nil
+}
+
+// TurnsOutline says for a dry run how time slices change the runs.
+func TurnsOutline(length time.Duration, adapts bool) string {
+	text := fmt.Sprintf("Runs on different servers are interleaved in slices of %s; further slices warm them up.", length)
+	if adapts {
+		text += " If slices prove too short, the runs begin again with longer ones."
+	}
+	return text
+}
