@@ -114,7 +114,7 @@ func TestTwemproxy(t *testing.T) {
 	servers := []string{peer.Start(t), peer.Start(t)}
 	proxy := peer.StartTwemproxy(t, servers...)
 	reachWith(t, proxy).must(t, exitUsage, "may hold keys", "twemproxy")
-	reachWith(t, proxy, "--allow-data", "--allow-eviction").must(t, exitOK, "could not be checked")
+	reachWith(t, proxy, "--allow-data", "--allow-eviction").must(t, exitOK, "servers_unobserved")
 	reachWith(t, proxy, "--allow-data", "--allow-eviction", "--resp", "3").must(t, exitUsage, "HELLO")
 	for _, addr := range servers {
 		server, err := resp.Dial(addr)

@@ -103,13 +103,13 @@ func TestKeptKeysAreReused(t *testing.T) {
 	s.run("run ADDR --reuse --command 'HGET {key} f'"+closedLoop, exitUsage, "run it once with --keep")
 	s.run(reads+"--keep", 0, "")
 	s.run(reads, exitUsage, "add --reuse --key-prefix slotbench:1:")
-	record := s.run(reads+"--reuse", 0, "nothing was preloaded").record()
+	record := s.run(reads+"--reuse", 0, "keys_reused").record()
 	if keys := s.admin.DBSize(t.Context()).Val(); keys != 50 || record.Preload != nil || record.Totals.Hits != 400 {
 		t.Errorf("%d keys, %d hits, preload %v; want the 50 kept keys", keys, record.Totals.Hits, record.Preload)
 	}
 	s.run(reads+"--reuse --keys 100", exitUsage, "holds only 50 of 100")
 	s.run(reads+"--reuse --seed 2", exitUsage, "add --key-prefix slotbench:1:")
-	s.run(reads+"--reuse --value-size 9000", 0, "times as large as the workload's")
+	s.run(reads+"--reuse --value-size 9000", 0, "reused_sizes_differ")
 }
 
 func TestCommandsInACluster(t *testing.T) {

@@ -127,7 +127,7 @@ func TestUnwritableFolderKeepsNoRecord(t *testing.T) {
 		exit       int
 	}{
 		{"redis-benchmark -p PORT -n 50 -c 2 -t ping,get -q", "GET: ", exitOK},
-		{run + " --files=false", "no record is kept", exitOK},
+		{run + " --files=false", "--out", exitOK},
 		{run, "could not be written", exitUsage},
 		{"memtier -p PORT -n 5 -- --out runs/mine", "could not be written", exitUsage},
 	} {

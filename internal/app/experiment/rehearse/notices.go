@@ -1,9 +1,17 @@
 package rehearse
 
-import "slotbench/internal/base/notice"
+import (
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
+)
 
 // The doubts about a rehearsal. Each keeps a gate from holding.
 var (
+	badLines           = notice.Define("rehearsal_bad_lines", notice.Warning)
+	sizesOverstated    = notice.Define("rehearsal_sizes_overstated", notice.Warning)
+	sizesEstimated     = notice.Define("rehearsal_sizes_estimated", notice.Warning)
+	otherDatabase      = notice.Define("rehearsal_other_database", notice.Warning)
 	disturbed          = notice.Define("rehearsal_disturbed", notice.Warning)
 	backlogWhileMoving = notice.Define("rehearsal_backlog", notice.Warning)
 	overloaded         = notice.Define("rehearsal_overloaded", notice.Error)
@@ -16,6 +24,6 @@ var (
 // what its runs have noticed.
 func (r *Report) setNotices(ofRuns notice.List) {
 	r.Notices = notice.Merge(r.doubts, ofRuns)
-	r.Doubts = r.doubts.Texts()
+	r.Doubts = lists.Map(r.doubts.Texts(), human.Clean)
 	r.Warnings = ofRuns.Texts()
 }

@@ -85,7 +85,7 @@ func (e *Experiment) makePlan(ctx context.Context, s *source, staying []BigKey) 
 			"Split what fills that node first: analyze keys lists it", strings.Join(why, ""))
 	}
 	plan.File.Anchor(s.owners)
-	plan.File.Doubts = s.doubts
+	plan.File.Doubts = lists.Map(s.doubts.Texts(), human.Clean)
 	return plan, nil
 }
 

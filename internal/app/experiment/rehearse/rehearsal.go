@@ -18,7 +18,6 @@ import (
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/load/timeline"
@@ -99,7 +98,7 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 	nodes := nodesOf(r.plan, from, e.NodeMemoryBytes)
 	report := &Report{
 		Schema: schema, From: len(serving(from.owners)), MovedSlots: len(r.moves), Nodes: nodes, Imbalance: r.plan.Plan.Worst(),
-		Source: from.Source, Network: e.Network, Staying: staying, doubts: notice.FromSentences(notice.Warning, from.doubts...), dir: r.runner.Folder,
+		Source: from.Source, Network: e.Network, Staying: staying, doubts: slices.Clone(from.doubts), dir: r.runner.Folder,
 		BytesAre: "memory, as MEMORY USAGE counts it",
 	}
 	if !from.sizesAreMemory() {

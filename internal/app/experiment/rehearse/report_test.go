@@ -146,7 +146,7 @@ func TestAtomicMigrationNeedsARecentSource(t *testing.T) {
 func TestOverloadedRunPredictsNothing(t *testing.T) {
 	r := &rehearsal{report: example(nil)}
 	r.dropOverloaded(&r.report.Methods[0])
-	if answer := textOf(r.report.answer()); strings.Contains(answer, "minutes") || strings.Contains(answer, "block") || !strings.Contains(answer, "Lower --rate") {
+	if answer := textOf(r.report.answer()); strings.Contains(answer, "minutes") || strings.Contains(answer, "block") || !r.report.doubts.Has(overloaded) {
 		t.Errorf("answer %q", answer)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report"
@@ -57,7 +58,7 @@ type source struct {
 	templates []*template.Template
 	loads     [][]float64 // by planning.Measure and slot
 	settings  []string    // options of its servers that change the cost of a move
-	doubts    []string
+	doubts    notice.List
 	empty     []footprint.Server     // the primaries without slots
 	replicas  map[string][]slot.Node // by the id of their primary
 }
@@ -243,16 +244,16 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 	s.Bytes = sums.Bytes
 	s.templates = miners.Templates()
 	s.loads = planning.Loads(sums, slot.DefaultCount)
-	s.doubts = report.Doubts(sums.Coverage())
+	s.doubts = sums.Coverage().Serious()
 	if sums.BadLines > 0 {
-		s.doubts = append(s.doubts, fmt.Sprintf("The inputs have %s, whose keys are missing.", human.Counted(sums.BadLines, "bad line")))
+		s.doubts.Addf(badLines, "The inputs have %s, whose keys are missing.", human.Counted(sums.BadLines, "bad line"))
 	}
 	if all := footprint.Sum(sums.Servers()); all.Disagrees() && all.Unexplained < 0 {
-		s.doubts = append(s.doubts, fmt.Sprintf("MEMORY USAGE counts %s more than the servers use, so sizes, times and pauses may be too large.",
-			human.Bytes(-all.Unexplained)))
+		s.doubts.Addf(sizesOverstated, "MEMORY USAGE counts %s more than the servers use, so sizes, times and pauses may be too large.",
+			human.Bytes(-all.Unexplained))
 	}
 	if sums.NoSizes != "" {
-		s.doubts = append(s.doubts, "The servers refuse MEMORY USAGE, so the sizes of keys are estimates, and the command cannot balance them.")
+		s.doubts.Addf(sizesEstimated, "The servers refuse MEMORY USAGE, so the sizes of keys are estimates, and the command cannot balance them.")
 	}
 	if s.Product == "" && sums.HasModelledMemory() {
 		product, version, _ := strings.Cut(sums.Estimator().Server(), " ")
@@ -263,13 +264,13 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 	var logged keyset.Period
 	for _, in := range sums.Inputs {
 		if i := slices.IndexFunc(in.DBs, func(d keyset.Database) bool { return d.DB > 0 && d.Keys > 0 }); i >= 0 && s.url == "" {
-			s.doubts = append(s.doubts, fmt.Sprintf("The keys of database %d are counted too, but most clusters have only database 0.", in.DBs[i].DB))
+			s.doubts.Addf(otherDatabase, "The keys of database %d are counted too, but most clusters have only database 0.", in.DBs[i].DB)
 		}
 		if in.Format == keyset.Monitor {
 			logged = logged.Join(in.Period)
 		}
 	}
-	s.doubts = slices.Compact(s.doubts)
+	s.doubts = notice.Merge(s.doubts)
 	if s.OpsPerSec == nil && logged.Known() && logged.Seconds() > 0 {
 		s.OpsPerSec = new(float64(sums.LoggedOps) / logged.Seconds())
 	}
