@@ -21,6 +21,7 @@ var subjects = map[string]string{
 	"csv": "reports", "markdown": "reports", "formats": "reports", "notices": "reports",
 	"ci": "gates", "ci-example": "gates", "gate": "gates", "slo": "gates", "exit-codes": "gates",
 	"tls": "connecting", "password": "connecting",
+	"part-format": "keyset-analysis",
 	"elasticache": "managed-services", "kubernetes": "managed-services", "acl": "managed-services",
 }
 

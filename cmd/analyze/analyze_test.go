@@ -61,7 +61,7 @@ func TestGolden(t *testing.T) {
 			if strings.HasSuffix(test.name, ".json") {
 				equalJSON(t, decode(t, stdout), decode(t, suite.ReadGolden(t, golden, stdout)), "")
 			} else {
-				suite.Golden(t, golden, stdout)
+				suite.Golden(t, golden, undated(stdout))
 			}
 		})
 	}
@@ -165,7 +165,7 @@ func TestFailures(t *testing.T) {
 		t.Errorf("exit %d, %q, %q", code, stdout, stderr)
 	}
 	code, stdout, stderr = analyze(t, "a\nb\n", "keys", "testdata/none", "-")
-	if code != exitFailed || !strings.Contains(stdout, "PARTIAL") || !strings.Contains(stdout, "2 keys") || !strings.Contains(stderr, "testdata/none") {
+	if code != exitFailed || !strings.Contains(stdout, "- error: ") || !strings.Contains(stdout, "2 keys") || !strings.Contains(stderr, "testdata/none") {
 		t.Errorf("exit %d, %q, %q", code, stdout, stderr)
 	}
 	code, stdout, stderr = analyze(t, "a\n", "keys", "-", "--by", "ops")
@@ -227,7 +227,7 @@ func TestInterrupt(t *testing.T) {
 		write.Close()
 		read.Close()
 		if format == "table" {
-			if !strings.HasPrefix(out.String(), "PARTIAL") {
+			if !strings.Contains(out.String(), "- error: ") {
 				t.Fatalf("output = %q, want the prefix PARTIAL", out.String())
 			}
 			continue

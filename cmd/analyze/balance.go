@@ -138,7 +138,7 @@ func newBalance(p *program) *cobra.Command {
 	o.reading.addMonitor(f)
 	o.reading.live.add(f)
 	_ = f.MarkHidden("db") // a slot moves with the keys of all databases
-	o.output.add(cmd)
+	o.output.add(cmd, "nodes", "moves", "plans")
 	addDetails(f)
 	return cmd
 }

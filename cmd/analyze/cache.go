@@ -55,8 +55,8 @@ With --monitor, the only input is the URL of a running server or cluster. cache
 reads its keys, and then records its traffic and its counters.
 
 cache first predicts the recorded server, as far as an RDB file or --monitor
-shows its memory and its hit ratio. If the model disagrees, the report begins
-with that, and its hit ratios are marked as unconfirmed.
+shows its memory and its hit ratio. If the model disagrees, the report says
+so, and its hit ratios are marked as unconfirmed.
 
 The first half of the traffic fills the caches, and the second is counted. For a
 size that the traffic cannot fill, there are bounds instead of one number. The
@@ -135,7 +135,6 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 	if err != nil {
 		return errors.Join(flaws, fmt.Errorf("%w during the simulations, so there is no curve", errInterrupted))
 	}
-	p.notices = append(p.notices, r.Doubts()...)
 	return errors.Join(flaws, p.print(o.output, r))
 }
 

@@ -119,7 +119,7 @@ func TestCacheSaysIfFillsPassForUpdates(t *testing.T) {
 	if r.Refilled == nil || math.Abs(*r.Refilled-want) > 0.01 || *r.Answers[0].Hits < want+0.05 {
 		t.Errorf("want %.3f as fills, and more as updates: %+v", want, r)
 	}
-	expect(t, args, "If the server had evicted these keys instead, 1.00 GB give")
+	expect(t, args, "#updates_or_fills")
 }
 
 func TestCacheDoubtsADump(t *testing.T) {
@@ -129,8 +129,8 @@ func TestCacheDoubtsADump(t *testing.T) {
 	madeAt := func(unix string) string { // a dump without keys or checksum
 		return writeFile(t, "dump.rdb", "REDIS0009\xfa\x05ctime\x0a"+unix+"\xff"+strings.Repeat("\x00", 8))
 	}
-	expect(t, append(args, madeAt("1700000001")), "!after the traffic began")
-	expect(t, append(args, madeAt("1700000050")), "after the traffic began")
+	expect(t, append(args, madeAt("1700000001")), "!#keys_read_after_traffic")
+	expect(t, append(args, madeAt("1700000050")), "#keys_read_after_traffic")
 }
 
 func TestCacheTellsOfRefusedWritesWithoutAFigure(t *testing.T) {
@@ -141,7 +141,7 @@ func TestCacheTellsOfRefusedWritesWithoutAFigure(t *testing.T) {
 	}
 	dump := writeKeys(t, keys)
 	expect(t, []string{"cache", evenReads(t, 3000, 3000), dump, "--policy", "volatile-lru", "--maxmemory", "8mb"},
-		"too short for 8.00 MB", "refused (OOM)")
+		"too short for 8.00 MB", "#would_refuse_writes")
 }
 
 // busyLog returns a log that reads 100 users in database 0 and 300 pages in database 1, and
@@ -170,22 +170,19 @@ func TestCacheSelectsKeys(t *testing.T) {
 
 func TestCacheNamesWhatItLeavesOut(t *testing.T) {
 	long := strings.Repeat("x", 500)
-	for command, want := range map[string]string{
-		"FLUSHDB":                      "The model leaves out the traffic's FLUSHDB",
-		"CF.OTHER a":                   "of the commands, such as CF.OTHER",
-		"JSON.ARRAPPEND doc $ " + long: "what JSON.ARRAPPEND did to the sizes",
-		"SADD tag:1 #" + long:          "Collections without an expiry, mostly tag:*, grow by",
+	for command, want := range map[string][]string{
+		"FLUSHDB":                      {"#commands_left_out", "FLUSHDB"},
+		"CF.OTHER a":                   {"#commands_left_out", "CF.OTHER"},
+		"JSON.ARRAPPEND doc $ " + long: {"#commands_left_out", "JSON.ARRAPPEND"},
+		"SADD tag:1 #" + long:          {"#collections_grow", "tag:*"},
 	} {
-		out := expect(t, []string{"cache", busyLog(t, command), "--policy", "allkeys-lru", "--value-size", "100"})
-		if lead, _, _ := strings.Cut(out, "\n\n"); !strings.Contains(lead, want) {
-			t.Errorf("%.20s: want %q in:\n%s", command, want, lead)
-		}
+		expect(t, []string{"cache", busyLog(t, command), "--policy", "allkeys-lru", "--value-size", "100"}, want...)
 	}
 }
 
 func TestCacheSizesTheJobsOfAQueue(t *testing.T) {
 	args := []string{"cache", busyLog(t, "HSET job:# a b"), "--match", "[ju]*", "--policy", "allkeys-lru"}
-	expect(t, append(args, writeKeys(t, numbered("user:%d", 100, 1000))), "from the traffic", "!changed in parts")
+	expect(t, append(args, writeKeys(t, numbered("user:%d", 100, 1000))), "from the traffic", "!#unknown_sizes")
 	expect(t, append(args, "--value-size", "100"), "100 % as values of 100 B")
 }
 
@@ -195,7 +192,7 @@ func TestCacheTestsItselfOnTheDump(t *testing.T) {
 	}
 	args := []string{"cache", evenReads(t, 100, 3000), "--policy", "allkeys-lru", "--maxmemory"}
 	expect(t, append(args, "2mb", using("01000000")), "1.00 MB for the rest of a node", "agrees with the recorded server")
-	expect(t, append(args, "50mb", using("40000000")), "disagrees with the recorded server, which had 40.0 MB", "give perhaps", "!All keys")
+	expect(t, append(args, "50mb", using("40000000")), "#model_disagrees", "40.0 MB", "give perhaps", "!All keys")
 }
 
 func TestCacheFindsASizeBeyondTheCurve(t *testing.T) {
@@ -216,7 +213,7 @@ func TestCacheSaysThatItCountsKeysAndNotFields(t *testing.T) {
 	dump := writeFile(t, "dump.rdb", rdbOf(nil, "used-mem", "1000000"))
 	args := []string{"cache", writeFile(t, "monitor.log", log.String()), dump, "--maxmemory", "8mb"}
 	expect(t, args, "count keys, not fields", "give perhaps", "!agrees")
-	expect(t, append(args, "--format", "json"), caching.CountsKeys, `"hit_ratio":null`, `!"agrees"`)
+	expect(t, append(args, "--format", "json"), "#fields_not_modelled", `"hit_ratio":null`, `!"agrees"`)
 }
 
 func TestCacheFindsRefusedWrites(t *testing.T) {
@@ -247,5 +244,5 @@ func TestCacheDoubtsTheLogOfAFullServer(t *testing.T) {
 	expect(t, args, "!may have refused")
 	s.Text("CONFIG", "SET", "maxmemory", "100kb")
 	expect(t, args, "may have refused writes (OOM)", "give perhaps", "!agrees", "!All keys")
-	expect(t, append(args, "--match", "user:*", "--format", "json"), caching.RefusedWrites, `"hit_ratio":null`)
+	expect(t, append(args, "--match", "user:*", "--format", "json"), "#writes_refused", `"hit_ratio":null`)
 }

@@ -61,7 +61,7 @@ func (o *cacheOptions) add(cmd *cobra.Command) {
 	f.StringVar(&o.reading.filters.match, "match", "", "only the keys that match this `pattern`, as in KEYS")
 	f.IntVar(&o.report.Model.Samples, "maxmemory-samples", hitcurve.DefaultSamples,
 		"number of keys that a server looks at for each eviction")
-	o.output.add(cmd)
+	o.output.add(cmd, "curve", "misses", "patterns", "nodes")
 	addDetails(f)
 	o.reading.addMonitor(f)
 	cli.RegisterCredentials(f, &o.reading.live.access.Credentials)

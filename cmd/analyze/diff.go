@@ -89,7 +89,7 @@ func newDiff(p *program) *cobra.Command {
 	f.IntVar(&o.compare.Top, "top", 10, "number of key patterns in each table; half as many keys are listed")
 	o.memory.add(f)
 	o.gates.Register(f, "full > 30d")
-	o.output.add(cmd)
+	o.output.add(cmd, "patterns", "trend", "nodes", "keys", "gates")
 	addDetails(f)
 	o.reading.add(f)
 	return cmd
@@ -158,6 +158,10 @@ func (p *program) diff(ctx context.Context, o *diffOptions) error {
 	}
 	r, err := growth.New(older, newer, o.compare)
 	if err == nil {
+		if o.dumps {
+			r.Notices.Addf(growth.SizesAllocated, "Sizes include the allocator's rounding, and with several nodes a cluster's overhead. "+
+				"So they may exceed those of analyze keys, which follow MEMORY USAGE.")
+		}
 		err = p.print(o.output, r)
 	}
 	if err := errors.Join(faultsOfOld, faultsOfNew, err); err != nil {

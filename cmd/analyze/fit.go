@@ -130,12 +130,15 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 	if w.Keys() > manyKeys {
 		fmt.Fprintf(p.stderr, "analyze: generating %s to compare them with the keyspace\n", human.Counted(w.Keys(), "key"))
 	}
-	lines := profile.Divergences(fitted, w, s, shape)
-	for _, line := range lines {
-		fmt.Fprintln(p.stderr, "analyze:", line)
-		if doubt, is := strings.CutPrefix(line, profile.Warning); is {
-			fitted.Spec.Doubts = append(fitted.Spec.Doubts, doubt)
+	var lines []string
+	for _, n := range profile.Divergences(fitted, w, s, shape) {
+		line := n.Text
+		if n.Serious() {
+			line = human.NoticeLine(n).Text
+			fitted.Spec.Doubts = append(fitted.Spec.Doubts, n.Text)
 		}
+		p.say(line)
+		lines = append(lines, line)
 	}
 	text, failure := marshalSpec(fitted.Spec)
 	if failure != nil {

@@ -8,7 +8,6 @@ import (
 
 	"slotbench/internal/redis/rdb"
 	"slotbench/workloads"
-	"slotbench/workloads/profile"
 )
 
 // fitOf returns the workload that fit writes, and its first line on standard error.
@@ -112,7 +111,7 @@ func TestFitDoubtsWhatItCannotKnow(t *testing.T) {
 	} {
 		spec, first := fitOf(t, test.args...)
 		doubted := test.doubt != ""
-		if strings.HasPrefix(first, profile.Warning) != doubted || (len(spec.Doubts) > 0) != doubted || !strings.Contains(first, test.doubt) {
+		if strings.HasPrefix(first, "warning: ") != doubted || (len(spec.Doubts) > 0) != doubted || !strings.Contains(first, test.doubt) {
 			t.Errorf("%q: the first line is %q and the doubts are %q, want the doubt %q", test.args, first, spec.Doubts, test.doubt)
 		}
 	}

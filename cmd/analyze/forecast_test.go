@@ -87,15 +87,15 @@ func TestDiffSaysWhatItContinues(t *testing.T) {
 		interval      string
 		want          []string
 	}{
-		{living("cart:%d", 500, never), living("basket:%d", 500, never), "1d", []string{"basket:* is taken for a new name of cart:*"}},
+		{living("cart:%d", 500, never), living("basket:%d", 500, never), "1d", []string{"#renaming_assumed"}},
 		{living("s:%d", 500, 1800), living("s:%d", 500, never), "1d", []string{"a loss hides a growth of 50.0 kB", "19 days after NEW"}},
-		{lists(500, 200, 60), lists(750, 400, 60), "1d", []string{"TTLs are renewed", "7 days after NEW"}},
-		{living("c:%d", 500, 30*day), living("c:%d", 1000, 30*day), "1d", []string{"pile up for another 29 days", "18 days after NEW"}},
-		{lists(500, 500, day), lists(500, 515, day), "1h", []string{"TTLs are renewed", "4.1 days after NEW"}},
-		{lists(500, 500, 60), lists(500, 515, 60), "1h", []string{"TTLs are renewed", "4.1 days after NEW"}},
-		{lists(500, 500, day), lists(501, 515, day), "1h", []string{"TTLs are renewed", "4.1 days after NEW"}},
-		{lists(500, 500, 1800), lists(510, 515, 1800), "1h", []string{"TTLs are renewed", "4.1 days after NEW"}},
-		{lists(500, 500, 1800), lists(1010, 515, 1800)[500:], "1h", []string{"only if the traffic does", "within 100 years"}},
+		{lists(500, 200, 60), lists(750, 400, 60), "1d", []string{"#ttl_renewal_assumed", "7 days after NEW"}},
+		{living("c:%d", 500, 30*day), living("c:%d", 1000, 30*day), "1d", []string{"for another 29 days", "18 days after NEW"}},
+		{lists(500, 500, day), lists(500, 515, day), "1h", []string{"#ttl_renewal_assumed", "4.1 days after NEW"}},
+		{lists(500, 500, 60), lists(500, 515, 60), "1h", []string{"#ttl_renewal_assumed", "4.1 days after NEW"}},
+		{lists(500, 500, day), lists(501, 515, day), "1h", []string{"#ttl_renewal_assumed", "4.1 days after NEW"}},
+		{lists(500, 500, 1800), lists(510, 515, 1800), "1h", []string{"#ttl_renewal_assumed", "4.1 days after NEW"}},
+		{lists(500, 500, 1800), lists(1010, 515, 1800)[500:], "1h", []string{"with the traffic", "within 100 years"}},
 	} {
 		args := append([]string{"diff", writeKeys(t, c.before), writeKeys(t, c.after), "--interval", c.interval}, bareNode...)
 		expect(t, args, c.want...)
@@ -105,7 +105,7 @@ func TestDiffSaysWhatItContinues(t *testing.T) {
 func TestSizeDoesNotContinueSessions(t *testing.T) {
 	now := writeKeys(t, living("s:%d", 2000, 1800))
 	day := expect(t, []string{"diff", writeKeys(t, living("s:%d", 100, 1800)), now, "--interval", "1d", "--format", "json"})
-	expect(t, append([]string{"size", now, "--growth", writeFile(t, "day.json", day)}, bareNode...), "1 node of 1.00 MB, for 200 kB", "keys that expire")
+	expect(t, append([]string{"size", now, "--growth", writeFile(t, "day.json", day)}, bareNode...), "1 node of 1.00 MB, for 200 kB", "#growth_partly_continued")
 }
 
 func TestAnUpgradeHidesNoLeak(t *testing.T) {
@@ -127,8 +127,8 @@ func TestUsedMemoryCounts(t *testing.T) {
 	if f := r.Forecast; f.UsedBytes != 12e6 || math.Abs(*f.DaysToFull-3) > 0.01 {
 		t.Errorf("%+v", f)
 	}
-	expect(t, []string{"size", after, "--nodes", "1", "--reserve", "0%"}, "1 node of 12.1 MB", "are not keys")
-	expect(t, []string{"size", after, "--node-memory", "5mb", "--empty-server", "1mb"}, "1 node of", "--empty-server allows each node only")
+	expect(t, []string{"size", after, "--nodes", "1", "--reserve", "0%"}, "1 node of 12.1 MB", "#memory_outside_keys")
+	expect(t, []string{"size", after, "--node-memory", "5mb", "--empty-server", "1mb"}, "1 node of", "#memory_outside_keys")
 }
 
 // dumpUsing returns an RDB file with keys of about 82 kB, of a server that used some memory.
@@ -145,7 +145,7 @@ func TestSizesBeyondUsedMemoryAreScaled(t *testing.T) {
 		t.Errorf("with two nodes: exit %d: %s", code, stdout)
 	}
 	size := []string{"size", after, "--node-memory", "8mb", "--empty-server", "0", "--key-overhead", "0"}
-	expect(t, size, "1 node of 8.00 MB, for 2.00 MB of keys", "used_memory is only 2.00 MB")
+	expect(t, size, "1 node of 8.00 MB, for 2.00 MB of keys", "#sizes_exceed_used_memory")
 	day := writeFile(t, "day.json", expect(t, append(diff, "--format", "json")))
 	expect(t, append(size, "--growth", day, "--horizon", "2d"), "for 4.00 MB of keys")
 }
@@ -158,7 +158,7 @@ func TestUnusedRoomIsDividedWithTheKeys(t *testing.T) {
 	expect(t, size(alone), "for 13.0 MB of keys")
 	expect(t, size(alone, "--empty-server", "1mb"), "for 15.0 MB of keys")
 	expect(t, size(dumpUsing(t, 100, 11e6), "--empty-server", "1mb"), "for 10.0 MB of keys")
-	expect(t, size(replicated), "each node is counted with 6.9")
+	expect(t, size(replicated), "#memory_outside_keys", "6.9")
 	expect(t, size(replicated, "--empty-server", "1mb"), "for 15.0 MB of keys")
 	spread := writeFile(t, "dump.rdb", rdbOf(numbered("bits:%d", 100, 80_000), "used-mem", "16000000"))
 	if f := diffOf(t, spread, spread, "--interval", "1d", "--nodes", "3", "--node-memory", "1gb").Forecast; f.UsedBytes < 7e6 || f.UsedBytes > 8.5e6 {
@@ -192,7 +192,7 @@ func TestSizeAnswersForGivenNodes(t *testing.T) {
 	}
 	tagged := writeKeys(t, append(numbered("job:{mail}:%d", 950, 1000), numbered("user:%d", 100, 1000)...))
 	expect(t, []string{"size", tagged, "--shards", "3", "--reserve", "50%", "--empty-server", "0", "--key-overhead", "0"}, "3 nodes of 1.9", "{mail}")
-	expect(t, append([]string{"size", tagged}, bareNode...), "{mail}", "only just fits")
+	expect(t, append([]string{"size", tagged}, bareNode...), "{mail}", "#slot_just_fits")
 }
 
 func TestSizeForAnotherServer(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/keys/report/overview"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/human"
 )
 
 const keysExamples = `  # what fills the memory? as a table, and as a page to look at
@@ -111,8 +112,8 @@ page, is refused, unless --input names its format.
 The report begins with the key patterns that take the most (* stands for an
 id), and with suggested improvements. --prefix shop:cart: shows the patterns
 below a prefix, --format html draws them, and --details adds slots, hash tags,
-types and times to live. In a terminal, the report is shortened to fit the
-screen, unless --details, --format or --top is given.
+types and times to live. A terminal gets a summary, unless --details, --format,
+--out or --top is given.
 
 It compares the fullest node with the mean, and shows next to it ("by chance")
 the band in which random hashing of as many keys stays 95 % of the time. Within
@@ -163,6 +164,13 @@ const (
 	maxThreads = 1024
 )
 
+// A screen lists one key pattern for every rowsPerPattern of its rows. That leaves room
+// for their groups, the totals and three pieces of advice.
+const (
+	usualHeight    = 24
+	rowsPerPattern = 5
+)
+
 func newKeys(p *program) *cobra.Command {
 	return p.countingCommand(&cobra.Command{
 		Use:     "keys INPUT...",
@@ -197,7 +205,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	cli.SetChoices(flags, "by", "keys", "bytes", "ops")
 	flags.StringVar(&o.prefix, "prefix", "", "show the key patterns below this prefix, such as shop:cart: or 'user:*:'")
 	flags.BoolVar(&o.details, "details", false, "show the whole report, with slots, nodes, hash tags, types and TTLs")
-	o.output.add(cmd)
+	o.output.add(cmd, "skew", "nodes", "causes", "spread", "slots", "tags", "types", "ttls", "memory", "commands")
 	o.reading.add(flags)
 	addSince(flags, &o.since)
 	o.reading.addMonitor(flags)
@@ -291,6 +299,9 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	}
 	if missing := missingMeasure(o.measure, summary); missing != nil {
 		return errors.Join(err, missing)
+	}
+	if height := human.ScreenOf(p.stdout).Height; height > 0 && !p.whole {
+		o.top = min(o.top, max(height, usualHeight)/rowsPerPattern)
 	}
 	shown := &overview.Options{
 		Owners:     o.slotOwners,

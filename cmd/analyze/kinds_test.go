@@ -33,7 +33,7 @@ func TestTreeOfKinds(t *testing.T) {
 	text = strings.Join(strings.Fields(text), " ") // the width of columns does not matter
 	for _, want := range []string{
 		"shop: 77.8 % 2,000 1.75 kB",
-		"shop:cart:* 66.7 % 1,000 3.00 kB hash 10.0 %",
+		"shop:cart:* 66.7 % 1,000 3.00 kB 3.00 MB hash 10.0 %",
 		"The big key <script>alert(1)</script> takes 1.00 MB (22.2 %).",
 		"100 of the 1,000 keys shop:cart:* never expire, though the others do: 300 kB.",
 		"1,101 keys never expire: 1.80 MB, 40.0 % of the memory.",

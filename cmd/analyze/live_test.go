@@ -6,11 +6,14 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/base/suite"
+	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/overview"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
@@ -35,20 +38,39 @@ func (s liveServer) save() string {
 	return filepath.Join(s.Value("CONFIG", "GET", "dir").Elems[1].Text, "dump.rdb")
 }
 
-// expect runs analyze, and checks that its output and messages have every text,
-// or lack it if it begins with "!". It returns the output.
+// expect runs analyze, and checks that its output and messages have every text, or lack
+// it if it begins with "!". "#code" stands for a notice of the report. It returns the output.
 func expect(t *testing.T, args []string, texts ...string) string {
 	t.Helper()
+	folder := ""
+	if slices.ContainsFunc(texts, func(text string) bool { return strings.HasPrefix(strings.TrimPrefix(text, "!"), "#") }) {
+		folder = t.TempDir()
+		args = append(slices.Clip(args), "--out", folder)
+	}
 	code, stdout, stderr := analyze(t, "", args...)
 	if code != exitOK {
 		t.Fatalf("%v: exit %d: %s", args, code, stderr)
 	}
+	all := stderr + stdout
+	if folder != "" {
+		all += "#" + strings.Join(noticesOf(t, readFile(t, filepath.Join(folder, "analyze-"+args[0]+".json"))).Codes(), " #")
+	}
 	for _, text := range texts {
-		if plain, absent := strings.CutPrefix(text, "!"); strings.Contains(stdout+stderr, plain) == absent {
-			t.Errorf("%v: want %q in:\n%s%s", args, text, stderr, stdout)
+		if plain, absent := strings.CutPrefix(text, "!"); strings.Contains(all, plain) == absent {
+			t.Errorf("%v: want %q in:\n%s", args, text, all)
 		}
 	}
 	return stdout
+}
+
+// noticesOf returns the notices of a report in JSON.
+func noticesOf(t *testing.T, text string) notice.List {
+	t.Helper()
+	var h report.Header
+	if err := json.Unmarshal([]byte(text), &h); err != nil {
+		t.Fatal(err)
+	}
+	return h.Notices
 }
 
 func overviewOf(t *testing.T, inputs ...string) (r overview.Report) {
@@ -108,10 +130,7 @@ func TestAFullServerIsNamedFirst(t *testing.T) {
 		s.Text("SET", strconv.Itoa(i), strings.Repeat("x", 20_000))
 	}
 	for _, command := range []string{"keys", "top", "templates", "plan"} {
-		first, _, _ := strings.Cut(expect(t, []string{command, s.url}), "\n")
-		if !strings.Contains(first, "maxmemory of 8.39 MB") || !strings.Contains(first, "keys; its policy is allkeys-lru") {
-			t.Errorf("%s begins with %q", command, first)
-		}
+		expect(t, []string{command, s.url}, "#server_full", "8.39 MB", "allkeys-lru")
 	}
 }
 
@@ -124,7 +143,10 @@ func TestAFullServerWithNothingToEvict(t *testing.T) {
 	if s.Value("SET", "a", "b").Err() == nil {
 		t.Fatal("the server takes writes")
 	}
-	expect(t, []string{"keys", s.url}, "no key has a time to live, so it refuses writes")
+	expect(t, []string{"keys", s.url}, "#server_full")
+	if server := overviewOf(t, s.url).Servers[0]; !server.NothingToEvict {
+		t.Errorf("%+v", server)
+	}
 }
 
 func TestMemoryThatINFOOnlyCounts(t *testing.T) {

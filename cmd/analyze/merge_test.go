@@ -128,7 +128,7 @@ func TestPartsWithoutNames(t *testing.T) {
 		}
 	}
 	code, text, stderr := analyze(t, "", append([]string{"merge", "--by", "bytes", "--details"}, parts...)...)
-	if code != exitOK || !strings.Contains(text, "made with --no-names") || !strings.Contains(text, "(no name, slot ") {
+	if code != exitOK || !strings.Contains(text, "- note: ") || !strings.Contains(text, "(no name, slot ") {
 		t.Errorf("exit %d: %s%s", code, stderr, text)
 	}
 	_, named, _ := analyze(t, "", append([]string{"keys", "--by", "bytes", "--details"}, inputs...)...)
@@ -192,7 +192,7 @@ func TestUnusablePartsAreSkipped(t *testing.T) {
 			if code != exitFailed || !strings.Contains(stderr, test.wants) {
 				t.Errorf("exit %d, want %q: %s", code, test.wants, stderr)
 			}
-			if test.name != "a file with different filters" && !strings.Contains(stdout, "PARTIAL") {
+			if test.name != "a file with different filters" && !strings.Contains(stdout, "- error: ") {
 				t.Errorf("the report is not marked PARTIAL:\n%s", stdout)
 			}
 		})

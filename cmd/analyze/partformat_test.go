@@ -37,14 +37,7 @@ func TestVersion1StaysReadable(t *testing.T) {
 // TestPartFormatIsDescribed checks that the format's documentation mentions every
 // field of a part.
 func TestPartFormatIsDescribed(t *testing.T) {
-	text := ""
-	for _, path := range []string{"../../docs/part-format.md", "../../internal/keys/partfile/FIELDS.md"} {
-		page, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		text += string(page)
-	}
+	text := readFile(t, "../../internal/keys/partfile/FIELDS.md")
 	_, parts := makeParts(t, 1, 400)
 	log := filepath.Join(t.TempDir(), "monitor.log")
 	if err := os.WriteFile(log, []byte("1700000000.000001 [0 127.0.0.1:5] \"GET\" \"user:{1}\"\n"), 0o600); err != nil {

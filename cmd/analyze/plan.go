@@ -164,7 +164,7 @@ func newPlan(p *program) *cobra.Command {
 		"print only a script or file that executes the plan: "+strings.Join(rebalance.EmitNames(), ", "))
 	cli.SetChoices(f, "emit", rebalance.EmitNames()...)
 	f.StringVar(&o.whatIf, "what-if", "", "compare clusters of different sizes, such as 3..24 nodes")
-	o.output.add(cmd)
+	o.output.add(cmd, "nodes", "moves", "plans", "schedule")
 	addDetails(f)
 	o.reading.add(f)
 	o.reading.addMonitor(f)

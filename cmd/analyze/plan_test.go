@@ -43,7 +43,7 @@ func TestPlanGolden(t *testing.T) {
 			if code != exitOK {
 				t.Fatalf("exit %d: %s", code, stderr)
 			}
-			suite.Golden(t, filepath.Join("testdata", "golden", test.name), stdout)
+			suite.Golden(t, filepath.Join("testdata", "golden", test.name), undated(stdout))
 		})
 	}
 }
@@ -270,13 +270,13 @@ func TestSchemesAndClaimsPrint(t *testing.T) {
 	if code, _, stderr := analyze(t, "", "schemes", "-"); code != exitFailed || !strings.Contains(stderr, "no keys") {
 		t.Errorf("exit %d, %q", code, stderr)
 	}
-	found := claims.Report{{Claim: "All | is well", Verdict: claims.False, Truth: strings.Repeat("It is not so. ", 20), How: "by looking"}}
+	found := &claims.Report{Findings: []claims.Finding{{Claim: "All | is well", Verdict: claims.False, Truth: strings.Repeat("It is not so. ", 20), How: "by looking"}}}
 	for format, want := range map[string]string{
 		output.CSV: "All | is well,false,", output.JSON: `"claim":"All | is well"`, output.Markdown: "## 1. All \\| is well\n\nFALSE. It is", output.Table: "1. All | is well\nFALSE. It is",
 	} {
 		var out bytes.Buffer
 		p := &program{stdout: &out}
-		show := func() error { return p.print(format, found) }
+		show := func() error { return p.print(outputFlags{format: format}, found) }
 		if format == output.Table {
 			show = func() error { return p.printClaim(found) }
 		}

@@ -59,7 +59,7 @@ func (o *outputFlags) save(r output.Report) error {
 	if o.folder == "" {
 		return nil
 	}
-	has := r.Formats()
+	has := r.FilledFormats()
 	var failed error
 	for _, format := range o.formats {
 		path := filepath.Join(o.folder, o.name+fileEnding(format))
@@ -91,7 +91,7 @@ func addDetails(f *pflag.FlagSet) {
 // wantsWhole reports whether the flags ask for more than fits on the screen.
 func wantsWhole(f *pflag.FlagSet) bool {
 	details, _ := f.GetBool("details") // false for a command without the flag
-	return details || f.Changed("format") || f.Changed("top")
+	return details || f.Changed("format") || f.Changed("out") || f.Changed("top")
 }
 
 // complete adds what the program has read to a report, and returns it in all formats.

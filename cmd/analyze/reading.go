@@ -230,16 +230,13 @@ func (p *program) readNames(ctx context.Context, o *readingOptions, inputs []str
 	return summary, err
 }
 
-// sayWarnings prints the doubts about the inputs and the warnings on running servers,
+// sayWarnings prints the notices on the inputs and on running servers,
 // for commands whose output has no room for them.
 func (p *program) sayWarnings(s *keyset.Summary) {
 	if s == nil {
 		return
 	}
-	p.sayNotices()
-	for _, line := range slices.Concat(report.FullServers(s.Servers()), report.Disagreements(s.Servers())) {
-		p.say(line.Text)
-	}
+	p.sayNotices(slices.Concat(report.FullServers(s.Servers()), report.Disagreements(s.Servers()))...)
 }
 
 // serialized returns a function that gives the same visitor to all reading

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 )
@@ -79,9 +80,9 @@ func TestTheSameLogUnderAnotherNameCountsOnce(t *testing.T) {
 	lines := strings.SplitAfter(string(text), "\n")
 	flags := []string{"--value-size", "1kb", "--policy", "allkeys-lru"}
 	for other, want := range map[string][]string{
-		string(text):                   {"3,000 reads", "is left out"},
-		strings.Join(lines[1500:], ""): {"3,000 reads", "is left out"},
-		strings.ReplaceAll(string(text), "user:", "cart:"): {"6,000 reads", "!is left out"},
+		string(text):                   {"3,000 reads", "#duplicate"},
+		strings.Join(lines[1500:], ""): {"3,000 reads", "#duplicate"},
+		strings.ReplaceAll(string(text), "user:", "cart:"): {"6,000 reads", "!#duplicate"},
 	} {
 		expect(t, append([]string{"cache", log, writeFile(t, "other.log", other)}, flags...), want...)
 	}
@@ -120,7 +121,7 @@ func TestAReplicaBesideItsPrimaryCountsOnce(t *testing.T) {
 	replica := peer.Start(t, "--replicaof", host, port)
 	peer.Dial(t, replica).Await("master_link_status:up", "INFO", "replication")
 	keys := []string{"keys", "--format", "json", "redis://" + replica, "redis://" + primary}
-	expect(t, keys, `"keys":3,`, replica+" is left out")
+	expect(t, keys, `"keys":3,`, "#duplicate")
 	expect(t, append(keys, "redis://"+other), `"keys":6,`)
 }
 
@@ -146,7 +147,7 @@ func TestAMissingNodeIsInEveryOutput(t *testing.T) {
 	keys := numbered("user:%d", 1500, 10)
 	most := writeKeys(t, append(shard(keys, 0, 3), shard(keys, 1, 3)...))
 	part := writeFile(t, "most.part", expect(t, []string{"keys", "--partial", most}))
-	const doubt = "No key is in the slots"
+	doubt := noticesOf(t, expect(t, []string{"top", most, "--format", "json"})).Of(keyset.MissingKeys)[0].Text
 	for _, args := range [][]string{
 		{"keys", part}, {"top", most, "--format", "markdown"}, {"templates", most, "--format", "html"}, {"fit", part},
 		{"plan", most, "--nodes", "3", "--emit", "plan"},
@@ -157,7 +158,7 @@ func TestAMissingNodeIsInEveryOutput(t *testing.T) {
 	expect(t, []string{"size", part, "--node-memory", "1Gi", "--format", "csv"}, ",input_doubts\n", ",missing_keys\n")
 	all := writeKeys(t, keys)
 	week := writeFile(t, "week.json", expect(t, []string{"diff", most, all, "--interval", "1 week", "--format", "json"}))
-	expect(t, []string{"size", all, "--node-memory", "8g", "--growth", week}, "The growth is in doubt: OLD: "+doubt)
+	expect(t, []string{"size", all, "--node-memory", "8g", "--growth", week}, "#growth_in_doubt", "OLD: "+doubt)
 	rest := writeKeys(t, shard(keys, 2, 3))
 	if text := expect(t, []string{"merge", part, rest, "--format", "json"}); strings.Contains(text, "input_doubts") {
 		t.Error("the doubt stays although the node was added")

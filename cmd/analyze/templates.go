@@ -68,7 +68,7 @@ func newTemplates(p *program) *cobra.Command {
 	cli.SetChoices(flags, "by", "keys", "bytes", "ops")
 	flags.IntVar(&o.top, "top", 30, "number of key patterns to list; 0: all")
 	o.reading.addMonitor(flags)
-	o.output.add(cmd)
+	o.output.add(cmd, "ttls", "names")
 	return cmd
 }
 

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/sketch"
 	"slotbench/internal/keys/template"
@@ -39,8 +40,8 @@ type generated struct {
 }
 
 // Divergences compares the workload's keys with the keyset. It returns a
-// sentence for each property, beginning with the memory.
-func Divergences(f *Fitted, w *workloads.Workload, s *keyset.Summary, shape Shape) []string {
+// notice for each property, beginning with the memory.
+func Divergences(f *Fitted, w *workloads.Workload, s *keyset.Summary, shape Shape) notice.List {
 	m := generateKeys(f, w, shape)
 	weights, lengths := 0.0, 0.0
 	total := lists.SumOf(slices.Concat(f.Groups...), func(t *template.Template) float64 { return float64(t.Keys) })
@@ -55,15 +56,15 @@ func Divergences(f *Fitted, w *workloads.Workload, s *keyset.Summary, shape Shap
 			lengths += keys / total * math.Abs(m.keyBytes[i]/m.keys[i]-keyBytes/keys)
 		}
 	}
-	lines := []string{"memory: not compared, because the input does not say how much its keys take"}
+	memory := notice.List{compared.New("memory: not compared, because the input does not say how much its keys take")}
 	if shape.MemoryBytes {
-		lines = m.memory.describe(w.Keys(), s)
+		memory = m.memory.describe(w.Keys(), s)
 	}
-	lines = append(lines,
+	lines := []string{
 		fmt.Sprintf("%s in %s, made from %s; the weights of key patterns differ by %s",
 			human.Counted(w.Keys(), "key"), countFamilies(len(f.Of)), human.Counted(s.Keys, "key"), human.Percent(weights)),
 		fmt.Sprintf("key lengths differ by %.2f bytes on average", lengths),
-	)
+	}
 	if s.HasBytes && !shape.MemoryBytes {
 		lines = append(lines, m.describeSizes(f))
 	}
@@ -79,7 +80,7 @@ func Divergences(f *Fitted, w *workloads.Workload, s *keyset.Summary, shape Shap
 	if s.TaggedKeys > 0 {
 		lines = append(lines, m.describeTags(f, s))
 	}
-	return append(lines, f.Notes...)
+	return append(memory, lists.Map(append(lines, f.Notes...), compared.New)...)
 }
 
 func countFamilies(n int) string {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -17,8 +18,15 @@ import (
 // whether the keyset fits. It leaves room for the error of the model.
 const notableDifference = 0.05
 
-// Warning begins those lines of Divergences that limit what the workload can show.
-const Warning = "warning: "
+// The notices of Divergences. The warnings limit what the workload can show.
+var (
+	// MemoryDiffers says that the workload does not show whether the keyspace fits.
+	MemoryDiffers = notice.Define("fit_memory_differs", notice.Warning, keyset.MetricMemory)
+	memoryUnsure  = notice.Define("fit_memory_unsure", notice.Warning, keyset.MetricMemory)
+	needsLimits   = notice.Define("fit_needs_encoding_limits", notice.Warning, keyset.MetricMemory)
+	slotDiffers   = notice.Define("fit_slot_differs", notice.Warning, "skew")
+	compared      = notice.Define("fit_compared", notice.Note)
+)
 
 // memoryModel adds up the memory of a workload's keys.
 type memoryModel struct {
@@ -73,8 +81,8 @@ func (m *memoryModel) add(family int, at slot.Slot, key sizedKey) {
 }
 
 // describe compares the memory of the workload's keys with that of the keyset. The
-// first line is the result, and further ones are warnings and advice.
-func (m *memoryModel) describe(keys int64, s *keyset.Summary) []string {
+// first notice is the result, and further ones are warnings and advice.
+func (m *memoryModel) describe(keys int64, s *keyset.Summary) notice.List {
 	scale := float64(keys) / float64(s.Keys)
 	excess := m.f.excessShare * m.shape.sumOfClasses(overstatable)
 	fitted, original := m.all.bytes, (float64(s.Bytes)-excess)*scale
@@ -83,28 +91,29 @@ func (m *memoryModel) describe(keys int64, s *keyset.Summary) []string {
 	if uint64(keys) != s.Keys {
 		against = "as many of the keyspace's keys take " + human.Bytes(original)
 	}
-	lines := []string{fmt.Sprintf("memory: the keys take %s on %s, and %s (%s)", human.Bytes(fitted), m.shape.Model.Server(), against, human.Change(difference))}
+	result := compared.Newf("memory: the keys take %s on %s, and %s (%s)", human.Bytes(fitted), m.shape.Model.Server(), against, human.Change(difference))
 	doubts := m.doubts(excess)
 	switch {
 	case math.Abs(difference) > notableDifference:
-		lines[0] = Warning + "the workload does not show whether the keyspace fits; " +
-			strings.Join(append([]string{lines[0] + m.blame(scale)}, doubts...), "; ")
+		result = MemoryDiffers.New("the workload does not show whether the keyspace fits; " +
+			strings.Join(append([]string{result.Text + m.blame(scale)}, doubts...), "; "))
 	case len(doubts) > 0:
-		lines[0] = fmt.Sprintf("%sthe workload's keys take %s on %s, but its memory may differ from the keyspace's: %s",
-			Warning, human.Bytes(fitted), m.shape.Model.Server(), strings.Join(doubts, "; "))
+		result = memoryUnsure.Newf("the workload's keys take %s on %s, but its memory may differ from the keyspace's: %s",
+			human.Bytes(fitted), m.shape.Model.Server(), strings.Join(doubts, "; "))
 	}
+	found := notice.List{result}
 	if len(m.f.packedElements) > 0 {
-		lines = append(lines, Warning+"the workload takes that memory only with the keyspace's limits for small collections, such as "+
+		found.Addf(needsLimits, "the workload takes that memory only with the keyspace's limits for small collections, such as "+
 			"hash-max-listpack-entries; with the defaults it takes more")
 	}
 	if excess == 0 { // otherwise the memory of the keyspace's slots is unknown
-		lines = append(lines, m.describeHeavySlot(s)...)
+		found.Add(m.describeHeavySlot(s)...)
 	}
 	if share := m.all.prefixBytes / fitted; share > notableDifference {
-		lines = append(lines, fmt.Sprintf("on an existing server, the prefix of a run adds %s to that memory; --keep --key-prefix= leaves it out",
-			human.Percent(share)))
+		found.Addf(compared, "on an existing server, the prefix of a run adds %s to that memory; --keep --key-prefix= leaves it out",
+			human.Percent(share))
 	}
-	return lines
+	return found
 }
 
 // doubts returns clauses that say what the comparison of the models leaves out. excess
@@ -132,7 +141,7 @@ const (
 
 // describeHeavySlot warns of the slot whose share of the memory differs most, if it
 // is meant to be the same and differs notably.
-func (m *memoryModel) describeHeavySlot(s *keyset.Summary) []string {
+func (m *memoryModel) describeHeavySlot(s *keyset.Summary) notice.List {
 	total := lists.Sum(m.bytes)
 	original := lists.Map(s.Bins.BySlot(keyset.Bytes, slot.DefaultCount), func(n uint64) float64 { return total * float64(n) / float64(s.Bytes) })
 	worst := 0
@@ -145,7 +154,7 @@ func (m *memoryModel) describeHeavySlot(s *keyset.Summary) []string {
 	if !m.shape.BySlot || apart(worst) < max(notableSlotShare*total, notableSlotBytes) {
 		return nil
 	}
-	return []string{Warning + fmt.Sprintf("slot %d has %s of the workload's memory, but %s of the keyspace's, so the nodes fill differently",
+	return notice.List{slotDiffers.Newf("slot %d has %s of the workload's memory, but %s of the keyspace's, so the nodes fill differently",
 		worst, human.Percent(m.bySlot[worst]/total), human.Percent(original[worst]/total))}
 }
 

@@ -183,13 +183,8 @@ func (w *planExecutor) run(ctx context.Context) error {
 	if len(w.left) == 0 || report.WhyNot != "" {
 		return nil
 	}
-	for _, doubt := range w.o.planNotices() {
-		w.o.host.Say(human.Clean(doubt.Text))
-	}
-	for _, sentence := range report.Headline() {
-		if sentence.Tone != human.Plain { // a warning must come while the user can still stop
-			w.o.host.Say(sentence.Text)
-		}
+	for _, n := range report.Notices.Serious() { // while the user can still stop
+		w.o.host.Say(human.NoticeLine(n).Cleaned().Text)
 	}
 	w.o.host.Say(fmt.Sprintf("migrating %s with %s; Ctrl-C stops and leaves no slot open",
 		human.Counted(len(w.left), "slot"), human.Bytes(lists.SumOf(w.left, func(m rebalance.SlotMove) float64 { return w.size(m.Slot) }))))

@@ -193,7 +193,9 @@ func (o *round) planOnce(ctx context.Context, sample int, useSlotStats bool) (*R
 	}
 	r.Notices.Add(o.planNotices()...)
 	for _, g := range o.giants {
-		r.Stay = append(r.Stay, stayingSlot{g.Slot, report.Printable(g.Key), g.String() + ". The slot stays."})
+		n := slotStays.New(g.String() + ". The slot stays.").About(fmt.Sprint("slot ", g.Slot))
+		r.Notices.Add(n)
+		r.Stay = append(r.Stay, stayingSlot{g.Slot, report.Printable(g.Key), n.Text})
 	}
 	switch {
 	case o.Replication:

@@ -1,10 +1,13 @@
 package balance
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/text/human"
 )
@@ -53,28 +56,32 @@ func (r *Report) Document() *human.Document {
 	lead := d.Sections[0].Lead
 	switch {
 	case r.Applied != nil && r.Applied.Left == 0: // the plan's numbers are those of the result
-		lead = slices.Concat(human.Say(r.Applied.describe(r)), r.Warnings(), r.Remarks())
+		lead = slices.Concat(human.Say(r.Applied.describe(r)), r.Remarks())
 	case r.Applied != nil:
 		lead = append(human.Say(r.Applied.describe(r)), lead...)
 	case r.WhyNot != "":
 		lead = append(human.Say(r.WhyNot), lead...)
 	}
-	for _, s := range r.Stay {
-		lead = append(lead, human.Say(s.Why)...)
-	}
 	method := human.Section{Role: human.Detail, Title: "How the slots were measured", Lead: human.Say(sizeSources[r.MeasuredBy])}
-	switch micros := human.Say("Here, ops are not requests but CPU time in microseconds, as the servers count it by slot."); {
-	case r.OpsAreMicros && slices.Contains(r.BalancedBy, planning.Ops.String()):
-		lead = append(lead, micros...)
-	case r.OpsAreMicros:
-		method.Lead = append(method.Lead, micros...)
+	if r.OpsAreMicros && slices.Contains(r.BalancedBy, planning.Ops.String()) {
+		lead = append(lead, human.Say("It balances CPU time, not requests.")...)
 	}
 	if r.howToApply != "" && r.WhyNot == "" && r.Plan.SlotsMoved > 0 {
 		lead = append(lead, human.Say("Nothing was moved. To migrate these slots, "+r.howToApply+".")...)
 	}
 	d.Sections[0].Lead = lead
+	summary := d.Sections[0].Table
+	summary.Data[0] = append(summary.Data[0], r.appliedData().Fields...)
 	d.Sections = append(d.Sections, method)
 	return d
+}
+
+// appliedData returns the columns of the summary that say what was done.
+func (r *Report) appliedData() human.Cell {
+	a := cmp.Or(r.Applied, &Applied{})
+	after := lists.Map(r.BalancedBy, func(name string) float64 { return a.After[name] })
+	return report.If(r.Applied != nil, report.Data("applied_slots", a.Slots).With("applied_bytes", a.Bytes).With("duration_s", a.Seconds).
+		With("skew_ratio", report.Known(slices.Max(after), slices.Min(after) >= 0)))
 }
 
 // describe returns a sentence on the moved slots and their effect.

@@ -109,7 +109,7 @@ func (r *Report) Document() *human.Document {
 			Title: fmt.Sprintf("%d. %s", i+1, f.Claim),
 			Lead:  human.Say(strings.ToUpper(string(f.Verdict))+". "+f.Truth, "How: "+f.How+"."),
 		})
-		doc.Sections[i].Table = report.Summary(report.Data("claim", f.Claim).With("verdict", f.Verdict).With("result", f.Truth).With("method", f.How)).Table
+		doc.Sections[i].Table = report.Summary(report.Data("claim", f.Claim).With("outcome", f.Verdict).With("truth", f.Truth).With("how", f.How)).Table
 	}
 	return doc
 }

@@ -94,12 +94,23 @@ type Sample struct {
 	hotMisses    [causes]float64
 }
 
+// sortIdleKeys orders the keys that only the dump has. They arrive as its reading threads
+// happen to run, and a key's position decides when a simulation evicts it.
+func (r *Recorder) sortIdleKeys() {
+	used := 0
+	for i := range r.events {
+		used = max(used, int(r.events[i].key)+1)
+	}
+	slices.SortFunc(r.keys[used:], func(a, b key) int { return cmp.Compare(a.hash, b.hash) })
+}
+
 // Finish ends the recording.
 func (r *Recorder) Finish(o Options) (*Sample, error) {
 	if r.now.reads == 0 {
 		return nil, fmt.Errorf("%w: the traffic has none", ErrFewReads)
 	}
 	r.index = nil
+	r.sortIdleKeys()
 	r.now.event = len(r.events)
 	s := &Sample{
 		Recorder: r, memory: newMemoryModel(o.Server.Info, r.owners != nil), baseBytes: o.Server.BaseBytes,

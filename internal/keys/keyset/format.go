@@ -296,13 +296,15 @@ func looksLikeObject(head []byte) bool {
 type Note struct {
 	Name       string
 	Format     Format
-	Columns    []string           // for CSV: the meaning of each column
-	Packed     string             // how the input was packed, such as "gzip" or "gzip, tar"; "" for none
-	Notices    notice.List        // their texts continue the name of the input
-	Lines      int64              // the number of lines, records, commands, keys or slots
-	UnpackBusy float64            // the share of the reading time in which all threads waited for the decompression
-	Dump       rdb.Info           // for RDB, and for an AOF with an RDB preamble
-	Scanned    rdb.Info           // for running servers that were scanned: their Product, Server and Cluster
+	Columns    []string    // for CSV: the meaning of each column
+	Packed     string      // how the input was packed, such as "gzip" or "gzip, tar"; "" for none
+	Notices    notice.List // their texts continue the name of the input
+	Lines      int64       // the number of lines, records, commands, keys or slots
+	UnpackBusy float64     // the share of the reading time in which all threads waited for the decompression
+	Dump       rdb.Info    // for RDB, and for an AOF with an RDB preamble
+	Scanned    rdb.Info    // for running servers that were scanned: their Product, Server and Cluster
+	Product    string      // for these too: what they really are, since Scanned is only Redis or Valkey
+	Version    string
 	Checksum   string             // for RDB: "right", "wrong", "none" or "not verified"
 	DBs        []Database         // for dumps and running servers: the number of keys in each database
 	Servers    []footprint.Server // for running servers: the memory of each primary

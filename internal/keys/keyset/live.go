@@ -102,6 +102,8 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options) (workers
 		note.Lines += seen.Lines
 		note.Dump = seen.Dump
 		note.Scanned = seen.Scanned
+		note.Product = seen.Product
+		note.Version = seen.Version
 		note.Checksum = seen.Checksum
 		note.Service = cmp.Or(note.Service, seen.Service)
 		note.Notices = notice.Merge(note.Notices, seen.Notices)

@@ -21,7 +21,7 @@ const (
 )
 
 // partSums holds the sums of a summary in the format of a part
-// (docs/part-format.md).
+// (partfile/FIELDS.md).
 type partSums struct {
 	Inputs   partfile.List[string]       `json:"inputs"` // the names of the inputs
 	Read     partfile.List[InputRow]     `json:"read"`

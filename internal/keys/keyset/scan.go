@@ -93,6 +93,7 @@ func (n *nodeScan) run(ctx context.Context) error {
 		about, _ = server.Hello(ctx) // without it, the model is that of Redis 7.0
 	}
 	n.note.Scanned = modelledServer(about)
+	n.note.Product, n.note.Version = about.Product()
 	n.estimator = rdb.NewEstimator(n.note.Scanned, n.note.Scanned.Cluster)
 	n.note.Service = product.ServiceOf(n.info, slot.NodeAt(n.options.Addr).Host).Name
 	if n.info["role"] == "slave" && n.info["master_link_status"] == "down" {

@@ -1,6 +1,6 @@
 // Package partfile reads and writes parts: files with the sums that analyze
 // computed for the keys on one machine, so that another machine can add them up
-// (docs/part-format.md). The package handles the fields that all parts have, and
+// (partfile/FIELDS.md). The package handles the fields that all parts have, and
 // the encoding of numbers and strings, but not the meaning of the sums. It does
 // not open files.
 package partfile

@@ -1,6 +1,9 @@
 package report
 
-import "slotbench/internal/text/human"
+import (
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/text/human"
+)
 
 // Data returns a cell that only CSV has.
 func Data(name string, value any) human.Cell { return human.Shown("").With(name, value) }
@@ -38,4 +41,9 @@ func Summary(rows ...human.Cell) human.Section {
 func First(rows int, t *human.Table) *human.Table {
 	t.Rows = t.Rows[:min(rows, len(t.Rows))]
 	return t.WithoutEmpty()
+}
+
+// InUnit returns the columns NAME_keys and NAME_bytes, with an amount in that of its unit.
+func InUnit(name string, amount float64, unit string) human.Cell {
+	return Data(name+"_keys", Known(amount, unit == keyset.Keys.String())).With(name+"_bytes", Known(amount, unit == keyset.Bytes.String()))
 }

@@ -8,7 +8,6 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/human"
 )
 
@@ -42,11 +41,9 @@ func SourceOf(inputs []keyset.Note) (s Source) {
 	var names []string
 	for _, in := range inputs {
 		names = append(names, in.Name)
-		for _, server := range []rdb.Info{in.Dump, in.Scanned} {
-			if server.Server != "" {
-				s.Product = server.Product.String()
-				s.Version = server.Server
-			}
+		if product, version := productOf(&in); version != "" {
+			s.Product = strings.ToLower(product)
+			s.Version = version
 		}
 		if in.Period.Known() && in.Period.Middle().After(s.Time) {
 			s.Time = in.Period.Middle().UTC()
@@ -61,6 +58,16 @@ func SourceOf(inputs []keyset.Note) (s Source) {
 	}
 	s.Target = strings.Join(names, ", ")
 	return s
+}
+
+func productOf(in *keyset.Note) (product, version string) {
+	switch {
+	case in.Version != "":
+		return in.Product, in.Version
+	case in.Dump.Dragonfly.Version != "":
+		return "dragonfly", in.Dump.Dragonfly.Version
+	}
+	return in.Dump.Product.String(), in.Dump.Server
 }
 
 // addTo gives a document the notices and the origin, and begins each row of its summary

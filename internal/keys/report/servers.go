@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/text/human"
 )
@@ -19,16 +20,9 @@ const (
 // maxServersNamed limits the servers that one kind of warning names.
 const maxServersNamed = 3
 
-// Warnings returns what must be read before the figures: that the inputs were not
-// read to their end, which servers are full, and on which the keys do not add up
-// to the server's own figure.
-func (t *Totals) Warnings() []human.Line {
-	return slices.Concat(PartialWarning(t.Partial), FullServers(t.Servers), Disagreements(t.Servers))
-}
-
 // FullServers names the servers that are at their maxmemory or have evicted keys,
 // the fullest first.
-func FullServers(servers []footprint.Server) []human.Line {
+func FullServers(servers []footprint.Server) notice.List {
 	full := slices.DeleteFunc(slices.Clone(servers), func(s footprint.Server) bool {
 		return s.Fill() < nearlyFullShare && (s.Evicted == 0 || s.Limit == 0)
 	})
@@ -36,12 +30,11 @@ func FullServers(servers []footprint.Server) []human.Line {
 	return nameServers(full, describeFull)
 }
 
-func describeFull(s *footprint.Server) human.Line {
-	state, tone := "has been full", human.Fair
+func describeFull(s *footprint.Server) notice.Notice {
+	state := "has been full"
 	switch {
 	case s.Fill() >= fullShare:
 		state = "is full"
-		tone = human.Bad
 	case s.Fill() >= nearlyFullShare:
 		state = "is nearly full"
 	}
@@ -61,31 +54,30 @@ func describeFull(s *footprint.Server) human.Line {
 			text += ", but no key has a time to live, so it refuses writes at the limit"
 		}
 	}
-	return human.Line{Text: text + ".", Tone: tone}
+	return ServerFull.New(text + ".")
 }
 
 // Disagreements names the servers whose keys add up to notably more or less than
 // the server reports for them.
-func Disagreements(servers []footprint.Server) []human.Line {
+func Disagreements(servers []footprint.Server) notice.List {
 	off := slices.DeleteFunc(slices.Clone(servers), func(s footprint.Server) bool { return !s.Disagrees() })
-	return nameServers(off, func(s *footprint.Server) human.Line {
+	return nameServers(off, func(s *footprint.Server) notice.Notice {
 		text := fmt.Sprintf("On %s, %s of a used_memory of %s are unexplained: the keys add up to %s.",
 			s.Addr, human.Bytes(s.Unexplained), human.Bytes(s.Used), human.Bytes(s.Keys))
 		if s.Unexplained < 0 {
 			text = fmt.Sprintf("On %s, the keys add up to %s, which is %s more than used_memory leaves for them.",
 				s.Addr, human.Bytes(s.Keys), human.Bytes(-s.Unexplained))
 		}
-		return human.Line{Text: text, Tone: human.Fair}
+		return MemoryUnexplained.New(text)
 	})
 }
 
-func nameServers(servers []footprint.Server, describe func(*footprint.Server) human.Line) (lines []human.Line) {
+func nameServers(servers []footprint.Server, describe func(*footprint.Server) notice.Notice) (found notice.List) {
 	for i := range servers[:min(len(servers), maxServersNamed)] {
-		lines = append(lines, describe(&servers[i]))
+		found.Add(describe(&servers[i]).About(servers[i].Addr))
 	}
 	if more := len(servers) - maxServersNamed; more > 0 {
-		lines = append(lines,
-			human.Say(fmt.Sprintf("The same holds for %s; the JSON has all.", human.Counted(more, "more node")))...)
+		found[len(found)-1].Text += fmt.Sprintf(" The same holds for %s; the JSON has all.", human.Counted(more, "more node"))
 	}
-	return lines
+	return found
 }

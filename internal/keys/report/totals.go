@@ -21,28 +21,33 @@ type Totals struct {
 	HasOps   bool   `json:"ops_told"`   // the inputs contain operations
 
 	Servers []footprint.Server `json:"servers,omitempty"` // the memory of running servers
+
+	opsAreMicros bool
 }
 
 // TotalsOf returns the totals of a summary.
 func TotalsOf(s *keyset.Summary) Totals {
-	return Totals{s.Names, s.Partial, s.Keys, s.Bytes, s.Ops, s.HasBytes, s.HasOps, s.Servers()}
+	return Totals{s.Names, s.Partial, s.Keys, s.Bytes, s.Ops, s.HasBytes, s.HasOps, s.Servers(), s.OpsAreMicros}
 }
 
-// Empty returns a report on an empty keyset.
-func Empty(title string, partial bool) *human.Document {
-	return &human.Document{Title: title, Sections: []human.Section{{Lead: append(PartialWarning(partial), human.Say(NoKeys)...)}}}
+// Loads returns the cells for some keys with their bytes and operations. What the inputs
+// lack is empty.
+func (t *Totals) Loads(keys, bytes, ops uint64) []human.Cell {
+	return []human.Cell{
+		human.Value("keys", keys, human.Count),
+		If(t.HasBytes, human.Value("memory_bytes", bytes, human.Count)),
+		t.WithOps(If(t.HasOps, human.Shown(human.Count(ops))), "", float64(ops)),
+	}
+}
+
+// WithOps adds the columns requests and cpu_us to a cell, and fills the one that the
+// operations of the inputs are. The qualifier, such as "_before", is part of both names.
+func (t *Totals) WithOps(c human.Cell, qualifier string, ops float64) human.Cell {
+	return c.With("requests"+qualifier, Known(ops, t.HasOps && !t.opsAreMicros)).With("cpu"+qualifier+"_us", Known(ops, t.opsAreMicros))
 }
 
 // NoKeys is the text of a report on an empty keyset.
 const NoKeys = "There are no keys."
-
-// PartialWarning returns a warning if the inputs were not read to their end.
-func PartialWarning(partial bool) []human.Line {
-	if !partial {
-		return nil
-	}
-	return []human.Line{{Text: "PARTIAL: the inputs were not read to their end.", Tone: human.Bad}}
-}
 
 // MaxNodeRows is the largest number of nodes in a table. If there are more, the
 // table shows the fullest.
@@ -56,8 +61,8 @@ const Normal95 = 1.96
 // was estimated from a sample.
 func BytesError(s *keyset.Summary) float64 { return Normal95 * math.Sqrt(s.BytesVariance) }
 
-// DescribeSample returns a sentence that says how accurate estimated sizes are.
-func DescribeSample(s *keyset.Summary) string {
+// describeSample returns a sentence that says how accurate estimated sizes are.
+func describeSample(s *keyset.Summary) string {
 	text := "Very long collections were measured from a part of their elements"
 	if s.NoSizes != "" {
 		text = "Without MEMORY USAGE, sizes are estimated from the values"

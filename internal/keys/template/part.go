@@ -21,7 +21,7 @@ import (
 )
 
 // partNode is the form of a node in a part, a file with intermediate results
-// that can be combined with others (docs/part-format.md). A node comes after
+// that can be combined with others (partfile/FIELDS.md). A node comes after
 // its parent.
 type partNode struct {
 	Under    int            `json:"under,omitempty"` // row of the parent, counting from 1; 0 if the node is a root

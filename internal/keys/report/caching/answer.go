@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"slotbench/internal/keys/hitcurve"
-	"slotbench/internal/keys/report"
 	"slotbench/internal/text/human"
 )
 
@@ -51,7 +50,7 @@ func (r *Report) memory(bytes int64) string {
 
 // answer returns the first lines of the report.
 func (r *Report) answer() []human.Line {
-	lines := report.PartialWarning(r.Partial)
+	var lines []human.Line
 	for i := range r.Answers {
 		lines = append(lines, r.sayPoint(&r.Answers[i], i == 0))
 	}
@@ -65,10 +64,9 @@ func (r *Report) answer() []human.Line {
 		lines = append(lines, r.sayNoSize())
 	}
 	if !r.confirmed() {
-		return slices.Concat(lines, r.doubtsOfDump(), r.sayGrowth())
+		return lines
 	}
-	return slices.Concat(lines, r.sayKeyspaceHits(), r.doubtsOfDump(), r.sayCeiling(), r.sayGrowth(), r.doubtOfUpdates(),
-		r.furtherRemarks(), r.sayAgreement())
+	return slices.Concat(lines, r.sayKeyspaceHits(), r.sayCeiling(), r.sayBetterPolicies(), r.sayAgreement())
 }
 
 func (r *Report) answers(bytes int64) bool {
@@ -109,16 +107,6 @@ func (r *Report) sayKeyspaceHits() []human.Line {
 		"since it also counts those that the library adds to a request.", human.Bytes(p.Bytes), ratio(*p.KeyspaceHits)))
 }
 
-// sayGrowth says that collections take ever more of the memory.
-func (r *Report) sayGrowth() []human.Line {
-	g := r.Traffic.Growth
-	if g == nil || !r.isNotable(g.Bytes) {
-		return nil
-	}
-	return []human.Line{fair("Collections without an expiry, mostly %s, grow by %s in the %s of the traffic. "+
-		"If they go on growing, the same memory gives fewer hits later.", report.Printable(g.Pattern), human.Bytes(g.Bytes), human.Seconds(r.Traffic.Seconds))}
-}
-
 // sayAgreement gives the test of the hit ratio, if there was one. That of the memory alone
 // is among the assumptions.
 func (r *Report) sayAgreement() []human.Line {
@@ -154,65 +142,34 @@ func (r *Report) sayCeiling() []human.Line {
 	if c.Hits == nil {
 		return human.Say(fmt.Sprintf("All keys fit into about %s, which give %s.", r.memory(r.FitsBytes), bounds(c)))
 	}
-	text := fmt.Sprintf("All keys so far fit into %s, which give %s.", r.memory(r.FitsBytes), figure(c))
-	var parts []string
-	for _, cause := range causesOf(c.Misses)[1:] {
-		if cause.share >= notableMisses {
-			parts = append(parts, fmt.Sprintf(cause.phrase, human.Percent(cause.share)))
-		}
-	}
-	if len(parts) > 0 {
-		text += " Of the reads, " + human.Enumerate(parts, "and") + "."
-	}
-	return human.Say(text)
+	return human.Say(fmt.Sprintf("All keys so far fit into %s, which give %s.", r.memory(r.FitsBytes), figure(c)))
 }
 
 type cause struct {
-	column, phrase string
-	share          float64
+	column, label string
+	share         float64
 }
 
 func causesOf(m *hitcurve.Misses) []cause {
 	return []cause{
-		{"evicted", "%s miss an evicted key", m.Evicted},
-		{"first_read", "%s are the first of their keys", m.First},
-		{"expired", "%s come after an expiry", m.Expired},
-		{"deleted", "%s come after a deletion", m.Deleted},
-		{"never_written", "%s ask for keys that nobody writes", m.Absent},
+		{"evicted", "was evicted", m.Evicted},
+		{"first_read", "is read for the first time", m.First},
+		{"expired", "has expired", m.Expired},
+		{"deleted", "was deleted", m.Deleted},
+		{"never_written", "is never written", m.Absent},
 	}
 }
 
-// furtherRemarks returns what else should be known about the first answer.
-func (r *Report) furtherRemarks() (lines []human.Line) {
-	if len(r.Answers) == 0 {
+// sayBetterPolicies names the policies that beat the first answer.
+func (r *Report) sayBetterPolicies() (lines []human.Line) {
+	if len(r.Answers) == 0 || r.Answers[0].Hits == nil {
 		return nil
 	}
 	p := &r.Answers[0]
-	if p.Refused > 0 {
-		lines = append(lines, human.Line{Tone: human.Bad, Text: fmt.Sprintf(
-			"At %s, %s of the writes are refused (OOM): keys without an expiry fill the memory, and %s does not evict them.",
-			human.Bytes(p.Bytes), human.Percent(p.Refused), r.Curves[0].Policy)})
-	}
-	if p.Hits == nil {
-		return lines
-	}
-	if *r.Tighter <= *p.Hits-notableStep {
-		lines = append(lines, fair("The curve is steep at %s, so leave a margin: if keys take %.0f %% more than computed, it gives %s.",
-			human.Bytes(p.Bytes), 100*memoryError, ratio(*r.Tighter)))
-	}
 	for _, curve := range r.Curves[1:] {
 		if other := curve.at(p.Bytes); other != nil && *other.Hits >= *p.Hits+notableGap {
 			lines = append(lines, human.Line{Text: fmt.Sprintf("%s gives %s at %s.", curve.Policy, figure(other), human.Bytes(p.Bytes))})
 		}
-	}
-	if r.Pooled != nil && !r.options.LacksNodes && *r.Pooled >= *p.Hits+notableGap {
-		lines = append(lines, fair("Each node evicts by itself, and they are unevenly filled: one server of %s would give %s.",
-			human.Bytes(p.Bytes*int64(r.Assumed.Nodes)), ratio(*r.Pooled)))
-	}
-	// The last term is three standard errors of the difference between two halves.
-	if drift := p.simulated.Drift; math.Abs(drift) >= max(notableDrift, 3/math.Sqrt(float64(r.Traffic.CountedReads)*r.Traffic.Rate)) {
-		lines = append(lines, fair(
-			"The hit ratio is not steady: it changes by %+.0f points from the first half of the counted reads to the second.", 100*drift))
 	}
 	return lines
 }

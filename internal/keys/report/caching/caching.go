@@ -105,15 +105,20 @@ type Point struct {
 	simulated hitcurve.Point
 }
 
-// MarshalJSON implements json.Marshaler. A script must not take an unconfirmed ratio for a
+// published returns the point for a script, which must not take an unconfirmed ratio for a
 // confirmed one.
-func (p Point) MarshalJSON() ([]byte, error) {
-	type plain Point
+func (p Point) published() Point {
 	if p.Unconfirmed != nil {
 		p.Hits = nil
 		p.KeyspaceHits = nil
 	}
-	return json.Marshal(plain(p))
+	return p
+}
+
+// MarshalJSON implements json.Marshaler.
+func (p Point) MarshalJSON() ([]byte, error) {
+	type plain Point
+	return json.Marshal(plain(p.published()))
 }
 
 // Pattern holds the requests for the keys of one pattern, at the first answer.
@@ -188,16 +193,14 @@ func New(ctx context.Context, s *hitcurve.Sample, m *hitcurve.Simulator, o Optio
 	}
 	if !r.confirmed() {
 		r.markUnconfirmed()
-		return r, nil
+	} else {
+		r.addPatterns(s)
+		if err := cmp.Or(r.addTighter(ctx, st), r.addRefilled(ctx, st), r.addNodes(ctx, st)); err != nil {
+			return nil, err
+		}
 	}
-	r.addPatterns(s)
-	if err := r.addTighter(ctx, st); err != nil {
-		return nil, err
-	}
-	if err := r.addRefilled(ctx, st); err != nil {
-		return nil, err
-	}
-	return r, r.addNodes(ctx, st)
+	r.addNotices()
+	return r, nil
 }
 
 // markUnconfirmed marks every figure, and withdraws its bounds.

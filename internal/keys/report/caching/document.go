@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/hitcurve"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
@@ -13,15 +14,46 @@ import (
 // Document implements report.Report. Only a page has the chart before the table,
 // since a low screen has room for only one of them.
 func (r *Report) Document() *human.Document {
-	both := r.curveSection()
-	both.Only = human.OnPage
-	table := both
-	table.Only = human.OffPage
+	table := r.curveSection()
+	chart := human.Section{Only: human.OffPage, Charts: table.Charts}
+	onPage := human.Section{Only: human.OnPage, Title: "Hits by memory", Charts: table.Charts}
 	table.Charts = nil
-	chart := human.Section{Only: human.OffPage, Charts: both.Charts}
-	details := []human.Section{both, table, chart, r.patternSection(), r.nodeSection(), {Title: "Assumptions", Table: r.assumptions()}}
-	answer := []human.Section{{Role: human.Answer, Lead: r.answer()}}
+	details := []human.Section{onPage, table, chart, r.missesSection(), r.patternSection(), r.nodeSection(), {Title: "Assumptions", Table: r.assumptions()}}
+	answer := []human.Section{{Lead: r.answer()}, r.summary()}
 	return &human.Document{Title: "Hit ratio by cache size", Sections: append(answer, lists.Map(details, report.Detail)...)}
+}
+
+// summary has a row for each answer, or an empty one if there is none.
+func (r *Report) summary() human.Section {
+	policy := r.Curves[0].Policy
+	rows := lists.Map(r.Answers, func(p Point) human.Cell { return r.pointData(policy, &p) })
+	if len(rows) == 0 {
+		rows = append(rows, report.If(false, r.pointData(policy, &Point{})))
+	}
+	return report.Summary(lists.Map(rows, func(row human.Cell) human.Cell {
+		return row.With("all_keys_fit_bytes", r.FitsBytes).With("unlimited_hit_share", r.Ceiling.published().Hits)
+	})...)
+}
+
+func (r *Report) pointData(policy hitcurve.Policy, p *Point) human.Cell {
+	return report.Data("policy", policy).With("nodes", r.Assumed.Nodes).With("maxmemory_bytes", p.Bytes).
+		With("hit_share", p.published().Hits).With("hit_low_share", p.AtLeast).With("hit_high_share", p.AtMost).
+		With("keyspace_hit_share", p.published().KeyspaceHits).With("unconfirmed_hit_share", p.Unconfirmed).With("refused_writes_share", p.Refused)
+}
+
+// missesSection lists the misses that no size prevents.
+func (r *Report) missesSection() human.Section {
+	t := human.NewTable("the key", "of the reads").Named("misses")
+	if misses := r.Ceiling.Misses; misses != nil && r.confirmed() {
+		for _, c := range causesOf(misses) {
+			put := t.PutHidden
+			if c.share >= notableMisses {
+				put = t.Put
+			}
+			put(human.Shown(c.label).With("cause", c.column), human.Value("reads_share", c.share, human.Percent))
+		}
+	}
+	return human.Section{Title: "Misses of a cache without a limit", Table: t}
 }
 
 // sizes returns the sizes for which any policy has a figure.
@@ -51,7 +83,12 @@ func (r *Report) curveSection() human.Section {
 	for _, curve := range r.Curves {
 		heads = append(heads, string(curve.Policy))
 	}
-	section := human.Section{Title: "Hit ratio by maxmemory and policy", Table: human.NewTable(heads...).Numbers(0)}
+	section := human.Section{Title: "Hit ratio by maxmemory and policy", Table: human.NewTable(heads...).Numbers(0).Named("curve")}
+	for _, curve := range r.Curves {
+		for _, p := range curve.Points {
+			section.Table.PutHidden(r.pointData(curve.Policy, &p))
+		}
+	}
 	refuses := false
 	for _, bytes := range sizes {
 		row := []string{human.Bytes(bytes)}
@@ -109,15 +146,18 @@ func (r *Report) chart() plot.Curves {
 }
 
 func (r *Report) patternSection() human.Section {
-	if len(r.Patterns) < 2 {
+	if len(r.Patterns) == 0 {
 		return human.Section{}
 	}
 	section := human.Section{
 		Title: "Hit ratio by key pattern, at " + r.memory(r.Answers[0].Bytes),
-		Table: human.NewTable("key pattern", "reads", "hits").Names(0),
+		Table: human.NewTable("key pattern", "reads", "hits").Names(0).Named("patterns"),
+	}
+	if len(r.Patterns) == 1 { // it would repeat the answer
+		section.Only = human.InCSV
 	}
 	for _, p := range r.Patterns {
-		section.Table.Add(p.Pattern, human.Percent(p.Reads), ratio(p.Hits))
+		section.Table.Put(human.Text("pattern", p.Pattern), human.Value("reads_share", p.Reads, human.Percent), human.Value("hit_share", p.Hits, ratio))
 	}
 	return section
 }
@@ -129,16 +169,17 @@ func (r *Report) nodeSection() human.Section {
 	if len(r.Nodes) == 0 {
 		return human.Section{}
 	}
-	section := human.Section{Title: "Nodes", Table: human.NewTable("node", "reads", "its keys fit into", "misses by eviction").Names(0)}
+	section := human.Section{Title: "Nodes", Table: human.NewTable("node", "reads", "its keys fit into", "misses by eviction").Names(0).Named("nodes")}
 	nodes := slices.Clone(r.Nodes)
 	slices.SortStableFunc(nodes, func(a, b Node) int { return cmp.Compare(b.FitsBytes, a.FitsBytes) })
 	if len(nodes) > maxNodeRows {
 		section.Title = "The fullest nodes"
-		nodes = nodes[:maxNodeRows]
 	}
 	for _, n := range nodes {
-		section.Table.Add(n.Name, human.Percent(n.Reads), human.Bytes(n.FitsBytes), human.Optional(n.Evicted, human.Percent))
+		section.Table.Put(human.Text("node", n.Name), human.Value("reads_share", n.Reads, human.Percent),
+			human.Value("all_keys_fit_bytes", n.FitsBytes, human.Bytes), human.OptionalValue("evicted_share", n.Evicted, human.Percent))
 	}
+	section.Table = report.First(maxNodeRows, section.Table)
 	if nodes[0].Evicted != nil {
 		section.Notes = human.Say("Misses are shares of all reads, at " + human.Bytes(r.Answers[0].Bytes) + " a node.")
 	}

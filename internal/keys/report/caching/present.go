@@ -231,10 +231,10 @@ func (r *Report) sayChecks(agreeing bool) string {
 	return human.Enumerate(lists.Map(checks, Check.String), "and")
 }
 
-// doubtOfPresent returns a doubt if a test has failed.
-func (r *Report) doubtOfPresent() notice.List {
+// noticesOfPresent returns a doubt if a test has failed.
+func (r *Report) noticesOfPresent() notice.List {
 	if !r.disagrees() {
-		return r.doubtOfNearMiss()
+		return r.noticesOfNearMiss()
 	}
 	advice := "Its application may not write a key again after a miss, or may use commands that the model leaves out."
 	if c := r.options.Observed.Counters; c != nil && c.evictsInUnknownWay() {
@@ -265,7 +265,7 @@ func (p *Present) hitsCheck() *Check {
 	return nil
 }
 
-func (r *Report) doubtOfNearMiss() notice.List {
+func (r *Report) noticesOfNearMiss() notice.List {
 	c := r.Present.hitsCheck()
 	if c == nil || c.gap() < nearMiss {
 		return nil

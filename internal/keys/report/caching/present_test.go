@@ -71,24 +71,24 @@ func TestTheModelIsTestedOnTheRecordedServer(t *testing.T) {
 		name     string
 		observed Observed
 		checks   int
-		doubt    string
+		agrees   bool
 	}{
-		{"an RDB file", Observed{UsedBytes: used}, 2, ""},
-		{"memory outside the keys", Observed{UsedBytes: 32e6}, 2, "32.0 MB of memory (model: 20.2 MB to 22.7 MB)"},
-		{"counters", Observed{UsedBytes: used, Counters: counters(3000, used)}, 3, ""},
-		{"fewer hits", Observed{UsedBytes: used, Counters: counters(2400, used)}, 3, "40.0 % keyspace_hits"},
-		{"more hits", Observed{UsedBytes: used, Counters: counters(3600, used)}, 3, "60.0 % keyspace_hits"},
-		{"growth", Observed{UsedBytes: used, Counters: counters(3000, 30e6)}, 3, "30.0 MB of memory after the traffic"},
+		{"an RDB file", Observed{UsedBytes: used}, 2, true},
+		{"memory outside the keys", Observed{UsedBytes: 32e6}, 2, false},
+		{"counters", Observed{UsedBytes: used, Counters: counters(3000, used)}, 3, true},
+		{"fewer hits", Observed{UsedBytes: used, Counters: counters(2400, used)}, 3, false},
+		{"more hits", Observed{UsedBytes: used, Counters: counters(3600, used)}, 3, false},
+		{"growth", Observed{UsedBytes: used, Counters: counters(3000, 30e6)}, 3, false},
 		{"another policy", Observed{UsedBytes: used, Counters: &Counters{Hits: 3000, Misses: 3000, UsedBytes: used, LimitBytes: used, Policy: "allkeys-new"}},
-			3, "lacks its policy allkeys-new"},
+			3, false},
 	} {
 		r := halfFull(t, c.observed, nil, 0)
-		doubts := fmt.Sprint(r.Doubts())
+		doubts := r.Notices
 		answer, err := json.Marshal(r.Answers[0])
-		confident := c.doubt == ""
-		if err != nil || len(r.Present.Checks) != c.checks || r.Present.Agrees != confident || !strings.Contains(doubts, c.doubt) ||
+		confident := c.agrees
+		if err != nil || len(r.Present.Checks) != c.checks || r.Present.Agrees != confident || doubts.Has(ModelDisagrees) == confident ||
 			strings.Contains(string(answer), `"hit_ratio":null`) == confident || (r.Sheet()[1][3] != "") != confident {
-			t.Errorf("%s: %v, %s, %s, %v", c.name, r.Present, doubts, answer, err)
+			t.Errorf("%s: %v, %v, %s, %v", c.name, r.Present, doubts, answer, err)
 		}
 	}
 }
@@ -106,12 +106,10 @@ func TestTheHitsOfAScannerAreNotCompared(t *testing.T) {
 }
 
 func TestRefusedWritesLeaveNoConfidentFigure(t *testing.T) {
-	for writes, want := range map[int64]string{0: "may have refused writes (OOM)", 1: "", 900: "refused 900 writes (OOM) with noeviction"} {
+	for writes, confident := range map[int64]bool{0: false, 1: true, 900: false} {
 		r := halfFull(t, agreeing(0), &Refusals{Writes: writes, Policy: "noeviction"}, 0)
-		text := fmt.Sprint(r.Doubts(), r.answer(), r.sayPresent())
-		confident := want == ""
-		if !strings.Contains(text, want) || strings.Contains(text, "agrees") != confident || (r.Sheet()[1][3] != "") != confident {
-			t.Errorf("%d refused writes: %s", writes, text)
+		if r.Notices.Has(RefusedWrites) == confident || (r.Present != nil) != confident || (r.Sheet()[1][3] != "") != confident {
+			t.Errorf("%d refused writes: %v", writes, r.Notices)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func (r *Report) lacksWrites() bool {
 	return f != nil && (f.Writes == 0 || float64(f.Writes) >= notableMisses*float64(r.Traffic.Reads))
 }
 
-func (r *Report) doubtOfRefusals() notice.List {
+func (r *Report) noticesOfRefusals() notice.List {
 	if !r.lacksWrites() {
 		return nil
 	}

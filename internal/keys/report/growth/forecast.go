@@ -173,8 +173,8 @@ func (r *Report) withoutNoise(nodes []float64, noise float64) []float64 {
 		nodes[i] = left / float64(len(unsure))
 	}
 	if len(unsure) > 1 && left != 0 {
-		r.Doubts = append(r.Doubts, fmt.Sprintf("The readings are too rough to tell %d nodes apart, so these share their growth equally. "+
-			"RDB files have exact sizes.", len(unsure)))
+		r.Notices.Addf(roughNodes, "The readings are too rough to tell %d nodes apart, so these share their growth equally. "+
+			"RDB files have exact sizes.", len(unsure))
 	}
 	return nodes
 }

@@ -21,7 +21,6 @@ import (
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/gate"
-	"slotbench/internal/text/human"
 )
 
 // Options says what is known besides the keysets, and how much is shown.
@@ -67,7 +66,7 @@ type Report struct {
 	Overstated *Overstated   `json:"by_used_memory,omitempty"`
 	Forecast   *Forecast     `json:"forecast,omitempty"`
 	Gates      []gate.Result `json:"gates,omitempty"`
-	Doubts     []string      `json:"doubts,omitempty"`
+	Doubts     []string      `json:"doubts,omitempty"` // the texts of the Notices that compare the inputs
 
 	judge
 	top           int
@@ -152,7 +151,7 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 		r.Keys = append(r.Keys, grownKeys(older, newer, r.leastKeyGrowth(a, b))...)
 	}
 	r.Changed = r.Growth != 0 || len(r.Kinds) > 0 || a.Keys != b.Keys
-	r.addDoubts(older, newer)
+	r.compareInputs(older, newer)
 	if r.byBytes {
 		was, is := serverOf(a), serverOf(b)
 		upgraded := was != is && was != "" && is != ""
@@ -174,7 +173,9 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 	if err := r.addNodes(a, b, o); err != nil {
 		return r, err
 	}
-	r.unsure = r.unsure || isUnsure(a, o) || isUnsure(b, o)
+	r.Doubts = r.Notices.Texts()
+	r.addNotices()
+	r.unsure = r.Notices.Has(wrongOrder) || r.Notices.Has(otherSlots) || isUnsure(a, o) || isUnsure(b, o)
 	for _, g := range o.Gates {
 		if g.Metric == Growth && !g.Relative && !r.byBytes {
 			return r, fmt.Errorf("--gate %q: an input has no sizes; a limit in percent applies to the number of keys", g.Text)
@@ -246,52 +247,6 @@ func (r *Report) leastKeyGrowth(a, b *keyset.Summary) float64 {
 		return roughKeyGrowth
 	}
 	return 1
-}
-
-// looseShare is the share of the interval over which the inputs of one keyset may
-// have been taken without a remark.
-const looseShare = 0.1
-
-// addDoubts adds the reasons why a change may not be what it seems.
-func (r *Report) addDoubts(older, newer *Reading) {
-	doubt := func(format string, args ...any) { r.Doubts = append(r.Doubts, fmt.Sprintf(format, args...)) }
-	if !r.New.Taken.IsZero() && r.Old.Taken.After(r.New.Taken) {
-		r.unsure = true
-		doubt("OLD was taken %s after NEW. Are they in the wrong order?", span(r.Old.Taken.Sub(r.New.Taken).Seconds()))
-	}
-	if r.Old.pieces != r.New.pieces {
-		doubt("The number of files or servers is %d in OLD, and %d in NEW. If a node is missing, its keys pass for a change.",
-			r.Old.pieces, r.New.pieces)
-	}
-	before := older.Summary.Bins.BySlot(keyset.Keys, slot.DefaultCount)
-	after := newer.Summary.Bins.BySlot(keyset.Keys, slot.DefaultCount)
-	const otherNodes = "Only %s has keys in the slots %s. If the inputs are not of the same nodes, or slots have moved, that is no change."
-	if gaps := keyset.Gaps(before, after); len(gaps) > 0 {
-		r.unsure = true
-		doubt(otherNodes, "NEW", keyset.DescribeGaps(gaps))
-	} else if gaps := keyset.Gaps(after, before); len(gaps) > 0 {
-		r.unsure = true
-		doubt(otherNodes, "OLD", keyset.DescribeGaps(gaps))
-	}
-	if longest := max(r.Old.period.Seconds(), r.New.period.Seconds()); r.SecondsFrom == "inputs" && longest > looseShare*r.Seconds {
-		doubt("The inputs of one keyspace were taken up to %s apart, so the time between the two is rough.", span(longest))
-	}
-	if r.methodsDiffer {
-		doubt("The sizes of OLD are %s, and those of NEW %s. So a key pattern whose keys differ in size by less than %.0f %% and %d bytes "+
-			"counts only with their number.", r.Old.method, r.New.method, 100*methodShare, methodBytes)
-	}
-	if was, is := serverOf(older.Summary), serverOf(newer.Summary); was != is && was != "" && is != "" {
-		doubt("%s wrote OLD, and %s NEW. The same keys may take more or less memory in another version, "+
-			"which may hide a slow growth of their values.", was, is)
-	}
-	if !r.byBytes && (r.Old.HasBytes || r.New.HasBytes) {
-		doubt("Only one of the keyspaces has sizes, so they are compared by the number of keys.")
-	}
-	if !older.hasNames() || !newer.hasNames() {
-		doubt("An input has no names of keys, so only totals and nodes are compared.")
-	} else if !older.hasParts && r.Old.Keys > filterKeys {
-		doubt("Among more than %s, some new ones may be missing from the largest.", human.Counted(filterKeys, "key"))
-	}
 }
 
 // serverOf returns the product and release of the first dump or running server, or "".

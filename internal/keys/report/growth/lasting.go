@@ -2,7 +2,6 @@ package growth
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 
@@ -10,7 +9,6 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/prefixtree"
 	"slotbench/internal/keys/report"
-	"slotbench/internal/text/human"
 )
 
 // This file divides the growth by how long it can go on:
@@ -355,66 +353,6 @@ func (r *Report) hiddenGrowth() float64 {
 	return 0
 }
 
-// describeTrend returns what a forecast leaves out or limits, and what goes on.
-func (r *Report) describeTrend() (sentences []string) {
-	t := r.Trend
-	if t == nil {
-		return nil
-	}
-	least := r.leastNotable()
-	if t.ExpiringBytes > least {
-		sentences = append(sentences, fmt.Sprintf("%s are keys that expire (%s), so they go on growing only if the traffic does.",
-			r.signed(t.ExpiringBytes), t.expiring.describeLife()))
-	}
-	if bytes := t.endingBytes(); bytes > least {
-		g := slices.MaxFunc(t.Ending, func(a, b Gain) int { return cmp.Compare(a.Bytes, b.Bytes) })
-		sentences = append(sentences, fmt.Sprintf("%s are keys that expire (%s), but they pile up for another %s first.",
-			r.signed(bytes), g.describeLife(), span(g.Seconds)))
-	}
-	if math.Abs(t.UpgradeBytes) > least {
-		sentences = append(sentences, fmt.Sprintf("%s come from the other version of the server, and do not repeat.", r.signed(t.UpgradeBytes)))
-	}
-	if rest := t.OneTimeBytes - t.ExpiringBytes - t.UpgradeBytes; -rest > least && t.Lasting.Bytes > 0 {
-		sentences = append(sentences, fmt.Sprintf("%s were freed, which is not counted on to repeat.", r.signed(rest)))
-	}
-	if len(sentences) > 0 && t.Lasting.Bytes > 0 {
-		text := r.signed(t.Lasting.Bytes) + " can go on without end"
-		if t.leak.Name != "" {
-			text += ", led by " + report.Shorten(t.leak.Name)
-		}
-		sentences = append(sentences, text+".")
-	}
-	if g := t.swollen; g.Bytes > least {
-		sentences = append(sentences, fmt.Sprintf("Expiring keys%s became larger (%s); that goes on if their TTLs are renewed, as is assumed.",
-			g.ofName(), r.signed(g.Bytes)))
-	}
-	if t.renamedBytes() > least {
-		sentences = append(sentences, t.describeRenamed())
-	}
-	return lists.Map(sentences, human.Clean)
-}
-
-// describeRenamed says what is not continued because it seems renamed. There must be some.
-func (t *Trend) describeRenamed() string {
-	more := ""
-	if n := len(t.Renamed) - 1; n > 0 {
-		more = fmt.Sprintf(" (likewise %s)", human.Counted(n, "further pattern"))
-	}
-	return fmt.Sprintf("%s is taken for a new name of %s%s, so %s do not count as growth. If these keys are new, a node is full sooner.",
-		report.Shorten(t.Renamed[0].To), report.Shorten(t.Renamed[0].From), more, human.Bytes(t.renamedBytes()))
-}
-
 func (t *Trend) renamedBytes() float64 {
 	return lists.SumOf(t.Renamed, func(r Renaming) float64 { return r.Bytes })
-}
-
-func (g Gain) describeLife() string {
-	return fmt.Sprintf("new keys%s live up to %s", g.ofName(), span(g.lifeSeconds))
-}
-
-func (g Gain) ofName() string {
-	if g.Name == "" {
-		return ""
-	}
-	return " of " + report.Shorten(g.Name)
 }

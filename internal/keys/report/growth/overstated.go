@@ -1,12 +1,10 @@
 package growth
 
 import (
-	"fmt"
 	"math"
 
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/report/sizing"
-	"slotbench/internal/text/human"
 )
 
 // Overstated is the growth of the keys as used_memory shows it. A report has it if their
@@ -71,14 +69,3 @@ func (r *Report) realGrowth() float64 {
 
 // realBytes returns the memory of the keys, as far as used_memory leaves room for their sizes.
 func (s *Side) realBytes() float64 { return float64(s.Bytes) - sizing.ExcessOf(s.Usages) }
-
-// overstatedHeadline returns the headline of a report with Overstated.
-func (r *Report) overstatedHeadline(within string) []human.Line {
-	o := r.Overstated
-	return []human.Line{
-		{Text: fmt.Sprintf("%s%s by used_memory, which went from %s to %s.",
-			r.signed(o.Growth), within, human.Bytes(o.OldUsedBytes), human.Bytes(o.NewUsedBytes))},
-		{Tone: human.Fair, Text: fmt.Sprintf("The sizes of the keys exceed used_memory, so the tables below overstate the change: they show %s%s.",
-			r.signed(r.Growth), r.describeLeader())},
-	}
-}

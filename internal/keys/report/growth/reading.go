@@ -2,10 +2,10 @@ package growth
 
 import (
 	"cmp"
-	"hash/maphash"
 	"slices"
 	"sync/atomic"
 
+	"slotbench/internal/base/hash"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/report/kinds"
@@ -81,7 +81,6 @@ func (r *Reading) hasNames() bool { return !r.Summary.SlotsOnly && !r.Summary.Na
 // nameFilter is a Bloom filter of names. Each name sets four bits of one word, so
 // that it costs one access to memory.
 type nameFilter struct {
-	seed  maphash.Seed
 	words []atomic.Uint64
 }
 
@@ -93,11 +92,11 @@ const (
 )
 
 func newNameFilter() *nameFilter {
-	return &nameFilter{maphash.MakeSeed(), make([]atomic.Uint64, filterWords)}
+	return &nameFilter{make([]atomic.Uint64, filterWords)}
 }
 
 func (f *nameFilter) place(name []byte) (word *atomic.Uint64, bits uint64) {
-	h := maphash.Bytes(f.seed, name)
+	h := hash.Text(name) // without a seed, so that the same files give the same report
 	for _, shift := range [...]int{40, 46, 52, 58} {
 		bits |= 1 << (h >> shift & 63)
 	}

@@ -10,18 +10,12 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/report"
-	"slotbench/internal/keys/report/sizing"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 )
 
 // Document returns the report in a readable form, with the answer first.
 func (r *Report) Document() *human.Document {
-	lead := slices.Concat(r.headline(), r.describeOutside(), r.trendLines(), r.forecastLines(), r.limitLines(), lists.Map(r.Gates, gate.Line),
-		report.FullServers(r.New.Servers))
-	for _, text := range r.Doubts {
-		lead = append(lead, human.Line{Text: text, Tone: human.Fair})
-	}
 	gains, losses := r.gainsAndLosses()
 	grew := r.kindsSection("What grew", gains)
 	shrank := r.kindsSection("What shrank", losses)
@@ -31,7 +25,10 @@ func (r *Report) Document() *human.Document {
 		shrank.Role = human.Detail
 	}
 	return &human.Document{Title: "Keyspace growth", Sections: []human.Section{
-		{Role: human.Answer, Lead: lead, Pictures: r.pictures()},
+		{Lead: slices.Concat(r.headline(), r.describeOutside(), r.forecastLines()), Table: r.trendTable()},
+		gate.Section(r.Gates),
+		{Pictures: r.pictures()},
+		r.summary(),
 		grew,
 		shrank,
 		report.Detail(r.nodesSection()),
@@ -89,8 +86,8 @@ func (r *Report) headline() []human.Line {
 	if r.Seconds > 0 {
 		within = " in " + span(r.Seconds)
 	}
-	if r.Overstated != nil {
-		return r.overstatedHeadline(within)
+	if o := r.Overstated; o != nil {
+		return human.Say(fmt.Sprintf("%s%s by used_memory, which went from %s to %s.", r.signed(o.Growth), within, human.Bytes(o.OldUsedBytes), human.Bytes(o.NewUsedBytes)))
 	}
 	if !r.Changed {
 		text, tone := "Nothing has grown or shrunk"+within, human.Good
@@ -146,35 +143,71 @@ func (r *Report) describeLeader() string {
 	return text
 }
 
-func (r *Report) trendLines() []human.Line {
-	if sentences := r.describeTrend(); len(sentences) > 0 {
-		return human.Say(strings.Join(sentences, " "))
-	}
-	return nil
-}
-
-// limitLines returns what the server's own figures have changed in the forecast.
-func (r *Report) limitLines() (lines []human.Line) {
-	f := r.Forecast
-	if f == nil {
+// trendTable divides the growth by how long it can go on. People see the notable parts,
+// unless all goes on without end.
+func (r *Report) trendTable() *human.Table {
+	trend := r.Trend
+	if trend == nil {
 		return nil
 	}
-	if r.Overstated == nil {
-		lines = sizing.DescribeExcess(r.New.Usages)
+	var ending Gain
+	for _, g := range trend.Ending {
+		ending = larger(ending, g)
 	}
-	if u := f.usage; u != nil && r.Outside == nil {
-		lines = append(lines, human.Say(fmt.Sprintf("%s of its used_memory are not keys (%s).", human.Bytes(u.OutsideBytes), u.Purpose()))...)
+	t := human.NewTable("part", "change", "goes on", "led by").Texts(2).Names(3).Named("trend")
+	divided := false
+	for i, part := range []struct {
+		id, name, goesOn string
+		bytes            float64
+		leader           Gain
+	}{
+		{"lasting", "lasting", "without end", trend.Lasting.Bytes, trend.leak},
+		{"ending", "keys that expire", "for another " + span(ending.Seconds), trend.endingBytes(), ending},
+		{"expiring", "keys that expire", "with the traffic", trend.ExpiringBytes, trend.expiring},
+		{"upgrade", "server upgrade", "no", trend.UpgradeBytes, Gain{}},
+		{"other", "freed or one-time", "no", trend.OneTimeBytes - trend.ExpiringBytes - trend.UpgradeBytes, Gain{}},
+	} {
+		notable := math.Abs(part.bytes) > r.leastNotable()
+		divided = divided || (notable && i > 0)
+		put := t.PutHidden
+		if notable || (i == 0 && part.bytes > 0) {
+			put = t.Put
+		}
+		put(human.Shown(part.name).With("part", part.id), human.Value("growth_bytes", math.Round(part.bytes), r.signed),
+			human.Shown(part.goesOn).With("duration_s", report.Known(part.leader.Seconds, part.leader.Seconds > 0)),
+			human.Value("pattern", part.leader.Name, report.Shorten))
 	}
-	if f.Evicts {
-		lines = append(lines, human.Say(fmt.Sprintf("It evicts keys at its maxmemory of %s, so they grow no further.", human.Bytes(f.Maxmemory)))...)
-	} else if f.Maxmemory > 0 {
-		lines = append(lines, human.Say(fmt.Sprintf("It is full at its maxmemory of %s.", human.Bytes(f.Maxmemory)))...)
+	if !divided {
+		t.Rows = nil
 	}
-	return lines
+	return t.WithoutEmpty()
 }
 
-// longLeap is the number of intervals beyond which a forecast gets a warning.
-const longLeap = 30
+// summary returns the growth and the forecast as one row.
+func (r *Report) summary() human.Section {
+	f := cmp.Or(r.Forecast, &Forecast{})
+	outcome, gates := gate.Cells(r.Gates)
+	s := report.Summary()
+	s.Table.PutHidden(
+		report.Data("duration_s", report.Known(r.Seconds, r.Seconds > 0)),
+		r.changeData(r.Old.Keys, r.New.Keys, r.Old.Bytes, r.New.Bytes),
+		report.If(r.byBytes, report.Data("growth_bytes", r.realGrowth()).With("margin_bytes", r.Error)),
+		report.If(r.Trend != nil, report.Data("lasting_bytes", cmp.Or(r.Trend, &Trend{}).Lasting.Bytes)),
+		report.If(r.Outside != nil, report.Data("outside_keys_bytes", cmp.Or(r.Outside, &Outside{}).Growth)),
+		report.If(r.Forecast != nil, report.Data("node", f.Name).With("node_used_bytes", f.UsedBytes).With("daily_growth_bytes", f.PerDay).
+			With("headroom_days", f.DaysToReserve).With("full_days", f.DaysToFull).With("full_at", f.FullAt)),
+		outcome, gates)
+	return s
+}
+
+func (r *Report) changeData(oldKeys, newKeys, oldBytes, newBytes uint64) human.Cell {
+	return report.Data("keys_before", oldKeys).With("keys_after", newKeys).
+		With("memory_before_bytes", report.Known(oldBytes, r.byBytes)).With("memory_after_bytes", report.Known(newBytes, r.byBytes))
+}
+
+func (r *Report) amountData(name string, amount float64) human.Cell {
+	return report.InUnit(name, amount, r.Unit)
+}
 
 func (r *Report) forecastLines() []human.Line {
 	f := r.Forecast
@@ -183,6 +216,11 @@ func (r *Report) forecastLines() []human.Line {
 	}
 	name := r.nameOfForecast()
 	uses := fmt.Sprintf("uses %s of %s", human.Bytes(f.UsedBytes), human.Bytes(f.fullBytes()))
+	if f.Evicts {
+		uses += " and evicts keys at its maxmemory of " + human.Bytes(f.Maxmemory)
+	} else if f.Maxmemory > 0 {
+		uses += " (its maxmemory)"
+	}
 	event := "cuts into its headroom"
 	if f.byLimit {
 		event = "is full"
@@ -204,9 +242,6 @@ func (r *Report) forecastLines() []human.Line {
 			line.Text += ", and is full " + when(*f.DaysToFull, f.FullAt)
 		}
 		line.Text += fmt.Sprintf(". It %s, and gains %s a day.", uses, human.Bytes(f.PerDay))
-	}
-	if r.Seconds < daySeconds || *f.DaysToReserve*daySeconds > longLeap*r.Seconds {
-		line.Text += fmt.Sprintf(" This rests on only %s.", span(r.Seconds))
 	}
 	return []human.Line{line}
 }
@@ -230,7 +265,11 @@ func when(days float64, at time.Time) string {
 
 func (r *Report) kindsSection(title string, kinds []Kind) human.Section {
 	shown := kinds[:min(len(kinds), r.top)]
-	t := human.NewTable("key pattern", "change", "±", "keys", "each", "never expire").Names(0)
+	t := human.NewTable("key pattern", "change", "±", "keys", "each", "no TTL").Names(0).Named("patterns")
+	for _, k := range kinds {
+		t.PutHidden(report.Data("pattern", k.Name).With("outcome", k.State), r.changeData(k.OldKeys, k.NewKeys, k.OldBytes, k.NewBytes),
+			r.amountData("growth", k.Growth), r.amountData("margin", k.Error).With("without_ttl_share", k.Forever))
+	}
 	for i, name := range report.ShortenAll(lists.Map(shown, func(k Kind) string { return k.Name })) {
 		k := &shown[i]
 		margin, forever := "", ""
@@ -276,17 +315,20 @@ func (r *Report) eachText(k *Kind) string {
 }
 
 func (r *Report) nodesSection() human.Section {
-	if !r.Changed {
-		return human.Section{}
-	}
 	nodes := slices.Clone(r.Nodes)
 	s := human.Section{Title: "By node"}
+	if !r.Changed {
+		s.Only = human.InCSV
+	}
 	if len(nodes) > report.MaxNodeRows {
 		slices.SortStableFunc(nodes, func(a, b Node) int { return cmp.Compare(b.Growth, a.Growth) })
 		nodes = nodes[:report.MaxNodeRows]
 		s.Notes = human.Say(fmt.Sprintf("These are the %d of %d nodes that gained the most.", len(nodes), len(r.Nodes)))
 	}
-	t := human.NewTable("node", "change", "keys", "bytes").Names(0)
+	t := human.NewTable("node", "change", "keys", "bytes").Names(0).Named("nodes")
+	for _, n := range r.Nodes {
+		t.PutHidden(report.Data("node", n.Name), r.changeData(n.OldKeys, n.NewKeys, n.OldBytes, n.NewBytes), r.amountData("growth", n.Growth))
+	}
 	for _, n := range nodes {
 		bytes := ""
 		if r.byBytes {
@@ -300,7 +342,11 @@ func (r *Report) nodesSection() human.Section {
 
 func (r *Report) keysSection() human.Section {
 	shown := r.Keys[:min(len(r.Keys), (r.top+1)/2)]
-	t := human.NewTable("key", "now", "before").Names(0)
+	t := human.NewTable("key", "now", "before").Names(0).Named("keys")
+	for _, k := range r.Keys {
+		t.PutHidden(report.Data("key", k.Name).With("memory_before_bytes", report.Known(k.OldBytes, !k.AtMost)).
+			With("memory_before_high_bytes", k.OldBytes).With("memory_after_bytes", k.Bytes))
+	}
 	for i, name := range report.ShortenAll(lists.Map(shown, func(k Key) string { return k.Name })) {
 		before := human.Bytes(shown[i].OldBytes)
 		if shown[i].AtMost {
@@ -339,20 +385,7 @@ func (r *Report) inputsSection() human.Section {
 		from := report.Shorten(strings.Join(side.Inputs, " "))
 		t.Add([]string{"OLD", "NEW"}[i], human.Count(side.Keys), bytes, taken, from)
 	}
-	s := human.Section{Title: "Compared", Table: t.WithoutEmpty()}
-	note := func(format string, args ...any) { s.Notes = append(s.Notes, human.Item(fmt.Sprintf(format, args...))) }
-	if r.Seconds == 0 && r.Changed {
-		note("There is no rate, because %s. --interval 7d gives the time between them.", r.whyNoTime())
-	} else if r.SecondsFrom == "given" {
-		note("The time between them is that of --interval.")
-	}
-	if r.LeftOut != 0 {
-		note("A difference of %s is left out, because the errors of the readings explain it.", r.signed(r.LeftOut))
-	}
-	if r.Unplaced != 0 && len(r.Kinds) > 0 {
-		note("%s are in key patterns that were counted from a sample, and in none of them beyond its error.", r.signed(r.Unplaced))
-	}
-	return s
+	return human.Section{Title: "Compared", Table: t.WithoutEmpty()}
 }
 
 func (r *Report) assumptionsSection() human.Section {

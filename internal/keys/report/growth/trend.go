@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -48,20 +47,25 @@ func Extend(text []byte, horizon time.Duration) (sizing.Growth, error) {
 		if math.Abs(r.Growth-t.Lasting.Bytes) > notableTrend*math.Abs(r.Growth) {
 			g.From = fmt.Sprintf("of %s in %s, it continues %s for %s", r.signed(r.Growth), span(r.Seconds),
 				r.signed(t.Lasting.Bytes), span(horizon.Seconds()))
-			g.Remark = fmt.Sprintf("The growth leaves out what cannot go on, such as keys that expire: %s.", g.From)
+			text := fmt.Sprintf("The growth leaves out what cannot go on, such as keys that expire: %s.", g.From)
 			if ending := t.endingBytes(); ending > 0 {
-				g.Remark += fmt.Sprintf(" %s are continued until their keys expire.", r.signed(ending))
+				text += fmt.Sprintf(" %s are continued until their keys expire.", r.signed(ending))
 			}
+			g.Notices.Add(partlyContinued.New(text))
 		}
 	}
 	if t := r.Trend; t != nil && t.renamedBytes() > notableTrend*float64(r.New.Bytes) {
-		g.Remark = strings.TrimSpace(g.Remark + " " + human.Clean(t.describeRenamed()))
+		g.Notices.Add(t.renamedNotice())
 	}
 	if o := r.Outside; o != nil && o.Lasting > 0 && o.Servers > 0 {
 		g.NodeBytes = o.Lasting / float64(o.Servers) * times
-		g.Remark = strings.TrimSpace(fmt.Sprintf("%s Outside its keys, each node gains %s, as used_memory did.", g.Remark, human.Bytes(g.NodeBytes)))
+		g.Notices.Addf(outsideContinued, "Outside its keys, each node gains %s, as used_memory did.", human.Bytes(g.NodeBytes))
 	}
-	g.Doubts = slices.Concat(report.Doubts(lists.Map(r.InputDoubts, keyset.StoredNotice.Notice)), lists.Map(r.Doubts, human.Clean))
+	g.Remark = human.Clean(strings.Join(g.Notices.Texts(), " "))
+	// These two fields are in the reports of every release.
+	for _, text := range append(report.Doubts(lists.Map(r.InputDoubts, keyset.StoredNotice.Notice)), r.Doubts...) {
+		g.Notices.Addf(sizing.GrowthInDoubt, "The growth is in doubt: %s", human.Clean(text))
+	}
 	if !(g.Share <= maxShare) {
 		return none, fmt.Errorf("%s is more than %s times the keyspace", g.From, human.Count(int(maxShare)))
 	}

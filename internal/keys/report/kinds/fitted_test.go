@@ -196,7 +196,7 @@ func fitTo(t *testing.T, input string) *workloads.Workload {
 		t.Fatal(err)
 	}
 	// Streams may grow under a longer load than that of checkFit, which is a warning too.
-	if first := profile.Divergences(f, w, s, shape)[0]; strings.Contains(first, "does not show whether the keyspace fits") {
+	if first := profile.Divergences(f, w, s, shape)[0]; first.Code == profile.MemoryDiffers.Code {
 		t.Errorf("%s: %s", input, first)
 	}
 	return w

@@ -17,7 +17,7 @@ import (
 // in a row named othersName.
 const (
 	maxKinds   = 1000 // in JSON, CSV and HTML
-	othersName = "others"
+	othersName = report.Others
 )
 
 // Report holds the kinds of keys, with the load of each.
@@ -231,4 +231,24 @@ func AddRows(s *report.Sheet, tree []*Node) {
 		s.Add(cells)
 		AddRows(s, n.Kinds)
 	}
+}
+
+// Leaves returns the nodes of a tree that have none below them, and so add up to the whole.
+// parent is the name of the node above the tree, if there is one.
+func Leaves(tree []*Node, parent string) (leaves []report.Pattern) {
+	for _, n := range tree {
+		if len(n.Kinds) > 0 {
+			leaves = append(leaves, Leaves(n.Kinds, n.Name)...)
+			continue
+		}
+		leaf := report.Pattern{
+			Pattern: n.Name, Type: n.Type, Keys: n.Keys, Bytes: n.Bytes, Ops: n.Ops,
+			Forever: report.Known(n.Forever, n.Total.Dated > 0), Margin: new(n.relativeError()),
+		}
+		if n.IsOthers() && parent != "" {
+			leaf.Pattern += " of " + parent
+		}
+		leaves = append(leaves, leaf)
+	}
+	return leaves
 }

@@ -24,11 +24,15 @@ func (r *Report) Section(top int) human.Section {
 	for _, l := range lines {
 		names = append(names, l.node.label())
 	}
-	t := human.NewTable("key pattern", "share", "keys", "each", "±", "type", "never expire", "idle").Names(0).Texts(5)
+	t := human.NewTable("key pattern", "share", "keys", "each", "in all", "±", "type", "no TTL", "idle").Names(0).Texts(6)
 	estimates := false
 	for i, name := range report.ShortenAll(names) {
 		n := lines[i].node
-		t.Add(lines[i].indent+name, n.ShareText(), n.KeysText(), n.Each(), n.ErrorText(), n.Type, n.Never(), n.Idle())
+		all := ""
+		if n.Bytes > 0 {
+			all = human.Bytes(n.Bytes)
+		}
+		t.Add(lines[i].indent+name, n.ShareText(), n.KeysText(), n.Each(), all, n.ErrorText(), n.Type, n.Never(), n.Idle())
 		estimates = estimates || n.ErrorText() != ""
 	}
 	s.Table = t.WithoutEmpty()

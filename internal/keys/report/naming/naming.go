@@ -26,6 +26,8 @@ type Report struct {
 	RankedBy  string `json:"ranked_by"`
 	Count     int    `json:"template_count"` // the total number of templates; Templates holds only the heaviest
 	Templates []Row  `json:"templates"`
+	// Patterns has these templates and the sum of all others, in the form of analyze keys.
+	Patterns []report.Pattern `json:"patterns"`
 }
 
 // Row holds the figures of one template.
@@ -59,6 +61,7 @@ type Row struct {
 // is 0, it lists all of them.
 func NewReport(s *keyset.Summary, all []*template.Template, by keyset.Measure, top int) *Report {
 	r := &Report{Totals: report.TotalsOf(s), HasTTLs: s.Values.HasTTLs, Sampled: s.Sampled, RankedBy: by.String()}
+	r.Notices = report.NoticesOf(s)
 	r.fill(prefixtree.Gather(all), by, top)
 	return r
 }
@@ -76,6 +79,7 @@ func (r *Report) fill(all []*template.Template, by keyset.Measure, top int) {
 		return cmp.Compare(weight(b), weight(a))
 	})
 	r.Count = len(all)
+	r.Patterns = patternsOf(all, cmp.Or(top, len(all)))
 	if top > 0 {
 		all = all[:min(top, len(all))]
 	}
@@ -113,40 +117,63 @@ func (r *Report) fill(all []*template.Template, by keyset.Measure, top int) {
 	}
 }
 
+// patternsOf returns the first templates, and one pattern for the rest.
+func patternsOf(all []*template.Template, first int) (patterns []report.Pattern) {
+	others := report.Pattern{Pattern: report.Others}
+	var forever uint64
+	for i, t := range all {
+		if i < first {
+			patterns = append(patterns, report.Pattern{
+				Pattern: report.Printable(t.Text), Type: mainType(&t.Stats), Keys: t.Keys, Bytes: t.Bytes, Ops: t.Ops,
+				Forever: report.Known(t.TTLs[keyset.NoTTL], t.HasTTLs),
+				Margin:  report.Known(t.BytesError()/float64(max(t.Bytes, 1)), t.BytesError() >= 0),
+			})
+			continue
+		}
+		others.Keys += t.Keys
+		others.Bytes += t.Bytes
+		others.Ops += t.Ops
+		if t.HasTTLs {
+			forever += t.TTLs[keyset.NoTTL]
+			others.Forever = &forever
+		}
+	}
+	if len(all) > first || len(all) == 0 {
+		patterns = append(patterns, others)
+	}
+	return patterns
+}
+
 // Document returns the report in a readable form.
 func (r *Report) Document() *human.Document {
 	doc := &human.Document{Title: "Key patterns"}
-	if len(r.Templates) == 0 {
-		return report.Empty(doc.Title, r.Partial)
-	}
-	first := human.Section{Lead: r.Warnings()}
-	first.Lead = append(first.Lead,
-		human.Say(fmt.Sprintf("%s in %s.", human.Counted(r.Keys, "key"), human.Counted(r.Count, "key pattern")))...)
-	if r.Sampled {
-		first.Lead = append(first.Lead,
-			human.Say("Some sizes are estimates; ± is half of a 95 % interval.")...)
+	first := human.Section{Lead: human.Say(report.NoKeys)}
+	if r.Count > 0 {
+		first.Lead = human.Say(fmt.Sprintf("%s in %s.", human.Counted(r.Keys, "key"), human.Counted(r.Count, "key pattern")))
 	}
 	title := "Key patterns by " + r.RankedBy
 	if r.Count > len(r.Templates) {
 		title += fmt.Sprintf(" (the first %d)", len(r.Templates))
 	}
-	doc.Sections = []human.Section{first, {Title: title, Table: r.weights()}}
+	doc.Sections = []human.Section{first, r.PatternSummary(r.Patterns), {Title: title, Table: r.weights()}}
 	if r.HasTTLs {
 		doc.Sections = append(doc.Sections, r.lifetimesSection())
 	}
-	names := human.NewTable("key pattern", "key length", "tags", "slots ≤", "an example").Names(0, 4)
+	names := human.NewTable("key pattern", "key length", "tags", "slots ≤", "an example").Names(0, 4).Named("names")
 	for _, t := range r.Templates {
-		names.Add(t.short, formatLengths(t.KeyBytesMin, t.KeyBytesMax), formatTagCount(&t),
-			human.Count(t.Reachable), report.Shorten(t.Example))
+		names.Put(t.nameCell(), human.Shown(formatLengths(t.KeyBytesMin, t.KeyBytesMax)).With("name_low_bytes", t.KeyBytesMin).With("name_high_bytes", t.KeyBytesMax),
+			human.Shown(formatTagCount(&t)).With("tags", report.Known(t.Tags, t.Tagged > 0)), human.Value("slots", t.Reachable, human.Count), human.Value("key", t.Example, report.Shorten))
 	}
 	doc.Sections = append(doc.Sections, human.Section{Title: "Names of the keys", Table: names})
 	return doc
 }
 
+func (t *Row) nameCell() human.Cell { return human.Shown(t.short).With("pattern", t.Template) }
+
 // weights returns a table of the templates' keys, bytes and operations, omitting
 // measures that the inputs lack.
 func (r *Report) weights() *human.Table {
-	t := human.NewTable("key pattern", "keys", "share", "bytes", "share", "per key", "±", "ops", "share").Names(0)
+	t := human.NewTable("key pattern", "keys", "share", "bytes", "share", "per key", "± (95 %)", "ops", "share").Names(0)
 	for _, row := range r.Templates {
 		cells := []string{
 			row.short, human.Count(row.Keys), human.Percent(row.KeysShare), "", "", "", "", "", "",
@@ -276,14 +303,14 @@ var lifetimeColumns = []struct {
 // many of the keys and bytes never expire, and what share of the keys falls
 // into each TTL range.
 func (r *Report) lifetimesSection() human.Section {
-	heads := []string{"template", "keys that never expire"}
+	heads := []string{"key pattern", "no TTL"}
 	if r.HasBytes {
 		heads = append(heads, "their bytes")
 	}
 	for _, c := range lifetimeColumns {
 		heads = append(heads, c.head)
 	}
-	table := human.NewTable(heads...).Names(0)
+	table := human.NewTable(heads...).Names(0).Named("ttls")
 	for _, t := range r.Templates {
 		if t.Lifetimes == nil {
 			continue
@@ -301,6 +328,11 @@ func (r *Report) lifetimesSection() human.Section {
 			row = append(row, human.Percent(report.Share(keys, t.Keys)))
 		}
 		table.Add(row...)
+		for class, l := range t.Lifetimes {
+			if l.Keys > 0 {
+				table.PutHidden(t.nameCell().With("ttl", keyset.TTLClass(class).String()).With("keys", l.Keys).With("memory_bytes", report.Known(l.Bytes, r.HasBytes)))
+			}
+		}
 	}
 	return human.Section{Title: "Expiry, and the share of the keys in each TTL range", Table: table}
 }

@@ -257,14 +257,15 @@ func (r *Report) attributionSections() (all []human.Section) {
 }
 
 func (a *attributionReport) section(node string) human.Section {
-	t := human.NewTable("cause", "excess "+a.By, "of the mean node", "over mean without it")
+	t := human.NewTable("cause", "excess "+a.By, "of the mean node", "over mean without it").Named("causes")
 	ordered := slices.Clone(a.Parts)
 	slices.SortStableFunc(ordered, func(x, y rebalance.LoadPart) int { return cmp.Compare(y.Mean, x.Mean) })
 	for _, p := range ordered {
 		if math.Abs(p.Mean) < minShownExcess {
 			continue
 		}
-		t.Add(p.Cause, signed(p.Load), human.Change(p.Mean), human.Ratio(p.Without))
+		t.Put(human.Shown(p.Cause).With("metric", a.By).With("node", node).With("cause", p.Cause), human.Value("excess", p.Load, signed),
+			human.Value("excess_ratio", p.Mean, human.Change), human.Value("skew_without_ratio", p.Without, human.Ratio))
 	}
 	t.Add("together", signed(lists.SumOf(a.Parts, func(p rebalance.LoadPart) float64 { return p.Load })),
 		human.Change(a.MaxOverMean-1), "")

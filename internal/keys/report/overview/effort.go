@@ -17,10 +17,11 @@ const (
 // effortSection shows on which commands the sorted nodes spent their time.
 func effortSection(nodes []effort.Node) human.Section {
 	s := human.Section{Title: "The costliest commands of the primaries (INFO commandstats)"}
-	t := human.NewTable("node", "command", "calls", "of the time").Texts(1)
+	t := human.NewTable("node", "command", "calls", "of the time").Texts(1).Named("commands")
 	for _, n := range nodes[:min(len(nodes), maxEffortNodes)] {
 		for _, c := range n.Commands[:min(len(n.Commands), maxEffortCommands)] {
-			t.Add(n.Addr, report.Printable(c.Name), human.Count(c.Calls), human.Percent(float64(c.Micros)/1e6/n.Seconds))
+			t.Put(human.Text("node", n.Addr), human.Text("command", report.Printable(c.Name)), human.Value("requests", c.Calls, human.Count),
+				human.Value("busy_share", float64(c.Micros)/1e6/n.Seconds, human.Percent))
 			s.Table = t
 		}
 	}

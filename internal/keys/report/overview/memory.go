@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/report"
@@ -15,6 +14,7 @@ import (
 type purpose struct {
 	id, name string // in CSV, and for people
 	bytes    func(*footprint.Server) uint64
+	extra    bool   // used_memory does not include it
 	notable  uint64 // from this size on it may be what the user is looking for; 0: never
 	hint     string // what to do then
 }
@@ -27,9 +27,6 @@ const (
 
 // notablePurposeShare is the share of used_memory from which a purpose is notable.
 const notablePurposeShare = 0.2
-
-// extra marks the purposes that used_memory does not include.
-const extra = " (extra)"
 
 // purposes add up to used_memory, except for those that lie beyond it.
 var purposes = []purpose{
@@ -68,14 +65,16 @@ var purposes = []purpose{
 	},
 	{
 		id:      "fragmentation",
-		name:    "fragmentation" + extra,
+		name:    "fragmentation",
+		extra:   true,
 		bytes:   func(s *footprint.Server) uint64 { return s.Fragmentation },
 		notable: notableResidentBytes,
 		hint:    "the process keeps memory that it no longer uses; see MEMORY PURGE and activedefrag",
 	},
 	{
 		id:      "lua",
-		name:    "Lua" + extra,
+		name:    "Lua",
+		extra:   true,
 		bytes:   func(s *footprint.Server) uint64 { return s.Lua },
 		notable: notableResidentBytes,
 		hint:    "compiled scripts and their garbage; SCRIPT FLUSH frees them",
@@ -118,7 +117,8 @@ func (r *Report) memorySection() (s human.Section, surprising bool) {
 	if len(r.Servers) > 1 {
 		s.Title = "What the servers use their memory for"
 	}
-	t := human.NewTable("", "memory", "of used_memory", "most on").Texts(3)
+	t := human.NewTable("", "memory", "of used_memory", "most on").Texts(3).Named("memory")
+	hasExtra := false
 	for _, p := range purposes {
 		most := slices.MaxFunc(r.Servers, func(a, b footprint.Server) int { return cmp.Compare(p.bytes(&a), p.bytes(&b)) })
 		bytes := p.bytes(&all)
@@ -129,17 +129,25 @@ func (r *Report) memorySection() (s human.Section, surprising bool) {
 		}
 		if notable {
 			surprising = true
-			s.Notes = append(s.Notes, human.Item(strings.TrimSuffix(p.name, extra)+": "+p.hintFor(&most)))
+			s.Notes = append(s.Notes, human.Item(p.name+": "+p.hintFor(&most)))
 		}
 		if notable && len(r.Servers) > 1 {
 			where = fmt.Sprintf("%s (%s)", most.Addr, human.Bytes(p.bytes(&most)))
 		}
-		if share := report.Share(bytes, all.Used); notable || share >= minShownShare || p.id == "keys" {
-			t.Add(p.name, human.Bytes(bytes), human.Percent(share), where)
+		name := human.Shown(p.name).With("purpose", p.id).With("in_used_memory", !p.extra)
+		if p.extra {
+			name.Text += " (extra)"
 		}
+		share := report.Share(bytes, all.Used)
+		put := t.PutHidden
+		if notable || share >= minShownShare || p.id == "keys" {
+			put = t.Put
+			hasExtra = hasExtra || p.extra
+		}
+		put(name, human.Value("memory_bytes", bytes, human.Bytes), human.Value("memory_share", share, human.Percent), human.Shown(where))
 	}
 	s.Table = t.WithoutEmpty()
-	if slices.ContainsFunc(t.Rows, func(row []string) bool { return strings.HasSuffix(row[0], extra) }) {
+	if hasExtra {
 		s.Notes = append(s.Notes, human.Item("extra: memory of the process on top of used_memory"))
 	}
 	return s, surprising

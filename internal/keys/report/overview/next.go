@@ -25,13 +25,11 @@ func (r *Report) nextSteps() (steps []human.Section) {
 		input += " --monitor " + r.monitor.String()
 	}
 	if command, purpose := r.firstStep(input); command != "" {
-		first := report.Commands("Next: "+purpose, command)
-		if r.focus == keyset.Bytes { // the key patterns need the room
-			first.Role = human.Detail
-		}
-		steps = append(steps, first)
+		steps = append(steps, report.Detail(report.Commands("Next: "+purpose, command)))
 	}
-	return append(steps, report.Detail(report.Commands("Slots, nodes, hash tags and types", "analyze keys "+input+" --details")))
+	details := report.Commands("Slots, nodes, hash tags and types", "analyze keys "+input+" --details")
+	details.Only = human.OnTerminal
+	return append(steps, report.Detail(details))
 }
 
 // Below evenOps times the mean, the number of operations cannot explain a node that

@@ -34,9 +34,8 @@ type Report struct {
 	// Bytes was estimated from a sample.
 	BytesError float64 `json:"bytes_error,omitempty"`
 	// ByLength is set if a server has refused to tell sizes.
-	ByLength   bool   `json:"bytes_from_lengths,omitempty"`
-	sampleNote string // how accurate estimated sizes are
-	FromRDB    bool   `json:"bytes_estimated,omitempty"`
+	ByLength bool `json:"bytes_from_lengths,omitempty"`
+	FromRDB  bool `json:"bytes_estimated,omitempty"`
 
 	RankedBy string       `json:"ranked_by"` // the measure by which slots and tags are ranked
 	Skew     nodesSkew    `json:"skew"`
@@ -54,9 +53,10 @@ type Report struct {
 	Attribution []attributionReport `json:"attribution,omitempty"`      // by measure
 	Efforts     []effort.Node       `json:"commands_by_node,omitempty"` // during --monitor, the busiest node first
 
-	Prefixes *kinds.Report   `json:"prefixes,omitempty"` // the kinds of keys
-	Streams  []keyset.Stream `json:"streams,omitempty"`  // the largest streams
-	Advice   []advice        `json:"advice,omitempty"`   // recommended changes
+	Prefixes *kinds.Report    `json:"prefixes,omitempty"` // the kinds of keys
+	Patterns []report.Pattern `json:"patterns"`           // the leaves of Prefixes
+	Streams  []keyset.Stream  `json:"streams,omitempty"`  // the largest streams
+	Advice   []advice         `json:"advice,omitempty"`   // recommended changes
 
 	focus     keyset.Measure // what the user asks about
 	focusOnly bool           // the user has named the focus, and gets no advice on other measures
@@ -197,7 +197,6 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *kinds
 		RankedBy:     o.By.String(),
 		TagTotal:     tagTotalReport{s.TaggedKeys, s.LongTags, s.Tags.Len(), s.Tags.Error()},
 		ByLength:     s.NoSizes != "",
-		sampleNote:   report.DescribeSample(s),
 		Streams:      s.Streams,
 		Efforts:      s.Efforts,
 		focus:        o.kindsBy(s),
@@ -225,7 +224,14 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *kinds
 		r.Prefixes = nil // slot statistics, and parts without names
 	} else {
 		r.advise(s)
+		r.Patterns = kinds.Leaves(r.Prefixes.Tree, "")
 	}
+	if r.Prefixes == nil {
+		r.Patterns = []report.Pattern{{Pattern: "*", Keys: r.Keys, Bytes: r.Bytes, Ops: r.Ops}}
+	} else if len(r.Patterns) == 0 {
+		r.Patterns = []report.Pattern{{Pattern: r.Prefixes.Prefix}}
+	}
+	r.Notices = append(report.NoticesOf(s), r.ownNotices()...)
 	r.Tags = []tagReport{}
 	for _, tag := range s.Tags.Top(o.Top) {
 		weight := o.By.Of(tag.Keys, tag.Bytes, tag.Ops)

@@ -13,88 +13,70 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/report"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
 
-// Document returns the report in a readable form, with the answer first. Slots,
-// nodes, types and hash tags follow only with --details.
+// Document implements report.Report. A terminal shows slots, nodes, types and hash tags
+// only with --details.
 func (r *Report) Document() *human.Document {
-	doc := r.document()
-	if r.Prefixes != nil && len(r.Prefixes.Tree) > 0 {
-		treemap, outline := r.Prefixes.PageSections()
-		doc.Sections = append(slices.Insert(doc.Sections, 1, treemap), outline)
-	}
-	return doc
-}
-
-// document returns the report without the treemap and its outline.
-func (r *Report) document() *human.Document {
 	doc := &human.Document{Title: "Keyspace by key pattern, slot and node"}
 	add := func(sections ...human.Section) { doc.Sections = append(doc.Sections, sections...) }
 	memory, surprising := r.memorySection()
 	commands, hot := effortSection(r.Efforts), effort.StandsOut(r.Efforts)
 	if r.Keys == 0 && r.Ops == 0 {
-		lead := slices.Concat(r.Warnings(), busiestNode(r.Efforts), human.Say(r.describeNone()), r.usedMemory())
-		add(human.Section{Role: human.Answer, Lead: lead}, memory, commands)
+		lead := slices.Concat(busiestNode(r.Efforts), human.Say(r.describeNone()), r.usedMemory())
+		add(human.Section{Lead: lead}, r.PatternSummary(r.Patterns), memory, commands)
 		return doc
 	}
-	add(human.Section{Role: human.Answer, Lead: r.lead()})
-	if surprising {
-		add(memory)
+	var treemap, outline human.Section
+	if r.Prefixes != nil && len(r.Prefixes.Tree) > 0 {
+		treemap, outline = r.Prefixes.PageSections()
 	}
-	if hot {
-		add(commands)
+	add(human.Section{Lead: r.lead()}, r.PatternSummary(r.Patterns), treemap)
+	var later []human.Section
+	addIf := func(matters bool, s human.Section) {
+		if matters {
+			add(s)
+		} else {
+			later = append(later, report.Detail(s))
+		}
 	}
+	addIf(surprising, memory)
+	addIf(hot, commands)
 	if r.Prefixes != nil {
 		add(r.Prefixes.Section(r.kindRows))
 		if r.Prefixes.Prefix != "" && !r.details {
+			add(outline)
 			return doc
 		}
 	}
 	add(r.adviceSection(), r.balanceSection())
-	if !hot {
-		add(report.Detail(commands))
-	}
-	if !surprising {
-		add(report.Detail(memory))
-	}
-	add(report.Detail(human.Section{Notes: human.Say(r.describeInputs()...)}), human.Section{Notes: r.caveats()})
-	if !r.details {
-		if len(r.Nodes) > 1 {
-			nodes := r.nodesSection()
-			nodes.Only = human.OnPage
-			add(nodes)
+	add(later...)
+	add(report.Detail(human.Section{Title: "Inputs", Notes: human.Say(r.describeInputs()...)}))
+	for _, s := range r.detailSections() {
+		if !r.details {
+			s.Only = human.OffTerminal
 		}
+		add(s)
+	}
+	if !r.details {
 		add(r.nextSteps()...)
-		return doc
 	}
-	add(r.nodesSection())
-	add(r.attributionSections()...)
-	add(r.slotsSection(), r.hottestSection(), r.heat())
-	add(r.valueSections()...)
-	if r.TagTotal.TaggedKeys > 0 {
-		add(r.tagsSection())
-	}
+	add(outline)
 	return doc
 }
 
-// minKindRows is the number of key patterns that even a low screen shows.
-const minKindRows = 4
-
-// Shorten takes a row from the table of key patterns, so that the report fits on a
-// screen. It reports false if the table has no row to spare.
-func (r *Report) Shorten() bool {
-	if r.kindRows <= minKindRows {
-		return false
-	}
-	r.kindRows--
-	return true
+func (r *Report) detailSections() []human.Section {
+	all := append([]human.Section{r.nodesSection()}, r.attributionSections()...)
+	all = append(all, r.slotsSection(), r.hottestSection(), r.heat())
+	return append(append(all, r.valueSections()...), r.tagsSection())
 }
 
-// lead returns the report's opening lines: warnings, the count and size of all
+// lead returns the report's opening lines: the count and size of all
 // keys, of those that never expire and of idle ones, and the servers' own figure.
 func (r *Report) lead() []human.Line {
-	lines := slices.Concat(r.Warnings(), busiestNode(r.Efforts), human.Say(r.describeAll()))
+	lines := slices.Concat(busiestNode(r.Efforts), human.Say(r.describeAll()))
 	if r.HasOps && r.LoggedOps == 0 {
 		lines = append(lines, human.Say("They get "+human.Counted(r.Ops, "operation")+".")...)
 	}
@@ -169,7 +151,6 @@ func (r *Report) describeTotal(what string, t, doubt keyset.Total) string {
 
 func (r *Report) adviceSection() human.Section {
 	return human.Section{
-		Role:  human.Answer,
 		Title: "Worth a change",
 		Lead:  lists.Map(r.Advice, func(a advice) human.Line { return human.Item(a.Text) }),
 	}
@@ -186,9 +167,9 @@ func (r *Report) balanceSection() human.Section {
 		s.Title += fmt.Sprintf(", if there were %d (--nodes, --topology)", len(r.Nodes))
 	}
 	if r.balanceMatters() {
-		s.Role = human.Answer
+		s.Role = human.Body
 	}
-	s.Table = human.NewTable("by", "fullest node", "over mean", "by chance", "because of").Texts(4)
+	s.Table = human.NewTable("by", "fullest node", "over mean", "by chance", "because of").Texts(4).Named("skew")
 	for i, n := range r.Skew.known() {
 		if n.MaxOverMean == 0 {
 			continue // the logged commands deleted every key, so there is no load
@@ -200,7 +181,15 @@ func (r *Report) balanceSection() human.Section {
 		if i < len(r.Attribution) {
 			because = r.Attribution[i].mainCause(r.Keys)
 		}
-		s.Table.Add(n.by, r.Nodes[n.Fullest].name(), human.Ratio(n.MaxOverMean), band, because)
+		s.Table.Put(human.Text("metric", n.by), human.Text("node", r.Nodes[n.Fullest].name()), human.Value("skew_ratio", n.MaxOverMean, human.Ratio),
+			human.Shown(band).With("chance_low_ratio", report.Known(n.BandLow, n.BandHigh > 0)).With("chance_high_ratio", report.Known(n.BandHigh, n.BandHigh > 0)),
+			human.Text("cause", because))
+	}
+	if effort.StandsOut(r.Efforts) {
+		n := &r.Efforts[0]
+		mean := lists.SumOf(r.Efforts, func(n effort.Node) float64 { return n.Busy() }) / float64(len(r.Efforts))
+		s.Table.Put(human.Text("metric", "time"), human.Text("node", n.Addr), human.Value("skew_ratio", n.Busy()/mean, human.Ratio),
+			human.Shown(human.None), human.Text("cause", report.Printable(n.Commands[0].Name)))
 	}
 	return s
 }
@@ -218,63 +207,26 @@ func (r *Report) balanceMatters() bool {
 	return len(a.Tags) == 0 || !slices.ContainsFunc(r.Advice, func(given advice) bool { return given.Name == a.Tags[0].Name })
 }
 
-// caveats returns notes that a reader needs to interpret the numbers.
-func (r *Report) caveats() (notes []human.Line) {
-	if r.OrphanSlots > 0 {
-		notes = append(notes,
-			human.Say(fmt.Sprintf("No node owns %s, which hold %s.",
-				human.Counted(r.OrphanSlots, "slot"), human.Counted(r.OrphanKeys, "key")))...)
-	}
-	notes = append(notes, human.Say(r.describeAccuracy()...)...)
-	if r.QuotedLines > 0 && r.QuotedLines < int64(r.Keys) {
-		notes = append(notes,
-			human.Say(fmt.Sprintf("Only %s in quotes, which analyze removed. If the quotes belong to the keys, use --input raw.",
-				areLines(r.QuotedLines)))...)
-	}
-	if r.BadLines > 0 {
-		notes = append(notes, human.Line{Text: human.Counted(r.BadLines, "bad line") + " left out.", Tone: human.Fair})
-	}
-	return notes
-}
-
-func areLines(n int64) string {
-	if n == 1 {
-		return "1 line is"
-	}
-	return human.Count(n) + " lines are"
-}
-
-// cells returns the cells of those measures that the inputs contain.
-func (r *Report) cells(keys, bytes, ops string) []string {
-	cells := []string{keys}
-	if r.HasBytes {
-		cells = append(cells, bytes)
-	}
-	if r.HasOps {
-		cells = append(cells, ops)
-	}
-	return cells
-}
-
 func (r *Report) nodesSection() human.Section {
 	s := human.Section{Title: "Nodes"}
 	nodes := r.Nodes
 	if len(nodes) > report.MaxNodeRows {
 		nodes = slices.Clone(nodes)
 		slices.SortStableFunc(nodes, func(a, b nodeReport) int { return cmp.Compare(b.Keys, a.Keys) })
-		nodes = nodes[:report.MaxNodeRows]
 		s.Title = fmt.Sprintf("Nodes (the %d fullest of %s)", report.MaxNodeRows, human.Count(len(r.Nodes)))
 	}
-	heads := append([]string{"node", "range", "slots"}, r.cells("keys", "bytes", "ops")...)
-	s.Table = human.NewTable(append(heads, "of keys", "over mean")...).Texts(1)
+	s.Table = human.NewTable("node", "range", "slots", "keys", "bytes", "ops", "of keys", "over mean").Texts(1).Named("nodes")
 	if len(nodes) > 0 && nodes[0].Addr == "" {
 		s.Table.Numbers(0)
 	}
 	for _, n := range nodes {
-		row := append([]string{strings.TrimSpace(strconv.Itoa(n.Node) + " " + n.Addr), report.Shorten(n.Range), human.Count(n.Slots)},
-			r.cells(human.Count(n.Keys), human.Count(n.Bytes), human.Count(n.Ops))...)
-		s.Table.Add(append(row, human.Percent(n.KeysShare), human.Ratio(n.OverMean))...)
+		row := append([]human.Cell{
+			human.Shown(strings.TrimSpace(strconv.Itoa(n.Node)+" "+n.Addr)).With("node", n.name()),
+			human.Value("ranges", n.Range, report.Shorten), human.Value("slots", n.Slots, human.Count),
+		}, r.Loads(n.Keys, n.Bytes, n.Ops)...)
+		s.Table.Put(append(row, human.Value("keys_share", n.KeysShare, human.Percent), human.Value("skew_ratio", n.OverMean, human.Ratio))...)
 	}
+	s.Table = report.First(report.MaxNodeRows, s.Table)
 	return s
 }
 
@@ -289,7 +241,7 @@ func (n *nodeReport) name() string {
 // slotsSection returns a table with a column for each slot count and measure.
 // The values expected from random hashing are in parentheses.
 func (r *Report) slotsSection() human.Section {
-	s := human.Section{Title: "Slots (in brackets: what random hashing gives)", Table: human.NewTable("")}
+	s := human.Section{Title: "Slots (in brackets: what random hashing gives)", Table: human.NewTable("").Named("spread")}
 	rows := [][]string{
 		{"fullest over mean"}, {""}, {"empty slots"}, {"coefficient of variation"}, {"Gini coefficient"},
 		{"share of the fullest 1 %"}, {"share of the fullest 12 %"}, {"χ², as z"},
@@ -310,6 +262,9 @@ func (r *Report) slotsSection() human.Section {
 		} {
 			rows[i] = append(rows[i], cell)
 		}
+		s.Table.PutHidden(report.Data("slots", n).With("metric", by).With("skew_ratio", k.MaxOverMean).
+			With("chance_low_ratio", k.BandLow).With("chance_high_ratio", k.BandHigh).With("empty_slots", k.Empty).With("variation_ratio", k.CV).
+			With("gini", k.Gini).With("top_1_percent_share", k.Top1Share).With("top_12_percent_share", k.Top12Share).With("chi_square_z", k.ChiSquareZ))
 		s.Lead = append(s.Lead, human.Say(fmt.Sprintf("%s: %s.", name, k.Reading))...)
 	}
 	for i := range r.BySlots {
@@ -332,42 +287,34 @@ func withExpected(seen, expected float64, format func(float64) string) string {
 }
 
 func (r *Report) hottestSection() human.Section {
-	heads := append([]string{"slot", "node"}, r.cells("keys", "bytes", "ops")...)
-	t := human.NewTable(append(heads, "share", "over mean", "mostly")...).Numbers(0)
-	t.Names(len(t.Columns) - 1)
+	t := human.NewTable("slot", "node", "keys", "bytes", "ops", "share", "over mean", "mostly").Numbers(0).Names(7).Named("slots")
 	for _, h := range r.Hottest {
-		row := append([]string{strconv.Itoa(h.Slot), strconv.Itoa(h.Node)},
-			r.cells(human.Count(h.Keys), human.Count(h.Bytes), human.Count(h.Ops))...)
-		t.Add(append(row, human.Percent(h.Share), human.Ratio(h.OverMean), h.Cause)...)
+		node := ""
+		if h.Node != slot.NoOwner {
+			node = r.Nodes[h.Node].name()
+		}
+		row := append([]human.Cell{human.Value("slot", h.Slot, strconv.Itoa), human.Shown(strconv.Itoa(h.Node)).With("node", node)}, r.Loads(h.Keys, h.Bytes, h.Ops)...)
+		t.Put(append(row, human.Value("load_share", h.Share, human.Percent), human.Value("skew_ratio", h.OverMean, human.Ratio), human.Text("cause", h.Cause))...)
 	}
 	return human.Section{Title: "Hottest slots by " + r.RankedBy, Table: t.WithoutEmpty()}
 }
 
 func (r *Report) tagsSection() human.Section {
 	total := &r.TagTotal
-	text := fmt.Sprintf("%s have a hash tag. ", human.Counted(total.TaggedKeys, "key"))
-	if total.TaggedKeys == 1 {
-		text = "1 key has a hash tag. "
+	if total.TaggedKeys == 0 {
+		return human.Section{}
 	}
+	tags := human.Counted(total.Known, "different tag")
 	if total.Error > 0 {
-		text += fmt.Sprintf("There are too many different tags to count each: the %s below are lower bounds, and up to %s too low.", r.RankedBy, human.Count(total.Error))
-	} else if r.NamesLeftOut {
-		text += fmt.Sprintf("%s. A tag that several summary files contain counts once for each.",
-			human.Counted(total.Known, "different tag"))
-	} else {
-		text += fmt.Sprintf("%s, counted exactly.", human.Counted(total.Known, "different tag"))
+		tags = "more than " + tags
 	}
-	if total.LongTags > 0 {
-		text += fmt.Sprintf(" The ranking leaves out %s whose tags are too long.", human.Counted(total.LongTags, "key"))
-	}
-	heads := append([]string{"tag", "slot"}, r.cells("keys", "bytes", "ops")...)
-	t := human.NewTable(append(heads, "share")...).Names(0)
+	t := human.NewTable("tag", "slot", "keys", "bytes", "ops", "share").Names(0).Named("tags")
 	for _, tag := range r.Tags {
-		row := append([]string{report.Shorten(tag.Tag), strconv.Itoa(tag.Slot)},
-			r.cells(human.Count(tag.Keys), human.Count(tag.Bytes), human.Count(tag.Ops))...)
-		t.Add(append(row, human.Percent(tag.Share))...)
+		row := append([]human.Cell{human.Value("tag", tag.Tag, report.Shorten), human.Value("slot", tag.Slot, strconv.Itoa)}, r.Loads(tag.Keys, tag.Bytes, tag.Ops)...)
+		t.Put(append(row, human.Value("load_share", tag.Share, human.Percent))...)
 	}
-	return human.Section{Title: "Heaviest hash tags by " + r.RankedBy, Lead: human.Say(text), Table: t}
+	lead := human.Say(human.Counted(total.TaggedKeys, "key") + " with " + tags + ".")
+	return human.Section{Title: "Heaviest hash tags by " + r.RankedBy, Lead: lead, Table: t.WithoutEmpty()}
 }
 
 // The map shows the 16384 slots as heatRows lines of heatColumns cells.

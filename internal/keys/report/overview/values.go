@@ -161,11 +161,8 @@ func (r *Report) describeInputs() []string {
 			break
 		}
 	}
-	if r.FromRDB {
-		lines = append(lines,
-			"The computed sizes match MEMORY USAGE within 4 % by type (HyperLogLogs 6 "+
-				"%) and 1 % in total, for values as Redis 7.0, 8.0 and Valkey 9.1 create them; for Redis 8.8, 3 % in "+
-				"total. Values that were changed later or restored from an RDB file may differ by 10 %.")
+	if len(r.Since) > 0 {
+		lines = append(lines, "Operations are counted since "+strings.Join(r.Since, ", ")+".")
 	}
 	if r.LoggedOps > 0 {
 		lines = append(lines,
@@ -174,79 +171,30 @@ func (r *Report) describeInputs() []string {
 	return lines
 }
 
-// describeAccuracy returns sentences on what is estimated, left out or counted in
-// an unusual way.
-func (r *Report) describeAccuracy() (lines []string) {
-	if r.FromRDB {
-		lines = append(lines, "Bytes come from a model of the server's memory, which is mostly within 4 %.")
-	}
-	if r.Sampled {
-		lines = append(lines, r.sampleNote)
-	}
-	if r.Guessed > 0 {
-		lines = append(lines,
-			fmt.Sprintf("For %s, type, time to live or idle time is an estimate from similar keys; --exact asks for all.",
-				human.Counted(r.Guessed, "key")))
-	}
-	if r.OpsAreMicros {
-		lines = append(lines, "Here, ops are not requests but CPU time in microseconds, as the slot statistics report it.")
-	}
-	if len(r.Since) > 0 {
-		lines = append(lines, "Operations are counted since "+strings.Join(r.Since, ", ")+".")
-	}
-	if r.NamesLeftOut {
-		lines = append(lines,
-			"Summary files were made with --no-names: their keys and hash tags have no names here, and a tag that several of them "+
-				"contain counts once for each.")
-	}
-	if r.ResetSlots > 0 {
-		lines = append(lines,
-			fmt.Sprintf("The counters of %s are lower than in the earlier snapshot: a server restarted, its counters were "+
-				"reset, or the slot moved. There, operations are lower bounds.", human.Counted(r.ResetSlots, "slot")))
-	}
-	if r.SlotsOnly {
-		lines = append(lines,
-			"Slot statistics contain no keys. The bands of random hashing are therefore computed as if the keys of a slot "+
-				"were alike, and 32,768 slots cannot be told apart.")
-	}
-	if r.Untracked {
-		lines = append(lines,
-			fmt.Sprintf("The log has more than %s different keys. Beyond that limit, analyze counts operations but not keys.",
-				human.Count(keyset.MaxTracked)))
-	}
-	if r.UnsureKeys > 0 {
-		lines = append(lines,
-			fmt.Sprintf("%s may no longer exist, because analyze could not follow every command that may have emptied "+
-				"them. The key count may be too high by that many.", human.Counted(r.UnsureKeys, "key")))
-	}
-	if r.UnknownCommands > 0 {
-		lines = append(lines,
-			fmt.Sprintf("analyze left out %s that it does not know.", human.Counted(r.UnknownCommands, "command")))
-	}
-	return lines
-}
-
-func countOrNone(n uint64, known bool) string {
-	if !known {
-		return human.None
-	}
-	return human.Count(n)
-}
-
 // valueSections returns the tables of types and times to live.
 func (r *Report) valueSections() []human.Section {
 	if r.Values == nil {
 		return nil
 	}
-	types := human.NewTable("type", "encoding", "keys", "share", "elements", "bytes", "share", "bytes per key").Texts(1)
+	types := human.NewTable("type", "encoding", "keys", "share", "bytes", "share", "bytes per key", "elements").Texts(1).Named("types")
 	for _, t := range r.Values.Types {
-		types.Add(t.Type, t.Encoding, human.Count(t.Keys), human.Percent(report.Share(t.Keys, r.Keys)), countOrNone(t.Elements, r.Uncounted == 0 || t.Elements > 0),
-			human.Count(t.Bytes), human.Percent(report.Share(t.Bytes, r.Bytes)), human.Count(t.Bytes/t.Keys))
+		elements := human.OptionalValue("elements", report.Known(t.Elements, r.Uncounted == 0 || t.Elements > 0), human.Count)
+		row := append([]human.Cell{human.Text("type", t.Type), human.Text("encoding", t.Encoding)}, r.shareCells(t.Total)...)
+		types.Put(append(row, report.If(r.HasBytes, human.Shown(human.Count(t.Bytes/t.Keys))), elements)...)
 	}
-	ttls := human.NewTable("left", "keys", "share", "bytes", "share")
+	ttls := human.NewTable("left", "keys", "share", "bytes", "share").Named("ttls")
 	for _, t := range r.Values.TTLs {
-		ttls.Add(t.TTL, human.Count(t.Keys), human.Percent(report.Share(t.Keys, r.Keys)), human.Count(t.Bytes),
-			human.Percent(report.Share(t.Bytes, r.Bytes)))
+		ttls.Put(append([]human.Cell{human.Text("ttl", t.TTL)}, r.shareCells(t.Total)...)...)
 	}
-	return []human.Section{{Title: "Types and encodings", Table: types}, {Title: "Time to live", Table: ttls}}
+	return []human.Section{{Title: "Types and encodings", Table: types.WithoutEmpty()}, {Title: "Time to live", Table: ttls.WithoutEmpty()}}
+}
+
+// shareCells returns some keys and their bytes, each with its share of all.
+func (r *Report) shareCells(t keyset.Total) []human.Cell {
+	return []human.Cell{
+		human.Value("keys", t.Keys, human.Count),
+		human.Value("keys_share", report.Share(t.Keys, r.Keys), human.Percent),
+		report.If(r.HasBytes, human.Value("memory_bytes", t.Bytes, human.Count)),
+		report.If(r.HasBytes, human.Value("memory_share", report.Share(t.Bytes, r.Bytes), human.Percent)),
+	}
 }

@@ -23,7 +23,6 @@ type Report struct {
 	Measured   uint64  `json:"measured_keys,omitempty"`
 	Sampled    bool    `json:"bytes_sampled,omitempty"`
 	BytesError float64 `json:"bytes_error,omitempty"` // half the width of the 95 % confidence interval
-	sampleNote string  // the same as a sentence
 	Slots      int     `json:"slots"`
 
 	BalancedBy []string `json:"balanced_by"`
@@ -52,6 +51,8 @@ type Report struct {
 	Floors      []planFloor `json:"floors"`
 	Nodes       []planNode  `json:"nodes"`
 	Moves       []planMove  `json:"moves"`
+	MovedKeys   float64     `json:"moved_keys"`
+	MovedBytes  float64     `json:"moved_bytes"`
 	Rate        *planRate   `json:"rate,omitempty"`
 	Schedule    []planSpan  `json:"schedule,omitempty"`
 	Overrun     int         `json:"slots_longer_than_a_window,omitempty"`
@@ -181,7 +182,6 @@ func New(o *Options, s *keyset.Summary) (*Report, error) {
 		Measured:    s.Measured,
 		Sampled:     s.Sampled,
 		BytesError:  report.BytesError(s),
-		sampleNote:  report.DescribeSample(s),
 		Slots:       o.Slots,
 		CostUnit:    costMeasure(s).String(),
 		Tolerance:   found.Problem.Tolerance,
@@ -223,7 +223,9 @@ func New(o *Options, s *keyset.Summary) (*Report, error) {
 	r.addLimits(o, &all, s)
 	r.addNodes(&all, found)
 	r.addMoves(loads)
-	return r, r.addSchedule(o, loads)
+	err = r.addSchedule(o, loads)
+	r.Notices = append(report.NoticesOf(s), r.ownNotices()...)
+	return r, err
 }
 
 // addLimits adds what keeps the plan from a perfect balance.
@@ -264,6 +266,8 @@ func (r *Report) addMoves(loads [][]float64) {
 			move.Ops = move.Ops + loads[Ops][at]
 		}
 		r.Moves = append(r.Moves, move)
+		r.MovedKeys += move.Keys
+		r.MovedBytes += move.Bytes
 	}
 }
 

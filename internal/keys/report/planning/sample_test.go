@@ -231,7 +231,7 @@ func TestAShortRecordingAdvisesALongerOne(t *testing.T) {
 	m := evenMix().heat(0.5, warm)
 	for requests, short := range map[int]bool{1000: true, 40_000: false} {
 		r := must(planning.New(byOps(3), m.record(t, rand.New(rand.NewPCG(1, 56)), requests, 1)))
-		if strings.Contains(fmt.Sprint(r.Headline()), "A longer recording") != short {
+		if r.Notices.Has(shortRecording) != short {
 			t.Errorf("%d requests: %v", requests, r.Headline())
 		}
 	}

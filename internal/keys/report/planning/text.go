@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -15,7 +17,7 @@ import (
 
 // Document returns the plan in a readable form, with the answer first.
 func (r *Report) Document() *human.Document {
-	doc := &human.Document{Title: "Slot migration plan", Sections: []human.Section{{Role: human.Answer, Lead: r.Headline()}}}
+	doc := &human.Document{Title: "Slot migration plan", Sections: []human.Section{{Lead: r.Headline(), Table: r.summaryTable()}}}
 	for _, s := range []human.Section{
 		r.nodesSection(), r.scheduleSection(), r.comparison(), r.otherLoadsSection(), r.movesSection(), r.numbering(),
 	} {
@@ -24,9 +26,28 @@ func (r *Report) Document() *human.Document {
 	return doc
 }
 
+// summaryTable returns the values behind the headline.
+func (r *Report) summaryTable() *human.Table {
+	var after rebalance.Interval
+	if r.OpsSample != nil {
+		after = r.promised()
+	}
+	t := human.Facts().Named(human.Summary)
+	t.PutHidden(report.Data("metric", strings.Join(r.BalancedBy, " ")).With("nodes", len(r.Nodes)).
+		With("skew_before_ratio", ratioData(r.Before.Worst())).With("skew_after_ratio", ratioData(r.Plan.Worst())),
+		report.If(r.OpsSample != nil, report.Data("skew_after_low_ratio", after.Low).With("skew_after_high_ratio", after.High)),
+		report.Data("within_tolerance", r.Within).With("moved_slots", r.Plan.SlotsMoved).With("moved_keys", report.Known(r.MovedKeys, !r.costUnknown)).
+			With("moved_bytes", report.Known(r.MovedBytes, r.HasBytes)).With("moved_share", r.Plan.MovedShare).
+			With("migration_s", report.Known(r.Seconds, r.Seconds > 0)))
+	return t
+}
+
+// ratioData is FormatRatio for CSV.
+func ratioData(x float64) *float64 { return report.Known(x, x >= 0) }
+
 // Headline returns the plan in a few sentences.
 func (r *Report) Headline() []human.Line {
-	return slices.Concat(r.Warnings(), r.summary(), r.Remarks())
+	return slices.Concat(r.summary(), r.Remarks())
 }
 
 // summary says what the plan moves, and what that achieves.
@@ -67,6 +88,10 @@ func (r *Report) Promise() string {
 	if r.OpsSample == nil {
 		return FormatRatio(r.Plan.Worst())
 	}
+	return FormatInterval(r.promised())
+}
+
+func (r *Report) promised() rebalance.Interval {
 	after := r.OpsSample.After
 	for _, name := range r.BalancedBy {
 		if name != Ops.String() {
@@ -74,37 +99,12 @@ func (r *Report) Promise() string {
 			after.High = max(after.High, r.Plan.Imbalance[name])
 		}
 	}
-	return FormatInterval(after)
+	return after
 }
 
-// notableWorsening is the factor by which a plan for another measure may fill the
-// fullest node by bytes without a warning.
-const notableWorsening = 1.1
-
-// Remarks returns the doubts about the plan, its limits and its duration.
+// Remarks returns what limits the plan, and its duration.
 func (r *Report) Remarks() (lines []human.Line) {
 	say := func(format string, args ...any) { lines = append(lines, human.Say(fmt.Sprintf(format, args...))...) }
-	warn := func(format string, args ...any) {
-		lines = append(lines, human.Line{Text: fmt.Sprintf(format, args...), Tone: human.Fair})
-	}
-	before := r.Before.Imbalance[Bytes.String()]
-	after := r.Plan.Imbalance[Bytes.String()]
-	if before > 0 && after > notableWorsening*before && !slices.Contains(r.BalancedBy, Bytes.String()) {
-		warn("Memory gets less even: the fullest node by bytes goes from %s to %s times its fair share.", FormatRatio(before), FormatRatio(after))
-	}
-	if r.OpsSample != nil && r.OpsSample.vague {
-		say("A longer recording would make the forecast more certain, and may give a more even plan.")
-	}
-	if r.Tightened {
-		say("valkey-cli's rule ends more even than --tolerance asks for, so the plan aims for the same: %s.",
-			percentOver(r.Tolerance))
-	}
-	if r.Stopped {
-		warn("ENDED EARLY: this is the best plan that was found so far.")
-	}
-	if !r.Within && !r.withinNoise() {
-		warn("NOT WITHIN THE TOLERANCE: no distribution within %s was found. The bound applies only to plans within the tolerance.", percentOver(r.Tolerance))
-	}
 	for _, f := range r.Floors {
 		if text := f.describe(); text != "" {
 			say("%s", text)
@@ -118,9 +118,6 @@ func (r *Report) Remarks() (lines []human.Line) {
 	} else if r.Spared > 0 {
 		say("To bring the fullest node within the tolerance, at least %s more would have to leave it. That would gain "+
 			"little, so they stay.", human.Counted(r.Spared, "slot"))
-	}
-	if r.Sampled {
-		say("%s", r.sampleNote)
 	}
 	if r.Rate != nil && r.Plan.SlotsMoved > 0 {
 		say("%s", r.duration())
@@ -216,14 +213,7 @@ func (r *Report) duration() string {
 	if n := len(r.Schedule); n > 0 && r.windowed {
 		text += fmt.Sprintf(" in %s, until %s", human.Counted(n, "window"), FormatTime(r.Schedule[n-1].End))
 	}
-	text += "."
-	switch {
-	case r.Overrun == 1:
-		text += " 1 slot takes longer than any window."
-	case r.Overrun > 1:
-		text += fmt.Sprintf(" %s slots take longer than any window.", human.Count(r.Overrun))
-	}
-	return text
+	return text + "."
 }
 
 // FormatTime formats a time in its own time zone.
@@ -231,7 +221,11 @@ func FormatTime(t time.Time) string { return t.Format("Mon 2006-01-02 15:04:05 M
 
 // comparison compares the plan with the rule of valkey-cli, and with the lower bound.
 func (r *Report) comparison() human.Section {
-	t := human.NewTable("", "before", "this plan", "valkey-cli")
+	t := human.NewTable("", "before", "this plan", "valkey-cli").Named("plans")
+	for i, o := range []*Outcome{&r.Before, &r.Plan, &r.Counted} {
+		t.PutHidden(report.Data("name", t.Columns[i+1].Head).With("skew_ratio", ratioData(o.Worst())).With("ranges", o.Ranges).
+			With("moved_slots", o.SlotsMoved).With("moved_share", o.MovedShare), report.InUnit("moved", o.Moved, r.CostUnit))
+	}
 	add := func(name string, cell func(*Outcome) string) {
 		t.Add(append([]string{name}, lists.Map([]*Outcome{&r.Before, &r.Plan, &r.Counted}, cell)...)...)
 	}
@@ -271,20 +265,35 @@ func (r *Report) numbering() human.Section {
 // nodesSection shows what the plan does to each node, by the first balanced measure.
 func (r *Report) nodesSection() human.Section {
 	first := r.BalancedBy[0]
-	t := human.NewTable("node", "address", "slots", first, "× fair share").Numbers(0).Texts(1)
-	for _, n := range r.Nodes[:min(len(r.Nodes), report.MaxNodeRows)] {
+	t := human.NewTable("node", "address", "slots", first, "× fair share").Numbers(0).Texts(1).Named("nodes")
+	for _, n := range r.Nodes {
+		t.PutHidden(r.nodeData(&n)...)
 		over := "leaves"
 		if n.Weight > 0 {
 			over = human.Then(human.Ratio(n.OverBefore), human.Ratio(n.OverAfter))
 		}
 		t.Add(strconv.Itoa(n.Node), n.Addr, human.Then(human.Count(n.SlotsBefore), human.Count(n.SlotsAfter)), r.loadsOf(&n)[first], over)
 	}
-	s := human.Section{Title: "Nodes, before → after", Table: t.WithoutEmpty()}
+	s := human.Section{Title: "Nodes, before → after", Table: report.First(report.MaxNodeRows, t)}
 	if more := len(r.Nodes) - report.MaxNodeRows; more > 0 {
 		s.Notes = human.Say(fmt.Sprintf("%s more are in the CSV and JSON.", human.Counted(more, "node")))
 	}
 	return s
 }
+
+// nodeData returns the values behind all tables of the nodes.
+func (r *Report) nodeData(n *planNode) []human.Cell {
+	return []human.Cell{
+		report.Data("node", n.name()).With("id", n.ID).With("weight", n.Weight).
+			With("slots_before", n.SlotsBefore).With("slots_after", n.SlotsAfter).With("keys_before", n.KeysBefore).With("keys_after", n.KeysAfter),
+		report.If(r.HasBytes, report.Data("memory_before_bytes", n.BytesBefore).With("memory_after_bytes", n.BytesAfter)),
+		r.WithOps(r.WithOps(human.Cell{}, "_before", n.OpsBefore), "_after", n.OpsAfter),
+		report.If(n.Weight > 0, report.Data("skew_before_ratio", n.OverBefore).With("skew_after_ratio", n.OverAfter)),
+	}
+}
+
+// name returns the node's address, or its number if that is unknown.
+func (n *planNode) name() string { return cmp.Or(n.Addr, strconv.Itoa(n.Node)) }
 
 // otherLoadsSection shows the measures for which nodesSection has no room.
 func (r *Report) otherLoadsSection() human.Section {
@@ -317,16 +326,15 @@ func (r *Report) loadsOf(n *planNode) map[string]string {
 const maxMoveRows = 60
 
 func (r *Report) movesSection() human.Section {
-	t := human.NewTable("slots", "from", "to", "how many", "keys", "bytes").Numbers(0)
-	for _, m := range r.Moves[:min(len(r.Moves), maxMoveRows)] {
+	t := human.NewTable("slots", "from", "to", "how many", "keys", "bytes").Numbers(0).Named("moves")
+	for _, m := range r.Moves {
 		name := slot.Range{First: slot.Slot(m.Start), Last: slot.Slot(m.End)}.String()
-		bytes := ""
-		if r.HasBytes {
-			bytes = human.Bytes(m.Bytes)
-		}
-		t.Add(name, strconv.Itoa(m.From), strconv.Itoa(m.To), human.Count(m.End-m.Start+1), human.Count(int64(m.Keys)), bytes)
+		t.Put(human.Shown(name).With("first_slot", m.Start).With("last_slot", m.End),
+			human.Shown(strconv.Itoa(m.From)).With("from_node", r.Nodes[m.From].name()), human.Shown(strconv.Itoa(m.To)).With("to_node", r.Nodes[m.To].name()),
+			human.Value("moved_slots", m.End-m.Start+1, human.Count), human.Value("moved_keys", int64(m.Keys), human.Count),
+			report.If(r.HasBytes, human.Value("moved_bytes", m.Bytes, human.Bytes)))
 	}
-	s := human.Section{Title: "Moves", Table: t.WithoutEmpty()}
+	s := human.Section{Title: "Moves", Table: report.First(maxMoveRows, t)}
 	if len(r.Moves) > maxMoveRows {
 		s.Notes = human.Say(fmt.Sprintf("These are the first %d of %s. The CSV, the JSON and the plan file (--emit plan) have all.", maxMoveRows, human.Counted(len(r.Moves), "range")))
 	}
@@ -337,11 +345,13 @@ func (r *Report) movesSection() human.Section {
 const maxSpanRows = 30
 
 func (r *Report) scheduleSection() human.Section {
-	t := human.NewTable("begin", "end", "slots", "moved").Texts(1)
-	for _, w := range r.Schedule[:min(len(r.Schedule), maxSpanRows)] {
-		t.Add(FormatTime(w.Begin), FormatTime(w.End), human.Count(w.Slots), amountOf(w.Moved, r.Rate.Unit))
+	t := human.NewTable("begin", "end", "slots", "moved").Texts(1).Named("schedule")
+	for _, w := range r.Schedule {
+		moved := report.InUnit("moved", w.Moved, r.Rate.Unit)
+		moved.Text = amountOf(w.Moved, r.Rate.Unit)
+		t.Put(human.Value("begin", w.Begin, FormatTime), human.Value("end", w.End, FormatTime), human.Value("moved_slots", w.Slots, human.Count), moved)
 	}
-	s := human.Section{Title: "Schedule", Table: t}
+	s := human.Section{Title: "Schedule", Table: report.First(maxSpanRows, t)}
 	if more := len(r.Schedule) - maxSpanRows; more > 0 {
 		s.Notes = human.Say(fmt.Sprintf("%s more, until %s.", human.Counted(more, "window"),
 			FormatTime(r.Schedule[len(r.Schedule)-1].End)))

@@ -77,6 +77,7 @@ type WhatIfReport struct {
 func WhatIf(ctx context.Context, o *Options, s *keyset.Summary, least, most int) (*WhatIfReport, error) {
 	r := &WhatIfReport{From: o.Nodes, BalancedBy: lists.Map(o.balanced(), Measure.String), CostUnit: costMeasure(s).String()}
 	r.Limits = o.limits(s, most)
+	r.Notices = report.NoticesOf(s)
 	total := float64(keyset.Measure(costMeasure(s)).Of(s.Keys, s.Bytes, s.Ops))
 	t := o.traffic(s)
 	for n := least; n <= most && ctx.Err() == nil; n++ {
@@ -112,6 +113,9 @@ func WhatIf(ctx context.Context, o *Options, s *keyset.Summary, least, most int)
 			row.Floor = max(row.Floor, floor.Imbalance)
 		}
 		r.Rows = append(r.Rows, row)
+		if !row.Within {
+			r.Notices.Addf(beyondTolerance, "For the sizes with (!), no plan within the tolerance was found.")
+		}
 	}
 	return r, nil
 }
@@ -119,13 +123,11 @@ func WhatIf(ctx context.Context, o *Options, s *keyset.Summary, least, most int)
 // Document returns the comparison in a readable form.
 func (r *WhatIfReport) Document() *human.Document {
 	t := human.NewTable("nodes", "fullest node", "× fair share", "floor", "moves", "share", "bound", "gap", "slots",
-		"over by count", "moves by count").Numbers(0)
-	within := true
+		"over by count", "moves by count").Numbers(0).Named(human.Summary)
 	for _, row := range r.Rows {
 		note := ""
 		if !row.Within {
 			note = " (!)"
-			within = false
 		}
 		over := FormatRatio(row.Over)
 		if row.OpsSample != nil && row.Over == row.OpsSample.After.Estimate {
@@ -140,6 +142,9 @@ func (r *WhatIfReport) Document() *human.Document {
 			human.Percent(row.MovedShare),
 			amountOf(row.Bound, r.CostUnit), gap, human.Count(row.Slots), FormatRatio(row.CountOver),
 			amountOf(row.CountMoved, r.CostUnit))
+		t.PutHidden(report.Data("metric", strings.Join(r.BalancedBy, " ")).With("nodes_before", r.From).With("nodes_after", row.Nodes).
+			With("skew_after_ratio", ratioData(row.Over)).With("skew_floor_ratio", row.Floor).With("within_tolerance", row.Within).With("moved_slots", row.Slots),
+			report.InUnit("moved", row.Moved, r.CostUnit).With("moved_share", row.MovedShare))
 	}
 	notes := []human.Line{
 		human.Item("× fair share: the load of the fullest node, divided by its fair share"),
@@ -148,9 +153,6 @@ func (r *WhatIfReport) Document() *human.Document {
 	}
 	if len(r.Rows) > 0 && r.Rows[0].OpsSample != nil {
 		notes = append(notes, human.Item(r.Rows[0].OpsSample.method()))
-	}
-	if !within {
-		notes = append(notes, human.Item("(!): no plan within the tolerance was found").As(human.Fair))
 	}
 	lead := human.Say(fmt.Sprintf("What if the %s were scaled up or down?", human.Counted(r.From, "node")))
 	lead = append(lead, lists.Map(r.Limits, whatIfLimit.describe)...)

@@ -19,7 +19,7 @@ import (
 const partTop = 256
 
 // topSection holds the heaviest keys by each measure, in the format of a part
-// (docs/part-format.md).
+// (partfile/FIELDS.md).
 type topSection struct {
 	Estimated uint64                           `json:"estimated_keys,omitempty"` // keys of running servers about which something was guessed
 	AllSized  bool                             `json:"all_sized,omitempty"`      // their sizes and uses were read all the same

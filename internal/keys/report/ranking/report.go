@@ -2,8 +2,11 @@ package ranking
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report"
@@ -35,8 +38,6 @@ type Report struct {
 	Servers []footprint.Server `json:"servers,omitempty"` // the memory of running servers
 	Streams []keyset.Stream    `json:"streams,omitempty"` // what the largest streams hold
 
-	estimated  uint64 // keys whose weight was not read
-	sampleNote string // says how accurate the sizes are, if they are estimates
 }
 
 // Key is a ranked key. Its name is quoted in redis-cli's style if it is not
@@ -70,11 +71,11 @@ func (r *Rankers) Report(s *keyset.Summary, o Options) (*Report, error) {
 	if r.by.name == "ops" {
 		if s.LoggedOps == 0 && o.Live {
 			ranked.Exact = false
-			ranked.sampleNote = "Operations are estimated from LFU counters, which are rough and fade with time."
 		}
 		ranked.OpsError = s.Logged.Error()
 		ranked.LongKeys = s.Logged.LongOps
 	}
+	ranked.addNotices(all.estimated)
 	return ranked, nil
 }
 
@@ -90,13 +91,12 @@ func newTopReport(by string, s *keyset.Summary, all *leaders, t *slot.Topology) 
 		Top:        []Key{},
 	}
 	r.Servers = s.Servers()
-	r.estimated = all.estimated
+	r.Notices = report.NoticesOf(s)
 	if by == "bytes" {
 		r.Streams = s.Streams
 	}
 	if by == "bytes" && s.Sampled {
 		r.Exact = false
-		r.sampleNote = report.DescribeSample(s)
 	}
 	for _, n := range s.Inputs {
 		r.Modelled = r.Modelled || by == "bytes" && n.Dump.Version > 0
@@ -123,34 +123,50 @@ func newTopKey(k *rankedKey, t *slot.Topology) Key {
 	return Key{r, k.cut}
 }
 
-// accuracy describes how exact the ranking is.
-func (r *Report) accuracy() []human.Line {
-	lines := (&report.Totals{Partial: r.Partial, Servers: r.Servers}).Warnings()
-	say := func(format string, args ...any) { lines = append(lines, human.Say(fmt.Sprintf(format, args...))...) }
-	switch {
-	case r.Exact && r.OpsError == 0:
-		say("The ranking is exact: it covers %s.", allKeys(r.Keys))
-	case r.OpsError > 0:
-		say("There are too many keys to count each: operations are lower bounds, and up to %s too low.", human.Count(r.OpsError))
-	case r.UnsureKeys > 0:
-		say("%s may no longer exist, because analyze could not follow every command that may have emptied them.",
-			human.Counted(r.UnsureKeys, "key"))
-	case r.estimated > 0:
-		say("The ranking is an estimate: it leaves out %s of %s, which the server was not asked about. --exact asks about all.",
-			human.Count(r.estimated), human.Counted(r.Keys, "key"))
+var (
+	opsInexact = notice.Define("ops_inexact", notice.Warning, keyset.MetricOps)
+	longKeys   = notice.Define("long_keys_left_out", notice.Warning, keyset.MetricOps)
+	unasked    = notice.Define("ranking_incomplete", notice.Warning)
+)
+
+// addNotices adds what the ranking lacks. estimated counts the keys whose weight was not read.
+func (r *Report) addNotices(estimated uint64) {
+	if r.OpsError > 0 {
+		r.Notices.Addf(opsInexact, "There are too many keys to count each: operations are lower bounds, and up to %s too low.", human.Count(r.OpsError))
 	}
-	if r.sampleNote != "" {
-		say("%s", r.sampleNote)
-	}
-	if r.Modelled {
-		say("Bytes come from a model of the server's memory, which is mostly within 4 %%.")
+	if estimated > 0 {
+		r.Notices.Addf(unasked, "The ranking leaves out %s of %s, which the server was not asked about. --exact asks about all.",
+			human.Count(estimated), human.Counted(r.Keys, "key"))
 	}
 	if r.LongKeys > 0 {
-		say("The ranking leaves out %s on keys longer than %s.",
-			human.Counted(r.LongKeys, "operation"), human.Bytes(keyset.MaxTagBytes))
+		r.Notices.Addf(longKeys, "The ranking leaves out %s on keys longer than %s.", human.Counted(r.LongKeys, "operation"), human.Bytes(keyset.MaxTagBytes))
 	}
-	return lines
 }
+
+func (r *Report) answer() string {
+	switch {
+	case len(r.Top) == 0:
+		return report.NoKeys
+	case r.Exact && r.OpsError == 0:
+		return "The ranking is exact: it covers " + allKeys(r.Keys) + "."
+	}
+	return "The ranking is an estimate."
+}
+
+// data returns the key's row of the summary.
+func (k *Key) data() human.Cell {
+	var expires *bool
+	ttl := k.TTL
+	if ttl != nil {
+		expires = new(*ttl >= 0)
+		ttl = report.Known(*ttl, *expires)
+	}
+	return report.Data("key", k.Key).With("type", k.Type).With("memory_bytes", k.Bytes).With("requests", k.Ops).With("elements", k.Elements).
+		With("expires", expires).With("ttl_s", ttl).With("idle_s", k.Idle).With("database", k.DB).With("slot", k.Slot).With("node", k.Node)
+}
+
+// lastFirst returns a list with its last element moved to the front.
+func lastFirst[T any](list []T) []T { return slices.Concat(list[len(list)-1:], list[:len(list)-1]) }
 
 func allKeys(n uint64) string {
 	if n == 1 {
@@ -162,11 +178,11 @@ func allKeys(n uint64) string {
 // Document returns the ranking in a readable form.
 func (r *Report) Document() *human.Document {
 	doc := &human.Document{Title: "Keys by " + r.RankedBy}
-	if len(r.Top) == 0 {
-		return report.Empty(doc.Title, r.Partial)
-	}
 	// The key is the last column, so that it can be copied as a whole.
-	t := human.NewTable("bytes", "ops", "elements", "type", "ttl", "idle", "db", "slot", "key").Numbers(0).Texts(3).Names(8)
+	t := human.NewTable("bytes", "ops", "elements", "type", "ttl", "idle", "db", "slot", "key").Numbers(0).Texts(3).Names(8).Named(human.Summary)
+	if len(r.Top) == 0 {
+		t.PutHidden(report.If(false, new(Key).data()))
+	}
 	count := func(n *uint64) string { return formatOptional(n, human.Count[uint64]) }
 	var notes []human.Line
 	for _, k := range r.Top {
@@ -182,13 +198,20 @@ func (r *Report) Document() *human.Document {
 		}
 		t.Add(count(k.Bytes), count(k.Ops), count(k.Elements), k.Type, formatOptional(k.TTL, formatTTL), idle, db,
 			strconv.Itoa(k.Slot), key)
+		t.PutHidden(k.data())
 		for i := range r.Streams {
 			if report.Printable(string(r.Streams[i].Key)) == k.Key {
 				notes = append(notes, human.Item(report.DescribeStream(&r.Streams[i], key)))
 			}
 		}
 	}
-	doc.Sections = []human.Section{{Lead: r.accuracy()}, {Title: "Keys by " + r.RankedBy, Table: t.WithoutEmpty(), Notes: notes}}
+	// On a narrow page, that column would lie beyond the edge.
+	onPage := &human.Table{Columns: lastFirst(t.Columns), Rows: lists.Map(t.Rows, lastFirst)}
+	doc.Sections = []human.Section{
+		{Lead: human.Say(r.answer())},
+		{Only: human.OffPage, Title: doc.Title, Table: t.WithoutEmpty(), Notes: notes},
+		{Only: human.OnPage, Title: doc.Title, Table: onPage.WithoutEmpty(), Notes: notes},
+	}
 	return doc
 }
 

@@ -117,10 +117,12 @@ func timeLookups(s Scheme, keys [][]byte, during time.Duration) float64 {
 
 // Document returns the comparison in a readable form.
 func (r *Report) Document() *human.Document {
-	t := human.NewTable("scheme", "over mean", "CV", fmt.Sprintf("move %d→%d", r.Nodes, r.To), "look-up", "memory")
+	t := human.NewTable("scheme", "over mean", "CV", fmt.Sprintf("move %d→%d", r.Nodes, r.To), "look-up", "memory").Named(human.Summary)
 	for _, row := range r.Schemes {
-		t.Add(row.Name, human.Ratio(row.MaxOverMean), human.Ratio(row.CV), human.Percent(row.Moved),
-			human.Micros(row.LookupNanos/1e3), human.Bytes(row.Bytes))
+		t.Put(human.Text("scheme", row.Name).With("keys", r.Keys).With("nodes_before", r.Nodes).With("nodes_after", r.To),
+			human.Value("skew_ratio", row.MaxOverMean, human.Ratio), human.Value("variation_ratio", row.CV, human.Ratio),
+			human.Value("moved_share", row.Moved, human.Percent), human.Shown(human.Micros(row.LookupNanos/1e3)).With("lookup_ns", row.LookupNanos),
+			human.Value("memory_bytes", row.Bytes, human.Bytes))
 	}
 	lead := human.Say(
 		fmt.Sprintf("%s over %s. With random hashing, the fullest node has %s to %s times the mean.",

@@ -1,9 +1,8 @@
 package sizing
 
 import (
-	"fmt"
-
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
@@ -55,15 +54,15 @@ func WithoutExcess(memory []float64, s *keyset.Summary) []float64 {
 // pendingBytes is the most that MEMORY USAGE counts for a pending entry.
 const pendingBytes = 1040
 
-// DescribeExcess says that the sizes were scaled. It returns nil if they have no excess.
-func DescribeExcess(usages []Usage) []human.Line {
+// ExcessNotices says that the sizes were scaled. It returns nil if they have no excess.
+func ExcessNotices(usages []Usage) notice.List {
 	excess := ExcessOf(usages)
 	if excess == 0 {
 		return nil
 	}
 	keys := lists.SumOf(usages, func(u Usage) float64 { return u.KeysBytes })
 	used := lists.SumOf(usages, func(u Usage) float64 { return u.UsedBytes })
-	return []human.Line{{Tone: human.Fair, Text: fmt.Sprintf("The sizes of the keys add up to %s, but used_memory is only %s. "+
+	return notice.List{sizesScaled.Newf("The sizes of the keys add up to %s, but used_memory is only %s. "+
 		"So they are scaled down by %s, and the memory of single slots and nodes is rough.",
-		human.Bytes(keys), human.Bytes(used), human.Bytes(excess))}}
+		human.Bytes(keys), human.Bytes(used), human.Bytes(excess))}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report"
@@ -132,7 +133,7 @@ func (u *Usage) SpareBytes(baseBytes float64) float64 {
 // accountForUsage holds the assumptions against the used_memory of the servers. It adds
 // what they leave out, unless the user has given that figure, and returns what it found.
 // s has the sizes of the keys on these servers.
-func (a *Assumptions) accountForUsage(s *keyset.Summary) (findings []string) {
+func (a *Assumptions) accountForUsage(s *keyset.Summary) (findings notice.List) {
 	usages := UsagesOf(s)
 	if len(usages) == 0 {
 		return nil
@@ -164,7 +165,7 @@ func (a *Assumptions) accountForUsage(s *keyset.Summary) (findings []string) {
 			a.Node.BaseBytes = perNode
 			text += fmt.Sprintf("So each node is counted with %s besides its keys; --empty-server changes that.", human.Bytes(perNode))
 		}
-		findings = append(findings, text)
+		findings.Add(OutsideKeys.New(text))
 	}
 	const notableShare = 0.05
 	least := float64(NotableBytes)
@@ -175,9 +176,9 @@ func (a *Assumptions) accountForUsage(s *keyset.Summary) (findings []string) {
 		return findings
 	}
 	more := ofKeys / float64(s.Keys)
-	findings = append(findings, fmt.Sprintf("The servers' used_memory shows %s more than the model of their keys, so each key is counted "+
+	findings.Addf(overheadRaised, "The servers' used_memory shows %s more than the model of their keys, so each key is counted "+
 		"with %s more. If that was scripts or buffers rather than unused room in keys, add --key-overhead %.0f.",
-		human.Bytes(ofKeys), human.Bytes(more), a.Overhead.KeyBytes))
+		human.Bytes(ofKeys), human.Bytes(more), a.Overhead.KeyBytes)
 	a.Overhead.KeyBytes += more
 	a.Overhead.From = Reported
 	return findings

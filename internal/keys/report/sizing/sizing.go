@@ -18,6 +18,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/planning"
@@ -58,8 +59,8 @@ type Growth struct {
 	Slots     map[slot.Slot]float64 `json:"slots,omitempty"`
 	NodeBytes float64               `json:"node_bytes,omitempty"` // what each node gains outside its keys
 	From      string                `json:"from,omitempty"`       // how Share was found, unless it was given
-	Remark    string                `json:"remark,omitempty"`     // what it leaves out of that comparison, or adds
-	Doubts    []string              `json:"-"`                    // those of the comparison in which Share was found
+	Remark    string                `json:"remark,omitempty"`     // the texts of the Notices on what it leaves out of that comparison, or adds
+	Notices   notice.List           `json:"-"`
 }
 
 // apply returns the memory of each slot after the growth.
@@ -110,7 +111,7 @@ type Report struct {
 	Bottlenecks []Giant     `json:"limiting_slots,omitempty"`
 	Sizes       []Size      `json:"sizes"`
 	Assumed     Assumptions `json:"assumptions"`
-	Doubts      []string    `json:"doubts,omitempty"`
+	Doubts      []string    `json:"doubts,omitempty"`   // the texts of some Notices
 	Commands    []string    `json:"commands,omitempty"` // those that test the answer
 
 	// NeededBytes is the least memory of a node for Assumed.Nodes. MemoryFound is set
@@ -184,7 +185,7 @@ func New(s *keyset.Summary, a Assumptions, stop <-chan struct{}) (*Report, error
 	}
 	if a.Node.RoomBytes() <= 0 {
 		return nil, fmt.Errorf("no number of nodes helps: besides its keys, a node needs %s, and its headroom allows %s. %s",
-			human.Bytes(a.Node.BaseBytes), human.Bytes(a.Node.LimitBytes()), strings.TrimSpace(strings.Join(append(findings, a.Growth.Remark), " ")))
+			human.Bytes(a.Node.BaseBytes), human.Bytes(a.Node.LimitBytes()), strings.TrimSpace(strings.Join(append(findings.Texts(), a.Growth.Remark), " ")))
 	}
 	found := &search{stop: stop, placed: map[int]*layout{}}
 	found.demands = []demand{{Memory, memory, a.Node.RoomBytes()}}
@@ -237,7 +238,7 @@ func New(s *keyset.Summary, a Assumptions, stop <-chan struct{}) (*Report, error
 		r.Fits = r.Size(n).Fits
 		r.Total = &Total{n, servers, float64(servers) * a.Node.MemoryBytes}
 	}
-	r.Doubts = append(findings, r.doubts(s)...)
+	r.addNotices(s, findings)
 	r.Commands = r.commands(s)
 	return r, nil
 }

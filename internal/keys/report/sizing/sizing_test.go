@@ -73,7 +73,7 @@ func simple() Assumptions {
 func textOf(r *Report) string {
 	var text strings.Builder
 	_ = r.Document().Terminal(&text, human.Style{}) // a Builder does not fail
-	return text.String()
+	return text.String() + strings.Join(r.Notices.Codes(), " ")
 }
 
 // fullestOf places each key as a size says, and returns the largest sum of a node.
@@ -119,8 +119,8 @@ func TestAnswers(t *testing.T) {
 		{"growth", plain(4500, 1000), func(a *Assumptions) { a.Growth.Share = 0.4 }, 7, Memory, "--keys 6300"},
 		{"at least three", plain(900, 1000), func(a *Assumptions) { a.MinNodes = 3 }, 3, byMinNodes, "--min-nodes decides"},
 		{"tags that do not pack", halves, nil, 7, Memory, "4 nodes would do in a perfect balance"},
-		{"a tag that just fits", append(plain(2500, 1000), tagged("big", 998_000, 0)...), nil, 4, Memory, "only after a slot migration"},
-		{"a tag that more nodes do not help", append(plain(1000, 1000), tagged("big", 800_000, 0)...), nil, 2, Memory, "needs 800 kB. Hash tag {big} has 100 %"},
+		{"a tag that just fits", append(plain(2500, 1000), tagged("big", 998_000, 0)...), nil, 4, Memory, "needs_migration"},
+		{"a tag that more nodes do not help", append(plain(1000, 1000), tagged("big", 800_000, 0)...), nil, 2, Memory, "80.0 %  Hash tag {big} has 100 %"},
 		{"a giant tag", append(plain(2500, 1000), tagged("big", 1_100_000, 0)...), nil, 0, bySlot, "Hash tag {big}"},
 		{"a giant key", append(plain(500, 1000), key{"board", 1_100_000, 0}), nil, 0, bySlot, "the key board"},
 		{"requests", plain(2500, 1000), traffic(5500), 6, Requests, "Requests decide"},

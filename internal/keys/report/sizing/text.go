@@ -1,6 +1,7 @@
 package sizing
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -14,28 +15,13 @@ import (
 
 // Document returns the report in a readable form, with the answer first.
 func (r *Report) Document() *human.Document {
-	lead := slices.Concat(slices.Insert(r.headline(), 1, r.describeExcess()...), r.describeUpgrade(), r.Warnings())
-	if remark := r.Assumed.Growth.Remark; remark != "" {
-		lead = append(lead, human.Say(remark)...)
-	}
-	for _, text := range r.Doubts {
-		lead = append(lead, human.Line{Text: text, Tone: human.Fair})
-	}
 	return &human.Document{
 		Title: "Cluster size",
 		Sections: []human.Section{
-			{Role: human.Answer, Lead: lead, Pictures: r.pictures()},
-			r.sizesSection(), report.Detail(r.assumptionsSection()), report.Detail(r.testSection()),
+			{Lead: append(r.headline(), r.describeUpgrade()...), Table: r.slotsTable(), Pictures: r.pictures()},
+			r.summary(), report.Detail(r.sizesSection()), report.Detail(r.assumptionsSection()), report.Detail(r.testSection()),
 		},
 	}
-}
-
-func (r *Report) describeExcess() []human.Line {
-	if r.Upgrade == nil || r.ExcessBytes == 0 {
-		return DescribeExcess(r.usages)
-	}
-	return []human.Line{{Tone: human.Fair, Text: fmt.Sprintf("That may be far too much: today, the model of the keys exceeds used_memory by %s. "+
-		"Load the RDB file into %s to be sure.", human.Bytes(r.ExcessBytes), r.Upgrade.To)}}
 }
 
 // headline returns the answer, and what decides it.
@@ -49,12 +35,10 @@ func (r *Report) headline() (lines []human.Line) {
 	}
 	switch {
 	case len(r.Giants) > 0:
-		say(human.Bad, "No number of nodes helps.")
-		for _, g := range r.Giants {
-			say(human.Plain, "%s %s", r.describeGiant(&g), g.Cause())
-		}
-		say(human.Plain, "If such keys were spread over all slots, at least %s of %s would be needed. As they are, one node needs %s.",
-			human.Counted(r.evenNodes, "node"), memory, human.Enumerate(lists.Map(firstOfEach(r.Giants), Giant.needs), "and"))
+		needs := lists.Map(firstOfEach(r.Giants), func(g Giant) string { return g.format(g.Needs) })
+		say(human.Bad, "No number of nodes helps: a slot cannot be divided.")
+		say(human.Plain, "If its keys were spread over all slots, at least %s of %s would be needed. As they are, one node needs %s.",
+			human.Counted(r.evenNodes, "node"), memory, human.Enumerate(needs, "and"))
 		return lines
 	case r.Nodes == 0:
 		say(human.Bad, "Not even %s of %s are enough: %s decides. Take larger nodes.", human.Counted(MaxNodes, "node"), memory, r.DecidedBy)
@@ -65,29 +49,11 @@ func (r *Report) headline() (lines []human.Line) {
 		say(human.Plain, "%s", r.describeDecider())
 	}
 	lines = append(lines, r.describeTotal()...)
-	if size := r.Size(r.chosen()); size.Fits && !size.FitsUnplanned {
-		say(human.Fair, "It fits only after a slot migration, since a new cluster divides its slots evenly. "+
-			"--save-plan writes the moves for analyze balance --plan.")
-	}
-	for i, g := range r.Bottlenecks {
-		switch {
-		case i > 0 && r.Bottlenecks[i-1].By == g.By:
-			say(human.Plain, "Slot %d takes %s of a node too. %s", g.Slot, human.Percent(g.Fill), g.Cause())
-		case g.Fill >= justFits && !r.MemoryFound:
-			say(human.Fair, "%s %s It only just fits: if it grows by %s, no number of nodes helps.",
-				r.describeBottleneck(&g), g.Cause(), human.Percent(1/g.Fill-1))
-		default:
-			say(human.Plain, "%s %s", r.describeBottleneck(&g), g.Cause())
-		}
-	}
-	if r.chosen() == 2 {
-		say(human.Plain, "A cluster fails over by itself only with three primaries or more.")
+	if len(r.Bottlenecks) > 0 {
+		say(human.Plain, "More nodes gain only so much, since a slot cannot be divided.")
 	}
 	return lines
 }
-
-// justFits is the share of a node's room from which a slot gets a warning.
-const justFits = 0.8
 
 // firstOfEach returns the heaviest slot of each demand.
 func firstOfEach(giants []Giant) []Giant {
@@ -95,7 +61,7 @@ func firstOfEach(giants []Giant) []Giant {
 }
 
 func (r *Report) describeDemand() string {
-	text := human.Bytes(r.MemoryBytes) + " of keys"
+	text := human.Bytes(r.MemoryBytes) + " of keys and overhead"
 	if t := r.Assumed.Traffic; t != nil {
 		text += " and " + human.Number(t.PerSec*(1+t.Growth)) + " ops/s"
 	}
@@ -129,33 +95,45 @@ func (r *Report) describeDecider() string {
 	return text
 }
 
-func (r *Report) describeGiant(g *Giant) string {
+// format formats an amount of what the slot has too much of.
+func (g Giant) format(amount float64) string {
 	if g.By == Requests {
-		return fmt.Sprintf("Slot %d cannot be divided, and gets %s; with its headroom, a node serves %s.",
-			g.Slot, human.Rate(g.Load), human.Rate(r.Assumed.Traffic.limitPerSec()))
+		return human.Rate(amount)
 	}
-	return fmt.Sprintf("Slot %d cannot be divided, and needs %s; a node has room for %s.",
-		g.Slot, human.Bytes(g.Load), human.Bytes(r.Assumed.Node.RoomBytes()))
+	return human.Bytes(amount)
 }
 
-func (r *Report) describeBottleneck(g *Giant) string {
-	if g.By == Requests {
-		return fmt.Sprintf("More nodes cannot bring the busiest one below %s: slot %d cannot be divided, and gets %s of the requests.",
-			human.Rate(g.Load), g.Slot, human.Percent(g.Share))
+// slotsTable lists the slots that no node can take, or that limit what more nodes gain.
+func (r *Report) slotsTable() *human.Table {
+	t := human.NewTable("slot", "needs", "of a node's room", "cause").Numbers(0).Texts(3).Named("slots")
+	for _, g := range slices.Concat(r.Giants, r.Bottlenecks) {
+		load := human.Shown(g.format(g.Load)).
+			With("memory_bytes", report.Known(g.Load, g.By == Memory)).With("throughput_ops_per_s", report.Known(g.Load, g.By == Requests))
+		t.Put(human.Value("slot", int(g.Slot), strconv.Itoa), load, human.Value("room_ratio", g.Fill, human.Percent),
+			human.Shown(g.Cause()).With("key", g.Key).With("tag", g.Tag))
 	}
-	return fmt.Sprintf("More nodes cannot bring the fullest one below %s: slot %d cannot be divided, and needs %s.",
-		human.Bytes(g.Load+r.Assumed.Node.BaseBytes), g.Slot, human.Bytes(g.Load))
+	return t.WithoutEmpty()
 }
 
-func (g Giant) needs() string {
-	if g.By == Requests {
-		return human.Rate(g.Needs)
-	}
-	return human.Bytes(g.Needs)
+// summary returns the cluster that the answer is about.
+func (r *Report) summary() human.Section {
+	size := cmp.Or(r.Size(r.chosen()), &Size{})
+	s := report.Summary()
+	s.Table.PutHidden(
+		report.Data("fits", r.Fits).With("nodes_needed", report.Known(r.Nodes, r.Nodes > 0)).With("limited_by", r.DecidedBy).
+			With("keys", r.Keys).With("memory_bytes", r.Bytes).With("growth_share", r.Assumed.Growth.Share).With("needed_bytes", r.MemoryBytes).
+			With("node_memory_bytes", r.Assumed.Node.MemoryBytes).With("maxmemory_bytes", r.LimitBytes),
+		report.If(r.Total != nil, r.sizeData(size).With("servers", size.Nodes*(1+r.Assumed.Replicas))))
+	return s
+}
+
+func (r *Report) sizeData(s *Size) human.Cell {
+	return report.Data("nodes", s.Nodes).With("node_used_bytes", s.UsedBytes).
+		With("node_ops_per_s", report.Known(s.PerSec, s.PerSec > 0)).With("room_to_grow_share", report.Known(s.RoomToGrow, s.Fits))
 }
 
 func (r *Report) sizesSection() human.Section {
-	t := human.NewTable("nodes", "fullest node", "of memory", "busiest node", "of rate", "room to grow", "").Numbers(0).Texts(6)
+	t := human.NewTable("nodes", "fullest node", "of memory", "busiest node", "of rate", "room to grow", "").Numbers(0).Texts(6).Named("sizes")
 	for _, s := range r.Sizes {
 		rate, rateShare, room, verdict := "", "", human.None, "too small"
 		if traffic := r.Assumed.Traffic; traffic != nil {
@@ -168,6 +146,7 @@ func (r *Report) sizesSection() human.Section {
 		}
 		t.Add(strconv.Itoa(s.Nodes), human.Bytes(s.UsedBytes), human.Percent(s.UsedBytes/r.Assumed.Node.MemoryBytes),
 			rate, rateShare, room, verdict)
+		t.PutHidden(r.sizeData(&s).With("fits", s.Fits))
 	}
 	return human.Section{Title: "Smaller and larger clusters", Table: t.WithoutEmpty()}
 }

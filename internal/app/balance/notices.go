@@ -9,7 +9,10 @@ import (
 	"slotbench/internal/keys/report/planning"
 )
 
-var doubtfulPlan = notice.Define("plan_file", notice.Warning)
+var (
+	doubtfulPlan = notice.Define("plan_file", notice.Warning)
+	slotStays    = notice.Define("slot_stays", notice.Warning, "skew")
+)
 
 // planNotices returns the doubts of the plan file, if there is one.
 func (o *Options) planNotices() notice.List {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"slotbench/internal/base/notice"
@@ -34,9 +35,52 @@ var (
 	UnknownSizes   = notice.Define("unknown_sizes", notice.Warning, metricHits)       // the inputs do not show the sizes of many keys
 )
 
-// Doubts returns what must be read before the answer.
-func (r *Report) Doubts() notice.List {
-	return slices.Concat(r.doubtOfRefusals(), r.doubtOfFields(), r.doubtOfPresent(), r.doubtsOfCommands(), r.doubtsOfSizes())
+// The notices on the inputs, and on the first answer.
+var (
+	lateKeys       = notice.Define("keys_read_after_traffic", notice.Warning, metricHits)
+	undumped       = notice.Define("keys_not_in_keyspace", notice.Warning, metricHits)
+	growing        = notice.Define("collections_grow", notice.Warning, metricHits)
+	updatesOrFills = notice.Define("updates_or_fills", notice.Warning, metricHits)
+	wouldRefuse    = notice.Define("would_refuse_writes", notice.Warning)
+	steepCurve     = notice.Define("steep_curve", notice.Warning, metricHits)
+	unevenNodes    = notice.Define("nodes_evict_unevenly", notice.Warning, metricHits)
+	drifting       = notice.Define("hit_ratio_drifts", notice.Warning, metricHits)
+)
+
+// addNotices adds all notices to a report that is otherwise complete.
+func (r *Report) addNotices() {
+	r.Notices = slices.Concat(report.PartialNotice(r.Partial),
+		r.noticesOfRefusals(), r.noticesOfFields(), r.noticesOfPresent(), r.noticesOfCommands(), r.noticesOfSizes(), r.noticesOfDump(), r.noticesOfUpdates())
+	if g := r.Traffic.Growth; g != nil && r.isNotable(g.Bytes) {
+		r.Notices.Addf(growing, "Collections without an expiry, mostly %s, grow by %s in the %s of the traffic. "+
+			"If they go on growing, the same memory gives fewer hits later.", report.Printable(g.Pattern), human.Bytes(g.Bytes), human.Seconds(r.Traffic.Seconds))
+	}
+	if r.confirmed() && len(r.Answers) > 0 {
+		r.Notices.Add(r.noticesOfAnswer(&r.Answers[0])...)
+	}
+}
+
+func (r *Report) noticesOfAnswer(p *Point) (found notice.List) {
+	if p.Refused > 0 {
+		found.Addf(wouldRefuse, "At %s, %s of the writes are refused (OOM): keys without an expiry fill the memory, and %s does not evict them.",
+			human.Bytes(p.Bytes), human.Percent(p.Refused), r.Curves[0].Policy)
+	}
+	if p.Hits == nil {
+		return found
+	}
+	if *r.Tighter <= *p.Hits-notableStep {
+		found.Addf(steepCurve, "The curve is steep at %s, so leave a margin: if keys take %.0f %% more than computed, it gives %s.",
+			human.Bytes(p.Bytes), 100*memoryError, ratio(*r.Tighter))
+	}
+	if r.Pooled != nil && !r.options.LacksNodes && *r.Pooled >= *p.Hits+notableGap {
+		found.Addf(unevenNodes, "Each node evicts by itself, and they are unevenly filled: one server of %s would give %s.",
+			human.Bytes(p.Bytes*int64(r.Assumed.Nodes)), ratio(*r.Pooled))
+	}
+	// The last term is three standard errors of the difference between two halves.
+	if drift := p.simulated.Drift; math.Abs(drift) >= max(notableDrift, 3/math.Sqrt(float64(r.Traffic.CountedReads)*r.Traffic.Rate)) {
+		found.Addf(drifting, "The hit ratio is not steady: it changes by %+.0f points from the first half of the counted reads to the second.", 100*drift)
+	}
+	return found
 }
 
 // missesFields reports whether so many reads may miss a field of an existing key that the
@@ -45,7 +89,7 @@ func (r *Report) missesFields() bool {
 	return r.Traffic.FieldCache != nil && r.Traffic.FieldCache.Reads >= hitsTolerance
 }
 
-func (r *Report) doubtOfFields() notice.List {
+func (r *Report) noticesOfFields() notice.List {
 	if !r.missesFields() {
 		return nil
 	}
@@ -87,9 +131,9 @@ func nameSome(names []string) string {
 	return human.Enumerate(names[:min(len(names), maxNamed)], "and")
 }
 
-// doubtsOfCommands names the commands that are left out, if they are many, or if one of them
+// noticesOfCommands names the commands that are left out, if they are many, or if one of them
 // is enough to change the answer.
-func (r *Report) doubtsOfCommands() (found notice.List) {
+func (r *Report) noticesOfCommands() (found notice.List) {
 	names, total := r.leftOut()
 	if emptying := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !accesses.Empties(name) }); len(emptying) > 0 {
 		found.Addf(LeftOut,
@@ -107,8 +151,8 @@ func (r *Report) doubtsOfCommands() (found notice.List) {
 // a warning.
 const notablePartial = 0.1
 
-// doubtsOfSizes warns if much of the memory is a guess.
-func (r *Report) doubtsOfSizes() (found notice.List) {
+// noticesOfSizes warns if much of the memory is a guess.
+func (r *Report) noticesOfSizes() (found notice.List) {
 	f := &r.Traffic
 	var names []string
 	var bytes int64
@@ -129,29 +173,29 @@ func (r *Report) doubtsOfSizes() (found notice.List) {
 	return found
 }
 
-// doubtsOfDump returns warnings if the dump may not be the cache at the beginning of
+// noticesOfDump returns warnings if the dump may not be the cache at the beginning of
 // the traffic.
-func (r *Report) doubtsOfDump() (lines []human.Line) {
+func (r *Report) noticesOfDump() (found notice.List) {
 	f := &r.Traffic
 	if r.options.Scanned {
-		lines = append(lines, fair("The keys were read after the traffic, so those that it created count as present from the start. "+
-			"The hit ratios of large sizes may be too high: to avoid that, use --monitor, or give an RDB file and a later MONITOR log."))
+		found.Addf(lateKeys, "The keys were read after the traffic, so those that it created count as present from the start. "+
+			"The hit ratios of large sizes may be too high: to avoid that, use --monitor, or give an RDB file and a later MONITOR log.")
 	} else if lag := r.options.DumpLag; lag > max(lateSeconds, lateShare*f.Seconds) {
-		lines = append(lines, fair("The RDB file was made %s after the traffic began, so it has keys that the traffic still had to write. "+
-			"The hit ratios of large sizes may be too high: make the RDB file first, or leave it out.", human.Seconds(lag)))
+		found.Addf(lateKeys, "The RDB file was made %s after the traffic began, so it has keys that the traffic still had to write. "+
+			"The hit ratios of large sizes may be too high: make the RDB file first, or leave it out.", human.Seconds(lag))
 	}
 	if share := float64(f.Undumped) / float64(max(1, f.Undumped+f.Sizes.Total())); share > notableUndumped && !r.lacksWrites() {
-		lines = append(lines, fair("%s of the keys in use are only read and not in %s, so they always miss. If they do exist, "+
+		found.Addf(undumped, "%s of the keys in use are only read and not in %s, so they always miss. If they do exist, "+
 			"all hit ratios are too low: give the RDB files of all nodes that served the traffic. "+
 			"They are also too low if the server was full and refused to write these keys (OOM), which MONITOR does not show.",
-			human.Percent(share), r.dumpName()))
+			human.Percent(share), r.dumpName())
 	}
-	return lines
+	return found
 }
 
-// doubtOfUpdates returns a warning if the figures depend on whether the writes after
+// noticesOfUpdates returns a warning if the figures depend on whether the writes after
 // reads were updates or fills, which a log does not show.
-func (r *Report) doubtOfUpdates() []human.Line {
+func (r *Report) noticesOfUpdates() notice.List {
 	var lower []string
 	if r.Refilled != nil && *r.Refilled <= *r.Answers[0].Hits-notableGap {
 		lower = append(lower, fmt.Sprintf("%s give %s", human.Bytes(r.Answers[0].Bytes), ratio(*r.Refilled)))
@@ -162,6 +206,6 @@ func (r *Report) doubtOfUpdates() []human.Line {
 	if len(lower) == 0 {
 		return nil
 	}
-	return []human.Line{fair("%s after reads change a value, and count as updates that renew its expiry. "+
+	return notice.List{updatesOrFills.Newf("%s after reads change a value, and count as updates that renew its expiry. "+
 		"If the server had evicted these keys instead, %s.", human.Counted(r.Traffic.Updates, "write"), human.Enumerate(lower, "and"))}
 }
