@@ -99,7 +99,7 @@ type Record struct {
 	Clients []ClientRequests `json:"clients,omitempty" csv:"-"`
 
 	// Gates holds the limits that the user set on this run, with their outcomes.
-	Gates []GateResult `json:"gates,omitempty" csv:"-"`
+	Gates []GateResult `json:"gates,omitempty"`
 
 	Labels map[string]string `json:"labels,omitempty"` // the user's own facts about the run, such as a commit
 }

@@ -50,8 +50,7 @@ much more it could have sent.`,
 	registerClients(f, &o.options)
 	o.registerOutput(f)
 	f.Lookup("out").Usage = "`file` to write (default: in the user's cache folder)"
-	f.Lookup("format").Usage = experimentFormatUsage
-	cli.SetChoices(f, "format", output.Standard...)
+	offerFormats(f, output.WithTables(calibrate.Tables...))
 	cli.Hide(f, "address-only", "details", "driver", "driver-option", "map", "control", "wait-replicas", "wait-limit")
 	return cmd
 }
@@ -64,7 +63,7 @@ func (o *calibrateOptions) run(cmd *cobra.Command) error {
 		return app.Usagef("--trial %s: want more than 0, such as 2s", o.trial)
 	}
 	format := cmp.Or(o.format, output.Table)
-	if err := checkFormat(format, output.Standard...); err != nil {
+	if err := checkFormat(format, output.WithTables(calibrate.Tables...)...); err != nil {
 		return err
 	}
 	found, err := experiment.Run(cmd.Context(), o.runner, "", &calibrate.Experiment{Options: o.options, Trial: o.trial, File: o.out})

@@ -85,8 +85,7 @@ p99<2ms; separate several with commas.`,
 	o.registerOutput(f)
 	o.registerDryRun(f)
 	f.Lookup("out").Usage = "`folder` of the record (default: runs/TIME-capacity-NAME)"
-	f.Lookup("format").Usage = experimentFormatUsage
-	cli.SetChoices(f, "format", output.Standard...)
+	offerFormats(f, output.WithTables(capacity.Tables...))
 	cli.SetDefault(f, "format", output.Table)
 	f.Lookup("migrate").Usage = "with --during migrate, number of slots that migrate back and forth"
 	cli.SetDefault(f, "warmup", search.DefaultTrialWarmup.String()+" before each trial")
@@ -99,7 +98,7 @@ func (o *capacityOptions) run(cmd *cobra.Command, args []string) error {
 		return app.Usagef("--during %q: want %s", o.during, duringMigrate)
 	}
 	format := cmp.Or(o.format, output.Table)
-	if err := checkFormat(format, output.Standard...); err != nil {
+	if err := checkFormat(format, output.WithTables(capacity.Tables...)...); err != nil {
 		return err
 	}
 	systems, err := parseSystems(o.options, args, o.names)

@@ -6,8 +6,6 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment/versus"
-	"slotbench/internal/text/cli"
-	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results/compare"
 	"slotbench/results/report"
@@ -63,8 +61,8 @@ these runs could have shown. "loadgen help comparing-runs" explains the method.
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringVar(&o.format, "format", output.Table, "format of the comparison on stdout: "+human.Enumerate(report.ComparisonFormats, "or"))
-	cli.SetChoices(f, "format", report.ComparisonFormats...)
+	f.StringVar(&o.format, "format", output.Table, "")
+	offerFormats(f, report.ComparisonFormats)
 	o.registerNames(f)
 	f.StringVar(&o.primary, "primary", "", "`metric` that decides the conclusion; choose it before you see the results")
 	o.gateOptions.register(f)
@@ -90,7 +88,13 @@ func (o *compareOptions) run(cmd *cobra.Command, args []string) error {
 		return app.Usage(err)
 	}
 	c.Gates = c.Judge(o.gates)
-	if err := o.write(&versus.Report{Comparison: c, Sides: sides}, o.format); err != nil {
+	found := &versus.Report{Comparison: c, Sides: sides}
+	if o.screenRows > 0 {
+		err = found.WriteSummary(o.stdout, o.screenOptions(""))
+	} else {
+		err = o.write(found, o.format)
+	}
+	if err != nil {
 		return err
 	}
 	return o.enforceCompared(o.program, o.format, c.Gates)

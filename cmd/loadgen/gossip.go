@@ -43,7 +43,7 @@ timeouts.`,
 			if err := e.CheckSizes(); err != nil {
 				return err
 			}
-			if err := checkFormat(format, output.Standard...); err != nil {
+			if err := checkFormat(format, output.WithTables(gossip.Tables...)...); err != nil {
 				return err
 			}
 			found, err := experiment.Run(cmd.Context(), p.runner, "", e)
@@ -62,8 +62,8 @@ timeouts.`,
 	cli.SetChoices(f, "target", products.Targets(system.Gossips)...)
 	f.StringVar(&e.Binary, "binary", "", "`path` of the server to start (default: from PATH; reference nodes run loadgen itself)")
 	f.DurationVar(&e.Timeout, "node-timeout", 15*time.Second, "cluster-node-timeout of all nodes, which decides how often they ping each other")
-	f.StringVar(&format, "format", output.Table, experimentFormatUsage)
-	cli.SetChoices(f, "format", output.Standard...)
+	f.StringVar(&format, "format", output.Table, "")
+	offerFormats(f, output.WithTables(gossip.Tables...))
 	p.progress.register(f)
 	return cmd
 }

@@ -40,7 +40,7 @@ reference server is measured under each of its control planes.`,
   loadgen operate --control raft --cluster-slots 1024,4096,16384,32768`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := checkFormat(format, output.Standard...); err != nil {
+			if err := checkFormat(format, output.WithTables(operate.Tables...)...); err != nil {
 				return err
 			}
 			found, err := experiment.Run(cmd.Context(), p.runner, out, e)
@@ -67,8 +67,8 @@ reference server is measured under each of its control planes.`,
 	rateVar(f, &e.Rate, "rate", operate.DefaultRate, "requests per second during each task")
 	f.DurationVar(&e.Timeout, "node-timeout", operate.DefaultTimeout, "cluster-node-timeout, after which a silent node counts as dead")
 	f.StringVar(&out, "out", "", "`folder` of the records (default: runs/TIME-operate)")
-	f.StringVar(&format, "format", output.Table, experimentFormatUsage)
-	cli.SetChoices(f, "format", output.Standard...)
+	f.StringVar(&format, "format", output.Table, "")
+	offerFormats(f, output.WithTables(operate.Tables...))
 	p.progress.register(f)
 	return cmd
 }

@@ -101,8 +101,8 @@ func newRehearse(p *program) *cobra.Command {
 	cli.RegisterTLS(f, &o.tls)
 	cli.RegisterMap(f, &o.maps, "the source")
 	f.StringVar(&o.out, "out", "", "`folder` of the plan and the records (default: runs/TIME-rehearse)")
-	f.StringVar(&o.format, "format", output.Table, experimentFormatUsage)
-	cli.SetChoices(f, "format", output.Standard...)
+	f.StringVar(&o.format, "format", output.Table, "")
+	offerFormats(f, output.WithTables(rehearse.Tables...))
 	p.progress.register(f)
 	return cmd
 }
@@ -117,7 +117,7 @@ func (o *rehearseCommand) parse(f *pflag.FlagSet, args []string) error {
 		o.Replicas = &o.replicas
 	}
 	o.Network.RTTSeconds = o.rtt.Seconds()
-	faults := []error{checkFormat(o.format, output.Standard...), checkOut(o.out, rehearse.Reader)}
+	faults := []error{checkFormat(o.format, output.WithTables(rehearse.Tables...)...), checkOut(o.out, rehearse.Reader)}
 	amount := func(name, text string, parse func(string) (float64, error)) float64 {
 		if !f.Changed(name) {
 			return 0

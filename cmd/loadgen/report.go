@@ -8,8 +8,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
@@ -23,11 +25,18 @@ import (
 	"slotbench/results/report"
 )
 
-// formatUsage is the help text of --format.
-var formatUsage = "format of the report on stdout: " + human.Enumerate(report.Formats(), "or")
-
-// experimentFormatUsage is the help text of an experiment's --format.
-var experimentFormatUsage = "format of the report on stdout: " + human.Enumerate(output.Standard, "or")
+// offerFormats gives --format its help and the values that shells complete. The manual
+// lists the tables, which are too many for the help.
+func offerFormats(f *pflag.FlagSet, formats []string) {
+	named := slices.DeleteFunc(slices.Clone(formats), func(format string) bool {
+		return strings.HasPrefix(format, "csv-") && format != output.CSVSummary
+	})
+	f.Lookup("format").Usage = "format of the report on stdout: " + human.Enumerate(named, "or")
+	if len(named) < len(formats) {
+		f.Lookup("format").Usage += "; more in loadgen help reports"
+	}
+	cli.SetChoices(f, "format", formats...)
+}
 
 func newReport(p *program) *cobra.Command {
 	var format string
@@ -37,7 +46,7 @@ func newReport(p *program) *cobra.Command {
 		Short: "Print the report of recorded runs",
 		Example: `  loadgen report runs/20260102-150405-mixed
   # CSV with one line per run, node, operation or event
-  loadgen report --format csv runs/*
+  loadgen report --format csv-summary runs/*
   loadgen report --format csv-nodes runs/*
 
   # one HTML page, which needs no network; it shows several runs side by side
@@ -57,6 +66,7 @@ func newReport(p *program) *cobra.Command {
 			if len(args) == 0 {
 				return app.Usagef("report wants the folders of runs, such as runs/20260102-150405-mixed")
 			}
+			p.screenRows = 0 // summaries name this command for the whole report
 			if reader := readerOf(args[0]); reader != nil && len(args) == 1 {
 				return reportExperiment(p, reader, args[0], format, files)
 			}
@@ -76,8 +86,8 @@ func newReport(p *program) *cobra.Command {
 			return reportRuns(p, format, runs)
 		},
 	}
-	cmd.Flags().StringVar(&format, "format", output.Table, formatUsage)
-	cli.SetChoices(cmd.Flags(), "format", report.Formats()...)
+	cmd.Flags().StringVar(&format, "format", output.Table, "")
+	offerFormats(cmd.Flags(), report.Formats())
 	cmd.Flags().BoolVar(&files, "files", false, "write all formats as files into the runs' folders, and print only the paths of the pages")
 	return cmd
 }
@@ -127,13 +137,10 @@ func reportExperiment(p *program, reader *experiment.Reader, dir, format string,
 	if !files {
 		return p.write(found, format)
 	}
-	if !experiment.HasFiles(found) {
-		return app.Usagef("--files: %s holds a comparison: print its page with --format html, or name the folders of its runs", dir)
-	}
 	if err := experiment.Publish(dir, found); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintln(p.stdout, filepath.Join(dir, report.FileHTML))
+	_, err = fmt.Fprintln(p.stdout, filepath.Join(dir, found.Output().Name+".html"))
 	return err
 }
 
@@ -167,7 +174,7 @@ func reportFiles(p *program, runs []compare.Run) error {
 func reportRuns(p *program, format string, runs []compare.Run) error {
 	records := lists.Map(runs, func(r compare.Run) *results.Record { return r.Record })
 	paths := lists.Map(runs, func(r compare.Run) string { return r.Path })
-	return report.WriteRuns(p.stdout, format, records, paths, p.screenOptions(""))
+	return report.WriteRuns(p.stdout, format, records, paths, reportOptions(p.stdout, ""))
 }
 
 // writeReport writes the report of one record.
@@ -181,7 +188,7 @@ func reportOptions(w io.Writer, path string) report.Options {
 	return report.Options{Path: path, Width: style.Width, Color: style.Color}
 }
 
-// screenOptions is like reportOptions for stdout, but also keeps the answer on the screen.
+// screenOptions is like reportOptions for stdout, but leaves out details that do not fit the screen.
 func (p *program) screenOptions(path string) report.Options {
 	o := reportOptions(p.stdout, path)
 	o.Height = p.screenRows

@@ -16,7 +16,6 @@ import (
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
-	"slotbench/internal/text/cli"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -97,8 +96,9 @@ func (o *runCommand) registerReport(f *pflag.FlagSet) {
 func (o *runCommand) registerOutput(f *pflag.FlagSet) {
 	pointerFlag(f, &o.options.Seed, (*pflag.FlagSet).Uint64Var, "seed", run.DefaultSeed, "random seed; the same seed gives the same keys, sizes and arrivals")
 	f.StringVar(&o.out, "out", "", "`folder` for the record; an older record there moves to its subfolder older-1, older-2, … (default: runs/TIME-NAME)")
-	f.StringVar(&o.format, "format", "", formatUsage+" (default: a summary of the run)")
-	cli.SetChoices(f, "format", report.Formats()...)
+	f.StringVar(&o.format, "format", "", "")
+	offerFormats(f, report.Formats())
+	f.Lookup("format").Usage += " (default: a summary of the run)"
 	f.BoolVar(&o.details, "details", false, "print all results of the run, as --format table does")
 	o.progress.register(f)
 }

@@ -76,8 +76,7 @@ one.`,
 	cli.SetDefault(f, "arrival", "closed; poisson with --rate")
 	cli.SetDefault(f, "keys", fmt.Sprint("the workload's, but at most ", versusKeys))
 	f.Lookup("out").Usage = "`folder` of the records; a sweep that is there goes on (default: runs/TIME-sweep-NAME)"
-	f.Lookup("format").Usage = experimentFormatUsage
-	cli.SetChoices(f, "format", output.Standard...)
+	offerFormats(f, output.Standard)
 	cli.SetDefault(f, "format", output.Table)
 	cli.Hide(f, "details") // the report has all figures anyway
 	return cmd

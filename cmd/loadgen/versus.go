@@ -13,7 +13,6 @@ import (
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
-	"slotbench/internal/text/human"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 	"slotbench/workloads"
@@ -68,8 +67,8 @@ is a closed loop; --rate makes it an open loop.`,
 	cli.SetDefault(f, "out", "runs/TIME-vs")
 	f.Lookup("turns").Usage = "length of a time slice, such as 50ms (default: " + versusTurn.String() + ", or longer if a system needs that)"
 	f.Lookup("primary").Usage = "`metric` that decides the conclusion (default: throughput; p99 with --rate)"
-	f.Lookup("format").Usage = "format of the comparison on stdout: " + human.Enumerate(report.ComparisonFormats, "or") + " (default: a summary)"
-	cli.SetChoices(f, "format", report.ComparisonFormats...)
+	offerFormats(f, report.ComparisonFormats)
+	f.Lookup("format").Usage += " (default: a summary)"
 	f.Lookup("details").Usage = "print all metrics, their p values and all warnings"
 	f.Lookup("duration").Usage = "longest time that the comparison may take, unless five repetitions need more"
 	f.Lookup("duration").DefValue = versusTime.String()

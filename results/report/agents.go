@@ -3,6 +3,7 @@ package report
 import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 // maxAgentsShown limits how many machines the table shows. The record lists all
@@ -15,18 +16,18 @@ func agentsSection(rec *results.Record) human.Section {
 	if len(rec.Agents) == 0 {
 		return human.Section{}
 	}
-	t := human.NewTable("agent", "sent", "rate", "p99", "own lag p99", "busiest thread", "CPU", "network out", "in", "clock ±").Names(0).Numbers(1, 2, 3, 4, 5, 6, 7, 8, 9)
+	t := human.NewTable("agent", "sent", "rate", "p99", "own lag p99", "busiest thread", "CPU", "network out", "in", "clock ±").Names(0).Named("agents")
 	var lost []human.Line
-	for _, a := range rec.Agents[:min(len(rec.Agents), maxAgentsShown)] {
-		l, lag := a.Load, human.None
-		if l.Offered > 0 {
-			lag = human.Micros(l.LagP99US)
-		}
-		t.Add(a.Name, human.Count(l.Sent), human.Rate(l.OpsPerSec), human.Micros(l.ResponseP99US), lag, human.Percent(busiest(l.BusyShare)),
-			human.Seconds(l.CPUSeconds), human.Bytes(l.BytesOut), human.Bytes(l.BytesIn), human.Micros(a.ClockErrorMicros))
+	for _, a := range rec.Agents {
+		l := a.Load
+		t.Put(human.Text("name", a.Name), human.Value("requests", l.Sent, human.Count), human.Value("throughput_ops_per_s", l.OpsPerSec, human.Rate),
+			human.Value("p99_us", l.ResponseP99US, human.Micros), human.OptionalValue("lag_p99_us", tables.If(l.Offered > 0, l.LagP99US), human.Micros),
+			human.Value("busy_share", busiest(l.BusyShare), human.Percent), human.Value("cpu_s", l.CPUSeconds, human.Seconds),
+			human.Value("out_bytes", l.BytesOut, human.Bytes), human.Value("in_bytes", l.BytesIn, human.Bytes),
+			human.Value("clock_error_us", a.ClockErrorMicros, human.Micros))
 		if a.Lost != "" {
 			lost = append(lost, human.Line{Text: a.Lost, Tone: human.Bad})
 		}
 	}
-	return human.Section{ID: sectionAgents, Title: "Agents", Table: t, Notes: lost}
+	return human.Section{ID: sectionAgents, Title: "Agents", Table: firstRows(maxAgentsShown, t), Notes: lost}
 }

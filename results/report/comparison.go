@@ -1,21 +1,24 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
+	"slotbench/results/tables"
 )
 
 // FormatBenchstat is the Go benchmark format, which benchstat reads. It is
@@ -38,15 +41,20 @@ func Comparison(w io.Writer, format string, c *compare.Comparison, o Options) er
 // latencies of the sides, if there are any. path is the folder of their runs, or "".
 func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) Output {
 	return Output{
+		Name:   "comparison",
+		Tables: []string{human.Summary, "runs", "metrics", "changes", "differences", gate.TableName},
 		Document: func(view output.View) *human.Document {
 			o := Options{Width: view.Width, Path: path}
-			if view.Medium == human.OnPage {
+			switch view.Medium {
+			case human.InCSV:
+				return comparisonTables(c)
+			case human.OnPage:
 				return comparisonPage(byProduct(c), sides, o)
 			}
 			return comparisonDocument(byProduct(c), o)
 		},
 		Exports: []output.Export{
-			{Format: FormatCSV, Write: func(w io.Writer) error { return comparisonCSV(w, c) }},
+			{Format: FormatCSV, File: "comparison.csv", Write: func(w io.Writer) error { return comparisonCSV(w, c) }},
 			{Format: FormatJSON, Write: func(w io.Writer) error { return writeJSON(w, "comparison", c) }},
 			{Format: FormatBenchstat, Write: c.Benchstat},
 		},
@@ -57,14 +65,16 @@ func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) 
 // the gates and the conclusions come first.
 func comparisonDocument(c *compare.Comparison, o Options) *human.Document {
 	names := lists.Map(c.Sides, func(s compare.Summary) string { return s.Name })
-	doc := &human.Document{Title: fmt.Sprintf("%s against %s, %s", enumerated(names[1:]), names[0], c.Workload)}
+	doc := &human.Document{Title: fmt.Sprintf("%s against %s, %s", human.Enumerate(names[1:], "and"), names[0], c.Workload)}
 	if len(c.Against) == 0 {
 		doc.Title = names[0] + ", " + c.Workload
 	}
 	if len(c.Gates) > 0 {
-		doc.Title = fmt.Sprintf("Gates %s: %s", gateOutcomes[compare.Worst(c.Gates)], doc.Title)
+		doc.Title = fmt.Sprintf("Gates %s: %s", gate.Word(gate.Worst(c.Gates)), doc.Title)
 	}
-	doc.Sections = []human.Section{{ID: sectionConclusion, Role: human.Answer, Notes: conclusions(c)}, gatesSection(c)}
+	doc.Origin = tables.Origin(slices.Concat(lists.Map(c.Sides, func(s compare.Summary) []*results.Record { return s.Records() })...)...)
+	doc.Notices = comparisonNotices(c)
+	doc.Sections = []human.Section{{ID: sectionConclusion, Notes: conclusions(c)}, gate.Section(c.Gates)}
 	if len(c.Against) == 0 {
 		doc.Sections = append(doc.Sections, singleSideSection(&c.Sides[0]))
 	}
@@ -75,10 +85,9 @@ func comparisonDocument(c *compare.Comparison, o Options) *human.Document {
 	}
 	compared, rest := comparedTables(c)
 	doc.Sections = append(doc.Sections, amongSection(c),
-		human.Section{ID: sectionSides, Title: "What was compared", Table: compared, Notes: more(0, len(rest.Rows), "difference")},
-		warningsSection(c))
+		human.Section{ID: sectionSides, Title: "What was compared", Table: compared, Notes: more(0, len(rest.Rows), "difference")})
 	if o.Path != "" {
-		doc.Sections = append(doc.Sections, human.Section{Notes: human.Say("Runs and comparison: " + o.Path)})
+		doc.Sections = append(doc.Sections, human.Section{Only: human.OnTerminal, Notes: human.Say("Runs and comparison: " + o.Path)})
 	}
 	return doc
 }
@@ -99,15 +108,18 @@ func verdictsText(verdicts map[string]int) string {
 
 // singleSideSection describes how the runs of a single side scatter.
 func singleSideSection(side *compare.Summary) human.Section {
-	t := human.NewTable("", "center", "95 % interval", "min", "max")
+	t := human.NewTable("", "center", "95 % interval", "min", "max").Named("metrics")
 	for i := range side.Figures {
 		f := &side.Figures[i]
 		interval := human.None
 		if f.Interval != nil {
-			interval = unitText(f.Interval.Low, f.Unit) + " … " + unitText(f.Interval.High, f.Unit)
+			interval = gate.Format(f.Interval.Low, f.Unit) + " … " + gate.Format(f.Interval.High, f.Unit)
 		}
-		t.Add(metricTitle(f.Metric), centerText(f), interval,
-			unitText(slices.Min(f.Values), f.Unit), unitText(slices.Max(f.Values), f.Unit))
+		format := func(x float64) string { return gate.Format(x, f.Unit) }
+		low, high := tables.Bounds(f.Interval)
+		t.Put(human.Shown(metricTitle(f.Metric)).With("name", side.Name).With("metric", f.Metric).With("unit", tables.UnitName(f.Unit)),
+			human.Shown(centerText(f)).With("value", f.Center), human.Shown(interval).With("low", low).With("high", high),
+			human.Value("min", slices.Min(f.Values), format), human.Value("max", slices.Max(f.Values), format).With("lower_bound", f.LowerBound))
 	}
 	return human.Section{Title: human.Counted(side.Runs, "run"), Table: t}
 }
@@ -147,7 +159,7 @@ func changesSection(c *compare.Comparison, p *compare.Pair, base, other *compare
 		baseHead, otherHead = "A", "B"
 		below = append(below, fmt.Sprintf("A: %s. B: %s.", p.Base, p.Other))
 	}
-	t := human.NewTable("", baseHead, otherHead, "change", interval, "p", "detectable", "").Texts(7)
+	t := human.NewTable("", baseHead, otherHead, "change", interval, "p", "detectable", "").Texts(7).Named("changes")
 	for i := range p.Changes {
 		change := &p.Changes[i]
 		title := metricTitle(change.Metric)
@@ -159,8 +171,16 @@ func changesSection(c *compare.Comparison, p *compare.Pair, base, other *compare
 			below = append(below, fmt.Sprintf("%s: %s.", upperFirst(metricTitle(change.Metric)), outcome))
 			outcome = ""
 		}
-		t.Add(title, figureText(base.Figure(change.Metric), narrow), figureText(other.Figure(change.Metric), narrow),
-			shownChange(change), intervalText(change.Interval), pText(change.Corrected)+countText(change, base, other), human.Optional(change.Detectable, sizeText), outcome)
+		before := base.Figure(change.Metric)
+		after := other.Figure(change.Metric)
+		t.Put(human.Shown(title).With("name", p.Other).With("baseline", p.Base).
+			With("metric", change.Metric).With("unit", tables.UnitName(orZero(cmp.Or(before, after)).Unit)),
+			human.Shown(figureText(before, narrow)).With("baseline_value", centerOf(base, change.Metric)),
+			human.Shown(figureText(after, narrow)).With("value", centerOf(other, change.Metric)),
+			withChange(human.Shown(shownChange(change)), change), human.Shown(intervalText(change.Interval)),
+			human.Shown(pText(change.Corrected)+countText(change, base, other)).With("p", change.Corrected),
+			human.OptionalValue("detectable_share", change.Detectable, sizeText),
+			human.Shown(outcome).With("outcome", change.Outcome).With("why", change.Note))
 	}
 	notes := human.Say("* decides the conclusion. ~ no difference shown.")
 	if narrow {
@@ -203,16 +223,6 @@ func amongSection(c *compare.Comparison) human.Section {
 		t.Add(versus(&c.Among[i]), shownChange(change), intervalText(change.Interval), pText(change.Corrected), outcomeText(change))
 	}
 	return human.Section{Title: "The candidates compared with each other: " + metricTitle(c.Primary), Table: t}
-}
-
-func warningsSection(c *compare.Comparison) human.Section {
-	lines := lists.Map(c.Warnings, func(text string) human.Line { return remark(results.LevelWarning, text) })
-	return human.Section{ID: sectionWarnings, Title: "Warnings", Notes: atMost(maxChecks, lines, "warning")}
-}
-
-func gatesSection(c *compare.Comparison) human.Section {
-	lines := lists.Map(c.Gates, func(g compare.GateResult) human.Line { return human.Item(GateText(g)).As(gateTones[g.Outcome]) })
-	return human.Section{ID: sectionGates, Role: human.Answer, Title: "Gates", Notes: lines}
 }
 
 // countText returns the number of runs on each side, to be shown beside a p
@@ -306,61 +316,9 @@ func wholePercent(share float64) string {
 	return fmt.Sprintf("%.0f %%", share*100)
 }
 
-// unitFormats holds the function that formats the figures of each unit.
-var unitFormats = map[compare.Unit]func(float64) string{
-	compare.PerSecond: human.Rate,
-	compare.Micros:    human.Micros,
-	compare.CPUMicros: func(us float64) string { return human.Micros(us) + "/op" },
-	compare.Seconds:   human.Seconds,
-	compare.Millis:    human.Millis,
-	compare.Bytes:     human.Bytes[float64],
-	compare.Share:     human.Percent,
-}
-
-// unitText returns a figure with its unit.
-func unitText(x float64, unit compare.Unit) string {
-	if format := unitFormats[unit]; format != nil {
-		return format(x)
-	}
-	return human.Number(x)
-}
-
-// gateOutcomes maps the outcomes of gates to the words that reports use. The
-// JSON keeps the outcomes unchanged.
-var gateOutcomes = map[string]string{compare.Held: "passed", compare.Broken: "failed", compare.CannotTell: "cannot tell"}
-
 // GateText returns the outcome of a gate in a sentence, with the figure and the
 // limit. It adds the interval only if the outcome is CannotTell.
-func GateText(g compare.GateResult) string {
-	show := func(x float64) string {
-		if g.Relative {
-			return human.Change(x)
-		}
-		return unitText(x, g.Unit)
-	}
-	text := "gate " + strconv.Quote(g.Gate)
-	if g.Side != "" {
-		text += " on " + g.Side
-	}
-	text += ": " + gateOutcomes[g.Outcome]
-	if g.Value != nil {
-		text += fmt.Sprintf(": %s %s (", metricTitle(g.Metric), atLeastIf(g.LowerBound, show(*g.Value)))
-		if g.Interval != nil && g.Outcome == compare.CannotTell {
-			text += fmt.Sprintf("%s … %s; ", show(g.Interval.Low), show(g.Interval.High))
-		}
-		text += "limit " + withoutEndZeros(show(g.Limit)) + ")"
-	}
-	if g.Why != "" {
-		text += ": " + g.Why
-	}
-	return text
-}
-
-// endZeros matches trailing zeros in a decimal fraction.
-var endZeros = regexp.MustCompile(`\.0+( |$)|(\.\d*?[1-9])0+( |$)`)
-
-// withoutEndZeros returns a figure without trailing zeros: +5 %, not +5.0 %.
-func withoutEndZeros(figure string) string { return endZeros.ReplaceAllString(figure, "$2$1$3") }
+func GateText(g compare.GateResult) string { return gate.Text(g) }
 
 // upperFirst returns text with a capital first letter, to begin a sentence.
 func upperFirst(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
@@ -369,7 +327,15 @@ func upperFirst(text string) string { return strings.ToUpper(text[:1]) + text[1:
 // other outcomes are neutral.
 var outcomeTones = map[string]human.Tone{compare.Better: human.Good, compare.Worse: human.Bad}
 
-var gateTones = map[string]human.Tone{compare.Held: human.Good, compare.CannotTell: human.Fair, compare.Broken: human.Bad}
-
 // centerText returns the value of a figure, marked if it is a lower bound.
-func centerText(f *compare.Figure) string { return atLeastIf(f.LowerBound, unitText(f.Center, f.Unit)) }
+func centerText(f *compare.Figure) string {
+	return atLeastIf(f.LowerBound, gate.Format(f.Center, f.Unit))
+}
+
+// comparisonNotices returns the notices of a comparison, and one for each warning that
+// has none, as in an older file.
+func comparisonNotices(c *compare.Comparison) notice.List {
+	texts := c.Notices.Texts()
+	bare := slices.DeleteFunc(slices.Clone(c.Warnings), func(text string) bool { return slices.Contains(texts, text) })
+	return slices.Concat(c.Notices, notice.FromSentences(notice.Warning, bare...))
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results/compare"
@@ -31,7 +32,9 @@ func comparisonPage(c *compare.Comparison, sides []compare.Side, o Options) *hum
 		lists.Find(doc.Sections, func(s *human.Section) bool { return s.ID == pairSection(i) }).Pictures = intervalPictures(c, i)
 	}
 	if len(c.Against) > 0 {
-		replaced := func(s human.Section) bool { return s.ID == sectionSides || s.ID == sectionConclusion }
+		replaced := func(s human.Section) bool {
+			return s.ID == sectionSides || s.ID == sectionConclusion || s.ID == gate.TableName
+		}
 		doc.Sections = append(overview(c), slices.DeleteFunc(doc.Sections, replaced)...)
 	}
 	doc.Sections = append(doc.Sections, human.Section{Title: "Latency of the systems", Pictures: pictures(sidesFigure(c, sides))})
@@ -144,11 +147,9 @@ var overviewMetrics = []string{"capacity", "throughput", "p50", "p99", "cpu", "m
 // sides differ.
 func overview(c *compare.Comparison) []human.Section {
 	answer := human.Section{Lead: append(conclusions(c), human.Remark(basis(c)))}
-	if n := len(c.Warnings); n > 0 {
-		answer.Lead = append(answer.Lead, human.Line{Text: "Read the " + human.Counted(n, "warning") + " first.", Indented: true, Link: sectionWarnings})
-	}
-	if text, tone := gatesSummary(c.Gates); text != "" {
-		answer.Lead = append(answer.Lead, human.Line{Text: "Gates: " + text, Tone: tone, Link: sectionGates})
+	answer.Lead = append(answer.Lead, lists.Map(c.Gates, gate.Line)...)
+	if n := len(comparisonNotices(c).Serious()); n > 0 {
+		answer.Lead = append(answer.Lead, human.Line{Text: "Read the " + human.Counted(n, "warning") + " first.", Indented: true, Link: human.NoticesID})
 	}
 	shown := map[string]bool{}
 	for _, name := range append([]string{c.Primary}, overviewMetrics...) {
@@ -194,25 +195,6 @@ func runsText(c *compare.Comparison) string {
 		return fmt.Sprintf("%d to %d runs of each", least, most)
 	}
 	return human.Counted(least, "run") + " of each"
-}
-
-// gatesSummary says how many gates had each outcome, and returns the colour for
-// the worst outcome.
-func gatesSummary(gates []compare.GateResult) (text string, tone human.Tone) {
-	if len(gates) == 0 {
-		return "", human.Plain
-	}
-	counts := map[string]int{}
-	for _, g := range gates {
-		counts[g.Outcome]++
-	}
-	var parts []string
-	for _, outcome := range []string{compare.Broken, compare.CannotTell, compare.Held} {
-		if n := counts[outcome]; n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, gateOutcomes[outcome]))
-		}
-	}
-	return strings.Join(parts, ", "), gateTones[compare.Worst(gates)]
 }
 
 // sideBars returns a metric of all sides as bars. It reports false if no side has the metric.

@@ -8,9 +8,11 @@ import (
 	"unicode/utf8"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 	"slotbench/results/compare"
+	"slotbench/results/tables"
 )
 
 // summaryMetrics holds the metrics that the summary of a comparison shows beside the primary one.
@@ -18,51 +20,39 @@ var summaryMetrics = []string{
 	"throughput", "p50", "p99", "undisturbed.p99", "p99.9", "delivery.p99", "cpu", "memory", "memory.key", "migration", "pause",
 }
 
-// The limits of the summary of a comparison.
-const (
-	maxSummaryName     = 19 // the longest name of a side that heads its column
-	maxSummaryWarnings = 6  // the verdicts of three sides must leave room for other warnings
-)
+// maxSummaryName is the longest name of a side that heads its column.
+const maxSummaryName = 19
 
 // ComparisonSummary writes what a person needs right after a comparison, on one
 // screen: the conclusions, the gates, the main figures of all sides in one table,
 // and the warnings that cast doubt on them. Comparison writes everything.
 func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
-	if len(c.Against) == 0 {
-		return Comparison(w, FormatTable, c, o)
-	}
 	if o.Width <= 0 || o.Width > summaryWidth {
 		o.Width = summaryWidth
 	}
-	brief := *c
-	brief.Warnings = c.Doubts()
-	c = byProduct(&brief)
-	doc := human.Document{Sections: []human.Section{
-		{Role: human.Answer, Notes: slices.Concat(conclusions(c), lists.Map(c.Among, amongConclusion))},
-		gatesSection(c),
-		sidesSection(c),
-		{Title: "Warnings", Notes: atMost(maxSummaryWarnings, lists.Map(c.Warnings, human.Item), "warning")},
-	}}
+	c = byProduct(c)
+	metrics := sidesSection(c)
+	if len(c.Against) == 0 {
+		side := c.Sides[0]
+		side.Figures = slices.DeleteFunc(slices.Clone(side.Figures), func(f compare.Figure) bool {
+			return f.Metric != c.Primary && !slices.Contains(summaryMetrics, f.Metric)
+		})
+		metrics = singleSideSection(&side)
+		metrics.Title = fmt.Sprintf("%s, %s, %s: %s", side.Name, c.Workload, metrics.Title, verdictsText(side.Verdicts))
+	} else {
+		metrics.Role = human.Detail // the conclusions have the main changes
+	}
+	among := amongSection(c)
+	among.Role = human.Detail
+	details := "Details: --format table"
 	if o.Path != "" {
-		doc.Sections = append(doc.Sections, human.Section{Notes: human.Say("Details: loadgen report " + shell.Word(o.Path))})
+		details = "Details: loadgen report " + shell.Word(o.Path)
+	}
+	doc := human.Document{
+		Sections: []human.Section{{Notes: conclusions(c)}, gate.Section(c.Gates), metrics, among, {Notes: human.Say(details)}},
+		Notices:  tables.ForScreen(comparisonNotices(c).Serious(), o.Height),
 	}
 	return doc.Terminal(w, o.style())
-}
-
-// amongConclusion says how two sides differ, of which neither is the base.
-func amongConclusion(p compare.Pair) human.Line {
-	primary := p.Primary()
-	title := metricTitle(primary.Metric)
-	if primary.Outcome == compare.NoClaim {
-		return human.Line{Text: fmt.Sprintf("No conclusion about %s against %s in %s.", p.Other, p.Base, title)}
-	}
-	if !differs(primary) {
-		return human.Line{Text: fmt.Sprintf("No difference shown between %s and %s in %s.", p.Other, p.Base, title)}
-	}
-	return human.Line{
-		Text: fmt.Sprintf("%s is %s than %s in %s (%s).", p.Other, strings.ToUpper(primary.Outcome), p.Base, title, changeText(primary.Ratio)),
-		Tone: outcomeTones[primary.Outcome],
-	}
 }
 
 // sidesSection returns a table with a column for each side, and a row for each of

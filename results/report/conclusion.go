@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -105,9 +106,9 @@ func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
 		first, second = second, first
 	}
 	line := human.Line{Tone: outcomeTones[first]}
-	line.Text = fmt.Sprintf("%s is %s than %s in %s", p.Other, strings.ToUpper(first), p.Base, enumerated(by[first]))
+	line.Text = fmt.Sprintf("%s is %s than %s in %s", p.Other, strings.ToUpper(first), p.Base, human.Enumerate(by[first], "and"))
 	if len(by[second]) > 0 {
-		line.Text += fmt.Sprintf(", but %s in %s", strings.ToUpper(second), enumerated(by[second]))
+		line.Text += fmt.Sprintf(", but %s in %s", strings.ToUpper(second), human.Enumerate(by[second], "and"))
 		line.Tone = human.Fair
 	}
 	line.Text += "."
@@ -215,7 +216,12 @@ func byProduct(c *compare.Comparison) *compare.Comparison {
 		return all
 	}
 	named.Against, named.Among = pairs(c.Against), pairs(c.Among)
-	named.Gates, named.Warnings = slices.Clone(c.Gates), lists.Map(c.Warnings, rename)
+	named.Notices = lists.Map(comparisonNotices(c), func(n notice.Notice) notice.Notice {
+		n.Text = rename(n.Text)
+		return n
+	})
+	named.Warnings = nil
+	named.Gates = slices.Clone(c.Gates)
 	for i := range named.Gates {
 		named.Gates[i].Side, named.Gates[i].Why = rename(named.Gates[i].Side), rename(named.Gates[i].Why)
 	}

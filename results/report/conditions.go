@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"slotbench/internal/text/human"
@@ -40,31 +39,4 @@ func machineText(e results.Environment) string {
 		parts = append(parts, "tasks waited for a CPU "+human.Percent(e.PressureShare)+" of the time")
 	}
 	return strings.Join(parts, ", ")
-}
-
-// checksSection lists lost and duplicated keys, the warnings, the notes, and the
-// path of the record.
-func checksSection(rec *results.Record, o Options) human.Section {
-	s := human.Section{Title: "Remarks"}
-	for _, level := range []string{results.LevelWarning, results.LevelNote} {
-		for _, c := range rec.Checks {
-			if c.Level == level {
-				s.Notes = append(s.Notes, remark(level, c.Text))
-			}
-		}
-	}
-	if n := rec.Integrity; n != nil && len(n.Examples) > 0 {
-		s.Notes = slices.Insert(s.Notes, 0, human.Item("lost or duplicated: "+strings.Join(n.Examples[:min(maxExamples, len(n.Examples))], ", ")))
-	}
-	s.Notes = append(atMost(maxChecks, s.Notes, "remark"), pathLines(o)...)
-	return s
-}
-
-// remark returns an item marked with its importance.
-func remark(level, text string) human.Line {
-	line := human.Item(level + ": " + text)
-	if level == results.LevelWarning {
-		line.Tone = human.Fair
-	}
-	return line
 }

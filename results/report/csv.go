@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/csv"
 	"io"
 	"slices"
@@ -9,10 +10,12 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
+	"slotbench/results/tables"
 )
 
 // CSV writes a header and one line for each record. A column's name is the path
@@ -45,7 +48,7 @@ func linesCSV[T any](w io.Writer, records []*results.Record, of func(*results.Re
 	lines := [][]string{append([]string{"run.name", "run.started"}, output.Flatten[T](recordColumns, nil).Names()...)}
 	for _, rec := range records {
 		for _, element := range of(rec) {
-			run := []string{human.SheetText(human.Clean(rec.Name)), rec.Started.Format(time.RFC3339Nano)}
+			run := []string{sheetText(rec.Name), rec.Started.Format(time.RFC3339Nano)}
 			lines = append(lines, append(run, output.Flatten(recordColumns, &element).Texts()...))
 		}
 	}
@@ -107,50 +110,55 @@ func unitOf(path string) string {
 	return ""
 }
 
-// comparisonCSV writes a line for each pair and metric. Comparisons with the
-// first side come first.
+// sheetText returns a user's text as a cell.
+func sheetText(text string) string { return human.SheetText(human.Clean(text)) }
+
+// comparisonCSV writes a line for each pair and metric. Comparisons with the first side
+// come first. If that is the only side, the columns of the other stay empty.
 func comparisonCSV(w io.Writer, c *compare.Comparison) error {
 	lines := [][]string{{"base", "other", "metric", "unit", "primary", "base.runs", "other.runs", "base.center", "other.center",
-		"ratio", "ratio.low", "ratio.high", "p", "p.corrected", "detectable", "power_5", "runs_for_5", "outcome", "note"}}
+		"ratio", "ratio.low", "ratio.high", "p", "p.corrected", "detectable", "power_5", "runs_for_5", "outcome", "note",
+		"base.low", "base.high", "base.product", "base.verdict", "other.low", "other.high", "other.product", "other.verdict",
+		"gate_outcome", "gates"}}
+	add := func(change *compare.Change, base, other *compare.Summary) {
+		_, gates := gate.Columns(gate.OfSide(c.Gates, cmp.Or(other.Name, base.Name)))
+		lines = append(lines, slices.Concat(csvChange(change, base, other), csvSide(base, change.Metric), csvSide(other, change.Metric), gates))
+	}
 	for _, p := range slices.Concat(c.Against, c.Among) {
-		base, other := c.Side(p.Base), c.Side(p.Other)
-		for j := range p.Changes {
-			lines = append(lines, csvChange(&p, &p.Changes[j], base, other))
+		for _, change := range p.Changes {
+			add(&change, c.Side(p.Base), c.Side(p.Other))
+		}
+	}
+	if len(c.Sides) == 1 {
+		for _, f := range c.Sides[0].Figures {
+			add(&compare.Change{Metric: f.Metric, Primary: f.Metric == c.Primary}, &c.Sides[0], &compare.Summary{})
 		}
 	}
 	return csv.NewWriter(w).WriteAll(lines)
 }
 
-func csvChange(p *compare.Pair, change *compare.Change, base, other *compare.Summary) []string {
-	number := func(x *float64) string {
-		if x == nil {
-			return ""
-		}
-		return output.Number(*x)
-	}
-	center := func(f *compare.Figure) string {
-		if f == nil {
-			return ""
-		}
-		return number(&f.Center)
-	}
-	var low, high *float64
-	if change.Interval != nil {
-		low, high = &change.Interval.Low, &change.Interval.High
-	}
-	ratioText, runsText := "", ""
-	if change.Ratio > 0 {
-		ratioText = number(&change.Ratio)
-	}
-	if change.RunsFor5 != nil {
-		runsText = strconv.Itoa(*change.RunsFor5)
-	}
+func csvChange(change *compare.Change, base, other *compare.Summary) []string {
+	low, high := tables.Bounds(change.Interval)
 	unit := ""
 	if m, err := compare.MetricNamed(change.Metric); err == nil {
 		unit = strings.ReplaceAll(string(m.Unit), "µ", "u") // spreadsheets often misread µ
 	}
-	return []string{human.SheetText(human.Clean(p.Base)), human.SheetText(human.Clean(p.Other)), change.Metric, unit, strconv.FormatBool(change.Primary),
-		strconv.Itoa(base.Runs), strconv.Itoa(other.Runs), center(base.Figure(change.Metric)), center(other.Figure(change.Metric)),
-		ratioText, number(low), number(high), number(change.P), number(change.Corrected), number(change.Detectable),
-		number(change.Power5), runsText, change.Outcome, human.Clean(change.Note)}
+	return []string{sheetText(base.Name), sheetText(other.Name), change.Metric, unit, strconv.FormatBool(change.Primary),
+		csvNumber(&base.Runs), csvNumber(tables.If(other.Name != "", other.Runs)),
+		csvNumber(centerOf(base, change.Metric)), csvNumber(centerOf(other, change.Metric)),
+		csvNumber(tables.If(change.Ratio > 0, change.Ratio)), csvNumber(low), csvNumber(high),
+		csvNumber(change.P), csvNumber(change.Corrected), csvNumber(change.Detectable),
+		csvNumber(change.Power5), csvNumber(change.RunsFor5), change.Outcome, sheetText(change.Note)}
+}
+
+func csvSide(side *compare.Summary, metric string) []string {
+	low, high := tables.Bounds(orZero(side.Figure(metric)).Interval)
+	return []string{csvNumber(low), csvNumber(high), sheetText(productOf(side)), verdictOf(side)}
+}
+
+func csvNumber[N int | float64](x *N) string {
+	if x == nil {
+		return ""
+	}
+	return output.Number(float64(*x))
 }

@@ -3,8 +3,10 @@ package report
 import (
 	"reflect"
 
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 // recordColumns says how records and their parts become rows of CSV.
@@ -12,7 +14,16 @@ var recordColumns = &output.Columns{
 	Omit:   []string{"_hdr"}, // whole histograms
 	First:  []reflect.Type{reflect.TypeFor[[]results.Migration](), reflect.TypeFor[[]results.Event](), reflect.TypeFor[[]results.Delivery]()},
 	Joined: []string{"verdict.reasons"},
-	Last:   addedColumns,
+	Custom: map[string]func(any) output.Cells{
+		"gates": func(all any) output.Cells {
+			names, texts := gate.Columns(all.([]gate.Result))
+			return output.Cells{{Name: names[0], Text: texts[0]}, {Name: names[1], Text: texts[1]}}
+		},
+		"labels": func(labels any) output.Cells {
+			return output.Cells{{Name: "labels", Text: sheetText(tables.Labels(labels.(map[string]string)))}}
+		},
+	},
+	Last: addedColumns,
 }
 
 // addedColumns lists, for each type of row, the columns that came after its
@@ -38,6 +49,7 @@ var addedColumns = map[reflect.Type][]string{
 		"events.0.outage.name_changed_seconds",
 		"target.service",
 		"pacing.postponed",
+		"gate_outcome", "gates", "labels",
 	},
 	reflect.TypeFor[results.Operation](): {"bytes_out", "bytes_in"},
 	reflect.TypeFor[results.Event]():     {"outage.unfinished", "outage.name_changed_seconds"},

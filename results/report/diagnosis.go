@@ -157,12 +157,14 @@ func stallLabel(s results.Stall) string {
 
 func stallsSection(d *results.Diagnosis) human.Section {
 	shown := longestStalls(d, maxStallRows)
-	if len(shown) == 0 {
-		return human.Section{}
-	}
-	t := human.NewTable("at", "for", "node", "cause", "evidence").Numbers(0).Texts(2, 3, 4)
-	for _, s := range shown {
-		t.Add(human.Seconds(s.AtSeconds), human.Millis(s.Millis), s.Node, stallLabel(s), s.Evidence)
+	t := human.NewTable("at", "for", "node", "cause", "evidence").Numbers(0).Texts(2, 3, 4).Named("stalls")
+	for _, s := range d.Stalls {
+		put := t.PutHidden
+		if slices.Contains(shown, s) {
+			put = t.Put
+		}
+		put(human.Value("at_s", s.AtSeconds, human.Seconds), human.Value("duration_ms", s.Millis, human.Millis), human.Text("node", s.Node),
+			human.Shown(stallLabel(s)).With("cause", s.Cause), human.Text("evidence", s.Evidence))
 	}
 	title := "Stalls"
 	if d.StallCount > len(shown) {

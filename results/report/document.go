@@ -8,8 +8,10 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 // Limits on how many rows of a long list are shown. The record has all rows.
@@ -18,7 +20,6 @@ const (
 	maxOperations = 12
 	maxMigrations = 3
 	maxReasons    = 8
-	maxChecks     = 10
 	maxExamples   = 5
 	maxKinds      = 6
 )
@@ -39,16 +40,15 @@ const (
 	sectionAgents      = "agents"
 	sectionSides       = "sides"
 	sectionConclusion  = "conclusion"
-	sectionGates       = "gates"
-	sectionWarnings    = "warnings"
 )
 
 // runDocument returns the whole report of a run, the most important part first.
 func runDocument(rec *results.Record, o Options) *human.Document {
-	doc := &human.Document{Title: headline(rec)}
+	doc := &human.Document{Title: headline(rec), Origin: tables.Origin(rec), Notices: rec.AllNotices()}
 	doc.Sections = append(doc.Sections,
 		verdictSection(rec),
-		human.Section{ID: sectionMeasured, Role: human.Answer, Title: "Measured", Table: figuresTable(rec)},
+		gate.Section(rec.Gates),
+		human.Section{ID: sectionMeasured, Title: "Measured", Table: figuresTable(rec)},
 		phasesSection(rec),
 		replaySection(rec),
 		latencySection(rec))
@@ -58,14 +58,16 @@ func runDocument(rec *results.Record, o Options) *human.Document {
 		operationsSection(rec),
 		deliveriesSection(rec),
 		nodesSection(rec),
-		eventsSection(rec))
+		replicasSection(rec),
+		eventsSection(rec),
+		stagesSection(rec))
 	doc.Sections = append(doc.Sections, migrationSections(rec)...)
 	doc.Sections = append(doc.Sections,
 		skewSection(rec),
 		certificateSection(rec),
 		clientSection(rec),
 		agentsSection(rec),
-		checksSection(rec, o))
+		human.Section{Notes: pathLines(o)})
 	return doc
 }
 
@@ -135,51 +137,6 @@ func loadText(rec *results.Record) string {
 // closedLoop reports whether the load was a closed loop, in which clients wait for
 // replies.
 func closedLoop(rec *results.Record) bool { return rec.Totals.AtSaturation }
-
-func verdictSection(rec *results.Record) human.Section {
-	s := human.Section{ID: sectionVerdict, Role: human.Answer, Notes: append(human.Say(answerText(rec)+"."), verdictLine(rec))}
-	if rec.Partial != "" {
-		s.Notes = append(s.Notes, partialLine(rec))
-	}
-	s.Notes = append(s.Notes, atMost(maxReasons, lists.Map(rec.Verdict.Reasons, reasonLine), "reason")...)
-	return s
-}
-
-// partialText returns the reason why a run ended early, and the length of its
-// measurement. It returns "" for a complete run.
-func partialText(rec *results.Record) string {
-	if rec.Partial == "" || rec.Config.Requests > 0 || rec.Config.DurationSeconds <= rec.Totals.Seconds {
-		return rec.Partial
-	}
-	return fmt.Sprintf("%s; %s of %s were measured", rec.Partial, human.Seconds(rec.Totals.Seconds), human.Seconds(rec.Config.DurationSeconds))
-}
-
-func verdictLine(rec *results.Record) human.Line {
-	return human.Line{Text: "Verdict: " + statusText(rec), Tone: tone(rec.Verdict.Status)}
-}
-
-// statusText returns the verdict, and the name of the machine that caused it.
-func statusText(rec *results.Record) string {
-	if rec.Verdict.Agent == "" {
-		return cmp.Or(rec.Verdict.Status, "not evaluated") // a record of another program may have no verdict
-	}
-	return rec.Verdict.Status + ": agent " + rec.Verdict.Agent
-}
-
-func partialLine(rec *results.Record) human.Line {
-	return withScript(human.Line{Text: "PARTIAL RUN: " + partialText(rec), Tone: human.Bad})
-}
-
-// tone returns the colour for a verdict.
-func tone(status string) human.Tone {
-	switch status {
-	case results.Valid:
-		return human.Good
-	case results.Errors:
-		return human.Bad
-	}
-	return human.Fair
-}
 
 // latencyText returns a percentile as text, or human.None if there are no samples.
 func latencyText(l results.Latency, us float64) string {

@@ -1,9 +1,9 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/human"
@@ -34,13 +34,9 @@ func eventsSection(rec *results.Record) human.Section {
 			continue
 		}
 		took := human.Seconds(e.Seconds)
-		errors := human.None
-		if e.During != nil {
-			errors = human.Count(e.During.Errors)
-		}
 		t.Add(human.Seconds(e.AtSeconds), e.Name, e.Target, took,
 			windowRate(e.Before), windowRate(e.During), windowRate(e.After),
-			windowP99(e.Before), windowP99(e.During), windowP99(e.After), errors, eventPause(e))
+			windowP99(e.Before), windowP99(e.During), windowP99(e.After), windowErrors(e.During), eventPause(e))
 		if e.Error != "" {
 			s.Notes = append(s.Notes, human.Item(fmt.Sprintf("FAILED: %s: %s", e.Name, withoutScript(e.Error))).As(human.Bad))
 		} else if e.Detail != "" && !timeline.Kind(e.Kind).Has(timeline.MovesSlots) {
@@ -56,6 +52,14 @@ func eventsSection(rec *results.Record) human.Section {
 	}
 	s.Notes = append(s.Notes, more(maxEvents, len(rec.Events), "event")...)
 	return s
+}
+
+// windowErrors returns the errors of a window, which are unknown if it had no load.
+func windowErrors(w *results.Window) string {
+	if w == nil || w.Requests+w.Errors == 0 {
+		return human.None
+	}
+	return human.Count(w.Errors)
 }
 
 func windowRate(w *results.Window) string {
@@ -99,8 +103,8 @@ func outageLines(rec *results.Record, e results.Event) []human.Line {
 		return nil
 	}
 	lines := []human.Line{human.Item(clientsText(e))}
-	if text := stagesText(e); text != "" {
-		lines = append(lines, human.Item(text))
+	if late := orZero(o.Late); late > 0 {
+		lines = append(lines, human.Item("requests failed or waited for "+human.Seconds(late)+" after servers served the slots again"))
 	}
 	if timeout := nodeTimeoutText(rec, &e); timeout != "" {
 		lines = append(lines, human.Item("the cluster declares a node failed only after "+timeout))
@@ -123,8 +127,7 @@ func unloaded(e *results.Event) bool {
 	return e.Unavailable == nil && e.During != nil && e.During.Requests == 0
 }
 
-// clientsText says when requests failed, and how long some slots and the whole
-// target were unavailable.
+// clientsText says how long some slots and the whole target were unavailable.
 func clientsText(e results.Event) string {
 	if unloaded(&e) {
 		return noLoad
@@ -132,44 +135,51 @@ func clientsText(e results.Event) string {
 	if e.Unavailable == nil {
 		return "clients did not notice: no request failed or waited long"
 	}
-	text := "clients: "
-	if e.FirstFailed != nil {
-		text += fmt.Sprintf("the first request failed at %s, the last at %s; ", human.Seconds(*e.FirstFailed), human.Seconds(*e.LastFailed))
-	} else {
-		text += "requests waited, none failed; "
-	}
-	text += fmt.Sprintf("%s (± %s)", outageText(&e, "were "), human.Seconds(e.Outage.Resolution))
+	text := "clients: " + fmt.Sprintf("%s (± %s)", outageText(&e, "were "), human.Seconds(e.Outage.Resolution))
 	if whole := e.Outage.ClusterUnavailable; whole > 0 {
 		text += fmt.Sprintf(", the whole target for %s", human.Seconds(whole))
 	}
 	return text
 }
 
-// stagesText says when the other servers reported each stage of a failover.
-func stagesText(e results.Event) string {
-	var parts []string
-	for _, stage := range []struct {
-		name string
-		at   *float64
-	}{
-		{"suspected at", e.Outage.Suspected},
-		{"declared failed at", e.Outage.Agreed},
-		{"election at", e.Outage.Election},
-		{"name changed at", e.Outage.NameChanged},
-		{human.Clean(e.Successor) + " took over at", e.Outage.Promoted},
-		{"first success at", e.Outage.Served},
-	} {
-		if stage.at != nil {
-			parts = append(parts, stage.name+" "+human.Seconds(*stage.at))
+// stagesSection shows what happened when in each outage.
+func stagesSection(rec *results.Record) human.Section {
+	type stage struct {
+		name, node string
+		at         *float64
+	}
+	t := human.NewTable("at", "stage", "node").Numbers(0).Texts(1, 2).Named("stages")
+	for i, e := range rec.Events {
+		o := e.Outage
+		if o == nil {
+			continue
+		}
+		back := "back"
+		if o.ReturnedAs != "" {
+			back += " as a " + o.ReturnedAs
+		}
+		stages := slices.DeleteFunc([]stage{
+			{e.Name, e.Target, &e.AtSeconds},
+			{"first request failed", "", e.FirstFailed},
+			{"suspected", e.Target, o.Suspected},
+			{"declared failed", e.Target, o.Agreed},
+			{"election", "", o.Election},
+			{"name changed", "", o.NameChanged},
+			{"took over", e.Successor, o.Promoted},
+			{"first success", "", o.Served},
+			{"last request failed", "", e.LastFailed},
+			{back, e.Target, o.Returned},
+		}, func(s stage) bool { return s.at == nil })
+		slices.SortStableFunc(stages, func(a, b stage) int { return cmp.Compare(*a.at, *b.at) })
+		put := t.Put
+		if i >= maxEvents {
+			put = t.PutHidden
+		}
+		for _, s := range stages {
+			put(human.Value("at_s", *s.at, human.Seconds), human.Text("stage", s.name), human.Text("node", s.node).With("event", i))
 		}
 	}
-	if late := e.Outage.Late; late != nil && *late > 0 {
-		parts = append(parts, "requests failed or waited for "+human.Seconds(*late)+" after servers served the slots again")
-	}
-	if len(parts) == 0 {
-		return ""
-	}
-	return "servers: " + strings.Join(parts, ", ")
+	return human.Section{Title: "Stages of outages", Table: t}
 }
 
 // failedText returns the errors by kind, and whether the response times include
@@ -199,8 +209,7 @@ func splitText(e results.Event) string {
 	return text + "; these writes were lost because other nodes took over"
 }
 
-// aftermathText describes the lost writes, and says when and in which role the
-// node came back.
+// aftermathText describes the lost writes, and says if the node stayed away.
 func aftermathText(e results.Event) string {
 	text := "acknowledged writes: not read back"
 	if lost := e.Outage.LostWrites; lost != nil {
@@ -209,15 +218,10 @@ func aftermathText(e results.Event) string {
 			text += " that no later write replaced"
 		}
 	}
-	switch {
-	case e.Outage.Returned == nil:
-		return text + "; the node did not come back during the measurement"
-	case timeline.Kind(e.Kind).Has(timeline.AsksReplica) && e.Outage.ReturnedAs == results.ReturnedReplica:
-		return text + fmt.Sprintf("; the node was a replica from %s on", human.Seconds(*e.Outage.Returned))
-	case e.Outage.ReturnedAs != "":
-		return text + fmt.Sprintf("; the node was back at %s, as a %s", human.Seconds(*e.Outage.Returned), human.Clean(e.Outage.ReturnedAs))
+	if e.Outage.Returned == nil {
+		text += "; the node did not come back during the measurement"
 	}
-	return text + fmt.Sprintf("; the node was back at %s", human.Seconds(*e.Outage.Returned))
+	return text
 }
 
 // outageMarks returns the stages of a failover as marks for the time series

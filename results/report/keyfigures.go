@@ -79,7 +79,7 @@ func outageFigures(rec *results.Record, e *results.Event) *human.Table {
 		failed = fmt.Sprintf("of the %s during the outage", human.Counted(during.Requests, "request"))
 	}
 	t.Add("failed", human.Count(e.Outage.Requests), failed)
-	t.Add("lost", human.Optional(e.Outage.LostWrites, human.Count), writesText(e))
+	t.Add("lost", human.Optional(lostWrites(e), human.Count), writesText(e))
 	t.Add(outageLatencyRow(e)...)
 	return t
 }
@@ -351,6 +351,15 @@ func unavailableText(e *results.Event) string {
 	return human.Seconds(*e.Unavailable)
 }
 
+// lostWrites returns the number of lostText, or nil if it is unknown.
+func lostWrites(e *results.Event) *int64 {
+	o := orZero(e.Outage)
+	if orZero(o.SplitWrites) > 0 && e.Successor != "" {
+		return o.SplitWrites
+	}
+	return o.LostWrites
+}
+
 // lostText describes the acknowledged writes that were lost. It returns "" if no
 // loss is known.
 func lostText(e *results.Event) string {
@@ -366,13 +375,4 @@ func lostText(e *results.Event) string {
 // clauses joins the parts that are not empty with semicolons.
 func clauses(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; ")
-}
-
-// enumerated joins parts in the form "a, b and c".
-func enumerated(parts []string) string {
-	last := len(parts) - 1
-	if last < 1 {
-		return strings.Join(parts, "")
-	}
-	return strings.Join(parts[:last], ", ") + " and " + parts[last]
 }

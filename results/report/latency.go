@@ -2,23 +2,24 @@ package report
 
 import (
 	"fmt"
+	"slices"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 // latencySection shows response and service times side by side. A response time
 // begins when the request was due, and a service time when it was sent.
 func latencySection(rec *results.Record) human.Section {
-	t := human.NewTable("", "mean", "p50", "p90", "p99", "p99.9", "max", "samples")
+	t := human.NewTable("", "mean", "p50", "p90", "p99", "p99.9", "max", "samples").Named("latency")
 	add := func(name string, l results.Latency) {
-		if l.Count == 0 {
-			t.Add(name, human.None, human.None, human.None, human.None, human.None, human.None, "0")
-			return
-		}
-		t.Add(name, atLeastIf(l.LowerBounds > 0, human.Micros(l.Mean)),
-			latencyText(l, l.P50), latencyText(l, l.P90), latencyText(l, l.P99), latencyText(l, l.P999), latencyText(l, l.Max), human.Count(l.Count))
+		times := tables.CellsIf(l.Count > 0, human.Shown(atLeastIf(l.LowerBounds > 0, human.Micros(l.Mean))).With("mean_us", l.Mean),
+			latencyCell("p50_us", l, l.P50), latencyCell("p90_us", l, l.P90), latencyCell("p99_us", l, l.P99),
+			latencyCell("p999_us", l, l.P999), latencyCell("max_us", l, l.Max))
+		samples := human.Value("samples", l.Count, human.Count).With("lower_bounds_from_us", tables.If(l.LowerBounds > 0, l.LowerBounds))
+		t.Put(slices.Concat([]human.Cell{human.Text("latency", name)}, times, []human.Cell{samples})...)
 	}
 	add("response", rec.Totals.Response)
 	if disturbed(rec) {
@@ -56,13 +57,18 @@ func phasesSection(rec *results.Record) human.Section {
 		return human.Section{}
 	}
 	t := human.NewTable("", "from … to", "target rate", "succeeded", "errors", "response p50", "p99", "p99.9", "max", "service p99", "steady").Texts(1)
-	for _, p := range all[:min(maxPhases, len(all))] {
+	for _, p := range all {
 		response := p.Totals.Response
-		t.Add(phaseName(p), fmt.Sprintf("%.1f … %.1f s", p.StartSeconds, p.EndSeconds), offeredText(p), human.Rate(p.Totals.OpsPerSec),
-			human.Count(p.Totals.Errors), latencyText(response, response.P50), latencyText(response, response.P99),
-			latencyText(response, response.P999), latencyText(response, response.Max),
-			latencyText(p.Totals.Service, p.Totals.Service.P99), steadyText(p.Steadiness))
+		t.Put(human.Text("phase", phaseName(p)),
+			human.Shown(fmt.Sprintf("%.1f … %.1f s", p.StartSeconds, p.EndSeconds)).With("at_s", p.StartSeconds).With("until_s", p.EndSeconds),
+			human.Shown(offeredText(p)).With("target_rate_ops_per_s", p.TargetPerSec),
+			human.Value("throughput_ops_per_s", p.Totals.OpsPerSec, human.Rate), human.Value("errors", p.Totals.Errors, human.Count),
+			latencyCell("p50_us", response, response.P50), latencyCell("p99_us", response, response.P99),
+			latencyCell("p999_us", response, response.P999), latencyCell("max_us", response, response.Max),
+			latencyCell("service_p99_us", p.Totals.Service, p.Totals.Service.P99),
+			human.Shown(steadyText(p.Steadiness)).With("steady", tables.If(p.Steadiness != nil, orZero(p.Steadiness).Steady)))
 	}
+	t = firstRows(maxPhases, t.Named("phases"))
 	return human.Section{ID: sectionPhases, Title: "Phases (each begins when the previous phase is answered)", Table: t, Notes: more(maxPhases, len(all), "phase")}
 }
 
@@ -103,11 +109,16 @@ func deliveriesSection(rec *results.Record) human.Section {
 	if len(all) == 0 {
 		return human.Section{}
 	}
-	s := human.Section{ID: sectionDeliveries, Title: "Deliveries", Table: t}
-	for _, d := range all[:min(maxDeliveries, len(all))] {
-		t.Add(d.Name, human.Count(d.Receivers), human.Count(d.Published), human.Count(d.Delivered), human.Optional(d.Lost, human.Count), human.Rate(d.PerSec),
-			latencyText(d.Response, d.Response.P50), latencyText(d.Response, d.Response.P99),
-			latencyText(d.Delay, d.Delay.P50), latencyText(d.Delay, d.Delay.P99))
+	s := human.Section{ID: sectionDeliveries, Title: "Deliveries"}
+	for i, d := range all {
+		t.Put(human.Text("name", d.Name), human.Value("receivers", d.Receivers, human.Count), human.Value("messages", d.Published, human.Count),
+			human.Value("delivered", d.Delivered, human.Count), human.OptionalValue("lost", d.Lost, human.Count),
+			human.Value("delivered_per_s", d.PerSec, human.Rate),
+			latencyCell("p50_us", d.Response, d.Response.P50), latencyCell("p99_us", d.Response, d.Response.P99),
+			latencyCell("delay_p50_us", d.Delay, d.Delay.P50), latencyCell("delay_p99_us", d.Delay, d.Delay.P99))
+		if i >= maxDeliveries {
+			continue
+		}
 		source := "channel"
 		if d.Group != nil {
 			source = "stream"
@@ -118,6 +129,7 @@ func deliveriesSection(rec *results.Record) human.Section {
 				human.Counted(d.Reconnects, "reconnection"), human.Counted(d.Moved, source), human.Counted(d.Errors, "error"), human.Counted(d.Extra, "receipt"))))
 		}
 	}
+	s.Table = firstRows(maxDeliveries, t.Named("deliveries"))
 	s.Notes = append(s.Notes, human.Item("response: from a message's scheduled send time until its receiver had read it; delay: from when it was written"))
 	s.Notes = append(s.Notes, more(maxDeliveries, len(all), "group of receivers")...)
 	return s

@@ -6,31 +6,36 @@ import (
 
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 func migrationSections(rec *results.Record) []human.Section {
 	all := rec.Migrations
 	var sections []human.Section
-	for i, m := range all[:min(maxMigrations, len(all))] {
-		s := human.Section{Title: "Migration", Table: migrationTable(m, hitsAround(migrationEvent(rec, m)))}
+	for i, m := range all {
+		s := human.Section{Title: "Migration", Table: migrationTable(m, hitsAround(migrationEvent(rec, m)), rec.Integrity != nil)}
 		if len(all) > 1 {
 			s.Title = fmt.Sprintf("Migration %d of %d", i+1, len(all))
+		}
+		if i >= maxMigrations {
+			s.Only = human.InCSV
 		}
 		sections = append(sections, s)
 	}
 	if len(sections) > 0 {
-		last := &sections[len(sections)-1]
+		last := &sections[min(maxMigrations, len(all))-1]
 		last.Notes = more(maxMigrations, len(all), "migration")
 	}
 	return sections
 }
 
-func migrationTable(m results.Migration, hits string) *human.Table {
-	t := human.Facts()
+func migrationTable(m results.Migration, hits string, readBack bool) *human.Table {
+	t := human.Facts().Named("migrations")
 	if m.Error != "" {
 		t.Add("FAILED", withoutScript(m.Error))
 	}
-	t.Add("moved", movedText(m))
+	t.Put(human.Shown("moved"), human.Shown(movedText(m)).With("at_s", m.AtSeconds).With("method", m.Strategy).With("from", m.From).With("to", m.To).
+		With("moved_slots", m.Slots).With("moved_keys", m.Keys).With("moved_bytes", tables.If(m.Bytes >= 0, m.Bytes)).With("migration_s", m.Seconds))
 	if s := m.SlotMillis; s != nil {
 		t.Add("one slot", fmt.Sprintf("%s median, %s … %s", human.Millis(s.Median), human.Millis(s.Min), human.Millis(s.Max)))
 	}
@@ -45,7 +50,8 @@ func migrationTable(m results.Migration, hits string) *human.Table {
 			pause += fmt.Sprintf("; before the migration %s", human.Millis(*m.PauseBefore))
 		}
 	}
-	t.Add("pause", pause)
+	t.Put(human.Shown("pause"), human.Shown(pause).With("pause_ms", m.PauseMillis).
+		With("pause_resolution_ms", tables.If(m.PauseMillis != nil, m.PauseResolution)))
 	if len(m.Phases) > 0 {
 		t.Add("phases", phasesText(m))
 	}
@@ -55,14 +61,17 @@ func migrationTable(m results.Migration, hits string) *human.Table {
 	if m.CPUSeconds != nil {
 		t.Add("servers' CPU", human.Seconds(*m.CPUSeconds)+" while the slots moved, other requests included")
 	}
-	t.Add("response p99", fmt.Sprintf("before %s, during %s, after %s",
+	p99 := fmt.Sprintf("before %s, during %s, after %s",
 		windowText(m.P99BeforeUS, m.SamplesBefore),
-		atLeastIf(m.P99DuringUS != nil && m.DuringLowerBounds.Include(*m.P99DuringUS), windowText(m.P99DuringUS, m.SamplesDuring)), windowText(m.P99AfterUS, m.SamplesAfter)))
+		atLeastIf(m.P99DuringUS != nil && m.DuringLowerBounds.Include(*m.P99DuringUS), windowText(m.P99DuringUS, m.SamplesDuring)), windowText(m.P99AfterUS, m.SamplesAfter))
+	t.Put(human.Shown("response p99"),
+		human.Shown(p99).With("p99_before_us", m.P99BeforeUS).With("p99_during_us", m.P99DuringUS).With("p99_after_us", m.P99AfterUS))
 	if hits != "" {
 		t.Add("hit ratio", hits)
 	}
 	t.Add("redirects", redirectsText(m.Redirects))
-	t.Add("read back", harmText(m))
+	harm := tables.CellsIf(readBack || m.Lost+m.Doubled > 0, human.Shown(harmText(m)).With("lost_writes", m.Lost).With("duplicated_keys", m.Doubled))
+	t.Put(human.Shown("read back"), harm[0].With("error", withoutScript(m.Error)))
 	return t
 }
 

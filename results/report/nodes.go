@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 func nodesSection(rec *results.Record) human.Section {
@@ -28,15 +29,21 @@ func nodesSection(rec *results.Record) human.Section {
 			latencyText(n.Response, n.Response.P50), latencyText(n.Response, n.Response.P99),
 			latencyText(n.Service, n.Service.P50), latencyText(n.Service, n.Service.P99))
 	}
-	for _, r := range rec.Replicas[:min(len(rec.Replicas), maxNodes)] {
-		t.Add(r.Addr+", replica", human.None, human.None, human.Count(r.Ops), human.Percent(r.OpsShare), human.None, human.None,
-			latencyText(r.Response, r.Response.P50), latencyText(r.Response, r.Response.P99),
-			latencyText(r.Service, r.Service.P50), latencyText(r.Service, r.Service.P99))
-	}
 	if line := replicationLine(rec); line != "" {
 		s.Notes = append(s.Notes, human.Say(line)...)
 	}
 	return s
+}
+
+// replicasSection shows the replicas that answered reads.
+func replicasSection(rec *results.Record) human.Section {
+	t := human.NewTable("", "operations", "share", "response p50", "p99", "service p50", "service p99").Named("replicas")
+	for _, r := range rec.Replicas {
+		t.Put(human.Text("node", r.Addr), human.Value("requests", r.Ops, human.Count), human.Value("requests_share", r.OpsShare, human.Percent),
+			latencyCell("p50_us", r.Response, r.Response.P50), latencyCell("p99_us", r.Response, r.Response.P99),
+			latencyCell("service_p50_us", r.Service, r.Service.P50), latencyCell("service_p99_us", r.Service, r.Service.P99))
+	}
+	return human.Section{Title: "Replicas", Table: firstRows(maxNodes, t), Notes: more(maxNodes, len(rec.Replicas), "replica")}
 }
 
 // startToEnd formats a count at the end of the run, preceded by the count at the
@@ -53,14 +60,17 @@ func countOrNone(n int64) string {
 
 func skewSection(rec *results.Record) human.Section {
 	k := rec.Skew
-	t := human.Facts()
+	t := human.Facts().Named("skew")
 	// Leave these tables out for a single node, since they compare nodes.
 	for _, by := range []struct {
 		name string
 		skew results.NodeSkew
-	}{{"nodes by operations", k.Ops}, {"nodes by keys", k.Keys}} {
+	}{{"operations", k.Ops}, {"keys", k.Keys}} {
 		if s := by.skew; s.Nodes > 1 && s.Total > 0 {
-			t.Add(by.name, fmt.Sprintf("busiest / mean %s; %s; %s in all", overMean(s), evenSpreadText(s), human.Count(s.Total)))
+			t.Add("nodes by "+by.name, fmt.Sprintf("busiest / mean %s; %s; %s in all", overMean(s), evenSpreadText(s), human.Count(s.Total)))
+			t.PutHidden(human.Text("by", by.name).With("nodes", s.Nodes).With("total", s.Total).
+				With("skew_ratio", tables.If(s.MaxOverMean > 0, s.MaxOverMean)).
+				With("random_low_ratio", tables.If(s.BandHigh > 0, s.BandLow)).With("random_high_ratio", tables.If(s.BandHigh > 0, s.BandHigh)))
 		}
 	}
 	if k.SlotsUsed > 0 {

@@ -11,6 +11,7 @@ import (
 	"io"
 	"slices"
 
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
@@ -21,8 +22,8 @@ import (
 type Options struct {
 	Width int  // terminal width in columns, at which text wraps; 0: no wrapping
 	Color bool // with ANSI escapes
-	// Height is the number of rows of a terminal on which the answer must remain
-	// visible. Details may be left out for that. With 0, nothing is left out.
+	// Height is the number of rows of a terminal that a summary should fit.
+	// Details are left out for that. With 0, nothing is left out.
 	Height int
 	Path   string // path of the record; "": not mentioned
 	Page   string // path of the HTML page of the record; "": there is none
@@ -73,8 +74,8 @@ const (
 	FormatHDRLog   = "hdrlog"
 )
 
-// runsOutput returns records in all formats, with a path for each. Only a page and
-// the exports can show more than the first record.
+// runsOutput returns records in all formats, with a path for each. Only a page, CSV
+// and the exports can show more than the first record.
 func runsOutput(records []*results.Record, paths []string, o Options) Output {
 	together := func(write func(io.Writer, ...*results.Record) error) func(io.Writer) error {
 		return func(w io.Writer) error { return write(w, records...) }
@@ -90,10 +91,13 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 		}
 	}
 	return Output{
-		Name: "report",
+		Name:   "report",
+		Tables: []string{human.Summary, "latency", "migrations", "stages", "phases", "deliveries", "replicas", "stalls", "skew", "agents", gate.TableName},
 		Document: func(view output.View) *human.Document {
 			o.Path = paths[0]
 			switch view.Medium {
+			case human.InCSV:
+				return runsTables(records, paths)
 			case human.OnPage:
 				return runsPage(records, paths)
 			case human.InMarkdownFiles:
@@ -128,22 +132,23 @@ func Write(w io.Writer, format string, rec *results.Record, o Options) error {
 	return runsOutput([]*results.Record{rec}, []string{o.Path}, o).Write(w, format, o.style())
 }
 
-// WriteRuns is like Write for several records. CSV has one header for all, and a page
-// shows them side by side; in the other formats, one record follows the other. paths
-// replaces the Path of the options, and may be shorter than records.
+// WriteRuns is like Write for several records. CSV has one header for all, and the formats
+// for people begin with a table of all; in the others, one record follows the other.
+// paths replaces the Path of the options, and may be shorter than records.
 func WriteRuns(w io.Writer, format string, records []*results.Record, paths []string, o Options) error {
 	if len(records) == 0 {
 		return errors.New("no record to report")
 	}
 	paths = slices.Concat(paths, make([]string, len(records)))
-	if format != FormatTable && format != FormatMarkdown {
+	if len(records) == 1 || (format != FormatTable && format != FormatMarkdown) {
 		return runsOutput(records, paths, o).Write(w, format, o.style())
 	}
+	if err := o.write(w, runsOverview(records, paths), format == FormatMarkdown); err != nil {
+		return err
+	}
 	for i, rec := range records {
-		if i > 0 {
-			if _, err := io.WriteString(w, "\n"); err != nil {
-				return err
-			}
+		if _, err := io.WriteString(w, "\n"); err != nil {
+			return err
 		}
 		o.Path = paths[i]
 		if err := Write(w, format, rec, o); err != nil {

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 // HTML writes the full reports of the records as one self-contained page, side
@@ -23,35 +23,36 @@ func runsPage(records []*results.Record, paths []string) *human.Document {
 	if len(records) == 1 {
 		return runPage(records[0], paths[0])
 	}
-	doc := &human.Document{Title: fmt.Sprintf("%d runs side by side", len(records))}
-	var names []string
+	doc := runsOverview(records, paths)
+	names := runNames(records, paths)
 	for i, rec := range records {
-		names = append(names, runName(rec, i, paths[i]))
 		chapter := runPage(rec, paths[i])
 		answer := &chapter.Sections[0]
 		answer.Lead = slices.Insert(answer.Lead, 0, human.Remark(chapter.Title))
 		chapter.Title = names[i]
 		doc.Chapters = append(doc.Chapters, chapter)
 	}
-	doc.Sections = []human.Section{sideBySideSection(records, names)}
+	doc.Sections = append(doc.Sections, sideBySideSection(records, names))
 	return doc
 }
 
-// runName returns the name of a run among several: a number, followed by the
-// run's folder. If the path is empty, the workload and target replace the
-// folder.
-func runName(rec *results.Record, index int, where string) string {
-	name := rec.Name + " on " + ProductText(rec.Target.Product+" "+rec.Target.Version)
-	if where != "" {
-		name = path.Base(strings.TrimSuffix(where, "/"+results.RunFile))
+// runNames returns the names of several runs: a number, followed by the run's folder.
+// If its path is empty, the workload and target replace the folder.
+func runNames(records []*results.Record, paths []string) (names []string) {
+	for i, rec := range records {
+		name := rec.Name + " on " + ProductText(tables.Product(rec.Target))
+		if paths[i] != "" {
+			name = path.Base(strings.TrimSuffix(paths[i], "/"+results.RunFile))
+		}
+		names = append(names, human.Clean(fmt.Sprintf("%d: %s", i+1, name)))
 	}
-	return human.Clean(fmt.Sprintf("%d: %s", index+1, name))
+	return names
 }
 
 // runPage returns the document of a run with the additions for a page: a short title,
 // the timeline of its events below the answer, the pictures, and the configuration.
 func runPage(rec *results.Record, where string) *human.Document {
-	doc := &human.Document{Title: systemName(rec) + ", " + rec.Name}
+	doc := &human.Document{Title: systemName(rec) + ", " + rec.Name, Origin: tables.Origin(rec), Notices: rec.AllNotices()}
 	timeline := pictures(timelineFigures(rec)...)
 	onTimeline := func(p human.Picture) bool {
 		return slices.ContainsFunc(timeline, func(above human.Picture) bool { return above.Name == p.Name })
@@ -77,23 +78,9 @@ func runPage(rec *results.Record, where string) *human.Document {
 // pageColumns is about the number of characters in a line of a page.
 const pageColumns = 120
 
-// pageAnswer returns the answer with the verdict and all its reasons. If there is a
-// timeline, the reasons follow it, so that it is on the first screen.
+// pageAnswer returns the answer with the verdict and all its reasons. These follow the
+// timeline, so that it is on the first screen.
 func pageAnswer(rec *results.Record, timeline []human.Picture) []human.Section {
-	answer := human.Section{Lead: append(human.Say(answerText(rec)+"."), verdictLine(rec)), Pictures: timeline}
-	answer.Lead = append(answer.Lead, briefDiagnosis(rec, pageColumns)...)
-	if rec.Partial != "" {
-		answer.Lead = append(answer.Lead, partialLine(rec))
-	}
-	reasons := lists.Map(rec.Verdict.Reasons, reasonLine)
-	warned := slices.ContainsFunc(rec.Checks, func(c results.Check) bool { return c.Level == results.LevelWarning })
-	switch {
-	case len(reasons) > 0 && len(timeline) > 0:
-		why := human.Line{Text: "Why the verdict is " + statusText(rec) + ":", Tone: human.Strong}
-		return []human.Section{answer, {Lead: []human.Line{why}, Notes: reasons}}
-	case len(reasons) == 0 && rec.Verdict.Status == results.Valid && !warned:
-		reasons = []human.Line{human.Remark("The measurement passed loadgen's checks for errors, drift and its own delay.")}
-	}
-	answer.Lead = append(answer.Lead, reasons...)
-	return []human.Section{answer}
+	answer := slices.Concat(human.Say(answerText(rec)+"."), verdictLines(rec), briefDiagnosis(rec, pageColumns))
+	return []human.Section{{Lead: answer, Pictures: timeline}, {Lead: reasonLines(rec, len(rec.Verdict.Reasons))}}
 }

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -21,9 +21,6 @@ func sideBySideSection(records []*results.Record, names []string) human.Section 
 	}
 	p := human.Section{Title: "Side by side", Table: sideBySideTable(records, names)}
 	p.Notes = human.Say("In brackets: the ratio to the first run. Single runs also differ by chance: loadgen compare --format html uses several runs of each to show which differences are significant.")
-	if differ := differingSettings(records); len(differ) > 0 {
-		p.Notes = append(p.Notes, human.Item("These runs are not alike: they differ in "+strings.Join(differ, ", ")+".").As(human.Fair))
-	}
 	description := "Latency by percentile, a line for each run."
 	if len(records) > maxLines {
 		description += fmt.Sprintf(" The last %d have colours.", maxLines)
@@ -87,7 +84,7 @@ func sideBySideTable(records []*results.Record, names []string) *human.Table {
 	add("errors", func(r *results.Record) (float64, bool) { return float64(r.Totals.Errors), true }, func(v float64) string { return human.Count(int64(v)) })
 	for _, m := range compare.Metrics {
 		if m.ShownFor(records) {
-			add(m.Title, m.Value, func(v float64) string { return unitText(v, m.Unit) })
+			add(m.Title, m.Value, func(v float64) string { return gate.Format(v, m.Unit) })
 		}
 	}
 	add("node skew by operations", func(r *results.Record) (float64, bool) { return r.Skew.Ops.MaxOverMean, r.Skew.Ops.Nodes > 1 }, human.Ratio)

@@ -9,22 +9,18 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 // summaryWidth is the width of a summary in columns. It is smaller on narrower
 // terminals.
 const summaryWidth = 80
 
-// Limits on the length of the lists in a summary. Table prints longer lists, and
-// the record has everything.
-const (
-	summaryReasons  = 3 // exceeded if needed to list all lasting changes to the target
-	summaryWarnings = 2
-)
+// summaryReasons is the number of reasons for its verdict that a summary lists.
+const summaryReasons = 3
 
 // Summary writes the facts that a person needs right after a run: throughput,
 // latency, errors and the verdict; the load before, during and after a migration or
@@ -34,16 +30,16 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 		o.Width = summaryWidth
 	}
 	doc := human.Document{
+		Notices: tables.ForScreen(rec.AllNotices().Serious(), o.Height),
 		Sections: []human.Section{
-			{Role: human.Answer, Lead: keyResults(rec), Notes: briefVerdict(rec)},
-			{Notes: briefDiagnosis(rec, o.Width)},
-			outageSection(rec),
-			migrationSection(rec),
-			{Title: "Events", Notes: briefEvents(rec)},
-			setupSection(rec),
-			{Title: "Warnings", Notes: briefWarnings(rec)},
+			{Lead: keyResults(rec), Notes: append(verdictLines(rec), reasonLines(rec, summaryReasons)...)},
+			{Role: human.Detail, Notes: briefDiagnosis(rec, o.Width)},
 		},
 	}
+	for _, s := range []human.Section{outageSection(rec), migrationSection(rec)} {
+		doc.Sections = append(doc.Sections, human.Section{Title: s.Title, Lead: s.Lead}, human.Section{Role: human.Detail, Table: s.Table})
+	}
+	doc.Sections = append(doc.Sections, otherEventsSection(rec), setupSection(rec))
 	for _, step := range nextSteps(rec) {
 		doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: human.Say(upperFirst(step))})
 	}
@@ -51,41 +47,10 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 	return doc.Terminal(w, o.style())
 }
 
-// verdictMeanings explains what each verdict means for the results.
-var verdictMeanings = map[string]string{
-	results.Valid:        "no errors, steady throughput and latency, and requests sent on time",
-	results.Unsteady:     "throughput or latency drifted during the measurement",
-	results.ShortOffered: "the load did not reach the target rate",
-	results.ClientBound:  "loadgen was the bottleneck, so the results understate the server's speed",
-	results.Errors:       "something failed: read the reasons before you use the results",
-}
-
-// briefVerdict returns the verdict with its meaning and its first reasons.
-func briefVerdict(rec *results.Record) []human.Line {
-	lines := []human.Line{verdictLine(rec)}
-	switch meaning := verdictMeanings[rec.Verdict.Status]; {
-	case rec.Verdict.Cause != "" && rec.Verdict.Status != results.Errors && rec.Verdict.Status != results.Valid:
-		lines = append(lines, human.Remark("the measurement is not reliable, because of noise from "+rec.Verdict.Cause))
-	case rec.Verdict.Status == results.Valid && len(rec.Verdict.Reasons) > 0: // for example, because an event was expected to make requests fail
-		lines = append(lines, human.Remark("the measurement passed loadgen's checks, with these notes:"))
-	case meaning != "":
-		lines = append(lines, human.Remark(meaning))
-	}
-	if rec.Partial != "" {
-		lines = append(lines, partialLine(rec))
-	}
-	shown := max(summaryReasons, len(rec.Harm)) // the first reasons are the lasting changes in rec.Harm
-	lines = append(lines, atMost(shown, lists.Map(rec.Verdict.Reasons, reasonLine), "reason")...)
-	if n := rec.Integrity; n != nil && len(n.Examples) > 0 {
-		lines = append(lines, human.Item("lost or duplicated keys: "+strings.Join(n.Examples[:min(maxExamples, len(n.Examples))], ", ")))
-	}
-	return lines
-}
-
 // setupSection names the workload and the server, and has the results that describe
 // the workload rather than the server's speed.
 func setupSection(rec *results.Record) human.Section {
-	s := human.Section{Title: "Workload " + headline(rec)}
+	s := human.Section{Role: human.Detail, Title: "Workload " + headline(rec)}
 	if text := mixText(rec); text != "" {
 		s.Lead = append(s.Lead, human.Remark(text))
 	}
@@ -122,85 +87,6 @@ func mixText(rec *results.Record) string {
 		text += "; loadgen shares the server's CPUs"
 	}
 	return text
-}
-
-// briefEvents lists every event that has no section of its own.
-func briefEvents(rec *results.Record) []human.Line {
-	var lines []human.Line
-	worst := worstOutage(rec)
-	for i, e := range rec.Events {
-		if &rec.Events[i] == worst || e.Error == "" && len(rec.Migrations) == 1 && migrationOf(rec, e) != nil {
-			continue
-		}
-		name := strings.TrimSpace(e.Name + " " + e.Target)
-		if e.Outcome == results.EventNotReached {
-			lines = append(lines, human.Item(name+": not reached before the run ended"))
-			continue
-		}
-		name += " at " + human.Seconds(e.AtSeconds)
-		switch m := migrationOf(rec, e); {
-		case e.Error != "":
-			lines = append(lines, human.Item(name+" FAILED: "+withoutScript(e.Error)).As(human.Bad))
-		case e.Outage != nil:
-			lines = append(lines, human.Item(name+": "+harmOfOutage(e)))
-		case m != nil:
-			lines = append(lines, human.Item(name+": "+migrationCost(rec, *m)))
-		default:
-			lines = append(lines, human.Item(name+": "+costOfEvent(e)))
-		}
-	}
-	return lines
-}
-
-// migrationOf returns the migration that an event made, or nil.
-func migrationOf(rec *results.Record, e results.Event) *results.Migration {
-	if !timeline.Kind(e.Kind).Has(timeline.MovesSlots) && e.Kind != "" || e.Outcome == results.EventNotReached {
-		return nil
-	}
-	return lists.Find(rec.Migrations, func(m *results.Migration) bool { return m.AtSeconds == e.AtSeconds })
-}
-
-// costOfEvent describes an event that takes no node away and moves no slots.
-func costOfEvent(e results.Event) string {
-	text := "took " + human.Seconds(e.Seconds)
-	if w := e.During; w != nil && w.P99US != nil {
-		text += fmt.Sprintf("; p99 %s during it", boundedText(w.LowerBounds, *w.P99US))
-		if e.Before != nil && e.Before.P99US != nil {
-			text += fmt.Sprintf(", %s before", boundedText(e.Before.LowerBounds, *e.Before.P99US))
-		}
-	}
-	if w := e.During; w != nil && w.Errors > 0 {
-		text += fmt.Sprintf("; %s failed", human.Counted(w.Errors, "request"))
-	}
-	return text
-}
-
-// harmOfOutage describes how a node's outage affected clients.
-func harmOfOutage(e results.Event) string {
-	text := "no request failed or waited long"
-	if unloaded(&e) {
-		text = noLoad
-	}
-	if e.Unavailable != nil {
-		text = fmt.Sprintf("%s, %s failed", outageText(&e, ""), human.Counted(e.Outage.Requests, "request"))
-	}
-	if split := e.Outage.SplitWrites; split != nil && *split > 0 && e.Successor != "" {
-		return text + fmt.Sprintf(", %s on the side that was cut off were lost", human.Counted(*split, "acknowledged write"))
-	}
-	if lost := e.Outage.LostWrites; lost != nil {
-		text += fmt.Sprintf(", %s lost an acknowledged write", human.Counted(*lost, "key"))
-	}
-	return text
-}
-
-func briefWarnings(rec *results.Record) []human.Line {
-	var lines []human.Line
-	for _, c := range rec.Checks {
-		if c.Level == results.LevelWarning {
-			lines = append(lines, withScript(human.Item(c.Text)))
-		}
-	}
-	return atMost(summaryWarnings, lines, "warning")
 }
 
 // nextSteps returns advice, the most useful first. It depends on the verdict and, for

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+	"strings"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -77,7 +79,7 @@ func writesText(e *results.Event) string {
 func migrationSection(rec *results.Record) human.Section {
 	if len(rec.Migrations) == 0 {
 		if n := rec.Config.MigrateSlots; n > 0 {
-			return human.Section{Role: human.Answer, Title: "Slot migration", Lead: []human.Line{human.Remark(unmovedText(rec, n))}}
+			return human.Section{Title: "Slot migration", Lead: []human.Line{human.Remark(unmovedText(rec, n))}}
 		}
 		return human.Section{}
 	}
@@ -126,5 +128,44 @@ func windowsSection(before, during, after *results.Window) human.Section {
 		}
 		t.Add(row...)
 	}
-	return human.Section{Role: human.Answer, Table: t.WithoutEmpty()}
+	return human.Section{Table: t.WithoutEmpty()}
+}
+
+// otherEventsSection lists every event that has no section of its own in a summary.
+func otherEventsSection(rec *results.Record) human.Section {
+	t := human.NewTable("event", "at", "took", "p99", "errors", "pause", "lost")
+	s := human.Section{Title: "Events"}
+	worst := worstOutage(rec)
+	for i, e := range rec.Events {
+		m := migrationOf(rec, e)
+		name := strings.TrimSpace(e.Name + " " + e.Target)
+		switch {
+		case &rec.Events[i] == worst, e.Error == "" && len(rec.Migrations) == 1 && m != nil:
+		case e.Outcome == results.EventNotReached:
+			s.Notes = append(s.Notes, human.Item(name+": not reached before the run ended"))
+		case e.Error != "":
+			s.Notes = append(s.Notes, human.Item(name+" FAILED: "+withoutScript(e.Error)).As(human.Bad))
+		default:
+			lost := lostWrites(&e)
+			if m != nil && rec.Integrity != nil {
+				lost = &m.Lost
+			}
+			t.Add(name, human.Seconds(e.AtSeconds), human.Seconds(e.Seconds), windowP99(e.During), windowErrors(e.During),
+				eventPause(e), human.Optional(lost, human.Count))
+		}
+	}
+	s.Notes = append(s.Notes, more(summaryEvents, len(t.Rows), "event")...)
+	s.Table = firstRows(summaryEvents, t)
+	return s
+}
+
+// summaryEvents is the number of rows that a screen has left for further events.
+const summaryEvents = 6
+
+// migrationOf returns the migration that an event made, or nil.
+func migrationOf(rec *results.Record, e results.Event) *results.Migration {
+	if (!timeline.Kind(e.Kind).Has(timeline.MovesSlots) && e.Kind != "") || e.Outcome == results.EventNotReached {
+		return nil
+	}
+	return lists.Find(rec.Migrations, func(m *results.Migration) bool { return m.AtSeconds == e.AtSeconds })
 }

@@ -133,6 +133,7 @@ func throughputFigure(rec *results.Record) *figure {
 	}
 	if rec.Totals.Errors > 0 {
 		f.Lines = append(f.Lines, intervalLine(all, "errors", func(i results.Interval) float64 { return perSecond(i.Errors, i) }))
+		f.X.Label += "; a request counts when it ends"
 	}
 	return f
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -11,12 +12,10 @@ import (
 func SystemName(rec *results.Record) string { return systemName(rec) }
 
 // MetricText returns the value of a metric with its unit.
-func MetricText(x float64, unit compare.Unit) string { return unitText(x, unit) }
+func MetricText(x float64, unit compare.Unit) string { return gate.Format(x, unit) }
 
 // LatencyText returns one of a latency's percentiles, marked if it is a lower bound.
 func LatencyText(l results.Latency, micros float64) string { return latencyText(l, micros) }
 
 // GateLine returns GateText in the tone of the gate's outcome.
-func GateLine(g compare.GateResult) Line {
-	return Line{Text: upperFirst(GateText(g)) + ".", Tone: gateTones[g.Outcome]}
-}
+func GateLine(g compare.GateResult) Line { return gate.Line(g) }

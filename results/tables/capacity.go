@@ -2,8 +2,8 @@ package tables
 
 import (
 	"fmt"
-	"slices"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -11,89 +11,105 @@ import (
 // Capacity describes the result of a capacity search, with the given sentence as
 // its summary.
 func Capacity(c *results.Capacity, sentence string) *human.Document {
-	found := human.Section{Title: "Highest rate", Table: human.NewTable("", "median", "interval", "confidence", "searches", "trials").Texts(2)}
-	capacityRow(found.Table, "no migration", c.Idle, c.Trials, false)
-	if c.During != nil {
-		capacityRow(found.Table, "while slots migrate", *c.During, c.Trials, true)
-	}
+	notices := CapacityNotices(c)
+	found := human.Section{Title: "Highest rate", Table: NewCapacityTable()}
+	PutCapacity(found.Table, c.Config.Target, c, notices)
 	if sentence != "" {
 		found.Notes = human.Say(sentence)
 	}
-	found.Notes = slices.Concat(disturbedNotes(c), holdNotes(c, "no migration", &c.Idle), holdNotes(c, "while slots migrate", c.During), found.Notes)
+	return &human.Document{
+		Title:    fmt.Sprintf("capacity for %s, workload %s", c.Objective, c.Name),
+		Origin:   CapacityOrigin(c),
+		Sections: []human.Section{found, CapacityMethod(c)},
+		Notices:  notices,
+	}
+}
+
+// CapacityOrigin returns the origin of the report on a search.
+func CapacityOrigin(c *results.Capacity) human.Origin {
+	return human.Origin{Subject: Subject(c.Config.Target, Product(c.Target)), Time: c.Started, Version: c.Environment.Tool}
+}
+
+// finding is the capacity under one condition.
+type finding struct {
+	*results.CapacityFinding
+	name      string
+	migrating bool
+}
+
+func findingsOf(c *results.Capacity) []finding {
+	all := []finding{{&c.Idle, "no migration", false}}
+	if c.During != nil {
+		all = append(all, finding{c.During, "while slots migrate", true})
+	}
+	return all
+}
+
+// NewCapacityTable returns the summary of searches, without rows. Its first column names the system.
+func NewCapacityTable() *human.Table {
+	return human.NewTable("system", "", "median", "interval", "confidence", "searches", "trials").Texts(1, 3).Named(human.Summary)
+}
+
+// PutCapacity adds the rows of a system to that table.
+func PutCapacity(t *human.Table, name string, c *results.Capacity, notices notice.List) {
+	for _, f := range findingsOf(c) {
+		median := human.Value("capacity_ops_per_s", f.PerSec, human.Rate)
+		if f.PerSec == 0 {
+			median.Text = "never met"
+		}
+		cells := []human.Cell{
+			SystemCell(name, c.Started, c.Config.Target, Product(c.Target)).With("name", name).With("workload", c.Name).
+				With("connections", c.Config.Connections).With("pipeline", c.Config.Pipeline).With("slo", c.Objective),
+			human.Shown(f.name).With("migrating", f.migrating),
+		}
+		cells = append(cells, CellsIf(len(f.Searches) > 0, median,
+			human.Shown(human.Rate(f.Low)+" … "+human.Rate(f.High)).With("capacity_low_ops_per_s", f.Low).With("capacity_high_ops_per_s", f.High),
+			human.OptionalValue("confidence_share", If(f.BriefPerSec == 0, f.Confidence), human.Percent))...)
+		tried := countTrials(c.Trials, func(t results.CapacityTrial) bool { return t.During == f.migrating })
+		last := human.Shown(human.Count(tried)).With("peak_ops_per_s", If(c.ProbePerSec > 0, c.ProbePerSec)).With("limited_by", f.LimitedBy)
+		t.Put(append(cells, human.Value("searches", len(f.Searches), human.Count), WithNotices(last, notices))...)
+	}
+}
+
+// CapacityMethod says how a capacity was searched.
+func CapacityMethod(c *results.Capacity) human.Section {
+	t := human.Facts()
+	t.Add("resolution", human.Percent(c.Resolution)+" of the rate; the interval is that of the searches' median")
 	behind := countTrials(c.Trials, func(t results.CapacityTrial) bool { return t.ClientBehind })
-	probe := "not known"
-	if c.ProbePerSec > 0 {
-		probe = human.Ops(c.ProbePerSec)
-	}
-	how := human.Section{Title: "How it was searched", Notes: []human.Line{
-		human.Item(fmt.Sprintf("to %s of the rate, in trials of %s; the peak throughput was %s", human.Percent(c.Resolution), human.Seconds(c.TrialSeconds), probe)),
-		human.Item("confidence interval for the median of the searches"),
-	}}
+	t.Add("trials", fmt.Sprintf("%d of %s each; loadgen itself was late in %d", len(c.Trials), human.Seconds(c.TrialSeconds), behind))
+	t.Add("errors allowed", fmt.Sprintf("%.3g %%", 100*c.MaxErrorShare))
+	t.Add("peak throughput", human.Optional(If(c.ProbePerSec > 0, c.ProbePerSec), human.Ops))
 	if c.HoldSeconds > 0 && c.Partial == "" && c.Idle.PerSec > 0 {
-		how.Notes = append(how.Notes, human.Item("the rate also met the SLO in a load of "+human.Seconds(c.HoldSeconds)))
-	}
-	if behind > 0 {
-		how.Notes = append(how.Notes, human.Item(fmt.Sprintf("in %d of %s the load generator itself was late: a faster client might find a higher capacity",
-			behind, human.Counted(len(c.Trials), "trial"))).As(human.Fair))
+		t.Add("confirmed", "in a load of "+human.Seconds(c.HoldSeconds))
 	}
 	if c.Environment.SharedHost {
-		how.Notes = append(how.Notes, human.Item("servers and load generator share this machine: they slow each other down"))
+		t.Add("machine", "shared by servers and loadgen, which slow each other down")
 	}
-	errors := "without errors"
-	if c.MaxErrorShare > 0 {
-		errors = fmt.Sprintf("at most %.3g %% errors", 100*c.MaxErrorShare)
-	}
-	doc := &human.Document{
-		Title: fmt.Sprintf("capacity for %s of %s (%s): the highest rate with %s and %s",
-			c.Name, results.ProductText(c.Target.Product+" "+c.Target.Version), c.Target.Mode, c.Objective, errors),
-		Sections: []human.Section{found, how},
-	}
+	return human.Section{Title: "How it was searched", Table: t}
+}
+
+var (
+	searchPartial   = notice.Define("search_partial", notice.Error)
+	searchDisturbed = notice.Define("search_disturbed", notice.Warning)
+	rateNotHeld     = notice.Define("rate_not_held", notice.Note)
+)
+
+// CapacityNotices returns what qualifies the findings of a search.
+func CapacityNotices(c *results.Capacity) (notices notice.List) {
 	if c.Partial != "" {
-		partial := human.Line{Text: "PARTIAL: " + c.Partial, Tone: human.Bad}
-		doc.Sections = slices.Insert(doc.Sections, 0, human.Section{Lead: []human.Line{partial}})
+		notices.Addf(searchPartial, "PARTIAL: %s", c.Partial)
 	}
-	return doc
-}
-
-// disturbedNotes warns of findings that a disturbed machine may have lowered.
-func disturbedNotes(c *results.Capacity) []human.Line {
-	name, why := "no migration", c.Idle.Disturbed
-	switch {
-	case c.During == nil || c.During.Disturbed == "":
-	case why == "":
-		name, why = "while slots migrate", c.During.Disturbed
-	default:
-		name = "both rows"
+	for _, f := range findingsOf(c) {
+		if f.Disturbed != "" {
+			notices.Add(searchDisturbed.Newf("%s: do not quote this. The capacity may be higher, since trials failed while %s", f.name, f.Disturbed).About(f.name))
+		}
+		if f.BriefPerSec > 0 {
+			notices.Add(rateNotHeld.Newf(
+				"%s: trials of %s passed at %s, but a longer load failed there. The row is from loads of %s; its interval ends at the lowest rate that failed",
+				f.name, human.Seconds(c.TrialSeconds), human.Ops(f.BriefPerSec), human.Seconds(c.HoldSeconds)).About(f.name))
+		}
 	}
-	if why == "" {
-		return nil
-	}
-	return []human.Line{human.Item(name + ": do not quote this. The capacity may be higher, since trials failed while " + why).As(human.Bad)}
-}
-
-// holdNotes explains a finding that long loads have lowered. f may be nil.
-func holdNotes(c *results.Capacity, name string, f *results.CapacityFinding) []human.Line {
-	if f == nil || f.BriefPerSec == 0 {
-		return nil
-	}
-	return []human.Line{human.Item(fmt.Sprintf(
-		"%s: trials of %s passed at %s, but a longer load failed there. The row is from loads of %s; its interval ends at the lowest rate that failed",
-		name, human.Seconds(c.TrialSeconds), human.Ops(f.BriefPerSec), human.Seconds(c.HoldSeconds))).As(human.Fair)}
-}
-
-func capacityRow(t *human.Table, name string, f results.CapacityFinding, trials []results.CapacityTrial, during bool) {
-	tried := countTrials(trials, func(t results.CapacityTrial) bool { return t.During == during })
-	figure, interval, sure := human.Rate(f.PerSec), human.Rate(f.Low)+" … "+human.Rate(f.High), human.Percent(f.Confidence)
-	switch {
-	case len(f.Searches) == 0:
-		figure, interval, sure = human.None, human.None, human.None
-	case f.PerSec == 0:
-		figure = "never met"
-	}
-	if f.BriefPerSec > 0 {
-		sure = human.None
-	}
-	t.Add(name, figure, interval, sure, human.Count(len(f.Searches)), human.Count(tried))
+	return notices
 }
 
 func countTrials(trials []results.CapacityTrial, matches func(results.CapacityTrial) bool) (n int) {

@@ -3,6 +3,7 @@ package tables
 import (
 	"fmt"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -30,33 +31,44 @@ type GossipRow struct {
 // segmentBytes is the payload of one TCP segment in a standard Ethernet frame.
 const segmentBytes = 1460
 
+// GossipNotices returns the notices of a row.
+func GossipNotices(r GossipRow) notice.List {
+	return Failure(fmt.Sprintf("%d nodes, %s", r.Nodes, results.ProductText(r.How)), r.Error)
+}
+
 // Gossip returns the rows as tables.
-func Gossip(rows []GossipRow) *human.Document {
-	clusters := human.NewTable("nodes", "", "links", "messages/s", "claimed", "message", "packets", "traffic", "CPU", "memory", "join seen", "move seen", "death seen").Texts(1)
-	slots := human.NewTable("nodes", "slots", "message", "traffic", "of 16,384", "claimed")
-	costs := human.Section{Role: human.Answer, Title: "What the cluster bus costs", Table: clusters, Notes: human.Say(
-		"Links, messages, traffic and CPU (of one core) are totals for all nodes, memory is per node; no client uses the clusters. Claimed: the often quoted ten messages per second per node. Packets have 1,460 bytes.",
-	)}
+func Gossip(rows []GossipRow, origin human.Origin) *human.Document {
+	doc := &human.Document{Title: "Idle clusters", Origin: origin, More: "More: --format table"}
+	clusters := human.NewTable("nodes", "", "links", "messages/s", "claimed", "message", "packets", "traffic", "CPU", "memory",
+		"join seen", "move seen", "death seen").Texts(1).Named(human.Summary)
+	slots := human.NewTable("nodes", "slots", "message", "traffic", "of 16,384", "claimed").Named("slots")
 	for _, r := range rows {
-		if r.Error != "" {
-			costs.Notes = append(costs.Notes, human.Item(fmt.Sprintf("FAILED: %d nodes, %s: %s", r.Nodes, results.ProductText(r.How), r.Error)).As(human.Bad))
-		}
-		if r.MessagesPerSec == 0 {
+		doc.Notices.Add(GossipNotices(r)...)
+		message := human.Value("message_bytes", r.MessageBytes, human.Bytes)
+		traffic := human.Shown(human.Bytes(r.BytesPerSec)+"/s").With("traffic_bytes_per_s", r.BytesPerSec)
+		if r.Slots != 16384 && r.MessagesPerSec > 0 {
+			slots.Put(human.Value("nodes", r.Nodes, human.Count), human.Value("slots", r.Slots, human.Count), message, traffic,
+				human.Value("traffic_ratio", r.Times, human.Ratio), human.Value("claimed_ratio", float64(r.Slots)/16384, human.Ratio))
 			continue
 		}
-		if r.Slots != 16384 {
-			slots.Add(human.Count(r.Nodes), human.Count(r.Slots), human.Bytes(r.MessageBytes), human.Bytes(r.BytesPerSec)+"/s", human.Ratio(r.Times), human.Ratio(float64(r.Slots)/16384))
-			continue
+		cells := []human.Cell{
+			human.Shown(human.Count(r.Nodes)).With("time", origin.Time),
+			human.Text("target", results.ProductText(r.How)).With("nodes", r.Nodes),
 		}
-		clusters.Add(human.Count(r.Nodes), results.ProductText(r.How), human.Count(r.Links), human.Number(r.MessagesPerSec), human.Number(r.Claimed), human.Bytes(r.MessageBytes),
-			human.Count(int(r.MessageBytes+segmentBytes-1)/segmentBytes), human.Bytes(r.BytesPerSec)+"/s", human.Optional(r.CPUShare, human.Percent),
-			human.Optional(r.MemoryBytes, human.Bytes), human.Optional(r.JoinedSeconds, human.Seconds), human.Optional(r.MovedSeconds, human.Seconds), human.Optional(r.FailedSeconds, human.Seconds))
+		cells = append(cells, CellsIf(r.MessagesPerSec > 0, human.Value("links", r.Links, human.Count),
+			human.Value("messages_per_s", r.MessagesPerSec, human.Number), human.Value("claimed_messages_per_s", r.Claimed, human.Number),
+			message, human.Shown(human.Count(int(r.MessageBytes+segmentBytes-1)/segmentBytes)), traffic)...)
+		clusters.Put(append(cells,
+			human.OptionalValue("cpu_share", r.CPUShare, human.Percent), human.OptionalValue("memory_bytes", r.MemoryBytes, human.Bytes),
+			human.OptionalValue("join_seen_s", r.JoinedSeconds, human.Seconds), human.OptionalValue("move_seen_s", r.MovedSeconds, human.Seconds),
+			WithNotices(human.OptionalValue("death_seen_s", r.FailedSeconds, human.Seconds), GossipNotices(r)))...)
 	}
-	doc := human.Document{Title: "Idle clusters", Sections: []human.Section{costs, {Title: "With another number of slots", Table: slots, Notes: human.Say(
-		"A message has a bit for each slot. Claimed: traffic in proportion to the number of slots.",
-	)}}}
-	if len(slots.Rows) == 0 {
-		doc.Sections = doc.Sections[:1]
+	doc.Sections = []human.Section{{Title: "What the cluster bus costs", Table: clusters, Notes: human.Say(
+		"Links, messages, traffic and CPU (of one core) are totals for all nodes, memory is per node; no client uses the clusters. " +
+			"Claimed: the often quoted ten messages per second per node. Packets have 1,460 bytes.")}}
+	if len(slots.Rows) > 0 {
+		doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Title: "With another number of slots", Table: slots,
+			Notes: human.Say("A message has a bit for each slot. Claimed: traffic in proportion to the number of slots.")})
 	}
-	return &doc
+	return doc
 }

@@ -3,9 +3,11 @@ package tables
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
+	"time"
 
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -78,94 +80,115 @@ func firstFailure(all []results.Migration) string {
 	return ""
 }
 
-// MigrationTables returns the rows as three tables that fit a terminal. Each of them
-// names the move of a row in full.
-func MigrationTables(rows []MigrationRow) []human.Section {
+// Move is a MigrationRow with what else its run knows. The row itself must stay comparable.
+type Move struct {
+	MigrationRow
+	Started time.Time   `json:"started,omitzero"`
+	Tool    string      `json:"tool"`
+	Notices notice.List `json:"notices"`
+}
+
+// Fill sets a move from the record of its run.
+func (m *Move) Fill(rec *results.Record) {
+	m.MigrationRow.Fill(rec)
+	m.Started = rec.Started
+	m.Tool = rec.Environment.Tool
+	m.Notices = rec.AllNotices()
+}
+
+// Failure returns the notice of a move that failed.
+func (m *Move) Failure() notice.List {
+	return Failure(fmt.Sprintf("%s, %s, %s", m.Target, m.Strategy, human.Counted(m.Keys, "key")), m.Error)
+}
+
+// MigrationTables returns the moves as three tables that fit a terminal, and as a summary
+// with the columns of all. Each of them names the move of a row in full.
+func MigrationTables(moves []Move) []human.Section {
 	return []human.Section{
-		{Title: "Every move", Table: migrationTable(rows, moveColumns),
-			Notes: append(failedMigrations(rows), human.Item("each row is one run, and has no interval"))},
-		{Title: "Latency (p99)", Table: migrationTable(rows, latencyColumns("before"), verdictColumn)},
-		{Title: "Redirects, errors and lost keys", Table: migrationTable(rows, harmColumns)},
+		{Title: "Every move", Table: migrationTable(moves, moveColumns), Notes: []human.Line{human.Item("each row is one run, and has no interval")}},
+		{Title: "Latency (p99)", Table: migrationTable(moves, latencyColumns("before"), verdictColumn)},
+		{Title: "Redirects, errors and lost keys", Table: migrationTable(moves, harmColumns)},
+		{Only: human.InCSV, Table: wideMigrationTable(moves).Named(human.Summary)},
 	}
 }
 
 // AllMigrationColumns returns the rows as one wide table.
 func AllMigrationColumns(rows []MigrationRow) human.Section {
-	t := migrationTable(rows, moveColumns, latencyColumns("p99 before"), harmColumns, verdictColumn)
-	return human.Section{Table: t, Notes: failedMigrations(rows)}
+	moves := lists.Map(rows, func(r MigrationRow) Move { return Move{MigrationRow: r} })
+	s := human.Section{Table: wideMigrationTable(moves)}
+	for _, m := range moves {
+		s.Notes = append(s.Notes, lists.Map(m.Failure(), human.NoticeLine)...)
+	}
+	return s
+}
+
+func wideMigrationTable(moves []Move) *human.Table {
+	return migrationTable(moves, moveColumns, latencyColumns("p99 before"), harmColumns, verdictColumn)
 }
 
 // columns is a group of columns of migrations.
 type columns struct {
 	heads []string
 	kind  human.ColumnKind
-	cells func(MigrationRow) []string
+	cells func(Move) []human.Cell
 }
 
-func migrationTable(rows []MigrationRow, groups ...columns) *human.Table {
+func migrationTable(moves []Move, groups ...columns) *human.Table {
 	t := human.NewTable("target", "strategy", "keys").Texts(1)
 	for _, group := range groups {
 		for _, head := range group.heads {
 			t.Columns = append(t.Columns, human.Column{Head: head, Kind: group.kind})
 		}
 	}
-	for _, r := range rows {
-		cells := []string{r.Target, r.Strategy, human.Count(r.Keys)}
+	for _, m := range moves {
+		cells := []human.Cell{SystemCell(m.Target, m.Started, m.Target, m.Product), human.Text("method", m.Strategy), human.Value("keys", m.Keys, human.Count)}
 		for _, group := range groups {
-			cells = append(cells, group.cells(r)...)
+			cells = append(cells, group.cells(m)...)
 		}
-		t.Add(cells...)
+		t.Put(cells...)
 	}
 	return t
 }
 
-var moveColumns = columns{heads: []string{"values", "time", "MB/s", "pause"}, cells: func(r MigrationRow) []string {
-	pause := "not probed"
-	if r.PauseMillis != nil {
-		pause = human.MillisWithin(*r.PauseMillis, r.Resolution)
-	}
-	values := human.Bytes(float64(r.Keys) * float64(r.ValueBytes))
-	return append([]string{values}, r.ifMoved(human.Seconds(r.Seconds), human.Significant(r.MBPerSec, 3), pause)...)
+var moveColumns = columns{heads: []string{"values", "time", "MB/s", "pause"}, cells: func(m Move) []human.Cell {
+	pause := human.OptionalValue("pause_ms", m.PauseMillis, func(ms float64) string { return human.MillisWithin(ms, m.Resolution) })
+	return CellsIf(m.moved(), human.Value("moved_bytes", m.Keys*int64(m.ValueBytes), human.Bytes), human.Value("migration_s", m.Seconds, human.Seconds),
+		human.Shown(human.Significant(m.MBPerSec, 3)), pause.With("pause_resolution_ms", If(m.PauseMillis != nil, m.Resolution)))
 }}
 
 func latencyColumns(firstHead string) columns {
-	return columns{heads: []string{firstHead, "during", "after"}, cells: func(r MigrationRow) []string {
-		during := "too short"
-		if r.P99DuringUS != nil {
-			during = r.DuringLowerBounds.Mark(*r.P99DuringUS) + human.Micros(*r.P99DuringUS)
+	return columns{heads: []string{firstHead, "during", "after"}, cells: func(m Move) []human.Cell {
+		during := duringCell(m.P99DuringUS, m.P99DuringUS != nil && m.DuringLowerBounds.Include(*m.P99DuringUS))
+		if m.P99DuringUS == nil {
+			during.Text = "too short"
 		}
-		return r.ifMoved(human.Optional(r.P99BeforeUS, human.Micros), during, human.Optional(r.P99AfterUS, human.Micros))
+		return CellsIf(m.moved(), human.OptionalValue("p99_before_us", m.P99BeforeUS, human.Micros), during,
+			human.OptionalValue("p99_after_us", m.P99AfterUS, human.Micros))
 	}}
 }
 
-var harmColumns = columns{heads: []string{"MOVED", "ASK", "TRYAGAIN", "errors", "lost"}, cells: func(r MigrationRow) []string {
-	return r.ifMoved(human.Count(r.Moved), human.Count(r.Ask), human.Count(r.TryAgain), human.Count(r.Errors), human.Count(r.Lost))
+// duringCell returns the p99 during a migration or task.
+func duringCell(p99 *float64, lowerBound bool) human.Cell {
+	cell := human.OptionalValue("p99_during_us", p99, human.Micros).With("lower_bound", lowerBound)
+	if lowerBound {
+		cell.Text = "≥" + cell.Text
+	}
+	return cell
+}
+
+var harmColumns = columns{heads: []string{"MOVED", "ASK", "TRYAGAIN", "errors", "lost"}, cells: func(m Move) []human.Cell {
+	return CellsIf(m.moved(), human.Value("moved_replies", m.Moved, human.Count), human.Value("ask_replies", m.Ask, human.Count),
+		human.Value("tryagain_replies", m.TryAgain, human.Count), human.Value("errors", m.Errors, human.Count),
+		human.Value("lost_writes", m.Lost, human.Count).With("duplicated_keys", m.Doubled))
 }}
 
-var verdictColumn = columns{heads: []string{"verdict"}, kind: human.TextColumn, cells: func(r MigrationRow) []string {
-	if !r.moved() {
-		return []string{"FAILED"}
+var verdictColumn = columns{heads: []string{"verdict"}, kind: human.TextColumn, cells: func(m Move) []human.Cell {
+	verdict := human.Text("verdict", m.Verdict)
+	if !m.moved() {
+		verdict.Text = "FAILED"
 	}
-	return []string{r.Verdict}
+	return []human.Cell{WithNotices(verdict, notice.Merge(m.Failure(), m.Notices))}
 }}
 
 // moved reports whether the run got far enough to have results.
 func (r *MigrationRow) moved() bool { return r.Product != "" && (r.Error == "" || r.Seconds != 0) }
-
-// ifMoved returns the cells, or as many dashes if the run has no results.
-func (r *MigrationRow) ifMoved(cells ...string) []string {
-	if !r.moved() {
-		return slices.Repeat([]string{human.None}, len(cells))
-	}
-	return cells
-}
-
-func failedMigrations(rows []MigrationRow) (lines []human.Line) {
-	for _, r := range rows {
-		if r.Error != "" {
-			text := fmt.Sprintf("FAILED: %s, %s, %s: %s", r.Target, r.Strategy, human.Counted(r.Keys, "key"), r.Error)
-			lines = append(lines, human.Item(text).As(human.Bad))
-		}
-	}
-	return lines
-}

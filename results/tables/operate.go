@@ -2,13 +2,10 @@ package tables
 
 import (
 	"cmp"
-	"fmt"
-	"slices"
 	"strings"
+	"time"
 
-	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
-	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 
@@ -169,83 +166,9 @@ type OperatingCosts struct {
 	// Notices holds what the runs of the tasks have noticed, and Warnings their texts.
 	Notices  results.Notices `json:"notices"`
 	Warnings []string        `json:"warnings,omitempty"`
-}
 
-// Document returns the costs as tables, and then the commands.
-func (all *OperatingCosts) Document() *human.Document {
-	tasks := human.NewTable("task", "system", "commands", "time", "p99 before", "during", "errors", "no service", "lost").Texts(1)
-	costs := human.Section{Title: "What it takes to operate a cluster", Table: tasks, Notes: human.Say(
-		"Time: until every node agrees and serves, without the time for which a node is kept down. " +
-			"No service: the longest time without an answer from some slot. Lost: acknowledged writes that are gone.")}
-	costs.Notes = append(costs.Notes, lists.Map(all.differences(), human.Item)...)
-	mixed := slices.ContainsFunc(all.Tasks, func(r OperatorTask) bool { return r.Method() == "atomic" })
-	commands := human.Section{Title: "The commands"}
-	if all.NodeTimeoutSeconds > 0 { // earlier folders hold sketches, which cannot be typed
-		commands.Notes = human.Say("Each line counts as one command, look-ups and waits too. Type a task into the shell " +
-			"in which you have just created the cluster. The times are those of loadgen, which takes the same steps itself.")
-	}
-	last := ""
-	for _, r := range all.Tasks {
-		system, task := systemText(r.Target, r.Control), r.Task
-		if task == last {
-			task = ""
-		}
-		last = r.Task
-		if r.Error != "" {
-			costs.Notes = append(costs.Notes, human.Item(fmt.Sprintf("%s, %s: %s", r.Task, system, r.Error)).As(human.Bad))
-		}
-		if r.Product == "" {
-			tasks.Add(task, system, human.None, human.None, human.None, human.None, human.None, human.None, human.None)
-			continue
-		}
-		shown := system
-		if mixed && r.Method() == "key-by-key" {
-			shown += "*"
-		}
-		during := human.Optional(r.P99DuringUS, human.Micros)
-		if r.P99DuringLowerBound {
-			during = "≥" + during
-		}
-		tasks.Add(task, shown, human.Count(len(r.Commands)), human.Seconds(r.Seconds), human.Optional(r.P99BeforeUS, human.Micros), during,
-			human.Count(r.Errors), human.Optional(r.Unavailable, human.Seconds), human.Count(r.Lost))
-		commands.Drawing = append(commands.Drawing, fmt.Sprintf("# %s, %s", r.Task, system))
-		commands.Drawing = append(append(commands.Drawing, r.Commands...), "")
-	}
-	idle := human.NewTable("system", "servers", "messages/s", "bytes/s", "CPU", "memory").Texts(0)
-	for _, r := range all.Idle {
-		idle.Add(systemText(r.Target, r.Control), human.Count(r.Servers), human.Optional(r.MessagesPerSec, human.Number),
-			human.Optional(r.BytesPerSec, human.Bytes[float64]), human.Optional(r.CPUShare, human.Percent), human.Optional(r.MemoryBytes, human.Bytes[float64]))
-	}
-	doc := human.Document{Sections: []human.Section{costs, {Title: "While nobody uses it", Table: idle, Notes: human.Say(
-		"Messages and bytes on the cluster bus, and CPU (of one core), are totals for all nodes. Memory is per node.")}}}
-	if len(all.SlotCounts) > 0 {
-		doc.Sections = append(doc.Sections, slotCountSection(all.SlotCounts))
-	}
-	doc.Sections = append(doc.Sections, commands)
-	return &doc
-}
-
-// methodWords holds the words for each strategy of moving slots.
-var methodWords = map[string]string{"atomic": "atomically", "key-by-key": "key by key"}
-
-func slotCountSection(rows []SlotCountCost) human.Section {
-	table := human.NewTable("system", "slots", "ops/s", "memory", "a slot moves in", "busiest node").Texts(0)
-	s := human.Section{Title: "By the number of slots", Table: table, Notes: human.Say(
-		"Requests in one short closed loop: noise can explain such differences. Memory of one node. A slot has moved when every node knows that. Busiest node: its load divided by the mean, with the best distribution of the slots.")}
-	said := ""
-	for _, r := range rows {
-		system := systemText(r.Target, r.Control)
-		if r.Error != "" {
-			s.Notes = append(s.Notes, human.Item(fmt.Sprintf("%d slots, %s: %s", r.Slots, system, r.Error)).As(human.Bad))
-			continue
-		}
-		if method := system + ": the slot moves " + methodWords[r.Strategy] + "."; r.Strategy != "" && method != said {
-			s.Notes = append(s.Notes, human.Item(method))
-			said = method
-		}
-		table.Add(system, human.Count(r.Slots), human.Number(r.OpsPerSec), human.Optional(r.MemoryBytes, human.Bytes[float64]), human.Seconds(r.MovedSeconds), fmt.Sprintf("%.3f", r.Balance))
-	}
-	return s
+	Started time.Time `json:"started,omitzero"`
+	Tool    string    `json:"tool,omitempty"` // slotbench's version
 }
 
 func systemText(target, control string) string {

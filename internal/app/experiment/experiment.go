@@ -74,7 +74,7 @@ func Run[R Report](ctx context.Context, base *run.Runner, out string, e Experime
 	found, err = e.Measure(ctx, runner)
 	var none R
 	if any(found) != any(none) && HasFiles(found) && holdsRecords(runner.Folder) {
-		if rundir.IsFile(filepath.Join(runner.Folder, results.RunFile)) {
+		if found.Output().Name == reportName && rundir.IsFile(filepath.Join(runner.Folder, results.RunFile)) {
 			runner.Progress.Note(runner.Folder + " also holds a run, whose report stays: use --format html for the page of this experiment")
 			return found, err
 		}

@@ -5,13 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
+	"slices"
+	"time"
 
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
+	"slotbench/internal/text/shell"
 	"slotbench/results"
 	"slotbench/results/report"
+	"slotbench/results/tables"
 )
 
 // Report is what an experiment has found.
@@ -23,7 +28,7 @@ type Report interface {
 // Content is what an experiment says about its results, once for all formats.
 type Content interface {
 	// Document returns the answer, the charts and the tables, for people. Its first
-	// section is the answer.
+	// section is the answer, and one of its tables is named human.Summary.
 	Document() *human.Document
 	// CSV writes the rows.
 	CSV(io.Writer) error
@@ -31,12 +36,17 @@ type Content interface {
 	JSON() any
 }
 
-// Output returns content in the standard formats, and as the files report.html,
-// report.csv, and report.md with its images. dir is the experiment's folder, or "".
-func Output(c Content, dir string) output.Report {
+// reportName begins the names of the files of most reports, also those of a run.
+const reportName = "report"
+
+// Output returns content in the standard formats, and as the files report.html, report.csv,
+// report-summary.csv, and report.md with its images. dir is the experiment's folder, or "".
+// others names the tables that the document may have besides its summary.
+func Output(c Content, dir string, others ...string) output.Report {
 	return output.Report{
-		Name:     "report",
-		Document: func(output.View) *human.Document { return WithPaths(c.Document(), dir) },
+		Name:     reportName,
+		Tables:   append([]string{human.Summary}, others...),
+		Document: func(view output.View) *human.Document { return Finish(c.Document(), view, dir) },
 		Exports: []output.Export{
 			{Format: output.CSV, File: report.FileCSV, Write: c.CSV},
 			{Format: output.JSON, Write: func(w io.Writer) error { return json.NewEncoder(w).Encode(c.JSON()) }},
@@ -44,19 +54,42 @@ func Output(c Content, dir string) output.Report {
 	}
 }
 
-// WithPaths makes a terminal keep a document's first section on the screen, and end
-// with the paths of the records and the page in dir, unless dir is "".
-func WithPaths(doc *human.Document, dir string) *human.Document {
-	doc.Sections[0].Role = human.Answer
-	if dir == "" {
+// Finish prepares a document for a terminal, if the folder dir keeps the whole report: its
+// charts and titled tables become details, and it ends with the paths of its files.
+func Finish(doc *human.Document, view output.View, dir string) *human.Document {
+	if view.Medium != human.OnTerminal || dir == "" {
 		return doc
 	}
-	paths := human.Section{Role: human.Answer, Only: human.OnTerminal, Notes: []human.Line{human.Item("record: " + dir)}}
+	doc.More = "Details: loadgen report " + shell.Word(dir)
+	doc.Notices = tables.ForScreen(doc.Notices, view.Height)
+	charts := human.Section{Charts: doc.Sections[0].Charts}
+	doc.Sections[0].Charts = nil
+	doc.Sections = slices.Insert(doc.Sections, 1, charts)
+	for i, s := range doc.Sections {
+		if len(s.Charts) > 0 || (s.Title != "" && len(s.Lead) == 0) {
+			doc.Sections[i].Role = human.Detail
+		}
+	}
+	paths := human.Section{Notes: []human.Line{human.Item("record: " + dir)}}
 	if page := filepath.Join(dir, report.FileHTML); rundir.IsFile(page) {
 		paths.Notes = append(paths.Notes, human.Item("page: "+page))
 	}
 	doc.Sections = append(doc.Sections, paths)
 	return doc
+}
+
+// MadeBy returns when and by which version the runs in a folder were made. Older
+// releases stored that only in the runs.
+func MadeBy(dir string) (started time.Time, tool string) {
+	var records []*results.Record
+	entries, _ := os.ReadDir(dir) // without runs, the report only lacks its date
+	for _, entry := range entries {
+		if record, err := results.ReadBrief(filepath.Join(dir, entry.Name(), results.RunFile)); err == nil {
+			records = append(records, record)
+		}
+	}
+	origin := tables.Origin(records...)
+	return origin.Time, origin.Version
 }
 
 // HasFiles reports whether Publish can store a report.

@@ -35,6 +35,8 @@ type Columns struct {
 	Omit   []string       // suffixes of the paths to leave out
 	First  []reflect.Type // lists of structs whose first element is included
 	Joined []string       // paths of lists of strings that become one cell
+	// Custom returns, by their paths, the cells of further lists and maps.
+	Custom map[string]func(value any) Cells
 	// Last lists, by the type of the row, the columns that follow all others.
 	Last map[reflect.Type][]string
 }
@@ -103,6 +105,11 @@ func (c *Columns) field(v reflect.Value, typ reflect.Type, path string) Cells {
 			first = v.Index(0)
 		}
 		return c.object(first, typ.Elem(), path+".0.")
+	case c.Custom[path] != nil:
+		if !v.IsValid() {
+			v = reflect.Zero(typ)
+		}
+		return c.Custom[path](v.Interface())
 	case slices.Contains(c.Joined, path):
 		return cell(v, path, func() string { return strings.Join(v.Interface().([]string), "; ") })
 	case typ.Kind() == reflect.Slice || typ.Kind() == reflect.Map:

@@ -280,8 +280,7 @@ func (a *Account) Judge(key string, value []byte, present bool) (Finding, string
 	case !ok:
 		return FoundLost, fmt.Sprintf("%s: holds %d bytes that no write stored", Printable(key), len(value))
 	}
-	return FoundLost, fmt.Sprintf("%s: holds write %d of stream %d, which a later acknowledged one superseded",
-		Printable(key), seq, stream)
+	return FoundLost, Printable(key) + ": holds an old value, which an acknowledged write had superseded"
 }
 
 // Misreported reports whether a key's value comes from a write that failed at

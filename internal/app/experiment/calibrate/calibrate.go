@@ -4,6 +4,7 @@ package calibrate
 
 import (
 	"context"
+	"encoding/csv"
 	"io"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
@@ -74,14 +76,29 @@ type Report struct {
 	path        string
 }
 
+// Tables names the tables of the report besides its summary.
+var Tables = []string{"floors"}
+
 // Output implements experiment.Report.
-func (r *Report) Output() output.Report { return experiment.Output(r, "") }
+func (r *Report) Output() output.Report { return experiment.Output(r, "", Tables...) }
 
 // Document implements experiment.Content.
 func (r *Report) Document() *human.Document { return tables.Calibration(r.Calibration, r.path) }
 
 // CSV implements experiment.Content. It has a line for each rate at which the floor was measured.
-func (r *Report) CSV(w io.Writer) error { return output.WriteRows(w, r.Calibration.Floors) }
+func (r *Report) CSV(w io.Writer) error {
+	columns := &output.Columns{}
+	lines := [][]string{append(output.Flatten[results.CalibrationFloor](columns, nil).Names(), "ceiling_per_sec")}
+	for _, floor := range r.Calibration.Floors {
+		lines = append(lines, append(output.Flatten(columns, &floor).Texts(), output.Number(r.Calibration.CeilingPerSec)))
+	}
+	return csv.NewWriter(w).WriteAll(lines)
+}
 
 // JSON implements experiment.Content.
-func (r *Report) JSON() any { return r.Calibration }
+func (r *Report) JSON() any {
+	return struct {
+		*results.CalibrationFile
+		Notices notice.List `json:"notices"`
+	}{r.Calibration, r.Document().Notices}
+}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
-	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/capacity/search"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
@@ -25,6 +25,7 @@ var leastSamples = map[string]int64{"p99": 100, "p99.9": 1000, "p99.99": 10_000}
 // curve holds the trials of a system, either idle or while slots migrate.
 type curve struct {
 	name    string // "" if it is the only one
+	system  string
 	finding *results.CapacityFinding
 	trials  []results.CapacityTrial // by rate
 	shape   plot.Shape
@@ -55,29 +56,39 @@ func (r *Report) Document() *human.Document {
 		answer.Charts = []human.Chart{latencyChart(limited[0]+" against load", curves, limited[:1], objectives[:1])}
 		more = human.Section{Only: human.OffTerminal, Title: "All percentiles", Charts: []human.Chart{chart}}
 	}
-	doc.Sections = []human.Section{answer, more}
+	doc.Sections = []human.Section{answer, more, r.ratesSection()}
 	for _, s := range r.Systems {
-		for _, section := range tables.Capacity(s.Capacity, search.TaxSentence(s.Capacity)).Sections {
-			if section.Title == "" { // the answer has said that it is partial
-				continue
-			}
-			if r.several {
-				section.Title = s.name() + ": " + section.Title
-			}
-			doc.Sections = append(doc.Sections, section)
+		method := tables.CapacityMethod(s.Capacity)
+		if r.several {
+			method.Title = s.name() + ": " + method.Title
 		}
+		doc.Sections = append(doc.Sections, method)
 	}
-	if r.several {
-		last := &doc.Sections[len(doc.Sections)-1]
-		last.Notes = append(last.Notes,
-			human.Item("the systems were searched one after the other, so the machine's drift is in their difference"))
-	}
-	warnings := lists.Map(r.Systems, func(s Record) []string { return s.Warnings })
-	doc.Sections = append(doc.Sections, pointsSection(curves), experiment.WarningsSection(slices.Concat(warnings...)))
+	doc.Sections = append(doc.Sections, pointsSection(curves))
+	doc.Origin = tables.CapacityOrigin(first.Capacity)
+	doc.Origin.Subject = tables.Distinct(lists.Map(r.Systems, func(s Record) string { return tables.CapacityOrigin(s.Capacity).Subject }))
+	doc.Notices = r.Notices()
 	return doc
 }
 
-// answer says up to which rate a system meets the objective, and what casts doubt on that.
+// ratesSection returns the capacities of all systems.
+func (r *Report) ratesSection() human.Section {
+	section := human.Section{Title: "Highest rate", Table: tables.NewCapacityTable()}
+	for _, s := range r.Systems {
+		tables.PutCapacity(section.Table, s.name(), s.Capacity, s.allNotices())
+		if tax := search.TaxSentence(s.Capacity); tax != "" {
+			section.Notes = append(section.Notes, human.Item(s.name()+": "+tax))
+		}
+	}
+	if r.several {
+		section.Notes = append(section.Notes, human.Item("the systems were searched one after the other, so the machine's drift is in their difference"))
+	} else {
+		section.Table = section.Table.Without(0)
+	}
+	return section
+}
+
+// answer says up to which rate a system meets the objective.
 func (s *Record) answer() []human.Line {
 	who := fmt.Sprintf("%s (%s, %s)", s.name(), report.ProductText(s.Target.Product+" "+s.Target.Version), s.Target.Mode)
 	text := fmt.Sprintf("%s meets %s up to %s", who, s.Objective, findingText(&s.Idle))
@@ -98,15 +109,6 @@ func (s *Record) answer() []human.Line {
 	lines := human.Say(text + ".")
 	if s.Config.Connections > 0 {
 		lines = append(lines, human.Remark("measured with "+s.clientsText()))
-	}
-	lines = append(lines, s.remarks()...)
-	switch {
-	case s.Partial != "":
-		lines = append(lines, human.Item("PARTIAL: "+s.Partial).As(human.Bad))
-	case s.Idle.Disturbed != "" || s.During != nil && s.During.Disturbed != "":
-		lines = append(lines, human.Item("do not quote this: the machine was noisy, so the capacity may be higher").As(human.Bad))
-	case s.loadgenDecided():
-		lines = append(lines, human.Item("loadgen itself was late in the trials that failed, so the server may handle more").As(human.Fair))
 	}
 	return lines
 }
@@ -132,7 +134,7 @@ func (r *Report) curves() (all []curve) {
 		for _, finding := range []*results.CapacityFinding{&s.Idle, s.During} {
 			during := finding == s.During
 			other := func(t results.CapacityTrial) bool { return t.During != during }
-			c := curve{finding: finding, trials: slices.DeleteFunc(slices.Clone(s.Curve), other)}
+			c := curve{system: s.name(), finding: finding, trials: slices.DeleteFunc(slices.Clone(s.Curve), other)}
 			if len(c.trials) == 0 {
 				c.trials = slices.DeleteFunc(slices.Clone(s.Trials), other)
 				c.shape = plot.Dots
@@ -205,17 +207,18 @@ func pointsSection(curves []curve) human.Section {
 	t := human.NewTable(slices.Concat([]string{"", "target rate"}, drawnMetrics, []string{"SLO"})...).Texts(2 + len(drawnMetrics))
 	for _, c := range curves {
 		for _, trial := range c.trials {
-			row := []string{c.name, human.Rate(trial.RatePerSec)}
-			for _, metric := range drawnMetrics {
-				text := human.None
-				if micros := metricOf(trial, metric); !math.IsNaN(micros) {
-					text = report.LatencyText(trial.Response, micros)
-				}
-				row = append(row, text)
+			row := []human.Cell{
+				human.Shown(c.name).With("name", c.system).With("migrating", trial.During),
+				human.Value("target_rate_ops_per_s", trial.RatePerSec, human.Rate),
 			}
-			t.Add(append(row, cmp.Or(trial.Why, "met"))...)
+			for _, metric := range drawnMetrics {
+				micros := metricOf(trial, metric)
+				cell := human.Shown(report.LatencyText(trial.Response, micros)).With(strings.ReplaceAll(metric, ".", "")+"_us", micros)
+				row = append(row, tables.CellsIf(!math.IsNaN(micros), cell)...)
+			}
+			t.Put(append(row, human.Shown(cmp.Or(trial.Why, "met")).With("passed", trial.Passed).With("why", trial.Why))...)
 		}
 	}
-	return human.Section{Only: human.OffTerminal, Title: "The points of the curves", Table: t.WithoutEmpty(),
+	return human.Section{Only: human.OffTerminal, Title: "The points of the curves", Table: t.Named("points").WithoutEmpty(),
 		Notes: human.Say("Each point is one trial. The capacity comes from the searches, so a point near it may fall on either side.")}
 }

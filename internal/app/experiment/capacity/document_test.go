@@ -65,16 +65,11 @@ func TestTheAnswerNamesWhatBearsOnIt(t *testing.T) {
 		{RatePerSec: 200, Why: "slow"},
 		{RatePerSec: 2000, Requests: 8000, ErrorKinds: map[string]int64{"unsent": 900}},
 	}
-	var text string
-	for _, line := range s.answer() {
-		text += line.Text + "\n"
+	got := s.ownNotices()
+	if len(got) != 3 || !got.Has(limitedByConnections) || !got.Has(errorsBelowCapacity) || !got.Has(slowUnderLightLoad) {
+		t.Errorf("got the notices %v", got.Codes())
 	}
-	for _, want := range []string{
-		"with 50 connections and pipeline 1", "the limit of loadgen's 50 connections",
-		`2 of 4,000 requests failed (0.05 %; ERR 2): "ERR disk"`, "missed the SLO in all trials up to 200",
-	} {
-		if !strings.Contains(text, want) {
-			t.Errorf("want %q in\n%s", want, text)
-		}
+	if text := s.errorsText(); !strings.Contains(text, "2 of 4,000") || !strings.Contains(text, "ERR disk") {
+		t.Errorf("want only the errors of the trial that passed: %s", text)
 	}
 }

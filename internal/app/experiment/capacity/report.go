@@ -1,6 +1,7 @@
 package capacity
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 // severalFile takes the place of results.CapacityFile if several systems are searched.
@@ -49,18 +51,31 @@ func (r *Report) Partial() string { return r.Systems[len(r.Systems)-1].Partial }
 
 // Notices returns the notices of all systems.
 func (r *Report) Notices() notice.List {
-	return notice.Merge(lists.Map(r.Systems, func(s Record) notice.List { return s.Notices })...)
+	return notice.Merge(lists.Map(r.Systems, func(s Record) notice.List {
+		own := s.ownNotices()
+		if r.several {
+			own = tables.Of(s.name(), own)
+		}
+		return tables.Renewed(own, s.Notices)
+	})...)
 }
 
+// Tables names the tables of the report besides its summary.
+var Tables = []string{"points"}
+
 // Output implements experiment.Report.
-func (r *Report) Output() output.Report { return experiment.Output(r, r.dir) }
+func (r *Report) Output() output.Report { return experiment.Output(r, r.dir, Tables...) }
 
 // JSON implements experiment.Content.
 func (r *Report) JSON() any {
-	if r.several {
-		return several{results.Schema, r.Systems, r.Notices()}
+	systems := slices.Clone(r.Systems)
+	for i := range systems {
+		systems[i].Notices = systems[i].allNotices()
 	}
-	return r.Systems[0]
+	if r.several {
+		return several{results.Schema, systems, r.Notices()}
+	}
+	return systems[0]
 }
 
 // CSV implements experiment.Content. It has a line for each trial.
@@ -68,7 +83,14 @@ func (r *Report) CSV(w io.Writer) error {
 	var rows []trialRow
 	for _, s := range r.Systems {
 		for i, trial := range slices.Concat(s.Trials, s.Curve) {
-			rows = append(rows, trialRow{System: s.name(), Curve: i >= len(s.Trials), Trial: trial})
+			finding := &s.Idle
+			if trial.During {
+				finding = cmp.Or(s.During, &results.CapacityFinding{})
+			}
+			rows = append(rows, trialRow{
+				System: s.name(), Curve: i >= len(s.Trials), Trial: trial,
+				SLO: s.Objective, Capacity: tables.If(len(finding.Searches) > 0, finding.PerSec),
+			})
 		}
 	}
 	return output.WriteRows(w, rows)
@@ -127,4 +149,7 @@ type trialRow struct {
 	System string                `json:"system"`
 	Curve  bool                  `json:"curve"` // made for the curve, not for the search
 	Trial  results.CapacityTrial `json:"trial"`
+
+	SLO      string   `json:"slo"`
+	Capacity *float64 `json:"capacity_ops_per_s"`
 }

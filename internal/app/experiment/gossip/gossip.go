@@ -15,9 +15,13 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/base/process"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
+	"slotbench/results"
 	"slotbench/results/tables"
 	"slotbench/targets"
 )
@@ -100,6 +104,7 @@ func (e *Experiment) system(nodes int) system.Options {
 
 // Measure implements experiment.Experiment.
 func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*Report, error) {
+	started := time.Now()
 	show := runner.Progress.ShowStep
 	point := func(how string, nodes int) experiment.Point[tables.GossipRow] {
 		return experiment.Point[tables.GossipRow]{
@@ -117,7 +122,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	rows, failures := table.Measure(ctx, runner, slices.Concat(
 		experiment.Grid([]string{simulated}, e.Simulated, experiment.BySystem, point),
 		experiment.Grid([]string{e.Target}, e.Processes, experiment.BySystem, point)))
-	found := &Report{Rows: rows}
+	found := &Report{Rows: rows, Started: started, Tool: process.Version()}
 	for _, row := range rows {
 		for _, slots := range e.Slots {
 			if row.How == simulated && row.MessagesPerSec > 0 && slots != int(slot.DefaultCount) {
@@ -148,21 +153,37 @@ func (e *Experiment) launch(ctx context.Context, row *tables.GossipRow, show ste
 }
 
 // Report holds a row for each cluster.
-type Report struct{ Rows []tables.GossipRow }
+type Report struct {
+	Rows    []tables.GossipRow
+	Started time.Time
+	Tool    string // slotbench's version
+}
+
+// Tables names the tables of the report besides its summary.
+var Tables = []string{"slots"}
 
 // Output implements experiment.Report. Without rows it is empty.
 func (r *Report) Output() output.Report {
 	if len(r.Rows) == 0 {
 		return output.Report{}
 	}
-	return experiment.Output(r, "")
+	return experiment.Output(r, "", Tables...)
 }
 
 // Document implements experiment.Content.
-func (r *Report) Document() *human.Document { return tables.Gossip(r.Rows) }
+func (r *Report) Document() *human.Document {
+	subject := tables.Distinct(lists.Map(r.Rows, func(row tables.GossipRow) string { return results.ProductText(row.How) }))
+	return tables.Gossip(r.Rows, human.Origin{Subject: subject, Time: r.Started, Version: r.Tool})
+}
 
 // CSV implements experiment.Content.
 func (r *Report) CSV(w io.Writer) error { return output.WriteRows(w, r.Rows) }
 
 // JSON implements experiment.Content.
-func (r *Report) JSON() any { return r.Rows }
+func (r *Report) JSON() any {
+	type noticed struct {
+		tables.GossipRow
+		Notices notice.List `json:"notices"`
+	}
+	return lists.Map(r.Rows, func(row tables.GossipRow) noticed { return noticed{row, tables.GossipNotices(row)} })
+}

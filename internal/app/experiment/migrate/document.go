@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 
-	"slotbench/internal/app/experiment"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
@@ -17,7 +16,7 @@ import (
 // method is a target with a strategy, and its rows that did not fail, by size.
 type method struct {
 	name string
-	rows []tables.MigrationRow
+	rows []tables.Move
 }
 
 func (r *Report) methods() (all []method) {
@@ -31,7 +30,7 @@ func (r *Report) methods() (all []method) {
 		}
 		m := lists.Find(all, func(m *method) bool { return m.name == name })
 		m.rows = append(m.rows, row)
-		slices.SortStableFunc(m.rows, func(a, b tables.MigrationRow) int { return cmp.Compare(a.Keys, b.Keys) })
+		slices.SortStableFunc(m.rows, func(a, b tables.Move) int { return cmp.Compare(a.Keys, b.Keys) })
 	}
 	return all
 }
@@ -39,46 +38,53 @@ func (r *Report) methods() (all []method) {
 // Document implements experiment.Content.
 func (r *Report) Document() *human.Document {
 	methods := r.methods()
-	answer := human.Section{Lead: lists.Map(methods, method.answer)}
-	if failed := len(r.Rows) - lists.SumOf(methods, func(m method) int { return len(m.rows) }); failed > 0 {
-		answer.Lead = append(answer.Lead, human.Line{Text: fmt.Sprintf("%d of %d runs failed.", failed, len(r.Rows)), Tone: human.Bad})
-	}
+	answer := human.Section{Lead: []human.Line{r.answer()}, Table: largestMoves(methods)}
 	clients := human.Section{Only: human.OffTerminal, Title: "What clients saw"}
 	if slices.ContainsFunc(methods, func(m method) bool { return len(m.rows) > 1 }) { // single points make no curve
-		answer.Charts = bySize(methods, "time of the move", func(row tables.MigrationRow) *float64 { return new(row.Seconds * 1e6) })
+		answer.Charts = bySize(methods, "time of the move", func(row tables.Move) *float64 { return new(row.Seconds * 1e6) })
 	}
 	clients.Charts = slices.Concat(
 		bySize(methods, "pause of a slot, or the probes' resolution", pauseMicros),
-		bySize(methods, "p99 during the move", func(row tables.MigrationRow) *float64 { return row.P99DuringUS }))
-	sections := slices.Concat([]human.Section{answer}, tables.MigrationTables(r.Rows), []human.Section{experiment.WarningsSection(r.Notices.Texts()), clients})
-	return &human.Document{Title: "Moving slots under load", Sections: sections}
+		bySize(methods, "p99 during the move", func(row tables.Move) *float64 { return row.P99DuringUS }))
+	doc := &human.Document{
+		Title:    "Moving slots under load",
+		Sections: slices.Concat([]human.Section{answer}, tables.MigrationTables(r.Rows), []human.Section{clients}),
+		Notices:  slices.Clone(r.Notices),
+	}
+	doc.Origin.Subject = tables.Distinct(lists.Map(r.Rows, func(m tables.Move) string { return tables.Subject(m.Target, m.Product) }))
+	for _, m := range r.Rows {
+		doc.Notices.Add(m.Failure()...)
+		doc.Origin.Time = cmp.Or(doc.Origin.Time, m.Started)
+		doc.Origin.Version = cmp.Or(doc.Origin.Version, m.Tool)
+	}
+	return doc
 }
 
-// answer describes the largest move of a method, and the harm in all of them.
-func (m method) answer() human.Line {
-	row := m.rows[len(m.rows)-1]
-	text := fmt.Sprintf("%s: %s (%s) moved in %s",
-		m.name, human.Counted(row.Keys, "key"), human.Bytes(row.Bytes), human.Seconds(row.Seconds))
-	switch pause := row.PauseMillis; {
-	case pause == nil:
-	case *pause <= row.Resolution:
-		text += ", and a slot paused for at most " + human.Millis(row.Resolution)
-	default:
-		text += ", and a slot paused for " + human.Millis(*pause)
+// answer sums up the harm of all moves.
+func (r *Report) answer() human.Line {
+	done := lists.SumOf(r.methods(), func(m method) int { return len(m.rows) })
+	errors := lists.SumOf(r.Rows, func(m tables.Move) int64 { return m.Errors })
+	harmed := lists.SumOf(r.Rows, func(m tables.Move) int64 { return m.Lost + m.Doubled })
+	line := human.Line{Text: fmt.Sprintf("%d of %s succeeded, with %s and %s lost or duplicated.",
+		done, human.Counted(len(r.Rows), "move"), human.Counted(errors, "error"), human.Counted(harmed, "key"))}
+	if errors+harmed > 0 || done < len(r.Rows) {
+		line.Tone = human.Bad
 	}
-	if row.Verdict != results.Valid {
-		text += " (" + row.Verdict + ")"
-	}
-	errors := lists.SumOf(m.rows, func(row tables.MigrationRow) int64 { return row.Errors })
-	harmed := lists.SumOf(m.rows, func(row tables.MigrationRow) int64 { return row.Lost + row.Doubled })
-	if errors+harmed > 0 {
-		text += fmt.Sprintf(". Its runs had %s, and %s lost or duplicated.", human.Counted(errors, "error"), human.Counted(harmed, "key"))
-		return human.Line{Text: text, Tone: human.Bad}
-	}
-	return human.Line{Text: text + "."}
+	return line
 }
 
-func pauseMicros(row tables.MigrationRow) *float64 {
+// largestMoves returns a table with the largest move of each method.
+func largestMoves(methods []method) *human.Table {
+	t := human.NewTable("largest move", "keys", "time", "pause", "verdict").Texts(4)
+	for _, m := range methods {
+		row := m.rows[len(m.rows)-1]
+		pause := human.Optional(row.PauseMillis, func(ms float64) string { return human.MillisWithin(ms, row.Resolution) })
+		t.Add(m.name, human.Count(row.Keys), human.Seconds(row.Seconds), pause, row.Verdict)
+	}
+	return t
+}
+
+func pauseMicros(row tables.Move) *float64 {
 	if row.PauseMillis == nil {
 		return nil
 	}
@@ -87,7 +93,7 @@ func pauseMicros(row tables.MigrationRow) *float64 {
 
 // bySize returns the chart of a time against the number of keys, or none if no
 // row has that time.
-func bySize(methods []method, title string, micros func(tables.MigrationRow) *float64) (charts []human.Chart) {
+func bySize(methods []method, title string, micros func(tables.Move) *float64) (charts []human.Chart) {
 	chart := plot.Curves{
 		Title: title, Description: title + " by the number of keys; the table holds the same numbers.", Doubt: "not VALID",
 		X: plot.Axis{Label: "keys that move", Log: true, Format: plot.Count},

@@ -12,11 +12,11 @@ import (
 )
 
 func TestTablesFitATerminalAndNameEveryMove(t *testing.T) {
-	r := &Report{Rows: []tables.MigrationRow{{
+	r := &Report{Rows: []tables.Move{{MigrationRow: tables.MigrationRow{
 		Target: "local:valkey", Product: "valkey 9.1.0", Strategy: "key-by-key", Keys: 100_000, ValueBytes: 1024,
 		Seconds: 0.0902, MBPerSec: 0.968, PauseMillis: new(18.8), Resolution: 2,
 		P99BeforeUS: new(6070.0), P99AfterUS: new(30400.0), Moved: 12_345, Ask: 12_345, Verdict: results.ClientBound,
-	}}}
+	}}}}
 	var out strings.Builder
 	if err := r.Output().Write(&out, report.FormatTable, human.Style{Width: 80}); err != nil {
 		t.Fatal(err)
@@ -26,7 +26,7 @@ func TestTablesFitATerminalAndNameEveryMove(t *testing.T) {
 	if len(named) != 3 || strings.Count(text, " target ") != 3 {
 		t.Errorf("want three whole tables:\n%s", text)
 	}
-	for _, head := range tables.AllMigrationColumns(r.Rows).Table.Heads() {
+	for _, head := range tables.AllMigrationColumns(nil).Table.Heads() {
 		if !strings.Contains(text, strings.TrimPrefix(head, "p99 ")) {
 			t.Errorf("no column %q in\n%s", head, text)
 		}

@@ -57,9 +57,9 @@ func (e *Experiment) Prepare(*run.Runner) (name string, err error) {
 	return "migrate", err
 }
 
-var table = experiment.Table[tables.MigrationRow]{
-	Fill:  (*tables.MigrationRow).Fill,
-	Error: func(r *tables.MigrationRow) *string { return &r.Error },
+var table = experiment.Table[tables.Move]{
+	Fill:  (*tables.Move).Fill,
+	Error: func(r *tables.Move) *string { return &r.Error },
 }
 
 // Measure implements experiment.Experiment. Each target has a grid of its own,
@@ -76,7 +76,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 		if err != nil {
 			return found, errors.Join(append(failures, err)...)
 		}
-		point := func(strategy string, keys int64) experiment.Point[tables.MigrationRow] {
+		point := func(strategy string, keys int64) experiment.Point[tables.Move] {
 			return e.point(runner, target, strategy, keys, agreed)
 		}
 		table := table
@@ -134,15 +134,15 @@ func pointName(target, strategy string, keys int64) string {
 }
 
 // point returns the point for a target that moves a number of keys by a strategy.
-func (e *Experiment) point(runner *experiment.Runner, target, strategy string, keys int64, agreed run.Question) experiment.Point[tables.MigrationRow] {
+func (e *Experiment) point(runner *experiment.Runner, target, strategy string, keys int64, agreed run.Question) experiment.Point[tables.Move] {
 	shown := endpoint.Redacted(target)
 	dir := runFolder(target, strategy, keys)
 	options := agreed.Agreed(e.options(target, strategy))
 	options.Workload = filepath.Join(runner.Path(dir), workloadFile)
-	return experiment.Point[tables.MigrationRow]{
+	return experiment.Point[tables.Move]{
 		Name: pointName(shown, strategy, keys),
-		Row:  tables.MigrationRow{Target: shown, Strategy: strategy, Keys: keys, ValueBytes: e.ValueBytes, Slots: e.Slots},
-		Run: func(*tables.MigrationRow) (experiment.RunSpec, error) {
+		Row:  tables.Move{MigrationRow: tables.MigrationRow{Target: shown, Strategy: strategy, Keys: keys, ValueBytes: e.ValueBytes, Slots: e.Slots}},
+		Run: func(*tables.Move) (experiment.RunSpec, error) {
 			title := fmt.Sprintf("%s: %s, %d keys in %d slot(s)", shown, strategy, keys, e.Slots)
 			r := experiment.RunSpec{Options: options, Folder: dir, Title: title, UntilEvents: true}
 			return r, writeWorkload(options.Workload, e.workload(keys))

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/output"
 	"slotbench/results"
@@ -19,7 +20,7 @@ import (
 
 // Report holds a row for each run.
 type Report struct {
-	Rows    []tables.MigrationRow
+	Rows    []tables.Move
 	Notices notice.List
 	dir     string
 }
@@ -33,10 +34,17 @@ func (r *Report) Output() output.Report {
 }
 
 // CSV implements experiment.Content.
-func (r *Report) CSV(w io.Writer) error { return output.WriteRows(w, r.Rows) }
+func (r *Report) CSV(w io.Writer) error {
+	return output.WriteRows(w, lists.Map(r.Rows, func(m tables.Move) tables.MigrationRow { return m.MigrationRow }))
+}
 
 // JSON implements experiment.Content.
-func (r *Report) JSON() any { return r.Rows }
+func (r *Report) JSON() any {
+	return lists.Map(r.Rows, func(m tables.Move) tables.Move {
+		m.Notices = notice.Merge(m.Failure(), m.Notices)
+		return m
+	})
+}
 
 // Reader makes the rows again from the workloads and records in a folder. A run
 // that never began has no record, and therefore no row.
@@ -70,10 +78,11 @@ func read(dir string) (experiment.Report, error) {
 		if err != nil {
 			return nil, app.Usage(err)
 		}
-		row, ok := rowOf(spec)
+		planned, ok := rowOf(spec)
 		if !ok {
 			return nil, app.Usagef("%s is no run of loadgen migrate: name the folders of the runs themselves", run.Path)
 		}
+		row := tables.Move{MigrationRow: planned}
 		row.Target = run.Record.Config.Target
 		row.Fill(run.Record)
 		found.Rows = append(found.Rows, row)

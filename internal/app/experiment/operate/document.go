@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"slotbench/internal/app/experiment"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
@@ -14,12 +13,12 @@ import (
 
 // Document implements experiment.Content.
 func (r *Report) Document() *human.Document {
-	var answer human.Section
+	answer := human.Section{Table: human.NewTable("system", "tasks done", "errors", "lost", "longest", "").Texts(5).Named("systems")}
 	var systems []string
 	for _, row := range r.Costs.Tasks {
 		if !slices.Contains(systems, row.System()) {
 			systems = append(systems, row.System())
-			answer.Lead = append(answer.Lead, r.answer(row.System()))
+			answer.Table.Put(r.answer(row.System())...)
 		}
 	}
 	charts := human.Section{Only: human.OffTerminal, Charts: slices.Concat(
@@ -27,35 +26,29 @@ func (r *Report) Document() *human.Document {
 		r.bars("longest time without service for some slot", func(row tables.OperatorTask) *float64 { return row.Unavailable }))}
 	doc := r.Costs.Document()
 	doc.Title = "Operating a cluster under load"
-	doc.Sections = slices.Concat([]human.Section{answer, charts}, doc.Sections, []human.Section{experiment.WarningsSection(r.Costs.Warnings)})
+	doc.Sections = slices.Concat([]human.Section{answer, charts}, doc.Sections)
 	return doc
 }
 
 func succeeded(row tables.OperatorTask) bool { return row.Error == "" && row.Product != "" }
 
 // answer sums up the tasks of a system.
-func (r *Report) answer(system string) human.Line {
+func (r *Report) answer(system string) []human.Cell {
 	rows := slices.DeleteFunc(slices.Clone(r.Costs.Tasks), func(row tables.OperatorTask) bool { return row.System() != system })
 	done := slices.DeleteFunc(slices.Clone(rows), func(row tables.OperatorTask) bool { return !succeeded(row) })
-	line := human.Line{Text: fmt.Sprintf("%s: %d of %s succeeded", system, len(done), human.Counted(len(rows), "task"))}
+	var slowest tables.OperatorTask
 	if len(done) > 0 {
-		slowest := slices.MaxFunc(done, func(a, b tables.OperatorTask) int { return cmp.Compare(a.Seconds, b.Seconds) })
-		line.Text += fmt.Sprintf(`; "%s" took longest, %s`, slowest.Task, human.Seconds(slowest.Seconds))
+		slowest = slices.MaxFunc(done, func(a, b tables.OperatorTask) int { return cmp.Compare(a.Seconds, b.Seconds) })
 	}
-	line.Text += "."
-	requests := lists.SumOf(rows, func(row tables.OperatorTask) int64 { return row.Requests })
-	errors := lists.SumOf(rows, func(row tables.OperatorTask) int64 { return row.Errors })
-	lost := lists.SumOf(rows, func(row tables.OperatorTask) int64 { return row.Lost })
-	if requests > 0 {
-		line.Text += fmt.Sprintf(" During the tasks, %s of %s failed.", human.Count(errors), human.Counted(requests, "request"))
+	return []human.Cell{
+		tables.PlaneCell(rows[0].Target, rows[0].Control),
+		human.Shown(fmt.Sprintf("%d of %d", len(done), len(rows))).With("tasks", len(rows)).With("tasks_done", len(done)).
+			With("requests", lists.SumOf(rows, func(row tables.OperatorTask) int64 { return row.Requests })),
+		human.Value("errors", lists.SumOf(rows, func(row tables.OperatorTask) int64 { return row.Errors }), human.Count),
+		human.Value("lost_writes", lists.SumOf(rows, func(row tables.OperatorTask) int64 { return row.Lost }), human.Count),
+		human.OptionalValue("longest_s", tables.If(len(done) > 0, slowest.Seconds), human.Seconds),
+		human.Text("longest_task", slowest.Task),
 	}
-	if lost > 0 {
-		line.Text += fmt.Sprintf(" Acknowledged writes were lost: %s.", human.Count(lost))
-	}
-	if lost > 0 || len(done) < len(rows) {
-		line.Tone = human.Bad
-	}
-	return line
 }
 
 // bars returns the chart of a time by task and system, or none if no task has that time.

@@ -20,14 +20,21 @@ type Report struct {
 	dir   string
 }
 
+// Tables names the tables of the report besides its summary.
+var Tables = []string{"systems", "idle", "slots"}
+
 // Output implements experiment.Report.
-func (r *Report) Output() output.Report { return experiment.Output(r, r.dir) }
+func (r *Report) Output() output.Report { return experiment.Output(r, r.dir, Tables...) }
 
 // CSV implements experiment.Content. It has a line for each task.
 func (r *Report) CSV(w io.Writer) error { return output.WriteRows(w, r.Costs.Tasks) }
 
 // JSON implements experiment.Content.
-func (r *Report) JSON() any { return &r.Costs }
+func (r *Report) JSON() any {
+	costs := r.Costs
+	costs.Notices = costs.Document().Notices
+	return &costs
+}
 
 // Reader reads a Report from its folder.
 var Reader = experiment.Reader{
@@ -37,6 +44,9 @@ var Reader = experiment.Reader{
 		err := rundir.ReadJSON(filepath.Join(dir, costsFile), &found.Costs)
 		if found.Costs.Notices == nil { // an older file
 			found.Costs.Notices = notice.FromSentences(notice.Warning, found.Costs.Warnings...)
+		}
+		if found.Costs.Started.IsZero() {
+			found.Costs.Started, found.Costs.Tool = experiment.MadeBy(dir)
 		}
 		return found, err
 	},

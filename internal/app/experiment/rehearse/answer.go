@@ -33,9 +33,6 @@ func (r *Report) answer() (lines []human.Line) {
 	if text := r.impact(m); text != "" {
 		lines = append(lines, human.Line{Text: text})
 	}
-	if slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.overflows() }) {
-		lines = append(lines, human.Line{Text: "The keys do not fit below the nodes' maxmemory.", Tone: human.Bad})
-	}
 	if r.Uneven != "" {
 		lines = append(lines, human.Line{Tone: human.Fair, Text: fmt.Sprintf("The fullest node keeps %s times its fair share. %s", human.Ratio(r.Imbalance), r.Uneven)})
 	}
@@ -46,19 +43,9 @@ func (r *Report) answer() (lines []human.Line) {
 		lines = append(lines, human.Line{Text: "Your servers are not known to migrate atomically, so the command moves key by key."})
 	}
 	for _, other := range r.Methods {
-		if other.Error != "" {
-			lines = append(lines, human.Line{Text: fmt.Sprintf("Moving %s did not finish: %s", methodTitles[other.Method], other.Error), Tone: human.Bad})
-		}
 		if k := r.dangerous(&other); len(k) > 0 && !other.Recommended {
 			lines = append(lines, human.Line{Text: "Do not move key by key: " + r.blocks(&k[0], "would"), Tone: human.Fair})
 		}
-	}
-	if m.Errors+m.HarmedKeys > 0 {
-		text := fmt.Sprintf("The rehearsal had %s, and %s lost or duplicated.", human.Counted(m.Errors, "failed request"), human.Counted(m.HarmedKeys, "key"))
-		lines = append(lines, human.Line{Text: text, Tone: human.Bad})
-	}
-	for _, doubt := range r.Doubts {
-		lines = append(lines, human.Line{Text: doubt, Tone: human.Fair})
 	}
 	return lines
 }

@@ -3,34 +3,32 @@ package rehearse
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
-	"slotbench/internal/app/experiment"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
-	runreport "slotbench/results/report"
+	"slotbench/results/tables"
 )
 
 // Document implements experiment.Content.
 func (r *Report) Document() *human.Document {
-	return &human.Document{Title: "Resharding rehearsal", More: "More: loadgen report " + r.dir + " | less", Sections: []human.Section{
-		{Lead: slices.Concat(r.answer(), lists.Map(r.Gates, runreport.GateLine))},
-		r.timelineSection(),
-		r.methodsSection(),
-		r.bigKeysSection(),
-		r.nodesSection(),
-		r.warningsSection(),
-		{Role: human.Answer, Title: "What to do", Lead: r.instructions()},
-	}}
-}
-
-func (r *Report) warningsSection() human.Section {
-	s := experiment.WarningsSection(r.Warnings)
-	s.Title = "Noticed on the rehearsal's own cluster"
-	return s
+	return &human.Document{
+		Title:   "Resharding rehearsal",
+		Origin:  human.Origin{Subject: tables.Subject(r.sourceName(), r.sourceProduct()), Time: r.Started, Version: r.Tool},
+		Notices: r.allNotices(),
+		Sections: []human.Section{
+			{Lead: r.answer(), Table: r.summary()},
+			gate.Section(r.Gates),
+			r.timelineSection(),
+			r.methodsSection(),
+			r.bigKeysSection(),
+			r.nodesSection(),
+			{Title: "What to do", Lead: r.instructions()},
+		},
+	}
 }
 
 // methodsSection separates what was measured from what was calculated.
@@ -61,7 +59,12 @@ func (r *Report) methodsSection() human.Section {
 	})
 	row("longest pause", func(m Method) string { return human.Optional(m.PauseSeconds, about) })
 	row("a fork, extrapolated", func(m Method) string { return someSeconds(m.ForkSeconds) })
-	return human.Section{Title: "Measured and extrapolated", Table: t, Notes: lists.Map(r.assumptions(), human.Item)}
+	for _, m := range r.Methods {
+		t.PutHidden(tables.CellsIf(m.Seconds != nil, human.Cell{}.With("migration_s", m.Seconds).With("reading_s", r.Source.ReadingSeconds).
+			With("measured_s", m.MeasuredSeconds).With("extrapolated_s", m.ExtrapolatedSeconds).With("network_s", m.NetworkSeconds).
+			With("throttled_s", m.ThrottledSeconds).With("fork_s", m.ForkSeconds))[0].With("method", m.strategy()))
+	}
+	return human.Section{Title: "Measured and extrapolated", Table: t.Named("times"), Notes: lists.Map(r.assumptions(), human.Item)}
 }
 
 // assumptions says what stood in for what.
@@ -101,7 +104,7 @@ func (r *Report) bigKeysSection() human.Section {
 		return human.Section{}
 	}
 	heads := lists.Map(r.Methods, func(m Method) string { return methodTitles[m.Method] })
-	s := human.Section{Title: "Pauses of the big keys that move", Table: human.NewTable(append([]string{"key", "type", "size", "elements"}, heads...)...).Names(0).Texts(1)}
+	s := human.Section{Title: "Pauses of the big keys that move", Table: human.NewTable(append([]string{"key", "type", "size", "elements"}, heads...)...).Names(0).Texts(1).Named("keys")}
 	random := false
 	for i, k := range r.Methods[0].BigKeys {
 		cells := []string{report.Shorten(k.Key), k.Type, human.Bytes(k.Bytes), ""}
@@ -114,6 +117,8 @@ func (r *Report) bigKeysSection() human.Section {
 				pause = m.BigKeys[i].PauseSeconds
 			}
 			cells = append(cells, human.Optional(pause, about))
+			s.Table.PutHidden(human.Text("key", k.Key).With("type", k.Type).With("memory_bytes", k.Bytes).
+				With("elements", tables.If(k.Elements > 0, k.Elements)).With("method", m.strategy()).With("pause_ms", millis(pause)))
 		}
 		s.Table.Add(cells...)
 		random = random || (k.Compression == 0 && k.Type != rdb.Set.String() && k.Type != rdb.SortedSet.String())
@@ -130,23 +135,20 @@ func (r *Report) bigKeysSection() human.Section {
 
 // nodesSection shows the nodes, and whether the keys fit.
 func (r *Report) nodesSection() human.Section {
-	s := human.Section{Role: human.Detail, Title: "Nodes, before → after", Table: human.NewTable("node", "slots", "keys' memory", "maxmemory")}
-	unknown := false
+	s := human.Section{Role: human.Detail, Title: "Nodes, before → after", Table: human.NewTable("node", "slots", "keys' memory", "maxmemory").Named("nodes")}
 	for _, n := range r.Nodes {
 		limit := ""
 		if n.LimitBytes != nil && *n.LimitBytes > 0 {
 			limit = human.Bytes(*n.LimitBytes)
 		}
-		unknown = unknown || (n.LimitBytes == nil && n.BytesAfter > n.BytesBefore)
-		s.Table.Add(n.Name, human.Then(human.Count(n.SlotsBefore), human.Count(n.SlotsAfter)),
-			human.Then(human.Bytes(n.BytesBefore), human.Bytes(n.BytesAfter)), limit)
+		s.Table.Put(human.Text("node", n.Name),
+			human.Shown(human.Then(human.Count(n.SlotsBefore), human.Count(n.SlotsAfter))).With("slots_before", n.SlotsBefore).With("slots_after", n.SlotsAfter),
+			human.Shown(human.Then(human.Bytes(n.BytesBefore), human.Bytes(n.BytesAfter))).
+				With("memory_before_bytes", n.BytesBefore).With("memory_after_bytes", n.BytesAfter),
+			human.Shown(limit).With("maxmemory_bytes", n.LimitBytes))
 	}
 	s.Table = s.Table.WithoutEmpty()
 	s.Notes = append(s.Notes, human.Item(fmt.Sprintf("The fullest node will have %s times its fair share.", human.Ratio(r.Imbalance))))
-	if unknown && r.To < r.From {
-		s.Role = human.Answer
-		s.Notes = append(s.Notes, human.Item("It is unknown whether the keys fit: give the nodes' maxmemory with --node-memory."))
-	}
 	return s
 }
 

@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/process"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/load/timeline"
@@ -99,7 +100,7 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 	report := &Report{
 		Schema: schema, From: len(serving(from.owners)), MovedSlots: len(r.moves), Nodes: nodes, Imbalance: r.plan.Plan.Worst(),
 		Source: from.Source, Network: e.Network, Staying: staying, doubts: slices.Clone(from.doubts), dir: r.runner.Folder,
-		BytesAre: "memory, as MEMORY USAGE counts it",
+		BytesAre: "memory, as MEMORY USAGE counts it", Started: time.Now(), Tool: process.Version(),
 	}
 	if !from.sizesAreMemory() {
 		report.BytesAre = "the sizes that the inputs give"

@@ -8,11 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -35,6 +37,9 @@ type Report struct {
 	MovedKeys  int64  `json:"moved_keys"`
 	MovedBytes int64  `json:"moved_bytes"`
 	BytesAre   string `json:"bytes_are"` // what all bytes of keys mean
+
+	Started time.Time `json:"started,omitzero"`
+	Tool    string    `json:"tool,omitempty"` // slotbench's version
 
 	Methods []Method `json:"methods"`
 	// Staying holds the keys that the plan leaves in place, since they are too big to move.
@@ -120,6 +125,9 @@ type Method struct {
 
 	BigKeys  []BigKey `json:"big_keys"`
 	Timeline Timeline `json:"timeline" csv:"-"`
+
+	// PauseMillis is PauseSeconds in the unit of the other commands. Only Report.JSON sets it.
+	PauseMillis *float64 `json:"pause_ms,omitempty" csv:"-"`
 }
 
 // Timeline holds the course of a run.
@@ -150,8 +158,11 @@ func (r *Report) recommended() *Method {
 	return &Method{}
 }
 
+// Tables names the tables of the report besides its summary.
+var Tables = []string{"times", "keys", "nodes", gate.TableName}
+
 // Output implements experiment.Report.
-func (r *Report) Output() output.Report { return experiment.Output(r, r.dir) }
+func (r *Report) Output() output.Report { return experiment.Output(r, r.dir, Tables...) }
 
 // CSV implements experiment.Content. It has a row for each method.
 func (r *Report) CSV(w io.Writer) error {
@@ -165,19 +176,29 @@ func (r *Report) CSV(w io.Writer) error {
 	}
 	columns := &output.Columns{}
 	shared := output.Flatten(columns, &plan{r.From, r.To, r.MovedSlots, r.MovedKeys, r.MovedBytes, len(r.Doubts)})
-	lines := [][]string{append(shared.Names(), output.Flatten[Method](columns, nil).Names()...)}
+	gateNames, _ := gate.Columns(nil)
+	lines := [][]string{slices.Concat(shared.Names(), output.Flatten[Method](columns, nil).Names(), gateNames)}
 	for _, m := range r.Methods {
-		lines = append(lines, append(shared.Texts(), output.Flatten(columns, &m).Texts()...))
+		_, gates := gate.Columns(r.gatesOf(&m))
+		lines = append(lines, slices.Concat(shared.Texts(), output.Flatten(columns, &m).Texts(), gates))
 	}
 	return csv.NewWriter(w).WriteAll(lines)
 }
 
 // JSON implements experiment.Content.
-func (r *Report) JSON() any { return r }
+func (r *Report) JSON() any {
+	whole := *r
+	whole.Notices = r.allNotices()
+	whole.Methods = slices.Clone(r.Methods)
+	for i := range whole.Methods {
+		whole.Methods[i].PauseMillis = millis(r.Methods[i].PauseSeconds)
+	}
+	return &whole
+}
 
 // store writes the report into its folder.
 func (r *Report) store() error {
-	text, err := json.Marshal(r)
+	text, err := json.Marshal(r.JSON())
 	if err != nil {
 		return err
 	}
@@ -202,6 +223,9 @@ func read(dir string) (experiment.Report, error) {
 	}
 	if r.Notices == nil { // an older file
 		r.Notices = notice.FromSentences(notice.Warning, slices.Concat(r.Doubts, r.Warnings)...)
+	}
+	if r.Started.IsZero() {
+		r.Started, r.Tool = experiment.MadeBy(dir)
 	}
 	return r, nil
 }

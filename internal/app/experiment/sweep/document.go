@@ -8,12 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/app/experiment"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results/compare"
 	"slotbench/results/report"
+	"slotbench/results/tables"
 )
 
 // unit says how the values of a metric are written in text, and on an axis.
@@ -44,24 +45,36 @@ func (r *Result) Document() *human.Document {
 	if r.lacksMetric() {
 		answer.Charts = nil
 	}
-	if r.Rounds < r.PlannedRounds {
-		partial := fmt.Sprintf("PARTIAL: %d of %d rounds are complete", r.Rounds, r.PlannedRounds)
-		answer.Lead = append(answer.Lead, human.Item(partial).As(human.Bad))
-	}
-	if r.stored {
-		stored := "Nothing new was measured: the folder already held these rounds, from " + r.period()
-		answer.Lead = append(answer.Lead, human.Item(stored).As(human.Fair))
-	}
-	doc := &human.Document{Title: r.title(), Sections: []human.Section{answer}}
+	doc := &human.Document{Title: r.title(), Origin: r.origin, Sections: []human.Section{answer}, Notices: r.allNotices()}
 	for i := range r.Curves {
 		doc.Sections = append(doc.Sections, r.section(&r.Curves[i]))
 	}
-	doc.Sections = append(doc.Sections, experiment.WarningsSection(r.Warnings))
 	others := lists.Map(r.metrics()[1:], func(m *compare.Metric) human.Chart { return r.chart(m) })
 	doc.Sections = append(doc.Sections,
 		human.Section{Only: human.OffTerminal, Title: "Other metrics", Charts: others},
 		human.Section{Title: "How it was measured", Notes: lists.Map(r.notes(), human.Item)})
 	return doc
+}
+
+var (
+	sweepPartial = notice.Define("sweep_partial", notice.Warning)
+	sweepStored  = notice.Define("sweep_not_measured_again", notice.Warning)
+)
+
+// allNotices returns the notices of the sweep itself, and those of its runs.
+func (r *Result) allNotices() (notices notice.List) {
+	if r.Rounds < r.PlannedRounds {
+		notices.Addf(sweepPartial, "PARTIAL: %d of %d rounds are complete", r.Rounds, r.PlannedRounds)
+	}
+	if r.stored {
+		notices.Addf(sweepStored, "nothing new was measured: the folder already held these rounds, from %s", r.period())
+	}
+	for _, c := range r.Curves {
+		for _, p := range c.Points {
+			notices.Add(tables.Failure(c.Name+" at "+r.Varied[0].at(p.Value), p.Failure)...)
+		}
+	}
+	return notice.Merge(notices, r.Notices)
 }
 
 // timeLayout is the form of a moment in a sentence.
@@ -174,18 +187,21 @@ func (r *Result) section(c *Curve) human.Section {
 		beside = throughput
 	}
 	other := r.metrics()[slices.IndexFunc(r.metrics(), func(m *compare.Metric) bool { return m.Name == beside })]
-	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", "efficiency", "against", other.Name, "verdict").Numbers(0).Texts(7)
+	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", "efficiency", "against", other.Name, "verdict").Numbers(0).Texts(7).Named(human.Summary)
 	s := human.Section{Title: c.Name}
 	for i, p := range c.Points {
 		efficiency := p.Efficiency.text(human.Percent)
 		if efficiency != "" && (p.LimitedBy != "" || c.Points[i-1].LimitedBy != "") {
 			efficiency = "(" + efficiency + ")"
 		}
-		t.Add(p.Value, cmp.Or(p.figure(r.Metric).text(formatOf(r.metric)), human.None), p.figure(r.Metric).spread(),
-			p.Step.factor(), efficiency, p.Against.factor(), p.figure(other.Name).text(formatOf(other)), p.verdictText())
-		if p.Failure != "" {
-			s.Notes = append(s.Notes, human.Item(r.Varied[0].at(p.Value)+": "+p.Failure).As(human.Bad))
-		}
+		primary := p.figure(r.Metric)
+		t.Put(r.pointCell(c, &p),
+			human.Shown(cmp.Or(primary.text(formatOf(r.metric)), human.None)).
+				With("metric", r.Metric).With("unit", tables.UnitName(r.metric.Unit)).With("value", primary.number()),
+			human.Shown(primary.spread()), human.Shown(p.Step.factor()).With("step_ratio", p.Step.number()),
+			human.Shown(efficiency), human.Shown(p.Against.factor()).With("change_ratio", p.Against.number()),
+			human.Shown(p.figure(other.Name).text(formatOf(other))),
+			human.Shown(p.verdictText()).With("limited_by", p.LimitedBy).With("verdict", p.Verdict))
 	}
 	s.Table = t.WithoutEmpty()
 	products := slices.Compact(lists.Map(c.where(func(p *Point) bool { return p.Failure == "" }), func(p *Point) string { return p.Product }))
@@ -193,6 +209,28 @@ func (r *Result) section(c *Curve) human.Section {
 		s.Title += " (" + report.ProductText(products[0]) + ")"
 	}
 	return s
+}
+
+// pointCell returns the first cell of a point's row, with what identifies it and its metrics.
+func (r *Result) pointCell(c *Curve, p *Point) human.Cell {
+	second := ""
+	if len(r.Varied) > 1 {
+		second = r.Varied[1].Name
+	}
+	cell := tables.SystemCell(p.Value, r.Started, p.target, p.Product).With("name", c.System).With("workload", r.Workload).
+		With("setting", r.Varied[0].Name).With("setting_value", p.Value).With("second_setting", second).With("second_value", c.Second)
+	throughputLow, throughputHigh := tables.Bounds(p.Figures[throughput].Interval)
+	p99Low, p99High := tables.Bounds(p.Figures[p99].Interval)
+	return cell.With("throughput_ops_per_s", p.figure(throughput).number()).
+		With("throughput_low_ops_per_s", throughputLow).With("throughput_high_ops_per_s", throughputHigh).
+		With("p50_us", p.figure(p50).number()).With("p99_us", p.figure(p99).number()).With("p99_low_us", p99Low).With("p99_high_us", p99High)
+}
+
+func (e *Estimate) number() *float64 {
+	if e == nil {
+		return nil
+	}
+	return &e.Value
 }
 
 func (e *Estimate) text(format func(float64) string) string {

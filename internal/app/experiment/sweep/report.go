@@ -51,7 +51,11 @@ func read(dir string) (experiment.Report, error) {
 func (r *Report) Output() output.Report { return experiment.Output(r, r.Folder) }
 
 // JSON implements experiment.Content.
-func (r *Result) JSON() any { return r }
+func (r *Result) JSON() any {
+	whole := *r
+	whole.Notices = r.allNotices()
+	return &whole
+}
 
 // CSV implements experiment.Content. It has a line for each point.
 func (r *Result) CSV(w io.Writer) error {

@@ -8,8 +8,10 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/compare"
+	"slotbench/results/tables"
 )
 
 // The names of the metrics that every sweep has, beside its primary one.
@@ -38,6 +40,7 @@ type Result struct {
 
 	metric  *compare.Metric
 	journal *journal
+	origin  human.Origin
 	sample  *results.Record // one of the runs
 	stored  bool            // the command found all rounds in its folder, and measured nothing
 }
@@ -71,6 +74,7 @@ type Point struct {
 
 	primary  *compare.Pooled // nil if the runs lack the metric
 	lacking  error           // why they do
+	target   string
 	mode     string
 	fewCores bool
 }
@@ -95,6 +99,7 @@ func analyse(j *journal, read func(folder string) (*results.Record, error)) (*Re
 		Rounds: j.complete(), PlannedRounds: j.Rounds, TurnMillis: j.TurnMillis, metric: metric, journal: j,
 	}
 	var sides []compare.Side
+	var all []*results.Record
 	for i, at := range j.places() {
 		if at.first == 0 {
 			r.Curves = append(r.Curves, Curve{Name: j.curveName(at), System: j.Systems[at.system]})
@@ -119,6 +124,7 @@ func analyse(j *journal, read func(folder string) (*results.Record, error)) (*Re
 			p.Runs = append(p.Runs, runFolder(round, i))
 			r.note(record)
 		}
+		all = append(all, runs...)
 		sides = append(sides, compare.Side{Name: j.name(at), Runs: lists.Map(runs, func(rec *results.Record) compare.Run { return compare.Run{Record: rec} })})
 		if err := p.fill(r.metrics(), runs); err != nil {
 			return nil, fmt.Errorf("%s: %w", j.name(at), err)
@@ -127,6 +133,7 @@ func analyse(j *journal, read func(folder string) (*results.Record, error)) (*Re
 	}
 	r.Notices = compare.RunNotices(sides)
 	r.Warnings = append([]string{}, r.Notices.Texts()...)
+	r.origin = tables.Origin(all...)
 	r.relate()
 	r.Answer = r.answer()
 	return r, nil
@@ -165,6 +172,7 @@ func (p *Point) fill(metrics []*compare.Metric, runs []*results.Record) error {
 		}
 	}
 	p.Product = productOf(runs[0])
+	p.target = runs[0].Config.Target
 	p.mode = runs[0].Target.Mode
 	p.fewCores = oftenLackCores(runs)
 	p.Verdict = compare.VerdictOf(runs)

@@ -14,10 +14,12 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/report"
+	"slotbench/results/tables"
 )
 
 // The formats of github-action-benchmark, named as its input "tool" names them. It
@@ -67,6 +69,7 @@ func readKept(dir string) (experiment.Report, error) {
 	if slices.ContainsFunc(h.Series, func(s Series) bool { return !s.consistent() }) {
 		return nil, app.Usagef("%s is damaged: run loadgen trend again", path)
 	}
+	h.sumUp()
 	return h, nil
 }
 
@@ -119,9 +122,9 @@ func (s *Series) consistent() bool {
 
 // Output implements experiment.Report. A terminal gets fewer charts.
 func (h *History) Output() output.Report {
-	out := experiment.Output(h, h.dir)
+	out := experiment.Output(h, h.dir, "metrics", "changes", gate.TableName)
 	out.Document = func(view output.View) *human.Document {
-		return experiment.WithPaths(h.document(view.Medium == human.OnTerminal), h.dir)
+		return experiment.Finish(h.document(view.Medium), view, h.dir)
 	}
 	benchmarks := func(format string) func(io.Writer) error {
 		return func(w io.Writer) error { return json.NewEncoder(w).Encode(h.benchmarks(format)) }
@@ -157,11 +160,12 @@ func (h *History) JSON() any { return h }
 // change appears in the row of the first run at the new baseline.
 func (h *History) CSV(w io.Writer) error {
 	rows := [][]string{strings.Fields(
-		"line path started verdict version labels metric unit value level band_low band_high kind change change_low change_high with batch left_out outlier")}
+		"line path started verdict version labels metric unit value level band_low band_high kind change change_low change_high with batch left_out outlier gate_outcome gates")}
 	for _, s := range h.Series {
+		_, gates := gate.Columns(gate.OfSide(h.Gates, s.Name))
 		for i := range s.Runs {
 			for _, mh := range s.Metrics {
-				rows = append(rows, s.row(i, mh))
+				rows = append(rows, append(s.row(i, mh), gates...))
 			}
 		}
 	}
@@ -192,6 +196,6 @@ func (s *Series) row(i int, mh MetricHistory) []string {
 	outlier := slices.ContainsFunc(s.Outliers, func(o Outliers) bool { return o.Metric == mh.Metric && slices.Contains(o.Runs, i) })
 	return slices.Concat([]string{
 		human.SheetText(s.Name), human.SheetText(run.Path), run.Started.Format(time.RFC3339), human.SheetText(run.Verdict),
-		human.SheetText(run.Version), human.SheetText(run.labelsText()), mh.Metric, string(mh.Unit), value, baseline, low, high,
+		human.SheetText(run.Version), human.SheetText(tables.Labels(run.Labels)), mh.Metric, string(mh.Unit), value, baseline, low, high,
 	}, change, []string{strconv.Itoa(s.batchOf(i)), human.SheetText(mh.LeftOut[i]), strconv.FormatBool(outlier)})
 }

@@ -16,6 +16,7 @@ import (
 
 	"slotbench/internal/app/experiment/trend/changes"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -31,6 +32,7 @@ type History struct {
 	// Unfit is true if a gate did not pass, and its runs are not VALID or unreadable.
 	Unfit      bool         `json:"unfit"`
 	Unreadable []Unreadable `json:"unreadable"`
+	Notices    notice.List  `json:"notices"`
 
 	dir string // in which the history is kept, or ""
 }
@@ -59,6 +61,9 @@ type Run struct {
 	Verdict string            `json:"verdict"` // or "partial"
 	Version string            `json:"version"` // of the server
 	Labels  map[string]string `json:"labels,omitempty"`
+	Target  string            `json:"target,omitempty"`
+	Product string            `json:"product,omitempty"`
+	Tool    string            `json:"tool,omitempty"` // slotbench's version
 }
 
 // Change is a step or a drift of one metric. Its positions are indexes of Series.Runs.
@@ -98,6 +103,7 @@ func Analyse(stored Stored, o Options) *History {
 		series.follow(o.metrics(series.records))
 	}
 	h.judge(o.Gates)
+	h.sumUp()
 	return h
 }
 

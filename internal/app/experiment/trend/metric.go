@@ -23,6 +23,8 @@ type MetricHistory struct {
 	Spread float64 `json:"spread"`
 	// LeftOut says why a value does not describe the target, or is "".
 	LeftOut []string `json:"left_out"`
+	// Latest is the median of the newest batch that has a usable value; null: none has.
+	Latest *float64 `json:"latest"`
 }
 
 // metricHistory returns the values of a metric, without baselines.

@@ -136,7 +136,10 @@ func newSeries(group []member, name string) Series {
 	}
 	for _, m := range group {
 		rec := m.Record
-		run := Run{Path: m.Path, Started: rec.Started, Verdict: rec.Verdict.Status, Version: rec.Target.Version, Labels: rec.Labels}
+		run := Run{
+			Path: m.Path, Started: rec.Started, Verdict: rec.Verdict.Status, Version: rec.Target.Version, Labels: rec.Labels,
+			Target: rec.Config.Target, Product: rec.Target.Product, Tool: rec.Environment.Tool,
+		}
 		if rec.Partial != "" {
 			run.Verdict = "partial"
 		}

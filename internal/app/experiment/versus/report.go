@@ -2,7 +2,6 @@ package versus
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -56,30 +55,19 @@ func (s *series) conclude() *Report {
 	}
 	c.Gates = c.Judge(s.Gates)
 	found.Comparison = c
-	found.Failed = keepComparison(s.runner.Folder, c, s.sides)
+	found.Failed = keepComparison(s.runner.Folder, c)
 	return found
 }
 
-// The names of the files in a comparison's folder. They hold the output of
-// --format json and --format html.
-const (
-	ComparisonFile = "comparison.json"
-	comparisonPage = "comparison.html"
-)
+// ComparisonFile is the file in a comparison's folder that holds the output of --format json.
+const ComparisonFile = "comparison.json"
 
-// keepComparison writes a comparison to its folder, as JSON and as an HTML
-// page.
-func keepComparison(dir string, c *compare.Comparison, sides []compare.Side) error {
-	var text, page bytes.Buffer
-	err := errors.Join(
-		report.Comparison(&text, report.FormatJSON, c, report.Options{}),
-		report.ComparisonHTML(&page, c, sides, report.Options{}))
-	if err != nil {
-		return fmt.Errorf("comparison: %w", err)
+func keepComparison(dir string, c *compare.Comparison) error {
+	var text bytes.Buffer
+	if err := report.Comparison(&text, report.FormatJSON, c, report.Options{}); err != nil {
+		return err
 	}
-	return errors.Join(
-		results.WriteFile(filepath.Join(dir, ComparisonFile), text.Bytes()),
-		results.WriteFile(filepath.Join(dir, comparisonPage), page.Bytes()))
+	return results.WriteFile(filepath.Join(dir, ComparisonFile), text.Bytes())
 }
 
 // Reader compares the runs in a folder again, by the primary metric of the stored

@@ -8,8 +8,10 @@ import (
 
 	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 // clientsText says with how many clients the capacity was measured.
@@ -22,30 +24,43 @@ func (s *Record) limitedBy(cause string) bool {
 	return s.Idle.LimitedBy == cause || (s.During != nil && s.During.LimitedBy == cause)
 }
 
-// remarks returns what a reader must know to use a system's capacity.
-func (s *Record) remarks() (lines []human.Line) {
+var (
+	limitedByConnections = notice.Define("capacity_limited_by_connections", notice.Warning)
+	limitedByErrors      = notice.Define("capacity_limited_by_errors", notice.Warning)
+	limitedByLoadgen     = notice.Define("capacity_limited_by_loadgen", notice.Warning)
+	errorsBelowCapacity  = notice.Define("errors_below_capacity", notice.Warning)
+	slowUnderLightLoad   = notice.Define("slow_under_light_load", notice.Warning)
+	neverMet             = notice.Define("slo_never_met", notice.Warning)
+)
+
+func (s *Record) allNotices() notice.List { return tables.Renewed(s.ownNotices(), s.Notices) }
+
+// ownNotices returns what the trials say about the use of a system's capacity.
+func (s *Record) ownNotices() notice.List {
+	notices := tables.CapacityNotices(s.Capacity)
+	if len(notices.Serious()) == 0 && s.loadgenDecided() {
+		notices.Addf(limitedByLoadgen, "loadgen itself was late in the trials that failed, so the server may handle more")
+	}
 	if s.limitedBy(results.LimitedByConnections) {
-		lines = append(lines, human.Item(fmt.Sprintf(
-			"this is the limit of loadgen's %s, not of the server, which did not slow down: raise --connections or --pipeline",
-			human.Counted(s.Config.Connections, "connection"))).As(human.Bad))
+		notices.Addf(limitedByConnections, "this is the limit of loadgen's %s, not of the server, which did not slow down: raise --connections or --pipeline",
+			human.Counted(s.Config.Connections, "connection"))
 	}
 	switch errors := s.errorsText(); {
 	case s.limitedBy(results.LimitedByErrors):
-		lines = append(lines, human.Item("errors decided this, not latency (see --max-errors): "+errors).As(human.Bad))
+		notices.Addf(limitedByErrors, "errors decided the capacity, not latency (see --max-errors): %s", errors)
 	case errors != "":
-		lines = append(lines, human.Item("up to this rate, "+errors).As(human.Fair))
+		notices.Addf(errorsBelowCapacity, "up to the capacity, %s", errors)
 	}
 	trials := slices.DeleteFunc(slices.Concat(s.Trials, s.Curve), func(t results.CapacityTrial) bool { return t.During })
 	slices.SortStableFunc(trials, func(a, b results.CapacityTrial) int { return cmp.Compare(a.RatePerSec, b.RatePerSec) })
 	switch slow := slowWhenIdle(trials); {
 	case s.Idle.PerSec > 0 && slow != nil:
-		lines = append(lines, human.Item(fmt.Sprintf("it is slower under a light load, and missed the SLO in all trials up to %s: %s",
-			human.Ops(slow.RatePerSec), slow.Why)).As(human.Fair))
+		notices.Addf(slowUnderLightLoad, "the server is slower under a light load, and missed the SLO in all trials up to %s: %s", human.Ops(slow.RatePerSec), slow.Why)
 	case s.Idle.PerSec == 0 && len(s.Idle.Searches) > 0 && len(trials) > 0:
-		lines = append(lines, human.Item(fmt.Sprintf("rates from %s to %s were tried; at the lowest, %s",
-			human.Number(trials[0].RatePerSec), human.Ops(trials[len(trials)-1].RatePerSec), cmp.Or(trials[0].Why, "only a short trial passed"))))
+		notices.Addf(neverMet, "rates from %s to %s were tried; at the lowest, %s",
+			human.Number(trials[0].RatePerSec), human.Ops(trials[len(trials)-1].RatePerSec), cmp.Or(trials[0].Why, "only a short trial passed"))
 	}
-	return lines
+	return notices
 }
 
 // leastIdleMisses is the number of trials at the lowest rates that must miss the

@@ -1,0 +1,87 @@
+package report
+
+import (
+	"strings"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+	"slotbench/results/compare"
+	"slotbench/results/tables"
+)
+
+// comparisonTables returns the document of a comparison for CSV. It adds the tables that
+// people see turned, with a column for each side.
+func comparisonTables(c *compare.Comparison) *human.Document {
+	doc := comparisonDocument(c, Options{})
+	summary := human.NewTable("").Named(human.Summary)
+	differences := human.NewTable("").Named("differences")
+	for i := range c.Sides {
+		side := &c.Sides[i]
+		summary.PutHidden(sideSummary(c, i))
+		for _, d := range c.Differences {
+			differences.PutHidden(human.Text("name", side.Name).With("setting", d.What).With("setting_value", d.Values[i]))
+		}
+		runs := runsTable(side.Records(), side.Paths).Named("runs")
+		runs.Data = lists.Map(runs.Data, func(row []human.Field) []human.Field { return append(human.Text("name", side.Name).Fields, row...) })
+		doc.Sections = append(doc.Sections, human.Section{Table: runs})
+		if len(c.Against) > 0 {
+			doc.Sections = append(doc.Sections, singleSideSection(side))
+		}
+	}
+	for _, p := range c.Among {
+		doc.Sections = append(doc.Sections, changesSection(c, &p, c.Side(p.Base), c.Side(p.Other), Options{}))
+	}
+	doc.Sections = append(doc.Sections, human.Section{Table: summary}, human.Section{Table: differences})
+	return doc
+}
+
+// sideSummary returns the main metrics of a side, and its change against the first.
+func sideSummary(c *compare.Comparison, index int) human.Cell {
+	side := &c.Sides[index]
+	records := side.Records()
+	labels := tables.Distinct(lists.Map(records, func(r *results.Record) string { return tables.Labels(r.Labels) }))
+	throughputLow, throughputHigh := tables.Bounds(orZero(side.Figure("throughput")).Interval)
+	p99Low, p99High := tables.Bounds(orZero(side.Figure("p99")).Interval)
+	change := &compare.Change{}
+	if index > 0 {
+		change = c.Against[index-1].Primary()
+	}
+	row := tables.SystemCell("", tables.Origin(records...).Time, side.Target, productOf(side)).
+		With("name", side.Name).With("workload", c.Workload).With("labels", labels).With("runs", side.Runs).
+		With("throughput_ops_per_s", centerOf(side, "throughput")).
+		With("throughput_low_ops_per_s", throughputLow).With("throughput_high_ops_per_s", throughputHigh).
+		With("p50_us", centerOf(side, "p50")).
+		With("p99_us", centerOf(side, "p99")).With("p99_low_us", p99Low).With("p99_high_us", p99High).
+		With("memory_bytes", centerOf(side, "memory")).With("migration_s", centerOf(side, "migration")).
+		With("metric", c.Primary)
+	row = withChange(row, change).With("outcome", change.Outcome).With("verdict", verdictOf(side))
+	return tables.WithGates(row, gate.OfSide(c.Gates, side.Name))
+}
+
+// withChange returns a cell with the ratio of a change and its interval.
+func withChange(cell human.Cell, change *compare.Change) human.Cell {
+	low, high := tables.Bounds(change.Interval)
+	return cell.With("change_ratio", tables.If(change.Ratio > 0, change.Ratio)).With("change_low_ratio", low).With("change_high_ratio", high)
+}
+
+func centerOf(side *compare.Summary, metric string) *float64 {
+	if f := side.Figure(metric); f != nil {
+		return &f.Center
+	}
+	return nil
+}
+
+// productOf returns the product of a side with its version, but without its nodes.
+func productOf(side *compare.Summary) string {
+	product, _, _ := strings.Cut(side.Product, " (")
+	return product
+}
+
+func verdictOf(side *compare.Summary) string {
+	if records := side.Records(); len(records) > 0 {
+		return compare.VerdictOf(records)
+	}
+	return ""
+}

@@ -1,0 +1,116 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+	"slotbench/results/compare"
+	"slotbench/results/tables"
+)
+
+// runsTable returns a table with a row for each run. Its CSV is the summary of runs.
+func runsTable(records []*results.Record, names []string) *human.Table {
+	t := human.NewTable("run", "labels", "ops/s", "p50", "p99", "errors", "migration", "downtime", "skew", "verdict", "gates").Texts(1, 9, 10)
+	for i, rec := range records {
+		totals := rec.Totals
+		response := totals.Response
+		outcome, _ := gate.Cells(rec.Gates)
+		var targetRate *float64
+		if hasTargetRate(rec) {
+			targetRate = &rec.Pacing.OfferedPerSec
+		}
+		t.Put(
+			tables.SystemCell(names[i], rec.Started, rec.Config.Target, tables.Product(rec.Target)).With("workload", rec.Name),
+			human.Text("labels", tables.Labels(rec.Labels)).With("duration_s", totals.Window()).
+				With("target_rate_ops_per_s", targetRate).With("peak_ops_per_s", metricOf(rec, "capacity")),
+			human.OptionalValue("throughput_ops_per_s", tables.If(totals.Requests > 0 && rec.Verdict.NoClaim == "", totals.OpsPerSec), human.Number),
+			latencyCell("p50_us", response, response.P50),
+			latencyCell("p99_us", response, response.P99).With("p999_us", metricOf(rec, "p99.9")).
+				With("max_us", tables.If(response.Count > 0, response.Max)).With("requests", totals.Requests),
+			human.Value("errors", totals.Errors, human.Count).With("hit_share", totals.HitRatio),
+			rareValue("migration_s", metricOf(rec, "migration"), human.Seconds).With("pause_ms", metricOf(rec, "pause")),
+			rareValue("downtime_s", metricOf(rec, "downtime"), human.Seconds).With("lost_writes", metricOf(rec, "lost-writes")),
+			rareValue("skew_ratio", metricOf(rec, "skew"), human.Ratio),
+			human.Text("verdict", rec.Verdict.Status),
+			tables.WithNotices(tables.WithGates(human.Shown(outcome.Text), rec.Gates), rowNotices(rec)))
+	}
+	return t.WithoutEmpty()
+}
+
+// People see these two next to the verdict and the number. A row of CSV has only their codes.
+var (
+	runPartial    = notice.Define("run_partial", notice.Error)
+	tailIsAtLeast = notice.Define("tail_is_lower_bound", notice.Warning)
+)
+
+// rowNotices returns the notices for the row of a run.
+func rowNotices(rec *results.Record) notice.List {
+	notices := rec.AllNotices()
+	if rec.Partial != "" {
+		notices.Add(runPartial.New(rec.Partial))
+	}
+	if rec.Totals.Response.LowerBounds > 0 {
+		notices.Add(tailIsAtLeast.New("some requests got no reply"))
+	}
+	return notices
+}
+
+// metricOf returns a metric of a run as gates read it, or nil if the run has none.
+func metricOf(rec *results.Record, name string) *float64 {
+	m, err := compare.MetricNamed(name)
+	if err != nil {
+		return nil
+	}
+	value, known := m.Value(rec)
+	return tables.If(known, value)
+}
+
+// rareValue returns a cell that is blank without a value, so that its column can be left out.
+func rareValue(name string, value *float64, format func(float64) string) human.Cell {
+	if value == nil {
+		return human.Shown("").With(name, nil)
+	}
+	return human.Value(name, *value, format)
+}
+
+// latencyCell returns a percentile of a latency, which is unknown without samples.
+func latencyCell(name string, l results.Latency, us float64) human.Cell {
+	return human.Shown(latencyText(l, us)).With(name, tables.If(l.Count > 0, us))
+}
+
+// firstRows returns a table that shows people at most n rows. Its CSV keeps all.
+func firstRows(n int, t *human.Table) *human.Table {
+	t.Rows = t.Rows[:min(n, len(t.Rows))]
+	return t
+}
+
+// runsOverview returns the beginning of the report of several runs.
+func runsOverview(records []*results.Record, paths []string) *human.Document {
+	doc := &human.Document{Title: fmt.Sprintf("%d runs side by side", len(records)), Origin: tables.Origin(records...)}
+	all := human.Section{Table: runsTable(records, runNames(records, paths)).Named(human.Summary)}
+	if differ := differingSettings(records); len(differ) > 0 {
+		all.Notes = []human.Line{human.Item("These runs are not alike: they differ in " + strings.Join(differ, ", ") + ".").As(human.Fair)}
+	}
+	doc.Sections = []human.Section{all}
+	return doc
+}
+
+// runsTables returns a document with the tables of all runs, for CSV. Each row begins
+// with its run.
+func runsTables(records []*results.Record, paths []string) *human.Document {
+	doc := runsOverview(records, paths)
+	for _, rec := range records {
+		run := human.Cell{}.With("time", rec.Started).With("target", rec.Config.Target).With("labels", tables.Labels(rec.Labels))
+		for _, t := range runDocument(rec, Options{}).NamedTables() {
+			t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field { return slices.Concat(run.Fields, row) })
+			doc.Sections = append(doc.Sections, human.Section{Table: t})
+		}
+	}
+	return doc
+}

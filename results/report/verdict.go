@@ -1,0 +1,80 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+)
+
+// verdictMeanings explains each verdict. It judges the measurement, not the server.
+var verdictMeanings = map[string]string{
+	results.Valid:        "the measurement can be trusted; this does not rate the server",
+	results.Unsteady:     "throughput or latency drifted during the measurement",
+	results.ShortOffered: "the load of the measurement did not reach the target rate",
+	results.ClientBound:  "loadgen was the bottleneck, so the measurement understates the server's speed",
+	results.Errors:       "something failed unexpectedly: read why before you use the measurement",
+}
+
+func verdictSection(rec *results.Record) human.Section {
+	return human.Section{ID: sectionVerdict, Notes: slices.Concat(human.Say(answerText(rec)+"."), verdictLines(rec), reasonLines(rec, maxReasons))}
+}
+
+// verdictLines returns the verdict with its meaning.
+func verdictLines(rec *results.Record) []human.Line {
+	v := rec.Verdict
+	lines := []human.Line{{Text: "Verdict: " + statusText(rec), Tone: tone(v.Status)}}
+	meaning := verdictMeanings[v.Status]
+	if v.Cause != "" && v.Status != results.Errors && v.Status != results.Valid {
+		meaning = "the measurement is not reliable, because of noise from " + v.Cause
+	}
+	if meaning != "" {
+		lines = append(lines, human.Remark(meaning))
+	}
+	if rec.Partial != "" {
+		lines = append(lines, withScript(human.Line{Text: "PARTIAL RUN: " + partialText(rec), Tone: human.Bad}))
+	}
+	return lines
+}
+
+// reasonLines returns the first reasons of the verdict, and examples of harmed keys.
+func reasonLines(rec *results.Record, most int) []human.Line {
+	most = max(most, len(rec.Harm)) // the first reasons are these lasting changes
+	lines := atMost(most, lists.Map(rec.Verdict.Reasons, reasonLine), "reason")
+	if n := rec.Integrity; n != nil && len(n.Examples) > 0 {
+		lines = append(lines, human.Item("lost or duplicated keys: "+strings.Join(n.Examples[:min(maxExamples, len(n.Examples))], ", ")))
+	}
+	return lines
+}
+
+// partialText returns the reason why a run ended early, and the length of its
+// measurement. It returns "" for a complete run.
+func partialText(rec *results.Record) string {
+	if rec.Partial == "" || rec.Config.Requests > 0 || rec.Config.DurationSeconds <= rec.Totals.Seconds {
+		return rec.Partial
+	}
+	return fmt.Sprintf("%s; %s of %s were measured", rec.Partial, human.Seconds(rec.Totals.Seconds), human.Seconds(rec.Config.DurationSeconds))
+}
+
+// statusText returns the verdict, and the name of the machine that caused it.
+func statusText(rec *results.Record) string {
+	if rec.Verdict.Agent == "" {
+		return cmp.Or(rec.Verdict.Status, "not evaluated") // a record of another program may have no verdict
+	}
+	return rec.Verdict.Status + ": agent " + rec.Verdict.Agent
+}
+
+// tone returns the colour for a verdict.
+func tone(status string) human.Tone {
+	switch status {
+	case results.Valid:
+		return human.Good
+	case results.Errors:
+		return human.Bad
+	}
+	return human.Fair
+}
