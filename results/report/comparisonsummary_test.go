@@ -22,23 +22,10 @@ func TestSummaryOfThreeSidesFitsAScreen(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := out.String()
-	t.Log("\n" + text)
 	if lines := strings.Count(text, "\n"); lines > 23 {
 		t.Errorf("the summary has %d lines", lines)
 	}
-	if !strings.HasPrefix(text, "Redis 7.0.15 is BETTER than the reference cluster in response p99 (−18.9 %)") {
-		t.Error("the summary does not begin with the answer")
-	}
-	for _, want := range []string{"643 µs  −18.9 %", "−21.7 % … −16.1 %", "Valkey 7.0.15 is WORSE than Redis 7.0.15", "loadgen report runs/vs"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("the summary lacks %q", want)
-		}
-	}
-	for _, unwanted := range []string{"service p", "p<0", "runs of each system", "slotbench"} {
-		if strings.Contains(text, unwanted) {
-			t.Errorf("the summary has %q", unwanted)
-		}
-	}
+	golden(t, "compare-three.summary.txt", []byte(text))
 }
 
 func TestRepairScriptIsNotWrapped(t *testing.T) {

@@ -86,7 +86,7 @@ func windowP99(w *results.Window) string {
 func eventPause(e results.Event) string {
 	switch {
 	case e.PauseMillis == nil && e.Unavailable != nil:
-		return human.Seconds(*e.Unavailable)
+		return atLeastIf(orZero(e.Outage).Unfinished, human.Seconds(*e.Unavailable))
 	case e.PauseMillis == nil:
 		return human.None
 	case *e.PauseMillis <= e.PauseResolution:

@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"strings"
 
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -114,16 +113,12 @@ func succeededShare(rec *results.Record) float64 {
 }
 
 // shareOfPeak returns the target rate as a share of the peak throughput, or "" if the
-// run did not derive it from that.
+// run has not probed that.
 func shareOfPeak(rec *results.Record) string {
-	if !hasPeak(rec) || !strings.Contains(rec.Config.RateFrom, "the probe") {
+	if !hasPeak(rec) {
 		return ""
 	}
-	text := fmt.Sprintf("%.0f %% of the peak", 100*rec.Pacing.OfferedPerSec/rec.Probe.OpsPerSec)
-	if strings.Contains(rec.Config.RateFrom, "few CPUs") {
-		text += ", as CPUs are few"
-	}
-	return text
+	return fmt.Sprintf("%.0f %% of the peak", 100*rec.Pacing.OfferedPerSec/rec.Probe.OpsPerSec)
 }
 
 // latencyDoubt says how much of the p99 is not the server's. It returns "" if no

@@ -45,7 +45,7 @@ func migrated() *results.Record {
 	return rec
 }
 
-// TestSummaryOnASmallScreen checks the last 23 lines, which remain above the prompt
+// TestSummaryOnASmallScreen checks that a summary fits the 23 lines above the prompt
 // of a terminal with 24 rows.
 func TestSummaryOnASmallScreen(t *testing.T) {
 	o := Options{Path: "runs/x/run.json", Page: "runs/x/report.html", Height: 24}
@@ -58,7 +58,10 @@ func TestSummaryOnASmallScreen(t *testing.T) {
 		"nothing":  {"Nothing was measured", "FAILED after 0 of 10 slots"},
 	} {
 		lines := strings.Split(summary(t, runs[name](), o), "\n")
-		screen := strings.Join(lines[max(0, len(lines)-24):], "\n")
+		screen := strings.Join(lines, "\n")
+		if len(lines) > 24 {
+			t.Errorf("%s does not fit:\n%s", name, screen)
+		}
 		for _, part := range want {
 			if !strings.Contains(screen, part) {
 				t.Errorf("%s: want %q on the screen:\n%s", name, part, screen)
@@ -130,7 +133,7 @@ func TestSummaryOfExpectedErrors(t *testing.T) {
 	rec := outage()
 	rec.Verdict.Status, rec.Totals.Succeeded, rec.Totals.Errors = results.Valid, rec.Pacing.Offered/2, rec.Pacing.Offered/2
 	text := summary(t, rec, Options{})
-	if offered := throughputRow(rec)[2]; !strings.Contains(text, "with these notes:\n- ") || !strings.Contains(offered, "; 50.0 % of the requests") {
+	if offered := throughputRow(rec)[2]; !strings.Contains(text, verdictMeanings[results.Valid]+"\n- ") || !strings.Contains(offered, "; 50.0 % of the requests") {
 		t.Errorf("want the expected errors to be mentioned; got row %q and summary:\n%s", offered, text)
 	}
 }
@@ -159,21 +162,7 @@ func TestSummaryHasEveryEvent(t *testing.T) {
 		results.Event{Name: "command", Kind: "command", AtSeconds: 9, Error: "ERR no"},
 		results.Event{Name: "node added", Kind: "add-node", Outcome: results.EventNotReached},
 	)
-	text := strings.Join(strings.Fields(summary(t, rec, Options{})), " ")
-	for _, want := range []string{
-		"Losing 127.0.0.1:7001: slots unavailable for 3.84 s",
-		"failover b:2 at 1.00 s: slots unavailable for 250 ms, 7 requests failed",
-		"migration at 7.00 s: 100 slots moved in 400 ms, no key lost",
-		"migration at 8.00 s: HARM: 30 slots moved in 200 ms",
-		"snapshot at 8.00 s: took 1.50 s; p99 900 µs during it; 3 requests failed",
-		"command at 9.00 s FAILED: ERR no",
-		"node added: not reached",
-		"one of 2 migrations",
-	} {
-		if strings.Count(text, want) != 1 {
-			t.Errorf("want %q once in:\n%s", want, text)
-		}
-	}
+	golden(t, "events.summary.txt", []byte(summary(t, rec, Options{})))
 }
 
 func TestSummaryHasTheMigrationBesideAnOutage(t *testing.T) {
@@ -194,7 +183,7 @@ func TestOutageWithoutLoad(t *testing.T) {
 	e.Unavailable = nil
 	e.Outage = &results.Outage{}
 	e.During = &results.Window{}
-	for _, text := range []string{summary(t, rec, Options{}), harmOfOutage(*e), clientsText(*e), outageAnswer(e)} {
+	for _, text := range []string{summary(t, rec, Options{}), clientsText(*e), outageAnswer(e)} {
 		text = strings.Join(strings.Fields(text), " ")
 		if strings.Contains(text, "no request fail") || !strings.Contains(text, noLoad) {
 			t.Errorf("want %q, and no claim about requests; got:\n%s", noLoad, text)

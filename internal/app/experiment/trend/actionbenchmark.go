@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"strings"
+
+	"slotbench/results/tables"
 )
 
 // benchmark is an entry of github-action-benchmark's custom formats.
@@ -46,7 +48,7 @@ func (h *History) lastNightsMetrics(format string) (all []benchmark, omissions [
 			if math.IsNaN(b.Value) {
 				continue
 			}
-			b.Extra = strings.TrimSpace(s.System + "\n" + s.Machine + "\n" + s.newest().labelsText())
+			b.Extra = strings.TrimSpace(s.System + "\n" + s.Machine + "\n" + tables.Labels(s.newest().Labels))
 			if mh.Spread > 0 {
 				b.Range = fmt.Sprintf("± %.1f%%", 100*(mh.Spread-1))
 			}

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results/compare"
+	"slotbench/results/tables"
 )
 
 var tickFormats = map[compare.Unit]func(float64) string{
@@ -45,7 +46,7 @@ func (s *Series) chart(mh MetricHistory, dates calendar, terminal bool) plot.Cur
 	for i, run := range s.Runs {
 		if value := mh.Values[i]; value != nil {
 			point := plot.Point{X: float64(s.batchOf(i)), Y: *value, Doubtful: !mh.usable(i)}
-			point.Note = fmt.Sprintf("%s: %s, %s, %s %s", dates.name(i), mh.text(*value), cmp.Or(mh.LeftOut[i], run.Verdict), run.Path, run.labelsText())
+			point.Note = fmt.Sprintf("%s: %s, %s, %s %s", dates.name(i), mh.text(*value), cmp.Or(mh.LeftOut[i], run.Verdict), run.Path, tables.Labels(run.Labels))
 			if low <= high {
 				point.Y = min(max(point.Y, low), high) // one broken run must not flatten all others
 			}
