@@ -100,6 +100,8 @@ type Record struct {
 
 	// Gates holds the limits that the user set on this run, with their outcomes.
 	Gates []GateResult `json:"gates,omitempty"`
+	// Impact sums up Events and Migrations for readers of the JSON; see compare.ImpactOf.
+	Impact *Impact `json:"impact,omitempty" csv:"-"`
 
 	Labels map[string]string `json:"labels,omitempty"` // the user's own facts about the run, such as a commit
 }

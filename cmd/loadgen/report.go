@@ -174,6 +174,9 @@ func reportFiles(p *program, runs []compare.Run) error {
 func reportRuns(p *program, format string, runs []compare.Run) error {
 	records := lists.Map(runs, func(r compare.Run) *results.Record { return r.Record })
 	paths := lists.Map(runs, func(r compare.Run) string { return r.Path })
+	for _, record := range records {
+		record.Impact = compare.ImpactOf(record) // older runs, and those of experiments, lack it
+	}
 	return report.WriteRuns(p.stdout, format, records, paths, reportOptions(p.stdout, ""))
 }
 

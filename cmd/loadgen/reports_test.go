@@ -44,7 +44,7 @@ var reportingCommands = map[string]struct{ args, results string }{
 	"trend":           {"nights", "trend"},
 	"gossip":          {"", "gossip"},
 	"calibrate":       {"", "calibrate"},
-	"copy":            {"ADDRESS ADDRESS", ""},
+	"copy":            {"ADDRESS ADDRESS", ""}, // package copying makes the same checks of its result
 }
 
 var otherCommands = []string{"workloads", "up", "drivers", "agent", "repair", "version", "man"}

@@ -29,8 +29,10 @@ func TestOverviewConclusions(t *testing.T) {
 		}
 	}
 	lead := overview(all["three"])[0].Lead
-	if got, want := lead[len(lead)-1], (human.Line{Text: "Gates: 2 failed, 1 cannot tell, 3 passed", Tone: human.Bad, Link: sectionGates}); got != want {
-		t.Errorf("got the last line %+v, want %+v", got, want)
+	for _, g := range all["three"].Gates {
+		if !slices.Contains(lead, GateLine(g)) {
+			t.Errorf("the overview lacks the gate %q", g.Gate)
+		}
 	}
 	want := human.Remark("Response p99 is the time within which 99 % of the requests were answered. 5 to 6 runs of each, 95 % confidence.")
 	if !slices.Contains(lead, want) {

@@ -20,6 +20,7 @@ func runsTable(records []*results.Record, names []string) *human.Table {
 	for i, rec := range records {
 		totals := rec.Totals
 		response := totals.Response
+		impact := compare.ImpactOf(rec)
 		outcome, _ := gate.Cells(rec.Gates)
 		var targetRate *float64
 		if hasTargetRate(rec) {
@@ -34,8 +35,8 @@ func runsTable(records []*results.Record, names []string) *human.Table {
 			latencyCell("p99_us", response, response.P99).With("p999_us", metricOf(rec, "p99.9")).
 				With("max_us", tables.If(response.Count > 0, response.Max)).With("requests", totals.Requests),
 			human.Value("errors", totals.Errors, human.Count).With("hit_share", totals.HitRatio),
-			rareValue("migration_s", metricOf(rec, "migration"), human.Seconds).With("pause_ms", metricOf(rec, "pause")),
-			rareValue("downtime_s", metricOf(rec, "downtime"), human.Seconds).With("lost_writes", metricOf(rec, "lost-writes")),
+			rareValue("migration_s", impact.MigrationSeconds, human.Seconds).With("pause_ms", impact.PauseMillis),
+			rareValue("downtime_s", impact.DowntimeSeconds, human.Seconds).With("lost_writes", impact.LostWrites),
 			rareValue("skew_ratio", metricOf(rec, "skew"), human.Ratio),
 			human.Text("verdict", rec.Verdict.Status),
 			tables.WithNotices(tables.WithGates(human.Shown(outcome.Text), rec.Gates), rowNotices(rec)))
@@ -65,7 +66,7 @@ func rowNotices(rec *results.Record) notice.List {
 func metricOf(rec *results.Record, name string) *float64 {
 	m, err := compare.MetricNamed(name)
 	if err != nil {
-		return nil
+		panic("report: " + err.Error())
 	}
 	value, known := m.Value(rec)
 	return tables.If(known, value)

@@ -67,7 +67,7 @@ func PutCapacity(t *human.Table, name string, c *results.Capacity, notices notic
 			human.OptionalValue("confidence_share", If(f.BriefPerSec == 0, f.Confidence), human.Percent))...)
 		tried := countTrials(c.Trials, func(t results.CapacityTrial) bool { return t.During == f.migrating })
 		last := human.Shown(human.Count(tried)).With("peak_ops_per_s", If(c.ProbePerSec > 0, c.ProbePerSec)).With("limited_by", f.LimitedBy)
-		t.Put(append(cells, human.Value("searches", len(f.Searches), human.Count), WithNotices(last, notices))...)
+		t.Put(append(cells, human.Value("searches", len(f.Searches), human.Count), WithNotices(WithGates(last, f.Gates), notices))...)
 	}
 }
 
