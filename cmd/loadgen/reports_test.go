@@ -27,7 +27,7 @@ import (
 )
 
 // reportingCommands lists the commands that report, with arguments that they accept, and
-// the names of their results in storedResults. ADDRESS and PORT stand for a server.
+// the names of their results in storedResults. ADDRESS, OTHER and PORT stand for servers.
 var reportingCommands = map[string]struct{ args, results string }{
 	"run":             {"", "run repeated"},
 	"replay":          {"monitor.log", "run"},
@@ -44,7 +44,7 @@ var reportingCommands = map[string]struct{ args, results string }{
 	"trend":           {"nights", "trend"},
 	"gossip":          {"", "gossip"},
 	"calibrate":       {"", "calibrate"},
-	"copy":            {"ADDRESS ADDRESS", ""}, // package copying makes the same checks of its result
+	"copy":            {"ADDRESS OTHER", ""}, // package copying makes the same checks of its result
 }
 
 var otherCommands = []string{"workloads", "up", "drivers", "agent", "repair", "version", "man"}
@@ -181,17 +181,20 @@ func (s storedResult) formats() []string { return output.WithTables(strings.Fiel
 // context has ended, so it must do that before it measures.
 func offeredFormats(t *testing.T, line string) []string {
 	t.Helper()
-	server, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+	listen := func() *net.TCPAddr {
+		server, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { server.Close() })
+		return server.Addr().(*net.TCPAddr)
 	}
-	defer server.Close()
-	line = strings.NewReplacer("ADDRESS", "redis://"+server.Addr().String(), "PORT", fmt.Sprint(server.Addr().(*net.TCPAddr).Port)).Replace(line)
+	line = strings.NewReplacer("ADDRESS", "redis://"+listen().String(), "OTHER", "redis://"+listen().String(), "PORT", fmt.Sprint(listen().Port)).Replace(line)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	root := newRoot(newProgram(io.Discard, io.Discard))
 	root.SetArgs(strings.Fields(line + " --format csv-nonsense"))
-	err = root.ExecuteContext(ended)
+	err := root.ExecuteContext(ended)
 	if !isUsageError(err) || !strings.Contains(err.Error(), "csv-nonsense") {
 		t.Errorf("%s does not refuse an unknown format: %v", line, err)
 	}
@@ -199,6 +202,11 @@ func offeredFormats(t *testing.T, line string) []string {
 }
 
 func (s storedResult) check(t *testing.T, manual, golden string) {
+	suite.Long(t)
+	if dir := strings.TrimPrefix(s.line, "report "); readerOf(dir) != nil {
+		s.print(t, output.CSVSummary)
+		s.report = readStored(t, dir) // once, since statistics take long
+	}
 	outputs := map[string]string{}
 	var pinned strings.Builder
 	for _, format := range s.formats() {
@@ -217,16 +225,21 @@ func (s storedResult) check(t *testing.T, manual, golden string) {
 	suite.Golden(t, golden, pinned.String())
 }
 
+func readStored(t *testing.T, dir string) experiment.Report {
+	t.Helper()
+	found, err := readerOf(dir).Read(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return found
+}
+
 func TestSummariesOfExperimentsFitTheScreen(t *testing.T) {
 	enterStoredResults(t)
 	screen := human.Style{Width: 80, Height: 24}
 	for _, dir := range []string{"sweep", "capacity", "migrate", "operate", "rehearse"} {
-		found, err := readerOf(dir).Read(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
 		var out strings.Builder
-		err = found.Output().Write(&out, output.Table, screen)
+		err := readStored(t, dir).Output().Write(&out, output.Table, screen)
 		rows := 0
 		for line := range strings.Lines(out.String()) {
 			rows += 1 + (utf8.RuneCountInString(line)-2)/screen.Width // commands are not wrapped
@@ -238,13 +251,15 @@ func TestSummariesOfExperimentsFitTheScreen(t *testing.T) {
 }
 
 func TestComparisonsWriteTheirFiles(t *testing.T) {
+	suite.Long(t)
 	enterStoredResults(t)
 	for _, dir := range []string{"versus", "repeated"} {
 		if code := execute([]string{"report", "--files", dir}, io.Discard, io.Discard); code != exitOK {
 			t.Fatalf("%s: exit code %d", dir, code)
 		}
+		stored := storedResult{report: readStored(t, dir)}
 		for ending, format := range map[string]string{".md": output.Markdown, ".csv": output.CSV, "-summary.csv": output.CSVSummary} {
-			if text, err := os.ReadFile(filepath.Join(dir, "comparison"+ending)); string(text) != storedResults[dir].print(t, format) {
+			if text, err := os.ReadFile(filepath.Join(dir, "comparison"+ending)); string(text) != stored.print(t, format) {
 				t.Errorf("%s: comparison%s differs from --format %s (%v)", dir, ending, format, err)
 			}
 		}

@@ -258,7 +258,11 @@ func (o *runCommand) writeAndPrint(record *results.Record, out string) error {
 	if record.Partial != "" {
 		fmt.Fprintln(o.stderr, "loadgen: the run is partial:", record.Partial)
 	}
-	gates := o.enforce(o.stderr, record.Gates)
+	format := o.format
+	if o.present == nil { // the output of other tools has no gates
+		format = cmp.Or(format, output.Table)
+	}
+	gates := o.enforceCompared(o.program, format, record.Gates)
 	failed := record.Verdict.Status == results.Errors && !compare.AcceptsErrors(o.gates, record)
 	if record.Partial != "" || failed || (unwritten != nil && gates == nil) {
 		return errReported

@@ -67,13 +67,13 @@ func TestSideBars(t *testing.T) {
 	}
 }
 
-// TestOverviewLinks checks that the overview links to the gates and the warnings.
+// TestOverviewLinks checks that the overview links to the warnings.
 func TestOverviewLinks(t *testing.T) {
 	var out bytes.Buffer
 	if err := ComparisonHTML(&out, comparisons()["errors"], nil, Options{}); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{`<a href="#d-3">Gates: `, ` first.</a>`, `class="whisker"`, "What was compared"} {
+	for _, want := range []string{` first.</a>`, `class="whisker"`, "What was compared"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the page does not contain %s", want)
 		}
@@ -107,7 +107,7 @@ func TestSidesAreNamedByProduct(t *testing.T) {
 	}
 	named := byProduct(c)
 	if p := named.Against[0]; named.Sides[1].Name != "Valkey 9.1.0" || p.Base != "Redis 7.0.15" || p.Claim != "1 run of Valkey 9.1.0 failed" ||
-		named.Warnings[0] != "Redis 7.0.15 and Valkey 9.1.0 did not have the same seeds" || c.Sides[0].Name != "local:redis" {
+		named.Notices[0].Text != "Redis 7.0.15 and Valkey 9.1.0 did not have the same seeds" || c.Sides[0].Name != "local:redis" {
 		t.Errorf("byProduct = %+v; want product names throughout, and the original unchanged", named)
 	}
 	c.Sides[1].Name = "with a patch"

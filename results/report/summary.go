@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
@@ -33,6 +34,7 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 		Notices: tables.ForScreen(rec.AllNotices().Serious(), o.Height),
 		Sections: []human.Section{
 			{Lead: keyResults(rec), Notes: append(verdictLines(rec), reasonLines(rec, summaryReasons)...)},
+			gate.Section(rec.Gates),
 			{Role: human.Detail, Notes: briefDiagnosis(rec, o.Width)},
 		},
 	}

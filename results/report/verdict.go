@@ -13,7 +13,7 @@ import (
 
 // verdictMeanings explains each verdict. It judges the measurement, not the server.
 var verdictMeanings = map[string]string{
-	results.Valid:        "the measurement can be trusted; this does not rate the server",
+	results.Valid:        "the measurement passed its checks; this does not rate the server",
 	results.Unsteady:     "throughput or latency drifted during the measurement",
 	results.ShortOffered: "the load of the measurement did not reach the target rate",
 	results.ClientBound:  "loadgen was the bottleneck, so the measurement understates the server's speed",
