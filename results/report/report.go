@@ -129,6 +129,9 @@ func CheckFormat(format string) error { return output.Check(format, Formats()) }
 
 // Write writes the record in one of Formats.
 func Write(w io.Writer, format string, rec *results.Record, o Options) error {
+	if err := CheckFormat(format); err != nil {
+		return err
+	}
 	return runsOutput([]*results.Record{rec}, []string{o.Path}, o).Write(w, format, o.style())
 }
 

@@ -155,10 +155,11 @@ func TestSummaryHasEveryEvent(t *testing.T) {
 	rec := outage()
 	rec.Migrations = []results.Migration{{AtSeconds: 7, Seconds: 0.4, Slots: 100}, {AtSeconds: 8, Seconds: 0.2, Slots: 30, Lost: 2}}
 	rec.Events = append(rec.Events,
-		results.Event{Name: "failover", Kind: "failover", Target: "b:2", AtSeconds: 1, Unavailable: new(0.25), Outage: &results.Outage{Requests: 7}},
-		results.Event{Name: "migration", Kind: "migrate", AtSeconds: 7},
-		results.Event{Name: "migration", Kind: "migrate", AtSeconds: 8},
-		results.Event{Name: "snapshot", Kind: "save", AtSeconds: 8, Seconds: 1.5, During: &results.Window{P99US: new(900.0), Errors: 3}},
+		results.Event{Name: "failover", Kind: "failover", Target: "b:2", AtSeconds: 1, Unavailable: new(0.25),
+			Outage: &results.Outage{Requests: 7}, During: &results.Window{Errors: 7}},
+		results.Event{Name: "migration", Kind: "migrate", AtSeconds: 7, Seconds: 0.4},
+		results.Event{Name: "migration", Kind: "migrate", AtSeconds: 8, Seconds: 0.2},
+		results.Event{Name: "snapshot", Kind: "save", AtSeconds: 8, Seconds: 1.5, During: &results.Window{Seconds: 1.5, P99US: new(900.0), Errors: 3}},
 		results.Event{Name: "command", Kind: "command", AtSeconds: 9, Error: "ERR no"},
 		results.Event{Name: "node added", Kind: "add-node", Outcome: results.EventNotReached},
 	)
