@@ -62,7 +62,7 @@ these runs could have shown. "loadgen help comparing-runs" explains the method.
 	f := cmd.Flags()
 	f.SortFlags = false
 	f.StringVar(&o.format, "format", output.Table, "")
-	offerFormats(f, report.ComparisonFormats)
+	offerFormats(f, versus.Formats)
 	o.registerNames(f)
 	f.StringVar(&o.primary, "primary", "", "`metric` that decides the conclusion; choose it before you see the results")
 	o.gateOptions.register(f)

@@ -70,7 +70,7 @@ func newReport(p *program) *cobra.Command {
 			if reader := readerOf(args[0]); reader != nil && len(args) == 1 {
 				return reportExperiment(p, reader, args[0], format, files)
 			}
-			if err := cmp.Or(checkFormat(format, report.Formats()...), checkRuns(args)); err != nil {
+			if err := cmp.Or(checkFormat(format, report.AllFormats()...), checkRuns(args)); err != nil {
 				return err
 			}
 			if !files && len(args) > 1 && slices.Contains(singleRunFormats, format) {
@@ -87,7 +87,7 @@ func newReport(p *program) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&format, "format", output.Table, "")
-	offerFormats(cmd.Flags(), report.Formats())
+	offerFormats(cmd.Flags(), report.AllFormats())
 	cmd.Flags().BoolVar(&files, "files", false, "write all formats as files into the runs' folders, and print only the paths of the pages")
 	return cmd
 }

@@ -97,7 +97,7 @@ func (o *runCommand) registerOutput(f *pflag.FlagSet) {
 	pointerFlag(f, &o.options.Seed, (*pflag.FlagSet).Uint64Var, "seed", run.DefaultSeed, "random seed; the same seed gives the same keys, sizes and arrivals")
 	f.StringVar(&o.out, "out", "", "`folder` for the record; an older record there moves to its subfolder older-1, older-2, … (default: runs/TIME-NAME)")
 	f.StringVar(&o.format, "format", "", "")
-	offerFormats(f, report.Formats())
+	offerFormats(f, report.AllFormats())
 	f.Lookup("format").Usage += " (default: a summary of the run)"
 	f.BoolVar(&o.details, "details", false, "print all results of the run, as --format table does")
 	o.progress.register(f)
@@ -171,7 +171,7 @@ func (o *runCommand) run(cmd *cobra.Command) error {
 	if err := o.parseGates(false); err != nil {
 		return err
 	}
-	if err := checkFormat(cmp.Or(o.format, output.Table), report.Formats()...); err != nil {
+	if err := checkFormat(cmp.Or(o.format, output.Table), report.AllFormats()...); err != nil {
 		return err
 	}
 	started := time.Now()

@@ -14,7 +14,6 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
 	"slotbench/results/compare"
-	"slotbench/results/report"
 	"slotbench/workloads"
 )
 
@@ -67,7 +66,7 @@ is a closed loop; --rate makes it an open loop.`,
 	cli.SetDefault(f, "out", "runs/TIME-vs")
 	f.Lookup("turns").Usage = "length of a time slice, such as 50ms (default: " + versusTurn.String() + ", or longer if a system needs that)"
 	f.Lookup("primary").Usage = "`metric` that decides the conclusion (default: throughput; p99 with --rate)"
-	offerFormats(f, report.ComparisonFormats)
+	offerFormats(f, versus.Formats)
 	f.Lookup("format").Usage += " (default: a summary)"
 	f.Lookup("details").Usage = "print all metrics, their p values and all warnings"
 	f.Lookup("duration").Usage = "longest time that the comparison may take, unless five repetitions need more"

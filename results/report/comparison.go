@@ -25,12 +25,15 @@ import (
 // available only for comparisons.
 const FormatBenchstat = "benchstat"
 
-// ComparisonFormats holds the formats of Comparison.
-var ComparisonFormats = ComparisonOutput(nil, nil, "").Formats()
+// ComparisonFormats holds the formats that every comparison has. The Formats of
+// ComparisonOutput also list its further tables.
+var ComparisonFormats = certainFormats(ComparisonOutput(nil, nil, ""))
 
 // CheckComparisonFormat returns an error if Comparison does not support the
 // format.
-func CheckComparisonFormat(format string) error { return output.Check(format, ComparisonFormats) }
+func CheckComparisonFormat(format string) error {
+	return output.Check(format, ComparisonOutput(nil, nil, "").Formats())
+}
 
 // Comparison writes a comparison in one of ComparisonFormats.
 func Comparison(w io.Writer, format string, c *compare.Comparison, o Options) error {

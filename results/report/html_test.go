@@ -149,7 +149,7 @@ func TestFiles(t *testing.T) {
 		}
 	}
 	want := []string{"report.html", "latency.svg", "throughput.svg", "quantiles.svg", "operations.svg", "operations-time.svg", "nodes-response.svg", "nodes.svg", "slots.svg", "certificate.svg", "mean.svg", "calibration.svg", "report.md",
-		"report.csv", "memtier.json", "redis-benchmark.csv", "response.hgrm", "service.hgrm", "response.hlog"}
+		"report-summary.csv", "report.csv", "memtier.json", "redis-benchmark.csv", "response.hgrm", "service.hgrm", "response.hlog"}
 	if !slices.Equal(names, want) {
 		t.Errorf("unexpected list of files: %q", names)
 	}

@@ -121,13 +121,22 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 	}
 }
 
-// Formats returns the names of the formats of Write.
-func Formats() []string { return runsOutput(nil, nil, Options{}).Formats() }
+// Formats returns the names of the formats that Write has for every record.
+func Formats() []string { return certainFormats(runsOutput(nil, nil, Options{})) }
+
+// AllFormats returns Formats, and the tables that only some records have, such as csv-phases.
+func AllFormats() []string { return runsOutput(nil, nil, Options{}).Formats() }
+
+// certainFormats returns the formats that no result lacks.
+func certainFormats(out Output) []string {
+	out.Tables = []string{human.Summary}
+	return out.Formats()
+}
 
 // CheckFormat returns an error if Write does not support the format.
-func CheckFormat(format string) error { return output.Check(format, Formats()) }
+func CheckFormat(format string) error { return output.Check(format, AllFormats()) }
 
-// Write writes the record in one of Formats.
+// Write writes the record in one of AllFormats.
 func Write(w io.Writer, format string, rec *results.Record, o Options) error {
 	if err := CheckFormat(format); err != nil {
 		return err

@@ -28,6 +28,9 @@ type Report struct {
 	Longer  string // describes how small a difference a longer comparison could show, or ""
 }
 
+// Formats lists the formats of a comparison.
+var Formats = report.ComparisonOutput(nil, nil, "").Formats()
+
 // Output implements experiment.Report. Without a comparison it is empty.
 func (r *Report) Output() output.Report {
 	if r.Comparison == nil {
