@@ -19,6 +19,7 @@ import (
 
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/results"
 )
 
 // The tests of this file do not run in parallel with others: they saturate a server, and
@@ -122,7 +123,11 @@ func (a *application) state() map[string]string {
 func (a *application) run(args ...string) (code int, said string) {
 	p := start(a.t, slices.Concat(args, []string{"--target", a.url, "--files=false", "--out", "run"})...)
 	code = p.wait()
-	return code, strings.Join(strings.Fields(p.stderr.String()+p.stdout.String()), " ")
+	words := strings.Fields(p.stderr.String() + p.stdout.String())
+	if rec, err := results.ReadBrief(filepath.Join(p.cmd.Dir, "run")); err == nil { // a refused run has no record
+		words = append(words, rec.Notices.Codes()...)
+	}
+	return code, strings.Join(words, " ")
 }
 
 // commands returns the arguments of a short run of commands. A command that begins with
@@ -228,7 +233,7 @@ func (a *application) judge(args []string, onlyReads bool, roomBytes int64) (nam
 	switch {
 	case evicted > 0 && !mayLose:
 		fault = fmt.Sprintf("%d keys were evicted without consent", evicted)
-	case evicted > 0 && strings.Contains(said, "no node evicted"):
+	case evicted > 0 && strings.Contains(said, "nothing_evicted"):
 		fault = "it denies evictions"
 	case code == exitUsage && args[0] == "run" && !maps.Equal(before, after):
 		fault = "a refused run has changed the server"

@@ -13,8 +13,7 @@ import (
 // Outline implements experiment.Outliner.
 func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (outline experiment.Outline, err error) {
 	inTurns := e.plan.turn() != 0
-	outline.Schedule = fmt.Sprintf("Each of these runs is made %s, in about %s in all.",
-		human.Counted(e.Rounds, "time"), roughly(time.Duration(e.Rounds)*e.roundLength(inTurns)))
+	outline.Schedule = fmt.Sprintf("The sweep has %s. Each makes all of these runs, in a random order.", human.Counted(e.Rounds, "round"))
 	if inTurns {
 		outline.Schedule += " " + versus.TurnsOutline(e.plan.turn(), e.Turn == nil)
 	}
