@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 )
 
@@ -23,8 +24,12 @@ type (
 	NoticeSeverity = notice.Severity
 )
 
-// RequestsFailed is the kind of the notice that quotes a run's error replies.
-var RequestsFailed = notice.Define("requests_failed", notice.Warning)
+// The kinds of notices that repeat a field of a Record.
+var (
+	RequestsFailed = notice.Define("requests_failed", notice.Warning) // ErrorExamples
+	RunPartial     = notice.Define("run_partial", notice.Error)       // Partial
+	TargetHarmed   = notice.Define("target_harmed", notice.Error)     // each of Harm
+)
 
 // The notices of the recorders, and of Marshal.
 var (
@@ -47,8 +52,8 @@ func (r *Record) Notify(notices ...Notice) {
 	r.Checks = append(r.Checks, checksOf(notices)...)
 }
 
-// AllNotices returns the record's Notices, and one for each Check that has none, such as
-// those that another program has added.
+// AllNotices returns the record's Notices, and those that follow from Partial, Harm, and
+// Checks that have no notice. Marshal stores all of them.
 func (r *Record) AllNotices() Notices {
 	all := slices.Clone(r.Notices)
 	covered := checksOf(all)
@@ -56,6 +61,12 @@ func (r *Record) AllNotices() Notices {
 		if !slices.Contains(covered, check) {
 			all.Add(check.notice())
 		}
+	}
+	if r.Partial != "" && !all.Has(RunPartial) {
+		all.Add(RunPartial.New("the run is partial: " + r.Partial))
+	}
+	if !all.Has(TargetHarmed) {
+		all.Add(lists.Map(r.Harm, TargetHarmed.New)...)
 	}
 	return all
 }

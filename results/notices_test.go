@@ -24,6 +24,8 @@ func TestChecksFollowNotices(t *testing.T) {
 	rec := new(Record)
 	rec.Notify(notComputable.New("a"), lateReplies.New("b"))
 	rec.Warnf("c")
+	rec.Partial = "interrupted"
+	rec.Harmf("d")
 	for range 2 { // storing a record again adds nothing
 		text, err := Marshal(rec)
 		if err == nil {
@@ -36,7 +38,7 @@ func TestChecksFollowNotices(t *testing.T) {
 	if want := []Check{{LevelWarning, "a"}, {LevelNote, "b"}, {LevelWarning, "c"}}; !slices.Equal(rec.Checks, want) {
 		t.Errorf("got %+v, want %+v", rec.Checks, want)
 	}
-	if want := []string{"not_computable", "late_replies", "unclassified"}; len(rec.Notices) != 3 || !slices.Equal(rec.Notices.Codes(), want) {
+	if want := []string{"not_computable", "late_replies", "unclassified", "run_partial", "target_harmed"}; len(rec.Notices) != len(want) || !slices.Equal(rec.Notices.Codes(), want) {
 		t.Errorf("got %+v, want %q", rec.Notices, want)
 	}
 }

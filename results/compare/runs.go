@@ -136,7 +136,8 @@ func noticesOf(rec *results.Record) (all []sharedNotice) {
 		}
 	}
 	for _, n := range rec.AllNotices().Serious() {
-		if quoted := rec.Verdict.Status == results.Errors && n.Code == results.RequestsFailed.Code; !quoted {
+		inVerdict := rec.Verdict.Status == results.Errors && (n.Code == results.RequestsFailed.Code || n.Code == results.TargetHarmed.Code)
+		if !inVerdict && n.Code != results.RunPartial.Code { // each experiment says what it does with a partial run
 			all = append(all, sharedNotice{Notice: n, rank: warningRank})
 		}
 	}

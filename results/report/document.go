@@ -44,7 +44,7 @@ const (
 
 // runDocument returns the whole report of a run, the most important part first.
 func runDocument(rec *results.Record, o Options) *human.Document {
-	doc := &human.Document{Title: headline(rec), Origin: tables.Origin(rec), Notices: rec.AllNotices()}
+	doc := &human.Document{Title: headline(rec), Origin: tables.Origin(rec), Notices: listedNotices(rec)}
 	doc.Sections = append(doc.Sections,
 		verdictSection(rec),
 		gate.Section(rec.Gates),

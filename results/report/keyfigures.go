@@ -196,7 +196,15 @@ func migrationSentence(rec *results.Record, m results.Migration) string {
 
 // migrationCost describes what a migration moved, and what it cost.
 func migrationCost(rec *results.Record, m results.Migration) string {
-	return clauses(movedAndHarmText(rec, m), slotPauseText(m))
+	return clauses(movedAndHarmText(rec, m), passesText(m), slotPauseText(m))
+}
+
+// passesText explains the time of slots that moved several times, or returns "".
+func passesText(m results.Migration) string {
+	if m.Legs <= 1 {
+		return ""
+	}
+	return fmt.Sprintf("the time is the median of %d passes, back and forth", m.Legs)
 }
 
 // movedAndHarmText says how many slots moved, and whether all keys arrived.

@@ -52,7 +52,7 @@ func runNames(records []*results.Record, paths []string) (names []string) {
 // runPage returns the document of a run with the additions for a page: a short title,
 // the timeline of its events below the answer, the pictures, and the configuration.
 func runPage(rec *results.Record, where string) *human.Document {
-	doc := &human.Document{Title: systemName(rec) + ", " + rec.Name, Origin: tables.Origin(rec), Notices: rec.AllNotices()}
+	doc := &human.Document{Title: systemName(rec) + ", " + rec.Name, Origin: tables.Origin(rec), Notices: listedNotices(rec)}
 	timeline := pictures(timelineFigures(rec)...)
 	onTimeline := func(p human.Picture) bool {
 		return slices.ContainsFunc(timeline, func(above human.Picture) bool { return above.Name == p.Name })

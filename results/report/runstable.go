@@ -44,18 +44,12 @@ func runsTable(records []*results.Record, names []string) *human.Table {
 	return t.WithoutEmpty()
 }
 
-// People see these two next to the verdict and the number. A row of CSV has only their codes.
-var (
-	runPartial    = notice.Define("run_partial", notice.Error)
-	tailIsAtLeast = notice.Define("tail_is_lower_bound", notice.Warning)
-)
+// People see this next to the number. A row of CSV has only its code.
+var tailIsAtLeast = notice.Define("tail_is_lower_bound", notice.Warning)
 
 // rowNotices returns the notices for the row of a run.
 func rowNotices(rec *results.Record) notice.List {
 	notices := rec.AllNotices()
-	if rec.Partial != "" {
-		notices.Add(runPartial.New(rec.Partial))
-	}
 	if rec.Totals.Response.LowerBounds > 0 {
 		notices.Add(tailIsAtLeast.New("some requests got no reply"))
 	}

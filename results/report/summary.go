@@ -31,7 +31,7 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 		o.Width = summaryWidth
 	}
 	doc := human.Document{
-		Notices: tables.ForScreen(rec.AllNotices().Serious(), o.Height),
+		Notices: tables.ForScreen(listedNotices(rec).Serious(), o.Height),
 		Sections: []human.Section{
 			{Lead: keyResults(rec), Notes: append(verdictLines(rec), reasonLines(rec, summaryReasons)...)},
 			gate.Section(rec.Gates),

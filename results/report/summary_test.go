@@ -35,6 +35,7 @@ func TestSummary(t *testing.T) {
 func migrated() *results.Record {
 	rec := full()
 	rec.Checks = nil
+	rec.Migrations[0].Legs = 3
 	rec.Probe.LowPerSec, rec.Probe.HighPerSec = 31_200, 52_400
 	rec.Events = []results.Event{{
 		Name: "migration", Kind: "migrate", AtSeconds: rec.Migrations[0].AtSeconds,

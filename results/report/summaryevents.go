@@ -89,7 +89,10 @@ func migrationSection(rec *results.Record) human.Section {
 	if n := len(rec.Migrations); n > 1 {
 		s.Title += fmt.Sprintf("; one of %d migrations", n)
 	}
-	s.Lead = []human.Line{human.Remark(cmp.Or(slotPauseText(m), "slot pauses were not probed"))}
+	if text := passesText(m); text != "" {
+		s.Lead = append(s.Lead, human.Remark(text))
+	}
+	s.Lead = append(s.Lead, human.Remark(cmp.Or(slotPauseText(m), "slot pauses were not probed")))
 	return s
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -77,4 +78,11 @@ func tone(status string) human.Tone {
 		return human.Bad
 	}
 	return human.Fair
+}
+
+// listedNotices returns the notices of a run, except those that its verdict shows.
+func listedNotices(rec *results.Record) notice.List {
+	return rec.AllNotices().Where(func(n notice.Notice) bool {
+		return n.Code != results.RunPartial.Code && n.Code != results.TargetHarmed.Code
+	})
 }
