@@ -96,7 +96,9 @@ func TestLatencyOnlyReadsAndShowsNoValue(t *testing.T) {
 			if err := report.Output(&r).Write(&out, format, human.Style{}); err != nil {
 				t.Fatal(err)
 			}
-			if text := out.String(); strings.Contains(text, "secret") || strings.Contains(text, "cart:ann") != keyNames || !strings.Contains(text, "cart:") {
+			text := out.String()
+			hasKeys := format != output.CSVSummary
+			if strings.Contains(text, "secret") || strings.Contains(text, "cart:ann") != (hasKeys && keyNames) || strings.Contains(text, "cart:") != hasKeys {
 				t.Errorf("%s, with key names %v:\n%s", format, keyNames, text)
 			}
 		}

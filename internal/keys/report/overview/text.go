@@ -224,7 +224,7 @@ func (r *Report) nodesSection() human.Section {
 			human.Shown(strings.TrimSpace(strconv.Itoa(n.Node)+" "+n.Addr)).With("node", n.name()),
 			human.Value("ranges", n.Range, report.Shorten), human.Value("slots", n.Slots, human.Count),
 		}, r.Loads(n.Keys, n.Bytes, n.Ops)...)
-		s.Table.Put(append(row, human.Value("keys_share", n.KeysShare, human.Percent), human.Value("skew_ratio", n.OverMean, human.Ratio))...)
+		s.Table.Put(append(row, human.Value("keys_share", n.KeysShare, human.Percent), human.Value("keys_skew_ratio", n.OverMean, human.Ratio))...)
 	}
 	s.Table = report.First(report.MaxNodeRows, s.Table)
 	return s

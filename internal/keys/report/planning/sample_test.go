@@ -231,7 +231,7 @@ func TestAShortRecordingAdvisesALongerOne(t *testing.T) {
 	m := evenMix().heat(0.5, warm)
 	for requests, short := range map[int]bool{1000: true, 40_000: false} {
 		r := must(planning.New(byOps(3), m.record(t, rand.New(rand.NewPCG(1, 56)), requests, 1)))
-		if r.Notices.Has(shortRecording) != short {
+		if slices.Contains(r.Notices.Codes(), "short_recording") != short {
 			t.Errorf("%d requests: %v", requests, r.Headline())
 		}
 	}
