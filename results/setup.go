@@ -87,6 +87,8 @@ type Environment struct {
 	// WaitShare is the share of the measurement for which the threads of the load and
 	// of the servers on this machine waited for a CPU, added up. It is nil if unknown.
 	WaitShare *float64 `json:"wait_share,omitempty"`
+	// Waits says how much of that waiting was noise. It is nil if unknown, and in older records.
+	Waits *CPUWaits `json:"cpu_waits,omitempty" csv:"-"`
 	// LateShare is the share of the measurement for which a test thread
 	// waited for its CPU, although no server used this CPU.
 	LateShare float64 `json:"late_share,omitempty"`

@@ -97,7 +97,7 @@ func TestAStarvedServerFeelsTheNoise(t *testing.T) {
 		rec := &Record{
 			Environment: Environment{OthersShare: 0.9, PressureShare: 0.9, OwnCPUs: 0.03, WaitShare: &c.waitShare, NoWakers: NoWakersHighRate},
 			Pacing:      &Pacing{},
-			Totals:      Totals{Response: Latency{P50: 7e6}, Service: Latency{P50: c.serviceMicros}},
+			Totals:      Totals{Response: Latency{P50: 7e6, P99: 14e6}, Service: Latency{P50: c.serviceMicros}},
 		}
 		if got := rec.MostlyDisturbed(); got != c.want {
 			t.Errorf("%+v: mostly disturbed: %t", c, got)

@@ -186,7 +186,7 @@ func (s *Summary) overAllRequests(m *Metric, typical float64) (value float64, ok
 		d := m.Doubt(rec)
 		delayed := d.Cause == ByNoise || d.Cause == ByLoadgen
 		excess := m.worseBy(value / typical)
-		return delayed && !math.IsInf(d.Factor, 1) && excess > 1 && excess <= noiseTolerance*d.Factor
+		return delayed && !math.IsInf(d.Factor, 1) && excess > 1 && excess <= results.NoiseTolerance*d.Factor
 	})
 	p, err := Pool(m, runs)
 	if err != nil {
@@ -254,7 +254,7 @@ var tailShares = results.Latency{P50: 0.5, P90: 0.1, P95: 0.05, P99: 0.01, P999:
 // factor. A delay that the baseline includes hides a regression.
 func (b bias) hides(m *Metric, worse float64) float64 {
 	switch delay := b.base; {
-	case delay.Cause == "" || delay.Factor <= noiseTolerance:
+	case delay.Cause == "" || delay.Factor <= results.NoiseTolerance:
 	case b.other.Cause == "" && !b.interleaved, delay.Cause == ByLoadgen && m.Unit == PerSecond:
 		return worse * delay.Factor
 	case m.Unit != PerSecond && worse > 1 && !math.IsInf(delay.Factor, 1): // both sides include it, which dilutes the change

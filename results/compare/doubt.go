@@ -33,11 +33,8 @@ const (
 
 var causes = []string{ByErrors, ByTurns, ByNoise, ByLoadgen, ByBacklog}
 
-// The factors up to which a delay does not matter.
-const (
-	noiseTolerance   = 1.25
-	loadgenTolerance = 1.1
-)
+// loadgenTolerance is the factor up to which a delay by the load generator does not matter.
+const loadgenTolerance = 1.1
 
 // unbounded is the Factor of a Doubt whose size is unknown.
 var unbounded = math.Inf(1)
@@ -56,16 +53,14 @@ func (m *Metric) Doubt(rec *results.Record) Doubt {
 		return Doubt{ByErrors, failure, unbounded}
 	case rec.Turns != nil && rec.Turns.TooShort != "":
 		return Doubt{ByTurns, rec.Turns.TooShort, unbounded}
-	case !m.timed():
-		return Doubt{}
-	case m.Name == "throughput" && rec.Pacing != nil && !fellBehind(rec): // the throughput is the target rate
+	case !m.timed(), m.isTargetRate(rec):
 		return Doubt{}
 	}
 	if rec.LimitedByConnections() && (m.queues || m.Name == "throughput") {
 		return m.connectionsDoubt(rec)
 	}
-	if factor := m.noiseFactor(rec); factor > 1 {
-		return Doubt{ByNoise, "this machine had noise from " + rec.Disturber(), factor}
+	if d := m.noise(rec); d.Factor > results.NoiseTolerance && rec.Disturber() != "" {
+		return d
 	}
 	if factor := m.loadgenFactor(rec); factor > 1 {
 		if cause := rec.Verdict.Cause; cause != "" {
@@ -114,62 +109,30 @@ func Failure(rec *results.Record) string {
 	return text
 }
 
-// leastQuietRequests is the number of undisturbed requests from which their
-// latencies show what the noise has changed.
-const leastQuietRequests = 100
-
-// noiseFactor returns how many times worse noise may have made the metric, or 1 if
-// the run did not feel the noise.
+// noiseFactor returns how many times worse than the target's own value noise may have made
+// the metric. It only picks the range that the record gives for this kind of metric.
 func (m *Metric) noiseFactor(rec *results.Record) float64 {
-	u := rec.Undisturbed
+	value, ok := m.value(rec)
 	switch {
-	case rec.Disturber() == "":
-		return 1
-	case u != nil && m.withoutNoise():
-		if u.Response.Count < leastQuietRequests {
-			return unbounded
-		}
-		return 1
-	case u != nil && m.quantile != nil:
-		return m.quantileNoiseFactor(rec)
-	case !rec.MostlyDisturbed():
+	case !ok || value == 0 || !m.timed() || m.isTargetRate(rec):
 		return 1
 	case m.Unit == PerSecond:
-		left := 1 - rec.TakenShare()
-		return factorAbove(1, 1, left*left) // the load generator and the server each lose that share
+		return rec.MostRate(value) / value
+	case m.latency != nil:
+		return value / rec.LeastLatency(m.latency(rec), m.quantile)
 	}
-	return unbounded
+	micros := value * map[Unit]float64{Micros: 1, Millis: 1e3, Seconds: 1e6}[m.Unit]
+	return micros / rec.LeastTime(micros)
 }
 
-// quantileNoiseFactor is noiseFactor for a latency of a run with jitter probes.
-func (m *Metric) quantileNoiseFactor(rec *results.Record) float64 {
-	u := rec.Undisturbed
-	value, _ := m.value(rec)
-	quiet := m.quantile(u.Response)
-	if rec.MostlyDisturbed() && rec.Pacing != nil { // a slow request meets noise even if it was due in a quiet moment
-		quiet = min(quiet, value-results.CPUWaitsPerRequest*m.quantile(rec.Pacing.Error))
-	}
-	known := u.Response.Count >= leastQuietRequests
-	if (known && value <= noiseTolerance*quiet) || (!known && !rec.MostlyDisturbed()) {
-		return 1
-	}
-	least := value - results.CPUWaitsPerRequest*longestWake(rec) // a longer stall is the target's
-	if !rec.MostlyDisturbed() {                                  // short gaps between disturbances still have their queues
-		least = max(least, quiet)
-	}
-	return factorAbove(noiseTolerance, value, least)
+// noise returns the doubt that noise casts on the metric, however small.
+func (m *Metric) noise(rec *results.Record) Doubt {
+	return Doubt{ByNoise, "this machine had noise from " + cmp.Or(rec.Disturber(), "an unknown source"), m.noiseFactor(rec)}
 }
 
-// longestWake returns the longest wait of a jitter probe for its CPU, in µs. It is
-// +Inf if the record does not tell.
-func longestWake(rec *results.Record) float64 {
-	longest := 0.0
-	for _, interval := range rec.Intervals {
-		if interval.Noise != nil {
-			longest = max(longest, interval.Noise.WakeMaxUS)
-		}
-	}
-	return cmp.Or(longest, math.Inf(1))
+// isTargetRate reports whether the metric is the throughput of an open loop that kept up.
+func (m *Metric) isTargetRate(rec *results.Record) bool {
+	return m.Name == "throughput" && rec.Pacing != nil && !fellBehind(rec)
 }
 
 // loadgenFactor returns how many times worse the load generator may have made the

@@ -108,7 +108,7 @@ func TestGatesOfOneRun(t *testing.T) {
 		{&crowded, "p99 < 0.4us", CannotTell},
 		{&crowded, "p99 < 10s", Held},
 		{&noisy, "p99 < 0.4us", Broken}, // broken even without the disturbance
-		{&noisy, "service.p99 < 1us", Broken},
+		{&noisy, "service.p99 < 0.4us", Broken},
 		{whole, "p99 < 10s", Held},
 		{whole, "p99 < 1us", Broken},
 		{whole, "migration < 1s", CannotTell},

@@ -1,9 +1,9 @@
 package compare
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -277,35 +277,20 @@ func (c *Comparison) turnWarnings() (warnings notice.List) {
 // equally often, and leaving them out would favour the side that suffers more
 // from them.
 func (c *Comparison) disturbance() string {
-	var share, watched float64
-	causes := map[string]int{}
+	var runs []*results.Record
 	for _, side := range c.Sides {
-		for _, run := range side.runs {
-			switch rec := run.Record; {
-			case rec.Turns == nil:
-				continue
-			case rec.Turns.DisturbedShare != nil:
-				share += *rec.Turns.DisturbedShare
-			case rec.Environment.NoWakers != "": // a closed loop has only the kernel's counters
-				share += rec.TakenShare()
-			default:
-				continue
-			}
-			watched++
-			causes[run.Record.Disturber()]++
-		}
+		runs = append(runs, records(side.runs)...)
 	}
-	delete(causes, "") // "" stands for turns without a long disturbance
-	if watched == 0 || share/watched < disturbedLimit || len(causes) == 0 {
+	noisy := slices.DeleteFunc(slices.Clone(runs), func(rec *results.Record) bool {
+		return rec.Turns == nil || c.usualPrimary().Doubt(rec).Cause != ByNoise
+	})
+	if !Often(len(noisy), len(runs)) {
 		return ""
 	}
-	by := slices.MaxFunc(slices.Sorted(maps.Keys(causes)), func(a, b string) int { return causes[a] - causes[b] })
-	return fmt.Sprintf("%s took CPUs of this machine in %.0f %% of the time: that widens the intervals, and may delay a busier system more", by, 100*share/watched)
+	worst := slices.MaxFunc(noisy, func(a, b *results.Record) int { return cmp.Compare(a.TakenShare(), b.TakenShare()) })
+	return fmt.Sprintf("%s took CPUs from the runs in up to %.0f %% of the time: that widens the intervals, and may delay a busier system more",
+		cmp.Or(worst.Disturber(), worst.Verdict.Cause), 100*worst.TakenShare())
 }
-
-// disturbedLimit is the smallest share of disturbed time that a comparison in
-// turns mentions.
-const disturbedLimit = 0.05
 
 // awayLimit is the number of CPUs that a system may use during other systems' turns
 // without a warning.

@@ -147,12 +147,12 @@ func TestTurnWarnings(t *testing.T) {
 		return Summary{Name: name, runs: []Run{{Record: rec}, {Record: rec}}}
 	}
 	c := &Comparison{Sides: []Summary{side("quiet", 0.01, true), side("saving", 0.3, true), side("theirs", 0, false)}}
-	share := 0.4
 	for _, run := range c.Sides[0].runs {
-		run.Record.Turns.DisturbedShare, run.Record.Environment = &share, results.Environment{LateShare: 0.1, OthersShare: 0.3}
+		run.Record.Totals.Response = results.Latency{Count: 1000, P99: 400}
+		noisy(2)(run.Record)
 	}
 	warnings := c.turnWarnings()
-	if len(warnings) != 3 || !states(warnings[0], slicesDisturbed, "40 %") {
+	if len(warnings) != 3 || !states(warnings[0], slicesDisturbed, "20 %") {
 		t.Fatalf("warnings = %q, want 3, the first about other processes", warnings)
 	}
 	if warnings = warnings[1:]; !states(warnings[0], busyBetweenSlices, "saving", "30 %") || !states(warnings[1], neverRestarted, "theirs") {
@@ -162,9 +162,10 @@ func TestTurnWarnings(t *testing.T) {
 
 // TestDisturbedTurnsOfAClosedLoop checks the warning for turns without wakers.
 func TestDisturbedTurnsOfAClosedLoop(t *testing.T) {
-	rec := &results.Record{Turns: &results.Turns{}, Environment: results.Environment{NoWakers: results.NoWakersClosedLoop, StealShare: 0.08}}
+	rec := &results.Record{Turns: &results.Turns{}, Environment: results.Environment{NoWakers: results.NoWakersClosedLoop, StealShare: 0.18}}
+	rec.Totals = results.Totals{Requests: 1000, OpsPerSec: 1000, AtSaturation: true}
 	c := &Comparison{Sides: []Summary{{runs: []Run{{Record: rec}}}}}
-	if got, want := c.disturbance(), "8 %"; !strings.Contains(got, want) {
+	if got, want := c.disturbance(), "18 %"; !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -53,11 +53,9 @@ type Metric struct {
 	// whyMore says why the value of a run is only a lower bound, or returns "". It may be
 	// nil, and is called only for a run that has a value.
 	whyMore func(*results.Record) string
-	// responseQuantile selects the metric's quantile from a latency. It is nil
-	// unless the metric is a quantile of the response time.
-	responseQuantile func(results.Latency) float64
-	// quantile is like responseQuantile, but also for the service time and the
-	// undisturbed response time.
+	// latency returns the times of requests from which quantile selects the metric, in a
+	// run that has a value. Both are nil for other metrics.
+	latency  func(*results.Record) results.Latency
 	quantile func(results.Latency) float64
 }
 
@@ -90,22 +88,18 @@ func buildMetrics() []*Metric {
 			synonyms: []string{"ops", "qps", "rps", "rate"}}},
 		perQuantile("", "response", "response time", "requests were answered", func(m *Metric, q quantile) {
 			m.queues = true
-			m.responseQuantile = q.of
-			m.quantile = q.of
-			m.whyMore = func(r *results.Record) string { return q.whyMore(r.Totals.Response) }
+			m.latency = func(r *results.Record) results.Latency { return r.Totals.Response }
 			m.value = func(r *results.Record) (float64, bool) { return q.of(r.Totals.Response), r.Totals.Response.Count > 0 }
 		}),
 		perQuantile("service.", "service", "service time", "requests were answered", func(m *Metric, q quantile) {
-			m.quantile = q.of
-			m.whyMore = func(r *results.Record) string { return q.whyMore(r.Totals.Service) }
+			m.latency = func(r *results.Record) results.Latency { return r.Totals.Service }
 			m.value = func(r *results.Record) (float64, bool) { return q.of(r.Totals.Service), r.Totals.Service.Count > 0 }
 		}),
 		perQuantile("undisturbed.", "undisturbed", "response time while nothing else took this machine's CPUs",
 			"requests were answered while nothing else took this machine's CPUs", func(m *Metric, q quantile) {
 				m.queues = true
-				m.quantile = q.of
 				m.whyNone = (*results.Record).WhyNoUndisturbed
-				m.whyMore = func(r *results.Record) string { return q.whyMore(r.Undisturbed.Response) }
+				m.latency = func(r *results.Record) results.Latency { return r.Undisturbed.Response }
 				m.value = func(r *results.Record) (float64, bool) { return undisturbed(r, q.of) }
 				m.shows = func(r *results.Record) bool {
 					return q.name == "p99" && r.Turns != nil && r.Undisturbed != nil && r.Disturber() != ""
@@ -190,6 +184,10 @@ func perQuantile(prefix, title, help, ends string, complete func(*Metric, quanti
 			m.Meaning = fmt.Sprintf("%s is the time within which %s of the %s.", strings.ToUpper(m.Title[:1])+m.Title[1:], q.words, ends)
 		}
 		complete(m, q)
+		if m.latency != nil {
+			m.quantile = q.of
+			m.whyMore = func(r *results.Record) string { return q.whyMore(m.latency(r)) }
+		}
 		return m
 	})
 }

@@ -41,9 +41,7 @@ func runReading(g Gate, all []Gate, rec *results.Record) gate.Reading {
 		r.Add(gate.NoPass(whyBehind))
 	}
 	r.Add(m.withoutLag(rec, value))
-	if m.responseQuantile != nil && rec.Undisturbed.Suffices() {
-		r.Add(gate.MayBe("the result is within the limit in the time without noise", min(value, m.responseQuantile(rec.Undisturbed.Response))))
-	}
+	r.Add(m.withoutDelay(m.noise(rec), value))
 	r.Add(m.withoutDelay(m.Doubt(rec), value))
 	return r
 }
@@ -67,8 +65,8 @@ func (g Gate) harmIn(runs ...*results.Record) float64 {
 
 // withoutLag returns how low a response time may be if the load generator sent its requests late.
 func (m *Metric) withoutLag(rec *results.Record, value float64) gate.Doubt {
-	quantile := m.responseQuantile
-	if quantile == nil || rec.Pacing == nil || rec.Pacing.Error.P99 <= results.LagLimitMicros(rec.Totals.Response.P99) {
+	quantile := m.quantile
+	if quantile == nil || !m.queues || m.withoutNoise() || rec.Pacing == nil || rec.Pacing.Error.P99 <= results.LagLimitMicros(rec.Totals.Response.P99) {
 		return gate.Doubt{}
 	}
 	text := fmt.Sprintf("the load generator itself was late by %s (p99); without that delay the result might be within the limit",

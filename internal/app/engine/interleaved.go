@@ -57,7 +57,7 @@ func (e *engine) sendSlices(ctx context.Context, m *measurement, sink request.Si
 	}
 	if noise := side.Finish(ctx); noise != nil {
 		noteNoise(&e.rec.Environment, noise, e.whyNoJitterProbes())
-		e.rec.Environment.WaitShare = waitShare(noise, total)
+		e.noteWaits(&e.rec.Environment, noise, total)
 	}
 	return total, nil
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/machine"
-	"slotbench/internal/base/lists"
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/process"
 	"slotbench/internal/load/request"
 	"slotbench/results"
@@ -87,7 +87,7 @@ func (e *engine) fillNoise(m *measurement) {
 		return
 	}
 	noteNoise(&e.rec.Environment, m.noise, e.whyNoJitterProbes())
-	e.rec.Environment.WaitShare = waitShare(m.noise, m.Tally)
+	e.noteWaits(&e.rec.Environment, m.noise, m.Tally)
 	m.noise.Fill(e.rec.Intervals)
 	if share, ok := m.noise.Share(); ok {
 		e.rec.Undisturbed = m.Result.Undisturbed
@@ -112,15 +112,14 @@ func noteNoise(env *results.Environment, w *machine.Watch, why string) {
 	}
 }
 
-// waitShare returns the share of a load's time for which its threads and those of the
-// servers waited for a CPU, or nil if that is unknown.
-func waitShare(w *machine.Watch, t request.Tally) *float64 {
-	servers, ok := w.ServerWaits()
-	took := t.DrainEnd - t.Origin
-	if !ok || lists.Sum(t.WaitNanos) == 0 || took <= 0 { // some kernels count no waits
-		return nil
+// noteWaits records how long the threads of a load and of the servers waited for a CPU.
+func (e *engine) noteWaits(env *results.Environment, w *machine.Watch, t request.Tally) {
+	load := machine.Load{Took: time.Duration(t.DrainEnd - t.Origin)}
+	load.CPUs, _ = host.ParseCPUs(e.ClientCPUs) // the driver has accepted them
+	if len(t.WaitNanos) > 0 {
+		load.Waited = time.Duration(slices.Max(t.WaitNanos))
 	}
-	return new(servers + float64(slices.Max(t.WaitNanos))/float64(took))
+	env.Waits, env.WaitShare = w.Waits(load)
 }
 
 // niceOf returns the scheduling priority of the first node on this machine, or nil.

@@ -166,6 +166,7 @@ func (e *engine) finish(ctx context.Context, started time.Time, err error) {
 	for i := range e.rec.Phases {
 		e.rec.Phases[i].Steadiness = verdict.Steadiness(e.rec, &e.rec.Phases[i])
 	}
+	e.note(verdict.NoiseNotices(e.rec))
 	e.rec.Verdict = verdict.Judge(e.rec)
 }
 

@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/admin"
@@ -93,6 +94,8 @@ type Trial struct {
 	MovedKeys    int64
 	ErrorTexts   string // an error reply of each kind, in quotes
 	ClientBehind bool   // the load generator itself was late, so the latencies are not the target's alone
+
+	tally request.Tally
 }
 
 // AwaitReplies makes later trials wait at least so long for their last replies.
@@ -131,6 +134,7 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 		return t, err
 	}
 	t.Result = recorder.Result(tally, rate)
+	t.tally = tally
 	t.BusyShare = tally.BusyShare
 	t.ErrorTexts = e.errorExamples(t.Totals.ErrorKinds)
 	t.CPUSeconds = float64(lists.Sum(tally.CPUNanos)) / 1e9
@@ -218,21 +222,22 @@ func (s *Session) PlanTrialMoves(slots int, strategy targets.Strategy) ([]target
 // WatchTrial begins to watch this machine for a trial, in steps of interval. The
 // function that it returns says what disturbed the trial, or "".
 // It starts no jitter probes, since they would lower the capacity.
-func (s *Session) WatchTrial(ctx context.Context, interval time.Duration) (end func(results.Totals) string) {
+func (s *Session) WatchTrial(ctx context.Context, interval time.Duration) (end func(Trial) string) {
 	e := s.e
 	var watch *machine.Watch
 	if e.WatchNoise != nil {
 		watch = e.WatchNoise(machine.WatchOptions{Servers: e.serverProcesses(e.target.Before, e.target.Standby(ctx)), Interval: interval})
 	}
 	if watch == nil {
-		return func(results.Totals) string { return "" }
+		return func(Trial) string { return "" }
 	}
 	before := machine.ReadUsage()
-	return func(totals results.Totals) string {
+	return func(t Trial) string {
 		watch.End()
-		rec := results.Record{Totals: totals, Environment: e.rec.Environment}
+		rec := results.Record{Totals: t.Totals, Pacing: t.Pacing, Environment: e.rec.Environment}
 		fillUsage(&rec, before, machine.ReadUsage())
 		noteNoise(&rec.Environment, watch, "")
+		e.noteWaits(&rec.Environment, watch, t.tally)
 		return verdict.Disturbed(&rec)
 	}
 }

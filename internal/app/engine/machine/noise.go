@@ -13,7 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/base/lists"
 	"slotbench/results"
 )
 
@@ -59,8 +58,7 @@ type Watch struct {
 	series      series
 	ours        []int         // pids of the servers under test, and of this process's descendants
 	used        time.Duration // their CPU time during the watch
-	threadFiles []string      // of their threads
-	waited      time.Duration // how long those threads waited for a CPU during the watch
+	first, last scheduling    // the counters at its start and end
 	unseen      bool          // a server's CPU time is missing from used
 }
 
@@ -95,8 +93,7 @@ func StartWatch(o WatchOptions) *Watch {
 		}
 	}
 	w.used = -serversCPU(w.ours)
-	w.threadFiles = threadFiles(w.ours)
-	w.waited = -lists.Sum(runDelays(w.threadFiles))
+	w.first = readScheduling(w.ours)
 	if o.JitterProbes && !w.unseen {
 		w.woken = make([]atomic.Int64, len(cpus))
 		for i, cpu := range cpus {
@@ -126,7 +123,7 @@ func (w *Watch) Begin(origin time.Time) {
 func (w *Watch) End() {
 	if w != nil && w.ended.CompareAndSwap(0, w.now()) {
 		w.used += serversCPU(w.ours)
-		w.waited += lists.Sum(runDelays(w.threadFiles))
+		w.last = readScheduling(w.ours)
 		close(w.ends)
 		w.threads.Wait()
 	}
@@ -203,13 +200,6 @@ func (w *Watch) Others() float64 {
 func (w *Watch) OwnCPUs() float64 {
 	first, last := w.series.samples[0].usage, w.series.samples[len(w.series.samples)-1].usage
 	return float64(last.SelfSince(first)+max(0, w.used)) / float64(max(1, w.ended.Load()))
-}
-
-// ServerWaits returns the share of the watch for which the threads of the servers
-// waited for a CPU, added up. ok is false if some of them were not counted.
-func (w *Watch) ServerWaits() (share float64, ok bool) {
-	complete := !w.unseen && len(w.threadFiles) < maxHoldupThreads && w.waited >= 0 // a thread that ends takes its count along
-	return float64(w.waited) / float64(max(1, w.ended.Load())), complete
 }
 
 // Late returns the share of their time that jitter probes spent waiting for a CPU.

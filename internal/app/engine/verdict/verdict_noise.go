@@ -2,7 +2,9 @@ package verdict
 
 import (
 	"fmt"
+	"strings"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -13,36 +15,33 @@ func judgeNoise(rec *results.Record) []reason {
 	if !rec.MostlyDisturbed() || len(judgeLag(rec))+len(judgeStarved(rec)) > 0 {
 		return nil
 	}
-	if rec.Undisturbed == nil {
-		return []reason{{results.Unsteady, "the results include noise from this machine, because " + disturbedAdvice(rec)}}
-	}
-	if unfelt(rec) {
-		return []reason{{results.Valid, fmt.Sprintf("this machine was quiet for only %s of the time, but its delays are small next to these latencies",
-			human.Percent(rec.Undisturbed.Share))}}
-	}
-	return []reason{{results.Unsteady, fmt.Sprintf("latencies include noise from this machine, which was quiet for only %s of the time; %s",
-		human.Percent(rec.Undisturbed.Share), disturbedAdvice(rec))}}
+	return []reason{{results.Unsteady, "the results include noise from this machine, because " + disturbedAdvice(rec)}}
 }
 
-// The limits within which a run has not felt the noise.
-const (
-	feltShare  = 0.05 // of a latency
-	leastQuiet = 100  // undisturbed requests
-)
+var noiseRange = notice.Define("noise_range", notice.Note)
 
-// unfelt reports whether an open loop's latencies are those of a quiet machine: the
-// undisturbed requests took as long, and the waits for a CPU, of which the load
-// generator's lag is a sample, are too short to matter.
-func unfelt(rec *results.Record) bool {
-	all, quiet := rec.Totals.Response, rec.Undisturbed.Response
-	if rec.Pacing == nil || quiet.Count < leastQuiet {
-		return false
+// NoiseNotices states the range of the target's own value for each main metric that noise
+// may have changed by more than results.NoiseTolerance.
+func NoiseNotices(rec *results.Record) notice.List {
+	var metrics, ranges []string
+	add := func(metric string, low, high float64, format func(float64) string) {
+		if high > results.NoiseTolerance*low {
+			metrics = append(metrics, metric)
+			ranges = append(ranges, fmt.Sprintf("%s %s … %s", metric, format(low), format(high)))
+		}
 	}
-	lag := rec.Pacing.Error
-	sameWhenQuiet := all.P50 <= (1+feltShare)*quiet.P50 && all.P99 <= (1+feltShare)*quiet.P99
-	shortWaits := results.CPUWaitsPerRequest*lag.P50 <= feltShare*all.P50 && results.CPUWaitsPerRequest*lag.P99 <= feltShare*all.P99
-	serverRan := rec.Environment.WaitShare != nil && *rec.Environment.WaitShare < results.OverloadedShare
-	return sameWhenQuiet && shortWaits && serverRan
+	if rec.Pacing == nil {
+		add("throughput", rec.Totals.OpsPerSec, rec.MostRate(rec.Totals.OpsPerSec), human.Rate)
+	}
+	l := rec.Totals.Response
+	add("p50", rec.LeastLatency(l, func(l results.Latency) float64 { return l.P50 }), l.P50, human.Micros)
+	add("p99", rec.LeastLatency(l, func(l results.Latency) float64 { return l.P99 }), l.P99, human.Micros)
+	if len(metrics) == 0 || rec.Disturber() == "" {
+		return nil
+	}
+	n := noiseRange.Newf("without noise from %s, the results lie in these ranges: %s", rec.Disturber(), strings.Join(ranges, ", "))
+	n.Metrics = metrics
+	return notice.List{n}
 }
 
 // Disturbed says why the results of a load without jitter probes are partly those of
@@ -67,9 +66,9 @@ func disturbance(rec *results.Record) string {
 	case results.DisturbedByQuota:
 		return fmt.Sprintf("a CPU quota of %.3g held threads back for %s", env.CPUQuota, human.Seconds(env.ThrottledSeconds))
 	case results.DisturbedByHost:
-		return fmt.Sprintf("the host of this virtual machine took %s of its CPU time", human.Percent(env.StealShare))
+		return fmt.Sprintf("the host of this virtual machine took %s of the run's CPU time", human.Percent(rec.TakenShare()))
 	case results.DisturbedByOthers:
-		return fmt.Sprintf("other processes used at least %s of this machine's CPU time", human.Percent(env.OthersShare))
+		return fmt.Sprintf("other processes kept loadgen or a server waiting for a CPU %s of the time", human.Percent(rec.TakenShare()))
 	}
 	return ""
 }

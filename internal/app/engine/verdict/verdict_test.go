@@ -198,7 +198,7 @@ var judgedClients = map[string]judgeCase{
 	"lag at the allowed share of p99": {goodRecord, func(r *results.Record) { r.Totals.Response.P99 = 5000; r.Pacing.Error.P99 = 500 }, results.Valid, ""},
 	"lag caused by other processes": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Environment.OthersShare, r.Environment.LateShare = 2000, 0.6, 0.1
-	}, results.ClientBound, "other processes used at least 60.0 %"},
+	}, results.ClientBound, "waiting for a CPU 10.0 % of the time"},
 	"lag in disturbed moments": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Environment.StealShare, r.Undisturbed = 2000, 0.05, undisturbed(0.91, 350, 90)
 	}, results.Valid, "2.00 ms late (p99), but only 90.0 µs late in the 91.0 % of the time without noise; the host"},
@@ -215,19 +215,19 @@ var judgedClients = map[string]judgeCase{
 	}, results.ShortOffered, "a machine with noise from other processes did not sustain the rate"},
 	"mostly disturbed": {goodRecord, func(r *results.Record) {
 		r.Environment.OthersShare, r.Environment.LateShare, r.Undisturbed = 0.8, 0.1, undisturbed(0.49, 350, 90)
-	}, results.Unsteady, "quiet for only 49.0 % of the time; other processes used at least 80.0 %"},
+	}, results.Unsteady, "because other processes"},
 	"mostly disturbed, with a distant server": {goodRecord, func(r *results.Record) {
 		r.Environment.OthersShare, r.Environment.LateShare, r.Environment.WaitShare = 0.8, 0.1, new(0.1)
 		r.Totals.Response, r.Pacing.Error.P99 = results.Latency{Count: 1000, P50: 160e3, P99: 165e3}, 2000
 		r.Undisturbed = &results.Undisturbed{Share: 0.3, Response: r.Totals.Response}
-	}, results.Valid, "delays are small"},
+	}, results.Valid, ""},
 	"the end of a backlog is cut off": {goodRecord, func(r *results.Record) {
 		r.Totals.OpsPerSec, r.Totals.Late = 0.8*r.Pacing.OfferedPerSec, 500
 		r.Totals.Errors, r.Totals.ErrorKinds = 3, map[string]int64{"cut-off": 3}
 	}, results.ShortOffered, "did not keep up"},
 	"a closed loop beside busy processes": {closedRecord, func(r *results.Record) {
 		r.Environment = results.Environment{NoWakers: results.NoWakersClosedLoop, OthersShare: 0.3, PressureShare: 0.5}
-	}, results.Unsteady, "because other processes used at least 30.0 %"},
+	}, results.Unsteady, "waiting for a CPU 30.0 % of the time"},
 	"a closed loop beside processes that had CPUs of their own": {closedRecord, func(r *results.Record) {
 		r.Environment = results.Environment{NoWakers: results.NoWakersClosedLoop, OthersShare: 0.3, PressureShare: 0.01}
 	}, results.Valid, ""},

@@ -16,16 +16,13 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// disturbingShare is the share of the CPU time that others must take to change the times notably.
-const disturbingShare = 0.2
-
 // fill fills the row of a method from its run.
 func (r *rehearsal) fill(row *Method, m *mover, record *results.Record) {
 	r.report.Rehearsal.Product = results.ProductText(record.Target.Product + " " + record.Target.Version)
 	moves := slices.DeleteFunc(slices.Clone(record.Events), func(e results.Event) bool { return e.Kind != string(timeline.Plan) })
 	row.Verdict = record.Verdict.Status
-	blamed := record.Verdict.Cause != "" && record.Verdict.Status != results.Valid
-	if (blamed || record.TakenShare() > disturbingShare) && !r.report.doubts.Has(disturbed) {
+	row.run = record
+	if record.MostlyDisturbed() && !r.report.doubts.Has(disturbed) {
 		r.report.doubts.Add(disturbed.New("This machine was disturbed during the rehearsal, so times and pauses may be too long: repeat it on a quiet one."))
 	}
 	row.Errors = record.Totals.Errors

@@ -5,6 +5,7 @@ import (
 
 	"slotbench/internal/text/gate"
 	"slotbench/results"
+	"slotbench/results/compare"
 )
 
 // GateMetrics holds what a gate can limit.
@@ -18,15 +19,15 @@ var GateMetrics = gate.Table{
 	{Name: "moved-bytes", Unit: gate.Bytes},
 }
 
-// prediction returns a metric of GateMetrics for a method. timed is false for a property of the plan.
-func (r *Report) prediction(m *Method, metric string) (reading gate.Reading, timed bool) {
+// prediction returns a metric of GateMetrics for a method.
+func (r *Report) prediction(m *Method, metric string) (reading gate.Reading) {
 	switch metric {
 	case "migration":
 		reading.Value = m.Seconds
 		if m.Seconds != nil && *m.SecondsLow < *m.SecondsHigh {
 			reading.Interval = &gate.Interval{Low: *m.SecondsLow, High: *m.SecondsHigh}
 		}
-		return reading, true
+		return reading
 	case "pause":
 		if m.PauseSeconds != nil {
 			reading.Value = new(*m.PauseSeconds * 1e3)
@@ -37,25 +38,26 @@ func (r *Report) prediction(m *Method, metric string) (reading gate.Reading, tim
 		planned := map[string]float64{
 			"skew": r.Imbalance, "moved-slots": float64(r.MovedSlots), "moved-keys": float64(r.MovedKeys), "moved-bytes": float64(r.MovedBytes),
 		}
-		return gate.Reading{Value: new(planned[metric])}, false
+		return gate.Reading{Value: new(planned[metric])}
 	}
 	if m.Verdict == results.ClientBound {
 		reading.Add(gate.NoFail("the load generator lagged, which may have broken the limit by itself"))
 	}
-	return reading, true
+	return reading
 }
 
 // judge returns the outcome of a gate for the recommended method.
 func (r *Report) judge(g gate.Gate) gate.Result {
 	m := r.recommended()
-	reading, timed := r.prediction(m, g.Metric)
+	reading := r.prediction(m, g.Metric)
 	for _, doubt := range r.doubts {
-		switch text := "the report has doubts: " + strings.TrimSuffix(doubt.Text, "."); {
-		case !doubt.Affects(g.Metric):
-		case doubt.Code != disturbed.Code:
-			reading.Add(gate.Void(text))
-		case timed: // noise only adds time
-			reading.Add(gate.MayBe(text, 0))
+		if doubt.Code != disturbed.Code && doubt.Affects(g.Metric) { // noise has a range
+			reading.Add(gate.Void("the report has doubts: " + strings.TrimSuffix(doubt.Text, ".")))
+		}
+	}
+	if measured, err := compare.MetricNamed(g.Metric); err == nil && m.run != nil && reading.Value != nil {
+		if d := measured.Doubt(m.run); d.Cause == compare.ByNoise || (d.Cause != "" && m.run.MostlyDisturbed()) {
+			reading.Add(gate.MayBe(d.Text, *reading.Value/d.Factor))
 		}
 	}
 	if m.Error != "" || len(r.obstacles()) > 0 {

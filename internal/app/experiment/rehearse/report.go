@@ -128,6 +128,8 @@ type Method struct {
 
 	// PauseMillis is PauseSeconds in the unit of the other commands. Only Report.JSON sets it.
 	PauseMillis *float64 `json:"pause_ms,omitempty" csv:"-"`
+
+	run *results.Record // nil in a report that was read from a file
 }
 
 // Timeline holds the course of a run.
