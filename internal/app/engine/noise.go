@@ -42,6 +42,11 @@ func (e *engine) whyNoJitterProbes() string {
 	return whyNoJitterProbes(e.Closed(), e.NoJitterProbes, e.rate/float64(runtime.NumCPU()))
 }
 
+// MayProbeJitter reports whether the settings allow jitter probes, and so undisturbed latencies.
+func (c *Config) MayProbeJitter() bool {
+	return whyNoJitterProbes(c.Closed(), c.NoJitterProbes, c.Rate/float64(runtime.NumCPU())) == ""
+}
+
 // whyNoJitterProbes returns the reason why a load gets no jitter probes, or "". They would cost
 // a closed loop a tenth of its throughput.
 func whyNoJitterProbes(closed, asked bool, ratePerCPU float64) string {

@@ -2,10 +2,13 @@ package gate
 
 import (
 	"encoding/json"
+	"errors"
 	"math"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/spf13/pflag"
 
 	"slotbench/internal/text/human"
 )
@@ -184,5 +187,25 @@ func TestReport(t *testing.T) {
 	}
 	if doc := (human.Document{Sections: []human.Section{Section(nil)}}); len(doc.Filled(human.OnPage)) > 0 {
 		t.Error("a section without gates is shown")
+	}
+}
+
+func TestExitCodes(t *testing.T) {
+	all := []Result{{Outcome: Held}, Overrule(Result{Outcome: Held}, "why"), {Outcome: Broken}}
+	for cannotTell, want := range map[string][]int{"0": {0, 0, 0, 3}, "3": {0, 0, 3, 3}, "4": {0, 0, 4, 3}, "2": nil} {
+		var o Flags
+		f := pflag.NewFlagSet("", pflag.ContinueOnError)
+		o.Register(f, "p99 < 2ms")
+		if err := f.Parse([]string{"--gate", "p99 < 1s", "--cannot-tell-exit", cannotTell}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := o.Parse(table); (err != nil) != (want == nil) {
+			t.Errorf("--cannot-tell-exit %s: %v", cannotTell, err)
+		}
+		for n, code := range want {
+			if failure, failed := errors.AsType[Failure](o.Check(all[:n])); failure.ExitCode != code || failed != (code != 0) {
+				t.Errorf("--cannot-tell-exit %s, %d gates: %+v, want %d", cannotTell, n, failure, code)
+			}
+		}
 	}
 }

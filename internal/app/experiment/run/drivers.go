@@ -85,6 +85,11 @@ func (s *Setup) connect(cluster targets.Cluster) {
 		return readback.NewValues(access, t), nil
 	}
 	s.Plan.Ready = func(ctx context.Context, t *slot.Topology, statement *engine.Statement) error {
+		if s.checkGatesOn != nil {
+			if err := s.checkGatesOn(t); err != nil {
+				return err
+			}
+		}
 		if access.KeysOnly && s.Client.RESP == 3 {
 			return app.Usagef("--resp 3: the target is %s, and so not HELLO", endpoint.KeysOnlyText)
 		}

@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/slot"
 	"slotbench/results/compare"
 	"slotbench/workloads"
 )
@@ -17,8 +18,15 @@ var unmeasuredGate = notice.Define("gate_may_be_unmeasured", notice.Warning)
 // CheckGates returns a usage error for a gate whose metric the run will not measure. It
 // only warns if that depends on the target, or if such a gate is allowed to pass.
 func (s *Setup) CheckGates(gates []compare.Gate, mayPass bool) error {
+	s.checkGatesOn = func(t *slot.Topology) error {
+		return s.checkGates(gates, mayPass, func(metric string) (string, bool) { return s.whyUnmeasuredOn(t, metric), true })
+	}
+	return s.checkGates(gates, mayPass, s.whyUnmeasured)
+}
+
+func (s *Setup) checkGates(gates []compare.Gate, mayPass bool, whyNot func(metric string) (why string, certain bool)) error {
 	for _, g := range gates {
-		switch why, certain := s.whyUnmeasured(g.Metric.Name); {
+		switch why, certain := whyNot(g.Metric.Name); {
 		case why == "":
 		case certain && !mayPass:
 			return app.Usagef("--gate %q: this run cannot measure %s: %s", g.Text, g.Metric.Name, why)
@@ -70,8 +78,8 @@ func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
 		return instead(noReceivers, "lost-writes", "lost-writes", "errors"), true
 	case family == "delivery" && !receives:
 		return noReceivers + "; did you mean " + quantile + "?", true
-	case family == "undisturbed" && (p.Closed() || p.NoJitterProbes):
-		return "it needs an open loop (--rate) without --no-wakers; did you mean " + quantile + "?", true
+	case family == "undisturbed" && !p.MayProbeJitter():
+		return "it needs an open loop at a moderate --rate, without --no-wakers; did you mean " + quantile + "?", true
 	case metric == "capacity" && p.Rate != engine.RateProbe:
 		return "only a run without a given rate probes the peak; did you mean throughput?", true
 	case family == "skew" && !s.System.Attached() && s.System.Nodes == 1 && !migrates:
@@ -80,6 +88,14 @@ func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
 		return "the workload only writes", false // some writes also tell whether they found their key
 	}
 	return "", false
+}
+
+// whyUnmeasuredOn is like whyUnmeasured, for what only an existing server can tell.
+func (s *Setup) whyUnmeasuredOn(t *slot.Topology, metric string) string {
+	if strings.HasPrefix(metric, "skew") && s.System.Attached() && len(t.Nodes) == 1 {
+		return "the target has only one node"
+	}
+	return ""
 }
 
 func isRead(op workloads.Operation) bool { return op.Weight > 0 && !op.Write }

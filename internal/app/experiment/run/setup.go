@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/slot"
 	"slotbench/workloads"
 )
 
@@ -22,7 +23,8 @@ type Setup struct {
 	runner           *Runner
 	typed            Options // as the user gave them
 	options          workloads.Options
-	events           []timeline.Event // first the workload's, then those of the options
+	events           []timeline.Event           // first the workload's, then those of the options
+	checkGatesOn     func(*slot.Topology) error // set by CheckGates
 	clientCPUs       []int
 	failoverPatience time.Duration // how much longer a server may be down while another replaces it
 	// costsLibrary is true while a client library's own cost is measured. If
