@@ -165,6 +165,9 @@ func (r *Record) LeastLatency(l Latency, of func(Latency) float64) float64 {
 	case r.Disturber() == "":
 	case r.Pacing == nil: // a closed loop sends nothing while it waits, so few requests notice
 		least = value * r.speedLeft()
+	case r.waits().others == 0 && of(r.Pacing.Error) <= LagLimitMicros(value):
+		// The host and a quota stop the load too. It was on time, so their waits were short.
+		least = value * r.speedLeft()
 	default: // the requests that were due during a wait may be all of the slowest
 		least = max(min(value, l.upTo(of(ranks)*r.speedLeft())), value-r.usualDelay(of))
 	}

@@ -102,6 +102,15 @@ func TestRangesHoldThePlantedTruth(t *testing.T) {
 	}
 }
 
+func TestLagShowsWhetherTheHostTookLongTurns(t *testing.T) {
+	for lag, want := range map[float64]float64{50: 2881, 2500: 200} {
+		rec := Record{Environment: Environment{StealShare: 0.02}, Pacing: &Pacing{Error: Latency{P99: lag}}}
+		if got := rec.LeastLatency(Latency{P95: 200, P99: 3000}, p99Of); math.Round(got) != want {
+			t.Errorf("with a lag of %g µs, a p99 of 3000 may be %g, want %g", lag, got, want)
+		}
+	}
+}
+
 func TestNoiseExplainsNoLongStall(t *testing.T) {
 	for _, probes := range []string{"", "seeing"} {
 		for _, period := range []float64{1e5, 15e3} {

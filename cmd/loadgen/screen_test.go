@@ -19,7 +19,7 @@ func TestOtherSpellingsAndTopics(t *testing.T) {
 		"run --slo bad":          `--gate "bad"`,
 		"run --warm-up bad":      `"--warmup"`,
 		"sweep --output":         "flag needs an argument",
-		"capacity --slo bad":     "want METRIC<TIME",
+		"capacity --slo bad":     "want METRIC < LIMIT",
 		"capacity --gate p99<1s": "give its latency limit as --slo",
 		"run --json":             "did you mean --format json?",
 		"help gates":             "A gate is METRIC",
