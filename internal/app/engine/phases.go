@@ -6,14 +6,12 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"slotbench/internal/app/engine/messages"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/streamspec"
-
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/throughput"
 	"slotbench/internal/text/human"
@@ -70,7 +68,7 @@ func (e *engine) probe(ctx context.Context) error {
 		return e.statement.Memory.Recheck(ctx, e.loadPhases(), true)
 	}
 	e.rec.Config.RatePerSec, e.rec.Config.RateFrom = e.rate, from
-	e.Tell(fmt.Sprintf("target rate %s: %s (--rate sets another)", human.Ops(e.rate), strings.Replace(from, "the probe", "the peak throughput", 1)))
+	e.Tell(fmt.Sprintf("target rate %s: %.0f %% of the peak throughput (--rate sets another)", human.Ops(e.rate), 100*share))
 	return e.statement.Memory.Recheck(ctx, e.loadPhases(), true)
 }
 

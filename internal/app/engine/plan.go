@@ -94,9 +94,6 @@ type Config struct {
 	UntilEvents bool              // end the load shortly after the last event, but no later than after Duration
 	Strategy    targets.Strategy  // how slots move; "": the target's default
 	Seed        uint64
-	// MigrateForP99 repeats the migration of Migrate until it has met enough requests for a p99,
-	// if the run finds its own rate. Runs at a given rate stay comparable with stored ones.
-	MigrateForP99 bool
 	// RateLimit is the highest rate that the user has chosen for the load; 0: none.
 	RateLimit float64
 	// StreamPerClient gives an open loop a stream for each client, as a closed
@@ -200,6 +197,9 @@ type Plan struct {
 	// Ready, if not nil, prepares the target for the workload. It returns an
 	// app.UsageError if the target lacks something that the workload needs.
 	Ready func(ctx context.Context, t *slot.Topology, s *Statement) error
+	// MigrateForP99 repeats the migration of Migrate until it has met enough requests for a p99,
+	// if the run finds its own rate. Runs at a given rate stay comparable with stored ones.
+	MigrateForP99 bool
 	// Mover, if not nil, moves the slots of events in place of Cluster.Migrate.
 	Mover events.Mover
 	// Lock, if not nil, takes a lock on a target, so that other programs do

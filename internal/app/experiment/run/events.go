@@ -94,7 +94,7 @@ func (s *Setup) setMigration() error {
 	s.System.SetNeeds(s.events)
 	noDefault := s.System.Attached() || s.System.Nodes == 1 || s.System.Emulated || len(s.events) > 0 || c.Replays || s.Spec.Commands != nil
 	c.Migrate = ValueOr(s.Migrate, engine.DefaultMigrate)
-	c.MigrateForP99 = s.Migrate == nil
+	s.Plan.MigrateForP99 = s.Migrate == nil
 	c.Events = s.events
 	if s.Migrate == nil && noDefault {
 		c.Migrate = 0
