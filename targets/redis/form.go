@@ -2,7 +2,9 @@ package redis
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"time"
 
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
@@ -22,7 +24,10 @@ func (c *cluster) form(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	// Under the short timeout, a stall may have taken the cluster down again.
+	ctx, cancel := context.WithTimeout(ctx, formLimit)
+	defer cancel()
+	return until(ctx, "the cluster is down", func(ctx context.Context) error { return checkServes(ctx, c.Nodes) })
 }
 
 // formPrimaries joins the empty primaries into a cluster, and waits until the
@@ -38,7 +43,48 @@ func (c *cluster) formPrimaries(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return until(ctx, "the cluster did not form", func(ctx context.Context) error { return checkFormed(ctx, c.Nodes, topology) })
+	return c.untilMet(ctx, "the cluster did not form", c.Nodes.List(), func(ctx context.Context) error {
+		return checkFormed(ctx, c.Nodes, topology)
+	})
+}
+
+// meetAgain is twice the time after which a forming node gives up a handshake.
+const meetAgain = 2 * time.Second
+
+// untilMet is like until, for a condition that needs some nodes to know each other.
+// Meanwhile it repeats CLUSTER MEET for those that do not: a handshake expires without
+// an error if the machine stalls.
+func (c *cluster) untilMet(ctx context.Context, what string, list []slot.Node, check func(context.Context) error) error {
+	met := time.Now()
+	return until(ctx, what, func(ctx context.Context) error {
+		err := check(ctx)
+		if err != nil && !c.options.Consensus && time.Since(met) > meetAgain {
+			for _, node := range list {
+				err = errors.Join(err, c.meetUnknown(ctx, node, list))
+			}
+			met = time.Now()
+		}
+		return err
+	})
+}
+
+// meetUnknown makes a node meet those in a list that it does not know.
+func (c *cluster) meetUnknown(ctx context.Context, node slot.Node, list []slot.Node) error {
+	one := c.Nodes.Beside(node)
+	defer one.Close()
+	view, err := one.View(ctx, 0)
+	if err != nil {
+		return err
+	}
+	for _, other := range list {
+		if _, known := view.Statuses[other.ID]; known {
+			continue
+		}
+		if _, err := one.Do(ctx, 0, "CLUSTER", "MEET", other.Host, other.Port); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // formByGossip gives each node an equal number of slots, and its own epoch, so

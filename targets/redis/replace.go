@@ -44,7 +44,7 @@ func (c *cluster) ReplaceNode(ctx context.Context, node int) error {
 	if !found {
 		return errors.New("replace a node: no primary has slots")
 	}
-	if err := c.addReplica(ctx, primary); err != nil {
+	if _, err := c.addReplica(ctx, primary); err != nil {
 		return fmt.Errorf("a replica of %s: %w", primary.Addr(), err)
 	}
 	return until(ctx, "the replacement of "+dead.Addr(), func(ctx context.Context) error {

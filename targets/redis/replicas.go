@@ -58,15 +58,18 @@ func (c *cluster) awaitReplica(ctx context.Context, node slot.Node) error {
 func (c *cluster) addReplicas(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, formLimit)
 	defer cancel()
+	all := slices.Clone(c.Nodes.List())
 	for _, primary := range c.Nodes.List() {
 		for range c.options.Replicas {
-			if err := c.addReplica(ctx, primary); err != nil {
+			replica, err := c.addReplica(ctx, primary)
+			if err != nil {
 				return fmt.Errorf("a replica of %s: %w", primary.Addr(), err)
 			}
+			all = append(all, replica)
 		}
 	}
 	want := len(c.Nodes.List()) * c.options.Replicas
-	return until(ctx, "the replicas did not join", func(ctx context.Context) error {
+	return c.untilMet(ctx, "the replicas did not join", all, func(ctx context.Context) error {
 		for i, node := range c.Nodes.List() {
 			view, err := c.Nodes.View(ctx, i)
 			if err != nil {
@@ -87,26 +90,29 @@ func (c *cluster) addReplicas(ctx context.Context) error {
 }
 
 // addReplica starts a replica, and returns when it is connected to its primary.
-func (c *cluster) addReplica(ctx context.Context, primary slot.Node) error {
+func (c *cluster) addReplica(ctx context.Context, primary slot.Node) (slot.Node, error) {
 	node, err := c.start(ctx)
 	if err != nil {
-		return err
+		return slot.Node{}, err
 	}
 	replica := c.Nodes.Beside(node)
 	defer replica.Close()
 	if _, err := replica.Do(ctx, 0, "CLUSTER", "MEET", primary.Host, primary.Port); err != nil {
-		return err
+		return slot.Node{}, err
 	}
-	if err := until(ctx, "it has not discovered its primary", func(ctx context.Context) error {
+	if node.ID, err = replica.LearnID(ctx, 0); err != nil {
+		return slot.Node{}, err
+	}
+	if err := c.untilMet(ctx, "it has not discovered its primary", []slot.Node{node, primary}, func(ctx context.Context) error {
 		_, err := replica.Do(ctx, 0, "CLUSTER", "REPLICATE", primary.ID)
 		return err
 	}); err != nil {
-		return err
+		return slot.Node{}, err
 	}
 	if err := until(ctx, "it is not replicating from its primary", replica.CheckLink); err != nil {
-		return err
+		return slot.Node{}, err
 	}
-	return c.setServing(ctx, replica, 0)
+	return node, c.setServing(ctx, replica, 0)
 }
 
 // Standby returns the statistics of the replicas, which may become primaries.
