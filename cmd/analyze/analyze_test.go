@@ -33,6 +33,16 @@ func analyze(t *testing.T, stdin string, args ...string) (code int, stdout, stde
 	return code, out.String(), messages.String()
 }
 
+// analyzeOK is like analyze, for a command that must succeed.
+func analyzeOK(t *testing.T, stdin string, args ...string) (stdout, stderr string) {
+	t.Helper()
+	code, stdout, stderr := analyze(t, stdin, args...)
+	if code != exitOK {
+		t.Errorf("%q: exit %d: %s", args, code, stderr)
+	}
+	return stdout, stderr
+}
+
 func TestGolden(t *testing.T) {
 	suite.Long(t)
 	for _, test := range []struct {
@@ -111,7 +121,7 @@ func equalJSON(t *testing.T, got, want any, path string) {
 // TestCSVAddsUp checks that all rows of the CSV have the same length, and that
 // the key counts per slot and per node both add up to the total.
 func TestCSVAddsUp(t *testing.T) {
-	_, stdout, _ := analyze(t, "", "keys", "testdata/shop.csv", "--format", "csv", "--slots", "2048,32768")
+	stdout, _ := analyzeOK(t, "", "keys", "testdata/shop.csv", "--format", "csv", "--slots", "2048,32768")
 	rows, err := csv.NewReader(strings.NewReader(stdout)).ReadAll()
 	if err != nil {
 		t.Fatal(err)

@@ -48,7 +48,7 @@ func TestBalanceReports(t *testing.T) {
 		if r.MeasuredBy != want || r.Before.Imbalance["bytes"] < 2.5 || r.Plan.Imbalance["bytes"] > 1.05 || r.Plan.SlotsMoved > 16 || r.Bytes != 2_460_000 {
 			t.Errorf("want a report measured by %s that balances 2460000 bytes in at most 16 moves; got %s", want, stdout)
 		}
-		if _, table, _ := analyze(t, "", "balance", url); !strings.Contains(table, "The fullest node by bytes has 2.") || useSlotStats != strings.Contains(table, "SLOT-STATS") {
+		if table, _ := analyzeOK(t, "", "balance", url); !strings.Contains(table, "The fullest node by bytes has 2.") || useSlotStats != strings.Contains(table, "SLOT-STATS") {
 			t.Errorf("table lacks the imbalance or names the wrong source of sizes:\n%s", table)
 		}
 	}
@@ -134,7 +134,7 @@ func TestBalanceDryRun(t *testing.T) {
 	if code != exitOK || !strings.Contains(stdout, "At 1.00 kB/s (--max-rate), moving takes") || !strings.Contains(stdout, "Schedule") || !strings.Contains(stdout, "Mon 2") {
 		t.Errorf("exit %d, %s%s", code, stdout, stderr)
 	}
-	_, stdout, _ = analyze(t, "", append(args, "--when", "max/mean > 4.5")...)
+	stdout, _ = analyzeOK(t, "", append(args, "--when", "max/mean > 4.5")...)
 	if !strings.HasPrefix(stdout, "Nothing moves, because max/mean is 2.") {
 		t.Errorf("want --when to prevent all moves; got:\n%s", stdout)
 	}
@@ -149,7 +149,7 @@ func TestBalanceOfDragonfly(t *testing.T) {
 	if code, _, stderr := analyze(t, "", "balance", url, "--apply", "--log", filepath.Join(t.TempDir(), "log")); code != exitFailed || !strings.Contains(stderr, "--emit dflycluster") {
 		t.Errorf("exit %d: %s", code, stderr)
 	}
-	if _, _, stderr := analyze(t, "", "balance", url); !strings.Contains(stderr, "there are no keys") {
+	if code, _, stderr := analyze(t, "", "balance", url); code != exitFailed || !strings.Contains(stderr, "there are no keys") {
 		t.Errorf("stderr = %q, want it to say that there are no keys", stderr)
 	}
 }

@@ -10,9 +10,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"slotbench/internal/app/balance"
 	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/base/await"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/slot"
@@ -104,7 +106,7 @@ func TestBalanceApplies(t *testing.T) {
 	if left, _, err := admin.ReadMoveLog(log); err != nil || left.Run == "" || left.Step != nil {
 		t.Errorf("ReadMoveLog = %+v, %v; want a run with no unfinished step", left, err)
 	}
-	_, stdout, stderr = analyze(t, "", "balance", url, "--apply", "--log", path, "--max-latency", "off", "--tolerance", "5%")
+	stdout, stderr = analyzeOK(t, "", "balance", url, "--apply", "--log", path, "--max-latency", "off", "--tolerance", "5%")
 	if !strings.HasPrefix(stdout, "No slot has to move") {
 		t.Errorf("want the second run to move nothing; got:\n%s%s", stdout, stderr)
 	}
@@ -145,7 +147,7 @@ func TestBalanceMeasuresRequestsAgain(t *testing.T) {
 	defer stop()
 	for c := range hot {
 		clients.Go(func() {
-			for ctx.Err() == nil {
+			for await.Pause(ctx, 2*time.Millisecond) == nil {
 				key := hot[c]
 				if log, err := os.Stat(path); err == nil && log.Size() > 0 {
 					key = hot[0]
@@ -156,19 +158,13 @@ func TestBalanceMeasuresRequestsAgain(t *testing.T) {
 			}
 		})
 	}
-	code, stdout, stderr := analyze(t, "", "balance", url, "--monitor", "2s", "--apply", "--log", path, "--max-latency", "off", "--format", "json")
+	code, stdout, stderr := analyze(t, "", "balance", url, "--monitor", "5s", "--apply", "--log", path, "--max-latency", "off", "--format", "json")
 	var r struct {
 		planning.Report
 		Applied *balance.Applied `json:"applied"`
 	}
-	if err := json.Unmarshal([]byte(stdout), &r); err != nil || r.OpsSample == nil {
+	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != exitOK || r.OpsSample == nil {
 		t.Fatalf("exit %d, %v: %s%s", code, err, stdout, stderr)
-	}
-	if r.OpsSample.WithinNoise { // a starved machine may send too few requests, and then nothing may move
-		if r.Applied != nil || r.OpsSample.Requests > 1000 {
-			t.Errorf("applied %+v for the sample %+v", r.Applied, r.OpsSample)
-		}
-		return
 	}
 	if r.Applied == nil || r.Applied.OpsMeasured == nil || r.Applied.After["ops"] < 2.9 || r.Plan.Imbalance["ops"] > 2.5 {
 		t.Errorf("the plan promises %v, and the result is %+v; want about 1.5 and 3\n%s", r.Plan.Imbalance, r.Applied, stderr)

@@ -137,7 +137,7 @@ func TestFitForAnotherServer(t *testing.T) {
 
 func TestFitSaysWhatThePrefixAdds(t *testing.T) {
 	for bytes, want := range map[int]bool{5: true, 5000: false} {
-		_, _, stderr := analyze(t, rdbOf(numbered("media:%d", 100, bytes)), "fit", "-")
+		_, stderr := analyzeOK(t, rdbOf(numbered("media:%d", 100, bytes)), "fit", "-")
 		if strings.Contains(stderr, "the prefix of a run adds") != want {
 			t.Errorf("values of %d bytes: %s", bytes, stderr)
 		}

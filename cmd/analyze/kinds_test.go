@@ -43,7 +43,7 @@ func TestTreeOfKinds(t *testing.T) {
 			t.Errorf("exit %d; want success and %q in the output: %s%s", code, want, stderr, text)
 		}
 	}
-	if _, text, _ := analyze(t, input.String(), "keys", "-", "--prefix", "shop:item:*:"); !strings.Contains(text, "shop:item:*:name  11.1 %") || strings.Contains(text, "cart") {
+	if text, _ := analyzeOK(t, input.String(), "keys", "-", "--prefix", "shop:item:*:"); !strings.Contains(text, "shop:item:*:name  11.1 %") || strings.Contains(text, "cart") {
 		t.Errorf("with --prefix, want only the kinds below shop:item:*:; got %s", text)
 	}
 	code, page, _ := analyze(t, input.String(), "keys", "-", "--format", "html")

@@ -14,6 +14,7 @@ import (
 	"slotbench/docs"
 	"slotbench/internal/app/diagnosis/probe"
 	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/base/await"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/base/tcpproxy"
 	"slotbench/internal/keys/report"
@@ -35,17 +36,6 @@ func latencyOf(t *testing.T, wantCode int, args ...string) (r probe.Report) {
 	return r
 }
 
-// untilRead repeats a measurement until the first reading has arrived in time, which on a
-// starved machine it may not.
-func untilRead(t *testing.T, measure func() probe.Report, isRead func(probe.Report) bool) (r probe.Report) {
-	t.Helper()
-	suite.Until(t, "the logs were read", func() bool {
-		r = measure()
-		return isRead(r)
-	})
-	return r
-}
-
 func TestLatencyOfAClusterWithANodeThatIsDown(t *testing.T) {
 	t.Parallel()
 	reference := system.Options{Nodes: 2, Replicas: 1}
@@ -60,11 +50,10 @@ func TestLatencyOfAClusterWithANodeThatIsDown(t *testing.T) {
 	seed, other := cluster.Access().Addrs[0], cluster.Access().Addrs[1]
 	down := suite.Proxy(t, other, tcpproxy.Options{})
 	down.Refuse()
-	r := untilRead(t,
-		func() probe.Report {
-			return latencyOf(t, gate.ExitBroken, seed, "--map", other+"="+down.Addr(), "--gate", "max < 600s")
-		},
-		func(r probe.Report) bool { return len(r.Nodes) == 4 && r.Nodes[2].Replica })
+	r := latencyOf(t, gate.ExitBroken, seed, "--map", other+"="+down.Addr(), "--gate", "max < 600s")
+	if len(r.Nodes) != 4 {
+		t.Fatalf("nodes = %+v, want 4", r.Nodes)
+	}
 	for i, n := range r.Nodes {
 		if n.Answered() == (n.Addr == down.Addr()) || n.Pings != 10 || n.Replica != (i >= 2) {
 			t.Errorf("node %d: %+v", i, n)
@@ -80,20 +69,18 @@ func TestLatencyOnlyReadsAndShowsNoValue(t *testing.T) {
 	addr := peer.Start(t, "--slowlog-log-slower-than", "0")
 	s := dialServer(t, addr)
 	for _, keyNames := range []bool{false, true} {
-		r := untilRead(t, func() probe.Report {
-			s.Text("SET", "cart:ann", "4111-secret")
-			s.Text("EVAL", "return 'secret'", "0", "secret")
-			s.Text("CONFIG", "RESETSTAT")
-			r, err := probe.Measure(t.Context(), probe.Options{Cluster: inspect.Cluster{URL: s.url}, Duration: time.Second / 5, Rate: 50, KeyNames: keyNames})
-			if err != nil {
-				t.Fatal(err)
-			}
-			return *r
-		}, func(r probe.Report) bool { return len(r.Before.SlowLog) > 0 })
+		s.Text("SET", "cart:ann", "4111-secret")
+		s.Text("EVAL", "return 'secret'", "0", "secret")
+		s.Text("CONFIG", "RESETSTAT")
+		ctx := await.Patiently(t.Context(), suite.Timeout)
+		r, err := probe.Measure(ctx, probe.Options{Cluster: inspect.Cluster{URL: s.url}, Duration: time.Second / 5, Rate: 50, KeyNames: keyNames})
+		if err != nil {
+			t.Fatal(err)
+		}
 		for _, format := range output.Standard {
 			var out strings.Builder
 			r.Before.SlowLog = slices.DeleteFunc(r.Before.SlowLog, func(c probe.SlowCommand) bool { return c.Command != "SET" && c.Command != "EVAL" })
-			if err := report.Output(&r).Write(&out, format, human.Style{}); err != nil {
+			if err := report.Output(r).Write(&out, format, human.Style{}); err != nil {
 				t.Fatal(err)
 			}
 			text := out.String()
@@ -115,9 +102,7 @@ func TestLatencyWithoutAnyRight(t *testing.T) {
 	t.Parallel()
 	addr := peer.Start(t)
 	dialServer(t, addr).Text("ACL", "SETUSER", "nobody", "on", ">word", "-@all")
-	r := untilRead(t,
-		func() probe.Report { return latencyOf(t, exitOK, "redis://nobody:word@"+addr) },
-		func(r probe.Report) bool { return len(r.MissingRights) >= 5 })
+	r := latencyOf(t, exitOK, "redis://nobody:word@"+addr)
 	if got := strings.Join(r.MissingRights, " "); got != "+ping +info +slowlog|get +latency|latest +time" || r.Nodes[0].Failed > 0 {
 		t.Errorf("missing rights %q; node %+v", got, r.Nodes[0])
 	}

@@ -180,7 +180,7 @@ func TestCommandsWithoutKeys(t *testing.T) {
 	s.Text("PUBLISH", "before", "x")
 	printed := make(chan string, 1)
 	go func() {
-		_, stdout, stderr := analyze(t, "", "keys", s.url, "--monitor", "1m")
+		stdout, stderr := analyzeOK(t, "", "keys", s.url, "--monitor", "1m")
 		printed <- stdout + stderr
 	}()
 	monitor := regexp.MustCompile(`(?m)^id=(\d+) .* flags=O .* obl=0 oll=0 `) // with nothing left to send

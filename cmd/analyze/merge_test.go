@@ -91,7 +91,7 @@ func TestPartsGiveTheSameOutputAsFiles(t *testing.T) {
 			}
 		})
 	}
-	_, want, _ := analyze(t, "", append([]string{"keys"}, inputs...)...)
+	want, _ := analyzeOK(t, "", append([]string{"keys"}, inputs...)...)
 	if code, got, stderr := analyze(t, "", append([]string{"merge"}, parts...)...); code != exitOK || got != want {
 		t.Errorf("merge: exit %d: %s%s", code, stderr, got)
 	}
@@ -131,7 +131,7 @@ func TestPartsWithoutNames(t *testing.T) {
 	if code != exitOK || !strings.Contains(text, "- note: ") || !strings.Contains(text, "(no name, slot ") {
 		t.Errorf("exit %d: %s%s", code, stderr, text)
 	}
-	_, named, _ := analyze(t, "", append([]string{"keys", "--by", "bytes", "--details"}, inputs...)...)
+	named, _ := analyzeOK(t, "", append([]string{"keys", "--by", "bytes", "--details"}, inputs...)...)
 	if a, b := section(t, named, "Nodes"), section(t, text, "Nodes"); a != b {
 		t.Errorf("the nodes differ:\n%s\n%s", a, b)
 	}

@@ -27,7 +27,7 @@ func TestVersion1StaysReadable(t *testing.T) {
 	for _, command := range []string{"top --by bytes", "top --by ops", "templates", "plan", "fit"} {
 		args := strings.Fields(command)
 		code, stdout, stderr := analyze(t, "", append(args, part)...)
-		_, want, _ := analyze(t, "", append(args, "testdata/shop.csv")...)
+		want, _ := analyzeOK(t, "", append(args, "testdata/shop.csv")...)
 		if code != exitOK || stdout != want {
 			t.Errorf("%s: exit %d: %s%s\nwant\n%s", command, code, stderr, stdout, want)
 		}

@@ -52,7 +52,7 @@ func TestPlanGolden(t *testing.T) {
 // distribution that the report predicts.
 func TestPlanFileMatchesReport(t *testing.T) {
 	suite.Long(t)
-	_, file, stderr := analyze(t, "", "plan", "testdata/shop.csv", "--nodes", "2", "--add", "2", "--emit", "plan")
+	file, stderr := analyzeOK(t, "", "plan", "testdata/shop.csv", "--nodes", "2", "--add", "2", "--emit", "plan")
 	if !strings.Contains(stderr, "The plan moves") {
 		t.Errorf("stderr lacks the plan's summary: %q", stderr)
 	}
@@ -68,7 +68,7 @@ func TestPlanFileMatchesReport(t *testing.T) {
 		}
 		owners.SetOwner(m.Slot, m.To)
 	}
-	_, stdout, _ := analyze(t, "", "plan", "testdata/shop.csv", "--nodes", "2", "--add", "2", "--format", "json")
+	stdout, _ := analyzeOK(t, "", "plan", "testdata/shop.csv", "--nodes", "2", "--add", "2", "--format", "json")
 	var report planning.Report
 	if err := json.Unmarshal([]byte(stdout), &report); err != nil {
 		t.Fatal(err)

@@ -57,7 +57,7 @@ func TestPlanNamesNodes(t *testing.T) {
 			t.Errorf("%v: weights %v, want %v; %+v", test.args, got, test.want, report.Nodes[2])
 		}
 	}
-	_, stdout, stderr := analyze(t, "", "plan", "testdata/shop.csv", "--topology", path)
+	stdout, stderr := analyzeOK(t, "", "plan", "testdata/shop.csv", "--topology", path)
 	if !strings.Contains(stdout, "2  10.0.0.1:6379  "+strings.Repeat("a", 40)) || !strings.Contains(stderr, "slots only of 10.0.0.2:6379") {
 		t.Errorf("want a table of node numbers on stdout and a note about open slots on stderr; got:\n%s%s", stdout, stderr)
 	}

@@ -26,7 +26,7 @@ func TestReadingFlags(t *testing.T) {
 			if code != exitFailed || !strings.Contains(stderr, "checksum is wrong") {
 				t.Errorf("--checksum always: exit %d: %s", code, stderr)
 			}
-			_, _, stderr = analyze(t, "", command, path, "--checksum", "never")
+			_, stderr = analyzeOK(t, "", command, path, "--checksum", "never")
 			if strings.Contains(stderr, "checksum") {
 				t.Errorf("--checksum never still reported the checksum: %s", stderr)
 			}

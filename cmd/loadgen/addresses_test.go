@@ -34,7 +34,10 @@ func reachWith(t *testing.T, flags ...string) reached {
 	var out bytes.Buffer
 	own := []string{"--keys", "100", "--rate", "0", "-n", "600", "-c", "3", "--warmup", "0s", "--out", dir}
 	r := reached{code: execute(append(append([]string{"run"}, flags...), own...), &out, &out)}
-	r.rec, _ = results.ReadRun(dir) // a refused run has no record
+	var err error
+	if r.rec, err = results.ReadRun(dir); err != nil && r.code == exitOK { // a refused run has no record
+		t.Fatal(err)
+	}
 	text, _ := json.Marshal(r.rec)
 	r.output = strings.Join(strings.Fields(out.String()), " ") + string(text)
 	return r

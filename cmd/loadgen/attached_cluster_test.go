@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -20,7 +19,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -29,6 +27,7 @@ import (
 
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/clusternodes"
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
@@ -81,27 +80,19 @@ func startForeignCluster(t *testing.T, s clusterShape) *foreignCluster {
 	for range primaries + len(s.replicas) {
 		c.launch(s)
 	}
-	for i, server := range c.servers {
-		if i < 3 {
-			c.must(i, "CLUSTER", "ADDSLOTSRANGE", firstSlotOf(i), firstSlotOf(i+1)-1)
+	var cluster peer.Cluster
+	for _, server := range c.servers {
+		conn := peer.Dial(t, server.Options().Addr)
+		if s.password != "" {
+			conn.Text("AUTH", s.password)
 		}
-		c.must(i, "CLUSTER", "SET-CONFIG-EPOCH", i+1)
-		c.must(i, "CLUSTER", "MEET", "127.0.0.1", cmp.Or(c.servers[0].tls, c.servers[0].port))
-		server.id = c.must(i, "CLUSTER", "MYID")
+		server.id = conn.Text("CLUSTER", "MYID")
+		cluster = append(cluster, conn)
 	}
-	suite.Until(c.t, "every server knows every other", func() bool {
-		return c.all(func(i int) bool { return strings.Count(c.must(i, "CLUSTER", "NODES"), " connected") == len(c.servers) })
-	})
+	cluster.Form(peer.EvenSlots(3)...)
 	for i, of := range s.replicas {
-		c.must(primaries+i, "CLUSTER", "REPLICATE", c.servers[of].id)
+		cluster.Replicate(primaries+i, of)
 	}
-	suite.Until(c.t, "the cluster is ready", func() bool {
-		return c.all(func(i int) bool {
-			return strings.Contains(c.must(i, "CLUSTER", "INFO"), "cluster_state:ok") &&
-				strings.Count(c.must(i, "CLUSTER", "NODES"), "slave ") == len(s.replicas) &&
-				(i < primaries || strings.Contains(c.must(i, "INFO", "replication"), "master_link_status:up"))
-		})
-	})
 	for i := range 300 { // pre-existing user keys; some are in slots that the runs migrate
 		key := fmt.Sprintf("theirs:%d", i)
 		c.must(int(slot.Of([]byte(key)))*3/int(slot.DefaultCount), "SET", key, "value")
@@ -152,7 +143,7 @@ func (c *foreignCluster) launch(s clusterShape) {
 		port := suite.Port(c.t)
 		server := &foreignServer{port: port, dir: c.t.TempDir(), args: append([]string{
 			"--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--repl-diskless-sync-delay", "0",
-			"--cluster-enabled", "yes", "--cluster-node-timeout", "2000", "--cluster-config-file", fmt.Sprintf("nodes-%s-%d.conf", c.mark, port),
+			"--cluster-enabled", "yes", "--cluster-config-file", fmt.Sprintf("nodes-%s-%d.conf", c.mark, port),
 			"--appenddirname", fmt.Sprintf("aof-%s-%d", c.mark, port),
 			"--dbfilename", fmt.Sprintf("dump-%s-%d.rdb", c.mark, port),
 		}, s.args...)}
@@ -162,6 +153,7 @@ func (c *foreignCluster) launch(s clusterShape) {
 		}
 		server.Client = redis.NewClient(&redis.Options{
 			Addr: fmt.Sprintf("127.0.0.1:%d", port), Password: s.password, Protocol: 2, DisableIdentity: true, MaxRetries: -1,
+			ReadTimeout: suite.Timeout,
 		})
 		c.servers = append(c.servers, server)
 		if c.start(len(c.servers) - 1) {
@@ -224,15 +216,6 @@ func (c *foreignCluster) must(i int, words ...any) string {
 		c.t.Fatalf("server %d: %v: %v", i, words, err)
 	}
 	return answer
-}
-
-func (c *foreignCluster) all(holds func(i int) bool) bool {
-	for i := range c.servers {
-		if !holds(i) {
-			return false
-		}
-	}
-	return true
 }
 
 // view returns a server's view of the cluster.

@@ -106,6 +106,9 @@ const (
 	toSecond  = "at=500ms migrate slots=300 from=2 to=1"
 )
 
+// detecting holds the options of servers that must notice a failure.
+var detecting = []string{"--cluster-node-timeout", fmt.Sprint(peer.DetectionMillis)}
+
 var endings = []ending{
 	{name: "an empty node is filled and emptied", quick: true, shape: clusterShape{empty: 1}, args: []string{"--migrate", "50"}},
 	{name: "failover, then migration", quick: true, shape: clusterShape{replicas: []int{2}},
@@ -131,7 +134,7 @@ var endings = []ending{
 			peer.Promote(c.t, func() { _, _ = c.do(3, "CLUSTER", "FAILOVER") }, func() bool { return c.owned(3) > 0 })
 		},
 		expect: func(c *foreignCluster, state map[string]string) { c.swap(state, 2, 3) }, exit: -2},
-	{name: "the source dies and its replica takes over", shape: clusterShape{replicas: []int{2}}, args: []string{"--event", toSecond, "--duration", "12s"},
+	{name: "the source dies and its replica takes over", shape: clusterShape{replicas: []int{2}, args: detecting}, args: []string{"--event", toSecond, "--duration", "12s"},
 		during: func(c *foreignCluster, _ *loadgenProcess) {
 			gains(1, 5470)(c)
 			c.kill(c.servers[2])

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"maps"
 	"math"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -120,7 +119,7 @@ func TestCommandsInACluster(t *testing.T) {
 		t.Errorf("exit code %d:\n%s", exit, p.stderr.String())
 	}
 	p = start(t, slices.Concat(strings.Fields("run"+closedLoop), []string{"--command", "MSET {{slot}}{key} 1 {{slot}}{key} 2", "--command", "PING"})...)
-	p.wait()
+	p.expectExit(exitOK)
 	record := p.record()
 	if record.Totals.Succeeded != 400 || record.Totals.Redirects.Moved > 0 || record.Nodes[0].Ops < 90 || record.Nodes[2].Ops < 90 {
 		t.Errorf("totals %+v, nodes %+v; want a third on each node", record.Totals, record.Nodes)
@@ -153,16 +152,15 @@ func TestMemtierLine(t *testing.T) {
 			Percentiles map[string]any `json:"Percentile Latencies"`
 		} `json:"ALL STATS"`
 	}
-	text, _ := os.ReadFile(filepath.Join(p.dir, "out.json"))
+	text := suite.ReadFile(t, filepath.Join(p.dir, "out.json"))
 	if err := json.Unmarshal(text, &out); err != nil || out.All["Gets"].Count != 300 || out.All["Sets"].Percentiles["p75.00"] == nil {
 		t.Errorf("out.json: %+v, %v", out, err)
 	}
 	if gets := out.All["Gets"]; math.Abs(gets.Sent*1024/gets.PerSec-29.8) > 0.3 { // 30 bytes, or 28 and 31 for one and three digits
 		t.Errorf("%v KB for %v GETs", gets.Sent, gets.PerSec)
 	}
-	files, _ := filepath.Glob(filepath.Join(p.dir, "run", "*"))
-	for _, file := range files {
-		if text, _ := os.ReadFile(file); strings.Contains(string(text)+p.stderr.String(), "hush") {
+	for file, text := range suite.ReadTree(t, filepath.Join(p.dir, "run")) {
+		if strings.Contains(text+p.stdout.String()+p.stderr.String(), "hush") {
 			t.Errorf("%s or a message has the password", file)
 		}
 	}
@@ -187,7 +185,7 @@ func TestRedisBenchmarkLine(t *testing.T) {
 	}
 	// A launched server is new for each test, and must still have the keys of SET.
 	p = s.run("redis-benchmark -n 200 -c 4 -t set,get -q -- --target reference --out run", 0, "GET: ")
-	if text, _ := os.ReadFile(filepath.Join(p.dir, "run", "02-get", "run.json")); !strings.Contains(string(text), `"hits": 200`) {
+	if text := suite.ReadFile(t, filepath.Join(p.dir, "run", "02-get", "run.json")); !strings.Contains(string(text), `"hits": 200`) {
 		t.Errorf("GET did not find its key:\n%.2000s", text)
 	}
 	s.run("run --rps 100", exitUsage, "loadgen has --rate")

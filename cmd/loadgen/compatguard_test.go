@@ -85,15 +85,7 @@ func TestLineNamesOneNode(t *testing.T) {
 	s := newSession(t, "--cluster-enabled", "yes", "--cluster-require-full-coverage", "no")
 	other := peer.Start(t, "--cluster-enabled", "yes", "--cluster-require-full-coverage", "no")
 	admin := peer.Dial(t, other)
-	s.admin.ClusterAddSlotsRange(t.Context(), 0, 8191)
-	admin.Do("CLUSTER", "ADDSLOTSRANGE", "8192", "16383")
-	_, bus, _ := strings.Cut(strings.Fields(admin.Text("CLUSTER", "NODES"))[1], "@")
-	host, port, _ := strings.Cut(other, ":")
-	s.admin.Do(t.Context(), "CLUSTER", "MEET", host, port, strings.Split(bus, ",")[0])
-	suite.Until(t, "the nodes have met", func() bool {
-		info := s.admin.ClusterInfo(t.Context()).Val()
-		return strings.Contains(info, "cluster_slots_ok:16384") && strings.Contains(info, "cluster_state:ok")
-	})
+	peer.DialCluster(t, s.admin.Options().Addr, other).Form(peer.EvenSlots(2)...)
 	s.run("redis-benchmark -p PORT -n 50 -c 2 -q incr b", exitOK, "") // slot 3300
 	s.counts(map[string]int{"incr": 50})
 	s.run("redis-benchmark -p PORT -n 50 -c 2 -q incr a -- --allow-data", exitUsage, "or --cluster to one of redis-benchmark") // slot 15495

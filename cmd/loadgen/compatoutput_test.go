@@ -60,7 +60,7 @@ func TestOutputIsThatOfMemtier(t *testing.T) {
 		}
 		all := p.stdout.String()
 		for _, file := range []string{"table.txt", "all.json", "client-1-0-1.csv"} {
-			text, _ := os.ReadFile(filepath.Join(p.dir, file))
+			text := suite.ReadFile(t, filepath.Join(p.dir, file))
 			all += fmt.Sprintf("==> %s\n%s", file, strings.Replace(string(text), `"port": `+port, `"port": PORT`, 1))
 		}
 		suite.Golden(t, filepath.Join("testdata", "memtier-"+name+".txt"), strings.Join(compattest.Shape(all), "\n"))
@@ -80,7 +80,7 @@ func checkClientFiles(t *testing.T, dir string) {
 	}
 	var bytesOut, misses int64
 	for client := range 2 {
-		text, _ := os.ReadFile(filepath.Join(dir, fmt.Sprintf("client-1-0-%d.csv", client)))
+		text := suite.ReadFile(t, filepath.Join(dir, fmt.Sprintf("client-1-0-%d.csv", client)))
 		series, _, _ := strings.Cut(strings.TrimPrefix(string(text), "Per-Second Benchmark Data\n"), "\n\n")
 		rows, err := csv.NewReader(strings.NewReader(series)).ReadAll()
 		if err != nil || len(rows) < 2 {

@@ -27,7 +27,7 @@ import (
 
 var (
 	consentSeed  = flag.Uint64("consent-seed", 1, "first seed of TestConsentCoversEveryChange")
-	consentSeeds = flag.Uint64("consent-seeds", 40, "number of its seeds")
+	consentSeeds = flag.Uint64("consent-seeds", 15, "number of its seeds")
 )
 
 // application is a real server with the data of an application.

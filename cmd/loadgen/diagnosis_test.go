@@ -15,13 +15,13 @@ func TestRunReadsItsNodesForCauses(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
 	p := start(t, quickly("--rate", "500")...)
-	p.wait()
+	p.expectExit(exitOK)
 	d := p.record().Diagnosis
 	if d == nil || d.ThresholdUS <= 0 || !slices.Contains(d.RuledOut, "eviction") {
 		t.Errorf("want a diagnosis that rules out eviction, got %+v:\n%s", d, p.stderr.String())
 	}
 	p = start(t, quickly("--rate", "500", "--no-diagnosis")...)
-	p.wait()
+	p.expectExit(exitOK)
 	if d := p.record().Diagnosis; d != nil {
 		t.Errorf("with --no-diagnosis, the record has %+v", d)
 	}

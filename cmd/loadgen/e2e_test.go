@@ -35,7 +35,7 @@ var binary string
 
 // parallelTests is the minimum default for -test.parallel. Most tests here only
 // wait for runs that send a light load.
-const parallelTests = 4
+const parallelTests = 6
 
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == launch.GuardArg {
@@ -160,6 +160,14 @@ func (p *loadgenProcess) wait() (exit int) {
 	return p.waitWithin(suite.Timeout)
 }
 
+// expectExit waits until loadgen ends, and ends the test unless it has this exit code.
+func (p *loadgenProcess) expectExit(want int) {
+	p.t.Helper()
+	if code := p.wait(); code != want {
+		p.t.Fatalf("exit %d, want %d:\n%s", code, want, &p.stderr)
+	}
+}
+
 func (p *loadgenProcess) waitWithin(limit time.Duration) (exit int) {
 	p.t.Helper()
 	go func() {
@@ -192,9 +200,20 @@ func (p *loadgenProcess) record() *results.Record {
 }
 
 // brief holds flags that make a run short.
-var brief = []string{"--rate", "2000", "--warmup", "100ms", "--duration", "1s", "--keys", "5000", "--files=false", "--format", "json", "--out", "run"}
+var brief = []string{"--rate", "2000", "--warmup", "100ms", "--keys", "5000", "--files=false", "--format", "json", "--out", "run"}
 
-func briefly(args ...string) []string { return append(append([]string{"run"}, brief...), args...) }
+func briefly(args ...string) []string {
+	return counted(2000, slices.Concat([]string{"run"}, brief, args))
+}
+
+// counted makes a run end by a number of requests, unless the test has chosen its end. A
+// stall then delays requests, but neither fails them nor changes their number.
+func counted(requests int, args []string) []string {
+	if slices.Contains(args, "--duration") || slices.Contains(args, "--requests") {
+		return args
+	}
+	return append(args, "--requests", strconv.Itoa(requests), "--timeout", suite.Timeout.String())
+}
 
 func TestRunWithMigration(t *testing.T) {
 	t.Parallel()
@@ -246,7 +265,7 @@ func TestGoRedisDriver(t *testing.T) {
 		t.Fatalf("exit %d:\n%s", code, p.stderr.String())
 	}
 	r := p.record()
-	if r.Totals.Requests < 1500 || r.Totals.Errors != 0 || r.Integrity == nil || r.Integrity.Lost+r.Integrity.Doubled != 0 {
+	if r.Totals.Requests != 2000 || r.Totals.Errors != 0 || r.Integrity == nil || r.Integrity.Lost+r.Integrity.Doubled != 0 {
 		t.Errorf("totals %+v, integrity %+v", r.Totals, r.Integrity)
 	}
 }

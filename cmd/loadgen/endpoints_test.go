@@ -135,9 +135,9 @@ func TestProxyBeforeACluster(t *testing.T) {
 	host, port, _ := net.SplitHostPort(proxy)
 	for option, want := range map[string]bool{"--hide-histogram": true, "--cluster-mode": false} {
 		var out bytes.Buffer
-		execute([]string{"memtier", "-s", host, "-p", port, option, "--print"}, &out, &out)
-		if strings.Contains(out.String(), "--address-only") != want {
-			t.Errorf("memtier %s stands for:\n%s", option, &out)
+		code := execute([]string{"memtier", "-s", host, "-p", port, option, "--print"}, &out, &out)
+		if code != exitOK || strings.Contains(out.String(), "--address-only") != want {
+			t.Errorf("memtier %s exits with %d, and stands for:\n%s", option, code, &out)
 		}
 	}
 }

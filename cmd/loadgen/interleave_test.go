@@ -24,7 +24,7 @@ func TestTurns(t *testing.T) {
 }
 
 func checkTurns(t *testing.T, rate string) {
-	p := start(t, quickly("--rate", rate, "--vs", "reference", "--runs", "2", "--turns", "10ms", "--seed", "4")...)
+	p := start(t, quickly("--rate", rate, "--vs", "reference", "--runs", "2", "--duration", "300ms", "--turns", "10ms", "--seed", "4")...)
 	if code := p.wait(); code != exitOK {
 		t.Fatalf("exit %d:\n%s", code, p.stderr.String())
 	}

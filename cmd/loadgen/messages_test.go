@@ -57,7 +57,7 @@ func TestMessagesArrive(t *testing.T) {
 			t.Run(fmt.Sprint(target, " ", by), func(t *testing.T) {
 				text := messages + referenceReceivers
 				args := []string{"--target", target, "--driver", by, "--nodes", "2", "--migrate", "20",
-					"--rate", "600", "--duration", "1500ms", "--warmup", "100ms", "-c", "8", "--files=false", "--format", "json", "--out", "run"}
+					"--rate", "600", "--requests", "900", "--warmup", "100ms", "-c", "8", "--files=false", "--format", "json", "--out", "run"}
 				groups := 2
 				switch target {
 				case gossiping:
@@ -81,7 +81,8 @@ func TestMessagesArrive(t *testing.T) {
 					// Messages may be lost only if the slot
 					// of their channel moved. On a busy
 					// machine, more than a few may be lost.
-					if d.Published < 100 || d.Lost == nil || d.Delivered+*d.Lost != d.Expected || *d.Lost > d.Expected/4 || *d.Lost > 0 && d.Moved == 0 {
+					if d.Published < 100 || d.Lost == nil || d.Delivered+*d.Lost != d.Expected || (*d.Lost > 0 && d.Moved == 0) ||
+						(suite.RealTime(t) && *d.Lost > d.Expected/4) {
 						t.Errorf("%s: %d published, %d of %d delivered, lost %v, %d moved", d.Name, d.Published, d.Delivered, d.Expected, d.Lost, d.Moved)
 					}
 					if d.Delay.Count != d.Delivered || d.Delay.P50 <= 0 || d.Response.Mean < d.Delay.Mean || d.DelayHDR == "" {

@@ -3,11 +3,13 @@
 package main
 
 import (
+	"fmt"
 	"net"
 	"strings"
 	"testing"
 
 	"slotbench/internal/base/suite"
+	"slotbench/internal/redis/peer"
 	"slotbench/results"
 	"slotbench/targets/products"
 )
@@ -27,19 +29,25 @@ func TestPartition(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := start(t, append([]string{"run", "--replicas", "1",
-				"--server-arg", "cluster-node-timeout 1000", "--event", "at=1s partition nodes=0 for=6s", "--ratio", "1:1",
-				"--keys", "500", "--rate", "500", "--duration", "12s", "--warmup", "0s", "--files=false", "--format", "json", "--out", "run"}, flags...)...)
-			p.wait() // any verdict is allowed, since the machine may be busy
+				"--server-arg", fmt.Sprint("cluster-node-timeout ", peer.DetectionMillis), "--event", "at=1s partition nodes=0 for=10s", "--ratio", "1:1",
+				"--keys", "500", "--rate", "500", "--duration", "17s", "--warmup", "0s", "--files=false", "--format", "json", "--out", "run"}, flags...)...)
+			p.expectExit(exitOK)
 			r := p.record()
 			if len(r.Events) != 1 || r.Events[0].Outcome != results.EventDone || r.Events[0].Outage == nil {
 				t.Fatalf("events = %+v; want one completed event with an outage\n%s", r.Events, p.stderr.String())
 			}
 			e, o := r.Events[0], r.Events[0].Outage
-			if e.Successor == "" || o.Agreed == nil || o.Promoted == nil || o.SplitWrites == nil || o.ReturnedAs != results.ReturnedReplica {
-				t.Fatalf("successor %q, outage %+v", e.Successor, o)
+			waits := strings.HasSuffix(name, "WAIT")
+			if waits && o.LostWrites != nil && *o.LostWrites > 0 {
+				t.Errorf("with WAIT, %d keys lost a write", *o.LostWrites)
 			}
-			if waits := strings.HasSuffix(name, "WAIT"); waits == (*o.SplitWrites > 0) || waits && *o.LostWrites > 0 {
-				t.Errorf("the isolated side acknowledged %d writes, and %v keys lost a write; want neither with WAIT, and acknowledged writes without it", *o.SplitWrites, *o.LostWrites)
+			if suite.RealTime(t) { // the takeover must fit into the partition, and the return into the run
+				if e.Successor == "" || o.Agreed == nil || o.Promoted == nil || o.SplitWrites == nil || o.ReturnedAs != results.ReturnedReplica {
+					t.Fatalf("successor %q, outage %+v", e.Successor, o)
+				}
+				if waits == (*o.SplitWrites > 0) || (waits && *o.LostWrites > 0) {
+					t.Errorf("the isolated side acknowledged %d writes, and %v keys lost a write; want neither with WAIT, and acknowledged writes without it", *o.SplitWrites, *o.LostWrites)
+				}
 			}
 			if r.Target.Proxy == nil || r.Target.Proxy.RoundTripUS <= 0 {
 				t.Errorf("proxy = %+v, want a measured round-trip time", r.Target.Proxy)

@@ -42,7 +42,7 @@ func realServer(t *testing.T) string {
 }
 
 func clientOf(t *testing.T, addr string) *redis.Client {
-	c := redis.NewClient(&redis.Options{Addr: addr})
+	c := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: suite.Timeout})
 	t.Cleanup(func() { _ = c.Close() })
 	return c
 }
@@ -110,6 +110,7 @@ func TestAttachedRedisStaysAsItWas(t *testing.T) {
 // separate script checks it.
 func TestStallShowsInResponseTimes(t *testing.T) {
 	suite.Long(t)
+	t.Parallel()
 	const rate, seconds, capacity = 4000.0, 4.0, 50_000.0
 	const stall = 0.8        // seconds
 	const stallAtRead = 2000 // the warm-up has at most 400 reads
@@ -148,7 +149,7 @@ func TestStallShowsInResponseTimes(t *testing.T) {
 	if p99 < least {
 		t.Errorf("response p99 %.3f s: after a stall of %.3f s it must be at least %.3f s", p99, stall, least)
 	}
-	if service > p99/2 {
+	if suite.RealTime(t) && service > p99/2 {
 		t.Errorf("service p99 %.3f s, want at most half the response p99: no more than 10 of %d requests were in flight during the stall", service, r.Totals.Requests)
 	}
 }

@@ -80,7 +80,8 @@ func TestRehearse(t *testing.T) {
 	if err := interrupted.cmd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}
-	interrupted.wait()
+	interrupted.expectExit(exitFailed)
+	found = rehearse.Report{}
 	if err := json.Unmarshal(interrupted.stdout.Bytes(), &found); err != nil || found.MovedKeys != moved {
 		t.Errorf("after Ctrl-C: %v: %s%s", err, interrupted.stdout.String(), interrupted.stderr.String())
 	}

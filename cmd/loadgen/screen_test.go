@@ -25,9 +25,12 @@ func TestOtherSpellingsAndTopics(t *testing.T) {
 		"help gates":             "A gate is METRIC",
 	} {
 		var out bytes.Buffer
-		execute(strings.Fields(line), &out, &out)
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("%s: got %q, want %q", line, &out, want)
+		wantCode := exitUsage
+		if strings.HasPrefix(line, "help") {
+			wantCode = exitOK
+		}
+		if code := execute(strings.Fields(line), &out, &out); code != wantCode || !strings.Contains(out.String(), want) {
+			t.Errorf("%s: exit %d with %q, want %d with %q", line, code, &out, wantCode, want)
 		}
 	}
 }

@@ -22,6 +22,7 @@ import (
 // each, and checks that every run had the values of its point.
 func TestSweepGoesOn(t *testing.T) {
 	suite.Long(t)
+	t.Parallel()
 	for _, turns := range []string{"20ms", "0"} {
 		out := filepath.Join(t.TempDir(), "sweep")
 		run := func(want int, more ...string) *loadgenProcess {
@@ -34,7 +35,7 @@ func TestSweepGoesOn(t *testing.T) {
 		}
 		run(exitOK, "--rounds", "1")
 		first := filepath.Join(out, "round01-point001", results.RunFile)
-		before, _ := os.ReadFile(first)
+		before := suite.ReadFile(t, first)
 		run(exitUsage, "--rounds", "2", "--connections", "7")
 		var found sweep.Result
 		if err := json.Unmarshal(run(exitOK, "--rounds", "2").stdout.Bytes(), &found); err != nil || found.Rounds != 2 {
@@ -62,6 +63,7 @@ func TestSweepGoesOn(t *testing.T) {
 // TestSweepLeavesOutAFailingPoint has a point whose servers cannot start.
 func TestSweepLeavesOutAFailingPoint(t *testing.T) {
 	suite.Long(t)
+	t.Parallel()
 	for _, turns := range []string{"20ms", "0"} {
 		args := strings.Fields("sweep --vary server.maxmemory-policy=noeviction,wrong,allkeys-lru " +
 			"--keys 100 --rate 500 --duration 200ms --rounds 2 --format json --turns " + turns)
@@ -82,6 +84,7 @@ func TestSweepLeavesOutAFailingPoint(t *testing.T) {
 // TestSweepOfAnExistingServer measures on kept keys, and then changes a setting of the server.
 func TestSweepOfAnExistingServer(t *testing.T) {
 	suite.Long(t)
+	t.Parallel()
 	server := peer.Start(t)
 	out := filepath.Join(t.TempDir(), "sweep")
 	load := []string{"redis://" + server, "--keys", "100", "--rate", "500", "--warmup", "0s", "--duration", "200ms"}

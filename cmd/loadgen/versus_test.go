@@ -7,20 +7,22 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/base/suite"
+	"slotbench/internal/redis/peer"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
 
 // quick holds flags that make the runs of a comparison short.
-var quick = []string{"run", "--warmup", "50ms", "--duration", "300ms", "--keys", "500", "--nodes", "1", "--files=false", "--out", "vs", "--format", "json"}
+var quick = []string{"run", "--warmup", "50ms", "--keys", "500", "--nodes", "1", "--files=false", "--out", "vs", "--format", "json"}
 
-func quickly(args ...string) []string { return append(append([]string{}, quick...), args...) }
+func quickly(args ...string) []string { return counted(150, slices.Concat(quick, args)) }
 
 func (p *loadgenProcess) comparison() *compare.Comparison {
 	p.t.Helper()
@@ -70,7 +72,9 @@ func TestVersus(t *testing.T) {
 		t.Errorf("%s is not what was printed (%v)", versus.ComparisonFile, err)
 	}
 	var again, stderr bytes.Buffer
-	execute([]string{"report", "--format", "json", filepath.Join(p.dir, "vs")}, &again, &stderr)
+	if code := execute([]string{"report", "--format", "json", filepath.Join(p.dir, "vs")}, &again, &stderr); code != exitOK {
+		t.Errorf("loadgen report: exit %d: %s", code, &stderr)
+	}
 	if got := strings.ReplaceAll(again.String(), p.dir+"/", ""); got != string(kept) {
 		t.Errorf("loadgen report prints another comparison:\n%s%s\nwant\n%s", got, &stderr, kept)
 	}
@@ -126,7 +130,7 @@ func TestGateOfOneRun(t *testing.T) {
 	t.Parallel()
 	for gate, want := range map[string]int{"p99 < 100s": exitOK, "throughput > 1M": exitGate} {
 		// A closed loop, since no limit on a latency holds if a busy machine falls behind a rate.
-		p := start(t, quickly("--rate", "0", "-c", "1", "--timeout", suite.Timeout.String(), "--gate", gate)...)
+		p := start(t, quickly("--rate", "0", "-c", "1", "--gate", gate)...)
 		if code := p.wait(); code != want || !strings.Contains(p.stderr.String(), gate) {
 			t.Errorf("%s: exit %d, want %d:\n%s", gate, code, want, p.stderr.String())
 		}
@@ -181,17 +185,26 @@ func TestVersusUsage(t *testing.T) {
 func TestVersusHidesPasswords(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	_, up := bringUp(t, "--nodes", "1")
-	one, other := "redis://:secret1@"+up.Addrs[0], "redis://:secret2@"+up.Addrs[0]
-	p := start(t, "run", "--target", one, "--vs", other, "--runs", "1", "--rate", "500", "--warmup", "50ms", "--duration", "300ms", "--keys", "500", "--out", "vs")
-	p.wait() // the run may fail, because a server may reject the password
-	said := p.stdout.String() + p.stderr.String()
-	for _, name := range []string{versus.OrderFile, versus.ComparisonFile, "001-A/run.json", "001-B/run.json"} {
-		text, _ := os.ReadFile(filepath.Join(p.dir, "vs", name))
-		said += string(text)
+	one := "redis://:secret1@" + peer.Start(t, "--requirepass", "secret1")
+	other := "redis://:secret2@" + peer.Start(t, "--requirepass", "secret2")
+	p := start(t, "run", "--target", one, "--vs", other, "--runs", "1", "--rate", "0", "--warmup", "0s", "--requests", "200", "--keys", "500", "--out", "vs")
+	p.expectExit(exitOK)
+	said := suite.ReadTree(t, filepath.Join(p.dir, "vs"))
+	records := 0
+	for name := range said {
+		if filepath.Base(name) == results.RunFile {
+			records++
+		}
 	}
-	if strings.Contains(said, "secret") {
-		t.Errorf("output contains a password:\n%s", said)
+	if records != 2 || said[versus.OrderFile] == "" || said[versus.ComparisonFile] == "" {
+		t.Errorf("%d records; want 2, %s and %s", records, versus.OrderFile, versus.ComparisonFile)
+	}
+	said["stdout"] = p.stdout.String()
+	said["stderr"] = p.stderr.String()
+	for name, text := range said {
+		if strings.Contains(text, "secret") {
+			t.Errorf("%s contains a password:\n%.2000s", name, text)
+		}
 	}
 }
 

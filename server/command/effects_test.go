@@ -514,11 +514,7 @@ func TestEffectsAsRedis(t *testing.T) {
 		theirs[who].Send(args)
 		if blocks {
 			waiting[who] = true
-			for tries := 0; !strings.Contains(observer.Text("CLIENT", "LIST", "ID", ids[who]), "flags=b"); tries++ {
-				if tries == 10_000 {
-					t.Fatalf("%s does not block in Redis", step)
-				}
-			}
+			observer.Await("flags=b", "CLIENT", "LIST", "ID", ids[who])
 		} else {
 			reply = string(theirs[who].Receive())
 		}

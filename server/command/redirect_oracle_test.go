@@ -1,7 +1,6 @@
 package command_test
 
 import (
-	"net"
 	"strings"
 	"testing"
 
@@ -51,20 +50,13 @@ func joinThree(t *testing.T, start func() (addr string)) threeNodes {
 		owner: peer.Dial(t, addrs[0]), other: peer.Dial(t, addrs[1]), replica: peer.Dial(t, addrs[2]),
 		names: strings.NewReplacer(addrs[0], "owner", addrs[1], "other"),
 	}
-	c.owner.Text("CLUSTER", "ADDSLOTSRANGE", "0", "16382")
-	c.other.Text("CLUSTER", "ADDSLOTS", "16383")
-	for i, conn := range []*peer.Conn{c.other, c.replica} {
-		host, port, _ := net.SplitHostPort(addrs[i+1])
-		_, busPort, _ := strings.Cut(strings.Fields(conn.Text("CLUSTER", "NODES"))[1], "@")
-		c.owner.Text("CLUSTER", "MEET", host, port, strings.TrimSuffix(busPort, ","))
-	}
-	for _, conn := range []*peer.Conn{c.owner, c.other, c.replica} {
+	cluster := peer.Cluster{c.owner, c.other, c.replica}
+	for _, conn := range cluster {
 		conn.Text("CONFIG", "SET", "repl-diskless-sync-delay", "0", "cluster-allow-replica-migration", "no")
-		conn.Await("cluster_state:ok", "CLUSTER", "INFO")
 	}
+	cluster.Form("0-16382", "16383-16383")
 	c.owner.Text("SET", "b", "1")
-	c.replica.Text("CLUSTER", "REPLICATE", c.owner.Text("CLUSTER", "MYID"))
-	c.replica.Await("master_link_status:up", "INFO")
+	cluster.Replicate(2, 0)
 	return c
 }
 
@@ -74,12 +66,11 @@ func TestRedirectionsComeFirstAsRedis(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
 	theirs := joinThree(t, func() string {
-		return peer.Start(t, "--cluster-enabled", "yes", "--cluster-node-timeout", "2000")
+		return peer.Start(t, "--cluster-enabled", "yes")
 	})
 	ours := joinThree(t, func() string {
 		return startConfigured(t, func(config *node.Config) {
 			config.Server.ClusterEnabled = true
-			config.Server.Cluster.TimeoutMillis = 2000
 		})
 	})
 	owner := func(c threeNodes) *peer.Conn { return c.owner }

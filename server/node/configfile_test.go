@@ -151,7 +151,7 @@ func TestRedisCLISetsTimeouts(t *testing.T) {
 		config.File.Dir = filepath.Dir(config.File.Path)
 		paths = append(paths, config.File.Path)
 	})
-	createCluster(t, addrs, 0)
+	createCluster(t, addrs)
 	clusterCLI{t, peer.CLI(t), addrs[0]}.run("set-timeout "+addrs[0]+" 20000", "3 OK, 0 ERR")
 	for _, path := range paths {
 		if text := content(t, path); !strings.HasPrefix(text, "cluster-enabled yes\ncluster-node-timeout 20000\n") {

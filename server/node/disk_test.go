@@ -230,7 +230,7 @@ func TestFailedSaveIsReported(t *testing.T) {
 	if reply := string(c.Do("SHUTDOWN")); !strings.HasPrefix(reply, "-ERR Errors trying to SHUTDOWN") {
 		t.Errorf("SHUTDOWN = %q, want an error", reply)
 	}
-	if after, _ := os.ReadFile(filepath.Join(dir, "dump.rdb")); string(after) != string(before) {
+	if after := suite.ReadFile(t, filepath.Join(dir, "dump.rdb")); string(after) != string(before) {
 		t.Error("the failed saves modified the old file")
 	}
 	if err := os.Remove(temporary); err != nil {
@@ -269,7 +269,7 @@ func TestDamagedFilePreventsStart(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), file) || !strings.Contains(err.Error(), `in the value of "k"`) || !strings.Contains(err.Error(), "offset") {
 		t.Errorf("Run returned %v, want an error that names the file, the offset and the key", err)
 	}
-	if after, _ := os.ReadFile(file); string(after) != string(cut) {
+	if after := suite.ReadFile(t, file); string(after) != string(cut) {
 		t.Error("the node modified the damaged file")
 	}
 }

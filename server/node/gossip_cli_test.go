@@ -73,7 +73,7 @@ func TestRedisCLIManagesACluster(t *testing.T) {
 	t.Parallel()
 	all := startGossiping(t, 5, nil)
 	addrs := all[:3]
-	createCluster(t, addrs, 0)
+	createCluster(t, addrs)
 	m := clusterCLI{t, peer.CLI(t), addrs[0]}
 	var commands strings.Builder
 	for i := range 300 {
@@ -122,7 +122,7 @@ func TestRedisCLIRepairsACluster(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
 	addrs := startGossiping(t, 3, nil)
-	createCluster(t, addrs, 0)
+	createCluster(t, addrs)
 	m := clusterCLI{t, peer.CLI(t), addrs[0]}
 	a, b := dial(t, addrs[0]), dial(t, addrs[1])
 	a.expect("SET key3 value", "+OK\r\n") // slot 935
@@ -152,7 +152,7 @@ func TestRedisCLIImportsAServer(t *testing.T) {
 		c.expect(fmt.Sprintf("SET key%d value", i), "+OK\r\n")
 	}
 	addrs := startGossiping(t, 3, nil)
-	createCluster(t, addrs, 0)
+	createCluster(t, addrs)
 	m := clusterCLI{t, peer.CLI(t), addrs[0]}
 	m.run("import "+m.addr+" --cluster-from "+alone+" --cluster-copy", "Importing data from")
 	m.run("info "+m.addr, "50 keys in 3 masters")

@@ -16,14 +16,13 @@ import (
 func TestFailoverAmongRealServers(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	const timeoutMillis = 3000
 	real := func() string {
-		return startReal(t, "--cluster-enabled", "yes", "--cluster-node-timeout", fmt.Sprint(timeoutMillis))
+		return startReal(t, "--cluster-enabled", "yes", "--cluster-node-timeout", fmt.Sprint(peer.DetectionMillis))
 	}
-	ours := startGossiping(t, 2, func(c *server.Config) { c.Cluster.TimeoutMillis = timeoutMillis })
+	ours := startGossiping(t, 2, func(c *server.Config) { c.Cluster.TimeoutMillis = peer.DetectionMillis })
 	witness := real()
 	primaries := []string{real(), ours[0], witness}
-	createCluster(t, primaries, 0)
+	createCluster(t, primaries)
 	m := clusterCLI{t, peer.CLI(t), witness}
 
 	for i, replica := range []string{ours[1], real()} {

@@ -19,7 +19,7 @@ func startGossiping(t *testing.T, nodes int, change func(*server.Config)) []stri
 	addrs := make([]string, nodes)
 	for i := range addrs {
 		addrs[i] = startNode(t, func(c *server.Config) {
-			c.ClusterEnabled, c.Cluster.TimeoutMillis = true, 5000
+			c.ClusterEnabled = true
 			if change != nil {
 				change(c)
 			}
@@ -28,17 +28,10 @@ func startGossiping(t *testing.T, nodes int, change func(*server.Config)) []stri
 	return addrs
 }
 
-// createCluster joins nodes into a cluster with redis-cli.
-func createCluster(t *testing.T, addrs []string, replicas int) {
+// createCluster joins nodes into a cluster of primaries with equal shares.
+func createCluster(t *testing.T, addrs []string) {
 	t.Helper()
-	args := append([]string{"--cluster", "create"}, addrs...)
-	out := runTool(t, "", peer.CLI(t), append(args, "--cluster-replicas", fmt.Sprint(replicas), "--cluster-yes")...)
-	if !strings.Contains(out, "All 16384 slots covered") {
-		t.Fatal(out)
-	}
-	for _, addr := range addrs {
-		awaitReply(t, dial(t, addr), "CLUSTER INFO", "cluster_state:ok")
-	}
+	peer.DialCluster(t, addrs...).Form(peer.EvenSlots(len(addrs))...)
 }
 
 // awaitReply repeats a command until the reply contains want.
@@ -73,8 +66,14 @@ func TestRedisCLICreatesACluster(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
 	addrs := startGossiping(t, 6, nil)
-	createCluster(t, addrs, 1)
 	cli := peer.CLI(t)
+	args := append([]string{"--cluster", "create"}, addrs...)
+	if out := runTool(t, "", cli, append(args, "--cluster-replicas", "1", "--cluster-yes")...); !strings.Contains(out, "All 16384 slots covered") {
+		t.Fatal(out)
+	}
+	for _, addr := range addrs {
+		awaitReply(t, dial(t, addr), "CLUSTER INFO", "cluster_state:ok")
+	}
 	if got := runTool(t, "", cli, "-c", "-p", portOf(t, addrs[0]), "SET", "key", "value"); !strings.Contains(got, "OK") {
 		t.Fatal(got)
 	}
@@ -137,7 +136,7 @@ func TestDflyClusterConfigEndsGossip(t *testing.T) {
 
 	pair := startGossiping(t, 2, nil)
 	member := dial(t, pair[0])
-	member.expect("CLUSTER MEET 127.0.0.1 "+portOf(t, pair[1]), "+OK\r\n")
+	peer.DialCluster(t, pair...).Meet()
 	member.send(raw("DFLYCLUSTER", "CONFIG", config))
 	if got := member.reply(); !strings.HasPrefix(got, "-ERR This node's topology is not pushed from outside") {
 		t.Error(got)
@@ -188,19 +187,10 @@ func TestConfigSetDuringFailovers(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
 	addrs := startGossiping(t, 4, nil)
-	createCluster(t, addrs[:3], 0)
+	cluster := peer.DialCluster(t, addrs...)
+	cluster.Form(peer.EvenSlots(3)...)
+	cluster.Replicate(3, 0)
 	replica, primary := dial(t, addrs[3]), dial(t, addrs[0])
-	id := primary.do("CLUSTER MYID")[5:45]
-	replica.expect("CLUSTER MEET 127.0.0.1 "+portOf(t, addrs[0])+" "+busPort(t, primary), "+OK\r\n")
-	awaitReply(t, replica, "CLUSTER NODES", id)
-	awaitReply(t, replica, "CLUSTER REPLICATE "+id, "OK")
-	awaitReply(t, replica, "INFO replication", "master_link_status:up")
-	replicaID := idOf(t, addrs[3])
-	for _, addr := range addrs { // a primary votes only for a node that it records as a replica
-		c := dial(t, addr)
-		awaitReply(t, c, "CLUSTER INFO", "cluster_known_nodes:4\r\n")
-		awaitReply(t, c, "CLUSTER REPLICAS "+id, replicaID)
-	}
 	settings, ended := dial(t, addrs[3]), make(chan struct{})
 	stop := make(chan struct{})
 	go func() {
@@ -211,7 +201,7 @@ func TestConfigSetDuringFailovers(t *testing.T) {
 				return
 			default:
 			}
-			settings.send(raw("CONFIG", "SET", "cluster-node-timeout", fmt.Sprint(5000+i%2)))
+			settings.send(raw("CONFIG", "SET", "cluster-node-timeout", fmt.Sprint(15000+i%2)))
 			if got := settings.reply(); got != "+OK\r\n" {
 				t.Errorf("CONFIG SET: %q", got)
 				return
@@ -224,15 +214,4 @@ func TestConfigSetDuringFailovers(t *testing.T) {
 	<-ended
 	awaitReply(t, primary, "CONFIG GET replicaof", portOf(t, addrs[3]))
 	awaitReply(t, replica, "CONFIG GET replicaof", "$0\r\n\r\n")
-}
-
-// busPort returns the port of a node's bus.
-func busPort(t *testing.T, c *client) string {
-	t.Helper()
-	_, after, _ := strings.Cut(c.do("CLUSTER NODES"), "@")
-	port, _, found := strings.Cut(after, " ")
-	if !found {
-		t.Fatal("CLUSTER NODES names no bus port")
-	}
-	return port
 }

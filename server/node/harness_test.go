@@ -78,10 +78,15 @@ func dial(t testing.TB, addr string) *client {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	if err := conn.SetDeadline(time.Now().Add(suite.Timeout)); err != nil {
-		t.Fatal(err)
-	}
-	return &client{t: t, conn: resp.Conn{Conn: conn}}
+	c := &client{t: t, conn: resp.Conn{Conn: conn}}
+	c.renewDeadline()
+	return c
+}
+
+// renewDeadline gives the next exchange its own time. So a poll gives up before its
+// connection does, and says what it has waited for.
+func (c *client) renewDeadline() {
+	_ = c.conn.SetDeadline(time.Now().Add(suite.Timeout)) // on a closed connection, the exchange fails too
 }
 
 // closeWrite closes the sending direction of the connection.
@@ -93,6 +98,7 @@ func (c *client) closeWrite() {
 
 func (c *client) send(raw []byte) {
 	c.t.Helper()
+	c.renewDeadline()
 	if _, err := c.conn.Write(raw); err != nil {
 		c.t.Fatalf("write: %v", err)
 	}

@@ -20,36 +20,15 @@ func TestMixedCluster(t *testing.T) {
 		ours := startGossiping(t, 3, nil)
 		var real []string
 		for range 2 {
-			real = append(real, startReal(t, "--cluster-enabled", "yes", "--cluster-node-timeout", "5000"))
+			real = append(real, startReal(t, "--cluster-enabled", "yes"))
 		}
 		// The first three are primaries. An election needs the votes of two of
 		// them.
 		addrs := []string{ours[0], real[0], ours[1], real[1], ours[2]}
-		nodes := make([]*peer.Conn, len(addrs))
-		for i, addr := range addrs {
-			nodes[i] = peer.Dial(t, addr)
-			nodes[i].Text("CLUSTER", "SET-CONFIG-EPOCH", fmt.Sprint(i+1))
-			if i < 3 {
-				nodes[i].Text("CLUSTER", "ADDSLOTSRANGE", fmt.Sprint(i*5461), fmt.Sprint(i*5461+5460))
-			}
-			nodes[0].Text("CLUSTER", "MEET", "127.0.0.1", portOf(t, addr))
-		}
-		nodes[2].Text("CLUSTER", "ADDSLOTS", "16383")
-		for _, n := range nodes {
-			n.Await("cluster_known_nodes:5\r\n", "CLUSTER", "INFO")
-			n.Await("cluster_state:ok", "CLUSTER", "INFO")
-		}
-		follow := func(replica, primary *peer.Conn) {
-			id := primary.Text("CLUSTER", "MYID")
-			replica.Await(id, "CLUSTER", "NODES")
-			replica.Text("CLUSTER", "REPLICATE", id)
-			replica.Await("master_link_status:up", "INFO", "replication")
-			for _, n := range nodes { // a primary votes only for a node that it records as a replica
-				n.Await(replica.Text("CLUSTER", "MYID"), "CLUSTER", "REPLICAS", id)
-			}
-		}
-		follow(nodes[3], nodes[0])
-		follow(nodes[4], nodes[1])
+		nodes := peer.DialCluster(t, addrs...)
+		nodes.Form(peer.EvenSlots(3)...)
+		nodes.Replicate(3, 0)
+		nodes.Replicate(4, 1)
 
 		client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs, MaxRedirects: 20})
 		t.Cleanup(func() { _ = client.Close() })

@@ -32,7 +32,7 @@ func startMember(t *testing.T, join *member, change func(*server.Config)) *membe
 	m.config.ClusterEnabled = true
 	m.config.Cluster.Control = server.ControlRaft
 	m.config.Cluster.File = "raft.db"
-	m.config.Cluster.TimeoutMillis = 1500
+	m.config.Cluster.TimeoutMillis = peer.DetectionMillis
 	if join != nil {
 		m.config.Cluster.Join = join.addr
 	}
@@ -113,7 +113,7 @@ func TestRaftWipedPrimary(t *testing.T) {
 	suite.Long(t)
 	suite.Race(t)
 	t.Parallel()
-	a, b, _ := startThree(t, func(c *server.Config) { c.Cluster.TimeoutMillis = 3000 })
+	a, b, _ := startThree(t, nil)
 	replicate(t, b, a)
 	old := a.id()
 	a.keepPorts()

@@ -21,7 +21,8 @@ func startRaft(t *testing.T, nodes int, change func(*server.Config)) []string {
 	var addrs []string
 	for i := range nodes {
 		addrs = append(addrs, startNode(t, func(c *server.Config) {
-			c.ClusterEnabled, c.Cluster.Control, c.Cluster.TimeoutMillis = true, server.ControlRaft, 3000
+			c.ClusterEnabled = true
+			c.Cluster.Control = server.ControlRaft
 			if i > 0 {
 				c.Cluster.Join = addrs[0]
 			}
@@ -100,7 +101,7 @@ func TestRaftKeepsReplicatedKeys(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
 	config := testConfig(t)
-	config.ClusterEnabled, config.Cluster.Control, config.Cluster.File, config.Cluster.TimeoutMillis = true, server.ControlRaft, "raft.db", 3000
+	config.ClusterEnabled, config.Cluster.Control, config.Cluster.File, config.Cluster.TimeoutMillis = true, server.ControlRaft, "raft.db", peer.DetectionMillis
 	run := func() (addr string, end func()) {
 		n, err := New(Config{Server: config})
 		if err != nil {
@@ -112,7 +113,7 @@ func TestRaftKeepsReplicatedKeys(t *testing.T) {
 	var others []*client
 	for range 2 {
 		addr := startNode(t, func(c *server.Config) {
-			c.ClusterEnabled, c.Cluster.Control, c.Cluster.TimeoutMillis, c.Cluster.Join = true, server.ControlRaft, 3000, first
+			c.ClusterEnabled, c.Cluster.Control, c.Cluster.TimeoutMillis, c.Cluster.Join = true, server.ControlRaft, peer.DetectionMillis, first
 		})
 		c := dialMember(t, addr, "")
 		awaitReply(t, c, "CLUSTER INFO", "cluster_state:ok")

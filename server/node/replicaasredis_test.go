@@ -35,23 +35,13 @@ func sameAnswers(t *testing.T, theirs, ours *peer.Conn, lines ...string) {
 func TestScriptsOnClusterReplicasAsRedis(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	addr := startReal(t, "--cluster-enabled", "yes")
-	first := peer.Dial(t, addr)
-	first.Text("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-	first.Await("cluster_state:ok", "CLUSTER", "INFO")
-	first.Text("SET", "k", "v")
-	host, port, _ := net.SplitHostPort(addr)
-	var both []*peer.Conn
-	for _, replica := range []string{startReal(t, "--cluster-enabled", "yes"), startGossiping(t, 1, nil)[0]} {
-		c := peer.Dial(t, replica)
-		c.Text("CLUSTER", "MEET", host, port)
-		c.Await("+OK", "CLUSTER", "REPLICATE", first.Text("CLUSTER", "MYID"))
-		c.Await(linked, "INFO", "replication")
-		c.Await("cluster_state:ok", "CLUSTER", "INFO")
-		both = append(both, c)
-	}
+	cluster := peer.DialCluster(t, startReal(t, "--cluster-enabled", "yes"), startReal(t, "--cluster-enabled", "yes"), startGossiping(t, 1, nil)[0])
+	cluster.Form("0-16383")
+	cluster[0].Text("SET", "k", "v")
+	cluster.Replicate(1, 0)
+	cluster.Replicate(2, 0)
 	for _, mode := range []string{"READWRITE", "READONLY"} {
-		sameAnswers(t, both[0], both[1], mode,
+		sameAnswers(t, cluster[1], cluster[2], mode,
 			`EVAL "return redis.call('get', KEYS[1])" 1 k`,
 			`EVAL "return redis.call('set', KEYS[1], 1)" 1 k`,
 			`EVAL "#!lua\nreturn redis.call('get', KEYS[1])" 1 k`,
@@ -100,7 +90,6 @@ func TestClusterReplicaContinuesAfterRestart(t *testing.T) {
 	theirs.Text("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 	theirs.Await("cluster_state:ok", "CLUSTER", "INFO")
 	theirs.Text("SET", "a", "1")
-	host, port, _ := net.SplitHostPort(addr)
 	configure := func(c *server.Config) {
 		saveAtEnd(dir, c)
 		c.ClusterEnabled, c.Port = true, at
@@ -110,9 +99,9 @@ func TestClusterReplicaContinuesAfterRestart(t *testing.T) {
 		replica := startNode(t, configure)
 		at, _ = strconv.Atoi(portOf(t, replica))
 		ours := peer.Dial(t, replica)
-		ours.Text("CLUSTER", "MEET", host, port)
-		ours.Await("+OK", "CLUSTER", "REPLICATE", theirs.Text("CLUSTER", "MYID"))
-		ours.Await(linked, "INFO", "replication")
+		cluster := peer.Cluster{peer.Dial(t, addr), ours}
+		cluster.Meet()
+		cluster.Replicate(1, 0)
 		ours.Text("READONLY")
 		ours.Await("\r\n1\r\n", "GET", "a")
 	})

@@ -318,14 +318,9 @@ func servingAllocatesNothing(t *testing.T, start starter) {
 		}
 	}
 	serve()
-	// Background work may also allocate memory, and on a slow machine this may
-	// affect the result. But if commands allocated memory, every measurement
-	// would show it.
-	n := testing.AllocsPerRun(50, serve)
-	for tries := 0; n > 0 && tries < 5; tries++ {
-		n = testing.AllocsPerRun(50, serve)
-	}
-	if n > 0 {
+	// The mean is rounded down. So with this many rounds, it hides the few allocations of
+	// background work, but not one in each round.
+	if n := testing.AllocsPerRun(400, serve); n > 0 {
 		t.Errorf("%v allocations for 64 commands, want 0", n)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/suite"
+	"slotbench/internal/redis/peer"
 	"slotbench/server"
 )
 
@@ -23,13 +24,13 @@ func TestImportIntoACache(t *testing.T) {
 	}{{"fits", 100, true}, {"too large", 1000, false}} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			from := dial(t, startPair(t, func(c *server.Config) { c.Debug = "yes" })[0])
+			addrs := startPair(t, func(c *server.Config) { c.Debug = "yes" })
+			from := dial(t, addrs[0])
 			// In this process, the memory of other tests would count for the limit.
 			_, addr, _ := startChild(t, "--dir", t.TempDir(), "--bind", "127.0.0.1", "--cluster-enabled", "yes",
 				"--maxmemory-policy", "allkeys-lru", "--maxmemory-eviction-tenacity", "0")
 			to := dial(t, addr)
-			from.expect("CONFIG SET cluster-node-timeout 15000", "+OK\r\n")
-			meetNode(t, from, addr)
+			peer.DialCluster(t, append(addrs, addr)...).Meet()
 			awaitReply(t, to, "CLUSTER INFO", "cluster_state:ok")
 			move := func(slot int) map[string]string {
 				awaitReply(t, from, fmt.Sprintf("CLUSTER MIGRATESLOTS SLOTSRANGE %d %d NODE %s", slot, slot, idOf(t, addr)), "+OK")

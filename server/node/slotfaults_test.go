@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/suite"
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/server"
@@ -176,17 +177,14 @@ func TestKilledTargetDeletesReceivedKeys(t *testing.T) {
 	dir := t.TempDir()
 	start := func(port string) (*exec.Cmd, string) {
 		cmd, addr, _ := startChild(t, "--port", port, "--dir", dir, "--bind", "127.0.0.1", "--appendonly", "yes",
-			"--cluster-enabled", "yes", "--cluster-node-timeout", "2000")
+			"--cluster-enabled", "yes")
 		return cmd, addr
 	}
-	owner := startPair(t, nil)[0]
+	addrs := startPair(t, nil)
+	owner := addrs[0]
 	cmd, addr := start("0")
-	from, to := dial(t, owner), dial(t, addr)
-	for _, c := range []*client{from, to} { // a long timeout, since the nodes may be slow to connect on a busy machine
-		c.expect("CONFIG SET cluster-node-timeout 15000", "+OK\r\n")
-	}
-	meetNode(t, from, addr)
-	awaitReply(t, to, "CLUSTER SLOTS", idOf(t, owner))
+	to := dial(t, addr)
+	peer.DialCluster(t, append(addrs, addr)...).Meet()
 	source := dial(t, addr) // on this connection, the test plays the part of the source
 	source.expect(fmt.Sprintf("CLUSTER SYNCSLOTS ESTABLISH SOURCE %s NAME %040d SLOTSRANGE 0 16382", idOf(t, owner), 1), "+OK"+command.BulkSlots+"\r\n")
 	source.send(append(raw("CLUSTER", "SYNCSLOTS", "ACK"), raw("SET", "key", "value")...))

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/suite"
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 )
@@ -121,16 +122,10 @@ func TestFailoverDropsOnlyAbandonedKeys(t *testing.T) {
 	t.Parallel()
 	source, target := startSourceAndTarget(t)
 	third := startGossiping(t, 1, nil)[0]
-	from, to, replica := dial(t, source), dial(t, target), dial(t, third)
-	for _, c := range []*client{from, to, replica} { // the source must not be marked as failed on a busy machine
-		c.expect("CONFIG SET cluster-node-timeout 60000 repl-diskless-sync-delay 0", "+OK\r\n")
-	}
-	meetNode(t, replica, source)
-	meetNode(t, replica, target)
-	awaitReply(t, replica, "CLUSTER REPLICATE "+idOf(t, target), "+OK")
-	awaitReply(t, replica, "INFO replication", "master_link_status:up")
-	awaitReply(t, replica, "CLUSTER INFO", "cluster_slots_assigned:16384")
-	awaitReply(t, to, "CLUSTER INFO", "cluster_state:ok")
+	to, replica := dial(t, target), dial(t, third)
+	cluster := peer.DialCluster(t, source, target, third)
+	cluster.Meet()
+	cluster.Replicate(2, 1)
 
 	// The slot of the second key had a failed atomic migration before.
 	failed := dial(t, target)

@@ -17,12 +17,7 @@ import (
 // first one owns all slots except the last one.
 func startPair(t *testing.T, change func(*server.Config)) []string {
 	t.Helper()
-	addrs := startGossiping(t, 2, func(c *server.Config) {
-		c.Cluster.TimeoutMillis = 2000 // the nodes wait this long before they serve clients
-		if change != nil {
-			change(c)
-		}
-	})
+	addrs := startGossiping(t, 2, change)
 	pair(t, addrs)
 	return addrs
 }
@@ -31,23 +26,7 @@ func startPair(t *testing.T, change func(*server.Config)) []string {
 // describes.
 func pair(t testing.TB, addrs []string) {
 	t.Helper()
-	first, second := dial(t, addrs[0]), dial(t, addrs[1])
-	first.expect("CLUSTER ADDSLOTSRANGE 0 16382", "+OK\r\n")
-	second.expect("CLUSTER ADDSLOTSRANGE 16383 16383", "+OK\r\n")
-	first.expect("CLUSTER SET-CONFIG-EPOCH 1", "+OK\r\n")
-	second.expect("CLUSTER SET-CONFIG-EPOCH 2", "+OK\r\n")
-	meetNode(t, first, addrs[1])
-	for _, c := range []*client{first, second} {
-		awaitReply(t, c, "CLUSTER INFO", "cluster_state:ok")
-	}
-}
-
-// meetNode sends CLUSTER MEET for the node at addr, with its bus port.
-func meetNode(t testing.TB, c *client, addr string) {
-	t.Helper()
-	line, _, _ := strings.Cut(dial(t, addr).do("CLUSTER NODES"), " myself")
-	_, bus, _ := strings.Cut(line, "@")
-	c.expect(fmt.Sprintf("CLUSTER MEET 127.0.0.1 %s %s", portOf(t, addr), bus), "+OK\r\n")
+	peer.DialCluster(t, addrs...).Form("0-16382", "16383-16383")
 }
 
 // lastMove returns the fields that describe a node's newest migration.
@@ -97,7 +76,7 @@ func TestClientsDoNotNoticeThatSlotsMove(t *testing.T) {
 func TestSlotsMoveToValkeyAndBack(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	real := peer.StartValkey(t, []string{"cluster|migrateslots"}, "--cluster-enabled", "yes")
+	real := peer.StartValkey(t, []string{"cluster|migrateslots"}, "--cluster-enabled", "yes", "--enable-debug-command", "yes")
 	addrs := append(startGossiping(t, 1, nil), real)
 	pair(t, addrs)
 	ours, theirs := dial(t, addrs[0]), dial(t, addrs[1])
@@ -191,6 +170,12 @@ func changeWhileSlotsMove(t *testing.T, addrs []string) {
 // status polls. moved reports whether the migration succeeded anyway.
 func cancelledMove(t *testing.T, from, to *client, ranges string, checks int) (moved bool) {
 	t.Helper()
+	// Valkey lets a cancellation succeed after it has granted the slots, and then takes
+	// writes that are lost. So its migrations are held before that point.
+	if strings.Contains(from.do("INFO server"), "valkey_version:") {
+		from.expect("DEBUG SLOTMIGRATION PREVENT-PAUSE 1", "+OK\r\n")
+		defer from.expect("DEBUG SLOTMIGRATION PREVENT-PAUSE 0", "+OK\r\n")
+	}
 	target := to.do("CLUSTER MYID")[len("$40\r\n"):][:40]
 	from.expect("CLUSTER MIGRATESLOTS SLOTSRANGE "+ranges+" NODE "+target, "+OK\r\n")
 	awaitReply(t, to, "CLUSTER GETSLOTMIGRATIONS", lastMove(t, from)["name"])
@@ -212,14 +197,10 @@ func TestReplicasFollowSlotsThatMove(t *testing.T) {
 	addrs := startPair(t, func(c *server.Config) { c.Debug = "yes" })
 	replicas := startGossiping(t, 2, func(c *server.Config) { c.Debug = "yes" })
 	const tag = "moving"
-	for i, addr := range addrs {
-		r := dial(t, replicas[i])
-		meetNode(t, dial(t, addr), replicas[i])
-		id := idOf(t, addr)
-		awaitReply(t, r, "CLUSTER NODES", id)
-		r.expect("CLUSTER REPLICATE "+id, "+OK\r\n")
-		awaitReply(t, r, "INFO replication", "master_link_status:up")
-	}
+	cluster := peer.DialCluster(t, slices.Concat(addrs, replicas)...)
+	cluster.Meet()
+	cluster.Replicate(2, 0)
+	cluster.Replicate(3, 1)
 	from, to, load := peer.Dial(t, addrs[0]), dial(t, addrs[1]), peer.NewLoad(2, 20, tag)
 	change(from, load, fewer(2000))
 	moving := dial(t, addrs[0])

@@ -35,7 +35,7 @@ func (b *inbox) wait(t *testing.T, n int) []string {
 		select {
 		case one := <-b.came:
 			all = append(all, one)
-		case <-time.After(20 * time.Second):
+		case <-time.After(suite.Timeout):
 			t.Fatalf("timed out after receiving only %q", all)
 		}
 	}

@@ -5,9 +5,11 @@ package redis_test
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"testing"
 
 	"slotbench/internal/base/suite"
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/redis"
@@ -20,7 +22,7 @@ import (
 func TestSplitBrain(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1, Partitions: true, Args: []string{"--cluster-node-timeout", "1000"}})
+	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1, Partitions: true, Args: []string{"--cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)}})
 	ctx := suite.Context(t)
 	if d, err := c.Describe(ctx); err != nil || !d.Can.Partition || !d.Can.Failover {
 		t.Fatalf("Describe = %+v, %v", d.Can, err)

@@ -3,10 +3,12 @@ package reference
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 
 	"slotbench/internal/base/suite"
+	"slotbench/internal/redis/peer"
 	"slotbench/targets"
 )
 
@@ -33,7 +35,7 @@ func TestReplaceNode(t *testing.T) {
 		t.Run(fmt.Sprint("consensus ", consensus), func(t *testing.T) {
 			t.Parallel()
 			c := start(t, Options{
-				Nodes: 3, Replicas: 1, Gossip: !consensus, Consensus: consensus, Args: []string{"--cluster-node-timeout", "3000"},
+				Nodes: 3, Replicas: 1, Gossip: !consensus, Consensus: consensus, Args: []string{"--cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)},
 			})
 			ctx := suite.Context(t)
 			if err := errors.Join(c.Signal(ctx, 1, targets.Kill), c.(targets.Replacer).ReplaceNode(ctx, 1)); err != nil {
@@ -56,7 +58,7 @@ func TestReplaceNode(t *testing.T) {
 func TestGossipingNodesElect(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true, Args: []string{"--cluster-node-timeout", "1000"}})
+	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true, Args: []string{"--cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)}})
 	ctx := suite.Context(t)
 	if d, err := c.Describe(ctx); err != nil || d.Product != "slotbench" || !d.Can.Failover || !d.Can.Resize || !d.Can.Signal {
 		t.Fatalf("Describe = %+v, %v; want slotbench with failover, resize and signals", d, err)
@@ -133,7 +135,7 @@ func TestFailoverAndResizeWithGossip(t *testing.T) {
 func TestGossipingNodesArePartitioned(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true, Partitions: true, Args: []string{"--cluster-node-timeout", "1000"}})
+	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true, Partitions: true, Args: []string{"--cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)}})
 	ctx := suite.Context(t)
 	heal, err := c.(targets.Partitionable).Partition(ctx, []int{2}, false)
 	if err != nil {

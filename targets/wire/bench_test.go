@@ -145,11 +145,10 @@ func TestSteadyStateAllocatesNothing(t *testing.T) {
 		return testing.AllocsPerRun(5, func() { rig.run(closedPhase(n, 50, 16, &sink)) })
 	}
 	short, long := phaseAllocs(1000), phaseAllocs(100_000)
-	// The count includes other goroutines. An allocation of the driver's recurs in every try.
-	for try := 0; try < 10 && long > short; try++ {
-		long = phaseAllocs(100_000)
-	}
-	if long > short {
+	// The count includes the runtime's own goroutines. The least that the driver could add is
+	// one allocation for each round of 800 requests, which would be 124.
+	const background = 10
+	if long > short+background {
 		t.Errorf("a phase of 1,000 requests allocates %v times, one of 100,000 %v times", short, long)
 	}
 	if sink.failed > 0 {

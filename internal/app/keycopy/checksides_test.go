@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/suite"
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/admin"
@@ -105,7 +106,7 @@ func TestDeadShard(t *testing.T) {
 		t.Errorf("with all nodes up: got %+v, want 300 keys and no unread slots", s)
 	}
 	for i := range 3 { // change this limit on each node; its default is 15 s
-		if _, err := cluster.Command(t.Context(), i, "CONFIG", "SET", "cluster-node-timeout", "1000"); err != nil {
+		if _, err := cluster.Command(t.Context(), i, "CONFIG", "SET", "cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -187,7 +188,7 @@ func TestDeadPrimary(t *testing.T) {
 		return err == nil && info.ReplicaWithin(0)
 	})
 	for i := range n.List() {
-		if _, err := n.Do(t.Context(), i, "CONFIG", "SET", "cluster-node-timeout", "1000"); err != nil {
+		if _, err := n.Do(t.Context(), i, "CONFIG", "SET", "cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)); err != nil {
 			t.Fatal(err)
 		}
 	}

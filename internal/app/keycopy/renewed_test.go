@@ -16,7 +16,7 @@ func TestRenewedExpiry(t *testing.T) {
 	from, to := Running(source.nodes()), target.nodes()
 	target.Text("CLIENT", "PAUSE", "60000", "WRITE")
 	for _, name := range []string{"renewed", "persisted", "ended"} {
-		source.Text("SET", name, "v", "PX", "1500")
+		source.Text("SET", name, "v", "EX", "10") // the copy needs milliseconds to read them
 	}
 	var s *Summary
 	var err error
@@ -26,7 +26,7 @@ func TestRenewedExpiry(t *testing.T) {
 	expired := func() bool { return source.Text("EXISTS", "ended") == "0" }
 	suite.Until(t, "the keys are read", func() bool { return target.infoField("blocked_clients") != "0" || expired() })
 	if source.Text("EXPIRE", "renewed", "3600") != "1" || source.Text("PERSIST", "persisted") != "1" {
-		t.Skip("the keys expired before they were read")
+		t.Fatal("the keys expired before they were read")
 	}
 	suite.Until(t, "the third key expires", expired)
 	target.Text("CLIENT", "UNPAUSE")

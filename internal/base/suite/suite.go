@@ -1,13 +1,14 @@
 // Package suite is the test kit of the module:
 //
-//   - [Long] and [Race] declare in which runs of scripts/test a test takes part.
+//   - [Long], [Race] and [RealTime] declare in which runs of scripts/test a test takes part.
 //   - [Timeout], [Context], [Eventually] and [Until] wait with a deadline.
 //   - [Golden] compares output with a file, and the flag -rewrite updates the file.
+//   - [ReadFile] and [ReadTree] read what a program has written.
 //   - [Port] reserves a port for a server in another process, or for none.
 //   - [Proxy] injects network faults.
 //
-// Real servers for tests come from internal/redis/peer. No product imports this
-// package.
+// Real servers and the fixture that forms clusters are in internal/redis/peer. No
+// product imports this package.
 package suite
 
 import "testing"

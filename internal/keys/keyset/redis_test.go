@@ -26,7 +26,7 @@ func realServer(t *testing.T) (client *redis.Client, port string) {
 	_, port, _ = net.SplitHostPort(addr)
 	client = redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: time.Minute, MaxRetries: -1})
 	t.Cleanup(func() { client.Close() })
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), suite.Timeout)
 	defer cancel()
 	if err := client.ClusterAddSlotsRange(ctx, 0, 16383).Err(); err != nil {
 		t.Fatal(err)
@@ -50,7 +50,7 @@ func TestSlotsOfARealServer(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
 	client, port := realServer(t)
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), suite.Timeout)
 	defer cancel()
 	var keys bytes.Buffer
 	pipe := client.Pipeline()
@@ -103,7 +103,7 @@ func TestEveryFormatOfARealServer(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
 	client, port := realServer(t)
-	ctx, cancel := context.WithTimeout(context.Background(), 60*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), suite.Timeout)
 	defer cancel()
 	pipe := client.Pipeline()
 	for i := range 3000 {

@@ -21,7 +21,7 @@ import (
 // live is a cluster of real servers.
 type live struct {
 	t     *testing.T
-	conns []*peer.Conn
+	conns peer.Cluster
 	nodes []slot.Node
 }
 
@@ -35,6 +35,7 @@ func startLive(t *testing.T, owners *slot.Topology, options ...string) *live {
 func startLiveWith(t *testing.T, start func(testing.TB, ...string) string, owners *slot.Topology, options ...string) *live {
 	t.Helper()
 	c := &live{t: t}
+	slots := make([]string, len(owners.Nodes))
 	for i := range owners.Nodes {
 		addr := start(t, append([]string{"--cluster-enabled", "yes"}, options...)...)
 		conn := peer.Dial(t, addr)
@@ -46,14 +47,10 @@ func startLiveWith(t *testing.T, start func(testing.TB, ...string) string, owner
 		c.conns = append(c.conns, conn)
 		c.nodes = append(c.nodes, slot.Node{ID: conn.Text("CLUSTER", "MYID"), Host: host, Port: port})
 		for _, r := range owners.Owned(i) {
-			conn.Text("CLUSTER", "ADDSLOTSRANGE", strconv.Itoa(int(r.First)), strconv.Itoa(int(r.Last)))
+			slots[i] += fmt.Sprintf("%d-%d ", r.First, r.Last)
 		}
-		conn.Text("CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1))
 	}
-	for _, node := range c.nodes[1:] {
-		c.conns[0].Text("CLUSTER", "MEET", node.Host, strconv.Itoa(node.Port))
-	}
-	c.await(owners)
+	c.conns.Form(slots...)
 	return c
 }
 

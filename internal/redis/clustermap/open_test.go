@@ -36,15 +36,11 @@ func TestOpenSlots(t *testing.T) {
 // TestOpenSlotsOfARealServer checks that a real node lists the slots that it has
 // opened, in both directions.
 func TestOpenSlotsOfARealServer(t *testing.T) {
-	a, b := peer.Dial(t, peer.Start(t, "--cluster-enabled", "yes")), peer.Start(t, "--cluster-enabled", "yes")
-	host, port, _ := strings.Cut(b, ":")
+	cluster := peer.DialCluster(t, peer.Start(t, "--cluster-enabled", "yes"), peer.Start(t, "--cluster-enabled", "yes"))
+	a := cluster[0]
 	a.Text("cluster", "addslots", "5", "6")
-	a.Text("cluster", "meet", host, port)
-	id, other := a.Text("cluster", "myid"), peer.Dial(t, b).Text("cluster", "myid")
-	// The connection's deadline bounds this loop.
-	for !strings.Contains(a.Text("cluster", "nodes"), other) {
-		continue
-	}
+	cluster.Meet()
+	id, other := a.Text("cluster", "myid"), cluster[1].Text("cluster", "myid")
 	a.Text("cluster", "setslot", "5", "migrating", other)
 	a.Text("cluster", "setslot", "7", "importing", other)
 	open, reporter, err := OpenSlots(a.Do("cluster", "nodes"))

@@ -19,7 +19,7 @@ import (
 func TestOpenSlotsAsksEveryPrimary(t *testing.T) {
 	suite.Race(t)
 	t.Parallel()
-	var conns []*peer.Conn
+	var conns peer.Cluster
 	topology := slot.NewTopology(slot.DefaultCount, nil)
 	for range 2 {
 		addr := peer.Start(t, "--cluster-enabled", "yes")
@@ -30,10 +30,7 @@ func TestOpenSlotsAsksEveryPrimary(t *testing.T) {
 		topology.Nodes = append(topology.Nodes, slot.Node{ID: conn.Text("cluster", "myid"), Host: host, Port: port})
 	}
 	a, b := topology.Nodes[0], topology.Nodes[1]
-	conns[0].Text("cluster", "meet", b.Host, strconv.Itoa(b.Port))
-	for !strings.Contains(conns[1].Text("cluster", "nodes"), a.ID) { // cannot loop forever, since a peer.Conn has a deadline
-		continue
-	}
+	conns.Meet()
 	conns[1].Text("cluster", "setslot", "30", "importing", a.ID)
 	open, dragonfly, err := (Cluster{"redis://" + a.Addr(), Access{}}).OpenSlots(context.Background(), topology)
 	if want := []clusternodes.Open{{Slot: 30, From: a.ID, To: b.ID}}; err != nil || dragonfly || !slices.Equal(open, want) {

@@ -1,20 +1,12 @@
 package peer
 
 import (
-	"context"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
-	"slotbench/internal/base/await"
-)
-
-// The limits for waiting until a save has failed.
-const (
-	saveTimeout = 30 * time.Second
-	savePoll    = 5 * time.Millisecond
+	"slotbench/internal/base/suite"
 )
 
 // FailSave makes a save of a server on this machine fail, as on a full disk. The server
@@ -28,16 +20,11 @@ func (c *Conn) FailSave() {
 	}
 	c.t.Cleanup(func() { _ = os.RemoveAll(file) }) // a server that cannot save refuses to shut down
 	c.Text("CONFIG", "SET", "save", "3600 1")
-	ctx, cancel := context.WithTimeout(c.t.Context(), saveTimeout)
-	defer cancel()
-	err := await.Until(ctx, savePoll, func(context.Context) error {
+	suite.Eventually(c.t, func() error {
 		if strings.Contains(c.Text("INFO", "persistence"), "rdb_last_bgsave_status:err") {
 			return nil
 		}
 		c.Do("BGSAVE") // refused while an earlier one runs
 		return errors.New("the save has not failed")
 	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"slotbench/internal/base/suite"
 )
 
 // startRedis starts a real redis-server, 7.0 or newer, for the test and returns
@@ -55,7 +57,7 @@ func TestMalformedAnswersEqualRedis(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_ = conn.SetDeadline(time.Now().Add(10 * time.Second))
+		_ = conn.SetDeadline(time.Now().Add(suite.Timeout))
 		if _, err := conn.Write([]byte(v.stream)); err != nil {
 			t.Fatal(err)
 		}
@@ -76,7 +78,7 @@ func TestRoundTripWithRedis(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(10 * time.Second))
+	_ = conn.SetDeadline(time.Now().Add(suite.Timeout))
 	var reader ReplyReader
 	var buf []byte
 	ask := func(args ...string) Value {

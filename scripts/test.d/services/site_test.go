@@ -64,20 +64,14 @@ func proxied(start func(t testing.TB, server string) string) func(*testing.T) *s
 func cluster(service imitation.Service, shards int) func(*testing.T) *site {
 	return func(t *testing.T) *site {
 		s := before(t, "")
-		for i := range shards {
+		for range shards {
 			server := peer.Start(t, "--cluster-enabled", "yes", "--cluster-announce-ip", "127.0.0.1")
 			s.addr = service.Start(t, server)
 			conn := peer.Dial(t, server)
 			conn.Text("CONFIG", "SET", "cluster-announce-port", portOf(s.addr))
-			conn.Text("CLUSTER", "ADDSLOTSRANGE", strconv.Itoa(i*16384/shards), strconv.Itoa((i+1)*16384/shards-1))
-			for _, earlier := range s.servers {
-				earlier.Text("CLUSTER", "MEET", "127.0.0.1", portOf(server))
-			}
 			s.servers = append(s.servers, conn)
 		}
-		for _, conn := range s.servers {
-			conn.Await("cluster_state:ok", "CLUSTER", "INFO")
-		}
+		peer.Cluster(s.servers).Form(peer.EvenSlots(shards)...)
 		s.writers = s.servers
 		return s
 	}

@@ -20,8 +20,8 @@ import (
 	"slotbench/server/topology"
 )
 
-// nodeTimeoutMillis is short, so that failures are detected soon.
-const nodeTimeoutMillis = 1000
+// nodeTimeoutMillis outlasts a stall during a handshake, and still detects failures soon.
+const nodeTimeoutMillis = peer.DetectionMillis
 
 // node runs a gossip.Machine with real connections.
 type node struct {
@@ -179,6 +179,7 @@ func await(t testing.TB, view string, line func(id string) string, id string, wa
 // does.
 func TestClusterWithARealServer(t *testing.T) {
 	suite.Long(t)
+	t.Parallel()
 	for _, ours := range []bool{true, false} {
 		theirs := startReal(t, "100", "199")
 		n := startNode(t, nodeTimeoutMillis)
@@ -224,18 +225,15 @@ func TestClusterWithARealServer(t *testing.T) {
 // real servers report the failure.
 func TestRealServersReportAFailure(t *testing.T) {
 	suite.Long(t)
+	t.Parallel()
 	a, b, c := startReal(t, "0", "99"), startReal(t, "100", "199"), startReal(t, "200", "299")
 	n := startNode(t, time.Minute.Milliseconds())
-	for _, other := range []real{b, c} {
-		a.Text("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(other.port))
-	}
+	peer.Cluster{a.Conn, b.Conn, c.Conn}.Meet()
 	a.Text("CLUSTER", "MEET", "127.0.0.1", "7", strconv.Itoa(n.port))
 	for _, r := range []real{a, b, c} {
 		await(t, "a real server, as our node sees it", n.line, r.id, " master ", " connected ", "99\n")
 		await(t, "our node, as a real server sees it", r.line, n.id, " connected")
 	}
-	await(t, "c, as a sees it", a.line, c.id, " connected 200-299")
-	await(t, "c, as b sees it", b.line, c.id, " connected 200-299")
 	c.Send([]string{"SHUTDOWN", "NOSAVE"})
 	await(t, "the failed server, as our node sees it", n.line, c.id, "master,fail ")
 }
@@ -243,10 +241,12 @@ func TestRealServersReportAFailure(t *testing.T) {
 // In TestRealServerCorrectsAClaim, our node has an outdated claim to slots. A
 // third node must tell it who owns them now.
 func TestRealServerCorrectsAClaim(t *testing.T) {
+	suite.Long(t)
+	t.Parallel()
 	a, b := startReal(t), startReal(t, "100", "199")
 	a.Text("CLUSTER", "SET-CONFIG-EPOCH", "3") // otherwise our node would share epoch 0 with a, and might get a new epoch above b's
 	b.Text("CLUSTER", "SET-CONFIG-EPOCH", "7")
-	a.Text("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(b.port))
+	peer.Cluster{a.Conn, b.Conn}.Meet()
 	await(t, "b, as a sees it", a.line, b.id, " 7 connected 100-199")
 	b.Send([]string{"SHUTDOWN", "NOSAVE"})
 	await(t, "the dead b, as a sees it", a.line, b.id, " disconnected 100-199")

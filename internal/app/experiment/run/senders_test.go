@@ -65,7 +65,7 @@ func TestSettingsOfALibrary(t *testing.T) {
 				t.Errorf("got %v, and the server holds %q", err, conn.Keys())
 			}
 			var got library.Settings
-			text, _ := os.ReadFile(path)
+			text := suite.ReadFile(t, path)
 			if err := json.Unmarshal(text, &got); err != nil {
 				t.Fatal(err)
 			}
