@@ -1,4 +1,5 @@
-# Runs every long trial in its short form, so that none stops working unnoticed.
+# Runs every long trial in its short form, so that none stops working unnoticed,
+# and the checks that are too long or too sensitive for each commit.
 name: trials
 on:
   schedule:
@@ -7,6 +8,15 @@ on:
 permissions:
   contents: read
 jobs:
+  newcomer: # with Go's default flags; a long test that needs a real server and does not skip fails here
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: scripts/newcomer --long
   short:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -27,6 +37,8 @@ jobs:
         env:
           CHROMIUM: /usr/bin/google-chrome
           FORBID_SKIPS: "1"
+      - name: Check the assertions about real time
+        run: scripts/trials timing
       - uses: actions/upload-artifact@v4
         if: always()
         with:

@@ -3,8 +3,6 @@ module lint
 
 go 1.26.0
 
-tool lint
-
 require (
 	golang.org/x/tools v0.51.0
 	honnef.co/go/tools v0.8.2

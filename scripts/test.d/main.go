@@ -1,9 +1,11 @@
-// Command test does the parts of scripts/test that read Go's output or source.
+// Command test does the parts of scripts/test that a shell cannot do well.
 //
-//	test report       reads the output of go test -json, and prints a summary
-//	test race FILE…   prints the folder and name of each test that calls suite.Race
+//	test report              reads the output of go test -json, and prints a summary
+//	test callers NAME FILE…  prints the folder and name of each test that calls suite.NAME
+//	test exec PROGRAM…       runs a test program, and prints its CPU time
+//	test freeze PROGRAM…     the same, while it and its children are stalled again and again
 //
-// It imports only the standard library and package suite, so it builds in a moment.
+// It imports only the standard library and the test kit, so it builds in a moment.
 package main
 
 import (
@@ -26,8 +28,10 @@ func run(args []string) error {
 		forbidSkips := flags.Bool("forbid-skips", false, "list every skipped test, and fail if there is one")
 		_ = flags.Parse(args[1:]) // exits on an error
 		return report(os.Stdin, os.Stdout, *forbidSkips)
-	case len(args) > 0 && args[0] == "race":
-		return printRaceTests(os.Stdout, args[1:])
+	case len(args) > 1 && args[0] == "callers":
+		return printCallers(os.Stdout, args[1], args[2:])
+	case len(args) > 1 && (args[0] == "exec" || args[0] == "freeze"):
+		return runTests(args[1:], args[0] == "freeze")
 	}
-	return fmt.Errorf("want report or race, got %q", args)
+	return fmt.Errorf("want report, callers, exec or freeze, got %q", args)
 }

@@ -85,11 +85,11 @@ func TestShares(t *testing.T) { t.Parallel(); suite.Race(t) }
 func TestAlone(t *testing.T) { suite.Long(t) /* suite.Race(t) */ }
 func TestInSubtest(t *testing.T) { t.Run("a", func(t *testing.T) { suite.Race(t) }) }
 `
-	got, err := raceTests("p_test.go", []byte(source))
+	got, err := callers("Race", "p_test.go", []byte(source))
 	if want := []string{"TestShares", "TestInSubtest"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
-	_, err = raceTests("p_test.go", []byte(source+"func start(t *testing.T) { suite.Race(t) }\n"))
+	_, err = callers("Race", "p_test.go", []byte(source+"func start(t *testing.T) { suite.Race(t) }\n"))
 	if err == nil || !strings.Contains(err.Error(), "p_test.go:5") {
 		t.Errorf("a call outside a test: got %v, want an error with its line", err)
 	}

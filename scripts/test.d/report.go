@@ -114,7 +114,7 @@ func (t *tally) endTest(id test, outcome string) {
 func (t *tally) endPackage(e event) {
 	switch e.Action {
 	case "pass":
-		fmt.Fprintf(t.out, "ok    %-48s %5.1f s\n", e.Package, e.Elapsed)
+		fmt.Fprintf(t.out, "ok    %-48s %5.1f s%s\n", e.Package, e.Elapsed, cpuTime(t.running[test{pkg: e.Package}]))
 	case "fail":
 		t.failedPackages = append(t.failedPackages, e.Package)
 		// After a crash or a timeout, the reason is in the output of a test that never ended.
@@ -126,6 +126,17 @@ func (t *tally) endPackage(e event) {
 		t.printOutput(test{pkg: e.Package})
 	}
 	maps.DeleteFunc(t.running, func(id test, _ []string) bool { return id.pkg == e.Package })
+}
+
+// cpuTime returns the column for the CPU time in a package's output, or "".
+func cpuTime(output []string) string {
+	for _, line := range output {
+		var seconds float64
+		if _, err := fmt.Sscanf(line, cpuLine, &seconds); err == nil {
+			return fmt.Sprintf(" %6.1f s CPU", seconds)
+		}
+	}
+	return ""
 }
 
 // printOutput prints what a test or a package wrote, if it wrote anything.

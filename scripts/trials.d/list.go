@@ -394,6 +394,21 @@ var trials = []entry{
 		needs: []need{linux, redis},
 	},
 	{
+		part: ofAll, name: "freeze", command: "scripts/test --freeze",
+		does:  "Runs the tests that start processes three times, while these are stopped for 2 s about every 6 s",
+		after: "such a test, or a timeout",
+		full:  "3",
+		short: "1 ./internal/redis/peer",
+		needs: []need{linux, redis},
+	},
+	{
+		part: ofAll, name: "timing", command: "scripts/test --timing",
+		does:  "Runs the tests' assertions about real time, which need a quiet machine",
+		after: "pacing, outages or the explanation of slow requests",
+		short: "./cmd/loadgen -run StallShows",
+		needs: []need{linux, redis},
+	},
+	{
 		part: ofAll, name: "soak", define: soak.Define,
 		does:  "Checks every reply and the memory under load, for half an hour",
 		after: "anything, before a release",

@@ -11,15 +11,15 @@ import (
 	"strings"
 )
 
-// printRaceTests prints a line "./FOLDER NAME" for each test in the files that
-// calls suite.Race.
-func printRaceTests(out io.Writer, paths []string) error {
+// printCallers prints a line "./FOLDER NAME" for each test in the files that
+// calls the function mark of package suite.
+func printCallers(out io.Writer, mark string, paths []string) error {
 	for _, path := range paths {
 		source, err := os.ReadFile(path)
 		if err != nil {
 			return err
 		}
-		names, err := raceTests(path, source)
+		names, err := callers(mark, path, source)
 		if err != nil {
 			return err
 		}
@@ -30,9 +30,9 @@ func printRaceTests(out io.Writer, paths []string) error {
 	return nil
 }
 
-// raceTests returns the names of the tests in a file that call suite.Race. A
+// callers returns the names of the tests in a file that call suite's mark. A
 // call outside a test is an error, since it would have no effect.
-func raceTests(path string, source []byte) ([]string, error) {
+func callers(mark, path string, source []byte) ([]string, error) {
 	positions := token.NewFileSet()
 	file, err := parser.ParseFile(positions, path, source, parser.SkipObjectResolution)
 	if err != nil {
@@ -40,21 +40,21 @@ func raceTests(path string, source []byte) ([]string, error) {
 	}
 	var names []string
 	for _, declaration := range file.Decls {
-		if !mentionsRace(declaration) {
+		if !mentions(declaration, mark) {
 			continue
 		}
 		function, ok := declaration.(*ast.FuncDecl)
 		if !ok || function.Recv != nil || !strings.HasPrefix(function.Name.Name, "Test") {
-			return nil, fmt.Errorf("%s: suite.Race has no effect here: call it in the Test function", positions.Position(declaration.Pos()))
+			return nil, fmt.Errorf("%s: suite.%s has no effect here: call it in the Test function", positions.Position(declaration.Pos()), mark)
 		}
 		names = append(names, function.Name.Name)
 	}
 	return names, nil
 }
 
-func mentionsRace(root ast.Node) bool {
+func mentions(root ast.Node, mark string) bool {
 	for node := range ast.Preorder(root) {
-		if selector, ok := node.(*ast.SelectorExpr); ok && selector.Sel.Name == "Race" {
+		if selector, ok := node.(*ast.SelectorExpr); ok && selector.Sel.Name == mark {
 			if name, ok := selector.X.(*ast.Ident); ok && name.Name == "suite" {
 				return true
 			}
