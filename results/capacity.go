@@ -33,6 +33,8 @@ type Capacity struct {
 	Trials []CapacityTrial `json:"trials"`
 	// MaxErrorShare is the share of a trial's requests that was allowed to fail.
 	MaxErrorShare float64 `json:"max_error_share,omitempty"`
+	// ProbeLimitedBy says what limited ProbePerSec, as Totals.LimitedBy does.
+	ProbeLimitedBy string `json:"probe_limited_by,omitempty"`
 }
 
 // CapacityFinding holds the capacity that several searches found.

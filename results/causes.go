@@ -18,21 +18,3 @@ func (r *Record) RareErrors() bool {
 	phaseFailed := (r.Preload != nil && r.Preload.Errors > 0) || slices.ContainsFunc(r.Migrations, func(m Migration) bool { return m.Error != "" })
 	return failed > 0 && rare && !harmed && !phaseFailed && len(r.Events) == 0 && len(r.Agents) == 0 && r.Library == nil
 }
-
-// The limits within which the connections, not the target, hold an open loop back.
-const (
-	busyConnections = 0.9  // the share of them that the target rate needs
-	unqueuedService = 1.25 // the median service time, as a multiple of the shortest
-)
-
-// LimitedByConnections reports whether the requests of an open loop waited for the load
-// generator's connections, while the target answered as fast as an idle one does.
-func (r *Record) LimitedByConnections() bool {
-	service := r.Totals.Service
-	if r.Pacing == nil || service.Count == 0 {
-		return false
-	}
-	inFlight := r.Pacing.OfferedPerSec * service.P50 / 1e6
-	needsAll := inFlight >= busyConnections*float64(r.Config.Connections*max(1, r.Config.Pipeline))
-	return needsAll && r.Pacing.Wait.P99 > service.P50/2 && service.P50 <= unqueuedService*service.Min
-}

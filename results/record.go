@@ -157,6 +157,9 @@ type Phase struct {
 	// another run. They are 0 in other phases.
 	LowPerSec  float64 `json:"low_per_sec,omitempty"`
 	HighPerSec float64 `json:"high_per_sec,omitempty"`
+	// LimitedBy is as in Totals. Only the probe has it, and Steps.
+	LimitedBy string      `json:"limited_by,omitempty"`
+	Steps     []ProbeStep `json:"steps,omitempty" csv:"-"`
 }
 
 // Client holds the load generator's own use of the machine.

@@ -40,6 +40,12 @@ type Config struct {
 	// RampSeconds is the time over which the clients began.
 	ReconnectEvery int     `json:"reconnect_every,omitempty"`      // 0: never
 	RampSeconds    float64 `json:"connect_ramp_seconds,omitempty"` // 0: at once
+	// StartConnections and MaxConnections are the range in which the search for the peak
+	// chose Connections. They are 0 if it could not choose.
+	StartConnections int `json:"start_connections,omitempty"`
+	MaxConnections   int `json:"max_connections,omitempty"`
+	// MaxThreads is the number of threads that the machine allowed, if the load needed fewer.
+	MaxThreads int `json:"max_threads,omitempty"`
 }
 
 // FillName is the name of the operation that writes keys after misses.

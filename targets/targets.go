@@ -247,6 +247,9 @@ type NodeStats struct {
 	// when UsedBytes or RSSBytes reaches these. They are 0 for other nodes.
 	EvictsFromUsedBytes int64
 	EvictsFromRSSBytes  int64
+	// Clients is the number of connected clients, and MaxClients its limit.
+	Clients    int64
+	MaxClients int64
 }
 
 // SlotStats holds the figures that a node reports for one slot that it serves.

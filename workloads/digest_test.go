@@ -17,8 +17,8 @@ import (
 // TestDigests compares all that workloads send and estimate with stored digests,
 // because a file and a seed must give the same load in every version.
 func TestDigests(t *testing.T) {
-	if runtime.GOARCH != "amd64" {
-		t.Skip("other processors round floating-point numbers differently")
+	if runtime.GOARCH != "amd64" && runtime.GOARCH != "arm64" {
+		t.Skip("other processors may round floating-point numbers differently")
 	}
 	var b strings.Builder
 	for _, name := range Names() {

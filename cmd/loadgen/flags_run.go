@@ -53,9 +53,10 @@ func registerClients(f *pflag.FlagSet, o *run.Options) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.StringVar(&o.Arrival, "arrival", string(workloads.Poisson), "how requests arrive: closed, constant or poisson")
 		cli.SetChoices(f, "arrival", workloads.Closed, workloads.Constant, workloads.Poisson)
-		f.IntVarP(&o.Connections, "connections", "c", runconfig.DefaultConnections, "number of clients, each with at most one connection per node")
-		f.IntVar(&o.Client.Threads, "threads", client.DefaultThreads(), "number of threads that run the clients; there are more if the target is on another machine "+
-			"(default: by the number of CPUs)")
+		f.IntVarP(&o.Connections, "connections", "c", runconfig.DefaultConnections, "number of clients, each with at most one connection per node "+
+			"(default: 50, or as many as the search for the peak throughput needs)")
+		f.IntVar(&o.Client.Threads, "threads", client.DefaultThreads(), "number of threads that run the clients "+
+			"(default: as many as the rate needs and the CPUs allow)")
 		f.IntVarP(&o.Pipeline, "pipeline", "P", runconfig.DefaultPipeline, "maximum number of requests in flight per connection")
 		f.IntVar(&o.WaitReplicas, "wait-replicas", 0, "make each write wait until this `number` of replicas has it (WAIT); it counts as an error if too few have it in time")
 		f.DurationVar(&o.WaitLimit, "wait-limit", runconfig.DefaultWaitLimit, "with --wait-replicas, how long a write waits at most")

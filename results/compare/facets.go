@@ -45,7 +45,7 @@ func facets(rec *results.Record) []facet {
 		{"keys", fmt.Sprint(c.Keys), ofLoad},
 		{"arrival", c.Arrival, ofLoad},
 		{"rate from", c.RateFrom, ofLoad},
-		{"connections", fmt.Sprint(c.Connections), ofLoad},
+		{"connections", fmt.Sprint(cmp.Or(c.StartConnections, c.Connections)), ofLoad},
 		{"pipeline", fmt.Sprint(c.Pipeline), ofLoad},
 		{"requests", fmt.Sprint(c.Requests), ofLoad},
 		{"duration", fmt.Sprintf("%g s", seconds), ofLoad},
@@ -57,7 +57,7 @@ func facets(rec *results.Record) []facet {
 		{"ramp of connections", fmt.Sprintf("%g s", c.RampSeconds), ofLoad},
 		{"driver", c.Driver, ofClient},
 		{"library", libraryText(rec.Library), ofClient},
-		{"threads", fmt.Sprint(c.Threads), ofClient},
+		{"threads", fmt.Sprint(cmp.Or(c.MaxThreads, c.Threads)), ofClient},
 		{"client CPUs", c.ClientCPUs, ofClient},
 		{"slotbench", e.Tool, ofClient},
 		{"CPU model", e.CPUModel, ofMachine},
@@ -93,7 +93,9 @@ func facets(rec *results.Record) []facet {
 	if c.MigrateSlots > 0 {
 		all = append(all, facet{"migrate at", fmt.Sprint(c.MigrateAtShare), ofLoad})
 	}
-	if !probed(rec) {
+	if probed(rec) {
+		all = append(all, facet{peakConnectionsPath, fmt.Sprint(c.Connections), ofClient})
+	} else {
 		all = append(all, facet{"rate", fmt.Sprintf("%g/s", c.RatePerSec), ofLoad})
 	}
 	for name, value := range t.Settings {
@@ -172,6 +174,10 @@ func collectFacets(sides []Summary) map[string]*facetValues {
 	return all
 }
 
+// peakConnectionsPath is the path of the connections that a probe has chosen. Like its rate,
+// they are a result: a comparison warns if they differ, but they divide no series of runs.
+const peakConnectionsPath = "connections at the peak"
+
 // priorityPath is the path of the servers' priority.
 const priorityPath = "priority"
 
@@ -219,7 +225,7 @@ func (s *facetValues) text(side int) string {
 func Key(rec *results.Record) string {
 	var parts []string
 	for _, f := range facets(rec) {
-		if f.kind != ofMachine && f.kind != ofPriority { // older records have no priority
+		if f.kind != ofMachine && f.kind != ofPriority && f.path != peakConnectionsPath { // older records have no priority
 			parts = append(parts, strconv.Quote(f.path)+"="+strconv.Quote(f.value))
 		}
 	}

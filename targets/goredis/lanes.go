@@ -22,6 +22,9 @@ const (
 // streams.
 func laneCount(load request.Load, cpus int) int {
 	n := max(1, min(cpus/laneCPUs, load.Connections/minLaneClients))
+	if load.Threads > 0 {
+		n = min(n, load.Threads)
+	}
 	for len(load.Streams)%n != 0 {
 		n--
 	}

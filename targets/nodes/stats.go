@@ -117,6 +117,9 @@ func fromInfo(info Info, db int) targets.NodeStats {
 		EvictsFromUsedBytes: evictsFromUsed,
 		EvictsFromRSSBytes:  evictsFromRSS,
 
+		Clients:    info.Int("connected_clients"),
+		MaxClients: max(info.Int("maxclients"), info.Int("max_clients")), // the second is Dragonfly's
+
 		RunID:     info["run_id"],
 		Replica:   info["role"] == "slave",
 		Keys:      inDatabases(info, "keys", db),

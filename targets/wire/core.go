@@ -34,7 +34,7 @@ func (o Options) limits() limits {
 		gone:       o.GoneAfter,
 		timedGone:  o.TimedGoneAfter,
 		check:      max(1e6, min(int64(check), maxCheckNanos)),
-		queueBytes: max(1, o.QueueBytes/int64(o.Threads)),
+		queueBytes: o.QueueBytes, // Run divides it among the workers of a load
 	}
 }
 

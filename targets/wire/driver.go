@@ -88,8 +88,8 @@ func (d *Driver) Close() error {
 // Run sends one phase. All timestamps in outcomes and in the tally are relative
 // to the start of the phase, so Tally.Origin is 0.
 //
-// Worker i mod N sends stream i. N is the number of workers, or of connections
-// if that is smaller. If that would load the workers of an open loop unevenly,
+// Worker i mod N sends stream i. N is the least of the driver's workers, the load's threads
+// and its connections. If that would load the workers of an open loop unevenly,
 // some streams are split. A request limit is divided evenly among the streams,
 // so that the requests do not depend on the number of workers, unless the load is
 // pooled. In the closed loop, stream i is client i. After the last request, Run waits
@@ -108,12 +108,14 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 	if err := d.check(load); err != nil {
 		return request.Tally{}, err
 	}
-	phases, splits := divide(load, min(len(d.loops), load.Connections))
+	threads := d.threads(load.Threads)
+	phases, splits := divide(load, min(threads, load.Connections))
+	d.disconnect(len(phases))
 	all := &shared{loops: d.loops[:len(phases)], gone: make([]atomic.Bool, len(phases))}
 	tally := request.Tally{
-		BusyShare: make([]float64, len(d.loops)),
-		CPUNanos:  make([]int64, len(d.loops)),
-		WaitNanos: make([]int64, len(d.loops)),
+		BusyShare: make([]float64, threads),
+		CPUNanos:  make([]int64, threads),
+		WaitNanos: make([]int64, threads),
 		Spinning:  d.options.Spin,
 	}
 	raw := runtime.GOMAXPROCS(0) > len(phases)
@@ -129,6 +131,7 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 	for i, p := range phases {
 		l := d.loops[i]
 		l.starts(start, raw)
+		l.state().limits.queueBytes = max(1, d.options.QueueBytes/int64(len(phases)))
 		wait.Go(func() { errs[i] = d.runWorker(i, p, all, &tally) })
 	}
 	told := make(chan struct{})
@@ -154,6 +157,14 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 		tally.Aborted = err.Error()
 	}
 	return tally, err
+}
+
+// threads returns the number of workers for a value of request.Load.Threads.
+func (d *Driver) threads(most int) int {
+	if most <= 0 {
+		return len(d.loops)
+	}
+	return min(most, len(d.loops))
 }
 
 // runWorker runs one worker's phase on a separate thread. The thread ends with

@@ -53,6 +53,23 @@ func TestClosedLoopOverSockets(t *testing.T) {
 	}
 }
 
+func TestFewerThreadsTakeOverTheConnections(t *testing.T) {
+	suite.Race(t)
+	d := drive(t, serveScript(t, ok).access(), nil, Options{Threads: 3})
+	for _, threads := range []int{3, 1, 2} {
+		load := closedLoad(6, 1, 60)
+		load.Threads = threads
+		sink, tally := run(t, d, load)
+		open := 0
+		for _, l := range d.loops {
+			open += l.state().openConns
+		}
+		if sink.statuses()[request.OK] != 60 || len(tally.BusyShare) != threads || open != 6 {
+			t.Errorf("%d threads: %d connections, statuses %v, tally %+v", threads, open, sink.statuses(), tally)
+		}
+	}
+}
+
 // TestOpenLoopIsTheSameForAnyNumberOfThreads checks that the requests and due
 // times of a stream do not depend on the number of threads.
 func TestOpenLoopIsTheSameForAnyNumberOfThreads(t *testing.T) {

@@ -89,6 +89,7 @@ func (e *engine) sendWith(ctx context.Context, load request.Load, sink request.S
 	if !load.Fills { // the preload keeps its connections
 		load.Churn.Every = e.ReconnectEvery
 		load.Capped = e.capped()
+		load.Threads = e.loadThreads
 	}
 	if r, made := load.StreamSpec.(*streamspec.Spec); made && !r.Preload && r.Trace == nil && e.statement.Memory.HasBudget() {
 		return e.sendWithinBudget(ctx, load, r, sink, hooks)

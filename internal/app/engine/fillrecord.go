@@ -33,6 +33,7 @@ func (e *engine) fill(m *measurement) {
 	if m.slices != nil {
 		correctForSlices(rec, m)
 	}
+	e.fillLimit(m)
 	addrs := lists.Map(rec.Nodes, func(n results.Node) string { return n.Addr })
 	outcomes, notices := m.runner.Outcomes(&m.Measurement, addrs, e.driverFault() != nil)
 	e.fillOutcomes(outcomes)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/progress"
-
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/targets"
 )
@@ -48,21 +48,29 @@ func (u *libraryUse) fill(rec *results.Record, options map[string]any) {
 	}
 	rec.Library = out
 	u.stages.Fill(out)
-	var sum time.Duration
-	for i, cpu := range u.after.CPU {
-		if i >= len(u.before.CPU) || u.before.CPU[i] < 0 || cpu < u.before.CPU[i] {
-			return // the CPU time is unknown, or the process was replaced by a new one
-		}
-		sum += cpu - u.before.CPU[i]
-		out.BusyShare = append(out.BusyShare, float64(cpu-u.before.CPU[i])/float64(u.took))
-	}
-	if len(u.after.CPU) == 0 {
+	out.BusyShare = append(out.BusyShare, u.busyShares()...)
+	if len(out.BusyShare) == 0 || len(out.BusyShare) < len(u.after.CPU) {
 		return
 	}
-	out.CPUSeconds = new(sum.Seconds())
+	seconds := (lists.Sum(u.after.CPU) - lists.Sum(u.before.CPU)).Seconds()
+	out.CPUSeconds = &seconds
 	if n := rec.Totals.Requests; n > 0 {
-		out.CPUPerRequest = new(sum.Seconds() * 1e6 / float64(n))
+		out.CPUPerRequest = new(seconds * 1e6 / float64(n))
 	}
+}
+
+// busyShares returns the share of a CPU that each process has used. u may be nil.
+func (u *libraryUse) busyShares() (shares []float64) {
+	if u == nil {
+		return nil
+	}
+	for i, cpu := range u.after.CPU {
+		if i >= len(u.before.CPU) || u.before.CPU[i] < 0 || cpu < u.before.CPU[i] {
+			break // the CPU time is unknown, or the process was replaced by a new one
+		}
+		shares = append(shares, float64(cpu-u.before.CPU[i])/float64(u.took))
+	}
+	return shares
 }
 
 // measureOwnCost measures the cost of the client library itself, on servers

@@ -133,10 +133,27 @@ func (e *engine) measure(ctx context.Context) error {
 // connectClients opens the connections if no warm-up has done so. Otherwise each client's
 // first request would include the TLS handshake and the login.
 func (e *engine) connectClients(ctx context.Context) {
-	measuresConnects := e.ReconnectEvery > 0 || e.ConnectRamp > 0
-	if driver, can := e.driver.(targets.Connector); can && e.Warmup == 0 && !measuresConnects {
-		driver.Connect(ctx, e.Connections)
+	if e.Warmup == 0 {
+		e.connect(ctx, e.Connections)
 	}
+}
+
+// connect opens the connections of the next load, unless the run measures how clients connect.
+func (e *engine) connect(ctx context.Context, connections int) {
+	if e.ReconnectEvery > 0 || e.ConnectRamp > 0 {
+		return
+	}
+	switch driver := e.driver.(type) {
+	case threadsConnector:
+		driver.ConnectThreads(ctx, connections, e.loadThreads)
+	case targets.Connector:
+		driver.Connect(ctx, connections)
+	}
+}
+
+// threadsConnector is a targets.Connector whose connections belong to threads.
+type threadsConnector interface {
+	ConnectThreads(ctx context.Context, connections, threads int)
 }
 
 // outageHint returns the advice for a run that has given up on its target.

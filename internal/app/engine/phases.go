@@ -33,26 +33,21 @@ func (e *engine) listen(ctx context.Context) (err error) {
 // probe measures the capacity with a short closed loop, and derives the run's
 // rate from it.
 func (e *engine) probe(ctx context.Context) error {
+	if e.Pilot && e.statement.Connections() > e.Connections {
+		return (&peakSearch{engine: e, length: e.Probe}).chooseConnections(ctx)
+	}
 	if e.Rate != RateProbe {
 		if len(e.Phases) > 0 {
 			return e.setMeanRate()
 		}
 		return nil
 	}
-	load := e.loadOf(streamspec.Spec{First: 2 * OpenStreams, Streams: e.Connections}, e.Connections, e.Pipeline)
-	load.Nanos = int64(e.Probe)
-	count := sinks.NewCounter(e.driver.Workers())
-	stop := sliceRates(e.Probe, count)
-	phase, err := e.counted(ctx, progress.Probing, 0, load, count)
-	rates := stop()
+	phase, err := e.findPeak(ctx, e.Probe)
 	e.rec.Probe = phase
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
-	if e.coordinator != nil {
-		rates = nil // agents report their counts too rarely
-	}
-	phase.LowPerSec, phase.HighPerSec = probeRange(phase.OpsPerSec, rates, e.rec.Environment.SharedHost)
+	e.noteLimit(phase.LimitedBy, "capacity")
 	if phase.Errors > 0 {
 		e.rec.Notify(peakProbeErrors.Newf("%d of %d requests of the probe failed", phase.Errors, phase.Requests))
 	}
@@ -78,7 +73,7 @@ func (e *engine) probe(ctx context.Context) error {
 // the capacity, the load generator would then have to wait for a CPU, and its
 // own delays would determine the p99 latency.
 func (e *engine) offeredShare() (share float64, from string) {
-	if env := e.rec.Environment; env.SharedHost && env.CPUs < len(e.target.Topology.Nodes)+e.Threads {
+	if e.crowded() {
 		return CrowdedShare, fromCrowdedProbe
 	}
 	return ProbeShare, fromProbe
@@ -93,17 +88,31 @@ const (
 
 // warmUp sends the same kind of load as the measurement, and discards the
 // results. It has streams of its own. So the measurement sends the same
-// requests with and without a warm-up.
-func (e *engine) warmUp(ctx context.Context) error {
+// requests with and without a warm-up. A closed loop begins with half of its
+// clients, which shows whether their number limits the throughput.
+func (e *engine) warmUp(ctx context.Context) (err error) {
+	e.chooseThreads()
 	if len(e.Phases) > 0 {
 		return e.warmUpPhases(ctx)
 	}
 	if e.Warmup == 0 || e.Participant != nil { // if several systems are interleaved, the first slices are the warm-up
 		return nil
 	}
+	length := e.Warmup
+	if e.Closed() && e.triesHalf() {
+		length -= e.Warmup / 2
+		half := e.Connections / 2
+		e.connect(ctx, half)
+		load := e.loadOf(streamspec.Spec{First: 2 * e.Streams(), Streams: half}, half, e.Pipeline)
+		_, e.lighter, err = e.sendClosed(ctx, progress.WarmingUp, load, e.Warmup/2, sinks.NewCounter(e.driver.Workers()))
+		if err != nil || ctx.Err() != nil {
+			return err
+		}
+		e.connect(ctx, e.Connections)
+	}
 	load := e.load(e.Streams())
-	load.Nanos = int64(e.Warmup)
-	_, err := e.unmeasured(ctx, progress.WarmingUp, 0, load)
+	load.Nanos = int64(length)
+	_, err = e.unmeasured(ctx, progress.WarmingUp, 0, load)
 	return err
 }
 

@@ -82,7 +82,7 @@ type Config struct {
 
 	Rate        float64           // requests a second; RateProbe: half of the measured capacity; 0: closed loop
 	Arrival     workloads.Arrival // Closed if and only if Rate is 0
-	Threads     int               // threads that run the clients
+	Threads     int               // the most threads that run the clients
 	Extends     bool              // the run may take longer than Duration, if events need that
 	Warmup      time.Duration     // duration of the warm-up; 0: none
 	Replays     bool              // the load is the Trace of the Plan, which ends by itself
@@ -175,6 +175,14 @@ type Plan struct {
 	Workload *workloads.Workload
 	Trace    *replay.Trace // sent instead of the workload's load; nil: no replay
 	Cluster  targets.Cluster
+	// ChoosesThreads gives an open loop only those of Config.Threads that its work needs.
+	ChoosesThreads bool
+	// GivenConnections is true if the user has set Config.Connections.
+	GivenConnections bool
+	// ChoosesConnections lets the search for the peak raise Config.Connections. Pilot makes
+	// a closed loop begin with that search.
+	ChoosesConnections bool
+	Pilot              bool
 	// Earlier, if not nil, holds what earlier runs of the same command have left on
 	// the target. The run adds its own.
 	Earlier *preflight.Earlier

@@ -21,6 +21,7 @@ import (
 
 	"slotbench/internal/app/engine/consistency"
 	"slotbench/internal/app/engine/verdict"
+	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
 	"slotbench/results"
 )
@@ -45,7 +46,9 @@ type engine struct {
 	isSession bool                    // the caller chooses the loads
 	memoryLow context.CancelCauseFunc // ends the current phases; see untilMemoryLow
 
-	rate        float64 // rate of the measured load; 0: closed loop
+	rate        float64      // rate of the measured load; 0: closed loop
+	loadThreads int          // as request.Load.Threads, for open loops at that rate
+	lighter     clients.Step // a closed loop with fewer connections than the run; zero if there was none
 	driver      request.Driver
 	coordinator *distributed.Coordinator // nil: this process sends the load
 	streamMaker *streamspec.Maker

@@ -105,6 +105,15 @@ func (s *Session) AwaitReplies(wait time.Duration) { s.e.Drain = max(s.e.Drain, 
 // can.
 const ClosedLoop = 0
 
+// Peak measures the peak throughput as the probe of a run does. It chooses the connections
+// of all trials, so it must come before them.
+func (s *Session) Peak(ctx context.Context, length time.Duration) (*results.Phase, error) {
+	ctx, end := s.e.untilMemoryLow(ctx)
+	defer end()
+	peak, err := s.e.findPeak(ctx, length)
+	return peak, cmp.Or(s.ended(ctx, false, ""), err)
+}
+
 // Trial sends a load at the given rate and for the given duration, after a
 // warm-up.
 func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.Duration) (t Trial, err error) {
@@ -112,6 +121,8 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 	ctx, end := e.untilMemoryLow(ctx)
 	defer end()
 	e.rate, e.Plan.Rate = rate, rate
+	e.chooseThreads()
+	e.connect(ctx, e.Connections)
 	if warmup > 0 {
 		load := e.load(e.Streams())
 		load.Nanos = int64(warmup)
@@ -138,7 +149,8 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 	t.BusyShare = tally.BusyShare
 	t.ErrorTexts = e.errorExamples(t.Totals.ErrorKinds)
 	t.CPUSeconds = float64(lists.Sum(tally.CPUNanos)) / 1e9
-	judged := results.Record{Totals: t.Totals, Pacing: t.Pacing, Client: results.Client{BusyShare: t.BusyShare}}
+	judged := results.Record{Config: e.rec.Config, Totals: t.Totals, Pacing: t.Pacing, Client: results.Client{BusyShare: t.BusyShare}}
+	judged.Nodes = lists.Map(t.Nodes, func(n results.NodeResult) results.Node { return results.Node{Ops: n.Ops} })
 	t.ClientBehind = verdict.ClientBehind(&judged)
 	return t, s.ended(ctx, tally.TargetGone, tally.Aborted)
 }

@@ -68,6 +68,7 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	run := e.Plan.describe(e.loadPhases())
 	run.Target = target
 	run.Replicas = len(e.replicas())
+	run.RaisesConnections = e.raisesConnections()
 	run.Listens = e.listens()
 	run.Events = e.timeline.Texts()
 	effects := claimOf(e.rec, make([]results.Operation, len(e.Workload.Ops())), e.Workload, 0)
@@ -115,7 +116,15 @@ func (e *engine) loadPhases() []preflight.Phase {
 	case e.Trace != nil:
 		return []preflight.Phase{{Name: "replay", Seconds: e.Duration.Seconds(), ByTrace: !e.Trace.Closed()}}
 	}
-	return e.phasesAt(e.rate, e.capacity())
+	phases := e.phasesAt(e.rate, e.capacity())
+	switch {
+	case !e.raisesConnections() || e.capacity() > 0:
+	case e.Pilot:
+		phases = slices.Insert(phases, 0, preflight.Phase{Name: "probe", Seconds: searchStretch * e.Probe.Seconds()})
+	default:
+		phases[0].Seconds *= searchStretch
+	}
+	return phases
 }
 
 // phasesAt returns the phases of a load with a rate. capacity is the result of the

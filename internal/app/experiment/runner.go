@@ -29,6 +29,9 @@ type RunSpec struct {
 	Options run.Options
 	Folder  string // of its record, within the runner's folder
 	Title   string // is printed when the run begins, unless it is ""
+	// Pilot lets a closed loop search for its connections. All other runs keep theirs,
+	// since an experiment compares them.
+	Pilot bool
 	// UntilEvents ends the run shortly after its last event.
 	UntilEvents bool
 	// Mover, if not nil, moves the slots of the run's events.
@@ -60,6 +63,8 @@ func (r *Runner) setup(spec RunSpec) (*run.Setup, error) {
 		return nil, err
 	}
 	setup.Plan.UntilEvents = spec.UntilEvents
+	setup.Plan.Pilot = spec.Pilot
+	setup.Plan.ChoosesConnections = setup.Plan.ChoosesConnections && spec.Pilot
 	setup.Plan.Mover = spec.Mover
 	setup.Plan.Participant = spec.Participant
 	for _, other := range spec.Among {

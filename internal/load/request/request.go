@@ -197,6 +197,9 @@ type Load struct {
 	// ones. Drivers that send a load from other processes need it. It is nil if
 	// only this process can make the streams.
 	StreamSpec any
+	// Threads is the most threads among which a driver may divide the connections;
+	// 0 means all that it has.
+	Threads int
 }
 
 // Seeker is a Source whose requests depend on their position among those of all

@@ -87,7 +87,7 @@ func (m *Coordinator) Send(ctx context.Context, load request.Load, phase Phase) 
 	t := &task{coordinator: m, phase: phase, order: order{
 		Recipe: *load.StreamSpec.(*streamspec.Spec), Connections: load.Connections, Pipeline: load.Pipeline, Slots: load.Slots,
 		Requests: load.Requests, Nanos: load.Nanos, DrainNanos: load.DrainNanos, Churn: load.Churn, Capped: load.Capped,
-		FillMisses: load.Refill != nil, Preloaded: phase.Preloaded,
+		FillMisses: load.Refill != nil, Preloaded: phase.Preloaded, Threads: load.Threads,
 	}}
 	t.order.Endable = phase.Over != nil
 	t.trace = t.order.Recipe.Reader

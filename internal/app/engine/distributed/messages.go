@@ -19,6 +19,7 @@ import (
 type order struct {
 	Recipe                       streamspec.Spec // the field's name is part of the wire format
 	Connections, Pipeline, Slots int
+	Threads                      int // of each agent
 	Requests, Nanos, DrainNanos  int64
 	Endable                      bool  // the load may end early, on a message from this process
 	Shift                        int64 // start of the phase on the recorder's clock; agents add it to all timestamps

@@ -59,7 +59,7 @@ func (s *Part) Begin(text []byte) (*PhaseRun, error) {
 	}
 	st.load = request.Load{
 		Streams: streams, Connections: share(o.Connections, s.index, s.agents), Pipeline: o.Pipeline,
-		Nanos: o.Nanos, DrainNanos: o.DrainNanos, Slots: o.Slots, Churn: o.Churn, Capped: o.Capped,
+		Nanos: o.Nanos, DrainNanos: o.DrainNanos, Slots: o.Slots, Churn: o.Churn, Capped: o.Capped, Threads: o.Threads,
 	}
 	if len(streams) > 0 && streams[0].Schedule == nil {
 		st.load.Connections = len(streams)

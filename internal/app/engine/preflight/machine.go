@@ -21,13 +21,8 @@ const (
 // CheckMachine returns an error if this machine lacks the files or ports that the run
 // needs. Its checks say whether servers share the machine, which has cpus CPUs.
 func (r *Run) CheckMachine(cpus int) (notices notice.List, err error) {
-	if err := r.checkFiles(); err != nil {
+	if err := r.checkSockets(); err != nil {
 		return nil, err
-	}
-	if ports := machine.LocalPorts(); ports > 0 && r.Connections > ports {
-		return nil, app.Usagef("%d connections to a node need as many local ports, "+
-			"but only %d are available (net.ipv4.ip_local_port_range)",
-			r.Connections, ports)
 	}
 	if !r.Target.SharesHost() {
 		return nil, nil
@@ -41,15 +36,14 @@ func (r *Run) CheckMachine(cpus int) (notices notice.List, err error) {
 	return notices, nil
 }
 
-// checkFiles returns an error if the run needs more connections than this
+// checkSockets returns an error if the run needs more connections than this
 // process may open.
-func (r *Run) checkFiles() error {
+func (r *Run) checkSockets() error {
 	nodes := len(r.Target.Topology.Nodes) + r.Replicas
 	connections := uint64(r.Connections) * uint64(nodes)
-	receiving := uint64(0)
+	receiving := uint64(r.receiverLinks())
 	text := ""
 	if r.Listens {
-		receiving = uint64(receive.Links(r.Target.Topology, r.Target.IsCluster(), r.Workload.Receptions()))
 		text = fmt.Sprintf(", and %d of the workload's receivers,", receiving)
 	}
 	if limit := machine.OpenFilesLimit(); limit > 0 && connections+receiving+spareFiles > limit {
@@ -57,5 +51,18 @@ func (r *Run) checkFiles() error {
 			"raise the limit (ulimit -n) or lower --connections",
 			r.Connections, nodes, text, connections+receiving+spareFiles, limit)
 	}
+	if ports := machine.LocalPorts(); ports > 0 && r.Connections > ports {
+		return app.Usagef("%d connections to a node need as many local ports, "+
+			"but only %d are available (net.ipv4.ip_local_port_range)",
+			r.Connections, ports)
+	}
 	return nil
+}
+
+// receiverLinks returns the number of connections that the workload's receivers open.
+func (r *Run) receiverLinks() int {
+	if !r.Listens {
+		return 0
+	}
+	return receive.Links(r.Target.Topology, r.Target.IsCluster(), r.Workload.Receptions())
 }

@@ -42,6 +42,9 @@ type Run struct {
 	Phases             []Phase // of the load, after the preload
 	Events             []string
 
+	// RaisesConnections is true if a search for the peak may use more than Connections.
+	// State then sets Connections to the most that it may use.
+	RaisesConnections bool
 	// RateLimit is the highest rate that the user has chosen for the load; 0: none.
 	RateLimit float64
 	// LoadPhaseRate is the rate of a phase of the kind "load". If it is not 0, it

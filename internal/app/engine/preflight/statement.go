@@ -91,6 +91,7 @@ func (r *Run) State(ctx context.Context) (*Statement, error) {
 	}
 	s.findForeignKeys(ctx)
 	s.findObjects(ctx)
+	s.allowConnections()
 	s.estimateMemory()
 	s.checkQuota()
 	return s, nil

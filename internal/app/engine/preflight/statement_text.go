@@ -88,6 +88,7 @@ func (s *Statement) Document() *human.Document {
 	if len(s.run.Events) > 0 {
 		facts.Add("events", s.eventsText()+". No rate limits their commands, nor those of their rollback")
 	}
+	facts.Add("connections", s.connectionsText())
 	for _, line := range s.Memory.lines() {
 		facts.Add("memory", line)
 	}
@@ -206,6 +207,15 @@ func (s *Statement) eventsText() string {
 	return human.Enumerate(lists.Map(s.run.Events, func(text string) string { return "'" + text + "'" }), "and")
 }
 
+// connectionsText says how many connections the load opens.
+func (s *Statement) connectionsText() string {
+	text := human.Count(int64(s.Connections())) + " to each node"
+	if s.run.RaisesConnections {
+		return "up to " + text + ", while the throughput grows with them; --connections sets a fixed number"
+	}
+	return text
+}
+
 // loadText says how hard the run loads the server.
 func (s *Statement) loadText() string {
 	var full, limited Phase // the sums of the phases without a rate, and with one
@@ -229,7 +239,9 @@ func (s *Statement) loadText() string {
 	if preload := s.preload(); preload.Requests > 0 && preload.saturates() {
 		lengths = append(lengths, "during the preload")
 	}
-	if full.Seconds > 0 {
+	if full.Seconds > 0 && s.run.RaisesConnections {
+		lengths = append(lengths, "for up to "+duration(full.Seconds)+" with up to "+human.Counted(s.Connections(), "connection"))
+	} else if full.Seconds > 0 {
 		lengths = append(lengths, "for "+duration(full.Seconds))
 	}
 	if full.Requests > 0 {

@@ -51,7 +51,7 @@ func Judge(rec *results.Record) results.Verdict {
 	var reasons []reason
 	for _, rule := range []func(*results.Record) []reason{
 		judgeHarm, judgePorts, judgeErrors, judgeEvents, judgeOutages, judgeIntegrity, judgeCounters, judgeLeftChanged,
-		judgeAgents, judgeLibrary, judgeLag, judgeBusy, judgeStarved, judgeNoise, judgeCalibration,
+		judgeAgents, judgeLibrary, judgePools, judgeLag, judgeBusy, judgeStarved, judgeNoise, judgeCalibration,
 		judgeOffered, judgePhases, judgeDrift, judgeSwing,
 	} {
 		reasons = append(reasons, rule(rec)...)
@@ -78,7 +78,7 @@ func Judge(rec *results.Record) results.Verdict {
 // ClientBehind reports whether the load generator itself was late or too busy.
 // The latencies then reflect the load generator as well as the target.
 func ClientBehind(rec *results.Record) bool {
-	return slices.ContainsFunc(slices.Concat(judgeLag(rec), judgeBusy(rec), judgeAgents(rec)), func(r reason) bool { return r.status != results.Valid })
+	return slices.ContainsFunc(slices.Concat(judgeLag(rec), judgeBusy(rec), judgePools(rec), judgeAgents(rec)), func(r reason) bool { return r.status != results.Valid })
 }
 
 // judgeHarm reports damage to other users' data. This rule comes first, because

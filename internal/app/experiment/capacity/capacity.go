@@ -89,6 +89,9 @@ func (e *Experiment) prepare(runner *run.Runner, s *System) (err error) {
 // Measure implements experiment.Experiment. It stops at the first system whose
 // search does not come to its end.
 func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*Report, error) {
+	if err := e.equalConnections(ctx, runner); err != nil {
+		return nil, err
+	}
 	found := &Report{dir: runner.Folder, several: len(e.Systems) > 1}
 	var failed error
 	for _, s := range e.Systems {

@@ -9,9 +9,8 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
-	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/experiment/system"
-	"slotbench/internal/base/process"
+	"slotbench/internal/base/host"
 )
 
 // Options describes the client that sends the load. A zero value means the
@@ -56,7 +55,7 @@ func (o *Options) Spins(local, pinned bool, servers, clientCPUs int) bool {
 	if local {
 		needed += servers
 	}
-	return process.CPUs() >= needed
+	return host.Actual().CPUs() >= needed
 }
 
 // External reports whether the load is sent through a client library, which
@@ -83,7 +82,7 @@ func (o *Options) PinnedCPUs() ([]int, error) {
 	if err != nil {
 		return nil, err
 	}
-	allowed := machine.Affinity()
+	allowed := host.Actual().Affinity()
 	for _, c := range cpus {
 		if allowed != nil && !slices.Contains(allowed, c) {
 			return nil, app.Usagef("--client-cpus %s: CPU %d is not among those that this program may use: %v", o.CPUs, c, allowed)

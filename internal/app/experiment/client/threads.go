@@ -8,22 +8,23 @@ import (
 	"strings"
 
 	"slotbench/internal/app/engine"
-	"slotbench/internal/base/process"
+	"slotbench/internal/base/host"
 	"slotbench/internal/redis/slot"
 )
 
-// Workers returns the number of threads that send the load.
+// Workers returns the most threads that send the load. Unless the user has set them, an open loop
+// takes only those that its work needs.
 func (o *Options) Workers() int { return cmp.Or(o.Threads, o.fitted, DefaultThreads()) }
 
 // DefaultThreads returns the number of threads if the servers are on this machine.
-func DefaultThreads() int { return place{cpus: process.CPUs()}.threads() }
+func DefaultThreads() int { return place{cpus: host.This().CPUs()}.threads() }
 
 // Fit chooses the default number of threads for a load. remote is true if all
 // servers are on other machines. connections and pinnedCPUs are 0 if they are
 // not known or not given.
 func (o *Options) Fit(remote bool, connections, pinnedCPUs int) {
 	o.fitted = place{
-		cpus: process.CPUs(), pinnedCPUs: pinnedCPUs, connections: connections,
+		cpus: host.This().CPUs(), pinnedCPUs: pinnedCPUs, connections: connections,
 		remote: remote && !o.Beside, library: o.External(),
 	}.threads()
 }
@@ -66,14 +67,14 @@ func Remote(nodes []slot.Node) bool {
 }
 
 // isHere reports whether a host is the machine with the given name and addresses.
-func isHere(host, name string, own []net.Addr) bool {
-	ip := net.ParseIP(host)
+func isHere(hostname, name string, own []net.Addr) bool {
+	ip := net.ParseIP(hostname)
 	if ip == nil {
 		label := func(full string) string {
 			first, _, _ := strings.Cut(strings.ToLower(full), ".")
 			return first
 		}
-		return host == "" || label(host) == "localhost" || label(host) == label(name)
+		return hostname == "" || label(hostname) == "localhost" || label(hostname) == label(name)
 	}
 	return ip.IsLoopback() || ip.IsUnspecified() || slices.ContainsFunc(own, func(a net.Addr) bool {
 		network, ok := a.(*net.IPNet)

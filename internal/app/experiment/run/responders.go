@@ -27,6 +27,7 @@ func (s *Setup) WithResponders(ctx context.Context, cpus []int, use func(*engine
 	}
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
 	s.connect(cluster)
+	s.Plan.ChoosesConnections = false
 	session, err := engine.Open(ctx, s.Plan, false)
 	if err != nil {
 		return err

@@ -54,7 +54,7 @@ func (r *Runner) Resolve(o Options) (*Setup, error) {
 	for _, step := range []func() error{
 		s.setLabels, s.loadSpec, s.suggestSystem, s.System.Check, s.setKept, s.setWorkload,
 		s.setClientCPUs, s.setSettings, s.setRate, s.setLength, s.setEvents, s.setPhases, s.setRateLimit,
-		s.setReplay, s.setMigration, s.checkDriver, s.checkAgents, s.attachCalibration,
+		s.setReplay, s.setMigration, s.checkDriver, s.setClients, s.checkAgents, s.attachCalibration,
 	} {
 		if err := step(); err != nil {
 			return nil, err

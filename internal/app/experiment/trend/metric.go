@@ -31,9 +31,13 @@ type MetricHistory struct {
 func (s *Series) metricHistory(m *compare.Metric) MetricHistory {
 	mh := MetricHistory{Metric: m.Name, Unit: m.Unit, Higher: m.Higher, Baselines: make([]*float64, len(s.Runs))}
 	usualNoise := s.usualNoise()
+	lackedConnections := s.lackedConnections()
 	for _, rec := range s.records {
 		mh.Values = append(mh.Values, optional(m.Value(rec)))
 		mh.LeftOut = append(mh.LeftOut, whyLeftOut(m, rec, usualNoise))
+		if lackedConnections(rec) {
+			mh.LeftOut[len(mh.LeftOut)-1] = whyFewConnections
+		}
 	}
 	return mh
 }

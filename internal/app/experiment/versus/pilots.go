@@ -56,7 +56,7 @@ func (e *Experiment) needsPilots() bool {
 	return slices.ContainsFunc(e.setups, (*run.Setup).ProbesRate)
 }
 
-// pilots picks a common rate for the sides that would otherwise choose their
+// pilots picks a common rate and common connections for the sides that would otherwise choose their
 // own, because latencies are comparable only at the same rate. To find the
 // rate, it measures each side's capacity in a short run.
 func (s *series) pilots(ctx context.Context) error {
@@ -64,9 +64,12 @@ func (s *series) pilots(ctx context.Context) error {
 		return nil
 	}
 	least := math.Inf(1)
+	searches := !slices.ContainsFunc(s.setups, func(side *run.Setup) bool { return !side.ProbesRate() || !side.Plan.ChoosesConnections })
+	var configs []results.Config
 	for i, c := range s.Sides {
 		s.progress.BeginRun("pilot of %s: finding its peak throughput", c.Name)
 		pilot := s.run(c.Options.ClosedLoop(pilotDuration, pilotWarmup), filepath.Join("pilots", sideLetter(i)))
+		pilot.Pilot = searches
 		record, err := s.runner.Run(ctx, pilot)
 		switch {
 		case err != nil:
@@ -78,7 +81,16 @@ func (s *series) pilots(ctx context.Context) error {
 		}
 		s.sides[i].Capacity = record.Totals.OpsPerSec
 		s.order.Sides[i].Capacity = record.Totals.OpsPerSec
-		least = min(least, record.Totals.OpsPerSec)
+		configs = append(configs, record.Config)
+	}
+	connections := run.CommonConnections(configs)
+	for i, c := range s.Sides {
+		peak := s.sides[i].Capacity
+		if searches {
+			c.Options.Connections = connections
+			peak *= min(1, float64(connections)/float64(configs[i].Connections)) // fewer connections carry at least their share
+		}
+		least = min(least, peak)
 	}
 	rate := math.Floor(pilotShare * least)
 	s.progress.Say("target rate of all runs: %.0f ops/s, half of the lowest peak throughput", rate)

@@ -103,9 +103,11 @@ func Find(ctx context.Context, s *engine.Session, p Plan) (*results.Capacity, er
 	for _, o := range p.Objectives {
 		s.AwaitReplies(2 * o.Limit) // a reply that meets the objective must not be cut off
 	}
-	probe, err := s.Trial(ctx, engine.ClosedLoop, 0, min(p.Trial, engine.DefaultProbe))
+	probe, err := s.Peak(ctx, min(p.Trial, engine.DefaultProbe))
 	if err == nil {
-		out.ProbePerSec = probe.Totals.OpsPerSec
+		out.ProbePerSec = probe.OpsPerSec
+		out.ProbeLimitedBy = probe.LimitedBy
+		out.Config = rec.Config // with the connections that the probe has chosen
 		try := func(ctx context.Context, rate float64, during bool) (results.CapacityTrial, error) {
 			return p.trial(ctx, s, rate, during)
 		}

@@ -1,0 +1,91 @@
+package engine
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"slotbench/internal/app/engine/sinks"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/load/clients"
+	"slotbench/internal/load/request"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+)
+
+// triesHalf reports whether a closed loop is preceded by one with half of its clients. That
+// must not change the mix of commands, nor add to what another program's command line sends.
+func (e *engine) triesHalf() bool {
+	return e.Connections > 1 && !e.StreamPerClient && !e.Workload.Verbatim() && !e.lacksCPUs()
+}
+
+// sendClosed sends a closed loop that is no part of the measurement.
+func (e *engine) sendClosed(ctx context.Context, name string, load request.Load, length time.Duration,
+	count *sinks.Counter,
+) (*results.Phase, clients.Step, error) {
+	load.Nanos = max(1, int64(length))
+	library := e.watchLibrary()
+	phase, err := e.counted(ctx, name, 0, load, count)
+	if err != nil {
+		return phase, clients.Step{}, err
+	}
+	library.end()
+	return phase, clients.Step{
+		Connections: load.Connections,
+		Pipeline:    load.Pipeline,
+		PerSec:      phase.OpsPerSec,
+		Fastest:     time.Duration(count.Flow().State().FastestNanos),
+		ErrorShare:  float64(phase.Errors) / float64(max(1, phase.Requests)),
+		ClientBusy:  anyBusy(append(library.busyShares(), phase.BusyShare)),
+	}, nil
+}
+
+func anyBusy(shares []float64) bool {
+	return slices.ContainsFunc(shares, func(share float64) bool { return share > results.MaxBusyShare })
+}
+
+// limitOf returns what limited the throughput of a closed loop, or "" if it had none.
+func limitOf(step, lighter clients.Step) string {
+	switch {
+	case step.PerSec <= 0:
+		return ""
+	case step.ClientBusy:
+		return results.LimitedByClient
+	case step.Connections == 1 || step.Unqueued(lighter): // a single client leaves the server idle between its requests
+		return results.LimitedByConnections
+	}
+	return results.LimitedByServer
+}
+
+// fillLimit records what limited a measured closed loop.
+func (e *engine) fillLimit(m *measurement) {
+	if !e.Closed() {
+		return
+	}
+	totals := &e.rec.Totals
+	totals.LimitedBy = limitOf(clients.Step{
+		Connections: e.Connections,
+		Pipeline:    e.Pipeline,
+		PerSec:      totals.OpsPerSec,
+		Fastest:     time.Duration(1e3 * totals.Response.Min),
+		ClientBusy:  anyBusy(append(m.library.busyShares(), m.Tally.BusyShare...)),
+	}, e.lighter)
+	e.noteLimit(totals.LimitedBy, "throughput")
+}
+
+var connectionsLimit = notice.Define("connections_limit", notice.Warning)
+
+// noteLimit gives notice if the connections decided a metric. That is no surprise to a user
+// who has set them.
+func (e *engine) noteLimit(limit, metric string) {
+	if limit != results.LimitedByConnections {
+		return
+	}
+	n := connectionsLimit.Newf("the throughput of the closed loop is that of %s, and the server may handle more: raise --connections or --pipeline",
+		human.Counted(e.Connections, "connection"))
+	n.Metrics = []string{metric}
+	if e.GivenConnections {
+		n.Severity = notice.Note
+	}
+	e.rec.Notify(n)
+}

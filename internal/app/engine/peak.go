@@ -1,0 +1,133 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"slotbench/internal/app/engine/progress"
+	"slotbench/internal/app/engine/sinks"
+	"slotbench/internal/app/engine/streamspec"
+	"slotbench/internal/load/clients"
+	"slotbench/internal/load/request"
+	"slotbench/results"
+)
+
+// The steps of a search take their time from the probe, which keeps at least half of it. Four steps
+// fit into the other half. Only for a distant target are they longer, up to searchStretch in all.
+const (
+	stepsInProbe     = 8
+	longStepsInProbe = 3
+	stepRoundTrips   = 5
+	searchStretch    = 2
+)
+
+// raisesConnections reports whether the run may search for the connections that saturate its target.
+func (e *engine) raisesConnections() bool {
+	searches := e.Rate == RateProbe || e.isSession || e.Pilot
+	keysByClient := e.StreamPerClient || (e.Closed() && e.Workload.DealsOut())
+	return e.ChoosesConnections && searches && !keysByClient && e.ReconnectEvery == 0 && !e.lacksCPUs()
+}
+
+// crowded reports whether the servers and the load generator have more busy threads than CPUs.
+func (e *engine) crowded() bool {
+	env := e.rec.Environment
+	return env.SharedHost && env.CPUs < e.rec.NodesAtStart()+e.Threads
+}
+
+// lacksCPUs reports whether CPUs are known to limit a closed loop, so that no other number of
+// connections need be tried. A server that loadgen did not start may be far behind a local tunnel.
+func (e *engine) lacksCPUs() bool { return e.rec.Target.Launched && e.crowded() }
+
+// peakSearch sends the closed loops that find the peak throughput.
+type peakSearch struct {
+	*engine
+	length time.Duration // of the probe with all steps
+
+	spent     time.Duration
+	streams   int // number of streams that earlier loads have used
+	last      clients.Step
+	steps     []results.ProbeStep
+	saturated bool // more connections gained nothing
+}
+
+// findPeak chooses the run's connections, and measures the throughput of a closed loop with them.
+func (e *engine) findPeak(ctx context.Context, length time.Duration) (*results.Phase, error) {
+	p := peakSearch{engine: e, length: length}
+	if err := p.chooseConnections(ctx); err != nil {
+		return nil, err
+	}
+	e.connect(ctx, e.Connections)
+	length = max(length-p.spent, length/2)
+	count := sinks.NewCounter(e.driver.Workers())
+	stop := sliceRates(length, count)
+	phase, step, err := e.sendClosed(ctx, progress.Probing, p.nextLoad(e.Connections), length, count)
+	rates := stop()
+	if err != nil || ctx.Err() != nil {
+		return phase, err
+	}
+	if e.coordinator != nil {
+		rates = nil // agents report their counts too rarely
+	}
+	phase.LowPerSec, phase.HighPerSec = probeRange(phase.OpsPerSec, rates, e.rec.Environment.SharedHost)
+	phase.Steps = p.steps
+	phase.LimitedBy = limitOf(step, e.lighter)
+	// A stall may have spoilt the last short step, so the probe must show a queue too.
+	if p.saturated && limitOf(step, clients.Step{}) == results.LimitedByServer {
+		phase.LimitedBy = results.LimitedByServer
+	}
+	return phase, nil
+}
+
+// chooseConnections raises the connections as far as that helps and the statement allows. If
+// they are fixed, it tries half of them, which shows whether they are the limit.
+func (p *peakSearch) chooseConnections(ctx context.Context) (err error) {
+	search := clients.Search{From: p.Connections, Most: p.statement.Connections(), Spread: leastSpread}
+	if p.rec.Environment.SharedHost {
+		search.Spread = leastSharedSpread
+	}
+	if !search.Raises() {
+		if p.triesHalf() {
+			p.lighter, err = p.step(ctx, p.Connections/2)
+		}
+		return err
+	}
+	var chosen clients.Step
+	chosen, p.lighter, p.saturated, err = search.Run(func(connections int) (clients.Step, error) { return p.step(ctx, connections) })
+	if err != nil {
+		return err
+	}
+	p.Connections = chosen.Connections
+	p.metrics.Connections = chosen.Connections
+	p.rec.Config.Connections = chosen.Connections
+	p.rec.Config.StartConnections = search.From
+	p.rec.Config.MaxConnections = search.Most
+	return nil
+}
+
+// step measures a short closed loop. Each client sends one request before, since a server or a
+// proxy may take longer to accept the connections than the step lasts.
+func (p *peakSearch) step(ctx context.Context, connections int) (clients.Step, error) {
+	p.connect(ctx, connections)
+	opening := p.nextLoad(connections)
+	opening.Requests = int64(connections)
+	if _, err := p.unmeasured(ctx, progress.Probing, 0, opening); err != nil {
+		return clients.Step{}, err
+	}
+	length := min(max(p.length/stepsInProbe, stepRoundTrips*p.last.Latency()), p.length/longStepsInProbe)
+	phase, step, err := p.sendClosed(ctx, progress.Probing, p.nextLoad(connections), length, sinks.NewCounter(p.driver.Workers()))
+	if err := cmp.Or(err, context.Cause(ctx)); err != nil {
+		return step, err
+	}
+	p.spent += length
+	p.last = step
+	p.steps = append(p.steps, results.ProbeStep{Connections: connections, OpsPerSec: phase.OpsPerSec, Errors: phase.Errors})
+	return step, nil
+}
+
+// nextLoad returns a closed loop whose requests no earlier load has sent.
+func (p *peakSearch) nextLoad(connections int) request.Load {
+	spec := streamspec.Spec{First: 2*OpenStreams + p.streams, Streams: connections}
+	p.streams += connections
+	return p.loadOf(spec, connections, p.Pipeline)
+}

@@ -1,0 +1,63 @@
+package preflight
+
+import (
+	"slices"
+
+	"slotbench/internal/load/clients"
+	"slotbench/targets"
+	"slotbench/targets/admin"
+)
+
+// connectionsMargin is the factor by which a search stays below each limit on connections. The
+// rest is left to other clients, and to connections that are still closing.
+const connectionsMargin = 2
+
+// maxSearchSockets limits the connections of a search to all nodes together.
+const maxSearchSockets = 1 << 15
+
+// Connections returns the most connections that the run may open to a node.
+func (s *Statement) Connections() int { return s.run.Connections }
+
+// allowConnections raises the run's connections to the most that a search for the peak may
+// try, so that the rest of the statement counts them. A run never needs consent for that.
+func (s *Statement) allowConnections() {
+	r := s.run
+	if !r.RaisesConnections {
+		return
+	}
+	search := clients.Search{From: r.Connections}
+	search.Most = min(clients.MaxConnections, maxSearchSockets/max(1, len(r.Target.Topology.Nodes)+r.Replicas))
+	for _, node := range r.Target.Before {
+		switch {
+		case node.MaxClients > 0 && node.Clients >= 0:
+			search.Most = int(min(int64(search.Most), (node.MaxClients-node.Clients-int64(r.receiverLinks()))/connectionsMargin))
+		case s.Shared: // the search might lock an application out
+			return
+		}
+	}
+	for ; search.Raises(); search.Most /= 2 {
+		if s.hasRoomFor(connectionsMargin * search.Most) {
+			r.Connections = search.Most
+			return
+		}
+	}
+}
+
+// hasRoomFor reports whether this machine and the nodes' memory are sure to have room for
+// the run with so many connections.
+func (s *Statement) hasRoomFor(connections int) bool {
+	run := *s.run
+	run.Connections = connections
+	run.Reservations = nil
+	unknown := func(node targets.NodeStats) bool {
+		_, err := admin.Room(node, 0).Get()
+		return err != nil
+	}
+	if run.checkSockets() != nil || (s.Shared && slices.ContainsFunc(run.Target.Before, unknown)) {
+		return false
+	}
+	larger := Statement{run: &run, Writes: s.Writes, Shared: s.Shared}
+	larger.estimateMemory()
+	m := larger.Memory
+	return len(larger.Needs) == 0 && len(m.lacks(m.before, m.planned)) == 0 && !m.HasBudget() && !m.StartsSlowly()
+}

@@ -1,0 +1,43 @@
+package run
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"slotbench/internal/app/engine"
+	"slotbench/internal/app/engine/runconfig"
+	"slotbench/internal/load/clients"
+	"slotbench/results"
+	"slotbench/workloads"
+)
+
+// setClients says which of threads and connections the run chooses itself.
+func (s *Setup) setClients() error {
+	p := &s.Plan
+	switch {
+	case s.Client.Threads != 0:
+	case !s.Client.External():
+		p.ChoosesThreads = true
+	case p.RateLimit > 0: // a library's processes start before a probe could give the rate
+		p.Threads = min(p.Threads, clients.Processes(p.RateLimit))
+	}
+	// The presets repeat the default. In the user's own workload, the number is a choice.
+	suggested := s.Spec.Run.Connections
+	usual := s.Given == nil && suggested == runconfig.DefaultConnections && slices.Contains(workloads.Names(), s.Workload)
+	p.GivenConnections = s.Connections != 0 || (suggested != 0 && !usual)
+	p.ChoosesConnections = !p.GivenConnections && s.Client.Driver == engine.DriverWire // a library's pool is part of what is measured
+	return nil
+}
+
+// CommonConnections returns the connections for systems that are compared, from their searches
+// for the peak: the most that one of them needs, as far as all have room for them.
+func CommonConnections(searched []results.Config) int {
+	needed := 0
+	room := math.MaxInt
+	for _, c := range searched {
+		needed = max(needed, c.Connections)
+		room = min(room, cmp.Or(c.MaxConnections, c.Connections))
+	}
+	return min(needed, room)
+}

@@ -1,0 +1,92 @@
+package clients
+
+import "time"
+
+// Step is the result of a closed loop.
+type Step struct {
+	Connections int
+	Pipeline    int
+	PerSec      float64
+	Fastest     time.Duration // the shortest latency
+	ErrorShare  float64
+	ClientBusy  bool // the load generator had no CPU time left
+}
+
+// Latency returns the mean latency, by Little's law. It is 0 if no request succeeded.
+func (s Step) Latency() time.Duration {
+	if s.PerSec <= 0 {
+		return 0
+	}
+	return time.Duration(float64(s.Connections*s.Pipeline) / s.PerSec * float64(time.Second))
+}
+
+// UnqueuedRatio is how many times its unloaded value a latency may be, and still show no queue.
+const UnqueuedRatio = 1.25
+
+// Unqueued reports whether the target answered as fast as under a lighter load, so that the
+// connections decided the throughput. lighter is a step with fewer connections, or the zero Step.
+// Without it only the fastest reply tells, and uneven round trips look like a queue.
+func (s Step) Unqueued(lighter Step) bool {
+	return s.PerSec > 0 && float64(s.Latency()) <= UnqueuedRatio*float64(max(s.Fastest, lighter.Latency()))
+}
+
+// The steps of a search.
+const (
+	// Growth is the factor between the connections of two steps. With 2, the steps
+	// that fit into a probe would be too short for a distant target.
+	Growth = 4
+	// MaxConnections ends a search from 50 after three steps. They carry 16 million ops/s
+	// over a round trip of 0.2 ms, and 160,000 over 20 ms.
+	MaxConnections = 3200
+
+	leastGrowth = 2   // a smaller step cannot tell a queue from UnqueuedRatio
+	leastGain   = 1.1 // the peak is to be found within 10 %
+	// maxQueue is about the longest queue that a search risks on a target that queues already.
+	maxQueue = time.Second
+	// moreErrors is the rise of the error share that shows connections to be refused.
+	moreErrors = 0.01
+)
+
+// Search raises the connections of a closed loop until its throughput stops growing.
+type Search struct {
+	From, Most int // connections
+	// Spread is the factor by which the throughputs of equal steps may differ. If the first step
+	// shows a queue, the second must gain more than that, so that chance changes no setting.
+	Spread float64
+}
+
+// Raises reports whether the search has room for a second step.
+func (s Search) Raises() bool { return s.Most >= leastGrowth*s.From }
+
+// Run makes the steps with try. It returns the step that it has chosen, and the one before
+// it, if any. saturated is true if more connections were tried and gained nothing.
+func (s Search) Run(try func(connections int) (Step, error)) (chosen, lighter Step, saturated bool, err error) {
+	if chosen, err = try(s.From); err != nil {
+		return chosen, lighter, false, err
+	}
+	for s.Most >= leastGrowth*chosen.Connections && chosen.PerSec > 0 && !chosen.ClientBusy {
+		gain := leastGain
+		switch {
+		case chosen.Unqueued(lighter): // an open loop near the peak needs spare connections
+			gain = 1 / leastGain
+		case Growth*(chosen.Latency()-chosen.Fastest) > maxQueue:
+			return chosen, lighter, false, nil
+		case chosen.Connections == s.From:
+			gain = s.Spread
+		}
+		connections := Growth * chosen.Connections
+		if s.Most < leastGrowth*connections {
+			connections = s.Most
+		}
+		next, err := try(connections)
+		if err != nil || next.ErrorShare > chosen.ErrorShare+moreErrors {
+			return chosen, lighter, false, err
+		}
+		if next.PerSec < gain*chosen.PerSec {
+			return chosen, lighter, true, nil
+		}
+		lighter = chosen
+		chosen = next
+	}
+	return chosen, lighter, false, nil
+}
