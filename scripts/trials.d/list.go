@@ -221,7 +221,7 @@ var trials = []entry{
 	{
 		part: ofLoadgen, name: "truth", define: truth.Define,
 		does: "Plants delays, limits, stalls, stragglers, errors, eviction and outages, and compares the reports with the " +
-			"truth; -short makes one draw of each instrument, and -curves all checks curves",
+			"truth; -short makes one draw of each instrument, -curves all checks curves, and -machines 2,192 the defaults of such machines",
 		after: "how a metric is measured",
 		short: "-only closed-1 -unjudged",
 	},

@@ -59,7 +59,11 @@ func (b bench) ask(ctx context.Context, into any, name string, args ...string) (
 		return trial.Result{}, err
 	}
 	fmt.Fprintln(os.Stderr, "loadgen", strings.Join(args, " "))
-	return trial.RunJSON(ctx, into, slices.Concat([]string{b.loadgen}, args, []string{"--format", "json", "--out", out})...)
+	program := []string{b.loadgen}
+	if b.machine != "" {
+		program = []string{"env", b.machine, b.loadgen}
+	}
+	return trial.RunJSON(ctx, into, slices.Concat(program, args, []string{"--format", "json", "--out", out})...)
 }
 
 // askBehind is like ask, for a command whose system is a server behind the proxy.
@@ -74,7 +78,7 @@ func (b bench) askBehind(ctx context.Context, planted behaviour, into any, comma
 		return err
 	}
 	defer p.close()
-	common := []string{command, "redis://" + p.addr(), "--workload", b.workloadFile(), "--threads", "1", "--spin", "off"}
+	common := []string{command, "redis://" + p.addr(), "--workload", b.workloadFile(), "--spin", "off"}
 	_, err = b.ask(ctx, into, command, append(common, args...)...)
 	return err
 }

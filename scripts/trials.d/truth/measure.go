@@ -39,6 +39,7 @@ type bench struct {
 	loadgen string
 	server  []string
 	dir     string
+	machine string // the NAME=VALUE that gives loadgen another machine's defaults, or ""
 }
 
 func (b bench) workloadFile() string { return filepath.Join(b.dir, "truth.yaml") }

@@ -276,7 +276,7 @@ func (d *simulated) Run(ctx context.Context, l request.Load) (request.Tally, err
 			due[i] = s.Schedule.Next()
 		}
 	}
-	for len(streams) > 0 && ctx.Err() == nil {
+	for len(streams) > 0 && ctx.Err() == nil && (l.Requests == 0 || tally.Sent < l.Requests) {
 		i := slices.Index(due, slices.Min(due))
 		for len(flying) == l.Connections || len(flying) > 0 && flying[0].Done <= due[i] {
 			land()

@@ -13,6 +13,7 @@ package truth
 import (
 	"cmp"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -45,6 +46,10 @@ otherwise idle machine. 26 draws go through all pairs.
 -curves checks curves instead, in about ten minutes: a sweep over the pipeline against
 arithmetic and against versus, and the rate that capacity marks against a limit.
 
+The defaults end with two minutes for each of the machines ` + allMachines + `, whose defaults
+loadgen takes. p50, p99, capacity and peak throughput must be within 10 % of the
+truth. -machines makes only these draws.
+
 ` + trial.ServerHelp + "\n"
 
 // shortDraws has each instrument once, with the kind that is hardest for it.
@@ -57,6 +62,7 @@ type options struct {
 	parallel int
 	server   string
 	curves   string
+	machines string
 	short    bool
 }
 
@@ -70,6 +76,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.IntVar(&o.parallel, "parallel", 7, "number of draws that are measured at the same time")
 	flags.StringVar(&o.server, "server", "", "`product` behind the proxy (default: redis7 if it is installed, else reference)")
 	flags.StringVar(&o.curves, "curves", "", "check these `curves` instead: all, or some of "+strings.Join(curveNames(), ","))
+	flags.StringVar(&o.machines, "machines", "", "draw only these `machines`, such as "+allMachines)
 	trial.DefineUnjudged(flags)
 	return trial.New(usage, o.run)
 }
@@ -92,11 +99,18 @@ func (o *options) run(ctx context.Context) error {
 	if o.curves != "" {
 		return b.checkCurves(ctx, o.curves)
 	}
+	if o.machines != "" {
+		return b.checkMachines(ctx, o.machines, o.seed)
+	}
 	all, err := measureAll(ctx, b, situations, o.parallel)
 	if err != nil {
 		return err
 	}
-	return trial.Verdict(printTable(all))
+	failed := printTable(all)
+	if o.only == strings.Join(instruments, ",") {
+		failed = errors.Join(failed, b.checkMachines(ctx, allMachines, o.seed))
+	}
+	return trial.Verdict(failed)
 }
 
 // drawAll returns the situations that a list of instruments and draws names.
