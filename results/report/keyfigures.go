@@ -112,7 +112,7 @@ func outageLatencyRow(e *results.Event) []string {
 
 func peakSentence(rec *results.Record) string {
 	p := rec.Probe
-	text := clauses(spreadText(p), closedLoopText(rec, p.Seconds, p.BusyShare))
+	text := clauses(spreadText(p), closedLoopText(rec, p.Seconds, p.BusyShare, p.LimitedBy))
 	if rec.Environment.SharedHost {
 		text += "; loadgen shares the server's CPUs"
 	}

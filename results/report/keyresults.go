@@ -49,9 +49,9 @@ func throughputLines(rec *results.Record) []human.Line {
 		return lines("Throughput: none to quote", rec.Verdict.NoClaim)
 	case closedLoop(rec):
 		busy := busiest(rec.Client.BusyShare)
-		return lines("Throughput: "+peakText(t.OpsPerSec, busy), closedLoopText(rec, t.Window(), busy))
+		return lines("Throughput: "+peakText(t.OpsPerSec, busy), closedLoopText(rec, t.Window(), busy, t.LimitedBy))
 	case hasPeak(rec):
-		return lines("Peak throughput: "+probeText(rec.Probe), closedLoopText(rec, rec.Probe.Seconds, rec.Probe.BusyShare))
+		return lines("Peak throughput: "+probeText(rec.Probe), closedLoopText(rec, rec.Probe.Seconds, rec.Probe.BusyShare, rec.Probe.LimitedBy))
 	}
 	result := "Throughput: " + human.Ops(t.OpsPerSec)
 	if hasTargetRate(rec) {
@@ -60,12 +60,15 @@ func throughputLines(rec *results.Record) []human.Line {
 	return lines(result, fmt.Sprintf("measured for %s (open loop): %s", human.Seconds(t.Window()), clientsAndPipeline(rec)))
 }
 
-// closedLoopText says how the throughput of a closed loop was measured. busy is the
-// utilization of the load generator.
-func closedLoopText(rec *results.Record, seconds, busy float64) string {
+// closedLoopText says how the throughput of a closed loop was measured, and what limited it.
+// Older records have only busy, the utilization of the load generator.
+func closedLoopText(rec *results.Record, seconds, busy float64, limit string) string {
 	text := fmt.Sprintf("measured for %s at full speed (closed loop): %s", human.Seconds(seconds), clientsAndPipeline(rec))
-	if busy > results.MaxBusyShare {
+	switch {
+	case limit == results.LimitedByClient || busy > results.MaxBusyShare:
 		text += "; " + loadgenBusy
+	case limit != "":
+		text += "; limited by the " + human.Clean(limit)
 	}
 	return text
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // loadgenBusy explains a throughput that was measured above results.MaxBusyShare.
-const loadgenBusy = "loadgen itself was at its limit, so the server may handle more"
+const loadgenBusy = "limited by the client's CPUs, so the server may handle more"
 
 // hasPeak reports whether the run has probed the peak throughput.
 func hasPeak(rec *results.Record) bool { return rec.Probe != nil && rec.Probe.OpsPerSec > 0 }

@@ -79,6 +79,9 @@ func CapacityMethod(c *results.Capacity) human.Section {
 	t.Add("trials", fmt.Sprintf("%d of %s each; loadgen itself was late in %d", len(c.Trials), human.Seconds(c.TrialSeconds), behind))
 	t.Add("errors allowed", fmt.Sprintf("%.3g %%", 100*c.MaxErrorShare))
 	t.Add("peak throughput", human.Optional(If(c.ProbePerSec > 0, c.ProbePerSec), human.Ops))
+	if c.ProbeLimitedBy != "" {
+		t.Add("peak limited by", "the "+human.Clean(c.ProbeLimitedBy))
+	}
 	if c.HoldSeconds > 0 && c.Partial == "" && c.Idle.PerSec > 0 {
 		t.Add("confirmed", "in a load of "+human.Seconds(c.HoldSeconds))
 	}

@@ -73,8 +73,6 @@ func (e *engine) fillLimit(m *measurement) {
 	e.noteLimit(totals.LimitedBy, "throughput")
 }
 
-var connectionsLimit = notice.Define("connections_limit", notice.Warning)
-
 // noteLimit gives notice if the connections decided a metric. That is no surprise to a user
 // who has set them.
 func (e *engine) noteLimit(limit, metric string) {

@@ -15,6 +15,7 @@ var (
 	libraryCostUnknown     = notice.Define("library_cost_unknown", notice.Note)
 	finalStatsMissing      = notice.Define("final_stats_missing", notice.Warning)
 	peakProbeErrors        = notice.Define("peak_probe_errors", notice.Warning, "capacity")
+	connectionsLimit       = notice.Define("connections_limit", notice.Warning, "throughput", "capacity")
 	serversUnobserved      = notice.Define("servers_unobserved", notice.Warning)
 	busProxied             = notice.Define("bus_proxied", notice.Note)
 	failedWritesApplied    = notice.Define("failed_writes_applied", notice.Note, "errors")

@@ -10,10 +10,14 @@ import (
 	"slotbench/results"
 )
 
+func (e *Experiment) needsPilots() bool {
+	return len(e.Systems) > 1 && !slices.ContainsFunc(e.Systems, func(s *System) bool { return !s.setup.Plan.ChoosesConnections })
+}
+
 // equalConnections gives several systems the same connections, unless the user has set them
 // for one. It finds the peak of each first.
 func (e *Experiment) equalConnections(ctx context.Context, runner *experiment.Runner) error {
-	if len(e.Systems) == 1 || slices.ContainsFunc(e.Systems, func(s *System) bool { return !s.setup.Plan.ChoosesConnections }) {
+	if !e.needsPilots() {
 		return nil
 	}
 	var configs []results.Config

@@ -21,13 +21,14 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 	}
 	for i, c := range e.Sides {
 		if e.needsPilots() {
-			pilot, err := runner.DryRun(ctx, experiment.RunSpec{Options: c.Options.ClosedLoop(pilotDuration, pilotWarmup)})
+			pilot, err := runner.DryRun(ctx, experiment.RunSpec{Options: c.Options.ClosedLoop(pilotDuration, pilotWarmup), Pilot: e.pilotsSearch()})
 			if err != nil {
 				return outline, fmt.Errorf("pilot of %s: %w", c.Name, err)
 			}
 			outline.Add(c.Name+": one pilot run, for its peak throughput", pilot)
 		}
 		setup := *e.setups[i]
+		setup.Plan.ChoosesConnections = e.pilotsSearch()
 		if e.Turns != 0 {
 			setup.Plan.Warmup = 0
 		}

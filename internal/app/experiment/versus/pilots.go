@@ -56,6 +56,11 @@ func (e *Experiment) needsPilots() bool {
 	return slices.ContainsFunc(e.setups, (*run.Setup).ProbesRate)
 }
 
+// pilotsSearch reports whether the pilots may choose the connections of all sides.
+func (e *Experiment) pilotsSearch() bool {
+	return !slices.ContainsFunc(e.setups, func(side *run.Setup) bool { return !side.ProbesRate() || !side.Plan.ChoosesConnections })
+}
+
 // pilots picks a common rate and common connections for the sides that would otherwise choose their
 // own, because latencies are comparable only at the same rate. To find the
 // rate, it measures each side's capacity in a short run.
@@ -64,7 +69,7 @@ func (s *series) pilots(ctx context.Context) error {
 		return nil
 	}
 	least := math.Inf(1)
-	searches := !slices.ContainsFunc(s.setups, func(side *run.Setup) bool { return !side.ProbesRate() || !side.Plan.ChoosesConnections })
+	searches := s.pilotsSearch()
 	var configs []results.Config
 	for i, c := range s.Sides {
 		s.progress.BeginRun("pilot of %s: finding its peak throughput", c.Name)
