@@ -14,7 +14,6 @@ import (
 	"slotbench/internal/keys/report/overview"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
-	"slotbench/internal/text/human"
 )
 
 const keysExamples = `  # what fills the memory? as a table, and as a page to look at
@@ -164,13 +163,6 @@ const (
 	maxThreads = 1024
 )
 
-// A screen lists one key pattern for every rowsPerPattern of its rows. That leaves room
-// for their groups, the totals and three pieces of advice.
-const (
-	usualHeight    = 24
-	rowsPerPattern = 5
-)
-
 func newKeys(p *program) *cobra.Command {
 	return p.countingCommand(&cobra.Command{
 		Use:     "keys INPUT...",
@@ -300,9 +292,7 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	if missing := missingMeasure(o.measure, summary); missing != nil {
 		return errors.Join(err, missing)
 	}
-	if height := human.ScreenOf(p.stdout).Height; height > 0 && !p.whole {
-		o.top = min(o.top, max(height, usualHeight)/rowsPerPattern)
-	}
+	o.top = p.listed(o.top, 4) // their groups take rows too
 	shown := &overview.Options{
 		Owners:     o.slotOwners,
 		SlotCounts: o.counts,

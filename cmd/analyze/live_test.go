@@ -219,7 +219,7 @@ func TestPlansFromLogs(t *testing.T) {
 		expect(t, []string{"plan", log, "--by", "ops"}, texts...)
 	}
 	planOf(2000, "most of that is the key undefined", "!large key", "!TOO FEW")
-	planOf(0, "No slot moves: among 50 requests", "TOO FEW OPERATIONS")
+	planOf(0, "No slot moves: among 50 requests", "#too_few_requests_to_plan")
 }
 
 func TestReadingLeavesIdleTimes(t *testing.T) {

@@ -94,6 +94,17 @@ func wantsWhole(f *pflag.FlagSet) bool {
 	return details || f.Changed("format") || f.Changed("out") || f.Changed("top")
 }
 
+// listed returns how many rows a report's main table gets: top, but in the summary on a
+// terminal at most brief for every 24 lines.
+func (p *program) listed(top, brief int) int {
+	const usualHeight = 24
+	height := human.ScreenOf(p.stdout).Height
+	if height == 0 || p.whole {
+		return top
+	}
+	return min(top, brief*max(height, usualHeight)/usualHeight)
+}
+
 // complete adds what the program has read to a report, and returns it in all formats.
 func (p *program) complete(r report.Report) output.Report {
 	h := r.Head()

@@ -69,6 +69,7 @@ func newSchemes(p *program) *cobra.Command {
 	f.IntSliceVar(&o.virtual, "virtual", []int{1, 100, 200, 1000}, "numbers of virtual nodes per node, for rings")
 	f.DurationVar(&o.timing, "timing", 150*time.Millisecond, "how long to time the look-ups of each scheme")
 	o.output.add(cmd)
+	addDetails(f)
 	return cmd
 }
 

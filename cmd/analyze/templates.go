@@ -69,6 +69,7 @@ func newTemplates(p *program) *cobra.Command {
 	flags.IntVar(&o.top, "top", 30, "number of key patterns to list; 0: all")
 	o.reading.addMonitor(flags)
 	o.output.add(cmd, "ttls", "names")
+	addDetails(flags)
 	return cmd
 }
 
@@ -90,6 +91,6 @@ func (p *program) templates(ctx context.Context, o *templatesOptions, inputs []s
 	if missing := missingMeasure(o.measure, s); missing != nil {
 		return errors.Join(err, missing)
 	}
-	r := naming.NewReport(s, m.Templates(), o.measure, o.top)
+	r := naming.NewReport(s, m.Templates(), o.measure, p.listed(o.top, 15))
 	return errors.Join(err, p.print(o.output, r))
 }

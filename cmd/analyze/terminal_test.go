@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -91,5 +92,20 @@ func expectOnScreen(t *testing.T, args []string, patterns ...string) {
 		if !regexp.MustCompile(pattern).MatchString(shown) {
 			t.Errorf("the screen lacks %s:\n%s", pattern, shown)
 		}
+	}
+}
+
+func TestSummariesFitTheScreen(t *testing.T) {
+	var old, now []stored
+	for i := range 26 {
+		pattern := strings.Repeat(string(rune('g'+i%20)), 3+i/20) + ":%d"
+		old = append(old, numbered(pattern, 10, 100*(i+1))...)
+		now = append(now, numbered(pattern, 20+7*i, 100*(i+1))...)
+	}
+	before, after := writeFile(t, "old.rdb", rdbOf(old)), writeFile(t, "new.rdb", rdbOf(now))
+	t.Chdir(filepath.Dir(after)) // a suggested command has the path, and is never wrapped
+	for _, args := range [][]string{{"keys"}, {"top"}, {"templates"}, {"diff", "--interval", "1h", "--node-memory", "1gb", before}} {
+		expectOnScreen(t, append(args, "new.rdb"))
+		expect(t, append(args, "new.rdb", "--details"))
 	}
 }

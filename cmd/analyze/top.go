@@ -73,9 +73,10 @@ func newTop(p *program) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&o.by, "by", "bytes", "rank keys by bytes, ops, elements, ttl or idle")
 	cli.SetChoices(flags, "by", "bytes", "ops", "elements", "ttl", "idle")
-	flags.IntVar(&o.top, "top", 20, "number of keys to list")
+	flags.IntVar(&o.top, "top", 20, "number of keys to list; a low terminal gets fewer by default")
 	o.reading.addMonitor(flags)
 	o.output.add(cmd)
+	addDetails(flags)
 	o.given = flags.Changed
 	return cmd
 }
@@ -96,6 +97,7 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 	if err != nil {
 		return err
 	}
+	o.top = p.listed(o.top, 15)
 	o.reading.ranked = o.top
 	o.reading.byLength = true
 	o.reading.lengths = o.by == "elements"

@@ -157,14 +157,14 @@ func (r *Report) Document() *human.Document {
 	}
 	doc.Sections = []human.Section{first, r.PatternSummary(r.Patterns), {Title: title, Table: r.weights()}}
 	if r.HasTTLs {
-		doc.Sections = append(doc.Sections, r.lifetimesSection())
+		doc.Sections = append(doc.Sections, report.Detail(r.lifetimesSection()))
 	}
 	names := human.NewTable("key pattern", "key length", "tags", "slots ≤", "an example").Names(0, 4).Named("names")
 	for _, t := range r.Templates {
 		names.Put(t.nameCell(), human.Shown(formatLengths(t.KeyBytesMin, t.KeyBytesMax)).With("name_low_bytes", t.KeyBytesMin).With("name_high_bytes", t.KeyBytesMax),
 			human.Shown(formatTagCount(&t)).With("tags", report.Known(t.Tags, t.Tagged > 0)), human.Value("slots", t.Reachable, human.Count), human.Value("key", t.Example, report.Shorten))
 	}
-	doc.Sections = append(doc.Sections, human.Section{Title: "Names of the keys", Table: names})
+	doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Title: "Names of the keys", Table: names})
 	return doc
 }
 

@@ -11,6 +11,7 @@ import (
 var (
 	memoryWorse     = notice.Define("memory_less_even", notice.Warning, keyset.MetricMemory)
 	shortRecording  = notice.Define("short_recording", notice.Warning, "skew")
+	tooFewRequests  = notice.Define("too_few_requests_to_plan", notice.Warning)
 	tightened       = notice.Define("tolerance_tightened", notice.Note, "skew")
 	searchStopped   = notice.Define("search_interrupted", notice.Warning)
 	beyondTolerance = notice.Define("beyond_tolerance", notice.Warning, "skew")
@@ -30,6 +31,9 @@ func (r *Report) ownNotices() (found notice.List) {
 	}
 	if r.OpsSample != nil && r.OpsSample.vague {
 		found.Addf(shortRecording, "A longer recording would make the forecast more certain, and may give a more even plan.")
+	}
+	if r.withinNoise() && r.OpsSample.NeededRequests > 0 {
+		found.Add(r.OpsSample.tooFew())
 	}
 	if r.Tightened {
 		found.Addf(tightened, "valkey-cli's rule ends more even than --tolerance asks for, so the plan aims for the same: %s.", percentOver(r.Tolerance))

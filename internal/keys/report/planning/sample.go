@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
@@ -142,17 +143,17 @@ func FormatInterval(in rebalance.Interval) string {
 
 // noMove says why no slot moves, and what would settle the question.
 func (s *OpsSample) noMove() []human.Line {
-	lines := human.Say(fmt.Sprintf("No slot moves: among %s, a gain would be within the noise. The fullest node by ops has %s times "+
+	return human.Say(fmt.Sprintf("No slot moves: among %s, a gain would be within the noise. The fullest node by ops has %s times "+
 		"its fair share (95 %% interval).", human.Counted(int64(s.Requests), "request"), FormatInterval(s.Before)))
-	if s.NeededRequests == 0 {
-		return lines
-	}
+}
+
+// tooFew says how long a recording must be to show a gain.
+func (s *OpsSample) tooFew() notice.Notice {
 	needed := human.Counted(int64(s.NeededRequests), "request")
 	if s.NeededSeconds > 0 {
 		needed = fmt.Sprintf("%s (%s)", human.Seconds(s.NeededSeconds), needed)
 	}
-	advice := fmt.Sprintf("TOO FEW OPERATIONS: record for longer. It takes about %s to show a gain of %.2f.", needed, s.NeededFor)
-	return append(lines, human.Line{Text: advice, Tone: human.Fair})
+	return tooFewRequests.Newf("Too few operations: record for longer. It takes about %s to show a gain of %.2f.", needed, s.NeededFor)
 }
 
 // method says where the figures after the plan come from.

@@ -164,7 +164,7 @@ func TestKindsOfTraffic(t *testing.T) {
 		most          float64 // the true imbalance afterwards
 	}{
 		{"one hot key", hotKey(), 2000, 0, "from the last third of the 2,000 requests", 1.1},
-		{"too short for it", hotKey(), 100, 0, "TOO FEW OPERATIONS: record for longer. It takes about", 1.41},
+		{"too short for it", hotKey(), 100, 0, "too_few_requests_to_plan", 1.41},
 		{"even", evenMix(), 2000, 0, "No slot moves: among 2,000 requests", 1.001},
 		{"one request", evenMix(), 1, 0, "No slot moves: among 1 request,", 1.001},
 		{"bursts are no hot keys", &mix{shares: evenMix().shares, burst: 200}, 6000, 0, "No slot moves", 1.001},
@@ -176,7 +176,7 @@ func TestKindsOfTraffic(t *testing.T) {
 			o := byOps(3)
 			o.Add = c.add
 			r := must(planning.New(o, c.mix.record(t, rand.New(rand.NewPCG(1, 2)), c.requests, 1)))
-			text := ""
+			text := fmt.Sprintln(r.Notices.Codes())
 			for _, line := range r.Headline() {
 				text += line.Text + "\n"
 			}
