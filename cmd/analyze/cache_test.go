@@ -124,8 +124,8 @@ func TestCacheSaysIfFillsPassForUpdates(t *testing.T) {
 
 func TestCacheDoubtsADump(t *testing.T) {
 	args := []string{"cache", evenReads(t, 100, 3000), "--policy", "allkeys-lru"}
-	expect(t, append(args, writeKeys(t, numbered("user:%d", 95, 1000))), "!not in the RDB file")
-	expect(t, append(args, writeKeys(t, numbered("user:%d", 50, 1000))), "50.0 % of the keys in use are only read and not in the RDB file")
+	expect(t, append(args, writeKeys(t, numbered("user:%d", 95, 1000))), "!#keys_not_in_keyspace")
+	expect(t, append(args, writeKeys(t, numbered("user:%d", 50, 1000))), "#keys_not_in_keyspace")
 	madeAt := func(unix string) string { // a dump without keys or checksum
 		return writeFile(t, "dump.rdb", "REDIS0009\xfa\x05ctime\x0a"+unix+"\xff"+strings.Repeat("\x00", 8))
 	}
@@ -212,7 +212,7 @@ func TestCacheSaysThatItCountsKeysAndNotFields(t *testing.T) {
 	}
 	dump := writeFile(t, "dump.rdb", rdbOf(nil, "used-mem", "1000000"))
 	args := []string{"cache", writeFile(t, "monitor.log", log.String()), dump, "--maxmemory", "8mb"}
-	expect(t, args, "count keys, not fields", "give perhaps", "!agrees")
+	expect(t, args, "#fields_not_modelled", "give perhaps", "!agrees")
 	expect(t, append(args, "--format", "json"), "#fields_not_modelled", `"hit_ratio":null`, `!"agrees"`)
 }
 
@@ -241,8 +241,8 @@ func TestCacheDoubtsTheLogOfAFullServer(t *testing.T) {
 	s := dialServer(t, peer.Start(t))
 	s.lua("for i = 0, 49 do r('set', 'user:' .. i, 'value') end")
 	args := []string{"cache", evenReads(t, 100, 3000), s.url, "--maxmemory", "50mb"}
-	expect(t, args, "!may have refused")
+	expect(t, args, "!#writes_refused")
 	s.Text("CONFIG", "SET", "maxmemory", "100kb")
-	expect(t, args, "may have refused writes (OOM)", "give perhaps", "!agrees", "!All keys")
+	expect(t, args, "#writes_refused", "give perhaps", "!agrees", "!All keys")
 	expect(t, append(args, "--match", "user:*", "--format", "json"), "#writes_refused", `"hit_ratio":null`)
 }

@@ -218,7 +218,7 @@ func TestPlansFromLogs(t *testing.T) {
 		}
 		expect(t, []string{"plan", log, "--by", "ops"}, texts...)
 	}
-	planOf(2000, "most of that is the key undefined", "!large key", "!TOO FEW")
+	planOf(2000, "most of that is the key undefined", "!large key", "!#too_few_requests_to_plan")
 	planOf(0, "No slot moves: among 50 requests", "#too_few_requests_to_plan")
 }
 
@@ -311,7 +311,7 @@ func TestUsersWithFewRights(t *testing.T) {
 	s.lua(`for i = 1, 300 do r('SET', 'user:'..i, string.rep('x', 1000)) r('HSET', 'cart:'..i, 'a', 1) end`)
 	for denied, texts := range map[string][]string{
 		"-config -debug -object -client": {"600 keys take", "(used_memory)", "!estimate:"},
-		"-memory":                        {"600 keys take", "Without MEMORY USAGE", "!--replication", "an estimate: ±", "resets their idle times"},
+		"-memory":                        {"600 keys take", "#sizes_from_values", "!--replication", "an estimate: ±", "resets their idle times"},
 	} {
 		s.Text(append([]string{"ACL", "SETUSER", "u", "reset", "on", ">p", "~*", "+@all"}, strings.Fields(denied)...)...)
 		expect(t, []string{"keys", "redis://u:p@" + addr}, texts...)

@@ -159,15 +159,15 @@ func TestSizeAndDiffNoticeMissingNodes(t *testing.T) {
 	whole, low, high := writeKeys(t, all), writeKeys(t, halves[0]), writeKeys(t, halves[1])
 	expect(t, []string{"size", low, "--node-memory", "1gb"}, "#missing_keys")
 	expect(t, []string{"size", low, high, "--node-memory", "1gb"}, "!#missing_keys")
-	expect(t, []string{"diff", low, high}, "Only NEW has keys in the slots 81")
-	expect(t, []string{"diff", whole, high}, "Only OLD has keys in the slots 0")
-	expect(t, []string{"diff", writeKeys(t, all[:500]), whole}, "!has keys in the slots")
+	expect(t, []string{"diff", low, high}, "#used_slots_differ")
+	expect(t, []string{"diff", whole, high}, "#used_slots_differ")
+	expect(t, []string{"diff", writeKeys(t, all[:500]), whole}, "!#used_slots_differ")
 }
 
 func TestSizeSaysThatAClusterHasOneDatabase(t *testing.T) {
 	dump := writeFile(t, "dump.rdb", "REDIS0009\xfe\x01\x00\x01k\x01v\xff"+strings.Repeat("\x00", 8))
 	expect(t, []string{"size", dump, "--node-memory", "1gb", "--min-nodes", "3"}, "#other_databases")
-	expect(t, []string{"size", dump, "--node-memory", "1gb"}, "!database 0")
+	expect(t, []string{"size", dump, "--node-memory", "1gb"}, "!#other_databases")
 }
 
 func TestSizeRefuses(t *testing.T) {

@@ -110,7 +110,7 @@ func TestTopSaysWhatIsEstimated(t *testing.T) {
 	if r := rankedBy(t, "", url, "--sample", "1"); r.Exact || r.Top[0].Key != "user:3" || *r.Top[0].Bytes != 80_000_000 {
 		t.Errorf("got %+v; want an inexact ranking led by user:3 with 80,000,000 bytes", r)
 	}
-	if text, _ := analyzeOK(t, "", "top", url, "--sample", "1"); !strings.Contains(text, "accurate to ± 26") {
+	if text, _ := analyzeOK(t, "", "top", url, "--sample", "1"); !strings.Contains(text, "± 26") {
 		t.Errorf("the report does not state its accuracy:\n%s", text)
 	}
 	if r := rankedBy(t, "", url, "--sample", "1", "--by", "elements"); !r.Exact || *r.Top[0].Elements != 1_000_000 {
