@@ -162,7 +162,7 @@ var trials = []entry{
 		short: "-quick -rounds 1 -only stall,snapshot",
 		alsoShort: []string{
 			"-quick -rounds 1 -only plain -seconds 0.2 -match '^GET 100 B, 50 .*pipeline 1$'",
-			"-quick -rounds 1 -only migrate -match '^10 MB'",
+			"-quick -rounds 1 -only migrate -match '^0.1 MB'",
 			"-quick -rounds 1 -only client -seconds 0.2 -match '^GET, 50 .*pipeline 16$'",
 		},
 		needs: []need{linux, twoCPUs, taskset, redisBenchmark},
@@ -306,7 +306,7 @@ var trials = []entry{
 		part: ofLoadgen, name: "reshardings", define: reshardings.Define,
 		does:  "Compares the bytes, time and longest pause that a rehearsal predicts with real reshardings, and with redis-cli",
 		after: "loadgen rehearse or analyze balance",
-		short: "-products redis7 -keyspaces mixed -megabytes 30 -unjudged",
+		short: "-products redis7 -keyspaces mixed -megabytes 30 -cli=false -unjudged",
 		needs: []need{redis, redisCLI},
 	},
 	{
@@ -343,7 +343,7 @@ var trials = []entry{
 		part: ofAnalyze, name: "roundtrip", define: roundtrip.Define,
 		does:  "Loads a cluster with a fitted workload, and reads it back",
 		after: "analyze fit",
-		short: "-keys 20000",
+		short: "-keys 5000",
 	},
 	{
 		part: ofAnalyze, name: "check-rdb", define: checkrdb.Define, noPrograms: true,

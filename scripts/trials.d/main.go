@@ -14,6 +14,8 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -70,6 +72,7 @@ func define(flags *flag.FlagSet) trial.Trial {
 	short := flags.Bool("short", false, "run the short forms, and print a summary")
 	var r runner
 	flags.StringVar(&r.logs, "logs", "", "with -short: keep the output of each trial in this `folder`")
+	flags.IntVar(&r.parallel, "parallel", min(4, runtime.NumCPU()), "with -short: `number` of trials that run at the same time")
 	flags.DurationVar(&r.limit, "limit", 10*time.Minute, "with -short: stop a trial after this time, and count it as failed")
 	return trial.WithArgs(usage, func(ctx context.Context, args []string) error {
 		switch {
@@ -133,12 +136,28 @@ func runFull(ctx context.Context, name string, args []string) error {
 		}
 		return trial.Prepare(ctx, !e.noPrograms, parse(ctx, e.define, args))
 	}
+	if len(args) == 1 && slices.Contains([]string{"-h", "-help", "--help"}, args[0]) {
+		printHelp(e)
+		return nil
+	}
 	line := append(e.program(), args...)
 	path, err := exec.LookPath(line[0])
 	if err != nil {
 		return err
 	}
 	return syscall.Exec(path, line, os.Environ())
+}
+
+// printHelp prints the command line of a trial, and the comment that opens its script.
+func printHelp(e entry) {
+	fmt.Println("Runs:", strings.Join(e.program(), " "), e.full)
+	script, _ := os.ReadFile(e.program()[0]) // go test has none
+	for _, line := range strings.Split(string(script), "\n")[1:] {
+		if !strings.HasPrefix(line, "#") {
+			break
+		}
+		fmt.Println(strings.TrimPrefix(line[1:], " "))
+	}
 }
 
 // The layout of the list.

@@ -11,8 +11,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"slotbench/internal/text/shell"
 	"slotbench/scripts/trials.d/trial"
@@ -23,11 +26,12 @@ const (
 	stopGrace  = 30 * time.Second // for a stopped trial to end its servers
 )
 
-// runner runs the short forms of trials, one at a time.
+// runner runs the short forms of trials.
 type runner struct {
 	out         io.Writer
 	logs        string        // folder for the output of each trial; "": none
 	limit       time.Duration // for each trial
+	parallel    int
 	forbidSkips bool
 }
 
@@ -35,18 +39,35 @@ type runner struct {
 func (r *runner) runShort(ctx context.Context, chosen []entry) error {
 	began := time.Now()
 	var failed, skipped []string
+	var mu sync.Mutex // guards failed and r.out
+	var running errgroup.Group
+	running.SetLimit(max(1, r.parallel))
+	for _, e := range chosen {
+		if e.lacks() != "" {
+			continue
+		}
+		running.Go(func() error {
+			var lines strings.Builder
+			passed := r.report(ctx, &lines, e)
+			if ctx.Err() != nil {
+				return errors.New("interrupted")
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			fmt.Fprint(r.out, &lines)
+			if !passed {
+				failed = append(failed, e.name)
+			}
+			return nil
+		})
+	}
+	if err := running.Wait(); err != nil {
+		return err
+	}
 	for _, e := range chosen {
 		if lack := e.lacks(); lack != "" {
 			fmt.Fprintf(r.out, "skip  %-18s %s\n", e.name, lack)
 			skipped = append(skipped, e.name)
-			continue
-		}
-		passed := r.report(ctx, e)
-		if ctx.Err() != nil {
-			return errors.New("interrupted")
-		}
-		if !passed {
-			failed = append(failed, e.name)
 		}
 	}
 	fmt.Fprintf(r.out, "\n%d passed, %d failed, %d skipped in %.0f s\n",
@@ -61,7 +82,7 @@ func (r *runner) runShort(ctx context.Context, chosen []entry) error {
 }
 
 // report runs a trial and prints its line. For a failure, it adds the end of the output.
-func (r *runner) report(ctx context.Context, e entry) (passed bool) {
+func (r *runner) report(ctx context.Context, out io.Writer, e entry) (passed bool) {
 	began := time.Now()
 	var output []byte
 	var err error
@@ -77,13 +98,13 @@ func (r *runner) report(ctx context.Context, e entry) (passed bool) {
 		err = errors.Join(err, os.MkdirAll(r.logs, 0o755), os.WriteFile(filepath.Join(r.logs, e.name+".log"), output, 0o644))
 	}
 	if err == nil {
-		fmt.Fprintf(r.out, "ok    %-18s %4.0f s\n", e.name, time.Since(began).Seconds())
+		fmt.Fprintf(out, "ok    %-18s %4.0f s\n", e.name, time.Since(began).Seconds())
 		return true
 	}
-	fmt.Fprintf(r.out, "FAIL  %-18s %4.0f s  %v\n", e.name, time.Since(began).Seconds(), err)
+	fmt.Fprintf(out, "FAIL  %-18s %4.0f s  %v\n", e.name, time.Since(began).Seconds(), err)
 	lines := slices.Collect(strings.Lines(string(output)))
 	for _, line := range lines[max(0, len(lines)-shownLines):] {
-		fmt.Fprintln(r.out, "      "+strings.TrimSuffix(line, "\n"))
+		fmt.Fprintln(out, "      "+strings.TrimSuffix(line, "\n"))
 	}
 	return false
 }

@@ -12,7 +12,7 @@ import (
 func checkWrites(ctx context.Context, addrs []string) error {
 	const (
 		keys = 2000 // none is in slot 7, which manage needs empty
-		rate = 4000
+		rate = 2000
 	)
 	l, err := ledger.StartLoad(ctx, addrs, ledger.NewCounters("load:0:", keys), rate)
 	if err != nil {

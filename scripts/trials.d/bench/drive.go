@@ -5,6 +5,7 @@ package bench
 import (
 	"context"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -76,6 +77,9 @@ func drive(ctx context.Context, o benchOptions, s *trial.Instance, l benchLoad, 
 	}
 	if out.failed > 0 || tally.Aborted != "" || ctx.Err() != nil {
 		return figure{}, fmt.Errorf("%s: %d requests failed (%s) %s", l, out.failed, out.err, tally.Aborted)
+	}
+	if after == before {
+		after = math.NaN() // the server has used less than a tick of its CPU clock
 	}
 	n := float64(out.latency.TotalCount())
 	micros := func(quantile float64) float64 { return float64(out.latency.ValueAtQuantile(quantile)) / 1e3 }

@@ -32,7 +32,7 @@ func (m benchMove) String() string {
 // the most informative ones.
 func benchedMoves(quick bool) []benchMove {
 	if quick {
-		return []benchMove{{1, 10_000_000, 1024}, {64, 32 << 20, 1024}}
+		return []benchMove{{1, 100_000, 1024}, {1, 10_000_000, 1024}, {64, 32 << 20, 1024}}
 	}
 	return []benchMove{{1, 10_000_000, 1024}, {1, 102_000_000, 1024},
 		{256, 256 << 20, 100}, {256, 256 << 20, 1024}, {256, 256 << 20, 16 << 10}}

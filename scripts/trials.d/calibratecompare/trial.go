@@ -22,7 +22,7 @@ const calibrateCompareUsage = `Tests how far "loadgen compare" can be trusted.
   scripts/trials calibrate-compare                 simulates runs (a few minutes)
   scripts/trials calibrate-compare -methods        compares the methods for calculating intervals
   scripts/trials calibrate-compare FOLDER…         divides real runs of one system at random, many times;
-                                            this command makes such a folder:
+                                                   this command makes such a folder:
 
     loadgen run --vs reference --runs 20 --rate 4000 --duration 1500ms --migrate 0
 

@@ -33,7 +33,7 @@ and the same for whole runs in turns (loadgen run --vs).
   scripts/trials calibrate-versus -comparisons 10
   scripts/trials calibrate-versus -only-print        the results so far, even during a run
 
-Each comparison is kept in the folder -out. Started again, the script resumes where it
+Each comparison is kept in the folder -out. Started again, the trial resumes where it
 was stopped. Comparisons of other lengths (-time) need another folder.
 
 `
@@ -185,7 +185,7 @@ func (v *versusTrial) compare(ctx context.Context, out string, n int, kind *vers
 	}
 	run, err := trial.Run(ctx, append([]string{trial.Program("loadgen")}, args...)...)
 	if ctx.Err() != nil {
-		return errors.New("interrupted; run the script again to resume")
+		return errors.New("interrupted; run the trial again to resume")
 	}
 	if err != nil {
 		return err

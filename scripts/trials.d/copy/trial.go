@@ -23,10 +23,10 @@ values and expiry times of source and target, and checks the log of the copy.
   scripts/trials copy -kills 10 -pairs redis7:valkey     one pair
   scripts/trials copy -pairs reference:redis7,redis7:reference -seed 7
   scripts/trials copy -speed -bytes 100mb                MB/s, keys/s and p99 of a copy, of
-                                                  redis-cli --cluster import, and of
-                                                  DUMP and RESTORE key by key
+                                                         redis-cli --cluster import, and of
+                                                         DUMP and RESTORE key by key
   scripts/trials copy -switch -bytes 100mb               time from pausing the source to the
-                                                  all-clear, at 1,000 writes a second
+                                                         all-clear, at 1,000 writes a second
 
 Pairs whose servers are not installed are left out.
 ` + trial.ServerHelp

@@ -37,7 +37,7 @@ trial checks the histories before and after a kill separately, and counts the lo
   scripts/trials histories -control raft            nodes agree by consensus, and every second primary is cut off, not killed
   scripts/trials histories -strategy atomic         all slots move atomically, none key by key
   scripts/trials histories -planted lost-tail       with a fault that the trial must find: atomic migrations lose
-                                             writes; with lost-writes, migrations key by key do
+                                                    writes; with lost-writes, migrations key by key do
 
 `
 

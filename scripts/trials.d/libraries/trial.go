@@ -95,6 +95,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 		if l.time < 20*time.Second || slices.ContainsFunc(strings.Split(l.kinds, ","), unknown) {
 			return trial.ErrUsage
 		}
+		usePeers()
 		return l.run(ctx)
 	})
 }
@@ -117,9 +118,9 @@ func (l *librariesTrial) run(ctx context.Context) error {
 	}
 	switch {
 	case ctx.Err() != nil:
-		return errors.New("stopped; start the script again to continue here")
+		return errors.New("stopped; start the trial again to continue here")
 	case failed > 0:
-		return fmt.Errorf("%d runs failed; start the script again to repeat only these", failed)
+		return fmt.Errorf("%d runs failed; start the trial again to repeat only these", failed)
 	}
 	return nil
 }
@@ -212,4 +213,16 @@ func readLibraryRun(folder string) (*results.Record, error) {
 		return nil, errors.New(rec.Partial)
 	}
 	return rec, err
+}
+
+// usePeers makes the drivers use what scripts/peers has installed, unless the
+// environment names something else.
+func usePeers() {
+	clients := filepath.Join(cmp.Or(os.Getenv("SLOTBENCH_PEERS"), "/opt/slotbench-peers"), "clients")
+	for variable, name := range map[string]string{"PYTHON": "bin/python3", "NODE": "bin/node", "NODE_PATH": "lib/node_modules"} {
+		path := filepath.Join(clients, name)
+		if _, err := os.Stat(path); err == nil && os.Getenv(variable) == "" {
+			_ = os.Setenv(variable, path)
+		}
+	}
 }

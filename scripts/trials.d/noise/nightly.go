@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/goccy/go-yaml"
+
 	"slotbench/docs"
 	"slotbench/scripts/trials.d/trial"
 )

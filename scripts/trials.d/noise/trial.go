@@ -29,18 +29,18 @@ requests and of the undisturbed time. It fails if the share of VALID runs is bel
 
   scripts/trials noise                        on a quiet machine, 9 of 10 should be VALID
   scripts/trials noise -neighbours 0.08 -valid 0.8    beside processes of real-time
-                                       priority that take 8 % of each CPU (as root)
+                                              priority that take 8 % of each CPU (as root)
   scripts/trials noise -neighbours 0.08 -stall 300ms  also pauses a server, which both values of
-                                       p99.9 must show
+                                              p99.9 must show
   scripts/trials noise -above ...             the run itself has real-time priority, so that
-                                       ordinary processes do not count (as root)
+                                              ordinary processes do not count (as root)
   scripts/trials noise -cost 2000,5000        instead measures what the wakers cost p50 and p99
-                                       at these rates, in -runs pairs of runs;
-                                       with -of diagnosis, what the diagnosis costs
+                                              at these rates, in -runs pairs of runs;
+                                              with -of diagnosis, what the diagnosis costs
   scripts/trials noise -nightly -runs 20      instead runs the nightly job of docs/gates.md next
-                                       to a busy process: -runs times unchanged, and half as
-                                       often with 30 % more CPU time (needs valkey-server and
-                                       cc; half a minute a job)
+                                              to a busy process: -runs times unchanged, and half as
+                                              often with 30 % more CPU time (needs valkey-server and
+                                              cc; half a minute a job)
 
 `
 

@@ -26,9 +26,9 @@ shares of the commands count.
   scripts/trials originals                       lines that cover the options
   scripts/trials originals -lines FILE           one case on each line; && joins commands for one server
   scripts/trials originals -specifications DIR   files of redis-benchmarks-specification, drawn
-                                          at random and cut to 10,000 keys
+                                                 at random and cut to 10,000 keys
   scripts/trials originals -outputs              compares stdout and all files instead, with their
-                                          numbers masked, for fixed and for drawn lines
+                                                 numbers masked, for fixed and for drawn lines
 
 The originals come from PATH, or from MEMTIER_BENCHMARK, REDIS_BENCHMARK and
 VALKEY_BENCHMARK; the server from REDIS_SERVER. Lines of a missing program are skipped.

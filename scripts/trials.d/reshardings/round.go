@@ -104,7 +104,7 @@ func (r *round) shellLine(line string) []string {
 	return []string{"bash", "-c", setup + "\n" + line}
 }
 
-// store writes the output of a command to the working folder, for -keep.
+// store writes the output of a command to the working folder.
 func (r *round) store(name string, result trial.Result) error {
 	return errors.Join(
 		os.WriteFile(filepath.Join(r.dir, name+".stdout"), result.Stdout, 0o644),

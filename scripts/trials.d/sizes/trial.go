@@ -26,7 +26,7 @@ three keysets of about 50 MB: even, skewed by hash tags, and with one giant tag.
   scripts/trials sizes                    redis-server and valkey-server; about a minute
   scripts/trials sizes -products redis8
   scripts/trials sizes -dumps FOLDER      instead, runs the commands that analyze size prints for
-                                   each RDB file, on the proposed cluster with maxmemory
+                                          each RDB file, on the proposed cluster with maxmemory
 
 It fails unless the fullest node of the proposed cluster keeps the reserve, that of the
 smaller one does not, and both are within 8 % of the prediction. For the giant tag,
