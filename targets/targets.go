@@ -250,6 +250,14 @@ type NodeStats struct {
 	// Clients is the number of connected clients, and MaxClients its limit.
 	Clients    int64
 	MaxClients int64
+	// The memory limit of the operating system that a process on this machine reaches first.
+	OSGroup      string // the control group that sets it; "" for the machine's memory
+	OSLimitBytes int64  // 0 if unknown
+	OSFreeBytes  int64  // what the process can safely take; negative beyond that
+	// PolledIO counts the reads and writes of I/O threads that busy-wait for work.
+	PolledIO int64
+	// Active is the time in which its threads worked, without busy-waiting; 0 if unknown.
+	Active time.Duration
 }
 
 // SlotStats holds the figures that a node reports for one slot that it serves.

@@ -3,7 +3,6 @@ package admin
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"sync"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
+	"slotbench/targets/room"
 )
 
 // BalanceLimits bounds the impact of slot moves on a cluster. A zero field sets
@@ -34,11 +34,10 @@ type BalanceLimits struct {
 
 // Room returns the number of bytes that may still move to a node.
 func (l BalanceLimits) Room(n targets.NodeStats) known.Value[float64] {
-	room, err := SafeRoom(n, l.Free).Get()
-	if err != nil && l.AnyRoom {
-		return known.Is(math.Inf(1))
+	if l.AnyRoom {
+		return known.Is(room.Of(n).AtMost(l.Free))
 	}
-	return known.Of(room, err)
+	return room.Of(n).Safe(l.Free)
 }
 
 // Durations of measurements and pauses.
@@ -154,10 +153,10 @@ func (b *clusterThrottle) obstacle(ctx context.Context, from, to int) string {
 	if err != nil {
 		return err.Error()
 	}
-	switch room, err := b.limits.Room(stats).Get(); {
+	switch left, err := b.limits.Room(stats).Get(); {
 	case err != nil:
 		return err.Error()
-	case room < 0:
+	case left < 0:
 		return fmt.Sprintf("the memory of %s is full", stats.Addr)
 	}
 	return ""

@@ -9,29 +9,8 @@ import (
 	"time"
 
 	"slotbench/targets"
+	"slotbench/targets/room"
 )
-
-func TestHeadroom(t *testing.T) {
-	const mib = 1 << 20
-	node := func(used, limit, evicted int64) targets.NodeStats {
-		return targets.NodeStats{Addr: "a:1", UsedBytes: used * mib, LimitBytes: limit * mib, Evicted: evicted, Policy: "allkeys-lru"}
-	}
-	for name, test := range map[string]struct {
-		last, now targets.NodeStats
-		want      string // part of the expected reason; "": no reason
-	}{
-		"enough room":                {node(10, 100, 7), node(11, 100, 7), ""},
-		"no limit":                   {node(10, 0, 7), node(900, 0, 7), ""},
-		"evicts":                     {node(10, 100, 7), node(11, 100, 9), "evicted 2 keys"},
-		"nearly full":                {node(99, 100, 7), node(99, 100, 7), ""},
-		"full":                       {node(99, 100, 7), node(100, 100, 7), "left of its maxmemory"},
-		"full before the next check": {node(50, 100, 7), node(80, 100, 7), "left of its maxmemory"},
-	} {
-		if got := Crowding(node(10, 100, 7), test.last, test.now); (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
-			t.Errorf("%s: Crowding = %q, want %q", name, got, test.want)
-		}
-	}
-}
 
 func TestUnknownRoomIsNotEndless(t *testing.T) {
 	for name, test := range map[string]struct {
@@ -75,7 +54,7 @@ func TestWatchRoom(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			got := ""
 			read := func(context.Context) (stats, error) { return test.now, nil }
-			stop := WatchRoom(t.Context(), test.before, read, Crowding, func(err error) { got = err.Error() })
+			stop := WatchRoom(t.Context(), test.before, read, room.Crowding, func(err error) { got = err.Error() })
 			time.Sleep(time.Second)
 			stop()
 			if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {

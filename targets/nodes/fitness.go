@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
+	"slotbench/targets/room"
 )
 
 // CheckDestinations returns an error if a node is unfit for the slots that it is to get:
@@ -35,10 +36,10 @@ func (n *Nodes) CheckDestinations(ctx context.Context, moves []targets.Move) err
 
 // checkDisks returns an error if a key-by-key move would fail on a disk. MIGRATE is a
 // write at its source too. Small slots move faster than INFO is read, so a node is asked
-// at most once in limitPoll.
+// at most once in room.ReadEvery.
 func (m *mover) checkDisks(ctx context.Context, move targets.Move) error {
 	for _, i := range []int{move.To, move.From} {
-		if time.Since(m.diskChecked[i]) < limitPoll {
+		if time.Since(m.diskChecked[i]) < room.ReadEvery {
 			continue
 		}
 		if err := m.all.CheckPersistence(ctx, i); err != nil {

@@ -1,10 +1,10 @@
 package nodes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -13,17 +13,17 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
+	"slotbench/targets/room"
 )
 
 // The limits for watching the destinations of moves.
 const (
-	limitPoll     = 100 * time.Millisecond // how often a node that cannot evict is asked whether that is still so
-	cacheWatch    = time.Second            // how long a full node is watched for evictions that no move causes
-	cacheFullness = 0.95                   // share of maxmemory from which a node counts as full
-	weighedKeys   = 200                    // keys from which the size of a slot is estimated
+	cacheWatch    = time.Second // how long a full node is watched for evictions that no move causes
+	cacheFullness = 0.95        // share of maxmemory from which a node counts as full
+	weighedKeys   = 200         // keys from which the size of a slot is estimated
 )
 
-// intake keeps moves from making one destination evict keys (room.go).
+// intake keeps moves from making one destination evict keys, or get killed (growth.go).
 type intake struct {
 	all  *Nodes
 	node int
@@ -33,6 +33,7 @@ type intake struct {
 
 	now      targets.NodeStats // at the last look
 	looked   time.Time
+	budget   room.Budget
 	evicted  int64 // since the first look
 	from     int   // the node that sends
 	expected int64 // bytes that the current slots still have at their source
@@ -45,7 +46,7 @@ type intakes map[int]*intake
 // of returns the intake for a move.
 func (all intakes) of(ctx context.Context, n *Nodes, move targets.Move, how targets.Migration) (*intake, error) {
 	if all[move.To] == nil {
-		in := &intake{all: n, node: move.To, exempt: how.MayEvict}
+		in := &intake{all: n, node: move.To, exempt: how.MayEvict, budget: room.Budget{Growth: worstGrowth}}
 		if err := in.begin(ctx); err != nil {
 			return nil, err
 		}
@@ -58,7 +59,7 @@ func (all intakes) of(ctx context.Context, n *Nodes, move targets.Move, how targ
 // evictions returns an error that wraps ErrEvicted if a destination has evicted keys.
 func (all intakes) evictions(ctx context.Context) (err error) {
 	for _, in := range all {
-		if canEvict(in.now) {
+		if room.Of(in.now).CanEvict() {
 			_ = in.look(context.WithoutCancel(ctx)) // the last answer counts for a node that has fallen silent
 		}
 		err = errors.Join(err, in.evictions())
@@ -78,11 +79,13 @@ func (in *intake) begin(ctx context.Context) error {
 	if err := in.look(ctx); err != nil {
 		return err
 	}
-	if !canEvict(in.now) || in.now.Evicted <= 0 || float64(in.now.UsedBytes) < cacheFullness*float64(in.now.LimitBytes) {
+	r := room.Of(in.now)
+	left, unknown := r.Left(1 - cacheFullness).Get()
+	if !r.CanEvict() || in.now.Evicted <= 0 || (unknown == nil && left > float64(in.now.UncountedBytes)) {
 		return nil
 	}
 	for end := time.Now().Add(cacheWatch); in.evicted == 0 && time.Now().Before(end); {
-		if err := errors.Join(await.Pause(ctx, limitPoll), in.look(ctx)); err != nil {
+		if err := errors.Join(await.Pause(ctx, room.ReadEvery), in.look(ctx)); err != nil {
 			return err
 		}
 	}
@@ -103,6 +106,7 @@ func (in *intake) look(ctx context.Context) error {
 		in.evicted += max(0, now.Evicted-in.now.Evicted)
 	}
 	in.now = now
+	in.budget.Renew(room.Of(now), 0)
 	in.looked = time.Now()
 	in.sending = 0
 	return nil
@@ -110,14 +114,14 @@ func (in *intake) look(ctx context.Context) error {
 
 // refresh looks at the node, but only now and then if its room is not limited.
 func (in *intake) refresh(ctx context.Context) error {
-	if in.sending > 0 || !in.limited() && time.Since(in.looked) < limitPoll {
+	if in.sending > 0 || (!in.limited() && time.Since(in.looked) < room.ReadEvery) {
 		return nil
 	}
 	return in.look(ctx)
 }
 
 // limited reports whether the node's room limits the move.
-func (in *intake) limited() bool { return !in.exempt && !math.IsInf(roomToEviction(in.now), 1) }
+func (in *intake) limited() bool { return !in.exempt && room.Of(in.now).NeedsBudget() }
 
 // growth returns what all moves between the two nodes have measured.
 func (in *intake) growth() growth {
@@ -140,12 +144,14 @@ func (in *intake) expect(ctx context.Context, slots []slot.Slot) error {
 	return checkRoom(in.now, in.expected, in.growth())
 }
 
-// fitting returns how many of the keys may be sent at once, by the last look.
+// fitting returns how many of the keys may be sent at once, by the last look, but at
+// least one. A size of 0 is unknown.
 func (in *intake) fitting(sizes []int64) int {
 	if !in.limited() {
 		return len(sizes)
 	}
-	return surelyFitting(sizes, roomToEviction(in.now)-float64(worstGrowth*in.sending))
+	assumed := lists.Map(sizes, func(size int64) int64 { return cmp.Or(size, unknownKeyBytes) })
+	return min(len(sizes), max(1, in.budget.Fitting(assumed)))
 }
 
 // admit notes that keys of the given size are about to be sent. It returns
@@ -155,6 +161,7 @@ func (in *intake) admit(bytes int64) error {
 		return nil
 	}
 	in.sending += bytes
+	in.budget.Spend(bytes)
 	return checkRoom(in.now, max(in.sending, in.expected), in.growth())
 }
 

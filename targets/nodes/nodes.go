@@ -75,6 +75,7 @@ type Nodes struct {
 	growths sync.Map // a growth for each pair of source and destination, by their indexes
 	// replicasChecked holds, by a primary's index, when its replicas were last able to save.
 	replicasChecked sync.Map
+	processes       processFinder
 
 	options   Options
 	replicaOf string                    // see ReplicaOf

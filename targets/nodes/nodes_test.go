@@ -131,7 +131,7 @@ func TestIsServer(t *testing.T) {
 		}
 	}
 	n := node{Node: slot.Node{Host: "192.0.2.1", Port: 1}}
-	if n.process(Info{"process_id": strconv.Itoa(os.Getpid())}) != nil {
+	if new(processFinder).find(t.Context(), n, Info{"process_id": strconv.Itoa(os.Getpid())}) != nil {
 		t.Error("got a local process for a remote node; want nil")
 	}
 }

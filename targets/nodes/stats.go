@@ -3,20 +3,14 @@ package nodes
 import (
 	"context"
 	"net"
-	"path/filepath"
-	"strconv"
 	"time"
 
 	"github.com/shirou/gopsutil/v3/process"
 
-	"slotbench/internal/redis/slot"
+	"slotbench/internal/base/host"
 	"slotbench/targets"
+	"slotbench/targets/room"
 )
-
-// uptimeTolerance is the largest accepted difference between the age of a
-// process and the uptime that a server reports. If the difference is larger,
-// the process is not that server. Both durations are in whole seconds.
-const uptimeTolerance = 4 * time.Second
 
 // Stats returns the statistics of each node. If a node's process is on this
 // machine, CPU time and resident memory come from the operating system.
@@ -45,11 +39,11 @@ func (n *Nodes) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 		if n.ReplicaOf() != "" { // its primary is not among the nodes, so its keys and its work count
 			stats[i].Replica = false
 		}
-		proc := node.process(info)
+		proc := n.processes.find(ctx, node, info)
 		if proc == nil {
 			return nil
 		}
-		stats[i].PID = int(proc.Pid)
+		addProcess(&stats[i], proc, info)
 		if cpu := cpuTime(proc); cpu >= 0 {
 			stats[i].ChildrenCPU = childrenCPU(int(proc.Pid), stats[i].ChildrenCPU)
 			stats[i].CPU = cpu + stats[i].ChildrenCPU
@@ -62,8 +56,8 @@ func (n *Nodes) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 	return stats, err
 }
 
-// InfoStats returns the statistics that one node reports, without those of the
-// operating system.
+// InfoStats returns the statistics that one node reports. Of the operating system's, it
+// has only the memory limit.
 func (n *Nodes) InfoStats(ctx context.Context, i int) (targets.NodeStats, error) {
 	asked := n.node(i)
 	info, err := asked.info(ctx)
@@ -73,7 +67,18 @@ func (n *Nodes) InfoStats(ctx context.Context, i int) (targets.NodeStats, error)
 	asked.addMemory(ctx, info)
 	stats := fromInfo(info, n.options.DB)
 	stats.Addr = asked.Addr()
+	if proc := n.processes.find(ctx, asked, info); proc != nil {
+		addProcess(&stats, proc, info)
+	}
 	return stats, nil
+}
+
+// addProcess adds the id and the memory limit of a node's process.
+func addProcess(stats *targets.NodeStats, proc *process.Process, info Info) {
+	stats.PID = int(proc.Pid)
+	if !info.Traits().OnDisk {
+		room.ReadOS(host.Local(), stats.PID, stats)
+	}
 }
 
 // ProcessCPU returns the CPU time of a process on this machine, or -1 if it is
@@ -160,44 +165,4 @@ func inDatabases(info Info, figure string, db int) int64 {
 		return -1
 	}
 	return sum
-}
-
-// process returns the process of a node, or nil if it is not on this machine.
-func (n node) process(info Info) *process.Process {
-	if n.pid != 0 {
-		proc, err := process.NewProcess(int32(n.pid))
-		if err != nil {
-			return nil
-		}
-		return proc
-	}
-	if ip := net.ParseIP(n.Host); n.Host != "localhost" && !slot.IsSocket(n.Host) && (ip == nil || !ip.IsLoopback()) {
-		return nil
-	}
-	pid, err := strconv.ParseInt(info["process_id"], 10, 32)
-	if err != nil || pid <= 0 {
-		return nil
-	}
-	proc, err := process.NewProcess(int32(pid))
-	if err != nil || !isServer(proc, info, time.Now()) {
-		return nil
-	}
-	return proc
-}
-
-// isServer reports whether a process is the server that sent info. A server in
-// a container or behind a forwarded port reports a process id that may belong
-// to another process on this machine.
-func isServer(proc *process.Process, info Info, now time.Time) bool {
-	name, err := proc.Name()
-	if err != nil || info["executable"] != "" && filepath.Base(info["executable"]) != name {
-		return false
-	}
-	createdMillis, err := proc.CreateTime()
-	uptime := info.Int("uptime_in_seconds")
-	if err != nil || uptime < 0 {
-		return false
-	}
-	age := now.Sub(time.UnixMilli(createdMillis))
-	return (age - time.Duration(uptime)*time.Second).Abs() <= uptimeTolerance
 }

@@ -253,7 +253,7 @@ func (w *planExecutor) steps(ctx context.Context) error {
 			return err
 		}
 		if next == nil {
-			w.report.Applied.Why = "no destination node has room for them below its maxmemory"
+			w.report.Applied.Why = "no destination node has room for them below its maxmemory or memory limit"
 			return fmt.Errorf("%s are left: %s (%s of it is kept free); raise maxmemory, or lower --headroom",
 				human.Counted(len(w.left), "slot"), w.report.Applied.Why, w.o.Headroom)
 		}

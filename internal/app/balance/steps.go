@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/admin"
+	"slotbench/targets/room"
 )
 
 // The balancer moves the slots of a plan in steps. It updates its log and its
@@ -70,12 +71,16 @@ func roomOf(ctx context.Context, b *admin.Balancer, left []rebalance.SlotMove, i
 	if err != nil {
 		return nil, err
 	}
-	room := make([]float64, len(index))
+	bytes := make([]float64, len(index))
 	for i, at := range index {
 		receives := slices.ContainsFunc(left, func(m rebalance.SlotMove) bool { return m.To == i })
-		if room[i], err = b.Limits().Room(stats[at]).Get(); err != nil && receives {
+		node := stats[at]
+		if room.Sharers(node, stats) > 1 { // what it takes, another node frees; each step is still checked
+			node.OSLimitBytes = 0
+		}
+		if bytes[i], err = b.Limits().Room(node).Get(); err != nil && receives {
 			return nil, fmt.Errorf("%w, so it might evict keys: if you know that it has room, add --headroom off", err)
 		}
 	}
-	return room, nil
+	return bytes, nil
 }

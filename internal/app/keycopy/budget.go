@@ -3,96 +3,76 @@ package keycopy
 import (
 	"context"
 	"fmt"
-	"math"
 	"sync"
 	"time"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
-	"slotbench/targets/admin"
+	"slotbench/targets/room"
 )
 
-// The limits for writing to a node that could evict keys of others.
-const (
-	// worstGrowth is how many bytes of memory one byte of a payload can become.
-	// Compression saves a factor of up to 90, and a compact encoding, which the
-	// target may not use, one of about 35.
-	worstGrowth = 128
-	spareShare  = 0.01      // of the node's limit stays free
-	spareBytes  = 128 << 10 // stay free too, for the buffers of connections
-	budgetAge   = 100 * time.Millisecond
-)
+// worstGrowth is how many bytes of memory one byte of a payload can become. Compression
+// saves a factor of up to 90, and a compact encoding, which the target may not use, one
+// of about 35.
+const worstGrowth = 128
 
-// A memoryBudget is the memory of one node that the copy may still fill. Every write
-// is charged with the most that it could take. When the budget is used up, the
-// node says how much is really left. Writes thus get smaller as the node fills.
+// memoryBudget is the budget of one node, which its writers use in turn.
 type memoryBudget struct {
-	mu       sync.Mutex // held during a write, so that a measurement misses none
-	bytes    float64
-	measured time.Time
+	mu sync.Mutex // held during a write, so that a reading misses none
+	room.Budget
+	renewed time.Time
 }
 
-// newBudgets returns a budget for each node that may evict keys, by its index.
-func newBudgets(stats []targets.NodeStats) map[int]*memoryBudget {
+// newBudgets returns a budget for each node that could be killed or, on a shared
+// target, evict keys.
+func newBudgets(stats []targets.NodeStats, shared bool) map[int]*memoryBudget {
 	all := map[int]*memoryBudget{}
 	for i, node := range stats {
-		if node.LimitBytes > 0 && node.Policy != "noeviction" {
-			all[i] = new(memoryBudget)
+		if r := room.Of(node); r.Tight() || (shared && r.NeedsBudget()) {
+			all[i] = &memoryBudget{Budget: room.Budget{Growth: worstGrowth}}
 		}
 	}
 	return all
 }
 
-// fitting returns how many of the first items fit in some bytes of memory, however
-// much they grow, and the most that they take.
-func fitting(items []item, bytes float64) (n int, most float64) {
-	for ; n < len(items); n++ {
-		next := float64(len(items[n].key) + worstGrowth*len(items[n].payload))
-		if most+next > bytes {
-			break
-		}
-		most += next
-	}
-	return n, most
-}
-
 // writeWithinBudget writes a batch to a node in parts that fit in its memory.
-func (w *writer) writeWithinBudget(ctx context.Context, node int, r *memoryBudget, b *batch) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (w *writer) writeWithinBudget(ctx context.Context, node int, budget *memoryBudget, b *batch) error {
+	budget.mu.Lock()
+	defer budget.mu.Unlock()
+	sizes := lists.Map(b.items, func(i item) int64 { // names do not grow
+		return int64(len(i.payload) + len(i.key)/worstGrowth + 1)
+	})
 	for items := b.items; len(items) > 0; {
-		n, most := fitting(items, r.bytes)
-		if n < len(items) || time.Since(r.measured) > budgetAge {
+		n := budget.Fitting(sizes)
+		if n < len(items) || time.Since(budget.renewed) > room.ReadEvery {
 			stats, err := w.c.to.all.InfoStats(ctx, node)
 			if err != nil {
 				return fmt.Errorf("target: %w", err)
 			}
-			room, unknown := admin.Room(stats, spareShare).Get()
-			if unknown != nil { // checkRoomKnown and guardRoom decide about such a node
-				room = math.Inf(1)
-			}
-			r.bytes = room - spareBytes
-			r.measured = time.Now()
-			if n, most = fitting(items, r.bytes); n == 0 {
-				if err := w.checkFits(&items[0], r.bytes, stats); err != nil {
+			budget.Renew(room.Of(stats), 0) // checkRoomKnown and guardRoom decide about an unknown room
+			budget.renewed = time.Now()
+			if n = budget.Fitting(sizes); n == 0 {
+				if err := w.checkFits(&items[0], room.Of(stats)); err != nil {
 					return err
 				}
 				n = 1
-				most = r.bytes
 			}
 		}
-		r.bytes -= most
+		budget.Spend(lists.Sum(sizes[:n]))
 		if err := w.batch(&batch{data: b.data, items: items[:n]}); err != nil {
 			return err
 		}
 		items = items[n:]
+		sizes = sizes[n:]
 	}
 	return nil
 }
 
-// checkFits returns errFull if an item needs more than some bytes of a node's memory.
-func (w *writer) checkFits(i *item, bytes float64, node targets.NodeStats) error {
+// checkFits returns errFull if an item needs more than a node's room.
+func (w *writer) checkFits(i *item, r room.Room) error {
+	bytes := r.Spendable()
 	needs := memoryFor(i)
 	if needs <= bytes {
 		return nil
@@ -115,8 +95,8 @@ func (w *writer) checkFits(i *item, bytes float64, node targets.NodeStats) error
 			return nil
 		}
 	}
-	return errFull{fmt.Errorf("node %s has %s left of its maxmemory of %s, %s: the writing stopped before key %.200q, which may not fit. %s",
-		w.l.addr, human.Bytes(max(0, bytes)), human.Bytes(float64(node.LimitBytes)), admin.AtLimit(node.Policy), i.key, adviceFull)}
+	return errFull{fmt.Errorf("node %s has %s left of its %s, %s: the writing stopped before key %.200q, which may not fit. %s",
+		w.l.addr, human.Bytes(max(0, bytes)), r.Limit(), r.AtLimit(), i.key, adviceFull)}
 }
 
 // isUnchanged reports whether an earlier run wrote the same value.

@@ -171,7 +171,8 @@ type copying struct {
 	source, target observedSide
 	keyCount       keyCount
 	replicasBefore map[string]keysAtOffset // the target's replicas when the copy began, by address
-	budgets        map[int]*memoryBudget   // by node of the target; nil unless it holds keys of others
+	budgets        map[int]*memoryBudget   // by node of the target
+	shared         bool                    // the target may hold keys of others
 	stale          SlotSet                 // slots that must be read, for the first time or again
 	following      bool                    // everything was copied once, and the changes of the source are followed
 	lost, back     tally                   // see facts

@@ -1,6 +1,7 @@
 package keycopy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
+	"slotbench/targets/room"
 )
 
 // sampledKeys is the number of keys that are sampled on each node of the
@@ -131,7 +133,7 @@ func (c *copying) checkRoomKnown(ctx context.Context) error {
 // an unknown point, or nil if there is none.
 func unknownRoom(t *slot.Topology, stats []targets.NodeStats) error {
 	for i, node := range stats {
-		if _, err := admin.SafeRoom(node, 0).Get(); err != nil && i < len(t.Nodes) && t.Slots(i) > 0 {
+		if _, err := room.Of(node).Safe(0).Get(); err != nil && i < len(t.Nodes) && t.Slots(i) > 0 {
 			return fmt.Errorf("the room on the target's node %s is unknown: %w", node.Addr, err)
 		}
 	}
@@ -167,7 +169,7 @@ func (c *copying) tooLarge(t *slot.Topology, sizes []float64) error {
 	}
 	for i := range min(len(needs), len(c.before)) {
 		node := c.before[i]
-		left, where := admin.BytesLeft(node)
+		left, where := room.Of(node).Storable()
 		if has, err := left.Get(); err == nil && needs[i] > has {
 			return fmt.Errorf("the target's node %s has room for %s (%s), and what is to be copied takes about %s there: "+
 				"give it more memory, or copy less with --match, --type or --slot", node.Addr, human.Bytes(has), where, human.Bytes(needs[i]))
@@ -251,7 +253,7 @@ func (c *copying) withEvictions(ctx context.Context, full error) error {
 	var texts []string
 	for i := range min(len(now), len(c.before)) {
 		if keys := now[i].Evicted - c.before[i].Evicted; c.before[i].Evicted >= 0 && keys > 0 {
-			texts = append(texts, evictedText(now[i].Addr, keys, c.budgets != nil))
+			texts = append(texts, evictedText(now[i].Addr, keys, c.shared))
 		}
 	}
 	if texts == nil {
@@ -270,19 +272,24 @@ func evictedText(addr string, keys int64, shared bool) string {
 }
 
 // guardRoom ends the copy if a node of the target evicts keys or runs out of
-// memory. If the target holds only keys of this copy, guardRoom checks only for
-// evictions, since a full node then harms no other data. The copy must use the
-// returned context.
+// memory. If the target holds only keys of this copy, guardRoom lets it reach
+// its maxmemory, which then harms no other data. The copy must use the returned
+// context.
 func (c *copying) guardRoom(ctx context.Context) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
+	c.shared = c.mayHaveForeignKeys(ctx)
 	crowding := func(before, last, now targets.NodeStats) string {
+		if room.Of(before).Tight() {
+			last.OSFreeBytes = now.OSFreeBytes // its budget slows the copy down in time
+		}
+		if !c.shared {
+			return cmp.Or(room.Evicted(before, now), room.Exhausted(last, now))
+		}
 		last.UsedBytes = max(last.UsedBytes, now.UsedBytes-int64(growthShare*float64(now.LimitBytes)))
-		return admin.Crowding(before, last, now)
+		return room.Crowding(before, last, now)
 	}
-	if !c.mayHaveForeignKeys(ctx) {
-		crowding = func(before, _, now targets.NodeStats) string { return admin.Evicted(before, now) }
-	} else if !c.DryRun {
-		c.budgets = newBudgets(c.before)
+	if !c.DryRun {
+		c.budgets = newBudgets(c.before, c.shared)
 	}
 	stop := admin.WatchRoom(ctx, c.before, c.to.all.Stats, crowding, func(full error) {
 		cancel(errFull{fmt.Errorf("%w. %s", full, adviceFull)})

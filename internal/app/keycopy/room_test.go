@@ -119,7 +119,7 @@ func TestValuesGrow(t *testing.T) {
 func TestFinalEvictions(t *testing.T) {
 	t.Parallel()
 	target := start(t, "--maxmemory-policy", "allkeys-lru")
-	c := &copying{to: &route{all: target.nodes()}, before: make([]targets.NodeStats, 1), budgets: map[int]*memoryBudget{}}
+	c := &copying{to: &route{all: target.nodes()}, before: make([]targets.NodeStats, 1), shared: true}
 	target.setKeys("theirs:", 3, "v")
 	target.Text("CONFIG", "SET", "maxmemory", "1")
 	suite.Until(t, "all keys are evicted", func() bool { return target.Text("DBSIZE") == "0" })

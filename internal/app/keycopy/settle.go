@@ -205,7 +205,7 @@ func (q *doneCheck) readTarget(ctx context.Context) (*targetFacts, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &targetFacts{verified: c.verified, mustVerify: c.Verify || !unsure.isEmpty(), shared: c.budgets != nil}
+	t := &targetFacts{verified: c.verified, mustVerify: c.Verify || !unsure.isEmpty(), shared: c.shared}
 	t.lapsed = !q.renewed && c.mayHaveLapsed()
 	t.assumeReplicated = slices.Contains(c.Assume, AssumeReplicated)
 	for _, p := range c.target.primaries {

@@ -55,3 +55,16 @@ func (s System) wholeMemory() Pool {
 	}
 	return Pool{LimitBytes: bytes("MemTotal"), FreeBytes: bytes("MemAvailable"), ReclaimableBytes: max(0, bytes("SwapFree"))}
 }
+
+// FreeBytes returns the memory that this process and its children can still take without
+// slowing anything down, or -1 if that is unknown.
+func FreeBytes() int64 {
+	free := int64(-1)
+	pools, _ := Local().Pools(Self)
+	for _, pool := range pools {
+		if free < 0 || pool.FreeBytes < free {
+			free = pool.FreeBytes
+		}
+	}
+	return free
+}

@@ -5,7 +5,7 @@ import (
 
 	"slotbench/internal/load/clients"
 	"slotbench/targets"
-	"slotbench/targets/admin"
+	"slotbench/targets/room"
 )
 
 // connectionsMargin is the factor by which a search stays below each limit on connections. The
@@ -50,7 +50,7 @@ func (s *Statement) hasRoomFor(connections int) bool {
 	run.Connections = connections
 	run.Reservations = nil
 	unknown := func(node targets.NodeStats) bool {
-		_, err := admin.Room(node, 0).Get()
+		_, err := room.Of(node).Left(0).Get()
 		return err != nil
 	}
 	if run.checkSockets() != nil || (s.Shared && slices.ContainsFunc(run.Target.Before, unknown)) {

@@ -6,7 +6,7 @@ import (
 
 	"slotbench/internal/text/human"
 	"slotbench/targets"
-	"slotbench/targets/admin"
+	"slotbench/targets/room"
 )
 
 // maxGaugeStep is the largest number of requests between two readings of a Gauge.
@@ -40,13 +40,13 @@ func (g *Gauge) Admit(ctx context.Context) error {
 	next := float64(min(max(1, 2*g.step), maxGaugeStep))
 	for i, node := range stats[:min(len(stats), len(g.last), len(g.perRequest))] {
 		g.perRequest[i] = float64(max(0, node.UsedBytes-g.last[i].UsedBytes)) / float64(g.step)
-		room, err := admin.Room(node, 0).Get()
+		left, err := g.memory.roomOf(node).Left(0).Get()
 		if err != nil || g.perRequest[i] == 0 || !g.memory.protects(node) {
 			continue
 		}
-		if next = min(next, room/2/g.perRequest[i]); next < 1 {
+		if next = min(next, left/2/g.perRequest[i]); next < 1 {
 			return fmt.Errorf("a request adds about %s to node %s, which has %s left (%s), so the run stopped: %s",
-				human.Bytes(g.perRequest[i]), node.Addr, human.Bytes(max(0, room)), admin.AtLimit(node.Policy), stoppedRemedy(node))
+				human.Bytes(g.perRequest[i]), node.Addr, human.Bytes(max(0, left)), room.Of(node).AtLimit(), stoppedRemedy(node))
 		}
 	}
 	g.last = stats

@@ -8,8 +8,11 @@ package preflight
 //     gets no more requests than fit (Allowance).
 //   - What no estimate covers is measured first, with one request at a time (Gauge).
 //   - A trace may write only a part of the headroom between two readings (Spend).
+//
+// No run may fill this machine or a container on it, whoever's keys the servers hold.
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -21,6 +24,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/admin"
+	"slotbench/targets/room"
 	"slotbench/workloads"
 )
 
@@ -30,13 +34,14 @@ const (
 	watchedSeconds    = 0.5
 	topPerSec         = 200_000
 	topPipelinePerSec = 1_000_000
-	topBytesPerSec    = 2e9
 	watchedInFlights  = 4 // it must also last for this many times the requests in flight
 )
 
 // guards reports whether some node has a memory limit that the run must stay below.
 func (m *Memory) guards() bool {
-	return slices.ContainsFunc(m.before, func(node targets.NodeStats) bool { return node.LimitBytes > 0 && m.protects(node) })
+	return slices.ContainsFunc(m.before, func(node targets.NodeStats) bool {
+		return (node.LimitBytes > 0 || room.Of(node).Tight()) && m.protects(node)
+	})
 }
 
 // HasBudget reports whether loads need an Allowance.
@@ -45,26 +50,33 @@ func (m *Memory) HasBudget() bool { return m.worst == nil && m.guards() }
 // Watch watches the nodes that the run must not fill, until stop is called. If a node
 // evicts keys or runs low on memory, Watch calls full(err).
 func (m *Memory) Watch(ctx context.Context, full func(error)) (stop func()) {
-	before := m.before
-	if !slices.ContainsFunc(before, m.protects) {
-		return func() {}
+	limited := func(node targets.NodeStats) bool { return node.LimitBytes != 0 }
+	tight := slices.ContainsFunc(m.before, func(node targets.NodeStats) bool { return room.Of(node).Tight() })
+	switch {
+	case slices.ContainsFunc(m.before, m.protects) && (tight || slices.ContainsFunc(m.before, limited)):
+		return admin.WatchRoom(ctx, m.before, m.stats, m.crowding, full)
+	case slices.ContainsFunc(m.before, isLocal) && (tight || !m.bounded):
+		return admin.WatchRoom(ctx, m.before, m.osStats, m.crowding, full)
 	}
-	return admin.WatchRoom(ctx, before, m.stats, m.crowding, full)
+	return func() {}
 }
 
-// crowding is admin.Crowding, except that growth within the statement is no reason to stop.
+// crowding is room.Crowding, except that growth within the statement is no reason to stop.
 func (m *Memory) crowding(before, last, now targets.NodeStats) string {
+	if m.bounded {
+		last.OSFreeBytes = now.OSFreeBytes
+	}
 	if !m.protects(before) {
-		return ""
+		return room.Exhausted(last, now)
 	}
 	i := slices.IndexFunc(m.before, func(node targets.NodeStats) bool { return node.Addr == now.Addr })
 	if i >= 0 {
 		m.renewBudget(i, now)
 	}
 	if i >= 0 && i < len(m.worst) && now.UsedBytes >= 0 && float64(now.UsedBytes-before.UsedBytes) <= m.worst[i].total() {
-		return admin.Evicted(before, now)
+		return cmp.Or(room.Evicted(before, now), room.Exhausted(last, now))
 	}
-	return admin.Crowding(before, last, now)
+	return room.Crowding(before, last, now)
 }
 
 // Recheck returns an error if a load no longer fits, now that its rate or the size of
@@ -111,25 +123,32 @@ func (m *Memory) Allowance(ctx context.Context, planned, perSec float64) (reques
 		perSec *= float64(len(m.measured))
 	}
 	for i, node := range stats[:min(len(stats), len(m.measured))] {
-		room, err := admin.Room(node, 0).Get()
-		if node.Addr == "" || err != nil || math.IsInf(room, 1) || !m.protects(node) {
+		left, err := m.roomOf(node).Left(0).Get()
+		if node.Addr == "" || err != nil || math.IsInf(left, 1) || !m.protects(node) {
 			continue
 		}
 		fits := float64(sort.Search(math.MaxInt32, func(requests int) bool {
 			n := m.needs(float64(requests+1), 0)[i]
-			return memoryMargin*(n.growth+n.server+float64(requests+1)*(m.measured[i]+m.fanOut*m.requestBytes)+m.loadBuffers()) > room-m.unconnected(node, i)
+			return memoryMargin*(n.growth+n.server+float64(requests+1)*(m.measured[i]+m.fanOut*m.requestBytes)+m.loadBuffers()) > left-m.unconnected(node, i)
 		}))
-		lasts := fits >= watchedSeconds*perSec || room >= watchedSeconds*topBytesPerSec
+		lasts := fits >= watchedSeconds*perSec || left >= room.WatchableBytes
 		if (lasts && fits >= watchedInFlights*m.inFlight) || (planned > 0 && planned <= fits) {
 			continue
 		}
 		if usedUp == nil || int64(fits) < requests {
 			requests = int64(fits)
 			usedUp = fmt.Errorf("node %s had room for about %s (%s, %s), so the run stopped: %s",
-				node.Addr, human.Counted(requests, "more request"), human.Bytes(max(0, room)), admin.AtLimit(node.Policy), stoppedRemedy(node))
+				node.Addr, human.Counted(requests, "more request"), human.Bytes(max(0, left)), room.Of(node).AtLimit(), stoppedRemedy(node))
 		}
 	}
 	return requests, usedUp
+}
+
+// roomOf returns the room of a node, with its share of the memory that it has in common
+// with others, which the load fills at the same time.
+func (m *Memory) roomOf(node targets.NodeStats) room.Room {
+	node.OSFreeBytes /= int64(room.Sharers(node, m.before))
+	return room.Of(node)
 }
 
 // unconnected returns the memory of those of the load's connections to a node that
@@ -146,17 +165,15 @@ func stoppedRemedy(node targets.NodeStats) string {
 	return "send fewer or smaller writes, or use a target with more memory"
 }
 
-// budgetShare is the share of a node's headroom that a trace may write between two readings.
-// The writes of the last interval may still be in flight, and values take more memory than
-// their bytes.
-const budgetShare = 0.25
+// traceGrowth is what a byte of a trace is charged with. The writes of the last interval
+// may still be in flight, and values take more memory than their bytes.
+const traceGrowth = 4
 
 func (m *Memory) renewBudget(i int, node targets.NodeStats) {
-	bytes := int64(math.MaxInt64)
-	if room, err := admin.Room(node, 0).Get(); err == nil && !math.IsInf(room, 1) && m.protects(node) {
-		bytes = int64(budgetShare * (room - m.unconnected(node, i)))
+	if !m.protects(node) {
+		node = targets.NodeStats{} // without a limit
 	}
-	m.budget[i].Store(bytes)
+	m.budget[i].Renew(m.roomOf(node), m.unconnected(node, i))
 }
 
 // Spend returns an error if a write of a trace must not be sent, because the node might
@@ -164,12 +181,12 @@ func (m *Memory) renewBudget(i int, node targets.NodeStats) {
 func (m *Memory) Spend(r *request.Request) error {
 	t := m.run.Target.Topology
 	i := t.Owner(t.Count().Of(r.Key()))
-	if i < 0 || i >= len(m.budget) || m.budget[i].Add(-int64(len(r.Frame)+leastKeyBytes)) >= 0 {
+	if i < 0 || i >= len(m.budget) || m.budget[i].Spend(int64(len(r.Frame)+leastKeyBytes)) {
 		return nil
 	}
 	node := m.before[i]
 	return fmt.Errorf("the trace could fill node %s (%s) before its memory is read again, so the run stopped: lower --speed, %s",
-		node.Addr, admin.AtLimit(node.Policy), stoppedRemedy(node))
+		node.Addr, room.Of(node).AtLimit(), stoppedRemedy(node))
 }
 
 // StartsSlowly reports whether some of the load's requests must be sent one at a time

@@ -2,16 +2,22 @@ package preflight_test
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/preflight"
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
+	"slotbench/targets/room"
 )
 
 // roomy is a cache with 20 MB of headroom.
 var roomy = memory{used: mb, limit: 21 * mb, policy: "allkeys-lru"}
+
+// contained has as much, but no maxmemory.
+var contained = memory{used: mb, container: 21 * mb}
 
 const headroom = 20 * mb
 
@@ -33,6 +39,7 @@ func TestAllowance(t *testing.T) {
 		"a slow load":           {func(*situation) {}, 0, 100, false},
 		"few requests":          {func(*situation) {}, 1000, 0, false},
 		"no limit":              {func(c *situation) { c.memory = memory{} }, 0, 0, false},
+		"a container":           {func(c *situation) { c.memory = contained }, 0, 0, true},
 		"no keys of others":     {func(c *situation) { c.holds = nil }, 0, 0, false},
 		"evictions are agreed":  {func(c *situation) { c.flags.AllowEviction = true }, 0, 0, false},
 		"keys that do not grow": {func(c *situation) { c.commands = []string{"SET {key} {value}"} }, 0, 0, false},
@@ -58,8 +65,9 @@ func TestAllowance(t *testing.T) {
 
 func TestWatchStopsTheRun(t *testing.T) {
 	for name, now := range map[string]memory{
-		"an eviction":   {used: mb, limit: roomy.limit, policy: roomy.policy, evicted: 1},
-		"a full memory": {used: roomy.limit - 1000, limit: roomy.limit, policy: roomy.policy},
+		"an eviction":      {used: mb, limit: roomy.limit, policy: roomy.policy, evicted: 1},
+		"a full container": {used: 2 * mb, limit: roomy.limit, policy: roomy.policy, container: mb},
+		"a full memory":    {used: roomy.limit - 1000, limit: roomy.limit, policy: roomy.policy},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, statement := appending.statement(t)
@@ -144,9 +152,28 @@ func TestRunsAtTheSameTime(t *testing.T) {
 	plan("")
 }
 
+// TestNoMaxMemory plans 100 MB with every consent.
+func TestNoMaxMemory(t *testing.T) {
+	for m, want := range map[memory]string{
+		{}:                    "",
+		contained:             noConsentHelps,
+		{container: 200 * mb}: "",
+		{container: 20 * mb, limit: 50 * mb, policy: "allkeys-lru"}: noConsentHelps,
+		{container: 50 * mb, limit: 20 * mb, policy: "allkeys-lru"}: "",
+	} {
+		_, statement := situation{holds: usersKey, memory: m, valueSize: "1000000", flags: flags{AllowData: true, AllowEviction: true}}.statement(t)
+		if got := lacks(statement); got != want {
+			t.Errorf("%+v: the run lacks %q, want %q", m, got, want)
+		}
+		if question := statement.Question(); m == (memory{}) && !strings.Contains(question, "limit is unknown") {
+			t.Errorf("the question hides that the limit is unknown: %s", question)
+		}
+	}
+}
+
 // TestThisMachine checks runs that need more than any machine has.
 func TestThisMachine(t *testing.T) {
-	if machine.FreeBytes(os.Getpid()) < 0 || machine.OpenFilesLimit() == 0 {
+	if host.FreeBytes() < 0 || machine.OpenFilesLimit() == 0 {
 		t.Skip("this system does not tell its limits")
 	}
 	c := situation{commands: appending.commands, valueSize: "1000"}
@@ -164,11 +191,16 @@ func TestThisMachine(t *testing.T) {
 		c.phase = preflight.Phase{Requests: test.requests, Seconds: 1}
 		run := c.run(t, s)
 		run.Target.Before[0].PID = os.Getpid()
+		room.ReadOS(host.Local(), host.Self, &run.Target.Before[0])
 		notes, err := run.CheckMachine(2)
 		if (err == nil) != test.hasFiles || (err == nil && len(notes) == 0) {
 			t.Errorf("%s: got %v and %v; want enough files: %t, and a note on the shared machine", name, notes, err, test.hasFiles)
 		}
 		alone := lacks(must(s.state(t, run)))
+		run.Target.About.Launched = true
+		if own := lacks(must(s.state(t, run))); own != alone {
+			t.Errorf("%s: a local server lacks %q, an existing one %q", name, own, alone)
+		}
 		together := preflight.CheckTogether([]*preflight.Run{run, run})
 		if (alone == "") != test.hasBytes || (together == nil) != test.hasBytes {
 			t.Errorf("%s: alone it lacks %q, with another %v; want enough memory: %t", name, alone, together, test.hasBytes)

@@ -3,10 +3,9 @@ package preflight
 import (
 	"fmt"
 
-	"github.com/shirou/gopsutil/v3/mem"
-
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/machine"
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/targets/receive"
@@ -28,10 +27,10 @@ func (r *Run) CheckMachine(cpus int) (notices notice.List, err error) {
 		return nil, nil
 	}
 	notices.Add(sharedCPUs.New(machine.SharedNote(cpus)))
-	memory, err := mem.VirtualMemory()
+	free := host.FreeBytes()
 	data := r.Workload.DataBytes()
-	if err == nil && !r.Target.Attached() && float64(data) > memoryShareLimit*float64(memory.Available) {
-		notices.Addf(machineMemoryLow, "the data set is about %s, and %s of memory are available", human.Bytes(data), human.Bytes(memory.Available))
+	if free >= 0 && !r.Target.Attached() && float64(data) > memoryShareLimit*float64(free) {
+		notices.Addf(machineMemoryLow, "the data set is about %s, and %s of memory are available", human.Bytes(data), human.Bytes(free))
 	}
 	return notices, nil
 }

@@ -3,19 +3,13 @@ package preflight
 import (
 	"context"
 	"fmt"
-	"math"
-	"os"
 	"slices"
 	"strings"
-	"sync/atomic"
 
-	"slotbench/internal/app"
-	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
-	"slotbench/targets/admin"
+	"slotbench/targets/room"
 )
 
 // Memory is the part of a Statement about the servers' memory. guard.go has the
@@ -26,13 +20,15 @@ type Memory struct {
 	shared bool
 	// budget holds, for each node, the bytes that a trace may still write before the
 	// node's memory is read again.
-	budget []atomic.Int64
+	budget []room.Budget
 
 	planned []need // by node, for the phases whose length is known
 	// worst holds the most that the run can add to each node. It is nil if that is
 	// unknown, or does not fit: the run must then be stopped in time. It never
 	// changes, since Watch and other runs read it.
 	worst []need
+	// bounded is true if the most that the run can add is known, and fits into this machine.
+	bounded bool
 }
 
 // estimateMemory adds the memory to the statement, and what it needs consent for.
@@ -41,13 +37,22 @@ func (s *Statement) estimateMemory() {
 	m := &Memory{run: r, shared: s.Shared, estimate: newEstimate(r, r.Target.Topology)}
 	m.writes = s.Writes
 	m.before = lists.Map(r.Target.Before, m.view)
-	m.budget = make([]atomic.Int64, len(m.before))
+	m.budget = make([]room.Budget, len(m.before))
 	for i, node := range m.before {
+		m.budget[i].Growth = traceGrowth
 		m.renewBudget(i, node)
 	}
 	s.Memory = m
 	requests, seconds, open := plannedLoad(r.Phases)
 	m.planned = m.needs(requests, seconds)
+	worst := m.planned
+	if open {
+		worst = m.needs(endless, 0)
+	}
+	m.bounded = m.growthKnown() && m.fanOut == 0 && m.machineLacks(worst) == nil // subscribers may fall behind without limit
+	if lack := m.machineLacks(m.planned); lack != nil {
+		s.Needs = append(s.Needs, *lack)
+	}
 	if !r.Target.Attached() {
 		return
 	}
@@ -55,18 +60,11 @@ func (s *Statement) estimateMemory() {
 		s.needRoomKnown()
 	}
 	r.Reservations.plan(m, func(stats []targets.NodeStats) {
-		worst := m.planned
-		if open {
-			worst = m.needs(endless, 0)
-		}
-		if m.growthKnown() && m.fanOut == 0 && len(m.lacks(stats, worst)) == 0 { // subscribers may fall behind without limit
+		if m.bounded && len(m.lacks(stats, worst)) == 0 {
 			m.worst = worst
 		}
 		s.needRoom(stats)
 	})
-	if lack := m.machineLacks(); lack != nil {
-		s.Needs = append(s.Needs, *lack)
-	}
 }
 
 // view returns a node's statistics as the guards read them. Under a volatile policy,
@@ -74,8 +72,10 @@ func (s *Statement) estimateMemory() {
 // that, the node refuses the writes of others, as it does under noeviction.
 func (m *Memory) view(node targets.NodeStats) targets.NodeStats {
 	counted := node.Keys > 0 && node.Expiring >= 0 && node.UsedBytes > 0 && m.run.Target.Others.DB == 0
-	if m.run.AllowEviction && m.writes && strings.HasPrefix(node.Policy, "volatile-") && counted {
-		node.UsedBytes -= int64(float64(node.UsedBytes) * float64(node.Expiring) / float64(node.Keys))
+	if m.run.AllowEviction && m.writes && strings.HasPrefix(node.Policy, "volatile-") && counted && !room.Of(node).Fatal() {
+		evictable := int64(float64(node.UsedBytes) * float64(node.Expiring) / float64(node.Keys))
+		node.UsedBytes -= evictable
+		node.OSFreeBytes += evictable
 		node.Policy = "noeviction"
 		node.Evicted = -1
 	}
@@ -119,17 +119,17 @@ func (m *Memory) growthKnown() bool {
 func (s *Statement) needRoomKnown() {
 	r := s.run
 	for _, node := range r.Target.Before {
-		_, unknown := admin.Room(node, 0).Get()
+		_, unknown := room.Of(node).Left(0).Get()
 		if unknown == nil || node.Replica || !s.Writes {
 			continue
 		}
-		if _, err := admin.SafeRoom(node, 0).Get(); err != nil && !r.AllowEviction {
-			room := "the keys of the trace"
+		if _, err := room.Of(node).Safe(0).Get(); err != nil && !r.AllowEviction {
+			size := "the keys of the trace"
 			if r.Trace == nil {
-				room = "about " + human.Bytes(lists.SumOf(s.Memory.planned, need.total)) + " more"
+				size = "about " + human.Bytes(lists.SumOf(s.Memory.planned, need.total)) + " more"
 			}
 			s.need(AllowEviction, fmt.Sprintf("%v, so the run cannot tell whether its keys would evict others", err),
-				"if you know that the target has room for "+room+", add --allow-eviction")
+				"if you know that the target has room for "+size+", add --allow-eviction")
 			return
 		}
 		s.Notices.Addf(roomUnchecked, "%v: the run could not check that there is room for its keys", unknown)
@@ -145,7 +145,8 @@ func (m *Memory) protects(node targets.NodeStats) bool {
 
 // mayEvict reports whether a node may make room by evicting keys.
 func mayEvict(node targets.NodeStats) bool {
-	return node.LimitBytes != 0 && node.Policy != "noeviction"
+	r := room.Of(node)
+	return r.CanEvict() && !r.Fatal()
 }
 
 // shortage describes a node that has too little headroom.
@@ -160,7 +161,7 @@ type shortage struct {
 func (m *Memory) lacks(stats []targets.NodeStats, needs []need) (all []shortage) {
 	for i, n := range needs[:min(len(needs), len(stats))] {
 		node := stats[i]
-		left, where := admin.BytesLeft(node)
+		left, where := room.Of(node).Storable()
 		has, err := left.Get()
 		if node.Addr == "" || err != nil || n.total() <= has { // needRoomKnown deals with an unknown room
 			continue
@@ -173,7 +174,7 @@ func (m *Memory) lacks(stats []targets.NodeStats, needs []need) (all []shortage)
 		case mayEvict(node):
 			l.Flag = AllowEviction
 			l.Remedy += ", or add --allow-eviction to let the node evict keys, also yours"
-		case !m.writes && node.LimitBytes > 0:
+		case !m.writes && node.LimitBytes > 0 && !room.Of(node).Fatal():
 			l.Flag = AllowEviction
 			l.Remedy += ", or add --allow-eviction although the node may then refuse writes during the run"
 		default:
@@ -199,37 +200,6 @@ func (n need) parts() string {
 	return strings.Join(append(parts, "client buffers "+human.Bytes(n.buffers)), ", ") + ", and a quarter more for safety"
 }
 
-// machineLacks returns an obstacle if the servers run on this machine, and its memory
-// is too small.
-func (m *Memory) machineLacks() *Need {
-	var sum need
-	needed, pid := 0.0, 0
-	for i, node := range m.run.Target.Before[:min(len(m.planned), len(m.run.Target.Before))] {
-		if node.PID == 0 {
-			continue
-		}
-		n := m.planned[i]
-		sum = need{sum.preload + n.preload, sum.growth + n.growth, sum.buffers + n.buffers, sum.server + n.server}
-		room := math.Inf(1)
-		if node.LimitBytes > 0 {
-			room = float64(node.LimitBytes) + n.buffers
-		}
-		needed += min(n.total(), room) * float64(1+node.Copies)
-		pid = node.PID
-	}
-	if pid == 0 {
-		return nil
-	}
-	free := machine.FreeBytes(pid)
-	if free < 0 || needed <= float64(free) {
-		return nil
-	}
-	return &Need{
-		Reason: fmt.Sprintf("this machine, on which the servers run, has %s of memory left, but the run needs about %s", human.Bytes(free), human.Bytes(needed)),
-		Remedy: m.lowerNeed(sum, math.Inf(1)) + ", or use a target with more memory",
-	}
-}
-
 // lowerNeed lists options that reduce a need to the headroom that a node has, the most
 // effective one first.
 func (m *Memory) lowerNeed(n need, has float64) string {
@@ -245,21 +215,4 @@ func (m *Memory) lowerNeed(n need, has float64) string {
 		options = []string{"--duration", "--rate", "--requests", "--value-size", keys}
 	}
 	return "lower " + human.Enumerate(options, "or")
-}
-
-// CheckTogether checks runs whose targets are launched on this machine at the
-// same time. It returns an error if the machine has too little memory for all
-// of them.
-func CheckTogether(runs []*Run) error {
-	needed := 0.0
-	for _, r := range runs {
-		requests, seconds, _ := plannedLoad(r.Phases)
-		needed += lists.SumOf(newEstimate(r, slot.Even(slot.DefaultCount, []slot.Node{{}})).needs(requests, seconds), need.total)
-	}
-	if free := machine.FreeBytes(os.Getpid()); free >= 0 && needed > float64(free) {
-		return app.Usagef("this machine has %s of memory left, and %d systems at the same time need about %s: "+
-			"lower --keys or --value-size, or leave out --turns to run them one after the other",
-			human.Bytes(free), len(runs), human.Bytes(needed))
-	}
-	return nil
 }

@@ -3,12 +3,11 @@ package preflight
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
-	"slotbench/targets/admin"
+	"slotbench/targets/room"
 	"slotbench/workloads"
 )
 
@@ -61,8 +60,12 @@ func (m *Memory) dataText() string {
 func (m *Memory) lines() (lines []string) {
 	stats := m.run.Target.Before
 	spare := func(i int) float64 {
-		room, _ := admin.Room(stats[i], 0).Get()
-		return min(room, endless) - m.planned[i].total()
+		node := stats[i]
+		if node.OSGroup == "" {
+			node.OSLimitBytes = 0 // the machine's memory is the same for all
+		}
+		left, _ := room.Of(node).Left(0).Get()
+		return min(left, endless) - m.planned[i].total()
 	}
 	var nodes []int
 	for i := range min(len(m.planned), len(stats)) {
@@ -75,18 +78,24 @@ func (m *Memory) lines() (lines []string) {
 	}
 	i := slices.MinFunc(nodes, func(a, b int) int { return cmp.Compare(spare(a), spare(b)) })
 	text := fmt.Sprintf("about %s on %s (%s)", human.Bytes(m.planned[i].total()), stats[i].Addr, m.planned[i].parts())
-	switch room, err := admin.Room(stats[i], 0).Get(); {
+	r := room.Of(stats[i])
+	switch left, err := r.Left(0).Get(); {
 	case err != nil:
 		text += "; its room is unknown"
-	case math.IsInf(room, 1):
+	case stats[i].LimitBytes == 0 && stats[i].OSGroup == "":
 		text += "; it has no maxmemory"
+	case r.Fatal():
+		text += "; it has " + human.Bytes(max(0, left)) + " left of its " + r.Limit()
 	default:
-		text += "; it has " + human.Bytes(max(0, room)) + " left below maxmemory"
+		text += "; it has " + human.Bytes(max(0, left)) + " left below maxmemory"
 	}
 	if len(nodes) > 1 {
 		text += fmt.Sprintf(". All %d nodes together: %s", len(nodes), human.Bytes(lists.SumOf(m.planned, need.total)))
 	}
 	lines = append(lines, text)
+	if unknown := m.unknownLimit(); unknown != "" {
+		lines = append(lines, unknown)
+	}
 	if !m.growthKnown() || m.grows() {
 		stops := ""
 		if m.guards() {

@@ -36,6 +36,7 @@ func (r *Reservations) plan(m *Memory, estimate func(stats []targets.NodeStats))
 			same := slices.IndexFunc(stats, func(node targets.NodeStats) bool { return identity(node) == identity(theirs) })
 			if same >= 0 && stats[same].UsedBytes >= 0 {
 				stats[same].UsedBytes += int64(needs[i].total())
+				stats[same].OSFreeBytes -= int64(needs[i].total())
 			}
 		}
 	}

@@ -57,6 +57,7 @@ type memory struct {
 	used, limit int64
 	policy      string
 	evicted     int64
+	container   int64 // its limit
 }
 
 // server is the target of a situation. It reports the memory that a test sets, since
@@ -83,6 +84,8 @@ func (s *server) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 		node.UncountedBytes = 0
 		node.SystemBytes = 0
 		node.PID = 0
+		node.OSLimitBytes = s.memory.container
+		node.OSFreeBytes = s.memory.container - s.memory.used
 	}
 	return stats, err
 }

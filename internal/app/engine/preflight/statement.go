@@ -134,6 +134,9 @@ func (s *Statement) Refusal() error {
 	}
 	var text strings.Builder
 	fmt.Fprintf(&text, "the run did not begin, and wrote nothing to %s. As planned, it %s.", s.run.Target.Name, s.Summary())
+	if unknown := s.Memory.unknownLimit(); unknown != "" && s.Writes {
+		text.WriteString(" " + sentence(unknown))
+	}
 	for _, need := range s.Needs {
 		fmt.Fprintf(&text, "\n- %s: %s", need.Reason, need.Remedy)
 	}

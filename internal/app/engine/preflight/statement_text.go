@@ -31,6 +31,9 @@ func (s *Statement) Question() string {
 	if note := s.PreloadNote(); note != "" {
 		text += " " + sentence(note)
 	}
+	if unknown := s.Memory.unknownLimit(); unknown != "" && s.Writes {
+		text += " " + sentence(unknown)
+	}
 	for _, need := range s.Needs {
 		if need.Flag != AllowData {
 			text += " " + sentence(need.Reason)

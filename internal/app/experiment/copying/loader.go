@@ -4,12 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 
-	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/app/keycopy"
+	"slotbench/internal/base/host"
 	"slotbench/targets/redis"
 )
 
@@ -37,7 +36,7 @@ func load(ctx context.Context, log *keycopy.FileLog, binary string) (source keyc
 		return nil, nil, errors.Join(err, stop())
 	}
 	end = func() error { return errors.Join(server.Close(), stop()) }
-	free := machine.FreeBytes(os.Getpid())
+	free := host.FreeBytes()
 	if err := log.Into(ctx, server, keycopy.FeedOptions{MemoryBytes: max(0, free/10*8)}); err != nil {
 		if binary == "" && command[0] != "redis-server" && command[0] != "valkey-server" {
 			err = fmt.Errorf("%w (the reference server loaded it, because redis-server and valkey-server are not installed)", err)

@@ -7,16 +7,16 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
-	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/process"
 	"slotbench/internal/keys/rebalance"
@@ -73,7 +73,7 @@ func (e *Experiment) newRehearsal(ctx context.Context, runner *experiment.Runner
 	}
 	copies := float64(1 + r.report.Rehearsal.Replicas)
 	room := math.Inf(1)
-	if free := machine.FreeBytes(os.Getpid()); free >= 0 {
+	if free := host.FreeBytes(); free >= 0 {
 		room = float64(free) / freeDivisor
 	}
 	r.sample = newSample(from, r.moves, cmp.Or(e.MaxMemoryBytes, min(room, usualMemoryBytes))/copies, room/copies)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"slotbench/targets"
+	"slotbench/targets/room"
 )
 
 func TestCheckRoom(t *testing.T) {
@@ -32,9 +33,11 @@ func TestCheckRoom(t *testing.T) {
 }
 
 func TestSurelyFitting(t *testing.T) {
-	for room, want := range map[float64]int{-1: 1, 0: 1, 200 * worstGrowth: 2, 1000 * worstGrowth: 3, 1 << 30: 4} {
-		if got := surelyFitting([]int64{100, 100, 100, 0}, room); got != want {
-			t.Errorf("room %v: got %d keys, want %d", room, got, want)
+	for left, want := range map[float64]int{-1: 1, 0: 1, 200 * worstGrowth: 2, 1000 * worstGrowth: 3, 1 << 30: 4} {
+		in := intake{now: targets.NodeStats{LimitBytes: 1 << 40}, budget: room.Budget{Growth: worstGrowth}}
+		in.budget.Renew(room.Of(in.now), room.Of(in.now).Spendable()-left)
+		if got := in.fitting([]int64{100, 100, 100, 0}); got != want {
+			t.Errorf("room %v: got %d keys, want %d", left, got, want)
 		}
 	}
 }

@@ -1,0 +1,108 @@
+package preflight
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"slotbench/internal/app"
+	"slotbench/internal/base/host"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+	"slotbench/targets"
+	"slotbench/targets/room"
+)
+
+// isLocal reports whether a node keeps its keys in the memory of this machine.
+func isLocal(node targets.NodeStats) bool { return node.PID > 0 && node.OSLimitBytes > 0 }
+
+// machineLacks returns an obstacle if servers on this machine would outgrow it, or their
+// container. Servers that loadgen has started hold nobody's data. They are refused only
+// what cannot fit, even without the margin and with swap space.
+func (m *Memory) machineLacks(needs []need) *Need {
+	own := !m.run.Target.Attached()
+	var sum need
+	var demands []room.Demand
+	for i, node := range m.run.Target.Before[:min(len(needs), len(m.before))] {
+		if !isLocal(node) {
+			continue
+		}
+		n := needs[i]
+		sum = need{sum.preload + n.preload, sum.growth + n.growth, sum.buffers + n.buffers, sum.server + n.server}
+		bytes := n.total()
+		if own {
+			bytes /= memoryMargin
+		}
+		bytes = min(bytes, max(0, room.Of(node).BelowMaxMemory(0))+n.buffers)
+		demands = append(demands, room.Demand{PID: node.PID, Bytes: bytes, Replicas: node.Copies})
+	}
+	short := room.Lacking(host.Local(), demands, own)
+	if short == nil {
+		return nil
+	}
+	where := "this machine, on which the servers run,"
+	if short.Pool.Group != "" {
+		where = fmt.Sprintf("the servers' container, with a limit of %s,", human.Bytes(short.Pool.LimitBytes))
+	}
+	return &Need{
+		Reason: fmt.Sprintf("%s has %s of memory left, but the run needs about %s", where, human.Bytes(short.Has), human.Bytes(short.Needs)),
+		Remedy: m.lowerNeed(sum, sum.total()*short.Has/short.Needs/memoryMargin) + ", or use a target with more memory",
+	}
+}
+
+// osStats returns the statistics from before the run, with the memory that the operating
+// system has left now; the nodes are taken to have used the difference. It sends no command,
+// so it does not disturb the servers.
+func (m *Memory) osStats(context.Context) ([]targets.NodeStats, error) {
+	stats := slices.Clone(m.run.Target.Before)
+	for i := range stats {
+		if isLocal(stats[i]) {
+			room.ReadOS(host.Local(), stats[i].PID, &stats[i])
+			stats[i].UsedBytes += max(0, m.run.Target.Before[i].OSFreeBytes-stats[i].OSFreeBytes) / int64(room.Sharers(stats[i], stats))
+		}
+	}
+	return lists.Map(stats, m.view), nil
+}
+
+// unknownLimit says that an existing node has no maxmemory, and may have another limit
+// that cannot be read. It returns "" if there is no such node.
+func (m *Memory) unknownLimit() string {
+	var addrs []string
+	for _, node := range m.before {
+		if node.Addr == "" || node.LimitBytes != 0 || !m.run.Target.Attached() {
+			continue
+		}
+		if node.PID > 0 {
+			if _, complete := host.Local().Pools(node.PID); complete {
+				continue
+			}
+		}
+		addrs = append(addrs, node.Addr)
+	}
+	if addrs == nil {
+		return ""
+	}
+	who := addrs[0]
+	if len(addrs) > 1 {
+		who = human.Counted(len(addrs), "node")
+	}
+	return "the memory limit is unknown for " + who + ": without maxmemory, a server that outgrows its container or machine is killed"
+}
+
+// CheckTogether checks runs whose targets are launched on this machine at the
+// same time. It returns an error if the machine has too little memory for all
+// of them.
+func CheckTogether(runs []*Run) error {
+	demands := lists.Map(runs, func(r *Run) room.Demand {
+		requests, seconds, _ := plannedLoad(r.Phases)
+		needs := newEstimate(r, slot.Even(slot.DefaultCount, []slot.Node{{}})).needs(requests, seconds)
+		return room.Demand{PID: host.Self, Bytes: lists.SumOf(needs, need.total)}
+	})
+	if short := room.Lacking(host.Local(), demands, false); short != nil {
+		return app.Usagef("this machine has %s of memory left, and %d systems at the same time need about %s: "+
+			"lower --keys or --value-size, or leave out --turns to run them one after the other",
+			human.Bytes(short.Has), len(runs), human.Bytes(short.Needs))
+	}
+	return nil
+}

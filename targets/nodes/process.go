@@ -1,0 +1,154 @@
+package nodes
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"net"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/shirou/gopsutil/v3/process"
+
+	"slotbench/internal/base/host"
+	"slotbench/internal/redis/slot"
+)
+
+// uptimeTolerance is the largest accepted difference between the age of a
+// process and the uptime that a server reports. Both are in whole seconds.
+const uptimeTolerance = 4 * time.Second
+
+// processFinder finds the processes of servers on this machine. The process_id in INFO is
+// not enough: in a container it is the container's own, often 1, and behind a forwarded
+// port it is that of another machine.
+type processFinder struct {
+	searched sync.Map // the result of search, by a server's address and identity
+
+	mu        sync.Mutex
+	contained map[int][]int
+	listed    time.Time // when contained was read
+}
+
+// find returns the process of the node that sent info, or nil if it is not on this
+// machine, or cannot be told from others.
+func (f *processFinder) find(ctx context.Context, n node, info Info) *process.Process {
+	if n.pid != 0 {
+		return processOf(n.pid)
+	}
+	reported := info.Int("process_id")
+	if reported <= 0 || reported > math.MaxInt32 {
+		return nil
+	}
+	if n.onLoopback() {
+		if proc := processOf(int(reported)); proc != nil && isServer(proc, info, time.Now()) {
+			return proc
+		}
+	}
+	key := [...]string{n.Addr(), info["run_id"], info["process_id"]}
+	if pid, ok := f.searched.Load(key); ok {
+		if proc := processOf(pid.(int)); proc != nil || pid == 0 {
+			return proc
+		}
+	}
+	pid, err := f.search(ctx, n, info, int(reported))
+	if err == nil {
+		f.searched.Store(key, pid)
+	}
+	return processOf(pid)
+}
+
+// search returns the id of the one process that can be a node, or 0. The proof is that it
+// holds our connection. If the node does not describe that, name and age must do.
+func (f *processFinder) search(ctx context.Context, n node, info Info, reported int) (int, error) {
+	var named, sameAge []int // a container's script may have run long before it became the server
+	for _, pid := range append(f.inContainers(reported, info), reported) {
+		switch proc := processOf(pid); {
+		case proc == nil:
+		case isServer(proc, info, time.Now()):
+			sameAge = append(sameAge, pid)
+			named = append(named, pid)
+		case info["executable"] != "" && hasName(proc, info):
+			named = append(named, pid)
+		}
+	}
+	if named == nil {
+		return 0, nil
+	}
+	reply, err := n.do(ctx, "CLIENT", "INFO")
+	if err != nil && !IsErrorReply(err) {
+		return 0, err
+	}
+	var found []int
+	if port, peerPort := clientPorts(fmt.Sprint(reply)); port > 0 && peerPort > 0 {
+		found = slices.DeleteFunc(named, func(pid int) bool { return !host.Local().MayServe(pid, port, peerPort) })
+	} else if n.onLoopback() {
+		found = sameAge
+	}
+	if len(found) > 1 { // Redis and Valkey put their address into the title
+		isAddr := func(word string) bool { return strings.HasSuffix(word, ":"+info["tcp_port"]) }
+		found = slices.DeleteFunc(found, func(pid int) bool { return !slices.ContainsFunc(host.Local().Title(pid), isAddr) })
+	}
+	if len(found) != 1 {
+		return 0, nil
+	}
+	return found[0], nil
+}
+
+// inContainers returns the processes that have an id in their containers. It lists all
+// processes again only for a server that may have started since the last time.
+func (f *processFinder) inContainers(id int, info Info) []int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if time.Since(f.listed).Seconds() >= float64(info.Int("uptime_in_seconds")-1) {
+		f.listed = time.Now()
+		f.contained = host.Local().Contained()
+	}
+	return slices.Clone(f.contained[id])
+}
+
+// clientPorts returns the ports of server and client in a reply to CLIENT INFO, or 0.
+func clientPorts(reply string) (port, peerPort int) {
+	for word := range strings.FieldsSeq(reply) {
+		number, _ := strconv.ParseUint(word[strings.LastIndex(word, ":")+1:], 10, 16)
+		if strings.HasPrefix(word, "laddr=") {
+			port = int(number)
+		} else if strings.HasPrefix(word, "addr=") {
+			peerPort = int(number)
+		}
+	}
+	return port, peerPort
+}
+
+func (n node) onLoopback() bool {
+	return n.Host == "localhost" || slot.IsSocket(n.Host) || net.ParseIP(n.Host).IsLoopback()
+}
+
+// processOf returns a running process, or nil.
+func processOf(pid int) *process.Process {
+	proc, err := process.NewProcess(int32(pid))
+	if err != nil || pid == 0 {
+		return nil
+	}
+	return proc
+}
+
+// hasName reports whether a process runs the program that info names, if it names one.
+func hasName(proc *process.Process, info Info) bool {
+	name, err := proc.Name()
+	return err == nil && (info["executable"] == "" || filepath.Base(info["executable"]) == name)
+}
+
+// isServer reports whether a process has the name and the age of the server that sent info.
+func isServer(proc *process.Process, info Info, now time.Time) bool {
+	createdMillis, err := proc.CreateTime()
+	uptime := info.Int("uptime_in_seconds")
+	if err != nil || uptime < 0 || !hasName(proc, info) {
+		return false
+	}
+	age := now.Sub(time.UnixMilli(createdMillis))
+	return (age - time.Duration(uptime)*time.Second).Abs() <= uptimeTolerance
+}

@@ -1,0 +1,48 @@
+package nodes
+
+import (
+	"maps"
+	"net/netip"
+	"runtime"
+	"testing"
+
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/slot"
+)
+
+// A process of the right name and age is not enough, and the wrong age is no obstacle.
+func TestSearchAsksWhoHoldsTheConnection(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux shows the connections of a process")
+	}
+	start := func() (node, Info) {
+		addr := netip.MustParseAddrPort(peer.Start(t))
+		n := New(Options{}, []slot.Node{{Host: addr.Addr().String(), Port: int(addr.Port())}})
+		t.Cleanup(func() { _ = n.Close() })
+		info, err := n.Info(t.Context(), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return n.node(0), info
+	}
+	server, info := start()
+	_, twin := start()
+	older := maps.Clone(info)
+	older["uptime_in_seconds"] = "100000"
+	var f processFinder
+	if proc := f.find(t.Context(), server, older); proc == nil || int64(proc.Pid) != info.Int("process_id") {
+		t.Errorf("found %v, want process %s", proc, info["process_id"])
+	}
+	if pid, err := f.search(t.Context(), server, twin, int(twin.Int("process_id"))); pid != 0 || err != nil {
+		t.Errorf("took process %d for the server (%v)", pid, err)
+	}
+}
+
+func FuzzClientPorts(f *testing.F) {
+	f.Add("name=laddr=:1 addr=/a.sock:0")
+	f.Fuzz(func(t *testing.T, text string) {
+		if port, peerPort := clientPorts(text + " addr=[::1]:50000 laddr=[::1]:6379 fd=8"); port != 6379 || peerPort != 50000 {
+			t.Errorf("got %d and %d", port, peerPort)
+		}
+	})
+}
