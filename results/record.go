@@ -254,6 +254,9 @@ type Node struct {
 	Ranges      []SlotRange `json:"slot_ranges"`       // slots at the end of the run
 	RangesStart []SlotRange `json:"slot_ranges_start"` // slots at the start of the run
 
+	// Machine is what its process may use of loadgen's machine; nil: unknown, or the same as loadgen.
+	Machine *Machine `json:"machine,omitempty" csv:"-"`
+
 	// ID is the node's id in its cluster. Settings holds its own values of the parameters
 	// in Target.Settings, if the run was asked for them.
 	ID       string            `json:"id,omitempty" csv:"-"`

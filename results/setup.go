@@ -84,6 +84,8 @@ type Environment struct {
 	LoadAverage1  float64 `json:"load_average_1"`
 	StealShare    float64 `json:"steal_share"`    // share of all CPU time in the run that the host gave to other guests
 	PressureShare float64 `json:"pressure_share"` // share of the run in which some task waited for a CPU (PSI); -1 if unknown
+	// Machine is the description from which the run's defaults came; nil in older records.
+	Machine *Machine `json:"machine,omitempty"`
 	// OthersShare is the share of all CPU time during the measurement that went
 	// to processes other than the servers and the load generator.
 	OthersShare float64 `json:"others_share,omitempty"`

@@ -3,17 +3,17 @@ package server
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/host"
 	"slotbench/server/configfile"
 )
 
 // read returns the configuration that a file sets.
 func read(t *testing.T, path string) Config {
 	t.Helper()
-	config := DefaultConfig(runtime.NumCPU())
+	config := DefaultConfig(host.Actual().CPUs())
 	config.File = ConfigFile{Path: path, Dir: filepath.Dir(path)}
 	config.Dir = config.File.Dir
 	directives, err := configfile.Load(path, config.File.Dir)

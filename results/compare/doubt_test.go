@@ -149,6 +149,7 @@ func TestSystematicErrorsLimitConclusionsAndGates(t *testing.T) {
 		"memory from earlier use":    {exact("A", 1, existing, grew(1e6)), exact("B", 4, existing, grew(1e6)), "memory < +10%", NoClaim, CannotTell},
 		"memory of the run's keys":   {exact("A", 1, existing, grew(1e6)), exact("B", 2, existing, grew(9e6)), "memory < +10%", Worse, Broken},
 		"another CPU model":          {exact("A", 1, onCPU("old")), exact("B", 0.8, onCPU("new")), "p99 < +10%", NoClaim, CannotTell},
+		"an unknown CPU model":       {exact("A", 1, onCPU("")), exact("B", 1.46, onCPU("new")), "p99 < +10%", Worse, Broken},
 		"priorities":                 {exact("A", 1, nice(0)), exact("B", 1.46, nice(10)), "p99 < +10%", NoClaim, CannotTell},
 		"priorities without a wait":  {exact("A", 1, nice(0), quiet), exact("B", 1.46, nice(10), quiet), "p99 < +10%", Worse, Broken},
 		"memory of a used server":    {exact("A", 1, existing), exact("B", 0.5), "memory < +10%", NoClaim, CannotTell},

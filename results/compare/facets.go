@@ -171,6 +171,9 @@ func collectFacets(sides []Summary) map[string]*facetValues {
 			}
 		}
 	}
+	if model := all["CPU model"]; model != nil && slices.Contains(slices.Concat(model.values...), "") {
+		delete(all, "CPU model") // older records have none on arm64
+	}
 	return all
 }
 

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/process"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/shell"
@@ -140,7 +141,7 @@ var levels = map[string]slog.Level{
 // value …. A value may consist of several words. Options have priority over the
 // file.
 func parse(args []string, stdin io.Reader) (options, error) {
-	o := options{config: server.DefaultConfig(process.CPUs()), slots: slot.DefaultCount, parentFD: -1}
+	o := options{config: server.DefaultConfig(host.Actual().CPUs()), slots: slot.DefaultCount, parentFD: -1}
 	var faults []error // errors.Join ignores nil
 	if len(args) > 0 && (args[0] == "-" || !strings.HasPrefix(args[0], "-")) {
 		faults = append(faults, o.readFile(args[0], stdin))
@@ -221,7 +222,7 @@ var oftenUsed = []string{
 // printHelp prints the help text, with the parameters in oftenUsed or, if all
 // is set, with all parameters.
 func printHelp(w io.Writer, all bool) {
-	parameters := server.ParameterHelp(server.DefaultConfig(process.CPUs()))
+	parameters := server.ParameterHelp(server.DefaultConfig(host.Actual().CPUs()))
 	if all {
 		fmt.Fprintf(w, `Usage: server [FILE] [--OPTION VALUE ...]
 

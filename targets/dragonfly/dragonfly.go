@@ -17,8 +17,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/shirou/gopsutil/v3/mem"
-
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -54,12 +53,8 @@ func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
-	memory, err := mem.VirtualMemoryWithContext(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("launch: read the memory of this machine: %w", err)
-	}
 	c, err := dflycluster.Launch(ctx, dflycluster.Options{
-		Nodes: o.Nodes, Spec: func(port int) launch.Spec { return o.spec(port, memory.Total) },
+		Nodes: o.Nodes, Spec: func(port int) launch.Spec { return o.spec(port, uint64(host.Actual().MemoryBytes)) },
 		AdminPorts: true, Emulated: o.Emulated, CPUs: o.CPUs, FirstPort: o.FirstPort,
 	})
 	if err != nil {

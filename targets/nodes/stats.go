@@ -118,6 +118,8 @@ func fromInfo(info Info, db int) targets.NodeStats {
 	return targets.NodeStats{
 		ChildrenCPU:      children,
 		BacklogRoomBytes: backlogRoom,
+		PolledIO:         info.PolledIO(),
+		Active:           info.ActiveTime(),
 
 		EvictsFromUsedBytes: evictsFromUsed,
 		EvictsFromRSSBytes:  evictsFromRSS,

@@ -38,6 +38,7 @@ func (e *engine) fill(m *measurement) {
 	outcomes, notices := m.runner.Outcomes(&m.Measurement, addrs, e.driverFault() != nil)
 	e.fillOutcomes(outcomes)
 	e.note(notices)
+	e.note(metrics.Polling(m.Before.Nodes, m.After.Nodes))
 	e.fillDiagnosis(m)
 	e.fillSlots(m)
 	if m.sample != nil {

@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/cleanup"
+	"slotbench/internal/base/notice"
 
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/load/request"
@@ -75,6 +76,7 @@ func (e *engine) measure(ctx context.Context) error {
 		return fmt.Errorf("before the measurement: %w", err)
 	}
 	m.Before.Host = machine.ReadUsage() // read after querying the nodes, so that the queries' cost is excluded
+	defer e.watchQuotas("the measurement", append([]string{"throughput"}, notice.Latency...)...)()
 	planned := e.Duration
 	if e.UntilEvents {
 		planned = 0 // the duration is only a limit

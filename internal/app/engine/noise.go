@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"runtime"
 	"slices"
 	"time"
 
@@ -39,12 +38,12 @@ func (e *engine) startWatch(servers []int) *machine.Watch {
 const maxWatchedRate = 3000
 
 func (e *engine) whyNoJitterProbes() string {
-	return whyNoJitterProbes(e.Closed(), e.NoJitterProbes, e.rate/float64(runtime.NumCPU()))
+	return whyNoJitterProbes(e.Closed(), e.NoJitterProbes, e.rate/float64(e.rec.Environment.CPUs))
 }
 
 // MayProbeJitter reports whether the settings allow jitter probes, and so undisturbed latencies.
 func (c *Config) MayProbeJitter() bool {
-	return whyNoJitterProbes(c.Closed(), c.NoJitterProbes, c.Rate/float64(runtime.NumCPU())) == ""
+	return whyNoJitterProbes(c.Closed(), c.NoJitterProbes, c.Rate/float64(len(host.CPUsOf(host.Actual().Cores)))) == ""
 }
 
 // whyNoJitterProbes returns the reason why a load gets no jitter probes, or "". They would cost

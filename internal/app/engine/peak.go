@@ -53,6 +53,7 @@ type peakSearch struct {
 
 // findPeak chooses the run's connections, and measures the throughput of a closed loop with them.
 func (e *engine) findPeak(ctx context.Context, length time.Duration) (*results.Phase, error) {
+	defer e.watchQuotas("the search for the peak", "capacity")()
 	p := peakSearch{engine: e, length: length}
 	if err := p.chooseConnections(ctx); err != nil {
 		return nil, err

@@ -3,7 +3,6 @@ package engine
 import (
 	"encoding/json"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"slotbench/internal/app/engine/machine"
@@ -25,6 +24,9 @@ func (e *engine) newRecord(target targetstate.Target) *results.Record {
 			Addr: node.Addr(), ID: node.ID, SlotsStart: target.Topology.Slots(i), Slots: target.Topology.Slots(i),
 			RangesStart: metrics.RangesOf(target.Topology, i), Ranges: metrics.RangesOf(target.Topology, i),
 		})
+		if i < len(target.Before) {
+			nodes[i].Machine = machine.OfServer(target.Before[i].PID)
+		}
 	}
 	return &results.Record{
 		Schema:      results.Schema,
@@ -32,7 +34,7 @@ func (e *engine) newRecord(target targetstate.Target) *results.Record {
 		Command:     e.Command,
 		Labels:      e.Labels,
 		Config:      e.recordedConfig(),
-		Environment: machine.Describe(strings.Join(lists.Map(machine.Affinity(), strconv.Itoa), ",")),
+		Environment: machine.Describe(),
 		Target: results.Target{
 			Product:   target.About.Product,
 			Version:   target.About.Version,

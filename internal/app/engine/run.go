@@ -21,6 +21,7 @@ import (
 
 	"slotbench/internal/app/engine/consistency"
 	"slotbench/internal/app/engine/verdict"
+	"slotbench/internal/base/host"
 	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
 	"slotbench/results"
@@ -91,7 +92,7 @@ func newEngine(plan Plan) (*engine, error) {
 	if err := plan.Validate(); err != nil {
 		return nil, err
 	}
-	if err := plan.validateWait(); err != nil {
+	if err := cmp.Or(plan.validateWait(), host.CheckVariable()); err != nil {
 		return nil, app.Usage(err)
 	}
 	e := &engine{

@@ -131,6 +131,7 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 		}
 	}
 	e.note(e.receivers.Reset(ctx))
+	defer e.watchQuotas("a trial", "capacity")()
 	options := e.recorderOptions(nil, nil)
 	options.PlainSeries = true
 	recorder := results.NewRecorder(options)

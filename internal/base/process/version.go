@@ -1,3 +1,5 @@
+// Package process describes running programs: the version of slotbench that this one
+// belongs to, and how the scheduler treats a process.
 package process
 
 import (

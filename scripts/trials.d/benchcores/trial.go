@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/app/engine/machine"
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -65,7 +65,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 }
 
 func run(ctx context.Context, o options, wanted []string) error {
-	o.cpus = machine.Affinity()
+	o.cpus = host.Actual().Affinity()
 	if len(o.cpus) < 2 {
 		return errors.New("needs Linux, to pin processes, and at least two CPUs")
 	}

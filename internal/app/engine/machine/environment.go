@@ -6,6 +6,7 @@ package machine
 import (
 	"os"
 	"path/filepath"
+	"reflect"
 	"runtime"
 	"runtime/debug"
 	"strconv"
@@ -13,25 +14,29 @@ import (
 	"sync"
 	"time"
 
-	"github.com/shirou/gopsutil/v3/host"
+	platform "github.com/shirou/gopsutil/v3/host"
 	"github.com/shirou/gopsutil/v3/load"
-	"github.com/shirou/gopsutil/v3/mem"
 
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/process"
 	"slotbench/results"
 )
 
 // Describe returns a description of this machine and this program. Unknown
 // fields stay empty.
-func Describe(affinity string) results.Environment {
+func Describe() results.Environment {
+	m := host.Actual()
 	env := results.Environment{
 		OS:            runtime.GOOS,
 		Arch:          runtime.GOARCH,
-		CPUs:          runtime.NumCPU(),
-		CPUQuota:      process.CPUQuota(),
+		CPUs:          len(host.CPUsOf(m.Cores)),
+		CPUModel:      m.CPUModel,
+		MemoryBytes:   uint64(m.MemoryBytes),
+		Machine:       new(results.Machine(host.This())),
+		CPUQuota:      m.CPUQuota,
 		GOMAXPROCS:    runtime.GOMAXPROCS(0),
 		Governor:      firstLine("/sys/devices/system/cpu/cpu0/cpufreq/scaling_governor"),
-		Affinity:      affinity,
+		Affinity:      host.FormatCPUs(m.Affinity()),
 		PressureShare: -1,
 		Go:            runtime.Version(),
 		Tool:          process.Version(),
@@ -42,16 +47,23 @@ func Describe(affinity string) results.Environment {
 			env.Virtual = info.VirtualizationSystem
 		}
 	}
-	if text, err := os.ReadFile("/proc/cpuinfo"); err == nil {
-		env.CPUModel = parseCPUModel(string(text))
-	}
-	if memory, err := mem.VirtualMemory(); err == nil {
-		env.MemoryBytes = memory.Total
-	}
 	if average, err := load.Avg(); err == nil {
 		env.LoadAverage1 = average.Load1
 	}
 	return env
+}
+
+// OfServer returns what a server's process may use of this machine. It returns nil if that
+// is unknown, or the same as for this process.
+func OfServer(pid int) *results.Machine {
+	if pid <= 0 {
+		return nil
+	}
+	m := host.Local().Machine(pid)
+	if len(m.Cores) == 0 || reflect.DeepEqual(m, host.Actual()) {
+		return nil
+	}
+	return new(results.Machine(m))
 }
 
 // Usage holds the total CPU time that the machine and this process had used at
@@ -117,7 +129,7 @@ func (u Usage) OthersSince(before Usage, known time.Duration) float64 {
 
 // ReadUsage reads the current counters of the machine and of this process.
 func ReadUsage() Usage {
-	usage := Usage{at: time.Now(), stalledMicro: -1, throttled: process.Throttled(), selfCPU: selfCPU()}
+	usage := Usage{at: time.Now(), stalledMicro: -1, throttled: host.Local().Throttled(host.Self), selfCPU: selfCPU()}
 	sums, byCPU, _ := strings.Cut(wholeFile("/proc/stat"), "\n")
 	usage.ticks, usage.cpus = parseCPUTicks(sums), strings.Count("\n"+byCPU, "\ncpu")
 	if text, err := os.ReadFile("/proc/pressure/cpu"); err == nil {
@@ -125,16 +137,6 @@ func ReadUsage() Usage {
 	}
 	debug.ReadGCStats(&usage.gcPauses)
 	return usage
-}
-
-// parseCPUModel returns the model of the first CPU in /proc/cpuinfo, or "".
-func parseCPUModel(text string) string {
-	for line := range strings.Lines(text) {
-		if name, value, ok := strings.Cut(line, ":"); ok && strings.TrimSpace(name) == "model name" {
-			return strings.TrimSpace(value)
-		}
-	}
-	return ""
 }
 
 // tick is the time unit of /proc/stat.
@@ -276,4 +278,4 @@ func localPorts(text string) int {
 }
 
 // hostInfo is read once, because it does not change, and its library lists all processes for it.
-var hostInfo = sync.OnceValues(host.Info)
+var hostInfo = sync.OnceValues(platform.Info)

@@ -34,20 +34,9 @@ func TestParseCPUTicks(t *testing.T) {
 	}
 }
 
-func TestParseCPUModel(t *testing.T) {
-	const text = "processor\t: 0\nvendor_id\t: AuthenticAMD\nmodel name\t: AMD EPYC 7B13\nmodel name\t: another\n"
-	if got := parseCPUModel(text); got != "AMD EPYC 7B13" {
-		t.Errorf("got %q, want the first model name", got)
-	}
-	if got := parseCPUModel("model: 1\n"); got != "" {
-		t.Errorf("without a model name: got %q, want an empty string", got)
-	}
-}
-
 func FuzzParsers(f *testing.F) {
 	f.Add("some avg10=1.53 total=2157453\n")
 	f.Add("cpu  100 2 30 4000 5 6 7 8 99 1")
-	f.Add("model name : x")
 	f.Add("32768 60999")
 	f.Fuzz(func(t *testing.T, text string) {
 		if got := parsePressure(text); got < -1 {
@@ -59,7 +48,6 @@ func FuzzParsers(f *testing.F) {
 		if got := localPorts(text); got < 0 {
 			t.Errorf("localPorts = %d, want at least 0", got)
 		}
-		parseCPUModel(text)
 	})
 }
 
@@ -95,7 +83,7 @@ func TestUsageBetweenTwoReadings(t *testing.T) {
 }
 
 func TestThisMachine(t *testing.T) {
-	env := Describe("0,1")
+	env := Describe()
 	if env.OS == "" || env.CPUs < 1 || env.MemoryBytes == 0 || env.Kernel == "" || env.Tool == "" {
 		t.Errorf("Describe left a basic field empty: %+v", env)
 	}

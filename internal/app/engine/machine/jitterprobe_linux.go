@@ -5,6 +5,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"slotbench/internal/base/host"
 )
 
 // maxJitterProbes is the largest number of jitter probes. On a machine with more CPUs, the
@@ -16,7 +18,7 @@ const anyCPU = -1
 
 // jitterProbeCPUs returns a CPU for each jitter probe.
 func jitterProbeCPUs() []int {
-	cpus := Affinity()
+	cpus := host.Actual().Affinity()
 	if len(cpus) <= maxJitterProbes {
 		return cpus
 	}

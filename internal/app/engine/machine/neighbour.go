@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"os"
 
-	"github.com/shirou/gopsutil/v3/mem"
+	"slotbench/internal/base/host"
 )
 
 // MayHost reports whether the server at addr may run on this machine. memoryBytes
@@ -22,11 +22,7 @@ func MayHost(addr string, memoryBytes int64) bool {
 		to:   conn.RemoteAddr().(*net.UDPAddr).AddrPort().Addr().Unmap(),
 	}
 	way.physical = onDevice(way.from)
-	var ownBytes int64
-	if memory, err := mem.VirtualMemory(); err == nil {
-		ownBytes = int64(memory.Total)
-	}
-	return way.mayStayHere(memoryBytes, ownBytes)
+	return way.mayStayHere(memoryBytes, host.Actual().MemoryBytes)
 }
 
 // route is the way to a server.

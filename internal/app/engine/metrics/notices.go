@@ -6,6 +6,8 @@ import "slotbench/internal/base/notice"
 var (
 	slotCountsUnchecked = notice.Define("slot_counts_unchecked", notice.Note, "skew")
 	slotCountsDiffer    = notice.Define("slot_counts_differ", notice.Warning, "skew")
+	serverThrottled     = notice.Define("server_throttled", notice.Warning)
+	ioThreadsPoll       = notice.Define("io_threads_poll", notice.Warning, "cpu")
 	cpuStolen           = notice.Define("cpu_stolen", notice.Warning)
 	connectRampIncluded = notice.Define("connect_ramp_included", notice.Note)
 	connectionsDropped  = notice.Define("connections_dropped", notice.Note)

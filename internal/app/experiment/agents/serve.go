@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/app/engine/distributed"
 	"slotbench/internal/app/experiment/rollbacklog"
 	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/process"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/targets"
@@ -29,7 +30,7 @@ func Serve(ctx context.Context, o Link, name string, say Say) error {
 	if name == "" {
 		name, _ = os.Hostname()
 	}
-	info := agentrpc.AgentInfo{ID: rand.Text(), Name: name, Version: process.Version(), CPUs: process.CPUs(), Network: network()}
+	info := agentrpc.AgentInfo{ID: rand.Text(), Name: name, Version: process.Version(), CPUs: host.This().CPUs(), Network: network()}
 	say("agent %s is waiting for runs", name)
 	return agentrpc.Serve(ctx, link, &worker{say: say}, info, say)
 }

@@ -1,10 +1,10 @@
 package system
 
 import (
-	"strconv"
-	"strings"
+	"slices"
 
 	"slotbench/internal/app"
+	"slotbench/internal/base/host"
 )
 
 // maxCPU is the highest CPU number that a flag accepts.
@@ -12,23 +12,12 @@ const maxCPU = 1023
 
 // ParseCPUs parses a list such as "0,2-3". It returns nil for "".
 func ParseCPUs(flag, text string) ([]int, error) {
-	if text == "" {
-		return nil, nil
+	cpus, err := host.ParseCPUs(text)
+	if err != nil {
+		return nil, app.Usagef("%s %q: %w", flag, text, err)
 	}
-	var cpus []int
-	for part := range strings.SplitSeq(text, ",") {
-		first, last, isRange := strings.Cut(part, "-")
-		if !isRange {
-			last = first
-		}
-		a, errA := strconv.Atoi(first)
-		b, errB := strconv.Atoi(last)
-		if errA != nil || errB != nil || a < 0 || b < a || b > maxCPU {
-			return nil, app.Usagef("%s %q: %q is not a CPU: want numbers and ranges, such as 0,2-3", flag, text, part)
-		}
-		for c := a; c <= b; c++ {
-			cpus = append(cpus, c)
-		}
+	if len(cpus) > 0 && slices.Max(cpus) > maxCPU {
+		return nil, app.Usagef("%s %q: %d is not a CPU that loadgen can pin to: want at most %d", flag, text, slices.Max(cpus), maxCPU)
 	}
 	return cpus, nil
 }

@@ -58,13 +58,25 @@ func newMember(run compare.Run) member {
 
 // sortIntoSeries returns the series of runs that are in the order of time.
 func sortIntoSeries(runs []compare.Run) []Series {
-	groups := groupBy(lists.Map(runs, newMember), func(m member) string { return fmt.Sprintf("%q", m.key) })
+	groups := groupBy(withCPUModels(lists.Map(runs, newMember)), func(m member) string { return fmt.Sprintf("%q", m.key) })
 	for _, property := range slices.Concat(systemKind, steadiestFirst(namesWith(labelPrefix, groups), groups), namesWith(settingPrefix, groups)) {
 		groups = slices.Concat(lists.Map(groups, func(group []member) [][]member { return splitIntoSystems(group, property) })...)
 	}
 	all := lists.Map(groups, func(group []member) Series { return newSeries(group, seriesName(group[0], groups)) })
 	slices.SortStableFunc(all, func(a, b Series) int { return b.newest().Started.Compare(a.newest().Started) })
 	return all
+}
+
+// withCPUModels gives each run without a CPU model, as older ones on arm64 are, that of
+// the next run on a machine like it. So an update of loadgen does not end a history.
+func withCPUModels(members []member) []member {
+	next := map[[2]string]string{}
+	for _, m := range slices.Backward(members) {
+		like := [2]string{m.key["CPUs"], m.key["architecture"]}
+		next[like] = cmp.Or(m.key["CPU model"], next[like])
+		m.key["CPU model"] = next[like]
+	}
+	return members
 }
 
 // namesWith returns the properties whose names have a prefix.

@@ -123,6 +123,7 @@ func TestUnlikeRunsFormSeparateSeries(t *testing.T) {
 		"mixed": func(night int, rec *results.Record) { // an upgrade that was taken back
 			rec.Environment.Kernel = fmt.Sprint(night % 2)
 			rec.Target.Version = fmt.Sprint(night / 8 % 2)
+			rec.Environment.CPUModel = []string{"", "ARM Neoverse-V1"}[night/10]
 		},
 		"mixed (CPUs 5); mixed (CPUs 4)":           func(night int, rec *results.Record) { rec.Environment.CPUs += night % 2 },
 		"mixed (CPU model 1); mixed (CPU model 0)": func(night int, rec *results.Record) { rec.Environment.CPUModel = fmt.Sprint(night / 10) },

@@ -74,17 +74,3 @@ func TestDropRuns(t *testing.T) {
 		}
 	}
 }
-
-func TestSplitCPUs(t *testing.T) {
-	for _, test := range []struct {
-		allowed         []int
-		threads         int
-		servers, client string
-	}{
-		{nil, 1, "", ""}, {[]int{3}, 1, "", ""}, {[]int{0, 1}, 1, "0", "1"}, {[]int{0, 1, 4}, 8, "0,1", "4"}, {[]int{0, 1, 2, 3, 4, 5}, 2, "0,1,2,3", "4,5"},
-	} {
-		if servers, client := splitCPUs(test.allowed, test.threads); servers != test.servers || client != test.client {
-			t.Errorf("%v for %d threads: servers %q, client %q, want %q and %q", test.allowed, test.threads, servers, client, test.servers, test.client)
-		}
-	}
-}

@@ -1,0 +1,27 @@
+package serverinfo
+
+import (
+	"strconv"
+	"strings"
+	"time"
+)
+
+// PolledIO returns the reads and writes of I/O threads that busy-wait for work, or 0.
+func (f Info) PolledIO() int64 {
+	_, version := f.Product()
+	digits, _, _ := strings.Cut(version, ".")
+	if major, _ := strconv.Atoi(digits); major >= f.Traits().PollsBefore {
+		return 0
+	}
+	return max(0, f.Int("io_threaded_reads_processed")) + max(0, f.Int("io_threaded_writes_processed"))
+}
+
+// ActiveTime returns the time in which the server's threads worked, or 0 if it does not tell.
+func (f Info) ActiveTime() (sum time.Duration) {
+	for name := range f {
+		if strings.HasPrefix(name, "used_active_time_") {
+			sum += max(0, f.Seconds(name))
+		}
+	}
+	return sum
+}
