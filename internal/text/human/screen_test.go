@@ -5,26 +5,9 @@ import (
 	"testing"
 )
 
-// tallChart is a chart of three lines.
-type tallChart struct{ Chart }
-
-func (tallChart) Caption() string     { return "caption" }
-func (tallChart) Text(Style) []string { return []string{"high", "low"} }
-
-func TestTheAnswerFollowsItsChart(t *testing.T) {
-	doc := Document{Sections: []Section{{Role: Answer, Lead: Say("answer"), Charts: []Chart{tallChart{}}}, {Lead: Say("body")}}}
-	var text strings.Builder
-	if err := doc.Terminal(&text, Style{Height: 4}); err != nil {
-		t.Fatal(err)
-	}
-	if got, want := text.String(), "body\n\ncaption\nhigh\nlow\n\nanswer\n"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestTheAnswerStaysOnTheScreen(t *testing.T) {
+func TestDetailsYieldToTheScreen(t *testing.T) {
 	doc := Document{More: "more", Sections: []Section{
-		{Role: Answer, Lead: Say("answer")},
+		{Lead: Say("answer")},
 		{Lead: Say("body1", "body2")},
 		{Role: Detail, Lead: Say("chart1", "chart2")},
 		{Role: Detail, Lead: Say("method1", "method2")},
@@ -37,7 +20,7 @@ func TestTheAnswerStaysOnTheScreen(t *testing.T) {
 		8: "answer body1 body2 chart1 chart2 paths more ",
 		7: "answer body1 body2 paths more ",
 		6: "answer body1 body2 paths more ",
-		5: "body1 body2 paths more  answer ",
+		5: "answer body1 body2 paths more ",
 	} {
 		var text strings.Builder
 		if err := doc.Terminal(&text, Style{Height: height}); err != nil {

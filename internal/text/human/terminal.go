@@ -69,8 +69,8 @@ const (
 )
 
 // Terminal writes the document for a terminal. Titles have their own line, with
-// an empty line before each section. If the style has a height, the answer is on
-// the screen afterwards: see Role.
+// an empty line before each section. If the style has a height, details may be
+// left out: see Role.
 func (d *Document) Terminal(w io.Writer, style Style) error {
 	_, err := w.Write(d.fitted(style))
 	return err
