@@ -101,7 +101,7 @@ func TestSweepOfAnExistingServer(t *testing.T) {
 		return run(want, "sweep", "--vary", "connections=1,2", "--reuse", "--out", out, "--rounds", n)
 	}
 	run(exitOK, "run", "--keep", "--out", t.TempDir())
-	const stored = "Nothing new was measured"
+	const stored = "nothing new was measured"
 	if p := rounds(exitOK, "2"); strings.Contains(p.stdout.String(), stored) {
 		t.Errorf("a new sweep says:\n%s", &p.stdout)
 	}

@@ -11,7 +11,6 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment/trend"
-	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results/compare"
@@ -56,9 +55,8 @@ too, or that of --cannot-tell-exit).
 	f.SortFlags = false
 	f.StringSliceVar(&o.metrics, "metric", nil, "`names` of the metrics to follow, such as p99,cpu (default: the main ones)")
 	o.gateOptions.register(f)
-	f.StringVar(&o.format, "format", output.Table, "format of the report on stdout: "+human.Enumerate(trend.Formats, "or")+
-		"; github-action-benchmark reads the last two")
-	cli.SetChoices(f, "format", trend.Formats...)
+	f.StringVar(&o.format, "format", output.Table, "")
+	offerFormats(f, trend.Formats)
 	f.StringVar(&o.out, "out", "", "`folder` for the page, Markdown with pictures, CSV and JSON (default: none)")
 	return cmd
 }

@@ -253,7 +253,7 @@ func TestHelpText(t *testing.T) {
 		{"--help", 45, []string{"loadgen redis://HOST:PORT", "versus local:redis local:valkey", "More: ", "workloads", "report", "up ", "--help-all"}},
 		{"run --help", 80, []string{"Target:", "--rate", "--vs", "--gate", "--help-all"}},
 		{"capacity --help", 80, []string{"Options:", "--target"}},
-		{"copy --help", 80, []string{"table or json"}},
+		{"copy --help", 80, []string{"csv-summary"}},
 		{"--help-all", 500, []string{"totals", "gossip  ", "--tls-ca"}},
 		{"run --help-all", 500, []string{"Exit codes", "--client-cpus"}},
 	} {

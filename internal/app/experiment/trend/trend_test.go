@@ -304,7 +304,7 @@ func FuzzKeptHistory(f *testing.F) {
 		dir := t.TempDir()
 		put(t, filepath.Join(dir, file), text)
 		if h, err := readKept(dir); err == nil {
-			for _, format := range Formats {
+			for _, format := range h.Output().FilledFormats() {
 				written(t, h, format)
 			}
 		}
