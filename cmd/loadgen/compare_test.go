@@ -60,8 +60,8 @@ func TestCompareExits(t *testing.T) {
 		{[]string{filepath.Join(a, "*"), "--", filepath.Join(b, "*", results.RunFile)}, exitOK, "is WORSE"},
 		{[]string{as[0], bs[0]}, exitOK, "Too few runs"},
 		{[]string{as[0], as[1], "--", bs[0], "--", bs[1]}, exitOK, "C vs A"}, // sides get letters as names, unless each side is a single argument
-		{[]string{"--gate", "p99 < +50%", a, b}, exitOK, "passed: response p99 +3"},
-		{[]string{"--gate", "p99 < +5%", a, b}, exitGate, "failed: response p99 +3"},
+		{[]string{"--gate", "p99 < +50%", a, b}, exitOK, "passed: p99 +3"},
+		{[]string{"--gate", "p99 < +5%", a, b}, exitGate, "failed: p99 +3"},
 		{[]string{"--gate", "p99 < 100us", "--gate", "p99 < 10s", a, b}, exitGate, "failed"},
 		{[]string{"--gate", "p99 < +30%", a, b}, exitGate, "cannot tell"},
 		{[]string{"--gate", "p99 < +30%", "--cannot-tell-exit", "0", a, b}, exitOK, "cannot tell"},
