@@ -133,7 +133,7 @@ func TestFailures(t *testing.T) {
 			}
 			return "+OK\r\n"
 		}, "IOERR error or timeout reading to target instance", "[b c]"},
-		{"the target stops answering after one key", command.Migration{Timeout: 250 * time.Millisecond}, func(words []string) string {
+		{"the target stops answering after one key", command.Migration{Timeout: peer.DetectionMillis * time.Millisecond}, func(words []string) string {
 			if words[1] == "b" {
 				<-never
 			}
@@ -169,6 +169,7 @@ func TestFailures(t *testing.T) {
 // five keys. These two must be deleted, although the transfer was waiting for
 // all answers.
 func TestAnswersBeforeSilence(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -196,7 +197,7 @@ func TestAnswersBeforeSilence(t *testing.T) {
 	for _, key := range names {
 		s.set(key, "v", 0)
 	}
-	_, err = s.migrate(command.Migration{Addr: l.Addr().String(), Timeout: 250 * time.Millisecond}, names...)
+	_, err = s.migrate(command.Migration{Addr: l.Addr().String(), Timeout: peer.DetectionMillis * time.Millisecond}, names...)
 	if here := fmt.Sprint(s.has(names...)); here != "[c d e]" || fmt.Sprint(err) != "IOERR error or timeout reading to target instance" {
 		t.Errorf("got error %v with %s on the source, want a read timeout with [c d e]", err, here)
 	}

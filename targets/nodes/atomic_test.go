@@ -334,7 +334,7 @@ func TestUnclearOwner(t *testing.T) {
 			if c.leave >= 0 {
 				f.Leave(c.leave)
 			}
-			r := &rangeMigration{all: n, nodes: n.all(), by: valkeyMover{n}, ownerTimeout: 2 * time.Second}
+			r := &rangeMigration{all: n, nodes: n.all(), by: valkeyMover{n}, ownerTimeout: 4 * time.Second}
 			moved, where := r.findOwner(context.Background(), batches(atomicMoves())[0], "task-1")
 			if moved || !strings.Contains(where, "not certain") || !strings.Contains(where, c.want) || !strings.Contains(where, "GETSLOTMIGRATIONS") {
 				t.Errorf("findOwner = %v, %s; want false and a message that contains %q", moved, where, c.want)

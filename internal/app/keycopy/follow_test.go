@@ -303,8 +303,9 @@ func TestSwitchTakesTooLong(t *testing.T) {
 		switch {
 		case strings.Contains(text, "holds writes"):
 			onSource.Text("SET", "rest", "v")
-			onTarget.Text("CLIENT", "PAUSE", "3000", "WRITE")
+			onTarget.Text("CLIENT", "PAUSE", "60000", "WRITE")
 		case strings.Contains(text, "accepts writes again"):
+			onTarget.Text("CLIENT", "UNPAUSE")
 			once.Do(func() { close(resumed) })
 		}
 	}}

@@ -3,10 +3,12 @@ package gossip
 import (
 	"context"
 	"math"
+	"strconv"
 	"testing"
 	"time"
 
 	"slotbench/internal/base/suite"
+	"slotbench/internal/redis/peer"
 	"slotbench/results/tables"
 	"slotbench/server/sim"
 	"slotbench/targets/redis"
@@ -57,11 +59,9 @@ func TestGossipWithSlots(t *testing.T) {
 func TestGossipOfProcesses(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	const timeout = time.Second
-	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 4, Args: []string{"--cluster-node-timeout", "1000"}})
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	row, err := measureBus(ctx, c, timeout, 2500, quietly)
+	const timeout = peer.DetectionMillis * time.Millisecond
+	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 4, Args: []string{"--cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)}})
+	row, err := measureBus(suite.Context(t), c, timeout, 2500, quietly)
 	if err != nil {
 		t.Fatal(err)
 	}
