@@ -7,6 +7,9 @@ import (
 	"slotbench/internal/app/engine/events"
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/metrics"
+	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/await"
+	"slotbench/internal/base/cleanup"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
@@ -210,6 +213,9 @@ func (e *engine) fillDeliveries(ctx context.Context) {
 	if e.receivers == nil {
 		return
 	}
+	// Its own limit, since counting the keys of all slots may have used up that of the statistics.
+	ctx, cancel := cleanup.Within(ctx, await.Limit(ctx, targetstate.StatsTimeout))
+	defer cancel()
 	deliveries, notices := e.receivers.Deliveries(ctx, e.rec.Totals.RateSeconds())
 	e.rec.Deliveries = append(e.rec.Deliveries, deliveries...)
 	e.note(notices)

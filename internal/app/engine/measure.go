@@ -230,7 +230,7 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 	e.fillNodeSettings(asking)
 	e.checkCounters(asking, m)
 	e.note(e.metrics.Switches(e.rec.Measured, time.Now()))
-	e.fillDeliveries(asking)
+	e.fillDeliveries(ctx)
 }
 
 // recorderOptions describes a recorder for one phase. It passes a sample of the
