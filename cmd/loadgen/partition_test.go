@@ -31,8 +31,15 @@ func TestPartition(t *testing.T) {
 			p := start(t, append([]string{"run", "--replicas", "1",
 				"--server-arg", fmt.Sprint("cluster-node-timeout ", peer.DetectionMillis), "--event", "at=1s partition nodes=0 for=10s", "--ratio", "1:1",
 				"--keys", "500", "--rate", "500", "--duration", "17s", "--warmup", "0s", "--files=false", "--format", "json", "--out", "run"}, flags...)...)
-			p.expectExit(exitOK)
+			code := p.wait()
 			r := p.record()
+			want := exitOK
+			if r.Verdict.Status == results.Errors { // a stall can fail requests outside the outage
+				want = exitFailed
+			}
+			if code != want || r.Partial != "" {
+				t.Fatalf("exit %d, want %d; verdict %+v, partial %q:\n%s", code, want, r.Verdict, r.Partial, &p.stderr)
+			}
 			if len(r.Events) != 1 || r.Events[0].Outcome != results.EventDone || r.Events[0].Outage == nil {
 				t.Fatalf("events = %+v; want one completed event with an outage\n%s", r.Events, p.stderr.String())
 			}

@@ -67,8 +67,12 @@ func TestRehearse(t *testing.T) {
 	if found.MovedKeys != moved || moved < keys/4 || found.MovedSlots != plan.Len() || !strings.HasSuffix(found.Command, file.Name()) {
 		t.Errorf("the plan moves %d keys in %d slots, but the report is %s", moved, plan.Len(), p.stdout.String())
 	}
-	if m := found.Methods[0]; m.Seconds == nil || m.PauseSeconds == nil || !m.Recommended || m.HarmedKeys > 0 || m.Measured.Slots <= found.Rehearsal.Sample.Slots {
-		t.Errorf("method = %+v; want a time and a pause, from a sample that moved more than once", m)
+	m := found.Methods[0]
+	if !m.Recommended || m.HarmedKeys > 0 || m.MeasuredSeconds <= 0 || m.Measured.Slots <= found.Rehearsal.Sample.Slots {
+		t.Errorf("method = %+v; want a sample that moved more than once, without harm", m)
+	}
+	if suite.RealTime(t) && (m.Seconds == nil || m.PauseSeconds == nil) { // an overloaded rehearsal predicts nothing
+		t.Errorf("method = %+v; want a time and a pause", m)
 	}
 	again := start(t, "report", dir, "--format", "json")
 	if code := again.wait(); code != exitOK || again.stdout.String() != p.stdout.String() {
