@@ -60,7 +60,10 @@ func TestOutputIsThatOfMemtier(t *testing.T) {
 		}
 		all := p.stdout.String()
 		for _, file := range []string{"table.txt", "all.json", "client-1-0-1.csv"} {
-			text := suite.ReadFile(t, filepath.Join(p.dir, file))
+			text, err := os.ReadFile(filepath.Join(p.dir, file))
+			if err != nil && !os.IsNotExist(err) { // the golden file says which of them a line writes
+				t.Fatal(err)
+			}
 			all += fmt.Sprintf("==> %s\n%s", file, strings.Replace(string(text), `"port": `+port, `"port": PORT`, 1))
 		}
 		suite.Golden(t, filepath.Join("testdata", "memtier-"+name+".txt"), strings.Join(compattest.Shape(all), "\n"))
