@@ -33,7 +33,7 @@ func inequality(base, other *Summary, m *Metric) string {
 	switch {
 	case m.Unit == Bytes && a.Target.Launched != b.Target.Launched:
 		return "a local server is new, while an existing one may hold memory from earlier use and is measured in another way"
-	case m.Unit != Bytes && m.Unit != Share && a.Environment.SharedHost && a.Environment.CPUModel != b.Environment.CPUModel:
+	case m.Unit != Bytes && m.Unit != Share && a.Environment.SharedHost && cpuModelsDiffer(a.Environment, b.Environment):
 		return "the servers ran on different CPU models"
 	case m.timed() && prioritiesDiffer(a, b) && (base.waitedForCPUs() || other.waitedForCPUs()):
 		return fmt.Sprintf("the servers ran at different priorities (nice %d and %d)", *a.Target.Nice, *b.Target.Nice)
@@ -261,4 +261,10 @@ func (b bias) hides(m *Metric, worse float64) float64 {
 		return 1 + (worse-1)*delay.Factor
 	}
 	return worse
+}
+
+// cpuModelsDiffer reports whether two machines are known to have different CPUs. Older
+// records have no model on arm64.
+func cpuModelsDiffer(a, b results.Environment) bool {
+	return a.Arch != b.Arch || (a.CPUModel != "" && b.CPUModel != "" && a.CPUModel != b.CPUModel)
 }
