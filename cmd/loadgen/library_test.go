@@ -38,14 +38,14 @@ func TestLibrariesSendTheSameRequests(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
 	findClients()
-	run := func(driver string, more ...string) (*results.Record, error) {
+	run := func(t *testing.T, driver string, more ...string) (*results.Record, error) {
 		p := start(t, append([]string{"run", "--driver", driver, "-w", "session", "--rate", "400", "--requests", "400", "--warmup", "0s", "--keys", "2000", "--migrate", "0", "--timeout", "30s", "--files=false", "--format", "json"}, more...)...)
 		if code := p.wait(); code != exitOK {
 			return nil, errors.New(p.stderr.String())
 		}
 		return p.record(), nil
 	}
-	wire, err := run("wire")
+	wire, err := run(t, "wire")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func TestLibrariesSendTheSameRequests(t *testing.T) {
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r, err := run(name, "--nodes", "3")
+			r, err := run(t, name, "--nodes", "3")
 			if err != nil && (strings.Contains(err.Error(), "To install it") || strings.Contains(err.Error(), "Cannot find module") || strings.Contains(err.Error(), "not in PATH")) {
 				t.Skipf("the library is not installed (run scripts/peers): %v", err)
 			}
