@@ -67,7 +67,7 @@ func (e *engine) fillLimit(m *measurement) {
 		Connections: e.Connections,
 		Pipeline:    e.Pipeline,
 		PerSec:      totals.OpsPerSec,
-		Fastest:     time.Duration(1e3 * totals.Response.Min),
+		Fastest:     time.Duration(1e3 * totals.Service.Min),
 		ClientBusy:  anyBusy(append(m.library.busyShares(), m.Tally.BusyShare...)),
 	}, e.lighter)
 	e.noteLimit(totals.LimitedBy, "throughput")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/streamspec"
 
 	"slotbench/internal/app/engine/interleave"
@@ -22,7 +23,10 @@ func (e *engine) sendSlices(ctx context.Context, m *measurement, sink request.Si
 	}
 	set := e.newSet()
 	side := e.Participant.Ready(system, e.startWatch)
+	// Only the beginning of a slice meets an idle target, and the record leaves that out.
+	warmup := sinks.NewCounter(e.driver.Workers())
 	defer func() {
+		e.lighter.Fastest = time.Duration(warmup.Flow().State().FastestNanos)
 		if m.slices = side.Summary(); m.slices != nil {
 			e.rec.Turns = &m.slices.Slices
 			e.rec.DroppedStallMillis = float64(m.slices.Missed) / 1e6
@@ -40,7 +44,11 @@ func (e *engine) sendSlices(ctx context.Context, m *measurement, sink request.Si
 		}
 		load := e.sliceLoad(set, slice.Number, slice.Length)
 		side.Begin(slice, &load)
-		tally, err := e.sendPart(ctx, m, load, slice.Sink)
+		sliceSink := slice.Sink
+		if e.Closed() && !slice.Measured {
+			sliceSink = sinks.Join(warmup, sliceSink)
+		}
+		tally, err := e.sendPart(ctx, m, load, sliceSink)
 		slice.End(tally.DrainEnd)
 		if err != nil {
 			return total, err

@@ -74,7 +74,7 @@ func (e *engine) findPeak(ctx context.Context, length time.Duration) (*results.P
 	phase.Steps = p.steps
 	phase.LimitedBy = limitOf(step, e.lighter)
 	// A stall may have spoilt the last short step, so the probe must show a queue too.
-	if p.saturated && limitOf(step, clients.Step{}) == results.LimitedByServer {
+	if p.saturated && limitOf(step, clients.Step{Fastest: e.lighter.Fastest}) == results.LimitedByServer {
 		phase.LimitedBy = results.LimitedByServer
 	}
 	return phase, nil

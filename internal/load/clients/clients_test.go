@@ -60,6 +60,15 @@ func TestWaitP99AgreesWithASimulatedQueue(t *testing.T) {
 	}
 }
 
+func TestAStandingQueueIsNoRoundTrip(t *testing.T) {
+	step := Step{Connections: 200, Pipeline: 1, PerSec: 1198, Fastest: 140 * time.Millisecond}
+	for _, lighter := range []Step{{Connections: 50, Pipeline: 1, PerSec: 405}, {Fastest: 121 * time.Millisecond}} {
+		if step.Unqueued(lighter) {
+			t.Errorf("no queue was found after %+v", lighter)
+		}
+	}
+}
+
 func TestSearch(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {

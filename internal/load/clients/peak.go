@@ -1,6 +1,9 @@
 package clients
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Step is the result of a closed loop.
 type Step struct {
@@ -24,10 +27,11 @@ func (s Step) Latency() time.Duration {
 const UnqueuedRatio = 1.25
 
 // Unqueued reports whether the target answered as fast as under a lighter load, so that the
-// connections decided the throughput. lighter is a step with fewer connections, or the zero Step.
-// Without it only the fastest reply tells, and uneven round trips look like a queue.
+// connections decided the throughput. lighter holds what is known of such a load. Without its
+// throughput only the fastest reply tells, and uneven round trips look like a queue. The step's own
+// fastest reply is the last resort, since a standing queue may have delayed even that.
 func (s Step) Unqueued(lighter Step) bool {
-	return s.PerSec > 0 && float64(s.Latency()) <= UnqueuedRatio*float64(max(s.Fastest, lighter.Latency()))
+	return s.PerSec > 0 && float64(s.Latency()) <= UnqueuedRatio*float64(cmp.Or(lighter.Latency(), lighter.Fastest, s.Fastest))
 }
 
 // The steps of a search.
