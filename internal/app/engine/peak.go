@@ -22,6 +22,9 @@ const (
 	searchStretch    = 2
 )
 
+// maxSettles limits the wait for a target that the last step has overwhelmed.
+const maxSettles = 5
+
 // raisesConnections reports whether the run may search for the connections that saturate its target.
 func (e *engine) raisesConnections() bool {
 	searches := e.Rate == RateProbe || e.isSession || e.Pilot
@@ -103,17 +106,36 @@ func (p *peakSearch) chooseConnections(ctx context.Context) (err error) {
 	p.rec.Config.Connections = chosen.Connections
 	p.rec.Config.StartConnections = search.From
 	p.rec.Config.MaxConnections = search.Most
+	for range maxSettles {
+		if unanswered, err := p.settle(ctx, p.Connections); err != nil || unanswered == 0 {
+			return err
+		}
+	}
 	return nil
 }
 
-// step measures a short closed loop. Each client sends one request before, since a server or a
-// proxy may take longer to accept the connections than the step lasts.
-func (p *peakSearch) step(ctx context.Context, connections int) (clients.Step, error) {
+// settle opens connections, and waits for a reply on each. A server or a proxy may take longer than
+// a step to accept them, or to recover from a step that had too many.
+func (p *peakSearch) settle(ctx context.Context, connections int) (unanswered int64, err error) {
 	p.connect(ctx, connections)
-	opening := p.nextLoad(connections)
-	opening.Requests = int64(connections)
-	if _, err := p.unmeasured(ctx, progress.Probing, 0, opening); err != nil {
-		return clients.Step{}, err
+	load := p.nextLoad(connections)
+	load.Requests = int64(connections)
+	phase, err := p.unmeasured(ctx, progress.Probing, 0, load)
+	if err != nil {
+		return 0, err
+	}
+	for _, status := range []request.Status{request.TimedOut, request.CutOff, request.Unsent} {
+		unanswered += phase.ErrorKinds[status.String()]
+	}
+	return unanswered, nil
+}
+
+// step measures a short closed loop, unless the target cannot take up more connections.
+func (p *peakSearch) step(ctx context.Context, connections int) (clients.Step, error) {
+	unanswered, err := p.settle(ctx, connections)
+	if err != nil || (unanswered > 0 && connections > p.Connections) {
+		p.steps = append(p.steps, results.ProbeStep{Connections: connections, Errors: unanswered})
+		return clients.Step{ErrorShare: 1}, err
 	}
 	length := min(max(p.length/stepsInProbe, stepRoundTrips*p.last.Latency()), p.length/longStepsInProbe)
 	phase, step, err := p.sendClosed(ctx, progress.Probing, p.nextLoad(connections), length, sinks.NewCounter(p.driver.Workers()))

@@ -110,6 +110,8 @@ const ClosedLoop = 0
 func (s *Session) Peak(ctx context.Context, length time.Duration) (*results.Phase, error) {
 	ctx, end := s.e.untilMemoryLow(ctx)
 	defer end()
+	defer func(drain time.Duration) { s.e.Drain = drain }(s.e.Drain)
+	s.AwaitReplies(DefaultDrain) // new connections may take longer than a trial waits
 	peak, err := s.e.findPeak(ctx, length)
 	return peak, cmp.Or(s.ended(ctx, false, ""), err)
 }
