@@ -193,6 +193,7 @@ var trials = []entry{
 		part: ofLoadgen, name: "presets",
 		does:     "Runs every preset for a moment",
 		after:    "presets or the workload language",
+		short:    "--rate 100",
 		shortEnv: []string{"PRESETS=mixed feed pubsub"},
 	},
 	{
@@ -293,7 +294,7 @@ var trials = []entry{
 		part: ofLoadgen, name: "agents",
 		does:  "Compares the load of agents with that of one process",
 		after: "internal/app/engine/agentrpc or shared loads",
-		short: "1 500",
+		short: "1 100",
 	},
 	{
 		part: ofLoadgen, name: "copy", define: copy.Define,
