@@ -245,7 +245,7 @@ var trials = []entry{
 		does: "Counts VALID runs, also while other processes use the CPUs; -nightly counts how often the manual's nightly " +
 			"job passes an unchanged server and fails a slower one",
 		after:     "internal/app/engine/machine or gates",
-		short:     "-runs 1 -valid 0",
+		short:     "-runs 1 -valid 0 -- --keys 1000 --rate 200 --duration 1s --migrate 0",
 		alsoShort: []string{"-nightly -runs 1 -valid 0"},
 		needs:     []need{linux, valkey, program("cc", "install a C compiler")},
 	},

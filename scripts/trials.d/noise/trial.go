@@ -32,6 +32,7 @@ requests and of the undisturbed time. It fails if the share of VALID runs is bel
                                               priority that take 8 % of each CPU (as root)
   scripts/trials noise -neighbours 0.08 -stall 300ms  also pauses a server, which both values of
                                               p99.9 must show
+  scripts/trials noise -- --rate 200          passes flags to loadgen
   scripts/trials noise -above ...             the run itself has real-time priority, so that
                                               ordinary processes do not count (as root)
   scripts/trials noise -cost 2000,5000        instead measures what the wakers cost p50 and p99
@@ -53,6 +54,7 @@ const (
 
 // noiseTrial holds the flags.
 type noiseTrial struct {
+	args       []string // for loadgen
 	runs       int
 	valid      float64
 	neighbours float64
@@ -76,7 +78,8 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.StringVar(&n.cost, "cost", "", "compare runs with and without wakers at these `rates`, separated by commas")
 	flags.StringVar(&n.of, "of", "wakers", "the `part` of a run whose cost -cost measures: wakers or diagnosis")
 	flags.BoolVar(&n.nightly, "nightly", false, "count how often the documented nightly job passes")
-	return trial.New(noiseUsage, func(ctx context.Context) error {
+	return trial.WithArgs(noiseUsage, func(ctx context.Context, args []string) error {
+		n.args = args
 		switch {
 		case n.runs < 1 || n.neighbours < 0 || n.neighbours >= 1 || n.burst <= 0:
 			return trial.ErrUsage
@@ -150,7 +153,7 @@ func (n *noiseTrial) run(ctx context.Context) error {
 
 // measure performs one run. With -stall, it suspends a server for part of the run.
 func (n *noiseTrial) measure(ctx context.Context, out string) (*results.Record, error) {
-	command := []string{trial.Program("loadgen"), "--out", out}
+	command := append([]string{trial.Program("loadgen"), "--out", out}, n.args...)
 	if n.above {
 		command = append([]string{"chrt", "-r", strconv.Itoa(abovePriority)}, command...)
 	}
