@@ -7,8 +7,8 @@ import "math"
 // the whole machine was, since that depends on the number of CPUs.
 //
 // Noise only makes results worse. So the target's own value of a metric lies between the
-// measured one and that of LeastLatency, LeastTime or MostRate. Verdicts, gates, comparisons,
-// trends and rehearsals read those ranges. Each threshold has rows in noise_test.go.
+// measured one and that of LeastLatency, LeastTime, LeastOutage or MostRate. Verdicts, gates,
+// comparisons, trends and rehearsals read those ranges. Each threshold has rows in noise_test.go.
 
 // CPUWaits holds the share of a measurement for which the worst-hit thread of the load or
 // of a local server was kept from its CPU, by cause. Waits for each other are left out.
@@ -227,8 +227,8 @@ func (r *Record) longestDelay() float64 {
 	return CPUWaitsPerRequest * longest
 }
 
-// LeastTime returns how short another time in the run, such as that of a migration or an
-// outage, may have been without noise. Both are in µs.
+// LeastTime returns how short another time in the run, such as that of a migration,
+// may have been without noise. Both are in µs.
 func (r *Record) LeastTime(micros float64) float64 {
 	switch {
 	case r.Disturber() == "":
@@ -237,6 +237,16 @@ func (r *Record) LeastTime(micros float64) float64 {
 		return max(0, micros-(1-r.speedLeft())*max(micros, 1e6*r.Totals.Seconds))
 	}
 	return micros * r.speedLeft()
+}
+
+// LeastOutage is like LeastTime for a time without service. Timeouts make up an outage, and
+// run without a CPU, so noise only delays its beginning and its end.
+func (r *Record) LeastOutage(micros float64) float64 {
+	wait := float64(rareWaitMicros)
+	if r.Pacing != nil {
+		wait = max(wait, CPUWaitsPerRequest*r.Pacing.Error.Max)
+	}
+	return max(r.LeastTime(micros), micros-2*wait)
 }
 
 // MostRate returns how high the throughput of a closed loop may have been without noise.

@@ -122,6 +122,9 @@ func (m *Metric) noiseFactor(rec *results.Record) float64 {
 		return value / rec.LeastLatency(m.latency(rec), m.quantile)
 	}
 	micros := value * map[Unit]float64{Micros: 1, Millis: 1e3, Seconds: 1e6}[m.Unit]
+	if m.isOutage(rec) {
+		return micros / rec.LeastOutage(micros)
+	}
 	return micros / rec.LeastTime(micros)
 }
 
@@ -138,7 +141,7 @@ func (m *Metric) isTargetRate(rec *results.Record) bool {
 // loadgenFactor returns how many times worse the load generator may have made the
 // metric, or 1 if it was not the limit.
 func (m *Metric) loadgenFactor(rec *results.Record) float64 {
-	if !clientBehind(rec) {
+	if !clientBehind(rec) || m.isOutage(rec) {
 		return 1
 	}
 	if rec.Pacing == nil || m.quantile == nil {

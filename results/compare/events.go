@@ -104,6 +104,11 @@ func largest[T any](items []T, value func(T) *float64) (most float64, ok bool) {
 
 func downtime(r *results.Record) (seconds float64, ok bool) { return largest(r.Events, downtimeOf) }
 
+// isOutage reports whether the metric is a time for which a node was away.
+func (m *Metric) isOutage(r *results.Record) bool {
+	return m.Name == "downtime" || (m.Name == "pause" && len(r.Migrations) == 0)
+}
+
 // downtimeOf returns nil unless an event took a node away while requests were due.
 func downtimeOf(e results.Event) *float64 {
 	if e.Unavailable == nil && e.Outage != nil && e.During != nil && e.During.Requests > 0 {

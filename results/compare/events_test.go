@@ -39,6 +39,11 @@ func TestGatesOfAFailover(t *testing.T) {
 			"errors < 1": Broken, "errors < 6": Held, "errors < 0.01": Held, "errors < 0%": Broken, "during.max < 1s": Broken,
 			"during.p99 < 1h": gate.NotMeasured, "lost < 1": gate.NotMeasured, "skew < 9": gate.NotMeasured,
 		}},
+		"unplanned": {func(r *results.Record) { r.Verdict.Status = results.Errors }, want{"downtime < 1s": Broken, "downtime < 4s": Held}},
+		"under heavy noise": {func(r *results.Record) {
+			r.Environment.OthersShare = 0.9
+			r.Environment.Waits = &results.CPUWaits{OthersShare: 0.7}
+		}, want{"downtime < 2s": Broken, "pause < 2s": Broken, "downtime < 2.9s": gate.InDoubt}},
 		"unnoticed": {func(r *results.Record) { r.Events[0].Unavailable = nil }, want{"downtime < 1ms": Held}},
 		"unfinished": {func(r *results.Record) { r.Events[0].Outage.Unfinished = true },
 			want{"downtime < 1m": gate.OnlyLowerBound, "pause < 1m": gate.OnlyLowerBound, "downtime < 1s": Broken}},
@@ -52,7 +57,8 @@ func TestGatesOfAFailover(t *testing.T) {
 		"a partition":     {func(r *results.Record) { r.Events[0].Outage.SplitWrites = new(int64(40)) }, want{"lost-writes < 9": Broken}},
 		"timeouts": {func(r *results.Record) {
 			r.Totals.Response = results.Latency{Count: 1000, Mean: 9e3, P95: 300, Max: 1e6, LowerBounds: 1e6}
-		}, want{"max < 2s": gate.OnlyLowerBound, "mean < 2s": gate.OnlyLowerBound, "p95 < 1ms": Held}},
+			r.Undisturbed = &results.Undisturbed{Response: results.Latency{Count: 900, Max: 400}}
+		}, want{"undisturbed.max < 2s": gate.OnlyLowerBound, "max < 2s": gate.OnlyLowerBound, "mean < 2s": gate.OnlyLowerBound, "p95 < 1ms": Held}},
 	} {
 		rec := changed(side("A", 1, 1), 1, failover, c.change).Runs[0].Record
 		for text, want := range c.want {
@@ -68,7 +74,7 @@ func TestGatesOnMetricsWithoutARow(t *testing.T) {
 	other.Runs[7].Record.Events[0].Unavailable = new(60.0)
 	c := comparison(t, changed(side("A", 20, 1), 20, failover), other)
 	for text, want := range map[string]string{
-		"downtime < -10%": Broken, "downtime < 2m": Held, "downtime < 50s": CannotTell,
+		"downtime < -10%": Broken, "downtime < 2m": Held, "downtime < 50s": Broken,
 		"lost-writes < 40": Broken, "lost-writes <= 40": Held, "errors < 100": Broken, "errors <= 0.5%": Held,
 	} {
 		if got := c.Judge(gatesOf(t, text))[0]; got.Outcome != want {

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -186,7 +187,12 @@ func perQuantile(prefix, title, help, ends string, complete func(*Metric, quanti
 		complete(m, q)
 		if m.latency != nil {
 			m.quantile = q.of
-			m.whyMore = func(r *results.Record) string { return q.whyMore(m.latency(r)) }
+			m.whyMore = func(r *results.Record) string {
+				if m.withoutNoise() { // noise explains no request without a reply
+					return cmp.Or(q.whyMore(m.latency(r)), q.whyMore(r.Totals.Response))
+				}
+				return q.whyMore(m.latency(r))
+			}
 		}
 		return m
 	})

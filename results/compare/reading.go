@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -48,7 +49,8 @@ func runReading(g Gate, all []Gate, rec *results.Record) gate.Reading {
 
 // isBlockedByErrors reports whether a run has errors that concern g, and that all gates do not accept.
 func (g Gate) isBlockedByErrors(all []Gate, rec *results.Record) bool {
-	return rec.Verdict.Status == results.Errors && g.Metric.Unit != Share && !g.Metric.countsHarm() && !AcceptsErrors(all, rec)
+	measuresErrors := g.Metric.countsHarm() || g.Metric.isOutage(rec)
+	return rec.Verdict.Status == results.Errors && g.Metric.Unit != Share && !measuresErrors && !AcceptsErrors(all, rec)
 }
 
 // harmIn returns the errors or losses of several runs together, in the gate's unit. They
@@ -94,6 +96,10 @@ func (c *Comparison) reading(g Gate, all []Gate, side int) (r gate.Reading) {
 		r.Value = new(g.harmIn(records(s.runs)...))
 		r.Add(gate.AtLeast(s.lowerBound(m)))
 		return r
+	case m.longest && !g.Relative:
+		r = worstReading(g, all, records(s.runs))
+		r.Add(gate.NoPass(s.droppedStall(m)))
+		return r
 	case !g.Relative:
 		r = s.withFigure(m).reading(g)
 	case side == 0:
@@ -118,6 +124,17 @@ func (c *Comparison) reading(g Gate, all []Gate, side int) (r gate.Reading) {
 		r.Add(gate.NoPass(whyBehind))
 	}
 	return r
+}
+
+// worstReading returns the reading of the run that does worst by a gate that all must keep.
+func worstReading(g Gate, all []Gate, runs []*results.Record) gate.Reading {
+	rank := func(r gate.Reading) int {
+		return slices.Index([]string{Held, CannotTell, Broken}, g.plain().Judge(r).Outcome)
+	}
+	readings := lists.Map(runs, func(rec *results.Record) gate.Reading { return runReading(g, all, rec) })
+	return slices.MaxFunc(readings, func(a, b gate.Reading) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(*a.Value, *b.Value))
+	})
 }
 
 // withFigure returns the side with a figure of a metric that its table may not show.
@@ -147,9 +164,6 @@ func (s *Summary) reading(g Gate) gate.Reading {
 	}
 	if f.Pooled != nil && !g.plain().Keeps(*f.Pooled) {
 		r.Add(gate.NoPass(cmp.Or(s.stall(m), "the result over all requests together is beyond the limit")))
-	}
-	if worst := slices.Max(f.Values); m.longest && !g.plain().Keeps(worst) {
-		r.Add(gate.NoPass("one run has " + gate.Format(worst, m.Unit)))
 	}
 	r.Add(m.withoutDelay(s.doubt(m), f.Center))
 	return r
