@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/suite"
+	"slotbench/server"
 )
 
 // TestRaftJoinEndsWithoutAdmission asks a lone node to join the last node of a cluster,
@@ -25,4 +26,21 @@ func TestRaftJoinEndsWithoutAdmission(t *testing.T) {
 		t.Errorf("CLUSTER MEET = %q, want a refusal", got)
 	}
 	awaitReply(t, lone.client, "SET key value", "+OK")
+}
+
+// TestRaftLateAdmission lets a cluster regain its quorum after a node has given up joining.
+func TestRaftLateAdmission(t *testing.T) {
+	suite.Long(t)
+	t.Parallel()
+	a, b, c := startThree(t, func(c *server.Config) { c.Cluster.TimeoutMillis = 10_000 }) // a keeps the request for four times as long
+	lone := startMember(t, nil, nil)
+	awaitReply(t, lone.client, "CLUSTER INFO", "cluster_state:ok")
+	b.keepPorts()
+	b.stop()
+	c.stop()
+	if got := lone.meet(a); !strings.Contains(got, "has not admitted this node") {
+		t.Fatalf("CLUSTER MEET = %q, want a refusal", got)
+	}
+	b.start(t)
+	awaitReply(t, lone.client, "CLUSTER INFO", "cluster_known_nodes:4\r\n")
 }

@@ -50,7 +50,7 @@ func (p *Plane) AddNode(ctx context.Context, addr string) error {
 	if err != nil {
 		return refusal(err)
 	}
-	if p.knows(contact.ID) {
+	if p.isMember(contact) {
 		p.locate(contact)
 		return nil
 	}

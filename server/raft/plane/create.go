@@ -95,7 +95,7 @@ func (p *Plane) survey(ctx context.Context, s *raft.State, c raft.Creation) (oth
 			continue // a member that is down
 		case err != nil:
 			return nil, refusal(err)
-		case contact.ID == p.id() || p.knows(contact.ID):
+		case contact.ID == p.id() || p.isMember(contact):
 			continue
 		case !contact.Alone && contact.Name != c.Name:
 			return nil, conflict("node %s is in a cluster with others already", addr)

@@ -90,6 +90,12 @@ func (p *Plane) knows(id string) bool {
 	return s != nil && s.Index(id) >= 0
 }
 
+// isMember is like knows, but false for a node that was admitted after it had withdrawn.
+func (p *Plane) isMember(c Contact) bool {
+	leadsItsOwn := c.Alone && c.Leader == c.ID && c.ID != p.id()
+	return p.knows(c.ID) && !leadsItsOwn
+}
+
 // alone reports whether this node is the only node in its cluster.
 func (p *Plane) alone() bool {
 	s := p.memberState()
@@ -137,7 +143,7 @@ func (p *Plane) enter(ctx context.Context, addr string) error {
 		return err
 	case contact.ID == p.id():
 		return nil
-	case p.knows(contact.ID):
+	case p.isMember(contact):
 		p.locate(contact)
 		return nil
 	case contact.Slots != p.config.Store.Count():
@@ -148,6 +154,7 @@ func (p *Plane) enter(ctx context.Context, addr string) error {
 		if !p.machine.MayJoin() || store.Keys(p.config.Store) > 0 {
 			return raft.Disk{}, errSettled
 		}
+		p.withdrawnFrom = ""
 		if p.machine.State() != nil {
 			p.hadAllSlots = len(owned) == int(contact.Slots)
 		}
@@ -156,7 +163,7 @@ func (p *Plane) enter(ctx context.Context, addr string) error {
 	if err == nil {
 		err = p.awaitAdmission(addr)
 		if err != nil && wasAlone {
-			return errors.Join(err, p.withdraw(owned))
+			return errors.Join(err, p.withdraw(addr, owned))
 		}
 	}
 	if err != nil || len(owned) == 0 || len(owned) == int(contact.Slots) {
@@ -166,30 +173,6 @@ func (p *Plane) enter(ctx context.Context, addr string) error {
 		return fmt.Errorf("this node has joined the cluster, but without its slots: %w", err)
 	}
 	return nil
-}
-
-// errAdmitted means that a node's admission has arrived after all.
-var errAdmitted = errors.New("the node has the state of its new cluster")
-
-// withdraw makes a node that was not admitted a cluster of its own again, with the slots
-// that it had. It has stored nothing of the other cluster, and keeps its id. So if that
-// cluster admits it later, another CLUSTER MEET completes the join.
-func (p *Plane) withdraw(owned []slot.Slot) error {
-	self := *p.self.Load()
-	all := len(owned) == int(p.config.Store.Count())
-	err := p.begin(self, "", func(raft.Local) (raft.Disk, error) {
-		if p.machine.State() != nil {
-			return raft.Disk{}, errAdmitted
-		}
-		return p.firstDisk(self, all), nil
-	})
-	switch {
-	case errors.Is(err, errAdmitted):
-		return nil
-	case err != nil || all || len(owned) == 0:
-		return err
-	}
-	return p.AddSlots(owned)
 }
 
 // askPause is the interval at which a node repeats its request to join while a

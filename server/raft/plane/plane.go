@@ -100,16 +100,17 @@ type Plane struct {
 	began     time.Time // the origin of the node's monotonic clock
 	self      atomic.Pointer[raft.Node]
 
-	ctx         context.Context
-	end         context.CancelFunc
-	running     sync.WaitGroup
-	inbox       inbox
-	machine     *raft.Machine                 // only the goroutine of p.run uses p.machine and p.hadAllSlots
-	hadAllSlots bool                          // the node owned all slots before it asked to join a cluster
-	life        atomic.Int64                  // number of clusters that the node has left
-	position    atomic.Pointer[raft.Position] // the end of the machine's log
-	news        news                          // passed from p.run to p.act
-	view        atomic.Pointer[status]
+	ctx           context.Context
+	end           context.CancelFunc
+	running       sync.WaitGroup
+	inbox         inbox
+	machine       *raft.Machine                 // only the goroutine of p.run uses this and the next two fields
+	hadAllSlots   bool                          // the node owned all slots before it asked to join a cluster
+	withdrawnFrom string                        // address of the node whose cluster did not admit this one in time
+	life          atomic.Int64                  // number of clusters that the node has left
+	position      atomic.Pointer[raft.Position] // the end of the machine's log
+	news          news                          // passed from p.run to p.act
+	view          atomic.Pointer[status]
 
 	actor   actor
 	until   atomic.Int64  // end of the lease, on the monotonic clock; see p.clock

@@ -209,7 +209,10 @@ func (p *Plane) post(l raft.Letter) {
 
 // receive handles a message from another node.
 func (p *Plane) receive(m raft.Message) {
-	p.inbox.addUnlessFull(func(l raft.Local) { p.machine.Receive(l, m) }, maxSteps)
+	p.inbox.addUnlessFull(func(l raft.Local) {
+		p.resumeJoin(m)
+		p.machine.Receive(l, m)
+	}, maxSteps)
 }
 
 // redial connects to a node again, if it is a member.
