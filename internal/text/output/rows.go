@@ -30,7 +30,8 @@ func WriteRowsWith[Row any](w io.Writer, c *Columns, rows []Row) error {
 
 // Columns lists the exceptions to how a struct becomes a row. By default, each
 // scalar field is a column, named by its path in the JSON. Lists and maps are left
-// out, since their lengths differ between rows, and so are fields with the tag csv:"-".
+// out, since their lengths differ between rows, and so are fields that the JSON lacks or
+// that have the tag csv:"-".
 type Columns struct {
 	Omit   []string       // suffixes of the paths to leave out
 	First  []reflect.Type // lists of structs whose first element is included
@@ -71,7 +72,7 @@ func Flatten[T any](c *Columns, v *T) Cells {
 func (c *Columns) object(v reflect.Value, typ reflect.Type, path string) (row Cells) {
 	for i := range typ.NumField() {
 		field := typ.Field(i)
-		if field.Tag.Get("csv") == "-" {
+		if (!field.IsExported() && !field.Anonymous) || field.Tag.Get("json") == "-" || field.Tag.Get("csv") == "-" {
 			continue
 		}
 		inner := reflect.Value{}

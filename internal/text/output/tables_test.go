@@ -54,3 +54,15 @@ func TestTableWithoutRowsIsAnError(t *testing.T) {
 		t.Errorf("wrote %q, error %v", out.String(), err)
 	}
 }
+
+func TestRowsHaveOnlyTheFieldsOfTheJSON(t *testing.T) {
+	type row struct {
+		Keys   int `json:"keys"`
+		Hidden int `json:"-"`
+		run    *Cell
+	}
+	var out strings.Builder
+	if err := WriteRows(&out, []row{{Keys: 1, Hidden: 2, run: &Cell{}}}); err != nil || out.String() != "keys\n1\n" {
+		t.Errorf("got %q, %v", &out, err)
+	}
+}
