@@ -17,6 +17,9 @@ const maxExamples = 10
 // Findings collects the results of reading keys back after a load. It only
 // holds what results.Integrity has no fields for.
 type Findings struct {
+	// Untracked reports whether the ledger was full, so that any slot may have lost more.
+	Untracked bool
+
 	present, exempt, unreadable int64
 	evicted                     int64
 	Evicts                      bool // some node has evicted keys, so a missing key may not be a lost write

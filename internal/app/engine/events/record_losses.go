@@ -21,7 +21,7 @@ func (n *Nodes) WithLosses(o Outcomes, owners *slot.Topology, examined map[slot.
 
 // fillLost records for each outage how many keys lost an acknowledged write. It
 // skips outages whose keys could not be read, because no node serves their
-// slots.
+// slots. With a full ledger it never records 0.
 func (n *Nodes) fillLost(events []results.Event, topology *slot.Topology, examined map[slot.Slot]bool, found *consistency.Findings) {
 	for _, s := range append(n.allOutages(), n.timeline.steps...) {
 		if s.event == 0 || !s.Kind.Has(timeline.Interrupts) || events[s.event-1].Outage == nil {
@@ -33,7 +33,7 @@ func (n *Nodes) fillLost(events []results.Event, topology *slot.Topology, examin
 			read = read && owner >= 0 && !n.IsDown(owner) && examined[risked]
 			lost += found.BySlot[risked].Lost
 		}
-		if read {
+		if read && (lost > 0 || !found.Untracked) {
 			described := *events[s.event-1].Outage
 			described.LostWrites = &lost
 			events[s.event-1].Outage = &described

@@ -35,7 +35,7 @@ type Reading struct {
 func (r *Reading) Read(ctx context.Context) (*results.Integrity, *consistency.Findings, error) {
 	accounts, dropped := r.Ledger.Accounts()
 	out := &results.Integrity{Slots: len(r.Examined), Examples: []string{}}
-	findings := consistency.Findings{Risked: r.Risked}
+	findings := consistency.Findings{Risked: r.Risked, Untracked: dropped > 0}
 	stats, _ := r.Target.Cluster.Stats(ctx) // holds only the nodes that answer
 	r.Target.Evictions(stats, func(targets.NodeStats, int64) { findings.Evicts = true })
 	if err := r.findDoubled(ctx, &findings, out); err != nil {
