@@ -115,3 +115,14 @@ type OperationIntervals struct {
 	BytesOut []int64 `json:"bytes_out,omitempty"`
 	BytesIn  []int64 `json:"bytes_in,omitempty"`
 }
+
+// RateToLastReply returns the throughput over all requests of a closed loop with a fixed
+// number of them. It differs from Totals.OpsPerSec if some clients finished long after the
+// others. For other loads, differs is false.
+func (r *Record) RateToLastReply() (perSec float64, differs bool) {
+	t := &r.Totals
+	if r.Pacing != nil || r.Config.Requests == 0 || t.Late == 0 || t.Seconds <= t.Window() {
+		return t.OpsPerSec, false
+	}
+	return float64(t.Succeeded) / t.Seconds, true
+}

@@ -156,7 +156,7 @@ func (p *program) diff(ctx context.Context, o *diffOptions) error {
 	if err != nil {
 		return err
 	}
-	o.compare.Top = p.listed(o.compare.Top, 5)
+	o.compare.Top = p.listed(o.output, o.compare.Top, 5)
 	r, err := growth.New(older, newer, o.compare)
 	if err == nil {
 		if o.dumps {

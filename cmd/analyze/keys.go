@@ -111,8 +111,8 @@ page, is refused, unless --input names its format.
 The report begins with the key patterns that take the most (* stands for an
 id), and with suggested improvements. --prefix shop:cart: shows the patterns
 below a prefix, --format html draws them, and --details adds slots, hash tags,
-types and times to live. A terminal gets a summary, unless --details, --format,
---out or --top is given.
+types and times to live. A terminal gets a summary, unless --details, --format
+or --top is given.
 
 It compares the fullest node with the mean, and shows next to it ("by chance")
 the band in which random hashing of as many keys stays 95 % of the time. Within
@@ -292,7 +292,7 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	if missing := missingMeasure(o.measure, summary); missing != nil {
 		return errors.Join(err, missing)
 	}
-	o.top = p.listed(o.top, 4) // their groups take rows too
+	o.top = p.listed(o.output, o.top, 4) // their groups take rows too
 	shown := &overview.Options{
 		Owners:     o.slotOwners,
 		SlotCounts: o.counts,

@@ -91,15 +91,15 @@ func addDetails(f *pflag.FlagSet) {
 // wantsWhole reports whether the flags ask for more than fits on the screen.
 func wantsWhole(f *pflag.FlagSet) bool {
 	details, _ := f.GetBool("details") // false for a command without the flag
-	return details || f.Changed("format") || f.Changed("out") || f.Changed("top")
+	return details || f.Changed("format") || f.Changed("top")
 }
 
 // listed returns how many rows a report's main table gets: top, but in the summary on a
-// terminal at most brief for every 24 lines.
-func (p *program) listed(top, brief int) int {
+// terminal at most brief for every 24 lines. The files of --out share that table, and need all.
+func (p *program) listed(o outputFlags, top, brief int) int {
 	const usualHeight = 24
 	height := human.ScreenOf(p.stdout).Height
-	if height == 0 || p.whole {
+	if height == 0 || p.whole || o.folder != "" {
 		return top
 	}
 	return min(top, brief*max(height, usualHeight)/usualHeight)

@@ -91,6 +91,6 @@ func (p *program) templates(ctx context.Context, o *templatesOptions, inputs []s
 	if missing := missingMeasure(o.measure, s); missing != nil {
 		return errors.Join(err, missing)
 	}
-	r := naming.NewReport(s, m.Templates(), o.measure, p.listed(o.top, 15))
+	r := naming.NewReport(s, m.Templates(), o.measure, p.listed(o.output, o.top, 15))
 	return errors.Join(err, p.print(o.output, r))
 }

@@ -108,4 +108,5 @@ func TestSummariesFitTheScreen(t *testing.T) {
 		expectOnScreen(t, append(args, "new.rdb"))
 		expect(t, append(args, "new.rdb", "--details"))
 	}
+	expectOnScreen(t, []string{"plan", "new.rdb", "--nodes", "3", "--add", "1", "--out", "report"})
 }

@@ -97,7 +97,7 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 	if err != nil {
 		return err
 	}
-	o.top = p.listed(o.top, 15)
+	o.top = p.listed(o.output, o.top, 15)
 	o.reading.ranked = o.top
 	o.reading.byLength = true
 	o.reading.lengths = o.by == "elements"

@@ -148,3 +148,11 @@ func TestUnwritableFolderKeepsNoRecord(t *testing.T) {
 		t.Errorf("%d keys are left", keys)
 	}
 }
+
+func TestSummaryOfSeveralTestsIsOneTable(t *testing.T) {
+	_, port, _ := strings.Cut(newSession(t).addr, ":")
+	p := start(t, compat.RedisBenchmark, "-p", port, "-t", "set,get", "-n", "20", "-c", "1", "--", "--format", "csv-summary")
+	if exit := p.wait(); exit != exitOK || strings.Count(p.stdout.String(), "\n") != 3 {
+		t.Errorf("exit code %d; want a header and two rows:\n%s%s", exit, &p.stdout, &p.stderr)
+	}
+}

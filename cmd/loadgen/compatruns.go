@@ -26,6 +26,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/workloads"
 )
@@ -90,12 +91,12 @@ const ballastBytes = 32 << 20
 
 // runAll makes the runs of the line, and prints what the original would.
 func (o *compatCommand) runAll(cmd *cobra.Command) (err error) {
-	output := &o.line.Output
+	original := &o.line.Output
 	compares := o.several(cmd.Flags().Changed)
-	if output.Wanted() && (compares || o.format != "") {
+	if original.Wanted() && (compares || o.format != "") {
 		return app.Usagef("the line asks for output in the form of %s, which --vs, --runs and --format replace: leave one of them out", o.line.Program)
 	}
-	if err := output.Check(); err != nil {
+	if err := original.Check(); err != nil {
 		return app.Usage(err)
 	}
 	specs := o.workloads()
@@ -128,19 +129,33 @@ func (o *compatCommand) runAll(cmd *cobra.Command) (err error) {
 				return o.presentRun(i%len(specs), record, path, series)
 			}
 		}
+		if o.format == output.CSVSummary && i > 0 {
+			o.present = o.appendSummary
+		}
 		if err = o.run(cmd); errors.As(err, new(gate.Failure)) {
 			gates, err = cmp.Or(gates, err), nil
 		}
 	}
 	if len(o.records) > 0 && series {
 		if o.line.Program == compat.MemtierProgram {
-			err = errors.Join(err, output.WriteMemtier(o.stdout, o.records))
+			err = errors.Join(err, original.WriteMemtier(o.stdout, o.records))
 		}
 		if !o.unrecorded {
 			o.progress.Say("records: %s; loadgen report FOLDER prints one in full", base)
 		}
 	}
 	return cmp.Or(err, gates)
+}
+
+// appendSummary prints the row of a run below those of the line's earlier runs.
+func (o *compatCommand) appendSummary(record *results.Record, path string) error {
+	var table strings.Builder
+	if err := writeReport(&table, output.CSVSummary, record, path); err != nil {
+		return err
+	}
+	_, row, _ := strings.Cut(table.String(), "\n")
+	_, err := io.WriteString(o.stdout, row)
+	return err
 }
 
 // refuseEarly returns an error if one of a line's runs lacks consent, before the first has
@@ -175,17 +190,17 @@ func (o *compatCommand) refuseEarly(ctx context.Context, specs []*workloads.Spec
 // presentRun prints the line's run with an index as the original would. In a terminal, a
 // single run then gets loadgen's summary; the others get their verdict on stderr.
 func (o *compatCommand) presentRun(index int, record *results.Record, path string, series bool) (err error) {
-	output := &o.line.Output
+	original := &o.line.Output
 	if record.Totals.Succeeded > 0 { // otherwise there are no figures
 		o.records = append(o.records, record)
 		switch {
 		case o.line.Program != compat.MemtierProgram:
 			err = o.line.WriteTest(o.stdout, index, record, len(o.records) == 1)
 		case !series:
-			err = output.WriteMemtier(o.stdout, o.records)
+			err = original.WriteMemtier(o.stdout, o.records)
 		}
 	}
-	if o.details || (isTerminal(o.stdout) && !series && !output.CSV && !output.Quiet) {
+	if o.details || (isTerminal(o.stdout) && !series && !original.CSV && !original.Quiet) {
 		return errors.Join(err, o.print(record, path))
 	}
 	if verdict := record.Verdict; verdict.Status != results.Valid && (!o.progress.onlyWarnings || wentWrong(record)) {

@@ -70,6 +70,7 @@ func newReport(p *program) *cobra.Command {
 			if reader := readerOf(args[0]); reader != nil && len(args) == 1 {
 				return reportExperiment(p, reader, args[0], format, files)
 			}
+			args = withoutExperiments(p, args)
 			if err := cmp.Or(checkFormat(format, report.AllFormats()...), checkRuns(args)); err != nil {
 				return err
 			}
@@ -108,6 +109,22 @@ func checkOut(out string, own experiment.Reader) error {
 		return nil
 	}
 	return app.Usagef("--out %s holds a run or another kind of experiment, whose report would be replaced: choose another folder", out)
+}
+
+// withoutExperiments leaves out the experiments that a pattern such as runs/* has matched
+// besides runs, and says so.
+func withoutExperiments(p *program, paths []string) (runs []string) {
+	if !slices.ContainsFunc(paths, func(path string) bool { return readerOf(path) == nil }) {
+		return paths
+	}
+	for _, path := range paths {
+		if readerOf(path) == nil {
+			runs = append(runs, path)
+		} else {
+			p.progress.Note(human.Clean(path) + " holds an experiment, and is left out: name it alone for its report")
+		}
+	}
+	return runs
 }
 
 // checkRuns returns an error for a folder that holds several runs instead of one.

@@ -54,9 +54,14 @@ families: [{name: slot, key: "m:%d:%[slot]s", slots: "350 350", share: 700}, {na
 	if err := errors.Join(rundir.WriteJSON("o/report.html", ""), results.WriteRun("nights/1", moved)); err != nil {
 		t.Fatal(err)
 	}
+	var rows, said strings.Builder
+	code := execute(strings.Fields("report o nights/1 --format csv-summary"), &rows, &said)
+	if code != exitOK || strings.Count(rows.String(), "\n") != 2 || !strings.Contains(said.String(), "o holds an experiment") {
+		t.Errorf("exit %d; want the run's row, and a word on the experiment:\n%s%s", code, &rows, &said)
+	}
 	for args, want := range map[string]string{
-		"report nights/1 o":                        "o holds an experiment",
-		"report nights":                            "nights is a folder of runs",
+		"report o c":    "o holds an experiment",
+		"report nights": "nights is a folder of runs",
 		"sweep --vary pipeline=1,2 --out nights/1": "would be replaced",
 	} {
 		var stderr strings.Builder

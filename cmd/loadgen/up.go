@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/experiment/demo"
 	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
@@ -128,7 +129,8 @@ func (o *upOptions) announce(ctx context.Context, cluster targets.Cluster, plant
 			Mode    string         `json:"mode"`
 			Nodes   []upNode       `json:"nodes"`
 			Demo    *demo.Keyspace `json:"demo,omitempty"`
-		}{addrs, about.Product, about.Version, about.Mode, nodes, planted})
+			Notices notice.List    `json:"notices"`
+		}{addrs, about.Product, about.Version, about.Mode, nodes, planted, nil})
 	}
 	for _, node := range nodes {
 		if _, err := fmt.Fprintf(o.stdout, "%-21s  slots %s\n", node.Addr, node.Slots); err != nil {

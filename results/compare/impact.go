@@ -4,10 +4,12 @@ import (
 	"slotbench/results"
 )
 
-// ImpactOf returns the impact of a run's events, as gates read it.
+// ImpactOf returns the impact of a run's events, as gates read it. A lower bound of 0
+// says nothing, and is left out.
 func ImpactOf(rec *results.Record) *results.Impact {
 	value := func(name string) *float64 {
-		if x, ok := knownMetric(name).Value(rec); ok {
+		m := knownMetric(name)
+		if x, ok := m.Value(rec); ok && (x > 0 || !m.IsLowerBound(rec)) {
 			return &x
 		}
 		return nil

@@ -2,8 +2,11 @@ package compare
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
+	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 
@@ -37,4 +40,24 @@ func (s *Summary) lowerBound(m *Metric) string {
 		return ""
 	}
 	return fmt.Sprintf("in %d of %d runs of %s, %s", len(bounded), len(s.runs), s.Name, m.whyLowerBound(bounded[0]))
+}
+
+// IsWorstCase reports whether the metric is a maximum, whose limit every run must keep.
+func (m *Metric) IsWorstCase() bool { return m.longest }
+
+// withLastReplies returns how low the throughput of runs is with the replies that it leaves out.
+func (m *Metric) withLastReplies(value float64, runs ...*results.Record) gate.Doubt {
+	if m.Name != "throughput" {
+		return gate.Doubt{}
+	}
+	least := value
+	for _, rec := range runs {
+		if perSec, differs := rec.RateToLastReply(); differs {
+			least *= math.Pow(perSec/rec.Totals.OpsPerSec, 1/float64(len(runs)))
+		}
+	}
+	if least >= value {
+		return gate.Doubt{}
+	}
+	return gate.MayBe("until the last reply it is only "+human.Ops(least), least)
 }

@@ -41,6 +41,7 @@ func runReading(g Gate, all []Gate, rec *results.Record) gate.Reading {
 	if m.queues && fellBehind(rec) {
 		r.Add(gate.NoPass(whyBehind))
 	}
+	r.Add(m.withLastReplies(value, rec))
 	r.Add(m.withoutLag(rec, value))
 	r.Add(m.withoutDelay(m.noise(rec), value))
 	r.Add(m.withoutDelay(m.Doubt(rec), value))
@@ -165,6 +166,7 @@ func (s *Summary) reading(g Gate) gate.Reading {
 	if f.Pooled != nil && !g.plain().Keeps(*f.Pooled) {
 		r.Add(gate.NoPass(cmp.Or(s.stall(m), "the result over all requests together is beyond the limit")))
 	}
+	r.Add(m.withLastReplies(f.Center, records(s.runs)...))
 	r.Add(m.withoutDelay(s.doubt(m), f.Center))
 	return r
 }

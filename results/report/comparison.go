@@ -120,7 +120,7 @@ func singleSideSection(side *compare.Summary) human.Section {
 		}
 		format := func(x float64) string { return gate.Format(x, f.Unit) }
 		low, high := tables.Bounds(f.Interval)
-		t.Put(human.Shown(metricTitle(f.Metric)).With("name", side.Name).With("metric", f.Metric).With("unit", tables.UnitName(f.Unit)),
+		t.Put(human.Shown(metricTitle(f.Metric)).With("name", side.Name).With("metric", f.Metric).With("unit", gate.UnitName(f.Unit)),
 			human.Shown(centerText(f)).With("value", f.Center), human.Shown(interval).With("low", low).With("high", high),
 			human.Value("min", slices.Min(f.Values), format), human.Value("max", slices.Max(f.Values), format).With("lower_bound", f.LowerBound))
 	}
@@ -177,7 +177,7 @@ func changesSection(c *compare.Comparison, p *compare.Pair, base, other *compare
 		before := base.Figure(change.Metric)
 		after := other.Figure(change.Metric)
 		t.Put(human.Shown(title).With("name", p.Other).With("baseline", p.Base).
-			With("metric", change.Metric).With("unit", tables.UnitName(orZero(cmp.Or(before, after)).Unit)),
+			With("metric", change.Metric).With("unit", gate.UnitName(orZero(cmp.Or(before, after)).Unit)),
 			human.Shown(figureText(before, narrow)).With("baseline_value", centerOf(base, change.Metric)),
 			human.Shown(figureText(after, narrow)).With("value", centerOf(other, change.Metric)),
 			withChange(human.Shown(shownChange(change)), change), human.Shown(intervalText(change.Interval)),

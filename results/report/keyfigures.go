@@ -67,7 +67,8 @@ func outageFigures(rec *results.Record, e *results.Event) *human.Table {
 		by = noLoad
 	}
 	if e.Unavailable != nil {
-		without, by = human.Seconds(*e.Unavailable), "the longest time without a success on one of its slots"
+		without = atLeastIf(e.Outage.Unfinished, human.Seconds(*e.Unavailable))
+		by = "the longest time without a success on one of its slots"
 	}
 	if e.Outage.Unfinished {
 		by = "at least"
@@ -217,10 +218,19 @@ func movedAndHarmText(rec *results.Record, m results.Migration) string {
 		return "HARM: " + text + ", keys: " + harmText(m)
 	case rec.Integrity == nil:
 		return text + "; the keys were not read back"
+	case rec.Integrity.Unchecked > 0:
+		return text + "; not all keys could be checked"
+	case rec.Integrity.Keys == 0:
+		return text + "; they had no written key to read back"
 	case m.Unknown > 0:
 		return text + fmt.Sprintf(", no key lost or duplicated, %s unknown", human.Count(m.Unknown))
 	}
 	return text + ", no key lost or duplicated"
+}
+
+// allReadBack reports whether a run that found no lost key has shown that there is none.
+func allReadBack(rec *results.Record) bool {
+	return rec.Integrity != nil && rec.Integrity.Keys > 0 && rec.Integrity.Unchecked == 0
 }
 
 // slotPauseText returns the longest time in which a migrating slot served no request,

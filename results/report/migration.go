@@ -13,7 +13,7 @@ func migrationSections(rec *results.Record) []human.Section {
 	all := rec.Migrations
 	var sections []human.Section
 	for i, m := range all {
-		s := human.Section{Title: "Migration", Table: migrationTable(m, hitsAround(migrationEvent(rec, m)), rec.Integrity != nil)}
+		s := human.Section{Title: "Migration", Table: migrationTable(m, hitsAround(migrationEvent(rec, m)), allReadBack(rec))}
 		if len(all) > 1 {
 			s.Title = fmt.Sprintf("Migration %d of %d", i+1, len(all))
 		}

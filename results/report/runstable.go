@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/notice"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -16,7 +15,7 @@ import (
 
 // runsTable returns a table with a row for each run. Its CSV is the summary of runs.
 func runsTable(records []*results.Record, names []string) *human.Table {
-	t := human.NewTable("run", "labels", "ops/s", "p50", "p99", "errors", "migration", "downtime", "skew", "verdict", "gates").Texts(1, 9, 10)
+	t := human.NewTable("run", "labels", "ops/s", "p50", "p99", "errors", "migration", "downtime", "lost writes", "skew", "verdict", "gates").Texts(1, 10, 11)
 	for i, rec := range records {
 		totals := rec.Totals
 		response := totals.Response
@@ -35,35 +34,37 @@ func runsTable(records []*results.Record, names []string) *human.Table {
 			latencyCell("p99_us", response, response.P99).With("p999_us", metricOf(rec, "p99.9")).
 				With("max_us", tables.If(response.Count > 0, response.Max)).With("requests", totals.Requests),
 			human.Value("errors", totals.Errors, human.Count).With("hit_share", totals.HitRatio),
-			rareValue("migration_s", impact.MigrationSeconds, human.Seconds).With("pause_ms", impact.PauseMillis),
-			rareValue("downtime_s", impact.DowntimeSeconds, human.Seconds).With("lost_writes", impact.LostWrites),
+			impactCell(rec, "migration", "migration_s", impact.MigrationSeconds).With("pause_ms", impact.PauseMillis),
+			impactCell(rec, "downtime", "downtime_s", impact.DowntimeSeconds),
+			impactCell(rec, "lost-writes", "lost_writes", impact.LostWrites),
 			rareValue("skew_ratio", metricOf(rec, "skew"), human.Ratio),
 			human.Text("verdict", rec.Verdict.Status),
-			tables.WithNotices(tables.WithGates(human.Shown(outcome.Text), rec.Gates), rowNotices(rec)))
+			tables.WithNotices(tables.WithGates(human.Shown(outcome.Text), rec.Gates), rec.AllNotices()))
 	}
 	return t.WithoutEmpty()
 }
 
-// People see this next to the number. A row of CSV has only its code.
-var tailIsAtLeast = notice.Define("tail_is_lower_bound", notice.Warning)
-
-// rowNotices returns the notices for the row of a run.
-func rowNotices(rec *results.Record) notice.List {
-	notices := rec.AllNotices()
-	if rec.Totals.Response.LowerBounds > 0 {
-		notices.Add(tailIsAtLeast.New("some requests got no reply"))
-	}
-	return notices
-}
-
 // metricOf returns a metric of a run as gates read it, or nil if the run has none.
 func metricOf(rec *results.Record, name string) *float64 {
+	value, known := knownMetric(name).Value(rec)
+	return tables.If(known, value)
+}
+
+func knownMetric(name string) *compare.Metric {
 	m, err := compare.MetricNamed(name)
 	if err != nil {
 		panic("report: " + err.Error())
 	}
-	value, known := m.Value(rec)
-	return tables.If(known, value)
+	return m
+}
+
+// impactCell returns the cell of a field of results.Impact, and marks a lower bound.
+func impactCell(rec *results.Record, metric, column string, value *float64) human.Cell {
+	m := knownMetric(metric)
+	if value == nil && m.IsLowerBound(rec) {
+		return human.Shown("unknown").With(column, nil)
+	}
+	return rareValue(column, value, func(x float64) string { return atLeastIf(m.IsLowerBound(rec), gate.Format(x, m.Unit)) })
 }
 
 // rareValue returns a cell that is blank without a value, so that its column can be left out.

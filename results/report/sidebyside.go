@@ -58,21 +58,24 @@ func differingSettings(records []*results.Record) []string {
 // sideBySideTable returns a table with a row for each figure and a column for each run.
 func sideBySideTable(records []*results.Record, names []string) *human.Table {
 	t := human.NewTable(append([]string{""}, names...)...)
-	add := func(name string, value func(*results.Record) (float64, bool), format func(float64) string) {
+	addBounded := func(name string, value func(*results.Record) (float64, bool), format func(float64) string, isBound func(*results.Record) bool) {
 		row := []string{name}
 		first, ok := value(records[0])
 		for i, rec := range records {
 			v, known := value(rec)
 			text := human.None
 			if known {
-				text = format(v)
-				if i > 0 && ok && first > 0 {
+				text = atLeastIf(isBound(rec), format(v))
+				if i > 0 && ok && first > 0 && !isBound(rec) && !isBound(records[0]) {
 					text += " (" + strconv.FormatFloat(v/first, 'f', 2, 64) + "×)"
 				}
 			}
 			row = append(row, text)
 		}
 		t.Add(row...)
+	}
+	add := func(name string, value func(*results.Record) (float64, bool), format func(float64) string) {
+		addBounded(name, value, format, func(*results.Record) bool { return false })
 	}
 	words := func(name string, text func(*results.Record) string) {
 		t.Add(cleanRow(name, lists.Map(records, text))...)
@@ -84,7 +87,7 @@ func sideBySideTable(records []*results.Record, names []string) *human.Table {
 	add("errors", func(r *results.Record) (float64, bool) { return float64(r.Totals.Errors), true }, func(v float64) string { return human.Count(int64(v)) })
 	for _, m := range compare.Metrics {
 		if m.ShownFor(records) {
-			add(m.Title, m.Value, func(v float64) string { return gate.Format(v, m.Unit) })
+			addBounded(m.Title, m.Value, func(v float64) string { return gate.Format(v, m.Unit) }, m.IsLowerBound)
 		}
 	}
 	add("node skew by operations", func(r *results.Record) (float64, bool) { return r.Skew.Ops.MaxOverMean, r.Skew.Ops.Nodes > 1 }, human.Ratio)

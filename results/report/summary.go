@@ -30,23 +30,65 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 	if o.Width <= 0 || o.Width > summaryWidth {
 		o.Width = summaryWidth
 	}
-	doc := human.Document{
-		Notices: tables.ForScreen(listedNotices(rec).Serious(), o.Height),
+	var text strings.Builder
+	for level := range brevityLevels {
+		text.Reset()
+		if err := summaryDocument(rec, o, level).Terminal(&text, o.style()); err != nil {
+			return err
+		}
+		if o.Height <= 0 || strings.Count(text.String(), "\n") < o.Height {
+			break
+		}
+	}
+	_, err := io.WriteString(w, text.String())
+	return err
+}
+
+// brevity says which explanations a summary leaves to the whole report, if it is too tall
+// even without its details. Each level includes those before it. Results always stay.
+type brevity int
+
+const (
+	shortVerdict brevity = iota + 1
+	shortEvents
+	shortResults
+	brevityLevels
+)
+
+func summaryDocument(rec *results.Record, o Options, level brevity) *human.Document {
+	shortFrom := func(from brevity, lines []human.Line) []human.Line {
+		return slices.DeleteFunc(lines, func(l human.Line) bool { return level >= from && l.Indented })
+	}
+	reasons := summaryReasons
+	if level >= shortVerdict {
+		reasons = 1
+	}
+	doc := &human.Document{
+		Notices: tables.ForScreen(listedNotices(rec).Serious().Where(isNotInResults), o.Height),
 		Sections: []human.Section{
-			{Lead: keyResults(rec), Notes: append(verdictLines(rec), reasonLines(rec, summaryReasons)...)},
+			{Lead: shortFrom(shortResults, keyResults(rec)), Notes: append(shortFrom(shortVerdict, verdictLines(rec)), reasonLines(rec, reasons)...)},
 			gate.Section(rec.Gates),
 			{Role: human.Detail, Notes: briefDiagnosis(rec, o.Width)},
 		},
 	}
 	for _, s := range []human.Section{outageSection(rec), migrationSection(rec)} {
-		doc.Sections = append(doc.Sections, human.Section{Title: s.Title, Lead: s.Lead}, human.Section{Role: human.Detail, Table: s.Table})
+		answer := human.Section{Title: s.Title, Lead: s.Lead}
+		if level >= shortEvents && s.Table != nil {
+			answer = human.Section{Lead: []human.Line{{Text: s.Title, Tone: human.Strong}}}
+		}
+		doc.Sections = append(doc.Sections, answer, human.Section{Role: human.Detail, Table: s.Table})
 	}
 	doc.Sections = append(doc.Sections, otherEventsSection(rec), setupSection(rec))
 	for _, step := range nextSteps(rec) {
 		doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: human.Say(upperFirst(step))})
 	}
 	doc.Sections = append(doc.Sections, human.Section{Notes: slices.Concat(detailsLine(o), pathLines(o))})
-	return doc.Terminal(w, o.style())
+	return doc
+}
+
+// isNotInResults reports whether a notice says more than the "≥" or "at least" of a result.
+func isNotInResults(n results.Notice) bool {
+	return n.Code != "tail_is_lower_bound" && n.Code != "outage_unfinished"
 }
 
 // setupSection names the workload and the server, and has the results that describe

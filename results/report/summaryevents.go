@@ -150,7 +150,7 @@ func otherEventsSection(rec *results.Record) human.Section {
 			s.Notes = append(s.Notes, human.Item(name+" FAILED: "+withoutScript(e.Error)).As(human.Bad))
 		default:
 			lost := lostWrites(&e)
-			if m != nil && rec.Integrity != nil {
+			if m != nil && (m.Lost > 0 || allReadBack(rec)) {
 				lost = &m.Lost
 			}
 			t.Add(name, human.Seconds(e.AtSeconds), human.Seconds(e.Seconds), windowP99(e.During), windowErrors(e.During),

@@ -1,7 +1,6 @@
 package tables
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -23,7 +22,7 @@ func SystemCell(text string, began time.Time, target, product string) human.Cell
 		version = product[i+1:]
 		product = product[:i]
 	}
-	return human.Shown(text).With("time", began).With("target", target).With("product", product).With("version", version)
+	return human.Shown(text).With("time", began).With("target", target).With("product", strings.ToLower(product)).With("version", version)
 }
 
 // Product returns the product of a target with its version, as experiments store it.
@@ -33,11 +32,6 @@ func Product(t results.Target) string { return t.Product + " " + t.Version }
 func Labels(labels map[string]string) string {
 	return strings.Join(lists.Map(slices.Sorted(maps.Keys(labels)), func(key string) string { return key + "=" + labels[key] }), "; ")
 }
-
-var unitNames = map[gate.Unit]string{gate.PerSecond: "ops_per_s", gate.Micros: "us", gate.CPUMicros: "us", gate.Bytes: "bytes"}
-
-// UnitName returns a unit as the names of columns spell it.
-func UnitName(unit gate.Unit) string { return cmp.Or(unitNames[unit], string(unit)) }
 
 // If returns a value, or nil if it is not known.
 func If[T any](known bool, value T) *T {

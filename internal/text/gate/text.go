@@ -78,7 +78,7 @@ func Section(all []Result) human.Section {
 			high = &r.Interval.High
 		}
 		table.PutHidden(human.Text("gate", r.Gate).With("side", r.Side).With("gate_outcome", r.Outcome).
-			With("metric", r.Metric).With("relative", r.Relative).With("unit", r.Unit).With("limit", r.Limit).
+			With("metric", r.Metric).With("relative", r.Relative).With("unit", UnitName(r.Unit)).With("limit", r.Limit).
 			With("value", r.Value).With("low", low).With("high", high).With("lower_bound", r.LowerBound).
 			With("reason", r.Reason).With("why", r.Why))
 	}

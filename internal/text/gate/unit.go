@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"math"
 	"strings"
 	"time"
@@ -87,3 +88,8 @@ func convert(n float64, suffix string, unit Unit) (value float64, known bool) {
 	}
 	return n * factor, known
 }
+
+var unitNames = map[Unit]string{PerSecond: "ops_per_s", Micros: "us", CPUMicros: "us", Bytes: "bytes"}
+
+// UnitName returns a unit as the names of columns spell it.
+func UnitName(unit Unit) string { return cmp.Or(unitNames[unit], string(unit)) }

@@ -2,6 +2,7 @@ package probe
 
 import (
 	"slices"
+	"strings"
 
 	"slotbench/internal/app/diagnosis"
 	"slotbench/internal/redis/inspect"
@@ -28,7 +29,7 @@ func (r *Report) add(s *server, first diagnosis.Initial, keyNames bool) {
 	n.count(s.pinger.log.pings, s.pinger.log.outages)
 	r.Nodes = append(r.Nodes, n)
 	if p, version := product.Identify(s.info); version != "" {
-		r.Source.Product = p.String()
+		r.Source.Product = strings.ToLower(p.String())
 		r.Source.Version = version
 	}
 	r.Before.add(n.Addr, first.Activity, orNull(s.info.Number("uptime_in_seconds")), keyNames)

@@ -64,7 +64,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 			return nil, err
 		}
 	}
-	if err := rundir.WriteJSON(found.path, found.Calibration); err != nil {
+	if err := rundir.WriteJSON(found.path, found.JSON()); err != nil {
 		return nil, err
 	}
 	return found, nil

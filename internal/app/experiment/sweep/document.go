@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results/compare"
@@ -197,7 +198,7 @@ func (r *Result) section(c *Curve) human.Section {
 		primary := p.figure(r.Metric)
 		t.Put(r.pointCell(c, &p),
 			human.Shown(cmp.Or(primary.text(formatOf(r.metric)), human.None)).
-				With("metric", r.Metric).With("unit", tables.UnitName(r.metric.Unit)).With("value", primary.number()),
+				With("metric", r.Metric).With("unit", gate.UnitName(r.metric.Unit)).With("value", primary.number()),
 			human.Shown(primary.spread()), human.Shown(p.Step.factor()).With("step_ratio", p.Step.number()),
 			human.Shown(efficiency), human.Shown(p.Against.factor()).With("change_ratio", p.Against.number()),
 			human.Shown(p.figure(other.Name).text(formatOf(other))),

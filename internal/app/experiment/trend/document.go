@@ -105,7 +105,7 @@ func (s *Series) table(terminal bool) *human.Table {
 		spread := human.OptionalValue("spread_ratio", tables.If(mh.Spread > 0 && baseline != nil, mh.Spread), func(spread float64) string {
 			return fmt.Sprintf("−%s … +%s %%", human.Significant(100-100/spread, 2), human.Significant(100*spread-100, 2))
 		})
-		t.Put(human.Shown(mh.Metric).With("name", s.Name).With("metric", mh.Metric).With("unit", tables.UnitName(mh.Unit)),
+		t.Put(human.Shown(mh.Metric).With("name", s.Name).With("metric", mh.Metric).With("unit", gate.UnitName(mh.Unit)),
 			human.OptionalValue("value", mh.Latest, mh.text), human.OptionalValue("baseline_value", baseline, mh.text), spread, human.Shown(s.sparkline(mh)))
 	}
 	if !terminal {
@@ -130,7 +130,7 @@ func (s *Series) changesTable(incidents [][]Change, dates calendar) *human.Table
 	t := human.NewTable("between", "change", "from", "to", "with").Texts(1, 4).Named("changes")
 	for _, c := range slices.Concat(incidents...) {
 		unit := metricNamed(c.Metric).Unit
-		t.Put(human.Shown(dates.span(c.From, c.To, "and")).With("name", s.Name), s.changeCell(c).With("unit", tables.UnitName(unit)),
+		t.Put(human.Shown(dates.span(c.From, c.To, "and")).With("name", s.Name), s.changeCell(c).With("unit", gate.UnitName(unit)),
 			human.Shown(report.MetricText(c.Before, unit)).With("baseline_value", c.Before),
 			human.Shown(report.MetricText(c.After, unit)).With("value", c.After),
 			human.Shown(factsText(c.With, maxTableFacts)).With("with", factsText(c.With, len(c.With))))

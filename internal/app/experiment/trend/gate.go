@@ -71,7 +71,7 @@ func (s *Series) judge(g compare.Gate) compare.GateResult {
 }
 
 // judgeValue applies an absolute gate to each run of the newest batch. Most of the runs
-// that decide it must break it. For a share or count, such as that of errors, one is enough.
+// that decide it must break it. For a share, a count or a worst case, one is enough.
 func (s *Series) judgeValue(g compare.Gate) compare.GateResult {
 	all := lists.Map(s.records[s.newestBatch().First:], func(rec *results.Record) compare.GateResult {
 		return compare.JudgeRun([]compare.Gate{g}, rec)[0]
@@ -82,6 +82,13 @@ func (s *Series) judgeValue(g compare.Gate) compare.GateResult {
 	}
 	slices.SortFunc(decided, func(a, b compare.GateResult) int { return cmp.Compare(worseSign(g)**a.Value, worseSign(g)**b.Value) })
 	typical, worst := decided[(len(decided)-1)/2], decided[len(decided)-1]
+	if g.Metric.IsWorstCase() {
+		undecided := lists.Find(all, func(r *compare.GateResult) bool { return r.Outcome == compare.CannotTell })
+		if undecided != nil && worst.Outcome == compare.Held {
+			return *undecided
+		}
+		return worst
+	}
 	if typical.Outcome == worst.Outcome {
 		return typical
 	}

@@ -310,3 +310,30 @@ func FuzzKeptHistory(f *testing.F) {
 		}
 	})
 }
+
+func TestWorstCasesAreJudgedByTheWorstRun(t *testing.T) {
+	runs := nightly(5, func(night int, rec *results.Record) {
+		rec.Labels = map[string]string{batchLabel: "one"}
+		rec.Config.Target = "redis://db:6379"
+		rec.Totals.Response.Max = 4000
+		rec.Events = []results.Event{{Outcome: results.EventDone, Unavailable: new(0.5), Outage: &results.Outage{}}}
+		if night == 2 {
+			rec.Totals.Response.Max = 1.5e6
+			rec.Events[0].Unavailable = new(5.0)
+			rec.Events[0].Outage.Unfinished = true
+		}
+	})
+	for _, c := range []struct {
+		gate, outcome string
+		value         float64
+	}{
+		{"max < 1s", compare.Broken, 1.5e6},
+		{"max < 2s", compare.Held, 1.5e6},
+		{"downtime < 1s", compare.Broken, 5},
+		{"downtime < 9s", compare.CannotTell, 5},
+	} {
+		if got := analyse(t, runs, c.gate).Gates[0]; got.Outcome != c.outcome || got.Value == nil || *got.Value != c.value {
+			t.Errorf("got %+v, want %+v", got, c)
+		}
+	}
+}

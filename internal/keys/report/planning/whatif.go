@@ -29,6 +29,8 @@ type whatIfRow struct {
 	Slots      int     `json:"slots_moved"`
 	Fullest    float64 `json:"fullest_node"` // the fullest node's load, in the first measure being balanced
 	Within     bool    `json:"within_tolerance"`
+	// MovedKeys is null if the inputs name only keys that were requested.
+	MovedKeys *float64 `json:"moved_keys"`
 	// OpsSample is set if the plan balances recorded requests.
 	OpsSample *OpsSample `json:"ops_sample,omitempty"`
 }
@@ -80,6 +82,7 @@ func WhatIf(ctx context.Context, o *Options, s *keyset.Summary, least, most int)
 	r.Notices = report.NoticesOf(s)
 	total := float64(keyset.Measure(costMeasure(s)).Of(s.Keys, s.Bytes, s.Ops))
 	t := o.traffic(s)
+	keys := Loads(s, slot.Count(o.Slots))[Keys]
 	for n := least; n <= most && ctx.Err() == nil; n++ {
 		var leaving []int
 		for i := n; i < o.Nodes; i++ {
@@ -102,6 +105,7 @@ func WhatIf(ctx context.Context, o *Options, s *keyset.Summary, least, most int)
 			Floor:      1,
 			Moved:      found.Plan.Moved,
 			MovedShare: found.Plan.Moved / max(1, total),
+			MovedKeys:  report.Known(movedLoad(keys, found.Problem.Before, found.Plan.After), t == nil || !t.keysAreLogged),
 			CountMoved: found.Counted.Moved,
 			Bound:      found.Bound,
 			Gap:        found.Gap(),
@@ -118,6 +122,16 @@ func WhatIf(ctx context.Context, o *Options, s *keyset.Summary, least, most int)
 		}
 	}
 	return r, nil
+}
+
+// movedLoad returns the load of the slots that change their owner.
+func movedLoad(load []float64, before, after *slot.Topology) (sum float64) {
+	for at, amount := range load {
+		if before.Owner(slot.Slot(at)) != after.Owner(slot.Slot(at)) {
+			sum += amount
+		}
+	}
+	return sum
 }
 
 // Document returns the comparison in a readable form.
@@ -144,7 +158,7 @@ func (r *WhatIfReport) Document() *human.Document {
 			amountOf(row.CountMoved, r.CostUnit))
 		t.PutHidden(report.Data("metric", strings.Join(r.BalancedBy, " ")).With("nodes_before", r.From).With("nodes_after", row.Nodes).
 			With("skew_after_ratio", ratioData(row.Over)).With("skew_floor_ratio", row.Floor).With("within_tolerance", row.Within).With("moved_slots", row.Slots),
-			report.InUnit("moved", row.Moved, r.CostUnit).With("moved_share", row.MovedShare))
+			report.Data("moved_keys", row.MovedKeys).With("moved_bytes", report.Known(row.Moved, r.CostUnit == Bytes.String())).With("moved_share", row.MovedShare))
 	}
 	notes := []human.Line{
 		human.Item("× fair share: the load of the fullest node, divided by its fair share"),
