@@ -258,6 +258,9 @@ type NodeStats struct {
 	PolledIO int64
 	// Active is the time in which its threads worked, without busy-waiting; 0 if unknown.
 	Active time.Duration
+	// OSReplicaPID is the process of a replica, if the OS fields hold its limit: it takes
+	// every write too, and has less memory left.
+	OSReplicaPID int
 }
 
 // SlotStats holds the figures that a node reports for one slot that it serves.

@@ -27,6 +27,7 @@ const uptimeTolerance = 4 * time.Second
 // port it is that of another machine.
 type processFinder struct {
 	searched sync.Map // the result of search, by a server's address and identity
+	followed sync.Map // the result of replicas, by a server's identity and its replicas
 
 	mu        sync.Mutex
 	contained map[int][]int
@@ -96,6 +97,36 @@ func (f *processFinder) search(ctx context.Context, n node, info Info, reported 
 		return 0, nil
 	}
 	return found[0], nil
+}
+
+// replicas returns the processes on this machine that hold the other end of a node's
+// replication links. It does not connect to them: the user has not named them.
+func (f *processFinder) replicas(ctx context.Context, n node, info Info) (pids []int) {
+	listed := info.Replicas()
+	if n.pid != 0 || len(listed) == 0 { // launched replicas share the limits of their primary
+		return nil
+	}
+	key := fmt.Sprintln(n.Addr(), info["run_id"], info["sync_full"], info["sync_partial_ok"], listed)
+	if found, ok := f.followed.Load(key); ok {
+		return found.([]int)
+	}
+	links, err := n.do(ctx, "CLIENT", "LIST", "TYPE", "slave")
+	if err != nil && !IsErrorReply(err) {
+		return nil
+	}
+	system := host.Local()
+	for _, pid := range system.PIDs() {
+		if !slices.ContainsFunc(listed, func(r slot.Node) bool { return system.NamesPort(pid, strconv.Itoa(r.Port)) }) {
+			continue
+		}
+		for link := range strings.Lines(fmt.Sprint(links)) {
+			if port, replicaPort := clientPorts(link); port > 0 && system.MayServe(pid, replicaPort, port) {
+				pids = append(pids, pid)
+			}
+		}
+	}
+	f.followed.Store(key, pids)
+	return pids
 }
 
 // inContainers returns the processes that have an id in their containers. It lists all

@@ -26,7 +26,7 @@ func TestSearchAsksWhoHoldsTheConnection(t *testing.T) {
 		return n.node(0), info
 	}
 	server, info := start()
-	_, twin := start()
+	replica, twin := start()
 	older := maps.Clone(info)
 	older["uptime_in_seconds"] = "100000"
 	var f processFinder
@@ -35,6 +35,13 @@ func TestSearchAsksWhoHoldsTheConnection(t *testing.T) {
 	}
 	if pid, err := f.search(t.Context(), server, twin, int(twin.Int("process_id"))); pid != 0 || err != nil {
 		t.Errorf("took process %d for the server (%v)", pid, err)
+	}
+
+	peer.Dial(t, replica.Addr()).Text("REPLICAOF", server.Host, info["tcp_port"])
+	peer.Dial(t, server.Addr()).Await("slave0:", "INFO", "replication")
+	info, err := server.info(t.Context())
+	if got := f.replicas(t.Context(), server, info); len(got) != 1 || int64(got[0]) != twin.Int("process_id") {
+		t.Errorf("found the replicas %v (%v), want process %s", got, err, twin["process_id"])
 	}
 }
 

@@ -43,7 +43,7 @@ func (n *Nodes) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 		if proc == nil {
 			return nil
 		}
-		addProcess(&stats[i], proc, info)
+		addProcess(&stats[i], proc, info, n.processes.replicas(ctx, node, info))
 		if cpu := cpuTime(proc); cpu >= 0 {
 			stats[i].ChildrenCPU = childrenCPU(int(proc.Pid), stats[i].ChildrenCPU)
 			stats[i].CPU = cpu + stats[i].ChildrenCPU
@@ -68,16 +68,16 @@ func (n *Nodes) InfoStats(ctx context.Context, i int) (targets.NodeStats, error)
 	stats := fromInfo(info, n.options.DB)
 	stats.Addr = asked.Addr()
 	if proc := n.processes.find(ctx, asked, info); proc != nil {
-		addProcess(&stats, proc, info)
+		addProcess(&stats, proc, info, n.processes.replicas(ctx, asked, info))
 	}
 	return stats, nil
 }
 
-// addProcess adds the id and the memory limit of a node's process.
-func addProcess(stats *targets.NodeStats, proc *process.Process, info Info) {
+// addProcess adds the id of a node's process, and the first memory limit that it or a replica reaches.
+func addProcess(stats *targets.NodeStats, proc *process.Process, info Info, replicas []int) {
 	stats.PID = int(proc.Pid)
 	if !info.Traits().OnDisk {
-		room.ReadOS(host.Local(), stats.PID, stats)
+		room.ReadOS(host.Local(), stats.PID, stats, replicas...)
 	}
 }
 

@@ -20,15 +20,25 @@ func usable(p host.Pool) int64 {
 	return p.FreeBytes + p.ReclaimableBytes - min(p.LimitBytes/poolReserveDivisor, maxPoolReserveBytes)
 }
 
-// ReadOS notes in a node's statistics which of its process's pools has the least left.
-func ReadOS(s host.System, pid int, n *targets.NodeStats) {
-	pools, _ := s.Pools(pid)
-	for i, pool := range pools {
-		if i == 0 || usable(pool) < n.OSFreeBytes {
-			n.OSGroup = pool.Group
-			n.OSLimitBytes = pool.LimitBytes
-			n.OSFreeBytes = usable(pool)
+// ReadOS notes in a node's statistics which pool has the least left, among those of its
+// process and of its replicas' processes.
+func ReadOS(s host.System, pid int, n *targets.NodeStats, replicas ...int) {
+	var seen []string
+	read := func(process, replica int) {
+		pools, _ := s.Pools(process)
+		for _, pool := range pools {
+			if seen == nil || (usable(pool) < n.OSFreeBytes && !slices.Contains(seen, pool.Group)) {
+				n.OSGroup = pool.Group
+				n.OSLimitBytes = pool.LimitBytes
+				n.OSFreeBytes = usable(pool)
+				n.OSReplicaPID = replica
+			}
+			seen = append(seen, pool.Group)
 		}
+	}
+	read(pid, 0)
+	for _, replica := range replicas {
+		read(replica, replica)
 	}
 }
 
@@ -57,9 +67,9 @@ type Shortage struct {
 	Has, Needs float64
 }
 
-// Lacking returns a pool that cannot hold all demands on it, or nil. Unless reclaim is
+// Lacking returns the pool that falls furthest short of its demands, or nil. Unless reclaim is
 // true, they must fit without swapping, and without dropping files that are in use.
-func Lacking(s host.System, demands []Demand, reclaim bool) *Shortage {
+func Lacking(s host.System, demands []Demand, reclaim bool) (worst *Shortage) {
 	var all []Shortage
 	for _, d := range demands {
 		pools, _ := s.Pools(d.PID)
@@ -80,9 +90,9 @@ func Lacking(s host.System, demands []Demand, reclaim bool) *Shortage {
 		if !reclaim {
 			one.Has = min(one.Has, float64(one.Pool.FreeBytes))
 		}
-		if one.Needs > one.Has {
-			return &one
+		if one.Needs > one.Has && (worst == nil || one.Has/one.Needs < worst.Has/worst.Needs) {
+			worst = &one
 		}
 	}
-	return nil
+	return worst
 }

@@ -112,6 +112,9 @@ func (r Room) Limit() string {
 }
 
 func (r Room) osLimit() string {
+	if r.node.OSReplicaPID > 0 {
+		return "replica's memory limit of " + human.Bytes(r.node.OSLimitBytes)
+	}
 	if r.node.OSGroup == "" {
 		return "machine's memory of " + human.Bytes(r.node.OSLimitBytes)
 	}

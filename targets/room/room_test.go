@@ -139,6 +139,11 @@ func TestLacking(t *testing.T) {
 		}
 	}
 	var node targets.NodeStats
+	for primary, want := range map[int]int{3: 2, 1: 0} {
+		if ReadOS(system, primary, &node, 2); node.OSReplicaPID != want || Of(node).AtMost(0) != 96*mib {
+			t.Errorf("process %d with a replica in the pod: got %+v", primary, node)
+		}
+	}
 	if ReadOS(system, 2, &node); node.OSGroup != "/g/pod" || node.OSFreeBytes != 96*mib {
 		t.Errorf("got %+v, want the pod's limit", node)
 	}

@@ -21,15 +21,23 @@ func (s System) InnerPID(pid int) int {
 // Contained returns the processes in containers, by their InnerPID.
 func (s System) Contained() map[int][]int {
 	all := map[int][]int{}
-	entries, _ := fs.ReadDir(s.root, "proc")
-	for _, entry := range entries {
-		if pid := int(count(entry.Name())); pid > 0 {
-			if inner := s.InnerPID(pid); inner > 0 {
-				all[inner] = append(all[inner], pid)
-			}
+	for _, pid := range s.PIDs() {
+		if inner := s.InnerPID(pid); inner > 0 {
+			all[inner] = append(all[inner], pid)
 		}
 	}
 	return all
+}
+
+// PIDs returns the ids of all visible processes.
+func (s System) PIDs() (pids []int) {
+	entries, _ := fs.ReadDir(s.root, "proc")
+	for _, entry := range entries {
+		if pid := int(count(entry.Name())); pid > 0 {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
 }
 
 // MayServe reports whether a process holds the TCP connection from peerPort to its port.
@@ -63,4 +71,12 @@ func (s System) MayServe(pid, port, peerPort int) bool {
 // Title returns the words of a process's command line.
 func (s System) Title(pid int) []string {
 	return strings.Fields(strings.ReplaceAll(s.read(procDir(pid), "cmdline"), "\x00", " "))
+}
+
+// NamesPort reports whether a process's command line has a port, alone or in an address.
+// Redis and Valkey put their address there.
+func (s System) NamesPort(pid int, port string) bool {
+	return slices.ContainsFunc(s.Title(pid), func(word string) bool {
+		return word[strings.LastIndexAny(word, ":=")+1:] == port
+	})
 }

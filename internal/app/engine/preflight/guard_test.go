@@ -171,6 +171,25 @@ func TestNoMaxMemory(t *testing.T) {
 	}
 }
 
+// TestForkNeedsRoom plans 100 MB, which fit into the container only once.
+func TestForkNeedsRoom(t *testing.T) {
+	c := situation{holds: usersKey, memory: memory{container: 200 * mb}, valueSize: "1000000", flags: flags{AllowData: true}}
+	s := c.start(t)
+	for setting, want := range map[[2]string]string{
+		{"appendonly", "no"}:     "",
+		{"appendonly", "yes"}:    noConsentHelps,
+		{"save", ""}:             "",
+		{"save", "60 10000"}:     noConsentHelps,
+		{"CONFIG GET", "NOPERM"}: noConsentHelps,
+	} {
+		run := c.run(t, s)
+		run.Target.About.Settings = map[string]string{setting[0]: setting[1]}
+		if got := lacks(must(s.state(t, run))); got != want {
+			t.Errorf("%q: the run lacks %q, want %q", setting, got, want)
+		}
+	}
+}
+
 // TestThisMachine checks runs that need more than any machine has.
 func TestThisMachine(t *testing.T) {
 	if host.FreeBytes() < 0 || machine.OpenFilesLimit() == 0 {

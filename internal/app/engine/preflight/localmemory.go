@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -23,7 +24,7 @@ func isLocal(node targets.NodeStats) bool { return node.PID > 0 && node.OSLimitB
 func (m *Memory) machineLacks(needs []need) *Need {
 	own := !m.run.Target.Attached()
 	var sum need
-	var demands []room.Demand
+	var demands, whole []room.Demand // whole has the margin, and counts on no eviction
 	for i, node := range m.run.Target.Before[:min(len(needs), len(m.before))] {
 		if !isLocal(node) {
 			continue
@@ -35,7 +36,8 @@ func (m *Memory) machineLacks(needs []need) *Need {
 			bytes /= memoryMargin
 		}
 		bytes = min(bytes, max(0, room.Of(node).BelowMaxMemory(0))+n.buffers)
-		demands = append(demands, room.Demand{PID: node.PID, Bytes: bytes, Replicas: node.Copies})
+		demands = append(demands, m.demands(node, bytes)...)
+		whole = append(whole, m.demands(node, n.total())...)
 	}
 	short := room.Lacking(host.Local(), demands, own)
 	if short == nil {
@@ -45,10 +47,46 @@ func (m *Memory) machineLacks(needs []need) *Need {
 	if short.Pool.Group != "" {
 		where = fmt.Sprintf("the servers' container, with a limit of %s,", human.Bytes(short.Pool.LimitBytes))
 	}
+	for _, node := range m.before {
+		if node.OSReplicaPID > 0 && node.OSGroup == short.Pool.Group {
+			where = fmt.Sprintf("the container of a replica of %s, with a limit of %s,", node.Addr, human.Bytes(short.Pool.LimitBytes))
+		}
+	}
+	reason := fmt.Sprintf("%s has %s of memory left, but the run needs about %s", where, human.Bytes(short.Has), human.Bytes(short.Needs))
+	if slices.ContainsFunc(m.before, m.mayFork) {
+		reason += " (half of it for " + forkText + ")"
+	}
+	short = cmp.Or(room.Lacking(host.Local(), whole, own), short)
 	return &Need{
-		Reason: fmt.Sprintf("%s has %s of memory left, but the run needs about %s", where, human.Bytes(short.Has), human.Bytes(short.Needs)),
+		Reason: reason,
 		Remedy: m.lowerNeed(sum, sum.total()*short.Has/short.Needs/memoryMargin) + ", or use a target with more memory",
 	}
+}
+
+// demands returns what a node and its replicas take from this machine to store some bytes.
+func (m *Memory) demands(node targets.NodeStats, bytes float64) []room.Demand {
+	if m.mayFork(node) {
+		bytes *= forkCopies
+	}
+	if node.OSReplicaPID == 0 {
+		return []room.Demand{{PID: node.PID, Bytes: bytes, Replicas: node.Copies}}
+	}
+	return []room.Demand{{PID: node.PID, Bytes: bytes, Replicas: max(0, node.Copies-1)}, {PID: node.OSReplicaPID, Bytes: bytes}}
+}
+
+// While a forked child writes the data to disk, each page that the run changes exists twice.
+const (
+	forkCopies = 2
+	forkText   = "copy-on-write during a snapshot or AOF rewrite"
+)
+
+// mayFork reports whether the run's writes may make a node with keys of others fork. Settings
+// that cannot be read, like a replica's, are taken to be Redis's defaults, which save snapshots.
+func (m *Memory) mayFork(node targets.NodeStats) bool {
+	settings := m.run.Target.About.Settings
+	_, unread := settings["CONFIG GET"]
+	saves := settings["appendonly"] == "yes" || settings["save"] != ""
+	return m.shared && m.writes && (saves || unread || node.OSReplicaPID > 0)
 }
 
 // osStats returns the statistics from before the run, with the memory that the operating
@@ -58,7 +96,11 @@ func (m *Memory) osStats(context.Context) ([]targets.NodeStats, error) {
 	stats := slices.Clone(m.run.Target.Before)
 	for i := range stats {
 		if isLocal(stats[i]) {
-			room.ReadOS(host.Local(), stats[i].PID, &stats[i])
+			var replicas []int
+			if pid := stats[i].OSReplicaPID; pid > 0 {
+				replicas = []int{pid}
+			}
+			room.ReadOS(host.Local(), stats[i].PID, &stats[i], replicas...)
 			stats[i].UsedBytes += max(0, m.run.Target.Before[i].OSFreeBytes-stats[i].OSFreeBytes) / int64(room.Sharers(stats[i], stats))
 		}
 	}

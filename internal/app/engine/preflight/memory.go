@@ -71,6 +71,9 @@ func (s *Statement) estimateMemory() {
 // --allow-eviction makes room only as long as there are keys with a time to live. Beyond
 // that, the node refuses the writes of others, as it does under noeviction.
 func (m *Memory) view(node targets.NodeStats) targets.NodeStats {
+	if m.mayFork(node) {
+		node.OSFreeBytes /= forkCopies
+	}
 	counted := node.Keys > 0 && node.Expiring >= 0 && node.UsedBytes > 0 && m.run.Target.Others.DB == 0
 	if m.run.AllowEviction && m.writes && strings.HasPrefix(node.Policy, "volatile-") && counted && !room.Of(node).Fatal() {
 		evictable := int64(float64(node.UsedBytes) * float64(node.Expiring) / float64(node.Keys))
@@ -169,6 +172,9 @@ func (m *Memory) lacks(stats []targets.NodeStats, needs []need) (all []shortage)
 		l := shortage{need: n, has: has, binds: m.protects(node)}
 		l.Reason = fmt.Sprintf("node %s has room for %s (%s), and the run needs about %s there (%s)",
 			node.Addr, human.Bytes(has), where, human.Bytes(n.total()), n.parts())
+		if m.mayFork(node) && room.Of(node).Fatal() {
+			l.Reason += "; as much room again is kept for " + forkText
+		}
 		l.Remedy = m.lowerNeed(n, has)
 		switch {
 		case mayEvict(node):

@@ -89,6 +89,9 @@ func (m *Memory) lines() (lines []string) {
 	default:
 		text += "; it has " + human.Bytes(max(0, left)) + " left below maxmemory"
 	}
+	if m.mayFork(stats[i]) && stats[i].OSGroup != "" {
+		text += "; its container must hold the run twice, for " + forkText
+	}
 	if len(nodes) > 1 {
 		text += fmt.Sprintf(". All %d nodes together: %s", len(nodes), human.Bytes(lists.SumOf(m.planned, need.total)))
 	}
