@@ -289,7 +289,7 @@ func answerText(rec *results.Record) string {
 	switch {
 	case t.Requests == 0:
 		return "Nothing was measured on " + name
-	case rec.Verdict.NoClaim != "":
+	case nothingToQuote(rec):
 		return fmt.Sprintf("No result of %s can be quoted: %s", name, rec.Verdict.NoClaim)
 	case closedLoop(rec):
 		return fmt.Sprintf("%s: throughput %s with %s; %s at saturation", subject, peakText(t.OpsPerSec, busiest(rec.Client.BusyShare)),

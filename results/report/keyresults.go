@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 
+	"slotbench/internal/load/clients"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -45,7 +46,7 @@ func throughputLines(rec *results.Record) []human.Line {
 		return []human.Line{{Text: result, Tone: human.Strong}, human.Remark(how)}
 	}
 	switch {
-	case rec.Verdict.NoClaim != "":
+	case nothingToQuote(rec):
 		return lines("Throughput: none to quote", rec.Verdict.NoClaim)
 	case closedLoop(rec):
 		busy := busiest(rec.Client.BusyShare)
@@ -134,6 +135,8 @@ func latencyDoubt(rec *results.Record) string {
 		return undisturbedSentence(rec)
 	case p != nil && p.Error.P99 > results.LagLimitMicros(t.Response.P99):
 		return "loadgen sent some requests late; without that delay, p99 is " + latencyText(t.Service, t.Service.P99)
+	case p != nil && min(p.Wait.P99, t.Response.P99-t.Service.P99) > results.LagLimitMicros(t.Response.P99) && t.Service.P99 <= clients.UnqueuedRatio*t.Service.Min:
+		return "requests waited for a connection (--connections); without that, p99 is " + latencyText(t.Service, t.Service.P99)
 	}
 	return ""
 }

@@ -13,6 +13,16 @@ const loadgenBusy = "limited by the client's CPUs, so the server may handle more
 // hasPeak reports whether the run has probed the peak throughput.
 func hasPeak(rec *results.Record) bool { return rec.Probe != nil && rec.Probe.OpsPerSec > 0 }
 
+// nothingToQuote reports whether a run has no throughput to show. A faultless measurement that
+// had too few requests for a rate leaves the peak standing.
+func nothingToQuote(rec *results.Record) bool {
+	const leastRequests = 100 // as for the rate of a measurement
+	soundPeak := hasPeak(rec) && rec.Probe.Errors == 0 && rec.Probe.Requests >= leastRequests
+	faultless := rec.Verdict.Status != results.Errors && rec.Totals.Requests > 0 && rec.Totals.Errors == 0 &&
+		rec.Counters.Dispute(results.FigureRequests) == ""
+	return rec.Verdict.NoClaim != "" && (!soundPeak || !faultless || rec.Totals.Requests >= leastRequests)
+}
+
 // clientsAndPipeline names the load for which the rate of a closed loop holds.
 // Other clients or another pipeline get another rate from the same target.
 func clientsAndPipeline(rec *results.Record) string {

@@ -163,6 +163,9 @@ func detailsLine(o Options) []human.Line {
 // verdictAdvice returns advice that fits the run's verdict.
 func verdictAdvice(rec *results.Record) string {
 	status := rec.Verdict.Status
+	if status == results.ClientBound && rec.WaitedWithIdleConnections() {
+		return "run again with more --connections, or with fewer threads or agents"
+	}
 	if c := rec.Diagnosis.MainCause(); c != nil && c.Kind != results.CauseEvent && status != results.Errors {
 		return c.Remedy
 	}

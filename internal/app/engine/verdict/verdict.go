@@ -69,6 +69,11 @@ func Judge(rec *results.Record) results.Verdict {
 	if len(rec.Agents) == 0 && len(judgeLag(rec))+len(judgeStarved(rec))+len(judgeNoise(rec)) > 0 {
 		verdict.Cause = rec.Disturber()
 	}
+	for _, a := range rec.Agents {
+		if verdict.Status == results.Unsteady && a.MostlyDisturbed(rec.Totals.Seconds) {
+			verdict.Cause = a.Load.Disturber()
+		}
+	}
 	for _, r := range reasons {
 		verdict.Reasons = append(verdict.Reasons, r.text)
 	}

@@ -43,6 +43,9 @@ func TestTheSlowestAgentIsNamed(t *testing.T) {
 		{rec(150, 0.5, "agent c was ended"), results.ShortOffered, "", "agent c was ended: its share"},
 	} {
 		got := Judge(test.rec)
+		if got.Status == results.Unsteady && got.Cause == "" {
+			t.Errorf("%+v does not name the source of the noise", got)
+		}
 		if got.Status != test.status || got.Agent != test.by || !strings.Contains(strings.Join(got.Reasons, "; "), test.text) {
 			t.Errorf("got %+v, want status %s, agent %q, and a reason containing %q", got, test.status, test.by, test.text)
 		}

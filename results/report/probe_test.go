@@ -1,0 +1,35 @@
+package report
+
+import (
+	"strings"
+	"testing"
+
+	"slotbench/results"
+)
+
+func TestAShortMeasurementKeepsItsPeak(t *testing.T) {
+	for errors, want := range map[int64]string{0: "Peak throughput: 60", 9: "none to quote"} {
+		rec := full()
+		rec.Probe = &results.Phase{Requests: 207, OpsPerSec: 60}
+		rec.Verdict.NoClaim = "too few"
+		rec.Totals.Requests = 90
+		rec.Totals.Errors = errors
+		if got := throughputLines(rec)[0].Text; !strings.Contains(got, want) {
+			t.Errorf("%d errors: got %q, want %q", errors, got, want)
+		}
+	}
+}
+
+func TestAWaitForConnectionsIsNamed(t *testing.T) {
+	rec := &results.Record{Config: full().Config, Pacing: &results.Pacing{Offered: 3500, OfferedPerSec: 350}}
+	rec.Verdict.Status = results.ClientBound
+	rec.Client.BusyShare = make([]float64, 25)
+	rec.Totals.Service = results.Latency{Count: 3500, Min: 100e3, Mean: 101e3, P99: 103e3}
+	rec.Totals.Response.P99 = 138e3
+	rec.Pacing.Wait.P99 = 36e3
+	for _, text := range []string{latencyDoubt(rec), verdictAdvice(rec)} {
+		if !strings.Contains(text, "--connections") {
+			t.Errorf("got %q, want --connections named", text)
+		}
+	}
+}
