@@ -6,6 +6,8 @@ import "slotbench/internal/load/clients"
 const (
 	LimitedByServer = "server" // requests queued there, or on the way
 	LimitedByClient = "client" // the load generator had no CPU time left
+	// LimitedByEither says that nothing told a short queue from uneven round trips.
+	LimitedByEither = "server or connections"
 )
 
 // ProbeStep is one of the short closed loops that precede the probe.

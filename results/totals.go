@@ -33,7 +33,7 @@ type Totals struct {
 	// are 0 in older records.
 	WindowSeconds float64 `json:"window_seconds,omitempty"`
 	Late          int64   `json:"late,omitempty"`
-	// LimitedBy says what limited a closed loop: LimitedByServer, LimitedByClient or
+	// LimitedBy says what limited a closed loop: LimitedByServer, LimitedByClient, LimitedByEither or
 	// LimitedByConnections. It is "" in an open loop, and in older records.
 	LimitedBy string `json:"limited_by,omitempty"`
 }

@@ -34,6 +34,7 @@ func (e *engine) sendClosed(ctx context.Context, name string, load request.Load,
 		Connections: load.Connections,
 		Pipeline:    load.Pipeline,
 		PerSec:      phase.OpsPerSec,
+		Brief:       phase.Requests < int64(clients.LeastRoundTrips*load.Connections*load.Pipeline),
 		Fastest:     time.Duration(count.Flow().State().FastestNanos),
 		ErrorShare:  float64(phase.Errors) / float64(max(1, phase.Requests)),
 		ClientBusy:  anyBusy(append(library.busyShares(), phase.BusyShare)),
@@ -46,13 +47,16 @@ func anyBusy(shares []float64) bool {
 
 // limitOf returns what limited the throughput of a closed loop, or "" if it had none.
 func limitOf(step, lighter clients.Step) string {
+	queued, shown := step.Queue(lighter)
 	switch {
 	case step.PerSec <= 0:
 		return ""
 	case step.ClientBusy:
 		return results.LimitedByClient
-	case step.Connections == 1 || step.Unqueued(lighter): // a single client leaves the server idle between its requests
+	case step.Connections == 1 || !queued: // a single client leaves the server idle between its requests
 		return results.LimitedByConnections
+	case !shown:
+		return results.LimitedByEither
 	}
 	return results.LimitedByServer
 }
@@ -70,6 +74,7 @@ func (e *engine) fillLimit(m *measurement) {
 		Fastest:     time.Duration(1e3 * totals.Service.Min),
 		ClientBusy:  anyBusy(append(m.library.busyShares(), m.Tally.BusyShare...)),
 	}, e.lighter)
+	totals.LimitedBy = e.limitUnderQuota(inMeasurement, totals.LimitedBy)
 	e.noteLimit(totals.LimitedBy, "throughput")
 }
 

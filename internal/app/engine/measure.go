@@ -76,7 +76,7 @@ func (e *engine) measure(ctx context.Context) error {
 		return fmt.Errorf("before the measurement: %w", err)
 	}
 	m.Before.Host = machine.ReadUsage() // read after querying the nodes, so that the queries' cost is excluded
-	defer e.watchQuotas("the measurement", append([]string{"throughput"}, notice.Latency...)...)()
+	noteQuotas := e.watchQuotas(inMeasurement, append([]string{"throughput"}, notice.Latency...)...)
 	planned := e.Duration
 	if e.UntilEvents {
 		planned = 0 // the duration is only a limit
@@ -117,6 +117,7 @@ func (e *engine) measure(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("measurement: %w", err)
 	}
+	noteQuotas()
 	e.closeMeasurement(ctx, m)
 	if e.UntilEvents {
 		e.rec.Config.DurationSeconds = float64(m.Tally.End-m.Tally.Origin) / 1e9

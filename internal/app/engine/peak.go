@@ -56,7 +56,7 @@ type peakSearch struct {
 
 // findPeak chooses the run's connections, and measures the throughput of a closed loop with them.
 func (e *engine) findPeak(ctx context.Context, length time.Duration) (*results.Phase, error) {
-	defer e.watchQuotas("the search for the peak", "capacity")()
+	noteQuotas := e.watchQuotas(inSearch, "capacity")
 	p := peakSearch{engine: e, length: length}
 	if err := p.chooseConnections(ctx); err != nil {
 		return nil, err
@@ -67,6 +67,7 @@ func (e *engine) findPeak(ctx context.Context, length time.Duration) (*results.P
 	stop := sliceRates(length, count)
 	phase, step, err := e.sendClosed(ctx, progress.Probing, p.nextLoad(e.Connections), length, count)
 	rates := stop()
+	noteQuotas()
 	if err != nil || ctx.Err() != nil {
 		return phase, err
 	}
@@ -74,12 +75,14 @@ func (e *engine) findPeak(ctx context.Context, length time.Duration) (*results.P
 		rates = nil // agents report their counts too rarely
 	}
 	phase.LowPerSec, phase.HighPerSec = probeRange(phase.OpsPerSec, rates, e.rec.Environment.SharedHost)
+	e.roundTrip = min(step.Fastest, cmp.Or(e.lighter.Fastest, step.Fastest))
 	phase.Steps = p.steps
 	phase.LimitedBy = limitOf(step, e.lighter)
 	// A stall may have spoilt the last short step, so the probe must show a queue too.
-	if p.saturated && limitOf(step, clients.Step{Fastest: e.lighter.Fastest}) == results.LimitedByServer {
+	if p.saturated && step.PerSec > 0 && !step.ClientBusy && !step.Unqueued(clients.Step{Fastest: e.lighter.Fastest}) {
 		phase.LimitedBy = results.LimitedByServer
 	}
+	phase.LimitedBy = e.limitUnderQuota(inSearch, phase.LimitedBy)
 	return phase, nil
 }
 

@@ -73,11 +73,15 @@ func (e *engine) probe(ctx context.Context) error {
 // the capacity, the load generator would then have to wait for a CPU, and its
 // own delays would determine the p99 latency.
 func (e *engine) offeredShare() (share float64, from string) {
-	if e.crowded() {
+	if e.lacksCPUs() || (e.crowded() && e.roundTrip < tunnelRoundTrip) {
 		return CrowdedShare, fromCrowdedProbe
 	}
 	return ProbeShare, fromProbe
 }
+
+// tunnelRoundTrip is the fastest reply from which a local address is taken to lead to another
+// machine. Loopback takes a hundredth of it.
+const tunnelRoundTrip = 5 * time.Millisecond
 
 // These texts explain in the record how the rate was derived from the capacity
 // probe.

@@ -6,7 +6,23 @@ import (
 
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/base/host"
+	"slotbench/results"
 )
+
+// The phases with a closed loop, as notices name them.
+const (
+	inSearch      = "the search for the peak"
+	inMeasurement = "the measurement"
+)
+
+// limitUnderQuota corrects the limit of a phase's closed loop. A throttled server works
+// in bursts, so its latencies may show no queue.
+func (e *engine) limitUnderQuota(phase, limit string) string {
+	if (limit == results.LimitedByConnections || limit == results.LimitedByEither) && metrics.Throttled(e.rec.Notices, phase) {
+		return results.LimitedByServer
+	}
+	return limit
+}
 
 // watchQuotas notes, once for each phase, if CPU quotas throttle the servers before end
 // is called. affected names the metrics that the phase measures.

@@ -47,9 +47,10 @@ type engine struct {
 	isSession bool                    // the caller chooses the loads
 	memoryLow context.CancelCauseFunc // ends the current phases; see untilMemoryLow
 
-	rate        float64      // rate of the measured load; 0: closed loop
-	loadThreads int          // as request.Load.Threads, for open loops at that rate
-	lighter     clients.Step // a closed loop with fewer connections than the run; zero if there was none
+	rate        float64       // rate of the measured load; 0: closed loop
+	loadThreads int           // as request.Load.Threads, for open loops at that rate
+	lighter     clients.Step  // a closed loop with fewer connections than the run; zero if there was none
+	roundTrip   time.Duration // the fastest reply in the search for the peak
 	driver      request.Driver
 	coordinator *distributed.Coordinator // nil: this process sends the load
 	streamMaker *streamspec.Maker

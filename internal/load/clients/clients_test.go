@@ -69,6 +69,40 @@ func TestAStandingQueueIsNoRoundTrip(t *testing.T) {
 	}
 }
 
+func TestQueue(t *testing.T) {
+	step := func(connections int, perSec float64, fastestMillis time.Duration, brief bool) Step {
+		return Step{Connections: connections, Pipeline: 1, PerSec: perSec, Fastest: fastestMillis * time.Millisecond, Brief: brief}
+	}
+	for name, c := range map[string]struct {
+		step, lighter Step
+		queued, shown bool
+	}{
+		"even round trips":     {step(50, 490, 100, false), Step{}, false, true},
+		"jitter":               {step(50, 468, 41, false), Step{}, true, false},
+		"jitter, with a half":  {step(50, 468, 41, false), step(25, 240, 41, false), false, true},
+		"a slow server":        {step(50, 60, 22, false), Step{}, true, true},
+		"a short queue":        {step(200, 300, 503, false), step(50, 99, 503, false), true, true},
+		"after a single round": {step(200, 300, 503, false), step(50, 75, 503, true), true, false},
+	} {
+		if queued, shown := c.step.Queue(c.lighter); queued != c.queued || shown != c.shown {
+			t.Errorf("%s: queued %t, shown %t", name, queued, shown)
+		}
+	}
+}
+
+func TestSearchDoesNotMultiplyAStandingQueue(t *testing.T) {
+	most := 0
+	_, _, _, err := Search{From: 50, Most: MaxConnections}.Run(func(n int) (Step, error) {
+		most = n
+		s := Step{Connections: n, Pipeline: 1, PerSec: min(1500, 5*float64(n))}
+		s.Fastest = s.Latency()
+		return s, nil
+	})
+	if err != nil || most != 800 {
+		t.Errorf("tried %d connections (%v), want 800", most, err)
+	}
+}
+
 func TestSearch(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {

@@ -10,6 +10,7 @@ type Step struct {
 	Connections int
 	Pipeline    int
 	PerSec      float64
+	Brief       bool          // it lasted too few round trips for PerSec to be exact
 	Fastest     time.Duration // the shortest latency
 	ErrorShare  float64
 	ClientBusy  bool // the load generator had no CPU time left
@@ -32,6 +33,26 @@ const UnqueuedRatio = 1.25
 // fastest reply is the last resort, since a standing queue may have delayed even that.
 func (s Step) Unqueued(lighter Step) bool {
 	return s.PerSec > 0 && float64(s.Latency()) <= UnqueuedRatio*float64(cmp.Or(lighter.Latency(), lighter.Fastest, s.Fastest))
+}
+
+// LeastRoundTrips is the length below which a step is Brief. Its start can cost it a
+// round trip, which must stay within UnqueuedRatio.
+const LeastRoundTrips = 4
+
+// unevenRatio is how many times the fastest reply a mean latency may be through uneven round
+// trips alone. A jitter of 60 % gives 2.5; 50 clients that queue at a near server give far more.
+const unevenRatio = 4
+
+// Queue reports whether requests queued at the target. shown is false if uneven round
+// trips would explain the latency as well.
+func (s Step) Queue(lighter Step) (queued, shown bool) {
+	if lighter.Brief {
+		lighter = Step{Fastest: lighter.Fastest}
+	}
+	if s.Unqueued(lighter) {
+		return false, true
+	}
+	return true, lighter.PerSec > 0 || s.Latency() > unevenRatio*cmp.Or(lighter.Fastest, s.Fastest)
 }
 
 // The steps of a search.
@@ -89,6 +110,7 @@ func (s Search) Run(try func(connections int) (Step, error)) (chosen, lighter St
 		if next.PerSec < gain*chosen.PerSec {
 			return chosen, lighter, true, nil
 		}
+		next.Fastest = min(next.Fastest, chosen.Fastest) // a standing queue delays every reply
 		lighter = chosen
 		chosen = next
 	}

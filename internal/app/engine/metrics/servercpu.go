@@ -64,6 +64,11 @@ func (now Quotas) Throttling(before Quotas, elapsed time.Duration, phase string,
 	return notice.List{n}
 }
 
+// Throttled reports whether notices say that a quota throttled a server in a phase.
+func Throttled(notices notice.List, phase string) bool {
+	return slices.ContainsFunc(notices, func(n notice.Notice) bool { return n.Code == serverThrottled.Code && n.Subject == phase })
+}
+
 // Polling warns if the servers' CPU time includes I/O threads that busy-waited. The
 // active time does not replace it: that is wall time, which other products do not report.
 func Polling(before, after []targets.NodeStats) notice.List {

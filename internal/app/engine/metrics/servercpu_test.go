@@ -26,7 +26,7 @@ func TestThrottling(t *testing.T) {
 				"g/pod/cpu.stat":      {Data: fmt.Append(nil, "nr_throttled ", periods)},
 			}), []targets.NodeStats{{}, {PID: 7}})
 		}
-		if got := read(500+c.periods).Throttling(read(500), 100*time.Second, "a test", nil); got.Has(serverThrottled) != c.noticed {
+		if got := read(500+c.periods).Throttling(read(500), 100*time.Second, "a test", nil); Throttled(got, "a test") != c.noticed || Throttled(got, "another") {
 			t.Errorf("%+v: got %v", c, got)
 		}
 	}
