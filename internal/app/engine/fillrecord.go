@@ -99,7 +99,7 @@ func (e *engine) fillClient(m *measurement) {
 	if hint := e.proxyHint(rec.Totals.ErrorKinds); hint != "" {
 		rec.Notify(proxyClosedConnections.New(hint))
 	}
-	fillUsage(rec, m.Before.Host, m.After.Host)
+	e.fillUsage(rec, m.Before.Host, m.After.Host)
 	if e.coordinator != nil {
 		var cpuSeconds float64
 		rec.Agents, cpuSeconds = e.coordinator.Agents()
@@ -108,13 +108,15 @@ func (e *engine) fillClient(m *measurement) {
 }
 
 // fillUsage records how much CPU time the machine and this process used between
-// two readings.
-func fillUsage(rec *results.Record, before, after machine.Usage) {
-	rec.Environment.StealShare = after.StealSince(before)
-	if share, known := after.PressureSince(before); known {
-		rec.Environment.PressureShare = share
+// two readings. A plan that watches no noise, as on a simulated clock, ignores the machine.
+func (e *engine) fillUsage(rec *results.Record, before, after machine.Usage) {
+	if e.WatchNoise != nil {
+		rec.Environment.StealShare = after.StealSince(before)
+		if share, known := after.PressureSince(before); known {
+			rec.Environment.PressureShare = share
+		}
+		rec.Environment.ThrottledSeconds = after.ThrottledSince(before).Seconds()
 	}
-	rec.Environment.ThrottledSeconds = after.ThrottledSince(before).Seconds()
 	own := after.ProcessSince(before)
 	fillClientCPU(rec, own.CPU.Seconds())
 	rec.Client.RSSBytes = own.RSSBytes

@@ -250,7 +250,7 @@ func (s *Session) WatchTrial(ctx context.Context, interval time.Duration) (end f
 	return func(t Trial) string {
 		watch.End()
 		rec := results.Record{Totals: t.Totals, Pacing: t.Pacing, Environment: e.rec.Environment}
-		fillUsage(&rec, before, machine.ReadUsage())
+		e.fillUsage(&rec, before, machine.ReadUsage())
 		noteNoise(&rec.Environment, watch, "")
 		e.noteWaits(&rec.Environment, watch, t.tally)
 		return verdict.Disturbed(&rec)
