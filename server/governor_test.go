@@ -10,10 +10,10 @@ import (
 	"slotbench/server/command"
 )
 
-// host is a model of a server with a processor for each loop. Every connection
+// loopModel is a model of a server with a processor for each loop. Every connection
 // asks for a part of a processor. A loop that is asked for more than it has
 // slows its connections down alike.
-type host struct {
+type loopModel struct {
 	governor governor
 	loops    int
 	active   int
@@ -23,12 +23,12 @@ type host struct {
 	resized  func() // called after the number of active loops has changed; may be nil
 }
 
-func newHost(loops int, demand []float64) *host {
-	return &host{loops: loops, active: 1, demand: demand, loopOf: make([]int, len(demand))}
+func newLoopModel(loops int, demand []float64) *loopModel {
+	return &loopModel{loops: loops, active: 1, demand: demand, loopOf: make([]int, len(demand))}
 }
 
 // asked returns what each loop is asked for, and its number of connections.
-func (h *host) asked() (work []float64, counts []int) {
+func (h *loopModel) asked() (work []float64, counts []int) {
 	work, counts = make([]float64, h.loops), make([]int, h.loops)
 	for i, at := range h.loopOf {
 		work[at] += h.demand[i]
@@ -38,7 +38,7 @@ func (h *host) asked() (work []float64, counts []int) {
 }
 
 // run lets time pass.
-func (h *host) run(millis int) {
+func (h *loopModel) run(millis int) {
 	for range millis / governMillis {
 		work, counts := h.asked()
 		loops := make([]usage, h.loops)
@@ -83,7 +83,7 @@ func TestGovernorUsesAllProcessors(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 41))
 		cpus := 1 + int(seed%64)
 		connections := 1 + random.IntN([]int{8, 70, 200, 1000}[seed/64])
-		h := newHost(cpus, equalDemand(connections, 1))
+		h := newLoopModel(cpus, equalDemand(connections, 1))
 		checkShares := func() {
 			_, counts := h.asked()
 			if slices.Max(counts) > connections/h.active+1 || slices.ContainsFunc(counts[h.active:], func(n int) bool { return n > 0 }) {
@@ -115,7 +115,7 @@ func TestGovernorBalancesWork(t *testing.T) {
 	for seed := range uint64(100) {
 		random := rand.New(rand.NewPCG(seed, 42))
 		cpus := 2 + random.IntN(63)
-		h := newHost(cpus, make([]float64, cpus*(4+random.IntN(10))))
+		h := newLoopModel(cpus, make([]float64, cpus*(4+random.IntN(10))))
 		h.active, h.governor.least = cpus, cpus
 		for i := range h.demand {
 			h.loopOf[i] = i % cpus
@@ -139,7 +139,7 @@ func TestGovernorBalancesWork(t *testing.T) {
 }
 
 func TestGovernorHesitates(t *testing.T) {
-	h := newHost(8, equalDemand(10, 1))
+	h := newLoopModel(8, equalDemand(10, 1))
 	for range 5 {
 		h.demand = equalDemand(10, 1)
 		h.run((saturatedChecks - 1) * governMillis)

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"slotbench/internal/base/process"
+	"slotbench/internal/base/host"
 )
 
 func TestSpins(t *testing.T) {
@@ -17,7 +17,7 @@ func TestSpins(t *testing.T) {
 		t.Error("spins = true with --spin off; want false")
 	}
 	o.Spin = "auto"
-	if o.Spins(true, false, process.CPUs(), 0) {
+	if o.Spins(true, false, host.This().CPUs(), 0) {
 		t.Error("spins = true although local servers need every CPU; want false")
 	}
 	if !o.Spins(false, false, 3, 1) {
