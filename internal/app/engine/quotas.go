@@ -16,10 +16,13 @@ const (
 )
 
 // limitUnderQuota corrects the limit of a phase's closed loop. A throttled server works
-// in bursts, so its latencies may show no queue.
+// in bursts, so its latencies may show no queue. Those of a throttled client may feign one.
 func (e *engine) limitUnderQuota(phase, limit string) string {
 	if (limit == results.LimitedByConnections || limit == results.LimitedByEither) && metrics.Throttled(e.rec.Notices, phase) {
 		return results.LimitedByServer
+	}
+	if limit != "" && e.quotaUsedUp && e.coordinator == nil {
+		return results.LimitedByClient
 	}
 	return limit
 }
@@ -29,7 +32,9 @@ func (e *engine) limitUnderQuota(phase, limit string) string {
 func (e *engine) watchQuotas(phase string, affected ...string) (end func()) {
 	began := time.Now()
 	before := metrics.ReadQuotas(host.Local(), e.target.Before)
+	own := metrics.ReadClientQuotas(host.Local(), e.target.Before)
 	return func() {
+		e.quotaUsedUp = metrics.ReadClientQuotas(host.Local(), e.target.Before).UsedUp(own, time.Since(began))
 		for _, n := range metrics.ReadQuotas(host.Local(), e.target.Before).Throttling(before, time.Since(began), phase, affected) {
 			if !slices.ContainsFunc(e.rec.Notices, n.Same) {
 				e.rec.Notify(n)

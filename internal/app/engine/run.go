@@ -51,6 +51,7 @@ type engine struct {
 	loadThreads int           // as request.Load.Threads, for open loops at that rate
 	lighter     clients.Step  // a closed loop with fewer connections than the run; zero if there was none
 	roundTrip   time.Duration // the fastest reply in the search for the peak
+	quotaUsedUp bool          // by the load generator, in the last phase that watchQuotas saw
 	driver      request.Driver
 	coordinator *distributed.Coordinator // nil: this process sends the load
 	streamMaker *streamspec.Maker

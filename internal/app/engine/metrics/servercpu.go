@@ -39,11 +39,26 @@ func ReadQuotas(s host.System, nodes []targets.NodeStats) (all Quotas) {
 	return all
 }
 
-// Throttling names the server that its quota has throttled most since an earlier
-// reading. The notice is about a phase of the run, and affects the given metrics.
-func (now Quotas) Throttling(before Quotas, elapsed time.Duration, phase string, metrics []string) notice.List {
-	var worst nodeQuota
-	share := 0.0
+// ReadClientQuotas reads the quotas that the load generator shares with no server.
+func ReadClientQuotas(s host.System, nodes []targets.NodeStats) (all Quotas) {
+	for _, q := range s.Quotas(host.Self) {
+		same := func(other host.Quota) bool { return other.Group == q.Group }
+		shares := func(n targets.NodeStats) bool { return n.PID > 0 && slices.ContainsFunc(s.Quotas(n.PID), same) }
+		if !slices.ContainsFunc(nodes, shares) {
+			all = append(all, nodeQuota{Quota: q})
+		}
+	}
+	return all
+}
+
+// UsedUp reports whether a quota ran out in most of its periods since an earlier reading.
+func (now Quotas) UsedUp(before Quotas, elapsed time.Duration) bool {
+	_, share := now.mostThrottled(before, elapsed)
+	return share > 0.5
+}
+
+// mostThrottled returns the quota that ran out in the largest share of its periods.
+func (now Quotas) mostThrottled(before Quotas, elapsed time.Duration) (worst nodeQuota, share float64) {
 	for _, q := range now {
 		i := slices.IndexFunc(before, func(b nodeQuota) bool { return b.Group == q.Group })
 		if i < 0 {
@@ -54,6 +69,13 @@ func (now Quotas) Throttling(before Quotas, elapsed time.Duration, phase string,
 			share = s
 		}
 	}
+	return worst, share
+}
+
+// Throttling names the server that its quota has throttled most since an earlier
+// reading. The notice is about a phase of the run, and affects the given metrics.
+func (now Quotas) Throttling(before Quotas, elapsed time.Duration, phase string, metrics []string) notice.List {
+	worst, share := now.mostThrottled(before, elapsed)
 	if share < throttledShare {
 		return nil
 	}

@@ -32,6 +32,27 @@ func TestThrottling(t *testing.T) {
 	}
 }
 
+func TestClientQuota(t *testing.T) {
+	for _, c := range []struct {
+		serverGroup string
+		periods     int // of 1,000
+		usedUp      bool
+	}{{"/", 490, false}, {"/", 510, true}, {"/pod", 900, false}} {
+		read := func(periods int) Quotas {
+			return ReadClientQuotas(host.NewSystem(fstest.MapFS{
+				"proc/self/mountinfo": {Data: []byte("1 0 0:1 / /g rw - cgroup2 cgroup2 rw")},
+				"proc/self/cgroup":    {Data: []byte("0::/pod")},
+				"proc/7/cgroup":       {Data: []byte("0::" + c.serverGroup)},
+				"g/pod/cpu.max":       {Data: []byte("2000 100000")},
+				"g/pod/cpu.stat":      {Data: fmt.Append(nil, "nr_throttled ", periods)},
+			}), []targets.NodeStats{{}, {PID: 7}})
+		}
+		if got := read(c.periods).UsedUp(read(0), 100*time.Second); got != c.usedUp {
+			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}
+
 func TestPolling(t *testing.T) {
 	for text, want := range map[string]bool{
 		"valkey_version:9.1.0\r\nio_threaded_reads_processed:9":  true,
