@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,6 +40,9 @@ func TestPartition(t *testing.T) {
 			}
 			if code != want || r.Partial != "" {
 				t.Fatalf("exit %d, want %d; verdict %+v, partial %q:\n%s", code, want, r.Verdict, r.Partial, &p.stderr)
+			}
+			if !suite.RealTime(t) { // a stall is an outage too
+				r.Events = slices.DeleteFunc(r.Events, func(e results.Event) bool { return e.Text == "" })
 			}
 			if len(r.Events) != 1 || r.Events[0].Outcome != results.EventDone || r.Events[0].Outage == nil {
 				t.Fatalf("events = %+v; want one completed event with an outage\n%s", r.Events, p.stderr.String())

@@ -60,7 +60,7 @@ func TestInventory(t *testing.T) {
 	}
 	from.usesEvalSHA = false // clients have used only EVAL, which sends the whole script
 	if got := from.compare(&to); len(got) != 3 {
-		t.Errorf("without EVALSHA, compare = %q, want 3 entries", got)
+		t.Errorf("without EVALSHA, compare = %v, want 3 entries", got)
 	}
 }
 

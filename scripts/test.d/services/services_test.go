@@ -171,7 +171,7 @@ func streamToKvrocks(t *testing.T, p programs) {
 	held := source.contents()
 	source.write("XADD", "events", "*", "a", "b")
 	target := kvrocks(t)
-	if out := p.run(t, "loadgen copy "+source.url()+" "+target.url()); out.code != 1 || !strings.Contains(out.text, "1 of type stream NOT copied") {
+	if out := p.run(t, "loadgen copy "+source.url()+" "+target.url()); out.code != 1 || !strings.Contains(out.text, "1 key of type stream NOT copied") {
 		t.Errorf("exit code %d, want 1 and a count of the streams", out.code)
 	}
 	target.wantContents(t, held)

@@ -9,9 +9,13 @@ import (
 	"slotbench/scripts/trials.d/trial"
 )
 
-// launchCluster launches a cluster whose nodes own the given slots. The caller must
-// close it, also after an error.
+// launchCluster launches a cluster whose nodes own the given slots.
 func launchCluster(ctx context.Context, server, slotsOfNodes []string, args ...string) (nodes trial.Servers, err error) {
+	defer func() {
+		if err != nil {
+			nodes.Close()
+		}
+	}()
 	for range slotsOfNodes {
 		if _, err := nodes.Start(ctx, server, append([]string{"--cluster-enabled", "yes"}, args...)...); err != nil {
 			return nodes, err
@@ -24,10 +28,10 @@ func launchCluster(ctx context.Context, server, slotsOfNodes []string, args ...s
 // keyset, and returns the largest used_memory of a node.
 func fullestNode(ctx context.Context, server, slotsOfNodes []string, k keyset) (bytes float64, err error) {
 	nodes, err := launchCluster(ctx, server, slotsOfNodes)
-	defer nodes.Close()
 	if err != nil {
 		return 0, err
 	}
+	defer nodes.Close()
 	owners, err := trial.Owners(nodes[0].Addr)
 	if err != nil {
 		return 0, err

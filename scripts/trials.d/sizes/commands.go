@@ -49,10 +49,10 @@ func (r round) tryCommands(ctx context.Context, dump string) error {
 	}
 	size := answer.Size(answer.Nodes)
 	nodes, err := launchCluster(ctx, r.server, size.Ranges, "--maxmemory", memory)
-	defer nodes.Close()
 	if err != nil {
 		return err
 	}
+	defer nodes.Close()
 	dir, err := os.MkdirTemp("", "sizes")
 	if err != nil {
 		return err

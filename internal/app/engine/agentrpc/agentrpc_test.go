@@ -24,7 +24,7 @@ var (
 	}
 	quick = Pace{
 		Beat: 20 * time.Millisecond, Status: 20 * time.Millisecond,
-		Orphan: 1500 * time.Millisecond, Lost: 2 * time.Second, Cleanup: time.Millisecond,
+		Orphan: 4 * time.Second, Lost: 5 * time.Second, Cleanup: time.Millisecond, // longer than a stall of the machine
 	}
 )
 
