@@ -18,6 +18,10 @@ const (
 // promptRows is the number of rows that the shell needs below the output.
 const promptRows = 1
 
+// Fits reports whether the document fits on a screen, if need be without its details.
+// It is public through results/report.
+func (d *Document) Fits(style Style) bool { return style.fits(d.fitted(style)) }
+
 func (s Style) fits(text []byte) bool {
 	return s.Height <= 0 || bytes.Count(text, []byte("\n"))+promptRows <= s.Height
 }

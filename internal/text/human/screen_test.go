@@ -22,6 +22,9 @@ func TestDetailsYieldToTheScreen(t *testing.T) {
 		6: "answer body1 body2 paths more ",
 		5: "answer body1 body2 paths more ",
 	} {
+		if fits := doc.Fits(Style{Height: height}); fits != (height != 5) {
+			t.Errorf("%d rows: Fits = %t", height, fits)
+		}
 		var text strings.Builder
 		if err := doc.Terminal(&text, Style{Height: height}); err != nil {
 			t.Fatal(err)
