@@ -138,7 +138,7 @@ async function checkKeyboard(page, name) {
 			check(at("the map does not show " + await layer.textContent()), await layer.getAttribute("aria-pressed") === "true" && await pixels() !== before);
 		}
 	}
-	const details = page.locator("figure details").first();
+	const details = page.locator("figure details:has(table)").first();
 	await details.locator("summary").first().focus();
 	await keys.press("Enter");
 	check(at("Enter does not open the table"), await details.locator("table").first().isVisible());
