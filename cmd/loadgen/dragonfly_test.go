@@ -29,7 +29,7 @@ func TestAttachedDragonfly(t *testing.T) {
 		code = execute(all, &stdout, &stderr)
 		return code, stdout.String() + stderr.String()
 	}
-	code, text := run("--migrate", "5", "--details")
+	code, text := run("--migrate", "500", "--details") // enough slots to hold keys of the load
 	if code != 0 || !strings.Contains(text, "0 lost") {
 		t.Errorf("exit %d\n%s", code, text)
 	}

@@ -70,8 +70,8 @@ func TestAStandingQueueIsNoRoundTrip(t *testing.T) {
 }
 
 func TestQueue(t *testing.T) {
-	step := func(connections int, perSec float64, fastestMillis time.Duration, brief bool) Step {
-		return Step{Connections: connections, Pipeline: 1, PerSec: perSec, Fastest: fastestMillis * time.Millisecond, Brief: brief}
+	step := func(connections int, perSec float64, fastestMillis int, brief bool) Step {
+		return Step{Connections: connections, Pipeline: 1, PerSec: perSec, Fastest: time.Duration(fastestMillis) * time.Millisecond, Brief: brief}
 	}
 	for name, c := range map[string]struct {
 		step, lighter Step
