@@ -37,6 +37,8 @@ type AgentLoad struct {
 	// used. An agent cannot tell servers and other agents from strangers.
 	OthersShare   float64 `json:"others_share,omitempty"`
 	PressureShare float64 `json:"pressure_share,omitempty"` // share of the time in which some task of its machine waited for a CPU
+	// WaitShare is the share of the time for which those processes kept one of its threads from a CPU; nil: unknown.
+	WaitShare *float64 `json:"wait_share,omitempty"`
 }
 
 // SentDigest identifies a set of requests. It does not depend on their order,
@@ -63,34 +65,10 @@ func (l *AgentLoad) Add(next AgentLoad) {
 	l.StealShare = max(l.StealShare, next.StealShare)
 	l.OthersShare = max(l.OthersShare, next.OthersShare)
 	l.PressureShare = max(l.PressureShare, next.PressureShare)
+	if next.WaitShare != nil && (l.WaitShare == nil || *next.WaitShare > *l.WaitShare) {
+		l.WaitShare = next.WaitShare
+	}
 	l.BytesOut, l.BytesIn = l.BytesOut+next.BytesOut, l.BytesIn+next.BytesIn
-}
-
-// Disturber returns what kept the agent's threads from running, such as the
-// host or a CPU quota. It returns "" if there was no significant disturbance.
-func (l *AgentLoad) Disturber() string {
-	switch {
-	case l.crowded():
-		return DisturbedByOthers
-	case l.CPUSeconds > 0 && l.Throttled > disturbingShare*l.CPUSeconds:
-		return DisturbedByQuota
-	case l.StealShare > disturbingShare:
-		return DisturbedByHost
-	}
-	return ""
-}
-
-// crowded reports whether other processes overloaded the agent's machine.
-func (l *AgentLoad) crowded() bool { return min(l.OthersShare, l.PressureShare) >= OverloadedShare }
-
-// MostlyDisturbed reports whether the agent's machine was so disturbed that the
-// figures do not describe the target. seconds is the length of the load.
-func (a *Agent) MostlyDisturbed(seconds float64) bool {
-	taken := a.Load.StealShare
-	if seconds > 0 {
-		taken += a.Load.Throttled / seconds / float64(max(1, a.CPUs))
-	}
-	return taken >= heavilyTakenShare || a.Load.crowded()
 }
 
 // AgentLoad returns the load that this agent sent in the phase with tally t.

@@ -100,10 +100,36 @@ func (r *Record) waits() waits {
 	return w
 }
 
+// waits is like Record.waits for an agent, whose threads had work for the given seconds.
+func (l *AgentLoad) waits(seconds float64) waits {
+	w := waits{host: l.StealShare}
+	if seconds > 0 {
+		w.quota = l.Throttled / seconds
+	}
+	switch crowded := min(l.OthersShare, l.PressureShare); {
+	case l.WaitShare != nil:
+		w.others = *l.WaitShare
+	case crowded >= OverloadedShare: // older records know only the whole machine
+		w.others = crowded
+	}
+	return w
+}
+
 // Disturber returns the main cause of thread delays on the load generator's
 // machine, or "" if there was no significant disturbance.
-func (r *Record) Disturber() (by string) {
-	w := r.waits()
+func (r *Record) Disturber() (by string) { return r.waits().cause() }
+
+// Disturber is like Record.Disturber for the machine of an agent.
+func (l *AgentLoad) Disturber() string { return l.waits(l.CPUSeconds).cause() }
+
+// MostlyDisturbed reports whether the agent's machine was so disturbed that the
+// figures do not describe the target. seconds is the length of the load.
+func (a *Agent) MostlyDisturbed(seconds float64) bool {
+	threads := float64(max(1, len(a.Load.BusyShare)))
+	return a.Load.waits(threads*seconds).total() >= heavilyTakenShare
+}
+
+func (w waits) cause() string {
 	switch most := max(w.others, w.probes, w.host, w.quota); {
 	case most <= disturbingShare:
 		return ""

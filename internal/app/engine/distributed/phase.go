@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/app/engine/removal"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/streamspec"
+	"slotbench/internal/base/host"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -284,5 +285,9 @@ func (st *PhaseRun) summary() *results.AgentLoad {
 	load.StealShare = now.StealSince(st.before)
 	load.OthersShare = now.OthersSince(st.before, 0)
 	load.PressureShare, _ = now.PressureSince(st.before)
+	if took := float64(st.tally.DrainEnd - st.tally.Origin); took > 0 && len(t.WaitNanos) > 0 {
+		waited := max(0, float64(slices.Max(t.WaitNanos))-1e9*load.Throttled) / took
+		load.WaitShare = new(min(waited, load.OthersShare*float64(len(host.CPUsOf(host.Actual().Cores))))) // the rest were waits for each other
+	}
 	return &load
 }

@@ -36,6 +36,8 @@ func TestTheSlowestAgentIsNamed(t *testing.T) {
 		{shared(results.AgentLoad{OthersShare: 0.95, PressureShare: 0.99}), results.Unsteady, "", "agent a, because other processes used 95.0 %"},
 		{shared(results.AgentLoad{OthersShare: 0.4, PressureShare: 0.4}), results.Valid, "", ""},
 		{shared(results.AgentLoad{OthersShare: 0.8, PressureShare: 0.1}), results.Valid, "", ""},
+		{shared(results.AgentLoad{OthersShare: 0.02, WaitShare: new(0.6)}), results.Unsteady, "", "agent a, because other processes"},
+		{shared(results.AgentLoad{OthersShare: 0.9, PressureShare: 0.9, WaitShare: new(0.0)}), results.Valid, "", ""},
 		{shared(results.AgentLoad{StealShare: 0.2}), results.Unsteady, "", "took 20.0 % of the CPU time"},
 		{shared(results.AgentLoad{CPUSeconds: 0.5, Throttled: 0.3}), results.Unsteady, "", "a CPU quota"},
 		{rec(150, 0.95, ""), results.ClientBound, "c", "a worker of agent c was busy 95 %"},
