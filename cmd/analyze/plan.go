@@ -59,8 +59,9 @@ and every plan shows addresses and ids next to the numbers. While a slot is open
 (half moved), there is no plan; the message says how to close the slot.
 
 The plan is the cheapest that was found to bring every node within --tolerance
-of its fair share, which follows from its weight. For comparison, the report
-shows
+of its fair share, which follows from its weight. If nodes join or leave, it
+begins with equal shares of the slots, in few ranges, so that future keys spread
+evenly too. For comparison, the report shows
   - a lower bound that no such plan can beat;
   - the best balance that any distribution of whole slots can reach, with the
     slot and the hash tag that limit it;

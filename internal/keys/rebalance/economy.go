@@ -26,10 +26,12 @@ const (
 // keeps the light slots whose move would gain little. r.Whole always includes
 // the moves of those slots.
 func (r *Result) Economize(all bool) {
-	r.Whole = r.Problem.gather(r.Plan)
+	rest := r.Problem.correction()
+	whole := rest.gather(r.Plan)
+	r.Whole = r.Problem.Assess(whole.After)
 	r.Plan = r.Whole
 	if !all {
-		r.Plan = r.Problem.bestTradeOff(r.Whole)
+		r.Plan = r.Problem.Assess(rest.bestTradeOff(whole).After)
 	}
 }
 
@@ -166,31 +168,8 @@ func (st *state) gather(from int, light []bool) {
 // several such groups, it returns the one that is cheapest to move to the
 // receiver.
 func (st *state) cheapestRange(from, to int, load []float64, light []bool) []int {
-	var slots, cuts []int // cuts[i] counts the additional ranges that result from the gaps before slots[i]
-	edge := func(s int) int {
-		switch {
-		case s < 0 || s == len(st.owner):
-			return 0
-		case st.owner[s] == from:
-			return 1
-		case st.owner[s] == to:
-			return -1
-		}
-		return 0
-	}
-	for s, owner := range st.owner {
-		if owner != from || st.home[s] != from || !light[s] {
-			continue
-		}
-		cut := 0
-		if n := len(slots); n > 0 {
-			cut = cuts[n-1]
-			if slots[n-1] != s-1 {
-				cut += edge(slots[n-1]+1) + edge(s-1)
-			}
-		}
-		slots, cuts = append(slots, s), append(cuts, cut)
-	}
+	offered := st.offer(from, to, light)
+	slots := offered.slots
 	var best []int
 	least, have, end := 0, make([]float64, len(load)), 0
 	for first := range slots {
@@ -203,8 +182,7 @@ func (st *state) cheapestRange(from, to int, load []float64, light []bool) []int
 			break
 		}
 		if end > first {
-			ranges := edge(slots[first]-1) + edge(slots[end-1]+1) + cuts[end-1] - cuts[first]
-			if price := end - first + rangePrice*ranges; best == nil || price < least {
+			if price := end - first + rangePrice*offered.addedRanges(first, end-1); best == nil || price < least {
 				best, least = slots[first:end], price
 			}
 		}

@@ -48,6 +48,9 @@ type Problem struct {
 	// Contiguity is how much more a plan may cost if it splits fewer slot
 	// ranges: 0.005 is half a percent.
 	Contiguity float64
+	// EqualShares makes Search begin by giving new nodes their share of the slots, in
+	// few ranges, and by dividing the slots of nodes that leave likewise.
+	EqualShares bool
 	// Closing Stop ends the search early, with the best plan found so far. If
 	// Stop is nil, the search always runs to completion.
 	Stop <-chan struct{}

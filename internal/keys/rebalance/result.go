@@ -36,7 +36,7 @@ func Search(p *Problem) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Result{Problem: p, Before: p.Assess(p.Before), Counted: p.Assess(counted), Plan: p.Assess(Solve(p))}
+	r := &Result{Problem: p, Before: p.Assess(p.Before), Counted: p.Assess(counted), Plan: p.Assess(Solve(p.correction()))}
 	floor := 1.0
 	for m := range p.Loads {
 		r.Floors = append(r.Floors, p.Floor(m))
@@ -50,7 +50,7 @@ func Search(p *Problem) (*Result, error) {
 		tight := *p
 		tight.Tolerance = max(0, worst/floor-1)
 		r.Problem, r.Tightened = &tight, true
-		r.Plan = tight.Assess(Solve(&tight))
+		r.Plan = tight.Assess(Solve(tight.correction()))
 		if r.Plan.Worst() > worst+sameImbalance {
 			r.Plan = r.Counted
 		}

@@ -116,11 +116,8 @@ func (o *Options) isWithin(found *rebalance.Result, measure int) bool {
 // mustMove reports whether slots have to move whatever the requests are: a node leaves
 // or is empty, or another measure is uneven.
 func (o *Options) mustMove(found *rebalance.Result) bool {
-	p := found.Problem
-	for node := range p.Before.Nodes {
-		if leaves := p.Weights != nil && p.Weights[node] == 0; leaves != (p.Before.Slots(node) == 0) {
-			return true
-		}
+	if found.Problem.Resizes() {
+		return true
 	}
 	for i, m := range o.balanced() {
 		if m != Ops && !o.isWithin(found, i) {

@@ -108,7 +108,8 @@ const minSlotPriceShare = 0.25
 // estimates, which hold for a range, but not for slots that are picked for being cheap.
 func (o *Options) search(p *rebalance.Problem, t *traffic) (*rebalance.Result, error) {
 	priced := *p
-	inRanges := o.SlotPrice > 0 || t != nil
+	priced.EqualShares = p.Resizes() && !o.isPrescribed()
+	inRanges := o.SlotPrice > 0 || t != nil || priced.EqualShares
 	if inRanges {
 		priced.Cost = slices.Clone(p.Cost)
 		if t != nil && t.keysAreLogged {

@@ -3,6 +3,7 @@ package planning
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,7 +48,44 @@ func ratioData(x float64) *float64 { return report.Known(x, x >= 0) }
 
 // Headline returns the plan in a few sentences.
 func (r *Report) Headline() []human.Line {
-	return slices.Concat(r.summary(), r.Remarks())
+	return slices.Concat(r.summary(), r.fullest(), r.Remarks())
+}
+
+// namedNodes is how many of the fullest nodes the headline names.
+const namedNodes = 3
+
+// fullest names the nodes that are furthest above the tolerance before the plan.
+func (r *Report) fullest() []human.Line {
+	over := slices.DeleteFunc(slices.Clone(r.Nodes), func(n planNode) bool { return n.OverBefore <= 1+r.Tolerance })
+	if len(over) == 0 || r.withinNoise() {
+		return nil
+	}
+	slices.SortStableFunc(over, func(a, b planNode) int { return cmp.Compare(b.OverBefore, a.OverBefore) })
+	names := lists.Map(over[:min(len(over), namedNodes)], func(n planNode) string {
+		return fmt.Sprintf("%s (%s)", cmp.Or(n.Addr, "node "+n.name()), human.Ratio(n.OverBefore))
+	})
+	if more := len(over) - namedNodes; more > 0 {
+		names = append(names, human.Count(more)+" more above the tolerance")
+	}
+	return human.Say("Fullest now: " + human.Enumerate(names, "and") + ".")
+}
+
+// A table lists up to allNodeRows nodes, which fill a screen. Of more, it has fewNodeRows.
+const (
+	allNodeRows = 16
+	fewNodeRows = 10
+)
+
+// shownNodes returns the nodes for a table: all, or of many those that are furthest from
+// their fair share, the fullest first. Nodes that join or leave count as empty.
+func (r *Report) shownNodes() []planNode {
+	if len(r.Nodes) <= allNodeRows {
+		return r.Nodes
+	}
+	fuller := func(a, b planNode) int { return cmp.Compare(b.OverBefore, a.OverBefore) }
+	nodes := slices.SortedStableFunc(slices.Values(r.Nodes), fuller)
+	slices.SortStableFunc(nodes[namedNodes:], func(a, b planNode) int { return cmp.Compare(math.Abs(b.OverBefore-1), math.Abs(a.OverBefore-1)) })
+	return slices.SortedStableFunc(slices.Values(nodes[:fewNodeRows]), fuller)
 }
 
 // summary says what the plan moves, and what that achieves.
@@ -252,7 +290,7 @@ func (r *Report) comparison() human.Section {
 func (r *Report) numbering() human.Section {
 	t := human.NewTable("node", "address", "id").Numbers(0).Texts(1, 2)
 	named := false
-	for _, n := range r.Nodes[:min(len(r.Nodes), report.MaxNodeRows)] {
+	for _, n := range r.shownNodes() {
 		t.Add(strconv.Itoa(n.Node), n.Addr, n.ID)
 		named = named || n.Addr != "" || n.ID != ""
 	}
@@ -268,15 +306,18 @@ func (r *Report) nodesSection() human.Section {
 	t := human.NewTable("node", "address", "slots", first, "× fair share").Numbers(0).Texts(1).Named("nodes")
 	for _, n := range r.Nodes {
 		t.PutHidden(r.nodeData(&n)...)
+	}
+	shown := r.shownNodes()
+	for _, n := range shown {
 		over := "leaves"
 		if n.Weight > 0 {
 			over = human.Then(human.Ratio(n.OverBefore), human.Ratio(n.OverAfter))
 		}
 		t.Add(strconv.Itoa(n.Node), n.Addr, human.Then(human.Count(n.SlotsBefore), human.Count(n.SlotsAfter)), r.loadsOf(&n)[first], over)
 	}
-	s := human.Section{Title: "Nodes, before → after", Table: report.First(report.MaxNodeRows, t)}
-	if more := len(r.Nodes) - report.MaxNodeRows; more > 0 {
-		s.Notes = human.Say(fmt.Sprintf("%s more are in the CSV and JSON.", human.Counted(more, "node")))
+	s := human.Section{Title: "Nodes, before → after", Table: t.WithoutEmpty()}
+	if more := len(r.Nodes) - len(shown); more > 0 {
+		s.Notes = human.Say(fmt.Sprintf("These are furthest from their fair share. %s more are in the CSV and JSON.", human.Counted(more, "node")))
 	}
 	return s
 }
@@ -299,7 +340,7 @@ func (n *planNode) name() string { return cmp.Or(n.Addr, strconv.Itoa(n.Node)) }
 func (r *Report) otherLoadsSection() human.Section {
 	others := slices.DeleteFunc([]string{Keys.String(), Bytes.String(), Ops.String()}, func(m string) bool { return m == r.BalancedBy[0] })
 	t := human.NewTable(append([]string{"node"}, others...)...).Numbers(0)
-	for _, n := range r.Nodes[:min(len(r.Nodes), report.MaxNodeRows)] {
+	for _, n := range r.shownNodes() {
 		loads := r.loadsOf(&n)
 		t.Add(append([]string{strconv.Itoa(n.Node)}, lists.Map(others, func(m string) string { return loads[m] })...)...)
 	}

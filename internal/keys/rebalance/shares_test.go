@@ -1,0 +1,58 @@
+package rebalance
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
+)
+
+func TestResizingSharesTheSlots(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes     int
+		weights   []float64
+		big       int // keys of bigBytes, next to 10 MB of small ones
+		bigBytes  float64
+		maxRanges int
+	}{
+		"small keys":     {3, []float64{1, 1, 1, 1}, 0, 0, 12},
+		"some big keys":  {3, []float64{1, 1, 1, 1}, 30, 160e3, 16},
+		"mostly big":     {3, []float64{1, 1, 1, 1}, 100, 1e6, 24},
+		"twice as many":  {3, []float64{1, 1, 1, 1, 1, 1}, 30, 160e3, 24},
+		"a larger node":  {3, []float64{1, 1, 1, 3}, 30, 160e3, 16},
+		"a node leaves":  {4, []float64{1, 0, 1, 1}, 30, 160e3, 20},
+		"one for one":    {3, []float64{1, 0, 1, 1}, 30, 160e3, 16},
+		"one among many": {12, []float64{1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1}, 100, 30e3, 70},
+	} {
+		random := rand.New(rand.NewPCG(1, 2))
+		bytes := make([]float64, slot.DefaultCount)
+		for range 30_000 {
+			bytes[random.IntN(len(bytes))] += 340
+		}
+		for range c.big {
+			bytes[random.IntN(len(bytes))] += c.bigBytes
+		}
+		p := &Problem{
+			Before: slot.Even(slot.DefaultCount, make([]slot.Node, c.nodes)), Weights: c.weights, Loads: [][]float64{bytes},
+			Tolerance: 0.02, SlotPrice: 64e3, Pinned: make([]bool, len(bytes)), EqualShares: true,
+		}
+		p.Before.Nodes = make([]slot.Node, len(c.weights))
+		p.Cost = lists.Map(bytes, func(b float64) float64 { return b + p.SlotPrice })
+		p.Pinned[700] = true
+		r, err := Search(p)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Economize(false)
+		if !r.Within() || r.Plan.Fragments > c.maxRanges || r.Plan.After.Owner(700) != 0 {
+			t.Errorf("%s: %s; %d ranges; the pinned slot is on node %d", name, r, r.Plan.Fragments, r.Plan.After.Owner(700))
+		}
+		for node, weight := range c.weights {
+			share := float64(len(bytes)) * weight / lists.Sum(c.weights)
+			if got := float64(r.Plan.After.Slots(node)); got < 0.9*share || got > 1.1*share {
+				t.Errorf("%s: node %d has %.0f slots, want about %.0f", name, node, got, share)
+			}
+		}
+	}
+}
