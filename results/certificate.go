@@ -90,3 +90,14 @@ type CertifiedSpread struct {
 	Sent    []float64 `json:"sent_share"`
 	Samples int64     `json:"samples"`
 }
+
+// Imitated compares one metric of a load with the recorded traffic that it imitates. A value
+// is null if it is unknown.
+type Imitated struct {
+	Metric    string   `json:"metric"`
+	Share     bool     `json:"share"` // the values are shares, not amounts per request
+	Original  *float64 `json:"original"`
+	Imitation *float64 `json:"imitation"`
+	Ratio     *float64 `json:"ratio"`   // Imitation ÷ Original
+	Differs   bool     `json:"differs"` // by more than is tolerated
+}

@@ -103,6 +103,9 @@ type Record struct {
 	// Impact sums up Events and Migrations for readers of the JSON; see compare.ImpactOf.
 	Impact *Impact `json:"impact,omitempty" csv:"-"`
 
+	// Imitation is the workload fidelity of a replay or a fitted workload, against its recording.
+	Imitation []Imitated `json:"imitation,omitempty" csv:"-"`
+
 	Labels map[string]string `json:"labels,omitempty"` // the user's own facts about the run, such as a commit
 }
 

@@ -261,6 +261,8 @@ type NodeStats struct {
 	// OSReplicaPID is the process of a replica, if the OS fields hold its limit: it takes
 	// every write too, and has less memory left.
 	OSReplicaPID int
+	// SocketReads counts the reads from clients' sockets since the node started.
+	SocketReads int64
 }
 
 // SlotStats holds the figures that a node reports for one slot that it serves.

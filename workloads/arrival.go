@@ -91,3 +91,36 @@ func (s *poissonSchedule) Next() int64 {
 	s.fraction = gap - float64(whole)
 	return s.due
 }
+
+// maxBurst is the largest number of requests that are due together, as for a pipeline.
+const maxBurst = 10_000
+
+// burstSchedule gives each group of consecutive requests the due time of one of them.
+type burstSchedule struct {
+	single     request.Schedule
+	size, lead int // lead is the index of that one in its group
+	left       int
+	due        int64
+}
+
+// inBursts groups the requests of stream i of n. The streams have different leads, so that
+// their bursts take turns, and the rate is right from the start.
+func inBursts(single request.Schedule, size, i, n int) request.Schedule {
+	if single == nil || size <= 1 {
+		return single
+	}
+	return &burstSchedule{single: single, size: size, lead: (2*i + 1) * size / (2 * n)}
+}
+
+func (s *burstSchedule) Next() int64 {
+	if s.left == 0 {
+		s.left = s.size
+		for i := range s.size {
+			if due := s.single.Next(); i == s.lead {
+				s.due = due
+			}
+		}
+	}
+	s.left--
+	return s.due
+}

@@ -247,6 +247,7 @@ func (w *Workload) compileFamilies() (err error) {
 			w.absent += keys
 		}
 		f.parts, f.hashFrom, f.hashTo = layOut(w.spec.compileTemplate(in))
+		f.tagInOneSlot = in.tagInOneSlot()
 		if in.Tags != nil {
 			f.tags = newTagging(keys, in.Tags.KeysPerTag, in.Tags.Exponent)
 		} else if in.Slots != "" {
@@ -266,6 +267,9 @@ func (w *Workload) compileFamilies() (err error) {
 			f.padding = newPadding(&f, compileSizes(in.KeySize), newRandom(w.seed, forKeySizes, uint64(i)))
 		}
 		f.popularity = newPopularity(w.spec.popularity(in), keys, w.seed, uint64(i))
+		if rows, _ := in.hotRows(); len(rows) > 0 {
+			f.hot = newHotKeys(&f, rows)
+		}
 		last, _ := f.appendKey(nil, keys-1)
 		f.lengthDigits = decimalDigits(uint64(len(last) + f.padding.most()))
 		f.stencils = newStencils(&f, "")

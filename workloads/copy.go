@@ -34,3 +34,10 @@ func (s *profileSchedule) Copy() (request.Schedule, bool) {
 	twin := *s
 	return &twin, true
 }
+
+// Copy implements request.Copier.
+func (s *burstSchedule) Copy() (request.Schedule, bool) {
+	twin := *s
+	twin.single, _ = s.single.(request.Copier[request.Schedule]).Copy() // as all schedules above
+	return &twin, true
+}

@@ -33,9 +33,11 @@ type family struct {
 	// parts[hashFrom:hashTo] make the hashed part of the key. If hashTo is 0,
 	// Redis hashes the whole key.
 	hashFrom, hashTo int
+	tagInOneSlot     bool // see Family.tagInOneSlot
 
 	popularity popularity
-	lives      *lives // nil if the preload gives the keys no time to live
+	hot        *hotKeys // may be nil
+	lives      *lives   // nil if the preload gives the keys no time to live
 	preload    familyPreload
 }
 

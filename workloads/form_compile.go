@@ -28,6 +28,11 @@ func (w *Workload) compileOperations() {
 			w.load.picks = append(w.load.picks, newPick(first, &w.families[f], share*w.spec.Families[f].weight()/sum))
 		}
 	}
+	for _, p := range w.load.picks {
+		if hot := p.family.hot; hot != nil {
+			hot.weights[writeIndex(p.request.write)] += p.share
+		}
+	}
 	w.load.choice = newChoice(lists.Map(w.load.picks, func(p pick) float64 { return p.share }))
 	w.ops = append(w.ops, Operation{Name: preloadName, Command: "SET", Write: true, Stamped: true, Keys: 1})
 }
@@ -108,6 +113,8 @@ func (w *Workload) compileForm(m *Mix, parsed *call) *callProgram {
 	c := newCall(parsed.form.name, steps...)
 	c.items = compileSizes(m.repeat())
 	c.ttl = ttl
+	c.misses = m.Misses
+	c.anySlot = m.AnySlot
 	c.keys = c.mostKeys()
 	c.otherKeys = len(otherKeys) > 0
 	if readsValues(c.verb) {

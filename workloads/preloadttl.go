@@ -66,7 +66,7 @@ func (w *Workload) compileLives() {
 			if f.keys > maxWeighedKeys {
 				return nil
 			}
-			return f.popularity.probabilities()
+			return f.hot.addTo(f.popularity.probabilities())
 		})
 		f.lives = l
 	}

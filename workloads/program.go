@@ -79,6 +79,9 @@ type callProgram struct {
 	names  bool    // the repeated part names elements, which must all be different
 	chunk  bool    // the preload sets the repetitions: the next chunk of a collection
 
+	misses  float64 // as in Mix
+	anySlot bool
+
 	ttl         *lifetime  // the operation's time to live, or nil
 	replyValues float64    // mean number of values in the reply
 	keys        int        // largest number of keys

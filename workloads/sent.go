@@ -109,6 +109,9 @@ func (s *sampleShard) merge(from *sampleShard) {
 func (w *Workload) familySent(i int, seen *familyCount) FamilySent {
 	f := &w.families[i]
 	out := FamilySent{Name: f.name, Samples: seen.Samples, Popularity: w.spec.popularity(&w.spec.Families[i]).String()}
+	if f.hot != nil {
+		out.Popularity += " with hot keys"
+	}
 	kind := f.popularity.kind
 	if seen.Ranked > 0 && f.keys > 1 && (kind == byZipf || kind == uniformly) {
 		fitted, margin := fitZipf(f.keys, seen.Logs/float64(seen.Ranked), seen.Ranked)

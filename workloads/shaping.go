@@ -20,6 +20,8 @@ type shaping struct {
 	ends    []int64 // of the shapes' ranges
 	places  scatter
 	moved   map[int64]int64 // places of the keys that were exchanged to put a shape into its slot
+	holders map[int64]int64 // the inverse of moved
+	claimed map[int64]bool  // the hot keys that have got their shape
 	ttl     lifetime
 	resized bool // the family's value_size replaces the lengths of values
 }
@@ -27,6 +29,8 @@ type shaping struct {
 // newShaping returns the shaping of a validated family whose keys are laid out.
 func newShaping(f *family, in *Family, resized bool) *shaping {
 	g := &shaping{places: newScatter(f.keys, 0, uint64(f.index)+MaxFamilies), moved: map[int64]int64{}, resized: resized}
+	g.holders = map[int64]int64{}
+	g.claimed = map[int64]bool{}
 	g.shapes, _ = parseShapes(in.Shapes, in.kind())
 	g.ttl, _ = parseTTL(in.TTL)
 	total := lists.SumOf(g.shapes, func(s Shape) uint64 { return uint64(s.Keys) })
@@ -52,8 +56,7 @@ const maxPinned = 1 << 16
 // pin gives the places of each shape with a slot to keys in that slot, while any are
 // left. A key that had such a place gets the other's.
 func (g *shaping) pin(tags *tagging) {
-	holders := map[int64]int64{} // keys by place, where the permutation does not hold
-	taken := map[int64]int64{}   // number of pinned keys by slot
+	taken := map[int64]int64{} // number of pinned keys by slot
 	room := int64(maxPinned)
 	for i, s := range g.shapes {
 		if s.Slot == NoSlot {
@@ -64,18 +67,49 @@ func (g *shaping) pin(tags *tagging) {
 		taken[s.Slot] += count
 		room -= count
 		for n := range count {
-			key, wanted := first+n, g.ends[i]-1-n
-			own := g.place(key)
-			other, known := holders[wanted]
-			if !known {
-				other = int64(g.places.inverse(uint64(wanted)))
-			}
-			g.moved[other] = own
-			holders[own] = other
-			g.moved[key] = wanted
-			holders[wanted] = key
+			g.move(first+n, g.ends[i]-1-n)
 		}
 	}
+}
+
+// move gives a place to a key, and the key's own place to the key that had it.
+func (g *shaping) move(key, wanted int64) {
+	own, other := g.place(key), g.holder(wanted)
+	g.moved[other] = own
+	g.holders[own] = other
+	g.moved[key] = wanted
+	g.holders[wanted] = key
+}
+
+func (g *shaping) holder(place int64) int64 {
+	if key, moved := g.holders[place]; moved {
+		return key
+	}
+	return int64(g.places.inverse(uint64(place)))
+}
+
+// claim returns a key of a slot that has a shape and keeps it. If the slot has none, one of
+// its keys gets the shape, while the shape has keys left. Otherwise it returns the fallback.
+func (g *shaping) claim(fallback int64, shape int, inSlot keyRun) int64 {
+	spare := int64(-1)
+	for key := inSlot.first; key < inSlot.first+min(inSlot.count, maxHotRows); key++ {
+		switch own, _ := g.of(key); {
+		case g.claimed[key]:
+		case own == &g.shapes[shape]:
+			g.claimed[key] = true
+			return key
+		case own.Slot == NoSlot:
+			spare = key
+		}
+	}
+	for place := g.ends[shape] - g.shapes[shape].Keys; spare >= 0 && place < g.ends[shape]; place++ {
+		if !g.claimed[g.holder(place)] {
+			g.move(spare, place)
+			g.claimed[spare] = true
+			return spare
+		}
+	}
+	return fallback
 }
 
 func (g *shaping) place(key int64) int64 {

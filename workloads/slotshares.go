@@ -13,7 +13,7 @@ func (f *family) probabilities() []float64 {
 	if f.keys > maxExpectedKeys {
 		return nil
 	}
-	return f.popularity.probabilities()
+	return f.hot.addTo(f.popularity.probabilities())
 }
 
 // SlotShares returns the expected share of the requests for each hash slot. If

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"slotbench/internal/load/request"
+	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/slot"
 )
 
@@ -71,7 +72,13 @@ type Spec struct {
 	Phases []Phase     `yaml:"phases,omitempty" json:"phases,omitempty"` // load over time; without phases, it is constant
 	Run    Suggestions `yaml:"run,omitempty" json:"run,omitzero"`
 	Events []string    `yaml:"events,omitempty" json:"events,omitempty"` // changes to the target during the load; see internal/load/timeline
+
+	// Original describes the recording to which the workload was fitted. Every run is compared with it.
+	Original *Cost `yaml:"original,omitempty" json:"original,omitempty"`
 }
+
+// Cost holds what some traffic caused on its servers: requests, commands, bytes and so on.
+type Cost = traffic.Cost
 
 // Family describes keys that share a name template.
 type Family struct {
@@ -100,6 +107,9 @@ type Family struct {
 	// above that describe values and elements.
 	Shapes string `yaml:"shapes,omitempty" json:"shapes,omitempty"`
 	TTL    string `yaml:"ttl,omitempty" json:"ttl,omitempty"` // time to live that the preload gives the expiring keys of Shapes
+
+	// Hot is a table of keys that get a share of the requests before Popularity spreads the others.
+	Hot string `yaml:"hot,omitempty" json:"hot,omitempty"`
 }
 
 // Type is the type of the values that a family's keys hold.
@@ -227,6 +237,9 @@ type Mix struct {
 	// form one request, from MULTI to EXEC.
 	Steps       []Step `yaml:"steps,omitempty" json:"steps,omitempty"`
 	Transaction bool   `yaml:"transaction,omitempty" json:"transaction,omitempty"`
+
+	Misses  float64 `yaml:"misses,omitempty" json:"misses,omitempty"`     // share of the keys that are replaced by keys that never exist
+	AnySlot bool    `yaml:"any_slot,omitempty" json:"any_slot,omitempty"` // on a standalone server, each of several keys is drawn by itself
 }
 
 // Step is one command of an operation that has several.
@@ -241,11 +254,13 @@ type Step struct {
 	By      int64  `yaml:"by,omitempty" json:"by,omitempty"`
 	Count   string `yaml:"count,omitempty" json:"count,omitempty"`
 	Expect  string `yaml:"expect,omitempty" json:"expect,omitempty"`
+
+	Misses float64 `yaml:"misses,omitempty" json:"misses,omitempty"`
 }
 
 // mix returns the step as a separate operation.
 func (s *Step) mix() Mix {
-	return Mix{Command: s.Command, Keys: s.Keys, TTL: s.TTL, Start: s.Start, End: s.End, By: s.By, Count: s.Count, Expect: s.Expect}
+	return Mix{Command: s.Command, Keys: s.Keys, TTL: s.TTL, Start: s.Start, End: s.End, By: s.By, Count: s.Count, Expect: s.Expect, Misses: s.Misses}
 }
 
 // Suggestions holds the recommended settings for a run of the workload.
@@ -271,4 +286,6 @@ type Suggestions struct {
 	// and their settings, such as "maxmemory 1gb".
 	Nodes  int      `yaml:"nodes,omitempty" json:"nodes,omitempty"`
 	Server []string `yaml:"server,omitempty" json:"server,omitempty"`
+	// Burst is the number of a stream's requests that are due together in an open loop, as those of a pipeline are.
+	Burst int `yaml:"burst,omitempty" json:"burst,omitempty"`
 }

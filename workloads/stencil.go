@@ -115,7 +115,7 @@ type opening struct {
 // newOpening returns the common beginning of a request's frames, if it is a single
 // command of constant length that has only constant arguments before the drawn key.
 func newOpening(f *family, r *requestProgram) opening {
-	if c := r.calls[0]; r.transaction || c.varies() || c.family != nil {
+	if c := r.calls[0]; r.transaction || c.varies() || c.family != nil || c.misses > 0 {
 		return opening{}
 	}
 	head, key := &r.code[1], &r.code[2] // they follow the argCall

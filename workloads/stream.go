@@ -15,6 +15,8 @@ type stream struct {
 	index   int64
 	cursors []cursor
 
+	standalone bool // the keys of one command may be in different slots
+
 	next     *requestProgram // the next request of the current operation, or nil
 	own      *pick           // the only pick of this stream, or nil
 	turn     int             // with inTurn: the current pick,
@@ -52,6 +54,14 @@ func (w *Workload) Stream(i int) request.Source {
 		panic(fmt.Sprintf("workloads: stream index %d is out of range for %d streams; set Options.Streams to their number", i, w.streams))
 	}
 	return w.newStream(w.load, i)
+}
+
+// StandaloneStream is Stream for a server outside a cluster: the keys of an operation with
+// AnySlot are in different slots.
+func (w *Workload) StandaloneStream(i int) request.Source {
+	s := w.Stream(i).(*stream)
+	s.standalone = true
+	return s
 }
 
 // newStream returns client i of a program. Clients with the same number and seed

@@ -28,11 +28,11 @@ func (s *stream) drawFor(p *pick) {
 		s.beginLine(r)
 		return
 	}
-	d, at := &s.drawnKey, &s.cursors[f.index]
+	d := &s.drawnKey
 	if r.insert {
-		d.set(f, at.insert(f.keys, s.index, s.program.streams))
+		d.set(f, s.cursors[f.index].insert(f.keys, s.index, s.program.streams))
 	} else {
-		d.set(f, f.popularity.draw(&s.random, at, s.index, s.program.streams))
+		d.set(f, s.drawKey(f, r.write))
 	}
 	if f.tags != nil {
 		d.findTag()

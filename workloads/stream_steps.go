@@ -24,6 +24,9 @@ type callState struct {
 	// The key from which the stamps of values are made: the first of a command on
 	// families, and the latest of a command line. keyLen is 0 until there is one.
 	keyAt, keyLen int
+
+	misses  float64 // as in Mix
+	anySlot bool
 }
 
 // run appends what some steps write to s.frame. d is the key of the current command.
@@ -41,7 +44,7 @@ func (s *stream) run(r *request.Request, code []step, d *drawn) {
 				s.related = s.relatedKey(step.call.family)
 				d = &s.related
 			}
-			s.call = callState{}
+			s.call = callState{misses: step.call.misses, anySlot: step.call.anySlot}
 			if step.call.varies() {
 				s.repeat(step.call, d)
 			}
@@ -101,7 +104,7 @@ func (s *stream) repeat(p *callProgram, d *drawn) {
 	switch {
 	case p.chunk:
 		c.element, c.count = s.chunk.first, s.chunk.count
-	case len(p.group) == 0: // the repeated items are keys
+	case len(p.group) == 0 && !p.anySlot: // the repeated items are keys
 		_, size := f.tagKeys(d.tag)
 		c.count = min(s.drawCount(&p.items), size)
 	case p.names && f.shaping != nil:
@@ -134,11 +137,22 @@ func (s *stream) familyKey(r *request.Request, f *family, d *drawn) {
 		related := s.relatedKey(f)
 		d = &related
 	}
-	keyAt, keySlot := s.key(d.family, d.n, d.tag, d.member)
+	keyAt, keySlot := s.keyOrMiss(d)
 	if s.call.keyLen == 0 {
 		s.stampKey(keyAt)
 		route(r, keyAt, s.call.keyLen, keySlot)
 	}
+}
+
+// keyOrMiss appends a key or, for the command's share of misses, the name that a further key
+// of its tag would have.
+func (s *stream) keyOrMiss(d *drawn) (at int, keySlot slot.Slot) {
+	f := d.family
+	if s.call.misses == 0 || s.random.unit() >= s.call.misses {
+		return s.key(f, d.n, d.tag, d.member)
+	}
+	_, size := f.tagKeys(d.tag)
+	return s.key(f, d.n+f.keys, d.tag, d.member+size)
 }
 
 // usualValue writes a value of the family's sizes, as in {pairs}.
@@ -146,20 +160,32 @@ var usualValue = step{kind: argValue}
 
 // many appends several keys of the drawn key's tag, each with a value if values
 // is true. It begins with the drawn key. After the last key of the tag, it
-// continues with the first.
+// continues with the first. With anySlot, a standalone server gets keys that are drawn
+// one by one.
 func (s *stream) many(r *request.Request, values bool, d *drawn) {
 	f := d.family
 	first, size := f.tagKeys(d.tag)
+	key := *d
+	if !f.tagInOneSlot && !s.standalone && s.call.misses > 0 { // a missing key is in another slot, so all miss or none
+		s.call.misses = math.Floor(s.call.misses + s.random.unit())
+	}
 	for i := range s.call.count {
-		member := d.n - first + i
-		if member >= size {
-			member -= size
+		switch {
+		case i == 0:
+		case s.call.anySlot && s.standalone:
+			key.set(f, s.drawKey(f, r.Write))
+			if f.tags != nil {
+				key.findTag()
+			}
+		case f.tagInOneSlot:
+			key.member = (d.n - first + i) % size
+			key.n = first + key.member
 		}
-		keyAt, keySlot := s.key(f, first+member, d.tag, member)
+		keyAt, keySlot := s.keyOrMiss(&key)
 		keyLen := len(s.frame) - len("\r\n") - keyAt
 		route(r, keyAt, keyLen, keySlot)
 		if values {
-			s.value(f, first+member, &usualValue, keyAt, keyLen)
+			s.value(f, key.n, &usualValue, keyAt, keyLen)
 		}
 	}
 }

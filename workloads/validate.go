@@ -261,6 +261,7 @@ var (
 func (r *Suggestions) validate(f *Faults) {
 	f.addIf(r.Connections < 0, "run.connections", "is %d; want at least 1", r.Connections)
 	f.addIf(r.Pipeline < 0, "run.pipeline", "is %d; want at least 1", r.Pipeline)
+	f.addIf(r.Burst < 0 || r.Burst > maxBurst, "run.burst", "is %d; want 1 to %d", r.Burst, maxBurst)
 	f.addIf(r.Requests < 0, "run.requests", "is %d; want at least 1", r.Requests)
 	if rate := valueOr(r.Rate, 0); !(rate >= 0) || math.IsInf(rate, 1) {
 		f.add("run.rate", "is %v; want requests a second, or 0 for a closed loop", rate)
@@ -318,6 +319,8 @@ func validateCollection(f *Faults, at string, in *Family) {
 	}
 	validateElements(f, at, in)
 	validateShapes(f, at, in)
+	_, err = in.hotRows()
+	f.addError(at+".hot", err)
 }
 
 // validateElements checks the number of elements in a new key.

@@ -121,6 +121,10 @@ func (s *Spec) validateArguments(f *Faults, at string, m *Mix, c *call) {
 	only("start", m.Start != 0, c.form.has(argStart))
 	only("end", m.End != nil, c.form.has(argEnd))
 	only("by", m.By != 0, c.form.has(argBy))
+	only("any_slot", m.AnySlot, c.form.has(argKeys, argPairs))
+	// A run could not remove a missing key that a command has created.
+	only("misses", m.Misses != 0, !c.write || slices.Contains([]string{"DEL", "UNLINK", "GETDEL", "GETEX"}, name))
+	f.addIf(!(m.Misses >= 0 && m.Misses <= 1), at+".misses", "is %v; want a share from 0 to 1", m.Misses)
 	f.addIf(c.many && (m.Keys < 1 || m.Keys > MaxKeysPerCall), at+".keys", "is %d; want the number of keys in one %s, from 1 to %d", m.Keys, name, MaxKeysPerCall)
 	if m.Count != "" && !c.many {
 		most := MaxElements
@@ -176,7 +180,7 @@ func (s *Spec) validateTarget(f *Faults, at string, m *Mix, c *call, in *Family)
 	switch {
 	case !c.suits(in) && !(c.on == String && in.kind() == Bitmap):
 		f.add(at, "%s works on type %s, but family %q is of type %s; choose another family", name, c.on, in.Name, in.kind())
-	case c.counter && !in.Counter:
+	case c.counter && !in.Counter && (in.Shapes == "" || m.Command == name): // a form may count in a field of its own
 		f.add(at, "%s needs integers; add counter: true to family %q or choose another family", name, in.Name)
 	case c.text && in.Counter:
 		f.add(at, "%s would corrupt the integers of family %q; choose another family", name, in.Name)
@@ -184,6 +188,10 @@ func (s *Spec) validateTarget(f *Faults, at string, m *Mix, c *call, in *Family)
 	f.addIf((in.kind() == String || in.kind() == Channel) && c.form.has(argElement, argScore, argLow, argHigh, argIndex), at, "%s draws an element, but family %q has none; use a collection type, such as hash or list", name, in.Name)
 	f.addIf((in.kind() == List || in.kind() == Bitmap) && c.form.has(argElement), at, "%s draws the name of an element, but the elements of a %s have no names; use {index} instead", name, in.kind())
 	f.addIf(in.Shapes == "" && c.form.has(argLength), at, "%s uses {length}, but family %q has no shapes; write a number instead", name, in.Name)
+	if m.Misses > 0 {
+		parts, _ := parseTemplate(in.Key)
+		f.addIf(in.Slots == "" && !namesEveryKey(parts), at, "%s has misses, but family %q has no further names; put %%d into its key", name, in.Name)
+	}
 	if c.form.has(argKeys, argPairs) {
 		s.validateMany(f, at, m, c, in)
 	}
@@ -202,18 +210,20 @@ func (s *Spec) validateTarget(f *Faults, at string, m *Mix, c *call, in *Family)
 	}
 }
 
-// validateMany checks that the keys of one call share a slot.
-func (s *Spec) validateMany(f *Faults, at string, m *Mix, c *call, in *Family) {
-	parts, err := parseTemplate(in.Key)
-	if err != nil {
-		return // another check has already reported an error
+// tagInOneSlot reports whether the keys of one tag share a slot or, without tags, all keys.
+func (f *Family) tagInOneSlot() bool {
+	parts, err := parseTemplate(f.Key)
+	if err != nil || f.Slots != "" { // another check reports the error
+		return true
 	}
 	parts, from, to := layOut(parts)
-	oneSlot := to > 0
-	for _, p := range parts[from:max(from, to)] {
-		oneSlot = oneSlot && (p.kind == literalField || p.kind == slotField || p.kind == tagField)
-	}
-	f.addIf(!oneSlot, at, "the keys of one %s must share a slot, but those of family %q do not: add tags to the family, and put only %%[tag]d inside the braces of its key", c.form.name, in.Name)
+	varies := func(p part) bool { return p.kind != literalField && p.kind != slotField && p.kind != tagField }
+	return to > 0 && !slices.ContainsFunc(parts[from:to], varies)
+}
+
+// validateMany checks that the keys of one call share a slot.
+func (s *Spec) validateMany(f *Faults, at string, m *Mix, c *call, in *Family) {
+	f.addIf(!m.AnySlot && !in.tagInOneSlot(), at, "the keys of one %s must share a slot, but those of family %q do not: add tags to the family, and put only %%[tag]d inside the braces of its key", c.form.name, in.Name)
 	inserted := slices.ContainsFunc(s.Operations, func(other Mix) bool {
 		return other.Insert && slices.ContainsFunc(s.familiesOf(&other), func(i int) bool { return s.Families[i].Name == in.Name })
 	})
@@ -237,6 +247,8 @@ func (s *Spec) validateSteps(f *Faults, at string, m *Mix) {
 	only("by", m.By != 0)
 	only("count", m.Count != "")
 	only("expect", m.Expect != "")
+	only("misses", m.Misses != 0)
+	f.addIf(m.AnySlot, at+".any_slot", "can't be combined with steps")
 	before := len(f.List)
 	for i := range m.Steps {
 		s.validateStep(f, fmt.Sprintf("%s.steps[%d]", at, i), m, i)
@@ -256,6 +268,7 @@ func (s *Spec) validateStep(f *Faults, at string, m *Mix, i int) {
 	s.validateForm(f, at, &step, &c)
 	s.validateArguments(f, at, &step, &c)
 	f.addIf(m.Transaction && c.form.has(argScript), at+".command", "calls a script in a transaction; move the other commands into the script instead")
+	f.addIf(m.Transaction && len(m.Steps) > 1 && step.Misses > 0, at+".misses", "may put the keys of a transaction into different slots; leave it out")
 	if family := m.Steps[i].Family; family != "" {
 		if n := s.familyNumber(family); n == ownFamily {
 			f.add(at+".family", "%q is not a known family", family)

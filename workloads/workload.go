@@ -117,7 +117,7 @@ func (w *Workload) familyOfKey(i int64) *family {
 // and contents have separate random generators, so that neither affects the
 // other.
 func (w *Workload) Schedule(a Arrival, i, n int, rate float64) request.Schedule {
-	return newSchedule(a, w.seed, i, n, rate)
+	return inBursts(newSchedule(a, w.seed, i, n, rate), w.spec.Run.Burst, i, n)
 }
 
 // DataBytes estimates the bytes of keys and values that the preload writes,

@@ -34,8 +34,7 @@ func (m *writer) key(f *family, n, tag, member int64) (at int, s slot.Slot) {
 	length := len(m.frame) - at
 	if digits := decimalDigits(uint64(length)); digits != f.lengthDigits {
 		shorter := f.lengthDigits - digits
-		copy(m.frame[at-shorter:], m.frame[at:])
-		m.frame = m.frame[:len(m.frame)-shorter]
+		m.frame = append(m.frame[:at-shorter], m.frame[at:]...)
 		at -= shorter
 	}
 	head := m.frame[start:at]

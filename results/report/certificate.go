@@ -38,6 +38,31 @@ func certificateSection(rec *results.Record) human.Section {
 	return human.Section{ID: sectionCertificate, Title: title, Table: t}
 }
 
+// imitationSection compares the load with the recorded traffic that it imitates.
+func imitationSection(rec *results.Record) human.Section {
+	if len(rec.Imitation) == 0 {
+		return human.Section{}
+	}
+	text := func(value *float64, format func(float64) string) string {
+		if value == nil {
+			return human.None
+		}
+		return format(*value)
+	}
+	t := human.NewTable("per request", "original", "imitation", "ratio", "").Texts(4)
+	for _, row := range rec.Imitation {
+		format, remark := meanText, ""
+		if row.Share {
+			format = human.Percent
+		}
+		if row.Differs {
+			remark = "differs"
+		}
+		t.Add(strings.ReplaceAll(row.Metric, "_", " "), text(row.Original, format), text(row.Imitation, format), text(row.Ratio, human.Ratio), remark)
+	}
+	return human.Section{Title: "Workload fidelity: this run and the recording", Table: t.WithoutEmpty()}
+}
+
 func distanceText(d results.Distance) string {
 	return fmt.Sprintf("%s (by chance alone %s)", human.Percent(d.Distance), human.Percent(d.ByChance))
 }

@@ -64,6 +64,7 @@ func runDocument(rec *results.Record, o Options) *human.Document {
 	doc.Sections = append(doc.Sections, migrationSections(rec)...)
 	doc.Sections = append(doc.Sections,
 		skewSection(rec),
+		imitationSection(rec),
 		certificateSection(rec),
 		clientSection(rec),
 		agentsSection(rec),

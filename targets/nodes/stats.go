@@ -149,6 +149,7 @@ func fromInfo(info Info, db int) targets.NodeStats {
 		AOFRewrites:    info.Int("aof_rewrites"),
 		Rejected:       info.Int("rejected_connections"),
 		Accepted:       info.Int("total_connections_received"),
+		SocketReads:    info.Int("total_reads_processed"),
 		Hits:           info.Int("keyspace_hits"),
 		Misses:         info.Int("keyspace_misses"),
 		Expiring:       inDatabases(info, "expires", db),

@@ -303,7 +303,7 @@ func (c *core) assign(now int64) {
 	for i := 0; i < len(c.waiting); {
 		n := c.waiting[i]
 		for n.queue.head != nil {
-			k := n.nextRoom()
+			k := n.roomFor(n.queue.head, c.pipeline > 1)
 			if k == nil {
 				c.openMore(n, now)
 				break

@@ -11,12 +11,14 @@ type node struct {
 	// room has one bit for each connection. The bit is set if the
 	// connection can take another request (open loop only).
 	room        []uint64
-	waiting     bool // the node is in core.waiting
-	readReplica bool // a replica that answers reads and owns no slot
-	live        int  // number of connections that are not closed
-	dialing     int  // number of live connections that are not open yet
-	tried       int  // number of clients for which connectMore has opened a connection
-	last        int  // number of the client whose connection took the last request
+	waiting     bool  // the node is in core.waiting
+	readReplica bool  // a replica that answers reads and owns no slot
+	live        int   // number of connections that are not closed
+	dialing     int   // number of live connections that are not open yet
+	tried       int   // number of clients for which connectMore has opened a connection
+	last        int   // number of the client whose connection took the last request
+	lastDue     int64 // of the request that was assigned last
+	lastStream  int32
 	proven      bool // a connection has checked its id
 	backlog     backlog
 	health
@@ -83,6 +85,21 @@ func (c *core) connOf(n *node, client int32) *conn {
 		}
 	}
 	return k
+}
+
+// roomFor returns the connection for a request, or nil if none has room. With pipelining, the
+// requests of a stream that are due together stay on one connection while it has room.
+func (n *node) roomFor(f *flight, pipelining bool) *conn {
+	if !pipelining {
+		return n.nextRoom()
+	}
+	together := f.Due > 0 && f.Due == n.lastDue && f.Stream == n.lastStream
+	n.lastDue = f.Due
+	n.lastStream = f.Stream
+	if together && n.last >= 0 && n.last/64 < len(n.room) && n.room[n.last/64]&(1<<(n.last%64)) != 0 {
+		return n.conns[n.last]
+	}
+	return n.nextRoom()
 }
 
 // nextRoom returns the next connection that can take a request. It begins after

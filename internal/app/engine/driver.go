@@ -72,6 +72,7 @@ func (e *engine) newSet() int {
 // yet.
 func (e *engine) loadOf(r streamspec.Spec, connections, pipeline int) request.Load {
 	r.Measured = e.Streams()
+	r.Standalone = !e.target.IsCluster()
 	streams, err := e.streamMaker.Streams(&r, 0, 1)
 	if err != nil {
 		panic("engine: a validated phase has no profile: " + err.Error())

@@ -64,6 +64,22 @@ func (e *engine) fill(m *measurement) {
 	}
 }
 
+// fillImitation compares the load with the recorded traffic that it imitates, if there is any.
+// The record must have the servers' counters.
+func (e *engine) fillImitation(m *measurement) {
+	original, tolerance := e.Original, metrics.OfReplay
+	if e.Trace == nil {
+		original = e.Workload.Spec().Original
+		tolerance = metrics.OfFit
+	}
+	if original == nil || e.rec.Totals.Requests == 0 {
+		return
+	}
+	rows, notices := metrics.Imitation(*original, metrics.CostOf(e.rec, &m.Measurement, m.causes.Commands()), tolerance)
+	e.rec.Imitation = rows
+	e.note(notices)
+}
+
 // fillTotals records what the load sent.
 func (e *engine) fillTotals(m *measurement) {
 	rec := e.rec

@@ -230,6 +230,7 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 	e.fill(m)
 	e.fillNodeSettings(asking)
 	e.checkCounters(asking, m)
+	e.fillImitation(m)
 	e.note(e.metrics.Switches(e.rec.Measured, time.Now()))
 	e.fillDeliveries(ctx)
 }

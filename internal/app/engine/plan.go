@@ -31,6 +31,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -175,6 +176,8 @@ type Plan struct {
 	Workload *workloads.Workload
 	Trace    *replay.Trace // sent instead of the workload's load; nil: no replay
 	Cluster  targets.Cluster
+	// Original is what the traffic of Trace cost when it was recorded; nil: unknown.
+	Original *traffic.Cost
 	// ChoosesThreads gives an open loop only those of Config.Threads that its work needs.
 	ChoosesThreads bool
 	// GivenConnections is true if the user has set Config.Connections.

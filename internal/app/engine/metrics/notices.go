@@ -1,6 +1,10 @@
 package metrics
 
-import "slotbench/internal/base/notice"
+import (
+	"slices"
+
+	"slotbench/internal/base/notice"
+)
 
 // The notices about what the servers, the connections and a trace did in a run.
 var (
@@ -24,6 +28,7 @@ var (
 	traceSkipped        = notice.Define("trace_skipped", notice.Warning)
 	traceScriptsMissing = notice.Define("trace_scripts_missing", notice.Warning)
 	traceColdStart      = notice.Define("trace_cold_start", notice.Note, "hits")
+	imitationDiffers    = notice.Define("imitation_differs", notice.Warning, slices.Concat(notice.Latency, []string{"throughput", "capacity", "cpu"})...)
 	serverForked        = notice.Define("server_forked", notice.Warning, notice.Latency...)
 	serverEvicted       = notice.Define("server_evicted", notice.Warning)
 	serverFullSync      = notice.Define("server_full_sync", notice.Warning, notice.Latency...)

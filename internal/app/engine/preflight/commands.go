@@ -17,6 +17,10 @@ func (r *Run) checkCommands() (notes notice.List, err error) {
 	w := r.Workload
 	switch {
 	case !w.HasCommands():
+		if r.Target.IsCluster() && slices.ContainsFunc(w.Spec().Operations, func(m workloads.Mix) bool { return m.AnySlot }) {
+			notes.Add(keysRepeated.New("a cluster refuses keys of several slots in one command, so the operations with any_slot repeat " +
+				"the keys of one slot, which costs less; a standalone server (--nodes 1) gets different keys"))
+		}
 		return notes, nil
 	case r.FillMisses:
 		return nil, app.Usagef("--fill-misses needs a workload with families, whose values it knows; %s has commands", r.Name)

@@ -67,8 +67,12 @@ func (m *Maker) source(r *Spec, i int) request.Source {
 	if m.workload.DealsOut() {
 		i %= r.Measured
 	}
-	if m.waitReplicas > 0 {
-		return newReplicated(m.workload.Stream(i), m.waitReplicas, m.waitLimit)
+	stream := m.workload.Stream
+	if r.Standalone {
+		stream = m.workload.StandaloneStream
 	}
-	return m.workload.Stream(i)
+	if m.waitReplicas > 0 {
+		return newReplicated(stream(i), m.waitReplicas, m.waitLimit)
+	}
+	return stream(i)
 }

@@ -24,6 +24,8 @@ type Spec struct {
 	// Set identifies a set of streams. A later spec with the same number
 	// continues these streams. 0 means new streams.
 	Set int
+	// Standalone is true if the keys of one command may be in different slots.
+	Standalone bool
 
 	Arrival  workloads.Arrival
 	Rate     float64          // requests a second, for all streams together; 0: as fast as possible
