@@ -38,6 +38,23 @@ func (c *cluster) AddNode(ctx context.Context) (int, error) {
 	return c.Nodes.Add(node), nil
 }
 
+// AddReplica launches a replica of a node. It returns when all primaries list it as one.
+func (c *cluster) AddReplica(ctx context.Context, node int) error {
+	ctx, cancel := context.WithTimeout(ctx, joinLimit)
+	defer cancel()
+	primaries := c.Nodes.List()
+	replica, err := c.addReplica(ctx, primaries[node])
+	if err != nil {
+		return fmt.Errorf("a replica of %s: %w", primaries[node].Addr(), err)
+	}
+	return c.untilMet(ctx, "the replica did not join", append(slices.Clone(primaries), replica), func(ctx context.Context) error {
+		return c.checkViews(ctx, "it", func(v nodes.View) bool {
+			_, listed := v.Replica(replica.ID)
+			return listed
+		})
+	})
+}
+
 // join connects a node with the nodes that do not list it yet. It returns an
 // error until all nodes list the new node and it is serving requests.
 func (c *cluster) join(ctx context.Context, joining *nodes.Nodes, node slot.Node) error {

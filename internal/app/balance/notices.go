@@ -27,16 +27,21 @@ func (o *Options) planNotices() notice.List {
 // unevenRatio is the fullest node's multiple of its fair share above which a cluster is uneven.
 const unevenRatio = 1.1
 
+// LeavesUneven reports whether the cluster is uneven after a plan, and no more even than before.
+func LeavesUneven(r *planning.Report) bool {
+	before, after := r.Before.Worst(), r.Plan.Worst() // before is negative if a node is to leave
+	return after > unevenRatio && after >= before-DefaultTolerance
+}
+
 // refusal returns why the moves of a plan file are not made, or "". A doubt alone does not
 // stop them, since it may be unfounded; nor does an uneven result alone, since weights or
 // requests may call for it. Together they do, unless the cluster gets more even.
 func (o *Options) refusal(r *planning.Report) string {
-	before, after := r.Before.Worst(), r.Plan.Worst() // before is negative if a node is to leave
-	if len(o.planNotices()) == 0 || o.AcceptDoubts || r.Plan.SlotsMoved == 0 || after <= unevenRatio || after < before-DefaultTolerance {
+	if len(o.planNotices()) == 0 || o.AcceptDoubts || r.Plan.SlotsMoved == 0 || !LeavesUneven(r) {
 		return ""
 	}
 	return fmt.Sprintf("Nothing moves, because the plan has doubts, and would leave the fullest node with %s times its fair share. "+
-		"Make the plan again from sound inputs, or add --accept-doubts.", planning.FormatRatio(after))
+		"Make the plan again from sound inputs, or add --accept-doubts.", planning.FormatRatio(r.Plan.Worst()))
 }
 
 // refusalError returns an error if the moves were refused.

@@ -131,8 +131,10 @@ take over, or with replicas=primary on their primary's side`,
 	},
 	{
 		Kind: AddNode, Title: "node added",
-		Traits: Reshapes | NeedsLaunched,
-		Help:   "launch one more node, without slots; it gets the next number",
+		Options: options("replicas"),
+		Traits:  Reshapes | NeedsLaunched,
+		Help: `launch one more node, without slots; it gets the next number.
+replicas=1 gives it a replica`,
 	},
 	{
 		Kind: RemoveNode, Title: "node removed",

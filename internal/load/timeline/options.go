@@ -35,9 +35,6 @@ func (d *Description) has(name string) bool {
 }
 
 func (d *Description) optionNames() string {
-	if len(d.Options) == 0 {
-		return "none"
-	}
 	return strings.Join(lists.Map(d.Options, func(option Option) string { return option.Name }), ", ")
 }
 
@@ -73,7 +70,9 @@ var getters = map[string]func(e *Event) string{
 	"undo":     func(e *Event) string { return cmp.Or(textIf(e.NoUndo, "none"), commandText(e.Undo)) },
 	"keep":     func(e *Event) string { return textIf(e.Keep, "yes") },
 	"nodes":    func(e *Event) string { return strings.Join(e.Nodes, ",") },
-	"replicas": func(e *Event) string { return textIf(e.Along, "primary") },
+	"replicas": func(e *Event) string {
+		return textIf(e.Along, "primary") + textIf(e.Replicas > 0, strconv.Itoa(e.Replicas))
+	},
 }
 
 func setFor(e *Event, value string) error {
@@ -141,7 +140,13 @@ func setNodes(e *Event, value string) error {
 	return nil
 }
 
-func setReplicas(e *Event, value string) error {
+func setReplicas(e *Event, value string) (err error) {
+	if e.Kind == AddNode {
+		if e.Replicas, err = strconv.Atoi(value); err != nil || e.Replicas < 0 || e.Replicas > maxReplicas {
+			return fmt.Errorf("want a number from 0 to %d", maxReplicas)
+		}
+		return nil
+	}
 	if value != "majority" && value != "primary" {
 		return fmt.Errorf("want majority (replicas join the majority and can take over) or primary (replicas stay with their primary)")
 	}

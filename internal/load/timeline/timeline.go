@@ -27,6 +27,7 @@ const (
 	MaxEvents    = 32
 	MaxTextBytes = 4096      // maximum length of an event's text
 	MaxFor       = time.Hour // largest value of for=
+	maxReplicas  = 8         // of an added node
 	maxBatch     = 1 << 20   // largest value of batch=
 )
 
@@ -55,6 +56,7 @@ type Event struct {
 	NoUndo   bool     // Run need not be reversed
 	Keep     bool     // the change to an attached target remains after the run
 	Nodes    []string // nodes on one side of a partition, each like Node
+	Replicas int      // of an added node
 	Along    bool     // in a partition, replicas stay with their primaries
 }
 

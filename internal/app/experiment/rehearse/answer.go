@@ -47,7 +47,15 @@ func (r *Report) answer() (lines []human.Line) {
 			lines = append(lines, human.Line{Text: "Do not move key by key: " + r.blocks(&k[0], "would"), Tone: human.Fair})
 		}
 	}
+	if r.EqualShares != nil {
+		lines = append(lines, human.Line{Text: r.EqualShares.String()})
+	}
 	return lines
+}
+
+// newNodes returns the number of primaries that have yet to join.
+func (r *Report) newNodes() int {
+	return len(slices.DeleteFunc(slices.Clone(r.Nodes), func(n Node) bool { return !n.New }))
 }
 
 // leaving names the nodes that the plan empties, or returns "".
@@ -62,8 +70,8 @@ func (r *Report) leaving() string {
 		return ""
 	}
 	text := "The plan empties " + human.Enumerate(names, "and")
-	if len(r.Before) > 0 {
-		text += ", and needs " + human.Counted(len(r.Before), "new node")
+	if n := r.newNodes(); n > 0 {
+		text += ", and needs " + human.Counted(n, "new node")
 	}
 	return text + " (--remove chooses the nodes)."
 }
@@ -163,6 +171,22 @@ func (r *Report) obstacles() (lines []human.Line) {
 		lines = append(lines, human.Line{Tone: human.Bad, Text: fmt.Sprintf("analyze balance will refuse to move %s. First %s.",
 			titles(keys), remedy(keys))})
 	}
+	if r.PlanRefused {
+		lines = append(lines, human.Line{Tone: human.Bad, Text: fmt.Sprintf("analyze balance will refuse the plan, because its inputs are in doubt "+
+			"and it leaves the fullest node with %s times its fair share. First %s.", human.Ratio(r.Imbalance), doubtsRemedy)})
+	}
+	return lines
+}
+
+const doubtsRemedy = "rehearse again from inputs without warnings, or add --accept-doubts to the command"
+
+// remedies returns the obstacles, and what may become one.
+func (r *Report) remedies() []human.Line {
+	lines := r.obstacles()
+	if r.PlanDoubted && !r.PlanRefused {
+		lines = append(lines, human.Line{Tone: human.Fair, Text: "The inputs are in doubt, so analyze balance refuses the plan if it would " +
+			"leave the real keys uneven. In that case, " + doubtsRemedy + "."})
+	}
 	return lines
 }
 
@@ -176,12 +200,9 @@ func remedy(keys []BigKey) string {
 	return fmt.Sprintf("split or delete %s, or raise the node timeout on all nodes (CONFIG SET cluster-node-timeout %.0f) until the move has ended", them, timeout*1e3)
 }
 
-// gossipWait follows a command that adds a node. redis-cli refuses the next one until all nodes agree.
-const gossipWait = " && sleep 5"
-
 // instructions returns the remedies, and then the commands.
 func (r *Report) instructions() []human.Line {
-	lines := r.obstacles()
+	lines := r.remedies()
 	if len(r.Staying) > 0 {
 		lines = append(lines, human.Line{Tone: human.Fair, Text: fmt.Sprintf(
 			"The plan leaves %s in place, so the fullest node will have %s times its fair share. Otherwise, %s, and rehearse again.",
@@ -197,8 +218,8 @@ func (r *Report) instructions() []human.Line {
 	}
 	text := "Carry out the plan"
 	if len(r.Before) > 0 {
-		text = fmt.Sprintf("Start and add %s, without slots%s. All nodes must hear of each before the next step:", human.Counted(len(r.Before), "new node"), password)
-		lines = append(lines, human.Line{Text: text, Script: strings.Join(r.Before, gossipWait+"\n") + gossipWait})
+		text = fmt.Sprintf("Start %s in cluster mode, and add each by its address%s:", human.Counted(len(r.Before), "empty server"), password)
+		lines = append(lines, human.Line{Text: text, Script: strings.Join(paced(r.Before), "\n")})
 		text = "Then carry out the plan"
 	}
 	if r.NeedsPassword {
@@ -211,8 +232,8 @@ func (r *Report) instructions() []human.Line {
 	if len(r.After) > 0 {
 		lines = append(lines, human.Line{Text: "Then remove the emptied nodes and their replicas" + password + ":", Script: strings.Join(r.After, "\n")})
 	}
-	if replicas := r.Source.Replicas; len(r.Before) > 0 && replicas != nil && *replicas > 0 {
-		lines = append(lines, human.Line{Text: fmt.Sprintf("Give each new node %s, as the others have.", human.Counted(*replicas, "replica"))})
+	if replicas := r.Source.Replicas; r.newNodes() > 0 && r.newNodes() == len(r.Before) && (replicas == nil || *replicas > 0) {
+		lines = append(lines, human.Line{Text: "If your primaries have replicas, give the new ones theirs before the plan: --replicas adds the commands."})
 	}
 	return lines
 }

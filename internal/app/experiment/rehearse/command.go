@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
@@ -40,11 +41,9 @@ func (r *Report) setCommands(from *source, file string, strategy targets.Strateg
 	r.Command = strings.Join(lists.Map(words, shell.Word), " ")
 	cli := strings.Join(lists.Map(append([]string{"redis-cli"}, redisCLIWords(url, access)...), shell.Word), " ")
 	r.CLINeedsPassword = r.NeedsPassword || slices.Contains(access, "--password-file")
+	r.Before = paced(r.joinCommands(cli, shell.Word(addr)))
 	for _, n := range r.Nodes {
-		switch {
-		case n.New:
-			r.Before = append(r.Before, fmt.Sprintf("%s --cluster add-node NEW%d:PORT %s", cli, len(r.Before)+1, shell.Word(addr)))
-		case n.leaves():
+		if n.leaves() {
 			ids := append(lists.Map(n.replicas, func(replica slot.Node) string { return replica.ID }), n.id)
 			for _, id := range ids {
 				id = cmp.Or(id, "ID_OF_"+strings.ToUpper(strings.ReplaceAll(n.Name, " ", "_")))
@@ -52,6 +51,42 @@ func (r *Report) setCommands(from *source, file string, strategy targets.Strateg
 			}
 		}
 	}
+}
+
+// joinCommands returns the commands that add the new primaries to the cluster at addr. Each
+// primary without slots gets its replicas too, so that no moved key is ever without a copy.
+func (r *Report) joinCommands(cli, addr string) (commands []string) {
+	replicas := run.ValueOr(r.Source.Replicas, r.Rehearsal.Replicas)
+	var newPrimaries, newReplicas int
+	for _, n := range r.Nodes {
+		id := shell.Word(n.id)
+		switch {
+		case n.New:
+			newPrimaries++
+			commands = append(commands, fmt.Sprintf("%s --cluster add-node NEW%d:PORT %s", cli, newPrimaries, addr))
+			id = fmt.Sprintf(`"$(%s -u redis://NEW%d:PORT cluster myid)"`, cli, newPrimaries)
+		case n.SlotsBefore > 0 || n.SlotsAfter == 0 || r.Source.Replicas == nil:
+			continue
+		}
+		for range replicas - len(n.replicas) {
+			newReplicas++
+			commands = append(commands, fmt.Sprintf("%s --cluster add-node REPLICA%d:PORT %s --cluster-slave --cluster-master-id %s", cli, newReplicas, addr, id))
+		}
+	}
+	return commands
+}
+
+// gossipWait lets all nodes hear of a new one. Until then, redis-cli refuses to add the next.
+const gossipWait = " && sleep 5"
+
+// paced returns commands that add nodes, with a wait after each but the last: analyze balance
+// waits by itself. Older reports have stored their commands without the waits.
+func paced(commands []string) []string {
+	commands = slices.Clone(commands)
+	for i := range len(commands) - 1 {
+		commands[i] = strings.TrimSuffix(commands[i], gossipWait) + gossipWait
+	}
+	return commands
 }
 
 // redisCLIFlags holds redis-cli's name for each of our flags that it has too.

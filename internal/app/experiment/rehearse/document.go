@@ -76,7 +76,10 @@ func (r *Report) assumptions() []string {
 	}
 	servers := fmt.Sprintf("%s on %s", setup.Product, human.Counted(setup.Nodes+setup.Added, "node"))
 	if setup.Replicas > 0 {
-		servers += " with " + human.Counted(setup.Replicas, "replica") + " for each old one"
+		servers += " with " + human.Counted(setup.Replicas, "replica") + " each"
+		if setup.Added > 0 && setup.AddedReplicas == 0 {
+			servers += ", except the new ones"
+		}
 	}
 	texts := []string{
 		fmt.Sprintf("This machine stood in for yours, %s. It ran %s, at %s (%s).", network, servers, human.Ops(setup.OpsPerSec), setup.RateIs),

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/app/balance"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/system"
@@ -101,6 +102,9 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 		Source: from.Source, Network: e.Network, Staying: staying, doubts: slices.Clone(from.doubts), dir: r.runner.Folder,
 		BytesAre: "memory, as MEMORY USAGE counts it", Started: time.Now(), Tool: process.Version(),
 	}
+	report.EqualShares = equalShares(r.plan, from)
+	report.PlanDoubted = len(r.plan.File.Doubts) > 0
+	report.PlanRefused = report.PlanDoubted && balance.LeavesUneven(r.plan)
 	if !from.sizesAreMemory() {
 		report.BytesAre = "the sizes that the inputs give"
 	}
@@ -204,7 +208,6 @@ func (r *rehearsal) runSpec(m *mover) (experiment.RunSpec, error) {
 			SamePriority: true, // servers that yield would move keys more slowly than the real ones
 		},
 		Given: r.spec, Rate: &setup.OpsPerSec, Strategy: string(m.strategy),
-		Events: slices.Repeat([]timeline.Event{{At: at, Kind: timeline.AddNode}}, setup.Added),
 	}
 	options.NoDiagnosis = true // the cause of each stall is the rehearsal itself
 	switch {
@@ -213,6 +216,10 @@ func (r *rehearsal) runSpec(m *mover) (experiment.RunSpec, error) {
 	case !r.sameProduct() || r.mayMoveAtomically(): // otherwise the source is configured from outside, as the default is
 		options.System.Control = system.ControlGossip
 	}
+	if !options.System.Product().Controls || options.System.Control == system.ControlGossip {
+		setup.AddedReplicas = setup.Replicas
+	}
+	options.Events = slices.Repeat([]timeline.Event{{At: at, Kind: timeline.AddNode, Replicas: setup.AddedReplicas}}, setup.Added)
 	folder := methodNames[m.strategy]
 	for i, moves := range append(slices.Collect(slices.Chunk(r.sample.bigMoves, 1)), r.sample.moves) {
 		file := filepath.Join(r.runner.Path(folder), fmt.Sprintf("moves-%d.json", i+1))

@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -45,15 +46,22 @@ type Report struct {
 	// Staying holds the keys that the plan leaves in place, since they are too big to move.
 	Staying []BigKey `json:"keys_that_stay"`
 	HotSlot *HotSlot `json:"hot_slot"` // null: none moves, or the requests are unknown
+	// EqualShares is what redis-cli --cluster rebalance would do instead; null in older files.
+	EqualShares *EqualShares `json:"equal_shares"`
 
-	// Command carries the plan out. The commands in Before add the new nodes, and those
-	// in After remove the emptied ones.
+	// Command carries the plan out. The commands in Before add the new nodes and their
+	// replicas, and those in After remove the emptied ones.
 	Command       string   `json:"command"`
 	Before        []string `json:"commands_before"`
 	After         []string `json:"commands_after"`
 	NeedsPassword bool     `json:"command_needs_password"` // the source's URL had one, which the command lacks
 	// CLINeedsPassword reports whether the commands in Before and After lack a password.
 	CLINeedsPassword bool `json:"redis_cli_needs_password"`
+	// PlanDoubted says that the plan file has doubts, and PlanRefused that Command will refuse it for them.
+	PlanDoubted bool `json:"plan_has_doubts"`
+	PlanRefused bool `json:"plan_refused"`
+	// Remedies says what may stop Command, and what to do about it. Only Report.JSON sets it.
+	Remedies []string `json:"remedies"`
 
 	Nodes     []Node  `json:"nodes"`
 	Imbalance float64 `json:"max_over_target"` // of the fullest node afterwards
@@ -82,6 +90,8 @@ type Setup struct {
 	RateIs    string  `json:"rate_is"`
 	Rest      Volume  `json:"rest"`   // what the plan moves without its big keys
 	Sample    Volume  `json:"sample"` // what was built in place of Rest
+
+	AddedReplicas int `json:"replicas_of_added_nodes"`
 }
 
 // The names of the methods in JSON and CSV.
@@ -191,6 +201,9 @@ func (r *Report) CSV(w io.Writer) error {
 func (r *Report) JSON() any {
 	whole := *r
 	whole.Notices = r.allNotices()
+	whole.Before = append([]string{}, r.Before...) // scripts iterate over these lists, so none is null
+	whole.After = append([]string{}, r.After...)
+	whole.Remedies = append([]string{}, lists.Map(r.remedies(), func(l human.Line) string { return l.Text })...)
 	whole.Methods = slices.Clone(r.Methods)
 	for i := range whole.Methods {
 		whole.Methods[i].PauseMillis = millis(r.Methods[i].PauseSeconds)

@@ -100,6 +100,32 @@ func TestCommandHasNoPassword(t *testing.T) {
 	}
 }
 
+func TestReplicasJoinBeforeTheMoves(t *testing.T) {
+	from := &source{url: "redis://10.0.0.1:1", owners: slot.Even(slot.DefaultCount, []slot.Node{{Host: "10.0.0.1", Port: 1}})}
+	r := &Report{Source: Source{Replicas: new(1)}, Nodes: []Node{
+		{SlotsBefore: 4, SlotsAfter: 1}, {SlotsAfter: 1, id: "bare"}, {SlotsAfter: 1, id: "ready", replicas: []slot.Node{{}}}, {SlotsAfter: 1, New: true},
+	}}
+	r.setCommands(from, "plan.json", targets.KeyByKey, nil)
+	want := []string{
+		"redis-cli --cluster add-node REPLICA1:PORT 10.0.0.1:1 --cluster-slave --cluster-master-id bare && sleep 5",
+		"redis-cli --cluster add-node NEW1:PORT 10.0.0.1:1 && sleep 5",
+		`redis-cli --cluster add-node REPLICA2:PORT 10.0.0.1:1 --cluster-slave --cluster-master-id "$(redis-cli -u redis://NEW1:PORT cluster myid)"`,
+	}
+	if printed := r.instructions()[0].Script; !slices.Equal(r.Before, want) || printed != strings.Join(want, "\n") {
+		t.Errorf("the JSON has %q, and the report %q; want %q in both", r.Before, printed, want)
+	}
+}
+
+func TestDoubtedPlanComesWithItsRemedy(t *testing.T) {
+	for _, r := range []*Report{{}, {PlanDoubted: true}, {PlanDoubted: true, PlanRefused: true}} {
+		for _, text := range []string{textOf(r.instructions()), strings.Join(r.JSON().(*Report).Remedies, " ")} {
+			if strings.Contains(text, "--accept-doubts") != r.PlanDoubted || strings.Contains(text, "will refuse") != r.PlanRefused {
+				t.Errorf("doubted %t, refused %t: %q", r.PlanDoubted, r.PlanRefused, text)
+			}
+		}
+	}
+}
+
 func TestLeaversGoWithTheirReplicas(t *testing.T) {
 	members := []slot.Node{{Host: "10.0.0.10", Port: 1, ID: "a"}, {Host: "10.0.0.9", Port: 1, ID: "b"}, {Host: "10.0.0.9", Port: 2, ID: "c"}}
 	from := &source{url: "rediss://10.0.0.9:1", owners: slot.Even(slot.DefaultCount, members)}

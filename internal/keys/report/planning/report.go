@@ -398,6 +398,11 @@ func (r *Report) Emit(w io.Writer, name string, doubts ...string) error {
 	return rebalance.Emitters[name](w, &file, r.before)
 }
 
+// CountedPlan returns the moves of valkey-cli --cluster rebalance.
+func (r *Report) CountedPlan() *rebalance.Plan {
+	return rebalance.NewPlan(r.before, r.result.Counted.After)
+}
+
 // ImbalanceWithout returns the load of the fullest node divided by its target,
 // for each measure. It assumes that all slots of the plan have moved except
 // those in left.

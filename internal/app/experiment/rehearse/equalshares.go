@@ -1,0 +1,46 @@
+package rehearse
+
+import (
+	"fmt"
+	"math"
+
+	"slotbench/internal/keys/report/planning"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+)
+
+// EqualShares describes the moves of redis-cli, which counts slots and ignores their keys.
+type EqualShares struct {
+	MovedSlots int      `json:"moved_slots"`
+	MovedKeys  int64    `json:"moved_keys"`
+	MovedBytes int64    `json:"moved_bytes"`
+	Imbalance  float64  `json:"max_over_target"` // of the fullest node afterwards
+	BigKeys    []BigKey `json:"big_keys"`        // those that block longest; they were not rehearsed
+}
+
+// equalShares returns what redis-cli would do with the nodes of a plan.
+func equalShares(plan *planning.Report, from *source) *EqualShares {
+	e := &EqualShares{Imbalance: plan.Counted.Worst()}
+	moving := make([]bool, slot.DefaultCount)
+	for m := range plan.CountedPlan().Slots() {
+		moving[m.Slot] = true
+		e.MovedSlots++
+		e.MovedKeys += int64(from.volumeOf(m.Slot).Keys)
+		e.MovedBytes += int64(from.volumeOf(m.Slot).Bytes)
+	}
+	e.BigKeys = chooseBigKeys(placedIn(from.templates, moving), from.summary.Heavy.ByBytes, math.Inf(1))
+	for i := range e.BigKeys {
+		e.BigKeys[i].BuiltShare = 0
+	}
+	return e
+}
+
+// String returns the moves in a sentence.
+func (e *EqualShares) String() string {
+	big := "no big key among them"
+	if len(e.BigKeys) > 0 {
+		big = "among them " + titles(e.BigKeys)
+	}
+	return fmt.Sprintf("redis-cli's equal shares would move %s with %s, %s, and leave the fullest node with %s times its fair share.",
+		human.Counted(e.MovedSlots, "slot"), human.Bytes(e.MovedBytes), big, planning.FormatRatio(e.Imbalance))
+}
