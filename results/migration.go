@@ -49,6 +49,35 @@ type Migration struct {
 	// CPUSeconds is the processor time of all nodes during the migration.
 	// It is null if unknown.
 	CPUSeconds *float64 `json:"cpu_seconds,omitempty"`
+	// Observed is set if somebody else moved the slots. Keys and Bytes are then -1,
+	// and PauseMillis is the longest response time of the load's own requests.
+	Observed *Observation `json:"observed,omitempty" csv:"-"`
+}
+
+// Observation says how much a run has seen of a migration that somebody else made.
+type Observation struct {
+	Ranges            []SlotRange `json:"ranges"`             // the slots that moved
+	ResolutionSeconds float64     `json:"resolution_seconds"` // uncertainty of its start and its end
+	// StartUnseen is set if keys may have moved before the first sign of it: the migration
+	// was atomic, or was under way when the measurement began.
+	StartUnseen       bool `json:"start_unseen"`
+	Unfinished        bool `json:"unfinished"`         // slots were still moving when the load ended
+	DuplicatesChecked bool `json:"duplicates_checked"` // the other nodes were searched for keys of its slots
+}
+
+// WhyLonger says why the migration may have taken longer than the run saw. It returns "" if
+// all of it was seen, or o is nil.
+func (o *Observation) WhyLonger() string {
+	switch {
+	case o == nil:
+	case o.StartUnseen && o.Unfinished:
+		return "neither the start nor the end of the migration was seen"
+	case o.StartUnseen:
+		return "the start of the migration could not be seen, only the change of owners"
+	case o.Unfinished:
+		return "slots were still moving when the load ended"
+	}
+	return ""
 }
 
 // MigrationPhase is one step in moving slots to their new owner. It is timed

@@ -224,6 +224,9 @@ func speedOfRun(path string) (planning.Speed, error) {
 	seconds := 0.0
 	hasBytes := true
 	for _, m := range record.Migrations {
+		if m.Keys < 0 { // the run has only observed it
+			continue
+		}
 		keys = keys + m.Keys
 		bytes = bytes + m.Bytes
 		seconds = seconds + m.Seconds

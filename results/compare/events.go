@@ -78,7 +78,7 @@ func whyMoreLost(r *results.Record) string {
 			return "the keys of " + e.Target + " could not be read back"
 		}
 	}
-	return whyEventMissing(r)
+	return whyUnfinished(r)
 }
 
 // whyEventMissing names an event that did not happen as planned, or returns "".
@@ -89,6 +89,37 @@ func whyEventMissing(r *results.Record) string {
 		}
 	}
 	return ""
+}
+
+// whyPartlySeen says why a run has not seen all of its events, or returns "".
+func whyPartlySeen(r *results.Record) string {
+	for _, m := range r.Migrations {
+		if why := m.Observed.WhyLonger(); why != "" {
+			return why
+		}
+	}
+	return whyEventMissing(r)
+}
+
+// whyUnfinished is whyPartlySeen for metrics that need only the handovers of all slots.
+func whyUnfinished(r *results.Record) string {
+	if anyObserved(r, func(m results.Migration) bool { return m.Observed.Unfinished }) {
+		return "slots were still moving when the load ended"
+	}
+	return whyEventMissing(r)
+}
+
+// anyObserved reports whether one of the migrations that others made has a property.
+func anyObserved(r *results.Record, has func(results.Migration) bool) bool {
+	return slices.ContainsFunc(r.Migrations, func(m results.Migration) bool { return m.Observed != nil && has(m) })
+}
+
+// whyMoreDuplicated says why more keys may be on two nodes than the run has counted, or returns "".
+func whyMoreDuplicated(r *results.Record) string {
+	if anyObserved(r, func(m results.Migration) bool { return !m.Observed.DuplicatesChecked }) {
+		return "the old owners were not searched for keys"
+	}
+	return whyEventMissing(r)
 }
 
 // largest returns the largest value that any item has.
@@ -146,6 +177,10 @@ func pause(r *results.Record) (millis float64, ok bool) {
 	return largest(r.Migrations, func(m results.Migration) *float64 { return m.PauseMillis })
 }
 
+// coarsePauseMillis is the time between two requests from which a pause that matters may lie
+// between them. Client timeouts begin at about that.
+const coarsePauseMillis = 100
+
 // whyLongerPause says why a slot may have paused for longer than the run saw, or returns "".
 func whyLongerPause(r *results.Record) string {
 	switch {
@@ -153,8 +188,10 @@ func whyLongerPause(r *results.Record) string {
 		return whyLongerOutage(r)
 	case slices.ContainsFunc(r.Migrations, func(m results.Migration) bool { return m.Slots > 0 && m.PauseMillis == nil }):
 		return "not every migration was probed"
+	case anyObserved(r, func(m results.Migration) bool { return m.PauseResolution > coarsePauseMillis }):
+		return "too few requests went to the moving slots to show a pause: raise --rate"
 	}
-	return whyEventMissing(r)
+	return whyUnfinished(r)
 }
 
 // during returns the metric of a response time during the worst event. An event that is
@@ -179,7 +216,7 @@ func during(name string, of func(*results.Window) *float64) *Metric {
 				return "an event had too few requests for a " + name
 			}
 		}
-		return whyEventMissing(r)
+		return whyPartlySeen(r)
 	}
 	return m
 }

@@ -186,6 +186,9 @@ func pauseText(m results.Migration) string {
 }
 
 func harmText(m results.Migration) string {
+	if !duplicatesChecked(m) {
+		return fmt.Sprintf("%s lost, %s unknown", human.Count(m.Lost), human.Count(m.Unknown))
+	}
 	return fmt.Sprintf("%s lost, %s duplicated, %s unknown", human.Count(m.Lost), human.Count(m.Doubled), human.Count(m.Unknown))
 }
 

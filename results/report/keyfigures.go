@@ -51,7 +51,7 @@ func workloadRows(rec *results.Record) (rows [][]string) {
 func withMigration(t *human.Table, rec *results.Record) *human.Table {
 	if len(rec.Migrations) > 0 {
 		m := worstMigration(rec.Migrations)
-		t.Add("migration", human.Seconds(m.Seconds), migrationSentence(rec, m))
+		t.Add("migration", migrationTime(m), migrationSentence(rec, m))
 	} else if n := rec.Config.MigrateSlots; n > 0 {
 		t.Add("migration", human.None, unmovedText(rec, n))
 	}
@@ -211,6 +211,13 @@ func passesText(m results.Migration) string {
 // movedAndHarmText says how many slots moved, and whether all keys arrived.
 func movedAndHarmText(rec *results.Record, m results.Migration) string {
 	text := fmt.Sprintf("%s moved in %s", human.Counted(m.Slots, "slot"), human.Seconds(m.Seconds))
+	if m.Observed != nil {
+		text = observedText(m)
+	}
+	unharmed := ", no key lost"
+	if duplicatesChecked(m) {
+		unharmed += " or duplicated"
+	}
 	switch {
 	case m.Error != "":
 		return fmt.Sprintf("FAILED after %s of %s: %s; %s", human.Count(m.Slots), human.Counted(m.Asked, "slot"), withoutScript(m.Error), harmText(m))
@@ -223,9 +230,9 @@ func movedAndHarmText(rec *results.Record, m results.Migration) string {
 	case rec.Integrity.Keys == 0:
 		return text + "; they had no written key to read back"
 	case m.Unknown > 0:
-		return text + fmt.Sprintf(", no key lost or duplicated, %s unknown", human.Count(m.Unknown))
+		return text + unharmed + fmt.Sprintf(", %s unknown", human.Count(m.Unknown))
 	}
-	return text + ", no key lost or duplicated"
+	return text + unharmed
 }
 
 // allReadBack reports whether a run that found no lost key has shown that there is none.
@@ -236,6 +243,9 @@ func allReadBack(rec *results.Record) bool {
 // slotPauseText returns the longest time in which a migrating slot served no request,
 // and on how many slots that was measured. It returns "" if no slot was probed.
 func slotPauseText(m results.Migration) string {
+	if m.Observed != nil {
+		return observedPauseText(m)
+	}
 	if m.PauseMillis == nil {
 		return ""
 	}

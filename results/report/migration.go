@@ -35,12 +35,15 @@ func migrationTable(m results.Migration, hits string, readBack bool) *human.Tabl
 		t.Add("FAILED", withoutScript(m.Error))
 	}
 	t.Put(human.Shown("moved"), human.Shown(movedText(m)).With("at_s", m.AtSeconds).With("method", m.Strategy).With("from", m.From).With("to", m.To).
-		With("moved_slots", m.Slots).With("moved_keys", m.Keys).With("moved_bytes", tables.If(m.Bytes >= 0, m.Bytes)).With("migration_s", m.Seconds))
+		With("moved_slots", m.Slots).With("moved_keys", tables.If(m.Keys >= 0, m.Keys)).With("moved_bytes", tables.If(m.Bytes >= 0, m.Bytes)).
+		With("migration_s", tables.If(m.Observed.WhyLonger() == "", m.Seconds)))
 	if s := m.SlotMillis; s != nil {
 		t.Add("one slot", fmt.Sprintf("%s median, %s … %s", human.Millis(s.Median), human.Millis(s.Min), human.Millis(s.Max)))
 	}
 	pause := pauseText(m)
-	if m.PauseMillis != nil {
+	if m.Observed != nil {
+		pause = observedPauseText(m)
+	} else if m.PauseMillis != nil {
 		probed := "the probed slot"
 		if m.ProbedSlots > 1 {
 			probed = fmt.Sprintf("one of %d probed slots", m.ProbedSlots)
@@ -70,7 +73,8 @@ func migrationTable(m results.Migration, hits string, readBack bool) *human.Tabl
 		t.Add("hit ratio", hits)
 	}
 	t.Add("redirects", redirectsText(m.Redirects))
-	harm := tables.CellsIf(readBack || m.Lost+m.Doubled > 0, human.Shown(harmText(m)).With("lost_writes", m.Lost).With("duplicated_keys", m.Doubled))
+	harm := tables.CellsIf(readBack || m.Lost+m.Doubled > 0, human.Shown(harmText(m)).With("lost_writes", m.Lost).
+		With("duplicated_keys", tables.If(duplicatesChecked(m), m.Doubled)))
 	t.Put(human.Shown("read back"), harm[0].With("error", withoutScript(m.Error)))
 	return t
 }
@@ -92,7 +96,43 @@ func phasesText(m results.Migration) string {
 	return text
 }
 
+// migrationTime returns the duration of a migration, as far as the run has seen it.
+func migrationTime(m results.Migration) string {
+	partly := m.Observed.WhyLonger() != ""
+	if partly && m.Seconds == 0 {
+		return "unknown"
+	}
+	return atLeastIf(partly, human.Seconds(m.Seconds))
+}
+
+// observedText says how many slots somebody else moved, and in what time.
+func observedText(m results.Migration) string {
+	text := "somebody else moved " + human.Counted(m.Slots, "slot")
+	switch seen := m.Observed; {
+	case seen.WhyLonger() == "":
+		return fmt.Sprintf("%s in %s (± %s)", text, human.Seconds(m.Seconds), human.Seconds(seen.ResolutionSeconds))
+	case m.Seconds == 0:
+		return text + " in an unknown time"
+	}
+	return text + " in at least " + human.Seconds(m.Seconds)
+}
+
+// observedPauseText describes the pause of a migration that only the load's requests have probed.
+func observedPauseText(m results.Migration) string {
+	if m.PauseMillis == nil {
+		return "no request was timed that could show a pause"
+	}
+	return fmt.Sprintf("longest pause of a request %s, at a resolution of %s", human.Millis(*m.PauseMillis), human.Millis(m.PauseResolution))
+}
+
+func duplicatesChecked(m results.Migration) bool {
+	return m.Observed == nil || m.Observed.DuplicatesChecked
+}
+
 func movedText(m results.Migration) string {
+	if m.Observed != nil {
+		return clauses(observedText(m), m.From+" → "+m.To, m.Strategy, "seen from "+human.Seconds(m.AtSeconds)+" on")
+	}
 	slots := human.Counted(m.Slots, "slot")
 	if m.Asked != m.Slots {
 		slots = human.Count(m.Slots) + " of " + human.Counted(m.Asked, "slot")

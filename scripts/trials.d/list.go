@@ -9,6 +9,7 @@ import (
 	"slotbench/scripts/trials.d/bench"
 	"slotbench/scripts/trials.d/benchanalyze"
 	"slotbench/scripts/trials.d/benchcores"
+	"slotbench/scripts/trials.d/bystander"
 	"slotbench/scripts/trials.d/cache"
 	"slotbench/scripts/trials.d/calibratecompare"
 	"slotbench/scripts/trials.d/calibrateversus"
@@ -302,6 +303,13 @@ var trials = []entry{
 		after: "internal/app/keycopy",
 		short: "-kills 2 -pairs redis7:reference",
 		needs: []need{redis},
+	},
+	{
+		part: ofLoadgen, name: "bystander", define: bystander.Define,
+		does:  "Compares what a run reports of reshardings by redis-cli and by Valkey with what they did",
+		after: "how runs observe migrations",
+		short: "-only redis-cli -duration 7s -unjudged",
+		needs: []need{redis, redisCLI},
 	},
 	{
 		part: ofLoadgen, name: "reshardings", define: reshardings.Define,

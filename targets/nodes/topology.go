@@ -63,9 +63,24 @@ func (n *Nodes) Topology(ctx context.Context) (*slot.Topology, error) {
 	return n.topologyFrom(view), nil
 }
 
-// FirstView returns the view of the first node that answers.
+// FirstView returns the view of the first node that answers. It prefers one that knows of
+// slots, since a node that was removed from the cluster still answers.
 func (n *Nodes) FirstView(ctx context.Context) (View, error) {
-	return askAny(ctx, n.all(), func(ctx context.Context, asked node) (View, error) { return asked.view(ctx) })
+	first, err := askAny(ctx, n.all(), func(ctx context.Context, asked node) (View, error) { return asked.view(ctx) })
+	if err != nil || first.HasSlots() {
+		return first, err
+	}
+	member, err := askAny(ctx, n.all(), func(ctx context.Context, asked node) (View, error) {
+		view, err := asked.view(ctx)
+		if err == nil && !view.HasSlots() {
+			err = errors.New("it knows no slots")
+		}
+		return view, err
+	})
+	if err == nil {
+		first = member
+	}
+	return first, nil
 }
 
 // TopologyOf returns the owner of each slot, as one node reports it.

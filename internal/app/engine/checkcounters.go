@@ -73,7 +73,7 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 	}
 	claim := claimOf(e.rec, m.Result.Operations, e.Workload, len(before))
 	claim.Commands += m.causes.Commands()
-	reshaped := e.timeline.Len() > 0
+	reshaped := e.timeline.Len() > 0 || len(e.rec.Migrations) > 0
 	claim.Open = claim.Open || reshaped || e.Trace != nil || withReplicas || e.Participant != nil || e.WaitReplicas > 0 || e.rec.Partial != ""
 	claim.Removes = claim.Removes || reshaped || e.Trace != nil
 	claim.Expires = claim.Expires || reshaped || e.Trace != nil

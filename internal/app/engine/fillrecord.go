@@ -189,7 +189,7 @@ func (e *engine) fillOutcomes(o events.Outcomes) {
 func (e *engine) fillSlots(m *measurement) {
 	rec := e.rec
 	rec.Skew = e.metrics.Skew(&m.Measurement, rec.Nodes, rec.Replicas, e.keyspace(m))
-	touched := e.timeline.Touched()
+	touched := append(e.timeline.Touched(), events.ObservedSlots(rec.Migrations...)...)
 	if e.Mover != nil { // a balancer keeps its lock there, and sends its probes there
 		touched = append(touched, admin.LockSlot())
 	}

@@ -180,7 +180,7 @@ func (e *engine) sendPart(ctx context.Context, m *measurement, load request.Load
 func (e *engine) eventSetup(recorder *results.Recorder) events.Setup {
 	setup := events.Setup{
 		Recorder: recorder, Workers: e.driver.Workers(), Requests: e.Requests, Rate: e.rate, Witness: e.watchesClients(),
-		Changes: e.changes, Locks: e.locks, Tell: e.Tell, Mover: e.Mover,
+		Changes: e.changes, Locks: e.locks, Tell: e.Tell, Mover: e.Mover, Observe: e.observesMigrations(),
 		ProbeInterval: e.PauseProbe, Prefix: e.Prefix, Seed: e.Seed,
 	}
 	if e.PauseProbe != NoPauseProbes {
@@ -216,6 +216,9 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 		m.Topology = topology
 	}
 	m.AfterErr = m.After.ReadNodes(asking, e.target)
+	if m.AfterErr != nil {
+		e.nodes.ExcuseEmptied()
+	}
 	if m.AfterErr != nil && !e.nodes.AnyDown() { // a node that is down can't answer
 		e.rec.Notify(finalStatsMissing.Newf("after the measurement: %v", m.AfterErr))
 	}

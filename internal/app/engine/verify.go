@@ -55,6 +55,7 @@ func (e *engine) verify(ctx context.Context) error {
 		Target: e.target, Owners: topology, Values: readback.Throttled(values, e.statement.Throttle), Ledger: e.ledger, IsDown: e.nodes.IsDown,
 		Examined: examined, Risked: e.nodes.Risked(), Moved: e.timeline.MovedSlots(),
 	}
+	e.searchObserved(ctx, &reading)
 	integrity, findings, err := reading.Read(ctx)
 	if err != nil {
 		return fmt.Errorf("read-back: %w", err)
@@ -72,9 +73,10 @@ func (e *engine) verify(ctx context.Context) error {
 }
 
 // ledgerSlots returns the slots whose writes the ledger records: all slots if
-// replicas may take over at any time, and otherwise only those that events affect.
+// replicas may take over or others may move slots at any time, and otherwise only those
+// that events affect.
 func (e *engine) ledgerSlots() []slot.Slot {
-	if !e.target.MayFailOver() {
+	if !e.target.MayFailOver() && !e.checksObserved() {
 		return e.timeline.Watched()
 	}
 	return slices.Collect(slot.In([]slot.Range{{Last: slot.Slot(e.target.Topology.Count() - 1)}}))
@@ -92,7 +94,7 @@ func (e *engine) expectsFailover(target targetstate.Target) bool {
 // toReadBack returns the slots whose keys may have been lost or doubled.
 func (e *engine) toReadBack() map[slot.Slot]bool {
 	slots := e.nodes.Risked()
-	for _, s := range e.timeline.Watched() {
+	for _, s := range slices.Concat(e.timeline.Watched(), e.observedToReadBack()) {
 		slots[s] = true
 	}
 	return slots

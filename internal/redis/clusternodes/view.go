@@ -133,6 +133,11 @@ func (v View) OwnerEvenIfFailed(s slot.Slot) string {
 // Claims reports whether the node that was asked says that it owns a slot.
 func (v View) Claims(s slot.Slot) bool { return v.Myself != "" && v.Owner(s) == v.Myself }
 
+// HasSlots reports whether any slot has an owner. None has for a node that has left its cluster.
+func (v View) HasSlots() bool {
+	return slices.ContainsFunc(slices.Concat(v.Primaries, v.Failed), func(p Primary) bool { return len(p.Owned) > 0 })
+}
+
 // Primary returns the primary with the given id.
 func (v View) Primary(id string) (p Primary, known bool) {
 	if i := slices.IndexFunc(v.Primaries, func(p Primary) bool { return p.ID == id }); i >= 0 {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/guard"
+	"slotbench/internal/app/engine/observed"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -22,6 +23,7 @@ type Nodes struct {
 	guard    *guard.Guard
 
 	disturbed atomic.Bool
+	others    atomic.Pointer[observed.Watch] // that of the latest measurement
 
 	mu         sync.Mutex
 	down       map[int]bool // an entry for each node that has been down; true until the node returns
@@ -77,8 +79,14 @@ func (n *Nodes) absenceHooks(ctx context.Context) *guard.Hooks {
 			defer cancel()
 			return !n.servedByOthers(asking, node)
 		},
-		Ended: func(node int, at time.Time) { n.nodeAway(node, at, true) },
-		Back:  n.nodeBack,
+		Ended: func(node int, at time.Time) {
+			if n.others.Load().Emptied(node) { // the end of a scale-in is no outage
+				n.setDown(node, true)
+				return
+			}
+			n.nodeAway(node, at, true)
+		},
+		Back: n.nodeBack,
 	}
 }
 
@@ -91,6 +99,15 @@ func (n *Nodes) servedByOthers(ctx context.Context, node int) bool {
 	}
 	owned := targetstate.OwnedSlots(n.target.Topology, node)
 	return !slices.ContainsFunc(owned, func(s slot.Slot) bool { return now.Owner(s) == node || now.Owner(s) < 0 })
+}
+
+// ExcuseEmptied counts the nodes as down that somebody else has emptied, and may have shut down.
+func (n *Nodes) ExcuseEmptied() {
+	for node := range n.target.Topology.Nodes {
+		if n.others.Load().Emptied(node) {
+			n.setDown(node, true)
+		}
+	}
 }
 
 // setDown records whether a node is down.

@@ -9,6 +9,8 @@ var (
 	pauseProbeProblem   = notice.Define("pause_probe_problem", notice.Warning, "pause")
 	pauseProbeKeysLeft  = notice.Define("pause_probe_keys_left", notice.Warning, "pause")
 	migrationNotReached = notice.Define("migration_not_reached", notice.Warning, "migration", "pause")
+	migrationObserved   = notice.Define("migration_observed", notice.Warning)
+	migrationPartlySeen = notice.Define("migration_partly_seen", notice.Warning, "migration")
 	eventNotReached     = notice.Define("event_not_reached", notice.Warning)
 	eventOutlastedLoad  = notice.Define("event_outlasted_load", notice.Warning)
 	probeKeysMoved      = notice.Define("probe_keys_moved", notice.Note, "migration")

@@ -45,6 +45,7 @@ func (r *Runner) Outcomes(m *metrics.Measurement, addrs []string, driverFailed b
 	}
 	f.fillOutages(driverFailed)
 	f.fillEvents()
+	f.fillObserved()
 	return f.out, f.notices
 }
 

@@ -4,9 +4,11 @@ import (
 	"slices"
 
 	"slotbench/internal/app/engine/consistency"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
+	"slotbench/targets"
 )
 
 // WithLosses returns the outcomes with what the keys that were read back show for each
@@ -46,17 +48,22 @@ func (n *Nodes) fillLost(events []results.Event, topology *slot.Topology, examin
 // attributed only to that event.
 func (t *Timeline) fillDamage(migrations []results.Migration, found *consistency.Findings) {
 	for _, s := range t.steps {
-		if s.migration == 0 {
-			continue
+		if s.migration > 0 {
+			addDamage(&migrations[s.migration-1], lists.Map(s.moves, func(m targets.Move) slot.Slot { return m.Slot }), found)
 		}
-		m := &migrations[s.migration-1]
-		for _, move := range s.moves {
-			damage := found.BySlot[move.Slot]
-			if !found.Risked[move.Slot] {
-				m.Lost += damage.Lost
-			}
-			m.Doubled += damage.Doubled
-			m.Unknown += damage.Unknown
+	}
+	for i, m := range migrations {
+		addDamage(&migrations[i], ObservedSlots(m), found)
+	}
+}
+
+func addDamage(m *results.Migration, slots []slot.Slot, found *consistency.Findings) {
+	for _, s := range slots {
+		damage := found.BySlot[s]
+		if !found.Risked[s] {
+			m.Lost += damage.Lost
 		}
+		m.Doubled += damage.Doubled
+		m.Unknown += damage.Unknown
 	}
 }

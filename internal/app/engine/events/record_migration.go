@@ -37,21 +37,30 @@ func (f *filler) migration(s *step, event *results.Event) (detail string) {
 	fillMovePhases(&out, s.moved)
 	out.CPUSeconds = s.cpuSeconds
 	out.ServedMillis = servedMillis(s)
+	fillP99(&out, event)
 	if event.During != nil {
-		out.P99BeforeUS = event.Before.P99US
-		out.P99DuringUS = event.During.P99US
-		out.DuringLowerBounds = event.During.LowerBounds
-		out.SamplesBefore = event.Before.Samples
-		out.SamplesDuring = event.During.Samples
 		out.Redirects = f.m.Result.Windows[s.window].Redirects
-	}
-	if event.After != nil {
-		out.P99AfterUS = event.After.P99US
-		out.SamplesAfter = event.After.Samples
 	}
 	f.out.Migrations = append(f.out.Migrations, out)
 	s.migration = len(f.out.Migrations)
 	return fmt.Sprintf("%d slots from %s to %s", out.Slots, out.From, out.To)
+}
+
+// fillP99 copies the p99 before, during and after a migration from its event.
+func fillP99(out *results.Migration, event *results.Event) {
+	if w := event.Before; w != nil {
+		out.P99BeforeUS = w.P99US
+		out.SamplesBefore = w.Samples
+	}
+	if w := event.During; w != nil {
+		out.P99DuringUS = w.P99US
+		out.DuringLowerBounds = w.LowerBounds
+		out.SamplesDuring = w.Samples
+	}
+	if w := event.After; w != nil {
+		out.P99AfterUS = w.P99US
+		out.SamplesAfter = w.Samples
+	}
 }
 
 // servedMillis returns how soon the new owner served in the first pass, or nil if the

@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/app/engine/consistency"
 	"slotbench/internal/app/engine/locks"
+	"slotbench/internal/app/engine/observed"
 	"slotbench/internal/app/engine/outage"
 	"slotbench/internal/app/engine/rollback"
 	"slotbench/internal/app/engine/sinks"
@@ -50,6 +51,8 @@ type Setup struct {
 	Rate     float64 // of the load; 0: closed loop
 	// Witness makes the Runner look for outages in the load's own requests.
 	Witness bool
+	// Observe makes it look for migrations that others make. It needs Witness.
+	Observe bool
 
 	Changes *rollback.Tracker
 	Locks   *locks.Locks
@@ -74,10 +77,11 @@ type Runner struct {
 	clock     *sinks.Clock
 	loadOver  chan struct{}
 	done      sync.WaitGroup // waits for all events to end
-	watching  sync.WaitGroup // waits for watchClients, which may still find an outage
+	watching  sync.WaitGroup // waits for the watches, which may still find an outage or a migration
 	observers sync.WaitGroup // waits for the goroutines that observe nodes that are down
 
 	witness  *outage.Witness // records which requests succeed and fail; nil: outages are not detected by requests
+	others   *observed.Watch // finds the migrations of others; nil: not watched
 	split    consistency.Splits
 	alarm    atomic.Pointer[alarm]
 	alarms   atomic.Int32
@@ -99,6 +103,10 @@ func NewRunner(nodes *Nodes, setup Setup) (*Runner, error) {
 	if setup.Witness {
 		r.witness = outage.NewWitness(r.target.Topology, setup.Workers, r.requestsFail, movingSlots(r.timeline.steps)...)
 	}
+	if setup.Observe {
+		r.others = observed.NewWatch(r.target, setup.Workers, r.timeline.MovedSlots())
+		nodes.others.Store(r.others)
+	}
 	if err := r.addProbes(); err != nil {
 		r.Close()
 		return nil, err
@@ -113,6 +121,9 @@ func (r *Runner) Sinks() sinks.All {
 	if r.witness != nil { // only events and the detection of outages need the clock
 		all = sinks.All{r.witness, r.recorder, r.clock}
 	}
+	if r.others != nil {
+		all = append(all, r.others)
+	}
 	if r.target.About.Can.Partition {
 		all = append(all, &r.split)
 	}
@@ -126,6 +137,9 @@ func (r *Runner) Start(ctx context.Context, begun time.Time) {
 	r.observe = func(out *step) { r.observers.Go(func() { r.follow(ctx, out) }) }
 	if r.witness != nil {
 		r.watching.Go(func() { r.watchClients(ctx) })
+	}
+	if r.others != nil {
+		r.watching.Go(func() { r.others.Run(ctx, r.loadOver) })
 	}
 	var inTurn []*step
 	for _, s := range r.timeline.steps {

@@ -62,6 +62,8 @@ func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
 		noReceivers = "it is about messages, and the workload has no receivers"
 	)
 	switch {
+	case s.needsOthersMigration(metric):
+		return "it needs somebody else to move slots during the measurement", false
 	case metric == "migration" && !migrates, metric == "pause" && !migrates && !interrupts:
 		return instead(noMigration, "downtime", "", "max"), true
 	case metric == "duplicated-keys" && !migrates:
@@ -95,7 +97,18 @@ func (s *Setup) whyUnmeasuredOn(t *slot.Topology, metric string) string {
 	if strings.HasPrefix(metric, "skew") && s.System.Attached() && len(t.Nodes) == 1 {
 		return "the target has only one node"
 	}
+	if s.needsOthersMigration(metric) && len(t.Nodes) == 1 && t.Nodes[0].ID == "" {
+		return "the target is no cluster, so no slot migrates"
+	}
 	return ""
+}
+
+// needsOthersMigration reports whether a metric has a value only if the run observes a migration.
+func (s *Setup) needsOthersMigration(metric string) bool {
+	if !s.System.Attached() || s.Plan.Migrate > 0 || s.migrates() {
+		return false
+	}
+	return metric == "migration" || metric == "duplicated-keys" || (metric == "pause" && timeline.First(s.events, timeline.Interrupts) == nil)
 }
 
 func isRead(op workloads.Operation) bool { return op.Weight > 0 && !op.Write }

@@ -1,0 +1,51 @@
+package events
+
+import (
+	"slices"
+	"time"
+
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+)
+
+// fillObserved records the migrations that somebody else has made.
+func (f *filler) fillObserved() {
+	now := time.Now()
+	onClock, known := f.runner.clock.At(now)
+	if f.runner.others == nil || !known {
+		return
+	}
+	origin := now.Add(time.Duration(f.m.Tally.Origin - onClock))
+	for _, m := range f.runner.others.Migrations() {
+		event, migration := m.Record(origin, f.m.Result.Slots)
+		fillP99(&migration, &event)
+		if f.m.Result.Totals.Redirects == nil { // the driver hides them
+			migration.Redirects = nil
+		}
+		f.out.Events = append(f.out.Events, event)
+		f.out.Migrations = append(f.out.Migrations, migration)
+		if why := migration.Observed.WhyLonger(); why != "" && !f.notices.Has(migrationPartlySeen) {
+			f.notices.Addf(migrationPartlySeen, "the migration time is a lower bound: %s", why)
+		}
+	}
+	if n := len(ObservedSlots(f.out.Migrations...)); n > 0 {
+		f.notices.Addf(migrationObserved, "somebody else moved %s during the measurement, which the totals include", human.Counted(n, "slot"))
+	}
+}
+
+// ObservedSlots returns the slots that somebody else has moved, in ascending order.
+func ObservedSlots(migrations ...results.Migration) (slots []slot.Slot) {
+	for _, m := range migrations {
+		if m.Observed == nil {
+			continue
+		}
+		for _, r := range m.Observed.Ranges {
+			for s := r[0]; s <= r[1]; s++ {
+				slots = append(slots, slot.Slot(s))
+			}
+		}
+	}
+	slices.Sort(slots)
+	return slices.Compact(slots)
+}

@@ -1,0 +1,105 @@
+package observed
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+	"slotbench/targets"
+)
+
+// Migration is a series of moves without a long pause.
+type Migration struct {
+	moved        map[slot.Slot]bool
+	from, to     []string     // addresses
+	sourcesOwned []slot.Range // the slots of the sources before their first move
+
+	firstSign, lastMove time.Time     // of the readings that showed them
+	lead                time.Duration // by which the start is taken to precede firstSign
+	lastGap             time.Duration // between lastMove and the view before it
+
+	keyByKey   bool // otherwise the keys may have been copied unseen, before the first sign
+	underWay   bool // when the measurement began
+	unfinished bool // when it ended
+
+	before, during, after *period
+}
+
+// add notes moves that took place between two views.
+func (m *Migration) add(moves []move, since, now time.Time) {
+	for _, one := range moves {
+		if m.moved[one.slot] {
+			continue // it has moved on, or another node's view lags
+		}
+		m.moved[one.slot] = true
+		if addr := one.from.Addr(); !slices.Contains(m.from, addr) {
+			m.from = append(m.from, addr)
+			m.sourcesOwned = append(m.sourcesOwned, one.from.Owned...)
+		}
+		if addr := one.to.Addr(); !slices.Contains(m.to, addr) {
+			m.to = append(m.to, addr)
+		}
+	}
+	m.lastMove = now
+	m.lastGap = now.Sub(since)
+}
+
+// Slots returns the slots that have moved, in ascending order.
+func (m *Migration) Slots() []slot.Slot { return slices.Sorted(maps.Keys(m.moved)) }
+
+// Record returns the migration for the record of a measurement that began at origin, and
+// sent bySlot requests to each slot. The p99 is only in the event's windows.
+func (m *Migration) Record(origin time.Time, bySlot []int64) (results.Event, results.Migration) {
+	seen := &results.Observation{
+		StartUnseen: m.underWay || !m.keyByKey, Unfinished: m.unfinished, ResolutionSeconds: max(m.lead, m.lastGap).Seconds(),
+		Ranges: lists.Map(slot.Ranges(m.Slots()), func(r slot.Range) results.SlotRange { return results.SlotRange{int(r.First), int(r.Last)} }),
+	}
+	began := m.firstSign
+	if !seen.StartUnseen {
+		began = began.Add(-m.lead)
+	}
+	out := results.Migration{
+		Slots: len(m.moved), Asked: len(m.moved), From: strings.Join(m.from, ", "), To: strings.Join(m.to, ", "), Keys: -1, Bytes: -1,
+		AtSeconds: max(0, began.Sub(origin).Seconds()), Seconds: m.lastMove.Sub(began).Seconds(), Observed: seen,
+	}
+	if m.keyByKey {
+		out.Strategy = string(targets.KeyByKey)
+	}
+	during := m.during.window(origin)
+	if during != nil {
+		out.Redirects = new(m.during.redirects)
+		if exposed := m.exposed(bySlot); exposed > 0 && during.MaxUS != nil {
+			out.PauseMillis = new(*during.MaxUS / 1e3)
+			out.PauseResolution = 1e3 * during.Seconds / exposed
+		}
+	}
+	return results.Event{
+		Name: "observed migration", Kind: string(timeline.Migrate), Observed: true, Outcome: results.EventDone,
+		Target: out.From + " → " + out.To, Detail: fmt.Sprintf("%s from %s to %s", human.Counted(out.Slots, "slot"), out.From, out.To),
+		AtSeconds: out.AtSeconds, Seconds: out.Seconds, PauseMillis: out.PauseMillis, PauseResolution: out.PauseResolution,
+		Before: m.before.window(origin), During: during, After: m.after.window(origin),
+	}, out
+}
+
+// exposed estimates how many requests could have met a pause of one source. MIGRATE blocks the
+// whole node, while an atomic handover may hold only the writes to its slots.
+func (m *Migration) exposed(bySlot []int64) float64 {
+	slots, requests := maps.Keys(m.moved), m.during.writes
+	if m.keyByKey {
+		slots, requests = slot.In(m.sourcesOwned), m.during.requests
+	}
+	var sent int64
+	for s := range slots {
+		if int(s) < len(bySlot) {
+			sent += bySlot[s]
+		}
+	}
+	return float64(requests) * float64(sent) / float64(max(1, lists.Sum(bySlot))) / float64(len(m.from))
+}

@@ -1,0 +1,170 @@
+package observed
+
+import (
+	"sync"
+	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"slotbench/internal/load/request"
+	"slotbench/results"
+)
+
+// period holds the requests that ended between two readings.
+type period struct {
+	from, until      time.Time
+	requests, errors int64
+	writes           int64 // estimated from the first request of each batch
+	unanswered       int64
+	longest          time.Duration
+	redirects        results.Redirects
+	response         *hdrhistogram.Histogram
+}
+
+// histogramDigits gives percentiles to 1 %, with histograms small enough to merge at each reading.
+const histogramDigits = 2
+
+func newPeriod() *period {
+	return &period{response: hdrhistogram.New(1, results.MaxNanos, histogramDigits)}
+}
+
+// time adds n response times.
+func (p *period) time(nanos, n int64) {
+	p.longest = max(p.longest, time.Duration(nanos))
+	_ = p.response.RecordValues(min(max(nanos, 0), results.MaxNanos), n) // cannot fail within the range
+}
+
+// absorb adds the period that follows, and empties it.
+func (p *period) absorb(next *period) {
+	if p.from.IsZero() {
+		p.from = next.from
+	}
+	if !next.until.IsZero() {
+		p.until = next.until
+	}
+	p.requests += next.requests
+	p.errors += next.errors
+	p.writes += next.writes
+	p.unanswered += next.unanswered
+	p.longest = max(p.longest, next.longest)
+	p.redirects.Moved += next.redirects.Moved
+	p.redirects.Ask += next.redirects.Ask
+	p.redirects.TryAgain += next.redirects.TryAgain
+	p.redirects.Requests += next.redirects.Requests
+	if next.requests > 0 {
+		p.response.Merge(next.response)
+		next.response.Reset()
+	}
+	*next = period{response: next.response}
+}
+
+// window returns the period for the record of a measurement that began at origin, or nil
+// if it has no requests.
+func (p *period) window(origin time.Time) *results.Window {
+	if p.requests == 0 || !p.until.After(p.from) {
+		return nil
+	}
+	w := &results.Window{
+		AtSeconds: max(0, p.from.Sub(origin).Seconds()), Seconds: p.until.Sub(p.from).Seconds(),
+		Requests: p.requests, Errors: p.errors, Samples: p.response.TotalCount(),
+	}
+	w.OpsPerSec = float64(p.requests-p.errors) / w.Seconds
+	micros := func(percent float64) *float64 {
+		return new(float64(min(p.response.ValueAtPercentile(percent), int64(p.longest))) / 1e3)
+	}
+	if w.Samples > 0 {
+		w.MaxUS = micros(100)
+	}
+	if w.Samples >= results.MinWindowSamples {
+		w.P50US = micros(50)
+		w.P99US = micros(99)
+	}
+	if p.unanswered > 0 {
+		w.LowerBounds = results.LowerBounds(*micros(100 * float64(w.Samples-p.unanswered+1) / float64(w.Samples)))
+	}
+	return w
+}
+
+// collector records requests until the next reading takes them.
+type collector struct {
+	shards     []shard
+	own        []bool        // by slot: its redirects come from the run's own migration
+	redirected chan struct{} // asks for an early reading
+	spare, sum *period       // of take
+}
+
+// shard holds the requests of one worker.
+type shard struct {
+	mu     sync.Mutex // a reading holds it only to exchange the pointer
+	period *period
+	_      [112]byte // keeps workers off each other's cache lines
+}
+
+func newCollector(workers int, own []bool) *collector {
+	c := &collector{shards: make([]shard, workers), own: own, redirected: make(chan struct{}, 1), spare: newPeriod(), sum: newPeriod()}
+	for i := range c.shards {
+		c.shards[i].period = newPeriod()
+	}
+	return c
+}
+
+// Record adds a request. As in the recorder, an error reply has no response time.
+func (c *collector) Record(worker int, r *request.Request) {
+	s := &c.shards[worker]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.period
+	p.requests++
+	if r.Write {
+		p.writes++
+	}
+	switch {
+	case r.Status.Succeeded():
+		p.time(r.ResponseNanos(), 1)
+	case r.Status == request.Failed && !r.Unreached():
+		p.errors++
+	default:
+		p.errors++
+		p.unanswered++
+		p.time(r.ResponseNanos(), 1)
+	}
+	if !r.Redirected() || c.own[r.Slot] {
+		return
+	}
+	p.redirects.Moved += int64(r.Moved)
+	p.redirects.Ask += int64(r.Ask)
+	p.redirects.TryAgain += int64(r.TryAgain)
+	p.redirects.Requests++
+	select {
+	case c.redirected <- struct{}{}:
+	default:
+	}
+}
+
+// RecordBatch adds requests that succeeded together.
+func (c *collector) RecordBatch(worker int, b *request.Batch) {
+	n := int64(len(b.Items))
+	if n == 0 {
+		return
+	}
+	s := &c.shards[worker]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.period.requests += n
+	if b.Items[0].Write {
+		s.period.writes += n
+	}
+	s.period.time(b.Done-b.Due, n)
+}
+
+// take returns the requests since the last call. Another period must absorb them before the next.
+func (c *collector) take() *period {
+	for i := range c.shards {
+		s := &c.shards[i]
+		s.mu.Lock()
+		s.period, c.spare = c.spare, s.period
+		s.mu.Unlock()
+		c.sum.absorb(c.spare)
+	}
+	return c.sum
+}

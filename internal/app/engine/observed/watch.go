@@ -1,0 +1,109 @@
+// Package observed finds the slot migrations that somebody else makes during a run, and
+// measures what they cost its requests. It needs only the slot map and the redirects, so it
+// works on managed services, and it changes nothing.
+//
+// A migration is noticed after it has begun, and known to be over only after a quiet time,
+// which is too late for the recorder's windows. The requests are therefore collected from
+// one reading of the slot map to the next, and added up once the reading's place is known:
+//
+//	readings  |     |     |  |  |  |  |  |  |     |
+//	signs                 x  x     x
+//	          before└──────during─────┘after
+package observed
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/clusternodes"
+	"slotbench/internal/redis/slot"
+	"slotbench/targets"
+)
+
+// The times between two readings, each of which is one CLUSTER NODES on one node. Together
+// they keep the error of a duration below half a second.
+const (
+	idleInterval = 500 * time.Millisecond
+	busyInterval = 100 * time.Millisecond // after a redirect, and while slots move
+	readTimeout  = time.Second            // after which the next node is asked
+)
+
+// Watch observes a cluster during one measurement. It is a sink for the load's requests.
+type Watch struct {
+	*collector
+	target  targetstate.Target
+	asked   int // the node that gives the next reading
+	history *history
+}
+
+var _ request.BatchSink = (*Watch)(nil)
+
+// NewWatch returns a Watch that ignores the slots that the run moves itself.
+func NewWatch(target targetstate.Target, workers int, own []slot.Slot) *Watch {
+	about := target.About // a managed service may move slots in a way of its own
+	onlyKeyByKey := about.Service == "" && slices.Equal(about.Can.Strategies, []targets.Strategy{targets.KeyByKey})
+	h := newHistory(own, onlyKeyByKey)
+	return &Watch{collector: newCollector(workers, h.own), target: target, history: h}
+}
+
+// Run reads the slot map until loadOver is closed, and then once more.
+func (w *Watch) Run(ctx context.Context, loadOver <-chan struct{}) {
+	wait := func(d time.Duration, wake <-chan struct{}) (goesOn bool) {
+		select {
+		case <-loadOver:
+			return false
+		case <-wake:
+		case <-time.After(d):
+		}
+		return true
+	}
+	for goesOn := true; goesOn; {
+		w.read(ctx)
+		goesOn = wait(busyInterval, nil) && (w.history.current != nil || wait(idleInterval-busyInterval, w.redirected))
+	}
+	w.read(ctx)
+	w.history.finish()
+}
+
+// read adds a reading to the history.
+func (w *Watch) read(ctx context.Context) {
+	view := w.view(ctx)
+	source := w.history.add(time.Now(), view, w.take())
+	nodes := w.target.Topology.Nodes
+	if view == nil {
+		w.asked = (w.asked + 1) % len(nodes)
+	} else if i := slices.IndexFunc(nodes, func(n slot.Node) bool { return source != "" && n.ID == source }); i >= 0 {
+		w.asked = i // only the nodes of a move list its open slots
+	}
+}
+
+// view returns the slot map of one node, or nil if that is down or has left the cluster.
+func (w *Watch) view(ctx context.Context) *clusternodes.View {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	text, err := w.target.Cluster.Command(ctx, w.asked, "CLUSTER", "NODES")
+	if err != nil {
+		return nil
+	}
+	view, err := clusternodes.ParseView(text, w.target.Topology.Nodes[w.asked].Host)
+	if err != nil || !view.HasSlots() {
+		return nil
+	}
+	return &view
+}
+
+// Emptied reports whether others have moved all slots off one of the target's first nodes.
+// It may be called at any time, and on a nil Watch.
+func (w *Watch) Emptied(node int) bool {
+	if w == nil || node >= len(w.target.Topology.Nodes) {
+		return false
+	}
+	emptied, known := w.history.emptied.Load(w.target.Topology.Nodes[node].ID)
+	return known && emptied.(bool)
+}
+
+// Migrations returns what was observed. Call it after Run has returned.
+func (w *Watch) Migrations() []*Migration { return w.history.migrations }

@@ -1,0 +1,53 @@
+package engine
+
+import (
+	"context"
+	"slices"
+
+	"slotbench/internal/app/engine/events"
+	"slotbench/internal/app/engine/readback"
+	"slotbench/internal/redis/slot"
+)
+
+// observesMigrations reports whether the run looks for slots that somebody else moves.
+func (e *engine) observesMigrations() bool {
+	return e.target.Attached() && e.target.IsCluster() && e.Participant == nil
+}
+
+// checksObserved reports whether it also looks for writes that such a migration loses.
+// Verbatim values have no stamps to check.
+func (e *engine) checksObserved() bool { return e.observesMigrations() && !e.Workload.Verbatim() }
+
+// observedToReadBack returns the slots that others have moved, if their writes were recorded.
+func (e *engine) observedToReadBack() []slot.Slot {
+	if !e.checksObserved() {
+		return nil
+	}
+	return events.ObservedSlots(e.rec.Migrations...)
+}
+
+// searchObserved makes a reading look for duplicated keys in the slots that others have moved.
+// That takes a command for each slot and node, which a capped rate or the servers may forbid.
+func (e *engine) searchObserved(ctx context.Context, reading *readback.Reading) {
+	slots := e.observedToReadBack()
+	if perSec := e.statement.PerSec; len(slots) == 0 || (perSec > 0 && float64(len(slots)) > perSec) {
+		return
+	}
+	reading.IsDown = func(node int) bool { return e.nodes.IsDown(node) || reading.Owners.Nodes[node].Away }
+	for node := range reading.Owners.Nodes {
+		if reading.IsDown(node) {
+			continue
+		}
+		if _, err := e.Cluster.CountKeys(ctx, node, slots[:1]); err != nil {
+			return
+		}
+	}
+	for _, m := range e.rec.Migrations {
+		if m.Observed != nil && !m.Observed.Unfinished {
+			m.Observed.DuplicatesChecked = true
+			reading.Moved = append(reading.Moved, events.ObservedSlots(m)...)
+		}
+	}
+	slices.Sort(reading.Moved)
+	reading.Moved = slices.Compact(reading.Moved)
+}
