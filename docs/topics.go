@@ -15,7 +15,8 @@ import (
 
 // subjects maps words that people ask for to the pages that explain them.
 var subjects = map[string]string{
-	"failover": "events", "kill": "events", "migration": "events", "reshard": "resharding",
+	"failover": "events", "kill": "events", "migration": "events",
+	"reshard": "moving-slots", "resharding": "moving-slots", "rebalancing": "moving-slots",
 	"verdict": "reading-results", "verdicts": "reading-results", "latency": "reading-results", "throughput": "reading-results",
 	"slow": "why-is-it-slow", "slowlog": "why-is-it-slow", "stalls": "why-is-it-slow", "spikes": "why-is-it-slow",
 	"csv": "reports", "markdown": "reports", "formats": "reports", "notices": "reports",

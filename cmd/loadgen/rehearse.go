@@ -35,7 +35,7 @@ analyze balance does. A large keyspace is sampled by slot, but its biggest keys
 keep their size.
 
 "loadgen help gates" has the metrics. For uniform keys of a chosen size, see
-loadgen migrate. More: loadgen help resharding`
+loadgen migrate. More: loadgen help moving-slots`
 
 // rehearseCommand holds the flags of loadgen rehearse.
 type rehearseCommand struct {
