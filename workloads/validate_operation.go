@@ -178,7 +178,7 @@ func (s *Spec) validateTargets(f *Faults, at string, m *Mix, c *call) {
 func (s *Spec) validateTarget(f *Faults, at string, m *Mix, c *call, in *Family) {
 	name := c.form.name
 	switch {
-	case !c.suits(in) && !(c.on == String && in.kind() == Bitmap):
+	case !c.suits(in) && !(c.on == String && in.kind() == Bitmap) && !(c.on == Bitmap && in.kind() == String && m.Command != name):
 		f.add(at, "%s works on type %s, but family %q is of type %s; choose another family", name, c.on, in.Name, in.kind())
 	case c.counter && !in.Counter && (in.Shapes == "" || m.Command == name): // a form may count in a field of its own
 		f.add(at, "%s needs integers; add counter: true to family %q or choose another family", name, in.Name)

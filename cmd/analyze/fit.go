@@ -61,9 +61,14 @@ too short for the digits that place them, fall where they hash. With
 fitted to the 16 largest.
 
 Keys of similar size get the same number and length of elements, which writes
-do not change. Big keys keep their slots. Operations follow Zipf's law with the
-same effective number of keys; for a log, with the same share of the hottest
-key. The operations of each slot are not those of the keyspace.
+do not change. Big keys keep their slots.
+
+With a recording or a MONITOR log, each family gets the log's commands in their
+shares, with their sizes of values, ranges and batches, and their misses. Hot
+keys keep their slots and sizes, and the run gets the log's rate and pipelines.
+What cannot be fitted, such as scripts, is a warning that every run repeats.
+With a recording, every run also shows how close it came. Without a log, each
+type gets one read and one write, on keys that follow Zipf's law.
 
 Exit status: as for analyze keys.`
 
@@ -118,7 +123,7 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 		return err
 	}
 	p.sayWarnings(s)
-	if s.Keys == 0 {
+	if s.Keys == 0 && !shape.Log.Fits() {
 		return errors.Join(err, errors.New("there are no keys: nothing to fit"))
 	}
 	fitted := profile.Fit(shape)
@@ -174,19 +179,29 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 		hasParts.Store(true)
 		return m.VisitPart(part)
 	}
-	s, err = p.readNames(ctx, &o.reading, inputs, keyset.Options{Visit: m.Visit, VisitPart: visitPart, As: o.server, Allocated: true})
+	log := profile.NewLog()
+	visit := func() func(*keyset.Key) {
+		mine := m.Visit()
+		return func(k *keyset.Key) {
+			mine(k)
+			log.Visit(k)
+		}
+	}
+	s, err = p.readNames(ctx, &o.reading, inputs, keyset.Options{Visit: visit, VisitCommand: log.Add, VisitPart: visitPart, As: o.server, Allocated: true})
 	if s == nil {
 		return nil, shape, err
 	}
 	shape = profile.Shape{
 		Name:        o.name,
-		Templates:   m.Templates(),
+		Templates:   log.Mark(m.Joined()),
+		Log:         log,
 		Keys:        o.keys,
 		BySlot:      o.bySlot,
 		MemoryBytes: s.Measured > 0 || s.HasModelledMemory() || (o.memorySizes && s.HasBytes),
 		Model:       s.Estimator(),
 		Logged:      s.LoggedOps > 0,
 	}
+	shape.LoggedSeconds, shape.LoggedNodes = s.LoggedTime()
 	if shape.Logged && len(s.Heavy.ByOps) > 0 {
 		shape.HottestShare = report.Share(s.Heavy.ByOps[0].Ops, s.Ops)
 	}

@@ -95,6 +95,11 @@ func popularity(t *template.Stats, s Shape, keys float64) workloads.Popularity {
 	if s.Logged {
 		want = s.HottestShare
 	}
+	return zipfWith(want, measure)
+}
+
+// zipfWith returns the popularity for which a measure that ascends with the exponent is as wanted.
+func zipfWith(want float64, measure func(exponent float64) float64) workloads.Popularity {
 	low, high := 0.0, maxExponent
 	for range 40 {
 		middle := (low + high) / 2

@@ -42,7 +42,11 @@ type generated struct {
 // Divergences compares the workload's keys with the keyset. It returns a
 // notice for each property, beginning with the memory.
 func Divergences(f *Fitted, w *workloads.Workload, s *keyset.Summary, shape Shape) notice.List {
+	if len(f.Of) == 0 {
+		return append(lists.Map(f.Notes, compared.New), f.notices...)
+	}
 	m := generateKeys(f, w, shape)
+	made := int64(lists.Sum(m.keys))
 	weights, lengths := 0.0, 0.0
 	total := lists.SumOf(slices.Concat(f.Groups...), func(t *template.Template) float64 { return float64(t.Keys) })
 	for i, group := range f.Groups {
@@ -51,25 +55,25 @@ func Divergences(f *Fitted, w *workloads.Workload, s *keyset.Summary, shape Shap
 			keys += float64(t.Keys)
 			keyBytes += float64(t.KeyBytes)
 		}
-		weights += math.Abs(keys/total-m.keys[i]/float64(w.Keys())) / 2
+		weights += math.Abs(keys/total-m.keys[i]/float64(made)) / 2
 		if m.keys[i] > 0 {
 			lengths += keys / total * math.Abs(m.keyBytes[i]/m.keys[i]-keyBytes/keys)
 		}
 	}
 	memory := notice.List{compared.New("memory: not compared, because the input does not say how much its keys take")}
 	if shape.MemoryBytes {
-		memory = m.memory.describe(w.Keys(), s)
+		memory = m.memory.describe(made, s)
 	}
 	lines := []string{
 		fmt.Sprintf("%s in %s, made from %s; the weights of key patterns differ by %s",
-			human.Counted(w.Keys(), "key"), countFamilies(len(f.Of)), human.Counted(s.Keys, "key"), human.Percent(weights)),
+			human.Counted(made, "key"), countFamilies(len(f.Of)), human.Counted(s.Keys, "key"), human.Percent(weights)),
 		fmt.Sprintf("key lengths differ by %.2f bytes on average", lengths),
 	}
 	if s.HasBytes && !shape.MemoryBytes {
 		lines = append(lines, m.describeSizes(f))
 	}
 	lines = append(lines, describeSlots(s.Bins.BySlot(keyset.Keys, slot.DefaultCount), m.bySlot))
-	if asked, _ := w.SlotShares(); asked != nil && s.HasOps {
+	if asked, _ := w.SlotShares(); asked != nil && s.HasOps && !shape.Log.Fits() {
 		apart := 0.0
 		for at, ops := range s.Bins.BySlot(keyset.Ops, slot.DefaultCount) {
 			apart += math.Abs(float64(ops)/float64(s.Ops)-asked[at]) / 2
@@ -80,7 +84,7 @@ func Divergences(f *Fitted, w *workloads.Workload, s *keyset.Summary, shape Shap
 	if s.TaggedKeys > 0 {
 		lines = append(lines, m.describeTags(f, s))
 	}
-	return append(memory, lists.Map(append(lines, f.Notes...), compared.New)...)
+	return slices.Concat(memory, f.notices, lists.Map(append(lines, f.Notes...), compared.New))
 }
 
 func countFamilies(n int) string {
@@ -104,13 +108,16 @@ func generateKeys(f *Fitted, w *workloads.Workload, shape Shape) *generated {
 		sizes:      make([][65]float64, n),
 	}
 	names := map[string]int{}
-	for i := range f.Of {
+	for i := range f.Spec.Families {
 		names[FamilyName(i)] = i
 	}
 	var key []byte
 	for i := range w.Keys() {
 		key = w.AppendKey(key[:0], i)
 		index := familyOf(names, key)
+		if index >= len(f.Of) {
+			break
+		}
 		if shape.MemoryBytes {
 			value, expires := w.ShapeOf(i)
 			m.memory.add(index, slot.Of(key), sizedKey{value, len(key), expires})
@@ -133,7 +140,11 @@ func generateKeys(f *Fitted, w *workloads.Workload, shape Shape) *generated {
 		if !bytes.HasPrefix(r.Frame[len("*3\r\n"):], []byte("$3\r\nSET\r\n")) { // with or without a time to live
 			continue
 		}
-		family := f.Of[familyOf(names, r.Frame[r.KeyAt:r.KeyAt+r.KeyLen])]
+		index := familyOf(names, r.Key())
+		if index >= len(f.Of) {
+			break
+		}
+		family := f.Of[index]
 		length, _, _ := bytes.Cut(r.Frame[r.KeyAt+r.KeyLen+len("\r\n$"):], []byte("\r\n"))
 		size, err := strconv.Atoi(string(length))
 		if err != nil {

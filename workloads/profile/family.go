@@ -88,7 +88,9 @@ func (m *familyMaker) addTagged(classes []*template.Class) {
 		known[tag] *= share
 	}
 	if m.s.BySlot {
-		slots = m.layout.taggedSlots(m.t, takeSlots(m.slots[1], classes), known)
+		bySlot := takeSlots(m.slots[1], classes)
+		m.f.taggedKeys[len(m.f.Of)] = bySlot
+		slots = m.layout.taggedSlots(m.t, bySlot, known)
 	}
 	switch {
 	case !m.reserve(slots):
@@ -123,13 +125,17 @@ func (m *familyMaker) addPlain(classes []*template.Class) {
 			in.Key = "%x"
 		}
 	}
-	if m.s.BySlot && !tooLong {
+	if m.s.BySlot && (!tooLong || (m.s.Log.Fits() && m.t.Ops > 0 && keys <= fewPlacedKeys)) {
 		if slots := plainSlots(takeSlots(m.slots[0], classes)); m.reserve(slots) {
 			in.Key, in.Slots = ":%[member]d-%[slot]s", slots
 		}
 	}
 	m.addFamily(in, classes)
 }
+
+// fewPlacedKeys is the number of requested keys up to which they keep their slots, even if that
+// lengthens them. With more, chance moves a node's share by at most 1.6 points.
+const fewPlacedKeys = 1000
 
 // The most that may be added to keys so that they can keep their slots.
 const (
@@ -238,9 +244,6 @@ func padKeys(in *workloads.Family, keys float64, classes []*template.Class) {
 			sizes = append(sizes, fmt.Sprintf("%d:%.3g", length, shares[length]))
 		}
 	}
-	if len(sizes) == 1 {
-		sizes[0], _, _ = strings.Cut(sizes[0], ":")
-	}
 	in.Key += ":%[pad]d"
-	in.KeySize = strings.Join(sizes, ",")
+	in.KeySize = weightedList(sizes)
 }

@@ -11,8 +11,8 @@ import (
 	"slotbench/workloads"
 )
 
-// mixture collects the operations. For each type, there is a read and a write.
-// Further writes set a time to live.
+// mixture collects the operations for an input without commands. For each type, there is
+// a read and a write. Further writes set a time to live.
 type mixture struct {
 	order    [][2]string
 	ops      map[[2]string]*typeMix // by read and write
@@ -112,10 +112,7 @@ func ttls(t *template.Stats) string {
 			parts = append(parts, fmt.Sprintf("%ds:%d", ttlSeconds[class], keys))
 		}
 	}
-	if len(parts) == 1 {
-		parts[0], _, _ = strings.Cut(parts[0], ":")
-	}
-	return strings.Join(parts, ",")
+	return weightedList(parts)
 }
 
 func (m *mixture) operations() []workloads.Mix {
@@ -146,4 +143,17 @@ func (m *mixture) operations() []workloads.Mix {
 		}
 	}
 	return all
+}
+
+// useMixture gives the workload the operations of a mixture. The input has counted ops.
+func (f *Fitted) useMixture(mix *mixture, ops uint64) {
+	f.Spec.Operations = mix.operations()
+	if ops == 0 {
+		f.note("the input has no operations: requests are spread evenly over the keys, and a tenth are writes")
+	} else if !mix.split {
+		f.note("the input does not distinguish reads from writes: a tenth of the requests are writes")
+	}
+	if mix.ttl {
+		f.note("times to live are drawn by class; the preload sets them, and the writes to strings renew them")
+	}
 }

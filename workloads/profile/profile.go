@@ -1,7 +1,9 @@
 // Package profile makes a workload that resembles a keyset. Its families
 // imitate the key templates found in the keyset: their weights, lengths, sizes,
 // types, encodings, times to live and hash tags. They contain none of the original
-// text. The package opens nothing and prints nothing.
+// text. With a MONITOR log, the workload has its commands, hot keys and pace (log.go,
+// traffic.go); otherwise a read and a write for each type (mix.go). The package opens
+// nothing and prints nothing.
 package profile
 
 import (
@@ -13,6 +15,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/sketch"
 	"slotbench/internal/keys/template"
@@ -38,6 +41,11 @@ type Shape struct {
 	HottestShare float64
 	Keys         int64 // number of keys in the workload; 0 means the number in the input
 	BySlot       bool  // whether to keep the slots and tags of the keys, which needs Miner.Spread
+
+	Log           *Log            // the commands of MONITOR logs; may be nil
+	LoggedSeconds float64         // the time that they cover
+	LoggedNodes   int             // how many of them cover a moment
+	Original      *workloads.Cost // of a recording; nil: unknown
 }
 
 // Fitted is a workload, together with the templates from which its families
@@ -50,7 +58,7 @@ type Fitted struct {
 	Groups [][]*template.Template
 	// Of holds, for each family of the spec, the index of its group. A group has a
 	// family for each type, or two: one for the keys with hash tags, and one for
-	// those without.
+	// those without. The families that are made from a log alone come last, and have no entry.
 	Of    []int
 	Notes []string // properties of the input that the workload does not imitate
 
@@ -59,6 +67,10 @@ type Fitted struct {
 	// has packed although the default limits would not.
 	packedElements map[workloads.Type]int64
 	excessShare    float64 // of the overstatable bytes of each class
+
+	shapes     [maxFamilies][]shapeRow
+	taggedKeys [maxFamilies][]uint32 // by slot; nil unless the family has hash tags
+	notices    notice.List           // about the log's commands
 }
 
 // The limits of the resulting workload.
@@ -71,7 +83,7 @@ const (
 // assumedWrites is the share of writes if the input shows no write.
 const assumedWrites = 0.1
 
-// Fit makes the workload. At least one template must have keys.
+// Fit makes the workload. At least one template must have keys, unless the log fits.
 func Fit(s Shape) *Fitted {
 	f := &Fitted{packedElements: map[workloads.Type]int64{}, Spec: &workloads.Spec{
 		Name:        s.Name,
@@ -88,10 +100,11 @@ func Fit(s Shape) *Fitted {
 		families += len(typesOf(&sums[i]))
 	}
 	f.Spec.Keys = int64(total)
-	if s.Keys > 0 {
+	scale := 1.0
+	if s.Keys > 0 && total > 0 {
 		f.Spec.Keys = s.Keys
+		scale = float64(s.Keys) / float64(total)
 	}
-	scale := float64(f.Spec.Keys) / float64(total)
 	mix := &mixture{ops: map[[2]string]*typeMix{}}
 	mix.split = slices.ContainsFunc(sums, func(t template.Stats) bool { return t.Writes > 0 })
 	known := lists.Map(sums, func(t template.Stats) map[sketch.ID]float64 { return knownTags(&t) })
@@ -110,14 +123,8 @@ func Fit(s Shape) *Fitted {
 	}
 	f.Spec.Keys = max(f.Spec.Keys, int64(len(f.Spec.Families)))
 	f.shapeFamilies(s)
-	f.Spec.Operations = mix.operations()
-	if ops == 0 {
-		f.note("the input has no operations: requests are spread evenly over the keys, and a tenth are writes")
-	} else if !mix.split {
-		f.note("the input does not distinguish reads from writes: a tenth of the requests are writes")
-	}
-	if mix.ttl {
-		f.note("times to live are drawn by class; the preload sets them, and the writes to strings renew them")
+	if !f.fitLog(s, scale) {
+		f.useMixture(mix, ops)
 	}
 	if slices.ContainsFunc(f.Spec.Families, func(in workloads.Family) bool { return in.Slots == "" }) {
 		f.note("keys of families without slots lie in the slots to which their names hash")
@@ -149,7 +156,8 @@ func (f *Fitted) shapeFamilies(s Shape) {
 			for n := int64(0); n < family.Keys; n += max(1, family.Keys/sampledNames) {
 				keyBytes = append(keyBytes, len(w.Key(family.First+n)))
 			}
-			f.setShapes(in, f.classes[i], family.Keys, keyBytes, s)
+			f.shapes[i] = f.shapeRows(in, f.classes[i], family.Keys, keyBytes, s)
+			in.Shapes = formatRows(f.shapes[i])
 		}
 	}
 }
@@ -194,6 +202,9 @@ func (f *Fitted) group(all []*template.Template) {
 	slices.SortStableFunc(used, func(a, b *template.Template) int {
 		return cmp.Or(cmp.Compare(weight(b), weight(a)), cmp.Compare(b.Ops, a.Ops))
 	})
+	if len(used) == 0 {
+		return
+	}
 	own := min(len(used), maxGroups) - 1 // the number of templates before the last group
 	families := func(group []*template.Template) int {
 		var kinds []workloads.Type

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/keyset"
@@ -30,15 +29,24 @@ const (
 // another number of elements.
 const toleratedShare = 0.005
 
-// setShapes gives a family of the compiled workload the values of its classes.
+// shapeRow is a row of a family's shapes.
+type shapeRow struct {
+	workloads.Shape
+	class *template.Class // that it imitates; nil if it is made from a log
+}
+
+func formatRows(rows []shapeRow) string {
+	return workloads.FormatShapes(lists.Map(rows, func(r shapeRow) workloads.Shape { return r.Shape }))
+}
+
+// shapeRows returns the shapes for the classes of a family of the compiled workload.
 // keyBytes holds the lengths of some of its keys.
-func (f *Fitted) setShapes(in *workloads.Family, classes []*template.Class, keys int64, keyBytes []int, s Shape) {
+func (f *Fitted) shapeRows(in *workloads.Family, classes []*template.Class, keys int64, keyBytes []int, s Shape) (rows []shapeRow) {
 	scale := float64(keys) / float64(keysOf(classes))
 	excess := 0.0
 	if s.MemoryBytes {
 		excess = nameExcess(s.Model, classes, keyBytes)
 	}
-	var shapes []workloads.Shape
 	owed, left := 0.0, keys
 	for i, c := range classes {
 		owed += float64(c.Keys) * scale
@@ -59,15 +67,14 @@ func (f *Fitted) setShapes(in *workloads.Family, classes []*template.Class, keys
 		if big && count <= fewClassKeys {
 			growth = float64(c.Keys) * scale / float64(count)
 		}
-		first := len(shapes)
-		shapes = append(shapes, f.shapesOf(c, in.Type, count, growth, excess, s)...)
-		if c.Placed && in.Slots != "" {
-			for j := first; j < len(shapes); j++ {
-				shapes[j].Slot = int64(c.Slot)
+		for _, shape := range f.shapesOf(c, in.Type, count, growth, excess, s) {
+			if c.Placed && in.Slots != "" {
+				shape.Slot = int64(c.Slot)
 			}
+			rows = append(rows, shapeRow{shape, c})
 		}
 	}
-	in.Shapes = workloads.FormatShapes(shapes)
+	return rows
 }
 
 func keysOf(classes []*template.Class) uint64 {
@@ -162,8 +169,5 @@ func preloadTTLs(t *template.Stats) string {
 			parts = append(parts, fmt.Sprintf("%ds-%ds:%d", ttlSeconds[class]/2, ttlSeconds[class], keys[class]))
 		}
 	}
-	if len(parts) == 1 {
-		parts[0], _, _ = strings.Cut(parts[0], ":")
-	}
-	return strings.Join(parts, ",")
+	return weightedList(parts)
 }

@@ -67,10 +67,10 @@ func (e *engine) fill(m *measurement) {
 // fillImitation compares the load with the recorded traffic that it imitates, if there is any.
 // The record must have the servers' counters.
 func (e *engine) fillImitation(m *measurement) {
-	original, tolerance := e.Original, metrics.OfReplay
+	original, tolerance := e.Original, metrics.OfReplay()
 	if e.Trace == nil {
 		original = e.Workload.Spec().Original
-		tolerance = metrics.OfFit
+		tolerance = metrics.OfFit()
 	}
 	if original == nil || e.rec.Totals.Requests == 0 {
 		return

@@ -116,6 +116,9 @@ type Options struct {
 	// is left out. If Visit is set and VisitPart is nil, Read refuses
 	// parts.
 	VisitPart func(*partfile.File) error
+	// VisitCommand, if not nil, is called with each command of a MONITOR log that counts, in
+	// order, and its time. The logs are then read before the keys, by one goroutine.
+	VisitCommand func(c *traffic.Command, micros int64)
 	// Progress, if not nil, counts the bytes that were read from the inputs.
 	Progress *atomic.Int64
 
@@ -274,6 +277,9 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 		s.prints = &fingerprints{}
 	}
 	o.surveyInputs(ctx, inputs)
+	if o.VisitCommand != nil && o.opsFromLog {
+		inputs = o.logsFirst(ctx, inputs)
+	}
 	s.overlaps = slices.Clone(o.logs.notices)
 	logSources := min(len(o.logs.uses), 1) // the logs that were checked together are one
 	o.longList = sizeOf(inputs) > longListBytes
@@ -294,10 +300,14 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 			name = Redacted(name)
 		case IsLive(name):
 			var own []*worker
-			if !o.MonitorOnly {
+			monitorFirst := o.Monitor > 0 && o.VisitCommand != nil
+			if monitorFirst {
+				err = s.readMonitor(ctx, name, &o, workers[:o.Threads])
+			}
+			if !o.MonitorOnly && err == nil {
 				own, err = s.readLive(ctx, name, &o)
 			}
-			if o.Monitor > 0 && err == nil {
+			if o.Monitor > 0 && !monitorFirst && err == nil {
 				err = s.readMonitor(ctx, name, &o, workers[:o.Threads])
 			}
 			name, workers = Redacted(name), append(workers, own...)
@@ -466,6 +476,9 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 
 // readInParallel lets all workers read blocks of the input.
 func (in *input) readInParallel(ctx context.Context, o *Options, workers []*worker, counter *lineCounter) error {
+	if in.note.Format == Monitor && o.VisitCommand != nil {
+		workers = workers[:1]
+	}
 	var group errgroup.Group
 	for _, w := range workers {
 		group.Go(func() error { return w.readBlocks(ctx, in, counter, o.Progress) })

@@ -39,6 +39,19 @@ func (o *Options) surveyInputs(ctx context.Context, inputs []string) {
 	}
 }
 
+// logsFirst returns the inputs with the MONITOR logs in front.
+func (o *Options) logsFirst(ctx context.Context, inputs []string) []string {
+	var logs, others []string
+	for _, name := range inputs {
+		if formatOf(ctx, name, *o) == Monitor {
+			logs = append(logs, name)
+		} else {
+			others = append(others, name)
+		}
+	}
+	return append(logs, others...)
+}
+
 // noteFormat records that there is an input of this format.
 func (o *Options) noteFormat(f Format) {
 	o.opsFromLog = o.opsFromLog || f == Monitor

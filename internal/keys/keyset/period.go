@@ -1,6 +1,9 @@
 package keyset
 
 import (
+	"cmp"
+	"math"
+	"slices"
 	"time"
 
 	"slotbench/internal/base/lists"
@@ -65,3 +68,23 @@ func intersect(a, b []Period) []Period {
 }
 
 func secondsOf(periods []Period) float64 { return lists.SumOf(periods, Period.Seconds) }
+
+// LoggedTime returns the time that the MONITOR logs cover, and how many cover a moment of it.
+func (s *Summary) LoggedTime() (seconds float64, logs int) {
+	var periods []Period
+	for _, in := range s.Inputs {
+		if in.Format == Monitor && in.Period.Known() {
+			periods = append(periods, in.Period)
+		}
+	}
+	slices.SortFunc(periods, func(a, b Period) int { return cmp.Compare(a.FromMicros, b.FromMicros) })
+	end := int64(0)
+	for _, p := range periods {
+		seconds += max(0, p.within(Period{end, math.MaxInt64}).Seconds())
+		end = max(end, p.ToMicros)
+	}
+	if seconds == 0 {
+		return 0, len(periods)
+	}
+	return seconds, int(math.Round(secondsOf(periods) / seconds))
+}

@@ -44,10 +44,24 @@ func (w *worker) addMonitorLine(line []byte) error {
 	if m.Script() || !counts {
 		times = 0
 	}
+	w.found = w.found[:0]
 	if !w.addCommand(m.Args, m.DB, times) {
 		w.sums.UnknownCommands++
 	}
+	if w.o.VisitCommand != nil && counts && w.picksCommand(m.Args) {
+		w.o.VisitCommand(m, w.micros)
+	}
 	return nil
+}
+
+// picksCommand reports whether the filter keeps the first key of the command that was just added.
+func (w *worker) picksCommand(args [][]byte) bool {
+	if w.o.Filter == nil || len(w.found) == 0 {
+		return true
+	}
+	first := w.found[0]
+	picked, _ := w.o.Filter.picks(&Key{Text: args[first.Arg], Kind: first.Kind, HasKind: first.Kind != rdb.None})
+	return picked
 }
 
 // addNumberedLine reads a line of a KEYS reply as redis-cli prints it on a

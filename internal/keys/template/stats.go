@@ -39,6 +39,8 @@ type Stats struct {
 	// Estimated counts the keys that were read from running servers without
 	// their size being measured. Only older part files have any.
 	Estimated uint64
+	// Marks holds the numbers of the keys that were given to Miner.Mark.
+	Marks []int
 
 	measured, measuredBytes, measuredSquares float64 // number, bytes and squared bytes of the measured keys
 
@@ -175,6 +177,7 @@ func (s *Stats) Merge(o *Stats) {
 	if o.exampleBytes > s.exampleBytes || o.exampleBytes == s.exampleBytes && (o.exampleCRC <= s.exampleCRC || s.Example == "") {
 		s.setExample([]byte(o.Example), o.exampleBytes, o.exampleCRC)
 	}
+	s.Marks = append(s.Marks, o.Marks...)
 	s.Keys += o.Keys
 	s.Ops += o.Ops
 	s.Writes += o.Writes

@@ -123,6 +123,16 @@ func (m *Miner) Add(k *keyset.Key) {
 	}
 }
 
+// Mark adds a number to the Marks of the template that a key will belong to.
+func (m *Miner) Mark(key []byte, number int) {
+	m.tokens.Split(key)
+	leaf := cmp.Or(m.leafOf(), &m.other)
+	if !leaf.seen {
+		leaf.add(&keyset.Key{Text: key}, 0, false, -1, 0)
+	}
+	leaf.Marks = append(leaf.Marks, number)
+}
+
 // leafOf returns the totals of the template for the current key. It returns nil
 // if the tree is full.
 func (m *Miner) leafOf() *Stats {

@@ -20,12 +20,14 @@ type Tolerance struct {
 	remedy  string
 }
 
-// A replay sends the recorded bytes. A fitted workload draws its keys, and derives the sizes
+// OfReplay returns the tolerance of a replay, which sends the recorded bytes.
+func OfReplay() Tolerance { return Tolerance{amounts: 0.05, hits: 0.02} }
+
+// OfFit returns the tolerance of a fitted workload. It draws its keys, and derives the sizes
 // of values from the allocator's size classes, which are up to a quarter apart.
-var (
-	OfReplay = Tolerance{amounts: 0.05, hits: 0.02}
-	OfFit    = Tolerance{amounts: 0.25, hits: 0.05, remedy: "; loadgen replay sends the recorded commands themselves"}
-)
+func OfFit() Tolerance {
+	return Tolerance{amounts: 0.25, hits: 0.05, remedy: "; loadgen replay sends the recorded commands themselves"}
+}
 
 // The tolerances of every imitation.
 const (

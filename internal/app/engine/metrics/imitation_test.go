@@ -29,7 +29,7 @@ func TestImitation(t *testing.T) {
 	} {
 		sent := cost{Requests: 1000, Commands: 1000, BytesIn: 1000, BytesOut: 1000, SocketReads: 1000, Hits: 900, Misses: 100, Nodes: 3, BusiestShare: 0.56}
 		test.change(&sent)
-		for tolerance, want := range map[Tolerance]string{OfReplay: test.replay, OfFit: test.fit} {
+		for tolerance, want := range map[Tolerance]string{OfReplay(): test.replay, OfFit(): test.fit} {
 			rows, notices := Imitation(original, sent, tolerance)
 			got := ""
 			for _, row := range rows {
