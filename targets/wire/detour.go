@@ -110,12 +110,16 @@ const recheckNanos = 50e6
 // clusterDown is the class of the error with which a node refuses all requests.
 var clusterDown = []byte("CLUSTERDOWN")
 
+// slotNotServed is how a node refuses once it was removed from its cluster. It says nothing
+// about the other nodes.
+const slotNotServed = "CLUSTERDOWN Hash slot not served"
+
 // askOthers sends a request that was refused with CLUSTERDOWN to another node.
 // It returns false if the refusal is the request's final reply.
 func (c *core) askOthers(k *conn, f *flight, text []byte, now int64) bool {
 	n := k.node
 	mayDetour := c.owners != nil && !f.detour && f.hops != MaxHops
-	believed := !n.deposed && now < n.believedUntil
+	believed := !n.deposed && now < n.believedUntil && string(text) != slotNotServed
 	if !mayDetour || believed || !bytes.HasPrefix(text, clusterDown) {
 		return false
 	}

@@ -90,14 +90,16 @@ func (c *change) try(ctx context.Context, duration time.Duration, table *trial.T
 		return err
 	}
 	seconds := time.Since(began).Seconds()
-	if failed := run.Code() != 0; failed != c.loses {
-		return fmt.Errorf("wrong exit code: %s", run)
-	}
+	failed := run.Code() != 0
 	var record results.Record
 	text, err := os.ReadFile(filepath.Join(dir, "run.json"))
 	after, unread := trial.Owners(s.Addrs[1])
 	if err := errors.Join(err, unread, json.Unmarshal(text, &record)); err != nil {
 		return err
+	}
+	cutOff := record.Totals.ErrorKinds["unknown"] // on their way to a node that was stopped
+	if record.Totals.Errors > cutOff || (cutOff == 0 && failed != c.loses) {
+		return fmt.Errorf("requests failed, or the exit code is wrong: %s", run)
 	}
 	var changed []int
 	for i := range before {
