@@ -299,6 +299,16 @@ type Migration struct {
 	// MEMORY USAGE reports it. It bounds how long the source blocks its
 	// clients. A larger key is moved alone. 0 means no limit.
 	BatchBytes int64
+	// MaxBlock, if positive, is how long the keys of one MIGRATE should block
+	// its source. Batches are then sized by the time that they take, and small
+	// slots are opened and handed over in groups.
+	MaxBlock time.Duration
+	// Share, if positive, is the fraction of each node's time that slots may
+	// take while they move key by key.
+	Share float64
+	// Parallel lets the sources send at the same time if all moves have one
+	// destination. Pace, Begin and End are then called concurrently.
+	Parallel bool
 	// Pace, if not nil, is called before each MIGRATE with the size of its
 	// keys. It may wait, to slow the migration down. If it returns an
 	// error, the migration ends. Migrate then finishes or undoes the

@@ -53,10 +53,11 @@ contradict a node's own memory statistics (INFO), nothing moves. --replication
 reads every element of every key, at the price of an RDB file of every primary.
 --monitor counts operations on servers that do not count them by slot.
 
---apply moves one slot after the other, or a few together where the servers can
-move them atomically. No node takes more than its maxmemory allows. Ctrl-C stops
-without leaving a slot open. After a crash, start the same command again in the
-same folder: it first closes what was left half moved.
+--apply moves slots atomically where the servers can, and otherwise key by key
+in short batches. No node takes more than its maxmemory allows, but the new node
+of a full cache may evict keys as the others do. Ctrl-C stops without leaving a
+slot open. After a crash, start the same command again in the same folder: it
+first closes what was left half moved.
 
 --plan makes the moves of a plan file instead, under the same limits. It can
 fill new nodes and empty old ones. loadgen rehearse writes such a file, and
@@ -64,7 +65,7 @@ measures beforehand what the moves will cost. If the file has doubts about its
 inputs, balance repeats them, and refuses moves that leave the cluster uneven.
 
 With --window, slots move only at these times. Before a window ends, balance
-closes the open slot; the remaining slots move in the next window.
+closes the open slots; the remaining slots move in the next window.
 
 Exit status: 0 if the cluster is balanced, or there is a plan for it; 1 if the
 cluster could not be read, no plan within the tolerance was found, or not all of
@@ -198,11 +199,14 @@ const maxHeadroom = 0.9
 // unlimited is the value that switches a limit off.
 const unlimited = "off"
 
+// byShare is the value of --max-latency that only limits the share of the nodes' time.
+const byShare = "auto"
+
 func (b *limitFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&b.maxRate, "max-rate", unlimited, "move at most this many `bytes` a second, such as 50mb")
-	f.StringVar(&b.maxLatency, "max-latency", percentText(balance.DefaultLatencyFactor),
-		"slow down when the p99 of small requests exceeds this `time`, such as 5ms, or this percentage of the p99 before "+
-			"the moves; off: never")
+	f.StringVar(&b.maxLatency, "max-latency", byShare,
+		"also slow down when the p99 of small requests exceeds this `time`, such as 5ms, or this percentage of the p99 before "+
+			"the moves; auto: only keep key-by-key moves to "+percentText(balance.DefaultShare)+" of each node's time; off: full speed")
 	f.StringVar(&b.maxLag, "max-lag", fmt.Sprint(balance.DefaultLagBytes/1_000_000, "mb"), "pause while a replica is this many `bytes` behind; off: never")
 	f.StringVar(&b.headroom, "headroom", percentText(balance.DefaultHeadroom),
 		"how much of a node's maxmemory stays free when it takes slots; off: none, and a node that does not report its "+
@@ -227,13 +231,17 @@ func (b *limitFlags) parse(f *faults) (l admin.BalanceLimits) {
 	if b.maxLatency == unlimited {
 		return l
 	}
+	l.Share = balance.DefaultShare
+	if b.maxLatency == byShare {
+		return l
+	}
 	if strings.HasSuffix(b.maxLatency, "%") {
 		l.LatencyFactor, err = parseShare(b.maxLatency, maxLatencyFactor)
 	} else {
 		l.Latency, err = time.ParseDuration(b.maxLatency)
 	}
 	if err != nil || l.LatencyFactor == 0 && l.Latency <= 0 || l.LatencyFactor > 0 && l.LatencyFactor < 1 {
-		f.addf("--max-latency %q: want a time such as 5ms, a percentage of at least 100%% such as 150%%, or off", b.maxLatency)
+		f.addf("--max-latency %q: want a time such as 5ms, a percentage of at least 100%% such as 150%%, auto or off", b.maxLatency)
 	}
 	return l
 }

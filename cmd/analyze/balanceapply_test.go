@@ -103,7 +103,7 @@ func TestBalanceApplies(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	if left, _, err := admin.ReadMoveLog(log); err != nil || left.Run == "" || left.Step != nil {
+	if left, _, err := admin.ReadMoveLog(log); err != nil || left.Run == "" || len(left.Steps) > 0 {
 		t.Errorf("ReadMoveLog = %+v, %v; want a run with no unfinished step", left, err)
 	}
 	stdout, stderr = analyzeOK(t, "", "balance", url, "--apply", "--log", path, "--max-latency", "off", "--tolerance", "5%")

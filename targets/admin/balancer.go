@@ -7,10 +7,12 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"slotbench/internal/base/await"
@@ -31,7 +33,7 @@ type BalanceOptions struct {
 	Keep func(*MoveLine) error
 	// Say prints a message for the user.
 	Say func(string)
-	// Left is the unfinished step of the last run, as read from that run's
+	// Left holds the unfinished steps of the last run, as read from that run's
 	// log.
 	Left LeftOpen
 	// Why is the reason for the moves, which the log records.
@@ -47,6 +49,8 @@ type Balancer struct {
 	lock      *Lock
 	stop      func()           // ends the context of Begin
 	throttle  *clusterThrottle // nil until the first step
+	meter     nodes.Meter
+	keeping   sync.Mutex // held while a line of a step is stored
 	step      int
 	allClosed bool // every slot whose move this balancer began is on one node again
 }
@@ -95,13 +99,8 @@ func (b *Balancer) Limits() BalanceLimits { return b.options.Limits }
 // Stats returns the statistics of the nodes.
 func (b *Balancer) Stats(ctx context.Context) ([]targets.NodeStats, error) { return b.nodes.Stats(ctx) }
 
-// Throttled returns how long the moves have waited so far to stay within the limits.
-func (b *Balancer) Throttled() time.Duration {
-	if b.throttle == nil {
-		return 0
-	}
-	return b.throttle.waited
-}
+// Cost returns what the steps have waited for so far.
+func (b *Balancer) Cost() nodes.Cost { return b.meter.Cost() }
 
 // begin writes the first line of the log. It also completes or undoes the moves
 // that the last run or a dead program left unfinished. The argument own
@@ -122,11 +121,10 @@ func (b *Balancer) begin(ctx context.Context, own, dead Holder) (err error) {
 		return err
 	}
 	left := b.options.Left
-	if left.Step == nil && len(dead.Slots) > 0 && dead.Run != left.Run {
-		left = LeftOpen{Run: dead.Run, Servers: line.Servers, Slots: slices.Collect(slot.In(dead.Slots)),
-			Step: &MoveLine{Time: dead.Since, Slots: dead.Slots, From: dead.From, To: dead.To}}
+	if len(left.Steps) == 0 && len(dead.Slots) > 0 && dead.Run != left.Run {
+		left = LeftOpen{Run: dead.Run, Servers: line.Servers, Steps: dead.steps()}
 	}
-	if left.Step != nil {
+	if len(left.Steps) > 0 {
 		if err := b.closeLeft(ctx, left); err != nil {
 			b.allClosed = false
 			return err
@@ -163,64 +161,63 @@ func (b *Balancer) checkNothingMoves(ctx context.Context) error {
 		"if no program is moving it, close it: %s", t.Slots[0], b.nodes.Name(t.From), b.nodes.Name(t.To), b.nodes.FixCommand(ctx, t.From, t.To))
 }
 
-// Step is a group of slots that move from one node to another.
+// Step holds slots that move to one node. Their sources work at the same time, and each
+// has a step of its own in the log.
 type Step struct {
-	From, To int // indices of the nodes
-	Slots    []slot.Slot
-	Bytes    func(slot.Slot) int64
+	Moves []targets.Move
+	Bytes func(slot.Slot) int64
+	// MayEvict lets the destination evict keys, and fill its headroom.
+	MayEvict bool
 }
 
-// BatchBytes limits the total size of the keys in one MIGRATE command. The
-// source serves no other requests during the command.
-const BatchBytes = 64 << 10
-
-func (s *Step) bytes() int64 { return lists.SumOf(s.Slots, s.Bytes) }
-
-func (s *Step) moves() []targets.Move {
-	return lists.Map(s.Slots, func(one slot.Slot) targets.Move { return targets.Move{Slot: one, From: s.From, To: s.To} })
-}
+// maxBlock is how long the keys of one MIGRATE should block their source: about what a
+// request takes within a data centre, so that clients hardly notice.
+const maxBlock = 500 * time.Microsecond
 
 // Move moves the slots of a step, and returns the moves that were completed.
-// When ctx ends, Move first completes or undoes the unfinished move of a slot.
+// When ctx ends, Move first completes or undoes the unfinished moves of slots.
 // If that fails, the error wraps ErrSlotsOpen.
 func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, err error) {
 	if b.throttle == nil {
-		if b.throttle, err = startClusterThrottle(ctx, b.nodes, b.options.Limits, b.options.Keep, b.options.Say); err != nil {
+		if b.throttle, err = startClusterThrottle(ctx, b.nodes, b.options.Limits, b.keep, b.options.Say); err != nil {
 			return nil, err
 		}
 	}
-	slices.Sort(s.Slots) // closeLeft relies on this order of the moves
-	b.throttle.follow(s.moves()[0])
+	ctx = nodes.WithMeter(ctx, &b.meter)
+	slices.SortFunc(s.Moves, func(a, b targets.Move) int { return cmp.Compare(a.Slot, b.Slot) }) // halfMoved relies on this order
+	b.throttle.watchStep(s)
 	pace := b.throttle.pace
 	if b.options.Strategy != targets.KeyByKey { // the servers determine the speed of an atomic migration
 		pace = nil
-		if err := b.throttle.pace(ctx, s.bytes()); err != nil {
+		if err := b.throttle.pace(ctx, lists.SumOf(s.Moves, func(m targets.Move) int64 { return s.Bytes(m.Slot) })); err != nil {
 			return nil, err
 		}
 	}
 	if err := b.checkNothingMoves(ctx); err != nil {
 		return nil, err
 	}
-	if err := b.nodes.CheckDestinations(ctx, s.moves()); err != nil {
+	if err := b.nodes.CheckDestinations(ctx, s.Moves); err != nil {
 		return nil, err
 	}
-	list := b.nodes.List()
-	b.step++
-	line := &MoveLine{Event: EventMove, Time: stamp(time.Now()), Step: b.step, Slots: slot.Ranges(s.Slots),
-		From: list[s.From].ID, To: list[s.To].ID, How: string(b.options.Strategy), Bytes: s.bytes()}
-	if err := b.lock.Note(ctx, func(h *Holder) { h.Slots, h.From, h.To = line.Slots, line.From, line.To }); err != nil {
+	sources := s.sources()
+	lines := lists.Map(sources, func(from int) *MoveLine { return b.moveLine(s, from) })
+	if err := b.lock.Note(ctx, func(h *Holder) { h.setSteps(lines) }); err != nil {
 		return nil, err
 	}
-	if err := b.options.Keep(line); err != nil {
-		return nil, err
+	for _, line := range lines {
+		if err := b.keep(line); err != nil {
+			return nil, err
+		}
 	}
 	begun := time.Now()
-	var logErr error
-	moved, err = b.nodes.Migrate(ctx, s.moves(), targets.Migration{
-		Strategy: b.options.Strategy, KeepPrimary: true, BatchBytes: BatchBytes, Pace: pace, Sizes: s.Bytes,
+	logErrs := make([]error, len(lines))
+	moved, err = b.nodes.Migrate(ctx, s.Moves, targets.Migration{
+		Strategy: b.options.Strategy, KeepPrimary: true, MayEvict: s.MayEvict, Sizes: s.Bytes,
+		Parallel: true, MaxBlock: maxBlock, Share: b.options.Limits.Share, Pace: pace,
 		Begin: b.throttle.follow,
 		End: func(m targets.Moved) {
-			logErr = errors.Join(logErr, b.options.Keep(&MoveLine{Event: EventMoved, Time: stamp(time.Now()), Step: b.step,
+			i := slices.Index(sources, m.From)
+			logErrs[i] = cmp.Or(logErrs[i], b.keep(&MoveLine{Event: EventMoved, Time: stamp(time.Now()), Step: lines[i].Step,
 				Slots: SlotRanges{{First: m.Slot, Last: m.Slot}}, Keys: m.Keys, Bytes: m.Bytes, Seconds: m.Took.Seconds()}))
 		},
 	})
@@ -228,11 +225,43 @@ func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, er
 		b.allClosed = false
 		return moved, errors.Join(err, open)
 	}
-	done := &MoveLine{Event: EventDone, Time: stamp(time.Now()), Step: b.step, Seconds: time.Since(begun).Seconds(), Latency: b.throttle.latency()}
+	done := MoveLine{Event: EventDone, Time: stamp(time.Now()), Seconds: time.Since(begun).Seconds(), Latency: b.throttle.latency()}
 	if err != nil {
 		done.Error = err.Error()
 	}
-	return moved, errors.Join(err, logErr, b.options.Keep(done))
+	for _, line := range lines {
+		done.Step = line.Step
+		logErrs = append(logErrs, b.keep(new(done)))
+	}
+	return moved, errors.Join(err, cmp.Or(logErrs...))
+}
+
+// sources returns the indexes of a step's sources.
+func (s *Step) sources() []int {
+	from := lists.Map(s.Moves, func(m targets.Move) int { return m.From })
+	slices.Sort(from)
+	return slices.Compact(from)
+}
+
+// moveLine returns the line that announces the moves of one source.
+func (b *Balancer) moveLine(s *Step, from int) *MoveLine {
+	var slots []slot.Slot
+	for _, m := range s.Moves {
+		if m.From == from {
+			slots = append(slots, m.Slot)
+		}
+	}
+	list := b.nodes.List()
+	b.step++
+	return &MoveLine{Event: EventMove, Time: stamp(time.Now()), Step: b.step, Slots: slot.Ranges(slots), MayEvict: s.MayEvict,
+		From: list[from].ID, To: list[s.Moves[0].To].ID, How: string(b.options.Strategy), Bytes: lists.SumOf(slots, s.Bytes)}
+}
+
+// keep stores a line of the log, for any goroutine.
+func (b *Balancer) keep(line *MoveLine) error {
+	b.keeping.Lock()
+	defer b.keeping.Unlock()
+	return b.options.Keep(line)
 }
 
 // ErrSlotsOpen means that slots are half moved, with keys on two nodes. The
@@ -254,7 +283,7 @@ func (b *Balancer) leftOpen(ctx context.Context, s *Step, failure error) error {
 		return errors.Join(ErrSlotsOpen, err)
 	}
 	for _, t := range transits {
-		if slices.ContainsFunc(s.Slots, t.Holds) {
+		if slices.ContainsFunc(s.Moves, func(m targets.Move) bool { return t.Holds(m.Slot) }) {
 			return ErrSlotsOpen
 		}
 	}
@@ -278,85 +307,4 @@ func (b *Balancer) End(ctx context.Context, failure error) error {
 		err = b.options.Keep(line)
 	}
 	return errors.Join(err, b.lock.Release(ctx, b.allClosed))
-}
-
-// Poll interval and timeout for cleaning up the moves of a dead balancer.
-const (
-	taskPoll    = 200 * time.Millisecond
-	taskTimeout = 10 * time.Minute // longest wait for an atomic migration that is still running on the servers
-)
-
-// closeLeft ends the step during which a balancer died. Servers complete an
-// atomic migration by themselves. If a slot was moving key by key, closeLeft
-// completes or undoes the move, so that all of its keys are on one node.
-func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
-	begun := time.Now()
-	if err := b.awaitTasks(ctx, left.Slots); err != nil {
-		return err
-	}
-	slots, err := halfMoved(ctx, b.nodes, left)
-	if err != nil {
-		return err
-	}
-	if len(slots) > 0 {
-		b.options.Say(fmt.Sprintf("the last run was interrupted while slots moved: closing %s", slot.Text(slot.Ranges(slots))))
-	}
-	recall(b.nodes, left.Servers, left.Step.Time)
-	for _, s := range slots {
-		switch err := b.nodes.CloseSlot(ctx, s, left.Step.From, left.Step.To); {
-		case errors.Is(err, nodes.ErrEvicted) && !errors.Is(err, nodes.ErrLeftOpen):
-			return err
-		case err != nil:
-			return errors.Join(err, ErrSlotsOpen)
-		}
-	}
-	return b.options.Keep(&MoveLine{Event: EventClosed, Time: stamp(time.Now()), Slots: slot.Ranges(left.Slots), Seconds: time.Since(begun).Seconds()})
-}
-
-// halfMoved returns the slots of an interrupted step that may need closing.
-//
-// Slots move one after the other. Apart from the slots that are marked as moving
-// or have keys on two nodes, only the first slot not logged as moved can be
-// inconsistent: some nodes may not know its new owner yet.
-func halfMoved(ctx context.Context, n *nodes.Nodes, left LeftOpen) (slots []slot.Slot, err error) {
-	if left.Step.How == string(targets.Atomic) {
-		return nil, nil // the servers end it, and delete the copies
-	}
-	transits, err := n.Transits(ctx)
-	if err != nil {
-		return nil, err
-	}
-	strays, err := n.Strays(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for i, s := range left.Slots {
-		marked := slices.ContainsFunc(transits, func(t nodes.Transit) bool { return t.Holds(s) })
-		if i == 0 || marked || slices.ContainsFunc(strays, func(stray nodes.Stray) bool { return stray.Slot == s }) {
-			slots = append(slots, s)
-		}
-	}
-	return slots, nil
-}
-
-// awaitTasks waits until no atomic migration contains any of the slots.
-func (b *Balancer) awaitTasks(ctx context.Context, slots []slot.Slot) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, taskTimeout, errors.New("an atomic migration that the last run started has not finished: see CLUSTER GETSLOTMIGRATIONS, or CLUSTER MIGRATION STATUS ALL"))
-	defer cancel()
-	for said := false; ; said = true {
-		transits, err := b.nodes.Transits(ctx)
-		if err != nil {
-			return err
-		}
-		running := slices.IndexFunc(transits, func(t nodes.Transit) bool { return t.Task != "" && slices.ContainsFunc(slots, t.Holds) })
-		if running < 0 {
-			return nil
-		}
-		if !said {
-			b.options.Say(fmt.Sprintf("the servers are still moving slots %s for the last run: waiting until they have finished", slot.Text(transits[running].Slots)))
-		}
-		if err := await.Pause(ctx, taskPoll); err != nil {
-			return err
-		}
-	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/slot"
+	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"
@@ -116,8 +117,8 @@ func TestBalancer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if left := log.left(t); left.Step != nil || len(left.Slots) > 0 {
-		t.Errorf("the log still lists slots %v as unfinished", left.Slots)
+	if left := log.left(t); len(left.Steps) > 0 {
+		t.Errorf("the log still lists slots %v as unfinished", left.Slots())
 	}
 	if at := owner(t, n, s); at != 1 || held.Err() != nil {
 		t.Fatalf("slot %d belongs to node %d, context error %v; want node 1 and no error", s, at, context.Cause(held))
@@ -130,7 +131,7 @@ func TestBalancer(t *testing.T) {
 		t.Errorf("second BeginBalance: got %v, want an error that the cluster is locked", err)
 	}
 
-	step := &Step{From: 1, To: 2, Slots: []slot.Slot{s}, Bytes: size}
+	step := &Step{Moves: []targets.Move{{Slot: s, From: 1, To: 2}}, Bytes: size}
 	moved, err := b.Move(held, step)
 	if err != nil || len(moved) != 1 || moved[0].Keys != 60 || moved[0].Bytes != 60_000 {
 		t.Fatalf("Move = %+v, %v; want one slot with 60 keys and 60000 bytes", moved, err)
@@ -149,7 +150,7 @@ func TestBalancer(t *testing.T) {
 			}
 		}
 	}()
-	step.From, step.To = 2, 0
+	step.Moves[0] = targets.Move{Slot: s, From: 2, To: 0}
 	if _, err := b.Move(broken, step); err == nil || errors.Is(err, ErrSlotsOpen) {
 		t.Errorf("interrupted Move: got %v, want an error other than ErrSlotsOpen", err)
 	}
@@ -162,8 +163,8 @@ func TestBalancer(t *testing.T) {
 	lockAt := topology.Owner(LockSlot())
 	value := do(lockAt, "GET", LockKey)
 	do(lockAt, "SET", LockKey, `{"run":"another","by":"somebody else","since":"now"}`, "PX", 60_000)
-	step.From = owner(t, n, s)
-	step.To = (step.From + 1) % 3
+	step.Moves[0].From = owner(t, n, s)
+	step.Moves[0].To = (step.Moves[0].From + 1) % 3
 	if _, err := b.Move(held, step); !errors.Is(err, ErrLockLost) || !strings.Contains(err.Error(), "somebody else") {
 		t.Errorf("Move after another program took the lock: got %v, want ErrLockLost naming the holder", err)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -20,6 +21,8 @@ import (
 // no limit.
 type BalanceLimits struct {
 	BytesPerSecond float64
+	// Share is the fraction of each node's time that slots may take while they move key by key.
+	Share float64
 	// Latency is the highest permitted p99 latency of small requests. If it
 	// is 0, LatencyFactor sets the limit as a multiple of the p99 before
 	// the first move.
@@ -61,7 +64,7 @@ type clusterThrottle struct {
 	stop   context.CancelFunc
 	group  sync.WaitGroup
 
-	waited time.Duration // in all calls of pace, which only the moving goroutine makes
+	pacing sync.Mutex // held in pace, so that a pause of several sources is reported once
 
 	unknownLag sync.Once // tells the user that a lag is unknown
 
@@ -69,6 +72,8 @@ type clusterThrottle struct {
 	throttle  *Throttle
 	from, to  int // indexes of the nodes between which slots move; -1: nothing moves
 	moving    slot.Slot
+	sources   []int     // of the current step
+	mayEvict  bool      // as in the current step
 	latencies Latencies // since the last call of drain
 }
 
@@ -117,23 +122,23 @@ func (b *clusterThrottle) probed(at time.Time, took time.Duration) {
 func (b *clusterThrottle) watch(ctx context.Context) {
 	for await.Pause(ctx, nodeCheckEvery) == nil {
 		b.mu.Lock()
-		from, to := b.from, b.to
+		sources, to, mayEvict := b.sources, b.to, b.mayEvict
 		b.mu.Unlock()
-		if from < 0 {
+		if to < 0 {
 			continue
 		}
-		obstacle := b.obstacle(ctx, from, to)
+		obstacle := b.obstacle(ctx, sources, to, mayEvict)
 		b.mu.Lock()
 		b.throttle.Obstruct(obstacle)
 		b.mu.Unlock()
 	}
 }
 
-// obstacle returns the reason why no slot may move between two nodes now, or ""
+// obstacle returns the reason why no slot may move to a node now, or ""
 // if there is none. It ignores a node that does not answer, since the migration
 // itself will then fail.
-func (b *clusterThrottle) obstacle(ctx context.Context, from, to int) string {
-	for _, i := range []int{from, to} {
+func (b *clusterThrottle) obstacle(ctx context.Context, sources []int, to int, mayEvict bool) string {
+	for _, i := range append([]int{to}, sources...) {
 		if b.limits.LagBytes == 0 {
 			break
 		}
@@ -145,6 +150,9 @@ func (b *clusterThrottle) obstacle(ctx context.Context, from, to int) string {
 		if behind := slices.Max(append(lags, 0)); behind > b.limits.LagBytes {
 			return fmt.Sprintf("a replica of %s is %s behind", addr, human.Bytes(behind))
 		}
+	}
+	if mayEvict {
+		return ""
 	}
 	stats, err := b.nodes.InfoStats(ctx, to)
 	if err != nil && !nodes.IsErrorReply(err) {
@@ -162,6 +170,15 @@ func (b *clusterThrottle) obstacle(ctx context.Context, from, to int) string {
 	return ""
 }
 
+// watchStep sets the step whose nodes are checked.
+func (b *clusterThrottle) watchStep(s *Step) {
+	b.follow(s.Moves[0])
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.sources = s.sources()
+	b.mayEvict = s.MayEvict
+}
+
 // follow sets the slot that moves next, and its two nodes.
 func (b *clusterThrottle) follow(m targets.Move) {
 	b.mu.Lock()
@@ -172,6 +189,8 @@ func (b *clusterThrottle) follow(m targets.Move) {
 // pace waits until the given number of bytes may move. It returns an error if
 // that takes longer than obstacleTimeout.
 func (b *clusterThrottle) pace(ctx context.Context, bytes int64) error {
+	b.pacing.Lock()
+	defer b.pacing.Unlock()
 	waited, reason := time.Duration(0), ""
 	for {
 		b.mu.Lock()
@@ -186,10 +205,7 @@ func (b *clusterThrottle) pace(ctx context.Context, bytes int64) error {
 		if waited > obstacleTimeout {
 			return fmt.Errorf("slots could not move for %s: %s", human.Seconds(waited.Seconds()), reason)
 		}
-		began := time.Now()
-		err := await.Pause(ctx, wait)
-		b.waited += time.Since(began)
-		if err != nil {
+		if err := await.Pause(ctx, wait); err != nil {
 			return err
 		}
 	}
@@ -251,10 +267,11 @@ const slotKeyTags = 1 << 20
 // slotTags returns a hash tag for each slot.
 func slotTags() []string {
 	tags, missing := make([]string, slot.DefaultCount), int(slot.DefaultCount)
+	var tag []byte
 	for i := 0; i < slotKeyTags && missing > 0; i++ {
-		tag := fmt.Sprint(i)
-		if s := slot.Of([]byte(tag)); tags[s] == "" {
-			tags[s] = tag
+		tag = strconv.AppendInt(tag[:0], int64(i), 10)
+		if s := slot.Of(tag); tags[s] == "" {
+			tags[s] = string(tag)
 			missing--
 		}
 	}

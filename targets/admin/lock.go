@@ -47,6 +47,8 @@ type Holder struct {
 	Slots SlotRanges `json:"slots,omitempty"`
 	From  string     `json:"from,omitempty"`
 	To    string     `json:"to,omitempty"`
+	// More holds the slots of further sources, by their ids.
+	More map[string]SlotRanges `json:"more,omitempty"`
 }
 
 // NewHolder returns the Holder for this process. command is a description of

@@ -3,7 +3,7 @@
 // outcome. If a balancer is killed, the next one reads from the log which slots
 // may be half moved. The caller opens the log's file.
 //
-//	{"event":"begin","schema":1,"time":"…","run":"5f0c…","by":"host, process 12","why":"…"}
+//	{"event":"begin","schema":2,"time":"…","run":"5f0c…","by":"host, process 12","why":"…"}
 //	{"event":"move","time":"…","step":1,"slots":"256,368","from":"4f64…","to":"a2c1…","bytes":2930000}
 //	{"event":"moved","time":"…","step":1,"slots":"256","keys":13,"bytes":1390000,"seconds":0.04}
 //	{"event":"done","time":"…","step":1,"seconds":0.09}
@@ -18,8 +18,9 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// MoveLogSchema is the version of the format.
-const MoveLogSchema = 1
+// MoveLogSchema is the version of the format. Since version 2, several steps may be under
+// way at once, and each may have several slots open.
+const MoveLogSchema = 2
 
 // MoveEvent is the event that a line records.
 type MoveEvent string
@@ -54,6 +55,8 @@ type MoveLine struct {
 	Keys    int64          `json:"keys,omitempty"`  // Moved
 	Bytes   int64          `json:"bytes,omitempty"` // Move, Moved: size of the slots, if it is known
 	Seconds float64        `json:"seconds,omitempty"`
+	// MayEvict is set for Move if the new owner is a new node of a full cache.
+	MayEvict bool `json:"may_evict,omitempty"`
 	// Latency is the latency of probes during a step; it is set for Done.
 	Latency *MoveLatency `json:"latency,omitempty"`
 	Error   string       `json:"error,omitempty"` // Done, End
@@ -77,29 +80,47 @@ func (l MoveLine) Begins() (bool, int) { return l.Event == EventBegin && l.Run !
 type LeftOpen struct {
 	Run     string
 	Servers []ServerBefore
-	// Step is the last step whose end is not in the log, or nil. Slots
-	// holds those of its slots that may be half moved.
-	Step  *MoveLine
-	Slots []slot.Slot
+	// Steps holds the steps whose end is not in the log.
+	Steps []OpenStep
+	// Filling holds the ids of the nodes that were allowed to evict keys since a run last
+	// reached the end of its plan.
+	Filling []string
 }
+
+// OpenStep is a step that has begun.
+type OpenStep struct {
+	*MoveLine
+	Left []slot.Slot // those of its slots that may be half moved, in the order of their moves
+}
+
+func openStep(line *MoveLine) OpenStep { return OpenStep{line, slices.Collect(slot.In(line.Slots))} }
 
 // add reads the next line of the log.
 func (l *LeftOpen) add(line *MoveLine) {
 	switch line.Event {
 	case EventBegin:
-		l.Run = line.Run   // keep Step: an unfinished step of an earlier run stays unfinished until EventClosed
-		if l.Step == nil { // otherwise keep the servers of that run, of which some may have died since
+		l.Run = line.Run       // keep Steps: those of an earlier run stay unfinished until EventClosed
+		if len(l.Steps) == 0 { // otherwise keep the servers of that run, of which some may have died since
 			l.Servers = line.Servers
 		}
 	case EventMove:
-		l.Step, l.Slots = line, slices.Collect(slot.In(line.Slots))
+		l.Steps = append(l.Steps, openStep(line))
+		if line.MayEvict && !slices.Contains(l.Filling, line.To) {
+			l.Filling = append(l.Filling, line.To)
+		}
 	case EventMoved, EventClosed:
-		l.Slots = slices.DeleteFunc(l.Slots, func(s slot.Slot) bool { return slot.Holds(line.Slots, s) })
-		if line.Event == EventClosed && len(l.Slots) == 0 {
-			l.Step = nil
+		for i, step := range l.Steps {
+			l.Steps[i].Left = slices.DeleteFunc(step.Left, func(s slot.Slot) bool { return slot.Holds(line.Slots, s) })
+		}
+		if line.Event == EventClosed {
+			l.Steps = slices.DeleteFunc(l.Steps, func(s OpenStep) bool { return len(s.Left) == 0 })
 		}
 	case EventDone:
-		l.Step, l.Slots = nil, nil
+		l.Steps = slices.DeleteFunc(l.Steps, func(s OpenStep) bool { return s.Step == line.Step })
+	case EventEnd:
+		if line.Error == "" {
+			l.Filling = nil
+		}
 	}
 }
 

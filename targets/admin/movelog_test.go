@@ -22,13 +22,16 @@ func TestLogShowsOpenSlots(t *testing.T) {
 		return r
 	}
 	lines := []struct{ text, want string }{
-		{line(MoveLine{Event: EventBegin, Schema: MoveLogSchema, Run: "a"}), "a []"},
+		{line(MoveLine{Event: EventBegin, Schema: 1, Run: "a"}), "a []"},
 		{line(MoveLine{Event: EventMove, Step: 1, Slots: ranges("5-7,9"), From: "x", To: "y"}), "a [5 6 7 9]"},
 		{line(MoveLine{Event: EventMoved, Step: 1, Slots: ranges("5")}), "a [6 7 9]"},
 		{line(MoveLine{Event: EventBegin, Schema: MoveLogSchema, Run: "b"}), "b [6 7 9]"},
 		{line(MoveLine{Event: EventClosed, Slots: ranges("6-7,9")}), "b []"},
 		{line(MoveLine{Event: EventMove, Step: 1, Slots: ranges("8")}), "b [8]"},
-		{line(MoveLine{Event: EventDone, Step: 1}), "b []"},
+		{line(MoveLine{Event: EventMove, Step: 2, Slots: ranges("2-3")}), "b [2 3 8]"},
+		{line(MoveLine{Event: EventMoved, Step: 2, Slots: ranges("2")}), "b [3 8]"},
+		{line(MoveLine{Event: EventDone, Step: 1}), "b [3]"},
+		{line(MoveLine{Event: EventDone, Step: 2}), "b []"},
 		{line(MoveLine{Event: EventEnd}), "b []"},
 	}
 	text := ""
@@ -36,7 +39,7 @@ func TestLogShowsOpenSlots(t *testing.T) {
 		text += l.text
 		for _, torn := range []string{"", `{"event":"mo`} {
 			left, size, err := ReadMoveLog(strings.NewReader(text + torn))
-			if got := fmt.Sprint(left.Run, " ", left.Slots); err != nil || got != l.want || size != int64(len(text)) || (left.Step == nil) != (len(left.Slots) == 0) {
+			if got := fmt.Sprint(left.Run, " ", left.Slots()); err != nil || got != l.want || size != int64(len(text)) || (len(left.Steps) == 0) != (len(left.Slots()) == 0) {
 				t.Errorf("after %s%s: %s, want %s; %d bytes of %d; %v", l.text, torn, got, l.want, size, len(text), err)
 			}
 		}
@@ -62,7 +65,7 @@ func FuzzMovelogRead(f *testing.F) {
 		if size > int64(len(text)) {
 			t.Fatalf("size %d exceeds the input length %d", size, len(text))
 		}
-		for _, s := range left.Slots {
+		for _, s := range left.Slots() {
 			if int(s) >= int(slot.DefaultCount) {
 				t.Fatalf("slot %d is out of range", s)
 			}

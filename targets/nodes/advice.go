@@ -2,22 +2,42 @@ package nodes
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 
-// leftOpen returns the error of a move that could not be ended, with commands
-// that end it. The error wraps ErrLeftOpen.
-func (m *mover) leftOpen(move targets.Move, why error) error {
-	advice := ""
-	if min(move.From, move.To) >= 0 && move.From != move.To {
-		advice = ".\n" + m.manualCommands(move)
+// leftOpen returns the error of moves that could not be ended, or nil if there are none.
+// It wraps ErrLeftOpen. For each pair of nodes, it has the commands that end the first.
+func (m *mover) leftOpen(moves []*unfinished) error {
+	var errs []error
+	for len(moves) > 0 {
+		first := moves[0]
+		var alike []slot.Slot
+		moves = slices.DeleteFunc(moves[1:], func(u *unfinished) bool {
+			_, differ := errors.AsType[duplicatesDiffer](u.err) // it names keys that the commands would replace
+			same := u.source == first.source && u.destination == first.destination && !differ
+			if same {
+				alike = append(alike, u.Slot)
+			}
+			return same
+		})
+		advice := ""
+		if len(alike) > 0 {
+			advice = fmt.Sprintf(". Nor could slots %s, which need the same remedy", slot.Text(slot.Ranges(alike)))
+		}
+		if min(first.From, first.To) >= 0 && first.From != first.To {
+			advice += ".\n" + m.manualCommands(first.Move)
+		}
+		errs = append(errs, fmt.Errorf("between %s and %s, slot %d %w: %w%s",
+			m.all.Name(first.source), m.all.Name(first.destination), first.Slot, ErrLeftOpen, first.err, advice))
 	}
-	return fmt.Errorf("slot %d %w: %w%s", move.Slot, ErrLeftOpen, why, advice)
+	return errors.Join(errs...)
 }
 
 // manualCommands returns shell commands that complete a move, wherever it has

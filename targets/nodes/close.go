@@ -42,24 +42,59 @@ var ErrLeftOpen = errors.New("could not be closed")
 type unfinished struct {
 	*movingSlot
 	source, destination string // ids of the primaries between which it began
+
+	steps int   // that have succeeded
+	over  bool  // it has ended, or was given up
+	err   error // of its last step
 }
 
-// close ends the unfinished move of a slot without losing keys, even while
-// clients write. It sets u.completed if the slot ends in the destination's
-// shard. Its limits count from began, so that several slots can share them.
-func (m *mover) close(ctx context.Context, u unfinished, began time.Time) error {
-	for steps := 0; steps < maxRemedies; {
+// close ends unfinished moves without losing keys, even while clients write. It sets
+// completed for each slot that ends in its destination's shard. Its error wraps ErrLeftOpen.
+//
+// The moves take their steps in turn, because one may wait for another: a node accepts no
+// key while any of its slots has no owner (see tellOwner). It calls progress after each step.
+func (m *mover) close(ctx context.Context, all []*unfinished, progress func()) error {
+	for _, u := range all {
+		m.crew.opened.Store(u.Slot, true)
+	}
+	advanced := time.Now()
+	for left := slices.Clone(all); len(left) > 0; {
+		if m.takeSteps(ctx, left, progress) {
+			advanced = time.Now()
+		} else {
+			_ = await.Pause(ctx, troublePoll) // the end of ctx counts below
+		}
+		left = slices.DeleteFunc(left, func(u *unfinished) bool {
+			return u.over || (u.err != nil && (ctx.Err() != nil || time.Since(advanced) >= retryTimeout(u.err)))
+		})
+	}
+	return m.leftOpen(slices.DeleteFunc(slices.Clone(all), func(u *unfinished) bool { return u.err == nil }))
+}
+
+// takeSteps takes one step of each move, and reports whether any has succeeded.
+func (m *mover) takeSteps(ctx context.Context, moves []*unfinished, progress func()) (advanced bool) {
+	silent := map[[2]string]error{} // a pair of nodes is waited for once, not for each slot
+	for _, u := range moves {
+		pair := [2]string{u.source, u.destination}
+		if u.err = silent[pair]; u.err != nil {
+			continue
+		}
 		done, err := m.takeStep(ctx, u)
-		switch {
-		case err == nil && done:
-			return nil
-		case err == nil:
-			steps++
-		case time.Since(began) >= retryTimeout(err) || await.Pause(ctx, troublePoll) != nil:
-			return err
+		if _, is := errors.AsType[silentShard](err); is {
+			silent[pair] = err
+		}
+		if u.err = err; err != nil {
+			continue
+		}
+		advanced = true
+		progress()
+		u.steps++
+		u.over = done || u.steps == maxRemedies
+		if u.over && !done {
+			u.err = fmt.Errorf("%w: it is not closed after %d steps", errTaken, maxRemedies)
 		}
 	}
-	return fmt.Errorf("%w: it is not closed after %d steps", errTaken, maxRemedies)
+	return advanced
 }
 
 // retryTimeout returns how long it is worth trying again after an error.
@@ -76,7 +111,7 @@ func retryTimeout(err error) time.Duration {
 
 // takeStep looks at both sides of a move, and takes the next step towards its
 // end. It reports whether the move had ended.
-func (m *mover) takeStep(ctx context.Context, u unfinished) (done bool, err error) {
+func (m *mover) takeStep(ctx context.Context, u *unfinished) (done bool, err error) {
 	source, destination, err := m.findSides(ctx, u)
 	if err != nil {
 		return false, err
@@ -112,7 +147,7 @@ func (m *mover) takeStep(ctx context.Context, u unfinished) (done bool, err erro
 
 // findSides asks the primaries that now serve for the source and the destination
 // of a move. It fails unless it learns how many keys each of them holds.
-func (m *mover) findSides(ctx context.Context, u unfinished) (source, destination side, err error) {
+func (m *mover) findSides(ctx context.Context, u *unfinished) (source, destination side, err error) {
 	if _, err = m.all.Topology(ctx); err != nil { // finds the nodes that have failed or become replicas
 		return source, destination, err
 	}
@@ -239,7 +274,7 @@ func (m *mover) finishMove(ctx context.Context, p *movingSlot, move targets.Move
 // programs move slots of the same nodes: each node then considers another one
 // the owner. If the owner may be a node that does not answer, findOwner changes
 // nothing.
-func (m *mover) findOwner(ctx context.Context, u unfinished, source, destination side) (done bool, err error) {
+func (m *mover) findOwner(ctx context.Context, u *unfinished, source, destination side) (done bool, err error) {
 	s := u.Slot
 	if third, found := m.claimant(ctx, s, destination.view); found {
 		if third.Myself == source.id() || third.Myself == destination.id() {
@@ -291,45 +326,84 @@ func (m *mover) findOwner(ctx context.Context, u unfinished, source, destination
 // Afterwards one node has the slot and all of its keys, even if the error is only
 // ErrEvicted.
 func (n *Nodes) CloseSlot(ctx context.Context, s slot.Slot, from, to string) error {
-	if from == to {
-		return fmt.Errorf("close slot %d: %s is both source and destination", s, n.Name(from))
-	}
-	m := n.plainMover(n.all(), targets.Migration{KeepPrimary: true})
+	return n.CloseSlots(ctx, []Transit{{Slots: []slot.Range{{First: s, Last: s}}, From: from, To: to}}, false)
+}
+
+// CloseSlots is CloseSlot for all slots that one program had open. mayEvict is as in
+// targets.Migration.
+func (n *Nodes) CloseSlots(ctx context.Context, open []Transit, mayEvict bool) error {
+	m := n.plainMover(n.all(), targets.Migration{KeepPrimary: true, MayEvict: mayEvict})
 	n.mu.Lock()
 	m.since = n.movingSince
 	n.mu.Unlock()
-	p := &movingSlot{Move: targets.Move{Slot: s, From: indexByID(m.nodes, from), To: indexByID(m.nodes, to)}}
-	if err := m.close(ctx, unfinished{p, from, to}, time.Now()); err != nil {
-		err = fmt.Errorf("between %s and %s, %w", n.Name(from), n.Name(to), m.leftOpen(p.Move, err))
-		return errors.Join(err, m.intakes.evictions(ctx))
+	var all []*unfinished
+	for _, t := range open {
+		for s := range slot.In(t.Slots) {
+			if t.From == t.To {
+				return fmt.Errorf("close slot %d: %s is both source and destination", s, n.Name(t.From))
+			}
+			p := &movingSlot{Move: targets.Move{Slot: s, From: indexByID(m.nodes, t.From), To: indexByID(m.nodes, t.To)}}
+			all = append(all, &unfinished{movingSlot: p, source: t.From, destination: t.To})
+		}
 	}
-	return m.intakes.evictions(ctx)
+	return errors.Join(m.close(ctx, all, func() {}), m.intakes.evictions(ctx))
 }
 
-// closeAll ends the moves of all slots, because one of them has failed. It
-// returns where the failed slot is now, or else the slots that are left open.
-func (m *mover) closeAll(ctx context.Context, moving []*movingSlot, failed int) (outcome string, open error) {
-	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
-	defer cancel()
-	defer func(pace func(context.Context, int64) error) { m.how.Pace = pace }(m.how.Pace)
+// closeLanes ends the moves that lanes have left open after a failure, and adds the outcome
+// to that error. No lane may run any more, since a slot may have to go back to its source,
+// whose epoch then rises.
+func closeLanes(ctx context.Context, lanes []*mover, failure error) error {
+	if errors.Is(failure, errEvicting) {
+		failure = nil
+	}
+	lanes = slices.DeleteFunc(slices.Clone(lanes), func(lane *mover) bool { return lane.broken == nil })
+	if len(lanes) == 0 {
+		return failure
+	}
+	m := slices.MinFunc(lanes, func(a, b *mover) int { return a.broken.timing.Started.Compare(b.broken.timing.Started) })
+	m.since = m.broken.timing.Started
 	m.how.Pace = nil
-	source := m.nodes[moving[0].From].ID
-	destination := m.nodes[moving[0].To].ID
-	began := time.Now()
-	for _, p := range moving {
-		if err := m.close(ctx, unfinished{p, source, destination}, began); err != nil {
-			open = errors.Join(open, m.leftOpen(p.Move, err))
+	m.how.Share = 0
+	clear(m.owned) // releaseLastSlot then asks the node
+	var all []*unfinished
+	var failed *unfinished
+	for _, lane := range lanes {
+		for i, p := range lane.broken.slots {
+			all = append(all, &unfinished{movingSlot: p, source: m.nodes[p.From].ID, destination: m.nodes[p.To].ID})
+			if i == lane.broken.failed && errors.Is(failure, lane.broken.failure) {
+				failed = all[len(all)-1]
+			}
 		}
 	}
-	p := moving[failed]
-	outcome = "the slot was closed and stays where it was"
-	if p.completed {
-		outcome = "the move of the slot was completed"
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stuck := time.AfterFunc(closeTimeout, cancel)
+	defer stuck.Stop()
+	open := m.close(ctx, all, func() { stuck.Reset(closeTimeout) })
+	for _, lane := range lanes {
+		lane.record(lane.broken)
 	}
-	for id, now := range map[string]node{source: m.nodes[p.From], destination: m.nodes[p.To]} {
-		if now.ID != source && now.ID != destination {
-			outcome += fmt.Sprintf("; %s has taken over from %s", now.Addr(), m.all.Name(id))
+	switch {
+	case errors.Is(failure, errNoRoom) && errors.Is(open, errNoRoom): // both say the same
+		return fmt.Errorf("migrate: %w", open)
+	case failed == nil:
+		return errors.Join(failure, open)
+	case open != nil:
+		return fmt.Errorf("%w; and %w", failure, open)
+	}
+	return fmt.Errorf("%w; %s", failure, m.outcome(failed))
+}
+
+// outcome says where the slot of a move is that has been ended.
+func (m *mover) outcome(u *unfinished) string {
+	text := "the slot was closed and stays where it was"
+	if u.completed {
+		text = "the move of the slot was completed"
+	}
+	for id, now := range map[string]node{u.source: m.nodes[u.From], u.destination: m.nodes[u.To]} {
+		if now.ID != u.source && now.ID != u.destination {
+			text += fmt.Sprintf("; %s has taken over from %s", now.Addr(), m.all.Name(id))
 		}
 	}
-	return outcome, open
+	return text
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -24,13 +25,19 @@ const noReplicas = "NOREPLICAS"
 func (m *mover) handOver(ctx context.Context, moves []targets.Move) (failed int, err error) {
 	from, to := m.nodes[moves[0].From], m.nodes[moves[0].To]
 	left, err := m.countBoth(ctx, moves)
-	if err == nil && m.awaitOthers(ctx, moves) { // as late as possible, since another tool may begin at any moment
-		left, err = m.countBoth(ctx, moves)
-	}
 	if err != nil {
 		return 0, err
 	}
-	if failed, err := m.checkUnmoved(ctx, moves, to.ID); err != nil {
+	view, atOnce := m.awaitOthers(ctx, moves) // as late as possible, since another tool may begin at any moment
+	if !atOnce {
+		if left, err = m.countBoth(ctx, moves); err != nil {
+			return 0, err
+		}
+		if view, err = from.view(ctx); err != nil {
+			return 0, err
+		}
+	}
+	if failed, err := checkUnmoved(from, view, moves, to.ID); err != nil {
 		return failed, err
 	}
 	for i, keys := range left {
@@ -85,13 +92,20 @@ func (m *mover) count(ctx context.Context, n node, moves []targets.Move) ([]int6
 // announce tells the source and all other primaries that the destination owns
 // slots.
 func (m *mover) announce(ctx context.Context, moves []targets.Move) (failed int, err error) {
-	for _, node := range append([]node{m.nodes[moves[0].From]}, m.others(moves[0])...) {
-		failed, err := node.setSlots(ctx, moves, "NODE", m.nodes[moves[0].To].ID)
-		if err != nil && !isRefusal(err, noReplicas) && !node.isReplica(ctx) {
+	tell := func(n node) (failed int, err error) {
+		failed, err = n.setSlots(ctx, moves, "NODE", m.nodes[moves[0].To].ID)
+		if err != nil && !isRefusal(err, noReplicas) && !n.isReplica(ctx) {
 			return failed, err
 		}
+		return 0, nil
 	}
-	return 0, nil
+	if failed, err := tell(m.nodes[moves[0].From]); err != nil {
+		return failed, err
+	}
+	return 0, fanout.Each(ctx, m.others(moves[0]), fanout.NoTimeout, func(_ context.Context, _ int, n node) error {
+		_, err := tell(n)
+		return err
+	})
 }
 
 // others returns the primaries that are neither source nor destination of a

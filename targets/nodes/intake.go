@@ -21,6 +21,8 @@ const (
 	cacheWatch    = time.Second // how long a full node is watched for evictions that no move causes
 	cacheFullness = 0.95        // share of maxmemory from which a node counts as full
 	weighedKeys   = 200         // keys from which the size of a slot is estimated
+	// ampleBytes is the room that clients do not fill between two readings: 640 MB a second.
+	ampleBytes = 64 << 20
 )
 
 // intake keeps moves from making one destination evict keys, or get killed (growth.go).
@@ -37,7 +39,8 @@ type intake struct {
 	evicted  int64 // since the first look
 	from     int   // the node that sends
 	expected int64 // bytes that the current slots still have at their source
-	sending  int64 // bytes admitted since the last look
+	sending  int64 // bytes admitted that have not arrived
+	unseen   int64 // bytes that have arrived since the last look
 }
 
 // intakes holds the intake of each destination, by its index.
@@ -109,15 +112,22 @@ func (in *intake) look(ctx context.Context) error {
 	in.budget.Renew(room.Of(now), 0)
 	in.looked = time.Now()
 	in.sending = 0
+	in.unseen = 0
 	return nil
 }
 
-// refresh looks at the node, but only now and then if its room is not limited.
+// refresh looks at the node, but only now and then if its room is ample.
 func (in *intake) refresh(ctx context.Context) error {
-	if in.sending > 0 || (!in.limited() && time.Since(in.looked) < room.ReadEvery) {
+	if in.sending > 0 || in.isAmple() {
 		return nil
 	}
 	return in.look(ctx)
+}
+
+// isAmple reports whether the last look is recent, and leaves ampleBytes even if all that
+// was sent since has grown by worstGrowth.
+func (in *intake) isAmple() bool {
+	return time.Since(in.looked) < room.ReadEvery && (!in.limited() || in.budget.Fitting([]int64{ampleBytes / worstGrowth}) == 1)
 }
 
 // limited reports whether the node's room limits the move.
@@ -134,7 +144,11 @@ func (in *intake) growth() growth {
 func (in *intake) expect(ctx context.Context, slots []slot.Slot) error {
 	in.sending = 0
 	in.expected = 0
-	if err := in.refresh(ctx); err != nil || !in.limited() {
+	look := in.refresh
+	if in.limited() { // another lane may have used the room
+		look = in.look
+	}
+	if err := look(ctx); err != nil || !in.limited() {
 		return err
 	}
 	sizes, err := in.all.node(in.from).weighSlots(ctx, slots)
@@ -162,7 +176,7 @@ func (in *intake) admit(bytes int64) error {
 	}
 	in.sending += bytes
 	in.budget.Spend(bytes)
-	return checkRoom(in.now, max(in.sending, in.expected), in.growth())
+	return checkRoom(in.now, in.unseen+max(in.sending, in.expected), in.growth())
 }
 
 // arrived measures what the admitted keys take at the node.
@@ -170,11 +184,16 @@ func (in *intake) arrived(ctx context.Context) error {
 	if !in.limited() {
 		return nil
 	}
-	sent, before, evicted := in.sending, in.now, in.evicted
+	in.expected -= in.sending
+	in.unseen += in.sending
+	in.sending = 0
+	if in.isAmple() {
+		return nil
+	}
+	sent, before, evicted := in.unseen, in.now, in.evicted
 	if err := in.look(ctx); err != nil {
 		return err
 	}
-	in.expected -= sent
 	gained := in.now.UsedBytes - in.now.UncountedBytes - (before.UsedBytes - before.UncountedBytes)
 	if in.evicted > evicted { // evictions hide the growth
 		gained = worstGrowth * sent

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -32,11 +33,13 @@ import (
 // the owner by gossip, even if they receive no command. In the opposite order,
 // there would be a moment without an owner.
 //
-// Keys are replaced at the destination only after an interruption (duplicates.go).
+// Small slots take each arrow together (slotgroups.go), and several sources may work
+// at once (lanes.go). Keys are replaced at the destination only after an
+// interruption (duplicates.go).
 //
 // If a slot is already being moved, or the destination has keys in it,
 // migrateKeyByKey returns an error and changes nothing. After a failure, or
-// when ctx ends, it ends the unfinished move of the current slot. The slot
+// when ctx ends, it ends the unfinished moves of the open slots. A slot
 // stays at the source if the destination has none of its keys. Otherwise the
 // move is completed (close.go), unless the destination would evict keys for it
 // (intake.go): then the slot stays open.
@@ -48,24 +51,19 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, m.intakes.evictions(ctx)) }()
-	moved = make([]targets.Moved, 0, len(moves))
-	for len(moves) > 0 {
-		if err := ctx.Err(); err != nil {
-			return moved, fmt.Errorf("migration ended before slot %d: %w", moves[0].Slot, err)
-		}
-		next := m.nextGroup(ctx, moves)
-		moves = moves[len(next):]
-		done, err := m.moveTogether(ctx, next)
-		moved = append(moved, done...)
-		if m.how.End != nil {
-			for _, one := range done {
-				m.how.End(one)
-			}
-		}
-		if err != nil || len(moves) > 0 && m.intakes[next[0].To].evictions() != nil {
-			return moved, err
-		}
+	work := lanesOf(moves, how.Parallel)
+	lanes := lists.Map(work, func([]targets.Move) *mover { return m.newLane() })
+	err = runLanes(ctx, len(lanes), func(ctx context.Context, i int) error { return lanes[i].moveLane(ctx, work[i]) })
+	if err != nil {
+		err = closeLanes(context.WithoutCancel(ctx), lanes, err)
+	}
+	var evicted error
+	for _, lane := range lanes {
+		moved = append(moved, lane.moved...)
+		evicted = cmp.Or(evicted, lane.intakes.evictions(ctx))
+	}
+	if err != nil || evicted != nil {
+		return moved, errors.Join(err, evicted)
 	}
 	if err := checkEmptied(ctx, m.nodes, moved, n.countEverywhere); err != nil {
 		return moved, err
@@ -78,12 +76,12 @@ const (
 	migrateSlack = 30 * time.Second // how long to wait for a MIGRATE beyond its own timeout
 	maxBroken    = 3                // number of consecutive failed MIGRATEs after which the move fails
 	maxIdle      = 1000             // the move fails after this many consecutive batches whose keys were all gone
-	closeTimeout = 60 * time.Second // timeout for ending a slot's unfinished move after a failure
+	closeTimeout = 60 * time.Second // longest time without a step towards the end of unfinished moves
 	settleLimit  = 10 * time.Second // longest wait for all nodes to agree on the new owners
 	settlePoll   = 20 * time.Millisecond
 )
 
-// mover moves slots key by key.
+// mover moves slots key by key. Only one goroutine uses it.
 type mover struct {
 	all   *Nodes
 	nodes []node
@@ -95,14 +93,19 @@ type mover struct {
 
 	diskChecked map[int]time.Time // by node: when it was last able to save
 
-	intakes intakes
-	batches map[int]*batching // by source; nil if the number of keys in a MIGRATE is not adapted
-	largest int               // number of keys in the largest MIGRATE of the current slots
+	crew   *crew
+	moved  []targets.Moved
+	broken *group // a failure has left its slots open
+
+	intakes     intakes
+	freeBatches bool              // see leavesBatchesFree
+	batches     map[int]*batching // by source
+	largest     int               // number of keys in the largest MIGRATE of the current slots
 
 	runIDs   map[string]known.Value[string] // by node id: the process that last counted its keys
 	shares   shares                         // at the last look for other tools
-	since    time.Time                      // when the current slots began to move; zero if unknown
-	takeover time.Time                      // when their owner began to change
+	since    time.Time                      // when the slots that it closes began to move; zero if unknown
+	takeover time.Time                      // when the owner of the current slots began to change
 }
 
 // newMover returns a mover. It returns an error if the owners of the slots, the
@@ -121,9 +124,7 @@ func (n *Nodes) newMover(ctx context.Context, moves []targets.Move, how targets.
 		}
 	}
 	m := n.plainMover(nodes, how)
-	if how.Batch <= 0 && how.BatchBytes <= 0 && how.Pace == nil {
-		m.batches = map[int]*batching{}
-	}
+	m.freeBatches = leavesBatchesFree(how)
 	for _, move := range moves {
 		back := targets.Move{From: move.To, To: move.From} // slots may have to move back
 		for _, way := range []targets.Move{move, back} {
@@ -140,8 +141,20 @@ func (n *Nodes) plainMover(nodes []node, how targets.Migration) *mover {
 	return &mover{
 		all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(), intakes: intakes{},
 		owned: map[int]int{}, ports: map[[2]int]int{}, runIDs: map[string]known.Value[string]{},
-		diskChecked: map[int]time.Time{},
+		diskChecked: map[int]time.Time{}, batches: map[int]*batching{}, crew: &crew{},
 	}
+}
+
+// newLane returns a mover for another goroutine, with what m has found out.
+func (m *mover) newLane() *mover {
+	lane := m.all.plainMover(m.nodes, m.how)
+	lane.crew = m.crew
+	lane.bytes = m.bytes
+	lane.freeBatches = m.freeBatches
+	lane.owned = maps.Clone(m.owned)
+	lane.ports = maps.Clone(m.ports)
+	lane.runIDs = maps.Clone(m.runIDs)
+	return lane
 }
 
 // prepare waits for the sources' epochs, and reads their run ids, how many slots
@@ -155,13 +168,16 @@ func (m *mover) prepare(ctx context.Context, moves []targets.Move) error {
 	if err != nil {
 		return err
 	}
-	for _, move := range moves {
-		m.owned[move.From], m.owned[move.To] = topology.Slots(move.From), topology.Slots(move.To)
-		if _, counted := m.runIDs[m.nodes[move.From].ID]; !counted {
-			if _, err := m.count(ctx, m.nodes[move.From], []targets.Move{move}); err != nil {
-				return err
-			}
+	for _, b := range batches(moves) {
+		m.owned[b.From] = topology.Slots(b.From)
+		m.owned[b.To] = topology.Slots(b.To)
+		if _, err := m.count(ctx, m.nodes[b.From], b.Moves[:1]); err != nil {
+			return err
 		}
+	}
+	for i, n := range m.nodes {
+		_, mates, _ := m.all.server(n.ID)
+		m.nodes[i].unreplicated = len(mates) == 0
 	}
 	m.bytes = slotSizes(ctx, moves, m.how, m.all.Bytes)
 	return m.all.refuseBigKeys(ctx, moves, m.bytes)

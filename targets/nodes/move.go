@@ -35,16 +35,16 @@ func (m *mover) drain(ctx context.Context, moving []*movingSlot) (failed int, er
 		return 0, err
 	}
 	for _, db := range databases {
-		answers, err := forEach(ctx, from.in(db), moving, func(p *movingSlot) []any { return m.listCommand(ctx, p, 0) })
+		answers, err := forEach(ctx, from.in(db), moving, func(p *movingSlot) []any { return m.listCommand(ctx, p) })
 		if err != nil {
 			return 0, err
 		}
 		for i, p := range moving {
-			if p.batch, err = from.listedKeys(answers[i], p.Slot); err != nil {
+			if p.listed, err = from.listedKeys(answers[i], p.Slot); err != nil {
 				return i, err
 			}
 		}
-		first := slices.IndexFunc(moving, func(p *movingSlot) bool { return len(p.batch) > 0 })
+		first := slices.IndexFunc(moving, func(p *movingSlot) bool { return len(p.listed) > 0 })
 		if first < 0 {
 			continue
 		}
@@ -58,17 +58,9 @@ func (m *mover) drain(ctx context.Context, moving []*movingSlot) (failed int, er
 	return 0, nil
 }
 
-// listCommand returns the command that lists the next keys of a slot. The
-// parameter sending is the number of keys in the MIGRATE that is sent with this
-// command.
-func (m *mover) listCommand(ctx context.Context, p *movingSlot, sending int) []any {
-	most := m.batchingOf(ctx, p.From).keys
-	if sending > 0 && m.how.BatchBytes > 0 {
-		// The size of every listed key is measured. If a few large keys
-		// fill a MIGRATE, a short list is enough.
-		most = min(m.how.Batch, 2*sending+1)
-	}
-	return []any{"CLUSTER", "GETKEYSINSLOT", int(p.Slot), most}
+// listCommand returns the command that lists the next keys of a slot.
+func (m *mover) listCommand(ctx context.Context, p *movingSlot) []any {
+	return []any{"CLUSTER", "GETKEYSINSLOT", int(p.Slot), m.batchingOf(ctx, p.From).keys}
 }
 
 // setSlots changes the state of slots at a node. After an error, failed is the
@@ -78,6 +70,9 @@ func (m *mover) listCommand(ctx context.Context, p *movingSlot, sending int) []a
 // replicas do not answer, Valkey waits two seconds per slot before it returns
 // an error. This way, that wait occurs only once.
 func (n node) setSlots(ctx context.Context, moves []targets.Move, how ...any) (failed int, err error) {
+	if n.unreplicated {
+		return n.setSlotsAtOnce(ctx, moves, how...)
+	}
 	if failed, err = n.setSlotsAtOnce(ctx, moves[:1], how...); err != nil || len(moves) == 1 {
 		return failed, err
 	}
@@ -106,67 +101,91 @@ func (n node) setSlot(ctx context.Context, s slot.Slot, how ...any) error {
 	return err
 }
 
-// moveKeys moves keys of one database until the source has none. Each round trip
-// moves a batch of keys from every slot, and also lists each slot's next keys.
+// moveKeys moves keys of one database until the source has none.
+//
+// A source that blocks gets one MIGRATE at a time. In a pipeline, their timeouts would add
+// up if the destination stalled, until the source too was taken for dead.
 func (m *mover) moveKeys(ctx context.Context, moving []*movingSlot, db int) (failed int, err error) {
-	from := m.nodes[moving[0].From].in(db)
-	to := m.intakes[moving[0].To]
 	for {
-		var commands [][]any
-		sent := 0
-		for i, p := range moving {
-			if len(p.batch) == 0 {
-				continue
-			}
-			if p.batch, err = m.fitBatch(ctx, from, to, p.batch); err != nil {
-				return i, err
-			}
-			command, err := m.migrateCommand(ctx, p, db)
-			if err != nil {
-				return i, err
-			}
-			sent += len(p.batch)
-			commands = append(commands, command, m.listCommand(ctx, p, len(p.batch)))
-		}
-		if len(commands) == 0 {
+		next := slices.DeleteFunc(slices.Clone(moving), func(p *movingSlot) bool { return len(p.listed) == 0 })
+		if len(next) == 0 {
 			return 0, nil
 		}
-		began := time.Now()
-		answers, err := from.pipeline(ctx, time.Duration(len(commands)/2)*m.how.Timeout+migrateSlack, commands)
-		if err != nil {
-			return slices.IndexFunc(moving, func(p *movingSlot) bool { return len(p.batch) > 0 }), err
+		if !m.batchingOf(ctx, next[0].From).adapts {
+			next = next[:1]
 		}
-		m.batchingOf(ctx, moving[0].From).learn(sent, time.Since(began))
-		for i, p := range moving {
-			if len(p.batch) == 0 {
-				continue
-			}
-			if err := m.handleReplies(p, from, answers[0], answers[1]); err != nil {
-				return i, err
-			}
-			answers = answers[2:]
-		}
-		if err := to.arrived(ctx); err != nil {
-			return 0, err
+		if failed, err := m.sendBatches(ctx, next, db); err != nil {
+			return slices.Index(moving, next[failed]), err
 		}
 	}
 }
 
-// handleReplies handles the source's two replies for a slot: the reply to
-// MIGRATE, and the list of the next keys.
-func (m *mover) handleReplies(p *movingSlot, from node, migrated, listed *redisclient.Reply) error {
+// sendBatches moves a batch of keys of each slot in one round trip, which also lists the
+// next keys of slots that have none listed.
+func (m *mover) sendBatches(ctx context.Context, moving []*movingSlot, db int) (failed int, err error) {
+	from := m.nodes[moving[0].From].in(db)
+	to := m.intakes[moving[0].To]
+	var commands [][]any
+	var keys int
+	var bytes int64
+	for i, p := range moving {
+		size, err := m.takeBatch(ctx, from, to, p)
+		if err != nil {
+			return i, err
+		}
+		command, err := m.migrateCommand(ctx, p, db)
+		if err != nil {
+			return i, err
+		}
+		keys += len(p.batch)
+		bytes += size
+		commands = append(commands, command)
+		if len(p.listed) == 0 {
+			commands = append(commands, m.listCommand(ctx, p))
+		}
+	}
+	began := time.Now()
+	answers, err := from.pipeline(ctx, time.Duration(len(moving))*m.how.Timeout+migrateSlack, commands)
+	if err != nil {
+		return 0, err
+	}
+	took := time.Since(began)
+	b := m.batchingOf(ctx, moving[0].From)
+	b.learn(keys, took)
+	b.learnWork(workOf(keys, bytes), took)
+	for i, p := range moving { // all of them, since closing a slot depends on its reply
+		fault := m.handleMigrated(p, from, answers[0])
+		answers = answers[1:]
+		if len(p.listed) == 0 {
+			var unlisted error
+			p.listed, unlisted = from.listedKeys(answers[0], p.Slot)
+			answers = answers[1:]
+			fault = cmp.Or(fault, unlisted)
+		} else if p.broken > 0 { // its keys may be on both nodes, so they go first
+			p.listed = slices.Concat(p.batch, p.listed)
+			p.sizes = nil
+		}
+		if err == nil && fault != nil {
+			failed = i
+			err = fault
+		}
+	}
+	if err != nil {
+		return failed, err
+	}
+	return 0, to.arrived(ctx)
+}
+
+// handleMigrated handles the source's reply to the MIGRATE of a slot's batch.
+func (m *mover) handleMigrated(p *movingSlot, from node, migrated *redisclient.Reply) error {
 	answer, err := migrated.Text()
 	if err != nil {
 		answer = err.Error()
 	}
-	batch := p.batch
-	if p.batch, err = listed.StringSlice(); err != nil {
-		return err
-	}
 	switch {
 	case answer == "OK":
-		p.keys += int64(len(batch))
-		m.largest = max(m.largest, len(batch))
+		p.keys += int64(len(p.batch))
+		m.largest = max(m.largest, len(p.batch))
 		p.broken, p.idle = 0, 0
 	case answer == "NOKEY": // the keys were deleted or have expired since they were listed
 		p.idle++

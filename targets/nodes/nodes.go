@@ -34,7 +34,7 @@ const (
 	dialTimeout = 3 * time.Second
 	// CallTimeout is the longest wait for one reply.
 	CallTimeout = 10 * time.Second
-	poolSize    = 4 // connections to each node; a few are enough, because the speed of these requests does not matter
+	poolSize    = 8 // most connections to each node: enough for the lanes of a migration and its probes
 )
 
 // Options describes how to connect to nodes.
@@ -102,6 +102,8 @@ type node struct {
 	client  redisclient.Client
 	others  *otherDatabases
 	err     error // returned for every request, because the node does not exist or was removed
+
+	unreplicated bool // a mover has found no replica of it
 }
 
 // New returns Nodes with the given primaries, in the same order. It does not
@@ -289,6 +291,7 @@ func (n node) do(ctx context.Context, args ...any) (any, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, await.Limit(ctx, CallTimeout))
 	defer cancel()
+	defer meterOf(ctx).request(args)()
 	answer, err := n.client.Do(ctx, args...).Result()
 	if err != nil && !errors.Is(err, redisclient.ErrNil) {
 		return nil, fmt.Errorf("node %s: %s: %w", n.Addr(), commandName(args), endpoint.ExplainLoading(err))
@@ -307,6 +310,9 @@ func (n node) pipeline(ctx context.Context, timeout time.Duration, commands [][]
 	answers := make(redisclient.Batch, 0, len(commands))
 	for _, args := range commands {
 		answers.Add(args...)
+	}
+	if len(commands) > 0 {
+		defer meterOf(ctx).request(commands[0])()
 	}
 	if err := n.client.Send(ctx, answers); err != nil {
 		return nil, fmt.Errorf("node %s: %s: %w", n.Addr(), commandName(commands[0]), err)

@@ -22,16 +22,11 @@ import (
 // errTaken means that another tool is moving the slot.
 var errTaken = errors.New("another tool is moving the slot")
 
-// checkUnmoved checks that the source still owns each slot in moves and has it
+// checkUnmoved checks by its view that the source still owns each slot and has it
 // open towards the node with the given id. If the id is "", the slots must not
 // be open. If a slot fails the check, checkUnmoved returns its index and an
 // error.
-func (m *mover) checkUnmoved(ctx context.Context, moves []targets.Move, towards string) (failed int, err error) {
-	from := m.nodes[moves[0].From]
-	view, err := from.view(ctx)
-	if err != nil {
-		return 0, err
-	}
+func checkUnmoved(from node, view View, moves []targets.Move, towards string) (failed int, err error) {
 	if view.IsReplica() {
 		return 0, fmt.Errorf("%s has become a replica", from.Addr())
 	}
@@ -58,7 +53,8 @@ type openSlot struct {
 }
 
 // awaitOthers waits until nobody else moves slots from or to the two nodes of
-// our moves, and reports whether it had to wait. Abandoned slots do not count.
+// our moves. Abandoned slots do not count. If its first look finds none, it reports
+// atOnce, and returns the source's view, which it has read last.
 //
 // A node that takes a slot gets a new epoch, and the claim with the highest
 // epoch decides who owns a slot. Suppose that another tool is moving a
@@ -68,21 +64,22 @@ type openSlot struct {
 //
 // The other tool would lose its slot in this way if our destination took a slot
 // now. We would lose ours if our source took a slot from somebody else.
-func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) (waited bool) {
+func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) (view View, atOnce bool) {
+	waited := false
 	begun, seen := time.Now(), map[openSlot]time.Time{}
 	for ; ctx.Err() == nil && time.Since(begun) < othersLimit; _ = await.Pause(ctx, settlePoll) {
 		openNow := false
 		now := shares{from: moves[0].From, to: moves[0].To}
-		for side, i := range []int{now.from, now.to} {
-			view, err := m.nodes[i].view(ctx)
-			if err != nil {
-				return waited // the next command to the node reports the error
+		for side, i := range slices.Backward([]int{now.from, now.to}) {
+			var err error
+			if view, err = m.nodes[i].view(ctx); err != nil {
+				return view, false // the next command to the node reports the error
 			}
 			own, _ := view.Primary(view.Myself)
 			now.owned[side] = own.Owned
 			for s, peer := range view.Open {
 				one := openSlot{view.Myself, peer, s}
-				if slices.ContainsFunc(moves, func(move targets.Move) bool { return move.Slot == s }) || m.all.isAbandoned(one) {
+				if _, ours := m.crew.opened.Load(s); ours || m.all.isAbandoned(one) {
 					continue
 				}
 				if seen[one].IsZero() {
@@ -98,11 +95,11 @@ func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) (waited b
 		movedSince := now.againstOurMoves(m.shares)
 		m.shares = now
 		if m.all.othersAreQuiet(openNow || movedSince) {
-			return waited
+			return view, !waited
 		}
 		waited = true
 	}
-	return waited
+	return view, false
 }
 
 // shares holds the slots that a source and a destination own, as each says itself.

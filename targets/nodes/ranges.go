@@ -3,6 +3,7 @@ package nodes
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -81,18 +82,19 @@ func (n *Nodes) MigrateRanges(ctx context.Context, moves []targets.Move, how tar
 	if err != nil {
 		return nil, err
 	}
-	r := &rangeMigration{all: n, nodes: nodes, by: by, how: how, bytes: slotSizes(ctx, moves, how, by.Bytes)}
-	moved := make([]targets.Moved, 0, len(moves))
-	for _, batch := range batches(moves) {
-		if err := ctx.Err(); err != nil {
-			return moved, fmt.Errorf("migration ended before slots %v: %w", batch.Ranges, err)
-		}
-		(&mover{all: n, nodes: nodes}).awaitOthers(ctx, batch.Moves)
-		done, err := r.move(ctx, batch)
-		moved = append(moved, done...)
-		if err != nil {
-			return moved, err
-		}
+	bytes := slotSizes(ctx, moves, how, by.Bytes)
+	_, importsSeveral := by.(valkeyMover) // a Redis node takes part in one migration at a time
+	lanes := lanesOf(moves, how.Parallel && importsSeveral)
+	done := make([][]targets.Moved, len(lanes))
+	errs := make([]error, len(lanes))
+	_ = runLanes(ctx, len(lanes), func(ctx context.Context, i int) error { // each error says where its slots are
+		r := &rangeMigration{all: n, nodes: nodes, by: by, how: how, bytes: bytes}
+		done[i], errs[i] = r.moveAll(ctx, lanes[i])
+		return errs[i]
+	})
+	moved := slices.Concat(done...)
+	if err := errors.Join(errs...); err != nil {
+		return moved, err
 	}
 	return moved, settle(ctx, settleLimit, func(ctx context.Context) error {
 		if err := checkAgreed(ctx, nodes, moved); err != nil {
@@ -152,6 +154,22 @@ type rangeMigration struct {
 	seen  observedPhases // observed phases of the current batch
 
 	ownerTimeout time.Duration // longest wait in findOwner; 0: settleLimit
+}
+
+// moveAll moves one batch after the other.
+func (r *rangeMigration) moveAll(ctx context.Context, moves []targets.Move) (moved []targets.Moved, err error) {
+	for _, batch := range batches(moves) {
+		if err := ctx.Err(); err != nil {
+			return moved, fmt.Errorf("migration ended before slots %v: %w", batch.Ranges, err)
+		}
+		r.all.plainMover(r.nodes, r.how).awaitOthers(ctx, batch.Moves)
+		done, err := r.move(ctx, batch)
+		moved = append(moved, done...)
+		if err != nil {
+			return moved, err
+		}
+	}
+	return moved, nil
 }
 
 // move moves one batch.
@@ -217,6 +235,7 @@ func (n *Nodes) refuseLeftovers(ctx context.Context, moves []targets.Move, count
 // await waits until a batch has ended. It returns an error if ctx ends, or if
 // the servers do not report the progress for silenceLimit.
 func (r *rangeMigration) await(ctx context.Context, b Batch, task string) (Progress, error) {
+	ctx = WithMeter(ctx, nil) // the servers do not wait for these requests
 	heard := time.Now()
 	for {
 		progress, err := r.by.Progress(ctx, b, task)

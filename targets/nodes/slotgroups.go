@@ -4,25 +4,34 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
+	"sync/atomic"
 	"time"
 
+	"slotbench/internal/base/lists"
 	"slotbench/targets"
 )
 
-// Several small slots move at the same time if the source serves other commands
-// during a MIGRATE. Each step then needs one write for all of them. Otherwise,
-// the eight round trips for each slot would take longer than moving its keys,
-// and would keep the nodes as busy as their clients do.
+// Small slots are opened, checked and handed over in groups, with one write for all of
+// them. Otherwise the dozen round trips of a slot would take longer than moving its keys.
+// Without Migration.MaxBlock, only a source that serves during a MIGRATE gets groups.
 const (
-	togetherSlots = 32
-	togetherBytes = 512 << 10 // maximum total size of the keys and values in these slots
+	// MaxOpenSlots is the largest number of slots that one source has open.
+	MaxOpenSlots  = 32
+	maxGroupBytes = 512 << 10 // of the keys and values in these slots
+	// The destination tells every node of each slot that it takes, and these read all such
+	// messages before they serve a client again: for 3 ms after 32 slots. With gentleSlots,
+	// the clients' p99 stays below twice that under redis-cli (scripts/trials movers).
+	gentleSlots = 12
 )
 
 // movingSlot is a slot that is moving.
 type movingSlot struct {
 	targets.Move
-	keys  int64    // number of keys that have moved
-	batch []string // the next keys to move
+	keys   int64    // number of keys that have moved
+	batch  []string // the keys of the MIGRATE under way
+	listed []string // the keys to move after these
+	sizes  []int64  // of listed; empty until they are needed
 	// replace makes MIGRATE overwrite keys at the destination. After an
 	// interruption, keys may exist on both nodes.
 	replace bool
@@ -30,20 +39,44 @@ type movingSlot struct {
 	// send.
 	busy         bool
 	broken, idle int  // consecutive MIGRATEs that failed (broken) or found no key (idle)
-	completed    bool // the move was completed after a failure
+	completed    bool // the destination owns the slot
 }
 
-// nextGroup returns the longest prefix of moves that may run at the same time.
+// crew is what the lanes of one migration share.
+type crew struct {
+	opened  sync.Map     // the slots that they have opened, which are no sign of another tool
+	working atomic.Int32 // how many of them are moving a group
+	room    sync.Mutex   // held for a group whose destination has limited room, so that none is spent twice
+}
+
+// group holds slots that move together between two nodes.
+type group struct {
+	moves   []targets.Move
+	slots   []*movingSlot
+	timing  targets.Moved // what its slots have in common
+	failure error         // why its slots were left open
+	failed  int           // index of the slot that failure is about
+}
+
+// nextGroup returns the longest prefix of moves that may be open at the same time.
 func (m *mover) nextGroup(ctx context.Context, moves []targets.Move) []targets.Move {
-	first, bytes := moves[0], m.bytes[moves[0].Slot]
-	if bytes < 0 || len(moves) == 1 || !m.batchingOf(ctx, first.From).adapts || m.how.KeepPrimary && m.owned[first.From] <= togetherSlots {
+	first := moves[0]
+	bytes := m.bytes[first.Slot]
+	if bytes < 0 || len(moves) == 1 || (m.how.MaxBlock <= 0 && !m.batchingOf(ctx, first.From).adapts) {
 		return moves[:1]
 	}
+	most := min(len(moves), MaxOpenSlots)
+	if m.how.Share > 0 {
+		most = min(most, gentleSlots)
+	}
+	if m.how.KeepPrimary { // see releaseLastSlot
+		most = min(most, m.owned[first.From]-1)
+	}
 	n := 1
-	for n < min(len(moves), togetherSlots) && moves[n].From == first.From && moves[n].To == first.To {
+	for n < most && moves[n].From == first.From && moves[n].To == first.To {
 		size, known := m.bytes[moves[n].Slot]
 		bytes += size
-		if !known || size < 0 || bytes > togetherBytes {
+		if !known || size < 0 || bytes > maxGroupBytes {
 			break
 		}
 		n++
@@ -51,117 +84,123 @@ func (m *mover) nextGroup(ctx context.Context, moves []targets.Move) []targets.M
 	return moves[:n]
 }
 
-// moveTogether moves slots between two nodes at the same time. It returns the
-// slots that the destination owns at the end. That list may be non-empty even
-// after an error.
-func (m *mover) moveTogether(ctx context.Context, moves []targets.Move) (moved []targets.Moved, err error) {
-	from, to := m.nodes[moves[0].From], m.nodes[moves[0].To]
-	counts, err := m.count(ctx, to, moves)
+// errEvicting stops the lanes; intakes.evictions has the message.
+var errEvicting = errors.New("a destination evicts keys")
+
+// moveLane moves one group after the other. After an error, m.broken may hold a group
+// that the caller must close.
+func (m *mover) moveLane(ctx context.Context, moves []targets.Move) error {
+	for len(moves) > 0 {
+		next := m.nextGroup(ctx, moves)
+		moves = moves[len(next):]
+		if err := m.moveGroup(ctx, next); err != nil {
+			return err
+		}
+		if len(moves) > 0 && m.intakes[next[0].To].evictions() != nil {
+			return errEvicting
+		}
+	}
+	return nil
+}
+
+// moveGroup moves slots between two nodes at the same time.
+func (m *mover) moveGroup(ctx context.Context, moves []targets.Move) error {
+	in, err := m.intakes.of(ctx, m.all, moves[0], m.how)
 	if err != nil {
-		return nil, err
+		return fmt.Errorf("migrate: slot %d stays where it is: %w", moves[0].Slot, err)
 	}
-	if err := m.all.refuseLeftovers(ctx, moves, counts, true); err != nil {
-		return nil, err
+	if in.limited() {
+		m.crew.room.Lock()
+		defer m.crew.room.Unlock()
 	}
-	if failed, err := m.checkUnmoved(ctx, moves, ""); err != nil {
-		return nil, fmt.Errorf("migrate: slot %d: %w; nothing was touched", moves[failed].Slot, err)
+	m.crew.working.Add(1)
+	defer m.crew.working.Add(-1)
+	if err := m.rest(ctx); err != nil {
+		return fmt.Errorf("migration ended before slot %d: %w", moves[0].Slot, err)
 	}
-	if err := m.checkDisks(ctx, moves[0]); err != nil {
-		return nil, fmt.Errorf("migrate: slot %d stays where it is: %w", moves[0].Slot, err)
+	if err := m.checkGroup(ctx, moves); err != nil {
+		return err
 	}
-	if err := m.expect(ctx, moves); err != nil {
-		return nil, fmt.Errorf("migrate: slot %d stays where it is: %w", moves[0].Slot, err)
-	}
-	moving := make([]*movingSlot, len(moves))
-	for i, move := range moves {
-		moving[i] = &movingSlot{Move: move}
+	g := &group{moves: moves, slots: lists.Map(moves, func(move targets.Move) *movingSlot { return &movingSlot{Move: move} })}
+	for _, move := range moves {
+		m.crew.opened.Store(move.Slot, true)
 		if m.how.Begin != nil {
 			m.how.Begin(move)
 		}
 	}
+	if g.failed, err = m.transfer(ctx, g); err != nil {
+		g.failure = fmt.Errorf("migrate slot %d from %s to %s: %w",
+			moves[g.failed].Slot, m.nodes[moves[0].From].Addr(), m.nodes[moves[0].To].Addr(), err)
+		m.broken = g
+		return g.failure
+	}
+	m.record(g)
+	return nil
+}
+
+// checkGroup returns an error if slots must not be opened.
+func (m *mover) checkGroup(ctx context.Context, moves []targets.Move) error {
+	counts, err := m.count(ctx, m.nodes[moves[0].To], moves)
+	if err != nil {
+		return err
+	}
+	if err := m.all.refuseLeftovers(ctx, moves, counts, true); err != nil {
+		return err
+	}
+	if err = m.checkDisks(ctx, moves[0]); err == nil {
+		err = m.expect(ctx, moves)
+	}
+	if err != nil {
+		return fmt.Errorf("migrate: slot %d stays where it is: %w", moves[0].Slot, err)
+	}
+	from := m.nodes[moves[0].From]
+	view, err := from.view(ctx) // last, so that it still holds when the slots are opened
+	if err != nil {
+		return fmt.Errorf("migrate: slot %d: %w; nothing was touched", moves[0].Slot, err)
+	}
+	if failed, err := checkUnmoved(from, view, moves, ""); err != nil {
+		return fmt.Errorf("migrate: slot %d: %w; nothing was touched", moves[failed].Slot, err)
+	}
+	return nil
+}
+
+// transfer opens the slots of a group, moves their keys, and hands them over.
+func (m *mover) transfer(ctx context.Context, g *group) (failed int, err error) {
 	m.largest = 0
-	done := targets.Moved{Started: time.Now()}
-	m.since = done.Started
-	failed, err := m.open(ctx, moving)
-	if err == nil {
-		done.Phases.Snapshot.Began = time.Now()
-		failed, err = m.drain(ctx, moving)
-		done.Phases.Snapshot.Took = time.Since(done.Phases.Snapshot.Began)
+	g.timing.Started = time.Now()
+	if failed, err := m.open(ctx, g.slots); err != nil {
+		return failed, err
 	}
-	if err == nil {
-		failed, err = m.handOver(ctx, moves)
+	began := time.Now()
+	failed, err = m.drain(ctx, g.slots)
+	g.timing.Phases.Snapshot = targets.Phase{Began: began, Took: time.Since(began)}
+	if err != nil {
+		return failed, err
 	}
-	if err == nil {
-		done.Phases.Takeover = targets.Phase{Began: m.takeover, Took: time.Since(m.takeover)}
-	} else {
-		err = fmt.Errorf("migrate slot %d from %s to %s: %w", moves[failed].Slot, from.Addr(), to.Addr(), err)
-		switch outcome, open := m.closeAll(context.WithoutCancel(ctx), moving, failed); {
-		case errors.Is(err, errNoRoom) && errors.Is(open, errNoRoom): // both say the same
-			err = fmt.Errorf("migrate from %s to %s: %w", from.Addr(), to.Addr(), open)
-		case open != nil:
-			err = fmt.Errorf("%w; and %w", err, open)
-		default:
-			err = fmt.Errorf("%w; %s", err, outcome)
+	if failed, err := m.handOver(ctx, g.moves); err != nil {
+		return failed, err
+	}
+	g.timing.Phases.Takeover = targets.Phase{Began: m.takeover, Took: time.Since(m.takeover)}
+	return 0, nil
+}
+
+// record adds the slots of a group that have reached their destination to m.moved.
+func (m *mover) record(g *group) {
+	one := g.timing
+	one.Took = time.Since(one.Started)
+	one.Batch = m.largest
+	for i, p := range g.slots {
+		if g.failure != nil && !p.completed {
+			continue
+		}
+		one.Move = g.moves[i]
+		one.Keys = p.keys
+		one.Bytes = m.bytes[p.Slot]
+		m.moved = append(m.moved, one)
+		if m.how.End != nil {
+			m.how.End(one)
 		}
 	}
-	done.Took, done.Batch = time.Since(done.Started), m.largest
-	for i, p := range moving {
-		if err == nil || p.completed {
-			one := done
-			one.Move, one.Keys, one.Bytes = moves[i], p.keys, m.bytes[p.Slot]
-			moved = append(moved, one)
-		}
-	}
-	return moved, err
-}
-
-// The number of keys in one MIGRATE, if the caller does not set it. Redis and
-// Valkey serve no other command during a MIGRATE. For them the number is always
-// targets.DefaultBatch.
-//
-// The reference server serves other commands during a MIGRATE. For it, the
-// number of keys is adjusted so that a MIGRATE takes about batchBudget. With
-// batches of that size, the gap between commands is negligible.
-const (
-	batchBudget    = 20 * time.Millisecond
-	maxBudgetBatch = 1000 // largest number of keys that a server reads and copies at once
-)
-
-// batching holds the number of keys for the next MIGRATE of one source.
-type batching struct {
-	keys   int
-	adapts bool // the number of keys may be adapted
-}
-
-// batchingOf returns the batching of a source.
-func (m *mover) batchingOf(ctx context.Context, source int) *batching {
-	b, known := m.batches[source]
-	if !known {
-		b = &batching{keys: m.how.Batch}
-		if m.batches != nil {
-			b.adapts = m.nodes[source].servesDuringMigrate(ctx)
-			m.batches[source] = b
-		}
-	}
-	return b
-}
-
-// servesDuringMigrate reports whether a node serves other commands during a
-// MIGRATE.
-func (n node) servesDuringMigrate(ctx context.Context) bool {
-	info, err := n.info(ctx)
-	return err == nil && info.Traits().ServesDuringMigrate
-}
-
-// learn adapts the number of keys to the duration of the last MIGRATE. It
-// limits the growth, because the first keys may not be typical.
-func (b *batching) learn(keys int, took time.Duration) {
-	const growth = 4
-	if !b.adapts || keys == 0 || took <= 0 {
-		return
-	}
-	fitting := int(int64(keys) * int64(batchBudget) / int64(took))
-	b.keys = max(1, min(fitting, growth*keys, maxBudgetBatch))
 }
 
 // expect returns an error if the destination would evict keys to take what the
@@ -172,36 +211,4 @@ func (m *mover) expect(ctx context.Context, moves []targets.Move) error {
 		return err
 	}
 	return in.expect(ctx, Batch{Moves: moves}.slots())
-}
-
-// fitBatch returns as many keys from the start of a batch as one MIGRATE may
-// move. Before it returns, it waits as long as m.how.Pace requires.
-func (m *mover) fitBatch(ctx context.Context, from node, to *intake, batch []string) (_ []string, err error) {
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
-	sizes := make([]int64, len(batch))
-	if m.how.BatchBytes > 0 || to.limited() {
-		if sizes, err = from.keySizes(ctx, batch); err != nil {
-			return nil, err
-		}
-	}
-	bytes := int64(0)
-	for i, size := range sizes {
-		if bytes += size; i > 0 && m.how.BatchBytes > 0 && bytes > m.how.BatchBytes {
-			sizes = sizes[:i]
-			break
-		}
-	}
-	if m.how.Pace != nil {
-		sizes = sizes[:to.fitting(sizes)]
-		if err := m.how.Pace(ctx, sum(sizes)); err != nil {
-			return nil, err
-		}
-	}
-	if err := to.refresh(ctx); err != nil { // clients may have filled it during the wait
-		return nil, err
-	}
-	sizes = sizes[:to.fitting(sizes)]
-	return batch[:len(sizes)], to.admit(sum(sizes))
 }

@@ -36,6 +36,9 @@ type Applied struct {
 	// if ops were not balanced, or for the reason in OpsUnmeasured.
 	OpsMeasured   *rebalance.Interval `json:"ops_measured,omitempty"`
 	OpsUnmeasured string              `json:"why_ops_unmeasured,omitempty"`
+	// Evicted is the number of keys that the new nodes of a full cache have evicted. It is nil
+	// if there are no such nodes, or if one did not tell.
+	Evicted *int64 `json:"evicted_keys,omitempty"`
 }
 
 // planExecutor moves the slots of a plan.
@@ -45,14 +48,14 @@ type planExecutor struct {
 	report   *Report
 	balancer *admin.Balancer
 
-	index []int // for each node of the plan, its index in nodes
-	left  []rebalance.SlotMove
-	moved []targets.Move
-	until time.Time // no slot moves after this time; the zero time means no limit
+	filling []string // as in admin.LeftOpen
+	left    []rebalance.SlotMove
+	moved   []rebalance.SlotMove
+	until   time.Time // no slot moves after this time; the zero time means no limit
 }
 
 // closingTime returns how long before the end of a time window the balancer
-// starts closing the slot that it is migrating. The argument is the time left
+// starts closing the slots that it is migrating. The argument is the time left
 // in the window.
 func closingTime(window time.Duration) time.Duration { return min(30*time.Second, window/10) }
 
@@ -75,7 +78,7 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 	} else if dragonfly {
 		return fmt.Errorf("--apply cannot move slots of Dragonfly, whose cluster configuration is managed externally; "+
 			"analyze plan %s --emit dflycluster > plan.sh writes a script that does", endpoint.Redacted(o.URL))
-	} else if len(open) == 0 && log.left.Step == nil {
+	} else if len(open) == 0 && len(log.left.Steps) == 0 {
 		if report, err = o.makePlan(ctx); err != nil { // a plan based on a partial scan would ignore the unread keys
 			return unplannedError(err)
 		}
@@ -105,7 +108,7 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 	if err != nil {
 		return err
 	}
-	w := &planExecutor{o: o, nodes: n, balancer: balancer, report: report, until: until}
+	w := &planExecutor{o: o, nodes: n, balancer: balancer, report: report, until: until, filling: log.left.Filling}
 	err = w.run(lockedCtx)
 	if ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) {
 		err = errStopped
@@ -120,7 +123,7 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 
 // connect connects to the primaries. If anyState is true, it accepts a cluster
 // that reports itself as down.
-func (o *round) connect(ctx context.Context, anyState bool) (*nodes.Nodes, error) {
+func (o *Options) connect(ctx context.Context, anyState bool) (*nodes.Nodes, error) {
 	return redis.Connect(ctx, o.URL, redis.AttachOptions{
 		AnyState: anyState, Credentials: o.Access.Credentials, TLS: o.Access.TLS, Reach: o.Access.Reach,
 	})
@@ -188,37 +191,42 @@ func (w *planExecutor) run(ctx context.Context) error {
 	}
 	w.o.host.Say(fmt.Sprintf("migrating %s with %s; Ctrl-C stops and leaves no slot open",
 		human.Counted(len(w.left), "slot"), human.Bytes(lists.SumOf(w.left, func(m rebalance.SlotMove) float64 { return w.size(m.Slot) }))))
-	var err error
-	if w.index, err = w.nodeIndexes(ctx); err != nil {
+	index, err := w.nodeIndexes(ctx)
+	if err != nil {
 		return err
 	}
-	if err := w.nodes.CheckDestinations(ctx, lists.Map(w.left, w.move)); err != nil {
+	x := &Execution{Balancer: w.balancer, Plan: report.Report, Index: index, Size: w.size}
+	if err := w.nodes.CheckDestinations(ctx, lists.Map(w.left, x.move)); err != nil {
 		return fmt.Errorf("nothing was moved: %w", err)
 	}
-	report.Applied = &Applied{}
+	evicted, err := w.allowEvictions(ctx, x)
+	if err != nil {
+		return fmt.Errorf("nothing was moved: %w", err)
+	}
+	report.Applied = &Applied{Left: len(w.left)}
 	if !w.until.IsZero() {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadlineCause(ctx, w.until.Add(-closingTime(time.Until(w.until))), errWindow)
 		defer cancel()
 	}
 	begun := time.Now()
-	if err = w.steps(ctx); err != nil && ctx.Err() != nil && !errors.Is(err,
-		admin.ErrSlotsOpen) && !errors.Is(err, nodes.ErrEvicted) {
-		err = context.Cause(ctx) // the balancer has closed the open slot
+	w.left, err = x.Run(ctx, w.left, w.arrived)
+	switch {
+	case errors.Is(err, ErrNoRoom):
+		report.Applied.Why = err.Error()
+		err = fmt.Errorf("%s are left: %w (%s of it is kept free); raise maxmemory, or lower --headroom",
+			human.Counted(len(w.left), "slot"), err, w.o.Headroom)
+	case err != nil && ctx.Err() != nil && !errors.Is(err, admin.ErrSlotsOpen) && !errors.Is(err, nodes.ErrEvicted):
+		err = context.Cause(ctx) // the balancer has closed the open slots
 	}
 	report.Applied.Seconds = time.Since(begun).Seconds()
-	report.Applied.Left = len(w.left)
+	w.reportEvictions(context.WithoutCancel(ctx), x, evicted)
 	report.Applied.After = report.ImbalanceWithout(w.left)
 	w.o.metrics.setImbalance(report, report.Applied.After)
 	if err != nil && !errors.Is(err, errWindow) {
 		return err
 	}
-	return cmp.Or(w.nodes.CheckOwners(context.WithoutCancel(ctx), w.moved), err)
-}
-
-// move returns a move of the plan with the indexes of the connected nodes.
-func (w *planExecutor) move(m rebalance.SlotMove) targets.Move {
-	return targets.Move{Slot: m.Slot, From: w.index[m.From], To: w.index[m.To]}
+	return cmp.Or(w.nodes.CheckOwners(context.WithoutCancel(ctx), lists.Map(w.moved, x.move)), err)
 }
 
 // nodeIndexes returns, for each node of the plan, its index in the list of connected
@@ -241,47 +249,28 @@ func (w *planExecutor) nodeIndexes(ctx context.Context) ([]int, error) {
 	return index, nil
 }
 
-// steps executes the plan step by step. It returns when all slots have
-// moved, when no node has room for the remaining slots, or when ctx ends.
-func (w *planExecutor) steps(ctx context.Context) error {
-	for len(w.left) > 0 {
-		if err := context.Cause(ctx); err != nil {
-			return err
-		}
-		next, err := NextStep(ctx, w.balancer, w.report.Report, w.left, w.index, w.size)
-		if err != nil {
-			return err
-		}
-		if next == nil {
-			w.report.Applied.Why = "no destination node has room for them below its maxmemory or memory limit"
-			return fmt.Errorf("%s are left: %s (%s of it is kept free); raise maxmemory, or lower --headroom",
-				human.Counted(len(w.left), "slot"), w.report.Applied.Why, w.o.Headroom)
-		}
-		if err := w.step(ctx, next); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func (w *planExecutor) size(s slot.Slot) float64 { return w.report.bytesBySlot[s] }
 
-// step moves some slots, and records those that arrived.
-func (w *planExecutor) step(ctx context.Context, next *admin.Step) error {
-	moved, err := w.balancer.Move(ctx, next)
+// arrived records the slots that a step has moved.
+func (w *planExecutor) arrived(moved []targets.Moved) {
+	applied := w.report.Applied
+	var sources []string
 	for _, m := range moved {
-		w.moved = append(w.moved, m.Move)
-		w.report.Applied.Slots++
-		w.report.Applied.Bytes += w.size(m.Slot)
-		w.left = slices.DeleteFunc(w.left, func(l rebalance.SlotMove) bool { return l.Slot == m.Slot })
+		w.moved = append(w.moved, rebalance.SlotMove(m.Move))
+		applied.Slots++
+		applied.Left--
+		applied.Bytes += w.size(m.Slot)
+		if addr := w.report.Nodes[m.From].Addr; !slices.Contains(sources, addr) {
+			sources = append(sources, addr)
+		}
 	}
-	if len(moved) > 0 {
-		addr := func(node int) string { return w.report.Nodes[slices.Index(w.index, node)].Addr }
-		w.o.host.Say(fmt.Sprintf("%s → %s: %s, %s; %s left", addr(next.From), addr(next.To),
-			human.Counted(len(moved), "slot"), human.Bytes(lists.SumOf(moved, func(m targets.Moved) int64 { return m.Bytes })),
-			human.Counted(len(w.left), "slot")))
+	from := sources[0]
+	if len(sources) > 1 {
+		from = human.Counted(len(sources), "node")
 	}
-	return err
+	w.o.host.Say(fmt.Sprintf("%s → %s: %s, %s; %s left", from, w.report.Nodes[moved[0].To].Addr,
+		human.Counted(len(moved), "slot"), human.Bytes(lists.SumOf(moved, func(m targets.Moved) int64 { return m.Bytes })),
+		human.Counted(applied.Left, "slot")))
 }
 
 // refresh reads the owners of the slots again, since the balancer may have

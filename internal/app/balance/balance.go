@@ -93,7 +93,7 @@ func Run(ctx context.Context, o *Options, host Host, metrics *Metrics) error {
 			return err
 		}
 		if o.Apply && !o.DryRun || o.Agenda.Every > 0 {
-			if !await(ctx, span, host.Say) {
+			if !awaitSpan(ctx, span, host.Say) {
 				return nil // a signal is the normal way to stop a balancer that is waiting
 			}
 		}
@@ -116,12 +116,12 @@ func Run(ctx context.Context, o *Options, host Host, metrics *Metrics) error {
 	}
 }
 
-// longestSleep limits how long await sleeps before it rechecks the clock,
+// longestSleep limits how long awaitSpan sleeps before it rechecks the clock,
 // which may have been adjusted in the meantime.
 const longestSleep = time.Minute
 
-// await waits until a time span begins. It returns false if ctx has ended.
-func await(ctx context.Context, span rebalance.Span, say func(string)) bool {
+// awaitSpan waits until a time span begins. It returns false if ctx has ended.
+func awaitSpan(ctx context.Context, span rebalance.Span, say func(string)) bool {
 	if wait := time.Until(span.Begin); wait > time.Second {
 		say(fmt.Sprintf("the next check of the cluster is in %s, on %s",
 			human.Seconds(wait.Seconds()), planning.FormatTime(span.Begin)))
@@ -138,6 +138,9 @@ func await(ctx context.Context, span rebalance.Span, say func(string)) bool {
 // run reads the cluster once, and reports a plan. With --apply it also
 // executes the plan.
 func (o *round) run(ctx context.Context, span rebalance.Span) error {
+	if o.Apply && !o.DryRun {
+		o.awaitNewNodes(ctx)
+	}
 	if err := o.readOwners(ctx); err != nil {
 		return err
 	}
@@ -238,15 +241,16 @@ func (o *round) readOwners(ctx context.Context) error {
 const (
 	// DefaultTolerance is how far a node may exceed its fair share. A smaller
 	// tolerance would move slots needlessly, since sizes change and samples are not exact.
-	DefaultTolerance     = 0.02
-	DefaultLatencyFactor = 1.5
-	DefaultLagBytes      = 64_000_000
-	DefaultHeadroom      = 0.1
+	DefaultTolerance = 0.02
+	// DefaultShare is the fraction of each node's time that key-by-key moves may take.
+	DefaultShare    = 0.5
+	DefaultLagBytes = 64_000_000
+	DefaultHeadroom = 0.1
 )
 
 // DefaultLimits returns the limits that apply unless the user sets others.
 func DefaultLimits() admin.BalanceLimits {
-	return admin.BalanceLimits{LatencyFactor: DefaultLatencyFactor, LagBytes: DefaultLagBytes, Free: DefaultHeadroom}
+	return admin.BalanceLimits{Share: DefaultShare, LagBytes: DefaultLagBytes, Free: DefaultHeadroom}
 }
 
 // SetRules sets what the balancer's plans have in common. The slot of its lock stays,

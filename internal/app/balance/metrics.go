@@ -87,7 +87,7 @@ func (m *Metrics) observeLine(l *admin.MoveLine) {
 	slots := float64(len(slices.Collect(slot.In(l.Slots))))
 	switch l.Event {
 	case admin.EventMove:
-		m.moving.Set(slots)
+		m.moving.Add(slots)
 	case admin.EventMoved:
 		m.slots.Add(slots)
 		m.bytes.Add(max(0, float64(l.Bytes)))

@@ -16,7 +16,6 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
-	"slotbench/targets/redis"
 )
 
 // makePlan reads the cluster, and makes a plan for its present state.
@@ -40,6 +39,9 @@ func (o *round) makePlan(ctx context.Context) (_ *Report, err error) {
 // tolerance, and consistent with the nodes' own memory statistics. If the first sizes
 // are not good enough, it reads the cluster again with a larger sample.
 func (o *round) accuratePlan(ctx context.Context) (*Report, error) {
+	if summary, measuredBy, err := o.WeighMoves(ctx); err == nil && o.plan.CheckMeasures(summary) == nil {
+		return o.planFrom(ctx, summary, measuredBy)
+	}
 	report, err := o.planOnce(ctx, o.Sample, !o.Replication)
 	if report == nil || err != nil || o.Replication {
 		return report, err
@@ -153,7 +155,7 @@ func (o *round) planWithoutGiants(ctx context.Context, summary *keyset.Summary) 
 // returns none if slots move atomically, since the servers then send a large key
 // in pieces.
 func (o *round) giantsIn(ctx context.Context, slots []slot.Slot) ([]nodes.BigKey, error) {
-	n, err := redis.Connect(ctx, o.URL, redis.AttachOptions{Credentials: o.Access.Credentials, TLS: o.Access.TLS, Reach: o.Access.Reach})
+	n, err := o.connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -177,16 +179,29 @@ func (o *round) planOnce(ctx context.Context, sample int, useSlotStats bool) (*R
 	if summary == nil {
 		return nil, err
 	}
+	measuredBy := measuredBySample
+	switch {
+	case o.Replication:
+		measuredBy = measuredByReplication
+	case summary.SlotsOnly:
+		measuredBy = measuredBySlotStats
+	}
+	r, failure := o.planFrom(ctx, summary, measuredBy)
+	return r, errors.Join(err, failure)
+}
+
+// planFrom makes a plan from a reading of the cluster.
+func (o *round) planFrom(ctx context.Context, summary *keyset.Summary, measuredBy string) (*Report, error) {
 	o.plan.Stop = ctx.Done()
 	searched := o.host.Searching()
-	plan, failure := o.planWithoutGiants(ctx, summary)
+	plan, err := o.planWithoutGiants(ctx, summary)
 	searched()
-	if failure != nil {
-		return nil, errors.Join(err, failure)
+	if err != nil {
+		return nil, err
 	}
 	r := &Report{
 		Report:       plan,
-		MeasuredBy:   measuredBySample,
+		MeasuredBy:   measuredBy,
 		OpsAreMicros: summary.OpsAreMicros,
 		bytesBySlot:  planning.Loads(summary, slot.Count(o.plan.Slots))[planning.Bytes],
 		sizeMismatch: sizeMismatch(summary.Servers()),
@@ -197,11 +212,5 @@ func (o *round) planOnce(ctx context.Context, sample int, useSlotStats bool) (*R
 		r.Notices.Add(n)
 		r.Stay = append(r.Stay, stayingSlot{g.Slot, report.Printable(g.Key), n.Text})
 	}
-	switch {
-	case o.Replication:
-		r.MeasuredBy = measuredByReplication
-	case summary.SlotsOnly:
-		r.MeasuredBy = measuredBySlotStats
-	}
-	return r, err
+	return r, nil
 }

@@ -17,6 +17,7 @@ const (
 	measuredBySlotStats   = "slot-stats"
 	measuredByReplication = "replication"
 	measuredBySample      = "sample"
+	measuredByMoves       = "moving-slots"
 )
 
 // sizeSources describes each method of measuring. The plan itself describes
@@ -25,6 +26,7 @@ var sizeSources = map[string]string{
 	measuredBySlotStats:   "The slot sizes were reported by the servers (CLUSTER SLOT-STATS, DFLYCLUSTER GETSLOTINFO).",
 	measuredByReplication: "The sizes are exact: they were read as a replica reads them.",
 	measuredBySample:      "The servers do not report how large their slots are, so analyze has measured each key (MEMORY USAGE).",
+	measuredByMoves:       "Each key that the plan moves was measured (MEMORY USAGE). The other slots share the rest of their node's memory (INFO) by their numbers of keys.",
 }
 
 // Report is the report of analyze balance: a plan for a running cluster,

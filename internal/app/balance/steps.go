@@ -2,7 +2,9 @@ package balance
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"slotbench/internal/base/lists"
@@ -15,70 +17,127 @@ import (
 )
 
 // The balancer moves the slots of a plan in steps. It updates its log and its
-// lock once per step. These constants limit the size of a step.
+// lock once per step. These constants limit what each source sends in a step.
 const (
-	maxStepBytes         = 64 << 20
+	maxStepBytes   = 64 << 20
+	maxStepSlots   = 500
+	maxStepSources = 4       // more only queue at their destination
+	lightSlotBytes = 1 << 20 // slots below this size need not move before others
+
+	// An atomic step costs a fork and some tenths of a second, whatever its size.
+	atomicStepBytes      = 256 << 20
 	leastAtomicStepBytes = 2 << 20
-	atomicStepsPerNode   = 32 // see AtomicStepBytes
-	maxStepSlots         = 500
-	lightSlotBytes       = 1 << 20 // slots below this size need not move before others
+	atomicStepsPerNode   = 32
 )
 
-// AtomicStepBytes returns the size of a plan's atomic steps if latency is limited. The servers
-// control the speed within a step, so that the balancer can slow down only between small steps.
-// But the source forks for each step, which takes longer the more memory it has. Steps
-// therefore grow with the fullest node.
-func AtomicStepBytes(plan *planning.Report) float64 {
-	fullest := 0.0
-	for _, n := range plan.Nodes {
-		fullest = max(fullest, n.BytesBefore)
+// stepLimits returns the size of a plan's steps. The servers control the speed within an
+// atomic step, so that a limit on the rate or the latency needs small ones. But a fork takes
+// longer the more memory a source has, and so these grow with the fullest node.
+func stepLimits(strategy targets.Strategy, l admin.BalanceLimits, plan *planning.Report) rebalance.Limits {
+	limits := rebalance.Limits{Bytes: maxStepBytes, Slots: maxStepSlots, Sources: maxStepSources, Light: lightSlotBytes}
+	switch {
+	case strategy != targets.Atomic:
+	case l.Latency == 0 && l.LatencyFactor == 0 && l.BytesPerSecond == 0:
+		limits.Bytes = atomicStepBytes
+		limits.Slots = 0
+	default:
+		fullest := 0.0
+		for _, n := range plan.Nodes {
+			fullest = max(fullest, n.BytesBefore)
+		}
+		limits.Bytes = min(max(fullest/atomicStepsPerNode, leastAtomicStepBytes), maxStepBytes)
+		limits.Sources = 1
 	}
-	return min(max(fullest/atomicStepsPerNode, leastAtomicStepBytes), maxStepBytes)
+	return limits
 }
 
-// NextStep returns the moves that a balancer makes next, of those that are left. It
-// returns nil if no destination has room for any. index holds the balancer's index
-// of each node of the moves.
-func NextStep(ctx context.Context, b *admin.Balancer, plan *planning.Report, left []rebalance.SlotMove, index []int, size func(slot.Slot) float64) (*admin.Step, error) {
-	room, err := roomOf(ctx, b, left, index)
+// CountSteps returns the number of steps that a plan takes with the default limits, if there is room.
+func CountSteps(strategy targets.Strategy, plan *planning.Report, size func(slot.Slot) float64) (steps int) {
+	limits := stepLimits(strategy, DefaultLimits(), plan)
+	limits.Room = slices.Repeat([]float64{math.Inf(1)}, len(plan.File.Nodes))
+	for left := slices.Collect(plan.File.Slots()); len(left) > 0; steps++ {
+		left = without(left, lists.Map(rebalance.NextStep(left, size, limits), func(m rebalance.SlotMove) slot.Slot { return m.Slot }))
+	}
+	return steps
+}
+
+// without returns the moves of other slots than the given ones.
+func without(moves []rebalance.SlotMove, slots []slot.Slot) []rebalance.SlotMove {
+	slices.Sort(slots)
+	return slices.DeleteFunc(slices.Clone(moves), func(m rebalance.SlotMove) bool {
+		_, found := slices.BinarySearch(slots, m.Slot)
+		return found
+	})
+}
+
+// Execution makes the moves of a plan, for analyze balance and for its rehearsal.
+type Execution struct {
+	Balancer *admin.Balancer
+	Plan     *planning.Report
+	Index    []int // the balancer's index of each node of the moves
+	Size     func(slot.Slot) float64
+
+	mayEvict []int // the new nodes of a full cache
+}
+
+// ErrNoRoom means that none of the slots that are left fits on its destination.
+var ErrNoRoom = errors.New("no destination node has room for them below its maxmemory or memory limit")
+
+// Run makes moves step by step, and returns those that are left. After each step it calls
+// arrived with the slots that have moved, if any have. Nodes are numbered as in the moves.
+func (x *Execution) Run(ctx context.Context, left []rebalance.SlotMove, arrived func([]targets.Moved)) (_ []rebalance.SlotMove, err error) {
+	limits := stepLimits(x.Balancer.Strategy(), x.Balancer.Limits(), x.Plan)
+	for len(left) > 0 && err == nil {
+		if err := context.Cause(ctx); err != nil {
+			return left, err
+		}
+		if limits.Room, err = x.room(ctx, left); err != nil {
+			return left, err
+		}
+		next := rebalance.NextStep(left, x.Size, limits)
+		if len(next) == 0 {
+			return left, ErrNoRoom
+		}
+		var moved []targets.Moved
+		moved, err = x.Balancer.Move(ctx, &admin.Step{
+			Moves:    lists.Map(next, x.move),
+			Bytes:    func(s slot.Slot) int64 { return int64(x.Size(s)) },
+			MayEvict: slices.Contains(x.mayEvict, next[0].To),
+		})
+		left = without(left, lists.Map(moved, func(m targets.Moved) slot.Slot { return m.Slot }))
+		for i, m := range moved {
+			moved[i].From = slices.Index(x.Index, m.From)
+			moved[i].To = slices.Index(x.Index, m.To)
+		}
+		if len(moved) > 0 {
+			arrived(moved)
+		}
+	}
+	return left, err
+}
+
+// move returns a move with the balancer's indexes of its nodes.
+func (x *Execution) move(m rebalance.SlotMove) targets.Move {
+	return targets.Move{Slot: m.Slot, From: x.Index[m.From], To: x.Index[m.To]}
+}
+
+// room returns the number of bytes that each node can still receive.
+func (x *Execution) room(ctx context.Context, left []rebalance.SlotMove) ([]float64, error) {
+	stats, err := x.Balancer.Stats(ctx)
 	if err != nil {
 		return nil, err
 	}
-	next := rebalance.NextStep(left, size, rebalance.Limits{Bytes: stepBytes(b, plan), Slots: maxStepSlots, Light: lightSlotBytes, Room: room})
-	if len(next) == 0 {
-		return nil, nil
-	}
-	return &admin.Step{
-		From:  index[next[0].From],
-		To:    index[next[0].To],
-		Slots: lists.Map(next, func(m rebalance.SlotMove) slot.Slot { return m.Slot }),
-		Bytes: func(s slot.Slot) int64 { return int64(size(s)) },
-	}, nil
-}
-
-// stepBytes returns the largest number of bytes in a step.
-func stepBytes(b *admin.Balancer, plan *planning.Report) float64 {
-	if l := b.Limits(); b.Strategy() == targets.Atomic && (l.Latency > 0 || l.LatencyFactor > 0) {
-		return AtomicStepBytes(plan)
-	}
-	return maxStepBytes
-}
-
-// roomOf returns the number of bytes that each of the plan's nodes can still
-// receive.
-func roomOf(ctx context.Context, b *admin.Balancer, left []rebalance.SlotMove, index []int) ([]float64, error) {
-	stats, err := b.Stats(ctx)
-	if err != nil {
-		return nil, err
-	}
-	bytes := make([]float64, len(index))
-	for i, at := range index {
+	bytes := make([]float64, len(x.Index))
+	for i, at := range x.Index {
 		receives := slices.ContainsFunc(left, func(m rebalance.SlotMove) bool { return m.To == i })
 		node := stats[at]
 		if room.Sharers(node, stats) > 1 { // what it takes, another node frees; each step is still checked
 			node.OSLimitBytes = 0
 		}
-		if bytes[i], err = b.Limits().Room(node).Get(); err != nil && receives {
+		if slices.Contains(x.mayEvict, i) {
+			node.LimitBytes = 0
+		}
+		if bytes[i], err = x.Balancer.Limits().Room(node).Get(); err != nil && receives {
 			return nil, fmt.Errorf("%w, so it might evict keys: if you know that it has room, add --headroom off", err)
 		}
 	}

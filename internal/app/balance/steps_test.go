@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"slotbench/internal/keys/report/planning"
+	"slotbench/targets"
+	"slotbench/targets/admin"
 )
 
 func TestAtomicStepsGrowWithTheNodes(t *testing.T) {
@@ -12,7 +14,7 @@ func TestAtomicStepsGrowWithTheNodes(t *testing.T) {
 		plan := &planning.Report{}
 		plan.Nodes = slices.Grow(plan.Nodes, 2)[:2]
 		plan.Nodes[1].BytesBefore = fullest
-		if got := AtomicStepBytes(plan); got != want {
+		if got := stepLimits(targets.Atomic, admin.BalanceLimits{LatencyFactor: 2}, plan).Bytes; got != want {
 			t.Errorf("with a node of %.0f bytes, a step has %.0f, want %.0f", fullest, got, want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/unpack"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -231,4 +232,20 @@ func (b snapshot) resetSlots() int {
 		slots[at.slot] = true
 	}
 	return len(slots)
+}
+
+// OfSlots returns the summary of a running cluster whose slots have the given numbers of keys
+// and bytes.
+func OfSlots(url string, servers []footprint.Server, keys, bytes []uint64) *Summary {
+	var o Options
+	o.setDefaults()
+	w := newWorker(&o)
+	for s := range keys {
+		w.addSlotStat(&slotStat{uint64(s), map[string]uint64{"key-count": keys[s], "memory-bytes": bytes[s]}})
+	}
+	s := &Summary{Tags: newTags(&o)}
+	s.Names = []string{Redacted(url)}
+	s.Inputs = []Note{{Name: Redacted(url), Format: Live, Period: moment(o.Now.UnixMicro()), Servers: servers}}
+	s.join([]*worker{w})
+	return s
 }

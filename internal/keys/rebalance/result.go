@@ -3,6 +3,8 @@ package rebalance
 import (
 	"fmt"
 	"slices"
+
+	"slotbench/internal/redis/slot"
 )
 
 // Result holds a plan, with figures for comparison: the current state, the
@@ -29,18 +31,14 @@ const sameImbalance = 1e-9
 // balancing by slot count. If that result is more even than the tolerance
 // requires, Search lowers the tolerance.
 func Search(p *Problem) (*Result, error) {
-	if err := p.Validate(); err != nil {
-		return nil, err
-	}
-	counted, err := ByCount(p.Before, p.Weights, CountThreshold)
+	r, err := newResult(p)
 	if err != nil {
 		return nil, err
 	}
-	r := &Result{Problem: p, Before: p.Assess(p.Before), Counted: p.Assess(counted), Plan: p.Assess(Solve(p.correction()))}
+	r.Plan = p.Assess(Solve(p.correction()))
 	floor := 1.0
-	for m := range p.Loads {
-		r.Floors = append(r.Floors, p.Floor(m))
-		floor = max(floor, r.Floors[m].Imbalance)
+	for _, f := range r.Floors {
+		floor = max(floor, f.Imbalance)
 	}
 	worst := r.Counted.Worst()
 	if floor > 1+p.Tolerance {
@@ -58,6 +56,34 @@ func Search(p *Problem) (*Result, error) {
 	r.Whole = r.Plan
 	r.Bound = r.Problem.Tighten(r.Problem.Bound(), r.Plan.Moved)
 	r.Stopped = p.stopped()
+	return r, nil
+}
+
+// Judge returns the result for a plan that was made earlier, without a search.
+func Judge(p *Problem, after *slot.Topology) (*Result, error) {
+	r, err := newResult(p)
+	if err != nil {
+		return nil, err
+	}
+	r.Plan = p.Assess(after)
+	r.Whole = r.Plan
+	r.Bound = p.Bound()
+	return r, nil
+}
+
+// newResult returns a result with all that does not depend on the plan.
+func newResult(p *Problem) (*Result, error) {
+	if err := p.Validate(); err != nil {
+		return nil, err
+	}
+	counted, err := ByCount(p.Before, p.Weights, CountThreshold)
+	if err != nil {
+		return nil, err
+	}
+	r := &Result{Problem: p, Before: p.Assess(p.Before), Counted: p.Assess(counted)}
+	for m := range p.Loads {
+		r.Floors = append(r.Floors, p.Floor(m))
+	}
 	return r, nil
 }
 

@@ -31,3 +31,19 @@ func TestNextStep(t *testing.T) {
 		}
 	}
 }
+
+func TestStepHasOneDestination(t *testing.T) {
+	left := []SlotMove{{1, 0, 3}, {2, 0, 3}, {3, 3, 1}, {4, 1, 3}, {5, 1, 0}, {6, 2, 3}}
+	for _, test := range []struct {
+		limits Limits
+		want   string
+	}{
+		{Limits{Bytes: 1, Sources: 4, Room: []float64{9, 9, 9, 9}}, "[{1 0 3} {4 1 3} {6 2 3}]"},
+		{Limits{Bytes: 9, Sources: 2, Room: []float64{9, 9, 9, 9}}, "[{1 0 3} {2 0 3} {4 1 3}]"},
+		{Limits{Bytes: 1, Sources: 4, Room: []float64{9, 9, 9, 2}}, "[{1 0 3} {4 1 3}]"},
+	} {
+		if got := fmt.Sprint(NextStep(left, func(slot.Slot) float64 { return 1 }, test.limits)); got != test.want {
+			t.Errorf("%+v: %s, want %s", test.limits, got, test.want)
+		}
+	}
+}

@@ -146,7 +146,7 @@ func (c *balanceCluster) checkWhole(ctx context.Context) error {
 	count := func(e admin.MoveEvent) int { return strings.Count(string(text), fmt.Sprintf(`{"event":%q`, e)) }
 	fmt.Printf("no slot is open; the log has %d starts, %d steps and %d moved slots; slots that a killed balancer had left half moved were closed %d times\n",
 		count(admin.EventBegin), count(admin.EventMove), count(admin.EventMoved), count(admin.EventClosed))
-	if left.Step != nil || size != int64(len(text)) {
+	if len(left.Steps) > 0 || size != int64(len(text)) {
 		return errors.New("the log is not complete")
 	}
 	return nil

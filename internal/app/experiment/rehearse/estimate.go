@@ -4,25 +4,29 @@ import (
 	"math"
 
 	"slotbench/internal/base/lists"
-	"slotbench/targets"
-	"slotbench/targets/admin"
 )
 
 // course records how the moves of a rehearsal went on. Its times count from the first
 // move of a big key, and its work is that of the rest.
 type course struct {
-	points  []progress
-	moved   Volume
-	seconds float64 // until the last move
+	points     []progress
+	moved      Volume
+	seconds    float64 // until the last move
+	bigSeconds float64 // until the big keys had moved
+
+	// What the moves of the rest have taken.
+	steps, trips  int
+	restedSeconds float64
+	smallSteps    []progress // time and work of atomic steps with one slot from each source
 }
 
 // progress is the state after a slot has moved.
-type progress struct{ seconds, throttledSeconds, work float64 }
+type progress struct{ seconds, work float64 }
 
-func (c *course) add(seconds, throttledSeconds float64, v Volume) {
+func (c *course) add(seconds float64, v Volume) {
 	c.moved.add(v)
 	c.seconds = seconds
-	c.points = append(c.points, progress{seconds, throttledSeconds, c.moved.work()})
+	c.points = append(c.points, progress{seconds, c.moved.work()})
 }
 
 // at returns the last state that was reached by a time, which must not be before the first.
@@ -51,8 +55,8 @@ const (
 	finishedWork = 0.99 // share of the work from which nothing is left to extrapolate
 )
 
-// estimate extrapolates a course to the given work. The throttle takes a while to find
-// its rate, so the work that is left goes at the speed of the second half. It reports
+// estimate extrapolates a course to the given work. The batches take a while to find
+// their size, so the work that is left goes at the speed of the second half. It reports
 // false if the course is too short to have a speed.
 func (c *course) estimate(work float64) (d duration, ok bool) {
 	if len(c.points) == 0 {
@@ -60,7 +64,7 @@ func (c *course) estimate(work float64) (d duration, ok bool) {
 	}
 	first, last := c.at(c.points[0].seconds+sameInstant), c.points[len(c.points)-1]
 	half := c.at((first.seconds + last.seconds) / 2)
-	d = duration{best: last.seconds, throttled: last.throttledSeconds}
+	d = duration{best: last.seconds, throttled: c.restedSeconds * work / last.work}
 	further := 0.0
 	if last.work < finishedWork*work {
 		if last.work == half.work {
@@ -68,7 +72,6 @@ func (c *course) estimate(work float64) (d duration, ok bool) {
 		}
 		share := (work - last.work) / (last.work - half.work)
 		further = share * (last.seconds - half.seconds)
-		d.throttled += share * (last.throttledSeconds - half.throttledSeconds)
 	}
 	// What is extrapolated rests on half of the stretches.
 	own := 1 + max(leastSpread, c.spread(first, last))
@@ -96,22 +99,30 @@ func (c *course) spread(first, last progress) float64 {
 	return studentT * math.Sqrt(variance/stretches)
 }
 
-// A fork of alarmingFork may by itself make the latency guard halve the rate. If that happens
-// in every step, a step takes slowestStep: the guard needs four periods to win the rate back.
-const (
-	alarmingFork = 0.05 // seconds
-	slowestStep  = 8
-)
-
-// withForks returns a duration with a fork of the real nodes in each of some steps.
-func (d duration) withForks(steps, forkSeconds float64) duration {
-	if forkSeconds < alarmingFork {
-		return d
+// stepSeconds returns what an atomic step takes apart from its keys: the line through the small
+// steps and the mean one, at no work. It is 0 if the two are too alike to tell.
+func (c *course) stepSeconds() float64 {
+	if len(c.smallSteps) == 0 {
+		return 0
 	}
-	d.best += steps * forkSeconds
-	d.low += steps * forkSeconds
-	d.high = max(d.high, steps*slowestStep) + steps*forkSeconds
-	return d
+	seconds := lists.Median(lists.Map(c.smallSteps, func(p progress) float64 { return p.seconds }))
+	mean := progress{(c.seconds - c.bigSeconds) / float64(c.steps), c.moved.work() / float64(c.steps)}
+	part := c.smallSteps[0].work / mean.work
+	if part > 0.5 {
+		return 0
+	}
+	return min(max(0, (seconds-part*mean.seconds)/(1-part)), mean.seconds)
+}
+
+// inSteps corrects the estimate for some work, which the real cluster moves atomically in fewer
+// steps than a small sample takes, but with a longer fork in each.
+func (c *course) inSteps(d duration, work, steps, forkSeconds float64) duration {
+	each := c.stepSeconds()
+	assumed := float64(c.steps) * work / c.moved.work()
+	with := func(seconds float64) float64 {
+		return max(c.bigSeconds, seconds-assumed*each) + steps*(each+forkSeconds)
+	}
+	return duration{best: with(d.best), low: with(d.low), high: with(d.high)}
 }
 
 // Network describes the links between the real nodes, and to the balancer. Zero stands for loopback.
@@ -119,13 +130,6 @@ type Network struct {
 	RTTSeconds     float64 `json:"rtt_seconds"`
 	BytesPerSecond float64 `json:"bytes_per_second"`
 }
-
-// The round trips that the balancer waits for, one after the other.
-const (
-	tripsPerSlot  = 12 // key by key, and one for each node, which is told the new owner
-	tripsPerBatch = 3  // for the sizes of its keys, for MIGRATE, and within that to the destination
-	tripsPerStep  = 30 // atomically
-)
 
 // transfer returns how long the network takes to carry bytes. Keys are taken to be as
 // large there as in memory, which is too much for most.
@@ -136,24 +140,8 @@ func (n Network) transfer(bytes float64) float64 {
 	return bytes / n.BytesPerSecond
 }
 
-// delay returns the time that the network adds to the moves of a plan. slots holds the
-// volume of each slot that moves, and atomicSteps the number of steps if they move atomically.
-func (n Network) delay(strategy targets.Strategy, slots []Volume, atomicSteps float64, nodes int) float64 {
-	var all Volume
-	batches := 0.0
-	for _, v := range slots {
-		all.add(v)
-		batches += min(v.Keys, math.Ceil(max(v.Keys/targets.DefaultBatch, v.Bytes/admin.BatchBytes)))
-	}
-	trips := all.Slots*float64(tripsPerSlot+nodes) + batches*tripsPerBatch
-	if strategy == targets.Atomic {
-		trips = tripsPerStep * atomicSteps
-	}
-	return trips*n.RTTSeconds + n.transfer(all.Bytes)
-}
-
-// over returns a duration with a network's delay. The time in which the throttle only
-// waited absorbs some of it, unless the delay makes the throttle slower too.
+// over returns a duration with a network's delay. The time in which the mover only
+// rested absorbs some of it, unless jitter makes the rests longer too.
 func (d duration) over(delay float64) duration {
 	added := max(0, delay-d.throttled)
 	return duration{best: d.best + added, low: d.low + added, high: d.high + delay, throttled: max(0, d.throttled-delay)}

@@ -1,17 +1,13 @@
 package rehearse
 
-import (
-	"testing"
-
-	"slotbench/targets"
-)
+import "testing"
 
 // simulate moves equal slots until a time, and returns the course and the time that all would take.
 func simulate(slots int, each Volume, start, until float64, takes func(slot int) float64) (c course, all float64) {
 	all = start
 	for i := range slots {
 		if all += takes(i); all <= until {
-			c.add(all, 0, each)
+			c.add(all, each)
 		}
 	}
 	return c, all
@@ -56,33 +52,28 @@ func TestOneStepHasNoSpeed(t *testing.T) {
 	if _, ok := c.estimate(1); ok {
 		t.Error("there is an estimate although nothing has moved")
 	}
-	c.add(3, 0, Volume{Slots: 1})
-	c.add(3.001, 0, Volume{Slots: 1})
+	c.add(3, Volume{Slots: 1})
+	c.add(3.001, Volume{Slots: 1})
 	if d, ok := c.estimate(Volume{Slots: 100}.work()); ok {
 		t.Errorf("one atomic step gave %+v", d)
 	}
 }
 
 func TestNetworkDelay(t *testing.T) {
-	slots := []Volume{{Slots: 1, Keys: 250, Bytes: 25_000}, {Slots: 1, Keys: 1, Bytes: 100e6}, {Slots: 1}}
-	// On four nodes, each slot takes 16 round trips, and each of the 3 + 1 batches takes 3.
-	if got := (Network{RTTSeconds: 0.001}).delay(targets.KeyByKey, slots, 1, 4); !near(got, 0.060, 1e-9) {
-		t.Errorf("a round trip of 1 ms adds %v s; want 0.06", got)
-	}
-	if got := (Network{BytesPerSecond: 10e6}).delay(targets.Atomic, slots, 1, 4); !near(got, 10.0025, 1e-9) {
-		t.Errorf("10 MB/s add %v s; want 10.0025", got)
-	}
 	if got := (duration{best: 100, low: 90, high: 110, throttled: 30}).over(50); got != (duration{best: 120, low: 110, high: 160}) {
 		t.Errorf("with 30 s of waiting, a delay of 50 s gives %+v", got)
 	}
 }
 
-func TestLongForksAddTime(t *testing.T) {
-	measured := duration{best: 40, low: 35, high: 45}
-	if got := measured.withForks(100, 0.005); got != measured {
-		t.Errorf("with forks of 5 ms: %+v, want no change", got)
+// A sample moves in ten steps of 0.2 s and 1 ms a slot. The real cluster takes two.
+func TestAtomicStepsOfTheSampleDoNotCount(t *testing.T) {
+	c := course{steps: 10, smallSteps: []progress{{0.203, Volume{Slots: 3}.work()}}}
+	for step := range c.steps {
+		c.add(0.3*float64(step+1), Volume{Slots: 100})
 	}
-	if got, want := measured.withForks(100, 0.25), (duration{best: 65, low: 60, high: 825}); got != want {
-		t.Errorf("with forks of 250 ms: %+v, want %+v", got, want)
+	work := Volume{Slots: 4000}.work()
+	d, _ := c.estimate(work)
+	if got, want := c.inSteps(d, work, 2, 0.05).best, 4+2*0.25; !near(got, want, 0.001) {
+		t.Errorf("got %v s, want %v", got, want)
 	}
 }

@@ -2,14 +2,15 @@ package rehearse
 
 import (
 	"cmp"
-	"math"
+	"context"
 	"slices"
+	"time"
 
 	"slotbench/internal/app/balance"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/targets"
@@ -98,17 +99,32 @@ func (r *rehearsal) fillDuration(row *Method, m *mover) {
 	if !ok || len(m.tried) < len(r.sample.big) {
 		return
 	}
-	steps := min(r.sample.rest.Slots, math.Ceil(r.sample.rest.Bytes/balance.AtomicStepBytes(r.plan)))
-	d = d.withForks(steps, row.ForkSeconds)
+	work := r.sample.rest.work()
+	trips := float64(m.course.trips) * work / m.course.moved.work()
+	if m.strategy == targets.Atomic {
+		steps := float64(balance.CountSteps(m.strategy, r.plan, func(s slot.Slot) float64 { return r.from.volumeOf(s).Bytes }))
+		d = m.course.inSteps(d, work, steps, row.ForkSeconds)
+		trips = float64(m.course.trips) * steps / float64(m.course.steps)
+		row.MeasuredSeconds = min(row.MeasuredSeconds, d.best) // without the steps that only the sample needs
+	}
 	row.ExtrapolatedSeconds = d.best - row.MeasuredSeconds
 	row.ThrottledSeconds = d.throttled
-	slots := lists.Map(r.moves, func(move rebalance.SlotMove) Volume { return r.from.volumeOf(move.Slot) })
-	over := d.over(r.e.Network.delay(m.strategy, slots, steps, len(r.plan.Nodes)))
+	over := d.over(trips*r.e.Network.RTTSeconds + r.e.Network.transfer(float64(r.report.MovedBytes)))
 	row.NetworkSeconds = over.best - d.best
 	reading := r.report.Source.ReadingSeconds
 	row.Seconds = new(over.best + reading)
 	row.SecondsLow = new(over.low + reading/readingSpread)
 	row.SecondsHigh = new(over.high + reading*readingSpread)
+}
+
+// timeReading measures how long the command takes to read a running source, if it only has to
+// weigh the slots that move.
+func (r *rehearsal) timeReading(ctx context.Context) {
+	began := time.Now()
+	command := balance.Options{URL: r.from.url, Access: r.e.Access, Plan: r.plan.File, Limits: balance.DefaultLimits()}
+	if _, _, err := command.WeighMoves(ctx); err == nil {
+		r.report.Source.ReadingSeconds = time.Since(began).Seconds()
+	}
 }
 
 // readingSpread is the factor by which the command may need more or less time to read the source.

@@ -18,8 +18,8 @@ import (
 	"slotbench/targets/redis"
 )
 
-// mover moves the slots of all events of a run with one balancer, so that its throttle
-// goes on from the big keys to the rest as it will on the real cluster.
+// mover moves the slots of all events of a run with one balancer: first the big keys,
+// then the rest.
 type mover struct {
 	plan     *planning.Report // of the real cluster
 	sample   *sample
@@ -31,10 +31,11 @@ type mover struct {
 
 	nodes    *nodes.Nodes
 	balancer *admin.Balancer
-	index    []int // the balancer's index of each node of the run
-	began    time.Time
+	index    []int       // the balancer's index of each node of the run
+	began    time.Time   // plus the time of the moves that are not timed
+	timing   bool        // the present moves count towards the course
 	deadline *time.Timer // starts when the first slot of the rest has moved
-	stop     func()      // ends the moves of the rest; nil before they begin
+	stop     func()      // ends the moves of the rest
 	failed   bool
 
 	tried           []slot.Slot // of the big keys that began to move
@@ -64,8 +65,9 @@ func (m *mover) move(ctx context.Context, cluster targets.Cluster, moves []targe
 	if slices.ContainsFunc(m.sample.big, inSlot) {
 		if len(staying) == 0 || slices.ContainsFunc(staying, inSlot) {
 			m.tried = append(m.tried, moves[0].Slot)
-			moved, err = m.pass(ctx, left)
+			moved, _, err = m.pass(ctx, left)
 			m.course.seconds = time.Since(m.began).Seconds()
+			m.course.bigSeconds = m.course.seconds
 		}
 		return moved, err
 	}
@@ -137,46 +139,32 @@ func (m *mover) admitBigKeys(ctx context.Context) (err error) {
 
 // note follows the balancer's log.
 func (m *mover) note(line *admin.MoveLine) error {
-	if line.Event != admin.EventMoved || m.stop == nil {
+	if line.Event != admin.EventMoved || !m.timing {
 		return nil
 	}
 	if m.deadline == nil {
 		m.deadline = time.AfterFunc(m.duration, m.stop)
 	}
-	m.course.add(time.Since(m.began).Seconds(), m.balancer.Throttled().Seconds(), m.sample.volumes[line.Slots[0].First])
+	m.course.add(time.Since(m.began).Seconds(), m.sample.volumes[line.Slots[0].First])
 	return nil
 }
 
-// moveRest moves the sampled slots back and forth, until as much has moved as the plan
+// moveRest moves the sampled slots again and again, until as much has moved as the plan
 // moves, or the time is over. It returns the moves of the slots that end at their destinations.
 func (m *mover) moveRest(ctx context.Context, moves []rebalance.SlotMove) (arrived []targets.Moved, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	m.stop = func() { cancel(errEnough) }
-	for forward := true; err == nil; forward = !forward {
-		next := moves
-		if len(m.course.points) > 0 {
-			next = m.sample.within(moves, m.sample.rest.work()-m.course.moved.work())
-		}
-		if len(next) == 0 {
+	for next := moves; err == nil; {
+		if arrived, err = m.timedPass(ctx, next); err != nil || len(next) < len(moves) {
 			break
 		}
-		var moved []targets.Moved
-		if moved, err = m.pass(ctx, next); forward {
-			arrived = moved
-		} else {
-			back := map[slot.Slot]bool{}
-			for _, one := range moved {
-				back[one.Slot] = true
-			}
-			arrived = slices.DeleteFunc(arrived, func(one targets.Moved) bool { return back[one.Slot] })
-		}
-		if len(next) < len(moves) {
+		if next = m.sample.within(moves, m.sample.rest.work()-m.course.moved.work()); len(next) == 0 {
 			break
 		}
-		moves = lists.Map(moves, func(one rebalance.SlotMove) rebalance.SlotMove {
-			return rebalance.SlotMove{Slot: one.Slot, From: one.To, To: one.From}
-		})
+		paused := time.Now()
+		arrived, err = m.rewind(ctx, arrived)
+		m.began = m.began.Add(time.Since(paused))
 	}
 	if m.deadline != nil {
 		m.deadline.Stop()
@@ -185,6 +173,55 @@ func (m *mover) moveRest(ctx context.Context, moves []rebalance.SlotMove) (arriv
 		err = nil
 	}
 	return arrived, err
+}
+
+// timedPass makes moves, and adds them to the course.
+func (m *mover) timedPass(ctx context.Context, moves []rebalance.SlotMove) ([]targets.Moved, error) {
+	before := m.balancer.Cost()
+	m.timing = true
+	moved, steps, err := m.pass(ctx, moves)
+	m.timing = false
+	after := m.balancer.Cost()
+	m.course.steps += steps
+	m.course.trips += after.Trips - before.Trips
+	m.course.restedSeconds += (after.Rested - before.Rested).Seconds()
+	return moved, err
+}
+
+// rewind moves slots back, and returns those that are still at their destinations. That is not
+// timed, since sources share a step but destinations do not. Then it times atomic steps that
+// are nearly empty.
+func (m *mover) rewind(ctx context.Context, arrived []targets.Moved) ([]targets.Moved, error) {
+	var few []rebalance.SlotMove // one for each pair of nodes
+	for _, one := range arrived {
+		if !slices.ContainsFunc(few, func(f rebalance.SlotMove) bool { return f.From == one.From && f.To == one.To }) {
+			few = append(few, rebalance.SlotMove(one.Move))
+		}
+	}
+	left, err := m.moveBack(ctx, arrived)
+	if err != nil || m.strategy != targets.Atomic {
+		return left, err
+	}
+	began := time.Now()
+	arrived, steps, err := m.pass(ctx, few)
+	if err != nil {
+		return arrived, err
+	}
+	work := lists.SumOf(few, func(one rebalance.SlotMove) float64 { return m.sample.volumes[one.Slot].work() })
+	m.course.smallSteps = append(m.course.smallSteps, progress{time.Since(began).Seconds() / float64(steps), work / float64(steps)})
+	return m.moveBack(ctx, arrived)
+}
+
+// moveBack undoes moves, and returns those that it could not.
+func (m *mover) moveBack(ctx context.Context, arrived []targets.Moved) ([]targets.Moved, error) {
+	moved, _, err := m.pass(ctx, lists.Map(arrived, func(one targets.Moved) rebalance.SlotMove {
+		return rebalance.SlotMove{Slot: one.Slot, From: one.To, To: one.From}
+	}))
+	back := map[slot.Slot]bool{}
+	for _, one := range moved {
+		back[one.Slot] = true
+	}
+	return slices.DeleteFunc(arrived, func(one targets.Moved) bool { return back[one.Slot] }), err
 }
 
 // within returns the first moves whose work together is closest to the given one.
@@ -199,31 +236,17 @@ func (s *sample) within(moves []rebalance.SlotMove, work float64) []rebalance.Sl
 	return moves
 }
 
-// pass makes moves in the balancer's steps.
-func (m *mover) pass(ctx context.Context, moves []rebalance.SlotMove) (all []targets.Moved, err error) {
-	left := slices.Clone(moves)
-	for len(left) > 0 && err == nil {
-		if ctx.Err() != nil {
-			return all, context.Cause(ctx)
-		}
-		var step *admin.Step
-		step, err = balance.NextStep(ctx, m.balancer, m.plan, left, m.index, func(s slot.Slot) float64 { return m.sample.volumes[s].Bytes })
-		if err != nil {
-			return all, err
-		}
-		if step == nil {
-			return all, errors.New("no destination has room for the slots: leave maxmemory out of --server-arg")
-		}
-		var moved []targets.Moved
-		moved, err = m.balancer.Move(ctx, step)
-		for _, one := range moved {
-			one.From = slices.Index(m.index, one.From)
-			one.To = slices.Index(m.index, one.To)
-			all = append(all, one)
-		}
-		left = slices.DeleteFunc(left, func(one rebalance.SlotMove) bool { return slices.Contains(step.Slots, one.Slot) })
+// pass makes moves as analyze balance does.
+func (m *mover) pass(ctx context.Context, moves []rebalance.SlotMove) (all []targets.Moved, steps int, err error) {
+	x := balance.Execution{Balancer: m.balancer, Plan: m.plan, Index: m.index, Size: func(s slot.Slot) float64 { return m.sample.volumes[s].Bytes }}
+	_, err = x.Run(ctx, moves, func(moved []targets.Moved) {
+		all = append(all, moved...)
+		steps++
+	})
+	if errors.Is(err, balance.ErrNoRoom) {
+		err = errors.New("no destination has room for the slots: leave maxmemory out of --server-arg")
 	}
-	return all, err
+	return all, steps, err
 }
 
 // readForks finds out how long a fork takes for the memory of a node. Atomic migrations fork.

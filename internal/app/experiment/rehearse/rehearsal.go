@@ -61,7 +61,6 @@ const (
 
 // newRehearsal makes the plan and its sample.
 func (e *Experiment) newRehearsal(ctx context.Context, runner *experiment.Runner, from *source, staying []BigKey) (*rehearsal, error) {
-	began := time.Now()
 	plan, err := e.makePlan(ctx, from, staying)
 	if err != nil {
 		return nil, err
@@ -69,7 +68,7 @@ func (e *Experiment) newRehearsal(ctx context.Context, runner *experiment.Runner
 	r := &rehearsal{e: e, runner: runner, from: from, plan: plan, moves: slices.Collect(plan.File.Slots())}
 	r.report = r.newReport(staying)
 	if from.ReadingSeconds > 0 {
-		r.report.Source.ReadingSeconds += time.Since(began).Seconds()
+		r.timeReading(ctx)
 	}
 	copies := float64(1 + r.report.Rehearsal.Replicas)
 	room := math.Inf(1)

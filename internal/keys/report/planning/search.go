@@ -107,6 +107,13 @@ const minSlotPriceShare = 0.25
 // For recorded traffic, light slots move in whole ranges. Their requests are only
 // estimates, which hold for a range, but not for slots that are picked for being cheap.
 func (o *Options) search(p *rebalance.Problem, t *traffic) (*rebalance.Result, error) {
+	if o.Given != nil {
+		after := o.Given.Clone()
+		for s := range slot.In(o.Pinned) {
+			after.SetOwner(s, p.Before.Owner(s))
+		}
+		return rebalance.Judge(p, after)
+	}
 	priced := *p
 	priced.EqualShares = p.Resizes() && !o.isPrescribed()
 	inRanges := o.SlotPrice > 0 || t != nil || priced.EqualShares
@@ -131,14 +138,6 @@ func (o *Options) search(p *rebalance.Problem, t *traffic) (*rebalance.Result, e
 	if o.ByCount {
 		found.Plan = found.Counted
 		found.Whole = found.Counted
-	}
-	if o.Given != nil {
-		after := o.Given.Clone()
-		for s := range slot.In(o.Pinned) {
-			after.SetOwner(s, p.Before.Owner(s))
-		}
-		found.Plan = p.Assess(after)
-		found.Whole = found.Plan
 	}
 	return found, nil
 }

@@ -1,0 +1,129 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"slotbench/internal/base/await"
+	"slotbench/internal/redis/slot"
+	"slotbench/targets"
+	"slotbench/targets/nodes"
+)
+
+// Poll interval and timeout for cleaning up the moves of a dead balancer.
+const (
+	taskPoll    = 200 * time.Millisecond
+	taskTimeout = 10 * time.Minute // longest wait for an atomic migration that is still running on the servers
+)
+
+// setSteps notes the steps that are about to begin, which have one destination.
+func (h *Holder) setSteps(lines []*MoveLine) {
+	h.Slots = lines[0].Slots
+	h.From = lines[0].From
+	h.To = lines[0].To
+	h.More = map[string]SlotRanges{}
+	for _, line := range lines[1:] {
+		h.More[line.From] = line.Slots
+	}
+}
+
+// steps returns what setSteps has noted, for a balancer that lacks the holder's log.
+func (h *Holder) steps() []OpenStep {
+	steps := []OpenStep{openStep(&MoveLine{Time: h.Since, Slots: h.Slots, From: h.From, To: h.To})}
+	for _, from := range slices.Sorted(maps.Keys(h.More)) {
+		steps = append(steps, openStep(&MoveLine{Time: h.Since, Slots: h.More[from], From: from, To: h.To}))
+	}
+	return steps
+}
+
+// Slots returns the slots that may be half moved.
+func (l *LeftOpen) Slots() (slots []slot.Slot) {
+	for _, step := range l.Steps {
+		slots = append(slots, step.Left...)
+	}
+	slices.Sort(slots)
+	return slots
+}
+
+// closeLeft ends the steps during which a balancer died. Servers complete an
+// atomic migration by themselves. If slots were moving key by key, closeLeft
+// completes or undoes each move, so that all keys of a slot are on one node.
+func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
+	begun := time.Now()
+	if err := b.awaitTasks(ctx, left.Slots()); err != nil {
+		return err
+	}
+	open, err := halfMoved(ctx, b.nodes, left.Steps)
+	if err != nil {
+		return err
+	}
+	for _, t := range open {
+		b.options.Say("the last run was interrupted while slots moved: closing " + slot.Text(t.Slots))
+	}
+	recall(b.nodes, left.Servers, left.Steps[0].Time)
+	switch err := b.nodes.CloseSlots(ctx, open, left.Steps[0].MayEvict); {
+	case errors.Is(err, nodes.ErrEvicted) && !errors.Is(err, nodes.ErrLeftOpen):
+		return err
+	case err != nil:
+		return errors.Join(err, ErrSlotsOpen)
+	}
+	return b.options.Keep(&MoveLine{Event: EventClosed, Time: stamp(time.Now()), Slots: slot.Ranges(left.Slots()), Seconds: time.Since(begun).Seconds()})
+}
+
+// halfMoved returns the slots of interrupted steps that may need closing.
+//
+// The groups of a step move one after the other. Apart from the slots that are marked as
+// moving or have keys on two nodes, only the first group not logged as moved can be
+// inconsistent: some nodes may not know its new owner yet, or a failover hides its keys.
+func halfMoved(ctx context.Context, n *nodes.Nodes, steps []OpenStep) (open []nodes.Transit, err error) {
+	if steps[0].How == string(targets.Atomic) {
+		return nil, nil // the servers end it, and delete the copies
+	}
+	transits, err := n.Transits(ctx)
+	if err != nil {
+		return nil, err
+	}
+	strays, err := n.Strays(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, step := range steps {
+		var slots []slot.Slot
+		for i, s := range step.Left {
+			marked := slices.ContainsFunc(transits, func(t nodes.Transit) bool { return t.Holds(s) })
+			if i < nodes.MaxOpenSlots || marked || slices.ContainsFunc(strays, func(stray nodes.Stray) bool { return stray.Slot == s }) {
+				slots = append(slots, s)
+			}
+		}
+		if len(slots) > 0 {
+			open = append(open, nodes.Transit{Slots: slot.Ranges(slots), From: step.From, To: step.To})
+		}
+	}
+	return open, nil
+}
+
+// awaitTasks waits until no atomic migration contains any of the slots.
+func (b *Balancer) awaitTasks(ctx context.Context, slots []slot.Slot) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, taskTimeout, errors.New("an atomic migration that the last run started has not finished: see CLUSTER GETSLOTMIGRATIONS, or CLUSTER MIGRATION STATUS ALL"))
+	defer cancel()
+	for said := false; ; said = true {
+		transits, err := b.nodes.Transits(ctx)
+		if err != nil {
+			return err
+		}
+		running := slices.IndexFunc(transits, func(t nodes.Transit) bool { return t.Task != "" && slices.ContainsFunc(slots, t.Holds) })
+		if running < 0 {
+			return nil
+		}
+		if !said {
+			b.options.Say(fmt.Sprintf("the servers are still moving slots %s for the last run: waiting until they have finished", slot.Text(transits[running].Slots)))
+		}
+		if err := await.Pause(ctx, taskPoll); err != nil {
+			return err
+		}
+	}
+}

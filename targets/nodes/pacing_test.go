@@ -1,0 +1,85 @@
+package nodes
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"slotbench/targets"
+	"slotbench/targets/room"
+)
+
+func TestOnlyMovesToOneNodeOverlap(t *testing.T) {
+	for want, moves := range map[string][]targets.Move{
+		"[[{1 0 2} {3 0 2}] [{2 1 2}]]": {{Slot: 1, From: 0, To: 2}, {Slot: 2, From: 1, To: 2}, {Slot: 3, From: 0, To: 2}},
+		"[[{1 0 1} {2 2 3}]]":           {{Slot: 1, From: 0, To: 1}, {Slot: 2, From: 2, To: 3}},
+		"[[{1 0 1} {2 1 2}]]":           {{Slot: 1, From: 0, To: 1}, {Slot: 2, From: 1, To: 2}},
+	} {
+		if got := fmt.Sprint(lanesOf(moves, true)); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+// A node works for 1 ms on each request. The time on the network is a rest for it.
+func TestRestsKeepTheShare(t *testing.T) {
+	const ms = time.Millisecond
+	for rtt, want := range map[time.Duration]time.Duration{ms / 10: 4 * ms, 2 * ms: 4 * ms, 9 * ms: 10 * ms} {
+		var m Meter
+		start := time.Unix(1, 0)
+		m.note(0, 1, start.Add(-rtt), start)
+		now := start
+		for range 1000 {
+			if wait := m.due(now, 0.25); wait > 0 {
+				now = now.Add(wait + ms) // a late timer
+			}
+			before := m.Cost().Trips
+			for range 2 { // to two nodes at once
+				m.note(before, 1, now, now.Add(rtt+ms))
+			}
+			now = now.Add(rtt + ms)
+		}
+		if got := (now.Sub(start) / 1000).Round(ms / 10); got != want || m.Cost().Trips != 1001 {
+			t.Errorf("at a distance of %v: a request every %v, and %d trips; want %v and 1001", rtt, got, m.Cost().Trips, want)
+		}
+	}
+}
+
+func TestBatchesFindTheirBlockingTime(t *testing.T) {
+	sizes := slices.Repeat([]int64{1536}, 1000)
+	for _, c := range []struct {
+		rtt, perKey time.Duration
+		least, most int
+	}{
+		{0, 20 * time.Microsecond, 40, 66},
+		{30 * time.Millisecond, 20 * time.Microsecond, 40, 66},
+		{0, time.Microsecond, 128, 128}, // mostWork
+		{0, time.Second, 8, 9},          // leastWork
+	} {
+		b := batching{maxBlock: time.Millisecond, work: leastWork}
+		for i := range 100 {
+			keys := b.fitting(sizes, 0)
+			if keys > c.most || (i > 50 && keys < c.least) {
+				t.Fatalf("%+v: batch %d has %d keys", c, i, keys)
+			}
+			b.learnWork(workOf(keys, sum(sizes[:keys])), c.rtt+time.Duration(keys)*c.perKey)
+		}
+		if before, alone := b.fitting([]int64{1, 1 << 20}, 0), b.fitting([]int64{1 << 20, 1}, 0); before != 1 || alone != 1 {
+			t.Errorf("%+v: a large key does not move alone", c)
+		}
+	}
+}
+
+func TestRoomIsAmpleOnlyFarFromTheLimit(t *testing.T) {
+	for _, c := range []struct {
+		limit, sent int64
+		want        bool
+	}{{100 << 20, 0, true}, {100 << 20, 1 << 20, false}, {60 << 20, 0, false}} {
+		in := intake{all: &Nodes{}, now: targets.NodeStats{LimitBytes: c.limit}, looked: time.Now().Add(time.Hour), budget: room.Budget{Growth: worstGrowth}}
+		in.budget.Renew(room.Of(in.now), 0)
+		if err := in.admit(c.sent); err != nil || in.isAmple() != c.want {
+			t.Errorf("%+v: got %t, %v", c, in.isAmple(), err)
+		}
+	}
+}

@@ -1,0 +1,86 @@
+package nodes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/slot"
+)
+
+// keysAtOnce is how many keys or slots SlotMemory asks about in one round trip, which then
+// blocks a node for about half a millisecond.
+const keysAtOnce = 256
+
+// SlotMemory returns the number of keys that a node has in each of the slots, in database 0.
+// For the slots that are wanted, it also adds up MEMORY USAGE of all keys. It takes at most a
+// share of the node's time, unless that is 0. It fails for a slot whose keys are too many to
+// list at once.
+func (n *Nodes) SlotMemory(ctx context.Context, i int, slots []slot.Slot, wanted func(slot.Slot) bool, share float64) (keys, bytes []int64, err error) {
+	ctx = WithMeter(ctx, &Meter{})
+	asked := n.node(i)
+	for part := range slices.Chunk(slots, keysAtOnce) {
+		counts, err := asked.countKeys(ctx, part)
+		if err != nil {
+			return nil, nil, err
+		}
+		keys = append(keys, counts...)
+	}
+	sizes := map[slot.Slot]int64{}
+	var part []slot.Slot
+	held := int64(0)
+	for j, s := range slots {
+		if wanted(s) && keys[j] > maxSized {
+			return nil, nil, fmt.Errorf("slot %d has too many keys to list", s)
+		}
+		if wanted(s) && keys[j] > 0 {
+			part = append(part, s)
+			held += keys[j]
+		}
+		if held >= 2*keysAtOnce || (j == len(slots)-1 && held > 0) {
+			if err := asked.addMemoryUsage(ctx, part, share, sizes); err != nil {
+				return nil, nil, err
+			}
+			part = nil
+			held = 0
+		}
+	}
+	for _, s := range slots {
+		bytes = append(bytes, sizes[s])
+	}
+	return keys, bytes, nil
+}
+
+// addMemoryUsage adds the memory of the keys in some slots to sizes.
+func (n node) addMemoryUsage(ctx context.Context, slots []slot.Slot, share float64, sizes map[slot.Slot]int64) error {
+	answers, err := n.listKeys(ctx, slots, maxExaminedKeys)
+	if err != nil {
+		return err
+	}
+	var keys []string
+	for i, answer := range answers {
+		more, err := n.listedKeys(answer, slots[i])
+		if err != nil {
+			return err
+		}
+		keys = append(keys, more...)
+	}
+	for part := range slices.Chunk(keys, keysAtOnce) {
+		if err := meterOf(ctx).rest(ctx, share); err != nil {
+			return err
+		}
+		if answers, err = n.memoryOf(ctx, part); err != nil {
+			return err
+		}
+		for i, answer := range answers {
+			size, err := answer.Int64()
+			if err != nil && !errors.Is(err, redisclient.ErrNil) {
+				return fmt.Errorf("node %s: MEMORY USAGE: %w", n.Addr(), err)
+			}
+			sizes[slot.Of([]byte(part[i]))] += size
+		}
+	}
+	return nil
+}
