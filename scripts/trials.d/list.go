@@ -319,6 +319,13 @@ var trials = []entry{
 		needs: []need{redis, redisCLI},
 	},
 	{
+		part: ofAnalyze, name: "movers", define: reshardings.DefineRace,
+		does:  "Races analyze balance against redis-cli and the servers' atomic commands",
+		after: "the mover of slots",
+		short: "-products redis7,valkey -keyspaces strings -megabytes 30 -movers cli,default,far,server,atomic -unjudged",
+		needs: []need{redis, valkey, redisCLI},
+	},
+	{
 		part: ofAnalyze, name: "plans",
 		does:     "Executes plans on a real cluster",
 		after:    "analyze plan",

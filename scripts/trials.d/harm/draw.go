@@ -28,6 +28,7 @@ const (
 	outside                    // leaves the servers alone
 	promotes                   // needs replicas
 	sickens                    // a server stops accepting writes, at a moment when an atomic migration would abort it
+	groups                     // has several slots open at once
 )
 
 // action is a part of a round, such as a copy, a failover or a signal to a
@@ -60,6 +61,7 @@ func everything() choice {
 		{"copy", task | copies, (*round).copy},
 		{"switch", task | copies | fronted, (*round).copyAndSwitch},
 		{"balance", task | moves, (*round).balance},
+		{"gather", task | moves | groups, (*round).gather},
 		{"run", task, (*round).migrate},
 		{"crowd", task | evicts, (*round).crowd},
 		{"grow", task | evicts, (*round).grow},

@@ -172,7 +172,22 @@ func (r *round) awaitMoment(ctx context.Context) error {
 		return await.Pause(ctx, r.upTo(longestDelayNearEnd)>>r.random.IntN(5))
 	}
 	r.last().awaitChange(ctx)
-	return await.Pause(ctx, r.upTo(longestDelayAfterChange))
+	err := await.Pause(ctx, r.upTo(longestDelayAfterChange))
+	if r.first.is(groups) {
+		_ = r.last().Await(ctx, commandLimit, r.checkSeveralOpen) // it may have ended, or been refused
+	}
+	return err
+}
+
+// checkSeveralOpen returns nil if a node has several slots open.
+func (r *round) checkSeveralOpen() error {
+	for _, addr := range r.cluster.Addrs {
+		if view, err := trial.View(addr); err == nil && len(view.Open) > 1 {
+			r.note("%s has %d slots open", addr, len(view.Open))
+			return nil
+		}
+	}
+	return errors.New("no node has several slots open")
 }
 
 // sides returns the cluster, and the target if there is one.

@@ -67,10 +67,18 @@ func (r *round) copyOnceMore(ctx context.Context) error {
 }
 
 // balance starts analyze balance, which evens out the memory of the nodes.
-func (r *round) balance(ctx context.Context) error {
+func (r *round) balance(ctx context.Context) error { return r.startBalance(ctx) }
+
+// gather starts analyze balance so that two nodes send small slots to the third at the same
+// time, key by key.
+func (r *round) gather(ctx context.Context) error {
+	return r.startBalance(ctx, "--strategy", "key-by-key", "--by", "keys", "--weights", "1,1,4")
+}
+
+func (r *round) startBalance(ctx context.Context, flags ...string) error {
 	log := r.path("balance.jsonl")
 	line := []string{trial.Program("analyze"), "balance", r.cluster.url(), "--apply", "--max-rate", maxRate, "--log", log}
-	line = append(line, r.cluster.mapFlags()...)
+	line = slices.Concat(line, flags, r.cluster.mapFlags())
 	return r.start(ctx, command{again: line, log: log, word: `"event":"move"`}, line...)
 }
 

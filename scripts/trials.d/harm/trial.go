@@ -28,7 +28,8 @@ it. At a random moment, a second task or a fault follows. Half of the rounds als
 condition that holds from their start.
 
   tasks       loadgen copy, copy --switch, run --migrate, a run that needs more memory than
-              a cache has, repair, and analyze balance --apply
+              a cache has, repair, and analyze balance --apply; as "gather", that has
+              several slots open at two sources when the second action follows
               run --command with growing keys, large values, scripts or FUNCTION LOAD;
               run --keep and --reuse; loadgen memtier and redis-benchmark. Some of these
               name the known keys or the cluster's function library. Their flags of

@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 // longestRun is how long, at most, migrations run before the primary is killed.
@@ -172,6 +173,7 @@ func (c *movesCluster) closeSlots(ctx context.Context, dead, successor *trial.In
 	all := nodesOf(c.nodes)
 	defer all.Close()
 	open, err := all.Transits(ctx)
+	var ours []nodes.Transit
 	for _, o := range open {
 		for _, id := range []*string{&o.From, &o.To} {
 			if *id == dead.Node.ID {
@@ -179,10 +181,10 @@ func (c *movesCluster) closeSlots(ctx context.Context, dead, successor *trial.In
 			}
 		}
 		if o.Task == "" && o.From != o.To {
-			err = errors.Join(err, all.CloseSlot(ctx, o.Slots[0].First, o.From, o.To))
+			ours = append(ours, o)
 		}
 	}
-	return err
+	return errors.Join(err, all.CloseSlots(ctx, ours, false))
 }
 
 func printPairs(rows []*pairRow) {

@@ -46,7 +46,7 @@ func (t *slotShuttle) run(ctx context.Context, _ int) (err error) {
 		if from == 1 {
 			t.returning.Store(new(time.Now()))
 		}
-		_, err = t.all.Migrate(ctx, moves, targets.Migration{Strategy: t.strategy})
+		_, err = t.all.Migrate(ctx, moves, targets.Migration{Strategy: t.strategy, MaxBlock: time.Millisecond, Sizes: small})
 		if err == nil && from == 1 {
 			err = t.confirm()
 		}
@@ -55,6 +55,9 @@ func (t *slotShuttle) run(ctx context.Context, _ int) (err error) {
 	t.endedAt = time.Now()
 	return err
 }
+
+// small gives every slot a size at which it moves in a group, so that a kill finds several open.
+func small(slot.Slot) int64 { return 1 << 10 }
 
 // confirm waits until the replica has all data that the first node has now.
 func (t *slotShuttle) confirm() error {

@@ -38,8 +38,8 @@ back), and of clusters that did not recover within a minute. Each round has a li
 standard error. The exit code is 1 if there was a fault.
 
 With -replicas, the primary has a replica of the same or another product. Its slots move
-to another node and back all the time, key by key or as a whole, and it is killed at a
-random moment. The replica must take over, and no write may be lost that WAIT had
+to another node and back all the time, key by key in groups or as a whole, and it is killed
+at a random moment. The replica must take over, and no write may be lost that WAIT had
 confirmed. The only exceptions are slots that are moving back to the primary at that
 moment, since the replica had deleted their keys. Each round has a new cluster.
 

@@ -53,7 +53,14 @@ func StartLoad(ctx context.Context, addrs []string, keys Counters, rate int) (*L
 func (l *Load) work(ctx context.Context, keys Counters, due time.Time, every time.Duration) (fault error) {
 	c := resp.NewCluster(l.addrs)
 	defer c.Close()
-	for turn := 0; fault == nil && ctx.Err() == nil && await.Pause(ctx, time.Until(due)) == nil; turn++ {
+	for turn := 0; fault == nil && ctx.Err() == nil; turn++ {
+		began := due
+		if wait := time.Until(due); wait > 0 {
+			if await.Pause(ctx, wait) != nil {
+				break
+			}
+			began = time.Now() // a late timer is no latency, and would hide a millisecond of it
+		}
 		k := keys[turn/3%len(keys)]
 		var reply resp.Value
 		var err error
@@ -67,14 +74,14 @@ func (l *Load) work(ctx context.Context, keys Counters, due time.Time, every tim
 			l.Failed.Add(1)
 		}
 		l.mu.Lock()
-		l.latencies = append(l.latencies, time.Since(due))
+		l.latencies = append(l.latencies, time.Since(began))
 		l.mu.Unlock()
 		due = due.Add(every)
 	}
 	return fault
 }
 
-// Latencies returns those since the last call, measured from the scheduled send times.
+// Latencies returns those since the last call. They include the wait for an earlier request.
 func (l *Load) Latencies() []time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
