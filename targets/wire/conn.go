@@ -34,6 +34,7 @@ type conn struct {
 	state  connState
 	dirty  bool // the connection is in core.dirty, because it has something to write
 	heard  bool // the server has replied since the connection was opened
+	used   bool // recorded load: it has been open in this phase
 	// retired is set from a planned close until the connection is needed again.
 	retired bool
 	// generation changes when the connection is closed. It shows whether an
@@ -211,14 +212,21 @@ type greeting struct {
 }
 
 // greeter returns a function that makes the greeting of a new connection. That reads a file
-// if the password may change.
-func (t target) greeter(protocol int) func() greeting {
-	c := t.connection
-	if c.NewPassword != nil {
-		return func() greeting { return newGreeting(c.Current(), protocol, t.readOnly) }
+// if the password may change. A db other than 0 replaces the target's database.
+func (t target) greeter(protocol int) func(db int32) greeting {
+	var fixed *greeting
+	return func(db int32) greeting {
+		if fixed != nil && db == 0 {
+			return *fixed
+		}
+		c := t.connection.Current()
+		c.DB = cmp.Or(int(db), c.DB)
+		g := newGreeting(c, protocol, t.readOnly)
+		if t.connection.NewPassword == nil && db == 0 {
+			fixed = &g
+		}
+		return g
 	}
-	fixed := newGreeting(c, protocol, t.readOnly)
-	return func() greeting { return fixed }
 }
 
 // newGreeting returns the commands that log in, and choose the protocol and the

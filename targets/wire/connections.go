@@ -46,7 +46,7 @@ func (c *core) openMore(n *node, now int64) {
 // connected is called when a connection has been established.
 func (c *core) connected(k *conn, now int64) {
 	k.heard = false
-	greeting := c.greeting()
+	greeting := c.greeting(c.linkOf(k).DB)
 	k.greeting = greeting.frame
 	k.greetingLeft = greeting.answers
 	if k.proving = c.mustProve(k); k.proving {
@@ -75,6 +75,9 @@ func (c *core) mustProve(k *conn) bool {
 func (c *core) opened(k *conn, now int64) {
 	k.state, k.partial, k.blockedAt = connOpen, 0, 0
 	k.first = k.head
+	if c.recorded != nil {
+		c.forgiveConnecting(k, now)
+	}
 	if c.connects != nil {
 		c.connects.Add(now - k.dialedAt)
 	}
@@ -227,7 +230,7 @@ func (c *core) check(now int64) {
 			} else if k.head != k.tail && k.blockedAt != 0 {
 				since = k.blockedAt // the server no longer reads requests
 			}
-			if now-since >= c.limits.timeout {
+			if now-since >= c.limits.timeout && c.linkOf(k).Use == request.Prompt {
 				c.lost(k, targets.ClassTimeout, "", now)
 			}
 		case connClosed:

@@ -53,7 +53,7 @@ func (o Options) limits() limits {
 type core struct {
 	worker   int
 	limits   limits
-	greeting func() greeting // for a new connection
+	greeting func(db int32) greeting // for a new connection
 	book     *addressBook
 
 	nodes     []*node // indexed as in the address book
@@ -116,10 +116,11 @@ type core struct {
 type phase struct {
 	churn
 	closed   bool
-	capped   bool         // open loop: the schedules are an upper limit; see cap.go
-	streams  []stream     // closed loop: one for each client
-	pooled   *requestPool // closed loop: grants each batch; nil: each stream begins with its share
-	conns    int          // number of clients
+	capped   bool          // open loop: the schedules are an upper limit; see cap.go
+	streams  []stream      // closed loop: one for each client
+	pooled   *requestPool  // closed loop: grants each batch; nil: each stream begins with its share
+	recorded *recordedLoad // nil unless the load is recorded
+	conns    int           // number of clients
 	pipeline int
 	nanos    int64 // length of the phase; 0: no limit
 	drain    int64
@@ -170,7 +171,7 @@ func (c *core) growNodes(n int) {
 // begin starts a phase. All requests of earlier phases must have ended.
 func (c *core) begin(p phase, now int64) {
 	c.phase, c.stage = p, stageRunning
-	c.pool.prepare(p.closed)
+	c.pool.prepare(p.closed && p.recorded == nil)
 	c.pending, c.sent, c.ended, c.queuedBytes = 0, 0, 0, 0
 	c.starved = c.starved[:0]
 	c.lastDue, c.lastReady, c.lastDone, c.nextCheck = now, now, now, now
@@ -184,6 +185,7 @@ func (c *core) begin(p phase, now int64) {
 				continue
 			}
 			k.dialedAt = now
+			k.used = false
 			k.retired = k.retired && p.every != 0
 			if int(k.client) >= p.conns {
 				c.close(k)
@@ -222,6 +224,8 @@ func (c *core) turn(now int64) {
 			c.admit(now)
 		}
 		switch {
+		case c.recorded != nil:
+			c.issueRecorded(now)
 		case c.closed:
 			c.feed(now)
 			c.issueClosed(now)
@@ -234,6 +238,9 @@ func (c *core) turn(now int64) {
 	if now >= c.nextCheck {
 		c.check(now)
 	}
+	if c.recorded != nil {
+		c.sendBacklogs(now)
+	}
 	c.assign(now)
 	if len(c.connecting) > 0 {
 		c.connectMore(now)
@@ -241,13 +248,16 @@ func (c *core) turn(now int64) {
 	if c.stage == stageRunning && c.exhausted() {
 		c.stage, c.drainUntil = stageDraining, now+c.phase.drain
 	}
-	if c.stage == stageDraining && (c.pending == 0 || now >= c.drainUntil) {
+	if c.stage == stageDraining && (c.pending == 0 || now >= c.drainUntil || c.onlyBlocked(now)) {
 		c.end(now)
 	}
 }
 
 // exhausted reports whether no more requests will be made.
 func (c *core) exhausted() bool {
+	if c.recorded != nil {
+		return c.recorded.ended
+	}
 	if c.closed {
 		return c.ended == len(c.clients)
 	}
@@ -361,6 +371,8 @@ func (c *core) wake() int64 {
 		at = min(at, *c.delayed.head.resendAt())
 	}
 	switch {
+	case c.recorded != nil:
+		at = min(at, c.wakeRecorded())
 	case c.stage == stageDraining:
 		at = min(at, c.drainUntil)
 	case c.closed:
@@ -408,7 +420,7 @@ func (c *core) end(now int64) {
 	c.dropWaiting(now)
 	for _, k := range c.conns {
 		c.unbundle(k)
-		if k.head == k.tail && k.partial == 0 {
+		if k.head == k.tail && k.partial == 0 && c.recorded == nil { // recorded clients leave state on their connections
 			continue
 		}
 		head, tail := k.head, k.tail
@@ -425,6 +437,9 @@ func (c *core) end(now int64) {
 
 // dropWaiting ends the requests in all queues.
 func (c *core) dropWaiting(now int64) {
+	if c.recorded != nil {
+		c.dropBacklogs(now)
+	}
 	for _, n := range c.waiting {
 		for f := n.queue.pop(); f != nil; f = n.queue.pop() {
 			c.queuedBytes -= f.queueCost()

@@ -54,6 +54,8 @@ loop, each client makes a batch, and makes the next one when all of it has ended
 as nothing unusual happens, the requests of a batch for one node travel as a bundle
 (bundle.go), which needs a fifth of the memory.
 
+In a replay, the recording says which client sends a request (recorded.go).
+
 If a node cannot be reached, only the other nodes can say who owns its slots now.
 detour.go describes how waiting requests are used to ask them.
 

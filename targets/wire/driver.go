@@ -203,7 +203,13 @@ func (d *Driver) sum(tally *request.Tally, workers int, all *shared) {
 		tally.Connects = tally.Connects.Plus(c.connects)
 		tally.NoPorts += c.noPorts
 		tally.Postponed += c.cap.postponed
-		if c.phase.closed {
+		timed := !c.phase.closed
+		if r := c.recorded; r != nil {
+			tally.Waits += r.waits
+			tally.Unserved += r.unserved
+			timed = r.schedule != nil
+		}
+		if !timed {
 			tally.End = max(tally.End, c.lastReady)
 		} else {
 			tally.End = max(tally.End, c.lastDue)
@@ -224,6 +230,8 @@ func (d *Driver) check(load request.Load) error {
 		return fmt.Errorf("wire: pipeline %d: must be 1 to %d", load.Pipeline, targets.MaxPipeline)
 	case load.Churn.Every < 0 || load.Churn.Every > math.MaxInt32 || load.Churn.RampNanos < 0:
 		return fmt.Errorf("wire: churn %+v: want 0 to %d requests, and a ramp of 0 or more", load.Churn, math.MaxInt32)
+	case load.Recorded && len(load.Streams) != min(d.threads(load.Threads), load.Connections):
+		return fmt.Errorf("wire: %d recorded streams: want one for each worker", len(load.Streams))
 	case load.Slots != 0 && d.target.topology != nil && load.Slots != int(d.target.topology.Count()):
 		return fmt.Errorf("wire: the load is for %d slots, but the target has %d", load.Slots, d.target.topology.Count())
 	}
@@ -241,6 +249,9 @@ func divide(load request.Load, workers int) ([]phase, []split) {
 			closed: load.Streams[0].Schedule == nil, conns: clientsOf(i, workers, load.Connections), pipeline: max(1, load.Pipeline),
 			streams: hands[i], nanos: load.Nanos, drain: max(0, drain), sink: load.Sink, refill: load.Refill,
 			churn: churnOf(load, i, workers), capped: load.Capped && !load.Closed(), pooled: pool,
+		}
+		if load.Recorded {
+			phases[i] = recordedPhase(phases[i], load.Streams[i])
 		}
 	}
 	return phases, splits

@@ -8,16 +8,17 @@ import "slotbench/internal/load/request"
 type flight struct {
 	request.Request
 	next     *flight
-	page     *page // page that holds the request's bytes; nil: they have their own memory
-	client   int32 // closed loop: the client that sends it
-	node     int16 // its destination, as an index of core.nodes
-	hops     uint8 // number of redirects that it has followed
-	asking   bool  // ASKING must precede it
-	detour   bool  // sent to another node, because its own node cannot be reached; see detour.go
-	returned bool  // redirected back to its own node after that had been unreachable for NodeFailAfter
-	skip     bool  // the next reply on its connection belongs to ASKING
-	started  bool  // some of its bytes were written before
-	answers  uint8 // number of replies so far, if the request has several
+	page     *page  // page that holds the request's bytes; nil: they have their own memory
+	client   int32  // closed loop: the client that sends it
+	node     int16  // its destination, as an index of core.nodes
+	hops     uint8  // number of redirects that it has followed
+	asking   bool   // ASKING must precede it
+	detour   bool   // sent to another node, because its own node cannot be reached; see detour.go
+	returned bool   // redirected back to its own node after that had been unreachable for NodeFailAfter
+	skip     bool   // the next reply on its connection belongs to ASKING
+	started  bool   // some of its bytes were written before
+	joins    bool   // recorded load: see request.Sender
+	answers  uint16 // number of replies so far, if the request has several
 }
 
 // The size of a flight, which counts toward the queue limit, and allocation

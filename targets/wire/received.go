@@ -74,7 +74,7 @@ func (c *core) received(k *conn, data []byte, now int64) (consumed int) {
 // handleReply handles one complete reply.
 func (c *core) handleReply(k *conn, reply *resp.Reply, first, now int64) {
 	switch {
-	case reply.Kind == resp.Push:
+	case reply.Kind == resp.Push && c.linkOf(k).Use != request.Subscribed:
 		return
 	case k.state == connGreeting:
 		c.greetingReply(k, reply, now)
@@ -83,6 +83,8 @@ func (c *core) handleReply(k *conn, reply *resp.Reply, first, now int64) {
 		k.at(k.head).skip = false
 		return
 	case k.head == k.sent && c.partialReply(k, reply):
+		return
+	case k.head == k.sent && c.linkOf(k).Use == request.Subscribed: // a message
 		return
 	case k.head == k.sent:
 		// No request waits for this reply. For example, a server with
@@ -150,8 +152,12 @@ func classOf(c *core, reply *resp.Reply) string {
 // again.
 func (c *core) finish(f *flight, now int64) {
 	f.Done = now
-	c.lastDone = now
 	c.pending--
+	if c.recorded != nil {
+		c.finishRecorded(f, now)
+		return
+	}
+	c.lastDone = now
 	c.sink.Record(c.worker, &f.Request)
 	if c.refill != nil && f.Status == request.Miss && !f.Write {
 		c.fillMiss(f, now)

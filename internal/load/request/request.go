@@ -193,6 +193,9 @@ type Load struct {
 	// requests, so that a slow client sends fewer. Otherwise each has an equal share.
 	// Only the wire driver follows it.
 	Pooled bool
+	// Recorded says that each source is a RecordedSource, and gets a worker of its own.
+	// Connections must be the number of streams. Only the wire driver follows it.
+	Recorded bool
 	// StreamSpec describes the streams so that another process can make the same
 	// ones. Drivers that send a load from other processes need it. It is nil if
 	// only this process can make the streams.
@@ -242,6 +245,9 @@ type Tally struct {
 	// Postponed is the number of requests of a capped load that the target held back, and
 	// whose latency therefore counts from when they were sent.
 	Postponed int64
+	// Waits is the number of blocking commands and subscriptions in a recorded load, which
+	// no sink gets. Unserved counts further ones, which were still behind a blocked one at the end.
+	Waits, Unserved int64
 	// Limited is true if each client stopped after its share of a number of requests.
 	// Load.NoteLimits sets it.
 	Limited bool
