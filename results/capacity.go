@@ -33,6 +33,8 @@ type Capacity struct {
 	Trials []CapacityTrial `json:"trials"`
 	// MaxErrorShare is the share of a trial's requests that was allowed to fail.
 	MaxErrorShare float64 `json:"max_error_share,omitempty"`
+	// RecordedPerSec is the mean rate of the recorded traffic that the trials replayed, or 0 for a workload.
+	RecordedPerSec float64 `json:"recorded_per_sec,omitempty"`
 	// ProbeLimitedBy says what limited ProbePerSec, as Totals.LimitedBy does.
 	ProbeLimitedBy string `json:"probe_limited_by,omitempty"`
 }

@@ -299,4 +299,6 @@ type Replay struct {
 	LateMillis  float64          `json:"late_ms"`      // the largest delay of these requests; a lower bound
 	SpanSeconds float64          `json:"span_seconds"` // from the first operation to the last, as recorded
 	Whole       bool             `json:"whole"`        // the trace was read to its end or to the given limit
+	// Blocking is the number of blocking commands and subscriptions. They have no latency, and are not in the totals.
+	Blocking int64 `json:"blocking,omitempty"`
 }

@@ -44,8 +44,7 @@ systems, each a target with flags of its own in quotes, are searched one after
 the other and drawn in one chart.
 
 With --during migrate, each search is followed by another one while slots
-migrate back and forth. The difference is the reshard tax: the capacity that
-migration costs.
+migrate back and forth. The difference is the reshard tax.
 
 An SLO is a limit on mean, p50, p90, p95, p99, p99.9, p99.99 or max, such as
 p99<2ms; separate several with commas.`,
@@ -79,6 +78,7 @@ p99<2ms; separate several with commas.`,
 	f.Lookup("name").Usage = "`name` of a system in all output; repeat the flag in the order of the systems"
 	registerSystem(f, &o.options.System)
 	registerWorkload(f, &o.options)
+	registerReplay(f, &o.options.Replay)
 	registerClients(f, &o.options)
 	registerWarmup(f, &o.options)
 	registerChanges(f, &o.options)
@@ -89,7 +89,7 @@ p99<2ms; separate several with commas.`,
 	cli.SetDefault(f, "format", output.Table)
 	f.Lookup("migrate").Usage = "with --during migrate, number of slots that migrate back and forth"
 	cli.SetDefault(f, "warmup", search.DefaultTrialWarmup.String()+" before each trial")
-	cli.Hide(f, "details")
+	cli.Hide(f, "details", "speed")
 	return cmd
 }
 

@@ -22,6 +22,7 @@ func registerRun(f *pflag.FlagSet, o *run.Options) {
 	registerServers(f, &o.System)
 	registerNodes(f, &o.System)
 	registerWorkload(f, o)
+	registerReplay(f, &o.Replay)
 	registerClients(f, o)
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		pointerFlag(f, &o.Rate, rateVar, "rate", 0, "requests per second in all, such as 20k (0: a closed loop, as fast as possible) "+

@@ -18,9 +18,8 @@ const replayExamples = `  # a Twitter cache trace on a reference cluster, ten ti
   loadgen replay cluster52.sort.zst --speed 0 --limit 1000000 \
     --target redis://127.0.0.1:6379
 
-  # record what clients do, and send three times as much
-  redis-cli monitor > monitor.log
-  loadgen replay monitor.log --amplify 3
+  # the logs of a cluster, three times as much, on the keys that they began with
+  loadgen replay dump.rdb node1.log node2.log --amplify 3
 
   # an oracleGeneral trace has only reads: fill the cache as a client would
   loadgen replay w01.oracleGeneral.zst --fill --speed 100`
@@ -29,27 +28,29 @@ func newReplay(p *program) *cobra.Command {
 	o := &runCommand{program: p}
 	cmd := &cobra.Command{
 		Use:   "replay FILE… [SYSTEM]",
-		Short: "Replay recorded traffic: cache traces, MONITOR logs",
+		Short: "Replay recorded traffic: recordings, MONITOR logs, cache traces",
 		Long: `replay sends the operations of a trace to the nodes that own their keys' slots:
 each at its recorded time (--speed times as fast), or as fast as possible.
 Latency is measured from an operation's scheduled send time.
 
-replay recognises the format by name and content. Several files, or those of a
-tar or zip archive, are replayed in order. They may be compressed (gzip, zstd,
-lz4, bzip2); "-" is standard input:
+FILE is a folder that analyze record made, a MONITOR log, an RDB file or a cache
+trace. Files may be compressed (gzip, zstd, lz4, bzip2) or in a tar or zip
+archive; "-" is standard input.
+
+The keys of RDB files are restored first, and MONITOR logs are merged by time.
+Each client keeps its order, database, transactions and pipelines, and scripts
+run. Keys keep their names, unless the target holds other keys and the log
+writes: then they get a prefix. The report names what was changed or left out.
+
+Cache traces are replayed in order, on an empty keyspace:
   twitter  timestamp,key,key_size,value_size,client,op,TTL
   meta     op_time,key,key_size,op,op_count,size,cache_hits,ttl,…; or the older
            key,op,size,op_count,key_size, which has no times: for --speed 0
   oracle   libCacheSim's oracleGeneral (every operation is a GET)
-  monitor  output of redis-cli monitor; arguments are sent as recorded
 
-Values have the recorded sizes. Up to 18 bytes they are decimal numbers, so that
-counters work; longer ones are random bytes. Misses do not count as errors. If
-the trace has only whole seconds, the operations of a second are spread over it
-at random, or evenly with --arrival constant. Operations on one key keep their
-order. Commands that cannot be replayed (blocking commands, pub/sub, MULTI and
-EXEC, administration) are counted by kind. The replay begins with an empty
-target and without a warm-up.`,
+Their values have the recorded sizes. Up to 18 bytes they are decimal numbers,
+so that counters work; longer ones are random bytes. The operations of a second
+are spread over it at random, or evenly with --arrival constant.`,
 		Example: replayExamples,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -66,6 +67,7 @@ target and without a warm-up.`,
 	f.SortFlags = false
 	registerSystem(f, &o.options.System)
 	registerReplay(f, &o.options.Replay)
+	registerTrace(f, &o.options.Replay)
 	registerClients(f, &o.options)
 	registerMeasurement(f, &o.options)
 	registerChanges(f, &o.options)
@@ -81,10 +83,21 @@ target and without a warm-up.`,
 	return cmd
 }
 
+// registerReplay adds the flags of every command that takes recorded traffic.
 func registerReplay(f *pflag.FlagSet, o *run.Replay) {
+	if workload := f.Lookup("workload"); workload != nil {
+		workload.Usage = "workload: a preset's `name` (see loadgen workloads), a YAML file, a recording or a MONITOR log"
+	}
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
-		pointerFlag(f, &o.Speed, (*pflag.FlagSet).Float64Var, "speed", 1, "`factor` by which to speed up the trace; 0: as fast as possible, in a closed loop")
-		f.IntVar(&o.Amplify, "amplify", 1, "send every operation this many times, each time with other keys: copy 2 of user:{7} is user:{2~7}, copy 2 of page is 2~page")
+		pointerFlag(f, &o.Speed, (*pflag.FlagSet).Float64Var, "speed", 1, "`factor` by which to speed up recorded traffic; 0: as fast as possible, in a closed loop")
+		f.IntVar(&o.Amplify, "amplify", 1, "send every recorded operation this many times, each time with other keys")
+		f.StringArrayVar(&o.Scripts, "script", nil, "`file` with Lua that the recording calls; may be repeated")
+	})
+}
+
+// registerTrace adds the flags that only replay has.
+func registerTrace(f *pflag.FlagSet, o *run.Replay) {
+	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.Var((*countValue)(&o.Limit), "limit", "replay only this many operations, from the beginning (default: all)")
 		f.BoolVar(&o.Fill, "fill", false, "write each key when it is first read, in the recorded size, as a cache does after a miss")
 		f.StringVar(&o.Format, "trace-format", replay.Auto, "format of the trace: auto, twitter, meta, oracle (oracleGeneral) or monitor")

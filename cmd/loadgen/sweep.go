@@ -188,7 +188,7 @@ func checkVaried(f *pflag.FlagSet, setting sweep.Setting, systems []namedSystem)
 
 // sweepDefaults adds what a sweep chooses otherwise than a run does.
 func sweepDefaults(o run.Options) run.Options {
-	if o.Rate == nil && o.Arrival == "" && len(o.Phases) == 0 {
+	if o.Rate == nil && o.Arrival == "" && len(o.Phases) == 0 && !o.Replays() {
 		o.Rate = new(float64)
 	}
 	if s := &o.System; s.Nodes == 0 && s.Replicas == 0 && o.Migrate == nil && !s.Attached() {

@@ -88,6 +88,23 @@ func (o *runCommand) versusArgs(cmd *cobra.Command, args []string) error {
 	if len(o.options.Phases) > 0 || o.options.Requests > 0 {
 		return versus.ErrNoTurns
 	}
+	if o.options.Replays() { // each repetition is the whole recording, from its starting state
+		o.options.Duration = 0
+		o.runs = compare.MinRuns
+	} else {
+		o.chooseSlices()
+	}
+	o.options.System.Target = endpoint.AddScheme(first[0])
+	common := o.options
+	o.common = &common
+	if err := change(&o.options, first[1:]); err != nil {
+		return app.Usagef("versus %s: %w", endpoint.RemoveSecrets(args[0], first), err)
+	}
+	return o.runVersus(cmd)
+}
+
+// chooseSlices sets the defaults for comparing systems under a workload, in time slices.
+func (o *runCommand) chooseSlices() {
 	o.options.Duration = versus.StartLength
 	o.runs = compare.MaxRuns
 	if o.turns == 0 {
@@ -101,11 +118,4 @@ func (o *runCommand) versusArgs(cmd *cobra.Command, args []string) error {
 	if err == nil && o.options.Keys == 0 && spec.Keys > versusKeys && spec.Commands == nil { // commands in a file keep their keys
 		o.options.Keys = versusKeys
 	}
-	o.options.System.Target = endpoint.AddScheme(first[0])
-	common := o.options
-	o.common = &common
-	if err := change(&o.options, first[1:]); err != nil {
-		return app.Usagef("versus %s: %w", endpoint.RemoveSecrets(args[0], first), err)
-	}
-	return o.runVersus(cmd)
 }

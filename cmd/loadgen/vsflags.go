@@ -178,7 +178,7 @@ func change(o *run.Options, words []string) error {
 	registerTarget(f, &o.System)
 	registerRun(f, o)
 	if len(o.Replay.Files) > 0 {
-		registerReplay(f, &o.Replay)
+		registerTrace(f, &o.Replay)
 	}
 	f.VisitAll(func(flag *pflag.Flag) {
 		if list, ok := flag.Value.(pflag.SliceValue); ok {

@@ -213,6 +213,9 @@ func replaySection(rec *results.Record) human.Section {
 	}
 	t.Add("trace", fmt.Sprintf("%s, %s over %s as recorded, read %s", r.Format, human.Counted(r.Read, "operation"), human.Seconds(r.SpanSeconds), how))
 	t.Add("requests", fmt.Sprintf("%s sent for them", human.Count(r.Requests)))
+	if r.Blocking > 0 {
+		t.Add("blocking", human.Count(r.Blocking)+" of these waited for data, and count neither in throughput nor in latency")
+	}
 	if len(r.Skipped) > 0 {
 		t.Add("not replayed", strings.Join(byCount(r.Skipped), ", "))
 	}

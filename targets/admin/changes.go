@@ -35,6 +35,7 @@ type RunChanges struct {
 	Promoted []string       `json:"promoted,omitempty"` // ids of primaries that were replaced by a replica during the run
 	Commands []UndoCommand  `json:"commands,omitempty"` // the inverses of the user's commands, in the order those ran
 	Prefix   string         `json:"prefix,omitempty"`   // prefix of the run's keys, or "" if there are none to remove
+	Replayed bool           `json:"replayed,omitempty"` // further keys have the names of a recording
 	Since    string         `json:"since,omitempty"`    // when the servers were listed, in RFC 3339
 
 	// Standalone is the server that holds the changes, if no cluster or Sentinel names it.

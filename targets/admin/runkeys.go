@@ -52,6 +52,9 @@ func IsRunPrefix(prefix string) bool { return prefix != "" && RunPrefix([]byte(p
 // scanCount is the number of keys that a node examines for one SCAN.
 const scanCount = 1000
 
+// ReplayedRemedy says how to remove keys that a replay has written under their recorded names.
+const ReplayedRemedy = "the target was empty before, so if nobody else has written to it, send FLUSHALL to each primary"
+
 // RemoveKeys deletes every key that begins with the run's prefix, on all
 // primaries. It leaves the keys under a prefix that a user chose.
 func RemoveKeys(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcome {
@@ -64,6 +67,9 @@ func RemoveKeysSlowly(ctx context.Context, cluster targets.Cluster, c *RunChange
 	o := Outcome{Left: &left}
 	if c.Prefix == "" {
 		return o
+	}
+	if c.Replayed {
+		o.Kept = []string{"the keys of the replay stay, since they have no prefix: " + ReplayedRemedy}
 	}
 	if !IsRunPrefix(c.Prefix) {
 		o.Kept = []string{fmt.Sprintf("the keys under %q stay: no run chose that prefix, so they may belong to others", c.Prefix)}

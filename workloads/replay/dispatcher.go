@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 
 	"slotbench/internal/base/hash"
+	"slotbench/internal/redis/slot"
 )
 
 // dispatcher is the state of the goroutine that reads the trace. A tick is the
@@ -16,7 +17,8 @@ import (
 // operations of a tick until the tick is over. Then it spreads them over the
 // tick, and distributes the resulting requests to the streams.
 //
-//	parser → held (one tick) → batches → the streams' inboxes
+//	cache trace  → held (one tick)    → batches → the streams' inboxes
+//	MONITOR logs → pipelines → player ↗
 type dispatcher struct {
 	trace  *Trace
 	quit   <-chan struct{} // closed when the replay is stopped
@@ -29,7 +31,6 @@ type dispatcher struct {
 
 	held    []held
 	args    []span // arguments of all held operations
-	keys    []int
 	bytes   []byte
 	offsets []int64
 
@@ -47,7 +48,7 @@ type dispatcher struct {
 type held struct {
 	op         uint8
 	write      bool
-	args, keys span // parts of the dispatcher's args and keys
+	args       span // a part of the dispatcher's args
 	value      int
 	valueBytes int
 }
@@ -91,18 +92,13 @@ func (d *dispatcher) take(e *entry) error {
 		}
 	}
 	h := held{op: d.trace.op(e.name), write: e.write, value: e.value, valueBytes: e.valueBytes}
-	h.args.from, h.keys.from = len(d.args), len(d.keys)
+	h.args.from = len(d.args)
 	for _, arg := range e.args {
 		from := len(d.bytes)
 		d.bytes = append(d.bytes, arg...)
 		d.args = append(d.args, span{from, len(d.bytes)})
 	}
-	keys := e.keys
-	if d.trace.removal && e.written != nil { // keys that were only read may have existed before
-		keys = e.written
-	}
-	d.keys = append(d.keys, keys...)
-	h.args.to, h.keys.to = len(d.args), len(d.keys)
+	h.args.to = len(d.args)
 	d.held = append(d.held, h)
 	return nil
 }
@@ -133,7 +129,9 @@ func (d *dispatcher) emit(next int64) error {
 			}
 		}
 	}
-	d.held, d.args, d.keys, d.bytes = d.held[:0], d.args[:0], d.keys[:0], d.bytes[:0]
+	d.held = d.held[:0]
+	d.args = d.args[:0]
+	d.bytes = d.bytes[:0]
 	return nil
 }
 
@@ -187,81 +185,75 @@ func (d *dispatcher) exponential() float64 {
 // dispatch makes the requests for one copy of an operation. number is the
 // copy's index.
 func (d *dispatcher) dispatch(h *held, number int) error {
-	why := d.render.keysOf(d, h, number)
-	if why != "" {
+	t, r := d.trace, &d.render
+	key := d.args[h.args.from+1]
+	r.key = appendKey(r.key[:0], t.options.Prefix, d.bytes[key.from:key.to], number)
+	r.slot = slot.Of(r.key)
+	fills := t.options.Fill && !h.write && h.valueBytes > 0
+	switch {
+	case len(r.key) > MaxKeyBytes:
 		if number == 0 { // count it once, not for each copy
-			d.trace.countSkipped(why)
+			t.countSkipped(fmt.Sprintf("with a key of more than %d bytes", MaxKeyBytes))
 		}
-		return nil
+	case t.mode == removing:
+		if h.write || fills {
+			d.removeKey(r.key, 0)
+		}
+	default:
+		r.command(d, h)
+		d.queue(record{op: h.op, write: h.write})
+		if d.seen != nil && !d.remember(r.key, 0) && fills {
+			r.set(h.valueBytes)
+			d.queue(record{op: t.op(fillOp), write: true})
+		}
 	}
-	if d.trace.removal {
-		return d.remove(h)
-	}
-	if err := d.add(h.op, h.write, h); err != nil {
-		return err
-	}
-	if d.seen == nil {
-		return nil
-	}
-	known := d.remember(d.render.key(0))
-	if d.trace.options.Fill && !known && !h.write && h.valueBytes > 0 {
-		d.render.set(h.valueBytes)
-		return d.add(d.trace.op(fillOp), true, nil)
-	}
-	return nil
+	return d.flushIfFull()
 }
 
 // fillOp is the name of the operation that writes a key after its first read.
 const fillOp = "fill"
 
-// remove makes requests that delete the keys of an operation.
-func (d *dispatcher) remove(h *held) error {
-	fills := d.trace.options.Fill && h.valueBytes > 0
-	if !h.write && !fills {
-		return nil
+// removeKey makes a request that deletes a key, unless it has done so recently.
+func (d *dispatcher) removeKey(key []byte, db int32) {
+	if !d.remember(key, db) {
+		d.write(db, wordDel, key)
 	}
-	for i := range d.render.ends {
-		if d.remember(d.render.key(i)) {
-			continue
-		}
-		d.render.del(i)
-		if err := d.add(0, true, nil); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // remember adds a key to the table of recently seen keys. It reports whether
 // the key was already there.
-func (d *dispatcher) remember(key []byte) bool {
+func (d *dispatcher) remember(key []byte, db int32) bool {
 	// The hash is mixed, because its low bits select the table entry.
-	mixed := hash.SplitMix(hash.FNV1a(key)) | 1 // 0 marks an empty entry
+	mixed := (hash.SplitMix(hash.FNV1a(key)) + 2*uint64(db)) | 1 // 0 marks an empty entry
 	place := &d.seen[mixed%seenKeys]
 	known := *place == mixed
 	*place = mixed
 	return known
 }
 
-// add adds a request to the batch of its stream, unless another machine runs
-// that stream. If h is not nil, add renders its command; otherwise the command
-// is already rendered.
-func (d *dispatcher) add(op uint8, write bool, h *held) error {
+// queue adds the rendered request to the batch of its stream, unless another machine runs
+// that stream.
+func (d *dispatcher) queue(rec record) {
 	d.number++
 	d.pending++
-	if stream := int(hash.SplitMix(uint64(d.render.slot)) % uint64(len(d.batches))); d.trace.owns(stream) {
-		if h != nil {
-			d.render.command(d, h)
-		}
-		b := d.batches[stream]
-		if b == nil {
-			b = d.trace.takeBatch()
-			d.batches[stream] = b
-		}
-		b.add(&d.render, record{due: d.due, number: d.number, op: op, write: write})
-		d.pendingOwn++
-		d.pendingBytes += len(d.render.head) + len(d.render.tail)
+	stream := int(rec.sender.Client) % len(d.batches)
+	if d.trace.options.Clients == 0 {
+		stream = int(hash.SplitMix(uint64(d.render.slot)) % uint64(len(d.batches)))
 	}
+	if !d.trace.owns(stream) {
+		return
+	}
+	if d.batches[stream] == nil {
+		d.batches[stream] = d.trace.takeBatch()
+	}
+	rec.due = d.due
+	rec.number = d.number
+	d.batches[stream].add(&d.render, rec)
+	d.pendingOwn++
+	d.pendingBytes += len(d.render.head) + len(d.render.tail)
+}
+
+func (d *dispatcher) flushIfFull() error {
 	if d.pending >= flushRecords || d.pendingBytes >= flushBytes {
 		return d.flush()
 	}
@@ -300,15 +292,10 @@ func (d *dispatcher) flush() error {
 func (t *Trace) read(ctx context.Context) {
 	d := &dispatcher{trace: t, quit: ctx.Done(), batches: make([]*batch, len(t.streams))}
 	d.random.Seed(t.options.Seed, uint64(0x7265706C6179)) // the constant gives a random sequence that nothing else uses
-	if t.options.Fill || t.removal {
+	if t.options.Fill || t.mode == removing {
 		d.seen = make([]uint64, seenKeys)
 	}
-	var err error
-	for _, name := range t.options.Files {
-		if err = t.options.eachTrace(ctx, name, d.readTrace); err != nil {
-			break
-		}
-	}
+	err := d.readFiles(ctx)
 	stopped := errors.Is(err, errStopped)
 	if !stopped && d.emit(math.MaxInt64) == nil {
 		_ = d.flush() // fails only if the replay is stopped
@@ -322,7 +309,27 @@ func (t *Trace) read(ctx context.Context) {
 	t.becomeReady()
 }
 
-// readTrace reads one trace. It returns errEnough when it reaches Options.Limit.
+// readFiles makes the requests of the trace's mode.
+func (d *dispatcher) readFiles(ctx context.Context) error {
+	t := d.trace
+	if t.mode != replaying {
+		if err := d.readDumps(ctx); err != nil || t.mode == restoring {
+			return err
+		}
+	}
+	logs := newPlayer(d)
+	for {
+		before := d.number
+		err := t.options.walk(ctx, visitor{rows: d.readTrace, pipeline: logs.play, bad: t.countBad})
+		if err != nil || !t.options.Endless || d.number == before {
+			return err
+		}
+		logs.earlier += t.options.Survey.LastNanos - d.first
+		d.last = d.first
+	}
+}
+
+// readTrace reads one cache trace. It returns errEnough when it reaches Options.Limit.
 func (d *dispatcher) readTrace(in *input) error {
 	d.trace.mu.Lock()
 	d.trace.counts.Format = string(in.reader.Format())
@@ -337,19 +344,12 @@ func (d *dispatcher) readTrace(in *input) error {
 		}
 		err := in.next(&e)
 		var bad fault
-		var skipped skip
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.As(err, &bad):
 			if err := d.trace.countBad(in, bad); err != nil {
 				return err
-			}
-			continue
-		case errors.As(err, &skipped):
-			d.trace.countSkipped(string(skipped))
-			if limit := d.trace.options.Limit; d.trace.countRead(0, false) >= limit && limit > 0 {
-				return errEnough
 			}
 			continue
 		case err != nil:

@@ -7,32 +7,27 @@ import (
 	"slotbench/internal/load/traffic"
 )
 
-// entry is one operation of a trace.
+// entry is one operation of a cache trace.
 type entry struct {
 	nanos  int64    // timestamp in the trace
 	repeat int      // number of identical operations, at least 1
 	write  bool     // whether the operation changes a key
 	name   string   // name in reports
-	args   [][]byte // arguments, beginning with the command's name; args[value] is nil
+	args   [][]byte // arguments, beginning with the command's name and its key; args[value] is nil
 	value  int      // index of the argument that is a value of valueBytes random bytes; 0: there is none
 	// valueBytes is the size of the value that the operation wrote or found.
 	valueBytes int
-	keys       []int // indices of the arguments that are keys, ascending
-	written    []int // indices of the written keys, if the command also reads others
 }
 
 // next reads the trace's next operation. The entry's memory is valid until the next
-// call. The error is io.EOF at the end of the trace. After an error of type fault or
-// skip, reading continues with the next entry. Any other error ends the reading.
+// call. The error is io.EOF at the end of the trace. After an error of type fault,
+// reading continues with the next entry. Any other error ends the reading.
 func (in *input) next(e *entry) error {
 	record, err := in.reader.Next()
 	if err != nil {
 		return faultOf(err)
 	}
 	e.nanos = record.Nanos
-	if in.reader.Format() == traffic.Monitor {
-		return in.monitor.fillEntry(&record.Command, e)
-	}
 	return in.rows.fillEntry(&record.Row, e)
 }
 
@@ -59,8 +54,6 @@ func faultf(format string, args ...any) error { return fault{fmt.Sprintf(format,
 // by this text.
 type skip string
 
-func (s skip) Error() string { return string(s) }
-
 // snippet returns the beginning of an invalid line for an error message.
 func snippet(line []byte) string {
 	const most = 40
@@ -81,7 +74,6 @@ var (
 	wordNX     = []byte("NX")
 	wordXX     = []byte("XX")
 	wordEX     = []byte("EX")
-	firstKey   = []int{1}
 )
 
 // cacheOp is the Redis command that replaces an operation of a cache.
@@ -114,7 +106,9 @@ var cacheOps = [traffic.Ops]cacheOp{
 // seconds, or "" if there is none.
 func (e *entry) cache(done traffic.Op, key, ttl []byte, valueBytes int) {
 	op := &cacheOps[done]
-	e.repeat, e.name, e.write, e.keys, e.written = 1, done.String(), !done.Reads(), firstKey, nil
+	e.repeat = 1
+	e.name = done.String()
+	e.write = !done.Reads()
 	e.value, e.valueBytes = 0, valueBytes
 	e.args = append(e.args[:0], op.word, key)
 	if op.value {

@@ -2,6 +2,8 @@ package replay
 
 import (
 	"bufio"
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +14,7 @@ import (
 
 	"slotbench/internal/keys/unpack"
 	"slotbench/internal/load/traffic"
+	"slotbench/internal/redis/keyspec"
 )
 
 // sniffBytes is the number of leading bytes of a trace that are used to recognise its
@@ -20,10 +23,9 @@ const sniffBytes = 4 << 10
 
 // input is one trace of a file. An archive may contain several.
 type input struct {
-	name    string
-	reader  *traffic.Reader
-	monitor monitorCommands
-	rows    rowCommands
+	name   string
+	reader *traffic.Reader
+	rows   rowCommands
 }
 
 // errUntimed is returned when a trace without timestamps is to be replayed at
@@ -33,10 +35,34 @@ var errUntimed = errors.New("the trace has no times (Meta's traces have timestam
 // errEnough ends eachTrace early without a failure.
 var errEnough = errors.New("enough was read")
 
-// eachTrace calls use for each trace in a file: the file itself, or the members
+// eachTrace is like eachFile, for the traces. It passes over RDB files, and over the logs of
+// nodes that got no command.
+func (o *Options) eachTrace(ctx context.Context, path string, use func(*input) error) error {
+	return o.eachFile(ctx, path, func(name string, file *bufio.Reader) error {
+		switch {
+		case isDump(file) && !Rereadable(path):
+			return fmt.Errorf("%s: %w", name, errLoneDump)
+		case isDump(file), len(o.Files) > 1 && isIdleLog(file):
+			return nil
+		}
+		in := &input{name: name}
+		if err := in.open(file, o); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		return use(in)
+	})
+}
+
+// isIdleLog reports whether a file has only the reply to MONITOR.
+func isIdleLog(file *bufio.Reader) bool {
+	head, err := file.Peek(len("+OK\r\n") + 1)
+	return errors.Is(err, io.EOF) && traffic.IsMonitorReply(bytes.TrimSpace(head))
+}
+
+// eachFile calls use for the content of a file, or for each of the members
 // of an archive. It stops at the first error and returns it. When ctx ends, a
 // blocked read of a pipe returns errStopped.
-func (o *Options) eachTrace(ctx context.Context, name string, use func(*input) error) error {
+func (o *Options) eachFile(ctx context.Context, name string, use func(name string, file *bufio.Reader) error) error {
 	if name == "-" && o.Stdin == nil {
 		return fmt.Errorf("%s: standard input can't be read again", name)
 	}
@@ -58,15 +84,11 @@ func (o *Options) eachTrace(ctx context.Context, name string, use func(*input) e
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
-		in := &input{name: name}
+		member := name
 		if file.Name != "" {
-			in.name += ":" + file.Name
+			member += ":" + file.Name
 		}
-		err = in.open(file.Reader, o)
-		if err != nil {
-			return fmt.Errorf("%s: %w", in.name, err)
-		}
-		if err := use(in); err != nil {
+		if err := use(member, file.Reader); err != nil {
 			return err
 		}
 	}
@@ -94,7 +116,6 @@ func (in *input) open(file *bufio.Reader, o *Options) (err error) {
 	} else if strings.Contains(strings.ToLower(filepath.Base(in.name)), "oraclegeneral") {
 		reading.Format = traffic.Oracle
 	}
-	in.monitor = monitorCommands{confined: o.Confined, scripts: map[string]bool{}}
 	in.reader, err = traffic.NewReader(file, reading)
 	if unknown, ok := errors.AsType[*traffic.UnknownFormat](err); ok {
 		return unknownFormat(unknown.Head)
@@ -143,8 +164,10 @@ const maxChecked = 100_000
 // no file contains an operation.
 func (o *Options) Check() error {
 	var empty []error
+	found := false
 	for _, name := range o.Files {
 		if !Rereadable(name) {
+			found = true
 			continue
 		}
 		var reasons error // why the traces of this file have no operation
@@ -158,44 +181,53 @@ func (o *Options) Check() error {
 		})
 		switch {
 		case errors.Is(err, errEnough):
+			found = true
 		case err != nil:
 			return err
 		case reasons != nil:
 			empty = append(empty, reasons)
 		}
 	}
-	if len(empty) > 0 && len(empty) == len(o.Files) {
-		return errors.Join(empty...)
+	if found {
+		return nil
 	}
-	return nil
+	return cmp.Or(errors.Join(empty...), fmt.Errorf("%s: found no traffic: an RDB file needs the MONITOR logs that follow it", o.Files[0]))
 }
 
 // whyEmpty returns the reason why no operation of a file can be replayed, or ""
 // if one can be.
 func (in *input) whyEmpty() string {
-	var e entry
-	badLines, skippedEntries, first := 0, 0, ""
+	badLines, skipped, first := 0, 0, ""
 	for range maxChecked {
-		err := in.next(&e)
-		var bad fault
-		var skipped skip
+		sent, err := in.tryNext()
+		bad, isBad := errors.AsType[fault](err)
 		switch {
-		case errors.Is(err, io.EOF) && badLines+skippedEntries == 0:
+		case errors.Is(err, io.EOF) && badLines+skipped == 0:
 			return "it is empty"
 		case errors.Is(err, io.EOF) && badLines == 0:
-			return fmt.Sprintf("%d operations, none of a kind that is replayed", skippedEntries)
+			return fmt.Sprintf("%d operations, none of a kind that is replayed", skipped)
 		case errors.Is(err, io.EOF):
 			return fmt.Sprintf("%d bad lines, the first of them: %s", badLines, first)
-		case errors.As(err, &bad):
+		case isBad:
 			badLines++
-			if badLines == 1 {
-				first = in.reader.Where() + ": " + bad.reason
-			}
-		case errors.As(err, &skipped):
-			skippedEntries++
-		default:
+			first = cmp.Or(first, in.reader.Where()+": "+bad.reason)
+		case err != nil || sent:
 			return "" // an operation was found, or the replay will report the error itself
+		default:
+			skipped++
 		}
 	}
 	return ""
+}
+
+// tryNext reads an operation, and reports whether it is of a kind that is replayed.
+func (in *input) tryNext() (sent bool, err error) {
+	if !in.isLog() {
+		return true, in.next(new(entry))
+	}
+	record, err := in.reader.Next()
+	if err != nil {
+		return false, faultOf(err)
+	}
+	return newRule(keyspec.Find(record.Command.Args)).role != roleRefused, nil
 }

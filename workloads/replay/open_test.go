@@ -24,7 +24,7 @@ func TestCheckFindsTracesWithoutOperations(t *testing.T) {
 		{"empty", "", Auto, "the input is empty"},
 		{"empty", "", Oracle, "it is empty"},
 		{"bad", "what is this\nand this\n", Twitter, "2 bad lines, the first of them: line 1"},
-		{"skipped", "1.5 [0 127.0.0.1:1] \"PING\"\n", Monitor, "1 operations, none of a kind"},
+		{"skipped", "1.5 [0 127.0.0.1:1] \"INFO\"\n", Monitor, "1 operations, none of a kind"},
 	} {
 		path := file(c.name, c.text)
 		o := Options{Files: []string{path}, Format: c.format}

@@ -2,7 +2,6 @@ package replay
 
 import (
 	"bytes"
-	"slices"
 	"strconv"
 
 	"slotbench/internal/redis/resp"
@@ -13,45 +12,11 @@ import (
 // a value that the stream makes when it sends the request, and a tail.
 type renderer struct {
 	slot       slot.Slot
-	keyBytes   []byte // keys of the current copy, concatenated
-	ends       []int
+	key        []byte // of the current copy
 	head, tail []byte
 	keyAt      int
 	keyLen     int
 	valueBytes int // -1 if there is no value
-}
-
-// key returns the i-th key of the current copy.
-func (r *renderer) key(i int) []byte {
-	from := 0
-	if i > 0 {
-		from = r.ends[i-1]
-	}
-	return r.keyBytes[from:r.ends[i]]
-}
-
-// keysOf makes the keys for a copy of an operation. If the copy has to be
-// skipped, keysOf returns the reason, and otherwise "".
-func (r *renderer) keysOf(d *dispatcher, h *held, number int) string {
-	r.keyBytes, r.ends = r.keyBytes[:0], r.ends[:0]
-	for i, k := range d.keys[h.keys.from:h.keys.to] {
-		arg := d.args[h.args.from+k]
-		from := len(r.keyBytes)
-		r.keyBytes = appendKey(r.keyBytes, d.trace.options.Prefix, d.bytes[arg.from:arg.to], number)
-		r.ends = append(r.ends, len(r.keyBytes))
-		key := r.keyBytes[from:]
-		if len(key) > MaxKeyBytes {
-			return "with a key of more than " + strconv.Itoa(MaxKeyBytes) + " bytes"
-		}
-		s := slot.Of(key)
-		switch {
-		case i == 0:
-			r.slot = s
-		case s != r.slot && d.trace.cluster && !d.trace.removal:
-			return string(skipCrossSlot)
-		}
-	}
-	return ""
 }
 
 // copyMark stands between the number of a copy and the original key.
@@ -74,14 +39,14 @@ func appendKey(dst []byte, prefix string, key []byte, number int) []byte {
 	return append(append(dst, copyMark), key...)
 }
 
-// command renders an operation with the keys from keysOf.
+// command renders an operation with r.key.
 func (r *renderer) command(d *dispatcher, h *held) {
-	args, keys := d.args[h.args.from:h.args.to], d.keys[h.keys.from:h.keys.to]
+	args := d.args[h.args.from:h.args.to]
 	r.begin(len(args))
 	out := &r.head
 	for i, arg := range args {
-		if at, isKey := slices.BinarySearch(keys, i); isKey {
-			r.bulkKey(out, r.key(at), at == 0)
+		if i == 1 {
+			r.bulkKey(out, r.key, true)
 			continue
 		}
 		if h.value > 0 && i == h.value {
@@ -99,22 +64,23 @@ func (r *renderer) command(d *dispatcher, h *held) {
 func (r *renderer) set(valueBytes int) {
 	r.begin(3)
 	r.head = resp.AppendBulk(r.head, wordSet)
-	r.bulkKey(&r.head, r.key(0), true)
+	r.bulkKey(&r.head, r.key, true)
 	r.valueBytes = valueBytes
 	r.head = appendLength(r.head, valueBytes)
 	r.tail = append(r.tail, "\r\n"...)
 }
 
-// del renders a DEL of one of the keys.
-func (r *renderer) del(i int) {
-	r.begin(2)
-	r.slot = slot.Of(r.key(i))
-	r.head = resp.AppendBulk(r.head, wordDel)
-	r.bulkKey(&r.head, r.key(i), true)
+func (r *renderer) begin(args int) {
+	r.clear()
+	r.head = resp.AppendArray(r.head, args)
 }
 
-func (r *renderer) begin(args int) {
-	r.head, r.tail, r.valueBytes = resp.AppendArray(r.head[:0], args), r.tail[:0], -1
+func (r *renderer) clear() {
+	r.head = r.head[:0]
+	r.tail = r.tail[:0]
+	r.keyAt = 0
+	r.keyLen = 0
+	r.valueBytes = -1
 }
 
 // bulkKey appends a key. The first key must be in the head, because it

@@ -2,6 +2,10 @@
 // traces as CSV (Twitter's, Meta's), libCacheSim's oracleGeneral, and the
 // output of MONITOR. Files may be plain, gzip or zstd.
 //
+// MONITOR logs are merged by time (merge.go) and cut into the pipelines of their clients
+// (log.go), which a player turns into requests. RDB files hold their starting state (dump.go).
+// A Survey reads all of that once beforehand.
+//
 // Memory use does not depend on the length of the trace: one goroutine reads
 // the trace, and waits while a queue of limited size is full. If the goroutine
 // is too slow, requests have due times in the past. The package opens no socket
@@ -28,6 +32,7 @@ const (
 	MaxKeyBytes    = 64 << 10             // largest size of a key with its prefix and padding
 	MaxValueBytes  = 512 << 20            // largest size of a value, which is also the limit of Redis
 	MaxArguments   = 1 << 16              // largest number of arguments of a command in a MONITOR log
+	MaxClients     = 512                  // recorded clients that get connections of their own, by default
 	MaxAmplify     = 1000
 	MaxSpeed       = 1e6
 	MaxOps         = 32   // largest number of operations that reports distinguish; further ones are "other"
@@ -62,7 +67,7 @@ func Formats() []string { return []string{Auto, Twitter, Meta, Oracle, Monitor} 
 // Options configures a replay. A zero field means the default given in its
 // comment.
 type Options struct {
-	Files   []string  // in chronological order; "-" means Stdin
+	Files   []string  // cache traces in chronological order, or MONITOR logs and RDB files; "-" means Stdin
 	Stdin   io.Reader // read for the name "-"
 	Format  string    // default: Auto
 	Speed   float64   // factor for the recorded speed; 0 means as fast as possible
@@ -73,9 +78,23 @@ type Options struct {
 	Even    bool      // whether to spread the operations of a tick evenly instead of randomly
 	Prefix  string    // prefix of every key; must not contain braces
 	Seed    uint64    // seed of the values, and of the times within a tick
-	// Confined skips the commands that may change keys without the prefix:
-	// scripts of which the opposite is not proven, and COPY to another database.
-	Confined bool
+
+	// The other options are for MONITOR logs. These describe the recording.
+	Scripts        []string // texts of scripts that the logs may lack
+	Libraries      []string `json:"-"` // sources of functions that the files may lack
+	RecordedMillis int64    // the start of the recording that all files belong to; 0: they were made by hand
+	Survey         *Survey  // nil: no RDB file is read, and each line is judged by those before it
+	// IsLock, if not nil, selects keys of the RDB files that are left out.
+	IsLock func(key []byte) bool `json:"-"`
+
+	// These describe the target and the driver.
+	Clients    int             // the most clients that are kept apart; 0: the driver knows neither clients nor transactions
+	Databases  bool            // the target has the recorded databases
+	Loaded     map[string]bool // the IDs of the scripts and functions that the target has
+	Confined   bool            // nothing is sent that may change or list keys without the prefix
+	ReadOnly   bool            // nothing is sent that changes anything
+	StartNanos int64           // the Unix time at which the replay begins; 0: times in arguments stay
+	Endless    bool            // the logs begin again at their end; needs a Survey
 }
 
 // Validate returns an error that lists every fault.
@@ -108,25 +127,35 @@ func (o *Options) Validate() error {
 
 // Counts holds the progress and the error counts of a replay.
 type Counts struct {
-	Format     string           // recognised format
-	Read       int64            // number of operations in the trace, including skipped ones
-	Dealt      int64            // number of resulting requests, including copies and fills
-	Skipped    map[string]int64 // number of operations that are not replayed, by reason
-	Bad        int64            // number of invalid lines
-	Faults     []string         // file, line and reason of the first invalid lines
-	OutOfOrder int64            // number of operations timestamped earlier than the previous operation; they are sent together with that operation
-	Crowded    int64            // number of ticks with too many operations to spread them evenly
-	Late       int64            // number of requests that were read after they were due
-	LateNanos  int64            // longest delay of a late request (a lower bound)
-	SpanNanos  int64            // recorded time between the first and the last operation
-	Ended      bool             // whether the trace has reached its end or Limit
+	Format     string             // recognised format
+	Read       int64              // number of operations in the trace, including skipped ones
+	Dealt      int64              // number of resulting requests, including copies and fills
+	Skipped    map[string]int64   // number of operations that are not replayed, by reason
+	Altered    [Alterations]int64 // number of operations that are not sent as recorded
+	Bad        int64              // number of invalid lines
+	Faults     []string           // file, line and reason of the first invalid lines
+	OutOfOrder int64              // number of operations timestamped earlier than the previous operation; they are sent together with that operation
+	Crowded    int64              // number of ticks with too many operations to spread them evenly
+	Late       int64              // number of requests that were read after they were due
+	LateNanos  int64              // longest delay of a late request (a lower bound)
+	SpanNanos  int64              // recorded time between the first and the last operation
+	Ended      bool               // whether the trace has reached its end or Limit
 }
+
+// mode says which requests a Trace makes of its files.
+type mode uint8
+
+const (
+	replaying mode = iota
+	restoring      // writes the keys of the RDB files
+	removing       // deletes the keys that the other two write
+)
 
 // Trace reads a trace while a load sends its requests.
 type Trace struct {
 	options Options
 	cluster bool
-	removal bool // whether the replay deletes the keys that the trace writes, instead of writing them
+	mode    mode
 	index   int  // index of this machine, if several machines divide the streams
 	of      int  // number of machines that divide the streams; 0: this machine runs all streams
 	taken   bool // whether Take was called
@@ -173,7 +202,7 @@ func (t *Trace) Closed() bool { return t.options.Speed == 0 }
 
 // Start begins to read the trace for the given number of streams, and returns
 // when the queue is full. If cluster is true, commands with keys in several
-// slots are skipped. Start returns an error if the first file cannot be opened
+// slots are divided or skipped. Start returns an error if the first file cannot be opened
 // or recognised, or if ctx ends first. The caller must call Stop in any case.
 func (t *Trace) Start(ctx context.Context, streams int, cluster bool) error {
 	if t.cancel != nil {
@@ -208,8 +237,8 @@ func (t *Trace) Stop() {
 	}
 }
 
-// Streams returns the logical streams that this machine runs. All operations on
-// a slot go to the same stream, so that operations on a key keep their order.
+// Streams returns the logical streams that this machine runs. All operations of
+// a client go to the same stream or, without Options.Clients, all on a slot.
 func (t *Trace) Streams() []*Stream {
 	var own []*Stream
 	for i, s := range t.streams {
@@ -228,9 +257,19 @@ func (t *Trace) Removal() *Trace {
 	o.Speed, o.MaxBad, o.Stdin = 0, -1, nil
 	if read, _ := t.Counts(); read.Read > 0 {
 		o.Limit = read.Read
+	} else if o.Survey != nil {
+		o.Limit = o.Survey.Lines
 	}
 	r := New(o)
-	r.removal = true
+	r.mode = removing
+	return r
+}
+
+// Restoration returns a trace that writes the keys of the RDB files, as fast as possible.
+func (t *Trace) Restoration() *Trace {
+	r := New(t.options)
+	r.options.Speed = 0
+	r.mode = restoring
 	return r
 }
 

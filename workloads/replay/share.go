@@ -51,6 +51,9 @@ func (t *Trace) Take(r Reading) {
 	for kind, n := range c.Skipped {
 		all.Skipped[kind] = max(all.Skipped[kind], n)
 	}
+	for how, n := range c.Altered {
+		all.Altered[how] = max(all.Altered[how], n)
+	}
 	t.late.Add(c.Late)
 	t.lateNanos.Store(max(t.lateNanos.Load(), c.LateNanos))
 	if len(r.Ops) > len(t.ops) {

@@ -6,22 +6,40 @@ import (
 	"slices"
 )
 
-// The reasons for skipping an operation that Counts.Omitted treats specially.
+// The reasons for skipping an operation that several places name.
 const (
 	skipScripted   skip = "called by a script, which is replayed itself"
-	skipDatabase   skip = "in a database other than 0"
-	skipBlocking   skip = "blocks its connection"
+	skipIdleScript skip = "a script that called nothing, or failed with NOSCRIPT"
+	skipAdmin      skip = "administers the server"
+	skipConnection skip = "belongs to its connection"
+	skipNoClients  skip = "needs the connection of its client"
 	skipCrossSlot  skip = "with keys in several slots"
-	skipUnconfined skip = "may change keys of others, which --overwrite allows"
+	skipUnconfined skip = "may reach keys of others, which --overwrite allows"
 )
 
 // remedies says how to send the operations that are skipped for a reason.
 var remedies = map[skip]string{
-	skipDatabase:   `to replay database 1, change "[1 " to "[0 " in its lines`,
-	skipBlocking:   "send such commands from a workload file (loadgen help own-commands)",
+	skipConnection: "a replay keeps its connections open, unless --reconnect-every is given",
+	skipNoClients:  "replay from files with the wire driver, and without agents",
 	skipCrossSlot:  "replay on a standalone server, or give the keys a common hash tag",
 	skipUnconfined: "replay on an empty server, or accept that with --overwrite",
 }
+
+// Alteration is a way in which a command is sent otherwise than it was recorded.
+type Alteration uint8
+
+// The alterations. With those of a script, its calls are sent in its place.
+const (
+	ScriptUnknown    Alteration = iota // neither its text is known, nor does the target have it
+	ScriptUnconfined                   // it may use keys without the prefix
+	ScriptExpires                      // see Script.Expires
+	ScriptCrossSlot                    // its keys are in several slots
+	SplitBySlot                        // a command or transaction became several
+	FoldedDatabase                     // its database became a prefix
+	SharedConnection                   // its client is beyond Options.Clients
+	GuessedID                          // it names a stream entry to which the target gives another ID
+	Alterations                        // their number
+)
 
 // generalRemedy is the advice for a reason that remedies does not list.
 const generalRemedy = "loadgen help workload-format lists what a replay does not send"

@@ -31,9 +31,8 @@ func TestMonitorStamps(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range int64(requests) {
-			var e entry
-			if err := in.next(&e); err != nil || e.nanos != 1000*(c.first+i*c.step) {
-				t.Fatalf("%s from %d µs: request %d is at %d ns, %v", c.server, c.first, i, e.nanos, err)
+			if record, err := in.reader.Next(); err != nil || record.Nanos != 1000*(c.first+i*c.step) {
+				t.Fatalf("%s from %d µs: request %d is %+v, %v", c.server, c.first, i, record, err)
 			}
 		}
 	}

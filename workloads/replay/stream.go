@@ -21,6 +21,8 @@ type record struct {
 	slot       slot.Slot
 	op         uint8
 	write      bool
+	sender     request.Sender
+	form       *request.Form
 }
 
 // batch holds consecutive requests of one stream.
@@ -66,12 +68,16 @@ type Stream struct {
 
 	batch       *batch
 	at          int
-	timed       bool  // whether the stream has a schedule
-	dueReturned bool  // whether the schedule has already returned the due time of the next request
-	polled      int64 // time of the latest poll that the schedule returned
+	sender      request.Sender // of the latest request
+	timed       bool           // whether the stream has a schedule
+	dueReturned bool           // whether the schedule has already returned the due time of the next request
+	polled      int64          // time of the latest poll that the schedule returned
 }
 
-var _ request.Source = (*Stream)(nil)
+var _ request.RecordedSource = (*Stream)(nil)
+
+// Sender returns who sent the request that Next has made last.
+func (s *Stream) Sender() request.Sender { return s.sender }
 
 func (s *Stream) push(b *batch) {
 	s.mu.Lock()
@@ -147,6 +153,8 @@ func (s *Stream) Next(r *request.Request) bool {
 	r.Op, r.Write, r.Slot = request.Op(rec.op), rec.write, rec.slot
 	r.Stream, r.Seq = s.number, rec.number
 	r.KeyAt, r.KeyLen = int(rec.keyAt), int(rec.keyLen)
+	r.Form = rec.form
+	s.sender = rec.sender
 	r.Frame = append(r.Frame[:0], head...)
 	if rec.valueBytes >= 0 {
 		s.trace.value(r, int(rec.valueBytes), rec.number)

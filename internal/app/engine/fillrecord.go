@@ -50,7 +50,7 @@ func (e *engine) fill(m *measurement) {
 	e.note(e.metrics.Interference(m.Before.Nodes, m.After.Nodes, rec.Environment.StealShare, e.timeline.CarriedOut))
 	if e.Trace != nil {
 		e.note(metrics.CheckScripts(&rec.Totals))
-		e.note(metrics.CheckCold(e.Trace, &rec.Totals))
+		e.note(metrics.CheckCold(e.Trace, &rec.Totals, e.target.Shared()))
 	}
 	if rec.ErrorExamples = e.errorExamples(rec.Totals.ErrorKinds); rec.ErrorExamples != "" {
 		rec.Notify(results.RequestsFailed.New(results.FailedWith + rec.ErrorExamples))

@@ -143,7 +143,7 @@ func (e *engine) connectClients(ctx context.Context) {
 
 // connect opens the connections of the next load, unless the run measures how clients connect.
 func (e *engine) connect(ctx context.Context, connections int) {
-	if e.ReconnectEvery > 0 || e.ConnectRamp > 0 {
+	if e.ReconnectEvery > 0 || e.ConnectRamp > 0 || (e.Trace != nil && e.Trace.Options().Clients > 0) {
 		return
 	}
 	switch driver := e.driver.(type) {

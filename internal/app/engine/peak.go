@@ -29,7 +29,7 @@ const maxSettles = 5
 func (e *engine) raisesConnections() bool {
 	searches := e.Rate == RateProbe || e.isSession || e.Pilot
 	keysByClient := e.StreamPerClient || (e.Closed() && e.Workload.DealsOut())
-	return e.ChoosesConnections && searches && !keysByClient && e.ReconnectEvery == 0 && !e.lacksCPUs()
+	return e.ChoosesConnections && e.Trace == nil && searches && !keysByClient && e.ReconnectEvery == 0 && !e.lacksCPUs()
 }
 
 // crowded reports whether the servers and the load generator have more busy threads than CPUs.

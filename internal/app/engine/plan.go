@@ -176,6 +176,12 @@ type Plan struct {
 	Workload *workloads.Workload
 	Trace    *replay.Trace // sent instead of the workload's load; nil: no replay
 	Cluster  targets.Cluster
+	// Survey returns the survey of Trace, as replay.NewSurvey does. It may be nil.
+	Survey func(context.Context) (*replay.Survey, error)
+	// TraceNotices qualifies the recording that Trace replays.
+	TraceNotices notice.List
+	// KeepsClients is true if the load's driver follows request.Load.Recorded.
+	KeepsClients bool
 	// Original is what the traffic of Trace cost when it was recorded; nil: unknown.
 	Original *traffic.Cost
 	// ChoosesThreads gives an open loop only those of Config.Threads that its work needs.

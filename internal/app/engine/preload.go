@@ -46,6 +46,9 @@ func preloadersOn(target targetstate.Target, loadConnections int) int {
 
 // preload writes every key once. Then it counts the keys on the nodes.
 func (e *engine) preload(ctx context.Context) (err error) {
+	if e.Trace != nil {
+		return e.stageTrace(ctx)
+	}
 	if e.Workload.Spec().StartEmpty || e.Reuse {
 		return nil
 	}

@@ -92,6 +92,9 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	e.unloaded = target.Before
 	e.nodes = events.NewNodes(target, e.timeline)
 	e.changes = rollback.NewTracker(target, e.Pending, e.locks, e.Prefix)
+	if e.statement.KeepsNames() {
+		e.changes.KeepNames()
+	}
 	e.metrics = metrics.Run{Settings: e.Settings, Target: target, Workload: e.Workload}
 	return nil
 }

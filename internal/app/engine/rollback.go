@@ -48,6 +48,9 @@ func (e *engine) rollBack(ctx context.Context) {
 // tries again as long as other keys can be removed, and for some time after
 // that, since a node may recover.
 func (e *engine) removeKeys(ctx context.Context) error {
+	if e.Trace != nil && e.Trace.Options().Survey != nil {
+		return e.removeLogKeys(ctx)
+	}
 	wrote := e.written
 	e.written = nil // the removal itself writes no keys
 	reconnect, restore := e.spareDriver()

@@ -31,6 +31,9 @@ type Session struct {
 	stop func()     // stops reporting the run's state
 	done func()     // stops checking the nodes' processes
 	gone chan error // receives an error if a node's process has ended
+
+	recordedPerSec float64 // of a trace
+	replayed       bool    // the target is no longer in the trace's starting state
 }
 
 // trialDrain is how long a load waits for its last answers. If they take
@@ -112,7 +115,11 @@ func (s *Session) Peak(ctx context.Context, length time.Duration) (*results.Phas
 	defer end()
 	defer func(drain time.Duration) { s.e.Drain = drain }(s.e.Drain)
 	s.AwaitReplies(DefaultDrain) // new connections may take longer than a trial waits
-	peak, err := s.e.findPeak(ctx, length)
+	find := s.e.findPeak
+	if s.e.Trace != nil {
+		find = s.tracePeak
+	}
+	peak, err := find(ctx, length)
 	return peak, cmp.Or(s.ended(ctx, false, ""), err)
 }
 
@@ -125,7 +132,7 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 	e.rate, e.Plan.Rate = rate, rate
 	e.chooseThreads()
 	e.connect(ctx, e.Connections)
-	if warmup > 0 {
+	if warmup > 0 && e.Trace == nil {
 		load := e.load(e.Streams())
 		load.Nanos = int64(warmup)
 		if _, err := e.send(ctx, load, sinks.NewCounter(e.driver.Workers())); err != nil {
@@ -138,6 +145,13 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 	options.PlainSeries = true
 	recorder := results.NewRecorder(options)
 	load := e.load(0)
+	if e.Trace != nil {
+		var stop func()
+		if load, stop, err = s.traceLoad(ctx, rate); err != nil {
+			return t, err
+		}
+		defer stop()
+	}
 	load.Nanos = int64(length)
 	e.watch.Enter(progress.Trying, length, 0, func() progress.State {
 		l := recorder.Live()

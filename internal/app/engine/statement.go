@@ -14,7 +14,6 @@ import (
 	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/workloads"
-	"slotbench/workloads/replay"
 )
 
 // DryRun returns what a run of a plan would do. It only reads from the target.
@@ -60,10 +59,10 @@ func surveyed(ctx context.Context, plan Plan, isSession bool) (*engine, error) {
 
 // state makes the run's statement.
 func (e *engine) state(ctx context.Context, target targetstate.Target) (err error) {
-	if e.Trace != nil && target.Shared() && !e.Overwrite {
-		options := e.Trace.Options()
-		options.Confined = true
-		e.Trace = replay.New(options)
+	if e.Trace != nil {
+		if err := e.fitTrace(ctx, target); err != nil {
+			return err
+		}
 	}
 	run := e.Plan.describe(e.loadPhases())
 	run.Target = target

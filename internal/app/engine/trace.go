@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/metrics"
@@ -13,27 +14,24 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
+	"slotbench/targets"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
 )
 
 // sendTrace replays the trace as one phase.
 func (e *engine) sendTrace(ctx context.Context, m *measurement, sink request.Sink) (request.Tally, error) {
-	t := e.Trace
+	t, load, err := e.startTrace(ctx, e.Trace.Options())
+	e.Trace = t
 	defer t.Stop()
-	load, err := e.openTrace(ctx, t, e.Streams(), false)
 	if err != nil {
 		return request.Tally{}, app.Usagef("replay: %w", err)
 	}
-	load.Connections = e.Connections
-	load.Pipeline = e.Pipeline
+	if load.Recorded && !t.Closed() {
+		load.Pipeline = targets.MaxPipeline // the log does not show whether a client waited for its replies
+	}
 	load.Nanos = int64(e.Duration)
 	load.Began = m.startNoiseClock(0)
-	if e.statement.Memory.HasBudget() {
-		for i := range load.Streams {
-			load.Streams[i].Source = budgeted{load.Streams[i].Source, e}
-		}
-	}
 	tally, err := e.sendPart(ctx, m, load, sink)
 	if err != nil {
 		return tally, err
@@ -59,20 +57,64 @@ func (e *engine) sendTrace(ctx context.Context, m *measurement, sink request.Sin
 	phase.Operations = metrics.WithRequests(phase.Operations)
 	e.rec.Phases = append(e.rec.Phases, phase)
 	var warnings notice.List
-	e.rec.Replay, warnings, m.traceErr = metrics.Replay(t)
+	e.rec.Replay, warnings, m.traceErr = metrics.Replay(t, tally)
 	e.note(warnings)
 	return tally, nil
 }
 
+// readerLead is the time that the reader of a trace gets before a start that is fixed in advance.
+const readerLead = 200 * time.Millisecond
+
+// startTrace begins to read a trace, and returns its load, which must be sent at once. The caller
+// must stop the trace in any case.
+func (e *engine) startTrace(ctx context.Context, o replay.Options) (*replay.Trace, request.Load, error) {
+	streams := e.Streams()
+	switch {
+	case o.Clients > 0:
+		streams = min(o.Clients, e.driver.Workers(), cmp.Or(e.loadThreads, o.Clients))
+	case o.Speed == 0:
+		streams = e.Connections
+	}
+	// The reader writes times into commands, so it must know the start. The IDs of stream entries
+	// fit best if the replay lies whole milliseconds after the recording.
+	start, reading := time.Now(), ctx
+	fixed := o.Survey != nil && o.Survey.HasTimes && e.coordinator == nil
+	if fixed {
+		start = start.Add(readerLead + time.Duration(o.Survey.FirstNanos-start.UnixNano())%time.Millisecond)
+		var cancel context.CancelFunc
+		reading, cancel = context.WithDeadline(ctx, start)
+		defer cancel()
+	}
+	o.StartNanos = start.UnixNano()
+	t := replay.New(o)
+	load, err := e.openTrace(reading, t, streams, false)
+	if fixed && (err == nil || reading.Err() != nil) {
+		<-reading.Done()
+		load.Start = start
+		err = context.Cause(ctx)
+	}
+	load.Connections = e.Connections
+	load.Pipeline = e.Pipeline
+	if load.Recorded = o.Clients > 0; load.Recorded {
+		load.Connections = streams
+	}
+	if e.statement.Memory.HasBudget() {
+		for i, stream := range t.Streams() {
+			load.Streams[i].Source = budgeted{stream, e}
+		}
+	}
+	return t, load, err
+}
+
 // budgeted is a stream of a trace that ends the run before a node is full.
 type budgeted struct {
-	request.Source
+	*replay.Stream
 	e *engine
 }
 
 // Next implements request.Source.
 func (s budgeted) Next(r *request.Request) bool {
-	if !s.Source.Next(r) {
+	if !s.Stream.Next(r) {
 		return false
 	}
 	if !r.Write || len(r.Frame) == 0 {
@@ -85,7 +127,7 @@ func (s budgeted) Next(r *request.Request) bool {
 	return err == nil
 }
 
-// removeTraceKeys reads the trace again and deletes the keys that it wrote.
+// removeTraceKeys reads a cache trace again and deletes the keys that it wrote.
 func (e *engine) removeTraceKeys(ctx context.Context) error {
 	t := e.Trace.Removal()
 	defer t.Stop()

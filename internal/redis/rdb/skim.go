@@ -143,6 +143,8 @@ type Skimmer struct {
 	// Pulse, if not nil, is called from time to time, even within large values.
 	// If it returns an error, reading ends.
 	Pulse func(offset int64) error
+	// Library, if not nil, is called with the source of each function library.
+	Library func(source string)
 	// Cluster must be set if the server was a node of a cluster. Up to Redis
 	// 7.2, keys take more memory in cluster mode, and the file does not record the
 	// mode.
@@ -372,7 +374,11 @@ func (s *Skimmer) opcode(op byte) {
 		w.counts(3)
 		s.info.Cluster = true
 	case opFunction:
-		w.skipString()
+		if s.Library == nil {
+			w.skipString()
+		} else if source := w.string(); w.err == nil {
+			s.Library(string(source))
+		}
 		s.info.Functions++
 	case opModuleAux:
 		w.count() // id of the module

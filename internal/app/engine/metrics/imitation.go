@@ -41,7 +41,7 @@ const (
 func CostOf(rec *results.Record, m *Measurement, ownCommands int64) traffic.Cost {
 	t := &rec.Totals
 	c := traffic.Cost{
-		Requests: t.Requests, Errors: t.Errors, Nodes: len(rec.Nodes),
+		Requests: t.Requests + m.Tally.Waits, Errors: t.Errors, Nodes: len(rec.Nodes),
 		Commands: -1, BytesIn: -1, BytesOut: -1, SocketReads: -1, Hits: -1, Misses: -1,
 	}
 	if t.BytesIn > 0 { // client libraries do not tell

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"slotbench/internal/base/notice"
+	"slotbench/internal/load/request"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/workloads/replay"
@@ -11,15 +12,19 @@ import (
 
 // Replay returns how much of the trace was read. It returns an error if the
 // trace could not be read to its end.
-func Replay(trace *replay.Trace) (read *results.Replay, notices notice.List, err error) {
+func Replay(trace *replay.Trace, tally request.Tally) (read *results.Replay, notices notice.List, err error) {
 	counts, err := trace.Counts()
 	read = &results.Replay{
 		Format: counts.Format, Read: counts.Read, Requests: counts.Dealt, Skipped: counts.Skipped,
 		BadLines: counts.Bad, Faults: counts.Faults, OutOfOrder: counts.OutOfOrder, Crowded: counts.Crowded,
 		Late: counts.Late, LateMillis: float64(counts.LateNanos) / 1e6, SpanSeconds: float64(counts.SpanNanos) / 1e9,
-		Whole: counts.Ended && err == nil,
+		Whole: counts.Ended && err == nil, Blocking: tally.Waits,
 	}
-	notices = checkSkipped(counts.Omitted())
+	notices = Departures(&counts)
+	if float64(tally.Unserved) > skippedShare*float64(tally.Waits) {
+		notices.Addf(traceUnserved, "%s never ran, because an earlier one of their client still waited for data or for its timeout",
+			human.Counted(tally.Unserved, "blocking command"))
+	}
 	if counts.Late > 0 {
 		notices.Addf(traceReaderLate, "the trace's reader was late for %d requests, by up to %.0f ms or more: "+
 			"their response times include this delay as client lag; lower --speed or --amplify, or give the client more CPU",
@@ -42,6 +47,37 @@ func Replay(trace *replay.Trace) (read *results.Replay, notices notice.List, err
 	return read, notices, nil
 }
 
+// alterations has the notice for each way in which a replay changes commands. Its text follows
+// their share of the log.
+var alterations = [replay.Alterations]struct {
+	kind          notice.Kind
+	subject, text string
+}{
+	replay.ScriptUnknown:    {traceScriptsReplaced, "unknown", "call a script whose text is unknown, or that the target refused" + replaced + "; give its text with --script FILE"},
+	replay.ScriptUnconfined: {traceScriptsReplaced, "prefix", "call a script that may miss the prefix of its keys" + replaced + "; it runs on a local or empty target"},
+	replay.ScriptExpires:    {traceScriptsReplaced, "expiry", "call a script that sets a time of expiry, which is past by now" + replaced},
+	replay.ScriptCrossSlot:  {traceScriptsReplaced, "slots", "call a script with keys in several slots" + replaced + "; it runs on a standalone server"},
+	replay.SplitBySlot:      {traceAltered, "slots", "span several slots or databases, alone or in a transaction, and were split; a standalone server takes any slots"},
+	replay.FoldedDatabase:   {traceAltered, "databases", "use further databases, whose keys got a prefix such as db1: instead; an empty standalone server keeps them apart"},
+	replay.SharedConnection: {traceAltered, "clients", "come from more clients than the replay has connections, and share these; " +
+		"raise --connections, or imitate short connections with --reconnect-every"},
+	replay.GuessedID: {traceAltered, "streams", "name stream entries whose IDs the server makes from its clock; some miss their entry, which may then stay pending"},
+}
+
+const replaced = ", so the commands that it called were sent as a transaction, without the cost of Lua"
+
+// Departures returns what a replay has left out or changed.
+func Departures(counts *replay.Counts) notice.List {
+	omitted := counts.Omitted()
+	notices := checkSkipped(omitted)
+	for how, n := range counts.Altered {
+		if a := alterations[how]; n > 0 {
+			notices.Add(a.kind.Newf("%s of the commands %s", human.Percent(min(1, float64(n)/float64(omitted.Of))), a.text).About(a.subject))
+		}
+	}
+	return notices
+}
+
 // If at least this share of a trace's operations is skipped, the record gets a warning.
 const skippedShare = 0.05
 
@@ -58,8 +94,8 @@ func checkSkipped(o replay.Omission) (notices notice.List) {
 // CheckScripts returns a warning if a trace called scripts that the target does not have.
 func CheckScripts(t *results.Totals) (notices notice.List) {
 	if n := t.ErrorKinds["NOSCRIPT"]; n > 0 {
-		notices.Addf(traceScriptsMissing, "%s failed with NOSCRIPT, because a replay sends EVALSHA but not SCRIPT LOAD: "+
-			"load the scripts on each primary of a running target, and replay with --target", human.Counted(n, "request"))
+		notices.Addf(traceScriptsMissing, "%s failed with NOSCRIPT, because the log shows neither the script nor its commands: "+
+			"give its text with --script FILE", human.Counted(n, "request"))
 	}
 	return notices
 }
@@ -68,14 +104,22 @@ func CheckScripts(t *results.Totals) (notices notice.List) {
 // the empty cache.
 const coldShare = 0.5
 
-// CheckCold returns a note if many reads of a trace found no key. The keys were
-// probably written before the trace began.
-func CheckCold(trace *replay.Trace, t *results.Totals) (notices notice.List) {
-	if trace.Options().Fill || float64(t.Misses) <= coldShare*float64(t.Hits+t.Misses) {
-		return nil
+// CheckCold returns a notice if reads may have missed keys that were written before the trace
+// began. shared says whether the target holds keys of others.
+func CheckCold(trace *replay.Trace, t *results.Totals, shared bool) (notices notice.List) {
+	o := trace.Options()
+	missed := float64(t.Misses) / float64(max(1, t.Hits+t.Misses))
+	switch {
+	case o.Fill || o.Restored() > 0 || o.RecordedMillis != 0 || t.Misses+t.Undecided == 0:
+	case o.Survey != nil && shared && o.Prefix != "":
+		notices.Addf(tracePrefixMisses, "%s of the reads found nothing: the prefix %q hides the target's own keys from the replay; "+
+			"name an RDB file before the log to restore them under the prefix", human.Percent(missed), o.Prefix)
+	case o.Survey != nil && !shared && t.Misses > 0:
+		notices.Addf(traceColdStart, "%s of the reads found nothing: the replay begins with an empty keyspace; "+
+			"name an RDB file before the log, or use analyze record", human.Percent(missed))
+	case o.Survey == nil && missed > coldShare:
+		notices.Addf(traceColdStart, "%.0f %% of the reads found nothing: the replay begins with an empty keyspace; "+
+			"--fill writes a key after its first read, as a cache does", 100*missed)
 	}
-	notices.Addf(traceColdStart, "%.0f %% of the reads found nothing: the replay begins with an empty keyspace; "+
-		"--fill writes a key after its first read, as a cache does",
-		100*float64(t.Misses)/float64(t.Hits+t.Misses))
 	return notices
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/notice"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/workloads/replay"
 )
@@ -23,7 +24,7 @@ func TestSkippedOperationsAreAWarning(t *testing.T) {
 	} {
 		trace := replay.New(replay.Options{})
 		trace.Take(replay.Reading{Counts: replay.Counts{Read: 2000, Skipped: c.skipped}})
-		_, checks, err := Replay(trace)
+		_, checks, err := Replay(trace, request.Tally{})
 		if err != nil {
 			t.Fatal(err)
 		}

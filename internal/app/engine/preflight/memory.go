@@ -209,6 +209,9 @@ func (n need) parts() string {
 // lowerNeed lists options that reduce a need to the headroom that a node has, the most
 // effective one first.
 func (m *Memory) lowerNeed(n need, has float64) string {
+	if m.restored != nil && n.preload > n.buffers {
+		return "the recorded keys do not fit: replay fewer of them"
+	}
 	keys := "--keys"
 	if fits := (has/memoryMargin - n.buffers - n.growth - n.server) / n.preload; fits < 1 && fits*float64(m.run.Workload.Keys()) >= 1 {
 		keys = fmt.Sprintf("--keys (to %d)", int64(fits*float64(m.run.Workload.Keys())))

@@ -13,6 +13,9 @@ import (
 
 // dataText describes the keys that the run writes: "100,000 keys (34 MB)".
 func (m *Memory) dataText() string {
+	if m.restored != nil {
+		return fmt.Sprintf("%s (%s) and those of the log", human.Counted(m.run.preloadRequests(), "recorded key"), human.Bytes(lists.Sum(m.restored)))
+	}
 	if m.run.Trace != nil {
 		return "the keys of the trace"
 	}

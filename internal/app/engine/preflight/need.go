@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/workloads"
+	"slotbench/workloads/replay"
 )
 
 // The constants for estimating how much memory a run needs on the servers.
@@ -45,6 +46,7 @@ type estimate struct {
 	keysInRequest float64             // at most
 	preloaded     float64             // bytes that the preload sends
 	before        []targets.NodeStats // nil if the nodes are not started yet
+	restored      []float64           // memory of the keys that a replay restores, by node; nil: none
 	measured      []float64           // growth for each request that a slow start has found, by node
 }
 
@@ -58,6 +60,7 @@ func newEstimate(r *Run, t *slot.Topology) *estimate {
 		measured:      make([]float64, len(t.Nodes)),
 	}
 	if r.Trace != nil {
+		e.restored = restoredBytes(r.Trace.Options(), t)
 		return e // its requests are not known in advance
 	}
 	e.footprints = w.Footprints()
@@ -84,6 +87,22 @@ func newEstimate(r *Run, t *slot.Topology) *estimate {
 		e.addReceivers(w.Receptions(), len(t.Nodes))
 	}
 	return e
+}
+
+// restoredBytes returns the memory of a replay's starting state on each node.
+func restoredBytes(o replay.Options, t *slot.Topology) []float64 {
+	if o.Restored() == 0 {
+		return nil
+	}
+	bytes := make([]float64, len(t.Nodes))
+	for s, size := range o.Survey.SlotBytes {
+		owner := t.Owner(slot.Slot(s * int(t.Count()) / len(o.Survey.SlotBytes)))
+		bytes[max(0, owner)] += float64(size) * float64(o.Amplify)
+	}
+	for i := range bytes {
+		bytes[i] += float64(o.Restored()) * float64(len(o.Prefix)) / float64(len(bytes))
+	}
+	return bytes
 }
 
 // addReceivers adds the connections of subscribers and consumers.
@@ -156,6 +175,10 @@ func (e *estimate) needs(requests, seconds float64) []need {
 				newKeys[node] += share * keys
 			}
 		}
+	}
+	for i, bytes := range e.restored {
+		needs[i].preload = bytes
+		newKeys[i] = bytes / leastKeyBytes
 	}
 	for i := range needs {
 		needs[i].buffers = e.connections*connectionBytes + max(e.preloading, e.loadBuffers())

@@ -33,6 +33,7 @@ type Object struct {
 	exists   bool // a node has such an object before the run
 	stays    bool // the run does not undo its command
 
+	source    string   // of a library that a replay loads
 	functions []string // the names in the library that exists, on all nodes
 }
 
@@ -88,6 +89,9 @@ func MayMakeObjects(w *workloads.Workload) bool {
 func (r *Run) objects() (all []Object, varies bool) {
 	const each = 4 // examples of a line; two may have the same random name by chance
 	w := r.Workload
+	if r.Trace != nil {
+		return librariesOf(r.Trace.Options().Libraries), false
+	}
 	if !MayMakeObjects(w) {
 		return nil, false
 	}
@@ -109,6 +113,25 @@ func (r *Run) objects() (all []Object, varies bool) {
 		}
 	}
 	return all, varies
+}
+
+// librariesOf returns the first library of each name.
+func librariesOf(sources []string) (all []Object) {
+	for _, source := range sources {
+		name := libraryName.FindStringSubmatch(source)
+		if name != nil && !slices.ContainsFunc(all, func(o Object) bool { return o.Name == name[1] }) {
+			all = append(all, Object{Kind: library, Name: name[1], source: source})
+		}
+	}
+	return all
+}
+
+// Libraries returns the sources of the function libraries that a replay may load.
+func (s *Statement) Libraries() []string {
+	if !s.run.Target.Attached() {
+		return s.run.Trace.Options().Libraries
+	}
+	return lists.Map(s.Objects, func(o Object) string { return o.source })
 }
 
 // findObjects finds out which objects the run creates or replaces, and how to undo that.

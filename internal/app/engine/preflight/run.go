@@ -70,6 +70,9 @@ func (r *Run) preloads() bool { return r.preloadRequests() > 0 }
 
 // preloadRequests returns the number of requests in the preload.
 func (r *Run) preloadRequests() (requests int64) {
+	if r.Trace != nil {
+		return r.Trace.Options().Restored()
+	}
 	if r.Reuse {
 		return 0
 	}

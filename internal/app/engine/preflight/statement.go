@@ -101,6 +101,11 @@ func (s *Statement) need(flag, reason, remedy string) {
 	s.Needs = append(s.Needs, Need{flag, reason, remedy})
 }
 
+// KeepsNames reports whether the run replays keys under their recorded names, instead of its prefix.
+func (s *Statement) KeepsNames() bool {
+	return s.run.Trace != nil && s.run.Trace.Options().Prefix != s.run.Prefix
+}
+
 // Flags returns the flags of consent that the run lacks. agreeable is false if
 // they are not enough to let it begin.
 func (s *Statement) Flags() (flags []string, agreeable bool) {
@@ -149,7 +154,10 @@ func (s *Statement) Refusal() error {
 // writes reports whether the run may change a key.
 func (r *Run) writes(ctx context.Context) bool {
 	w := r.Workload
-	if r.Trace != nil || r.FillMisses || len(w.Spec().Consumers) > 0 {
+	if r.Trace != nil {
+		return !r.Trace.Options().ReadOnly
+	}
+	if r.FillMisses || len(w.Spec().Consumers) > 0 {
 		return true
 	}
 	ops := w.Ops()

@@ -195,6 +195,8 @@ func (s *Statement) namesText() string {
 	switch {
 	case !s.Writes || !s.run.Target.Attached():
 		return ""
+	case s.KeepsNames():
+		text = ". They have their recorded names"
 	case !s.run.GivenPrefix && admin.IsRunPrefix(s.run.Prefix): // the rest of it depends on the flags of consent
 		text = fmt.Sprintf(". Their names begin with %q", admin.RunsPrefix)
 	case s.run.Prefix != "":

@@ -67,7 +67,11 @@ func (k *Tracker) RemoveProbeKeys(ctx context.Context, keys []string) {
 // that a repair can remove them. An empty prefix means that there are no such
 // keys.
 func (k *Tracker) logKeys(prefix string) {
-	if err := k.pending.Undo.Note(func(c *admin.RunChanges) { c.Prefix = prefix }); err != nil {
+	err := k.pending.Undo.Note(func(c *admin.RunChanges) {
+		c.Prefix = prefix
+		c.Replayed = k.keepsNames && prefix != ""
+	})
+	if err != nil {
 		k.report.Notices.Addf(rollbackLogFailed, "%v", err)
 	}
 }
@@ -77,6 +81,10 @@ func (k *Tracker) logKeys(prefix string) {
 func (k *Tracker) addPendingKeys(ctx context.Context) (remedy string) {
 	if k.forgetKeys != nil {
 		k.forgetKeys()
+	}
+	if k.keepsNames {
+		k.forgetKeys = k.pending.add(fmt.Sprintf("the keys of the replay remain on %s; %s", k.target.Name, admin.ReplayedRemedy))
+		return admin.ReplayedRemedy
 	}
 	remedy = "to remove them:\n  "
 	if access := k.target.Cluster.Access(); access.Username != "" || access.Password != "" {

@@ -31,6 +31,7 @@ type Tracker struct {
 	locks   *locks.Locks
 	prefix  string // of the run's keys
 
+	keepsNames bool              // see KeepNames
 	forgetKeys func()            // removes the line about the run's keys from pending; nil: there is none
 	server     *targets.Identity // of a standalone target; nil: it is not checked
 	failedOver []pendingFailover
@@ -41,6 +42,9 @@ type Tracker struct {
 func NewTracker(s targetstate.Target, pending *Pending, held *locks.Locks, prefix string) *Tracker {
 	return &Tracker{target: s, pending: pending, locks: held, prefix: prefix}
 }
+
+// KeepNames says that the run's keys have the names of a recording, on a target that was empty.
+func (k *Tracker) KeepNames() { k.keepsNames = true }
 
 // Report says what a Tracker has found, and what it could not undo.
 type Report struct {

@@ -71,9 +71,15 @@ func (e *Experiment) prepare(runner *run.Runner, s *System) (err error) {
 	case e.Migrating:
 		options.Migrate = &slots // slots migrate on attached targets too
 		s.search.Migrate = slots
+		if options.Replays() {
+			options.Duration = s.search.Trial // a replay with a migration needs one
+		}
 	}
 	if s.setup, err = runner.Prepare(options, time.Now()); err != nil {
 		return err
+	}
+	if options.Replay.Speed != nil {
+		return app.Usagef("--speed does not apply to capacity, which searches for it: leave it out")
 	}
 	if len(s.setup.Plan.Events) > 0 {
 		return app.Usagef("workload %s has events: a search cannot repeat them", s.setup.Workload)

@@ -91,7 +91,7 @@ func (r *Report) ratesSection() human.Section {
 // answer says up to which rate a system meets the objective.
 func (s *Record) answer() []human.Line {
 	who := fmt.Sprintf("%s (%s, %s)", s.name(), report.ProductText(s.Target.Product+" "+s.Target.Version), s.Target.Mode)
-	text := fmt.Sprintf("%s meets %s up to %s", who, s.Objective, findingText(&s.Idle))
+	text := fmt.Sprintf("%s meets %s up to %s", who, s.Objective, s.findingText(&s.Idle))
 	switch {
 	case s.Idle.PerSec > 0:
 	case len(s.Idle.Searches) == 0:
@@ -102,7 +102,7 @@ func (s *Record) answer() []human.Line {
 	switch during := s.During; {
 	case during == nil || len(during.Searches) == 0:
 	case during.PerSec > 0:
-		text += "; while slots migrate, up to " + findingText(during)
+		text += "; while slots migrate, up to " + s.findingText(during)
 	default:
 		text += "; while slots migrate, at no rate"
 	}
@@ -120,7 +120,15 @@ func (s *Record) loadgenDecided() bool {
 	return len(failed) > 0 && 2*len(prompt) <= len(failed)
 }
 
-func findingText(f *results.CapacityFinding) string {
+// findingText gives a capacity, also as a multiple of the recorded traffic.
+func (s *Record) findingText(f *results.CapacityFinding) string {
+	if s.RecordedPerSec == 0 {
+		return rateText(f)
+	}
+	return fmt.Sprintf("%s, %s times the recorded traffic of %s", rateText(f), human.Significant(f.PerSec/s.RecordedPerSec, 3), human.Ops(s.RecordedPerSec))
+}
+
+func rateText(f *results.CapacityFinding) string {
 	if f.Low >= f.High {
 		return human.Ops(f.PerSec)
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
@@ -16,6 +17,9 @@ import (
 
 // clientsText says with how many clients the capacity was measured.
 func (s *Record) clientsText() string {
+	if s.RecordedPerSec > 0 {
+		return human.Counted(s.Config.Connections, "client") + " and the recorded pipelines"
+	}
 	return fmt.Sprintf("%s and pipeline %d", human.Counted(s.Config.Connections, "connection"), s.Config.Pipeline)
 }
 
@@ -41,7 +45,11 @@ func (s *Record) ownNotices() notice.List {
 	if len(notices.Serious()) == 0 && s.loadgenDecided() {
 		notices.Addf(limitedByLoadgen, "loadgen itself was late in the trials that failed, so the server may handle more")
 	}
-	if s.limitedBy(results.LimitedByConnections) {
+	switch {
+	case s.RecordedPerSec > 0 && (s.limitedBy(results.LimitedByConnections) || s.Config.Connections < runconfig.DefaultConnections):
+		notices.Addf(limitedByConnections, "the replay has only %s, and each waits for its replies, so the server may handle more: "+
+			"--amplify adds clients with keys of their own", human.Counted(s.Config.Connections, "client"))
+	case s.limitedBy(results.LimitedByConnections):
 		notices.Addf(limitedByConnections, "this is the limit of loadgen's %s, not of the server, which did not slow down: raise --connections or --pipeline",
 			human.Counted(s.Config.Connections, "connection"))
 	}

@@ -36,7 +36,7 @@ func (s *Setup) checkAgents() error {
 			"leave out --join, --listen or the event")
 	}
 	if c.Replays {
-		if _, err := s.trace().Locate(); err != nil {
+		if _, err := s.traceOptions.Locate(); err != nil {
 			return app.Usagef("--join, --listen: %w", err)
 		}
 	}

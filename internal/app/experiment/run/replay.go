@@ -2,10 +2,14 @@ package run
 
 import (
 	"cmp"
+	"context"
+	"fmt"
 	"os"
 	"slices"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine"
+	"slotbench/targets/admin"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
 )
@@ -20,6 +24,7 @@ type Replay struct {
 	Limit   int64
 	MaxBad  int64
 	Fill    bool
+	Scripts []string // files
 }
 
 // Rereadable reports whether all files can be read again, unlike a pipe.
@@ -27,9 +32,18 @@ func (r *Replay) Rereadable() bool {
 	return !slices.ContainsFunc(r.Files, func(name string) bool { return !replay.Rereadable(name) })
 }
 
+// Replays reports whether the load is recorded traffic.
+func (o *Options) Replays() bool {
+	named := o.Workload != "" && !slices.Contains(workloads.Names(), o.Workload) && !isYAML(o.Workload)
+	return len(o.Replay.Files) > 0 || (named && replay.Recognised(o.Workload))
+}
+
 // setReplay makes the plan replay a trace, if the user gave one.
 func (s *Setup) setReplay() error {
 	if len(s.Replay.Files) == 0 {
+		if s.Replay.Speed != nil || s.Replay.Amplify != 0 || len(s.Replay.Scripts) > 0 {
+			return app.Usagef("--speed, --amplify and --script need recorded traffic: name a recording or a log with --workload")
+		}
 		return nil
 	}
 	c := &s.Plan.Config
@@ -39,7 +53,7 @@ func (s *Setup) setReplay() error {
 	case s.Keys != 0 || s.ValueSize != "" || s.Ratio != "" || s.Slot != nil ||
 		s.Rate != nil || s.Warmup != nil || s.Requests != 0 || len(s.Phases) > 0:
 		return app.Usagef("--keys, --value-size, --ratio, --slot, --rate, --warmup, --requests and --phase do not apply to a trace, " +
-			"which determines what is sent and when: leave them out")
+			"which determines what is sent and when: leave them out; --speed changes its rate")
 	case s.Replay.MaxBad < 0:
 		return app.Usagef("--max-bad %d: want 1 or more", s.Replay.MaxBad)
 	case s.Arrival == string(workloads.Closed):
@@ -56,6 +70,16 @@ func (s *Setup) setReplay() error {
 	if err := options.Check(); err != nil {
 		return app.Usage(err)
 	}
+	for _, file := range s.Replay.Scripts {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return app.Usagef("--script: %w", err)
+		}
+		options.AddScript(string(text))
+	}
+	s.traceOptions = options
+	s.Plan.Survey = s.survey
+	s.Plan.KeepsClients = cmp.Or(s.Client.Driver, engine.DriverWire) == engine.DriverWire && !s.Agents.Shared() && s.ConnectRamp == 0
 	c.Replays = true
 	c.Requests = 0
 	c.Phases = nil
@@ -68,12 +92,25 @@ func (s *Setup) setReplay() error {
 	return nil
 }
 
+// survey reads the trace once for all runs of a command.
+func (s *Setup) survey(ctx context.Context) (*replay.Survey, error) {
+	key := fmt.Sprintf("%q %q %s %d", s.Replay.Files, s.Replay.Scripts, s.Replay.Format, s.Replay.Limit)
+	if survey, known := s.runner.surveys.Load(key); known {
+		return survey.(*replay.Survey), nil
+	}
+	survey, err := replay.NewSurvey(ctx, s.traceOptions)
+	if err == nil {
+		s.runner.surveys.Store(key, survey)
+	}
+	return survey, err
+}
+
 // trace returns the options for replaying the trace.
 func (o *Options) trace() replay.Options {
 	return replay.Options{
 		Files: o.Replay.Files, Stdin: os.Stdin, Format: cmp.Or(o.Replay.Format, replay.Auto),
 		Speed: ValueOr(o.Replay.Speed, 1), Amplify: cmp.Or(o.Replay.Amplify, 1), Limit: o.Replay.Limit,
 		MaxBad: cmp.Or(o.Replay.MaxBad, replay.DefaultMaxBad), Fill: o.Replay.Fill,
-		Even: o.Arrival == string(workloads.Constant), Seed: ValueOr(o.Seed, DefaultSeed),
+		Even: o.Arrival == string(workloads.Constant), Seed: ValueOr(o.Seed, DefaultSeed), IsLock: admin.IsLock,
 	}
 }

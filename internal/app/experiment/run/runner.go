@@ -43,6 +43,7 @@ type Runner struct {
 	undoNeedsPassword bool
 	unlisted          bool // the run changes an attached target, but has no folder for that file
 
+	surveys      sync.Map                // a *replay.Survey for each trace that was read
 	kept         *sync.Map               // a *preflight.Earlier for each target on which runs leave verbatim keys; parts share it
 	reservations *preflight.Reservations // of the runs at the same time; parts share it
 

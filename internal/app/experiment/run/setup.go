@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 	"slotbench/workloads"
+	"slotbench/workloads/replay"
 )
 
 // Setup is a run whose options are all resolved from the user's choices, the
@@ -23,6 +24,7 @@ type Setup struct {
 	runner           *Runner
 	typed            Options // as the user gave them
 	options          workloads.Options
+	traceOptions     replay.Options             // set by setReplay
 	events           []timeline.Event           // first the workload's, then those of the options
 	checkGatesOn     func(*slot.Topology) error // set by CheckGates
 	clientCPUs       []int

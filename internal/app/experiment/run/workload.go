@@ -41,7 +41,7 @@ func (s *Setup) setWorkload() error {
 
 // loadSpec loads the workload that --workload names. If the run replays a
 // trace, it uses a placeholder instead, whose requests are never sent. The user
-// can name a trace with --trace or with --workload.
+// can name a trace as an argument of replay or with --workload.
 func (s *Setup) loadSpec() (err error) {
 	own := s.Given != nil || len(s.Commands) > 0
 	switch {
@@ -58,7 +58,7 @@ func (s *Setup) loadSpec() (err error) {
 		return err
 	}
 	s.Workload = cmp.Or(s.Workload, workloads.Default)
-	if len(s.Replay.Files) == 0 && !slices.Contains(workloads.Names(), s.Workload) && !isYAML(s.Workload) && replay.Recognised(s.Workload) {
+	if len(s.Replay.Files) == 0 && s.Replays() {
 		s.Replay.Files = []string{s.Workload}
 	}
 	if len(s.Replay.Files) == 0 {
@@ -117,7 +117,7 @@ func (s *Setup) Compile() error {
 		return app.Usage(err)
 	}
 	if len(s.Replay.Files) > 0 {
-		trace := s.trace()
+		trace := s.traceOptions
 		trace.Prefix = s.Plan.Prefix
 		s.Plan.Trace = replay.New(trace)
 	}

@@ -139,7 +139,7 @@ func (p *point) prepare(runner *run.Runner) (err error) {
 
 // warmup returns the warm-up of the point's whole runs.
 func (p *point) warmup() *time.Duration {
-	if p.Options.Warmup == nil && len(p.setup.Plan.Phases) == 0 {
+	if p.Options.Warmup == nil && len(p.setup.Plan.Phases) == 0 && !p.setup.Plan.Replays {
 		return new(DefaultWarmup)
 	}
 	return p.Options.Warmup

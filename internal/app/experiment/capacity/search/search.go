@@ -106,6 +106,7 @@ func Find(ctx context.Context, s *engine.Session, p Plan) (*results.Capacity, er
 	probe, err := s.Peak(ctx, min(p.Trial, engine.DefaultProbe))
 	if err == nil {
 		out.ProbePerSec = probe.OpsPerSec
+		out.RecordedPerSec = s.RecordedPerSec()
 		out.ProbeLimitedBy = probe.LimitedBy
 		out.Config = rec.Config // with the connections that the probe has chosen
 		try := func(ctx context.Context, rate float64, during bool) (results.CapacityTrial, error) {

@@ -1,0 +1,102 @@
+// Package staging fits the replay of MONITOR logs to a target. It decides which names the
+// keys get, loads the scripts, and finds the keys that scripts have left. It sends no load.
+//
+//	target                                names of the keys   RDB files
+//	local, or known to be empty           as recorded         restored
+//	holds keys, and the logs only read    as recorded         not read
+//	holds keys, or --key-prefix is given  with the prefix     restored under the prefix
+package staging
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/text/human"
+	"slotbench/targets/nodes"
+	"slotbench/workloads/replay"
+)
+
+var (
+	keysNotRestored = notice.Define("replay_keys_not_restored", notice.Note, "hits")
+	logMissing      = notice.Define("replay_log_missing", notice.Warning)
+	noSubscribers   = notice.Define("replay_without_subscribers", notice.Note)
+	clientsMixed    = notice.Define("replay_clients_mixed", notice.Warning)
+	fewerClients    = notice.Define("replay_fewer_clients", notice.Note)
+)
+
+// Settings holds what the user has chosen for a replay.
+type Settings struct {
+	GivenPrefix  bool
+	Overwrite    bool
+	Connections  int  // 0: not given
+	KeepsClients bool // the driver can send a recorded load
+}
+
+// Fit returns the options of a replay for a target. It only reads from the target.
+func Fit(ctx context.Context, o replay.Options, target targetstate.Target, s Settings) (replay.Options, notice.List) {
+	o.Confined = target.Shared() && !s.Overwrite
+	survey := o.Survey
+	if survey == nil {
+		return o, nil
+	}
+	restores := survey.Keys > 0 && (s.GivenPrefix || !target.Shared())
+	o.ReadOnly = !survey.Changes && !restores
+	if !s.GivenPrefix && (o.ReadOnly || !target.Shared()) {
+		o.Prefix = ""
+	}
+	if s.KeepsClients {
+		o.Clients = min(survey.Clients*o.Amplify, cmp.Or(s.Connections, replay.MaxClients))
+		// Consent and repair cover only the target's own database.
+		harmless := o.ReadOnly || (o.Prefix == "" && !target.Shared())
+		o.Databases = harmless && hasDatabase(ctx, target, slices.Max(append([]int{0}, survey.Databases...)))
+	}
+	o.Libraries = nil
+	if !o.Confined && callsFunctions(survey) {
+		if _, err := target.Cluster.Command(ctx, 0, "FUNCTION", "LIST"); err == nil {
+			o.Libraries = survey.Libraries
+		}
+	}
+	return o, caveats(&o, s)
+}
+
+// hasDatabase reports whether a replay may use the databases up to db. A user who names a
+// database has set only that one aside.
+func hasDatabase(ctx context.Context, target targetstate.Target, db int) bool {
+	access := target.Cluster.Access()
+	if target.IsCluster() || access.DB != 0 || access.KeysOnly {
+		return false
+	}
+	client := redisclient.New(nodes.ClientOptions(access, target.Topology.Nodes[0]))
+	defer client.Close()
+	return client.Do(ctx, "SELECT", db).Err() == nil
+}
+
+// caveats returns how the replay will differ from the recording, as far as that is known beforehand.
+func caveats(o *replay.Options, s Settings) notice.List {
+	survey := o.Survey
+	notices := survey.Coverage()
+	if o.ReadOnly && survey.Keys > 0 {
+		notices.Addf(keysNotRestored, "the log only reads, so it is replayed on the keys that the target holds; "+
+			"--key-prefix restores the recorded keys next to them")
+	}
+	if survey.Unlogged > 0 && o.RecordedMillis == 0 {
+		notices.Addf(logMissing, "%s of the keys lie in a range of slots for which no log has a request: the log of a node seems to be missing",
+			human.Percent(survey.Unlogged))
+	}
+	if survey.Publishes {
+		notices.Addf(noSubscribers, "clients that subscribed before the log began are missing, so a PUBLISH may cost less than it did")
+	}
+	switch {
+	case !s.KeepsClients:
+		notices.Addf(clientsMixed, "the recorded clients lose their order, pipelines and transactions, "+
+			"which need the wire driver, without agents and without --connect-ramp")
+	case s.Connections > o.Clients:
+		notices.Addf(fewerClients, "--connections is only a limit: the replay has %s, as recorded; --amplify multiplies them",
+			human.Counted(o.Clients, "client"))
+	}
+	return notices
+}

@@ -1,0 +1,83 @@
+package staging
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"slotbench/internal/base/fanout"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/slot"
+	"slotbench/targets"
+	"slotbench/targets/admin"
+	"slotbench/targets/nodes"
+	"slotbench/workloads/replay"
+)
+
+var keysUnexplained = notice.Define("replay_keys_unexplained", notice.Warning)
+
+// deletionsAtOnce is the length of a pipeline of RemoveStrays.
+const deletionsAtOnce = 500
+
+// RemoveStrays deletes the keys that scripts have named otherwise than in the recording. The target
+// must have been empty before the replay. Still, another client may have written to it since, so
+// a key must have a pattern that the scripts are known to write. Any other stays, with a notice.
+func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, o *replay.Options) (notice.List, error) {
+	databases := []int{access.DB}
+	if o.Databases {
+		databases = o.Survey.Databases
+	}
+	others := make([]string, len(t.Nodes))
+	err := fanout.Each(ctx, t.Nodes, fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) error {
+		if t.Slots(i) == 0 {
+			return nil
+		}
+		options := nodes.ClientOptions(access, node)
+		for _, options.DB = range databases {
+			other, err := removeStraysIn(ctx, options, o.Survey)
+			if err != nil {
+				return fmt.Errorf("node %s: %w", node.Addr(), err)
+			}
+			others[i] = cmp.Or(others[i], other)
+		}
+		return nil
+	})
+	var notices notice.List
+	if other := slices.Max(others); other != "" {
+		notices.Addf(keysUnexplained, "the target was empty, and now holds keys such as %.100q; "+
+			"they stay, because the recording does not show whether its scripts or another client wrote them", other)
+	}
+	return notices, err
+}
+
+// removeStraysIn cleans one database, and returns one of the keys that stay.
+func removeStraysIn(ctx context.Context, options redisclient.Options, s *replay.Survey) (other string, err error) {
+	client := redisclient.New(options)
+	defer client.Close()
+	var batch redisclient.Batch
+	flush := func() {
+		if len(batch) > 0 {
+			err = cmp.Or(client.Send(ctx, batch), batch.Err())
+			batch = nil
+		}
+	}
+	unscanned := inspect.Scan(ctx, client, "", math.MaxInt, func(key string) bool {
+		switch {
+		case admin.IsLock([]byte(key)) || admin.RunPrefix([]byte(key)) != "":
+		case s.ScriptsWrite([]byte(key)):
+			batch.Add("DEL", key)
+		default:
+			other = key
+		}
+		if len(batch) == deletionsAtOnce {
+			flush()
+		}
+		return err == nil
+	})
+	flush()
+	return other, cmp.Or(err, unscanned)
+}

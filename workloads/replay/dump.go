@@ -1,0 +1,153 @@
+package replay
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
+)
+
+// isDump reports whether a file is an RDB file.
+func isDump(file *bufio.Reader) bool {
+	head, _ := file.Peek(len("REDIS0011")) // a shorter file is none
+	_, _, is := rdb.Magic(head)
+	return is
+}
+
+// maxDumpAgeMillis is the longest time between an RDB file and a log in which its keys are taken
+// to have aged. Beyond it, the file is only a sample of the data, and most TTLs would be over.
+const maxDumpAgeMillis = 60_000
+
+// Restored returns the number of keys that a Restoration writes.
+func (o Options) Restored() int64 {
+	if o.Survey == nil || o.ReadOnly {
+		return 0
+	}
+	return o.Survey.Keys * int64(o.Amplify)
+}
+
+// dumpVisitor gets the content of RDB files.
+type dumpVisitor struct {
+	values  bool // key may call Kept
+	key     func(file *rdb.Skimmer, e *rdb.Entry, ttlMillis int64) error
+	library func(source string) // may be nil
+}
+
+// walkDumps reads the keys of all RDB files that are alive when the logs begin.
+func (o *Options) walkDumps(ctx context.Context, v dumpVisitor) error {
+	if o.Survey == nil || o.ReadOnly {
+		return nil
+	}
+	for _, name := range o.Files {
+		err := o.eachFile(ctx, name, func(name string, file *bufio.Reader) error {
+			if !isDump(file) {
+				return nil
+			}
+			if err := o.readDump(ctx, file, v); err != nil {
+				return fmt.Errorf("%s: %w", name, err)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (o *Options) readDump(ctx context.Context, in io.Reader, v dumpVisitor) error {
+	file := rdb.NewSkimmer(in, true)
+	file.Library = v.library
+	if v.values {
+		file.KeepWhole()
+	}
+	for ctx.Err() == nil {
+		e, err := file.Next()
+		if errors.Is(err, io.EOF) {
+			if sum, right := file.Checksum(); sum != 0 && !right {
+				return errors.New("the checksum is wrong: the RDB file is damaged")
+			}
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		ttl := int64(0)
+		if e.ExpireMillis != 0 {
+			if ttl = e.ExpireMillis - o.beginMillis(file.Info().CreatedUnix*1e3); ttl <= 0 {
+				continue
+			}
+		}
+		if o.IsLock != nil && o.IsLock(e.Key) {
+			continue
+		}
+		if err := v.key(file, e, ttl); err != nil {
+			return err
+		}
+	}
+	return errStopped
+}
+
+// beginMillis returns the time from which the TTLs of an RDB file count.
+func (o *Options) beginMillis(savedMillis int64) int64 {
+	first := o.Survey.FirstNanos / 1e6
+	if o.RecordedMillis != 0 || savedMillis == 0 || (savedMillis <= first && first <= savedMillis+maxDumpAgeMillis) {
+		return first
+	}
+	return savedMillis
+}
+
+// readDumps makes a RESTORE for each copy of each key of the RDB files, or a DEL in a removal.
+func (d *dispatcher) readDumps(ctx context.Context) error {
+	o := &d.trace.options
+	restores := d.trace.mode == restoring
+	var key, payload, ttl []byte
+	return o.walkDumps(ctx, dumpVisitor{values: restores, key: func(file *rdb.Skimmer, e *rdb.Entry, ttlMillis int64) error {
+		if restores {
+			kind, version, value := file.Kept()
+			if len(value) > MaxValueBytes {
+				return fmt.Errorf("the key %.100q has %d bytes, more than a server accepts in one RESTORE", e.Key, len(value))
+			}
+			payload = rdb.Older(rdb.AppendPayload(payload[:0], kind, version, value))
+			rdb.Widen(payload)
+			ttl = strconv.AppendInt(ttl[:0], ttlMillis, 10)
+		}
+		for number := range o.Amplify {
+			key = appendKey(key[:0], o.prefixIn(e.DB), e.Key, number)
+			if restores {
+				d.write(o.database(e.DB), wordRestore, key, ttl, payload, wordReplace)
+			} else {
+				d.removeKey(key, o.database(e.DB))
+			}
+			if err := d.flushIfFull(); err != nil {
+				return err
+			}
+		}
+		return nil
+	}})
+}
+
+var (
+	wordRestore = []byte("RESTORE")
+	wordReplace = []byte("REPLACE")
+)
+
+// write makes a request that is no part of the trace.
+func (d *dispatcher) write(db int32, command, key []byte, args ...[]byte) {
+	r := &d.render
+	r.begin(2 + len(args))
+	r.slot = slot.Of(key)
+	r.head = resp.AppendBulk(r.head, command)
+	r.bulkKey(&r.head, key, true)
+	for _, arg := range args {
+		r.head = resp.AppendBulk(r.head, arg)
+	}
+	d.queue(record{op: d.trace.op(string(command)), write: true, sender: request.Sender{Link: request.Link{DB: db}}})
+}

@@ -1,0 +1,229 @@
+package replay
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
+)
+
+// The limits of what a survey remembers.
+const (
+	maxShapes    = 1 << 14
+	maxDatabases = 1 << 10
+)
+
+// Survey is what must be known about MONITOR logs and their RDB files before the first request.
+// It does not depend on the target, and never changes.
+type Survey struct {
+	Lines                 int64
+	FirstNanos, LastNanos int64 // Unix times
+	Clients               int   // up to MaxClients
+	Changes               bool  // some command writes, publishes or subscribes
+	Publishes             bool
+	HasTimes              bool  // some arguments may be readings of the clock
+	MakesIDs              bool  // the server chooses the IDs of stream entries
+	Databases             []int // ascending
+	BusiestDB             int
+	Scripts               map[string]*Script
+
+	Keys      int64    // in the RDB files
+	SlotBytes []uint64 `json:"-"` // their estimated memory
+	Libraries []string `json:"-"` // the sources of functions
+	// Unlogged is the share of the keys that lie in a long range of slots without a request.
+	Unlogged float64
+
+	logs   *keyset.LogSet
+	shapes map[string]bool // of the keys that scripts write beyond their KEYS
+}
+
+// surveyor makes a Survey.
+type surveyor struct {
+	*Survey
+	clients   map[string]bool
+	databases map[int]int64 // number of commands with keys
+	used      [slot.DefaultCount]bool
+	keys      [slot.DefaultCount]int64
+}
+
+// NewSurvey reads all files. It returns nil for cache traces and for pipes.
+func NewSurvey(ctx context.Context, o Options) (*Survey, error) {
+	if slices.ContainsFunc(o.Files, func(name string) bool { return !Rereadable(name) }) {
+		return nil, o.refuseDumps(ctx)
+	}
+	s := &surveyor{clients: map[string]bool{}, databases: map[int]int64{}, Survey: &Survey{
+		Scripts: newScripts(&o), Libraries: slices.Clone(o.Libraries), SlotBytes: make([]uint64, slot.DefaultCount),
+		logs: new(o.logSet(ctx)), shapes: map[string]bool{},
+	}}
+	o.Survey = s.Survey
+	// The replay itself reports bad lines, and a log that cannot be read to its end.
+	err := o.walk(ctx, visitor{
+		rows: func(*input) error { return errEnough }, pipeline: s.addPipeline, bad: func(*input, fault) error { return nil },
+	})
+	switch {
+	case ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	case errors.Is(err, errMixed):
+		return nil, err
+	case s.Lines == 0:
+		return nil, o.refuseDumps(ctx)
+	}
+	if err := o.walkDumps(ctx, dumpVisitor{key: s.addKey, library: s.addLibrary}); err != nil {
+		return nil, err
+	}
+	s.Clients = len(s.clients)
+	s.Databases = slices.Sorted(maps.Keys(s.databases))
+	for _, db := range s.Databases {
+		if s.databases[db] > s.databases[s.BusiestDB] {
+			s.BusiestDB = db
+		}
+	}
+	s.findUnlogged()
+	return s.Survey, nil
+}
+
+var errLoneDump = errors.New("an RDB file is restored only for MONITOR logs, and all must be files, not pipes")
+
+// refuseDumps returns an error if there is an RDB file.
+func (o *Options) refuseDumps(ctx context.Context) error {
+	for _, name := range o.Files {
+		if !Rereadable(name) {
+			continue
+		}
+		err := o.eachFile(ctx, name, func(_ string, file *bufio.Reader) error {
+			if isDump(file) {
+				return errLoneDump
+			}
+			return errEnough
+		})
+		if errors.Is(err, errLoneDump) {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *surveyor) addPipeline(p *pipeline) error {
+	if s.Lines == 0 {
+		s.FirstNanos = p.nanos()
+	}
+	s.Lines += int64(len(p.lines))
+	s.LastNanos = max(s.LastNanos, p.lines[len(p.lines)-1].nanos)
+	if len(s.clients) < MaxClients && !s.clients[string(p.client)] {
+		s.clients[string(p.client)] = true
+	}
+	for i := range p.lines {
+		l := &p.lines[i]
+		if l.name == "FUNCTION" && l.has(1, "LOAD") {
+			s.addLibrary(string(l.args[len(l.args)-1]))
+		}
+		if l.refusal() != "" {
+			continue
+		}
+		s.addLine(l)
+		if l.role == roleScript {
+			script, id := scripts(s.Scripts).of(l)
+			script.Called = script.Called || id != ""
+			script.observe(l, p.calls(i), s.addStray)
+		}
+	}
+	return nil
+}
+
+func (s *surveyor) addLine(l *line) {
+	scripts(s.Scripts).learn(l)
+	expiry, _ := l.expiryTime()
+	s.Changes = s.Changes || l.changes()
+	s.Publishes = s.Publishes || l.role == rolePublish
+	s.HasTimes = s.HasTimes || expiry > 0 || l.namesEntries()
+	s.MakesIDs = s.MakesIDs || (l.name == "XADD" && slices.ContainsFunc(l.args, func(arg []byte) bool { return string(arg) == "*" }))
+	s.addDatabase(l.db, len(l.keys))
+	if len(l.keys) > 0 {
+		s.used[slot.Of(l.args[l.keys[0].Arg])] = true
+	}
+}
+
+func (s *surveyor) addDatabase(db, uses int) { s.databases[min(db, maxDatabases)] += int64(uses) }
+
+func (s *surveyor) addStray(call *line, k keyspec.Key) {
+	if k.Effect.Has(keyspec.Writes) && len(s.shapes) < maxShapes {
+		s.shapes[shapeOf(call.args[k.Arg])] = true
+	}
+}
+
+func (s *surveyor) addKey(_ *rdb.Skimmer, e *rdb.Entry, _ int64) error {
+	at := slot.Of(e.Key)
+	s.Keys++
+	s.keys[at]++
+	s.SlotBytes[at] += e.MemoryBytes
+	s.addDatabase(e.DB, 0)
+	return nil
+}
+
+func (s *surveyor) addLibrary(source string) {
+	if len(s.Libraries) < maxScripts && !slices.Contains(s.Libraries, source) {
+		s.Libraries = append(s.Libraries, source)
+	}
+}
+
+// unloggedHits is the number of used slots that chance would put into a range, from which a range
+// without any is a node without a log. By chance that happens in fewer than 16,384 × e^-20 of the logs.
+const unloggedHits = 20
+
+// findUnlogged looks for the slots of a node whose RDB file is there, but not its log.
+func (s *surveyor) findUnlogged() {
+	var filled, used int64
+	for at, keys := range s.keys {
+		if keys > 0 {
+			filled++
+			if s.used[at] {
+				used++
+			}
+		}
+	}
+	var slots, keys int64 // of the current range without a request
+	for at, n := range s.keys {
+		if s.used[at] {
+			slots, keys = 0, 0
+		} else if n > 0 {
+			slots++
+			keys += n
+			if slots*used >= unloggedHits*filled {
+				s.Unlogged = max(s.Unlogged, float64(keys)/float64(s.Keys))
+			}
+		}
+	}
+}
+
+// Coverage returns which lines of the logs are left out, and what is in doubt about them.
+func (s *Survey) Coverage() notice.List { return s.logs.Coverage() }
+
+// ScriptsWrite reports whether a key has the pattern of one whose name a recorded script made up,
+// as bull:mail:17 has that of bull:mail:9. In a replay, the script may count or read the clock otherwise.
+func (s *Survey) ScriptsWrite(key []byte) bool { return s.shapes[shapeOf(key)] }
+
+// shapeOf returns the pattern of a key: each word that has a digit becomes "*".
+func shapeOf(key []byte) string {
+	var shape []byte
+	for len(key) > 0 {
+		end := bytes.IndexAny(key, ":./_|{}")
+		if end < 0 {
+			end = len(key)
+		}
+		word := key[:max(1, end)]
+		key = key[len(word):]
+		if bytes.ContainsAny(word, "0123456789") {
+			word = []byte("*")
+		}
+		shape = append(shape, word...)
+	}
+	return string(shape)
+}
