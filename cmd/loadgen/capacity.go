@@ -44,7 +44,8 @@ systems, each a target with flags of its own in quotes, are searched one after
 the other and drawn in one chart.
 
 With --during migrate, each search is followed by another one while slots
-migrate back and forth. The difference is the reshard tax.
+migrate back and forth. The difference is the reshard tax: the capacity that
+migration costs.
 
 An SLO is a limit on mean, p50, p90, p95, p99, p99.9, p99.99 or max, such as
 p99<2ms; separate several with commas.`,

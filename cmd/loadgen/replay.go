@@ -86,7 +86,7 @@ are spread over it at random, or evenly with --arrival constant.`,
 // registerReplay adds the flags of every command that takes recorded traffic.
 func registerReplay(f *pflag.FlagSet, o *run.Replay) {
 	if workload := f.Lookup("workload"); workload != nil {
-		workload.Usage = "workload: a preset's `name` (see loadgen workloads), a YAML file, a recording or a MONITOR log"
+		workload.Usage = "a preset's `name` (see loadgen workloads), a YAML file, a recording or a log"
 	}
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		pointerFlag(f, &o.Speed, (*pflag.FlagSet).Float64Var, "speed", 1, "`factor` by which to speed up recorded traffic; 0: as fast as possible, in a closed loop")

@@ -50,7 +50,7 @@ func (o *Options) walkDumps(ctx context.Context, v dumpVisitor) error {
 			if !isDump(file) {
 				return nil
 			}
-			if err := o.readDump(ctx, file, v); err != nil {
+			if err := o.readDump(ctx, name, file, v); err != nil {
 				return fmt.Errorf("%s: %w", name, err)
 			}
 			return nil
@@ -62,7 +62,7 @@ func (o *Options) walkDumps(ctx context.Context, v dumpVisitor) error {
 	return nil
 }
 
-func (o *Options) readDump(ctx context.Context, in io.Reader, v dumpVisitor) error {
+func (o *Options) readDump(ctx context.Context, name string, in io.Reader, v dumpVisitor) error {
 	file := rdb.NewSkimmer(in, true)
 	file.Library = v.library
 	if v.values {
@@ -81,7 +81,7 @@ func (o *Options) readDump(ctx context.Context, in io.Reader, v dumpVisitor) err
 		}
 		ttl := int64(0)
 		if e.ExpireMillis != 0 {
-			if ttl = e.ExpireMillis - o.beginMillis(file.Info().CreatedUnix*1e3); ttl <= 0 {
+			if ttl = e.ExpireMillis - o.beginMillis(name, file.Info().CreatedUnix*1e3); ttl <= 0 {
 				continue
 			}
 		}
@@ -96,9 +96,12 @@ func (o *Options) readDump(ctx context.Context, in io.Reader, v dumpVisitor) err
 }
 
 // beginMillis returns the time from which the TTLs of an RDB file count.
-func (o *Options) beginMillis(savedMillis int64) int64 {
+func (o *Options) beginMillis(name string, savedMillis int64) int64 {
 	first := o.Survey.FirstNanos / 1e6
-	if o.RecordedMillis != 0 || savedMillis == 0 || (savedMillis <= first && first <= savedMillis+maxDumpAgeMillis) {
+	if o.Recording {
+		return max(first, o.SavedMillis[name])
+	}
+	if savedMillis == 0 || (savedMillis <= first && first <= savedMillis+maxDumpAgeMillis) {
 		return first
 	}
 	return savedMillis

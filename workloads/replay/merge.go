@@ -119,7 +119,7 @@ func (o *Options) logSet(ctx context.Context) keyset.LogSet {
 	switch {
 	case o.Survey != nil && o.Survey.logs != nil:
 		return *o.Survey.logs
-	case o.RecordedMillis != 0: // the log of an idle node must not shorten the others
+	case o.Recording: // the log of an idle node must not shorten the others
 		return keyset.LogSet{}
 	}
 	return keyset.CheckLogs(ctx, o.Files)

@@ -53,10 +53,10 @@ func (o *Options) eachTrace(ctx context.Context, path string, use func(*input) e
 	})
 }
 
-// isIdleLog reports whether a file has only the reply to MONITOR.
+// isIdleLog reports whether a file has at most the reply to MONITOR.
 func isIdleLog(file *bufio.Reader) bool {
 	head, err := file.Peek(len("+OK\r\n") + 1)
-	return errors.Is(err, io.EOF) && traffic.IsMonitorReply(bytes.TrimSpace(head))
+	return errors.Is(err, io.EOF) && (len(head) == 0 || traffic.IsMonitorReply(bytes.TrimSpace(head)))
 }
 
 // eachFile calls use for the content of a file, or for each of the members
@@ -191,7 +191,7 @@ func (o *Options) Check() error {
 	if found {
 		return nil
 	}
-	return cmp.Or(errors.Join(empty...), fmt.Errorf("%s: found no traffic: an RDB file needs the MONITOR logs that follow it", o.Files[0]))
+	return cmp.Or(errors.Join(empty...), fmt.Errorf("%s: found no traffic: the MONITOR logs are missing or empty", o.Files[0]))
 }
 
 // whyEmpty returns the reason why no operation of a file can be replayed, or ""

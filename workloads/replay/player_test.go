@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
@@ -93,7 +94,7 @@ var logCases = []struct {
 		want: "0 GET k; 0+ GET l; 0 GET m; 1 GET n; 0 GET o"},
 	{name: "a long line takes longer", log: "0 a echo " + strings.Repeat("x", 1000) + "; 45 a ping",
 		want: "0 ECHO " + strings.Repeat("x", 1000) + "; 0+ PING"},
-	{name: "logs merge", options: Options{RecordedMillis: 1}, log: "0 a get k; 9 a get l; 200 a get m | 5 b get n; 100 b get o",
+	{name: "logs merge", options: Options{Recording: true}, log: "0 a get k; 9 a get l; 200 a get m | 5 b get n; 100 b get o",
 		want: "0 GET k; 0+ GET l; 1 GET n; 1 GET o; 0 GET m"},
 	{name: "a transaction", log: "0 a watch k; 100 a multi; 150 b get k; 200 a incr k; 900 a get l; 901 a exec",
 		want: "0 WATCH k; 1 GET k; 0 MULTI INCR k GET l EXEC", removal: "0 DEL k"},
@@ -174,6 +175,18 @@ func TestStartingState(t *testing.T) {
 	for _, dump := range [][]byte{whole[:len(whole)-12], bytes.Replace(whole, []byte("value"), []byte("other"), 1)} {
 		if _, err := NewSurvey(t.Context(), Options{Files: []string{write(t, "dump", dump), write(t, "log", log)}}); err == nil {
 			t.Errorf("%q was accepted", dump)
+		}
+	}
+}
+
+func TestPaceFollowsAnUnevenLog(t *testing.T) {
+	pace, err := surveyed(t, Options{}, logOf("0 a get k; 1 b brpop q 0; 6000000 a get k; 7000000 a get k; 8000000 a get k")).Pace(t.Context(), false)
+	if err != nil || pace.PerSec() != 0.5 {
+		t.Fatalf("got %+v, %v; want 4 requests in 8 s", pace, err)
+	}
+	for perSec, want := range map[float64]float64{0: 0, 2: 7, 4: 8, 9: 22} {
+		if got := pace.Speed(perSec, time.Second); got != want {
+			t.Errorf("%g requests in a second: speed %g, want %g", perSec, got, want)
 		}
 	}
 }

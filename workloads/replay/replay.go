@@ -80,10 +80,11 @@ type Options struct {
 	Seed    uint64    // seed of the values, and of the times within a tick
 
 	// The other options are for MONITOR logs. These describe the recording.
-	Scripts        []string // texts of scripts that the logs may lack
-	Libraries      []string `json:"-"` // sources of functions that the files may lack
-	RecordedMillis int64    // the start of the recording that all files belong to; 0: they were made by hand
-	Survey         *Survey  // nil: no RDB file is read, and each line is judged by those before it
+	Scripts     []string         // texts of scripts that the logs may lack
+	Libraries   []string         `json:"-"` // sources of functions that the files may lack
+	Recording   bool             // all files are of one recording, and not made by hand
+	SavedMillis map[string]int64 // when each RDB file of a recording was made
+	Survey      *Survey          // nil: no RDB file is read, and each line is judged by those before it
 	// IsLock, if not nil, selects keys of the RDB files that are left out.
 	IsLock func(key []byte) bool `json:"-"`
 

@@ -22,6 +22,7 @@ import (
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/targets/admin"
+	"slotbench/workloads/replay"
 )
 
 // Session is a target that is filled once, and then receives several loads.
@@ -32,8 +33,8 @@ type Session struct {
 	done func()     // stops checking the nodes' processes
 	gone chan error // receives an error if a node's process has ended
 
-	recordedPerSec float64 // of a trace
-	replayed       bool    // the target is no longer in the trace's starting state
+	pace     *replay.Pace // of a trace
+	replayed bool         // the target is no longer in the trace's starting state
 }
 
 // trialDrain is how long a load waits for its last answers. If they take
@@ -147,7 +148,7 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 	load := e.load(0)
 	if e.Trace != nil {
 		var stop func()
-		if load, stop, err = s.traceLoad(ctx, rate); err != nil {
+		if load, stop, err = s.traceLoad(ctx, s.pace.Speed(rate, length)); err != nil {
 			return t, err
 		}
 		defer stop()

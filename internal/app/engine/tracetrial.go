@@ -20,16 +20,19 @@ var logRepeated = notice.Define("replay_repeated", notice.Note, "capacity")
 
 // RecordedPerSec returns the rate at which the session's traffic was recorded, or 0 for a workload.
 // It is known after Peak.
-func (s *Session) RecordedPerSec() float64 { return s.recordedPerSec }
+func (s *Session) RecordedPerSec() float64 {
+	if s.pace == nil {
+		return 0
+	}
+	return s.pace.PerSec() / float64(s.e.Trace.Options().Amplify)
+}
 
 // tracePeak is Peak for a trace.
 func (s *Session) tracePeak(ctx context.Context, length time.Duration) (peak *results.Phase, err error) {
 	e := s.e
-	amplified, err := e.Trace.RecordedPerSec(ctx, e.target.IsCluster())
-	if err != nil {
+	if s.pace, err = e.Trace.Pace(ctx, e.target.IsCluster()); err != nil {
 		return nil, err
 	}
-	s.recordedPerSec = amplified / float64(e.Trace.Options().Amplify)
 	load, end, err := s.traceLoad(ctx, ClosedLoop)
 	if err != nil {
 		return nil, err
@@ -39,9 +42,9 @@ func (s *Session) tracePeak(ctx context.Context, length time.Duration) (peak *re
 	return e.unmeasured(ctx, progress.Probing, 0, load)
 }
 
-// traceLoad restores the starting state, and returns an endless load with a mean rate. The
+// traceLoad restores the starting state, and returns an endless load at a speed. The
 // caller must call end after it.
-func (s *Session) traceLoad(ctx context.Context, rate float64) (load request.Load, end func(), err error) {
+func (s *Session) traceLoad(ctx context.Context, speed float64) (load request.Load, end func(), err error) {
 	e := s.e
 	o := e.Trace.Options()
 	if s.replayed && !o.ReadOnly {
@@ -53,9 +56,9 @@ func (s *Session) traceLoad(ctx context.Context, rate float64) (load request.Loa
 		}
 	}
 	s.replayed = true
-	o.Speed = rate / (s.recordedPerSec * float64(o.Amplify))
+	o.Speed = speed
 	o.Endless = true
-	o.MaxBad = -1 // RecordedPerSec has checked one pass
+	o.MaxBad = -1 // Pace has checked one pass
 	t, load, err := e.startTrace(ctx, o)
 	if err != nil {
 		t.Stop()

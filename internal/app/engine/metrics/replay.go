@@ -110,7 +110,7 @@ func CheckCold(trace *replay.Trace, t *results.Totals, shared bool) (notices not
 	o := trace.Options()
 	missed := float64(t.Misses) / float64(max(1, t.Hits+t.Misses))
 	switch {
-	case o.Fill || o.Restored() > 0 || o.RecordedMillis != 0 || t.Misses+t.Undecided == 0:
+	case o.Fill || o.Restored() > 0 || o.Recording || t.Misses+t.Undecided == 0:
 	case o.Survey != nil && shared && o.Prefix != "":
 		notices.Addf(tracePrefixMisses, "%s of the reads found nothing: the prefix %q hides the target's own keys from the replay; "+
 			"name an RDB file before the log to restore them under the prefix", human.Percent(missed), o.Prefix)

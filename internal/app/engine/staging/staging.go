@@ -83,7 +83,7 @@ func caveats(o *replay.Options, s Settings) notice.List {
 		notices.Addf(keysNotRestored, "the log only reads, so it is replayed on the keys that the target holds; "+
 			"--key-prefix restores the recorded keys next to them")
 	}
-	if survey.Unlogged > 0 && o.RecordedMillis == 0 {
+	if survey.Unlogged > 0 && !o.Recording {
 		notices.Addf(logMissing, "%s of the keys lie in a range of slots for which no log has a request: the log of a node seems to be missing",
 			human.Percent(survey.Unlogged))
 	}

@@ -9,6 +9,8 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/recording"
 	"slotbench/targets/admin"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
@@ -35,7 +37,38 @@ func (r *Replay) Rereadable() bool {
 // Replays reports whether the load is recorded traffic.
 func (o *Options) Replays() bool {
 	named := o.Workload != "" && !slices.Contains(workloads.Names(), o.Workload) && !isYAML(o.Workload)
-	return len(o.Replay.Files) > 0 || (named && replay.Recognised(o.Workload))
+	return len(o.Replay.Files) > 0 || (named && (recording.Is(o.Workload) || replay.Recognised(o.Workload)))
+}
+
+// openRecording opens the folder of a recording, if the user has named one.
+func (s *Setup) openRecording() (err error) {
+	if !slices.ContainsFunc(s.Replay.Files, recording.Is) {
+		return nil
+	}
+	if len(s.Replay.Files) > 1 {
+		return app.Usagef("a recording is replayed alone: to combine it with other files, name its RDB files and logs")
+	}
+	if s.recording, err = recording.Open(s.Replay.Files[0]); err != nil {
+		return app.Usage(err)
+	}
+	if !s.recording.Cluster {
+		s.Spec.Run.Nodes = 1
+	}
+	return nil
+}
+
+// addRecording replaces the folder of a recording by its files, and returns those of its scripts.
+func (s *Setup) addRecording(o *replay.Options) (scripts []string) {
+	r := s.recording
+	o.Files = slices.Concat(r.Logs(), r.Dumps())
+	o.Recording = true
+	o.SavedMillis = map[string]int64{}
+	for _, node := range r.Nodes {
+		o.SavedMillis[r.Path(node.Dump)] = node.DumpMicros / 1e3
+	}
+	s.Plan.Original = r.Cost()
+	s.Plan.TraceNotices = r.Notices
+	return lists.Map(slices.Concat(r.Scripts, r.Libraries), r.Path)
 }
 
 // setReplay makes the plan replay a trace, if the user gave one.
@@ -49,6 +82,10 @@ func (s *Setup) setReplay() error {
 	c := &s.Plan.Config
 	c.Duration = s.Duration
 	options := s.trace()
+	scripts := s.Replay.Scripts
+	if s.recording != nil {
+		scripts = slices.Concat(scripts, s.addRecording(&options))
+	}
 	switch {
 	case s.Keys != 0 || s.ValueSize != "" || s.Ratio != "" || s.Slot != nil ||
 		s.Rate != nil || s.Warmup != nil || s.Requests != 0 || len(s.Phases) > 0:
@@ -70,10 +107,10 @@ func (s *Setup) setReplay() error {
 	if err := options.Check(); err != nil {
 		return app.Usage(err)
 	}
-	for _, file := range s.Replay.Scripts {
+	for _, file := range scripts {
 		text, err := os.ReadFile(file)
 		if err != nil {
-			return app.Usagef("--script: %w", err)
+			return app.Usagef("read a script: %w", err)
 		}
 		options.AddScript(string(text))
 	}

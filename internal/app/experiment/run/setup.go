@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/load/recording"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
@@ -24,6 +25,7 @@ type Setup struct {
 	runner           *Runner
 	typed            Options // as the user gave them
 	options          workloads.Options
+	recording        *recording.Recording       // nil unless one is replayed
 	traceOptions     replay.Options             // set by setReplay
 	events           []timeline.Event           // first the workload's, then those of the options
 	checkGatesOn     func(*slot.Topology) error // set by CheckGates

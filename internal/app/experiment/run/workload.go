@@ -76,7 +76,7 @@ func (s *Setup) loadSpec() (err error) {
 		Families:   []workloads.Family{{Name: "trace", Key: "trace:%d"}},
 		Operations: []workloads.Mix{{Command: "GET"}},
 	}
-	return nil
+	return s.openRecording()
 }
 
 // suggestSystem applies what the workload says about servers that the run launches.
