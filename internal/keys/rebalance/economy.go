@@ -26,12 +26,10 @@ const (
 // keeps the light slots whose move would gain little. r.Whole always includes
 // the moves of those slots.
 func (r *Result) Economize(all bool) {
-	rest := r.Problem.correction()
-	whole := rest.gather(r.Plan)
-	r.Whole = r.Problem.Assess(whole.After)
+	r.Whole = r.Problem.Assess(r.Problem.correction().gather(r.Plan).After)
 	r.Plan = r.Whole
-	if !all {
-		r.Plan = r.Problem.Assess(rest.bestTradeOff(whole).After)
+	if !all && !r.Problem.EqualShares { // relieving the fullest node is what nodes are added for
+		r.Plan = r.Problem.bestTradeOff(r.Whole)
 	}
 }
 

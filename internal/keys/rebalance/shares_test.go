@@ -2,11 +2,31 @@ package rebalance
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 )
+
+func TestResizingRelievesTheNodeOfAGiant(t *testing.T) {
+	bytes := slices.Repeat([]float64{600}, int(slot.DefaultCount))
+	bytes[11304] = 4e6
+	p := &Problem{
+		Before: slot.Even(slot.DefaultCount, make([]slot.Node, 3)), Loads: [][]float64{bytes},
+		Tolerance: 0.02, GiantTolerance: 0.1, SlotPrice: 64e3, EqualShares: true,
+	}
+	p.Before.Nodes = make([]slot.Node, 4)
+	p.Cost = lists.Map(bytes, func(b float64) float64 { return b + p.SlotPrice })
+	r, err := Search(p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Economize(false)
+	if after := r.Plan.After; after.Owner(11304) != 2 || r.Plan.Loads[0][2] > 4.4e6 || after.Slots(3) < 4096 {
+		t.Errorf("the giant is on node %d, the loads are %.0f, and the new node has %d slots", after.Owner(11304), r.Plan.Loads[0], after.Slots(3))
+	}
+}
 
 func TestResizingSharesTheSlots(t *testing.T) {
 	for name, c := range map[string]struct {

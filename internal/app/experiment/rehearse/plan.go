@@ -21,7 +21,7 @@ import (
 func (e *Experiment) planOptions(s *source) (*planning.Options, error) {
 	o := &planning.Options{
 		Slots: int(slot.DefaultCount), Measures: []planning.Measure{planning.Bytes}, Pinned: slices.Clone(e.Pin),
-		Tolerance: balance.DefaultTolerance,
+		Tolerance: balance.DefaultTolerance, ToleranceText: human.Percent(balance.DefaultTolerance),
 	}
 	o.SetTopology(s.owners)
 	for _, name := range e.Remove {

@@ -31,7 +31,7 @@ type Options struct {
 	Measures       []Measure // what to balance; empty for bytes if the inputs have them, else keys
 	ByCount        bool      // follow the rule of valkey-cli instead
 	Tolerance      float64   // how far a node may end above its target
-	ToleranceText  string    // Tolerance as the user wrote it; "": the command has no such flag
+	ToleranceText  string    // Tolerance as the user wrote it
 	ToleranceGiven bool      // the user chose Tolerance, so slots move even if the gain is small
 	GiantTolerance float64   // see rebalance.Problem.GiantTolerance
 	Contiguity     float64   // how much extra data may move to keep ranges contiguous

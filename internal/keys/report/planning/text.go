@@ -149,14 +149,10 @@ func (r *Report) Remarks() (lines []human.Line) {
 		}
 	}
 	if r.Whole != nil {
-		how := ""
-		if r.Whole.tolerance != "" {
-			how = fmt.Sprintf(" With --tolerance %s they move.", r.Whole.tolerance)
-		}
 		say("Moving more slots would gain little: it takes %s in %s (%s) to bring the fullest node to %s times its "+
-			"fair share.%s",
+			"fair share. With --tolerance %s they move.",
 			human.Counted(r.Whole.Slots, "slot"), human.Counted(r.Whole.Ranges, "range"), r.amount(r.Whole.Moved),
-			FormatRatio(r.Whole.Imbalance), how)
+			FormatRatio(r.Whole.Imbalance), r.Whole.tolerance)
 	} else if r.Spared > 0 {
 		say("To bring the fullest node within the tolerance, at least %s more would have to leave it. That would gain "+
 			"little, so they stay.", human.Counted(r.Spared, "slot"))
