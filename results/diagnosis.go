@@ -1,9 +1,13 @@
 package results
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // Diagnosis explains the slow requests of a measurement with what the servers reported
-// for the same moments. It names a cause only if the cause's time and duration fit.
+// for the same moments. A cause is a large item in the account of a node's time, or an
+// event that hurts clients.
 type Diagnosis struct {
 	// ThresholdUS is the response time from which a request counts as slow: p99, or
 	// more if p99 is close to the fastest reply. AboveP99 says which of the two it is.
@@ -16,8 +20,11 @@ type Diagnosis struct {
 	Unexplained string   `json:"unexplained,omitempty"`
 	StallCount  int      `json:"stall_count"`
 	Stalls      []Stall  `json:"stalls"`    // the longest MaxStalls, in the order of time
-	RuledOut    []string `json:"ruled_out"` // causes that were read on every node, and fit nothing
+	RuledOut    []string `json:"ruled_out"` // what every node counts, and none has counted
 	NotRead     []string `json:"not_read"`  // evidence that a node did not give, and why
+	// Began is the time from which Stall.AtSeconds counts. It is zero in older records.
+	Began    time.Time     `json:"began,omitzero"`
+	Accounts []TimeAccount `json:"accounts,omitempty"` // of each node that answered INFO
 }
 
 // MaxStalls is the largest number of stalls that a Diagnosis lists.
@@ -38,11 +45,13 @@ type LatencyCause struct {
 	Share         float64 `json:"share"`          // of the slow requests
 	WaitShare     float64 `json:"wait_share"`     // of all waiting that stood out, also below the threshold
 	Label         string  `json:"label"`          // a word or two, such as "KEYS" or "fork"
-	Text          string  `json:"text"`           // continues "the requests fell into"
-	Remedy        string  `json:"remedy"`
+	Text          string  `json:"text"`           // what happened; if it has a share, this continues "the requests fell into"
+	Remedy        string  `json:"remedy"`         // "": none follows from the evidence
 	// Constant reports whether it delays all requests alike. Then it has no share of the slow
 	// ones, and Text is a whole clause.
 	Constant bool `json:"constant,omitempty"`
+	// Setting is the parameter and the value that Remedy proposes, as for CONFIG SET, or "".
+	Setting string `json:"setting,omitempty"`
 }
 
 // The kinds of a LatencyCause.
@@ -63,6 +72,11 @@ const (
 	CauseNetwork       = "network"
 	CauseFrozen        = "frozen"
 	CauseSlowNode      = "slow-node"
+	CauseConnections   = "connections"
+	CauseMonitor       = "monitor"
+	CauseRefusal       = "refusal"
+	CauseRestart       = "restart"
+	CauseRoleChange    = "role-change"
 )
 
 // The values of LatencyCause.Client.
@@ -79,6 +93,9 @@ type Stall struct {
 	Cause     string  `json:"cause"`    // a kind of LatencyCause; "": unexplained
 	Label     string  `json:"label"`    // as in LatencyCause
 	Evidence  string  `json:"evidence"` // what the node reported for that time
+	// Account is estimated from the readings around the stall, and has the changes between these.
+	// It is nil for a short stall, and without such readings.
+	Account *TimeAccount `json:"account,omitempty"`
 }
 
 // TargetCauses returns the causes other than the load generator. d may be nil.

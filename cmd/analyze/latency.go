@@ -26,10 +26,10 @@ const latencyExamples = `  # why is it slow now and then? watch for a minute
   analyze latency redis://127.0.0.1:7000 --gate 'max < 100ms'`
 
 const latencyLong = `latency finds out why a running server or cluster is slow. It sends PINGs to
-every node, and holds each stall against what the node reports for that moment:
-slow commands, forks, fsyncs, expiry, eviction and CPU time. It names a cause
-only if its time and duration fit, and gives a remedy for each. It also lists
-what the slow log and the counters hold from before. It only reads.
+every node, and splits the node's time by its own counters: in commands, busy
+outside commands, and not running. A cause is a large item of that account, or
+an event that hurts clients, such as paused writes or refused connections. It
+gives a remedy where one follows from the evidence. It only reads.
 
 It changes no setting and resets no log, so it is safe in production. Of the
 slow log it shows commands and key patterns, and never a value. With few rights,

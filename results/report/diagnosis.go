@@ -1,10 +1,10 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
@@ -18,7 +18,7 @@ const (
 	maxCauses      = 5
 	maxStallRows   = 8
 	maxStallMarks  = 60
-	leastShown     = 0.005 // a smaller share of the slow requests is not given
+	maxClockTimes  = 3 // in a sentence
 )
 
 // DiagnosisText returns what a diagnosis found, in sentences that take at most a number of
@@ -28,68 +28,41 @@ func DiagnosisText(d *results.Diagnosis, lines, width int) string {
 	if len(d.TargetCauses()) == 0 && (d == nil || d.Unexplained == "") {
 		return ""
 	}
-	var sentences [][]string // each in its forms, the longest first
-	byShare := func(a, b results.LatencyCause) int { return cmp.Compare(b.Share, a.Share) }
-	for i, c := range slices.SortedStableFunc(slices.Values(d.Causes), byShare) {
-		forms := []string{causeSentence(d, c, i == 0)}
-		if !c.Constant {
-			forms = append(forms, fmt.Sprintf("%s had another cause (%s).", someOf(c.Share), c.Label))
-		}
-		sentences = append(sentences, forms)
+	causes := d.TargetCauses()
+	sentences := lists.Map(causes, func(c results.LatencyCause) string { return upperFirst(c.Text) + clockTimes(d, c) + "." })
+	labels := lists.Map(causes, func(c results.LatencyCause) string { return c.Label })
+	if d.Unexplained != "" {
+		sentences = append(sentences, "No cause was found for "+d.Unexplained+clockTimes(d, results.LatencyCause{})+".")
+		labels = append(labels, "stalls without a known cause")
 	}
-	rest := wholePercent(d.UnexplainedShare) + " are unexplained."
-	switch {
-	case d.Unexplained != "" && !slices.ContainsFunc(d.TargetCauses(), func(c results.LatencyCause) bool { return !c.Constant }):
-		sentences = slices.Insert(sentences, 0, []string{"no cause was found for " + d.Unexplained + "."})
-	case d.UnexplainedShare >= leastShown && !d.Causes[0].Constant:
-		sentences = slices.Insert(sentences, min(2, len(sentences)), []string{rest})
-	}
-	text := "Slow requests: " + sentences[0][0]
-	for i, forms := range sentences[1:] {
-		reserve := "" // for the shortest form of the next sentence
-		if i+2 < len(sentences) {
-			reserve = " " + slices.MinFunc(sentences[i+2], func(a, b string) int { return len(a) - len(b) })
+	for whole := len(sentences); ; whole-- {
+		text := strings.Join(sentences[:whole], " ")
+		if whole < len(sentences) {
+			text += " Also: " + strings.Join(labels[whole:], ", ") + "."
 		}
-		for k, form := range forms {
-			if k == len(forms)-1 {
-				reserve = ""
-			}
-			if longer := text + " " + upperFirst(form); len(human.Wrap(longer+reserve, width)) <= lines {
-				text = longer
-				break
-			}
+		if whole == 1 || len(human.Wrap(text, width)) <= lines {
+			return text
 		}
 	}
-	return text
 }
 
-func causeSentence(d *results.Diagnosis, c results.LatencyCause, first bool) string {
-	if first && !c.Constant && c.Share >= leastShown {
-		return fmt.Sprintf("%s of those above %s fell into %s.", wholePercent(c.Share), thresholdName(d), c.Text)
+// clockTimes says in brackets when the longest stalls with a cause began, or returns "".
+func clockTimes(d *results.Diagnosis, c results.LatencyCause) string {
+	own := slices.DeleteFunc(slices.Clone(d.Stalls), func(s results.Stall) bool { return s.Cause != c.Kind || s.Label != c.Label })
+	shown := longestStalls(own, maxClockTimes)
+	if d.Began.IsZero() || len(shown) == 0 {
+		return ""
 	}
-	return causeClause(c) + "."
+	times := slices.Compact(lists.Map(shown, func(s results.Stall) string { return startOf(d, s).Format(time.TimeOnly) }))
+	text := "at " + strings.Join(times, ", ") + d.Began.Format(" MST")
+	if len(shown) < len(own) {
+		text = "the longest " + text
+	}
+	return " (" + text + ")"
 }
 
-func causeClause(c results.LatencyCause) string {
-	if c.Constant {
-		return c.Text
-	}
-	return someOf(c.Share) + " fell into " + c.Text
-}
-
-// someOf names a share of the slow requests.
-func someOf(share float64) string {
-	if share < leastShown {
-		return "a few"
-	}
-	return wholePercent(share)
-}
-
-func thresholdName(d *results.Diagnosis) string {
-	if d.AboveP99 {
-		return "p99"
-	}
-	return human.Micros(d.ThresholdUS)
+func startOf(d *results.Diagnosis, s results.Stall) time.Time {
+	return d.Began.Add(time.Duration(s.AtSeconds * float64(time.Second)))
 }
 
 // briefDiagnosis returns the summary's lines about slow requests. An outage has its own
@@ -101,44 +74,39 @@ func briefDiagnosis(rec *results.Record, width int) []human.Line {
 	return nil
 }
 
-// DiagnosisSections returns the sections of a report that have the causes of slow requests,
-// the longest stalls with their evidence, and what was ruled out or not read. The remedies
+// DiagnosisSections returns three sections of a report: the causes of slow requests with
+// what was not read, the longest stalls, and the accounts of the nodes' time. The remedies
 // are not among them. It returns none if d is nil.
 func DiagnosisSections(d *results.Diagnosis) []Section {
 	if d == nil {
 		return nil
 	}
-	causes := human.Section{ID: sectionDiagnosis, Title: "Slow requests (above " + human.Micros(d.ThresholdUS) + ")"}
+	causes := human.Section{ID: sectionDiagnosis, Title: "Causes of slow requests"}
 	for _, c := range d.Causes {
-		text := causeClause(c)
+		text := c.Text
 		if c.ClientAddr != "" && c.Client != results.OwnClient {
 			text += ", from " + c.ClientAddr
 		}
 		causes.Lead = append(causes.Lead, human.Item(text))
 	}
 	causes.Lead = atMost(maxCauses, causes.Lead, "cause")
-	switch unexplained := someOf(d.UnexplainedShare) + " are unexplained"; {
-	case d.SlowRequests == 0 && len(d.Causes) == 0:
-		causes.Lead = append(causes.Lead, human.Remark("No request stood out."))
+	switch {
 	case d.Unexplained != "":
-		causes.Lead = append(causes.Lead, human.Item(unexplained+", among them "+d.Unexplained))
-	case d.UnexplainedShare >= leastShown:
-		causes.Lead = append(causes.Lead, human.Item(unexplained))
-	}
-	if len(d.RuledOut) > 0 && (d.Unexplained != "" || d.UnexplainedShare >= leastShown) {
-		causes.Notes = append(causes.Notes, human.Remark("Ruled out for the unexplained: "+strings.Join(d.RuledOut, ", ")+"."))
+		causes.Lead = append(causes.Lead, human.Item("no cause was found for "+d.Unexplained))
+	case len(d.Causes) == 0:
+		causes.Lead = append(causes.Lead, human.Remark("No long stall, and no cause."))
 	}
 	if len(d.NotRead) > 0 {
 		causes.Notes = append(causes.Notes, human.Remark("Could not be read: "+strings.Join(d.NotRead, "; ")+"."))
 	}
-	return []human.Section{causes, stallsSection(d)}
+	return []human.Section{causes, stallsSection(d), accountSection(d)}
 }
 
 // longestStalls returns up to a number of the stalls that are worth showing, in the order
 // of time: those with a cause in the target, and long ones.
-func longestStalls(d *results.Diagnosis, most int) []results.Stall {
+func longestStalls(stalls []results.Stall, most int) []results.Stall {
 	const longMillis = 20
-	all := slices.DeleteFunc(slices.Clone(d.Stalls), func(s results.Stall) bool {
+	all := slices.DeleteFunc(slices.Clone(stalls), func(s results.Stall) bool {
 		return s.Millis < longMillis && (s.Cause == "" || s.Cause == results.CauseLoadGenerator)
 	})
 	if len(all) <= most {
@@ -156,15 +124,19 @@ func stallLabel(s results.Stall) string {
 }
 
 func stallsSection(d *results.Diagnosis) human.Section {
-	shown := longestStalls(d, maxStallRows)
+	shown := longestStalls(d.Stalls, maxStallRows)
 	t := human.NewTable("at", "for", "node", "cause", "evidence").Numbers(0).Texts(2, 3, 4).Named("stalls")
 	for _, s := range d.Stalls {
 		put := t.PutHidden
 		if slices.Contains(shown, s) {
 			put = t.Put
 		}
-		put(human.Value("at_s", s.AtSeconds, human.Seconds), human.Value("duration_ms", s.Millis, human.Millis), human.Text("node", s.Node),
-			human.Shown(stallLabel(s)).With("cause", s.Cause), human.Text("evidence", s.Evidence))
+		at := human.Value("at_s", s.AtSeconds, human.Seconds)
+		if !d.Began.IsZero() {
+			at.Text = startOf(d, s).Format("15:04:05.0")
+		}
+		put(at, human.Value("duration_ms", s.Millis, human.Millis), human.Text("node", s.Node),
+			human.Shown(stallLabel(s)).With("cause", s.Cause), evidenceCell(s))
 	}
 	title := "Stalls"
 	if d.StallCount > len(shown) {
@@ -176,7 +148,7 @@ func stallsSection(d *results.Diagnosis) human.Section {
 // remediesSection returns what to do about each cause in the target.
 func remediesSection(d *results.Diagnosis) human.Section {
 	causes := d.TargetCauses()
-	causes = slices.DeleteFunc(causes, func(c results.LatencyCause) bool { return c.Kind == results.CauseEvent })
+	causes = slices.DeleteFunc(causes, func(c results.LatencyCause) bool { return c.Kind == results.CauseEvent || c.Remedy == "" })
 	return human.Section{Title: "Remedies", Notes: lists.Map(causes[:min(maxCauses, len(causes))], func(c results.LatencyCause) human.Line {
 		return human.Item(c.Label + ": " + c.Remedy)
 	})}
@@ -191,7 +163,7 @@ func StallMarks(d *results.Diagnosis) []Mark {
 	if d == nil {
 		return nil
 	}
-	return lists.Map(longestStalls(d, maxStallMarks), func(s results.Stall) plot.Rule {
+	return lists.Map(longestStalls(d.Stalls, maxStallMarks), func(s results.Stall) plot.Rule {
 		return plot.Rule{
 			At: max(0, s.AtSeconds), Until: s.AtSeconds + s.Millis/1e3, Name: human.Clean(stallLabel(s)),
 			Note: human.Clean(fmt.Sprintf("%s: %s stalled for %s at %s; %s",

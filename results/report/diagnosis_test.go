@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+	"time"
 
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -34,6 +35,11 @@ func stalled() *results.Record {
 			{Node: "127.0.0.1:7001", AtSeconds: 3, Millis: 6, Evidence: "nothing that the node reports fits"},
 			{Node: "127.0.0.1:7001", AtSeconds: 6.5, Millis: 295, Evidence: "the node used no CPU"},
 		},
+		Began: time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC),
+		Accounts: []results.TimeAccount{{
+			Node: "127.0.0.1:7002", Seconds: 10, CommandSeconds: new(2.7), Commands: []results.CommandTime{{Command: "KEYS", Seconds: 2.7}},
+			Changes: map[string]int64{"forks": 1}, Errors: map[string]int64{"OOM": 3},
+		}},
 		RuledOut: []string{"expiry", "eviction"}, NotRead: []string{"LATENCY LATEST: the user may not run it"},
 	}
 	return rec
@@ -46,9 +52,8 @@ func TestSummaryNamesTheCauses(t *testing.T) {
 func TestDiagnosisTextKeepsToItsLines(t *testing.T) {
 	d := stalled().Diagnosis
 	for lines, want := range map[int][]string{
-		2: {"87 % of those above p99", "KEYS"},
-		3: {"KEYS", "9 % had another cause (fork)", "4 % are unexplained"},
-		4: {"KEYS", "9 % fell into 1 stall", "4 % are unexplained"},
+		2: {"9 stalls", "KEYS", "(at 12:00:01 UTC)", "Also: fork"},
+		3: {"KEYS", "1 stall of 127.0.0.1:7001"},
 	} {
 		text := DiagnosisText(d, lines, summaryWidth)
 		for _, part := range want {
@@ -62,7 +67,7 @@ func TestDiagnosisTextKeepsToItsLines(t *testing.T) {
 		t.Errorf("the verdict tells of the load generator's own delay; got %q", text)
 	}
 	d.Unexplained = "1 stall of the server"
-	if text := DiagnosisText(d, 3, summaryWidth); !strings.HasPrefix(text, "Slow requests: no cause was found for 1 stall") {
+	if text := DiagnosisText(d, 3, summaryWidth); !strings.HasPrefix(text, "No cause was found for 1 stall") {
 		t.Errorf("with a long stall and no cause, got %q", text)
 	}
 }
@@ -73,7 +78,7 @@ func TestPageMarksStallsWithTheirCauses(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := page.String()
-	for _, want := range []string{"KEYS: 127.0.0.1:7002 stalled for 301 ms at 1.20 s", "unexplained: 127.0.0.1:7001 stalled for 295 ms", "Ruled out for the unexplained: expiry"} {
+	for _, want := range []string{"KEYS: 127.0.0.1:7002 stalled for 301 ms at 1.20 s", "unexplained: 127.0.0.1:7001 stalled for 295 ms", "3 OOM errors"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q", want)
 		}

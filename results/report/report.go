@@ -92,7 +92,7 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 	}
 	return Output{
 		Name:   "report",
-		Tables: []string{human.Summary, "latency", "migrations", "stages", "phases", "deliveries", "replicas", "stalls", "skew", "agents", gate.TableName},
+		Tables: []string{human.Summary, "latency", "migrations", "stages", "phases", "deliveries", "replicas", "stalls", "account", "skew", "agents", gate.TableName},
 		Document: func(view output.View) *human.Document {
 			o.Path = paths[0]
 			switch view.Medium {

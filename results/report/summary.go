@@ -166,7 +166,7 @@ func verdictAdvice(rec *results.Record) string {
 	if status == results.ClientBound && rec.WaitedWithIdleConnections() {
 		return "run again with more --connections, or with fewer threads or agents"
 	}
-	if c := rec.Diagnosis.MainCause(); c != nil && c.Kind != results.CauseEvent && status != results.Errors {
+	if c := rec.Diagnosis.MainCause(); c != nil && c.Remedy != "" && c.Kind != results.CauseEvent && status != results.Errors {
 		return c.Remedy
 	}
 	if rec.Verdict.Cause != "" && (status == results.ClientBound || status == results.Unsteady) {

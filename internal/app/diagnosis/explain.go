@@ -10,130 +10,63 @@ import (
 	"slotbench/results"
 )
 
-// A request stands out if it takes twice as long as the fastest reply, and standOut more.
-const standOut = time.Millisecond
+// measurement holds everything that is known of a measurement.
+type measurement struct {
+	stalls.Result
+	events   []event
+	load     Load
+	keyNames bool
+	zero     time.Time // of the clock of all spans
+	origin   time.Duration
 
-// explain returns the Diagnosis, or nil if no request was answered.
-func (t *measurement) explain() *results.Diagnosis {
-	if len(t.Requests) == 0 {
-		return nil
-	}
-	t.prepare()
-	for _, n := range t.nodes {
-		n.findCauses()
-	}
-	return t.report(t.attribute())
+	fastest time.Duration // the shortest service time on any node
+	floor   time.Duration // the response time from which a request stands out
+	nodes   []*node       // by the index that requests have
 }
 
-// prepare sorts the stalls and the requests by node, and finds what is usual for each node.
-func (t *measurement) prepare() {
-	for i, log := range t.logs {
-		t.nodes = append(t.nodes, &node{measurement: t, nodeLog: log, index: i})
-		if fastest := t.Nodes[i].Fastest; fastest > 0 {
-			t.fastest = min(cmp.Or(t.fastest, fastest), fastest)
+// explain returns the Diagnosis, or nil if it would have neither a request nor a cause.
+func (t *measurement) explain(logs []*nodeLog) *results.Diagnosis {
+	t.prepare(logs)
+	for _, n := range t.inUse() {
+		n.markPeriods()
+		// The longest stalls take their pieces first, so that noise cannot take them away.
+		for _, s := range slices.SortedStableFunc(slices.Values(n.stalls), longestFirst) {
+			s.explain()
 		}
 	}
-	t.floor = max(2*t.fastest, t.fastest+standOut)
+	if d := t.report(t.attribute()); len(t.Requests)+len(d.Causes) > 0 {
+		return d
+	}
+	return nil
+}
+
+func longestFirst(a, b *stall) int { return cmp.Compare(b.Length(), a.Length()) }
+
+// prepare sorts the stalls and the requests by node.
+func (t *measurement) prepare(logs []*nodeLog) {
+	for i, log := range logs {
+		t.nodes = append(t.nodes, &node{measurement: t, nodeLog: log, index: i})
+	}
+	for _, n := range t.Nodes {
+		if n.Fastest > 0 {
+			t.fastest = min(cmp.Or(t.fastest, n.Fastest), n.Fastest)
+		}
+	}
+	t.floor = t.fastest + max(t.fastest, standOut)
 	for _, r := range t.Requests {
 		t.nodes[r.Node].requests = append(t.nodes[r.Node].requests, r)
 	}
 	for _, s := range t.Stalls {
 		n := t.nodes[s.Node]
-		n.stalls = append(n.stalls, &stall{Stall: s, node: n, window: n.around(s.Span), clock: n.clockNear(s.From)})
+		if k := len(n.stalls) - 1; k >= 0 && n.stalls[k].Until > s.From { // the wait for the first reply went on
+			continue
+		}
+		w := n.around(s.Span)
+		n.stalls = append(n.stalls, &stall{Stall: s, node: n, window: w, around: w.sum(), clock: n.clockNear(s.From)})
 	}
 	for _, n := range t.nodes {
 		n.prepare()
 	}
-}
-
-// clockNear returns the node's clock as the readings around a time show it.
-func (n *node) clockNear(at time.Duration) serverClock {
-	const readings = 16 // on either side
-	i := sort.Search(len(n.readings), func(i int) bool { return n.readings[i].received > at })
-	return clockOf(n.readings[max(0, i-readings):min(len(n.readings), i+readings)])
-}
-
-func (n *node) prepare() {
-	long := func(s *stall) bool { return s.Length() >= leastMeasurable }
-	served := slices.DeleteFunc(slices.Clone(n.requests), func(r stalls.Request) bool {
-		return slices.ContainsFunc(n.stallsIn(stalls.Span{From: r.Written, Until: r.Done}), long)
-	})
-	for i := range served {
-		served[i].Due = served[i].Written
-	}
-	slices.SortFunc(served, func(a, b stalls.Request) int { return cmp.Compare(a.Response(), b.Response()) })
-	n.median = stalls.Quantile(served, 0.5)
-	slices.SortFunc(n.requests, func(a, b stalls.Request) int { return cmp.Compare(a.Done, b.Done) })
-
-	n.calls = map[string]int64{}
-	n.logged = map[loggedKey]int{}
-	for w := range n.windows {
-		entries := w.entries(false)
-		for _, e := range entries {
-			n.logged[loggedKey{command: e.Command}]++
-			if e.Key != "" {
-				n.logged[loggedKey{e.Command, e.Key}]++
-			}
-		}
-		for _, use := range w.last().commands {
-			n.calls[use.name] += use.calls
-		}
-		if len(entries) == 0 && 2*w.length() > readEvery && !slices.ContainsFunc(n.stallsIn(stalls.Span{From: w[0].sent, Until: w.last().received}), long) {
-			n.quiet = append(n.quiet, w)
-		}
-	}
-	n.cpu = usualOf(n.quiet, func(w window) int64 { return int64(w.cpu()) })
-	n.net = usualOf(n.quiet, func(w window) int64 { return w.growth(netBytes) })
-	n.evictions = usualOf(n.quiet, func(w window) int64 { return w.growth(evictedKeys) })
-}
-
-// findCauses goes through the table, for the node's periods and then for its stalls.
-func (n *node) findCauses() {
-	for _, row := range causes {
-		if row.periods != nil {
-			row.periods(n, row)
-		}
-	}
-	n.slower = n.slowerThanOthers()
-	// The longest stalls choose their evidence first, so that noise cannot take it from them.
-	open := slices.SortedStableFunc(slices.Values(n.stalls), func(a, b *stall) int { return cmp.Compare(b.Length(), a.Length()) })
-	for _, row := range causes {
-		open = slices.DeleteFunc(open, func(s *stall) bool {
-			s.cause = row.test(s)
-			return s.cause != nil
-		})
-	}
-	for _, s := range n.stalls {
-		if s.cause != nil { // with few requests, a stall may have begun well before one had to wait
-			s.From = min(s.From, max(s.Earliest, s.Until-s.cause.took))
-		}
-	}
-}
-
-// test returns a finding if the cause fits a stall, or the period in which the stall ended.
-func (row *cause) test(s *stall) *finding {
-	if row.stall != nil {
-		if f := row.stall(s); f != nil {
-			f.row = row
-			return f
-		}
-	}
-	if f := s.node.periodAt(s.Until, s.Length()); f != nil && f.row == row {
-		return f
-	}
-	return nil
-}
-
-// periodAt returns what slowed the node down at a time, if that explains a wait of a length.
-func (n *node) periodAt(at, wait time.Duration) *finding {
-	f := n.slower
-	if r := n.readingAfter(at); r != nil && r.period != nil {
-		f = r.period
-	}
-	if f == nil || wait > f.longest {
-		return nil
-	}
-	return f
 }
 
 // delayed is a sampled request that stood out, with its cause.
@@ -145,17 +78,20 @@ type delayed struct {
 
 // attribute finds the cause of each sampled request that stood out.
 func (t *measurement) attribute() (all []delayed) {
-	late := &finding{row: causeOf(results.CauseLoadGenerator), how: lateText, what: "own delay"}
+	late := ownDelay("")
 	for _, r := range t.Requests {
 		if r.Response() < t.floor {
 			continue
 		}
 		d := delayed{Request: r, node: t.nodes[r.Node]}
+		event := t.eventDuring(stalls.Span{From: r.Due, Until: r.Done})
 		switch s := t.stallOf(r); {
+		case event != nil && r.Response() >= notableStall:
+			d.cause = event
 		case s != nil:
 			d.node = s.node
 			d.cause = s.cause
-		case 2*(r.Ready-r.Due) >= r.Response():
+		case isMost(r.Ready-r.Due, r.Response()):
 			d.cause = late
 		default:
 			d.cause = d.node.periodAt(r.Done, r.Done-r.Written)
@@ -172,12 +108,12 @@ func (t *measurement) stallOf(r stalls.Request) *stall {
 		return s
 	}
 	queued := stalls.Span{From: r.Due, Until: r.Written}
-	if 2*queued.Length() < r.Response() {
+	if !isMost(queued.Length(), r.Response()) {
 		return nil
 	}
 	// It was due while the queue of a stall was still being served.
 	if i := sort.Search(len(n.stalls), func(i int) bool { return n.stalls[i].Until > r.Done }) - 1; i >= 0 {
-		if s := n.stalls[i]; r.Due < s.Until+s.Length() && r.Response() <= s.Length() && 2*(r.Ready-r.Due) < r.Response() {
+		if s := n.stalls[i]; r.Due < s.Until+s.Length() && r.Response() <= s.Length() && !isMost(r.Ready-r.Due, r.Response()) {
 			return s
 		}
 	}
@@ -191,7 +127,7 @@ func (t *measurement) stallOf(r stalls.Request) *stall {
 }
 
 // stallDuring returns the stall that takes most of a wait, if the stalls with its cause
-// together take a third of the wait.
+// together take a large part of the wait.
 func (n *node) stallDuring(wait stalls.Span) *stall {
 	during := n.stallsIn(wait)
 	if len(during) == 0 {
@@ -204,7 +140,7 @@ func (n *node) stallDuring(wait stalls.Span) *stall {
 			stalled += s.Overlap(wait)
 		}
 	}
-	if 3*stalled < wait.Length()-n.fastest {
+	if !isLarge(stalled, wait.Length()-n.fastest) {
 		return nil
 	}
 	return longest

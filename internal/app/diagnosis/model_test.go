@@ -33,6 +33,7 @@ type block struct {
 	sets       map[string]int64
 	calls      int64  // if not 0, the block is that many quick calls of its command, which are not logged
 	inner      string // a command in commandstats that takes all of its time
+	innerCalls int64
 	event      string // of the latency monitor
 }
 
@@ -45,7 +46,9 @@ type model struct {
 	share    float64          // of a CPU, beyond modelShare
 	perSec   map[string]int64 // other clients' calls of commands, which take half of share
 	info     map[string]int64 // fields beyond the usual ones
-	lacks    []string         // prefixes of fields of INFO, or "slowlog"
+	rates    map[string]int64 // by how much fields of INFO grow in a second
+	monitors int
+	lacks    []string // prefixes of fields of INFO, or "slowlog"
 	monitor  int64
 	everysec bool               // its appendfsync
 	renames  bool               // its slow log has secret names
@@ -84,9 +87,13 @@ func (m *model) activity(zero time.Time, sent, before time.Duration, ownPerSec f
 	fields := map[string]int64{"total_forks": 0, "expired_keys": 0, "expire_cycle_cpu_milliseconds": 0, "evicted_keys": 0, "aof_enabled": 0,
 		"rdb_saves": 0, "sync_full": 0, "total_net_input_bytes": int64(now / 1e3), "total_net_output_bytes": 0, "used_memory": 1 << 30}
 	maps.Copy(fields, m.info)
-	calls := map[string]commandUse{"GET": {calls: int64(ownPerSec * now.Seconds()), took: now / 1000}}
+	for name, perSec := range m.rates {
+		fields[name] += int64(float64(perSec) * now.Seconds())
+	}
+	a.Monitors = m.monitors
+	calls := map[string]use{"GET": {calls: int64(ownPerSec * now.Seconds()), took: now / 1000}}
 	for name, perSec := range m.perSec {
-		calls[name] = commandUse{calls: calls[name].calls + int64(float64(perSec)*now.Seconds()), took: scale(now, m.share/2)}
+		calls[name] = use{calls: calls[name].calls + int64(float64(perSec)*now.Seconds()), took: scale(now, m.share/2)}
 	}
 	var entries []inspect.LogEntry
 	if before < 0 {
@@ -105,15 +112,15 @@ func (m *model) activity(zero time.Time, sent, before time.Duration, ownPerSec f
 		maps.Copy(fields, b.sets)
 		second := zero.Add(end + m.clock).Unix()
 		if e := b.logged; e.Command != "" {
-			calls[e.Command] = commandUse{calls: calls[e.Command].calls + max(1, b.calls), took: calls[e.Command].took + b.length}
+			calls[e.Command] = use{calls: calls[e.Command].calls + max(1, b.calls), took: calls[e.Command].took + b.length}
 			if b.inner != "" {
-				calls[b.inner] = commandUse{calls: calls[b.inner].calls + 1, took: calls[b.inner].took + b.length - ms}
+				calls[b.inner] = use{calls: calls[b.inner].calls + max(1, b.innerCalls), took: calls[b.inner].took + b.length - ms}
 			}
 			if m.renames {
 				e = inspect.LogEntry{Command: inspect.Renamed}
 			}
 			e.ID, e.Second, e.Amount = int64(i), second, b.length.Microseconds()
-			if end > before && b.calls == 0 && b.length >= 10*ms && !slices.Contains(m.lacks, "slowlog") {
+			if end > before && e.Command != "EXEC" && b.calls == 0 && b.length >= 10*ms && !slices.Contains(m.lacks, "slowlog") {
 				entries = append(entries, e)
 			}
 		}
@@ -122,12 +129,16 @@ func (m *model) activity(zero time.Time, sent, before time.Duration, ownPerSec f
 		}
 	}
 	if pauses := fields["pauses"]; pauses > 0 {
-		calls["CLIENT PAUSE"] = commandUse{calls: pauses}
+		calls["CLIENT PAUSE"] = use{calls: pauses}
 	}
 	a.Entries = map[inspect.Source][]inspect.LogEntry{inspect.SourceSlowLog: entries}
 	a.Info = serverinfo.Info{}
 	for name, value := range fields {
 		a.Info[name] = strconv.FormatInt(value, 10)
+	}
+	if refused := fields["OOM"]; refused > 0 {
+		a.Info["errorstat_OOM"] = fmt.Sprint("count=", refused)
+		a.Info["errorstat_ann@example"] = "count=1"
 	}
 	for _, suffix := range []string{"", "_main_thread"} {
 		a.Info["used_cpu_user"+suffix] = fmt.Sprintf("%f", cpu.Seconds())
@@ -149,6 +160,7 @@ type scenario struct {
 	frozen   []stalls.Span // in which the load generator does not run
 	keyNames bool
 	thin     bool
+	event    stalls.Span   // of the run
 	waits    []stalls.Span // in which the load's requests block, but no reading does
 }
 
@@ -169,7 +181,10 @@ func (s scenario) diagnose(random *rand.Rand) *results.Diagnosis {
 	var requests []*request.Request
 	for i, m := range s.nodes {
 		slices.SortFunc(m.blocks, func(a, b block) int { return cmp.Compare(a.at, b.at) })
-		log := &nodeLog{addr: fmt.Sprint("node", i), monitorMillis: &m.monitor, syncsRarely: m.everysec}
+		log := &nodeLog{addr: fmt.Sprint("node", i), settings: serverinfo.Info{"latency-monitor-threshold": fmt.Sprint(m.monitor)}}
+		if m.everysec {
+			log.settings["appendfsync"] = "everysec"
+		}
 		for sent, before := time.Duration(0), time.Duration(-1); sent < modelTime+time.Second; sent = awake(m.reply(sent) + readEvery) {
 			log.add(zero, m.activity(zero, sent, before, s.perSec))
 			before = m.runs(sent)
@@ -197,6 +212,9 @@ func (s scenario) diagnose(random *rand.Rand) *results.Diagnosis {
 	slices.SortStableFunc(requests, func(a, b *request.Request) int { return cmp.Compare(a.Done, b.Done) })
 	for _, r := range requests {
 		w.Sink().Record(0, r)
+	}
+	if s.event.Length() > 0 {
+		return w.Explain(nil, Event{Name: "failover", From: zero.Add(s.event.From), Until: zero.Add(s.event.Until)})
 	}
 	return w.Explain(nil)
 }

@@ -1,10 +1,9 @@
 package diagnosis
 
 import (
-	"cmp"
-	"context"
+	"maps"
+	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -13,114 +12,28 @@ import (
 	"slotbench/internal/redis/serverinfo"
 )
 
-// counter is a figure of INFO that only grows. Times are in nanoseconds.
-type counter int
-
-const (
-	processCPU counter = iota
-	threadCPU          // of the main thread; the kernel may count it in ticks
-	activeTime         // in which the main thread did not wait for work
-	forks
-	snapshots
-	rewrites
-	fullSyncs
-	delayedFsyncs
-	aofTime
-	expiredKeys
-	expiryTime
-	evictedKeys
-	evictionTime
-	netBytes
-	numCounters
-)
-
-// counterFields says for each counter which fields of INFO add up to it, and their unit.
-var counterFields = [numCounters]struct {
-	unit   time.Duration
-	fields []string
-}{
-	processCPU:    {time.Second, []string{"used_cpu_user", "used_cpu_sys"}},
-	threadCPU:     {time.Second, []string{"used_cpu_user_main_thread", "used_cpu_sys_main_thread"}},
-	activeTime:    {time.Second, []string{"used_active_time_main_thread"}},
-	forks:         {1, []string{"total_forks"}},
-	snapshots:     {1, []string{"rdb_saves"}},
-	rewrites:      {1, []string{"aof_rewrites"}},
-	fullSyncs:     {1, []string{"sync_full"}},
-	delayedFsyncs: {1, []string{"aof_delayed_fsync"}},
-	aofTime:       {time.Microsecond, []string{"eventloop_duration_aof_sum"}},
-	expiredKeys:   {1, []string{"expired_keys"}},
-	expiryTime:    {time.Millisecond, []string{"expire_cycle_cpu_milliseconds"}},
-	evictedKeys:   {1, []string{"evicted_keys"}},
-	evictionTime:  {time.Millisecond, []string{"total_eviction_exceeded_time", "current_eviction_exceeded_time"}},
-	netBytes:      {1, []string{"total_net_input_bytes", "total_net_output_bytes"}},
-}
-
-// unknown is the value of a counter that a node does not report.
-const unknown = -1
-
-func (c counter) in(info serverinfo.Info) (sum int64) {
-	row := counterFields[c]
-	for _, name := range row.fields {
-		value := info.Int(name) * int64(row.unit)
-		if row.unit == time.Second {
-			value = int64(info.Seconds(name))
-		}
-		if value < 0 {
-			return unknown
-		}
-		sum += value
-	}
-	return sum
-}
-
 // reading is what is kept of an inspect.Activity.
 type reading struct {
 	sent, received time.Duration
 	serverTime     time.Time
-	counters       [numCounters]int64
-	forkTook       time.Duration // the latest fork
-	memoryBytes    int64
-	ioThreads      bool // have been at work, so that the main thread may spin while it is idle
 
 	// Since the previous reading.
-	commands []commandUse
-	entries  []*entry
-
-	// Set while the stalls are explained.
-	spent  [numCounters]int64 // of the growth since the previous reading, on stalls
-	period *finding           // what slowed the node down since the previous reading
+	tally
+	pieces []*piece
+	large  []inspect.LogEntry // requests and replies
+	period *finding           // what slowed the node down, or nil
+	spent  []use              // the time of commands and of the disk that explains stalls, by command or kind
 }
 
-// commandUse is the growth of a command's line in INFO commandstats.
-type commandUse struct {
-	name  string
-	calls int64
-	took  time.Duration
+// piece is work that the node did at a stretch and timed itself: a slow command, or a fork.
+type piece struct {
+	inspect.LogEntry // zero for a fork
+	took             time.Duration
+	used             bool // it explains a stall
 }
 
-// entry is an entry of one of a node's logs.
-type entry struct {
-	inspect.LogEntry
-	large bool // it is a large request or reply, not a slow command
-	used  bool // it explains a stall
-}
-
-func (e *entry) took() time.Duration { return time.Duration(e.Amount) * time.Microsecond }
-
-// spike is an event of a node's latency monitor.
-type spike struct {
-	inspect.LatencyEvent
-	used bool // it explains a stall
-}
-
-func (e *spike) took() time.Duration { return time.Duration(e.Millis) * time.Millisecond }
-
-// The most that is kept of one node's logs, and of its commands in one reading.
-const (
-	maxEntries  = 20_000
-	maxSpikes   = 20_000
-	maxCommands = 16
-)
+// maxEntries is the most that is kept of each of a node's logs.
+const maxEntries = 20_000
 
 // nodeLog holds the readings of one node.
 type nodeLog struct {
@@ -128,35 +41,30 @@ type nodeLog struct {
 	unseen   string // why it is not read at all
 	failure  error  // of the first reading that failed
 	refused  map[inspect.Source]error
-	first    inspect.Activity
+	settings serverinfo.Info
+
+	first, latest inspect.Activity
+	totals        map[counter]int64 // the latest value of each counter that the node reports
+	mainThread    bool              // as in product.Product
+	aof           bool              // the append-only file has been on
+	paused        bool              // at the latest reading
+	blockedBefore int64             // clients, before that pause
+
 	readings []reading
-	spikes   []spike // that arose after the first reading
-	entries  int
-	aof      bool // the append-only file has been on
-
-	slowLogMicros, monitorMillis *int64
-	syncsRarely                  bool // appendfsync is known not to be "always"
-
-	// From the latest reading.
-	totals map[string]commandUse
-	latest []inspect.LatencyEvent
+	spikes   []inspect.LatencyEvent // that arose after the first reading
+	slowLog  []inspect.LogEntry     // the same
+	nextID   int64                  // of the slow log; 0: unknown
+	missed   int64                  // entries that slowLog lacks
+	kept     int                    // pieces and large entries
 }
 
-// readSettings asks how much the node's logs record and how often it syncs, and returns the number of commands.
-func (l *nodeLog) readSettings(ctx context.Context, server inspect.Server) int64 {
-	read := func(name string) *int64 {
-		text, _ := server.Setting(ctx, name) // managed services refuse CONFIG
-		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
-			return &n
-		}
-		return nil
-	}
-	l.slowLogMicros = read("slowlog-log-slower-than")
-	l.monitorMillis = read("latency-monitor-threshold")
-	policy, _ := server.Setting(ctx, "appendfsync")
-	l.syncsRarely = policy != "" && policy != "always"
-	return 3
+func (l *nodeLog) has(c counter) bool {
+	_, has := l.totals[c]
+	return has
 }
+
+// splits reports whether the node's CPU time is that of the one thread which runs commands.
+func (l *nodeLog) splits() bool { return l.mainThread && l.has(threadCPU) }
 
 func (l *nodeLog) noteRefusals(reader *inspect.ActivityReader) {
 	l.refused = map[inspect.Source]error{}
@@ -169,84 +77,172 @@ func (l *nodeLog) noteRefusals(reader *inspect.ActivityReader) {
 
 // add appends a reading. zero is the beginning of the clock of all spans.
 func (l *nodeLog) add(zero time.Time, a inspect.Activity) {
-	r := reading{
-		sent: a.Sent.Sub(zero), received: a.Received.Sub(zero), serverTime: a.ServerTime,
-		forkTook:    time.Duration(a.Info.Int("latest_fork_usec")) * time.Microsecond,
-		memoryBytes: a.Info.Int("used_memory"),
-		ioThreads:   a.Info.Int("io_threaded_writes_processed") > 0,
-		commands:    l.commandsSince(a.Info),
+	isFirst := len(l.readings) == 0
+	if isFirst {
+		l.first = a
+		l.latest = a
+		l.totals = map[counter]int64{}
+		l.mainThread = a.Info.Traits().MainThread
 	}
-	for c := range numCounters {
-		r.counters[c] = c.in(a.Info)
+	r := reading{sent: a.Sent.Sub(zero), received: a.Received.Sub(zero), serverTime: a.ServerTime, tally: l.count(a)}
+	l.followPause(&r.tally, a.Info, isFirst)
+	entries := r.matchEntries(a.Entries[inspect.SourceSlowLog])
+	l.keep(entries, isFirst)
+	var forkTook time.Duration
+	if r.grown[forks] > 0 {
+		forkTook = time.Duration(a.Info.Int("latest_fork_usec")) * time.Microsecond
+	}
+	if l.kept < maxEntries {
+		r.pieces = piecesOf(entries, forkTook)
+		r.large = slices.Concat(a.Entries[inspect.SourceLargeRequests], a.Entries[inspect.SourceLargeReplies])
+		r.large = r.large[:min(len(r.large), several)]
+		l.kept += len(r.pieces) + len(r.large)
+	}
+	busy := r.time(processCPU)
+	if l.splits() {
+		busy = r.time(threadCPU)
+	}
+	if l.has(activeTime) && a.Info.Int("io_threaded_writes_processed") > 0 { // it spins while it waits for I/O threads
+		busy = min(busy, r.time(activeTime))
+	}
+	r.split(busy, forkTook)
+	for _, e := range a.Events {
+		if !slices.Contains(l.latest.Events, e) && len(l.spikes) < maxEntries {
+			l.spikes = append(l.spikes, e)
+		}
 	}
 	l.aof = l.aof || a.Info["aof_enabled"] == "1"
-	if len(l.readings) == 0 {
-		l.first = a
-		r.commands = nil
-	} else {
-		r.entries = l.newEntries(a)
-		r.nameRenamed()
-		if before := &l.readings[len(l.readings)-1]; a.Info["aof_enabled"] == "" { // it has not forked
-			r.counters[snapshots] = before.counters[snapshots]
-			r.counters[rewrites] = before.counters[rewrites]
-		}
-		for _, e := range a.Events {
-			if !slices.Contains(l.latest, e) && len(l.spikes) < maxSpikes {
-				l.spikes = append(l.spikes, spike{LatencyEvent: e})
-			}
-		}
-	}
-	l.latest = a.Events
+	l.latest = a
 	l.readings = append(l.readings, r)
 }
 
-// commandsSince returns the commands that have run since the previous call, the costliest first.
-func (l *nodeLog) commandsSince(info serverinfo.Info) (grown []commandUse) {
-	if l.totals == nil {
-		l.totals = map[string]commandUse{}
+// count returns the growth of the counters since the latest reading. Across a restart or a
+// reset it is unknown, and that time stays out of every account.
+func (l *nodeLog) count(a inspect.Activity) (t tally) {
+	now, before := a.Info, l.latest.Info
+	previous := maps.Clone(l.totals)
+	for c := range numCounters {
+		if total, has := c.in(now); has {
+			l.totals[c] = total
+		}
 	}
-	for field := range info {
-		name, is := strings.CutPrefix(field, "cmdstat_")
-		if !is {
+	fell := func(c counter) bool { return l.totals[c] < previous[c] }
+	switch {
+	case now["run_id"] != before["run_id"] || (fell(processCPU) && (l.mainThread || fell(bytesIn))):
+		t.grown[restarts] = 1
+	case fell(bytesIn):
+		t.grown[resets] = 1
+	default:
+		for c, total := range previous {
+			t.grown[c] = max(0, l.totals[c]-total)
+		}
+		t.commands, t.errors = usesSince(now, before)
+		t.grown[freedBytes] = max(0, before.Int("used_memory")-now.Int("used_memory")) * min(1, t.grown[evictedKeys])
+		t.grown[elapsed] = int64(a.Received.Sub(l.latest.Received))
+		if byServer := a.ServerTime.Sub(l.latest.ServerTime); byServer > 0 && byServer <= a.Received.Sub(l.latest.Sent) {
+			t.grown[elapsed] = int64(byServer)
+		}
+	}
+	if now["role"] != before["role"] && now["role"] != "" {
+		t.grown[roleChanges] = 1
+	}
+	t.blocked = max(0, now.Int("blocked_clients"))
+	t.monitors = int64(a.Monitors)
+	return t
+}
+
+// errorCode matches what may be shown as a kind of error. A script can make any value one.
+var errorCode = regexp.MustCompile(`^[A-Z]{2,16}$`)
+
+func usesSince(now, before serverinfo.Info) (commands, errors []use) {
+	for field, line := range now {
+		if line == before[field] {
 			continue
 		}
-		stats, before := info.Subfields(field), l.totals[field]
-		now := commandUse{before.name, stats.Int("calls"), time.Duration(stats.Int("usec")) * time.Microsecond}
-		if now.name == "" {
-			now.name = strings.ToUpper(strings.ReplaceAll(name, "|", " "))
+		growth := func(name string) int64 {
+			return max(0, now.Subfields(field).Int(name)-max(0, before.Subfields(field).Int(name)))
 		}
-		l.totals[strings.Clone(field)] = now
-		if now.calls > before.calls && now.took >= before.took {
-			grown = append(grown, commandUse{now.name, now.calls - before.calls, now.took - before.took})
+		if name, is := strings.CutPrefix(field, "cmdstat_"); is && growth("calls") > 0 {
+			name = strings.Clone(strings.ToUpper(strings.ReplaceAll(name, "|", " ")))
+			commands = append(commands, use{name: name, calls: growth("calls"), took: time.Duration(growth("usec")) * time.Microsecond})
 		}
-	}
-	return costliest(grown)
-}
-
-// costliest adds up the uses of each command, and returns those that took the most time,
-// in that order. It always keeps a pause of clients, which takes no time itself.
-func costliest(uses []commandUse) (sums []commandUse) {
-	for _, use := range uses {
-		if sum := lists.Find(sums, func(sum *commandUse) bool { return sum.name == use.name }); sum != nil {
-			sum.calls += use.calls
-			sum.took += use.took
-		} else {
-			sums = append(sums, use)
+		if code, is := strings.CutPrefix(field, "errorstat_"); is {
+			if !errorCode.MatchString(code) {
+				code = "other"
+			}
+			errors = append(errors, use{name: strings.Clone(code), calls: growth("count")})
 		}
 	}
-	slices.SortFunc(sums, func(a, b commandUse) int { return cmp.Or(cmp.Compare(b.took, a.took), cmp.Compare(a.name, b.name)) })
-	rank := 0
-	return slices.Clip(slices.DeleteFunc(sums, func(use commandUse) bool {
-		rank++
-		return rank > maxCommands && !pausesClients(use.name)
-	}))
+	return addUses(nil, commands...), addUses(nil, errors...)
 }
 
-// newEntries returns the entries of a reading, without the commands that scripts have
-// called: their time is part of the script's.
-func (l *nodeLog) newEntries(a inspect.Activity) (entries []*entry) {
+// followPause counts the pauses of clients. Valkey reports them. Elsewhere a pause begins with
+// its command, and lasts while more clients are blocked than before it.
+func (l *nodeLog) followPause(t *tally, info serverinfo.Info, isFirst bool) {
+	t.grown[pauses] = useOf(t.commands, "CLIENT PAUSE").calls + useOf(t.commands, "FAILOVER").calls
+	was := l.paused
+	switch actions := info["paused_actions"]; {
+	case actions != "":
+		l.paused = actions != "none"
+	case isFirst:
+		ever, _ := usesSince(info, nil)
+		mayBlock := info.Int("total_blocking_keys") > 0 || slices.ContainsFunc(ever, func(u use) bool { return Blocks(u.name) })
+		l.paused = t.blocked > 0 && !mayBlock && useOf(ever, "CLIENT PAUSE").calls+useOf(ever, "FAILOVER").calls > 0
+	default:
+		l.paused = (was || t.grown[pauses] > 0 || window(l.readings).last().grown[pauses] > 0) && t.blocked > l.blockedBefore
+	}
+	if !l.paused {
+		l.blockedBefore = t.blocked
+	} else {
+		t.grown[pausedTime] = t.grown[elapsed]
+	}
+}
+
+// matchEntries notes new entries of the slow log under their commands, and returns them. A
+// renamed command gets its real name, if only one in the statistics has taken long enough.
+func (t *tally) matchEntries(entries []inspect.LogEntry) []inspect.LogEntry {
+	for i := range entries {
+		e := &entries[i]
+		if e.Command == inspect.Renamed {
+			if fitting := slices.DeleteFunc(slices.Clone(t.commands), func(u use) bool { return u.took < tookOf(*e) }); len(fitting) == 1 {
+				e.Command = fitting[0].name
+			}
+		}
+		// The statistics have DEBUG for DEBUG SLEEP.
+		u := lists.Find(t.commands, func(u *use) bool { return strings.HasPrefix(e.Command+" ", u.name+" ") })
+		if u != nil && tookOf(*e) >= standOut {
+			u.logged += tookOf(*e)
+		}
+	}
+	return entries
+}
+
+func tookOf(e inspect.LogEntry) time.Duration { return time.Duration(e.Amount) * time.Microsecond }
+
+// keep stores new entries of the slow log, which may be reset or overflow at any time, and
+// counts the ids that were never read. Several threads may each have their own ids.
+func (l *nodeLog) keep(entries []inspect.LogEntry, areOld bool) {
+	for _, e := range entries {
+		if l.nextID > 0 && l.mainThread && !areOld {
+			l.missed += max(0, e.ID-l.nextID)
+		}
+		l.nextID = e.ID + 1
+	}
+	if !areOld {
+		room := min(len(entries), maxEntries-len(l.slowLog))
+		l.slowLog = append(l.slowLog, entries[:room]...)
+		l.missed += int64(len(entries) - room)
+	}
+}
+
+// piecesOf returns the pieces of a reading. It leaves out what is part of another piece: the
+// commands that a script has called, and the command that has forked.
+func piecesOf(entries []inspect.LogEntry, forkTook time.Duration) (pieces []*piece) {
+	if forkTook > 0 {
+		pieces = append(pieces, &piece{took: forkTook})
+	}
 	var script inspect.LogEntry
-	for _, e := range slices.Backward(a.Entries[inspect.SourceSlowLog]) {
+	for _, e := range slices.Backward(entries) {
 		switch ofScript := e.ClientAddr == script.ClientAddr || e.ClientAddr == "" || e.ClientAddr == "?:0"; {
 		case isScript(e.Command):
 			script = e
@@ -256,32 +252,11 @@ func (l *nodeLog) newEntries(a inspect.Activity) (entries []*entry) {
 		default:
 			script = inspect.LogEntry{}
 		}
-		entries = append(entries, &entry{LogEntry: e})
-	}
-	for _, e := range slices.Concat(a.Entries[inspect.SourceLargeRequests], a.Entries[inspect.SourceLargeReplies]) {
-		entries = append(entries, &entry{LogEntry: e, large: true})
-	}
-	// A log with a low threshold must not fill the memory, nor push out what can explain a stall.
-	entries = slices.DeleteFunc(entries, func(e *entry) bool { return !e.large && e.took() < time.Millisecond })
-	entries = entries[:min(len(entries), maxEntries-l.entries)]
-	l.entries += len(entries)
-	return entries
-}
-
-// nameRenamed gives the entries of renamed commands their real names, which the statistics
-// use, if exactly one command there has taken as long in as few calls.
-func (r *reading) nameRenamed() {
-	for _, e := range r.entries {
-		if e.Command != inspect.Renamed {
-			continue
-		}
-		fitting := slices.DeleteFunc(slices.Clone(r.commands), func(use commandUse) bool {
-			return use.took < e.took() || use.calls >= frequentCalls
-		})
-		if len(fitting) == 1 {
-			e.Command = fitting[0].name
+		if tookOf(e) >= standOut && !(forksChild(e.Command) && isMost(forkTook, tookOf(e))) {
+			pieces = append(pieces, &piece{LogEntry: e, took: tookOf(e)})
 		}
 	}
+	return pieces
 }
 
 // thin merges every second reading into the next one.
@@ -289,8 +264,9 @@ func (l *nodeLog) thin() {
 	kept := l.readings[:1]
 	for i := 2; i < len(l.readings); i += 2 {
 		dropped, r := l.readings[i-1], l.readings[i]
-		r.commands = costliest(append(dropped.commands, r.commands...))
-		r.entries = append(dropped.entries, r.entries...)
+		r.add(&dropped.tally)
+		r.pieces = append(dropped.pieces, r.pieces...)
+		r.large = append(dropped.large, r.large...)
 		kept = append(kept, r)
 	}
 	if n := len(l.readings); n%2 == 0 {

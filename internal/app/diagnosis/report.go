@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"slotbench/internal/base/lists"
@@ -23,10 +25,8 @@ func (f *finding) group() groupKey {
 	if f == nil {
 		return groupKey{}
 	}
-	return groupKey{f.row.kind, f.label(), f.client}
+	return groupKey{f.kind, f.label(), f.client}
 }
-
-func (f *finding) label() string { return cmp.Or(f.what, f.row.kind) }
 
 // group sums up one cause.
 type group struct {
@@ -37,84 +37,108 @@ type group struct {
 	waited   float64
 	byNode   map[*node]float64    // the waiting
 	findings map[*finding]float64 // the waiting
+	certain  bool                 // it is a cause whatever the requests felt
+	incident bool
 }
 
-// A cause is named if it has a long stall, or a share of the slow requests or of the waiting.
-// One short stall, or a few requests, can fit a cause by chance.
-const (
-	notableShare    = 0.05
-	negligibleShare = 0.01 // of a single stall, next to other causes
-	notableStall    = 20 * time.Millisecond
-	leastRequests   = 3
-)
-
-func (g *group) isNotable(c results.LatencyCause) bool {
-	long := slices.ContainsFunc(g.stalls, func(s *stall) bool { return s.Length() >= notableStall && s.cause.longest == 0 })
-	if len(g.stalls) == 1 && g.stalls[0].cause.longest == 0 {
-		length := g.stalls[0].Length()
-		return length >= 2*longStall || length >= notableStall && max(c.Share, c.WaitShare) >= negligibleShare
+// isNotable reports whether a cause is named. A few short waits can fit one by chance.
+func (g *group) isNotable() bool {
+	stalled := map[*node]time.Duration{}
+	for _, s := range g.stalls {
+		f := s.cause
+		if f.group() != g.key {
+			f = s.also
+		}
+		if s.Length() < notableStall && f.inferred {
+			continue
+		}
+		stalled[s.node] += s.Length()
+		addsUp := stalled[s.node] >= max(longStall, scale(s.node.total.time(elapsed), notableShare))
+		if addsUp || s.Length() >= longStall || (s.Length() >= notableStall && !f.inferred) {
+			return true
+		}
 	}
-	return long || max(c.Share, c.WaitShare) >= notableShare && (len(g.stalls) > 0 || g.requests >= leastRequests)
+	for f := range g.findings {
+		if f.longest > 0 && g.requests >= several {
+			return true
+		}
+	}
+	return g.certain
 }
 
-// report sums up the requests that stood out, and the stalls.
+// report sums up the requests that stood out, the stalls and the accounts.
 func (t *measurement) report(requests []delayed) *results.Diagnosis {
 	p99 := stalls.Quantile(t.Requests, 0.99)
 	threshold := max(p99, t.floor)
 	groups, all := t.groups(requests, threshold)
 	d := &results.Diagnosis{
 		ThresholdUS: micros(threshold), AboveP99: threshold == p99, SlowRequests: int64(all.slow + 0.5),
-		Causes: []results.LatencyCause{}, StallCount: len(t.Stalls),
+		Causes: []results.LatencyCause{}, RuledOut: t.ruledOut(), NotRead: t.notRead(), Began: t.zero.Add(t.origin).Round(0),
 	}
 	named := map[groupKey]bool{}
-	var unexplained group
 	for _, g := range groups {
-		if g.key != (groupKey{}) {
-			if c := t.describe(g, all); g.isNotable(c) {
-				d.Causes = append(d.Causes, c)
-				named[g.key] = true
-				continue
-			}
+		if g.key != (groupKey{}) && (g.isNotable() || (g.key.kind == results.CauseLoadGenerator && g.slow >= max(several, largeShare*all.slow))) {
+			d.Causes = append(d.Causes, t.describe(g, all))
+			named[g.key] = true
+		} else {
+			d.UnexplainedShare += g.slow / max(all.slow, 1)
 		}
-		unexplained.slow += g.slow
-		unexplained.stalls = append(unexplained.stalls, g.stalls...)
 	}
-	if c, found := t.distance(); found {
-		d.Causes = append(d.Causes, c)
+	var found []*stall
+	for _, n := range t.nodes {
+		found = append(found, n.stalls...)
+		if len(n.totals) > 0 && n.total.grown[elapsed] > 0 {
+			a := n.account(n.total)
+			a.Node = n.addr
+			d.Accounts = append(d.Accounts, *a)
+		}
 	}
-	d.UnexplainedShare = unexplained.slow / max(all.slow, 1)
-	d.Unexplained = t.describeUnexplained(unexplained.stalls)
-	d.Stalls = t.listStalls(named)
-	d.RuledOut = []string{}
-	if !slices.ContainsFunc(unexplained.stalls, (*stall).escapedReadings) {
-		d.RuledOut = t.ruledOut(groups, unexplained.stalls)
-	}
-	d.NotRead = t.notRead()
+	d.StallCount = len(found)
+	d.Stalls = t.listStalls(found, named)
+	d.Unexplained = t.describeUnexplained(slices.DeleteFunc(found, func(s *stall) bool { return named[s.cause.group()] }))
 	return d
 }
 
-// groups returns the causes, that of the most waiting first, and their sum.
+// groups returns the causes, the run's own events first and then that of the most waiting, and their sum.
 func (t *measurement) groups(requests []delayed, threshold time.Duration) (groups []*group, all group) {
-	of := func(f *finding) *group {
-		if g := lists.Find(groups, func(g **group) bool { return (*g).key == f.group() }); g != nil {
-			return *g
+	add := func(f *finding, n *node, waited float64) *group {
+		i := slices.IndexFunc(groups, func(g *group) bool { return g.key == f.group() })
+		if i < 0 {
+			i = len(groups)
+			groups = append(groups, &group{key: f.group(), byNode: map[*node]float64{}, findings: map[*finding]float64{}})
 		}
-		groups = append(groups, &group{key: f.group(), byNode: map[*node]float64{}, findings: map[*finding]float64{}})
-		return groups[len(groups)-1]
+		groups[i].byNode[n] += waited
+		groups[i].findings[f] += waited
+		return groups[i]
+	}
+	for _, e := range t.events {
+		if i := slices.IndexFunc(t.nodes, func(n *node) bool { return n.addr == e.node }); len(t.nodes) > 0 {
+			add(e.finding, t.nodes[max(0, i)], float64(e.Length())).certain = true
+		}
 	}
 	for _, n := range t.nodes {
 		for _, s := range n.stalls {
-			g := of(s.cause)
+			g := add(s.cause, n, float64(s.Length()))
 			g.stalls = append(g.stalls, s)
-			g.byNode[n] += float64(s.Length())
-			g.findings[s.cause] += float64(s.Length())
+			if s.also != nil {
+				g = add(s.also, n, float64(s.Length()))
+				g.stalls = append(g.stalls, s)
+			}
+		}
+		for i := range n.readings {
+			if f := n.readings[i].period; f != nil && f.constant {
+				add(f, n, 1).certain = true
+			}
+		}
+		for _, f := range n.incidents() {
+			g := add(f, n, 0)
+			g.certain = true
+			g.incident = true
 		}
 	}
 	for _, r := range requests {
-		g, waited := of(r.cause), r.Weight*float64(r.Response()-t.fastest)
-		g.byNode[r.node] += waited
-		g.findings[r.cause] += waited
-		for _, sum := range []*group{g, &all} {
+		waited := r.Weight * float64(r.Response()-t.fastest)
+		for _, sum := range []*group{add(r.cause, r.node, waited), &all} {
 			sum.requests += r.Weight
 			sum.waited += waited
 			if r.Response() >= threshold {
@@ -122,7 +146,13 @@ func (t *measurement) groups(requests []delayed, threshold time.Duration) (group
 			}
 		}
 	}
-	slices.SortStableFunc(groups, func(a, b *group) int { return cmp.Compare(b.waited, a.waited) })
+	rank := func(g *group) float64 {
+		if g.key.kind == results.CauseEvent {
+			return math.Inf(1)
+		}
+		return g.waited
+	}
+	slices.SortStableFunc(groups, func(a, b *group) int { return cmp.Compare(rank(b), rank(a)) })
 	return groups, all
 }
 
@@ -134,26 +164,36 @@ func heaviest[K comparable](weights map[K]float64, name func(K) string) K {
 }
 
 func (t *measurement) describe(g *group, all group) results.LatencyCause {
-	f := heaviest(g.findings, func(f *finding) string { return f.evidence })
+	f := heaviest(g.findings, func(f *finding) string { return f.evidence + f.how })
 	c := results.LatencyCause{
-		Kind: f.row.kind, Command: f.command, Key: f.key, Client: f.client, ClientAddr: f.clientAddr,
+		Kind: f.kind, Command: f.command, Key: f.key, Client: f.client, ClientAddr: f.clientAddr,
 		Share: g.slow / max(all.slow, 1), WaitShare: g.waited / max(all.waited, 1),
-		Label: f.label(), Remedy: remedyOf(f.row, cmp.Or(f.inner, f.command)), Stalls: len(g.stalls),
+		Label: f.label(), Stalls: len(g.stalls),
 	}
 	lengths := lists.Map(g.stalls, func(s *stall) time.Duration { return s.Length() })
 	if len(lengths) > 0 {
 		c.StallMillis = millis(lists.Median(lengths))
 		c.LongestMillis = millis(slices.Max(lengths))
 	}
-	if c.Kind == results.CauseLoadGenerator {
+	n := heaviest(g.byNode, func(n *node) string { return n.addr })
+	c.Node = n.addr
+	c.Remedy, c.Setting = remedyOf(f, n.settings)
+	// Every node has some short stalls, which do not make it one of those affected.
+	maps.DeleteFunc(g.byNode, func(_ *node, waited float64) bool { return waited < backgroundShare*g.byNode[n] })
+	switch where := t.nodesText(len(g.byNode), c.Node); {
+	case c.Kind == results.CauseLoadGenerator:
+		c.Node = ""
 		c.Text = "moments in which " + f.how
-		return c
-	}
-	c.Node = heaviest(g.byNode, func(n *node) string { return n.addr }).addr
-	where := t.nodesText(len(g.byNode), c.Node)
-	if f.longest > 0 {
+	case c.Kind == results.CauseEvent:
+		c.Text = "the time in which " + f.how
+	case g.incident && len(lengths) == 0:
+		c.Text = where + " " + f.how
+	case f.constant && g.requests == 0:
+		c.Constant = true
+		c.Text = where + " was slow while " + f.how
+	case f.longest > 0:
 		c.Text = fmt.Sprintf("slow periods of %s, in which %s", where, f.how)
-	} else {
+	default:
 		c.Text = fmt.Sprintf("%s of %s, %s, while %s", human.Counted(len(lengths), "stall"), where, lengthsText(lengths), f.how)
 	}
 	return c
@@ -177,7 +217,7 @@ func lengthsText(lengths []time.Duration) string {
 	switch {
 	case len(lengths) == 1:
 		return duration(longest) + " long"
-	case longest > median*3/2:
+	case isLarge(longest-median, longest):
 		return "up to " + duration(longest) + " long"
 	}
 	return "about " + duration(median) + " each"
@@ -193,15 +233,9 @@ func (t *measurement) describeUnexplained(all []*stall) string {
 	for _, s := range long {
 		nodes[s.node] = true
 	}
-	longest := slices.MaxFunc(long, func(a, b *stall) int { return cmp.Compare(a.Length(), b.Length()) })
+	longest := slices.MinFunc(long, longestFirst)
 	lengths := lists.Map(long, func(s *stall) time.Duration { return s.Length() })
 	return fmt.Sprintf("%s of %s, %s: %s", human.Counted(len(long), "stall"), t.nodesText(len(nodes), longest.node.addr), lengthsText(lengths), longest.clue())
-}
-
-// escapedReadings reports whether a long stall lacks the readings around it, for example
-// since the node has not answered again, or has restarted.
-func (s *stall) escapedReadings() bool {
-	return s.Length() >= longStall && (len(s.window) == 0 || s.window.isBroken())
 }
 
 // clue says what is known of a stall without a cause.
@@ -209,40 +243,37 @@ func (s *stall) clue() string {
 	switch {
 	case len(s.window) == 0 && len(s.node.readings) > 0 && s.node.readings[0].received <= s.From:
 		return "the node was still silent at the end; its slow log may name the cause once it answers"
+	case s.From < s.node.origin:
+		return "the wait for its first reply, before anything was read"
 	case len(s.window) == 0:
 		return "the node's counters and logs were not read"
-	case s.window.hasRestart():
+	case s.around.grown[restarts] > 0:
 		return "the node restarted"
-	case s.window.isBroken():
+	case s.around.grown[resets] > 0:
 		return "the node's statistics were reset"
 	case s.mayBeOwnWait():
 		return "the run's own blocking commands may have been waiting, for data or for replicas"
 	case s.answeredReading():
 		return "the node answered another connection meanwhile"
-	case s.idled() && !s.node.seesDisk(s.Length()):
-		return "the node used no CPU, so it waited for its disk or was paused; latency-monitor-threshold would tell which"
-	case s.idled():
+	case !s.showsCPU() || s.Length() < notableStall:
+	case s.busyShare < largeShare && !s.node.seesDisk(s.Length()):
+		return "the node used no CPU, so it waited for its disk or was stopped; latency-monitor-threshold would tell which"
+	case s.busyShare < largeShare:
 		return "the node used no CPU"
-	case s.worked(0):
-		return "the node's CPU was busy, but nothing that it reports fits"
 	}
 	return "nothing that the node reports fits"
 }
 
 // listStalls returns the longest stalls in the order of time. Only named causes appear.
-func (t *measurement) listStalls(named map[groupKey]bool) []results.Stall {
-	var all []*stall
-	for _, n := range t.nodes {
-		all = append(all, n.stalls...)
-	}
-	slices.SortStableFunc(all, func(a, b *stall) int { return cmp.Compare(b.Length(), a.Length()) })
+func (t *measurement) listStalls(all []*stall, named map[groupKey]bool) []results.Stall {
+	slices.SortStableFunc(all, longestFirst)
 	all = all[:min(len(all), results.MaxStalls)]
 	slices.SortStableFunc(all, func(a, b *stall) int { return cmp.Compare(a.From, b.From) })
 	listed := make([]results.Stall, len(all))
 	for i, s := range all {
-		listed[i] = results.Stall{Node: s.node.addr, AtSeconds: (s.From - t.origin).Seconds(), Millis: millis(s.Length())}
+		listed[i] = results.Stall{Node: s.node.addr, AtSeconds: (s.From - t.origin).Seconds(), Millis: millis(s.Length()), Account: s.account()}
 		if named[s.cause.group()] {
-			listed[i].Cause = s.cause.row.kind
+			listed[i].Cause = s.cause.kind
 			listed[i].Label = s.cause.label()
 			listed[i].Evidence = cmp.Or(s.cause.evidence, s.cause.how)
 		} else {
@@ -257,14 +288,18 @@ func (t *measurement) inUse() []*node {
 	return slices.DeleteFunc(slices.Clone(t.nodes), func(n *node) bool { return len(n.requests) == 0 })
 }
 
-// ruledOut returns the causes that every node would have shown, that fit nothing, and that
-// no unexplained stall has a trace of.
-func (t *measurement) ruledOut(groups []*group, unexplained []*stall) []string {
+// ruledOut returns what every node counts, and none has counted at any time of the measurement.
+func (t *measurement) ruledOut() []string {
 	titles := []string{}
-	for _, row := range causes {
-		open := slices.ContainsFunc(groups, func(g *group) bool { return g.key.kind == row.kind }) ||
-			slices.ContainsFunc(unexplained, func(s *stall) bool { return s.Length() >= longStall && row.possible != nil && row.possible(s) })
-		if row.shown != nil && !open && !slices.ContainsFunc(t.inUse(), func(n *node) bool { return !row.shown(n) }) {
+	for _, row := range []struct {
+		counter
+		title string
+	}{{forks, "forks"}, {expiredKeys, "expiry"}, {evictedKeys, "eviction"}} {
+		possible := func(n *node) bool {
+			unread := len(n.readings) < 2 || slices.ContainsFunc(n.stalls, func(s *stall) bool { return !s.isCounted() })
+			return unread || !n.has(row.counter) || n.total.grown[row.counter]+n.total.grown[restarts]+n.total.grown[resets] > 0
+		}
+		if len(t.Requests) > 0 && !slices.ContainsFunc(t.inUse(), possible) {
 			titles = append(titles, row.title)
 		}
 	}
@@ -307,11 +342,14 @@ func (n *node) gaps() (gaps []string) {
 			gaps = append(gaps, string(s)+": "+refusal(err))
 		}
 	}
-	if n.slowLogMicros != nil && *n.slowLogMicros < 0 {
+	if strings.HasPrefix(n.settings["slowlog-log-slower-than"], "-") {
 		gaps = append(gaps, "the slow log: slowlog-log-slower-than turns it off")
 	}
-	if n.refused[inspect.SourceInfo] == nil && n.readings[0].counters[processCPU] == unknown {
+	if n.refused[inspect.SourceInfo] == nil && !n.has(processCPU) {
 		gaps = append(gaps, "CPU time: INFO has none")
+	}
+	if n.missed > 0 {
+		gaps = append(gaps, "the slow log: "+human.Counted(n.missed, "id")+" missing, since it was reset or overflowed")
 	}
 	if n.aof && !n.seesDisk(longStall) {
 		gaps = append(gaps, "waits for the disk: this version shows them only with latency-monitor-threshold")

@@ -1,7 +1,17 @@
 // Package diagnosis finds out why requests were slow. A [Watch] reads each node's counters
-// and logs a few times a second while requests are timed. Afterwards it holds each stall
-// against the readings around it, and names a cause only if the cause's time and duration
-// fit. A cause is one row of the table in causes.go.
+// and logs a few times a second while requests are timed. Two readings give an account of the
+// main thread's time between them (tally.go):
+//
+//	elapsed = in commands + busy outside commands + not running
+//
+// A cause is one of three things:
+//
+//   - a large item in the account of a stall (stall.go). The readings around a stall cover more
+//     than the stall, so what the node usually does in that time is taken off (usual.go);
+//   - a large item in the accounts of several intervals in a row (periods.go);
+//   - an event that hurts clients, whether or not a timed request waited (incidents.go).
+//
+// findings.go and remedies.go put these into words. thresholds.go has every tuned number.
 //
 // The readings place the evidence on this machine's clock: a log entry arose between the
 // reading that lacks it and the reading that has it. So a server's clock may be off by any
@@ -12,6 +22,7 @@ package diagnosis
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,12 +38,12 @@ import (
 
 // The limits of a Watch.
 const (
-	readEvery     = 320 * time.Millisecond // for each node, unless a limit below forbids it
+	readEvery     = 400 * time.Millisecond // for each node, unless a limit below forbids it
 	maxReadings   = 40                     // a second, for all nodes together
 	commandsAtMax = 6                      // in a reading, as far as Options.MaxPerSec counts them
 	// keptReadings is the number of readings of all nodes from which every second one is
 	// dropped, and the nodes are read half as often.
-	keptReadings = 100_000
+	keptReadings = 40_000
 	edgeLimit    = 2 * time.Second // the longest wait for the first and the last reading
 	// ReplyLimit is how long a Node's client should wait for a reply.
 	ReplyLimit = time.Minute
@@ -71,24 +82,27 @@ type Load struct {
 	PerRequest int
 	Prefix     string // that all of its keys contain
 	Closed     bool   // it is a closed loop, which saturates a server on purpose
+	Migrates   bool   // the run moves slots
 	Waits      bool   // its requests may wait for other clients or for replicas, as BLPOP and WAIT do
 }
 
 // Event is something that the run did to its target, and that keeps a node from answering.
 type Event struct {
 	Name        string
+	Node        string // its address
 	From, Until time.Time
 }
 
 // Watch collects the evidence for a Diagnosis. A nil Watch collects nothing.
 type Watch struct {
-	options   Options
-	zero      time.Time // of the clock of all spans
-	origin    time.Time // of the first load
-	collector *stalls.Collector
-	logs      []*nodeLog
-	lateBeats []stalls.Span
-	commands  atomic.Int64
+	options    Options
+	zero       time.Time // of the clock of all spans
+	origin     time.Time // of the first load
+	collector  *stalls.Collector
+	logs       []*nodeLog
+	lateBeats  []stalls.Span
+	firstWaits []stalls.Stall
+	commands   atomic.Int64
 
 	finishing, abort context.CancelFunc
 	running          sync.WaitGroup
@@ -148,7 +162,8 @@ func (w *Watch) follow(asking, watching context.Context, node int, begun chan<- 
 			log.failure = err
 		}
 	}
-	w.commands.Add(log.readSettings(asking, inspect.Over(client)))
+	log.settings = reader.Settings(asking, settingNames...)
+	w.commands.Add(int64(len(settingNames)))
 	read()
 	begun <- struct{}{}
 	every := w.options.interval()
@@ -194,6 +209,12 @@ func (w *Watch) Began(origin time.Time) {
 	w.collector.Begin(origin.Sub(w.zero))
 }
 
+// WaitedFirst notes that one of Options.Nodes was already stalled when it was first asked.
+func (w *Watch) WaitedFirst(node int, from, until time.Time) {
+	span := stalls.Span{From: from.Sub(w.zero), Until: until.Sub(w.zero)}
+	w.firstWaits = append(w.firstWaits, stalls.Stall{Span: span, Node: node, Earliest: span.From - time.Hour})
+}
+
 // Commands returns the number of commands that the Watch has sent.
 func (w *Watch) Commands() int64 {
 	if w == nil {
@@ -229,13 +250,17 @@ func (w *Watch) Explain(addrs []string, events ...Event) *results.Diagnosis {
 	if w == nil {
 		return nil
 	}
-	t := measurement{Result: w.collector.Result(), load: w.options.Load, keyNames: w.options.KeyNames, origin: w.origin.Sub(w.zero)}
+	t := measurement{Result: w.collector.Result(), load: w.options.Load, keyNames: w.options.KeyNames, zero: w.zero, origin: w.origin.Sub(w.zero)}
 	t.AddDelays(w.lateBeats...)
-	t.logs = w.logsByIndex(addrs, len(t.Nodes))
+	t.Stalls = slices.Concat(w.firstWaits, t.Stalls)
 	for _, e := range events {
-		t.events = append(t.events, namedSpan{e.Name, stalls.Span{From: e.From.Sub(w.zero), Until: e.Until.Sub(w.zero)}})
+		f := &finding{kind: results.CauseEvent, what: e.Name, how: "the run's event " + e.Name + " took effect", evidence: "the run's own event"}
+		t.events = append(t.events, event{stalls.Span{From: e.From.Sub(w.zero), Until: e.Until.Sub(w.zero)}, f, e.Node})
 	}
-	return t.explain()
+	if addrs == nil {
+		return t.explain(w.logs)
+	}
+	return t.explain(w.logsByIndex(addrs, len(t.Nodes)))
 }
 
 // logsByIndex returns a log for each of the first n nodes that outcomes name.
@@ -246,8 +271,8 @@ func (w *Watch) logsByIndex(addrs []string, n int) []*nodeLog {
 		if i < len(addrs) {
 			logs[i].addr = addrs[i]
 		}
-		for k, log := range w.logs {
-			if addrs == nil && k == i || addrs != nil && log.addr == logs[i].addr {
+		for _, log := range w.logs {
+			if log.addr == logs[i].addr {
 				logs[i] = log
 				break
 			}
@@ -256,21 +281,17 @@ func (w *Watch) logsByIndex(addrs []string, n int) []*nodeLog {
 	return logs
 }
 
-// Initial is what a node held when the Watch began.
-type Initial struct {
-	Addr             string
-	inspect.Activity                          // the first reading; its Received is zero if there was none
-	Refused          map[inspect.Source]error // with the node's replies
-	// SlowLogMicros is slowlog-log-slower-than, and MonitorMillis is latency-monitor-threshold.
-	// They are nil if the node does not tell them.
-	SlowLogMicros, MonitorMillis *int64
-	Restarted                    bool // since that reading
+// Logged is what has been read of a node.
+type Logged struct {
+	First      inspect.Activity         // its Received is zero if there was no reading
+	SlowLog    []inspect.LogEntry       // what it has gained since, oldest first
+	ServerTime time.Time                // of the last reading; zero if unknown
+	Refused    map[inspect.Source]error // with the node's replies
+	Restarted  bool
 }
 
-// Initial returns the first reading of each of Options.Nodes. Call it after Finish.
-func (w *Watch) Initial() (all []Initial) {
-	for _, log := range w.logs {
-		all = append(all, Initial{log.addr, log.first, log.refused, log.slowLogMicros, log.monitorMillis, window(log.readings).hasRestart()})
-	}
-	return all
+// Logged returns what has been read of one of Options.Nodes. Call it after Finish.
+func (w *Watch) Logged(node int) Logged {
+	l := w.logs[node]
+	return Logged{l.first, l.slowLog, l.latest.ServerTime, l.refused, window(l.readings).sum().grown[restarts] > 0}
 }

@@ -9,7 +9,6 @@ import (
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
-	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
@@ -64,13 +63,12 @@ func NewReader(access targets.Access, addr string) redisclient.Client {
 func (e *engine) describeLoad() diagnosis.Load {
 	load := diagnosis.Load{Closed: e.Closed(), Open: e.Trace != nil || e.timeline.Len() > 0 || e.Workload.Receives(), Prefix: e.Prefix}
 	load.Waits = e.WaitReplicas > 0
+	load.Migrates = len(e.timeline.Moves()) > 0
 	if e.Trace != nil {
 		return load
 	}
 	load.Commands = e.Workload.Commands()
-	load.Waits = load.Waits || slices.ContainsFunc(load.Commands, func(name string) bool {
-		return keyspec.Blocks([][]byte{[]byte(name), []byte("BLOCK")})
-	})
+	load.Waits = load.Waits || slices.ContainsFunc(load.Commands, diagnosis.Blocks)
 	for i := range e.Workload.Ops() {
 		effects := e.Workload.Effects(i)
 		load.Open = load.Open || effects.Hidden
@@ -103,7 +101,7 @@ func (e *engine) fillDiagnosis(m *measurement) {
 	}
 	for _, event := range e.rec.Events {
 		if event.Outage != nil && event.ToBeExpected && event.AtSeconds >= 0 {
-			events = append(events, diagnosis.Event{Name: event.Kind, From: at(event.AtSeconds), Until: at(event.AtSeconds + event.Seconds)})
+			events = append(events, diagnosis.Event{Name: event.Kind, Node: event.Target, From: at(event.AtSeconds), Until: at(event.AtSeconds + event.Seconds)})
 		}
 	}
 	addrs := m.DriverNodes
@@ -111,4 +109,7 @@ func (e *engine) fillDiagnosis(m *measurement) {
 		addrs = e.primaryAddrs()
 	}
 	e.rec.Diagnosis = m.causes.Explain(addrs, events...)
+	if d := e.rec.Diagnosis; d != nil && e.rec.Totals.Errors > 0 {
+		d.AboveP99 = false // the run's p99 counts failed requests, which the diagnosis does not see
+	}
 }

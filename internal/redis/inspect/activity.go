@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,14 +37,16 @@ const MaxLogEntries = 128
 type Activity struct {
 	Sent, Received time.Time // by this machine's clock; the server read itself between the two
 	ServerTime     time.Time // zero if unknown
-	// Info has the sections stats, cpu, commandstats and debug. The costlier sections are in the
-	// first reading, and later only where they matter: memory if the server may evict, and
-	// persistence if it has forked or has an append-only file.
+	// Info has the sections stats, cpu, commandstats, errorstats, clients, replication and debug,
+	// and the fields that identify the product. The costlier sections are in the first reading,
+	// and later only where they matter: memory if the server may evict, persistence if it has
+	// forked or has an append-only file, and server if it may have restarted.
 	Info serverinfo.Info
 	// Entries holds, for each of Logs, what was added since the previous reading, oldest
 	// first. The first reading has what the log held.
-	Entries map[Source][]LogEntry
-	Events  []LatencyEvent
+	Entries  map[Source][]LogEntry
+	Events   []LatencyEvent
+	Monitors int // clients that are known to be in MONITOR
 }
 
 // LatencyEvent is the latest spike of one kind that the latency monitor has recorded.
@@ -60,12 +63,15 @@ type LatencyEvent struct {
 type ActivityReader struct {
 	client  redisclient.Client
 	started bool
-	oldInfo bool // INFO takes only one section
-	evicts  bool // it has a maxmemory
-	appends bool // it has an append-only file
-	forks   string
+	oldInfo bool             // INFO takes only one section
+	failed  bool             // the latest reading
+	info    serverinfo.Info  // of the latest reading that succeeded
 	newest  map[Source]int64 // id of the newest entry that has been read
 	refused map[Source]error
+
+	monitors     int       // in the latest CLIENT LIST
+	listed       time.Time // when that was read
+	monitorCalls string    // the statistics of MONITOR at that time
 }
 
 // NewActivityReader returns a reader that sends its commands with a client.
@@ -81,13 +87,15 @@ var errBusy = errors.New("it is running a script, or loading its data")
 
 // Read returns the server's activity, and the number of commands that it has sent.
 func (r *ActivityReader) Read(ctx context.Context) (a Activity, commands int, err error) {
+	defer func() { r.failed = err != nil }()
 	entries := 1 // enough to see whether a log has grown
 	if !r.started {
 		entries = MaxLogEntries
 	}
 	var batch redisclient.Batch
 	replies := map[Source]*redisclient.Reply{}
-	for _, s := range slices.Concat([]Source{SourceTime, SourceInfo, SourceLatency}, Logs) {
+	// INFO comes last, so that the first reading already counts the errors that it causes.
+	for _, s := range slices.Concat([]Source{SourceTime, SourceLatency}, Logs, []Source{SourceInfo}) {
 		if r.refused[s] == nil {
 			replies[s] = batch.Add(r.command(s, entries)...)
 		}
@@ -120,15 +128,15 @@ func (r *ActivityReader) command(s Source, entries int) []any {
 		if r.oldInfo {
 			return []any{"INFO", "all"}
 		}
-		args := []any{"INFO", "stats", "cpu", "commandstats", "debug"}
-		if !r.started || r.evicts {
+		args := []any{"INFO", "stats", "cpu", "commandstats", "errorstats", "clients", "replication", "debug"}
+		if !r.started || r.info.Int("maxmemory") > 0 || r.info.Int("evicted_keys") > 0 {
 			args = append(args, "memory")
 		}
-		if !r.started || r.appends {
+		if !r.started || r.info["aof_enabled"] == "1" {
 			args = append(args, "persistence")
 		}
 		if !r.started {
-			args = append(args, "replication")
+			args = append(args, "server")
 		}
 		return args
 	case SourceLatency:
@@ -173,6 +181,7 @@ func (r *ActivityReader) fill(ctx context.Context, a *Activity, replies map[Sour
 			text, _ := value.(string)
 			a.Info = serverinfo.Parse(text)
 			commands += r.followInfo(ctx, a.Info)
+			a.Monitors = r.monitors
 		case SourceLatency:
 			a.Events = parseLatencyEvents(value)
 		default:
@@ -192,18 +201,51 @@ func (r *ActivityReader) fill(ctx context.Context, a *Activity, replies map[Sour
 	return commands
 }
 
-// followInfo notes which sections of INFO the next reading needs. After a fork, it adds the
-// section that tells the fork's purpose. It returns the number of commands that it has sent.
+// followInfo adds the sections that explain a change in INFO, and notes which ones the next
+// reading needs. It returns the number of commands that it has sent.
 func (r *ActivityReader) followInfo(ctx context.Context, info serverinfo.Info) (commands int) {
-	if info["total_forks"] != r.forks && info["aof_enabled"] == "" {
+	add := func(section string) {
 		commands++
-		persistence, _ := Over(r.client).Info(ctx, "persistence") // without it, the purpose stays unknown
-		maps.Copy(info, persistence)
+		fields, _ := Over(r.client).Info(ctx, section) // without it, the change stays unexplained
+		maps.Copy(info, fields)
 	}
-	r.forks = info["total_forks"]
-	r.evicts = info.Int("maxmemory") > 0 || info.Int("evicted_keys") > 0
-	r.appends = info["aof_enabled"] == "1"
+	if r.started && info["total_forks"] != r.info["total_forks"] && info["aof_enabled"] == "" {
+		add("persistence")
+	}
+	if r.started && (r.failed || info.Int("total_net_input_bytes") < r.info.Int("total_net_input_bytes")) {
+		add("server")
+	}
+	for name, value := range r.info {
+		if info[name] == "" && (strings.HasSuffix(name, "_version") || name == "server_name" || name == "run_id") {
+			info[name] = value
+		}
+	}
+	commands += r.countMonitors(ctx, info)
+	r.info = info
 	return commands
+}
+
+// CLIENT LIST takes a few microseconds for each client, so it is asked seldom, and not of a
+// server with many.
+const (
+	maxListedClients = 2000
+	listEvery        = 5 * time.Second
+)
+
+var monitorFlag = regexp.MustCompile(` flags=[A-Za-z]*O`)
+
+// countMonitors counts the clients in MONITOR, which INFO does not, if that command has been
+// called since there were none. It returns the number of commands that it has sent.
+func (r *ActivityReader) countMonitors(ctx context.Context, info serverinfo.Info) (commands int) {
+	calls := info["cmdstat_monitor"]
+	if (r.monitors == 0 && calls == r.monitorCalls) || time.Since(r.listed) < listEvery || info.Int("connected_clients") > maxListedClients {
+		return 0
+	}
+	list, _ := r.client.Do(ctx, "CLIENT", "LIST").Text() // if it is refused, none is known
+	r.monitors = len(monitorFlag.FindAllStringIndex(list, -1))
+	r.monitorCalls = calls
+	r.listed = time.Now()
+	return 1
 }
 
 // logMargin is the number of entries that a log may gain between two questions.
@@ -271,16 +313,22 @@ func parseLatencyEvents(reply any) (events []LatencyEvent) {
 	return events
 }
 
-// Setting returns the value of one of the server's parameters.
-func (s Server) Setting(ctx context.Context, name string) (string, error) {
-	reply, err := s.Send(ctx, "CONFIG", "GET", name)
-	if err != nil {
-		return "", err
+// Settings returns the values of those of some parameters that the server tells. It sends one
+// command for each.
+func (r *ActivityReader) Settings(ctx context.Context, names ...string) serverinfo.Info {
+	var batch redisclient.Batch
+	for _, name := range names {
+		batch.Add("CONFIG", "GET", name)
 	}
-	if pair, _ := reply.([]any); len(pair) == 2 {
-		if value, isText := pair[1].(string); isText {
-			return value, nil
+	values := serverinfo.Info{}
+	if r.client.Send(ctx, batch) != nil {
+		return values
+	}
+	for i, reply := range batch {
+		value, _ := reply.Result() // managed services refuse CONFIG
+		if pair, _ := value.([]any); len(pair) == 2 {
+			values[names[i]], _ = pair[1].(string)
 		}
 	}
-	return "", s.malformed(errors.New("it has no parameter " + name))
+	return values
 }

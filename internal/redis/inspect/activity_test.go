@@ -104,15 +104,15 @@ func TestActivityHasEachEntryOnce(t *testing.T) {
 }
 
 func TestActivityHidesRenamedCommands(t *testing.T) {
-	addr := peer.Start(t, "--slowlog-log-slower-than", "0", "--rename-command", "KEYS", "s3cret")
+	addr := peer.Start(t, "--slowlog-log-slower-than", "0", "--rename-command", "KEYS", "s3.cret")
 	other := peer.Dial(t, addr)
-	other.Text("s3cret", "*")
+	other.Text("s3.cret", "*")
 	other.Text("DBSIZE")
 	client := redisclient.New(redisclient.Options{Addr: addr})
 	defer client.Close()
 	a, _, err := NewActivityReader(client).Read(t.Context())
 	got := lists.Map(a.Entries[SourceSlowLog], func(e LogEntry) string { return e.Command })
-	if err != nil || slices.Contains(got, "S3CRET") || !slices.Contains(got, Renamed) || !slices.Contains(got, "DBSIZE") {
+	if err != nil || slices.Contains(got, "S3.CRET") || !slices.Contains(got, Renamed) || !slices.Contains(got, "DBSIZE") {
 		t.Errorf("commands %q, error %v", got, err)
 	}
 }

@@ -21,17 +21,18 @@ type LogEntry struct {
 	Script     string // the name of a function, or the beginning of a script's SHA-1
 	ClientAddr string
 	ClientName string
+	ManyArgs   bool // the log has cut the list of arguments
 }
 
 // Renamed stands for the name that rename-command has given a command. That name is a secret.
 const Renamed = "(renamed command)"
 
 // hideNewName replaces the entry's command by Renamed unless the name is public: that of a
-// command of Redis or of a module, or one that the server's statistics list.
+// command of Redis, or one that the server's statistics list, as they do those of modules.
 func (e *LogEntry) hideNewName(info serverinfo.Info) {
 	name, _, _ := strings.Cut(e.Command, " ")
 	listed := info["cmdstat_"+strings.ToLower(name)] != ""
-	if !listed && keyspec.Named(name) == nil && !slices.Contains(containers, name) && !strings.Contains(name, ".") {
+	if !listed && keyspec.Named(name) == nil && !slices.Contains(containers, name) {
 		e.Command = Renamed
 	}
 }
@@ -110,6 +111,8 @@ var containers = []string{"ACL", "CLIENT", "CLUSTER", "COMMAND", "COMMANDLOG", "
 // describe sets the fields that come from a command's arguments.
 func (e *LogEntry) describe(args [][]byte) {
 	e.Command = strings.ToUpper(string(args[0]))
+	const loggedArgs = 32
+	e.ManyArgs = len(args) >= loggedArgs
 	if len(args) < 2 {
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/clusternodes"
@@ -27,6 +28,9 @@ type Members struct {
 	// Unlisted is the reason why the server at the URL did not list its cluster, or nil.
 	// List then holds only that server.
 	Unlisted error
+	// The first question went to the address Seed at the time Asked, on a new connection.
+	Seed            string
+	Asked, Answered time.Time
 }
 
 // Members returns the primaries and replicas of the cluster, or the single server. A node
@@ -36,9 +40,10 @@ func (c Cluster) Members(ctx context.Context) (Members, error) {
 	if err != nil {
 		return Members{}, err
 	}
+	asked := time.Now()
 	t, err := c.topologyNow(ctx)
 	options.KeysOnly = errors.Is(err, errKeysOnly)
-	alone := Members{List: []Member{{Options: options}}}
+	alone := Members{List: []Member{{Options: options}}, Seed: options.Addr, Asked: asked, Answered: time.Now()}
 	switch {
 	case options.KeysOnly, err == nil && t.Nodes[0].ID == "":
 		return alone, nil
@@ -69,7 +74,7 @@ func (c Cluster) Members(ctx context.Context) (Members, error) {
 			return Members{}, err
 		}
 	}
-	return Members{List: members}, nil
+	return Members{List: members, Seed: alone.Seed, Asked: asked, Answered: alone.Answered}, nil
 }
 
 // membersOf returns the servers of a view, at the addresses at which they are reached.

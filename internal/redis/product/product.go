@@ -56,6 +56,9 @@ type Product struct {
 	ListsEmptyDatabases    bool // a line with keys=0 is true; Redis writes no such line
 	UnpaddedMicroseconds   bool // CPU times lack leading zeros after the point: 1.3393 means 1.003393 s
 	LagInEntries           bool // it has no replication offsets, but reports how many changes each replica lacks
+	// MainThread means that one thread runs all commands, so that their times and its CPU time
+	// are parts of the elapsed time. Other servers may report a "main thread" all the same.
+	MainThread bool
 	// PollsBefore is the first major version whose I/O threads do not busy-wait for work.
 	PollsBefore int
 
@@ -85,7 +88,7 @@ type Product struct {
 // other row does, since nearly every product reports a redis_version.
 var All = []Product{
 	{Name: Reference, CountsLookupsLikeRedis: true, ServesDuringMigrate: true},
-	{Name: "valkey", Title: "Valkey", CountsLookupsLikeRedis: true, AtomicSince: []int{9, 0}, PollsBefore: math.MaxInt},
+	{Name: "valkey", Title: "Valkey", CountsLookupsLikeRedis: true, AtomicSince: []int{9, 0}, PollsBefore: math.MaxInt, MainThread: true},
 	{
 		Name: "dragonfly", Title: "Dragonfly", Probe: []any{"DFLYCLUSTER", "SLOT-MIGRATION-STATUS"},
 		ListsEmptyDatabases: true, UnpaddedMicroseconds: true, LagInEntries: true,
@@ -95,7 +98,7 @@ var All = []Product{
 	{Name: "kvrocks", Title: "Kvrocks", CountsKeysOnDemand: true, OnDisk: true},
 	{Name: "garnet", Title: "Garnet", Lacks: []string{"PSYNC"}},
 	{Name: "keydb", Title: "KeyDB", Shows: has("mvcc_depth"), CountsLookupsLikeRedis: true},
-	{Name: Redis, Title: "Redis", CountsLookupsLikeRedis: true, AtomicSince: []int{8, 4}, PollsBefore: 8},
+	{Name: Redis, Title: "Redis", CountsLookupsLikeRedis: true, AtomicSince: []int{8, 4}, PollsBefore: 8, MainThread: true},
 
 	{
 		Name: "elasticache-serverless", Title: "ElastiCache Serverless", Service: true,

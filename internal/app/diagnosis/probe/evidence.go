@@ -3,6 +3,7 @@ package probe
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"slotbench/internal/app/diagnosis"
 	"slotbench/internal/redis/inspect"
@@ -22,18 +23,21 @@ var rights = []struct {
 	{inspect.SourceTime, "+time"},
 }
 
-// add adds what is known of a server: its PINGs, and what it held at the beginning and at
-// the end of the measurement.
-func (r *Report) add(s *server, first diagnosis.Initial, keyNames bool) {
-	n := Node{Addr: s.member.Addr, Replica: s.member.Replica, Restarted: first.Restarted}
+// add adds what is known of a server: its PINGs, and what was read of it.
+func (r *Report) add(s *server, read diagnosis.Logged, firstWait time.Duration, keyNames bool) {
+	n := Node{Addr: s.member.Addr, Replica: s.member.Replica, Restarted: read.Restarted}
 	n.count(s.pinger.log.pings, s.pinger.log.outages)
+	if firstWait > 0 && n.Answered() {
+		n.FirstReplyUS = float64(firstWait.Microseconds())
+		n.MaxUS = new(max(*n.MaxUS, n.FirstReplyUS))
+	}
 	r.Nodes = append(r.Nodes, n)
 	if p, version := product.Identify(s.info); version != "" {
 		r.Source.Product = strings.ToLower(p.String())
 		r.Source.Version = version
 	}
-	r.Before.add(n.Addr, first.Activity, orNull(s.info.Number("uptime_in_seconds")), keyNames)
-	r.SlowLog = append(r.SlowLog, groupSlowLog(n.Addr, loggedSince(first.Activity, s.last), s.last.ServerTime, keyNames)...)
+	r.Before.add(n.Addr, read.First, orNull(s.info.Number("uptime_in_seconds")), keyNames)
+	r.SlowLog = append(r.SlowLog, groupSlowLog(n.Addr, read.SlowLog, read.ServerTime, keyNames)...)
 	slices.SortStableFunc(r.SlowLog, mostTimeFirst)
 
 	if s.pinger.log.forbidden {
@@ -41,11 +45,11 @@ func (r *Report) add(s *server, first diagnosis.Initial, keyNames bool) {
 		r.MissingRights = addOnce(r.MissingRights, "+ping")
 	}
 	for _, right := range rights {
-		if redisclient.HasCode(first.Refused[right.source], "NOPERM") {
+		if redisclient.HasCode(read.Refused[right.source], "NOPERM") {
 			r.MissingRights = addOnce(r.MissingRights, right.rule)
 		}
 	}
-	if refusal := first.Refused[inspect.SourceInfo]; refusal != nil && !redisclient.HasCode(refusal, "NOPERM") {
+	if refusal := read.Refused[inspect.SourceInfo]; refusal != nil && !redisclient.HasCode(refusal, "NOPERM") {
 		r.Notices.Addf(perhapsProxy, "A proxy may answer PINGs itself, and then hides the stalls of its servers: if this is one, name them instead.")
 	}
 }
@@ -69,16 +73,6 @@ func (r *Report) noteLate(pings int) {
 	if pings > 0 {
 		r.Notices.Addf(pingsLate, "analyze itself was held up, and sent %s late, so it may have missed a stall.", human.Counted(pings, "PING"))
 	}
-}
-
-// loggedSince returns the entries that a slow log has gained between two readings.
-func loggedSince(first, last inspect.Activity) []inspect.LogEntry {
-	if first.Received.IsZero() {
-		return nil // no entry is known to be new
-	}
-	return slices.DeleteFunc(slices.Clone(last.Entries[inspect.SourceSlowLog]), func(e inspect.LogEntry) bool {
-		return slices.Contains(first.Entries[inspect.SourceSlowLog], e)
-	})
 }
 
 func addOnce(list []string, text string) []string {

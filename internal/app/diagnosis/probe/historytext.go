@@ -8,7 +8,6 @@ import (
 
 	"slotbench/internal/app/diagnosis"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/report"
 	"slotbench/internal/text/human"
 )
 
@@ -17,11 +16,17 @@ func (h History) sections() []human.Section {
 	log := slowLogSection("slow-log-before", "Before it started: the slow log", h.SlowLog)
 	if len(h.SlowLog) > 0 {
 		costliest := h.SlowLog[0].Command
-		_, remedy := diagnosis.Remedy(costliest)
-		log.Notes = append(log.Notes, human.Say("These entries are older than the PINGs, and explain none of them.",
-			"If "+costliest+" is slow again: "+remedy+".")...)
+		log.Notes = append(log.Notes, human.Say("These entries are older than the PINGs.")...)
+		if remedy := diagnosis.Remedy(costliest); remedy != "" {
+			log.Notes = append(log.Notes, human.Say("If "+costliest+" is slow again: "+remedy+".")...)
+		}
 	}
-	return lists.Map([]human.Section{log, h.counterSection(), h.eventSection(), h.commandSection()}, report.Detail)
+	log.Role = human.Detail
+	counted := lists.Map([]human.Section{h.counterSection(), h.eventSection(), h.commandSection()}, func(s human.Section) human.Section {
+		s.Only = human.OffTerminal
+		return s
+	})
+	return append([]human.Section{log}, counted...)
 }
 
 // describeLog sums up a slow log that is not empty.

@@ -22,6 +22,8 @@ type Node struct {
 	Restarted bool `json:"restarted"`
 	// Skipped says why no PING was sent, or is "".
 	Skipped string `json:"skipped,omitempty"`
+	// FirstReplyUS is the wait for its first reply, if it was stalled before the first PING. MaxUS includes it.
+	FirstReplyUS float64 `json:"first_reply_us,omitempty"`
 
 	pings []ping
 }

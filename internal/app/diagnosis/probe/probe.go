@@ -10,15 +10,13 @@ import (
 	"errors"
 	"runtime"
 	"slices"
-	"sync"
 	"time"
 
 	"slotbench/internal/app/diagnosis"
-	"slotbench/internal/base/background"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
-	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/text/gate"
 )
 
@@ -30,7 +28,7 @@ const (
 	MaxRate         = 100
 )
 
-// askTimeout limits each question to a node before and after the measurement.
+// askTimeout limits each question to a node before the measurement.
 const askTimeout = 3 * time.Second
 
 // Up to maxEventLoops nodes get an event loop each, whose timestamps are the most exact. More
@@ -63,12 +61,18 @@ func Measure(ctx context.Context, o Options) (*Report, error) {
 	if members.Unlisted != nil {
 		r.noteUnlisted(members.Unlisted)
 	}
+	// The URL may name its node in another way than the cluster does. Then the first stands for it.
+	seed := max(0, slices.IndexFunc(members.List, func(m inspect.Member) bool { return m.Addr == members.Seed }))
 	var servers []*server
-	for _, m := range members.List {
+	for i, m := range members.List {
 		if m.Replica && o.PrimariesOnly {
 			continue
 		}
-		s := &server{member: m, client: redisclient.New(m.Options)}
+		s := &server{member: m}
+		if i == seed {
+			s.asked = members.Asked
+			s.answered = members.Answered
+		}
 		defer s.close()
 		servers = append(servers, s)
 	}
@@ -76,7 +80,7 @@ func Measure(ctx context.Context, o Options) (*Report, error) {
 	if !portable { // each loop occupies a processor of the Go scheduler while it waits
 		runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), len(servers)+spareProcs))
 	}
-	if err := each(servers, func(_ int, s *server) error { return s.open(ctx, portable) }); err != nil {
+	if err := fanout.Each(ctx, servers, askTimeout, func(ctx context.Context, _ int, s *server) error { return s.open(ctx, portable) }); err != nil {
 		return nil, err
 	}
 	var skipped []Node
@@ -109,7 +113,7 @@ func (r *Report) measure(ctx context.Context, servers []*server, o Options) erro
 	watch.Began(r.Began)
 	ended := make(chan time.Time, 1)
 	running := context.AfterFunc(ctx, func() { ended <- time.Now() })
-	err := each(servers, func(i int, s *server) error {
+	err := fanout.AtMost(len(servers), servers, func(i int, s *server) error {
 		s.pinger.log = pingLog{node: i, sink: sink}
 		return s.pinger.run(ctx, r.Began, o.Duration, newSchedule(i, o.Rate))
 	})
@@ -117,27 +121,15 @@ func (r *Report) measure(ctx context.Context, servers []*server, o Options) erro
 	if r.Interrupted = !running(); r.Interrupted {
 		r.Seconds = min(r.Seconds, (<-ended).Sub(r.Began).Seconds())
 	}
-	ctx = context.WithoutCancel(ctx)
-	readingLast := background.Go(ctx, func(context.Context) {
-		_ = each(servers, func(_ int, s *server) error { return s.readLast(ctx) }) // the report then lacks only the new entries
-	})
-	watch.Finish(ctx)
-	readingLast()
-	r.Diagnosis = cmp.Or(watch.Explain(nil), r.Diagnosis)
-	for i, first := range watch.Initial() {
-		r.add(servers[i], first, o.KeyNames)
+	watch.Finish(context.WithoutCancel(ctx))
+	for i, s := range servers {
+		wait := s.firstWait(r.Began)
+		if wait > 0 {
+			watch.WaitedFirst(i, s.asked, s.asked.Add(wait))
+		}
+		r.add(s, watch.Logged(i), wait, o.KeyNames)
 	}
+	r.Diagnosis = cmp.Or(watch.Explain(nil), r.Diagnosis)
 	r.noteLate(lists.SumOf(servers, func(s *server) int { return s.pinger.log.late }))
 	return err
-}
-
-// each calls a function for all servers at the same time, and joins the errors.
-func each(servers []*server, call func(i int, s *server) error) error {
-	var group sync.WaitGroup
-	failures := make([]error, len(servers))
-	for i, s := range servers {
-		group.Go(func() { failures[i] = call(i, s) })
-	}
-	group.Wait()
-	return errors.Join(failures...)
 }

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -49,7 +50,12 @@ func troubledReport() *Report {
 			Kind: results.CauseCommand, Node: "10.0.0.1:7000", Command: "KEYS", Label: "KEYS", Stalls: 1, LongestMillis: 300, Share: 1, WaitShare: 1,
 			Text: "1 stall of 10.0.0.1:7000, 300 ms long, while another client ran KEYS", Remedy: "replace KEYS by SCAN",
 		}},
-		Stalls:   []results.Stall{{Node: "10.0.0.1:7000", AtSeconds: 2, Millis: 300, Cause: results.CauseCommand, Label: "KEYS", Evidence: "SLOWLOG entry 9"}},
+		Stalls: []results.Stall{{Node: "10.0.0.1:7000", AtSeconds: 2, Millis: 300, Cause: results.CauseCommand, Label: "KEYS", Evidence: "SLOWLOG entry 9"}},
+		Began:  time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC),
+		Accounts: []results.TimeAccount{{
+			Node: "10.0.0.1:7000", Seconds: 10, CommandSeconds: new(0.3), OutsideSeconds: new(0.2), NotRunningSeconds: new(9.5), BusySeconds: new(0.5),
+			Commands: []results.CommandTime{{Command: "KEYS", Calls: 1, Seconds: 0.3}}, Changes: map[string]int64{"new_clients": 2, "bytes_in": 4000},
+		}},
 		RuledOut: []string{"forks", "expiry"},
 		NotRead:  []string{"LATENCY LATEST: the user may not run it"},
 	}
@@ -94,6 +100,40 @@ func TestTimelineMarksAStallOnItsOwnNode(t *testing.T) {
 	}
 	if page := written(t, r, output.HTML); !strings.Contains(page, "KEYS: 10.0.0.1:7000 stalled for 300 ms") {
 		t.Error("the page does not mark the stall")
+	}
+}
+
+func TestOfManyNodesTheWorstAreListed(t *testing.T) {
+	r := quietReport()
+	for i := range 100 {
+		n := steadyNode(fmt.Sprintf("10.0.1.%d:7000", i), int64(1+i))
+		r.Nodes = append(r.Nodes, n)
+		r.Diagnosis.Accounts = append(r.Diagnosis.Accounts, results.TimeAccount{Node: n.Addr, Seconds: 10, BusySeconds: new(float64(i) / 100)})
+	}
+	if text := written(t, r, output.Table); strings.Count(text, "\n") > 40 || strings.Count(text, "10.0.1.99:") != 2 {
+		t.Errorf("want a short report with the worst node in both tables:\n%s", text)
+	}
+	if rows := strings.Count(written(t, r, output.CSVSummary), ":7000,"); rows < len(r.Nodes) {
+		t.Errorf("the CSV has %d of %d nodes", rows, len(r.Nodes))
+	}
+}
+
+func TestWaitForTheFirstReply(t *testing.T) {
+	origin := time.Unix(100, 0)
+	for name, c := range map[string]struct {
+		waited, want time.Duration
+		gaveUp       bool
+		first        ping
+	}{
+		"a login":             {waited: 30 * time.Millisecond},
+		"a hang":              {waited: 8 * time.Second, want: 8 * time.Second},
+		"a hang that goes on": {waited: 3 * time.Second, gaveUp: true, first: ping{tookNanos: 2e9}, want: 5 * time.Second},
+		"a node that is down": {waited: 3 * time.Second, gaveUp: true, first: ping{failed: true}},
+	} {
+		s := server{asked: origin.Add(-c.waited), answered: origin, gaveUp: c.gaveUp, pinger: &pinger{log: pingLog{pings: []ping{c.first, {}}}}}
+		if got := s.firstWait(origin); got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
 	}
 }
 

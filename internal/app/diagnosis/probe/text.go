@@ -17,7 +17,7 @@ import (
 
 // The limits of the document. JSON and CSV have every row.
 const (
-	maxRows    = 10 // of a table of slow commands
+	maxRows    = 10 // of a table of nodes or slow commands
 	maxFailing = 3  // nodes whose failures the answer describes
 	// The causes in the answer take at most causeLines lines of causeColumns.
 	causeLines   = 6
@@ -25,18 +25,29 @@ const (
 )
 
 // Tables names the tables that a report may have besides its summary.
-var Tables = []string{"gates", "stalls", "slow-log", "slow-log-before", "counters", "events", "commands"}
+var Tables = []string{"gates", "stalls", "slow-log", "slow-log-before", "counters", "events", "commands", "account"}
 
 // Document implements report.Report.
 func (r *Report) Document() *human.Document {
+	d := *r.Diagnosis
+	d.NotRead = nil // the notices have that
+	parts := runreport.DiagnosisSections(&d)
+	causes, stalls, account := parts[0], parts[1], parts[2]
+	if len(d.Causes) == 0 {
+		causes = human.Section{}
+	}
 	sections := []human.Section{
 		{Lead: r.answer()},
 		gate.Section(r.Gates),
+		account,
 		report.Detail(human.Section{Title: "Latency of PINGs", Table: r.nodeTable(), Notes: r.nodeNotes()}),
 		{Title: "What to do", Lead: r.remedies()},
 		r.timelineSection(),
+		report.Detail(causes),
+		stalls,
+		report.Detail(slowLogSection("slow-log", "The slow log during the measurement", r.SlowLog)),
 	}
-	sections = slices.Concat(sections, r.evidence(), r.Before.sections())
+	sections = append(sections, r.Before.sections()...)
 	return &human.Document{Title: "Latency of " + r.URL, Sections: sections}
 }
 
@@ -54,9 +65,8 @@ func (r *Report) answer() []human.Line {
 
 // findings names the causes of the slow PINGs, or says that there are none.
 func (r *Report) findings() []human.Line {
-	d := *r.Diagnosis
-	d.AboveP99 = d.AboveP99 && !r.lacksP99()
-	if text := runreport.DiagnosisText(&d, causeLines, causeColumns); text != "" {
+	d := r.Diagnosis
+	if text := runreport.DiagnosisText(d, causeLines, causeColumns); text != "" {
 		return []human.Line{{Text: text, Tone: human.Strong}}
 	}
 	if r.failed() > 0 {
@@ -95,8 +105,6 @@ func (n Node) describeFailures() string {
 	switch {
 	case n.Skipped != "":
 		return "Not measured: " + n.Skipped + "."
-	case n.Failed == 0 && n.Restarted:
-		return n.Addr + " restarted."
 	case n.Failed == 0:
 		return ""
 	case !n.Answered():
@@ -129,10 +137,16 @@ func (n Node) errors() (classes []string) {
 func (r *Report) nodeTable() *human.Table {
 	t := human.NewTable("node", "PINGs", "failed", "min", "p50", "p99", "max").Names(0).Named(human.Summary)
 	outcome, gates := gate.Cells(r.Gates)
+	worst := slices.SortedStableFunc(slices.Values(r.Nodes), func(a, b Node) int { return cmp.Or(cmp.Compare(b.Failed, a.Failed), byMax(b, a)) })
+	worst = worst[:min(len(worst), maxRows)]
 	for _, n := range r.Nodes {
+		put := t.PutHidden
+		if slices.ContainsFunc(worst, func(w Node) bool { return w.Addr == n.Addr }) {
+			put = t.Put
+		}
 		last := human.OptionalValue("max_us", n.MaxUS, human.Micros).With("causes", r.causesOn(n.Addr))
 		last.Fields = slices.Concat(last.Fields, outcome.Fields, gates.Fields)
-		t.Put(
+		put(
 			human.Shown(n.name()).With("node", n.Addr).With("replica", n.Replica).With("duration_s", r.Seconds),
 			human.Value("requests", n.Pings, human.Count[int]),
 			human.Value("errors", n.Failed, human.Count[int]),
@@ -164,26 +178,17 @@ func (n Node) name() string {
 }
 
 func (r *Report) nodeNotes() []human.Line {
-	return human.Say(fmt.Sprintf("%d a second for %s. A stall may be missed if it is under %s, and may have begun that much before a PING met it.",
+	notes := human.Say(fmt.Sprintf("%d a second for %s. A stall may be missed if it is under %s, and may have begun that much before a PING met it.",
 		r.Rate, human.Seconds(r.Seconds), human.Seconds(2/float64(r.Rate))))
+	if len(r.Nodes) > maxRows {
+		notes = append(notes, human.Say(fmt.Sprintf("These are the slowest %d of %d nodes; --format csv has all.", maxRows, len(r.Nodes)))...)
+	}
+	return notes
 }
 
 // lacksP99 reports whether a node has answered, but got too few PINGs for a p99.
 func (r *Report) lacksP99() bool {
 	return slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Answered() && n.P99US == nil })
-}
-
-// evidence returns the sections on the measured time.
-func (r *Report) evidence() []human.Section {
-	d := *r.Diagnosis
-	d.NotRead = nil // the notices have that
-	var sections []human.Section
-	if len(d.Causes) > 0 || d.StallCount > 0 {
-		sections = runreport.DiagnosisSections(&d)
-	} else if len(d.RuledOut) > 0 {
-		sections = []human.Section{{Title: "Ruled out", Lead: human.Say(sentence(strings.Join(d.RuledOut, ", ")))}}
-	}
-	return lists.Map(append(sections, slowLogSection("slow-log", "The slow log during the measurement", r.SlowLog)), report.Detail)
 }
 
 // errorRemedies holds the advice for the errors of PINGs.
@@ -199,12 +204,13 @@ const otherErrorRemedy = "check that the node runs and that its address is reach
 func (r *Report) remedies() []human.Line {
 	var texts []string
 	for _, c := range r.Diagnosis.TargetCauses() {
-		texts = addOnce(texts, c.Label+": "+c.Remedy+".")
+		if c.Remedy != "" {
+			texts = addOnce(texts, c.Label+": "+c.Remedy+".")
+		}
 	}
 	var others []string
 	for _, n := range r.Nodes {
-		if n.Restarted {
-			texts = addOnce(texts, "restart: the node's log says why it ended; if it does not, look for the OOM killer in the kernel's log.")
+		if n.Restarted { // that is a cause
 			continue
 		}
 		for _, class := range n.errors() {
@@ -218,7 +224,7 @@ func (r *Report) remedies() []human.Line {
 	if len(others) > 0 {
 		texts = append(texts, strings.Join(others, ", ")+": "+otherErrorRemedy+".")
 	}
-	if len(texts) > 0 {
+	if len(texts) > 0 || len(r.Diagnosis.TargetCauses()) > 0 {
 		return lists.Map(texts, human.Item)
 	}
 	if r.Diagnosis.Unexplained != "" && len(r.MissingRights) > 0 {

@@ -1,0 +1,249 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"slotbench/internal/redis/inspect"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+)
+
+// finding puts a large item of an account, or an incident, into words.
+type finding struct {
+	kind     string // of results.LatencyCause
+	what     string // a word or two; "" means the kind
+	how      string // continues "stalls … while" or "periods in which"
+	evidence string // what the node reported
+
+	// For a command.
+	command, key, client, clientAddr string
+	inner                            string // the command in which a script or a transaction spent its time
+	manyArgs                         bool
+	quick                            bool // its calls cost little more than any request
+
+	bigKeys bool // few keys took long to expire
+
+	inferred bool          // the node has not timed it, so short stalls may fit it by chance
+	constant bool          // it is a cause even if no request stood out from the others
+	longest  time.Duration // for a period, the longest wait that it explains
+}
+
+func (f *finding) label() string { return cmp.Or(f.what, f.kind) }
+
+const (
+	fsyncText    = "it waited for the disk of its append-only file"
+	expiryText   = "it removed expired keys"
+	evictionText = "it evicted keys"
+)
+
+func ownDelay(evidence string) *finding {
+	return &finding{kind: results.CauseLoadGenerator, what: "own delay", how: "the load generator itself ran late", evidence: evidence}
+}
+
+// starved says that some work took its time for lack of a CPU.
+func starved(work *finding, took time.Duration) *finding {
+	return &finding{kind: results.CauseFrozen, what: "no CPU", how: "its process had work, but got too little CPU time", inferred: true,
+		evidence: fmt.Sprintf("%s passed in %s, with little CPU time", duration(took), work.label())}
+}
+
+// backgroundFinding describes the growth of aofTime, expiryTime or overLimitTime.
+func backgroundFinding(t *tally, c counter) *finding {
+	f := map[counter]finding{
+		aofTime:       {kind: results.CauseFsync, how: fsyncText},
+		expiryTime:    {kind: results.CauseExpiry, how: expiryText, bigKeys: t.time(expiryTime) > priceRange*keyPrice*t.time(expiredKeys)},
+		overLimitTime: {kind: results.CauseEviction, how: evictionText},
+	}[c]
+	f.evidence = fmt.Sprintf("INFO: %s grew by %s in %s", counters[c].fields, duration(t.time(c)), duration(t.time(elapsed)))
+	return &f
+}
+
+// spikeFinding describes an event of the latency monitor. It returns nil for those that only
+// repeat the time of commands or of the whole event loop.
+func spikeFinding(e inspect.LatencyEvent) *finding {
+	begins := func(prefixes ...string) bool {
+		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(e.Name, prefix) })
+	}
+	evidence := fmt.Sprintf("LATENCY: %s took %s", e.Name, human.Millis(float64(e.Millis)))
+	switch {
+	case begins("command", "fast-command", "eventloop"):
+		return nil
+	case begins("aof-write", "aof-fsync", "aof-flush"):
+		return &finding{kind: results.CauseFsync, how: fsyncText, evidence: evidence}
+	case begins("expire-"):
+		return &finding{kind: results.CauseExpiry, how: expiryText, evidence: evidence, bigKeys: e.Name == "expire-del"}
+	case begins("eviction-"):
+		return &finding{kind: results.CauseEviction, how: evictionText, evidence: evidence}
+	case begins("fork"):
+		return &finding{kind: results.CauseFork, how: "it forked", evidence: evidence}
+	}
+	return &finding{kind: results.CauseServerTask, what: e.Name, how: "its latency monitor recorded " + e.Name, evidence: evidence}
+}
+
+func (n *node) forked(t *tally, evidence string) *finding {
+	f := &finding{kind: results.CauseFork, how: "it forked", evidence: evidence}
+	switch {
+	case t.grown[rewrites] > 0:
+		f.how += " to rewrite its append-only file"
+	case t.grown[snapshots] > 0 && t.grown[fullSyncs] == 0:
+		f.how += " for a snapshot"
+	case n.total.grown[fullSyncs] > 0: // a diskless sync forks seconds after it was asked for
+		f.how += " for a replica's full sync"
+	}
+	return f
+}
+
+// ranCommand describes a slow command. One that takes constant time is slow if it moves a huge
+// value, or else frees one: the old value of its key, or a key that has expired.
+func (s *stall) ranCommand(e inspect.LogEntry, evidence string) *finding {
+	f := s.node.commandFinding(e)
+	f.evidence = evidence
+	excess := s.node.usual.excess(s.around)
+	frees := s.showsCPU() && s.node.has(bytesIn) && !isLarge(priceRange*bytePrice*(excess.time(bytesIn)+excess.time(bytesOut)), s.Length())
+	switch {
+	case frees && replacesKey(e.Command):
+		f.kind = results.CauseDelete
+		f.how += ", which freed a big old value"
+	case frees && looksUpKey(e.Command) && s.around.grown[expiredKeys] > 0 && s.node.usual.counters[expiredKeys].median == 0:
+		f.kind = results.CauseExpiry
+		f.bigKeys = true
+		f.how = "it freed a big key that had expired, when " + f.how
+	case callsCommands(e.Command):
+		for _, u := range s.around.commands {
+			if !callsCommands(u.name) && isMost(u.took-s.node.usual.commands[u.name].over(s.around), s.Length()) {
+				f.how += fmt.Sprintf(", which spent its time in %s of %s", human.Counted(u.calls, "call"), u.name)
+				if u.took >= time.Duration(u.calls)*standOut {
+					f.inner = u.name
+				}
+				break
+			}
+		}
+	}
+	return f
+}
+
+// commandFinding says who ran a command, and on which key.
+func (n *node) commandFinding(e inspect.LogEntry) *finding {
+	f := &finding{
+		kind: kindOfCommand(e.Command), what: e.Command, command: e.Command, key: e.KeyPattern(), manyArgs: e.ManyArgs,
+		client: n.senderOf(e.Command, e.Key), clientAddr: e.ClientAddr,
+	}
+	if n.keyNames {
+		f.key = e.Key
+	}
+	if e.ClientName != "" {
+		f.clientAddr += " (" + e.ClientName + ")"
+	}
+	ran := e.Command
+	if isScript(e.Command) {
+		ran = "a script (" + strings.TrimSpace(e.Command+" "+e.Script) + ")"
+	}
+	switch {
+	case f.key == "":
+	case e.Command == "KEYS":
+		ran += " " + f.key
+	default:
+		ran += " on " + f.key
+	}
+	f.how = clientText(f.client) + " ran " + ran
+	// The port decides, since the node may know its primary by a host name.
+	if port := n.first.Info["master_port"]; port != "" && strings.HasSuffix(e.ClientAddr, ":"+port) {
+		f.how = "it replicated its primary's " + strings.TrimPrefix(ran, "a ")
+	}
+	return f
+}
+
+// busyInCommand describes many calls of a command, none of which was long by itself.
+func (n *node) busyInCommand(u use) *finding {
+	sender := n.senderOf(u.name, "")
+	return &finding{
+		kind: results.CauseSaturation, command: u.name, client: sender, evidence: useText(u), quick: u.mean() < priceRange*requestPrice,
+		how: fmt.Sprintf("its main thread was busy with %s's %s, at %s a call", clientText(sender), u.name, duration(u.mean())),
+	}
+}
+
+// busyWith says what kept a node busy in a window, or in a stall of a length within it: a command
+// with a large part of that time, or else the work outside commands with the highest price.
+func (n *node) busyWith(w window, stalled time.Duration) *finding {
+	whole := w.sum()
+	t := whole
+	if excess := n.usual.excess(whole); stalled > 0 && isLarge(excess.time(busyTime), stalled) {
+		t = excess // a burst is due to what has changed
+	}
+	if n.total.grown[commandTime] == 0 {
+		return &finding{kind: results.CauseSaturation, what: "busy", how: "its main thread was busy", evidence: "INFO has no times of commands", inferred: true}
+	}
+	var costliest, commonest use
+	for _, u := range whole.commands {
+		if u.unlogged() > costliest.unlogged() {
+			costliest = u
+		}
+		if u.calls > commonest.calls {
+			commonest = u
+		}
+	}
+	outside := max(0, t.time(outsideTime)-t.time(expiryTime))
+	if took := min(costliest.unlogged(), t.time(commandTime)); !n.splits() || isLarge(took, t.time(commandTime)+outside) {
+		f := n.busyInCommand(costliest)
+		f.inferred = true
+		return f
+	}
+	perSec := func(c counter) string {
+		return human.Count(int64(float64(whole.grown[c]) / whole.time(elapsed).Seconds()))
+	}
+	sender := n.senderOf(commonest.name, "")
+	ofRequests := t.time(quickTime) + requestPrice*t.time(requests)
+	f := finding{kind: results.CauseSaturation, what: "outside commands", how: "it was busy outside commands, with work that it does not count"}
+	highest := scale(outside, largeShare) / priceRange
+	for _, work := range []struct {
+		price time.Duration
+		finding
+	}{
+		{time.Duration(min(1, t.monitors)) * (ofRequests + quotingPrice*t.time(bytesIn) + bytePrice*t.time(bytesOut)),
+			finding{kind: results.CauseMonitor, what: "MONITOR", how: "it copied every command to " + human.Counted(t.monitors, "MONITOR client")}},
+		{connectionPrice * (t.time(newClients) - several),
+			finding{kind: results.CauseConnections, how: "it accepted " + perSec(newClients) + " new connections a second"}},
+		{keyPrice*t.time(evictedKeys) + bytePrice*t.time(freedBytes),
+			finding{kind: results.CauseEviction, how: "it evicted " + human.Counted(whole.grown[evictedKeys], "key")}},
+		{bytePrice * (t.time(bytesIn) + t.time(bytesOut)), n.transferred(w, whole)},
+		{requestPrice * t.time(requests),
+			finding{kind: results.CauseSaturation, client: sender, how: "it read and answered " + perSec(requests) + " commands a second"}},
+	} {
+		if work.price > highest {
+			highest = work.price
+			f = work.finding
+		}
+	}
+	f.inferred = f.kind != results.CauseEviction
+	f.evidence = fmt.Sprintf("INFO: %s of CPU time outside commands, and %s in them", duration(whole.time(outsideTime)), duration(whole.time(commandTime)))
+	return &f
+}
+
+// transferred describes the traffic of a window, with a large command if the node logs such.
+func (n *node) transferred(w window, t *tally) finding {
+	how := fmt.Sprintf("it read %s and wrote %s in %s", human.Bytes(t.grown[bytesIn]), human.Bytes(t.grown[bytesOut]), duration(t.time(elapsed)))
+	var f finding
+	if i := slices.IndexFunc(w.inner(), func(r reading) bool { return len(r.large) > 0 }); i >= 0 {
+		e := w.inner()[i].large[0]
+		f = *n.commandFinding(e)
+		how += fmt.Sprintf(", as %s with %s", f.how, human.Bytes(e.Amount))
+	}
+	f.kind = results.CauseTransfer
+	f.how = how
+	return f
+}
+
+func useText(u use) string {
+	return fmt.Sprintf("INFO commandstats: %s of %s took %s", human.Counted(u.calls, "call"), u.name, duration(u.took))
+}
+
+func clientText(client string) string {
+	return map[string]string{results.OwnClient: "this run", results.OtherClient: "another client", "": "a client"}[client]
+}
+
+func duration(d time.Duration) string { return human.Micros(micros(d)) }
+
+func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
