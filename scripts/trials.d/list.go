@@ -403,7 +403,7 @@ var trials = []entry{
 	},
 	{
 		part: ofAll, name: "causes", define: causes.Define,
-		does: "Plants ten causes of slow requests in real servers, and checks that loadgen run and analyze latency name " +
+		does: "Plants causes of slow requests in real servers, and checks that loadgen run and analyze latency name " +
 			"them and no others",
 		after: "the explanation of slow requests",
 		short: "-servers redis7 -causes script -empty 0 -cost 1s -unjudged",

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
-	"slotbench/internal/redis/resp"
 	"slotbench/scripts/trials.d/trial"
 )
 
@@ -23,6 +22,10 @@ type cause struct {
 	command      string // that the diagnosis must name; "": any
 	library      string // that the servers must preload
 	needsCluster bool
+	also         string   // a second kind that is true of it
+	only         string   // the one of programs that can see it; "": both
+	unfelt       bool     // it must be named although no PING waits
+	alone        bool     // it forms no pair
 	undoneBy     []string // causes earlier in the table with which it forms no pair
 	draw         func(*rand.Rand) *plant
 	shows        func(evidence) bool // reports whether the server has shown it; nil: a client can see it
@@ -38,6 +41,15 @@ var causes = []*cause{
 	{name: "fsync", kind: "fsync", library: diskLibrary, draw: drawFsync, shows: showsFsync},
 	{name: "saturation", kind: "saturation", draw: drawSaturation, shows: counted("used_cpu_user")},
 	{name: "frozen", kind: "frozen", draw: drawFrozen},
+	{name: "limit", kind: "frozen", alone: true, draw: drawCPULimit},
+	{name: "limited-hash", kind: "command", command: "HGETALL", also: "frozen", alone: true, draw: drawLimitedHash, shows: inSlowLog("HGETALL")},
+	{name: "hang", kind: "command", command: "DEBUG SLEEP", only: programs[1], unfelt: true, alone: true, draw: drawHang},
+	{name: "kill", kind: "event", only: programs[0], unfelt: true, alone: true, needsCluster: true, draw: drawKill},
+	{name: "pause", kind: "client-pause", unfelt: true, alone: true, draw: drawPause},
+	{name: "handshakes", kind: "connections", alone: true, draw: drawHandshakes},
+	{name: "monitors", kind: "monitor", alone: true, draw: drawMonitors},
+	{name: "transaction", kind: "command", command: "EXEC", alone: true, draw: drawTransaction},
+	{name: "flush", kind: "delete", command: "FLUSHALL", alone: true, draw: drawFlush, shows: inSlowLog("FLUSHALL")},
 	{name: "proxy", kind: "network", needsCluster: true, draw: drawProxy},
 	{name: "expiry", kind: "expiry", draw: drawExpiry, shows: counted("expired_keys")},
 	{name: "eviction", kind: "eviction", undoneBy: []string{"delete", "expiry"}, draw: drawEviction, shows: counted("evicted_keys")},
@@ -49,6 +61,7 @@ type plant struct {
 	strength   string
 	times      []time.Duration // of the strikes, from the start of the programs; nil: one strike that lasts
 	serverArgs []string
+	event      string                                   // if not "", loadgen plants it, in servers of its own
 	prepare    func(ctx context.Context, s *site) error // may be nil
 	// strike causes the nth stall, and returns when it is over. A strike that lasts
 	// returns when ctx ends.
@@ -206,32 +219,21 @@ func drawSaturation(random *rand.Rand) *plant {
 		for i := range searches {
 			searches[i] = []string{"LPOS", s.key("queue", 0), "member:absent"}
 		}
-		return trial.Go(ctx, connections, func(ctx context.Context, _ int) error {
-			c, err := resp.Dial(s.direct)
-			if err != nil {
-				return err
-			}
-			defer c.Close()
-			for ctx.Err() == nil && err == nil {
-				err = send(c, searches...)
-			}
-			return err
-		}).Wait()
+		return trial.Go(ctx, connections, func(ctx context.Context, _ int) error { return s.repeat(ctx, searches) }).Wait()
 	}
 	return p
 }
 
-func drawFrozen(random *rand.Rand) *plant {
-	length := millisBetween(random, 100, 400)
+func drawFlush(random *rand.Rand) *plant {
+	keys := 1000 * between(random, 500, 700)
 	return &plant{
-		strength: fmt.Sprintf("SIGSTOP for %v", length),
-		times:    schedule(random, 1100, 1900),
-		strike: func(ctx context.Context, s *site, _ int) error {
-			if err := syscall.Kill(s.pid, syscall.SIGSTOP); err != nil {
-				return err
-			}
-			return errors.Join(await.Pause(ctx, length), syscall.Kill(s.pid, syscall.SIGCONT))
+		strength:   fmt.Sprintf("FLUSHALL of %d keys", keys),
+		times:      schedule(random, 1000, 1000)[:1],
+		serverArgs: []string{"--lazyfree-lazy-user-flush", "no"},
+		prepare: func(_ context.Context, s *site) error {
+			return s.fill(keys, func(i int) []string { return []string{"SET", s.key("session", i), "1"} })
 		},
+		strike: func(_ context.Context, s *site, _ int) error { return s.do("FLUSHALL") },
 	}
 }
 

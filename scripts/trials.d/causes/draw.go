@@ -42,10 +42,13 @@ func newDraw(seed uint64, name, server string, planted ...*cause) *draw {
 	return d
 }
 
-// singleDraws returns a draw of each cause on each server.
-func singleDraws(seed uint64, servers []string, chosen []*cause) (all []*draw) {
-	for _, server := range servers {
+// singleDraws returns a draw of each cause on each server, or on one that the seed chooses.
+func singleDraws(seed uint64, servers []string, chosen []*cause, everywhere bool) (all []*draw) {
+	for i, server := range servers {
 		for _, c := range chosen {
+			if !everywhere && (seed+uint64(slices.Index(causes, c)))%uint64(len(servers)) != uint64(i) {
+				continue
+			}
 			all = append(all, newDraw(seed, serverName(server)+"-"+c.name, server, c))
 		}
 	}
@@ -56,7 +59,7 @@ func singleDraws(seed uint64, servers []string, chosen []*cause) (all []*draw) {
 func pairDraws(seed uint64, server string, chosen []*cause, n int) (all []*draw) {
 	for i, a := range chosen {
 		for _, b := range chosen[i+1:] {
-			if !slices.Contains(b.undoneBy, a.name) {
+			if !a.alone && !b.alone && !slices.Contains(b.undoneBy, a.name) {
 				all = append(all, newDraw(seed, serverName(server)+"-"+a.name+"+"+b.name, server, a, b))
 			}
 		}
@@ -77,6 +80,14 @@ func emptyDraws(seed uint64, servers []string, n int) (all []*draw) {
 		all = append(all, d)
 	}
 	return all
+}
+
+// length returns for how long the programs measure.
+func (d *draw) length() time.Duration {
+	if len(d.plants) == 0 {
+		return duration / 2
+	}
+	return duration
 }
 
 // libraries returns the libraries that the servers of a draw preload.

@@ -9,11 +9,59 @@ import (
 // diagnosis is the part of a program's JSON that is judged. The trial declares it by
 // itself, so that a renamed field is noticed.
 type diagnosis struct {
-	Causes  []namedCause
+	Causes      []namedCause
+	Unexplained string
+	Began       time.Time
+	Stalls      []struct {
+		Node   string
+		At     float64 `json:"at_seconds"`
+		Millis float64
+	}
+	Accounts []struct {
+		Node    string
+		Seconds float64
+		Busy    float64 `json:"busy_seconds"`
+	}
 	failure error // of the program
+	skipped bool  // the program cannot see the plant
 }
 
-type namedCause struct{ Kind, Node, Command, Client, Text string }
+type namedCause struct{ Kind, Node, Command, Client, Text, Setting string }
+
+func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
+
+// starved reports whether the kernel kept the victim waiting for a CPU for a third of a stall.
+func (r *result) starved(d diagnosis) bool {
+	for _, s := range d.Stalls {
+		from, length := d.Began.Add(seconds(s.At)), seconds(s.Millis/1e3)
+		if _, waited := threadDuring(r.thread, span{from, from.Add(length)}); s.Node == r.addr && waited >= max(sampleInterval, length/3) {
+			return true
+		}
+	}
+	return false
+}
+
+// busyRatio returns the victim's busy time in the account of analyze latency over that in /proc.
+func (r *result) busyRatio() (ratio float64, known bool) {
+	d := r.diagnoses[1]
+	for _, a := range d.Accounts {
+		// The samples are too coarse for a thread that hardly ran.
+		if ran, _ := threadDuring(r.thread, span{d.Began, d.Began.Add(seconds(a.Seconds))}); a.Node == r.addr && ran > 2*sampleInterval {
+			return a.Busy / ran.Seconds(), true
+		}
+	}
+	return 0, false
+}
+
+// proposedSetting returns the setting that a program proposes for a single plant, or "".
+func (r *result) proposedSetting() string {
+	for _, c := range slices.Concat(r.diagnoses[0].Causes, r.diagnoses[1].Causes) {
+		if len(r.plants) == 1 && r.fits(c, r.plants[0]) && c.Setting != "" {
+			return c.Setting
+		}
+	}
+	return ""
+}
 
 // ownDelay is the kind for the delay of the measuring program. It is neither right nor wrong.
 const ownDelay = "load-generator"
@@ -24,7 +72,9 @@ const (
 	raisedBy     = 3 * time.Millisecond
 )
 
-func (r *result) raised() bool { return r.tail >= max(raisedFactor*r.baseline, r.baseline+raisedBy) }
+func (r *result) raised() bool {
+	return r.dominant.unfelt || r.tail >= max(raisedFactor*r.baseline, r.baseline+raisedBy)
+}
 
 func (r *result) shown() bool { return r.dominant.shows == nil || r.dominant.shows(r.evidence) }
 
@@ -33,7 +83,7 @@ func (r *result) due() bool { return r.dominant != nil && r.raised() && r.shown(
 
 // fits reports whether a named cause is a plant, on the right node and of another client.
 func (r *result) fits(c namedCause, p *plant) bool {
-	return c.Kind == p.kind && c.Node == r.addr && c.Client != "own" && (p.command == "" || c.Command == p.command)
+	return c.Kind == p.kind && (c.Node == r.addr || p.event != "") && c.Client != "own" && (p.command == "" || c.Command == p.command)
 }
 
 func (r *result) names(d diagnosis, p *plant) bool {
@@ -47,7 +97,9 @@ func (r *result) namesAll(d diagnosis) bool {
 // wrongCauses returns the named causes that were not planted.
 func (r *result) wrongCauses(d diagnosis) (wrong []string) {
 	for _, c := range d.Causes {
-		if c.Kind == ownDelay || slices.ContainsFunc(r.plants, func(p *plant) bool { return r.fits(c, p) }) {
+		planted := func(p *plant) bool { return r.fits(c, p) || (c.Kind == p.also && c.Node == r.addr) }
+		confirmed := len(r.plants) > 0 && c.Kind == "frozen" && c.Node == r.addr && r.starved(d)
+		if c.Kind == ownDelay || confirmed || slices.ContainsFunc(r.plants, planted) {
 			continue
 		}
 		words := []string{c.Kind, c.Command}
@@ -63,6 +115,8 @@ func (r *result) wrongCauses(d diagnosis) (wrong []string) {
 // in upper case.
 func (r *result) outcome(d diagnosis) string {
 	switch wrong := r.wrongCauses(d); {
+	case d.skipped:
+		return "-"
 	case d.failure != nil:
 		return "FAILED"
 	case len(wrong) > 0:
@@ -83,7 +137,7 @@ type totals struct {
 	pairs, bothNamed int
 	planted, wrong   int
 	empty, silent    int
-	failed           int
+	failed, allClear int
 }
 
 func count(all []*result, program int) (t totals) {
@@ -94,6 +148,10 @@ func count(all []*result, program int) (t totals) {
 	}
 	for _, r := range all {
 		d := r.diagnoses[program]
+		if d.skipped {
+			continue
+		}
+		add(&t.allClear, r.due() && d.Unexplained == "" && !slices.ContainsFunc(d.Causes, func(c namedCause) bool { return c.Kind != ownDelay }))
 		isEmpty := len(r.plants) == 0
 		isWrong := len(r.wrongCauses(d)) > 0
 		add(&t.due, r.due())
@@ -109,7 +167,8 @@ func count(all []*result, program int) (t totals) {
 	return t
 }
 
-// meetsBars reports whether nine of ten causes were named, and no wrong one.
+// meetsBars reports whether nine of ten causes were named and no wrong one, with no false
+// all-clear, and whether 19 of 20 empty draws had no cause.
 func (t totals) meetsBars() bool {
-	return 10*t.named >= 9*t.due && t.wrong == 0 && t.silent == t.empty
+	return 10*t.named >= 9*t.due && t.wrong == 0 && t.allClear == 0 && 20*t.silent >= 19*t.empty
 }

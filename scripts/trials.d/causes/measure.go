@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"slotbench/internal/base/await"
@@ -17,7 +19,7 @@ import (
 
 const (
 	duration     = 8 * time.Second // of a measurement
-	baselineTime = time.Second     // for which the prober measures before anything strikes
+	baselineTime = time.Second / 2 // for which the prober measures before anything strikes
 	drawLimit    = 3 * time.Minute
 )
 
@@ -33,12 +35,15 @@ type bench struct {
 // result is a measured draw.
 type result struct {
 	*draw
-	addr           string        // of the victim, for clients
-	baseline, tail time.Duration // the prober's p99 before and during the measurement
-	noise          time.Duration // its longest wait outside of the strikes
-	dominant       *plant        // nil if nothing was planted
-	evidence       evidence
-	diagnoses      [len(programs)]diagnosis
+	addr              string        // of the victim, for clients
+	baseline, tail    time.Duration // the prober's p99 before and during the measurement
+	noise             time.Duration // its longest wait outside of the strikes
+	dominant          *plant        // nil if nothing was planted
+	evidence          evidence
+	thread            []threadSample
+	setting           string        // that a diagnosis has proposed for a single plant
+	longest, remedied time.Duration // the prober's longest wait without and with it
+	diagnoses         [len(programs)]diagnosis
 }
 
 // measure plants a draw in servers of its own, and lets both programs explain it.
@@ -49,11 +54,15 @@ func (b bench) measure(ctx context.Context, d *draw) (*result, error) {
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return nil, err
 	}
+	if len(d.plants) == 1 && d.plants[0].event != "" {
+		return measureEvent(ctx, d, folder)
+	}
 	s, err := launchSite(ctx, d, b.dir)
 	if err != nil {
 		return nil, err
 	}
-	defer s.close()
+	closeSite := sync.OnceFunc(s.close)
+	defer closeSite()
 	if err := prepare(ctx, d, s); err != nil {
 		return nil, err
 	}
@@ -67,19 +76,27 @@ func (b bench) measure(ctx context.Context, d *draw) (*result, error) {
 	}
 
 	r := &result{draw: d, addr: s.announced, baseline: tailLatency(calm, d.nodes)}
+	sampling := trial.Go(ctx, 1, func(ctx context.Context, _ int) error {
+		r.thread = s.sampleThread(ctx)
+		return nil
+	})
 	began := time.Now()
 	strikes := make([][]span, len(d.plants))
 	planting := trial.Go(ctx, len(d.plants), func(ctx context.Context, i int) (err error) {
 		strikes[i], err = strikeAll(ctx, d.plants[i], s, began)
 		return err
 	})
-	lines := b.commandLines(s.url(), folder)
+	lines := b.commandLines(s.url(), folder, d.length())
 	running := trial.Go(ctx, len(lines), func(ctx context.Context, i int) (err error) {
+		if slices.ContainsFunc(d.plants, func(p *plant) bool { return p.only != "" && p.only != programs[i] }) {
+			r.diagnoses[i].skipped = true
+			return nil
+		}
 		r.diagnoses[i], err = diagnose(ctx, lines[i], folder)
 		return err
 	})
-	waits, err := probe(ctx, s.announced, duration)
-	if err := errors.Join(err, running.Wait(), planting.Stop()); err != nil {
+	waits, err := probe(ctx, s.announced, d.length())
+	if err := errors.Join(err, running.Wait(), planting.Stop(), sampling.Stop()); err != nil {
 		return nil, err
 	}
 
@@ -91,7 +108,50 @@ func (b bench) measure(ctx context.Context, d *draw) (*result, error) {
 	if r.evidence, err = s.readEvidence(before); err != nil {
 		return nil, err
 	}
+	closeSite()
+	r.longest = longestUnplanted(waits, nil)
+	if r.setting = r.proposedSetting(); r.setting != "" {
+		if r.remedied, err = b.longestWith(ctx, d, r.setting); err != nil {
+			return nil, fmt.Errorf("with %s: %w", r.setting, err)
+		}
+	}
 	return r, os.WriteFile(filepath.Join(folder, "planted.txt"), []byte(r.describe(strikes)), 0o644)
+}
+
+// measureEvent lets loadgen plant a draw as an event of its run.
+func measureEvent(ctx context.Context, d *draw, folder string) (r *result, err error) {
+	r = &result{draw: d, dominant: d.plants[0]}
+	r.diagnoses[1].skipped = true
+	r.diagnoses[0], err = diagnose(ctx, []string{
+		trial.Program("loadgen"), "run", "local:redis", "--binary", trial.Server(d.server)[0], "--replicas", "1", "--keys", "1000", "--rate", "500",
+		"--server-arg", "cluster-node-timeout 1000", "--event", r.dominant.event, "--duration", duration.String(), "--warmup", "500ms",
+		"--out", filepath.Join(folder, "run"), "--format", "json",
+	}, folder)
+	return r, err
+}
+
+// longestWith lets the plant of a draw strike once more in new servers with a setting, and returns
+// the longest wait of a PING. A client writes meanwhile, as the load did.
+func (b bench) longestWith(ctx context.Context, d *draw, setting string) (time.Duration, error) {
+	s, err := launchSite(ctx, d, b.dir)
+	if err != nil {
+		return 0, err
+	}
+	defer s.close()
+	if err := errors.Join(prepare(ctx, d, s), s.do(strings.Fields("CONFIG SET "+setting)...)); err != nil {
+		return 0, err
+	}
+	planting := trial.Go(ctx, 2, func(ctx context.Context, i int) (err error) {
+		for err == nil && await.Pause(ctx, sampleInterval) == nil {
+			if i == 0 {
+				return d.plants[0].strike(context.WithoutCancel(ctx), s, 0)
+			}
+			err = s.do("INCR", s.key("visits", 0))
+		}
+		return err
+	})
+	waits, err := probe(ctx, s.announced, firstStrike)
+	return longestUnplanted(waits, nil), errors.Join(err, planting.Stop())
 }
 
 // prepare brings the victim into the state from which the plants strike.
@@ -132,12 +192,12 @@ func strikeAll(ctx context.Context, p *plant, s *site, began time.Time) (strikes
 	return strikes, nil
 }
 
-func (b bench) commandLines(url, folder string) [len(programs)][]string {
+func (b bench) commandLines(url, folder string, length time.Duration) [len(programs)][]string {
 	return [...][]string{
 		{trial.Program("loadgen"), "run", url, "--rate", "3000", "--keys", "1000", "--warmup", "500ms",
-			"--duration", duration.String(), "--allow-data", "--allow-eviction", "--preload-rate", "0",
+			"--duration", length.String(), "--allow-data", "--allow-eviction", "--preload-rate", "0",
 			"--out", filepath.Join(folder, "run"), "--format", "json"},
-		b.analyzeLine(url, duration),
+		b.analyzeLine(url, length),
 	}
 }
 

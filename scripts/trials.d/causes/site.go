@@ -120,6 +120,19 @@ func send(c *resp.Client, commands ...[]string) error {
 	return err
 }
 
+// repeat sends a pipeline again and again until ctx ends.
+func (s *site) repeat(ctx context.Context, commands [][]string) error {
+	c, err := resp.Dial(s.direct)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for ctx.Err() == nil && err == nil {
+		err = send(c, commands...)
+	}
+	return err
+}
+
 // fill sends n commands in pipelines.
 func (s *site) fill(n int, command func(i int) []string) error {
 	return trial.Fill(s.direct, func(add func(...string)) {

@@ -25,24 +25,40 @@ func (r *result) expectation() string {
 
 // printTable prints the draws and the totals. It returns an error if a program misses a bar.
 func printTable(all []*result) error {
-	table := trial.NewTable("draw\tnodes\tp99 before\tp99\tnoise\tto name\t" + programs[0] + "\t" + programs[1])
+	var errs []error
+	table := trial.NewTable("draw\tnodes\tp99 before\tp99\tnoise\tto name\t" + programs[0] + "\t" + programs[1] + "\tbusy / proc")
 	for _, r := range all {
-		table.Row("%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s", r.name, r.nodes, millis(r.baseline), millis(r.tail), millis(r.noise),
-			r.expectation(), r.outcome(r.diagnoses[0]), r.outcome(r.diagnoses[1]))
+		busy := "-"
+		if ratio, known := r.busyRatio(); known {
+			busy = fmt.Sprintf("%.3f", ratio)
+			if ratio < 0.9 || ratio > 1.1 {
+				errs = append(errs, fmt.Errorf("%s: the account's busy time is %s of that in /proc", r.name, busy))
+			}
+		}
+		table.Row("%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s", r.name, r.nodes, millis(r.baseline), millis(r.tail), millis(r.noise),
+			r.expectation(), r.outcome(r.diagnoses[0]), r.outcome(r.diagnoses[1]), busy)
 	}
 	table.Print()
 	fmt.Print("\nTimes are those of the trial's own PINGs, in ms. Noise is their longest wait outside of the planted stalls.\n\n")
-	table = trial.NewTable("\tnamed\tdraws with a wrong cause\tempty draws without a cause\tpairs with both named")
-	var errs []error
+	for _, r := range all {
+		if r.setting == "" {
+			continue
+		}
+		fmt.Printf("%s: with %s, the longest wait goes from %s to %s ms\n", r.name, r.setting, millis(r.longest), millis(r.remedied))
+		if raisedFactor*r.remedied > r.longest {
+			errs = append(errs, fmt.Errorf("%s: %s does not remove the stall", r.name, r.setting))
+		}
+	}
+	table = trial.NewTable("\tnamed\tdraws with a wrong cause\tempty draws without a cause\tpairs with both named\tfalse all-clears")
 	for i, program := range programs {
 		t := count(all, i)
-		table.Row("%s\t%d of %d\t%d of %d\t%d of %d\t%d of %d", program,
-			t.named, t.due, t.wrong, t.planted, t.silent, t.empty, t.bothNamed, t.pairs)
+		table.Row("%s\t%d of %d\t%d of %d\t%d of %d\t%d of %d\t%d", program,
+			t.named, t.due, t.wrong, t.planted, t.silent, t.empty, t.bothNamed, t.pairs, t.allClear)
 		if !t.meetsBars() {
 			errs = append(errs, fmt.Errorf("%s misses a bar", program))
 		}
 	}
-	table.Row("bar\t9 of 10\tnone\tall\t-")
+	table.Row("bar\t9 of 10\tnone\t19 of 20\t-\tnone")
 	table.Print()
 	return errors.Join(errs...)
 }

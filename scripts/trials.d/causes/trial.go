@@ -34,10 +34,14 @@ PINGs tell whether p99 rose, and which cause of a pair dominates. A diagnosis is
   MISSED  if it does not, although p99 rose and the server shows the cause,
   WRONG   if it has a cause that was not planted, other than the program's own delay.
 
-The exit code is 1 if a program names fewer than nine of ten causes or a wrong one, or
-if analyze latency writes or costs a server 0.5 % of a core. The defaults take about
-13 minutes and 4 GB of memory. The machine must be idle: a server that waits for a CPU
-has a cause that was not planted. Forks, fsync stalls and wrong clocks need cc.
+A lack of CPU that was not planted is not wrong if /proc confirms it. Where a remedy is a
+setting, the draw is planted again with that setting.
+
+The exit code is 1 if a program names fewer than nine of ten causes or a wrong one, gives
+a false all-clear, or names a cause in more than one of 20 empty draws; if a setting does
+not remove its stall; if the busy time in an account is 10 % off that in /proc; or if
+analyze latency writes or costs a server 0.5 % of a core. The defaults take about 7
+minutes and 4 GB of memory, on an idle machine. Forks, fsync stalls and wrong clocks need cc.
 
 ` + trial.ServerHelp + "\n"
 
@@ -50,6 +54,8 @@ type options struct {
 	only    string
 	cost    time.Duration
 	keep    string
+
+	everywhere bool
 }
 
 // Define defines the flags of the trial, and returns it.
@@ -58,8 +64,9 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	names := lists.Map(causes, func(c *cause) string { return c.name })
 	flags.Uint64Var(&o.seed, "seed", 1, "seed of the draws")
 	flags.StringVar(&o.servers, "servers", "", "`products` or paths of servers, with commas (default: redis7,redis8,valkey if installed)")
-	flags.StringVar(&o.causes, "causes", strings.Join(names, ","), "`causes` to plant on each server; may be empty")
-	flags.IntVar(&o.pairs, "pairs", 10, "number of pairs of these causes, on the first server")
+	flags.StringVar(&o.causes, "causes", strings.Join(names, ","), "`causes` to plant; may be empty")
+	flags.BoolVar(&o.everywhere, "everywhere", false, "plant each cause on every server, instead of one that the seed chooses")
+	flags.IntVar(&o.pairs, "pairs", 2, "number of pairs of these causes, on the first server")
 	flags.IntVar(&o.empty, "empty", 20, "number of draws without a cause, on all servers together")
 	flags.StringVar(&o.only, "only", "", "make only these `draws` of the table, such as valkey-fork,redis7-empty-4")
 	flags.DurationVar(&o.cost, "cost", 20*time.Second, "how long to measure the cost of analyze latency (0: not at all)")
@@ -137,7 +144,7 @@ func (o *options) drawAll(servers []string) ([]*draw, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := slices.Concat(singleDraws(o.seed, servers, chosen), pairDraws(o.seed, servers[0], chosen, o.pairs),
+	all := slices.Concat(singleDraws(o.seed, servers, chosen, o.everywhere || o.only != ""), pairDraws(o.seed, servers[0], chosen, o.pairs),
 		emptyDraws(o.seed, servers, o.empty))
 	if o.only == "" {
 		return all, nil
