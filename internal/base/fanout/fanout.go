@@ -79,3 +79,12 @@ func (m manyErrors) Error() string {
 }
 
 func (m manyErrors) Unwrap() []error { return m }
+
+// First returns the error of the first node that failed, given the result of Each, Map
+// or AtMost. It suits errors that end with advice, which is the same for all nodes.
+func First(err error) error {
+	if all, joined := err.(interface{ Unwrap() []error }); joined {
+		return all.Unwrap()[0]
+	}
+	return err
+}

@@ -24,6 +24,9 @@ type Reply struct {
 // ReplyOf returns a reply with a value, for other implementations of Client.
 func ReplyOf(value any) *Reply { return &Reply{value: value} }
 
+// Unanswered returns the reply to a command that was not sent, for other implementations of Client.
+func Unanswered(why error) *Reply { return &Reply{err: why} }
+
 // Batch collects commands for one pipeline.
 type Batch []*Reply
 

@@ -1,0 +1,102 @@
+package walk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync/atomic"
+	"time"
+)
+
+// The numbers of keys in flight. A SCAN blocks its server for about a microsecond for
+// each, so pages are only as large as the distance demands.
+const (
+	busyPageKeys = 200
+	idlePageKeys = 1000
+	maxInFlight  = 4000
+	keysPerMilli = 80      // of the round trip; with six round trips for each page, 13,000 keys/s remain
+	maxHeldKeys  = 1 << 15 // in the pages of all nodes; each takes up to 2 kB while it is asked about
+)
+
+// InFlight returns how many keys must be in flight to hide a round trip.
+func InFlight(roundTrip time.Duration) int {
+	return int(min(maxInFlight, keysPerMilli*roundTrip/time.Millisecond))
+}
+
+// pageKeys returns the COUNT of the next SCAN.
+func (w *Walker) pageKeys() int {
+	keys := idlePageKeys
+	if w.busy && w.o.Throttle == nil { // a throttle counts pages, whatever their size
+		keys = busyPageKeys
+	}
+	return min(max(keys, InFlight(w.roundTrip)), max(busyPageKeys, maxHeldKeys/max(1, w.o.Nodes)))
+}
+
+// Query selects the keys of a scan. The zero value selects all.
+type Query struct {
+	Match, Type string
+	Limit       int64 // about how many keys the server may examine; 0: all
+}
+
+// ErrLimit is the error of a scan that has reached its Limit before its end.
+var ErrLimit = errors.New("SCAN has not reached the last key")
+
+// Scan calls each with every page of SCAN that has keys, and stops at its first error.
+// A key may come twice.
+func (w *Walker) Scan(ctx context.Context, q Query, each func(keys []string) error) error {
+	if err := w.check(ctx); err != nil {
+		return err
+	}
+	left := max(0, w.info.Subfields("db"+strconv.Itoa(w.Options().DB)).Int("keys"))
+	w.o.Progress.total.Add(left)
+	defer func() { w.o.Progress.total.Add(-left) }()
+	cursor := "0"
+	for examined := int64(0); q.Limit == 0 || examined < q.Limit; {
+		count := w.pageKeys()
+		next, keys, err := w.Do(ctx, q.command(cursor, count)...).Page()
+		if err != nil {
+			return fmt.Errorf("SCAN: %w", err)
+		}
+		if len(keys) > 0 {
+			if err := each(keys); err != nil {
+				return err
+			}
+		}
+		if q.Match == "" && q.Type == "" && len(keys) > 0 { // COUNT is only a hint
+			count = len(keys)
+		}
+		examined += int64(count)
+		done := min(left, int64(count))
+		w.o.Progress.done.Add(done)
+		left -= done
+		if cursor = next; cursor == "0" {
+			return nil
+		}
+	}
+	return ErrLimit
+}
+
+func (q Query) command(cursor string, count int) []any {
+	words := []any{"SCAN", cursor, "COUNT", count}
+	if q.Match != "" {
+		words = append(words, "MATCH", q.Match)
+	}
+	if q.Type != "" {
+		words = append(words, "TYPE", q.Type)
+	}
+	return words
+}
+
+// Progress counts the keys of the scans that have begun. Several goroutines may use it.
+type Progress struct{ done, total atomic.Int64 }
+
+// Keys returns about how many keys were examined, and how many there are. Both leave out
+// the servers that do not count their keys.
+func (p *Progress) Keys() (done, total int64) { return p.done.Load(), p.total.Load() }
+
+// Share returns the share of the keys that were examined, or 0 if that is unknown.
+func (p *Progress) Share() float64 {
+	done, total := p.Keys()
+	return float64(done) / float64(max(1, total))
+}

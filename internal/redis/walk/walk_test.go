@@ -1,0 +1,96 @@
+package walk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"slotbench/internal/redis/redisclient"
+)
+
+const (
+	heldKeys = 2_000_000
+	keyCost  = 2 * time.Microsecond
+	near     = 100 * time.Microsecond
+	far      = 50 * time.Millisecond
+)
+
+// model is a server behind a network, on the clock of synctest.
+type model struct {
+	redisclient.Client
+	roundTrip time.Duration
+	transfer  time.Duration // of one key
+	opsPerSec float64       // of other clients
+	silent    bool          // INFO is empty
+
+	began   time.Time
+	worked  time.Duration
+	largest int // page
+}
+
+func (m *model) Options() redisclient.Options { return redisclient.Options{} }
+
+func (m *model) Do(_ context.Context, args ...any) *redisclient.Reply {
+	time.Sleep(m.roundTrip)
+	if args[0] == "INFO" && m.silent {
+		return redisclient.ReplyOf("")
+	}
+	if args[0] == "INFO" {
+		return redisclient.ReplyOf(fmt.Sprintf("total_commands_processed:%.0f\r\nused_cpu_user:%f\r\ndb0:keys=%d\r\n",
+			m.opsPerSec*time.Since(m.began).Seconds(), 1+m.worked.Seconds(), heldKeys))
+	}
+	cursor, _ := strconv.Atoi(args[1].(string))
+	count := min(args[3].(int), heldKeys-cursor)
+	m.largest = max(m.largest, count)
+	m.worked += time.Duration(count) * keyCost
+	time.Sleep(time.Duration(count) * (keyCost + m.transfer))
+	return redisclient.ReplyOf([]any{strconv.Itoa((cursor + count) % heldKeys), []any{"match"}})
+}
+
+func TestPaceFollowsTheServersTime(t *testing.T) {
+	for name, c := range map[string]struct {
+		server model
+		o      Options
+		share  float64 // of the server's time
+		page   int
+	}{
+		"idle":           {model{roundTrip: near, opsPerSec: 100}, Options{}, 0.93, 1000},
+		"idle, gentle":   {model{roundTrip: near}, Options{Gentle: true}, 0.2, 1000},
+		"no INFO":        {model{roundTrip: near, silent: true}, Options{Gentle: true}, 0.2, 1000},
+		"busy":           {model{roundTrip: near, opsPerSec: 4000}, Options{}, 0.2, 200},
+		"distant":        {model{roundTrip: far, opsPerSec: 4000}, Options{}, 8.0 / (50 + 8), 4000},
+		"very distant":   {model{roundTrip: 3 * far}, Options{}, 8.0 / (150 + 8), 4000},
+		"narrow network": {model{roundTrip: far, transfer: 10 * keyCost, opsPerSec: 4000}, Options{}, 8.0 / (50 + 80 + 8), 4000},
+		"many nodes":     {model{roundTrip: far}, Options{Nodes: 64}, 1.0 / (50 + 1), 512},
+		"throttled":      {model{roundTrip: near, opsPerSec: 4000}, Options{Throttle: redisclient.NewThrottle(10)}, 0.02, 1000},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m := &c.server
+			m.began = time.Now()
+			err := New(m, c.o).Scan(t.Context(), Query{Match: "m*"}, func([]string) error { return nil })
+			share := m.worked.Seconds() / time.Since(m.began).Seconds()
+			if err != nil || math.Abs(share/c.share-1) > 0.1 || m.largest != c.page {
+				t.Errorf("%s: share %.3f with pages of %d (%v), want %.3f and %d", name, share, m.largest, err, c.share, c.page)
+			}
+		})
+	}
+}
+
+func TestLimitAndProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var progress Progress
+		share := 0.0
+		err := New(&model{roundTrip: near}, Options{Progress: &progress}).Scan(t.Context(), Query{Match: "m*", Limit: heldKeys / 4}, func([]string) error {
+			share = progress.Share()
+			return nil
+		})
+		if !errors.Is(err, ErrLimit) || math.Abs(share-0.25) > 0.001 {
+			t.Errorf("ended at a share of %v with %v", share, err)
+		}
+	})
+}
