@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/term"
 
+	"slotbench/internal/redis/walk"
 	"slotbench/internal/text/human"
 )
 
@@ -26,6 +27,7 @@ const eraseLine = "\r\x1b[K"
 // watcher shows a line of progress. Readers add their byte counts to w.read.
 type watcher struct {
 	read  atomic.Int64 // the number of bytes read from the inputs
+	scans walk.Progress
 	ended chan struct{}
 	group sync.WaitGroup
 
@@ -37,7 +39,19 @@ type watcher struct {
 // watchProgress shows how much of the inputs was read.
 func watchProgress(stderr io.Writer, inputs []string) *watcher {
 	total := totalBytes(inputs)
-	return newWatcher(stderr, func(w *watcher, elapsed time.Duration) string { return describeReading(w.read.Load(), total, elapsed) })
+	return newWatcher(stderr, func(w *watcher, elapsed time.Duration) string {
+		if done, keys := w.scans.Keys(); 0 < done && done < keys {
+			return describeScan(done, keys, elapsed)
+		}
+		return describeReading(w.read.Load(), total, elapsed)
+	})
+}
+
+// describeScan returns the progress of reading running servers.
+func describeScan(done, keys int64, elapsed time.Duration) string {
+	perSec := float64(done) / elapsed.Seconds()
+	return fmt.Sprintf("reading: %d %% of %s, %s keys/s, %s left",
+		100*done/keys, human.Counted(keys, "key"), human.Count(int64(perSec)), human.Seconds(float64(keys-done)/perSec))
 }
 
 // describeReading returns the progress of reading. total is negative if it is unknown.

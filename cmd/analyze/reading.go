@@ -172,6 +172,7 @@ func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, 
 	own.ByLength = o.byLength
 	own.Stdin = interruptibleReader(ctx, p.stdin)
 	own.Progress = &watch.read
+	own.Scans = &watch.scans
 	own.Sample = o.live.sample
 	own.Replication = o.live.replication
 	own.Access = o.live.access

@@ -65,7 +65,7 @@ func startWorkers(workers []*worker, count func(*worker, *batch)) *batchQueue {
 	for _, w := range workers {
 		c.group.Go(func() {
 			for b := range c.full {
-				count(w, b)
+				w.locked(func() { count(w, b) })
 				b.text, b.items, b.long = b.text[:0], b.items[:0], nil
 				c.free <- b
 			}

@@ -67,12 +67,10 @@ func (o *Options) pickedDB(address string) (*Options, error) {
 }
 
 // databases returns the databases of a server that contain keys.
-func databases(ctx context.Context, options redisclient.Options, o *Options) ([]int, error) {
+func databases(ctx context.Context, client redisclient.Client, o *Options) ([]int, error) {
 	if o.OneDB {
 		return []int{o.DB}, nil
 	}
-	client := redisclient.New(options)
-	defer client.Close()
 	held := inspect.Keyspace(ctx, client)
 	others, err := held.Others().Get()
 	if err != nil {

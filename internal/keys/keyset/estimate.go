@@ -148,7 +148,7 @@ func (s *scanner) sizeByElements(ctx context.Context, keys []*liveKey) error {
 		}
 		if !k.HasBytes {
 			k.Bytes = 0
-			s.w.sums.Unsized++
+			s.w.locked(func() { s.w.sums.Unsized++ })
 		}
 	}
 	return nil

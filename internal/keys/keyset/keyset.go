@@ -37,6 +37,7 @@ import (
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/walk"
 )
 
 // The limits of an input. A line that exceeds a limit counts as a bad line.
@@ -121,6 +122,8 @@ type Options struct {
 	VisitCommand func(c *traffic.Command, micros int64)
 	// Progress, if not nil, counts the bytes that were read from the inputs.
 	Progress *atomic.Int64
+	// Scans, if not nil, counts the keys of running servers.
+	Scans *walk.Progress
 
 	longList              bool   // the inputs are long, so Survey gets only a sample of plain keys
 	chunkBytes, lineBytes int    // smaller in tests
@@ -129,6 +132,8 @@ type Options struct {
 	before                snapshot
 	warn                  func(text string)
 	origins               origins
+	claiming              *sync.Mutex       // guards origins while RDB files are read
+	dumps                 map[string]bool   // the inputs that are RDB files, if there are several inputs
 	histories             map[string]string // the ids in origins of standalone servers, by their redacted URL
 	logs                  LogSet
 	opsFromLog            bool // an input is a MONITOR log, so the servers' own counts of operations are not read
@@ -154,6 +159,8 @@ func (o *Options) setDefaults() {
 	o.keyBytes = cmp.Or(o.keyBytes, MaxKeyBytes)
 	o.warn = onceEach(o.Warn)
 	o.origins = origins{}
+	o.claiming = new(sync.Mutex)
+	o.dumps = map[string]bool{}
 	if o.Now.IsZero() {
 		o.Now = time.Now()
 	}
@@ -256,7 +263,8 @@ func (s *Summary) MayReplicate() bool {
 	return s.NoSizes == "" && !slices.ContainsFunc(s.Inputs, func(in Note) bool { return product.Named(in.Service).Refuses("PSYNC") })
 }
 
-// Read reads the inputs one after the other, each in parallel if possible. The
+// Read reads the inputs one after the other, each in parallel if possible, or
+// several at once if all are RDB files. The
 // input "-" is standard input. A folder stands for its inputs (FilesOf).
 // If Read returns an error, the summary holds what was read so
 // far. If an input cannot be read completely, Read continues with the next one.
@@ -292,6 +300,10 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 	if o.before, err = readSnapshot(ctx, o.Since, &o); err != nil {
 		return s, fmt.Errorf("the earlier slot statistics: %w", err)
 	}
+	if len(workers) > 1 && o.areDistinctDumps(inputs) {
+		failures = s.readDumps(ctx, inputs, &o, workers)
+		inputs = nil
+	}
 	for i, name := range inputs {
 		var err error
 		partsBefore, notesBefore, noticesBefore := s.parts.count, len(s.Inputs), len(s.overlaps)
@@ -299,18 +311,17 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 		case ctx.Err() != nil:
 			name = Redacted(name)
 		case IsLive(name):
-			var own []*worker
 			monitorFirst := o.Monitor > 0 && o.VisitCommand != nil
 			if monitorFirst {
-				err = s.readMonitor(ctx, name, &o, workers[:o.Threads])
+				err = s.readMonitor(ctx, name, &o, workers)
 			}
 			if !o.MonitorOnly && err == nil {
-				own, err = s.readLive(ctx, name, &o)
+				err = s.readLive(ctx, name, &o, workers)
 			}
 			if o.Monitor > 0 && !monitorFirst && err == nil {
-				err = s.readMonitor(ctx, name, &o, workers[:o.Threads])
+				err = s.readMonitor(ctx, name, &o, workers)
 			}
-			name, workers = Redacted(name), append(workers, own...)
+			name = Redacted(name)
 		case Repeats(name, inputs[:i]) && formatOf(ctx, name, o) != Part: // a part has its own check
 			err = duplicateError("it is given twice")
 		case o.logs.Use(name).LeftOut:

@@ -31,14 +31,14 @@ func (n *nodeScan) finishLarge(ctx context.Context, client redisclient.Client) e
 		server = readFootprint(ctx, client)
 	}
 	unexplained := func() float64 {
-		if !n.w.readsAll(server) {
+		if !n.readsAll(server) {
 			return 0
 		}
 		server.Hold(n.keys, n.bytes)
 		return math.Abs(float64(server.Unexplained))
 	}
 	defer func() { setVariances(n.large, unexplained()) }()
-	if !n.w.o.Rough && (!n.pace.busy || unexplained() > toleratedShare*float64(n.bytes)) {
+	if !n.o.Rough && (!n.busy || unexplained() > toleratedShare*float64(n.bytes)) {
 		size := func(k liveKey) uint64 { return k.Bytes }
 		n.bytes -= lists.SumOf(n.large, size)
 		partial := pick(n.large, func(k *liveKey) bool { return k.mayBePartial() && k.visited < ExactElements })
@@ -103,7 +103,7 @@ func (n *nodeScan) describeLargest(ctx context.Context) error {
 		idle, _ := k.Idle()
 		return !n.touches || idle < sparedIdle
 	}
-	listed := pick(n.large[:min(len(n.large), n.w.o.Ranked)], func(k *liveKey) bool { return k.Elements == 0 && mayAsk(k) })
+	listed := pick(n.large[:min(len(n.large), n.o.Ranked)], func(k *liveKey) bool { return k.Elements == 0 && mayAsk(k) })
 	streams := pick(n.large, func(k *liveKey) bool {
 		return k.Kind == rdb.Stream && k.Bytes >= max(notableStreamBytes, n.bytes/notableStreamDivisor) && mayAsk(k)
 	})
@@ -117,7 +117,7 @@ func (n *nodeScan) describeLargest(ctx context.Context) error {
 	}
 	return n.inEachDB(streams, func(client redisclient.Client, keys []*liveKey) error {
 		found, err := readStreams(ctx, client, keys)
-		n.w.sums.Streams = append(n.w.sums.Streams, found...)
+		n.w.locked(func() { n.w.sums.Streams = append(n.w.sums.Streams, found...) })
 		return err
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/redis/endpoint"
@@ -46,12 +47,12 @@ func Redacted(name string) string {
 	return name
 }
 
-// readLive reads all primaries of the cluster at a URL in parallel. It returns a
-// worker for each.
-func (s *Summary) readLive(ctx context.Context, url string, o *Options) (workers []*worker, err error) {
+// readLive reads all primaries of the cluster at a URL in parallel. They share the
+// workers, since each of those takes megabytes.
+func (s *Summary) readLive(ctx context.Context, url string, o *Options, workers []*worker) (err error) {
 	note := Note{Name: Redacted(url), Format: Live, Period: moment(o.Now.UnixMicro())}
 	if err := s.parts.checkRecipe(note.Name, o.recipe(true), o); err != nil {
-		return nil, err
+		return err
 	}
 	defer func() {
 		if _, leftOut := err.(duplicateError); !leftOut {
@@ -60,7 +61,7 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options) (workers
 		}
 	}()
 	if o, err = o.pickedDB(url); err != nil {
-		return nil, err
+		return err
 	}
 	if o.Filter.byValue() { // the filter needs the values of each key, so every key must be measured
 		own := *o
@@ -70,32 +71,32 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options) (workers
 	cluster := inspect.Cluster{URL: url, Access: o.Access}
 	t, err := cluster.Topology(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if err := o.origins.claimServers(note.Name, t, o); err != nil {
-		return nil, err
+		return err
 	}
 	var mu sync.Mutex
 	err = cluster.EachNode(ctx, t, func(i int, options redisclient.Options) error {
 		if isEmpty(t, i) {
 			return nil
 		}
-		mu.Lock()
-		w := newWorker(o) // calls o.Visit and o.Survey
-		mu.Unlock()
+		n := &nodeScan{o: o, w: workers[i%len(workers)], options: options, nodes: len(t.Nodes)}
+		client := redisclient.New(options) // for questions about the server itself
+		defer client.Close()
 		shards := len(o.Access.ShardsAt(t, options.Addr))
 		if shards < 2 {
-			w.copies = copiedSlots(ctx, options, t, i)
+			n.copies = copiedSlots(ctx, client, t, i)
 		}
-		seen, err := w.readNode(ctx, options)
+		err := n.read(ctx, client)
+		seen := &n.note
 		if shards > 1 {
 			seen.Notices.Addf(SharedAddress, "%d shards share the address %s, which was read once: keys are missing unless it lists those of all",
 				shards, options.Addr)
 		}
-		server := w.holdAgainstServer(ctx, options, err == nil)
+		server := n.holdAgainstServer(ctx, client, err == nil)
 		mu.Lock()
 		defer mu.Unlock()
-		workers = append(workers, w)
 		if server != nil {
 			note.Servers = append(note.Servers, *server)
 		}
@@ -113,44 +114,49 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options) (workers
 		return err
 	})
 	slices.SortFunc(note.Servers, func(a, b footprint.Server) int { return cmp.Compare(a.Addr, b.Addr) })
-	return workers, err
+	return err
 }
 
-// holdAgainstServer returns the memory of the server that a worker has read, or
-// nil if it does not report it. If the worker has all its keys, their sum is
-// compared with it.
-func (w *worker) holdAgainstServer(ctx context.Context, options redisclient.Options, complete bool) *footprint.Server {
-	client := redisclient.New(options)
-	defer client.Close()
+// holdAgainstServer returns the memory of the server that was read, or nil if it
+// does not report it. If all its keys were read, their sum is compared with it.
+func (n *nodeScan) holdAgainstServer(ctx context.Context, client redisclient.Client, complete bool) *footprint.Server {
 	server := readFootprint(ctx, client)
-	w.flush()
-	if bins := w.ownBins(); complete && w.readsAll(server) && (w.sums.HasBytes || bins.total(Keys) == 0) {
-		server.Hold(bins.total(Keys), bins.total(Bytes))
+	if complete && n.readsAll(server) && (n.sized || n.keys == 0) {
+		server.Hold(n.keys, n.picked)
 	}
-	if w.sums.NoSizes != "" {
-		w.sums.Sampled = true
-		ofModel := modelDoubt * float64(w.ownBins().total(Bytes))
-		w.sums.BytesVariance += ofModel * ofModel
-		if server != nil && server.Compared { // the server's total shows what the model has missed
-			off := float64(server.Unexplained)
-			w.sums.BytesVariance += off * off
-		}
+	if n.estimated == "" {
+		return server
+	}
+	n.w.mu.Lock()
+	defer n.w.mu.Unlock()
+	sums := &n.w.sums
+	sums.NoSizes = n.estimated
+	sums.Sampled = true
+	ofModel := modelDoubt * float64(n.picked)
+	sums.BytesVariance += ofModel * ofModel
+	if server != nil && server.Compared { // the server's total shows what the model has missed
+		off := float64(server.Unexplained)
+		sums.BytesVariance += off * off
 	}
 	return server
 }
 
-// readNode reads one server in the way that the options select.
-func (w *worker) readNode(ctx context.Context, options redisclient.Options) (Note, error) {
-	if w.o.UseSlotStats {
-		slots, complete, err := w.readServerSlotStats(ctx, options)
-		if err != nil || complete {
-			return Note{Lines: slots}, err
+// read reads the server in the way that the options select.
+func (n *nodeScan) read(ctx context.Context, client redisclient.Client) (err error) {
+	if n.o.UseSlotStats {
+		if slots, complete, err := n.readServerSlotStats(ctx); err != nil || complete {
+			n.note.Lines = slots
+			return err
 		}
 	}
-	if w.o.Replication {
-		return w.replicate(ctx, options, w.o)
+	if !n.o.Replication {
+		return n.scan(ctx, client)
 	}
-	return w.scan(ctx, options)
+	n.note, err = n.w.replicate(ctx, n.options, n.o)
+	n.keys = uint64(n.note.Lines)
+	n.picked = lists.SumOf(n.note.DBs, func(d Database) uint64 { return d.Bytes })
+	n.sized = len(n.note.DBs) < maxDatabases
+	return err
 }
 
 // isEmpty reports whether a node has no slots. It returns false for a server
@@ -161,9 +167,7 @@ func isEmpty(t *slot.Topology, node int) bool { return t.Slots(node) == 0 && len
 // owns the slot. These keys must not count twice. They occur only with
 // Dragonfly: both sides of a migration keep the keys until a new configuration
 // ends it. For other servers, copiedSlots returns nil.
-func copiedSlots(ctx context.Context, options redisclient.Options, t *slot.Topology, node int) *[slot.DefaultCount]bool {
-	client := redisclient.New(options)
-	defer client.Close()
+func copiedSlots(ctx context.Context, client redisclient.Client, t *slot.Topology, node int) *[slot.DefaultCount]bool {
 	if len(t.Nodes) < 2 || !inspect.Over(client).Product(ctx).DflyCluster {
 		return nil
 	}

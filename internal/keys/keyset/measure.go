@@ -67,7 +67,7 @@ func (s *scanner) readSizes(ctx context.Context, keys []liveKey) error {
 			k.visited = firstElements
 			sizes[i] = batch.Add("MEMORY", "USAGE", k.name, "SAMPLES", firstElements)
 		}
-		if s.lfu && !s.w.o.opsFromLog {
+		if s.lfu && !s.o.opsFromLog {
 			uses[i] = batch.Add("OBJECT", "FREQ", k.name)
 		}
 	}
@@ -152,7 +152,7 @@ func (s *scanner) readTraits(ctx context.Context, keys []liveKey) error {
 			k.gone = name == "none"
 		}
 		if r.life != nil {
-			k.setPTTL(r.life, s.w.o.Now)
+			k.setPTTL(r.life, s.o.Now)
 		}
 		if r.idle == nil {
 			continue
@@ -289,11 +289,7 @@ func (n *nodeScan) measure(ctx context.Context, client redisclient.Client, keys 
 				break
 			}
 		}
-		began := time.Now()
 		if err := n.measureTogether(ctx, client, keys[:count], elements); err != nil {
-			return err
-		}
-		if err := n.pace.rest(ctx, time.Since(began)); err != nil {
 			return err
 		}
 		keys = keys[count:]

@@ -85,6 +85,7 @@ func formatOf(ctx context.Context, name string, o Options) (format Format) {
 		if err == nil {
 			defer in.close()
 			if format = in.note.Format; format == RDB && p.name == name {
+				o.dumps[name] = true
 				if dump, hasKeys := in.header(); hasKeys {
 					o.origins.prefer(name, dump)
 				}

@@ -218,7 +218,14 @@ func (s *Summary) compareWithEarlier(name string, workers []*worker, skip bool) 
 	if s.prints == nil {
 		return
 	}
-	keys := s.Bins.Keys
+	if f := s.prints.take(name, s.Bins.Keys, workers); !skip {
+		s.compare(f)
+	}
+}
+
+// take returns the fingerprint of the keys that were added, to keys or to the workers,
+// since its last call.
+func (all *fingerprints) take(name string, keys [1 << 16]uint64, workers []*worker) *fingerprint {
 	for _, w := range workers {
 		w.addKeysByCRC(&keys)
 	}
@@ -226,7 +233,7 @@ func (s *Summary) compareWithEarlier(name string, workers []*worker, skip bool) 
 	for at := range f.fullest {
 		most := uint64(0)
 		for crc := at; crc < len(keys); crc += len(f.fullest) {
-			if added := keys[crc] - s.prints.before[crc]; added > most {
+			if added := keys[crc] - all.before[crc]; added > most {
 				most = added
 				f.fullest[at] = uint8(1 + crc/len(f.fullest))
 			}
@@ -235,10 +242,12 @@ func (s *Summary) compareWithEarlier(name string, workers []*worker, skip bool) 
 			f.used = append(f.used, slot.Slot(at))
 		}
 	}
-	s.prints.before = keys
-	if skip {
-		return
-	}
+	all.before = keys
+	return f
+}
+
+// compare records a doubt if an earlier input seems to have the keys of a fingerprint.
+func (s *Summary) compare(f *fingerprint) {
 	if at := slices.IndexFunc(s.prints.earlier, f.resembles); at >= 0 {
 		s.overlaps.Addf(Overlap, "%s seems to have the same keys as %s, and they count twice. "+
 			"If it is a replica or another copy, leave it out.", f.name, s.prints.earlier[at].name)

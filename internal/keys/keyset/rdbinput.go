@@ -87,7 +87,8 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 		in.note.Notices.Addf(OtherProduct, "Dragonfly wrote this RDB file: the sizes are those that the keys would have on Redis %s", in.note.Dump.Server)
 	}
 	d.endDB(0)
-	workers[0].sums.Streams = append(workers[0].sums.Streams, d.streams...)
+	w := workers[0]
+	w.locked(func() { w.sums.Streams = append(w.sums.Streams, d.streams...) })
 	if err == nil {
 		err = d.trailer()
 	}
@@ -141,7 +142,10 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 			return err
 		}
 		if first && d.in.origins != nil { // the header has been read
-			if err := d.in.origins.claim(d.in.note.Name, d.skimmer.Info()); err != nil {
+			d.o.claiming.Lock()
+			err := d.in.origins.claim(d.in.note.Name, d.skimmer.Info())
+			d.o.claiming.Unlock()
+			if err != nil {
 				return err
 			}
 		}

@@ -45,7 +45,7 @@ type liveKey struct {
 }
 
 func newScanner(n *nodeScan, client redisclient.Client, db int, kind rdb.Kind) *scanner {
-	ranked := max(n.w.o.Ranked, heavyKeys)
+	ranked := max(n.o.Ranked, heavyKeys)
 	inRedis, _ := n.counted(db, "subexpiry")
 	inValkey, _ := n.counted(db, "keys_with_volatile_items")
 	keys, known := n.counted(db, "keys")
@@ -121,6 +121,8 @@ func (s *scanner) addGroup(ctx context.Context, names []string) error {
 	if err := s.completeSizes(ctx, keys); err != nil {
 		return err
 	}
+	s.w.mu.Lock()
+	defer s.w.mu.Unlock()
 	for i := range keys {
 		k := &keys[i]
 		s.keys++
@@ -147,7 +149,7 @@ func (s *scanner) choose(k *liveKey) {
 		return
 	}
 	k.class = k.stratum.class(k.Bytes)
-	k.asked = k.class.next(s.w.o.Sample)
+	k.asked = k.class.next(s.o.Sample)
 	k.ranked = s.largest.add(k.Bytes)
 	hot := k.Ops > 0 && s.hottest.add(k.Ops)
 	if s.small || k.ranked || hot || k.Bytes >= alwaysAskedBytes {
@@ -168,7 +170,7 @@ func (s *scanner) completeTraits(ctx context.Context, keys []liveKey) error {
 	ownTTL := func(k *liveKey) bool { return k.HasTTL && k.TTL != NoTTL }
 	if s.fieldsExpire {
 		lasting := pick(keys, func(k *liveKey) bool { return k.Kind == rdb.Hash && k.HasTTL && !ownTTL(k) })
-		if err := readFieldExpiry(ctx, s.client, lasting, s.w.o.Now); err != nil {
+		if err := readFieldExpiry(ctx, s.client, lasting, s.o.Now); err != nil {
 			return err
 		}
 	}
@@ -191,11 +193,11 @@ func (s *scanner) completeTraits(ctx context.Context, keys []liveKey) error {
 // completeSizes reads the lengths of collections where that is harmless or
 // needed, and measures those again whose first measurement skipped elements.
 func (s *scanner) completeSizes(ctx context.Context, keys []liveKey) error {
-	o := s.w.o
+	o := s.o
 	unsized := pick(keys, func(k *liveKey) bool { return k.refused != "" && o.ByLength })
 	if len(unsized) > 0 {
 		s.warnOfTouch("all keys")
-		s.w.sums.NoSizes = unsized[0].refused
+		s.estimated = unsized[0].refused
 		if err := s.estimateSizes(ctx, unsized); err != nil {
 			return err
 		}
@@ -235,9 +237,9 @@ func (s *scanner) addDoubts() {
 	// The server counts the keys that expire, which can confirm the guesses.
 	expiring, known := s.counted(s.db, "expires")
 	if !known || expiring != s.expiring || s.fieldsExpire {
-		values.ForeverError.join(s.strata.doubt(ttlTrait, s.w.o.Sample))
+		values.ForeverError.join(s.strata.doubt(ttlTrait, s.o.Sample))
 	}
 	if !s.noIdle {
-		values.IdleError.join(s.strata.doubt(idleTrait, s.w.o.Sample))
+		values.IdleError.join(s.strata.doubt(idleTrait, s.o.Sample))
 	}
 }

@@ -23,7 +23,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/redis/inspect"
@@ -33,13 +32,16 @@ import (
 	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/walk"
 )
 
 // nodeScan reads the keys of one server.
 type nodeScan struct {
-	w       *worker
+	o       *Options
+	w       *worker // other servers share it
 	options redisclient.Options
-	pace    pace
+	nodes   int                      // how many servers are read at once
+	copies  *[slot.DefaultCount]bool // slots whose keys are counted on another server; nil if there are none
 	note    Note
 
 	info       serverinfo.Info // INFO at the beginning; empty if the server refuses it
@@ -50,34 +52,36 @@ type nodeScan struct {
 	tracks     bool            // the server keeps the exact size of every collection, and visits no elements for it
 	entryBytes uint64          // the memory of each key that MEMORY USAGE leaves out
 	noSizes    string          // why MEMORY USAGE is not sent; "" if it is
+	estimated  string          // why sizes were estimated from the values; "" if none was
+	busy       bool            // other clients kept the server busy at the end of the scan
 	onDisk     bool            // as in product.Product
 	estimator  *rdb.Estimator
 
-	keys, bytes uint64    // the sums so far, including the large keys
-	large       []liveKey // keys that are added at the end
+	keys, bytes   uint64    // the sums so far, including the large keys
+	picked        uint64    // the bytes of the keys that the filter has accepted
+	sized, hasOps bool      // some key has a size, or a count of its uses
+	large         []liveKey // keys that are added at the end
 }
 
 // scan reads the keys of a server with SCAN, one database after the other.
-func (w *worker) scan(ctx context.Context, options redisclient.Options) (Note, error) {
-	n := &nodeScan{w: w, options: options}
-	err := n.run(ctx)
+func (n *nodeScan) scan(ctx context.Context, client redisclient.Client) error {
+	err := n.run(ctx, client)
+	n.w.mu.Lock()
+	defer n.w.mu.Unlock()
 	for i := range n.large { // after an error too, with the sizes that they have so far
 		n.add(&n.large[i])
 	}
-	if w.sums.HasOps && !w.sums.OpsAreMicros {
+	if n.hasOps && !n.w.sums.OpsAreMicros {
 		n.note.Notices.Addf(OpsFromLFU, "operations are estimated from LFU counters, which are rough and fade with time")
 	}
-	return n.note, err
+	return err
 }
 
-func (n *nodeScan) run(ctx context.Context) error {
-	dbs, err := databases(ctx, n.options, n.w.o)
+func (n *nodeScan) run(ctx context.Context, client redisclient.Client) error {
+	dbs, err := databases(ctx, client, n.o)
 	if err != nil {
 		return err
 	}
-	client := n.connect(0)
-	defer client.Close()
-	n.pace.client = client
 	server := inspect.Over(client)
 	n.info, _ = server.Info(ctx) // a server that refuses INFO is read without it
 	n.lfu = strings.HasSuffix(n.info["maxmemory_policy"], "-lfu")
@@ -97,7 +101,7 @@ func (n *nodeScan) run(ctx context.Context) error {
 	n.estimator = rdb.NewEstimator(n.note.Scanned, n.note.Scanned.Cluster)
 	n.note.Service = product.ServiceOf(n.info, slot.NodeAt(n.options.Addr).Host).Name
 	if n.info["role"] == "slave" && n.info["master_link_status"] == "down" {
-		n.w.o.warn(n.options.Addr + " is a replica that is cut off from its primary, so its keys may be old or missing")
+		n.o.warn(n.options.Addr + " is a replica that is cut off from its primary, so its keys may be old or missing")
 	}
 	if id := n.info["run_id"]; id != "" && n.info["role"] == "slave" && n.info["cluster_enabled"] != "1" {
 		n.options.Node = roster.OfReplica(id).Expect(n.options.Addr, n.options.Addr)
@@ -112,17 +116,17 @@ func (n *nodeScan) run(ctx context.Context) error {
 
 // connect returns a client for a database. From Redis 7.2 on, the server ignores
 // its commands when it records the use of keys.
-func (n *nodeScan) connect(db int) redisclient.Client {
+func (n *nodeScan) connect(db int) *walk.Walker {
 	own := n.options
 	own.DB = db
 	own.NoTouch = true
-	return redisclient.New(own)
+	return walk.New(redisclient.New(own), walk.Options{Progress: n.o.Scans, Nodes: n.nodes})
 }
 
 // scanDB reads the keys of one database. Filtering by name and type is left to
 // the server.
 func (n *nodeScan) scanDB(ctx context.Context, db int) error {
-	o := n.w.o
+	o := n.o
 	client := n.connect(db)
 	defer client.Close()
 	match, kinds := "", []rdb.Kind{rdb.None}
@@ -135,8 +139,12 @@ func (n *nodeScan) scanDB(ctx context.Context, db int) error {
 	n.note.addDB(Database{DB: db})
 	for _, kind := range kinds {
 		s := newScanner(n, client, db, kind)
-		err := scanKeys(ctx, client, match, kind, &n.pace, func(keys []string) error {
-			if copies := n.w.copies; copies != nil {
+		query := walk.Query{Match: match}
+		if kind != rdb.None {
+			query.Type = kind.String()
+		}
+		err := client.Scan(ctx, query, func(keys []string) error {
+			if copies := n.copies; copies != nil {
 				keys = slices.DeleteFunc(keys, func(key string) bool { return copies[slot.Of([]byte(key))] })
 			}
 			n.note.Lines += int64(len(keys))
@@ -145,7 +153,11 @@ func (n *nodeScan) scanDB(ctx context.Context, db int) error {
 			}
 			return s.add(ctx, keys)
 		})
-		s.addDoubts()
+		n.w.locked(s.addDoubts)
+		n.busy = client.Busy()
+		if reply, _ := redisclient.ErrorReply(err); product.MeansNoCommand(reply) || errors.Is(err, redisclient.ErrNoPage) {
+			return fmt.Errorf("%w. If this is a proxy, name the servers behind it", err)
+		}
 		if err != nil {
 			return err
 		}
@@ -153,7 +165,7 @@ func (n *nodeScan) scanDB(ctx context.Context, db int) error {
 	return nil
 }
 
-// add passes a key to the worker.
+// add passes a key to the worker, which the caller has locked.
 func (n *nodeScan) add(k *liveKey) {
 	w := n.w
 	e := &w.current
@@ -174,7 +186,13 @@ func (n *nodeScan) add(k *liveKey) {
 	}
 	w.sums.BytesVariance += e.BytesVariance
 	w.sums.Sampled = w.sums.Sampled || e.BytesVariance > 0
+	leftOut := w.sums.LeftOut
 	w.addKey(e)
+	if w.sums.LeftOut == leftOut {
+		n.picked += e.Bytes
+		n.sized = n.sized || e.HasBytes
+		n.hasOps = n.hasOps || e.HasOps
+	}
 }
 
 // warnOfTouch must be called before a command that counts as a use of a key.
@@ -186,7 +204,7 @@ func (n *nodeScan) warnOfTouch(which string) {
 	if n.lfu {
 		effect = "adds one use to their LFU counters"
 	}
-	n.w.o.warn("reading the lengths of " + which + " " + effect + ", because CLIENT NO-TOUCH (Redis 7.2) is not available")
+	n.o.warn("reading the lengths of " + which + " " + effect + ", because CLIENT NO-TOUCH (Redis 7.2) is not available")
 }
 
 // counted returns a figure of a database from INFO keyspace, such as "expires".
@@ -197,48 +215,12 @@ func (n *nodeScan) counted(db int, name string) (count uint64, known bool) {
 
 // readsAll reports whether every key of a server is read, so that their sum can
 // be held against its memory.
-func (w *worker) readsAll(server *footprint.Server) bool {
-	return server != nil && w.o.Filter == nil && w.copies == nil && (!w.o.OneDB || server.UsesOnly(w.o.DB))
+func (n *nodeScan) readsAll(server *footprint.Server) bool {
+	return server != nil && n.o.Filter == nil && n.copies == nil && (!n.o.OneDB || server.UsesOnly(n.o.DB))
 }
 
 // readFootprint returns the memory of a server, or nil if it does not report it.
 func readFootprint(ctx context.Context, client redisclient.Client) *footprint.Server {
 	info, _ := client.Do(ctx, "INFO").Text()
 	return footprint.Parse(client.Options().Addr, info)
-}
-
-// scanKeys reads the keys of a database with SCAN, and calls a function with each
-// group of keys. If match is not empty, the keys must match that pattern. If
-// kind is not None, they must have that type.
-func scanKeys(ctx context.Context, client redisclient.Client, match string, kind rdb.Kind, pace *pace, each func([]string) error) error {
-	for cursor := "0"; ; {
-		if err := pace.checkLoad(ctx); err != nil {
-			return err
-		}
-		scan := []any{"SCAN", cursor, "COUNT", pace.keys()}
-		if match != "" {
-			scan = append(scan, "MATCH", match)
-		}
-		if kind != rdb.None {
-			scan = append(scan, "TYPE", kind.String())
-		}
-		began := time.Now()
-		next, keys, err := client.Do(ctx, scan...).Page()
-		if reply, _ := redisclient.ErrorReply(err); product.MeansNoCommand(reply) || errors.Is(err, redisclient.ErrNoPage) {
-			return fmt.Errorf("SCAN: %w. If this is a proxy, name the servers behind it", err)
-		}
-		if err == nil && len(keys) > 0 {
-			err = each(keys)
-		}
-		if err != nil {
-			return err
-		}
-		cursor = next
-		if cursor == "0" {
-			return nil
-		}
-		if err := pace.rest(ctx, time.Since(began)); err != nil {
-			return err
-		}
-	}
 }

@@ -16,17 +16,17 @@ import (
 // SLOT-STATS, or Dragonfly's DFLYCLUSTER GETSLOTINFO). The result complete
 // reports whether they include memory usage. If not, readServerSlotStats adds
 // only the operations, and the caller must still read the keys.
-func (w *worker) readServerSlotStats(ctx context.Context, options redisclient.Options) (slots int64, complete bool, err error) {
-	stats, err := askSlotStats(ctx, options)
+func (n *nodeScan) readServerSlotStats(ctx context.Context) (slots int64, complete bool, err error) {
+	stats, err := askSlotStats(ctx, n.options)
 	if stats == nil {
 		return 0, false, err
 	}
-	if w.copies != nil {
-		stats = slices.DeleteFunc(stats, func(s slotStat) bool { return w.copies[s.slot] })
+	if n.copies != nil {
+		stats = slices.DeleteFunc(stats, func(s slotStat) bool { return n.copies[s.slot] })
 	}
 	keys, bytes := uint64(0), uint64(0)
 	for i := range stats {
-		if w.o.opsFromLog { // microseconds cannot be added to the commands of a log
+		if n.o.opsFromLog { // microseconds cannot be added to the commands of a log
 			delete(stats[i].fields, "cpu-usec")
 			delete(stats[i].fields, "total_reads")
 			delete(stats[i].fields, "total_writes")
@@ -34,6 +34,14 @@ func (w *worker) readServerSlotStats(ctx context.Context, options redisclient.Op
 		keys, bytes = lists.AddUp(keys, stats[i].fields["key-count"]), lists.AddUp(bytes, stats[i].fields["memory-bytes"])
 	}
 	complete = bytes > 0 || keys == 0 // a server may have the field for bytes, but be configured not to count them
+	if complete {
+		n.keys = keys
+		n.picked = bytes
+		n.sized = true
+	}
+	w := n.w
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	for i := range stats {
 		if complete {
 			w.addSlotStat(&stats[i])

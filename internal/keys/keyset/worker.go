@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"sync/atomic"
 
 	"slotbench/internal/base/lists"
@@ -18,6 +19,9 @@ import (
 // worker reads blocks of the input and sums up their keys, independently of
 // other workers. At the end, addTo adds its results to the summary.
 type worker struct {
+	// mu guards the worker while it is shared, as by the readers of a cluster's nodes.
+	mu sync.Mutex
+
 	o    *Options
 	bins *Bins // nil until it is needed, since allocating the memory takes time
 	tags *tagSums
@@ -50,8 +54,6 @@ type worker struct {
 	buffer []byte  // holds a block, if it must be copied
 	text   []byte  // holds a key, if it must be unquoted
 	fields []field // the fields of a CSV record with quotes
-
-	copies *[slot.DefaultCount]bool // slots whose keys are counted on another server; nil if there are none
 
 	log      *oplog          // set if the input is a log of operations
 	use      LogUse          // which lines of a MONITOR log count
@@ -109,6 +111,13 @@ func newWorker(o *Options) *worker {
 		w.shortBytes = -1 // bypass w.packed, since the visitor needs every key
 	}
 	return w
+}
+
+// locked calls change while no other goroutine uses the worker.
+func (w *worker) locked(change func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	change()
 }
 
 // ownBins returns the worker's bins, and creates them on first use.
