@@ -63,6 +63,7 @@ type Workload struct {
 	// streams.
 	needsStreams bool
 	reach        Reach
+	written      writtenNames // of command lines
 }
 
 // Compile applies the options and compiles the workload. The error lists every

@@ -13,7 +13,7 @@ import (
 
 // compileCommands compiles the load and the preload of a workload with commands.
 func (w *Workload) compileCommands() (err error) {
-	w.reach.Hidden = true // the run removes its keys by their prefix, since scripts may name them
+	w.reach.Hidden = true // unless Names or Repeatable says more
 	load := w.spec.mainStage()
 	if w.load, err = w.compileLines(&load, w.streams); err != nil {
 		return err
@@ -32,6 +32,7 @@ func (w *Workload) compileCommands() (err error) {
 			"it needs more if there are other lines, and otherwise as many", w.spec.Name, own, w.streams)
 	}
 	w.reach.sort()
+	w.completeNames()
 	return nil
 }
 
@@ -157,7 +158,7 @@ func (w *Workload) compileLine(p *program, line *Line) *requestProgram {
 	r := &requestProgram{keyDraw: w.compileKeyDraw(p, line.Popularity), transaction: len(line.Transaction) > 0}
 	for _, text := range line.texts() {
 		words, _ := parseLine(text)
-		r.calls = append(r.calls, w.compileWords(p.keyspace, r, words))
+		r.calls = append(r.calls, w.compileWords(p, r, words))
 	}
 	if r.transaction {
 		checks := make([]check, len(r.calls))
@@ -198,7 +199,8 @@ func (w *Workload) compileKeyDraw(p *program, popularity Popularity) *keyDraw {
 }
 
 // compileWords compiles one command of a line.
-func (w *Workload) compileWords(keys *keyspace, r *requestProgram, words []lineWord) *callProgram {
+func (w *Workload) compileWords(p *program, r *requestProgram, words []lineWord) *callProgram {
+	keys := p.keyspace
 	args := exampleOf(words, w.reach.Example())
 	positions := w.keysOfLine(r, words, args)
 	slices.Sort(positions)
@@ -207,6 +209,7 @@ func (w *Workload) compileWords(keys *keyspace, r *requestProgram, words []lineW
 		_, isKey := slices.BinarySearch(positions, i)
 		if isKey && r.write {
 			w.reach.addLineKey(w.spec.Prefix, words[i], &keys.keyName, keyspec.Find(args))
+			w.written.add(w.spec.Prefix, words[i], p, r.keyDraw)
 		}
 		steps = append(steps, w.stepOfWord(keys, words[i], isKey))
 	}
@@ -285,6 +288,7 @@ func (w *Workload) keysOfLine(r *requestProgram, words []lineWord, args [][]byte
 	known := keyspec.Find(args)
 	switch {
 	case known == nil:
+		w.written.unnamed = true
 		r.write = true
 		w.reach.Unlisted = append(w.reach.Unlisted, lists.Map(args, func(arg []byte) string { return string(arg) }))
 		if at := slices.IndexFunc(words, func(word lineWord) bool { return hasStep(word, argLineKey) }); at > 0 {
@@ -297,7 +301,9 @@ func (w *Workload) keysOfLine(r *requestProgram, words []lineWord, args [][]byte
 		r.write = true
 		doubt("the script of %s has a placeholder, and the server keeps every version of it", name)
 	case name == "EVAL":
-		if _, err := scriptkeys.Check(string(args[1])); err != nil {
+		extends, err := scriptkeys.Check(string(args[1]))
+		w.written.unnamed = w.written.unnamed || extends
+		if err != nil {
 			doubt("the script of EVAL %v", err)
 		}
 	case name == "EVALSHA" || name == "FCALL":

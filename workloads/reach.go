@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +30,14 @@ type Reach struct {
 	// Unlisted holds an example of each command whose keys only a server
 	// knows, such as a module's.
 	Unlisted [][]string
+
+	// Names yields the NameCount keys that the command lines of a workload may write.
+	// Each is valid until the next. It is nil if they cannot be listed.
+	Names     iter.Seq[[]byte]
+	NameCount int64
+	// Repeatable is true if the streams of command lines, when they are made again, name
+	// all keys that the workload has written.
+	Repeatable bool
 }
 
 // Example returns the word that stands for each key of a family in Unlisted.

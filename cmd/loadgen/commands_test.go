@@ -17,6 +17,7 @@ import (
 
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/shell"
 )
 
@@ -93,6 +94,29 @@ func TestCommandsLeaveOtherKeys(t *testing.T) {
 	if after := contents(t, s.admin); !maps.Equal(before, after) {
 		t.Errorf("the keys are %q, and were %q", slices.Sorted(maps.Keys(after)), slices.Sorted(maps.Keys(before)))
 	}
+}
+
+func TestCommandsScanALargeServerOnlyIfTheyMust(t *testing.T) {
+	s := newSession(t)
+	const theirs = 30_000
+	s.admin.Eval(t.Context(), "for i = 1, ARGV[1] do redis.call('SET', 'user:' .. i, 1) end", nil, theirs)
+	const beside = "run ADDR --allow-data" + closedLoop
+	for commands, scans := range map[string]bool{
+		"--command 'MSET {key} 1 a{key} 2'":                 false,
+		"--command 'SET {unique} 1'":                        false,
+		"--preload 'SET p{key} 1' --command 'RPUSH jobs 1'": false,
+		"--preload 'SET {key}{seq} 1' --command PING":       true,
+	} {
+		s.admin.ConfigResetStat(t.Context())
+		s.run(beside+commands, 0, "")
+		scanned := serverinfo.Parse(s.admin.Info(t.Context(), "commandstats").Val()).Subfields("cmdstat_scan").Int("calls") > 10
+		if keys := s.admin.DBSize(t.Context()).Val(); keys != theirs || scanned != scans {
+			t.Errorf("%s: %d keys are left; scanned: %v", commands, keys, scanned)
+		}
+	}
+	s.run("run ADDR --dry-run --command 'FCALL f 1 {key}'", 0, "the clean-up goes through all keys")
+	s.run(beside+"--keep --key-prefix '' --command 'DEL user:{number:30000-30009}'", exitUsage, `holds the key "user:30000"`)
+	s.run(beside+"--keep --key-prefix '' --command 'DEL user:{number:30001-30009}'", 0, "")
 }
 
 func TestKeptKeysAreReused(t *testing.T) {

@@ -3,7 +3,9 @@ package main
 import (
 	"fmt"
 	"io"
+	"math"
 	"sync"
+	"time"
 	"unicode/utf8"
 
 	"github.com/spf13/pflag"
@@ -171,6 +173,9 @@ func progressLine(s engine.State, width int) string {
 		add("%-10s %3.0f %%", s.Phase, 100*s.Share)
 	} else {
 		add("%s", s.Phase)
+	}
+	if left := s.Elapsed.Seconds() * (1 - s.Share) / s.Share; s.Share > 0 && s.Elapsed >= time.Second && left >= 1 && s.P99US == 0 {
+		add("%s left", human.Seconds(math.Round(left)))
 	}
 	if s.Requests > 0 {
 		add("%s", human.Ops(s.OpsPerSec))

@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/keyspace"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/walk"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
@@ -49,20 +51,17 @@ func RunPrefix(key []byte) string {
 // under such a prefix is every key a run's.
 func IsRunPrefix(prefix string) bool { return prefix != "" && RunPrefix([]byte(prefix)) == prefix }
 
-// scanCount is the number of keys that a node examines for one SCAN.
-const scanCount = 1000
-
 // ReplayedRemedy says how to remove keys that a replay has written under their recorded names.
 const ReplayedRemedy = "the target was empty before, so if nobody else has written to it, send FLUSHALL to each primary"
 
 // RemoveKeys deletes every key that begins with the run's prefix, on all
 // primaries. It leaves the keys under a prefix that a user chose.
 func RemoveKeys(ctx context.Context, cluster targets.Cluster, c *RunChanges) Outcome {
-	return RemoveKeysSlowly(ctx, cluster, c, nil)
+	return RemoveKeysAt(ctx, cluster, c, walk.Options{Gentle: true})
 }
 
-// RemoveKeysSlowly is RemoveKeys with a limit on the rate of its commands.
-func RemoveKeysSlowly(ctx context.Context, cluster targets.Cluster, c *RunChanges, throttle *redisclient.Throttle) Outcome {
+// RemoveKeysAt is RemoveKeys at a given pace.
+func RemoveKeysAt(ctx context.Context, cluster targets.Cluster, c *RunChanges, pace walk.Options) Outcome {
 	left := c.clone()
 	o := Outcome{Left: &left}
 	if c.Prefix == "" {
@@ -85,15 +84,19 @@ func RemoveKeysSlowly(ctx context.Context, cluster targets.Cluster, c *RunChange
 	if unowned := t.Owned(slot.NoOwner); len(unowned) > 0 {
 		o.Stuck = append(o.Stuck, fmt.Sprintf("keys under %q in slots %s, which have no owner", c.Prefix, slot.Text(unowned)))
 	}
-	for i, node := range t.Nodes {
+	pace.Nodes = len(t.Nodes)
+	failures, _ := fanout.Map(ctx, t.Nodes, fanout.NoTimeout, func(ctx context.Context, _ int, node slot.Node) (failure, _ error) {
 		if node.Away {
-			continue
+			return nil, nil
 		}
-		client := redisclient.Throttled(redisclient.New(nodes.ClientOptions(access, node)), throttle)
-		if err := removeKeys(ctx, client, c.Prefix); err != nil && !SteppedDown(ctx, cluster, t, i) {
-			o.Stuck = append(o.Stuck, fmt.Sprintf("keys under %q on %s: %v", c.Prefix, node.Addr(), err))
+		client := walk.New(redisclient.New(nodes.ClientOptions(access, node)), pace)
+		defer client.Close()
+		return removeKeys(ctx, client, c.Prefix), nil
+	})
+	for i, err := range failures {
+		if err != nil && !SteppedDown(ctx, cluster, t, i) {
+			o.Stuck = append(o.Stuck, fmt.Sprintf("keys under %q on %s: %v", c.Prefix, t.Nodes[i].Addr(), err))
 		}
-		_ = client.Close()
 	}
 	if len(o.Stuck) == 0 {
 		left.Prefix = ""
@@ -102,7 +105,7 @@ func RemoveKeysSlowly(ctx context.Context, cluster targets.Cluster, c *RunChange
 }
 
 // removeKeys deletes the keys that begin with a prefix on one server.
-func removeKeys(ctx context.Context, client redisclient.Client, prefix string) error {
+func removeKeys(ctx context.Context, client *walk.Walker, prefix string) error {
 	command := "DEL"
 	remove := func(keys []string) error {
 		var batch redisclient.Batch
@@ -111,19 +114,14 @@ func removeKeys(ctx context.Context, client redisclient.Client, prefix string) e
 		}
 		return cmp.Or(client.Send(ctx, batch), batch.Err())
 	}
-	for cursor := "0"; ; {
-		next, keys, err := client.Do(ctx, "SCAN", cursor, "MATCH", keyspace.Beginning(prefix), "COUNT", scanCount).Page()
-		if err != nil {
-			return err
-		}
+	return client.Scan(ctx, walk.Query{Match: keyspace.Beginning(prefix)}, func(keys []string) error {
 		// A proxy or another product may read the pattern differently.
 		keys = slices.DeleteFunc(keys, func(key string) bool { return !strings.HasPrefix(key, prefix) })
-		if err = remove(keys); redisclient.HasCode(err, "NOPERM") {
+		err := remove(keys)
+		if redisclient.HasCode(err, "NOPERM") {
 			command = "UNLINK" // a run needs the right to only one of the two
 			err = remove(keys)
 		}
-		if cursor = next; err != nil || cursor == "0" {
-			return err
-		}
-	}
+		return err
+	})
 }

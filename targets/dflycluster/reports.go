@@ -8,8 +8,8 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
@@ -31,12 +31,9 @@ type state struct {
 // askPrimaries returns the reports of the nodes with the given indexes.
 func (c *Cluster) askPrimaries(ctx context.Context, indexes []int) []report {
 	list := c.Nodes.List()
-	reports := make([]report, len(indexes))
-	var asking sync.WaitGroup
-	for i, node := range indexes {
-		asking.Go(func() { reports[i] = report{list[node], known.Of(c.stateOf(ctx, node))} })
-	}
-	asking.Wait()
+	reports, _ := fanout.Map(ctx, indexes, fanout.NoTimeout, func(ctx context.Context, _, node int) (report, error) {
+		return report{list[node], known.Of(c.stateOf(ctx, node))}, nil
+	})
 	return reports
 }
 
@@ -56,20 +53,15 @@ func (c *Cluster) stateOf(ctx context.Context, node int) (state, error) {
 
 // askReplicas returns the reports of replicas, which have no migrations.
 func (c *Cluster) askReplicas(ctx context.Context, replicas []nodes.DflyReplica) []report {
-	reports := make([]report, len(replicas))
-	var asking sync.WaitGroup
-	for i, replica := range replicas {
-		asking.Go(func() {
-			one := c.Nodes.Beside(replica.Node)
-			defer one.Close()
-			view, err := one.View(ctx, 0)
-			if isUnconfigured(err) {
-				err = nil
-			}
-			reports[i] = report{replica.Node, known.Of(state{view: view}, err)}
-		})
-	}
-	asking.Wait()
+	reports, _ := fanout.Map(ctx, replicas, fanout.NoTimeout, func(ctx context.Context, _ int, replica nodes.DflyReplica) (report, error) {
+		one := c.Nodes.Beside(replica.Node)
+		defer one.Close()
+		view, err := one.View(ctx, 0)
+		if isUnconfigured(err) {
+			err = nil
+		}
+		return report{replica.Node, known.Of(state{view: view}, err)}, nil
+	})
 	return reports
 }
 

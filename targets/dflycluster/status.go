@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -27,11 +28,11 @@ func (c *Cluster) SlotStats(ctx context.Context) ([][]targets.SlotStats, error) 
 	if err != nil {
 		return nil, err
 	}
-	stats := make([][]targets.SlotStats, len(topology.Nodes))
-	for i := range topology.Nodes {
-		if stats[i], err = c.SlotInfo(ctx, i, slices.Collect(slot.In(topology.Owned(i)))); err != nil {
-			return nil, err
-		}
+	stats, err := fanout.Map(ctx, topology.Nodes, fanout.NoTimeout, func(ctx context.Context, i int, _ slot.Node) ([]targets.SlotStats, error) {
+		return c.SlotInfo(ctx, i, slices.Collect(slot.In(topology.Owned(i))))
+	})
+	if err != nil {
+		return nil, err
 	}
 	return stats, nil
 }

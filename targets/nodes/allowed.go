@@ -3,12 +3,12 @@ package nodes
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -45,11 +45,10 @@ func (n *Nodes) checkAllowed(ctx context.Context, nodes []node, moves []targets.
 		slots[move.From] = append(slots[move.From], move.Slot)
 		peers[move.From], peers[move.To] = move.To, move.From
 	}
-	var errs []error
-	for i := range nodes {
+	return fanout.Each(ctx, nodes, fanout.NoTimeout, func(ctx context.Context, i int, _ node) error {
 		peer, takesPart := peers[i]
 		if !takesPart {
-			continue
+			return nil
 		}
 		rules, err := nodes[i].missingRules(ctx, nodes[peer], slots[i])
 		if err != nil {
@@ -57,11 +56,11 @@ func (n *Nodes) checkAllowed(ctx context.Context, nodes []node, moves []targets.
 		}
 		if len(rules) > 0 {
 			user := cmp.Or(n.options.Username, "default")
-			errs = append(errs, fmt.Errorf("node %s: user %s lacks the permissions to move slots; run this on every node: ACL SETUSER %s %s",
-				nodes[i].Addr(), user, user, strings.Join(rules, " ")))
+			return fmt.Errorf("node %s: user %s lacks the permissions to move slots; run this on every node: ACL SETUSER %s %s",
+				nodes[i].Addr(), user, user, strings.Join(rules, " "))
 		}
-	}
-	return errors.Join(errs...)
+		return nil
+	})
 }
 
 // missingRules returns the rules that a node's ACL lacks for moving slots to

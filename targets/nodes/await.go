@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/slot"
 )
 
@@ -59,15 +60,15 @@ func (n *Nodes) AwaitSettled(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		for i, node := range t.Nodes {
+		return fanout.First(fanout.Each(ctx, t.Nodes, fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) error {
 			if node.Away {
-				continue
+				return nil
 			}
 			if own, err := n.View(ctx, i); err == nil && !isSettled(own, t.Owned(i)) {
 				return fmt.Errorf("node %s and its peers do not yet agree on which slots it owns: start again in a moment", node.Addr())
 			}
-		}
-		return nil
+			return nil
+		}))
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
@@ -75,7 +76,7 @@ func (n node) reach(ctx context.Context, db int) error {
 // CheckDatabase returns an error if a node does not let the user work in the
 // database of the options.
 func (n *Nodes) CheckDatabase(ctx context.Context) error {
-	for _, node := range n.all() {
+	return fanout.First(fanout.Each(ctx, n.all(), fanout.NoTimeout, func(ctx context.Context, _ int, node node) error {
 		switch err := node.reach(ctx, n.options.DB); {
 		case inspect.IsLastDatabase(err) && n.options.Cluster:
 			return fmt.Errorf("the cluster has no database %d (Valkey has them from version 9 on, with cluster-databases): %w",
@@ -85,8 +86,8 @@ func (n *Nodes) CheckDatabase(ctx context.Context) error {
 		case err != nil:
 			return fmt.Errorf("database %d: %w", n.options.DB, err)
 		}
-	}
-	return nil
+		return nil
+	}))
 }
 
 // databases returns 0, followed by the other databases that hold keys. It fails

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
@@ -343,28 +344,29 @@ func commandName(args []any) string {
 // run concurrently. AskServing returns their results, indexed by node, and
 // their joined errors.
 func AskServing[T any](t *slot.Topology, ask func(i int) (T, error)) ([]T, error) {
-	results, errs := make([]T, len(t.Nodes)), make([]error, len(t.Nodes))
-	var asking sync.WaitGroup
+	serves := make([]bool, len(t.Nodes))
 	for i := range t.Serving() {
-		asking.Go(func() { results[i], errs[i] = ask(i) })
+		serves[i] = true
 	}
-	asking.Wait()
-	return results, errors.Join(errs...)
+	results := make([]T, len(t.Nodes))
+	return results, fanout.AtMost(len(serves), serves, func(i int, serving bool) (err error) {
+		if serving {
+			results[i], err = ask(i)
+		}
+		return err
+	})
 }
 
 // each calls ask concurrently for every node that was not removed, and returns
 // the joined errors.
 func (n *Nodes) each(ask func(i int, node node) error) error {
 	all := n.all()
-	errs := make([]error, len(all))
-	var asked sync.WaitGroup
-	for i, node := range all {
-		if !node.gone {
-			asked.Go(func() { errs[i] = ask(i, node) })
+	return fanout.AtMost(len(all), all, func(i int, node node) error { // the connections are open, and readings should be of one moment
+		if node.gone {
+			return nil
 		}
-	}
-	asked.Wait()
-	return errors.Join(errs...)
+		return ask(i, node)
+	})
 }
 
 // indexByID returns the index of the node with the given id, or -1.

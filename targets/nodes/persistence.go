@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/slot"
 )
 
@@ -112,21 +112,15 @@ func (n *Nodes) checkReplicasSave(ctx context.Context, i int, info Info) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, replicaCheckTimeout)
 	defer cancel()
-	replicas := n.replicasOf(ctx, i, info)
-	errs := make([]error, len(replicas))
-	var asking sync.WaitGroup
-	for r, replica := range replicas {
-		asking.Go(func() {
-			one := n.Beside(replica)
-			defer one.Close()
-			if status := one.node(0).replicaDiskFault(ctx); status != "" {
-				errs[r] = fmt.Errorf("replica %s of node %s %w (%s), and would abort at the next write: %s",
-					replica.Addr(), n.node(i).Addr(), ErrCannotSave, status, diskAdvice)
-			}
-		})
-	}
-	asking.Wait()
-	err := errors.Join(errs...)
+	err := fanout.Each(ctx, n.replicasOf(ctx, i, info), fanout.NoTimeout, func(ctx context.Context, _ int, replica slot.Node) error {
+		one := n.Beside(replica)
+		defer one.Close()
+		if status := one.node(0).replicaDiskFault(ctx); status != "" {
+			return fmt.Errorf("replica %s of node %s %w (%s), and would abort at the next write: %s",
+				replica.Addr(), n.node(i).Addr(), ErrCannotSave, status, diskAdvice)
+		}
+		return nil
+	})
 	if err == nil {
 		n.replicasChecked.Store(i, time.Now())
 	}

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"sync"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -145,9 +145,6 @@ func sameHost(a, b string) bool {
 	return a == b || ip != nil && ip.Equal(net.ParseIP(b))
 }
 
-// maxAsked is the largest number of servers that Members asks at the same time.
-const maxAsked = 32
-
 // Members asks every server of the cluster for its role and slots, including
 // replicas. It leaves out servers that do not answer. It returns an error if no
 // server answers.
@@ -189,18 +186,12 @@ func (n *Nodes) Members(ctx context.Context) ([]targets.Member, error) {
 // not answer, the view's field Myself is empty.
 func (n *Nodes) viewsOf(ctx context.Context, servers []slot.Node) ([]View, []error) {
 	views, errs := make([]View, len(servers)), make([]error, len(servers))
-	semaphore := make(chan struct{}, maxAsked)
-	var asking sync.WaitGroup
-	for i, server := range servers {
-		asking.Go(func() {
-			semaphore <- struct{}{}
-			defer func() { <-semaphore }()
-			one := n.Beside(server)
-			defer one.Close()
-			views[i], errs[i] = one.View(ctx, 0)
-		})
-	}
-	asking.Wait()
+	_ = fanout.Each(ctx, servers, fanout.NoTimeout, func(ctx context.Context, i int, server slot.Node) error {
+		one := n.Beside(server)
+		defer one.Close()
+		views[i], errs[i] = one.View(ctx, 0)
+		return nil
+	})
 	return views, errs
 }
 

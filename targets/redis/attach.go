@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/slot"
@@ -303,28 +304,28 @@ func primaries(view nodes.View) []slot.Node {
 // checkServes returns an error if a node of the cluster cannot be reached, or
 // if the node reports that the cluster is down.
 func checkServes(ctx context.Context, all *nodes.Nodes) error {
-	for i, node := range all.List() {
+	list := all.List()
+	states, err := fanout.Map(ctx, list, fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) (nodes.Info, error) {
 		state, err := awaitJoined(ctx, all, i)
 		if wrong, is := errors.AsType[roster.WrongNode](err); is {
-			return wrong
+			return nil, wrong
 		}
-		if nodes.IsErrorReply(err) {
-			return err
+		if err != nil && !nodes.IsErrorReply(err) {
+			return nil, endpoint.Unreached(err, node.Addr(), all.Access().Dial(node.Addr()))
 		}
-		if err != nil {
-			return endpoint.Unreached(err, node.Addr(), all.Access().Dial(node.Addr()))
-		}
-		if state["cluster_state"] != "ok" {
-			if t, err := all.Topology(ctx); err == nil {
-				if missing, err := all.Unserved(ctx, t, nil); err == nil && len(missing) > 0 {
-					return fmt.Errorf("the cluster is not serving requests: %w", nodes.UnservedError(missing))
-				}
-			}
-			return fmt.Errorf("node %s: the cluster is not serving requests: cluster_state:%s, %s of %d slots assigned",
-				node.Addr(), state["cluster_state"], state["cluster_slots_assigned"], slot.DefaultCount)
+		return state, err
+	})
+	i := slices.IndexFunc(states, func(state nodes.Info) bool { return state["cluster_state"] != "ok" })
+	if i < 0 || (states[i] == nil && err != nil) {
+		return fanout.First(err)
+	}
+	if t, err := all.Topology(ctx); err == nil {
+		if missing, err := all.Unserved(ctx, t, nil); err == nil && len(missing) > 0 {
+			return fmt.Errorf("the cluster is not serving requests: %w", nodes.UnservedError(missing))
 		}
 	}
-	return nil
+	return fmt.Errorf("node %s: the cluster is not serving requests: cluster_state:%s, %s of %d slots assigned",
+		list[i].Addr(), states[i]["cluster_state"], states[i]["cluster_slots_assigned"], slot.DefaultCount)
 }
 
 // A primary that has just joined reports the cluster as down for up to 5 s.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
@@ -164,7 +165,7 @@ func checkFormed(ctx context.Context, n *nodes.Nodes, want *slot.Topology) error
 		return err
 	}
 	list := n.List()
-	for i, node := range list {
+	return fanout.First(fanout.Each(ctx, list, fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) error {
 		view, err := n.View(ctx, i)
 		if err != nil {
 			return err
@@ -178,6 +179,6 @@ func checkFormed(ctx context.Context, n *nodes.Nodes, want *slot.Topology) error
 				return fmt.Errorf("node %s sees slot %d at %q, not at %q", node.Addr(), first, owner, list[j].ID)
 			}
 		}
-	}
-	return nil
+		return nil
+	}))
 }

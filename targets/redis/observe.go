@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -53,11 +53,10 @@ func (c *cluster) Observe(ctx context.Context, node int, s slot.Slot) (targets.S
 // returns an error only if all of them fail.
 func askAll(about slot.Node, ask []func() (targets.Sighting, error)) (all targets.Sighting, err error) {
 	seen, errs := make([]targets.Sighting, len(ask)), make([]error, len(ask))
-	var asking sync.WaitGroup
-	for i := range ask {
-		asking.Go(func() { seen[i], errs[i] = ask[i]() })
-	}
-	asking.Wait()
+	_ = fanout.AtMost(len(ask), ask, func(i int, one func() (targets.Sighting, error)) error {
+		seen[i], errs[i] = one()
+		return nil
+	})
 	answered := false
 	for i, err := range errs {
 		if err == nil {

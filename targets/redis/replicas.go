@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -23,17 +24,22 @@ func (c *cluster) Replicas(ctx context.Context) ([]targets.Replica, error) {
 	}
 	list := c.Nodes.List()
 	var all []targets.Replica
+	var servers []slot.Node
 	for _, replica := range view.Replicas {
 		primary, known := view.Primary(replica.Of)
 		if !known {
 			continue
 		}
 		if of := slices.IndexFunc(list, func(n slot.Node) bool { return n.Addr() == primary.Addr() || n.ID != "" && n.ID == replica.Of }); of >= 0 {
-			if err := c.awaitReplica(ctx, replica.Node); err != nil {
-				return nil, err
-			}
+			servers = append(servers, replica.Node)
 			all = append(all, targets.Replica{Addr: replica.Addr(), Of: of})
 		}
+	}
+	err = fanout.Each(ctx, servers, fanout.NoTimeout, func(ctx context.Context, _ int, replica slot.Node) error {
+		return c.awaitReplica(ctx, replica)
+	})
+	if err != nil {
+		return nil, err
 	}
 	return all, nil
 }

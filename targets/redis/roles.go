@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -253,12 +254,12 @@ func (c *cluster) checkVoters(ctx context.Context, h handover) error {
 // parameter what names the change in the error. checkViews ignores nodes that
 // do not answer.
 func (c *cluster) checkViews(ctx context.Context, what string, shows func(nodes.View) bool) error {
-	for i, node := range c.Nodes.List() {
+	return fanout.First(fanout.Each(ctx, c.Nodes.List(), fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) error {
 		if view, err := c.Nodes.View(ctx, i); err == nil && !shows(view) {
 			return fmt.Errorf("node %s does not see %s yet", node.Addr(), what)
 		}
-	}
-	return nil
+		return nil
+	}))
 }
 
 // isPromoted reports whether a replica reports itself as a primary with slots.

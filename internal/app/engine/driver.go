@@ -29,7 +29,7 @@ func (e *engine) openDriver() (err error) {
 	}
 	workers := e.driver.Workers()
 	e.ledger = consistency.NewLedger(e.ledgerSlots(), workers)
-	if e.cleansUp() && e.Trace == nil && !e.Workload.HasCommands() {
+	if e.cleansUp() && e.Trace == nil && e.cleanUpWay(0) == removal.ByRequests {
 		e.written = removal.NewWritten(workers, e.preloaders())
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/cleanup"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
@@ -288,7 +289,8 @@ func (e *engine) fillNodeSettings(ctx context.Context) {
 	if !e.SettingsByNode || !can {
 		return
 	}
-	for i := range e.rec.NodesAtStart() {
+	_ = fanout.Each(ctx, e.rec.Nodes[:e.rec.NodesAtStart()], fanout.NoTimeout, func(ctx context.Context, i int, _ results.Node) error {
 		e.rec.Nodes[i].Settings, _ = cluster.SettingsOf(ctx, i) // without an answer, they stay unknown
-	}
+		return nil
+	})
 }

@@ -84,7 +84,7 @@ func (e *engine) preload(ctx context.Context) (err error) {
 // sendPreload sends a preload, or one of its stages. Every request must succeed,
 // except in a verbatim workload: its original goes on, and the verdict names the errors.
 func (e *engine) sendPreload(ctx context.Context, parts streamspec.Spec, total int64) (*results.Phase, error) {
-	load := e.loadOf(parts, parts.Streams, preloadPipeline)
+	load := e.loadOf(parts, parts.Streams, e.preloadDepth(parts.Stage, parts.Streams))
 	load.Fills = true
 	phase, err := e.unmeasured(ctx, progress.Preloading, total, load)
 	if err == nil && ctx.Err() == nil && phase.Errors > 0 && (!e.Workload.Verbatim() || phase.Errors == phase.Requests) {

@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/removal"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/walk"
 )
 
 // leaveTarget ends the run's use of the target: it stops the receivers, undoes
@@ -57,7 +58,7 @@ func (e *engine) removeKeys(ctx context.Context) error {
 	defer restore()
 	job := removal.Job{
 		Target: e.target, Workload: e.Workload, Written: wrote, Also: e.timeline.ProbeKeys(), ByAgents: e.coordinator != nil,
-		PerSec: e.statement.CleanUpPerSec(), ErrorTexts: e.errorTexts, Reconnect: reconnect,
+		PerSec: e.statement.CleanUpPerSec(), InFlight: e.inFlight, ErrorTexts: e.errorTexts, Reconnect: reconnect,
 		Send: func(ctx context.Context, load request.Load, sink request.Sink) (request.Tally, error) {
 			return e.sendAsIs(ctx, load, sink, distributed.Hooks{})
 		},
@@ -67,10 +68,35 @@ func (e *engine) removeKeys(ctx context.Context) error {
 	if e.Trace != nil {
 		remove = e.removeTraceKeys
 	}
-	if e.lostAgents() == nil && !e.Workload.HasCommands() {
-		if err := remove(ctx); e.lostAgents() == nil && (err != nil || !e.Workload.Reach().Hidden) {
+	way, reach := e.cleanUpWay(wrote.Requests()), e.Workload.Reach()
+	if way == removal.ByNames {
+		job.Written = nil
+		job.ByAgents = false
+		for key := range reach.Names {
+			job.Also = append(job.Also, string(key))
+		}
+	}
+	if e.lostAgents() == nil && way != removal.ByScan {
+		findsAll := e.Workload.HasCommands() || !reach.Hidden
+		if err := remove(ctx); e.lostAgents() == nil && (err != nil || findsAll) {
 			return err
 		}
 	}
-	return removal.ByPrefix(ctx, e.Cluster, e.Prefix, e.statement.Throttle)
+	pace := walk.Options{Gentle: e.statement.Shared, Throttle: e.statement.Throttle, Progress: e.watchScans(progress.Restoring)}
+	return removal.ByPrefix(ctx, e.Cluster, e.Prefix, pace)
+}
+
+// cleanUpWay returns how the run finds its keys after a number of requests.
+func (e *engine) cleanUpWay(requests int64) removal.Way {
+	if !e.Workload.HasCommands() {
+		return removal.ByRequests
+	}
+	return e.statement.CleanUpWay(requests)
+}
+
+// watchScans enters a phase whose progress is that of the scans that get the result.
+func (e *engine) watchScans(phase string) *walk.Progress {
+	scans := new(walk.Progress)
+	e.watch.Enter(phase, 0, 0, func() progress.State { return progress.State{Share: scans.Share()} })
+	return scans
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine/consistency"
 	"slotbench/internal/app/engine/distributed"
 	"slotbench/internal/app/engine/events"
 	"slotbench/internal/app/engine/locks"
@@ -17,14 +18,12 @@ import (
 	"slotbench/internal/app/engine/rollback"
 	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/app/engine/targetstate"
-	"slotbench/targets"
-
-	"slotbench/internal/app/engine/consistency"
 	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/host"
 	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
 	"slotbench/results"
+	"slotbench/targets"
 )
 
 // engine takes one run through its phases. The work of each phase is done in the
@@ -50,6 +49,7 @@ type engine struct {
 	rate        float64       // rate of the measured load; 0: closed loop
 	loadThreads int           // as request.Load.Threads, for open loops at that rate
 	lighter     clients.Step  // a closed loop with fewer connections than the run; zero if there was none
+	inFlight    int           // see measureDistance
 	roundTrip   time.Duration // the fastest reply in the search for the peak
 	quotaUsedUp bool          // by the load generator, in the last phase that watchQuotas saw
 	driver      request.Driver
@@ -142,7 +142,7 @@ func (e *engine) guarded(ctx context.Context) error {
 // phases runs the phases one after the other, until one of them fails.
 func (e *engine) phases(ctx context.Context) error {
 	for _, phase := range []func(context.Context) error{
-		e.logObjects, e.preload, e.slowStart, e.listen, e.probe, e.warmUp, e.measure, e.verify,
+		e.logObjects, e.measureDistance, e.preload, e.slowStart, e.listen, e.probe, e.warmUp, e.measure, e.verify,
 	} {
 		err := phase(ctx)
 		if ctx.Err() != nil { // the end of ctx is the reason why the phase failed

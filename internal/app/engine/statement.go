@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/app/engine/distributed"
 	"slotbench/internal/app/engine/events"
 	"slotbench/internal/app/engine/preflight"
+	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/lists"
@@ -72,6 +73,7 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	run.Events = e.timeline.Texts()
 	effects := claimOf(e.rec, make([]results.Operation, len(e.Workload.Ops())), e.Workload, 0)
 	run.LosesKeys = effects.Removes || effects.Expires
+	run.Scans = e.watchScans(progress.Checking)
 	if e.statement, err = run.State(ctx); err != nil {
 		return err
 	}

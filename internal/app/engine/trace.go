@@ -136,7 +136,7 @@ func (e *engine) removeTraceKeys(ctx context.Context) error {
 		return err
 	}
 	load.Connections = preloadConnections
-	load.Pipeline = preloadPipeline
+	load.Pipeline = max(preloadPipeline, e.inFlight/max(1, load.Connections))
 	if perSec := e.statement.PerSec; perSec > 0 && e.coordinator == nil {
 		for i := range load.Streams {
 			load.Streams[i].Schedule = e.Workload.Schedule(workloads.Constant, i, len(load.Streams), perSec)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/targets/nodes"
@@ -62,21 +63,17 @@ func lacking(primary, replica keysAtOffset, evicted int64) int64 {
 // readReplicas asks some replicas of the target what they hold. It leaves out those
 // that do not say so in time.
 func (r *route) readReplicas(ctx context.Context, addrs []string) map[string]keysAtOffset {
-	ctx, cancel := context.WithTimeout(ctx, strayLimit)
-	defer cancel()
 	all := map[string]keysAtOffset{}
 	var mu sync.Mutex
-	var asking sync.WaitGroup
-	for _, addr := range addrs {
-		asking.Go(func() {
-			if h, err := r.readReplica(ctx, addr); err == nil {
-				mu.Lock()
-				defer mu.Unlock()
-				all[addr] = h
-			}
-		})
-	}
-	asking.Wait()
+	_ = fanout.Each(ctx, addrs, strayLimit, func(ctx context.Context, _ int, addr string) error {
+		h, err := r.readReplica(ctx, addr)
+		if err == nil {
+			mu.Lock()
+			defer mu.Unlock()
+			all[addr] = h
+		}
+		return err
+	})
 	return all
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/known"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
@@ -66,12 +67,12 @@ func (c *copying) measureSource(ctx context.Context, source running, t *slot.Top
 	if err := await.Pause(ctx, buffersAge); err != nil {
 		return nil, err
 	}
+	infos, err := nodes.AskServing(t, func(i int) (nodes.Info, error) { return source.nodes.Info(ctx, i) })
+	if err != nil {
+		return nil, fmt.Errorf("source: %w", err)
+	}
 	for i := range t.Serving() {
-		info, err := source.nodes.Info(ctx, i)
-		if err != nil {
-			return nil, fmt.Errorf("source: %w", err)
-		}
-		if bytes, err := dataBytes(info).Get(); err == nil {
+		if bytes, err := dataBytes(infos[i]).Get(); err == nil {
 			sizes[i] = max(sizes[i], float64(bytes))
 		}
 	}
@@ -304,12 +305,6 @@ func (c *copying) guardRoom(ctx context.Context) (_ context.Context, end func())
 // written, or does not say.
 func (c *copying) mayHaveForeignKeys(ctx context.Context) bool {
 	_, ours := c.owned.counts()
-	left := int64(ours)
-	for i := range c.to.now.Load().Serving() {
-		keys, err := c.to.all.Keyspace(ctx, i).Total().Get()
-		if left -= keys; err != nil || left < 0 {
-			return true
-		}
-	}
-	return false
+	keys, err := nodes.AskServing(c.to.now.Load(), func(i int) (int64, error) { return c.to.all.Keyspace(ctx, i).Total().Get() })
+	return err != nil || lists.Sum(keys) > int64(ours)
 }

@@ -87,14 +87,11 @@ var errSameKeys = errors.New("source and target are the same: a key that was wri
 // some keys of the source is another server. Otherwise a marker key decides, unless
 // mayFollow is set: a replica can lag for any time, so a missing marker proves nothing.
 func (c *copying) refuseSameKeys(ctx context.Context, source running, t *slot.Topology, mayFollow bool) error {
-	var names []string
-	for i := range t.Serving() {
-		some, err := sampleNames(ctx, source.nodes, i)
-		if err != nil {
-			return fmt.Errorf("source: %w", err)
-		}
-		names = append(names, some...)
+	samples, err := nodes.AskServing(t, func(i int) ([]string, error) { return sampleNames(ctx, source.nodes, i) })
+	if err != nil {
+		return fmt.Errorf("source: %w", err)
 	}
+	names := slices.Concat(samples...)
 	there, err := c.to.askEach(ctx, wordExists, lists.Map(names, func(name string) []byte { return []byte(name) }))
 	switch {
 	case err != nil || (len(names) > 0 && !slices.Contains(there, 1)):

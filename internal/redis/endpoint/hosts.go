@@ -6,10 +6,10 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/slot"
 )
 
@@ -97,19 +97,15 @@ func Choose(ctx context.Context, preferred Hosts, nodes []slot.Node, asked strin
 
 // accepting returns the number of addresses that accept a connection.
 func accepting(ctx context.Context, addrs []string) int {
-	ctx, cancel := context.WithTimeout(ctx, tryLimit)
-	defer cancel()
 	var accepted atomic.Int64
-	var all sync.WaitGroup
-	for _, addr := range addrs {
-		all.Go(func() {
-			if conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr); err == nil {
-				accepted.Add(1)
-				_ = conn.Close()
-			}
-		})
-	}
-	all.Wait()
+	_ = fanout.Each(ctx, addrs, tryLimit, func(ctx context.Context, _ int, addr string) error {
+		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
+		if err != nil {
+			return err
+		}
+		accepted.Add(1)
+		return conn.Close()
+	})
 	return int(accepted.Load())
 }
 

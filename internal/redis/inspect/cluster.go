@@ -6,10 +6,10 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/endpoint"
@@ -56,22 +56,21 @@ func (c Cluster) Topology(ctx context.Context) (t *slot.Topology, err error) {
 // replica or that it owns slots, there is a failover.
 func (c Cluster) isFailingOver(ctx context.Context, t *slot.Topology) bool {
 	options, err := c.clientOptions(ctx)
-	for i := range t.Nodes {
-		if err != nil || t.Slots(i) > 0 {
-			continue
+	if err != nil {
+		return false
+	}
+	changed, _ := fanout.Map(ctx, t.Nodes, sideTimeout, func(ctx context.Context, i int, node slot.Node) (bool, error) {
+		if t.Slots(i) > 0 {
+			return false, nil
 		}
 		own := options
-		own.Addr = c.addressOf(&t.Nodes[i])
+		own.Addr = c.addressOf(&node)
 		client := redisclient.New(own)
-		asking, cancel := context.WithTimeout(ctx, sideTimeout)
-		text, fault := Over(client).clusterNodes(asking)
-		cancel()
-		_ = client.Close()
-		if fault == nil && !isEmptyPrimary(text) {
-			return true
-		}
-	}
-	return false
+		defer client.Close()
+		text, err := Over(client).clusterNodes(ctx)
+		return err == nil && !isEmptyPrimary(text), err
+	})
+	return slices.Contains(changed, true)
 }
 
 // isEmptyPrimary reports whether a node is a primary without slots. text is
@@ -163,29 +162,24 @@ func (c Cluster) EachNode(ctx context.Context, t *slot.Topology, call func(node 
 	if err != nil {
 		return err
 	}
-	var group sync.WaitGroup
-	failures := make([]error, len(t.Nodes))
 	expected := roster.Of(t)
-	for i := range t.Nodes {
+	return fanout.AtMost(len(t.Nodes), t.Nodes, func(i int, node slot.Node) error {
 		own := options
-		own.Addr = c.addressOf(&t.Nodes[i])
+		own.Addr = c.addressOf(&node)
 		shards := c.ShardsAt(t, own.Addr)
 		if slices.Index(shards, i) > 0 {
-			continue // the first of them stands for all
+			return nil // the first of them stands for all
 		}
 		if len(shards) < 2 {
-			own.Node = expected.Expect(t.Nodes[i].Addr(), own.Addr)
+			own.Node = expected.Expect(node.Addr(), own.Addr)
 		}
-		group.Go(func() {
-			err := checkFront(ctx, own, t, shards)
-			if err == nil {
-				err = call(i, own)
-			}
-			if err != nil {
-				failures[i] = c.fault(&t.Nodes[i], endpoint.ExplainLoading(err))
-			}
-		})
-	}
-	group.Wait()
-	return errors.Join(failures...)
+		err := checkFront(ctx, own, t, shards)
+		if err == nil {
+			err = call(i, own)
+		}
+		if err != nil {
+			return c.fault(&node, endpoint.ExplainLoading(err))
+		}
+		return nil
+	})
 }

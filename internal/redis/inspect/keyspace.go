@@ -92,7 +92,7 @@ func countKeys(ctx context.Context, to redisclient.Client, inInfo known.Value[in
 	}
 
 	seen := map[string]bool{} // SCAN may return a key twice
-	unscanned := Scan(ctx, to, "", maxPages, func(key string) bool {
+	unscanned := peek(ctx, to, func(key string) bool {
 		seen[key] = true
 		return len(seen) <= maxCounted
 	})
@@ -149,17 +149,12 @@ func IsLastDatabase(err error) bool {
 		func(words string) bool { return strings.Contains(strings.ToLower(err.Error()), words) })
 }
 
-// Scan calls visit with each key that matches a pattern ("" for all keys), until
-// visit returns false. An empty page is not the end. Scan fails if it has not
-// reached the end after the given number of pages.
-func Scan(ctx context.Context, to redisclient.Client, pattern string, pages int, visit func(key string) bool) error {
+// peek calls visit with the first keys, until it returns false. An empty page is not
+// the end. A walk over all keys belongs in package walk.
+func peek(ctx context.Context, to redisclient.Client, visit func(key string) bool) error {
 	cursor := "0"
-	for range pages {
-		args := []any{"SCAN", cursor, "COUNT", pageKeys}
-		if pattern != "" {
-			args = append(args, "MATCH", pattern)
-		}
-		next, keys, err := ask(ctx, to, args...).Page()
+	for range maxPages {
+		next, keys, err := ask(ctx, to, "SCAN", cursor, "COUNT", pageKeys).Page()
 		if err != nil {
 			return fmt.Errorf("SCAN: %w", err)
 		}
@@ -172,7 +167,7 @@ func Scan(ctx context.Context, to redisclient.Client, pattern string, pages int,
 			return nil
 		}
 	}
-	return fmt.Errorf("SCAN has not ended after %d pages", pages)
+	return fmt.Errorf("SCAN has not ended after %d pages", maxPages)
 }
 
 // ask sends a command, and waits for its reply for a limited time.

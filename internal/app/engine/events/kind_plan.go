@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/clustermap"
@@ -45,20 +47,23 @@ func (followPlan) checkTarget(ctx context.Context, target targetstate.Target, s 
 // reports only its own open slots, so openSlots asks all of them.
 func openSlots(ctx context.Context, target targetstate.Target) (map[slot.Slot]string, error) {
 	open := map[slot.Slot]string{}
-	for i, node := range target.Topology.Nodes {
+	var mu sync.Mutex
+	return open, fanout.Each(ctx, target.Topology.Nodes, fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) error {
 		if node.Away {
-			continue
+			return nil
 		}
 		text, err := target.Cluster.Command(ctx, i, "CLUSTER", "NODES")
 		slots, _, unread := clustermap.OpenSlots([]byte(text))
 		if err := cmp.Or(err, unread); err != nil {
-			return nil, fmt.Errorf("open slots of %s: %w", node.Addr(), err)
+			return fmt.Errorf("open slots of %s: %w", node.Addr(), err)
 		}
+		mu.Lock()
+		defer mu.Unlock()
 		for _, one := range slots {
-			open[one.Slot] = node.Addr()
+			open[one.Slot] = max(open[one.Slot], node.Addr()) // the same one, whichever answers first
 		}
-	}
-	return open, nil
+		return nil
+	})
 }
 
 // readPlan reads a plan file, and returns the slot moves that it describes for

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/slot"
 )
 
 // The timeouts for events.
@@ -30,9 +32,9 @@ func (r *Runner) awaitServing(ctx context.Context, started int) error {
 // any node besides the one just started is down, the cluster may be unable to
 // work, so it is enough that the running nodes answer.
 func (r *Runner) serving(ctx context.Context, started int) error {
-	for i := range r.target.Topology.Nodes {
+	return fanout.First(fanout.Each(ctx, r.target.Topology.Nodes, fanout.NoTimeout, func(ctx context.Context, i int, _ slot.Node) error {
 		if r.nodes.IsDown(i) && i != started {
-			continue
+			return nil
 		}
 		info, err := r.target.Cluster.Command(ctx, i, "CLUSTER", "INFO")
 		if err != nil {
@@ -41,6 +43,6 @@ func (r *Runner) serving(ctx context.Context, started int) error {
 		if !strings.Contains(info, "cluster_state:ok") && !r.nodes.anyDownBut(started) {
 			return fmt.Errorf("node %d does not serve: %.100q", i, info)
 		}
-	}
-	return nil
+		return nil
+	}))
 }

@@ -1,11 +1,14 @@
 package metrics
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"slices"
 
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
@@ -131,15 +134,19 @@ func (r Run) KeysBySlot(ctx context.Context, accounts [][]targets.SlotStats) (ke
 	if err != nil {
 		return nil, ""
 	}
-	for node := range t.Nodes {
+	err = fanout.Each(ctx, t.Nodes, fanout.NoTimeout, func(ctx context.Context, node int, _ slot.Node) error {
 		owned := slices.DeleteFunc(targetstate.OwnedSlots(t, node), func(s slot.Slot) bool { return int(s) >= len(keys) })
 		counts, err := r.Target.Cluster.CountKeys(ctx, node, owned)
 		if err != nil || len(counts) != len(owned) {
-			return nil, ""
+			return cmp.Or(err, io.ErrUnexpectedEOF)
 		}
 		for i, s := range owned {
 			keys[s] = counts[i]
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, ""
 	}
 	return keys, keysFromCounts
 }

@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/known"
+	"slotbench/internal/redis/walk"
 )
 
 // Earlier holds what the earlier runs of one command have left on a target, as the
@@ -101,11 +102,11 @@ func (e *Earlier) others(ctx context.Context, target targetstate.Target) targets
 		return all
 	}
 	if beside > 0 {
-		finder := newFinder(target, nil)
+		finder := newFinder(target, walk.Options{})
 		defer finder.close()
 		finder.isOwn = e.wrote
 		// Among very many keys of the command, the first pages must do.
-		if found, _ := finder.scan(ctx, "", quickScanPages); found != nil {
+		if found, _ := finder.scan(ctx, "", firstPagesKeys); found != nil {
 			return all
 		}
 	}

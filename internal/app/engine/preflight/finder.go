@@ -5,27 +5,28 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
-	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/keyspace"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/walk"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
 )
 
 // The limits for finding out whether the names of a run's keys are in use.
 const (
-	quickScanPages = 100  // pages of SCAN on each node, before the names are asked for one by one
-	keysAtOnce     = 1000 // keys in one pipeline
-	stampedFields  = 64   // fields of a hash whose stamps are read
+	quickScanKeys  = 20_000  // keys that any check may scan on each node, which takes it about 20 ms
+	firstPagesKeys = 100_000 // keys of earlier runs, among which a check looks for another
+	keysAtOnce     = 4000    // names in the pipelines to all nodes
+	stampedFields  = 64      // fields of a hash whose stamps are read
 )
 
 // keyNames describes the keys that a run may change.
@@ -33,33 +34,36 @@ type keyNames struct {
 	// each calls visit with every key that can be listed, until it returns false.
 	each       func(ctx context.Context, visit func(key []byte) bool) error
 	beginnings []string // of the other keys
+	scanFirst  int64    // a scan of this many keys is cheaper than asking for each
 }
 
 // finder looks for a key of somebody else's on the primaries. Its methods return a
 // nil key if there is none.
 type finder struct {
 	topology *slot.Topology
-	clients  []redisclient.Client
+	clients  []*walk.Walker
+	scanned  bool // find has needed a scan without a limit
 
 	isOwn     func(key string) bool // nil: no name makes a key the run's own
 	ownStamps bool                  // a key whose value has a stamp is the run's own
 }
 
-func newFinder(target targetstate.Target, throttle *redisclient.Throttle) *finder {
-	access := target.Cluster.Access()
-	return &finder{topology: target.Topology, clients: lists.Map(target.Topology.Nodes, func(node slot.Node) redisclient.Client {
-		return redisclient.Throttled(redisclient.New(nodes.ClientOptions(access, node)), throttle)
+func newFinder(target targetstate.Target, pace walk.Options) *finder {
+	t, access := target.Topology, target.Cluster.Access()
+	pace.Nodes = len(t.Nodes)
+	return &finder{topology: t, clients: lists.Map(t.Nodes, func(node slot.Node) *walk.Walker {
+		return walk.New(redisclient.New(nodes.ClientOptions(access, node)), pace)
 	})}
 }
 
 func (f *finder) close() {
-	_ = errors.Join(lists.Map(f.clients, redisclient.Client.Close)...) // a failure to close does not matter
+	_ = errors.Join(lists.Map(f.clients, (*walk.Walker).Close)...) // a failure to close does not matter
 }
 
 // find returns a key that has one of the names. All names begin with prefix.
 func (f *finder) find(ctx context.Context, prefix string, names keyNames) known.Value[*string] {
 	if !f.ownStamps { // otherwise many keys have the prefix, and each would be read twice
-		if found, err := f.scan(ctx, prefix, quickScanPages); err == nil && found == nil {
+		if found, err := f.scan(ctx, prefix, max(quickScanKeys, names.scanFirst)); err == nil && found == nil {
 			return known.Is(found)
 		}
 	}
@@ -72,8 +76,9 @@ func (f *finder) find(ctx context.Context, prefix string, names keyNames) known.
 		if found != nil {
 			break
 		}
+		f.scanned = true
 		var err error
-		if found, err = f.scan(ctx, beginning, math.MaxInt); err != nil && unasked != nil {
+		if found, err = f.scan(ctx, beginning, 0); err != nil && unasked != nil {
 			return known.Not[*string](fmt.Errorf("%w; %w", unasked, err))
 		} else if err != nil {
 			return known.Not[*string](err)
@@ -82,53 +87,54 @@ func (f *finder) find(ctx context.Context, prefix string, names keyNames) known.
 	return known.Is(found)
 }
 
-// scan returns the first key with a beginning that SCAN finds. A lock does not count.
-func (f *finder) scan(ctx context.Context, beginning string, pages int) (found *string, err error) {
-	for i, node := range f.topology.Nodes {
-		if node.Away || found != nil {
-			continue
+// errFound ends the search on a node.
+var errFound = errors.New("a key was found")
+
+// search calls look for all primaries, and returns the key of the first that has found one.
+func (f *finder) search(ctx context.Context, look func(node int) (*string, error)) (*string, error) {
+	keys, err := fanout.Map(ctx, f.topology.Nodes, fanout.NoTimeout, func(_ context.Context, i int, node slot.Node) (*string, error) {
+		found, err := look(i)
+		if err != nil {
+			err = fmt.Errorf("node %s: %w", node.Addr(), err)
 		}
-		var keys []string
-		var unread error
-		flush := func() {
-			found, unread = f.firstForeign(ctx, i, keys)
-			keys = nil
-		}
-		unscanned := inspect.Scan(ctx, f.clients[i], keyspace.Beginning(beginning), pages, func(key string) bool {
-			if strings.HasPrefix(key, beginning) && !admin.IsLock([]byte(key)) {
-				keys = append(keys, key)
-			}
-			if len(keys) == keysAtOnce || !f.ownStamps {
-				flush()
-			}
-			return found == nil && unread == nil
-		})
-		if len(keys) > 0 {
-			flush()
-		}
-		if failed := cmp.Or(unscanned, unread); failed != nil && err == nil {
-			err = fmt.Errorf("node %s: %w", node.Addr(), failed)
-		}
-	}
-	if found != nil {
+		return found, err
+	})
+	if found := cmp.Or(keys...); found != nil {
 		return found, nil
 	}
-	return nil, err
+	return nil, fanout.First(err)
 }
 
-// ask returns the first of the listed names that exists on its owner. Any error, also
-// a redirect, leaves that open.
+// scan returns a key with a beginning that SCAN finds. A lock does not count. limit is
+// as in walk.Query.
+func (f *finder) scan(ctx context.Context, beginning string, limit int64) (*string, error) {
+	ctx, stopOthers := context.WithCancel(ctx)
+	defer stopOthers()
+	return f.search(ctx, func(node int) (found *string, err error) {
+		if f.topology.Nodes[node].Away {
+			return nil, nil
+		}
+		err = f.clients[node].Scan(ctx, walk.Query{Match: keyspace.Beginning(beginning), Limit: limit}, func(keys []string) (err error) {
+			keys = slices.DeleteFunc(keys, func(key string) bool { return !strings.HasPrefix(key, beginning) || admin.IsLock([]byte(key)) })
+			if found, err = f.firstForeign(ctx, node, keys); found != nil {
+				stopOthers()
+				return errFound
+			}
+			return err
+		})
+		return found, err
+	})
+}
+
+// ask returns one of the listed names that exists on its owner. Any error, also a
+// redirect, leaves that open.
 func (f *finder) ask(ctx context.Context, names keyNames) (found *string, err error) {
 	batches := make([]redisclient.Batch, len(f.clients))
-	send := func(node int) {
+	send := func(node int) (*string, error) {
 		batch := batches[node]
 		batches[node] = nil
-		if err != nil || found != nil {
-			return
-		}
 		if failed := cmp.Or(f.clients[node].Send(ctx, batch), batch.Err()); failed != nil {
-			err = fmt.Errorf("EXISTS: %w", failed)
-			return
+			return nil, fmt.Errorf("EXISTS: %w", failed)
 		}
 		var existing []string
 		for _, answer := range batch {
@@ -136,18 +142,20 @@ func (f *finder) ask(ctx context.Context, names keyNames) (found *string, err er
 				existing = append(existing, fmt.Sprint(answer.Args()[1]))
 			}
 		}
-		found, err = f.firstForeign(ctx, node, existing)
+		return f.firstForeign(ctx, node, existing)
 	}
+	asked := 0
 	unlisted := names.each(ctx, func(key []byte) bool {
 		if owner := f.topology.Owner(f.topology.Count().Of(key)); owner != slot.NoOwner {
-			if batches[owner].Add("EXISTS", string(key)); len(batches[owner]) == keysAtOnce {
-				send(owner)
-			}
+			batches[owner].Add("EXISTS", string(key))
+		}
+		if asked++; asked%keysAtOnce == 0 && err == nil && found == nil {
+			found, err = f.search(ctx, send)
 		}
 		return err == nil && found == nil
 	})
-	for node := range batches {
-		send(node)
+	if err == nil && found == nil {
+		found, err = f.search(ctx, send)
 	}
 	return found, errors.Join(unlisted, err)
 }
@@ -175,6 +183,9 @@ func (f *finder) firstForeign(ctx context.Context, node int, keys []string) (*st
 		values := []string{start}
 		if redisclient.HasCode(err, "WRONGTYPE") {
 			values = someElements(ctx, f.clients[node], key)
+			if ctx.Err() != nil { // the missing values say nothing about this key
+				return nil, ctx.Err()
+			}
 		}
 		unstamped := func(value string) bool {
 			_, _, stamped := request.ReadStamp([]byte(value), []byte(key))

@@ -57,11 +57,11 @@ func (s *Statement) findKept(ctx context.Context) (kept bool, err error) {
 // that it needs no --allow-data. found holds some of them, if the workload names any.
 func (s *Statement) leftByARun(ctx context.Context, found []string) bool {
 	r := s.run
-	finder := newFinder(r.Target, s.Throttle)
+	finder := newFinder(r.Target, s.pace(false))
 	defer finder.close()
 	ownPrefix := admin.IsRunPrefix(r.Prefix)
 	if len(found) == 0 {
-		key, _ := finder.scan(ctx, r.Prefix, quickScanPages) // after an error, nothing is shown
+		key, _ := finder.scan(ctx, r.Prefix, firstPagesKeys) // after an error, nothing is shown
 		if key == nil {
 			return false
 		}
@@ -72,7 +72,7 @@ func (s *Statement) leftByARun(ctx context.Context, found []string) bool {
 	}
 	if ownPrefix { // a run has this prefix on an empty server, so other keys have come since
 		finder.isOwn = func(key string) bool { return strings.HasPrefix(key, r.Prefix) }
-		other, _ := finder.scan(ctx, "", quickScanPages) // among very many kept keys, the first pages must do
+		other, _ := finder.scan(ctx, "", firstPagesKeys) // among very many kept keys, the first pages must do
 		return other == nil
 	}
 	finder.ownStamps = true

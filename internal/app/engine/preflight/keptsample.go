@@ -1,11 +1,13 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/keyspace"
 	"slotbench/internal/redis/redisclient"
@@ -40,26 +42,44 @@ func sampleKept(ctx context.Context, access targets.Access, t *slot.Topology, w 
 	if s.OfLoad = len(sources) == 0; s.OfLoad {
 		sources = slices.Repeat([]request.Source{w.Stream(0)}, keptSamples)
 	}
+	type question struct {
+		key            string
+		exists, length *redisclient.Reply
+		wantedBytes    int
+	}
+	var questions []question
+	batches := make([]redisclient.Batch, len(nodes.clients))
 	for _, source := range sources {
 		if !source.Next(&r) || r.KeyLen == 0 || r.Write == s.OfLoad {
 			continue
 		}
-		key := string(r.Key())
-		client := redisclient.Throttled(nodes.clients[nodes.owner(r.Key())], throttle)
-		exists, err := client.Do(ctx, "EXISTS", key).Int64()
-		if err != nil {
+		batch := &batches[nodes.owner(r.Key())]
+		q := question{key: string(r.Key())}
+		q.exists = batch.Add("EXISTS", q.key)
+		if words := resp.SplitCommands(r.Frame)[0]; string(words[0]) == "SET" {
+			q.length = batch.Add("STRLEN", q.key)
+			q.wantedBytes = len(words[2])
+		}
+		questions = append(questions, q)
+	}
+	err = fanout.Each(ctx, batches, fanout.NoTimeout, func(ctx context.Context, i int, batch redisclient.Batch) error {
+		return redisclient.Throttled(nodes.clients[i], throttle).Send(ctx, batch)
+	})
+	for _, q := range questions {
+		exists, refused := q.exists.Int64()
+		if err := cmp.Or(err, refused); err != nil {
 			return s, fmt.Errorf("EXISTS: %w", err)
 		}
 		s.Asked++
-		if exists == 0 {
+		if exists > 0 {
+			s.Found = append(s.Found, q.key)
+		}
+		if q.length == nil {
 			continue
 		}
-		s.Found = append(s.Found, key)
-		if words := resp.SplitCommands(r.Frame)[0]; string(words[0]) == "SET" {
-			if size, err := client.Do(ctx, "STRLEN", key).Int64(); err == nil && size > 0 { // the key may have expired since
-				s.HeldBytes += size
-				s.WantedBytes += int64(len(words[2]))
-			}
+		if size, err := q.length.Int64(); err == nil && size > 0 {
+			s.HeldBytes += size
+			s.WantedBytes += int64(q.wantedBytes)
 		}
 	}
 	return s, nil

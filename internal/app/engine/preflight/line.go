@@ -2,7 +2,6 @@ package preflight
 
 import (
 	"context"
-	"math"
 	"regexp"
 	"slices"
 
@@ -86,7 +85,7 @@ func (s *Statement) findLeftovers(ctx context.Context) bool {
 		return false
 	}
 	// The line has seen all keys once. For one that has come since, the first pages must do.
-	other, _ := s.otherThan(ctx, found.names, quickScanPages).Get()
+	other, _ := s.otherThan(ctx, found.names, firstPagesKeys).Get()
 	return other == nil
 }
 
@@ -94,7 +93,7 @@ func (s *Statement) findLeftovers(ctx context.Context) bool {
 func (s *Statement) examineKeys(ctx context.Context) *leftovers {
 	r := s.run
 	matchesAll := func(names *regexp.Regexp) bool {
-		other, err := s.otherThan(ctx, names, math.MaxInt).Get()
+		other, err := s.otherThan(ctx, names, 0).Get()
 		return other == nil && err == nil
 	}
 	if kept := readReceipt(ctx, r.Earlier.receipts, r.Target); kept != nil {
@@ -111,11 +110,11 @@ func (s *Statement) examineKeys(ctx context.Context) *leftovers {
 
 // otherThan returns a key that has none of the names, and that no earlier run of the line
 // has written.
-func (s *Statement) otherThan(ctx context.Context, names *regexp.Regexp, pages int) known.Value[*string] {
-	finder := newFinder(s.run.Target, s.Throttle)
+func (s *Statement) otherThan(ctx context.Context, names *regexp.Regexp, limit int64) known.Value[*string] {
+	finder := newFinder(s.run.Target, s.pace(false)) // it stops at the first key that is not a benchmark's
 	defer finder.close()
 	finder.isOwn = func(key string) bool { return names.MatchString(key) || s.run.Earlier.wrote(key) }
-	return known.Of(finder.scan(ctx, "", pages))
+	return known.Of(finder.scan(ctx, "", limit))
 }
 
 // CountWrites notes the servers' counts of writes before the first run of a Line. It must be

@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 	"slotbench/workloads"
 )
@@ -171,20 +173,23 @@ func (s *Statement) findObjects(ctx context.Context) {
 // examine asks every primary for an object, and fills in how to restore it.
 func (r *Run) examine(ctx context.Context, o *Object) error {
 	o.Undo = make([][]string, len(r.Target.Topology.Nodes))
-	for i, node := range r.Target.Topology.Nodes {
+	found, err := fanout.Map(ctx, r.Target.Topology.Nodes, fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) (own Object, err error) {
 		if node.Away {
-			continue
+			return own, nil
 		}
 		client := redisclient.New(nodes.ClientOptions(r.Target.Cluster.Access(), node))
-		undo, exists, err := o.restorer(ctx, client)
-		_ = client.Close() // a failure to close does not matter
-		if err != nil {
-			return fmt.Errorf("node %s: %w", node.Addr(), err)
+		defer client.Close()
+		own = Object{Kind: o.Kind, Name: o.Name}
+		if o.Undo[i], own.exists, err = own.restorer(ctx, client); err != nil {
+			return own, fmt.Errorf("node %s: %w", node.Addr(), err)
 		}
-		o.Undo[i] = undo
-		o.exists = o.exists || exists
+		return own, nil
+	})
+	for _, own := range found {
+		o.exists = o.exists || own.exists
+		o.functions = append(o.functions, own.functions...)
 	}
-	return nil
+	return fanout.First(err)
 }
 
 // restorer returns the command that brings back what a node has under the object's

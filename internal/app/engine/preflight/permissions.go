@@ -12,6 +12,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/removal"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/keyspace"
@@ -63,11 +64,8 @@ func (s *Statement) CheckPermissions(ctx context.Context) error {
 // begin with prefix. The removes argument says whether the run removes its keys
 // when it ends.
 func Permissions(ctx context.Context, access targets.Access, t *slot.Topology, prefix string, commands [][]any, removes bool) error {
-	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
-	defer cancel()
-	lacks := missing{prefix: prefix}
-	var lacking []string // addresses of nodes where a permission is missing
-	for _, node := range t.Nodes {
+	byNode, err := fanout.Map(ctx, t.Nodes, readyTimeout, func(ctx context.Context, _ int, node slot.Node) (missing, error) {
+		lacks := missing{prefix: prefix}
 		options := nodes.ClientOptions(access, node)
 		options.Retries = false // a retry would use a new connection without MULTI, and so run the command
 		options.Pinned = true
@@ -76,15 +74,28 @@ func Permissions(ctx context.Context, access targets.Access, t *slot.Topology, p
 		_ = conn.Close() // a failure to close does not matter
 		if access.KeysOnly && errors.Is(err, io.EOF) {
 			names := lists.Map(commands, func(words []any) string { return fmt.Sprint(words[0]) })
-			return app.Usagef("the proxy %s closes the connection at one of the workload's commands (%s): "+
+			return lacks, app.Usagef("the proxy %s closes the connection at one of the workload's commands (%s): "+
 				"use a workload that it supports",
 				node.Addr(), strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", "))
 		}
 		if err != nil {
-			return fmt.Errorf("node %s: check ACL permissions: %w", node.Addr(), err)
+			return lacks, fmt.Errorf("node %s: check ACL permissions: %w", node.Addr(), err)
 		}
-		if lacks.here {
-			lacking = append(lacking, node.Addr())
+		return lacks, nil
+	})
+	if err != nil {
+		return fanout.First(err)
+	}
+	lacks := missing{prefix: prefix}
+	var lacking []string // addresses of nodes where a permission is missing
+	for i, own := range byNode {
+		if own.keys || own.channels || len(own.commands) > 0 {
+			lacking = append(lacking, t.Nodes[i].Addr())
+		}
+		lacks.keys = lacks.keys || own.keys
+		lacks.channels = lacks.channels || own.channels
+		for _, name := range own.commands {
+			lacks.addCommand(name)
 		}
 	}
 	return lacks.refusal(access, lacking)
@@ -95,12 +106,10 @@ type missing struct {
 	prefix         string // prefix of the run's keys
 	commands       []string
 	keys, channels bool
-	here           bool // a permission is missing on the node checked last
 }
 
 // ask checks the permissions on one node, and adds the missing ones.
 func (m *missing) ask(ctx context.Context, client redisclient.Client, commands [][]any, removes bool) error {
-	m.here = false
 	key := m.prefix + "permission"
 	commands = slices.Clone(commands)
 	for _, name := range readOnlyCommands { // these commands show whether the user may access the key, even if no other command is allowed
@@ -189,7 +198,6 @@ func lackOf(err error) lack {
 // missing.
 func (m *missing) add(command []any, err error) {
 	what := lackOf(err)
-	m.here = m.here || what != lacksNothing
 	m.keys = m.keys || what == lacksKey || what == lacksEither
 	m.channels = m.channels || what == lacksChannel
 	if what != lacksCommand && what != lacksEither {
@@ -199,6 +207,10 @@ func (m *missing) add(command []any, err error) {
 	if name == "script" || name == "xgroup" || name == "function" { // the run needs only one subcommand of each
 		name += "|" + strings.ToLower(fmt.Sprint(command[1]))
 	}
+	m.addCommand(name)
+}
+
+func (m *missing) addCommand(name string) {
 	if !slices.Contains(m.commands, name) {
 		m.commands = append(m.commands, name)
 	}

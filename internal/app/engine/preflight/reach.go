@@ -41,7 +41,7 @@ func (s *Statement) findForeignKeys(ctx context.Context) {
 		s.foreign = append(s.foreign, "--overwrite allows the run to change any key with the name of one of its own")
 		return
 	}
-	finder := newFinder(r.Target, s.Throttle)
+	finder := newFinder(r.Target, s.pace(true))
 	defer finder.close()
 	finder.isOwn = r.Earlier.wrote
 	finder.ownStamps = r.Reuse
@@ -49,7 +49,7 @@ func (s *Statement) findForeignKeys(ctx context.Context) {
 	if r.line() != nil { // redis-benchmark has no option for a prefix
 		remedy = "use other names of keys or an empty database, or add --overwrite if such keys may be changed"
 	}
-	switch taken, err := finder.find(ctx, r.Prefix, r.names(reach)).Get(); {
+	switch taken, err := finder.find(ctx, r.Prefix, s.names(reach)).Get(); {
 	case err != nil:
 		doubt(fmt.Sprintf("loadgen cannot tell whether the run would overwrite keys (%v)", err), remedy)
 	case taken != nil && r.Reuse:
@@ -58,6 +58,7 @@ func (s *Statement) findForeignKeys(ctx context.Context) {
 	case taken != nil:
 		doubt(fmt.Sprintf("the target holds the key %.100q, which the run may overwrite or delete", *taken), remedy)
 	}
+	s.scanned = finder.scanned
 }
 
 // doubts returns the reasons why a workload may change keys outside its prefix. It
@@ -82,11 +83,22 @@ func (r *Run) doubts(ctx context.Context, reach workloads.Reach) []string {
 }
 
 // names returns the names of the keys that the run may change.
-func (r *Run) names(reach workloads.Reach) keyNames {
+func (s *Statement) names(reach workloads.Reach) keyNames {
+	r, otherKeys := s.run, s.others.AtLeast
 	if r.Trace != nil {
 		return keyNames{each: r.Trace.EachWritten}
 	}
-	return keyNames{beginnings: reach.Beginnings, each: func(_ context.Context, visit func([]byte) bool) error {
+	if reach.Names != nil && !r.FillMisses && max(quickScanKeys, s.asScanned(reach.NameCount)) < otherKeys {
+		return keyNames{each: func(_ context.Context, visit func([]byte) bool) error {
+			reach.Names(visit)
+			return nil
+		}}
+	}
+	scanFirst := s.asScanned(r.Workload.Keys())
+	if r.Workload.HasCommands() || scanFirst < otherKeys { // a longer scan would be in vain
+		scanFirst = 0
+	}
+	return keyNames{scanFirst: scanFirst, beginnings: reach.Beginnings, each: func(_ context.Context, visit func([]byte) bool) error {
 		for _, key := range reach.Literals {
 			if !visit([]byte(key)) {
 				return nil

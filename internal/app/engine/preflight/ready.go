@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/serverinfo"
@@ -18,7 +19,7 @@ import (
 	"slotbench/workloads"
 )
 
-// readyTimeout is the time limit for checking the nodes' commands and loading
+// readyTimeout is the time limit for checking one node's commands and loading
 // scripts.
 const readyTimeout = 10 * time.Second
 
@@ -26,15 +27,13 @@ const readyTimeout = 10 * time.Second
 // the workload's scripts on every node. It returns an app.UsageError if the
 // target lacks something.
 func MakeReady(ctx context.Context, access targets.Access, t *slot.Topology, w *workloads.Workload) error {
-	ctx, cancel := context.WithTimeout(ctx, await.Limit(ctx, readyTimeout))
-	defer cancel()
 	if access.KeysOnly {
 		return nil // such a proxy cannot be asked, and the drivers send a script that a server lacks
 	}
 	scripts := w.Scripts()
-	for i, node := range t.Nodes {
+	return fanout.First(fanout.Each(ctx, t.Nodes, await.Limit(ctx, readyTimeout), func(ctx context.Context, i int, node slot.Node) error {
 		if i > 0 && len(scripts) == 0 {
-			return nil // the commands were checked on one node; only scripts must be loaded on all of them
+			return nil // the commands are checked on one node; only scripts must be loaded on all of them
 		}
 		options := nodes.ClientOptions(access, node)
 		options.Timeout = await.Limit(ctx, redisclient.DefaultTimeout)
@@ -44,8 +43,8 @@ func MakeReady(ctx context.Context, access targets.Access, t *slot.Topology, w *
 		if err != nil {
 			return fmt.Errorf("node %s: %w", node.Addr(), err)
 		}
-	}
-	return nil
+		return nil
+	}))
 }
 
 // ownedSamples is the number of requests whose keys Redirected asks for.

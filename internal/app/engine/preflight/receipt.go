@@ -12,11 +12,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/workloads"
 )
@@ -161,20 +164,28 @@ func testify(ctx context.Context, folder string, target targetstate.Target) (*te
 	}
 	t := &testimony{nodes: map[string]witness{}, writes: writeCounts{}}
 	var ids []string
-	for i, node := range target.Topology.Nodes {
+	var mu sync.Mutex
+	err := fanout.Each(ctx, target.Topology.Nodes, fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) error {
 		text, err := target.Cluster.Command(ctx, i, "INFO", "all")
 		if err != nil {
-			return nil, err
+			return err
 		}
 		info := serverinfo.Parse(text)
 		if info["run_id"] == "" {
-			return nil, fmt.Errorf("node %s hides its run_id", node.Addr())
+			return fmt.Errorf("node %s hides its run_id", node.Addr())
 		}
+		keys, uncounted := target.Cluster.Command(ctx, i, "DBSIZE")
+		mu.Lock()
+		defer mu.Unlock()
 		ids = append(ids, info["run_id"])
 		t.writes.addServer(info)
-		if keys, err := target.Cluster.Command(ctx, i, "DBSIZE"); err != nil || keys != "0" {
+		if uncounted != nil || keys != "0" {
 			t.nodes[info["run_id"]] = witnessOf(info)
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	slices.Sort(ids)
 	sum := sha256.Sum256(fmt.Append(nil, ids, target.Others.DB))

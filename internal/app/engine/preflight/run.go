@@ -15,6 +15,7 @@ package preflight
 import (
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/redis/walk"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
 )
@@ -26,7 +27,8 @@ type Run struct {
 	Target  targetstate.Target
 	Earlier *Earlier // what earlier runs of the same command have left; may be nil
 
-	Reservations *Reservations // of other runs at the same time; may be nil
+	Reservations *Reservations  // of other runs at the same time; may be nil
+	Scans        *walk.Progress // counts the keys that the checks scan; may be nil
 
 	Name        string   // of the workload
 	Command     []string // the command line, which a refusal repeats with the missing flags

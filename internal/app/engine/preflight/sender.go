@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/redisclient"
@@ -53,9 +55,9 @@ func (s *Sender) owner(key []byte) int { return max(0, s.topology.Owner(s.topolo
 // returns about how many bytes the largest reply had.
 func (s *Sender) Send(ctx context.Context, r *request.Request) (replyBytes int, err error) {
 	commands := resp.SplitCommands(r.Frame)
-	for i, node := range s.topology.Nodes {
-		if node.Away || (r.KeyLen > 0 && i != s.owner(r.Key())) {
-			continue
+	send := func(ctx context.Context, i int, node slot.Node) (int, error) {
+		if node.Away {
+			return 0, nil
 		}
 		var batch redisclient.Batch
 		for _, words := range commands {
@@ -73,9 +75,14 @@ func (s *Sender) Send(ctx context.Context, r *request.Request) (replyBytes int, 
 		if err != nil {
 			return 0, fmt.Errorf("%s on node %s: %w", commands[0][0], node.Addr(), err)
 		}
-		replyBytes = max(replyBytes, bytes)
+		return bytes, nil
 	}
-	return replyBytes, nil
+	if r.KeyLen > 0 {
+		owner := s.owner(r.Key())
+		return send(ctx, owner, s.topology.Nodes[owner])
+	}
+	sizes, err := fanout.Map(ctx, s.topology.Nodes, fanout.NoTimeout, send)
+	return slices.Max(sizes), fanout.First(err)
 }
 
 // sizeOf returns about how many bytes a value has in RESP.

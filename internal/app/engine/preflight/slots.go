@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
@@ -25,14 +26,17 @@ func Served(ctx context.Context, target targetstate.Target) error {
 		return nil
 	}
 	t := target.Topology.Clone()
-	for i, node := range t.Nodes {
+	// Another check reports nodes that do not answer.
+	views, _ := fanout.Map(ctx, t.Nodes, fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) (string, error) {
 		if node.Away || t.Slots(i) == 0 {
-			continue
+			return "", nil
 		}
-		text, err := target.Cluster.Command(ctx, i, "CLUSTER", "NODES")
+		return target.Cluster.Command(ctx, i, "CLUSTER", "NODES")
+	})
+	for i, text := range views {
 		own, _, unread := clustermap.Parse([]byte(text))
-		if err != nil || unread != nil || own.Count() != t.Count() || own.Slots(slot.NoOwner) == int(own.Count()) {
-			continue // another check reports nodes that do not answer
+		if text == "" || unread != nil || own.Count() != t.Count() || own.Slots(slot.NoOwner) == int(own.Count()) {
+			continue
 		}
 		for s := range slot.Slot(t.Count()) {
 			if t.Owner(s) == i && own.Owner(s) == slot.NoOwner {

@@ -53,6 +53,7 @@ type Statement struct {
 	run     *Run
 	others  targetstate.Others
 	foreign []string // why keys of others may change; empty if none can
+	scanned bool     // a check has gone through the keys of others without a limit
 	// ofBenchmarks is true if the run is part of a Line, and its database holds only keys that
 	// the line may change without consent.
 	ofBenchmarks bool

@@ -85,6 +85,9 @@ func (s *Statement) Document() *human.Document {
 	}
 	facts.Add("target", s.run.Target.Name+" "+holds)
 	facts.Add("keys", s.keysText()+s.namesText())
+	for _, text := range s.scanTexts() {
+		facts.Add("scan", text)
+	}
 	for _, object := range s.Objects {
 		facts.Add("other state", object.text())
 	}

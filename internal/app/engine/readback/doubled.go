@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"slotbench/internal/app/engine/consistency"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
@@ -22,16 +23,14 @@ func (r *Reading) findDoubled(ctx context.Context, findings *consistency.Finding
 		return nil
 	}
 	stats, _ := r.Target.Cluster.Stats(ctx) // IsDown covers nodes that do not answer
-	counts := make([][]int64, len(r.Owners.Nodes))
-	for node := range r.Owners.Nodes {
-		var err error
-		counts[node] = make([]int64, len(slots))
-		if r.IsDown(node) || node < len(stats) && stats[node].Replica { // a primary that lost all its slots may have become a replica
-			continue
+	counts, err := fanout.Map(ctx, r.Owners.Nodes, fanout.NoTimeout, func(ctx context.Context, node int, _ slot.Node) ([]int64, error) {
+		if r.IsDown(node) || (node < len(stats) && stats[node].Replica) { // a primary that lost all its slots may have become a replica
+			return make([]int64, len(slots)), nil
 		}
-		if counts[node], err = r.Target.Cluster.CountKeys(ctx, node, slots); err != nil {
-			return err
-		}
+		return r.Target.Cluster.CountKeys(ctx, node, slots)
+	})
+	if err != nil {
+		return err
 	}
 	parts, err := sharedSlots(slots, counts)
 	if err != nil {

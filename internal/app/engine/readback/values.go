@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/walk"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
@@ -33,7 +34,9 @@ type nodeValues struct{ clients []redisclient.Client }
 
 // NewValues returns a reader for the values on each node of a topology.
 func NewValues(access targets.Access, t *slot.Topology) Values {
-	return &nodeValues{lists.Map(t.Nodes, func(node slot.Node) redisclient.Client { return redisclient.New(nodes.ClientOptions(access, node)) })}
+	return &nodeValues{lists.Map(t.Nodes, func(node slot.Node) redisclient.Client {
+		return walk.New(redisclient.New(nodes.ClientOptions(access, node)), walk.Options{})
+	})}
 }
 
 // Get reads keys from one node.

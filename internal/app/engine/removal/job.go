@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/await"
 	"slotbench/internal/load/request"
-	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/walk"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/workloads"
@@ -22,9 +22,10 @@ import (
 type Job struct {
 	Target   targetstate.Target
 	Workload *workloads.Workload
-	Written  *Written
+	Written  *Written // nil: Also has all keys
 	Also     []string // further keys of the run
 	PerSec   float64  // limit of the deletions
+	InFlight int      // how many deletions hide the network
 	ByAgents bool     // agents have written the keys, and remove them
 	// Send sends a load, and passes its requests to a sink.
 	Send func(context.Context, request.Load, request.Sink) (request.Tally, error)
@@ -44,6 +45,8 @@ func (j *Job) Do(ctx context.Context) error {
 	for {
 		all := j.Written.regenerators(j.Workload)
 		r := newRemoval(append(receivedKeys(j.Workload), j.Also...), all, j.PerSec)
+		r.inFlight = j.InFlight
+		listed := int64(len(r.failed))
 		r.shared = j.ByAgents
 		if r.shared {
 			for _, one := range r.removers {
@@ -51,7 +54,8 @@ func (j *Job) Do(ctx context.Context) error {
 			}
 		}
 		j.Watch(func() progress.State {
-			return progress.State{Requests: r.removed.Load(), Share: float64(r.made.Load()) / float64(max(r.total, 1))}
+			done := r.made.Load() + min(r.removed.Load(), listed)
+			return progress.State{Requests: r.removed.Load(), Share: float64(done) / float64(max(r.total+listed, 1))}
 		})
 		if err := j.remove(ctx, r, &last); err != nil || !r.overflow {
 			return err
@@ -109,9 +113,9 @@ func retryTimeout(kinds map[string]int64) time.Duration {
 // ByPrefix removes all keys that begin with the run's prefix. This is
 // necessary if agents were lost, because it is then unknown which keys they
 // wrote last, and if scripts make the names of keys.
-func ByPrefix(ctx context.Context, cluster targets.Cluster, prefix string, throttle *redisclient.Throttle) error {
+func ByPrefix(ctx context.Context, cluster targets.Cluster, prefix string, pace walk.Options) error {
 	all := admin.RunChanges{Schema: admin.ChangesSchema, Prefix: prefix}
-	if o := admin.RemoveKeysSlowly(ctx, cluster, &all, throttle); len(o.Stuck) > 0 {
+	if o := admin.RemoveKeysAt(ctx, cluster, &all, pace); len(o.Stuck) > 0 {
 		return errors.New(strings.Join(o.Stuck, "; "))
 	}
 	return nil

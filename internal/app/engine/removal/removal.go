@@ -54,6 +54,7 @@ type Removal struct {
 	made     atomic.Int64 // number of requests that were generated again
 	total    int64        // number of requests that must be generated again
 	perSec   float64
+	inFlight int  // as in Job
 	shared   bool // in the next pass, agents remove the keys that they have written
 
 	topology *slot.Topology
@@ -149,7 +150,7 @@ func (r *Removal) away(key string) bool {
 // agents remove the keys that they have written. Afterwards this process
 // removes all remaining keys.
 func (r *Removal) load() request.Load {
-	load := request.Load{Connections: len(r.removers), Pipeline: removalPipeline}
+	load := request.Load{Connections: len(r.removers), Pipeline: max(removalPipeline, r.inFlight/len(r.removers))}
 	if r.shared {
 		r.shared = false
 		load.StreamSpec = &streamspec.Spec{Streams: len(r.removers), Removal: &streamspec.RemovalOrder{Command: r.command, PerSec: r.perSec}}

@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/walk"
 	"slotbench/server/node/nodetest"
 	"slotbench/targets"
 	"slotbench/targets/nodes/scripted"
@@ -140,7 +141,7 @@ func TestByPrefix(t *testing.T) {
 				}
 				return nil
 			})
-			err := removal.ByPrefix(t.Context(), attach(t, front), c.prefix, nil)
+			err := removal.ByPrefix(t.Context(), attach(t, front), c.prefix, walk.Options{})
 			if left := conn.Keys(); !slices.Equal(left, c.left) || (err != nil) != c.fails {
 				t.Errorf("got %v, and %q are left; want %q", err, left, c.left)
 			}

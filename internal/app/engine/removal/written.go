@@ -90,6 +90,9 @@ type regenerator struct {
 // keys by inserting them, or by naming keys outside the families. In that case,
 // only the keys of such operations are collected.
 func (w *Written) regenerators(workload *workloads.Workload) []regenerator {
+	if w == nil {
+		return nil
+	}
 	var all []regenerator
 	preloads, streams := w.Sums()
 	every := regenerator{prefix: workload.Reach().Prefix}

@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/walk"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
@@ -19,9 +18,6 @@ import (
 )
 
 var keysUnexplained = notice.Define("replay_keys_unexplained", notice.Warning)
-
-// deletionsAtOnce is the length of a pipeline of RemoveStrays.
-const deletionsAtOnce = 500
 
 // RemoveStrays deletes the keys that scripts have named otherwise than in the recording. The target
 // must have been empty before the replay. Still, another client may have written to it since, so
@@ -56,28 +52,20 @@ func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, 
 
 // removeStraysIn cleans one database, and returns one of the keys that stay.
 func removeStraysIn(ctx context.Context, options redisclient.Options, s *replay.Survey) (other string, err error) {
-	client := redisclient.New(options)
+	client := walk.New(redisclient.New(options), walk.Options{})
 	defer client.Close()
-	var batch redisclient.Batch
-	flush := func() {
-		if len(batch) > 0 {
-			err = cmp.Or(client.Send(ctx, batch), batch.Err())
-			batch = nil
+	err = client.Scan(ctx, walk.Query{}, func(keys []string) error {
+		var batch redisclient.Batch
+		for _, key := range keys {
+			switch {
+			case admin.IsLock([]byte(key)) || admin.RunPrefix([]byte(key)) != "":
+			case s.ScriptsWrite([]byte(key)):
+				batch.Add("DEL", key)
+			default:
+				other = key
+			}
 		}
-	}
-	unscanned := inspect.Scan(ctx, client, "", math.MaxInt, func(key string) bool {
-		switch {
-		case admin.IsLock([]byte(key)) || admin.RunPrefix([]byte(key)) != "":
-		case s.ScriptsWrite([]byte(key)):
-			batch.Add("DEL", key)
-		default:
-			other = key
-		}
-		if len(batch) == deletionsAtOnce {
-			flush()
-		}
-		return err == nil
+		return cmp.Or(client.Send(ctx, batch), batch.Err())
 	})
-	flush()
-	return other, cmp.Or(err, unscanned)
+	return other, err
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
 	"slotbench/internal/redis/keyspace"
 	"slotbench/internal/text/human"
@@ -36,14 +37,17 @@ func CountOthers(ctx context.Context, cluster targets.Cluster, stats []targets.N
 	var beside, total, atLeast int64
 	var besideErr, totalErr error
 	db := cluster.Access().DB
+	all, _ := fanout.Map(ctx, stats, fanout.NoTimeout, func(ctx context.Context, i int, node targets.NodeStats) (keyspace.Keyspace, error) {
+		if reader, can := cluster.(targets.KeyspaceReader); can && !node.Replica {
+			return reader.Keyspace(ctx, i), nil
+		}
+		return keyspace.Counted(node.Keys), nil
+	})
 	for i, node := range stats {
 		if node.Replica {
 			continue
 		}
-		held := keyspace.Counted(node.Keys)
-		if reader, can := cluster.(targets.KeyspaceReader); can {
-			held = reader.Keyspace(ctx, i)
-		}
+		held := all[i]
 		add := func(sum *int64, first *error, keys known.Value[int64]) {
 			n, err := keys.Get()
 			*sum += n

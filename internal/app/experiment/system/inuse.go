@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/fanout"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
@@ -53,18 +55,14 @@ func othersLoad(ctx context.Context, cluster targets.Cluster) (perSec int64, err
 // seemsBusy reports whether the primaries' own rates add up to busyServer, or one
 // of them is unknown.
 func seemsBusy(ctx context.Context, cluster targets.Cluster, stats []targets.NodeStats) bool {
-	perSec := int64(0)
-	for i, node := range stats {
+	perSec, err := fanout.Map(ctx, stats, fanout.NoTimeout, func(ctx context.Context, i int, node targets.NodeStats) (int64, error) {
 		if node.Replica || node.Commands < 0 { // without the counter, there is nothing more to learn
-			continue
+			return 0, nil
 		}
 		info, _ := cluster.Command(ctx, i, "INFO", "stats")
-		own, err := serverinfo.Parse(info).Number("instantaneous_ops_per_sec").Get()
-		if perSec += own; err != nil {
-			return true
-		}
-	}
-	return perSec >= busyServer
+		return serverinfo.Parse(info).Number("instantaneous_ops_per_sec").Get()
+	})
+	return err != nil || lists.Sum(perSec) >= busyServer
 }
 
 // useSample is the time for which othersLoad counts the commands of a target that
