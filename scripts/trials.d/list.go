@@ -28,6 +28,7 @@ import (
 	"slotbench/scripts/trials.d/replication"
 	"slotbench/scripts/trials.d/reshardings"
 	"slotbench/scripts/trials.d/roundtrip"
+	"slotbench/scripts/trials.d/scale"
 	"slotbench/scripts/trials.d/simulate"
 	"slotbench/scripts/trials.d/sizes"
 	"slotbench/scripts/trials.d/soak"
@@ -392,6 +393,13 @@ var trials = []entry{
 		does:  "Measures the speed of the readers by number of threads",
 		after: "the readers of keys",
 		short: "-mb 5 -rounds 1 -server none",
+	},
+	{
+		part: ofAll, name: "scale", define: scale.Define,
+		does:  "Measures what runs and scans cost on 100 nodes, at 50 ms and beside 10 million keys",
+		after: "how nodes are asked or keys are walked",
+		short: "-nodes 4 -keys 100000 -unjudged",
+		needs: []need{redis},
 	},
 	{
 		part: ofAll, name: "harm", define: harm.Define,

@@ -3,9 +3,7 @@ package benchanalyze
 import (
 	"context"
 	"os"
-	"runtime"
 	"strconv"
-	"syscall"
 	"time"
 
 	"slotbench/internal/base/lists"
@@ -51,20 +49,11 @@ func (o *analyzeOptions) measure(ctx context.Context, analyze string, in input, 
 	return nil
 }
 
-// peakBytes returns the peak resident memory of a program.
-func peakBytes(r trial.Result) int64 {
-	peak := int64(r.State.SysUsage().(*syscall.Rusage).Maxrss)
-	if runtime.GOOS == "darwin" {
-		return peak
-	}
-	return peak << 10 // macOS reports bytes, all others kilobytes
-}
-
 // medianCost returns the median of each field over all runs.
 func medianCost(runs []trial.Result) cost {
 	return cost{
 		lists.Median(lists.Map(runs, func(r trial.Result) time.Duration { return r.Wall })),
 		lists.Median(lists.Map(runs, func(r trial.Result) time.Duration { return r.CPU })),
-		lists.Median(lists.Map(runs, peakBytes)),
+		lists.Median(lists.Map(runs, trial.Result.PeakBytes)),
 	}
 }

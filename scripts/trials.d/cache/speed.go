@@ -9,8 +9,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"runtime"
-	"syscall"
 	"time"
 
 	"slotbench/internal/text/human"
@@ -35,10 +33,7 @@ func measureSpeed(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	bytes := int64(result.State.SysUsage().(*syscall.Rusage).Maxrss)
-	if runtime.GOOS != "darwin" { // which alone counts bytes
-		bytes *= 1024
-	}
+	bytes := result.PeakBytes()
 	fmt.Printf("%s\n%s requests: %.1f s, %.1f s of CPU time, %s\n",
 		result.Stdout, human.Count(speedRequests), result.Wall.Seconds(), result.CPU.Seconds(), human.Bytes(bytes))
 	if result.Wall > maxTime || bytes > maxBytes {

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -21,6 +23,16 @@ type Result struct {
 // interruptLimit is how long Run waits for an interrupted program before killing
 // it.
 const interruptLimit = time.Minute
+
+// PeakBytes returns the largest resident memory of the program. Linux counts that of this
+// process at the program's start too, if it is larger.
+func (r Result) PeakBytes() int64 {
+	peak := int64(r.State.SysUsage().(*syscall.Rusage).Maxrss)
+	if runtime.GOOS == "darwin" {
+		return peak
+	}
+	return peak << 10
+}
 
 // Run runs a command line to completion. When ctx ends, the program is
 // interrupted as if by Ctrl-C. If the exit code is not 0, the error contains the
