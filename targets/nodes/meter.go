@@ -14,6 +14,7 @@ type Meter struct {
 	mu      sync.Mutex
 	cost    Cost
 	busy    time.Duration // for which nodes have worked since the last rest
+	payload time.Duration // the most that the keys of the next request can take
 	ended   time.Time     // of the last request
 	fastest time.Duration // of all requests; it stands for the time on the network
 
@@ -60,6 +61,23 @@ func (m *Meter) request(command []any) (done func()) {
 	return func() { m.note(before, trips, began, time.Now()) }
 }
 
+// What a request takes beyond these limits, the node or this program has spent on others.
+// Resting for that too would slow the moves most where a busy cluster needs them.
+const (
+	longestRequest = time.Millisecond     // without keys to move; CLUSTER NODES takes a fifth
+	longestPerByte = 50 * time.Nanosecond // of work; small keys take 35 ns on a slow machine
+)
+
+// carry notes the work, as workOf counts it, of the next request.
+func (m *Meter) carry(work int64) {
+	if m == nil {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.payload = time.Duration(work) * longestPerByte
+}
+
 // note adds a request of some round trips, which began after others.
 func (m *Meter) note(before, trips int, began, ended time.Time) {
 	m.mu.Lock()
@@ -69,7 +87,8 @@ func (m *Meter) note(before, trips int, began, ended time.Time) {
 		m.fastest = took
 	}
 	m.cost.Trips = max(m.cost.Trips, before+trips)
-	m.busy += max(0, min(took-time.Duration(trips)*m.fastest, ended.Sub(m.ended)))
+	m.busy += max(0, min(took-time.Duration(trips)*m.fastest, ended.Sub(m.ended), longestRequest+m.payload))
+	m.payload = 0
 	m.ended = ended
 }
 

@@ -144,6 +144,7 @@ func (m *mover) sendBatches(ctx context.Context, moving []*movingSlot, db int) (
 			commands = append(commands, m.listCommand(ctx, p))
 		}
 	}
+	meterOf(ctx).carry(workOf(keys, bytes))
 	began := time.Now()
 	answers, err := from.pipeline(ctx, time.Duration(len(moving))*m.how.Timeout+migrateSlack, commands)
 	if err != nil {

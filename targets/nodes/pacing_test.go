@@ -46,6 +46,19 @@ func TestRestsKeepTheShare(t *testing.T) {
 	}
 }
 
+func TestOnlyOwnWorkIsRestedFor(t *testing.T) {
+	for work, want := range map[int64]time.Duration{0: -restCredit, 10 << 20: 98 * time.Millisecond} {
+		began := time.Unix(1, 0)
+		ended := began.Add(100 * time.Millisecond)
+		m := Meter{fastest: time.Millisecond, settled: began}
+		m.carry(work)
+		m.note(0, 1, began, ended)
+		if got := m.due(ended, 0.5); got != want {
+			t.Errorf("after 100 ms for %d bytes, the rest is %v, want %v", work, got, want)
+		}
+	}
+}
+
 func TestBatchesFindTheirBlockingTime(t *testing.T) {
 	sizes := slices.Repeat([]int64{1536}, 1000)
 	for _, c := range []struct {

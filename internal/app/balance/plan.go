@@ -39,7 +39,7 @@ func (o *round) makePlan(ctx context.Context) (_ *Report, err error) {
 // tolerance, and consistent with the nodes' own memory statistics. If the first sizes
 // are not good enough, it reads the cluster again with a larger sample.
 func (o *round) accuratePlan(ctx context.Context) (*Report, error) {
-	if summary, measuredBy, err := o.WeighMoves(ctx); err == nil && o.plan.CheckMeasures(summary) == nil {
+	if summary, measuredBy, err := o.weighMoves(ctx); err == nil && o.plan.CheckMeasures(summary) == nil {
 		return o.planFrom(ctx, summary, measuredBy)
 	}
 	report, err := o.planOnce(ctx, o.Sample, !o.Replication)

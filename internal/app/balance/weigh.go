@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/footprint"
@@ -24,9 +25,25 @@ const sampledSlotEvery = 64
 // errReadAll means that all keys have to be read, or are so few that they may as well be.
 var errReadAll = errors.New("the nodes' own statistics cannot stand for the keys that stay")
 
-// WeighMoves reads what the moves of o.Plan need, and says how it has measured. After an
+// TimeReading measures how long --apply reads the cluster before and after the moves of
+// o.Plan. It fails where --apply would read all keys.
+func (o *Options) TimeReading(ctx context.Context) (time.Duration, error) {
+	began := time.Now()
+	if _, _, err := o.weighMoves(ctx); err != nil {
+		return 0, err
+	}
+	n, err := o.connect(ctx, true)
+	if err != nil {
+		return 0, err
+	}
+	defer n.Close()
+	_, _ = n.Strays(ctx) // only its time counts
+	return time.Since(began), nil
+}
+
+// weighMoves reads what the moves of o.Plan need, and says how it has measured. After an
 // error, the whole cluster must be read.
-func (o *Options) WeighMoves(ctx context.Context) (_ *keyset.Summary, measuredBy string, err error) {
+func (o *Options) weighMoves(ctx context.Context) (_ *keyset.Summary, measuredBy string, err error) {
 	if o.Plan == nil || len(o.Plan.Doubts) > 0 || o.Replication || o.SampleGiven { // doubts are tested against all keys
 		return nil, "", errReadAll
 	}

@@ -27,7 +27,7 @@ func TestWeighMoves(t *testing.T) {
 	ask("SETRANGE", "c", "33000000", "x")
 	moving := int(slot.Of([]byte("b")))
 	o := Options{URL: "redis://" + c.Access().Addrs[0], Plan: &rebalance.Plan{Moves: []rebalance.PlanMove{{Start: moving, End: moving, To: 1}}}}
-	summary, _, err := o.WeighMoves(t.Context())
+	summary, _, err := o.weighMoves(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func TestWeighMoves(t *testing.T) {
 		t.Errorf("got %d keys with %d bytes, want 2 with 33 MB", summary.Keys, summary.Bytes)
 	}
 	o.Plan.Doubts = []string{"a shard is missing"}
-	if _, _, err := o.WeighMoves(t.Context()); err == nil {
+	if _, _, err := o.weighMoves(t.Context()); err == nil {
 		t.Error("a plan with doubts is not tested against all keys")
 	}
 }

@@ -63,7 +63,7 @@ func (c *balanceCluster) balanceInRounds(ctx context.Context, l *ledger.Load) er
 		}
 		resting = append(resting, l.Latencies()...)
 		var r balanceReport
-		if _, err := trial.RunJSON(ctx, &r, c.apply("--format", "json", "--weights", weights)...); err != nil {
+		if _, err := trial.RunJSON(ctx, &r, c.apply("--max-latency", "150%", "--format", "json", "--weights", weights)...); err != nil {
 			return err
 		}
 		moving = append(moving, l.Latencies()...)

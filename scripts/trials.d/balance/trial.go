@@ -23,7 +23,7 @@ few of its slots hold large values. Under load, the trial then checks that
   redis-cli --cluster rebalance does nothing,
   analyze balance --apply brings max/mean to 1.05 or to the floor that it prints,
   no key is lost, and
-  the p99 latency of the load is at most 1.5 times the p99 without moves.
+  with --max-latency 150%, the p99 of the load is at most 1.5 times that without moves.
 
   scripts/trials balance                                    redis-server from PATH
   scripts/trials balance -server /opt/valkey/valkey-server  Valkey

@@ -167,10 +167,10 @@ func (r *round) runHeat(ctx context.Context, m racer) (s score, err error) {
 	}
 	defer l.Stop()
 	keys := c.KeyCount()
-	l.Latencies()
+	l.Waits()
 	began := time.Now()
 	moves, err := m.move(h, ctx)
-	s = score{command: time.Since(began).Seconds(), moves: moves.Seconds(), p99: trial.Percentile(l.Latencies(), 99).Seconds()}
+	s = score{command: time.Since(began).Seconds(), moves: moves.Seconds(), p99: trial.Percentile(l.Waits(), 99).Seconds()}
 	if err != nil {
 		return s, err
 	}

@@ -53,7 +53,7 @@ func (r *Report) methodsSection() human.Section {
 	row("  moving, measured", func(m Method) string { return someSeconds(m.MeasuredSeconds) })
 	row("  moving, extrapolated", func(m Method) string { return someSeconds(m.ExtrapolatedSeconds) })
 	row("  added for the network", func(m Method) string { return someSeconds(m.NetworkSeconds) })
-	row("of that, held by the latency guard", func(m Method) string { return someSeconds(m.ThrottledSeconds) })
+	row("of that, resting for the clients", func(m Method) string { return someSeconds(m.ThrottledSeconds) })
 	row("p99 before → during", func(m Method) string {
 		return human.Then(human.Optional(m.P99BeforeUS, human.Micros), human.Optional(m.P99DuringUS, human.Micros))
 	})

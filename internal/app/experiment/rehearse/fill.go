@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"slotbench/internal/app/balance"
 	"slotbench/internal/app/experiment/run"
@@ -120,10 +119,9 @@ func (r *rehearsal) fillDuration(row *Method, m *mover) {
 // timeReading measures how long the command takes to read a running source, if it only has to
 // weigh the slots that move.
 func (r *rehearsal) timeReading(ctx context.Context) {
-	began := time.Now()
 	command := balance.Options{URL: r.from.url, Access: r.e.Access, Plan: r.plan.File, Limits: balance.DefaultLimits()}
-	if _, _, err := command.WeighMoves(ctx); err == nil {
-		r.report.Source.ReadingSeconds = time.Since(began).Seconds()
+	if took, err := command.TimeReading(ctx); err == nil {
+		r.report.Source.ReadingSeconds = took.Seconds()
 	}
 }
 

@@ -101,6 +101,8 @@ type Node struct {
 	// maxmemory: 0 for none, and null if that is unknown.
 	UsedAfter  float64  `json:"used_memory_after"`
 	LimitBytes *float64 `json:"maxmemory"`
+	// MayEvict is set for a new node of a full cache, which needs no headroom.
+	MayEvict bool `json:"may_evict,omitempty"`
 
 	id       string
 	replicas []slot.Node
@@ -110,7 +112,12 @@ type Node struct {
 func (n *Node) leaves() bool { return n.SlotsBefore > 0 && n.SlotsAfter == 0 }
 
 // neededBytes returns the smallest maxmemory with which the balancer fills the node.
-func (n *Node) neededBytes() float64 { return n.UsedAfter / (1 - balance.DefaultHeadroom) }
+func (n *Node) neededBytes() float64 {
+	if n.MayEvict {
+		return n.UsedAfter
+	}
+	return n.UsedAfter / (1 - balance.DefaultHeadroom)
+}
 
 // overflows reports whether the node is known to lack room for what it receives.
 func (n *Node) overflows() bool {
@@ -121,6 +128,9 @@ func (n *Node) overflows() bool {
 func nodesOf(plan *planning.Report, from *source, limitBytes float64) (nodes []Node) {
 	all := footprint.Sum(from.summary.Servers())
 	servers := slices.Concat(from.summary.Servers(), from.empty)
+	fullCache := slices.ContainsFunc(servers, func(s footprint.Server) bool {
+		return s.Evicted > 0 && s.Limit > 0 && float64(s.Limited) >= (1-balance.DefaultHeadroom)*float64(s.Limit)
+	})
 	overhead := 1.0 // the memory that a byte of keys takes with the server's tables
 	if all.Compared && all.Keys > 0 {
 		overhead = max(1, float64(all.Keys+all.Tables)/float64(all.Keys))
@@ -129,7 +139,7 @@ func nodesOf(plan *planning.Report, from *source, limitBytes float64) (nodes []N
 		n := Node{
 			Name: cmp.Or(p.Addr, fmt.Sprint("node ", i)), New: i >= len(from.owners.Nodes), id: p.ID, replicas: from.replicas[p.ID],
 			SlotsBefore: p.SlotsBefore, SlotsAfter: p.SlotsAfter, BytesBefore: p.BytesBefore, BytesAfter: p.BytesAfter,
-			UsedAfter: p.BytesAfter * overhead,
+			UsedAfter: p.BytesAfter * overhead, MayEvict: fullCache && p.SlotsBefore == 0,
 		}
 		if own := lists.Find(servers, func(s *footprint.Server) bool { return s.Addr == p.Addr }); own != nil {
 			n.UsedAfter = max(0, float64(own.Limited)+(p.BytesAfter-p.BytesBefore)*overhead)

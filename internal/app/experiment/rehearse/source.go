@@ -42,8 +42,8 @@ type Source struct {
 	Atomic             *bool    `json:"atomic"`
 	NodeTimeoutSeconds *float64 `json:"node_timeout_seconds"` // null: unknown
 	OpsPerSec          *float64 `json:"ops_per_sec"`          // null: unknown
-	// ReadingSeconds is how long the command takes to read a running cluster, before it
-	// moves slots.
+	// ReadingSeconds is how long the command takes to read a running cluster, before and
+	// after its moves.
 	ReadingSeconds float64 `json:"reading_seconds,omitempty"`
 	EvenLayout     bool    `json:"layout_assumed_even"`
 	Standalone     bool    `json:"standalone"` // it is a server outside any cluster

@@ -26,7 +26,8 @@ type Load struct {
 
 	addrs     []string
 	keys      Counters
-	mu        sync.Mutex // guards latencies
+	mu        sync.Mutex // guards the fields below
+	waits     []time.Duration
 	latencies []time.Duration
 }
 
@@ -59,7 +60,7 @@ func (l *Load) work(ctx context.Context, keys Counters, due time.Time, every tim
 			if await.Pause(ctx, wait) != nil {
 				break
 			}
-			began = time.Now() // a late timer is no latency, and would hide a millisecond of it
+			began = time.Now()
 		}
 		k := keys[turn/3%len(keys)]
 		var reply resp.Value
@@ -74,19 +75,29 @@ func (l *Load) work(ctx context.Context, keys Counters, due time.Time, every tim
 			l.Failed.Add(1)
 		}
 		l.mu.Lock()
-		l.latencies = append(l.latencies, time.Since(began))
+		l.latencies = append(l.latencies, time.Since(due))
+		l.waits = append(l.waits, time.Since(began))
 		l.mu.Unlock()
 		due = due.Add(every)
 	}
 	return fault
 }
 
-// Latencies returns those since the last call. They include the wait for an earlier request.
+// Latencies returns those since the last call, measured from the scheduled send times.
 func (l *Load) Latencies() []time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := l.latencies
 	l.latencies = nil
+	return all
+}
+
+// Waits is like Latencies, but leaves out the millisecond by which a timer may be late.
+func (l *Load) Waits() []time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	all := l.waits
+	l.waits = nil
 	return all
 }
 
