@@ -122,6 +122,38 @@ func (n *Nodes) viewOf(ctx context.Context, id string) (View, error) {
 	return view, nil
 }
 
+// KnownReplicas returns the servers that were seen as replicas, and are not in the list.
+// It asks nobody.
+func (n *Nodes) KnownReplicas() (replicas []slot.Node) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, id := range slices.Sorted(maps.Keys(n.shards.replicaOf)) {
+		if indexByID(n.nodes, id) < 0 {
+			replicas = append(replicas, n.shards.servers[id])
+		}
+	}
+	return replicas
+}
+
+// anyPrimaryView is FirstView, but goes on to the replicas, one of which may have been
+// promoted. In a cluster of one shard, nobody else can tell.
+func (n *Nodes) anyPrimaryView(ctx context.Context) (View, error) {
+	servers := slices.Clone(n.all())
+	for _, replica := range n.KnownReplicas() {
+		servers = append(servers, node{Node: replica})
+	}
+	return askAny(ctx, servers, func(ctx context.Context, asked node) (View, error) {
+		if asked.client != nil {
+			return asked.view(ctx)
+		}
+		view, err := n.viewOf(ctx, asked.ID)
+		if own, _ := view.Primary(asked.ID); err == nil && len(own.Owned) == 0 {
+			return View{}, fmt.Errorf("replica %s has not taken over", asked.Addr())
+		}
+		return view, err
+	})
+}
+
 // remember records the servers of a view.
 func (n *Nodes) remember(view View) {
 	n.mu.Lock()

@@ -44,11 +44,11 @@ func (n *Nodes) Takeovers() []targets.Switch {
 // currentView returns the view of the first node that answers, corrected by the
 // replicas if takeovers are followed.
 func (n *Nodes) currentView(ctx context.Context) (View, error) {
-	view, err := n.FirstView(ctx)
 	t := n.takeovers.Load()
 	if t == nil {
-		return view, err
+		return n.anyPrimaryView(ctx)
 	}
+	view, err := n.FirstView(ctx)
 	t.mu.Lock()
 	last := t.last
 	t.mu.Unlock()

@@ -46,7 +46,35 @@ func (c *cluster) Observe(ctx context.Context, node int, s slot.Slot) (targets.S
 			return targets.Sighting{Epoch: info.Int("cluster_current_epoch")}, err
 		})
 	}
-	return askAll(list[node], ask)
+	if len(ask) > 0 {
+		if seen, err := askAll(list[node], ask); err == nil {
+			return seen, nil
+		}
+	}
+	return c.observeByReplicas(ctx, list[node], s)
+}
+
+// observeByReplicas is Observe for a cluster in which no other primary answers.
+func (c *cluster) observeByReplicas(ctx context.Context, node slot.Node, s slot.Slot) (targets.Sighting, error) {
+	var ask []func() (targets.Sighting, error)
+	for _, replica := range c.Nodes.KnownReplicas() {
+		if len(ask) == observers || c.onSameSide(node, replica) {
+			continue
+		}
+		ask = append(ask, func() (targets.Sighting, error) {
+			one := c.Nodes.Beside(replica)
+			defer one.Close()
+			view, err := one.View(ctx, 0)
+			if err != nil {
+				return targets.Sighting{}, err
+			}
+			info, err := one.ClusterInfo(ctx, 0)
+			seen := sightingIn(view, node.ID, s)
+			seen.Epoch = info.Int("cluster_current_epoch")
+			return seen, err
+		})
+	}
+	return askAll(node, ask)
 }
 
 // askAll calls all functions at the same time, and merges their results. It

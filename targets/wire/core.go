@@ -89,6 +89,7 @@ type core struct {
 	merge       merge
 	cap         rateCap
 	lastOther   int              // index of the node that otherNode returned last
+	hasStandbys bool             // addStandbys has been called
 	waiting     []*node          // open loop: nodes with requests in their queue
 	connecting  []*node          // open loop: nodes to which not every client is connected yet
 	openConns   int              // number of open connections

@@ -64,7 +64,24 @@ func (c *core) otherNode(n *node) *node {
 			unknown = other
 		}
 	}
+	if unknown == nil && c.addStandbys() {
+		return c.otherNode(n)
+	}
 	return unknown
+}
+
+// addStandbys adds the cluster's replicas to the nodes, and reports whether any was new.
+// If no primary answers, as in a cluster of one shard, only a replica knows the new owner.
+func (c *core) addStandbys() bool {
+	if c.hasStandbys {
+		return false
+	}
+	c.hasStandbys = true
+	before := len(c.nodes)
+	for _, addr := range c.book.roster.Replicas() {
+		c.growNodes(int(c.book.index(addr)) + 1)
+	}
+	return len(c.nodes) > before
 }
 
 // unwritten removes and returns the next request that waits for a node, or nil.
@@ -138,7 +155,7 @@ func (c *core) askOthers(k *conn, f *flight, text []byte, now int64) bool {
 // this slot in place of another node. If it did not own the slot, it would have
 // redirected the request.
 func (c *core) servedElsewhere(n *node, f *flight, now int64) {
-	if !f.Status.Succeeded() || n.readReplica {
+	if !f.Status.Succeeded() || (n.readReplica && !f.Write) {
 		return
 	}
 	s := int(f.Slot) >> c.shift

@@ -97,6 +97,22 @@ func (r *Roster) Members() (members []Member) {
 	return members
 }
 
+// Replicas returns the announced addresses of the servers without slots, in sorted order.
+func (r *Roster) Replicas() (addrs []string) {
+	if r == nil {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for name, m := range r.members {
+		if len(m.Owned) == 0 && name == m.Addr() {
+			addrs = append(addrs, name)
+		}
+	}
+	slices.Sort(addrs)
+	return addrs
+}
+
 // Expect returns what a connection must prove that reaches the announced address by
 // dialing another, or the same.
 func (r *Roster) Expect(announced, dialed string) Expected { return Expected{r, announced, dialed} }
