@@ -111,6 +111,9 @@ func (s *Spec) apply(o Options) (*Spec, error) {
 		for i := range e.Preload {
 			e.Preload[i].cut(o.Keys)
 		}
+		if o.Keys > MaxTags && o.Keys <= MaxKeys && s.Commands == nil && s.Validate() == nil {
+			e.enlargeTags()
+		}
 	}
 	if o.Content != "" {
 		e.Content = o.Content
@@ -149,6 +152,25 @@ func (s *Spec) apply(o Options) (*Spec, error) {
 		}
 	}
 	return &e, nil
+}
+
+// enlargeTags doubles the keys of each tag until there are at most MaxTags tags of unequal size.
+func (s *Spec) enlargeTags() {
+	for {
+		tags := int64(0)
+		larger := slices.Clone(s.Families)
+		for i, keys := range s.familyKeys() {
+			if t := s.Families[i].Tags; t != nil && t.Exponent > 0 {
+				tags += (keys-1)/t.KeysPerTag + 1
+				larger[i].Tags = new(*t)
+				larger[i].Tags.KeysPerTag = min(2*t.KeysPerTag, s.Keys)
+			}
+		}
+		if tags <= MaxTags {
+			return
+		}
+		s.Families = larger
+	}
 }
 
 func (s *Spec) usesSlot() bool {
