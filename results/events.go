@@ -79,7 +79,9 @@ type Outage struct {
 	Returned   *float64 `json:"returned_seconds"` // the node answered again
 	ReturnedAs string   `json:"returned_as"`      // "primary" or "replica"; "": it did not return
 
-	LostWrites *int64 `json:"lost_writes"` // keys in the node's slots whose last acknowledged write is gone; null: keys were not read back
+	LostWrites *int64 `json:"lost_writes"` // keys in the node's slots whose last acknowledged write is gone; null: unknown
+	// LostWritesAtLeast is true if some of these keys could not be checked.
+	LostWritesAtLeast bool `json:"lost_writes_at_least,omitempty" csv:"-"`
 
 	// SplitWrites is the number of writes that a partitioned node
 	// acknowledged before the partition healed. They are lost if

@@ -111,8 +111,8 @@ type Integrity struct {
 	// event killed or failed over. The target lost these keys because of
 	// the event, not because of the migration.
 	LostToEvents int64 `json:"lost_to_events"`
-	// Unchecked is the number of keys that could not be read, plus the writes that were
-	// not tracked. With any of them, Lost is a lower bound.
+	// Unchecked is the number of keys that could not be read or would not show a lost write,
+	// plus the writes that were not tracked. With any of them, Lost is a lower bound.
 	Unchecked int64 `json:"unchecked,omitempty" csv:"-"`
 	// Misreported is the number of keys whose value comes from a write that
 	// the server carried out, although the client got an error.

@@ -46,6 +46,16 @@ func undelivered(r *results.Record) (h harm) {
 	return h
 }
 
+// whyMoreUndelivered says why more messages may be lost than the run has counted, or returns "".
+func whyMoreUndelivered(r *results.Record) string {
+	for _, d := range r.Deliveries {
+		if d.Untold > 0 {
+			return human.Count(d.Untold) + " messages were not tracked"
+		}
+	}
+	return ""
+}
+
 // lostWrites counts the keys that lost an acknowledged write, or the writes that a node
 // acknowledged while it was cut off and replaced, if those are more. Later writes hide
 // these from the read-back.

@@ -126,7 +126,7 @@ func buildMetrics() []*Metric {
 			counting(failures, Metric{Name: "errors", Title: "errors", Unit: Share, Help: "requests that failed",
 				synonyms: []string{"failed", "failures", "error-rate"}}),
 			counting(undelivered, Metric{Name: "lost", Title: "messages lost", Unit: Share, Help: "messages that were lost",
-				whyNone: because("no receiver counted its messages; for keys, use lost-writes")}),
+				whyNone: because("no receiver counted its messages; for keys, use lost-writes"), whyMore: whyMoreUndelivered}),
 			counting(lostWrites, Metric{Name: "lost-writes", Title: "lost writes", Unit: gate.Count, Help: "keys that lost an acknowledged write",
 				whyNone: because("no key was read back"), whyMore: whyMoreLost, synonyms: []string{"lost-keys", "data-loss", "rpo"}}),
 			counting(duplicatedKeys, Metric{Name: "duplicated-keys", Title: "duplicated keys", Unit: gate.Count,

@@ -211,9 +211,9 @@ func splitText(e results.Event) string {
 
 // aftermathText describes the lost writes, and says if the node stayed away.
 func aftermathText(e results.Event) string {
-	text := "acknowledged writes: not read back"
+	text := "acknowledged writes: not all could be checked"
 	if lost := e.Outage.LostWrites; lost != nil {
-		text = fmt.Sprintf("%s lost an acknowledged write", human.Counted(*lost, "key"))
+		text = lostKeysText(e.Outage) + " lost an acknowledged write"
 		if e.Outage.SplitWrites != nil && *lost > 0 {
 			text += " that no later write replaced"
 		}

@@ -80,7 +80,7 @@ func outageFigures(rec *results.Record, e *results.Event) *human.Table {
 		failed = fmt.Sprintf("of the %s during the outage", human.Counted(during.Requests, "request"))
 	}
 	t.Add("failed", human.Count(e.Outage.Requests), failed)
-	t.Add("lost", human.Optional(lostWrites(e), human.Count), writesText(e))
+	t.Add("lost", atLeastIf(e.Outage.LostWritesAtLeast, human.Optional(lostWrites(e), human.Count)), writesText(e))
 	t.Add(outageLatencyRow(e)...)
 	return t
 }
@@ -394,10 +394,18 @@ func lostText(e *results.Event) string {
 	if split := e.Outage.SplitWrites; split != nil && *split > 0 && e.Successor != "" {
 		return human.Counted(*split, "acknowledged write") + " lost"
 	}
-	if lost := orZero(e.Outage.LostWrites); lost > 0 {
-		return "the last acknowledged write of " + human.Counted(lost, "key") + " lost"
+	if orZero(e.Outage.LostWrites) > 0 {
+		return "the last acknowledged write of " + lostKeysText(e.Outage) + " lost"
 	}
 	return ""
+}
+
+// lostKeysText returns the known number of keys that lost a write.
+func lostKeysText(o *results.Outage) string {
+	if o.LostWritesAtLeast {
+		return "at least " + human.Counted(*o.LostWrites, "key")
+	}
+	return human.Counted(*o.LostWrites, "key")
 }
 
 // clauses joins the parts that are not empty with semicolons.

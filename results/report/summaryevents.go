@@ -69,8 +69,8 @@ func nodeTimeoutText(rec *results.Record, e *results.Event) string {
 
 // writesText says whether an outage has lost acknowledged writes.
 func writesText(e *results.Event) string {
-	if e.Outage.LostWrites == nil && e.Outage.SplitWrites == nil {
-		return "acknowledged writes were not read back"
+	if e.Outage.LostWrites == nil {
+		return cmp.Or(lostText(e), "not all acknowledged writes could be checked")
 	}
 	return cmp.Or(lostText(e), "no key lost its last acknowledged write")
 }
@@ -153,8 +153,9 @@ func otherEventsSection(rec *results.Record) human.Section {
 			if m != nil && (m.Lost > 0 || allReadBack(rec)) {
 				lost = &m.Lost
 			}
+			bound := orZero(e.Outage).LostWritesAtLeast || (m != nil && m.Lost > 0 && !allReadBack(rec))
 			t.Add(name, human.Seconds(e.AtSeconds), human.Seconds(e.Seconds), windowP99(e.During), windowErrors(e.During),
-				eventPause(e), human.Optional(lost, human.Count))
+				eventPause(e), atLeastIf(bound, human.Optional(lost, human.Count)))
 		}
 	}
 	s.Notes = append(s.Notes, more(summaryEvents, len(t.Rows), "event")...)

@@ -14,9 +14,14 @@ import (
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/app/engine/verdict"
+	"slotbench/internal/base/host"
 	"slotbench/internal/load/request"
 	"slotbench/targets"
 )
+
+// ledgerMemoryParts limits the ledger to an eighth of the free memory: a million written keys for
+// each GB. The garbage collector may take as much again, and local servers need the rest.
+const ledgerMemoryParts = 8
 
 // openDriver opens the driver of the load, and the records that span all phases.
 func (e *engine) openDriver() (err error) {
@@ -29,6 +34,7 @@ func (e *engine) openDriver() (err error) {
 	}
 	workers := e.driver.Workers()
 	e.ledger = consistency.NewLedger(e.ledgerSlots(), workers)
+	e.ledger.Allow(host.FreeBytes() / ledgerMemoryParts)
 	if e.cleansUp() && e.Trace == nil && e.cleanUpWay(0) == removal.ByRequests {
 		e.written = removal.NewWritten(workers, e.preloaders())
 	}
@@ -103,7 +109,7 @@ func (e *engine) sendAsIs(ctx context.Context, load request.Load, sink request.S
 	if e.cleansUp() {
 		e.changes.LogKeys(ctx)
 	}
-	load.Sink = e.sink(sink)
+	load.Sink = e.sink(sink, load.Fills && e.recomputesPreload())
 	load.DrainNanos = int64(e.Drain)
 	if e.FillMisses {
 		load.Refill = e.Workload.Refill(e.driver.Workers(), e.cleansUp())
@@ -132,10 +138,10 @@ func (e *engine) sendAsIs(ctx context.Context, load request.Load, sink request.S
 }
 
 // sink returns a sink for the requests of a phase. It combines own, the phase's
-// own sink, with the sinks for the whole run.
-func (e *engine) sink(own request.Sink) request.Sink {
+// own sink, with the sinks for the whole run. The ledger needs no requests that it recomputes.
+func (e *engine) sink(own request.Sink, recomputed bool) request.Sink {
 	all := sinks.Join(own)
-	if e.ledger != nil && len(e.ledgerSlots()) > 0 {
+	if e.ledger != nil && !recomputed && len(e.ledgerSlots()) > 0 {
 		e.ledger.NextPhase()
 		all = append(all, e.ledger)
 	}

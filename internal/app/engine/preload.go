@@ -73,6 +73,9 @@ func (e *engine) preload(ctx context.Context) (err error) {
 	if e.rec.Preload.Errors > 0 {
 		return nil
 	}
+	if e.ledger != nil && e.recomputesPreload() {
+		e.ledger.Preloaded(func() request.Source { return e.Workload.PreloadFor(parts.SteadyRate, 0, 1) })
+	}
 	placed, notices := e.metrics.CheckPlaced(ctx, e.locks.Keys())
 	if placed != nil {
 		e.accounts().Keys = placed
@@ -80,6 +83,10 @@ func (e *engine) preload(ctx context.Context) (err error) {
 	e.note(notices)
 	return nil
 }
+
+// recomputesPreload reports whether the ledger makes the preload's writes again instead of
+// storing them. Commands may write a key several times, in an order that only the run shows.
+func (e *engine) recomputesPreload() bool { return e.Trace == nil && !e.Workload.HasCommands() }
 
 // sendPreload sends a preload, or one of its stages. Every request must succeed,
 // except in a verbatim workload: its original goes on, and the verdict names the errors.

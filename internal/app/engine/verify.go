@@ -15,7 +15,8 @@ import (
 	"slotbench/targets"
 )
 
-// verifyTimeout is the time limit for reading keys back.
+// verifyTimeout is the time limit for preparing the read-back. The reading itself takes as
+// long as the keys need, and each of its requests has a timeout.
 const verifyTimeout = 60 * time.Second
 
 // verify waits until the nodes agree on the owners of the migrated slots. Then
@@ -29,13 +30,9 @@ func (e *engine) verify(ctx context.Context) error {
 		return nil
 	}
 	e.watch.Enter(progress.Verifying, 0, 0, nil)
-	timeout := verifyTimeout
-	if perSec := e.statement.PerSec; perSec > 0 {
-		timeout += time.Duration(float64(e.Workload.Keys()) / perSec * float64(time.Second))
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	preparing, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
-	topology, warnings, err := readback.AwaitOwners(ctx, e.Cluster, e.timeline.NewOwners(), e.nodes.Disturbed)
+	topology, warnings, err := readback.AwaitOwners(preparing, e.Cluster, e.timeline.NewOwners(), e.nodes.Disturbed)
 	if err != nil {
 		return fmt.Errorf("after the events: %w", err)
 	}
@@ -47,7 +44,7 @@ func (e *engine) verify(ctx context.Context) error {
 	}
 	defer values.Close()
 	if e.coordinator != nil {
-		if err := e.coordinator.GatherLedger(ctx, e.ledger); err != nil {
+		if err := e.coordinator.GatherLedger(preparing, e.ledger); err != nil {
 			return fmt.Errorf("read-back: %w", err)
 		}
 	}
@@ -66,7 +63,7 @@ func (e *engine) verify(ctx context.Context) error {
 	if n := integrity.Misreported; n > 0 {
 		e.rec.Notify(failedWritesApplied.Newf("%d keys hold the value of a write that failed for the client: the server had carried it out", n))
 	}
-	if integrity.Unknown > 0 && integrity.Note != "" {
+	if integrity.Unknown+integrity.Unchecked > 0 && integrity.Note != "" {
 		e.rec.Notify(readbackIncomplete.Newf("read back: %s", integrity.Note))
 	}
 	return nil

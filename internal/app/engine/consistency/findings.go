@@ -21,7 +21,7 @@ type Findings struct {
 	Untracked bool
 
 	present, exempt, unreadable int64
-	evicted                     int64
+	evicted, crowded            int64
 	Evicts                      bool // some node has evicted keys, so a missing key may not be a lost write
 	firstError                  error
 	Risked                      map[slot.Slot]bool
@@ -29,8 +29,9 @@ type Findings struct {
 }
 
 // Damage counts the damaged keys of a slot: those that were lost, those that
-// exist on two nodes, and those whose state is unknown.
-type Damage struct{ Lost, Doubled, Unknown int64 }
+// exist on two nodes, and those whose state is unknown. Unchecked keys may have lost a
+// write that the read-back cannot see.
+type Damage struct{ Lost, Doubled, Unknown, Unchecked int64 }
 
 // Count adds the given damage to the totals for the key's slot.
 func (f *Findings) Count(key string, more Damage) {
@@ -39,7 +40,7 @@ func (f *Findings) Count(key string, more Damage) {
 	}
 	s := slot.Of([]byte(key))
 	sum := f.BySlot[s]
-	f.BySlot[s] = Damage{sum.Lost + more.Lost, sum.Doubled + more.Doubled, sum.Unknown + more.Unknown}
+	f.BySlot[s] = Damage{sum.Lost + more.Lost, sum.Doubled + more.Doubled, sum.Unknown + more.Unknown, sum.Unchecked + more.Unchecked}
 }
 
 // Add judges the value that the owner of a key returned, and counts the result
@@ -50,7 +51,7 @@ func (f *Findings) Add(key string, a *Account, value []byte, present bool, unrea
 		out.Keys++
 		out.Unknown++
 		f.Count(key, Damage{Unknown: 1})
-		out.Unchecked++
+		f.unchecked(key, out)
 		f.unreadable++
 		f.firstError = cmp.Or(f.firstError, unread)
 		return
@@ -61,9 +62,17 @@ func (f *Findings) Add(key string, a *Account, value []byte, present bool, unrea
 	found, text := a.Judge(key, value, present)
 	if found == FoundLost && !present && f.Evicts {
 		f.evicted++
+		f.unchecked(key, out)
 		return
 	}
+	// A migration moves whole keys, but a failover takes them back to an earlier state.
+	hidesRollback := found == FoundExempt || (found != FoundLost && a.Unstamped && a.Rewritten)
+	if found == FoundCrowded || (hidesRollback && f.Risked[slot.Of([]byte(key))]) {
+		f.unchecked(key, out)
+	}
 	switch found {
+	case FoundCrowded:
+		f.crowded++
 	case FoundExempt:
 		f.exempt++
 		return
@@ -80,6 +89,12 @@ func (f *Findings) Add(key string, a *Account, value []byte, present bool, unrea
 		f.lost(key, text, out)
 	}
 	out.Keys++
+}
+
+// unchecked counts a key that may have lost a write without showing it.
+func (f *Findings) unchecked(key string, out *results.Integrity) {
+	out.Unchecked++
+	f.Count(key, Damage{Unchecked: 1})
 }
 
 // errUnserved means that an event took a node out of service, and that no other
@@ -118,10 +133,11 @@ func (f *Findings) Note(dropped int64) string {
 		}
 	}
 	add(f.present, "%d keys were only checked for presence: a write left no version in them")
+	add(f.crowded, "%d keys were only checked for presence: more than %d writes overlapped", maxVersions)
 	add(f.exempt, "%d keys were left out: the load deletes them or lets them expire")
 	add(f.evicted, "%d keys were left out: they are gone, and nodes have evicted keys")
 	add(f.unreadable, "%d keys could not be read: %v", f.firstError)
-	add(dropped, "%d writes to keys beyond the ledger's limit were not tracked")
+	add(dropped, "%d writes were not tracked, since loadgen had no memory for more keys")
 	return strings.Join(parts, "; ")
 }
 

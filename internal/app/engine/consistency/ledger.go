@@ -11,6 +11,7 @@ import (
 	"bytes"
 	"encoding/gob"
 	"fmt"
+	"maps"
 	"slices"
 
 	"slotbench/internal/base/hash"
@@ -18,12 +19,11 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// The limits of a Ledger. It counts writes to keys beyond maxLedgerKeys, but
-// does not check those keys. If more than maxVersions writes to a key overlap,
-// it only checks that the key exists.
+// The limits of a Ledger. What they cut off counts as unchecked.
 const (
-	maxLedgerKeys = 1 << 20
-	maxVersions   = 64
+	// defaultLedgerBytes holds about a million keys, which an agent can still send at once.
+	defaultLedgerBytes = 128 << 20
+	maxVersions        = 64 // overlapping writes to one key
 )
 
 // candidate is a write that may have set a key's final value. Its stream and
@@ -52,14 +52,23 @@ const (
 //
 // The fields are exported only so that State can encode them.
 type Account struct {
+	Traits
 	Newest     int64 // time when the latest acknowledged write was sent
 	Candidates []candidate
-	Acked      bool // a write was acknowledged, so the key must exist
-	Unstamped  bool // a written value contains no version, so only the key's presence is checked
-	Unknown    bool // the outcome of a write is unknown
-	Exempt     bool // a write may have removed the key, or may let it expire
-	Crowded    bool // more than maxVersions writes overlapped
+	Omitted    int64 // the latest Done of the candidates beyond maxVersions; 0: there were none
 }
+
+// Traits says which kinds of writes a key has had.
+type Traits struct {
+	Acked     bool // a write was acknowledged, so the key must exist
+	Rewritten bool // several were, so the key's presence does not prove the last one
+	Unstamped bool // a written value contains no version, so only the key's presence is checked
+	Unknown   bool // the outcome of a write is unknown
+	Exempt    bool // a write may have removed the key, or may let it expire
+}
+
+// crowded reports whether the final value may come from a write that is not in Candidates.
+func (a *Account) crowded() bool { return a.Omitted > 0 && a.Omitted >= a.Newest }
 
 // Ledger holds an Account for every key in the watched slots that the load
 // wrote. Each worker has a part of its own, so Record takes no lock.
@@ -71,7 +80,8 @@ type Account struct {
 type Ledger struct {
 	watched []bool // for each slot, whether its writes are recorded
 	shards  []ledgerShard
-	base    int64 // start of the current phase, in the ledger's time
+	preload func() request.Source // see Preloaded; may be nil
+	base    int64                 // start of the current phase, in the ledger's time
 	// Slack is the largest difference between the clocks of the machines
 	// that write, in nanoseconds. Two writes that are closer together than
 	// this count as overlapping.
@@ -79,14 +89,14 @@ type Ledger struct {
 }
 
 type ledgerShard struct {
-	keys    map[string]*Account
-	last    int64 // time when the latest write ended, in the ledger's time
-	limit   int
-	dropped int64    // number of writes to keys beyond the limit
-	missed  []uint64 // bit set with the hashes of those keys; nil if there are none
-	written []written
-	args    [][]byte
-	_       [64]byte // keeps the workers' accounts on separate cache lines
+	keys       table
+	last       int64 // time when the latest write ended, in the ledger's time
+	limitBytes int64
+	dropped    int64    // number of writes to keys beyond the limit
+	missed     []uint64 // bit set with the hashes of those keys; nil if there are none
+	written    []written
+	args       [][]byte
+	_          [64]byte // keeps the workers' accounts on separate cache lines
 }
 
 // NewLedger returns a ledger that records the writes to the given slots.
@@ -96,11 +106,15 @@ func NewLedger(slots []slot.Slot, workers int) *Ledger {
 	for _, s := range slots {
 		l.watched[s] = true
 	}
-	for i := range l.shards {
-		l.shards[i].keys = make(map[string]*Account)
-		l.shards[i].limit = maxLedgerKeys / workers
-	}
+	l.Allow(defaultLedgerBytes)
 	return l
+}
+
+// Allow raises the memory that the ledger may take. Call it only while no worker records.
+func (l *Ledger) Allow(bytes int64) {
+	for i := range l.shards {
+		l.shards[i].limitBytes = max(l.shards[i].limitBytes, bytes/int64(len(l.shards)))
+	}
 }
 
 // NextPhase begins a new phase. Call it only while no worker records.
@@ -153,22 +167,32 @@ func (l *Ledger) Record(worker int, r *request.Request) {
 // note adds a write to one key. If the write's outcome is unknown, done holds
 // doneNever or doneGivenUp.
 func (s *ledgerShard) note(w written, sent, done int64) {
-	unknown := done >= doneGivenUp
-	a := s.keys[string(w.key)]
-	if a == nil {
-		if len(s.keys) >= s.limit {
+	i, place, found := s.keys.find(w.key)
+	if !found {
+		if s.keys.bytes >= s.limitBytes {
 			s.dropped++
 			s.miss(w.key)
 			return
 		}
-		a = &Account{}
-		s.keys[string(w.key)] = a
+		i = s.keys.add(w.key, place)
 	}
+	s.keys.open(i).note(w, sent, done)
+	s.keys.store(i)
+}
+
+func (a *Account) note(w written, sent, done int64) {
+	unknown := done >= doneGivenUp
 	a.Unknown = a.Unknown || unknown
-	switch w.effect {
-	case effectExempt:
+	if w.effect == effectExempt {
 		a.Exempt = true
 		return
+	}
+	if !unknown {
+		a.Rewritten = a.Acked
+		a.Acked = true
+		a.supersede(sent)
+	}
+	switch w.effect {
 	case effectPresent:
 		a.Unstamped = true
 	case effectValue:
@@ -179,10 +203,6 @@ func (s *ledgerShard) note(w written, sent, done int64) {
 		}
 		a.add(candidate{stream, seq, done})
 	}
-	if !unknown {
-		a.Acked = true
-		a.supersede(sent)
-	}
 }
 
 // add adds a version that may be the key's final value, unless an acknowledged
@@ -192,7 +212,7 @@ func (a *Account) add(c candidate) {
 		return
 	}
 	if len(a.Candidates) >= maxVersions {
-		a.Crowded = true
+		a.Omitted = max(a.Omitted, c.Done)
 		return
 	}
 	a.Candidates = append(a.Candidates, c)
@@ -210,37 +230,16 @@ func (a *Account) supersede(sent int64) {
 
 // merge adds the writes that another worker recorded for the same key.
 func (a *Account) merge(b *Account) {
+	a.Rewritten = a.Rewritten || b.Rewritten || (a.Acked && b.Acked)
 	a.Acked = a.Acked || b.Acked
 	a.Unstamped = a.Unstamped || b.Unstamped
 	a.Unknown = a.Unknown || b.Unknown
 	a.Exempt = a.Exempt || b.Exempt
-	a.Crowded = a.Crowded || b.Crowded
+	a.Omitted = max(a.Omitted, b.Omitted)
 	a.supersede(b.Newest)
 	for _, c := range b.Candidates {
 		a.add(c)
 	}
-}
-
-// Accounts returns the merged accounts of all workers by key, and the number of
-// writes that were not recorded. Call it only after all workers have stopped
-// recording.
-func (l *Ledger) Accounts() (keys map[string]*Account, dropped int64) {
-	keys = make(map[string]*Account)
-	for i := range l.shards {
-		dropped += l.shards[i].dropped
-		for key, b := range l.shards[i].keys {
-			a := keys[key]
-			if a == nil {
-				a = &Account{}
-				keys[key] = a
-			}
-			a.merge(b)
-		}
-	}
-	for key, a := range keys {
-		a.Exempt = a.Exempt || dropped > 0 && l.missed(key)
-	}
-	return keys, dropped
 }
 
 // Finding is the result of comparing a key's value with the recorded writes.
@@ -253,6 +252,7 @@ const (
 	FoundUnknown                 // the outcome of some write is unknown, and the value is possible
 	FoundExempt                  // the load may have removed the key
 	FoundUnjudged                // no write to the key was acknowledged, so nothing can be lost
+	FoundCrowded                 // the value may come from one of too many overlapping writes
 )
 
 // Judge compares the value that a key's owner returned with the recorded
@@ -271,9 +271,11 @@ func (a *Account) Judge(key string, value []byte, present bool) (Finding, string
 	stream, seq, ok := request.ReadStamp(value, []byte(key))
 	possible := ok && slices.ContainsFunc(a.Candidates, func(c candidate) bool { return c.Stream == stream && c.Seq == seq })
 	switch {
-	case a.Unknown && (possible || a.Unstamped || a.Crowded):
+	case a.crowded() && !possible && !a.Unstamped:
+		return FoundCrowded, ""
+	case a.Unknown && (possible || a.Unstamped):
 		return FoundUnknown, ""
-	case a.Unstamped || a.Crowded:
+	case a.Unstamped:
 		return FoundPresent, ""
 	case possible:
 		return FoundVersion, ""
@@ -314,7 +316,7 @@ func (s *ledgerShard) miss(key []byte) {
 }
 
 // missed reports whether the key's Account may lack writes.
-func (l *Ledger) missed(key string) bool {
+func (l *Ledger) missed(key []byte) bool {
 	hash := hash.FNV1a(key) % missedBits
 	for i := range l.shards {
 		if missed := l.shards[i].missed; missed != nil && missed[hash/64]&(1<<(hash%64)) != 0 {
@@ -359,8 +361,7 @@ func (l *Ledger) ExtendTo(worker int, last int64) {
 // State encodes all accounts; Add reads them in another process. Call State
 // only after all workers have stopped recording.
 func (l *Ledger) State() ([]byte, error) {
-	accounts, dropped := l.Accounts()
-	s := state{Keys: accounts, Dropped: dropped}
+	s := state{Keys: maps.Collect(l.All(func(slot.Slot) bool { return true })), Dropped: l.Dropped()}
 	for i := range l.shards {
 		s.Missed = addBits(s.Missed, l.shards[i].missed)
 	}
@@ -399,11 +400,12 @@ func (l *Ledger) Add(worker int, text []byte) error {
 	shard.dropped += s.Dropped
 	shard.missed = addBits(shard.missed, s.Missed)
 	for key, b := range s.Keys {
-		if a := shard.keys[key]; a != nil {
-			a.merge(b)
-		} else {
-			shard.keys[key] = b
+		i, place, found := shard.keys.find([]byte(key))
+		if !found {
+			i = shard.keys.add([]byte(key), place)
 		}
+		shard.keys.open(i).merge(b)
+		shard.keys.store(i)
 	}
 	return nil
 }

@@ -42,8 +42,8 @@ func TestAddedLedgers(t *testing.T) {
 		}
 		all.ExtendTo(machine, own.Last())
 	}
-	want, _ := one.Accounts()
-	got, _ := all.Accounts()
+	want, _ := accountsOf(one)
+	got, _ := accountsOf(all)
 	if len(want) != 2 || len(want["a"].Candidates) != 2 || !reflect.DeepEqual(want, got) {
 		t.Errorf("%+v\nwant %+v", got["a"], want["a"])
 	}
@@ -62,7 +62,7 @@ func TestSlack(t *testing.T) {
 		l.Slack = slack
 		l.Record(0, set(key, 1, 100, 200))
 		l.Record(0, set(key, 2, 250, 300))
-		accounts, _ := l.Accounts()
+		accounts, _ := accountsOf(l)
 		if got := len(accounts[key].Candidates); got != want {
 			t.Errorf("with a slack of %d, %d versions are possible, want %d", slack, got, want)
 		}

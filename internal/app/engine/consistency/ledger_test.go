@@ -54,7 +54,7 @@ func TestWritesThatFailedForTheClient(t *testing.T) {
 		l := NewLedger([]slot.Slot{slot.Of([]byte(ledgerKey))}, 1)
 		l.Record(0, ended(request.OK, 1, 2, "SET", ledgerKey, stamped(ledgerKey, 0, 1)))
 		l.Record(0, test.write)
-		accounts, _ := l.Accounts()
+		accounts, _ := accountsOf(l)
 		value := []byte(stamped(ledgerKey, 0, 2))
 		var out results.Integrity
 		new(Findings).Add(ledgerKey, accounts[ledgerKey], value, true, nil, &out)
@@ -130,7 +130,7 @@ func TestLedgerJudges(t *testing.T) {
 			for i, w := range test.writes {
 				l.Record(i%workers, w)
 			}
-			accounts, dropped := l.Accounts()
+			accounts, dropped := accountsOf(l)
 			if dropped != 0 || accounts[ledgerKey] == nil {
 				t.Fatalf("%s: no account, %d dropped", name, dropped)
 			}
@@ -155,18 +155,18 @@ func TestLedgerWatchesOnlyItsSlots(t *testing.T) {
 	read := ended(request.OK, 1, 2, "GET", "in")
 	read.Write = false
 	l.Record(0, read)
-	if accounts, _ := l.Accounts(); len(accounts) != 1 || accounts["in"] == nil {
+	if accounts, _ := accountsOf(l); len(accounts) != 1 || accounts["in"] == nil {
 		t.Fatalf("got accounts %v, want one for the watched key only", accounts)
 	}
 }
 
 func TestLedgerLimits(t *testing.T) {
 	l := NewLedger([]slot.Slot{slot.Of([]byte("{t}"))}, 1)
-	l.shards[0].limit = 3
+	l.shards[0].limitBytes = 3 * entryBytes
 	for i := range 5 {
 		l.Record(0, ended(request.OK, 1, 2, "SET", fmt.Sprintf("{t}%d", i), "v"))
 	}
-	accounts, dropped := l.Accounts()
+	accounts, dropped := accountsOf(l)
 	if len(accounts) != 3 || dropped != 2 {
 		t.Errorf("%d accounts and %d dropped, want 3 and 2", len(accounts), dropped)
 	}
@@ -177,10 +177,10 @@ func TestLedgerLimits(t *testing.T) {
 	for i := range maxVersions + 9 {
 		l.Record(0, ended(request.OK, 1, 1000, "SET", ledgerKey, stamped(ledgerKey, int32(i), 1)))
 	}
-	accounts, _ = l.Accounts()
+	accounts, _ = accountsOf(l)
 	a := accounts[ledgerKey]
-	if got, _ := a.Judge(ledgerKey, []byte(stamped(ledgerKey, maxVersions+5, 1)), true); got != FoundPresent {
-		t.Errorf("crowded key: got finding %d, want %d", got, FoundPresent)
+	if got, _ := a.Judge(ledgerKey, []byte(stamped(ledgerKey, maxVersions+5, 1)), true); got != FoundCrowded {
+		t.Errorf("crowded key: got finding %d, want %d", got, FoundCrowded)
 	}
 	if got, _ := a.Judge(ledgerKey, nil, false); got != FoundLost {
 		t.Errorf("absent crowded key: got finding %d, want %d", got, FoundLost)
@@ -206,7 +206,7 @@ func TestLedgerAgainstRegister(t *testing.T) {
 			}
 			l.Record(random.IntN(3), ended(request.OK, sent, done, "SET", ledgerKey, value))
 		}
-		accounts, _ := l.Accounts()
+		accounts, _ := accountsOf(l)
 		if got, text := accounts[ledgerKey].Judge(ledgerKey, []byte(final), true); got != FoundVersion {
 			t.Fatalf("seed %d: finding %d: %s", seed, got, text)
 		}

@@ -23,21 +23,25 @@ func (n *Nodes) WithLosses(o Outcomes, owners *slot.Topology, examined map[slot.
 
 // fillLost records for each outage how many keys lost an acknowledged write. It
 // skips outages whose keys could not be read, because no node serves their
-// slots. With a full ledger it never records 0.
+// slots. If some keys could not be checked, the number is a lower bound, and never 0.
 func (n *Nodes) fillLost(events []results.Event, topology *slot.Topology, examined map[slot.Slot]bool, found *consistency.Findings) {
 	for _, s := range append(n.allOutages(), n.timeline.steps...) {
 		if s.event == 0 || !s.Kind.Has(timeline.Interrupts) || events[s.event-1].Outage == nil {
 			continue
 		}
-		lost, read := int64(0), true
+		lost := int64(0)
+		read := true
+		exact := !found.Untracked
 		for _, risked := range s.risked {
 			owner := topology.Owner(risked)
 			read = read && owner >= 0 && !n.IsDown(owner) && examined[risked]
 			lost += found.BySlot[risked].Lost
+			exact = exact && found.BySlot[risked].Unchecked == 0
 		}
-		if read && (lost > 0 || !found.Untracked) {
+		if read && (lost > 0 || exact) {
 			described := *events[s.event-1].Outage
 			described.LostWrites = &lost
+			described.LostWritesAtLeast = !exact
 			events[s.event-1].Outage = &described
 		}
 	}

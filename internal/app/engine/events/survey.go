@@ -17,7 +17,7 @@ import (
 // node's slots. Then it only asks the node itself whether it answers again.
 const (
 	surveyEvery = 25 * time.Millisecond
-	surveyLimit = time.Minute // how long, at most, the other servers are polled
+	surveyLimit = time.Minute // after this time, the other servers are asked only every returnEvery
 	returnEvery = 500 * time.Millisecond
 	askLimit    = 500 * time.Millisecond // time limit for one answer
 	// settledAfter is how long a node's role may still change after its
@@ -94,6 +94,7 @@ func (r *Runner) follow(ctx context.Context, away *step) {
 	}
 	others, canObserve := r.target.Cluster.(targets.Observer)
 	begun, nextNode := time.Now(), time.Time{}
+	var surveyed time.Time
 	var servedSince time.Time // when requests began to succeed again; zero while they fail
 	for r.goesOn(ctx) {
 		if s := r.nameSwitchSince(away.begun); s != nil {
@@ -101,7 +102,9 @@ func (r *Runner) follow(ctx context.Context, away *step) {
 		}
 		v := r.nodes.surveyOf(away)
 		served := r.servesSlot(lost[0], away.openAt+int64(errorLead))
-		if canObserve && v.successor == "" && (v.returned.IsZero() || !served) && time.Since(begun) < surveyLimit {
+		due := time.Since(begun) < surveyLimit || time.Since(surveyed) >= returnEvery
+		if canObserve && v.successor == "" && (v.returned.IsZero() || !served) && due {
+			surveyed = time.Now()
 			asking, cancel := context.WithTimeout(ctx, askLimit)
 			seen, err := others.Observe(asking, away.node, lost[0])
 			cancel()

@@ -17,6 +17,9 @@ import (
 // getBatch is the number of keys in one request.
 const getBatch = 500
 
+// roundKeys is the number of keys whose accounts are unpacked at a time: about 50 MB.
+const roundKeys = 1 << 18
+
 // Reading describes which keys to read back, and from where.
 type Reading struct {
 	Target targetstate.Target
@@ -33,7 +36,7 @@ type Reading struct {
 // Read reads the written keys from the nodes, and compares them with the
 // recorded writes. It returns the summary for the record, and the damage by slot.
 func (r *Reading) Read(ctx context.Context) (*results.Integrity, *consistency.Findings, error) {
-	accounts, dropped := r.Ledger.Accounts()
+	dropped := r.Ledger.Dropped()
 	out := &results.Integrity{Slots: len(r.Examined), Examples: []string{}}
 	findings := consistency.Findings{Risked: r.Risked, Untracked: dropped > 0}
 	stats, _ := r.Target.Cluster.Stats(ctx) // holds only the nodes that answer
@@ -41,21 +44,39 @@ func (r *Reading) Read(ctx context.Context) (*results.Integrity, *consistency.Fi
 	if err := r.findDoubled(ctx, &findings, out); err != nil {
 		return nil, nil, err
 	}
-	byOwner := make(map[int][]string)
-	for key := range accounts {
-		if !r.Examined[slot.Of([]byte(key))] { // the writes to this slot were recorded only in case of an outage
-			continue
-		}
+	byOwner := map[int][]string{}
+	accounts := map[string]*consistency.Account{}
+	for key, account := range r.Ledger.All(func(s slot.Slot) bool { return r.Examined[s] }) {
 		owner := r.Owners.Owner(slot.Of([]byte(key)))
 		byOwner[owner] = append(byOwner[owner], key)
+		accounts[key] = account
+		if len(accounts) == roundKeys {
+			if err := r.check(ctx, byOwner, accounts, &findings, out); err != nil {
+				return nil, nil, err
+			}
+			clear(byOwner)
+			clear(accounts)
+		}
 	}
+	if err := r.check(ctx, byOwner, accounts, &findings, out); err != nil {
+		return nil, nil, err
+	}
+	out.Unchecked += dropped
+	out.Note = findings.Note(dropped)
+	return out, &findings, nil
+}
+
+// check reads keys from their owners, and adds what it finds to findings and out.
+func (r *Reading) check(ctx context.Context, byOwner map[int][]string, accounts map[string]*consistency.Account,
+	findings *consistency.Findings, out *results.Integrity,
+) error {
 	for owner := range r.Owners.Nodes {
 		keys := byOwner[owner]
 		slices.Sort(keys)
 		for batch := range slices.Chunk(keys, getBatch) {
 			held, err := r.get(ctx, owner, batch)
 			if err != nil {
-				return nil, nil, err
+				return err
 			}
 			for i, key := range batch {
 				findings.Add(key, accounts[key], held[i].Bytes, held[i].Present, held[i].Err, out)
@@ -65,9 +86,7 @@ func (r *Reading) Read(ctx context.Context) (*results.Integrity, *consistency.Fi
 	for _, key := range byOwner[slot.NoOwner] {
 		findings.Unowned(key, out)
 	}
-	out.Unchecked += dropped
-	out.Note = findings.Note(dropped)
-	return out, &findings, nil
+	return nil
 }
 
 // errAway is the error for values on a node that is down.

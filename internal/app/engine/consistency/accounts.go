@@ -1,0 +1,83 @@
+package consistency
+
+import (
+	"iter"
+
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
+)
+
+// Preloaded tells the ledger of writes that were all acknowledged before those that it
+// records. They take no memory: All makes them again from a new source. The writes to a
+// key must be consecutive, and each request must have one key.
+func (l *Ledger) Preloaded(source func() request.Source) { l.preload = source }
+
+// Dropped returns the number of writes for which the ledger had no room.
+func (l *Ledger) Dropped() (writes int64) {
+	for i := range l.shards {
+		writes += l.shards[i].dropped
+	}
+	return writes
+}
+
+// All yields each written key of the wanted slots once, with the writes of the preload
+// and of all workers. It leaves out keys that may lack a dropped write. Call it only
+// after all workers have stopped recording.
+func (l *Ledger) All(wanted func(slot.Slot) bool) iter.Seq2[string, *Account] {
+	return func(yield func(string, *Account) bool) {
+		seen := make([][]bool, len(l.shards))
+		for s := range seen {
+			seen[s] = make([]bool, l.shards[s].keys.len())
+		}
+		complete := func(key []byte, a *Account) bool {
+			for s := range l.shards {
+				keys := &l.shards[s].keys
+				if i, _, found := keys.find(key); found {
+					seen[s][i] = true
+					a.merge(keys.open(i))
+				}
+			}
+			return l.missed(key) || yield(string(key), a)
+		}
+		if l.preload != nil && !eachPreloaded(l.preload(), func(s slot.Slot) bool { return l.watched[s] && wanted(s) }, complete) {
+			return
+		}
+		for s := range l.shards {
+			for i := range seen[s] {
+				key := l.shards[s].keys.key(i)
+				if !seen[s][i] && wanted(slot.Of(key)) && !complete(key, new(Account)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// eachPreloaded calls visit for the keys that a preload writes to the wanted slots. It
+// returns false as soon as visit does.
+func eachPreloaded(source request.Source, wanted func(slot.Slot) bool, visit func([]byte, *Account) bool) bool {
+	var (
+		r      request.Request
+		writes []written
+		args   [][]byte
+		key    []byte
+		a      *Account
+	)
+	for source.Next(&r) {
+		if !wanted(r.Slot) {
+			continue
+		}
+		if a == nil || string(key) != string(r.Key()) {
+			if a != nil && !visit(key, a) {
+				return false
+			}
+			key = append(key[:0], r.Key()...)
+			a = new(Account)
+		}
+		writes = appendWritten(writes[:0], &r, &args)
+		for _, w := range writes {
+			a.note(w, 0, 0) // the first phase begins after 0
+		}
+	}
+	return a == nil || visit(key, a)
+}
