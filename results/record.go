@@ -98,6 +98,11 @@ type Record struct {
 	// asked for it.
 	Clients []ClientRequests `json:"clients,omitempty" csv:"-"`
 
+	// Memory is empty in a short run.
+	Memory Memory `json:"memory,omitempty" csv:"-"`
+	// Unfinished marks a record from ReadIntervals, in which most results are missing.
+	Unfinished bool `json:"unfinished,omitempty" csv:"-"`
+
 	// Gates holds the limits that the user set on this run, with their outcomes.
 	Gates []GateResult `json:"gates,omitempty"`
 	// Impact sums up Events and Migrations for readers of the JSON; see compare.ImpactOf.

@@ -340,8 +340,5 @@ func (r *Recorder) notices(m *shard, t Totals) (found Notices) {
 	if len(m.nodes) > MaxTimedNodes {
 		found.Addf(tooManyNodes, "service times by node cover only the first %d of %d nodes", MaxTimedNodes, len(m.nodes))
 	}
-	if width := r.series.width; width > int64(r.options.Interval) {
-		found.Addf(intervalsWidened, "the time series has intervals of %g s, because it is limited to %d intervals", float64(width)/1e9, MaxIntervals)
-	}
-	return found
+	return append(found, r.series.notices()...)
 }

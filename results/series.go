@@ -48,15 +48,20 @@ type series struct {
 	begun bool
 	begin int64 // on the run clock: due time of the first recorded request
 	width int64 // nanoseconds
+	step  int64 // the first width, after which the workers always hand over their records
 	used  int   // number of spans in use
 	// total holds the response times of all finished intervals of all
 	// workers. Live reads it.
 	total *coarseDist
 	spans []*span
+
+	unlogged *unlogged // nil without an IntervalLog
 }
 
 func (t *series) init(width int64) {
-	t.width, t.total = width, newCoarseDist()
+	t.width = width
+	t.step = width
+	t.total = newCoarseDist()
 	t.spans = make([]*span, 0, MaxIntervals)
 }
 
@@ -81,19 +86,34 @@ func (t *series) nextInterval(s *workerSpan, start int64, begun bool, due, done 
 	if begun {
 		t.take(s, start)
 	}
-	for (done-t.begin)/t.width >= MaxIntervals {
+	spanStart = t.begin + max(0, (done-t.begin)/t.step)*t.step
+	return spanStart, spanStart + t.step
+}
+
+// spanAt returns the span that contains an instant, and widens all spans if none does.
+func (t *series) spanAt(instant int64) *span {
+	for (instant-t.begin)/t.width >= MaxIntervals {
 		t.coarsen()
 	}
-	index := max(0, (done-t.begin)/t.width)
-	spanStart = t.begin + index*t.width
-	return spanStart, spanStart + t.width
+	i := int((instant - t.begin) / t.width)
+	t.used = max(t.used, i+1)
+	return t.span(i)
+}
+
+// notices says whether the spans are wider than the interval that was asked for.
+func (t *series) notices() (found Notices) {
+	if t.width > t.step {
+		found.Addf(intervalsWidened, "the time series has intervals of %g s, because it is limited to %d intervals", float64(t.width)/1e9, MaxIntervals)
+	}
+	return found
 }
 
 // take adds a worker's records to the span that contains start, and empties p.
 func (t *series) take(p *workerSpan, start int64) {
-	i := int((start - t.begin) / t.width)
-	t.used = max(t.used, i+1)
-	into := t.span(i)
+	if t.unlogged != nil {
+		t.unlogged.add(p, start)
+	}
+	into := t.spanAt(start)
 	into.spanCounts.merge(p.spanCounts)
 	p.spanCounts = spanCounts{}
 	for op := range p.ops {

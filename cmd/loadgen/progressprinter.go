@@ -17,7 +17,8 @@ import (
 )
 
 // progressPrinter prints the progress of a command on stderr. On a terminal, it
-// prints one line and updates it. Otherwise it prints one line for each phase.
+// prints one line and updates it. Otherwise it prints one line for each phase, and
+// one with the state so far after every logEvery of a phase.
 type progressPrinter struct {
 	mu    sync.Mutex
 	w     io.Writer
@@ -26,8 +27,9 @@ type progressPrinter struct {
 	onlyWarnings bool
 	terminal     bool
 	phase        string
-	heading      string // names the current run if there are several, otherwise ""
-	drawn        bool   // the terminal currently shows a progress line
+	heading      string        // names the current run if there are several, otherwise ""
+	logged       time.Duration // how far into its phase the last state was
+	drawn        bool          // the terminal currently shows a progress line
 }
 
 // register adds the flag --quiet.
@@ -101,6 +103,9 @@ func (t *progressPrinter) BeginRun(format string, args ...any) {
 func (t *progressPrinter) Show(s engine.State) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if !t.terminal {
+		t.log(s)
+	}
 	width, heading := human.WidthOf(t.w), ""
 	if t.heading != "" {
 		if !t.terminal {
@@ -112,6 +117,17 @@ func (t *progressPrinter) Show(s engine.State) {
 		width = max(1, width-utf8.RuneCountInString(heading))
 	}
 	t.print(s.Phase, heading+progressLine(s, width))
+}
+
+// logEvery is well below the ten minutes of silence after which some CI services end a job.
+const logEvery = time.Minute
+
+// log prints a state if it is the first in a new period of logEvery. The caller must hold t.mu.
+func (t *progressPrinter) log(s engine.State) {
+	if s.Elapsed/logEvery > t.logged/logEvery && !t.quiet && !t.onlyWarnings {
+		fmt.Fprintln(t.w, time.Now().UTC().Format("15:04:05Z"), progressLine(s, 0))
+	}
+	t.logged = s.Elapsed
 }
 
 // ShowStep prints the current step, and the share of it that is done.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -197,6 +198,9 @@ func (o *runCommand) run(cmd *cobra.Command) error {
 		return err
 	}
 	defer release()
+	if !o.unrecorded {
+		setup.Plan.CreateIntervals = func() (io.WriteCloser, error) { return rundir.CreateIntervals(out, o.progress.Remark) }
+	}
 	record, err := setup.Measure(ctx, undoFolder)
 	if record == nil {
 		return err

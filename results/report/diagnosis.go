@@ -179,5 +179,10 @@ func runStallMarks(rec *results.Record) []plot.Rule {
 	if rec.Turns != nil && rec.Turns.Count > 1 || worstOutage(rec) != nil {
 		return nil
 	}
-	return StallMarks(rec.Diagnosis)
+	if rec.Diagnosis == nil || !isLong(rec) {
+		return StallMarks(rec.Diagnosis)
+	}
+	ofTarget := *rec.Diagnosis // over hours, some delays of the load generator are certain
+	ofTarget.Stalls = slices.DeleteFunc(slices.Clone(ofTarget.Stalls), func(s results.Stall) bool { return s.Cause == results.CauseLoadGenerator })
+	return StallMarks(&ofTarget)
 }

@@ -52,6 +52,9 @@ func runDocument(rec *results.Record, o Options) *human.Document {
 		phasesSection(rec),
 		replaySection(rec),
 		latencySection(rec))
+	if rec.Unfinished {
+		return doc
+	}
 	doc.Sections = append(doc.Sections, DiagnosisSections(rec.Diagnosis)...)
 	doc.Sections = append(doc.Sections,
 		remediesSection(rec.Diagnosis),

@@ -216,7 +216,7 @@ func withPictures(doc *human.Document, rec *results.Record) *human.Document {
 func sectionPictures(rec *results.Record, section string) []human.Picture {
 	switch section {
 	case sectionLatency:
-		return pictures(latencyFigure(rec), throughputFigure(rec), quantilesFigure(rec), hitsFigure(rec))
+		return pictures(latencyFigure(rec), throughputFigure(rec), quantilesFigure(rec), hitsFigure(rec), memoryFigure(rec))
 	case sectionPhases:
 		return pictures(phasesFigure(rec))
 	case sectionOperations:

@@ -52,7 +52,7 @@ func withMigration(t *human.Table, rec *results.Record) *human.Table {
 	if len(rec.Migrations) > 0 {
 		m := worstMigration(rec.Migrations)
 		t.Add("migration", migrationTime(m), migrationSentence(rec, m))
-	} else if n := rec.Config.MigrateSlots; n > 0 {
+	} else if n := rec.Config.MigrateSlots; n > 0 && !rec.Unfinished {
 		t.Add("migration", human.None, unmovedText(rec, n))
 	}
 	return t

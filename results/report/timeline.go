@@ -16,7 +16,13 @@ import (
 // formats the values of its points.
 func overTime(rec *results.Record, name string, c plot.Curves, yText func(float64) string, table *human.Table) *figure {
 	c.Marks = append(marks(rec), runStallMarks(rec)...)
-	c.Cursor = &plot.Cursor{X: human.Seconds, Y: yText, Zoom: true}
+	c.Cursor = &plot.Cursor{X: func(seconds float64) string { return momentText(rec, seconds) }, Y: yText, Zoom: true}
+	if isLong(rec) {
+		start := clockAt(rec, 0)
+		c.Cursor.Start = start
+		c.X.Label = "UTC, from " + start.Format("2006-01-02 15:04")
+		c.X.Ticks = clockTicks(start, c.X.Top)
+	}
 	return &figure{Curves: c, name: name, table: table}
 }
 
@@ -187,7 +193,7 @@ func quantilesFigure(rec *results.Record) *figure {
 func throughputTable(rec *results.Record) *human.Table {
 	t := human.NewTable("from", "for", "succeeded", "errors", "redirected").Numbers(0)
 	for _, i := range rec.Intervals {
-		t.Add(human.Seconds(i.AtSeconds), human.Seconds(i.Seconds), human.Rate(perSecond(i.Requests, i)), human.Count(i.Errors), human.Count(i.Redirected))
+		t.Add(momentText(rec, i.AtSeconds), human.Seconds(i.Seconds), human.Rate(perSecond(i.Requests, i)), human.Count(i.Errors), human.Count(i.Redirected))
 	}
 	return t
 }
@@ -197,7 +203,7 @@ func quantilesTable(rec *results.Record) *human.Table {
 	t := human.NewTable("from", "for", "p50", "p99", "p99.9", "max").Numbers(0)
 	for _, i := range rec.Intervals {
 		text := func(us float64) string { return boundedText(i.LowerBounds, timeOrNaN(us)) }
-		t.Add(human.Seconds(i.AtSeconds), human.Seconds(i.Seconds), text(i.P50US), text(i.P99US), text(i.P999US), text(i.MaxUS))
+		t.Add(momentText(rec, i.AtSeconds), human.Seconds(i.Seconds), text(i.P50US), text(i.P99US), text(i.P999US), text(i.MaxUS))
 	}
 	return t
 }
@@ -234,7 +240,7 @@ func operationsTimeFigure(rec *results.Record) *figure {
 		return nil
 	}
 	for i, at := range all {
-		row := []string{human.Seconds(at.AtSeconds), human.Seconds(at.Seconds)}
+		row := []string{momentText(rec, at.AtSeconds), human.Seconds(at.Seconds)}
 		for _, line := range f.Lines {
 			row = append(row, human.Micros(line.Points[i].Y))
 		}
@@ -326,7 +332,7 @@ func hitsFigure(rec *results.Record) *figure {
 		Lines:       []plot.Line{intervalLine(all, "hit ratio", ratio)},
 	}, percent, human.NewTable("from", "for", "hit ratio", "p99").Numbers(0))
 	for _, i := range rec.Intervals {
-		f.table.Add(human.Seconds(i.AtSeconds), human.Seconds(i.Seconds), human.Optional(i.HitRatio, human.Percent), human.Micros(i.P99US))
+		f.table.Add(momentText(rec, i.AtSeconds), human.Seconds(i.Seconds), human.Optional(i.HitRatio, human.Percent), human.Micros(i.P99US))
 	}
 	return f
 }

@@ -33,7 +33,7 @@ func verdictLines(rec *results.Record) []human.Line {
 	if v.Cause != "" && v.Status != results.Errors && v.Status != results.Valid {
 		meaning = "the measurement is not reliable, because of noise from " + v.Cause
 	}
-	if meaning != "" {
+	if meaning != "" && !rec.Unfinished {
 		lines = append(lines, human.Remark(meaning))
 	}
 	if rec.Partial != "" {

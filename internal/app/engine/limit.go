@@ -7,13 +7,18 @@ import (
 	"slotbench/internal/load/request"
 )
 
+// maxScheduled is the largest number of requests whose due times are computed ahead, which
+// takes a second. Beyond it, each stream gets an equal share of the requests. Random
+// arrivals then end within about 0.3 % of the run's length.
+const maxScheduled = 40_000_000
+
 // limit sets the end of a measured load: after the run's duration, or after its
 // number of requests. An open loop ends at the time when the last of these
 // requests is due, unless it is capped: it then sends all of them, however late.
 func (e *engine) limit(load *request.Load) {
 	load.Requests, load.Nanos = e.Requests, int64(e.Duration)
 	load.Pooled = e.Pooled && !e.isSession && e.Participant == nil // the sides of a comparison get the same requests
-	if e.Requests == 0 || e.Closed() || e.capped() || load.Streams[0].Schedule == nil {
+	if e.Requests == 0 || e.Requests > maxScheduled || e.Closed() || e.capped() || load.Streams[0].Schedule == nil {
 		return
 	}
 	schedules := make([]request.Schedule, len(load.Streams))

@@ -71,6 +71,8 @@ func (e *engine) measure(ctx context.Context) error {
 	defer m.runner.Close()
 	m.causes = e.watchCauses(ctx)
 	defer m.causes.Close()
+	intervals := e.logIntervals(m.recorder)
+	defer func() { e.note(intervals.finish(max(m.Tally.End, m.Tally.DrainEnd))) }()
 	runtime.GC() // collect the garbage of the preparations now, not during the load
 	if err := m.Before.ReadNodes(ctx, e.target); err != nil {
 		return fmt.Errorf("before the measurement: %w", err)
@@ -96,6 +98,7 @@ func (e *engine) measure(ctx context.Context) error {
 		m.hooks.Began(time.Now())
 	}
 	replication := e.target.WatchReplication(ctx, m.Before.Nodes)
+	memory := e.watchMemory(ctx, m, intervals)
 	m.library = e.watchLibrary()
 	m.digest = sinks.NewDigest(e.driver.Workers(), !e.Closed())
 	observers := m.runner.Sinks()
@@ -111,6 +114,7 @@ func (e *engine) measure(ctx context.Context) error {
 	m.noise.End()
 	m.library.end()
 	e.rec.Replication = replication()
+	e.rec.Memory = memory()
 	m.runner.Finish()
 	m.causes.Finish(ctx)
 	e.receivers.Await(ctx)

@@ -18,6 +18,7 @@ package engine
 
 import (
 	"context"
+	"io"
 	"time"
 
 	"slotbench/internal/app/engine/events"
@@ -233,6 +234,8 @@ type Plan struct {
 	// Tell, if not nil, is called with a message when the run does
 	// something other than sending its load.
 	Tell func(text string)
+	// CreateIntervals, if not nil, creates the results.IntervalsFile just before the measurement.
+	CreateIntervals func() (io.WriteCloser, error)
 	// Participant, if not nil, makes this run send its load in interleaved slices with other
 	// runs.
 	Participant *interleave.Participant

@@ -75,6 +75,7 @@ func Run(ctx context.Context, plan Plan) (*results.Record, error) {
 	if err != nil {
 		return nil, err
 	}
+	e.rec.Started = started
 	defer stopWatching()
 	defer e.driver.Close()
 	if e.Trace != nil {
@@ -163,7 +164,6 @@ func (e *engine) finish(ctx context.Context, started time.Time, err error) {
 	if err != nil {
 		e.rec.Partial = err.Error()
 	}
-	e.rec.Started = started
 	e.rec.Seconds = time.Since(started).Seconds()
 	e.rec.LeftChanged = e.Pending.Lines()
 	e.applyCalibration()

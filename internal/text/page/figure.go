@@ -71,10 +71,14 @@ type cursorData struct {
 	Y      [][]string     `json:"yt"`
 	From   float64        `json:"from"` // From and To are the ends of the longest line, for zooming
 	To     float64        `json:"to"`
+	Start  float64        `json:"start,omitempty"` // Unix time of second 0, if ticks show the time of day
 }
 
 func (f *figure) drawWithCursor(c plot.Curves) {
 	var data cursorData
+	if start := c.Cursor.Start; !start.IsZero() {
+		data.Start = float64(start.UnixMilli()) / 1e3
+	}
 	var wide, narrow string
 	wide, data.Wide = c.Interactive(f.ID, plot.Wide)
 	narrow, data.Narrow = c.Interactive(f.ID, plot.Narrow)

@@ -91,14 +91,16 @@ for (const figure of document.querySelectorAll("figure.picture")) {
 	function ticks(v) {
 		v.ticks.replaceChildren();
 		const xs = v.d.x[longest], scale = (data.to - data.from) / (xs[xs.length - 1] - xs[0]);
-		const seconds = x => data.from + (x - xs[0]) * scale, width = v.d.right - v.d.left;
+		const seconds = x => (data.start || 0) + data.from + (x - xs[0]) * scale, width = v.d.right - v.d.left;
 		const from = seconds(v.d.left + zoom[0] * width), to = seconds(v.d.left + zoom[1] * width);
 		const rough = (to - from) / Math.max(2, width / 110), unit = 10 ** Math.floor(Math.log10(rough));
-		const step = [1, 2, 5, 10].map(m => m * unit).find(s => s >= rough);
+		const clockSteps = [1, 5, 15, 30, 60, 120, 300, 900, 1800, 3600, 7200, 21600, 43200, 86400 * Math.ceil(rough / 86400)];
+		const step = (data.start ? clockSteps : [1, 2, 5, 10].map(m => m * unit)).find(s => s >= rough);
+		const clock = s => new Date(s * 1000).toISOString().slice(...(s % 86400 === 0 ? [0, 10] : [11, step < 60 ? 19 : 16]));
 		for (let i = Math.ceil(from / step); i * step <= to; i++) {
 			const x = v.d.left + (i * step - from) / (to - from) * width;
 			make("line", {class: "grid", x1: x, x2: x, y1: v.d.top, y2: v.d.bottom}, v.ticks);
-			make("text", {class: "tick", x, y: v.d.bottom + 16, "text-anchor": "middle"}, v.ticks).textContent = +(i * step).toPrecision(6) + " s";
+			make("text", {class: "tick", x, y: v.d.bottom + 16, "text-anchor": "middle"}, v.ticks).textContent = data.start ? clock(i * step) : +(i * step).toPrecision(6) + " s";
 		}
 	}
 	function zoomBy(factor) {

@@ -3,6 +3,7 @@ package plot
 import (
 	"fmt"
 	"math"
+	"time"
 
 	"slotbench/internal/base/lists"
 )
@@ -10,8 +11,9 @@ import (
 // Cursor lets the reader of a page read the values of Curves with pointer and keys,
 // and hide lines. The points of all lines must have the same X, but lines may end early.
 type Cursor struct {
-	X, Y func(float64) string // format the values, with more digits than the axes show
-	Zoom bool                 // the x axis is in seconds, and the reader can zoom into it
+	X, Y  func(float64) string // format the values, with more digits than the axes show
+	Zoom  bool                 // the x axis is in seconds, and the reader can zoom into it
+	Start time.Time            // if not zero: the time at second 0, for ticks with the time of day in UTC
 }
 
 // Positions says where the points of a drawn chart are, in pixels, for a page's script.

@@ -35,7 +35,7 @@ func WriteFiles(dir string, record *results.Record) error {
 func ReadRuns(paths []string) ([]compare.Run, error) {
 	runs := make([]compare.Run, len(paths))
 	for i, path := range paths {
-		record, err := results.ReadRun(path)
+		record, err := readRun(path)
 		if err != nil {
 			return nil, app.Usage(err)
 		}

@@ -72,7 +72,9 @@ func MoveAside(dir, file string, note func(text string)) error {
 		return nil
 	}
 	names := []string{file}
-	if record, err := results.ReadRun(filepath.Join(dir, file)); err == nil && file == results.RunFile {
+	isRun := file == results.RunFile || file == results.IntervalsFile
+	if record, err := readRun(filepath.Join(dir, file)); err == nil && isRun {
+		names = append(names, results.IntervalsFile)
 		files, _ := report.Files(record, filepath.Join(dir, file)) // only the report files that exist
 		for _, f := range files {
 			names = append(names, f.Name)

@@ -1,0 +1,91 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"slotbench/internal/base/background"
+	"slotbench/internal/base/notice"
+	"slotbench/results"
+)
+
+var intervalsUnwritten = notice.Define("intervals_unwritten", notice.Warning)
+
+// flushEvery is the time between two writes to the file of intervals. A run that is killed
+// loses twice as much, and the interval that it was in.
+const flushEvery = time.Second
+
+// intervalFile writes the intervals of a measurement while it lasts. A nil one does nothing.
+type intervalFile struct {
+	mu   sync.Mutex
+	log  *results.IntervalLog
+	file io.Closer
+	stop func()
+}
+
+// logIntervals begins the file of intervals, if the plan has one. No failure ends the load.
+func (e *engine) logIntervals(recorder *results.Recorder) *intervalFile {
+	if e.CreateIntervals == nil || e.coordinator != nil { // agents send their intervals at the end
+		return nil
+	}
+	file, err := e.CreateIntervals()
+	if err != nil {
+		e.rec.Notify(unwritten(err))
+		return nil
+	}
+	known := *e.rec
+	known.Checks = slices.Clone(known.Checks)
+	known.Measured = time.Now()
+	known.Totals.AtSaturation = e.Closed()
+	f := &intervalFile{log: recorder.LogIntervals(file, &known), file: file}
+	told := false
+	flush := func() bool {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		if err := f.log.Flush(); err != nil && !told {
+			told = true
+			e.Tell(unwritten(err).Text + "; the load goes on")
+		}
+		return true
+	}
+	flush()
+	f.stop = background.Repeat(flushEvery, flush)
+	return f
+}
+
+func unwritten(err error) notice.Notice {
+	return intervalsUnwritten.Newf("%s is incomplete: %v", results.IntervalsFile, err)
+}
+
+func (f *intervalFile) addMemory(p results.MemoryPoint) {
+	if f != nil {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.log.AddMemory(p)
+	}
+}
+
+// finish writes the last intervals of a load that ended at a time on its clock.
+func (f *intervalFile) finish(end int64) notice.List {
+	if f == nil {
+		return nil
+	}
+	f.stop()
+	if err := cmp.Or(f.log.Finish(end), f.file.Close()); err != nil {
+		return notice.List{unwritten(err)}
+	}
+	return nil
+}
+
+// watchMemory reads the servers' memory now and then, unless the run must send nothing but
+// its load, or has no time axis of its own.
+func (e *engine) watchMemory(ctx context.Context, m *measurement, file *intervalFile) (stop func() results.Memory) {
+	if e.Workload.Verbatim() || e.Participant != nil {
+		return func() results.Memory { return nil }
+	}
+	return e.target.WatchMemory(ctx, m.Before.Nodes, file.addMemory)
+}
