@@ -6,16 +6,23 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"slotbench/internal/app/engine/consistency"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
 )
 
-// getBatch is the number of keys in one request.
-const getBatch = 500
+// The size of a pipeline of reads follows that of the values in the one before. The largest
+// reads 80,000 keys a second from a node that is 50 ms away.
+const (
+	firstBatchKeys = 100
+	maxBatchKeys   = 4000
+	batchBytes     = 4 << 20
+)
 
 // roundKeys is the number of keys whose accounts are unpacked at a time: about 50 MB.
 const roundKeys = 1 << 18
@@ -70,23 +77,31 @@ func (r *Reading) Read(ctx context.Context) (*results.Integrity, *consistency.Fi
 func (r *Reading) check(ctx context.Context, byOwner map[int][]string, accounts map[string]*consistency.Account,
 	findings *consistency.Findings, out *results.Integrity,
 ) error {
-	for owner := range r.Owners.Nodes {
+	for _, key := range byOwner[slot.NoOwner] {
+		findings.Unowned(key, out)
+	}
+	var mu sync.Mutex // guards findings and out
+	return fanout.Each(ctx, r.Owners.Nodes, fanout.NoTimeout, func(ctx context.Context, owner int, _ slot.Node) error {
 		keys := byOwner[owner]
 		slices.Sort(keys)
-		for batch := range slices.Chunk(keys, getBatch) {
+		for size := firstBatchKeys; len(keys) > 0; {
+			batch := keys[:min(size, len(keys))]
+			keys = keys[len(batch):]
 			held, err := r.get(ctx, owner, batch)
 			if err != nil {
 				return err
 			}
+			bytes := 1
+			mu.Lock()
 			for i, key := range batch {
 				findings.Add(key, accounts[key], held[i].Bytes, held[i].Present, held[i].Err, out)
+				bytes += len(held[i].Bytes)
 			}
+			mu.Unlock()
+			size = min(maxBatchKeys, 1+batchBytes/(1+bytes/len(batch)))
 		}
-	}
-	for _, key := range byOwner[slot.NoOwner] {
-		findings.Unowned(key, out)
-	}
-	return nil
+		return nil
+	})
 }
 
 // errAway is the error for values on a node that is down.
