@@ -10,7 +10,7 @@ import (
 func TestFindings(t *testing.T) {
 	f, out := Findings{}, &results.Integrity{}
 	of := func(change func(*Account)) *Account {
-		a := &Account{Acked: true, Candidates: []candidate{{1, 1, 5}}}
+		a := &Account{Traits: Traits{Acked: true}, Candidates: []candidate{{1, 1, 5}}}
 		change(a)
 		return a
 	}
