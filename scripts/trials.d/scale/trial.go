@@ -35,6 +35,7 @@ var situations = []situation{
 	{"distant-scan", "10,000 keys/s, at most 25 %", distantScan},
 	{"small-run", "under 0.2 s of the server", smallRun},
 	{"wide-scan", "under 400 MB", wideScan},
+	{"failover", "lost writes equal DBSIZE's", failover},
 }
 
 // sizes holds the sizes of the largest servers.
