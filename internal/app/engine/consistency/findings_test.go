@@ -27,7 +27,7 @@ func TestFindings(t *testing.T) {
 	}
 	const want = "1 keys were only checked for presence: a write left no version in them; " +
 		"1 keys were left out: the load deletes them or lets them expire; 1 keys could not be read: 100% planned; " +
-		"3 writes to keys beyond the ledger's limit were not tracked"
+		"3 writes were not tracked, since loadgen had no memory for more keys"
 	if got := f.Note(3); got != want {
 		t.Errorf("got note %q, want %q", got, want)
 	}
