@@ -111,6 +111,9 @@ func (p *Problem) light() []bool {
 	}
 	for _, loads := range p.Loads {
 		heavy := slotPrice * (1 + rangePrice) * lists.Sum(loads) / float64(len(p.Before.Nodes))
+		if used := slices.DeleteFunc(slices.Clone(loads), func(load float64) bool { return load == 0 }); p.EqualShares && len(used) > fewSlots {
+			heavy = max(heavy, (1+rangePrice)*lists.Median(used)) // among few keys, two small ones would make a slot heavy
+		}
 		for s, load := range loads {
 			light[s] = light[s] && (load < heavy || load == 0)
 		}

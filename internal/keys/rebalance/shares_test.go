@@ -2,7 +2,6 @@ package rebalance
 
 import (
 	"math/rand/v2"
-	"slices"
 	"testing"
 
 	"slotbench/internal/base/lists"
@@ -10,7 +9,11 @@ import (
 )
 
 func TestResizingRelievesTheNodeOfAGiant(t *testing.T) {
-	bytes := slices.Repeat([]float64{600}, int(slot.DefaultCount))
+	bytes := make([]float64, slot.DefaultCount)
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 6000 {
+		bytes[random.IntN(len(bytes))] += 1600
+	}
 	bytes[11304] = 4e6
 	p := &Problem{
 		Before: slot.Even(slot.DefaultCount, make([]slot.Node, 3)), Loads: [][]float64{bytes},
@@ -23,6 +26,9 @@ func TestResizingRelievesTheNodeOfAGiant(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.Economize(false)
+	if r.Plan.Fragments > 20 {
+		t.Errorf("the plan leaves %d ranges", r.Plan.Fragments)
+	}
 	if after := r.Plan.After; after.Owner(11304) != 2 || r.Plan.Loads[0][2] > 4.4e6 || after.Slots(3) < 4096 {
 		t.Errorf("the giant is on node %d, the loads are %.0f, and the new node has %d slots", after.Owner(11304), r.Plan.Loads[0], after.Slots(3))
 	}
