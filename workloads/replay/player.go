@@ -42,8 +42,11 @@ type draft struct {
 var (
 	frameMulti = resp.AppendCommand(nil, "MULTI")
 	frameExec  = resp.AppendCommand(nil, "EXEC")
-	// noLookup keeps a driver from taking a string in reply for a key that was found.
-	noLookup = &request.Form{Answers: 1}
+	// noLookup is for commands that a server counts neither as a hit nor as a miss.
+	noLookup = &request.Form{Answers: 1, Check: func(r *request.Request, _ []byte) string {
+		r.Lookups = request.NewLookups(keyspec.Found{})
+		return ""
+	}}
 )
 
 func newPlayer(d *dispatcher) *player {
@@ -266,7 +269,7 @@ func (p *player) put(l *line, words [][]byte, key int, form *request.Form) {
 	p.made.commands++
 	p.made.writes = p.made.writes || l.writes
 	if p.atomic == "" {
-		if form == nil && p.Clients > 0 && (len(l.keys) == 0 || l.role == roleScript) {
+		if form == nil && p.Clients > 0 && (len(l.keys) == 0 || l.role == roleScript || l.name == "WATCH") {
 			form = noLookup
 		}
 		p.finish(l.name, form)

@@ -193,20 +193,19 @@ func TestPaceFollowsAnUnevenLog(t *testing.T) {
 
 func TestAMissingLogIsFound(t *testing.T) {
 	for _, c := range []struct {
-		read    int // of 1,000 keys
+		read    int // keys
 		below   slot.Slot
 		missing bool
 	}{{1000, 11000, true}, {1000, 16384, false}, {100, 16384, false}, {30, 11000, false}} {
-		var keys, lines []string
-		for i := range 1000 {
-			keys = append(keys, fmt.Sprint("key:", i))
-			if i < c.read && slot.Of([]byte(keys[i])) < c.below {
-				lines = append(lines, "0 a get "+keys[i])
+		var lines []string
+		for i := range c.read {
+			if key := fmt.Sprint("key:", i); slot.Of([]byte(key)) < c.below {
+				lines = append(lines, "0 a get "+key)
 			}
 		}
-		s := surveyed(t, Options{}, dumpOf(0, 1, keys...), logOf(strings.Join(lines, ";"))).Options().Survey
+		s := surveyed(t, Options{}, logOf(strings.Join(lines, ";"))).Options().Survey
 		if (s.Unlogged > 0) != c.missing {
-			t.Errorf("%+v: %g of the keys have no log", c, s.Unlogged)
+			t.Errorf("%+v: %d slots have no log", c, s.Unlogged)
 		}
 	}
 }

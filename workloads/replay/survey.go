@@ -38,8 +38,8 @@ type Survey struct {
 	Keys      int64    // in the RDB files
 	SlotBytes []uint64 `json:"-"` // their estimated memory
 	Libraries []string `json:"-"` // the sources of functions
-	// Unlogged is the share of the keys that lie in a long range of slots without a request.
-	Unlogged float64
+	// Unlogged is the length of a range of slots without a request, if chance does not explain it.
+	Unlogged int
 
 	logs   *keyset.LogSet
 	shapes map[string]bool // of the keys that scripts write beyond their KEYS
@@ -51,7 +51,6 @@ type surveyor struct {
 	clients   map[string]bool
 	databases map[int]int64 // number of commands with keys
 	used      [slot.DefaultCount]bool
-	keys      [slot.DefaultCount]int64
 }
 
 // NewSurvey reads all files. It returns nil for cache traces and for pipes.
@@ -160,10 +159,8 @@ func (s *surveyor) addStray(call *line, k keyspec.Key) {
 }
 
 func (s *surveyor) addKey(_ *rdb.Skimmer, e *rdb.Entry, _ int64) error {
-	at := slot.Of(e.Key)
 	s.Keys++
-	s.keys[at]++
-	s.SlotBytes[at] += e.MemoryBytes
+	s.SlotBytes[slot.Of(e.Key)] += e.MemoryBytes
 	s.addDatabase(e.DB, 0)
 	return nil
 }
@@ -175,36 +172,37 @@ func (s *surveyor) addLibrary(source string) {
 }
 
 // unloggedHits is the number of used slots that chance would put into a range, from which a range
-// without any is a node without a log. By chance that happens in fewer than 16,384 × e^-20 of the logs.
+// without any is a node without a log. Six patterns of 30 to 10,000 numbered keys reached 9.
 const unloggedHits = 20
 
-// findUnlogged looks for the slots of a node whose RDB file is there, but not its log.
+// findUnlogged looks for the slots of a node whose log is missing.
 func (s *surveyor) findUnlogged() {
-	var filled, used int64
-	for at, keys := range s.keys {
-		if keys > 0 {
-			filled++
-			if s.used[at] {
-				used++
-			}
+	used, gap, longest := 0, 0, 0
+	for _, isUsed := range s.used {
+		gap++
+		if isUsed {
+			used++
+			gap = 0
 		}
+		longest = max(longest, gap)
 	}
-	var slots, keys int64 // of the current range without a request
-	for at, n := range s.keys {
-		if s.used[at] {
-			slots, keys = 0, 0
-		} else if n > 0 {
-			slots++
-			keys += n
-			if slots*used >= unloggedHits*filled {
-				s.Unlogged = max(s.Unlogged, float64(keys)/float64(s.Keys))
-			}
-		}
+	if longest*used >= unloggedHits*len(s.used) {
+		s.Unlogged = longest
 	}
 }
 
 // Coverage returns which lines of the logs are left out, and what is in doubt about them.
 func (s *Survey) Coverage() notice.List { return s.logs.Coverage() }
+
+// RunsScripts reports whether the target runs any script of the logs.
+func (o Options) RunsScripts() bool {
+	for id, s := range o.Survey.Scripts {
+		if s.Text != "" || o.Loaded[id] {
+			return true
+		}
+	}
+	return false
+}
 
 // ScriptsWrite reports whether a key has the pattern of one whose name a recorded script made up,
 // as bull:mail:17 has that of bull:mail:9. In a replay, the script may count or read the clock otherwise.

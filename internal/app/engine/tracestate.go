@@ -97,7 +97,7 @@ func (e *engine) removeLogKeys(ctx context.Context) error {
 		return fmt.Errorf("delete the keys: %s", refusal)
 	}
 	o := e.Trace.Options()
-	if e.target.Shared() || len(o.Survey.Scripts) == 0 {
+	if e.target.Shared() || o.Prefix != "" || !o.RunsScripts() {
 		return nil
 	}
 	topology, err := e.Cluster.Topology(ctx)

@@ -84,8 +84,8 @@ func caveats(o *replay.Options, s Settings) notice.List {
 			"--key-prefix restores the recorded keys next to them")
 	}
 	if survey.Unlogged > 0 && !o.Recording {
-		notices.Addf(logMissing, "%s of the keys lie in a range of slots for which no log has a request: the log of a node seems to be missing",
-			human.Percent(survey.Unlogged))
+		notices.Addf(logMissing, "no log has a request for %s in a row: the log of a node seems to be missing",
+			human.Counted(survey.Unlogged, "slot"))
 	}
 	if survey.Publishes {
 		notices.Addf(noSubscribers, "clients that subscribed before the log began are missing, so a PUBLISH may cost less than it did")
