@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report/caching"
 	"slotbench/internal/keys/unpack"
+	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -88,11 +89,14 @@ func newCache(p *program) *cobra.Command {
 // cache reads the traffic and the dumps, and prints the curve.
 func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) error {
 	live := o.reading.monitor > 0
-	if live && o.reading.topology == "" && !o.nodesSet {
-		o.reading.topology = args[0]
+	if o.reading.topology == "" && !o.nodesSet {
+		o.reading.topology = topologyOf(args[:1])
 	}
 	owners, err := o.cluster(ctx)
 	if err != nil {
+		return err
+	}
+	if args, err = p.expandRecordings(args, (*recording.Recording).Inputs); err != nil {
 		return err
 	}
 	logs, dumps := splitTraffic(ctx, args)

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/ranking"
+	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
 )
@@ -81,6 +82,9 @@ var errLogRows = errors.New("the input is a log of operations, not a list of key
 func (p *program) dump(ctx context.Context, o *dumpOptions, inputs []string) error {
 	topology, err := o.reading.owners(ctx, inputs)
 	if err != nil {
+		return err
+	}
+	if inputs, err = p.expandRecordings(inputs, (*recording.Recording).Dumps); err != nil {
 		return err
 	}
 	o.reading.threads = 1

@@ -256,8 +256,8 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	if o.partial && isTerminal(p.stdout) {
 		return misusef("--partial writes a binary file: redirect the output, as in > node.part")
 	}
-	if o.topology == "" && !o.nodesSet && len(inputs) == 1 && keyset.IsLive(inputs[0]) {
-		o.topology = inputs[0]
+	if o.topology == "" && !o.nodesSet {
+		o.topology = topologyOf(inputs)
 	}
 	var err error
 	if o.slotOwners, err = topologyFrom(ctx, o.topology, o.nodes, &o.reading.live); err != nil {

@@ -174,7 +174,7 @@ analyze redis://HOST:PORT mean analyze keys.`,
 	})
 	root.SuggestionsMinimumDistance = human.MaxTypos
 	root.AddCommand(newKeys(p), newLatency(p), newMerge(p), newTop(p), newDump(p), newDiff(p), newSize(p), newCache(p), newPlan(p), newBalance(p))
-	root.AddCommand(newTemplates(p), newAnonymize(p), newFit(p), newSchemes(p), newClaims(p))
+	root.AddCommand(newTemplates(p), newAnonymize(p), newRecord(p), newFit(p), newSchemes(p), newClaims(p))
 	acceptAddresses(root)
 	cli.AcceptSpellings(root, map[string]string{"warmup": "warm-up", "out": "output", "headroom": "reserve", "reserve": "headroom", "shards": "nodes", "slo": "gate"})
 	docs.AddTopics(root, misusef)

@@ -122,8 +122,8 @@ func newPlan(p *program) *cobra.Command {
 		Example: planExamples,
 		Args:    requireInput,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 1 && keyset.IsLive(args[0]) && o.topology == "" && !cmd.Flags().Changed("nodes") && !cmd.Flags().Changed("slots") {
-				o.topology = args[0]
+			if o.topology == "" && !cmd.Flags().Changed("nodes") && !cmd.Flags().Changed("slots") {
+				o.topology = topologyOf(args)
 			}
 			if err := o.readTopology(cmd.Context(), cmd.Flags().Changed("nodes")); err != nil {
 				return err

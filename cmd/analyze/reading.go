@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/report"
+	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
@@ -99,10 +101,7 @@ func requireInput(cmd *cobra.Command, args []string) error {
 // owners returns the owners of the slots, or nil if neither --topology nor an
 // input contains them.
 func (o *readingOptions) owners(ctx context.Context, inputs []string) (*slot.Topology, error) {
-	from := o.topology
-	if from == "" && len(inputs) == 1 && keyset.IsLive(inputs[0]) {
-		from = inputs[0]
-	}
+	from := cmp.Or(o.topology, topologyOf(inputs))
 	if o.slotOwners != nil || from == "" {
 		return o.slotOwners, nil
 	}
@@ -162,6 +161,9 @@ func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, 
 	}
 	var err error
 	if own.Filter, err = o.filters.forTopology(o.slotOwners); err != nil {
+		return nil, err
+	}
+	if inputs, err = p.expandRecordings(inputs, (*recording.Recording).Inputs); err != nil {
 		return nil, err
 	}
 	watch := watchProgress(p.stderr, inputs)

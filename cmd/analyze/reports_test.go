@@ -19,7 +19,7 @@ import (
 )
 
 // withoutReport lists the commands that write data or help instead of a report.
-var withoutReport = []string{"dump", "anonymize", "fit", "man", "help", "completion"}
+var withoutReport = []string{"dump", "anonymize", "record", "fit", "man", "help", "completion"}
 
 // reportCase is a command line that gives a report.
 type reportCase struct {

@@ -2,7 +2,7 @@
 // server or cluster at one moment, and the commands that followed. It connects to nothing.
 //
 //	recording.json     the Manifest, written last
-//	topology.txt       the owners of the slots, as CLUSTER NODES lists them
+//	topology.txt       the owners of a cluster's slots, as CLUSTER NODES lists them
 //	node1.rdb          the keys of each primary, where its log begins
 //	node1.log          its commands, as redis-cli monitor prints them
 //	node1.before.txt   its reply to INFO where the log begins
@@ -56,6 +56,8 @@ type Node struct {
 	DumpMicros int64  `json:"dump_micros"`    // a key had its expiry minus this left to live
 	// Touched means that Dump has only the keys that the log names, read after the log.
 	Touched bool `json:"touched,omitempty"`
+	// MissedBytes is the size of the writes between the snapshot and the log, or nil if unknown.
+	MissedBytes *int64 `json:"missed_bytes"`
 
 	Before string `json:"before,omitempty"` // "" if the server refuses INFO
 	After  string `json:"after,omitempty"`
@@ -150,6 +152,15 @@ func (r *Recording) Dumps() (paths []string) {
 		}
 	}
 	return paths
+}
+
+// Inputs returns the paths of the logs that have requests, and then of the RDB files.
+func (r *Recording) Inputs() []string {
+	logs := slices.DeleteFunc(r.Logs(), func(path string) bool {
+		info, err := os.Stat(path)
+		return err == nil && info.Size() == 0
+	})
+	return append(logs, r.Dumps()...)
 }
 
 // Duration returns how long the node was recorded.

@@ -1,0 +1,111 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"slotbench/internal/app/recorder"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/load/recording"
+	"slotbench/internal/redis/inspect"
+	"slotbench/internal/text/cli"
+	"slotbench/internal/text/human"
+)
+
+const recordExamples = `  # record 30 seconds, and replay them on Redis and on Valkey
+  analyze record redis://127.0.0.1:7000 --duration 30s --out shop
+  loadgen versus local:redis local:valkey -w shop
+
+  # its hot keys; a workload of the same shape, without its values
+  analyze top shop --by ops
+  analyze fit shop > shop.yaml`
+
+const recordLong = `record saves the keys of a running server or cluster, and the commands that its
+primaries run next, in a folder. loadgen replays the folder, and the commands of
+analyze that read files take it as their input.
+
+It only reads, but each primary forks as for a new replica, and MONITOR may
+halve its throughput. The folder holds real keys and values but no password of
+the server, and only its owner may read it. Ctrl-C ends the logs early, and
+leaves a usable recording.
+
+Exit status: 0 if the recording was saved; 1 if not; 2 for an invalid command
+line.`
+
+func newRecord(p *program) *cobra.Command {
+	o := recorder.Options{Say: p.say}
+	var connection connectionFlags
+	choices := []string{recorder.Auto, recorder.All, recorder.Touched}
+	cmd := &cobra.Command{
+		Use:     "record URL",
+		Short:   "Record the keys and the traffic of a server, for a replay",
+		Long:    recordLong,
+		Example: recordExamples,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 1 || !keyset.IsLive(args[0]) {
+				return misusef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see analyze record --help)")
+			}
+			f := &faults{}
+			connection.validate(f, args)
+			if o.Duration <= 0 || o.Duration > time.Hour {
+				f.addf("--duration %s: want more than 0, and up to 1h", o.Duration)
+			}
+			if !slices.Contains(choices, o.Keys) {
+				f.addf("--keys %q: want %s", o.Keys, human.Enumerate(choices, "or"))
+			}
+			if err := f.err(); err != nil {
+				return err
+			}
+			o.Cluster = inspect.Cluster{URL: args[0], Access: connection.access}
+			r, err := recorder.Record(cmd.Context(), o)
+			if err != nil {
+				return err
+			}
+			p.sayNotices(r.Notices...)
+			p.say(fmt.Sprintf("saved %s of %s in %s", human.Counted(r.Cost().Requests, "request"), human.Seconds(r.Nodes[0].Duration().Seconds()), r.Dir))
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.DurationVar(&o.Duration, "duration", 30*time.Second, "how long to record")
+	f.StringVar(&o.Dir, "out", "recording", "new or empty `folder` for the recording")
+	f.StringVar(&o.Keys, "keys", recorder.Auto, "which keys to save: all; touched (those in the log, read after it); or auto "+
+		"(all, unless they use more than 1 GiB or replication is forbidden)")
+	cli.SetChoices(f, "keys", choices...)
+	connection.add(f)
+	return cmd
+}
+
+// topologyOf returns where the only input has the owners of its slots, or "".
+func topologyOf(inputs []string) string {
+	if len(inputs) != 1 {
+		return ""
+	}
+	if keyset.IsLive(inputs[0]) {
+		return inputs[0]
+	}
+	if r, err := recording.Open(inputs[0]); err == nil && r.Topology != "" { // reading the input reports an error
+		return r.Path(r.Topology)
+	}
+	return ""
+}
+
+// expandRecordings replaces each recording by its files, and keeps its notices for the report.
+func (p *program) expandRecordings(inputs []string, files func(*recording.Recording) []string) (expanded []string, err error) {
+	for _, name := range inputs {
+		if !recording.Is(name) {
+			expanded = append(expanded, name)
+			continue
+		}
+		r, err := recording.Open(name)
+		if err != nil {
+			return nil, err
+		}
+		p.notices.Add(r.Notices.Serious()...)
+		expanded = append(expanded, files(r)...)
+	}
+	return expanded, nil
+}

@@ -1,0 +1,157 @@
+package recorder
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"slotbench/internal/base/notice"
+	"slotbench/internal/load/recording"
+	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/serverinfo"
+)
+
+// node records one primary.
+type node struct {
+	recording.Node
+	name    string // begins the names of its files
+	options redisclient.Options
+	files   *folder
+
+	usedBytes int64
+	scripts   map[string]string // by SHA1
+	libraries []string
+	notices   notice.List
+}
+
+// dial connects, logs in, and checks which node answers.
+func (n *node) dial(ctx context.Context) (*resp.Conn, error) {
+	raw, err := n.options.Dial(ctx, &net.Dialer{Timeout: inspect.Timeout}, n.options.Addr)
+	if err != nil {
+		return nil, err
+	}
+	conn := &resp.Conn{Conn: raw, ReadTimeout: inspect.Timeout}
+	if auth := n.options.Auth(); auth != nil {
+		replies, failure := conn.Exchange(auth)
+		err = cmp.Or(failure, replies[0].Err())
+	}
+	if err == nil {
+		err = n.options.Node.Prove(conn.Exchange)
+	}
+	if err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	return conn, nil
+}
+
+// check reads the node's size, and tries MONITOR, so that no server forks in vain.
+func (n *node) check(ctx context.Context) error {
+	conn, err := n.dial(ctx)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	replies, err := conn.Exchange([]string{"INFO", "memory"}, []string{"MONITOR"})
+	if err = cmp.Or(err, replies[1].Err()); err != nil {
+		return fmt.Errorf("MONITOR: %w; a recording needs a server and a user that allow it", err)
+	}
+	n.usedBytes = serverinfo.Parse(replies[0].Text).Int("used_memory")
+	return nil
+}
+
+// record writes the node's files.
+func (n *node) record(ctx context.Context, duration time.Duration, keys string) error {
+	conn, err := n.dial(ctx)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	var dump *snapshot
+	var noDump error
+	if keys != Touched {
+		if dump, noDump = n.beginSnapshot(ctx); noDump == nil {
+			defer dump.abort()
+		} else if keys == All && ctx.Err() == nil {
+			return fmt.Errorf("%w; --keys touched works without replication", noDump)
+		}
+	}
+	if ctx.Err() != nil {
+		return errors.New("interrupted before the log began, so nothing is saved")
+	}
+	w := &watch{conn: conn}
+	n.Log = n.name + ".log"
+	if err := n.files.fill(n.Log, func(out *bufio.Writer) error { return w.run(ctx, duration, out) }); err != nil {
+		return err
+	}
+	_ = conn.Close() // ends MONITOR
+	if err := n.saveCounters(w, dump != nil); err != nil {
+		return err
+	}
+	if dump != nil {
+		noDump = dump.wait()
+	}
+	n.Touched = dump == nil || noDump != nil
+	if !n.Touched {
+		n.Dump = n.name + ".rdb"
+		n.DumpMicros = n.FromMicros
+		if info := serverinfo.Parse(w.before); info["master_repl_offset"] != "" {
+			missed := max(0, info.Int("master_repl_offset")-dump.offset)
+			n.MissedBytes = &missed
+		}
+	}
+	return n.followUp(context.WithoutCancel(ctx), noDump)
+}
+
+// saveCounters keeps what the server said at both ends of the log.
+func (n *node) saveCounters(w *watch, synced bool) error {
+	n.FromMicros = w.fromMicros
+	n.ToMicros = w.toMicros
+	n.Cost = w.cost(synced)
+	if w.lost != nil {
+		n.notices.Add(logCutOff.Newf("The log of %s ends early, since its connection failed (%v).", n.Addr, w.lost).About(n.Addr))
+	}
+	if w.before == "" || w.after == "" {
+		return nil
+	}
+	n.Before = n.name + ".before.txt"
+	n.After = n.name + ".after.txt"
+	return cmp.Or(n.files.write(n.Before, w.before), n.files.write(n.After, w.after))
+}
+
+// followUp asks for what the log names: scripts, and keys unless there is a snapshot.
+// noDump is why a snapshot has failed, if it has.
+func (n *node) followUp(ctx context.Context, noDump error) error {
+	named, err := n.readLog()
+	if err != nil {
+		return err
+	}
+	n.Cost.Requests = named.requests
+	conn, err := n.dial(ctx)
+	if err == nil {
+		defer conn.Close()
+		n.readScripts(conn, named.scripts)
+	}
+	if !n.Touched {
+		return nil
+	}
+	if err == nil {
+		err = n.saveTouched(conn, named.keys)
+	}
+	if err != nil {
+		n.notices.Add(keysNotSaved.Newf("The keys of %s are not saved (%v), so a replay will miss them.", n.Addr, err).About(n.Addr))
+		return nil
+	}
+	text := "Only the keys that the log names are saved, and they were read after it: they already hold its writes, and those that it deleted are missing."
+	if noDump != nil {
+		text += fmt.Sprintf(" The snapshot failed (%v).", noDump)
+	}
+	n.notices.Add(readLate.New(text))
+	return nil
+}
