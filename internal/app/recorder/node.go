@@ -102,7 +102,8 @@ func (n *node) record(ctx context.Context, duration time.Duration, keys string) 
 		n.Dump = n.name + ".rdb"
 		n.DumpMicros = n.FromMicros
 		if info := serverinfo.Parse(w.before); info["master_repl_offset"] != "" {
-			missed := max(0, info.Int("master_repl_offset")-dump.offset)
+			selectBytes := int64(len(resp.AppendCommand(nil, "SELECT", "0"))) // begins the stream after a snapshot
+			missed := max(0, info.Int("master_repl_offset")-dump.offset-selectBytes)
 			n.MissedBytes = &missed
 		}
 	}

@@ -1,0 +1,96 @@
+package recorder
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"slotbench/internal/base/await"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/load/recording"
+	"slotbench/internal/load/traffic"
+	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
+)
+
+// Known commands are recorded until an interrupt. The cost must be theirs alone.
+func TestRecord(t *testing.T) {
+	for user, rights := range map[string]string{"snapshot": "+psync", "touched": "-psync"} {
+		t.Run(user, func(t *testing.T) {
+			addr := peer.Start(t, "--repl-diskless-sync-delay", "0")
+			client, err := resp.Dial(addr)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer client.Close()
+			client.Ask("ACL", "SETUSER", user, "on", ">sesame", "~*", "+@all", rights)
+			client.Ask("MSET", "a", "1", "b", "2", "c", "3")
+			dir := filepath.Join(t.TempDir(), "shop")
+			ctx, interrupt := context.WithCancel(t.Context())
+			done := make(chan error, 1)
+			go func() {
+				defer interrupt()
+				_, err := Record(ctx, Options{inspect.Cluster{URL: "redis://" + user + ":sesame@" + addr}, dir, time.Minute, Auto, func(string) {}})
+				done <- err
+			}()
+			for ready := false; !ready && await.Pause(ctx, 10*time.Millisecond) == nil; {
+				dump, _ := os.ReadFile(filepath.Join(dir, "node1.rdb"))
+				ready = strings.Contains(client.Ask("INFO", "commandstats").Text, "monitor:calls=2,") && (user == "touched" || len(dump) > 0)
+			}
+			client.Send([]string{"MULTI"}, []string{"GET", "a"}, []string{"GET", "none"}, []string{"SETEX", "new", "900", "v"}, []string{"EXEC"})
+			interrupt()
+			if err := <-done; err != nil {
+				t.Fatal(err)
+			}
+			r, err := recording.Open(dir)
+			if err != nil {
+				t.Fatal(err)
+			}
+			log, _ := os.ReadFile(r.Logs()[0])
+			polls := int64(strings.Count(string(log), "commandstats"))
+			if c := r.Cost(); c.Requests != polls+1 || c.Commands != polls+5 || c.Hits != 1 || c.Misses != 1 || c.Errors != 0 {
+				t.Errorf("cost %+v of\n%s", c, log)
+			}
+			keys, err := keyset.Read(t.Context(), r.Dumps(), keyset.Options{})
+			if want := map[string]int{"snapshot": 3, "touched": 2}[user]; err != nil || int(keys.Keys) != want || r.Notices.Has(readLate) != (user == "touched") {
+				t.Errorf("%d keys, want %d: %v, %v", keys.Keys, want, err, r.Notices)
+			}
+			files, _ := filepath.Glob(r.Path("*"))
+			for _, path := range append(files, dir) {
+				text, _ := os.ReadFile(path)
+				if info, _ := os.Stat(path); info.Mode()&0o077 != 0 || strings.Contains(string(text), "sesame") {
+					t.Errorf("%s is open to others, or has the password", path)
+				}
+			}
+		})
+	}
+}
+
+func TestPasswordsAreRedacted(t *testing.T) {
+	for command, want := range map[string]string{
+		`"AUTH" "sesame"`:                  `"AUTH" "(redacted)"`,
+		`"hello" "3" "AUTH" "me" "sesame"`: `"hello" "(redacted)"`,
+		`"hello" "3"`:                      `"hello" "3"`,
+		`"GET" "auth"`:                     `"GET" "auth"`,
+	} {
+		if got := string(appendRedacted(nil, []byte("1.0 [0 a] "+command), []byte(command))); got != "1.0 [0 a] "+want {
+			t.Errorf("%s gives %s", command, got)
+		}
+	}
+}
+
+func TestBytesOutAreTheClients(t *testing.T) {
+	w := watch{before: "total_net_output_bytes:100\r\n", after: "total_net_output_bytes:1000\r\n", own: traffic.Cost{BytesOut: 300}}
+	if got := w.cost(true).BytesOut; got != -1 {
+		t.Errorf("%d bytes, although the snapshot's are unknown", got)
+	}
+	w.before += "total_net_repl_output_bytes:0\r\n"
+	w.after += "total_net_repl_output_bytes:200\r\n"
+	if got := w.cost(true).BytesOut; got != 400 {
+		t.Errorf("%d bytes, want 400", got)
+	}
+}
