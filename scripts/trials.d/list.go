@@ -5,6 +5,7 @@ import (
 	"flag"
 	"strings"
 
+	"slotbench/scripts/trials.d/applications"
 	"slotbench/scripts/trials.d/balance"
 	"slotbench/scripts/trials.d/bench"
 	"slotbench/scripts/trials.d/benchanalyze"
@@ -184,6 +185,13 @@ var trials = []entry{
 		short:     "-lines scripts/trials.d/originals/short.txt",
 		alsoShort: []string{"-outputs -draw 3 -long=false"},
 		needs:     []need{redis, redisBenchmark},
+	},
+	{
+		part: ofLoadgen, name: "applications", define: applications.Define,
+		does:  "Records applications with real libraries, and compares their replays and fitted workloads with them",
+		after: "analyze record, analyze fit or the replay",
+		short: "-kinds sessions -modes standalone -duration 2s",
+		needs: []need{redis, npm},
 	},
 	{
 		part: ofLoadgen, name: "skew",
