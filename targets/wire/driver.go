@@ -206,6 +206,8 @@ func (d *Driver) sum(tally *request.Tally, workers int, all *shared) {
 		timed := !c.phase.closed
 		if r := c.recorded; r != nil {
 			tally.Waits += r.waits
+			tally.WaitBytesOut += r.waitBytesOut
+			tally.WaitBytesIn += r.waitBytesIn
 			tally.Unserved += r.unserved
 			timed = r.schedule != nil
 		}

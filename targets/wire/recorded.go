@@ -42,11 +42,13 @@ type recordedLoad struct {
 	numbers map[request.Link]int32
 	ready   []*recordedClient // may be able to send from their backlog
 
-	pipelines int   // made, and not answered yet
-	blocked   int64 // pending requests that are not Prompt
-	blockedAt int64 // when the last of them was sent or answered
-	waits     int64 // see request.Tally
-	unserved  int64
+	pipelines    int   // made, and not answered yet
+	blocked      int64 // pending requests that are not Prompt
+	blockedAt    int64 // when the last of them was sent or answered
+	waits        int64 // see request.Tally
+	waitBytesOut int64
+	waitBytesIn  int64
+	unserved     int64
 }
 
 type recordedClient struct {
@@ -251,6 +253,8 @@ func (c *core) countWait(f *flight, l *clientLink) {
 	}
 	if f.Status.Succeeded() || l.out == 0 { // the last one may have been waiting at the end of the recording too
 		c.recorded.waits++
+		c.recorded.waitBytesOut += int64(len(f.Frame))
+		c.recorded.waitBytesIn += int64(f.BytesIn)
 	} else {
 		c.recorded.unserved++
 	}

@@ -248,6 +248,8 @@ type Tally struct {
 	// Waits is the number of blocking commands and subscriptions in a recorded load, which
 	// no sink gets. Unserved counts further ones, which were still behind a blocked one at the end.
 	Waits, Unserved int64
+	// WaitBytesOut and WaitBytesIn are the sizes of the requests in Waits, and of their replies.
+	WaitBytesOut, WaitBytesIn int64
 	// Limited is true if each client stopped after its share of a number of requests.
 	// Load.NoteLimits sets it.
 	Limited bool

@@ -45,8 +45,8 @@ func CostOf(rec *results.Record, m *Measurement, ownCommands int64) traffic.Cost
 		Commands: -1, BytesIn: -1, BytesOut: -1, SocketReads: -1, Hits: -1, Misses: -1,
 	}
 	if t.BytesIn > 0 { // client libraries do not tell
-		c.BytesIn = t.BytesOut
-		c.BytesOut = t.BytesIn
+		c.BytesIn = t.BytesOut + m.Tally.WaitBytesOut
+		c.BytesOut = t.BytesIn + m.Tally.WaitBytesIn
 	}
 	for _, node := range rec.Nodes {
 		c.BusiestShare = max(c.BusiestShare, node.OpsShare)
