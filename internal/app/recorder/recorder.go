@@ -191,7 +191,8 @@ func seams(nodes []recording.Node) (notices notice.List) {
 		last = max(last, n.FromMicros)
 	}
 	if missed > 0 {
-		notices.Addf(writesMissed, "Writes of %s ran between the snapshot and the log, and are in neither.", human.Bytes(float64(missed)))
+		notices.Addf(writesMissed, "Writes of %s ran between the snapshot and the log, and are in neither. "+
+			"If a replay differs from the recording, as that of a job queue may, record again.", human.Bytes(float64(missed)))
 	}
 	if apart := float64(last-first) / 1e6; apart > notableStagger*nodes[0].Duration().Seconds() {
 		notices.Addf(staggered, "The logs begin up to %s apart, each at its node's snapshot, "+

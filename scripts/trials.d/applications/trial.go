@@ -30,7 +30,7 @@ replays each recording on the emptied servers, and runs the workload fitted to i
   scripts/trials applications -kinds bullmq,mget -modes cluster -duration 10s
 
 The table shows imitation / original. "calls" is the frequent command that differs
-most in INFO commandstats; the rest is the run's workload fidelity. The trial fails
+most in INFO commandstats, except DEL; the rest is workload fidelity. The trial fails
 if a limit is missed without a notice, and with -strict also with one.
 
 `
@@ -212,6 +212,7 @@ func worstCalls(servers trial.Servers, folder string) (metric, error) {
 		add(original, string(after), 1)
 		add(replayed, now.Text, 1)
 	}
+	delete(original, "cmdstat_del") // the replay also removes its keys with it
 	rare := frequent * float64(r.Cost().Commands)
 	maps.DeleteFunc(original, func(_ string, calls float64) bool { return calls <= rare })
 	worst := 1.0
