@@ -19,6 +19,7 @@ import (
 	"slotbench/internal/keys/report/naming"
 	"slotbench/internal/keys/report/sizing"
 	"slotbench/internal/keys/template"
+	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/human"
 	"slotbench/workloads"
@@ -128,6 +129,11 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 	}
 	fitted := profile.Fit(shape)
 	fitted.Spec.Doubts = report.Doubts(s.Coverage())
+	for _, name := range inputs {
+		if r, err := recording.Open(name); err == nil {
+			fitted.Spec.Doubts = append(fitted.Spec.Doubts, r.Notices.Serious().Texts()...)
+		}
+	}
 	w, failure := compileFitted(fitted.Spec)
 	if failure != nil {
 		return errors.Join(err, fmt.Errorf("cannot make a workload with the shape of the keyspace: %w", failure))
@@ -202,6 +208,11 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 		Logged:      s.LoggedOps > 0,
 	}
 	shape.LoggedSeconds, shape.LoggedNodes = s.LoggedTime()
+	if len(inputs) == 1 && o.reading.filters.text() == "" && o.reading.live.db == everyDB { // its counters cover all of a recording
+		if r, err := recording.Open(inputs[0]); err == nil {
+			shape.Original = r.Cost()
+		}
+	}
 	if shape.Logged && len(s.Heavy.ByOps) > 0 {
 		shape.HottestShare = report.Share(s.Heavy.ByOps[0].Ops, s.Ops)
 	}

@@ -78,7 +78,9 @@ func summaryDocument(rec *results.Record, o Options, level brevity) *human.Docum
 		}
 		doc.Sections = append(doc.Sections, answer, human.Section{Role: human.Detail, Table: s.Table})
 	}
-	doc.Sections = append(doc.Sections, otherEventsSection(rec), setupSection(rec))
+	imitation := imitationSection(rec)
+	imitation.Role = human.Detail
+	doc.Sections = append(doc.Sections, otherEventsSection(rec), imitation, setupSection(rec))
 	for _, step := range nextSteps(rec) {
 		doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: human.Say(upperFirst(step))})
 	}

@@ -103,6 +103,7 @@ type Watch struct {
 	lateBeats  []stalls.Span
 	firstWaits []stalls.Stall
 	commands   atomic.Int64
+	readings   atomic.Int64
 
 	finishing, abort context.CancelFunc
 	running          sync.WaitGroup
@@ -156,6 +157,7 @@ func (w *Watch) follow(asking, watching context.Context, node int, begun chan<- 
 	read := func() {
 		activity, commands, err := reader.Read(asking)
 		w.commands.Add(int64(commands))
+		w.readings.Add(1)
 		if err == nil {
 			log.add(w.zero, activity)
 		} else if log.failure == nil {
@@ -213,6 +215,14 @@ func (w *Watch) Began(origin time.Time) {
 func (w *Watch) WaitedFirst(node int, from, until time.Time) {
 	span := stalls.Span{From: from.Sub(w.zero), Until: until.Sub(w.zero)}
 	w.firstWaits = append(w.firstWaits, stalls.Stall{Span: span, Node: node, Earliest: span.From - time.Hour})
+}
+
+// Readings returns how often the Watch has read a node, each time with one pipeline.
+func (w *Watch) Readings() int64 {
+	if w == nil {
+		return 0
+	}
+	return w.readings.Load()
 }
 
 // Commands returns the number of commands that the Watch has sent.

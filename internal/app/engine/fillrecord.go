@@ -76,7 +76,8 @@ func (e *engine) fillImitation(m *measurement) {
 	if original == nil || e.rec.Totals.Requests == 0 {
 		return
 	}
-	rows, notices := metrics.Imitation(*original, metrics.CostOf(e.rec, &m.Measurement, m.causes.Commands()), tolerance)
+	cost := metrics.CostOf(e.rec, &m.Measurement, m.causes.Commands()-m.earlyCommands, m.causes.Readings()-m.earlyReadings)
+	rows, notices := metrics.Imitation(*original, cost, tolerance.WithPrefix(e.Prefix))
 	e.rec.Imitation = rows
 	e.note(notices)
 }

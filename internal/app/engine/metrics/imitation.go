@@ -18,6 +18,7 @@ type Tolerance struct {
 	amounts float64 // of commands and bytes, relative to the original
 	hits    float64 // of the hit ratio, as a difference
 	remedy  string
+	prefix  string // of the run's keys
 }
 
 // OfReplay returns the tolerance of a replay, which sends the recorded bytes.
@@ -29,6 +30,12 @@ func OfFit() Tolerance {
 	return Tolerance{amounts: 0.25, hits: 0.05, remedy: "; loadgen replay sends the recorded commands themselves"}
 }
 
+// WithPrefix returns the tolerance for a run that puts a prefix before its keys, which may be "".
+func (t Tolerance) WithPrefix(prefix string) Tolerance {
+	t.prefix = prefix
+	return t
+}
+
 // The tolerances of every imitation.
 const (
 	socketReadFactor = 1.5 // how many requests arrive together also depends on timing
@@ -38,7 +45,7 @@ const (
 
 // CostOf returns what the load of a record caused on the servers. The run has sent ownCommands
 // besides, to watch them. Their replies are large, so the bytes are those that the load counted.
-func CostOf(rec *results.Record, m *Measurement, ownCommands int64) traffic.Cost {
+func CostOf(rec *results.Record, m *Measurement, ownCommands, ownPipelines int64) traffic.Cost {
 	t := &rec.Totals
 	c := traffic.Cost{
 		Requests: t.Requests + m.Tally.Waits, Errors: t.Errors, Nodes: len(rec.Nodes),
@@ -55,17 +62,17 @@ func CostOf(rec *results.Record, m *Measurement, ownCommands int64) traffic.Cost
 	if counted == nil || counted.Commands == nil {
 		return c
 	}
-	ofLoad := func(count int64) int64 {
-		count = max(0, count-ownCommands-int64(len(m.Before.Nodes))) // the first INFO counts too
+	ofLoad := func(count, own int64) int64 {
+		count = max(0, count-own-int64(len(m.Before.Nodes))) // the first INFO counts too
 		if rec.Turns != nil {
 			return int64(float64(count) * rec.Turns.CountedShare)
 		}
 		return count
 	}
-	c.Commands = ofLoad(*counted.Commands)
+	c.Commands = ofLoad(*counted.Commands, ownCommands)
 	reads := func(n targets.NodeStats) int64 { return n.SocketReads }
 	if grown := lists.SumOf(m.After.Nodes, reads) - lists.SumOf(m.Before.Nodes, reads); grown > 0 {
-		c.SocketReads = ofLoad(grown)
+		c.SocketReads = ofLoad(grown, ownPipelines)
 	}
 	if counted.HitRatio() != nil {
 		c.Hits = *counted.Hits
@@ -117,7 +124,11 @@ func Imitation(original, imitation traffic.Cost, t Tolerance) (rows []results.Im
 			row.Differs = !l.within(*row.Original, *row.Imitation)
 		}
 		if row.Differs {
-			differences = append(differences, difference(row))
+			text := difference(row)
+			if l.name == "bytes_in" && t.prefix != "" && *row.Imitation > *row.Original {
+				text += fmt.Sprintf(" (each key has the run's prefix of %d bytes)", len(t.prefix))
+			}
+			differences = append(differences, text)
 		}
 		rows = append(rows, row)
 	}
