@@ -54,6 +54,7 @@ var addedColumns = map[reflect.Type][]string{
 		"environment.machine.memory_limit_bytes", "environment.machine.assumed",
 		"preload.limited_by", "probe.limited_by", "totals.limited_by",
 		"gate_outcome", "gates", "labels",
+		"replay.blocking",
 	},
 	reflect.TypeFor[results.Operation](): {"bytes_out", "bytes_in"},
 	reflect.TypeFor[results.Event]():     {"outage.unfinished", "outage.name_changed_seconds"},
