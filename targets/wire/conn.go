@@ -61,6 +61,8 @@ type conn struct {
 	proving      bool   // the greeting ends with CLUSTER MYID
 	greeting     []byte // the commands of the greeting, without CLUSTER MYID
 	firstError   []byte // first error so far among the replies to the request at head
+	// collectedBytes is the size of the replies that collectReplies has seen for the current request.
+	collectedBytes int
 
 	// Only the loop uses these fields.
 	socket socket

@@ -98,8 +98,12 @@ func (c *core) handleReply(k *conn, reply *resp.Reply, first, now int64) {
 		f.skip = false // ignore the reply to ASKING; the reply to the command follows
 		return
 	}
-	if f.Form != nil && c.collectReplies(k, f, reply) {
-		return
+	size := len(reply.Raw)
+	if f.Form != nil {
+		if c.collectReplies(k, f, reply) {
+			return
+		}
+		size = k.collectedBytes
 	}
 	k.head++
 	c.heard(k, now)
@@ -119,7 +123,7 @@ func (c *core) handleReply(k *conn, reply *resp.Reply, first, now int64) {
 	if !request.Plain(f.Frame) && f.Status.Succeeded() && f.Lookups == 0 { // beforeWait may have set the lookups
 		c.inspector.Inspect(&f.Request, reply.Raw)
 	}
-	c.settle(k, f, len(reply.Raw), first, now)
+	c.settle(k, f, size, first, now)
 }
 
 // settle ends a request whose reply is complete.

@@ -29,6 +29,10 @@ func (c *core) partialReply(k *conn, reply *resp.Reply) bool {
 // replaces the last reply with that error. For example, the last reply may be
 // EXECABORT, although the cause is an earlier MOVED.
 func (c *core) collectReplies(k *conn, f *flight, reply *resp.Reply) bool {
+	if f.answers == 0 {
+		k.collectedBytes = 0
+	}
+	k.collectedBytes += len(reply.Raw)
 	f.answers++
 	if int(f.answers) < f.Form.Answers {
 		if reply.IsError() && len(k.firstError) == 0 {

@@ -82,6 +82,11 @@ func TestTransactionIsOneRequest(t *testing.T) {
 			if len(s.ended) != 5 || s.statuses()[request.OK] != 5 || checked != 5 {
 				t.Errorf("open loop %v, %d bytes per write: statuses %v, %d replies checked; want 5 OK and 5 checked", open, most, s.statuses(), checked)
 			}
+			for _, r := range s.ended {
+				if want := len("+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n+OK\r\n$1\r\nv\r\n"); int(r.BytesIn) != want {
+					t.Errorf("%d bytes of replies, want %d", r.BytesIn, want)
+				}
+			}
 		}
 	}
 }
