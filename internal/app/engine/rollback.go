@@ -59,6 +59,7 @@ func (e *engine) removeKeys(ctx context.Context) error {
 	job := removal.Job{
 		Target: e.target, Workload: e.Workload, Written: wrote, Also: e.timeline.ProbeKeys(), ByAgents: e.coordinator != nil,
 		PerSec: e.statement.CleanUpPerSec(), InFlight: e.inFlight, ErrorTexts: e.errorTexts, Reconnect: reconnect,
+		Standalone: !e.target.IsCluster(),
 		Send: func(ctx context.Context, load request.Load, sink request.Sink) (request.Tally, error) {
 			return e.sendAsIs(ctx, load, sink, distributed.Hooks{})
 		},

@@ -60,7 +60,7 @@ func (r *Removal) Report() *Report {
 func ForAgent(o *streamspec.RemovalOrder, agents int, written *Written, w *workloads.Workload, t *slot.Topology) (*Removal, []request.Stream) {
 	var wrote []regenerator
 	if written != nil {
-		wrote = written.regenerators(w)
+		wrote = written.regenerators(w, o.Standalone)
 	}
 	r := newRemoval(nil, wrote, o.PerSec/float64(agents))
 	r.command = o.Command

@@ -27,6 +27,8 @@ type Job struct {
 	PerSec   float64  // limit of the deletions
 	InFlight int      // how many deletions hide the network
 	ByAgents bool     // agents have written the keys, and remove them
+	// Standalone is as in the streamspec.Spec of the loads that wrote the keys.
+	Standalone bool
 	// Send sends a load, and passes its requests to a sink.
 	Send func(context.Context, request.Load, request.Sink) (request.Tally, error)
 	// Reconnect makes Send use new connections. A proxy may leave the old ones on a
@@ -43,11 +45,12 @@ type Job struct {
 func (j *Job) Do(ctx context.Context) error {
 	last := time.Now()
 	for {
-		all := j.Written.regenerators(j.Workload)
+		all := j.Written.regenerators(j.Workload, j.Standalone)
 		r := newRemoval(append(receivedKeys(j.Workload), j.Also...), all, j.PerSec)
 		r.inFlight = j.InFlight
 		listed := int64(len(r.failed))
 		r.shared = j.ByAgents
+		r.standalone = j.Standalone
 		if r.shared {
 			for _, one := range r.removers {
 				one.rest = nil

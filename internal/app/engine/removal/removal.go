@@ -48,14 +48,15 @@ const (
 // Removal removes the keys that a run has written, and no others. To find these
 // keys, it generates the run's requests again.
 type Removal struct {
-	command  string
-	removers []*remover
-	removed  atomic.Int64
-	made     atomic.Int64 // number of requests that were generated again
-	total    int64        // number of requests that must be generated again
-	perSec   float64
-	inFlight int  // as in Job
-	shared   bool // in the next pass, agents remove the keys that they have written
+	command    string
+	removers   []*remover
+	removed    atomic.Int64
+	made       atomic.Int64 // number of requests that were generated again
+	total      int64        // number of requests that must be generated again
+	perSec     float64
+	inFlight   int  // as in Job
+	shared     bool // in the next pass, agents remove the keys that they have written
+	standalone bool // as in Job
 
 	topology *slot.Topology
 	fails    []atomic.Int32 // number of failures in a row for each node
@@ -153,7 +154,8 @@ func (r *Removal) load() request.Load {
 	load := request.Load{Connections: len(r.removers), Pipeline: max(removalPipeline, r.inFlight/len(r.removers))}
 	if r.shared {
 		r.shared = false
-		load.StreamSpec = &streamspec.Spec{Streams: len(r.removers), Removal: &streamspec.RemovalOrder{Command: r.command, PerSec: r.perSec}}
+		order := &streamspec.RemovalOrder{Command: r.command, PerSec: r.perSec, Standalone: r.standalone}
+		load.StreamSpec = &streamspec.Spec{Streams: len(r.removers), Removal: order}
 		return load
 	}
 	for _, one := range r.removers {

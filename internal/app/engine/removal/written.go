@@ -88,8 +88,8 @@ type regenerator struct {
 // regenerators returns the regenerators that find all written keys. If the
 // preload has written every key of the workload, the other streams can only add
 // keys by inserting them, or by naming keys outside the families. In that case,
-// only the keys of such operations are collected.
-func (w *Written) regenerators(workload *workloads.Workload) []regenerator {
+// only the keys of such operations are collected. standalone is as in streamspec.Spec.
+func (w *Written) regenerators(workload *workloads.Workload, standalone bool) []regenerator {
 	if w == nil {
 		return nil
 	}
@@ -116,9 +116,14 @@ func (w *Written) regenerators(workload *workloads.Workload) []regenerator {
 			return all
 		}
 	}
+	stream := workload.Stream
+	if standalone {
+		stream = workload.StandaloneStream
+	}
 	for i, until := range streams {
 		if until > 0 {
-			added.source, added.until = workload.Stream(i), until
+			added.source = stream(i)
+			added.until = until
 			all = append(all, added)
 		}
 	}

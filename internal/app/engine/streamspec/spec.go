@@ -74,4 +74,6 @@ func TraceStreams(t *replay.Trace) []request.Stream {
 type RemovalOrder struct {
 	Command string
 	PerSec  float64 // limit of removed keys per second, for all agents together
+
+	Standalone bool // as in the Spec of the loads that wrote the keys
 }
