@@ -45,9 +45,14 @@ func parseHot(text string, shapes int) (rows []hotRow, err error) {
 		}
 		var n [len(most)]int64
 		for j, cell := range cells {
-			if n[j], err = strconv.ParseInt(cell, 10, 64); err != nil || n[j] < least[j] || n[j] > most[j] {
+			if j == 0 && cell == "-" {
+				n[j] = NoSlot
+			} else if n[j], err = strconv.ParseInt(cell, 10, 64); err != nil || n[j] < least[j] || n[j] > most[j] {
 				return nil, fmt.Errorf("row %d: %s is %q; want %d to %d", i+1, names[j], clip(cell), least[j], most[j])
 			}
+		}
+		if n[0] == NoSlot && n[2] == 0 {
+			return nil, fmt.Errorf("row %d has neither a slot nor a shape", i+1)
 		}
 		rows = append(rows, hotRow{n[0], n[1], n[2], [2]int64{n[3], n[4]}})
 		reads += n[3]
@@ -74,8 +79,28 @@ type hotKeys struct {
 	weights [2]float64 // of the operations that read and write the family
 }
 
-// keyRun holds keys with consecutive numbers.
-type keyRun struct{ first, count int64 }
+// keyRun holds keys with consecutive numbers or, with a shaping, with consecutive places in it.
+type keyRun struct {
+	first, count int64
+	shaping      *shaping
+}
+
+func (r *keyRun) key(i int64) int64 {
+	if r.shaping != nil {
+		return r.shaping.holder(r.first + i)
+	}
+	return r.first + i
+}
+
+// keysOfShape returns some keys of a shape. If it has none, as with few keys, all stand in.
+func (f *family) keysOfShape(shape, most int64) keyRun {
+	g := f.shaping
+	keys := g.shapes[shape].Keys
+	if keys == 0 {
+		return keyRun{count: f.keys}
+	}
+	return keyRun{first: g.ends[shape] - keys, count: min(keys, most), shaping: g}
+}
 
 // newHotKeys finds keys for the rows in a family whose names and shapes are compiled, and
 // gives them their shapes.
@@ -84,6 +109,10 @@ func newHotKeys(f *family, rows []hotRow) *hotKeys {
 	bySlot := f.runsBySlot()
 	taken := map[int64]int64{} // number of single keys by slot
 	for _, row := range rows {
+		if row.slot == NoSlot {
+			h.runs = append(h.runs, f.keysOfShape(row.shape-1, row.keys))
+			continue
+		}
 		at := nearestSlot(bySlot, row.slot)
 		run := bySlot[at]
 		if row.keys == 1 {
@@ -110,7 +139,7 @@ func (f *family) runsBySlot() []keyRun {
 	if g := f.tags; g != nil && g.slots != nil {
 		for s := range runs {
 			first := g.first[g.bySlot[s]]
-			runs[s] = keyRun{first, g.first[g.bySlot[s+1]] - first}
+			runs[s] = keyRun{first: first, count: g.first[g.bySlot[s+1]] - first}
 		}
 		return runs
 	}
@@ -118,7 +147,7 @@ func (f *family) runsBySlot() []keyRun {
 	for n := int64(0); n < f.keys; n += max(1, f.keys/searchedKeys) {
 		var s slot.Slot
 		key, s = f.appendKey(key[:0], n)
-		runs[s] = keyRun{n, 1}
+		runs[s] = keyRun{first: n, count: 1}
 	}
 	return runs
 }
@@ -147,7 +176,7 @@ func writeIndex(write bool) int {
 func (s *stream) drawKey(f *family, write bool) int64 {
 	if h := f.hot; h != nil {
 		if i := h.choices[writeIndex(write)].draw(&s.random); i < len(h.runs) {
-			return h.runs[i].first + int64(s.random.below(uint64(h.runs[i].count)))
+			return h.runs[i].key(int64(s.random.below(uint64(h.runs[i].count))))
 		}
 	}
 	return f.popularity.draw(&s.random, &s.cursors[f.index], s.index, s.program.streams)
@@ -169,7 +198,7 @@ func (h *hotKeys) addTo(probabilities []float64) []float64 {
 	}
 	for row, run := range h.runs {
 		for n := range run.count {
-			probabilities[run.first+n] += shares[row] / float64(run.count)
+			probabilities[run.key(n)] += shares[row] / float64(run.count)
 		}
 	}
 	return probabilities

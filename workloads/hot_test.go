@@ -9,6 +9,8 @@ func FuzzHot(f *testing.F) {
 	for _, rows := range []string{"5 1 1 500000 0\n5 1 1 1 1", "16383 9 2 1000000 1000000", "0 0 3 -1", "1 1 0 600000 0\n2 1 0 600000 0"} {
 		f.Add(rows)
 	}
+	f.Add("- 3 2 700000 0\n5 1 1 100000 0")
+	f.Add("- 1 0 1 1")
 	f.Fuzz(func(t *testing.T, rows string) {
 		spec := Spec{Name: "hot", Keys: 10, Operations: []Mix{{Command: "GET"}, {Command: "SET"}},
 			Families: []Family{{Name: "a", Key: "a:%d", Shapes: "keys bytes\n1 500\n9 5", Hot: hotColumns + "\n" + rows}}}

@@ -128,12 +128,7 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 		return errors.Join(err, errors.New("there are no keys: nothing to fit"))
 	}
 	fitted := profile.Fit(shape)
-	fitted.Spec.Doubts = report.Doubts(s.Coverage())
-	for _, name := range inputs {
-		if r, err := recording.Open(name); err == nil {
-			fitted.Spec.Doubts = append(fitted.Spec.Doubts, r.Notices.Serious().Texts()...)
-		}
-	}
+	fitted.Spec.Doubts = append(report.Doubts(s.Coverage()), recordedDoubts(inputs)...)
 	w, failure := compileFitted(fitted.Spec)
 	if failure != nil {
 		return errors.Join(err, fmt.Errorf("cannot make a workload with the shape of the keyspace: %w", failure))
@@ -165,6 +160,24 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 		err = errors.Join(err, fmt.Errorf("write the workload: %w", failure))
 	}
 	return err
+}
+
+// recordedDoubts returns the warnings of the recordings among the inputs. A workload gets
+// shared, so they name no node.
+func recordedDoubts(inputs []string) (doubts []string) {
+	for _, name := range inputs {
+		r, err := recording.Open(name)
+		if err != nil {
+			continue // another kind of input
+		}
+		for _, n := range r.Notices.Serious() {
+			if n.Subject != "" {
+				n.Text = fmt.Sprintf("the recording of a node is incomplete (%s)", n.Code)
+			}
+			doubts = append(doubts, n.Text)
+		}
+	}
+	return slices.Compact(doubts)
 }
 
 // readShape reads the inputs, and describes them for a workload. The summary is nil if

@@ -125,12 +125,23 @@ func (m *familyMaker) addPlain(classes []*template.Class) {
 			in.Key = "%x"
 		}
 	}
-	if m.s.BySlot && (!tooLong || (m.s.Log.Fits() && m.t.Ops > 0 && keys <= fewPlacedKeys)) {
+	if m.s.Log.Fits() && m.t.Ops > 0 {
+		needsSlots := keys <= fewPlacedKeys && !m.s.Log.crossesSlots()
+		tooLong = !needsSlots && (tooLong || lengthensRequests(added, m.ops, m.s.Original))
+	}
+	if m.s.BySlot && !tooLong {
 		if slots := plainSlots(takeSlots(m.slots[0], classes)); m.reserve(slots) {
 			in.Key, in.Slots = ":%[member]d-%[slot]s", slots
 		}
 	}
 	m.addFamily(in, classes)
+}
+
+// lengthensRequests reports whether so many more bytes in each of a recording's uses of keys take
+// half of what its bytes may differ by. Numbers and the lengths' own digits need the other half.
+func lengthensRequests(added float64, uses uint64, original *workloads.Cost) bool {
+	const share = 0.125
+	return original != nil && original.BytesIn > 0 && added*float64(uses) > share*float64(original.BytesIn)
 }
 
 // fewPlacedKeys is the number of requested keys up to which they keep their slots, even if that

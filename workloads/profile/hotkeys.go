@@ -20,10 +20,11 @@ const (
 	hotDeviations = 4
 )
 
-// demand holds the logged requests for a key, a slot or a family.
+// demand holds the logged requests for a key, a slot, a shape or a family.
 type demand struct {
 	key      *loggedKey // nil unless it is one key's
 	slot     slot.Slot
+	shape    int // its row, from 1; 0 unless it is a shape's
 	keys     float64
 	requests [2]float64 // reads and writes
 }
@@ -62,8 +63,8 @@ func (d *demand) takeHot(parts []*demand, least float64) (hot []demand) {
 	return hot
 }
 
-// fitPopularity lists a family's hot keys, and the slots of its hot hash tags. The other
-// requests follow Zipf's law, with the same share of the hottest key that is left.
+// fitPopularity lists a family's hot keys, the slots of its hot hash tags, and its hot shapes. The
+// other requests follow Zipf's law, with the same share of the hottest key that is left.
 func (f *Fitted) fitPopularity(u *usage, s Shape, scale float64) {
 	in := &f.Spec.Families[u.family]
 	whole, keys, slots := u.demands(*in.Share)
@@ -86,13 +87,18 @@ func (f *Fitted) fitPopularity(u *usage, s Shape, scale float64) {
 		inOrder := slices.SortedFunc(maps.Values(slots), func(a, b *demand) int { return cmp.Compare(a.slot, b.slot) })
 		hot = append(hot, rest.takeHot(inOrder, least)...)
 	}
+	hot = append(hot, rest.takeHot(shapeDemands(f.shapes[u.family], keys, hot), least)...)
 	if len(hot) == 0 {
 		return
 	}
 	lines := []string{"slot keys shape reads writes"}
 	for _, d := range hot {
 		millionths := func(i int) int { return int(1e6 * d.requests[i] / max(whole.requests[i], 1)) }
-		lines = append(lines, fmt.Sprint(int(d.slot), int64(d.keys), nearestShape(f.shapes[u.family], d.key), millionths(0), millionths(1)))
+		which := fmt.Sprint(int(d.slot), int64(d.keys), nearestShape(f.shapes[u.family], d.key))
+		if d.shape > 0 {
+			which = fmt.Sprint("- ", int64(math.Ceil(d.keys*scale)), d.shape)
+		}
+		lines = append(lines, fmt.Sprintf("%s %d %d", which, millionths(0), millionths(1)))
 	}
 	in.Hot = strings.Join(lines, "\n")
 }
@@ -123,6 +129,35 @@ func (u *usage) demands(familyKeys float64) (whole demand, keys []*demand, slots
 		}
 	}
 	return whole, keys, slots
+}
+
+// shapeDemands adds up the requests by shape, without those of hot keys and slots. Active
+// users have the longer lists, although no single one of them may stand out.
+func shapeDemands(rows []shapeRow, keys []*demand, hot []demand) (all []*demand) {
+	taken := map[demand]bool{}
+	for _, d := range hot {
+		taken[demand{key: d.key, slot: d.slot}] = true
+	}
+	shapes, byShape := map[[2]uint64]int{}, map[int]*demand{}
+	for _, d := range keys {
+		size := [2]uint64{d.key.bytes, d.key.elements}
+		shape, known := shapes[size]
+		if !known {
+			shape = nearestShape(rows, d.key)
+			shapes[size] = shape
+		}
+		if shape == 0 || taken[demand{key: d.key, slot: d.slot}] || taken[demand{slot: d.slot}] {
+			continue
+		}
+		if byShape[shape] == nil {
+			byShape[shape] = &demand{shape: shape, keys: float64(rows[shape-1].class.Keys)}
+			all = append(all, byShape[shape])
+		}
+		for i, requests := range d.requests {
+			byShape[shape].requests[i] += requests
+		}
+	}
+	return all
 }
 
 // nearestShape returns the row, from 1, whose keys are most like a key, or 0 if that is unknown.

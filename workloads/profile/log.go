@@ -33,16 +33,11 @@ type Log struct {
 	requests int64
 	detached int64 // the requests that were part of a transaction
 	scripted int64 // the commands that scripts ran
-	batches  int64 // groups of requests that a client sent together
+	batches  batches
 
 	transactions map[string]*transaction // by client
 	written      map[uint64]bool         // by the hash of a key: whether its last write left it there
 	found        []keyspec.Key
-	last         struct {
-		client []byte
-		micros int64
-		bytes  int
-	}
 
 	byText func() map[string][]*loggedKey // the keys of the sample
 	listed atomic.Bool                    // Visit has seen keys since the last command
@@ -64,6 +59,7 @@ type loggedKey struct {
 	text            string
 	template        *template.Template
 	written, exists bool // an earlier command has created or removed the key; it was there
+	listed          bool // the keyspace has it
 	kind            rdb.Kind
 	bytes, elements uint64 // 0: unknown
 }
@@ -98,7 +94,7 @@ func (l *Log) Add(c *traffic.Command, micros int64) {
 		return
 	}
 	open := l.transactions[string(c.Client)]
-	l.noteBatch(c, micros, open != nil)
+	l.batches.add(c, micros, open != nil)
 	switch {
 	case verb == "MULTI":
 		l.transactions[string(c.Client)] = &transaction{}
@@ -109,16 +105,6 @@ func (l *Log) Add(c *traffic.Command, micros int64) {
 	default:
 		l.addCall(l.newRequest(), verb, c.Args)
 	}
-}
-
-func (l *Log) noteBatch(c *traffic.Command, micros int64, inTransaction bool) {
-	last := &l.last
-	if !inTransaction && !(slices.Equal(last.client, c.Client) && traffic.Pipelined(1000*(micros-last.micros), last.bytes)) {
-		l.batches++
-	}
-	last.client = append(last.client[:0], c.Client...)
-	last.micros = micros
-	last.bytes = len(c.Arguments)
 }
 
 func (l *Log) noteWrites(args [][]byte) {
@@ -223,6 +209,7 @@ func (l *Log) Visit(k *keyset.Key) {
 	for _, use := range l.byText()[string(k.Text)] {
 		l.mu.Lock()
 		use.exists = use.exists || !use.written
+		use.listed = true
 		use.kind = k.Kind
 		use.bytes = k.Bytes
 		use.elements = k.Elements
@@ -243,6 +230,11 @@ func (l *Log) Mark(m *template.Miner) []*template.Template {
 		}
 	}
 	return templates
+}
+
+// crossesSlots reports whether the log has a command that a cluster would refuse.
+func (l *Log) crossesSlots() bool {
+	return slices.ContainsFunc(l.sample, func(r *logged) bool { return r.crossSlot })
 }
 
 // Fits reports whether the log, which may be nil, has a request that a workload can imitate.

@@ -23,7 +23,8 @@ import (
 
 // fitTo fits a log of ten seconds. A line holds the commands of a pipeline, with ";" between
 // them. The keyspace has 2,000 strings item:N, of which item:7 is large, 2,000 strings
-// of 20 tenants, and one collection of each type.
+// of 20 tenants, 2,000 strings page:N, of which every tenth is large,
+// one lock, and one collection of each type.
 func fitTo(t *testing.T, lines ...string) (*Fitted, *workloads.Workload) {
 	t.Helper()
 	log, miner := NewLog(), template.New()
@@ -43,7 +44,9 @@ func fitTo(t *testing.T, lines ...string) (*Fitted, *workloads.Workload) {
 	for i := range 2000 {
 		add(fmt.Sprintf("item:%d", i), rdb.String, max(200, map[int]uint64{7: 20_000}[i]), 1)
 		add(fmt.Sprintf("tenant:{%d}:%d", i%20, i), rdb.String, 200, 1)
+		add(fmt.Sprintf("page:%d", i), rdb.String, max(200, map[int]uint64{0: 1000}[i%10]), 1)
 	}
+	add("lock:5000", rdb.String, 200, 1)
 	for name, kind := range map[string]rdb.Kind{"h": rdb.Hash, "l": rdb.List, "s": rdb.Set, "z": rdb.SortedSet, "x": rdb.Stream} {
 		add(name, kind, 50_000, 300)
 	}
@@ -73,7 +76,7 @@ var everyGrammar = []string{
 	"GET item:1; SET item:1 secret NX EX 60; SETEX item:1 60 secret; PSETEX item:1 900 secret; GETEX item:1 PXAT 7654321; DEL item:1 item:2",
 	"MGET item:1 item:2; MSET item:1 secret item:2 secret; APPEND item:1 secret; SETRANGE item:1 3 secret; GETRANGE item:1 0 9",
 	"EXPIRE h 600 NX; PEXPIRE h 600000; EXPIREAT h 7654321; PEXPIREAT h 7654321; INCR item:3; INCRBYFLOAT secret 7654321.5; GET secret",
-	"SETBIT bits 7654321 1; BITCOUNT bits; BITPOS bits 0; PFADD item:4 secret; PFCOUNT item:4; PUBLISH secret secret",
+	"SETBIT bits 7654321 1; BITCOUNT bits; GETRANGE bits 7654321 7654321; BITPOS bits 0; PFADD item:4 secret; PFCOUNT item:4; PUBLISH secret secret",
 	"HSET h secret secret; HMSET h a secret b secret; HINCRBY h secret 7654321; HMGET h a b; HDEL h secret; HSCAN h 7654321 COUNT 5",
 	"LPUSH l secret secret; LPOP l; LINDEX l 3; LREM l 1 secret; LPOS l secret; LMOVE l secret LEFT RIGHT; LMPOP 1 l LEFT COUNT 1",
 	"SADD s secret; SREM s secret secret; SMOVE s s secret; SINTERCARD 2 s s LIMIT 5; SRANDMEMBER s -3",
@@ -164,10 +167,23 @@ func TestPlantedTraffic(t *testing.T) {
 	}
 }
 
-func TestRareCommandsAreNoWarning(t *testing.T) {
-	for pings, warns := range map[int]bool{1: false, 3: true} {
-		if f, _ := fitTo(t, strings.Repeat("GET item:1;", 200), strings.Repeat("PING;", pings)); len(f.notices) != 1 || f.notices[0].Serious() != warns {
-			t.Errorf("%d PINGs: %v", pings, f.notices)
+// TestPopularShape reads each large page once, and as many small ones.
+func TestPopularShape(t *testing.T) {
+	var lines []string
+	for i := range 200 {
+		lines = append(lines, fmt.Sprintf("GET page:%d; GET page:%d", 10*i, 10*i+1))
+	}
+	_, w := fitTo(t, lines...)
+	isLarge, reads := map[string]bool{}, 0
+	for _, words := range sent(w.Preload(0, 1), math.MaxInt) {
+		isLarge[words[1]] = len(words[2]) > 500
+	}
+	for _, words := range sent(w.Stream(0), 4000) {
+		if isLarge[words[1]] {
+			reads++
 		}
+	}
+	if reads < 1900 || reads > 2100 {
+		t.Errorf("%d of 4000 reads are large, want half", reads)
 	}
 }

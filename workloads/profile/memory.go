@@ -109,7 +109,7 @@ func (m *memoryModel) describe(keys int64, s *keyset.Summary) notice.List {
 	if excess == 0 { // otherwise the memory of the keyspace's slots is unknown
 		found.Add(m.describeHeavySlot(s)...)
 	}
-	if share := m.all.prefixBytes / fitted; share > notableDifference {
+	if share := m.all.prefixBytes / fitted; share > notableDifference && m.shape.Original == nil {
 		found.Addf(compared, "on an existing server, the prefix of a run adds %s to that memory; --keep --key-prefix= leaves it out",
 			human.Percent(share))
 	}

@@ -162,11 +162,18 @@ func (o *operation) word(i, j int, several bool) string {
 		return repeated("9", longestName) // an element besides the preload's, which an intset takes too
 	case "name":
 		return repeated(string(rune('Z'-j/2%26)), longestName)
-	case "size", "start", "end":
+	case "size":
 		return strconv.FormatInt(mean(numbers), 10)
-	case "offset": // often an id, so only its magnitude is kept
-		most := max(0, slices.Max(numbers))
-		return fmt.Sprintf("{number:0-%d}", most&^(1<<max(0, octave(most)-4)-1))
+	case "start":
+		return strconv.FormatInt(magnitude(mean(numbers)), 10)
+	case "end":
+		start, end := mean(o.numbers(i, j-1)), mean(numbers)
+		if end >= 0 {
+			end = max(0, end-start+magnitude(start))
+		}
+		return strconv.FormatInt(end, 10)
+	case "offset":
+		return fmt.Sprintf("{number:0-%d}", magnitude(max(0, slices.Max(numbers))))
 	case "step":
 		return repeated("1", longestStep)
 	case "below":
@@ -202,6 +209,11 @@ func (o *operation) fitsShapes(lengths []int64) bool {
 func (c *call) guessed() bool {
 	return c.is("SINTER", "SUNION", "SDIFF", "ZINTER", "ZUNION", "ZDIFF") ||
 		(c.has("min", "max", "first", "last") && !c.is("ZCOUNT", "ZLEXCOUNT"))
+}
+
+// magnitude keeps the four highest bits of a position, which is often made from a user's id.
+func magnitude(position int64) int64 {
+	return position &^ (1<<max(0, octave(position)-4) - 1)
 }
 
 func mean(numbers []int64) int64 {

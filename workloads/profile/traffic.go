@@ -48,6 +48,9 @@ func (f *Fitted) fitLog(s Shape, scale float64) bool {
 	if s.Log.detached > 0 {
 		f.note("a transaction keeps the commands on its first key; its other commands are sent by themselves")
 	}
+	if len(f.Spec.Operations) == 0 {
+		f.note("no logged command can be fitted, so each type gets one read and one write")
+	}
 	return len(f.Spec.Operations) > 0
 }
 
@@ -81,7 +84,7 @@ func (f *Fitted) addOperations(all []*operation, listed bool) {
 func (f *Fitted) fitPace(s Shape) {
 	const leastRequests = 100 // with fewer, chance alone moves a rate by over a tenth
 	run, l := &f.Spec.Run, s.Log
-	depth, nodes := float64(l.requests)/float64(max(l.batches, 1)), max(s.LoggedNodes, 1)
+	depth, nodes := float64(l.requests)/float64(max(l.batches.count(), 1)), max(s.LoggedNodes, 1)
 	if s.Original != nil {
 		original := *s.Original
 		original.Requests += l.detached
@@ -91,7 +94,7 @@ func (f *Fitted) fitPace(s Shape) {
 			depth = float64(original.Requests) / float64(original.SocketReads)
 		}
 	}
-	if slices.ContainsFunc(l.sample, func(r *logged) bool { return r.crossSlot }) {
+	if l.crossesSlots() {
 		run.Nodes = 1
 	}
 	if l.requests < leastRequests || s.LoggedSeconds <= 0 {

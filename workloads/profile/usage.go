@@ -53,7 +53,7 @@ func (f *Fitted) usages(s Shape, scale float64) (all []*usage) {
 			families[t] = append(families[t], family)
 		}
 	}
-	added := map[keyPattern]*usage{}
+	added, passing := map[keyPattern]*usage{}, passingTemplates(requests)
 	for _, r := range requests {
 		key := &r.keys[0]
 		p := keyPattern{template: key.template, sketches: r.calling("PFADD", "PFCOUNT")}
@@ -63,7 +63,7 @@ func (f *Fitted) usages(s Shape, scale float64) (all []*usage) {
 		}
 		p.counter = counted[p.template] && p.kind == workloads.String && !p.sketches
 		u := added[p]
-		if family := f.familyFor(r, p, families[p.template]); family >= 0 {
+		if family := f.familyFor(r, p, families[p.template]); family >= 0 && (key.listed || !passing[p.template]) {
 			u = all[family]
 		} else if u == nil && len(all) == maxFamilies {
 			r.unfitted = tooVaried
@@ -80,6 +80,22 @@ func (f *Fitted) usages(s Shape, scale float64) (all []*usage) {
 		f.addLoggedFamily(u, s, scale)
 	}
 	return slices.DeleteFunc(all, func(u *usage) bool { return len(u.requests) == 0 })
+}
+
+// passingTemplates returns the templates of which the keyspace has only a few keys, and the log
+// writes more new ones, as with locks. The slots of those few must not get all the requests.
+func passingTemplates(requests []*logged) map[*template.Template]bool {
+	seen, created := map[string]bool{}, map[*template.Template]uint64{}
+	passing := map[*template.Template]bool{}
+	for _, r := range requests {
+		k := &r.keys[0]
+		if t := k.template; t != nil && t.Keys <= fewPlacedKeys && r.write && !k.listed && !seen[k.text] {
+			seen[k.text] = true
+			created[t]++
+			passing[t] = created[t] > t.Keys
+		}
+	}
+	return passing
 }
 
 // familyFor returns the one of a template's families that suits a request, or -1.
