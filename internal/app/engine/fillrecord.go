@@ -77,7 +77,7 @@ func (e *engine) fillImitation(m *measurement) {
 		return
 	}
 	cost := metrics.CostOf(e.rec, &m.Measurement, m.causes.Commands()-m.earlyCommands, m.causes.Readings()-m.earlyReadings)
-	rows, notices := metrics.Imitation(*original, cost, tolerance.WithPrefix(e.Prefix))
+	rows, notices := metrics.Imitation(*original, cost, tolerance.WithPrefix(e.keyPrefix()))
 	e.rec.Imitation = rows
 	e.note(notices)
 }

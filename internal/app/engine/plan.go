@@ -201,6 +201,9 @@ type Plan struct {
 	// GivenPrefix is true if the user chose Prefix, so that other keys may
 	// have it.
 	GivenPrefix bool
+	// Unprefixed, if not nil, compiles the workload without Prefix. A run sends that one to
+	// a target that is known to be empty.
+	Unprefixed func() (*workloads.Workload, error)
 	// Reads selects the nodes that answer reads; nil means the primaries.
 	// Run adds the list of replicas to it before it opens the driver for
 	// the load.

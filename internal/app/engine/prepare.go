@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/engine/rollback"
+	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -82,6 +83,9 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 		return fmt.Errorf("target %s: %w", e.Target, err)
 	}
 	target.Others = targetstate.CountOthers(ctx, e.Cluster, target.Before, len(e.locks.Keys()))
+	if err := e.dropPrefix(target); err != nil {
+		return err
+	}
 	e.beginRecord(target)
 	if err := e.state(ctx, target); err != nil {
 		return err
@@ -97,6 +101,33 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	}
 	e.metrics = metrics.Run{Settings: e.Settings, Target: target, Workload: e.Workload}
 	return nil
+}
+
+// dropPrefix takes the prefix off the workload's keys, if the plan and the target allow it.
+// The lock and the probes keep it.
+func (e *engine) dropPrefix(target targetstate.Target) error {
+	if e.Unprefixed == nil || target.Shared() {
+		return nil
+	}
+	w, err := e.Unprefixed()
+	if err != nil {
+		return err
+	}
+	e.Workload = w
+	e.streamMaker = streamspec.NewMaker(w, e.WaitReplicas, e.WaitLimit)
+	e.unprefixed = true
+	return nil
+}
+
+// keyPrefix returns what the run puts before the keys of its load.
+func (e *engine) keyPrefix() string {
+	switch {
+	case e.Trace != nil:
+		return e.Trace.Options().Prefix
+	case e.unprefixed:
+		return ""
+	}
+	return e.Prefix
 }
 
 // fitTarget plans the run for its target: the events, the receivers and the replicas

@@ -65,7 +65,7 @@ func (e *engine) recordedConfig() results.Config {
 	c.Workload = e.workloadMap()
 	c.Seed = e.Seed
 	c.Keys = e.Workload.Keys()
-	c.KeyPrefix = e.Prefix
+	c.KeyPrefix = e.keyPrefix()
 	c.Arrival = string(e.Arrival)
 	c.Threads = e.Threads
 	c.WarmupSeconds = e.Warmup.Seconds()

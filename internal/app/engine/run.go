@@ -43,8 +43,9 @@ type engine struct {
 	metrics   metrics.Run
 	receivers *messages.Receivers // nil if the workload has none
 
-	isSession bool                    // the caller chooses the loads
-	memoryLow context.CancelCauseFunc // ends the current phases; see untilMemoryLow
+	unprefixed bool                    // the workload is that of Plan.Unprefixed
+	isSession  bool                    // the caller chooses the loads
+	memoryLow  context.CancelCauseFunc // ends the current phases; see untilMemoryLow
 
 	rate        float64       // rate of the measured load; 0: closed loop
 	loadThreads int           // as request.Load.Threads, for open loops at that rate

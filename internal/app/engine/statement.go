@@ -67,6 +67,7 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	}
 	run := e.Plan.describe(e.loadPhases())
 	run.Target = target
+	run.Unprefixed = e.keyPrefix() != e.Prefix
 	run.Replicas = len(e.replicas())
 	run.RaisesConnections = e.raisesConnections()
 	run.Listens = e.listens()

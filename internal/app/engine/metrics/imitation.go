@@ -43,15 +43,15 @@ const (
 	busiestShare     = 0.05
 )
 
-// CostOf returns what the load of a record caused on the servers. The run has sent ownCommands
-// besides, to watch them. Their replies are large, so the bytes are those that the load counted.
+// CostOf returns what the load of a record caused on the servers. The run has sent ownCommands in
+// ownPipelines besides, to watch them. Their replies are large, so the bytes are those that the load counted.
 func CostOf(rec *results.Record, m *Measurement, ownCommands, ownPipelines int64) traffic.Cost {
 	t := &rec.Totals
 	c := traffic.Cost{
 		Requests: t.Requests + m.Tally.Waits, Errors: t.Errors, Nodes: len(rec.Nodes),
 		Commands: -1, BytesIn: -1, BytesOut: -1, SocketReads: -1, Hits: -1, Misses: -1,
 	}
-	if t.BytesIn > 0 { // client libraries do not tell
+	if rec.Config.Driver == results.DriverWire { // client libraries tell only the size of the content
 		c.BytesIn = t.BytesOut + m.Tally.WaitBytesOut
 		c.BytesOut = t.BytesIn + m.Tally.WaitBytesIn
 	}

@@ -51,7 +51,11 @@ func (s *Statement) CheckPermissions(ctx context.Context) error {
 		return app.Usagef("the run finds the keys of its commands with SCAN to delete them, and %s has no SCAN; nothing was written. "+
 			"Use a workload with families, or add --keep to leave the keys", r.Target.Name)
 	}
-	return Permissions(ctx, access, r.Target.Topology, r.Prefix, commands, s.removes())
+	prefix := r.Prefix
+	if r.Unprefixed && r.Trace == nil {
+		prefix = ""
+	}
+	return Permissions(ctx, access, r.Target.Topology, prefix, commands, s.removes())
 }
 
 // Permissions checks on every node whether the user may send the commands

@@ -35,6 +35,7 @@ type Run struct {
 	Workload    *workloads.Workload
 	Trace       *replay.Trace // sent instead of the workload's load; nil: no replay
 	Prefix      string        // of all keys that the run writes
+	Unprefixed  bool          // the keys of the load go without Prefix
 	GivenPrefix bool          // the user chose Prefix, so that other keys may have it
 	LosesKeys   bool          // the load deletes keys, or lets them expire
 

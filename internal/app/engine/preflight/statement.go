@@ -102,9 +102,9 @@ func (s *Statement) need(flag, reason, remedy string) {
 	s.Needs = append(s.Needs, Need{flag, reason, remedy})
 }
 
-// KeepsNames reports whether the run writes keys under their recorded names, instead of its prefix.
+// KeepsNames reports whether the run writes keys without its prefix, to be faithful to a recording.
 func (s *Statement) KeepsNames() bool {
-	return s.Writes && s.run.Trace != nil && s.run.Trace.Options().Prefix != s.run.Prefix
+	return s.Writes && s.run.Unprefixed
 }
 
 // Flags returns the flags of consent that the run lacks. agreeable is false if

@@ -198,6 +198,8 @@ func (s *Statement) namesText() string {
 	switch {
 	case !s.Writes || !s.run.Target.Attached():
 		return ""
+	case s.KeepsNames() && s.run.Trace == nil:
+		text = ". Their names have no prefix, since the target is empty"
 	case s.KeepsNames():
 		text = ". They have their recorded names"
 	case !s.run.GivenPrefix && admin.IsRunPrefix(s.run.Prefix): // the rest of it depends on the flags of consent

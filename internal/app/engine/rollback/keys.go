@@ -83,7 +83,7 @@ func (k *Tracker) addPendingKeys(ctx context.Context) (remedy string) {
 		k.forgetKeys()
 	}
 	if k.keepsNames {
-		k.forgetKeys = k.pending.add(fmt.Sprintf("the keys of the replay remain on %s; %s", k.target.Name, admin.ReplayedRemedy))
+		k.forgetKeys = k.pending.add(fmt.Sprintf("the keys of the run remain on %s; %s", k.target.Name, admin.ReplayedRemedy))
 		return admin.ReplayedRemedy
 	}
 	remedy = "to remove them:\n  "

@@ -43,7 +43,7 @@ func NewTracker(s targetstate.Target, pending *Pending, held *locks.Locks, prefi
 	return &Tracker{target: s, pending: pending, locks: held, prefix: prefix}
 }
 
-// KeepNames says that the run's keys have the names of a recording, on a target that was empty.
+// KeepNames says that the run's keys have no prefix, on a target that was empty.
 func (k *Tracker) KeepNames() { k.keepsNames = true }
 
 // Report says what a Tracker has found, and what it could not undo.

@@ -116,6 +116,11 @@ func (s *Setup) Compile() error {
 	if s.Plan.Workload, err = s.Spec.Compile(options); err != nil {
 		return app.Usage(err)
 	}
+	s.Plan.Unprefixed = nil
+	if s.prefersNoPrefix() {
+		options.Prefix = ""
+		s.Plan.Unprefixed = func() (*workloads.Workload, error) { return s.Spec.Compile(options) }
+	}
 	if len(s.Replay.Files) > 0 {
 		trace := s.traceOptions
 		trace.Prefix = s.Plan.Prefix
@@ -125,6 +130,14 @@ func (s *Setup) Compile() error {
 		return app.Usagef("workload %s has transactions, which only --driver wire and go-redis send", s.Plan.Name)
 	}
 	return nil
+}
+
+// prefersNoPrefix reports whether the workload imitates a recording, whose bytes a prefix can
+// double, and whether nobody will have to find its keys by their prefix.
+func (s *Setup) prefersNoPrefix() bool {
+	w := s.Plan.Workload
+	needed := s.Plan.GivenPrefix || s.Keep || s.Reuse || s.AllowData || s.Agents.Shared() || w.HasCommands() || w.Reach().Hidden
+	return s.Spec.Original != nil && s.Plan.Prefix != "" && !needed
 }
 
 // ownPrefix returns the prefix for a run's keys on an attached target. If the
