@@ -10,6 +10,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"slotbench/internal/base/await"
@@ -112,6 +113,7 @@ type Lock struct {
 	alive  context.Context // ends when the lock is lost or released
 	lose   context.CancelCauseFunc
 	group  sync.WaitGroup
+	writes atomic.Int64
 
 	mu      sync.Mutex
 	own     Holder
@@ -158,6 +160,18 @@ func (l *Lock) Stored() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return !l.renewed.IsZero()
+}
+
+// CommandsPerLockWrite is the number of commands that a server runs to store a lock: EVAL, and
+// its GET, DEL and SET. In a renewal, the GET is a hit.
+const CommandsPerLockWrite = 4
+
+// Writes returns how often the server has stored the lock, which may be nil.
+func (l *Lock) Writes() int64 {
+	if l == nil {
+		return 0
+	}
+	return l.writes.Load()
 }
 
 // Busy is the error returned when another program holds the lock.
@@ -278,6 +292,7 @@ func (l *Lock) set(ctx context.Context, change func(*Holder)) (other *Holder, er
 		return nil, nil
 	case text == "":
 		l.renewed, l.warned = asked, false
+		l.writes.Add(1)
 		return nil, nil
 	}
 	other = &Holder{}

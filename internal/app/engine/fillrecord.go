@@ -76,10 +76,20 @@ func (e *engine) fillImitation(m *measurement) {
 	if original == nil || e.rec.Totals.Requests == 0 {
 		return
 	}
-	cost := metrics.CostOf(e.rec, &m.Measurement, m.causes.Commands()-m.earlyCommands, m.causes.Readings()-m.earlyReadings)
-	rows, notices := metrics.Imitation(*original, cost, tolerance.WithPrefix(e.keyPrefix()))
+	counts := metrics.Counts{Driver: e.Plan.Driver, Totals: e.rec.Totals, Nodes: e.rec.Nodes, Counters: e.rec.Counters, Turns: e.rec.Turns}
+	rows, notices := metrics.Imitation(*original, metrics.CostOf(counts, &m.Measurement), tolerance.WithPrefix(e.keyPrefix()))
 	e.rec.Imitation = rows
 	e.note(notices)
+}
+
+// overhead returns what the run has so far sent besides its load.
+func (e *engine) overhead(m *measurement) metrics.Overhead {
+	lockWrites, polls := e.locks.Writes(), e.target.Polls.Load()
+	return metrics.Overhead{
+		Commands:    m.causes.Commands() + polls + admin.CommandsPerLockWrite*lockWrites,
+		SocketReads: m.causes.Readings() + polls + lockWrites,
+		Hits:        lockWrites,
+	}
 }
 
 // fillTotals records what the load sent.

@@ -44,8 +44,6 @@ type measurement struct {
 	hooks     distributed.Hooks // for the next load
 	ramp      time.Duration     // over which the clients of the next load begin
 	traceErr  error             // set if the trace could not be read to its end
-
-	earlyCommands, earlyReadings int64 // of causes, before the nodes' counters were read
 }
 
 // measure sends the measured load while the events take place, and fills the
@@ -75,9 +73,8 @@ func (e *engine) measure(ctx context.Context) error {
 	defer m.causes.Close()
 	intervals := e.logIntervals(m.recorder)
 	defer func() { e.note(intervals.finish(max(m.Tally.End, m.Tally.DrainEnd))) }()
-	m.earlyCommands = m.causes.Commands()
-	m.earlyReadings = m.causes.Readings()
 	runtime.GC() // collect the garbage of the preparations now, not during the load
+	m.Before.Overhead = e.overhead(m)
 	if err := m.Before.ReadNodes(ctx, e.target); err != nil {
 		return fmt.Errorf("before the measurement: %w", err)
 	}
@@ -223,6 +220,7 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 		e.rec.Nodes = metrics.WithJoined(e.rec.Nodes, topology)
 		m.Topology = topology
 	}
+	m.After.Overhead = e.overhead(m)
 	m.AfterErr = m.After.ReadNodes(asking, e.target)
 	if m.AfterErr != nil {
 		e.nodes.ExcuseEmptied()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"slotbench/internal/app"
@@ -92,6 +93,7 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	}
 	target.MayEvict = e.AllowEviction || !e.statement.Shared
 	target.OthersFailOver = e.expectsFailover(target)
+	target.Polls = new(atomic.Int64)
 	e.target = target
 	e.unloaded = target.Before
 	e.nodes = events.NewNodes(target, e.timeline)

@@ -73,6 +73,9 @@ func (l *Locks) Keys() (keys []string) {
 	return keys
 }
 
+// Writes returns how often the locks have been stored or renewed.
+func (l *Locks) Writes() int64 { return l.cluster.Writes() + l.prefix.Writes() }
+
 // Under returns a context that ends when the run loses its lock on the cluster,
 // because other programs may then move slots. If the run has no lock, the
 // context ends only when ctx does.

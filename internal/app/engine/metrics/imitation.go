@@ -43,15 +43,27 @@ const (
 	busiestShare     = 0.05
 )
 
-// CostOf returns what the load of a record caused on the servers. The run has sent ownCommands in
-// ownPipelines besides, to watch them. Their replies are large, so the bytes are those that the load counted.
-func CostOf(rec *results.Record, m *Measurement, ownCommands, ownPipelines int64) traffic.Cost {
+// Overhead is what a run adds to the servers' counters by watching them, and by renewing its locks.
+type Overhead struct{ Commands, SocketReads, Hits int64 }
+
+// Counts holds the parts of a record that tell what its load cost.
+type Counts struct {
+	Driver   string
+	Totals   results.Totals
+	Nodes    []results.Node
+	Counters *results.Counters
+	Turns    *results.Turns
+}
+
+// CostOf returns what the load of a record caused on the servers, without the run's overhead.
+// The replies to that are large, so the bytes are those that the load counted.
+func CostOf(rec Counts, m *Measurement) traffic.Cost {
 	t := &rec.Totals
 	c := traffic.Cost{
 		Requests: t.Requests + m.Tally.Waits, Errors: t.Errors, Nodes: len(rec.Nodes),
 		Commands: -1, BytesIn: -1, BytesOut: -1, SocketReads: -1, Hits: -1, Misses: -1,
 	}
-	if rec.Config.Driver == results.DriverWire { // client libraries tell only the size of the content
+	if rec.Driver == results.DriverWire { // client libraries tell only the size of the content
 		c.BytesIn = t.BytesOut + m.Tally.WaitBytesOut
 		c.BytesOut = t.BytesIn + m.Tally.WaitBytesIn
 	}
@@ -62,20 +74,25 @@ func CostOf(rec *results.Record, m *Measurement, ownCommands, ownPipelines int64
 	if counted == nil || counted.Commands == nil {
 		return c
 	}
+	before, after := m.Before.Overhead, m.After.Overhead
+	firstReading := int64(len(m.Before.Nodes)) // a server counts a command after it has replied
+	if m.Before.Slots != nil {
+		firstReading *= 2
+	}
 	ofLoad := func(count, own int64) int64 {
-		count = max(0, count-own-int64(len(m.Before.Nodes))) // the first INFO counts too
+		count = max(0, count-own-firstReading)
 		if rec.Turns != nil {
 			return int64(float64(count) * rec.Turns.CountedShare)
 		}
 		return count
 	}
-	c.Commands = ofLoad(*counted.Commands, ownCommands)
+	c.Commands = ofLoad(*counted.Commands, after.Commands-before.Commands)
 	reads := func(n targets.NodeStats) int64 { return n.SocketReads }
 	if grown := lists.SumOf(m.After.Nodes, reads) - lists.SumOf(m.Before.Nodes, reads); grown > 0 {
-		c.SocketReads = ofLoad(grown, ownPipelines)
+		c.SocketReads = ofLoad(grown, after.SocketReads-before.SocketReads)
 	}
 	if counted.HitRatio() != nil {
-		c.Hits = *counted.Hits
+		c.Hits = max(0, *counted.Hits-(after.Hits-before.Hits))
 		c.Misses = *counted.Misses
 	}
 	return c

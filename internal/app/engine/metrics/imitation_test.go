@@ -4,7 +4,25 @@ import (
 	"testing"
 
 	"slotbench/internal/load/traffic"
+	"slotbench/results"
+	"slotbench/targets"
 )
+
+// TestCostLacksTheOverhead has 50 reads with one hit, and two renewals of a lock.
+func TestCostLacksTheOverhead(t *testing.T) {
+	rec := Counts{Counters: &results.Counters{Commands: new(int64(59)), Hits: new(int64(3)), Misses: new(int64(49))}}
+	rec.Driver = results.DriverGoRedis
+	rec.Totals.Requests = 50
+	rec.Totals.BytesIn = 7 // without the protocol
+	m := &Measurement{
+		Before: Snapshot{Nodes: []targets.NodeStats{{SocketReads: 100}}, Overhead: Overhead{4, 1, 1}},
+		After:  Snapshot{Nodes: []targets.NodeStats{{SocketReads: 153}}, Overhead: Overhead{12, 3, 3}},
+	}
+	want := traffic.Cost{Requests: 50, Commands: 50, BytesIn: -1, BytesOut: -1, SocketReads: 50, Hits: 1, Misses: 49}
+	if got := CostOf(rec, m); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
 
 func TestImitation(t *testing.T) {
 	type cost = traffic.Cost

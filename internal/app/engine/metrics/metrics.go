@@ -23,6 +23,8 @@ type Snapshot struct {
 	Nodes []targets.NodeStats
 	Slots [][]targets.SlotStats // nil: the target has no statistics by slot
 	Host  machine.Usage
+
+	Overhead Overhead // up to the reading of Nodes
 }
 
 // ReadNodes reads the statistics of the nodes.

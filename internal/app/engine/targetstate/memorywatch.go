@@ -29,7 +29,7 @@ func (s Target) WatchMemory(ctx context.Context, before []targets.NodeStats, tel
 	add(before)
 	stopWatching := background.Go(ctx, func(ctx context.Context) {
 		for await.Pause(ctx, memoryEvery) == nil {
-			if stats, _ := s.Cluster.Stats(ctx); ctx.Err() == nil { // a point says how many nodes have answered
+			if stats := s.poll(ctx); ctx.Err() == nil { // a point says how many nodes have answered
 				add(stats)
 			}
 		}

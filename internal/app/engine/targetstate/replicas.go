@@ -43,7 +43,7 @@ func (s Target) WatchReplication(ctx context.Context, before []targets.NodeStats
 			// write until they are asked too, so the measured lag
 			// may be too large, but not too small.
 			copies, _ := replicas.Standby(ctx)
-			primaries, _ := s.Cluster.Stats(ctx) // holds only the nodes that answer
+			primaries := s.poll(ctx)
 			if point, known := replicationPoint(before, primaries, copies); known && ctx.Err() == nil {
 				point.AtSeconds = time.Since(begun).Seconds()
 				r.Add(point)

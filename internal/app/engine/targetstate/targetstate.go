@@ -4,7 +4,9 @@
 package targetstate
 
 import (
+	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"slotbench/internal/redis/slot"
@@ -34,6 +36,17 @@ type Target struct {
 	Others   Others              // keys before anything was sent
 	// OthersFailOver says that somebody else may promote a replica, even if the run cannot.
 	OthersFailOver bool
+	// Polls, if not nil, counts the INFO commands that the watches have sent to primaries.
+	Polls *atomic.Int64
+}
+
+// poll returns the statistics of the primaries that answer.
+func (s Target) poll(ctx context.Context) []targets.NodeStats {
+	stats, _ := s.Cluster.Stats(ctx)
+	if s.Polls != nil {
+		s.Polls.Add(int64(len(stats)))
+	}
+	return stats
 }
 
 // MayFailOver reports whether a replica may take over during the run.
