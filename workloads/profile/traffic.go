@@ -46,7 +46,9 @@ func (f *Fitted) fitLog(s Shape, scale float64) bool {
 	f.fitPace(s)
 	f.noteUnfitted(s.Log)
 	if s.Log.detached > 0 {
-		f.note("a transaction keeps the commands on its first key; its other commands are sent by themselves")
+		f.note("a transaction keeps the commands on its first key; its other commands are sent by themselves, "+
+			"so the rate and the figures per request count %s requests for each logged one",
+			human.Ratio(float64(s.Log.requests)/float64(s.Log.requests-s.Log.detached)))
 	}
 	if len(f.Spec.Operations) == 0 {
 		f.note("no logged command can be fitted, so each type gets one read and one write")
