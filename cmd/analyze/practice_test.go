@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -121,6 +122,12 @@ func TestTheManualFindsWhatWasPlanted(t *testing.T) {
 				if suite.RealTime(t) && !remedy.MatchString(stdout) { // the machine's own stalls may hide the planted ones
 					t.Errorf("the report has no remedy for the slow command:\n%s", stdout)
 				}
+				return
+			}
+			if question == "record" { // its folder stands for the cluster
+				folder := filepath.Join(t.TempDir(), "traffic")
+				analyzeOK(t, "", append(args, "--out", folder)...)
+				expectOnScreen(t, []string{"keys", folder}, findings["keys"][0], hotKey)
 				return
 			}
 			if slices.Contains(args, "--monitor") {

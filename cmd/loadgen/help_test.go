@@ -34,6 +34,7 @@ func TestHelpIsTrue(t *testing.T) {
 			"reference reference", "local:dragonfly local:dragonfly", "rediss://HOST:PORT rediss://new:6379",
 			"redis://HOST:PORT redis://new:6379 --allow-data", "--vs-flag '--pipeline 2'", "--port 7000",
 			"local:dragonfly --vary pipeline=1,2", "rediss://HOST:PORT --vary pipeline=1,2", "redis://HOST:PORT --vary pipeline=1,2 --allow-data",
+			"--workload monitor.log", "reference reference --workload monitor.log", "reference --vary nodes=1,3 --workload monitor.log",
 		},
 		Excuses: []string{"is not among those that this program may use", "found no operation in the"},
 	})
