@@ -68,6 +68,8 @@ func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
 	switch err := b.nodes.CloseSlots(ctx, open, left.Steps[0].MayEvict); {
 	case errors.Is(err, nodes.ErrEvicted) && !errors.Is(err, nodes.ErrLeftOpen):
 		return err
+	case hasOnlyOverwritten(err):
+		b.options.Say("warning: " + err.Error())
 	case err != nil:
 		return errors.Join(err, ErrSlotsOpen)
 	}

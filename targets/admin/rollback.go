@@ -65,7 +65,7 @@ func rollBack(ctx context.Context, cluster targets.Cluster, c *RunChanges, mayEv
 			}
 			if p.idle() && len(p.stuck) == 0 {
 				left.Slots, left.Promoted = nil, nil
-				return Outcome{Left: &left, Kept: p.theirs}
+				return Outcome{Left: &left, Kept: append(p.theirs, r.overwritten...)}
 			}
 			var done int
 			done, errs = r.carryOut(ctx, p)
@@ -79,7 +79,7 @@ func rollBack(ctx context.Context, cluster targets.Cluster, c *RunChanges, mayEv
 		}
 		_ = await.Pause(ctx, retryPause) // the loop checks whether ctx has ended
 	}
-	o := Outcome{Left: &left, Stuck: p.stuck, Kept: p.theirs}
+	o := Outcome{Left: &left, Stuck: p.stuck, Kept: append(p.theirs, r.overwritten...)}
 	for _, err := range errs {
 		o.Stuck = append(o.Stuck, err.Error())
 	}
@@ -100,6 +100,11 @@ func cannotSave(err error) bool { return errors.Is(err, nodes.ErrCannotSave) }
 // hasEvicted reports whether a move has cost keys. RollBack ends with this error,
 // so that no later success hides it.
 func hasEvicted(err error) bool { return errors.Is(err, nodes.ErrEvicted) }
+
+// hasOnlyOverwritten reports whether slots were closed, with strings that the user must be told of.
+func hasOnlyOverwritten(err error) bool {
+	return errors.Is(err, nodes.ErrOverwritten) && !errors.Is(err, nodes.ErrLeftOpen) && !hasEvicted(err)
+}
 
 // UndoCommands undoes the user's commands in reverse order. Undo commands that
 // fail remain in Outcome.Left.
@@ -159,7 +164,8 @@ type rollback struct {
 	unowned map[slot.Slot]bool // slots without an owner at the last call of lost
 	closed  map[slot.Slot]int  // how often each slot's unfinished move was ended
 
-	mayEvict bool
+	mayEvict    bool
+	overwritten []string // what closing has reported with nodes.ErrOverwritten
 }
 
 // carryOut executes a plan. It returns the number of steps that succeeded.
@@ -175,7 +181,9 @@ func (r *rollback) carryOut(ctx context.Context, p plan) (done int, errs []error
 		note(r.servers.Promote(ctx, id))
 	}
 	for _, m := range p.closing {
-		if err := r.servers.CloseSlot(ctx, m.slot, m.from, m.to); err != nil {
+		if err := r.servers.CloseSlot(ctx, m.slot, m.from, m.to); hasOnlyOverwritten(err) {
+			r.overwritten = append(r.overwritten, err.Error())
+		} else if err != nil {
 			return done, append(errs, err)
 		}
 		r.closed[m.slot]++

@@ -126,11 +126,14 @@ func (m *mover) takeStep(ctx context.Context, u *unfinished) (done bool, err err
 		return false, fmt.Errorf("%s and %s both claim the slot, and both hold keys of it",
 			m.nodes[source.node].Addr(), m.nodes[destination.node].Addr())
 	case tellOther:
+		if other.keys > 0 && other.hasOpen(s) && !other.claims(s) { // until then, clients create keys again that have left
+			_ = m.nodes[owner.node].setSlot(ctx, s, "MIGRATING", other.id()) // finishMove repeats it
+		}
 		return false, m.tellOwner(ctx, s, owner, other)
 	case leaveToThird:
 		return true, m.leaveSlot(ctx, s, other, thirdNode(s, owner, other), owner.id())
 	case finishMove:
-		return false, m.finishMove(ctx, u.movingSlot, move)
+		return false, m.finishMove(ctx, u, move)
 	case closeOther:
 		return false, m.nodes[other.node].setSlot(ctx, s, "STABLE")
 	case closeOwner:
@@ -238,18 +241,15 @@ func (m *mover) tellOwner(ctx context.Context, s slot.Slot, owner, other side) e
 
 // finishMove opens a slot again, moves its remaining keys, and hands it over. Of
 // a key that is on both nodes it keeps the owner's value, which is the one that
-// clients read. Where that may be the older one, it first checks that the two
-// are the same.
-func (m *mover) finishMove(ctx context.Context, p *movingSlot, move targets.Move) error {
+// clients read. checkDuplicates stops it where that would lose data.
+func (m *mover) finishMove(ctx context.Context, u *unfinished, move targets.Move) error {
 	again := []*movingSlot{{Move: move, replace: true}}
-	defer func() { p.keys += again[0].keys }()
+	defer func() { u.keys += again[0].keys }()
 	if _, err := m.open(ctx, again); err != nil {
 		return err
 	}
-	if why := m.doubtOwner(ctx, p, m.nodes[move.From]); why != "" {
-		if err := checkDuplicates(ctx, m.nodes[move.From], m.nodes[move.To], move.Slot, why); err != nil {
-			return err
-		}
+	if err := m.checkDuplicates(ctx, u, m.nodes[move.From], m.nodes[move.To]); err != nil {
+		return err
 	}
 	if err := m.expect(ctx, []targets.Move{move}); err != nil {
 		return err
@@ -324,7 +324,7 @@ func (m *mover) findOwner(ctx context.Context, u *unfinished, source, destinatio
 // CloseSlot ends an unfinished move of a slot between two servers, given by their
 // ids. If replicas have replaced them, it ends the move between these.
 // Afterwards one node has the slot and all of its keys, even if the error is only
-// ErrEvicted.
+// ErrEvicted or ErrOverwritten.
 func (n *Nodes) CloseSlot(ctx context.Context, s slot.Slot, from, to string) error {
 	return n.CloseSlots(ctx, []Transit{{Slots: []slot.Range{{First: s, Last: s}}, From: from, To: to}}, false)
 }
@@ -346,13 +346,13 @@ func (n *Nodes) CloseSlots(ctx context.Context, open []Transit, mayEvict bool) e
 			all = append(all, &unfinished{movingSlot: p, source: t.From, destination: t.To})
 		}
 	}
-	return errors.Join(m.close(ctx, all, func() {}), m.intakes.evictions(ctx))
+	return errors.Join(m.close(ctx, all, func() {}), m.intakes.evictions(ctx), m.overwrites())
 }
 
 // closeLanes ends the moves that lanes have left open after a failure, and adds the outcome
 // to that error. No lane may run any more, since a slot may have to go back to its source,
 // whose epoch then rises.
-func closeLanes(ctx context.Context, lanes []*mover, failure error) error {
+func closeLanes(ctx context.Context, lanes []*mover, failure error) (err error) {
 	if errors.Is(failure, errEvicting) {
 		failure = nil
 	}
@@ -380,6 +380,7 @@ func closeLanes(ctx context.Context, lanes []*mover, failure error) error {
 	stuck := time.AfterFunc(closeTimeout, cancel)
 	defer stuck.Stop()
 	open := m.close(ctx, all, func() { stuck.Reset(closeTimeout) })
+	defer func() { err = errors.Join(err, m.overwrites()) }()
 	for _, lane := range lanes {
 		lane.record(lane.broken)
 	}

@@ -4,9 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -17,6 +21,10 @@ import (
 // clients write a key that had left. The owner's value is then the newer one,
 // because the owner answers for every key that it has. That does not hold if
 // the owner has loaded its value from an old snapshot.
+//
+// Nor need the newer value be whole. A Redis replica does not know of open slots, so once it
+// has taken over, a write to a key that had left begins that key from nothing. For a string,
+// that is mostly what the client meant. A collection would lose all of its earlier elements.
 
 // uptimeSlack covers the rounding of a server's uptime to seconds.
 const uptimeSlack = 2 * time.Second
@@ -36,53 +44,96 @@ func (m *mover) doubtOwner(ctx context.Context, p *movingSlot, owner node) strin
 	return ""
 }
 
-// duplicatesDiffer is the error of duplicates of which either may be the newer one.
+// duplicate is a key with different values on the two nodes of a move.
+type duplicate struct {
+	key      string
+	db       int
+	isString bool   // on the node that does not own the slot
+	number   string // its value there, if that is an integer: a counter can be corrected with it
+}
+
+func (d duplicate) String() string {
+	text := fmt.Sprintf("%q in database %d", d.key, d.db)
+	if d.number != "" {
+		text += " (was " + d.number + ")"
+	}
+	return text
+}
+
+// nameDuplicates counts duplicates, and names the first of them.
+func nameDuplicates(all []duplicate) string {
+	const named = 20
+	return human.Counted(len(all), "key") + ", such as " + strings.Join(lists.Map(all[:min(len(all), named)], duplicate.String), ", ")
+}
+
+// duplicatesDiffer is the error of duplicates of which neither may replace the other.
 type duplicatesDiffer struct {
 	owner, other string // addresses
 	why          string
-	count        int
-	first        string // name of the first
-	db           int    // its database
+	keys         []duplicate
 }
 
 func (e duplicatesDiffer) Error() string {
-	return fmt.Sprintf("%s and %s have different values of %s, such as %q in database %d, and neither is replaced, because %s. "+
+	return fmt.Sprintf("%s and %s have different values of %s, and neither is replaced, because %s. "+
 		"Clients read the values on %[1]s; where you want the other, DEL the key there first",
-		e.owner, e.other, human.Counted(e.count, "key"), e.first, e.db, e.why)
+		e.owner, e.other, nameDuplicates(e.keys), e.why)
+}
+
+// ErrOverwritten means that strings which had moved gave way to those of a new primary.
+var ErrOverwritten = errors.New("unless clients set them anew, they have lost earlier writes")
+
+// checkDuplicates returns duplicatesDiffer if the owner's keys of an open slot must not replace
+// those on the other node. If only strings differ after a failover, it notes them for overwrites.
+func (m *mover) checkDuplicates(ctx context.Context, u *unfinished, owner, other node) error {
+	why := m.doubtOwner(ctx, u.movingSlot, owner)
+	if why == "" && (owner.ID == u.source || owner.ID == u.destination) {
+		return nil
+	}
+	found, err := findDuplicates(ctx, owner, other, u.Slot)
+	if err != nil || len(found) == 0 {
+		return err
+	}
+	if why == "" && slices.ContainsFunc(found, func(d duplicate) bool { return !d.isString }) {
+		why = "the first has taken over during the move, and may have only what clients wrote since"
+	}
+	if why != "" {
+		return duplicatesDiffer{owner: owner.Addr(), other: other.Addr(), why: why, keys: found}
+	}
+	if m.overwritten[u.Slot] == nil {
+		m.overwritten[u.Slot] = fmt.Errorf("slot %d: %s has taken over during the move, and its values replace the moved ones of %s; %w",
+			u.Slot, owner.Addr(), nameDuplicates(found), ErrOverwritten)
+	}
+	return nil
+}
+
+// overwrites returns an error that wraps ErrOverwritten if checkDuplicates has noted strings.
+func (m *mover) overwrites() error {
+	return errors.Join(lists.Map(slices.Sorted(maps.Keys(m.overwritten)), func(s slot.Slot) error { return m.overwritten[s] })...)
 }
 
 // duplicatesAtOnce is the number of values that are compared in one round trip.
 const duplicatesAtOnce = 20
 
-// checkDuplicates returns duplicatesDiffer if a key of an open slot has different values on
-// its two nodes.
-func checkDuplicates(ctx context.Context, owner, other node, s slot.Slot, why string) error {
+// findDuplicates returns the keys of an open slot that have different values on its two nodes.
+func findDuplicates(ctx context.Context, owner, other node, s slot.Slot) (found []duplicate, err error) {
 	databases, err := other.databases(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	found := duplicatesDiffer{owner: owner.Addr(), other: other.Addr(), why: why}
 	for _, db := range databases {
 		keys, err := other.in(db).allKeys(ctx, s)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for part := range slices.Chunk(keys, duplicatesAtOnce) {
-			different, err := differentValues(ctx, owner.in(db), other.in(db), part)
+			different, err := differentValues(ctx, owner, other, db, part)
 			if err != nil {
-				return err
+				return nil, err
 			}
-			if found.count == 0 && len(different) > 0 {
-				found.first = different[0]
-				found.db = db
-			}
-			found.count += len(different)
+			found = append(found, different...)
 		}
 	}
-	if found.count > 0 {
-		return found
-	}
-	return nil
+	return found, nil
 }
 
 // allKeys returns the names of a node's keys in a slot.
@@ -99,8 +150,8 @@ func (n node) allKeys(ctx context.Context, s slot.Slot) ([]string, error) {
 }
 
 // differentValues returns the keys that both nodes hold, with different values.
-func differentValues(ctx context.Context, owner, other node, keys []string) (different []string, err error) {
-	owners, err := forEach(ctx, owner, keys, func(key string) []any { return []any{"DUMP", key} })
+func differentValues(ctx context.Context, owner, other node, db int, keys []string) (different []duplicate, err error) {
+	owners, err := forEach(ctx, owner.in(db), keys, func(key string) []any { return []any{"DUMP", key} })
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +163,7 @@ func differentValues(ctx context.Context, owner, other node, keys []string) (dif
 		if err != nil {
 			return nil, fmt.Errorf("node %s: DUMP: %w", owner.Addr(), err)
 		}
-		answers, err := other.pipeline(ctx, CallTimeout, [][]any{{"ASKING"}, {"DUMP", key}})
+		answers, err := other.in(db).pipeline(ctx, CallTimeout, [][]any{{"ASKING"}, {"DUMP", key}, {"ASKING"}, {"GET", key}})
 		if err != nil {
 			return nil, err
 		}
@@ -121,7 +172,12 @@ func differentValues(ctx context.Context, owner, other node, keys []string) (dif
 			return nil, fmt.Errorf("node %s: DUMP: %w", other.Addr(), err)
 		}
 		if err == nil && ours != theirs {
-			different = append(different, key)
+			value, err := answers[3].Text()
+			d := duplicate{key: key, db: db, isString: err == nil}
+			if _, err := strconv.ParseInt(value, 10, 64); err == nil {
+				d.number = value
+			}
+			different = append(different, d)
 		}
 	}
 	return different, nil

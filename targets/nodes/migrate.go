@@ -102,6 +102,8 @@ type mover struct {
 	batches     map[int]*batching // by source
 	largest     int               // number of keys in the largest MIGRATE of the current slots
 
+	overwritten map[slot.Slot]error // see checkDuplicates
+
 	runIDs   map[string]known.Value[string] // by node id: the process that last counted its keys
 	shares   shares                         // at the last look for other tools
 	since    time.Time                      // when the slots that it closes began to move; zero if unknown
@@ -141,7 +143,7 @@ func (n *Nodes) plainMover(nodes []node, how targets.Migration) *mover {
 	return &mover{
 		all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(), intakes: intakes{},
 		owned: map[int]int{}, ports: map[[2]int]int{}, runIDs: map[string]known.Value[string]{},
-		diskChecked: map[int]time.Time{}, batches: map[int]*batching{}, crew: &crew{},
+		diskChecked: map[int]time.Time{}, batches: map[int]*batching{}, crew: &crew{}, overwritten: map[slot.Slot]error{},
 	}
 }
 

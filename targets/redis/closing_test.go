@@ -13,6 +13,7 @@ import (
 
 	goredis "github.com/redis/go-redis/v9"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/serverinfo"
@@ -272,6 +273,41 @@ func TestCloseSlotAfterFailovers(t *testing.T) {
 		r.must(r.c.(targets.Restorable).CloseSlot(suite.Context(t), rigSlot, r.ids[0], r.ids[1]))
 		r.checkWhole("new")
 	})
+}
+
+// TestKeysBegunAgainAfterAFailover writes a list and a counter at a new primary, which does not
+// know that they have left. The list must keep its elements, and the counter must be reported.
+func TestKeysBegunAgainAfterAFailover(t *testing.T) {
+	suite.Long(t)
+	t.Parallel()
+	const list, counter = rigTag + "list", rigTag + "counter"
+	r := newRig(t, "redis", 1)
+	ctx := suite.Context(t)
+	cluster := r.c.(targets.Restorable)
+	r.do(0, "RPUSH", list, "a", "b")
+	r.do(0, "SET", counter, "41")
+	r.abandon()
+	host, port, _ := strings.Cut(r.c.Access().Addrs[1], ":")
+	r.do(0, "MIGRATE", host, port, "", "0", "60000", "KEYS", list, counter)
+	members, err := cluster.Members(ctx)
+	r.must(err)
+	successor := r.client(lists.Find(members, func(m *targets.Member) bool { return m.Of == r.ids[0] }).Addr(), 0)
+	r.replicate(0)
+	r.must(r.c.Failover(ctx, 0))
+	r.must(successor.RPush(ctx, list, "c").Err())
+	r.must(successor.Incr(ctx, counter).Err())
+
+	if err := cluster.CloseSlot(ctx, rigSlot, r.ids[0], r.ids[1]); !errors.Is(err, nodes.ErrLeftOpen) || !strings.Contains(err.Error(), list) {
+		t.Fatalf("got %v, want an open slot, and the list's name", err)
+	}
+	r.must(successor.Del(ctx, list).Err())
+	if err := cluster.CloseSlot(ctx, rigSlot, r.ids[0], r.ids[1]); !errors.Is(err, nodes.ErrOverwritten) || !strings.Contains(err.Error(), "(was 41)") {
+		t.Errorf("got %v, want the counter's earlier value", err)
+	}
+	r.checkWhole("new")
+	if got := r.do(1, "LINDEX", list, "0"); got != "a" {
+		t.Errorf("the list begins with %q", got)
+	}
 }
 
 // TestAdviceReunitesStrays closes a half moved slot on both nodes. CheckStrays must
