@@ -21,6 +21,7 @@ const (
 const (
 	keyWork   = 512       // a key takes about as long as this many bytes of a value
 	leastWork = 16 << 10  // about 25 small keys, which take little longer than one
+	longWork  = 48 << 10  // a collection of this size takes about a millisecond
 	mostWork  = 256 << 10 // bounds the harm when cheap values are followed by costly ones
 )
 

@@ -145,8 +145,10 @@ func (m *mover) sendBatches(ctx context.Context, moving []*movingSlot, db int) (
 		}
 	}
 	meterOf(ctx).carry(workOf(keys, bytes))
+	done := m.crew.awaitTurn(m.how.Share > 0 && workOf(keys, bytes) > longWork)
 	began := time.Now()
 	answers, err := from.pipeline(ctx, time.Duration(len(moving))*m.how.Timeout+migrateSlack, commands)
+	done()
 	if err != nil {
 		return 0, err
 	}

@@ -47,6 +47,18 @@ type crew struct {
 	opened  sync.Map     // the slots that they have opened, which are no sign of another tool
 	working atomic.Int32 // how many of them are moving a group
 	room    sync.Mutex   // held for a group whose destination has limited room, so that none is spent twice
+	sending sync.RWMutex // see awaitTurn
+}
+
+// awaitTurn waits until a lane may send a MIGRATE. A long one goes alone: other sources would
+// wait for their destination meanwhile, and serve no clients either.
+func (c *crew) awaitTurn(long bool) (done func()) {
+	if long {
+		c.sending.Lock()
+		return c.sending.Unlock
+	}
+	c.sending.RLock()
+	return c.sending.RUnlock
 }
 
 // group holds slots that move together between two nodes.
