@@ -96,6 +96,9 @@ func (st *state) slotGains(free []bool) []int {
 		}
 		full[node] = !covers(st.limit[node], st.load[node])
 	}
+	for node := range gains { // or the correction would send these slots to nodes that have just given theirs
+		gains[node] -= max(0, min(lists.Sum(gains), int(st.crowdedOut(node)*float64(movable[node]))))
+	}
 	missing := lists.Sum(gains)
 	step := 1 // the node with the fewest slots takes one
 	if missing > 0 {
@@ -117,6 +120,17 @@ func (st *state) slotGains(free []bool) []int {
 		gains[next] += step
 	}
 	return gains
+}
+
+// crowdedOut returns the share of its other load that a node must lose because of a giant.
+func (st *state) crowdedOut(node int) (share float64) {
+	for m, giants := range st.giants {
+		own := slices.DeleteFunc(slices.Clone(giants), func(s int) bool { return st.owner[s] != node })
+		if excess := st.load[node][m] - st.cap(node, m); len(own) == 1 && excess > 0 && !st.leaves(node) {
+			share = max(share, excess/(st.load[node][m]-st.p.Loads[m][own[0]]))
+		}
+	}
+	return share
 }
 
 // closestRange returns the n neighbouring slots of an offer whose load is closest to the

@@ -26,8 +26,8 @@ func TestResizingRelievesTheNodeOfAGiant(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.Economize(false)
-	if r.Plan.Fragments > 20 {
-		t.Errorf("the plan leaves %d ranges", r.Plan.Fragments)
+	if r.Plan.Fragments > 20 || r.Plan.Slots > 5461 { // only the giant's node is too full
+		t.Errorf("the plan moves %d slots, and leaves %d ranges", r.Plan.Slots, r.Plan.Fragments)
 	}
 	if after := r.Plan.After; after.Owner(11304) != 2 || r.Plan.Loads[0][2] > 4.4e6 || after.Slots(3) < 4096 {
 		t.Errorf("the giant is on node %d, the loads are %.0f, and the new node has %d slots", after.Owner(11304), r.Plan.Loads[0], after.Slots(3))
