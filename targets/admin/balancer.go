@@ -186,6 +186,7 @@ func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, er
 	ctx = nodes.WithMeter(ctx, &b.meter)
 	slices.SortFunc(s.Moves, func(a, b targets.Move) int { return cmp.Compare(a.Slot, b.Slot) }) // halfMoved relies on this order
 	b.throttle.watchStep(s)
+	b.throttle.checkNodes(ctx) // a whole step can pass between two periodic checks
 	pace := b.throttle.pace
 	if b.options.Strategy != targets.KeyByKey { // the servers determine the speed of an atomic migration
 		pace = nil

@@ -64,7 +64,8 @@ type clusterThrottle struct {
 	stop   context.CancelFunc
 	group  sync.WaitGroup
 
-	pacing sync.Mutex // held in pace, so that a pause of several sources is reported once
+	pacing   sync.Mutex // held in pace, so that a pause of several sources is reported once
+	checking sync.Mutex // held in checkNodes, so that no older result replaces a newer one
 
 	unknownLag sync.Once // tells the user that a lag is unknown
 
@@ -121,17 +122,24 @@ func (b *clusterThrottle) probed(at time.Time, took time.Duration) {
 // watch checks the nodes of the current step every nodeCheckEvery.
 func (b *clusterThrottle) watch(ctx context.Context) {
 	for await.Pause(ctx, nodeCheckEvery) == nil {
-		b.mu.Lock()
-		sources, to, mayEvict := b.sources, b.to, b.mayEvict
-		b.mu.Unlock()
-		if to < 0 {
-			continue
-		}
-		obstacle := b.obstacle(ctx, sources, to, mayEvict)
-		b.mu.Lock()
-		b.throttle.Obstruct(obstacle)
-		b.mu.Unlock()
+		b.checkNodes(ctx)
 	}
+}
+
+// checkNodes pauses or resumes the moves, by the state of the current step's nodes.
+func (b *clusterThrottle) checkNodes(ctx context.Context) {
+	b.checking.Lock()
+	defer b.checking.Unlock()
+	b.mu.Lock()
+	sources, to, mayEvict := b.sources, b.to, b.mayEvict
+	b.mu.Unlock()
+	if to < 0 {
+		return
+	}
+	obstacle := b.obstacle(ctx, sources, to, mayEvict)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.throttle.Obstruct(obstacle)
 }
 
 // obstacle returns the reason why no slot may move to a node now, or ""

@@ -28,13 +28,19 @@ const (
 	atomicStepBytes      = 256 << 20
 	leastAtomicStepBytes = 2 << 20
 	atomicStepsPerNode   = 32
+	// A replica's lag can pause only the next atomic step, so a step has at most this multiple
+	// of the permitted lag. By default, the two stay below the 256 MB at which Redis drops a replica.
+	atomicStepLags = 2
 )
 
 // stepLimits returns the size of a plan's steps. The servers control the speed within an
 // atomic step, so that a limit on the rate or the latency needs small ones. But a fork takes
 // longer the more memory a source has, and so these grow with the fullest node.
-func stepLimits(strategy targets.Strategy, l admin.BalanceLimits, plan *planning.Report) rebalance.Limits {
+func stepLimits(strategy targets.Strategy, l admin.BalanceLimits, plan *planning.Report, replicated bool) rebalance.Limits {
 	limits := rebalance.Limits{Bytes: maxStepBytes, Slots: maxStepSlots, Sources: maxStepSources, Light: lightSlotBytes}
+	if strategy == targets.Atomic && replicated && l.LagBytes > 0 {
+		limits.Total = max(atomicStepLags*float64(l.LagBytes), leastAtomicStepBytes)
+	}
 	switch {
 	case strategy != targets.Atomic:
 	case l.Latency == 0 && l.LatencyFactor == 0 && l.BytesPerSecond == 0:
@@ -52,8 +58,8 @@ func stepLimits(strategy targets.Strategy, l admin.BalanceLimits, plan *planning
 }
 
 // CountSteps returns the number of steps that a plan takes with the default limits, if there is room.
-func CountSteps(strategy targets.Strategy, plan *planning.Report, size func(slot.Slot) float64) (steps int) {
-	limits := stepLimits(strategy, DefaultLimits(), plan)
+func CountSteps(strategy targets.Strategy, plan *planning.Report, replicated bool, size func(slot.Slot) float64) (steps int) {
+	limits := stepLimits(strategy, DefaultLimits(), plan, replicated)
 	limits.Room = slices.Repeat([]float64{math.Inf(1)}, len(plan.File.Nodes))
 	for left := slices.Collect(plan.File.Slots()); len(left) > 0; steps++ {
 		left = without(left, lists.Map(rebalance.NextStep(left, size, limits), func(m rebalance.SlotMove) slot.Slot { return m.Slot }))
@@ -86,12 +92,12 @@ var ErrNoRoom = errors.New("no destination node has room for them below its maxm
 // Run makes moves step by step, and returns those that are left. After each step it calls
 // arrived with the slots that have moved, if any have. Nodes are numbered as in the moves.
 func (x *Execution) Run(ctx context.Context, left []rebalance.SlotMove, arrived func([]targets.Moved)) (_ []rebalance.SlotMove, err error) {
-	limits := stepLimits(x.Balancer.Strategy(), x.Balancer.Limits(), x.Plan)
 	for len(left) > 0 && err == nil {
 		if err := context.Cause(ctx); err != nil {
 			return left, err
 		}
-		if limits.Room, err = x.room(ctx, left); err != nil {
+		var limits rebalance.Limits
+		if limits, err = x.limits(ctx, left); err != nil {
 			return left, err
 		}
 		next := rebalance.NextStep(left, x.Size, limits)
@@ -121,13 +127,21 @@ func (x *Execution) move(m rebalance.SlotMove) targets.Move {
 	return targets.Move{Slot: m.Slot, From: x.Index[m.From], To: x.Index[m.To]}
 }
 
-// room returns the number of bytes that each node can still receive.
-func (x *Execution) room(ctx context.Context, left []rebalance.SlotMove) ([]float64, error) {
+// limits returns the limits of the next step.
+func (x *Execution) limits(ctx context.Context, left []rebalance.SlotMove) (rebalance.Limits, error) {
 	stats, err := x.Balancer.Stats(ctx)
 	if err != nil {
-		return nil, err
+		return rebalance.Limits{}, err
 	}
-	bytes := make([]float64, len(x.Index))
+	replicated := slices.ContainsFunc(stats, func(n targets.NodeStats) bool { return n.Copies > 0 })
+	limits := stepLimits(x.Balancer.Strategy(), x.Balancer.Limits(), x.Plan, replicated)
+	limits.Room, err = x.room(stats, left)
+	return limits, err
+}
+
+// room returns the number of bytes that each node can still receive.
+func (x *Execution) room(stats []targets.NodeStats, left []rebalance.SlotMove) (bytes []float64, err error) {
+	bytes = make([]float64, len(x.Index))
 	for i, at := range x.Index {
 		receives := slices.ContainsFunc(left, func(m rebalance.SlotMove) bool { return m.To == i })
 		node := stats[at]

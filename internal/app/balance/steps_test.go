@@ -9,12 +9,24 @@ import (
 	"slotbench/targets/admin"
 )
 
+func TestAtomicStepsSpareReplicas(t *testing.T) {
+	for _, c := range []struct {
+		lag        int64
+		replicated bool
+		want       float64
+	}{{64e6, true, 128e6}, {1000, true, 2 << 20}, {0, true, 0}, {64e6, false, 0}} {
+		if got := stepLimits(targets.Atomic, admin.BalanceLimits{LagBytes: c.lag}, nil, c.replicated).Total; got != c.want {
+			t.Errorf("%+v: a step has %.0f bytes", c, got)
+		}
+	}
+}
+
 func TestAtomicStepsGrowWithTheNodes(t *testing.T) {
 	for fullest, want := range map[float64]float64{10e6: 2 << 20, 320e6: 10e6, 50e9: 64 << 20} {
 		plan := &planning.Report{}
 		plan.Nodes = slices.Grow(plan.Nodes, 2)[:2]
 		plan.Nodes[1].BytesBefore = fullest
-		if got := stepLimits(targets.Atomic, admin.BalanceLimits{LatencyFactor: 2}, plan).Bytes; got != want {
+		if got := stepLimits(targets.Atomic, admin.BalanceLimits{LatencyFactor: 2}, plan, false).Bytes; got != want {
 			t.Errorf("with a node of %.0f bytes, a step has %.0f, want %.0f", fullest, got, want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 // Limits holds the limits of a step: a group of slots that move together to one node.
 type Limits struct {
 	Bytes   float64   // the most that one source sends, unless a single slot is larger
+	Total   float64   // likewise for all sources together; 0: no limit
 	Slots   int       // the largest number of slots of one source; 0: no limit
 	Sources int       // the largest number of sources; 0 means 1
 	Light   float64   // slots of at most this size move in the order of the plan, so that ranges stay whole
@@ -34,6 +35,8 @@ func NextStep(left []SlotMove, bytes func(slot.Slot) float64, l Limits) []SlotMo
 		case sum+size > l.Room[m.To], len(step) > 0 && m.To != step[0].To:
 			continue
 		case slots[m.From] == 0 && len(slots) >= max(1, l.Sources):
+			continue
+		case len(step) > 0 && l.Total > 0 && sum+size > l.Total:
 			continue
 		case len(step) > 0 && sent[m.From]+size > l.Bytes, l.Slots > 0 && slots[m.From] == l.Slots:
 			continue

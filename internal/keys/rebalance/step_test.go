@@ -39,6 +39,8 @@ func TestStepHasOneDestination(t *testing.T) {
 		want   string
 	}{
 		{Limits{Bytes: 1, Sources: 4, Room: []float64{9, 9, 9, 9}}, "[{1 0 3} {4 1 3} {6 2 3}]"},
+		{Limits{Bytes: 1, Total: 2, Sources: 4, Room: []float64{9, 9, 9, 9}}, "[{1 0 3} {4 1 3}]"},
+		{Limits{Bytes: 1, Total: 0.5, Sources: 4, Room: []float64{9, 9, 9, 9}}, "[{1 0 3}]"},
 		{Limits{Bytes: 9, Sources: 2, Room: []float64{9, 9, 9, 9}}, "[{1 0 3} {2 0 3} {4 1 3}]"},
 		{Limits{Bytes: 1, Sources: 4, Room: []float64{9, 9, 9, 2}}, "[{1 0 3} {4 1 3}]"},
 	} {

@@ -101,7 +101,8 @@ func (r *rehearsal) fillDuration(row *Method, m *mover) {
 	work := r.sample.rest.work()
 	trips := float64(m.course.trips) * work / m.course.moved.work()
 	if m.strategy == targets.Atomic {
-		steps := float64(balance.CountSteps(m.strategy, r.plan, func(s slot.Slot) float64 { return r.from.volumeOf(s).Bytes }))
+		size := func(s slot.Slot) float64 { return r.from.volumeOf(s).Bytes }
+		steps := float64(balance.CountSteps(m.strategy, r.plan, r.report.Rehearsal.Replicas > 0, size))
 		d = m.course.inSteps(d, work, steps, row.ForkSeconds)
 		trips = float64(m.course.trips) * steps / float64(m.course.steps)
 		row.MeasuredSeconds = min(row.MeasuredSeconds, d.best) // without the steps that only the sample needs
