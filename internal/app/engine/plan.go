@@ -193,6 +193,8 @@ type Plan struct {
 	// a closed loop begin with that search.
 	ChoosesConnections bool
 	Pilot              bool
+	// GatesLosses is true if a gate needs the number of lost or duplicated keys.
+	GatesLosses bool
 	// Earlier, if not nil, holds what earlier runs of the same command have left on
 	// the target. The run adds its own.
 	Earlier *preflight.Earlier

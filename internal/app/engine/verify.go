@@ -22,6 +22,9 @@ const verifyTimeout = 60 * time.Second
 // verify waits until the nodes agree on the owners of the migrated slots. Then
 // it reads the keys of these slots back.
 func (e *engine) verify(ctx context.Context) error {
+	if e.sparesLedger() && len(events.ObservedSlots(e.rec.Migrations...)) > 0 {
+		e.rec.Notify(readbackIncomplete.New("the slots that others moved were not read back: a closed loop records its writes only with --gate 'lost-writes <= 0'"))
+	}
 	examined := e.toReadBack()
 	if len(examined) == 0 {
 		if topology, err := e.Cluster.Topology(ctx); err == nil {

@@ -52,6 +52,9 @@ func appendWritten(dst []written, r *request.Request, args *[][]byte) []written 
 
 // appendCommand appends the keys that a single command of r changed.
 func appendCommand(dst []written, r *request.Request, words [][]byte) []written {
+	if len(words) == 3 && string(words[0]) == "SET" { // most writes; they need no lookup
+		return append(dst, written{key: words[1], value: words[2], effect: effectValue})
+	}
 	spec := keyspec.Find(words)
 	if spec == nil || spec.Script() {
 		return appendExempt(dst, r, words)

@@ -164,6 +164,15 @@ func (l *Ledger) Record(worker int, r *request.Request) {
 	}
 }
 
+// RecordBatch adds the writes of a batch.
+func (l *Ledger) RecordBatch(worker int, b *request.Batch) {
+	for i := range b.Items {
+		if b.Items[i].Write {
+			l.Record(worker, b.Request(i))
+		}
+	}
+}
+
 // note adds a write to one key. If the write's outcome is unknown, done holds
 // doneNever or doneGivenUp.
 func (s *ledgerShard) note(w written, sent, done int64) {

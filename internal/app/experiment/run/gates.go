@@ -18,6 +18,9 @@ var unmeasuredGate = notice.Define("gate_may_be_unmeasured", notice.Warning)
 // CheckGates returns a usage error for a gate whose metric the run will not measure. It
 // only warns if that depends on the target, or if such a gate is allowed to pass.
 func (s *Setup) CheckGates(gates []compare.Gate, mayPass bool) error {
+	s.Plan.GatesLosses = slices.ContainsFunc(gates, func(g compare.Gate) bool {
+		return g.Metric.Name == "lost-writes" || g.Metric.Name == "duplicated-keys"
+	})
 	s.checkGatesOn = func(t *slot.Topology) error {
 		return s.checkGates(gates, mayPass, func(metric string) (string, bool) { return s.whyUnmeasuredOn(t, metric), true })
 	}
