@@ -168,6 +168,7 @@ type Step struct {
 	Bytes func(slot.Slot) int64
 	// MayEvict lets the destination evict keys, and fill its headroom.
 	MayEvict bool
+	Joining  []string // for the log, as in MoveLine
 }
 
 // maxBlock is how long the keys of one MIGRATE should block their source: about what a
@@ -254,7 +255,7 @@ func (b *Balancer) moveLine(s *Step, from int) *MoveLine {
 	}
 	list := b.nodes.List()
 	b.step++
-	return &MoveLine{Event: EventMove, Time: stamp(time.Now()), Step: b.step, Slots: slot.Ranges(slots), MayEvict: s.MayEvict,
+	return &MoveLine{Event: EventMove, Time: stamp(time.Now()), Step: b.step, Slots: slot.Ranges(slots), MayEvict: s.MayEvict, Joining: s.Joining,
 		From: list[from].ID, To: list[s.Moves[0].To].ID, How: string(b.options.Strategy), Bytes: lists.SumOf(slots, s.Bytes)}
 }
 

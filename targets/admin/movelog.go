@@ -57,6 +57,8 @@ type MoveLine struct {
 	Seconds float64        `json:"seconds,omitempty"`
 	// MayEvict is set for Move if the new owner is a new node of a full cache.
 	MayEvict bool `json:"may_evict,omitempty"`
+	// Joining holds, for Move, the ids of all nodes to which the plan gives their first slots.
+	Joining []string `json:"joining,omitempty"`
 	// Latency is the latency of probes during a step; it is set for Done.
 	Latency *MoveLatency `json:"latency,omitempty"`
 	Error   string       `json:"error,omitempty"` // Done, End
@@ -85,6 +87,8 @@ type LeftOpen struct {
 	// Filling holds the ids of the nodes that were allowed to evict keys since a run last
 	// reached the end of its plan.
 	Filling []string
+	// Joining holds the ids of the new nodes of a plan whose end was not reached.
+	Joining []string
 }
 
 // OpenStep is a step that has begun.
@@ -105,6 +109,7 @@ func (l *LeftOpen) add(line *MoveLine) {
 		}
 	case EventMove:
 		l.Steps = append(l.Steps, openStep(line))
+		l.Joining = line.Joining
 		if line.MayEvict && !slices.Contains(l.Filling, line.To) {
 			l.Filling = append(l.Filling, line.To)
 		}
@@ -120,6 +125,7 @@ func (l *LeftOpen) add(line *MoveLine) {
 	case EventEnd:
 		if line.Error == "" {
 			l.Filling = nil
+			l.Joining = nil
 		}
 	}
 }

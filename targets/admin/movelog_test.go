@@ -46,6 +46,15 @@ func TestLogShowsOpenSlots(t *testing.T) {
 	}
 }
 
+func TestNodesJoinUntilThePlanEnds(t *testing.T) {
+	begun := line(MoveLine{Event: EventBegin, Schema: MoveLogSchema, Run: "a"}) + line(MoveLine{Event: EventMove, Joining: []string{"x", "y"}})
+	for end, want := range map[string]int{"": 2, line(MoveLine{Event: EventEnd, Error: "stopped"}): 2, line(MoveLine{Event: EventEnd}): 0} {
+		if left, _, err := ReadMoveLog(strings.NewReader(begun + end)); err != nil || len(left.Joining) != want {
+			t.Errorf("after %q: %v are joining, want %d; %v", end, left.Joining, want, err)
+		}
+	}
+}
+
 func TestBrokenMoveLogs(t *testing.T) {
 	for text, want := range map[string]string{
 		"hello\n":                  "line 1 does not belong",

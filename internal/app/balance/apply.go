@@ -72,6 +72,7 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, log.file.Close()) }()
+	o.plan.Joining = log.left.Joining
 	var report *Report
 	if open, dragonfly, err := o.openSlots(ctx); err != nil {
 		return err
@@ -195,7 +196,7 @@ func (w *planExecutor) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	x := &Execution{Balancer: w.balancer, Plan: report.Report, Index: index, Size: w.size}
+	x := &Execution{Balancer: w.balancer, Plan: report.Report, Index: index, Size: w.size, joining: w.o.joining()}
 	if err := w.nodes.CheckDestinations(ctx, lists.Map(w.left, x.move)); err != nil {
 		return fmt.Errorf("nothing was moved: %w", err)
 	}

@@ -2,6 +2,7 @@ package balance
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"slotbench/internal/base/await"
@@ -13,6 +14,17 @@ const (
 	meetLimit = 2 * time.Second  // for the first sign of a node, which greets within 100 ms
 	joinPoll  = 100 * time.Millisecond
 )
+
+// joining returns the ids of the nodes that have no slots, or had none before an interrupted
+// plan. The log keeps them, so that the same command still gives them their share of the slots.
+func (o *round) joining() (ids []string) {
+	for i, node := range o.plan.Current.Nodes {
+		if o.plan.Current.Slots(i) == 0 || slices.Contains(o.plan.Joining, node.ID) {
+			ids = append(ids, node.ID)
+		}
+	}
+	return ids
+}
 
 // awaitNewNodes waits until the nodes know each other. It reports no error: what is still
 // wrong afterwards stops the plan or its first step, before a key moves.

@@ -83,7 +83,8 @@ type Execution struct {
 	Index    []int // the balancer's index of each node of the moves
 	Size     func(slot.Slot) float64
 
-	mayEvict []int // the new nodes of a full cache
+	mayEvict []int    // the new nodes of a full cache
+	joining  []string // ids of all new nodes
 }
 
 // ErrNoRoom means that none of the slots that are left fits on its destination.
@@ -109,6 +110,7 @@ func (x *Execution) Run(ctx context.Context, left []rebalance.SlotMove, arrived 
 			Moves:    lists.Map(next, x.move),
 			Bytes:    func(s slot.Slot) int64 { return int64(x.Size(s)) },
 			MayEvict: slices.Contains(x.mayEvict, next[0].To),
+			Joining:  x.joining,
 		})
 		left = without(left, lists.Map(moved, func(m targets.Moved) slot.Slot { return m.Slot }))
 		for i, m := range moved {

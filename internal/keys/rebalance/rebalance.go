@@ -51,6 +51,9 @@ type Problem struct {
 	// EqualShares makes Search begin by giving new nodes their share of the slots, in
 	// few ranges, and by dividing the slots of nodes that leave likewise.
 	EqualShares bool
+	// Joining holds the ids of nodes that count as new, although an interrupted plan has
+	// given them some slots.
+	Joining []string
 	// Closing Stop ends the search early, with the best plan found so far. If
 	// Stop is nil, the search always runs to completion.
 	Stop <-chan struct{}

@@ -15,11 +15,15 @@ import (
 // Resizes reports whether a node gets its first slots, or loses all.
 func (p *Problem) Resizes() bool {
 	for node := range p.Before.Nodes {
-		if (p.weight(node) == 0) != (p.Before.Slots(node) == 0) {
+		if (p.weight(node) == 0) != (p.Before.Slots(node) == 0) || p.isJoining(node) {
 			return true
 		}
 	}
 	return false
+}
+
+func (p *Problem) isJoining(node int) bool {
+	return slices.Contains(p.Joining, p.Before.Nodes[node].ID)
 }
 
 // correction returns the problem that is left for the search. With EqualShares, it begins
@@ -91,8 +95,9 @@ func (st *state) slotGains(free []bool) []int {
 	gains := make([]int, len(owned))
 	full := make([]bool, len(owned))
 	for node := range gains {
-		if st.leaves(node) || owned[node] == 0 {
-			gains[node] = int(float64(len(st.owner))*st.p.weight(node)/weights) - owned[node]
+		lacking := int(float64(len(st.owner))*st.p.weight(node)/weights) - owned[node]
+		if st.leaves(node) || owned[node] == 0 || (st.p.isJoining(node) && lacking > 0) {
+			gains[node] = lacking
 		}
 		full[node] = !covers(st.limit[node], st.load[node])
 	}

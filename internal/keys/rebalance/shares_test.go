@@ -2,6 +2,7 @@ package rebalance
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"slotbench/internal/base/lists"
@@ -31,6 +32,25 @@ func TestResizingRelievesTheNodeOfAGiant(t *testing.T) {
 	}
 	if after := r.Plan.After; after.Owner(11304) != 2 || r.Plan.Loads[0][2] > 4.4e6 || after.Slots(3) < 4096 {
 		t.Errorf("the giant is on node %d, the loads are %.0f, and the new node has %d slots", after.Owner(11304), r.Plan.Loads[0], after.Slots(3))
+	}
+}
+
+func TestResizingContinuesAfterTheHeavySlots(t *testing.T) {
+	bytes := slices.Repeat([]float64{100}, int(slot.DefaultCount))
+	p := &Problem{
+		Before: slot.Even(slot.DefaultCount, make([]slot.Node, 3)), Loads: [][]float64{bytes}, Cost: bytes,
+		Tolerance: 0.02, Joining: []string{"new"},
+	}
+	p.Before.Nodes = append(p.Before.Nodes, slot.Node{ID: "new"})
+	for i := range slot.Slot(120) {
+		bytes[136*i] = 1e6
+		if i%4 == 0 {
+			p.Before.SetOwner(136*i, 3)
+		}
+	}
+	p.EqualShares = p.Resizes()
+	if got := Solve(p.correction()).Slots(3); got < 4000 || got > 4200 {
+		t.Errorf("the new node has %d slots", got)
 	}
 }
 

@@ -25,6 +25,7 @@ type Options struct {
 	IDs     []string       // the ids of the nodes, in the same order; may be empty
 
 	Add     int       // the number of new nodes
+	Joining []string  // see rebalance.Problem.Joining
 	Remove  []int     // the nodes that leave
 	Weights []float64 // the weight of every node; empty if all are equal
 

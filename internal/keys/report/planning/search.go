@@ -56,6 +56,7 @@ func (o *Options) problem(s *keyset.Summary, t *traffic, add int, remove []int) 
 	}
 	p := &rebalance.Problem{
 		Before:         before,
+		Joining:        o.Joining,
 		Stop:           o.Stop,
 		Tolerance:      o.Tolerance,
 		GiantTolerance: o.GiantTolerance,
