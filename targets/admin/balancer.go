@@ -99,6 +99,11 @@ func (b *Balancer) Limits() BalanceLimits { return b.options.Limits }
 // Stats returns the statistics of the nodes.
 func (b *Balancer) Stats(ctx context.Context) ([]targets.NodeStats, error) { return b.nodes.Stats(ctx) }
 
+// Topology returns the present owners of the slots.
+func (b *Balancer) Topology(ctx context.Context) (*slot.Topology, error) {
+	return b.nodes.Topology(ctx)
+}
+
 // Cost returns what the steps have waited for so far.
 func (b *Balancer) Cost() nodes.Cost { return b.meter.Cost() }
 
@@ -136,6 +141,9 @@ func (b *Balancer) begin(ctx context.Context, own, dead Holder) (err error) {
 			if err := errors.Join(b.lock.Note(ctx, func(*Holder) {}), await.Pause(ctx, taskPoll)); err != nil {
 				return err
 			}
+		}
+		if err := b.checkRestart(ctx, left); err != nil {
+			return err
 		}
 	}
 	return b.checkNothingMoves(ctx)

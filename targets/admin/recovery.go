@@ -76,6 +76,25 @@ func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
 	return b.options.Keep(&MoveLine{Event: EventClosed, Time: stamp(time.Now()), Slots: slot.Ranges(left.Slots()), Seconds: time.Since(begun).Seconds()})
 }
 
+// checkRestart returns an error if the destination of interrupted steps has restarted as a
+// primary without an AOF. The keys that had reached it are then gone, from its replicas too.
+func (b *Balancer) checkRestart(ctx context.Context, left LeftOpen) error {
+	step := left.Steps[0]
+	i := slices.IndexFunc(b.nodes.List(), func(n slot.Node) bool { return n.ID == step.To })
+	began, err := time.Parse(time.RFC3339, step.Time)
+	if i < 0 || err != nil || step.How == string(targets.Atomic) {
+		return nil
+	}
+	elapsed := time.Since(began)
+	info, _ := b.nodes.Info(ctx, i) // without an answer, the uptime is unknown
+	uptime, err := info.Number("uptime_in_seconds").Get()
+	if err != nil || info["role"] != "master" || info.Int("aof_enabled") > 0 || time.Duration(uptime+1)*time.Second >= elapsed {
+		return nil
+	}
+	return fmt.Errorf("%s has restarted since slots %s began to move to it, and has lost the keys that it had not saved; "+
+		"no slot is open now, and the same command continues the plan", b.nodes.Name(step.To), slot.Text(slot.Ranges(left.Slots())))
+}
+
 // halfMoved returns the slots of interrupted steps that may need closing.
 //
 // The groups of a step move one after the other. Apart from the slots that are marked as

@@ -1,6 +1,7 @@
 package balance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -105,6 +106,15 @@ func (x *Execution) Run(ctx context.Context, left []rebalance.SlotMove, arrived 
 		if len(next) == 0 {
 			return left, ErrNoRoom
 		}
+		if x.Balancer.Strategy() == targets.KeyByKey {
+			owners, err := x.Balancer.Topology(ctx)
+			if err != nil {
+				return left, err
+			}
+			if to := next[0].To; owners.Slots(x.Index[to]) == 0 {
+				next = firstStep(left, to, x.Size)
+			}
+		}
 		var moved []targets.Moved
 		moved, err = x.Balancer.Move(ctx, &admin.Step{
 			Moves:    lists.Map(next, x.move),
@@ -122,6 +132,13 @@ func (x *Execution) Run(ctx context.Context, left []rebalance.SlotMove, arrived 
 		}
 	}
 	return left, err
+}
+
+// firstStep returns the step for a node without slots: its smallest slot alone. No replica
+// replaces such a node, so the keys that reach it are lost if it dies before it owns a slot.
+func firstStep(left []rebalance.SlotMove, to int, size func(slot.Slot) float64) []rebalance.SlotMove {
+	own := slices.DeleteFunc(slices.Clone(left), func(m rebalance.SlotMove) bool { return m.To != to })
+	return []rebalance.SlotMove{slices.MinFunc(own, func(a, b rebalance.SlotMove) int { return cmp.Compare(size(a.Slot), size(b.Slot)) })}
 }
 
 // move returns a move with the balancer's indexes of its nodes.

@@ -4,10 +4,19 @@ import (
 	"slices"
 	"testing"
 
+	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/report/planning"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 )
+
+func TestFirstStepIsTheSmallestSlot(t *testing.T) {
+	left := []rebalance.SlotMove{{Slot: 9, To: 3}, {Slot: 1, To: 4}, {Slot: 5, From: 1, To: 3}}
+	if got := firstStep(left, 3, func(s slot.Slot) float64 { return float64(s) }); !slices.Equal(got, left[2:]) {
+		t.Errorf("the first step is %v", got)
+	}
+}
 
 func TestAtomicStepsSpareReplicas(t *testing.T) {
 	for _, c := range []struct {
