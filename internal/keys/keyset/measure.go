@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/walk"
 )
 
 // The limits for measuring collections. Redis before 8.8 and Valkey measure a
@@ -279,13 +280,17 @@ func (s *scanner) readEncodings(ctx context.Context, keys []*liveKey) error {
 }
 
 // measure measures collections again, and lets the server visit this many
-// elements of each. No pipeline keeps the server busy for much longer than one
-// long collection does.
+// elements of each. No pipeline blocks the server for much longer than one long
+// collection does, unless the server is distant and idle.
 func (n *nodeScan) measure(ctx context.Context, client redisclient.Client, keys []*liveKey, elements uint64) error {
 	for len(keys) > 0 {
+		limit := uint64(maxVisitedElements)
+		if walker, paced := client.(*walk.Walker); paced {
+			limit = min(ExactElements, limit*uint64(walker.Stretch()))
+		}
 		count, work := 1, min(keys[0].maxElements(), elements)
 		for ; count < len(keys); count++ {
-			if work += min(keys[count].maxElements(), elements); work > maxVisitedElements {
+			if work += min(keys[count].maxElements(), elements); work > limit {
 				break
 			}
 		}

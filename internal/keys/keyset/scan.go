@@ -120,7 +120,7 @@ func (n *nodeScan) connect(db int) *walk.Walker {
 	own := n.options
 	own.DB = db
 	own.NoTouch = true
-	return walk.New(redisclient.New(own), walk.Options{Progress: n.o.Scans, Nodes: n.nodes})
+	return walk.New(redisclient.New(own), walk.Options{Progress: n.o.Scans, Nodes: n.nodes, Stays: true})
 }
 
 // scanDB reads the keys of one database. Filtering by name and type is left to

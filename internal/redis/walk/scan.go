@@ -24,6 +24,15 @@ func InFlight(roundTrip time.Duration) int {
 	return int(min(maxInFlight, keysPerMilli*roundTrip/time.Millisecond))
 }
 
+// Stretch returns by which factor a pipeline of slow commands may grow to hide the network:
+// up to 20, and 1 on a busy server, whose clients would wait for all of it.
+func (w *Walker) Stretch() int {
+	if w.busy || w.o.Gentle {
+		return 1
+	}
+	return max(1, InFlight(w.roundTrip)/busyPageKeys)
+}
+
 // pageKeys returns the COUNT of the next SCAN.
 func (w *Walker) pageKeys() int {
 	keys := idlePageKeys

@@ -39,6 +39,9 @@ type Options struct {
 	Throttle *redisclient.Throttle // a further limit; may be nil
 	Progress *Progress             // counts the keys of Scan; may be nil
 	Nodes    int                   // how many servers are walked at once, and share maxHeldKeys
+	// Stays lets pipelines go on reading from a primary that has become a replica, since
+	// the cursor of a SCAN holds on no other server.
+	Stays bool
 }
 
 // Walker is a client that rests between its pipelines. Only one goroutine may use it
@@ -90,8 +93,26 @@ func (w *Walker) Send(ctx context.Context, batch redisclient.Batch) error {
 		return nil
 	}
 	return redisclient.InParts(ctx, w.o.Throttle, batch, func(part []*redisclient.Reply) error {
-		return w.paced(ctx, func() error { return w.Client.Send(ctx, part) })
+		return w.paced(ctx, func() error { return w.send(ctx, part) })
 	})
+}
+
+// send sends a pipeline. With Stays, it repeats the redirected commands once, after READONLY.
+func (w *Walker) send(ctx context.Context, batch redisclient.Batch) error {
+	if err := w.Client.Send(ctx, batch); err != nil || !w.o.Stays {
+		return err
+	}
+	var again redisclient.Batch
+	again.Add("READONLY")
+	for _, reply := range batch {
+		if reply.Err() != nil && redisclient.HasCode(reply.Err(), "MOVED") {
+			again = append(again, reply)
+		}
+	}
+	if len(again) == 1 {
+		return nil
+	}
+	return w.Client.Send(ctx, again)
 }
 
 // paced calls send when the server has had its rest, and sets the next one.

@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/base/suite"
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/redisclient"
 )
 
@@ -93,4 +95,23 @@ func TestLimitAndProgress(t *testing.T) {
 			t.Errorf("ended at a share of %v with %v", share, err)
 		}
 	})
+}
+
+func TestAWalkStaysOnADemotedPrimary(t *testing.T) {
+	suite.Long(t)
+	options := []string{"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"}
+	var replica redisclient.Options
+	replica.Addr = peer.Start(t, options...)
+	cluster := peer.DialCluster(t, peer.Start(t, options...), replica.Addr)
+	cluster.Form("0-16383")
+	cluster[0].Text("SET", "key", "value")
+	cluster.Replicate(1, 0)
+	for _, stays := range []bool{false, true} {
+		w := New(redisclient.New(replica), Options{Stays: stays})
+		var batch redisclient.Batch
+		size := batch.Add("MEMORY", "USAGE", "key")
+		if err := errors.Join(w.Send(t.Context(), batch), w.Close()); err != nil || (size.Err() == nil) != stays {
+			t.Errorf("Stays is %v: %v, with the reply %v", stays, err, size.Err())
+		}
+	}
 }
