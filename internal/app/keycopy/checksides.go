@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
@@ -169,8 +170,12 @@ func (c *copying) explainNetworkError(ctx context.Context, from Source, err erro
 			texts = append(texts, "the "+name+" does not answer")
 			continue
 		}
+		answers, _ := nodes.AskServing(t, func(i int) (bool, error) {
+			_, err := side.Do(ctx, i, "INFO", "server")
+			return err == nil, nil
+		})
 		for i, node := range t.Serving() {
-			if _, err := side.Do(ctx, i, "INFO", "server"); err != nil {
+			if !answers[i] {
 				texts = append(texts, fmt.Sprintf("node %s of the %s, which has slots %s, does not answer", node.Addr(), name, slot.Text(t.Owned(i))))
 			}
 		}
@@ -195,20 +200,22 @@ func checkServed(ctx context.Context, side *nodes.Nodes, t *slot.Topology, wante
 // warnAboutEviction warns the user if the source has an LRU or LFU eviction
 // policy and would count the copy's reads as accesses.
 func (c *copying) warnAboutEviction(ctx context.Context, source running, from []nodes.Info) {
-	for i, info := range from {
-		policy := info["maxmemory_policy"]
-		if !strings.HasSuffix(policy, "-lru") && !strings.HasSuffix(policy, "-lfu") {
-			continue
+	refusals, _ := fanout.Map(ctx, from, fanout.NoTimeout, func(ctx context.Context, i int, info nodes.Info) (refusal, _ error) {
+		if policy := info["maxmemory_policy"]; strings.HasSuffix(policy, "-lru") || strings.HasSuffix(policy, "-lfu") {
+			_, refusal = source.nodes.Do(ctx, i, "CLIENT", "NO-TOUCH", "ON")
 		}
-		if _, err := source.nodes.Do(ctx, i, "CLIENT", "NO-TOUCH", "ON"); err != nil {
-			why := "it does not support CLIENT NO-TOUCH, which came with Redis 7.2"
-			if strings.Contains(err.Error(), "NOPERM") {
-				why = "the user may not send CLIENT NO-TOUCH (ACL SETUSER USER +client|no-touch)"
-			}
-			c.warn(sourceTouched.Newf("the source evicts keys by LRU or LFU (%s), and the copy will count as an access to every key, because %s", policy, why))
-			return
-		}
+		return refusal, nil
+	})
+	i := slices.IndexFunc(refusals, func(err error) bool { return err != nil })
+	if i < 0 {
+		return
 	}
+	why := "it does not support CLIENT NO-TOUCH, which came with Redis 7.2"
+	if strings.Contains(refusals[i].Error(), "NOPERM") {
+		why = "the user may not send CLIENT NO-TOUCH (ACL SETUSER USER +client|no-touch)"
+	}
+	c.warn(sourceTouched.Newf("the source evicts keys by LRU or LFU (%s), and the copy will count as an access to every key, because %s",
+		from[i]["maxmemory_policy"], why))
 }
 
 // side holds the owners of the slots of the source or target, and the INFO of

@@ -81,10 +81,10 @@ func (r running) read(ctx context.Context, c *copying) error {
 
 // expect sets count.Expected and count.OtherDBs from the source's key counts.
 func (r running) expect(ctx context.Context, from *route, count *Progress) error {
-	for i := range from.now.Load().Serving() {
+	_, err := nodes.AskServing(from.now.Load(), func(i int) (none struct{}, _ error) {
 		size, err := r.nodes.Do(ctx, i, "DBSIZE")
 		if err != nil && !nodes.IsErrorReply(err) { // the number is only shown
-			return err
+			return none, err
 		}
 		keys, _ := size.(int64)
 		count.Expected.Add(keys)
@@ -94,8 +94,9 @@ func (r running) expect(ctx context.Context, from *route, count *Progress) error
 			keys, _ := held.Keys(db).Get()
 			count.OtherDBs.Add(keys)
 		}
-	}
-	return nil
+		return none, nil
+	})
+	return err
 }
 
 // A lister lists key names on one node. It calls each with groups of names

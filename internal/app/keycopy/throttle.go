@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/targets/admin"
+	"slotbench/targets/nodes"
 )
 
 // The limits that protect other clients of the source.
@@ -67,8 +68,8 @@ var copyCommands = strings.Fields("auth hello info ping time randomkey function 
 // countOthers returns the number of commands that the source has executed for
 // other clients.
 func (t *throttle) countOthers(ctx context.Context) (calls int64) {
-	for i := range t.from.now.Load().Serving() {
-		stats, _ := t.from.all.Info(ctx, i, "commandstats")
+	all, _ := nodes.AskServing(t.from.now.Load(), func(i int) (nodes.Info, error) { return t.from.all.Info(ctx, i, "commandstats") })
+	for _, stats := range all {
 		for field := range stats {
 			name := strings.TrimPrefix(field, "cmdstat_")
 			if group, _, _ := strings.Cut(name, "|"); slices.Contains(copyCommands, name) || slices.Contains(copyCommands, group) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/endpoint"
@@ -69,10 +70,11 @@ func (c Cluster) Members(ctx context.Context) (Members, error) {
 	slices.SortFunc(view.Primaries, func(a, b clusternodes.Primary) int { return byAddress(a.Node, b.Node) })
 	slices.SortFunc(view.Replicas, func(a, b clusternodes.Replica) int { return byAddress(a.Node, b.Node) })
 	members := c.membersOf(ctx, Over(client), view, host, options)
-	for _, m := range members {
-		if err := checkFront(ctx, m.Options, t, c.ShardsAt(t, m.Addr)); err != nil {
-			return Members{}, err
-		}
+	err = fanout.Each(ctx, members, fanout.NoTimeout, func(ctx context.Context, _ int, m Member) error {
+		return checkFront(ctx, m.Options, t, c.ShardsAt(t, m.Addr))
+	})
+	if err != nil {
+		return Members{}, fanout.First(err)
 	}
 	return Members{List: members, Seed: alone.Seed, Asked: asked, Answered: alone.Answered}, nil
 }

@@ -37,10 +37,14 @@ func (r *Reading) findDoubled(ctx context.Context, findings *consistency.Finding
 		return err
 	}
 	for _, part := range parts {
+		byNode, err := fanout.Map(ctx, part, fanout.NoTimeout, r.listSlots)
+		if err != nil {
+			return err
+		}
 		lists := map[slot.Slot][][]string{}
-		for node := range r.Owners.Nodes {
-			if err := r.listSlots(ctx, node, part[node], lists); err != nil {
-				return err
+		for node, all := range byNode {
+			for i, keys := range all {
+				lists[part[node][i]] = append(lists[part[node][i]], keys)
 			}
 		}
 		for _, s := range slots {
@@ -94,26 +98,19 @@ func sharedSlots(slots []slot.Slot, counts [][]int64) ([][][]slot.Slot, error) {
 	return parts, nil
 }
 
-// listSlots lists a node's keys in the given slots, and adds them to lists.
-func (r *Reading) listSlots(ctx context.Context, node int, slots []slot.Slot, lists map[slot.Slot][][]string) error {
-	if len(slots) == 0 {
-		return nil
-	}
-	if lister, ok := r.Target.Cluster.(targets.SlotsLister); ok {
-		all, err := lister.KeysInSlots(ctx, node, slots, maxListed)
-		for i, keys := range all {
-			lists[slots[i]] = append(lists[slots[i]], keys)
-		}
-		return err
+// listSlots returns a node's keys in each of the given slots.
+func (r *Reading) listSlots(ctx context.Context, node int, slots []slot.Slot) (all [][]string, err error) {
+	if lister, ok := r.Target.Cluster.(targets.SlotsLister); ok && len(slots) > 0 {
+		return lister.KeysInSlots(ctx, node, slots, maxListed)
 	}
 	for _, s := range slots {
 		keys, err := r.Target.Cluster.KeysInSlot(ctx, node, s, maxListed)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		lists[s] = append(lists[s], keys)
+		all = append(all, keys)
 	}
-	return nil
+	return all, nil
 }
 
 // doubled returns the keys that are in more than one of the lists, in sorted
