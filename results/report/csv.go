@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
@@ -22,7 +21,11 @@ import (
 // of its field in the JSON. The columns depend only on the schema;
 // docs/record-format.md lists them.
 func CSV(w io.Writer, records ...*results.Record) error {
-	return output.WriteRowsWith(w, recordColumns, lists.Map(records, func(rec *results.Record) results.Record { return *rec }))
+	lines := [][]string{output.Flatten[results.Record](recordColumns, nil).Names()}
+	for _, rec := range records {
+		lines = append(lines, blankUnknown(rec, "", output.Flatten(recordColumns, rec)).Texts())
+	}
+	return csv.NewWriter(w).WriteAll(lines)
 }
 
 // EventsCSV writes a header and one line for each event of the records. Each
@@ -49,7 +52,11 @@ func linesCSV[T any](w io.Writer, records []*results.Record, of func(*results.Re
 	for _, rec := range records {
 		for _, element := range of(rec) {
 			run := []string{sheetText(rec.Name), rec.Started.Format(time.RFC3339Nano)}
-			lines = append(lines, append(run, output.Flatten(recordColumns, &element).Texts()...))
+			row := output.Flatten(recordColumns, &element)
+			if _, isNode := any(element).(results.Node); isNode {
+				row = blankUnknown(rec, "nodes.", row)
+			}
+			lines = append(lines, append(run, row.Texts()...))
 		}
 	}
 	return csv.NewWriter(w).WriteAll(lines)
@@ -73,7 +80,7 @@ func MetricsCSV(w io.Writer, records ...*results.Record) error {
 func metricRows(rec *results.Record) (rows []metricRow) {
 	inOrder := *recordColumns
 	inOrder.Last = nil
-	for _, cell := range output.Flatten(&inOrder, rec) {
+	for _, cell := range blankUnknown(rec, "", output.Flatten(&inOrder, rec)) {
 		if value, err := strconv.ParseFloat(cell.Text, 64); cell.Numeric && err == nil {
 			rows = append(rows, metricRow{cell.Name, value, unitOf(cell.Name)})
 		}

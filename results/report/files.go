@@ -2,6 +2,7 @@ package report
 
 import (
 	"io"
+	"slices"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/output"
@@ -31,6 +32,9 @@ const (
 // returns the other files, with an error that names each failure.
 func Files(rec *results.Record, path string) ([]File, error) {
 	out := runsOutput([]*results.Record{rec}, []string{path}, Options{})
+	if rec.Unfinished { // see errNoOperations
+		out.Exports = slices.DeleteFunc(out.Exports, func(e output.Export) bool { return e.File == FileMemtier || e.File == FileRedis })
+	}
 	addIf := func(recorded bool, name string, write func(io.Writer) error) {
 		if recorded {
 			out.Exports = append(out.Exports, output.Export{File: name, Write: write})

@@ -50,6 +50,9 @@ const memtierKB = 1024
 // --json-out-file. The latencies are response times. The record does not count
 // hits per operation, so they appear only in "Totals" and in "Gets".
 func Memtier(w io.Writer, rec *results.Record) error {
+	if rec.Unfinished {
+		return errNoOperations
+	}
 	return MemtierRuns(w, []*results.Record{rec}, MemtierOptions{})
 }
 

@@ -203,6 +203,9 @@ func JSON(w io.Writer, rec *results.Record) error {
 	if err != nil {
 		return err
 	}
+	if rec.Unfinished {
+		return writeUnfinished(w, text)
+	}
 	_, err = w.Write(text)
 	return err
 }

@@ -19,6 +19,9 @@ import (
 // RedisBenchmarkCSV writes a line for each operation in the format of
 // redis-benchmark --csv. The latencies are response times, in milliseconds.
 func RedisBenchmarkCSV(w io.Writer, rec *results.Record) error {
+	if rec.Unfinished {
+		return errNoOperations
+	}
 	var out bytes.Buffer
 	fmt.Fprintln(&out, `"test","rps","avg_latency_ms","min_latency_ms","p50_latency_ms","p95_latency_ms","p99_latency_ms","max_latency_ms"`)
 	for _, op := range rec.Operations {

@@ -17,10 +17,8 @@ import (
 )
 
 // WriteRows writes structs as CSV, with the names of their JSON fields as the header.
-func WriteRows[Row any](w io.Writer, rows []Row) error { return WriteRowsWith(w, &Columns{}, rows) }
-
-// WriteRowsWith is like WriteRows, with exceptions for some columns.
-func WriteRowsWith[Row any](w io.Writer, c *Columns, rows []Row) error {
+func WriteRows[Row any](w io.Writer, rows []Row) error {
+	c := new(Columns)
 	lines := [][]string{Flatten[Row](c, nil).Names()}
 	for _, row := range rows {
 		lines = append(lines, Flatten(c, &row).Texts())
