@@ -229,6 +229,8 @@ func (a *attributionReport) mainCause(keys uint64) string {
 		return "it owns more slots"
 	case keys < fewKeys:
 		return "there are few keys"
+	case a.beyondChance:
+		return "no single key or tag"
 	}
 	return "chance"
 }
