@@ -90,7 +90,7 @@ func TestFailoverBehindAName(t *testing.T) {
 				old.Send([]string{"SHUTDOWN", "NOSAVE", "NOW"})
 			}
 			lastByte.Store(2)
-		}, "cache.test:"+port)
+		}, "cache.test:"+port, "--keys", "5000") // too many to overwrite
 		if rec.Partial != "" || len(rec.Events) != 1 || rec.Events[0].Successor != "127.0.0.2:"+port {
 			t.Fatalf("the old primary ends: %v; partial %q, events %+v:\n%s", oldEnds, rec.Partial, rec.Events, output)
 		}

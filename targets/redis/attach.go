@@ -316,6 +316,11 @@ func checkServes(ctx context.Context, all *nodes.Nodes) error {
 		return state, err
 	})
 	i := slices.IndexFunc(states, func(state nodes.Info) bool { return state["cluster_state"] != "ok" })
+	if i > 0 && states[i] == nil && err != nil {
+		if t, failed := all.Topology(ctx); failed == nil && t.Slots(i) == 0 {
+			return fmt.Errorf("%w. It has no slots: if it has just failed over, try again after cluster-node-timeout", fanout.First(err))
+		}
+	}
 	if i < 0 || (states[i] == nil && err != nil) {
 		return fanout.First(err)
 	}

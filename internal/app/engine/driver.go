@@ -192,6 +192,9 @@ func (e *engine) errorTexts(kinds map[string]int64) string {
 	if examples := e.errorExamples(kinds); examples != "" {
 		return ": " + examples
 	}
+	if kinds[targets.ClassConnTimeout] > 0 {
+		return "; a distant or busy server may need a longer --connect-timeout"
+	}
 	return ""
 }
 

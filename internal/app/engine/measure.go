@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/app/engine/distributed"
 	"slotbench/internal/app/engine/events"
 	"slotbench/internal/app/engine/interleave"
+	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/sinks"
@@ -19,8 +20,6 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/cleanup"
 	"slotbench/internal/base/notice"
-
-	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/targets"
@@ -109,6 +108,9 @@ func (e *engine) measure(ctx context.Context) error {
 	if e.ByClient {
 		m.clients = results.NewClientRecorder(e.driver.Workers(), e.Connections, e.opNames())
 		observers = append(observers, m.clients)
+	}
+	if e.ledger != nil {
+		e.ledgerOrigin = e.ledger.Last() + 1
 	}
 	m.Tally, err = e.sendMeasured(ctx, m, load, observers)
 	m.After.Host = machine.ReadUsage()

@@ -58,8 +58,9 @@ type engine struct {
 	streamMaker *streamspec.Maker
 	sets        int // number of sets of streams that were made; see streamspec.Spec.Set
 
-	ledger  *consistency.Ledger
-	written *removal.Written // nil if the run does not remove its keys, or finds them in another way
+	ledger       *consistency.Ledger
+	ledgerOrigin int64            // the start of the measurement in the ledger's time
+	written      *removal.Written // nil if the run does not remove its keys, or finds them in another way
 }
 
 // Run carries out a plan. It returns an error only if the run did not begin;

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,7 +11,7 @@ import (
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/readback"
 	"slotbench/internal/app/engine/targetstate"
-
+	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -53,7 +54,7 @@ func (e *engine) verify(ctx context.Context) error {
 	}
 	reading := readback.Reading{
 		Target: e.target, Owners: topology, Values: readback.Throttled(values, e.statement.Throttle), Ledger: e.ledger, IsDown: e.nodes.IsDown,
-		Examined: examined, Risked: e.nodes.Risked(), Moved: e.timeline.MovedSlots(),
+		Examined: examined, Risked: e.nodes.Risked(), Moved: e.timeline.MovedSlots(), FailedAt: e.failedAt(),
 	}
 	e.searchObserved(ctx, &reading)
 	integrity, findings, err := reading.Read(ctx)
@@ -70,6 +71,23 @@ func (e *engine) verify(ctx context.Context) error {
 		e.rec.Notify(readbackIncomplete.Newf("read back: %s", integrity.Note))
 	}
 	return nil
+}
+
+// failedAt returns the ledger's time at which a node was first killed or replaced, or 0. It
+// leaves out partitions, whose lost writes are counted as they happen, and the event
+// failover, in which the replica catches up first.
+func (e *engine) failedAt() (first int64) {
+	for _, event := range e.rec.Events {
+		kind := timeline.Kind(event.Kind)
+		if event.Outage == nil || event.Outage.SplitWrites != nil || kind.Has(timeline.AsksReplica) {
+			continue
+		}
+		if event.Successor != "" || kind == timeline.Kill {
+			at := e.ledgerOrigin + int64(event.AtSeconds*1e9)
+			first = min(cmp.Or(first, at), at)
+		}
+	}
+	return first
 }
 
 // ledgerSlots returns the slots whose writes the ledger records: all slots if

@@ -3,6 +3,7 @@ package consistency
 import (
 	"maps"
 	"reflect"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -69,9 +70,11 @@ func TestRecomputedPreloadEqualsRecorded(t *testing.T) {
 
 func TestWhatHidesALostWriteIsUnchecked(t *testing.T) {
 	incr := ended(request.OK, 1, 2, "INCR", ledgerKey)
-	var crowd []*request.Request
+	last := ended(request.OK, 8, 10, "SET", ledgerKey, stamped(ledgerKey, 7, 777))
+	var crowd, outage []*request.Request
 	for i := range uint64(maxVersions + 1) {
 		crowd = append(crowd, set(ledgerKey, i+1, 1, 9))
+		outage = append(outage, ended(request.TimedOut, 1, 2, "SET", ledgerKey, stamped(ledgerKey, 1, i)))
 	}
 	for name, test := range map[string]struct {
 		writes          []*request.Request
@@ -82,6 +85,8 @@ func TestWhatHidesALostWriteIsUnchecked(t *testing.T) {
 		"a counter in a failover":  {[]*request.Request{incr, incr}, true, 0, 1},
 		"a counter in a migration": {[]*request.Request{incr, incr}, false, 0, 0},
 		"a key that may expire":    {[]*request.Request{ended(request.OK, 1, 2, "SET", ledgerKey, "v", "EX", "9")}, true, 0, 1},
+		"the last of too many":     {append(slices.Clip(crowd), last), true, 0, 0},
+		"a write after an outage":  {append(outage, last), true, 0, 0},
 		"too many at once":         {crowd, false, 0, 1},
 		"too many, and one later":  {append(crowd, set(ledgerKey, 99, 10, 11)), false, 1, 0},
 	} {
@@ -95,6 +100,20 @@ func TestWhatHidesALostWriteIsUnchecked(t *testing.T) {
 		f.Add(ledgerKey, accounts[ledgerKey], []byte(stamped(ledgerKey, 7, 777)), true, nil, &out)
 		if out.Lost != test.lost || out.Unchecked != test.unchecked {
 			t.Errorf("%s: %d lost and %d unchecked, want %d and %d", name, out.Lost, out.Unchecked, test.lost, test.unchecked)
+		}
+	}
+}
+
+func TestMostlyOverwrittenKeysProveNothing(t *testing.T) {
+	const keys, failedAt = 10, 100
+	for rewritten, want := range map[int]int64{0: 0, 5: 0, 6: 6, 10: 10} {
+		f := Findings{FailedAt: failedAt, Risked: map[slot.Slot]bool{slot.Of([]byte(ledgerKey)): true}}
+		for i := range keys {
+			a := Account{Traits: Traits{Acked: true, Rewritten: true}, Newest: failedAt + int64(rewritten-i), Candidates: []candidate{{Stream: 7, Seq: 1}}}
+			f.Add(ledgerKey, &a, []byte(stamped(ledgerKey, 7, 1)), true, nil, new(results.Integrity))
+		}
+		if got := f.Overwritten(); got != want {
+			t.Errorf("%d of %d keys were rewritten: %d are unchecked, want %d", rewritten, keys, got, want)
 		}
 	}
 }

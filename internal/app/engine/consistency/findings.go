@@ -19,6 +19,11 @@ const maxExamples = 10
 type Findings struct {
 	// Untracked reports whether the ledger was full, so that any slot may have lost more.
 	Untracked bool
+	// FailedAt is the ledger's time of the first outage that may have lost writes, or 0.
+	FailedAt int64
+
+	atRisk      int64 // keys in the Risked slots that were judged
+	overwritten int64 // those of them that were written again after FailedAt
 
 	present, exempt, unreadable int64
 	evicted, crowded            int64
@@ -69,6 +74,11 @@ func (f *Findings) Add(key string, a *Account, value []byte, present bool, unrea
 	hidesRollback := found == FoundExempt || (found != FoundLost && a.Unstamped && a.Rewritten)
 	if found == FoundCrowded || (hidesRollback && f.Risked[slot.Of([]byte(key))]) {
 		f.unchecked(key, out)
+	} else if f.FailedAt > 0 && f.Risked[slot.Of([]byte(key))] {
+		f.atRisk++
+		if found != FoundLost && a.Rewritten && a.Newest > f.FailedAt {
+			f.overwritten++
+		}
 	}
 	switch found {
 	case FoundCrowded:
@@ -89,6 +99,16 @@ func (f *Findings) Add(key string, a *Account, value []byte, present bool, unrea
 		f.lost(key, text, out)
 	}
 	out.Keys++
+}
+
+// Overwritten returns the number of keys whose later writes hide what an outage has lost, if
+// they are most of the keys at risk, and otherwise 0. Nearly every load rewrites a few keys,
+// but from half on, a lost write is more likely hidden than found.
+func (f *Findings) Overwritten() int64 {
+	if 2*f.overwritten <= f.atRisk {
+		return 0
+	}
+	return f.overwritten
 }
 
 // unchecked counts a key that may have lost a write without showing it.
@@ -136,6 +156,7 @@ func (f *Findings) Note(dropped int64) string {
 	add(f.crowded, "%d keys were only checked for presence: more than %d writes overlapped", maxVersions)
 	add(f.exempt, "%d keys were left out: the load deletes them or lets them expire")
 	add(f.evicted, "%d keys were left out: they are gone, and nodes have evicted keys")
+	add(f.Overwritten(), "%d of %d keys were written again after the outage, which hides lost writes: use more --keys", f.atRisk)
 	add(f.unreadable, "%d keys could not be read: %v", f.firstError)
 	add(dropped, "%d writes were not tracked, since loadgen had no memory for more keys")
 	return strings.Join(parts, "; ")

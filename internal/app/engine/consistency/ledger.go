@@ -220,11 +220,31 @@ func (a *Account) add(c candidate) {
 	if c.Done < a.Newest {
 		return
 	}
-	if len(a.Candidates) >= maxVersions {
-		a.Omitted = max(a.Omitted, c.Done)
-		return
-	}
 	a.Candidates = append(a.Candidates, c)
+	if len(a.Candidates) > maxVersions {
+		a.thin(c.Done >= doneGivenUp)
+	}
+}
+
+// thin omits the earliest of too many acknowledged writes, or of too many unknown ones. Each
+// kind has its own limit: the unknown writes of an outage stay for good, and must leave
+// room for the later write that most likely sets the final value.
+func (a *Account) thin(unknown bool) {
+	count := 0
+	earliest := 0
+	for i, c := range a.Candidates {
+		if (c.Done >= doneGivenUp) != unknown {
+			continue
+		}
+		if count == 0 || c.Done < a.Candidates[earliest].Done {
+			earliest = i
+		}
+		count++
+	}
+	if count > maxVersions {
+		a.Omitted = max(a.Omitted, a.Candidates[earliest].Done)
+		a.Candidates = slices.Delete(a.Candidates, earliest, earliest+1)
+	}
 }
 
 // supersede removes the versions that an acknowledged write has replaced,

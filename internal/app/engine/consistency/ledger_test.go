@@ -179,7 +179,7 @@ func TestLedgerLimits(t *testing.T) {
 	}
 	accounts, _ = accountsOf(l)
 	a := accounts[ledgerKey]
-	if got, _ := a.Judge(ledgerKey, []byte(stamped(ledgerKey, maxVersions+5, 1)), true); got != FoundCrowded {
+	if got, _ := a.Judge(ledgerKey, []byte(stamped(ledgerKey, 5, 1)), true); got != FoundCrowded {
 		t.Errorf("crowded key: got finding %d, want %d", got, FoundCrowded)
 	}
 	if got, _ := a.Judge(ledgerKey, nil, false); got != FoundLost {

@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 // The limits for detecting outages from the run's own requests. If the cause is
@@ -82,6 +83,19 @@ func (r *Runner) watchClients(ctx context.Context) {
 			}
 		}
 		r.nodes.nodeAway(failed, time.Now().Add(-time.Duration(now-since)), false)
+	}
+}
+
+// nodeReplaced records the outage of a primary that has died, and whose replica took over
+// too soon for the requests to show it. Writes may be lost all the same.
+func (r *Runner) nodeReplaced(ctx context.Context, node int, after time.Time) {
+	asking, cancel := context.WithTimeout(ctx, askAwayLimit)
+	defer cancel()
+	if r.nodes.HasBeenDown(node) {
+		return
+	}
+	if _, err := r.target.Cluster.Command(asking, node, "PING"); err != nil && !nodes.IsErrorReply(err) {
+		r.nodes.nodeAway(node, after, false)
 	}
 }
 

@@ -139,7 +139,7 @@ func (s *step) describeEnd(end time.Time) string {
 	}
 	switch {
 	case v.successor != "":
-		return fmt.Sprintf("%s took its slots over %.3g s later; %s", v.successor, after(v.promoted), back)
+		return fmt.Sprintf("%s took its slots over within %.3g s; %s", v.successor, after(v.promoted), back)
 	case s.processEnded:
 		return back + ": the data that it held only in memory is lost"
 	}

@@ -31,7 +31,7 @@ func (n *Nodes) fillLost(events []results.Event, topology *slot.Topology, examin
 		}
 		lost := int64(0)
 		read := true
-		exact := !found.Untracked
+		exact := !found.Untracked && found.Overwritten() == 0
 		for _, risked := range s.risked {
 			owner := topology.Owner(risked)
 			read = read && owner >= 0 && !n.IsDown(owner) && examined[risked]

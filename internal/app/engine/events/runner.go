@@ -139,6 +139,7 @@ func (r *Runner) Start(ctx context.Context, begun time.Time) {
 		r.watching.Go(func() { r.watchClients(ctx) })
 	}
 	if r.others != nil {
+		r.others.Replaced = func(node int, after time.Time) { r.nodeReplaced(ctx, node, after) }
 		r.watching.Go(func() { r.others.Run(ctx, r.loadOver) })
 	}
 	var inTurn []*step

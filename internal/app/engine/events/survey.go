@@ -109,7 +109,12 @@ func (r *Runner) follow(ctx context.Context, away *step) {
 			seen, err := others.Observe(asking, away.node, lost[0])
 			cancel()
 			if err == nil {
-				r.nodes.changeSurvey(func() { away.survey.take(seen, time.Now()) })
+				r.nodes.changeSurvey(func() {
+					if v.asked.IsZero() && seen.Successor != "" && away.Kind == timeline.Outage { // it was over before it was noticed
+						away.survey.margin = time.Since(away.begun)
+					}
+					away.survey.take(seen, time.Now())
+				})
 			}
 		}
 		if (v.successor != "" || served && time.Since(begun) > returnEvery) && time.Now().After(nextNode) {

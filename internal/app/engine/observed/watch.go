@@ -35,8 +35,13 @@ const (
 type Watch struct {
 	*collector
 	target  targetstate.Target
-	asked   int // the node that gives the next reading
+	nodes   []slot.Node // those of the target, and replicas that have taken over
+	asked   int         // the node that gives the next reading
 	history *history
+
+	// Replaced, if not nil, is called when a replica has taken the slots of one of the target's
+	// first nodes, with the time of the last reading before that.
+	Replaced func(node int, after time.Time)
 }
 
 var _ request.BatchSink = (*Watch)(nil)
@@ -46,7 +51,7 @@ func NewWatch(target targetstate.Target, workers int, own []slot.Slot) *Watch {
 	about := target.About // a managed service may move slots in a way of its own
 	onlyKeyByKey := about.Service == "" && slices.Equal(about.Can.Strategies, []targets.Strategy{targets.KeyByKey})
 	h := newHistory(own, onlyKeyByKey)
-	return &Watch{collector: newCollector(workers, h.own), target: target, history: h}
+	return &Watch{collector: newCollector(workers, h.own), target: target, nodes: target.Topology.Nodes, history: h}
 }
 
 // Run reads the slot map until loadOver is closed, and then once more.
@@ -71,13 +76,32 @@ func (w *Watch) Run(ctx context.Context, loadOver <-chan struct{}) {
 // read adds a reading to the history.
 func (w *Watch) read(ctx context.Context) {
 	view := w.view(ctx)
+	before := w.history.lastView
 	source := w.history.add(time.Now(), view, w.take())
-	nodes := w.target.Topology.Nodes
+	for i, node := range w.target.Topology.Nodes {
+		if w.Replaced != nil && slices.Contains(w.history.replaced, node.ID) {
+			w.Replaced(i, before)
+		}
+	}
+	w.history.replaced = nil
 	if view == nil {
-		w.asked = (w.asked + 1) % len(nodes)
-	} else if i := slices.IndexFunc(nodes, func(n slot.Node) bool { return source != "" && n.ID == source }); i >= 0 {
+		w.askNext(ctx)
+	} else if i := slices.IndexFunc(w.nodes, func(n slot.Node) bool { return source != "" && n.ID == source }); i >= 0 {
 		w.asked = i // only the nodes of a move list its open slots
 	}
+}
+
+// askNext turns to the next node. After the last one, it looks for promoted replicas.
+func (w *Watch) askNext(ctx context.Context) {
+	w.asked++
+	if w.asked == len(w.nodes) {
+		ctx, cancel := context.WithTimeout(ctx, readTimeout)
+		defer cancel()
+		if now, err := w.target.Cluster.Topology(ctx); err == nil {
+			w.nodes = now.Nodes
+		}
+	}
+	w.asked %= len(w.nodes)
 }
 
 // view returns the slot map of one node, or nil if that is down or has left the cluster.
@@ -88,7 +112,7 @@ func (w *Watch) view(ctx context.Context) *clusternodes.View {
 	if err != nil {
 		return nil
 	}
-	view, err := clusternodes.ParseView(text, w.target.Topology.Nodes[w.asked].Host)
+	view, err := clusternodes.ParseView(text, w.nodes[w.asked].Host)
 	if err != nil || !view.HasSlots() {
 		return nil
 	}

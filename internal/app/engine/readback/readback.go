@@ -38,6 +38,7 @@ type Reading struct {
 	Examined map[slot.Slot]bool // the slots whose keys are read
 	Risked   map[slot.Slot]bool // those of them whose node was away
 	Moved    []slot.Slot        // those of them that were to move, in ascending order
+	FailedAt int64              // see consistency.Findings
 }
 
 // Read reads the written keys from the nodes, and compares them with the
@@ -45,7 +46,7 @@ type Reading struct {
 func (r *Reading) Read(ctx context.Context) (*results.Integrity, *consistency.Findings, error) {
 	dropped := r.Ledger.Dropped()
 	out := &results.Integrity{Slots: len(r.Examined), Examples: []string{}}
-	findings := consistency.Findings{Risked: r.Risked, Untracked: dropped > 0}
+	findings := consistency.Findings{Risked: r.Risked, Untracked: dropped > 0, FailedAt: r.FailedAt}
 	stats, _ := r.Target.Cluster.Stats(ctx) // holds only the nodes that answer
 	r.Target.Evictions(stats, func(targets.NodeStats, int64) { findings.Evicts = true })
 	if err := r.findDoubled(ctx, &findings, out); err != nil {
@@ -68,7 +69,7 @@ func (r *Reading) Read(ctx context.Context) (*results.Integrity, *consistency.Fi
 	if err := r.check(ctx, byOwner, accounts, &findings, out); err != nil {
 		return nil, nil, err
 	}
-	out.Unchecked += dropped
+	out.Unchecked += dropped + findings.Overwritten()
 	out.Note = findings.Note(dropped)
 	return out, &findings, nil
 }

@@ -87,7 +87,7 @@ func noClaim(rec *results.Record) string {
 	case tooFew(t):
 		return fmt.Sprintf("%d requests in %.3g s are too few to state a rate", t.Requests, t.Seconds)
 	case float64(failed) > claimErrorShare*float64(t.Requests):
-		return fmt.Sprintf("%.1f %% of the requests failed (%s)", 100*float64(failed)/float64(t.Requests), ErrorKinds(t.ErrorKinds))
+		return fmt.Sprintf("%.1f %% of the requests failed (%s)", 100*float64(t.Errors)/float64(t.Requests), ErrorKinds(t.ErrorKinds))
 	}
 	return ""
 }
