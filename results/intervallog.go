@@ -2,6 +2,7 @@ package results
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -60,22 +61,22 @@ var errLogBehind = errors.New("the disk does not keep up")
 
 // unlogged holds the intervals that an IntervalLog has yet to write. series.mu guards it.
 type unlogged struct {
-	spans    map[int64]*span // by their start
-	free     []*span
-	overflow bool
+	spans map[int64]*span // by their start
+	free  []*span
+	err   error // why some intervals are missing
 
 	latest      *span // the newest interval that was written; nil: none
 	latestStart int64
 }
 
-// add adds a worker's records to the interval that begins at start.
-func (u *unlogged) add(p *workerSpan, start int64) {
+// at returns the interval that begins at start, or nil if too many wait.
+func (u *unlogged) at(start int64) *span {
 	into := u.spans[start]
 	switch last := len(u.free) - 1; {
 	case into != nil:
 	case len(u.spans) >= maxUnlogged:
-		u.overflow = true
-		return
+		u.err = errLogBehind
+		return nil
 	case last >= 0:
 		into = u.free[last]
 		u.free = u.free[:last]
@@ -83,6 +84,15 @@ func (u *unlogged) add(p *workerSpan, start int64) {
 		into = newSpan()
 	}
 	u.spans[start] = into
+	return into
+}
+
+// add adds a worker's records to the interval that begins at start.
+func (u *unlogged) add(p *workerSpan, start int64) {
+	into := u.at(start)
+	if into == nil {
+		return
+	}
 	into.spanCounts.merge(p.spanCounts)
 	for op := range p.ops {
 		into.response.merge(p.ops[op].response)
@@ -135,6 +145,28 @@ func (l *IntervalLog) append(line any) {
 // AddMemory adds a reading of the servers' memory to the next Flush.
 func (l *IntervalLog) AddMemory(p MemoryPoint) { l.append(logLine{Memory: &p}) }
 
+// Add merges whole lines of another process's log into this one. Its recorder must have
+// the same interval, and be aligned at 0. If that log has failed, this one fails too. Any
+// goroutine may call Add, which never waits for the writer.
+func (l *IntervalLog) Add(lines []byte, failure error) {
+	t := l.series
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	u := t.unlogged
+	u.err = cmp.Or(u.err, failure)
+	part := newSpan()
+	for text := range bytes.Lines(lines) {
+		line, err := readLine(text, part)
+		u.err = cmp.Or(u.err, err)
+		if u.err != nil || line.Interval == nil {
+			continue
+		}
+		if into := u.at((int64(line.Interval.AtSeconds*1e9) + t.step/2) / t.step * t.step); into != nil {
+			part.moveTo(into)
+		}
+	}
+}
+
 // Flush writes the intervals that had ended at the previous call. All busy workers have
 // added their parts since. It returns the log's first error.
 func (l *IntervalLog) Flush() error {
@@ -156,9 +188,7 @@ func (l *IntervalLog) list() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	l.waiting = slices.Sorted(maps.Keys(t.unlogged.spans))
-	if t.unlogged.overflow && l.err == nil {
-		l.err = errLogBehind
-	}
+	l.err = cmp.Or(l.err, t.unlogged.err)
 }
 
 func (l *IntervalLog) write(end int64) {

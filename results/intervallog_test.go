@@ -66,6 +66,20 @@ func TestIntervalLogAgreesWithTheRecord(t *testing.T) {
 	}
 }
 
+func TestAKilledRunNamesItsBacklog(t *testing.T) {
+	var file strings.Builder
+	if _, err := loggedLoad(&file, 60, true); err != nil {
+		t.Fatal(err)
+	}
+	for rate, want := range map[string]bool{"12": false, "13": true} {
+		given := strings.NewReplacer(`"rate_per_sec":0`, `"rate_per_sec":`+rate, `"rate_from":""`, `"rate_from":"given"`)
+		rec, err := ReadIntervals(strings.NewReader(given.Replace(file.String())))
+		if err != nil || strings.Contains(strings.Join(rec.Verdict.Reasons, " "), "only 600 of about") != want {
+			t.Errorf("10 of %s requests a second: want a backlog: %v; error: %v", rate, want, err)
+		}
+	}
+}
+
 // A change of this golden file needs a new intervalsVersion.
 func TestIntervalLines(t *testing.T) {
 	var file strings.Builder

@@ -64,9 +64,28 @@ type loggedSum struct {
 	scratch *span
 }
 
+// readLine parses a line after the header. If it has an interval, that replaces into.
+func readLine(text []byte, into *span) (line logLine, err error) {
+	if err := json.Unmarshal(text, &line); err != nil || line.Interval == nil {
+		return line, err
+	}
+	in := line.Interval
+	clear(into.response.cells[:])
+	c := codec{text: in.Response, reads: true}
+	c.coarse(into.response)
+	if c.bad || min(in.AtSeconds, in.Seconds) < 0 || in.AtSeconds+in.Seconds > maxLoggedSeconds || min(in.Requests, in.Errors) < 0 {
+		return line, errors.New("not a valid interval")
+	}
+	into.spanCounts = spanCounts{
+		succeeded: in.Requests, errors: in.Errors, redirected: in.Redirected, bytesOut: in.BytesOut, bytesIn: in.BytesIn,
+		lag: int64(math.Round(in.LagMaxUS * 1e3)), reads: reads{in.Hits, in.Misses, in.Undecided},
+	}
+	return line, nil
+}
+
 func (s *loggedSum) addLine(text []byte) error {
-	var line logLine
-	if err := json.Unmarshal(text, &line); err != nil {
+	line, err := readLine(text, s.scratch)
+	if err != nil {
 		return err
 	}
 	if line.Memory != nil {
@@ -75,16 +94,6 @@ func (s *loggedSum) addLine(text []byte) error {
 	in := line.Interval
 	if in == nil {
 		return nil
-	}
-	clear(s.scratch.response.cells[:])
-	c := codec{text: in.Response, reads: true}
-	c.coarse(s.scratch.response)
-	if c.bad || min(in.AtSeconds, in.Seconds) < 0 || in.AtSeconds+in.Seconds > maxLoggedSeconds || min(in.Requests, in.Errors) < 0 {
-		return errors.New("not a valid interval")
-	}
-	s.scratch.spanCounts = spanCounts{
-		succeeded: in.Requests, errors: in.Errors, redirected: in.Redirected, bytesOut: in.BytesOut, bytesIn: in.BytesIn,
-		lag: int64(math.Round(in.LagMaxUS * 1e3)), reads: reads{in.Hits, in.Misses, in.Undecided},
 	}
 	s.merge(s.scratch.spanCounts)
 	s.seconds = max(s.seconds, in.AtSeconds+in.Seconds)
@@ -119,10 +128,20 @@ func (s *loggedSum) fill(rec *Record) {
 	case s.errors > 0:
 		rec.Totals.ErrorKinds = map[string]int64{"unclassified": s.errors}
 		rec.Verdict.Status = Errors
-		rec.Verdict.Reasons = append(rec.Verdict.Reasons, fmt.Sprintf("%d of %d requests failed", s.errors, rec.Totals.Requests))
+		rec.Verdict.Reasons = append(rec.Verdict.Reasons, fmt.Sprintf("at least %d requests failed", s.errors))
 	case s.succeeded == 0:
 		rec.Verdict.Status = Errors
 		rec.Verdict.NoClaim = "no interval has ended yet"
 	}
+	if due := rec.Config.RatePerSec * s.seconds; isSteady(rec.Config) && due-float64(rec.Totals.Requests) > backlogSigmas*math.Sqrt(due) {
+		rec.Verdict.Reasons = append(rec.Verdict.Reasons, fmt.Sprintf("only %d of about %.0f scheduled requests had ended: "+
+			"the others are in no figure, so errors and latencies are too low", rec.Totals.Requests, due))
+	}
 	rec.Notices = rec.AllNotices()
 }
+
+// backlogSigmas is a shortfall of requests that Poisson arrivals reach in one run of millions.
+const backlogSigmas = 5
+
+// isSteady reports whether the target rate holds throughout, and is not the mean of phases or a trace.
+func isSteady(c Config) bool { return c.RateFrom == "given" || c.RateFrom == "half of the probe" }

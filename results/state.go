@@ -190,7 +190,8 @@ func (r *Recorder) ownProgress() (p *progress, hitRatio *float64) {
 	if t.used > 0 {
 		p.until, p.width = t.begin+int64(last+1)*t.width, t.width
 	}
-	if u := t.unlogged; u != nil && u.latest != nil && u.latestStart+t.step > p.until { // the spans of a long run are minutes old
+	// The spans of a long run are minutes old. The log is newer, but includes other processes.
+	if u := t.unlogged; u != nil && u.latest != nil && u.latestStart+t.step > p.until && len(r.remote) == 0 {
 		s = u.latest
 		p = &progress{until: u.latestStart + t.step, width: t.step, succeeded: s.succeeded, last: s.response, total: t.total}
 	}

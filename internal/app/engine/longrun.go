@@ -28,8 +28,8 @@ type intervalFile struct {
 }
 
 // logIntervals begins the file of intervals, if the plan has one. No failure ends the load.
-func (e *engine) logIntervals(recorder *results.Recorder) *intervalFile {
-	if e.CreateIntervals == nil || e.coordinator != nil { // agents send their intervals at the end
+func (e *engine) logIntervals(m *measurement) *intervalFile {
+	if e.CreateIntervals == nil {
 		return nil
 	}
 	file, err := e.CreateIntervals()
@@ -41,7 +41,8 @@ func (e *engine) logIntervals(recorder *results.Recorder) *intervalFile {
 	known.Checks = slices.Clone(known.Checks)
 	known.Measured = time.Now()
 	known.Totals.AtSaturation = e.Closed()
-	f := &intervalFile{log: recorder.LogIntervals(file, &known), file: file}
+	f := &intervalFile{log: m.recorder.LogIntervals(file, &known), file: file}
+	m.hooks.Intervals = f.log
 	told := false
 	flush := func() bool {
 		f.mu.Lock()

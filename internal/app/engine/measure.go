@@ -70,7 +70,7 @@ func (e *engine) measure(ctx context.Context) error {
 	defer m.runner.Close()
 	m.causes = e.watchCauses(ctx)
 	defer m.causes.Close()
-	intervals := e.logIntervals(m.recorder)
+	intervals := e.logIntervals(m)
 	defer func() { e.note(intervals.finish(max(m.Tally.End, m.Tally.DrainEnd))) }()
 	runtime.GC() // collect the garbage of the preparations now, not during the load
 	m.Before.Overhead = e.overhead(m)

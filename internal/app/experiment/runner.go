@@ -3,6 +3,7 @@ package experiment
 import (
 	"context"
 	"errors"
+	"io"
 	"path/filepath"
 	"time"
 
@@ -87,6 +88,7 @@ func (r *Runner) Run(ctx context.Context, spec RunSpec) (*results.Record, error)
 	undoFolder := dir
 	if spec.Among != nil && spec.Participant == nil {
 		undoFolder = r.Folder // what one run leaves behind then keeps the next from beginning
+		setup.Plan.CreateIntervals = func() (io.WriteCloser, error) { return rundir.ReplaceIntervals(dir) }
 	}
 	record, err := setup.Measure(ctx, undoFolder)
 	if record == nil {

@@ -70,8 +70,9 @@ func NewCoordinator(agents AgentDriver, t *slot.Topology) *Coordinator {
 // Hooks connects a load that agents send with what else goes on in the run. The zero
 // value does nothing.
 type Hooks struct {
-	Over  *atomic.Bool           // ends the load when it is set; nil: the load ends by itself
-	Began func(origin time.Time) // if not nil, is called when the agents have agreed on a start
+	Over      *atomic.Bool           // ends the load when it is set; nil: the load ends by itself
+	Began     func(origin time.Time) // if not nil, is called when the agents have agreed on a start
+	Intervals *results.IntervalLog   // if not nil, gets the intervals of the agents
 }
 
 // Phase holds what the agents must know of a phase beside its load.
@@ -90,6 +91,8 @@ func (m *Coordinator) Send(ctx context.Context, load request.Load, phase Phase) 
 		FillMisses: load.Refill != nil, Preloaded: phase.Preloaded, Threads: load.Threads,
 	}}
 	t.order.Endable = phase.Over != nil
+	t.order.Intervals = phase.Intervals != nil
+	t.received = map[int]int{}
 	t.trace = t.order.Recipe.Reader
 	t.order.LedgerSlack = slackOf(m.agents.Agents())
 	t.add(load.Sink, 0)

@@ -26,13 +26,14 @@ type order struct {
 	Churn                        request.Churn
 	Capped                       bool
 
-	Counts   bool                     // count requests and errors
-	Recorder *results.RecorderOptions // the options of the recorder in this process; nil: there is none
-	Edges    []int64                  // times at which the recorder's windows have opened and closed so far
-	Census   bool
-	Witness  bool
-	Moving   [][]slot.Slot // for the witness: the slots that events move
-	Digest   bool
+	Counts    bool                     // count requests and errors
+	Recorder  *results.RecorderOptions // the options of the recorder in this process; nil: there is none
+	Edges     []int64                  // times at which the recorder's windows have opened and closed so far
+	Intervals bool                     // send each interval of the recorder when it has ended
+	Census    bool
+	Witness   bool
+	Moving    [][]slot.Slot // for the witness: the slots that events move
+	Digest    bool
 	// Ledger lists the slots in which agents record the last write to each
 	// key. The integrity check reads these records; nil means no slots.
 	Ledger     []slot.Range
@@ -64,6 +65,7 @@ type report struct {
 	Summary           *results.AgentLoad
 	Trace             *replay.Reading
 	Removal           *removal.Report
+	Intervals         intervalLines
 }
 
 // agentProgress holds what an agent has done so far in a phase.
@@ -73,6 +75,7 @@ type agentProgress struct {
 	Health        []outage.Health // of each part of the witness
 	Failures      []failure
 	Removal       removal.Progress
+	Intervals     intervalLines
 }
 
 // phaseUpdate is a message to the agents during a phase.
@@ -81,6 +84,8 @@ type phaseUpdate struct {
 	// window, for example during an event.
 	Edges []int64
 	Over  bool // the agents must end the load
+	// Received holds, by agent, how many bytes of its intervalLines have arrived.
+	Received map[int]int
 }
 
 // failure holds the timestamps of the first failed request after a period

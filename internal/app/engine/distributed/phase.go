@@ -30,13 +30,14 @@ type PhaseRun struct {
 	load  request.Load
 	idle  bool // other agents send the whole load, and this one sends nothing
 
-	count    *sinks.Counter
-	recorder *results.Recorder
-	sample   *workloads.RequestSample
-	witness  *outage.Witness
-	digest   *sinks.Digest
-	removal  *removal.Removal
-	over     atomic.Bool // set when the agent must end the load
+	count     *sinks.Counter
+	recorder  *results.Recorder
+	intervals *outbox
+	sample    *workloads.RequestSample
+	witness   *outage.Witness
+	digest    *sinks.Digest
+	removal   *removal.Removal
+	over      atomic.Bool // set when the agent must end the load
 
 	mu       sync.Mutex
 	failures []failure
@@ -142,6 +143,9 @@ func (st *PhaseRun) sinks() request.Sink {
 		}
 		st.recorder = results.NewRecorder(options)
 		st.recorder.Align(0)
+		if o.Intervals {
+			st.intervals = newOutbox(st.recorder)
+		}
 		st.recorder.FollowEdges(o.Edges)
 		measured = append(measured, st.recorder)
 	}
@@ -202,13 +206,14 @@ func (st *PhaseRun) Update(text []byte) error {
 	}
 	st.recorder.FollowEdges(o.Edges)
 	st.over.Store(o.Over)
+	st.intervals.confirm(o.Received[st.agent.index])
 	return nil
 }
 
 // Progress returns the agent's progress. It may be called while Run sends
 // requests.
 func (st *PhaseRun) Progress() []byte {
-	n := agentProgress{}
+	n := agentProgress{Intervals: st.intervals.next(time.Now())}
 	if st.count != nil {
 		n.Ended, n.Errors = st.count.Sums()
 	}
@@ -239,6 +244,7 @@ func (st *PhaseRun) Report() ([]byte, error) {
 	}
 	if st.recorder != nil && !st.idle {
 		r.Recorder, recorderErr = st.recorder.State()
+		r.Intervals = st.intervals.rest()
 		r.Summary = st.summary()
 	}
 	if st.sample != nil && !st.idle {

@@ -39,6 +39,9 @@ type task struct {
 	deliveries *results.Deliveries
 	follow     func(origin time.Time) // called when the load begins
 
+	received    map[int]int // see phaseUpdate
+	unconfirmed int         // bytes of lines since the last update, including repeated ones
+
 	edgesSent int    // number of edges that the agents have received
 	ended     bool   // the agents have received the order to end the load
 	unknown   string // type name of a sink that agents do not support, or ""
@@ -117,12 +120,21 @@ func (t *task) Update() []byte {
 	if t.recorder == nil {
 		return nil
 	}
-	o := phaseUpdate{Edges: t.recorder.Edges(), Over: t.order.Endable && t.phase.Over.Load()}
-	if len(o.Edges) == t.edgesSent && o.Over == t.ended {
+	o := phaseUpdate{Edges: t.recorder.Edges(), Over: t.order.Endable && t.phase.Over.Load(), Received: t.received}
+	if len(o.Edges) == t.edgesSent && o.Over == t.ended && t.unconfirmed < confirmBytes {
 		return nil
 	}
+	t.unconfirmed = 0
 	t.edgesSent, t.ended = len(o.Edges), o.Over
 	return encode(o)
+}
+
+// addIntervals passes on the lines of an agent that are new.
+func (t *task) addIntervals(agent int, lines intervalLines) {
+	if t.order.Intervals {
+		t.received[agent] = lines.addTo(t.phase.Intervals, t.received[agent])
+		t.unconfirmed += len(lines.Text)
+	}
 }
 
 // AddProgress adds an agent's progress to the records of the phase.
@@ -131,6 +143,7 @@ func (t *task) AddProgress(agent int, text []byte) error {
 	if err := decode(text, &n); err != nil {
 		return err
 	}
+	t.addIntervals(agent, n.Intervals)
 	if t.counter != nil {
 		t.counter.Set(agent, n.Ended, n.Errors, nil)
 	}
@@ -157,6 +170,7 @@ func (t *task) AddReport(agent int, text []byte) error {
 	if err := decode(text, &r); err != nil {
 		return err
 	}
+	t.addIntervals(agent, r.Intervals)
 	if t.counter != nil {
 		t.counter.Set(agent, r.Ended, r.Errors, r.Kinds)
 		t.counter.AddFlow(agent, r.Flow)

@@ -1,6 +1,7 @@
 package rundir
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -17,6 +18,17 @@ func CreateIntervals(dir string, note func(text string)) (io.WriteCloser, error)
 		if err := MoveAside(dir, older, note); err != nil {
 			return nil, err
 		}
+	}
+	return ReplaceIntervals(dir)
+}
+
+// ReplaceIntervals is CreateIntervals for a run that replaces the older one.
+func ReplaceIntervals(dir string) (io.WriteCloser, error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	if err := os.Remove(filepath.Join(dir, results.RunFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
 	}
 	file, err := os.Create(filepath.Join(dir, results.IntervalsFile))
 	if err != nil {
