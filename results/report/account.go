@@ -27,7 +27,7 @@ func accountSection(d *results.Diagnosis) human.Section {
 	accounts := slices.Clone(d.Accounts)
 	s := human.Section{Title: "Where the main thread's time went"}
 	if !slices.ContainsFunc(accounts, func(a results.TimeAccount) bool { return a.OutsideSeconds != nil }) {
-		s.Title = "What the nodes counted (no CPU time of a main thread, so no split)"
+		s.Title = "What the nodes counted (not enough to split a main thread's time)"
 	}
 	if len(accounts) > maxAccounts {
 		rank := func(a results.TimeAccount) float64 {
@@ -80,6 +80,8 @@ func changesText(a results.TimeAccount) string {
 	for _, name := range slices.Sorted(maps.Keys(a.Changes)) {
 		if direction, isBytes := strings.CutPrefix(name, "bytes_"); isBytes {
 			parts = append(parts, human.Bytes(a.Changes[name])+" "+direction)
+		} else if work, isTime := strings.CutSuffix(name, "_ms"); isTime {
+			parts = append(parts, human.Millis(float64(a.Changes[name]))+" "+strings.ReplaceAll(work, "_", " "))
 		} else {
 			parts = append(parts, human.Counted(a.Changes[name], strings.TrimSuffix(strings.ReplaceAll(name, "_", " "), "s")))
 		}

@@ -12,19 +12,19 @@ import (
 func (n *node) account(t *tally) *results.TimeAccount {
 	seconds := func(d time.Duration) *float64 { return new(d.Seconds()) }
 	a := &results.TimeAccount{
-		Seconds: t.time(elapsed).Seconds(),
+		Seconds: (t.time(elapsed) + t.time(resetTime)).Seconds(),
 		Changes: map[string]int64{"blocked_clients": t.blocked, "monitor_clients": t.monitors},
 		Errors:  map[string]int64{},
 	}
 	for c, row := range counters {
-		a.Changes[row.change] = t.grown[c]
+		a.Changes[row.change] = t.grown[c] / int64(max(1, row.unit))
 	}
 	maps.DeleteFunc(a.Changes, func(name string, count int64) bool { return name == "" || count == 0 })
 	for _, u := range t.errors {
 		a.Errors[u.name] = u.calls
 	}
 	if n.has(processCPU) {
-		a.BusySeconds = seconds(t.time(busyTime))
+		a.BusySeconds = seconds(t.time(busyTime) + t.time(resetCPU))
 	}
 	if n.total.grown[commandTime] == 0 { // it would at least have counted INFO
 		return a
@@ -32,13 +32,15 @@ func (n *node) account(t *tally) *results.TimeAccount {
 	for _, u := range t.commands {
 		a.Commands = append(a.Commands, results.CommandTime{Command: u.name, Calls: u.calls, Seconds: u.took.Seconds()})
 	}
+	if t.grown[resets] > 0 { // it has erased the time of some commands
+		return a
+	}
 	a.CommandSeconds = seconds(t.time(commandTime))
 	a.NestedSeconds = (lists.SumOf(t.commands, func(u use) time.Duration { return u.took }) - t.time(commandTime)).Seconds()
 	if n.splits() {
-		rest := max(0, t.time(elapsed)-t.time(commandTime))
-		outside := min(rest, t.time(outsideTime))
+		outside, notRunning := t.rest()
 		a.OutsideSeconds = seconds(outside)
-		a.NotRunningSeconds = seconds(rest - outside)
+		a.NotRunningSeconds = seconds(notRunning)
 	}
 	return a
 }
@@ -58,9 +60,23 @@ func (s *stall) account() *results.TimeAccount {
 		}
 	}
 	busy := scale(s.Length(), s.busyShare)
+	outside := max(0, busy-inCommands)
+	if s.node.splits() { // no estimate may exceed what the node has counted around the stall
+		mostOutside, mostIdle := s.around.rest()
+		outside = min(mostOutside, max(outside, s.Length()-inCommands-mostIdle))
+		left := s.Length() - inCommands - outside - mostIdle
+		all := lists.SumOf(s.around.commands, func(u use) time.Duration { return u.took })
+		for _, u := range s.around.commands {
+			if took := scale(left, float64(u.took)/float64(max(1, all))); took > 0 {
+				t.commands = addUses(t.commands, use{name: u.name, took: took})
+				inCommands += took
+			}
+		}
+		busy = min(s.around.time(busyTime), max(busy, outside, s.Length()-s.around.offCPU()))
+	}
 	t.grown[elapsed] = int64(s.Length())
 	t.grown[commandTime] = int64(inCommands)
 	t.grown[busyTime] = int64(busy)
-	t.grown[outsideTime] = int64(max(0, busy-inCommands))
+	t.grown[outsideTime] = int64(outside)
 	return s.node.account(&t)
 }

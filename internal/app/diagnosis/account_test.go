@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -43,6 +44,54 @@ func TestAccountsHoldWhatWasPlanted(t *testing.T) {
 		near("the time in commands", *whole.CommandSeconds, 7*want.commands)
 		near("the CPU time", *whole.BusySeconds, 7*want.busy+modelShare*(whole.Seconds-7*stall.Seconds))
 		near("the sum", *whole.CommandSeconds+*whole.OutsideSeconds+*whole.NotRunningSeconds, whole.Seconds)
+	}
+}
+
+func TestStallOfANodeThatIsAlwaysInCommands(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	m := &model{}
+	for at := time.Duration(0); at < modelTime+2*time.Second; {
+		b := block{at: at, length: time.Duration(120+random.IntN(200)) * ms, cpu: 0.95, logged: inspect.LogEntry{Command: "PUBLISH"}}
+		if random.IntN(4) == 0 {
+			b.calls = 40
+		}
+		m.blocks = append(m.blocks, b)
+		at += b.length + modelTrip
+	}
+	d := scenario{nodes: []*model{m}, perSec: 10}.diagnose(random)
+	if len(d.Causes) == 0 || slices.ContainsFunc(d.Causes, func(c results.LatencyCause) bool { return c.Command != "PUBLISH" }) {
+		t.Errorf("causes %+v, want only PUBLISH", d.Causes)
+	}
+	for _, s := range d.Stalls {
+		if a := s.Account; a != nil && *a.CommandSeconds < 0.9*a.Seconds {
+			t.Errorf("a stall of %.3f s has %.3f s in commands", a.Seconds, *a.CommandSeconds)
+		}
+	}
+}
+
+func TestCPUTimeSurvivesAReset(t *testing.T) {
+	m := &model{blocks: []block{{at: 5 * time.Second, length: time.Second, cpu: 1, grows: map[string]int64{"total_net_input_bytes": -5e6}}}}
+	a := scenario{nodes: []*model{m}, perSec: 100}.diagnose(rand.New(rand.NewPCG(1, 1))).Accounts[0]
+	if want := 1 + modelShare*(a.Seconds-1); math.Abs(*a.BusySeconds-want) > 0.02 || a.OutsideSeconds != nil {
+		t.Errorf("%.3f s of CPU time in %+v, want %.3f s and no split", *a.BusySeconds, a, want)
+	}
+}
+
+func TestHousekeepingIsInTheAccount(t *testing.T) {
+	d := diagnosisOf("housekeeping")
+	if c := d.Accounts[0].Changes; c["expired_fields"] < 5000 || c["defragmenting_ms"] != c["expired_fields"] || slices.Contains(d.RuledOut, "expiry") {
+		t.Errorf("changes %v, ruled out %q", c, d.RuledOut)
+	}
+}
+
+func TestRemediesOfPlantings(t *testing.T) {
+	for name, want := range map[string]string{
+		"EXPIRE 0": "lazy-expire", "IOERR": "destination", "rewrite begins": "disk", "rewrite ends": "disk", "I/O threads": "io-threads",
+		"long WAIT": "replica", "busy while a few keys are evicted": "lazy-eviction",
+	} {
+		if c := diagnosisOf(name).Causes; len(c) != 1 || !strings.Contains(c[0].Remedy, want) {
+			t.Errorf("%s: causes %+v, want a remedy with %q", name, c, want)
+		}
 	}
 }
 
@@ -96,6 +145,8 @@ func TestRemediesFollowFromTheEvidence(t *testing.T) {
 		{finding{kind: results.CauseDelete, command: "FLUSHALL"}, "ASYNC", "lazyfree-lazy-user-flush yes"},
 		{finding{kind: results.CauseDelete, command: "DEL"}, "UNLINK", ""},
 		{finding{kind: results.CauseDelete, command: "DEL", manyArgs: true}, "fewer arguments", ""},
+		{finding{kind: results.CauseCommand, command: "SCRIPT FLUSH"}, "ASYNC", "lazyfree-lazy-user-flush yes"},
+		{finding{kind: results.CauseEviction, bigKeys: true}, "maxmemory", "lazyfree-lazy-eviction yes"},
 		{finding{kind: results.CauseCommand, command: "EXEC"}, "transaction", ""},
 		{finding{kind: results.CauseCommand, command: "PUBLISH"}, "subscriber", ""},
 		{finding{kind: results.CauseCommand, command: "CLIENT LIST"}, "", ""},

@@ -18,8 +18,10 @@ import (
 )
 
 var (
-	keysBlock = block{length: 300 * ms, cpu: 1, logged: inspect.LogEntry{Command: "KEYS", Key: "user:alice*", ClientAddr: "10.0.0.9:5"}}
-	aofOn     = map[string]int64{"aof_enabled": 1}
+	keysBlock   = block{length: 300 * ms, cpu: 1, logged: inspect.LogEntry{Command: "KEYS", Key: "user:alice*", ClientAddr: "10.0.0.9:5"}}
+	freesMemory = map[string]int64{"used_memory": -40 << 20}
+	busyIO      = map[string]int64{"io_threaded_reads_processed": 1000, "other threads ms": 900}
+	aofOn       = map[string]int64{"aof_enabled": 1}
 )
 
 func repeated(b block) func(*rand.Rand) *model {
@@ -51,11 +53,11 @@ var plantings = map[string]struct {
 	"KEYS on half a CPU":    {repeated(block{length: 300 * ms, cpu: 0.5, logged: keysBlock.logged}), "command frozen"},
 	"KEYS under a quota":    {repeated(block{length: 300 * ms, cpu: 0.25, logged: keysBlock.logged}), "command frozen"},
 	"KEYS, renamed":         {with(repeated(keysBlock), func(m *model) { m.renames = true }), results.CauseCommand},
-	"SET over a big key":    {repeated(block{length: 150 * ms, cpu: 1, logged: inspect.LogEntry{Command: "SET", Key: "big"}}), results.CauseDelete},
+	"SET over a big key":    {repeated(block{length: 150 * ms, cpu: 1, logged: inspect.LogEntry{Command: "SET", Key: "big"}, grows: freesMemory}), results.CauseDelete},
 	"SET of a huge value": {repeated(block{length: 150 * ms, cpu: 1, logged: inspect.LogEntry{Command: "SET", Key: "big"},
 		grows: map[string]int64{"total_net_input_bytes": 200 << 20}}), results.CauseCommand},
 	"EXISTS of a big expired key": {repeated(block{length: 150 * ms, cpu: 1, logged: inspect.LogEntry{Command: "EXISTS", Key: "big"},
-		grows: map[string]int64{"expired_keys": 1}}), results.CauseExpiry},
+		grows: map[string]int64{"expired_keys": 1, "used_memory": -40 << 20}}), results.CauseExpiry},
 	"CLIENT PAUSE": {repeated(block{length: 300 * ms, grows: map[string]int64{"pauses": 1}}), results.CauseClientPause},
 	"DEBUG SLEEP":  {repeated(block{length: 300 * ms, logged: inspect.LogEntry{Command: "DEBUG SLEEP"}}), results.CauseCommand},
 	"script":       {repeated(block{length: 200 * ms, cpu: 1, logged: inspect.LogEntry{Command: "EVALSHA"}}), results.CauseScript},
@@ -94,6 +96,21 @@ var plantings = map[string]struct {
 	"several busy threads": {steady(model{share: 0.4, info: map[string]int64{"dragonfly_version": 1}}), ""},
 	"one short pause":      {steady(model{blocks: []block{{at: time.Second, length: 60 * ms}}}), ""},
 
+	"slow SET": {repeated(block{length: 150 * ms, cpu: 1, logged: inspect.LogEntry{Command: "SET", Key: "k"}}), results.CauseCommand},
+	"EXPIRE 0": {repeated(block{length: 150 * ms, cpu: 1, logged: inspect.LogEntry{Command: "EXPIRE", Key: "k"}, grows: freesMemory}), results.CauseDelete},
+	"IOERR":    {repeated(block{length: 300 * ms, logged: inspect.LogEntry{Command: "MIGRATE"}, grows: map[string]int64{"IOERR": 1}}), results.CauseCommand},
+	"LOADING":  {steady(model{rates: map[string]int64{"LOADING": 5}}), results.CauseRefusal},
+	"rewrite begins": {repeated(block{length: 300 * ms, logged: inspect.LogEntry{Command: "BGREWRITEAOF"},
+		grows: map[string]int64{"total_forks": 1}, sets: map[string]int64{"latest_fork_usec": 900}}), results.CauseCommand},
+	"rewrite ends": {repeated(block{length: 300 * ms, sets: map[string]int64{"aof_rewrite_in_progress": 1}}), results.CauseFrozen},
+	"I/O threads":  {with(repeated(block{length: 300 * ms}), func(m *model) { m.rates = busyIO }), results.CauseSaturation},
+	"frozen with I/O threads": {with(repeated(block{length: 300 * ms, grows: map[string]int64{"other threads ms": -270}}),
+		func(m *model) { m.rates = busyIO }), results.CauseFrozen},
+	"long WAIT":    {steady(model{info: map[string]int64{"blocked_clients": 1, "cmdstat_wait": 1}}), results.CauseCommand},
+	"quick WAITs":  {steady(model{info: map[string]int64{"blocked_clients": 1}, perSec: map[string]int64{"WAIT": 100}}), ""},
+	"idle workers": {steady(model{info: map[string]int64{"blocked_clients": 1, "cmdstat_wait": 1, "total_blocking_keys": 1}}), ""},
+	"housekeeping": {steady(model{rates: map[string]int64{"total_active_defrag_time": 500, "expired_subkeys": 500}}), ""},
+
 	// Evidence that is there, but does not fit.
 	"frozen inside GET":  {repeated(block{length: 300 * ms, logged: inspect.LogEntry{Command: "GET", Key: "own:1"}}), results.CauseFrozen},
 	"frozen inside KEYS": {repeated(block{length: 300 * ms, cpu: 0.12, logged: keysBlock.logged}), results.CauseFrozen},
@@ -109,7 +126,7 @@ var plantings = map[string]struct {
 	"busy, old entries": {with(repeated(block{length: 300 * ms, cpu: 1}), func(m *model) {
 		m.old = []inspect.LogEntry{{Command: "KEYS", Amount: 300_000, Second: 1_700_000_001}}
 	}), results.CauseSaturation},
-	"busy while a few keys are evicted": {repeated(block{length: 300 * ms, cpu: 1, grows: map[string]int64{"evicted_keys": 10}}), results.CauseSaturation},
+	"busy while a few keys are evicted": {repeated(block{length: 300 * ms, cpu: 1, grows: map[string]int64{"evicted_keys": 10, "used_memory": -40 << 20}}), results.CauseSaturation},
 	"one short stall": {func(*rand.Rand) *model {
 		return &model{blocks: []block{{at: time.Second, length: 15 * ms, cpu: 1, logged: keysBlock.logged}}}
 	}, ""},

@@ -49,11 +49,16 @@ func looksUpKey(command string) bool {
 		"HGET", "HSET", "HINCRBY", "LPUSH", "RPUSH", "LPOP", "RPOP", "SADD", "SISMEMBER", "ZADD", "ZSCORE")
 }
 
+// setsExpiry reports whether a command deletes its key if it is given a time in the past.
+func setsExpiry(command string) bool {
+	return isOneOf(command, "EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT")
+}
+
 func isSimple(command string) bool { return replacesKey(command) || looksUpKey(command) }
 
 // waitsOffCPU reports whether a command may block a node without using its CPU.
 func waitsOffCPU(command string) bool {
-	return isOneOf(command, "DEBUG", "MIGRATE", "SAVE", "FLUSHALL", "CONFIG REWRITE", "CLUSTER SAVECONFIG", "ACL SAVE")
+	return isOneOf(command, "DEBUG", "MIGRATE", "SAVE", "BGREWRITEAOF", "FLUSHALL", "CONFIG REWRITE", "CLUSTER SAVECONFIG", "ACL SAVE")
 }
 
 // senderOf says whether a command is one of the load's or another client's, or "" if that

@@ -25,7 +25,8 @@ type finding struct {
 	manyArgs                         bool
 	quick                            bool // its calls cost little more than any request
 
-	bigKeys bool // few keys took long to expire
+	bigKeys bool   // few keys took long to expire or to evict
+	remedy  string // if the evidence gives a better one than the kind and the command
 
 	inferred bool          // the node has not timed it, so short stalls may fit it by chance
 	constant bool          // it is a cause even if no request stood out from the others
@@ -54,7 +55,7 @@ func starved(work *finding, took time.Duration) *finding {
 func backgroundFinding(t *tally, c counter) *finding {
 	f := map[counter]finding{
 		aofTime:       {kind: results.CauseFsync, how: fsyncText},
-		expiryTime:    {kind: results.CauseExpiry, how: expiryText, bigKeys: t.time(expiryTime) > priceRange*keyPrice*t.time(expiredKeys)},
+		expiryTime:    {kind: results.CauseExpiry, how: expiryText, bigKeys: t.time(expiryTime) > priceRange*keyPrice*t.time(expired)},
 		overLimitTime: {kind: results.CauseEviction, how: evictionText},
 	}[c]
 	f.evidence = fmt.Sprintf("INFO: %s grew by %s in %s", counters[c].fields, duration(t.time(c)), duration(t.time(elapsed)))
@@ -76,7 +77,7 @@ func spikeFinding(e inspect.LatencyEvent) *finding {
 	case begins("expire-"):
 		return &finding{kind: results.CauseExpiry, how: expiryText, evidence: evidence, bigKeys: e.Name == "expire-del"}
 	case begins("eviction-"):
-		return &finding{kind: results.CauseEviction, how: evictionText, evidence: evidence}
+		return &finding{kind: results.CauseEviction, how: evictionText, evidence: evidence, bigKeys: e.Name == "eviction-del"}
 	case begins("fork"):
 		return &finding{kind: results.CauseFork, how: "it forked", evidence: evidence}
 	}
@@ -96,17 +97,23 @@ func (n *node) forked(t *tally, evidence string) *finding {
 	return f
 }
 
-// ranCommand describes a slow command. One that takes constant time is slow if it moves a huge
-// value, or else frees one: the old value of its key, or a key that has expired.
+// freedFor reports whether the node's memory fell by enough to account for some time.
+func (n *node) freedFor(t *tally, took time.Duration) bool {
+	return isLarge(priceRange*bytePrice*n.usual.excess(t).time(freedBytes), took)
+}
+
+// ranCommand describes a slow command. If it takes constant time and memory fell, it has freed
+// the old value of its key, or a key that has expired.
 func (s *stall) ranCommand(e inspect.LogEntry, evidence string) *finding {
 	f := s.node.commandFinding(e)
 	f.evidence = evidence
-	excess := s.node.usual.excess(s.around)
-	frees := s.showsCPU() && s.node.has(bytesIn) && !isLarge(priceRange*bytePrice*(excess.time(bytesIn)+excess.time(bytesOut)), s.Length())
+	frees := s.node.freedFor(s.around, s.Length())
 	switch {
-	case frees && replacesKey(e.Command):
+	case e.Command == "MIGRATE" && useOf(s.around.errors, "IOERR").calls > 0:
+		f.remedy = "it failed with IOERR: check the destination and the way to it, since the node serves nobody until the timeout"
+	case frees && (replacesKey(e.Command) || setsExpiry(e.Command)):
 		f.kind = results.CauseDelete
-		f.how += ", which freed a big old value"
+		f.how += ", and its memory fell by " + human.Bytes(s.around.grown[freedBytes])
 	case frees && looksUpKey(e.Command) && s.around.grown[expiredKeys] > 0 && s.node.usual.counters[expiredKeys].median == 0:
 		f.kind = results.CauseExpiry
 		f.bigKeys = true
@@ -161,7 +168,7 @@ func (n *node) busyInCommand(u use) *finding {
 	sender := n.senderOf(u.name, "")
 	return &finding{
 		kind: results.CauseSaturation, command: u.name, client: sender, evidence: useText(u), quick: u.mean() < priceRange*requestPrice,
-		how: fmt.Sprintf("its main thread was busy with %s's %s, at %s a call", clientText(sender), u.name, duration(u.mean())),
+		how: fmt.Sprintf("its main thread was busy with %s's %s, at %s a call", clientText(sender), u.name, duration(u.took/time.Duration(max(1, u.calls)))),
 	}
 }
 
@@ -197,6 +204,13 @@ func (n *node) busyWith(w window, stalled time.Duration) *finding {
 	sender := n.senderOf(commonest.name, "")
 	ofRequests := t.time(quickTime) + requestPrice*t.time(requests)
 	f := finding{kind: results.CauseSaturation, what: "outside commands", how: "it was busy outside commands, with work that it does not count"}
+	if stalled > 0 && n.freedFor(whole, stalled) { // an evicted big key looks like a closed big client
+		f.how = "it was busy outside commands, and its memory fell by " + human.Bytes(whole.grown[freedBytes])
+		if whole.grown[evictedKeys] > 0 {
+			f.remedy = "set latency-monitor-threshold, which tells an evicted big key from other work such as closing a client; " +
+				"for the former, set lazyfree-lazy-eviction yes"
+		}
+	}
 	highest := scale(outside, largeShare) / priceRange
 	for _, work := range []struct {
 		price time.Duration
@@ -206,7 +220,7 @@ func (n *node) busyWith(w window, stalled time.Duration) *finding {
 			finding{kind: results.CauseMonitor, what: "MONITOR", how: "it copied every command to " + human.Counted(t.monitors, "MONITOR client")}},
 		{connectionPrice * (t.time(newClients) - several),
 			finding{kind: results.CauseConnections, how: "it accepted " + perSec(newClients) + " new connections a second"}},
-		{keyPrice*t.time(evictedKeys) + bytePrice*t.time(freedBytes),
+		{keyPrice * t.time(evictedKeys),
 			finding{kind: results.CauseEviction, how: "it evicted " + human.Counted(whole.grown[evictedKeys], "key")}},
 		{bytePrice * (t.time(bytesIn) + t.time(bytesOut)), n.transferred(w, whole)},
 		{requestPrice * t.time(requests),

@@ -11,9 +11,13 @@ import (
 	"slotbench/results"
 )
 
+// LoadingRemedy is the advice for a node that answers LOADING.
+const LoadingRemedy = "the node's log says why it loaded its data; against full syncs, raise repl-backlog-size and the replicas' client-output-buffer-limit"
+
 // refusals has the error replies that are due to the node's state and not to the request,
-// with their remedies. BUSY and LOADING also fail the timed requests, which report them.
+// with their remedies. The cause of BUSY is its script.
 var refusals = map[string]string{
+	"LOADING":     LoadingRemedy,
 	"OOM":         "raise maxmemory, delete keys, or choose a maxmemory-policy that can evict them",
 	"MISCONF":     "the node cannot write to its disk: its log says why",
 	"READONLY":    "clients write to a replica: let them find the primary again",
@@ -45,6 +49,10 @@ func (n *node) incidents() (all []*finding) {
 		paused = fmt.Sprintf("paused its clients for about %s, with up to %s blocked", duration(t.time(pausedTime)), human.Count(t.blocked))
 	}
 	add(finding{kind: results.CauseClientPause, how: paused, command: n.pausingCommand()}, func(t *tally) int64 { return t.grown[pauses] + t.grown[pausedTime] })
+	if n.latest.Info["cmdstat_wait"] != "" { // newer servers count a call only when it ends
+		how := "kept clients blocked in WAIT for at least " + duration(t.time(replicaWait))
+		add(finding{kind: results.CauseCommand, what: "replicas", command: "WAIT", how: how}, of(replicaWait))
+	}
 	add(finding{kind: results.CauseRestart, how: "restarted"}, of(restarts))
 	add(finding{kind: results.CauseRoleChange, how: "changed its role"}, of(roleChanges))
 	for _, limit := range []struct {

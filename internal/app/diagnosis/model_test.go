@@ -138,12 +138,18 @@ func (m *model) activity(zero time.Time, sent, before time.Duration, ownPerSec f
 	}
 	if refused := fields["OOM"]; refused > 0 {
 		a.Info["errorstat_OOM"] = fmt.Sprint("count=", refused)
-		a.Info["errorstat_ann@example"] = "count=1"
+		a.Info["errorstat_SECRET"] = "count=1"
+	}
+	for _, code := range []string{"LOADING", "IOERR"} {
+		if fields[code] > 0 {
+			a.Info["errorstat_"+code] = fmt.Sprint("count=", fields[code])
+		}
 	}
 	for _, suffix := range []string{"", "_main_thread"} {
 		a.Info["used_cpu_user"+suffix] = fmt.Sprintf("%f", cpu.Seconds())
 		a.Info["used_cpu_sys"+suffix] = "1"
 	}
+	a.Info["used_cpu_sys"] = fmt.Sprint(1 + float64(fields["other threads ms"])/1e3)
 	for name, use := range calls {
 		a.Info["cmdstat_"+strings.ToLower(strings.ReplaceAll(name, " ", "|"))] = fmt.Sprintf("calls=%d,usec=%d", use.calls, use.took.Microseconds())
 	}

@@ -17,7 +17,7 @@ func (n *node) markPeriods() {
 	for w := range n.series(1, func(w window) bool { return n.aof && isLarge(w.last().time(aofTime), w.last().time(elapsed)) }) {
 		w.mark(backgroundFinding(w.sum(), aofTime), n.turn(w))
 	}
-	for _, work := range []struct{ took, keys counter }{{expiryTime, expiredKeys}, {overLimitTime, evictedKeys}} {
+	for _, work := range []struct{ took, keys counter }{{expiryTime, expired}, {overLimitTime, evictedKeys}} {
 		removes := func(w window) bool {
 			r := w.last()
 			return min(r.time(work.took), priceRange*keyPrice*r.time(work.keys)) >= scale(r.time(elapsed), backgroundShare)
@@ -112,6 +112,9 @@ func (n *node) markBusy(w window) {
 	}
 	f.inferred = false
 	f.constant = share >= saturatedShare && len(w) > several
+	if n.splits() {
+		share = t.busyShare()
+	}
 	f.evidence = fmt.Sprintf("busy for %s of %s; %s", human.Percent(min(1, share)), duration(t.time(elapsed)), f.evidence)
 	w.mark(f, max(n.turn(w), notableStall))
 }
@@ -126,7 +129,7 @@ func (n *node) isAllSlow(w window) bool {
 // had time to spare. A node that is stalled again and again answers some requests at once.
 func (n *node) distant(w window) *finding {
 	t, answered := w.sum(), n.answeredIn(w.span())
-	if len(answered) < several || !n.has(processCPU) || isLarge(max(t.time(busyTime), t.time(commandTime)), t.time(elapsed)) {
+	if len(answered) < several || !n.has(processCPU) || isLarge(max(t.time(busyTime), t.time(commandTime), t.time(ioCPU)), t.time(elapsed)) {
 		return nil
 	}
 	fastest := slices.Min(lists.Map(answered, func(q stalls.Request) time.Duration { return q.Done - q.Written }))

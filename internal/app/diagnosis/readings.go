@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 type reading struct {
 	sent, received time.Duration
 	serverTime     time.Time
+	rewriting      bool // its append-only file
 
 	// Since the previous reading.
 	tally
@@ -66,6 +66,13 @@ func (l *nodeLog) has(c counter) bool {
 // splits reports whether the node's CPU time is that of the one thread which runs commands.
 func (l *nodeLog) splits() bool { return l.mainThread && l.has(threadCPU) }
 
+func (l *nodeLog) cpuCounter() counter {
+	if l.splits() {
+		return threadCPU
+	}
+	return processCPU
+}
+
 func (l *nodeLog) noteRefusals(reader *inspect.ActivityReader) {
 	l.refused = map[inspect.Source]error{}
 	for _, s := range slices.Concat([]inspect.Source{inspect.SourceInfo, inspect.SourceTime, inspect.SourceLatency}, inspect.Logs) {
@@ -86,6 +93,10 @@ func (l *nodeLog) add(zero time.Time, a inspect.Activity) {
 	}
 	r := reading{sent: a.Sent.Sub(zero), received: a.Received.Sub(zero), serverTime: a.ServerTime, tally: l.count(a)}
 	l.followPause(&r.tally, a.Info, isFirst)
+	r.rewriting = r.grown[rewrites] > 0 || a.Info["aof_rewrite_in_progress"] == "1"
+	if !l.paused && awaitsReplicas(a.Info, l.latest.Info) {
+		r.grown[replicaWait] = r.grown[elapsed]
+	}
 	entries := r.matchEntries(a.Entries[inspect.SourceSlowLog])
 	l.keep(entries, isFirst)
 	var forkTook time.Duration
@@ -98,9 +109,9 @@ func (l *nodeLog) add(zero time.Time, a inspect.Activity) {
 		r.large = r.large[:min(len(r.large), several)]
 		l.kept += len(r.pieces) + len(r.large)
 	}
-	busy := r.time(processCPU)
-	if l.splits() {
-		busy = r.time(threadCPU)
+	busy := r.time(l.cpuCounter())
+	if r.grown[threadedIO] > 0 {
+		r.grown[ioCPU] = int64(max(0, r.time(processCPU)-busy))
 	}
 	if l.has(activeTime) && a.Info.Int("io_threaded_writes_processed") > 0 { // it spins while it waits for I/O threads
 		busy = min(busy, r.time(activeTime))
@@ -117,7 +128,7 @@ func (l *nodeLog) add(zero time.Time, a inspect.Activity) {
 }
 
 // count returns the growth of the counters since the latest reading. Across a restart or a
-// reset it is unknown, and that time stays out of every account.
+// reset it is unknown, except that the CPU time survives a reset.
 func (l *nodeLog) count(a inspect.Activity) (t tally) {
 	now, before := a.Info, l.latest.Info
 	previous := maps.Clone(l.totals)
@@ -132,12 +143,16 @@ func (l *nodeLog) count(a inspect.Activity) (t tally) {
 		t.grown[restarts] = 1
 	case fell(bytesIn):
 		t.grown[resets] = 1
+		t.grown[resetTime] = int64(a.Received.Sub(l.latest.Received))
+		t.grown[resetCPU] = max(0, l.totals[l.cpuCounter()]-previous[l.cpuCounter()])
 	default:
 		for c, total := range previous {
 			t.grown[c] = max(0, l.totals[c]-total)
 		}
 		t.commands, t.errors = usesSince(now, before)
-		t.grown[freedBytes] = max(0, before.Int("used_memory")-now.Int("used_memory")) * min(1, t.grown[evictedKeys])
+		if used := now.Int("used_memory"); used >= 0 {
+			t.grown[freedBytes] = max(0, before.Int("used_memory")-used)
+		}
 		t.grown[elapsed] = int64(a.Received.Sub(l.latest.Received))
 		if byServer := a.ServerTime.Sub(l.latest.ServerTime); byServer > 0 && byServer <= a.Received.Sub(l.latest.Sent) {
 			t.grown[elapsed] = int64(byServer)
@@ -151,8 +166,13 @@ func (l *nodeLog) count(a inspect.Activity) (t tally) {
 	return t
 }
 
-// errorCode matches what may be shown as a kind of error. A script can make any value one.
-var errorCode = regexp.MustCompile(`^[A-Z]{2,16}$`)
+// isErrorCode reports whether servers have a kind of error. No other is shown, since a script can
+// make any value one.
+func isErrorCode(code string) bool {
+	return refusals[code] != "" || isOneOf(code, "ASK", "BUSY", "BUSYGROUP", "BUSYKEY", "CROSSSLOT", "DENIED", "ERR", "EXECABORT",
+		"INVALIDOBJ", "IOERR", "MOVED", "NOAUTH", "NOGROUP", "NOMASTERLINK", "NOPERM", "NOPROTO", "NOSCRIPT", "NOTBUSY",
+		"REDIRECT", "TRYAGAIN", "UNBLOCKED", "UNKILLABLE", "WRONGPASS", "WRONGTYPE")
+}
 
 func usesSince(now, before serverinfo.Info) (commands, errors []use) {
 	for field, line := range now {
@@ -167,7 +187,7 @@ func usesSince(now, before serverinfo.Info) (commands, errors []use) {
 			commands = append(commands, use{name: name, calls: growth("calls"), took: time.Duration(growth("usec")) * time.Microsecond})
 		}
 		if code, is := strings.CutPrefix(field, "errorstat_"); is {
-			if !errorCode.MatchString(code) {
+			if !isErrorCode(code) {
 				code = "other"
 			}
 			errors = append(errors, use{name: strings.Clone(code), calls: growth("count")})
@@ -196,6 +216,19 @@ func (l *nodeLog) followPause(t *tally, info serverinfo.Info, isFirst bool) {
 	} else {
 		t.grown[pausedTime] = t.grown[elapsed]
 	}
+}
+
+// awaitsReplicas reports whether clients were blocked at two readings, but not on keys, and no WAIT
+// was counted in between.
+func awaitsReplicas(now, before serverinfo.Info) bool {
+	if min(now.Int("blocked_clients"), before.Int("blocked_clients")) <= 0 || now["cmdstat_wait"] != before["cmdstat_wait"] {
+		return false
+	}
+	if keys := max(now.Int("total_blocking_keys"), before.Int("total_blocking_keys")); keys >= 0 {
+		return keys == 0
+	}
+	ever, _ := usesSince(now, nil)
+	return !slices.ContainsFunc(ever, func(u use) bool { return u.name != "WAIT" && Blocks(u.name) })
 }
 
 // matchEntries notes new entries of the slow log under their commands, and returns them. A

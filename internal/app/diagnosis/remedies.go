@@ -12,7 +12,7 @@ import (
 // settingNames lists the parameters that say what a node logs, and which remedies are left.
 var settingNames = []string{
 	"slowlog-log-slower-than", "latency-monitor-threshold", "appendfsync", "maxmemory-eviction-tenacity",
-	"lazyfree-lazy-user-del", "lazyfree-lazy-user-flush", "lazyfree-lazy-server-del", "lazyfree-lazy-expire",
+	"lazyfree-lazy-user-del", "lazyfree-lazy-user-flush", "lazyfree-lazy-server-del", "lazyfree-lazy-expire", "lazyfree-lazy-eviction",
 }
 
 // remedies holds the advice for each label of a finding, which is its kind unless it has a better word.
@@ -38,6 +38,9 @@ var remedies = map[string]string{
 	results.CauseSlowNode:      "compare the node's host, settings and share of the requests with those of the other nodes",
 
 	"outside commands":           "set latency-monitor-threshold and measure again, or profile the server with perf",
+	"I/O threads":                "give each I/O thread a free CPU and raise io-threads, or send fewer bytes and open fewer connections",
+	"disk or CPU":                "check the disk, for which a rewrite waits as it begins and ends, and then the host's CPUs",
+	"replicas":                   "INFO replication shows which replica lags; give WAIT a timeout",
 	"maxclients":                 "find the clients that leak connections with CLIENT LIST, or raise maxclients",
 	"maxmemory-clients":          "find the clients with large buffers with CLIENT LIST, or raise maxmemory-clients",
 	"client-output-buffer-limit": "the node's log names the clients that read too slowly: fix them, or raise the limit",
@@ -45,20 +48,21 @@ var remedies = map[string]string{
 
 // commandRemedies holds the advice for commands whose name says why they take long.
 var commandRemedies = map[string]string{
-	"KEYS":        "replace KEYS by SCAN, and forbid it with the ACL rule -keys",
-	"SCAN":        "give SCAN a smaller COUNT",
-	"HGETALL":     "read the hash in parts with HSCAN or HMGET, or split it",
-	"HKEYS":       "read the hash in parts with HSCAN, or split it",
-	"HVALS":       "read the hash in parts with HSCAN, or split it",
-	"SMEMBERS":    "read the set in parts with SSCAN, or split it",
-	"LRANGE":      "read the list in short ranges",
-	"ZRANGE":      "read the sorted set in short ranges, or with ZSCAN",
-	"EXEC":        "put fewer commands into each transaction, or pipeline them without MULTI",
-	"PUBLISH":     "PUBLISH takes longer with each subscriber and pattern: have fewer of them, or smaller messages",
-	"SAVE":        "replace SAVE by BGSAVE",
-	"MIGRATE":     "move fewer keys in each call and split big keys, or migrate slots atomically",
-	"RESTORE":     "split big keys before they are moved or copied",
-	"DEBUG SLEEP": "find the client that sends it, and set enable-debug-command no",
+	"KEYS":         "replace KEYS by SCAN, and forbid it with the ACL rule -keys",
+	"SCAN":         "give SCAN a smaller COUNT",
+	"HGETALL":      "read the hash in parts with HSCAN or HMGET, or split it",
+	"HKEYS":        "read the hash in parts with HSCAN, or split it",
+	"HVALS":        "read the hash in parts with HSCAN, or split it",
+	"SMEMBERS":     "read the set in parts with SSCAN, or split it",
+	"LRANGE":       "read the list in short ranges",
+	"ZRANGE":       "read the sorted set in short ranges, or with ZSCAN",
+	"EXEC":         "put fewer commands into each transaction, or pipeline them without MULTI",
+	"PUBLISH":      "PUBLISH takes longer with each subscriber and pattern: have fewer of them, or smaller messages",
+	"BGREWRITEAOF": "it syncs files and forks: check the disk, and rewrite at a quiet hour",
+	"SAVE":         "replace SAVE by BGSAVE",
+	"MIGRATE":      "move fewer keys in each call and split big keys, or migrate slots atomically",
+	"RESTORE":      "split big keys before they are moved or copied",
+	"DEBUG SLEEP":  "find the client that sends it, and set enable-debug-command no",
 }
 
 // Remedy returns what to do about a slow command, or "" if its name does not tell.
@@ -74,18 +78,23 @@ func remedyOf(f *finding, settings serverinfo.Info) (remedy, setting string) {
 	const defaultTenacity = 10
 	var otherwise string
 	switch {
+	case f.remedy != "":
+		return f.remedy, ""
 	case f.manyArgs && !isScript(f.command) && command != "MIGRATE":
 		return "pass fewer arguments in each call of " + command, ""
 	case command == "DEL":
 		setting = "lazyfree-lazy-user-del yes"
 		otherwise = "delete with UNLINK"
-	case isOneOf(command, "FLUSHALL", "FLUSHDB"):
+	case isOneOf(command, "FLUSHALL", "FLUSHDB", "SCRIPT FLUSH", "FUNCTION FLUSH"):
 		setting = "lazyfree-lazy-user-flush yes"
 		otherwise = "send " + command + " ASYNC"
 	case f.kind == results.CauseDelete && replacesKey(command):
 		setting = "lazyfree-lazy-server-del yes"
 		otherwise = "UNLINK the key first"
-	case f.kind == results.CauseExpiry && f.bigKeys:
+	case f.kind == results.CauseEviction && f.bigKeys:
+		setting = "lazyfree-lazy-eviction yes"
+		otherwise = remedies[f.kind]
+	case (f.kind == results.CauseExpiry && f.bigKeys) || (f.kind == results.CauseDelete && setsExpiry(command)):
 		setting = "lazyfree-lazy-expire yes"
 		otherwise = "split the big keys that analyze keys finds"
 	case f.kind == results.CauseEviction && settings.Int("maxmemory-eviction-tenacity") > defaultTenacity:
@@ -101,7 +110,9 @@ func remedyOf(f *finding, settings serverinfo.Info) (remedy, setting string) {
 		}
 		return "set " + setting + ", or " + otherwise, setting
 	}
-	if c := keyspec.Named(command); c != nil && c.HasKeys() {
+	if isSimple(command) {
+		otherwise = "it is quick by itself: look for a big value at its key, and for subscribers to keyspace notifications"
+	} else if c := keyspec.Named(command); c != nil && c.HasKeys() {
 		otherwise = "let " + command + " work on less data in each call"
 	}
 	if f.quick {

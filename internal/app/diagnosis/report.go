@@ -294,7 +294,7 @@ func (t *measurement) ruledOut() []string {
 	for _, row := range []struct {
 		counter
 		title string
-	}{{forks, "forks"}, {expiredKeys, "expiry"}, {evictedKeys, "eviction"}} {
+	}{{forks, "forks"}, {expired, "expiry"}, {evictedKeys, "eviction"}} {
 		possible := func(n *node) bool {
 			unread := len(n.readings) < 2 || slices.ContainsFunc(n.stalls, func(s *stall) bool { return !s.isCounted() })
 			return unread || !n.has(row.counter) || n.total.grown[row.counter]+n.total.grown[restarts]+n.total.grown[resets] > 0
@@ -350,6 +350,9 @@ func (n *node) gaps() (gaps []string) {
 	}
 	if n.missed > 0 {
 		gaps = append(gaps, "the slow log: "+human.Counted(n.missed, "id")+" missing, since it was reset or overflowed")
+	}
+	if n.total.grown[resets] > 0 {
+		gaps = append(gaps, "the times of commands: "+duration(n.total.time(resetTime))+" missing, since the statistics were reset")
 	}
 	if n.aof && !n.seesDisk(longStall) {
 		gaps = append(gaps, "waits for the disk: this version shows them only with latency-monitor-threshold")

@@ -127,8 +127,11 @@ func (s *stall) explainUntimed() {
 		return
 	case period != nil:
 		s.cause = period
-		s.busyShare = min(1, float64(t.grown[busyTime])/float64(t.grown[elapsed]))
+		s.busyShare = t.busyShare()
 	case s.Length() < notableStall:
+	case work != nil && s.fitsOnlyInCommands():
+		s.cause = s.node.busyInCommand(t.commands[0])
+		s.busyShare = t.busyShare()
 	case work != nil && cpu.least >= largeShare:
 		s.cause = work
 	case work != nil && work.kind != results.CauseSaturation && cpu.extra >= longStall && s.Length() >= longStall: // under a tight CPU limit
@@ -144,6 +147,13 @@ func (s *stall) explainUntimed() {
 		share := s.busyShare * float64(s.Length()) / float64(max(1, t.grown[busyTime], t.grown[commandTime]))
 		s.commands = lists.Map(t.commands, func(u use) use { return use{name: u.name, took: scale(u.took, min(1, share))} })
 	}
+}
+
+// fitsOnlyInCommands reports whether the node was saturated, and spent too little time outside
+// commands to hold the stall.
+func (s *stall) fitsOnlyInCommands() bool {
+	t := s.around
+	return len(t.commands) > 0 && t.busyShare() >= saturatedShare && !isMost(t.time(elapsed)-t.time(commandTime), s.Length())
 }
 
 // isCounted reports whether the node's counters cover the stall.
@@ -170,7 +180,13 @@ func (s *stall) cpuDuring(part, other time.Duration) cpuUse {
 	// The usual work that came up meanwhile is done afterwards, as far as there is time for it.
 	backlog := max(0, min(scale(part, u.median), scale(rest, 1-u.median)))
 	own := t.time(busyTime) - other - scale(rest, u.median) - backlog
-	share := func(d time.Duration) float64 { return min(1, max(0, float64(d)/float64(max(1, part-backlog)))) }
+	var certain float64 // even if all of the window's time without a CPU was in this part
+	if s.node.splits() {
+		certain = 1 - float64(t.offCPU())/float64(max(1, part))
+	}
+	share := func(d time.Duration) float64 {
+		return min(1, max(0, certain, float64(d)/float64(max(1, part-backlog))))
+	}
 	return cpuUse{share(own), share(own - u.noise(t)), share(own + u.noise(t)), t.time(busyTime) - other - u.over(t) - u.noise(t)}
 }
 
@@ -238,6 +254,9 @@ func (s *stall) timedPieces() *item {
 	if len(taken) > 1 {
 		it.evidence += fmt.Sprintf(", and %d more took %s", len(taken)-1, duration(it.took-p.took))
 	}
+	if it.kind == results.CauseFork && s.around.grown[forks] > 0 { // a slow fork would have been the piece
+		it.kind = results.CauseCommand
+	}
 	it.offCPU = waitsOffCPU(p.Command)
 	it.habit = s.node.habit(p.LogEntry)
 	it.inferred = it.habit == 0 && isSimple(p.Command)
@@ -254,7 +273,7 @@ func (s *stall) timedByMonitor() *item {
 			continue
 		}
 		if f := spikeFinding(e); f != nil {
-			f.bigKeys = f.bigKeys || backgroundFinding(s.around, expiryTime).bigKeys
+			f.bigKeys = f.bigKeys || (f.kind == results.CauseExpiry && backgroundFinding(s.around, expiryTime).bigKeys)
 			onDisk := f.kind == results.CauseFsync || (f.kind == results.CauseServerTask && !strings.Contains(e.Name, "defrag"))
 			return &item{finding: f, took: min(took, s.Length()), offCPU: onDisk, habit: 1}
 		}
@@ -279,7 +298,7 @@ func (s *stall) timedByCounters() *item {
 		items = append(items, &item{finding: backgroundFinding(t, aofTime), took: took, offCPU: true})
 	}
 	// Many small keys expire in short cycles, and only big ones take long at a stretch.
-	if f := backgroundFinding(t, expiryTime); t.grown[expiredKeys] > 0 && (s.Length() < longStall || f.bigKeys) {
+	if f := backgroundFinding(t, expiryTime); t.grown[expired] > 0 && (s.Length() < longStall || f.bigKeys) {
 		items = append(items, &item{finding: f, took: t.time(expiryTime)})
 	}
 	for _, u := range t.commands {
@@ -336,19 +355,36 @@ func (s *stall) pausedClients() *finding {
 		evidence: "INFO: a pause, with " + human.Counted(s.around.blocked, "blocked client")}
 }
 
-// notRunning says what a node that used no CPU has waited for, or returns nil.
+// notRunning says what a main thread that used no CPU has waited for, or returns nil.
 func (s *stall) notRunning() *finding {
 	switch held := s.heldReply(); {
 	case s.around.grown[delayedFsyncs] > 0: // aofTime lacks the writes that were postponed
 		return &finding{kind: results.CauseFsync, how: fsyncText, evidence: "INFO: aof_delayed_fsync grew"}
 	case !s.node.seesDisk(s.Length()) || s.answeredReading() || s.mayBeOwnWait():
 		return nil
+	case s.ioThreadsRan():
+		return &finding{kind: results.CauseSaturation, what: "I/O threads", inferred: true,
+			how:      "its main thread hardly ran, and its I/O threads were busy or waited for a CPU",
+			evidence: fmt.Sprintf("INFO: %s of CPU time in other threads in %s", duration(s.around.time(ioCPU)), duration(s.around.time(elapsed)))}
 	case isLarge(held, s.Length()):
 		return &finding{kind: results.CauseNetwork, how: "the network or a proxy held its replies back", inferred: true,
 			evidence: "TIME: the node answered " + duration(held) + " before its reply arrived"}
+	case slices.ContainsFunc(s.window, func(r reading) bool { return r.rewriting }): // aofTime lacks the syncs of a rewrite
+		return &finding{kind: results.CauseFrozen, what: "disk or CPU", inferred: true,
+			how: "it hardly ran, during a rewrite of its append-only file", evidence: "little or no CPU time"}
 	}
 	return &finding{kind: results.CauseFrozen, what: "no CPU", inferred: true,
 		how: "it hardly ran: its process was stopped, or the network cut it off", evidence: "little or no CPU time"}
+}
+
+// ioThreadsRan reports whether I/O threads can have worked for a large part of the stall. Had the
+// process been stopped for long, their CPU time would be below the usual.
+func (s *stall) ioThreadsRan() bool {
+	t := s.around
+	if s.Length() < longStall {
+		return t.time(ioCPU) >= scale(t.time(elapsed), backgroundShare)
+	}
+	return isLarge(t.time(ioCPU)-scale(t.time(elapsed)-s.Length(), s.node.usual.counters[ioCPU].median), s.Length())
 }
 
 // heldReply returns for how long the reply to a reading was on its way, which the node ran during

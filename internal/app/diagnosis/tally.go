@@ -21,12 +21,15 @@ const (
 	aofTime
 	expiryTime
 	overLimitTime // above maxmemory
+	defragTime    // in which active defragmentation was under way, with its breaks
 	forks
 	snapshots
 	rewrites
 	fullSyncs
 	delayedFsyncs
 	expiredKeys
+	expiredFields
+	expired // keys and fields
 	evictedKeys
 	bytesIn
 	bytesOut
@@ -34,6 +37,7 @@ const (
 	refusedClients
 	evictedClients
 	droppedClients
+	threadedIO // reads and writes by I/O threads
 
 	// These are derived from two readings.
 
@@ -45,7 +49,11 @@ const (
 	quickTime    // elapsed in the other commands
 	ordinaryTime // the part of busyTime that quick commands and their requests can account for
 	requests
-	freedBytes
+	ioCPU       // of all other threads, while I/O threads were at work
+	resetTime   // of intervals with a reset, which elapsed lacks
+	resetCPU    // the CPU time of those
+	replicaWait // in which a WAIT was blocked throughout
+	freedBytes  // by which used_memory fell
 	pauses
 	pausedTime
 	restarts
@@ -68,12 +76,15 @@ var counters = [numCounters]struct {
 	aofTime:        {fields: "eventloop_duration_aof_sum", unit: time.Microsecond},
 	expiryTime:     {fields: "expire_cycle_cpu_milliseconds", unit: time.Millisecond},
 	overLimitTime:  {fields: "total_eviction_exceeded_time", unit: time.Millisecond},
+	defragTime:     {fields: "total_active_defrag_time", unit: time.Millisecond, change: "defragmenting_ms"},
 	forks:          {fields: "total_forks", change: "forks"},
 	snapshots:      {fields: "rdb_saves"},
 	rewrites:       {fields: "aof_rewrites"},
 	fullSyncs:      {fields: "sync_full", change: "full_syncs"},
 	delayedFsyncs:  {fields: "aof_delayed_fsync", change: "delayed_fsyncs"},
 	expiredKeys:    {fields: "expired_keys", change: "expired_keys"},
+	expiredFields:  {fields: "expired_subkeys expired_fields", change: "expired_fields"},
+	expired:        {fields: "expired_keys expired_subkeys expired_fields"},
 	evictedKeys:    {fields: "evicted_keys", change: "evicted_keys"},
 	bytesIn:        {fields: "total_net_input_bytes", change: "bytes_in"},
 	bytesOut:       {fields: "total_net_output_bytes", change: "bytes_out"},
@@ -81,13 +92,15 @@ var counters = [numCounters]struct {
 	refusedClients: {fields: "rejected_connections", change: "refused_clients"},
 	evictedClients: {fields: "evicted_clients", change: "evicted_clients"},
 	droppedClients: {fields: "client_output_buffer_limit_disconnections", change: "dropped_clients"},
+	threadedIO:     {fields: "io_threaded_reads_processed io_threaded_writes_processed"},
+	ioCPU:          {unit: time.Millisecond, change: "in_other_threads_ms"},
 	pauses:         {change: "pauses"},
 	restarts:       {change: "restarts"},
 	resets:         {change: "statistics_resets"},
 	roleChanges:    {change: "role_changes"},
 }
 
-// in returns the counter's value, and whether INFO has it.
+// in returns the counter's value, and whether INFO has any of its fields.
 func (c counter) in(info serverinfo.Info) (sum int64, has bool) {
 	row := counters[c]
 	for name := range strings.FieldsSeq(row.fields) {
@@ -95,12 +108,12 @@ func (c counter) in(info serverinfo.Info) (sum int64, has bool) {
 		if row.unit == time.Second {
 			value = int64(info.Seconds(name))
 		}
-		if value < 0 {
-			return 0, false
+		if value >= 0 {
+			sum += value
+			has = true
 		}
-		sum += value
 	}
-	return sum, row.fields != ""
+	return sum, has
 }
 
 // tally is what a node has counted between two readings. What it does not report is 0.
@@ -124,6 +137,20 @@ func (u use) unlogged() time.Duration { return max(0, u.took-u.logged) }
 func (u use) mean() time.Duration { return u.unlogged() / time.Duration(max(1, u.calls)) }
 
 func (t *tally) time(c counter) time.Duration { return time.Duration(t.grown[c]) }
+
+// rest divides the time that did not pass in commands.
+func (t *tally) rest() (outside, notRunning time.Duration) {
+	rest := max(0, t.time(elapsed)-t.time(commandTime))
+	outside = min(rest, t.time(outsideTime))
+	return outside, rest - outside
+}
+
+// offCPU returns the time in which the main thread had no CPU, within commands or not.
+func (t *tally) offCPU() time.Duration { return max(0, t.time(elapsed)-t.time(busyTime)) }
+
+func (t *tally) busyShare() float64 {
+	return min(1, float64(t.grown[busyTime])/float64(t.grown[elapsed]))
+}
 
 func useOf(uses []use, name string) use {
 	if i := slices.IndexFunc(uses, func(u use) bool { return u.name == name }); i >= 0 {

@@ -39,7 +39,7 @@ type Activity struct {
 	ServerTime     time.Time // zero if unknown
 	// Info has the sections stats, cpu, commandstats, errorstats, clients, replication and debug,
 	// and the fields that identify the product. The costlier sections are in the first reading,
-	// and later only where they matter: memory if the server may evict, persistence if it has
+	// and later only where they matter: memory if the server has a main thread, persistence if it has
 	// forked or has an append-only file, and server if it may have restarted.
 	Info serverinfo.Info
 	// Entries holds, for each of Logs, what was added since the previous reading, oldest
@@ -129,7 +129,7 @@ func (r *ActivityReader) command(s Source, entries int) []any {
 			return []any{"INFO", "all"}
 		}
 		args := []any{"INFO", "stats", "cpu", "commandstats", "errorstats", "clients", "replication", "debug"}
-		if !r.started || r.info.Int("maxmemory") > 0 || r.info.Int("evicted_keys") > 0 {
+		if !r.started || r.info.Traits().MainThread {
 			args = append(args, "memory")
 		}
 		if !r.started || r.info["aof_enabled"] == "1" {

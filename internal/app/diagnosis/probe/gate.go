@@ -32,6 +32,9 @@ func (r *Report) judge(g gate.Gate) gate.Result {
 		if len(r.Diagnosis.NotRead) > 0 && r.Diagnosis.StallCount > 0 {
 			reading.Add(gate.NoPass("some evidence could not be read"))
 		}
+		if r.failed() > 0 {
+			reading.Add(gate.NoPass(human.Counted(r.failed(), "PING") + " failed"))
+		}
 	case "errors":
 		reading.Value = new(float64(r.failed()))
 		if g.Unit == gate.Share {

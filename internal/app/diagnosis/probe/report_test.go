@@ -144,6 +144,8 @@ func TestGates(t *testing.T) {
 	interrupted.Interrupted = true
 	late := quietReport()
 	late.noteLate(3)
+	failing := quietReport()
+	failing.Nodes[0].Failed = 1
 	for _, c := range []struct {
 		report     *Report
 		gate, want string
@@ -157,6 +159,7 @@ func TestGates(t *testing.T) {
 		{quietReport(), "downtime < 1ms", gate.Held},
 		{troubledReport(), "errors < 0.1%", gate.Broken},
 		{troubledReport(), "downtime < 100ms", gate.Broken},
+		{failing, "causes < 1", gate.CannotTell},
 		{short, "p50 < 1s", gate.Held},
 		{short, "p99 < 1s", gate.CannotTell},
 		{late, "max < 1s", gate.CannotTell},

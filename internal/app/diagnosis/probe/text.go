@@ -8,6 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"slotbench/internal/app/diagnosis"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/text/gate"
@@ -194,7 +195,7 @@ func (r *Report) lacksP99() bool {
 // errorRemedies holds the advice for the errors of PINGs.
 var errorRemedies = map[string]string{
 	"BUSY":    "a script or function runs for longer than busy-reply-threshold: end it with SCRIPT KILL or FUNCTION KILL, and shorten it",
-	"LOADING": "the node's log says why it loaded its data; against full syncs, raise repl-backlog-size and the replicas' client-output-buffer-limit",
+	"LOADING": diagnosis.LoadingRemedy,
 	"NOAUTH":  "give the user and password that the node wants",
 }
 
