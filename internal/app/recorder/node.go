@@ -6,15 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"time"
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/recording"
-	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/redis/tap"
 )
 
 // node records one primary.
@@ -30,30 +28,9 @@ type node struct {
 	notices   notice.List
 }
 
-// dial connects, logs in, and checks which node answers.
-func (n *node) dial(ctx context.Context) (*resp.Conn, error) {
-	raw, err := n.options.Dial(ctx, &net.Dialer{Timeout: inspect.Timeout}, n.options.Addr)
-	if err != nil {
-		return nil, err
-	}
-	conn := &resp.Conn{Conn: raw, ReadTimeout: inspect.Timeout}
-	if auth := n.options.Auth(); auth != nil {
-		replies, failure := conn.Exchange(auth)
-		err = cmp.Or(failure, replies[0].Err())
-	}
-	if err == nil {
-		err = n.options.Node.Prove(conn.Exchange)
-	}
-	if err != nil {
-		_ = conn.Close()
-		return nil, err
-	}
-	return conn, nil
-}
-
 // check reads the node's size, and tries MONITOR, so that no server forks in vain.
 func (n *node) check(ctx context.Context) error {
-	conn, err := n.dial(ctx)
+	conn, err := tap.Dial(ctx, n.options)
 	if err != nil {
 		return err
 	}
@@ -68,7 +45,7 @@ func (n *node) check(ctx context.Context) error {
 
 // record writes the node's files.
 func (n *node) record(ctx context.Context, duration time.Duration, keys string) error {
-	conn, err := n.dial(ctx)
+	conn, err := tap.Dial(ctx, n.options)
 	if err != nil {
 		return err
 	}
@@ -85,7 +62,7 @@ func (n *node) record(ctx context.Context, duration time.Duration, keys string) 
 	if ctx.Err() != nil {
 		return errors.New("interrupted before the log began, so nothing is saved")
 	}
-	w := &watch{conn: conn}
+	w := &watch{conn: conn, dump: dump}
 	n.Log = n.name + ".log"
 	if err := n.files.fill(n.Log, func(out *bufio.Writer) error { return w.run(ctx, duration, out) }); err != nil {
 		return err
@@ -101,13 +78,11 @@ func (n *node) record(ctx context.Context, duration time.Duration, keys string) 
 	if !n.Touched {
 		n.Dump = n.name + ".rdb"
 		n.DumpMicros = n.FromMicros
-		if info := serverinfo.Parse(w.before); info["master_repl_offset"] != "" {
-			selectBytes := int64(len(resp.AppendCommand(nil, "SELECT", "0"))) // begins the stream after a snapshot
-			missed := max(0, info.Int("master_repl_offset")-dump.offset-selectBytes)
-			n.MissedBytes = &missed
-		}
 	}
-	return n.followUp(context.WithoutCancel(ctx), noDump)
+	if err := n.followUp(context.WithoutCancel(ctx), noDump); err != nil || n.Touched {
+		return err
+	}
+	return n.closeGap(dump) // after followUp has counted the requests that the counters cover
 }
 
 // saveCounters keeps what the server said at both ends of the log.
@@ -134,7 +109,7 @@ func (n *node) followUp(ctx context.Context, noDump error) error {
 		return err
 	}
 	n.Cost.Requests = named.requests
-	conn, err := n.dial(ctx)
+	conn, err := tap.Dial(ctx, n.options)
 	if err == nil {
 		defer conn.Close()
 		n.readScripts(conn, named.scripts)

@@ -2,12 +2,14 @@
 //
 // Each primary gets two connections:
 //
-//	PSYNC ── +FULLRESYNC ── the RDB file ──▶
+//	PSYNC ── +FULLRESYNC ── the RDB file ── the writes before the log
 //	              └─ INFO TIME MONITOR ── the log ── ECHO ── INFO TIME
 //
 // A server sends +FULLRESYNC when it takes its snapshot, so the log has no command whose
-// effect is in the RDB file. It lacks those of one round trip, and the replication offset
-// tells how many bytes they wrote. INFO is sent on MONITOR's own connection, so the counters
+// effect is in the RDB file. The writes of the round trip in between are taken from the
+// replication stream, up to the offset in INFO.
+//
+// INFO is sent on MONITOR's own connection, so the counters
 // cover the commands of the log, and that connection's bytes can be taken out of them.
 package recorder
 
@@ -35,7 +37,7 @@ var (
 	readLate     = notice.Define("keys_read_late", notice.Warning)
 	keysNotSaved = notice.Define("keys_not_saved", notice.Warning)
 	logCutOff    = notice.Define("recording_cut_off", notice.Warning)
-	writesMissed = notice.Define("writes_before_log", notice.Note)
+	writesMissed = notice.Define("writes_before_log", notice.Warning)
 	staggered    = notice.Define("logs_staggered", notice.Note)
 )
 

@@ -4,7 +4,9 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -68,6 +70,61 @@ func TestRecord(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A client writes without a pause. Each of its keys must be in either the snapshot or the log.
+func TestNoWriteIsMissedOrDoubled(t *testing.T) {
+	for _, diskless := range []string{"yes", "no"} {
+		addr := peer.Start(t, "--repl-diskless-sync-delay", "0", "--repl-diskless-sync", diskless, "--dir", t.TempDir())
+		client, err := resp.Dial(addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		client.Ask("SET", "0", "v")
+		var writer sync.WaitGroup
+		writer.Go(func() {
+			for i := 1; ; i++ {
+				if _, err := client.Exchange([]string{"SET", strconv.Itoa(i), "v"}); err != nil {
+					return
+				}
+			}
+		})
+		r, err := Record(t.Context(), Options{inspect.Cluster{URL: "redis://" + addr}, t.TempDir(), 100 * time.Millisecond, All, func(string) {}})
+		_ = client.Close()
+		writer.Wait()
+		if err != nil {
+			t.Fatal(err)
+		}
+		saved, err := keyset.Read(t.Context(), r.Dumps(), keyset.Options{})
+		if err != nil || r.Notices.Has(writesMissed) {
+			t.Fatal(err, r.Notices)
+		}
+		log, _ := os.ReadFile(r.Logs()[0])
+		t.Logf("%d writes in the gap", strings.Count(string(log), gapClient))
+		next := int(saved.Keys)
+		for line := range strings.Lines(string(log)) {
+			if !strings.Contains(line, `"SET" "`+strconv.Itoa(next)+`"`) {
+				t.Fatalf("want key %d: %s", next, line)
+			}
+			next++
+		}
+	}
+}
+
+func FuzzGapLines(f *testing.F) {
+	f.Add("a \"b\"\r\n\xff")
+	f.Fuzz(func(t *testing.T, value string) {
+		gapLines([]byte(value), 0)
+		stream := resp.AppendCommand(resp.AppendCommand(resp.AppendCommand(nil, "SELECT", "3"), "ping"), "SET", "k", value)
+		lines, _ := gapLines(stream, 1)
+		var c traffic.Command
+		if c.Parse(lines[:len(lines)-1]) != nil || c.Split() != nil || c.DB != 3 || string(c.Args[2]) != value {
+			t.Errorf("%q gives %s", value, lines)
+		}
+		if _, whole := gapLines(stream[:len(stream)-1], 1); whole {
+			t.Error("a cut stream counts as whole")
+		}
+	})
 }
 
 func TestPasswordsAreRedacted(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 // watch is one MONITOR connection.
 type watch struct {
 	conn *resp.Conn
+	dump *snapshot // may be nil
 
 	before, after        string // the replies to INFO, or ""
 	fromMicros, toMicros int64
@@ -115,6 +116,16 @@ func (w *watch) note(which int, reply resp.Reply) error {
 		w.before = value.Text
 	case which == lastInfo && !reply.IsError():
 		w.after = value.Text
+	}
+	switch {
+	case w.dump == nil:
+	case which == firstInfo:
+		w.dump.logBegan <- w.before
+	case which == lastInfo:
+		acks := w.dump.acks.Load()
+		w.own.Commands += acks
+		w.own.SocketReads += acks
+		w.own.BytesIn += acks * int64(len(ack))
 	}
 	return nil
 }

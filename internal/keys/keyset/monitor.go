@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"slotbench/internal/keys/unpack"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/tap"
 )
 
 // surveyInputs finds out whether the operations come from a MONITOR log, and
@@ -201,20 +201,17 @@ func RecordMonitor(ctx context.Context, url string, access inspect.Access, durat
 // monitorNode sends MONITOR to one server, and calls write with each line of
 // the reply.
 func monitorNode(ctx context.Context, options redisclient.Options, duration time.Duration, write func([]byte) error) error {
-	conn, err := dial(ctx, options)
+	conn, err := tap.Dial(ctx, options)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	r := &rawConn{conn: conn, in: bufio.NewReaderSize(io.LimitReader(conn, maxMonitorBytes), sniffBytes)}
+	in := bufio.NewReaderSize(io.LimitReader(conn, maxMonitorBytes), sniffBytes)
 	if err := conn.SetDeadline(time.Now().Add(inspect.Timeout)); err != nil {
 		return err
 	}
-	if err := r.logIn(options); err != nil {
+	if _, err := tap.Begin(conn, in, "MONITOR"); err != nil {
 		return err
-	}
-	if answer, err := r.ask("MONITOR"); err != nil || !strings.HasPrefix(answer, "+") {
-		return errors.Join(err, fmt.Errorf("MONITOR: %s", strings.TrimPrefix(answer, "-")))
 	}
 	if err := conn.SetDeadline(time.Now().Add(duration)); err != nil {
 		return err
@@ -222,7 +219,7 @@ func monitorNode(ctx context.Context, options redisclient.Options, duration time
 	release := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	defer release()
 	for cut := false; ; {
-		line, err := r.in.ReadSlice('\n')
+		line, err := in.ReadSlice('\n')
 		switch {
 		case errors.Is(err, bufio.ErrBufferFull): // a command with long values counts with its first arguments
 			line = wholeArguments(line)

@@ -56,7 +56,7 @@ type Node struct {
 	DumpMicros int64  `json:"dump_micros"`    // a key had its expiry minus this left to live
 	// Touched means that Dump has only the keys that the log names, read after the log.
 	Touched bool `json:"touched,omitempty"`
-	// MissedBytes is the size of the writes between the snapshot and the log, or nil if unknown.
+	// MissedBytes is the size of the writes that are in neither Dump nor Log, or nil if unknown.
 	MissedBytes *int64 `json:"missed_bytes"`
 
 	Before string `json:"before,omitempty"` // "" if the server refuses INFO

@@ -1,0 +1,36 @@
+package keyset
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+
+	"slotbench/internal/redis/product"
+	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/tap"
+)
+
+// replicate connects to a server as a replica, and reads the dump that the
+// server sends.
+func (w *worker) replicate(ctx context.Context, options redisclient.Options, o *Options) (Note, error) {
+	conn, err := tap.Dial(ctx, options)
+	if err != nil {
+		return Note{}, err
+	}
+	defer conn.Close()
+	release := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer release()
+	in := &input{reader: bufio.NewReaderSize(tap.Reader{Conn: conn, Bytes: o.Progress}, sniffBytes), dataMayFollow: true}
+	if _, err = tap.Sync(conn, in.reader, true); err != nil && product.MeansNoCommand(err.Error()) {
+		return Note{}, fmt.Errorf("%w: this server does not support Redis replication: read it without --replication, or read an RDB file of it, such as a backup", err)
+	}
+	if err == nil {
+		_, _, err = resp.OpenSyncPayload(in.reader) // the dump marks its own end
+	}
+	if err == nil {
+		err = in.readDump(ctx, o, []*worker{w})
+	}
+	return in.note, cmp.Or(ctx.Err(), err)
+}

@@ -1,0 +1,100 @@
+// Package tap opens the connections for PSYNC and MONITOR. Their replies are streams, which
+// the client library cannot read.
+package tap
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/resp"
+)
+
+// Dial connects, logs in, and checks which node answers.
+func Dial(ctx context.Context, options redisclient.Options) (*resp.Conn, error) {
+	raw, err := options.Dial(ctx, &net.Dialer{Timeout: inspect.Timeout}, options.Addr)
+	if err != nil {
+		return nil, err
+	}
+	release := context.AfterFunc(ctx, func() { _ = raw.Close() })
+	defer release()
+	conn := &resp.Conn{Conn: raw, ReadTimeout: inspect.Timeout}
+	if err := logIn(conn, options); err != nil {
+		_ = conn.Close()
+		return nil, cmp.Or(ctx.Err(), err)
+	}
+	return conn, nil
+}
+
+func logIn(conn *resp.Conn, options redisclient.Options) error {
+	if auth := options.Auth(); auth != nil {
+		replies, err := conn.Exchange(auth)
+		if err = cmp.Or(err, replies[0].Err()); err != nil {
+			return fmt.Errorf("AUTH: %w", err)
+		}
+	}
+	return options.Node.Prove(conn.Exchange)
+}
+
+// Begin sends a command, and returns the first line of its stream. in must read from conn.
+func Begin(conn net.Conn, in *bufio.Reader, command ...string) (line string, err error) {
+	if _, err = conn.Write(resp.AppendCommand(nil, command...)); err == nil {
+		line, err = resp.ReadSyncLine(in)
+	}
+	if err == nil && !strings.HasPrefix(line, "+") {
+		err = errors.New(strings.TrimPrefix(line, "-"))
+	}
+	if err != nil {
+		return line, fmt.Errorf("%s: %w", command[0], err)
+	}
+	return line, nil
+}
+
+// Sync asks for a snapshot, if possible without a file on the server's disk. It returns the
+// replication offset at the moment at which the server takes it. [resp.OpenSyncPayload] reads on.
+// With keysOnly, the server need not keep the later writes.
+func Sync(conn net.Conn, in *bufio.Reader, keysOnly bool) (offset int64, err error) {
+	// A server that refuses an option still sends the keys, and on a failed connection PSYNC fails too.
+	if keysOnly {
+		_, _ = Begin(conn, in, "REPLCONF", "rdb-only", "1")
+	}
+	_, _ = Begin(conn, in, "REPLCONF", "capa", "eof")
+	line, err := Begin(conn, in, "PSYNC", "?", "-1")
+	if err != nil {
+		return 0, err
+	}
+	if _, err := fmt.Sscanf(line, "+FULLRESYNC %s %d", new(string), &offset); err != nil {
+		return 0, fmt.Errorf("PSYNC: the server answers %q", line)
+	}
+	return offset, nil
+}
+
+// maxSilence ends a wait for a snapshot. A server that prepares one sends a newline every
+// second, except while it forks.
+const maxSilence = 2 * time.Minute
+
+// Reader reads a snapshot, and fails only after a long silence.
+type Reader struct {
+	Conn  net.Conn
+	Bytes *atomic.Int64 // counts what is read; may be nil
+}
+
+// Read implements io.Reader.
+func (r Reader) Read(p []byte) (int, error) {
+	if err := r.Conn.SetReadDeadline(time.Now().Add(maxSilence)); err != nil {
+		return 0, err
+	}
+	n, err := r.Conn.Read(p)
+	if r.Bytes != nil {
+		r.Bytes.Add(int64(n))
+	}
+	return n, err
+}
