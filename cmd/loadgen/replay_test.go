@@ -52,7 +52,16 @@ func TestReplayLeavesTheTargetAsItWas(t *testing.T) {
 	leaves("db0:keys=50,")
 
 	check(s.admin.FlushAll(ctx).Err())
-	s.run(line, 0, "")
+	s.run(line, 0, "replay_keys_unexplained") // the script's key could be anybody's
+	leaves("db0:keys=1,")
+
+	check(s.admin.FlushAll(ctx).Err())
+	check(s.admin.Exists(ctx, "k0").Err())
+	s.run(line, 0, "replay_target_in_use")
+	leaves("")
+
+	check(s.admin.ConfigResetStat(ctx).Err())
+	s.run(line+" --overwrite", 0, "")
 	s.counts(map[string]int{"restore": 50, "incr": 1, "lpush": 1})
 	leaves("")
 

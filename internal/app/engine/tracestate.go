@@ -104,7 +104,7 @@ func (e *engine) removeLogKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	notices, err := staging.RemoveStrays(ctx, e.Cluster.Access(), topology, &o)
+	notices, err := staging.RemoveStrays(ctx, e.Cluster.Access(), topology, &o, e.Overwrite || !e.target.Attached())
 	e.rec.Notices = notice.Merge(e.rec.Notices, notices)
 	return err
 }

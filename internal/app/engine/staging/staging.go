@@ -2,7 +2,8 @@
 // keys get, loads the scripts, and finds the keys that scripts have left. It sends no load.
 //
 //	target                                names of the keys   RDB files
-//	local, or known to be empty           as recorded         restored
+//	local, or empty and unused            as recorded         restored
+//	empty, but other clients use it       with the prefix     restored under the prefix
 //	holds keys, and the logs only read    as recorded         not read
 //	holds keys, or --key-prefix is given  with the prefix     restored under the prefix
 package staging
@@ -21,6 +22,7 @@ import (
 )
 
 var (
+	targetInUse     = notice.Define("replay_target_in_use", notice.Warning)
 	keysNotRestored = notice.Define("replay_keys_not_restored", notice.Note, "hits")
 	logMissing      = notice.Define("replay_log_missing", notice.Warning)
 	noSubscribers   = notice.Define("replay_without_subscribers", notice.Note)
@@ -43,15 +45,25 @@ func Fit(ctx context.Context, o replay.Options, target targetstate.Target, s Set
 	if survey == nil {
 		return o, nil
 	}
+	var notices notice.List
+	ours := !target.Shared()
+	if ours && target.Attached() && !s.Overwrite && (survey.Changes || survey.Keys > 0) {
+		if err := target.CheckUnused(ctx); err != nil {
+			ours = false
+			o.Confined = true
+			notices.Addf(targetInUse, "the target is empty, but %v, so the replay keeps to its key prefix; "+
+				"--overwrite lets it write and delete keys with the recorded names", err)
+		}
+	}
 	restores := survey.Keys > 0 && (s.GivenPrefix || !target.Shared())
 	o.ReadOnly = !survey.Changes && !restores
-	if !s.GivenPrefix && (o.ReadOnly || !target.Shared()) {
+	if !s.GivenPrefix && (o.ReadOnly || ours) {
 		o.Prefix = ""
 	}
 	if s.KeepsClients {
 		o.Clients = min(survey.Clients*o.Amplify, cmp.Or(s.Connections, replay.MaxClients))
 		// Consent and repair cover only the target's own database.
-		harmless := o.ReadOnly || (o.Prefix == "" && !target.Shared())
+		harmless := o.ReadOnly || (o.Prefix == "" && ours)
 		o.Databases = harmless && hasDatabase(ctx, target, slices.Max(append([]int{0}, survey.Databases...)))
 	}
 	o.Libraries = nil
@@ -60,7 +72,7 @@ func Fit(ctx context.Context, o replay.Options, target targetstate.Target, s Set
 			o.Libraries = survey.Libraries
 		}
 	}
-	return o, caveats(&o, s)
+	return o, append(notices, caveats(&o, s)...)
 }
 
 // hasDatabase reports whether a replay may use the databases up to db. A user who names a

@@ -19,10 +19,10 @@ import (
 
 var keysUnexplained = notice.Define("replay_keys_unexplained", notice.Warning)
 
-// RemoveStrays deletes the keys that scripts have named otherwise than in the recording. The target
-// must have been empty before the replay. Still, another client may have written to it since, so
-// a key must have a pattern that the scripts are known to write. Any other stays, with a notice.
-func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, o *replay.Options) (notice.List, error) {
+// RemoveStrays looks for keys that scripts have named otherwise than in the recording, on a target
+// that was empty. Nothing tells them from keys that another client has written since. So they stay,
+// with a notice, unless byPattern allows deleting those with a pattern that the scripts write.
+func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, o *replay.Options, byPattern bool) (notice.List, error) {
 	databases := []int{access.DB}
 	if o.Databases {
 		databases = o.Survey.Databases
@@ -34,7 +34,7 @@ func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, 
 		}
 		options := nodes.ClientOptions(access, node)
 		for _, options.DB = range databases {
-			other, err := removeStraysIn(ctx, options, o.Survey)
+			other, err := removeStraysIn(ctx, options, func(key []byte) bool { return byPattern && o.Survey.ScriptsWrite(key) })
 			if err != nil {
 				return fmt.Errorf("node %s: %w", node.Addr(), err)
 			}
@@ -45,13 +45,14 @@ func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, 
 	var notices notice.List
 	if other := slices.Max(others); other != "" {
 		notices.Addf(keysUnexplained, "the target was empty, and now holds keys such as %.100q; "+
-			"they stay, because the recording does not show whether its scripts or another client wrote them", other)
+			"they stay, because the recording does not show whether its scripts or another client wrote them; "+
+			"with --overwrite, a replay on an empty target deletes those that look like its scripts' keys", other)
 	}
 	return notices, err
 }
 
 // removeStraysIn cleans one database, and returns one of the keys that stay.
-func removeStraysIn(ctx context.Context, options redisclient.Options, s *replay.Survey) (other string, err error) {
+func removeStraysIn(ctx context.Context, options redisclient.Options, isStray func(key []byte) bool) (other string, err error) {
 	client := walk.New(redisclient.New(options), walk.Options{})
 	defer client.Close()
 	err = client.Scan(ctx, walk.Query{}, func(keys []string) error {
@@ -59,7 +60,7 @@ func removeStraysIn(ctx context.Context, options redisclient.Options, s *replay.
 		for _, key := range keys {
 			switch {
 			case admin.IsLock([]byte(key)) || admin.RunPrefix([]byte(key)) != "":
-			case s.ScriptsWrite([]byte(key)):
+			case isStray([]byte(key)):
 				batch.Add("DEL", key)
 			default:
 				other = key
