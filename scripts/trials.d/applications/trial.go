@@ -9,16 +9,18 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"maps"
 	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/recording"
+	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -30,8 +32,9 @@ replays each recording on the emptied servers, and runs the workload fitted to i
   scripts/trials applications -kinds bullmq,mget -modes cluster -duration 10s
 
 The table shows imitation / original. "calls" is the frequent command that differs
-most in INFO commandstats, except DEL; the rest is workload fidelity. The trial fails
-if a limit is missed without a notice, and with -strict also with one.
+most in INFO commandstats, except DEL. A replay's bytes are the servers' counters, per
+command; the rest is workload fidelity. "script" is a replay with --script. The trial
+fails if a limit is missed without a notice, and with -strict also with one.
 
 `
 
@@ -120,21 +123,12 @@ func (o *options) try(ctx context.Context, servers trial.Servers, kind, mode str
 	if err != nil {
 		return err
 	}
-	replay := []string{"replay", folder}
+	failure := o.replay(ctx, servers, kind+" "+mode, "replay", folder)
 	scripts, _ := filepath.Glob(filepath.Join(dir, "*.lua")) // the pattern is valid
-	for _, script := range scripts {
-		replay = append(replay, "--script", script)
+	if len(scripts) > 0 {
+		flags := lists.Map(scripts, func(file string) string { return "--script=" + file })
+		failure = errors.Join(failure, o.replay(ctx, servers, kind+" "+mode, "script", folder, flags...))
 	}
-	replayed, err := load(ctx, servers, dir, replay...)
-	if err != nil {
-		return err
-	}
-	calls, err := worstCalls(servers, folder)
-	if err != nil {
-		return err
-	}
-	replayed.Imitation = append(replayed.Imitation, calls)
-	failure := o.judge(kind+" "+mode, "replay", replayed, "calls", "bytes_in", "bytes_out", "hit_ratio", "socket_reads")
 
 	workload := filepath.Join(dir, "fitted.yaml")
 	if _, err := trial.Run(ctx, trial.Program("analyze"), "fit", folder, "-o", workload); err != nil {
@@ -183,44 +177,69 @@ func load(ctx context.Context, servers trial.Servers, dir string, args ...string
 	return r, nil
 }
 
-// worstCalls compares the servers' calls of each frequent command with the recorded ones.
-func worstCalls(servers trial.Servers, folder string) (metric, error) {
-	const frequent, tolerance = 0.02, 0.05
+// replay replays a recording, and judges it by the servers' counters.
+func (o *options) replay(ctx context.Context, servers trial.Servers, name, by, folder string, flags ...string) error {
 	r, err := recording.Open(folder)
 	if err != nil {
-		return metric{}, err
+		return err
 	}
-	add := func(calls map[string]float64, text string, sign float64) {
-		info := serverinfo.Parse(text)
-		for field := range info {
-			if strings.HasPrefix(field, "cmdstat_") {
-				calls[field] += sign * float64(info.Subfields(field).Int("calls"))
-			}
-		}
-	}
-	original := map[string]float64{}
-	replayed := map[string]float64{}
-	for i, n := range r.Nodes {
+	recorded := calls{}
+	for _, n := range r.Nodes {
 		before, errBefore := os.ReadFile(r.Path(n.Before))
 		after, errAfter := os.ReadFile(r.Path(n.After))
-		now, errNow := trial.Ask(servers[i].Addr, "INFO", "commandstats")
-		if err := errors.Join(errBefore, errAfter, errNow); err != nil {
-			return metric{}, err
+		if err := errors.Join(errBefore, errAfter); err != nil {
+			return err
 		}
-		add(original, string(before), -1)
-		add(original, string(after), 1)
-		add(replayed, now.Text, 1)
+		recorded.add(serverinfo.Parse(string(before)), -1)
+		recorded.add(serverinfo.Parse(string(after)), 1)
 	}
-	delete(original, "cmdstat_del") // the replay also removes its keys with it
-	rare := frequent * float64(r.Cost().Commands)
-	maps.DeleteFunc(original, func(_ string, calls float64) bool { return calls <= rare })
+	metering, stop := context.WithCancel(ctx)
+	costs := make([]traffic.Cost, len(servers))
+	failures := make([]error, len(servers))
+	var meters sync.WaitGroup
+	for i, s := range servers {
+		meters.Go(func() { costs[i], failures[i] = meter(metering, s.Addr, recorded) })
+	}
+	result, err := load(ctx, servers, filepath.Join(filepath.Dir(folder), by), append([]string{"replay", folder}, flags...)...)
+	stop()
+	meters.Wait()
+	replayed := calls{}
+	for _, s := range servers {
+		now, failure := trial.Ask(s.Addr, "INFO", "commandstats")
+		failures = append(failures, failure)
+		replayed.add(serverinfo.Parse(now.Text), 1)
+	}
+	if err := errors.Join(append(failures, err)...); err != nil {
+		return err
+	}
+	original := *r.Cost()
+	commands := lists.SumOf(costs, func(c traffic.Cost) int64 { return c.Commands })
+	perCommand := func(bytes func(traffic.Cost) int64) float64 {
+		return float64(lists.SumOf(costs, bytes)) / float64(commands) / float64(bytes(original)) * float64(original.Commands)
+	}
+	result.Imitation = slices.Insert(result.Imitation, 0, // judge takes the first of a name
+		amount("calls", worstCalls(recorded, replayed, original.Commands)),
+		amount("bytes_in", perCommand(func(c traffic.Cost) int64 { return c.BytesIn })),
+		amount("bytes_out", perCommand(func(c traffic.Cost) int64 { return c.BytesOut })))
+	return o.judge(name, by, result, "calls", "bytes_in", "bytes_out", "hit_ratio", "socket_reads")
+}
+
+// amount returns a metric that may be 5 % off. If nothing was measured, it differs.
+func amount(name string, ratio float64) metric {
+	return metric{name, &ratio, math.IsNaN(ratio) || math.Abs(ratio-1) > 0.05}
+}
+
+// worstCalls returns replayed / recorded for the frequent command that differs most.
+func worstCalls(recorded, replayed calls, commands int64) float64 {
+	const frequent = 0.02
 	worst := 1.0
-	for name, calls := range original {
-		if ratio := replayed[name] / calls; math.Abs(ratio-1) > math.Abs(worst-1) {
+	for name, n := range recorded {
+		counts := n > frequent*float64(commands) && name != "del" // the replay also removes its keys with it
+		if ratio := replayed[name] / n; counts && math.Abs(ratio-1) > math.Abs(worst-1) {
 			worst = ratio
 		}
 	}
-	return metric{"calls", &worst, math.Abs(worst-1) > tolerance}, nil
+	return worst
 }
 
 // judge prints a row, and checks the metrics that have limits.
