@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/anonymous"
+	"slotbench/internal/load/recording"
 	"slotbench/internal/text/cli"
 )
 
@@ -107,6 +108,10 @@ func (o *anonymizeOptions) validate(f *faults) {
 }
 
 func (p *program) anonymize(ctx context.Context, o *anonymizeOptions, inputs []string) error {
+	inputs, err := p.expandRecordings(inputs, (*recording.Recording).Dumps)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	d := anonymous.NewWriter(o.secret, o.output, isTerminal(p.stdout))

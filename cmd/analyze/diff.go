@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/base/typed"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report/growth"
+	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/gate"
 )
@@ -143,6 +144,11 @@ func (p *program) diff(ctx context.Context, o *diffOptions) error {
 	var err error
 	if o.compare.Owners, err = o.reading.owners(ctx, o.inputs[1]); err != nil {
 		return err
+	}
+	for i, side := range o.inputs {
+		if o.inputs[i], err = p.expandRecordings(side, (*recording.Recording).Dumps); err != nil {
+			return err
+		}
 	}
 	o.reading.byLength = true
 	o.dumps = keyset.AreDumps(ctx, slices.Concat(o.inputs[:]...))

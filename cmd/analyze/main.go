@@ -48,6 +48,8 @@ type program struct {
 
 	inputs  []keyset.Note // what was read
 	notices notice.List   // about these inputs, until a report or a message has shown them
+
+	recorded []string // the files that stand for the recordings among the inputs
 }
 
 // usageError is an error in the command line.

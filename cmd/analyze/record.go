@@ -93,6 +93,11 @@ func topologyOf(inputs []string) string {
 	return ""
 }
 
+// areRecorded reports whether all files come from recordings, which tell themselves what they lack.
+func (p *program) areRecorded(files []string) bool {
+	return !slices.ContainsFunc(files, func(name string) bool { return !slices.Contains(p.recorded, name) })
+}
+
 // expandRecordings replaces each recording by its files, and keeps its notices for the report.
 func (p *program) expandRecordings(inputs []string, files func(*recording.Recording) []string) (expanded []string, err error) {
 	for _, name := range inputs {
@@ -106,6 +111,7 @@ func (p *program) expandRecordings(inputs []string, files func(*recording.Record
 		}
 		p.notices.Add(r.Notices.Serious()...)
 		expanded = append(expanded, files(r)...)
+		p.recorded = append(p.recorded, files(r)...)
 	}
 	return expanded, nil
 }

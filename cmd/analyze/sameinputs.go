@@ -61,7 +61,7 @@ func (p *program) doubtTraffic(o *cacheOptions, cluster bool) {
 	if !cluster {
 		p.dropNotices(keyset.MissingKeys)
 	}
-	if (cluster || o.slots.keys != nil) && o.reading.monitor == 0 {
+	if (cluster || o.slots.keys != nil) && o.reading.monitor == 0 && len(p.recorded) == 0 {
 		missing := keyset.RequestCoverage(o.slots.requests[:], o.slots.keys)
 		p.notices.Add(missing...)
 		o.report.LacksNodes = len(missing) > 0

@@ -16,7 +16,7 @@ import (
 // the sums, so that the part of another node can supply it.
 func (s *Summary) Coverage() notice.List {
 	notices := firstOfEachKind(s.overlaps)
-	if s.Partial || s.Recipe().PicksSlots {
+	if s.AllNodes || s.Partial || s.Recipe().PicksSlots {
 		return notices
 	}
 	keys := s.Bins.BySlot(Keys, slot.DefaultCount)

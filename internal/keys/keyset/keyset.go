@@ -197,6 +197,8 @@ type Summary struct {
 	Bytes uint64 // the bytes of the values, or of the keys if the inputs do not contain sizes; does not overflow
 	Ops   uint64 // does not overflow
 
+	AllNodes bool // the caller knows that the inputs cover every primary, even idle or empty ones
+
 	// ByteSquares and OpSquares are the sums of the squares of the keys'
 	// bytes and operations. They show how much the keys vary.
 	ByteSquares, OpSquares float64

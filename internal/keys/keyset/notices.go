@@ -55,6 +55,9 @@ func (s *Summary) Notices() notice.List {
 	count := map[notice.Code]int{}
 	for _, in := range s.Inputs {
 		for _, n := range in.Notices {
+			if s.AllNodes && s.Keys > 0 && n.Code == EmptyInput.Code {
+				continue
+			}
 			name := inputName(in.Name)
 			count[n.Code]++
 			if count[n.Code] > MaxInputsListed {

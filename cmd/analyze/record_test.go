@@ -1,0 +1,32 @@
+package main
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"slotbench/internal/load/recording"
+)
+
+// The second node is empty and idle, which in a recording is no sign of a missing file.
+func TestCommandsTakeARecording(t *testing.T) {
+	r := &recording.Recording{Dir: t.TempDir()}
+	r.Nodes = []recording.Node{{Log: "1.log", Dump: "1.rdb"}, {Log: "2.log", Dump: "2.rdb"}}
+	keys := shard(numbered("user:%d", 900, 10), 0, 2)
+	err := r.Save()
+	for name, text := range map[string]string{
+		"1.rdb": rdbOf(keys), "1.log": `1700000000.000100 [0 a:1] "get" "` + keys[0].name + "\"\n", "2.rdb": rdbOf(nil), "2.log": "",
+	} {
+		err = errors.Join(err, os.WriteFile(r.Path(name), []byte(text), 0o600))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, command := range [][]string{{"top"}, {"dump"}, {"templates"}, {"anonymize"}, {"schemes"}, {"plan", "--nodes", "2"}, {"diff", r.Dir}} {
+		expect(t, append(command, r.Dir))
+	}
+	if text := expect(t, []string{"keys", "--format", "json", r.Dir}); strings.Contains(text, "missing_keys") || strings.Contains(text, "empty_input") {
+		t.Errorf("a needless doubt: %s", text)
+	}
+}
