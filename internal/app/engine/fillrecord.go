@@ -123,7 +123,8 @@ func (e *engine) fillClient(m *measurement) {
 		client.Connections = new(m.Tally.Connections)
 		client.Dropped = new(m.Tally.Dropped)
 	}
-	e.note(e.metrics.CheckConnections(m.Tally, e.Closed(), rec.Totals.Requests, e.errorTexts(rec.Totals.ErrorKinds)))
+	onDemand := e.Closed() || (e.Trace != nil && e.Trace.Options().Clients > 0)
+	e.note(e.metrics.CheckConnections(m.Tally, onDemand, rec.Totals.Requests, e.errorTexts(rec.Totals.ErrorKinds)))
 	if hint := e.proxyHint(rec.Totals.ErrorKinds); hint != "" {
 		rec.Notify(proxyClosedConnections.New(hint))
 	}

@@ -12,8 +12,8 @@ import (
 
 // CheckConnections notes how the clients of a load have connected, and warns if there
 // were fewer than planned. requests is the number of requests that ended, and
-// errorTexts quotes their errors.
-func (r Run) CheckConnections(tally request.Tally, closedLoop bool, requests int64, errorTexts string) (notices notice.List) {
+// errorTexts quotes their errors. With onDemand, a client may never need its connection.
+func (r Run) CheckConnections(tally request.Tally, onDemand bool, requests int64, errorTexts string) (notices notice.List) {
 	if r.ConnectRamp > 0 {
 		notices.Addf(connectRampIncluded, "the results include the first %g s, in which not all clients had begun (--connect-ramp)", r.ConnectRamp.Seconds())
 	}
@@ -23,7 +23,7 @@ func (r Run) CheckConnections(tally request.Tally, closedLoop bool, requests int
 	if tally.Dropped > 0 {
 		notices.Addf(connectionsDropped, "%d connections of the load were closed during the measurement", tally.Dropped)
 	}
-	stay := !closedLoop && r.ReconnectEvery == 0 // all clients connect, and stay connected
+	stay := !onDemand && r.ReconnectEvery == 0 // all clients connect, and stay connected
 	if tally.Connections < r.Connections && stay && requests > 0 {
 		notices.Addf(clientsNotConnected, "only %d of %d clients were connected at once: the target accepted no more (maxclients or its listen "+
 			"backlog), or the measurement was too short%s",
