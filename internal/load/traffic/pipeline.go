@@ -1,8 +1,10 @@
 package traffic
 
-// MONITOR does not show pipelines, but a server runs their commands without a pause. With
-// MONITOR on, Redis 7.0 and Valkey 9 need 2 to 15 µs for a short command, and up to 25 ns to
-// quote each of its bytes. A round trip of a C client on the same machine takes 25 µs or more.
+// MONITOR does not show pipelines, but a server runs their commands without a pause. Of 2,000 SETs
+// from redis-benchmark on a busy machine, pipelined ones lay a median of 4 µs apart on Redis 7.0 and
+// 2 µs on Valkey 9; 99 % of the single ones lay 50 µs or more apart. Quoting 3 kB for MONITOR took
+// Valkey 21 µs, but Redis 7.0 over 270 µs. So its pipelines of long commands are split: a limit
+// that high would join single requests on Valkey.
 const (
 	pipelineGapNanos = 20_000
 	quotingNanos     = 25
