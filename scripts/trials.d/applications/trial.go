@@ -193,6 +193,22 @@ func (o *options) replay(ctx context.Context, servers trial.Servers, name, by, f
 		recorded.add(serverinfo.Parse(string(before)), -1)
 		recorded.add(serverinfo.Parse(string(after)), 1)
 	}
+	dir := filepath.Join(filepath.Dir(folder), by)
+	args := append([]string{"replay", folder}, flags...)
+	result, err := load(ctx, servers, dir, args...)
+	if err != nil {
+		return err
+	}
+	replayed := calls{}
+	for _, s := range servers {
+		now, err := trial.Ask(s.Addr, "INFO", "commandstats")
+		if err != nil {
+			return err
+		}
+		replayed.add(serverinfo.Parse(now.Text), 1)
+	}
+
+	// The meters get a replay of their own, since their commands would count in workload fidelity.
 	metering, stop := context.WithCancel(ctx)
 	costs := make([]traffic.Cost, len(servers))
 	failures := make([]error, len(servers))
@@ -200,15 +216,9 @@ func (o *options) replay(ctx context.Context, servers trial.Servers, name, by, f
 	for i, s := range servers {
 		meters.Go(func() { costs[i], failures[i] = meter(metering, s.Addr, recorded) })
 	}
-	result, err := load(ctx, servers, filepath.Join(filepath.Dir(folder), by), append([]string{"replay", folder}, flags...)...)
+	_, err = load(ctx, servers, dir+"-metered", args...)
 	stop()
 	meters.Wait()
-	replayed := calls{}
-	for _, s := range servers {
-		now, failure := trial.Ask(s.Addr, "INFO", "commandstats")
-		failures = append(failures, failure)
-		replayed.add(serverinfo.Parse(now.Text), 1)
-	}
 	if err := errors.Join(append(failures, err)...); err != nil {
 		return err
 	}
