@@ -91,7 +91,7 @@ func (n *node) saveCounters(w *watch, synced bool) error {
 	n.ToMicros = w.toMicros
 	n.Cost = w.cost(synced)
 	if w.lost != nil {
-		n.notices.Add(logCutOff.Newf("The log of %s ends early, since its connection failed (%v).", n.Addr, w.lost).About(n.Addr))
+		n.notices.Add(recording.CutOff.Newf("The log of %s ends early, since its connection failed (%v).", n.Addr, w.lost).About(n.Addr))
 	}
 	if w.before == "" || w.after == "" {
 		return nil

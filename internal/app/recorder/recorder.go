@@ -36,7 +36,6 @@ import (
 var (
 	readLate     = notice.Define("keys_read_late", notice.Warning)
 	keysNotSaved = notice.Define("keys_not_saved", notice.Warning)
-	logCutOff    = notice.Define("recording_cut_off", notice.Warning)
 	writesMissed = notice.Define("writes_before_log", notice.Warning)
 	staggered    = notice.Define("logs_staggered", notice.Note)
 )

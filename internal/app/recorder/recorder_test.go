@@ -61,6 +61,12 @@ func TestRecord(t *testing.T) {
 			if want := map[string]int{"snapshot": 3, "touched": 2}[user]; err != nil || int(keys.Keys) != want || r.Notices.Has(readLate) != (user == "touched") {
 				t.Errorf("%d keys, want %d: %v, %v", keys.Keys, want, err, r.Notices)
 			}
+			if err := os.Truncate(r.Logs()[0], 0); err != nil {
+				t.Fatal(err)
+			}
+			if cut, err := recording.Open(dir); err != nil || !cut.Notices.Has(recording.CutOff) || r.Notices.Has(recording.CutOff) {
+				t.Errorf("a cut log is not told from a whole one: %v", err)
+			}
 			files, _ := filepath.Glob(r.Path("*"))
 			for _, path := range append(files, dir) {
 				text, _ := os.ReadFile(path)

@@ -30,6 +30,9 @@ const (
 	Version      = 1
 )
 
+// CutOff is the notice for a log that ends early.
+var CutOff = notice.Define("recording_cut_off", notice.Warning)
+
 // Manifest describes a recording. It names files relative to its folder.
 type Manifest struct {
 	Version   int      `json:"version"`
@@ -49,6 +52,7 @@ type Node struct {
 	Slots string `json:"slots"` // as slot.ParseRanges reads them
 
 	Log        string `json:"log"`
+	LogBytes   int64  `json:"log_bytes,omitempty"`
 	FromMicros int64  `json:"from_micros"`
 	ToMicros   int64  `json:"to_micros"`
 
@@ -92,6 +96,11 @@ func Open(dir string) (*Recording, error) {
 			return nil, fmt.Errorf("the recording is incomplete: %w; copy the whole folder, or name the remaining files instead", err)
 		}
 	}
+	for _, n := range r.Nodes {
+		if info, err := os.Stat(r.Path(n.Log)); err == nil && info.Size() < n.LogBytes {
+			r.Notices.Add(CutOff.Newf("%s has only %d of its %d bytes, so traffic is missing: copy the recording again.", n.Log, info.Size(), n.LogBytes).About(n.Log))
+		}
+	}
 	return r, nil
 }
 
@@ -126,6 +135,11 @@ func (m *Manifest) files() []string {
 // Save writes the manifest, which only its owner may read.
 func (r *Recording) Save() error {
 	r.Version = Version
+	for i, n := range r.Nodes {
+		if info, err := os.Stat(r.Path(n.Log)); err == nil {
+			r.Nodes[i].LogBytes = info.Size()
+		}
+	}
 	text, err := json.MarshalIndent(r.Manifest, "", "  ")
 	if err != nil {
 		return err
