@@ -36,10 +36,8 @@ func faultOf(err error) error {
 	switch bad, isBad := errors.AsType[*traffic.BadRecord](err); {
 	case !isBad:
 		return err
-	case bad.Text == nil:
-		return fault{bad.Reason}
 	default:
-		return faultf("%s: %s", bad.Reason, snippet(bad.Text))
+		return fault{bad.Reason} // without the line, whose keys and values must not get into a report
 	}
 }
 

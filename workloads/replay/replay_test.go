@@ -310,7 +310,7 @@ func TestMonitorArguments(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 	c, _ := trace.Counts()
-	if len(c.Skipped) != 4 || c.Bad != 1 || !strings.Contains(c.Faults[0], "line 11: the command's quotes are not closed") {
+	if len(c.Skipped) != 4 || c.Bad != 1 || !strings.HasSuffix(c.Faults[0], "line 11: the command's quotes are not closed") {
 		t.Errorf("unexpected counts: %+v", c)
 	}
 }
