@@ -85,6 +85,7 @@ func (c *core) handleReply(k *conn, reply *resp.Reply, first, now int64) {
 	case k.head == k.sent && c.partialReply(k, reply):
 		return
 	case k.head == k.sent && c.linkOf(k).Use == request.Subscribed: // a message
+		c.recorded.waitBytesIn += int64(len(reply.Raw))
 		return
 	case k.head == k.sent:
 		// No request waits for this reply. For example, a server with

@@ -54,7 +54,7 @@ var alterations = [replay.Alterations]struct {
 	subject, text string
 }{
 	replay.ScriptUnknown:    {traceScriptsReplaced, "unknown", "call a script whose text is unknown, or that the target refused" + replaced + "; give its text with --script FILE"},
-	replay.ScriptUnconfined: {traceScriptsReplaced, "prefix", "call a script that may miss the prefix of its keys" + replaced + "; it runs on a local or empty target"},
+	replay.ScriptUnconfined: {traceScriptsReplaced, "prefix", "call a script that may miss the prefix of its keys" + replaced + "; it runs on a local or empty target, if its text is known (--script FILE)"},
 	replay.ScriptExpires:    {traceScriptsReplaced, "expiry", "call a script that sets a time of expiry, which is past by now" + replaced},
 	replay.ScriptCrossSlot:  {traceScriptsReplaced, "slots", "call a script with keys in several slots" + replaced + "; it runs on a standalone server"},
 	replay.SplitBySlot:      {traceAltered, "slots", "span several slots or databases, alone or in a transaction, and were split; a standalone server takes any slots"},

@@ -25,7 +25,7 @@ var (
 	targetInUse     = notice.Define("replay_target_in_use", notice.Warning)
 	keysNotRestored = notice.Define("replay_keys_not_restored", notice.Note, "hits")
 	logMissing      = notice.Define("replay_log_missing", notice.Warning)
-	noSubscribers   = notice.Define("replay_without_subscribers", notice.Note)
+	noSubscribers   = notice.Define("replay_without_subscribers", notice.Warning)
 	clientsMixed    = notice.Define("replay_clients_mixed", notice.Warning)
 	fewerClients    = notice.Define("replay_fewer_clients", notice.Note)
 )
@@ -100,7 +100,7 @@ func caveats(o *replay.Options, s Settings) notice.List {
 			human.Counted(survey.Unlogged, "slot"))
 	}
 	if survey.Publishes {
-		notices.Addf(noSubscribers, "clients that subscribed before the log began are missing, so a PUBLISH may cost less than it did")
+		notices.Addf(noSubscribers, "clients that subscribed before the log began are missing, so a PUBLISH may cost less and send fewer bytes than it did")
 	}
 	switch {
 	case !s.KeepsClients:
