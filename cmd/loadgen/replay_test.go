@@ -56,11 +56,12 @@ func TestReplayLeavesTheTargetAsItWas(t *testing.T) {
 	leaves("db0:keys=1,")
 
 	check(s.admin.FlushAll(ctx).Err())
-	check(s.admin.Exists(ctx, "k0").Err())
+	application := s.admin.Conn()
+	defer application.Close()
+	check(application.Exists(ctx, "k0").Err())
 	s.run(line, 0, "replay_target_in_use")
 	leaves("")
 
-	check(s.admin.ConfigResetStat(ctx).Err())
 	s.run(line+" --overwrite", 0, "")
 	s.counts(map[string]int{"restore": 50, "incr": 1, "lpush": 1})
 	leaves("")

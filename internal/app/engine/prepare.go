@@ -84,7 +84,7 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 		return fmt.Errorf("target %s: %w", e.Target, err)
 	}
 	target.Others = targetstate.CountOthers(ctx, e.Cluster, target.Before, len(e.locks.Keys()))
-	if err := e.dropPrefix(target); err != nil {
+	if err := e.dropPrefix(ctx, target); err != nil {
 		return err
 	}
 	e.beginRecord(target)
@@ -107,8 +107,8 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 
 // dropPrefix takes the prefix off the workload's keys, if the plan and the target allow it.
 // The lock and the probes keep it.
-func (e *engine) dropPrefix(target targetstate.Target) error {
-	if e.Unprefixed == nil || target.Shared() {
+func (e *engine) dropPrefix(ctx context.Context, target targetstate.Target) error {
+	if e.Unprefixed == nil || target.Shared() || (target.Attached() && !e.Overwrite && target.CheckUnused(ctx) != nil) {
 		return nil
 	}
 	w, err := e.Unprefixed()
