@@ -208,6 +208,10 @@ func (o *options) replay(ctx context.Context, servers trial.Servers, name, by, f
 		replayed.add(serverinfo.Parse(now.Text), 1)
 	}
 
+	renewals := max(0, replayed["eval"]-recorded["eval"]) // of loadgen's lock, whose script calls these
+	replayed["get"] -= renewals
+	replayed["set"] -= renewals
+
 	// The meters get a replay of their own, since their commands would count in workload fidelity.
 	metering, stop := context.WithCancel(ctx)
 	costs := make([]traffic.Cost, len(servers))
