@@ -42,7 +42,7 @@ func TestRehearse(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	args := []string{"rehearse", url, "--to", "3", "--rate", "200", "--max-memory", "1mb", "--format", "json", "--out"}
+	args := []string{"rehearse", url, "--to", "3", "--rate", "200", "--duration", "5m", "--max-memory", "1mb", "--format", "json", "--out"}
 
 	dir := t.TempDir()
 	p := start(t, append(args, dir)...)
