@@ -154,6 +154,14 @@ func TestPlantedCausesAreNamed(t *testing.T) {
 	}
 }
 
+func TestAForkBetweenTwoRequestsIsNamed(t *testing.T) {
+	fork := block{at: 2150 * ms, length: 30 * ms, cpu: 1, grows: map[string]int64{"total_forks": 1}, sets: map[string]int64{"latest_fork_usec": 30_000}}
+	d := scenario{nodes: []*model{{blocks: []block{fork}}}, perSec: 2}.diagnose(rand.New(rand.NewPCG(1, 1)))
+	if d.StallCount > 0 || !slices.Equal(kindsOf(d), []string{results.CauseFork}) || !strings.Contains(d.Causes[0].Text, "up to 30") {
+		t.Errorf("%d stalls, causes %+v; want only the fork", d.StallCount, d.Causes)
+	}
+}
+
 // TestSharesAgreeWithThePlantedStalls has stalls of the same length with three causes.
 func TestSharesAgreeWithThePlantedStalls(t *testing.T) {
 	m := &model{}

@@ -53,6 +53,9 @@ func (n *node) incidents() (all []*finding) {
 		how := "kept clients blocked in WAIT for at least " + duration(t.time(replicaWait))
 		add(finding{kind: results.CauseCommand, what: "replicas", command: "WAIT", how: how}, of(replicaWait))
 	}
+	if took := n.unmetFork(w); took >= notableStall {
+		add(finding{kind: results.CauseFork, what: "unmet", how: "forked, which stopped it for up to " + duration(took)}, of(forks))
+	}
 	add(finding{kind: results.CauseRestart, how: "restarted"}, of(restarts))
 	add(finding{kind: results.CauseRoleChange, how: "changed its role"}, of(roleChanges))
 	for _, limit := range []struct {
@@ -67,6 +70,22 @@ func (n *node) incidents() (all []*finding) {
 		add(finding{kind: results.CauseRefusal, what: code, how: "refused " + human.Counted(count(t), "command") + " with " + code}, count)
 	}
 	return all
+}
+
+// unmetFork returns the time of the longest fork, or 0 if a notable stall already shows a fork.
+// Forks can fall between two timed requests, and those of periodic saves are in no slow log.
+func (n *node) unmetFork(w window) (took time.Duration) {
+	if slices.ContainsFunc(n.stalls, func(s *stall) bool { return s.cause.group().kind == results.CauseFork && s.Length() >= notableStall }) {
+		return 0
+	}
+	for _, r := range w.inner() {
+		for _, p := range r.pieces {
+			if p.Command == "" {
+				took = max(took, p.took)
+			}
+		}
+	}
+	return took
 }
 
 func (n *node) pausingCommand() string {
