@@ -20,8 +20,8 @@ const (
 	MaxOpenSlots  = 32
 	maxGroupBytes = 512 << 10 // of the keys and values in these slots
 	// The destination tells every node of each slot that it takes, and these read all such
-	// messages before they serve a client again: for 3 ms after 32 slots. With gentleSlots,
-	// the clients' p99 stays below twice that under redis-cli (scripts/trials movers).
+	// messages before they serve a client again: for 3 ms after 32 slots. Smaller groups lower the
+	// clients' p99 and take longer; gentleSlots is a little faster than redis-cli (scripts/trials movers).
 	gentleSlots = 12
 )
 
