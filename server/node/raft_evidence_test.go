@@ -74,14 +74,14 @@ func TestRaftIntactFileBeatsLaggingReplica(t *testing.T) {
 func TestRaftRestartedReplicaBeatsOldFolder(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	a, b, c := startThree(t, withAppendOnly)
+	a, b, c := startThree(t, withKeptPorts(t, withAppendOnly))
 	awaitReply(t, a.client, "SET key old", "+OK")
 	restore := a.backUp(t)
 	replicate(t, b, a)
 	awaitReply(t, a.client, "SET later value", "+OK")
 	awaitReply(t, b.client, "DBSIZE", ":2\r\n")
 	awaitReply(t, b.client, "INFO persistence", "aof_rewrite_in_progress:0") // until then, its file is from before the full sync
-	b.keepPorts()
+	a.config.Port = 0                                                        // it returns at a new address
 	a.stop()
 	b.stop()
 	restore()

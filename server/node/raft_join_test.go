@@ -32,10 +32,9 @@ func TestRaftJoinEndsWithoutAdmission(t *testing.T) {
 func TestRaftLateAdmission(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	a, b, c := startThree(t, func(c *server.Config) { c.Cluster.TimeoutMillis = 10_000 }) // a keeps the request for four times as long
+	a, b, c := startThree(t, withKeptPorts(t, func(c *server.Config) { c.Cluster.TimeoutMillis = 10_000 })) // a keeps the request for four times as long
 	lone := startMember(t, nil, nil)
 	awaitReply(t, lone.client, "CLUSTER INFO", "cluster_state:ok")
-	b.keepPorts()
 	b.stop()
 	c.stop()
 	if got := lone.meet(a); !strings.Contains(got, "has not admitted this node") {

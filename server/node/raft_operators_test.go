@@ -2,11 +2,9 @@ package node
 
 import (
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -43,7 +41,7 @@ func startMember(t *testing.T, join *member, change func(*server.Config)) *membe
 	return m
 }
 
-// start starts the node from its folder, at new ports unless keepPorts was called.
+// start starts the node from its folder, at new ports unless it has withKeptPorts.
 func (m *member) start(t *testing.T) {
 	t.Helper()
 	n, err := New(Config{Server: m.config})
@@ -71,12 +69,15 @@ func dialMember(t *testing.T, addr, password string) *client {
 	return c
 }
 
-// keepPorts makes the next start use the node's present ports.
-func (m *member) keepPorts() {
-	_, port, _ := net.SplitHostPort(m.addr)
-	_, bus, _ := strings.Cut(m.do("CLUSTER NODES"), m.addr+"@")
-	m.config.Port, _ = strconv.Atoi(port)
-	_, _ = fmt.Sscanf(bus, "%d", &m.config.Cluster.Port)
+// withKeptPorts adds reserved ports to a change, which may be nil, so that a node restarts at its
+// old address. A port that the kernel chose may go to any client while the node is down.
+func withKeptPorts(t *testing.T, change func(*server.Config)) func(*server.Config) {
+	return func(c *server.Config) {
+		c.Port = suite.Port(t)
+		if change != nil {
+			change(c)
+		}
+	}
 }
 
 func (m *member) id() string { return m.do("CLUSTER MYID")[5:45] }
@@ -113,10 +114,9 @@ func TestRaftWipedPrimary(t *testing.T) {
 	suite.Long(t)
 	suite.Race(t)
 	t.Parallel()
-	a, b, _ := startThree(t, nil)
+	a, b, _ := startThree(t, withKeptPorts(t, nil))
 	replicate(t, b, a)
 	old := a.id()
-	a.keepPorts()
 	a.stop()
 	a.config.Dir = t.TempDir()
 	a.start(t)
