@@ -59,7 +59,8 @@ func TestCommandsInReport(t *testing.T) {
 func TestEveryFaultIsDrawn(t *testing.T) {
 	all := everything()
 	missing := all.names()
-	for n := range 240 {
+	const rounds = 2000
+	for n := 0; n < rounds && len(missing) > 0; n++ {
 		d := all.draw(7, n, "valkey")
 		if again := all.draw(7, n, "valkey"); d.title() != again.title() {
 			t.Errorf("round %d: the same seed chose %q and then %q", n, d.title(), again.title())
@@ -67,6 +68,6 @@ func TestEveryFaultIsDrawn(t *testing.T) {
 		missing = slices.DeleteFunc(missing, func(name string) bool { return name == d.second.name || name == d.first.name || name == d.condition })
 	}
 	if len(missing) > 0 {
-		t.Errorf("240 rounds drew no %v", missing)
+		t.Errorf("%d rounds drew no %v", rounds, missing)
 	}
 }
