@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"slotbench/internal/base/lists"
 )
 
 var (
@@ -29,8 +31,8 @@ func TestPagesHaveTitles(t *testing.T) {
 func TestREADMELinksToEveryPage(t *testing.T) {
 	readme := read(t, "../README.md")
 	for _, page := range Pages() {
-		if !strings.Contains(readme, "](docs/"+page.Name+".md)") {
-			t.Errorf("README.md does not link to docs/%s.md", page.Name)
+		if !strings.Contains(readme, "](docs/"+page.Path+")") {
+			t.Errorf("README.md does not link to docs/%s", page.Path)
 		}
 	}
 }
@@ -38,10 +40,7 @@ func TestREADMELinksToEveryPage(t *testing.T) {
 // TestRelativeLinksExist follows the relative links of the manual and of the
 // pages at the top of the repository, including links to headings.
 func TestRelativeLinksExist(t *testing.T) {
-	files, err := filepath.Glob("*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	files := lists.Map(Pages(), func(page Page) string { return page.Path })
 	top, err := filepath.Glob("../*.md")
 	if err != nil {
 		t.Fatal(err)

@@ -15,7 +15,7 @@ const terminalWidth = 80
 
 var (
 	link      = regexp.MustCompile(`\[([^\]]+)\]\(([^)\s]+)\)`)
-	topic     = regexp.MustCompile(`^([a-z-]+)\.md(?:#.*)?$`)
+	topic     = regexp.MustCompile(`^(?:reference/|\.\./)?([a-z-]+)\.md(?:#.*)?$`)
 	listItem  = regexp.MustCompile(`^( *)(?:- |\d+\. )`)
 	separator = regexp.MustCompile(`^\|[-:| ]+\|$`)
 )

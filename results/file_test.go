@@ -183,7 +183,7 @@ func TestListsOfNumbersStandOnOneLine(t *testing.T) {
 // TestFormatNamesEveryField checks that record-format.md names every field of
 // the record.
 func TestFormatNamesEveryField(t *testing.T) {
-	text, err := os.ReadFile("../docs/record-format.md")
+	text, err := os.ReadFile("../docs/reference/record-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}

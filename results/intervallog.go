@@ -14,7 +14,7 @@ import (
 // IntervalsFile is the name of the file in a run's folder that grows during the measurement.
 const IntervalsFile = "intervals.jsonl"
 
-// intervalsVersion is the version of that file's format (docs/record-format.md).
+// intervalsVersion is the version of that file's format (docs/reference/record-format.md).
 const intervalsVersion = 1
 
 // logHeader is the first line of an IntervalsFile.

@@ -1,5 +1,5 @@
 // Package results defines the run record, which holds the measurements of a run,
-// and its file format (docs/record-format.md). Its Recorder counts and times the
+// and its file format (docs/reference/record-format.md). Its Recorder counts and times the
 // requests of a load's workers. The package opens no socket and starts no
 // goroutine.
 //

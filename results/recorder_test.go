@@ -37,7 +37,7 @@ func ended(due, lag, wait, service int64, status request.Status) *request.Reques
 }
 
 // TestEndings checks which counters and histograms include a request. That depends on
-// how the request ended, as docs/record-format.md describes.
+// how the request ended, as docs/reference/record-format.md describes.
 func TestEndings(t *testing.T) {
 	type row struct {
 		status              request.Status

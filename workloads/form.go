@@ -16,7 +16,7 @@ import (
 //	ZADD {key} [{score} {member}]
 //
 // Words are separated by spaces. The part in brackets is repeated as often as
-// the operation's count requires. docs/workload-format.md lists the
+// the operation's count requires. docs/reference/workload-format.md lists the
 // placeholders.
 
 // formPlaceholders holds the names of the placeholders of forms, which are written

@@ -10,7 +10,7 @@ import (
 // TestFormatIsDocumented checks that the example in the manual is valid, and
 // that the page names every field and command.
 func TestFormatIsDocumented(t *testing.T) {
-	data, err := os.ReadFile("../docs/workload-format.md")
+	data, err := os.ReadFile("../docs/reference/workload-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -112,7 +112,7 @@ func TestEveryCommandIsListed(t *testing.T) {
 }
 
 func TestEveryReport(t *testing.T) {
-	manual := readFile(t, "../../docs/reports.md")
+	manual := readFile(t, "../../docs/reference/reports.md")
 	golden, err := filepath.Abs("testdata/reports")
 	if err != nil {
 		t.Fatal(err)

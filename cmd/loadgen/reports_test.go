@@ -143,7 +143,7 @@ func enterStoredResults(t *testing.T) {
 
 // TestEveryCommandReports walks all commands, and checks each format of their results.
 func TestEveryCommandReports(t *testing.T) {
-	manual, err := os.ReadFile(filepath.Join("..", "..", "docs", "reports.md"))
+	manual, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "reports.md"))
 	goldens, pathErr := filepath.Abs(filepath.Join("testdata", "reports"))
 	if err := errors.Join(err, pathErr); err != nil {
 		t.Fatal(err)

@@ -19,7 +19,7 @@ import (
 
 // CSV writes a header and one line for each record. A column's name is the path
 // of its field in the JSON. The columns depend only on the schema;
-// docs/record-format.md lists them.
+// docs/reference/record-format.md lists them.
 func CSV(w io.Writer, records ...*results.Record) error {
 	lines := [][]string{output.Flatten[results.Record](recordColumns, nil).Names()}
 	for _, rec := range records {

@@ -3,7 +3,7 @@
 // externally configured cluster or a single node that emulates a cluster.
 //
 // The tests use nodes that replay replies recorded from Dragonfly v1.40.1.
-// docs/dragonfly.md says what was tried on a real one.
+// docs/reference/dragonfly.md says what was tried on a real one.
 package dragonfly
 
 import (

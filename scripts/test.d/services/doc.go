@@ -1,4 +1,4 @@
 // Package services tests loadgen and analyze against servers as people have them: imitations
 // of managed services, real proxies and look-alikes, replicas, and users with few rights.
-// docs/managed-services.md states the results. The package has only tests.
+// docs/reference/managed-services.md states the results. The package has only tests.
 package services

@@ -31,7 +31,7 @@ func TestReport(t *testing.T) {
 		}
 		outputs[format] = out.String()
 	}
-	manual, err := os.ReadFile("../../../../docs/reports.md")
+	manual, err := os.ReadFile("../../../../docs/reference/reports.md")
 	if err != nil {
 		t.Fatal(err)
 	}
