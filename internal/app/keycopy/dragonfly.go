@@ -145,7 +145,7 @@ func checkDragonflyFile(ctx context.Context, in io.ReaderAt) (rdb.DragonflyInfo,
 		switch {
 		case about.Version == "":
 			return about, nil
-		case errors.Is(err, io.EOF) && keys == 0 && about.Files > 0:
+		case errors.Is(err, io.EOF) && keys == 0 && about.Shards > 0:
 			return about, rdb.ErrSummary
 		case errors.Is(err, io.EOF):
 			return about, nil

@@ -476,7 +476,7 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 	s.addThirds(workers)
 	in.note.UnpackBusy = file.Waited()
 	if err == nil && in.note.Lines+counter.line == in.headerLines {
-		if strings.HasSuffix(p.name, "-summary.dfs") || in.note.Dump.Dragonfly.Files > 0 {
+		if strings.HasSuffix(p.name, "-summary.dfs") || in.note.Dump.Dragonfly.Shards > 0 {
 			err = rdb.ErrSummary
 		}
 		in.note.Notices.Addf(EmptyInput, "holds no keys")

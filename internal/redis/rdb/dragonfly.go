@@ -172,7 +172,8 @@ func (s *Skimmer) keyFlags() {
 type DragonflyInfo struct {
 	Version  string // "" if Dragonfly has not written the file
 	Snapshot bool   // the file is part of such a snapshot
-	Files    int    // in a summary, the number of files with keys; otherwise 0
+	Shards   int    // the number of files with keys, which only the summary has; 0 if unknown
+	Shard    int    // the shard whose file is being read
 }
 
 // note records an auxiliary field, if it is one of Dragonfly's.
@@ -184,7 +185,9 @@ func (d *DragonflyInfo) note(name, value string) {
 		d.Snapshot = true
 	case "shard-count":
 		d.Snapshot = true
-		d.Files, _ = strconv.Atoi(value)
+		d.Shards, _ = strconv.Atoi(value)
+	case "shard-id":
+		d.Shard, _ = strconv.Atoi(value)
 	}
 }
 

@@ -107,6 +107,7 @@ type SlotImport struct {
 // Entry describes a key without its value.
 type Entry struct {
 	DB       int
+	Shard    int    // the thread that held the key, if Info has Dragonfly.Shards
 	Key      []byte // valid until the next call
 	Kind     Kind
 	Encoding Encoding // the encoding on the server version that wrote the file

@@ -21,6 +21,7 @@ func (s *Skimmer) value(t Type) {
 	s.key = append(s.key[:0], s.w.string()...)
 	e := &s.entry
 	e.Key = s.key
+	e.Shard = s.info.Dragonfly.Shard
 	if s.w.err != nil {
 		s.key = s.key[:0] // the key is incomplete
 		return
