@@ -66,6 +66,9 @@ type Product struct {
 
 	OnDisk    bool // it has no maxmemory, and evicts nothing; MEMORY USAGE is a guess at the space on disk
 	CacheMode bool // it has cache_mode in place of maxmemory-policy, and then evicts below maxmemory
+	// KeysByThread means that each key belongs to one of the thread_count threads of its INFO;
+	// see package keythread.
+	KeysByThread bool
 	// MaxTTL is the longest time to live. The server shortens a longer one without an
 	// error. 0 means no limit.
 	MaxTTL time.Duration
@@ -92,7 +95,7 @@ var All = []Product{
 	{
 		Name: "dragonfly", Title: "Dragonfly", Probe: []any{"DFLYCLUSTER", "SLOT-MIGRATION-STATUS"},
 		ListsEmptyDatabases: true, UnpaddedMicroseconds: true, LagInEntries: true,
-		CacheMode: true, MaxTTL: (1<<28 - 1) * time.Second, KeyOverheadBytes: 36,
+		CacheMode: true, MaxTTL: (1<<28 - 1) * time.Second, KeyOverheadBytes: 36, KeysByThread: true,
 		DflyCluster: true,
 	},
 	{Name: "kvrocks", Title: "Kvrocks", CountsKeysOnDemand: true, OnDisk: true},

@@ -25,3 +25,11 @@ func (f Info) ActiveTime() (sum time.Duration) {
 	}
 	return sum
 }
+
+// Threads returns the number of threads of a server that divides its keys among them, or 0.
+func (f Info) Threads() int {
+	if !f.Traits().KeysByThread {
+		return 0
+	}
+	return int(max(0, f.Int("thread_count")))
+}
