@@ -1,4 +1,4 @@
-# The three programs in one image; docs/installing.md shows how to use it.
+# The three programs in one image; docs/first-ten-minutes.md shows how to use it.
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY . .

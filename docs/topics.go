@@ -22,6 +22,8 @@ var subjects = map[string]string{
 	"csv": "reports", "markdown": "reports", "formats": "reports", "notices": "reports",
 	"ci": "gates", "ci-example": "gates", "gate": "gates", "slo": "gates", "exit-codes": "gates",
 	"tls": "connecting", "password": "connecting",
+	"installing": "first-ten-minutes", "troubleshooting": "reading-results", "glossary": "reading-results",
+	"latency-against-load": "capacity-and-costs", "sweeping": "comparing-runs", "trends": "gates",
 	"offered-load": "load-generation", "own-commands": "load-generation", "soak": "load-generation",
 	"part-format": "keyset-analysis",
 	"elasticache": "managed-services", "kubernetes": "managed-services", "acl": "managed-services",

@@ -24,7 +24,7 @@ import (
 // Schema is the version of the JSON of a History.
 const Schema = 1
 
-// History is all that trend has found. docs/trends.md describes its JSON.
+// History is all that trend has found. docs/reference/record-format.md describes its JSON.
 type History struct {
 	Schema int                  `json:"schema"`
 	Series []Series             `json:"lines"` // the series with the newest run comes first
