@@ -78,7 +78,8 @@ analyze recognises the format of an input by its content, never by its name;
               over several lines, as jq prints them
   rdb         an RDB file of Redis (to 8.10) or Valkey (to 10), with types,
               encodings and times to live. A model of the server's memory gives
-              the bytes
+              the bytes. Also a snapshot of Dragonfly: its folder, or its
+              NAME-summary.dfs
   aof         an append-only file or its folder: the keys that remain after its
               commands, with types, and bytes from the same model. Commands
               count as operations

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/term"
 
+	"slotbench/internal/keys/dfs"
 	"slotbench/internal/redis/walk"
 	"slotbench/internal/text/human"
 )
@@ -147,7 +148,7 @@ func totalBytes(inputs []string) int64 {
 		if name == "-" || err != nil || !info.Mode().IsRegular() {
 			return -1
 		}
-		total += info.Size()
+		total += info.Size() + dfs.ShardBytes(name)
 	}
 	return total
 }

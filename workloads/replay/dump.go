@@ -8,6 +8,7 @@ import (
 	"io"
 	"strconv"
 
+	"slotbench/internal/keys/dfs"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
@@ -45,7 +46,11 @@ func (o *Options) walkDumps(ctx context.Context, v dumpVisitor) error {
 	if o.Survey == nil || o.ReadOnly {
 		return nil
 	}
-	for _, name := range o.Files {
+	files, err := dfs.Group(o.Files)
+	if err != nil {
+		return err
+	}
+	for _, name := range files {
 		err := o.eachFile(ctx, name, func(name string, file *bufio.Reader) error {
 			if !isDump(file) {
 				return nil
@@ -64,6 +69,11 @@ func (o *Options) walkDumps(ctx context.Context, v dumpVisitor) error {
 
 func (o *Options) readDump(ctx context.Context, name string, in io.Reader, v dumpVisitor) error {
 	file := rdb.NewSkimmer(in, true)
+	end, err := dfs.Attach(file, name, nil)
+	if err != nil {
+		return err
+	}
+	defer end()
 	file.Library = v.library
 	if v.values {
 		file.KeepWhole()

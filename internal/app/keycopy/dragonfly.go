@@ -4,7 +4,6 @@
 package keycopy
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"slotbench/internal/keys/dfs"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
@@ -133,24 +133,26 @@ func lacksFunctions(err error) bool {
 	return strings.Contains(err.Error(), "wrong number of arguments for 'function' command")
 }
 
-// checkDragonflyFile reads a whole file if Dragonfly wrote it, because its files
-// have no checksum. It returns what the file says about itself, and an error
-// unless all its keys can be read.
-func checkDragonflyFile(ctx context.Context, in io.ReaderAt) (rdb.DragonflyInfo, error) {
-	s := rdb.NewSkimmer(bufio.NewReader(io.NewSectionReader(in, 0, math.MaxInt64)), false)
-	s.Pulse = func(int64) error { return context.Cause(ctx) }
-	for keys := 0; ; keys++ {
-		_, err := s.Next()
-		about := s.Info().Dragonfly
-		switch {
-		case about.Version == "":
-			return about, nil
-		case errors.Is(err, io.EOF) && keys == 0 && about.Shards > 0:
-			return about, rdb.ErrSummary
-		case errors.Is(err, io.EOF):
-			return about, nil
-		case err != nil:
-			return about, fmt.Errorf("%w. Nothing of it was copied", err)
-		}
+// checkDragonflyFile reads a whole file or snapshot if Dragonfly wrote it, because its
+// files have no checksum. It returns what the file says about itself, and an error
+// unless all its keys can be read. For any other file, it returns nil.
+func checkDragonflyFile(ctx context.Context, in io.ReaderAt, path string) (*rdb.DragonflyInfo, error) {
+	header, _ := rdb.ReadHeader(io.NewSectionReader(in, 0, math.MaxInt64)) // either check finds the error again
+	if header.Dragonfly.Version == "" && !dfs.FileName.MatchString(path) {
+		return nil, nil
 	}
+	s := rdb.NewSkimmer(io.NewSectionReader(in, 0, math.MaxInt64), false)
+	s.Pulse = func(int64) error { return context.Cause(ctx) }
+	end, err := dfs.Attach(s, path, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer end()
+	for err == nil {
+		_, err = s.Next()
+	}
+	if !errors.Is(err, io.EOF) {
+		return nil, fmt.Errorf("%w. Nothing of it was copied", err)
+	}
+	return &header.Dragonfly, nil
 }

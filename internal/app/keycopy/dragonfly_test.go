@@ -90,10 +90,10 @@ func TestFilesOfDragonfly(t *testing.T) {
 		{"RDB", head + key + end, ""},
 		{"no keys", head + end, ""},
 		{"summary", head + "\xfa\x0bshard-count\xc0\x01" + end, rdb.ErrSummary.Error()},
-		{"compressed keys", head + "\xca\x05bytes" + end, "SAVE RDB"},
+		{"damaged frame", head + key + "\xca\x05bytes" + end, "Nothing of it was copied"},
 		{"cut off", head + key + key[:3], "Nothing of it was copied"},
 	} {
-		_, err := checkDragonflyFile(context.Background(), strings.NewReader(c.file))
+		_, err := checkDragonflyFile(context.Background(), strings.NewReader(c.file), "dump.rdb")
 		if (err == nil) != (c.says == "") || err != nil && !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: error %v, want %q", c.name, err, c.says)
 		}
@@ -114,5 +114,15 @@ func TestShortenedTTLs(t *testing.T) {
 	cut.note([]byte("far"), 0, latest)
 	if found := judgeDone(&facts{cut: cut.tally()}); len(found) != 0 {
 		t.Errorf("findings %+v after the expiry was removed, want none", found)
+	}
+}
+
+// TestCopyOfASnapshot copies keys of several threads, and values that are in pieces.
+func TestCopyOfASnapshot(t *testing.T) {
+	target := start(t)
+	snapshot := File("../../redis/rdb/testdata/snapshots/lz4-default/dump-summary.dfs")
+	s := mustCopy(t, snapshot, target.nodes(), Options{Verify: true, Kinds: []rdb.Kind{rdb.List, rdb.SortedSet}})
+	if s.Verified.Same != 6 || target.Text("EXISTS", "list:big", "list:long", "list:small", "zset:long", "zset:small", "geo") != "6" {
+		t.Errorf("%d keys copied, %+v; want 3 lists and 3 sorted sets", s.Keys, s.Verified)
 	}
 }

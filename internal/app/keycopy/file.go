@@ -10,16 +10,18 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
+	"slotbench/internal/keys/dfs"
 	"slotbench/internal/redis/rdb"
 )
 
 // file is an RDB file as a source.
 type file struct{ path string }
 
-// File returns a source with the keys of an RDB file. A copy verifies the
-// checksum of the file before it writes anything.
+// File returns a source with the keys of an RDB file, or of the Dragonfly snapshot
+// whose summary it is. A copy verifies the file before it writes anything.
 func File(path string) Source { return file{path} }
 
 func (f file) Names() []string { return []string{filepath.Base(f.path)} }
@@ -38,18 +40,20 @@ func (f file) read(ctx context.Context, c *copying) error {
 		return err
 	}
 	defer in.Close()
-	dragonfly, err := checkDragonflyFile(ctx, in)
-	if err == nil && dragonfly.Version == "" {
+	dragonfly, err := checkDragonflyFile(ctx, in, f.path)
+	if err == nil && dragonfly == nil {
 		err = f.check(ctx, in)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", f.path, err)
 	}
-	if dragonfly.Snapshot {
-		c.warn(fileOfOneThread.New(f.path + " has only the keys of one thread of Dragonfly: copy each numbered file of the snapshot"))
+	if dragonfly != nil {
+		if why := dfs.Incomplete(f.path, *dragonfly); why != "" {
+			c.warn(fileOfOneThread.New(f.path + " " + why))
+		}
 	}
 	if info, err := in.Stat(); err == nil {
-		c.count.Expected.Store(info.Size())
+		c.count.Expected.Store(info.Size() + dfs.ShardBytes(f.path))
 	}
 	if err := f.keys(ctx, c, in); err != nil {
 		return fmt.Errorf("%s: %w", f.path, err)
@@ -126,11 +130,17 @@ func skimDump(in io.ReaderAt) (int64, error) {
 func (f file) keys(ctx context.Context, c *copying, in io.Reader) error {
 	s := rdb.NewSkimmer(bufio.NewReader(in), false)
 	s.KeepWhole()
+	var shardBytes atomic.Int64
+	end, err := dfs.Attach(s, f.path, &shardBytes)
+	if err != nil {
+		return err
+	}
+	defer end()
 	sink := c.newSink(ctx)
 	var payload []byte
 	for {
 		e, err := s.Next()
-		c.count.Seen.Store(s.Offset())
+		c.count.Seen.Store(max(s.Offset(), shardBytes.Load()))
 		if errors.Is(err, io.EOF) {
 			return sink.end()
 		}

@@ -49,7 +49,7 @@ func FindFileLog(path string) (l *FileLog, is bool, err error) {
 			found = append(found, names...)
 		}
 		if len(found) != 1 {
-			return nil, true, fmt.Errorf("%s: want a folder with exactly one append-only file manifest, found %d", path, len(found))
+			return nil, true, fmt.Errorf("%s: want a folder with a Dragonfly snapshot or exactly one append-only file manifest, found %d", path, len(found))
 		}
 		path = found[0]
 	}

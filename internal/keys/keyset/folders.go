@@ -1,11 +1,13 @@
 package keyset
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
 
+	"slotbench/internal/keys/dfs"
 	"slotbench/internal/redis/aof"
 )
 
@@ -13,7 +15,7 @@ import (
 // expression that matches any file decides, so that lists next to RDB files are not
 // read as well.
 var folderInputs = []*regexp.Regexp{
-	regexp.MustCompile(`(?i)(\.rdb|-\d+\.dfs)(\.(gz|zst|xz|bz2|lz4))?$`),
+	regexp.MustCompile(dfs.FileName.String() + `|(?i)\.rdb(\.(gz|zst|xz|bz2|lz4))?$`),
 	regexp.MustCompile(`(?i)\.aof\.manifest$`),
 	regexp.MustCompile(`(?i)\.part$`),
 	regexp.MustCompile(`(?i)\.(csv|tsv|jsonl)(\.(gz|zst|xz|bz2|lz4))?$`),
@@ -22,6 +24,19 @@ var folderInputs = []*regexp.Regexp{
 // notAnInput matches hidden files, a dump that a server is still writing, and the
 // first file of an append-only folder.
 var notAnInput = regexp.MustCompile(`^\.|^temp-[\d.]+rdb$|\.\d+\.base\.rdb$`)
+
+// expandInputs returns the inputs with the files of each folder, and with one file for each
+// snapshot of Dragonfly.
+func expandInputs(inputs []string) (files []string, err error) {
+	for _, name := range inputs {
+		own, err := FilesOf(name)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		files = append(files, own...)
+	}
+	return dfs.Group(files)
+}
 
 // FilesOf returns the inputs in a folder and its subfolders. For a folder without
 // any, an append-only folder and every other input, it returns the name itself.

@@ -229,18 +229,6 @@ func FuzzReadAnything(f *testing.F) {
 	})
 }
 
-// TestSummaryOfASnapshot reads the summary file of a Dragonfly snapshot, which
-// contains no keys.
-func TestSummaryOfASnapshot(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "snap-summary.dfs")
-	if err := os.WriteFile(path, []byte(tinyDump(0)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := Read(context.Background(), []string{path}, Options{}); err == nil || !strings.Contains(err.Error(), "SAVE RDB") {
-		t.Errorf("got %v, want an error that recommends SAVE RDB", err)
-	}
-}
-
 // TestDumpOfUnknownVersion reads a dump with an unknown type. The keys before
 // it must be reported, and the report must be marked as partial.
 func TestDumpOfUnknownVersion(t *testing.T) {

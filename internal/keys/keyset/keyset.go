@@ -20,7 +20,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -274,15 +273,10 @@ func (s *Summary) MayReplicate() bool {
 func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 	o.setDefaults()
 	s := &Summary{Tags: newTags(&o), Since: slices.Clone(o.Since), parts: parts{names: map[string]string{}}}
-	var files []string
-	for _, name := range inputs {
-		own, err := FilesOf(name)
-		if err != nil {
-			return s, fmt.Errorf("%s: %w", name, err)
-		}
-		files = append(files, own...)
+	inputs, err := expandInputs(inputs)
+	if err != nil {
+		return s, err
 	}
-	inputs = files
 	if len(inputs) > 1 {
 		s.prints = &fingerprints{}
 	}
@@ -298,7 +292,6 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 		workers[i] = newWorker(&o)
 	}
 	var failures []error
-	var err error
 	if o.before, err = readSnapshot(ctx, o.Since, &o); err != nil {
 		return s, fmt.Errorf("the earlier slot statistics: %w", err)
 	}
@@ -476,9 +469,6 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 	s.addThirds(workers)
 	in.note.UnpackBusy = file.Waited()
 	if err == nil && in.note.Lines+counter.line == in.headerLines {
-		if strings.HasSuffix(p.name, "-summary.dfs") || in.note.Dump.Dragonfly.Shards > 0 {
-			err = rdb.ErrSummary
-		}
 		in.note.Notices.Addf(EmptyInput, "holds no keys")
 	}
 	if in.log != nil && p.log == nil {

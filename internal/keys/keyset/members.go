@@ -35,7 +35,7 @@ func membersOf(name string) ([]member, error) {
 	case info.IsDir():
 		lists, err := filepath.Glob(filepath.Join(name, "*"+aof.ManifestSuffix))
 		if err != nil || len(lists) == 0 {
-			return nil, errors.New("a directory without *.rdb, *.part, *.csv or *" + aof.ManifestSuffix + ": name the files")
+			return nil, errors.New("a directory without *.rdb, *.dfs, *.part, *.csv or *" + aof.ManifestSuffix + ": name the files")
 		}
 		if len(lists) > 1 {
 			return nil, fmt.Errorf("several append-only file manifests: name one of %s", strings.Join(lists, ", "))

@@ -31,6 +31,7 @@ var (
 	SharedAddress       = notice.Define("shared_address", notice.Warning)
 	OnlyFindings        = notice.Define("only_findings", notice.Warning, MetricKeys, MetricMemory)
 	RDBCommands         = notice.Define("rdb_commands_left_out", notice.Warning, MetricKeys, MetricMemory)
+	PartOfSnapshot      = notice.Define("part_of_snapshot", notice.Warning)
 	ModuleSizes         = notice.Define("module_sizes", notice.Warning, MetricMemory)
 	OtherProduct        = notice.Define("sizes_of_other_product", notice.Warning, MetricMemory)
 	OtherTopology       = notice.Define("sizes_of_other_topology", notice.Warning, MetricMemory)

@@ -11,6 +11,7 @@ import (
 	"os"
 	"sync/atomic"
 
+	"slotbench/internal/keys/dfs"
 	"slotbench/internal/keys/unpack"
 )
 
@@ -74,6 +75,10 @@ func eachFile(ctx context.Context, p member, o *Options, read func(member, *unpa
 			failures = append(failures, err)
 			break
 		}
+		if dfs.FileName.MatchString(file.Name) {
+			failures = append(failures, fmt.Errorf("%s: part of a Dragonfly snapshot: unpack the archive and name the folder", file.Name))
+			break
+		}
 		own := p
 		if file.Name != "" {
 			own.name += ":" + file.Name
@@ -98,7 +103,7 @@ func open(p member, file *unpack.File, o *Options) (*input, error) {
 	format, text, onDisk, skip := o.Format, file.Reader, file.OnDisk, 0
 	if format != Raw && format != NUL {
 		text, skip = unpack.TextReader(file.Reader, sniffBytes)
-		if text != file.Reader {
+		if text != file.Reader || dfs.IsSummary(p.name) {
 			onDisk = nil
 		}
 	}

@@ -31,8 +31,12 @@ type origin struct {
 // origins holds the inputs that count, by replication id or by address.
 type origins map[string]*origin
 
-// replicationID returns the id that a primary shares with its replicas, or "".
+// replicationID returns the id that a primary shares with its replicas, or "". A
+// snapshot of Dragonfly has only an id that it shares with its copies.
 func replicationID(dump *rdb.Info) string {
+	if dump.Dragonfly.Shards > 0 {
+		return dump.Dragonfly.SnapshotID
+	}
 	if strings.Trim(dump.ReplicationID, "0") == "" {
 		return ""
 	}
@@ -66,6 +70,9 @@ func (all origins) claim(name string, dump rdb.Info) error {
 	if other == nil {
 		all[id] = &origin{name, dump, true}
 		return nil
+	}
+	if dump.Dragonfly.Shards > 0 {
+		return duplicateError("it is a copy of the snapshot " + other.name)
 	}
 	why := fmt.Sprintf("it has the replication id of %s, so it is a replica or another copy of the same keys", inputName(other.name))
 	const notableSeconds = 600

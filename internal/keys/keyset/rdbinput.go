@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/keys/dfs"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/human"
@@ -71,8 +72,17 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 	d.skimmer.Cluster = o.ClusterMode
 	d.skimmer.As = o.As
 	d.skimmer.Allocated = o.Allocated
-	err := d.read(ctx, workers)
+	end, err := dfs.Attach(d.skimmer, in.note.Name, o.Progress)
+	if err != nil {
+		return err
+	}
+	defer end()
+	err = d.read(ctx, workers)
 	in.note.Dump = d.skimmer.Info()
+	if why := dfs.Incomplete(in.note.Name, in.note.Dump.Dragonfly); why != "" {
+		in.note.Notices.Add(PartOfSnapshot.New(why))
+		in.note.Dump.UsedMemory = 0 // it is that of all threads
+	}
 	in.note.Lines = d.keys
 	in.note.Period = moment(in.note.Dump.CreatedUnix * 1e6)
 	if n := in.note.Dump.ModuleValues; n > 0 {
@@ -84,7 +94,7 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 			human.Counted(n, "command"))
 	}
 	if in.note.Dump.Dragonfly.Version != "" {
-		in.note.Notices.Addf(OtherProduct, "Dragonfly wrote this RDB file: the sizes are those that the keys would have on Redis %s", in.note.Dump.Server)
+		in.note.Notices.Addf(OtherProduct, "Dragonfly wrote this file: the sizes are those that the keys would have on Redis %s", in.note.Dump.Server)
 	}
 	d.endDB(0)
 	w := workers[0]
@@ -100,24 +110,20 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 func AreDumps(ctx context.Context, inputs []string) bool {
 	var o Options
 	o.setDefaults()
-	for _, name := range inputs {
-		files, err := FilesOf(name)
-		if err != nil || slices.ContainsFunc(files, func(file string) bool { return formatOf(ctx, file, o) != RDB }) {
-			return false
-		}
-	}
-	return true
+	files, err := expandInputs(inputs)
+	return err == nil && !slices.ContainsFunc(files, func(file string) bool { return formatOf(ctx, file, o) != RDB })
 }
 
 // header returns what an RDB file says before its first key. It reports false if there
-// is no key.
+// is no key, and the file is no summary of a snapshot.
 func (in *input) header() (rdb.Info, bool) {
 	skimmer := rdb.NewMemorySkimmer(in.data)
 	if in.data == nil {
 		skimmer = rdb.NewSkimmer(in.reader, false)
 	}
+	defer skimmer.Close()
 	_, err := skimmer.Next()
-	return skimmer.Info(), err == nil
+	return skimmer.Info(), err == nil || errors.Is(err, rdb.ErrSummary)
 }
 
 // read reads the file to its end.

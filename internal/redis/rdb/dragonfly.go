@@ -2,7 +2,6 @@ package rdb
 
 import (
 	"errors"
-	"strconv"
 
 	"slotbench/internal/redis/resp"
 )
@@ -166,30 +165,3 @@ func (s *Skimmer) keyFlags() {
 		s.w.skip(4)
 	}
 }
-
-// DragonflyInfo is what a file of Dragonfly says about itself. Its own snapshots
-// (.dfs) consist of a file for each thread, and a summary without keys.
-type DragonflyInfo struct {
-	Version  string // "" if Dragonfly has not written the file
-	Snapshot bool   // the file is part of such a snapshot
-	Shards   int    // the number of files with keys, which only the summary has; 0 if unknown
-	Shard    int    // the shard whose file is being read
-}
-
-// note records an auxiliary field, if it is one of Dragonfly's.
-func (d *DragonflyInfo) note(name, value string) {
-	switch name {
-	case "df-ver":
-		d.Version = value
-	case "snapshot-id":
-		d.Snapshot = true
-	case "shard-count":
-		d.Snapshot = true
-		d.Shards, _ = strconv.Atoi(value)
-	case "shard-id":
-		d.Shard, _ = strconv.Atoi(value)
-	}
-}
-
-// ErrSummary is the error for the summary of a snapshot.
-var ErrSummary = errors.New("the summary of a Dragonfly snapshot, which holds no keys: have Dragonfly write an RDB file with SAVE RDB")

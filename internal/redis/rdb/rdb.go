@@ -11,6 +11,7 @@
 //	names.go   kinds and encodings, as named by TYPE and OBJECT ENCODING
 //	skim*.go   whole files: the keys and their memory, without the values
 //	dragonfly.go  the types and opcodes that only Dragonfly has
+//	dfs*.go    Dragonfly's snapshots: several files, compressed frames, values in pieces
 //	memory.go  the memory that values need on a server
 package rdb
 

@@ -163,7 +163,13 @@ type Skimmer struct {
 	entry Entry
 	key   []byte // buffer for the current key
 	start int64  // position of the current entry
+	db    int    // the selected database
 	ended bool
+
+	// For snapshots of Dragonfly.
+	shards shardFiles
+	frame  frame
+	pieces pieces
 
 	sparseLog bool // the current string is a sparse HyperLogLog
 
@@ -192,11 +198,25 @@ func NewSkimmer(in io.Reader, sums bool) *Skimmer {
 // memory. It reads only the necessary bytes, and does not verify the checksum.
 func NewMemorySkimmer(file []byte) *Skimmer { return &Skimmer{w: window{buf: file}} }
 
+// ReadHeader returns what the auxiliary fields at the start of a file say.
+func ReadHeader(in io.Reader) (Info, error) {
+	s := NewSkimmer(in, false)
+	for s.magic(); s.w.byte() == opAux; {
+		s.aux()
+	}
+	return s.info, s.w.err
+}
+
 // Info returns the file's metadata, as far as it has been read.
 func (s *Skimmer) Info() Info { return s.info }
 
 // Offset returns the number of bytes read so far.
-func (s *Skimmer) Offset() int64 { return s.w.offset() }
+func (s *Skimmer) Offset() int64 {
+	if s.frame.open {
+		return s.frame.packed.file.offset()
+	}
+	return s.w.offset()
+}
 
 // Rest returns the data after the end of the file: first the bytes in held,
 // which have already been read, and then the rest of the stream.
@@ -234,42 +254,62 @@ const maxErrorKeyBytes = 100
 // Next returns the next key, or io.EOF at the end of the file. The Entry is
 // valid until the next call.
 func (s *Skimmer) Next() (*Entry, error) {
-	if s.ended {
-		return nil, io.EOF
-	}
-	s.entry = Entry{DB: s.entry.DB}
-	s.start, s.key = s.w.offset(), s.key[:0]
-	if s.start == 0 {
+	s.entry = Entry{DB: s.db}
+	s.key = s.key[:0]
+	if s.Offset() == 0 {
 		s.magic()
 	}
 	for s.w.err == nil {
-		s.start = s.w.offset()
-		op := s.w.byte()
-		if !isOpcode(op) {
-			s.value(Type(op))
-			s.countElement()
-			if s.w.err == nil {
-				return &s.entry, nil
-			}
-			break
-		}
-		s.opcode(op)
-		if s.ended && s.w.err == nil {
+		if s.ended {
 			return nil, io.EOF
 		}
+		if !s.step() {
+			continue
+		}
+		if s.info.Dragonfly.Shards > 0 && s.shards.opened == 0 {
+			s.w.fail(errors.New("a key in the summary of a snapshot"))
+		}
+		if s.countElement(); s.w.err == nil {
+			return &s.entry, nil
+		}
 	}
+	s.Close()
 	return nil, s.failure()
 }
 
-// failure returns the error with its position.
-func (s *Skimmer) failure() error {
-	if stopped, ok := errors.AsType[stop](s.w.err); ok {
-		return stopped.error
+// step reads an opcode or a key. It reports whether the entry is complete.
+func (s *Skimmer) step() bool {
+	if s.frame.open {
+		s.leaveFrame()
 	}
-	return &FormatError{s.start, s.w.offset(), string(s.key[:min(len(s.key), maxErrorKeyBytes)]), s.w.err}
+	if !s.frame.open { // what is in a frame has the frame's position
+		s.start = s.w.offset()
+	}
+	switch op := s.w.byte(); {
+	case isOpcode(op):
+		s.opcode(op)
+		return false
+	case op >= firstOfDragonfly:
+		return s.snapshotOpcode(op)
+	default:
+		s.value(Type(op))
+		return true
+	}
 }
 
-// stop wraps an error returned by Pulse.
+// failure returns the error with its position.
+func (s *Skimmer) failure() (err error) {
+	err = &FormatError{s.start, s.Offset(), string(s.key[:min(len(s.key), maxErrorKeyBytes)]), s.w.err}
+	if stopped, ok := errors.AsType[stop](s.w.err); ok {
+		err = stopped.error
+	}
+	if s.shards.opened > 0 {
+		return fmt.Errorf("%s: %w", s.shards.names[s.shards.opened-1], err)
+	}
+	return err
+}
+
+// stop wraps an error that has no position in the file, such as that of Pulse.
 type stop struct{ error }
 
 // pulseEvery is the number of elements between two calls of Pulse.
@@ -278,14 +318,17 @@ const pulseEvery = 1 << 14
 // countElement counts an element, and calls Pulse from time to time.
 func (s *Skimmer) countElement() {
 	s.sincePulse++
-	if s.sincePulse < pulseEvery {
-		return
+	if s.sincePulse >= pulseEvery {
+		s.pulse()
 	}
+}
+
+func (s *Skimmer) pulse() {
 	s.sincePulse = 0
 	if s.Pulse == nil || s.w.err != nil {
 		return
 	}
-	if err := s.Pulse(s.w.offset()); err != nil {
+	if err := s.Pulse(s.Offset()); err != nil {
 		s.w.fail(stop{err})
 	}
 }
@@ -403,9 +446,11 @@ func (s *Skimmer) opcode(op byte) {
 			w.fail(fmt.Errorf("database %d", db))
 			return
 		}
-		s.entry.DB = int(db)
+		s.db = int(db)
+		s.entry.DB = s.db
 	case opEOF:
 		s.end()
+		s.nextShard()
 	default:
 		w.fail(s.unknown("opcode", op))
 	}
@@ -470,7 +515,7 @@ func (s *Skimmer) aux() {
 	case "aof-base", "aof-preamble":
 		s.info.Preamble = value == "1"
 	default:
-		s.info.Dragonfly.note(name, value)
+		s.dragonflyAux(name, value)
 	}
 }
 

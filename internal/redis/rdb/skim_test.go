@@ -238,7 +238,7 @@ func TestSkimErrors(t *testing.T) {
 		{head().op(byte(typeHashTemplateArrayRef)).texts("k").lengths(4).end(), "template 4, which the file does not have"},
 		{head().op(byte(typeHashTemplateArray)).texts("k").lengths(2).end(), "unknown format 2"},
 		{head().op(byte(typeHashTemplateListpackRef)).texts("k", pack(0)).end(), "without its template"},
-		{head().op(202).texts("k").end(), "SAVE RDB"},
+		{head().op(202).texts("k").end(), "opcode 202"},
 		{newDumpFile("VALKEY080").op(byte(typeHashListpackExpiring)).texts("k").end(), "which Valkey 80 does not have"},
 		{head().op(opFunctionOld).end(), "opcode 246"},
 		{head().op(byte(typeModule)).texts("k").lengths(1).end(), "only the module can read"},

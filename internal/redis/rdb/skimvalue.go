@@ -8,16 +8,8 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// The opcodes from firstOfSnapshot up to firstOpcode only exist in Dragonfly's
-// own snapshots, not in RDB files.
-const firstOfSnapshot = 200
-
 // value reads a key and skips its value.
 func (s *Skimmer) value(t Type) {
-	if t >= firstOfSnapshot {
-		s.w.fail(fmt.Errorf("opcode %d, which only Dragonfly's own snapshots (.dfs) have: have Dragonfly write an RDB file with SAVE RDB", t))
-		return
-	}
 	s.key = append(s.key[:0], s.w.string()...)
 	e := &s.entry
 	e.Key = s.key

@@ -343,6 +343,14 @@ func (w *window) many(n uint64) []byte {
 	return w.long
 }
 
+// fixed32 reads an unsigned little-endian number of four bytes.
+func (w *window) fixed32() uint64 {
+	if p := w.bytes(4); p != nil {
+		return uint64(binary.LittleEndian.Uint32(p))
+	}
+	return 0
+}
+
 // fixed64 reads a little-endian number of eight bytes: a timestamp, a checksum,
 // or the bits of a score.
 func (w *window) fixed64() int64 {

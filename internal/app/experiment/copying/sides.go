@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/app/keycopy"
+	"slotbench/internal/keys/dfs"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/targets/redis"
 )
@@ -14,7 +15,7 @@ import (
 // Source is where a copy gets its keys. Exactly one field is set.
 type Source struct {
 	URL      string           // of running servers
-	dump     string           // path of an RDB file
+	dump     string           // path of an RDB file, or of the summary of a Dragonfly snapshot
 	aof      *keycopy.FileLog // an append-only file
 	snapshot keycopy.Source   // the values that earlier copies have replaced
 }
@@ -26,7 +27,13 @@ func (s Source) IsFile() bool { return s.dump != "" || s.aof != nil }
 // that name, or else running servers.
 func ParseSource(text string) (Source, error) {
 	log, isLog, err := keycopy.FindFileLog(text)
-	switch {
+	switch summary, unusable := dfs.Find(text); {
+	case unusable != nil:
+		return Source{}, app.Usagef("source: %w", unusable)
+	case summary != "" && err == nil:
+		return Source{}, app.Usagef("source %s has a Dragonfly snapshot and an append-only file: name %s, or the manifest", text, summary)
+	case summary != "":
+		return Source{dump: summary}, nil
 	case err != nil:
 		return Source{}, app.Usagef("source: %w", err)
 	case isLog:
