@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/keys/accesses"
 	"slotbench/internal/keys/hitcurve"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/caching"
 	"slotbench/internal/keys/unpack"
 	"slotbench/internal/load/recording"
@@ -117,7 +118,7 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 		return err
 	}
 	for _, in := range o.report.Inputs {
-		p.inputs = append(p.inputs, keyset.Note{Name: in.Name})
+		p.noteInputs([]keyset.Note{{Name: in.Name}})
 	}
 	if ctx.Err() != nil { // what was read is still simulated; a second signal ends the program
 		ctx = context.WithoutCancel(ctx)
@@ -126,6 +127,9 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 		if err := p.readDumps(ctx, o, dumps, recorder.AddDumped); err != nil {
 			return errors.Join(flaws, err)
 		}
+	}
+	if o.report.Unmodelled = report.Unmodelled(p.inputs); o.report.Unmodelled != "" {
+		o.report.Observed = nil // its memory can neither test nor adjust the model
 	}
 	p.doubtTraffic(o, owners != nil)
 	sample, err := o.finish(recorder)

@@ -21,6 +21,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/base/process"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/gate"
@@ -49,7 +50,7 @@ type program struct {
 	inputs  []keyset.Note // what was read
 	notices notice.List   // about these inputs, until a report or a message has shown them
 
-	recorded []string // the files that stand for the recordings among the inputs
+	recorded map[string]*recording.Recording // the files that stand for the recordings among the inputs
 }
 
 // usageError is an error in the command line.

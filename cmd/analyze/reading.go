@@ -195,7 +195,7 @@ func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, 
 	summary, err := keyset.Read(ctx, inputs, own)
 	watch.stop()
 	summary.AllNodes = p.areRecorded(inputs)
-	p.inputs = append(p.inputs, summary.Inputs...)
+	p.noteInputs(summary.Inputs)
 	p.notices.Add(summary.Notices()...)
 	for _, bad := range summary.Bad {
 		fmt.Fprintf(p.stderr, "analyze: %s, line %d (offset %d): %s: %s\n", bad.Input, bad.Line, bad.Offset, bad.Reason, bad.Text)

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
 )
@@ -95,7 +96,18 @@ func topologyOf(inputs []string) string {
 
 // areRecorded reports whether all files come from recordings, which tell themselves what they lack.
 func (p *program) areRecorded(files []string) bool {
-	return !slices.ContainsFunc(files, func(name string) bool { return !slices.Contains(p.recorded, name) })
+	return !slices.ContainsFunc(files, func(name string) bool { return p.recorded[name] == nil })
+}
+
+// noteInputs keeps inputs for the report. It gives those of a recording their product, which
+// a log or an RDB file that was made with DUMP does not name.
+func (p *program) noteInputs(inputs []keyset.Note) {
+	for i := range inputs {
+		if in := &inputs[i]; p.recorded[in.Name] != nil {
+			in.Product, in.Version = serverinfo.Parse(p.recorded[in.Name].Info()).Product()
+		}
+	}
+	p.inputs = append(p.inputs, inputs...)
 }
 
 // expandRecordings replaces each recording by its files, and keeps its notices for the report.
@@ -111,7 +123,12 @@ func (p *program) expandRecordings(inputs []string, files func(*recording.Record
 		}
 		p.notices.Add(r.Notices.Serious()...)
 		expanded = append(expanded, files(r)...)
-		p.recorded = append(p.recorded, files(r)...)
+		if p.recorded == nil {
+			p.recorded = map[string]*recording.Recording{}
+		}
+		for _, file := range files(r) {
+			p.recorded[file] = r
+		}
 	}
 	return expanded, nil
 }

@@ -303,7 +303,7 @@ type Note struct {
 	UnpackBusy float64     // the share of the reading time in which all threads waited for the decompression
 	Dump       rdb.Info    // for RDB, and for an AOF with an RDB preamble
 	Scanned    rdb.Info    // for running servers that were scanned: their Product, Server and Cluster
-	Product    string      // for these too: what they really are, since Scanned is only Redis or Valkey
+	Product    string      // for these, and recordings: what they really are, since Scanned is only Redis or Valkey
 	Version    string
 	Checksum   string             // for RDB: "right", "wrong", "none" or "not verified"
 	DBs        []Database         // for dumps and running servers: the number of keys in each database
@@ -311,4 +311,16 @@ type Note struct {
 	Service    string             // for running servers: the name of their managed service; "" if none was recognised
 	Period     Period             // when the input was taken
 	Empty      bool               // the input has nothing but white space
+}
+
+// Server returns the product that had the keys, as package product names it. The version
+// is "" if that is unknown.
+func (n *Note) Server() (name, version string) {
+	switch {
+	case n.Version != "":
+		return strings.ToLower(n.Product), n.Version
+	case n.Dump.Dragonfly.Version != "":
+		return "dragonfly", n.Dump.Dragonfly.Version
+	}
+	return strings.ToLower(n.Dump.Product.String()), n.Dump.Server
 }

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/sketch"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 )
 
@@ -89,6 +90,10 @@ type InputRow struct {
 	ReplicationID string             `json:"replication_id,omitempty"` // for RDB
 	ClusterNode   bool               `json:"cluster_node,omitempty"`   // the RDB file says that a node of a cluster wrote it
 	Scanned       ScannedRow         `json:"scanned_server,omitzero"`
+
+	// The real product, if the sizes of its keys are modelled on another.
+	OtherProduct string `json:"other_product,omitempty"`
+	OtherVersion string `json:"other_product_version,omitempty"`
 }
 
 // ScannedRow names the running servers whose keys were measured.
@@ -258,6 +263,10 @@ func (n *Note) Row() InputRow {
 	if n.Scanned.Server != "" {
 		row.Scanned = ScannedRow{n.Scanned.Product.String(), n.Scanned.Server, n.Scanned.Cluster}
 	}
+	if name, version := n.Server(); product.Named(name).Unmodelled {
+		row.OtherProduct = name
+		row.OtherVersion = version
+	}
 	if n.Dump.Version > 0 {
 		row.Product = n.Dump.Product.String()
 	}
@@ -282,6 +291,8 @@ func (p *InputRow) note() (Note, error) {
 		Servers:    p.Servers,
 		Period:     p.Period,
 		Service:    p.Service,
+		Product:    p.OtherProduct,
+		Version:    p.OtherVersion,
 	}
 	n.Scanned = rdb.Info{Server: p.Scanned.Version, Cluster: p.Scanned.Cluster}
 	if p.Scanned.Product == rdb.Valkey.String() {

@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 )
 
@@ -41,8 +42,8 @@ func SourceOf(inputs []keyset.Note) (s Source) {
 	var names []string
 	for _, in := range inputs {
 		names = append(names, in.Name)
-		if product, version := productOf(&in); version != "" {
-			s.Product = strings.ToLower(product)
+		if name, version := in.Server(); version != "" {
+			s.Product = name
 			s.Version = version
 		}
 		if in.Period.Known() && in.Period.Middle().After(s.Time) {
@@ -60,14 +61,18 @@ func SourceOf(inputs []keyset.Note) (s Source) {
 	return s
 }
 
-func productOf(in *keyset.Note) (product, version string) {
-	switch {
-	case in.Version != "":
-		return in.Product, in.Version
-	case in.Dump.Dragonfly.Version != "":
-		return "dragonfly", in.Dump.Dragonfly.Version
+// OtherModel says that a report's model is not that of the product whose keys were read.
+var OtherModel = notice.Define("model_of_other_product", notice.Warning)
+
+// Unmodelled returns the title of a product among the inputs that the models of memory
+// and eviction do not describe, or "".
+func Unmodelled(inputs []keyset.Note) string {
+	for i := range inputs {
+		if name, _ := inputs[i].Server(); product.Named(name).Unmodelled {
+			return product.Named(name).String()
+		}
 	}
-	return in.Dump.Product.String(), in.Dump.Server
+	return ""
 }
 
 // addTo gives a document the notices and the origin, and begins each row of its summary

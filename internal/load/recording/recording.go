@@ -150,6 +150,12 @@ func (r *Recording) Save() error {
 // Path returns the path of a file that the manifest names.
 func (r *Recording) Path(name string) string { return filepath.Join(r.Dir, name) }
 
+// Info returns the INFO of the first node before the traffic, or "" if there is none.
+func (r *Recording) Info() string {
+	text, _ := os.ReadFile(r.Path(r.Nodes[0].Before))
+	return string(text)
+}
+
 // Logs returns the paths of the MONITOR logs.
 func (r *Recording) Logs() (paths []string) {
 	for _, n := range r.Nodes {

@@ -69,6 +69,9 @@ type Product struct {
 	// KeysByThread means that each key belongs to one of the thread_count threads of its INFO;
 	// see package keythread.
 	KeysByThread bool
+	// Unmodelled means that it stores and evicts keys in its own way, so that the models of
+	// Redis's memory and eviction do not predict it.
+	Unmodelled bool
 	// MaxTTL is the longest time to live. The server shortens a longer one without an
 	// error. 0 means no limit.
 	MaxTTL time.Duration
@@ -95,7 +98,7 @@ var All = []Product{
 	{
 		Name: "dragonfly", Title: "Dragonfly", Probe: []any{"DFLYCLUSTER", "SLOT-MIGRATION-STATUS"},
 		ListsEmptyDatabases: true, UnpaddedMicroseconds: true, LagInEntries: true,
-		CacheMode: true, MaxTTL: (1<<28 - 1) * time.Second, KeyOverheadBytes: 36, KeysByThread: true,
+		CacheMode: true, Unmodelled: true, MaxTTL: (1<<28 - 1) * time.Second, KeyOverheadBytes: 36, KeysByThread: true,
 		DflyCluster: true,
 	},
 	{Name: "kvrocks", Title: "Kvrocks", CountsKeysOnDemand: true, OnDisk: true},

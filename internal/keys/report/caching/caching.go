@@ -32,6 +32,7 @@ type Options struct {
 
 	Observed       *Observed // nil: nothing is known of the recorded servers
 	Refusals       *Refusals // nil: there is no sign of any
+	Unmodelled     string    // the product of the recorded servers, if the model is not of it
 	UsualBaseBytes int64     // what a node uses without keys, unless more is known
 }
 
@@ -99,7 +100,7 @@ type Point struct {
 	Refused      float64          `json:"refused_writes"` // a share of the writes
 
 	// Unconfirmed takes the place of Hits in the JSON if the model disagrees with the recorded
-	// server, that server refused writes, or the application caches single fields.
+	// server or is not of its product, that server refused writes, or the application caches single fields.
 	Unconfirmed *float64 `json:"unconfirmed_hit_ratio,omitempty"`
 
 	simulated hitcurve.Point

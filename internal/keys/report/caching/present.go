@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/hitcurve"
+	"slotbench/internal/keys/report"
 	"slotbench/internal/text/human"
 )
 
@@ -198,8 +199,11 @@ func (r *Report) checkFills(ctx context.Context, st *study) ([]Check, error) {
 
 func toPolicy(name string) hitcurve.Policy { return hitcurve.Policy(name) }
 
-// confirmed reports whether the model fits the application, the log has its writes, and no test has failed.
-func (r *Report) confirmed() bool { return !r.missesFields() && !r.lacksWrites() && !r.disagrees() }
+// confirmed reports whether the model fits the product and the application, the log has its
+// writes, and no test has failed.
+func (r *Report) confirmed() bool {
+	return r.options.Unmodelled == "" && !r.missesFields() && !r.lacksWrites() && !r.disagrees()
+}
 
 func (r *Report) disagrees() bool { return r.Present != nil && !r.Present.Agrees }
 
@@ -231,8 +235,12 @@ func (r *Report) sayChecks(agreeing bool) string {
 	return human.Enumerate(lists.Map(checks, Check.String), "and")
 }
 
-// noticesOfPresent returns a doubt if a test has failed.
+// noticesOfPresent returns a doubt if a test has failed, or none can apply.
 func (r *Report) noticesOfPresent() notice.List {
+	if product := r.options.Unmodelled; product != "" {
+		return notice.List{report.OtherModel.Newf("This model is not %[1]s's: it counts memory and evicts as %[2]s does, with policies that %[1]s lacks. "+
+			"So the hit ratios are unconfirmed. To measure one, replay the traffic on %[1]s with loadgen replay.", product, human.Clean(r.Assumed.Server))}
+	}
 	if !r.disagrees() {
 		return r.noticesOfNearMiss()
 	}
@@ -281,6 +289,8 @@ func (r *Report) sayPresent() string {
 		return "The model agrees with the recorded server on " + r.sayChecks(true) + "."
 	case r.Present != nil:
 		return "The model disagrees with the recorded server."
+	case r.options.Unmodelled != "":
+		return "No, since the recorded server is " + r.options.Unmodelled + ", which the model does not describe."
 	case r.lacksWrites():
 		return "No, since the log lacks the writes that a full server refuses."
 	case r.missesFields():

@@ -89,6 +89,8 @@ func (r *inputReport) describe() string {
 	format := cmp.Or(formatTitles[r.Format], r.Format)
 	obvious := slices.Contains([]string{keyset.Lines.String(), keyset.Raw.String()}, r.Format) || keyset.IsLive(r.Name)
 	switch {
+	case r.Version > 0 && r.OtherProduct != "":
+		parts = append(parts, fmt.Sprintf("%s of %s %s", format, product.Named(r.OtherProduct), r.OtherVersion))
 	case r.Version > 0 && r.Server != "":
 		parts = append(parts, fmt.Sprintf("%s of %s, format %d", format, r.Server, r.Version))
 	case r.Version > 0:

@@ -28,9 +28,18 @@ var (
 
 // addNotices adds all notices, and fills the older field Doubts. findings are those of accountForUsage.
 func (r *Report) addNotices(s *keyset.Summary, findings notice.List) {
-	r.Notices = slices.Concat(r.excessNotices(), findings, r.Assumed.Growth.Notices, r.inputNotices(s), r.layoutNotices(), report.NoticesOf(s))
+	r.Notices = slices.Concat(productNotices(s), r.excessNotices(), findings, r.Assumed.Growth.Notices, r.inputNotices(s), r.layoutNotices(), report.NoticesOf(s))
 	r.Doubts = slices.Concat(r.Notices, s.Notices()).
 		Of(OutsideKeys, overheadRaised, GrowthInDoubt, filtered, otherDatabases, sizesAsGiven, keyset.Unsized, report.SizesSampled, fewRequests).Texts()
+}
+
+// productNotices returns a notice if the keys come from a product that the model does not describe.
+func productNotices(s *keyset.Summary) (found notice.List) {
+	if product := report.Unmodelled(s.Inputs); product != "" {
+		found.Addf(report.OtherModel, "This model is not %[1]s's: it counts the tables, slots and headroom of Redis and Valkey, so %[1]s may need "+
+			"much less or more. To size %[1]s, copy the keys into one with loadgen copy, and read its memory.", product)
+	}
+	return found
 }
 
 func (r *Report) excessNotices() notice.List {
