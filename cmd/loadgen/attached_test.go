@@ -11,7 +11,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"slotbench/internal/app/experiment/rollbacklog"
 	"slotbench/internal/base/suite"
@@ -38,9 +37,6 @@ type ending struct {
 // common holds the flags that all cases share.
 var common = []string{"run", "--allow-data", "--rate", "500", "--duration", "3s", "--warmup", "0s", "--keys", "500", "-c", "4",
 	"--files=false", "--out", "run", "--format", "json"}
-
-// longest is the timeout for a run. It allows for a node that never comes back.
-const longest = 4 * time.Minute
 
 const lastSlot = int(slot.DefaultCount) - 1
 
@@ -251,7 +247,7 @@ func (e *ending) run(t *testing.T) {
 		p.reach("measuring")
 		e.during(c, p)
 	}
-	code := p.waitWithin(longest)
+	code := p.wait()
 	said := p.stderr.String()
 	if code == exitOK {
 		for _, m := range p.record().Migrations {

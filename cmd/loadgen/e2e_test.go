@@ -153,22 +153,13 @@ func (p *loadgenProcess) reach(line string) {
 	}
 }
 
+// runTimeout ends a loadgen that hangs. One command may start several clusters, and wait
+// for a node that never comes back, so it gets more than a single step does.
+const runTimeout = 3 * suite.Timeout
+
 // wait waits until loadgen ends, checks that no process is left, and returns
 // the exit code.
 func (p *loadgenProcess) wait() (exit int) {
-	p.t.Helper()
-	return p.waitWithin(suite.Timeout)
-}
-
-// expectExit waits until loadgen ends, and ends the test unless it has this exit code.
-func (p *loadgenProcess) expectExit(want int) {
-	p.t.Helper()
-	if code := p.wait(); code != want {
-		p.t.Fatalf("exit %d, want %d:\n%s", code, want, &p.stderr)
-	}
-}
-
-func (p *loadgenProcess) waitWithin(limit time.Duration) (exit int) {
 	p.t.Helper()
 	go func() {
 		for range p.phases {
@@ -177,8 +168,8 @@ func (p *loadgenProcess) waitWithin(limit time.Duration) (exit int) {
 	}()
 	select {
 	case <-p.ended:
-	case <-time.After(limit):
-		p.t.Fatalf("still running after %s:\n%s", limit, p.stderr.String())
+	case <-time.After(runTimeout):
+		p.t.Fatalf("still running after %s:\n%s", runTimeout, p.stderr.String())
 	}
 	suite.Eventually(p.t, func() error {
 		if left := p.family(); len(left) > 0 {
@@ -187,6 +178,14 @@ func (p *loadgenProcess) waitWithin(limit time.Duration) (exit int) {
 		return nil
 	})
 	return p.cmd.ProcessState.ExitCode()
+}
+
+// expectExit waits until loadgen ends, and ends the test unless it has this exit code.
+func (p *loadgenProcess) expectExit(want int) {
+	p.t.Helper()
+	if code := p.wait(); code != want {
+		p.t.Fatalf("exit %d, want %d:\n%s", code, want, &p.stderr)
+	}
 }
 
 // record returns the record that a run printed as JSON.

@@ -34,7 +34,7 @@ func TestRunsRespectLocks(t *testing.T) {
 			t.Fatal(err)
 		}
 		p := start(t, append(append(slices.Clone(common), "--target", "redis://"+addr), one.args...)...)
-		if code := p.waitWithin(longest); code != exitUsage || !strings.Contains(p.stderr.String(), "(a colleague)") {
+		if code := p.wait(); code != exitUsage || !strings.Contains(p.stderr.String(), "(a colleague)") {
 			t.Errorf("%v: exit %d:\n%s", one.args, code, p.stderr.String())
 		}
 		if err := lock.Release(t.Context(), true); err != nil {

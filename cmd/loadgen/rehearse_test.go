@@ -33,16 +33,22 @@ func TestRehearse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const keys = 60
+	// Each slot takes several round trips, so only the 200 on either side of the nodes' border may move.
+	const keys, firstFree, lastFree = 60, 7992, 8391
 	bySlot := map[slot.Slot]int64{}
-	for i := range keys {
+	for i := 0; len(bySlot) < keys; i++ {
 		key := fmt.Sprint("page:", i)
-		bySlot[slot.Of([]byte(key))]++
-		if _, err := n.Do(t.Context(), owners.Owner(slot.Of([]byte(key))), "SET", key, strings.Repeat("x", 50_000)); err != nil {
+		s := slot.Of([]byte(key))
+		if s < firstFree || s > lastFree || bySlot[s] > 0 {
+			continue
+		}
+		bySlot[s]++
+		if _, err := n.Do(t.Context(), owners.Owner(s), "SET", key, strings.Repeat("x", 50_000)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	args := []string{"rehearse", url, "--to", "3", "--rate", "200", "--duration", "5m", "--max-memory", "1mb", "--format", "json", "--out"}
+	pinned := fmt.Sprintf("0-%d,%d-16383", firstFree-1, lastFree+1)
+	args := []string{"rehearse", url, "--to", "3", "--pin", pinned, "--rate", "200", "--duration", "5m", "--max-memory", "1mb", "--format", "json", "--out"}
 
 	dir := t.TempDir()
 	p := start(t, append(args, dir)...)

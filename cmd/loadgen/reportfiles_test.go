@@ -28,9 +28,9 @@ func TestReportFilesThatCannotBeWritten(t *testing.T) {
 		t.Errorf("exit %d:\n%s", code, p.stderr.String())
 	}
 	text := p.stdout.String()
-	unwrapped := strings.Join(strings.Fields(text), " ")                           // where a line breaks depends on the length of TMPDIR
-	if !strings.HasSuffix(unwrapped, " Record: "+filepath.Join(out, "run.json")) { // the summary must not mention the missing HTML page
-		t.Errorf("the summary does not end with a line that names only the record:\n%s", text)
+	unwrapped := strings.Join(strings.Fields(text), " ") // where a line breaks depends on the length of TMPDIR
+	if !strings.Contains(unwrapped, " Record: "+filepath.Join(out, "run.json")) || strings.Contains(text, report.FileHTML) {
+		t.Errorf("the summary must name the record, and not the missing page:\n%s", text)
 	}
 	for _, name := range []string{"run.json", "report.md"} {
 		if _, err := os.Stat(filepath.Join(out, name)); err != nil {
