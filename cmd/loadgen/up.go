@@ -142,7 +142,7 @@ func (o *upOptions) announce(ctx context.Context, cluster targets.Cluster, plant
 			return err
 		}
 	}
-	fmt.Fprintf(o.stderr, "%s is up; Ctrl-C ends it\n", report.TargetName(results.Target{Product: about.Product, Version: about.Version, Mode: about.Mode}))
+	fmt.Fprintf(o.stderr, "%s is up; Ctrl-C ends it\n", report.TargetName(results.Target{Product: about.Product, Version: about.Version, Mode: about.Mode, Settings: about.Settings}))
 	return nil
 }
 

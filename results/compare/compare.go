@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -245,7 +246,7 @@ func summarise(side Side) (Summary, error) {
 	}
 	rec := s.runs[0].Record
 	s.Target = rec.Config.Target
-	nodes := human.Counted(rec.NodesAtStart(), "node")
+	nodes := human.Counted(rec.NodesAtStart(), "node") + product.ThreadsIn(rec.Target.Settings).Suffix()
 	s.Product = strings.TrimSpace(fmt.Sprintf("%s %s (%s, %s)", rec.Target.Product, rec.Target.Version, rec.Target.Mode, nodes))
 	return s, nil
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/product"
 	"slotbench/results"
 )
 
@@ -17,8 +18,8 @@ func (c *Comparison) launchWarnings() (warnings notice.List) {
 			continue
 		}
 		var choices []string
-		if oneThread(rec) && c.anySide(func(other *results.Record) bool { return !oneThread(other) }) {
-			choices = append(choices, "with one thread, not its default of one for each CPU (--server-arg proactor_threads=N)")
+		if threads := chosenThreads(rec); threads != "" && c.anySide(func(other *results.Record) bool { return chosenThreads(other) == "" }) {
+			choices = append(choices, threads+" per node (--server-cpus or --server-arg proactor_threads=N changes that)")
 		}
 		standalone := func(other *results.Record) bool { return other.Target.Mode == "standalone" }
 		if rec.Target.Mode == "cluster" && rec.NodesAtStart() == 1 && c.anySide(standalone) {
@@ -31,11 +32,18 @@ func (c *Comparison) launchWarnings() (warnings notice.List) {
 	return warnings
 }
 
-// oneThread reports whether loadgen limited a server to one thread. It does that
-// with Dragonfly, unless the user sets the number.
-func oneThread(rec *results.Record) bool {
-	chosen := slices.ContainsFunc(rec.Config.ServerArgs, func(arg string) bool { return strings.Contains(arg, "proactor_threads") })
-	return rec.Target.Launched && rec.Target.Product == "dragonfly" && !chosen
+// chosenThreads returns words such as "with 4 threads" if loadgen chose a server's threads, or "".
+// It does that with Dragonfly, unless the user sets the number.
+func chosenThreads(rec *results.Record) string {
+	given := slices.ContainsFunc(rec.Config.ServerArgs, func(arg string) bool { return strings.Contains(arg, product.ThreadsSetting) })
+	if given || !rec.Target.Launched || !product.Named(rec.Target.Product).KeysByThread {
+		return ""
+	}
+	threads := product.ThreadsIn(rec.Target.Settings)
+	if threads == nil {
+		threads = product.Threads{1} // as in all releases that did not record them
+	}
+	return strings.TrimSpace(threads.Suffix())
 }
 
 // anySide reports whether the first run of any side has a property.

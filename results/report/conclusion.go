@@ -171,7 +171,7 @@ func TargetName(t results.Target) string {
 	if t.Service != "" {
 		return productName(t.Product, t.Version) + " on " + product.Named(t.Service).String()
 	}
-	return productName(t.Product, t.Version)
+	return productName(t.Product, t.Version) + product.ThreadsIn(t.Settings).Suffix()
 }
 
 // ProductText is results.ProductText.

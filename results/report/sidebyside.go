@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -38,6 +39,7 @@ func differingSettings(records []*results.Record) []string {
 		of   func(*results.Record) any
 	}{
 		{"target", func(r *results.Record) any { return r.Target.Product + r.Target.Version + r.Target.Mode }},
+		{"server threads", func(r *results.Record) any { return r.Target.Settings[product.ThreadsSetting] }},
 		{"number of nodes", func(r *results.Record) any { return r.NodesAtStart() }},
 		{"workload", func(r *results.Record) any { return r.Name }},
 		{"keys", func(r *results.Record) any { return r.Config.Keys }},
@@ -81,7 +83,9 @@ func sideBySideTable(records []*results.Record, names []string) *human.Table {
 		t.Add(cleanRow(name, lists.Map(records, text))...)
 	}
 	words("verdict", func(r *results.Record) string { return r.Verdict.Status })
-	words("target", func(r *results.Record) string { return ProductText(r.Target.Product + " " + r.Target.Version) })
+	words("target", func(r *results.Record) string {
+		return ProductText(r.Target.Product+" "+r.Target.Version) + product.ThreadsIn(r.Target.Settings).Suffix()
+	})
 	words("workload", func(r *results.Record) string { return r.Name })
 	add("target rate", func(r *results.Record) (float64, bool) { return r.Config.RatePerSec, !closedLoop(r) }, human.Rate)
 	add("errors", func(r *results.Record) (float64, bool) { return float64(r.Totals.Errors), true }, func(v float64) string { return human.Count(int64(v)) })

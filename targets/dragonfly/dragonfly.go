@@ -19,6 +19,7 @@ import (
 
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/size"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/dflycluster"
@@ -46,8 +47,8 @@ func (o Options) Validate() error {
 	return err
 }
 
-// Launch starts servers on this machine, without persistence and with one
-// thread each, on free ports of the loopback interface. Close stops them. They
+// Launch starts servers on this machine, without persistence,
+// on free ports of the loopback interface. Close stops them. They
 // also stop when this program ends, even if it is killed.
 func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 	if err := o.Validate(); err != nil {
@@ -76,7 +77,9 @@ func (o Options) spec(port int, memoryBytes uint64) launch.Spec {
 	args := []string{
 		"--bind=" + launch.Host, "--port=" + strconv.Itoa(port),
 		"--admin_bind=" + launch.Host, "--admin_port=" + strconv.Itoa(dflycluster.AdminPort(port)),
-		"--proactor_threads=1", "--dbfilename=", "--noversion_check",
+		"--proactor_threads=" + strconv.Itoa(o.threads(memoryBytes)),
+		"--proactor_affinity_mode=off", // or every node would pin its first thread to the same CPU
+		"--dbfilename=", "--noversion_check",
 		"--maxmemory=" + strconv.FormatUint(memoryBytes, 10), "--logtostderr",
 	}
 	if o.Emulated {
@@ -85,6 +88,21 @@ func (o Options) spec(port int, memoryBytes uint64) launch.Spec {
 		args = append(args, "--cluster_mode=yes", "--cluster_node_id=node-"+strconv.Itoa(port))
 	}
 	return launch.Spec{Path: binary, Args: append(args, o.Args...), CPUs: o.CPUs, Yield: o.Yield}
+}
+
+// threadBytes is the maxmemory that Dragonfly needs for each thread, or it does not start.
+const threadBytes = 256 << 20
+
+// threads returns the threads of each server: one for each CPU of its share, as far as its
+// memory allows. Servers that share the machine with the load get one.
+func (o Options) threads(memoryBytes uint64) int {
+	for _, arg := range o.Args {
+		if text, is := strings.CutPrefix(arg, "--maxmemory="); is {
+			limit, _ := size.Parse(text) // one thread needs the least
+			memoryBytes = uint64(limit)
+		}
+	}
+	return max(1, min(len(o.CPUs)/o.Nodes, int(memoryBytes/threadBytes)))
 }
 
 // Over returns a target for attached Dragonfly nodes. Closing the target closes

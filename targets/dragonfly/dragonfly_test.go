@@ -177,7 +177,7 @@ func TestMigrateFails(t *testing.T) {
 }
 
 func TestSpec(t *testing.T) {
-	const always = "--bind=127.0.0.1 --port=7001 --admin_bind=127.0.0.1 --admin_port=17001 --proactor_threads=1 --dbfilename= " +
+	const always = "--bind=127.0.0.1 --port=7001 --admin_bind=127.0.0.1 --admin_port=17001 --proactor_threads=1 --proactor_affinity_mode=off --dbfilename= " +
 		"--noversion_check --maxmemory=4096 --logtostderr "
 	for _, c := range []struct {
 		options Options

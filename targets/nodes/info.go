@@ -1,8 +1,12 @@
 package nodes
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
+	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
@@ -38,7 +42,7 @@ func (n *Nodes) ClusterInfo(ctx context.Context, i int) (Info, error) {
 var settings = []string{
 	"activedefrag", "appendfsync", "appendonly", "cluster-allow-replica-migration", "cluster-node-timeout",
 	"cluster-slot-stats-enabled", "hz", "io-threads", "io-threads-do-reads", "lazyfree-lazy-expire", "maxclients",
-	"maxmemory", "maxmemory-policy", "proactor_threads", "repl-diskless-sync-delay", "save", "tls-port",
+	"maxmemory", "maxmemory-policy", "repl-diskless-sync-delay", "save", "tls-port",
 }
 
 // Settings returns the configuration parameters that can affect a run's
@@ -90,6 +94,9 @@ func (n *Nodes) Describe(ctx context.Context) (targets.Description, error) {
 	if d.Settings, err = n.Settings(ctx); err != nil {
 		return targets.Description{}, err
 	}
+	if info.Traits().KeysByThread {
+		n.addThreads(ctx, d.Settings)
+	}
 	if n.options.Cluster {
 		d.Mode = "cluster"
 		d.Can.Migrate = len(n.all()) > 1 && n.options.DB == 0
@@ -104,4 +111,25 @@ func (n *Nodes) Describe(ctx context.Context) (targets.Description, error) {
 		d.Can.SlotStats, err = n.hasSlotStats(ctx)
 	}
 	return d, err
+}
+
+// addThreads adds the nodes' threads to their settings, and how many of these hold keys if that
+// differs. Only INFO tells them. A node that does not answer is left out.
+func (n *Nodes) addThreads(ctx context.Context, settings map[string]string) {
+	all := n.all()
+	threads := make(product.Threads, len(all))
+	shards := make(product.Threads, len(all))
+	_ = fanout.Each(ctx, all, fanout.NoTimeout, func(ctx context.Context, i int, asked node) error {
+		server, _ := asked.info(ctx, "server")
+		transaction, _ := asked.info(ctx, "transaction")
+		threads[i] = cmp.Or(server.Threads(), transaction.Shards())
+		shards[i] = cmp.Or(transaction.Shards(), server.Threads())
+		return nil
+	})
+	if value := threads.Setting(); value != "" {
+		settings[product.ThreadsSetting] = value
+	}
+	if !slices.Equal(threads, shards) {
+		settings["num_shards"] = shards.Setting()
+	}
 }

@@ -33,3 +33,12 @@ func (f Info) Threads() int {
 	}
 	return int(max(0, f.Int("thread_count")))
 }
+
+// Shards returns how many of Dragonfly's threads hold keys, or 0. Its section "transaction" has
+// a counter for each, even where --managed_service_info hides the threads.
+func (f Info) Shards() int {
+	if f["tx_with_freq"] == "" {
+		return 0
+	}
+	return strings.Count(f["tx_with_freq"], ",") + 1
+}

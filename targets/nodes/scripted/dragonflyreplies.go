@@ -318,7 +318,7 @@ func (d *Dragonfly) info(node int) string {
 	}
 	replicas = fmt.Sprintf("connected_slaves:%d\r\n%s", strings.Count(replicas, "\n"), replicas)
 	return "# Server\r\nredis_version:7.4.0\r\ndragonfly_version:df-v1.40.1\r\nredis_mode:cluster\r\n" +
-		"uptime_in_seconds:45\r\n\r\n# Replication\r\nrole:" + role + "\r\n" + replicas +
+		"thread_count:1\r\nuptime_in_seconds:45\r\n\r\n# Replication\r\nrole:" + role + "\r\n" + replicas +
 		"\r\n# Keyspace\r\ndb0:keys=" + strconv.Itoa(len(d.members[node].keys)) + ",expires=0,hits=1,misses=1,hit_ratio=50.00,avg_ttl=-1\r\n\r\n" +
 		"# Cpu\r\nused_cpu_sys:1.3393\r\nused_cpu_user:0.782730\r\n\r\n# Cluster\r\ncluster_enabled:1\r\n\r\n"
 }

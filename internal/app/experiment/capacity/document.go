@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/app/experiment/capacity/search"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
@@ -90,7 +91,7 @@ func (r *Report) ratesSection() human.Section {
 
 // answer says up to which rate a system meets the objective.
 func (s *Record) answer() []human.Line {
-	who := fmt.Sprintf("%s (%s, %s)", s.name(), report.ProductText(s.Target.Product+" "+s.Target.Version), s.Target.Mode)
+	who := fmt.Sprintf("%s (%s, %s)", s.name(), report.ProductText(s.Target.Product+" "+s.Target.Version)+product.ThreadsIn(s.Target.Settings).Suffix(), s.Target.Mode)
 	text := fmt.Sprintf("%s meets %s up to %s", who, s.Objective, s.findingText(&s.Idle))
 	switch {
 	case s.Idle.PerSec > 0:

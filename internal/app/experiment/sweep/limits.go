@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -58,12 +59,8 @@ func lacksCores(r *results.Record) bool {
 
 // serverThreads returns how many threads of all nodes together answer requests.
 func serverThreads(r *results.Record) int {
-	threads := 1
-	for _, name := range []string{"io-threads", "proactor_threads"} {
-		n, _ := strconv.Atoi(r.Target.Settings[name]) // most servers lack one of the two
-		threads = max(threads, n)
-	}
-	return threads * len(r.Nodes)
+	ioThreads, _ := strconv.Atoi(r.Target.Settings["io-threads"]) // not every server has them
+	return max(max(1, ioThreads)*len(r.Nodes), product.ThreadsIn(r.Target.Settings).Total(len(r.Nodes)))
 }
 
 // serverCPUs returns the number of CPUs that the load generator leaves to servers

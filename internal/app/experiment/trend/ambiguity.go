@@ -95,8 +95,7 @@ func sameSetup(a, b *results.Record) bool {
 		delete(all, batchLabel)
 		return all
 	}
-	return a.Config.Target == b.Config.Target && a.Target.Version == b.Target.Version &&
-		slices.Equal(a.Config.ServerArgs, b.Config.ServerArgs) && maps.Equal(labels(a), labels(b))
+	return a.Config.Target == b.Config.Target && sameServers(a, b) && maps.Equal(labels(a), labels(b))
 }
 
 // usualSetups returns the median number of setups in the recent nights. After a job has

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -68,8 +69,12 @@ func sameBatch(a, b *results.Record, near bool) bool {
 	if a.Labels[batchLabel] != "" || b.Labels[batchLabel] != "" {
 		return a.Labels[batchLabel] == b.Labels[batchLabel]
 	}
-	return near && maps.Equal(a.Labels, b.Labels) &&
-		a.Target.Version == b.Target.Version && slices.Equal(a.Config.ServerArgs, b.Config.ServerArgs)
+	return near && maps.Equal(a.Labels, b.Labels) && sameServers(a, b)
+}
+
+func sameServers(a, b *results.Record) bool {
+	return a.Target.Version == b.Target.Version && slices.Equal(a.Config.ServerArgs, b.Config.ServerArgs) &&
+		a.Target.Settings[product.ThreadsSetting] == b.Target.Settings[product.ThreadsSetting]
 }
 
 // batchOf returns the index of a run's batch.
