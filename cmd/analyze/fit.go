@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/naming"
+	"slotbench/internal/keys/report/overview"
 	"slotbench/internal/keys/report/sizing"
 	"slotbench/internal/keys/template"
 	"slotbench/internal/load/recording"
@@ -137,7 +138,7 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 		fmt.Fprintf(p.stderr, "analyze: generating %s to compare them with the keyspace\n", human.Counted(w.Keys(), "key"))
 	}
 	var lines []string
-	for _, n := range profile.Divergences(fitted, w, s, shape) {
+	for _, n := range append(profile.Divergences(fitted, w, s, shape), overview.ThreadsNotFitted(s)...) {
 		line := n.Text
 		if n.Serious() {
 			line = human.NoticeLine(n).Text
@@ -206,7 +207,9 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 			log.Visit(k)
 		}
 	}
-	s, err = p.readNames(ctx, &o.reading, inputs, keyset.Options{Visit: visit, VisitCommand: log.Add, VisitPart: visitPart, As: o.server, Allocated: true})
+	s, err = p.readNames(ctx, &o.reading, inputs, keyset.Options{
+		Visit: visit, VisitCommand: log.Add, VisitPart: visitPart, As: o.server, Allocated: true, ByThread: threadsOf(inputs),
+	})
 	if s == nil {
 		return nil, shape, err
 	}

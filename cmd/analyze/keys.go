@@ -150,6 +150,7 @@ type keysOptions struct {
 	noNames   bool
 	details   bool
 	prefix    string
+	dragonfly threadFlags
 
 	nodesSet   bool // the user has set --nodes
 	bySet      bool // the user has set --by
@@ -198,7 +199,8 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	cli.SetChoices(flags, "by", "keys", "bytes", "ops")
 	flags.StringVar(&o.prefix, "prefix", "", "show the key patterns below this prefix, such as shop:cart: or 'user:*:'")
 	flags.BoolVar(&o.details, "details", false, "show the whole report, with slots, nodes, hash tags, types and TTLs")
-	o.output.add(cmd, "skew", "nodes", "causes", "spread", "slots", "tags", "types", "ttls", "memory", "commands")
+	o.output.add(cmd, "skew", "nodes", "causes", "spread", "slots", "tags", "types", "ttls", "memory", "commands", "threads", "thread-skew")
+	o.dragonfly.add(flags)
 	o.reading.add(flags)
 	addSince(flags, &o.since)
 	o.reading.addMonitor(flags)
@@ -243,6 +245,7 @@ func (o *keysOptions) validate(inputs []string) error {
 		f.addf("--partial writes no report for --out: redirect the output, as in > node.part")
 	}
 	o.output.validate(f)
+	o.dragonfly.validate(f)
 	if o.noNames && !o.partial {
 		f.addf("--no-names needs --partial; reports on such a summary file then contain no names")
 	}
@@ -260,6 +263,9 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	if o.topology == "" && !o.nodesSet {
 		o.topology = topologyOf(inputs)
 	}
+	if o.dragonfly.threads > 0 && !o.nodesSet {
+		o.nodes = 1
+	}
 	var err error
 	if o.slotOwners, err = topologyFrom(ctx, o.topology, o.nodes, &o.reading.live); err != nil {
 		return err
@@ -274,6 +280,9 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		RankTags:    o.measure,
 		TagCounters: max(keyset.DefaultTagCounters, 2*o.top),
 		ClusterMode: o.topology != "" && len(o.slotOwners.Nodes) > 1,
+	}
+	if read.ByThread, err = o.dragonfly.counter(inputs, o.slotOwners); err != nil {
+		return err
 	}
 	found := &kinds.Counter{Prefix: o.prefix}
 	read.Survey = found.Survey
@@ -301,6 +310,7 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		By:         o.measure,
 		ByGiven:    o.bySet,
 		NodesGiven: o.nodesSet || o.topology != "",
+		WhatIf:     o.dragonfly.words(),
 		Narrowed:   len(o.reading.filters.given()) > 0 || o.reading.live.db != everyDB,
 		Access:     o.reading.live.accessFlags(),
 		Monitor:    o.reading.monitor,

@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/recording"
+	"slotbench/internal/redis/keythread"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/tap"
@@ -71,6 +72,7 @@ func (n *node) record(ctx context.Context, duration time.Duration, keys string) 
 	if err := n.saveCounters(w, dump != nil); err != nil {
 		return err
 	}
+	n.learnThreads(context.WithoutCancel(ctx), serverinfo.Parse(w.before))
 	if dump != nil {
 		noDump = dump.wait()
 	}
@@ -99,6 +101,16 @@ func (n *node) saveCounters(w *watch, synced bool) error {
 	n.Before = n.name + ".before.txt"
 	n.After = n.name + ".after.txt"
 	return cmp.Or(n.files.write(n.Before, w.before), n.files.write(n.After, w.after))
+}
+
+// learnThreads notes how a Dragonfly divides its keys. After an error, the recording lacks that.
+func (n *node) learnThreads(ctx context.Context, info serverinfo.Info) {
+	client := redisclient.New(n.options)
+	defer client.Close()
+	if evidence, err := keythread.Learn(ctx, client, info); err == nil && !evidence.Empty() {
+		evidence.Settle(ctx, client, nil)
+		n.Threads = &evidence
+	}
 }
 
 // followUp asks for what the log names: scripts, and keys unless there is a snapshot.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"slotbench/internal/keys/threadload"
 	"slotbench/internal/redis/rdb"
 )
 
@@ -22,7 +23,8 @@ type batch struct {
 	items []item
 	long  []*longLine // keys that are too long for the text field
 
-	nowMillis int64 // the reference timestamp for calculating TTLs
+	nowMillis int64              // the reference timestamp for calculating TTLs
+	server    *threadload.Server // nil unless the keys are from Dragonfly's snapshot
 }
 
 // item is one key of a batch.
@@ -33,6 +35,7 @@ type item struct {
 	kind     rdb.Kind
 	encoding rdb.Encoding
 	shared   bool
+	thread   uint16 // of batch.server
 	db       int32
 	idle     uint32 // 1 + the seconds since the last use; 0: unknown
 
@@ -102,6 +105,7 @@ func (w *worker) addBatch(b *batch) {
 		e.Text = b.text[from:it.end]
 		e.Bytes, e.Elements, e.Kind, e.Encoding, e.DB, e.idle = it.bytes, it.elements, it.kind, it.encoding, int(it.db), it.idle
 		e.Shared = it.shared
+		e.home = threadload.Home{Server: b.server, Thread: int(it.thread)}
 		e.setExpiry(it.expireMillis, b.nowMillis)
 		from = it.end
 		w.addKey(e)

@@ -311,6 +311,8 @@ type Note struct {
 	Service    string             // for running servers: the name of their managed service; "" if none was recognised
 	Period     Period             // when the input was taken
 	Empty      bool               // the input has nothing but white space
+
+	HidesThreads bool // a running Dragonfly does not tell its number of threads
 }
 
 // Server returns the product that had the keys, as package product names it. The version

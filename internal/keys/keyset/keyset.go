@@ -30,6 +30,7 @@ import (
 	"slotbench/internal/keys/effort"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/partfile"
+	"slotbench/internal/keys/threadload"
 	"slotbench/internal/keys/unpack"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/inspect"
@@ -119,6 +120,8 @@ type Options struct {
 	// VisitCommand, if not nil, is called with each command of a MONITOR log that counts, in
 	// order, and its time. The logs are then read before the keys, by one goroutine.
 	VisitCommand func(c *traffic.Command, micros int64)
+	// ByThread, if not nil, counts the keys of Dragonfly servers by thread, for Summary.Threads.
+	ByThread *threadload.Counter
 	// Progress, if not nil, counts the bytes that were read from the inputs.
 	Progress *atomic.Int64
 	// Scans, if not nil, counts the keys of running servers.
@@ -133,6 +136,7 @@ type Options struct {
 	origins               origins
 	claiming              *sync.Mutex       // guards origins while RDB files are read
 	dumps                 map[string]bool   // the inputs that are RDB files, if there are several inputs
+	sharded               map[string]bool   // those of them that are Dragonfly's snapshots
 	histories             map[string]string // the ids in origins of standalone servers, by their redacted URL
 	logs                  LogSet
 	opsFromLog            bool // an input is a MONITOR log, so the servers' own counts of operations are not read
@@ -160,6 +164,7 @@ func (o *Options) setDefaults() {
 	o.origins = origins{}
 	o.claiming = new(sync.Mutex)
 	o.dumps = map[string]bool{}
+	o.sharded = map[string]bool{}
 	if o.Now.IsZero() {
 		o.Now = time.Now()
 	}
@@ -245,6 +250,8 @@ type Summary struct {
 
 	// Efforts holds what running servers did during Options.Monitor, the busiest first.
 	Efforts []effort.Node
+	// Threads holds the result of Options.ByThread.
+	Threads []threadload.Node
 
 	thirds *[3][slot.MaxCount]uint64 // the operations of the logs that could be divided by time; may be nil
 	totals []uint64                  // the bytes and operations in rows of CSV that may be the sum of all other rows
@@ -283,6 +290,8 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 	o.surveyInputs(ctx, inputs)
 	if o.VisitCommand != nil && o.opsFromLog {
 		inputs = o.logsFirst(ctx, inputs)
+	} else if o.ByThread.Open() && o.opsFromLog {
+		inputs = o.threadsFirst(inputs)
 	}
 	s.overlaps = slices.Clone(o.logs.notices)
 	logSources := min(len(o.logs.uses), 1) // the logs that were checked together are one
@@ -301,6 +310,7 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 	}
 	for i, name := range inputs {
 		var err error
+		o.ByThread.Route()
 		partsBefore, notesBefore, noticesBefore := s.parts.count, len(s.Inputs), len(s.overlaps)
 		switch {
 		case ctx.Err() != nil:
@@ -350,6 +360,7 @@ func Read(ctx context.Context, inputs []string, o Options) (*Summary, error) {
 	}
 	s.ResetSlots += o.before.resetSlots()
 	s.join(workers)
+	s.finishThreads(ctx, inputs, &o)
 	if err := s.checkTotals(); err != nil {
 		failures = append(failures, err)
 	}

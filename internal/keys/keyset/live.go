@@ -81,7 +81,7 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options, workers 
 		if isEmpty(t, i) {
 			return nil
 		}
-		n := &nodeScan{o: o, w: workers[i%len(workers)], options: options, nodes: len(t.Nodes)}
+		n := &nodeScan{o: o, w: workers[i%len(workers)], options: options, nodes: len(t.Nodes), slots: t.Owned(i)}
 		client := redisclient.New(options) // for questions about the server itself
 		defer client.Close()
 		shards := len(o.Access.ShardsAt(t, options.Addr))
@@ -105,6 +105,7 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options, workers 
 		note.Scanned = seen.Scanned
 		note.Product = seen.Product
 		note.Version = seen.Version
+		note.HidesThreads = note.HidesThreads || seen.HidesThreads
 		note.Checksum = seen.Checksum
 		note.Service = cmp.Or(note.Service, seen.Service)
 		note.Notices = notice.Merge(note.Notices, seen.Notices)

@@ -88,6 +88,7 @@ func formatOf(ctx context.Context, name string, o Options) (format Format) {
 				o.dumps[name] = true
 				if dump, hasKeys := in.header(); hasKeys {
 					o.origins.prefer(name, dump)
+					o.sharded[name] = dump.Dragonfly.Shards > 0
 				}
 			}
 		}
@@ -103,6 +104,9 @@ func MonitorWarning(duration time.Duration) string {
 
 // readMonitor reads the commands that running servers execute during o.Monitor.
 func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, workers []*worker) error {
+	if err := o.addMonitored(ctx, url); err != nil {
+		return err
+	}
 	o.warn(MonitorWarning(o.Monitor))
 	from, to := io.Pipe()
 	var watched []effort.Node // set before failure is sent

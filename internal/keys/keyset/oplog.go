@@ -190,6 +190,7 @@ func (w *worker) addAccess(op *operation, first bool) {
 	}
 	if op.times > 0 {
 		w.weights.addLogged(op.key, op.times)
+		w.threads.AddRequests(op.key, op.times)
 		w.ownBins().Ops[crc] += op.times
 		w.sums.HasOps = true
 		w.sums.opSquares.add(squares{low: op.times}) // for the statistics, each operation counts as independent of the others

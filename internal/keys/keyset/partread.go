@@ -128,6 +128,7 @@ func (s *Summary) addPart(in *input, o *Options) error {
 	if f.Recipe.Cluster != o.ClusterMode {
 		remarkCluster(name, s.Inputs[notes:], o.ClusterMode)
 	}
+	o.ByThread.Store(p.Threads)
 	s.parts.count++
 	if p.Lines > 0 { // empty parts are all equal, but may occur several times
 		for _, digest := range append(f.MergedFrom, f.Digest) {

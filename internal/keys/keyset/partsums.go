@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/sketch"
+	"slotbench/internal/keys/threadload"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 )
@@ -68,6 +69,8 @@ type partSums struct {
 	ByOps      partfile.List[partHeavy] `json:"heaviest_by_ops,omitempty"`
 	Streams    partfile.List[Stream]    `json:"streams,omitempty"`
 	Logged     *partLogged              `json:"logged,omitempty"`
+
+	Threads partfile.List[threadload.Node] `json:"threads,omitempty"`
 }
 
 // InputRow describes an input, with its detected format, in parts and reports.
@@ -135,6 +138,7 @@ func (s *Summary) sums(pseudonyms *sketch.Pseudonyms) *partSums {
 	p := &partSums{
 		Inputs:        s.Names,
 		Since:         s.Since,
+		Threads:       s.Threads,
 		Partial:       s.Partial,
 		Overlaps:      lists.Map(s.overlaps, Store),
 		HasBytes:      s.HasBytes,
@@ -315,6 +319,11 @@ func (p *partSums) check() error {
 	}
 	if len(p.ByteSquares) != 2 || len(p.OpSquares) != 2 {
 		return errors.New("a sum of squares that does not have two halves")
+	}
+	for i := range p.Threads {
+		if err := p.Threads[i].Validate(); err != nil {
+			return err
+		}
 	}
 	if len(p.TTLs) > int(TTLClasses) {
 		return fmt.Errorf("wrong number of TTL classes: %d", len(p.TTLs))

@@ -13,6 +13,7 @@ import (
 
 	"slotbench/internal/keys/dfs"
 	"slotbench/internal/keys/partfile"
+	"slotbench/internal/keys/threadload"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/human"
 )
@@ -58,6 +59,7 @@ type dump struct {
 	released int
 	db       Database // the database of the current keys, and their sums so far
 	streams  []Stream
+	server   *threadload.Server // nil unless the keys are counted by thread
 }
 
 // readDump reads an RDB file, from a mapped file or a reader.
@@ -155,6 +157,12 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 				return err
 			}
 		}
+		if first {
+			d.server = d.o.addSnapshot(d.in.note.Name, d.skimmer.Info().Dragonfly.Shards)
+		}
+		if d.server != nil {
+			d.server.Holds(e.Key, e.Shard)
+		}
 		if !d.o.wantsDB(e.DB) {
 			continue
 		}
@@ -175,12 +183,13 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 		b := d.queue.current
 		b.text = append(b.text, e.Key...)
 		b.nowMillis = d.now
+		b.server = d.server
 		idle := uint32(0)
 		if e.HasIdle {
 			idle = idleOf(e.Idle)
 		}
 		b.items = append(b.items,
-			item{len(b.text), e.MemoryBytes, e.Elements, e.Kind, e.Encoding, e.Shared, int32(e.DB), idle, e.EndMillis()})
+			item{len(b.text), e.MemoryBytes, e.Elements, e.Kind, e.Encoding, e.Shared, uint16(e.Shard), int32(e.DB), idle, e.EndMillis()})
 		if err := d.queue.sendIfFull(ctx); err != nil {
 			return err
 		}

@@ -25,6 +25,7 @@ import (
 	"strings"
 
 	"slotbench/internal/keys/footprint"
+	"slotbench/internal/keys/threadload"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
@@ -43,6 +44,8 @@ type nodeScan struct {
 	nodes   int                      // how many servers are read at once
 	copies  *[slot.DefaultCount]bool // slots whose keys are counted on another server; nil if there are none
 	note    Note
+	slots   []slot.Range
+	server  *threadload.Server // nil unless the keys are counted by thread
 
 	info       serverinfo.Info // INFO at the beginning; empty if the server refuses it
 	lfu        bool            // the server counts uses, and keeps no idle times
@@ -106,6 +109,10 @@ func (n *nodeScan) run(ctx context.Context, client redisclient.Client) error {
 	if id := n.info["run_id"]; id != "" && n.info["role"] == "slave" && n.info["cluster_enabled"] != "1" {
 		n.options.Node = roster.OfReplica(id).Expect(n.options.Addr, n.options.Addr)
 	}
+	if n.server, err = n.o.addRunning(ctx, client, n.info, n.slots); err != nil {
+		return err
+	}
+	n.note.HidesThreads = traits.KeysByThread && n.server == nil
 	for _, db := range dbs {
 		if err := n.scanDB(ctx, db); err != nil {
 			return err
@@ -144,6 +151,9 @@ func (n *nodeScan) scanDB(ctx context.Context, db int) error {
 			query.Type = kind.String()
 		}
 		err := client.Scan(ctx, query, func(keys []string) error {
+			if n.server != nil {
+				n.server.Evidence.SawScan(keys)
+			}
 			if copies := n.copies; copies != nil {
 				keys = slices.DeleteFunc(keys, func(key string) bool { return copies[slot.Of([]byte(key))] })
 			}
@@ -171,6 +181,7 @@ func (n *nodeScan) add(k *liveKey) {
 	e := &w.current
 	*e = k.Key
 	e.Text = []byte(k.name)
+	e.home.Server = n.server
 	if e.HasBytes {
 		w.sums.Measured++
 		n.note.addDB(Database{DB: e.DB, Keys: 1, Bytes: e.Bytes})

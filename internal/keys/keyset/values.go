@@ -269,4 +269,5 @@ func (w *worker) addKey(e *Key) {
 	e.Count = 1
 	w.show(e)
 	w.place(e.Text, e.Bytes, e.Ops)
+	w.threads.AddKey(e.home, e.Text, e.Bytes, e.Ops)
 }

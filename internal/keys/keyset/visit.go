@@ -3,6 +3,7 @@ package keyset
 import (
 	"os"
 
+	"slotbench/internal/keys/threadload"
 	"slotbench/internal/redis/rdb"
 )
 
@@ -36,6 +37,7 @@ type Key struct {
 	// such sizes.
 	BytesVariance float64
 
+	home threadload.Home
 	idle uint32 // 1 + the seconds since the last use; 0: unknown
 }
 

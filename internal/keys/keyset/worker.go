@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/sketch"
+	"slotbench/internal/keys/threadload"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/slot"
@@ -64,6 +65,7 @@ type worker struct {
 	found    []keyspec.Key
 
 	weights weights
+	threads *threadload.Tally // nil without Options.ByThread
 
 	visit   func(*Key) // nil if there is no visitor
 	survey  func(*Key) // nil if there is no survey
@@ -95,13 +97,14 @@ func newWorker(o *Options) *worker {
 		tags:   newTagSums(o),
 		packed: new([1 << 16]uint32),
 
+		threads: o.ByThread.NewTally(),
 		weights: weights{bytes: heaviest{by: Bytes}, ops: heaviest{by: Ops}},
 
 		shortBytes: min(maxPackedBytes, o.lineBytes),
 	}
 	if o.Visit != nil {
 		w.visit = o.Visit()
-	} else if o.Filter != nil {
+	} else if o.Filter != nil || o.ByThread.Fixed() {
 		w.visit = func(*Key) {}
 	}
 	if o.Survey != nil {
@@ -184,6 +187,7 @@ func (w *worker) addPlainKey(key []byte) {
 		w.show(&w.current)
 	}
 	w.place(key, uint64(len(key)), 0)
+	w.threads.AddKey(threadload.Home{}, key, uint64(len(key)), 0)
 }
 
 // place adds a key to the sums by CRC16, and to the sums of its hash tag.

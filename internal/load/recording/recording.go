@@ -22,6 +22,7 @@ import (
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/traffic"
+	"slotbench/internal/redis/keythread"
 )
 
 // The manifest's name, and the version of the format. New fields need no new version.
@@ -67,6 +68,8 @@ type Node struct {
 	After  string `json:"after,omitempty"`
 	// Cost is what the log's commands caused, without the recorder's own share.
 	Cost traffic.Cost `json:"cost"`
+	// Threads says how a Dragonfly divides its keys; nil for other products.
+	Threads *keythread.Evidence `json:"threads,omitempty"`
 }
 
 // Recording is an opened folder.
@@ -114,6 +117,11 @@ func parse(text []byte) (m Manifest, err error) {
 		return m, err
 	case m.Version < 1 || len(m.Nodes) == 0 || slices.ContainsFunc(m.Nodes, func(n Node) bool { return n.Log == "" }):
 		return m, errors.New("want a version and a log for each node, as analyze record writes them")
+	}
+	for _, n := range m.Nodes {
+		if n.Threads != nil && !n.Threads.Valid() {
+			return m, fmt.Errorf("the threads of %q are impossible", n.Addr)
+		}
 	}
 	for _, name := range m.files() {
 		if !filepath.IsLocal(name) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 )
 
@@ -25,6 +26,9 @@ const (
 	ByTag  Rule = "tag"  // the hash tag, if any: both cluster modes, and --lock_on_hashtags
 	BySlot Rule = "slot" // the hash slot: --experimental_cluster_shard_by_slot
 )
+
+// Rules lists the rules, the likeliest first.
+var Rules = []Rule{ByKey, ByTag, BySlot}
 
 // seed is the seed that Dragonfly gives XXH64.
 const seed = 120577240643
@@ -45,8 +49,13 @@ func (r Rule) hash(key []byte) uint64 {
 
 // Mapping assigns keys to threads.
 type Mapping struct {
-	Threads int // those that hold keys; with --num_shards, the server has more
-	Rule    Rule
+	Threads int  `json:"threads"` // those that hold keys; with --num_shards, the server has more
+	Rule    Rule `json:"shard_by"`
+}
+
+// Valid reports whether a server can have the mapping.
+func (m Mapping) Valid() bool {
+	return m.Threads >= 1 && m.Threads <= Max && slices.Contains(Rules, m.Rule)
 }
 
 // Of returns the thread of a key, from 0.
@@ -54,8 +63,8 @@ func (m Mapping) Of(key []byte) int { return int(m.Rule.hash(key) % uint64(m.Thr
 
 // Evidence narrows down the mapping of one server.
 type Evidence struct {
-	Possible []Mapping // those that no key has contradicted, the likeliest first
-	Keys     int       // how many keys have tested them
+	Possible []Mapping `json:"possible"`    // those that no key has contradicted, the likeliest first
+	Keys     int       `json:"tested_keys"` // how many keys have tested them
 }
 
 // Among returns the evidence before any key, for a server with fewest to most threads.
@@ -68,10 +77,27 @@ func Among(fewest, most int, rules ...Rule) (e Evidence) {
 	return e
 }
 
+// Valid reports whether stored evidence can be that of a server.
+func (e Evidence) Valid() bool {
+	return len(e.Possible) <= Max*len(Rules) && !slices.ContainsFunc(e.Possible, func(m Mapping) bool { return !m.Valid() })
+}
+
+// Empty reports whether nothing is known, not even the number of threads.
+func (e Evidence) Empty() bool { return len(e.Possible) == 0 && e.Keys == 0 }
+
 // Saw rules out the mappings that put a key on another thread than its true one.
 func (e *Evidence) Saw(key []byte, thread int) {
 	e.Keys++
 	e.Possible = slices.DeleteFunc(e.Possible, func(m Mapping) bool { return m.Of(key) != thread })
+}
+
+// SawScan rules out mappings by a page of SCAN. SCAN visits one thread after the other, so the
+// threads of its keys never decrease.
+func (e *Evidence) SawScan(keys []string) {
+	e.Keys += max(0, len(keys)-1)
+	e.Possible = slices.DeleteFunc(e.Possible, func(m Mapping) bool {
+		return !slices.IsSorted(lists.Map(keys, func(key string) int { return m.Of([]byte(key)) }))
+	})
 }
 
 // Best returns the likeliest mapping. It returns false if the keys contradict every one,

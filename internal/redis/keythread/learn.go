@@ -1,6 +1,7 @@
 package keythread
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"strings"
@@ -9,25 +10,22 @@ import (
 	"slotbench/internal/redis/serverinfo"
 )
 
-// Learn tests the possible mappings of a server on a few keys of each thread. It sends DEBUG
-// SHARDS, and one small SCAN for each thread. A command that the server refuses leaves more
-// mappings possible, and is no error. A product that does not divide its keys has none.
+// Learn tests the possible mappings of a server on a few keys of each thread. info is its INFO
+// server. Learn sends INFO transaction, and one small SCAN for each thread. A command that the
+// server refuses leaves more mappings possible, and is no error. The evidence is empty if the
+// product does not divide its keys, or hides its threads.
 func Learn(ctx context.Context, client redisclient.Client, info serverinfo.Info) (Evidence, error) {
-	fewest, most := 1, min(info.Threads(), Max)
-	if most == 0 {
+	if !info.Traits().KeysByThread {
 		return Evidence{}, nil
 	}
-	text, err := client.Do(ctx, "DEBUG", "SHARDS").Text()
+	text, err := client.Do(ctx, "INFO", "transaction").Text()
 	if err != nil && !redisclient.IsErrorReply(err) {
 		return Evidence{}, err
 	}
-	if n, _ := strconv.Atoi(strings.TrimSpace(serverinfo.Parse(text)["num_shards"])); n > 0 && n <= most {
-		fewest = n
-		most = n
-	}
-	// In emulated cluster mode, some versions call themselves standalone.
-	e := Among(fewest, most, ByKey, ByTag, BySlot)
-	if info["redis_mode"] == "cluster" || info["cluster_enabled"] == "1" {
+	fewest := serverinfo.Parse(text).Shards()
+	most := min(cmp.Or(fewest, info.Threads()), Max)
+	e := Among(fewest, most, Rules...)
+	if info["redis_mode"] == "cluster" {
 		e = Among(fewest, most, ByTag, BySlot)
 	}
 	var pages redisclient.Batch
@@ -37,22 +35,60 @@ func Learn(ctx context.Context, client redisclient.Client, info serverinfo.Info)
 	if err := client.Send(ctx, pages); err != nil {
 		return Evidence{}, err
 	}
-	for thread, page := range pages {
-		next, keys, _ := page.Page()
-		if _, ok := OfPage(strconv.Itoa(thread), next); ok {
-			for _, key := range keys {
-				e.Saw([]byte(key), thread)
-			}
-		}
+	for _, page := range pages {
+		e.sawShortPage(page)
 	}
 	return e, nil
 }
 
-// OfPage returns the thread of the keys that SCAN has returned between two cursors. SCAN visits
-// one thread after the other, and the low bits of a cursor name the thread. OfPage returns false
-// if the page may span several.
-func OfPage(cursor, next string) (thread int, ok bool) {
-	from, err := strconv.ParseUint(cursor, 10, 64)
-	to, _ := strconv.ParseUint(next, 10, 64)
-	return int(from & Max), err == nil && to != 0 && from&Max == to&Max
+// sawShortPage tests the mappings on a reply to SCAN with COUNT 1, and returns its cursor, or 0
+// after an error. Such a SCAN stops at the first thread on which it finds keys. The low bits of
+// the cursor name that thread, or the next one if the other bits are 0.
+func (e *Evidence) sawShortPage(page *redisclient.Reply) uint64 {
+	next, keys, _ := page.Page()
+	cursor, _ := strconv.ParseUint(next, 10, 64)
+	if cursor == 0 {
+		return 0
+	}
+	thread := int(cursor & Max)
+	if cursor <= Max {
+		thread--
+	}
+	for _, key := range keys {
+		e.Saw([]byte(key), thread)
+	}
+	return cursor
+}
+
+// maxQuestions limits each kind of command that Settle sends. A SCAN that finds nothing ends
+// after 50 ms, during which the server serves others, so Settle takes up to a second.
+const maxQuestions = 20
+
+// Settle tries to decide between the mappings that remain. Mostly these differ only for keys
+// with hash tags. It asks DEBUG OBJECT about such keys among those given, and then looks for
+// others with SCAN. After an error, the mappings remain.
+func (e *Evidence) Settle(ctx context.Context, client redisclient.Client, keys []string) {
+	asked := 0
+	for _, key := range keys {
+		if len(e.Possible) < 2 || e.Decides([]byte(key)) {
+			continue
+		}
+		text, err := client.Do(ctx, "DEBUG", "OBJECT", key).Text()
+		_, text, _ = strings.Cut(text, " shard:")
+		digits, _, _ := strings.Cut(text, " ")
+		if thread, err := strconv.Atoi(digits); err == nil {
+			e.Saw([]byte(key), thread)
+		}
+		asked++
+		if asked == maxQuestions || (err != nil && !redisclient.IsErrorReply(err)) {
+			break
+		}
+	}
+	cursor := uint64(0)
+	for i := 0; i < maxQuestions && len(e.Possible) > 1; i++ {
+		cursor = e.sawShortPage(client.Do(ctx, "SCAN", cursor, "COUNT", 1, "MATCH", "*{*}*"))
+		if cursor == 0 {
+			return
+		}
+	}
 }

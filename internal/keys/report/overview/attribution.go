@@ -79,9 +79,10 @@ func (r *Report) attribute(s *keyset.Summary, o *Options, mined []*template.Temp
 	if len(o.Owners.Nodes) < 2 || s.Keys == 0 {
 		return
 	}
+	owner := func(id sketch.ID, _ string, _ bool) int { return o.Owners.Owner(slot.DefaultCount.FromCRC(id.CRC())) }
 	for _, skew := range r.Skew.known() {
 		loads := lists.Map(r.Nodes, func(n nodeReport) uint64 { return skew.measure.Of(n.Keys, n.Bytes, n.Ops) })
-		a := attributionOf(s, skew.measure, &nodeLoads{o.Owners, loads, slices.Clone(loads)}, r.slotsByNode(), mined)
+		a := attributionOf(s, skew.measure, &nodeLoads{owner, loads, slices.Clone(loads)}, r.slotsByNode(), mined)
 		a.beyondChance = a.MaxOverMean > skew.BandHigh
 		r.Attribution = append(r.Attribution, a)
 	}
@@ -98,25 +99,27 @@ func (r *Report) attributionBy(m keyset.Measure) *attributionReport {
 	return nil
 }
 
-// nodeLoads holds the load of each node by one measure.
+// holder returns the node or thread that holds a key, or all keys of a hash tag. It returns
+// slot.NoOwner if there is none.
+type holder func(id sketch.ID, text string, isTag bool) int
+
+// nodeLoads holds the load of each node or thread by one measure.
 type nodeLoads struct {
-	topology *slot.Topology
-	loads    []uint64
-	left     []uint64 // the part of each node's load that is not yet attributed to a cause
+	holder holder
+	loads  []uint64
+	left   []uint64 // the part of each node's load that is not yet attributed to a cause
 }
 
-// assign attributes the load of a key or hash tag to a cause. It returns the node
-// that holds the key or tag, and the attributed load. The attributed load is
+// assign attributes the load of a key or hash tag on a node to a cause, and returns it. It is
 // capped at the part of the node's load that other causes do not yet explain.
-func (n *nodeLoads) assign(crc uint16, load uint64, cause []uint64) (node int, taken uint64) {
-	node = n.topology.Owner(slot.DefaultCount.FromCRC(crc))
+func (n *nodeLoads) assign(node int, load uint64, cause []uint64) (taken uint64) {
 	if node == slot.NoOwner {
-		return node, 0
+		return 0
 	}
 	taken = min(load, n.left[node])
 	n.left[node] -= taken
 	cause[node] += taken
-	return node, taken
+	return taken
 }
 
 // attributionOf explains the load of the fullest node by one measure.
@@ -186,7 +189,9 @@ func (n *nodeLoads) heavyLoads(s *keyset.Summary, m keyset.Measure, total uint64
 	ofTag := map[sketch.ID]uint64{} // the load of all its keys
 	tags := s.Tags.Top(s.Tags.Len())
 	for _, tag := range tags {
-		ofTag[tag.ID] = m.Of(tag.Keys, tag.Bytes, tag.Ops)
+		if n.holder(tag.ID, tag.Text, true) != slot.NoOwner {
+			ofTag[tag.ID] = m.Of(tag.Keys, tag.Bytes, tag.Ops)
+		}
 	}
 	mean := float64(total) / float64(len(n.loads))
 	least := min(max(mean/heavyDivisor, heavyKeyFactor*float64(total)/float64(max(s.Keys, 1))), mean/obviousDivisor)
@@ -200,7 +205,8 @@ func (n *nodeLoads) heavyLoads(s *keyset.Summary, m keyset.Measure, total uint64
 			if 2*load < ofTag[k.Tag] {
 				continue // it is the tag that brings such keys together
 			}
-			node, taken := n.assign(k.ID.CRC(), load, c.Loads)
+			node := n.holder(k.ID, k.Text, false)
+			taken := n.assign(node, load, c.Loads)
 			found.keys = append(found.keys, contributor{Name: keyName(&k), Load: taken, node: node})
 			found.heavySum += float64(taken)
 			found.heavySquares += float64(taken) * float64(taken)
@@ -217,7 +223,8 @@ func (n *nodeLoads) heavyLoads(s *keyset.Summary, m keyset.Measure, total uint64
 		}
 		load := m.Of(tag.Keys, tag.Bytes, tag.Ops)
 		load -= min(load, inTag[tag.ID])
-		node, taken := n.assign(tag.ID.CRC(), load, c.Loads)
+		node := n.holder(tag.ID, tag.Text, true)
+		taken := n.assign(node, load, c.Loads)
 		name := "{" + report.Printable(tag.Text) + "}"
 		if tag.Text == "" {
 			name = report.Unnamed(tag.ID)
@@ -270,10 +277,25 @@ func (a *attributionReport) section(node string) human.Section {
 	t.Add("together", signed(lists.SumOf(a.Parts, func(p rebalance.LoadPart) float64 { return p.Load })),
 		human.Change(a.MaxOverMean-1), "")
 	s := human.Section{Title: fmt.Sprintf("Why node %s is the fullest by %s", node, a.By), Table: t}
+	s.Notes = contributorNotes(a.Keys, a.Tags, a.Templates)
+	if a.NoiseDeviation > 0 {
+		s.Notes = append(s.Notes,
+			human.Item(fmt.Sprintf("hash noise is ± %s on a typical node (one standard deviation)",
+				human.Percent(a.NoiseDeviation))))
+	}
+	if a.Floors {
+		s.Notes = append(s.Notes,
+			human.Item("there were too many tags or keys to count each: hash noise includes the effect of the lighter ones"))
+	}
+	return s
+}
+
+// contributorNotes returns a line for each kind of contributor that adds to an excess.
+func contributorNotes(keys, tags, patterns []contributor) (notes []human.Line) {
 	for _, named := range []struct {
 		what string
 		list []contributor
-	}{{"keys", a.Keys}, {"tags", a.Tags}, {"key patterns", a.Templates}} {
+	}{{"keys", keys}, {"tags", tags}, {"key patterns", patterns}} {
 		var parts []string
 		for _, w := range named.list {
 			if w.Mean <= 0 {
@@ -286,20 +308,11 @@ func (a *attributionReport) section(node string) human.Section {
 			parts = append(parts, text)
 		}
 		if len(parts) > 0 {
-			s.Notes = append(s.Notes,
+			notes = append(notes,
 				human.Item(fmt.Sprintf("%s that cause the most: %s", named.what, strings.Join(parts, ", "))))
 		}
 	}
-	if a.NoiseDeviation > 0 {
-		s.Notes = append(s.Notes,
-			human.Item(fmt.Sprintf("hash noise is ± %s on a typical node (one standard deviation)",
-				human.Percent(a.NoiseDeviation))))
-	}
-	if a.Floors {
-		s.Notes = append(s.Notes,
-			human.Item("there were too many tags or keys to count each: hash noise includes the effect of the lighter ones"))
-	}
-	return s
+	return notes
 }
 
 // minShownExcess is the smallest excess to show, as a fraction of the mean node's load.

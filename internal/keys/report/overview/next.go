@@ -27,7 +27,7 @@ func (r *Report) nextSteps() (steps []human.Section) {
 	if command, purpose := r.firstStep(input); command != "" {
 		steps = append(steps, report.Detail(report.Commands("Next: "+purpose, command)))
 	}
-	details := report.Commands("Slots, nodes, hash tags and types", "analyze keys "+input+" --details")
+	details := report.Commands("Slots, nodes, hash tags and types", "analyze keys "+strings.Join(slices.Concat([]string{input}, r.whatIf), " ")+" --details")
 	details.Only = human.OnTerminal
 	return append(steps, report.Detail(details))
 }

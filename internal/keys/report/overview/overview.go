@@ -45,6 +45,8 @@ type Report struct {
 	OrphanSlots int    `json:"slots_without_owner,omitempty"`
 	OrphanKeys  uint64 `json:"keys_without_owner,omitempty"`
 
+	threadsReport
+
 	BySlots  []slotsReport  `json:"by_slots"`
 	Hottest  []hotSlot      `json:"hottest_slots"` // counted for the 16384 slots that clients use
 	Tags     []tagReport    `json:"tags"`
@@ -64,6 +66,7 @@ type Report struct {
 	narrowed  bool           // only some keys were read
 	monitor   time.Duration
 	access    []string
+	whatIf    []string
 	details   bool // show everything
 	kindRows  int  // the largest number of kinds in the table
 
@@ -164,6 +167,7 @@ type Options struct {
 	NodesGiven bool           // Owners is the user's choice or a real cluster, and no default
 	Narrowed   bool           // a filter or a database selects the keys
 	Access     []string       // the flags for connecting to running servers, which suggested commands repeat
+	WhatIf     []string       // the flags that suppose threads, which the command for the details repeats
 	Monitor    time.Duration  // how long the commands of running servers were read
 	Details    bool           // also show slots, nodes, hash tags, types and times to live
 }
@@ -205,6 +209,7 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *kinds
 		narrowed:     o.Narrowed,
 		monitor:      o.Monitor,
 		access:       o.Access,
+		whatIf:       o.WhatIf,
 		details:      o.Details,
 		kindRows:     max(o.Top, 1),
 	}
@@ -231,7 +236,8 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *kinds
 	} else if len(r.Patterns) == 0 {
 		r.Patterns = []report.Pattern{{Pattern: r.Prefixes.Prefix}}
 	}
-	r.Notices = append(report.NoticesOf(s), r.ownNotices()...)
+	r.threadsReport = newThreads(s)
+	r.Notices = slices.Concat(report.NoticesOf(s), r.ownNotices(), r.threadNotices(s))
 	r.Tags = []tagReport{}
 	for _, tag := range s.Tags.Top(o.Top) {
 		weight := o.By.Of(tag.Keys, tag.Bytes, tag.Ops)
@@ -290,17 +296,28 @@ func (r *Report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset
 			node.Addr = at.Addr()
 		}
 	}
-	skew := func(m keyset.Measure, draws int64) rebalance.NodeSkew {
+	skew := func(m keyset.Measure) rebalance.NodeSkew {
 		loads := lists.Map(r.Nodes, func(n nodeReport) float64 { return float64(m.Of(n.Keys, n.Bytes, n.Ops)) })
-		return rebalance.SkewOfNodes(loads, r.slotsByNode(), draws)
+		return rebalance.SkewOfNodes(loads, r.slotsByNode(), drawsOf(s, m))
 	}
-	r.Skew.Keys = skew(keyset.Keys, int64(s.Keys))
+	r.Skew.Keys = skew(keyset.Keys)
 	if s.HasBytes {
-		r.Skew.Bytes = new(skew(keyset.Bytes, rebalance.EffectiveDraws(float64(s.Bytes), s.ByteSquares)))
+		r.Skew.Bytes = new(skew(keyset.Bytes))
 	}
 	if s.HasOps {
-		r.Skew.Ops = new(skew(keyset.Ops, rebalance.EffectiveDraws(float64(s.Ops), s.OpSquares)))
+		r.Skew.Ops = new(skew(keyset.Ops))
 	}
+}
+
+// drawsOf returns the number of equal keys whose load would vary by chance as much as a measure.
+func drawsOf(s *keyset.Summary, m keyset.Measure) int64 {
+	switch m {
+	case keyset.Bytes:
+		return rebalance.EffectiveDraws(float64(s.Bytes), s.ByteSquares)
+	case keyset.Ops:
+		return rebalance.EffectiveDraws(float64(s.Ops), s.OpSquares)
+	}
+	return int64(s.Keys)
 }
 
 // slotsByNode returns the number of slots that each node owns.
@@ -314,11 +331,11 @@ func overSlots(s *keyset.Summary, n slot.Count) slotsReport {
 	r.Skew = rebalance.SkewOfSlots(r.Histogram)
 	if s.HasBytes {
 		r.BytesHistogram = s.Bins.BySlot(keyset.Bytes, n)
-		r.BytesSkew = new(rebalance.SkewOfLoads(r.BytesHistogram, rebalance.EffectiveDraws(float64(s.Bytes), s.ByteSquares)))
+		r.BytesSkew = new(rebalance.SkewOfLoads(r.BytesHistogram, drawsOf(s, keyset.Bytes)))
 	}
 	if s.HasOps {
 		r.OpsHistogram = s.Bins.BySlot(keyset.Ops, n)
-		r.OpsSkew = new(rebalance.SkewOfLoads(r.OpsHistogram, rebalance.EffectiveDraws(float64(s.Ops), s.OpSquares)))
+		r.OpsSkew = new(rebalance.SkewOfLoads(r.OpsHistogram, drawsOf(s, keyset.Ops)))
 	}
 	return r
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // Sheet returns the whole report, with every slot. The column "kind" names what
-// a row describes: total, skew, node, type, ttl, memory, database, tag, prefix (a kind of keys,
+// a row describes: total, skew, node, thread, type, ttl, memory, database, tag, prefix (a kind of keys,
 // or a group of kinds) or slot (one slot, for the slot count in the row). The
 // column "value" holds the skew, the elements of a type, or the share of a
 // prefix or tag. Rows of kind skew also have the band of random hashing, if it
@@ -71,6 +71,7 @@ func (r *Report) Sheet() [][]string {
 			s.Add(row)
 		}
 	}
+	r.addThreads(s)
 	return s.Rows()
 }
 

@@ -44,6 +44,11 @@ func (r *Report) Document() *human.Document {
 	}
 	addIf(surprising, memory)
 	addIf(hot, commands)
+	if len(r.Threads) > 0 {
+		matters := r.hotThread() != nil || r.supposesThreads()
+		addIf(matters, r.threadBalanceSection())
+		addIf(matters, r.threadsSection())
+	}
 	if r.Prefixes != nil {
 		add(r.Prefixes.Section(r.kindRows))
 		if r.Prefixes.Prefix != "" && !r.details {
@@ -90,7 +95,7 @@ func (r *Report) lead() []human.Line {
 			lines = append(lines, human.Say(r.describeTotal("were not used for 30 days", *v.Idle, v.IdleError))...)
 		}
 	}
-	return append(lines, r.usedMemory()...)
+	return slices.Concat(lines, r.usedMemory(), r.threadLead())
 }
 
 // onlyWatched reports whether the keys are just those that MONITOR showed, and
@@ -174,16 +179,12 @@ func (r *Report) balanceSection() human.Section {
 		if n.MaxOverMean == 0 {
 			continue // the logged commands deleted every key, so there is no load
 		}
-		band, because := human.None, ""
-		if n.BandHigh > 0 {
-			band = human.Ratio(n.BandLow) + "–" + human.Ratio(n.BandHigh)
-		}
+		because := ""
 		if i < len(r.Attribution) {
 			because = r.Attribution[i].mainCause(r.Keys)
 		}
 		s.Table.Put(human.Text("metric", n.by), human.Text("node", r.Nodes[n.Fullest].name()), human.Value("skew_ratio", n.MaxOverMean, human.Ratio),
-			human.Shown(band).With("chance_low_ratio", report.Known(n.BandLow, n.BandHigh > 0)).With("chance_high_ratio", report.Known(n.BandHigh, n.BandHigh > 0)),
-			human.Text("cause", because))
+			chanceCell(n.BandLow, n.BandHigh), human.Text("cause", because))
 	}
 	if effort.StandsOut(r.Efforts) {
 		n := &r.Efforts[0]
@@ -192,6 +193,15 @@ func (r *Report) balanceSection() human.Section {
 			human.Shown(human.None), human.Text("cause", report.Printable(n.Commands[0].Name)))
 	}
 	return s
+}
+
+// chanceCell returns the band of random hashing, which is unknown if high is 0.
+func chanceCell(low, high float64) human.Cell {
+	band := human.None
+	if high > 0 {
+		band = human.Ratio(low) + "–" + human.Ratio(high)
+	}
+	return human.Shown(band).With("chance_low_ratio", report.Known(low, high > 0)).With("chance_high_ratio", report.Known(high, high > 0))
 }
 
 // balanceMatters reports whether the balance of the nodes is part of the answer. To
