@@ -237,11 +237,11 @@ var trials = []entry{
 		short: "-only closed-1 -unjudged",
 	},
 	{
-		part: ofLoadgen, name: "curves",
-		does:  "Makes README's picture and the output in the pages on curves again",
-		after: "the reports of sweep and capacity",
+		part: ofLoadgen, name: "pictures",
+		does:  "Makes the pictures of README and the manual again",
+		after: "charts or the HTML report",
 		short: "-try",
-		needs: []need{redis, valkey, script},
+		needs: []need{redis, valkey, chromium},
 	},
 	{
 		part: ofLoadgen, name: "verdicts",

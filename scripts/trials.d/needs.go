@@ -31,7 +31,6 @@ var (
 	redisBenchmark = program("redis-benchmark", peers)
 	valkey         = program("valkey-server", "run scripts/peers with micromamba on PATH")
 	taskset        = program("taskset", "install util-linux")
-	script         = program("script", "install util-linux")
 	npm            = program("npm", "install Node.js")
 	actionlint     = program("actionlint", condaForge)
 	compose        = program("docker-compose", condaForge)
