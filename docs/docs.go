@@ -5,6 +5,7 @@ package docs
 import (
 	"embed"
 	"io/fs"
+	"slices"
 	"strings"
 )
 
@@ -19,7 +20,21 @@ type Page struct {
 	Text  string // Markdown
 }
 
-// Pages returns every page, in the order of their paths.
+// guide holds the pages of the guide in reading order. All others are the reference.
+var guide = []string{
+	"first-ten-minutes", "load-generation", "reading-results", "targets", "your-traffic", "capacity-and-costs",
+	"comparing-runs", "events", "gates", "why-is-it-slow", "keyset-analysis", "sizing", "moving-slots", "copying",
+}
+
+// position returns the place of a page in the guide, or len(guide) for the reference.
+func (p Page) position() int {
+	if at := slices.Index(guide, p.Name); at >= 0 {
+		return at
+	}
+	return len(guide)
+}
+
+// Pages returns the guide in reading order, and then the reference by name.
 func Pages() (pages []Page) {
 	err := fs.WalkDir(files, ".", func(file string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -38,5 +53,6 @@ func Pages() (pages []Page) {
 	if err != nil {
 		panic("docs: " + err.Error()) // the files are part of the program
 	}
+	slices.SortStableFunc(pages, func(a, b Page) int { return a.position() - b.position() })
 	return pages
 }

@@ -9,12 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 )
 
-// subjects maps words that people ask for to the pages that explain them.
+// subjects maps words that people ask for, and the names of former pages, to the pages that explain them.
 var subjects = map[string]string{
+	"tutorial": "first-ten-minutes", "guide": "first-ten-minutes",
 	"failover": "events", "kill": "events", "migration": "events",
 	"reshard": "moving-slots", "resharding": "moving-slots", "rebalancing": "moving-slots",
 	"verdict": "reading-results", "verdicts": "reading-results", "latency": "reading-results", "throughput": "reading-results",
@@ -85,17 +87,28 @@ func completions(root *cobra.Command, args []string, begun string) (names []stri
 // contents lists the commands and the pages of the manual.
 func contents(root *cobra.Command) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%[1]s help NAME prints the help of a command or a page of the manual.\n\nCommands:\n", root.CommandPath())
-	for _, command := range root.Commands() {
-		if command.IsAvailableCommand() {
-			fmt.Fprintf(&b, "  %-20s %s\n", command.Name(), command.Short)
+	fmt.Fprintf(&b, "%s help NAME prints the help of a command or a page of the manual.\n", root.CommandPath())
+	cli.WriteCommands(&b, root)
+	return b.String() + Index()
+}
+
+// Index lists the pages of the guide and of the reference, each part after an empty line.
+func Index() string {
+	var b strings.Builder
+	b.WriteString("\nThe guide, in reading order:\n")
+	for i, page := range Pages() {
+		if i == len(guide) {
+			b.WriteString("\nThe reference:\n")
 		}
-	}
-	b.WriteString("\nPages of the manual:\n")
-	for _, page := range Pages() {
 		fmt.Fprintf(&b, "  %-20s %s\n", page.Name, page.Title)
 	}
 	return b.String()
+}
+
+// Find returns the page for a help topic, or nil if there is none.
+func Find(topic string) *Page {
+	name := cmp.Or(subjects[topic], topic)
+	return lists.Find(Pages(), func(page *Page) bool { return page.Name == name })
 }
 
 func child(parent *cobra.Command, name string) *cobra.Command {

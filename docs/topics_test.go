@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"io/fs"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -74,5 +77,52 @@ func TestShellsCompleteCommandsAndTopics(t *testing.T) {
 	err := root.Execute()
 	if got := strings.Fields(out.String()); err != nil || !slices.Contains(got, "work") || !slices.Contains(got, "workload-format") || slices.Contains(got, "events") {
 		t.Errorf("help wor is completed to %q, %v", got, err)
+	}
+}
+
+func TestGuideComesFirst(t *testing.T) {
+	list, _ := help()
+	before, after, _ := strings.Cut(list, "The reference:")
+	for i, page := range Pages() {
+		part := after
+		if !strings.HasPrefix(page.Path, "reference/") {
+			part = before
+		}
+		if !strings.Contains(part, "\n  "+page.Name+" ") || (i < len(guide) && page.Name != guide[i]) {
+			t.Errorf("help lists %s in the wrong place: see guide in docs.go", page.Path)
+		}
+	}
+}
+
+var helpHint = regexp.MustCompile(`\b(?:loadgen|analyze|server)\s+help\s+([a-z][a-z-]*)`)
+
+// TestHintsNameCurrentPages reads the sources. A former name would still print a page,
+// but perhaps not the one that has the answer now.
+func TestHintsNameCurrentPages(t *testing.T) {
+	hints := 0
+	check := func(file string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() || strings.Contains(file, "testdata") || strings.HasSuffix(file, "_test.go") {
+			return err
+		}
+		for line := range strings.Lines(strings.ReplaceAll(read(t, file), "help\n", "help ")) {
+			if !strings.Contains(line, " help ") { // many times faster than the expression
+				continue
+			}
+			for _, m := range helpHint.FindAllStringSubmatch(line, -1) {
+				hints++
+				if page := Find(m[1]); page == nil || page.Name != m[1] {
+					t.Errorf("%s: %q names no page of the manual", file, m[0])
+				}
+			}
+		}
+		return nil
+	}
+	for _, folder := range []string{"cmd", "examples", "internal", "results", "server", "targets", "workloads"} {
+		if err := filepath.WalkDir(filepath.Join("..", folder), check); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if hints == 0 {
+		t.Error("no hint was found")
 	}
 }

@@ -75,8 +75,10 @@ func newAnonymize(p *program) *cobra.Command {
 	o.secretFlag = flags.Lookup("secret")
 	flags.StringVar(&o.secret, "seed", "", "the same as --secret")
 	flags.StringVar(&o.secretFile, "secret-file", "", "file with the secret")
-	flags.StringVar(&o.output, "output", "auto", "format of the output: lines, csv, or auto (lines if the input has only keys)")
-	cli.SetChoices(flags, "output", "lines", "csv", "auto")
+	flags.StringVar(&o.output, "format", "auto", "format of the output: lines, csv, or auto (lines if the input has only keys)")
+	cli.SetChoices(flags, "format", "lines", "csv", "auto")
+	flags.StringVar(&o.output, "output", "auto", "the same as --format")
+	cli.Hide(flags, "seed", "output")
 	return cmd
 }
 
@@ -87,7 +89,7 @@ func (o *anonymizeOptions) validate(f *faults) {
 	o.reading.threads = 1
 	o.reading.lengths = true
 	if o.output != "auto" && o.output != "lines" && o.output != "csv" {
-		f.addf("--output %q: want lines, csv or auto", o.output)
+		f.addf("--format %q: want lines, csv or auto", o.output)
 	}
 	switch {
 	case o.secretFile != "" && o.secret != "":

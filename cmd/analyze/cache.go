@@ -64,7 +64,7 @@ The first half of the traffic fills the caches, and the second is counted. For a
 size that the traffic cannot fill, there are bounds instead of one number. The
 report ends with all its assumptions.
 
-"analyze help cache-size" has more.
+"analyze help sizing" has more.
 
 Exit status: 0 if the inputs were read; 1 if an input failed, had bad lines, or
 shows too few reads or sizes; 2 for an invalid command line.`

@@ -51,7 +51,7 @@ func (o *cacheOptions) add(cmd *cobra.Command) {
 	f.IntVar(&o.nodes, "nodes", 1, "number of nodes, over which the slots are divided evenly")
 	f.StringVar(&o.reading.topology, "topology", "",
 		"instead of --nodes, the owners of the slots: a file as for analyze keys, or a redis:// URL")
-	f.StringVar(&o.warmUp, "warm-up", "50%", "`share` of the traffic that only fills the cache; with 0%, the cache starts cold")
+	f.StringVar(&o.warmUp, "warmup", "50%", "`share` of the traffic that only fills the cache; with 0%, the cache starts cold")
 	f.StringVar(&o.valueSize, "value-size", "", "`bytes` of the values whose size no input shows")
 	f.StringVar(&o.server, "server", "",
 		"`product` whose memory is counted, such as redis-8.2 or valkey-9 (default: that of the RDB file, or redis-7.0)")
@@ -103,7 +103,7 @@ func (o *cacheOptions) validateModel(f *faults) {
 	model := &o.report.Model
 	var err error
 	if model.WarmUp, err = parseShare(o.warmUp, maxWarmUp); err != nil {
-		f.addf("--warm-up %q: want 0%% to %g%%", o.warmUp, 100*maxWarmUp)
+		f.addf("--warmup %q: want 0%% to %g%%", o.warmUp, 100*maxWarmUp)
 	}
 	if model.Server.BaseBytes, err = size.Whole(o.base); err != nil {
 		f.addf("--empty-server %q: %w", o.base, err)

@@ -224,7 +224,7 @@ func TestDiffRefuses(t *testing.T) {
 	}{
 		{[]string{keys}, exitUsage, "want two inputs"},
 		{[]string{keys, keys, "--interval", "soon"}, exitUsage, "--interval"},
-		{[]string{keys, keys, "--reserve", "10%"}, exitUsage, "--reserve needs --node-memory"},
+		{[]string{keys, keys, "--reserve", "10%"}, exitUsage, "--headroom needs --node-memory"},
 		{[]string{keys, keys, "--node-memory", "13"}, exitUsage, "is 13 bytes"},
 		{[]string{keys, keys, "--node-memory", "1gb"}, exitFailed, "do not tell when they were taken; add --interval"},
 		{[]string{keys, log}, exitFailed, "cannot compare NEW: a log"},

@@ -17,7 +17,7 @@ func (o *diffOptions) validateGates(f *faults, flags *pflag.FlagSet) (byMaxmemor
 	for _, g := range o.compare.Gates {
 		switch {
 		case g.Metric == growth.Growth, flags.Changed("node-memory"):
-		case g.Metric == growth.Full && keyset.IsLive(o.inputs[1][0]) && !flags.Changed("reserve"):
+		case g.Metric == growth.Full && keyset.IsLive(o.inputs[1][0]) && !flags.Changed("headroom"):
 			byMaxmemory = true
 		default:
 			f.addf("--gate %q: it needs --node-memory", g.Text)

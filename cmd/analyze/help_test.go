@@ -3,6 +3,7 @@ package main
 import (
 	"io"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -10,6 +11,7 @@ import (
 	"slotbench/internal/base/suite"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/cli/helptest"
+	"slotbench/internal/text/shell"
 )
 
 func TestHelpFitsATerminal(t *testing.T) {
@@ -33,4 +35,20 @@ func TestHelpIsTrue(t *testing.T) {
 		Companions: []string{"rediss://HOST:PORT", "--topology rediss://HOST:PORT", "--port 7000", "rediss://HOST:PORT --port 7000", "--plan plan.json"},
 		Excuses:    []string{"address already in use"},
 	})
+}
+
+func TestReleasedTopicsRemain(t *testing.T) {
+	helptest.CheckTopics(t, func(topic string, out *strings.Builder) int { return execute([]string{"help", topic}, nil, out, out) })
+}
+
+func TestHintsNameThePackagedProgram(t *testing.T) {
+	commands := cli.Commands(newRoot(&program{}))[1:]
+	before := os.Args
+	t.Cleanup(func() { os.Args = before })
+	os.Args = []string{shell.PackagePrefix + "analyze"}
+	for _, cmd := range commands {
+		if got := shell.AsInstalled(cmd.CommandPath()); got != shell.PackagePrefix+cmd.CommandPath() {
+			t.Errorf("a system package prints the hint %q, but has no such program", got)
+		}
+	}
 }

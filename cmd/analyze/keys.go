@@ -94,8 +94,8 @@ analyze recognises the format of an input by its content, never by its name;
               JSON or in the Redis protocol, of one or several shards. Counts
               begin at a server's start; --since FIRST.txt subtracts an earlier
               output
-  part        a summary file that analyze keys --partial wrote: see
-              analyze merge
+  part        a summary file that analyze keys --partial wrote. Several are
+              added up; they must have the same filters, --db and --sample
   redis://…   a running server or cluster. analyze reads all primaries and
               databases (one with --db 3 or redis://HOST:PORT/3) with SCAN,
               measures each key, and holds the sum against the server's INFO.
@@ -210,7 +210,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	flags.BoolVar(&o.templates, "templates", false,
 		"also name the key patterns that load the fullest node, and how many slots they can reach; several times slower "+
 			"on plain keys")
-	flags.BoolVar(&o.partial, "partial", false, "instead of a report, write a small summary file for analyze merge")
+	flags.BoolVar(&o.partial, "partial", false, "instead of a report, write a small summary file, which analyze reads like the keys themselves")
 	flags.BoolVar(&o.noNames, "no-names", false, "with --partial, leave out all text of keys and hash tags")
 	return cmd
 }

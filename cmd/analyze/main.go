@@ -118,24 +118,12 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	return exitFailed
 }
 
-const rootExamples = keysExamples + `
-
-  # which slots to move for balance by bytes, and the script that does it
-  analyze plan dump.rdb --topology redis://127.0.0.1:7000 --by bytes
-  analyze plan dump.rdb --topology redis://127.0.0.1:7000 --by bytes \
-    --emit redis-cli > plan.sh
-
-  # the largest keys; one row per key
-  analyze top dump.rdb
-  analyze dump dump.rdb > keys.csv
-
-  # RDB files on many machines: count on each machine, and report anywhere
-  analyze keys dump.rdb --partial > node7.part
-  analyze merge *.part --topology nodes.txt
-
-  # how keys are named; a workload for loadgen with the same shape
-  analyze templates dump.rdb
-  analyze fit dump.rdb > like-ours.yaml`
+const rootExamples = `  analyze keys dump.rdb                         # what fills the memory?
+  analyze keys redis://HOST:PORT --monitor 10s  # which node and keys are hot?
+  analyze latency redis://HOST:PORT             # why is it slow?
+  analyze cache redis://HOST:PORT --monitor 1m  # would more memory give hits?
+  analyze size dump.rdb --node-memory 13gb      # how many nodes do I need?
+  analyze balance redis://HOST:PORT             # which slots should move?`
 
 // shortHelp chooses what --help lists.
 var shortHelp = cli.Help{
@@ -147,39 +135,47 @@ var shortHelp = cli.Help{
 		"input", "checksum", "threads", "sample", "exact", "replication", "since", "no-names", "slot", "node", "addrs", "ids", "contiguity",
 		"target", "map", "tls", "tls-ca", "tls-cert", "tls-key", "tls-server-name", "tls-skip-verify",
 	},
-	More: []string{"anonymize", "schemes", "claims"},
 }
 
 func newRoot(p *program) *cobra.Command {
 	root := &cobra.Command{
 		Use:   cli.Called("analyze"),
 		Short: "Find big keys, hot keys and uneven nodes, and size a cluster",
-		Long: `analyze reads keyspaces from RDB files, logs and running servers. It reports
-memory by key pattern, big keys and hot keys, why a node is fuller or busier
-than the others, and which slots to migrate. It also sizes clusters and caches,
-and writes workloads of the same shape. Without a command, analyze dump.rdb and
-analyze redis://HOST:PORT mean analyze keys.`,
+		Long: `analyze reads keys and traffic from RDB files, logs and running servers. It
+finds big keys, hot keys and stalls, and sizes and balances clusters. Without a
+command, analyze dump.rdb and analyze redis://HOST:PORT mean analyze keys.`,
 		Example:       rootExamples,
 		Version:       process.Version(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return misusef("unknown command %q%s (see analyze --help)", args[0], human.SuggestCommand(cmd.SuggestionsFor(args[0])))
+			if len(args) == 0 {
+				return nil
 			}
-			return nil
+			if hint := cli.HintForCommand(args[0]); hint != nil {
+				return usageError{hint}
+			}
+			return misusef("unknown command %q%s (see analyze --help)", args[0], human.SuggestCommand(cmd.SuggestionsFor(args[0])))
 		},
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) { p.whole = wantsWhole(cmd.Flags()) },
 		RunE:             func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if hint := cli.HintForFlag(cmd, err); hint != nil {
+			return usageError{hint}
+		}
 		return misusef("%w (see %s --help)", human.SuggestFlag(cmd.Flags(), err), cmd.CommandPath())
 	})
 	root.SuggestionsMinimumDistance = human.MaxTypos
-	root.AddCommand(newKeys(p), newLatency(p), newMerge(p), newTop(p), newDump(p), newDiff(p), newSize(p), newCache(p), newPlan(p), newBalance(p))
-	root.AddCommand(newTemplates(p), newAnonymize(p), newRecord(p), newFit(p), newSchemes(p), newClaims(p))
+	cli.AddCommands(root, "Find a problem", newKeys(p), newMerge(p), newTop(p), newLatency(p), newTemplates(p))
+	cli.AddCommands(root, "Plan memory", newSize(p), newCache(p), newDiff(p))
+	cli.AddCommands(root, "Move slots", newBalance(p), newPlan(p))
+	cli.AddCommands(root, "Record and export", newRecord(p), newFit(p), newDump(p), newAnonymize(p))
+	cli.AddCommands(root, "Studies", newSchemes(p), newClaims(p))
 	acceptAddresses(root)
-	cli.AcceptSpellings(root, map[string]string{"warmup": "warm-up", "out": "output", "headroom": "reserve", "reserve": "headroom", "shards": "nodes", "slo": "gate"})
+	cli.AcceptSpellings(root, map[string]string{
+		"warm-up": "warmup", "out": "output", "reserve": "headroom", "rate-reserve": "rate-headroom", "shards": "nodes", "slo": "gate",
+	})
 	docs.AddTopics(root, misusef)
 	cli.AddMan(root, misusef)
 	cli.AddHelp(root, shortHelp)

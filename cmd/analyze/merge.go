@@ -48,6 +48,7 @@ func newMerge(p *program) *cobra.Command {
 		Short:   "Add up summary files that other machines have written",
 		Long:    mergeLong,
 		Example: mergeExamples,
+		Hidden:  true, // analyze keys reads summary files too
 	})
 	cli.Hide(cmd.Flags(), "monitor", "replication", "exact") // they are about running servers
 	return cmd

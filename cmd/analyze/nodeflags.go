@@ -28,8 +28,8 @@ const maxReserve = 0.95
 
 func (n *nodeFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&n.memory, "node-memory", "", "`memory` of one node, such as 13GB (powers of 1000) or 16GiB (of 1024)")
-	f.StringVar(&n.reserve, "reserve", "30%",
-		"headroom: the `share` of a node's memory to keep free for snapshots, buffers and fragmentation")
+	f.StringVar(&n.reserve, "headroom", "30%",
+		"`share` of a node's memory to keep free for snapshots, buffers and fragmentation")
 	f.StringVar(&n.base, "empty-server", defaultEmptyServer, "`memory` that a node uses without keys, unless the inputs show more")
 	f.StringVar(&n.keyOverhead, "key-overhead", "",
 		"`bytes` that the server adds to each key for its tables (default: measured on running servers, else from a model)")
@@ -39,7 +39,7 @@ func (n *nodeFlags) add(f *pflag.FlagSet) {
 func (n *nodeFlags) validate(f *faults, flags *pflag.FlagSet, sought bool) {
 	given := flags.Changed("node-memory")
 	if !given && !sought {
-		f.refuseWithout(flags, "node-memory", "reserve", "empty-server", "key-overhead")
+		f.refuseWithout(flags, "node-memory", "headroom", "empty-server", "key-overhead")
 		return
 	}
 	before := len(f.list)
@@ -51,7 +51,7 @@ func (n *nodeFlags) validate(f *faults, flags *pflag.FlagSet, sought bool) {
 		return float64(whole)
 	}
 	n.node = &sizing.Node{
-		Reserve:   f.share("--reserve", n.reserve, maxReserve),
+		Reserve:   f.share("--headroom", n.reserve, maxReserve),
 		BaseBytes: bytes("--empty-server", n.base),
 	}
 	if given {

@@ -107,7 +107,7 @@ func newSize(p *program) *cobra.Command {
 	f.StringVar(&o.nodeRate, "node-rate", "", "`requests` a second that one node serves, such as 80k, or the folder of a loadgen capacity run")
 	f.StringVar(&o.rate, "rate", "", "`requests` a second of the whole cluster at its peak today (default: the mean of the logs)")
 	f.StringVar(&o.rateGrowth, "rate-growth", "", "`share` by which the requests will grow (default: as the keys)")
-	f.StringVar(&o.rateReserve, "rate-reserve", "20%", "headroom: the `share` of --node-rate to keep free")
+	f.StringVar(&o.rateReserve, "rate-headroom", "20%", "`share` of --node-rate to keep free")
 	f.IntVar(&o.assumed.MinNodes, "min-nodes", 1, "fewest primaries to propose")
 	f.IntVar(&o.assumed.Nodes, "nodes", 0, "ask about this many primaries (shards): do they fit, or how large must they be?")
 	f.IntVar(&o.assumed.Replicas, "replicas", 0, "replicas of each primary, for the total of servers and memory")
@@ -121,8 +121,8 @@ func newSize(p *program) *cobra.Command {
 
 // assumptionFlags are the flags that decide the answer for a keyset.
 var assumptionFlags = []string{
-	"node-memory", "nodes", "min-nodes", "reserve", "empty-server", "key-overhead", "server",
-	"growth", "horizon", "node-rate", "rate", "rate-growth", "rate-reserve",
+	"node-memory", "nodes", "min-nodes", "headroom", "empty-server", "key-overhead", "server",
+	"growth", "horizon", "node-rate", "rate", "rate-growth", "rate-headroom",
 }
 
 func (o *sizeOptions) validate(f *faults, flags *pflag.FlagSet) {
@@ -187,10 +187,10 @@ func (f *faults) growth(flag, text string) float64 {
 
 func (o *sizeOptions) validateTraffic(f *faults, flags *pflag.FlagSet) {
 	if !flags.Changed("node-rate") {
-		f.refuseWithout(flags, "node-rate", "rate", "rate-growth", "rate-reserve", "monitor")
+		f.refuseWithout(flags, "node-rate", "rate", "rate-growth", "rate-headroom", "monitor")
 		return
 	}
-	t := &sizing.Traffic{Growth: o.assumed.Growth.Share, NodeFrom: sizing.Given, Reserve: f.share("--rate-reserve", o.rateReserve, maxReserve)}
+	t := &sizing.Traffic{Growth: o.assumed.Growth.Share, NodeFrom: sizing.Given, Reserve: f.share("--rate-headroom", o.rateReserve, maxReserve)}
 	o.assumed.Traffic = t
 	var ok bool
 	if t.NodePerSec, ok = parseRequestRate(o.nodeRate); !ok {

@@ -177,7 +177,7 @@ func TestSizeRefuses(t *testing.T) {
 		"--node-memory 1gb " + keys:              "given twice",
 		"--node-memory 4mb":                      "a smaller --empty-server",
 		"--node-memory lots":                     "want bytes",
-		"--node-memory 1gb --reserve 100%":       "--reserve",
+		"--node-memory 1gb --reserve 100%":       "--headroom",
 		"--node-memory 1gb --growth 2":           "want percent",
 		"--node-memory 1gb --growth -5%":         "--growth",
 		"--node-memory 1gb --growth " + keys:     "want the output of analyze diff",

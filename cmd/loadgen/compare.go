@@ -37,7 +37,7 @@ runs, and below 5 runs a side nothing is claimed. One primary metric decides the
 conclusion (response p99 of an open loop, throughput of a closed loop, or
 --primary). The p-values of the others are corrected for multiple comparisons
 (Holm). If no difference is shown, the report gives the smallest difference that
-these runs could have shown. "loadgen help comparing-runs" explains the method.
+these runs could have shown. "loadgen help methods" explains the statistics.
 
 ` + gateHelp,
 		Example: `  # ten interleaved runs of each, compared at the end

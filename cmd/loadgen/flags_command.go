@@ -25,7 +25,7 @@ func registerCommands(f *pflag.FlagSet, o *run.Options) {
 		}
 	}
 	own := false
-	f.Func("command", "`command` to send in place of a workload, such as 'HSET {key} f {value}'; may be repeated (see loadgen help own-commands)",
+	f.Func("command", "`command` to send in place of a workload, such as 'HSET {key} f {value}'; may be repeated (see loadgen help load-generation)",
 		func(text string) error {
 			if !own { // the commands of a side replace those of the comparison
 				o.Commands = nil

@@ -28,7 +28,9 @@ import (
 const rootExamples = `  loadgen                                  # how fast is a cluster here?
   loadgen redis://HOST:PORT                # how fast is my server or cluster?
   loadgen versus local:redis local:valkey  # which is better?
-  loadgen rehearse redis://HOST --to 4     # what will resharding cost?`
+  loadgen capacity local:redis             # which rate keeps p99 below 2 ms?
+  loadgen rehearse redis://HOST --to 4     # what will resharding cost?
+  loadgen --replicas 1 --event 'at=3s kill node=0'  # how long is a failover?`
 
 // newRoot returns the root command. Without a subcommand, it does the same as
 // run.
@@ -59,6 +61,9 @@ midway, and stops the cluster.
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if hint := cli.HintForFlag(cmd, err); hint != nil {
+			return app.Usage(hint)
+		}
 		unknown, ok := errors.AsType[*pflag.NotExistError](err)
 		if ok && unknown.GetSpecifiedName() == "gate" && cmd.Flags().Lookup("slo") != nil {
 			return app.Usagef("--gate does not apply to %s, which has no exit code for a limit: give its latency limit as --slo", cmd.Name())
@@ -73,26 +78,14 @@ midway, and stops the cluster.
 	})
 	root.SuggestionsMinimumDistance = human.MaxTypos
 	o.register(root.Flags())
-	root.AddCommand( // in the order of the help
-		newRun(p),
-		newVersus(p),
-		newMemtier(p),
-		newRedisBenchmark(p),
-		newSweep(p),
-		newCapacity(p),
-		newRehearse(p),
-		newMigrate(p),
-		newReplay(p),
-		newWorkloads(p),
-		newReport(p),
-		newCompare(p),
-		newTrend(p),
-		newUp(p),
-		newCopy(p),
-		newOperate(p), newGossip(p), newCalibrate(p), newDrivers(p), newAgent(p), newRepair(p), newVersion(p),
-	)
+	cli.AddCommands(root, "Benchmark", newRun(p), newCapacity(p), newReplay(p), newMemtier(p), newRedisBenchmark(p))
+	cli.AddCommands(root, "Compare", newVersus(p), newSweep(p))
+	cli.AddCommands(root, "Read stored runs", newReport(p), newCompare(p), newTrend(p))
+	cli.AddCommands(root, "Move slots and keys", newRehearse(p), newMigrate(p), newCopy(p))
+	cli.AddCommands(root, "Set up and clean up", newUp(p), newWorkloads(p), newDrivers(p), newAgent(p), newCalibrate(p), newRepair(p), newVersion(p))
+	cli.AddCommands(root, "Studies", newOperate(p), newGossip(p))
 	acceptTargets(root)
-	cli.AcceptSpellings(root, map[string]string{"warm-up": "warmup", "output": "out", "slo": "gate"})
+	cli.AcceptSpellings(root, map[string]string{"warm-up": "warmup", "output": "out", "slo": "gate", "rounds": "runs"})
 	docs.AddTopics(root, app.Usagef)
 	cli.AddMan(root, app.Usagef)
 	cli.AddHelp(root, shortHelp(root.Flags()))
@@ -106,6 +99,9 @@ midway, and stops the cluster.
 func noArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
+	}
+	if hint := cli.HintForCommand(args[0]); hint != nil && !cmd.HasParent() {
+		return app.Usage(hint)
 	}
 	return app.Usagef("unknown command or argument %q for %q%s (see %s --help)", args[0], cmd.CommandPath(), human.SuggestCommand(cmd.SuggestionsFor(args[0])), cmd.CommandPath())
 }
@@ -136,10 +132,6 @@ func shortHelp(shared *pflag.FlagSet) cli.Help {
 			{Title: "Output", Flags: []string{"out", "label", "format", "details"}},
 		},
 		Rare: []string{"curve", "assume", "without", "snapshot", "undo", "arrival"},
-		More: []string{
-			"redis-benchmark", "sweep", "migrate", "replay", "workloads", "compare", "trend", "copy",
-			"operate", "gossip", "calibrate", "drivers", "agent", "repair", "version",
-		},
 	}
 }
 

@@ -22,6 +22,9 @@ func TestOtherSpellingsAndTopics(t *testing.T) {
 		"capacity --slo bad":     "want METRIC < LIMIT",
 		"capacity --gate p99<1s": "give its latency limit as --slo",
 		"run --json":             "did you mean --format json?",
+		"failover":               "\n  loadgen run local:redis --replicas 1 --event",
+		"cache --monitor 1m":     "\n  analyze cache redis://",
+		"rehearse --nodes 4":     "--to 4",
 		"help gates":             "A gate is METRIC",
 	} {
 		var out bytes.Buffer

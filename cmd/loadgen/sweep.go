@@ -56,7 +56,7 @@ one.`,
 	f.SortFlags = false
 	f.StringArrayVar(&o.vary, "vary", nil, "`setting` and its values, such as pipeline=1,4,16 or server.io-threads=1,2,4; "+
 		"a second --vary gives a curve for each of its values")
-	f.IntVar(&o.sweep.Rounds, "rounds", sweep.DefaultRounds, "number of times that each point is measured; intervals need 5")
+	f.IntVar(&o.sweep.Rounds, "runs", sweep.DefaultRounds, "number of runs of each point, one in each round; intervals need 5")
 	f.StringVar(&o.primary, "primary", "",
 		"the `metric` that the answer is about (default: throughput of a closed loop, p99 of an open one)")
 	pointerFlag(f, &o.sweep.Turn, (*pflag.FlagSet).DurationVar, "turns", sweep.DefaultTurn,

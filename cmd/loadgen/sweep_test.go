@@ -128,7 +128,7 @@ func TestSweepUsage(t *testing.T) {
 		"sweep --vary server.port=1,2":                            "loadgen sets that itself",
 		"sweep --vary rate=0,100":                                 "closed loop",
 		"sweep --vary arrival=constant,poisson":                   "needs --rate",
-		"sweep --vary pipeline=1,2 --rounds 0":                    "--rounds 0",
+		"sweep --vary pipeline=1,2 --rounds 0":                    "--runs 0",
 		"sweep --vary pipeline=1,2 --warmup 1s --turns 50ms":      "cannot be interleaved",
 		"sweep --vary pipeline=1,2 --vary keys=1,2 --vary resp=2": "two values",
 		"capacity reference --target reference":                   "both name a system",

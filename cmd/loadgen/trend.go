@@ -38,7 +38,7 @@ Runs that differ in workload, product or kind of machine form separate series.
 So do targets and labels that stay different. The runs of one night are a batch,
 and count as one observation. A value that errors or noise have spoiled is left
 out. "loadgen run --label commit=…" stores a commit with a run.
-"loadgen help trends" explains the method.
+"loadgen help methods" explains the statistics.
 
 A gate compares the newest batch of each series with the baseline of up to 20
 batches before it, and needs 5. 'p99 < +10%' passes if the batch is within the

@@ -250,7 +250,7 @@ func TestHelpText(t *testing.T) {
 		lines int // largest number of lines
 		wants []string
 	}{
-		{"--help", 45, []string{"loadgen redis://HOST:PORT", "versus local:redis local:valkey", "More: ", "workloads", "report", "up ", "--help-all"}},
+		{"--help", 45, []string{"loadgen redis://HOST:PORT", "versus local:redis local:valkey", "Studies: ", "workloads", "report", "up, ", "--help-all"}},
 		{"run --help", 80, []string{"Target:", "--rate", "--vs", "--gate", "--help-all"}},
 		{"capacity --help", 80, []string{"Options:", "--target"}},
 		{"copy --help", 80, []string{"csv-summary"}},

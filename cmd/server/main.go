@@ -40,17 +40,12 @@ func main() {
 func help(topics []string, stdout, stderr io.Writer) int {
 	if len(topics) == 0 {
 		code := node.Main(context.Background(), []string{"--help"}, stdout, stderr)
-		fmt.Fprintf(stdout, "\n%s help TOPIC prints a page of the manual:\n", cli.Called("server"))
-		for _, page := range docs.Pages() {
-			fmt.Fprintf(stdout, "  %-18s %s\n", page.Name, page.Title)
-		}
+		fmt.Fprintf(stdout, "\n%s help TOPIC prints a page of the manual.\n%s", cli.Called("server"), docs.Index())
 		return code
 	}
-	for _, page := range docs.Pages() {
-		if len(topics) == 1 && page.Name == topics[0] {
-			fmt.Fprint(stdout, page.Terminal())
-			return 0
-		}
+	if page := docs.Find(topics[0]); page != nil && len(topics) == 1 {
+		fmt.Fprint(stdout, page.Terminal())
+		return 0
 	}
 	fmt.Fprintf(stderr, "server: no help topic %q; \"server help\" lists them\n", strings.Join(topics, " "))
 	return exitUsage

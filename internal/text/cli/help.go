@@ -49,9 +49,6 @@ type Help struct {
 	Shared *pflag.FlagSet
 	// Rare names further options that the short help omits.
 	Rare []string
-	// More names the commands that few people need. The short help gives only
-	// their names.
-	More []string
 }
 
 // AddHelp gives a program and its commands a short help that fits a screen. It
@@ -123,11 +120,12 @@ func addHelpAll(cmd *cobra.Command, all *bool) {
 func (h Help) write(w io.Writer, cmd *cobra.Command) {
 	purpose, _, hasDetails := strings.Cut(cmd.Long, "\n\n")
 	writeHead(w, cmd, purpose, firstExamples(cmd.Example))
-	writeCommands(w, cmd, h.More)
 	if !cmd.HasParent() {
+		writeCommandNames(w, cmd)
 		fmt.Fprintf(w, "\nOptions: %[1]s COMMAND --help, or --help-all. Manual: %[1]s help.\n", cmd.Name())
 		return
 	}
+	WriteCommands(w, cmd)
 	options := Options(cmd)
 	unlisted := len(options)
 	for _, group := range h.arrange(options) {
@@ -145,7 +143,7 @@ func (h Help) write(w io.Writer, cmd *cobra.Command) {
 // writeWhole writes the complete help of a command.
 func writeWhole(w io.Writer, cmd *cobra.Command) {
 	writeHead(w, cmd, cmd.Long, cmd.Example)
-	writeCommands(w, cmd, nil)
+	WriteCommands(w, cmd)
 	writeOptions(w, "Options", Options(cmd), wholeUsage)
 }
 
@@ -158,25 +156,6 @@ func writeHead(w io.Writer, cmd *cobra.Command, purpose, examples string) {
 
 func useLine(cmd *cobra.Command) string {
 	return strings.Replace(cmd.UseLine(), "[flags]", "[OPTIONS]", 1)
-}
-
-// writeCommands lists the subcommands of cmd. Of those in more, it gives only the names.
-func writeCommands(w io.Writer, cmd *cobra.Command, more []string) {
-	head := "\nCommands:\n"
-	var named []string
-	for _, child := range cmd.Commands() {
-		switch {
-		case !child.IsAvailableCommand():
-		case slices.Contains(more, child.Name()):
-			named = append(named, child.Name())
-		default:
-			fmt.Fprint(w, head, columns("  "+child.Name(), commandColumns, child.Short))
-			head = ""
-		}
-	}
-	if len(named) > 0 {
-		fmt.Fprint(w, columns("More:", len("More: "), strings.Join(named, ", ")))
-	}
 }
 
 // firstExamples returns the first paragraphs of a command's examples.

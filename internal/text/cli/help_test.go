@@ -34,9 +34,10 @@ func program(out *bytes.Buffer) *cobra.Command {
 	rest.Flags().Lookup("rare1").Usage = "of great use here"
 	SetDefault(rest.Flags(), "hours", "all day")
 	Hide(rest.Flags(), "rare2")
-	root.AddCommand(work, rest)
+	AddCommands(root, "By day", work, &cobra.Command{Use: "toil", Hidden: true, Run: run})
+	AddCommands(root, "By night", rest)
 	root.SetOut(out)
-	AddHelp(root, Help{Shared: root.Flags(), Groups: []Group{{"Load", []string{"hours", "format", "elsewhere"}}}, More: []string{"rest"}})
+	AddHelp(root, Help{Shared: root.Flags(), Groups: []Group{{"Load", []string{"hours", "format", "elsewhere"}}}})
 	return root
 }
 
@@ -50,9 +51,8 @@ func TestShortHelp(t *testing.T) {
 		{"rest --help", "how long (default: all day)", "default 8"},
 		{"rest --help", "of great use here", "seldom"},
 		{"rest --help-all", "--rare3", "--rare2"},
-		{"--help", "\n  work  ", "--hours"},
-		{"--help", "\nMore: rest\n", "does nothing"},
-		{"--help-all", "does nothing", "More:"},
+		{"--help", "\n  By day:              work\n  By night:            rest\n", "--hours"},
+		{"--help-all", "\nBy night:\n  rest             does nothing\n", "toil"},
 	} {
 		var out bytes.Buffer
 		root := program(&out)

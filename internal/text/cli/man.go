@@ -59,7 +59,7 @@ func writeMan(cmd *cobra.Command, folder string, date time.Time) error {
 	return os.WriteFile(filepath.Join(folder, pageName(cmd)+".1"), []byte(manPage(cmd, date)), 0o644)
 }
 
-// documented returns the subcommands that have a man page.
+// documented returns the subcommands that the help lists, and that have a man page.
 func documented(cmd *cobra.Command) []*cobra.Command {
 	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return !c.IsAvailableCommand() })
 }

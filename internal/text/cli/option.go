@@ -27,6 +27,7 @@ import (
 // The layout of the lists in the help.
 const (
 	commandColumns = 19 // width of the column with the names of commands
+	taskColumns    = 23 // of tasks
 	optionColumns  = 27 // and of options
 	briefLines     = 2  // the short help drops remarks until a description has no more lines
 )
@@ -44,8 +45,8 @@ func Options(cmd *cobra.Command) (options []*pflag.Flag) {
 	return options
 }
 
-// Hide takes options out of the help of a command that registers them together
-// with others, but refuses them.
+// Hide takes options out of the help of a command: those that it registers together
+// with others but refuses, and those that another option has replaced.
 func Hide(f *pflag.FlagSet, names ...string) {
 	for _, name := range names {
 		f.Lookup(name).Hidden = true

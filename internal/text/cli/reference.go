@@ -21,8 +21,11 @@ func Reference(root *cobra.Command) string {
 	var b strings.Builder
 	commands := Commands(root)[1:]
 	fmt.Fprint(&b, "| Command | What it does |\n|---|---|\n")
-	for _, cmd := range commands {
-		fmt.Fprintf(&b, "| [%s](#%s) | %s |\n", cmd.CommandPath(), strings.ReplaceAll(cmd.CommandPath(), " ", "-"), asMarkdown(cmd.Short))
+	for _, task := range root.Groups() {
+		fmt.Fprintf(&b, "| **%s** | |\n", task.Title)
+		for _, cmd := range commandsFor(root, task.ID) {
+			fmt.Fprintf(&b, "| [%s](#%s) | %s |\n", cmd.CommandPath(), pageName(cmd), asMarkdown(cmd.Short))
+		}
 	}
 	describedUnder := map[string]*cobra.Command{} // by the row of an option
 	for _, cmd := range commands {

@@ -13,7 +13,7 @@ const PackagePrefix = "slotbench-"
 
 // programCall matches the name of a program where a text tells how to call it.
 var programCall = regexp.MustCompile(`(?m)(^|[ "'(])(analyze (?:keys|merge|top|dump|diff|plan|balance|size|cache|templates|` +
-	`anonymize|fit|schemes|claims|help|--)|server (?:help\b|--[a-z-]*(?: [0-9]|help))|server (?:\[FILE|redis\.conf| +#))`)
+	`latency|record|anonymize|fit|schemes|claims|help|--)|server (?:help\b|--[a-z-]*(?: [0-9]|help))|server (?:\[FILE|redis\.conf| +#))`)
 
 // AsInstalled returns a text whose hints name the programs as they are installed:
 // "slotbench-analyze keys" for "analyze keys", if this program comes from a system package.

@@ -75,7 +75,7 @@ func (s *series) open() (err error) {
 		return app.Usagef("--out %s holds a sweep with other systems, flags or CPUs: "+
 			"repeat its command to go on, or choose another folder", s.runner.Folder)
 	case made > s.Rounds:
-		return app.Usagef("--rounds %d: %s holds %d rounds already", s.Rounds, s.runner.Folder, made)
+		return app.Usagef("--runs %d: %s holds %d rounds already", s.Rounds, s.runner.Folder, made)
 	}
 	s.journal.Systems = s.plan.Systems
 	s.journal.Metric = s.plan.Metric

@@ -113,7 +113,7 @@ func (e *Experiment) check() error {
 	case len(e.Varied) == MaxSettings && e.Varied[0].Name == e.Varied[1].Name:
 		return app.Usagef("--vary %s is given twice: list all its values at once", e.Varied[0].Name)
 	case e.Rounds < 1 || e.Rounds > MaxRounds:
-		return app.Usagef("--rounds %d: want 1 to %d; intervals need %d", e.Rounds, MaxRounds, compare.MinRuns)
+		return app.Usagef("--runs %d: want 1 to %d; intervals need %d", e.Rounds, MaxRounds, compare.MinRuns)
 	}
 	if points := pointCount(e.Systems, e.Varied); points > MaxPoints {
 		return app.Usagef("the sweep has %d points, more than %d: leave out values or systems", points, MaxPoints)

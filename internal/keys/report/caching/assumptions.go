@@ -94,9 +94,9 @@ func (r *Report) sayCounted() string {
 		if len(r.Dumps) > 0 {
 			start = "with the keys of " + r.dumpName()
 		}
-		return fmt.Sprintf("All reads, in a cache that starts %s (--warm-up).", start)
+		return fmt.Sprintf("All reads, in a cache that starts %s (--warmup).", start)
 	}
-	return fmt.Sprintf("The last %s reads. The first %.4g %% of the traffic only fills the cache (--warm-up).",
+	return fmt.Sprintf("The last %s reads. The first %.4g %% of the traffic only fills the cache (--warmup).",
 		human.Count(r.Traffic.CountedReads), 100*r.Assumed.WarmUp)
 }
 

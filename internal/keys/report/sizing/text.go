@@ -158,7 +158,7 @@ func Exactly(bytes float64) string { return human.Count(int64(math.Round(bytes))
 // explanations.
 func (n Node) AddFacts(t *human.Table, o Overhead) {
 	t.Add("--node-memory", human.Bytes(n.MemoryBytes), Exactly(n.MemoryBytes))
-	t.Add("--reserve", human.Percent(n.Reserve), "headroom for snapshots, buffers and fragmentation; it leaves a maxmemory of "+Exactly(n.LimitBytes()))
+	t.Add("--headroom", human.Percent(n.Reserve), "kept free for snapshots, buffers and fragmentation; it leaves a maxmemory of "+Exactly(n.LimitBytes()))
 	t.Add("--empty-server", human.Bytes(n.BaseBytes), "what a node uses without keys")
 	from := map[string]string{Measured: ", from the servers' INFO", Modelled: ", from a model of its tables", Reported: ", from the used_memory in the RDB files"}[o.From]
 	if o.SlotBytes > 0 {
@@ -184,7 +184,7 @@ func (r *Report) assumptionsSection() human.Section {
 		t.Add("--rate", human.Rate(traffic.PerSec), traffic.From+"; "+spread)
 		t.Add("--rate-growth", human.Percent(traffic.Growth), "of that rate")
 		t.Add("--node-rate", human.Rate(traffic.NodePerSec), traffic.NodeFrom)
-		t.Add("--rate-reserve", human.Percent(traffic.Reserve), "headroom for peaks")
+		t.Add("--rate-headroom", human.Percent(traffic.Reserve), "kept free for peaks")
 	} else {
 		t.Add("--node-rate", human.None, "not given, so requests limit nothing")
 	}

@@ -43,7 +43,14 @@ type Program struct {
 // Check tries all that the help of a program and of its commands offers.
 func Check(t *testing.T, p Program) {
 	tester := &tester{p, newRoom(t, p.Files)}
-	for _, cmd := range cli.Commands(p.Root(io.Discard)) {
+	root := p.Root(io.Discard)
+	for _, hint := range cli.Hints {
+		root.Example += "\n" + hint.Line
+	}
+	for _, cmd := range cli.Commands(root) {
+		if cmd.Parent() == root && cmd.GroupID == "" {
+			t.Errorf("--help does not list %s: add it with cli.AddCommands", cmd.Name())
+		}
 		t.Run(cmd.Name(), func(t *testing.T) {
 			accepted := tester.checkExamples(t, cmd)
 			if cmd.HasParent() && !cmd.DisableFlagParsing {
