@@ -89,7 +89,7 @@ func takeTarget(cmd *cobra.Command, args []string, is func(string) bool) (rest [
 		if f.Changed("target") {
 			advice := "leave out one"
 			if f.Lookup("vs") != nil {
-				advice = "--vs compares them"
+				advice = "to compare them, put --vs before the second"
 			}
 			return nil, app.Usagef("%s takes one target, not two targets; %s", cmd.CommandPath(), advice)
 		}

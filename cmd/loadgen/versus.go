@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/shell"
 	"slotbench/results/compare"
 	"slotbench/workloads"
 )
@@ -39,6 +40,7 @@ A system is a target as in "loadgen run --target", and may have flags of its own
 in quotes. Local systems have one node; --nodes sets another number. The load
 is a closed loop; --rate makes it an open loop.`,
 		Example: `  loadgen versus local:redis local:valkey
+  loadgen versus local:redis local:valkey -w monitor.log
   loadgen versus local:redis 'local:redis --server-arg "io-threads 4"'
   loadgen versus --name before --name after --gate 'throughput > -3%' \
     'local:redis --binary old/redis-server' \
@@ -79,6 +81,12 @@ func (o *runCommand) versusArgs(cmd *cobra.Command, args []string) error {
 	first := run.Words(args[0])
 	if len(first) == 0 {
 		return app.Usagef("versus %q: want a system, such as local:redis", args[0])
+	}
+	for _, arg := range args {
+		if !isSystem(arg) && exists(arg) {
+			return app.Usagef("%[1]s is a path, not a system: give a recording or workload as -w %[1]s, "+
+				"a server as 'local:redis --binary PATH', and stored runs to loadgen compare", shell.Word(arg))
+		}
 	}
 	o.versus = args[1:]
 	o.most = versusTime

@@ -74,6 +74,18 @@ func (o *Options) Hosts() []slot.Node {
 // Product returns the product to launch, or the zero Product if there is none.
 func (o *Options) Product() products.Product { return products.Find(o.Target) }
 
+// unknownTarget returns the error for a target that is neither a product nor a URL.
+func (o *Options) unknownTarget() error {
+	name := strings.ToLower(strings.TrimPrefix(o.Target, "local:"))
+	if meant := "local:" + strings.TrimRight(name, "0123456789.-_@:"); products.Find(meant).Installed() {
+		return app.Usagef("--target %q: want %[2]s, which starts the server in PATH. For another version add --binary FILE; "+
+			"in a comparison, write '%[2]s --binary FILE'", o.Redacted(), meant)
+	}
+	return app.Usagef("--target %q: want %s, redis://host:port, rediss://host:port, "+
+		"unix:///path/to.sock or redis+sentinel://host:port/NAME",
+		o.Redacted(), strings.Join(products.Targets(products.Product.Known), ", "))
+}
+
 // Check sets the defaults. It returns an error if options contradict each
 // other, so that the conflict is reported before anything starts.
 func (o *Options) Check() error {
@@ -86,9 +98,7 @@ func (o *Options) Check() error {
 	product := o.Product()
 	switch {
 	case !product.Known() && !o.Attached():
-		return app.Usagef("--target %q: want %s, redis://host:port, rediss://host:port, "+
-			"unix:///path/to.sock or redis+sentinel://host:port/NAME",
-			o.Redacted(), strings.Join(products.Targets(products.Product.Known), ", "))
+		return o.unknownTarget()
 	case o.Attached() && o.Nodes != 0:
 		return app.Usagef("--nodes says how many local nodes to start: the existing server %s has its own", o.Redacted())
 	case o.Attached() && o.ServerCPUs != "":

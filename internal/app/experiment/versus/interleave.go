@@ -27,9 +27,11 @@ import (
 // chooses the time.
 const StartLength = 2 * time.Second
 
+// useWholeRuns is the remedy both for loadgen versus and for loadgen run --turns.
+const useWholeRuns = "alternate whole runs with loadgen run A --vs B, without --turns"
+
 // ErrNoTurns refuses a load that cannot be split into turns.
-var ErrNoTurns = app.Usagef("a trace, --phase and --requests cannot be split into time slices: " +
-	"leave out --turns to alternate whole runs (loadgen run --target A --vs B)")
+var ErrNoTurns = app.Usagef("a trace, --phase and --requests cannot be split into time slices: %s", useWholeRuns)
 
 // checkTurns returns an error for runs that can't be loaded in turns.
 func (e *Experiment) checkTurns() error {
@@ -46,15 +48,13 @@ func (e *Experiment) checkTurns() error {
 		c := &s.Plan.Config
 		switch {
 		case c.Migrate > 0 || len(c.Events) > 0:
-			return app.Usagef("events and migrations last longer than a time slice of %s: "+
-				"leave out --turns to alternate whole runs (loadgen run --target A --vs B)", e.Turns)
+			return app.Usagef("events and migrations last longer than a time slice of %s: %s", e.Turns, useWholeRuns)
 		case c.Replays || len(c.Phases) > 0 || c.Requests > 0:
 			return ErrNoTurns
 		case c.ConnectRamp > 0:
-			return app.Usagef("--connect-ramp does not fit into time slices of %s: "+
-				"alternate whole runs (loadgen run --target A --vs B)", e.Turns)
+			return app.Usagef("--connect-ramp does not fit into time slices of %s: %s", e.Turns, useWholeRuns)
 		case s.Agents.Shared():
-			return app.Usagef("--join, --listen: agents cannot interleave systems: leave out --turns, or run without agents")
+			return app.Usagef("--join, --listen: agents cannot interleave systems: %s", useWholeRuns)
 		}
 	}
 	var plans []*engine.Plan
