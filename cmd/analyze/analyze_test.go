@@ -206,7 +206,7 @@ func TestHelpShowsExamples(t *testing.T) {
 		if slices.Contains(args, "--version") {
 			continue
 		}
-		if !strings.Contains(stdout, "redis-cli --scan") {
+		if !strings.Contains(stdout, "  analyze keys dump.rdb") {
 			t.Errorf("%v: no example in %q", args, stdout)
 		}
 	}

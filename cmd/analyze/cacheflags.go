@@ -74,7 +74,7 @@ func (o *cacheOptions) validate(cmd *cobra.Command, args []string) error {
 	case len(args) == 0:
 		return misusef("no TRAFFIC: name a MONITOR log or a trace, or - for standard input (see %s --help)", cmd.CommandPath())
 	case keyset.IsLive(args[0]) && o.reading.monitor == 0:
-		return misusef("TRAFFIC is a file, not a server: add --monitor 1m, or record for longer with\n  timeout 600 redis-cli monitor > monitor.log")
+		return misusef("cache needs the traffic of this server: add --monitor 1m, or give it a folder that analyze record has written")
 	}
 	f := &faults{}
 	o.reading.input = "auto"

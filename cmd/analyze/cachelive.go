@@ -96,6 +96,7 @@ func (p *program) watchTraffic(ctx context.Context, o *cacheOptions, url string,
 	case o.report.Inputs != nil:
 		o.report.Inputs[0].Name = name
 	}
+	p.notices.Add(keyset.MonitorNotices(watched)...)
 	if len(watched) > 0 {
 		o.useProduct(productOf(serverinfo.Parse(watched[0].After)))
 	}

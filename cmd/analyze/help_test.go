@@ -52,3 +52,24 @@ func TestHintsNameThePackagedProgram(t *testing.T) {
 		}
 	}
 }
+
+// TestNextStepsCanBePasted runs the commands that analyze keys suggests. They must be
+// about the same keys and nodes.
+func TestNextStepsCanBePasted(t *testing.T) {
+	for flags, keys := range map[string][]stored{
+		"--nodes 5":     append(numbered("{shop}:%d", 100, 100), numbered("user:%d", 100, 100)...),
+		"--min-bytes 5": numbered("user:%d", 1, 100),
+	} {
+		report, _ := analyzeOK(t, "", append([]string{"keys", writeKeys(t, keys)}, strings.Fields(flags)...)...)
+		steps := helptest.Examples("analyze", report)
+		if len(steps) != 2 {
+			t.Errorf("want two commands in:\n%s", report)
+		}
+		for _, step := range steps {
+			analyzeOK(t, "", step.Args...)
+			if !strings.Contains(strings.Join(step.Args, " "), flags) {
+				t.Errorf("the suggestion %q lacks %s", step.Args, flags)
+			}
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report/kinds"
 	"slotbench/internal/keys/report/naming"
@@ -312,6 +313,9 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		NodesGiven: o.nodesSet || o.topology != "",
 		WhatIf:     o.dragonfly.words(),
 		Narrowed:   len(o.reading.filters.given()) > 0 || o.reading.live.db != everyDB,
+		Arguments:  lists.Map(inputs, keyset.Redacted),
+		Selection:  flagWords(o.reading.live.flags, append([]string{"db", "input"}, filterNames...)),
+		Layout:     flagWords(o.reading.live.flags, []string{"nodes", "topology"}),
 		Access:     o.reading.live.accessFlags(),
 		Monitor:    o.reading.monitor,
 		Details:    o.details,

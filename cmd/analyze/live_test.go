@@ -180,7 +180,7 @@ func TestCommandsWithoutKeys(t *testing.T) {
 	s.Text("PUBLISH", "before", "x")
 	printed := make(chan string, 1)
 	go func() {
-		stdout, stderr := analyzeOK(t, "", "keys", s.url, "--monitor", "1m")
+		stdout, stderr := analyzeOK(t, "", "keys", s.url, "--monitor", "5m")
 		printed <- stdout + stderr
 	}()
 	monitor := regexp.MustCompile(`(?m)^id=(\d+) .* flags=O .* obl=0 oll=0 `) // with nothing left to send
@@ -200,7 +200,11 @@ func TestCommandsWithoutKeys(t *testing.T) {
 	awaitMonitor()
 	s.lua(`for i = 1, 20000 do r('PUBLISH', 'news', i) end`)
 	watcher.Text("CLIENT", "KILL", "ID", awaitMonitor())
-	if text := <-printed; !regexp.MustCompile(`PUBLISH +20,000 `).MatchString(text) || !strings.Contains(text, "No key was requested in 1m") {
+	text := <-printed
+	if !strings.Contains(text, "closed the MONITOR connection") || strings.Contains(text, "requested in 5m") {
+		t.Errorf("the report hides that the log has ended early in:\n%s", text)
+	}
+	if !regexp.MustCompile(`PUBLISH +20,000 `).MatchString(text) || !strings.Contains(text, "No key was requested in ") {
 		t.Errorf("want 20,000 PUBLISH and no requested key in:\n%s", text)
 	}
 }

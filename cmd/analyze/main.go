@@ -121,7 +121,7 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 const rootExamples = `  analyze keys dump.rdb                         # what fills the memory?
   analyze keys redis://HOST:PORT --monitor 10s  # which node and keys are hot?
   analyze latency redis://HOST:PORT             # why is it slow?
-  analyze cache redis://HOST:PORT --monitor 1m  # would more memory give hits?
+  analyze cache redis://HOST:PORT --monitor 1m  # would a larger cache help?
   analyze size dump.rdb --node-memory 13gb      # how many nodes do I need?
   analyze balance redis://HOST:PORT             # which slots should move?`
 

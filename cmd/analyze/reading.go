@@ -63,9 +63,6 @@ func (o *readingOptions) add(flags *pflag.FlagSet) {
 	}
 }
 
-// maxMonitor is the largest value of --monitor.
-const maxMonitor = time.Minute
-
 // addMonitor adds the flag --monitor to a command that can use operations.
 func (o *readingOptions) addMonitor(flags *pflag.FlagSet) {
 	flags.DurationVar(&o.monitor, "monitor", 0, "count the operations on a running server by reading its commands (MONITOR) "+
@@ -128,8 +125,8 @@ func (o *readingOptions) validate(f *faults, inputs []string, topology ...string
 		f.addf("--checksum %q: want auto, always or never", o.checksum)
 	}
 	o.live.validate(f, slices.Concat(inputs, topology, []string{o.topology}))
-	if o.monitor < 0 || o.monitor > maxMonitor {
-		f.addf("--monitor %s: want up to %s", o.monitor, maxMonitor)
+	if o.monitor < 0 || o.monitor > keyset.MaxMonitor {
+		f.addf("--monitor %s: want up to %s", o.monitor, keyset.MaxMonitor)
 	} else if o.monitor > 0 && (len(inputs) != 1 || !keyset.IsLive(inputs[0])) {
 		f.addf("--monitor: want the URL of one running server or cluster as the only input")
 	}

@@ -51,8 +51,8 @@ func newRecord(p *program) *cobra.Command {
 			}
 			f := &faults{}
 			connection.validate(f, args)
-			if o.Duration <= 0 || o.Duration > time.Hour {
-				f.addf("--duration %s: want more than 0, and up to 1h", o.Duration)
+			if o.Duration <= 0 || o.Duration > keyset.MaxMonitor {
+				f.addf("--duration %s: want more than 0, and up to %s", o.Duration, keyset.MaxMonitor)
 			}
 			if !slices.Contains(choices, o.Keys) {
 				f.addf("--keys %q: want %s", o.Keys, human.Enumerate(choices, "or"))

@@ -32,6 +32,9 @@ import (
 const sizeExamples = `  # how many nodes of 13 GB hold these keys, if they grow by 40 %?
   analyze size dump.rdb --node-memory 13gb --growth 40%
 
+  # and 100 million keys like those of a small sample?
+  analyze size sample.rdb --node-memory 13gb --keys 100000000
+
   # do they fit on 6 such nodes? which node size do 3 shards need on Valkey 9?
   analyze size backup/ --node-memory 13gb --nodes 6
   analyze size dump.rdb --nodes 3 --replicas 1 --server valkey-9
@@ -103,6 +106,7 @@ func newSize(p *program) *cobra.Command {
 	f.Lookup("topology").Usage = "for --node: owners of the slots today, as for analyze keys"
 	o.memory.add(f)
 	f.StringVar(&o.growth, "growth", "0%", "by how much the keys will grow: a `share`, or a file from analyze diff --format json")
+	f.Uint64Var(&o.assumed.Growth.Keys, "keys", 0, "take the inputs as a sample, and size for this many keys, such as 100000000")
 	f.StringVar(&o.horizon, "horizon", "1y", "`time` for which the growth of that file goes on, such as 90d")
 	f.StringVar(&o.nodeRate, "node-rate", "", "`requests` a second that one node serves, such as 80k, or the folder of a loadgen capacity run")
 	f.StringVar(&o.rate, "rate", "", "`requests` a second of the whole cluster at its peak today (default: the mean of the logs)")
@@ -122,7 +126,7 @@ func newSize(p *program) *cobra.Command {
 // assumptionFlags are the flags that decide the answer for a keyset.
 var assumptionFlags = []string{
 	"node-memory", "nodes", "min-nodes", "headroom", "empty-server", "key-overhead", "server",
-	"growth", "horizon", "node-rate", "rate", "rate-growth", "rate-headroom",
+	"growth", "keys", "horizon", "node-rate", "rate", "rate-growth", "rate-headroom",
 }
 
 func (o *sizeOptions) validate(f *faults, flags *pflag.FlagSet) {
@@ -158,6 +162,15 @@ func (o *sizeOptions) validate(f *faults, flags *pflag.FlagSet) {
 }
 
 func (o *sizeOptions) validateGrowth(f *faults, flags *pflag.FlagSet) {
+	switch {
+	case !flags.Changed("keys"):
+	case o.assumed.Growth.Keys == 0:
+		f.addf("--keys 0: want the number of keys to size for, such as 100M")
+	case flags.Changed("growth"):
+		f.addf("--keys and --growth both say how large the keyspace will be: give one")
+	case flags.Changed("node-rate"):
+		f.addf("--keys sizes only by memory, since a sample does not show how requests spread: leave out --node-rate")
+	}
 	if _, err := strconv.ParseFloat(o.growth, 64); err == nil || strings.HasSuffix(o.growth, "%") {
 		o.assumed.Growth.Share = f.growth("--growth", o.growth)
 		f.refuseWithout(flags, "growth with a file from analyze diff", "horizon")

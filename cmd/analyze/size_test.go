@@ -208,3 +208,17 @@ func FuzzSizeFlags(f *testing.F) {
 		}
 	})
 }
+
+func TestSizeFromASample(t *testing.T) {
+	sample := func(pattern string) []string {
+		return append([]string{"size", writeKeys(t, numbered(pattern, 2, 100)), "--keys", "35k"}, bareNode...)
+	}
+	// Growth within the two slots of the sample would fit on no node.
+	expect(t, sample("user:%d"), "4 nodes of 1.00 MB, for 3.50 MB", "--keys 35000")
+	expect(t, sample("{shop}:%d"), "#growth_in_doubt")
+	for flags, want := range map[string]int{"--keys 1": exitFailed, "--keys 0": exitUsage, "--growth 5%": exitUsage, "--node-rate 5k": exitUsage} {
+		if code, _, stderr := analyze(t, "", append(sample("user:%d"), strings.Fields(flags)...)...); code != want || !strings.Contains(stderr, "--keys") {
+			t.Errorf("%s: exit code %d, want %d: %s", flags, code, want, stderr)
+		}
+	}
+}

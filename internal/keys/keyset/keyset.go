@@ -252,6 +252,8 @@ type Summary struct {
 	Efforts []effort.Node
 	// Threads holds the result of Options.ByThread.
 	Threads []threadload.Node
+	// Monitored is how long MONITOR ran: Options.Monitor, unless it ended early.
+	Monitored time.Duration
 
 	thirds *[3][slot.MaxCount]uint64 // the operations of the logs that could be divided by time; may be nil
 	totals []uint64                  // the bytes and operations in rows of CSV that may be the sum of all other rows

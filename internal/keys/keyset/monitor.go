@@ -13,11 +13,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/effort"
 	"slotbench/internal/keys/unpack"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/tap"
+	"slotbench/internal/text/human"
 )
 
 // surveyInputs finds out whether the operations come from a MONITOR log, and
@@ -109,15 +112,11 @@ func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, worke
 	}
 	o.warn(MonitorWarning(o.Monitor))
 	from, to := io.Pipe()
-	var watched []effort.Node // set before failure is sent
+	var watched []Watched // set before failure is sent
 	failure := make(chan error, 1)
 	go func() {
-		servers, err := RecordMonitor(ctx, url, o.Access, o.Monitor, to)
-		for _, w := range servers {
-			if n := effort.Between(w.Addr, w.Before, w.After, w.Interval); n != nil {
-				watched = append(watched, *n)
-			}
-		}
+		var err error
+		watched, err = RecordMonitor(ctx, url, o.Access, o.Monitor, to)
 		failure <- err
 		_ = to.Close()
 	}()
@@ -128,16 +127,21 @@ func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, worke
 	first := len(s.Inputs)
 	err := s.readMember(ctx, member{name: "-"}, &own, workers)
 	_ = from.Close() // unblocks the writer if reading has failed
+	err = errors.Join(err, <-failure)
 	for i := first; i < len(s.Inputs); i++ {
 		note := &s.Inputs[i]
 		note.Name = Redacted(url)
-		note.Notices = nil
+		note.Notices = MonitorNotices(watched)
 		if note.Lines == 0 {
 			note.Notices.Addf(EmptyInput, "MONITOR showed no command in %s", o.Monitor)
 		}
 	}
-	err = errors.Join(err, <-failure)
-	s.Efforts = append(s.Efforts, watched...)
+	for _, w := range watched {
+		s.Monitored = max(s.Monitored, min(w.Interval, o.Monitor))
+		if n := effort.Between(w.Addr, w.Before, w.After, w.Interval); n != nil {
+			s.Efforts = append(s.Efforts, *n)
+		}
+	}
 	effort.Sort(s.Efforts)
 	return err
 }
@@ -157,7 +161,11 @@ func wholeArguments(head []byte) []byte {
 	}
 }
 
-// maxMonitorBytes limits how much RecordMonitor reads from each primary.
+// MaxMonitor is the longest time for which a command may use MONITOR.
+const MaxMonitor = time.Hour
+
+// maxMonitorBytes limits how much RecordMonitor reads from each primary. If the analysis
+// is slower than a server, the backlog takes the server's memory until then.
 const maxMonitorBytes = 256 << 20
 
 // Watched holds a server's replies to INFO ALL before and after MONITOR. They are empty if
@@ -165,11 +173,31 @@ const maxMonitorBytes = 256 << 20
 type Watched struct {
 	Addr, Before, After string
 	Interval            time.Duration
+
+	ended error // why its log ended early, or nil
+}
+
+// The reasons for which a log ends early, but can be used.
+var (
+	errMonitorFull   = errors.New("the limit of MONITOR's output is reached")
+	errMonitorClosed = errors.New("the server has ended MONITOR")
+)
+
+// MonitorNotices says why a log of RecordMonitor is shorter than was asked for, if it is.
+func MonitorNotices(watched []Watched) (found notice.List) {
+	if w := lists.Find(watched, func(w *Watched) bool { return w.ended == errMonitorFull }); w != nil {
+		found.Addf(MonitorCut, "MONITOR ended after %s, when %s had sent %s, the limit of --monitor. analyze record takes longer recordings",
+			human.Seconds(w.Interval.Seconds()), w.Addr, human.Bytes(maxMonitorBytes))
+	}
+	if lists.Find(watched, func(w *Watched) bool { return w.ended == errMonitorClosed }) != nil {
+		found.Addf(MonitorCut, "A server closed the MONITOR connection early, so its later requests are missing. Check its log and client-output-buffer-limit")
+	}
+	return found
 }
 
 // RecordMonitor records the commands that a cluster's primaries execute during
 // the given duration, and writes them in MONITOR's format. It stops early when
-// ctx ends, and reads at most maxMonitorBytes from each primary. It returns what
+// ctx ends, or when a primary has sent maxMonitorBytes. It returns what
 // the primaries' own counters say about that time.
 func RecordMonitor(ctx context.Context, url string, access inspect.Access, duration time.Duration, w io.Writer) ([]Watched, error) {
 	cluster := inspect.Cluster{URL: url, Access: access}
@@ -179,6 +207,8 @@ func RecordMonitor(ctx context.Context, url string, access inspect.Access, durat
 	}
 	var mu sync.Mutex
 	var watched []Watched
+	logging, endAll := context.WithCancel(ctx)
+	defer endAll()
 	err = cluster.EachNode(ctx, t, func(i int, options redisclient.Options) error {
 		if isEmpty(t, i) {
 			return nil
@@ -187,16 +217,24 @@ func RecordMonitor(ctx context.Context, url string, access inspect.Access, durat
 		defer client.Close()
 		before, _ := client.Do(ctx, "INFO", "all").Text() // a server that refuses INFO is watched without it
 		start := time.Now()
-		err := monitorNode(ctx, options, duration, func(line []byte) error {
+		err := monitorNode(logging, options, duration, func(line []byte) error {
 			mu.Lock()
 			defer mu.Unlock()
 			_, err := w.Write(line)
 			return err
 		})
+		var ended error
+		if err == errMonitorFull {
+			endAll() // or the busiest node would seem to have no more requests than the others
+		}
+		if err == errMonitorFull || err == errMonitorClosed {
+			ended = err
+			err = nil
+		}
 		after, _ := client.Do(ctx, "INFO", "all").Text()
 		mu.Lock()
 		defer mu.Unlock()
-		watched = append(watched, Watched{options.Addr, before, after, time.Since(start)})
+		watched = append(watched, Watched{options.Addr, before, after, time.Since(start), ended})
 		return err
 	})
 	return watched, err
@@ -210,7 +248,8 @@ func monitorNode(ctx context.Context, options redisclient.Options, duration time
 		return err
 	}
 	defer conn.Close()
-	in := bufio.NewReaderSize(io.LimitReader(conn, maxMonitorBytes), sniffBytes)
+	limited := &io.LimitedReader{R: conn, N: maxMonitorBytes}
+	in := bufio.NewReaderSize(limited, sniffBytes)
 	if err := conn.SetDeadline(time.Now().Add(inspect.Timeout)); err != nil {
 		return err
 	}
@@ -227,8 +266,12 @@ func monitorNode(ctx context.Context, options redisclient.Options, duration time
 		switch {
 		case errors.Is(err, bufio.ErrBufferFull): // a command with long values counts with its first arguments
 			line = wholeArguments(line)
-		case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, io.EOF):
+		case errors.Is(err, os.ErrDeadlineExceeded):
 			return nil
+		case errors.Is(err, io.EOF) && limited.N == 0:
+			return errMonitorFull
+		case errors.Is(err, io.EOF):
+			return errMonitorClosed
 		case err != nil:
 			return err
 		}

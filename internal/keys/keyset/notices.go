@@ -36,6 +36,7 @@ var (
 	OtherProduct        = notice.Define("sizes_of_other_product", notice.Warning, MetricMemory)
 	OtherTopology       = notice.Define("sizes_of_other_topology", notice.Warning, MetricMemory)
 	TagsRankedOtherwise = notice.Define("tags_ranked_otherwise", notice.Warning, MetricTags)
+	MonitorCut          = notice.Define("monitor_ended_early", notice.Warning, MetricOps)
 	OpsFromLFU          = notice.Define("ops_from_lfu", notice.Warning, MetricOps)
 	OpsOnly             = notice.Define("ops_only", notice.Note, MetricKeys)
 )

@@ -30,6 +30,11 @@ func FullServers(servers []footprint.Server) notice.List {
 	return nameServers(full, describeFull)
 }
 
+// HaveEvicted reports whether one of the servers is a cache that has outgrown its maxmemory.
+func HaveEvicted(servers []footprint.Server) bool {
+	return slices.ContainsFunc(servers, func(s footprint.Server) bool { return s.Evicted > 0 && s.Limit > 0 })
+}
+
 func describeFull(s *footprint.Server) notice.Notice {
 	state := "has been full"
 	switch {

@@ -40,7 +40,6 @@ const (
 	maxDuration     = 5 * time.Minute
 	maxNodes        = 1024
 	minMemoryBytes  = 100_000
-	maxMonitor      = time.Minute
 )
 
 // Experiment describes a resharding, and how to rehearse it. Each field has the flag
@@ -91,7 +90,7 @@ func (e *Experiment) Prepare(*run.Runner) (name string, err error) {
 	faultIf(e.NodeTimeout < 0, "--node-timeout %s: want a time such as 15s", e.NodeTimeout)
 	faultIf(e.Network.RTTSeconds < 0, "--rtt: want a time such as 500us")
 	faultIf(e.Replicas != nil && *e.Replicas < 0, "--replicas: want 0 or more")
-	faultIf(e.Monitor < 0 || e.Monitor > maxMonitor, "--monitor %s: want up to 1m", e.Monitor)
+	faultIf(e.Monitor < 0 || e.Monitor > keyset.MaxMonitor, "--monitor %s: want up to %s", e.Monitor, keyset.MaxMonitor)
 	faultIf(e.Monitor > 0 && !slices.ContainsFunc(e.Inputs, keyset.IsLive), "--monitor needs a running cluster as the source")
 	faultIf(e.Target != "" && !products.Find(e.Target).Gossips, "--target %s: want %s; the rehearsal runs on servers that loadgen starts",
 		endpoint.Redacted(e.Target), system.Those(system.Gossips, "or"))

@@ -238,13 +238,16 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 		return errors.New("the inputs do not have the sizes of all keys: want a running cluster, RDB files or summary files")
 	}
 	if slices.ContainsFunc(e.Inputs, keyset.IsLive) {
-		s.ReadingSeconds = (time.Since(began) - e.Monitor).Seconds()
+		s.ReadingSeconds = (time.Since(began) - sums.Monitored).Seconds()
 	}
 	s.Keys = sums.Keys
 	s.Bytes = sums.Bytes
 	s.templates = miners.Templates()
 	s.loads = planning.Loads(sums, slot.DefaultCount)
 	s.doubts = sums.Coverage().Serious()
+	for _, cut := range sums.Notices().Of(keyset.MonitorCut) {
+		progress.Note(cut.Text)
+	}
 	if sums.BadLines > 0 {
 		s.doubts.Addf(badLines, "The inputs have %s, whose keys are missing.", human.Counted(sums.BadLines, "bad line"))
 	}

@@ -137,7 +137,7 @@ func (r *Report) sayCeiling() []human.Line {
 			end = fmt.Sprintf("The curve ends at %s, because the traffic is too short to fill more", human.Bytes(last))
 		}
 		return []human.Line{fair("%s: %s of the reads are the first of their keys. "+
-			"A cache without a limit gives %s; record for longer to know.", end, ratio(c.simulated.Unknown), bounds(c))}
+			"A cache without a limit gives %s; record for longer to know (--monitor, or analyze record).", end, ratio(c.simulated.Unknown), bounds(c))}
 	}
 	if c.Hits == nil {
 		return human.Say(fmt.Sprintf("All keys fit into about %s, which give %s.", r.memory(r.FitsBytes), bounds(c)))

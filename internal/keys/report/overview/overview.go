@@ -64,7 +64,11 @@ type Report struct {
 	focusOnly bool           // the user has named the focus, and gets no advice on other measures
 	supposed  bool           // the inputs are dumps, and the user has not said that there are nodes
 	narrowed  bool           // only some keys were read
-	monitor   time.Duration
+	monitor   time.Duration  // as asked for
+	monitored time.Duration  // less, if MONITOR ended early
+	arguments []string
+	selection []string
+	layout    []string
 	access    []string
 	whatIf    []string
 	details   bool // show everything
@@ -166,8 +170,11 @@ type Options struct {
 	ByGiven    bool           // By is the user's choice, and ranks the kinds of keys too
 	NodesGiven bool           // Owners is the user's choice or a real cluster, and no default
 	Narrowed   bool           // a filter or a database selects the keys
+	Arguments  []string       // the inputs as the user named them, without passwords
 	Access     []string       // the flags for connecting to running servers, which suggested commands repeat
 	WhatIf     []string       // the flags that suppose threads, which the command for the details repeats
+	Selection  []string       // the flags that choose keys, which suggested reports repeat
+	Layout     []string       // --nodes or --topology with its value, if one was given
 	Monitor    time.Duration  // how long the commands of running servers were read
 	Details    bool           // also show slots, nodes, hash tags, types and times to live
 }
@@ -208,6 +215,10 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *kinds
 		supposed:     !o.NodesGiven && areDumps(s.Inputs),
 		narrowed:     o.Narrowed,
 		monitor:      o.Monitor,
+		monitored:    s.Monitored.Round(time.Millisecond),
+		arguments:    o.Arguments,
+		selection:    o.Selection,
+		layout:       o.Layout,
 		access:       o.Access,
 		whatIf:       o.WhatIf,
 		details:      o.Details,
@@ -262,10 +273,11 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *kinds
 	return r
 }
 
-// areDumps reports whether all inputs are files that a server has written.
+// areDumps reports whether all inputs are files that a server has written, apart from logs.
 func areDumps(inputs []keyset.Note) bool {
-	other := func(n keyset.Note) bool { return n.Format != keyset.RDB && n.Format != keyset.AOF }
-	return len(inputs) > 0 && !slices.ContainsFunc(inputs, other)
+	dump := func(n keyset.Note) bool { return n.Format == keyset.RDB || n.Format == keyset.AOF }
+	other := func(n keyset.Note) bool { return !dump(n) && n.Format != keyset.Monitor }
+	return slices.ContainsFunc(inputs, dump) && !slices.ContainsFunc(inputs, other)
 }
 
 // addNodes sums up the load of the slots by node, and calculates the skew of the

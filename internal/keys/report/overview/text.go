@@ -107,7 +107,7 @@ func (r *Report) onlyWatched() bool {
 // describeNone returns the sentence on inputs without keys.
 func (r *Report) describeNone() string {
 	if r.onlyWatched() {
-		return fmt.Sprintf("No key was requested in %s.", r.monitor)
+		return fmt.Sprintf("No key was requested in %s.", r.monitored)
 	}
 	return report.NoKeys
 }
@@ -122,7 +122,7 @@ func (r *Report) describeAll() string {
 		text += " take " + human.Bytes(r.Bytes)
 	}
 	if r.onlyWatched() {
-		text += " requested in " + r.monitor.String()
+		text += " requested in " + r.monitored.String()
 	}
 	if r.supposed {
 		text += " in " + human.Counted(len(r.Inputs), "file")

@@ -18,11 +18,12 @@ var (
 	fewRequests    = notice.Define("few_requests_per_node", notice.Warning, keyset.MetricOps)
 	needsMigration = notice.Define("needs_migration", notice.Warning)
 	slotJustFits   = notice.Define("slot_just_fits", notice.Warning)
+	keysEvicted    = notice.Define("evicted_keys_not_counted", notice.Warning, keyset.MetricMemory)
 	noFailover     = notice.Define("too_few_for_failover", notice.Warning)
 
 	// OutsideKeys says that much of a server's memory is not keys.
 	OutsideKeys = notice.Define("memory_outside_keys", notice.Warning, keyset.MetricMemory)
-	// GrowthInDoubt passes on a doubt of the comparison from which a Growth comes.
+	// GrowthInDoubt passes on a doubt of the comparison or sample from which a Growth comes.
 	GrowthInDoubt = notice.Define("growth_in_doubt", notice.Warning)
 )
 
@@ -78,6 +79,9 @@ const fewOpsPerNode = 1000
 func (r *Report) inputNotices(s *keyset.Summary) (found notice.List) {
 	if flags := s.Recipe().Flags; flags != "" {
 		found.Addf(filtered, "Only the keys that %s picks are counted.", flags)
+	}
+	if report.HaveEvicted(s.Servers()) {
+		found.Addf(keysEvicted, "This counts only the keys that were not evicted. For a cache, analyze cache finds the memory that a hit ratio needs.")
 	}
 	if outside := keysOutsideFirstDB(s); outside > 0 && r.Nodes != 1 {
 		found.Addf(otherDatabases, "Outside database 0: %s. A cluster has only that database, except with Valkey 9 and cluster-databases.",

@@ -54,6 +54,8 @@ type Assumptions struct {
 // Growth is by how much the keyset will have grown.
 type Growth struct {
 	Share float64 `json:"share"` // of all its memory
+	// Keys, if not 0, is the number of keys of which the keyset is a sample. New then sets Share.
+	Keys uint64 `json:"keys,omitempty"`
 	// Slots holds the bytes by which single slots grow. They are a part of Share.
 	// What is left of it is spread over the other slots, by their sizes.
 	Slots     map[slot.Slot]float64 `json:"slots,omitempty"`
@@ -175,7 +177,11 @@ func New(s *keyset.Summary, a Assumptions, stop <-chan struct{}) (*Report, error
 	if a.Server == nil {
 		memory = WithoutExcess(memory, s)
 	}
-	memory = a.Growth.apply(memory)
+	if a.Growth.Keys > 0 {
+		memory = a.project(memory)
+	} else {
+		memory = a.Growth.apply(memory)
+	}
 	var even *layout
 	needed, memoryFound := 0.0, a.Node.MemoryBytes == 0
 	if a.Nodes > 0 {
@@ -260,8 +266,15 @@ func (a *Assumptions) complete(s *keyset.Summary) error {
 	case a.Overhead.From != "":
 	case a.Server != nil:
 		a.Overhead = overheadOn(*a.Server, s, true)
+	case a.Growth.Keys > 0: // what is measured on a small server is mostly a fixed cost
+		a.Overhead = modelledOverhead(s, true)
 	default:
 		a.Overhead = OverheadOf(s, true)
+	}
+	if a.Growth.Keys > 0 {
+		if err := a.completeProjection(s); err != nil {
+			return err
+		}
 	}
 	if a.Traffic == nil {
 		return nil

@@ -65,7 +65,9 @@ func (r *Report) describeDemand() string {
 	if t := r.Assumed.Traffic; t != nil {
 		text += " and " + human.Number(t.PerSec*(1+t.Growth)) + " ops/s"
 	}
-	if share := r.Assumed.Growth.Share; share > 0 {
+	if keys := r.Assumed.Growth.Keys; keys > 0 {
+		text += ", with " + human.Counted(keys, "key") + " like those of the sample"
+	} else if share := r.Assumed.Growth.Share; share > 0 {
 		text += ", after a growth of " + human.Percent(share)
 	}
 	return text
@@ -175,7 +177,11 @@ func (r *Report) assumptionsSection() human.Section {
 	if a.Growth.From != "" {
 		growth += ": " + a.Growth.From
 	}
-	t.Add("--growth", human.Percent(a.Growth.Share), growth)
+	if a.Growth.Keys > 0 {
+		t.Add("--keys", human.Counted(a.Growth.Keys, "key"), "spread evenly over the slots, and of the mean size "+growth)
+	} else {
+		t.Add("--growth", human.Percent(a.Growth.Share), growth)
+	}
 	if traffic := a.Traffic; traffic != nil {
 		spread := "all keys are requested equally often"
 		if r.logged {
