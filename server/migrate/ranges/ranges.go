@@ -15,6 +15,16 @@
 // Every state has a limit, after which the migration fails. If the owner is still
 // unknown then, the migration is shown as failed, and the writes stay held.
 //
+// A migration also fails on CLUSTER CANCELSLOTMIGRATIONS, FLUSHALL or a lost
+// connection, and if the target is full, shuts down, becomes a replica or has
+// fewer replicas than min-replicas-to-write. A target whose writes are paused
+// stores no keys, so a long pause runs into a limit. A manual failover of the
+// source fails the migrations that reach the handover, but waits for a handover
+// that has begun.
+//
+// Until the target owns a slot, neither it nor its replicas evict the slot's
+// keys or search them for expired ones, whatever their clocks say.
+//
 // Two state machines make the decisions: type exporting at the source, and type
 // importing at the target. Diagrams of their states are in their comments. The
 // types source and target carry out the machines' actions. The owners of the
