@@ -79,24 +79,7 @@ func (e *engine) measure(ctx context.Context) error {
 	}
 	m.Before.Host = machine.ReadUsage() // read after querying the nodes, so that the queries' cost is excluded
 	noteQuotas := e.watchQuotas(inMeasurement, append([]string{"throughput"}, notice.Latency...)...)
-	planned := e.Duration
-	if e.UntilEvents {
-		planned = 0 // the duration is only a limit
-		m.hooks.Over = new(atomic.Bool)
-		streamspec.MakeEndable(load.Streams, m.hooks.Over)
-	}
-	e.watch.Enter(progress.Measuring, planned, e.Requests, progress.LiveOf(m.recorder, e.rate))
-	m.hooks.Began = func(origin time.Time) {
-		m.runner.Start(ctx, origin)
-		if e.UntilEvents {
-			m.runner.EndWithEvents(ctx, m.hooks.Over)
-		}
-		e.rec.Measured = origin
-		m.hooks.Began = nil // later phases continue the measurement
-	}
-	if e.coordinator == nil { // with agents, the load begins when they have agreed on a start
-		m.hooks.Began(time.Now())
-	}
+	e.beginMeasurement(ctx, m, load)
 	replication := e.target.WatchReplication(ctx, m.Before.Nodes)
 	memory := e.watchMemory(ctx, m, intervals)
 	m.library = e.watchLibrary()
@@ -138,6 +121,28 @@ func (e *engine) measure(ctx context.Context) error {
 		return fmt.Errorf("after the measurement: %w", m.AfterErr)
 	}
 	return e.lostAgents()
+}
+
+// beginMeasurement announces the measurement, and starts the events when the load begins.
+func (e *engine) beginMeasurement(ctx context.Context, m *measurement, load request.Load) {
+	planned := e.Duration
+	if e.UntilEvents {
+		planned = 0 // the duration is only a limit
+		m.hooks.Over = new(atomic.Bool)
+		streamspec.MakeEndable(load.Streams, m.hooks.Over)
+	}
+	e.watch.Enter(progress.Measuring, planned, e.Requests, progress.LiveOf(m.recorder, e.rate))
+	m.hooks.Began = func(origin time.Time) {
+		m.runner.Start(ctx, origin)
+		if e.UntilEvents {
+			m.runner.EndWithEvents(ctx, m.hooks.Over)
+		}
+		e.rec.Measured = origin
+		m.hooks.Began = nil // later phases continue the measurement
+	}
+	if e.coordinator == nil { // with agents, the load begins when they have agreed on a start
+		m.hooks.Began(time.Now())
+	}
 }
 
 // connectClients opens the connections if no warm-up has done so. Otherwise each client's
