@@ -126,7 +126,7 @@ func (c *Cluster) Start(ctx context.Context, node int) error {
 	if id == was {
 		return c.push(ctx, known, []int{node}) // push only to this node: the others need no new configuration, and may be migrating
 	}
-	return c.push(ctx, known, pushOrder(known))
+	return c.push(ctx, known, present(known))
 }
 
 // configurationOfOthers returns the configuration as the nodes other than the
@@ -145,7 +145,7 @@ func (c *Cluster) configurationOfOthers(ctx context.Context, node int) (nodes.Df
 		}
 		replicas, err := c.replicas(ctx, i)
 		p := nodes.DflyConfig{Topology: topology, Replicas: replicas}
-		others := slices.DeleteFunc(pushOrder(p), func(other int) bool { return other == node })
+		others := slices.DeleteFunc(present(p), func(other int) bool { return other == node })
 		p.Topology = byOwnWord(topology, c.askPrimaries(ctx, others))
 		return p, err
 	}
@@ -181,7 +181,7 @@ func (c *Cluster) AddNode(ctx context.Context) (int, error) {
 		return 0, err
 	}
 	config.Topology.Nodes = c.Nodes.List()
-	return node, c.push(ctx, config, pushOrder(config))
+	return node, c.push(ctx, config, present(config))
 }
 
 // RemoveNode pushes a configuration that lacks the given node, and stops the
@@ -207,7 +207,7 @@ func (c *Cluster) RemoveNode(ctx context.Context, node int) error {
 		return fmt.Errorf("remove node %s: %w", addr, err)
 	}
 	config.Topology.Nodes[node].Away = true
-	return errors.Join(c.push(ctx, config, pushOrder(config)), c.Nodes.Forget(node), c.Processes.Remove(addr))
+	return errors.Join(c.push(ctx, config, present(config)), c.Nodes.Forget(node), c.Processes.Remove(addr))
 }
 
 // checkNothingOpen returns an error if a slot is moving, either by SETSLOT or

@@ -10,17 +10,19 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// Push sends the whole configuration to every node. It begins with the
-// destinations of migrations: if a destination does not yet expect a migration,
-// it refuses the source, which then waits before it tries again. Push ends with
-// the replicas. If a node fails, Push continues with the others. It ignores
-// errors of replicas that are not online.
+// Push sends the whole configuration to every node and replica, to the sources of
+// migrations last. A migration thus begins only when all others expect it. And if this
+// program dies while it closes one, that is still open on its source, where the next
+// program finds it.
+//
+// If a server fails, Push continues with the others, but begins no migration. It
+// ignores errors of replicas that are not online.
 //
 // If a server would lose keys, Push sends nothing and returns ErrRefused.
 func (c *Cluster) Push(ctx context.Context, p nodes.DflyConfig) error {
 	c.pushing.Lock()
 	defer c.pushing.Unlock()
-	return c.push(ctx, p, pushOrder(p))
+	return c.push(ctx, p, present(p))
 }
 
 // push sends the configuration to the nodes with the given indexes and to the
@@ -46,12 +48,20 @@ func (c *Cluster) push(ctx context.Context, p nodes.DflyConfig, to []int) error 
 		return err
 	}
 	var errs []error
-	for _, i := range closingOrder(primaries) {
+	send := func(i int) {
 		_, err := primaries[i].state.Get()
 		if err == nil {
 			_, err = c.Nodes.Do(ctx, to[i], "DFLYCLUSTER", "CONFIG", text)
 		}
 		errs = append(errs, err)
+	}
+	var sources []int
+	for i, node := range to {
+		if isSource(p, node, primaries[i]) {
+			sources = append(sources, i)
+		} else {
+			send(i)
+		}
 	}
 	for i, replica := range p.Replicas {
 		_, err := replicas[i].state.Get()
@@ -62,38 +72,33 @@ func (c *Cluster) push(ctx context.Context, p nodes.DflyConfig, to []int) error 
 			errs = append(errs, fmt.Errorf("replica %w", err))
 		}
 	}
+	if err := errors.Join(errs...); err != nil && len(p.Migrations) > 0 {
+		return fmt.Errorf("%w: %w", ErrNotBegun, err)
+	}
+	for _, i := range sources {
+		send(i)
+	}
 	return errors.Join(errs...)
 }
 
-// pushOrder returns the indexes of the nodes that can be reached. Destinations
-// of migrations come first.
-func pushOrder(p nodes.DflyConfig) []int {
-	var first, rest []int
-	for i, node := range p.Topology.Nodes {
-		switch {
-		case node.Away:
-		case slices.ContainsFunc(p.Migrations, func(m nodes.DflyMigration) bool { return m.To == i }):
-			first = append(first, i)
-		default:
-			rest = append(rest, i)
-		}
-	}
-	return append(first, rest...)
+// ErrNotBegun means that a configuration with a migration was not sent to its source.
+var ErrNotBegun = errors.New("no migration begins unless every primary and online replica takes its configuration")
+
+// isSource reports whether a node is to send slots, or has handed some over.
+func isSource(p nodes.DflyConfig, node int, r report) bool {
+	s, err := r.state.Get()
+	handedOver := err == nil && len(s.migrated(false)) > 0
+	return handedOver || slices.ContainsFunc(p.Migrations, func(m nodes.DflyMigration) bool { return m.From == node })
 }
 
-// closingOrder returns the indexes of the reports, those of nodes that have
-// handed slots over last. If this program dies between two nodes, the migration
-// is then still open on its source, where the next program finds and closes it.
-func closingOrder(reports []report) []int {
-	var first, last []int
-	for i, r := range reports {
-		if s, err := r.state.Get(); err == nil && len(s.migrated(false)) > 0 {
-			last = append(last, i)
-		} else {
-			first = append(first, i)
+// present returns the indexes of the nodes of a configuration.
+func present(p nodes.DflyConfig) (indexes []int) {
+	for i, node := range p.Topology.Nodes {
+		if !node.Away {
+			indexes = append(indexes, i)
 		}
 	}
-	return append(first, last...)
+	return indexes
 }
 
 // Configuration returns the current configuration. A new configuration must
@@ -104,7 +109,7 @@ func (c *Cluster) Configuration(ctx context.Context) (nodes.DflyConfig, error) {
 	if err != nil {
 		return p, err
 	}
-	reports := c.askPrimaries(ctx, pushOrder(p))
+	reports := c.askPrimaries(ctx, present(p))
 	err = checkAgreed(reports)
 	if !errors.Is(err, errDiffer) {
 		return p, err
@@ -127,7 +132,7 @@ func (c *Cluster) Served(ctx context.Context) (t *slot.Topology, sure bool, err 
 	if t, err = c.Topology(ctx); err != nil {
 		return nil, false, err
 	}
-	reports := c.askPrimaries(ctx, pushOrder(nodes.DflyConfig{Topology: t}))
+	reports := c.askPrimaries(ctx, present(nodes.DflyConfig{Topology: t}))
 	sure = !slices.ContainsFunc(reports, func(r report) bool {
 		_, err := r.state.Get()
 		return err != nil

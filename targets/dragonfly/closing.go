@@ -174,13 +174,13 @@ func (c *cluster) CloseSlot(ctx context.Context, s slot.Slot, from, to string) e
 	if pair := [2]string{id(one.from), id(one.to)}; len(open) > 1 || !slot.Holds(one.Ranges, s) || pair != [2]string{from, to} && pair != [2]string{to, from} {
 		return fmt.Errorf("slot %d: %w", s, c.checkClosed(ctx, config))
 	}
-	switch one.State {
-	case inspect.Finished:
+	switch {
+	case one.State == inspect.Finished:
 		err = c.Push(ctx, withOwner(config, one.Ranges, one.to))
 		if errors.Is(err, dflycluster.ErrRefused) && c.Push(ctx, withOwner(config, one.Ranges, one.from)) == nil {
 			err = nil
 		}
-	case "ERROR", "FATAL":
+	case one.State == "ERROR", one.State == "FATAL", one.Incoming: // Incoming: its source does not know it
 		err = c.Push(ctx, config)
 	default:
 		return fmt.Errorf("slot %d is still migrating from %s to %s (%s)", s, addrOf(config.Topology, one.from), addrOf(config.Topology, one.to), one.State)

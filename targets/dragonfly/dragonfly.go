@@ -110,16 +110,21 @@ func (o Options) threads(memoryBytes uint64) int {
 // adminOffset is the difference between the admin port and the node's port.
 // Otherwise it is 0.
 func Over(ctx context.Context, n *nodes.Nodes, adminOffset int) (targets.Cluster, error) {
+	c, err := attach(ctx, n, adminOffset)
+	if err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
+	return c, nil
+}
+
+func attach(ctx context.Context, n *nodes.Nodes, adminOffset int) (*cluster, error) {
 	for _, node := range n.List() {
 		if port := node.Port + adminOffset; port < 1 || port > math.MaxUint16 {
-			return nil, errors.Join(fmt.Errorf("attach: admin port offset %d added to port %d gives the invalid port %d", adminOffset, node.Port, port), n.Close())
+			return nil, fmt.Errorf("attach: admin port offset %d added to port %d gives the invalid port %d", adminOffset, node.Port, port)
 		}
 	}
 	n.FollowTakeovers()
-	c := &cluster{Cluster: dflycluster.Over(n), portOffset: adminOffset}
-	_, err := c.SlotInfo(ctx, 0, []slot.Slot{0})
-	c.emulated = nodes.IsErrorReply(err) && strings.Contains(err.Error(), "Cluster is disabled")
-	return c, nil
+	return &cluster{Cluster: dflycluster.Over(n), portOffset: adminOffset, emulated: n.Reader(0).Emulates(ctx)}, nil
 }
 
 // cluster is a launched or attached target. An emulated cluster has no per-slot

@@ -52,7 +52,11 @@ type mover struct {
 	cancelled bool
 	outdated  bool // the nodes no longer fit the configurations that follow from before
 	errors    int
+	missed    error // why a server did not get the closing configuration
 }
+
+// undone is the state of a finished migration whose slots have returned to their source.
+const undone = "undone"
 
 var _ nodes.RangeMover = (*mover)(nil)
 
@@ -69,6 +73,10 @@ func (m *mover) Begin(ctx context.Context, b nodes.Batch) (string, error) {
 	order.Migrations = []nodes.DflyMigration{{From: b.From, To: b.To, Ranges: b.Ranges, Port: to.Port + m.portOffset}}
 	switch err := m.push(ctx, order); {
 	case errors.Is(err, dflycluster.ErrRefused):
+		m.before = nodes.DflyConfig{}
+		return "", err
+	case errors.Is(err, dflycluster.ErrNotBegun):
+		_ = m.push(context.WithoutCancel(ctx), before) // it fails at the same server
 		m.before = nodes.DflyConfig{}
 		return "", err
 	case err != nil:
@@ -146,11 +154,12 @@ func (m *mover) close(ctx context.Context, b nodes.Batch) (nodes.Progress, error
 	err := m.push(ctx, m.after(b))
 	if errors.Is(err, dflycluster.ErrRefused) && m.push(ctx, m.before) == nil {
 		const why = "the destination has lost the slots, with the writes that it took after the migration had finished"
-		return nodes.Progress{State: "undone", Message: why, Ended: true}, nil
+		return nodes.Progress{State: undone, Message: why, Ended: true}, nil
 	}
 	if err != nil && !m.hasArrived(ctx, b) {
 		return nodes.Progress{State: inspect.Finished}, fmt.Errorf("the closing configuration: %w", err)
 	}
+	m.missed = err
 	return progress, nil
 }
 
@@ -249,7 +258,7 @@ func (m *mover) Cancel(ctx context.Context, b nodes.Batch, task string) error {
 // Each pushes a configuration.
 func (m *mover) ManualCommands(b nodes.Batch, _ string) string {
 	if m.before.Topology == nil {
-		return "nothing was pushed"
+		return "" // no migration has begun
 	}
 	if m.outdated {
 		return "Compare CLUSTER NODES and DFLYCLUSTER SLOT-MIGRATION-STATUS on all nodes. " +

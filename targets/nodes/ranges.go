@@ -26,7 +26,7 @@ type RangeMover interface {
 	// Cancel cancels a batch. The batch may still complete.
 	Cancel(ctx context.Context, b Batch, task string) error
 	// ManualCommands returns commands with which a user can show and end
-	// the migration of a batch.
+	// the migration of a batch, or "" if it has certainly not begun.
 	ManualCommands(b Batch, task string) string
 	// CountKeys returns the number of keys that a node holds in each of the
 	// slots.
@@ -193,7 +193,11 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	r.seen = observedPhases{}
 	task, err := r.by.Begin(ctx, b)
 	if err != nil {
-		return nil, r.moveError(b, err, "the slots stay where they were, unless the command was executed and only its reply was lost:\n"+r.by.ManualCommands(b, task))
+		outcome := "the slots stay where they were"
+		if commands := r.by.ManualCommands(b, task); commands != "" {
+			outcome += ", unless the command was executed and only its reply was lost:\n" + commands
+		}
+		return nil, r.moveError(b, err, outcome)
 	}
 	progress, err := r.await(ctx, b, task)
 	if err != nil {

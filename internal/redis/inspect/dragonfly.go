@@ -41,6 +41,31 @@ func (s Server) Migrations(ctx context.Context) ([]Migration, error) {
 	return found, nil
 }
 
+// Emulates reports whether a server that answers CLUSTER NODES is a Dragonfly with
+// --cluster_mode=emulated. Its INFO is that of a real cluster's node.
+func (s Server) Emulates(ctx context.Context) bool {
+	if !s.Product(ctx).DflyCluster {
+		return false
+	}
+	_, err := s.Send(ctx, "DFLYCLUSTER", "GETSLOTINFO", "SLOTS", 0)
+	return err != nil && strings.Contains(err.Error(), "Cluster is disabled")
+}
+
+// IsEmulated reports whether the cluster with the given topology is a single Dragonfly
+// that emulates one.
+func (c Cluster) IsEmulated(ctx context.Context, t *slot.Topology) bool {
+	if len(t.Nodes) != 1 || t.Nodes[0].ID == "" {
+		return false
+	}
+	options, err := c.clientOptions(ctx)
+	if err != nil {
+		return false
+	}
+	client := redisclient.New(options)
+	defer client.Close()
+	return Over(client).Emulates(ctx)
+}
+
 // parseMigrations parses a list of migrations. Each entry has these fields:
 // direction, other node, state, keys, error or "0", and the ranges as "[0, 9],
 // [20, 20]".
