@@ -88,6 +88,8 @@ func (r *Report) shownNodes() []planNode {
 	return slices.SortedStableFunc(slices.Values(nodes[:fewNodeRows]), fuller)
 }
 
+const notEmptied = "A node that is to leave keeps slots that must stay."
+
 // summary says what the plan moves, and what that achieves.
 func (r *Report) summary() []human.Line {
 	by := strings.Join(r.BalancedBy, " and ")
@@ -96,6 +98,8 @@ func (r *Report) summary() []human.Line {
 		return r.OpsSample.noMove()
 	case r.Plan.SlotsMoved == 0 && r.prescribed && !r.byCount:
 		return human.Say("No slot of the plan is left to move.")
+	case r.Plan.SlotsMoved == 0 && r.Plan.Worst() < 0:
+		return human.Say(notEmptied)
 	case r.Plan.SlotsMoved == 0 && r.Plan.Worst() > r.Tolerance+minReportedFloor:
 		return human.Say(fmt.Sprintf("No move helps: the fullest node by %s has %s times its fair share, because of slots that must "+
 			"stay or that would make any other node just as full.", by, FormatRatio(r.Plan.Worst())))
@@ -111,10 +115,17 @@ func (r *Report) summary() []human.Line {
 	if r.costUnknown {
 		cost += " that the log names"
 	}
+	effect := fmt.Sprintf("The fullest node by %s has %s times its fair share now, and %s times afterwards.",
+		by, FormatRatio(r.Before.Worst()), r.Promise())
+	switch { // a node that leaves has no fair share
+	case r.Plan.Worst() < 0:
+		effect = notEmptied
+	case r.Before.Worst() < 0:
+		effect = fmt.Sprintf("Of the nodes that stay, the fullest by %s has %s times its fair share afterwards.", by, r.Promise())
+	}
 	lines := human.Say(
 		fmt.Sprintf("%s moves %s in %s: %s.", mover, human.Counted(r.Plan.SlotsMoved, "slot"), human.Counted(len(r.Moves), "range"), cost),
-		fmt.Sprintf("The fullest node by %s has %s times its fair share now, and %s times afterwards.",
-			by, FormatRatio(r.Before.Worst()), r.Promise()))
+		effect)
 	if r.OpsSample != nil {
 		lines = append(lines, human.Say(r.OpsSample.method())...)
 	}
@@ -176,10 +187,10 @@ func (r *Report) allowed() string {
 }
 
 // FormatRatio formats a ratio. Negative ratios stand for load on a node that should
-// have none.
+// have none, and so has no fair share.
 func FormatRatio(x float64) string {
 	if x < 0 {
-		return "∞"
+		return "-"
 	}
 	return human.Ratio(x)
 }
@@ -364,7 +375,7 @@ func (r *Report) loadsOf(n *planNode) map[string]string {
 }
 
 // maxMoveRows is the largest number of moves in a table.
-const maxMoveRows = 60
+const maxMoveRows = 10
 
 func (r *Report) movesSection() human.Section {
 	t := human.NewTable("slots", "from", "to", "how many", "keys", "bytes").Numbers(0).Named("moves")
