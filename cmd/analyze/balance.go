@@ -57,7 +57,8 @@ reads every element of every key, at the price of an RDB file of every primary.
 in short batches. No node takes more than its maxmemory allows, but the new node
 of a full cache may evict keys as the others do. Ctrl-C stops without leaving a
 slot open. After a crash, start the same command again in the same folder: it
-first closes what was left half moved.
+first closes what was left half moved. On Dragonfly, --apply pushes new cluster
+configurations, so nothing else may push one meanwhile.
 
 --plan makes the moves of a plan file instead, under the same limits. It can
 fill new nodes and empty old ones. loadgen rehearse writes such a file, and
@@ -76,7 +77,7 @@ func percentText(share float64) string { return fmt.Sprintf("%g%%", 100*share) }
 
 // balanceStrategies maps the values of --strategy to strategies. The value ""
 // selects the best one.
-var balanceStrategies = map[string]targets.Strategy{"auto": "", "atomic": targets.Atomic, "key-by-key": targets.KeyByKey}
+var balanceStrategies = map[string]targets.Strategy{"auto": "", "atomic": targets.Atomic, "key-by-key": targets.KeyByKey, "pushed": targets.Pushed}
 
 // balanceOptions holds the flags of analyze balance. They include those flags
 // of analyze plan that apply to a running cluster.
@@ -124,8 +125,9 @@ func newBalance(p *program) *cobra.Command {
 	f.BoolVar(&o.run.AcceptDoubts, "accept-doubts", false, "make the moves of --plan even if the file has doubts and they leave the cluster uneven")
 	o.times.add(f)
 	f.StringVar(&o.strategyName, "strategy", "auto",
-		"how slots move: atomic, key-by-key, or auto (atomic if the servers support it)")
+		"how slots move: atomic, key-by-key, pushed (Dragonfly), or auto (the best that the servers support)")
 	cli.SetChoices(f, "strategy", slices.Sorted(maps.Keys(balanceStrategies))...)
+	f.IntVar(&o.run.AdminOffset, "admin-port-offset", 0, "for Dragonfly whose slots migrate only through admin ports: admin port minus port of a node, such as 10000")
 	o.limitFlags.add(f)
 	f.StringVar(&o.run.Log, "log", "", "`file` with the audit log of --apply (default: balance-HOST-PORT.jsonl, as in the URL)")
 	f.StringVar(&o.metricsAddr, "metrics", "", "serve Prometheus metrics at http://`HOST:PORT`/metrics, such as 127.0.0.1:9100")
@@ -180,7 +182,7 @@ func (o *balanceOptions) checkFlags() error {
 	f := &faults{}
 	var known bool
 	if o.run.Strategy, known = balanceStrategies[o.strategyName]; !known {
-		f.addf("--strategy %q: want auto, atomic or key-by-key", o.strategyName)
+		f.addf("--strategy %q: want auto, atomic, key-by-key or pushed", o.strategyName)
 	}
 	o.run.Limits = o.limitFlags.parse(f)
 	o.times.check(f)

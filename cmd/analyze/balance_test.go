@@ -99,7 +99,7 @@ func TestBalanceRejectsInvalidArguments(t *testing.T) {
 		{exitUsage, url + " --window 25:00-26:00 --every 1ms", "--every 1ms: want 1s or more"},
 		{exitUsage, url + " --when max>1", "want 'max/mean > NUMBER'"},
 		{exitUsage, url + " --log x", "only --apply writes a log"},
-		{exitUsage, url + " --strategy fast", "want auto, atomic or key-by-key"},
+		{exitUsage, url + " --strategy fast", "want auto, atomic, key-by-key or pushed"},
 		{exitFailed, alone, "nowhere to move a slot"},
 	} {
 		code, stdout, stderr := analyze(t, "", append([]string{"balance"}, strings.Fields(test.args)...)...)
@@ -140,17 +140,40 @@ func TestBalanceDryRun(t *testing.T) {
 	}
 }
 
-// TestBalanceOfDragonfly checks that the sizes come from the servers' own
-// per-slot counters. With --apply, balance must fail at once and name the
-// command that can move the slots.
+// TestBalanceOfDragonfly balances four slots, which the first node has at first.
 func TestBalanceOfDragonfly(t *testing.T) {
 	suite.Long(t)
-	url := "redis://" + scripted.StartDragonfly(t, 2, 0).Nodes[0].Addr()
-	if code, _, stderr := analyze(t, "", "balance", url, "--apply", "--log", filepath.Join(t.TempDir(), "log")); code != exitFailed || !strings.Contains(stderr, "--emit dflycluster") {
-		t.Errorf("exit %d: %s", code, stderr)
+	d := scripted.StartDragonfly(t, 2, 1)
+	keys := []string{"b", "c", "f", "g"}
+	for _, key := range keys {
+		d.Put(0, key, "value")
 	}
-	if code, _, stderr := analyze(t, "", "balance", url); code != exitFailed || !strings.Contains(stderr, "there are no keys") {
-		t.Errorf("stderr = %q, want it to say that there are no keys", stderr)
+	args := []string{"balance", d.Nodes[0].Addr(), "--apply", "--tolerance", "5%", "--headroom", "off", "--log", filepath.Join(t.TempDir(), "log")}
+	if code, _, stderr := analyze(t, "", append(args, "--strategy", "key-by-key")...); code != exitFailed || len(d.Accepted()) > 0 {
+		t.Errorf("key by key: exit %d: %s", code, stderr)
+	}
+	_, stderr := analyzeOK(t, "", args...)
+	var held [2]int
+	for node := range held {
+		for _, key := range keys {
+			if _, has := d.Value(node, key); has {
+				held[node]++
+			}
+		}
+	}
+	if held != [2]int{2, 2} {
+		t.Errorf("the nodes hold %v keys: %s", held, stderr)
+	}
+}
+
+func TestEmulatedClusterIsRefused(t *testing.T) {
+	d := scripted.StartDragonfly(t, 1, 0)
+	d.Emulated = true
+	for _, line := range []string{"balance", "balance --apply", "plan --add 1", "plan --what-if 2..3"} {
+		code, _, stderr := analyze(t, "", append(strings.Fields(line), "redis://"+d.Nodes[0].Addr())...)
+		if code != exitFailed || !strings.Contains(stderr, "--cluster_mode=emulated") {
+			t.Errorf("%s: exit %d: %s", line, code, stderr)
+		}
 	}
 }
 

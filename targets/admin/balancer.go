@@ -19,14 +19,17 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
+	"slotbench/targets/dragonfly"
 	"slotbench/targets/nodes"
 )
 
 // BalanceOptions configures a balancer.
 type BalanceOptions struct {
 	// Strategy selects how slots move. If it is "", they move atomically if
-	// all servers support that, and otherwise key by key.
+	// all servers support that, and otherwise key by key. Dragonfly has only targets.Pushed.
 	Strategy targets.Strategy
+	// AdminOffset is as in dragonfly.Over.
+	AdminOffset int
 	// Keep stores a line of the log. The balancer calls Keep before it does
 	// what the line announces. If Keep returns an error, the balancer moves
 	// nothing.
@@ -45,6 +48,7 @@ type BalanceOptions struct {
 // Balancer moves slots while it holds the lock on a cluster.
 type Balancer struct {
 	nodes     *nodes.Nodes
+	pushed    *dragonfly.Steps // nil unless the nodes are Dragonfly
 	options   BalanceOptions
 	lock      *Lock
 	stop      func()           // ends the context of Begin
@@ -60,12 +64,19 @@ type Balancer struct {
 // returned context ends if the lock is lost; the caller must then stop moving
 // slots. The caller must call End.
 func BeginBalance(ctx context.Context, n *nodes.Nodes, o BalanceOptions) (*Balancer, context.Context, error) {
+	pushed, err := pushedSteps(ctx, n, o)
+	if err != nil {
+		return nil, nil, err
+	}
+	if pushed != nil {
+		o.Strategy = targets.Pushed
+	}
 	own := NewHolder("analyze balance")
 	lock, dead, err := Take(ctx, n.Access(), Options{Own: own, Before: o.Left.Run, Say: o.Say})
 	if err != nil {
 		return nil, nil, err
 	}
-	b := &Balancer{nodes: n, options: o, lock: lock, allClosed: true}
+	b := &Balancer{nodes: n, pushed: pushed, options: o, lock: lock, allClosed: true}
 	held, stop := lock.Under(ctx)
 	b.stop = stop
 	if err := b.begin(held, own, dead); err != nil {
@@ -156,6 +167,9 @@ const servingTimeout = 10 * time.Second
 // checkNothingMoves returns an error if any slot is moving, which means that
 // another program is moving it.
 func (b *Balancer) checkNothingMoves(ctx context.Context) error {
+	if b.pushed != nil {
+		return b.pushed.CheckClosed(ctx)
+	}
 	transits, err := b.nodes.Transits(ctx)
 	if err != nil || len(transits) == 0 {
 		return err
@@ -221,7 +235,7 @@ func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, er
 	}
 	begun := time.Now()
 	logErrs := make([]error, len(lines))
-	moved, err = b.nodes.Migrate(ctx, s.Moves, targets.Migration{
+	moved, err = b.migrate(ctx, s.Moves, targets.Migration{
 		Strategy: b.options.Strategy, KeepPrimary: true, MayEvict: s.MayEvict, Sizes: s.Bytes,
 		Parallel: true, MaxBlock: maxBlock, Share: b.options.Limits.Share, Pace: pace,
 		Begin: b.throttle.follow,
@@ -285,6 +299,8 @@ func (b *Balancer) leftOpen(ctx context.Context, s *Step, failure error) error {
 	switch {
 	case failure == nil:
 		return nil
+	case b.pushed != nil:
+		return b.pushedLeftOpen(ctx, failure)
 	case errors.Is(failure, nodes.ErrLeftOpen):
 		return ErrSlotsOpen
 	}

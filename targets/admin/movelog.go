@@ -51,7 +51,7 @@ type MoveLine struct {
 	Slots   SlotRanges     `json:"slots,omitempty"` // Move, Moved, Closed
 	From    string         `json:"from,omitempty"`  // Move: id of the old owner
 	To      string         `json:"to,omitempty"`    // Move: id of the new owner
-	How     string         `json:"how,omitempty"`   // Move: atomic or key-by-key
+	How     string         `json:"how,omitempty"`   // Move: atomic, key-by-key or pushed
 	Keys    int64          `json:"keys,omitempty"`  // Moved
 	Bytes   int64          `json:"bytes,omitempty"` // Move, Moved: size of the slots, if it is known
 	Seconds float64        `json:"seconds,omitempty"`

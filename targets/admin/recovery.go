@@ -49,11 +49,23 @@ func (l *LeftOpen) Slots() (slots []slot.Slot) {
 	return slots
 }
 
-// closeLeft ends the steps during which a balancer died. Servers complete an
-// atomic migration by themselves. If slots were moving key by key, closeLeft
-// completes or undoes each move, so that all keys of a slot are on one node.
+// closeLeft ends the steps during which a balancer died, and logs that.
 func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
 	begun := time.Now()
+	end := b.closeSlots
+	if b.pushed != nil {
+		end = b.resumePushed
+	}
+	if err := end(ctx, left); err != nil {
+		return err
+	}
+	return b.options.Keep(&MoveLine{Event: EventClosed, Time: stamp(time.Now()), Slots: slot.Ranges(left.Slots()), Seconds: time.Since(begun).Seconds()})
+}
+
+// closeSlots ends interrupted steps of Redis or Valkey. Servers complete an
+// atomic migration by themselves. If slots were moving key by key, closeSlots
+// completes or undoes each move, so that all keys of a slot are on one node.
+func (b *Balancer) closeSlots(ctx context.Context, left LeftOpen) error {
 	if err := b.awaitTasks(ctx, left.Slots()); err != nil {
 		return err
 	}
@@ -73,7 +85,7 @@ func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
 	case err != nil:
 		return errors.Join(err, ErrSlotsOpen)
 	}
-	return b.options.Keep(&MoveLine{Event: EventClosed, Time: stamp(time.Now()), Slots: slot.Ranges(left.Slots()), Seconds: time.Since(begun).Seconds()})
+	return nil
 }
 
 // checkRestart returns an error if the destination of interrupted steps has restarted as a
@@ -82,7 +94,7 @@ func (b *Balancer) checkRestart(ctx context.Context, left LeftOpen) error {
 	step := left.Steps[0]
 	i := slices.IndexFunc(b.nodes.List(), func(n slot.Node) bool { return n.ID == step.To })
 	began, err := time.Parse(time.RFC3339, step.Time)
-	if i < 0 || err != nil || step.How == string(targets.Atomic) {
+	if i < 0 || err != nil || step.How == string(targets.Atomic) || b.pushed != nil {
 		return nil
 	}
 	elapsed := time.Since(began)

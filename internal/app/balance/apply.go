@@ -74,11 +74,8 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 	defer func() { err = errors.Join(err, log.file.Close()) }()
 	o.plan.Joining = log.left.Joining
 	var report *Report
-	if open, dragonfly, err := o.openSlots(ctx); err != nil {
+	if open, err := o.openSlots(ctx); err != nil {
 		return err
-	} else if dragonfly {
-		return fmt.Errorf("--apply cannot move slots of Dragonfly, whose cluster configuration is managed externally; "+
-			"analyze plan %s --emit dflycluster > plan.sh writes a script that does", endpoint.Redacted(o.URL))
 	} else if len(open) == 0 && len(log.left.Steps) == 0 {
 		if report, err = o.makePlan(ctx); err != nil { // a plan based on a partial scan would ignore the unread keys
 			return unplannedError(err)
@@ -99,19 +96,20 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 		return err
 	}
 	balancer, lockedCtx, err := admin.BeginBalance(ctx, n, admin.BalanceOptions{
-		Strategy: o.Strategy,
-		Keep:     func(l *admin.MoveLine) error { o.metrics.observeLine(l); return log.write(l) },
-		Left:     log.left,
-		Limits:   o.Limits,
-		Why:      o.reason(report),
-		Say:      o.host.Say,
+		Strategy:    o.Strategy,
+		AdminOffset: o.AdminOffset,
+		Keep:        func(l *admin.MoveLine) error { o.metrics.observeLine(l); return log.write(l) },
+		Left:        log.left,
+		Limits:      o.Limits,
+		Why:         o.reason(report),
+		Say:         o.host.Say,
 	})
 	if err != nil {
 		return err
 	}
 	w := &planExecutor{o: o, nodes: n, balancer: balancer, report: report, until: until, filling: log.left.Filling}
 	err = w.run(lockedCtx)
-	if ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) {
+	if ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) && !errors.Is(err, admin.ErrSlotsOpen) {
 		err = errStopped
 	}
 	err = errors.Join(err, balancer.End(ctx, err))
@@ -134,6 +132,9 @@ func (o *Options) connect(ctx context.Context, anyState bool) (*nodes.Nodes, err
 // After a failover, nothing else may show that an earlier move was left
 // unfinished. If it cannot count the keys, it only says so.
 func (o *round) checkStrays(ctx context.Context) error {
+	if o.pushed { // Dragonfly deletes such keys, which each step has checked
+		return nil
+	}
 	n, err := o.connect(ctx, true)
 	if err == nil {
 		defer n.Close()
@@ -161,6 +162,9 @@ var errStopped = errors.New("stopped before the end of the plan: no slot is open
 func (o *round) reason(r *Report) string {
 	if r == nil {
 		return "an earlier run has left slots half moved"
+	}
+	if r.Before.Worst() < 0 {
+		return "a node is to be emptied"
 	}
 	return fmt.Sprintf("max/mean is %s by %s, and %s with the plan",
 		planning.FormatRatio(r.Before.Worst()), strings.Join(r.BalancedBy, " and "), r.Promise())

@@ -51,6 +51,8 @@ type Options struct {
 	Limits   admin.BalanceLimits
 	Headroom string // Limits.Free as the user wrote it
 	Log      string // the audit log; "" derives its name from the URL
+
+	AdminOffset int // as in admin.BalanceOptions
 }
 
 // Host is the program around a balancer.
@@ -81,6 +83,7 @@ type round struct {
 	metrics *Metrics
 
 	plan   *planning.Options
+	pushed bool           // the nodes are Dragonfly
 	giants []nodes.BigKey // very large keys, whose slots do not move
 }
 
@@ -153,10 +156,10 @@ func (o *round) run(ctx context.Context, span rebalance.Span) error {
 	if o.DryRun {
 		o.schedule(span)
 	}
-	if open, dragonfly, err := o.openSlots(ctx); err != nil {
+	if open, err := o.openSlots(ctx); err != nil {
 		return err
 	} else if len(open) > 0 {
-		return planning.OpenSlotsError(open, dragonfly, o.plan.Current, o.URL)
+		return planning.OpenSlotsError(open, o.pushed, o.plan.Current, o.URL)
 	}
 	report, err := o.makePlan(ctx)
 	if report == nil {
@@ -225,6 +228,9 @@ func (o *round) readOwners(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := planning.RefuseEmulated(ctx, o.URL, o.Access, owners); err != nil {
+		return err
+	}
 	if o.plan, err = o.host.Wanted(owners); err != nil {
 		return err
 	}
@@ -271,6 +277,8 @@ func (o *round) owners(ctx context.Context) (*slot.Topology, error) {
 	return t, nil
 }
 
-func (o *round) openSlots(ctx context.Context) (open []clusternodes.Open, dragonfly bool, err error) {
-	return planning.OpenSlots(ctx, o.URL, o.Access, o.plan.Current, o.host.Say)
+// openSlots returns the open slots, and notes whether the nodes are Dragonfly.
+func (o *round) openSlots(ctx context.Context) (open []clusternodes.Open, err error) {
+	open, o.pushed, err = planning.OpenSlots(ctx, o.URL, o.Access, o.plan.Current, o.host.Say)
+	return open, err
 }

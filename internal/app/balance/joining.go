@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/targets/admin"
 )
 
 // How long --apply waits for nodes that were added a moment ago.
@@ -37,7 +38,7 @@ func (o *round) awaitNewNodes(ctx context.Context) {
 	said := false
 	for began := time.Now(); time.Since(began) < joinLimit; {
 		t, err := n.Topology(ctx)
-		if err != nil || !n.Access().Cluster {
+		if err != nil || !n.Access().Cluster || admin.IsPushed(ctx, n) { // without gossip, waiting changes nothing
 			return
 		}
 		if err = n.CheckJoined(ctx); err != nil && !said {

@@ -10,8 +10,9 @@ import (
 )
 
 var (
-	doubtfulPlan = notice.Define("plan_file", notice.Warning)
-	slotStays    = notice.Define("slot_stays", notice.Warning, "skew")
+	doubtfulPlan         = notice.Define("plan_file", notice.Warning)
+	configurationChanges = notice.Define("configuration_changes", notice.Warning)
+	slotStays            = notice.Define("slot_stays", notice.Warning, "skew")
 )
 
 // planNotices returns the doubts of the plan file, if there is one.

@@ -130,7 +130,7 @@ func (o *round) planWithoutGiants(ctx context.Context, summary *keyset.Summary) 
 				heavy = append(heavy, m.Slot)
 			}
 		}
-		if len(heavy) == 0 {
+		if len(heavy) == 0 || o.pushed { // Dragonfly sends a key in pieces
 			return plan, nil
 		}
 		giants, err := o.giantsIn(ctx, heavy)
@@ -207,6 +207,10 @@ func (o *round) planFrom(ctx context.Context, summary *keyset.Summary, measuredB
 		sizeMismatch: sizeMismatch(summary.Servers()),
 	}
 	r.Notices.Add(o.planNotices()...)
+	if o.pushed && plan.Plan.SlotsMoved > 0 {
+		r.Notices.Addf(configurationChanges, "Moving slots changes Dragonfly's cluster configuration, and pushing the old one again would delete "+
+			"the moved keys. Pause whatever manages the cluster, and afterwards give it the new owners (CLUSTER SHARDS).")
+	}
 	for _, g := range o.giants {
 		n := slotStays.New(g.String() + ". The slot stays.").About(fmt.Sprint("slot ", g.Slot))
 		r.Notices.Add(n)

@@ -39,6 +39,10 @@ const (
 // longer the more memory a source has, and so these grow with the fullest node.
 func stepLimits(strategy targets.Strategy, l admin.BalanceLimits, plan *planning.Report, replicated bool) rebalance.Limits {
 	limits := rebalance.Limits{Bytes: maxStepBytes, Slots: maxStepSlots, Sources: maxStepSources, Light: lightSlotBytes}
+	if strategy == targets.Pushed { // one migration at a time, which is atomic too
+		limits.Sources = 1
+		strategy = targets.Atomic
+	}
 	if strategy == targets.Atomic && replicated && l.LagBytes > 0 {
 		limits.Total = max(atomicStepLags*float64(l.LagBytes), leastAtomicStepBytes)
 	}

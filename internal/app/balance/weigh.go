@@ -13,6 +13,8 @@ import (
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
+	"slotbench/targets/admin"
+	"slotbench/targets/dflycluster"
 	"slotbench/targets/nodes"
 )
 
@@ -29,14 +31,18 @@ var errReadAll = errors.New("the nodes' own statistics cannot stand for the keys
 // o.Plan. It fails where --apply would read all keys.
 func (o *Options) TimeReading(ctx context.Context) (time.Duration, error) {
 	began := time.Now()
-	if _, _, err := o.weighMoves(ctx); err != nil {
-		return 0, err
-	}
 	n, err := o.connect(ctx, true)
 	if err != nil {
 		return 0, err
 	}
 	defer n.Close()
+	if admin.IsPushed(ctx, n) {
+		_, err := dflycluster.Over(n).SlotStats(ctx)
+		return time.Since(began), err
+	}
+	if _, _, err := o.weighMoves(ctx); err != nil {
+		return 0, err
+	}
 	_, _ = n.Strays(ctx) // only its time counts
 	return time.Since(began), nil
 }
@@ -52,6 +58,9 @@ func (o *Options) weighMoves(ctx context.Context) (_ *keyset.Summary, measuredBy
 		return nil, "", err
 	}
 	defer n.Close()
+	if admin.IsPushed(ctx, n) { // it reports the sizes of all slots
+		return nil, "", errReadAll
+	}
 	t, err := n.Topology(ctx)
 	if err != nil {
 		return nil, "", err

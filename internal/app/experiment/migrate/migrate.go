@@ -3,6 +3,7 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -182,7 +183,8 @@ func (e *Experiment) strategiesOf(ctx context.Context, target string) (list []st
 		}
 		list = lists.Map(about.Can.Strategies, func(s targets.Strategy) string { return string(s) })
 		if !about.Can.Migrate || len(list) == 0 {
-			return fmt.Errorf("cannot migrate slots: %s %s: %w", about.Product, about.Mode, targets.ErrUnsupported)
+			why := cmp.Or(about.Can.Cannot["migrate"], about.Product+" "+about.Mode)
+			return fmt.Errorf("cannot migrate slots: %s: %w", why, targets.ErrUnsupported)
 		}
 		return nil
 	})

@@ -39,3 +39,13 @@ func ReadTopology(ctx context.Context, from string, access inspect.Access) (*slo
 	}
 	return t, nil
 }
+
+// RefuseEmulated returns an error if the owners were read from a running Dragonfly that
+// only emulates a cluster.
+func RefuseEmulated(ctx context.Context, from string, access inspect.Access, owners *slot.Topology) error {
+	if !keyset.IsLive(from) || !(inspect.Cluster{URL: from, Access: access}).IsEmulated(ctx, owners) {
+		return nil
+	}
+	return fmt.Errorf("%s is one Dragonfly that emulates a cluster (--cluster_mode=emulated), so no node can join it and no slot can move. "+
+		"To scale out, start nodes with --cluster_mode=yes, and fill them with loadgen copy", keyset.Redacted(from))
+}

@@ -1,0 +1,35 @@
+package admin
+
+import (
+	"context"
+	"testing"
+
+	"slotbench/internal/redis/slot"
+	"slotbench/targets"
+	"slotbench/targets/nodes/scripted"
+	"slotbench/targets/redis"
+)
+
+func TestStopLetsDragonflyFinish(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	d := scripted.StartDragonfly(t, 2, 0)
+	d.States = []string{"SYNC", "SYNC", "SYNC", "SYNC", "SYNC", "FINISHED"}
+	d.Asked = func(int) { stop() }
+	n, err := redis.Connect(ctx, "redis://"+d.Nodes[0].Addr(), redis.AttachOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Close()
+	b, held, err := BeginBalance(ctx, n, BalanceOptions{
+		Keep: func(*MoveLine) error { return nil }, Say: func(string) {}, Limits: BalanceLimits{AnyRoom: true},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.End(ctx, nil)
+	moved, err := b.Move(held, &Step{Moves: []targets.Move{{Slot: 1, From: 0, To: 1}}, Bytes: func(slot.Slot) int64 { return 1 }})
+	if len(moved) != 1 || err != nil {
+		t.Errorf("moved %v, %v; want the slot to arrive", moved, err)
+	}
+}
