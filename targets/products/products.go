@@ -32,10 +32,9 @@ type Product struct {
 	Emulates bool // --emulated launches one node that behaves like a cluster
 	OwnArgs  bool // its options are not those of redis-server, and have the form --name=value
 	// Gossips means that its nodes use Redis Cluster's bus and take its options,
-	// which the experiments gossip and operate need. Program is then the name by
-	// which an operator starts the server.
+	// which the experiments gossip and operate need.
 	Gossips bool
-	Program string
+	Program string // the name by which an operator starts the server
 
 	// Over, if not nil, returns the target for a running cluster whose INFO names
 	// the product Name. Clusters of all other products are treated like Redis.
@@ -48,7 +47,7 @@ var All = []Product{
 	{Target: Reference, Launch: launchReference, BuiltIn: true, Replicas: true, Controls: true, Gossips: true, Program: "server"},
 	{Target: Redis, Launch: likeRedis("redis"), Replicas: true, Gossips: true, Program: "redis-server"},
 	{Target: Valkey, Launch: likeRedis("valkey"), Replicas: true, Gossips: true, Program: "valkey-server"},
-	{Target: Dragonfly, Launch: launchDragonfly, Emulates: true, OwnArgs: true, Name: "dragonfly", Over: dragonfly.Over},
+	{Target: Dragonfly, Launch: launchDragonfly, Emulates: true, OwnArgs: true, Program: "dragonfly", Name: "dragonfly", Over: dragonfly.Over},
 }
 
 // Find returns the product that a target launches. If there is none, as for a

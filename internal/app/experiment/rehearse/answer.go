@@ -213,13 +213,17 @@ func (r *Report) instructions() []human.Line {
 			human.Counted(r.From, "node"))})
 	}
 	password := ""
-	if r.CLINeedsPassword {
+	if r.CLINeedsPassword || r.NeedsPassword {
 		password = ", with the password in the variable " + endpoint.PasswordVariable
 	}
 	text := "Carry out the plan"
 	if len(r.Before) > 0 {
 		text = fmt.Sprintf("Start %s in cluster mode, and add each by its address%s:", human.Counted(len(r.Before), "empty server"), password)
 		lines = append(lines, human.Line{Text: text, Script: strings.Join(paced(r.Before), "\n")})
+		text = "Then carry out the plan"
+	}
+	if r.isPushed() && r.newNodes() > 0 {
+		lines = append(lines, r.pushedJoining())
 		text = "Then carry out the plan"
 	}
 	if r.NeedsPassword {
@@ -229,6 +233,9 @@ func (r *Report) instructions() []human.Line {
 		text += ", with a node's address for " + unknownAddress
 	}
 	lines = append(lines, human.Line{Text: text + ":", Script: r.Command})
+	if r.isPushed() {
+		return append(lines, r.pushedAfterwards())
+	}
 	if len(r.After) > 0 {
 		lines = append(lines, human.Line{Text: "Then remove the emptied nodes and their replicas" + password + ":", Script: strings.Join(r.After, "\n")})
 	}

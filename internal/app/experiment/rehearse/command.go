@@ -39,6 +39,9 @@ func (r *Report) setCommands(from *source, file string, strategy targets.Strateg
 	}
 	words := append([]string{analyzeProgram(), "balance", url, "--apply", "--strategy", string(strategy), "--plan", file}, access...)
 	r.Command = strings.Join(lists.Map(words, shell.Word), " ")
+	if r.isPushed() { // redis-cli cannot add or remove its nodes
+		return
+	}
 	cli := strings.Join(lists.Map(append([]string{"redis-cli"}, redisCLIWords(url, access)...), shell.Word), " ")
 	r.CLINeedsPassword = r.NeedsPassword || slices.Contains(access, "--password-file")
 	r.Before = paced(r.joinCommands(cli, shell.Word(addr)))

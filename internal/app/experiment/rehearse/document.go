@@ -89,6 +89,9 @@ func (r *Report) assumptions() []string {
 			human.Counted(int(setup.Sample.Slots), "slot"), human.Bytes(setup.Sample.Bytes),
 			human.Counted(int(setup.Rest.Slots), "slot"), human.Bytes(setup.Rest.Bytes)))
 	}
+	if r.isPushed() {
+		texts = append(texts, "Each node had one thread, unless --server-arg 'proactor_threads N' gave it more.")
+	}
 	if r.HotSlot != nil {
 		texts = append(texts, fmt.Sprintf("Slot %d moves with %s of all requests; so did a slot of the rehearsal.", r.HotSlot.Slot, human.Percent(r.HotSlot.Share)))
 	}

@@ -100,7 +100,7 @@ func (r *rehearsal) fillDuration(row *Method, m *mover) {
 	}
 	work := r.sample.rest.work()
 	trips := float64(m.course.trips) * work / m.course.moved.work()
-	if m.strategy == targets.Atomic {
+	if m.strategy != targets.KeyByKey {
 		size := func(s slot.Slot) float64 { return r.from.volumeOf(s).Bytes }
 		steps := float64(balance.CountSteps(m.strategy, r.plan, r.report.Rehearsal.Replicas > 0, size))
 		d = m.course.inSteps(d, work, steps, row.ForkSeconds)

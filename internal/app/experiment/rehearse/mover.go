@@ -199,7 +199,7 @@ func (m *mover) rewind(ctx context.Context, arrived []targets.Moved) ([]targets.
 		}
 	}
 	left, err := m.moveBack(ctx, arrived)
-	if err != nil || m.strategy != targets.Atomic {
+	if err != nil || m.strategy == targets.KeyByKey {
 		return left, err
 	}
 	began := time.Now()

@@ -17,6 +17,8 @@ var (
 	overloaded         = notice.Define("rehearsal_overloaded", notice.Error)
 	wasInterrupted     = notice.Define("rehearsal_interrupted", notice.Warning)
 	otherProduct       = notice.Define("rehearsal_other_product", notice.Warning)
+	withoutReplicas    = notice.Define("rehearsal_without_replicas", notice.Warning)
+	smallerNodes       = notice.Define("rehearsal_smaller_nodes", notice.Warning)
 	atomicUnmeasured   = notice.Define("rehearsal_atomic_unmeasured", notice.Warning)
 )
 

@@ -82,6 +82,9 @@ func (e *Experiment) newRehearsal(ctx context.Context, runner *experiment.Runner
 	}
 	r.report.Rehearsal.Sample = r.sample.built().rounded()
 	r.report.Rehearsal.Rest = r.sample.rest.rounded()
+	if r.report.isPushed() && r.sample.built().Bytes < r.sample.rest.Bytes*finishedWork {
+		r.report.doubts.Addf(smallerNodes, "Dragonfly walks all keys of a node in each step. Your nodes have more than the sample, so the time may be too short.")
+	}
 	r.report.HotSlot = r.sample.hot
 	shape := profile.Shape{Name: "rehearsal", MemoryBytes: from.sizesAreMemory(), Model: from.summary.Estimator()}
 	r.spec = profile.FitExcerpts(shape, r.sample.excerpts, from.writeShare())
@@ -101,7 +104,6 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 		Source: from.Source, Network: e.Network, Staying: staying, doubts: slices.Clone(from.doubts), dir: r.runner.Folder,
 		BytesAre: "memory, as MEMORY USAGE counts it", Started: time.Now(), Tool: process.Version(),
 	}
-	report.EqualShares = equalShares(r.plan, from)
 	report.PlanDoubted = len(r.plan.File.Doubts) > 0
 	report.PlanRefused = report.PlanDoubted && balance.LeavesUneven(r.plan)
 	if !from.sizesAreMemory() {
@@ -124,6 +126,12 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 		Nodes:    min(max(report.From, 2), maxStartNodes),
 		Added:    min(max(report.To-max(report.From, 2), 0), maxAddedNodes),
 		Replicas: run.ValueOr(e.Replicas, run.ValueOr(from.Replicas, 0)),
+	}
+	if !report.isPushed() {
+		report.EqualShares = equalShares(r.plan, from)
+	} else if report.Rehearsal.Replicas > 0 {
+		report.Rehearsal.Replicas = 0
+		report.doubts.Addf(withoutReplicas, "The rehearsal ran without replicas, which %s cannot have, so the real moves may take longer.", report.Rehearsal.Target)
 	}
 	report.Rehearsal.OpsPerSec, report.Rehearsal.RateIs = chooseRate(e.Rate, from.OpsPerSec)
 	return report
@@ -210,6 +218,7 @@ func (r *rehearsal) runSpec(m *mover) (experiment.RunSpec, error) {
 	}
 	options.NoDiagnosis = true // the cause of each stall is the rehearsal itself
 	switch {
+	case options.System.Product().OwnArgs: // the source's settings are those of redis-server
 	case !options.System.Product().Controls:
 		options.System.ServerArgs = slices.Concat(r.from.settings, r.e.ServerArgs)
 	case !r.sameProduct() || r.mayMoveAtomically(): // otherwise the source is configured from outside, as the default is
@@ -290,7 +299,7 @@ func (r *rehearsal) recommend(interrupted bool) targets.Strategy {
 	case measured && r.mayMoveAtomically():
 		atomic.Recommended = true
 		return targets.Atomic
-	case interrupted && run.ValueOr(r.from.Atomic, false):
+	case interrupted && !r.report.isPushed() && run.ValueOr(r.from.Atomic, false):
 		if atomic != nil {
 			atomic.Recommended = true
 		}
@@ -298,6 +307,14 @@ func (r *rehearsal) recommend(interrupted bool) targets.Strategy {
 		return targets.Atomic
 	case len(methods) > 0:
 		methods[0].Recommended = true
+	}
+	return r.basicStrategy()
+}
+
+// basicStrategy returns the method that every release of the rehearsal's product has.
+func (r *rehearsal) basicStrategy() targets.Strategy {
+	if r.report.isPushed() {
+		return targets.Pushed
 	}
 	return targets.KeyByKey
 }

@@ -92,8 +92,8 @@ func (e *Experiment) Prepare(*run.Runner) (name string, err error) {
 	faultIf(e.Replicas != nil && *e.Replicas < 0, "--replicas: want 0 or more")
 	faultIf(e.Monitor < 0 || e.Monitor > keyset.MaxMonitor, "--monitor %s: want up to %s", e.Monitor, keyset.MaxMonitor)
 	faultIf(e.Monitor > 0 && !slices.ContainsFunc(e.Inputs, keyset.IsLive), "--monitor needs a running cluster as the source")
-	faultIf(e.Target != "" && !products.Find(e.Target).Gossips, "--target %s: want %s; the rehearsal runs on servers that loadgen starts",
-		endpoint.Redacted(e.Target), system.Those(system.Gossips, "or"))
+	faultIf(e.Target != "" && !CanRehearse(products.Find(e.Target)), "--target %s: want %s; the rehearsal runs on servers that loadgen starts",
+		endpoint.Redacted(e.Target), system.Those(CanRehearse, "or"))
 	if len(faults) > 0 {
 		return "", app.Usage(errors.Join(faults...))
 	}
@@ -145,7 +145,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 			return nil, err
 		}
 		r.mayReplan = round < maxPlans
-		failure := r.measure(ctx, targets.KeyByKey)
+		failure := r.measure(ctx, r.basicStrategy())
 		if len(r.tooBig) > 0 && ctx.Err() == nil {
 			runner.Progress.Say("%s must not move key by key: planning again", r.tooBig[0].Key)
 			staying = append(staying, r.tooBig...)
@@ -162,7 +162,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 // target returns the product of the rehearsal: the chosen one, or the source's if it is
 // installed here, or the reference server.
 func (e *Experiment) target(from *source) string {
-	own := lists.Find(products.All, func(p *products.Product) bool { return p.Gossips && p.Target == "local:"+from.Product })
+	own := lists.Find(products.All, func(p *products.Product) bool { return CanRehearse(*p) && p.Target == "local:"+from.Product })
 	if e.Target == "" && own != nil {
 		if _, err := exec.LookPath(cmp.Or(e.Binary, own.Program)); err == nil {
 			return own.Target

@@ -98,11 +98,12 @@ type Setup struct {
 const (
 	methodKeys   = "keys"
 	methodAtomic = "atomic"
+	methodPushed = "pushed"
 )
 
 var (
-	methodNames  = map[targets.Strategy]string{targets.KeyByKey: methodKeys, targets.Atomic: methodAtomic}
-	methodTitles = map[string]string{methodKeys: "key by key", methodAtomic: "atomically"}
+	methodNames  = map[targets.Strategy]string{targets.KeyByKey: methodKeys, targets.Atomic: methodAtomic, targets.Pushed: methodPushed}
+	methodTitles = map[string]string{methodKeys: "key by key", methodAtomic: "atomically", methodPushed: "by Dragonfly's migration"}
 )
 
 // Method holds the prediction for one way of moving slots. What was not measured is null.

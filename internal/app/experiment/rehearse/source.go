@@ -26,6 +26,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
+	"slotbench/targets/products"
 	"slotbench/targets/redis"
 )
 
@@ -82,10 +83,16 @@ func (e *Experiment) readSource(ctx context.Context, progress run.Progress) (*so
 			return nil, err
 		}
 	}
+	if err := e.checkSameMigration(s); err != nil {
+		return nil, err
+	}
 	if e.NodeTimeout > 0 {
 		s.NodeTimeoutSeconds = new(e.NodeTimeout.Seconds())
 	}
-	return s, e.readKeys(ctx, s, progress)
+	if err := e.readKeys(ctx, s, progress); err != nil {
+		return nil, err
+	}
+	return s, e.checkSameMigration(s) // files have told their product only now
 }
 
 // readLayout reads the owners of the slots, or divides the slots evenly.
@@ -97,6 +104,12 @@ func (e *Experiment) readLayout(ctx context.Context, s *source, progress run.Pro
 		}
 	}
 	standalone := from != "" && len(s.owners.Nodes) == 1 && s.owners.Nodes[0].ID == ""
+	if err := planning.RefuseEmulated(ctx, from, e.Access, s.owners); err != nil {
+		if e.From < 2 {
+			return app.Usagef("%w; --from N rehearses with its keys in such a cluster of 2 or more", err)
+		}
+		standalone = true
+	}
 	switch {
 	case standalone && e.From == 0:
 		return app.Usagef("%s is no cluster: to rehearse with its keys all the same, give the number of primaries with --from", keyset.Redacted(from))
@@ -114,10 +127,7 @@ func (e *Experiment) readLayout(ctx context.Context, s *source, progress run.Pro
 	}
 	s.url = from
 	open, dragonfly, err := planning.OpenSlots(ctx, from, e.Access, s.owners, progress.Note)
-	switch {
-	case err == nil && dragonfly:
-		return app.Usagef("%s is Dragonfly, whose slots analyze balance cannot move: use analyze plan and loadgen migrate", keyset.Redacted(from))
-	case err == nil && len(open) > 0:
+	if err == nil && len(open) > 0 {
 		return planning.OpenSlotsError(open, dragonfly, s.owners, from)
 	}
 	return err
@@ -257,6 +267,9 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 	}
 	if sums.NoSizes != "" {
 		s.doubts.Addf(sizesEstimated, "The servers refuse MEMORY USAGE, so the sizes of keys are estimates, and the command cannot balance them.")
+	}
+	if s.Product == "" && slices.ContainsFunc(sums.Inputs, isDragonflyFile) {
+		s.Product = products.Find(products.Dragonfly).Name
 	}
 	if s.Product == "" && sums.HasModelledMemory() {
 		product, version, _ := strings.Cut(sums.Estimator().Server(), " ")
