@@ -59,6 +59,9 @@ func (c *balanceCluster) fill(megabytes int) (map[string]string, error) {
 // rebalanceByCount shows that redis-cli's own rebalancing, which counts slots,
 // does not change this cluster.
 func (c *balanceCluster) rebalanceByCount(ctx context.Context) error {
+	if c.server == onDragonfly { // redis-cli cannot manage it
+		return nil
+	}
 	line, err := trial.CLI("--cluster", "rebalance", c.Addrs[0])
 	if err != nil {
 		return err

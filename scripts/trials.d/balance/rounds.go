@@ -112,6 +112,12 @@ func (c *balanceCluster) balanceWithKills(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if c.server == onDragonfly {
+			if err := c.killIn(ctx, balancer, killStates[i%len(killStates)]); err != nil {
+				return err
+			}
+			continue
+		}
 		wait := trial.RandomDuration(random, longest)
 		if i%2 == 1 {
 			wait = trial.RandomDuration(random, longestMoving)
@@ -148,6 +154,9 @@ func (c *balanceCluster) checkWhole(ctx context.Context) error {
 		count(admin.EventBegin), count(admin.EventMove), count(admin.EventMoved), count(admin.EventClosed))
 	if len(left.Steps) > 0 || size != int64(len(text)) {
 		return errors.New("the log is not complete")
+	}
+	if c.server == onDragonfly {
+		return c.checkDragonfly()
 	}
 	return nil
 }

@@ -28,11 +28,13 @@ few of its slots hold large values. Under load, the trial then checks that
   scripts/trials balance                                    redis-server from PATH
   scripts/trials balance -server /opt/valkey/valkey-server  Valkey
   scripts/trials balance -server reference                  the reference server
+  scripts/trials balance -server dragonfly -kill 6          $DRAGONFLY, with two threads a node
   scripts/trials balance -kill 50                           kills the balancer 50 times
 
 With -kill, the balancer is killed (kill -9) at a random moment again and again, and
 resumes its work after each restart. Afterwards no slot may be open, no key lost, and
-the audit log must be complete.
+the audit log must be complete. On Dragonfly, the kills come in each state of a migration
+in turn, and the nodes' used_memory must end within 5 % of the mean.
 
 The exit code is 1 if any of these checks fails.
 
@@ -52,7 +54,7 @@ type balanceOptions struct {
 // Define defines the flags of the trial, and returns it.
 func Define(flags *flag.FlagSet) trial.Trial {
 	var o balanceOptions
-	flags.StringVar(&o.server, "server", "redis-server", "binary of redis-server or valkey-server, or reference")
+	flags.StringVar(&o.server, "server", "redis-server", "binary of redis-server or valkey-server, or reference, or dragonfly")
 	flags.IntVar(&o.megabytes, "megabytes", 120, "size of the large values in MB")
 	flags.IntVar(&o.rate, "rate", 1000, "requests per second of the load")
 	flags.DurationVar(&o.before, "before", 10*time.Second, "time for measuring the load before each of the three rounds")
@@ -62,13 +64,21 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	return trial.New(balanceUsage, func(ctx context.Context) error { return balanceTry(ctx, o) })
 }
 
+// launch starts three nodes of a server.
+func launch(ctx context.Context, server string) (*trial.System, error) {
+	if server == onDragonfly {
+		return launchDragonfly(ctx)
+	}
+	return trial.Launch(ctx, trial.Server(server), launcher.LaunchOptions{Nodes: 3})
+}
+
 // balanceTry starts a cluster, balances it, and checks the result.
 func balanceTry(ctx context.Context, o balanceOptions) error {
 	if o.megabytes < 1 || o.rate < 1 || o.kill < 0 {
 		return trial.ErrUsage
 	}
 	dir := trial.Folder()
-	s, err := trial.Launch(ctx, trial.Server(o.server), launcher.LaunchOptions{Nodes: 3})
+	s, err := launch(ctx, o.server)
 	if err != nil {
 		return err
 	}

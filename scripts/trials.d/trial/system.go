@@ -45,8 +45,7 @@ func Launch(ctx context.Context, command []string, o redis.LaunchOptions) (*Syst
 	if err != nil {
 		return nil, err
 	}
-	s := &System{Cluster: c, Addrs: c.Access().Addrs}
-	s.keyed = resp.NewCluster(s.Addrs)
+	s := Over(c)
 	if o.Replicas == 0 {
 		return s, nil
 	}
@@ -59,6 +58,12 @@ func Launch(ctx context.Context, command []string, o redis.LaunchOptions) (*Syst
 		s.Addrs = append(s.Addrs, r.Addr())
 	}
 	return s, nil
+}
+
+// Over returns the System of a launched cluster.
+func Over(c targets.Cluster) *System {
+	addrs := c.Access().Addrs
+	return &System{Cluster: c, Addrs: addrs, keyed: resp.NewCluster(addrs)}
 }
 
 // End stops the servers.
