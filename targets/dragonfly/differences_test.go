@@ -77,3 +77,9 @@ func TestKeysOfFinishedMigration(t *testing.T) {
 		}
 	}
 }
+
+func TestWrongPasswordIsNoWrongPort(t *testing.T) {
+	if !isRefusedLogin("Bad message: Couldn't connect to source.") || isRefusedLogin("Connection refused: Couldn't connect to source.") {
+		t.Error("a wrong masterauth and a wrong port are confused")
+	}
+}

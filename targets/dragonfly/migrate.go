@@ -122,7 +122,7 @@ func (m *mover) Progress(ctx context.Context, b nodes.Batch, task string) (nodes
 		m.errors++
 		if m.errors >= maxErrors {
 			progress.Ended = true
-			if strings.Contains(status.Message, "NOAUTH") || strings.Contains(status.Message, "WRONGPASS") {
+			if isRefusedLogin(status.Message) {
 				progress.Message += "; " + passwordAdvice
 			} else if !m.Launched { // launched nodes always have the right port
 				progress.Message += "; " + m.portAdvice(b)
@@ -131,6 +131,12 @@ func (m *mover) Progress(ctx context.Context, b nodes.Batch, task string) (nodes
 		}
 	}
 	return progress, nil
+}
+
+// isRefusedLogin reports whether a migration's error means that its source could not log in.
+// Dragonfly words the reply to a wrong masterauth as a bad message.
+func isRefusedLogin(message string) bool {
+	return strings.Contains(message, "NOAUTH") || strings.Contains(message, "WRONGPASS") || strings.HasPrefix(message, "Bad message: Couldn't connect")
 }
 
 // passwordAdvice is the hint for a destination that does not let the source in.
