@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -102,4 +103,19 @@ func TestThreadsOfServer(t *testing.T) {
 	wantThreads(t, nil, "thread_mapping_unknown", url)
 	url, _ = start(keys[:1], func([]byte) int { return 3 }) // the last cursor names no thread
 	expect(t, []string{"keys", url}, "#thread_mapping_unchecked")
+}
+
+func TestThreadsOfSnapshots(t *testing.T) {
+	for name, m := range map[string]keythread.Mapping{"lz4-default": {Threads: 4, Rule: keythread.ByKey}, "zstd": {Threads: 3, Rule: keythread.ByTag}} {
+		folder := "../../internal/redis/rdb/testdata/snapshots/" + name
+		counts := make([]uint64, m.Threads)
+		for line := range strings.Lines(readFile(t, folder+"/keys.tsv")) {
+			if thread, err := strconv.Atoi(strings.Split(line, "\t")[3]); err == nil {
+				counts[thread]++
+			}
+		}
+		if got := wantThreads(t, counts, "", folder).Threads[0].ShardBy; got != m.Rule {
+			t.Errorf("%s: sharded by %s, want %s", name, got, m.Rule)
+		}
+	}
 }

@@ -23,6 +23,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/endpoint"
@@ -85,7 +86,7 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 		}
 		n := &node{name: fmt.Sprint("node", i+1), options: options, files: files}
 		n.Addr = t.Nodes[i].Addr()
-		n.Slots = slot.Text(t.Owned(i))
+		n.Slots = strings.Join(lists.Map(t.Owned(i), slot.Range.String), " ")
 		byIndex[i] = n
 		return n.check(ctx)
 	})

@@ -8,6 +8,7 @@ package threadload
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"sync"
 
 	"slotbench/internal/base/lists"
@@ -255,7 +256,7 @@ func (c *Counter) node(s *Server) Node {
 			}
 		}
 	}
-	n := Node{Name: s.name, Source: s.source, Slots: slot.Text(s.ranges()), Loads: all.told}
+	n := Node{Name: s.name, Source: s.source, Slots: strings.Join(lists.Map(s.ranges(), slot.Range.String), " "), Loads: all.told}
 	best, known := s.Evidence.Best()
 	if !known {
 		return n
