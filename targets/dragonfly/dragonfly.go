@@ -93,12 +93,15 @@ func (o Options) spec(port int, memoryBytes uint64) launch.Spec {
 // threadBytes is the maxmemory that Dragonfly needs for each thread, or it does not start.
 const threadBytes = 256 << 20
 
+// binaryUnits spells out what Dragonfly means by a unit.
+var binaryUnits = strings.NewReplacer("mb", "mib", "gb", "gib")
+
 // threads returns the threads of each server: one for each CPU of its share, as far as its
 // memory allows. Servers that share the machine with the load get one.
 func (o Options) threads(memoryBytes uint64) int {
 	for _, arg := range o.Args {
 		if text, is := strings.CutPrefix(arg, "--maxmemory="); is {
-			limit, _ := size.Parse(text) // one thread needs the least
+			limit, _ := size.Parse(binaryUnits.Replace(strings.ToLower(text))) // after an error, one thread needs the least
 			memoryBytes = uint64(limit)
 		}
 	}
