@@ -95,12 +95,15 @@ func (n *node) saveCounters(w *watch, synced bool) error {
 	if w.lost != nil {
 		n.notices.Add(recording.CutOff.Newf("The log of %s ends early, since its connection failed (%v).", n.Addr, w.lost).About(n.Addr))
 	}
-	if w.before == "" || w.after == "" {
+	if w.before == "" {
 		return nil
 	}
-	n.Before = n.name + ".before.txt"
+	n.Before = n.name + ".before.txt" // even alone, it names the product
+	if err := n.files.write(n.Before, w.before); err != nil || w.after == "" {
+		return err
+	}
 	n.After = n.name + ".after.txt"
-	return cmp.Or(n.files.write(n.Before, w.before), n.files.write(n.After, w.after))
+	return n.files.write(n.After, w.after)
 }
 
 // learnThreads notes how a Dragonfly divides its keys. After an error, the recording lacks that.

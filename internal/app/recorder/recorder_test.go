@@ -78,6 +78,18 @@ func TestRecord(t *testing.T) {
 	}
 }
 
+// Dragonfly refuses INFO after MONITOR.
+func TestFirstInfoIsKeptAlone(t *testing.T) {
+	dir := t.TempDir()
+	n := node{name: "node1", files: &folder{dir: dir}}
+	err := n.saveCounters(&watch{before: "dragonfly_version:df-v1.40.1"}, false)
+	r := recording.Recording{Dir: dir}
+	r.Nodes = []recording.Node{n.Node}
+	if err != nil || !strings.Contains(r.Info(), "dragonfly") || n.After != "" {
+		t.Errorf("INFO %q of %+v: %v", r.Info(), n.Node, err)
+	}
+}
+
 // A client writes without a pause. Each of its keys must be in either the snapshot or the log.
 func TestNoWriteIsMissedOrDoubled(t *testing.T) {
 	for _, diskless := range []string{"yes", "no"} {
