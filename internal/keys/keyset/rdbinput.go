@@ -189,11 +189,20 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 			idle = idleOf(e.Idle)
 		}
 		b.items = append(b.items,
-			item{len(b.text), e.MemoryBytes, e.Elements, e.Kind, e.Encoding, e.Shared, uint16(e.Shard), int32(e.DB), idle, e.EndMillis()})
+			item{len(b.text), e.MemoryBytes, e.Elements, e.Kind, e.Encoding, e.Shared, uint16(e.Shard), int32(e.DB), idle, d.endMillis(e)})
 		if err := d.queue.sendIfFull(ctx); err != nil {
 			return err
 		}
 	}
+}
+
+// endMillis returns when a key ends, or 0 for never. Dragonfly keeps a key whose elements
+// have all expired until a command reads them.
+func (d *dump) endMillis(e *rdb.Entry) int64 {
+	if end := e.EndMillis(); end != e.ExpireMillis && d.skimmer.Info().Dragonfly.Version == "" {
+		return end
+	}
+	return e.ExpireMillis
 }
 
 // endDB records the number of keys of the current database. The argument next

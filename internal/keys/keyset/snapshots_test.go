@@ -60,6 +60,14 @@ func TestFoldersOfSnapshots(t *testing.T) {
 	}
 }
 
+// TestExpiriesOfASnapshot reads 12 sessions with a TTL, and a set of which only the members expire.
+func TestExpiriesOfASnapshot(t *testing.T) {
+	s, err := Read(t.Context(), []string{"../../redis/rdb/testdata/snapshots/lzf"}, Options{})
+	if expiring := s.Keys - s.Values.TTLs[NoTTL].Keys; err != nil || expiring != 12 {
+		t.Errorf("%d keys expire, want 12: %v", expiring, err)
+	}
+}
+
 // copyMatching copies the files that match a pattern. A * in to stands for what the * at the
 // end of the pattern has matched.
 func copyMatching(t *testing.T, pattern, to string) {
