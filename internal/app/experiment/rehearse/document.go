@@ -90,7 +90,7 @@ func (r *Report) assumptions() []string {
 			human.Counted(int(setup.Rest.Slots), "slot"), human.Bytes(setup.Rest.Bytes)))
 	}
 	if r.isPushed() {
-		texts = append(texts, "Each node had one thread, unless --server-arg 'proactor_threads N' gave it more.")
+		texts = append(texts, "The number of threads was not taken from your nodes: --server-arg 'proactor_threads N' sets it.")
 	}
 	if r.HotSlot != nil {
 		texts = append(texts, fmt.Sprintf("Slot %d moves with %s of all requests; so did a slot of the rehearsal.", r.HotSlot.Slot, human.Percent(r.HotSlot.Share)))
