@@ -10,7 +10,6 @@ package walk
 
 import (
 	"context"
-	"strconv"
 	"time"
 
 	"slotbench/internal/base/await"
@@ -152,8 +151,8 @@ func (w *Walker) check(ctx context.Context) error {
 		return err
 	}
 	w.cpuShare = 1
-	if earlier := cpuSeconds(w.info); earlier > 0 && cpuSeconds(before) > earlier {
-		w.cpuShare = min(1, (cpuSeconds(before)-earlier)/w.waited.Seconds())
+	if earlier := w.info.CPU(); earlier > 0 && before.CPU() > earlier {
+		w.cpuShare = min(1, (before.CPU()-earlier).Seconds()/w.waited.Seconds())
 	}
 	began := time.Now()
 	if err := await.Pause(ctx, countFor); err != nil {
@@ -182,11 +181,4 @@ func (w *Walker) readInfo(ctx context.Context) (serverinfo.Info, error) {
 	}
 	text, _ := reply.Text()
 	return serverinfo.Parse(text), nil
-}
-
-// cpuSeconds returns the CPU time of a server, or 0 if it does not tell.
-func cpuSeconds(info serverinfo.Info) float64 {
-	user, _ := strconv.ParseFloat(info["used_cpu_user"], 64)
-	system, _ := strconv.ParseFloat(info["used_cpu_sys"], 64)
-	return user + system
 }

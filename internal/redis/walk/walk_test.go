@@ -43,7 +43,7 @@ func (m *model) Do(_ context.Context, args ...any) *redisclient.Reply {
 		return redisclient.ReplyOf("")
 	}
 	if args[0] == "INFO" {
-		return redisclient.ReplyOf(fmt.Sprintf("total_commands_processed:%.0f\r\nused_cpu_user:%f\r\ndb0:keys=%d\r\n",
+		return redisclient.ReplyOf(fmt.Sprintf("total_commands_processed:%.0f\r\nused_cpu_sys:0\r\nused_cpu_user:%f\r\ndb0:keys=%d\r\n",
 			m.opsPerSec*time.Since(m.began).Seconds(), 1+m.worked.Seconds(), heldKeys))
 	}
 	cursor, _ := strconv.Atoi(args[1].(string))
