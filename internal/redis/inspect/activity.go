@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/serverinfo"
 )
@@ -25,6 +26,7 @@ const (
 	SourceLatency       Source = "LATENCY LATEST"
 	SourceLargeRequests Source = "COMMANDLOG GET LARGE-REQUEST"
 	SourceLargeReplies  Source = "COMMANDLOG GET LARGE-REPLY"
+	SourceScripts       Source = "SCRIPT LATENCY"
 )
 
 // Logs lists the sources whose replies are entries of a log.
@@ -46,7 +48,11 @@ type Activity struct {
 	// first. The first reading has what the log held.
 	Entries  map[Source][]LogEntry
 	Events   []LatencyEvent
-	Monitors int // clients that are known to be in MONITOR
+	Scripts  []ScriptCalls // since the previous reading, of a product with TimesScripts
+	Monitors int           // clients that are known to be in MONITOR
+	// TimeScale is the factor by which a product with ScalesTimes overstates the times of commands,
+	// or 0 if that is unknown. Info and Entries are corrected by it.
+	TimeScale int64
 }
 
 // LatencyEvent is the latest spike of one kind that the latency monitor has recorded.
@@ -68,6 +74,11 @@ type ActivityReader struct {
 	info    serverinfo.Info  // of the latest reading that succeeded
 	newest  map[Source]int64 // id of the newest entry that has been read
 	refused map[Source]error
+
+	traits    product.Product // zero until an INFO has been read
+	timeScale int64
+	threadLog threadLog
+	scripts   map[string]histogram // by SHA-1
 
 	monitors     int       // in the latest CLIENT LIST
 	listed       time.Time // when that was read
@@ -95,8 +106,8 @@ func (r *ActivityReader) Read(ctx context.Context) (a Activity, commands int, er
 	var batch redisclient.Batch
 	replies := map[Source]*redisclient.Reply{}
 	// INFO comes last, so that the first reading already counts the errors that it causes.
-	for _, s := range slices.Concat([]Source{SourceTime, SourceLatency}, Logs, []Source{SourceInfo}) {
-		if r.refused[s] == nil {
+	for _, s := range slices.Concat([]Source{SourceTime, SourceLatency}, Logs, []Source{SourceScripts, SourceInfo}) {
+		if r.pipelines(s) {
 			replies[s] = batch.Add(r.command(s, entries)...)
 		}
 	}
@@ -105,6 +116,10 @@ func (r *ActivityReader) Read(ctx context.Context) (a Activity, commands int, er
 	}
 	a.Sent = time.Now()
 	err = r.client.Send(ctx, batch)
+	if err == nil && r.traits.StaleTime && r.refused[SourceTime] == nil {
+		replies[SourceTime] = batch.Add("TIME")
+		err = r.client.Send(ctx, batch[len(batch)-1:])
+	}
 	a.Received = time.Now()
 	if err != nil {
 		return a, len(batch), err
@@ -112,14 +127,40 @@ func (r *ActivityReader) Read(ctx context.Context) (a Activity, commands int, er
 	if slices.ContainsFunc(batch, isBusy) {
 		return a, len(batch), errBusy
 	}
-	if info := replies[SourceInfo]; info != nil && !r.oldInfo && takesOneSection(info) {
-		r.oldInfo = true
-		a, commands, err = r.Read(ctx)
-		return a, commands + len(batch), err
+	if info := replies[SourceInfo]; info != nil {
+		if again, sent := r.adapt(ctx, info); again {
+			a, commands, err = r.Read(ctx)
+			return a, commands + len(batch) + sent, err
+		}
 	}
 	commands = len(batch) + r.fill(ctx, &a, replies)
+	a.TimeScale = r.timeScale
+	a.correctTimes()
 	r.started = true
 	return a, commands, nil
+}
+
+// pipelines reports whether the pipeline of a reading asks for a source.
+func (r *ActivityReader) pipelines(s Source) bool {
+	return r.refused[s] == nil && (s != SourceTime || !r.traits.StaleTime) && (s != SourceScripts || r.traits.TimesScripts)
+}
+
+// adapt learns from a reply to INFO how the server must be read. It reports whether the reading
+// must be repeated, and the number of commands that it has sent.
+func (r *ActivityReader) adapt(ctx context.Context, info *redisclient.Reply) (again bool, commands int) {
+	if !r.oldInfo && takesOneSection(info) {
+		r.oldInfo = true
+		return true, 0
+	}
+	if r.traits.Name != "" {
+		return false, 0
+	}
+	text, _ := info.Text()
+	r.traits = serverinfo.Parse(text).Traits()
+	if r.traits.ScalesTimes {
+		r.timeScale, commands = measureTimeScale(ctx, r.client)
+	}
+	return r.traits.ScalesTimes || r.traits.StaleTime || r.traits.TimesScripts, commands
 }
 
 func (r *ActivityReader) command(s Source, entries int) []any {
@@ -129,7 +170,7 @@ func (r *ActivityReader) command(s Source, entries int) []any {
 			return []any{"INFO", "all"}
 		}
 		args := []any{"INFO", "stats", "cpu", "commandstats", "errorstats", "clients", "replication", "debug"}
-		if !r.started || r.info.Traits().MainThread {
+		if !r.started || r.traits.MainThread {
 			args = append(args, "memory")
 		}
 		if !r.started || r.info["aof_enabled"] == "1" {
@@ -138,7 +179,12 @@ func (r *ActivityReader) command(s Source, entries int) []any {
 		if !r.started {
 			args = append(args, "server")
 		}
+		if r.traits.KeysByThread {
+			args = append(args, "transaction")
+		}
 		return args
+	case SourceScripts:
+		return []any{"SCRIPT", "LATENCY"}
 	case SourceLatency:
 		return []any{"LATENCY", "LATEST"}
 	case SourceSlowLog:
@@ -184,6 +230,8 @@ func (r *ActivityReader) fill(ctx context.Context, a *Activity, replies map[Sour
 			a.Monitors = r.monitors
 		case SourceLatency:
 			a.Events = parseLatencyEvents(value)
+		case SourceScripts:
+			a.Scripts = r.scriptCalls(value)
 		default:
 			added, asked := r.added(ctx, s, parseLog(value))
 			commands += asked
@@ -256,6 +304,9 @@ const logMargin = 8
 func (r *ActivityReader) added(ctx context.Context, s Source, got []LogEntry) (entries []LogEntry, commands int) {
 	if len(got) == 0 {
 		return nil, 0
+	}
+	if s == SourceSlowLog && r.traits.KeysByThread {
+		return r.addedByThreads(ctx, got)
 	}
 	newest := got[len(got)-1].ID
 	known, seen := r.newest[s]

@@ -11,8 +11,9 @@ import (
 	"slotbench/internal/redis/redisclient"
 )
 
+// words splits text at spaces. A ~ stands for a space within a word.
 func words(text string) []any {
-	return lists.Map(strings.Fields(text), func(word string) any { return word })
+	return lists.Map(strings.Fields(text), func(word string) any { return strings.ReplaceAll(word, "~", " ") })
 }
 
 func TestLogEntriesKeepNoValue(t *testing.T) {
@@ -53,6 +54,7 @@ func TestKeyPatternHidesWhatMayNameAUser(t *testing.T) {
 func FuzzActivityReplies(f *testing.F) {
 	f.Add("1\t2\t3\tEVAL x 5 k\taddr\tname\nfork\t1\t2\t3")
 	f.Add("1\t2\t3\t4\tXREAD STREAMS a\n1\t2")
+	f.Add("1\t2\t3\tEVAL x num_cmds:~0 tx_mode:~1 1 k")
 	f.Fuzz(func(t *testing.T, text string) {
 		var rows []any
 		for line := range strings.Lines(text) {

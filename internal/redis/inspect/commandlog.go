@@ -1,6 +1,8 @@
 package inspect
 
 import (
+	"bytes"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -22,6 +24,7 @@ type LogEntry struct {
 	ClientAddr string
 	ClientName string
 	ManyArgs   bool // the log has cut the list of arguments
+	LocksAll   bool // it is a script that has locked all keys of a Dragonfly
 }
 
 // Renamed stands for the name that rename-command has given a command. That name is a secret.
@@ -108,6 +111,8 @@ func parseLogEntry(row any) (e LogEntry, ok bool) {
 var containers = []string{"ACL", "CLIENT", "CLUSTER", "COMMAND", "COMMANDLOG", "CONFIG", "DEBUG", "FUNCTION", "LATENCY", "MEMORY",
 	"MODULE", "PUBSUB", "SCRIPT", "SLOWLOG"}
 
+var shaPattern = regexp.MustCompile(`^[0-9a-f]{40}$`)
+
 // describe sets the fields that come from a command's arguments.
 func (e *LogEntry) describe(args [][]byte) {
 	e.Command = strings.ToUpper(string(args[0]))
@@ -121,6 +126,15 @@ func (e *LogEntry) describe(args [][]byte) {
 		e.Command += " " + strings.ToUpper(second)
 	case e.Command == "KEYS":
 		e.Key = second
+	case strings.HasPrefix(e.Command, "EVAL") && len(args) > 2 && bytes.HasPrefix(args[2], []byte("num_cmds: ")):
+		// Dragonfly logs the SHA-1 of any script, and then its statistics.
+		if shaPattern.MatchString(second) {
+			e.Script = second[:shownOfSHA]
+		}
+		for len(args) > 2 && bytes.Contains(args[2], []byte(": ")) {
+			e.LocksAll = e.LocksAll || string(args[2]) == "tx_mode: 1"
+			args = slices.Delete(args, 2, 3)
+		}
 	case strings.HasPrefix(e.Command, "EVALSHA"):
 		e.Script = second[:min(len(second), shownOfSHA)]
 	case strings.HasPrefix(e.Command, "FCALL"):

@@ -19,7 +19,8 @@ import (
 
 // Member is a primary or a replica, with the options for connecting to it.
 type Member struct {
-	Replica bool // it is a replica in a cluster
+	Replica bool         // it is a replica in a cluster
+	Slots   []slot.Range // whose keys it holds: a replica has those of its primary, and a single server all
 	redisclient.Options
 }
 
@@ -44,7 +45,8 @@ func (c Cluster) Members(ctx context.Context) (Members, error) {
 	asked := time.Now()
 	t, err := c.topologyNow(ctx)
 	options.KeysOnly = errors.Is(err, errKeysOnly)
-	alone := Members{List: []Member{{Options: options}}, Seed: options.Addr, Asked: asked, Answered: time.Now()}
+	all := []slot.Range{{Last: slot.Slot(slot.DefaultCount - 1)}}
+	alone := Members{List: []Member{{Options: options, Slots: all}}, Seed: options.Addr, Asked: asked, Answered: time.Now()}
 	switch {
 	case options.KeysOnly, err == nil && t.Nodes[0].ID == "":
 		return alone, nil
@@ -87,7 +89,13 @@ func (c Cluster) membersOf(ctx context.Context, server Server, view clusternodes
 	expected := roster.New(listed)
 	var members []Member
 	for i := range named.Nodes {
-		m := Member{Replica: i >= len(view.Primaries), Options: options}
+		m := Member{Replica: i >= len(view.Primaries), Slots: listed[i].Owned, Options: options}
+		if m.Replica {
+			of := view.Replicas[i-len(view.Primaries)].Of
+			if primary := lists.Find(view.Primaries, func(p *clusternodes.Primary) bool { return p.ID == of }); primary != nil {
+				m.Slots = primary.Owned
+			}
+		}
 		m.Addr = c.addressOf(&named.Nodes[i])
 		if proxy := lists.Find(members, func(earlier *Member) bool { return earlier.Addr == m.Addr }); proxy != nil {
 			proxy.Node = roster.Expected{} // it stands for several nodes

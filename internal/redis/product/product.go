@@ -62,6 +62,16 @@ type Product struct {
 	// PollsBefore is the first major version whose I/O threads do not busy-wait for work.
 	PollsBefore int
 
+	// What a diagnosis of its latency must know.
+
+	// ScalesTimes means that the times in its slow log and commandstats may be a multiple of the
+	// true ones, depending on its build and processor.
+	ScalesTimes   bool
+	StaleTime     bool // in a pipeline, TIME gives the millisecond at which the pipeline began
+	TimesScripts  bool // only SCRIPT LATENCY has a script's whole time; elsewhere it counts from its last redis.call
+	NoSubcommands bool // its ACL rules and commandstats have CLIENT, but no CLIENT|PAUSE
+	OwnSettings   bool // it has no latency monitor, append-only file, lazyfree or maxmemory-policy, and never forks
+
 	// How it keeps keys.
 
 	OnDisk    bool // it has no maxmemory, and evicts nothing; MEMORY USAGE is a guess at the space on disk
@@ -99,6 +109,7 @@ var All = []Product{
 		Name: "dragonfly", Title: "Dragonfly", Probe: []any{"DFLYCLUSTER", "SLOT-MIGRATION-STATUS"},
 		ListsEmptyDatabases: true, UnpaddedMicroseconds: true, LagInEntries: true,
 		CacheMode: true, Unmodelled: true, MaxTTL: (1<<28 - 1) * time.Second, KeyOverheadBytes: 36, KeysByThread: true,
+		ScalesTimes: true, StaleTime: true, TimesScripts: true, NoSubcommands: true, OwnSettings: true,
 		DflyCluster: true,
 	},
 	{Name: "kvrocks", Title: "Kvrocks", CountsKeysOnDemand: true, OnDisk: true},
