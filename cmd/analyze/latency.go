@@ -29,7 +29,8 @@ const latencyLong = `latency finds out why a running server or cluster is slow. 
 every node, and splits the node's time by its own counters: in commands, busy
 outside commands, and not running. A cause is a large item of that account, or
 an event that hurts clients, such as paused writes or refused connections. It
-gives a remedy where one follows from the evidence. It only reads.
+gives a remedy where one follows from the evidence. It only reads. On Dragonfly
+each PING is a read of one absent key per thread, which counts as a miss.
 
 It changes no setting and resets no log, so it is safe in production. Of the
 slow log it shows commands and key patterns, and never a value. With few rights,
@@ -67,6 +68,7 @@ func newLatency(p *program) *cobra.Command {
 	f.DurationVar(&o.probe.Duration, "duration", probe.DefaultDuration, "how long to measure")
 	f.IntVar(&o.probe.Rate, "rate", probe.DefaultRate, "PINGs per second to each node; a higher rate finds shorter stalls")
 	f.BoolVar(&o.probe.PrimariesOnly, "primaries-only", false, "leave out the replicas of a cluster")
+	f.BoolVar(&o.probe.PingOnly, "ping-only", false, "on Dragonfly, read no absent keys: spares keyspace_misses, but misses most stalls")
 	f.BoolVar(&o.probe.KeyNames, "key-names", false, "show the whole names of keys in the slow log, instead of their patterns")
 	o.gates.Register(f, "p99 < 2ms")
 	o.output.add(cmd, probe.Tables...)

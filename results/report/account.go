@@ -27,7 +27,7 @@ func accountSection(d *results.Diagnosis) human.Section {
 	accounts := slices.Clone(d.Accounts)
 	s := human.Section{Title: "Where the main thread's time went"}
 	if !slices.ContainsFunc(accounts, func(a results.TimeAccount) bool { return a.OutsideSeconds != nil }) {
-		s.Title = "What the nodes counted (not enough to split a main thread's time)"
+		s.Title = "What the nodes counted (the times of commands may overlap)"
 	}
 	if len(accounts) > maxAccounts {
 		rank := func(a results.TimeAccount) float64 {

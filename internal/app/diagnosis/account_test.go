@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/load/stalls"
 	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/results"
 )
@@ -153,7 +154,7 @@ func TestRemediesFollowFromTheEvidence(t *testing.T) {
 		{finding{kind: results.CauseSaturation, command: "KEYS"}, "SCAN", ""},
 		{finding{kind: results.CauseSaturation, command: "HGETALL", quick: true}, "more nodes", ""},
 	} {
-		remedy, setting := remedyOf(&c.finding, settings)
+		remedy, setting := remedyOf(&c.finding, product.Named(product.Redis), settings)
 		if !strings.Contains(remedy, c.words) || (remedy == "") != (c.words == "") || setting != c.setting {
 			t.Errorf("%s %s: %q and %q, want %q and %q", c.kind, c.command, remedy, setting, c.words, c.setting)
 		}

@@ -56,15 +56,21 @@ func (t *measurement) prepare(logs []*nodeLog) {
 	for _, r := range t.Requests {
 		t.nodes[r.Node].requests = append(t.nodes[r.Node].requests, r)
 	}
+	found := make([][]stalls.Stall, len(t.nodes))
 	for _, s := range t.Stalls {
-		n := t.nodes[s.Node]
-		if k := len(n.stalls) - 1; k >= 0 && n.stalls[k].Until > s.From { // the wait for the first reply went on
-			continue
-		}
-		w := n.around(s.Span)
-		n.stalls = append(n.stalls, &stall{Stall: s, node: n, window: w, around: w.sum(), clock: n.clockNear(s.From)})
+		found[s.Node] = append(found[s.Node], s)
 	}
-	for _, n := range t.nodes {
+	for i, n := range t.nodes {
+		if n.traits.KeysByThread && len(n.requests) > 0 && !t.load.Waits {
+			found[i] = n.withThreadStalls(found[i])
+		}
+		for _, s := range found[i] {
+			if k := len(n.stalls) - 1; k >= 0 && n.stalls[k].Until > s.From { // the wait for the first reply went on
+				continue
+			}
+			w := n.around(s.Span)
+			n.stalls = append(n.stalls, &stall{Stall: s, node: n, window: w, around: w.sum(), clock: n.clockNear(s.From)})
+		}
 		n.prepare()
 	}
 }

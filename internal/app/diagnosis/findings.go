@@ -118,7 +118,7 @@ func (s *stall) ranCommand(e inspect.LogEntry, evidence string) *finding {
 		f.kind = results.CauseExpiry
 		f.bigKeys = true
 		f.how = "it freed a big key that had expired, when " + f.how
-	case callsCommands(e.Command):
+	case callsCommands(e.Command) && !s.node.traits.KeysByThread: // there, the others may have waited for it
 		for _, u := range s.around.commands {
 			if !callsCommands(u.name) && isMost(u.took-s.node.usual.commands[u.name].over(s.around), s.Length()) {
 				f.how += fmt.Sprintf(", which spent its time in %s of %s", human.Counted(u.calls, "call"), u.name)
@@ -137,6 +137,9 @@ func (n *node) commandFinding(e inspect.LogEntry) *finding {
 	f := &finding{
 		kind: kindOfCommand(e.Command), what: e.Command, command: e.Command, key: e.KeyPattern(), manyArgs: e.ManyArgs,
 		client: n.senderOf(e.Command, e.Key), clientAddr: e.ClientAddr,
+	}
+	if f.kind == results.CauseFork && n.traits.OwnSettings {
+		f.kind = results.CauseCommand
 	}
 	if n.keyNames {
 		f.key = e.Key

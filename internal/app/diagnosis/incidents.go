@@ -11,13 +11,10 @@ import (
 	"slotbench/results"
 )
 
-// LoadingRemedy is the advice for a node that answers LOADING.
-const LoadingRemedy = "the node's log says why it loaded its data; against full syncs, raise repl-backlog-size and the replicas' client-output-buffer-limit"
-
 // refusals has the error replies that are due to the node's state and not to the request,
 // with their remedies. The cause of BUSY is its script.
 var refusals = map[string]string{
-	"LOADING":     LoadingRemedy,
+	"LOADING":     "the node's log says why it loaded its data; against full syncs, raise repl-backlog-size and the replicas' client-output-buffer-limit",
 	"OOM":         "raise maxmemory, delete keys, or choose a maxmemory-policy that can evict them",
 	"MISCONF":     "the node cannot write to its disk: its log says why",
 	"READONLY":    "clients write to a replica: let them find the primary again",

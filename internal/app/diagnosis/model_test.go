@@ -34,7 +34,9 @@ type block struct {
 	calls      int64  // if not 0, the block is that many quick calls of its command, which are not logged
 	inner      string // a command in commandstats that takes all of its time
 	innerCalls int64
-	event      string // of the latency monitor
+	event      string   // of the latency monitor
+	waiting    []string // commands of other clients, whose times include their wait for it
+	script     string   // that only SCRIPT LATENCY shows
 }
 
 // model is a node on a simulated clock. It answers at once, except during its blocks.
@@ -53,6 +55,7 @@ type model struct {
 	everysec bool               // its appendfsync
 	renames  bool               // its slow log has secret names
 	old      []inspect.LogEntry // in the slow log from the beginning
+	threads  int                // if not 0, it is a Dragonfly, and its blocks stop only one of these
 }
 
 // every returns a block repeated at a period, with seeded jitter.
@@ -87,6 +90,11 @@ func (m *model) activity(zero time.Time, sent, before time.Duration, ownPerSec f
 	fields := map[string]int64{"total_forks": 0, "expired_keys": 0, "expire_cycle_cpu_milliseconds": 0, "evicted_keys": 0, "aof_enabled": 0,
 		"rdb_saves": 0, "sync_full": 0, "total_net_input_bytes": int64(now / 1e3), "total_net_output_bytes": 0, "used_memory": 1 << 30}
 	maps.Copy(fields, m.info)
+	if m.threads > 0 {
+		fields["dragonfly_version"] = 1
+		fields["tx_global_total"] = 0
+		delete(fields, "aof_enabled")
+	}
 	for name, perSec := range m.rates {
 		fields[name] += int64(float64(perSec) * now.Seconds())
 	}
@@ -122,6 +130,15 @@ func (m *model) activity(zero time.Time, sent, before time.Duration, ownPerSec f
 			e.ID, e.Second, e.Amount = int64(i), second, b.length.Microseconds()
 			if end > before && e.Command != "EXEC" && b.calls == 0 && b.length >= 10*ms && !slices.Contains(m.lacks, "slowlog") {
 				entries = append(entries, e)
+			}
+		}
+		if b.script != "" && end > before {
+			a.Scripts = append(a.Scripts, inspect.ScriptCalls{Script: b.script, Calls: 1, Took: b.length, Longest: []time.Duration{b.length}})
+		}
+		for client, name := range b.waiting {
+			calls[name] = use{calls: calls[name].calls + 1, took: calls[name].took + b.length + ms}
+			if end > before {
+				entries = append(entries, inspect.LogEntry{Second: second, Amount: (b.length + ms).Microseconds(), Command: name, ClientAddr: fmt.Sprint(client)})
 			}
 		}
 		if b.event != "" && m.monitor > 0 {
@@ -203,6 +220,9 @@ func (s scenario) diagnose(random *rand.Rand) *results.Diagnosis {
 		for due := 50 * ms; due < modelTime; due += time.Duration(gap * (0.5 + random.Float64())) {
 			sent := awake(due)
 			done := m.reply(sent)
+			if m.threads > 0 && random.IntN(m.threads) > 0 {
+				done = sent + modelTrip
+			}
 			for _, wait := range s.waits {
 				if sent >= wait.From && sent < wait.Until {
 					done = max(done, wait.Until)

@@ -97,7 +97,7 @@ func (n *node) logs(command string, took time.Duration) bool {
 func (n *node) seesDisk(d time.Duration) bool {
 	from := time.Duration(n.settings.Int("latency-monitor-threshold")) * time.Millisecond
 	monitored := from > 0 && from <= d && n.refused[inspect.SourceLatency] == nil
-	return (n.first.Info["aof_enabled"] != "" && !n.aof) || n.has(aofTime) || monitored
+	return (n.first.Info["aof_enabled"] != "" && !n.aof) || n.has(aofTime) || monitored || n.traits.OwnSettings
 }
 
 // answeredIn returns the sampled requests that the node answered in a span.

@@ -26,9 +26,14 @@ func (n *node) markPeriods() {
 			w.mark(backgroundFinding(w.sum(), work.took), max(notableStall, n.turn(w)))
 		}
 	}
-	if n.mainThread {
+	if n.traits.MainThread {
 		for w := range n.series(several-1, func(w window) bool { return n.steadyShare(&w.last().tally) >= largeShare }) {
 			n.markBusy(w)
+		}
+	}
+	if n.traits.KeysByThread {
+		for w := range n.series(several, n.isQueuing) {
+			n.markQueue(w)
 		}
 	}
 	for w := range n.series(several, n.isAllSlow) {

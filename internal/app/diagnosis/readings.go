@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/serverinfo"
 )
 
@@ -30,6 +32,14 @@ type piece struct {
 	inspect.LogEntry // zero for a fork
 	took             time.Duration
 	used             bool // it explains a stall
+	unlogged         bool // it is from a script's histogram, and has no id, second, key or client
+}
+
+func (p *piece) evidence() string {
+	if p.unlogged {
+		return "SCRIPT LATENCY: a call took about " + duration(p.took)
+	}
+	return fmt.Sprintf("SLOWLOG entry %d: %s took %s", p.ID, p.Command, duration(p.took))
 }
 
 // maxEntries is the most that is kept of each of a node's logs.
@@ -45,15 +55,16 @@ type nodeLog struct {
 
 	first, latest inspect.Activity
 	totals        map[counter]int64 // the latest value of each counter that the node reports
-	mainThread    bool              // as in product.Product
-	aof           bool              // the append-only file has been on
-	paused        bool              // at the latest reading
-	blockedBefore int64             // clients, before that pause
+	traits        product.Product
+	aof           bool  // the append-only file has been on
+	paused        bool  // at the latest reading
+	blockedBefore int64 // clients, before that pause
 
 	readings []reading
 	spikes   []inspect.LatencyEvent // that arose after the first reading
 	slowLog  []inspect.LogEntry     // the same
-	nextID   int64                  // of the slow log; 0: unknown
+	scripts  []use                  // the same, by the beginning of their SHA-1
+	nextID   map[int64]int64        // of the slow log, by thread
 	missed   int64                  // entries that slowLog lacks
 	kept     int                    // pieces and large entries
 }
@@ -64,7 +75,7 @@ func (l *nodeLog) has(c counter) bool {
 }
 
 // splits reports whether the node's CPU time is that of the one thread which runs commands.
-func (l *nodeLog) splits() bool { return l.mainThread && l.has(threadCPU) }
+func (l *nodeLog) splits() bool { return l.traits.MainThread && l.has(threadCPU) }
 
 func (l *nodeLog) cpuCounter() counter {
 	if l.splits() {
@@ -75,7 +86,7 @@ func (l *nodeLog) cpuCounter() counter {
 
 func (l *nodeLog) noteRefusals(reader *inspect.ActivityReader) {
 	l.refused = map[inspect.Source]error{}
-	for _, s := range slices.Concat([]inspect.Source{inspect.SourceInfo, inspect.SourceTime, inspect.SourceLatency}, inspect.Logs) {
+	for _, s := range slices.Concat([]inspect.Source{inspect.SourceInfo, inspect.SourceTime, inspect.SourceLatency, inspect.SourceScripts}, inspect.Logs) {
 		if err := reader.Refused(s); err != nil {
 			l.refused[s] = err
 		}
@@ -89,7 +100,8 @@ func (l *nodeLog) add(zero time.Time, a inspect.Activity) {
 		l.first = a
 		l.latest = a
 		l.totals = map[counter]int64{}
-		l.mainThread = a.Info.Traits().MainThread
+		l.nextID = map[int64]int64{}
+		l.traits = a.Info.Traits()
 	}
 	r := reading{sent: a.Sent.Sub(zero), received: a.Received.Sub(zero), serverTime: a.ServerTime, tally: l.count(a)}
 	l.followPause(&r.tally, a.Info, isFirst)
@@ -98,6 +110,10 @@ func (l *nodeLog) add(zero time.Time, a inspect.Activity) {
 		r.grown[replicaWait] = r.grown[elapsed]
 	}
 	entries := r.matchEntries(a.Entries[inspect.SourceSlowLog])
+	l.followIDs(entries, isFirst)
+	if l.traits.KeysByThread {
+		entries = slices.DeleteFunc(entries, isOwnWait)
+	}
 	l.keep(entries, isFirst)
 	var forkTook time.Duration
 	if r.grown[forks] > 0 {
@@ -105,9 +121,13 @@ func (l *nodeLog) add(zero time.Time, a inspect.Activity) {
 	}
 	if l.kept < maxEntries {
 		r.pieces = piecesOf(entries, forkTook)
+		r.addScripts(a.Scripts)
 		r.large = slices.Concat(a.Entries[inspect.SourceLargeRequests], a.Entries[inspect.SourceLargeReplies])
 		r.large = r.large[:min(len(r.large), several)]
 		l.kept += len(r.pieces) + len(r.large)
+	}
+	for _, c := range a.Scripts {
+		l.scripts = addUses(l.scripts, use{name: c.Script, calls: c.Calls, took: c.Took})
 	}
 	busy := r.time(l.cpuCounter())
 	if r.grown[threadedIO] > 0 {
@@ -116,7 +136,11 @@ func (l *nodeLog) add(zero time.Time, a inspect.Activity) {
 	if l.has(activeTime) && a.Info.Int("io_threaded_writes_processed") > 0 { // it spins while it waits for I/O threads
 		busy = min(busy, r.time(activeTime))
 	}
-	r.split(busy, forkTook)
+	if l.traits.KeysByThread {
+		r.sumThreads(busy)
+	} else {
+		r.split(busy, forkTook)
+	}
 	for _, e := range a.Events {
 		if !slices.Contains(l.latest.Events, e) && len(l.spikes) < maxEntries {
 			l.spikes = append(l.spikes, e)
@@ -139,7 +163,7 @@ func (l *nodeLog) count(a inspect.Activity) (t tally) {
 	}
 	fell := func(c counter) bool { return l.totals[c] < previous[c] }
 	switch {
-	case now["run_id"] != before["run_id"] || (fell(processCPU) && (l.mainThread || fell(bytesIn))):
+	case now["run_id"] != before["run_id"] || (fell(processCPU) && (l.traits.MainThread || fell(bytesIn))):
 		t.grown[restarts] = 1
 	case fell(bytesIn):
 		t.grown[resets] = 1
@@ -252,20 +276,33 @@ func (t *tally) matchEntries(entries []inspect.LogEntry) []inspect.LogEntry {
 
 func tookOf(e inspect.LogEntry) time.Duration { return time.Duration(e.Amount) * time.Microsecond }
 
-// keep stores new entries of the slow log, which may be reset or overflow at any time, and
-// counts the ids that were never read. Several threads may each have their own ids.
-func (l *nodeLog) keep(entries []inspect.LogEntry, areOld bool) {
+// followIDs counts the ids of the slow log that were never read, since it may be reset or overflow
+// at any time. Where keys belong to threads, an id is a thread's own count × threads + thread.
+func (l *nodeLog) followIDs(entries []inspect.LogEntry, areOld bool) {
+	threads := int64(l.first.Info.Threads())
+	if l.traits.MainThread {
+		threads = 1
+	}
+	if threads == 0 {
+		return
+	}
 	for _, e := range entries {
-		if l.nextID > 0 && l.mainThread && !areOld {
-			l.missed += max(0, e.ID-l.nextID)
+		if next, known := l.nextID[e.ID%threads]; known && !areOld {
+			l.missed += max(0, e.ID-next) / threads
 		}
-		l.nextID = e.ID + 1
+		l.nextID[e.ID%threads] = e.ID + threads
 	}
-	if !areOld {
-		room := min(len(entries), maxEntries-len(l.slowLog))
-		l.slowLog = append(l.slowLog, entries[:room]...)
-		l.missed += int64(len(entries) - room)
+}
+
+// keep stores entries of the slow log.
+func (l *nodeLog) keep(entries []inspect.LogEntry, areOld bool) {
+	if areOld {
+		l.first.Entries = map[inspect.Source][]inspect.LogEntry{inspect.SourceSlowLog: entries}
+		return
 	}
+	room := min(len(entries), maxEntries-len(l.slowLog))
+	l.slowLog = append(l.slowLog, entries[:room]...)
+	l.missed += int64(len(entries) - room)
 }
 
 // piecesOf returns the pieces of a reading. It leaves out what is part of another piece: the

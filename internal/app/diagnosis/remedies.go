@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/results"
 )
@@ -65,23 +66,45 @@ var commandRemedies = map[string]string{
 	"DEBUG SLEEP":  "find the client that sends it, and set enable-debug-command no",
 }
 
+// ownRemedies replaces advice that is meant for Redis, by command or kind, for a product with OwnSettings.
+var ownRemedies = map[string]string{
+	results.CauseScript: "make the script do a bounded piece of work in each call, since its thread and its keys serve nobody else meanwhile",
+	results.CauseDelete: "delete big keys in parts, or split them",
+	"FLUSHALL":          "flush at a quiet hour",
+	"FLUSHDB":           "flush at a quiet hour",
+	"SCRIPT FLUSH":      "flush at a quiet hour",
+	"FUNCTION FLUSH":    "flush at a quiet hour",
+	"SAVE":              "take snapshots on a replica or at a quiet hour, and split big keys",
+	"BGSAVE":            "take snapshots on a replica or at a quiet hour, and split big keys",
+	"DEBUG SLEEP":       "find the client that sends it",
+	"LOADING":           "the node's log says why it loaded its data",
+}
+
+// LoadingRemedy returns the advice for a node that answers LOADING.
+func LoadingRemedy(p product.Product) string {
+	remedy, _ := remedyOf(&finding{kind: results.CauseRefusal, what: "LOADING"}, p, nil)
+	return remedy
+}
+
 // Remedy returns what to do about a slow command, or "" if its name does not tell.
-func Remedy(command string) string {
-	remedy, _ := remedyOf(&finding{kind: kindOfCommand(command), command: command}, nil)
+func Remedy(command string, p product.Product) string {
+	remedy, _ := remedyOf(&finding{kind: kindOfCommand(command), what: command, command: command}, p, nil)
 	return remedy
 }
 
 // remedyOf returns what follows from a finding, or "", and the setting that it proposes. It never
 // proposes a setting that the node is known to have.
-func remedyOf(f *finding, settings serverinfo.Info) (remedy, setting string) {
+func remedyOf(f *finding, p product.Product, settings serverinfo.Info) (remedy, setting string) {
 	command := strings.TrimSuffix(cmp.Or(f.inner, f.command), "-ASKING")
 	const defaultTenacity = 10
 	var otherwise string
-	switch {
+	switch own := cmp.Or(ownRemedies[f.what], ownRemedies[f.kind]); {
 	case f.remedy != "":
 		return f.remedy, ""
 	case f.manyArgs && !isScript(f.command) && command != "MIGRATE":
 		return "pass fewer arguments in each call of " + command, ""
+	case p.OwnSettings && own != "":
+		return own, ""
 	case command == "DEL":
 		setting = "lazyfree-lazy-user-del yes"
 		otherwise = "delete with UNLINK"

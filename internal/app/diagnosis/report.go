@@ -177,7 +177,7 @@ func (t *measurement) describe(g *group, all group) results.LatencyCause {
 	}
 	n := heaviest(g.byNode, func(n *node) string { return n.addr })
 	c.Node = n.addr
-	c.Remedy, c.Setting = remedyOf(f, n.settings)
+	c.Remedy, c.Setting = remedyOf(f, n.traits, n.settings)
 	// Every node has some short stalls, which do not make it one of those affected.
 	maps.DeleteFunc(g.byNode, func(_ *node, waited float64) bool { return waited < backgroundShare*g.byNode[n] })
 	switch where := t.nodesText(len(g.byNode), c.Node); {
@@ -253,13 +253,17 @@ func (s *stall) clue() string {
 		return "the node's statistics were reset"
 	case s.mayBeOwnWait():
 		return "the run's own blocking commands may have been waiting, for data or for replicas"
-	case s.answeredReading():
+	case s.answeredReading() && !s.node.traits.KeysByThread: // there, a reading waits for no lock
 		return "the node answered another connection meanwhile"
 	case !s.showsCPU() || s.Length() < notableStall:
 	case s.busyShare < largeShare && !s.node.seesDisk(s.Length()):
 		return "the node used no CPU, so it waited for its disk or was stopped; latency-monitor-threshold would tell which"
+	case s.busyShare < largeShare && s.mayBePaused():
+		return "the node used no CPU, so it was stopped or got a CLIENT PAUSE, which it does not count"
 	case s.busyShare < largeShare:
 		return "the node used no CPU"
+	case s.node.traits.KeysByThread && len(s.longCalls()) > 0:
+		return "its slow log does not tell a command that held a thread from those that waited"
 	}
 	return "nothing that the node reports fits"
 }
@@ -337,7 +341,7 @@ func (n *node) gaps() (gaps []string) {
 	case len(n.readings) < 2:
 		return []string{"counters and logs: no reply in time"}
 	}
-	for _, s := range []inspect.Source{inspect.SourceInfo, inspect.SourceSlowLog, inspect.SourceLatency} {
+	for _, s := range []inspect.Source{inspect.SourceInfo, inspect.SourceSlowLog, inspect.SourceLatency, inspect.SourceScripts} {
 		if err := n.refused[s]; err != nil {
 			gaps = append(gaps, string(s)+": "+refusal(err))
 		}
@@ -347,6 +351,9 @@ func (n *node) gaps() (gaps []string) {
 	}
 	if n.refused[inspect.SourceInfo] == nil && !n.has(processCPU) {
 		gaps = append(gaps, "CPU time: INFO has none")
+	}
+	if n.traits.ScalesTimes && n.first.TimeScale == 0 {
+		gaps = append(gaps, "the true times of commands: "+n.traits.String()+" may report twice as much, which could not be measured")
 	}
 	if n.missed > 0 {
 		gaps = append(gaps, "the slow log: "+human.Counted(n.missed, "id")+" missing, since it was reset or overflowed")

@@ -43,11 +43,7 @@ type item struct {
 // explain splits the stall into what the node has timed, further CPU time, and the rest. The
 // large parts are its causes.
 func (s *stall) explain() {
-	timed := cmp.Or(s.timedPieces(), s.timedByMonitor())
-	if timed == nil {
-		timed = s.timedByCounters()
-	}
-	if timed != nil {
+	if timed := s.timed(); timed != nil {
 		s.explainTimed(timed)
 	} else {
 		s.explainUntimed()
@@ -56,6 +52,17 @@ func (s *stall) explain() {
 		s.cause = f
 		s.also = nil
 	}
+}
+
+// timed returns the item that fills most of the stall, or nil.
+func (s *stall) timed() *item {
+	if s.node.traits.KeysByThread {
+		return s.timedHolder()
+	}
+	if it := cmp.Or(s.timedPieces(), s.timedByMonitor()); it != nil {
+		return it
+	}
+	return s.timedByCounters()
 }
 
 // explainTimed blames an item for the CPU time that it had. A node times its work by the
@@ -79,7 +86,7 @@ func (s *stall) explainTimed(it *item) {
 	}
 	cpu := s.cpuDuring(max(it.took, s.around.time(timedWork)), burst)
 	s.busyShare = cpu.share
-	if !s.node.mainThread && cpu.extra > 0 { // the times of several threads overlap, so they prove no lack of CPU
+	if !s.node.traits.MainThread && cpu.extra > 0 { // the times of several threads overlap, so they prove no lack of CPU
 		return
 	}
 	worked := cpu.least >= largeShare || (it.habit > 0 && cpu.share >= largeShare) || (it.habit >= several && cpu.most >= largeShare)
@@ -118,7 +125,7 @@ func (s *stall) explainUntimed() {
 	cpu := s.cpuDuring(max(s.Length(), stalled-max(slow, t.time(timedWork))), t.time(timedWork))
 	s.busyShare = cpu.share
 	var work *finding
-	if s.node.mainThread && !s.answeredReading() && s.pausedClients() == nil {
+	if s.node.traits.MainThread && !s.answeredReading() && s.pausedClients() == nil {
 		work = s.node.busyWith(s.window, s.Length())
 	}
 	period := s.node.periodAt(s.Until, s.Length())
@@ -193,7 +200,7 @@ func (s *stall) cpuDuring(part, other time.Duration) cpuUse {
 // hasRoomFor reports whether work fits between the replies before and after the stall. Of several
 // threads, one may work for longer than any request waits.
 func (s *stall) hasRoomFor(took time.Duration) bool {
-	return took <= s.Until-s.Earliest+slack || (!s.node.mainThread && took <= farLonger*(s.Until-s.Earliest))
+	return took <= s.Until-s.Earliest+slack || (!s.node.traits.MainThread && took <= farLonger*(s.Until-s.Earliest))
 }
 
 // inSecond reports whether something that the node logged in a second of its clock can
@@ -209,16 +216,22 @@ func (s *stall) inSecond(second int64) bool {
 	return s.clock.mayHold(stalls.Span{From: from, Until: s.Until}, second)
 }
 
-// timedPieces takes the slow commands and forks that together fill the stall, if there are such.
-func (s *stall) timedPieces() *item {
+// pieces returns those of the readings around the stall.
+func (s *stall) pieces() (all []*piece) {
 	readings := s.window.inner()
-	if all := s.node.readings; len(all) > 0 && s.From < all[0].received { // the wait for the first reply
-		readings = all[:1]
+	if read := s.node.readings; len(read) > 0 && s.From < read[0].received { // the wait for the first reply
+		readings = read[:1]
 	}
-	var all, taken []*piece
 	for i := range readings {
 		all = append(all, readings[i].pieces...)
 	}
+	return all
+}
+
+// timedPieces takes the slow commands and forks that together fill the stall, if there are such.
+func (s *stall) timedPieces() *item {
+	all := s.pieces()
+	var taken []*piece
 	slices.SortStableFunc(all, func(a, b *piece) int { return cmp.Compare((a.took - s.Length()).Abs(), (b.took - s.Length()).Abs()) })
 	it := &item{exact: true}
 	for _, p := range all {
@@ -250,7 +263,7 @@ func (s *stall) timedPieces() *item {
 		it.inferred = true
 		return it
 	}
-	it.finding = s.ranCommand(p.LogEntry, fmt.Sprintf("SLOWLOG entry %d: %s took %s", p.ID, p.Command, duration(p.took)))
+	it.finding = s.ranCommand(p.LogEntry, p.evidence())
 	if len(taken) > 1 {
 		it.evidence += fmt.Sprintf(", and %d more took %s", len(taken)-1, duration(it.took-p.took))
 	}
@@ -360,7 +373,7 @@ func (s *stall) notRunning() *finding {
 	switch held := s.heldReply(); {
 	case s.around.grown[delayedFsyncs] > 0: // aofTime lacks the writes that were postponed
 		return &finding{kind: results.CauseFsync, how: fsyncText, evidence: "INFO: aof_delayed_fsync grew"}
-	case !s.node.seesDisk(s.Length()) || s.answeredReading() || s.mayBeOwnWait():
+	case !s.node.seesDisk(s.Length()) || s.answeredReading() || s.mayBeOwnWait() || s.mayBePaused():
 		return nil
 	case s.ioThreadsRan():
 		return &finding{kind: results.CauseSaturation, what: "I/O threads", inferred: true,

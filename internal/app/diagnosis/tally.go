@@ -37,7 +37,8 @@ const (
 	refusedClients
 	evictedClients
 	droppedClients
-	threadedIO // reads and writes by I/O threads
+	threadedIO  // reads and writes by I/O threads
+	globalLocks // on the keys of all threads
 
 	// These are derived from two readings.
 
@@ -93,6 +94,7 @@ var counters = [numCounters]struct {
 	evictedClients: {fields: "evicted_clients", change: "evicted_clients"},
 	droppedClients: {fields: "client_output_buffer_limit_disconnections", change: "dropped_clients"},
 	threadedIO:     {fields: "io_threaded_reads_processed io_threaded_writes_processed"},
+	globalLocks:    {fields: "tx_global_total", change: "global_locks"},
 	ioCPU:          {unit: time.Millisecond, change: "in_other_threads_ms"},
 	pauses:         {change: "pauses"},
 	restarts:       {change: "restarts"},

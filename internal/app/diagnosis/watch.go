@@ -12,6 +12,7 @@
 //   - an event that hurts clients, whether or not a timed request waited (incidents.go).
 //
 // findings.go and remedies.go put these into words. thresholds.go has every tuned number.
+// threads.go has what differs for a node without a main thread, whose keys belong to several.
 //
 // The readings place the evidence on this machine's clock: a log entry arose between the
 // reading that lacks it and the reading that has it. So a server's clock may be off by any
@@ -31,6 +32,7 @@ import (
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/stalls"
 	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -58,8 +60,9 @@ type Node struct {
 	Addr string
 	// Client is used by the Watch alone, which closes it. If it is nil, Unseen says why the
 	// server cannot be read.
-	Client redisclient.Client
-	Unseen string
+	Client  redisclient.Client
+	Unseen  string
+	Product product.Product // if it is known before the first reading
 }
 
 // Options describes a Watch.
@@ -120,7 +123,7 @@ func Start(ctx context.Context, o Options) *Watch {
 	w.abort = abort
 	begun := make(chan struct{}, len(o.Nodes))
 	for i, node := range o.Nodes {
-		log := &nodeLog{addr: node.Addr, unseen: node.Unseen}
+		log := &nodeLog{addr: node.Addr, unseen: node.Unseen, traits: node.Product}
 		w.logs = append(w.logs, log)
 		if node.Client == nil {
 			begun <- struct{}{}
@@ -160,7 +163,7 @@ func (w *Watch) follow(asking, watching context.Context, node int, begun chan<- 
 		w.readings.Add(1)
 		if err == nil {
 			log.add(w.zero, activity)
-		} else if log.failure == nil {
+		} else if log.failure == nil && asking.Err() == nil {
 			log.failure = err
 		}
 	}

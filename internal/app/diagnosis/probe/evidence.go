@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// rights holds the ACL rule for each source of evidence that every product has.
+// rights holds the ACL rule for each source of evidence.
 var rights = []struct {
 	source inspect.Source
 	rule   string
@@ -21,23 +21,32 @@ var rights = []struct {
 	{inspect.SourceSlowLog, "+slowlog|get"},
 	{inspect.SourceLatency, "+latency|latest"},
 	{inspect.SourceTime, "+time"},
+	{inspect.SourceScripts, "+script|latency"},
 }
 
 // add adds what is known of a server: its PINGs, and what was read of it.
-func (r *Report) add(s *server, read diagnosis.Logged, firstWait time.Duration, keyNames bool) {
-	n := Node{Addr: s.member.Addr, Replica: s.member.Replica, Restarted: read.Restarted}
+func (r *Report) add(s *server, read diagnosis.Logged, firstWait time.Duration, o Options) {
+	n := Node{Addr: s.member.Addr, Replica: s.member.Replica, Restarted: read.Restarted, KeyReads: s.pinger.log.keyReads, TimeScale: read.First.TimeScale}
 	n.count(s.pinger.log.pings, s.pinger.log.outages)
 	if firstWait > 0 && n.Answered() {
 		n.FirstReplyUS = float64(firstWait.Microseconds())
 		n.MaxUS = new(max(*n.MaxUS, n.FirstReplyUS))
 	}
 	r.Nodes = append(r.Nodes, n)
-	if p, version := product.Identify(s.info); version != "" {
+	if s.info == nil { // it was away at first
+		s.info = read.First.Info
+	}
+	p, version := product.Identify(s.info)
+	if p.KeysByThread {
+		r.noteThreads(s, o.PingOnly)
+	}
+	if version != "" {
+		r.product = p
 		r.Source.Product = strings.ToLower(p.String())
 		r.Source.Version = version
 	}
-	r.Before.add(n.Addr, read.First, orNull(s.info.Number("uptime_in_seconds")), keyNames)
-	r.SlowLog = append(r.SlowLog, groupSlowLog(n.Addr, read.SlowLog, read.ServerTime, keyNames)...)
+	r.Before.add(n.Addr, read.First, orNull(s.info.Number("uptime_in_seconds")), o.KeyNames)
+	r.SlowLog = append(r.SlowLog, groupSlowLog(n.Addr, read.SlowLog, read.ServerTime, o.KeyNames)...)
 	slices.SortStableFunc(r.SlowLog, mostTimeFirst)
 
 	if s.pinger.log.forbidden {

@@ -103,6 +103,8 @@ func (r *Report) gap() string {
 		return "the measurement was interrupted"
 	case r.Unlisted != "":
 		return "only one node of the cluster was measured"
+	case len(r.Notices.Of(threadsMissed)) > 0:
+		return "some threads may not have been measured"
 	case float64(r.LatePings) > lateShare*float64(r.pings()):
 		return "analyze itself sent " + human.Counted(r.LatePings, "PING") + " late"
 	}

@@ -8,16 +8,17 @@ import (
 
 	"slotbench/internal/app/diagnosis"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 )
 
 // sections returns the tables of what the nodes had recorded before the measurement.
-func (h History) sections() []human.Section {
+func (h History) sections(p product.Product) []human.Section {
 	log := slowLogSection("slow-log-before", "Before it started: the slow log", h.SlowLog)
 	if len(h.SlowLog) > 0 {
 		costliest := h.SlowLog[0].Command
 		log.Notes = append(log.Notes, human.Say("These entries are older than the PINGs.")...)
-		if remedy := diagnosis.Remedy(costliest); remedy != "" {
+		if remedy := diagnosis.Remedy(costliest, p); remedy != "" {
 			log.Notes = append(log.Notes, human.Say("If "+costliest+" is slow again: "+remedy+".")...)
 		}
 	}

@@ -24,6 +24,10 @@ type Node struct {
 	Skipped string `json:"skipped,omitempty"`
 	// FirstReplyUS is the wait for its first reply, if it was stalled before the first PING. MaxUS includes it.
 	FirstReplyUS float64 `json:"first_reply_us,omitempty"`
+	// KeyReads is the number of absent keys that were read in place of PINGs, to reach each thread.
+	KeyReads int `json:"key_reads,omitempty"`
+	// TimeScale is the factor by which the times that it reports for commands were divided, if one was measured.
+	TimeScale int64 `json:"time_scale,omitempty"`
 
 	pings []ping
 }

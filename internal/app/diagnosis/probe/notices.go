@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
 )
 
 // What limits the measurement itself. The field caveats repeats these.
@@ -14,7 +16,11 @@ var (
 	nodesUnlisted = notice.Define("ping_nodes_unlisted", notice.Warning)
 	pingsLate     = notice.Define("pings_late", notice.Warning, "max", "stalls", "causes")
 
-	caveats = []notice.Kind{helloTimed, perhapsProxy, nodesUnlisted, pingsLate}
+	threadsMissed    = notice.Define("ping_threads_missed", notice.Warning, "max", "stalls", "causes")
+	threadsSkipped   = notice.Define("ping_threads_skipped", notice.Note, "max", "stalls", "causes")
+	threadsUnchecked = notice.Define("ping_threads_unchecked", notice.Note)
+
+	caveats = []notice.Kind{helloTimed, perhapsProxy, nodesUnlisted, pingsLate, threadsMissed, threadsSkipped, threadsUnchecked}
 )
 
 var (
@@ -23,6 +29,8 @@ var (
 	interrupted    = notice.Define("pings_interrupted", notice.Warning)
 	tooFewPings    = notice.Define("pings_too_few", notice.Note, "p99")
 	failuresWait   = notice.Define("pings_failed", notice.Note)
+	keysRead       = notice.Define("ping_reads_keys", notice.Note)
+	timesCorrected = notice.Define("command_times_corrected", notice.Note)
 )
 
 // finish adds what follows from the whole measurement.
@@ -31,6 +39,17 @@ func (r *Report) finish() {
 	r.Source.Time = r.Began
 	for _, text := range r.Diagnosis.NotRead {
 		r.Notices.Add(evidenceUnread.New(sentence(text)))
+	}
+	if r.keyReads() > 0 {
+		r.Notices.Addf(keysRead, "To reach every thread, each PING was an EXISTS of one absent key per thread. That added %s to keyspace_misses.", human.Count(r.keyReads()))
+	}
+	if n := lists.Find(r.Nodes, func(n *Node) bool { return n.TimeScale > 1 }); n != nil {
+		r.Notices.Addf(timesCorrected, "The server reports %d times the true duration of commands; this report has the true ones.", n.TimeScale)
+	}
+	if r.product.NoSubcommands {
+		for i, rule := range r.MissingRights {
+			r.MissingRights[i], _, _ = strings.Cut(rule, "|")
+		}
 	}
 	if len(r.MissingRights) > 0 {
 		r.Notices.Addf(rightsMissing, "To see more, allow the user %s.", strings.Join(r.MissingRights, " "))

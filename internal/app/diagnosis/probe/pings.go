@@ -29,26 +29,38 @@ const (
 type pinger struct {
 	driver *wire.Driver
 	log    pingLog
+	// If there are keys, a pipeline that reads each of them takes the place of a PING. It waits
+	// for the slowest thread. One command with all keys would need them in one slot.
+	keys []string
+	form request.Form
 }
 
 // newPinger returns a pinger for a server. portable is as in wire.Options.
-func newPinger(server redisclient.Options, portable bool) (*pinger, error) {
+func newPinger(server redisclient.Options, keys []string, portable bool) (*pinger, error) {
 	access := targets.Access{
 		Addrs:    []string{server.Addr},
 		Username: server.Username, Password: server.Password, NewPassword: server.NewPassword,
 		TLS: server.TLS, NamePerNode: server.NamePerNode, KeysOnly: server.KeysOnly,
 	}
 	driver, err := wire.New(access, nil, wire.Options{Portable: portable, Timeout: replyTimeout, GoneAfter: 2 * MaxDuration})
-	return &pinger{driver: driver}, err
+	return &pinger{driver: driver, keys: keys, form: request.Form{Answers: len(keys)}}, err
 }
 
 // Next implements request.Source. If the user may not run PING, it sends HELLO, which no
 // ACL forbids: ten refusals a second would raise alarms.
 func (p *pinger) Next(r *request.Request) bool {
-	if p.log.forbidden {
-		r.Frame = resp.AppendCommand(r.Frame[:0], "HELLO", "2")
-	} else {
-		r.Frame = resp.AppendCommand(r.Frame[:0], "PING")
+	r.Frame = r.Frame[:0]
+	r.Form = nil
+	switch {
+	case len(p.keys) > 0 && (p.log.keysRefused == "" || p.log.keysRefused == "MOVED"): // the other keys may have stayed
+		for _, key := range p.keys {
+			r.Frame = resp.AppendCommand(r.Frame, "EXISTS", key)
+		}
+		r.Form = &p.form
+	case p.log.forbidden:
+		r.Frame = resp.AppendCommand(r.Frame, "HELLO", "2")
+	default:
+		r.Frame = resp.AppendCommand(r.Frame, "PING")
 	}
 	return true
 }
@@ -115,6 +127,9 @@ type pingLog struct {
 	late      int
 	forbidden bool              // the user may not run PING
 	failing   []request.Request // the PINGs of the present outage
+
+	keyReads    int
+	keysRefused string // the class of the latest error that concerned the keys, and not the node's health
 }
 
 // Record implements request.Sink.
@@ -123,7 +138,13 @@ func (l *pingLog) Record(_ int, r *request.Request) {
 	if timed.Due-r.Due > lateNanos {
 		l.late++
 	}
-	if r.Err == "NOPERM" { // it has waited for the main thread as a PONG does
+	switch readsKeys := r.Form != nil; {
+	case readsKeys && r.Status.Succeeded():
+		l.keyReads += r.Form.Answers
+	case readsKeys && slices.Contains([]string{"NOPERM", "MOVED", "ERR"}, r.Err):
+		l.keysRefused = r.Err
+		timed.Status = request.OK
+	case r.Err == "NOPERM": // it has waited for the main thread as a PONG does
 		l.forbidden = true
 		timed.Status = request.OK
 	}

@@ -44,6 +44,7 @@ type Options struct {
 	Duration      time.Duration
 	Rate          int  // PINGs per second to each node
 	PrimariesOnly bool // replicas get no PINGs
+	PingOnly      bool // no key is read, even where a PING does not reach every thread
 	KeyNames      bool // the report shows whole key names instead of patterns
 	Gates         []gate.Gate
 	// Began, if not nil, is called before the first PING, with the number of nodes.
@@ -80,7 +81,7 @@ func Measure(ctx context.Context, o Options) (*Report, error) {
 	if !portable { // each loop occupies a processor of the Go scheduler while it waits
 		runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), len(servers)+spareProcs))
 	}
-	if err := fanout.Each(ctx, servers, askTimeout, func(ctx context.Context, _ int, s *server) error { return s.open(ctx, portable) }); err != nil {
+	if err := fanout.Each(ctx, servers, askTimeout, func(ctx context.Context, _ int, s *server) error { return s.open(ctx, portable, o.PingOnly) }); err != nil {
 		return nil, err
 	}
 	var skipped []Node
@@ -127,7 +128,7 @@ func (r *Report) measure(ctx context.Context, servers []*server, o Options) erro
 		if wait > 0 {
 			watch.WaitedFirst(i, s.asked, s.asked.Add(wait))
 		}
-		r.add(s, watch.Logged(i), wait, o.KeyNames)
+		r.add(s, watch.Logged(i), wait, o)
 	}
 	r.Diagnosis = cmp.Or(watch.Explain(nil), r.Diagnosis)
 	r.noteLate(lists.SumOf(servers, func(s *server) int { return s.pinger.log.late }))

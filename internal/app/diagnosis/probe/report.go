@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/report"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/output"
 	"slotbench/results"
@@ -36,6 +37,8 @@ type Report struct {
 	// MissingRights lists the ACL rules that would show more, such as "+slowlog|get".
 	MissingRights []string      `json:"missing_rights"`
 	Gates         []gate.Result `json:"gates,omitempty"`
+
+	product product.Product // for which the advice is meant
 }
 
 func newReport(url string, rate int) *Report {

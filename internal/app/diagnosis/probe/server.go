@@ -20,8 +20,10 @@ type server struct {
 	member inspect.Member
 	pinger *pinger
 
-	info  serverinfo.Info // INFO server; nil if it is refused
+	info  serverinfo.Info // INFO server, or HELLO if the user may not run that; may be nil
 	wrong error           // the address leads to another node, so it is not measured
+
+	threads threadKeys
 
 	// The longest question before the measurement.
 	asked, answered time.Time
@@ -30,7 +32,7 @@ type server struct {
 
 // open checks that the address leads to the node, and connects the pinger. A node that
 // is down is no error, since it may return during the measurement.
-func (s *server) open(ctx context.Context, portable bool) error {
+func (s *server) open(ctx context.Context, portable, pingOnly bool) error {
 	client := redisclient.New(s.member.Options)
 	defer client.Close()
 	asked := time.Now()
@@ -46,7 +48,12 @@ func (s *server) open(ctx context.Context, portable bool) error {
 		s.wrong = wrong
 		return nil
 	}
-	if s.pinger, err = newPinger(s.member.Options, portable); err != nil {
+	if redisclient.HasCode(err, "NOPERM") {
+		s.info = helloInfo(ctx, client)
+	} else if info.Traits().KeysByThread && !pingOnly {
+		s.threads = findThreadKeys(ctx, client, info, s.member.Slots)
+	}
+	if s.pinger, err = newPinger(s.member.Options, s.threads.keys, portable); err != nil {
 		return fmt.Errorf("%s: %w", s.member.Addr, err)
 	}
 	s.pinger.driver.Connect(ctx, 1)
@@ -57,7 +64,7 @@ func (s *server) open(ctx context.Context, portable bool) error {
 func (s *server) watched() diagnosis.Node {
 	options := s.member.Options
 	options.Timeout = diagnosis.ReplyLimit
-	return diagnosis.Node{Addr: options.Addr, Client: redisclient.New(options)}
+	return diagnosis.Node{Addr: options.Addr, Client: redisclient.New(options), Product: s.info.Traits()}
 }
 
 // The first reply also takes the round trips of TCP, TLS and the login, and the lookup of a name.

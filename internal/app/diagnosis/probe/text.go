@@ -48,7 +48,7 @@ func (r *Report) Document() *human.Document {
 		stalls,
 		report.Detail(slowLogSection("slow-log", "The slow log during the measurement", r.SlowLog)),
 	}
-	sections = append(sections, r.Before.sections()...)
+	sections = append(sections, r.Before.sections(r.product)...)
 	return &human.Document{Title: "Latency of " + r.URL, Sections: sections}
 }
 
@@ -194,9 +194,8 @@ func (r *Report) lacksP99() bool {
 
 // errorRemedies holds the advice for the errors of PINGs.
 var errorRemedies = map[string]string{
-	"BUSY":    "a script or function runs for longer than busy-reply-threshold: end it with SCRIPT KILL or FUNCTION KILL, and shorten it",
-	"LOADING": diagnosis.LoadingRemedy,
-	"NOAUTH":  "give the user and password that the node wants",
+	"BUSY":   "a script or function runs for longer than busy-reply-threshold: end it with SCRIPT KILL or FUNCTION KILL, and shorten it",
+	"NOAUTH": "give the user and password that the node wants",
 }
 
 const otherErrorRemedy = "check that the node runs and that its address is reachable from here (--map), and read its log"
@@ -217,6 +216,8 @@ func (r *Report) remedies() []human.Line {
 		for _, class := range n.errors() {
 			if remedy, has := errorRemedies[class]; has {
 				texts = addOnce(texts, class+": "+remedy+".")
+			} else if class == "LOADING" {
+				texts = addOnce(texts, class+": "+diagnosis.LoadingRemedy(r.product)+".")
 			} else {
 				others = addOnce(others, class)
 			}
@@ -230,6 +231,9 @@ func (r *Report) remedies() []human.Line {
 	}
 	if r.Diagnosis.Unexplained != "" && len(r.MissingRights) > 0 {
 		return human.Say("Allow the user " + strings.Join(r.MissingRights, " ") + ", and measure again.")
+	}
+	if r.Diagnosis.Unexplained != "" && !r.product.MainThread { // it may have no latency monitor
+		return human.Say("Measure again for longer, and on the node's own host, which leaves out the network.")
 	}
 	if r.Diagnosis.Unexplained != "" {
 		return human.Say("Measure again on the node's own host, which leaves out the network, and with latency-monitor-threshold set on the node.")

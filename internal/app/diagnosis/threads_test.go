@@ -1,0 +1,73 @@
+package diagnosis
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/serverinfo"
+	"slotbench/results"
+)
+
+// TestStallsOfOneThread lets three of four threads answer throughout. The commands that wait
+// for the fourth seem a little slower than the one that holds it.
+func TestStallsOfOneThread(t *testing.T) {
+	crowd := []string{"GET", "SET", "INFO", "SCRIPT", "HGETALL", "HGETALL"}
+	for name, c := range map[string]struct {
+		block
+		lacks        []string
+		want, remedy string
+	}{
+		"script":           {block: block{cpu: 1, logged: inspect.LogEntry{Command: "EVAL"}}, want: "EVAL", remedy: "its thread"},
+		"lock on all keys": {block: block{cpu: 1, logged: inspect.LogEntry{Command: "EVAL", LocksAll: true}}, want: "lock on all keys", remedy: "undeclared"},
+		"unlogged script":  {block: block{cpu: 1, script: "a8b6b88c"}, want: "EVAL"},
+		"unlogged lock":    {block: block{cpu: 1, script: "a8b6b88c", grows: map[string]int64{"tx_global_total": 1}}, want: "lock on all keys"},
+		"overflowed log":   {block: block{cpu: 1, logged: inspect.LogEntry{Command: "DEL"}}, lacks: []string{"slowlog"}, want: "DEL", remedy: "in parts"},
+		"usually quick":    {block: block{cpu: 1, logged: inspect.LogEntry{Command: "LRANGE"}}, want: "LRANGE"},
+		"one of the crowd": {block: block{cpu: 1, logged: inspect.LogEntry{Command: "HGETALL"}}},
+		"untimed work":     {block: block{cpu: 1}},
+		"stopped":          {want: "no CPU"},
+		"perhaps paused":   {block: block{logged: inspect.LogEntry{Command: "CLIENT"}}},
+	} {
+		random := rand.New(rand.NewPCG(1, 1))
+		c.length = 300 * ms
+		c.waiting = crowd
+		m := repeated(c.block)(random)
+		m.threads = 4
+		m.lacks = c.lacks
+		m.perSec = map[string]int64{"HGETALL": 100, "LRANGE": 100}
+		d := scenario{nodes: []*model{m}, perSec: 1000}.diagnose(random)
+		got := strings.Join(lists.Map(d.Causes, func(c results.LatencyCause) string { return c.Label }), ", ")
+		if d.StallCount != len(m.blocks) || got != c.want || (got == "") == (d.Unexplained == "") {
+			t.Errorf("%s: %d of %d stalls, causes %q, unexplained %q", name, d.StallCount, len(m.blocks), got, d.Unexplained)
+		} else if got != "" && (d.Causes[0].Setting != "" || !strings.Contains(d.Causes[0].Remedy, c.remedy)) {
+			t.Errorf("%s: cause %+v, want a remedy with %q", name, d.Causes[0], c.remedy)
+		}
+	}
+}
+
+func TestQueueForOneThread(t *testing.T) {
+	for command, want := range map[string]string{"LPOS": results.CauseSaturation, "BLPOP": ""} {
+		m := &model{threads: 4, share: 2, perSec: map[string]int64{command: 300}}
+		d := scenario{nodes: []*model{m}, perSec: 100}.diagnose(rand.New(rand.NewPCG(1, 1)))
+		if got := strings.Join(kindsOf(d), " "); got != want {
+			t.Errorf("%s: causes %+v, want %q", command, d.Causes, want)
+		}
+	}
+}
+
+func TestEachThreadCountsItsOwnIDs(t *testing.T) {
+	var l nodeLog
+	for _, entries := range [][]inspect.LogEntry{{{ID: 2}}, {{ID: 6}, {ID: 0}, {ID: 10, Key: ProbePrefix + "0"}}, {{ID: 14}, {ID: 12}}} {
+		l.add(time.Time{}, inspect.Activity{
+			Info:    serverinfo.Info{"dragonfly_version": "df-v1.40.1", "thread_count": "4"},
+			Entries: map[inspect.Source][]inspect.LogEntry{inspect.SourceSlowLog: entries},
+		})
+	}
+	if len(l.slowLog) != 4 || l.missed != 2 {
+		t.Errorf("kept %v, and missed %d; want all but the probe, and the ids 4 and 8 missed", l.slowLog, l.missed)
+	}
+}
