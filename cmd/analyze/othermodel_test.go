@@ -16,7 +16,7 @@ func TestModelsAreNotDragonflys(t *testing.T) {
 	recorded := recording.Recording{Dir: filepath.Dir(log)}
 	recorded.Nodes = []recording.Node{{Log: filepath.Base(log), Dump: "keys.rdb", Before: "info.txt"}}
 	for name, content := range map[string]string{
-		"keys.rdb": "REDIS0009\x00\x06user:1\x01v\xff\x00\x00\x00\x00\x00\x00\x00\x00",
+		"keys.rdb": "REDIS0009\xfa\x05ctime\xc2\x00\xf1\x53\x65\xfe\x00\x00\x06user:1\x05value\x00\x06user:2\x05value\xff\x00\x00\x00\x00\x00\x00\x00\x00",
 		"info.txt": "redis_version:7.4.0\r\ndragonfly_version:df-v1.40.1\r\n",
 	} {
 		if err := os.WriteFile(recorded.Path(name), []byte(content), 0o600); err != nil {
