@@ -27,7 +27,7 @@ var subjects = map[string]string{
 	"installing": "first-ten-minutes", "troubleshooting": "reading-results", "glossary": "reading-results",
 	"latency-against-load": "capacity-and-costs", "sweeping": "comparing-runs", "trends": "gates",
 	"offered-load": "load-generation", "own-commands": "load-generation", "soak": "load-generation",
-	"part-format": "keyset-analysis", "cache-size": "sizing",
+	"part-format": "keyspace-details", "cache-size": "sizing",
 	"lua-scripts": "reference-server", "raft-repair": "raft-cluster",
 	"elasticache": "managed-services", "kubernetes": "managed-services", "acl": "managed-services",
 }

@@ -38,7 +38,7 @@ A summary file names only the heaviest keys and hash tags. With --no-names it
 names none. All files must be made with the same filters, --db and --sample.
 Files that are damaged, or were given twice, are left out and reported.
 
-"analyze help keyset-analysis" says what a summary file holds.
+"analyze help keyspace-details" says what a summary file holds.
 
 Exit status: as for analyze keys.`
 
