@@ -23,7 +23,7 @@ type node struct {
 	options redisclient.Options
 	files   *folder
 
-	usedBytes int64
+	info      serverinfo.Info   // before the recording
 	scripts   map[string]string // by SHA1
 	libraries []string
 	notices   notice.List
@@ -36,12 +36,23 @@ func (n *node) check(ctx context.Context) error {
 		return err
 	}
 	defer conn.Close()
-	replies, err := conn.Exchange([]string{"INFO", "memory"}, []string{"MONITOR"})
+	replies, err := conn.Exchange([]string{"INFO"}, []string{"MONITOR"})
 	if err = cmp.Or(err, replies[1].Err()); err != nil {
 		return fmt.Errorf("MONITOR: %w; a recording needs a server and a user that allow it", err)
 	}
-	n.usedBytes = serverinfo.Parse(replies[0].Text).Int("used_memory")
+	n.info = serverinfo.Parse(replies[0].Text)
 	return nil
+}
+
+// backlogExcess returns how far above maxmemory a snapshot may take the node. Its first
+// replica gives it a replication backlog, which counts like keys and stays for repl-backlog-ttl.
+func (n *node) backlogExcess() int64 {
+	limit := n.info.Int("maxmemory")
+	if limit <= 0 || n.info["repl_backlog_active"] != "0" {
+		return 0
+	}
+	free := max(0, limit-n.info.Int("used_memory"))
+	return max(0, n.info.Int("repl_backlog_size")-free)
 }
 
 // record writes the node's files.

@@ -43,7 +43,7 @@ var (
 
 // The values of Options.Keys.
 const (
-	Auto    = "auto"    // All if the servers allow it and use at most MaxAutoBytes, else Touched
+	Auto    = "auto"    // All if the servers allow it, have room, and use at most MaxAutoBytes, else Touched
 	All     = "all"     // a snapshot
 	Touched = "touched" // the keys that the log names, read after it
 )
@@ -116,13 +116,13 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 
 // announce chooses which keys to save, and says what the recording costs.
 func (o *Options) announce(nodes []*node) {
-	var used int64
-	for _, n := range nodes {
-		used += n.usedBytes
-	}
+	used := lists.SumOf(nodes, func(n *node) int64 { return n.info.Int("used_memory") })
 	if o.Keys == Auto && used > MaxAutoBytes {
 		o.Keys = Touched
 		o.Say(fmt.Sprintf("%s of memory is in use; only --keys all saves that much", human.Bytes(float64(used))))
+	}
+	if o.Keys != Touched {
+		o.checkBacklogs(nodes)
 	}
 	if o.Keys == Touched {
 		o.Say("the keys that the log names are read with DUMP afterwards")
@@ -131,6 +131,29 @@ func (o *Options) announce(nodes []*node) {
 	}
 	o.Say(fmt.Sprintf("MONITOR on %s for %s may halve the throughput", human.Counted(len(nodes), "node"), o.Duration))
 	o.Say(o.Dir + " will hold real keys and values; Ctrl-C ends it early")
+}
+
+// checkBacklogs says what a snapshot costs nodes that are nearly full. Unless the user insists,
+// only a cache that evicts already is made to pay that.
+func (o *Options) checkBacklogs(nodes []*node) {
+	excess := lists.SumOf(nodes, (*node).backlogExcess)
+	if excess == 0 {
+		return
+	}
+	text := "the replication backlog for a snapshot may exceed maxmemory by " + human.Bytes(excess)
+	isHarmed := func(n *node) bool {
+		evicts := n.info.Int("evicted_keys") > 0 && strings.HasPrefix(n.info["maxmemory_policy"], "allkeys-")
+		return n.backlogExcess() > 0 && !evicts
+	}
+	switch {
+	case !slices.ContainsFunc(nodes, isHarmed):
+		o.Say(text + ", so the cache evicts that much more; --keys touched avoids it")
+	case o.Keys == Auto:
+		o.Keys = Touched
+		o.Say(text + "; only --keys all risks that")
+	default:
+		o.Say(text + ", so keys may be evicted, or writes refused")
+	}
 }
 
 // topologyText returns the primaries as CLUSTER NODES lists them.
