@@ -70,7 +70,8 @@ shares, with their sizes of values, ranges and batches, and their misses. Hot
 keys keep their slots and sizes, and the run gets the log's rate and pipelines.
 What cannot be fitted, such as scripts, is a warning that every run repeats.
 With a recording, every run also shows how close it came. Without a log, each
-type gets one read and one write, on keys that follow Zipf's law.
+type gets one read and one write. Keys are then equally popular, unless the
+input counts their operations.
 
 Exit status: as for analyze keys.`
 

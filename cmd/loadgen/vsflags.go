@@ -110,7 +110,7 @@ func (o *runCommand) runVersus(cmd *cobra.Command) error {
 		return stopped
 	}
 	if found.Partial > 0 {
-		fmt.Fprintf(o.stderr, "loadgen: %d runs are partial or have errors; their records say why\n", found.Partial)
+		fmt.Fprintf(o.stderr, "loadgen: %s ended early or had errors; the records say why\n", human.Counted(found.Partial, "run"))
 		return errReported
 	}
 	return compared

@@ -26,6 +26,9 @@ func (r *Report) answer() (lines []human.Line) {
 		}
 	}
 	lines = append(lines, human.Line{Text: text + ".", Tone: human.Strong})
+	if r.Notices.Has(disturbed) {
+		lines = append(lines, human.Line{Text: "All times are from a disturbed machine, and may be far too long.", Tone: human.Fair})
+	}
 	if text := r.leaving(); text != "" {
 		lines = append(lines, human.Line{Text: text})
 	}

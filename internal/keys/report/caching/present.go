@@ -282,11 +282,20 @@ func (r *Report) noticesOfNearMiss() notice.List {
 		"The model is %.1f points off for the recorded server, which had %s. Expect errors of that size or more.", 100*c.gap(), c)}
 }
 
+// sayMemoryGap admits a difference in memory that has passed its test.
+func (r *Report) sayMemoryGap() string {
+	c := &r.Present.Checks[0]
+	if !c.Agrees || c.gap() == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" Its memory is off by %s a node, which the test tolerates.", human.Bytes(c.gap()/float64(r.options.Observed.Nodes)))
+}
+
 // sayPresent says what the model was tested on.
 func (r *Report) sayPresent() string {
 	switch {
 	case r.Present != nil && r.sayChecks(true) != "":
-		return "The model agrees with the recorded server on " + r.sayChecks(true) + "."
+		return "The model agrees with the recorded server on " + r.sayChecks(true) + "." + r.sayMemoryGap()
 	case r.Present != nil:
 		return "The model disagrees with the recorded server."
 	case r.options.Unmodelled != "":
