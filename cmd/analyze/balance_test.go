@@ -169,11 +169,14 @@ func TestBalanceOfDragonfly(t *testing.T) {
 func TestEmulatedClusterIsRefused(t *testing.T) {
 	d := scripted.StartDragonfly(t, 1, 0)
 	d.Emulated = true
-	for _, line := range []string{"balance", "balance --apply", "plan --add 1", "plan --what-if 2..3"} {
+	for _, line := range []string{"balance", "balance --apply", "plan --add 1 --emit plan"} {
 		code, _, stderr := analyze(t, "", append(strings.Fields(line), "redis://"+d.Nodes[0].Addr())...)
 		if code != exitFailed || !strings.Contains(stderr, "--cluster_mode=emulated") {
 			t.Errorf("%s: exit %d: %s", line, code, stderr)
 		}
+	}
+	if _, _, stderr := analyze(t, "", "plan", "--add", "1", "redis://"+d.Nodes[0].Addr()); !strings.Contains(stderr, "warning: the plan cannot") {
+		t.Errorf("plan gives no warning: %s", stderr)
 	}
 }
 

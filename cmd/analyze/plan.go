@@ -128,6 +128,12 @@ func newPlan(p *program) *cobra.Command {
 			if err := o.readTopology(cmd.Context(), cmd.Flags().Changed("nodes")); err != nil {
 				return err
 			}
+			if err := planning.RefuseEmulated(cmd.Context(), o.topology, o.reading.live.access, o.plan.Current); err != nil {
+				if o.emit != "" {
+					return err
+				}
+				fmt.Fprintln(p.stderr, "analyze: warning: the plan cannot be carried out:", err) // it still shows what a cluster would hold
+			}
 			if err := o.validate(args, time.Now()); err != nil {
 				return err
 			}

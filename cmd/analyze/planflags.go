@@ -72,14 +72,10 @@ func (o *planOptions) readTopology(ctx context.Context, nodesGiven bool) error {
 		return misusef("--topology says how many nodes and slots there are: leave out --nodes and --slots")
 	}
 	t, err := topologyFrom(ctx, o.topology, 0, &o.reading.live)
-	if err != nil {
-		return err
+	if err == nil {
+		o.plan.SetTopology(t)
 	}
-	if err := planning.RefuseEmulated(ctx, o.topology, o.reading.live.access, t); err != nil {
-		return fmt.Errorf("%w; --nodes N plans for its keys in such a cluster", err)
-	}
-	o.plan.SetTopology(t)
-	return nil
+	return err
 }
 
 func (o *planOptions) validateNodes(f *faults) {

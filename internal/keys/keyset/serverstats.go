@@ -59,7 +59,7 @@ func askSlotStats(ctx context.Context, options redisclient.Options) ([]slotStat,
 	defer client.Close()
 	answer, err := client.Do(ctx, "CLUSTER", "SLOT-STATS", "SLOTSRANGE", 0, int(slot.DefaultCount)-1).Result()
 	if redisclient.IsErrorReply(err) {
-		answer, err = client.Do(ctx, slotInfo()...).Result()
+		answer, err = askSlotInfo(ctx, client)
 	}
 	switch {
 	case redisclient.IsErrorReply(err):
@@ -93,13 +93,22 @@ func SlotOps(ctx context.Context, cluster inspect.Cluster) ([]float64, error) {
 	})
 }
 
-// slotInfo returns Dragonfly's command for the statistics of all slots.
-func slotInfo() []any {
-	args := []any{"DFLYCLUSTER", "GETSLOTINFO", "SLOTS"}
-	for s := range int(slot.DefaultCount) {
-		args = append(args, s)
+// askSlotInfo returns Dragonfly's statistics of all slots. It asks in parts, because
+// one command blocks every thread while that reads its slots.
+func askSlotInfo(ctx context.Context, client redisclient.Client) (parts []any, err error) {
+	const perCommand = 1024
+	for first := 0; first < int(slot.DefaultCount); first += perCommand {
+		args := []any{"DFLYCLUSTER", "GETSLOTINFO", "SLOTS"}
+		for i := range perCommand {
+			args = append(args, first+i)
+		}
+		part, err := client.Do(ctx, args...).Result()
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, part)
 	}
-	return args
+	return parts, nil
 }
 
 // addSlotOps adds the operations of a slot. The keys of the slot are read
