@@ -50,10 +50,10 @@ const keysExamples = `  # what fills the memory? as a table, and as a page to lo
   # keys that contain line ends
   my-dumper --print0 | analyze keys - --input nul`
 
-const keysLong = `keys counts the keys of its inputs by hash slot, node and hash tag, and reports
-whether the distribution is more uneven than random hashing would be. INPUT is a
-file, - for standard input, the folder of an append-only file, or a server's
-URL.
+const keysLong = `keys shows which key patterns take the memory or get the requests. It also
+counts the keys by hash slot, node and hash tag, and reports whether the
+distribution is more uneven than random hashing would be. INPUT is a file, - for
+standard input, the folder of an append-only file, or a server's URL.
 
 analyze recognises the format of an input by its content, never by its name;
 --input names the format where that fails:
