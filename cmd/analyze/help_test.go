@@ -32,7 +32,7 @@ func TestHelpIsTrue(t *testing.T) {
 			return newRoot(&program{stdin: empty, stdout: stdout, stderr: io.Discard})
 		},
 		Refuses:    isMisuse,
-		Companions: []string{"rediss://HOST:PORT", "--topology rediss://HOST:PORT", "--port 7000", "rediss://HOST:PORT --port 7000", "--plan plan.json"},
+		Companions: []string{"rediss://HOST:PORT", "--topology rediss://HOST:PORT", "--port 7000", "rediss://HOST:PORT --port 7000", "--plan plan.json", "--dragonfly-threads 4"},
 		Excuses:    []string{"address already in use"},
 	})
 }
