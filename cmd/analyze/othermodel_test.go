@@ -5,12 +5,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/load/recording"
 )
 
 // TestModelsAreNotDragonflys gives cache and size each kind of file that can come from Dragonfly.
 func TestModelsAreNotDragonflys(t *testing.T) {
-	const snapshot = "../../internal/redis/rdb/testdata/snapshots/lzf"
+	snapshot := suite.Decoded(t, "../../internal/redis/rdb/testdata/snapshots/lzf")
 	const warning = `"code":"model_of_other_product"`
 	log := evenReads(t, 100, 3000)
 	recorded := recording.Recording{Dir: filepath.Dir(log)}

@@ -145,6 +145,9 @@ func TestTheManualFindsWhatWasPlanted(t *testing.T) {
 	}
 	url := "redis://" + addr
 	t.Run("without a command", func(t *testing.T) { expectOnScreen(t, []string{url}, findings["keys"]...) })
+	t.Run("size", func(t *testing.T) {
+		expectOnScreen(t, []string{"size", url, "--node-memory", "13gb", "--growth", "40%"}, findings["size"]...)
+	})
 	t.Run("diff", func(t *testing.T) { expectOnScreen(t, []string{"diff", url, url}, `NEW`) })
 	t.Run("cache", func(t *testing.T) {
 		// Every key that the traffic reads exists, so an unlimited cache has nearly only hits.

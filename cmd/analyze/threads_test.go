@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/report/overview"
 	"slotbench/internal/redis/keythread"
 	"slotbench/internal/text/output/outputtest"
@@ -107,7 +108,7 @@ func TestThreadsOfServer(t *testing.T) {
 
 func TestThreadsOfSnapshots(t *testing.T) {
 	for name, m := range map[string]keythread.Mapping{"lz4-default": {Threads: 4, Rule: keythread.ByKey}, "zstd": {Threads: 3, Rule: keythread.ByTag}} {
-		folder := "../../internal/redis/rdb/testdata/snapshots/" + name
+		folder := suite.Decoded(t, "../../internal/redis/rdb/testdata/snapshots/"+name)
 		counts := make([]uint64, m.Threads)
 		for line := range strings.Lines(readFile(t, folder+"/keys.tsv")) {
 			if thread, err := strconv.Atoi(strings.Split(line, "\t")[3]); err == nil {
