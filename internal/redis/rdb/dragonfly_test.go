@@ -78,3 +78,11 @@ func TestSameOnDragonfly(t *testing.T) {
 		t.Error("AllExpired must hold for the set from its expiry on, and never for the hash")
 	}
 }
+
+func TestEmptyStreamRestoredByDragonfly(t *testing.T) {
+	dumped := unhex(t, "15000000000000000000010167000081ffffffffffffffff000009002fdf822063d64f4a")
+	restored := unhex(t, "150000000081ffffffffffffffff81ffffffffffffffff00000001016700000000000900e4d1d53068433c5c")
+	if !SameButRead(dumped, restored) {
+		t.Error("the streams differ in more than entries-read")
+	}
+}

@@ -123,7 +123,13 @@ func addPart[T comparable](d *digest, part T) {
 
 // The following methods implement StreamVisitor.
 
-func (d *digest) Head(h StreamHead)       { addPart(d, h) }
+func (d *digest) Head(h StreamHead) {
+	if h.Length == 0 {
+		h.First = StreamID{} // Dragonfly's RESTORE sets the largest ID
+	}
+	addPart(d, h)
+}
+
 func (d *digest) Pending(p StreamPending) { addPart(d, p) }
 func (d *digest) Owns(id StreamID)        { addPart(d, id) }
 
