@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/base/suite"
 	"slotbench/internal/load/recording"
+	"slotbench/targets/nodes/scripted"
 )
 
 // TestModelsAreNotDragonflys gives cache and size each kind of file that can come from Dragonfly.
@@ -37,4 +38,10 @@ func TestModelsAreNotDragonflys(t *testing.T) {
 		expect(t, append(size, input), warning)
 	}
 	expect(t, append(size, recorded.Path("keys.rdb")), "!"+warning)
+}
+
+func TestDiffOfASnapshotAndItsServer(t *testing.T) {
+	snapshot := suite.Decoded(t, "../../internal/redis/rdb/testdata/snapshots/lzf")
+	server := "redis://" + scripted.StartSharded(t, [][]string{{"a"}, {"b"}})
+	expect(t, []string{"diff", snapshot, server, "--format", "json"}, `"unit":"keys"`, "compared_by_keys", "!server_upgraded")
 }

@@ -94,6 +94,8 @@ func (r *Report) addNodes(a, b *keyset.Summary, o Options) error {
 		return nil
 	}
 	switch {
+	case !r.byBytes && r.Old.HasBytes && r.New.HasBytes:
+		return errors.New("--node-memory: this product's files and servers give different sizes; keep a summary of the server as OLD (analyze keys URL --partial)")
 	case !r.byBytes:
 		return errors.New("--node-memory: an input has no sizes; want RDB files, running servers, or CSV with a column bytes")
 	case r.Seconds == 0:

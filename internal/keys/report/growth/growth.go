@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"slotbench/internal/base/notice"
@@ -18,6 +19,7 @@ import (
 	"slotbench/internal/keys/prefixtree"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/sizing"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/gate"
@@ -136,10 +138,7 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 	if r.Old.flags != r.New.flags {
 		return nil, fmt.Errorf("OLD was read with the filters %q and NEW with %q: use the same for both", r.Old.flags, r.New.flags)
 	}
-	if r.byBytes = (a.HasBytes || a.Keys == 0) && (b.HasBytes || b.Keys == 0); r.byBytes {
-		r.Unit = "bytes"
-		r.methodsDiffer = a.Keys > 0 && b.Keys > 0 && r.Old.method != r.New.method
-	}
+	r.chooseUnit(a, b)
 	r.setTime(o.Interval)
 	var pairs []prefixtree.Pair
 	named := older.hasNames() && newer.hasNames()
@@ -249,9 +248,27 @@ func (r *Report) leastKeyGrowth(a, b *keyset.Summary) float64 {
 	return 1
 }
 
+// chooseUnit compares by bytes if the sizes of both keysets allow it.
+func (r *Report) chooseUnit(a, b *keyset.Summary) {
+	methodsDiffer := a.Keys > 0 && b.Keys > 0 && r.Old.method != r.New.method
+	switch other := report.Unmodelled(a.Inputs); {
+	case (!a.HasBytes && a.Keys > 0) || (!b.HasBytes && b.Keys > 0):
+	case methodsDiffer && other != "" && other == report.Unmodelled(b.Inputs):
+		r.Notices.Addf(onlyOneSized, "A file does not tell the sizes that its keys have on %s, so the keyspaces are compared by the number of keys. "+
+			"To compare bytes, keep a summary of the running server (analyze keys URL --partial).", other)
+	default:
+		r.byBytes = true
+		r.Unit = "bytes"
+		r.methodsDiffer = methodsDiffer
+	}
+}
+
 // serverOf returns the product and release of the first dump or running server, or "".
 func serverOf(s *keyset.Summary) string {
 	for _, in := range s.Inputs {
+		if name, version := in.Server(); product.Named(name).Unmodelled { // the version of Redis that it claims means nothing
+			return product.Named(name).String() + " " + strings.TrimPrefix(version, "df-")
+		}
 		for _, server := range []*rdb.Info{&in.Dump, &in.Scanned} {
 			if server.Server != "" {
 				var major, minor int

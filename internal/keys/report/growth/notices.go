@@ -74,7 +74,7 @@ func (r *Report) compareInputs(older, newer *Reading) {
 		r.Notices.Addf(serverUpgraded, "%s wrote OLD, and %s NEW. The same keys may take more or less memory in another version, "+
 			"which may hide a slow growth of their values.", was, is)
 	}
-	if !r.byBytes && (r.Old.HasBytes || r.New.HasBytes) {
+	if !r.byBytes && r.Old.HasBytes != r.New.HasBytes {
 		r.Notices.Addf(onlyOneSized, "Only one of the keyspaces has sizes, so they are compared by the number of keys.")
 	}
 	if !older.hasNames() || !newer.hasNames() {
