@@ -170,7 +170,7 @@ func (c *cluster) Failover(ctx context.Context, node int) error {
 		return fmt.Errorf("failover: there is no node %d among %d", node, len(topology.Nodes))
 	}
 	h := handover{from: topology.Nodes[node]}
-	if h.to, err = c.successor(ctx, h.from); err != nil {
+	if h.to, err = c.Successor(ctx, h.from); err != nil {
 		return err
 	}
 	if err := c.promote(ctx, h); err != nil {
@@ -184,10 +184,10 @@ func (c *cluster) Failover(ctx context.Context, node int) error {
 	return nil
 }
 
-// successor returns the replica that will replace a primary: the first replica
+// Successor returns the replica that will replace a primary: the first replica
 // that answers. It asks all nodes for replicas, because gossip reaches some of
 // them late.
-func (c *cluster) successor(ctx context.Context, primary slot.Node) (slot.Node, error) {
+func (c *cluster) Successor(ctx context.Context, primary slot.Node) (slot.Node, error) {
 	found := fmt.Errorf("failover: %s has no replica: %w", primary.Addr(), targets.ErrUnsupported)
 	tried := map[string]bool{}
 	for i := range c.Nodes.List() {

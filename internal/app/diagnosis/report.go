@@ -185,7 +185,7 @@ func (t *measurement) describe(g *group, all group) results.LatencyCause {
 		c.Node = ""
 		c.Text = "moments in which " + f.how
 	case c.Kind == results.CauseEvent:
-		c.Text = "the time in which " + f.how
+		c.Text = "requests waited while " + f.how
 	case g.incident && len(lengths) == 0:
 		c.Text = where + " " + f.how
 	case f.constant && g.requests == 0:

@@ -141,6 +141,9 @@ func (e *engine) fitTarget(ctx context.Context, target targetstate.Target) (err 
 	if e.timeline, err = events.Plan(target, e.eventSettings()); err != nil {
 		return err
 	}
+	if err := e.timeline.CheckFailovers(ctx); err != nil {
+		return err
+	}
 	if longer := e.timeline.Duration(); longer > e.Duration {
 		e.Tell(fmt.Sprintf("the load takes %s instead of %s, to leave enough time for its events", longer, e.Duration))
 		e.Duration = longer
@@ -250,7 +253,7 @@ func (e *engine) findReplicas(ctx context.Context, target targetstate.Target) er
 		return fmt.Errorf("target %s: list replicas: %w", e.Target, err)
 	}
 	if len(e.Reads.Replicas) == 0 {
-		return app.Usagef("target %s has no replicas to read from (launch it with --replicas 1)", e.Target)
+		return app.Usagef("target %s has no replicas to read from: add some, or leave out --read-from", e.Target)
 	}
 	return nil
 }

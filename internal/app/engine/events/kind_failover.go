@@ -3,7 +3,9 @@ package events
 import (
 	"context"
 
+	"slotbench/internal/app"
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/slot"
 )
 
 func init() { define(timeline.Failover, failover{}) }
@@ -33,3 +35,26 @@ func (failover) act(ctx context.Context, r *Runner, s *step) error {
 }
 
 func (failover) describe(*step, float64) string { return "ordered; a replica took its place" }
+
+// successorFinder is a cluster that can tell which replica a failover would promote.
+type successorFinder interface {
+	Successor(ctx context.Context, primary slot.Node) (slot.Node, error)
+}
+
+// CheckFailovers returns a usage error if a node of an existing cluster is to fail over, and
+// has no replica. Local nodes all start with as many.
+func (t *Timeline) CheckFailovers(ctx context.Context) error {
+	cluster, ok := t.target.Cluster.(successorFinder)
+	if !ok || !t.target.Attached() || !t.target.IsCluster() {
+		return nil
+	}
+	for _, s := range t.steps {
+		if s.Kind != timeline.Failover {
+			continue
+		}
+		if _, err := cluster.Successor(ctx, t.target.Topology.Nodes[s.node]); err != nil {
+			return app.Usagef("event %q: %v; name a node with a running replica", s.Text, err)
+		}
+	}
+	return nil
+}

@@ -73,10 +73,12 @@ func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
 		return instead(noMigration, "lost-writes", "", "errors"), true
 	case metric == "pause" && p.PauseProbe == engine.NoPauseProbes:
 		return instead("--pause-probes is off", "downtime", "during.max", ""), true
+	case mayFail && !interrupts && (metric == "downtime" || (metric == "lost-writes" && !migrates)):
+		return noOutage + ", so it needs an outage that somebody else causes during the measurement", false
 	case metric == "downtime" && !interrupts:
-		return instead(noOutage, "", "pause", "max"), !mayFail
+		return instead(noOutage, "", "pause", "max"), true
 	case metric == "lost-writes" && !interrupts && !migrates:
-		return instead("no key is read back, since "+noMigration+" and "+noOutage, "", "", "errors"), !mayFail
+		return instead("no key is read back, since "+noMigration+" and "+noOutage, "", "", "errors"), true
 	case family == "during" && !migrates && len(s.events) == 0:
 		return "there is no migration or event; did you mean " + quantile + "?", !mayFail
 	case metric == "lost" && !receives:

@@ -120,7 +120,7 @@ func (o *Options) Check() error {
 	case o.Replicas != 0 && !product.Replicas:
 		return app.Usagef("--replicas is for local servers of %s, not for %s", Those(Replicates, "and"), o.Redacted())
 	case o.Replicas < 0 || o.Replicas > 0 && o.Nodes == 1:
-		return app.Usagef("--replicas %d with --nodes %d: replicas belong to a cluster; want --nodes 2 or more", o.Replicas, o.Nodes)
+		return app.Usagef("--replicas %d with --nodes %d: replicas belong to a cluster; use --nodes 3, the fewest that fail over by themselves", o.Replicas, o.Nodes)
 	case o.Nodes < 0:
 		return app.Usagef("--nodes %d: want 1 or more", o.Nodes)
 	}
