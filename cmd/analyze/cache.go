@@ -25,7 +25,7 @@ import (
 )
 
 const cacheExamples = `  # how much memory does this cache need? An RDB file has the sizes of its keys
-  redis-cli --rdb dump.rdb
+  redis-cli bgsave    # then fetch the server's dump.rdb
   timeout 600 redis-cli monitor > monitor.log
   analyze cache monitor.log dump.rdb
 
@@ -131,6 +131,7 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 	if o.report.Unmodelled = report.Unmodelled(p.inputs); o.report.Unmodelled != "" {
 		o.report.Observed = nil // its memory can neither test nor adjust the model
 	}
+	o.useRecordings(p.recorded)
 	p.doubtTraffic(o, owners != nil)
 	sample, err := o.finish(recorder)
 	if err != nil {
@@ -148,7 +149,7 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 
 // finish returns the sample of everything that was read.
 func (o *cacheOptions) finish(recorder *hitcurve.Recorder) (*hitcurve.Sample, error) {
-	advice := "add an RDB file of the server (redis-cli --rdb dump.rdb), or give a size with --value-size"
+	advice := "add an RDB file of the server (BGSAVE writes one), or give a size with --value-size"
 	if len(o.report.Dumps) > 0 {
 		recorder.UseDump()
 		advice = "KEYSPACE lacks them too, so give a size with --value-size"

@@ -28,7 +28,8 @@ type cacheOptions struct {
 	nodesSet                bool // the user has set --nodes
 	baseSet, policySet      bool // and --empty-server, --policy
 	output                  outputFlags
-	recorded                rdb.Info // the product whose keys were read
+	recorded                rdb.Info          // the product whose keys were read
+	configured              *caching.Counters // of the recorded servers; nil: unknown
 
 	report caching.Options
 }

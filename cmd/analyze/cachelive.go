@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"slotbench/internal/keys/hitcurve"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report/caching"
+	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/serverinfo"
 )
@@ -76,16 +78,16 @@ func replayKeys(file *os.File, visit func(*keyset.Key)) error {
 func (p *program) watchTraffic(ctx context.Context, o *cacheOptions, url string, into *hitcurve.Recorder) error {
 	p.say(keyset.MonitorWarning(o.reading.monitor) + ".")
 	log, record := io.Pipe()
-	var recording sync.WaitGroup
+	var watching sync.WaitGroup
 	var watched []keyset.Watched
 	var failure error
-	recording.Go(func() {
+	watching.Go(func() {
 		watched, failure = keyset.RecordMonitor(ctx, url, o.reading.live.access, o.reading.monitor, record)
 		_ = record.Close()
 	})
 	flaws := p.readTraffic(ctx, o, []string{"-"}, log, into)
 	_ = log.Close() // unblocks the recording if reading has failed
-	recording.Wait()
+	watching.Wait()
 	name := keyset.Redacted(url)
 	switch {
 	case failure != nil && !errors.Is(failure, io.ErrClosedPipe):
@@ -97,14 +99,57 @@ func (p *program) watchTraffic(ctx context.Context, o *cacheOptions, url string,
 		o.report.Inputs[0].Name = name
 	}
 	p.notices.Add(keyset.MonitorNotices(watched)...)
-	if len(watched) > 0 {
-		o.useProduct(productOf(serverinfo.Parse(watched[0].After)))
-	}
-	o.report.Refusals = refusalsOf(watched, o.report.Refusals)
+	o.useWatched(watched)
 	if o.report.Observed != nil {
-		o.report.Observed.Counters = countersOf(watched)
+		o.report.Observed.Counters = o.configured
 	}
 	return flaws
+}
+
+// useWatched notes what INFO said before and after the traffic.
+func (o *cacheOptions) useWatched(watched []keyset.Watched) {
+	if len(watched) == 0 {
+		return
+	}
+	o.useProduct(productOf(serverinfo.Parse(watched[0].After)))
+	o.report.Refusals = refusalsOf(watched, o.report.Refusals)
+	o.configured = countersOf(watched)
+	if o.configured != nil && o.report.Filter == "" && len(watched) == max(1, len(o.report.NodeNames)) {
+		o.report.OwnBytes = o.configured.LimitBytes / int64(len(watched))
+	}
+}
+
+// useRecordings is useWatched for the recordings of some files.
+func (o *cacheOptions) useRecordings(byFile map[string]*recording.Recording) {
+	var watched []keyset.Watched
+	var overhead int64
+	for _, file := range slices.Sorted(maps.Keys(byFile)) {
+		r := byFile[file]
+		for _, n := range r.Nodes {
+			if r.Path(n.Log) != file {
+				continue
+			}
+			before, _ := os.ReadFile(r.Path(n.Before)) // a server may have refused INFO
+			after, _ := os.ReadFile(r.Path(cmp.Or(n.After, n.Before)))
+			w := keyset.Watched{Addr: n.Addr, Before: string(before), After: string(after)}
+			if n.After == "" { // nothing was counted
+				w.Before = ""
+			}
+			if evicted, _ := increase(w, "evicted_keys"); n.Touched && evicted > 0 {
+				o.report.Survivors = true
+			}
+			if s := footprint.Parse(w.Addr, w.After); s != nil {
+				overhead += max(0, int64(s.Limited)-int64(s.Data()))
+			}
+			watched = append(watched, w)
+		}
+	}
+	// Only a snapshot tells the server's memory itself.
+	base := overhead / int64(max(1, len(watched)))
+	if o.report.Observed == nil && o.report.Unmodelled == "" && !o.baseSet && base >= caching.MinBaseBytes {
+		o.report.Model.Server.BaseBytes = base
+	}
+	o.useWatched(watched)
 }
 
 // productOf returns the product whose memory layout a server has. For any other than Redis
@@ -239,17 +284,16 @@ func observedIn(s *keyset.Summary) *caching.Observed {
 // flags leave it open.
 func (o *cacheOptions) adoptServers(recorder *hitcurve.Recorder) {
 	observed, server := o.report.Observed, &o.report.Model.Server
-	if observed == nil {
+	if observed != nil {
+		observed.KeysBytes = recorder.DumpBytes(o.recorded)
+		if !o.baseSet {
+			server.BaseBytes = observed.BaseBytes(server.BaseBytes)
+		}
+	}
+	if o.configured == nil || o.policySet {
 		return
 	}
-	observed.KeysBytes = recorder.DumpBytes(o.recorded)
-	if !o.baseSet {
-		server.BaseBytes = observed.BaseBytes(server.BaseBytes)
-	}
-	if observed.Counters == nil || o.policySet {
-		return
-	}
-	if own, err := hitcurve.ParsePolicy(observed.Counters.Policy); err == nil {
+	if own, err := hitcurve.ParsePolicy(o.configured.Policy); err == nil {
 		others := slices.DeleteFunc(o.report.Policies, func(p hitcurve.Policy) bool { return p == own })
 		o.report.Policies = append([]hitcurve.Policy{own}, others...)
 	}

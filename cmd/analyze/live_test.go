@@ -102,7 +102,10 @@ func TestSuggestedCommandsKeepTheUser(t *testing.T) {
 	if err := os.WriteFile(file, []byte("word"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, []string{"keys", s.url, "--user", "reader", "--password-file", file}, s.url+" --user reader", "--password-file")
+	expect(t, []string{"keys", s.url, "--user", "reader", "--password-file", file}, s.url+" --user reader", "--password-file", "!REDISCLI_AUTH")
+	url := strings.Replace(s.url, "://", "://reader:word@", 1)
+	expect(t, []string{"keys", url}, "export REDISCLI_AUTH, and add --user", "!word@")
+	expect(t, []string{"dump", url}, "!REDISCLI_AUTH")
 }
 
 func TestMemoryThatIsNotKeys(t *testing.T) {
@@ -400,4 +403,21 @@ func TestGuessesAboutALargeDatabase(t *testing.T) {
 	if r.Guessed == 0 || got < 900 || got > 1100 || (got != 1000 && doubt == 0) {
 		t.Errorf("%d ± %d keys never expire, with %d guesses; want about 1000, and a doubt if not exactly", got, doubt, r.Guessed)
 	}
+}
+
+func TestAFullCacheGetsNoBacklog(t *testing.T) {
+	t.Parallel()
+	s := dialServer(t, peer.Start(t, "--maxmemory", "8mb", "--maxmemory-policy", "allkeys-lru", "--repl-backlog-size", "10mb", "--repl-diskless-sync-delay", "0"))
+	s.Text("SET", "a", "b")
+	replicate := []string{"keys", s.url, "--replication"}
+	for _, args := range [][]string{replicate, {"record", s.url, "--keys", "all", "--duration", "1ms", "--out", t.TempDir()}} {
+		if code, _, said := analyze(t, "", args...); code != exitFailed || !strings.Contains(said, "--allow-eviction") {
+			t.Errorf("%v: exit %d: %s", args, code, said)
+		}
+	}
+	expect(t, []string{"record", s.url, "--duration", "1ms", "--out", t.TempDir()}, "no snapshot")
+	if info := s.Text("INFO", "replication"); !strings.Contains(info, "repl_backlog_active:0") {
+		t.Errorf("a backlog is left: %s", info)
+	}
+	expect(t, append(replicate, "--allow-eviction"), "may evict keys")
 }

@@ -14,6 +14,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -51,6 +52,9 @@ type program struct {
 	notices notice.List   // about these inputs, until a report or a message has shown them
 
 	recorded map[string]*recording.Recording // the files that stand for the recordings among the inputs
+
+	passwordAdvice string      // is said at the end, if hinted
+	hinted         atomic.Bool // a command that names a server was suggested
 }
 
 // usageError is an error in the command line.
@@ -87,7 +91,12 @@ func (f *faults) err() error {
 // execute runs the command line, and returns the exit code.
 func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	stderr = cli.Stderr(stderr)
-	p := &program{stdin: stdin, stdout: stdout, stderr: stderr}
+	p := &program{stdin: stdin, stdout: stdout, stderr: stderr, passwordAdvice: passwordAdvice(args)}
+	defer func() {
+		if p.passwordAdvice != "" && p.hinted.Load() {
+			p.say(p.passwordAdvice)
+		}
+	}()
 	// After a signal, the commands still report what they have read, and close
 	// open slots.
 	ctx, stop := cli.Interruptible(context.Background(), func(s os.Signal) error {
@@ -103,6 +112,7 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	if err == nil {
 		return exitOK
 	}
+	p.noteHints(err.Error())
 	for line := range strings.SplitSeq(endpoint.RemoveSecrets(err.Error(), args), "\n") {
 		if !strings.HasPrefix(line, "  ") { // an indented line is a command for the user to copy
 			line = "analyze: " + line
@@ -133,7 +143,7 @@ var shortHelp = cli.Help{
 	},
 	Rare: []string{
 		"input", "checksum", "threads", "sample", "exact", "replication", "since", "no-names", "slot", "node", "addrs", "ids", "contiguity",
-		"target", "map", "tls", "tls-ca", "tls-cert", "tls-key", "tls-server-name", "tls-skip-verify",
+		"allow-eviction", "target", "map", "tls", "tls-ca", "tls-cert", "tls-key", "tls-server-name", "tls-skip-verify",
 	},
 }
 

@@ -50,7 +50,7 @@ func newMerge(p *program) *cobra.Command {
 		Example: mergeExamples,
 		Hidden:  true, // analyze keys reads summary files too
 	})
-	cli.Hide(cmd.Flags(), "monitor", "replication", "exact") // they are about running servers
+	cli.Hide(cmd.Flags(), "monitor", "replication", "allow-eviction", "exact") // they are about running servers
 	return cmd
 }
 

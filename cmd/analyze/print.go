@@ -112,7 +112,13 @@ func (p *program) complete(r report.Report) output.Report {
 	h.Notices = notice.Merge(p.notices, h.Notices)
 	h.Made = time.Now()
 	h.Release = process.Version()
-	return report.Output(r)
+	all := report.Output(r)
+	if p.passwordAdvice != "" {
+		var text strings.Builder
+		_ = all.Write(&text, output.Table, human.Style{}) // printing the report shows the error
+		p.noteHints(text.String())
+	}
+	return all
 }
 
 // print writes a report as the flags say.
@@ -133,7 +139,10 @@ func (p *program) print(o outputFlags, r report.Report) error {
 }
 
 // say prints a message on standard error.
-func (p *program) say(text string) { fmt.Fprintln(p.stderr, "analyze:", shell.AsInstalled(text)) }
+func (p *program) say(text string) {
+	p.noteHints(text)
+	fmt.Fprintln(p.stderr, "analyze:", shell.AsInstalled(text))
+}
 
 // sayNotices prints the notices on the inputs, and some more, on standard error.
 func (p *program) sayNotices(more ...notice.Notice) {

@@ -174,6 +174,14 @@ func (p *program) read(ctx context.Context, o *readingOptions, inputs []string, 
 	own.Scans = &watch.scans
 	own.Sample = o.live.sample
 	own.Replication = o.live.replication
+	if o.live.allowEviction {
+		var saying sync.Mutex
+		own.AllowEviction = func(cost string) {
+			saying.Lock()
+			defer saying.Unlock()
+			p.say(cost)
+		}
+	}
 	own.Access = o.live.access
 	own.Lengths = o.lengths
 	own.Encodings = o.encodings
@@ -269,9 +277,10 @@ func missingMeasure(by keyset.Measure, s *keyset.Summary) error {
 
 // liveFlags holds the flags for reading running servers.
 type liveFlags struct {
-	sample, db  int
-	replication bool
-	exact       bool
+	sample, db    int
+	replication   bool
+	exact         bool
+	allowEviction bool
 	connectionFlags
 }
 
@@ -294,7 +303,12 @@ func (l *liveFlags) add(f *pflag.FlagSet) {
 	f.IntVar(&l.db, "db", everyDB, "read only this database of running servers, RDB and append-only files (-1: all)")
 	f.BoolVar(&l.replication, "replication", false,
 		"read the RDB files that running servers send to replicas, from all primaries at once, instead of SCAN")
+	addAllowEviction(f, &l.allowEviction)
 	l.connectionFlags.add(f)
+}
+
+func addAllowEviction(f *pflag.FlagSet, to *bool) {
+	f.BoolVar(to, "allow-eviction", false, "allow replication from a nearly full server, whose backlog may then evict keys or make it refuse writes")
 }
 
 func (l *connectionFlags) add(f *pflag.FlagSet) {

@@ -74,7 +74,8 @@ func newRecord(p *program) *cobra.Command {
 	f.DurationVar(&o.Duration, "duration", 30*time.Second, "how long to record")
 	f.StringVar(&o.Dir, "out", "recording", "new or empty `folder` for the recording")
 	f.StringVar(&o.Keys, "keys", recorder.Auto, "which keys to save: all; touched (those in the log, read after it); or auto "+
-		"(all, unless they use more than 1 GiB or replication is forbidden)")
+		"(all, unless they use more than 1 GiB, a server is nearly full, or replication is forbidden)")
+	addAllowEviction(f, &o.AllowEviction)
 	cli.SetChoices(f, "keys", choices...)
 	connection.add(f)
 	return cmd

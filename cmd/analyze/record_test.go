@@ -30,3 +30,23 @@ func TestCommandsTakeARecording(t *testing.T) {
 		t.Errorf("a needless doubt: %s", text)
 	}
 }
+
+func TestCacheReadsTheINFOOfARecording(t *testing.T) {
+	const info = "used_memory:4000000\r\nmaxmemory:4000000\r\nmaxmemory_policy:allkeys-lfu\r\nkeyspace_hits:0\r\nkeyspace_misses:0\r\ntotal_error_replies:0\r\n"
+	for after, want := range map[string][]string{
+		"evicted_keys:0":         {"maxmemory is 4.00 MB", "4.00 MB give", "with allkeys-lfu", "--monitor 25m", "!perhaps"},
+		"evicted_keys:9":         {"perhaps", "evicted keys before"},
+		"errorstat_OOM:count=90": {"perhaps", "refused 90 writes"},
+	} {
+		r := &recording.Recording{Dir: t.TempDir()}
+		r.Nodes = []recording.Node{{Log: "log", Before: "before", After: "after", Touched: true}}
+		err := r.Save()
+		for name, text := range map[string]string{"log": readFile(t, evenReads(t, 5000, 3000)), "before": info + "evicted_keys:0", "after": info + after} {
+			err = errors.Join(err, os.WriteFile(r.Path(name), []byte(text), 0o600))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		expect(t, []string{"cache", r.Dir, "--value-size", "10kb"}, want...)
+	}
+}

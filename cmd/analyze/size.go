@@ -316,7 +316,7 @@ func (p *program) savePlan(path string, r *sizing.Report) error {
 // readAsToday reads the inputs with the sizes on the server that wrote them, to compare
 // those of --server with them. Only RDB files tell enough about each key for that.
 func readAsToday(ctx context.Context, o *readingOptions, inputs []string) (*keyset.Summary, error) {
-	want := errors.New("--server: want RDB files, which are read twice; redis-cli --rdb dump.rdb makes one of a running server")
+	want := errors.New("--server: want RDB files, which are read twice; BGSAVE makes one of a running server")
 	for _, name := range inputs {
 		info, err := os.Stat(name)
 		if name == "-" || keyset.IsLive(name) || (err == nil && !info.IsDir() && !info.Mode().IsRegular()) {

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/tap"
 	"slotbench/targets/nodes"
 )
 
@@ -80,12 +81,18 @@ func (c *copying) checkReplicasVisible(ctx context.Context) error {
 	return err
 }
 
-// checkSourceFits returns an error if the source's role or service rules out what the
+// checkSourceFits returns an error if the source's role, memory or service rules out what the
 // options ask for.
 func (c *copying) checkSourceFits(source running, from side) error {
-	for i := range from.topology.Serving() {
+	for i, node := range from.topology.Serving() {
 		if c.Follow && (source.nodes.Service().Refuses("PSYNC") || from.infos[i].Traits().Refuses("PSYNC")) {
 			return errNoPSYNC
+		}
+		if cost := tap.CheckBacklog(node.Addr(), from.infos[i]); cost != nil && c.Follow {
+			if !c.AllowEviction {
+				return fmt.Errorf("source: %w: raise its maxmemory, copy without --follow and --switch, or accept that with --allow-eviction", cost)
+			}
+			c.warn(sourceFull.New(cost.Error()))
 		}
 		if err := checkInStep(source.nodes, from.infos[i]); err != nil {
 			return err

@@ -58,6 +58,8 @@ type Options struct {
 	// Follow makes the copy continue with the changes of the source until
 	// the context ends. The source must be running.
 	Follow bool
+	// AllowEviction permits Follow although the source has no room for a replication backlog.
+	AllowEviction bool
 	// Switch, if not nil, makes the copy find a time at which the target
 	// has everything, so that clients can switch to it. It needs Follow.
 	Switch *Switch

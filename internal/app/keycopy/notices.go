@@ -12,6 +12,7 @@ var (
 	wouldFail        = notice.Define("copy_would_fail", notice.Warning)
 	othersKeysKept   = notice.Define("copy_others_keys_kept", notice.Warning)
 	sourceIsReplica  = notice.Define("copy_source_is_replica", notice.Warning)
+	sourceFull       = notice.Define("copy_source_may_evict", notice.Warning)
 	sourceTouched    = notice.Define("copy_touches_source", notice.Warning)
 	sourceRestarted  = notice.Define("copy_source_restarted", notice.Warning)
 	clocksUnknown    = notice.Define("copy_clocks_unknown", notice.Warning)

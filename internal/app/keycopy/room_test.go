@@ -128,3 +128,14 @@ func TestFinalEvictions(t *testing.T) {
 		t.Errorf("got %v, want %q", err, want)
 	}
 }
+
+func TestFollowSparesAFullSource(t *testing.T) {
+	source := start(t, "--maxmemory", "8mb", "--repl-backlog-size", "10mb")
+	source.Text("SET", "a", "1")
+	from, to := Running(source.nodes()), start(t).nodes()
+	refused(t, from, to, Options{Follow: true, Log: filepath.Join(t.TempDir(), "log")}, "--allow-eviction")
+	mustCopy(t, from, to, Options{DryRun: true})
+	if source.infoField("repl_backlog_active") != "0" {
+		t.Error("a backlog is left")
+	}
+}

@@ -18,10 +18,9 @@ func TestSnapshotOfANearlyFullServer(t *testing.T) {
 		{"no limit", serverinfo.Info{"maxmemory": "0"}, Auto, Auto, ""},
 		{"room", serverinfo.Info{"used_memory": "3000000"}, Auto, Auto, ""},
 		{"has a backlog", serverinfo.Info{"repl_backlog_active": "1"}, Auto, Auto, ""},
-		{"would refuse writes", nil, Auto, Touched, "by 900 kB; only --keys all"},
-		{"has evicted nothing", serverinfo.Info{"maxmemory_policy": "allkeys-lru"}, Auto, Touched, "only --keys all"},
-		{"full cache", serverinfo.Info{"maxmemory_policy": "allkeys-lru", "evicted_keys": "9"}, Auto, Auto, "evicts that much more"},
-		{"the user insists", nil, All, All, "writes refused"},
+		{"would refuse writes", nil, Auto, Touched, "100 kB of 4.00 MB free"},
+		{"full cache", serverinfo.Info{"maxmemory_policy": "allkeys-lru", "evicted_keys": "9"}, Auto, Touched, "no snapshot"},
+		{"all keys", nil, All, All, "--allow-eviction"},
 		{"no snapshot", nil, Touched, Touched, ""},
 	} {
 		info := serverinfo.Info{
@@ -31,7 +30,9 @@ func TestSnapshotOfANearlyFullServer(t *testing.T) {
 		maps.Copy(info, c.differs)
 		said := ""
 		o := Options{Keys: c.asked, Say: func(text string) { said += text + "\n" }}
-		o.announce([]*node{{info: info}})
+		if err := o.announce([]*node{{info: info}}); err != nil {
+			said = err.Error()
+		}
 		if o.Keys != c.chosen || !strings.Contains(said, c.says) || strings.Contains(said, "backlog") != (c.says != "") {
 			t.Errorf("%s: chose %s, want %s and %q in\n%s", c.name, o.Keys, c.chosen, c.says, said)
 		}

@@ -44,17 +44,6 @@ func (n *node) check(ctx context.Context) error {
 	return nil
 }
 
-// backlogExcess returns how far above maxmemory a snapshot may take the node. Its first
-// replica gives it a replication backlog, which counts like keys and stays for repl-backlog-ttl.
-func (n *node) backlogExcess() int64 {
-	limit := n.info.Int("maxmemory")
-	if limit <= 0 || n.info["repl_backlog_active"] != "0" {
-		return 0
-	}
-	free := max(0, limit-n.info.Int("used_memory"))
-	return max(0, n.info.Int("repl_backlog_size")-free)
-}
-
 // record writes the node's files.
 func (n *node) record(ctx context.Context, duration time.Duration, keys string) error {
 	conn, err := tap.Dial(ctx, n.options)

@@ -30,6 +30,7 @@ import (
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/tap"
 	"slotbench/internal/text/human"
 )
 
@@ -58,6 +59,8 @@ type Options struct {
 	Duration time.Duration
 	Keys     string
 	Say      func(text string) // tells the cost beforehand
+
+	AllowEviction bool // takes a snapshot even of a node that has no room for its backlog
 }
 
 // Record makes a recording. If ctx ends, the logs end early, and the recording is completed.
@@ -97,7 +100,9 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 	if len(nodes) == 0 {
 		return nil, errors.New("no node owns a slot, so there is nothing to record")
 	}
-	o.announce(nodes)
+	if err := o.announce(nodes); err != nil {
+		return nil, err
+	}
 	err = o.Cluster.EachNode(ctx, t, func(i int, _ redisclient.Options) error {
 		if byIndex[i] == nil {
 			return nil
@@ -115,14 +120,14 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 }
 
 // announce chooses which keys to save, and says what the recording costs.
-func (o *Options) announce(nodes []*node) {
+func (o *Options) announce(nodes []*node) error {
+	if err := o.checkBacklogs(nodes); err != nil {
+		return err
+	}
 	used := lists.SumOf(nodes, func(n *node) int64 { return n.info.Int("used_memory") })
 	if o.Keys == Auto && used > MaxAutoBytes {
 		o.Keys = Touched
 		o.Say(fmt.Sprintf("%s of memory is in use; only --keys all saves that much", human.Bytes(float64(used))))
-	}
-	if o.Keys != Touched {
-		o.checkBacklogs(nodes)
 	}
 	if o.Keys == Touched {
 		o.Say("the keys that the log names are read with DUMP afterwards")
@@ -131,29 +136,24 @@ func (o *Options) announce(nodes []*node) {
 	}
 	o.Say(fmt.Sprintf("MONITOR on %s for %s may halve the throughput", human.Counted(len(nodes), "node"), o.Duration))
 	o.Say(o.Dir + " will hold real keys and values; Ctrl-C ends it early")
+	return nil
 }
 
-// checkBacklogs says what a snapshot costs nodes that are nearly full. Unless the user insists,
-// only a cache that evicts already is made to pay that.
-func (o *Options) checkBacklogs(nodes []*node) {
-	excess := lists.SumOf(nodes, (*node).backlogExcess)
-	if excess == 0 {
-		return
+// checkBacklogs rules out a snapshot that a node has no room for, unless the user allows it.
+func (o *Options) checkBacklogs(nodes []*node) error {
+	for _, n := range nodes {
+		switch cost := tap.CheckBacklog(n.Addr, n.info); {
+		case cost == nil || o.Keys == Touched:
+		case o.AllowEviction:
+			o.Say(cost.Error())
+		case o.Keys == All:
+			return fmt.Errorf("%w: use --keys touched, or accept that with --allow-eviction", cost)
+		default:
+			o.Keys = Touched
+			o.Say("no snapshot is taken: " + cost.Error())
+		}
 	}
-	text := "the replication backlog for a snapshot may exceed maxmemory by " + human.Bytes(excess)
-	isHarmed := func(n *node) bool {
-		evicts := n.info.Int("evicted_keys") > 0 && strings.HasPrefix(n.info["maxmemory_policy"], "allkeys-")
-		return n.backlogExcess() > 0 && !evicts
-	}
-	switch {
-	case !slices.ContainsFunc(nodes, isHarmed):
-		o.Say(text + ", so the cache evicts that much more; --keys touched avoids it")
-	case o.Keys == Auto:
-		o.Keys = Touched
-		o.Say(text + "; only --keys all risks that")
-	default:
-		o.Say(text + ", so keys may be evicted, or writes refused")
-	}
+	return nil
 }
 
 // topologyText returns the primaries as CLUSTER NODES lists them.

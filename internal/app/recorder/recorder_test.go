@@ -36,7 +36,7 @@ func TestRecord(t *testing.T) {
 			done := make(chan error, 1)
 			go func() {
 				defer interrupt()
-				_, err := Record(ctx, Options{inspect.Cluster{URL: "redis://" + user + ":sesame@" + addr}, dir, time.Minute, Auto, func(string) {}})
+				_, err := Record(ctx, Options{inspect.Cluster{URL: "redis://" + user + ":sesame@" + addr}, dir, time.Minute, Auto, func(string) {}, false})
 				done <- err
 			}()
 			for ready := false; !ready && await.Pause(ctx, 10*time.Millisecond) == nil; {
@@ -107,7 +107,7 @@ func TestNoWriteIsMissedOrDoubled(t *testing.T) {
 				}
 			}
 		})
-		r, err := Record(t.Context(), Options{inspect.Cluster{URL: "redis://" + addr}, t.TempDir(), 100 * time.Millisecond, All, func(string) {}})
+		r, err := Record(t.Context(), Options{inspect.Cluster{URL: "redis://" + addr}, t.TempDir(), 100 * time.Millisecond, All, func(string) {}, false})
 		_ = client.Close()
 		writer.Wait()
 		if err != nil {

@@ -66,16 +66,18 @@ type Options struct {
 	BadLines    int // the number of bad lines to keep; 0: DefaultBadLines
 	RankTags    Measure
 	Checksums   Checksums
-	Sample      int            // a running server is asked for the type and times of one key in Sample; 0: DefaultSample
-	ByLength    bool           // if a running server refuses MEMORY USAGE, estimates the sizes of keys from their values
-	Ranked      int            // a report lists this many of the largest and hottest keys, so nothing is guessed about them
-	Lengths     bool           // reads the lengths of collections even where that counts as a use of the keys
-	Encodings   bool           // asks running servers for the encodings of collections and short strings
-	ClusterMode bool           // dumps come from servers in cluster mode, which need more memory for each key
-	As          *rdb.Info      // if not nil, the keys of dumps get the sizes that they would have on this server
-	Allocated   bool           // the streams of dumps count as in used_memory, not as in MEMORY USAGE
-	Replication bool           // reads running servers by replication, as a replica does
-	Access      inspect.Access // the options for connecting to running servers
+	Sample      int       // a running server is asked for the type and times of one key in Sample; 0: DefaultSample
+	ByLength    bool      // if a running server refuses MEMORY USAGE, estimates the sizes of keys from their values
+	Ranked      int       // a report lists this many of the largest and hottest keys, so nothing is guessed about them
+	Lengths     bool      // reads the lengths of collections even where that counts as a use of the keys
+	Encodings   bool      // asks running servers for the encodings of collections and short strings
+	ClusterMode bool      // dumps come from servers in cluster mode, which need more memory for each key
+	As          *rdb.Info // if not nil, the keys of dumps get the sizes that they would have on this server
+	Allocated   bool      // the streams of dumps count as in used_memory, not as in MEMORY USAGE
+	Replication bool      // reads running servers by replication, as a replica does
+	// AllowEviction, if set, permits Replication from full servers. It is told the cost to each, concurrently.
+	AllowEviction func(cost string)
+	Access        inspect.Access // the options for connecting to running servers
 	// Monitor is how long the commands of running servers are read, after their
 	// keys. With MonitorOnly, the keys are not read.
 	Monitor     time.Duration

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"slotbench/internal/keys/hitcurve"
+	"slotbench/internal/keys/keyset"
 	"slotbench/internal/text/human"
 )
 
@@ -51,6 +52,9 @@ func (r *Report) memory(bytes int64) string {
 // answer returns the first lines of the report.
 func (r *Report) answer() []human.Line {
 	var lines []human.Line
+	if own := r.options.OwnBytes; r.answers(own) {
+		lines = human.Say("The server's maxmemory is " + r.memory(own) + ".")
+	}
 	for i := range r.Answers {
 		lines = append(lines, r.sayPoint(&r.Answers[i], i == 0))
 	}
@@ -137,12 +141,22 @@ func (r *Report) sayCeiling() []human.Line {
 			end = fmt.Sprintf("The curve ends at %s, because the traffic is too short to fill more", human.Bytes(last))
 		}
 		return []human.Line{fair("%s: %s of the reads are the first of their keys. "+
-			"A cache without a limit gives %s; record for longer to know (--monitor, or analyze record).", end, ratio(c.simulated.Unknown), bounds(c))}
+			"A cache without a limit gives %s; record for longer to know: %s.", end, ratio(c.simulated.Unknown), bounds(c), r.longerFlag())}
 	}
 	if c.Hits == nil {
 		return human.Say(fmt.Sprintf("All keys fit into about %s, which give %s.", r.memory(r.FitsBytes), bounds(c)))
 	}
 	return human.Say(fmt.Sprintf("All keys so far fit into %s, which give %s.", r.memory(r.FitsBytes), figure(c)))
+}
+
+// longerFlag returns the flag for five times as much traffic. That is only a next try: the
+// traffic does not show how many keys are still to come.
+func (r *Report) longerFlag() string {
+	minutes := max(1, math.Round(5*r.Traffic.Seconds/60))
+	if r.options.Model.Untimed || minutes > keyset.MaxMonitor.Minutes() {
+		return "try a log that is five times as long"
+	}
+	return fmt.Sprintf("try --monitor %.0fm with the server's URL", minutes)
 }
 
 type cause struct {

@@ -32,6 +32,8 @@ type Options struct {
 
 	Observed       *Observed // nil: nothing is known of the recorded servers
 	Refusals       *Refusals // nil: there is no sign of any
+	OwnBytes       int64     // the maxmemory of each recorded server; 0: none, or unknown
+	Survivors      bool      // the dump has only those keys of the traffic that eviction had left at its end
 	Unmodelled     string    // the product of the recorded servers, if the model is not of it
 	UsualBaseBytes int64     // what a node uses without keys, unless more is known
 }
@@ -49,8 +51,8 @@ type Report struct {
 	Refusals *Refusals `json:"recorded_refusals,omitempty"`
 
 	// Answers holds the sizes that were asked about, or the one that gives the hit ratio
-	// that was asked for, or else the one beyond which little is gained. It is empty if
-	// there is no such size, or the traffic does not show it.
+	// that was asked for, or else the servers' own, or the one beyond which little is gained.
+	// It is empty if there is no such size, or the traffic does not show it.
 	Answers  []Point  `json:"answers"`
 	Doubled  *Point   `json:"doubled,omitempty"`            // twice the first answer
 	Pooled   *float64 `json:"pooled_hit_ratio,omitempty"`   // of the first answer, if the nodes shared their memory
@@ -166,6 +168,9 @@ func New(ctx context.Context, s *hitcurve.Sample, m *hitcurve.Simulator, o Optio
 	switch {
 	case o.Hits > 0:
 		asked = st.sizeFor(ctx, o.Hits)
+	case len(o.Sizes) == 0 && o.OwnBytes > 0 && o.OwnBytes >= s.SmallestBytes():
+		asked = []int64{o.OwnBytes}
+		st.add(ctx, asked...)
 	case len(o.Sizes) == 0:
 		asked = st.knee()
 	}
@@ -207,7 +212,7 @@ func New(ctx context.Context, s *hitcurve.Sample, m *hitcurve.Simulator, o Optio
 // markUnconfirmed marks every figure, and withdraws its bounds.
 func (r *Report) markUnconfirmed() {
 	mark := func(p *Point) {
-		if p.Unconfirmed = p.Hits; p.Hits != nil || r.lacksWrites() {
+		if p.Unconfirmed = p.Hits; p.Hits != nil || r.lacksWrites() || r.options.Survivors {
 			p.AtLeast = 0
 			p.AtMost = 1
 		} else if r.missesFields() {

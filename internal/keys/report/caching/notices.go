@@ -177,6 +177,11 @@ func (r *Report) noticesOfSizes() (found notice.List) {
 // the traffic.
 func (r *Report) noticesOfDump() (found notice.List) {
 	f := &r.Traffic
+	if r.options.Survivors {
+		found.Addf(lateKeys, "The server evicted keys before the recording read them, so the hit ratios are unconfirmed. "+
+			"With the server's URL and --monitor 10m, the keys are read first, and the model is tested.")
+		return found
+	}
 	if r.options.Scanned {
 		found.Addf(lateKeys, "The keys were read after the traffic, so those that it created count as present from the start. "+
 			"The hit ratios of large sizes may be too high: to avoid that, use --monitor, or give an RDB file and a later MONITOR log.")

@@ -200,9 +200,9 @@ func (r *Report) checkFills(ctx context.Context, st *study) ([]Check, error) {
 func toPolicy(name string) hitcurve.Policy { return hitcurve.Policy(name) }
 
 // confirmed reports whether the model fits the product and the application, the log has its
-// writes, and no test has failed.
+// writes, the dump has its keys, and no test has failed.
 func (r *Report) confirmed() bool {
-	return r.options.Unmodelled == "" && !r.missesFields() && !r.lacksWrites() && !r.disagrees()
+	return r.options.Unmodelled == "" && !r.options.Survivors && !r.missesFields() && !r.lacksWrites() && !r.disagrees()
 }
 
 func (r *Report) disagrees() bool { return r.Present != nil && !r.Present.Agrees }
