@@ -65,7 +65,7 @@ func (b *Balancer) resumePushed(ctx context.Context, left LeftOpen) error {
 		b.options.Say(fmt.Sprintf("the last run was interrupted while slots moved from %s to %s: ending that migration first",
 			b.nodes.Name(step.From), b.nodes.Name(step.To)))
 		if err := b.pushed.Resume(ctx, nodes.Transit{Slots: step.Slots, From: step.From, To: step.To}); err != nil {
-			return errors.Join(err, ErrSlotsOpen)
+			return errors.Join(err, unconfirmedError{})
 		}
 	}
 	return nil
@@ -74,7 +74,17 @@ func (b *Balancer) resumePushed(ctx context.Context, left LeftOpen) error {
 // pushedLeftOpen is leftOpen for Dragonfly.
 func (b *Balancer) pushedLeftOpen(ctx context.Context, failure error) error {
 	if errors.Is(failure, dragonfly.ErrMissed) || b.pushed.CheckClosed(ctx) != nil {
-		return ErrSlotsOpen
+		return unconfirmedError{}
 	}
 	return nil
+}
+
+// unconfirmedError is ErrSlotsOpen for Dragonfly, where the migration itself may have ended.
+type unconfirmedError struct{}
+
+func (unconfirmedError) Unwrap() error { return ErrSlotsOpen }
+
+func (unconfirmedError) Error() string {
+	return "not every server has confirmed the end of the last step; correct the above, then start the same command again, " +
+		"which ends that step first. Pushing an older configuration may delete moved keys"
 }

@@ -84,9 +84,9 @@ func (s state) withRanges(id string, next []string) state {
 // checkAgreed returns an error unless all primaries have the same configuration.
 // They may differ in the slots of a finished migration, because the
 // configuration that closes it reaches one node after the other.
-func checkAgreed(reports []report) error {
+// closing holds more slots in which they may differ.
+func checkAgreed(reports []report, closing ...slot.Range) error {
 	states := make([]state, len(reports))
-	var closing []slot.Range
 	for i, r := range reports {
 		s, err := r.state.Get()
 		if err != nil {

@@ -69,7 +69,7 @@ func (c *Cluster) push(ctx context.Context, p nodes.DflyConfig, to []int) error 
 			_, err = c.Nodes.Ask(ctx, replica.Node, "DFLYCLUSTER", "CONFIG", text)
 		}
 		if err != nil && replica.Health == "" {
-			errs = append(errs, fmt.Errorf("replica %w", err))
+			errs = append(errs, fmt.Errorf(`replica %w (if it is gone, give it "health":"fail" in the present configuration)`, err))
 		}
 	}
 	if err := errors.Join(errs...); err != nil && len(p.Migrations) > 0 {
@@ -114,15 +114,8 @@ func (c *Cluster) Configuration(ctx context.Context) (nodes.DflyConfig, error) {
 	if !errors.Is(err, errDiffer) {
 		return p, err
 	}
-	err = fmt.Errorf("%w. A node deletes the keys of the slots that a configuration takes from it, so none is pushed", err)
-	if agreed, unknown := common(p.Topology, reports).Get(); unknown == nil {
-		own, errCount := c.Nodes.OwnSlots(ctx)
-		if text, errText := (nodes.DflyConfig{Topology: agreed, Replicas: p.Replicas}).JSON(own); errCount == nil && errText == nil {
-			return p, fmt.Errorf("%w. This one leaves each node the slots that it serves; send it to every node and replica:\n"+
-				"  DFLYCLUSTER CONFIG '%s'", err, text)
-		}
-	}
-	return p, fmt.Errorf("%w: compare CLUSTER NODES on all nodes, and push the right configuration to those that missed it", err)
+	return p, fmt.Errorf("%w. A node deletes the keys of the slots that a configuration takes from it, so none is pushed. %s",
+		err, c.advice(ctx, p, reports))
 }
 
 // Served returns the node that serves each slot, by the nodes' own word. That is

@@ -41,11 +41,11 @@ func (c *Cluster) askPrimaries(ctx context.Context, indexes []int) []report {
 // migration that is closed in between appears in at least one of the replies.
 func (c *Cluster) stateOf(ctx context.Context, node int) (state, error) {
 	migrations, err := c.Migrations(ctx, node)
-	if err != nil && !isUnconfigured(err) {
+	if err != nil && !IsUnconfigured(err) {
 		return state{}, err
 	}
 	view, err := c.Nodes.View(ctx, node)
-	if err != nil && !isUnconfigured(err) {
+	if err != nil && !IsUnconfigured(err) {
 		return state{}, err
 	}
 	return state{view, slices.DeleteFunc(migrations, func(m inspect.Migration) bool { return m.State != inspect.Finished })}, nil
@@ -57,7 +57,7 @@ func (c *Cluster) askReplicas(ctx context.Context, replicas []nodes.DflyReplica)
 		one := c.Nodes.Beside(replica.Node)
 		defer one.Close()
 		view, err := one.View(ctx, 0)
-		if isUnconfigured(err) {
+		if IsUnconfigured(err) {
 			err = nil
 		}
 		return report{replica.Node, known.Of(state{view: view}, err)}, nil
@@ -65,9 +65,9 @@ func (c *Cluster) askReplicas(ctx context.Context, replicas []nodes.DflyReplica)
 	return reports
 }
 
-// isUnconfigured reports whether an error is Dragonfly's reply before its first
+// IsUnconfigured reports whether an error is Dragonfly's reply before its first
 // configuration.
-func isUnconfigured(err error) bool {
+func IsUnconfigured(err error) bool {
 	return nodes.IsErrorReply(err) && strings.Contains(err.Error(), "Cluster is not yet configured")
 }
 

@@ -90,9 +90,10 @@ func (c *cluster) checkClosed(ctx context.Context, p nodes.DflyConfig) error {
 			}
 		}
 	}
-	text := fmt.Sprintf("a migration is not closed: %s. The next migration would undo it, and delete what its destination has received since", strings.Join(texts, ", "))
+	text := fmt.Sprintf("a migration is not closed: %s. The next migration would undo it, and delete what its destination has received since. "+
+		"An interrupted analyze balance --apply closes its own when started again with the same URL and log", strings.Join(texts, ", "))
 	if !known {
-		return fmt.Errorf("%s: wait until it has FINISHED, and push the configuration with the new owners", text)
+		return fmt.Errorf("%s. Otherwise wait until it has FINISHED, and push the configuration with the new owners", text)
 	}
 	p.Topology = after
 	config, err := p.JSON(slot.DefaultCount)

@@ -60,6 +60,9 @@ func (s *Steps) Resume(ctx context.Context, step nodes.Transit) error {
 	c := s.cluster
 	config, err := c.Configuration(ctx)
 	if err != nil {
+		if served, ok := c.Explained(ctx, step); ok && c.checkClosed(ctx, served) == nil { // a node has missed the step's end
+			return c.Push(ctx, served)
+		}
 		return err
 	}
 	open, err := c.openMigrations(ctx, config.Topology)

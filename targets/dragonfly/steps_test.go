@@ -95,3 +95,45 @@ func TestReplicaRefuses(t *testing.T) {
 		}
 	}
 }
+
+func TestResumeUpdatesOnlyWhatItsStepExplains(t *testing.T) {
+	d := scripted.StartDragonfly(t, 3, 0)
+	steps := &Steps{open(t, d, 0).(*cluster)}
+	before, err := steps.cluster.Configuration(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	configure(t, steps.cluster, withOwner(before, firstSlots, 1), 0, 1)
+	pushed := len(d.Accepted())
+	for _, step := range []nodes.Transit{
+		{Slots: []slot.Range{{First: 0, Last: 8}}, From: "node-0", To: "node-1"},
+		{Slots: firstSlots, From: "node-0", To: "node-2"},
+	} {
+		if err := steps.Resume(t.Context(), step); err == nil || len(d.Accepted()) != pushed {
+			t.Errorf("%+v: %v, want a refusal and no push", step, err)
+		}
+	}
+	if err := errors.Join(steps.Resume(t.Context(), firstStep), steps.CheckClosed(t.Context())); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestAdviceAfterRestart restarts either end of a finished migration.
+func TestAdviceAfterRestart(t *testing.T) {
+	for node := range 2 {
+		d := scripted.StartDragonfly(t, 3, 0)
+		c := open(t, d, 0).(*cluster)
+		before, err := c.Configuration(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		begin(t, d, c)
+		d.Restart(node)
+		pushed := len(d.Accepted())
+		want, _ := withOwner(before, firstSlots, 1).JSON(slot.DefaultCount)
+		err = (&Steps{c}).Resume(t.Context(), firstStep)
+		if err == nil || !strings.Contains(err.Error(), want) || len(d.Accepted()) != pushed {
+			t.Errorf("node %d: %v, want no push and the advice %s", node, err, want)
+		}
+	}
+}

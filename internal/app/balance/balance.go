@@ -21,6 +21,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/admin"
+	"slotbench/targets/dflycluster"
 	"slotbench/targets/nodes"
 )
 
@@ -271,6 +272,10 @@ func SetRules(o *planning.Options) {
 
 func (o *round) owners(ctx context.Context) (*slot.Topology, error) {
 	t, err := inspect.Cluster{URL: o.URL, Access: o.Access}.Topology(ctx)
+	if dflycluster.IsUnconfigured(err) {
+		return nil, fmt.Errorf("%s: %w. If it has restarted during a migration, the old configuration may lose keys: "+
+			"to get the right one, run balance with another node's URL and --apply --log %s", keyset.Redacted(o.URL), err, o.logPath())
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: CLUSTER nodes: %w", keyset.Redacted(o.URL), err)
 	}

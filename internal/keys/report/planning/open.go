@@ -59,7 +59,8 @@ func OpenSlotsError(open []clusternodes.Open, dragonfly bool, owners *slot.Topol
 	what := fmt.Sprintf("slots are open: %s%s (the first from %s to %s), so their keys may lie on two nodes, and a plan "+
 		"could make some unreachable", report.Ranges(ranges), more, from, to)
 	if dragonfly {
-		return fmt.Errorf("%s\nwhen DFLYCLUSTER SLOT-MIGRATION-STATUS says FINISHED, push a configuration (DFLYCLUSTER "+
+		return fmt.Errorf("%s\nif analyze balance --apply was interrupted, start it again with the same URL in the same folder\n"+
+			"otherwise, when DFLYCLUSTER SLOT-MIGRATION-STATUS says FINISHED, push a configuration (DFLYCLUSTER "+
 			"CONFIG) in which the destination owns them, without migrations, to every node; then plan again", what)
 	}
 	ask := from
