@@ -116,6 +116,9 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 	if w.report == nil {
 		return err
 	}
+	if len(w.left) > 0 && w.report.WhyNot == "" {
+		w.report.StopBefore(w.left)
+	}
 	o.remeasure(ctx, w.report, w.left, err)
 	return errors.Join(err, o.host.Print(w.report), w.report.refusalError())
 }

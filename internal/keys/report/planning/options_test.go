@@ -101,3 +101,27 @@ func TestOpenSlotsError(t *testing.T) {
 		}
 	}
 }
+
+func TestPartialPlanReportsWhatWasReached(t *testing.T) {
+	o := planning.Options{Add: 1, ByCount: true}
+	o.SetTopology(slot.Even(slots, nodes))
+	s := read(t, "a\nb\nc\nd\n")
+	if err := o.CheckMeasures(s); err != nil {
+		t.Fatal(err)
+	}
+	r, err := planning.New(&o, s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	moves := slices.Collect(r.File.Slots())
+	r.StopBefore(moves[1:])
+	if got := r.Nodes[3].SlotsAfter; got != 1 {
+		t.Errorf("after one move, the new node has %d slots", got)
+	}
+	r.StopBefore(moves)
+	for _, n := range r.Nodes {
+		if n.SlotsAfter != n.SlotsBefore || n.KeysAfter != n.KeysBefore || n.OverAfter != n.OverBefore {
+			t.Errorf("nothing has moved, but the node is %+v", n)
+		}
+	}
+}

@@ -64,6 +64,8 @@ type Report struct {
 	before      *slot.Topology
 	result      *rebalance.Result
 	scored      *rebalance.Problem // has the loads by every measure, by which the plan is judged
+	targets     [][]float64        // the fair shares, by measure and node
+	reached     *Outcome           // has the imbalance after a part of the plan; nil unless StopBefore was called
 	costUnknown bool               // the inputs name only keys that were requested
 
 	// File holds the moves as a plan file does.
@@ -222,6 +224,7 @@ func New(o *Options, s *keyset.Summary) (*Report, error) {
 	r.Counted = r.outcome(&all, found.Counted)
 	r.addLimits(o, &all, s)
 	r.addNodes(&all, found)
+	r.setAfter(found.Plan.After)
 	r.addMoves(loads)
 	err = r.addSchedule(o, loads)
 	r.Notices = append(report.NoticesOf(s), r.ownNotices()...)
@@ -300,22 +303,16 @@ func finite(x float64) float64 {
 
 func (r *Report) addNodes(all *rebalance.Problem, found *rebalance.Result) {
 	before := all.Assess(found.Before.After)
-	after := r.scored.Assess(found.Plan.After)
-	targets := all.Targets()
+	r.targets = all.Targets()
 	for i, node := range found.Plan.After.Nodes {
 		n := planNode{
 			Node:        i,
 			ID:          node.ID,
 			Weight:      1,
 			SlotsBefore: int(before.Loads[Slots][i]),
-			SlotsAfter:  int(after.Loads[Slots][i]),
 			KeysBefore:  before.Loads[Keys][i],
-			KeysAfter:   after.Loads[Keys][i],
 			BytesBefore: before.Loads[Bytes][i],
-			BytesAfter:  after.Loads[Bytes][i],
 			OpsBefore:   before.Loads[Ops][i],
-			OpsAfter:    after.Loads[Ops][i],
-			RangeAfter:  report.Ranges(found.Plan.After.Owned(i)),
 		}
 		if node.Host != "" {
 			n.Addr = node.Addr()
@@ -325,13 +322,39 @@ func (r *Report) addNodes(all *rebalance.Problem, found *rebalance.Result) {
 		}
 		for _, name := range r.BalancedBy {
 			m := slices.Index(MeasureNames, name)
-			if target := targets[m][i]; target > 0 {
+			if target := r.targets[m][i]; target > 0 {
 				n.OverBefore = max(n.OverBefore, before.Loads[m][i]/target)
-				n.OverAfter = max(n.OverAfter, after.Loads[m][i]/target)
 			}
 		}
 		r.Nodes = append(r.Nodes, n)
 	}
+}
+
+// setAfter sets what the nodes have in the end.
+func (r *Report) setAfter(owners *slot.Topology) {
+	loads := r.scored.Assess(owners).Loads
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		n.SlotsAfter = int(loads[Slots][i])
+		n.KeysAfter = loads[Keys][i]
+		n.BytesAfter = loads[Bytes][i]
+		n.OpsAfter = loads[Ops][i]
+		n.RangeAfter = report.Ranges(owners.Owned(i))
+		n.OverAfter = 0
+		for _, name := range r.BalancedBy {
+			m := slices.Index(MeasureNames, name)
+			if target := r.targets[m][i]; target > 0 {
+				n.OverAfter = max(n.OverAfter, loads[m][i]/target)
+			}
+		}
+	}
+}
+
+// StopBefore notes that the plan was executed except for some moves. What the report
+// calls "after" is then the state that was reached.
+func (r *Report) StopBefore(left []rebalance.SlotMove) {
+	r.setAfter(r.ownersWithout(left))
+	r.reached = &Outcome{Imbalance: r.ImbalanceWithout(left), balanced: r.BalancedBy}
 }
 
 // newPlanFloor returns the report on a floor: a lower bound on the imbalance,

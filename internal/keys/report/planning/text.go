@@ -35,9 +35,9 @@ func (r *Report) summaryTable() *human.Table {
 	}
 	t := human.Facts().Named(human.Summary)
 	t.PutHidden(report.Data("metric", strings.Join(r.BalancedBy, " ")).With("nodes", len(r.Nodes)).
-		With("skew_before_ratio", ratioData(r.Before.Worst())).With("skew_after_ratio", ratioData(r.Plan.Worst())),
-		report.If(r.OpsSample != nil, report.Data("skew_after_low_ratio", after.Low).With("skew_after_high_ratio", after.High)),
-		report.Data("within_tolerance", r.Within).With("moved_slots", r.Plan.SlotsMoved).With("moved_keys", report.Known(r.MovedKeys, !r.costUnknown)).
+		With("skew_before_ratio", ratioData(r.Before.Worst())).With("skew_after_ratio", ratioData(cmp.Or(r.reached, &r.Plan).Worst())),
+		report.If(r.OpsSample != nil && r.reached == nil, report.Data("skew_after_low_ratio", after.Low).With("skew_after_high_ratio", after.High)),
+		report.Data("within_tolerance", report.Known(r.Within, r.reached == nil)).With("moved_slots", r.Plan.SlotsMoved).With("moved_keys", report.Known(r.MovedKeys, !r.costUnknown)).
 			With("moved_bytes", report.Known(r.MovedBytes, r.HasBytes)).With("moved_share", r.Plan.MovedShare).
 			With("migration_s", report.Known(r.Seconds, r.Seconds > 0)))
 	return t
@@ -57,7 +57,7 @@ const namedNodes = 3
 // fullest names the nodes that are furthest above the tolerance before the plan.
 func (r *Report) fullest() []human.Line {
 	over := slices.DeleteFunc(slices.Clone(r.Nodes), func(n planNode) bool { return n.OverBefore <= 1+r.Tolerance })
-	if len(over) == 0 || r.withinNoise() {
+	if len(over) == 0 || r.withinNoise() || r.reached != nil {
 		return nil
 	}
 	slices.SortStableFunc(over, func(a, b planNode) int { return cmp.Compare(b.OverBefore, a.OverBefore) })
