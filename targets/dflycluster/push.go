@@ -145,7 +145,7 @@ func (c *Cluster) firstConfiguration(ctx context.Context) (nodes.DflyConfig, err
 			continue
 		}
 		if p.Replicas == nil {
-			if p.Replicas, err = c.replicas(ctx, i); err != nil {
+			if p.Replicas, err = c.replicas(ctx, i); err != nil && !IsUnconfigured(err) {
 				return p, err
 			}
 		}

@@ -103,7 +103,7 @@ func TestOpenSlotsError(t *testing.T) {
 }
 
 func TestPartialPlanReportsWhatWasReached(t *testing.T) {
-	o := planning.Options{Add: 1, ByCount: true}
+	o := planning.Options{Slots: int(slots), Add: 1, ByCount: true}
 	o.SetTopology(slot.Even(slots, nodes))
 	s := read(t, "a\nb\nc\nd\n")
 	if err := o.CheckMeasures(s); err != nil {
