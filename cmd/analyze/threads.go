@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 
@@ -27,7 +26,7 @@ func (t *threadFlags) add(flags *pflag.FlagSet) {
 	flags.IntVar(&t.threads, "dragonfly-threads", 0, "show what each thread would get on a Dragonfly with this many; "+
 		"with --nodes or a cluster's topology, on each node")
 	flags.StringVar(&t.shardBy, "dragonfly-shard-by", "", "what decides a key's thread there: key, tag (cluster mode or lock_on_hashtags) or slot "+
-		"(default: key on one node, tag on several)")
+		"(default: as on a scanned Dragonfly, else key on one node, tag on several)")
 	cli.SetChoices(flags, "dragonfly-shard-by", "key", "tag", "slot")
 }
 
@@ -63,9 +62,11 @@ func (t *threadFlags) counter(inputs []string, owners *slot.Topology) (*threadlo
 	if len(owners.Nodes)*t.threads > maxSupposedThreads {
 		return nil, misusef("--dragonfly-threads %d on %d nodes: want at most %d threads in all", t.threads, len(owners.Nodes), maxSupposedThreads)
 	}
-	rules := []keythread.Rule{keythread.ByKey, keythread.ByTag}
-	if t.shardBy != "" || len(owners.Nodes) > 1 {
-		rules = []keythread.Rule{cmp.Or(keythread.Rule(t.shardBy), keythread.ByTag)}
+	rules := keythread.Rules
+	if t.shardBy != "" {
+		rules = []keythread.Rule{keythread.Rule(t.shardBy)}
+	} else if len(owners.Nodes) > 1 {
+		rules = []keythread.Rule{keythread.ByTag, keythread.BySlot}
 	}
 	c := new(threadload.Counter)
 	for i := range owners.Serving() {

@@ -88,6 +88,9 @@ func TestThreadsOfServer(t *testing.T) {
 	keys := queueKeys()[:300]
 	for _, rule := range keythread.Rules {
 		url, counts := start(keys, keythread.Mapping{Threads: 4, Rule: rule}.Of)
+		if rule != keythread.ByKey {
+			wantThreads(t, counts, "", url, "--dragonfly-threads=4")
+		}
 		r := wantThreads(t, counts, "", url)
 		if r.Threads[0].ShardBy != rule || (rule == keythread.ByKey && len(r.ThreadSkew[0].Tags) > 0) {
 			t.Errorf("by %s: got %+v and %+v", rule, r.Threads[0], r.ThreadSkew[0])

@@ -17,12 +17,18 @@ import (
 
 // addRunning adds a running server. It returns nil if its keys are not counted by thread.
 func (o *Options) addRunning(ctx context.Context, client redisclient.Client, info serverinfo.Info, slots []slot.Range) (*threadload.Server, error) {
-	if !o.ByThread.Open() {
+	if o.ByThread == nil {
 		return nil, nil
 	}
 	evidence, err := keythread.Learn(ctx, client, info)
 	if err != nil || evidence.Empty() {
 		return nil, err
+	}
+	if o.ByThread.Fixed() { // with other threads, the server would keep its rule
+		if best, ok := evidence.Best(); ok {
+			o.ByThread.Prefer(best.Rule)
+		}
+		return nil, nil
 	}
 	return o.ByThread.Add(client.Options().Addr, threadload.Running, slots, evidence), nil
 }

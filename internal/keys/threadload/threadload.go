@@ -60,6 +60,8 @@ type Counter struct {
 	fixed   bool
 	tallies []*Tally
 	stored  []Node
+
+	preferred keythread.Rule // guarded by mu
 }
 
 // Add adds a server with its slots, unless it is there already, and returns it.
@@ -89,6 +91,13 @@ func (c *Counter) Find(name string) *Server {
 func (c *Counter) Fix() {
 	c.Route()
 	c.fixed = len(c.servers) > 0
+}
+
+// Prefer makes a rule the likeliest on the supposed servers that leave a choice.
+func (c *Counter) Prefer(rule keythread.Rule) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.preferred = rule
 }
 
 // Fixed reports whether Fix has chosen the servers. c may be nil.
@@ -261,6 +270,9 @@ func (c *Counter) node(s *Server) Node {
 	if !known {
 		return n
 	}
+	if m := (keythread.Mapping{Threads: best.Threads, Rule: c.preferred}); s.source == Supposed && slices.Contains(s.counted, m) {
+		best = m
+	}
 	under := func(m keythread.Mapping) []Load { return all.computed[slices.Index(s.counted, m)] }
 	differs := func(m keythread.Mapping) bool { return !slices.Equal(under(m), under(best)) }
 	n.Rule = best.Rule
@@ -268,7 +280,7 @@ func (c *Counter) node(s *Server) Node {
 	n.Loads = slices.Clone(under(best))
 	addLoads(n.Loads, all.told)
 	byTag := keythread.Mapping{Threads: best.Threads, Rule: keythread.ByTag}
-	if s.source == Supposed && slices.Index(s.counted, byTag) > 0 {
+	if s.source == Supposed && best.Rule == keythread.ByKey && slices.Contains(s.counted, byTag) {
 		n.ByTag = under(byTag)
 	}
 	return n
