@@ -73,7 +73,7 @@ func (f file) check(ctx context.Context, in *os.File) error {
 		return errors.New("too short for an RDB file")
 	}
 	if _, _, ok := rdb.Magic(head); !ok {
-		return errors.New("no RDB file: it begins with neither REDIS nor VALKEY and a version")
+		return errors.New("no RDB file: it begins with neither REDIS nor VALKEY and a version; if it is compressed, unpack it first")
 	}
 	const sumBytes = 8
 	sum := rdb.CRC64(0, head)

@@ -44,7 +44,8 @@ func (p *Plan) Outcome(now *slot.Topology) (*slot.Topology, error) {
 				ErrOtherCluster, m.Slot)
 		case index[m.To] == notFound:
 			return nil, fmt.Errorf("%w: no primary without slots is there for node %d of the plan; add the new nodes first "+
-				"(redis-cli --cluster add-node), and give the cluster a few seconds to hear of them", ErrOtherCluster, m.To)
+				"(redis-cli --cluster add-node; on Dragonfly, list them in the configuration with empty slot_ranges), "+
+				"and give the cluster a few seconds to hear of them", ErrOtherCluster, m.To)
 		}
 		after.SetOwner(m.Slot, index[m.To])
 	}

@@ -190,7 +190,7 @@ Once it has FINISHED, its destination takes the writes: push the configuration t
 done
 [ "$LEFT" -eq 0 ] || twice=$(claimed_twice)
 [ -z "${twice:-}" ] || fail "$twice: one of them has missed a configuration.
-A node deletes the keys of the slots that a configuration takes from it, so none is pushed. Compare CLUSTER NODES on all nodes, and push the right one to those that missed it."
+A node deletes the keys of the slots that a configuration takes from it, so none is pushed. Compare CLUSTER NODES on all nodes, and push the right one to those that missed it. The slots of a FINISHED migration (DFLYCLUSTER SLOT-MIGRATION-STATUS) belong to its destination."
 if [ "$LEFT" -gt 0 ]; then
 	trap leave EXIT
 	trap 'exit 130' INT

@@ -38,7 +38,7 @@ func (r *Report) addNotices(s *keyset.Summary, findings notice.List) {
 func productNotices(s *keyset.Summary) (found notice.List) {
 	if product := report.Unmodelled(s.Inputs); product != "" {
 		found.Addf(report.OtherModel, "This model is not %[1]s's: it counts the tables, slots and headroom of Redis and Valkey, so %[1]s may need "+
-			"much less or more. To size %[1]s, copy the keys into one with loadgen copy, and read its memory.", product)
+			"much less or more. To size %[1]s, read used_memory on one that holds the keys; loadgen copy fills one.", product)
 	}
 	return found
 }
