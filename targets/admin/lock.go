@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/sha1"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -83,6 +84,9 @@ return false`
 if held and string.sub(held, 1, #ARGV[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end
 return 0`
 )
+
+// LockScript returns the SHA-1 by which a server knows the script that renews a lock.
+func LockScript() string { return fmt.Sprintf("%x", sha1.Sum([]byte(setLock))) }
 
 // ErrLockLost is the cause of a context that ended because the lock was lost.
 var ErrLockLost = errors.New("the lock was lost")

@@ -160,3 +160,13 @@ func TestRemediesFollowFromTheEvidence(t *testing.T) {
 		}
 	}
 }
+
+func TestAStallCountsUnderOneCause(t *testing.T) {
+	blocks := []block{{at: time.Second, length: 900 * ms, cpu: 0.5, logged: keysBlock.logged}, {at: 5 * time.Second, length: 200 * ms}}
+	for stops, want := range []string{"lengthened 1 stall", "while it hardly ran"} {
+		c := scenario{nodes: []*model{{blocks: blocks[:1+stops]}}, perSec: 1000}.diagnose(rand.New(rand.NewPCG(1, 1))).Causes
+		if len(c) != 2 || c[1].Stalls != stops || c[1].LongestMillis > 201 || !strings.Contains(c[1].Text, want) {
+			t.Errorf("%d stops: causes %+v, want %q", stops, c, want)
+		}
+	}
+}

@@ -70,7 +70,7 @@ func (n *node) senderOf(command, key string) string {
 		return results.OwnClient
 	case key != "" && !strings.Contains(key, load.Prefix) && !load.Open:
 		return results.OtherClient
-	case !sends && (load.Open || isOneOf(command, "PING", "INFO", "TIME", "SLOWLOG", "LATENCY", "COMMANDLOG", "CLUSTER", "HELLO")):
+	case !sends && (load.Open || isOneOf(command, "PING", "INFO", "TIME", "SLOWLOG", "LATENCY", "COMMANDLOG", "CLUSTER", "DFLYCLUSTER", "HELLO")):
 		return "" // slotbench sends these besides any load
 	case !sends:
 		return results.OtherClient

@@ -113,6 +113,7 @@ func (l *nodeLog) add(zero time.Time, a inspect.Activity) {
 	l.followIDs(entries, isFirst)
 	if l.traits.KeysByThread {
 		entries = slices.DeleteFunc(entries, isOwnWait)
+		a.Scripts = slices.DeleteFunc(a.Scripts, func(c inspect.ScriptCalls) bool { return renewsLock(c.Script) })
 	}
 	l.keep(entries, isFirst)
 	var forkTook time.Duration
@@ -121,7 +122,7 @@ func (l *nodeLog) add(zero time.Time, a inspect.Activity) {
 	}
 	if l.kept < maxEntries {
 		r.pieces = piecesOf(entries, forkTook)
-		r.addScripts(a.Scripts)
+		r.addScripts(a.Scripts, l.latest.Scripts)
 		r.large = slices.Concat(a.Entries[inspect.SourceLargeRequests], a.Entries[inspect.SourceLargeReplies])
 		r.large = r.large[:min(len(r.large), several)]
 		l.kept += len(r.pieces) + len(r.large)

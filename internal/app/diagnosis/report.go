@@ -30,21 +30,22 @@ func (f *finding) group() groupKey {
 
 // group sums up one cause.
 type group struct {
-	key      groupKey
-	stalls   []*stall
-	slow     float64 // requests from the threshold on
-	requests float64 // that stood out
-	waited   float64
-	byNode   map[*node]float64    // the waiting
-	findings map[*finding]float64 // the waiting
-	certain  bool                 // it is a cause whatever the requests felt
-	incident bool
+	key        groupKey
+	stalls     []*stall // of which it is the first cause
+	lengthened []*stall // of which it is the second
+	slow       float64  // requests from the threshold on
+	requests   float64  // that stood out
+	waited     float64
+	byNode     map[*node]float64    // the waiting
+	findings   map[*finding]float64 // the waiting
+	certain    bool                 // it is a cause whatever the requests felt
+	incident   bool
 }
 
-// isNotable reports whether a cause is named. A few short waits can fit one by chance.
-func (g *group) isNotable() bool {
+// areNotable reports whether some of its stalls make a cause. A few short ones can fit it by chance.
+func (g *group) areNotable(some []*stall) bool {
 	stalled := map[*node]time.Duration{}
-	for _, s := range g.stalls {
+	for _, s := range some {
 		f := s.cause
 		if f.group() != g.key {
 			f = s.also
@@ -58,12 +59,17 @@ func (g *group) isNotable() bool {
 			return true
 		}
 	}
+	return false
+}
+
+// isNotable reports whether a cause is named.
+func (g *group) isNotable() bool {
 	for f := range g.findings {
 		if f.longest > 0 && g.requests >= several {
 			return true
 		}
 	}
-	return g.certain
+	return g.certain || g.areNotable(slices.Concat(g.stalls, g.lengthened))
 }
 
 // report sums up the requests that stood out, the stalls and the accounts.
@@ -88,7 +94,7 @@ func (t *measurement) report(requests []delayed) *results.Diagnosis {
 	for _, n := range t.nodes {
 		found = append(found, n.stalls...)
 		if len(n.totals) > 0 && n.total.grown[elapsed] > 0 {
-			a := n.account(n.total)
+			a := n.account(n.accounted())
 			a.Node = n.addr
 			d.Accounts = append(d.Accounts, *a)
 		}
@@ -122,7 +128,7 @@ func (t *measurement) groups(requests []delayed, threshold time.Duration) (group
 			g.stalls = append(g.stalls, s)
 			if s.also != nil {
 				g = add(s.also, n, float64(s.Length()))
-				g.stalls = append(g.stalls, s)
+				g.lengthened = append(g.lengthened, s)
 			}
 		}
 		for i := range n.readings {
@@ -164,6 +170,12 @@ func heaviest[K comparable](weights map[K]float64, name func(K) string) K {
 }
 
 func (t *measurement) describe(g *group, all group) results.LatencyCause {
+	onlyLengthened := len(g.lengthened) > 0 && !g.areNotable(g.stalls)
+	if !onlyLengthened {
+		for _, s := range g.lengthened {
+			delete(g.findings, s.also)
+		}
+	}
 	f := heaviest(g.findings, func(f *finding) string { return f.evidence + f.how })
 	c := results.LatencyCause{
 		Kind: f.kind, Command: f.command, Key: f.key, Client: f.client, ClientAddr: f.clientAddr,
@@ -193,6 +205,8 @@ func (t *measurement) describe(g *group, all group) results.LatencyCause {
 		c.Text = where + " was slow while " + f.how
 	case f.longest > 0:
 		c.Text = fmt.Sprintf("slow periods of %s, in which %s", where, f.how)
+	case onlyLengthened:
+		c.Text = fmt.Sprintf("a lack of CPU time on %s, which lengthened %s with another cause", where, human.Counted(len(g.lengthened), "stall"))
 	default:
 		c.Text = fmt.Sprintf("%s of %s, %s, while %s", human.Counted(len(lengths), "stall"), where, lengthsText(lengths), f.how)
 	}

@@ -36,8 +36,9 @@ type item struct {
 	commands []use
 	offCPU   bool // it may take its time without using the CPU
 	// habit is how often it was slow, or 0 if it may merely have been running when the process stopped.
-	habit int64
-	exact bool // took is its length, and not the sum of several turns
+	habit  int64
+	exact  bool // took is its length, and not the sum of several turns
+	recurs bool // it has held a thread for about as long more than once, which stops of the process do not explain
 }
 
 // explain splits the stall into what the node has timed, further CPU time, and the rest. The
@@ -95,7 +96,7 @@ func (s *stall) explainTimed(it *item) {
 	if it.habit > 0 {
 		own = max(cpu.extra, scale(it.took, cpu.share))
 	}
-	worked = worked || own >= notableStall
+	worked = worked || own >= notableStall || it.recurs
 	stopped := starved(it.finding, it.took)
 	switch {
 	case worked && 1-cpu.most >= largeShare:

@@ -17,14 +17,20 @@ import (
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/targets/admin"
 )
 
 // ProbePrefix begins the names of the absent keys that are read to reach each thread.
 const ProbePrefix = "slotbench-probe-"
 
-// isOwnWait reports whether an entry of the slow log is a probe or a reading. These wait for all threads.
+// isOwnWait reports whether an entry of the slow log is a probe, a reading or the renewal of a lock.
+// These are slow only because they wait.
 func isOwnWait(e inspect.LogEntry) bool {
-	return isReading(e.Command) || strings.HasPrefix(e.Key, ProbePrefix)
+	return isReading(e.Command) || strings.HasPrefix(e.Key, ProbePrefix) || renewsLock(e.Script)
+}
+
+func renewsLock(script string) bool {
+	return script != "" && strings.HasPrefix(admin.LockScript(), script)
 }
 
 func isReading(command string) bool {
@@ -50,8 +56,14 @@ func (t *tally) sumThreads(busy time.Duration) {
 	t.grown[ordinaryTime] = int64(busy)
 }
 
-// addScripts adds the long calls of scripts that the slow log lacks to the reading's pieces.
-func (r *reading) addScripts(scripts []inspect.ScriptCalls) {
+// addScripts adds the long calls of scripts that the slow log lacks to the reading's pieces. It drops the
+// entries that time only the end of such a call, which the previous reading may have counted.
+func (r *reading) addScripts(scripts, previous []inspect.ScriptCalls) {
+	for _, c := range slices.Concat(scripts, previous) {
+		r.pieces = slices.DeleteFunc(r.pieces, func(p *piece) bool {
+			return p.Script == c.Script && len(c.Longest) > 0 && !isMost(p.took, slices.Min(c.Longest))
+		})
+	}
 	logged := r.pieces
 	for _, c := range scripts {
 		for _, took := range c.Longest {
@@ -77,6 +89,37 @@ func (n *node) isHeavy(e inspect.LogEntry, took time.Duration) bool {
 	u := n.callsOf(e)
 	all := took * time.Duration(u.calls)
 	return mayHoldThread(e) && isLarge(u.took, all) && (waitsOffCPU(e.Command) || priceRange*n.total.time(busyTime) >= all)
+}
+
+// recurs reports whether a command took a large part of some time in more than one interval. On a
+// busy host that is its only trace: it gets no more CPU time than the requests that it keeps waiting.
+func (n *node) recurs(e inspect.LogEntry, took time.Duration) bool {
+	alike := func(p *piece) bool { return p.Command == e.Command && p.Script == e.Script && isLarge(p.took, took) }
+	intervals := 0
+	for _, r := range window(n.readings).inner() {
+		if slices.ContainsFunc(r.pieces, alike) || (n.logged[loggedKey{command: e.Command}] == 0 && isLarge(useOf(r.commands, e.Command).mean(), took)) {
+			intervals++
+		}
+	}
+	return intervals > 1
+}
+
+// accounted returns the tally for the account of the whole measurement. Where keys belong to threads, it
+// lacks the readings, whose time is their wait for other commands, and has the whole time of the scripts.
+func (n *node) accounted() *tally {
+	if !n.traits.KeysByThread {
+		return n.total
+	}
+	took := func(u use) time.Duration { return u.took }
+	t := *n.total
+	t.commands = slices.DeleteFunc(slices.Clone(t.commands), func(u use) bool { return isReading(u.name) })
+	counted := slices.DeleteFunc(slices.Clone(t.commands), func(u use) bool { return !isScript(u.name) })
+	t.grown[commandTime] = int64(unnested(t.commands, took))
+	if lacking := lists.SumOf(n.scripts, took) - lists.SumOf(counted, took); lacking > 0 {
+		t.commands = addUses(t.commands, use{name: cmp.Or(mostTime(counted).name, "EVAL"), took: lacking})
+		t.grown[commandTime] += int64(lacking)
+	}
+	return &t
 }
 
 // withThreadStalls adds the long waits of single requests to the silences of the whole node. Of
@@ -133,7 +176,7 @@ func (s *stall) timedHolder() *item {
 	for _, u := range s.around.commands { // those that waited may have pushed it out of the log
 		if e := (inspect.LogEntry{Command: u.name}); s.Length() >= longStall && s.fits(u.mean()) && s.node.isHeavy(e, u.mean()) {
 			return &item{finding: s.ranCommand(e, useText(u)), took: u.mean(), commands: []use{{name: u.name, took: u.mean()}},
-				offCPU: waitsOffCPU(u.name), habit: s.node.callsOf(e).calls}
+				offCPU: waitsOffCPU(u.name), habit: s.node.callsOf(e).calls, recurs: s.node.recurs(e, u.mean())}
 		}
 	}
 	for _, p := range calls {
@@ -162,7 +205,8 @@ func (s *stall) heldBy(p *piece, habit int64) *item {
 		f.how += ", with all keys locked"
 		f.remedy = "let the script declare its keys, and run it without allow-undeclared-keys, which locks all keys of all threads"
 	}
-	return &item{finding: f, took: p.took, commands: []use{{name: p.Command, took: p.took}}, offCPU: waitsOffCPU(p.Command), habit: habit, exact: true}
+	return &item{finding: f, took: p.took, commands: []use{{name: p.Command, took: p.took}}, offCPU: waitsOffCPU(p.Command), habit: habit, exact: true,
+		recurs: habit > 0 && s.node.recurs(p.LogEntry, p.took)}
 }
 
 // lockedAll reports whether a script has locked all keys: its entry says so, or the node counted

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/results"
+	"slotbench/targets/admin"
 )
 
 // TestStallsOfOneThread lets three of four threads answer throughout. The commands that wait
@@ -30,6 +31,10 @@ func TestStallsOfOneThread(t *testing.T) {
 		"one of the crowd": {block: block{cpu: 1, logged: inspect.LogEntry{Command: "HGETALL"}}},
 		"untimed work":     {block: block{cpu: 1}},
 		"stopped":          {want: "no CPU"},
+		"starved script":   {block: block{cpu: modelShare, script: "a8b6b88c"}, want: "EVAL, no CPU"},
+		"starved command":  {block: block{cpu: modelShare, logged: inspect.LogEntry{Command: "SUNIONSTORE"}}, want: "SUNIONSTORE, no CPU"},
+		"own reading":      {block: block{cpu: 1, logged: inspect.LogEntry{Command: "SLOWLOG GET"}}},
+		"own lock":         {block: block{cpu: 1, script: admin.LockScript()[:8]}},
 		"perhaps paused":   {block: block{logged: inspect.LogEntry{Command: "CLIENT"}}},
 	} {
 		random := rand.New(rand.NewPCG(1, 1))
@@ -69,5 +74,31 @@ func TestEachThreadCountsItsOwnIDs(t *testing.T) {
 	}
 	if len(l.slowLog) != 4 || l.missed != 2 {
 		t.Errorf("kept %v, and missed %d; want all but the probe, and the ids 4 and 8 missed", l.slowLog, l.missed)
+	}
+}
+
+func TestOneStopWithinACommandIsNoCPU(t *testing.T) {
+	m := &model{threads: 4, blocks: []block{{at: time.Second, length: 300 * ms, logged: keysBlock.logged}}}
+	d := scenario{nodes: []*model{m}, perSec: 300}.diagnose(rand.New(rand.NewPCG(1, 1)))
+	if got := strings.Join(kindsOf(d), " "); got != results.CauseFrozen {
+		t.Errorf("causes %+v", d.Causes)
+	}
+}
+
+func TestAccountHasScriptsAndNoReadings(t *testing.T) {
+	m := &model{threads: 4, blocks: []block{{at: time.Second, length: time.Second, cpu: 1, script: "a8b6b88c", waiting: []string{"SLOWLOG", "INFO"}}}}
+	a := scenario{nodes: []*model{m}, perSec: 100}.diagnose(rand.New(rand.NewPCG(1, 1))).Accounts[0]
+	if len(a.Commands) != 2 || a.Commands[0].Command != "EVAL" || a.Commands[0].Seconds != 1 || int(*a.CommandSeconds) != 1 {
+		t.Errorf("%.2f s in %+v, want 1 s of EVAL, and GET", *a.CommandSeconds, a.Commands)
+	}
+}
+
+func TestEndOfAScriptIsNoSecondCall(t *testing.T) {
+	call := []inspect.ScriptCalls{{Script: "a8b6b88c", Calls: 1, Longest: []time.Duration{445 * ms}}}
+	for want, scripts := range [][2][]inspect.ScriptCalls{{nil, call}, {call, nil}} {
+		r := reading{pieces: []*piece{{LogEntry: inspect.LogEntry{Command: "EVALSHA", Script: "a8b6b88c"}, took: 31 * ms}}}
+		if r.addScripts(scripts[0], scripts[1]); len(r.pieces) != want {
+			t.Errorf("%d pieces, want %d", len(r.pieces), want)
+		}
 	}
 }
