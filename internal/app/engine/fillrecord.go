@@ -206,6 +206,9 @@ func (e *engine) fillSlots(m *measurement) {
 	if e.Mover != nil { // a balancer keeps its lock there, and sends its probes there
 		touched = append(touched, admin.LockSlot())
 	}
+	for _, key := range e.locks.Keys() { // the run renews them besides its load
+		touched = append(touched, slot.Of([]byte(key))%slot.Slot(e.target.Topology.Count()))
+	}
 	agreement, apart, notices := e.metrics.CompareAccounts(&m.Measurement, e.whyIncomparable(), touched)
 	rec.Skew.Accounts = agreement
 	if apart != nil {

@@ -68,6 +68,9 @@ func (e *engine) measure(ctx context.Context) error {
 		return err
 	}
 	defer m.runner.Close()
+	if err := m.Before.ReadSlots(ctx, e.target); err != nil {
+		return fmt.Errorf("before the measurement: %w", err)
+	}
 	m.causes = e.watchCauses(ctx)
 	defer m.causes.Close()
 	intervals := e.logIntervals(m)
@@ -228,7 +231,9 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement) {
 		m.Topology = topology
 	}
 	m.After.Overhead = e.overhead(m)
-	m.AfterErr = m.After.ReadNodes(asking, e.target)
+	if m.AfterErr = m.After.ReadNodes(asking, e.target); m.AfterErr == nil {
+		m.AfterErr = m.After.ReadSlots(asking, e.target)
+	}
 	if m.AfterErr != nil {
 		e.nodes.ExcuseEmptied()
 	}

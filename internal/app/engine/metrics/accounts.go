@@ -34,7 +34,8 @@ func maxNotFound(op workloads.Operation, sent results.Operation) int64 {
 // if the target does not count by slot, or if whyNot says why they must differ.
 //
 // leftOut holds the slots that were scheduled to migrate. In these slots, two nodes
-// each counted a part of the operations, and the pause probe sent requests too.
+// each counted a part of the operations, and the pause probe sent requests too. It also
+// holds the slots of the run's locks.
 func (r Run) CompareAccounts(m *Measurement, whyNot string, leftOut []slot.Slot,
 ) (a *results.Agreement, apart []results.SlotDifference, notices notice.List) {
 	if m.Before.Slots == nil || m.After.Slots == nil {

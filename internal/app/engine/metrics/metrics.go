@@ -29,8 +29,15 @@ type Snapshot struct {
 
 // ReadNodes reads the statistics of the nodes.
 func (s *Snapshot) ReadNodes(ctx context.Context, target targetstate.Target) (err error) {
-	if s.Nodes, err = target.Cluster.Stats(ctx); err != nil || !target.About.Can.SlotStats {
-		return err
+	s.Nodes, err = target.Cluster.Stats(ctx)
+	return err
+}
+
+// ReadSlots reads the statistics by slot, if the target has any. That can keep a node busy
+// for seconds, so it does not belong between two readings of the nodes.
+func (s *Snapshot) ReadSlots(ctx context.Context, target targetstate.Target) (err error) {
+	if !target.About.Can.SlotStats {
+		return nil
 	}
 	if s.Slots, err = target.Cluster.SlotStats(ctx); errors.Is(err, targets.ErrUnsupported) {
 		return nil
