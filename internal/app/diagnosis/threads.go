@@ -174,7 +174,10 @@ func (s *stall) timedHolder() *item {
 		return s.heldBy(calls[i], s.node.callsOf(calls[i].LogEntry).calls)
 	}
 	for _, u := range s.around.commands { // those that waited may have pushed it out of the log
-		if e := (inspect.LogEntry{Command: u.name}); s.Length() >= longStall && s.fits(u.mean()) && s.node.isHeavy(e, u.mean()) {
+		if isScript(u.name) && len(s.node.scripts) > 0 { // u times only their ends
+			continue
+		}
+		if e := (inspect.LogEntry{Command: u.name}); s.Length() >= longStall && s.fits(u.mean()) && s.node.isHeavy(e, u.mean()) && s.takeCall(u.name) {
 			return &item{finding: s.ranCommand(e, useText(u)), took: u.mean(), commands: []use{{name: u.name, took: u.mean()}},
 				offCPU: waitsOffCPU(u.name), habit: s.node.callsOf(e).calls, recurs: s.node.recurs(e, u.mean())}
 		}
@@ -193,6 +196,15 @@ func (s *stall) timedHolder() *item {
 		}
 	}
 	return nil
+}
+
+// takeCall reports whether the window has a call of a command that explains no stall yet, and takes it.
+func (s *stall) takeCall(command string) bool {
+	r := lists.Find(s.window.inner(), func(r *reading) bool { return useOf(r.commands, command).calls > useOf(r.spent, command).calls })
+	if r != nil {
+		r.spent = addUses(r.spent, use{name: command, calls: 1})
+	}
+	return r != nil
 }
 
 // heldBy blames a piece. habit is as in item.

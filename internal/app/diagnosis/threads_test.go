@@ -85,6 +85,15 @@ func TestOneStopWithinACommandIsNoCPU(t *testing.T) {
 	}
 }
 
+func TestOneCallExplainsOneStall(t *testing.T) {
+	blocks := []block{{at: 850 * ms, length: 160 * ms, cpu: 1, logged: keysBlock.logged}, {at: 1030 * ms, length: 140 * ms}}
+	m := &model{threads: 4, blocks: blocks, lacks: []string{"slowlog"}}
+	d := scenario{nodes: []*model{m}, perSec: 1000}.diagnose(rand.New(rand.NewPCG(1, 1)))
+	if len(d.Stalls) != 2 || d.Stalls[0].Label != "KEYS" || d.Stalls[1].Label == "KEYS" {
+		t.Errorf("stalls %+v, want KEYS for the first only", d.Stalls)
+	}
+}
+
 func TestAccountHasScriptsAndNoReadings(t *testing.T) {
 	m := &model{threads: 4, blocks: []block{{at: time.Second, length: time.Second, cpu: 1, script: "a8b6b88c", waiting: []string{"SLOWLOG", "INFO"}}}}
 	a := scenario{nodes: []*model{m}, perSec: 100}.diagnose(rand.New(rand.NewPCG(1, 1))).Accounts[0]
