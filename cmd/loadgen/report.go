@@ -111,30 +111,38 @@ func checkOut(out string, own experiment.Reader) error {
 	return app.Usagef("--out %s holds a run or another kind of experiment, whose report would be replaced: choose another folder", out)
 }
 
-// withoutExperiments leaves out the experiments that a pattern such as runs/* has matched
-// besides runs, and says so.
+// withoutExperiments leaves out the experiments and folders of runs that a pattern such as
+// runs/* has matched besides runs, and says so.
 func withoutExperiments(p *program, paths []string) (runs []string) {
-	if !slices.ContainsFunc(paths, func(path string) bool { return readerOf(path) == nil }) {
+	if !slices.ContainsFunc(paths, func(path string) bool { return readerOf(path) == nil && !holdsRuns(path) }) {
 		return paths
 	}
 	for _, path := range paths {
-		if readerOf(path) == nil {
-			runs = append(runs, path)
-		} else {
+		switch {
+		case readerOf(path) != nil:
 			p.progress.Note(human.Clean(path) + " holds an experiment, and is left out: name it alone for its report")
+		case holdsRuns(path):
+			p.progress.Note(human.Clean(path + " is a folder of runs, and is left out: add " + filepath.Join(path, "*")))
+		default:
+			runs = append(runs, path)
 		}
 	}
 	return runs
 }
 
+// holdsRuns reports whether a folder is no run, but has runs in its subfolders.
+func holdsRuns(path string) bool {
+	below, _ := fs.Glob(os.DirFS(path), "*/"+results.RunFile) // the pattern is valid
+	return len(below) > 0 && !rundir.IsFile(filepath.Join(path, results.RunFile))
+}
+
 // checkRuns returns an error for a folder that holds several runs instead of one.
 func checkRuns(paths []string) error {
 	for _, path := range paths {
-		below, _ := fs.Glob(os.DirFS(path), "*/"+results.RunFile) // the pattern is valid
 		switch {
 		case readerOf(path) != nil:
 			return app.Usagef("%s holds an experiment, not a run: name it alone, or leave it out", path)
-		case len(below) > 0 && !rundir.IsFile(filepath.Join(path, results.RunFile)):
+		case holdsRuns(path):
 			return app.Usagef("%s is a folder of runs: name them, as in %s", path, filepath.Join(path, "*"))
 		}
 	}

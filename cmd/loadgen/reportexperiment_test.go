@@ -55,7 +55,7 @@ families: [{name: slot, key: "m:%d:%[slot]s", slots: "350 350", share: 700}, {na
 		t.Fatal(err)
 	}
 	var rows, said strings.Builder
-	code := execute(strings.Fields("report o nights/1 --format csv-summary"), &rows, &said)
+	code := execute(strings.Fields("report o nights nights/1 --format csv-summary"), &rows, &said)
 	if code != exitOK || strings.Count(rows.String(), "\n") != 2 || !strings.Contains(said.String(), "o holds an experiment") {
 		t.Errorf("exit %d; want the run's row, and a word on the experiment:\n%s%s", code, &rows, &said)
 	}
