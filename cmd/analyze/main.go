@@ -133,7 +133,8 @@ const rootExamples = `  analyze keys dump.rdb                         # what fil
   analyze latency redis://HOST:PORT             # why is it slow?
   analyze cache redis://HOST:PORT --monitor 1m  # would a larger cache help?
   analyze size dump.rdb --node-memory 13gb      # how many nodes do I need?
-  analyze balance redis://HOST:PORT             # which slots should move?`
+  analyze balance redis://HOST:PORT             # which slots should move?
+  analyze plan redis://HOST:PORT --emit plan    # the same, as a plan file`
 
 // shortHelp chooses what --help lists.
 var shortHelp = cli.Help{
