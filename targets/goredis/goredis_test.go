@@ -101,7 +101,7 @@ func mixed(i uint64) []string {
 }
 
 func closed(connections, pipeline int, requests int64, make func(uint64) []string, b *outcomeLog) request.Load {
-	load := request.Load{Connections: connections, Pipeline: pipeline, Requests: requests, Sink: b}
+	load := request.Load{Connections: connections, Pipeline: pipeline, Requests: requests, DrainNanos: int64(suite.Timeout), Sink: b}
 	for range connections {
 		load.Streams = append(load.Streams, request.Stream{Source: &script{make: make}})
 	}
@@ -163,7 +163,7 @@ func TestOpenLoop(t *testing.T) {
 	c := redistest.Launch(t, 1)
 	d := driver(t, c, Options{})
 	b := &outcomeLog{}
-	load := request.Load{Connections: 4, Pipeline: 1, Nanos: 400e6, Sink: b}
+	load := request.Load{Connections: 4, Pipeline: 1, Nanos: 400e6, DrainNanos: int64(suite.Timeout), Sink: b}
 	for i := range 3 {
 		load.Streams = append(load.Streams, request.Stream{Source: &script{make: mixed}, Schedule: &every{int64(i), 1e6}})
 	}
