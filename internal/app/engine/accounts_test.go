@@ -5,6 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
@@ -14,7 +15,7 @@ import (
 // many keys in each slot as the client wrote.
 func TestPlacedKeysAgree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		plan, _ := fakePlan(t, newFakeCluster(3, true))
+		plan, _ := fakePlan(t, fake.NewCluster(3, true))
 		rec := mustRun(t, t.Context(), plan)
 		if rec.Accounts == nil || rec.Accounts.Keys == nil {
 			t.Fatal("the keys were not compared")
@@ -31,13 +32,13 @@ func TestPlacedKeysAgree(t *testing.T) {
 func TestPlacedKeysDiffer(t *testing.T) {
 	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, true)
+		c := fake.NewCluster(3, true)
 		plan, d := fakePlan(t, c)
 		foreign := 0
-		d.begins = func(request.Load) {
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			c.data[c.topology.Owner(slot.Of([]byte("foreign")))]["foreign"] = "x"
+		d.Begins = func(request.Load) {
+			c.Lock()
+			defer c.Unlock()
+			c.Data[c.Owners.Owner(slot.Of([]byte("foreign")))]["foreign"] = "x"
 			foreign++
 		}
 		rec := mustRun(t, t.Context(), plan)

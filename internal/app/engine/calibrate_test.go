@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/base/suite"
 	"slotbench/results"
 )
@@ -57,8 +58,8 @@ func TestCalibrated(t *testing.T) {
 func TestRunUsesItsCalibration(t *testing.T) {
 	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
-		plan, driver := fakePlan(t, newFakeCluster(3, true))
-		driver.busyShare = 0.8 // an idle worker would contradict the calibration
+		plan, driver := fakePlan(t, fake.NewCluster(3, true))
+		driver.BusyShare = 0.8 // an idle worker would contradict the calibration
 		plan.Rate, plan.Migrate = 2000, 0
 		plan.Calibration = func(own *results.CalibrationFile) (*results.CalibrationFile, string) {
 			c := *own
@@ -80,7 +81,7 @@ func TestRunUsesItsCalibration(t *testing.T) {
 func TestCalibrate(t *testing.T) {
 	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
-		plan, _ := fakePlan(t, newFakeCluster(3, true))
+		plan, _ := fakePlan(t, fake.NewCluster(3, true))
 		s, err := Open(t.Context(), *plan, false)
 		if err != nil {
 			t.Fatal(err)

@@ -7,16 +7,17 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/targets"
 )
 
-// counting is a fakeCluster whose first node counts every second request. Its
+// counting is a fake.Cluster whose first node counts every second request. Its
 // replica, if it has one, counts the others. It cannot fail over.
 type counting struct {
-	*fakeCluster
+	*fake.Cluster
 	replicas        int
 	requests, asked atomic.Int64
 }
@@ -24,7 +25,7 @@ type counting struct {
 func (c *counting) commands() int64 { return c.requests.Load()/2 + c.asked.Add(1) }
 
 func (c *counting) Stats(ctx context.Context) ([]targets.NodeStats, error) {
-	stats, err := c.fakeCluster.Stats(ctx)
+	stats, err := c.Cluster.Stats(ctx)
 	for i := range stats {
 		stats[i].Commands = c.asked.Add(1)
 	}
@@ -56,14 +57,14 @@ func TestServersCountTooFewCommands(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				cluster := &counting{fakeCluster: newFakeCluster(2, true), replicas: c.replicas}
-				plan, driver := fakePlan(t, cluster.fakeCluster)
+				cluster := &counting{Cluster: fake.NewCluster(2, true), replicas: c.replicas}
+				plan, driver := fakePlan(t, cluster.Cluster)
 				plan.Cluster = cluster
 				plan.Rate = 500
 				plan.Migrate = 0
 				plan.LibraryOptions = c.options
 				plan.Events = parseEvents(t, c.events...)
-				driver.fail = func(*request.Request) string {
+				driver.Fail = func(*request.Request) string {
 					cluster.requests.Add(1)
 					return ""
 				}

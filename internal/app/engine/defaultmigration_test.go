@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"slotbench/internal/app/engine/fake"
 )
 
 // TestDefaultMigrationGivesAP99 plants the time of a slot's move, on slow and fast machines.
@@ -23,10 +25,10 @@ func TestDefaultMigrationGivesAP99(t *testing.T) {
 		"given rate":         {4000, time.Millisecond, 500, false, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			cluster := newFakeCluster(3, true)
-			cluster.moveTook = c.move
+			cluster := fake.NewCluster(3, true)
+			cluster.MoveTook = c.move
 			plan, driver := fakePlan(t, cluster)
-			driver.service = time.Second / time.Duration(c.peak)
+			driver.Service = time.Second / time.Duration(c.peak)
 			plan.Rate = c.rate
 			plan.Duration = DefaultDuration
 			plan.MigrateForP99 = true

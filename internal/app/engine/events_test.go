@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/timeline"
@@ -34,7 +35,7 @@ func parseEvents(t *testing.T, texts ...string) []timeline.Event {
 
 // eventPlan returns the plan of a run with the given events. The run lasts two
 // seconds and sends 2000 requests a second.
-func eventPlan(t *testing.T, c *fakeCluster, texts ...string) *Plan {
+func eventPlan(t *testing.T, c *fake.Cluster, texts ...string) *Plan {
 	plan, _ := fakePlan(t, c)
 	plan.Rate, plan.Migrate, plan.Warmup, plan.Events = 2000, 0, 0, parseEvents(t, texts...)
 	return plan
@@ -43,7 +44,7 @@ func eventPlan(t *testing.T, c *fakeCluster, texts ...string) *Plan {
 func TestKilledNodeComesBack(t *testing.T) {
 	suite.Race(t)
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, true)
+		c := fake.NewCluster(3, true)
 		plan := eventPlan(t, c, "at=500ms kill node=1 for=400ms")
 		rec := mustRun(t, t.Context(), plan)
 		if rec.Partial != "" || rec.Verdict.Status == results.Errors {
@@ -74,18 +75,18 @@ func TestKilledNodeComesBack(t *testing.T) {
 // TestStartWaitsForTheKill starts a node while its process is still ending.
 func TestStartWaitsForTheKill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, true)
-		c.signalTook = 300 * time.Millisecond
+		c := fake.NewCluster(3, true)
+		c.SignalTook = 300 * time.Millisecond
 		rec := mustRun(t, t.Context(), eventPlan(t, c, "at=500ms kill node=1", "at=600ms start node=1"))
-		if start := rec.Events[1]; start.Outcome != results.EventDone || start.AtSeconds < 0.75 || c.dead[1] {
-			t.Errorf("want a start after the kill has ended at 0.8 s; got %+v, and the cluster's log %q", start, c.log)
+		if start := rec.Events[1]; start.Outcome != results.EventDone || start.AtSeconds < 0.75 || c.Dead[1] {
+			t.Errorf("want a start after the kill has ended at 0.8 s; got %+v, and the cluster's log %q", start, c.Log)
 		}
 	})
 }
 
 func TestKilledNodeStaysAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, true)
+		c := fake.NewCluster(3, true)
 		rec := mustRun(t, t.Context(), eventPlan(t, c, "at=1s kill node=1"))
 		e := rec.Events[0]
 		if rec.Partial != "" || e.After != nil || e.During.Errors == 0 || e.Seconds < 0.9 || e.Seconds > 1.1 {
@@ -101,7 +102,7 @@ func TestKilledNodeStaysAway(t *testing.T) {
 // it. No write may be lost.
 func TestNodeJoinsAndLeaves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(2, true)
+		c := fake.NewCluster(2, true)
 		plan := eventPlan(t, c, "at=200ms add-node", "at=300ms migrate slots=150 to=2", "at=700ms stop node=0 for=100ms",
 			"at=1s migrate slots=all from=2 to=all", "at=1500ms remove-node node=2", "at=1600ms command node=0 run='CONFIG SET a b'")
 		rec := mustRun(t, t.Context(), plan)
@@ -116,12 +117,12 @@ func TestNodeJoinsAndLeaves(t *testing.T) {
 		if m := rec.Migrations; m[0].Slots != 150 || m[1].Slots != 150 {
 			t.Errorf("migrations %+v", m)
 		}
-		if i := rec.Integrity; i.Lost+i.Doubled+i.Unknown != 0 || i.Keys == 0 || c.topology.Slots(2) != 0 {
-			t.Errorf("integrity %+v, %d slots", i, c.topology.Slots(2))
+		if i := rec.Integrity; i.Lost+i.Doubled+i.Unknown != 0 || i.Keys == 0 || c.Owners.Slots(2) != 0 {
+			t.Errorf("integrity %+v, %d slots", i, c.Owners.Slots(2))
 		}
 		for _, want := range []string{"stop node 0", "continue node 0", "remove node 2", "node 0: CONFIG SET a b"} {
-			if !slices.Contains(c.log, want) {
-				t.Errorf("%q is missing from the cluster's log: %q", want, c.log)
+			if !slices.Contains(c.Log, want) {
+				t.Errorf("%q is missing from the cluster's log: %q", want, c.Log)
 			}
 		}
 	})
@@ -143,7 +144,7 @@ func TestEventsAreRefusedBeforeTheRun(t *testing.T) {
 		"at=1s migrate slots=5 from=0 to=nowhere": "there is no node nowhere",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			c := newFakeCluster(3, true)
+			c := fake.NewCluster(3, true)
 			_, err := Run(t.Context(), *eventPlan(t, c, text))
 			var refused app.UsageError
 			if want == "" && err == nil {
@@ -152,7 +153,7 @@ func TestEventsAreRefusedBeforeTheRun(t *testing.T) {
 			if !errors.As(err, &refused) || want == "" || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: %v, want a refusal with %q", text, err, want)
 			}
-			if slices.ContainsFunc(c.log, func(line string) bool { return strings.HasPrefix(line, "load") }) {
+			if slices.ContainsFunc(c.Log, func(line string) bool { return strings.HasPrefix(line, "load") }) {
 				t.Errorf("%s: load was sent although the run should have been refused", text)
 			}
 		})
@@ -174,7 +175,7 @@ func TestAttachedTargetsRefuseIrreversibleEvents(t *testing.T) {
 		"at=1s command node=0 run='A b' undo='A old'": "",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			_, err := Run(t.Context(), *eventPlan(t, newFakeCluster(3, false), text))
+			_, err := Run(t.Context(), *eventPlan(t, fake.NewCluster(3, false), text))
 			if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: %v, want %q", text, err, want)
 			}
@@ -190,8 +191,8 @@ func TestAttachedTargetIsLeftAsItWasAfterEvents(t *testing.T) {
 	suite.Race(t)
 	for _, interruptAt := range []time.Duration{0, 300 * time.Millisecond, 700 * time.Millisecond, 1250 * time.Millisecond, 1900 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
-			c := newFakeCluster(3, false)
-			before := c.topology.Clone()
+			c := fake.NewCluster(3, false)
+			before := c.Owners.Clone()
 			plan := eventPlan(t, c, "at=100ms command node=0 run='CONFIG SET a b' undo='CONFIG SET a old'",
 				"at=200ms migrate slots=60 to=all from=1", "at=800ms migrate slots=0-29,200-200 to=2")
 			ctx, cancel := context.WithCancelCause(t.Context())
@@ -201,16 +202,16 @@ func TestAttachedTargetIsLeftAsItWasAfterEvents(t *testing.T) {
 			}
 			rec := mustRun(t, ctx, plan)
 			for s := range slot.DefaultCount {
-				if before.Owner(slot.Slot(s)) != c.topology.Owner(slot.Slot(s)) {
-					t.Fatalf("interrupted at %s: slot %d is on node %d, was on %d", interruptAt, s, c.topology.Owner(slot.Slot(s)), before.Owner(slot.Slot(s)))
+				if before.Owner(slot.Slot(s)) != c.Owners.Owner(slot.Slot(s)) {
+					t.Fatalf("interrupted at %s: slot %d is on node %d, was on %d", interruptAt, s, c.Owners.Owner(slot.Slot(s)), before.Owner(slot.Slot(s)))
 				}
 			}
-			changed := slices.Index(c.log, "node 0: CONFIG SET a b")
-			if undone := slices.Index(c.log, "node 0: CONFIG SET a old"); (undone > changed) != (changed >= 0) {
+			changed := slices.Index(c.Log, "node 0: CONFIG SET a b")
+			if undone := slices.Index(c.Log, "node 0: CONFIG SET a old"); (undone > changed) != (changed >= 0) {
 				t.Errorf("interrupted at %s: change at log index %d, undo at %d; want an undo after the change, or neither", interruptAt, changed, undone)
 			}
-			if left := plan.Pending.Lines(); len(left) != 0 || c.keys() != 0 {
-				t.Errorf("interrupted at %s: pending %q, %d keys", interruptAt, left, c.keys())
+			if left := plan.Pending.Lines(); len(left) != 0 || c.Keys() != 0 {
+				t.Errorf("interrupted at %s: pending %q, %d keys", interruptAt, left, c.Keys())
 			}
 			if (rec.Partial == "") != (interruptAt == 0) {
 				t.Errorf("partial %q", rec.Partial)
@@ -225,8 +226,8 @@ func TestAttachedTargetIsLeftAsItWasAfterEvents(t *testing.T) {
 func TestKeptSlotsStay(t *testing.T) {
 	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, false)
-		want := c.topology.Clone()
+		c := fake.NewCluster(3, false)
+		want := c.Owners.Clone()
 		for s := range slot.Slot(30) {
 			want.SetOwner(s, 2)
 		}
@@ -236,12 +237,12 @@ func TestKeptSlotsStay(t *testing.T) {
 			t.Fatalf("partial %q, migrations %+v", rec.Partial, rec.Migrations)
 		}
 		for s := range slot.DefaultCount {
-			if got := c.topology.Owner(slot.Slot(s)); got != want.Owner(slot.Slot(s)) {
+			if got := c.Owners.Owner(slot.Slot(s)); got != want.Owner(slot.Slot(s)) {
 				t.Fatalf("slot %d is on node %d, want %d", s, got, want.Owner(slot.Slot(s)))
 			}
 		}
-		if left := plan.Pending.Lines(); len(left) != 0 || c.keys() != 0 {
-			t.Errorf("pending %q, %d keys", left, c.keys())
+		if left := plan.Pending.Lines(); len(left) != 0 || c.Keys() != 0 {
+			t.Errorf("pending %q, %d keys", left, c.Keys())
 		}
 	})
 }
@@ -254,9 +255,9 @@ func TestPlanFile(t *testing.T) {
 		if err := os.WriteFile(path, []byte(goodPlan), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		c := newFakeCluster(3, true)
+		c := fake.NewCluster(3, true)
 		rec := mustRun(t, t.Context(), eventPlan(t, c, "at=1s plan file="+path))
-		if len(rec.Migrations) != 1 || rec.Migrations[0].Slots != 11 || c.topology.Owner(9) != 2 || c.topology.Owner(6000) != 0 {
+		if len(rec.Migrations) != 1 || rec.Migrations[0].Slots != 11 || c.Owners.Owner(9) != 2 || c.Owners.Owner(6000) != 0 {
 			t.Errorf("migrations %+v", rec.Migrations)
 		}
 	})
@@ -272,13 +273,13 @@ func TestPlanFileOverAnOpenSlot(t *testing.T) {
 		if err := os.WriteFile(path, []byte(goodPlan), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		c := newFakeCluster(3, true)
-		c.open = map[int]string{1: "[9-<-0]"}
+		c := fake.NewCluster(3, true)
+		c.OpenSlots = map[int]string{1: "[9-<-0]"}
 		_, err := Run(t.Context(), *eventPlan(t, c, "at=1s plan file="+path))
 		if err == nil || !strings.Contains(err.Error(), "slot 9 is open") || !strings.Contains(err.Error(), "redis-cli --cluster fix ") {
 			t.Errorf("%v", err)
 		}
-		c.open = map[int]string{1: "[5000-<-0]"} // this slot is not in the plan
+		c.OpenSlots = map[int]string{1: "[5000-<-0]"} // this slot is not in the plan
 		mustRun(t, t.Context(), eventPlan(t, c, "at=1s plan file="+path))
 	})
 }
@@ -287,8 +288,8 @@ func TestPlanFileOverAnOpenSlot(t *testing.T) {
 // the verdict depends on it.
 func TestFailedEventIsAnError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, true)
-		c.migrateErr = errPlanned
+		c := fake.NewCluster(3, true)
+		c.MigrateErr = errPlanned
 		rec := mustRun(t, t.Context(), eventPlan(t, c, "at=1s migrate slots=5"))
 		if e := rec.Events[0]; e.Outcome != results.EventFailed || e.Error == "" || rec.Verdict.Status != results.Errors {
 			t.Errorf("event %+v, verdict %+v", e, rec.Verdict)
@@ -300,7 +301,7 @@ func TestFailedEventIsAnError(t *testing.T) {
 // reported as not reached.
 func TestEventThatIsNotReached(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		plan := eventPlan(t, newFakeCluster(3, true), "at=1500ms command node=0 run=PING")
+		plan := eventPlan(t, fake.NewCluster(3, true), "at=1500ms command node=0 run=PING")
 		ctx, cancel := context.WithCancelCause(t.Context())
 		defer cancel(nil)
 		plan.NewDriver = interruptedDriver(plan, func() { time.AfterFunc(time.Second, func() { cancel(errPlanned) }) })
@@ -317,8 +318,8 @@ func interruptedDriver(plan *Plan, begun func()) func(*slot.Topology, Role) (req
 	open := plan.NewDriver
 	return func(t *slot.Topology, role Role) (request.Driver, error) {
 		d, err := open(t, role)
-		if fake, ok := d.(*fakeDriver); ok {
-			fake.begins = func(load request.Load) {
+		if driver, ok := d.(*fake.Driver); ok {
+			driver.Begins = func(load request.Load) {
 				if len(load.Streams) == OpenStreams {
 					begun()
 				}
@@ -332,7 +333,7 @@ func interruptedDriver(plan *Plan, begun func()) func(*slot.Topology, Role) (req
 // two seconds after the last event and no longer.
 func TestRunEndsWithItsEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		plan := eventPlan(t, newFakeCluster(3, true), "at=500ms migrate slots=100")
+		plan := eventPlan(t, fake.NewCluster(3, true), "at=500ms migrate slots=100")
 		plan.UntilEvents, plan.Duration = true, time.Hour
 		rec := mustRun(t, t.Context(), plan)
 		if rec.Partial != "" || rec.Totals.Seconds < 2.5 || rec.Totals.Seconds > 4 || rec.Events[0].After.Samples < results.MinWindowSamples {
@@ -348,7 +349,7 @@ func TestRunEndsWithItsEvents(t *testing.T) {
 // requests, not after a fixed delay.
 func TestEventsByShareOfRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		plan := eventPlan(t, newFakeCluster(3, true), "at=25% command node=0 run=PING", "at=75% command node=1 run=PING")
+		plan := eventPlan(t, fake.NewCluster(3, true), "at=25% command node=0 run=PING", "at=75% command node=1 run=PING")
 		plan.Duration, plan.Requests = 0, 4000
 		rec := mustRun(t, t.Context(), plan)
 		if len(rec.Events) != 2 || rec.Events[0].AtSeconds < 0.4 || rec.Events[0].AtSeconds > 0.6 || rec.Events[1].AtSeconds < 1.4 || rec.Events[1].AtSeconds > 1.6 {

@@ -1,11 +1,15 @@
 package engine
 
-import "testing"
+import (
+	"testing"
+
+	"slotbench/internal/app/engine/fake"
+)
 
 // AttachedFakePlan returns the plan of a short run on an attached fake cluster,
 // and a function that counts the cluster's keys.
 func AttachedFakePlan(t *testing.T, nodes int) (plan *Plan, keys func() int) {
-	c := newFakeCluster(nodes, false)
+	c := fake.NewCluster(nodes, false)
 	plan, _ = fakePlan(t, c)
-	return plan, c.keys
+	return plan, c.Keys
 }

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
@@ -14,11 +15,11 @@ import (
 	"slotbench/targets"
 )
 
-// replaced is an attached fakeCluster in which node 1 dies unexpectedly and
+// replaced is an attached fake.Cluster in which node 1 dies unexpectedly and
 // node 0 takes over its slots. All durations are measured from the death of
 // node 1.
 type replaced struct {
-	*fakeCluster
+	*fake.Cluster
 	dies                                            time.Time
 	suspected, agreed, election, successor, returns time.Duration
 	asked                                           []time.Duration // the times at which Observe was called
@@ -28,8 +29,8 @@ func (r *replaced) since() time.Duration { return time.Since(r.dies) }
 
 // Observe returns what the other nodes report about the dead node.
 func (r *replaced) Observe(context.Context, int, slot.Slot) (targets.Sighting, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	r.Lock()
+	defer r.Unlock()
 	at := r.since()
 	r.asked = append(r.asked, at)
 	seen := targets.Sighting{Suspected: at >= r.suspected, Agreed: at >= r.agreed, Epoch: 5}
@@ -37,14 +38,14 @@ func (r *replaced) Observe(context.Context, int, slot.Slot) (targets.Sighting, e
 		seen.Epoch = 6
 	}
 	if at >= r.successor {
-		seen.Successor = r.topology.Nodes[0].Addr()
+		seen.Successor = r.Owners.Nodes[0].Addr()
 	}
 	return seen, nil
 }
 
 // Command returns the node's role, once the node is back.
 func (r *replaced) Command(ctx context.Context, node int, args ...string) (string, error) {
-	if _, err := r.fakeCluster.Command(ctx, node, args...); err != nil || args[0] != "INFO" {
+	if _, err := r.Cluster.Command(ctx, node, args...); err != nil || args[0] != "INFO" {
 		return "", err
 	}
 	return "role:slave", nil
@@ -54,27 +55,27 @@ func (r *replaced) Command(ctx context.Context, node int, args ...string) (strin
 // later writes.
 func (r *replaced) die() {
 	time.Sleep(time.Until(r.dies))
-	r.mu.Lock()
-	held := maps.Clone(r.data[1])
-	r.dead[1] = true
-	r.mu.Unlock()
+	r.Lock()
+	held := maps.Clone(r.Data[1])
+	r.Dead[1] = true
+	r.Unlock()
 	time.Sleep(r.successor)
-	r.mu.Lock()
+	r.Lock()
 	for key, value := range held { // preloaded keys survive, later writes are lost
 		if _, _, stamped := request.ReadStamp([]byte(value), []byte(key)); !stamped {
-			r.data[0][key] = value
+			r.Data[0][key] = value
 		}
 	}
 	for s := range slot.DefaultCount {
-		if r.topology.Owner(slot.Slot(s)) == 1 {
-			r.topology.SetOwner(slot.Slot(s), 0)
+		if r.Owners.Owner(slot.Slot(s)) == 1 {
+			r.Owners.SetOwner(slot.Slot(s), 0)
 		}
 	}
-	r.mu.Unlock()
+	r.Unlock()
 	time.Sleep(r.returns - r.successor)
-	r.mu.Lock()
-	delete(r.dead, 1)
-	r.mu.Unlock()
+	r.Lock()
+	delete(r.Dead, 1)
+	r.Unlock()
 }
 
 // TestFailoverAsClientsSawIt checks the record of an unplanned failover on
@@ -85,14 +86,14 @@ func TestFailoverAsClientsSawIt(t *testing.T) {
 	suite.Race(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := &replaced{
-			fakeCluster: newFakeCluster(3, false), suspected: 600 * time.Millisecond, agreed: 700 * time.Millisecond,
+			Cluster: fake.NewCluster(3, false), suspected: 600 * time.Millisecond, agreed: 700 * time.Millisecond,
 			election: 900 * time.Millisecond, successor: time.Second, returns: 2500 * time.Millisecond,
 		}
-		c.failsOver = true
-		plan, driver := fakePlan(t, c.fakeCluster)
+		c.FailsOver = true
+		plan, driver := fakePlan(t, c.Cluster)
 		plan.Cluster = c
 		plan.Rate, plan.Migrate, plan.Warmup, plan.Duration = 2000, 0, 0, 5*time.Second
-		driver.begins = func(load request.Load) {
+		driver.Begins = func(load request.Load) {
 			if load.Nanos == int64(plan.Duration) {
 				c.dies = time.Now().Add(time.Second)
 				go c.die()

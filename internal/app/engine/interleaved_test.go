@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/app/engine/interleave"
 	"slotbench/internal/base/suite"
 	"slotbench/results"
@@ -74,7 +75,7 @@ func simulateTurns(t *testing.T, plan interleave.Plan, rate float64, second beha
 			schedule = schedule.Next(plan, uint64(n))
 			var sides sync.WaitGroup
 			for side, stall := range stalls {
-				run, driver := fakePlan(t, newFakeCluster(1, true))
+				run, driver := fakePlan(t, fake.NewCluster(1, true))
 				run.Migrate = 0
 				run.Rate = rate
 				run.Participant = schedule.Participant(side)
@@ -84,7 +85,7 @@ func simulateTurns(t *testing.T, plan interleave.Plan, rate float64, second beha
 				for _, change := range changes {
 					change(run)
 				}
-				driver.stall = stall
+				driver.Stall = stall
 				sides.Go(func() {
 					defer run.Participant.Leave()
 					made, err := Run(t.Context(), *run)

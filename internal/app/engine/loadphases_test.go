@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/app/engine/streamspec"
 
 	"slotbench/internal/load/request"
@@ -17,9 +18,9 @@ import (
 )
 
 // phasedPlan returns a plan with the given phases, for a fake cluster.
-func phasedPlan(t *testing.T, texts ...string) (*Plan, *fakeDriver) {
+func phasedPlan(t *testing.T, texts ...string) (*Plan, *fake.Driver) {
 	t.Helper()
-	plan, d := fakePlan(t, newFakeCluster(3, true))
+	plan, d := fakePlan(t, fake.NewCluster(3, true))
 	for _, text := range texts {
 		phase, err := workloads.ParsePhase(text)
 		if err != nil {
@@ -40,7 +41,7 @@ func TestPhasedRun(t *testing.T) { synctest.Test(t, testPhasedRun) }
 func testPhasedRun(t *testing.T) {
 	plan, d := phasedPlan(t, "load,rate=20k", "warmup,for=100ms,rate=500", "steady,for=400ms,rate=400", "ramp,for=300ms,from=0,to=5%", "burst,for=300ms,rate=0,peak=600,every=100ms,length=50ms")
 	var nanos []int64
-	d.begins = func(load request.Load) { nanos = append(nanos, load.Nanos) }
+	d.Begins = func(load request.Load) { nanos = append(nanos, load.Nanos) }
 	rec, err := Run(context.Background(), *plan)
 	if err != nil {
 		t.Fatal(err)
@@ -82,7 +83,7 @@ func TestPhaseBacklogDoesNotCarryOver(t *testing.T) {
 func testPhaseBacklogDoesNotCarryOver(t *testing.T) {
 	plan, d := phasedPlan(t, "warmup,for=50ms,rate=20k", "steady,for=300ms,rate=100")
 	plan.Interval = 20 * time.Millisecond
-	d.service = time.Millisecond // the warm-up sends twenty times as many requests as the cluster can serve
+	d.Service = time.Millisecond // the warm-up sends twenty times as many requests as the cluster can serve
 	rec, err := Run(context.Background(), *plan)
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/redis/slot"
 )
 
@@ -18,17 +19,17 @@ func TestMemoryLimitOfANode(t *testing.T) {
 		want  string
 	}{{0, ""}, {64 << 20, ""}, {1 << 20, "node 127.0.0.1:7001 has room for 1.05 MB"}} {
 		synctest.Test(t, func(t *testing.T) {
-			c := newFakeCluster(3, false)
-			c.data[0]["theirs"] = "stays"
-			c.limits = map[int]int64{1: test.limit}
+			c := fake.NewCluster(3, false)
+			c.Data[0]["theirs"] = "stays"
+			c.LimitBytes = map[int]int64{1: test.limit}
 			plan, _ := fakePlan(t, c)
 			plan.AllowData, plan.Rate, plan.Migrate, plan.Duration = true, 100, 0, 100*time.Millisecond
 			_, err := Run(t.Context(), *plan)
 			if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
 				t.Errorf("%d bytes: %v", test.limit, err)
 			}
-			if c.keys() != 1 {
-				t.Errorf("%d keys remain; want only the other user's key", c.keys())
+			if c.Keys() != 1 {
+				t.Errorf("%d keys remain; want only the other user's key", c.Keys())
 			}
 		})
 	}
@@ -38,11 +39,11 @@ func TestMemoryLimitOfANode(t *testing.T) {
 // slots have no owner. The run must be refused.
 func TestUnservedSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, false)
-		c.topology.SetRange(slot.Range{First: 16000, Last: 16383}, slot.NoOwner)
+		c := fake.NewCluster(3, false)
+		c.Owners.SetRange(slot.Range{First: 16000, Last: 16383}, slot.NoOwner)
 		plan, _ := fakePlan(t, c)
-		if _, err := Run(t.Context(), *plan); err == nil || !strings.Contains(err.Error(), "slots 16000-16383 ") || c.keys() != 0 {
-			t.Errorf("got error %v and %d keys; want a refusal that names the slots, and no keys", err, c.keys())
+		if _, err := Run(t.Context(), *plan); err == nil || !strings.Contains(err.Error(), "slots 16000-16383 ") || c.Keys() != 0 {
+			t.Errorf("got error %v and %d keys; want a refusal that names the slots, and no keys", err, c.Keys())
 		}
 	})
 }

@@ -8,13 +8,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/base/suite"
 	"slotbench/results"
 )
 
 // writer is a target whose nodes need some time to write their data to disk.
 type writer struct {
-	*fakeCluster
+	*fake.Cluster
 	takes  time.Duration
 	until  time.Time
 	status string // value of the field that shows whether the write succeeded
@@ -24,9 +25,9 @@ type writer struct {
 }
 
 func (w *writer) Command(ctx context.Context, node int, args ...string) (string, error) {
-	reply, err := w.fakeCluster.Command(ctx, node, args...)
-	w.mu.Lock()
-	defer w.mu.Unlock()
+	reply, err := w.Cluster.Command(ctx, node, args...)
+	w.Lock()
+	defer w.Unlock()
 	switch strings.Join(args, " ") {
 	case "BGSAVE", "BGREWRITEAOF":
 		w.until = time.Now().Add(w.takes)
@@ -49,9 +50,9 @@ func TestSnapshotsAndRewritesLastUntilTheyAreWritten(t *testing.T) {
 	for text, want := range map[string]string{"at=500ms save node=1": "BGSAVE", "at=500ms rewrite node=1": "BGREWRITEAOF"} {
 		for _, status := range []string{"ok", "err"} {
 			synctest.Test(t, func(t *testing.T) {
-				c := newFakeCluster(3, true)
+				c := fake.NewCluster(3, true)
 				plan := eventPlan(t, c, text)
-				plan.Cluster = &writer{fakeCluster: c, takes: 400 * time.Millisecond, status: status}
+				plan.Cluster = &writer{Cluster: c, takes: 400 * time.Millisecond, status: status}
 				e := mustRun(t, t.Context(), plan).Events[0]
 				if e.Seconds < 0.4 || e.Seconds > 0.4+2*(50*time.Millisecond).Seconds() || e.Detail != want || e.Target != "127.0.0.1:7001" {
 					t.Errorf("%s: %+v, want 0.4 s of %s", text, e, want)
@@ -66,9 +67,9 @@ func TestSnapshotsAndRewritesLastUntilTheyAreWritten(t *testing.T) {
 
 func TestASnapshotOfDragonflyEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, true)
+		c := fake.NewCluster(3, true)
 		plan := eventPlan(t, c, "at=500ms save node=1")
-		plan.Cluster = &writer{fakeCluster: c, takes: 400 * time.Millisecond, dragonfly: true}
+		plan.Cluster = &writer{Cluster: c, takes: 400 * time.Millisecond, dragonfly: true}
 		if e := mustRun(t, t.Context(), plan).Events[0]; e.Seconds < 0.4 || e.Seconds > 0.5 || e.Outcome != results.EventDone {
 			t.Errorf("%+v, want 0.4 s", e)
 		}
@@ -78,9 +79,9 @@ func TestASnapshotOfDragonflyEnds(t *testing.T) {
 func TestASnapshotThatNeverEnds(t *testing.T) {
 	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, true)
+		c := fake.NewCluster(3, true)
 		plan := eventPlan(t, c, "at=500ms save node=1")
-		plan.Cluster = &writer{fakeCluster: c, takes: 1000 * time.Hour}
+		plan.Cluster = &writer{Cluster: c, takes: 1000 * time.Hour}
 		if e := mustRun(t, t.Context(), plan).Events[0]; !strings.Contains(e.Error, "10m0s") {
 			t.Errorf("got %+v, want an error that mentions the time limit", e)
 		}

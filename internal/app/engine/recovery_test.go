@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/results"
@@ -21,7 +22,7 @@ type refusedPeriod struct {
 // in the given periods.
 func runWithRefusals(t *testing.T, event string, refusals []refusedPeriod) (rec *results.Record) {
 	synctest.Test(t, func(t *testing.T) {
-		plan, driver := fakePlan(t, newFakeCluster(3, true))
+		plan, driver := fakePlan(t, fake.NewCluster(3, true))
 		plan.Rate = 500
 		plan.Migrate = 0
 		plan.Warmup = 0
@@ -29,12 +30,12 @@ func runWithRefusals(t *testing.T, event string, refusals []refusedPeriod) (rec 
 		plan.PauseProbe = NoPauseProbes
 		plan.Events = parseEvents(t, event)
 		var began time.Time
-		driver.begins = func(load request.Load) {
+		driver.Begins = func(load request.Load) {
 			if load.Nanos == int64(plan.Duration) {
 				began = time.Now()
 			}
 		}
-		driver.fail = func(r *request.Request) string {
+		driver.Fail = func(r *request.Request) string {
 			at := time.Since(began).Seconds()
 			for _, refused := range refusals {
 				if r.Node == refused.node && at >= refused.from && at < refused.until {

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/app/engine/removal"
 
 	"slotbench/internal/base/suite"
@@ -19,7 +20,7 @@ import (
 // only a small part of its keys. The run may remove only the written keys.
 func TestRemovalFollowsTheWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, false)
+		c := fake.NewCluster(3, false)
 		plan, d := fakePlan(t, c)
 		spec, err := workloads.Load("uniform")
 		if err != nil {
@@ -29,7 +30,7 @@ func TestRemovalFollowsTheWrites(t *testing.T) {
 			t.Fatal(err)
 		}
 		wrote, removed := 0, 0
-		d.fail = func(r *request.Request) string {
+		d.Fail = func(r *request.Request) string {
 			if bytes.Contains(r.Frame, []byte(removal.Unlink)) {
 				removed++
 			} else {
@@ -40,8 +41,8 @@ func TestRemovalFollowsTheWrites(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		time.AfterFunc(100*time.Millisecond, func() { cancel(errPlanned) })
 		mustRun(t, ctx, plan)
-		if c.keys() != 0 || wrote < 100 || removed != wrote {
-			t.Errorf("%d keys left: %d written, %d removed", c.keys(), wrote, removed)
+		if c.Keys() != 0 || wrote < 100 || removed != wrote {
+			t.Errorf("%d keys left: %d written, %d removed", c.Keys(), wrote, removed)
 		}
 	})
 }
@@ -55,22 +56,22 @@ func TestRemovalAwaitsNodes(t *testing.T) {
 		left bool
 	}{{20 * time.Second, false}, {10 * time.Minute, true}} {
 		synctest.Test(t, func(t *testing.T) {
-			c := newFakeCluster(3, false)
+			c := fake.NewCluster(3, false)
 			plan, _ := fakePlan(t, c)
 			plan.Migrate, plan.Rate, plan.Duration = 0, 500, time.Second
 			dead := func(is bool) func() {
 				return func() {
-					c.mu.Lock()
-					defer c.mu.Unlock()
-					c.dead[1] = is
+					c.Lock()
+					defer c.Unlock()
+					c.Dead[1] = is
 				}
 			}
 			time.AfterFunc(time.Second, dead(true))
 			back := time.AfterFunc(test.back, dead(false))
 			defer back.Stop()
 			rec := mustRun(t, t.Context(), plan)
-			if (c.keys() > 0) != test.left || (len(rec.Harm) > 0) != test.left || len(c.data[0])+len(c.data[2]) > 0 {
-				t.Errorf("back after %s: %d keys left, harm %q", test.back, c.keys(), rec.Harm)
+			if (c.Keys() > 0) != test.left || (len(rec.Harm) > 0) != test.left || len(c.Data[0])+len(c.Data[2]) > 0 {
+				t.Errorf("back after %s: %d keys left, harm %q", test.back, c.Keys(), rec.Harm)
 			}
 			if test.left && !strings.Contains(rec.Verdict.Reasons[0], "--scan --pattern '"+plan.Prefix+"*'") {
 				t.Errorf("the first reason does not say how to remove the keys: %q", rec.Verdict.Reasons)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/base/cleanup"
 
@@ -35,7 +36,7 @@ func mustRun(t *testing.T, ctx context.Context, plan *Plan) *results.Record {
 
 func TestRunOfALaunchedCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, true)
+		c := fake.NewCluster(3, true)
 		plan, _ := fakePlan(t, c)
 		rec := mustRun(t, t.Context(), plan)
 
@@ -64,7 +65,7 @@ func TestRunOfALaunchedCluster(t *testing.T) {
 		if i := rec.Integrity; i == nil || i.Keys == 0 || i.Stamped != i.Keys || i.Lost+i.Doubled+i.Unknown != 0 {
 			t.Errorf("integrity %+v", i)
 		}
-		if got := c.keys(); got != 2000 {
+		if got := c.Keys(); got != 2000 {
 			t.Errorf("%d keys remain, want the workload's 2000 and none from the pause probe", got)
 		}
 		var ops int64
@@ -82,10 +83,10 @@ func TestRunOfALaunchedCluster(t *testing.T) {
 func TestNodeJoinsDuringThePreload(t *testing.T) {
 	suite.Race(t)
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, true)
+		c := fake.NewCluster(3, true)
 		plan, driver := fakePlan(t, c)
 		var once sync.Once
-		driver.begins = func(request.Load) {
+		driver.Begins = func(request.Load) {
 			once.Do(func() {
 				if _, err := c.AddNode(t.Context()); err != nil {
 					t.Error(err)
@@ -100,14 +101,14 @@ func TestNodeJoinsDuringThePreload(t *testing.T) {
 
 func TestRunFindsLostAndDoubledKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, true)
+		c := fake.NewCluster(3, true)
 		plan, _ := fakePlan(t, c)
-		moves, err := targets.PlanMoves(c.topology, plan.Migrate)
+		moves, err := targets.PlanMoves(c.Owners, plan.Migrate)
 		if err != nil {
 			t.Fatal(err)
 		}
 		keys := keysIn(plan.Workload, moves)
-		c.lose, c.double = keys[0], keys[1]
+		c.Lose, c.Double = keys[0], keys[1]
 		// The workload only reads. So neither the lost key nor the
 		// duplicated key is written again.
 		plan.Workload = compile(t, plan, "0:1")
@@ -126,14 +127,14 @@ func TestRunFindsLostAndDoubledKeys(t *testing.T) {
 func TestEachMigrationHasItsOwnLosses(t *testing.T) {
 	suite.Long(t)
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(3, true)
+		c := fake.NewCluster(3, true)
 		plan := eventPlan(t, c, "at=500ms migrate slots=0-999 to=1", "at=1s migrate slots=1000-1999 to=1")
 		var first []targets.Move
 		for s := range slot.Slot(1000) {
 			first = append(first, targets.Move{Slot: s})
 		}
 		keys := keysIn(plan.Workload, first)
-		c.lose, c.double = keys[0], keys[1]
+		c.Lose, c.Double = keys[0], keys[1]
 		plan.Workload = compile(t, plan, "0:1")
 		rec := mustRun(t, t.Context(), plan)
 		for i, want := range []int64{1, 0} {
@@ -177,9 +178,9 @@ func TestAttachedTargetIsLeftAsItWas(t *testing.T) {
 	} {
 		t.Run(interruptAt.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := newFakeCluster(3, false)
-				c.data[0]["theirs"] = "stays"
-				before := c.topology.Clone()
+				c := fake.NewCluster(3, false)
+				c.Data[0]["theirs"] = "stays"
+				before := c.Owners.Clone()
 				plan, _ := fakePlan(t, c)
 				plan.AllowData = true
 				ctx, cancel := context.WithCancelCause(t.Context())
@@ -191,12 +192,12 @@ func TestAttachedTargetIsLeftAsItWas(t *testing.T) {
 				if interrupted := rec.Partial == errPlanned.Error(); interrupted != (interruptAt > 0) {
 					t.Errorf("Partial = %q; want the interruption's error if and only if the run was interrupted", rec.Partial)
 				}
-				if got := c.keys(); got != 1 || c.data[0]["theirs"] != "stays" {
+				if got := c.Keys(); got != 1 || c.Data[0]["theirs"] != "stays" {
 					t.Errorf("%d keys left, want only the pre-existing key, unchanged", got)
 				}
 				for s := range slot.DefaultCount {
-					if before.Owner(slot.Slot(s)) != c.topology.Owner(slot.Slot(s)) {
-						t.Fatalf("slot %d is on node %d, was on %d", s, c.topology.Owner(slot.Slot(s)), before.Owner(slot.Slot(s)))
+					if before.Owner(slot.Slot(s)) != c.Owners.Owner(slot.Slot(s)) {
+						t.Fatalf("slot %d is on node %d, was on %d", s, c.Owners.Owner(slot.Slot(s)), before.Owner(slot.Slot(s)))
 					}
 				}
 				if left := plan.Pending.Lines(); len(left) != 0 {
@@ -212,11 +213,11 @@ func TestAttachedTargetIsLeftAsItWas(t *testing.T) {
 
 func TestKeepLeavesTheKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(2, false)
+		c := fake.NewCluster(2, false)
 		plan, _ := fakePlan(t, c)
 		plan.Keep, plan.Migrate = true, 0
 		rec := mustRun(t, t.Context(), plan)
-		if got := c.keys(); got != 2000 || rec.Partial != "" {
+		if got := c.Keys(); got != 2000 || rec.Partial != "" {
 			t.Errorf("%d keys left, partial %q", got, rec.Partial)
 		}
 	})
@@ -224,10 +225,10 @@ func TestKeepLeavesTheKeys(t *testing.T) {
 
 func TestKeysThatRemainArePending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(2, false)
+		c := fake.NewCluster(2, false)
 		plan, d := fakePlan(t, c)
 		plan.Migrate = 0
-		d.fail = func(r *request.Request) string {
+		d.Fail = func(r *request.Request) string {
 			if bytes.Contains(r.Frame, []byte("\r\nDEL\r\n")) || bytes.Contains(r.Frame, []byte("\r\nUNLINK\r\n")) {
 				return "NOPERM"
 			}
@@ -248,10 +249,10 @@ func TestKeysThatRemainArePending(t *testing.T) {
 // interruption.
 func TestASecondInterruptionEndsTheRemoval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFakeCluster(2, false)
+		c := fake.NewCluster(2, false)
 		plan, d := fakePlan(t, c)
 		plan.Migrate = 0
-		d.fail = func(r *request.Request) string {
+		d.Fail = func(r *request.Request) string {
 			if bytes.Contains(r.Frame, []byte("\r\nUNLINK\r\n")) {
 				return targets.ClassRefused
 			}
@@ -275,17 +276,17 @@ func TestASecondInterruptionEndsTheRemoval(t *testing.T) {
 
 func TestRefusals(t *testing.T) {
 	for name, test := range map[string]struct {
-		cluster *fakeCluster
+		cluster *fake.Cluster
 		change  func(*Plan)
 		want    string
 	}{
-		"data without consent":    {newFakeCluster(3, false), func(p *Plan) { p.Cluster.(*fakeCluster).data[1]["x"] = "y" }, "--allow-data"},
-		"migration with one node": {newFakeCluster(1, true), func(*Plan) {}, "cannot migrate"},
-		"too many slots":          {newFakeCluster(3, true), func(p *Plan) { p.Migrate = 9000 }, "no node owns more than"},
-		"more clients than files": {newFakeCluster(3, true), func(p *Plan) { p.Connections = runconfig.MaxConnections }, "open files"},
-		"no threads":              {newFakeCluster(3, true), func(p *Plan) { p.Threads = 0 }, "threads"},
-		"endless":                 {newFakeCluster(3, true), func(p *Plan) { p.Duration = 0 }, "never end"},
-		"closed loop with a rate": {newFakeCluster(3, true), func(p *Plan) { p.Arrival = workloads.Closed }, "arrival"},
+		"data without consent":    {fake.NewCluster(3, false), func(p *Plan) { p.Cluster.(*fake.Cluster).Data[1]["x"] = "y" }, "--allow-data"},
+		"migration with one node": {fake.NewCluster(1, true), func(*Plan) {}, "cannot migrate"},
+		"too many slots":          {fake.NewCluster(3, true), func(p *Plan) { p.Migrate = 9000 }, "no node owns more than"},
+		"more clients than files": {fake.NewCluster(3, true), func(p *Plan) { p.Connections = runconfig.MaxConnections }, "open files"},
+		"no threads":              {fake.NewCluster(3, true), func(p *Plan) { p.Threads = 0 }, "threads"},
+		"endless":                 {fake.NewCluster(3, true), func(p *Plan) { p.Duration = 0 }, "never end"},
+		"closed loop with a rate": {fake.NewCluster(3, true), func(p *Plan) { p.Arrival = workloads.Closed }, "arrival"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -296,8 +297,8 @@ func TestRefusals(t *testing.T) {
 				if !errors.As(err, &refused) || !strings.Contains(err.Error(), test.want) {
 					t.Errorf("error %v, want a refusal with %q", err, test.want)
 				}
-				if slices.ContainsFunc(test.cluster.log, func(line string) bool { return strings.HasPrefix(line, "load") }) {
-					t.Errorf("a load was sent despite the refusal: %q", test.cluster.log)
+				if slices.ContainsFunc(test.cluster.Log, func(line string) bool { return strings.HasPrefix(line, "load") }) {
+					t.Errorf("a load was sent despite the refusal: %q", test.cluster.Log)
 				}
 			})
 		})
@@ -307,24 +308,24 @@ func TestRefusals(t *testing.T) {
 func TestFailuresMarkTheRecord(t *testing.T) {
 	suite.Long(t)
 	for name, test := range map[string]struct {
-		arrange func(*Plan, *fakeDriver)
+		arrange func(*Plan, *fake.Driver)
 		partial string // text that the record's field Partial must contain
 		status  string
 	}{
-		"preload fails": {func(_ *Plan, d *fakeDriver) {
-			d.fail = func(r *request.Request) string { return "OOM" }
+		"preload fails": {func(_ *Plan, d *fake.Driver) {
+			d.Fail = func(r *request.Request) string { return "OOM" }
 		}, "preload", results.Errors},
-		"probe finds nothing": {func(p *Plan, d *fakeDriver) {
-			d.begins = func(load request.Load) {
+		"probe finds nothing": {func(p *Plan, d *fake.Driver) {
+			d.Begins = func(load request.Load) {
 				if len(load.Streams) == p.Connections {
-					d.fail = func(*request.Request) string { return "CLUSTERDOWN" }
+					d.Fail = func(*request.Request) string { return "CLUSTERDOWN" }
 				}
 			}
 		}, "peak throughput", results.Errors},
-		"some requests fail": {func(p *Plan, d *fakeDriver) {
-			d.begins = func(load request.Load) {
+		"some requests fail": {func(p *Plan, d *fake.Driver) {
+			d.Begins = func(load request.Load) {
 				if len(load.Streams) == OpenStreams {
-					d.fail = func(r *request.Request) string {
+					d.Fail = func(r *request.Request) string {
 						if r.Seq%10 == 0 && !r.Write {
 							return "ERR"
 						}
@@ -333,25 +334,25 @@ func TestFailuresMarkTheRecord(t *testing.T) {
 				}
 			}
 		}, "", results.Errors},
-		"migration breaks off": {func(p *Plan, _ *fakeDriver) {
-			p.Cluster.(*fakeCluster).migrateErr = errPlanned
+		"migration breaks off": {func(p *Plan, _ *fake.Driver) {
+			p.Cluster.(*fake.Cluster).MigrateErr = errPlanned
 		}, "", results.Errors},
-		"a node is gone afterwards": {func(p *Plan, d *fakeDriver) {
+		"a node is gone afterwards": {func(p *Plan, d *fake.Driver) {
 			measured := 0
-			d.begins = func(load request.Load) {
+			d.Begins = func(load request.Load) {
 				if len(load.Streams) != OpenStreams {
 					return
 				}
 				measured++
 				if measured == 2 {
-					p.Cluster.(*fakeCluster).statsErr = errPlanned
+					p.Cluster.(*fake.Cluster).StatsErr = errPlanned
 				}
 			}
 		}, "after the measurement", results.Valid},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				plan, d := fakePlan(t, newFakeCluster(3, true))
+				plan, d := fakePlan(t, fake.NewCluster(3, true))
 				test.arrange(plan, d)
 				rec := mustRun(t, t.Context(), plan)
 				if (rec.Partial == "") != (test.partial == "") || !strings.Contains(rec.Partial, test.partial) {
@@ -367,7 +368,7 @@ func TestFailuresMarkTheRecord(t *testing.T) {
 
 func TestClosedLoopByRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		plan, _ := fakePlan(t, newFakeCluster(3, true))
+		plan, _ := fakePlan(t, fake.NewCluster(3, true))
 		plan.Rate, plan.Arrival, plan.Duration, plan.Requests = 0, workloads.Closed, 0, 5000
 		rec := mustRun(t, t.Context(), plan)
 		if rec.Totals.Requests != 5000 || rec.Probe != nil || rec.Pacing != nil || !rec.Totals.AtSaturation {
@@ -385,15 +386,15 @@ func TestClosedLoopByRequests(t *testing.T) {
 func TestSameSeedSendsTheSame(t *testing.T) {
 	measured := func(t *testing.T, warmup time.Duration) (frames []string) {
 		synctest.Test(t, func(t *testing.T) {
-			plan, d := fakePlan(t, newFakeCluster(3, true))
+			plan, d := fakePlan(t, fake.NewCluster(3, true))
 			plan.Rate, plan.Warmup, plan.Migrate, plan.Duration = 2000, warmup, 0, time.Second/2
 			opened := 0
-			d.begins = func(load request.Load) {
+			d.Begins = func(load request.Load) {
 				if len(load.Streams) == OpenStreams {
 					opened++
 				}
 			}
-			d.fail = func(r *request.Request) string {
+			d.Fail = func(r *request.Request) string {
 				if opened == 2 || opened == 1 && warmup == 0 {
 					frames = append(frames, string(r.Frame))
 				}
@@ -426,7 +427,7 @@ func TestInsertedKeysAreRemoved(t *testing.T) {
 	suite.Long(t)
 	for _, closed := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			c := newFakeCluster(3, false)
+			c := fake.NewCluster(3, false)
 			plan, d := fakePlan(t, c)
 			if closed {
 				plan.Rate, plan.Arrival = 0, workloads.Closed
@@ -439,9 +440,9 @@ func TestInsertedKeysAreRemoved(t *testing.T) {
 				t.Fatal(err)
 			}
 			most := 0
-			d.begins = func(request.Load) { most = max(most, c.keys()) }
+			d.Begins = func(request.Load) { most = max(most, c.Keys()) }
 			mustRun(t, t.Context(), plan)
-			if left := c.keys(); left != 0 || most < 1000 {
+			if left := c.Keys(); left != 0 || most < 1000 {
 				t.Errorf("closed loop %v: %d keys left after a peak of %d; want 0 after at least 1000", closed, left, most)
 			}
 		})

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/base/suite"
 	"slotbench/results"
 	"slotbench/workloads"
@@ -17,13 +18,13 @@ import (
 )
 
 // tracePlan returns a plan that replays a trace on an attached fake cluster.
-func tracePlan(t *testing.T, trace string, change func(*replay.Options)) (*Plan, *fakeCluster) {
+func tracePlan(t *testing.T, trace string, change func(*replay.Options)) (*Plan, *fake.Cluster) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "t.csv")
 	if err := os.WriteFile(path, []byte(trace), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := newFakeCluster(3, false)
+	c := fake.NewCluster(3, false)
 	plan, _ := fakePlan(t, c)
 	options := replay.Options{Files: []string{path}, Speed: 10, Prefix: plan.Prefix, Seed: 1}
 	if change != nil {
@@ -81,8 +82,8 @@ func TestReplayRun(t *testing.T) {
 		if rec.Certificate != nil {
 			t.Errorf("speed %g: got certificate %+v, want none for a trace", speed, rec.Certificate)
 		}
-		if c.keys() != 0 {
-			t.Errorf("speed %g: %d keys remain on the target", speed, c.keys())
+		if c.Keys() != 0 {
+			t.Errorf("speed %g: %d keys remain on the target", speed, c.Keys())
 		}
 	}
 }
@@ -98,8 +99,8 @@ func TestReplayOfABadTrace(t *testing.T) {
 	if !strings.Contains(rec.Partial, "more than 5 bad lines") || rec.Totals.Requests != 400 || rec.Replay.Whole || rec.Replay.BadLines != 6 {
 		t.Errorf("partial %q, %d requests, %+v", rec.Partial, rec.Totals.Requests, rec.Replay)
 	}
-	if c.keys() != 0 {
-		t.Errorf("%d keys remain on the target", c.keys())
+	if c.Keys() != 0 {
+		t.Errorf("%d keys remain on the target", c.Keys())
 	}
 	plan, _ = tracePlan(t, "", nil)
 	if rec, err = Run(context.Background(), *plan); err != nil || rec.Verdict.Status != results.Errors || rec.Partial == "" {

@@ -1,0 +1,202 @@
+// Package fake is a cluster and a load driver in memory, for tests. Both run on the
+// clock of a testing/synctest bubble, and open no socket. No program links it.
+package fake
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"slotbench/internal/app/engine/readback"
+	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/redis/slot"
+	"slotbench/targets"
+)
+
+var errDead = errors.New("the node is dead")
+
+// Cluster is an in-memory cluster. It runs on the fake clock of the test's
+// synctest bubble.
+type Cluster struct {
+	OpenSlots  map[int]string // open slots that a node reports in CLUSTER NODES
+	sync.Mutex                // guards the fields while a run goes on
+	Owners     *slot.Topology
+	Data       []map[string]string // the keys and values of each node
+	Launched   bool
+	MoveTook   time.Duration // time to move one slot
+	StartTook  time.Duration
+	SignalTook time.Duration // how long a signal takes to have its effect
+	Dead       map[int]bool
+	Log        []string      // the calls that the cluster received
+	LimitBytes map[int]int64 // memory limit of each node
+
+	FailsOver    bool
+	Lose, Double string // a key that a migration loses, and a key that it leaves on both nodes
+	MigrateErr   error  // if set, a migration returns this error after its first slot
+	StatsErr     error  // if set, Stats returns this error
+}
+
+// NewCluster returns a cluster whose nodes own equal shares of the slots.
+func NewCluster(nodes int, launched bool) *Cluster {
+	c := &Cluster{Launched: launched, MoveTook: 2 * time.Millisecond, StartTook: time.Millisecond, Dead: map[int]bool{}}
+	var list []slot.Node
+	for i := range nodes {
+		list = append(list, slot.Node{ID: fmt.Sprint(i), Host: "127.0.0.1", Port: 7000 + i})
+		c.Data = append(c.Data, map[string]string{})
+	}
+	c.Owners = slot.Even(slot.DefaultCount, list)
+	return c
+}
+
+func (c *Cluster) note(format string, args ...any) {
+	c.Log = append(c.Log, fmt.Sprintf(format, args...))
+}
+
+// Keys returns the number of keys on all nodes.
+func (c *Cluster) Keys() int {
+	c.Lock()
+	defer c.Unlock()
+	total := 0
+	for _, held := range c.Data {
+		total += len(held)
+	}
+	return total
+}
+
+// Describe implements targets.Cluster.
+func (c *Cluster) Describe(context.Context) (targets.Description, error) {
+	mode := targetstate.ModeCluster
+	if len(c.Data) == 1 {
+		mode = "standalone"
+	}
+	return targets.Description{
+		Product: "fake", Version: "1", Mode: mode, Launched: c.Launched, Settings: map[string]string{targetstate.ReplicaSetting: "yes"},
+		Can: targets.Abilities{
+			Migrate: len(c.Data) > 1, Strategies: []targets.Strategy{targets.KeyByKey},
+			Signal: c.Launched, Resize: c.Launched, Failover: c.FailsOver,
+		},
+	}, nil
+}
+
+// Topology implements targets.Cluster.
+func (c *Cluster) Topology(context.Context) (*slot.Topology, error) {
+	c.Lock()
+	defer c.Unlock()
+	return c.Owners.Clone(), nil
+}
+
+// Stats implements targets.Cluster.
+func (c *Cluster) Stats(context.Context) ([]targets.NodeStats, error) {
+	c.Lock()
+	defer c.Unlock()
+	c.note("stats")
+	stats, err := make([]targets.NodeStats, len(c.Data)), c.StatsErr
+	for i, held := range c.Data {
+		if c.StatsErr != nil && i == 0 || c.Dead[i] {
+			err = errors.Join(c.StatsErr, err, errDead)
+			continue
+		}
+		stats[i] = targets.NodeStats{Addr: c.Owners.Nodes[i].Addr(), Keys: int64(len(held)), LimitBytes: c.LimitBytes[i]}
+	}
+	return stats, err
+}
+
+// SlotStats is not supported.
+func (c *Cluster) SlotStats(context.Context) ([][]targets.SlotStats, error) {
+	return nil, targets.ErrUnsupported
+}
+
+// CountKeys implements targets.Cluster.
+func (c *Cluster) CountKeys(_ context.Context, node int, slots []slot.Slot) ([]int64, error) {
+	c.Lock()
+	defer c.Unlock()
+	counts := make([]int64, len(slots))
+	for key := range c.Data[node] {
+		if i := slices.Index(slots, slot.Of([]byte(key))); i >= 0 {
+			counts[i]++
+		}
+	}
+	return counts, nil
+}
+
+// KeysInSlot implements targets.Cluster.
+func (c *Cluster) KeysInSlot(_ context.Context, node int, s slot.Slot, limit int) ([]string, error) {
+	c.Lock()
+	defer c.Unlock()
+	var keys []string
+	for key := range c.Data[node] {
+		if slot.Of([]byte(key)) == s && len(keys) < limit {
+			keys = append(keys, key)
+		}
+	}
+	return keys, nil
+}
+
+// Migrate moves one slot after the other.
+func (c *Cluster) Migrate(ctx context.Context, moves []targets.Move, _ targets.Migration) ([]targets.Moved, error) {
+	c.Lock()
+	c.note("migrate %d slots to node %d", len(moves), moves[0].To)
+	c.Unlock()
+	var moved []targets.Moved
+	for _, move := range moves {
+		if ctx.Err() != nil {
+			return moved, ctx.Err()
+		}
+		if c.MigrateErr != nil && len(moved) > 0 {
+			return moved, c.MigrateErr
+		}
+		started := time.Now()
+		time.Sleep(c.MoveTook)
+		moved = append(moved, targets.Moved{Move: move, Keys: c.moveSlot(move), Bytes: 10, Started: started, Took: time.Since(started)})
+	}
+	return moved, nil
+}
+
+// moveSlot moves all keys of a slot at once.
+func (c *Cluster) moveSlot(move targets.Move) (keys int64) {
+	c.Lock()
+	defer c.Unlock()
+	for key, value := range c.Data[move.From] {
+		if slot.Of([]byte(key)) != move.Slot {
+			continue
+		}
+		keys++
+		if key != c.Lose {
+			c.Data[move.To][key] = value
+		}
+		if key != c.Double {
+			delete(c.Data[move.From], key)
+		}
+	}
+	c.Owners.SetOwner(move.Slot, move.To)
+	return keys
+}
+
+// Access returns no address.
+func (c *Cluster) Access() targets.Access { return targets.Access{} }
+
+// Close does nothing.
+func (c *Cluster) Close(context.Context) error { return nil }
+
+// Get returns the values that the integrity check reads.
+func (c *Cluster) Get(_ context.Context, node int, keys []string) ([]readback.Value, error) {
+	c.Lock()
+	defer c.Unlock()
+	values := make([]readback.Value, len(keys))
+	for i, key := range keys {
+		if value, ok := c.Data[node][key]; ok {
+			values[i] = readback.Value{Bytes: []byte(value), Present: true}
+		}
+	}
+	return values, nil
+}
+
+// Values returns the reader for the integrity check.
+func (c *Cluster) Values(*slot.Topology) (readback.Values, error) { return values{c}, nil }
+
+type values struct{ *Cluster }
+
+func (values) Close() error { return nil }
