@@ -13,7 +13,7 @@
 // A [Driver] sends the load. It may also be a [Connector], a [NodeNamer], a [Quoter], a
 // [FaultReporter] or a [LibraryReporter].
 //
-// The program testdata/othermodule/main.go in this module implements a Cluster and a
+// The program internal/lint/testdata/othermodule implements a Cluster and a
 // Driver. It passes the driver's [Tally] to results.Recorder.Result, and copies that
 // Result and the cluster's [Description] into a results.Record.
 package targets

@@ -9,7 +9,7 @@
 // [Load] a preset or a file, call [Spec.Compile], and draw requests from
 // [Workload.Stream]. A results.Recorder counts the finished requests, and the fields
 // of its Result are copied into a results.Record. The program
-// testdata/othermodule/main.go in this module shows all steps.
+// internal/lint/testdata/othermodule shows all steps.
 //
 // # Design
 //

@@ -1,4 +1,4 @@
-package slotbench_test
+package lint
 
 import (
 	"bytes"
@@ -17,6 +17,7 @@ import (
 // TestNoticeCodes checks that each code is a literal in snake case, so that users can search
 // for it, and that it has one definition. It also finds notices without a code.
 func TestNoticeCodes(t *testing.T) {
+	enterModule(t)
 	wellFormed := regexp.MustCompile(`^"[a-z][a-z0-9]*(_[a-z0-9]+)*"$`)
 	uncoded := regexp.MustCompile(`\b(rec|record)\.(Warnf|Notef)\(|\bresults\.Checks\b`)
 	defined := map[string]string{`"unclassified"`: "package notice"}

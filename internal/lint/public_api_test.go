@@ -1,4 +1,4 @@
-package slotbench_test
+package lint
 
 import (
 	"go/types"
@@ -29,7 +29,7 @@ var opaqueTypes = []string{
 // meets in a public package: in a signature, a field, a constant or a variable, also
 // of a type that is only an alias. An internal type needs an alias in one of them.
 func TestPublicAPINamesItsTypes(t *testing.T) {
-	readAllFolders(t)
+	enterModule(t)
 	var paths []string
 	for _, path := range publicPackages {
 		paths = append(paths, module+path)
@@ -52,13 +52,13 @@ func TestPublicAPINamesItsTypes(t *testing.T) {
 // own, which the compiler does not let import internal packages. It needs no network.
 func TestOtherModule(t *testing.T) {
 	suite.Long(t)
-	readAllFolders(t)
+	enterModule(t)
 	root, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	for _, file := range []string{"go.mod", "go.sum", "testdata/othermodule/main.go"} {
+	for _, file := range []string{"go.mod", "go.sum", "internal/lint/testdata/othermodule/main.go"} {
 		text, err := os.ReadFile(file)
 		if err == nil {
 			err = os.WriteFile(filepath.Join(dir, filepath.Base(file)), text, 0o600)

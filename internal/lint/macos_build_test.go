@@ -1,10 +1,9 @@
-package slotbench_test
+package lint
 
 import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,8 +18,7 @@ import (
 // macOS. A build would find the same errors but take ten times as long.
 func TestCompilesForMacOS(t *testing.T) {
 	suite.Long(t)
-	t.Parallel()
-	readAllFolders(t)
+	enterModule(t)
 	here, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
@@ -62,21 +60,5 @@ func dropBodies(file *ast.File) {
 		if function, ok := declaration.(*ast.FuncDecl); ok {
 			function.Body = nil
 		}
-	}
-}
-
-// readAllFolders reads every folder of the module, so that a change to any file
-// invalidates the cached test result. The test cache does not track files that
-// only a subprocess, such as go list, reads.
-func readAllFolders(t *testing.T) {
-	t.Helper()
-	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() && d.Name() == ".git" {
-			return filepath.SkipDir
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 }

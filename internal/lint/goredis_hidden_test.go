@@ -1,4 +1,4 @@
-package slotbench_test
+package lint
 
 import (
 	"go/types"
@@ -20,7 +20,7 @@ var goRedisUsers = []string{"internal/redis/redisclient", "targets/goredis"}
 // TestGoRedisStaysHidden checks that no exported name of those packages leads to a
 // type of go-redis, even through an unexported field or method.
 func TestGoRedisStaysHidden(t *testing.T) {
-	readAllFolders(t)
+	enterModule(t)
 	for _, path := range goRedisUsers {
 		loaded, err := packages.Load(&packages.Config{Mode: packages.NeedTypes}, module+path)
 		if err != nil || len(loaded) != 1 || loaded[0].Types.Scope().Len() == 0 {

@@ -1,26 +1,11 @@
-// Package slotbench_test checks rules for the whole module: which packages may
-// import which others, that every package says what it does, and that
-// ARCHITECTURE.md names only what exists.
-package slotbench_test
+package lint
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
-	"go/parser"
-	"go/token"
-	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 )
-
-const module = "slotbench/"
 
 // testKit is the package that owns the flag -rewrite.
 const testKit = "internal/base/suite"
@@ -150,6 +135,7 @@ func topDir(path string) string {
 }
 
 func TestImportArrows(t *testing.T) {
+	enterModule(t)
 	for path, imports := range listPackages(t) {
 		for _, to := range imports {
 			if why := forbidden(arrow{path, to}); why != "" {
@@ -186,114 +172,3 @@ func TestForbiddenArrows(t *testing.T) {
 		}
 	}
 }
-
-// TestEveryPackageHasAComment demands one package comment in each package. It is
-// the only place that says what the package does.
-func TestEveryPackageHasAComment(t *testing.T) {
-	for dir := range listPackages(t) {
-		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		var commented []string
-		for _, name := range files {
-			if strings.HasSuffix(name, "_test.go") {
-				continue
-			}
-			file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.PackageClauseOnly|parser.ParseComments)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if file.Doc.Text() == "" {
-				continue
-			}
-			commented = append(commented, name)
-			opening := "Package " + file.Name.Name + " "
-			if file.Name.Name == "main" {
-				opening = "Command "
-			}
-			if !strings.HasPrefix(file.Doc.Text(), opening) {
-				t.Errorf("%s: the package comment must begin with %q", name, opening)
-			}
-		}
-		if len(commented) != 1 {
-			t.Errorf("%s has package comments in %v; want one that says what the package does, and what it never does", dir, commented)
-		}
-	}
-}
-
-// TestDocumentsNameRealPaths checks the files and folders that the pages for
-// developers name.
-func TestDocumentsNameRealPaths(t *testing.T) {
-	path := regexp.MustCompile("`(?:go (?:doc|run) \\./)?((?:cmd|internal|results|scripts|server|targets|workloads)/[a-z0-9_./-]+|[a-z]+_test\\.go)`")
-	for _, page := range []string{"ARCHITECTURE.md", "CONTRIBUTING.md"} {
-		text, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		named := path.FindAllStringSubmatch(string(text), -1)
-		if len(named) == 0 {
-			t.Errorf("%s names no path", page)
-		}
-		for _, match := range named {
-			if _, err := os.Stat(match[1]); err != nil {
-				t.Errorf("%s names %s, which does not exist", page, match[1])
-			}
-		}
-	}
-}
-
-// listPackages returns every package of the module except this one, with its
-// imports from the module, of flag libraries and of go-redis, for all operating systems that slotbench supports.
-func listPackages(t *testing.T) map[string][]string {
-	t.Helper()
-	readAllFolders(t)
-	packages, err := readPackages()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return packages
-}
-
-// readPackages runs go list once for all tests.
-var readPackages = sync.OnceValues(func() (map[string][]string, error) {
-	packages := map[string][]string{}
-	for _, system := range []string{"linux", "darwin"} {
-		list := exec.Command("go", "list", "-e", "-json=ImportPath,Imports", "./...")
-		list.Env = append(os.Environ(), "GOOS="+system, "CGO_ENABLED=0")
-		output, err := list.Output()
-		if err != nil {
-			return nil, fmt.Errorf("go list for %s: %w", system, err)
-		}
-		decoder := json.NewDecoder(strings.NewReader(string(output)))
-		for {
-			var p struct {
-				ImportPath string
-				Imports    []string
-			}
-			if err := decoder.Decode(&p); errors.Is(err, io.EOF) {
-				break
-			} else if err != nil {
-				return nil, err
-			}
-			path, ours := strings.CutPrefix(p.ImportPath, module)
-			if !ours {
-				continue
-			}
-			for _, to := range p.Imports {
-				to, ours := strings.CutPrefix(to, module)
-				if slices.Contains(flagLibraries, to) {
-					to, ours = anyFlagLibrary, true
-				}
-				if strings.HasPrefix(to, goRedis) {
-					to, ours = goRedis, true
-				}
-				if ours && !slices.Contains(packages[path], to) {
-					packages[path] = append(packages[path], to)
-				}
-			}
-			packages[path] = append([]string{}, packages[path]...)
-		}
-	}
-	return packages, nil
-})

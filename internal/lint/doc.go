@@ -1,0 +1,4 @@
+// Package lint holds the tests of rules for the whole repository: which package may import
+// which, what the public packages expose, the codes of notices, the documentation, and the
+// build for macOS. It has no code for other packages.
+package lint
