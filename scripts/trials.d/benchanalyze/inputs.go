@@ -17,19 +17,16 @@ import (
 // input is a file for analyze to read.
 type input struct{ name, path string }
 
-// keyShapes holds the kinds of key lines. key appends one key to a line.
-var keyShapes = []struct {
-	name string
-	key  func(line []byte, random *rand.Rand) []byte
-}{
-	{"keys, 19 bytes", func(line []byte, random *rand.Rand) []byte {
+// keyShapes holds the kinds of key lines.
+var keyShapes = []shape{
+	{"keys, 19 bytes", func(random *rand.Rand, line []byte) []byte {
 		return fmt.Appendf(line, "user:%013d", random.Uint64N(1e13))
 	}},
-	{"keys, 8–30 bytes", func(line []byte, random *rand.Rand) []byte {
+	{"keys, 8–30 bytes", func(random *rand.Rand, line []byte) []byte {
 		line = append(line, [...]string{"user:", "session:", "cart:items:", "p:", "order:2026:"}[random.IntN(5)]...)
 		return strconv.AppendUint(line, random.Uint64N(1e6<<random.IntN(44)), 10)
 	}},
-	{"keys with hash tags", func(line []byte, random *rand.Rand) []byte {
+	{"keys with hash tags", func(random *rand.Rand, line []byte) []byte {
 		return fmt.Appendf(line, "{user:%07d}:%d", random.IntN(1e6), random.IntN(1000))
 	}},
 }
@@ -52,7 +49,7 @@ func (o *analyzeOptions) makeInputs(ctx context.Context, folder string) (inputs 
 				continue
 			}
 			in := input{shape.name, filepath.Join(folder, fmt.Sprintf("keys-%d-%d", i, megabytes))}
-			if err := o.makeKeys(ctx, in.path, megabytes*1e6, shape.key); err != nil {
+			if err := o.makeKeys(ctx, in.path, megabytes*1e6, shape); err != nil {
 				return nil, err
 			}
 			inputs = append(inputs, in)
@@ -74,7 +71,7 @@ func (o *analyzeOptions) makeInputs(ctx context.Context, folder string) (inputs 
 }
 
 // makeKeys writes a file with about size bytes of key lines.
-func (o *analyzeOptions) makeKeys(ctx context.Context, path string, size int, key func([]byte, *rand.Rand) []byte) error {
+func (o *analyzeOptions) makeKeys(ctx context.Context, path string, size int, s shape) error {
 	file, err := os.Create(path)
 	if err != nil {
 		return err
@@ -84,7 +81,7 @@ func (o *analyzeOptions) makeKeys(ctx context.Context, path string, size int, ke
 	w := bufio.NewWriterSize(file, 1<<20)
 	var line []byte
 	for written := 0; written < size && ctx.Err() == nil; written += len(line) {
-		line = append(key(line[:0], random), '\n')
+		line = append(s.key(random, line[:0]), '\n')
 		if _, err := w.Write(line); err != nil {
 			return err
 		}

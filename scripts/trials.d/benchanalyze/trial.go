@@ -1,5 +1,6 @@
 // Package benchanalyze measures how fast analyze reads key lines and RDB
-// files, with different numbers of threads. It compares analyze with wc -l.
+// files, with different numbers of threads. It compares analyze with wc -l. The trial
+// unfriendly checks its time and memory on keys that are hard to group.
 package benchanalyze
 
 import (

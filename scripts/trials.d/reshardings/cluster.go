@@ -19,17 +19,30 @@ const (
 	agreeLimit = 30 * time.Second // how long the nodes may take to agree on members and owners
 )
 
-// cluster is a launched cluster without replicas. Its first nodes always begin with
+// cluster is a launched cluster. Its first nodes always begin with
 // the same slots, so that one cluster can load the snapshots of another.
 type cluster struct{ *trial.System }
 
+// launchCluster starts a cluster without replicas that can load snapshots, and keeps a long SLOWLOG.
 func launchCluster(ctx context.Context, server []string) (*cluster, error) {
-	args := []string{"--enable-debug-command", "local", "--slowlog-max-len", strconv.Itoa(slowlogEntries)}
-	s, err := trial.Launch(ctx, server, launcher.LaunchOptions{Nodes: firstNodes, Args: args})
+	return launch(ctx, server, 0, "--enable-debug-command", "local", "--slowlog-max-len", strconv.Itoa(slowlogEntries))
+}
+
+func launch(ctx context.Context, server []string, replicas int, args ...string) (*cluster, error) {
+	s, err := trial.Launch(ctx, server, launcher.LaunchOptions{Nodes: firstNodes, Replicas: replicas, Args: args})
 	if err != nil {
 		return nil, err
 	}
 	return &cluster{s}, nil
+}
+
+// manage runs redis-cli --cluster.
+func manage(ctx context.Context, args ...string) (trial.Result, error) {
+	line, err := trial.CLI(append([]string{"--cluster"}, args...)...)
+	if err != nil {
+		return trial.Result{}, err
+	}
+	return trial.Run(ctx, line...)
 }
 
 // addNode adds a primary without slots.

@@ -157,3 +157,32 @@ func (f *filler) writeBigString(name string, bytes int) error {
 	}
 	return nil
 }
+
+// largeValues holds the value of each key of an uneven keyspace.
+type largeValues map[string]string
+
+// write writes the given number of bytes to a few slots of the first node, and spreads
+// another quarter of that amount over all nodes.
+func (values largeValues) write(_ context.Context, f *filler, bytes int64) error {
+	const heavySlots, smallest, largest = 40, 1000, 200_000
+	var tags []string
+	for i := 0; len(tags) < heavySlots; i++ {
+		if tag := fmt.Sprintf("{%d}", i); f.owners[slot.Of([]byte(tag))] == f.addrs[0] {
+			tags = append(tags, tag)
+		}
+	}
+	for i := 0; bytes > 0; i++ {
+		size := smallest + f.random.IntN(largest-smallest)
+		values[fmt.Sprintf("%s:%d", tags[i%len(tags)], i)] = f.text(size)
+		if i%2 == 0 {
+			values[fmt.Sprintf("any:%d", i)] = f.text(size / 2)
+		}
+		bytes -= int64(size)
+	}
+	for key, value := range values {
+		if _, err := f.nodes.send(f.owners[slot.Of([]byte(key))], []string{"SET", key, value}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -42,12 +42,8 @@ func (h *heat) makePlan(ctx context.Context) error {
 }
 
 func (h *heat) byCLI(ctx context.Context) (time.Duration, error) {
-	line, err := trial.CLI("--cluster", "rebalance", h.entry, "--cluster-use-empty-masters",
+	result, err := manage(ctx, "rebalance", h.entry, "--cluster-use-empty-masters",
 		"--cluster-weight", fmt.Sprintf("%s=%g", h.plan.Nodes[firstNodes].ID, h.weight))
-	if err != nil {
-		return 0, err
-	}
-	result, err := trial.Run(ctx, line...)
 	return result.Wall, err
 }
 

@@ -1,6 +1,11 @@
-// Package reshardings compares the predictions of "loadgen rehearse" with real
-// reshardings. It measures them with the servers' own commands and its own clock,
-// and reads nothing that the mover reports.
+// Package reshardings holds the trials that move slots on a real cluster of three nodes:
+//
+//   - reshardings compares the predictions of loadgen rehearse with real reshardings.
+//   - movers races analyze balance against other movers.
+//   - balance runs analyze balance under load, and kills it.
+//   - bystander lets others move slots during a run, and checks what the run reports.
+//
+// They ask the servers themselves what has moved, and what is lost.
 package reshardings
 
 import (

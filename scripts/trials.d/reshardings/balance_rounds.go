@@ -1,4 +1,4 @@
-package balance
+package reshardings
 
 import (
 	"context"
@@ -21,9 +21,8 @@ const firstMoveLimit = 3 * time.Minute
 
 // The limits that a trial checks.
 const (
-	maxImbalance = 1.05             // the bytes of the largest node, divided by the mean
-	maxSlowdown  = 1.5              // latency of the load while slots move, divided by its latency in the pauses
-	agreeLimit   = 30 * time.Second // how long the nodes may take to agree on the new owners of moved slots
+	maxImbalance = 1.05 // the bytes of the largest node, divided by the mean
+	maxSlowdown  = 1.5  // latency of the load while slots move, divided by its latency in the pauses
 )
 
 // apply returns the command line of analyze balance --apply with more flags.

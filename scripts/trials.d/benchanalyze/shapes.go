@@ -1,4 +1,4 @@
-package unfriendly
+package benchanalyze
 
 import (
 	"bufio"
@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// shape is a way of naming keys that is hard to group.
+// shape is a way of naming keys.
 type shape struct {
 	name string
 	key  func(r *rand.Rand, dst []byte) []byte // appends a key
@@ -26,7 +26,8 @@ var filters = [][]string{
 	strings.Fields("fit slim wide loose tall"), strings.Fields("cloth wool silk linen cotton denim"),
 }
 
-var shapes = []shape{
+// unfriendlyShapes are hard to group.
+var unfriendlyShapes = []shape{
 	{"filters", func(r *rand.Rand, dst []byte) []byte {
 		dst = append(dst, "search"...)
 		for _, f := range filters {

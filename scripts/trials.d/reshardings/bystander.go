@@ -1,15 +1,11 @@
-// Package bystander lets others move slots during a run, and compares what the run reports
-// with the slot map and with its own clock.
-package bystander
+package reshardings
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"math"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -17,10 +13,9 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/results"
 	"slotbench/scripts/trials.d/trial"
-	launcher "slotbench/targets/redis"
 )
 
-const usage = `Changes a cluster of three nodes while loadgen run measures it:
+const bystanderUsage = `Changes a cluster of three nodes while loadgen run measures it:
 
   redis-cli  redis-cli --cluster reshard moves 1,500 slots
   atomic     Valkey's CLUSTER MIGRATESLOTS moves them
@@ -40,12 +35,12 @@ const (
 	toleratedSeconds = 1
 )
 
-// Define defines the flags of the trial, and returns it.
-func Define(flags *flag.FlagSet) trial.Trial {
+// DefineBystander defines the flags of the trial bystander, and returns it.
+func DefineBystander(flags *flag.FlagSet) trial.Trial {
 	trial.DefineUnjudged(flags)
 	only := flags.String("only", "", "the one change to try")
 	duration := flags.Duration("duration", 15*time.Second, "length of each run, within which its change must end")
-	return trial.New(usage, func(ctx context.Context) (err error) {
+	return trial.New(bystanderUsage, func(ctx context.Context) (err error) {
 		chosen := slices.DeleteFunc(slices.Clone(changes), func(c change) bool { return *only != "" && c.name != *only })
 		if len(chosen) == 0 {
 			return fmt.Errorf("-only %s: there is no such change: %w", *only, trial.ErrUsage)
@@ -62,11 +57,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 
 // try makes the change during a run, and judges the record.
 func (c *change) try(ctx context.Context, duration time.Duration, table *trial.Table) error {
-	server := trial.Server(c.product)
-	if server == nil {
-		return fmt.Errorf("%s is not installed", c.product)
-	}
-	s, err := trial.Launch(ctx, server, launcher.LaunchOptions{Nodes: 3, Replicas: c.replicas})
+	s, err := launch(ctx, trial.Server(c.product), c.replicas)
 	if err != nil {
 		return err
 	}
@@ -91,10 +82,9 @@ func (c *change) try(ctx context.Context, duration time.Duration, table *trial.T
 	}
 	seconds := time.Since(began).Seconds()
 	failed := run.Code() != 0
-	var record results.Record
-	text, err := os.ReadFile(filepath.Join(dir, "run.json"))
+	record, err := results.ReadRun(dir)
 	after, unread := trial.Owners(s.Addrs[1])
-	if err := errors.Join(err, unread, json.Unmarshal(text, &record)); err != nil {
+	if err := errors.Join(err, unread); err != nil {
 		return err
 	}
 	cutOff := record.Totals.ErrorKinds["unknown"] // on their way to a node that was stopped
@@ -107,7 +97,7 @@ func (c *change) try(ctx context.Context, duration time.Duration, table *trial.T
 			changed = append(changed, i)
 		}
 	}
-	return c.judge(&record, changed, seconds, table)
+	return c.judge(record, changed, seconds, table)
 }
 
 // judge compares a record with the slots that have changed owner in the given time.

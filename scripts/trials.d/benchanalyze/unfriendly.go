@@ -1,6 +1,4 @@
-// Package unfriendly checks the time and memory that analyze needs for keys that
-// are hard to group.
-package unfriendly
+package benchanalyze
 
 import (
 	"bytes"
@@ -11,16 +9,14 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"slotbench/scripts/trials.d/trial"
 )
 
-const usage = `Gives "analyze keys" a dump of each of ten shapes of keys, through a pipe.
+const unfriendlyUsage = `Gives "analyze keys" a dump of each of ten shapes of keys, through a pipe.
 
   scripts/trials unfriendly                 a million keys and ten million; takes some minutes
   scripts/trials unfriendly -times 0        only a million
@@ -41,23 +37,23 @@ const (
 	maxEnding = time.Second
 )
 
-type options struct {
+type unfriendlyOptions struct {
 	keys, times int
 	write       bool
 }
 
-// Define defines the flags of the trial, and returns it.
-func Define(flags *flag.FlagSet) trial.Trial {
-	var o options
+// DefineUnfriendly defines the flags of the trial unfriendly, and returns it.
+func DefineUnfriendly(flags *flag.FlagSet) trial.Trial {
+	var o unfriendlyOptions
 	flags.IntVar(&o.keys, "keys", 1_000_000, "number of keys")
 	flags.IntVar(&o.times, "times", 10, "also try this many times as many keys; 0: do not")
 	flags.BoolVar(&o.write, "write", false, "write the dump of one shape, and try nothing")
 	trial.DefineUnjudged(flags)
-	return trial.WithArgs(usage, o.run)
+	return trial.WithArgs(unfriendlyUsage, o.run)
 }
 
-func (o *options) run(ctx context.Context, names []string) error {
-	chosen := slices.DeleteFunc(slices.Clone(shapes), func(s shape) bool { return len(names) > 0 && !slices.Contains(names, s.name) })
+func (o *unfriendlyOptions) run(ctx context.Context, names []string) error {
+	chosen := slices.DeleteFunc(slices.Clone(unfriendlyShapes), func(s shape) bool { return len(names) > 0 && !slices.Contains(names, s.name) })
 	if len(chosen) < len(names) || o.keys < 1 || o.write && len(chosen) != 1 {
 		return fmt.Errorf("want a number of keys, and names of shapes as the trial prints them: %w", trial.ErrUsage)
 	}
@@ -82,7 +78,7 @@ func (o *options) run(ctx context.Context, names []string) error {
 }
 
 // try prints the row of a shape, and reports whether it is within the limits.
-func (o *options) try(ctx context.Context, table *trial.Table, s shape) (bool, error) {
+func (o *unfriendlyOptions) try(ctx context.Context, table *trial.Table, s shape) (bool, error) {
 	few, err := o.measure(ctx, s, o.keys, false)
 	if err != nil {
 		return false, err
@@ -91,7 +87,7 @@ func (o *options) try(ctx context.Context, table *trial.Table, s shape) (bool, e
 	if err != nil {
 		return false, err
 	}
-	holds := few.cpu <= maxCPU && few.megabytes <= maxMB && stopped.ending <= maxEnding
+	holds := few.cpu <= maxCPU && few.peak/1e6 <= maxMB && stopped.wall <= maxEnding
 	more := ""
 	if o.times > 0 {
 		many, err := o.measure(ctx, s, o.times*o.keys, false)
@@ -99,23 +95,17 @@ func (o *options) try(ctx context.Context, table *trial.Table, s shape) (bool, e
 			return false, err
 		}
 		growth := many.cpu.Seconds() / few.cpu.Seconds()
-		holds = holds && growth <= maxGrowth*float64(o.times) && many.megabytes <= maxMB
-		more = fmt.Sprintf("%.1f times as long, %d MB", growth, many.megabytes)
+		holds = holds && growth <= maxGrowth*float64(o.times) && many.peak/1e6 <= maxMB
+		more = fmt.Sprintf("%.1f times as long, %d MB", growth, many.peak/1e6)
 	}
-	table.Row("%s\t%.2f\t%d\t%.2f\t%s", s.name, few.cpu.Seconds(), few.megabytes, stopped.ending.Seconds(), more)
+	table.Row("%s\t%.2f\t%d\t%.2f\t%s", s.name, few.cpu.Seconds(), few.peak/1e6, stopped.wall.Seconds(), more)
 	return holds, nil
 }
 
-// cost is what one run of analyze took.
-type cost struct {
-	cpu       time.Duration
-	ending    time.Duration // from the last key or from Ctrl-C until the program has ended
-	megabytes int64
-}
-
 // measure runs analyze on n keys. If interrupt is set, it presses Ctrl-C after
-// the last key, when analyze has the most to do for its partial report.
-func (o *options) measure(ctx context.Context, s shape, n int, interrupt bool) (cost, error) {
+// the last key, when analyze has the most to do for its partial report, and
+// returns only the time from then on.
+func (o *unfriendlyOptions) measure(ctx context.Context, s shape, n int, interrupt bool) (cost, error) {
 	var report, complaints bytes.Buffer
 	cmd := exec.CommandContext(ctx, trial.Program("analyze"), "keys", "-", "--format", "json")
 	cmd.Stdout, cmd.Stderr = &report, &complaints
@@ -131,16 +121,12 @@ func (o *options) measure(ctx context.Context, s shape, n int, interrupt bool) (
 	if interrupt {
 		err = errors.Join(err, cmd.Process.Signal(os.Interrupt))
 		_ = cmd.Wait() // an interrupted analyze exits with an error
-		return cost{ending: time.Since(last)}, err
+		return cost{wall: time.Since(last)}, err
 	}
 	if err = errors.Join(err, in.Close(), cmd.Wait()); err != nil {
 		return cost{}, fmt.Errorf("%w: %s", err, &complaints)
 	}
-	peak := int64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)
-	if runtime.GOOS != "darwin" {
-		peak *= 1024
-	}
-	used := cost{cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), time.Since(last), peak / 1e6}
+	used := cost{cpu: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), peak: trial.Result{State: cmd.ProcessState}.PeakBytes()}
 	return used, checkTotal(report.Bytes(), n)
 }
 

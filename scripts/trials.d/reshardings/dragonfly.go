@@ -1,4 +1,4 @@
-package balance
+package reshardings
 
 import (
 	"context"
@@ -18,16 +18,16 @@ import (
 const onDragonfly = "dragonfly"
 
 // launchDragonfly starts three nodes with two threads each.
-func launchDragonfly(ctx context.Context) (*trial.System, error) {
+func launchDragonfly(ctx context.Context) (*cluster, error) {
 	command := trial.Find(onDragonfly)
 	if command == nil {
 		return nil, errors.New("there is no dragonfly: set DRAGONFLY to the program")
 	}
-	c, err := dragonfly.Launch(ctx, dragonfly.Options{Nodes: 3, Binary: command[0], Args: append([]string{"--proactor_threads=2"}, command[1:]...)})
+	c, err := dragonfly.Launch(ctx, dragonfly.Options{Nodes: firstNodes, Binary: command[0], Args: append([]string{"--proactor_threads=2"}, command[1:]...)})
 	if err != nil {
 		return nil, err
 	}
-	return trial.Over(c), nil
+	return &cluster{trial.Over(c)}, nil
 }
 
 // killStates are the states of a migration in which the balancer is killed in turn: while

@@ -1,6 +1,4 @@
-// Package balance runs "analyze balance" on a real cluster under load. Then it
-// checks the result.
-package balance
+package reshardings
 
 import (
 	"cmp"
@@ -9,11 +7,11 @@ import (
 	"flag"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"slotbench/scripts/trials.d/trial"
 	"slotbench/scripts/trials.d/trial/ledger"
-	launcher "slotbench/targets/redis"
 )
 
 const balanceUsage = `Starts a cluster of three nodes on free ports of this machine. Each node has the
@@ -51,8 +49,15 @@ type balanceOptions struct {
 	flags     string
 }
 
-// Define defines the flags of the trial, and returns it.
-func Define(flags *flag.FlagSet) trial.Trial {
+// balanceCluster is a cluster of three nodes, with the flags of the trial.
+type balanceCluster struct {
+	*cluster
+	balanceOptions
+	analyze, log string // paths of the program and of its audit log
+}
+
+// DefineBalance defines the flags of the trial balance, and returns it.
+func DefineBalance(flags *flag.FlagSet) trial.Trial {
 	var o balanceOptions
 	flags.StringVar(&o.server, "server", "redis-server", "binary of redis-server or valkey-server, or reference, or dragonfly")
 	flags.IntVar(&o.megabytes, "megabytes", 120, "size of the large values in MB")
@@ -64,12 +69,12 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	return trial.New(balanceUsage, func(ctx context.Context) error { return balanceTry(ctx, o) })
 }
 
-// launch starts three nodes of a server.
-func launch(ctx context.Context, server string) (*trial.System, error) {
+// launchNamed starts three nodes of a server.
+func launchNamed(ctx context.Context, server string) (*cluster, error) {
 	if server == onDragonfly {
 		return launchDragonfly(ctx)
 	}
-	return trial.Launch(ctx, trial.Server(server), launcher.LaunchOptions{Nodes: 3})
+	return launch(ctx, trial.Server(server), 0)
 }
 
 // balanceTry starts a cluster, balances it, and checks the result.
@@ -78,7 +83,7 @@ func balanceTry(ctx context.Context, o balanceOptions) error {
 		return trial.ErrUsage
 	}
 	dir := trial.Folder()
-	s, err := launch(ctx, o.server)
+	s, err := launchNamed(ctx, o.server)
 	if err != nil {
 		return err
 	}
@@ -88,9 +93,9 @@ func balanceTry(ctx context.Context, o balanceOptions) error {
 		return err
 	}
 	fmt.Printf("%s %s, %d nodes\n", about.Product, about.Version, len(s.Addrs))
-	c := &balanceCluster{System: s, balanceOptions: o, analyze: trial.Program("analyze"), log: filepath.Join(dir, "balance.jsonl")}
-	values, err := c.fill(o.megabytes)
-	if err != nil {
+	c := &balanceCluster{cluster: s, balanceOptions: o, analyze: trial.Program("analyze"), log: filepath.Join(dir, "balance.jsonl")}
+	values := largeValues{}
+	if _, err := fill(ctx, s, values.write, int64(o.megabytes)*megabyte, 1); err != nil {
 		return err
 	}
 	if err := c.rebalanceByCount(ctx); err != nil {
@@ -114,5 +119,23 @@ func balanceTry(ctx context.Context, o balanceOptions) error {
 		}
 	}
 	fmt.Printf("no key is lost or stale: %d large values, %v\n", len(values), l)
+	return nil
+}
+
+// rebalanceByCount shows that redis-cli's own rebalancing, which counts slots,
+// does not change this cluster.
+func (c *balanceCluster) rebalanceByCount(ctx context.Context) error {
+	if c.server == onDragonfly { // redis-cli cannot manage it
+		return nil
+	}
+	r, err := manage(ctx, "rebalance", c.Addrs[0])
+	if err != nil {
+		return err
+	}
+	const nothing = "No rebalancing needed"
+	if !strings.Contains(string(r.Stdout), nothing) {
+		return fmt.Errorf("redis-cli --cluster rebalance should not change anything:\n%s", r.Stdout)
+	}
+	fmt.Printf("redis-cli --cluster rebalance: %s\n", nothing)
 	return nil
 }
