@@ -1,6 +1,9 @@
 package wire
 
 import (
+	"context"
+	"errors"
+	"net/netip"
 	"testing"
 
 	"slotbench/internal/redis/slot"
@@ -28,6 +31,7 @@ func TestNodesHaveOneNumberUnderAllNames(t *testing.T) {
 	}
 	b := newAddressBook(tgt)
 	defer b.close()
+	b.lookup = func(context.Context, string, string) ([]netip.Addr, error) { return nil, errors.New("no such host") }
 	c := newCore(0, tgt, Options{}.withDefaults(), b)
 	for addr, want := range map[string]int32{
 		"redis-1.example:7000": 1, "10.0.0.2:7000": 1, "redis-0.example:7000": 0, ":7000": 0, "redis-1.example:7001": 2,

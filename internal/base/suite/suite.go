@@ -6,6 +6,9 @@
 //   - [ReadFile] and [ReadTree] read what a program has written.
 //   - [Port] reserves a port for a server in another process, or for none.
 //   - [Proxy] injects network faults.
+//   - Terminal opens a pseudo-terminal, on Linux.
+//
+// A test program that links this package asks no name server.
 //
 // Real servers and the fixture that forms clusters are in internal/redis/peer. No
 // product imports this package.

@@ -87,7 +87,7 @@ func TestInspect(t *testing.T) {
 		r := request.Request{Frame: frameOf(c.commands), Write: c.write}
 		var inspector request.Inspector
 		answer := []byte(c.answer)
-		if allocs := testing.AllocsPerRun(2, func() { inspector.Inspect(&r, answer) }); allocs > 0 {
+		if allocs := testing.AllocsPerRun(100, func() { inspector.Inspect(&r, answer) }); allocs > 0 {
 			t.Errorf("%s: %v allocations", c.commands, allocs)
 		}
 		if r.Lookups == 0 || r.Lookups.Found() != c.want || r.Status != c.status {

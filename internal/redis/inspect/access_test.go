@@ -59,7 +59,7 @@ func TestWrongScheme(t *testing.T) {
 // announce addresses that cannot be reached. Access has an option for each of
 // these problems.
 func TestAccess(t *testing.T) {
-	const announced = "10.9.9.9"
+	const announced = "127.9.9.9"
 	web := httptest.NewTLSServer(http.NotFoundHandler()) // provides a certificate
 	defer web.Close()
 	listener, err := tls.Listen("tcp", "127.0.0.1:0", web.TLS)
