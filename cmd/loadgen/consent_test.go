@@ -27,7 +27,7 @@ import (
 
 var (
 	consentSeed  = flag.Uint64("consent-seed", 1, "first seed of TestConsentCoversEveryChange")
-	consentSeeds = flag.Uint64("consent-seeds", 15, "number of its seeds")
+	consentSeeds = flag.Uint64("consent-seeds", uint64(len(consentLoads)), "number of its seeds, which take the loads in turn")
 )
 
 // application is a real server with the data of an application.
@@ -174,7 +174,7 @@ var consentLoads = []struct {
 	{strings.Fields("redis-benchmark -n 10 -c 1 lpop jobs --"), false},
 }
 
-// TestConsentCoversEveryChange runs random combinations of a load, flags and a server's
+// TestConsentCoversEveryChange runs every load, with random flags on a server in a random
 // state. What the server held may change only if a flag of consent covers that, and a
 // refusal must name all flags that are missing.
 func TestConsentCoversEveryChange(t *testing.T) {
@@ -183,7 +183,7 @@ func TestConsentCoversEveryChange(t *testing.T) {
 	for seed := *consentSeed; seed < *consentSeed+*consentSeeds; seed++ {
 		random := rand.New(rand.NewPCG(seed, 0))
 		state := serverStates[random.IntN(len(serverStates))]
-		load := consentLoads[random.IntN(len(consentLoads))]
+		load := consentLoads[seed%uint64(len(consentLoads))]
 		args := slices.Clone(load.args)
 		if args[0] == "run" {
 			args = append(args, [][]string{nil, {"--keep"}, {"--keep", "--key-prefix="}, {"--reuse", "--key-prefix="}}[random.IntN(4)]...)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/app/diagnosis"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/load/request"
@@ -146,6 +147,11 @@ func TestGates(t *testing.T) {
 	late.noteLate(3)
 	failing := quietReport()
 	failing.Nodes[0].Failed = 1
+	afterFirstWait := func(wait time.Duration) *Report {
+		r := quietReport()
+		r.add(&server{pinger: &pinger{log: pingLog{pings: r.Nodes[0].pings}}}, diagnosis.Logged{}, wait, Options{})
+		return r
+	}
 	for _, c := range []struct {
 		report     *Report
 		gate, want string
@@ -159,6 +165,8 @@ func TestGates(t *testing.T) {
 		{quietReport(), "downtime < 1ms", gate.Held},
 		{troubledReport(), "errors < 0.1%", gate.Broken},
 		{troubledReport(), "downtime < 100ms", gate.Broken},
+		{afterFirstWait(time.Second), "max < 2s", gate.Held},
+		{afterFirstWait(8 * time.Second), "max < 2s", gate.Broken},
 		{failing, "causes < 1", gate.CannotTell},
 		{short, "p50 < 1s", gate.Held},
 		{short, "p99 < 1s", gate.CannotTell},

@@ -33,6 +33,10 @@ func TestConsent(t *testing.T) {
 	set := []string{"SET {key} {value}"}
 	full := memory{used: 10 * mb, limit: 10*mb + 1000, policy: "allkeys-lru"}
 	refusing := memory{used: full.used, limit: full.limit, policy: "noeviction"}
+	largeReplies := func(pipeline int) situation { // 10 MB of values, and up to 100 MB of replies
+		return situation{holds: usersKey, preset: "ycsb-c-strings", valueSize: "100000", flags: flags{Connections: 10, Pipeline: pipeline},
+			memory: memory{used: mb, limit: 40 * mb, policy: "allkeys-lru"}}
+	}
 	for name, c := range map[string]struct {
 		situation
 		want string
@@ -80,6 +84,8 @@ func TestConsent(t *testing.T) {
 		"an unknown limit":              {situation{holds: usersKey, memory: memory{used: mb, limit: -1}}, eviction},
 		"an unknown limit, no eviction": {situation{holds: usersKey, memory: memory{used: mb, limit: -1, policy: "noeviction"}}, data},
 		"values that do not fit":        {situation{holds: usersKey, valueSize: "100000", memory: memory{used: mb, limit: 9 * mb, policy: "allkeys-lru"}}, eviction},
+		"one large reply at a time":     {largeReplies(1), data},
+		"replies that do not fit":       {largeReplies(100), eviction},
 		"clients that do not fit":       {situation{holds: usersKey, flags: flags{Connections: 500}, memory: memory{used: mb, limit: 9 * mb, policy: "allkeys-lru"}}, eviction},
 	} {
 		t.Run(name, func(t *testing.T) {

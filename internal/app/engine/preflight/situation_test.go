@@ -165,7 +165,7 @@ func (c situation) run(t *testing.T, s *server) *preflight.Run {
 		Phases: []preflight.Phase{cmp.Or(c.phase, preflight.Phase{Name: "measurement", PerSec: 100, Requests: 1000, Seconds: 10})},
 	}
 	run.Connections = cmp.Or(run.Connections, 1)
-	run.Pipeline = 1
+	run.Pipeline = cmp.Or(run.Pipeline, 1)
 	if c.prefix != nil {
 		run.Prefix = *c.prefix
 		run.GivenPrefix = true
