@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"sync"
 )
 
 //go:embed *.md reference/*.md
@@ -35,7 +36,11 @@ func (p Page) position() int {
 }
 
 // Pages returns the guide in reading order, and then the reference by name.
-func Pages() (pages []Page) {
+func Pages() []Page { return slices.Clone(allPages()) }
+
+var allPages = sync.OnceValue(readPages)
+
+func readPages() (pages []Page) {
 	err := fs.WalkDir(files, ".", func(file string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err

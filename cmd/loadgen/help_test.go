@@ -22,20 +22,27 @@ func TestHelpFitsATerminal(t *testing.T) {
 func TestHelpIsTrue(t *testing.T) {
 	suite.Long(t)
 	const commands = `1700000000.000001 [0 127.0.0.1:5000] "SET" "a" "1"` + "\n"
+	const existing = "admin-port-offset tls-skip-verify address-only allow-data overwrite allow-eviction keep reuse"
 	helptest.Check(t, helptest.Program{
 		Root:    func(stdout io.Writer) *cobra.Command { return newRoot(newProgram(stdout, io.Discard)) },
 		Refuses: isUsageError,
 		Files:   map[string]string{"monitor.log": commands},
 		Companions: []string{
-			"--target redis://HOST:PORT", "--target rediss://HOST:PORT", "--target redis://HOST:PORT --allow-data",
-			"--target local:valkey", "--target local:dragonfly", "--vs reference", "--gate 'p99 < 2ms'", "--rate 1000", "--replicas 1",
-			"--duration 10s --migrate 10", "--duration 10s --migrate 10 --target local:dragonfly", "--listen 127.0.0.1:0",
-			"--replicas 1 --wait-replicas 1", "reference reference --nodes 3 --replicas 1 --wait-replicas 1",
-			"reference reference", "local:dragonfly local:dragonfly", "rediss://HOST:PORT rediss://new:6379",
-			"redis://HOST:PORT redis://new:6379 --allow-data", "--vs-flag '--pipeline 2'", "--port 7000",
-			"local:dragonfly --vary pipeline=1,2", "rediss://HOST:PORT --vary pipeline=1,2", "redis://HOST:PORT --vary pipeline=1,2 --allow-data",
-			"--workload monitor.log", "reference reference --workload monitor.log", "reference --vary nodes=1,3 --workload monitor.log",
+			existing + ": --target rediss://HOST:PORT",
+			existing + ": rediss://HOST:PORT rediss://new:6379",
+			"emulated: --target local:dragonfly",
+			"emulated: local:dragonfly local:dragonfly",
+			"speed amplify: --workload monitor.log",
+			"strategy: --duration 10s --migrate 10",
+			"wait-limit read-from: --nodes 3 --replicas 1 --wait-replicas 1",
+			"agents: --listen 127.0.0.1:0",
+			"tls: --port 7000",
+			"name: --vs reference",
+			"cannot-tell-exit: --gate 'p99 < 2ms'",
+			"--target redis://HOST:PORT",
+			"redis://HOST:PORT redis://new:6379 --allow-data",
 		},
+		Quick:   map[string]string{"sweep": "--vary pipeline=1,2", "versus": "reference reference"},
 		Excuses: []string{"is not among those that this program may use", "found no operation in the"},
 	})
 }

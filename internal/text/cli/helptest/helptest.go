@@ -34,7 +34,12 @@ type Program struct {
 	Files map[string]string
 	// Companions are arguments, such as "--target local:valkey", without which some
 	// options make no sense. Those that a description names need no entry.
+	// One that begins with names and a colon, as in "keep reuse: --target …", is tried
+	// only with these options, and first. That saves a long search.
 	Companions []string
+	// Quick holds, by the name of a command whose examples take long to check, the arguments
+	// with which its options are tried first.
+	Quick map[string]string
 	// Excuses are parts of errors that are about this machine or its files, and say
 	// nothing about the help. That a file is missing needs no entry.
 	Excuses []string
@@ -85,19 +90,35 @@ func (c *tester) checkExamples(t *testing.T, cmd *cobra.Command) (accepted [][]s
 // checkOptions tries each value of each option, in the command lines that are known
 // to be accepted, until one of them takes it.
 func (c *tester) checkOptions(t *testing.T, cmd *cobra.Command, accepted [][]string) {
+	if quick, has := c.Quick[cmd.Name()]; has {
+		accepted = slices.Insert(accepted, 1, slices.Concat(accepted[0], words(quick)))
+	}
 	for _, f := range cli.Options(cmd) {
 		undeclared := func(value string) bool { return !slices.Contains(cli.Choices(f), value) }
 		if values := listed(f); len(values) > 1 && slices.ContainsFunc(values, undeclared) {
 			t.Errorf("the help of --%s lists %q, but shells complete %q: call cli.SetChoices", f.Name, values, cli.Choices(f))
 		}
-		companions := slices.Concat([]string{"", namedBy(cmd, f)}, c.Companions)
+		companions := c.companionsOf(cmd, f)
 		for _, value := range valuesOf(f) {
 			option := "--" + f.Name + "=" + value
-			if err := c.refusalOfAll(accepted, slices.Compact(companions), option); err != nil {
+			if err := c.refusalOfAll(accepted, companions, option); err != nil {
 				t.Errorf("the help offers %s, which is refused: %v\n(if it needs another option, add that to Companions)", option, err)
 			}
 		}
 	}
+}
+
+// companionsOf returns the companions to try with an option, the likeliest first.
+func (c *tester) companionsOf(cmd *cobra.Command, f *pflag.Flag) []string {
+	var own, general []string
+	for _, companion := range c.Companions {
+		if names, args, limited := strings.Cut(companion, ": "); !limited {
+			general = append(general, companion)
+		} else if slices.Contains(strings.Fields(names), f.Name) {
+			own = append(own, args)
+		}
+	}
+	return slices.Compact(slices.Concat(own, []string{"", namedBy(cmd, f)}, general))
 }
 
 // refusalOfAll returns nil if one of the command lines takes an option, with one of
