@@ -5,10 +5,12 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule: # with --cold
+    - cron: "53 1 * * *"
 permissions:
   contents: read
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
   test:
@@ -19,11 +21,20 @@ jobs:
         with:
           fetch-depth: 0 # the version of a package comes from the last tag
       - uses: actions/setup-go@v5
+        id: go
         with:
           go-version-file: go.mod
       - uses: mamba-org/setup-micromamba@v2 # scripts/peers takes Valkey and the linters from conda-forge
+      - uses: actions/cache@v4 # saved once for each set of dependencies and build flags
+        if: github.event_name != 'schedule'
+        with:
+          path: /tmp/slotbench-ci
+          key: ci-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('go.sum', 'scripts/lint.d/go.sum', 'scripts/test.d/builds.sh') }}
       - name: Run .ci/run
         # scripts/peers needs root.
         run: |
           sudo git config --system --add safe.directory '*'
-          sudo env "PATH=$PATH" .ci/run
+          sudo env "PATH=$PATH" CI_CACHE=/tmp/slotbench-ci .ci/run ${{ github.event_name == 'schedule' && '--cold' || '' }}
+      - name: Let the runner save the cache
+        if: github.event_name != 'schedule'
+        run: sudo chown -R "$USER" /tmp/slotbench-ci
