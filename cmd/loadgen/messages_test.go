@@ -56,7 +56,7 @@ func TestMessagesArrive(t *testing.T) {
 			}
 			t.Run(fmt.Sprint(target, " ", by), func(t *testing.T) {
 				text := messages + referenceReceivers
-				args := []string{"--target", target, "--driver", by, "--nodes", "2", "--migrate", "20",
+				args := []string{"--target", target, "--driver", by, "--nodes", "2", "--migrate", "20", "--timeout", suite.Timeout.String(),
 					"--rate", "600", "--requests", "900", "--warmup", "100ms", "-c", "8", "--files=false", "--format", "json", "--out", "run"}
 				groups := 2
 				switch target {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -319,6 +320,32 @@ func TestDrainGivesUp(t *testing.T) {
 	again := &outcomeLog{}
 	if tally, err := d.Run(ctx, closed(2, 1, 100, mixed, again)); err != nil || tally.Sent != 100 {
 		t.Errorf("after a phase that was cut off: %+v, %v", tally, err)
+	}
+}
+
+// TestInterruptShortensTheDrain interrupts a load while the server holds back a reply.
+func TestInterruptShortensTheDrain(t *testing.T) {
+	suite.Long(t)
+	t.Parallel()
+	c := redistest.Launch(t, 1)
+	d := driver(t, c, Options{Timeout: suite.Timeout})
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	b := &outcomeLog{}
+	load := closed(1, 1, 1, func(uint64) []string { return []string{"BLPOP", "empty", "0"} }, b)
+	load.DrainNanos = int64(time.Hour)
+	ended := make(chan error, 1)
+	go func() {
+		_, err := d.Run(ctx, load)
+		ended <- err
+	}()
+	suite.Until(t, "the request waits", func() bool {
+		info, _ := c.Command(ctx, 0, "INFO", "clients")
+		return strings.Contains(info, "blocked_clients:1")
+	})
+	interrupt()
+	if err := <-ended; err != nil || b.count(request.CutOff) != 1 {
+		t.Errorf("%+v, %v; want one request that was cut off", b.seen, err)
 	}
 }
 

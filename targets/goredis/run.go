@@ -13,6 +13,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"slotbench/internal/base/await"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/targets"
@@ -211,9 +212,14 @@ func (r *run) watchTime(ctx, watch context.Context) {
 	case <-r.stop:
 	}
 	drain := cmp.Or(time.Duration(r.load.DrainNanos), targets.DefaultDrain)
+	draining, cancel := context.WithTimeout(watch, drain)
+	defer cancel()
 	select {
-	case <-watch.Done():
-	case <-time.After(max(drain, 0)):
+	case <-draining.Done():
+	case <-ctx.Done(): // whoever stops a load does not wait out a stall
+		_ = await.Pause(draining, targets.DefaultTimeout)
+	}
+	if watch.Err() == nil {
 		r.end("", false)
 		r.cutOff()
 	}

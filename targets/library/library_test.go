@@ -285,6 +285,40 @@ func TestRequestsWithoutAnswerAreCutOff(t *testing.T) {
 	}
 }
 
+// interrupting is a source of GETs that ends a context once the driver has its fault.
+type interrupting struct {
+	gets
+	interrupt context.CancelFunc
+}
+
+func (s *interrupting) Next(r *request.Request) bool {
+	if s.seq > faultAfter {
+		s.interrupt()
+	}
+	return s.gets.Next(r)
+}
+
+func TestInterruptShortensTheDrain(t *testing.T) {
+	suite.Long(t)
+	t.Parallel()
+	d, err := open(t, "keeps", 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	d.options.hangs = time.Hour
+	d.options.GoneAfter = time.Hour
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	var seen counts
+	tally, err := d.Run(ctx, request.Load{
+		Streams:     []request.Stream{{Source: &interrupting{interrupt: interrupt}, Schedule: &every{nanos: 10_000}}},
+		Connections: 10, DrainNanos: int64(suite.Timeout), Sink: &seen,
+	})
+	if err != nil || seen.by[request.CutOff] == 0 || tally.DrainEnd >= int64(suite.Timeout) {
+		t.Errorf("%v, %+v, %v; want requests that were cut off before the end of the drain", seen.by, tally, err)
+	}
+}
+
 // TestSilentDriverIsNamed uses a driver that answers nothing until the load is
 // over, although its server accepts connections. The error must name the
 // driver.

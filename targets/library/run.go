@@ -124,6 +124,7 @@ func (r *run) loop(ctx context.Context) error {
 		}
 		if ctx.Err() != nil {
 			r.stop(now, context.Cause(ctx).Error())
+			drain = min(drain, int64(targets.DefaultTimeout)) // whoever stops a load does not wait out a stall
 		}
 		more := !r.stopped
 		if more {

@@ -78,9 +78,7 @@ func (s *Setup) setLength() error {
 		return app.Usagef("--connect-timeout %s: want more than 0, such as 2s", s.Client.ConnectTimeout)
 	}
 	s.Client.Timeout = cmp.Or(s.Client.Timeout, engine.DefaultTimeout)
-	if c.Closed() || c.RateIsCap { // any other load may end with a backlog, which is not waited for
-		c.Drain = max(c.Drain, s.Client.Timeout)
-	}
+	c.Drain = max(c.Drain, s.Client.Timeout)
 	return nil
 }
 
