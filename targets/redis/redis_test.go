@@ -265,6 +265,9 @@ func TestMigrateUnderWrites(t *testing.T) {
 		if done.Keys != keysEach || done.Bytes < keysEach*5 || done.Took <= 0 || done.Started.IsZero() {
 			t.Errorf("unexpected record of a moved slot: %+v", done)
 		}
+		if p := done.Phases; p.Snapshot.Took <= 0 || done.Took < p.Takeover.Began.Add(p.Takeover.Took).Sub(done.Started) {
+			t.Errorf("the time of a slot does not cover its keys and its handover: %+v", done)
+		}
 	}
 	topology, err := c.Topology(ctx)
 	if err != nil {
