@@ -59,22 +59,26 @@ func main() {
 
 // execute runs a command line, and returns the exit code.
 func execute(args []string, stdout, stderr io.Writer) int {
-	stderr = cli.Stderr(stderr)
-	p := newProgram(stdout, stderr)
+	p := newProgram(stdout, cli.Stderr(stderr))
 	ctx, stop := p.interruptible(context.Background())
 	defer stop()
+	return p.execute(ctx, args)
+}
+
+// execute runs a command line until ctx ends, and returns the exit code.
+func (p *program) execute(ctx context.Context, args []string) int {
 	defer p.runner.Close()
 	root := newRoot(p)
 	root.SetArgs(cli.SpellOutValues(root, cli.SpellOutHost(root, args)))
-	root.SetOut(stdout)
-	root.SetErr(stderr)
+	root.SetOut(p.stdout)
+	root.SetErr(p.stderr)
 	err := root.ExecuteContext(ctx)
 	p.progress.End()
 	if err == nil {
 		return exitOK
 	}
 	if rest := unreported(err); rest != nil {
-		fmt.Fprintln(stderr, "loadgen:", endpoint.RemoveSecrets(rest.Error(), args))
+		fmt.Fprintln(p.stderr, "loadgen:", endpoint.RemoveSecrets(rest.Error(), args))
 	}
 	if failure, ok := errors.AsType[gate.Failure](err); ok {
 		return failure.ExitCode

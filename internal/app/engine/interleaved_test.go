@@ -17,18 +17,18 @@ import (
 
 // A behaviour returns the function that says how much longer than 200 µs a
 // system takes for its next request.
-type behaviour func() func() time.Duration
+type behaviour func() func(time.Time) time.Duration
 
 func slowBy(d time.Duration) behaviour {
-	return func() func() time.Duration { return func() time.Duration { return d } }
+	return func() func(time.Time) time.Duration { return func(time.Time) time.Duration { return d } }
 }
 
 // stallsByClock blocks a system at the end of each period, loaded or not.
 func stallsByClock(stall, period time.Duration) behaviour {
-	return func() func() time.Duration {
+	return func() func(time.Time) time.Duration {
 		began := time.Now()
-		return func() time.Duration {
-			if left := period - time.Since(began)%period; left <= stall {
+		return func(at time.Time) time.Duration {
+			if left := period - at.Sub(began)%period; left <= stall {
 				return left
 			}
 			return 0
@@ -38,9 +38,9 @@ func stallsByClock(stall, period time.Duration) behaviour {
 
 // stallsByWork blocks a system after every so many requests.
 func stallsByWork(stall time.Duration, requests int) behaviour {
-	return func() func() time.Duration {
+	return func() func(time.Time) time.Duration {
 		served := 0
-		return func() time.Duration {
+		return func(time.Time) time.Duration {
 			if served++; served%requests == 0 {
 				return stall
 			}
@@ -51,14 +51,14 @@ func stallsByWork(stall time.Duration, requests int) behaviour {
 
 // tokenBucket limits a system to one request in each, but allows a burst.
 func tokenBucket(each, burst time.Duration) behaviour {
-	return func() func() time.Duration {
+	return func() func(time.Time) time.Duration {
 		var free time.Time
-		return func() time.Duration {
-			if full := time.Now().Add(-burst); free.Before(full) {
+		return func(at time.Time) time.Duration {
+			if full := at.Add(-burst); free.Before(full) {
 				free = full
 			}
 			free = free.Add(each)
-			return max(0, time.Until(free))
+			return max(0, free.Sub(at))
 		}
 	}
 }
@@ -70,7 +70,7 @@ func simulateTurns(t *testing.T, plan interleave.Plan, rate float64, second beha
 	plan.Sides = []string{"first", "second"}
 	synctest.Test(t, func(t *testing.T) {
 		var schedule *interleave.Scheduler
-		stalls := []func() time.Duration{nil, second()}
+		stalls := []func(time.Time) time.Duration{nil, second()}
 		for n := 0; n < starts && misfit == nil; n++ {
 			schedule = schedule.Next(plan, uint64(n))
 			var sides sync.WaitGroup
@@ -81,6 +81,7 @@ func simulateTurns(t *testing.T, plan interleave.Plan, rate float64, second beha
 				run.Participant = schedule.Participant(side)
 				if rate == 0 {
 					run.Arrival = workloads.Closed
+					run.Connections = 1
 				}
 				for _, change := range changes {
 					change(run)

@@ -30,6 +30,9 @@ func (e *engine) limitUnderQuota(phase, limit string) string {
 // watchQuotas notes, once for each phase, if CPU quotas throttle the servers before end
 // is called. affected names the metrics that the phase measures.
 func (e *engine) watchQuotas(phase string, affected ...string) (end func()) {
+	if e.WatchNoise == nil { // as in fillUsage
+		return func() {}
+	}
 	began := time.Now()
 	before := metrics.ReadQuotas(host.Local(), e.target.Before)
 	own := metrics.ReadClientQuotas(host.Local(), e.target.Before)

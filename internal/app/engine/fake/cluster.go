@@ -16,13 +16,17 @@ import (
 	"slotbench/targets"
 )
 
+// KeyBytes is the memory that a node reports for each key.
+const KeyBytes = 200
+
 var errDead = errors.New("the node is dead")
 
 // Cluster is an in-memory cluster. It runs on the fake clock of the test's
 // synctest bubble.
 type Cluster struct {
+	sync.Mutex // guards the fields while a run goes on
+
 	OpenSlots  map[int]string // open slots that a node reports in CLUSTER NODES
-	sync.Mutex                // guards the fields while a run goes on
 	Owners     *slot.Topology
 	Data       []map[string]string // the keys and values of each node
 	Launched   bool
@@ -37,11 +41,21 @@ type Cluster struct {
 	Lose, Double string // a key that a migration loses, and a key that it leaves on both nodes
 	MigrateErr   error  // if set, a migration returns this error after its first slot
 	StatsErr     error  // if set, Stats returns this error
+
+	Replicated bool                        // each node has a replica, which never lags
+	Stale      string                      // a key that keeps its first value, although later writes succeed
+	SlowSlots  map[slot.Slot]time.Duration // how long these take to move, and serve nobody
+	Full       map[int]bool                // nodes that evict all their keys to take a slot, if they may
+
+	blockedUntil map[slot.Slot]time.Time
+	counters     map[int]*targets.NodeStats // by the index in Driver.Nodes
 }
 
 // NewCluster returns a cluster whose nodes own equal shares of the slots.
 func NewCluster(nodes int, launched bool) *Cluster {
 	c := &Cluster{Launched: launched, MoveTook: 2 * time.Millisecond, StartTook: time.Millisecond, Dead: map[int]bool{}}
+	c.blockedUntil = map[slot.Slot]time.Time{}
+	c.counters = map[int]*targets.NodeStats{}
 	var list []slot.Node
 	for i := range nodes {
 		list = append(list, slot.Node{ID: fmt.Sprint(i), Host: "127.0.0.1", Port: 7000 + i})
@@ -53,6 +67,13 @@ func NewCluster(nodes int, launched bool) *Cluster {
 
 func (c *Cluster) note(format string, args ...any) {
 	c.Log = append(c.Log, fmt.Sprintf(format, args...))
+}
+
+func (c *Cluster) countersOf(node int) *targets.NodeStats {
+	if c.counters[node] == nil {
+		c.counters[node] = new(targets.NodeStats)
+	}
+	return c.counters[node]
 }
 
 // Keys returns the number of keys on all nodes.
@@ -99,7 +120,12 @@ func (c *Cluster) Stats(context.Context) ([]targets.NodeStats, error) {
 			err = errors.Join(c.StatsErr, err, errDead)
 			continue
 		}
-		stats[i] = targets.NodeStats{Addr: c.Owners.Nodes[i].Addr(), Keys: int64(len(held)), LimitBytes: c.LimitBytes[i]}
+		stats[i] = *c.countersOf(i)
+		stats[i].Addr = c.Owners.Nodes[i].Addr()
+		stats[i].Keys = int64(len(held))
+		stats[i].LimitBytes = c.LimitBytes[i]
+		stats[i].UsedBytes = KeyBytes * stats[i].Keys
+		stats[i].RSSBytes = stats[i].UsedBytes
 	}
 	return stats, err
 }
@@ -136,7 +162,7 @@ func (c *Cluster) KeysInSlot(_ context.Context, node int, s slot.Slot, limit int
 }
 
 // Migrate moves one slot after the other.
-func (c *Cluster) Migrate(ctx context.Context, moves []targets.Move, _ targets.Migration) ([]targets.Moved, error) {
+func (c *Cluster) Migrate(ctx context.Context, moves []targets.Move, how targets.Migration) ([]targets.Moved, error) {
 	c.Lock()
 	c.note("migrate %d slots to node %d", len(moves), moves[0].To)
 	c.Unlock()
@@ -149,10 +175,33 @@ func (c *Cluster) Migrate(ctx context.Context, moves []targets.Move, _ targets.M
 			return moved, c.MigrateErr
 		}
 		started := time.Now()
-		time.Sleep(c.MoveTook)
+		takes, err := c.openSlot(move, how)
+		if err != nil {
+			return moved, err
+		}
+		time.Sleep(takes)
 		moved = append(moved, targets.Moved{Move: move, Keys: c.moveSlot(move), Bytes: 10, Started: started, Took: time.Since(started)})
 	}
 	return moved, nil
+}
+
+// openSlot makes room at the destination, and returns how long the move takes.
+func (c *Cluster) openSlot(move targets.Move, how targets.Migration) (time.Duration, error) {
+	c.Lock()
+	defer c.Unlock()
+	if c.Full[move.To] {
+		if !how.MayEvict {
+			return 0, fmt.Errorf("node %d is full", move.To)
+		}
+		c.countersOf(move.To).Evicted += int64(len(c.Data[move.To]))
+		clear(c.Data[move.To])
+		delete(c.Full, move.To)
+	}
+	if takes, slow := c.SlowSlots[move.Slot]; slow {
+		c.blockedUntil[move.Slot] = time.Now().Add(takes)
+		return takes, nil
+	}
+	return c.MoveTook, nil
 }
 
 // moveSlot moves all keys of a slot at once.
@@ -175,8 +224,10 @@ func (c *Cluster) moveSlot(move targets.Move) (keys int64) {
 	return keys
 }
 
-// Access returns no address.
-func (c *Cluster) Access() targets.Access { return targets.Access{} }
+// Access makes any attempt to connect panic: a real server may have a node's address.
+func (c *Cluster) Access() targets.Access {
+	return targets.Access{Reach: func(addr string) string { panic("fake: an attempt to connect to " + addr) }}
+}
 
 // Close does nothing.
 func (c *Cluster) Close(context.Context) error { return nil }

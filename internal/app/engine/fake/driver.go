@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"math"
-	"slices"
 	"time"
 
 	"slotbench/internal/load/request"
@@ -13,173 +11,121 @@ import (
 	"slotbench/targets"
 )
 
-// Driver sends a load to a Cluster. It has one worker, and every
-// request takes d.Service. In a closed loop, each connection sends one request
-// at a time.
+// Driver sends a load of GET, SET and DEL to a Cluster, with one worker. All nodes together
+// serve one request of a load at a time, so the peak throughput is exactly 1/Service.
+// Loads do not delay each other, and no request is redirected.
 type Driver struct {
 	Cluster   *Cluster
 	Service   time.Duration
-	Fail      func(r *request.Request) string // returns the error of a request, or ""
-	Begins    func(load request.Load)         // called at the beginning of each phase
-	Closed    int                             // number of calls of Close
-	Stall     func() time.Duration            // returns how much longer the next request takes
-	BusyShare float64                         // that it reports; 0: nearly idle
+	RoundTrip time.Duration                    // delays each reply, but no other request
+	Stall     func(at time.Time) time.Duration // returns how much longer a request takes whose turn comes then
+	Fail      func(r *request.Request) string  // returns the error of a request, or ""
+	Begins    func(load request.Load)          // called at the beginning of each phase
+	BusyShare float64                          // that it reports; 0: nearly idle
+	Closed    int                              // number of calls of Close
+
+	timeout      time.Duration // 0: none
+	replicaReads bool
 }
 
 // Workers returns 1.
 func (d *Driver) Workers() int { return 1 }
 
 // Close counts the call.
-func (d *Driver) Close() error { d.Closed++; return nil }
+func (d *Driver) Close() error {
+	d.Closed++
+	return nil
+}
 
 // Quotes implements targets.Quoter.
 func (d *Driver) Quotes() map[string]string {
 	return map[string]string{"ERR": "ERR value is not an integer"}
 }
 
-// serve applies a request to the fake cluster.
-func (d *Driver) serve(r *request.Request) {
+// Nodes implements targets.NodeNamer. The replicas follow the primaries.
+func (d *Driver) Nodes() (addrs []string) {
 	c := d.Cluster
 	c.Lock()
 	defer c.Unlock()
-	r.Status, r.Node, r.Err = request.OK, int16(c.Owners.Owner(r.Slot)), ""
-	if c.Dead[int(r.Node)] {
-		r.Status, r.Err, r.Node = request.Failed, targets.ClassRefused, -1
-		return
+	for _, node := range c.Owners.Nodes {
+		addrs = append(addrs, node.Addr())
 	}
-	if d.Fail != nil {
-		if word := d.Fail(r); word != "" {
-			r.Status, r.Err = request.Failed, word
-			return
-		}
+	for _, replica := range c.replicas() {
+		addrs = append(addrs, replica.Addr)
 	}
-	var reader resp.CommandReader
-	words, _, err := reader.Next(r.Frame, nil)
-	if err != nil {
-		panic(err)
-	}
-	held := c.Data[r.Node]
-	key := string(words[1])
-	switch string(bytes.ToUpper(words[0])) {
-	case "SET":
-		held[key] = string(words[2])
-	case "GET":
-		if _, ok := held[key]; !ok {
-			r.Status = request.Miss
-		}
-	case "DEL", "UNLINK":
-		delete(held, key)
-	default:
-		panic("Driver: unsupported command " + string(words[0]))
-	}
+	return addrs
 }
 
 // Run implements request.Driver.
 func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, error) {
+	if err := load.Validate(); err != nil {
+		return request.Tally{}, err
+	}
 	if d.Begins != nil {
 		d.Begins(load)
 	}
 	d.Cluster.Lock()
 	d.Cluster.note("load of %d streams", len(load.Streams))
 	d.Cluster.Unlock()
-	f := &phase{Driver: d, ctx: ctx, load: load, start: time.Now(), tally: request.Tally{BusyShare: []float64{cmp.Or(d.BusyShare, 0.1)}}}
-	if !load.Start.IsZero() {
-		f.start = load.Start
-	}
-	if load.Streams[0].Schedule == nil {
-		f.closedLoop()
-	} else {
-		f.openLoop()
-	}
-	if ctx.Err() != nil {
-		f.tally.Aborted = context.Cause(ctx).Error()
-	}
-	f.tally.DrainEnd = f.now()
-	return f.tally, nil
+	tally := newPhase(d, load).run(ctx)
+	tally.BusyShare = []float64{cmp.Or(d.BusyShare, 0.1)}
+	return tally, nil
 }
 
-type phase struct {
-	*Driver
-	ctx   context.Context
-	load  request.Load
-	start time.Time
-	tally request.Tally
-}
-
-func (f *phase) now() int64 { return int64(time.Since(f.start)) + 1 }
-
-func (f *phase) over(at int64) bool {
-	return f.ctx.Err() != nil || f.load.Nanos > 0 && at >= f.load.Nanos ||
-		f.load.Requests > 0 && f.tally.Sent >= f.load.Requests
-}
-
-func (f *phase) finish(r *request.Request, due int64) {
-	r.Due, r.Ready, r.Written = due, due, max(due, f.now())
-	if f.Stall != nil {
-		time.Sleep(f.Stall())
+// serve applies a request to the cluster, or returns how long its slot is still blocked.
+func (d *Driver) serve(r *request.Request) (blocked time.Duration) {
+	c := d.Cluster
+	c.Lock()
+	defer c.Unlock()
+	if until, ok := c.blockedUntil[r.Slot]; ok && time.Now().Before(until) {
+		return time.Until(until)
 	}
-	time.Sleep(f.Service)
-	f.serve(r)
-	r.FirstByte, r.Done = f.now(), f.now()
-	f.tally.Sent++
-	f.tally.End = due
-	f.load.Sink.Record(0, r)
+	owner := c.Owners.Owner(r.Slot)
+	r.Node = int16(owner)
+	if d.replicaReads && !r.Write {
+		r.Node += int16(len(c.Data))
+	}
+	switch {
+	case c.Dead[owner]:
+		r.Err = targets.ClassRefused
+		r.Node = -1
+	case d.Fail != nil:
+		r.Err = d.Fail(r)
+	}
+	r.Status = request.Failed
+	if r.Err == "" {
+		counters := c.countersOf(int(r.Node))
+		counters.Commands++
+		counters.CPU += d.Service
+		r.Status = c.execute(r.Frame, c.Data[owner], counters)
+	}
+	return 0
 }
 
-func (f *phase) closedLoop() {
-	var r request.Request
-	for live := slices.Clone(f.load.Streams); len(live) > 0 && !f.over(f.now()); {
-		for i := 0; i < len(live) && !f.over(f.now()); i++ {
-			if !live[i].Source.Next(&r) {
-				live = slices.Delete(live, i, i+1)
-				continue
-			}
-			if len(r.Frame) == 0 { // no request is due yet
-				time.Sleep(f.Service)
-				continue
-			}
-			f.finish(&r, f.now())
+// execute runs a command on the keys of a node.
+func (c *Cluster) execute(frame []byte, held map[string]string, counters *targets.NodeStats) request.Status {
+	var reader resp.CommandReader
+	words, _, err := reader.Next(frame, make([][]byte, 0, 3))
+	if err != nil {
+		panic(err)
+	}
+	key := string(words[1])
+	_, exists := held[key]
+	switch string(bytes.ToUpper(words[0])) {
+	case "SET":
+		if !exists || key != c.Stale {
+			held[key] = string(words[2])
 		}
-	}
-}
-
-func (f *phase) openLoop() {
-	due := make([]int64, len(f.load.Streams))
-	for i, s := range f.load.Streams {
-		due[i] = s.Schedule.Next()
-	}
-	var r request.Request
-	for {
-		i := slices.Index(due, slices.Min(due))
-		if f.over(due[i]) || due[i] == math.MaxInt64 {
-			return
+	case "GET":
+		if !exists {
+			counters.Misses++
+			return request.Miss
 		}
-		if !f.sleepUntil(due[i]) {
-			return
-		}
-		if !f.load.Streams[i].Source.Next(&r) {
-			due[i] = math.MaxInt64 // the stream has ended
-			continue
-		}
-		if len(r.Frame) == 0 { // no request is due yet
-			due[i] = f.load.Streams[i].Schedule.Next()
-			continue
-		}
-		f.finish(&r, due[i])
-		due[i] = f.load.Streams[i].Schedule.Next()
+		counters.Hits++
+	case "DEL", "UNLINK":
+		delete(held, key)
+	default:
+		panic("fake: unsupported command " + string(words[0]))
 	}
-}
-
-// nap is how long the driver may take to notice a canceled context.
-const nap = time.Millisecond
-
-// sleepUntil sleeps until the given offset from the start of the phase. It
-// returns false if the context ends first. It polls, because thousands of
-// timers in a select inside a synctest bubble sometimes crash the race detector
-// of Go 1.26.
-func (f *phase) sleepUntil(at int64) bool {
-	for left := at - f.now(); left > 0 && f.ctx.Err() == nil; left = at - f.now() {
-		time.Sleep(min(time.Duration(left), nap))
-	}
-	return f.ctx.Err() == nil
+	return request.OK
 }

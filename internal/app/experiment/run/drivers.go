@@ -81,6 +81,14 @@ func (s *Setup) connect(cluster targets.Cluster) {
 		s.failoverPatience = replacePatience
 	}
 	s.Plan.Cluster = cluster
+	s.Plan.NewDriver = func(t *slot.Topology, role engine.Role) (request.Driver, error) {
+		return s.openDriver(access, t, role)
+	}
+	if simulated, ok := cluster.(system.Simulated); ok { // all that follows needs sockets, or this machine
+		s.Plan.NewValues = simulated.Values
+		s.Plan.Calibration = nil
+		return
+	}
 	s.Plan.NewValues = func(t *slot.Topology) (engine.Values, error) {
 		return readback.NewValues(access, t), nil
 	}
@@ -120,22 +128,27 @@ func (s *Setup) connect(cluster targets.Cluster) {
 	if !s.Verbatim() { // the servers get nothing but what the original program would send
 		s.Plan.NewReader = func(addr string) redisclient.Client { return engine.NewReader(access, addr) }
 	}
-	s.Plan.NewDriver = func(t *slot.Topology, role engine.Role) (request.Driver, error) {
-		if role == engine.RoleLoad && s.runner.joined != nil {
+}
+
+// openDriver opens the driver for a role.
+func (s *Setup) openDriver(access targets.Access, t *slot.Topology, role engine.Role) (request.Driver, error) {
+	if role == engine.RoleLoad {
+		if s.runner.joined != nil {
 			return s.newAgentDriver(access, t)
 		}
-		access := access
-		if role == engine.RoleLoad {
-			access.Reads = s.Plan.Reads
-		}
-		if s.Client.External() && role == engine.RoleLoad {
+		access.Reads = s.Plan.Reads
+		if s.Client.External() {
 			return s.openLibrary(access, t)
 		}
-		if s.Client.Driver == engine.DriverGoRedis && role == engine.RoleLoad {
+		if s.Client.Driver == engine.DriverGoRedis {
 			return client.OpenGoRedis(access, t, s.goRedisOptions())
 		}
-		return wire.New(access, t, s.wireOptions(len(t.Nodes), role))
 	}
+	options := s.wireOptions(len(t.Nodes), role)
+	if simulated, ok := s.Plan.Cluster.(system.Simulated); ok {
+		return simulated.OpenDriver(access, options.Timeout), nil
+	}
+	return wire.New(access, t, options)
 }
 
 // wireOptions returns the options of the wire driver for the given role. The

@@ -44,6 +44,9 @@ func (o *Options) With(ctx context.Context, use func(targets.Cluster) error) (er
 
 // Open launches the target, or connects to it if it is already running.
 func (o *Options) Open(ctx context.Context) (targets.Cluster, error) {
+	if simulator, ok := ctx.Value(simulatorKey{}).(Simulator); ok {
+		return simulator(*o)
+	}
 	if o.Attached() {
 		return o.Attach(ctx)
 	}
