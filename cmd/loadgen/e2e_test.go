@@ -269,6 +269,18 @@ func TestGoRedisDriver(t *testing.T) {
 	}
 }
 
+func TestCapacityOfARealServer(t *testing.T) {
+	suite.Long(t)
+	t.Parallel()
+	p := start(t, strings.Fields("capacity --nodes 1 --keys 100 -c 2 --slo p50<10s --searches 1 --curve 0 --trial 200ms --warmup 0s --hold 0 "+
+		"--resolution 0.4 --format json --timeout "+suite.Timeout.String())...)
+	p.expectExit(exitOK)
+	var found results.Capacity
+	if err := json.Unmarshal(p.stdout.Bytes(), &found); err != nil || len(found.Trials) == 0 {
+		t.Errorf("no trial was made: %v\n%s", err, &p.stdout)
+	}
+}
+
 func TestSignals(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()

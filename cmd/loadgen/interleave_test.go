@@ -13,8 +13,7 @@ import (
 )
 
 // TestTurns loads two systems in turns. Both must have the same number of turns
-// and the same seeds. Only an open loop reports statistics for the undisturbed
-// periods.
+// and the same seeds.
 func TestTurns(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
@@ -24,23 +23,36 @@ func TestTurns(t *testing.T) {
 }
 
 func checkTurns(t *testing.T, rate string) {
-	p := start(t, quickly("--rate", rate, "--vs", "reference", "--runs", "2", "--duration", "300ms", "--turns", "10ms", "--seed", "4")...)
-	if code := p.wait(); code != exitOK {
-		t.Fatalf("exit %d:\n%s", code, p.stderr.String())
-	}
+	p := simulate(t, plain, quickLine, "--rate", rate, "--vs", "reference", "--runs", "2", "--duration", "300ms", "--turns", "10ms", "--seed", "4").exits(exitOK)
 	if c := p.comparison(); c.Sides[0].Runs != 2 || c.Sides[1].Runs != 2 {
 		t.Errorf("%d and %d runs, want 2 and 2", c.Sides[0].Runs, c.Sides[1].Runs)
 	}
 	for name, seed := range map[string]uint64{"001-A": 4, "002-B": 4, "003-A": 5, "004-B": 5} {
-		rec, err := results.ReadRun(filepath.Join(p.dir, "vs", name))
+		rec, err := results.ReadRun(filepath.Join(p.out, name))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if rec.Turns == nil || rec.Turns.Count != 30 || rec.Turns.Millis != 10 || rec.Config.Seed != seed || rec.Totals.Succeeded == 0 {
 			t.Errorf("%s: turns %+v, seed %d, %d requests", name, rec.Turns, rec.Config.Seed, rec.Totals.Succeeded)
 		}
-		if u := rec.Undisturbed; (u == nil) != (rate == "0") || u != nil && u.Response.Count > rec.Totals.Requests {
-			t.Errorf("%s: undisturbed statistics %+v with %d requests in total; want them only in an open loop, and within the total", name, u, rec.Totals.Requests)
+	}
+}
+
+// TestTurnsOfRealServers checks that only an open loop reports statistics for the undisturbed periods.
+func TestTurnsOfRealServers(t *testing.T) {
+	suite.Long(t)
+	t.Parallel()
+	for _, rate := range []string{"0", "1000"} {
+		p := start(t, quickly("--rate", rate, "--vs", "reference", "--runs", "1", "--duration", "300ms", "--turns", "10ms")...)
+		p.expectExit(exitOK)
+		for _, name := range []string{"001-A", "002-B"} {
+			rec, err := results.ReadRun(filepath.Join(p.dir, "vs", name))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if u := rec.Undisturbed; (u == nil) != (rate == "0") || u != nil && u.Response.Count > rec.Totals.Requests {
+				t.Errorf("%s: undisturbed statistics %+v with %d requests in total; want them only in an open loop, and within the total", name, u, rec.Totals.Requests)
+			}
 		}
 	}
 }

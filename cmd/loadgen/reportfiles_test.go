@@ -1,5 +1,3 @@
-//go:build linux
-
 package main
 
 import (
@@ -8,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/results/report"
 )
 
@@ -16,14 +13,13 @@ import (
 // report, so that the report can't be written. The run must still write its
 // record. It must then report the error and fail.
 func TestReportFilesThatCannotBeWritten(t *testing.T) {
-	suite.Long(t)
 	t.Parallel()
 	out := filepath.Join(t.TempDir(), "run")
 	if err := os.MkdirAll(filepath.Join(out, report.FileHTML), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	p := start(t, "run", "--nodes", "1", "--rate", "100", "--duration", "200ms", "--warmup", "0s", "--migrate", "0", "--keys", "100", "--out", out)
-	if code := p.wait(); code != exitFailed || !strings.Contains(p.stderr.String(), filepath.Join(out, report.FileHTML)) ||
+	p := simulate(t, plain, "run --nodes 1 --rate 100 --duration 200ms --warmup 0s --keys 100 --out", out)
+	if code := p.exit; code != exitFailed || !strings.Contains(p.stderr.String(), filepath.Join(out, report.FileHTML)) ||
 		!strings.Contains(p.stderr.String(), "loadgen report --files "+out) {
 		t.Errorf("exit %d:\n%s", code, p.stderr.String())
 	}

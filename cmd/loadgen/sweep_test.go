@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/app/experiment/sweep"
+	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/results"
@@ -25,13 +27,9 @@ func TestSweepGoesOn(t *testing.T) {
 	t.Parallel()
 	for _, turns := range []string{"20ms", "0"} {
 		out := filepath.Join(t.TempDir(), "sweep")
-		run := func(want int, more ...string) *loadgenProcess {
-			args := strings.Fields("sweep --vary pipeline=2,1 --vary server.hz=10,20 --keys 100 --rate 500 --duration 200ms --format json")
-			p := start(t, append(append(args, "--turns", turns, "--out", out), more...)...)
-			if code := p.wait(); code != want {
-				t.Fatalf("exit %d, want %d:\n%s", code, want, &p.stderr)
-			}
-			return p
+		run := func(want int, more ...string) *simulation {
+			const line = "sweep --vary pipeline=2,1 --vary server.hz=10,20 --keys 100 --rate 500 --duration 200ms --format json"
+			return simulate(t, plain, line, append(more, "--turns", turns, "--out", out)...).exits(want)
 		}
 		run(exitOK, "--rounds", "1")
 		first := filepath.Join(out, "round01-point001", results.RunFile)
@@ -64,11 +62,16 @@ func TestSweepGoesOn(t *testing.T) {
 func TestSweepLeavesOutAFailingPoint(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
+	open := func(o system.Options) (system.Simulated, error) {
+		if slices.Contains(o.ServerArgs, "maxmemory-policy wrong") {
+			return nil, errors.New("no such policy")
+		}
+		return plain(o)
+	}
 	for _, turns := range []string{"20ms", "0"} {
-		args := strings.Fields("sweep --vary server.maxmemory-policy=noeviction,wrong,allkeys-lru " +
-			"--keys 100 --rate 500 --duration 200ms --rounds 2 --format json --turns " + turns)
-		p := start(t, append(args, "--out", filepath.Join(t.TempDir(), "sweep"))...)
-		code := p.wait()
+		p := simulate(t, open, "sweep --vary server.maxmemory-policy=noeviction,wrong,allkeys-lru "+
+			"--keys 100 --rate 500 --duration 200ms --rounds 2 --format json --turns "+turns)
+		code := p.exit
 		var found sweep.Result
 		if err := json.Unmarshal(p.stdout.Bytes(), &found); err != nil || code != exitFailed || found.Rounds != 2 {
 			t.Fatalf("--turns %s: exit %d after %d rounds: %v\n%s", turns, code, found.Rounds, err, &p.stderr)

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
+	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
@@ -19,12 +19,14 @@ import (
 	"slotbench/results/compare"
 )
 
-// quick holds flags that make the runs of a comparison short.
-var quick = []string{"run", "--warmup", "50ms", "--keys", "500", "--nodes", "1", "--files=false", "--out", "vs", "--format", "json"}
+// quickLine holds flags that make the runs of a comparison short.
+const quickLine = "run --warmup 50ms --keys 500 --nodes 1 --files=false --format json"
 
-func quickly(args ...string) []string { return counted(150, slices.Concat(quick, args)) }
+func quickly(args ...string) []string {
+	return counted(150, slices.Concat(strings.Fields(quickLine+" --out vs"), args))
+}
 
-func (p *loadgenProcess) comparison() *compare.Comparison {
+func (p *simulation) comparison() *compare.Comparison {
 	p.t.Helper()
 	c := new(compare.Comparison)
 	if err := json.Unmarshal(p.stdout.Bytes(), c); err != nil {
@@ -36,11 +38,8 @@ func (p *loadgenProcess) comparison() *compare.Comparison {
 func TestVersus(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	p := start(t, quickly("--rate", "500", "--vs", "reference", "--vs-flag", "--pipeline 2", "--runs", "2", "--seed", "9",
-		"--name", "Reference 1", "--gate", "p99 < 100s", "--cannot-tell-exit", "0")...)
-	if code := p.wait(); code != exitOK {
-		t.Fatalf("exit %d:\n%s", code, p.stderr.String())
-	}
+	p := simulate(t, plain, quickLine, "--rate", "500", "--vs", "reference", "--vs-flag", "--pipeline 2", "--runs", "2", "--seed", "9", "-n", "150",
+		"--name", "Reference 1", "--gate", "p99 < 100s", "--cannot-tell-exit", "0").exits(exitOK)
 	c := p.comparison()
 	names := []string{"Reference 1", "reference (2)", "--pipeline 2"}
 	for i, name := range names {
@@ -52,7 +51,7 @@ func TestVersus(t *testing.T) {
 	if len(c.Gates) != 2 || c.Gates[0].Outcome != compare.CannotTell {
 		t.Errorf("gates %+v", c.Gates)
 	}
-	folders, err := filepath.Glob(filepath.Join(p.dir, "vs", "*", results.RunFile))
+	folders, err := filepath.Glob(filepath.Join(p.out, "*", results.RunFile))
 	if err != nil || len(folders) != 6 {
 		t.Fatalf("%d runs in the folder: %v", len(folders), err)
 	}
@@ -67,15 +66,15 @@ func TestVersus(t *testing.T) {
 			t.Errorf("run %d: seed %d, rate %g; want %d and 500", i, rec.Config.Seed, rec.Config.RatePerSec, want)
 		}
 	}
-	kept, err := os.ReadFile(filepath.Join(p.dir, "vs", versus.ComparisonFile))
+	kept, err := os.ReadFile(filepath.Join(p.out, versus.ComparisonFile))
 	if err != nil || !bytes.Equal(kept, p.stdout.Bytes()) {
 		t.Errorf("%s is not what was printed (%v)", versus.ComparisonFile, err)
 	}
 	var again, stderr bytes.Buffer
-	if code := execute([]string{"report", "--format", "json", filepath.Join(p.dir, "vs")}, &again, &stderr); code != exitOK {
+	if code := execute([]string{"report", "--format", "json", p.out}, &again, &stderr); code != exitOK {
 		t.Errorf("loadgen report: exit %d: %s", code, &stderr)
 	}
-	if got := strings.ReplaceAll(again.String(), p.dir+"/", ""); got != string(kept) {
+	if got := again.String(); got != string(kept) {
 		t.Errorf("loadgen report prints another comparison:\n%s%s\nwant\n%s", got, &stderr, kept)
 	}
 }
@@ -85,13 +84,10 @@ func TestVersus(t *testing.T) {
 func TestVersusPilots(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	p := start(t, quickly("--vs", "reference", "--runs", "1")...)
-	if code := p.wait(); code != exitOK {
-		t.Fatalf("exit %d:\n%s", code, p.stderr.String())
-	}
+	p := simulate(t, plain, quickLine, "--vs", "reference", "--runs", "1", "-n", "150").exits(exitOK)
 	var rates []float64
 	for _, name := range []string{"001-A", "001-B", "002-A", "002-B"} {
-		if rec, err := results.ReadRun(filepath.Join(p.dir, "vs", name)); err == nil {
+		if rec, err := results.ReadRun(filepath.Join(p.out, name)); err == nil {
 			rates = append(rates, rec.Config.RatePerSec)
 		}
 	}
@@ -105,18 +101,14 @@ func TestVersusPilots(t *testing.T) {
 func TestVersusInterrupted(t *testing.T) {
 	suite.Long(t)
 	t.Parallel()
-	p := start(t, quickly("--rate", "500", "--vs", "reference", "--runs", "50")...)
-	for line := range p.phases {
-		if strings.HasPrefix(line, "run 4 of 100") {
-			break
+	p := &simulation{t: t}
+	opened := 0
+	p.run(func(o system.Options) (system.Simulated, error) {
+		if opened++; opened == 2+4 { // each side is checked first
+			p.interrupt(errInterrupted)
 		}
-	}
-	if err := p.cmd.Process.Signal(syscall.SIGINT); err != nil {
-		t.Fatal(err)
-	}
-	if code := p.wait(); code != exitFailed {
-		t.Errorf("exit %d, want %d:\n%s", code, exitFailed, p.stderr.String())
-	}
+		return plain(o)
+	}, quickLine+" --rate 500 -n 150 --vs reference --runs 50").exits(exitFailed)
 	if c := p.comparison(); c.Sides[0].Runs+c.Sides[1].Runs < 3 {
 		t.Errorf("compared %d and %d runs; want at least 3 in total", c.Sides[0].Runs, c.Sides[1].Runs)
 	}
@@ -126,12 +118,10 @@ func TestVersusInterrupted(t *testing.T) {
 }
 
 func TestGateOfOneRun(t *testing.T) {
-	suite.Long(t)
 	t.Parallel()
 	for gate, want := range map[string]int{"p99 < 100s": exitOK, "throughput > 1M": exitGate} {
-		// A closed loop, since no limit on a latency holds if a busy machine falls behind a rate.
-		p := start(t, quickly("--rate", "0", "-c", "1", "--gate", gate)...)
-		if code := p.wait(); code != want || !strings.Contains(p.stderr.String(), gate) {
+		p := simulate(t, plain, quickLine, "--rate", "0", "-n", "150", "--gate", gate)
+		if code := p.exit; code != want || !strings.Contains(p.stderr.String(), gate) {
 			t.Errorf("%s: exit %d, want %d:\n%s", gate, code, want, p.stderr.String())
 		}
 		if r := p.record(); r.Totals.Requests == 0 {

@@ -1,0 +1,78 @@
+package main
+
+import (
+	"fmt"
+	"time"
+
+	"slotbench/internal/app/engine/fake"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
+)
+
+const ms = time.Millisecond
+
+// limit sets the peak throughput of all nodes together.
+func limit(perSec int) plant {
+	return func(s *fake.System) { s.Driver.Service = time.Second / time.Duration(perSec) }
+}
+
+func distance(roundTrip time.Duration) plant {
+	return func(s *fake.System) { s.Driver.RoundTrip = roundTrip }
+}
+
+// stall stops all nodes once, this long after the system was opened.
+func stall(after, length time.Duration) plant {
+	return func(s *fake.System) {
+		begins, left := time.Now().Add(after), length
+		s.Driver.Stall = func(at time.Time) (delay time.Duration) {
+			if at.After(begins) {
+				delay, left = left, 0
+			}
+			return delay
+		}
+	}
+}
+
+// failingReads fails every nth read.
+func failingReads(n int) plant {
+	return func(s *fake.System) {
+		reads := 0
+		s.Driver.Fail = func(r *request.Request) string {
+			if r.Write {
+				return ""
+			}
+			if reads++; reads%n != 0 {
+				return ""
+			}
+			return "ERR"
+		}
+	}
+}
+
+// hotNode gives the first of three nodes two thirds of the slots: twice its fair share.
+func hotNode(s *fake.System) {
+	s.Owners.SetRange(slot.Range{First: 0, Last: 10922}, 0)
+	s.Owners.SetRange(slot.Range{First: 10923, Last: 13652}, 1)
+}
+
+// movedKey is a key of the workload uniform, and moveKey the flag that migrates its slot.
+const movedKey = "key:0"
+
+var (
+	movedSlot = slot.Of([]byte(movedKey))
+	moveKey   = fmt.Sprintf(" --event 'at=1s migrate slots=%d-%[1]d to=1'", movedSlot)
+)
+
+func slowSlot(takes time.Duration) plant {
+	return func(s *fake.System) { s.SlowSlots = map[slot.Slot]time.Duration{movedSlot: takes} }
+}
+
+func lostWrite(s *fake.System) { s.Stale = movedKey }
+
+func duplicatedKey(s *fake.System) { s.Double = movedKey }
+
+// fullDestination fills the last of three nodes, to which slots migrate by default, with a key of the user's.
+func fullDestination(s *fake.System) {
+	s.Data[2]["a"] = "the user's"
+	s.Full = map[int]bool{2: true}
+}

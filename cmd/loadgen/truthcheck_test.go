@@ -1,0 +1,180 @@
+package main
+
+import (
+	"cmp"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// A truth is a row of the table: systems with known properties, and what a user must read about them.
+type truth struct {
+	name     string
+	systems  systems
+	readings []reading
+}
+
+// A reading is a command line, and what it must report.
+type reading struct {
+	line  string
+	loads loads // the line runs with each of them
+	// want lists cells of csv-summary, or of the line's own --format, as COLUMN=CELL for all rows or COLUMN=CELL|CELL for each.
+	// A cell is a text, a number that holds within tolerance, or a range LOW..HIGH.
+	want string
+	// gates lists "LOW < METRIC < HIGH", with commas. At each limit, the gate that is true
+	// must pass, and its opposite must fail.
+	gates string
+	exit  int    // if no gate fails
+	says  string // on stderr, or among the reasons of a run's verdict
+}
+
+// loads holds the flags of each load.
+type loads []string
+
+const tolerance = 0.03
+
+func TestPlantedTruths(t *testing.T) {
+	t.Parallel()
+	for _, truth := range truths {
+		for _, r := range truth.readings {
+			if r.loads == nil {
+				r.loads = loads{""}
+			}
+			command, flags, _ := strings.Cut(r.line, " ")
+			for i, load := range r.loads {
+				t.Run(truth.name+"/"+r.command(), func(t *testing.T) {
+					line := command + " --quiet --format csv-summary " + flags + " " + load
+					r.check(t, truth.systems, line)
+					if i == 0 && r.command() == "run" { // a comparison costs too much
+						r.checkPassing(t, truth.systems, line)
+					}
+				})
+			}
+		}
+	}
+}
+
+// command returns the command whose report the line prints.
+func (r reading) command() string {
+	if strings.Contains(r.line, " --vs ") {
+		return "versus"
+	}
+	return strings.Fields(r.line)[0]
+}
+
+// check runs a line with the gates of both sides.
+func (r reading) check(t *testing.T, on systems, line string) {
+	passing, failing := r.gateTexts()
+	exit := r.exit
+	if failing != nil {
+		exit = cmp.Or(r.exit, exitGate)
+	}
+	s := simulate(t, on.open, line, gateFlags(slices.Concat(passing, failing))...).exits(exit)
+	s.checkCells(r.want)
+	if r.want != "" && !strings.Contains(r.line, "--format") {
+		s.checkColumns(r.command())
+	}
+	s.checkGates(passing, "held")
+	s.checkGates(failing, "broken")
+	if !strings.Contains(s.stderr.String(), r.says) && !strings.Contains(strings.Join(s.record().Verdict.Reasons, "\n"), r.says) {
+		t.Errorf("it does not say %q", r.says)
+	}
+}
+
+// checkPassing runs a line with only the gates that pass.
+func (r reading) checkPassing(t *testing.T, on systems, line string) {
+	if passing, _ := r.gateTexts(); passing != nil {
+		simulate(t, on.open, line, gateFlags(passing)...).exits(r.exit).checkCells("gate_outcome=held")
+	}
+}
+
+func (r reading) gateTexts() (passing, failing []string) {
+	if r.gates == "" {
+		return nil, nil
+	}
+	for bounds := range strings.SplitSeq(r.gates, ", ") {
+		words := strings.Split(bounds, " < ")
+		low, metric, high := words[0], words[1], words[2]
+		passing = append(passing, metric+" > "+low, metric+" < "+high)
+		failing = append(failing, metric+" <= "+low, metric+" >= "+high)
+	}
+	return passing, failing
+}
+
+func gateFlags(gates []string) (flags []string) {
+	for _, text := range gates {
+		flags = append(flags, "--gate", text)
+	}
+	return flags
+}
+
+func (s *simulation) checkGates(gates []string, outcome string) {
+	s.t.Helper()
+	for _, text := range gates {
+		judged := regexp.MustCompile(`(^|; )` + regexp.QuoteMeta(text) + `( on [^;]+)?: ` + outcome)
+		if !slices.ContainsFunc(s.columns()["gates"], judged.MatchString) {
+			s.t.Errorf("the gate %q is not %s", text, outcome)
+		}
+	}
+}
+
+// checkCells takes what reading.want holds.
+func (s *simulation) checkCells(want string) {
+	s.t.Helper()
+	for field := range strings.FieldsSeq(want) {
+		name, text, _ := strings.Cut(field, "=")
+		got, cells := s.columns()[name], strings.Split(text, "|")
+		if len(cells) == 1 {
+			cells = slices.Repeat(cells, max(1, len(got)))
+		}
+		if !slices.EqualFunc(got, cells, cellMatches) {
+			s.t.Errorf("%s is %q, want %s", name, got, text)
+		}
+	}
+}
+
+// checkColumns demands that each interval holds its value, and that the table has a truth
+// for every other column of a command's summary.
+func (s *simulation) checkColumns(command string) {
+	s.t.Helper()
+	wanted := " time= gates="
+	for _, truth := range truths {
+		for _, r := range truth.readings {
+			if r.command() == command {
+				wanted += " " + r.want
+			}
+		}
+	}
+	columns := s.columns()
+	for name, cells := range columns {
+		if metric, unit, isLow := strings.Cut(name, "_low_"); isLow {
+			for i, low := range cells {
+				value, high := columns[metric+"_"+unit][i], columns[metric+"_high_"+unit][i]
+				if number(low) > number(value) || number(value) > number(high) {
+					s.t.Errorf("%s is %s, but its interval is %s to %s", metric, value, low, high)
+				}
+			}
+		} else if !strings.Contains(name, "_high_") && !strings.Contains(wanted, " "+name+"=") {
+			s.t.Errorf("no reading of %s checks the column %s", command, name)
+		}
+	}
+}
+
+// number returns NaN for a cell that is no number.
+func number(text string) float64 {
+	n, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		return math.NaN()
+	}
+	return n
+}
+
+func cellMatches(got, want string) bool {
+	if low, high, isRange := strings.Cut(want, ".."); isRange {
+		return number(low) <= number(got) && number(got) <= number(high)
+	}
+	return got == want || math.Abs(number(got)/number(want)-1) <= tolerance
+}

@@ -1,0 +1,158 @@
+package main
+
+import "time"
+
+// The targets of the table. A line without one measures sysA.
+const (
+	sysA     = "reference"
+	sysB     = "local:redis"
+	existing = "redis://cluster.invalid"
+)
+
+// The loads with which a line can be crossed.
+var (
+	openLoop     = loads{"--rate 400"}
+	pipelined    = loads{"--rate 0 -c 2 -P 8"}
+	replicaReads = loads{"--rate 0 -c 16 --nodes 3 --replicas 1 --read-from replica"}
+	closedLoops  = loads{pipelined[0], replicaReads[0]} // each has 16 requests in flight
+	allLoads     = loads{openLoop[0], pipelined[0], replicaReads[0]}
+)
+
+// The commands, each as short as it can be. A comparison costs as much as twelve runs.
+const (
+	fewKeys    = " -w uniform --keys 300 "
+	runLine    = "run --duration 2s --warmup 200ms --migrate 0 --files=false" + fewKeys
+	versusLine = "versus " + sysA + " " + sysB + " --duration 5s" + fewKeys
+	sweepLine  = "sweep --runs 1 --duration 2s" + fewKeys
+	searchLine = "capacity --searches 1 --curve 0 --trial 1s --hold 0 --resolution 0.1 --arrival constant" + fewKeys
+)
+
+// ofA holds the cells that say what was measured.
+const ofA = "target=reference product=fake version=1 workload=uniform "
+
+// truths is the table of planted truths. Each expected figure follows from its plants by arithmetic.
+var truths = []truth{
+	{"throughput limit", systems{sysA: {limit(1000)}, sysB: {limit(500)}}, []reading{
+		{line: runLine,
+			want:  "peak_ops_per_s=1000 target_rate_ops_per_s=500 duration_s=2 errors=0 hit_share=1 verdict=VALID notices=",
+			gates: "900 < capacity < 1100, 950us < cpu < 1050us, 55kB < memory < 65kB, 190B < memory.key < 210B"},
+		{line: runLine + "--arrival constant --label k=v", loads: openLoop,
+			want:  ofA + "labels=k=v throughput_ops_per_s=400 requests=800 p50_us=1000 max_us=1000 verdict=VALID",
+			gates: "380 < throughput < 420, 790 < requests < 810, 0.9ms < mean < 1.1ms"},
+		{line: runLine, loads: closedLoops,
+			want:  "throughput_ops_per_s=1000 target_rate_ops_per_s= verdict=VALID notices=",
+			gates: "950 < throughput < 1050"},
+		{line: runLine + "--rate 2000 --arrival constant", // the backlog grows by a second each second
+			want: "throughput_ops_per_s=1000 p50_us=1e6 p99_us=1.98e6 errors=0 verdict=SHORT-OFFERED"},
+		{line: versusLine + "--name old --name new --label k=v", loads: pipelined,
+			want: "target=reference|local:redis product=fake version=1 workload=uniform name=old|new labels=k=v runs=5 notices= " +
+				"p99_us=16000|32000 memory_bytes=60000 gate_outcome=|broken " +
+				"throughput_ops_per_s=1000|500 metric=throughput change_ratio=|0.5 outcome=|worse verdict=VALID",
+			gates: "-55% < throughput < -45%, 1.9ms < cpu < 2.1ms"},
+		{line: runLine + sysB + " --vs " + sysA + " --runs 1 --arrival constant --format csv-runs",
+			want: "target_rate_ops_per_s=250 p50_us=2000|1000 verdict=VALID"},
+		{line: sweepLine + sysA + " " + sysB + " --vary value-size=50,100", loads: replicaReads,
+			want: "throughput_ops_per_s=1000|1000|500|500 change_ratio=||0.5|0.5 limited_by= verdict=VALID"},
+		{line: searchLine + sysA + " " + sysB + " --slo p90<10ms",
+			want: "peak_ops_per_s=1000|500 capacity_ops_per_s=900..1010|450..505 gate_outcome=held"},
+		{line: searchLine + sysB + " --slo p90<10ms --searches 2 --hold 2s --nodes 2 --during migrate --migrate 2",
+			want: "migrating=false|true searches=2 confidence_share=0.5 notices= capacity_ops_per_s=450..505"},
+	}},
+	{"distance", systems{sysA: {distance(20 * ms)}, sysB: {distance(10 * ms)}}, []reading{
+		{line: runLine, loads: allLoads,
+			want:  "p50_us=20200 p99_us=20500 errors=0 verdict=VALID",
+			gates: "19ms < p50 < 22ms, 19ms < service.p90 < 22ms"},
+		{line: runLine + "-c 1 -P 32", loads: openLoop, // one request at a time would give 50 ops/s
+			want: "p99_us=20200 verdict=VALID"},
+		{line: versusLine + "--primary p50", loads: openLoop,
+			want:  "p50_us=20100|10100 metric=p50 change_ratio=|0.5 outcome=|better verdict=VALID",
+			gates: "-55% < p50 < -45%"},
+		{line: sweepLine + "-c 2 --vary pipeline=1,4",
+			want: ofA + "name=reference setting=pipeline setting_value=1|4 second_setting= second_value= unit=ops_per_s " +
+				"throughput_ops_per_s=100|395 step_ratio=|4 verdict=VALID notices="},
+		{line: searchLine + "-c 2 -P 8 --slo p90<25ms",
+			want: ofA + "name=reference slo=p90<25ms connections=2 pipeline=8 " +
+				"capacity_ops_per_s=700..800 limited_by=connections gate_outcome=held"},
+		{line: searchLine + "-c 2 -P 8 --slo p90<15ms",
+			want: "capacity_ops_per_s=0 gate_outcome=broken"},
+	}},
+	{"stall", systems{sysA: {limit(2000), stall(time.Second, 300*ms)}}, []reading{
+		{line: runLine, loads: allLoads,
+			want:  "max_us=304000 errors=0",
+			gates: "280ms < max < 330ms"},
+		{line: runLine + "--arrival constant -c 1", loads: openLoop, // no coordinated omission
+			want:  "p50_us=500 p99_us=284000 p999_us=300000 verdict=UNSTEADY",
+			gates: "120ms < p90 < 160ms, 0.4ms < service.p90 < 0.6ms"},
+		{line: runLine + "--timeout 200ms", loads: replicaReads, exit: exitFailed,
+			want:  "errors=16 max_us=200000 verdict=ERRORS",
+			gates: "10 < errors < 20"},
+		{line: runLine + "--timeout 200ms --rate 0 -c 1 --gate errors<2", // a gate on errors may accept a few
+			want: "errors=1 gate_outcome=held"},
+		{line: runLine + "--timeout 200ms --rate 0 -c 1 --gate errors<2 --gate max<250ms --cannot-tell-exit 4", exit: 4,
+			want: "max_us=200000 notices=tail_is_lower_bound"},
+		{line: sweepLine + "--turns 0 --warmup 0s --arrival constant --vary rate=200,400",
+			want: "metric=p99 value=284000 p50_us=500 p99_us=284000"},
+	}},
+	{"stall beyond the end", systems{sysA: {limit(2000), stall(time.Second, 7*time.Second)}}, []reading{
+		{line: runLine + "--timeout 2m", loads: allLoads,
+			want: "max_us=7e6 errors=0"},
+	}},
+	{"hot node", systems{sysA: {limit(1000), hotNode}}, []reading{
+		{line: runLine, loads: allLoads,
+			want:  "skew_ratio=1.9..2.1 verdict=VALID",
+			gates: "1.8 < skew < 2.2, 1.8 < skew.keys < 2.2"},
+		{line: runLine + "--format csv-nodes", loads: pipelined,
+			want: "slots=10923|2730|2731 keys=190..210|40..60|40..60 ops=1250..1420|270..400|270..400"},
+		{line: sweepLine + "--nodes 3 --primary skew --vary pipeline=1,2 -c 4",
+			want: "metric=skew value=1.9..2.1"},
+	}},
+	{"slow slot", systems{sysA: {limit(1000), slowSlot(400 * ms)}, sysB: {limit(1000), slowSlot(600 * ms)}}, []reading{
+		{line: runLine + "--pause-probes 5ms" + moveKey, loads: allLoads,
+			want:  "migration_s=0.4 pause_ms=405 lost_writes=0 errors=0 verdict=VALID",
+			gates: "380ms < migration < 420ms, 380ms < pause < 430ms"},
+		{line: runLine + "--keys 20 --pause-probes off --format csv-migrations" + moveKey, loads: openLoop,
+			want: "moved_slots=1 moved_keys=1"},
+		{line: runLine + "--keys 20" + moveKey, loads: openLoop, // one request in twenty waits for the slot
+			gates: "250ms < during.max < 410ms"},
+		{line: runLine + "--vs " + sysB + " --runs 5 --primary migration" + moveKey, loads: replicaReads,
+			want:  "migration_s=0.4|0.6 change_ratio=|1.5 outcome=|worse",
+			gates: "+45% < migration < +55%"},
+	}},
+	{"lost write", systems{sysA: {limit(1000), lostWrite}}, []reading{
+		{line: runLine + "--keys 20 --ratio 1:1" + moveKey, loads: allLoads, exit: exitFailed,
+			want:  "lost_writes=1 errors=0 verdict=ERRORS",
+			gates: "0 < lost-writes < 2"},
+		{line: runLine + sysB + " --keys 20 --ratio 1:1 --gate lost-writes<1" + moveKey, loads: pipelined,
+			want: "lost_writes=0 verdict=VALID gate_outcome=held"},
+		{line: runLine + sysB + " --vs " + sysA + " --runs 1 --keys 20 --ratio 1:1" + moveKey, loads: openLoop, exit: exitFailed,
+			want: "verdict=VALID|ERRORS"},
+		{line: sweepLine + "--nodes 3 --keys 20 --vary ratio=0:1,1:1" + moveKey, loads: pipelined, exit: exitFailed,
+			want: "verdict=VALID|ERRORS"},
+	}},
+	{"duplicated key", systems{sysA: {duplicatedKey}}, []reading{
+		{line: runLine + moveKey, loads: openLoop, exit: exitFailed,
+			want:  "lost_writes=0 verdict=ERRORS",
+			gates: "0 < duplicated-keys < 2"},
+	}},
+	{"full destination", systems{existing: {limit(1000), fullDestination}}, []reading{
+		{line: runLine + existing + " --allow-data --migrate 5", exit: exitFailed, says: "is full",
+			loads: loads{openLoop[0], pipelined[0], "--rate 400 --read-from replica"},
+			want:  "errors=0 hit_share=1 verdict=ERRORS"},
+		{line: runLine + existing + " --allow-data --migrate 5 --allow-eviction", loads: openLoop, says: "evicted",
+			want: "migration_s=0.01 hit_share=0.75..0.9"},
+		{line: runLine + existing, exit: exitUsage, says: "--allow-data"},
+		{line: searchLine + existing + " --allow-data --slo p90<10ms --during migrate --read-from replica", exit: exitFailed, says: "is full"},
+	}},
+	{"failing reads", systems{sysA: {limit(1000), failingReads(10)}}, []reading{
+		{line: runLine + "--ratio 0:1", loads: pipelined, exit: exitFailed,
+			want:  "requests=2000 errors=200 verdict=ERRORS",
+			gates: "9% < errors < 11%"},
+		{line: searchLine + "--slo p90<10ms --max-errors 0.2",
+			want: "capacity_ops_per_s=800..1010 gate_outcome=held"},
+	}},
+	{"dead node", systems{}, []reading{
+		{line: runLine + "--event 'at=500ms kill node=0 for=600ms'", loads: openLoop,
+			want:  "downtime_s=0.6..0.65 errors=60..100",
+			gates: "550ms < downtime < 700ms"},
+	}},
+}
