@@ -20,6 +20,7 @@ import (
 func (e *engine) sendSlices(ctx context.Context, m *measurement, sink request.Sink) (total request.Tally, err error) {
 	system := interleave.System{
 		Cluster: e.Cluster, Servers: e.serverProcesses(e.target.Before), Closed: e.Closed(), Sink: sink, Workers: e.driver.Workers(),
+		Unwatched: e.WatchNoise == nil,
 	}
 	set := e.newSet()
 	side := e.Participant.Ready(system, e.startWatch)

@@ -20,6 +20,7 @@ type Side struct {
 	participant *Participant
 	cluster     targets.Cluster
 	closed      bool
+	unwatched   bool
 	servers     []int // pids of the side's servers
 	window      sliceWindow
 	idle        idleUse
@@ -74,6 +75,8 @@ type System struct {
 	Closed  bool            // the load is a closed loop
 	Sink    request.Sink    // receives the measured requests
 	Workers int             // number of threads that call Sink
+	// Unwatched is true if this machine cannot delay the load, as on a simulated clock.
+	Unwatched bool
 }
 
 // Ready reports that a system is ready for its first slice. When all are, one
@@ -81,7 +84,7 @@ type System struct {
 func (s *Participant) Ready(system System, watch func(servers []int) *machine.Watch) *Side {
 	s.ready(system.Servers, watch)
 	return &Side{
-		participant: s, cluster: system.Cluster, closed: system.Closed, servers: system.Servers,
+		participant: s, cluster: system.Cluster, closed: system.Closed, servers: system.Servers, unwatched: system.Unwatched,
 		window: sliceWindow{sink: system.Sink, workers: make([]sliceCount, system.Workers)},
 	}
 }
@@ -134,7 +137,7 @@ func (s *Side) Begin(slice *TimeSlice, load *request.Load) {
 		load.Began = func(origin time.Time) { moments.begin(s.elapsed, origin.Sub(all.began)+time.Duration(w.cold)) }
 	}
 	slice.endHoldup = func() time.Duration { return 0 }
-	if all.plan.WatchHoldup != nil && !all.plan.Whole() {
+	if all.plan.WatchHoldup != nil && !s.unwatched && !all.plan.Whole() {
 		slice.endHoldup = all.plan.WatchHoldup(s.servers, slice.planned)
 	}
 	if w.backlog > 0 {
