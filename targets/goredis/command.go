@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
 	"slotbench/targets"
@@ -98,8 +99,13 @@ func isDialError(err error) bool {
 // hook records each attempt by go-redis to send a command to one node.
 type hook struct{ node int16 }
 
-// DialHook returns next unchanged.
-func (h hook) DialHook(next redis.DialHook) redis.DialHook { return next }
+// DialHook opens the node's connections at a pace that it takes.
+func (h hook) DialHook(next redis.DialHook) redis.DialHook {
+	pace := clients.NewPace()
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		return clients.Open(ctx, pace, func() (net.Conn, error) { return next(ctx, network, addr) })
+	}
+}
 
 // ProcessHook records an attempt to send a single command.
 func (h hook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {

@@ -5,7 +5,8 @@
 //
 // go-redis keeps its defaults, except for what Options sets (client.go). It
 // therefore has a pool of its own size, dials several times, and repeats a
-// command whose connection was lost, although the server may have run it.
+// command whose connection was lost, although the server may have run it. Only
+// the pace of its new connections is the driver's (clients.Pace).
 //
 // Both drivers treat loads, timestamps, outcomes and error classes in the same
 // way. After a load ends, both wait for outstanding replies; this wait is

@@ -22,6 +22,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -31,7 +32,6 @@ import (
 // Limits for the receivers.
 const (
 	OpenTimeout = 30 * time.Second // longest wait until all receivers are subscribed or reading
-	maxDials    = 64               // largest number of connections that are opened at the same time
 	retryAfter  = 50 * time.Millisecond
 	writeLimit  = 5 * time.Second // time limit for writing a command
 	startBuffer = 4 << 10         // initial size of a buffer in bytes; it grows with the messages
@@ -65,15 +65,15 @@ type Receivers struct {
 	ctx      context.Context // ends when Close is called; the context passed to Open may end earlier
 	end      context.CancelFunc
 	reading  sync.WaitGroup
-	dials    chan struct{}
 	counts   []counts
 	unacked  atomic.Int64  // number of entries that were read, but whose acknowledgement is not confirmed yet
 	waiting  atomic.Int64  // number of channels and consumers that are not subscribed or reading yet
 	ready    chan struct{} // closed when waiting is 0
 	failed   chan error    // receives the first error that occurs before ready is closed
 
-	mu   sync.Mutex
-	term context.Context // ends when another server becomes the primary, which closes all connections
+	mu    sync.Mutex
+	term  context.Context          // ends when another server becomes the primary, which closes all connections
+	paces map[string]*clients.Pace // by address
 }
 
 // counts holds the live, atomic counters behind Counts.
@@ -86,7 +86,7 @@ type counts struct{ connections, reconnects, moved, errors, acked atomic.Int64 }
 // an error.
 func Open(ctx context.Context, access targets.Access, t *slot.Topology, receptions []request.Reception, sink request.Receipts) (*Receivers, error) {
 	r := &Receivers{
-		access: access, sink: sink, dials: make(chan struct{}, maxDials), counts: make([]counts, len(receptions)),
+		access: access, sink: sink, paces: map[string]*clients.Pace{}, counts: make([]counts, len(receptions)),
 		ready: make(chan struct{}), failed: make(chan error, 1),
 	}
 	r.addrs = lists.Map(t.Nodes, slot.Node.Addr)
@@ -281,17 +281,11 @@ type messageConn struct {
 // dial opens a connection and authenticates. Receivers.Close also closes this
 // connection.
 func (r *Receivers) dial(addr string) (*messageConn, error) {
-	select {
-	case r.dials <- struct{}{}:
-		defer func() { <-r.dials }()
-	case <-r.ctx.Done():
-		return nil, context.Cause(r.ctx)
-	}
 	term := r.primaryContext()
 	if r.access.Primary != nil {
 		addr = r.access.Primary()
 	}
-	conn, err := nodes.Connect(r.ctx, r.access, addr)
+	conn, err := clients.Open(r.ctx, r.paceOf(addr), func() (*nodes.Conn, error) { return nodes.Connect(r.ctx, r.access, addr) })
 	if err != nil {
 		return nil, err
 	}
@@ -301,6 +295,15 @@ func (r *Receivers) dial(addr string) (*messageConn, error) {
 	conn.WriteLimit = writeLimit
 	conn.Bind(term)
 	return &messageConn{Conn: conn, arrivals: timed}, nil
+}
+
+func (r *Receivers) paceOf(addr string) *clients.Pace {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.paces[addr] == nil {
+		r.paces[addr] = clients.NewPace()
+	}
+	return r.paces[addr]
 }
 
 // timedConn records the time at which the last bytes were read.

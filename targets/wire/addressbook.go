@@ -13,6 +13,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/load/clients"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/roster"
@@ -52,6 +53,8 @@ type entry struct {
 	resolved   atomic.Pointer[[]netip.AddrPort] // nil: not resolved yet
 	tls        *tls.Config                      // nil: no TLS
 	expected   roster.Expected
+	pace       *clients.Pace
+	working    atomic.Int64 // the argument of pick with which a connection was last opened
 
 	name      string // the host name by which the node is reached; "": it needs none
 	port      uint16
@@ -111,7 +114,7 @@ func (b *addressBook) add(addr string) int32 {
 	if b.reach != nil {
 		reached = b.reach(addr)
 	}
-	e := &entry{addr: addr, tls: b.connection.TLSFor(reached), expected: b.roster.Expect(addr, reached)}
+	e := &entry{addr: addr, tls: b.connection.TLSFor(reached), expected: b.roster.Expect(addr, reached), pace: clients.NewPace()}
 	if e.tls != nil {
 		e.tls = e.tls.Clone()
 		e.tls.DynamicRecordSizingDisabled = true // small records would cost the server more reads than other clients do

@@ -59,10 +59,17 @@ type conn struct {
 	dialedAt     int64
 	greetingLeft int    // number of replies to the greeting that have not arrived yet
 	proving      bool   // the greeting ends with CLUSTER MYID
-	greeting     []byte // the commands of the greeting, without CLUSTER MYID
+	greeting     []byte // the commands of the greeting, without CLUSTER MYID and PING
+	pinging      bool   // the greeting ends with PING instead
 	firstError   []byte // first error so far among the replies to the request at head
 	// collectedBytes is the size of the replies that collectReplies has seen for the current request.
 	collectedBytes int
+
+	// These fields are for opening the connection; see pace.go.
+	pacing    pacing
+	address   int   // the argument of entry.pick
+	startedAt int64 // when the engine was asked for its socket
+	timedFrom int64 // see timeoutStart
 
 	// Only the loop uses these fields.
 	socket socket
@@ -259,6 +266,9 @@ func (c *core) gatherGreeting(k *conn, out []byte) []byte {
 	out = append(out, k.greeting...)
 	if k.proving {
 		out = resp.AppendCommand(out, "CLUSTER", "MYID")
+	}
+	if k.pinging {
+		out = append(out, ping...)
 	}
 	written := k.partial
 	k.partial = len(out) - start

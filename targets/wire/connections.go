@@ -26,7 +26,7 @@ func (c *core) tryDial(k *conn, now int64) {
 	}
 	n.dialing++
 	n.live++
-	c.dial = append(c.dial, k)
+	c.dialPaced(k, now)
 }
 
 // openMore opens further connections to a node, as many as the requests in the
@@ -46,10 +46,16 @@ func (c *core) openMore(n *node, now int64) {
 // connected is called when a connection has been established.
 func (c *core) connected(k *conn, now int64) {
 	k.heard = false
-	greeting := c.greeting(c.linkOf(k).DB)
+	c.greet(k, c.greeting(c.linkOf(k).DB), now)
+}
+
+// greet sends the commands whose replies a connection awaits before it is open.
+func (c *core) greet(k *conn, greeting greeting, now int64) {
 	k.greeting = greeting.frame
 	k.greetingLeft = greeting.answers
-	if k.proving = c.mustProve(k); k.proving {
+	k.proving = c.mustProve(k)
+	k.pinging = c.tentative && !k.proving
+	if k.proving || k.pinging {
 		k.greetingLeft++
 	}
 	if k.greetingLeft > 0 {
@@ -75,6 +81,11 @@ func (c *core) mustProve(k *conn) bool {
 func (c *core) opened(k *conn, now int64) {
 	k.state, k.partial, k.blockedAt = connOpen, 0, 0
 	k.first = k.head
+	c.book.get(k.node.index).working.Store(int64(k.address))
+	c.leavePace(k, now)
+	if k == k.node.witness.conn {
+		c.witnessAnswered(k.node, now)
+	}
 	if c.recorded != nil {
 		c.forgiveConnecting(k, now)
 	}
@@ -91,8 +102,10 @@ func (c *core) opened(k *conn, now int64) {
 }
 
 func (c *core) greetingReply(k *conn, reply *resp.Reply, now int64) {
+	isLast := k.greetingLeft == 1 && !saysFull(reply)
 	switch {
-	case k.proving && k.greetingLeft == 1:
+	case k.pinging && isLast: // an error such as NOPERM is an answer too
+	case k.proving && isLast:
 		if err := c.book.get(k.node.index).checkID(reply); err != nil {
 			c.dialFailed(k, targets.ClassWrongNode, err.Error(), now)
 			return
@@ -119,6 +132,7 @@ func (c *core) dialFailed(k *conn, cause, detail string, now int64) {
 		c.noPorts++
 		detail = targets.NoPortAdvice
 	}
+	c.noteRefusal(n, cause, detail)
 	n.failed(cause, detail, now)
 	c.book.resolveAgain(n.index)
 	if n.readReplica {
@@ -199,6 +213,7 @@ func (c *core) close(k *conn) {
 	} else {
 		k.node.dialing--
 	}
+	c.leavePace(k, 0)
 	k.node.live--
 	k.state = connClosed
 	k.generation++
@@ -217,7 +232,7 @@ func (c *core) check(now int64) {
 	for _, k := range c.conns {
 		switch k.state {
 		case connDialing, connGreeting:
-			if now-k.dialedAt >= c.limits.connect {
+			if now-k.timeoutStart() >= c.limits.connect {
 				c.dialFailed(k, targets.ClassConnTimeout, "", now)
 			}
 		case connOpen:
@@ -276,10 +291,6 @@ func (c *core) checkGone(now int64) {
 	}
 }
 
-// maxConnecting limits how many connections connectAll dials to one node at a
-// time. A server has only a short queue for new connections.
-const maxConnecting = 64
-
 // connectAll begins to connect every client to every node that gets requests
 // (open loop). At a low rate, a few connections would be enough, but a server
 // behaves differently with 500 connected clients. If a connection ends later,
@@ -320,7 +331,7 @@ func (c *core) connectMore(now int64) {
 	}
 	left := c.connecting[:0]
 	for _, n := range c.connecting {
-		for n.tried < c.admitted && n.dialing < maxConnecting && n.failures == 0 {
+		for n.tried < c.admitted && len(n.held) == 0 && n.failures == 0 {
 			if k := c.connOf(n, int32(n.tried)); k.state == connClosed && !k.retired {
 				c.tryDial(k, now)
 			}

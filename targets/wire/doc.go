@@ -16,9 +16,10 @@ request that it has delayed. Ready - Due is the driver's own delay.
 
 A [Driver] divides the streams of a load among its workers (deal.go). Each worker has
 its own connections and its own copy of the slots' owners. Workers share only the
-addresses of the nodes (addressbook.go), the reason to end a phase (engine.go) and, in a
-pooled load, the count of requests (pooled.go). So an open loop should use no more workers
-than its work needs (request.Load.Threads; package clients says how many).
+addresses of the nodes (addressbook.go), the pace of new connections (pace.go), the reason
+to end a phase (engine.go) and, in a pooled load, the count of requests (pooled.go).
+So an open loop should use no more workers than its work needs (request.Load.Threads;
+package clients says how many).
 
 Within a worker, decisions are separate from input and output:
 

@@ -111,6 +111,7 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 	threads := d.threads(load.Threads)
 	phases, splits := divide(load, min(threads, load.Connections))
 	d.disconnect(len(phases))
+	d.book.restartPaces()
 	all := &shared{loops: d.loops[:len(phases)], gone: make([]atomic.Bool, len(phases))}
 	tally := request.Tally{
 		BusyShare: make([]float64, threads),

@@ -22,6 +22,11 @@ type node struct {
 	proven      bool // a connection has checked its id
 	backlog     backlog
 	health
+
+	held        []*conn // connections that wait for the pace, oldest first
+	openedByAll int64   // the pace's count of opened connections
+	progressAt  int64   // when that count was last seen to rise
+	witness     witness
 }
 
 // health records whether a worker can reach a node.

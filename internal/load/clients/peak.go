@@ -116,3 +116,13 @@ func (s Search) Run(try func(connections int) (Step, error)) (chosen, lighter St
 	}
 	return chosen, lighter, false, nil
 }
+
+// Refusal says that a target did not take all the connections of a step.
+type Refusal struct {
+	Server   string
+	Answered int // connections on which it had answered by then
+	Cause    string
+}
+
+// Unanswered is the Cause of a Refusal by a target that lets new connections wait.
+const Unanswered = "no answer"

@@ -1,5 +1,6 @@
-// Package clients sizes the client side of a load: the threads that its work needs, and
-// the connections that saturate its target. It only computes, and reads no clock.
+// Package clients sizes the client side of a load: the threads that its work needs, the
+// connections that saturate its target, and the pace at which to open them. Only Open waits
+// or reads a clock.
 //
 // Each thread of a driver has its own connections, so that threads share no lock. In an
 // open loop, a request therefore waits if its thread's connections are busy, even if
