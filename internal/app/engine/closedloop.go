@@ -84,8 +84,12 @@ func (e *engine) noteLimit(limit, metric string) {
 	if limit != results.LimitedByConnections {
 		return
 	}
-	n := connectionsLimit.Newf("the throughput of the closed loop is that of %s, and the server may handle more: raise --connections or --pipeline",
-		human.Counted(e.Connections, "connection"))
+	raise := "--connections or --pipeline"
+	if e.rec.Notices.Has(connectionsRefused) {
+		raise = "--pipeline"
+	}
+	n := connectionsLimit.Newf("the throughput of the closed loop is that of %s, and the server may handle more: raise %s",
+		human.Counted(e.Connections, "connection"), raise)
 	n.Metrics = []string{metric}
 	if e.GivenConnections {
 		n.Severity = notice.Note

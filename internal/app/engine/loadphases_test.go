@@ -46,8 +46,8 @@ func testPhasedRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := []int64{0, 0, 31.25e6, 218.75e6, 100e6, 400e6, 300e6, 300e6}; len(nanos) != len(want) {
-		t.Fatalf("loads of %v ns, want preload, opening, half of the connections, probe, warm-up and phases: %v", nanos, want)
+	if want := []int64{0, 0, 31.25e6, 0, 218.75e6, 100e6, 400e6, 300e6, 300e6}; len(nanos) != len(want) {
+		t.Fatalf("loads of %v ns, want preload, opening, half of the connections, opening, probe, warm-up and phases: %v", nanos, want)
 	}
 	if len(rec.Phases) != 3 {
 		t.Fatalf("got %d phases; want 3", len(rec.Phases))

@@ -56,7 +56,7 @@ func (e *engine) measure(ctx context.Context) error {
 		m.sample = e.Workload.NewRequestSample(e.driver.Workers(), results.DefaultTagsOneIn)
 		sampled = m.sample
 	}
-	e.connectClients(ctx)
+	e.connect(ctx, e.Connections) // or a client's first request would include the TLS handshake and the login
 	m.Standby = e.target.Standby(ctx)
 	m.noise = e.watchNoise(m.Standby)
 	defer m.noise.End()
@@ -145,14 +145,6 @@ func (e *engine) beginMeasurement(ctx context.Context, m *measurement, load requ
 	}
 	if e.coordinator == nil { // with agents, the load begins when they have agreed on a start
 		m.hooks.Began(time.Now())
-	}
-}
-
-// connectClients opens the connections if no warm-up has done so. Otherwise each client's
-// first request would include the TLS handshake and the login.
-func (e *engine) connectClients(ctx context.Context) {
-	if e.Warmup == 0 {
-		e.connect(ctx, e.Connections)
 	}
 }
 

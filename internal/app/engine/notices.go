@@ -2,6 +2,10 @@ package engine
 
 import "slotbench/internal/base/notice"
 
+// Refusals returns the notices that the target has not taken a run's connections. An
+// experiment passes them on from its pilots, since its later runs stay below the limit.
+func Refusals(notices notice.List) notice.List { return notices.Of(connectionsRefused) }
+
 // The notices of a run as a whole.
 var (
 	hitsWithheld           = notice.Define("hits_withheld", notice.Warning, "hits")
@@ -16,6 +20,7 @@ var (
 	finalStatsMissing      = notice.Define("final_stats_missing", notice.Warning)
 	peakProbeErrors        = notice.Define("peak_probe_errors", notice.Warning, "capacity")
 	connectionsLimit       = notice.Define("connections_limit", notice.Warning, "throughput", "capacity")
+	connectionsRefused     = notice.Define("connections_refused", notice.Warning, "capacity")
 	serversUnobserved      = notice.Define("servers_unobserved", notice.Warning)
 	busProxied             = notice.Define("bus_proxied", notice.Note)
 	failedWritesApplied    = notice.Define("failed_writes_applied", notice.Note, "errors")

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
 	"slotbench/results"
+	"slotbench/targets"
 )
 
 // The steps of a search take their time from the probe, which keeps at least half of it. Four steps
@@ -52,6 +53,7 @@ type peakSearch struct {
 	last      clients.Step
 	steps     []results.ProbeStep
 	saturated bool // more connections gained nothing
+	refused   bool // the target did not take the connections of a step
 }
 
 // findPeak chooses the run's connections, and measures the throughput of a closed loop with them.
@@ -97,24 +99,39 @@ func (p *peakSearch) chooseConnections(ctx context.Context) (err error) {
 		if p.triesHalf() {
 			p.lighter, err = p.step(ctx, p.Connections/2)
 		}
+		p.openFirst(ctx)
+		if _, connects := p.driver.(targets.Connector); !connects && err == nil && p.triesHalf() {
+			_, err = p.settle(ctx, p.Connections) // or the probe would measure the pace of new connections
+		}
 		return err
+	}
+	if p.openFirst(ctx); p.refused {
+		return nil
 	}
 	var chosen clients.Step
 	chosen, p.lighter, p.saturated, err = search.Run(func(connections int) (clients.Step, error) { return p.step(ctx, connections) })
 	if err != nil {
 		return err
 	}
-	p.Connections = chosen.Connections
-	p.metrics.Connections = chosen.Connections
-	p.rec.Config.Connections = chosen.Connections
-	p.rec.Config.StartConnections = search.From
-	p.rec.Config.MaxConnections = search.Most
+	if p.refused {
+		search.Most = p.last.Connections // a comparison must not give this target more
+	}
+	p.choose(chosen.Connections, search)
 	for range maxSettles {
 		if unanswered, err := p.settle(ctx, p.Connections); err != nil || unanswered == 0 {
 			return err
 		}
 	}
 	return nil
+}
+
+// choose sets the run's connections.
+func (p *peakSearch) choose(connections int, search clients.Search) {
+	p.Connections = connections
+	p.metrics.Connections = connections
+	p.rec.Config.Connections = connections
+	p.rec.Config.StartConnections = search.From
+	p.rec.Config.MaxConnections = search.Most
 }
 
 // settle opens connections, and waits for a reply on each. A server or a proxy may take longer than
@@ -127,17 +144,15 @@ func (p *peakSearch) settle(ctx context.Context, connections int) (unanswered in
 	if err != nil {
 		return 0, err
 	}
-	for _, status := range []request.Status{request.TimedOut, request.CutOff, request.Unsent} {
-		unanswered += phase.ErrorKinds[status.String()]
+	for _, kind := range unansweredKinds {
+		unanswered += phase.ErrorKinds[kind]
 	}
 	return unanswered, nil
 }
 
 // step measures a short closed loop, unless the target cannot take up more connections.
 func (p *peakSearch) step(ctx context.Context, connections int) (clients.Step, error) {
-	unanswered, err := p.settle(ctx, connections)
-	if err != nil || (unanswered > 0 && connections > p.Connections) {
-		p.steps = append(p.steps, results.ProbeStep{Connections: connections, Errors: unanswered})
+	if taken, err := p.openStep(ctx, connections); !taken {
 		return clients.Step{ErrorShare: 1}, err
 	}
 	length := min(max(p.length/stepsInProbe, stepRoundTrips*p.last.Latency()), p.length/longStepsInProbe)

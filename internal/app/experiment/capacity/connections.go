@@ -26,6 +26,7 @@ func (e *Experiment) equalConnections(ctx context.Context, runner *experiment.Ru
 		err := s.setup.WithSession(ctx, runner.Folder, func(session *engine.Session) error {
 			_, err := session.Peak(ctx, min(s.search.Trial, engine.DefaultProbe))
 			configs = append(configs, session.Record().Config)
+			s.refusals = engine.Refusals(session.Record().Notices)
 			return err
 		})
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/results"
 	"slotbench/targets"
@@ -86,6 +87,9 @@ func (s *series) pilots(ctx context.Context) error {
 		}
 		s.sides[i].Capacity = record.Totals.OpsPerSec
 		s.order.Sides[i].Capacity = record.Totals.OpsPerSec
+		for _, n := range engine.Refusals(record.Notices) {
+			s.progress.Notify(n)
+		}
 		configs = append(configs, record.Config)
 	}
 	connections := run.CommonConnections(configs)
