@@ -13,6 +13,7 @@ import (
 // TestKillScript ends an endless script with SCRIPT KILL. Meanwhile, the server
 // must serve other clients.
 func TestKillScript(t *testing.T) {
+	suite.Long(t)
 	for _, cluster := range []bool{false, true} {
 		for _, text := range []string{
 			"while true do end",

@@ -162,6 +162,7 @@ func TestHeavyCommandsLeaveTheLoop(t *testing.T) {
 }
 
 func TestLightCommandsStayOnTheLoop(t *testing.T) {
+	suite.Long(t)
 	b := newTestContext(t, nil)
 	b.fill(largeSize)
 	for line := range strings.Lines(strings.TrimSpace(lightLines)) {

@@ -1,6 +1,10 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"slotbench/internal/base/suite"
+)
 
 // raftSeedsTested is the number of seeds to run, which takes a few seconds of
 // processor time.
@@ -11,10 +15,8 @@ var raftSeedsBroken = []uint64{208, 333, 1064, 1469, 1737, 2053, 2340, 2359, 469
 
 // TestRaftInvariants runs many seeds. scripts/trials simulate -control raft runs more.
 func TestRaftInvariants(t *testing.T) {
+	suite.Long(t)
 	seeds := uint64(raftSeedsTested)
-	if testing.Short() {
-		seeds /= 5
-	}
 	var takeovers, decisions, elections int
 	for i := range seeds + uint64(len(raftSeedsBroken)) {
 		seed := i

@@ -56,6 +56,7 @@ func TestManualFailoverOutlastsAgreement(t *testing.T) {
 // TestReplay checks that the same seed gives the same run, and that different
 // seeds give different runs.
 func TestReplay(t *testing.T) {
+	suite.Long(t)
 	seen := map[string]uint64{}
 	for seed := range uint64(8) {
 		first, second := Run(Options{Seed: seed, Record: true}), Run(Options{Seed: seed, Record: true})

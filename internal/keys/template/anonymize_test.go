@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 )
 
@@ -36,6 +37,7 @@ func keys() []string {
 // TestShapeStays checks that CRCs, lengths and delimiters stay the same, and
 // that different keys stay different.
 func TestShapeStays(t *testing.T) {
+	suite.Long(t)
 	k, again := NewAnonymizer("secret"), NewAnonymizer("secret")
 	from := map[string]string{}
 	seen := map[string]bool{}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/keyset"
 )
 
@@ -198,6 +199,7 @@ func TestGrouping(t *testing.T) {
 }
 
 func TestGroupingOfMixes(t *testing.T) {
+	suite.Long(t)
 	keys := *groupingKeys / 4
 	for name, schemes := range mixes {
 		for _, miners := range []int{1, 2} {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
 )
@@ -119,6 +120,7 @@ func TestKnownTemplatesAreFound(t *testing.T) {
 // TestBounded checks the limits with random words in every place, and delimiters
 // in every order.
 func TestBounded(t *testing.T) {
+	suite.Long(t)
 	r := rand.New(rand.NewPCG(5, 2))
 	m := New()
 	const keys = 100_000
