@@ -90,10 +90,11 @@ func (u users) add(user symbol, declaration ast.Node, imports map[string]string)
 	for node := range ast.Preorder(declaration) {
 		switch node := node.(type) {
 		case *ast.Ident:
-			if node.Name != "_" {
+			if node.Name != "_" && imports[node.Name] == "" {
 				note(symbol{user.pkg, node.Name})
 			}
 		case *ast.SelectorExpr:
+			note(symbol{user.pkg, node.Sel.Name})
 			if left, ok := node.X.(*ast.Ident); ok && imports[left.Name] != "" {
 				note(symbol{imports[left.Name], node.Sel.Name})
 				continue

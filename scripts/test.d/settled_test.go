@@ -37,6 +37,8 @@ func Plain() {}`
 	for source, want := range map[string]bool{
 		`func TestA() { other.Plain() }; func TestB() { testing.Short() }`:            false,
 		`func TestA() {}; func TestMain() { os.Getenv("CHILD") }`:                     false,
+		`func TestA() { other.Plain() }; func (R) other() { testing.Short() }`:        false,
+		`func TestA() { r.other() }; func (R) other() { testing.Short() }`:            true,
 		`func TestA() { testing.Short() }`:                                            true,
 		`func TestA() { os.Getenv("VALKEY_SERVER") }`:                                 true,
 		`func TestA() { a() }; func a() { a(); r.b() }; func (R) b() { os.Getuid() }`: true,
