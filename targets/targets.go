@@ -26,6 +26,7 @@ import (
 
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/roster"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 )
 
@@ -212,58 +213,7 @@ type Switch struct {
 
 // NodeStats holds the figures that a node reports about itself, and those that
 // the operating system reports about its process. Unknown figures are negative.
-type NodeStats struct {
-	Addr        string
-	PID         int           // 0 if the process is not on this machine
-	RunID       string        // differs between server processes; "" if the node reports none
-	Replica     bool          // the node is currently a replica, so that its keys are copies
-	Keys        int64         // DBSIZE
-	Commands    int64         // commands processed since the node started
-	Evicted     int64         // keys evicted since the node started
-	Expired     int64         // keys expired since the node started
-	CPU         time.Duration // user and system time of its process and of that process's children
-	ChildrenCPU time.Duration // the part of CPU that children used, for example to write snapshots; 0 if unknown
-	RSSBytes    int64         // resident memory of its process
-	UsedBytes   int64         // used memory that the node reports
-	// The node's memory limit, and its behaviour when the limit is reached.
-	LimitBytes     int64  // maxmemory; 0 means no limit
-	UncountedBytes int64  // part of UsedBytes that does not count towards the limit
-	Policy         string // maxmemory-policy, "" if unknown
-	SystemBytes    int64  // memory of the node's machine or container, as the node reports it
-	Copies         int64  // number of connected replicas
-	PrimaryAddr    string // address of the primary that a replica copies
-	StreamOffset   int64  // replication offset: how far a primary has written, or a replica has applied
-	ForkedSaves    int64  // RDB saves and AOF rewrites in a forked process, which slow the node down
-	FullSyncs      int64  // full synchronisations of replicas since the node started
-	AOFRewrites    int64  // rewrites of the append-only file since the node started
-	Rejected       int64  // connections rejected since the node started
-	Accepted       int64  // connections accepted since the node started
-	Hits           int64  // keys that reads found since the node started
-	Misses         int64  // keys that reads did not find
-	Expiring       int64  // keys that have a time to live
-	// BacklogRoomBytes is how much the replication backlog can still grow; 0 if unknown.
-	BacklogRoomBytes int64
-	// A node that evicts before it has reached LimitBytes, as Dragonfly does, begins
-	// when UsedBytes or RSSBytes reaches these. They are 0 for other nodes.
-	EvictsFromUsedBytes int64
-	EvictsFromRSSBytes  int64
-	// Clients is the number of connected clients, and MaxClients its limit.
-	Clients    int64
-	MaxClients int64
-	// The memory limit of the operating system that a process on this machine reaches first.
-	OSGroup      string // the control group that sets it; "" for the machine's memory
-	OSLimitBytes int64  // 0 if unknown
-	OSFreeBytes  int64  // what the process can safely take; negative beyond that
-	// PolledIO counts the reads and writes of I/O threads that busy-wait for work.
-	PolledIO int64
-	// Active is the time in which its threads worked, without busy-waiting; 0 if unknown.
-	Active time.Duration
-	// OSReplicaPID is the process of a replica, if the OS fields hold its limit: it takes
-	// every write too, and has less memory left.
-	OSReplicaPID int
-	// SocketReads counts the reads from clients' sockets since the node started.
-	SocketReads int64
-}
+type NodeStats = serverinfo.Stats
 
 // SlotStats holds the figures that a node reports for one slot that it serves.
 type SlotStats struct {

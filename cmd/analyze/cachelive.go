@@ -236,7 +236,7 @@ func refusalsOf(watched []keyset.Watched, earlier *caching.Refusals) *caching.Re
 			if memory := footprint.Parse(w.Addr, w.After); memory != nil {
 				likely = cmp.Or(likely, likelyRefusals([]footprint.Server{*memory}))
 			}
-		} else if n := oomErrors(after) - oomErrors(before); n > 0 {
+		} else if n := after.RefusedWrites() - before.RefusedWrites(); n > 0 {
 			counted.Writes += n
 			counted.Policy = cmp.Or(after["maxmemory_policy"], "its policy")
 		}
@@ -245,12 +245,6 @@ func refusalsOf(watched []keyset.Watched, earlier *caching.Refusals) *caching.Re
 		return &counted
 	}
 	return likely
-}
-
-// oomErrors returns the number of OOM errors. INFO has the line only after the first.
-func oomErrors(info serverinfo.Info) int64 {
-	count, _ := info.Subfields("errorstat_OOM").Number("count").Get()
-	return count
 }
 
 // observedIn returns the memory of the servers whose keys were read, or nil unless all

@@ -117,25 +117,14 @@ func (l *link) handshake() (resp.SyncGrant, error) {
 	if !l.needsFullSync {
 		h.ID, h.Offset = l.config.History.Position()
 	}
-	for words := h.Start(); ; {
+	return h.Run(l.reader, func(words []string) error {
 		if words[0] == "PSYNC" {
 			if err := l.checkIdentity(); err != nil {
-				return resp.SyncGrant{}, err
+				return err
 			}
 		}
-		if err := l.send(resp.AppendCommand(nil, words...)); err != nil {
-			return resp.SyncGrant{}, err
-		}
-		line, err := resp.ReadSyncLine(l.reader)
-		if err != nil {
-			return resp.SyncGrant{}, fmt.Errorf("no answer to %s: %w", words[0], err)
-		}
-		next, g, err := h.Answered(line)
-		if err != nil || next == nil {
-			return g, err
-		}
-		words = next
-	}
+		return l.send(resp.AppendCommand(nil, words...))
+	})
 }
 
 // sync replaces the node's data with the primary's. If the node has data, sync

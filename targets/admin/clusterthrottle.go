@@ -10,11 +10,11 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/known"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
-	"slotbench/targets/room"
 )
 
 // BalanceLimits bounds the impact of slot moves on a cluster. A zero field sets

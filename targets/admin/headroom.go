@@ -9,9 +9,9 @@ import (
 	"sync"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/redis/room"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
-	"slotbench/targets/room"
 )
 
 // WatchRoom polls the nodes' statistics until the caller calls stop, and passes

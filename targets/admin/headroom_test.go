@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/redis/room"
 	"slotbench/targets"
-	"slotbench/targets/room"
 )
 
 func TestUnknownRoomIsNotEndless(t *testing.T) {

@@ -46,7 +46,7 @@ func TestChildrenCPUWithoutAProcess(t *testing.T) {
 	if got := childrenCPU(-1, time.Second); got != time.Second {
 		t.Errorf("%s, want the server's own figure", got)
 	}
-	stats := fromInfo(serverinfo.Parse("used_cpu_user:1\r\nused_cpu_sys:2\r\nused_cpu_user_children:4\r\nused_cpu_sys_children:8\r\n"), 0)
+	stats := serverinfo.Parse("used_cpu_user:1\r\nused_cpu_sys:2\r\nused_cpu_user_children:4\r\nused_cpu_sys_children:8\r\n").Stats(0)
 	if stats.CPU != 15*time.Second || stats.ChildrenCPU != 12*time.Second {
 		t.Errorf("%s, of which %s in children; want 15s and 12s", stats.CPU, stats.ChildrenCPU)
 	}

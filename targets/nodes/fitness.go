@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
-	"slotbench/targets/room"
 )
 
 // CheckDestinations returns an error if a node is unfit for the slots that it is to get:

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 
+	"slotbench/internal/redis/room"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
-	"slotbench/targets/room"
 )
 
 // A value may need far more memory at its destination than at its source, because

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"slotbench/internal/redis/room"
 	"slotbench/targets"
-	"slotbench/targets/room"
 )
 
 func TestCheckRoom(t *testing.T) {

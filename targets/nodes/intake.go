@@ -10,10 +10,10 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
-	"slotbench/targets/room"
 )
 
 // The limits for watching the destinations of moves.

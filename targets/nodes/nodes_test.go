@@ -66,7 +66,7 @@ func TestInfo(t *testing.T) {
 	if product, version := info.Product(); product != "valkey" || version != "9.1.2" {
 		t.Errorf("got %s %s, want valkey 9.1.2", product, version)
 	}
-	stats := fromInfo(info, 0)
+	stats := info.Stats(0)
 	if stats.Keys != 12 || stats.CPU != 1750*time.Millisecond || stats.ForkedSaves != 3 || stats.Evicted != -1 || stats.RSSBytes != -1 {
 		t.Errorf("unexpected statistics: %+v", stats)
 	}

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/redis/room"
 	"slotbench/targets"
-	"slotbench/targets/room"
 )
 
 func TestOnlyMovesToOneNodeOverlap(t *testing.T) {

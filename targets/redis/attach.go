@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -81,7 +82,7 @@ func Over(n *nodes.Nodes, rawURL string, options AttachOptions) (targets.Cluster
 	c := new(cluster)
 	c.Use(n)
 	switch access := n.Access(); {
-	case target.master != "":
+	case target.url.Sentinel:
 		c.watch = target.follow(n, target.access(options))
 		c.tracker = c.watch.tracker
 	case !access.Cluster && access.Reach != nil: // Connect has pinned its name
@@ -122,8 +123,8 @@ func findNodes(ctx context.Context, rawURL string, options AttachOptions) (*node
 	}
 	access := target.access(options)
 	node := target.url.Hosts[0]
-	if target.master != "" {
-		if node, err = target.primaryOf(ctx, access); err != nil {
+	if target.url.Sentinel {
+		if node, err = inspect.PrimaryOf(ctx, target.url, options.TLS); err != nil {
 			return closeUnlessUsable(nil, err)
 		}
 	}
@@ -134,7 +135,7 @@ func findNodes(ctx context.Context, rawURL string, options AttachOptions) (*node
 	access.Username = login.Username
 	access.Password = login.Password
 	access.NewPassword = login.NewPassword
-	if options.FollowName && target.master == "" {
+	if options.FollowName && !target.url.Sentinel {
 		access.Reach = options.pin(ctx, node)
 	}
 	asked := nodes.New(access, []slot.Node{node})
@@ -356,12 +357,8 @@ func awaitJoined(ctx context.Context, all *nodes.Nodes, i int) (state nodes.Info
 
 // address holds the parts of a target's URL.
 type address struct {
-	url endpoint.URL // its hosts are the server or the Sentinels
-	// master is the name by which the Sentinels know the primary. It is ""
-	// without Sentinels.
-	master           string
-	sentinelUsername string
-	sentinelPassword string
+	url       endpoint.URL       // its hosts are the server or the Sentinels
+	sentinels endpoint.Sentinels // zero without Sentinels
 }
 
 // IsURL reports whether text has the form of a URL for Attach.
@@ -400,42 +397,19 @@ func parseURL(text string) (address, error) {
 		return address{}, fmt.Errorf("target URL: %w", err)
 	}
 	a := address{url: u}
-	if u.Sentinel {
-		return a, a.readSentinel(u)
+	if !u.Sentinel {
+		return a, checkPlain(u)
 	}
-	return a, checkPlain(u)
+	if a.sentinels, err = u.Sentinels(); err != nil {
+		return a, fmt.Errorf("target URL: %w", err)
+	}
+	return a, nil
 }
 
 // checkPlain returns an error if unexpected parts follow a server's address.
 func checkPlain(u endpoint.URL) error {
 	if len(u.Query) > 1 || len(u.Query) == 1 && !u.Query.Has("db") || u.Fragment != "" {
 		return fmt.Errorf("target URL: takes no parameters after the address, except db")
-	}
-	return nil
-}
-
-// readSentinel parses the part of the URL after the Sentinels' addresses.
-func (a *address) readSentinel(u endpoint.URL) error {
-	path := strings.Split(strings.Trim(u.Path, "/"), "/")
-	if u.Fragment != "" {
-		path = append([]string{u.Fragment}, path...)
-	}
-	a.master = path[0]
-	for name, values := range u.Query {
-		switch {
-		case name == "db": // endpoint.Parse has read it
-		case name == "sentinel_username":
-			a.sentinelUsername = values[0]
-		case name == "sentinel_password":
-			a.sentinelPassword = values[0]
-		case u.Query.Has("sentinel_password"): // do not print the unknown parameter: it may be the rest of a password
-			return fmt.Errorf("target URL: unknown parameter: want sentinel_username or sentinel_password; in a password, write & as %%26")
-		default:
-			return fmt.Errorf("target URL: unknown parameter %q: want sentinel_username or sentinel_password", name)
-		}
-	}
-	if a.master == "" {
-		return fmt.Errorf("target URL: the primary's name is missing: want redis+sentinel://host:port/NAME")
 	}
 	return nil
 }

@@ -41,11 +41,11 @@ func TestParseURL(t *testing.T) {
 		if a.url.Password != "" {
 			got = append(got, cmp.Or(a.url.Username, "-"), a.url.Password)
 		}
-		if a.master != "" {
-			got = append(got, "of "+a.master)
+		if a.sentinels.Master != "" {
+			got = append(got, "of "+a.sentinels.Master)
 		}
-		if a.sentinelPassword != "" {
-			got = append(got, "by "+a.sentinelUsername+" "+a.sentinelPassword)
+		if a.sentinels.Password != "" {
+			got = append(got, "by "+a.sentinels.Username+" "+a.sentinels.Password)
 		}
 		if strings.Join(got, " ") != want {
 			t.Errorf("%s: %s, want %s", text, strings.Join(got, " "), want)

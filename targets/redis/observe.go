@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -135,7 +136,7 @@ func (w *watch) observe(ctx context.Context, node slot.Node) (targets.Sighting, 
 			if err != nil {
 				return targets.Sighting{}, err
 			}
-			at, err := parseSentinelAddr(answer)
+			at, err := inspect.ParseSentinelAddr(answer)
 			if err != nil || at.Addr() == node.Addr() {
 				return targets.Sighting{}, err
 			}
@@ -154,7 +155,7 @@ func parseSentinelPrimary(answer any, node slot.Node) (targets.Sighting, error) 
 		text, _ := nodes.Value(answer, name).(string)
 		return text
 	}
-	at, err := parseSentinelAddr([]any{field("ip"), field("port")})
+	at, err := inspect.ParseSentinelAddr([]any{field("ip"), field("port")})
 	if err != nil {
 		return seen, err
 	}

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -32,14 +32,14 @@ type watch struct {
 
 // sentinelAccess returns the options for the Sentinels, given those for the servers.
 func (a address) sentinelAccess(servers nodes.Options) nodes.Options {
-	return nodes.Options{Username: a.sentinelUsername, Password: a.sentinelPassword, TLS: servers.TLS}
+	return nodes.Options{Username: a.sentinels.Username, Password: a.sentinels.Password, TLS: servers.TLS}
 }
 
 // follow starts polling the Sentinels that the URL names. Call stop and close at
 // the end.
 func (a address) follow(servers *nodes.Nodes, access nodes.Options) *watch {
 	access = a.sentinelAccess(access)
-	w := &watch{master: a.master, tracker: newTracker(servers)}
+	w := &watch{master: a.sentinels.Master, tracker: newTracker(servers)}
 	for _, host := range a.url.Hosts {
 		w.sentinels = append(w.sentinels, nodes.New(access, []slot.Node{host}))
 	}
@@ -54,7 +54,7 @@ func (w *watch) refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	node, err := parseSentinelAddr(answer)
+	node, err := inspect.ParseSentinelAddr(answer)
 	if err != nil {
 		return err
 	}
@@ -150,46 +150,4 @@ func (w *watch) index(addr string) (int, error) {
 // close closes the connections to the Sentinels.
 func (w *watch) close() error {
 	return errors.Join(lists.Map(w.sentinels, (*nodes.Nodes).Close)...)
-}
-
-// primaryOf asks the Sentinels for the address of the primary, one after the
-// other until one replies.
-func (a address) primaryOf(ctx context.Context, access nodes.Options) (slot.Node, error) {
-	access = a.sentinelAccess(access)
-	var errs []error
-	for _, host := range a.url.Hosts {
-		if err := checkTLS(ctx, host, access); err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		one := nodes.New(access, []slot.Node{host})
-		answer, err := one.Do(ctx, 0, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", a.master)
-		_ = one.Close()
-		if err != nil {
-			errs = append(errs, a.explainTLS(ctx, host, err))
-			continue
-		}
-		node, err := parseSentinelAddr(answer)
-		if err == nil {
-			return node, nil
-		}
-		errs = append(errs, fmt.Errorf("sentinel %s: primary %q: %w", host.Addr(), a.master, err))
-	}
-	return slot.Node{}, errors.Join(errs...)
-}
-
-// parseSentinelAddr parses a Sentinel's reply of the form [host, port].
-func parseSentinelAddr(answer any) (slot.Node, error) {
-	if answer == nil {
-		return slot.Node{}, errors.New("it knows no such name")
-	}
-	pair, _ := answer.([]any)
-	if len(pair) != 2 {
-		return slot.Node{}, errors.New("the reply is not an address")
-	}
-	port, err := strconv.ParseUint(fmt.Sprint(pair[1]), 10, 16)
-	if err != nil || port == 0 {
-		return slot.Node{}, fmt.Errorf("the reply is not an address: port %q", fmt.Sprint(pair[1]))
-	}
-	return slot.Node{Host: fmt.Sprint(pair[0]), Port: int(port)}, nil
 }

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
-	"slotbench/targets/room"
 )
 
 // A cache is usually scaled out because it is full. Its clients then fill the new node too,

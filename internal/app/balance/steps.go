@@ -11,10 +11,10 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/report/planning"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/admin"
-	"slotbench/targets/room"
 )
 
 // The balancer moves the slots of a plan in steps. It updates its log and its

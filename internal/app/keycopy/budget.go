@@ -8,9 +8,9 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
-	"slotbench/targets/room"
 )
 
 // worstGrowth is how many bytes of memory one byte of a payload can become. Compression

@@ -8,8 +8,8 @@ import (
 
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/redis/tap"
 	"slotbench/targets/nodes"
 )
 
@@ -88,11 +88,11 @@ func (c *copying) checkSourceFits(source running, from side) error {
 		if c.Follow && (source.nodes.Service().Refuses("PSYNC") || from.infos[i].Traits().Refuses("PSYNC")) {
 			return errNoPSYNC
 		}
-		if cost := tap.CheckBacklog(node.Addr(), from.infos[i]); cost != nil && c.Follow {
-			if !c.AllowEviction {
-				return fmt.Errorf("source: %w: raise its maxmemory, copy without --follow and --switch, or accept that with --allow-eviction", cost)
+		if cost, grave := room.BacklogCost(node.Addr(), from.infos[i]); cost != "" && c.Follow {
+			if grave && !c.AllowEviction {
+				return fmt.Errorf("source: %s: raise its maxmemory, copy without --follow and --switch, or accept that with --allow-eviction", cost)
 			}
-			c.warn(sourceFull.New(cost.Error()))
+			c.warn(sourceFull.New(cost))
 		}
 		if err := checkInStep(source.nodes, from.infos[i]); err != nil {
 			return err

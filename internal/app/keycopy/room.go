@@ -14,12 +14,12 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
-	"slotbench/targets/room"
 )
 
 // sampledKeys is the number of keys that are sampled on each node of the

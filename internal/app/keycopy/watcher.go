@@ -112,20 +112,7 @@ func (w *watcher) serve(ctx context.Context) error {
 // handshake asks the primary for all changes that are not recorded yet.
 func (w *watcher) handshake(l *link, in *bufio.Reader) (resp.SyncGrant, error) {
 	h := resp.SyncHandshake{SyncIntroduction: resp.SyncIntroduction{ChangesOnly: true}, ID: w.id, Offset: w.offset.Load()}
-	for command := h.Start(); ; {
-		if err := l.Send(resp.AppendCommand(nil, command...)); err != nil {
-			return resp.SyncGrant{}, err
-		}
-		line, err := resp.ReadSyncLine(in)
-		if err != nil {
-			return resp.SyncGrant{}, err
-		}
-		next, g, err := h.Answered(line)
-		if err != nil || next == nil {
-			return g, err
-		}
-		command = next
-	}
+	return h.Run(in, func(command []string) error { return l.Send(resp.AppendCommand(nil, command...)) })
 }
 
 // stream records the names of the changed keys. Once a second, it acknowledges

@@ -29,8 +29,8 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/redis/tap"
 	"slotbench/internal/text/human"
 )
 
@@ -142,15 +142,15 @@ func (o *Options) announce(nodes []*node) error {
 // checkBacklogs rules out a snapshot that a node has no room for, unless the user allows it.
 func (o *Options) checkBacklogs(nodes []*node) error {
 	for _, n := range nodes {
-		switch cost := tap.CheckBacklog(n.Addr, n.info); {
-		case cost == nil || o.Keys == Touched:
-		case o.AllowEviction:
-			o.Say(cost.Error())
+		switch cost, grave := room.BacklogCost(n.Addr, n.info); {
+		case cost == "" || o.Keys == Touched:
+		case !grave || o.AllowEviction:
+			o.Say(cost)
 		case o.Keys == All:
-			return fmt.Errorf("%w: use --keys touched, or accept that with --allow-eviction", cost)
+			return fmt.Errorf("%s: use --keys touched, or accept that with --allow-eviction", cost)
 		default:
 			o.Keys = Touched
-			o.Say("no snapshot is taken: " + cost.Error())
+			o.Say("no snapshot is taken: " + cost)
 		}
 	}
 	return nil

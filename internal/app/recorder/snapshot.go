@@ -35,7 +35,8 @@ func (n *node) beginSnapshot(ctx context.Context) (*snapshot, error) {
 	}
 	release := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	in := bufio.NewReaderSize(tap.Reader{Conn: conn}, 256<<10)
-	offset, err := tap.Sync(conn, in, false)
+	handshake := resp.SyncHandshake{Reader: true}
+	grant, err := handshake.Run(in, conn.SendCommand)
 	if err != nil {
 		release()
 		_ = conn.Close()
@@ -56,7 +57,7 @@ func (n *node) beginSnapshot(ctx context.Context) (*snapshot, error) {
 			s.err = errors.New("interrupted")
 		}
 		if info := serverinfo.Parse(<-s.logBegan); s.err == nil && info["master_repl_offset"] != "" {
-			s.gapBytes = info.Int("master_repl_offset") - offset
+			s.gapBytes = info.Int("master_repl_offset") - grant.Offset
 			s.gap = s.readGap(context.WithoutCancel(ctx), in, s.gapBytes)
 		}
 	}()

@@ -25,8 +25,8 @@ const (
 
 // IsLive reports whether an input is a running server, given by its URL.
 func IsLive(name string) bool {
-	form, known := endpoint.FormOf(name)
-	return known && !form.Sentinel
+	_, known := endpoint.FormOf(name)
+	return known
 }
 
 // FileOrURL returns the URL for HOST:PORT, unless a file has that name. It returns
@@ -41,7 +41,7 @@ func FileOrURL(name string) string {
 // Redacted returns a URL without user and password. It returns other names
 // unchanged.
 func Redacted(name string) string {
-	if _, known := endpoint.FormOf(name); known {
+	if IsLive(name) {
 		return endpoint.Redacted(name)
 	}
 	return name

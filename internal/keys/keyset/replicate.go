@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/tap"
 )
@@ -27,14 +28,16 @@ func (w *worker) replicate(ctx context.Context, options redisclient.Options, o *
 	if err != nil {
 		return Note{}, cmp.Or(ctx.Err(), err)
 	}
-	if cost := tap.CheckBacklog(options.Addr, serverinfo.Parse(replies[0].Text)); cost != nil {
-		if o.AllowEviction == nil {
-			return Note{}, fmt.Errorf("%w: leave out --replication, or accept that with --allow-eviction", cost)
-		}
-		o.AllowEviction(cost.Error())
+	cost, grave := room.BacklogCost(options.Addr, serverinfo.Parse(replies[0].Text))
+	if grave && !o.AllowEviction {
+		return Note{}, fmt.Errorf("%s: leave out --replication, or accept that with --allow-eviction", cost)
+	}
+	if cost != "" {
+		o.warn(cost)
 	}
 	in := &input{reader: bufio.NewReaderSize(tap.Reader{Conn: conn, Bytes: o.Progress}, sniffBytes), dataMayFollow: true}
-	if _, err = tap.Sync(conn, in.reader, true); err != nil && product.MeansNoCommand(err.Error()) {
+	handshake := resp.SyncHandshake{SyncIntroduction: resp.SyncIntroduction{KeysOnly: true}, Reader: true}
+	if _, err = handshake.Run(in.reader, conn.SendCommand); err != nil && product.MeansNoCommand(err.Error()) {
 		return Note{}, fmt.Errorf("%w: this server does not support Redis replication: read it without --replication, or read an RDB file of it, such as a backup", err)
 	}
 	if err == nil {

@@ -96,12 +96,20 @@ func (a Access) nameHosts(ctx context.Context, server Server, t *slot.Topology, 
 	}
 }
 
-// clientOptions returns the options for connecting to the server of the URL. They
-// select no database.
+// clientOptions returns the options for connecting to the server of the URL, or to the primary
+// of its Sentinels. They select no database.
 func (c Cluster) clientOptions(ctx context.Context) (redisclient.Options, error) {
 	u, err := endpoint.Parse(c.URL)
 	if err != nil {
 		return redisclient.Options{}, err
+	}
+	if u.Sentinel {
+		primary, err := PrimaryOf(ctx, u, c.TLS)
+		if err != nil {
+			return redisclient.Options{}, err
+		}
+		u.Hosts = []slot.Node{slot.NodeAt(c.addressOf(&primary))}
+		u.Query = nil
 	}
 	options, err := redisclient.ForURL(u, c.TLS)
 	if err != nil {

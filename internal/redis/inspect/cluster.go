@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/slot"
@@ -106,6 +107,11 @@ func (c Cluster) topologyNow(ctx context.Context) (*slot.Topology, error) {
 	}
 	switch {
 	case redisclient.IsErrorReply(err) && isAlone(ctx, server, err):
+		if product.MeansNoCommand(err.Error()) {
+			if asked, err = keyHolder(ctx, client); err != nil {
+				return nil, err
+			}
+		}
 		return slot.Even(slot.DefaultCount, []slot.Node{asked}), nil
 	case err != nil:
 		return nil, endpoint.ExplainLogin(err)

@@ -48,7 +48,7 @@ func (c Cluster) Members(ctx context.Context) (Members, error) {
 	all := []slot.Range{{Last: slot.Slot(slot.DefaultCount - 1)}}
 	alone := Members{List: []Member{{Options: options, Slots: all}}, Seed: options.Addr, Asked: asked, Answered: time.Now()}
 	switch {
-	case options.KeysOnly, err == nil && t.Nodes[0].ID == "":
+	case options.KeysOnly, errors.Is(err, errWhichPrimary), err == nil && t.Nodes[0].ID == "":
 		return alone, nil
 	case redisclient.IsErrorReply(err) && !refusesLogin(err):
 		alone.Unlisted = err

@@ -47,6 +47,12 @@ func (c *Conn) Next() (Reply, error) {
 	}
 }
 
+// SendCommand writes a command, and does not wait for its reply.
+func (c *Conn) SendCommand(command []string) error {
+	_, err := c.Write(AppendCommand(nil, command...))
+	return err
+}
+
 // Buffered returns the number of bytes that were read and not yet returned.
 func (c *Conn) Buffered() int { return len(c.buf) - c.at }
 

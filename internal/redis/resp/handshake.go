@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"strconv"
@@ -24,6 +25,8 @@ type SyncIntroduction struct {
 	// ChangesOnly requests a full synchronisation without keys. Primaries older
 	// than Redis 7.0 do not support this and send everything.
 	ChangesOnly bool
+	// KeysOnly tells the primary that it need not keep the writes after the snapshot.
+	KeysOnly bool
 }
 
 // SyncHandshake is the replica's side of Redis's replication handshake, as a
@@ -38,6 +41,8 @@ type SyncHandshake struct {
 	SyncIntroduction
 	ID     string // replication ID of the replica's data, or "" if it has none
 	Offset int64  // offset up to which the replica has the data
+	// Reader goes on after a refused PING: a primary that cannot save (MISCONF) still sends its keys.
+	Reader bool
 
 	sent    string     // name of the command whose reply comes next
 	pending [][]string // the commands that are not sent yet
@@ -48,6 +53,25 @@ type SyncGrant struct {
 	Full   bool   // a full snapshot follows, then the replication stream from Offset on
 	ID     string // replication ID; "" after a partial synchronisation if it has not changed
 	Offset int64  // offset of a full synchronisation
+}
+
+// Run passes each command to send, and reads the replies until the primary grants the
+// synchronisation. [OpenSyncPayload] reads on.
+func (h *SyncHandshake) Run(in *bufio.Reader, send func(command []string) error) (SyncGrant, error) {
+	for command := h.Start(); ; {
+		if err := send(command); err != nil {
+			return SyncGrant{}, err
+		}
+		line, err := ReadSyncLine(in)
+		if err != nil {
+			return SyncGrant{}, fmt.Errorf("no answer to %s: %w", command[0], err)
+		}
+		next, grant, err := h.Answered(line)
+		if err != nil || next == nil {
+			return grant, err
+		}
+		command = next
+	}
 }
 
 // Start returns the first command.
@@ -74,6 +98,9 @@ func (h *SyncHandshake) Start() []string {
 	if h.ChangesOnly {
 		add("REPLCONF", "rdb-filter-only", "")
 	}
+	if h.KeysOnly {
+		add("REPLCONF", "rdb-only", "1")
+	}
 	if h.ID == "" {
 		add("PSYNC", "?", "-1")
 	} else {
@@ -88,7 +115,7 @@ func (h *SyncHandshake) Start() []string {
 func (h *SyncHandshake) Answered(line string) (next []string, g SyncGrant, err error) {
 	refused := strings.HasPrefix(line, "-")
 	switch {
-	case h.sent == "PING" && refused && !wantsAuth(line):
+	case h.sent == "PING" && refused && !wantsAuth(line) && !h.Reader:
 		return nil, g, fmt.Errorf("the primary answers PING with %q", line)
 	case h.sent == "AUTH" && refused:
 		return nil, g, fmt.Errorf("the primary refuses masteruser and masterauth: %q", line)

@@ -58,25 +58,6 @@ func Begin(conn net.Conn, in *bufio.Reader, command ...string) (line string, err
 	return line, nil
 }
 
-// Sync asks for a snapshot, if possible without a file on the server's disk. It returns the
-// replication offset at the moment at which the server takes it. [resp.OpenSyncPayload] reads on.
-// With keysOnly, the server need not keep the later writes.
-func Sync(conn net.Conn, in *bufio.Reader, keysOnly bool) (offset int64, err error) {
-	// A server that refuses an option still sends the keys, and on a failed connection PSYNC fails too.
-	if keysOnly {
-		_, _ = Begin(conn, in, "REPLCONF", "rdb-only", "1")
-	}
-	_, _ = Begin(conn, in, "REPLCONF", "capa", "eof")
-	line, err := Begin(conn, in, "PSYNC", "?", "-1")
-	if err != nil {
-		return 0, err
-	}
-	if _, err := fmt.Sscanf(line, "+FULLRESYNC %s %d", new(string), &offset); err != nil {
-		return 0, fmt.Errorf("PSYNC: the server answers %q", line)
-	}
-	return offset, nil
-}
-
 // maxSilence ends a wait for a snapshot. A server that prepares one sends a newline every
 // second, except while it forks.
 const maxSilence = 2 * time.Minute

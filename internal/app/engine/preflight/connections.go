@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"slotbench/internal/load/clients"
+	"slotbench/internal/redis/room"
 	"slotbench/targets"
-	"slotbench/targets/room"
 )
 
 // connectionsMargin is the factor by which a search stays below each limit on connections. The

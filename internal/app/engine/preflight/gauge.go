@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"slotbench/internal/redis/room"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
-	"slotbench/targets/room"
 )
 
 // maxGaugeStep is the largest number of requests between two readings of a Gauge.

@@ -21,10 +21,10 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/admin"
-	"slotbench/targets/room"
 	"slotbench/workloads"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
-	"slotbench/targets/room"
+	"slotbench/internal/redis/room"
 )
 
 // roomy is a cache with 20 MB of headroom.

@@ -9,10 +9,10 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
-	"slotbench/targets/room"
 )
 
 // isLocal reports whether a node keeps its keys in the memory of this machine.

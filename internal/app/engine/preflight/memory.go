@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
-	"slotbench/targets/room"
 )
 
 // Memory is the part of a Statement about the servers' memory. guard.go has the

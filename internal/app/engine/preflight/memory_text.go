@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/text/human"
-	"slotbench/targets/room"
 	"slotbench/workloads"
 )
 

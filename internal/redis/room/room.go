@@ -1,5 +1,5 @@
-// Package room answers "does it fit?" for everything that writes to a server: runs,
-// copies and slot migrations.
+// Package room answers "does it fit?" for everything that takes a server's memory: runs,
+// copies and slot migrations, and the replies and the replication backlog of a reader.
 //
 // A Room is what a node can still take. It ends at the node's maxmemory, where the node
 // evicts keys or refuses writes, or at the memory of its container or machine, where the
@@ -15,8 +15,8 @@ import (
 	"math"
 
 	"slotbench/internal/base/known"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 )
 
 // WatchableBytes is the room from which periodic readings stop any writer in time: half
@@ -25,14 +25,14 @@ const WatchableBytes = 1e9
 
 // Room is the memory that a node can still fill, by one reading of its statistics.
 type Room struct {
-	node        targets.NodeStats
+	node        serverinfo.Stats
 	limit, used float64 // by its maxmemory; the limit is +Inf without one
 	unknown     error   // why those two are unknown
 	osFree      float64 // +Inf if the node's process cannot be seen
 }
 
 // Of returns the room of a node.
-func Of(n targets.NodeStats) Room {
+func Of(n serverinfo.Stats) Room {
 	r := Room{node: n, limit: math.Inf(1), osFree: math.Inf(1)}
 	if n.OSLimitBytes > 0 {
 		r.osFree = float64(n.OSFreeBytes)

@@ -1,6 +1,6 @@
 // The functions in this file predict when a server with Dragonfly's cache_mode evicts.
 
-package nodes
+package serverinfo
 
 import (
 	"slotbench/internal/base/known"

@@ -1,10 +1,6 @@
-package nodes
+package serverinfo
 
-import (
-	"testing"
-
-	"slotbench/internal/redis/serverinfo"
-)
+import "testing"
 
 const dragonflyInfo = "dragonfly_version:df-v1.40.1\r\n"
 
@@ -21,7 +17,7 @@ func TestEvictsFrom(t *testing.T) {
 		{"empty table", cache + "prime_capacity:9000\r\nobject_used_memory:500000\r\n", 700_000, 900_000},
 		{"unknown table", cache, 700_000, 900_000},
 	} {
-		if used, rss := evictsFrom(serverinfo.Parse(c.info)); used != c.used || rss != c.rss {
+		if used, rss := evictsFrom(Parse(c.info)); used != c.used || rss != c.rss {
 			t.Errorf("%s: evicts from %d used or %d resident bytes, want %d or %d", c.name, used, rss, c.used, c.rss)
 		}
 	}

@@ -9,14 +9,14 @@ import (
 	"testing/fstest"
 
 	"slotbench/internal/base/host"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 // TestRoomBeforeEarlyEviction checks the room of a node that evicts below its
 // maxmemory, by its used or its resident memory.
 func TestRoomBeforeEarlyEviction(t *testing.T) {
 	for _, c := range []struct{ used, rss, want int64 }{{700, 600, 100}, {700, 880, 20}, {850, 600, -50}, {700, -1, 100}} {
-		node := targets.NodeStats{LimitBytes: 1000, EvictsFromUsedBytes: 800, EvictsFromRSSBytes: 900, UsedBytes: c.used, RSSBytes: c.rss}
+		node := serverinfo.Stats{LimitBytes: 1000, EvictsFromUsedBytes: 800, EvictsFromRSSBytes: 900, UsedBytes: c.used, RSSBytes: c.rss}
 		if room, err := Of(node).Left(0).Get(); err != nil || room != float64(c.want) {
 			t.Errorf("%d bytes used, %d resident: room for %v, %v; want %d", c.used, c.rss, room, err, c.want)
 		}
@@ -25,11 +25,11 @@ func TestRoomBeforeEarlyEviction(t *testing.T) {
 
 func TestCrowding(t *testing.T) {
 	const mib = 1 << 20
-	node := func(used, limit, evicted int64) targets.NodeStats {
-		return targets.NodeStats{Addr: "a:1", UsedBytes: used * mib, LimitBytes: limit * mib, Evicted: evicted, Policy: "allkeys-lru"}
+	node := func(used, limit, evicted int64) serverinfo.Stats {
+		return serverinfo.Stats{Addr: "a:1", UsedBytes: used * mib, LimitBytes: limit * mib, Evicted: evicted, Policy: "allkeys-lru"}
 	}
 	for name, test := range map[string]struct {
-		last, now targets.NodeStats
+		last, now serverinfo.Stats
 		want      string // part of the expected reason; "": no reason
 	}{
 		"enough room":                {node(10, 100, 7), node(11, 100, 7), ""},
@@ -61,7 +61,7 @@ func TestFirstLimit(t *testing.T) {
 		"hidden maxmemory":      {-1, 50, "", "unknown", false, false},
 		"hidden, never evicts":  {-1, 50, "noeviction", "50", true, true},
 	} {
-		r := Of(targets.NodeStats{UsedBytes: 100, LimitBytes: c.maxmemory, Policy: c.policy, OSLimitBytes: 4e9, OSFreeBytes: c.osFree})
+		r := Of(serverinfo.Stats{UsedBytes: 100, LimitBytes: c.maxmemory, Policy: c.policy, OSLimitBytes: 4e9, OSFreeBytes: c.osFree})
 		got := "unknown"
 		if left, err := r.Safe(0).Get(); err == nil {
 			got = fmt.Sprint(left)
@@ -77,8 +77,8 @@ func TestExhausted(t *testing.T) {
 		maxmemory, last, now int64
 		stops                bool
 	}{{0, 100, 80, false}, {0, 100, 70, true}, {60, 100, 70, false}, {0, -5, -1, true}} {
-		node := func(free int64) targets.NodeStats {
-			return targets.NodeStats{LimitBytes: c.maxmemory, OSLimitBytes: 1000, OSFreeBytes: free}
+		node := func(free int64) serverinfo.Stats {
+			return serverinfo.Stats{LimitBytes: c.maxmemory, OSLimitBytes: 1000, OSFreeBytes: free}
 		}
 		if got := Crowding(node(c.last), node(c.last), node(c.now)); (got != "") != c.stops {
 			t.Errorf("%+v: got %q", c, got)
@@ -88,7 +88,7 @@ func TestExhausted(t *testing.T) {
 
 // A writer whose every byte grows as much as it can ends just below the limit.
 func TestBudgetFillsButNeverOverfills(t *testing.T) {
-	node := targets.NodeStats{LimitBytes: 10 << 20}
+	node := serverinfo.Stats{LimitBytes: 10 << 20}
 	b := Budget{Growth: 40}
 	b.Renew(Of(node), 0)
 	fitting := b.Fitting(slices.Repeat([]int64{100}, 10_000))
@@ -99,7 +99,7 @@ func TestBudgetFillsButNeverOverfills(t *testing.T) {
 	if share := float64(node.UsedBytes) / float64(node.LimitBytes); share < 0.97 || share > 0.99 || fitting != 0 {
 		t.Errorf("filled %.3f of the node, and Fitting is off by %d", share, fitting)
 	}
-	if b.Renew(Of(targets.NodeStats{}), 0); !b.Spend(1 << 40) {
+	if b.Renew(Of(serverinfo.Stats{}), 0); !b.Spend(1 << 40) {
 		t.Error("a node without a limit has no room")
 	}
 }
@@ -138,7 +138,7 @@ func TestLacking(t *testing.T) {
 			t.Errorf("%s: got %+v, want %v MiB", name, got, c.hasMiB)
 		}
 	}
-	var node targets.NodeStats
+	var node serverinfo.Stats
 	for primary, want := range map[int]int{3: 2, 1: 0} {
 		if ReadOS(system, primary, &node, 2); node.OSReplicaPID != want || Of(node).AtMost(0) != 96*mib {
 			t.Errorf("process %d with a replica in the pod: got %+v", primary, node)

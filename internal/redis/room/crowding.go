@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 )
 
 // growthReserve is the multiple of the growth since the last reading that must stay free.
@@ -14,7 +14,7 @@ const growthReserve = 3
 const stopped = "node %s has %s left of its %s, %s, so the writing stopped"
 
 // Evicted says how many keys a node has evicted between two readings, or returns "".
-func Evicted(before, now targets.NodeStats) string {
+func Evicted(before, now serverinfo.Stats) string {
 	if evicted := now.Evicted - before.Evicted; before.Evicted >= 0 && evicted > 0 {
 		return fmt.Sprintf("node %s evicted %d keys while it was written to", now.Addr, evicted)
 	}
@@ -22,7 +22,7 @@ func Evicted(before, now targets.NodeStats) string {
 }
 
 // Exhausted says that the kernel is about to kill a node, or returns "".
-func Exhausted(last, now targets.NodeStats) string {
+func Exhausted(last, now serverinfo.Stats) string {
 	r := Of(now)
 	expected := min(growthReserve*float64(last.OSFreeBytes-now.OSFreeBytes), r.BelowMaxMemory(0))
 	if r.osFree >= max(0, expected) {
@@ -34,7 +34,7 @@ func Exhausted(last, now targets.NodeStats) string {
 // Crowding returns the reason why a program must stop writing to a node: it has begun to
 // evict keys, or will soon be full. It returns "" if writing may continue. The statistics
 // in before date from when writing began, and those in last from the previous reading.
-func Crowding(before, last, now targets.NodeStats) string {
+func Crowding(before, last, now serverinfo.Stats) string {
 	if why := cmp.Or(Evicted(before, now), Exhausted(last, now)); why != "" {
 		return why
 	}

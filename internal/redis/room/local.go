@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/host"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 // A part of each pool stays free for what no estimate covers: sockets, page tables and
@@ -22,7 +22,7 @@ func usable(p host.Pool) int64 {
 
 // ReadOS notes in a node's statistics which pool has the least left, among those of its
 // process and of its replicas' processes.
-func ReadOS(s host.System, pid int, n *targets.NodeStats, replicas ...int) {
+func ReadOS(s host.System, pid int, n *serverinfo.Stats, replicas ...int) {
 	var seen []string
 	read := func(process, replica int) {
 		pools, _ := s.Pools(process)
@@ -43,7 +43,7 @@ func ReadOS(s host.System, pid int, n *targets.NodeStats, replicas ...int) {
 }
 
 // Sharers returns how many of all nodes, at least 1, take their memory from a node's pool.
-func Sharers(n targets.NodeStats, all []targets.NodeStats) (count int) {
+func Sharers(n serverinfo.Stats, all []serverinfo.Stats) (count int) {
 	for _, other := range all {
 		if n.OSLimitBytes > 0 && other.OSLimitBytes > 0 && other.OSGroup == n.OSGroup {
 			count++

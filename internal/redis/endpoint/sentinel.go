@@ -1,0 +1,37 @@
+package endpoint
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// Sentinels holds what the URL of Sentinels says beside their addresses.
+type Sentinels struct {
+	Master             string // the name by which they know the primary
+	Username, Password string // their own; those of the URL are the primary's
+}
+
+// Sentinels parses the part of the URL after the Sentinels' addresses.
+func (u URL) Sentinels() (s Sentinels, err error) {
+	inPath, _, _ := strings.Cut(strings.Trim(u.Path, "/"), "/")
+	s.Master = cmp.Or(u.Fragment, inPath)
+	for name, values := range u.Query {
+		switch {
+		case name == "db": // Parse has read it
+		case name == "sentinel_username":
+			s.Username = values[0]
+		case name == "sentinel_password":
+			s.Password = values[0]
+		case u.Query.Has("sentinel_password"): // do not print the unknown parameter: it may be the rest of a password
+			return s, errors.New("unknown parameter: want sentinel_username or sentinel_password; in a password, write & as %26")
+		default:
+			return s, fmt.Errorf("unknown parameter %q: want sentinel_username or sentinel_password", name)
+		}
+	}
+	if s.Master == "" {
+		return s, errors.New("the primary's name is missing: want redis+sentinel://host:port/NAME")
+	}
+	return s, nil
+}
