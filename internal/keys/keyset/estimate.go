@@ -98,7 +98,7 @@ func (s *scanner) sizeByDump(ctx context.Context, keys []*liveKey) error {
 			dumps[i] = batch.Add("DUMP", k.name)
 		}
 	}
-	if err := s.client.Send(ctx, batch); err != nil {
+	if err := s.client.Fetch(ctx, batch, nil); err != nil {
 		return err
 	}
 	for i, k := range keys {
@@ -124,7 +124,7 @@ func (s *scanner) sizeByElements(ctx context.Context, keys []*liveKey) error {
 			}
 		}
 	}
-	if err := s.client.Send(ctx, batch); err != nil {
+	if err := s.client.Fetch(ctx, batch, nil); err != nil {
 		return err
 	}
 	for i, k := range keys {

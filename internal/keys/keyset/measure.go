@@ -181,13 +181,13 @@ const sampledFields = 64
 
 // readFieldExpiry gives a hash whose fields all expire the time to live of the
 // last one, since the hash ends with it. A long hash is judged by a sample.
-func readFieldExpiry(ctx context.Context, client redisclient.Client, hashes []*liveKey, now time.Time) error {
+func readFieldExpiry(ctx context.Context, client *walk.Walker, hashes []*liveKey, now time.Time) error {
 	var batch redisclient.Batch
 	fields := make([]*redisclient.Reply, len(hashes))
 	for i, k := range hashes {
 		fields[i] = batch.Add("HRANDFIELD", k.name, sampledFields)
 	}
-	if err := client.Send(ctx, batch); err != nil {
+	if err := client.Fetch(ctx, batch, nil); err != nil {
 		return err
 	}
 	lives := make([]*redisclient.Reply, len(hashes))

@@ -5,14 +5,14 @@ import (
 	"slices"
 
 	"slotbench/internal/redis/rdb"
-	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/walk"
 )
 
 // scanner adds the keys of one database of a running server. It decides what to
 // ask about each; measure.go sends the commands.
 type scanner struct {
 	*nodeScan
-	client       redisclient.Client
+	client       *walk.Walker
 	db           int
 	kind         rdb.Kind // the type of all keys; None: the types differ, and must be read
 	small        bool     // the database has so few keys that guessing saves nothing
@@ -44,7 +44,7 @@ type liveKey struct {
 	ranked  bool   // the key is among the largest so far
 }
 
-func newScanner(n *nodeScan, client redisclient.Client, db int, kind rdb.Kind) *scanner {
+func newScanner(n *nodeScan, client *walk.Walker, db int, kind rdb.Kind) *scanner {
 	ranked := max(n.o.Ranked, heavyKeys)
 	inRedis, _ := n.counted(db, "subexpiry")
 	inValkey, _ := n.counted(db, "keys_with_volatile_items")

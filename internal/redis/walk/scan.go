@@ -61,13 +61,16 @@ func (w *Walker) Scan(ctx context.Context, q Query, each func(keys []string) err
 	w.o.Progress.total.Add(left)
 	defer func() { w.o.Progress.total.Add(-left) }()
 	cursor := "0"
+	fitting := PageKeys[string](w.replyBytes, nil)
 	for examined := int64(0); q.Limit == 0 || examined < q.Limit; {
-		count := w.pageKeys()
+		count := min(w.pageKeys(), fitting)
 		next, keys, err := w.Do(ctx, q.command(cursor, count)...).Page()
 		if err != nil {
 			return fmt.Errorf("SCAN: %w", err)
 		}
+		fitting = max(fitting, 2*count) // pages without a match take no room
 		if len(keys) > 0 {
+			fitting = PageKeys(w.replyBytes, keys)
 			if err := each(keys); err != nil {
 				return err
 			}

@@ -1,6 +1,6 @@
 // Package walk sends the commands of a walk over many keys of one server. It keeps
 // enough keys in flight to hide the network, and leaves most of the server's time to
-// its other clients.
+// its other clients. The bytes of its replies in flight fit into the server's free memory.
 //
 // The server's time is estimated from above, in two ways. A pipeline has cost at most
 // its duration less one round trip. And all pipelines together have cost at most the
@@ -51,12 +51,14 @@ type Walker struct {
 
 	roundTrip time.Duration // the shortest so far; 0: unknown
 	due       time.Time     // of the next pipeline
+	values    Window
 
-	checked  time.Time       // the time of the last check,
-	info     serverinfo.Info // and its results
-	busy     bool
-	cpuShare float64       // the most of a wait that was the server's work
-	waited   time.Duration // for replies since that check, without the round trips
+	checked    time.Time       // the time of the last check,
+	info       serverinfo.Info // and its results
+	busy       bool
+	replyBytes int
+	cpuShare   float64       // the most of a wait that was the server's work
+	waited     time.Duration // for replies since that check, without the round trips
 }
 
 // New returns a Walker that sends through a client. Close closes that client.
@@ -64,7 +66,7 @@ func New(client redisclient.Client, o Options) *Walker {
 	if o.Progress == nil {
 		o.Progress = new(Progress)
 	}
-	return &Walker{Client: client, o: o, cpuShare: 1}
+	return &Walker{Client: client, o: o, cpuShare: 1, replyBytes: maxReplyBytes}
 }
 
 // Busy reports whether other clients kept the server busy at the last check.
@@ -165,6 +167,7 @@ func (w *Walker) check(ctx context.Context) error {
 	others := w.info.Int(commands) - before.Int(commands) - 1 // one was INFO
 	w.checked = time.Now()
 	w.busy = float64(others) > busyOpsPerSec*w.checked.Sub(began).Seconds()
+	w.replyBytes = ReplyBytes(w.info)
 	w.waited = 0
 	return nil
 }

@@ -30,11 +30,11 @@ type Value struct {
 
 // nodeValues reads values from single nodes. It does not follow redirects,
 // because it must return what the chosen node holds.
-type nodeValues struct{ clients []redisclient.Client }
+type nodeValues struct{ clients []*walk.Walker }
 
 // NewValues returns a reader for the values on each node of a topology.
 func NewValues(access targets.Access, t *slot.Topology) Values {
-	return &nodeValues{lists.Map(t.Nodes, func(node slot.Node) redisclient.Client {
+	return &nodeValues{lists.Map(t.Nodes, func(node slot.Node) *walk.Walker {
 		return walk.New(redisclient.New(nodes.ClientOptions(access, node)), walk.Options{})
 	})}
 }
@@ -45,7 +45,7 @@ func (v *nodeValues) Get(ctx context.Context, node int, keys []string) ([]Value,
 	for _, key := range keys {
 		answers.Add("GET", key)
 	}
-	if err := v.clients[node].Send(ctx, answers); err != nil {
+	if err := v.clients[node].Fetch(ctx, answers, nil); err != nil {
 		return nil, fmt.Errorf("node %s: %w", v.clients[node].Options().Addr, err)
 	}
 	values := make([]Value, len(keys))
@@ -66,7 +66,7 @@ func (v *nodeValues) Get(ctx context.Context, node int, keys []string) ([]Value,
 
 // Close closes the connections.
 func (v *nodeValues) Close() error {
-	return errors.Join(lists.Map(v.clients, redisclient.Client.Close)...)
+	return errors.Join(lists.Map(v.clients, (*walk.Walker).Close)...)
 }
 
 // Throttled returns Values that read no faster than a throttle allows.
