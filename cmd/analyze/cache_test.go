@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report/caching"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/tap"
 )
 
 // evenReads returns a MONITOR log that reads each of some keys equally often. A cache then
@@ -230,8 +230,8 @@ func TestCacheFindsRefusedWrites(t *testing.T) {
 		{"", full + "maxmemory_policy:volatile-lru\ndb0:keys=5,expires=5", "<nil>"},
 		{"", "used_memory:990\nmaxmemory:0\nmaxmemory_policy:noeviction", "<nil>"},
 	} {
-		node := keyset.Watched{Before: c.before, After: c.after}
-		if got := fmt.Sprint(refusalsOf([]keyset.Watched{node, node}, nil)); got != c.want {
+		node := &tap.Log{Before: c.before, After: c.after}
+		if got := fmt.Sprint(refusalsOf([]*tap.Log{node, node}, nil)); got != c.want {
 			t.Errorf("two nodes with %q and then %q: %s, want %s", c.before, c.after, got, c.want)
 		}
 	}

@@ -20,8 +20,10 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report/caching"
 	"slotbench/internal/load/recording"
+	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/redis/tap"
 )
 
 // watchServers reads the keys of running servers, and then their traffic and counters. In
@@ -76,18 +78,19 @@ func replayKeys(file *os.File, visit func(*keyset.Key)) error {
 // watchTraffic reads the commands of running servers into the recorder, for the time
 // of --monitor.
 func (p *program) watchTraffic(ctx context.Context, o *cacheOptions, url string, into *hitcurve.Recorder) error {
-	p.say(keyset.MonitorWarning(o.reading.monitor) + ".")
+	monitor := tap.MonitorOptions{Duration: o.reading.monitor, Warn: func(text string) { p.say(text + ".") }}
 	log, record := io.Pipe()
 	var watching sync.WaitGroup
-	var watched []keyset.Watched
+	var watched keyset.Watched
 	var failure error
 	watching.Go(func() {
-		watched, failure = keyset.RecordMonitor(ctx, url, o.reading.live.access, o.reading.monitor, record)
+		watched, failure = keyset.RecordMonitor(ctx, inspect.Cluster{URL: url, Access: o.reading.live.access}, monitor, record)
 		_ = record.Close()
 	})
 	flaws := p.readTraffic(ctx, o, []string{"-"}, log, into)
 	_ = log.Close() // unblocks the recording if reading has failed
 	watching.Wait()
+	p.notices.Add(append(watched.Notices(), watched.Losses...)...)
 	name := keyset.Redacted(url)
 	switch {
 	case failure != nil && !errors.Is(failure, io.ErrClosedPipe):
@@ -98,8 +101,7 @@ func (p *program) watchTraffic(ctx context.Context, o *cacheOptions, url string,
 	case o.report.Inputs != nil:
 		o.report.Inputs[0].Name = name
 	}
-	p.notices.Add(keyset.MonitorNotices(watched)...)
-	o.useWatched(watched)
+	o.useWatched(watched.Logs)
 	if o.report.Observed != nil {
 		o.report.Observed.Counters = o.configured
 	}
@@ -107,7 +109,7 @@ func (p *program) watchTraffic(ctx context.Context, o *cacheOptions, url string,
 }
 
 // useWatched notes what INFO said before and after the traffic.
-func (o *cacheOptions) useWatched(watched []keyset.Watched) {
+func (o *cacheOptions) useWatched(watched []*tap.Log) {
 	if len(watched) == 0 {
 		return
 	}
@@ -121,7 +123,7 @@ func (o *cacheOptions) useWatched(watched []keyset.Watched) {
 
 // useRecordings is useWatched for the recordings of some files.
 func (o *cacheOptions) useRecordings(byFile map[string]*recording.Recording) {
-	var watched []keyset.Watched
+	var watched []*tap.Log
 	var overhead int64
 	for _, file := range slices.Sorted(maps.Keys(byFile)) {
 		r := byFile[file]
@@ -131,7 +133,7 @@ func (o *cacheOptions) useRecordings(byFile map[string]*recording.Recording) {
 			}
 			before, _ := os.ReadFile(r.Path(n.Before)) // a server may have refused INFO
 			after, _ := os.ReadFile(r.Path(cmp.Or(n.After, n.Before)))
-			w := keyset.Watched{Addr: n.Addr, Before: string(before), After: string(after)}
+			w := &tap.Log{Addr: n.Addr, Before: string(before), After: string(after)}
 			if n.After == "" { // nothing was counted
 				w.Before = ""
 			}
@@ -178,7 +180,7 @@ func (o *cacheOptions) useProduct(product rdb.Info) {
 
 // countersOf adds up what the servers have counted. It returns nil if one of them does not
 // say, if its counters were reset, or if they are not configured alike.
-func countersOf(watched []keyset.Watched) *caching.Counters {
+func countersOf(watched []*tap.Log) *caching.Counters {
 	var all *caching.Counters
 	var limit uint64
 	for _, w := range watched {
@@ -204,7 +206,7 @@ func countersOf(watched []keyset.Watched) *caching.Counters {
 }
 
 // increase returns by how much a counter of INFO has grown while a server was watched.
-func increase(w keyset.Watched, counter string) (_ int64, known bool) {
+func increase(w *tap.Log, counter string) (_ int64, known bool) {
 	before, errBefore := serverinfo.Parse(w.Before).Number(counter).Get()
 	after, errAfter := serverinfo.Parse(w.After).Number(counter).Get()
 	return after - before, errBefore == nil && errAfter == nil && after >= before
@@ -226,7 +228,7 @@ func likelyRefusals(servers []footprint.Server) *caching.Refusals {
 
 // refusalsOf returns the OOM errors of the watched servers, or nil if there were none. If a server
 // does not count its errors, its memory decides, before the traffic (earlier) and after it.
-func refusalsOf(watched []keyset.Watched, earlier *caching.Refusals) *caching.Refusals {
+func refusalsOf(watched []*tap.Log, earlier *caching.Refusals) *caching.Refusals {
 	var counted caching.Refusals
 	var likely *caching.Refusals
 	for _, w := range watched {

@@ -204,7 +204,7 @@ func TestCommandsWithoutKeys(t *testing.T) {
 	s.lua(`for i = 1, 20000 do r('PUBLISH', 'news', i) end`)
 	watcher.Text("CLIENT", "KILL", "ID", awaitMonitor())
 	text := <-printed
-	if !strings.Contains(text, "closed the MONITOR connection") || strings.Contains(text, "requested in 5m") {
+	if !strings.Contains(text, "ended early") || strings.Contains(text, "requested in 5m") {
 		t.Errorf("the report hides that the log has ended early in:\n%s", text)
 	}
 	if !regexp.MustCompile(`PUBLISH +20,000 `).MatchString(text) || !strings.Contains(text, "No key was requested in ") {
@@ -415,7 +415,9 @@ func TestAFullCacheGetsNoBacklog(t *testing.T) {
 			t.Errorf("%v: exit %d: %s", args, code, said)
 		}
 	}
-	expect(t, []string{"record", s.url, "--duration", "1ms", "--out", t.TempDir()}, "no snapshot")
+	if _, said, r := recordDuring(t, s, func() { closeMonitor(s) }); !r.Nodes[0].Touched || !strings.Contains(said, "no snapshot") {
+		t.Error(said)
+	}
 	if info := s.Text("INFO", "replication"); !strings.Contains(info, "repl_backlog_active:0") {
 		t.Errorf("a backlog is left: %s", info)
 	}

@@ -1,7 +1,7 @@
 package main
 
 import (
-	"fmt"
+	"errors"
 	"slices"
 	"time"
 
@@ -28,13 +28,14 @@ const recordLong = `record saves the keys of a running server or cluster, and th
 primaries run next, in a folder. loadgen replays the folder, and the commands of
 analyze that read files take it as their input.
 
-It only reads, but each primary forks as for a new replica, and MONITOR may
-halve its throughput. The folder holds real keys and values but no password of
-the server, and only its owner may read it. Ctrl-C ends the logs early, and
-leaves a usable recording.
+It only reads, but each primary forks as for a new replica, and MONITOR can
+saturate a server that is busy or takes large values. A log ends early if its
+unsent lines would cost the server keys. The folder holds real keys and values
+but no password of the server, and only its owner may read it. Ctrl-C ends the
+logs early, and leaves a usable recording.
 
-Exit status: 0 if the recording was saved; 1 if not; 2 for an invalid command
-line.`
+Exit status: 0 if the recording was saved; 1 if not, or if a failure cut it
+short or left out keys; 2 for an invalid command line.`
 
 func newRecord(p *program) *cobra.Command {
 	o := recorder.Options{Say: p.say}
@@ -65,8 +66,12 @@ func newRecord(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			outcome, failed := recorder.Outcome(r, o.Duration, cmd.Context().Err() != nil)
+			p.say(outcome)
 			p.sayNotices(r.Notices...)
-			p.say(fmt.Sprintf("saved %s of %s in %s", human.Counted(r.Cost().Requests, "request"), human.Seconds(r.Nodes[0].Duration().Seconds()), r.Dir))
+			if failed {
+				return errors.New("the recording is incomplete, but what it holds can be used")
+			}
 			return nil
 		},
 	}

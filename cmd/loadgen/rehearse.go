@@ -89,7 +89,7 @@ func newRehearse(p *program) *cobra.Command {
 	registerServerArgs(f, &o.ServerArgs)
 	f.IntVar(&o.replicas, "replicas", 0, "number of replicas per primary (default: the source's)")
 	rateVar(f, &o.Rate, "rate", 0, "requests per second during the moves (default: the source's)")
-	f.DurationVar(&o.Monitor, "monitor", 0, "record the source's requests (MONITOR) for this long; this costs it up to half of its throughput")
+	f.DurationVar(&o.Monitor, "monitor", 0, "record the source's requests (MONITOR) for this long; this can saturate a server that is busy or takes large values")
 	f.StringVar(&o.maxMemory, "max-memory", "", "`bytes` for the sample, apart from the biggest keys (default: 400MB, or a quarter of the free memory)")
 	f.DurationVar(&o.Duration, "duration", rehearse.DefaultDuration, "longest time for which the sample moves by each method")
 	f.DurationVar(&o.rtt, "rtt", 0, "round-trip time between the real nodes, such as 500us")

@@ -2,20 +2,15 @@ package recorder
 
 import (
 	"bufio"
-	"cmp"
 	"crypto/sha1"
 	"fmt"
-	"maps"
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
 
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/keyspec"
-	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 )
 
@@ -86,62 +81,4 @@ func (n *node) readScripts(conn *resp.Conn, hashes map[string]bool) {
 			n.scripts[hash] = text
 		}
 	}
-}
-
-// keysPerBatch keeps a batch of small keys well below a millisecond of the server's time.
-const keysPerBatch = 64
-
-// saveTouched writes the keys that still exist as an RDB file.
-func (n *node) saveTouched(conn *resp.Conn, keys map[int]map[string]bool) error {
-	n.DumpMicros = n.ToMicros
-	err := n.files.fill(n.name+".rdb", func(out *bufio.Writer) error {
-		file := rdb.NewPayloadWriter(out, n.DumpMicros/1e6)
-		for _, db := range slices.Sorted(maps.Keys(keys)) {
-			if db != 0 {
-				replies, err := conn.Exchange([]string{"SELECT", strconv.Itoa(db)})
-				if err = cmp.Or(err, replies[0].Err()); err != nil {
-					return err
-				}
-			}
-			for batch := range slices.Chunk(slices.Sorted(maps.Keys(keys[db])), keysPerBatch) {
-				if err := copyKeys(file, conn, db, batch, n.DumpMicros/1e3); err != nil {
-					return err
-				}
-			}
-		}
-		return file.End()
-	})
-	if err == nil {
-		n.Dump = n.name + ".rdb"
-	}
-	return err
-}
-
-// copyKeys adds keys to a file. Their times to live count from nowMillis.
-func copyKeys(file *rdb.PayloadWriter, conn *resp.Conn, db int, keys []string, nowMillis int64) error {
-	var commands [][]string
-	for _, key := range keys {
-		commands = append(commands, []string{"DUMP", key}, []string{"PTTL", key})
-	}
-	replies, err := conn.Exchange(commands...)
-	if err != nil {
-		return err
-	}
-	for i, key := range keys {
-		payload := replies[2*i]
-		if err := cmp.Or(payload.Err(), replies[2*i+1].Err()); err != nil {
-			return err
-		}
-		var expiry int64
-		switch left, _ := replies[2*i+1].Int(); {
-		case payload.Text == "" || left == -2: // the key is gone
-			continue
-		case left >= 0:
-			expiry = nowMillis + left
-		}
-		if err := file.Add(db, key, expiry, []byte(payload.Text)); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/recording"
@@ -23,21 +22,27 @@ type node struct {
 	options redisclient.Options
 	files   *folder
 
+	allowEviction bool
+
+	monitor   *tap.Monitor
 	info      serverinfo.Info   // before the recording
 	scripts   map[string]string // by SHA1
 	libraries []string
 	notices   notice.List
 }
 
-// check reads the node's size, and tries MONITOR, so that no server forks in vain.
-func (n *node) check(ctx context.Context) error {
+// check reads the node's size and load, and tries MONITOR, so that no server forks in vain.
+func (n *node) check(ctx context.Context, o tap.MonitorOptions) (err error) {
+	if n.monitor, err = tap.NewMonitor(ctx, n.options, o); err != nil {
+		return err
+	}
 	conn, err := tap.Dial(ctx, n.options)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	replies, err := conn.Exchange([]string{"INFO"}, []string{"MONITOR"})
-	if err = cmp.Or(err, replies[1].Err()); err != nil {
+	replies, err := conn.Exchange([]string{"INFO"}, []string{"MONITOR"}, []string{"QUIT"}) // after QUIT, no line is queued
+	if err = cmp.Or(replies[1].Err(), err); replies[1].Text != "OK" {
 		return fmt.Errorf("MONITOR: %w; a recording needs a server and a user that allow it", err)
 	}
 	n.info = serverinfo.Parse(replies[0].Text)
@@ -45,12 +50,7 @@ func (n *node) check(ctx context.Context) error {
 }
 
 // record writes the node's files.
-func (n *node) record(ctx context.Context, duration time.Duration, keys string) error {
-	conn, err := tap.Dial(ctx, n.options)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
+func (n *node) record(ctx context.Context, keys string) error {
 	var dump *snapshot
 	var noDump error
 	if keys != Touched {
@@ -63,18 +63,36 @@ func (n *node) record(ctx context.Context, duration time.Duration, keys string) 
 	if ctx.Err() != nil {
 		return errors.New("interrupted before the log began, so nothing is saved")
 	}
-	w := &watch{conn: conn, dump: dump}
-	n.Log = n.name + ".log"
-	if err := n.files.fill(n.Log, func(out *bufio.Writer) error { return w.run(ctx, duration, out) }); err != nil {
+	l, err := n.monitor.Begin()
+	if err != nil {
 		return err
 	}
-	_ = conn.Close() // ends MONITOR
-	if err := n.saveCounters(w, dump != nil); err != nil {
-		return err
-	}
-	n.learnThreads(context.WithoutCancel(ctx), serverinfo.Parse(w.before))
 	if dump != nil {
-		noDump = dump.wait()
+		dump.logBegan <- l.Before
+	}
+	n.Log = n.name + ".log"
+	err = n.files.fill(n.Log, func(out *bufio.Writer) error {
+		return l.Read(ctx, func(line []byte) error {
+			_, err := out.Write(line)
+			return err
+		})
+	})
+	n.monitor.Close() // each connection takes memory of the server
+	if err != nil {
+		return err
+	}
+	for _, found := range l.Notices(recording.CutOff) {
+		found.Text += "."
+		n.notices.Add(found)
+	}
+	if err := n.saveCounters(l, dump); err != nil {
+		return err
+	}
+	n.learnThreads(context.WithoutCancel(ctx), serverinfo.Parse(l.Before))
+	if dump != nil {
+		if noDump = dump.wait(); noDump != nil && ctx.Err() == nil {
+			n.notices.Add(snapshotFailed.Newf("The snapshot of %s broke off (%v): check the server's log.", n.Addr, noDump).About(n.Addr))
+		}
 	}
 	n.Touched = dump == nil || noDump != nil
 	if !n.Touched {
@@ -88,22 +106,22 @@ func (n *node) record(ctx context.Context, duration time.Duration, keys string) 
 }
 
 // saveCounters keeps what the server said at both ends of the log.
-func (n *node) saveCounters(w *watch, synced bool) error {
-	n.FromMicros = w.fromMicros
-	n.ToMicros = w.toMicros
-	n.Cost = w.cost(synced)
-	if w.lost != nil {
-		n.notices.Add(recording.CutOff.Newf("The log of %s ends early, since its connection failed (%v).", n.Addr, w.lost).About(n.Addr))
+func (n *node) saveCounters(l *tap.Log, dump *snapshot) error {
+	n.FromMicros = l.FromMicros
+	n.ToMicros = l.ToMicros
+	n.Cost = clientsCost(l, dump)
+	if l.Usual.Seconds > 0 {
+		n.CommandsPerSecBefore = &l.Usual.CommandsPerSec
 	}
-	if w.before == "" {
+	if l.Before == "" {
 		return nil
 	}
 	n.Before = n.name + ".before.txt" // even alone, it names the product
-	if err := n.files.write(n.Before, w.before); err != nil || w.after == "" {
+	if err := n.files.write(n.Before, l.Before); err != nil || !l.Exact {
 		return err
 	}
 	n.After = n.name + ".after.txt"
-	return n.files.write(n.After, w.after)
+	return n.files.write(n.After, l.After)
 }
 
 // learnThreads notes how a Dragonfly divides its keys. After an error, the recording lacks that.
@@ -133,14 +151,14 @@ func (n *node) followUp(ctx context.Context, noDump error) error {
 		return nil
 	}
 	if err == nil {
-		err = n.saveTouched(conn, named.keys)
+		err = n.saveTouched(ctx, named.keys)
 	}
 	if err != nil {
 		n.notices.Add(keysNotSaved.Newf("The keys of %s are not saved (%v), so a replay will miss them.", n.Addr, err).About(n.Addr))
 		return nil
 	}
 	text := "Only the keys that the log names are saved, and they were read after it: they already hold its writes, and those that it deleted are missing."
-	if noDump != nil {
+	if noDump != nil && !n.notices.Has(snapshotFailed) {
 		text += fmt.Sprintf(" The snapshot failed (%v).", noDump)
 	}
 	n.notices.Add(readLate.New(text))

@@ -1,16 +1,13 @@
 // Package recorder makes a recording of a running server or cluster. It only reads.
 //
-// Each primary gets two connections:
+// Each primary gets a replica's connection, and a [tap.Monitor]:
 //
 //	PSYNC ── +FULLRESYNC ── the RDB file ── the writes before the log
-//	              └─ INFO TIME MONITOR ── the log ── ECHO ── INFO TIME
+//	              └─ INFO ── the log ── INFO
 //
 // A server sends +FULLRESYNC when it takes its snapshot, so the log has no command whose
 // effect is in the RDB file. The writes of the round trip in between are taken from the
 // replication stream, up to the offset in INFO.
-//
-// INFO is sent on MONITOR's own connection, so the counters
-// cover the commands of the log, and that connection's bytes can be taken out of them.
 package recorder
 
 import (
@@ -21,25 +18,29 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/impact"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/tap"
 	"slotbench/internal/text/human"
 )
 
 // The notices of a recording.
 var (
-	readLate     = notice.Define("keys_read_late", notice.Warning)
-	keysNotSaved = notice.Define("keys_not_saved", notice.Warning)
-	writesMissed = notice.Define("writes_before_log", notice.Warning)
-	staggered    = notice.Define("logs_staggered", notice.Note)
+	readLate       = notice.Define("keys_read_late", notice.Warning)
+	keysNotSaved   = notice.Define("keys_not_saved", notice.Warning)
+	snapshotFailed = notice.Define("snapshot_failed", notice.Warning)
+	writesMissed   = notice.Define("writes_before_log", notice.Warning)
+	staggered      = notice.Define("logs_staggered", notice.Note)
 )
 
 // The values of Options.Keys.
@@ -58,9 +59,9 @@ type Options struct {
 	Dir      string // must be empty, or not exist
 	Duration time.Duration
 	Keys     string
-	Say      func(text string) // tells the cost beforehand
+	Say      func(text string) // tells the cost; calls never overlap
 
-	AllowEviction bool // takes a snapshot even of a node that has no room for its backlog
+	AllowEviction bool // saves the keys even of a node that has no room for a backlog, or for a value
 }
 
 // Record makes a recording. If ctx ends, the logs end early, and the recording is completed.
@@ -82,16 +83,32 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 			files.remove()
 		}
 	}()
+	var saying sync.Mutex
+	monitor := tap.MonitorOptions{Duration: o.Duration, Warn: func(text string) {
+		saying.Lock()
+		defer saying.Unlock()
+		o.Say(text)
+	}}
+	var losses impact.Meter
+	defer losses.End()
 	byIndex := make([]*node, len(t.Nodes))
+	defer func() {
+		for _, n := range byIndex {
+			if n != nil {
+				n.monitor.Close()
+			}
+		}
+	}()
 	err = o.Cluster.EachNode(ctx, t, func(i int, options redisclient.Options) (err error) {
 		if t.Slots(i) == 0 {
 			return nil
 		}
-		n := &node{name: fmt.Sprint("node", i+1), options: options, files: files}
+		n := &node{name: fmt.Sprint("node", i+1), options: options, files: files, allowEviction: o.AllowEviction}
 		n.Addr = t.Nodes[i].Addr()
 		n.Slots = strings.Join(lists.Map(t.Owned(i), slot.Range.String), " ")
 		byIndex[i] = n
-		return n.check(ctx)
+		losses.WatchAt(ctx, options)
+		return n.check(ctx, monitor)
 	})
 	if err != nil {
 		return nil, err
@@ -107,16 +124,37 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 		if byIndex[i] == nil {
 			return nil
 		}
-		return byIndex[i].record(ctx, o.Duration, o.Keys)
+		return byIndex[i].record(ctx, o.Keys)
 	})
 	if err != nil {
 		return nil, err
 	}
+	r.Notices = losses.Notices("the recording")
 	if r.Cluster {
 		r.Topology = "topology.txt"
 		err = files.write(r.Topology, topologyText(t))
 	}
 	return r, errors.Join(err, complete(r, nodes, files))
+}
+
+// Outcome returns one line on a recording that was to last for a duration, and reports whether it
+// lacks traffic or keys through a failure.
+func Outcome(r *recording.Recording, wanted time.Duration, interrupted bool) (line string, failed bool) {
+	shortest := slices.Min(lists.Map(r.Nodes, func(n recording.Node) time.Duration { return n.Duration() }))
+	line = fmt.Sprintf("saved %s of %s in %s", human.Counted(r.Cost().Requests, "request"), human.Seconds(shortest.Seconds()), r.Dir)
+	var flaws []string
+	if r.Notices.Has(recording.CutOff) || (interrupted && shortest < wanted) {
+		flaws = append(flaws, "CUT SHORT")
+	}
+	if len(r.Notices.Of(keysNotSaved, snapshotFailed)) > 0 {
+		flaws = append(flaws, "KEYS MISSING")
+	} else if r.Notices.Has(readLate) {
+		line += ", with only the keys that they name"
+	}
+	if flaws != nil {
+		line = strings.Join(flaws, ", ") + ": " + line
+	}
+	return line, len(r.Notices.Of(recording.CutOff, keysNotSaved, snapshotFailed)) > 0
 }
 
 // announce chooses which keys to save, and says what the recording costs.
@@ -134,7 +172,7 @@ func (o *Options) announce(nodes []*node) error {
 	} else {
 		o.Say("each primary forks and sends all its keys, as for a new replica")
 	}
-	o.Say(fmt.Sprintf("MONITOR on %s for %s may halve the throughput", human.Counted(len(nodes), "node"), o.Duration))
+	o.Say(tap.MonitorWarning(o.Duration))
 	o.Say(o.Dir + " will hold real keys and values; Ctrl-C ends it early")
 	return nil
 }

@@ -11,12 +11,14 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/tap"
 )
 
 // Known commands are recorded until an interrupt. The cost must be theirs alone.
@@ -32,7 +34,7 @@ func TestRecord(t *testing.T) {
 			client.Ask("ACL", "SETUSER", user, "on", ">sesame", "~*", "+@all", rights)
 			client.Ask("MSET", "a", "1", "b", "2", "c", "3")
 			dir := filepath.Join(t.TempDir(), "shop")
-			ctx, interrupt := context.WithCancel(t.Context())
+			ctx, interrupt := context.WithCancel(await.Patiently(t.Context(), suite.Timeout))
 			done := make(chan error, 1)
 			go func() {
 				defer interrupt()
@@ -82,7 +84,7 @@ func TestRecord(t *testing.T) {
 func TestFirstInfoIsKeptAlone(t *testing.T) {
 	dir := t.TempDir()
 	n := node{name: "node1", files: &folder{dir: dir}}
-	err := n.saveCounters(&watch{before: "dragonfly_version:df-v1.40.1"}, false)
+	err := n.saveCounters(&tap.Log{Before: "dragonfly_version:df-v1.40.1", After: "on another connection"}, nil)
 	r := recording.Recording{Dir: dir}
 	r.Nodes = []recording.Node{n.Node}
 	if err != nil || !strings.Contains(r.Info(), "dragonfly") || n.After != "" {
@@ -107,7 +109,7 @@ func TestNoWriteIsMissedOrDoubled(t *testing.T) {
 				}
 			}
 		})
-		r, err := Record(t.Context(), Options{inspect.Cluster{URL: "redis://" + addr}, t.TempDir(), 100 * time.Millisecond, All, func(string) {}, false})
+		r, err := Record(await.Patiently(t.Context(), suite.Timeout), Options{inspect.Cluster{URL: "redis://" + addr}, t.TempDir(), 100 * time.Millisecond, All, func(string) {}, false})
 		_ = client.Close()
 		writer.Wait()
 		if err != nil {
@@ -145,27 +147,15 @@ func FuzzGapLines(f *testing.F) {
 	})
 }
 
-func TestPasswordsAreRedacted(t *testing.T) {
-	for command, want := range map[string]string{
-		`"AUTH" "sesame"`:                  `"AUTH" "(redacted)"`,
-		`"hello" "3" "AUTH" "me" "sesame"`: `"hello" "(redacted)"`,
-		`"hello" "3"`:                      `"hello" "3"`,
-		`"GET" "auth"`:                     `"GET" "auth"`,
-	} {
-		if got := string(appendRedacted(nil, []byte("1.0 [0 a] "+command), []byte(command))); got != "1.0 [0 a] "+want {
-			t.Errorf("%s gives %s", command, got)
-		}
-	}
-}
-
 func TestBytesOutAreTheClients(t *testing.T) {
-	w := watch{before: "total_net_output_bytes:100\r\n", after: "total_net_output_bytes:1000\r\n", own: traffic.Cost{BytesOut: 300}}
-	if got := w.cost(true).BytesOut; got != -1 {
+	l := &tap.Log{Before: "total_net_output_bytes:100\r\n", After: "total_net_output_bytes:1000\r\n", Exact: true}
+	l.Own.BytesOut = 300
+	if got := clientsCost(l, &snapshot{}).BytesOut; got != -1 {
 		t.Errorf("%d bytes, although the snapshot's are unknown", got)
 	}
-	w.before += "total_net_repl_output_bytes:0\r\n"
-	w.after += "total_net_repl_output_bytes:200\r\n"
-	if got := w.cost(true).BytesOut; got != 400 {
+	l.Before += "total_net_repl_output_bytes:0\r\n"
+	l.After += "total_net_repl_output_bytes:200\r\n"
+	if got := clientsCost(l, &snapshot{}).BytesOut; got != 400 {
 		t.Errorf("%d bytes, want 400", got)
 	}
 }

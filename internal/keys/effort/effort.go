@@ -31,10 +31,10 @@ type Command struct {
 	Micros uint64 `json:"microseconds"`
 }
 
-// Between compares two replies to INFO ALL. It leaves out the first INFO and one
-// MONITOR, which are the reader's own. It returns nil if the server does not count
+// Between compares two replies to INFO ALL. It leaves out the reader's own calls of
+// each command. It returns nil if the server does not count
 // its commands, or if the counters were reset.
-func Between(addr, before, after string, interval time.Duration) *Node {
+func Between(addr, before, after string, interval time.Duration, own map[string]uint64) *Node {
 	earlier, later := commands(serverinfo.Parse(before)), commands(serverinfo.Parse(after))
 	if before == "" || len(later) == 0 {
 		return nil
@@ -48,10 +48,9 @@ func Between(addr, before, after string, interval time.Duration) *Node {
 	for name, c := range later {
 		c.Calls -= earlier[name].Calls
 		c.Micros -= earlier[name].Micros
-		if c.Calls > 0 && (name == "INFO" || name == "MONITOR") {
-			c.Calls--
-		}
-		if c.Calls > 0 {
+		if c.Calls > own[name] {
+			c.Micros -= c.Micros / c.Calls * own[name]
+			c.Calls -= own[name]
 			n.Commands = append(n.Commands, c)
 		}
 	}

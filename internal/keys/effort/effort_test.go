@@ -15,7 +15,7 @@ func TestBetween(t *testing.T) {
 	before := stat("get", 100, 500) + stat("set", 5, 9) + stat("info", 3, 90)
 	after := stat("get", 1100, 1500) + stat("set", 5, 9) + stat("info", 4, 200) + stat("monitor", 1, 2) + stat("cluster|slots", 20, 9000)
 	want := []Command{{"CLUSTER SLOTS", 20, 9000}, {"GET", 1000, 1000}}
-	if n := Between("a", before, after, time.Second); !slices.Equal(n.Commands, want) || n.Busy() != 0.01 {
+	if n := Between("a", before, after, time.Second, map[string]uint64{"INFO": 1, "MONITOR": 1}); !slices.Equal(n.Commands, want) || n.Busy() != 0.01 {
 		t.Errorf("got %+v, want %+v", n, want)
 	}
 	for name, replies := range map[string][2]string{
@@ -24,7 +24,7 @@ func TestBetween(t *testing.T) {
 		"second refused": {before, ""},
 		"no counters":    {"# Server\r\n", "# Server\r\n"},
 	} {
-		if n := Between("a", replies[0], replies[1], time.Second); n != nil {
+		if n := Between("a", replies[0], replies[1], time.Second, nil); n != nil {
 			t.Errorf("%s: got %+v, want nothing", name, n)
 		}
 	}
@@ -61,7 +61,7 @@ func TestStandsOut(t *testing.T) {
 func FuzzBetween(f *testing.F) {
 	f.Add(stat("get", 1, 2), stat("get", 3, 4))
 	f.Fuzz(func(t *testing.T, before, after string) {
-		n := Between("a", before, after, time.Second)
+		n := Between("a", before, after, time.Second, nil)
 		for i := 0; n != nil && i < len(n.Commands); i++ {
 			if c := n.Commands[i]; c.Calls == 0 || n.Busy() < 0 {
 				t.Errorf("got %+v", c)

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/impact"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
@@ -77,13 +78,13 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options, workers 
 		return err
 	}
 	var mu sync.Mutex
+	var losses impact.Meter
 	err = cluster.EachNode(ctx, t, func(i int, options redisclient.Options) error {
 		if isEmpty(t, i) {
 			return nil
 		}
 		n := &nodeScan{o: o, w: workers[i%len(workers)], options: options, nodes: len(t.Nodes), slots: t.Owned(i)}
-		client := redisclient.New(options) // for questions about the server itself
-		defer client.Close()
+		client := losses.WatchAt(ctx, options) // for questions about the server itself
 		shards := len(o.Access.ShardsAt(t, options.Addr))
 		if shards < 2 {
 			n.copies = copiedSlots(ctx, client, t, i)
@@ -114,6 +115,7 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options, workers 
 		}
 		return err
 	})
+	s.Losses.Add(losses.Notices("reading the keys")...)
 	slices.SortFunc(note.Servers, func(a, b footprint.Server) int { return cmp.Compare(a.Addr, b.Addr) })
 	return err
 }

@@ -53,7 +53,7 @@ const MaxInputsListed = 8
 
 // Notices returns all that reading has found, Coverage included.
 func (s *Summary) Notices() notice.List {
-	all := s.Coverage()
+	all := append(s.Coverage(), s.Losses...)
 	count := map[notice.Code]int{}
 	for _, in := range s.Inputs {
 		for _, n := range in.Notices {

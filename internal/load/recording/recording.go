@@ -68,6 +68,8 @@ type Node struct {
 	After  string `json:"after,omitempty"`
 	// Cost is what the log's commands caused, without the recorder's own share.
 	Cost traffic.Cost `json:"cost"`
+	// CommandsPerSecBefore is the server's rate before MONITOR could slow it down, or nil if unknown.
+	CommandsPerSecBefore *float64 `json:"commands_per_sec_before,omitempty"`
 	// Threads says how a Dragonfly divides its keys; nil for other products.
 	Threads *keythread.Evidence `json:"threads,omitempty"`
 }

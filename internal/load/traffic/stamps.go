@@ -21,6 +21,9 @@ type Stamps struct {
 // StampsOf returns the Stamps for a log that begins with head.
 func StampsOf(head []byte) Stamps { return Stamps{dragonfly: hasDragonflyStamps(head)} }
 
+// StampsFrom returns the Stamps for the log of a server that is known to be Dragonfly, or not.
+func StampsFrom(dragonfly bool) Stamps { return Stamps{dragonfly: dragonfly} }
+
 // hasDragonflyStamps reports whether the lines at the start of a log have
 // Dragonfly's form of times.
 func hasDragonflyStamps(head []byte) bool {

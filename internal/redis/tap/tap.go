@@ -1,15 +1,12 @@
-// Package tap opens the connections for PSYNC and MONITOR. Their replies are streams, which
-// the client library cannot read.
+// Package tap reads MONITOR for every command, and opens the connections for PSYNC. Their replies
+// are streams, which the client library cannot read. It changes no setting of a server.
 package tap
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -42,20 +39,6 @@ func logIn(conn *resp.Conn, options redisclient.Options) error {
 		}
 	}
 	return options.Node.Prove(conn.Exchange)
-}
-
-// Begin sends a command, and returns the first line of its stream. in must read from conn.
-func Begin(conn net.Conn, in *bufio.Reader, command ...string) (line string, err error) {
-	if _, err = conn.Write(resp.AppendCommand(nil, command...)); err == nil {
-		line, err = resp.ReadSyncLine(in)
-	}
-	if err == nil && !strings.HasPrefix(line, "+") {
-		err = errors.New(strings.TrimPrefix(line, "-"))
-	}
-	if err != nil {
-		return line, fmt.Errorf("%s: %w", command[0], err)
-	}
-	return line, nil
 }
 
 // maxSilence ends a wait for a snapshot. A server that prepares one sends a newline every

@@ -16,6 +16,7 @@ import (
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/impact"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/text/gate"
 )
@@ -94,9 +95,18 @@ func Measure(ctx context.Context, o Options) (*Report, error) {
 	if len(servers) == 0 {
 		return nil, errors.New(skipped[0].Skipped)
 	}
+	var losses impact.Meter
+	defer losses.End()
+	_ = fanout.AtMost(len(servers), servers, func(_ int, s *server) error {
+		if s.info["uptime_in_seconds"] != "" { // it answers INFO
+			losses.WatchAt(ctx, s.member.Options)
+		}
+		return nil
+	})
 	if err := r.measure(ctx, servers, o); err != nil {
 		return nil, err
 	}
+	r.Notices.Add(losses.Notices("the measurement")...)
 	r.Nodes = append(r.Nodes, skipped...)
 	r.Gates = lists.Map(o.Gates, r.judge)
 	r.finish()

@@ -23,6 +23,7 @@ import (
 	"slotbench/internal/keys/template"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/tap"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -255,8 +256,8 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 	s.templates = miners.Templates()
 	s.loads = planning.Loads(sums, slot.DefaultCount)
 	s.doubts = sums.Coverage().Serious()
-	for _, cut := range sums.Notices().Of(keyset.MonitorCut) {
-		progress.Note(cut.Text)
+	for _, n := range append(sums.Notices().Of(keyset.MonitorCut, tap.Slowed), sums.Losses...) {
+		progress.Note(n.Text)
 	}
 	if sums.BadLines > 0 {
 		s.doubts.Addf(badLines, "The inputs have %s, whose keys are missing.", human.Counted(sums.BadLines, "bad line"))
