@@ -118,7 +118,7 @@ func (c *copying) readTargetValue(target *redirectingClient, name, payload []byt
 
 // readTargetValues reads keys of one node of the target.
 func (c *copying) readTargetValues(l *link, target *redirectingClient, names [][]byte) (all []targetValue, err error) {
-	for some := range slices.Chunk(names, valuesAtOnce) {
+	for some := range l.fitting(names, valuesAtOnce) {
 		q := c.to.expiryQuestion()
 		for _, name := range some {
 			l.queue(q.word(), name)

@@ -113,6 +113,7 @@ func (f *fetcher) readGroup(names [][]byte) error {
 	}
 	for at := 0; at < len(f.wanted); {
 		n := f.window(f.sizes[at:])
+		n = f.l.values.Take(f.l.room.limit(), f.sizes[at:at+n])
 		if err := f.awaitTurn(n, n*f.mean); err != nil {
 			return err
 		}
@@ -178,9 +179,9 @@ func (f *fetcher) readLarge() error {
 	if f.l.sizeless || len(f.wanted) == 0 {
 		return nil
 	}
-	from := gatherFrom
+	from := min(gatherFrom, linksPerNode*f.l.room.limit())
 	if f.c.throttle.needed() {
-		from = throttledGatherFrom
+		from = min(from, throttledGatherFrom)
 	}
 	for _, name := range f.wanted {
 		f.l.queue([]byte("MEMORY"), []byte("USAGE"), name)

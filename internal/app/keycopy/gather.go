@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/walk"
 )
 
 // The limits for reading large values. A server answers no other request during
@@ -34,6 +35,7 @@ type gathering struct {
 	kind      rdb.Kind
 	awaitTurn func(elements, bytes int) error
 	piece     int // size of the last piece in bytes, which is the estimate for the next piece
+	window    walk.Window
 
 	body     []byte
 	elements uint64
@@ -149,13 +151,19 @@ func (g *gathering) read() (whole, steady bool, err error) {
 	return true, reply.Kind == resp.Array && bytes.HasSuffix(reply.Raw, fmt.Appendf(nil, "\n:%d\r\n", g.elements)), nil
 }
 
+// nextElements returns how many elements the server has room to send in the next piece.
+func (g *gathering) nextElements(most int) int {
+	return g.window.Take(g.l.room.limit(), make([]int, most))
+}
+
 // ranges reads a string or a list from its beginning to its end.
 func (g *gathering) ranges() (whole bool, err error) {
-	command, step := []byte("GETRANGE"), pieceBytes
-	if g.kind == rdb.List {
-		command, step = []byte("LRANGE"), pieceTexts
-	}
-	for at := 0; ; at += step {
+	for at, step := 0, 0; ; at += step {
+		command := []byte("GETRANGE")
+		if step = min(pieceBytes, g.l.room.limit()); g.kind == rdb.List {
+			command = []byte("LRANGE")
+			step = g.nextElements(pieceTexts)
+		}
 		if err := g.awaitTurn(1, g.piece); err != nil {
 			return false, err
 		}
@@ -174,6 +182,7 @@ func (g *gathering) ranges() (whole bool, err error) {
 		}
 		for part := range resp.List(reply.Raw) {
 			g.body = rdb.AppendString(g.body, part.Text)
+			g.window.Saw(len(part.Text))
 			g.elements++
 		}
 		if reply.Len < step {
@@ -193,7 +202,7 @@ func (g *gathering) scan() (whole bool, err error) {
 		if err := g.awaitTurn(1, g.piece); err != nil {
 			return false, err
 		}
-		reply, ok, err := g.request([]byte(command), g.name, cursor, []byte("COUNT"), strconv.AppendInt(nil, gatherElements, 10))
+		reply, ok, err := g.request([]byte(command), g.name, cursor, []byte("COUNT"), strconv.AppendInt(nil, int64(g.nextElements(gatherElements)), 10))
 		if !ok {
 			return false, err
 		}
@@ -206,6 +215,7 @@ func (g *gathering) scan() (whole bool, err error) {
 		parts.Next() // skip the header of the array of elements
 		for part, ok := parts.Next(); ok; part, ok = parts.Next() {
 			texts = append(texts, part.Text)
+			g.window.Saw(len(part.Text))
 		}
 		if needs, err := g.needsDump(texts, width); needs || err != nil {
 			return false, err

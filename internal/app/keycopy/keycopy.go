@@ -246,12 +246,16 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 	if err := c.open(ctx, from); err != nil {
 		return nil, errors.Join(err, c.close(false))
 	}
+	losses := c.watchSource(ctx)
 	err = c.run(ctx, from)
 	if s, undo := from.(snapshot); undo && err == nil && !o.DryRun {
 		err = s.disown()
 	}
 	if err = errors.Join(err, c.close(err == nil)); err != nil {
 		c.switched = nil
+	}
+	for _, n := range losses.Notices("reading the source") {
+		c.warn(n)
 	}
 	if w := c.switched; w != nil { // clients have waited for the log too
 		now := time.Now()

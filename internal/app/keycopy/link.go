@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/walk"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
@@ -29,6 +30,8 @@ type link struct {
 	announced string          // address that the cluster announces
 	ctx       context.Context // context of the copy; canceling it aborts blocked reads
 	out       []byte          // commands to send
+	room      *replyRoom
+	values    walk.Window
 
 	// sizeless is true if the server does not report the sizes of its
 	// values.
@@ -103,6 +106,9 @@ func (l *link) ask(args ...string) (resp.Reply, error) {
 // next returns the next complete reply. It is valid until the next call.
 func (l *link) next() (resp.Reply, error) {
 	reply, err := l.Next()
+	if reply.Kind == resp.Bulk || reply.Kind == resp.Null {
+		l.values.Saw(len(reply.Raw))
+	}
 	return reply, l.withAddr(err)
 }
 
@@ -113,6 +119,7 @@ type route struct {
 	all    *nodes.Nodes
 	access targets.Access
 	now    atomic.Pointer[slot.Topology]
+	room   *replyRoom
 
 	// replicas holds the addresses of replicas that are read because their
 	// primaries do not answer. An address is added before the replica is
@@ -134,7 +141,7 @@ type route struct {
 }
 
 func newRoute(ctx context.Context, all *nodes.Nodes, side string) (*route, error) {
-	r := &route{side: side, all: all, access: all.Access(), replicas: map[string]bool{}, idle: map[string][]*link{}}
+	r := &route{side: side, all: all, access: all.Access(), room: new(replyRoom), replicas: map[string]bool{}, idle: map[string][]*link{}}
 	info, _ := all.AnyInfo(ctx, "server") // without INFO, the nodes count as Redis
 	r.product = info.Traits()
 	if r.product.DflyCluster {
@@ -176,6 +183,7 @@ func (r *route) dial(ctx context.Context, addr string) (*link, error) {
 	if err != nil {
 		return nil, err
 	}
+	l.room = r.room
 	var refused serverError // old servers refuse the command; warnAboutEviction tells the user
 	if _, err = l.ask("CLIENT", "NO-TOUCH", "ON"); errors.As(err, &refused) {
 		err = nil

@@ -139,3 +139,17 @@ func TestFollowSparesAFullSource(t *testing.T) {
 		t.Error("a backlog is left")
 	}
 }
+
+func TestRepliesFitIntoTheSource(t *testing.T) {
+	source := start(t, "--maxmemory-policy", "allkeys-lru", "--rdbcompression", "no")
+	page := strings.Repeat("x", 200_000)
+	source.setKeys("page", 40, page)
+	for range 40 {
+		source.Text("RPUSH", "list", page)
+	}
+	used, _ := strconv.Atoi(source.infoField("used_memory"))
+	source.Text("CONFIG", "SET", "maxmemory", strconv.Itoa(used+2e6))
+	if s := mustCopy(t, Running(source.nodes()), start(t).nodes(), Options{}); s.Keys != 41 || source.infoField("evicted_keys") != "0" {
+		t.Errorf("%d keys are copied, and %s evicted", s.Keys, source.infoField("evicted_keys"))
+	}
+}

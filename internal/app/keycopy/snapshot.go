@@ -47,7 +47,7 @@ func (w *writer) keep(b *batch) error {
 			names = append(names, b.items[n].key)
 		}
 	}
-	for some := range slices.Chunk(names, snapshotKeys) {
+	for some := range w.l.fitting(names, snapshotKeys) {
 		for _, name := range some {
 			w.l.queue(wordDump, name)
 			w.l.queue(wordExpiry, name)

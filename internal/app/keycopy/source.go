@@ -12,6 +12,7 @@ import (
 
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/walk"
 	"slotbench/targets/nodes"
 )
 
@@ -58,6 +59,9 @@ func (r running) read(ctx context.Context, c *copying) error {
 		return err
 	}
 	defer from.close()
+	if c.from != nil {
+		from.room = c.from.room
+	}
 	if err := r.expect(ctx, from, c.count); err != nil {
 		return err
 	}
@@ -120,6 +124,7 @@ func (r running) readNode(ctx context.Context, c *copying, from *route, addr str
 		}
 		defer l.Close()
 		l.throttle = c.throttle
+		l.room = from.room
 		return list(l, func(names [][]byte) error {
 			select {
 			case named <- names:
@@ -134,12 +139,13 @@ func (r running) readNode(ctx context.Context, c *copying, from *route, addr str
 
 // scan lists the names of all keys on a server with SCAN.
 func (l *link) scan(each func([][]byte) error) error {
+	fitting := walk.PageKeys[[]byte](l.room.limit(), nil)
 	for cursor := "0"; ; {
 		count := scanCount
 		if l.throttle.needed() {
 			count = throttledKeys
 		}
-		reply, err := l.ask("SCAN", cursor, "COUNT", strconv.Itoa(count))
+		reply, err := l.ask("SCAN", cursor, "COUNT", strconv.Itoa(min(count, fitting)))
 		if err != nil {
 			return err
 		}
@@ -149,6 +155,7 @@ func (l *link) scan(each func([][]byte) error) error {
 		}
 		cursor = string(names[0])
 		if len(names) > 1 {
+			fitting = walk.PageKeys(l.room.limit(), names[1:])
 			if err := each(names[1:]); err != nil {
 				return err
 			}
