@@ -63,7 +63,7 @@ moments depends on the machine. The nodes write append-only files, and a primary
 only when its replica has all of its data. So the cluster itself loses keys only when a
 node restarts empty or from older files, and the round notes which ones.
 
-` + trial.ServerHelp + "\n"
+` + readersUsage + trial.ServerHelp + "\n"
 
 // options holds the flags.
 type options struct {
@@ -74,6 +74,7 @@ type options struct {
 	seed       uint64
 	only       string
 	verbose    bool
+	readers    bool
 
 	out io.Writer
 }
@@ -88,12 +89,16 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.Uint64Var(&o.seed, "seed", uint64(time.Now().Unix()), "seed for the choice of actions and moments")
 	flags.StringVar(&o.only, "only", "", "what to choose from, separated by commas (default all): "+strings.Join(everything().names(), ", "))
 	flags.BoolVar(&o.verbose, "v", false, "print the output of the programs for rounds without a fault too")
+	flags.BoolVar(&o.readers, "readers", false, "try the commands that only read, on nearly full servers behind slow links")
 	return trial.New(usage, func(ctx context.Context) error { return o.run(ctx) })
 }
 
 // run runs the rounds, cycling through the products. It returns an error if a
 // round found a fault.
 func (o options) run(ctx context.Context) error {
+	if o.readers {
+		return o.runReaders(ctx)
+	}
 	products := o.installed()
 	from, err := choose(o.only)
 	if err != nil {
