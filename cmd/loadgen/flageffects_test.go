@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -15,6 +16,9 @@ import (
 	"slotbench/internal/redis/resp"
 	"slotbench/results"
 )
+
+// inUse is an existing cluster that holds a key of the user's.
+const inUse = "redis://used.invalid"
 
 // witness holds what the system of a run has seen, next to the run's record.
 type witness struct {
@@ -39,7 +43,7 @@ func witnessRun(t *testing.T, flags string) *witness {
 	w := new(witness)
 	open := func(o system.Options) (system.Simulated, error) {
 		w.options = o
-		return systems{o.Target: {w.watch}}.open(o)
+		return systems{sysA: {w.watch}, existing: {w.watch}, inUse: {w.watch, fullDestination}}.open(o)
 	}
 	if !strings.Contains(flags, "--phase") {
 		flags = "--rate 400 --duration 1s " + flags
@@ -115,6 +119,7 @@ func TestFlagsTakeEffect(t *testing.T) {
 		}},
 		{"--preload-rate 50", 6, func(w *witness) all { return all{math.Round(w.Preload.Seconds)} }},
 		{existing + " --migrate 7", 0, func(w *witness) all { return all{w.system.Keys(), w.system.Owners.Slots(2) - w.Nodes[2].SlotsStart} }},
+		{inUse + " --allow-data --rate 50", 6, func(w *witness) all { return all{math.Round(w.Preload.Seconds)} }},
 		{existing + " --keep", 300, func(w *witness) all { return all{w.system.Keys()} }},
 		{existing + " --keep --key-prefix my:", "my:", func(w *witness) all { return all{w.measured.keys[0][:3], w.Config.KeyPrefix} }},
 	} {
@@ -124,6 +129,29 @@ func TestFlagsTakeEffect(t *testing.T) {
 				t.Errorf("got %v, want %v each", got, c.want)
 			}
 		})
+	}
+}
+
+// TestFlagsOfExperimentsTakeEffect looks at the lengths of the loads that a system gets.
+func TestFlagsOfExperimentsTakeEffect(t *testing.T) {
+	t.Parallel()
+	const search = "capacity --slo p90<50ms --searches 1 --curve 0 --resolution 0.3 --trial 700ms "
+	for line, want := range map[string][]time.Duration{
+		search + "--warmup 130ms": {130 * ms, 700 * ms, 7000 * ms},
+		search + "--hold 1700ms":  {1700 * ms},
+		sweepLine + "--vary pipeline=1,2 --turns 0 --duration 700ms --warmup 130ms --rate 100": {130 * ms, 700 * ms},
+		sweepLine + "--vary pipeline=1,2 --turns 130ms":                                        {130 * ms},
+	} {
+		var seen sync.Map
+		watch := func(s *fake.System) {
+			s.Driver.Begins = func(load request.Load) { seen.Store(time.Duration(load.Nanos), true) }
+		}
+		simulate(t, systems{sysA: {limit(500), watch}}.open, line+fewKeys+"-c 2").exits(exitOK)
+		for _, length := range want {
+			if _, ok := seen.Load(length); !ok {
+				t.Errorf("%s: no load took %s", line, length)
+			}
+		}
 	}
 }
 

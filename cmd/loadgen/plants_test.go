@@ -33,6 +33,19 @@ func stall(after, length time.Duration) plant {
 	}
 }
 
+// stalls stops all nodes at the end of each period.
+func stalls(period, length time.Duration) plant {
+	return func(s *fake.System) {
+		opened := time.Now()
+		s.Driver.Stall = func(at time.Time) time.Duration {
+			if left := period - at.Sub(opened)%period; left <= length {
+				return left
+			}
+			return 0
+		}
+	}
+}
+
 // failingReads fails every nth read.
 func failingReads(n int) plant {
 	return func(s *fake.System) {

@@ -64,9 +64,11 @@ var truths = []truth{
 			gates: "19ms < p50 < 22ms, 19ms < service.p90 < 22ms"},
 		{line: runLine + "-c 1 -P 32", loads: openLoop, // one request at a time would give 50 ops/s
 			want: "p99_us=20200 verdict=VALID"},
-		{line: versusLine + "--primary p50", loads: openLoop,
+		{line: versusLine + "--primary p50 --quiet=false", loads: openLoop, says: "at most 5s left",
 			want:  "p50_us=20100|10100 metric=p50 change_ratio=|0.5 outcome=|better verdict=VALID",
 			gates: "-55% < p50 < -45%"},
+		{line: runLine + "--rate 0 -c 2 --vs-flag '-P 4' --runs 1",
+			want: "throughput_ops_per_s=100|395"},
 		{line: sweepLine + "-c 2 --vary pipeline=1,4",
 			want: ofA + "name=reference setting=pipeline setting_value=1|4 second_setting= second_value= unit=ops_per_s " +
 				"throughput_ops_per_s=100|395 step_ratio=|4 verdict=VALID notices="},
@@ -75,6 +77,10 @@ var truths = []truth{
 				"capacity_ops_per_s=700..800 limited_by=connections gate_outcome=held"},
 		{line: searchLine + "-c 2 -P 8 --slo p90<15ms",
 			want: "capacity_ops_per_s=0 gate_outcome=broken"},
+	}},
+	{"distance and limit", systems{sysA: {limit(1000), distance(200 * ms)}, sysB: {limit(1000), distance(200 * ms)}}, []reading{
+		{line: runLine + "--vs " + sysB + " --runs 1 --format csv-runs", // the default connections carry only 250 ops/s
+			want: "target_rate_ops_per_s=400..510 p50_us=201000"},
 	}},
 	{"stall", systems{sysA: {limit(2000), stall(time.Second, 300*ms)}}, []reading{
 		{line: runLine, loads: allLoads,
@@ -92,6 +98,13 @@ var truths = []truth{
 			want: "max_us=200000 notices=tail_is_lower_bound"},
 		{line: sweepLine + "--turns 0 --warmup 0s --arrival constant --vary rate=200,400",
 			want: "metric=p99 value=284000 p50_us=500 p99_us=284000"},
+	}},
+	{"recurring stall", systems{sysB: {stalls(time.Second, 300*ms)}}, []reading{
+		{line: versusLine + "--quiet=false", loads: openLoop, says: "using whole runs",
+			want:  "p99_us=100..300|270000..300000 outcome=|worse",
+			gates: "250ms < max < 330ms"},
+		{line: searchLine + sysB + " -c 1 --slo p90<100ms",
+			want: "capacity_ops_per_s=0 gate_outcome=broken"},
 	}},
 	{"stall beyond the end", systems{sysA: {limit(2000), stall(time.Second, 7*time.Second)}}, []reading{
 		{line: runLine + "--timeout 2m", loads: allLoads,
@@ -112,6 +125,9 @@ var truths = []truth{
 			gates: "380ms < migration < 420ms, 380ms < pause < 430ms"},
 		{line: runLine + "--keys 20 --pause-probes off --format csv-migrations" + moveKey, loads: openLoop,
 			want: "moved_slots=1 moved_keys=1"},
+		{line: runLine + "--migrate 5 --pause-probes 5ms", loads: openLoop, // other slots pause only between two probes
+			want: "migration_s=0.01 pause_ms=5..15"},
+		{line: runLine + "--migrate 5 --strategy atomic", exit: exitUsage, says: "atomic"},
 		{line: runLine + "--keys 20" + moveKey, loads: openLoop, // one request in twenty waits for the slot
 			gates: "250ms < during.max < 410ms"},
 		{line: runLine + "--vs " + sysB + " --runs 5 --primary migration" + moveKey, loads: replicaReads,
