@@ -47,7 +47,7 @@ const busyCores = 0.5
 // server's own limit, not the machine's.
 func lacksCores(r *results.Record) bool {
 	cpus := serverCPUs(r)
-	if !r.Target.Launched && !r.Environment.SharedHost || float64(serverThreads(r)) <= cpus {
+	if !r.Environment.SharedHost || float64(serverThreads(r)) <= cpus {
 		return false
 	}
 	if slices.ContainsFunc(r.Nodes, func(n results.Node) bool { return n.CPUSeconds == nil }) {

@@ -41,7 +41,7 @@ func (p planted) analyse(t *testing.T, seed uint64) *Result {
 		drift := 0.2 * random.NormFloat64()
 		for i, rate := range rates {
 			r := &results.Record{
-				Verdict: results.Verdict{Status: results.Valid}, Environment: results.Environment{CPUs: 4},
+				Verdict: results.Verdict{Status: results.Valid}, Environment: results.Environment{SharedHost: true, CPUs: 4},
 				Config: results.Config{Threads: 1}, Target: results.Target{Launched: true}, Nodes: make([]results.Node, 1),
 				Totals: results.Totals{Requests: 1, Seconds: 1, OpsPerSec: rate * math.Exp(drift+p.scatter*random.NormFloat64())},
 			}
@@ -71,7 +71,7 @@ func TestAnswers(t *testing.T) {
 	knee := [][]float64{{100, 400, 910, 910}}
 	cluster := func(point int, r *results.Record) { r.Nodes = make([]results.Node, 1<<point) }
 	disturbed := func(_ int, r *results.Record) {
-		r.Environment = results.Environment{CPUs: 4, NoWakers: "closed loop", StealShare: 0.5}
+		r.Environment = results.Environment{SharedHost: true, CPUs: 4, NoWakers: "closed loop", StealShare: 0.5}
 	}
 	for name, c := range map[string]struct {
 		planted
@@ -167,7 +167,7 @@ func TestLacksCores(t *testing.T) {
 	} {
 		r := &results.Record{
 			Target:      results.Target{Launched: true, Settings: map[string]string{"io-threads": c.threads}},
-			Environment: results.Environment{CPUs: c.cpus}, Config: results.Config{Threads: 1, ServerCPUs: c.pinned},
+			Environment: results.Environment{SharedHost: true, CPUs: c.cpus}, Config: results.Config{Threads: 1, ServerCPUs: c.pinned},
 			Nodes: slices.Repeat([]results.Node{{CPUSeconds: &c.used}}, c.nodes), Totals: results.Totals{Seconds: 1},
 		}
 		if lacksCores(r) != c.want {
