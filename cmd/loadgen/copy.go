@@ -102,7 +102,7 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	f.BoolVar(&o.job.Options.Verify, "verify", false, "read the source again after the copy, and compare every copied value and expiry")
 	f.BoolVar(&o.follow, "follow", false, "keep copying the changes on the source until Ctrl-C")
 	f.BoolVar(&o.switches, "switch", false, "follow changes, then pause the source's writes so that clients can switch to the target")
-	f.BoolVar(&o.job.Options.AllowEviction, "allow-eviction", false, "follow even a nearly full source, whose replication backlog may then evict keys or make it refuse writes")
+	f.BoolVar(&o.job.Options.AllowEviction, "allow-eviction", false, "read a nearly full source even if a replication backlog or a huge value may evict keys or make it refuse writes")
 	f.DurationVar(&o.switchLimits.MaxLag, "max-lag", time.Second, "with --switch: how far the target may be `behind` when the source's writes are held")
 	f.DurationVar(&o.switchLimits.Pause, "max-pause", 10*time.Second, "with --switch: `time` for which the source holds writes while the rest is copied, and again while clients switch")
 	f.StringSliceVar(&o.job.Options.Without, "without", nil, "with --switch: `features` that the target lacks and that clients do not need: "+strings.Join(keycopy.Needs(), ", "))

@@ -251,7 +251,7 @@ func (w *writer) settleSingle(i *item, there bool) (err error) {
 	}
 	var payload []byte
 	if len(i.payload) > batchBytes {
-		if payload, err = w.l.gather(i.key, func(int, int) error { return nil }); err != nil {
+		if payload, err = w.l.gather(i.key, len(i.payload), func(int, int) error { return nil }); err != nil {
 			return err
 		}
 	}

@@ -73,7 +73,7 @@ func TestExpiringMembersAreNotGathered(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		payload, err := l.gather([]byte("set"), func(int, int) error { return nil })
+		payload, err := l.gather([]byte("set"), 0, func(int, int) error { return nil })
 		l.Close()
 		if err != nil || (payload != nil) != want {
 			t.Errorf("FIELDTTL answers %q: gathered %q, %v; want pieces: %t", fieldTTL, payload, err, want)

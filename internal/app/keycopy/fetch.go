@@ -113,7 +113,7 @@ func (f *fetcher) readGroup(names [][]byte) error {
 	}
 	for at := 0; at < len(f.wanted); {
 		n := f.window(f.sizes[at:])
-		n = f.l.values.Take(f.l.room.limit(), f.sizes[at:at+n])
+		n = f.l.values.Take(f.l.replyBytes(), f.sizes[at:at+n])
 		if err := f.awaitTurn(n, n*f.mean); err != nil {
 			return err
 		}
@@ -179,7 +179,7 @@ func (f *fetcher) readLarge() error {
 	if f.l.sizeless || len(f.wanted) == 0 {
 		return nil
 	}
-	from := min(gatherFrom, linksPerNode*f.l.room.limit())
+	from := min(gatherFrom, linksPerNode*f.l.replyBytes())
 	if f.c.throttle.needed() {
 		from = min(from, throttledGatherFrom)
 	}
@@ -190,6 +190,7 @@ func (f *fetcher) readLarge() error {
 		return err
 	}
 	var large [][]byte
+	var largeSizes []int
 	rest := f.wanted[:0]
 	for _, name := range f.wanted {
 		reply, err := f.l.next()
@@ -202,19 +203,24 @@ func (f *fetcher) readLarge() error {
 		size, _ := strconv.Atoi(string(reply.Text)) // 0 if the key no longer exists, or is on another node
 		if size >= from {
 			large = append(large, name)
+			largeSizes = append(largeSizes, size)
 			continue
 		}
 		f.sizes[len(rest)] = size
 		rest = append(rest, name)
 	}
 	f.wanted, f.sizes = rest, f.sizes[:len(rest)]
-	for _, name := range large {
-		payload, err := f.l.gather(name, f.awaitTurn)
+	for i, name := range large {
+		size := largeSizes[i]
+		payload, err := f.l.gather(name, size, f.awaitTurn)
 		if err != nil {
 			return err
 		}
 		if payload == nil {
-			f.wanted, f.sizes = append(f.wanted, name), append(f.sizes, from)
+			if err := f.checkRoomForDump(name, size); err != nil {
+				return err
+			}
+			f.wanted, f.sizes = append(f.wanted, name), append(f.sizes, size)
 			continue
 		}
 		expireMillis, err := f.expiry(name)

@@ -36,6 +36,8 @@ type gathering struct {
 	awaitTurn func(elements, bytes int) error
 	piece     int // size of the last piece in bytes, which is the estimate for the next piece
 	window    walk.Window
+	size      int // of the value in bytes, roughly
+	length    int // of a list; 0 for other values
 
 	body     []byte
 	elements uint64
@@ -47,16 +49,16 @@ type gathering struct {
 	seed maphash.Seed
 }
 
-// gather reads a value in pieces, and calls awaitTurn before each piece. It
+// gather reads a value of about size bytes in pieces, and calls awaitTurn before each. It
 // returns nil if only DUMP can read the value, if the key does not exist, or if
 // the key has moved to another node.
 //
 // If a set, hash or sorted set keeps changing, the result contains each element
 // as it was at some moment during the read.
-func (l *link) gather(name []byte, awaitTurn func(elements, bytes int) error) (payload []byte, err error) {
+func (l *link) gather(name []byte, size int, awaitTurn func(elements, bytes int) error) (payload []byte, err error) {
 	expiring := false
 	for try := 1; ; try++ {
-		g := &gathering{l: l, name: name, awaitTurn: awaitTurn, expiring: expiring, seed: maphash.MakeSeed()}
+		g := &gathering{l: l, name: name, size: size, awaitTurn: awaitTurn, expiring: expiring, seed: maphash.MakeSeed()}
 		if try > 1 {
 			g.seen = map[uint64]struct{}{}
 		}
@@ -152,15 +154,26 @@ func (g *gathering) read() (whole, steady bool, err error) {
 }
 
 // nextElements returns how many elements the server has room to send in the next piece.
+// Those of a list may differ from the ones before them, so they count at least like the mean of its rest.
 func (g *gathering) nextElements(most int) int {
-	return g.window.Take(g.l.room.limit(), make([]int, most))
+	if left := g.length - int(g.elements); left > 0 {
+		g.window.Saw((g.size - len(g.body)) / left)
+	}
+	return g.window.Take(g.l.replyBytes(), make([]int, most))
 }
 
 // ranges reads a string or a list from its beginning to its end.
 func (g *gathering) ranges() (whole bool, err error) {
+	if g.kind == rdb.List {
+		reply, ok, err := g.request(pieceCommands[rdb.List].count, g.name)
+		if !ok {
+			return false, err
+		}
+		g.length, _ = strconv.Atoi(string(reply.Text))
+	}
 	for at, step := 0, 0; ; at += step {
 		command := []byte("GETRANGE")
-		if step = min(pieceBytes, g.l.room.limit()); g.kind == rdb.List {
+		if step = min(pieceBytes, g.l.replyBytes()); g.kind == rdb.List {
 			command = []byte("LRANGE")
 			step = g.nextElements(pieceTexts)
 		}

@@ -58,7 +58,7 @@ type Options struct {
 	// Follow makes the copy continue with the changes of the source until
 	// the context ends. The source must be running.
 	Follow bool
-	// AllowEviction permits Follow although the source has no room for a replication backlog.
+	// AllowEviction permits a replication backlog, or a DUMP, for which the source has no room.
 	AllowEviction bool
 	// Switch, if not nil, makes the copy find a time at which the target
 	// has everything, so that clients can switch to it. It needs Follow.
@@ -171,6 +171,7 @@ type copying struct {
 	switched *Switched
 
 	source, target observedSide
+	sourceRooms    *replyRooms // shared by all routes to a running source
 	keyCount       keyCount
 	replicasBefore map[string]keysAtOffset // the target's replicas when the copy began, by address
 	budgets        map[int]*memoryBudget   // by node of the target
@@ -234,6 +235,7 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 			return nil, err
 		}
 		defer c.from.close()
+		c.sourceRooms = c.from.rooms
 	}
 	if err := c.checkSides(ctx, from); err != nil {
 		return nil, err

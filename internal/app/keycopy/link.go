@@ -30,7 +30,7 @@ type link struct {
 	announced string          // address that the cluster announces
 	ctx       context.Context // context of the copy; canceling it aborts blocked reads
 	out       []byte          // commands to send
-	room      *replyRoom
+	rooms     *replyRooms
 	values    walk.Window
 
 	// sizeless is true if the server does not report the sizes of its
@@ -119,7 +119,7 @@ type route struct {
 	all    *nodes.Nodes
 	access targets.Access
 	now    atomic.Pointer[slot.Topology]
-	room   *replyRoom
+	rooms  *replyRooms
 
 	// replicas holds the addresses of replicas that are read because their
 	// primaries do not answer. An address is added before the replica is
@@ -141,7 +141,7 @@ type route struct {
 }
 
 func newRoute(ctx context.Context, all *nodes.Nodes, side string) (*route, error) {
-	r := &route{side: side, all: all, access: all.Access(), room: new(replyRoom), replicas: map[string]bool{}, idle: map[string][]*link{}}
+	r := &route{side: side, all: all, access: all.Access(), rooms: new(replyRooms), replicas: map[string]bool{}, idle: map[string][]*link{}}
 	info, _ := all.AnyInfo(ctx, "server") // without INFO, the nodes count as Redis
 	r.product = info.Traits()
 	if r.product.DflyCluster {
@@ -183,7 +183,7 @@ func (r *route) dial(ctx context.Context, addr string) (*link, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.room = r.room
+	l.rooms = r.rooms
 	var refused serverError // old servers refuse the command; warnAboutEviction tells the user
 	if _, err = l.ask("CLIENT", "NO-TOUCH", "ON"); errors.As(err, &refused) {
 		err = nil

@@ -133,7 +133,7 @@ func TestGather(t *testing.T) {
 	defer l.Close()
 	read := 0
 	for _, key := range s.Value("KEYS", "*").Elems {
-		payload, err := l.gather([]byte(key.Text), func(int, int) error { return nil })
+		payload, err := l.gather([]byte(key.Text), 0, func(int, int) error { return nil })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -52,7 +52,7 @@ func (r *route) readPrimaries(ctx context.Context) ([]primary, error) {
 		}
 		serving = append(serving, p)
 	}
-	r.room.update(serving)
+	r.rooms.update(serving)
 	return serving, nil
 }
 

@@ -2,45 +2,65 @@ package keycopy
 
 import (
 	"context"
+	"fmt"
 	"iter"
-	"sync/atomic"
+	"sync"
 
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/impact"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/walk"
+	"slotbench/internal/text/human"
 )
 
-// replyRoom is how many bytes of replies one link may ask for at once. It follows the fullest
-// primary of a side. It may be nil, or not yet read.
-type replyRoom struct{ bytes atomic.Int64 }
+// replyRooms holds the last room.Room of each primary of a side, by its address.
+type replyRooms struct{ byAddr sync.Map }
 
-func (r *replyRoom) update(primaries []primary) {
-	least := walk.ReplyBytes(nil)
+func (r *replyRooms) update(primaries []primary) {
 	for _, p := range primaries {
-		least = min(least, walk.ReplyBytes(p.info))
+		r.byAddr.Store(p.Node, room.Of(p.info.Stats(0)))
 	}
-	r.bytes.Store(int64(least / linksPerNode))
 }
 
-func (r *replyRoom) limit() int {
-	if r == nil || r.bytes.Load() == 0 {
-		return walk.ReplyBytes(nil)
+// room returns the room of the link's server. A replica evicts nothing, and has no limit here.
+func (l *link) room() room.Room {
+	if l.rooms != nil {
+		if r, found := l.rooms.byAddr.Load(l.announced); found {
+			return r.(room.Room)
+		}
 	}
-	return int(r.bytes.Load())
+	return room.Of(serverinfo.Stats{})
 }
+
+// replyBytes returns how many bytes of replies the link may ask for at once.
+func (l *link) replyBytes() int { return walk.ReplyBytes(l.room()) / linksPerNode }
 
 // fitting divides keys into groups of limited length whose values fit into the server's room.
 func (l *link) fitting(names [][]byte, most int) iter.Seq[[][]byte] {
 	return func(yield func([][]byte) bool) {
 		for len(names) > 0 {
-			n := l.values.Take(l.room.limit(), make([]int, min(most, len(names))))
+			n := l.values.Take(l.replyBytes(), make([]int, min(most, len(names))))
 			if !yield(names[:n]) {
 				return
 			}
 			names = names[n:]
 		}
 	}
+}
+
+// checkRoomForDump returns an error if the source has no room to send a value whole.
+func (f *fetcher) checkRoomForDump(name []byte, size int) error {
+	most := f.l.room().ForOneReply()
+	if float64(size) <= most || f.c.AllowEviction {
+		return nil
+	}
+	if reply, err := f.redirecting.ask(name, wordExists, name); err != nil || string(reply.Text) == "0" {
+		return err
+	}
+	return fmt.Errorf("source: key %.200q (%s) cannot be read in chunks, and %s has room to send only %s, so it may evict keys or refuse writes: "+
+		"raise its maxmemory, leave the key out with --type or --match, or accept that with --allow-eviction",
+		name, human.Bytes(size), f.l.addr, human.Bytes(most))
 }
 
 // watchSource begins to count what a running source evicts and refuses.

@@ -3,6 +3,7 @@ package keycopy
 import (
 	"errors"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -144,12 +145,18 @@ func TestRepliesFitIntoTheSource(t *testing.T) {
 	source := start(t, "--maxmemory-policy", "allkeys-lru", "--rdbcompression", "no")
 	page := strings.Repeat("x", 200_000)
 	source.setKeys("page", 40, page)
+	source.Text(append([]string{"RPUSH", "list"}, slices.Repeat([]string{"small"}, 500)...)...)
 	for range 40 {
 		source.Text("RPUSH", "list", page)
 	}
 	used, _ := strconv.Atoi(source.infoField("used_memory"))
 	source.Text("CONFIG", "SET", "maxmemory", strconv.Itoa(used+2e6))
-	if s := mustCopy(t, Running(source.nodes()), start(t).nodes(), Options{}); s.Keys != 41 || source.infoField("evicted_keys") != "0" {
+	if s := mustCopy(t, Running(source.nodes()), start(t).nodes(), Options{Verify: true}); s.Keys != 41 || source.infoField("evicted_keys") != "0" {
 		t.Errorf("%d keys are copied, and %s evicted", s.Keys, source.infoField("evicted_keys"))
 	}
+	source.Text("DEL", "list")
+	for range 35 {
+		source.Text("XADD", "stream", "*", "page", page)
+	}
+	refused(t, Running(source.nodes()), start(t).nodes(), Options{}, "--allow-eviction")
 }

@@ -2,6 +2,7 @@ package keycopy
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,9 +60,7 @@ func (r running) read(ctx context.Context, c *copying) error {
 		return err
 	}
 	defer from.close()
-	if c.from != nil {
-		from.room = c.from.room
-	}
+	from.rooms = cmp.Or(c.sourceRooms, from.rooms)
 	if err := r.expect(ctx, from, c.count); err != nil {
 		return err
 	}
@@ -124,7 +123,7 @@ func (r running) readNode(ctx context.Context, c *copying, from *route, addr str
 		}
 		defer l.Close()
 		l.throttle = c.throttle
-		l.room = from.room
+		l.rooms = from.rooms
 		return list(l, func(names [][]byte) error {
 			select {
 			case named <- names:
@@ -139,7 +138,7 @@ func (r running) readNode(ctx context.Context, c *copying, from *route, addr str
 
 // scan lists the names of all keys on a server with SCAN.
 func (l *link) scan(each func([][]byte) error) error {
-	fitting := walk.PageKeys[[]byte](l.room.limit(), nil)
+	fitting := walk.PageKeys[[]byte](l.replyBytes(), nil)
 	for cursor := "0"; ; {
 		count := scanCount
 		if l.throttle.needed() {
@@ -155,7 +154,7 @@ func (l *link) scan(each func([][]byte) error) error {
 		}
 		cursor = string(names[0])
 		if len(names) > 1 {
-			fitting = walk.PageKeys(l.room.limit(), names[1:])
+			fitting = walk.PageKeys(l.replyBytes(), names[1:])
 			if err := each(names[1:]); err != nil {
 				return err
 			}

@@ -31,7 +31,7 @@ type Verified struct {
 // written with the target. Clients may write to both sides at the same time.
 func (c *copying) verifyAll(ctx context.Context, from Source) error {
 	again := &copying{Options: c.Options, wanted: c.wanted, to: c.to, pace: c.pace, owned: c.owned, clocks: c.clocks,
-		count: new(Progress), throttle: c.throttle, runs: c.runs, relative: c.relative}
+		count: new(Progress), throttle: c.throttle, runs: c.runs, relative: c.relative, sourceRooms: c.sourceRooms}
 	c.count.Verifying.Store(true)
 	defer c.count.Verifying.Store(false)
 	v := &Verified{Examples: []string{}}
@@ -247,7 +247,7 @@ func (i item) hasSum(sum uint64, relative bool) bool {
 
 // compareLarge compares a large value. It reads the target's value in pieces.
 func (w *verifier) compareLarge(l *link, i *item) (same bool, err error) {
-	payload, err := l.gather(i.key, func(int, int) error { return nil })
+	payload, err := l.gather(i.key, len(i.payload), func(int, int) error { return nil })
 	switch {
 	case err != nil:
 		return false, err

@@ -2,6 +2,7 @@ package room
 
 import (
 	"fmt"
+	"math"
 	"strings"
 
 	"slotbench/internal/redis/serverinfo"
@@ -28,6 +29,15 @@ func (r Room) ForReplies() float64 {
 		return unknownReplyBytes
 	}
 	return max((left-float64(r.node.BacklogRoomBytes))/2, r.evictable(replyShare), spareBytes)
+}
+
+// ForOneReply returns the size of the largest reply that cannot be divided. Its size is known, so it
+// needs no reserve. It is +Inf if the room is unknown: the application sends such values too.
+func (r Room) ForOneReply() float64 {
+	if r.unknown != nil {
+		return math.Inf(1)
+	}
+	return 2 * r.ForReplies()
 }
 
 // evictable returns a share of maxmemory, or 0 if the node would refuse writes instead of evicting.

@@ -14,6 +14,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/serverinfo"
 )
 
@@ -167,7 +168,7 @@ func (w *Walker) check(ctx context.Context) error {
 	others := w.info.Int(commands) - before.Int(commands) - 1 // one was INFO
 	w.checked = time.Now()
 	w.busy = float64(others) > busyOpsPerSec*w.checked.Sub(began).Seconds()
-	w.replyBytes = ReplyBytes(w.info)
+	w.replyBytes = ReplyBytes(room.Of(w.info.Stats(0)))
 	w.waited = 0
 	return nil
 }

@@ -7,7 +7,6 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/room"
-	"slotbench/internal/redis/serverinfo"
 )
 
 // maxReplyBytes in flight keep a link of 1 Gbit/s busy for 30 ms.
@@ -15,8 +14,8 @@ const maxReplyBytes = 4 << 20
 
 // ReplyBytes returns how many bytes of replies a walk may ask of a server at once. The server
 // holds them in memory until they are sent.
-func ReplyBytes(info serverinfo.Info) int {
-	return int(min(maxReplyBytes, room.Of(info.Stats(0)).ForReplies()))
+func ReplyBytes(r room.Room) int {
+	return int(min(maxReplyBytes, r.ForReplies()))
 }
 
 // slowStart is the factor by which pipelines of replies with unknown sizes grow.
