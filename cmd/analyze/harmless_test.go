@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/base/tcpproxy"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/aof"
+	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/serverinfo"
@@ -127,6 +128,9 @@ func TestSentinelsLeadToThePrimary(t *testing.T) {
 	for _, url := range []string{"redis+sentinel://" + sentinel + "/shop", "redis://" + sentinel} {
 		if keys := overviewOf(t, url).Keys; keys != 2 {
 			t.Errorf("%s: %d keys", url, keys)
+		}
+		if probed, err := (inspect.Cluster{URL: url}).Members(t.Context()); err != nil || probed.List[0].Addr != addr {
+			t.Errorf("%s: latency would probe %v: %v", url, probed.List, err)
 		}
 	}
 }

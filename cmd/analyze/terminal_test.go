@@ -3,16 +3,14 @@
 package main
 
 import (
-	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
-	"golang.org/x/sys/unix"
+	"slotbench/internal/base/suite"
 )
 
 // The size of the smallest common terminal.
@@ -20,31 +18,6 @@ const (
 	screenColumns = 80
 	screenRows    = 24
 )
-
-// openTerminal returns both ends of a pseudo-terminal.
-func openTerminal(t *testing.T) (screen, terminal *os.File) {
-	t.Helper()
-	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Skipf("no pseudo-terminal: %v", err)
-	}
-	t.Cleanup(func() { _ = screen.Close() })
-	fd := int(screen.Fd())
-	number, err := unix.IoctlGetInt(fd, unix.TIOCGPTN)
-	if err == nil {
-		err = unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0)
-	}
-	if err == nil {
-		err = unix.IoctlSetWinsize(fd, unix.TIOCSWINSZ, &unix.Winsize{Col: screenColumns, Row: screenRows})
-	}
-	if err == nil {
-		terminal, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return screen, terminal
-}
 
 // invisible matches what leaves no text on a terminal: colours, carriage returns, and
 // the beginning of a line that is erased.
@@ -54,7 +27,7 @@ var invisible = regexp.MustCompile(`(?m)^.*\r\x1b\[K|\x1b\[[0-9;]*m|\r`)
 // text that it leaves there.
 func inTerminal(t *testing.T, args ...string) (code int, shown string) {
 	t.Helper()
-	screen, terminal := openTerminal(t)
+	screen, terminal := suite.Terminal(t, screenColumns, screenRows)
 	written := make(chan []byte)
 	go func() {
 		text, _ := io.ReadAll(screen) // ends with EIO when the terminal is closed

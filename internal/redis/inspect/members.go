@@ -48,9 +48,14 @@ func (c Cluster) Members(ctx context.Context) (Members, error) {
 	all := []slot.Range{{Last: slot.Slot(slot.DefaultCount - 1)}}
 	alone := Members{List: []Member{{Options: options, Slots: all}}, Seed: options.Addr, Asked: asked, Answered: time.Now()}
 	switch {
-	case options.KeysOnly, errors.Is(err, errWhichPrimary), err == nil && t.Nodes[0].ID == "":
+	case options.KeysOnly:
 		return alone, nil
-	case redisclient.IsErrorReply(err) && !refusesLogin(err):
+	case err == nil && t.Nodes[0].ID == "":
+		if primary := t.Nodes[0]; primary.Addr() != options.Addr { // the URL is a Sentinel's
+			alone.List[0].Addr = c.addressOf(&primary)
+		}
+		return alone, nil
+	case errors.Is(err, errWhichPrimary), redisclient.IsErrorReply(err) && !refusesLogin(err):
 		alone.Unlisted = err
 		return alone, nil
 	case err != nil:
