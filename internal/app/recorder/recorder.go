@@ -142,6 +142,9 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 func Outcome(r *recording.Recording, wanted time.Duration, interrupted bool) (line string, failed bool) {
 	shortest := slices.Min(lists.Map(r.Nodes, func(n recording.Node) time.Duration { return n.Duration() }))
 	line = fmt.Sprintf("saved %s of %s in %s", human.Counted(r.Cost().Requests, "request"), human.Seconds(shortest.Seconds()), r.Dir)
+	if shortest == 0 {
+		line = fmt.Sprintf("saved %s in %s", human.Counted(r.Cost().Requests, "request"), r.Dir)
+	}
 	var flaws []string
 	if r.Notices.Has(recording.CutOff) || (interrupted && shortest < wanted) {
 		flaws = append(flaws, "CUT SHORT")

@@ -92,9 +92,9 @@ func (a Activity) String() string {
 }
 
 const (
-	saturatedCPU = 0.9 // of the core that runs the commands
-	idleCPU      = 0.1 // a server below this limits nobody, even on a shared core
-	notableDrop  = 0.8 // a ratio; chance does not reach it with minCommands
+	saturatedCPU = 0.9  // of the core that runs the commands
+	idleCPU      = 0.25 // a server below this limits nobody, even on a shared core
+	notableDrop  = 0.8  // a ratio; chance does not reach it with minCommands
 	minCommands  = 200
 )
 

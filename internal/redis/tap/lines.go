@@ -80,7 +80,7 @@ func (r *lineReader) line() (line []byte, size int, err error) {
 	}
 	if long != nil {
 		r.shortened++
-		r.text = long.text[:long.whole]
+		r.text = long.line()
 	}
 	return bytes.TrimRight(r.text, "\r\n"), size, nil
 }
@@ -89,11 +89,12 @@ func (r *lineReader) line() (line []byte, size int, err error) {
 const keptWordBytes = 256
 
 // shortener makes a line fit a limit. Beyond three quarters of it, long words lose their ends,
-// and beyond the limit, words are left out.
+// and beyond the limit, words are left out: in sixes, so that pairs and triples stay whole.
 type shortener struct {
 	limit int
 	text  []byte
-	whole int // text[:whole] ends with a word
+	words int    // so far, including those left out
+	ends  [6]int // of the last words in text, by their number
 
 	quoted   bool
 	word     int  // where the current word begins
@@ -103,9 +104,7 @@ type shortener struct {
 
 func (s *shortener) add(piece []byte) {
 	for _, c := range piece {
-		if len(s.text) >= s.limit-len("\r\n") {
-			return
-		}
+		fits := len(s.text) < s.limit-len("\r\n")
 		switch {
 		case s.escape > 0 && c == 'x':
 			s.escape = len("ff")
@@ -115,7 +114,10 @@ func (s *shortener) add(piece []byte) {
 			s.skipping = false
 			s.word = len(s.text)
 			if s.quoted = !s.quoted; !s.quoted {
-				s.whole = len(s.text) + 1
+				s.words++
+			}
+			if fits && !s.quoted {
+				s.ends[s.words%len(s.ends)] = len(s.text) + 1
 			}
 		default:
 			s.skipping = len(s.text) > s.limit/4*3 && len(s.text)-s.word > keptWordBytes
@@ -123,11 +125,13 @@ func (s *shortener) add(piece []byte) {
 				s.escape = 1
 			}
 		}
-		if !s.skipping {
+		if fits && !s.skipping {
 			s.text = append(s.text, c)
 		}
 	}
 }
+
+func (s *shortener) line() []byte { return s.text[:s.ends[s.words%len(s.ends)]] }
 
 // shows reports whether the end of a line is a command whose words need no escaping.
 func shows(arguments []byte, command []string) bool {

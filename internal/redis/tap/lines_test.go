@@ -44,13 +44,13 @@ func FuzzShortener(f *testing.F) {
 	f.Add("x", uint8(255))
 	f.Fuzz(func(t *testing.T, text string, times uint8) {
 		_, _, _ = newLineReader(strings.NewReader(text)).reply()
-		words := append([]string{"RPUSH"}, slices.Repeat([]string{strings.Repeat(text, int(times))}, 20)...)
-		s := shortener{limit: 2000}
+		words := append([]string{"RPUSH"}, slices.Repeat([]string{strings.Repeat(text, int(times))}, 40)...)
+		s := shortener{limit: 8000}
 		for piece := range slices.Chunk(lineOf(words...), 7) {
 			s.add(piece)
 		}
 		var c traffic.Command
-		if err := errors.Join(c.Parse(s.text[:s.whole]), c.Split()); err != nil || len(s.text) > s.limit {
+		if err := errors.Join(c.Parse(s.line()), c.Split()); err != nil || len(s.text) > s.limit || (len(words)-len(c.Args))%6 != 0 {
 			t.Fatalf("%s: %v", s.text, err)
 		}
 		for i, word := range c.Args {

@@ -34,18 +34,21 @@ type Log struct {
 	Own           Share
 	Usual, During Activity // before MONITOR, and with it
 
-	monitor *Monitor
-	in      *lineReader
-	began   time.Time
-	backlog *backlog
-	stamps  traffic.Stamps
-	drained atomic.Bool // ECHO has come back, so the lines are complete
+	monitor   *Monitor
+	in        *lineReader
+	began     time.Time
+	backlog   *backlog
+	stamps    traffic.Stamps
+	drained   atomic.Bool // ECHO has come back, so the lines are complete
+	suspended atomic.Bool
 }
 
 // Read calls write with each line until the duration is over, ctx ends, or the log is cut. A
 // line ends with a newline, and is valid during the call. Read returns write's error, which
 // also cuts the log.
 func (l *Log) Read(ctx context.Context, write func(line []byte) error) (errWrite error) {
+	openLogs.Store(l, nil)
+	defer openLogs.Delete(l)
 	m := l.monitor
 	ctx, cancel := context.WithTimeout(ctx, m.Duration)
 	defer cancel()
@@ -65,6 +68,9 @@ func (l *Log) Read(ctx context.Context, write func(line []byte) error) (errWrite
 	})
 	close(ended)
 	watching.Wait()
+	if l.suspended.Load() {
+		alarm = errSuspended
+	}
 	l.Interval = time.Since(l.began)
 	l.ToMicros = cmp.Or(l.ToMicros, l.FromMicros+l.Interval.Microseconds())
 	if err != nil && !l.drained.Load() {
@@ -139,7 +145,7 @@ func (l *Log) Duration() time.Duration {
 // The texts have no full stop.
 func (l *Log) Notices(cut notice.Kind) (found notice.List) {
 	if l.Cut != nil {
-		found.Add(cut.Newf("MONITOR on %s ended early, after %s: %v", l.Addr, human.Seconds(l.Duration().Seconds()), l.Cut).About(l.Addr))
+		found.Add(cut.Newf("MONITOR on %s ended early, after %s: %v", l.Addr, l.Duration().Round(time.Millisecond), l.Cut).About(l.Addr))
 	}
 	if text := slowdown(l.Addr, l.Usual, l.During); text != "" {
 		found.Add(Slowed.New(text + ". The log may understate the application's rate").About(l.Addr))

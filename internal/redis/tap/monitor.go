@@ -59,6 +59,7 @@ var reading = [][]string{infoAll, {"TIME"}}
 // NewMonitor connects, and measures the server's activity without MONITOR for up to a second.
 // It fails if the watchdog could not act in time.
 func NewMonitor(ctx context.Context, options redisclient.Options, o MonitorOptions) (*Monitor, error) {
+	catchSuspension()
 	log, err := Dial(ctx, options)
 	if err != nil {
 		return nil, err

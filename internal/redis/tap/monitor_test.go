@@ -16,6 +16,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/serverinfo"
 )
 
@@ -35,6 +36,7 @@ type situation struct {
 	distance    time.Duration // for each reply before that
 	stall       time.Duration // of the whole server, one second into the log
 	forbidden   string        // commands
+	suspended   bool          // the user types Ctrl-Z
 }
 
 // model plays a situation on the clock of synctest.
@@ -168,6 +170,7 @@ func TestWatchdog(t *testing.T) {
 		"burst, no CLIENT LIST": {situation{limit: 16 * mb, free: 4 * mb, rate: 20 * mb, link: 2 * mb, quiet: 2100 * time.Millisecond, forbidden: "CLIENT"}, cut},
 		"full, slow link":       {situation{limit: 64 * mb, rate: 20 * mb, link: 2 * mb}, cut},
 		"no limit, slow link":   {situation{rate: 2 * mb, link: mb / 2}, cut},
+		"Ctrl-Z":                {situation{rate: 2 * mb, link: 100 * mb, suspended: true}, cut},
 		"full and distant":      {situation{limit: 64 * mb, rate: 20 * mb, link: 2 * mb, distance: 100 * time.Millisecond}, refused},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -187,6 +190,9 @@ func TestWatchdog(t *testing.T) {
 			l, err := m.Begin()
 			if err != nil {
 				t.Fatal(name, err)
+			}
+			if c.suspended {
+				time.AfterFunc(time.Second, suspendLogs)
 			}
 			lines := int64(0)
 			err = l.Read(ctx, func([]byte) error { lines++; return nil })
@@ -214,13 +220,19 @@ func TestWatchdog(t *testing.T) {
 }
 
 func TestLimitsBesideTheRoom(t *testing.T) {
-	w := watchdog{spare: math.Inf(1)}
+	w := watchdog{room: room.Of(serverinfo.Stats{})}
 	for i := 1; i <= softLimitTicks; i++ {
 		if err := w.judge(estimate{bytes: 100 * mb, longest: 100 * mb}, false); (err != nil) != (i == softLimitTicks) {
 			t.Fatalf("without a maxmemory, at tick %d: %v", i, err)
 		}
 	}
-	if w := (watchdog{spare: mb}); w.judge(estimate{longest: 3 * mb}, false) == nil {
+	w.overSoft = 0
+	for left := 100 * mb; left > 0; left -= mb / 20 {
+		if err := w.judge(estimate{bytes: left}, false); err != nil {
+			t.Fatalf("while one long line arrives: %v", err)
+		}
+	}
+	if w := (watchdog{room: room.Of(serverinfo.Stats{LimitBytes: 2 * mb, Policy: "noeviction"})}); w.judge(estimate{longest: 3 * mb}, false) == nil {
 		t.Error("the log goes on after a line for which the server had no room")
 	}
 }
@@ -237,7 +249,7 @@ func TestSlowdown(t *testing.T) {
 		"no CPU time":            {2000, 0, 480, 0, true},
 		"keeps up":               {2000, 0.08, 1900, 0.5, false},
 		"the application ebbs":   {50_000, 0.6, 10_000, 0.3, false},
-		"a light load ebbs":      {1000, 0.02, 500, 0.03, false},
+		"a light load ebbs":      {1700, 0.09, 1300, 0.13, false},
 		"too few to tell":        {20, 0, 10, 0, false},
 		"threads that busy-wait": {9000, 3, 9000, 3, false},
 	} {

@@ -41,10 +41,11 @@ type watchdog struct {
 	asking  bool
 	blind   bool // the server does not show the log's output buffer
 
-	spare                float64 // bytes
+	room                 room.Room
 	infoAsked, listAsked time.Duration
-	overHard, overSoft   int // ticks in a row
-	drainTicks           int // that are left
+	overHard, overSoft   int     // ticks in a row
+	drainTicks           int     // that are left
+	softFrom             float64 // the backlog when overSoft began
 	warned               bool
 	warning              sync.WaitGroup
 }
@@ -67,7 +68,7 @@ func newWatchdog(ctx context.Context, l *Log) *watchdog {
 		own:        Share{Calls: map[string]uint64{}},
 		answers:    make(chan answer, 1),
 		blind:      m.list == nil,
-		spare:      room.Of(serverinfo.Parse(l.Before).Stats(0)).ForReplies(),
+		room:       room.Of(serverinfo.Parse(l.Before).Stats(0)),
 		drainTicks: int((await.Limit(ctx, drainLimit) + drainTrips*m.roundTrip) / tick),
 	}
 }
@@ -119,18 +120,23 @@ func (w *watchdog) judge(e estimate, draining bool) error {
 		}
 		return *ticks
 	}
+	if w.overSoft == 0 || (w.overSoft == softLimitTicks-1 && e.bytes < w.softFrom) { // a backlog that drains gets more time
+		w.overSoft = 0
+		w.softFrom = e.bytes
+	}
+	spare := w.room.ForReplies()
 	if draining {
 		w.drainTicks--
 	}
 	switch {
-	case inARow(&w.overHard, e.bytes > w.spare) >= alarmTicks:
-		return fmt.Errorf("its unsent output was about to exceed the %s that the server can spare; %s", human.Bytes(w.spare), backlogRemedy)
-	case float64(e.longest) > 2*w.spare:
-		return fmt.Errorf("one line of its output took %s, and the server can spare %s; give it more free memory", human.Bytes(e.longest), human.Bytes(w.spare))
+	case inARow(&w.overHard, e.bytes > spare) >= alarmTicks:
+		return fmt.Errorf("its unsent output was about to exceed the %s that the server can spare; %s", human.Bytes(spare), backlogRemedy)
+	case !w.room.CanEvict() && float64(e.longest) > w.room.ForOneReply(): // a cache has made room for the next one
+		return fmt.Errorf("one line of its output took %s, and the server can spare %s; give it more free memory", human.Bytes(e.longest), human.Bytes(spare))
 	case inARow(&w.overSoft, e.bytes > softLimitBytes) >= softLimitTicks:
 		return fmt.Errorf("its unsent output took over %s of the server's memory; run this nearer to the server", human.Bytes(softLimitBytes))
 	case w.drainTicks < 0:
-		return errors.New("the rest of its output had not arrived when the time was up; run this nearer to the server")
+		return errors.New("the rest of its output had not arrived when the time was up: the link is too slow, or the server has stalled")
 	}
 	return nil
 }
@@ -138,9 +144,10 @@ func (w *watchdog) judge(e estimate, draining bool) error {
 // ask sends a question if one is due: INFO for the room, and CLIENT LIST while lines may be waiting.
 func (w *watchdog) ask(e estimate) {
 	now := time.Since(w.of.began)
+	spare := w.room.ForReplies()
 	infoDue := now-w.infoAsked >= infoEvery
 	// The server's figure must be fresh before an estimate reaches the limit.
-	mayWait := e.bytes > w.spare/4 || w.of.backlog.usualRate*min(e.silence, now-w.listAsked).Seconds() > w.spare/4
+	mayWait := e.bytes > spare/4 || w.of.backlog.usualRate*min(e.silence, now-w.listAsked).Seconds() > spare/4
 	var commands [][]string
 	if !w.blind && (infoDue || mayWait || (e.lag > tick && !w.of.in.waiting.Load())) {
 		w.listAsked = now
@@ -190,7 +197,7 @@ func (w *watchdog) take(a answer) error {
 	info := serverinfo.Parse(a.info)
 	stats := info.Stats(0)
 	stats.UncountedBytes += max(0, a.buffer)
-	w.spare = room.Of(stats).ForReplies()
+	w.room = room.Of(stats)
 	during := activityBetween(serverinfo.Parse(w.of.Before), info, elapsed, w.own.Commands)
 	if text := slowdown(w.addr, w.usual, during); text != "" && !w.warned && w.Warn != nil {
 		w.warned = true
