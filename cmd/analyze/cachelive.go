@@ -96,6 +96,8 @@ func (p *program) watchTraffic(ctx context.Context, o *cacheOptions, url string,
 	case failure != nil && !errors.Is(failure, io.ErrClosedPipe):
 		o.report.Inputs = nil // the traffic of some nodes would give a wrong curve
 		return fmt.Errorf("%s: %w", name, failure)
+	case o.report.Inputs == nil && watched.Notices().Has(keyset.MonitorCut):
+		return fmt.Errorf("%s: MONITOR ended too early for a result", name)
 	case o.report.Inputs == nil && errors.Is(flaws, accesses.ErrNoTraffic):
 		return fmt.Errorf("%s: MONITOR showed no command in %s", name, o.reading.monitor)
 	case o.report.Inputs != nil:
