@@ -83,6 +83,9 @@ func (n *node) record(ctx context.Context, keys string) error {
 	}
 	for _, found := range l.Notices(recording.CutOff) {
 		found.Text += "."
+		if found.Code == recording.CutOff.Code && n.info["cluster_enabled"] == "1" {
+			found.Text += " Its share of the cluster's requests may seem too small."
+		}
 		n.notices.Add(found)
 	}
 	if err := n.saveCounters(l, dump); err != nil {

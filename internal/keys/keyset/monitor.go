@@ -1,16 +1,16 @@
 package keyset
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"sync"
+	"slices"
 	"time"
 
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/effort"
 	"slotbench/internal/redis/impact"
@@ -51,8 +51,8 @@ func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, worke
 		}
 	}
 	s.Losses.Add(watched.Losses...)
+	s.Monitored = max(s.Monitored, slices.Min(append(lists.Map(watched.Logs, (*tap.Log).Duration), o.Monitor)))
 	for _, l := range watched.Logs {
-		s.Monitored = max(s.Monitored, min(l.Duration(), o.Monitor))
 		if n := effort.Between(l.Addr, l.Before, l.After, l.Interval, l.Own.Calls); n != nil {
 			s.Efforts = append(s.Efforts, *n)
 		}
@@ -101,55 +101,48 @@ func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOp
 		}
 		return err
 	})
-	out := &mergedLog{to: bufio.NewWriterSize(w, sniffBytes)}
+	out := newMergedLog(len(monitors))
 	logging, endAll := context.WithCancel(ctx)
 	defer endAll()
-	errLogs := fanout.AtMost(len(monitors), monitors, func(i int, m *tap.Monitor) error { // all begin together
+	written := make(chan error, 1)
+	go func() {
+		defer endAll()
+		written <- out.writeTo(w)
+	}()
+	logs := make([]*tap.Log, len(monitors))
+	errLogs := fanout.AtMost(len(monitors), monitors, func(i int, m *tap.Monitor) (failed error) { // all begin together
 		defer m.Close()
 		if m == nil || err != nil {
+			out.end(i, false)
 			return nil
 		}
-		if err := out.read(logging, m, endAll); err != nil {
-			return fmt.Errorf("%s: %w", t.Nodes[i].Addr(), err)
+		logs[i], failed = readLog(logging, m, out, i)
+		cut := failed != nil || logs[i].Cut != nil
+		if out.end(i, cut); cut {
+			endAll()
+		}
+		if failed != nil {
+			return fmt.Errorf("%s: %w", t.Nodes[i].Addr(), failed)
 		}
 		return nil
 	})
-	return Watched{out.logs, losses.Notices("MONITOR")}, cmp.Or(err, errLogs, out.to.Flush())
+	logs = slices.DeleteFunc(logs, func(l *tap.Log) bool { return l == nil })
+	return Watched{logs, losses.Notices("MONITOR")}, cmp.Or(err, errLogs, <-written)
 }
 
-// mergedLog joins the logs of several servers.
-type mergedLog struct {
-	mu   sync.Mutex
-	to   *bufio.Writer
-	logs []*tap.Log
-}
-
-// read adds one log. If that ends early, it calls endAll, or the busiest node would seem to have
-// no more requests than the others.
-func (out *mergedLog) read(ctx context.Context, m *tap.Monitor, endAll func()) error {
+// readLog adds the log of one node to those of all.
+func readLog(ctx context.Context, m *tap.Monitor, out *mergedLog, node int) (*tap.Log, error) {
 	l, err := m.Begin()
 	if err != nil {
-		endAll()
-		return err
+		return nil, err
 	}
+	out.begin(node, l.Covered)
 	left := maxMonitorBytes
-	err = l.Read(ctx, func(line []byte) error {
+	_ = l.Read(ctx, func(line []byte) error { // its error becomes l.Cut
 		if left -= len(line); left < 0 {
 			return errMonitorFull
 		}
-		out.mu.Lock()
-		defer out.mu.Unlock()
-		_, err := out.to.Write(line)
-		return err
+		return out.add(node, line)
 	})
-	if l.Cut != nil {
-		endAll()
-	}
-	out.mu.Lock()
-	defer out.mu.Unlock()
-	out.logs = append(out.logs, l)
-	if err == errMonitorFull {
-		return nil
-	}
-	return err
+	return l, nil
 }

@@ -136,6 +136,14 @@ func (l *Log) readLines(write func([]byte) error) error {
 	return nil
 }
 
+// Covered returns the time up to which Read has the lines so far. Any goroutine may call it.
+func (l *Log) Covered() time.Duration {
+	if l.in.waiting.Load() {
+		return max(l.backlog.covered(), time.Since(l.began)-maxStall)
+	}
+	return l.backlog.covered()
+}
+
 // Duration returns the time that the lines cover.
 func (l *Log) Duration() time.Duration {
 	return time.Duration(l.ToMicros-l.FromMicros) * time.Microsecond

@@ -180,13 +180,13 @@ func TestWatchdog(t *testing.T) {
 			defer cancel()
 			server.running.Go(func() { server.application(ctx) })
 			m, err := monitorOver(ctx, "node", server.connect(ctx), server.connect(ctx), MonitorOptions{Duration: duration})
-			defer m.Close()
 			if (err != nil) != (c.want == refused) {
 				t.Errorf("%s: want it %s: %v", name, c.want, err)
 			}
 			if err != nil {
 				return
 			}
+			defer m.Close()
 			l, err := m.Begin()
 			if err != nil {
 				t.Fatal(name, err)
