@@ -63,7 +63,7 @@ func TestACutRecordingOfAFullCacheKeepsItsKeys(t *testing.T) {
 		all = append(all, strconv.Itoa(i))
 		s.Text("SET", strconv.Itoa(i), string(page))
 	}
-	s.Text("SETRANGE", "giant", "5000000", "x")
+	s.lua(`for i = 1, 2000 do r('RPUSH', 'giant', string.rep('x', i <= 1950 and 100 or 100000)) end`) // its head hides its size
 	used := serverinfo.Parse(s.Text("INFO")).Int("used_memory")
 	s.Text("CONFIG", "SET", "maxmemory", fmt.Sprint(used+2e6))
 	code, said, r := recordDuring(t, s, func() {

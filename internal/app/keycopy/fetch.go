@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/admin"
 )
@@ -30,6 +31,9 @@ const (
 	throttledBytes      = 32 << 10  // in-memory size, which predicts the duration of DUMP better than the payload size does
 	throttledGatherFrom = 256 << 10 // values at least this large are read in pieces; without other clients, gatherFrom applies
 )
+
+// tightSamples elements take about throttledGatherFrom, so a value that is read whole is measured whole.
+const tightSamples = "4096"
 
 // fetcher reads the values of keys by their names.
 type fetcher struct {
@@ -183,8 +187,13 @@ func (f *fetcher) readLarge() error {
 	if f.c.throttle.needed() {
 		from = min(from, throttledGatherFrom)
 	}
+	tight := f.l.room().ForOneReply() < room.WatchableBytes
 	for _, name := range f.wanted {
-		f.l.queue([]byte("MEMORY"), []byte("USAGE"), name)
+		if tight { // the usual five elements may miss the large ones
+			f.l.queue([]byte("MEMORY"), []byte("USAGE"), name, []byte("SAMPLES"), []byte(tightSamples))
+		} else {
+			f.l.queue([]byte("MEMORY"), []byte("USAGE"), name)
+		}
 	}
 	if err := f.l.send(); err != nil {
 		return err

@@ -58,7 +58,8 @@ func (f *fetcher) checkRoomForDump(name []byte, size int) error {
 	if reply, err := f.redirecting.ask(name, wordExists, name); err != nil || string(reply.Text) == "0" {
 		return err
 	}
-	return fmt.Errorf("source: key %.200q (%s) cannot be read in chunks, and %s has room to send only %s, so it may evict keys or refuse writes: "+
+	return fmt.Errorf("source: key %.200q (%s) cannot be read in chunks, since it is a stream or a module's, keeps changing, "+
+		"or WATCH is forbidden. %s has room to send only %s, so it may evict keys or refuse writes: "+
 		"raise its maxmemory, leave the key out with --type or --match, or accept that with --allow-eviction",
 		name, human.Bytes(size), f.l.addr, human.Bytes(most))
 }

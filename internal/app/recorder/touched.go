@@ -67,7 +67,7 @@ func (d *dumper) saveDatabase(ctx context.Context, options redisclient.Options, 
 	defer server.Close()
 	var held walk.Window
 	for keys := range slices.Chunk(all, keysPerBatch) {
-		sizes, err := sizesOf(ctx, server, keys)
+		sizes, err := d.sizesOf(ctx, server, keys)
 		for err == nil && len(keys) > 0 {
 			n := held.Take(bytesPerBatch, sizes)
 			err = d.save(ctx, server, keys[:n], sizes[:n], &held)
@@ -82,10 +82,14 @@ func (d *dumper) saveDatabase(ctx context.Context, options redisclient.Options, 
 }
 
 // sizesOf returns about how large the values of keys are, or 0 where the server does not tell.
-func sizesOf(ctx context.Context, server *walk.Walker, keys []string) ([]int, error) {
+func (d *dumper) sizesOf(ctx context.Context, server *walk.Walker, keys []string) ([]int, error) {
+	var samples []any
+	if !math.IsInf(d.maxBytes, 1) {
+		samples = []any{"SAMPLES", 0} // a sample may miss the large elements, and DUMP visits all anyway
+	}
 	var usage, lengths redisclient.Batch
 	for _, key := range keys {
-		usage.Add("MEMORY", "USAGE", key)
+		usage.Add(append([]any{"MEMORY", "USAGE", key}, samples...)...)
 	}
 	if err := server.Send(ctx, usage); err != nil {
 		return nil, err

@@ -16,9 +16,8 @@ const (
 	replyShare   = 0.007
 )
 
-// unknownReplyBytes may wait on a node that hides its memory: it is Redis's soft limit for
-// the output buffer of a subscriber.
-const unknownReplyBytes = 8 << 20
+// unknownReplyBytes may wait on a node that hides its memory: 2 % of a small cache of 50 MB.
+const unknownReplyBytes = 1 << 20
 
 // ForReplies returns how many bytes may wait in a reader's output buffers, which count toward
 // maxmemory. That is half of the room, since other clients write meanwhile, and a reader needs

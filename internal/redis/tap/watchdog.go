@@ -130,6 +130,10 @@ func (w *watchdog) judge(e estimate, draining bool) error {
 	}
 	switch {
 	case inARow(&w.overHard, e.bytes > spare) >= alarmTicks:
+		if _, hidden := w.room.Left(0).Get(); hidden != nil {
+			return fmt.Errorf("its unsent output was about to exceed %s, and the server does not tell its free memory; "+
+				"allow INFO, or run this nearer to the server", human.Bytes(spare))
+		}
 		return fmt.Errorf("its unsent output was about to exceed the %s that the server can spare; %s", human.Bytes(spare), backlogRemedy)
 	case !w.room.CanEvict() && float64(e.longest) > w.room.ForOneReply(): // a cache has made room for the next one
 		return fmt.Errorf("one line of its output took %s, and the server can spare %s; give it more free memory", human.Bytes(e.longest), human.Bytes(spare))
