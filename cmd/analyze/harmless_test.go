@@ -28,6 +28,7 @@ import (
 func recordDuring(t *testing.T, s liveServer, traffic func(), flags ...string) (code int, said string, r *recording.Recording) {
 	t.Helper()
 	dir := t.TempDir()
+	s.Text("CONFIG", "RESETSTAT")
 	var running sync.WaitGroup
 	running.Go(func() {
 		code, _, said = analyze(t, "", append([]string{"record", s.url, "--duration", "1m", "--out", dir}, flags...)...)
@@ -137,7 +138,7 @@ func TestSentinelsLeadToThePrimary(t *testing.T) {
 
 func TestSnapshotWithAFieldThatExpires(t *testing.T) {
 	t.Parallel()
-	s := dialServer(t, peer.StartValkey(t, []string{peer.Valkey(t)}, "--repl-diskless-sync-delay", "0"))
+	s := dialServer(t, peer.StartValkey(t, []string{"HEXPIRE"}, "--repl-diskless-sync-delay", "0"))
 	s.Text("SET", "a", "1")
 	s.Text("HSET", "session", "token", "x")
 	s.Do("HEXPIRE", "session", "3600", "FIELDS", "1", "token")

@@ -357,7 +357,7 @@ func monitored(held []*liveKey) []byte {
 			reply = resp.AppendSimple(reply, `1.0 [0 a:1] "GET" "`+k.text+`"`)
 		}
 	}
-	return reply
+	return resp.AppendBulk(reply, "") // the reply to ECHO completes the log
 }
 
 // TestAHotNodeLeadsToAPlan follows the manual from the hot node to its balance.
