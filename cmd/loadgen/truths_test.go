@@ -69,6 +69,8 @@ var truths = []truth{
 			gates: "-55% < p50 < -45%"},
 		{line: runLine + "--rate 0 -c 2 --vs-flag '-P 4' --runs 1",
 			want: "throughput_ops_per_s=100|395"},
+		{line: "versus '" + sysA + " --pipeline 4' " + sysB + " --duration 5s -c 2" + fewKeys, // a flag of one side only
+			want: "p50_us=20100|10100 throughput_ops_per_s=370..410|185..205"},
 		{line: sweepLine + "-c 2 --vary pipeline=1,4",
 			want: ofA + "name=reference setting=pipeline setting_value=1|4 second_setting= second_value= unit=ops_per_s " +
 				"throughput_ops_per_s=100|395 step_ratio=|4 verdict=VALID notices="},
@@ -141,7 +143,8 @@ var truths = []truth{
 		{line: runLine + sysB + " --keys 20 --ratio 1:1 --gate lost-writes<1" + moveKey, loads: pipelined,
 			want: "lost_writes=0 verdict=VALID gate_outcome=held"},
 		{line: runLine + sysB + " --vs " + sysA + " --runs 1 --keys 20 --ratio 1:1" + moveKey, loads: openLoop, exit: exitFailed,
-			want: "verdict=VALID|ERRORS"},
+			want:  "verdict=VALID|ERRORS",
+			gates: "0 < lost-writes < 2"},
 		{line: sweepLine + "--nodes 3 --keys 20 --vary ratio=0:1,1:1" + moveKey, loads: pipelined, exit: exitFailed,
 			want: "verdict=VALID|ERRORS"},
 	}},
