@@ -46,6 +46,10 @@ type Config struct {
 	MaxConnections   int `json:"max_connections,omitempty"`
 	// MaxThreads is the number of threads that the machine allowed, if the load needed fewer.
 	MaxThreads int `json:"max_threads,omitempty"`
+	// RateChosen is true if an experiment chose RatePerSec, and not the user.
+	RateChosen bool `json:"rate_chosen,omitempty" csv:"-"`
+	// GivenConnections is true if the user set Connections. Older records do not tell.
+	GivenConnections bool `json:"connections_given,omitempty" csv:"-"`
 }
 
 // FillName is the name of the operation that writes keys after misses.
