@@ -98,6 +98,13 @@ func TestDeletedObjectsCauseNoEviction(t *testing.T) {
 	}
 }
 
+func TestAnEmptyServerUsesMemory(t *testing.T) {
+	b := newTestContext(t, nil)
+	if used := b.measureMemory(memoryFigures{live: 5 << 20}, store.Footprint{Dropped: 1 << 30}); used <= 0 {
+		t.Errorf("%d bytes count as in use, so no maxmemory is too low", used)
+	}
+}
+
 func TestUsedMemoryLeavesOutGarbage(t *testing.T) {
 	b := newTestContext(t, nil)
 	const liveBytes = 5 << 20

@@ -79,7 +79,8 @@ func (d *Dispatcher) measureMemory(m memoryFigures, f store.Footprint) int64 {
 			least = 0
 		}
 		before := l.others.Load()
-		others := min(max(before, least), most)
+		// The collection may not have counted the dropped objects, but a server never uses nothing.
+		others := max(noiseBytes, min(max(before, least), most))
 		if change := others - before; max(change, -change) >= noiseBytes {
 			l.others.Store(others)
 		}
