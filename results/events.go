@@ -14,7 +14,7 @@ type Event struct {
 	// ToBeExpected reports whether failed requests are an expected effect
 	// of the event rather than a problem with the run.
 	ToBeExpected bool `json:"errors_expected"`
-	// Observed is set for a migration that somebody else made.
+	// Observed is set for a migration or failover that the run did not cause.
 	Observed bool `json:"observed,omitempty" csv:"-"`
 
 	PauseMillis     *float64 `json:"pause_ms"`            // longest gap between successful requests on any one probed slot; null: no slot was probed

@@ -31,14 +31,6 @@ var (
 	TargetHarmed   = notice.Define("target_harmed", notice.Error)     // each of Harm
 )
 
-// The notices of results that are only bounds.
-var (
-	tailIsLowerBound = notice.Define("tail_is_lower_bound", notice.Warning, notice.Latency...)
-	outageUnfinished = notice.Define("outage_unfinished", notice.Warning, "downtime", "pause")
-	writesUnchecked  = notice.Define("writes_unchecked", notice.Warning, "lost-writes")
-	slowLastRequests = notice.Define("slow_last_requests", notice.Warning, "throughput")
-)
-
 // The notices of the recorders, and of Marshal.
 var (
 	latencyCapped      = notice.Define("latency_capped", notice.Warning, notice.Latency...)
@@ -60,8 +52,8 @@ func (r *Record) Notify(notices ...Notice) {
 	r.Checks = append(r.Checks, checksOf(notices)...)
 }
 
-// AllNotices returns the record's Notices, and those that follow from Partial, Harm, results
-// that are only bounds, and Checks that have no notice. Marshal stores all of them.
+// AllNotices returns the record's Notices, and those that follow from Partial, Harm,
+// and Checks that have no notice. Marshal stores all of them.
 func (r *Record) AllNotices() Notices {
 	all := slices.Clone(r.Notices)
 	covered := checksOf(all)
@@ -76,37 +68,7 @@ func (r *Record) AllNotices() Notices {
 	if !all.Has(TargetHarmed) {
 		all.Add(lists.Map(r.Harm, TargetHarmed.New)...)
 	}
-	for _, n := range r.boundNotices() {
-		if !slices.ContainsFunc(all, n.Same) {
-			all.Add(n)
-		}
-	}
 	return all
-}
-
-// warnedOverrun is the factor by which the last requests must lengthen a load for a warning.
-// Clients always finish a little apart; beyond it, the throughput leaves out most of the run.
-const warnedOverrun = 2
-
-// boundNotices returns a notice for each result that looks exact in JSON and CSV, but is not.
-func (r *Record) boundNotices() (found Notices) {
-	t := &r.Totals
-	if t.Response.LowerBounds > 0 {
-		found.Add(tailIsLowerBound.New("the highest percentiles are lower bounds, since some requests got no reply"))
-	}
-	if slices.ContainsFunc(r.Events, func(e Event) bool { return e.Outage != nil && e.Outage.Unfinished }) {
-		found.Add(outageUnfinished.New("the downtime is a lower bound, since an outage outlasted the load"))
-	}
-	if r.Integrity != nil && r.Integrity.Unchecked > 0 {
-		found.Addf(writesUnchecked, "%d keys or writes could not be checked, and may be lost", r.Integrity.Unchecked)
-	} else if slices.ContainsFunc(r.Events, func(e Event) bool { return e.Outage != nil && e.Outage.LostWrites == nil }) {
-		found.Add(writesUnchecked.New("the keys of an outage were not read back, so writes may be lost"))
-	}
-	if perSec, differs := r.RateToLastReply(); differs && t.Seconds > warnedOverrun*t.Window() {
-		found.Addf(slowLastRequests, "the throughput leaves out the last %d replies, which took another %.3g s; with them it is %.1f ops/s",
-			t.Late, t.Seconds-t.Window(), perSec)
-	}
-	return found
 }
 
 // Harmf adds a change to an attached target that the run could not undo.

@@ -105,6 +105,8 @@ type Record struct {
 
 	// Gates holds the limits that the user set on this run, with their outcomes.
 	Gates []GateResult `json:"gates,omitempty"`
+	// Figures holds the main results with their ranges, for readers of the JSON.
+	Figures []Figure `json:"figures,omitempty" csv:"-"`
 	// Impact sums up Events and Migrations for readers of the JSON; see compare.ImpactOf.
 	Impact *Impact `json:"impact,omitempty" csv:"-"`
 
@@ -130,8 +132,9 @@ func (r *Record) NodesAtStart() int {
 type Verdict struct {
 	Status  string   `json:"status"` // VALID, CLIENT-BOUND, SHORT-OFFERED, UNSTEADY, ERRORS
 	Reasons []string `json:"reasons"`
-	NoClaim string   `json:"no_claim,omitempty"` // why the throughput should not be quoted, "" if it may be
-	Agent   string   `json:"agent,omitempty"`    // if CLIENT-BOUND: the agent with the largest delay
+	Codes   []string `json:"codes,omitempty" csv:"-"` // of the Reasons; older records have none
+	NoClaim string   `json:"no_claim,omitempty"`      // why the throughput should not be quoted, "" if it may be
+	Agent   string   `json:"agent,omitempty"`         // if CLIENT-BOUND: the agent with the largest delay
 	// Cause is the disturbance that caused the verdict. It is a value of
 	// Record.Disturber, or "".
 	Cause string `json:"cause,omitempty"`
@@ -168,6 +171,8 @@ type Phase struct {
 	// LimitedBy is as in Totals. Only the probe has it, and Steps.
 	LimitedBy string      `json:"limited_by,omitempty"`
 	Steps     []ProbeStep `json:"steps,omitempty" csv:"-"`
+	// StallSeconds is the longest time without a successful reply in the probe, beyond a round trip.
+	StallSeconds float64 `json:"stall_seconds,omitempty" csv:"-"`
 }
 
 // Client holds the load generator's own use of the machine.

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"slotbench/internal/load/request"
 	"slotbench/internal/redis/roster"
 )
 
@@ -45,7 +46,7 @@ const (
 	ClassConnTimeout = "conn-timeout"
 	ClassConnFailed  = "conn-failed"
 	ClassNoFiles     = "too-many-files"
-	ClassNoPort      = "no-local-port"
+	ClassNoPort      = request.NoPort
 	ClassUnresolved  = "host-unresolved"
 	ClassWrongNode   = "wrong-node" // the address led to another node than the one that the cluster announces there
 	ClassProtocol    = "protocol"   // the reply was not RESP, or no request was waiting for it
@@ -57,8 +58,7 @@ const (
 )
 
 // NoPortAdvice explains errors of the class ClassNoPort.
-const NoPortAdvice = "this machine has run out of ephemeral ports, since a closed connection keeps its port for a minute (TIME_WAIT): " +
-	"reconnect less often, widen net.ipv4.ip_local_port_range, set net.ipv4.tcp_tw_reuse=1, or use a unix socket"
+const NoPortAdvice = request.NoPortAdvice
 
 // ClassOf returns the class of an error that is not a server's reply. For an
 // unknown error, it returns its second argument.

@@ -28,6 +28,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/workloads"
 )
 
@@ -217,11 +218,8 @@ func (o *compatCommand) presentRun(index int, record *results.Record, path strin
 	return err
 }
 
-// reachedShare is the share of a line's rate below which even a script is told about it.
-const reachedShare = 0.9
-
 // wentWrong reports whether a run did not do what its line asked for. The other verdicts
 // are doubts that apply to the original's results too.
 func wentWrong(record *results.Record) bool {
-	return record.Verdict.Status == results.Errors || record.Totals.OpsPerSec < reachedShare*record.Config.RatePerSec
+	return record.Verdict.Status == results.Errors || assess.Run(record).MissedRate()
 }

@@ -205,8 +205,8 @@ func progressLine(s engine.State, width int) string {
 	if s.Requests > 0 {
 		add("%d errors", s.Errors)
 	}
-	if verdict := s.InterimVerdict(); verdict != "" {
-		add("%s so far", verdict)
+	if symptom := s.Symptom(); symptom != "" {
+		add("%s", symptom)
 	}
 	if n := len(s.Agents); n > 0 {
 		text := fmt.Sprintf("%d of %d agents", n-s.Lost, n)

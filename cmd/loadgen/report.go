@@ -21,6 +21,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
@@ -200,7 +201,9 @@ func reportRuns(p *program, format string, runs []compare.Run) error {
 	records := lists.Map(runs, func(r compare.Run) *results.Record { return r.Record })
 	paths := lists.Map(runs, func(r compare.Run) string { return r.Path })
 	for _, record := range records {
-		record.Impact = compare.ImpactOf(record) // older runs, and those of experiments, lack it
+		if record.Verdict.Status != "" {
+			assess.Fill(record) // older runs lack their figures
+		}
 	}
 	return report.WriteRuns(p.stdout, format, records, paths, reportOptions(p.stdout, ""))
 }

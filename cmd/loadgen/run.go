@@ -236,7 +236,6 @@ func (o *runCommand) claim(out string) (undoFolder string, release func(), err e
 // the run failed.
 func (o *runCommand) writeAndPrint(record *results.Record, out string) error {
 	record.Gates = compare.JudgeRun(o.gates, record)
-	record.Impact = compare.ImpactOf(record)
 	var path string
 	var unwritten error
 	if !o.unrecorded {

@@ -22,7 +22,7 @@ type reading struct {
 	line  string
 	loads loads // the line runs with each of them
 	// want lists cells of csv-summary, or of the line's own --format, as COLUMN=CELL for all rows or COLUMN=CELL|CELL for each.
-	// A cell is a text, a number that holds within tolerance, or a range LOW..HIGH.
+	// A cell is a text with + for a space, a number that holds within tolerance, or a range LOW..HIGH.
 	want string
 	// gates lists "LOW < METRIC < HIGH", with commas. At each limit, the gate that is true
 	// must pass, and its opposite must fail.
@@ -176,5 +176,5 @@ func cellMatches(got, want string) bool {
 	if low, high, isRange := strings.Cut(want, ".."); isRange {
 		return number(low) <= number(got) && number(got) <= number(high)
 	}
-	return got == want || math.Abs(number(got)/number(want)-1) <= tolerance
+	return got == strings.ReplaceAll(want, "+", " ") || math.Abs(number(got)/number(want)-1) <= tolerance
 }

@@ -91,13 +91,13 @@ var truths = []truth{
 		{line: runLine + "--arrival constant -c 1", loads: openLoop, // no coordinated omission
 			want:  "p50_us=500 p99_us=284000 p999_us=300000 verdict=UNSTEADY",
 			gates: "120ms < p90 < 160ms, 0.4ms < service.p90 < 0.6ms"},
-		{line: runLine + "--timeout 200ms", loads: replicaReads, exit: exitFailed,
+		{line: runLine + "--timeout 200ms", loads: replicaReads,
 			want:  "errors=16 max_us=200000 verdict=ERRORS",
 			gates: "10 < errors < 20"},
 		{line: runLine + "--timeout 200ms --rate 0 -c 1 --gate errors<2", // a gate on errors may accept a few
 			want: "errors=1 gate_outcome=held"},
 		{line: runLine + "--timeout 200ms --rate 0 -c 1 --gate errors<2 --gate max<250ms --cannot-tell-exit 4", exit: 4,
-			want: "max_us=200000 notices=tail_is_lower_bound"},
+			want: "max_us=200000 notices=closed_loop_stalled+tail_is_lower_bound"},
 		{line: sweepLine + "--turns 0 --warmup 0s --arrival constant --vary rate=200,400",
 			want: "metric=p99 value=284000 p50_us=500 p99_us=284000"},
 	}},
@@ -164,6 +164,9 @@ var truths = []truth{
 	}},
 	{"failing reads", systems{sysA: {limit(1000), failingReads(10)}}, []reading{
 		{line: runLine + "--ratio 0:1", loads: pipelined, exit: exitFailed,
+			want: "throughput_ops_per_s= verdict=ERRORS"},
+		{line: runLine + "--ratio 0:1 --gate errors<11%", loads: pipelined, gates: "850 < throughput < 950"},
+		{line: runLine + "--ratio 0:1", loads: pipelined,
 			want:  "requests=2000 errors=200 verdict=ERRORS",
 			gates: "9% < errors < 11%"},
 		{line: searchLine + "--slo p90<10ms --max-errors 0.2",

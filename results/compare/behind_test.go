@@ -24,8 +24,8 @@ func TestGateOfASystemThatFallsBehind(t *testing.T) {
 		}
 		latency := results.Latency{Count: test.answered, P99: 800_000}
 		rec := &results.Record{
-			Totals: results.Totals{Requests: test.answered, Seconds: 10, Response: latency, Service: latency},
-			Pacing: &results.Pacing{OfferedPerSec: 400},
+			Totals: results.Totals{Requests: test.answered, Seconds: 10, OpsPerSec: float64(test.answered) / 10, Response: latency, Service: latency},
+			Pacing: &results.Pacing{OfferedPerSec: 400, Offered: 4000, Sent: 4000},
 		}
 		if got := JudgeRun([]Gate{gate}, rec)[0]; got.Outcome != test.want {
 			t.Errorf("%+v, one run: got %q: %s", test, got.Outcome, got.Why)

@@ -40,9 +40,9 @@ func (c *Comparison) Benchstat(w io.Writer) error {
 				if refused != "" && m.Name == "throughput" {
 					continue
 				}
-				value, ok := m.value(run.Record)
+				value, ok := m.Value(run.Record)
 				unit, known := benchUnits[m.Unit]
-				if !ok || !known || m.hidden {
+				if !ok || !known || m.def.Hidden {
 					continue
 				}
 				fmt.Fprintf(&out, "Benchmark%s/%s %d %s %s\n", benchName(run.Record.Name), benchName(m.Title),

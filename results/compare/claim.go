@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // A significant difference is not yet a conclusion. An interval covers only the
@@ -35,7 +36,7 @@ func inequality(base, other *Summary, m *Metric) string {
 		return "a local server is new, while an existing one may hold memory from earlier use and is measured in another way"
 	case m.Unit != Bytes && m.Unit != Share && a.Environment.SharedHost && cpuModelsDiffer(a.Environment, b.Environment):
 		return "the servers ran on different CPU models"
-	case m.timed() && prioritiesDiffer(a, b) && (base.waitedForCPUs() || other.waitedForCPUs()):
+	case m.def.Timed() && prioritiesDiffer(a, b) && (base.waitedForCPUs() || other.waitedForCPUs()):
 		return fmt.Sprintf("the servers ran at different priorities (nice %d and %d)", *a.Target.Nice, *b.Target.Nice)
 	case m.Unit == Micros && probed(a) && probed(b) && differ(base.medianRate(), other.medianRate(), 1+rateDifference):
 		return "the systems chose different target rates; use the same --rate for all runs"
@@ -74,10 +75,12 @@ type bias struct {
 	history     string // says that memory from earlier use may explain the difference, or is ""
 	existing    bool   // a side is an existing server
 	interleaved bool   // the sides had the same noise
+	bounds      bool   // both figures are only lower bounds
 }
 
 func biasOf(base, other *Summary, m *Metric) bias {
 	b := bias{base: base.doubt(m), other: other.doubt(m), interleaved: base.InTurns() && other.InTurns()}
+	b.bounds = base.Figure(m.Name).LowerBound && other.Figure(m.Name).LowerBound
 	for _, s := range []*Summary{base, other} {
 		b.existing = b.existing || !s.runs[0].Record.Target.Launched
 		if n := s.Verdicts[results.ClientBound]; Often(n, s.Runs) && m.Unit != Bytes && m.Unit != Share {
@@ -93,7 +96,7 @@ func biasOf(base, other *Summary, m *Metric) bias {
 // growthExplains reports whether the memory that the sides gained in their runs makes
 // up half of the difference in their resident memory. Older records do not tell.
 func growthExplains(base, other *Summary, memory *Metric) bool {
-	if !knowsGrowth(base.runs[0].Record) || !knowsGrowth(other.runs[0].Record) {
+	if !assess.KnowsGrowth(base.runs[0].Record) || !assess.KnowsGrowth(other.runs[0].Record) {
 		return true
 	}
 	gained := func(s *Summary) float64 {
@@ -109,12 +112,11 @@ func growthExplains(base, other *Summary, memory *Metric) bool {
 	return (gained(other)-gained(base))/(other.Figure(memory.Name).Center-base.Figure(memory.Name).Center) >= 0.5
 }
 
-// doubt returns the delay by noise or by the load generator that a metric of the
-// side includes. Errors end all conclusions anyway, and a backlog is the system's own.
+// doubt returns the delay by noise or by the load generator that a metric of the side includes.
 func (s *Summary) doubt(m *Metric) Doubt {
-	d := m.DoubtIn(records(s.runs))
-	if d.Cause != ByNoise && d.Cause != ByLoadgen {
-		return Doubt{}
+	d := doubtOf(s.qualified(m).Only(assess.Caveat.IsDelay))
+	if d.Cause == "" {
+		return d
 	}
 	d.Text = "for " + s.Name + ", " + d.Text
 	return d
@@ -131,7 +133,7 @@ func (b bias) explains(otherLoses bool) (factor float64, why string) {
 		loser, winner = b.other, b.base
 	}
 	sharedNoise := b.interleaved && loser.Cause == ByNoise
-	if loser.Cause != "" && winner.Cause == "" && !sharedNoise {
+	if loser.Cause != "" && (b.bounds || (winner.Cause == "" && !sharedNoise)) {
 		return max(leastInDoubt, loser.Factor), loser.Text
 	}
 	if why := cmp.Or(loser.Text, winner.Text, b.clientBound); why != "" {
@@ -178,16 +180,17 @@ const stallFactor = 1.5
 // leaves out the runs in which noise or the load generator explains a bad value. ok
 // is false if the metric does not come from requests.
 func (s *Summary) overAllRequests(m *Metric, typical float64) (value float64, ok bool) {
-	if !m.timed() || typical <= 0 {
+	if !m.def.Timed() || typical <= 0 {
 		return 0, false
 	}
-	runs := slices.DeleteFunc(records(s.runs), func(rec *results.Record) bool {
-		value, _ := m.value(rec)
-		d := m.Doubt(rec)
-		delayed := d.Cause == ByNoise || d.Cause == ByLoadgen
-		excess := m.worseBy(value / typical)
-		return delayed && !math.IsInf(d.Factor, 1) && excess > 1 && excess <= results.NoiseTolerance*d.Factor
-	})
+	var runs []*results.Record
+	for i, a := range s.assessed {
+		f := a.Figure(m.Name)
+		delay := doubtOf(f.Only(assess.Caveat.IsDelay)).Factor
+		if excess := m.worseBy(f.Value / typical); delay == unbounded || excess <= 1 || excess > results.NoiseTolerance*delay {
+			runs = append(runs, s.runs[i].Record)
+		}
+	}
 	p, err := Pool(m, runs)
 	if err != nil {
 		return 0, false
@@ -240,15 +243,13 @@ func (s *Summary) droppedStall(m *Metric) string {
 	share := stall / max(1, measured+stall)
 	closed := s.runs[0].Record.Totals.AtSaturation
 	lowersThroughput := closed && m.Name == "throughput" && share > LeastDifference-1
-	reachesQuantile := !closed && m.quantile != nil && share > m.quantile(tailShares)
+	upTo, histogram := m.def.Percentile()
+	reachesQuantile := histogram != nil && share > 1-cmp.Or(upTo, 1)
 	if !lowersThroughput && !reachesQuantile {
 		return ""
 	}
 	return lostStallText(s.Name, stall)
 }
-
-// tailShares holds, in the place of each quantile, the share of the requests beyond it.
-var tailShares = results.Latency{P50: 0.5, P90: 0.1, P95: 0.05, P99: 0.01, P999: 0.001, P9999: 0.0001}
 
 // hides returns how many times worse the other side may be, if it seems worse by the given
 // factor. A delay that the baseline includes hides a regression.

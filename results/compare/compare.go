@@ -20,6 +20,7 @@ import (
 	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // Run holds the record of a run, and the path from which it was read.
@@ -47,7 +48,7 @@ type Options struct {
 	// since it takes a fraction of the time.
 	OnlyPrimary bool
 	// Gates names gates that the caller will pass to Judge. OnlyPrimary keeps
-	// their metrics.
+	// their metrics, and errors within a gate prevent no conclusion.
 	Gates []Gate
 }
 
@@ -75,6 +76,8 @@ type Comparison struct {
 	// Gates is empty after Compare. A caller can store the results of Judge
 	// in it.
 	Gates []GateResult `json:"gates"`
+
+	seed uint64
 }
 
 // Schema is the version of Comparison's JSON.
@@ -91,6 +94,7 @@ type Summary struct {
 	Paths    []string       `json:"paths"`
 	Figures  []Figure       `json:"figures"`
 	runs     []Run
+	assessed assess.Runs
 }
 
 // Figure is a metric of one side.
@@ -100,8 +104,9 @@ type Figure struct {
 	Center   float64   `json:"center"`   // Hodges-Lehmann location of the runs, on a logarithmic scale
 	Interval *Interval `json:"interval"` // null: fewer than MinRuns
 	Values   []float64 `json:"values"`   // by run
-	// LowerBound is true if the value of a run is only a lower bound; see Metric.IsLowerBound.
-	LowerBound bool `json:"lower_bound,omitempty"`
+	// Kind is as in results.Figure, and LowerBound is true if that is "at least".
+	Kind       string `json:"kind,omitempty"`
+	LowerBound bool   `json:"lower_bound,omitempty"`
 	// Pooled is the metric of all requests of all runs together. It is absent for
 	// interleaved runs, whose Center is that value, and for metrics without requests.
 	Pooled *float64 `json:"pooled,omitempty"`
@@ -144,9 +149,10 @@ type Change struct {
 	// Pooled is the ratio over all requests of all runs together; see Figure.Pooled.
 	Pooled *float64 `json:"pooled,omitempty"`
 
-	shift shift
-	bias  bias
-	stall string // describes a few runs that were much worse than the typical one, or is ""
+	shift  shift
+	bias   bias
+	margin margin
+	stall  string // describes a few runs that were much worse than the typical one, or is ""
 }
 
 // fivePercent is the difference, as a logarithm, for which Power5 and RunsFor5
@@ -161,12 +167,13 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 		return nil, err
 	}
 	c := &Comparison{Schema: Schema, Confidence: Confidence, Power: Power, MinRuns: MinRuns,
-		Workload: sides[0].Runs[0].Record.Name, Gates: []GateResult{}}
+		Workload: sides[0].Runs[0].Record.Name, Gates: []GateResult{}, seed: o.Seed}
 	for _, side := range sides {
 		s, err := summarise(side)
 		if err != nil {
 			return nil, err
 		}
+		s.assessed = assessUnder(o.Gates, s.Records()...)
 		c.Sides = append(c.Sides, s)
 	}
 	if err := c.checkLoops(); err != nil {
@@ -183,6 +190,9 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 	}
 	for i := range c.Sides {
 		c.Sides[i].figures(shown, o.Seed)
+		if assess.RateIsChosen(c.Sides[i].runs[0].Record) && c.Sides[i].Figure("achieved-rate") == nil {
+			c.Sides[i].figures([]*Metric{knownMetric("achieved-rate")}, o.Seed)
+		}
 		if rate := sides[i].Capacity; rate > 0 && c.Sides[i].Figure("capacity") == nil {
 			c.Sides[i].Figures = append(c.Sides[i].Figures, Figure{Metric: "capacity", Unit: PerSecond, Center: rate, Values: []float64{rate}})
 		}
@@ -278,7 +288,7 @@ func (s *Summary) logs(m *Metric) (values, logs []float64, note string) {
 	missing, zero := 0, 0
 	var lacking *results.Record // the last run without a value
 	for _, run := range s.runs {
-		v, ok := m.value(run.Record)
+		v, ok := m.Value(run.Record)
 		switch {
 		case !ok || math.IsNaN(v) || math.IsInf(v, 0) || v < 0:
 			missing++
@@ -292,7 +302,7 @@ func (s *Summary) logs(m *Metric) (values, logs []float64, note string) {
 	}
 	switch {
 	case missing > 0:
-		note = m.explained(fmt.Sprintf("%d of %d runs of %s have no value", missing, s.Runs, s.Name), lacking)
+		note = m.def.Explained(fmt.Sprintf("%d of %d runs of %s have no value", missing, s.Runs, s.Name), lacking)
 	case zero > 0:
 		note = fmt.Sprintf("it is 0 in %d of %d runs of %s", zero, s.Runs, s.Name)
 	}
@@ -312,7 +322,8 @@ func (s *Summary) figures(metrics []*Metric, seed uint64) {
 // estimate returns the side's figure of a metric, given its values by run.
 func (s *Summary) estimate(m *Metric, values, logs []float64, allPositive bool, seed uint64) Figure {
 	f := newFigure(m, values, logs, allPositive, seed)
-	f.LowerBound = s.lowerBound(m) != ""
+	f.Kind = s.assessed.Figure(m.Name, f.Center).Kind
+	f.LowerBound = f.Kind == assess.AtLeast
 	if allPositive {
 		s.pooled(m, &f, seed)
 	}
@@ -343,4 +354,9 @@ func newFigure(m *Metric, values, logs []float64, allPositive bool, seed uint64)
 // Figure returns the side's figure of a metric, nil if it has none.
 func (s *Summary) Figure(metric string) *Figure {
 	return lists.Find(s.Figures, func(f *Figure) bool { return f.Metric == metric })
+}
+
+// qualified returns what the side's figure of a metric is worth. The side must have one.
+func (s *Summary) qualified(m *Metric) assess.Figure {
+	return s.assessed.Figure(m.Name, s.Figure(m.Name).Center)
 }

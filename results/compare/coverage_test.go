@@ -55,6 +55,7 @@ func TestGateJudgesThePrintedFigure(t *testing.T) {
 		rec := timedRun(t, nanos)
 		rec.Config.Seed = uint64(i)
 		rec.Turns = &results.Turns{}
+		rec.Verdict.Status = results.Valid
 		rec.Totals.Response = results.Latency{Count: 4, P99: float64(nanos[3]) / 1e3}
 		side.runs = append(side.runs, Run{Record: rec})
 	}
@@ -74,7 +75,7 @@ func TestGateJudgesThePrintedFigure(t *testing.T) {
 
 func TestMemoryPerKeyLeavesOutTheEmptyProcess(t *testing.T) {
 	node := results.Node{Keys: 1000, RSSBytes: new(int64(10_200_000)), Growth: &results.Growth{Keys: 1000, Bytes: 200_000}}
-	if got, _ := memoryPerKey(&results.Record{Nodes: []results.Node{node}}); got != 200 {
+	if got, _ := knownMetric("memory.key").Value(&results.Record{Nodes: []results.Node{node}}); got != 200 {
 		t.Errorf("%g bytes a key, want 200", got)
 	}
 }

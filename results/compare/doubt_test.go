@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/base/notice"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // changed returns a side whose first n runs were changed.
@@ -81,7 +82,7 @@ func TestEachMetricIsJudgedByItsOwnEvidence(t *testing.T) {
 		"waits that are unknown":        {changes{crowded(nil)}, map[string]string{"throughput": ByNoise}},
 		"a late load generator":         {changes{openLoop, late}, map[string]string{"p99": ByLoadgen, "p50": "", "throughput": ""}},
 		"a busy load generator":         {changes{closedLoop, clientBound}, map[string]string{"throughput": ByLoadgen, "memory": ""}},
-		"too few connections":           {changes{fewConnections}, map[string]string{"p99": ByLoadgen, "service.p99": ByBacklog, "cpu": ""}},
+		"too few connections":           {changes{fewConnections}, map[string]string{"p99": assess.ByConnections, "service.p99": "", "cpu": ""}},
 		"errors":                        {changes{failed}, map[string]string{"p99": ByErrors, "memory": ByErrors, "errors": ""}},
 	} {
 		rec := changed(changed(side("A", 1, 1), 1, withNode), 1, c.changes...).Runs[0].Record

@@ -44,7 +44,7 @@ func TestGatesOfAFailover(t *testing.T) {
 			r.Environment.OthersShare = 0.9
 			r.Environment.Waits = &results.CPUWaits{OthersShare: 0.7}
 		}, want{"downtime < 2s": Broken, "pause < 2s": Broken, "downtime < 2.9s": gate.InDoubt}},
-		"unnoticed": {func(r *results.Record) { r.Events[0].Unavailable = nil }, want{"downtime < 1ms": Held}},
+		"unnoticed": {func(r *results.Record) { r.Events[0].Unavailable = nil }, want{"downtime < 100ms": Held, "downtime < 1ms": gate.InDoubt}},
 		"unfinished": {func(r *results.Record) { r.Events[0].Outage.Unfinished = true },
 			want{"downtime < 1m": gate.OnlyLowerBound, "pause < 1m": gate.OnlyLowerBound, "downtime < 1s": Broken}},
 		"a second one is not reached": {func(r *results.Record) { r.Events = append(r.Events, results.Event{Outcome: results.EventNotReached}) },

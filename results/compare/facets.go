@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // facetKind is a kind of property. It determines which warning is given if the
@@ -80,7 +81,7 @@ func facets(rec *results.Record) []facet {
 	if t.Nice != nil {
 		all = append(all, facet{priorityPath, fmt.Sprint("nice ", *t.Nice), ofPriority})
 	}
-	if knowsGrowth(rec) {
+	if assess.KnowsGrowth(rec) {
 		kind := "used by the server's count"
 		if t.Launched {
 			kind = "resident"

@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // Gate is a limit on a metric. It applies either to the change from the base, as
@@ -36,8 +37,8 @@ type GateResult = gate.Result
 // gateMetrics describes Metrics to the parser.
 var gateMetrics = gate.Table(lists.Map(Metrics, func(m *Metric) gate.Metric {
 	return gate.Metric{
-		Name: m.Name, Synonyms: m.synonyms, Unit: m.Unit, Higher: m.Higher,
-		Comparable: !m.countsHarm(), CountOrShare: m.countsHarm() && m.Unit == Share,
+		Name: m.Name, Synonyms: m.def.Synonyms, Unit: m.Unit, Higher: m.Higher,
+		Comparable: !m.def.CountsHarm(), CountOrShare: m.def.CountsHarm() && m.Unit == Share,
 	}
 }))
 
@@ -92,9 +93,13 @@ func (g Gate) plain() gate.Gate {
 // had errors. A gate on errors or losses judges all runs together.
 func (c *Comparison) Judge(gates []Gate) []GateResult {
 	all := []GateResult{}
+	sides := slices.Clone(c.Sides)
+	for i := range sides {
+		sides[i].assessed = assessUnder(gates, sides[i].Records()...)
+	}
 	for _, g := range gates {
 		for i := min(1, len(c.Against)); i <= len(c.Against); i++ {
-			r := g.plain().Judge(c.reading(g, gates, i))
+			r := g.plain().Judge(sides[i].reading(g, &sides[0], c.seed))
 			r.Side = c.Sides[i].Name
 			if r.Reason == gate.WithinInterval {
 				r.Why += "; more or longer runs would narrow it"
@@ -111,17 +116,15 @@ func (c *Comparison) GatesDecided(gates []Gate) bool {
 	return !slices.ContainsFunc(c.Judge(gates), func(r GateResult) bool { return r.Reason == gate.WithinInterval })
 }
 
-// JudgeRun applies absolute gates to one run. It compares the figure itself,
-// since one run has no interval.
-//
-// If the run is partial, the outcome is CannotTell. The same applies to a run
-// with the verdict ERRORS, except for gates on shares and losses. It also applies to a
-// value that may exceed its limit only because the load generator was late or its
-// machine was disturbed. No gate holds for a value that is only a lower bound.
+// JudgeRun applies absolute gates to one run. A gate holds if the whole range of its figure
+// is within the limit, and is broken if all of it is beyond. Noise, a late load generator and
+// warnings widen that range. A partial run proves nothing, nor does one with errors that no
+// gate accepts, except for gates on shares and losses.
 func JudgeRun(gates []Gate, rec *results.Record) []GateResult {
 	all := make([]GateResult, len(gates))
+	a := assessUnder(gates, rec)[0]
 	for i, g := range gates {
-		all[i] = g.plain().Judge(runReading(g, gates, rec))
+		all[i] = g.plain().Judge(runReading(g, rec, a))
 	}
 	return all
 }
@@ -130,9 +133,20 @@ func JudgeRun(gates []Gate, rec *results.Record) []GateResult {
 // broken, otherwise CannotTell if any gate has that outcome, otherwise Held.
 func Worst(all []GateResult) string { return gate.Worst(all) }
 
-// AcceptsErrors reports whether the gates accept the errors of a run with the verdict
-// ERRORS: they are rare, and a gate on errors judges them. Rare errors spoil no metric,
-// but no gate passes next to them unless the user has said how many are acceptable.
+// AcceptsErrors reports whether the gates decide about a run with the verdict ERRORS: one of
+// them limits errors, and nothing failed but requests.
 func AcceptsErrors(gates []Gate, rec *results.Record) bool {
-	return rec.RareErrors() && slices.ContainsFunc(gates, func(g Gate) bool { return g.Metric.Name == "errors" && g.Less })
+	return slices.ContainsFunc(gates, Gate.limitsErrors) && assess.Run(rec).WithoutRequestErrors().Failure() == ""
+}
+
+func (g Gate) limitsErrors() bool { return g.Metric.Name == "errors" && g.Less }
+
+// assessUnder assesses the runs of a system. Failed requests spoil no figure if they are within the user's gates.
+func assessUnder(gates []Gate, runs ...*results.Record) assess.Runs {
+	limits := slices.DeleteFunc(slices.Clone(gates), func(g Gate) bool { return !g.limitsErrors() })
+	breaks := func(g Gate) bool { return !g.plain().Keeps(g.Metric.def.HarmIn(g.plain().Unit, runs...)) }
+	if len(limits) == 0 || slices.ContainsFunc(limits, breaks) {
+		return assess.All(runs)
+	}
+	return lists.Map(assess.All(runs), (*assess.Assessment).WithoutRequestErrors)
 }

@@ -57,26 +57,16 @@ type pool func(times []int) float64
 // poolOf returns a function that computes the metric m from the sums of several
 // runs.
 func poolOf(m *Metric, runs []*results.Record) (pool, error) {
-	for _, q := range quantiles {
-		if q.share == 0 {
-			continue
-		}
-		switch m.Name {
-		case q.name:
-			return quantileOf(runs, q.share, func(r *results.Record) string { return r.Totals.ResponseHDR })
-		case "service." + q.name:
-			return quantileOf(runs, q.share, func(r *results.Record) string { return r.Totals.ServiceHDR })
-		case "undisturbed." + q.name:
-			return quantileOf(runs, q.share, func(r *results.Record) string { return r.Undisturbed.ResponseHDR })
-		}
+	if share, histogram := m.def.Percentile(); share > 0 {
+		return quantileOf(runs, share, histogram)
 	}
 	// The other metrics are quotients: divide the sum of all numerators by
 	// the sum of all denominators.
 	weights, values := make([]float64, len(runs)), make([]float64, len(runs))
 	for i, r := range runs {
-		values[i], _ = m.value(r)
+		values[i], _ = m.Value(r)
 		switch m.Name {
-		case "throughput":
+		case "throughput", "achieved-rate":
 			weights[i] = r.Totals.Seconds
 		case "cpu", "mean", "service.mean":
 			weights[i] = float64(r.Totals.Succeeded)

@@ -149,6 +149,7 @@ func TestTurnWarnings(t *testing.T) {
 	c := &Comparison{Sides: []Summary{side("quiet", 0.01, true), side("saving", 0.3, true), side("theirs", 0, false)}}
 	for _, run := range c.Sides[0].runs {
 		run.Record.Totals.Response = results.Latency{Count: 1000, P99: 400}
+		run.Record.Verdict.Status = results.Valid
 		noisy(2)(run.Record)
 	}
 	warnings := c.turnWarnings()

@@ -25,10 +25,10 @@ func newPair(base, other *Summary, metrics []*Metric, primary *Metric, seed uint
 // noClaim returns the reason why nothing can be concluded about a side, "" if
 // there is none.
 func (s *Summary) noClaim() string {
-	for _, run := range s.runs {
-		if run.Record.Verdict.Status == results.Errors && !run.Record.RareErrors() {
+	for i, run := range s.runs {
+		if failure := s.assessed[i].Failure(); failure != "" && !run.Record.RareErrors() {
 			return fmt.Sprintf("%d of %d runs of %s have the verdict %s (%s)",
-				s.Verdicts[results.Errors], s.Runs, s.Name, results.Errors, Failure(run.Record))
+				s.Verdicts[results.Errors], s.Runs, s.Name, results.Errors, failure)
 		}
 	}
 	if why := s.tooShort(); why != "" {
@@ -46,8 +46,12 @@ func newChange(base, other *Summary, m *Metric, seed uint64) Change {
 	change := Change{Metric: m.Name}
 	_, a, whyA := base.logs(m)
 	_, b, whyB := other.logs(m)
-	if why := cmp.Or(whyA, whyB, base.lowerBound(m), other.lowerBound(m)); why != "" {
+	if why := cmp.Or(whyA, whyB); why != "" {
 		change.Outcome, change.Note = NotMeasured, why
+		return change
+	}
+	if change.margin = marginOf(base, other, m); change.margin.twoBounds {
+		change.Outcome, change.Note = NotMeasured, change.margin.why
 		return change
 	}
 	// Divide the figures that the reader sees, so that the ratio agrees with
@@ -137,6 +141,8 @@ func (p *Pair) conclude() {
 		switch {
 		case p.Claim != "":
 			change.Outcome = NoClaim
+		case change.possible().Holds(1) && (!change.Interval.Holds(1) || change.margin.high/change.margin.low == unbounded):
+			change.Outcome, change.Note = NoClaim, change.margin.why
 		case change.Interval.Holds(1):
 			change.Outcome = NoneShown
 		case *change.Corrected > 1-Confidence:

@@ -26,8 +26,8 @@ func Pool(m *Metric, runs []*results.Record) (*Pooled, error) {
 		return nil, errors.New("there is no run")
 	}
 	for _, run := range runs {
-		if _, ok := m.value(run); !ok {
-			return nil, errors.New(m.explained("a run has no "+m.Title, run))
+		if _, ok := m.Value(run); !ok {
+			return nil, errors.New(m.def.Explained("a run has no "+m.Title, run))
 		}
 	}
 	value, err := poolOf(m, runs)

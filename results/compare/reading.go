@@ -7,8 +7,8 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
-	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // This file says what runs show about the metric of a gate. Package gate judges that.
@@ -18,121 +18,67 @@ const (
 	whyNotMeasured = "it was not measured"
 )
 
-// runReading returns the reading of one run for g, which is one of all gates.
-func runReading(g Gate, all []Gate, rec *results.Record) gate.Reading {
-	m := g.Metric
-	value, ok := m.value(rec)
+// runReading returns the reading of one run, whose assessment is a.
+func runReading(g Gate, rec *results.Record, a *assess.Assessment) gate.Reading {
+	f := a.Figure(g.Metric.Name)
 	switch {
 	case g.Relative:
 		return gate.Missing(whyNoBaseline)
-	case !ok:
-		return gate.Missing(m.explained(whyNotMeasured, rec))
-	case m.countsHarm():
-		value = g.harmIn(rec)
+	case f.Known && g.Metric.def.CountsHarm():
+		return harmReading(g, assess.Runs{a}, rec)
 	}
-	r := gate.Reading{Value: &value}
-	if rec.Partial != "" {
-		r.Add(gate.Void("the run is partial: " + rec.Partial))
-	}
-	if g.isBlockedByErrors(all, rec) {
-		r.Add(gate.Void("the verdict of the run is " + results.Errors + ": " + Failure(rec)))
-	}
-	r.Add(gate.AtLeast(m.whyLowerBound(rec)))
-	if m.queues && fellBehind(rec) {
-		r.Add(gate.NoPass(whyBehind))
-	}
-	r.Add(m.withLastReplies(value, rec))
-	r.Add(m.withoutLag(rec, value))
-	r.Add(m.withoutDelay(m.noise(rec), value))
-	r.Add(m.withoutDelay(m.Doubt(rec), value))
+	r := f.Reading()
+	r.Add(g.besideRareErrors(rec, a))
 	return r
 }
 
-// isBlockedByErrors reports whether a run has errors that concern g, and that all gates do not accept.
-func (g Gate) isBlockedByErrors(all []Gate, rec *results.Record) bool {
-	measuresErrors := g.Metric.countsHarm() || g.Metric.isOutage(rec)
-	return rec.Verdict.Status == results.Errors && g.Metric.Unit != Share && !measuresErrors && !AcceptsErrors(all, rec)
-}
-
-// harmIn returns the errors or losses of several runs together, in the gate's unit. They
+// harmReading returns the errors or losses of several runs together, in the gate's unit. They
 // are counted, not estimated, and the typical run often has none.
-func (g Gate) harmIn(runs ...*results.Record) float64 {
-	var sum harm
-	for _, rec := range runs {
-		h := g.Metric.harm(rec)
-		sum.count += h.count
-		sum.among += h.among
-	}
-	return sum.in(g.plain().Unit)
+func harmReading(g Gate, assessed assess.Runs, runs ...*results.Record) gate.Reading {
+	return assessed.Figure(g.Metric.Name, g.Metric.def.HarmIn(g.plain().Unit, runs...)).Reading()
 }
 
-// withoutLag returns how low a response time may be if the load generator sent its requests late.
-func (m *Metric) withoutLag(rec *results.Record, value float64) gate.Doubt {
-	quantile := m.quantile
-	if quantile == nil || !m.queues || m.withoutNoise() || rec.Pacing == nil || rec.Pacing.Error.P99 <= results.LagLimitMicros(rec.Totals.Response.P99) {
+// besideRareErrors returns the doubt about a run whose errors spoil no figure, but fail the command.
+func (g Gate) besideRareErrors(rec *results.Record, a *assess.Assessment) gate.Doubt {
+	if !rec.RareErrors() || a.Failure() == "" || g.Metric.Unit == Share {
 		return gate.Doubt{}
 	}
-	text := fmt.Sprintf("the load generator itself was late by %s (p99); without that delay the result might be within the limit",
-		human.Micros(rec.Pacing.Error.P99))
-	return gate.MayBe(text, min(value, max(quantile(rec.Totals.Service), value-quantile(rec.Pacing.Error))))
+	return gate.NoPass(a.Failure() + "; add a gate such as 'errors < 0.1%' to accept rare errors")
 }
 
-// withoutDelay returns how good a value may be without a delay by noise or by the load generator.
-func (m *Metric) withoutDelay(d Doubt, value float64) gate.Doubt {
-	if d.Cause != ByNoise && d.Cause != ByLoadgen {
-		return gate.Doubt{}
-	}
-	return gate.MayBe(d.Text, value/m.worseBy(d.Factor))
-}
-
-// reading returns the reading of a side for g, which is one of all gates.
-func (c *Comparison) reading(g Gate, all []Gate, side int) (r gate.Reading) {
+// reading returns the reading of a side, which may be the base itself.
+func (s *Summary) reading(g Gate, base *Summary, seed uint64) (r gate.Reading) {
 	m := g.Metric
-	s := &c.Sides[side]
 	values, _, why := s.logs(m)
 	switch {
 	case len(values) < s.Runs || s.Runs == 0:
 		return gate.Missing(whyNotMeasured + ": " + why)
-	case m.countsHarm():
-		r.Value = new(g.harmIn(records(s.runs)...))
-		r.Add(gate.AtLeast(s.lowerBound(m)))
-		return r
-	case m.longest && !g.Relative:
-		r = worstReading(g, all, records(s.runs))
-		r.Add(gate.NoPass(s.droppedStall(m)))
-		return r
+	case m.def.CountsHarm():
+		return harmReading(g, s.assessed, s.Records()...)
+	case m.IsWorstCase() && !g.Relative:
+		r = s.worstReading(g)
 	case !g.Relative:
-		r = s.withFigure(m).reading(g)
-	case side == 0:
+		r = s.withFigure(m).typicalReading(g)
+	case s == base:
 		return gate.Missing(whyNoBaseline)
 	default:
-		change := c.Against[side-1].Change(m.Name)
-		if change == nil {
-			change = new(newChange(c.Sides[0].withFigure(m), s.withFigure(m), m, 0))
-		}
+		change := newChange(base.withFigure(m), s.withFigure(m), m, seed)
 		r = change.reading(g)
+		r.Add(gate.Void(cmp.Or(base.noClaim(), s.noClaim())))
 	}
-	if m.Unit != Share {
-		r.Doubts = slices.Insert(r.Doubts, 0, gate.Void(cmp.Or(c.Sides[0].noClaim(), s.noClaim())))
-	}
-	for _, rec := range records(s.runs) {
-		if g.isBlockedByErrors(all, rec) {
-			r.Add(gate.NoPass("in a run of " + s.Name + ", " + Failure(rec) + "; add a gate such as 'errors < 0.1%' to accept rare errors"))
-		}
+	for i, run := range s.runs {
+		r.Add(g.besideRareErrors(run.Record, s.assessed[i]))
 	}
 	r.Add(gate.NoPass(s.droppedStall(m)))
-	if m.queues && s.mostlyFellBehind() {
-		r.Add(gate.NoPass(whyBehind))
-	}
 	return r
 }
 
 // worstReading returns the reading of the run that does worst by a gate that all must keep.
-func worstReading(g Gate, all []Gate, runs []*results.Record) gate.Reading {
+func (s *Summary) worstReading(g Gate) gate.Reading {
 	rank := func(r gate.Reading) int {
 		return slices.Index([]string{Held, CannotTell, Broken}, g.plain().Judge(r).Outcome)
 	}
-	readings := lists.Map(runs, func(rec *results.Record) gate.Reading { return runReading(g, all, rec) })
+	readings := lists.Map(s.assessed, func(a *assess.Assessment) gate.Reading { return a.Figure(g.Metric.Name).Reading() })
 	return slices.MaxFunc(readings, func(a, b gate.Reading) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(*a.Value, *b.Value))
 	})
@@ -151,12 +97,12 @@ func (s *Summary) withFigure(m *Metric) *Summary {
 
 var tooFewRuns = gate.Void(fmt.Sprintf("fewer than %d runs of each system", MinRuns))
 
-// reading returns the reading of a side for an absolute gate.
-func (s *Summary) reading(g Gate) gate.Reading {
+// typicalReading returns the reading of a side for an absolute gate.
+func (s *Summary) typicalReading(g Gate) gate.Reading {
 	m := g.Metric
 	f := s.Figure(m.Name)
-	r := gate.Reading{Value: new(f.Center), Interval: f.Interval}
-	r.Add(gate.AtLeast(s.lowerBound(m)))
+	r := s.qualified(m).Reading()
+	r.Interval = f.Interval
 	switch {
 	case s.Runs < MinRuns:
 		r.Add(tooFewRuns)
@@ -166,8 +112,6 @@ func (s *Summary) reading(g Gate) gate.Reading {
 	if f.Pooled != nil && !g.plain().Keeps(*f.Pooled) {
 		r.Add(gate.NoPass(cmp.Or(s.stall(m), "the result over all requests together is beyond the limit")))
 	}
-	r.Add(m.withLastReplies(f.Center, records(s.runs)...))
-	r.Add(m.withoutDelay(s.doubt(m), f.Center))
 	return r
 }
 
@@ -182,6 +126,8 @@ func (change *Change) reading(g Gate) gate.Reading {
 		return r
 	}
 	r.Interval = &Interval{Low: change.Interval.Low - 1, High: change.Interval.High - 1}
+	possible := change.possible()
+	r.Add(gate.MayBe(change.margin.why, possible.Low-1, possible.High-1))
 	m := g.Metric
 	if g.Less == m.Higher { // the gate limits an improvement
 		return r

@@ -10,9 +10,10 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
-// This file and doubt.go are the one path from runs to the report of an experiment.
+// This file is the one path from the notices of runs to the report of an experiment.
 // No experiment reads verdicts or warnings itself, so a new one of a run reaches
 // all reports.
 
@@ -135,7 +136,7 @@ func noticesOf(rec *results.Record) (all []sharedNotice) {
 			all = append(all, sharedNotice{Notice: n, expected: own, rank: warningRank})
 		}
 	}
-	for _, n := range rec.AllNotices().Serious() {
+	for _, n := range assess.Run(rec).Notices().Serious() {
 		inVerdict := rec.Verdict.Status == results.Errors && (n.Code == results.RequestsFailed.Code || n.Code == results.TargetHarmed.Code)
 		if !inVerdict && n.Code != results.RunPartial.Code { // each experiment says what it does with a partial run
 			all = append(all, sharedNotice{Notice: n, rank: warningRank})

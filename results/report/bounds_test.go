@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
@@ -31,6 +32,7 @@ func judged(t *testing.T, rec *results.Record, texts ...string) *results.Record 
 }
 
 func TestBoundsDoNotLookExact(t *testing.T) {
+	assess.Fill(rec)
 	for format, wants := range map[string][]string{
 		"csv-summary": {",3.8418,,", "tail_is_lower_bound outage_unfinished writes_unchecked"},
 		FormatJSON:    {"tail_is_lower_bound", "outage_unfinished", "writes_unchecked"},
@@ -76,7 +78,7 @@ func TestSlowLastRequests(t *testing.T) {
 		rec := &results.Record{Totals: results.Totals{Requests: 200, Succeeded: 200, Late: 10, WindowSeconds: 0.19, OpsPerSec: 1000, Seconds: c.seconds}}
 		rec.Config.Requests = c.requests
 		got := judged(t, rec, "throughput > 900").Gates[0]
-		if codes := rec.AllNotices().Codes(); got.Outcome != c.outcome || slices.Contains(codes, "slow_last_requests") != c.warns {
+		if codes := assess.Run(rec).Notices().Codes(); got.Outcome != c.outcome || slices.Contains(codes, "slow_last_requests") != c.warns {
 			t.Errorf("%+v: got %s and %q", c, got.Outcome, codes)
 		}
 	}

@@ -59,6 +59,8 @@ func differences(c *compare.Comparison, p *compare.Pair) []*compare.Change {
 				continue
 			case name == "throughput" && c.Primary != name && !throughputMatters(change):
 				continue
+			case name == "capacity" && differs(p.Change("throughput")): // both are the peak
+				continue
 			case named > 0 && strings.Contains(name, "."): // a variant of a metric that is already named
 				continue
 			}
@@ -78,18 +80,6 @@ func conclusions(c *compare.Comparison) []human.Line {
 
 // conclusion returns what a pair's runs show, and what they cannot show.
 func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
-	line := differenceLine(c, p)
-	tooFewConnections := func(n notice.Notice) bool { return n.Code == "connections_limit" && n.Severity == notice.Warning }
-	if c.Primary == "throughput" && slices.ContainsFunc(c.Notices, tooFewConnections) {
-		line.Text += " The connections limited the load, so this compares round trips, not peak throughput."
-		line.Tone = human.Fair
-	}
-	return line
-}
-
-// differenceLine returns a sentence about the metrics in which the sides of a pair
-// differ.
-func differenceLine(c *compare.Comparison, p *compare.Pair) human.Line {
 	primary := p.Primary()
 	title := metricTitle(primary.Metric)
 	switch {

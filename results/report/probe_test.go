@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/notice"
 	"slotbench/results"
 )
 
@@ -31,17 +30,6 @@ func TestAWaitForConnectionsIsNamed(t *testing.T) {
 	for _, text := range []string{latencyDoubt(rec), verdictAdvice(rec)} {
 		if !strings.Contains(text, "--connections") {
 			t.Errorf("got %q, want --connections named", text)
-		}
-	}
-}
-
-func TestAConclusionNamesTooFewConnections(t *testing.T) {
-	c := new(*comparisons()["slower"]) // other tests share the original
-	c.Notices = results.Notices{{Code: "connections_limit", Severity: notice.Warning, Text: "raise them"}}
-	for primary, want := range map[string]bool{"throughput": true, "p99": false} {
-		c.Primary = primary
-		if got := conclusion(c, &c.Against[0]).Text; strings.Contains(got, "not peak throughput") != want {
-			t.Errorf("%s: got %q", primary, got)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -39,7 +40,7 @@ func runsTable(records []*results.Record, names []string) *human.Table {
 			impactCell(rec, "lost-writes", "lost_writes", impact.LostWrites),
 			rareValue("skew_ratio", metricOf(rec, "skew"), human.Ratio),
 			human.Text("verdict", rec.Verdict.Status),
-			tables.WithNotices(tables.WithGates(human.Shown(outcome.Text), rec.Gates), rec.AllNotices()))
+			tables.WithNotices(tables.WithGates(human.Shown(outcome.Text), rec.Gates), assess.Run(rec).Notices()))
 	}
 	return t.WithoutEmpty()
 }

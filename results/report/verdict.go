@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // verdictMeanings explains each verdict. It judges the measurement, not the server.
@@ -82,7 +83,7 @@ func tone(status string) human.Tone {
 
 // listedNotices returns the notices of a run, except those that its verdict shows.
 func listedNotices(rec *results.Record) notice.List {
-	return rec.AllNotices().Where(func(n notice.Notice) bool {
+	return assess.Run(rec).Notices().Where(func(n notice.Notice) bool {
 		return n.Code != results.RunPartial.Code && n.Code != results.TargetHarmed.Code
 	})
 }

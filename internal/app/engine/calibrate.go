@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/process"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // The loads of a calibration. A calibration measures the ceiling, the highest
@@ -43,7 +43,7 @@ func Calibrate(ctx context.Context, s *Session, length time.Duration) (*results.
 	}
 	if closed.Totals.Errors > 0 {
 		return nil, fmt.Errorf("%d of %d requests failed (%s): the responder does not support the workload",
-			closed.Totals.Errors, closed.Totals.Requests, verdict.ErrorKinds(closed.Totals.ErrorKinds))
+			closed.Totals.Errors, closed.Totals.Requests, assess.ErrorKinds(closed.Totals.ErrorKinds))
 	}
 	out.CeilingPerSec = closed.Totals.OpsPerSec
 	if closed.CPUSeconds > 0 {

@@ -6,10 +6,8 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/sinks"
-	"slotbench/internal/base/notice"
 	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
-	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 
@@ -75,24 +73,4 @@ func (e *engine) fillLimit(m *measurement) {
 		ClientBusy:  anyBusy(append(m.library.busyShares(), m.Tally.BusyShare...)),
 	}, e.lighter)
 	totals.LimitedBy = e.limitUnderQuota(inMeasurement, totals.LimitedBy)
-	e.noteLimit(totals.LimitedBy, "throughput")
-}
-
-// noteLimit gives notice if the connections decided a metric. That is no surprise to a user
-// who has set them.
-func (e *engine) noteLimit(limit, metric string) {
-	if limit != results.LimitedByConnections {
-		return
-	}
-	raise := "--connections or --pipeline"
-	if e.rec.Notices.Has(connectionsRefused) {
-		raise = "--pipeline"
-	}
-	n := connectionsLimit.Newf("the throughput of the closed loop is that of %s, and the server may handle more: raise %s",
-		human.Counted(e.Connections, "connection"), raise)
-	n.Metrics = []string{metric}
-	if e.GivenConnections {
-		n.Severity = notice.Note
-	}
-	e.rec.Notify(n)
 }

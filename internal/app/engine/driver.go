@@ -13,9 +13,9 @@ import (
 	"slotbench/internal/app/engine/removal"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/streamspec"
-	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/host"
 	"slotbench/internal/load/request"
+	"slotbench/results/assess"
 	"slotbench/targets"
 )
 
@@ -210,7 +210,7 @@ func (e *engine) errorExamples(kinds map[string]int64) string {
 	}
 	var texts []string
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
-		if text, known := quotes[kind]; known && len(texts) < verdict.MaxKindsNamed {
+		if text, known := quotes[kind]; known && len(texts) < assess.MaxKindsNamed {
 			texts = append(texts, fmt.Sprintf("%q", text))
 		}
 	}

@@ -10,12 +10,12 @@ import (
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/app/engine/targetstate"
-	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/targets"
 	"slotbench/workloads"
 )
@@ -96,7 +96,7 @@ func (e *engine) sendPreload(ctx context.Context, parts streamspec.Spec, total i
 	phase, err := e.unmeasured(ctx, progress.Preloading, total, load)
 	if err == nil && ctx.Err() == nil && phase.Errors > 0 && (!e.Workload.Verbatim() || phase.Errors == phase.Requests) {
 		err = fmt.Errorf("preload: %d of %d writes failed (%s)%s",
-			phase.Errors, phase.Requests, verdict.ErrorKinds(phase.ErrorKinds), e.errorTexts(phase.ErrorKinds))
+			phase.Errors, phase.Requests, assess.ErrorKinds(phase.ErrorKinds), e.errorTexts(phase.ErrorKinds))
 	}
 	return phase, err
 }

@@ -68,6 +68,7 @@ func (e *engine) recordedConfig() results.Config {
 	c.KeyPrefix = e.keyPrefix()
 	c.Arrival = string(e.Arrival)
 	c.Threads = e.Threads
+	c.GivenConnections = e.GivenConnections
 	c.WarmupSeconds = e.Warmup.Seconds()
 	c.DrainSeconds = e.Drain.Seconds()
 	c.MigrateSlots = e.Migrate

@@ -18,11 +18,11 @@ import (
 	"slotbench/internal/app/engine/rollback"
 	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/app/engine/targetstate"
-	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/host"
 	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/targets"
 )
 
@@ -172,10 +172,9 @@ func (e *engine) finish(ctx context.Context, started time.Time, err error) {
 	e.measureOwnCost(ctx)
 	dropScripts(e.rec)
 	for i := range e.rec.Phases {
-		e.rec.Phases[i].Steadiness = verdict.Steadiness(e.rec, &e.rec.Phases[i])
+		e.rec.Phases[i].Steadiness = assess.Steadiness(e.rec, &e.rec.Phases[i])
 	}
-	e.note(verdict.NoiseNotices(e.rec))
-	e.rec.Verdict = verdict.Judge(e.rec)
+	assess.Fill(e.rec)
 }
 
 // listens reports whether the workload has receivers of messages.

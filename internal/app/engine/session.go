@@ -11,15 +11,14 @@ import (
 	"slotbench/internal/app/engine/events"
 	"slotbench/internal/app/engine/guard"
 	"slotbench/internal/app/engine/locks"
+	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/base/background"
-
-	"slotbench/internal/app/engine/machine"
-	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/workloads/replay"
@@ -169,7 +168,7 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 	t.CPUSeconds = float64(lists.Sum(tally.CPUNanos)) / 1e9
 	judged := results.Record{Config: e.rec.Config, Totals: t.Totals, Pacing: t.Pacing, Client: results.Client{BusyShare: t.BusyShare}}
 	judged.Nodes = lists.Map(t.Nodes, func(n results.NodeResult) results.Node { return results.Node{Ops: n.Ops} })
-	t.ClientBehind = verdict.ClientBehind(&judged)
+	t.ClientBehind = assess.Run(&judged).ClientBehind()
 	return t, s.ended(ctx, tally.TargetGone, tally.Aborted)
 }
 
@@ -268,7 +267,7 @@ func (s *Session) WatchTrial(ctx context.Context, interval time.Duration) (end f
 		e.fillUsage(&rec, before, machine.ReadUsage())
 		noteNoise(&rec.Environment, watch, "")
 		e.noteWaits(&rec.Environment, watch, t.tally)
-		return verdict.Disturbed(&rec)
+		return assess.Disturbed(&rec)
 	}
 }
 

@@ -88,6 +88,16 @@ func (f *Flow) Window(t request.Tally, closed bool) Window {
 	return w
 }
 
+// LongestStall returns the longest time between two instants without a successful reply, less a round trip.
+func (f *Flow) LongestStall(from, until int64) (nanos int64) {
+	for _, p := range append(f.succeeded.points(), Point{At: until}) {
+		at := min(p.At, until)
+		nanos = max(nanos, at-from-f.fastest)
+		from = at
+	}
+	return nanos
+}
+
 // idleStart returns for how long a closed loop's target was idle at the start of the
 // window, because the first requests were still on their way. A distant target with a
 // limit would otherwise lose a round trip of its throughput.

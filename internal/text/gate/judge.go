@@ -42,8 +42,9 @@ type Result struct {
 	Interval *Interval `json:"interval"` // of Value; null: it has none
 	Limit    float64   `json:"limit"`
 	Why      string    `json:"why"` // a clause for people
-	// LowerBound is true if the true value may be any amount above Value.
+	// LowerBound is true if the true value is at least Value, and UpperBound if it is at most that.
 	LowerBound bool `json:"lower_bound,omitempty"`
+	UpperBound bool `json:"upper_bound,omitempty" csv:"-"`
 	// Reason says why the gate cannot tell: not_measured, lower_bound, within_interval
 	// or in_doubt. It is empty for the other outcomes, and in older files.
 	Reason string `json:"reason,omitempty"`
@@ -71,6 +72,7 @@ type Doubt struct {
 	noPass, noFail bool
 	mayBe          []float64
 	lowerBound     bool
+	upperBound     bool
 }
 
 // Void returns the doubt about a reading that proves nothing.
@@ -88,6 +90,16 @@ func MayBe(text string, values ...float64) Doubt { return Doubt{text: text, mayB
 // AtLeast returns the doubt about a lower bound, which can only break an upper limit.
 func AtLeast(text string) Doubt {
 	return Doubt{text: text, noPass: true, mayBe: []float64{math.Inf(1)}, lowerBound: true}
+}
+
+// UpTo returns the doubt about a lower bound of a value that is at most high.
+func UpTo(text string, high float64) Doubt {
+	return Doubt{text: text, mayBe: []float64{high}, lowerBound: true}
+}
+
+// DownTo returns the doubt about an upper bound of a value that is at least low.
+func DownTo(text string, low float64) Doubt {
+	return Doubt{text: text, mayBe: []float64{low}, upperBound: true}
 }
 
 // overturns reports whether the doubt prevents the gate from passing, or else from failing.
@@ -110,6 +122,7 @@ func (g Gate) Judge(reading Reading) Result {
 	r.Why = reading.Detail
 	doubts := slices.DeleteFunc(slices.Clone(reading.Doubts), func(d Doubt) bool { return d.text == "" })
 	r.LowerBound = slices.ContainsFunc(doubts, func(d Doubt) bool { return d.lowerBound })
+	r.UpperBound = !r.LowerBound && slices.ContainsFunc(doubts, func(d Doubt) bool { return d.upperBound })
 
 	span := cmp.Or(reading.Interval, &Interval{*reading.Value, *reading.Value})
 	passes := g.Keeps(span.Low)

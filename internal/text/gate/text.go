@@ -37,6 +37,8 @@ func (r Result) text() string {
 		value := r.format(*r.Value)
 		if r.LowerBound {
 			value = "≥" + value
+		} else if r.UpperBound {
+			value = "≤" + value
 		}
 		text += fmt.Sprintf(": %s %s (", r.Metric, value)
 		if r.Interval != nil && r.Outcome == CannotTell {

@@ -8,7 +8,6 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
-	"slotbench/targets/nodes"
 )
 
 // The limits for detecting outages from the run's own requests. If the cause is
@@ -86,15 +85,10 @@ func (r *Runner) watchClients(ctx context.Context) {
 	}
 }
 
-// nodeReplaced records the outage of a primary that has died, and whose replica took over
-// too soon for the requests to show it. Writes may be lost all the same.
-func (r *Runner) nodeReplaced(ctx context.Context, node int, after time.Time) {
-	asking, cancel := context.WithTimeout(ctx, askAwayLimit)
-	defer cancel()
-	if r.nodes.HasBeenDown(node) {
-		return
-	}
-	if _, err := r.target.Cluster.Command(asking, node, "PING"); err != nil && !nodes.IsErrorReply(err) {
+// nodeReplaced records a failover that no event has caused, and that was too quick for the
+// requests to show it. Writes may be lost all the same.
+func (r *Runner) nodeReplaced(node int, after time.Time) {
+	if _, own := r.disturbed.Load(node); !own && !r.nodes.HasBeenDown(node) {
 		r.nodes.nodeAway(node, after, false)
 	}
 }

@@ -7,7 +7,7 @@ var (
 	unplannedFailover   = notice.Define("unplanned_failover", notice.Warning)
 	nodeOutage          = notice.Define("node_outage", notice.Warning)
 	pauseProbeProblem   = notice.Define("pause_probe_problem", notice.Warning, "pause")
-	pauseProbeKeysLeft  = notice.Define("pause_probe_keys_left", notice.Warning, "pause")
+	pauseProbeKeysLeft  = notice.Define("pause_probe_keys_left", notice.Warning)
 	migrationNotReached = notice.Define("migration_not_reached", notice.Warning, "migration", "pause")
 	migrationObserved   = notice.Define("migration_observed", notice.Warning)
 	migrationPartlySeen = notice.Define("migration_partly_seen", notice.Warning, "migration")

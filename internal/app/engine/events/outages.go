@@ -114,7 +114,9 @@ func (n *Nodes) OutageWarnings(measured, end time.Time) (warnings notice.List) {
 		}
 		when := phase + " the measurement"
 		what := "the process of node " + n.target.Topology.Nodes[outage.node].Addr() + " ended " + when
-		if !outage.processEnded {
+		if !outage.processEnded && outage.survey.successor != "" {
+			what = "node " + n.target.Topology.Nodes[outage.node].Addr() + " failed over " + when
+		} else if !outage.processEnded {
 			what = "requests to the slots of node " + n.target.Topology.Nodes[outage.node].Addr() + " failed " + when
 		}
 		if !outage.survey.nameChanged.IsZero() { // this outage may have been noticed only at its end

@@ -10,11 +10,11 @@ import (
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/outage"
 	"slotbench/internal/app/engine/targetstate"
-	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/targets"
 )
 
@@ -90,7 +90,7 @@ func TestOutageIsAnEvent(t *testing.T) {
 	if got := rec.Notices.Of(nodeOutage); len(got) != 2 || got[0].Subject != "during" || got[1].Subject != "after" || !strings.Contains(got[0].Text, "3 s") {
 		t.Errorf("%+v, want an outage of 3 s in the measurement, and one after it", rec.Notices)
 	}
-	if v := verdict.Judge(rec); v.Status != results.Errors || !slices.ContainsFunc(v.Reasons, func(text string) bool {
+	if v := assess.Run(rec).Verdict; v.Status != results.Errors || !slices.ContainsFunc(v.Reasons, func(text string) bool {
 		return strings.Contains(text, "300 of ") && strings.Contains(text, "although no event stopped it")
 	}) {
 		t.Errorf("%+v", v)

@@ -32,9 +32,23 @@ func (f *filler) fillOutages(driverFailed bool) {
 			if !outage.survey.nameChanged.IsZero() {
 				outage.detail = "its name got the address of the promoted replica"
 			}
-			f.addEvent(outage, f.newEvent(outage))
+			f.addEvent(outage, asFailover(f.newEvent(outage)))
 		}
 	}
+}
+
+// asFailover makes an outage that ended with a successor count like one of the run's own events.
+func asFailover(event results.Event) results.Event {
+	if event.Successor == "" {
+		return event
+	}
+	event.Name = "observed failover"
+	event.Observed = true
+	event.ToBeExpected = true
+	if event.FirstFailed == nil && event.Outage.NameChanged == nil {
+		event.Detail = "a replica took its place"
+	}
+	return event
 }
 
 // fillOutage records a node's outage as clients saw it, and as the other

@@ -88,6 +88,8 @@ type Runner struct {
 	expected atomic.Int32 // number of current events and outages that make requests fail
 	shutAt   atomic.Int64 // when the clients had recovered from the latest of these
 	observe  func(*step)  // called for each node that goes down
+
+	disturbed sync.Map // the nodes that events have interrupted
 }
 
 // NewRunner prepares the events of a measurement, and their pause probes. The caller
@@ -139,7 +141,7 @@ func (r *Runner) Start(ctx context.Context, begun time.Time) {
 		r.watching.Go(func() { r.watchClients(ctx) })
 	}
 	if r.others != nil {
-		r.others.Replaced = func(node int, after time.Time) { r.nodeReplaced(ctx, node, after) }
+		r.others.Replaced = r.nodeReplaced
 		r.watching.Go(func() { r.others.Run(ctx, r.loadOver) })
 	}
 	var inTurn []*step
@@ -251,6 +253,9 @@ func (r *Runner) poll(ctx context.Context, interval time.Duration, done func() b
 // carryOut carries out a step, and opens a window for it in the recorder.
 func (r *Runner) carryOut(ctx context.Context, s *step) {
 	r.nodes.findNodes(s)
+	if s.Kind.Has(timeline.Interrupts) {
+		r.disturbed.Store(s.node, true)
+	}
 	s.begun = time.Now()
 	s.openAt, s.haveClock = r.clock.At(s.begun)
 	if s.haveClock {

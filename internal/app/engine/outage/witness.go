@@ -27,6 +27,7 @@ import (
 
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
+	"slotbench/results/assess"
 )
 
 // The limits of a Witness. A disruption is a period in which requests to a part
@@ -41,7 +42,7 @@ const (
 	// shortestWait is the shortest gap between successful requests that
 	// counts as a disruption even if no request failed. Requests that were
 	// sent during the gap had to wait.
-	shortestWait = 50 * time.Millisecond
+	shortestWait = assess.ShortestOutage
 	// maxDisruptions is the largest number of disruptions that a worker
 	// keeps for each part. Beyond that, a longer disruption replaces the
 	// shortest one.

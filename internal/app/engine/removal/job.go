@@ -9,10 +9,10 @@ import (
 
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/targetstate"
-	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/await"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/walk"
+	"slotbench/results/assess"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/workloads"
@@ -86,9 +86,9 @@ func (j *Job) remove(ctx context.Context, r *Removal, last *time.Time) error {
 			r.command = Delete // the user may not be allowed to use UNLINK, or the server may not know it
 			continue
 		case r.denied.Load():
-			return fmt.Errorf("the server refuses to delete them (%s)%s", verdict.ErrorKinds(r.kinds), j.ErrorTexts(r.kinds))
+			return fmt.Errorf("the server refuses to delete them (%s)%s", assess.ErrorKinds(r.kinds), j.ErrorTexts(r.kinds))
 		case time.Since(*last) > retryTimeout(r.kinds):
-			return fmt.Errorf("no node has accepted a deletion for %s (%s)", retryTimeout(r.kinds), verdict.ErrorKinds(r.kinds))
+			return fmt.Errorf("no node has accepted a deletion for %s (%s)", retryTimeout(r.kinds), assess.ErrorKinds(r.kinds))
 		}
 		_ = await.Pause(ctx, removalPause)
 		if r.kinds["READONLY"] > 0 {

@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"slotbench/internal/app/engine/runconfig"
-	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/tables"
 )
 
@@ -109,7 +109,7 @@ func (s *Record) errorsText() string {
 		return ""
 	}
 	text := fmt.Sprintf("%s of %s failed (%.2g %%; %s)",
-		human.Count(failed), human.Counted(requests, "request"), 100*float64(failed)/float64(requests), verdict.ErrorKinds(kinds))
+		human.Count(failed), human.Counted(requests, "request"), 100*float64(failed)/float64(requests), assess.ErrorKinds(kinds))
 	if quotes != "" {
 		text += ": " + quotes
 	}

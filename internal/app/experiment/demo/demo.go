@@ -12,9 +12,9 @@ import (
 
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/streamspec"
-	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/background"
 	"slotbench/internal/load/request"
+	"slotbench/results/assess"
 	"slotbench/targets"
 	"slotbench/targets/wire"
 	"slotbench/workloads"
@@ -82,7 +82,7 @@ func Run(ctx context.Context, cluster targets.Cluster, ready func(Keyspace) erro
 		return err
 	}
 	if writes, failed := filled.Sums(); failed > 0 {
-		return fmt.Errorf("fill the practice cluster: %d of %d writes failed (%s)", failed, writes, verdict.ErrorKinds(filled.ErrorKinds()))
+		return fmt.Errorf("fill the practice cluster: %d of %d writes failed (%s)", failed, writes, assess.ErrorKinds(filled.ErrorKinds()))
 	}
 	if err := ready(Keyspace{Keys: workload.Keys(), Problems: problems}); err != nil {
 		return err

@@ -64,7 +64,7 @@ func (s *Series) whyNotAllNight(g compare.Gate) string {
 // fails reports whether a batch broke a gate, or had errors or a backlog, when it was the newest.
 func (s *Series) fails(batch int, g compare.Gate) bool {
 	end := s.Batches[batch].Last + 1
-	then := Series{Runs: s.Runs[:end], Batches: s.Batches[:batch+1], records: s.records[:end]}
+	then := Series{Runs: s.Runs[:end], Batches: s.Batches[:batch+1], records: s.records[:end], assessed: s.assessed[:end], errorGates: s.errorGates}
 	return then.whyNoPass(g.Metric) != "" || then.judge(g).Outcome == compare.Broken
 }
 

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
@@ -47,17 +48,15 @@ func (h *History) judge(gates []compare.Gate) {
 	}
 }
 
-// whyNoPass names a run of the newest batch in which the target failed or fell behind,
+// whyNoPass names a run of the newest batch in which the target may be worse than it looked,
 // or returns "". Leaving such a run out would let the target pass on its better runs.
 func (s *Series) whyNoPass(m *compare.Metric) string {
 	for i := s.newestBatch().First; i < len(s.Runs); i++ {
-		rec := s.records[i]
-		switch d := m.Doubt(rec); {
-		case rec.Partial != "":
-		case d.Cause == compare.ByErrors, d.Cause == compare.ByBacklog:
-			return s.Runs[i].Path + ": " + d.Text
-		case m.IsLowerBound(rec):
-			return s.Runs[i].Path + ": " + whyLowerBound
+		f := s.assessed[i].Figure(m.Name)
+		for _, c := range f.Caveats {
+			if s.records[i].Partial == "" && c.IsOwn() && !c.Minor && f.MayBeWorse(c) {
+				return s.Runs[i].Path + ": " + c.Text
+			}
 		}
 	}
 	return ""
@@ -74,7 +73,7 @@ func (s *Series) judge(g compare.Gate) compare.GateResult {
 // that decide it must break it. For a share, a count or a worst case, one is enough.
 func (s *Series) judgeValue(g compare.Gate) compare.GateResult {
 	all := lists.Map(s.records[s.newestBatch().First:], func(rec *results.Record) compare.GateResult {
-		return compare.JudgeRun([]compare.Gate{g}, rec)[0]
+		return compare.JudgeRun(append([]compare.Gate{g}, s.errorGates...), rec)[0]
 	})
 	decided := slices.DeleteFunc(slices.Clone(all), func(r compare.GateResult) bool { return r.Outcome == compare.CannotTell })
 	if len(decided) == 0 {
@@ -117,7 +116,7 @@ func worseSign(g compare.Gate) float64 {
 func (s *Series) judgeChange(g compare.Gate) compare.GateResult {
 	plain := gate.Gate{Text: g.Text, Metric: g.Metric.Name, Less: g.Less, Strict: g.Strict, Relative: true, Limit: g.Limit}
 	mh := s.metricHistory(g.Metric)
-	value, doubt := s.newestValue(g, mh)
+	value, delayed := s.newestValue(g, mh)
 	if math.IsNaN(value) {
 		return plain.Judge(gate.Missing(cmp.Or(mh.whyNoMedian(s.newestBatch()), "the newest run did not measure it")))
 	}
@@ -140,8 +139,8 @@ func (s *Series) judgeChange(g compare.Gate) compare.GateResult {
 	if worse <= breaking {
 		reading.Add(gate.NoFail(scatter + ", so this may be chance"))
 	}
-	if doubt.Cause != "" && worse-math.Log(doubt.Factor) <= breaking {
-		reading.Add(gate.NoFail(doubt.Text + ", which may explain the change"))
+	if delayed.Known && worse-math.Log(delayed.Leeway()) <= breaking {
+		reading.Add(gate.NoFail(delayed.Why + ", which may explain the change"))
 	}
 	r := plain.Judge(reading)
 	r.Interval = &compare.Interval{Low: ratio/expected.Spread - 1, High: ratio*expected.Spread - 1}
@@ -168,22 +167,20 @@ func (s *Series) whyWorseRuns(mh MetricHistory, sign, baseline, limit, chance fl
 	}
 }
 
-// newestValue returns the value of the newest batch, or NaN. If noise or the load
-// generator delayed all of its runs, it returns the best of them and its doubt: the
-// target was no worse than that.
-func (s *Series) newestValue(g compare.Gate, mh MetricHistory) (value float64, doubt compare.Doubt) {
+// newestValue returns the value of the newest batch, or NaN. If all of its runs are left out, it
+// returns the best figure that the target has at least reached.
+func (s *Series) newestValue(g compare.Gate, mh MetricHistory) (value float64, best assess.Figure) {
 	value = mh.median(s.newestBatch())
 	if !math.IsNaN(value) || g.Less == mh.Higher {
-		return value, doubt
+		return value, best
 	}
-	for i := s.newestBatch().First; i < len(s.Runs); i++ {
-		d := g.Metric.Doubt(s.records[i])
-		delayed := s.records[i].Partial == "" && (d.Cause == compare.ByNoise || d.Cause == compare.ByLoadgen)
-		if v := mh.Values[i]; delayed && v != nil && (math.IsNaN(value) || (*v < value) == g.Less) {
-			value, doubt = *v, d
+	for _, a := range s.assessed[s.newestBatch().First:] {
+		f := a.Figure(g.Metric.Name).Only(func(c assess.Caveat) bool { return !c.Minor })
+		if f.Doubt() != nil && !slices.ContainsFunc(f.Caveats, f.MayBeWorse) && (!best.Known || (f.Value < value) == g.Less) {
+			value, best = f.Value, f
 		}
 	}
-	return value, doubt
+	return value, best
 }
 
 // baselineBatches returns the batches that the newest one is compared with. If there are

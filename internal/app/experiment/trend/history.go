@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
@@ -51,7 +52,9 @@ type Series struct {
 	Batches  []Batch    `json:"batches"`  // the oldest first
 	Outliers []Outliers `json:"outliers"` // those that recur
 
-	records []*results.Record // of Runs
+	records    []*results.Record // of Runs
+	assessed   assess.Runs
+	errorGates []compare.Gate // decide about failed requests
 }
 
 // Run is a run of a series.
@@ -100,6 +103,7 @@ func Analyse(stored Stored, o Options) *History {
 	for i := range h.Series {
 		series := &h.Series[i]
 		series.Current = !series.stoppedAt(newest)
+		series.assessUnder(o.Gates)
 		series.follow(o.metrics(series.records))
 	}
 	h.judge(o.Gates)

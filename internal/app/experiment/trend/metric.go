@@ -1,12 +1,13 @@
 package trend
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
 	"slotbench/internal/app/experiment/trend/changes"
 	"slotbench/internal/base/lists"
-	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
@@ -30,11 +31,12 @@ type MetricHistory struct {
 // metricHistory returns the values of a metric, without baselines.
 func (s *Series) metricHistory(m *compare.Metric) MetricHistory {
 	mh := MetricHistory{Metric: m.Name, Unit: m.Unit, Higher: m.Higher, Baselines: make([]*float64, len(s.Runs))}
-	usualNoise := s.usualNoise()
+	figures := lists.Map(s.assessed, func(a *assess.Assessment) assess.Figure { return a.Figure(m.Name) })
+	usual := s.usualNoise(figures)
 	lackedConnections := s.lackedConnections()
-	for _, rec := range s.records {
-		mh.Values = append(mh.Values, optional(m.Value(rec)))
-		mh.LeftOut = append(mh.LeftOut, whyLeftOut(m, rec, usualNoise))
+	for i, rec := range s.records {
+		mh.Values = append(mh.Values, optional(figures[i].Value, figures[i].Known))
+		mh.LeftOut = append(mh.LeftOut, whyLeftOut(figures[i], usual))
 		if lackedConnections(rec) {
 			mh.LeftOut[len(mh.LeftOut)-1] = whyFewConnections
 		}
@@ -42,32 +44,35 @@ func (s *Series) metricHistory(m *compare.Metric) MetricHistory {
 	return mh
 }
 
-const whyLowerBound = "the value is only a lower bound"
-
-// whyLeftOut says why a metric's value in a run does not describe the target, or returns "".
-// A VALID run keeps its values despite noise up to usualNoise.
-func whyLeftOut(m *compare.Metric, rec *results.Record, usualNoise float64) string {
-	doubt := m.Doubt(rec)
-	usual := doubt.Cause == compare.ByNoise && rec.Verdict.Status == results.Valid && rec.TakenShare() < usualNoise
-	switch {
-	case rec.Partial != "":
-		return "the run is partial"
-	case doubt.Cause != "" && !usual:
-		return doubt.Text
-	case m.IsLowerBound(rec):
-		return whyLowerBound
+// assessUnder assesses the runs. Failed requests spoil no figure if they are within the user's gates.
+func (s *Series) assessUnder(gates []compare.Gate) {
+	s.errorGates = slices.DeleteFunc(slices.Clone(gates), func(g compare.Gate) bool { return g.Metric.Name != "errors" || !g.Less })
+	s.assessed = assess.All(s.records)
+	for i, rec := range s.records {
+		if len(s.errorGates) > 0 && compare.Worst(compare.JudgeRun(s.errorGates, rec)) == compare.Held {
+			s.assessed[i] = s.assessed[i].WithoutRequestErrors()
+		}
 	}
-	return ""
 }
 
-// usualNoise returns the Record.TakenShare up to which noise belongs to a machine that is
-// never quiet. Such noise is part of the baseline and of the normal range, and explains
-// no change. It returns 0 unless enough batches are about as quiet as the quietest run.
-func (s *Series) usualNoise() float64 {
+func isNoise(c assess.Caveat) bool { return c.Cause == assess.ByNoise }
+
+// whyLeftOut says why a figure does not describe the target, or returns "".
+func whyLeftOut(f assess.Figure, usualNoise float64) string {
+	if f.Only(isNoise).Leeway() < usualNoise {
+		f = f.Only(func(c assess.Caveat) bool { return !isNoise(c) })
+	}
+	return cmp.Or(f.Doubt(), &assess.Caveat{}).Text
+}
+
+// usualNoise returns the leeway up to which noise belongs to a machine that is never quiet. Such
+// noise is part of the baseline and of the normal range, and explains no change. It returns 0
+// unless enough batches are about as quiet as the quietest run.
+func (s *Series) usualNoise(figures []assess.Figure) float64 {
 	const tolerance = 1.5
-	shares := lists.Map(s.records, (*results.Record).TakenShare)
-	usual := tolerance * slices.Min(shares)
-	quiet := slices.DeleteFunc(slices.Clone(s.Batches), func(b Batch) bool { return slices.Min(shares[b.First:b.Last+1]) >= usual })
+	noise := lists.Map(figures, func(f assess.Figure) float64 { return f.Only(isNoise).Leeway() })
+	usual := math.Pow(slices.Min(noise), tolerance)
+	quiet := slices.DeleteFunc(slices.Clone(s.Batches), func(b Batch) bool { return slices.Min(noise[b.First:b.Last+1]) >= usual })
 	if len(quiet) < changes.MinHistory {
 		return 0
 	}

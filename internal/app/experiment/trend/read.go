@@ -16,6 +16,7 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
@@ -55,6 +56,9 @@ func Read(ctx context.Context, words []string, progress func(share float64)) (St
 				return context.Cause(ctx)
 			}
 			records[i], failures[i] = results.ReadBrief(path)
+			if failures[i] == nil && assess.NeedsWhole(records[i]) {
+				records[i], failures[i] = results.ReadRun(path)
+			}
 			lock.Lock()
 			defer lock.Unlock()
 			done++

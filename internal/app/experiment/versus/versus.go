@@ -161,6 +161,6 @@ func (s *series) keep(side int, name string, record *results.Record) error {
 	if record.Partial != "" || (failed && !compare.AcceptsErrors(s.Gates, record)) {
 		s.partial++
 	}
-	s.hopeless = s.hopeless || record.Partial != "" || (failed && !record.RareErrors())
+	s.hopeless = s.hopeless || record.Partial != "" || (failed && !record.RareErrors() && !compare.AcceptsErrors(s.Gates, record))
 	return s.order.write(s.runner.Folder)
 }

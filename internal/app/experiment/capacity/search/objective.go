@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/app/engine/verdict"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // Objective is an upper limit for one metric of the response time.
@@ -120,10 +120,10 @@ func (p *Plan) judge(r *results.Result) (why string, byErrors bool) {
 	case t.Requests == 0:
 		return "no request ended", false
 	case float64(failed) > allowed:
-		return fmt.Sprintf("%d of %d requests failed (%s)", t.Errors, t.Requests, verdict.ErrorKinds(t.ErrorKinds)), true
+		return fmt.Sprintf("%d of %d requests failed (%s)", t.Errors, t.Requests, assess.ErrorKinds(t.ErrorKinds)), true
 	case r.Pacing != nil && r.Pacing.Sent < r.Pacing.Offered:
 		return fmt.Sprintf("%d of %d scheduled requests were sent", r.Pacing.Sent, r.Pacing.Offered), false
-	case verdict.QueueGrows(r.Intervals):
+	case assess.FellBehind(&results.Record{Totals: r.Totals, Pacing: r.Pacing, Intervals: r.Intervals}):
 		return "the server did not keep up", false
 	}
 	for _, o := range p.Objectives {

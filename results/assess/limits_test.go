@@ -1,4 +1,4 @@
-package verdict
+package assess
 
 import (
 	"testing"
@@ -29,8 +29,8 @@ func TestJudgePools(t *testing.T) {
 		rec.Totals.Service = results.Latency{Count: 1e4, Mean: 1e3 * c.serviceMillis, P99: 1e3 * c.serviceMillis}
 		rec.Totals.Response.P99 = 1e3 * c.p99Millis
 		rec.Pacing = &results.Pacing{OfferedPerSec: c.perSec, Wait: results.Latency{P99: 1e3 * (c.p99Millis - c.serviceMillis)}}
-		if ClientBehind(rec) != c.bound || (Judge(rec).Status == results.ClientBound) != c.bound {
-			t.Errorf("%s: %v, want client-bound: %v", name, judgePools(rec), c.bound)
+		if Run(rec).ClientBehind() != c.bound || (Run(rec).Verdict.Status == results.ClientBound) != c.bound {
+			t.Errorf("%s: %v, want client-bound: %v", name, judgeConnections(rec), c.bound)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package verdict
+package assess
 
 import (
 	"strings"
@@ -50,7 +50,7 @@ func TestJudgeOutages(t *testing.T) {
 	} {
 		rec := test.rec()
 		test.change(rec)
-		got := Judge(rec)
+		got := Run(rec).Verdict
 		if got.Status != test.status || (len(got.Reasons) == 0) != (test.reason == "") || len(got.Reasons) > 0 && !strings.Contains(got.Reasons[0], test.reason) {
 			t.Errorf("%s: %+v, want %s, %q", name, got, test.status, test.reason)
 		}

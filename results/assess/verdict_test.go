@@ -1,4 +1,4 @@
-package verdict
+package assess
 
 import (
 	"strings"
@@ -90,7 +90,7 @@ func TestNoClaim(t *testing.T) {
 	} {
 		rec := goodRecord()
 		test.change(rec)
-		if got := Judge(rec).NoClaim; got != test.want {
+		if got := Run(rec).Verdict.NoClaim; got != test.want {
 			t.Errorf("%s: %q, want %q", name, got, test.want)
 		}
 	}
@@ -293,7 +293,7 @@ var judgedLoads = map[string]judgeCase{
 	"cut off by a signal":    {goodRecord, func(r *results.Record) { r.Pacing.Offered, r.Pacing.Sent, r.Partial = 50_000, 50_000, "interrupted" }, results.Valid, ""},
 	"ended by request count": {goodRecord, func(r *results.Record) { r.Pacing.Offered, r.Pacing.Sent, r.Config.Requests = 50_000, 50_000, 50_000 }, results.Valid, ""},
 	"did not keep up":        {goodRecord, func(r *results.Record) { r.Totals.OpsPerSec = 9000 }, results.ShortOffered, "did not keep up"},
-	"kept up within scatter": {goodRecord, func(r *results.Record) { r.Totals.OpsPerSec = 9400 }, results.Valid, ""},
+	"kept up within scatter": {goodRecord, func(r *results.Record) { r.Totals.OpsPerSec = 9600 }, results.Valid, ""},
 }
 
 // judgedDrifts holds records whose results changed during the run.
@@ -324,7 +324,7 @@ func TestJudge(t *testing.T) {
 		for name, test := range cases {
 			rec := test.rec()
 			test.change(rec)
-			got := Judge(rec)
+			got := Run(rec).Verdict
 			if got.Status != test.status {
 				t.Errorf("%s: %+v, want %s", name, got, test.status)
 				continue
@@ -341,7 +341,7 @@ func TestJudgeListsEveryReason(t *testing.T) {
 	setIntervals(rec, 0, 20, 3000)
 	rec.Pacing.Error.P99, rec.Pacing.Sent, rec.Totals.Errors = 9000, 10, 7
 	rec.Totals.ErrorKinds = map[string]int64{"a": 1, "b": 2, "c": 1, "d": 1, "e": 1, "f": 1}
-	got := Judge(rec).Reasons
+	got := Run(rec).Verdict.Reasons
 	for i, want := range []string{"(b 2, a 1, c 1, d 1, …)", "late", "were sent", "drifted"} {
 		if i >= len(got) || !strings.Contains(got[i], want) {
 			t.Fatalf("reasons %q, want %q at index %d", got, want, i)

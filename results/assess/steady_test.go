@@ -1,4 +1,4 @@
-package verdict
+package assess
 
 import (
 	"math"
@@ -89,7 +89,7 @@ func TestJudgeSlowingServer(t *testing.T) {
 		for i := range rec.Phases {
 			rec.Phases[i].Steadiness = Steadiness(rec, &rec.Phases[i])
 		}
-		got := Judge(rec)
+		got := Run(rec).Verdict
 		want := results.Valid
 		if test.reason != "" {
 			want = results.Unsteady
@@ -113,11 +113,11 @@ func TestJudgePhasesThatWereNotReached(t *testing.T) {
 		{Name: "peak", Kind: "ramp", TargetPerSec: 9000, Totals: results.Totals{Requests: 45_000, OpsPerSec: 7000, Seconds: 5}},
 	}
 	rec.Totals.OpsPerSec = 4000 // the total is too low, but each phase is compared with its own rate
-	if got := Judge(rec); got.Status != results.ShortOffered || len(got.Reasons) != 1 || !strings.Contains(got.Reasons[0], `phase "peak": throughput was 7000`) {
+	if got := Run(rec).Verdict; got.Status != results.ShortOffered || len(got.Reasons) != 1 || !strings.Contains(got.Reasons[0], `phase "peak": throughput was 7000`) {
 		t.Errorf("got %+v, want %s because of the peak phase only", got, results.ShortOffered)
 	}
 	rec.Phases[1].Totals.OpsPerSec = 8990
-	if got := Judge(rec); got.Status != results.Valid {
+	if got := Run(rec).Verdict; got.Status != results.Valid {
 		t.Errorf("with both rates reached: got %+v, want %s", got, results.Valid)
 	}
 }

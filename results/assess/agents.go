@@ -1,4 +1,4 @@
-package verdict
+package assess
 
 import (
 	"fmt"
@@ -10,14 +10,15 @@ import (
 
 // judgeAgents reports the agents that sent their part of the load late, or
 // from a disturbed machine.
-func judgeAgents(rec *results.Record) []reason {
-	var reasons []reason
+func judgeAgents(rec *results.Record) []finding {
+	var reasons []finding
 	limit := results.LagLimitMicros(rec.Totals.Response.P99)
 	for _, a := range rec.Agents {
 		busiest := largest(a.Load.BusyShare)
 		switch {
 		case a.Lost != "":
-			reasons = append(reasons, reason{results.ShortOffered, fmt.Sprintf("%s: its share of the load and its results are missing", a.Lost)})
+			reasons = append(reasons, reason("agent_lost", results.ShortOffered, "%s: its share of the load and its results are missing", a.Lost).
+				with(ByErrors, partOfLoad))
 		case a.Load.LagP99US > limit && mostlyService(&rec.Totals) && busiest <= results.MaxBusyShare:
 			advice := ""
 			if a.Load.Disturber() != "" {
@@ -25,16 +26,17 @@ func judgeAgents(rec *results.Record) []reason {
 			}
 			reasons = append(reasons, lateButServed(rec, "agent "+a.Name+" "+lateText(a.Load.LagP99US, limit), advice))
 		case a.Load.LagP99US > limit:
-			reasons = append(reasons, reason{results.ClientBound, fmt.Sprintf(
+			reasons = append(reasons, delay(rec, "sent_late", results.ClientBound,
 				"agent %s %s; %s",
-				a.Name, lateText(a.Load.LagP99US, limit), agentAdvice(&a.Load))})
+				a.Name, lateText(a.Load.LagP99US, limit), agentAdvice(&a.Load)))
 		case busiest > results.MaxBusyShare:
-			reasons = append(reasons, reason{results.ClientBound, fmt.Sprintf(
+			reasons = append(reasons, delay(rec, "client_busy", results.ClientBound,
 				"a worker of agent %s was busy %.0f %% of the time, more than %.0f %%: add --threads where CPUs are free, or share the load among more agents",
-				a.Name, 100*busiest, 100*results.MaxBusyShare)})
+				a.Name, 100*busiest, 100*results.MaxBusyShare))
 		case a.MostlyDisturbed(rec.Totals.Seconds):
-			reasons = append(reasons, reason{results.Unsteady, fmt.Sprintf(
-				"the results include noise from the machine of agent %s, because %s", a.Name, agentAdvice(&a.Load))})
+			reasons = append(reasons, reason("agent_noisy", results.Unsteady,
+				"the results include noise from the machine of agent %s, because %s", a.Name, agentAdvice(&a.Load)).
+				with(ByNoise, lateSending(rec)))
 		}
 	}
 	return reasons
@@ -74,4 +76,12 @@ func bottleneck(rec *results.Record) string {
 // missing.
 func anyAgentLost(rec *results.Record) bool {
 	return slices.ContainsFunc(rec.Agents, func(a results.Agent) bool { return a.Lost != "" })
+}
+
+// partOfLoad is the effect of a load of which a part is missing.
+func partOfLoad(m *Metric, value float64) Range {
+	if m.queues || m.isMeasuredRate() {
+		return atLeast(m, value)
+	}
+	return exactly(value)
 }

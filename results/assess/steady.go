@@ -1,4 +1,4 @@
-package verdict
+package assess
 
 import (
 	"fmt"
@@ -6,23 +6,25 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/load/request"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/workloads"
 )
 
-// The limits within which results count as steady. The limits for the
-// throughput are in verdict.go.
+// The limits within which results count as steady.
 const (
-	trendDeviations   = 3.3 // a trend is significant above this number of standard deviations; chance alone exceeds it once in 1,000 cases
-	p50DriftLimit     = 1.5 // ratio of the trend line's values at the end and at the start
+	driftLimit        = 0.10 // largest relative change of the throughput from the first to the last third
+	minDriftIntervals = 9    // with fewer intervals, there is no test for a drift
+	trendDeviations   = 3.3  // a trend is significant above this number of standard deviations; chance alone exceeds it once in 1,000 cases
+	p50DriftLimit     = 1.5  // ratio of the trend line's values at the end and at the start
 	p99DriftLimit     = 2.0
 	latencyDriftFloor = 100 // µs; smaller changes do not matter
 	roundingShare     = 1e-9
 	maxCorrelation    = 0.9 // trendOf assumes at most this correlation of neighbouring values
 )
+
+// steadyPhase is the results.MeasuredPhase.Kind of a constant rate.
+const steadyPhase = "steady"
 
 // stretch is a part of the measurement in which the offered load is constant.
 type stretch struct {
@@ -40,7 +42,7 @@ func steadyStretches(rec *results.Record) []stretch {
 	}
 	var all []stretch
 	for _, p := range rec.Phases {
-		if p.Kind == workloads.PhaseSteady {
+		if p.Kind == steadyPhase {
 			all = append(all, stretch{p.Name, p.StartSeconds, p.EndSeconds})
 		}
 	}
@@ -88,7 +90,7 @@ func comparableIntervals(rec *results.Record, s stretch) []results.Interval {
 // Steadiness returns how steady a phase of a run was, or nil if it is not meant to be
 // steady.
 func Steadiness(rec *results.Record, p *results.MeasuredPhase) *results.Steadiness {
-	if p.Kind != workloads.PhaseSteady {
+	if p.Kind != steadyPhase {
 		return nil
 	}
 	return steadiness(comparableIntervals(rec, stretch{p.Name, p.StartSeconds, p.EndSeconds}))
@@ -118,9 +120,9 @@ func steadiness(quiet []results.Interval) *results.Steadiness {
 
 // judgeDrift reports a throughput or latency that drifted although the load was
 // constant.
-func judgeDrift(rec *results.Record) []reason {
-	var reasons []reason
-	fellBehind := len(judgeOffered(rec))+len(judgePhases(rec)) > 0
+func judgeDrift(rec *results.Record) []finding {
+	var reasons []finding
+	fellBehind := FellBehind(rec)
 	for _, s := range splitAtFailovers(steadyStretches(rec), rec.Events) {
 		quiet := comparableIntervals(rec, s)
 		found := steadiness(quiet)
@@ -137,27 +139,9 @@ func judgeDrift(rec *results.Record) []reason {
 		}
 		for _, drift := range []string{throughputDrift(quiet), slower} {
 			if drift != "" {
-				reasons = append(reasons, reason{results.Unsteady, fmt.Sprintf(
-					"%s %s: warm up longer (--warmup) or look for other load on the machine", drift, where)})
+				reasons = append(reasons, reason("drift", results.Unsteady,
+					"%s %s: warm up longer (--warmup) or look for other load on the machine", drift, where))
 			}
-		}
-	}
-	return reasons
-}
-
-// judgePhases reports phases in which the target did not keep up with the load.
-func judgePhases(rec *results.Record) []reason {
-	var reasons []reason
-	for _, p := range rec.Phases {
-		if p.Totals.Seconds <= 0 || rec.Partial != "" {
-			continue
-		}
-		scatter := scatterDeviations * math.Sqrt(float64(p.Totals.Requests)) / p.Totals.Window()
-		unsent := p.Totals.ErrorKinds[request.Unsent.String()]
-		if p.Totals.OpsPerSec < KeptUpShare*p.TargetPerSec-scatter || unsent > 0 {
-			reasons = append(reasons, reason{results.ShortOffered, fmt.Sprintf(
-				"phase %q: throughput was %.0f ops/s at a target rate of %.0f ops/s, and %d requests were never sent: the server did not keep up",
-				p.Name, p.Totals.OpsPerSec, p.TargetPerSec, unsent)})
 		}
 	}
 	return reasons

@@ -1,4 +1,4 @@
-package verdict
+package assess
 
 import (
 	"strings"
@@ -44,7 +44,7 @@ func TestTheSlowestAgentIsNamed(t *testing.T) {
 		{rec(900, 0.95, ""), results.ClientBound, "b", "agent c"},
 		{rec(150, 0.5, "agent c was ended"), results.ShortOffered, "", "agent c was ended: its share"},
 	} {
-		got := Judge(test.rec)
+		got := Run(test.rec).Verdict
 		if got.Status == results.Unsteady && got.Cause == "" {
 			t.Errorf("%+v does not name the source of the noise", got)
 		}

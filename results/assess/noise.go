@@ -1,47 +1,67 @@
-package verdict
+package assess
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 
 // judgeNoise reports a machine that was disturbed most of the time. If the
 // disturbances also delayed the load generator, other rules report that.
-func judgeNoise(rec *results.Record) []reason {
+func judgeNoise(rec *results.Record) []finding {
 	if !rec.MostlyDisturbed() || len(judgeLag(rec))+len(judgeStarved(rec)) > 0 {
 		return nil
 	}
-	return []reason{{results.Unsteady, "the results include noise from this machine, because " + disturbedAdvice(rec)}}
+	return []finding{reason("machine_noisy", results.Unsteady, "the results include noise from this machine, because %s", disturbedAdvice(rec))}
 }
 
 var noiseRange = notice.Define("noise_range", notice.Note)
 
-// NoiseNotices states the range of the target's own value for each main metric that noise
-// may have changed by more than results.NoiseTolerance.
-func NoiseNotices(rec *results.Record) notice.List {
+// judgeNoiseRange gives each timed metric the range in which it would lie without noise. A note
+// states the ranges of the main ones, if they are wider than results.NoiseTolerance.
+func judgeNoiseRange(rec *results.Record) []finding {
+	source := rec.Disturber()
+	f := finding{Notice: noiseRange.New("this machine had noise from " + cmp.Or(source, "an unknown source")), cause: ByNoise, leaves: noisy(rec)}
+	f.Severity = unlisted
+	f.minor = source == ""
 	var metrics, ranges []string
-	add := func(metric string, low, high float64, format func(float64) string) {
-		if high > results.NoiseTolerance*low {
-			metrics = append(metrics, metric)
-			ranges = append(ranges, fmt.Sprintf("%s %s … %s", metric, format(low), format(high)))
+	for _, name := range []string{"throughput", "p50", "p99"} {
+		m := Named(name).sourceIn(rec)
+		value, known := m.value(rec)
+		if r := f.leaves(m, value); known && r.High > results.NoiseTolerance*r.Low {
+			metrics = append(metrics, name)
+			ranges = append(ranges, fmt.Sprintf("%s %s … %s", name, gate.Format(r.Low, m.Unit), gate.Format(r.High, m.Unit)))
 		}
 	}
-	if rec.Pacing == nil {
-		add("throughput", rec.Totals.OpsPerSec, rec.MostRate(rec.Totals.OpsPerSec), human.Rate)
+	if metrics == nil || source == "" {
+		return []finding{f}
 	}
-	l := rec.Totals.Response
-	add("p50", rec.LeastLatency(l, func(l results.Latency) float64 { return l.P50 }), l.P50, human.Micros)
-	add("p99", rec.LeastLatency(l, func(l results.Latency) float64 { return l.P99 }), l.P99, human.Micros)
-	if len(metrics) == 0 || rec.Disturber() == "" {
-		return nil
+	note := noiseRange.Newf("without noise from %s, the results lie in these ranges: %s", source, strings.Join(ranges, ", "))
+	note.Metrics = metrics
+	return []finding{f, {Notice: note}}
+}
+
+// noisy picks the range that the record gives for each kind of metric.
+func noisy(rec *results.Record) effect {
+	return func(m *Metric, value float64) Range {
+		micros := value * map[gate.Unit]float64{gate.Micros: 1, gate.Millis: 1e3, gate.Seconds: 1e6}[m.Unit]
+		switch {
+		case value == 0 || !m.isDelayable(rec):
+			return exactly(value)
+		case m.Unit == gate.PerSecond:
+			return between(value, rec.MostRate(value))
+		case m.latency != nil:
+			return between(rec.LeastLatency(m.latency(rec), m.quantile.of), value)
+		case m.isOutage(rec):
+			return m.betterBy(micros/rec.LeastOutage(micros), value)
+		}
+		return m.betterBy(micros/rec.LeastTime(micros), value)
 	}
-	n := noiseRange.Newf("without noise from %s, the results lie in these ranges: %s", rec.Disturber(), strings.Join(ranges, ", "))
-	n.Metrics = metrics
-	return notice.List{n}
 }
 
 // Disturbed says why the results of a load without jitter probes are partly those of

@@ -1,0 +1,147 @@
+// Package assess says what the results of a run are worth. It is the only place that
+// does: reports, comparisons, sweeps, trends, gates and exit codes read an Assessment.
+//
+//	record ─rules─▶ findings ─┬─ the gravest status ──────────▶ verdict
+//	                          └─ the range that each leaves ──▶ figures
+//
+// A finding is a notice with its consequences, so no condition can reach the verdict and
+// miss a gate. The package reads only the record, and no text in it.
+package assess
+
+import (
+	"cmp"
+	"slices"
+
+	"slotbench/internal/base/notice"
+	"slotbench/results"
+)
+
+// finding is a notice with what follows from it.
+type finding struct {
+	notice.Notice
+	status string // the verdict that it demands; "": it is no reason of the verdict
+	cause  string // as in Caveat
+	leaves effect // nil: all figures stand
+	minor  bool   // as in Caveat, however wide the range
+}
+
+// reason returns a reason of the verdict.
+func reason(code notice.Code, status, format string, args ...any) finding {
+	return finding{Notice: notice.Define(code, notice.Warning).Newf(format, args...), status: status, minor: status == results.Valid}
+}
+
+// with returns the finding with its effect on the figures.
+func (f finding) with(cause string, leaves effect) finding {
+	f.cause = cause
+	f.leaves = leaves
+	return f
+}
+
+type rule func(*results.Record) []finding
+
+// rules holds the rules that bear on figures. Among equally grave findings, the first is quoted.
+var rules = []rule{
+	judgeHarm, judgePorts, judgeErrors, judgeEvents, judgeOutages, judgeIntegrity, judgeCounters, judgeLeftChanged, judgeExtent,
+	judgeConnections, judgeNoiseRange, judgeAgents, judgeLibrary, judgeLag, judgeBusy, judgeStarved, judgeNoise, judgeCalibration,
+	judgePace, judgeLimits, judgeClosedStalls, judgeProbeStall, judgeLastReplies, judgeBounds, judgeResolution, judgeWarnings,
+}
+
+// Assessment is what a run has shown.
+type Assessment struct {
+	// Verdict is the stored one, if the record has any.
+	Verdict results.Verdict
+
+	rec      *results.Record
+	findings []finding // the gravest first
+}
+
+// Run assesses a run. The record must not change while the result is in use.
+func Run(rec *results.Record) *Assessment {
+	a := &Assessment{rec: rec, Verdict: rec.Verdict}
+	a.apply(rules...)
+	if rec.Verdict.Status == "" {
+		a.apply(judgeDrift, judgeSwing) // slow, and needed only for the verdict
+		a.Verdict = a.verdict()
+		return a
+	}
+	if a.Verdict.Status != results.Errors { // a run that has succeeded never fails in a later release
+		a.findings = slices.DeleteFunc(a.findings, func(f finding) bool { return f.status == results.Errors })
+	}
+	if !a.demands(a.Verdict.Status) {
+		a.apply(judgeStored)
+	}
+	return a
+}
+
+func (a *Assessment) apply(rules ...rule) {
+	for _, judge := range rules {
+		a.findings = append(a.findings, judge(a.rec)...)
+	}
+	slices.SortStableFunc(a.findings, func(x, y finding) int { return cmp.Compare(gravity(y.status), gravity(x.status)) })
+}
+
+func (a *Assessment) has(is func(finding) bool) bool { return slices.ContainsFunc(a.findings, is) }
+
+func (a *Assessment) demands(status string) bool {
+	return a.has(func(f finding) bool { return f.status == status })
+}
+
+// Notices returns what qualifies the results, beside the reasons of the verdict.
+func (a *Assessment) Notices() notice.List { return append(a.rec.AllNotices(), a.newNotices()...) }
+
+// newNotices returns the notices that the record lacks. Each names the metrics whose range it widens.
+func (a *Assessment) newNotices() (found notice.List) {
+	stored := a.rec.AllNotices()
+	for _, f := range a.findings {
+		if f.status != "" || f.Severity == unlisted || slices.ContainsFunc(stored, f.Same) || slices.ContainsFunc(found, f.Same) {
+			continue
+		}
+		if f.Metrics == nil {
+			f.Metrics = a.widenedBy(f)
+		}
+		found.Add(f.Notice)
+	}
+	return found
+}
+
+// unlisted is the severity of a finding that appears only with the figures that it qualifies.
+const unlisted notice.Severity = ""
+
+// headline holds the metrics whose figures a record stores.
+var headline = []string{
+	"throughput", "capacity", "achieved-rate", "p50", "p99", "p99.9", "max", "cpu", "hits",
+	"migration", "pause", "during.p99", "downtime", "lost-writes", "skew",
+}
+
+// Fill stores the assessment of a record in it, for readers of its JSON.
+func Fill(rec *results.Record) {
+	a := Run(rec)
+	rec.Figures = nil
+	for _, name := range headline {
+		if f := a.Figure(name); f.Known {
+			rec.Figures = append(rec.Figures, f.stored())
+		}
+	}
+	rec.Impact = a.Impact()
+	rec.Notify(a.newNotices()...)
+	rec.Verdict = a.Verdict
+}
+
+// Impact returns the figures of a run's events. A lower bound of 0 says nothing, and is left out.
+func (a *Assessment) Impact() *results.Impact {
+	value := func(name string) *float64 {
+		if f := a.Figure(name); f.Known && (f.Value > 0 || f.Kind != AtLeast) {
+			return &f.Value
+		}
+		return nil
+	}
+	return &results.Impact{
+		MigrationSeconds: value("migration"), PauseMillis: value("pause"),
+		DowntimeSeconds: value("downtime"), LostWrites: value("lost-writes"),
+	}
+}
+
+// NeedsWhole reports whether a record from results.ReadBrief lacks what decides its assessment.
+func NeedsWhole(brief *results.Record) bool {
+	return mayHaveStalled(brief) || slices.ContainsFunc(openLoops(brief), openLoop.overran)
+}

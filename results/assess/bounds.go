@@ -1,0 +1,169 @@
+package assess
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+)
+
+// This file finds the values of which a run has seen only a part.
+
+var (
+	tailIsLowerBound = notice.Define("tail_is_lower_bound", notice.Warning)
+	outageUnfinished = notice.Define("outage_unfinished", notice.Warning)
+	writesUnchecked  = notice.Define("writes_unchecked", notice.Warning)
+	partlySeen       = notice.Define("partly_seen", unlisted)
+)
+
+func judgeBounds(rec *results.Record) (found []finding) {
+	bound := func(kind notice.Kind, why, metric string) {
+		if _, known := Named(metric).value(rec); why == "" || (!known && kind.Severity == unlisted) {
+			return
+		}
+		n := kind.Newf("%s is only a lower bound, since %s", metric, why)
+		found = append(found, finding{Notice: n, cause: ByErrors, leaves: atLeast.on(metric)})
+	}
+	if rec.Totals.Response.LowerBounds > 0 {
+		n := tailIsLowerBound.New("the highest percentiles are lower bounds, since some requests got no reply")
+		found = append(found, finding{Notice: n, cause: ByErrors, leaves: unanswered(rec)})
+	}
+	bound(outageUnfinished, whyLongerOutage(rec), "downtime")
+	bound(partlySeen, whyEventMissing(rec), "downtime")
+	bound(writesUnchecked, whyMoreLost(rec), "lost-writes")
+	bound(partlySeen, whyUnfinished(rec), "lost-writes")
+	bound(partlySeen, whyPartlySeen(rec), "migration")
+	bound(partlySeen, whyLongerPause(rec), "pause")
+	bound(partlySeen, whyMoreUndelivered(rec), "lost")
+	bound(partlySeen, whyMoreDuplicated(rec), "duplicated-keys")
+	for _, m := range Metrics {
+		if m.during {
+			bound(partlySeen, whySlowerDuring(rec, m), m.Name)
+		}
+	}
+	return found
+}
+
+// unanswered is the effect of requests without a reply. Noise explains none of them, so
+// they also count for the latencies without noise.
+func unanswered(rec *results.Record) effect {
+	return func(m *Metric, value float64) Range {
+		among := func(l results.Latency) bool {
+			return l.LowerBounds.Include(m.quantile.of(l)) || (m.quantile.share == 0 && l.LowerBounds > 0)
+		}
+		if m.latency != nil && (among(m.latency(rec)) || (m.withoutNoise() && among(rec.Totals.Response))) {
+			return atLeast(m, value)
+		}
+		return exactly(value)
+	}
+}
+
+// whySlowerDuring says why a response time during events may be higher, or returns "". An event
+// that is too short for the percentile counts only if its slowest request may be worse.
+func whySlowerDuring(r *results.Record, m *Metric) string {
+	value, _ := m.value(r)
+	for _, e := range r.Events {
+		switch w, own := e.During, percentileIn(e.During, m.quantile.name); {
+		case w == nil || w.MaxUS == nil:
+		case w.LowerBounds.Include(*cmp.Or(own, w.MaxUS)):
+			return "it falls among requests that got no reply"
+		case own == nil && *w.MaxUS > value:
+			return "an event had too few requests for a " + m.quantile.name
+		}
+	}
+	return whyPartlySeen(r)
+}
+
+// whyMoreUndelivered says why more messages may be lost than the run has counted, or returns "".
+func whyMoreUndelivered(r *results.Record) string {
+	for _, d := range r.Deliveries {
+		if d.Untold > 0 {
+			return human.Count(d.Untold) + " messages were not tracked"
+		}
+	}
+	return ""
+}
+
+// whyMoreLost says why more writes may be lost than the run has counted, or returns "".
+func whyMoreLost(r *results.Record) string {
+	if r.Integrity != nil && r.Integrity.Unchecked > 0 {
+		return human.Count(r.Integrity.Unchecked) + " keys or writes could not be checked"
+	}
+	for _, e := range r.Events {
+		if e.Outage != nil && e.Outage.LostWrites == nil {
+			return "the keys of " + e.Target + " could not be read back"
+		}
+	}
+	return ""
+}
+
+// whyEventMissing names an event that did not happen as planned, or returns "".
+func whyEventMissing(r *results.Record) string {
+	for _, e := range r.Events {
+		if e.Outcome == results.EventNotReached || e.Outcome == results.EventFailed {
+			return fmt.Sprintf("the outcome of the event %q is: %s", cmp.Or(e.Text, e.Name), e.Outcome)
+		}
+	}
+	return ""
+}
+
+// whyPartlySeen says why a run has not seen all of its events, or returns "".
+func whyPartlySeen(r *results.Record) string {
+	for _, m := range r.Migrations {
+		if why := m.Observed.WhyLonger(); why != "" {
+			return why
+		}
+	}
+	return whyEventMissing(r)
+}
+
+// whyUnfinished is whyPartlySeen for metrics that need only the handovers of all slots.
+func whyUnfinished(r *results.Record) string {
+	if anyObserved(r, func(m results.Migration) bool { return m.Observed.Unfinished }) {
+		return "slots were still moving when the load ended"
+	}
+	return whyEventMissing(r)
+}
+
+// anyObserved reports whether one of the migrations that others made has a property.
+func anyObserved(r *results.Record, has func(results.Migration) bool) bool {
+	return slices.ContainsFunc(r.Migrations, func(m results.Migration) bool { return m.Observed != nil && has(m) })
+}
+
+// whyMoreDuplicated says why more keys may be on two nodes than the run has counted, or returns "".
+func whyMoreDuplicated(r *results.Record) string {
+	if anyObserved(r, func(m results.Migration) bool { return !m.Observed.DuplicatesChecked }) {
+		return "the old owners were not searched for keys"
+	}
+	return whyEventMissing(r)
+}
+
+// whyLongerOutage says why slots may have been away for longer than the run saw, or returns "".
+func whyLongerOutage(r *results.Record) string {
+	for _, e := range r.Events {
+		if e.Outage != nil && (e.Outage.Unfinished || downtimeOf(e) == nil) {
+			return "the load ended before the slots of " + e.Target + " were served again"
+		}
+	}
+	return ""
+}
+
+// coarsePauseMillis is the time between two requests from which a pause that matters may lie
+// between them. Client timeouts begin at about that.
+const coarsePauseMillis = 100
+
+// whyLongerPause says why a slot may have paused for longer than the run saw, or returns "".
+func whyLongerPause(r *results.Record) string {
+	switch {
+	case len(r.Migrations) == 0:
+		return cmp.Or(whyLongerOutage(r), whyEventMissing(r))
+	case slices.ContainsFunc(r.Migrations, func(m results.Migration) bool { return m.Slots > 0 && m.PauseMillis == nil }):
+		return "not every migration was probed"
+	case anyObserved(r, func(m results.Migration) bool { return m.PauseResolution > coarsePauseMillis }):
+		return "too few requests went to the moving slots to show a pause: raise --rate"
+	}
+	return whyUnfinished(r)
+}

@@ -1,0 +1,192 @@
+package assess
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"slotbench/internal/base/notice"
+	"slotbench/internal/load/request"
+	"slotbench/internal/text/gate"
+	"slotbench/results"
+)
+
+// MaxKindsNamed is the number of kinds of errors that a message names.
+const MaxKindsNamed = 4
+
+const (
+	claimErrorShare = 0.01 // if a larger share of requests fails, the throughput is not quoted
+	minRateRequests = 100  // nor is it with fewer requests, or a shorter run
+	minRateSeconds  = 0.1
+)
+
+// requestErrors holds the findings that say no more than that requests failed.
+var requestErrors = []notice.Code{"requests_failed", "outage_errors", "many_errors"}
+
+// failure returns a reason of the verdict ERRORS. Only the figures of the damage itself stand.
+func failure(rec *results.Record, code notice.Code, format string, args ...any) finding {
+	f := reason(code, results.Errors, format, args...)
+	if rec.RareErrors() {
+		return f
+	}
+	return f.with(ByErrors, func(m *Metric, value float64) Range {
+		if m.CountsHarm() || m.isOutage(rec) || m.Unit == gate.Share {
+			return exactly(value)
+		}
+		return anything
+	})
+}
+
+// Failure returns what failed in the run, with the servers' own words, or "".
+func (a *Assessment) Failure() string {
+	if !a.demands(results.Errors) {
+		return ""
+	}
+	return strings.TrimSuffix(a.findings[0].Text+": "+a.rec.ErrorReplies(), ": ")
+}
+
+// WithoutRequestErrors returns the assessment for a user whose own gate decides about failed
+// requests. Lost keys and other failures remain.
+func (a *Assessment) WithoutRequestErrors() *Assessment {
+	rest := *a
+	rest.findings = slices.DeleteFunc(slices.Clone(a.findings), func(f finding) bool { return slices.Contains(requestErrors, f.Code) })
+	return &rest
+}
+
+// judgeHarm reports damage to other users' data. This rule comes first, because
+// such damage matters more than any result.
+func judgeHarm(rec *results.Record) []finding {
+	var reasons []finding
+	for _, harm := range rec.Harm {
+		reasons = append(reasons, failure(rec, "target_harmed", "%s", harm))
+	}
+	return reasons
+}
+
+func judgeErrors(rec *results.Record) []finding {
+	var reasons []finding
+	if rec.Totals.Requests == 0 {
+		reasons = append(reasons, failure(rec, "nothing_measured", "nothing was measured: no request ended in the measurement"))
+	}
+	// Requests that were due but never sent do not count as errors here;
+	// judgePace reports them.
+	unsent, expected := backlog(rec.Totals), expectedErrors(rec)
+	if unsent == 0 && rec.Totals.Late > 0 && FellBehind(rec) { // the last of a growing backlog were sent, but too late for a reply
+		unsent = rec.Totals.ErrorKinds[request.CutOff.String()]
+	}
+	if unexpected := rec.Totals.Errors - expected; unexpected > unsent {
+		beside := ""
+		if expected > 0 {
+			beside = fmt.Sprintf(", %d of them not explained by an event", unexpected)
+		}
+		reasons = append(reasons, failure(rec, "requests_failed", "%d of %d requests failed (%s)%s",
+			rec.Totals.Errors, rec.Totals.Requests, ErrorKinds(rec.Totals.ErrorKinds), beside))
+	}
+	if rec.Preload != nil && rec.Preload.Errors > 0 {
+		reasons = append(reasons, failure(rec, "preload_failed",
+			"%d of %d preloaded keys failed (%s)", rec.Preload.Errors, rec.Preload.Requests, ErrorKinds(rec.Preload.ErrorKinds)))
+	}
+	for _, m := range rec.Migrations {
+		switch {
+		case m.Error == "":
+		case rec.Partial != "" && strings.Contains(m.Error, context.Canceled.Error()):
+			reasons = append(reasons, reason("migration_cut", results.Valid, "migration: %d of %d slots had moved when the run ended", m.Slots, m.Asked))
+		default:
+			reasons = append(reasons, failure(rec, "migration_failed", "migration: %d of %d slots moved: %s", m.Slots, m.Asked, m.Error))
+		}
+	}
+	return reasons
+}
+
+// backlog returns how many requests were still waiting at the end of the load.
+// These are the requests that were never sent. If there are any, those in
+// flight at that time count too.
+func backlog(t results.Totals) int64 {
+	unsent := t.ErrorKinds[request.Unsent.String()]
+	if unsent > 0 {
+		unsent += t.ErrorKinds[request.CutOff.String()]
+	}
+	return unsent
+}
+
+// ErrorKinds lists the most frequent kinds of errors, in descending order of
+// frequency.
+func ErrorKinds(kinds map[string]int64) string {
+	names := slices.SortedFunc(maps.Keys(kinds), func(a, b string) int {
+		return cmp.Or(cmp.Compare(kinds[b], kinds[a]), strings.Compare(a, b))
+	})
+	rest := ""
+	if len(names) > MaxKindsNamed {
+		names, rest = names[:MaxKindsNamed], ", …"
+	}
+	for i, name := range names {
+		names[i] = fmt.Sprintf("%s %d", name, kinds[name])
+	}
+	return strings.Join(names, ", ") + rest
+}
+
+func judgeIntegrity(rec *results.Record) []finding {
+	if rec.Integrity == nil {
+		return nil
+	}
+	var reasons []finding
+	if n := rec.Integrity.LostToEvents; n > 0 {
+		reasons = append(reasons, reason("lost_to_event", results.Valid, "%d keys lost an acknowledged write to an event: their node was killed, failed over or cut off", n))
+	}
+	if n := rec.Integrity.Lost - rec.Integrity.LostToEvents; n > 0 {
+		reasons = append(reasons, failure(rec, "writes_lost", "%d keys lost an acknowledged write", n))
+	}
+	if n := rec.Integrity.Doubled; n > 0 {
+		reasons = append(reasons, failure(rec, "keys_duplicated", "%d keys are on two primaries", n))
+	}
+	return reasons
+}
+
+// judgeCounters reports keys that vanished according to the servers' counters.
+// Other disputes leave the status alone. Too few commands are no proof of an
+// error, since INFO behind a proxy may be that of one server.
+func judgeCounters(rec *results.Record) []finding {
+	if text := rec.Counters.Dispute(results.FigureKeys); text != "" {
+		return []finding{reason("keys_vanished", results.Unsteady, "%s", text)}
+	}
+	return nil
+}
+
+// judgeExtent reports a run that has measured too little, or something other than its target.
+func judgeExtent(rec *results.Record) (found []finding) {
+	add := func(code notice.Code, cause string, leaves effect, format string, args ...any) {
+		found = append(found, finding{Notice: notice.Define(code, unlisted).Newf(format, args...), cause: cause, leaves: leaves})
+	}
+	t := &rec.Totals
+	noRate := hides.on("throughput", "achieved-rate", "capacity", "cpu")
+	if rec.Partial != "" {
+		add(results.RunPartial.Code, ByMethod, voids, "the run is partial: %s", rec.Partial)
+	}
+	if rec.Turns != nil && rec.Turns.TooShort != "" {
+		add("slices_too_short", ByTurns, func(m *Metric, value float64) Range {
+			if m.CountsHarm() {
+				return exactly(value)
+			}
+			return anything
+		}, "%s", rec.Turns.TooShort)
+	}
+	if rec.Preload != nil && rec.Preload.Errors > 0 {
+		add("preload_failed", ByErrors, noRate, "the preload failed")
+	}
+	if text := rec.Counters.Dispute(results.FigureRequests); text != "" {
+		add("requests_disputed", ByErrors, noRate, "%s", text)
+	}
+	if float64(t.Errors-max(backlog(*t), expectedErrors(rec))) > claimErrorShare*float64(t.Requests) {
+		add("many_errors", ByErrors, noRate, "%.1f %% of the requests failed (%s)", 100*float64(t.Errors)/float64(t.Requests), ErrorKinds(t.ErrorKinds))
+	}
+	if t.Requests < minRateRequests || (0 < t.Seconds && t.Seconds < minRateSeconds) {
+		scatter := 1 + 2/math.Sqrt(float64(min(t.Requests, minRateRequests)))
+		rough := effect(func(_ *Metric, value float64) Range { return Range{value / scatter, value * scatter, Unknown} })
+		add("few_requests", ByWorkload, rough.on(measuredRates...), "%d requests in %.3g s are too few to state a rate", t.Requests, t.Seconds)
+	}
+	return found
+}

@@ -1,0 +1,106 @@
+package assess
+
+import (
+	"fmt"
+
+	"slotbench/internal/load/timeline"
+	"slotbench/results"
+)
+
+// errorsOf returns how many requests failed during an event. If the client has
+// a backlog, an outage also hits requests that were due before its window.
+func errorsOf(e results.Event) (failed int64) {
+	if e.During != nil {
+		failed = e.During.Errors
+	}
+	if e.Outage != nil {
+		failed = max(failed, e.Outage.Requests)
+	}
+	return failed
+}
+
+// failedText says how many requests failed during an event, and of how many if
+// that is known.
+func failedText(e results.Event) string {
+	if failed := errorsOf(e); e.During == nil || failed > e.During.Errors {
+		return fmt.Sprintf("%d requests failed", failed)
+	}
+	return fmt.Sprintf("%d of %d requests failed", e.During.Errors, e.During.Requests)
+}
+
+// expectedErrors returns how many requests failed during events that are
+// expected to cause failures.
+func expectedErrors(rec *results.Record) int64 {
+	var expected int64
+	for _, e := range rec.Events {
+		if e.ToBeExpected {
+			expected += errorsOf(e)
+		}
+	}
+	return min(expected, rec.Totals.Errors)
+}
+
+// isUnexplained reports whether a node was away although the run did nothing to it, and saw no failover.
+func isUnexplained(e results.Event) bool { return e.Kind == string(timeline.Outage) && !e.ToBeExpected }
+
+// explainedErrors returns the number of errors that judgeEvents explains. It
+// adds up expectedErrors and the errors of outages without an event.
+func explainedErrors(rec *results.Record) int64 {
+	explained := expectedErrors(rec)
+	for _, e := range rec.Events {
+		if isUnexplained(e) {
+			explained += errorsOf(e)
+		}
+	}
+	return min(explained, rec.Totals.Errors)
+}
+
+// judgeEvents reports events that failed. It also reports errors that events or
+// outages explain.
+func judgeEvents(rec *results.Record) []finding {
+	var reasons []finding
+	for _, e := range rec.Events {
+		isMigration := timeline.Kind(e.Kind).Has(timeline.MovesSlots)
+		switch {
+		case e.Outcome == results.EventFailed && !isMigration: // failed migrations are reported elsewhere
+			reasons = append(reasons, failure(rec, "event_failed", "%s %s failed: %s", e.Name, e.Target, e.Error))
+		case isUnexplained(e) && errorsOf(e) > 0:
+			reasons = append(reasons, failure(rec, "outage_errors", "%s while %s was down, from %.3g s on, although no event stopped it",
+				failedText(e), e.Target, e.AtSeconds))
+		case e.ToBeExpected && errorsOf(e) > 0:
+			reasons = append(reasons, reason("event_errors", results.Valid, "%s during an event: %s, %s, from %.3g s on",
+				failedText(e), e.Name, e.Target, e.AtSeconds))
+		}
+	}
+	return reasons
+}
+
+// judgeOutages reports outages in which no request failed. judgeEvents reports
+// all other outages.
+func judgeOutages(rec *results.Record) []finding {
+	var reasons []finding
+	for _, e := range rec.Events {
+		asked := e.Kind != string(timeline.Outage)
+		if e.Outage == nil || errorsOf(e) > 0 || asked && e.Unavailable == nil {
+			continue
+		}
+		text := fmt.Sprintf("%s, %s, from %.3g s on", e.Name, e.Target, e.AtSeconds)
+		if e.Unavailable != nil {
+			text += fmt.Sprintf(": slots were unavailable for %.3g s", *e.Unavailable)
+		}
+		if !asked {
+			text += ", although no event caused it"
+		}
+		reasons = append(reasons, reason("outage", results.Valid, "%s", text))
+	}
+	return reasons
+}
+
+// judgeLeftChanged reports changes on the target that the run could not undo.
+func judgeLeftChanged(rec *results.Record) []finding {
+	var reasons []finding
+	for _, left := range rec.LeftChanged {
+		reasons = append(reasons, reason("left_changed", results.Valid, "the target is not as it was found: %s", left))
+	}
+	return reasons
+}

@@ -1,0 +1,163 @@
+package assess
+
+import (
+	"cmp"
+	"slices"
+
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+)
+
+// This file says what a throughput is: the target's own, that of loadgen or its connections, or a choice.
+
+// The values of LimitedBy, beside those of a closed loop.
+const limitedByRate = "rate"
+
+var (
+	connectionsLimit    = notice.Define("connections_limit", notice.Warning)
+	connectionsMayLimit = notice.Define("connections_may_limit", notice.Warning)
+	clientLimit         = notice.Define("client_limit", unlisted)
+	connectionsWait     = notice.Define("connections_wait", notice.Warning)
+	slowLastRequests    = notice.Define("slow_last_requests", notice.Warning)
+)
+
+// RateIsChosen reports whether loadgen chose the rate of a run. Its throughput is then its peak.
+func RateIsChosen(rec *results.Record) bool {
+	return rec.Pacing != nil && (rec.Config.RateChosen || rec.Probe != nil)
+}
+
+// chosenRate returns the caveat of a rate that loadgen chose, unless the target did not reach it.
+func chosenRate(rec *results.Record, m *Metric, value float64) (c Caveat, applies bool) {
+	if !m.isMeasuredRate() || !RateIsChosen(rec) || FellBehind(rec) {
+		return c, false
+	}
+	c = Caveat{Range: Range{value, value, Chosen}, Code: "rate_chosen", Cause: ByMethod, Text: "loadgen chose this rate", Minor: true}
+	if m.Name == "throughput" {
+		c.High = unbounded
+		c.Text += ", and the run did not measure its peak"
+		c.Minor = false
+	}
+	return c, true
+}
+
+// givenConnections reports whether the user set the connections. Older records tell by a note.
+func givenConnections(rec *results.Record) bool {
+	return rec.Config.GivenConnections || slices.ContainsFunc(rec.Notices.Of(connectionsLimit), func(n notice.Notice) bool { return !n.Serious() })
+}
+
+// LimitedBy returns what limited the throughput: one of the values of results.Totals.LimitedBy,
+// "rate" for a target rate that was reached, or "" if the record does not tell.
+func (a *Assessment) LimitedBy() string {
+	switch rec := a.rec; {
+	case rec.Pacing == nil:
+		return rec.Totals.LimitedBy
+	case rec.Probe != nil:
+		return probeLimit(rec.Probe)
+	case !a.MissedRate():
+		return limitedByRate
+	case rec.LimitedByConnections():
+		return results.LimitedByConnections
+	case a.demands(results.ClientBound):
+		return results.LimitedByClient
+	}
+	return results.LimitedByServer
+}
+
+func probeLimit(probe *results.Phase) string {
+	if probe.BusyShare > results.MaxBusyShare {
+		return cmp.Or(probe.LimitedBy, results.LimitedByClient)
+	}
+	return probe.LimitedBy
+}
+
+// judgeLimits reports closed loops that did not saturate their target.
+func judgeLimits(rec *results.Record) []finding {
+	found := judgeLimit(rec, rec.Totals.LimitedBy, idleFactor(rec), measuredRates...)
+	if rec.Probe != nil {
+		found = append(found, judgeLimit(rec, probeLimit(rec.Probe), unbounded, "capacity")...)
+	}
+	return found
+}
+
+// judgeLimit judges one closed loop. Its servers could have done up to idle times as much.
+func judgeLimit(rec *results.Record, limit string, idle float64, metrics ...string) []finding {
+	connections := human.Counted(rec.Config.Connections, "connection")
+	raise := "--connections or --pipeline"
+	if rec.Notices.Has(notice.Kind{Code: connectionsRefused}) {
+		raise = "--pipeline"
+	}
+	var f finding
+	switch {
+	case limit == results.LimitedByClient:
+		f.Notice = clientLimit.New("loadgen had no CPU time left, so the server may handle more")
+		more := effect(func(_ *Metric, value float64) Range { return Range{value, max(1, value) * idle, AtLeast} })
+		return []finding{f.with(ByLoadgen, more.on(metrics...))}
+	case limit == results.LimitedByConnections:
+		f.Notice = connectionsLimit.Newf("the throughput of the closed loop is that of %s, and the server may handle more: raise %s", connections, raise)
+	case limit == results.LimitedByEither && !givenConnections(rec):
+		f.Notice = connectionsMayLimit.Newf("%s may not have saturated the server: raise %s", connections, raise)
+	default:
+		return nil
+	}
+	if givenConnections(rec) { // the result holds for that number
+		f.Severity = notice.Note
+		f.Metrics = metrics[:1]
+		return []finding{f}
+	}
+	return []finding{f.with(ByConnections, atLeast.on(metrics...))}
+}
+
+// judgeConnections reports requests of an open loop that waited for a connection, and not for the target.
+func judgeConnections(rec *results.Record) []finding {
+	waited := func(m *Metric, value float64) Range {
+		switch {
+		case m.queues && m.quantile != nil:
+			return between(min(value, m.quantile.of(rec.Totals.Service)), value)
+		case m.queues:
+			return worsens(m, value)
+		case m.isMeasuredRate() && FellBehind(rec):
+			return Range{value, max(value, rec.Pacing.OfferedPerSec), AtLeast}
+		}
+		return exactly(value)
+	}
+	switch {
+	case rec.WaitedWithIdleConnections():
+		owner := "thread"
+		if len(rec.Agents) >= len(rec.Client.BusyShare) {
+			owner = "agent"
+		}
+		return []finding{reason("connections_divided", results.ClientBound,
+			"requests waited %s (p99) for a connection of their own %s, while others of the %d were idle: raise --connections, or lower --%ss",
+			human.Micros(rec.Pacing.Wait.P99), owner, rec.Config.Connections, owner).with(ByLoadgen, waited)}
+	case !rec.LimitedByConnections():
+		return nil
+	}
+	f := finding{Notice: connectionsWait.Newf("requests waited for loadgen's %s, not for the target: raise --connections",
+		human.Counted(rec.Config.Connections, "connection"))}
+	if givenConnections(rec) {
+		f.Severity = notice.Note
+		return []finding{f}
+	}
+	return []finding{f.with(ByConnections, waited)}
+}
+
+// warnedOverrun is the factor by which the last requests must lengthen a load for a warning.
+// Clients always finish a little apart; beyond it, the throughput leaves out most of the run.
+const warnedOverrun = 2
+
+// judgeLastReplies reports a throughput that leaves out the slowest clients of a closed loop.
+func judgeLastReplies(rec *results.Record) []finding {
+	t := &rec.Totals
+	perSec, differs := rec.RateToLastReply()
+	if !differs {
+		return nil
+	}
+	f := finding{Notice: slowLastRequests.Newf("the throughput leaves out the last %d replies, which took another %.3g s; with them it is %.1f ops/s",
+		t.Late, t.Seconds-t.Window(), perSec)}
+	if t.Seconds <= warnedOverrun*t.Window() {
+		f.Severity = unlisted
+	}
+	lower := effect(func(_ *Metric, value float64) Range { return between(min(value, perSec), value) })
+	return []finding{f.with(ByWorkload, lower.on(measuredRates...))}
+}

@@ -1,0 +1,142 @@
+package assess
+
+import (
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
+	"slotbench/results"
+)
+
+// This file reads the metrics of migrations, outages and other harm from a record.
+
+// harm counts what went wrong among the things that were checked.
+type harm struct{ count, among int64 }
+
+func (h harm) in(unit gate.Unit) float64 {
+	if unit == gate.Share {
+		return float64(h.count) / float64(max(1, h.among))
+	}
+	return float64(h.count)
+}
+
+// HarmIn returns the errors or losses of several runs together, as a count or a share.
+func (m *Metric) HarmIn(unit gate.Unit, runs ...*results.Record) float64 {
+	var sum harm
+	for _, rec := range runs {
+		h := m.harm(rec)
+		sum.count += h.count
+		sum.among += h.among
+	}
+	return sum.in(unit)
+}
+
+// counting completes a metric that counts harm. It has no value if nothing was checked.
+func counting(read func(*results.Record) harm, m Metric) *Metric {
+	m.Hidden = true
+	m.harm = read
+	m.value = func(r *results.Record) (float64, bool) {
+		h := read(r)
+		return h.in(m.Unit), h.count+h.among > 0
+	}
+	return &m
+}
+
+func failures(r *results.Record) harm { return harm{r.Totals.Errors, r.Totals.Requests} }
+
+// undelivered counts the expected deliveries that never happened, if all groups of receivers know them.
+func undelivered(r *results.Record) (h harm) {
+	for _, d := range r.Deliveries {
+		if d.Lost == nil {
+			return harm{}
+		}
+		h.count += *d.Lost
+		h.among += d.Expected
+	}
+	return h
+}
+
+// lostWrites counts the keys that lost an acknowledged write, or the writes that a node
+// acknowledged while it was cut off and replaced, if those are more. Later writes hide
+// these from the read-back.
+func lostWrites(r *results.Record) (h harm) {
+	for _, e := range r.Events {
+		if e.Outage != nil && e.Outage.SplitWrites != nil && e.Successor != "" {
+			h.count += *e.Outage.SplitWrites
+		}
+	}
+	if r.Integrity != nil {
+		h = harm{max(h.count, r.Integrity.Lost), r.Integrity.Keys}
+	}
+	return h
+}
+
+func duplicatedKeys(r *results.Record) harm {
+	if r.Integrity == nil || len(r.Migrations) == 0 {
+		return harm{}
+	}
+	return harm{r.Integrity.Doubled, int64(r.Integrity.Slots)}
+}
+
+// largestOf returns the largest value that any item has.
+func largestOf[T any](items []T, value func(T) *float64) (most float64, ok bool) {
+	for _, item := range items {
+		if v := value(item); v != nil {
+			most = max(most, *v)
+			ok = true
+		}
+	}
+	return most, ok
+}
+
+func downtime(r *results.Record) (seconds float64, ok bool) { return largestOf(r.Events, downtimeOf) }
+
+// isOutage reports whether the metric is a time for which a node was away.
+func (m *Metric) isOutage(r *results.Record) bool {
+	return m.Name == "downtime" || (m.Name == "pause" && len(r.Migrations) == 0)
+}
+
+// downtimeOf returns nil unless an event took a node away while requests were due.
+func downtimeOf(e results.Event) *float64 {
+	if e.Unavailable == nil && e.Outage != nil && e.During != nil && e.During.Requests > 0 {
+		return new(0.0) // no request failed or waited long
+	}
+	return e.Unavailable
+}
+
+// migration returns the total duration of a run's migrations.
+func migration(r *results.Record) (seconds float64, ok bool) {
+	for _, m := range r.Migrations {
+		if m.Error != "" {
+			return 0, false
+		}
+		seconds += m.Seconds
+	}
+	return seconds, len(r.Migrations) > 0
+}
+
+// pause returns the longest pause of a migrating slot, or else that of any event.
+func pause(r *results.Record) (millis float64, ok bool) {
+	if len(r.Migrations) == 0 {
+		return largestOf(r.Events, func(e results.Event) *float64 { return e.PauseMillis })
+	}
+	return largestOf(r.Migrations, func(m results.Migration) *float64 { return m.PauseMillis })
+}
+
+// during returns the metric of a response time during the worst event.
+func during(name string) *Metric {
+	return &Metric{
+		Name: "during." + name, Title: name + " during events", Unit: gate.Micros, Hidden: true, queues: true, during: true,
+		Help:     "response time during the worst migration or event",
+		whyNone:  because("no migration or event had enough requests; during.max needs only one"),
+		quantile: lists.Find(quantiles, func(q *quantile) bool { return q.name == name }),
+		value: func(r *results.Record) (float64, bool) {
+			return largestOf(r.Events, func(e results.Event) *float64 { return percentileIn(e.During, name) })
+		},
+	}
+}
+
+func percentileIn(w *results.Window, name string) *float64 {
+	if w == nil {
+		return nil
+	}
+	return map[string]*float64{"p50": w.P50US, "p99": w.P99US, "max": w.MaxUS}[name]
+}

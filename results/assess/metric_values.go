@@ -1,0 +1,130 @@
+package assess
+
+import (
+	"slices"
+
+	"slotbench/results"
+)
+
+func achievedRate(r *results.Record) (float64, bool) {
+	return r.Totals.OpsPerSec, r.Totals.Requests > 0
+}
+
+// hits returns the share of reads that found their key.
+func hits(r *results.Record) (float64, bool) {
+	if r.Totals.HitRatio == nil {
+		return 0, false
+	}
+	return *r.Totals.HitRatio, true
+}
+
+// quietLatency returns a quantile of the response times of the requests that were
+// due while nothing disturbed the load generator's machine.
+func quietLatency(r *results.Record, quantile func(results.Latency) float64) (float64, bool) {
+	if r.Undisturbed == nil || r.Undisturbed.Response.Count == 0 {
+		return 0, false
+	}
+	return quantile(r.Undisturbed.Response), true
+}
+
+// delivery returns a quantile of the delay from when a message was due to when
+// it was received, for the slowest group of receivers. ok is false if no group
+// has recorded a delay.
+func delivery(r *results.Record, quantile func(results.Latency) float64) (longest float64, ok bool) {
+	for _, d := range r.Deliveries {
+		if d.Response.Count > 0 {
+			longest, ok = max(longest, quantile(d.Response)), true
+		}
+	}
+	return longest, ok
+}
+
+func capacity(r *results.Record) (float64, bool) {
+	if r.Probe == nil {
+		return 0, false
+	}
+	return r.Probe.OpsPerSec, r.Probe.OpsPerSec > 0
+}
+
+// serverCPU returns the CPU time of all nodes per operation, if every node
+// reports it.
+func serverCPU(r *results.Record) (float64, bool) {
+	var seconds float64
+	for _, node := range r.Nodes {
+		if node.CPUSeconds == nil {
+			return 0, false
+		}
+		seconds += *node.CPUSeconds
+	}
+	if r.Totals.Succeeded == 0 || seconds <= 0 {
+		return 0, false
+	}
+	return seconds * 1e6 / float64(r.Totals.Succeeded), true
+}
+
+// memory returns the resident memory of all nodes at the end of the run, if
+// every node reports it.
+func memory(r *results.Record) (float64, bool) {
+	var bytes int64
+	for _, node := range r.Nodes {
+		if node.RSSBytes == nil || *node.RSSBytes <= 0 {
+			return 0, false
+		}
+		bytes += *node.RSSBytes
+	}
+	return float64(bytes), bytes > 0
+}
+
+// memoryPerKey returns the memory that the nodes gained in a run, divided by the
+// keys that they gained. That leaves out the memory of the empty processes.
+func memoryPerKey(r *results.Record) (float64, bool) {
+	if !KnowsGrowth(r) {
+		return wholeMemoryPerKey(r)
+	}
+	var sum results.Growth
+	for _, node := range r.Nodes {
+		if node.Growth == nil {
+			return 0, false
+		}
+		sum.Keys += node.Growth.Keys
+		sum.Bytes += node.Growth.Bytes
+	}
+	if sum.Keys <= 0 || sum.Bytes <= 0 || drownedInBuffers(r, sum.Bytes) {
+		return 0, false
+	}
+	return float64(sum.Bytes) / float64(sum.Keys), true
+}
+
+// drownedInBuffers reports whether over a quarter of the memory that the nodes gained
+// may be the buffers of the run's connections. An attached server counts these in
+// full, and commands may leave few keys for many clients.
+func drownedInBuffers(r *results.Record, gained int64) bool {
+	const connectionBytes = 20 << 10 // the least that Redis and Valkey allocate
+	if _, commands := r.Config.Workload["commands"]; r.Target.Launched && !commands {
+		return false
+	}
+	return 4*int64(r.Config.Connections*len(r.Nodes))*connectionBytes > gained
+}
+
+// KnowsGrowth reports whether a record says what its nodes gained. Older records
+// do not.
+func KnowsGrowth(r *results.Record) bool {
+	return slices.ContainsFunc(r.Nodes, func(n results.Node) bool { return n.Growth != nil })
+}
+
+// wholeMemoryPerKey returns the resident memory divided by the number of keys at
+// the end of the run.
+func wholeMemoryPerKey(r *results.Record) (float64, bool) {
+	bytes, ok := memory(r)
+	var keys int64
+	for _, node := range r.Nodes {
+		if node.Keys < 0 {
+			return 0, false
+		}
+		keys += node.Keys
+	}
+	if !ok || keys == 0 {
+		return 0, false
+	}
+	return bytes / float64(keys), true
+}

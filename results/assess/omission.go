@@ -1,0 +1,96 @@
+package assess
+
+import (
+	"slices"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+)
+
+// A closed loop sends nothing while its target stalls. So its percentiles lack the requests
+// that an application would have sent meanwhile: coordinated omission.
+
+var (
+	closedLoopStalled = notice.Define("closed_loop_stalled", notice.Warning)
+	probeStalled      = notice.Define("probe_stalled", notice.Note)
+)
+
+const (
+	// leastStallMicros is more than a request waits for CPUs, even on an overloaded machine.
+	leastStallMicros = 25_000
+	// exactFactor is the width of a range up to which its value counts as measured.
+	exactFactor = 1.1
+)
+
+// stallMicros returns the response time from which a request of a closed loop has met a stall.
+func stallMicros(rec *results.Record) float64 {
+	median := rec.Totals.Response.P50
+	return median + max(median, leastStallMicros)
+}
+
+func mayHaveStalled(rec *results.Record) bool {
+	return rec.Totals.AtSaturation && rec.Totals.Response.Max > stallMicros(rec)
+}
+
+// judgeClosedStalls reports the percentiles of a closed loop that steady arrivals would have found higher.
+func judgeClosedStalls(rec *results.Record) []finding {
+	if !mayHaveStalled(rec) {
+		return nil
+	}
+	response := rec.Totals.Response
+	h, err := results.Histogram(rec.Totals.ResponseHDR)
+	if h == nil || err != nil {
+		return nil
+	}
+	stalled := slices.DeleteFunc(h.Distribution(), func(bar hdrhistogram.Bar) bool { return bar.Count == 0 || float64(bar.To) < 1e3*stallMicros(rec) })
+	// shareBeyond returns the share of the clients' time in which a stall had more than so long to go.
+	shareBeyond := func(micros float64) (share float64) {
+		for _, bar := range stalled {
+			share += float64(bar.Count) * max(0, float64(bar.To)/1e3-micros) / (float64(response.Count) * response.Mean)
+		}
+		return share
+	}
+	omitted := func(m *Metric, value float64) Range {
+		high := response.Max // the backlog of a stall can delay any later request that long
+		switch {
+		case !m.queues || m.quantile == nil:
+			high = value
+		case m.during: // the stall may have filled the whole event
+		case m.quantile.share == 0:
+			high = value + shareBeyond(value)*response.Max
+		case shareBeyond(exactFactor*value) <= 1-m.quantile.share:
+			high = value
+		}
+		if high <= exactFactor*value || m.quantile.share == 1 {
+			return exactly(value)
+		}
+		return Range{value, high, AtLeast}
+	}
+	f := finding{Notice: closedLoopStalled.Newf(
+		"the closed loop stalled for up to %s and sent nothing meanwhile, so its percentiles are too low: measure latency with --rate",
+		human.Micros(response.Max))}
+	if omitted(Named("p99"), response.P99).Kind == Measured && omitted(Named("p90"), response.P90).Kind == Measured {
+		f.Severity = unlisted
+	}
+	return []finding{f.with(ByStall, omitted)}
+}
+
+// judgeProbeStall reports a stall in the search for the peak, which is too short to tell how often one comes.
+func judgeProbeStall(rec *results.Record) []finding {
+	p := rec.Probe
+	if p == nil || 1e6*p.StallSeconds < leastStallMicros || p.StallSeconds <= (1-keptUpShare)*p.Seconds {
+		return nil
+	}
+	without := effect(func(m *Metric, value float64) Range {
+		r := m.betterBy(p.Seconds/max(0, p.Seconds-p.StallSeconds), value)
+		if r.High > exactFactor*value {
+			r.Kind = AtLeast
+		}
+		return r
+	})
+	n := probeStalled.Newf("no reply came for %s of the %s in which the peak was measured", human.Seconds(p.StallSeconds), human.Seconds(p.Seconds))
+	return []finding{{Notice: n, cause: ByStall, leaves: without.on("capacity")}}
+}

@@ -1,0 +1,86 @@
+package assess
+
+import (
+	"slices"
+
+	"slotbench/internal/base/notice"
+	"slotbench/results"
+)
+
+const connectionsRefused notice.Code = "connections_refused"
+
+// derived holds the warnings whose effect a rule finds in the record's numbers.
+var derived = []notice.Code{
+	tailIsLowerBound.Code, outageUnfinished.Code, writesUnchecked.Code, slowLastRequests.Code,
+	connectionsLimit.Code, connectionsMayLimit.Code, connectionsWait.Code, closedLoopStalled.Code,
+}
+
+// explanatory holds warnings that name metrics only in older records. They tell why a value
+// is what it is, and the target has earned that value.
+var explanatory = []notice.Code{
+	"server_forked", "server_full_sync", "server_rewrote_aof", "proxy_closed_connections", "pause_probe_keys_left", connectionsRefused,
+}
+
+// judgeWarnings widens the range of each metric that a warning of the run names.
+func judgeWarnings(rec *results.Record) (found []finding) {
+	for _, n := range rec.Notices.Serious() {
+		if len(n.Metrics) > 0 && !slices.Contains(derived, n.Code) && !slices.Contains(explanatory, n.Code) {
+			cause, leaves := effectOf(n.Code, rec)
+			found = append(found, finding{Notice: n, cause: cause, leaves: leaves.on(n.Metrics...)})
+		}
+	}
+	return found
+}
+
+// effectOf returns what a warning does to its metrics. Unless more is known, they prove nothing.
+func effectOf(code notice.Code, rec *results.Record) (cause string, leaves effect) {
+	switch code {
+	case "latency_capped", "latency_negative", "migration_not_reached", "migration_partly_seen", "owners_not_settled",
+		"messages_untracked", "pause_probe_problem":
+		return ByMethod, atLeast
+	case "io_threads_poll":
+		return ByMethod, atMost
+	case "server_throttled", "fills_failed", "pause_probe_errors", "no_failover_expected":
+		return ByMethod, worsens
+	case "trace_bursts":
+		return ByWorkload, worsens
+	case "trace_reader_late":
+		return ByLoadgen, lateSending(rec)
+	case "peak_probe_errors":
+		if p := rec.Probe; p != nil && p.Errors > 0 {
+			return ByMethod, func(m *Metric, value float64) Range {
+				return m.betterBy(float64(p.Requests)/float64(p.Requests-p.Errors), value)
+			}
+		}
+	case "slot_counts_differ":
+		if a := rec.Skew.Accounts; a != nil && a.ServerOps != a.ClientOps {
+			return ByWorkload, offBy(float64(a.ServerOps) / float64(a.ClientOps))
+		}
+	case "imitation_differs":
+		return ByWorkload, offBy(imitationError(rec))
+	}
+	return ByMethod, voids
+}
+
+// offBy is the effect of an error by a ratio, in either direction.
+func offBy(ratio float64) effect {
+	factor := max(ratio, 1/ratio)
+	if factor == unbounded {
+		return voids
+	}
+	return func(_ *Metric, value float64) Range { return between(value/factor, value*factor) }
+}
+
+// imitationError returns the largest factor by which a load differs from its recording, or 0 if that is unknown.
+func imitationError(rec *results.Record) (factor float64) {
+	for _, row := range rec.Imitation {
+		switch {
+		case !row.Differs || row.Original == nil || row.Imitation == nil:
+		case row.Share:
+			factor = max(factor, 1+*row.Original-*row.Imitation, 1+*row.Imitation-*row.Original)
+		default:
+			factor = max(factor, *row.Original / *row.Imitation, *row.Imitation / *row.Original)
+		}
+	}
+	return factor
+}

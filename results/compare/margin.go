@@ -1,0 +1,42 @@
+package compare
+
+import (
+	"cmp"
+
+	"slotbench/results/assess"
+)
+
+// margin holds the factors by which the ranges of two figures widen their ratio. Delays are not
+// among them, since they often hit both sides alike; see bias.
+type margin struct {
+	low, high float64
+	why       string
+	// twoBounds is true if neither side has a measurement, so that the ratio itself means nothing.
+	twoBounds bool
+}
+
+func marginOf(base, other *Summary, m *Metric) margin {
+	from, to := base.qualified(m).Only(assess.Caveat.IsOwn), other.qualified(m).Only(assess.Caveat.IsOwn)
+	why := func(s *Summary, f assess.Figure) string {
+		if len(f.Caveats) == 0 {
+			return ""
+		}
+		return "for " + s.Name + ", " + cmp.Or(f.Why, f.Caveats[0].Text)
+	}
+	isBound := func(f assess.Figure) bool { return f.Mark() != "" || f.Kind == assess.Chosen }
+	widened := margin{
+		low:       (to.Low / to.Value) / (from.High / from.Value),
+		high:      (to.High / to.Value) / (from.Low / from.Value),
+		why:       why(base, from),
+		twoBounds: isBound(from) && isBound(to) && to.Low <= from.High && from.Low <= to.High,
+	}
+	if to.Why != "" || widened.why == "" {
+		widened.why = why(other, to)
+	}
+	return widened
+}
+
+// possible returns the ratios that the interval and the margin allow together.
+func (change *Change) possible() Interval {
+	return Interval{Low: change.Interval.Low * change.margin.low, High: change.Interval.High * change.margin.high}
+}
