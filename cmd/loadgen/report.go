@@ -21,7 +21,6 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
-	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
@@ -200,11 +199,6 @@ func reportFiles(p *program, runs []compare.Run) error {
 func reportRuns(p *program, format string, runs []compare.Run) error {
 	records := lists.Map(runs, func(r compare.Run) *results.Record { return r.Record })
 	paths := lists.Map(runs, func(r compare.Run) string { return r.Path })
-	for _, record := range records {
-		if record.Verdict.Status != "" {
-			assess.Fill(record) // older runs lack their figures
-		}
-	}
 	return report.WriteRuns(p.stdout, format, records, paths, reportOptions(p.stdout, ""))
 }
 

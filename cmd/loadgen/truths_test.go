@@ -34,8 +34,9 @@ const ofA = "target=reference product=fake version=1 workload=uniform "
 var truths = []truth{
 	{"throughput limit", systems{sysA: {limit(1000)}, sysB: {limit(500)}}, []reading{
 		{line: runLine,
-			want:  "peak_ops_per_s=1000 target_rate_ops_per_s=500 duration_s=2 errors=0 hit_share=1 verdict=VALID notices=",
-			gates: "900 < capacity < 1100, 950us < cpu < 1050us, 55kB < memory < 65kB, 190B < memory.key < 210B"},
+			want: "peak_ops_per_s=1000 target_rate_ops_per_s=500 duration_s=2 errors=0 hit_share=1 verdict=VALID notices= " +
+				"bounds=throughput_ops_per_s:chosen verdict_reasons= connections=50 limited_by=server",
+			gates: "900 < throughput < 1100, 900 < capacity < 1100, 950us < cpu < 1050us, 55kB < memory < 65kB, 190B < memory.key < 210B"},
 		{line: runLine + "--arrival constant --label k=v", loads: openLoop,
 			want:  ofA + "labels=k=v throughput_ops_per_s=400 requests=800 p50_us=1000 max_us=1000 verdict=VALID",
 			gates: "380 < throughput < 420, 790 < requests < 810, 0.9ms < mean < 1.1ms"},
@@ -46,7 +47,7 @@ var truths = []truth{
 			want: "throughput_ops_per_s=1000 p50_us=1e6 p99_us=1.98e6 errors=0 verdict=SHORT-OFFERED"},
 		{line: versusLine + "--name old --name new --label k=v", loads: pipelined,
 			want: "target=reference|local:redis product=fake version=1 workload=uniform name=old|new labels=k=v runs=5 notices= " +
-				"p99_us=16000|32000 memory_bytes=60000 gate_outcome=|broken " +
+				"p99_us=16000|32000 memory_bytes=60000 peak_ops_per_s= bounds= verdict_reasons= connections=2 limited_by=server gate_outcome=|broken " +
 				"throughput_ops_per_s=1000|500 metric=throughput change_ratio=|0.5 outcome=|worse verdict=VALID",
 			gates: "-55% < throughput < -45%, 1.9ms < cpu < 2.1ms"},
 		{line: runLine + sysB + " --vs " + sysA + " --runs 1 --arrival constant --format csv-runs",
@@ -123,7 +124,7 @@ var truths = []truth{
 	}},
 	{"slow slot", systems{sysA: {limit(1000), slowSlot(400 * ms)}, sysB: {limit(1000), slowSlot(600 * ms)}}, []reading{
 		{line: runLine + "--pause-probes 5ms" + moveKey, loads: allLoads,
-			want:  "migration_s=0.4 pause_ms=405 lost_writes=0 errors=0 verdict=VALID",
+			want:  "migration_s=0.4 pause_ms=405 pause_resolution_ms=10 lost_writes=0 errors=0 verdict=VALID",
 			gates: "380ms < migration < 420ms, 380ms < pause < 430ms"},
 		{line: runLine + "--keys 20 --pause-probes off --format csv-migrations" + moveKey, loads: openLoop,
 			want: "moved_slots=1 moved_keys=1"},

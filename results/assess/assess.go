@@ -27,7 +27,7 @@ type finding struct {
 
 // reason returns a reason of the verdict.
 func reason(code notice.Code, status, format string, args ...any) finding {
-	return finding{Notice: notice.Define(code, notice.Warning).Newf(format, args...), status: status, minor: status == results.Valid}
+	return finding{Notice: notice.Kind{Code: code, Severity: notice.Warning}.Newf(format, args...), status: status, minor: status == results.Valid}
 }
 
 // with returns the finding with its effect on the figures.

@@ -159,7 +159,7 @@ func judgeCounters(rec *results.Record) []finding {
 // judgeExtent reports a run that has measured too little, or something other than its target.
 func judgeExtent(rec *results.Record) (found []finding) {
 	add := func(code notice.Code, cause string, leaves effect, format string, args ...any) {
-		found = append(found, finding{Notice: notice.Define(code, unlisted).Newf(format, args...), cause: cause, leaves: leaves})
+		found = append(found, finding{Notice: notice.Kind{Code: code, Severity: unlisted}.Newf(format, args...), cause: cause, leaves: leaves})
 	}
 	t := &rec.Totals
 	noRate := hides.on("throughput", "achieved-rate", "capacity", "cpu")

@@ -110,7 +110,7 @@ func TestJudgePhasesThatWereNotReached(t *testing.T) {
 	rec := goodRecord()
 	rec.Phases = []results.MeasuredPhase{
 		{Name: "low", Kind: "steady", TargetPerSec: 1000, Totals: results.Totals{Requests: 5000, OpsPerSec: 1000, Seconds: 5}},
-		{Name: "peak", Kind: "ramp", TargetPerSec: 9000, Totals: results.Totals{Requests: 45_000, OpsPerSec: 7000, Seconds: 5}},
+		{Name: "peak", Kind: "ramp", TargetPerSec: 9000, Offered: 45_000, Totals: results.Totals{Requests: 45_000, OpsPerSec: 7000, Seconds: 5}},
 	}
 	rec.Totals.OpsPerSec = 4000 // the total is too low, but each phase is compared with its own rate
 	if got := Run(rec).Verdict; got.Status != results.ShortOffered || len(got.Reasons) != 1 || !strings.Contains(got.Reasons[0], `phase "peak": throughput was 7000`) {

@@ -32,7 +32,6 @@ func judged(t *testing.T, rec *results.Record, texts ...string) *results.Record 
 }
 
 func TestBoundsDoNotLookExact(t *testing.T) {
-	assess.Fill(rec)
 	for format, wants := range map[string][]string{
 		"csv-summary": {",3.8418,,", "tail_is_lower_bound outage_unfinished writes_unchecked"},
 		FormatJSON:    {"tail_is_lower_bound", "outage_unfinished", "writes_unchecked"},

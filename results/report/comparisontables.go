@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"strings"
 
 	"slotbench/internal/base/lists"
@@ -19,7 +20,8 @@ func comparisonTables(c *compare.Comparison) *human.Document {
 	differences := human.NewTable("").Named("differences")
 	for i := range c.Sides {
 		side := &c.Sides[i]
-		summary.PutHidden(sideSummary(c, i))
+		row := tables.WithNotices(sideSummary(c, i), doc.Notices).With("peak_ops_per_s", centerOf(side, "capacity"))
+		summary.PutHidden(withLimits(side.Records(), row)...)
 		for _, d := range c.Differences {
 			differences.PutHidden(human.Text("name", side.Name).With("setting", d.What).With("setting_value", d.Values[i]))
 		}
@@ -42,7 +44,8 @@ func sideSummary(c *compare.Comparison, index int) human.Cell {
 	side := &c.Sides[index]
 	records := side.Records()
 	labels := tables.Distinct(lists.Map(records, func(r *results.Record) string { return tables.Labels(r.Labels) }))
-	throughputLow, throughputHigh := tables.Bounds(orZero(side.Figure("throughput")).Interval)
+	rate := orZero(cmp.Or(side.Figure("achieved-rate"), side.Figure("throughput"))).Metric
+	throughputLow, throughputHigh := tables.Bounds(orZero(side.Figure(rate)).Interval)
 	p99Low, p99High := tables.Bounds(orZero(side.Figure("p99")).Interval)
 	change := &compare.Change{}
 	if index > 0 {
@@ -50,7 +53,7 @@ func sideSummary(c *compare.Comparison, index int) human.Cell {
 	}
 	row := tables.SystemCell("", tables.Origin(records...).Time, side.Target, productOf(side)).
 		With("name", side.Name).With("workload", c.Workload).With("labels", labels).With("runs", side.Runs).
-		With("throughput_ops_per_s", centerOf(side, "throughput")).
+		With("throughput_ops_per_s", centerOf(side, rate)).
 		With("throughput_low_ops_per_s", throughputLow).With("throughput_high_ops_per_s", throughputHigh).
 		With("p50_us", centerOf(side, "p50")).
 		With("p99_us", centerOf(side, "p99")).With("p99_low_us", p99Low).With("p99_high_us", p99High).

@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // Options selects the appearance of a report. The zero value means plain text
@@ -148,6 +149,11 @@ func Write(w io.Writer, format string, rec *results.Record, o Options) error {
 // for people begin with a table of all; in the others, one record follows the other.
 // paths replaces the Path of the options, and may be shorter than records.
 func WriteRuns(w io.Writer, format string, records []*results.Record, paths []string, o Options) error {
+	for _, rec := range records {
+		if rec.Verdict.Status != "" && format == FormatJSON { // a record of another program may have no verdict
+			assess.Fill(rec) // older ones lack their figures
+		}
+	}
 	if len(records) == 0 {
 		return errors.New("no record to report")
 	}

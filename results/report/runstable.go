@@ -26,7 +26,7 @@ func runsTable(records []*results.Record, names []string) *human.Table {
 		if hasTargetRate(rec) {
 			targetRate = &rec.Pacing.OfferedPerSec
 		}
-		t.Put(
+		t.Put(withLimits(records[i:i+1],
 			tables.SystemCell(names[i], rec.Started, rec.Config.Target, tables.Product(rec.Target)).With("workload", rec.Name),
 			human.Text("labels", tables.Labels(rec.Labels)).With("duration_s", totals.Window()).
 				With("target_rate_ops_per_s", targetRate).With("peak_ops_per_s", metricOf(rec, "capacity")),
@@ -40,7 +40,8 @@ func runsTable(records []*results.Record, names []string) *human.Table {
 			impactCell(rec, "lost-writes", "lost_writes", impact.LostWrites),
 			rareValue("skew_ratio", metricOf(rec, "skew"), human.Ratio),
 			human.Text("verdict", rec.Verdict.Status),
-			tables.WithNotices(tables.WithGates(human.Shown(outcome.Text), rec.Gates), assess.Run(rec).Notices()))
+			tables.WithNotices(tables.WithGates(human.Shown(outcome.Text), rec.Gates), assess.Run(rec).Notices()).
+				With("pause_resolution_ms", pauseResolution(rec)))...)
 	}
 	return t.WithoutEmpty()
 }

@@ -51,6 +51,8 @@ type Series struct {
 
 	Batches  []Batch    `json:"batches"`  // the oldest first
 	Outliers []Outliers `json:"outliers"` // those that recur
+	// ChosenRate is the achieved rate of the newest run, if loadgen chose it.
+	ChosenRate *float64 `json:"chosen_rate_per_sec,omitempty"`
 
 	records    []*results.Record // of Runs
 	assessed   assess.Runs

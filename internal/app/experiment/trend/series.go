@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
@@ -146,6 +147,7 @@ func newSeries(group []member, name string) Series {
 		Machine: fmt.Sprintf("%s, %s", newest.Environment.CPUModel, human.Counted(newest.Environment.CPUs, "CPU")),
 		Probed:  newest.Probe != nil && newest.Config.RatePerSec > 0,
 	}
+	series.ChosenRate = optional(newest.Totals.OpsPerSec, assess.RateIsChosen(newest))
 	for _, m := range group {
 		rec := m.Record
 		run := Run{

@@ -40,7 +40,7 @@ func (h *History) origin() human.Origin {
 
 // summaryColumns holds the metrics of the summary. The table of metrics has all.
 var summaryColumns = []struct{ metric, name string }{
-	{"throughput", "throughput_ops_per_s"}, {"p50", "p50_us"}, {"p99", "p99_us"}, {"p99.9", "p999_us"},
+	{"p50", "p50_us"}, {"p99", "p99_us"}, {"p99.9", "p999_us"},
 	{"memory", "memory_bytes"}, {"migration", "migration_s"},
 }
 
@@ -52,18 +52,22 @@ func (h *History) summary() *human.Table {
 		newest := s.newest()
 		row := tables.SystemCell("", newest.Started, newest.Target, newest.Product+" "+newest.Version).
 			With("name", s.Name).With("labels", tables.Labels(newest.Labels)).With("runs", len(s.Runs))
+		row = row.With("throughput_ops_per_s", cmp.Or(s.ChosenRate, s.latest("throughput")))
 		for _, column := range summaryColumns {
-			mh := lists.Find(s.Metrics, func(mh *MetricHistory) bool { return mh.Metric == column.metric })
-			row = row.With(column.name, cmp.Or(mh, &MetricHistory{}).Latest)
+			row = row.With(column.name, s.latest(column.metric))
 		}
 		change := tables.CellsIf(false, s.changeCell(Change{}))[0]
 		if incidents := s.incidents(); len(incidents) > 0 {
 			change = s.changeCell(incidents[0][0])
 		}
 		last := tables.WithGates(human.Text("verdict", newest.Verdict), gate.OfSide(h.Gates, s.Name))
-		t.PutHidden(row, change, tables.WithNotices(last, notice.Merge(h.unreadableNotices(), s.notices())))
+		t.PutHidden(row, change, tables.WithNotices(last, notice.Merge(h.unreadableNotices(), s.notices())).With("peak_ops_per_s", s.latest("capacity")))
 	}
 	return t
+}
+
+func (s *Series) latest(metric string) *float64 {
+	return cmp.Or(lists.Find(s.Metrics, func(mh *MetricHistory) bool { return mh.Metric == metric }), &MetricHistory{}).Latest
 }
 
 func (s *Series) changeCell(c Change) human.Cell {
