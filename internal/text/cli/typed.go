@@ -15,7 +15,8 @@ import (
 
 // SpellOutValues returns a command line in which the values of options for numbers
 // and durations have the form that pflag reads: 300,000 becomes 300000, and "1 week"
-// 168h. Every other word stays, so an error quotes what was typed.
+// 168h. The format md becomes markdown. Every other word stays, so
+// an error quotes what was typed.
 func SpellOutValues(root *cobra.Command, args []string) []string {
 	cmd, _, err := root.Find(args)
 	if err != nil || cmd.DisableFlagParsing {
@@ -27,10 +28,10 @@ func SpellOutValues(root *cobra.Command, args []string) []string {
 		switch flag := optionNamed(cmd.Flags(), name); {
 		case flag == nil:
 		case joined:
-			args[i] = name + "=" + spellOut(flag.Value.Type(), value)
+			args[i] = name + "=" + spellOut(flag, value)
 		case flag.NoOptDefVal == "" && i+1 < len(args):
 			i++
-			args[i] = spellOut(flag.Value.Type(), args[i])
+			args[i] = spellOut(flag, args[i])
 		}
 	}
 	return args
@@ -47,8 +48,11 @@ func optionNamed(flags *pflag.FlagSet, word string) *pflag.Flag {
 	return nil
 }
 
-func spellOut(valueType, text string) string {
-	switch valueType {
+func spellOut(flag *pflag.Flag, text string) string {
+	if text == "md" && slices.Contains(Choices(flag), "markdown") {
+		return "markdown"
+	}
+	switch flag.Value.Type() {
 	case "duration":
 		_, err := time.ParseDuration(text)
 		if d, ok := typed.Duration(text); ok && err != nil {
