@@ -59,7 +59,7 @@ func TestSizeTakesTheRateOfACapacityRun(t *testing.T) {
 	found := results.CapacityFinding{PerSec: 150_000}
 	args := append([]string{"size", keys, "--rate", "100k", "--growth", "50%"}, bareNode...)
 	expect(t, append(args, "--node-rate", folder(results.Capacity{Primaries: 3, Idle: found})), "4 nodes of", "Requests decide", "50,000/s")
-	for format, want := range map[string]string{"html": "limit of requests", "csv": "\n4,true,true,", "markdown": "| 4 |"} {
+	for format, want := range map[string]string{"html": "limit of requests", "csv": "\n4,true,true,", "markdown": " 4 |"} {
 		expect(t, append(args, "--node-rate", "50k", "--format", format), want)
 	}
 	for want, c := range map[string]results.Capacity{

@@ -70,7 +70,7 @@ func TestCompareExits(t *testing.T) {
 		{[]string{"--gate", "p99 < +5%", as[0], bs[0]}, exitGate, "fewer than 5 runs"},
 		{[]string{"--format", "json", a, b}, exitOK, `"outcome": "worse"`},
 		{[]string{"--format", "csv", a, b}, exitOK, "base,other,metric"},
-		{[]string{"--format", "markdown", a, b}, exitOK, "|:--|"},
+		{[]string{"--format", "md", a, b}, exitOK, "|:--"},
 		{[]string{"--format", "benchstat", a, b}, exitOK, "side: bb"},
 		{[]string{"--name", "Redis 8", "--name", "Valkey 9", a, b}, exitOK, "Valkey 9 is WORSE"},
 		{[]string{"--name", "Redis 8", "--format", "csv", a, b}, exitOK, "\nRedis 8,bb,throughput"},

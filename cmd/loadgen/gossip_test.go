@@ -18,7 +18,7 @@ func TestGossipFormats(t *testing.T) {
 	flags := []string{"gossip", "--simulate", "5", "--processes", "0", "--slots", "1024", "--node-timeout", "1s"}
 	for format, check := range map[string]func(out string) bool{
 		"table":    func(out string) bool { return strings.Contains(out, "simulated") && strings.Contains(out, "1,024") },
-		"markdown": func(out string) bool { return strings.Contains(out, "| 5 | simulated |") },
+		"markdown": func(out string) bool { return strings.Contains(out, "| 5     | simulated |") },
 		"json": func(out string) bool {
 			var rows []tables.GossipRow
 			return json.Unmarshal([]byte(out), &rows) == nil && len(rows) == 2 && rows[0].Slots == 16384 && rows[1].Slots == 1024 && rows[1].Times < 1

@@ -42,6 +42,7 @@ type Section struct {
 	Role     Role   // decides what happens to the section on a screen that is too low
 	Only     Medium // the media that show the section; 0: all
 	Layout   Layout
+	Gap      bool // a terminal leaves an empty line above, as it does above a title
 	Title    string
 	Lead     []Line
 	Drawing  []string // lines of a fixed-width drawing

@@ -6,6 +6,8 @@ import (
 	"io"
 	"regexp"
 	"strings"
+
+	"slotbench/internal/base/lists"
 )
 
 // Markdown writes the document in GitHub's Markdown. It draws charts with
@@ -86,8 +88,6 @@ func markdownLines(out *bytes.Buffer, lines []Line) {
 	}
 }
 
-// markdown writes the table without padding, so that a change in one cell does
-// not change other lines.
 func (t *Table) markdown(out *bytes.Buffer) {
 	heads := t.Heads()
 	out.WriteByte('\n')
@@ -95,24 +95,13 @@ func (t *Table) markdown(out *bytes.Buffer) {
 		t.markdownList(out)
 		return
 	}
-	for _, head := range heads {
-		fmt.Fprintf(out, "| %s ", escape(head))
-	}
-	out.WriteString("|\n")
-	for _, c := range t.Columns {
-		if c.Kind == NumberColumn {
-			out.WriteString("|--:")
-		} else {
-			out.WriteString("|:--")
-		}
-	}
-	out.WriteString("|\n")
-	for _, row := range t.Rows {
+	rows := make([][]string, len(t.Rows))
+	for r, row := range t.Rows {
 		for i, cell := range row {
-			fmt.Fprintf(out, "| %s ", t.Columns[i].markdown(cell))
+			rows[r] = append(rows[r], t.Columns[i].markdown(cell))
 		}
-		out.WriteString("|\n")
 	}
+	out.WriteString(markdownLayout(t.Columns, lists.Map(heads, escape), rows))
 }
 
 // markdownList writes a table without headers as a list. Each item has a name,

@@ -6,7 +6,6 @@ import (
 	"os"
 	"strings"
 
-	"github.com/clipperhouse/displaywidth"
 	"golang.org/x/term"
 )
 
@@ -85,8 +84,10 @@ type printer struct {
 // sections writes sections that are filled and cleaned.
 func (p *printer) sections(sections []Section) {
 	for _, s := range sections {
-		if s.Title != "" {
+		if s.Title != "" || s.Gap {
 			p.gap()
+		}
+		if s.Title != "" {
 			p.line("", s.Title, bold)
 		}
 		p.lines(s.Lead)
@@ -96,7 +97,7 @@ func (p *printer) sections(sections []Section) {
 		p.charts(s)
 		if s.Table != nil {
 			for _, part := range s.Table.folded(p.Width) {
-				p.table(part)
+				p.out.WriteString(terminalLayout(part.Columns, part.Heads(), part.fitted(p.Width)))
 			}
 		}
 		p.lines(s.Notes)
@@ -157,43 +158,5 @@ func (p *printer) line(mark, text, colour string) {
 			part = colour + part + plain
 		}
 		p.out.WriteString(part + "\n")
-	}
-}
-
-// table writes a table without borders. Two spaces between columns
-// are easy to read, and grep and awk can process the lines.
-func (p *printer) table(t *Table) {
-	var lines [][]string // a row takes as many as its longest cell
-	if heads := t.Heads(); heads != nil {
-		lines = append(lines, heads)
-	}
-	for _, row := range t.fitted(p.Width) {
-		first := len(lines)
-		for column, cell := range row {
-			for i, part := range strings.Split(cell, "\n") {
-				if first+i == len(lines) {
-					lines = append(lines, make([]string, len(t.Columns)))
-				}
-				lines[first+i][column] = part
-			}
-		}
-	}
-	widths := make([]int, len(t.Columns))
-	for _, line := range lines {
-		for column, cell := range line {
-			widths[column] = max(widths[column], displaywidth.String(cell))
-		}
-	}
-	for _, line := range lines {
-		var text strings.Builder
-		for column, cell := range line {
-			padding := strings.Repeat(" ", widths[column]-displaywidth.String(cell))
-			if t.Columns[column].Kind == NumberColumn {
-				text.WriteString(" " + padding + cell + " ")
-			} else {
-				text.WriteString(" " + cell + padding + " ")
-			}
-		}
-		p.out.WriteString(strings.TrimRight(text.String(), " ") + "\n")
 	}
 }
