@@ -1,6 +1,9 @@
 package results
 
-import "slotbench/internal/load/clients"
+import (
+	"slotbench/internal/load/clients"
+	"slotbench/internal/load/request"
+)
 
 // What limited the throughput of a closed loop, if not LimitedByConnections.
 const (
@@ -31,7 +34,11 @@ func (r *Record) LimitedByConnections() bool {
 	}
 	inFlight := r.Pacing.OfferedPerSec * service.P50 / 1e6
 	needsAll := inFlight >= busyConnections*float64(r.Config.Connections*max(1, r.Config.Pipeline))
-	unqueued := service.P50 <= clients.UnqueuedRatio*service.Min
+	fastest := service.Min
+	if r.Totals.ErrorKinds[request.CutOff.String()] > 0 { // these were sent just before the end
+		fastest = r.Totals.Response.Min
+	}
+	unqueued := service.P50 <= clients.UnqueuedRatio*fastest
 	return (needsAll && r.Pacing.Wait.P99 > service.P50/2 && unqueued) || r.WaitedWithIdleConnections()
 }
 

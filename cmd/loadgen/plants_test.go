@@ -89,3 +89,17 @@ func fullDestination(s *fake.System) {
 	s.Data[2]["a"] = "the user's"
 	s.Full = map[int]bool{2: true}
 }
+
+// failover lets somebody else promote a replica of the first node. Until then, that node refuses requests for a while.
+func failover(after, refusing time.Duration) plant {
+	return func(s *fake.System) {
+		s.FailsOver = true
+		s.ReplacedAt = time.Now().Add(after)
+		s.Driver.Fail = func(r *request.Request) string {
+			if left := time.Until(s.ReplacedAt); 0 < left && left < refusing && s.Owners.Owner(slot.Slot(r.Slot)) == 0 {
+				return "CLUSTERDOWN"
+			}
+			return ""
+		}
+	}
+}

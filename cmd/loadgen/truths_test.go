@@ -173,6 +173,32 @@ var truths = []truth{
 		{line: searchLine + "--slo p90<10ms --max-errors 0.2",
 			want: "capacity_ops_per_s=800..1010 gate_outcome=held"},
 	}},
+	{"short overload", systems{sysA: {distance(50 * ms)}, sysB: {limit(20)}}, []reading{
+		{line: runLine + "--keys 5 --duration 4s --gate p99<1m --cannot-tell-exit 4", exit: 4,
+			loads: loads{"-c 1 --rate 30", "-c 1 --rate 25 --duration 10s", sysB + " --rate 30"},
+			want:  "verdict=SHORT-OFFERED verdict_reasons=fell_behind gate_outcome=cannot+tell"},
+		{line: runLine + "--keys 5 --duration 4s -c 1 --rate 30 --arrival constant",
+			want: "limited_by=connections", gates: "18 < throughput < 22"},
+	}},
+	{"freeze", systems{sysA: {limit(500), stall(3*time.Second, 1800*ms)}}, []reading{
+		{line: runLine + "--duration 8s --rate 0 -c 4 --gate p99<300ms --cannot-tell-exit 4", exit: 4,
+			want: "p99_us=8000 notices=closed_loop_stalled bounds=p99_us:at_least"},
+		{line: runLine + "--duration 8s --rate 0 -c 4", gates: "7ms < p50 < 9ms"},
+	}},
+	{"no pause", systems{}, []reading{
+		{line: runLine + "--rate 100 --migrate 100 --gate pause<50ms --cannot-tell-exit 4", exit: 4,
+			want: "max_us=100..1000 pause_resolution_ms=200 bounds=pause_ms:at_most"},
+		{line: runLine + "--rate 100 --migrate 100 --vs-flag '--pause-probes 50ms' --runs 5 --primary pause",
+			want: "change_ratio= outcome=|not+measured"},
+	}},
+	{"somebody's planned failover", systems{existing: {failover(2*time.Second, 0)}}, []reading{
+		{line: runLine + existing + " --duration 4s --gate downtime<1s --gate lost-writes<1", loads: openLoop,
+			want: "errors=0 downtime_s=0 lost_writes=0 verdict=VALID gate_outcome=held"},
+	}},
+	{"somebody's rough failover", systems{existing: {failover(2*time.Second, 600*ms)}}, []reading{
+		{line: runLine + existing + " --duration 4s", loads: openLoop,
+			want: "errors=60..100 verdict=VALID", gates: "550ms < downtime < 700ms"},
+	}},
 	{"dead node", systems{}, []reading{
 		{line: runLine + "--event 'at=500ms kill node=0 for=600ms'", loads: openLoop,
 			want:  "downtime_s=0.6..0.65 errors=60..100",

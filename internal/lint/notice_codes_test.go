@@ -15,12 +15,33 @@ import (
 )
 
 // TestNoticeCodes checks that each code is a literal in snake case, so that users can search
-// for it, and that it has one definition. It also finds notices without a code.
+// for it, and that it has one definition.
 func TestNoticeCodes(t *testing.T) {
-	enterModule(t)
 	wellFormed := regexp.MustCompile(`^"[a-z][a-z0-9]*(_[a-z0-9]+)*"$`)
-	uncoded := regexp.MustCompile(`\b(rec|record)\.(Warnf|Notef)\(|\bresults\.Checks\b`)
 	defined := map[string]string{`"unclassified"`: "package notice"}
+	for _, d := range noticeDefinitions(t) {
+		if !wellFormed.MatchString(d.code()) {
+			t.Errorf("%s: the code %s is no literal in snake case", d.path, d.code())
+		}
+		if other, twice := defined[d.code()]; twice {
+			t.Errorf("%s: the code %s is defined in %s too", d.path, d.code(), other)
+		}
+		defined[d.code()] = d.path
+	}
+}
+
+// noticeDefinition is a call of notice.Define.
+type noticeDefinition struct {
+	path string
+	call *ast.CallExpr
+}
+
+func (d noticeDefinition) code() string { return types.ExprString(d.call.Args[0]) }
+
+// noticeDefinitions returns those of the whole module. It also finds notices without a code.
+func noticeDefinitions(t *testing.T) (all []noticeDefinition) {
+	enterModule(t)
+	uncoded := regexp.MustCompile(`\b(rec|record)\.(Warnf|Notef)\(|\bresults\.Checks\b`)
 	err := filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
@@ -37,22 +58,14 @@ func TestNoticeCodes(t *testing.T) {
 			return err
 		}
 		for node := range ast.Preorder(file) {
-			call, ok := node.(*ast.CallExpr)
-			if !ok || types.ExprString(call.Fun) != "notice.Define" {
-				continue
+			if call, ok := node.(*ast.CallExpr); ok && types.ExprString(call.Fun) == "notice.Define" {
+				all = append(all, noticeDefinition{path, call})
 			}
-			code := types.ExprString(call.Args[0])
-			if !wellFormed.MatchString(code) {
-				t.Errorf("%s: the code %s is no literal in snake case", path, code)
-			}
-			if other, twice := defined[code]; twice {
-				t.Errorf("%s: the code %s is defined in %s too", path, code, other)
-			}
-			defined[code] = path
 		}
 		return nil
 	})
-	if err != nil || defined[`"requests_failed"`] == "" {
-		t.Fatalf("found %d codes, error %v", len(defined), err)
+	if err != nil || len(all) == 0 {
+		t.Fatalf("found %d codes, error %v", len(all), err)
 	}
+	return all
 }

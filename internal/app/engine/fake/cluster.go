@@ -43,6 +43,7 @@ type Cluster struct {
 	StatsErr     error  // if set, Stats returns this error
 
 	Replicated bool                        // each node has a replica, which never lags
+	ReplacedAt time.Time                   // when somebody fails node 0 over; zero: never
 	Stale      string                      // a key that keeps its first value, although later writes succeed
 	SlowSlots  map[slot.Slot]time.Duration // how long these take to move, and serve nobody
 	Full       map[int]bool                // nodes that evict all their keys to take a slot, if they may

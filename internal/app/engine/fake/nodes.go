@@ -73,7 +73,9 @@ func (c *Cluster) Command(_ context.Context, node int, args ...string) (string, 
 	if c.Dead[node] {
 		return "", errDead
 	}
-	if text := strings.Join(args, " "); text == "CLUSTER NODES" {
+	if text := strings.Join(args, " "); text == "CLUSTER NODES" && !c.ReplacedAt.IsZero() {
+		return c.slotMap(), nil
+	} else if text == "CLUSTER NODES" {
 		return fmt.Sprintf("%d 127.0.0.1:%d myself,master - 0 0 1 connected %s", node, 7000+node, c.OpenSlots[node]), nil
 	} else if text != "CLUSTER INFO" {
 		c.note("node %d: %s", node, text)
