@@ -123,12 +123,13 @@ func (s *loggedSum) fill(rec *Record) {
 	rec.Seconds = end.Sub(rec.Started).Seconds()
 	rec.Unfinished = true
 	rec.Partial = "it was killed or is still running; its intervals end at " + end.Format("2006-01-02 15:04:05 MST")
-	rec.Verdict = Verdict{Status: Unsteady, Reasons: []string{"the checks at the end of a run were not made"}}
+	rec.Verdict = Verdict{Status: Unsteady, Reasons: []string{"the checks at the end of a run were not made"}, Codes: []string{"unfinished"}}
 	switch {
 	case s.errors > 0:
 		rec.Totals.ErrorKinds = map[string]int64{"unclassified": s.errors}
 		rec.Verdict.Status = Errors
 		rec.Verdict.Reasons = append(rec.Verdict.Reasons, fmt.Sprintf("at least %d requests failed", s.errors))
+		rec.Verdict.Codes = append(rec.Verdict.Codes, string(RequestsFailed.Code))
 	case s.succeeded == 0:
 		rec.Verdict.Status = Errors
 		rec.Verdict.NoClaim = "no interval has ended yet"
@@ -136,6 +137,7 @@ func (s *loggedSum) fill(rec *Record) {
 	if due := rec.Config.RatePerSec * s.seconds; isSteady(rec.Config) && due-float64(rec.Totals.Requests) > backlogSigmas*math.Sqrt(due) {
 		rec.Verdict.Reasons = append(rec.Verdict.Reasons, fmt.Sprintf("only %d of about %.0f scheduled requests had ended: "+
 			"the others are in no figure, so errors and latencies are too low", rec.Totals.Requests, due))
+		rec.Verdict.Codes = append(rec.Verdict.Codes, "requests_missing")
 	}
 	rec.Notices = rec.AllNotices()
 }

@@ -43,7 +43,8 @@ type rule func(*results.Record) []finding
 var rules = []rule{
 	judgeHarm, judgePorts, judgeErrors, judgeEvents, judgeOutages, judgeIntegrity, judgeCounters, judgeLeftChanged, judgeExtent,
 	judgeConnections, judgeNoiseRange, judgeAgents, judgeLibrary, judgeLag, judgeBusy, judgeStarved, judgeNoise, judgeCalibration,
-	judgePace, judgeLimits, judgeClosedStalls, judgeProbeStall, judgeLastReplies, judgeBounds, judgeResolution, judgeWarnings,
+	judgePace, judgeLimits, judgeBurst, judgeClosedStalls, judgeProbeStall, judgeLastReplies,
+	judgeBounds, judgeResolution, judgeWarnings,
 }
 
 // Assessment is what a run has shown.

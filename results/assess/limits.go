@@ -11,7 +11,7 @@ import (
 
 // This file says what a throughput is: the target's own, that of loadgen or its connections, or a choice.
 
-// The values of LimitedBy, beside those of a closed loop.
+// limitedByRate is the value of LimitedBy for an open loop that kept up.
 const limitedByRate = "rate"
 
 var (
@@ -19,6 +19,7 @@ var (
 	connectionsMayLimit = notice.Define("connections_may_limit", notice.Warning)
 	clientLimit         = notice.Define("client_limit", unlisted)
 	connectionsWait     = notice.Define("connections_wait", notice.Warning)
+	peakNotSustained    = notice.Define("peak_not_sustained", notice.Warning)
 	slowLastRequests    = notice.Define("slow_last_requests", notice.Warning)
 )
 
@@ -106,6 +107,17 @@ func judgeLimit(rec *results.Record, limit string, idle float64, metrics ...stri
 		return []finding{f}
 	}
 	return []finding{f.with(ByConnections, atLeast.on(metrics...))}
+}
+
+// judgeBurst reports a peak that the measurement has disproved, as when a burst allowance runs out.
+func judgeBurst(rec *results.Record) []finding {
+	hadOutage := slices.ContainsFunc(rec.Events, func(e results.Event) bool { return e.Outage != nil })
+	if rec.Probe == nil || len(rec.Phases) > 0 || hadOutage || !FellBehind(rec) {
+		return nil
+	}
+	n := peakNotSustained.Newf("the peak did not last: later only %s were sustained", human.Ops(rec.Totals.OpsPerSec))
+	lower := effect(func(_ *Metric, peak float64) Range { return Range{min(peak, rec.Totals.OpsPerSec), peak, AtMost} })
+	return []finding{{Notice: n, cause: ByBacklog, leaves: lower.on("capacity")}}
 }
 
 // judgeConnections reports requests of an open loop that waited for a connection, and not for the target.

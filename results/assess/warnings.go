@@ -59,7 +59,7 @@ func effectOf(code notice.Code, rec *results.Record) (cause string, leaves effec
 	case "imitation_differs":
 		return ByWorkload, offBy(imitationError(rec))
 	}
-	return ByMethod, voids
+	return ByMethod, hides
 }
 
 // offBy is the effect of an error by a ratio, in either direction.

@@ -1,11 +1,11 @@
 package rehearse
 
 import (
+	"slices"
 	"strings"
 
 	"slotbench/internal/text/gate"
-	"slotbench/results"
-	"slotbench/results/compare"
+	"slotbench/results/assess"
 )
 
 // GateMetrics holds what a gate can limit.
@@ -40,9 +40,6 @@ func (r *Report) prediction(m *Method, metric string) (reading gate.Reading) {
 		}
 		return gate.Reading{Value: new(planned[metric])}
 	}
-	if m.Verdict == results.ClientBound {
-		reading.Add(gate.NoFail("the load generator lagged, which may have broken the limit by itself"))
-	}
 	return reading
 }
 
@@ -55,10 +52,9 @@ func (r *Report) judge(g gate.Gate) gate.Result {
 			reading.Add(gate.Void("the report has doubts: " + strings.TrimSuffix(doubt.Text, ".")))
 		}
 	}
-	if measured, err := compare.MetricNamed(g.Metric); err == nil && m.run != nil && reading.Value != nil {
-		if d := measured.Doubt(m.run); d.Cause == compare.ByNoise || (d.Cause != "" && m.run.MostlyDisturbed()) {
-			reading.Add(gate.MayBe(d.Text, *reading.Value/d.Factor))
-		}
+	if m.run != nil && reading.Value != nil && slices.Contains([]string{"migration", "pause", "p99"}, g.Metric) {
+		delayed := assess.Run(m.run).Figure(g.Metric).Only(assess.Caveat.IsDelay)
+		reading.Add(gate.MayBe(delayed.Why, *reading.Value/delayed.Leeway()))
 	}
 	if m.Error != "" || len(r.obstacles()) > 0 {
 		reading.Add(gate.NoPass("the plan cannot be carried out as it is"))
