@@ -17,16 +17,18 @@ func (r Run) Skew(m *Measurement, nodes []results.Node, replicas []results.Repli
 	s.HottestTags = m.Result.HottestTags
 	s.TagsOneIn = m.Result.TagsOneIn
 	s.TagSamples = m.Result.TagSamples
-	var owned []int
+	var owned, ownedAtEnd []int
 	var ops, keys []float64
 	var totalOps, totalKeys int64
 	for i, node := range nodes {
 		totalOps += node.Ops
 		if p := r.predecessor(m.Topology, i); p != i {
 			ops[p] += float64(node.Ops)
+			ownedAtEnd[p] += node.Slots
 			continue
 		}
 		owned = append(owned, node.SlotsStart)
+		ownedAtEnd = append(ownedAtEnd, node.Slots)
 		ops = append(ops, float64(node.Ops))
 		keys = append(keys, float64(max(0, node.KeysStart)))
 		totalKeys += max(0, node.KeysStart)
@@ -37,11 +39,27 @@ func (r Run) Skew(m *Measurement, nodes []results.Node, replicas []results.Repli
 		ops[primary] += float64(replica.Ops)
 	}
 	s.Keys = nodeSkew(rebalance.SkewOfNodes(keys, owned, totalKeys), totalKeys)
-	opsSkew := rebalance.SkewOfNodes(ops, owned, keyspace)
+	draws := requestDraws(keyspace, totalOps)
+	opsSkew := rebalance.SkewOfNodes(ops, owned, draws)
+	if atEnd := rebalance.SkewOfNodes(ops, ownedAtEnd, draws); atEnd.BandHigh > opsSkew.BandHigh { // migrated slots are no hot keys
+		atEnd.BandLow = min(atEnd.BandLow, opsSkew.BandLow)
+		opsSkew = atEnd
+	}
 	s.Ops = nodeSkew(opsSkew, totalOps)
 	s.Reading = "operations by node: " + opsSkew.Reading
 	s.Statistics = slotStatistics(m.Result.Slots, keyspace)
 	return s
+}
+
+// requestDraws returns the number of independent draws that vary as much as requests to
+// equally popular keys. Chance acts twice: it places the keys, and picks one for each
+// request. The expected sum of the keys' squared counts is n + n(n-1)/keys.
+func requestDraws(keys, requests int64) int64 {
+	if keys <= 0 {
+		return 0
+	}
+	n := float64(requests)
+	return rebalance.EffectiveDraws(n, n+n*(n-1)/float64(keys))
 }
 
 // predecessor returns the node that was replaced by the given one, which joined

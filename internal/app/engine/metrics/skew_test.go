@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"math/rand/v2"
 	"testing"
 
 	"slotbench/internal/app/engine/targetstate"
@@ -86,4 +87,45 @@ func runOn(nodes int, mode string) Run {
 	}
 	target := targetstate.Target{About: targets.Description{Mode: mode}, Topology: slot.Even(slot.DefaultCount, list)}
 	return Run{Target: target}
+}
+
+// TestOnlyAHotNodeIsUneven sends uniform requests to hashed keys, in runs of 300 to 38,400
+// requests. In every fourth run, slots migrate halfway through.
+func TestOnlyAHotNodeIsUneven(t *testing.T) {
+	const runs = 200
+	uneven := func(hotShare float64) (found int) {
+		for seed := range runs {
+			random := rand.New(rand.NewPCG(uint64(seed), 0))
+			nodes := make([]results.Node, 3+random.IntN(6))
+			r := runOn(len(nodes), targetstate.ModeCluster)
+			keys, requests := 1000<<random.IntN(8), 300<<random.IntN(8)
+			moved := 0
+			if seed%4 == 0 {
+				moved = 500 // from the first node to the second
+			}
+			for i := range nodes {
+				nodes[i].SlotsStart = r.Target.Topology.Slots(i)
+				nodes[i].Slots = nodes[i].SlotsStart
+			}
+			nodes[0].Slots -= moved
+			nodes[1].Slots += moved
+			for i := range requests {
+				s := rand.NewPCG(uint64(seed), uint64(random.IntN(keys))).Uint64() % uint64(slot.DefaultCount)
+				owner := r.Target.Topology.Owner(slot.Slot(s))
+				if (int(s) < moved && i > requests/2) || random.Float64() < hotShare {
+					owner = 1
+				}
+				nodes[owner].Ops++
+			}
+			if ops := r.Skew(&Measurement{}, nodes, nil, int64(keys)).Ops; ops.MaxOverMean > ops.BandHigh {
+				found++
+			}
+		}
+		return found
+	}
+	uniform, hot := uneven(0), uneven(0.2)
+	t.Logf("of %d runs, %d uniform ones are uneven, and %d with a hot node", runs, uniform, hot)
+	if uniform > runs*8/100 || hot < runs*95/100 {
+		t.Error("want at most 8 % and at least 95 %")
+	}
 }
