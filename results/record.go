@@ -78,6 +78,10 @@ type Record struct {
 	Phases []MeasuredPhase `json:"phases"` // empty: the measurement is one steady phase
 	Replay *Replay         `json:"replay"` // null: no trace was replayed
 
+	// ReachableKeys is the number of keys that the load can name, if that is not Config.Keys.
+	// It is -1 if there is no limit.
+	ReachableKeys *int64 `json:"reachable_keys,omitempty" csv:"-"`
+
 	// EvictedKeys counts the evictions during the whole run, on an existing server that
 	// holds other keys. It is nil elsewhere, and if a node does not count them.
 	EvictedKeys *int64       `json:"evicted_keys,omitempty"`

@@ -16,9 +16,14 @@ type Fault struct {
 type Faults struct {
 	File string // name of the file or, if there is none, of the workload
 	List []Fault
+
+	example string // a valid file, or ""
 }
 
-// Error returns a line for each fault: file:line:column: field: problem.
+const exampleHeading = "A valid file, for comparison:"
+
+// Error returns a line for each fault: file:line:column: field: problem. The faults of a
+// file are followed by a valid example.
 func (f *Faults) Error() string {
 	lines := make([]string, len(f.List))
 	for i, fault := range f.List {
@@ -30,6 +35,9 @@ func (f *Faults) Error() string {
 			where += ": " + fault.Field
 		}
 		lines[i] = where + ": " + fault.Problem
+	}
+	if f.example != "" {
+		lines = append(lines, strings.ReplaceAll(exampleHeading+"\n"+f.example, "\n", "\n  "))
 	}
 	return strings.Join(lines, "\n")
 }

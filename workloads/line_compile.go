@@ -207,6 +207,9 @@ func (w *Workload) compileWords(p *program, r *requestProgram, words []lineWord)
 	steps := make([]step, 0, len(words)-1)
 	for i := 1; i < len(words); i++ {
 		_, isKey := slices.BinarySearch(positions, i)
+		if isKey {
+			p.named.add(words[i])
+		}
 		if isKey && r.write {
 			w.reach.addLineKey(w.spec.Prefix, words[i], &keys.keyName, keyspec.Find(args))
 			w.written.add(w.spec.Prefix, words[i], p, r.keyDraw)

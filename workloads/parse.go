@@ -15,14 +15,21 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"slotbench/internal/keys/unpack"
+	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 	"slotbench/internal/text/yamltree"
 )
 
 // Parse reads a workload file. The error is a *Faults with the line and column
 // of each fault. file is the file name to use in the error.
 func Parse(file string, data []byte) (*Spec, error) {
-	refuse := func(fault Fault) (*Spec, error) { return nil, &Faults{File: file, List: []Fault{fault}} }
+	refuse := func(fault Fault) (*Spec, error) {
+		return nil, &Faults{File: file, List: []Fault{fault}, example: exampleFor(fault.Field)}
+	}
+	if _, _, isRDB := rdb.Magic(data); isRDB {
+		return nil, &Faults{File: file, List: []Fault{{Problem: "is an RDB file, not a workload; make one from it: analyze fit " + shell.Word(file) + " > workload.yaml"}}}
+	}
 	data = unpack.DecodeText(data)
 	if text := textBytes(data); text > MaxFileBytes {
 		return refuse(Fault{Problem: fmt.Sprintf("is %d bytes long, the limit is %d", text, MaxFileBytes)})
@@ -52,6 +59,7 @@ func Parse(file string, data []byte) (*Spec, error) {
 			locate(tree, &found.List[i])
 		}
 		found.File = file
+		found.example = exampleFor(found.List[0].Field)
 		return nil, found
 	}
 	return spec, nil

@@ -19,6 +19,7 @@ type program struct {
 
 	clientRules
 	keyspace *keyspace // the keys of command lines; nil if the keys belong to families
+	named    namedKeys // of command lines
 	stage    stageSize // zero for the load
 }
 

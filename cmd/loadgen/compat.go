@@ -115,7 +115,7 @@ var setByLine = []string{
 }
 
 // describedByLine holds the flags of run that contradict another program's line.
-var describedByLine = []string{"workload", "command", "command-weight", "command-clients", "preload", "ratio", "slot", "fill-misses", "keep", "reuse"}
+var describedByLine = []string{"workload", "command", "command-weight", "command-clients", "preload", "ratio", "popularity", "ttl", "slot", "fill-misses", "keep", "reuse"}
 
 func (o *compatCommand) runLine(cmd *cobra.Command, args []string) error {
 	theirs, ours := compat.Split(args, isSystem)

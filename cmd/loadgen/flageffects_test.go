@@ -32,9 +32,10 @@ type witness struct {
 
 type seenLoad struct {
 	request.Load
-	keys   []string // of all requests
-	writes int
-	value  []byte // of the last SET
+	keys    []string // of all requests
+	writes  int
+	value   []byte // of the last SET
+	options string // of the last SET
 }
 
 // witnessRun makes a run of 400 requests, unless its flags say otherwise.
@@ -69,6 +70,7 @@ func (w *witness) watch(s *fake.System) {
 		if words := resp.SplitCommands(r.Frame)[0]; string(words[0]) == "SET" {
 			seen.writes++
 			seen.value = bytes.Clone(words[2])
+			seen.options = string(bytes.Join(words[3:], []byte(" ")))
 		}
 		return ""
 	}
@@ -102,6 +104,8 @@ func TestFlagsTakeEffect(t *testing.T) {
 		{"--keys 77", 77, func(w *witness) all { return all{w.system.Keys(), w.Config.Keys, w.Preload.Requests} }},
 		{"--value-size 77", 77, func(w *witness) all { return all{len(w.preload.value), len(w.measured.value)} }},
 		{"--ratio 1:0", 400, func(w *witness) all { return all{w.measured.writes, w.Operations[0].Requests} }},
+		{"--popularity 50", 1, func(w *witness) all { return all{len(slices.Compact(w.measured.keys)), w.Skew.SlotsUsed} }},
+		{"--ttl 77s", "PX 77000", func(w *witness) all { return all{w.measured.options} }},
 		{"--interval 100ms", 10, func(w *witness) all { return all{len(w.Intervals)} }},
 		{"--label commit=abc", "abc", func(w *witness) all { return all{w.Labels["commit"]} }},
 		{"--nodes 5", 5, func(w *witness) all { return all{w.options.Nodes, len(w.Nodes)} }},
@@ -165,6 +169,20 @@ func TestOnlyTheSeedChoosesTheRequests(t *testing.T) {
 		w := witnessRun(t, flags)
 		if slices.Equal(w.measured.keys, first.measured.keys) != same || (w.Sent.Digest == first.Sent.Digest) != same {
 			t.Errorf("%s: want the same keys and digest: %t", flags, same)
+		}
+	}
+}
+
+func TestCommandThatReachesOneKey(t *testing.T) {
+	t.Parallel()
+	for flags, warns := range map[string]bool{
+		"'SET user:{id} v'": true, "'SET user:%d v'": true, "'SET user v' --keys 500": true,
+		"'SET user v'": false, "'SET user {n}' --keys 500": false,
+	} {
+		rec := simulate(t, systems{sysA: nil}.open, "run --rate 200 --duration 1s --migrate 0 --files=false --command "+flags).exits(exitOK).record()
+		warned := slices.ContainsFunc(rec.Notices, func(n results.Notice) bool { return n.Code == "keys_unreached" })
+		if warned != warns || rec.ReachableKeys == nil || *rec.ReachableKeys != 1 {
+			t.Errorf("%s: want one key, and a warning: %v; got %v", flags, warns, rec.Notices)
 		}
 	}
 }

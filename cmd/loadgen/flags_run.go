@@ -44,6 +44,9 @@ func registerWorkload(f *pflag.FlagSet, o *run.Options) {
 		f.Var(nonzero{(*countValue)(&o.Keys)}, "keys", "number of keys, such as 100000 or 100k (default: the workload's)")
 		f.StringVar(&o.ValueSize, "value-size", "", "`bytes` of a value, such as 100 or 64-256; or a distribution, see loadgen help workload-format (default: the workload's)")
 		f.StringVar(&o.Ratio, "ratio", "", "ratio `SET:GET`, such as 1:9 (default: the workload's)")
+		f.StringVar(&o.Popularity, "popularity", "", "`distribution` of requests over keys: uniform, a Zipf exponent such as 0.99, "+
+			"or hotspot:data=0.01,requests=0.9 (default: the workload's)")
+		f.StringVar(&o.TTL, "ttl", "", "`time` to live that writes set, such as 60s, 1m-5m or none (default: the workload's)")
 		pointerFlag(f, &o.Slot, (*pflag.FlagSet).IntVar, "slot", 0, "slot for workloads that send everything to one slot (default: the workload's)")
 	})
 	registerCommands(f, o)

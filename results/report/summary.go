@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
@@ -122,8 +123,8 @@ func mixText(rec *results.Record) string {
 			return human.Significant(100*float64(op.Requests)/float64(all), 2) + " % " + op.Name
 		}), ", ")
 	}
-	if rec.Replay == nil && rec.Config.Keys > 0 { // a trace has its own keys
-		text += " on " + human.Counted(rec.Config.Keys, "key")
+	if keys := *cmp.Or(rec.ReachableKeys, &rec.Config.Keys); rec.Replay == nil && keys > 0 { // a trace has its own keys
+		text += " on " + human.Counted(keys, "key")
 		popularity, _ := rec.Config.Workload["popularity"].(map[string]any)
 		if kind, _ := popularity["kind"].(string); kind != "" && kind != "uniform" {
 			text += " (" + kind + ")"

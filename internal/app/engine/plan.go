@@ -177,6 +177,7 @@ type Plan struct {
 	Workload *workloads.Workload
 	Trace    *replay.Trace // sent instead of the workload's load; nil: no replay
 	Cluster  targets.Cluster
+	Notices  notice.List // about the options, for the user and the record
 	// Survey returns the survey of Trace, as replay.NewSurvey does. It may be nil.
 	Survey func(context.Context) (*replay.Survey, error)
 	// TraceNotices qualifies the recording that Trace replays.

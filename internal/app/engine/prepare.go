@@ -179,7 +179,7 @@ func (e *engine) beginRecord(target targetstate.Target) {
 	if why := target.About.Unseen; why != "" {
 		e.rec.Notify(serversUnobserved.Newf("the target %s: the servers' keys, memory, evictions, CPU time and counts of commands could not be checked", why))
 	}
-	warnings := e.timeline.Warnings()
+	warnings := slices.Concat(e.Notices, e.timeline.Warnings())
 	if e.Trace == nil {
 		for i, doubt := range e.Workload.Spec().Doubts {
 			warnings.Add(workloadDoubt.New("the workload is in doubt: " + human.Clean(doubt)).About(fmt.Sprint(i + 1)))

@@ -29,12 +29,13 @@ func (e *engine) newRecord(target targetstate.Target) *results.Record {
 		}
 	}
 	return &results.Record{
-		Schema:      results.Schema,
-		Name:        e.Name,
-		Command:     e.Command,
-		Labels:      e.Labels,
-		Config:      e.recordedConfig(),
-		Environment: machine.Describe(),
+		Schema:        results.Schema,
+		Name:          e.Name,
+		Command:       e.Command,
+		Labels:        e.Labels,
+		Config:        e.recordedConfig(),
+		Environment:   machine.Describe(),
+		ReachableKeys: e.reachableKeys(),
 		Target: results.Target{
 			Product:   target.About.Product,
 			Version:   target.About.Version,
@@ -52,6 +53,14 @@ func (e *engine) newRecord(target targetstate.Target) *results.Record {
 		Migrations: []results.Migration{},
 		Events:     []results.Event{},
 	}
+}
+
+// reachableKeys returns Record.ReachableKeys.
+func (e *engine) reachableKeys() *int64 {
+	if keys := e.Workload.ReachableKeys(); keys != e.Workload.Keys() {
+		return &keys
+	}
+	return nil
 }
 
 // note adds notices to the record.

@@ -8,9 +8,11 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 	"slotbench/workloads"
 )
@@ -61,6 +63,24 @@ func (o *Options) commandSpec() (*workloads.Spec, error) {
 		spec.Preload = append(spec.Preload, stage)
 	}
 	return spec, commandFaults(spec, texts, preload)
+}
+
+var keysUnreached = notice.Define("keys_unreached", notice.Warning)
+
+// guessedPlaceholder matches the end of a key that was probably meant to vary, such as user:{id} or user:%d.
+var guessedPlaceholder = regexp.MustCompile(`^\S+\s+\S*(:\{\w+\}|%\d*d)(\s|$)`)
+
+// unreachedKeys warns if the keys of --command cannot vary as much as the user seems to expect.
+func (s *Setup) unreachedKeys() (found notice.List) {
+	reached := s.Plan.Workload.ReachableKeys()
+	variesElsewhere := slices.ContainsFunc(s.Commands, func(l workloads.Line) bool { return drawsKey.MatchString(l.Command) })
+	guessed := slices.ContainsFunc(s.Commands, func(l workloads.Line) bool { return guessedPlaceholder.MatchString(l.Command) })
+	expected := guessed || (len(s.Commands) > 0 && s.typed.Keys > 0 && !variesElsewhere)
+	if expected && 0 < reached && reached < s.Plan.Workload.Keys() {
+		found.Addf(keysUnreached, "--command reaches only %s. For more, write {key} or {n} into the key, as in user:{n}; "+
+			"other text, such as {id} or %%d, is sent as it is", human.Counted(reached, "key"))
+	}
+	return found
 }
 
 // nameLines gives lines of the same command names of their own, such as "GET 2".

@@ -45,16 +45,18 @@ type Options struct {
 	// Line is set if the run is a part of another program's command line.
 	Line *preflight.Line
 
-	Workload  string           // a preset's name, or a file
-	Given     *workloads.Spec  // a workload that has no file, in place of Workload; it is not changed
-	Commands  []workloads.Line // in place of Workload
-	Preload   []string         // for Commands
-	Keys      int64
-	Content   string // of values, as in a workload file
-	ValueSize string
-	Ratio     string
-	Slot      *int
-	Seed      *uint64
+	Workload   string           // a preset's name, or a file
+	Given      *workloads.Spec  // a workload that has no file, in place of Workload; it is not changed
+	Commands   []workloads.Line // in place of Workload
+	Preload    []string         // for Commands
+	Keys       int64
+	Content    string // of values, as in a workload file
+	ValueSize  string
+	Ratio      string
+	Popularity string // as Spec.WithPopularity takes it
+	TTL        string
+	Slot       *int
+	Seed       *uint64
 
 	Rate     *float64
 	Arrival  string

@@ -22,6 +22,9 @@ var settingsIgnored = notice.Define("server_settings_ignored", notice.Warning)
 
 // setWorkload applies the options that change the workload.
 func (s *Setup) setWorkload() error {
+	if err := s.overrideSpec(); err != nil {
+		return err
+	}
 	s.options = workloads.Options{Seed: ValueOr(s.Seed, DefaultSeed), Keys: s.Keys, ValueSize: s.ValueSize, Ratio: s.Ratio, Content: s.Content}
 	if s.Content != "" && s.ValueSize != "" {
 		return app.Usagef("--value-size: the values come from a file, which has their sizes")
@@ -36,6 +39,24 @@ func (s *Setup) setWorkload() error {
 		return app.Usagef("--slot %d: want 0 to %d", *s.Slot, slot.DefaultCount-1)
 	}
 	s.options.Slot = new(slot.Slot(*s.Slot))
+	return nil
+}
+
+// overrideSpec applies --popularity and --ttl.
+func (s *Setup) overrideSpec() (err error) {
+	if len(s.Replay.Files) > 0 && s.Popularity+s.TTL != "" {
+		return app.Usagef("--popularity and --ttl do not apply to a trace, which determines what is sent: leave them out")
+	}
+	if s.Popularity != "" {
+		if s.Spec, err = s.Spec.WithPopularity(s.Popularity); err != nil {
+			return app.Usagef("--popularity %q: %w", s.Popularity, err)
+		}
+	}
+	if s.TTL != "" {
+		if s.Spec, err = s.Spec.WithTTL(s.TTL); err != nil {
+			return app.Usagef("--ttl %q: %w", s.TTL, err)
+		}
+	}
 	return nil
 }
 
@@ -116,6 +137,7 @@ func (s *Setup) Compile() error {
 	if s.Plan.Workload, err = s.Spec.Compile(options); err != nil {
 		return app.Usage(err)
 	}
+	s.Plan.Notices = s.unreachedKeys()
 	s.Plan.Unprefixed = nil
 	if s.prefersNoPrefix() {
 		options.Prefix = ""

@@ -1,0 +1,37 @@
+package workloads
+
+import "strings"
+
+// smallFile is a complete workload file.
+const smallFile = `name: shop
+keys: 100k
+popularity: {kind: zipf, exponent: 0.99}
+families:
+  - {name: user, key: "user:%d", value_size: 100-300}
+operations:
+  - {command: GET, weight: 9}
+  - {command: SET, weight: 1, ttl: 60s}`
+
+// commandsFile is a complete workload file with command lines.
+const commandsFile = `name: visits
+keys: 100k
+commands:
+  send:
+    - {command: "HINCRBY user:{n} visits 1", weight: 1}
+preload:
+  - send: [{command: "HSET user:{n} visits 0"}]`
+
+// furtherFields holds examples of the fields with a structure that smallFile lacks.
+var furtherFields = map[string]string{
+	"run":    "run: {connections: 50, rate: 10k, duration: 30s}",
+	"events": "events:\n  - at=5s kill node=1 for=2s",
+}
+
+// exampleFor returns a valid file to show next to a fault in a field such as "families[1].key".
+func exampleFor(field string) string {
+	top := field[:strings.IndexAny(field+".", ".[")]
+	if top == "commands" || top == "preload" {
+		return commandsFile
+	}
+	return strings.TrimSpace(smallFile + "\n" + furtherFields[top])
+}
