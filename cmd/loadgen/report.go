@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -42,9 +40,12 @@ func newReport(p *program) *cobra.Command {
 	var format string
 	var files bool
 	cmd := &cobra.Command{
-		Use:   "report RUN…",
+		Use:   "report [RUN…]",
 		Short: "Print the report of recorded runs",
-		Example: `  loadgen report runs/20260102-150405-mixed
+		Example: `  loadgen report                     # the latest in ./runs
+  loadgen report runs/20260102-150405-mixed
+  loadgen report runs --format md    # all runs in a folder, side by side
+
   # CSV with one line per run, node, operation or event
   loadgen report --format csv-summary runs/*
   loadgen report --format csv-nodes runs/*
@@ -63,8 +64,9 @@ func newReport(p *program) *cobra.Command {
   # the report of versus, sweep, capacity, rehearse, migrate or operate again
   loadgen report runs/20260102-150405-migrate`,
 		RunE: func(_ *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return app.Usagef("report wants the folders of runs, such as runs/20260102-150405-mixed")
+			args, err := reportedPaths(p, args)
+			if err != nil {
+				return err
 			}
 			p.screenRows = 0 // summaries name this command for the whole report
 			if reader := readerOf(args[0]); reader != nil && len(args) == 1 {
@@ -92,6 +94,31 @@ func newReport(p *program) *cobra.Command {
 	cmd.Flags().BoolVar(&files, "files", false, "write all formats as files into the runs' folders, and print only the paths of the pages")
 	return cmd
 }
+
+// reportedPaths replaces no path by the latest result, and parent folders by the results in
+// them. Next to a run, as runs/* may match it, a parent folder stays: see withoutExperiments.
+func reportedPaths(p *program, args []string) (paths []string, err error) {
+	if len(args) == 0 {
+		all := rundir.Below(rundir.Runs, holdsResult)
+		if len(all) == 0 {
+			return nil, app.Usagef("there is no run in ./%s: name the folders of runs, or make one with loadgen run", rundir.Runs)
+		}
+		latest := rundir.Latest(all)
+		p.progress.Note("the latest result is " + human.Clean(latest))
+		return []string{latest}, nil
+	}
+	for _, path := range args {
+		below := rundir.Below(path, holdsResult)
+		if holdsResult(path) || len(below) == 0 {
+			return args, nil
+		}
+		paths = append(paths, below...)
+	}
+	return paths, nil
+}
+
+// holdsResult reports whether a folder holds a run or an experiment.
+func holdsResult(dir string) bool { return rundir.HoldsRun(dir) || readerOf(dir) != nil }
 
 // readerOf returns the reader of the experiment in a folder, or nil if the folder
 // holds a single run or no experiment.
@@ -132,8 +159,7 @@ func withoutExperiments(p *program, paths []string) (runs []string) {
 
 // holdsRuns reports whether a folder is no run, but has runs in its subfolders.
 func holdsRuns(path string) bool {
-	below, _ := fs.Glob(os.DirFS(path), "*/"+results.RunFile) // the pattern is valid
-	return len(below) > 0 && !rundir.IsFile(filepath.Join(path, results.RunFile))
+	return !rundir.HoldsRun(path) && len(rundir.Below(path, rundir.HoldsRun)) > 0
 }
 
 // checkRuns returns an error for a folder that holds several runs instead of one.

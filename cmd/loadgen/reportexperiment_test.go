@@ -3,9 +3,11 @@ package main
 import (
 	"errors"
 	"io"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/results"
@@ -60,13 +62,32 @@ families: [{name: slot, key: "m:%d:%[slot]s", slots: "350 350", share: 700}, {na
 		t.Errorf("exit %d; want the run's row, and a word on the experiment:\n%s%s", code, &rows, &said)
 	}
 	for args, want := range map[string]string{
-		"report o c":    "o holds an experiment",
-		"report nights": "nights is a folder of runs",
+		"report o c":      "o holds an experiment",
+		"report nights o": "nights is a folder of runs",
 		"sweep --vary pipeline=1,2 --out nights/1": "would be replaced",
 	} {
 		var stderr strings.Builder
 		if code := execute(strings.Fields(args), io.Discard, &stderr); code != exitUsage || !strings.Contains(stderr.String(), want) {
 			t.Errorf("%s: exit %d, want %d and %q: %s", args, code, exitUsage, want, &stderr)
+		}
+	}
+}
+
+func TestReportFindsRuns(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for i, name := range []string{"b", "c", "a"} {
+		dir := filepath.Join(rundir.Runs, name)
+		at := time.Unix(int64(1e9+i), 0)
+		record := &results.Record{Schema: results.Schema, Name: "load-" + name, Started: at}
+		if err := errors.Join(results.WriteRun(dir, record), os.Chtimes(filepath.Join(dir, results.RunFile), at, at)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for args, rows := range map[string]int{"": 1, rundir.Runs: 3} {
+		var out, said strings.Builder
+		code := execute(strings.Fields("report --format csv-summary "+args), &out, &said)
+		if code != exitOK || strings.Count(out.String(), "\n") != 1+rows || !strings.Contains(out.String(), "load-a") {
+			t.Errorf("report %s: exit %d, want %d rows with the latest run:\n%s%s", args, code, rows, &out, &said)
 		}
 	}
 }
