@@ -14,30 +14,23 @@ import (
 	"slotbench/results"
 )
 
-// answer returns what the resharding costs, in a few sentences.
+// answer returns a line with the cost of the resharding, and then what else the user must know.
 func (r *Report) answer() (lines []human.Line) {
-	text := fmt.Sprintf("Going from %d to %s moves %s with %s", r.From, human.Counted(r.To, "node"),
-		human.Counted(r.MovedSlots, "slot"), human.Bytes(r.MovedBytes))
-	joint := ", in "
-	for _, m := range r.Methods {
-		if m.Seconds != nil {
-			text += joint + timeRange(*m.SecondsLow, *m.SecondsHigh) + " " + methodTitles[m.Method]
-			joint = ", or "
+	m := r.recommended()
+	lines = append(lines, human.Line{Text: r.cost(m), Tone: human.Strong})
+	for _, other := range r.Methods {
+		if other.Method != m.Method && other.Seconds != nil {
+			lines = append(lines, human.Line{Text: "It would take " + other.timeText() + "."})
 		}
 	}
-	lines = append(lines, human.Line{Text: text + ".", Tone: human.Strong})
 	if r.Notices.Has(disturbed) {
 		lines = append(lines, human.Line{Text: "All times are from a disturbed machine, and may be far too long.", Tone: human.Fair})
 	}
 	if text := r.leaving(); text != "" {
 		lines = append(lines, human.Line{Text: text})
 	}
-	m := r.recommended()
 	if text := r.impact(m); text != "" {
 		lines = append(lines, human.Line{Text: text})
-	}
-	if r.Uneven != "" {
-		lines = append(lines, human.Line{Tone: human.Fair, Text: fmt.Sprintf("The fullest node keeps %s times its fair share. %s", human.Ratio(r.Imbalance), r.Uneven)})
 	}
 	if len(r.Staying) > 0 {
 		lines = append(lines, human.Line{Text: r.blocks(&r.Staying[0], "would") + " The plan therefore leaves it in place.", Tone: human.Fair})
@@ -49,9 +42,6 @@ func (r *Report) answer() (lines []human.Line) {
 		if k := r.dangerous(&other); len(k) > 0 && !other.Recommended {
 			lines = append(lines, human.Line{Text: "Do not move key by key: " + r.blocks(&k[0], "would"), Tone: human.Fair})
 		}
-	}
-	if r.EqualShares != nil {
-		lines = append(lines, human.Line{Text: r.EqualShares.String()})
 	}
 	return lines
 }
@@ -79,21 +69,11 @@ func (r *Report) leaving() string {
 	return text + " (--remove chooses the nodes)."
 }
 
-// noiseSeconds is the longest pause that a machine may cause by itself.
-const noiseSeconds = 0.05
-
-// impact says what clients will notice of a method.
+// impact explains the p99 and the pause of a method.
 func (r *Report) impact(m *Method) string {
 	var sentences []string
-	if m.P99BeforeUS != nil && m.P99DuringUS != nil {
-		text := fmt.Sprintf("p99 goes from %s to %s", human.Micros(*m.P99BeforeUS), human.Micros(*m.P99DuringUS))
-		if len(r.Methods) > 1 {
-			text = "Moving " + methodTitles[m.Method] + ", " + text
-		}
-		if m.Verdict == results.ClientBound {
-			text += ", partly since the load generator lagged"
-		}
-		sentences = append(sentences, text+".")
+	if m.P99DuringUS != nil && m.Verdict == results.ClientBound {
+		sentences = append(sentences, "Part of the p99 is the lag of the load generator.")
 	}
 	k := lists.Find(m.BigKeys, func(k *BigKey) bool { return k.Key == m.PauseKey })
 	switch {
@@ -101,11 +81,7 @@ func (r *Report) impact(m *Method) string {
 	case k != nil && m.Method == methodKeys:
 		sentences = append(sentences, r.blocks(k, "will"))
 	case k != nil:
-		sentences = append(sentences, fmt.Sprintf("The longest pause is about %s, while %s moves.", about(*m.PauseSeconds), k.title()))
-	case *m.PauseSeconds < noiseSeconds:
-		sentences = append(sentences, fmt.Sprintf("No pause is longer than about %s.", about(*m.PauseSeconds)))
-	default:
-		sentences = append(sentences, fmt.Sprintf("The longest pause is about %s.", about(*m.PauseSeconds)))
+		sentences = append(sentences, fmt.Sprintf("The longest pause comes while %s moves.", k.title()))
 	}
 	return strings.Join(sentences, " ")
 }
@@ -176,7 +152,7 @@ func (r *Report) obstacles() (lines []human.Line) {
 	}
 	if r.PlanRefused {
 		lines = append(lines, human.Line{Tone: human.Bad, Text: fmt.Sprintf("analyze balance will refuse the plan, because its inputs are in doubt "+
-			"and it leaves the fullest node with %s times its fair share. First %s.", human.Ratio(r.Imbalance), doubtsRemedy)})
+			"and it leaves a slot skew of %s. First %s.", human.Ratio(r.Imbalance), doubtsRemedy)})
 	}
 	return lines
 }
@@ -208,7 +184,7 @@ func (r *Report) instructions() []human.Line {
 	lines := r.remedies()
 	if len(r.Staying) > 0 {
 		lines = append(lines, human.Line{Tone: human.Fair, Text: fmt.Sprintf(
-			"The plan leaves %s in place, so the fullest node will have %s times its fair share. Otherwise, %s, and rehearse again.",
+			"The plan leaves %s in place, so the slot skew will be %s. Otherwise, %s, and rehearse again.",
 			titles(r.Staying), human.Ratio(r.Imbalance), remedy(r.Staying))})
 	}
 	if r.Source.Standalone {

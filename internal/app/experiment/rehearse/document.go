@@ -3,6 +3,7 @@ package rehearse
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/report"
@@ -20,7 +21,8 @@ func (r *Report) Document() *human.Document {
 		Origin:  human.Origin{Subject: tables.Subject(r.sourceName(), r.sourceProduct()), Time: r.Started, Version: r.Tool},
 		Notices: r.allNotices(),
 		Sections: []human.Section{
-			{Lead: r.answer(), Table: r.summary()},
+			r.headlineSection(),
+			{Table: r.summary()},
 			gate.Section(r.Gates),
 			r.timelineSection(),
 			r.methodsSection(),
@@ -154,7 +156,7 @@ func (r *Report) nodesSection() human.Section {
 			human.Shown(limit).With("maxmemory_bytes", n.LimitBytes))
 	}
 	s.Table = s.Table.WithoutEmpty()
-	s.Notes = append(s.Notes, human.Item(fmt.Sprintf("The fullest node will have %s times its fair share.", human.Ratio(r.Imbalance))))
+	s.Notes = append(s.Notes, human.Item(strings.TrimSpace(fmt.Sprintf("The slot skew (fullest node / fair share) will be %s. %s", human.Ratio(r.Imbalance), r.Uneven))))
 	return s
 }
 

@@ -1,12 +1,10 @@
 package rehearse
 
 import (
-	"fmt"
 	"math"
 
 	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/text/human"
 )
 
 // EqualShares describes the moves of redis-cli, which counts slots and ignores their keys.
@@ -33,14 +31,4 @@ func equalShares(plan *planning.Report, from *source) *EqualShares {
 		e.BigKeys[i].BuiltShare = 0
 	}
 	return e
-}
-
-// String returns the moves in a sentence.
-func (e *EqualShares) String() string {
-	big := "no big key among them"
-	if len(e.BigKeys) > 0 {
-		big = "among them " + titles(e.BigKeys)
-	}
-	return fmt.Sprintf("redis-cli's equal shares would move %s with %s, %s, and leave the fullest node with %s times its fair share.",
-		human.Counted(e.MovedSlots, "slot"), human.Bytes(e.MovedBytes), big, planning.FormatRatio(e.Imbalance))
 }

@@ -1,6 +1,7 @@
 package rehearse
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -30,7 +31,7 @@ func textOf(lines []human.Line) string {
 }
 
 func TestAnswerAndRemedy(t *testing.T) {
-	const first = "Going from 3 to 4 nodes moves 4,096 slots with 11.2 GB, in 14 to 19 minutes key by key."
+	const first = "3 → 4 nodes: 14 to 19 minutes key by key, p99 400 µs → 5.00 ms, longest pause about 6 s"
 	for _, c := range []struct {
 		timeout *float64
 		says    string
@@ -49,6 +50,18 @@ func TestAnswerAndRemedy(t *testing.T) {
 		if strings.Contains(lines[0].Text, "cluster-node-timeout 20000") != c.remedy || lines[len(lines)-1].Script != r.Command {
 			t.Errorf("%s: the instructions are %q; want the command last, and a remedy first: %t", c.says, textOf(lines), c.remedy)
 		}
+	}
+}
+
+func TestHeadlineComparesThePlans(t *testing.T) {
+	r := example(nil)
+	r.Imbalance = 1.25
+	r.Uneven = "One tag holds 28.3 %. More words."
+	r.EqualShares = &EqualShares{MovedSlots: 9, MovedBytes: 5e6, Imbalance: 1.76}
+	s := r.Document().Sections[0]
+	const want = "[[this plan 4,096 11.2 GB 1.250* ] [redis-cli 9 5.00 MB 1.760  moves no big key]]"
+	if got := fmt.Sprint(s.Table.Rows); got != want || s.Notes[0].Text != "* One tag holds 28.3 %." {
+		t.Errorf("got %s and %q", got, s.Notes[0].Text)
 	}
 }
 
