@@ -48,7 +48,7 @@ func TestBalanceReports(t *testing.T) {
 		if r.MeasuredBy != want || r.Before.Imbalance["bytes"] < 2.5 || r.Plan.Imbalance["bytes"] > 1.05 || r.Plan.SlotsMoved > 16 || r.Bytes != 2_460_000 {
 			t.Errorf("want a report measured by %s that balances 2460000 bytes in at most 16 moves; got %s", want, stdout)
 		}
-		if table, _ := analyzeOK(t, "", "balance", url); !strings.Contains(table, "The fullest node by bytes has 2.") || useSlotStats != strings.Contains(table, "SLOT-STATS") {
+		if table, _ := analyzeOK(t, "", "balance", url); !strings.Contains(table, "fair share) is 2.") || useSlotStats != strings.Contains(table, "SLOT-STATS") {
 			t.Errorf("table lacks the imbalance or names the wrong source of sizes:\n%s", table)
 		}
 	}
@@ -135,7 +135,7 @@ func TestBalanceDryRun(t *testing.T) {
 		t.Errorf("exit %d, %s%s", code, stdout, stderr)
 	}
 	stdout, _ = analyzeOK(t, "", append(args, "--when", "max/mean > 4.5")...)
-	if !strings.HasPrefix(stdout, "Nothing moves, because max/mean is 2.") {
+	if !strings.HasPrefix(stdout, "Nothing moves, because the slot skew is 2.") {
 		t.Errorf("want --when to prevent all moves; got:\n%s", stdout)
 	}
 }

@@ -101,7 +101,7 @@ func TestTheManualFindsWhatWasPlanted(t *testing.T) {
 		"keys --monitor":    {`(?m)^- The hot key ` + hotKey, `because of(?s:.*)\n ops [^\n]*key ` + name["hot key"]},
 		"top":               {`key\n[^\n]* 25,000 +zset[^\n]*` + name["big key"]},
 		"top --monitor":     {`key\n[^\n]*` + name["hot key"]},
-		"balance":           {moves, `fullest node by bytes has 1\.[2-9]`},
+		"balance":           {moves, `slot skew by bytes .* is 1\.[2-9]`},
 		"balance --monitor": {moves, `by ops has 1\.[3-9]`},
 		"plan":              {`The plan moves \d`},
 		"size":              {`\d nodes? of`, `Hash\stag\s` + name["heavy hash tag"]},

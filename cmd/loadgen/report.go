@@ -42,9 +42,9 @@ func newReport(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "report [RUN…]",
 		Short: "Print the report of recorded runs",
-		Example: `  loadgen report                     # the latest in ./runs
+		Example: `  # one run; without a folder, the latest in ./runs
   loadgen report runs/20260102-150405-mixed
-  loadgen report runs --format md    # all runs in a folder, side by side
+  loadgen report runs --format markdown    # all runs in a folder, side by side
 
   # CSV with one line per run, node, operation or event
   loadgen report --format csv-summary runs/*

@@ -169,7 +169,7 @@ func buildMetrics() []*Metric {
 
 func skew(name, things string, of func(*results.Skew) results.NodeSkew) *Metric {
 	return &Metric{
-		Name: name, Title: "skew of " + things, Unit: gate.Ratio, Hidden: true, Synonyms: []string{"imbalance", "slot-skew"},
+		Name: name, Title: "slot skew by " + things, Unit: gate.Ratio, Hidden: true, Synonyms: []string{"imbalance", "slot-skew"},
 		Help:    things + " of the node with the most, over the mean",
 		whyNone: because("it needs several nodes with " + things),
 		value: func(r *results.Record) (float64, bool) {

@@ -196,11 +196,16 @@ func nodesFigures(rec *results.Record) []*figure {
 	if len(rec.Nodes) < 2 {
 		return nil
 	}
-	responses := lists.Map(rec.Nodes, func(n results.Node) namedHistogram { return named(n.Addr, n.ResponseHDR) })
-	services := lists.Map(rec.Nodes, func(n results.Node) namedHistogram { return named(n.Addr, n.ServiceHDR) })
+	nodes := lists.Map(busiestNodes(rec.Nodes, maxLines), func(i int) results.Node { return rec.Nodes[i] })
+	which := "each node."
+	if len(nodes) < len(rec.Nodes) {
+		which = fmt.Sprintf("each of the %d busiest of %d nodes.", len(nodes), len(rec.Nodes))
+	}
+	responses := lists.Map(nodes, func(n results.Node) namedHistogram { return named(n.Addr, n.ResponseHDR) })
+	services := lists.Map(nodes, func(n results.Node) namedHistogram { return named(n.Addr, n.ServiceHDR) })
 	return []*figure{
-		percentileFigure("nodes-response", "Latency by node", "Latency by percentile, a line for each node.", responses),
-		percentileFigure("nodes", "Service time by node", "Service time by percentile, a line for each node.", services),
+		percentileFigure("nodes-response", "Latency by node", "Latency by percentile, a line for "+which, responses),
+		percentileFigure("nodes", "Service time by node", "Service time by percentile, a line for "+which, services),
 	}
 }
 

@@ -18,12 +18,11 @@ func nodesSection(rec *results.Record) human.Section {
 	all := rec.Nodes
 	s := human.Section{ID: sectionNodes, Title: "Nodes", Table: t}
 	if len(all) > maxNodes {
-		all = slices.SortedStableFunc(slices.Values(all), func(a, b results.Node) int { return cmp.Compare(b.Ops, a.Ops) })
 		s.Title = "Nodes, the busiest first"
 		s.Notes = more(maxNodes, len(all), "node")
-		all = all[:maxNodes]
 	}
-	for _, n := range all {
+	for _, i := range busiestNodes(all, maxNodes) {
+		n := all[i]
 		t.Add(n.Addr, startToEnd(int64(n.SlotsStart), int64(n.Slots)), startToEnd(n.KeysStart, n.Keys),
 			human.Count(n.Ops), human.Percent(n.OpsShare), human.Optional(n.CPUSeconds, human.Seconds), human.Optional(n.RSSBytes, human.Bytes),
 			latencyText(n.Response, n.Response.P50), latencyText(n.Response, n.Response.P99),
@@ -33,6 +32,20 @@ func nodesSection(rec *results.Record) human.Section {
 		s.Notes = append(s.Notes, human.Say(line)...)
 	}
 	return s
+}
+
+// busiestNodes returns the indices of all nodes in their order or, if they are more than
+// most, of those with the most operations, the busiest first.
+func busiestNodes(nodes []results.Node, most int) []int {
+	indices := make([]int, len(nodes))
+	for i := range indices {
+		indices[i] = i
+	}
+	if len(nodes) <= most {
+		return indices
+	}
+	slices.SortStableFunc(indices, func(a, b int) int { return cmp.Compare(nodes[b].Ops, nodes[a].Ops) })
+	return indices[:most]
 }
 
 // replicasSection shows the replicas that answered reads.
@@ -67,7 +80,7 @@ func skewSection(rec *results.Record) human.Section {
 		skew results.NodeSkew
 	}{{"operations", k.Ops}, {"keys", k.Keys}} {
 		if s := by.skew; s.Nodes > 1 && s.Total > 0 {
-			t.Add("nodes by "+by.name, fmt.Sprintf("busiest / mean %s; %s; %s in all", overMean(s), evenSpreadText(s), human.Count(s.Total)))
+			t.Add("by "+by.name, fmt.Sprintf("%s (busiest node / mean); %s; total %s", overMean(s), evenSpreadText(s), human.Count(s.Total)))
 			t.PutHidden(human.Text("by", by.name).With("nodes", s.Nodes).With("total", s.Total).
 				With("skew_ratio", tables.If(s.MaxOverMean > 0, s.MaxOverMean)).
 				With("random_low_ratio", tables.If(s.BandHigh > 0, s.BandLow)).With("random_high_ratio", tables.If(s.BandHigh > 0, s.BandHigh)))
@@ -106,7 +119,7 @@ func skewSection(rec *results.Record) human.Section {
 	if text := skewText(k); text != "" {
 		t.Add("conclusion", text)
 	}
-	return human.Section{ID: sectionSkew, Title: "Skew", Table: t}
+	return human.Section{ID: sectionSkew, Title: "Slot skew", Table: t}
 }
 
 func hottestSlots(all []results.HotSlot) string {
@@ -161,7 +174,7 @@ func unevenness(s results.NodeSkew) string {
 		return "more uneven than chance"
 	}
 	if s.MaxOverMean > maxEvenRatio {
-		return "uneven, but no more than expected by chance with so few keys"
+		return "uneven, but no more than expected by chance with so few keys or requests"
 	}
 	return "as even as chance allows"
 }
@@ -172,7 +185,7 @@ func evenSpreadText(s results.NodeSkew) string {
 	if s.BandHigh == 0 {
 		return "the ratio for random keys is not known"
 	}
-	return fmt.Sprintf("random keys give %s–%s", human.Ratio(s.BandLow), human.Ratio(s.BandHigh))
+	return fmt.Sprintf("chance gives %s–%s", human.Ratio(s.BandLow), human.Ratio(s.BandHigh))
 }
 
 // skewText describes the skew in a sentence.
@@ -227,7 +240,11 @@ func nodeBars(rec *results.Record) (all []human.Picture) {
 	}
 	add := func(title string, value func(results.Node) (float64, string)) {
 		chart := plot.Bars{Title: title, Description: title + " by node."}
-		for _, n := range rec.Nodes[:min(len(rec.Nodes), maxBars)] {
+		if len(rec.Nodes) > maxBars {
+			chart.Title += fmt.Sprintf(", the %d busiest of %d nodes", maxBars, len(rec.Nodes))
+		}
+		for _, i := range busiestNodes(rec.Nodes, maxBars) {
+			n := rec.Nodes[i]
 			v, text := value(n)
 			chart.Bars = append(chart.Bars, plot.Bar{Name: n.Addr, Value: v, Text: text})
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/plot"
 	"slotbench/results"
 )
 
@@ -99,5 +100,13 @@ func TestRankBins(t *testing.T) {
 	s.Samples = 1
 	if bins := s.rankBins(); len(bins) != 1 || bins[0].last != 32 {
 		t.Errorf("with one sample: got bins %v, want a single bin that ends at 32", bins)
+	}
+}
+
+func TestBarsOfManyNodesShowTheBusiest(t *testing.T) {
+	rec := &results.Record{Nodes: make([]results.Node, 100)}
+	rec.Nodes[70] = results.Node{Addr: "hot", Ops: 9}
+	if bars := nodeBars(rec)[0].Image.(plot.Bars).Bars; len(bars) != maxBars || bars[0].Name != "hot" {
+		t.Errorf("got %v, want %d bars with the busiest node first", bars, maxBars)
 	}
 }

@@ -93,7 +93,8 @@ func slotFacts(rec *results.Record, layers []plot.Layer, owner []int) *human.Tab
 	for _, l := range layers {
 		t.Columns = append(t.Columns, human.Column{Head: "largest by " + l.Name})
 	}
-	for i, node := range rec.Nodes[:min(len(rec.Nodes), maxSlotNodes)] {
+	for _, i := range busiestNodes(rec.Nodes, maxSlotNodes) {
+		node := rec.Nodes[i]
 		owned, used := 0, 0
 		largest := slices.Repeat([]int{-1}, len(layers))
 		for s, o := range owner {

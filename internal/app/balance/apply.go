@@ -169,7 +169,7 @@ func (o *round) reason(r *Report) string {
 	if r.Before.Worst() < 0 {
 		return "a node is to be emptied"
 	}
-	return fmt.Sprintf("max/mean is %s by %s, and %s with the plan",
+	return fmt.Sprintf("the slot skew is %s by %s, and %s with the plan",
 		planning.FormatRatio(r.Before.Worst()), strings.Join(r.BalancedBy, " and "), r.Promise())
 }
 

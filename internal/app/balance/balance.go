@@ -208,7 +208,7 @@ func (o *round) schedule(span rebalance.Span) {
 // whyNot returns the reason not to execute a plan, or "" if there is none.
 func (o *round) whyNot(r *planning.Report) string {
 	if o.When != nil && r.Plan.SlotsMoved > 0 && !o.When.Holds(r.Before.Worst()) {
-		return fmt.Sprintf("Nothing moves, because max/mean is %s and --when asks for '%s'.",
+		return fmt.Sprintf("Nothing moves, because the slot skew is %s and --when asks for '%s'.",
 			planning.FormatRatio(r.Before.Worst()), o.When)
 	}
 	return ""

@@ -41,7 +41,7 @@ func (o *Options) refusal(r *planning.Report) string {
 	if len(o.planNotices()) == 0 || o.AcceptDoubts || r.Plan.SlotsMoved == 0 || !LeavesUneven(r) {
 		return ""
 	}
-	return fmt.Sprintf("Nothing moves, because the plan has doubts, and would leave the fullest node with %s times its fair share. "+
+	return fmt.Sprintf("Nothing moves, because the plan has doubts, and would leave a slot skew of %s. "+
 		"Make the plan again from sound inputs, or add --accept-doubts.", planning.FormatRatio(r.Plan.Worst()))
 }
 

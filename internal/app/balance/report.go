@@ -93,26 +93,21 @@ func (a *Applied) describe(r *Report) string {
 	for _, name := range r.BalancedBy {
 		worst = max(worst, a.After[name])
 	}
-	// now describes the present state; of is what the ratio refers to, unless the sentence has said so.
-	now := func(of string) string {
-		ratio := planning.FormatRatio(worst) + " times" + of
-		switch {
-		case a.OpsUnmeasured != "":
-			return fmt.Sprintf("is expected to have %s now. That was not measured: %s.", ratio, a.OpsUnmeasured)
-		case a.OpsMeasured != nil:
-			return fmt.Sprintf("has %s now. The ops were measured again after the moves: %s (95 %% interval).",
-				ratio, planning.FormatInterval(*a.OpsMeasured))
-		}
-		return "has " + ratio + " now."
+	now := "is " + planning.FormatRatio(worst) + " now."
+	switch {
+	case a.OpsUnmeasured != "":
+		now = fmt.Sprintf("is expected to be %s now. That was not measured: %s.", planning.FormatRatio(worst), a.OpsUnmeasured)
+	case a.OpsMeasured != nil:
+		now += fmt.Sprintf(" The ops were measured again after the moves: %s (95 %% interval).", planning.FormatInterval(*a.OpsMeasured))
 	}
 	text := fmt.Sprintf("Moved %s with %s in %s. ", human.Counted(a.Slots, "slot"), human.Bytes(a.Bytes), human.Seconds(a.Seconds))
 	switch { // a negative ratio means load on a node that is to leave
 	case slices.ContainsFunc(r.BalancedBy, func(name string) bool { return a.After[name] < 0 }):
 		text += "A node that is to leave is not empty yet."
 	case r.Before.Worst() < 0:
-		text += fmt.Sprintf("The fullest node by %s %s", by, now(" its fair share"))
+		text += fmt.Sprintf("The slot skew by %s %s", by, now)
 	default:
-		text += fmt.Sprintf("The fullest node by %s had %s times its fair share, and %s", by, planning.FormatRatio(r.Before.Worst()), now(""))
+		text += fmt.Sprintf("The slot skew by %s was %s, and %s", by, planning.FormatRatio(r.Before.Worst()), now)
 	}
 	if a.Left > 0 {
 		text += fmt.Sprintf(" %s of the plan did not move.", human.Counted(a.Left, "slot"))

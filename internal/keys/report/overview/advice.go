@@ -101,7 +101,7 @@ func (r *Report) adviseTag(by keyset.Measure) bool {
 	tag := a.Tags[0]
 	share := report.Share(tag.Load, by.Of(r.Keys, r.Bytes, r.Ops))
 	r.suggest(tag.Name, main.Mean/float64(len(r.Nodes)), "The hash tag %s puts %s of the %s into one slot, on node %s. "+
-		"Without such tags, the fullest node would have %s× the mean, not %s×.",
+		"Without such tags, the slot skew would be %s, not %s.",
 		tag.Name, human.Percent(share), a.By, r.Nodes[a.Node].name(), human.Ratio(main.Without), human.Ratio(a.MaxOverMean))
 	return true
 }

@@ -264,7 +264,7 @@ func (r *Report) attributionSections() (all []human.Section) {
 }
 
 func (a *attributionReport) section(node string) human.Section {
-	t := human.NewTable("cause", "excess "+a.By, "of the mean node", "over mean without it").Named("causes")
+	t := human.NewTable("cause", "excess "+a.By, "of the mean node", "slot skew without it").Named("causes")
 	ordered := slices.Clone(a.Parts)
 	slices.SortStableFunc(ordered, func(x, y rebalance.LoadPart) int { return cmp.Compare(y.Mean, x.Mean) })
 	for _, p := range ordered {

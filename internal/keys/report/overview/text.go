@@ -174,7 +174,7 @@ func (r *Report) balanceSection() human.Section {
 	if r.balanceMatters() {
 		s.Role = human.Body
 	}
-	s.Table = human.NewTable("by", "fullest node", "over mean", "by chance", "because of").Texts(4).Named("skew")
+	s.Table = human.NewTable("by", "fullest node", "slot skew", "by chance", "because of").Texts(4).Named("skew")
 	for i, n := range r.Skew.known() {
 		if n.MaxOverMean == 0 {
 			continue // the logged commands deleted every key, so there is no load

@@ -38,7 +38,7 @@ func (r *threadsReport) threadBalanceSection() human.Section {
 	if r.supposesThreads() {
 		s.Title += fmt.Sprintf(", if Dragonfly had %d and sharded by %s", r.Threads[len(r.Threads)-1].Thread+1, r.Threads[0].ShardBy)
 	}
-	s.Table = human.NewTable("by", "fullest thread", "over mean", "by chance", "because of").Texts(4).Named("thread-skew")
+	s.Table = human.NewTable("by", "fullest thread", "skew", "by chance", "because of").Texts(4).Named("thread-skew")
 	for _, k := range r.ThreadSkew {
 		s.Table.Put(human.Text("metric", k.By), human.Shown(k.name).With("node", k.Node).With("thread", k.Thread),
 			human.Value("skew_ratio", k.MaxOverMean, human.Ratio), chanceCell(k.BandLow, k.BandHigh), human.Text("cause", k.Cause))

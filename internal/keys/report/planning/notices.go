@@ -27,7 +27,7 @@ func (r *Report) ownNotices() (found notice.List) {
 	before := r.Before.Imbalance[Bytes.String()]
 	after := r.Plan.Imbalance[Bytes.String()]
 	if before > 0 && after > notableWorsening*before && !slices.Contains(r.BalancedBy, Bytes.String()) {
-		found.Addf(memoryWorse, "Memory gets less even: the fullest node by bytes goes from %s to %s times its fair share.", FormatRatio(before), FormatRatio(after))
+		found.Addf(memoryWorse, "Memory gets less even: the slot skew by bytes goes from %s to %s.", FormatRatio(before), FormatRatio(after))
 	}
 	if r.OpsSample != nil && r.OpsSample.vague {
 		found.Addf(shortRecording, "A longer recording would make the forecast more certain, and may give a more even plan.")

@@ -409,7 +409,7 @@ func (r *Report) ToleranceError(o *Options) error {
 	if r.Within || r.withinNoise() {
 		return nil
 	}
-	return fmt.Errorf("no plan within %s was found: the fullest node ends at %s of its fair share",
+	return fmt.Errorf("no plan within %s was found: the slot skew ends at %s",
 		o.ToleranceText, human.Ratio(r.Plan.Worst()))
 }
 

@@ -140,8 +140,8 @@ func FormatInterval(in rebalance.Interval) string {
 
 // noMove says why no slot moves, and what would settle the question.
 func (s *OpsSample) noMove() []human.Line {
-	return human.Say(fmt.Sprintf("No slot moves: among %s, a gain would be within the noise. The fullest node by ops has %s times "+
-		"its fair share (95 %% interval).", human.Counted(int64(s.Requests), "request"), FormatInterval(s.Before)))
+	return human.Say(fmt.Sprintf("No slot moves: among %s, a gain would be within the noise. The slot skew by ops is %s "+
+		"(95 %% interval).", human.Counted(int64(s.Requests), "request"), FormatInterval(s.Before)))
 }
 
 // tooFew says how long a recording must be to show a gain.

@@ -101,10 +101,10 @@ func (r *Report) summary() []human.Line {
 	case r.Plan.SlotsMoved == 0 && r.Plan.Worst() < 0:
 		return human.Say(notEmptied)
 	case r.Plan.SlotsMoved == 0 && r.Plan.Worst() > r.Tolerance+minReportedFloor:
-		return human.Say(fmt.Sprintf("No move helps: the fullest node by %s has %s times its fair share, because of slots that must "+
+		return human.Say(fmt.Sprintf("No move helps: the slot skew by %s is %s, because of slots that must "+
 			"stay or that would make any other node just as full.", by, FormatRatio(r.Plan.Worst())))
 	case r.Plan.SlotsMoved == 0:
-		return human.Say(fmt.Sprintf("No slot has to move: the fullest node by %s has %s times its fair share, and %s is allowed.",
+		return human.Say(fmt.Sprintf("No slot has to move: the slot skew by %s is %s, and %s is allowed.",
 			by, FormatRatio(r.Plan.Worst()), r.allowed()))
 	}
 	mover := "The plan"
@@ -115,13 +115,13 @@ func (r *Report) summary() []human.Line {
 	if r.costUnknown {
 		cost += " that the log names"
 	}
-	effect := fmt.Sprintf("The fullest node by %s has %s times its fair share now, and %s times afterwards.",
+	effect := fmt.Sprintf("The slot skew by %s (fullest node / fair share) is %s now, and %s afterwards.",
 		by, FormatRatio(r.Before.Worst()), r.Promise())
 	switch { // a node that leaves has no fair share
 	case r.Plan.Worst() < 0:
 		effect = notEmptied
 	case r.Before.Worst() < 0:
-		effect = fmt.Sprintf("Of the nodes that stay, the fullest by %s has %s times its fair share afterwards.", by, r.Promise())
+		effect = fmt.Sprintf("Among the nodes that stay, the slot skew by %s is %s afterwards.", by, r.Promise())
 	}
 	lines := human.Say(
 		fmt.Sprintf("%s moves %s in %s: %s.", mover, human.Counted(r.Plan.SlotsMoved, "slot"), human.Counted(len(r.Moves), "range"), cost),
@@ -160,8 +160,7 @@ func (r *Report) Remarks() (lines []human.Line) {
 		}
 	}
 	if r.Whole != nil {
-		say("Moving more slots would gain little: it takes %s in %s (%s) to bring the fullest node to %s times its "+
-			"fair share. With --tolerance %s they move.",
+		say("Moving more slots would gain little: it takes %s in %s (%s) to bring the slot skew to %s. With --tolerance %s they move.",
 			human.Counted(r.Whole.Slots, "slot"), human.Counted(r.Whole.Ranges, "range"), r.amount(r.Whole.Moved),
 			FormatRatio(r.Whole.Imbalance), r.Whole.tolerance)
 	} else if r.Spared > 0 {
@@ -232,7 +231,7 @@ func (f *planFloor) describe() string {
 	if f.Together == 0 || f.Imbalance < minReportedFloor {
 		return ""
 	}
-	text := fmt.Sprintf("No distribution brings the fullest node by %s below %s times its fair share", f.By, human.Ratio(f.Imbalance))
+	text := fmt.Sprintf("No distribution brings the slot skew by %s below %s", f.By, human.Ratio(f.Imbalance))
 	switch {
 	case f.Together > 1 && f.By == Slots.String():
 		return text + ", because slots cannot be divided."
@@ -283,9 +282,9 @@ func (r *Report) comparison() human.Section {
 	add("slots moved", func(o *Outcome) string { return human.Count(o.SlotsMoved) })
 	add("slot ranges", func(o *Outcome) string { return human.Count(o.Ranges) })
 	for _, m := range r.contained {
-		add("fullest by "+m.String(), func(o *Outcome) string { return FormatRatio(o.Imbalance[m.String()]) })
+		add("slot skew by "+m.String(), func(o *Outcome) string { return FormatRatio(o.Imbalance[m.String()]) })
 	}
-	notes := []human.Line{human.Item("fullest: the load of the fullest node, divided by its fair share")}
+	notes := []human.Line{human.Item("slot skew: the load of the fullest node, divided by its fair share")}
 	if r.Plan.SlotsMoved > 0 && !r.prescribed && !r.costUnknown && r.Whole == nil { // the bound applies to r.Whole, if there is one
 		notes = append(notes, human.Item(fmt.Sprintf("lower bound: no plan within the tolerance moves less than %s%s", r.amount(r.Bound), r.gap())))
 	}

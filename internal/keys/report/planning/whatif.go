@@ -136,7 +136,7 @@ func movedLoad(load []float64, before, after *slot.Topology) (sum float64) {
 
 // Document returns the comparison in a readable form.
 func (r *WhatIfReport) Document() *human.Document {
-	t := human.NewTable("nodes", "fullest node", "× fair share", "floor", "moves", "share", "bound", "gap", "slots",
+	t := human.NewTable("nodes", "fullest node", "slot skew", "floor", "moves", "share", "bound", "gap", "slots",
 		"over by count", "moves by count").Numbers(0).Named(human.Summary)
 	for _, row := range r.Rows {
 		note := ""
@@ -161,7 +161,7 @@ func (r *WhatIfReport) Document() *human.Document {
 			report.Data("moved_keys", row.MovedKeys).With("moved_bytes", report.Known(row.Moved, r.CostUnit == Bytes.String())).With("moved_share", row.MovedShare))
 	}
 	notes := []human.Line{
-		human.Item("× fair share: the load of the fullest node, divided by its fair share"),
+		human.Item("slot skew: the load of the fullest node, divided by its fair share"),
 		human.Item("floor: no distribution of whole slots gets below this"),
 		human.Item("by count: valkey-cli's rule, which gives every node as many slots"),
 	}

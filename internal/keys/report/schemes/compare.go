@@ -117,7 +117,7 @@ func timeLookups(s Scheme, keys [][]byte, during time.Duration) float64 {
 
 // Document returns the comparison in a readable form.
 func (r *Report) Document() *human.Document {
-	t := human.NewTable("scheme", "over mean", "CV", fmt.Sprintf("move %d→%d", r.Nodes, r.To), "look-up", "memory").Named(human.Summary)
+	t := human.NewTable("scheme", "slot skew", "CV", fmt.Sprintf("move %d→%d", r.Nodes, r.To), "look-up", "memory").Named(human.Summary)
 	for _, row := range r.Schemes {
 		t.Put(human.Text("scheme", row.Name).With("keys", r.Keys).With("nodes_before", r.Nodes).With("nodes_after", r.To),
 			human.Value("skew_ratio", row.MaxOverMean, human.Ratio), human.Value("variation_ratio", row.CV, human.Ratio),
