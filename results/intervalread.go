@@ -146,4 +146,6 @@ func (s *loggedSum) fill(rec *Record) {
 const backlogSigmas = 5
 
 // isSteady reports whether the target rate holds throughout, and is not the mean of phases or a trace.
-func isSteady(c Config) bool { return c.RateFrom == "given" || c.RateFrom == "half of the probe" }
+func isSteady(c Config) bool {
+	return c.RateChosen || c.RateFrom == "given" || c.RateFrom == "half of the probe"
+}

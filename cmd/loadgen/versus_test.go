@@ -91,7 +91,7 @@ func TestVersusPilots(t *testing.T) {
 			rates = append(rates, rec.Config.RatePerSec)
 		}
 	}
-	if len(rates) != 2 || rates[0] != rates[1] || rates[0] <= 0 || !strings.Contains(p.stderr.String(), "half of the lowest peak throughput") {
+	if len(rates) != 2 || rates[0] != rates[1] || rates[0] <= 0 || !strings.Contains(p.stderr.String(), "50 % of the lowest peak throughput") {
 		t.Errorf("rates %v:\n%s", rates, p.stderr.String())
 	}
 }

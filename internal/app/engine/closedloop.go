@@ -59,18 +59,28 @@ func limitOf(step, lighter clients.Step) string {
 	return results.LimitedByServer
 }
 
+// limitIn is limitOf for a closed loop in a phase of the run, with all else that the run knows.
+func (e *engine) limitIn(phase string, step clients.Step) string {
+	limit := limitOf(step, e.lighter)
+	enough := e.saturated || e.Common.saturates(step) || (limit == results.LimitedByEither && e.lacksCPUs())
+	// A stall may have spoilt the last short step of a search, so this loop must show a queue too.
+	if enough && step.PerSec > 0 && !step.ClientBusy && !step.Unqueued(clients.Step{Fastest: e.lighter.Fastest}) {
+		limit = results.LimitedByServer
+	}
+	return e.limitUnderQuota(phase, limit)
+}
+
 // fillLimit records what limited a measured closed loop.
 func (e *engine) fillLimit(m *measurement) {
 	if !e.Closed() {
 		return
 	}
 	totals := &e.rec.Totals
-	totals.LimitedBy = limitOf(clients.Step{
+	totals.LimitedBy = e.limitIn(inMeasurement, clients.Step{
 		Connections: e.Connections,
 		Pipeline:    e.Pipeline,
 		PerSec:      totals.OpsPerSec,
 		Fastest:     time.Duration(1e3 * totals.Service.Min),
 		ClientBusy:  anyBusy(append(m.library.busyShares(), m.Tally.BusyShare...)),
-	}, e.lighter)
-	totals.LimitedBy = e.limitUnderQuota(inMeasurement, totals.LimitedBy)
+	})
 }

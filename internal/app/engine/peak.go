@@ -26,34 +26,43 @@ const (
 // maxSettles limits the wait for a target that the last step has overwhelmed.
 const maxSettles = 5
 
-// raisesConnections reports whether the run may search for the connections that saturate its target.
+// MayRaiseConnections reports whether the load stays the same with other connections, and
+// the user has left their number open.
+func (p *Plan) MayRaiseConnections() bool {
+	if !p.ChoosesConnections || p.Trace != nil {
+		return false
+	}
+	keysByClient := p.StreamPerClient || (p.Closed() && p.Workload.DealsOut())
+	return !keysByClient && p.ReconnectEvery == 0
+}
+
+// raisesConnections reports whether the run may get more connections: to saturate its own
+// target, or another with which that is compared.
 func (e *engine) raisesConnections() bool {
-	searches := e.Rate == RateProbe || e.isSession || e.Pilot
-	keysByClient := e.StreamPerClient || (e.Closed() && e.Workload.DealsOut())
-	return e.ChoosesConnections && e.Trace == nil && searches && !keysByClient && e.ReconnectEvery == 0 && !e.lacksCPUs()
+	searches := (e.Rate == RateProbe || e.isSession) && !e.lacksCPUs()
+	return e.MayRaiseConnections() && (searches || e.Pilot || e.AwaitsPilots)
 }
 
 // crowded reports whether the servers and the load generator have more busy threads than CPUs.
-func (e *engine) crowded() bool {
-	env := e.rec.Environment
-	return env.SharedHost && env.CPUs < e.rec.NodesAtStart()+e.Threads
+func crowded(rec *results.Record) bool {
+	env := &rec.Environment
+	return env.SharedHost && env.CPUs < rec.NodesAtStart()+cmp.Or(rec.Config.MaxThreads, rec.Config.Threads)
 }
 
 // lacksCPUs reports whether CPUs are known to limit a closed loop, so that no other number of
 // connections need be tried. A server that loadgen did not start may be far behind a local tunnel.
-func (e *engine) lacksCPUs() bool { return e.rec.Target.Launched && e.crowded() }
+func (e *engine) lacksCPUs() bool { return e.rec.Target.Launched && crowded(e.rec) }
 
 // peakSearch sends the closed loops that find the peak throughput.
 type peakSearch struct {
 	*engine
 	length time.Duration // of the probe with all steps
 
-	spent     time.Duration
-	streams   int // number of streams that earlier loads have used
-	last      clients.Step
-	steps     []results.ProbeStep
-	saturated bool // more connections gained nothing
-	refused   bool // the target did not take the connections of a step
+	spent   time.Duration
+	streams int // number of streams that earlier loads have used
+	last    clients.Step
+	steps   []results.ProbeStep
+	refused bool // the target did not take the connections of a step
 }
 
 // findPeak chooses the run's connections, and measures the throughput of a closed loop with them.
@@ -79,12 +88,7 @@ func (e *engine) findPeak(ctx context.Context, length time.Duration) (*results.P
 	phase.LowPerSec, phase.HighPerSec = probeRange(phase.OpsPerSec, rates, e.rec.Environment.SharedHost)
 	e.roundTrip = min(step.Fastest, cmp.Or(e.lighter.Fastest, step.Fastest))
 	phase.Steps = p.steps
-	phase.LimitedBy = limitOf(step, e.lighter)
-	// A stall may have spoilt the last short step, so the probe must show a queue too.
-	if p.saturated && step.PerSec > 0 && !step.ClientBusy && !step.Unqueued(clients.Step{Fastest: e.lighter.Fastest}) {
-		phase.LimitedBy = results.LimitedByServer
-	}
-	phase.LimitedBy = e.limitUnderQuota(inSearch, phase.LimitedBy)
+	phase.LimitedBy = e.limitIn(inSearch, step)
 	return phase, nil
 }
 
@@ -108,6 +112,10 @@ func (p *peakSearch) chooseConnections(ctx context.Context) (err error) {
 	if p.openFirst(ctx); p.refused {
 		return nil
 	}
+	if p.lacksCPUs() { // only another system can need more
+		p.choose(p.Connections, search)
+		return nil
+	}
 	var chosen clients.Step
 	chosen, p.lighter, p.saturated, err = search.Run(func(connections int) (clients.Step, error) { return p.step(ctx, connections) })
 	if err != nil {
@@ -115,6 +123,9 @@ func (p *peakSearch) chooseConnections(ctx context.Context) (err error) {
 	}
 	if p.refused {
 		search.Most = p.last.Connections // a comparison must not give this target more
+	}
+	if p.Pilot {
+		search.Most = min(search.Most, chosen.Bearable())
 	}
 	p.choose(chosen.Connections, search)
 	for range maxSettles {

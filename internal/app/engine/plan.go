@@ -194,6 +194,10 @@ type Plan struct {
 	// a closed loop begin with that search.
 	ChoosesConnections bool
 	Pilot              bool
+	// AwaitsPilots makes a dry run state the most connections that pilots may choose for it.
+	AwaitsPilots bool
+	// Common holds the choices of the pilots. Config.Connections agrees with it.
+	Common Common
 	// GatesLosses is true if a gate needs the number of lost or duplicated keys.
 	GatesLosses bool
 	// Earlier, if not nil, holds what earlier runs of the same command have left on

@@ -88,6 +88,7 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 		return err
 	}
 	e.beginRecord(target)
+	e.note(e.Common.Refusals)
 	if err := e.state(ctx, target); err != nil {
 		return err
 	}

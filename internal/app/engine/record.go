@@ -93,6 +93,10 @@ func (e *engine) recordedConfig() results.Config {
 		c.RateFrom = fromPhases // setMeanRate sets the rate later
 	case e.Rate == 0:
 		c.RateFrom = "closed loop"
+	case e.Common.PerSec > 0:
+		c.RatePerSec = e.Common.PerSec
+		c.RateFrom = fromPilots
+		c.RateChosen = true
 	case e.Rate == RateProbe:
 		c.RateFrom = fromProbe
 	default:

@@ -50,6 +50,7 @@ type engine struct {
 	rate        float64       // rate of the measured load; 0: closed loop
 	loadThreads int           // as request.Load.Threads, for open loops at that rate
 	lighter     clients.Step  // a closed loop with fewer connections than the run; zero if there was none
+	saturated   bool          // a search has shown that more connections gain nothing
 	inFlight    int           // see measureDistance
 	roundTrip   time.Duration // the fastest reply in the search for the peak
 	quotaUsedUp bool          // by the load generator, in the last phase that watchQuotas saw

@@ -120,10 +120,9 @@ func (e *engine) loadPhases() []preflight.Phase {
 	}
 	phases := e.phasesAt(e.rate, e.capacity())
 	switch {
-	case !e.raisesConnections() || e.capacity() > 0:
 	case e.Pilot:
 		phases = slices.Insert(phases, 0, preflight.Phase{Name: "probe", Seconds: searchStretch * e.Probe.Seconds()})
-	default:
+	case e.raisesConnections() && !e.AwaitsPilots && e.capacity() == 0:
 		phases[0].Seconds *= searchStretch
 	}
 	return phases

@@ -1,12 +1,14 @@
 package experiment
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"path/filepath"
 	"time"
 
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/events"
 	"slotbench/internal/app/engine/interleave"
 	"slotbench/internal/app/experiment/run"
@@ -30,9 +32,13 @@ type RunSpec struct {
 	Options run.Options
 	Folder  string // of its record, within the runner's folder
 	Title   string // is printed when the run begins, unless it is ""
-	// Pilot lets a closed loop search for its connections. All other runs keep theirs,
+	// Common holds what pilots have chosen. No other run searches for its connections,
 	// since an experiment compares them.
-	Pilot bool
+	Common engine.Common
+	// AwaitsPilots is true in a dry run whose connections pilots would choose.
+	AwaitsPilots bool
+	// MigrateForP99 repeats the default migration as a single run does.
+	MigrateForP99 bool
 	// UntilEvents ends the run shortly after its last event.
 	UntilEvents bool
 	// Mover, if not nil, moves the slots of the run's events.
@@ -45,6 +51,8 @@ type RunSpec struct {
 	// DroppedStall is the longest stall of the system in runs that the experiment has
 	// dropped. The record keeps it, since a rare stall may not come again.
 	DroppedStall time.Duration
+
+	isPilot, searches bool // see Pilot
 }
 
 // Warm-up and maximum duration of a run that ends after its last event.
@@ -59,13 +67,20 @@ func (r *Runner) setup(spec RunSpec) (*run.Setup, error) {
 		spec.Options.Duration = maxEventRunDuration
 		spec.Options.Warmup = new(eventsWarmup)
 	}
+	spec.Options.Connections = cmp.Or(spec.Common.Connections, spec.Options.Connections)
 	setup, err := r.Prepare(spec.Options, time.Now())
 	if err != nil {
 		return nil, err
 	}
 	setup.Plan.UntilEvents = spec.UntilEvents
-	setup.Plan.Pilot = spec.Pilot
-	setup.Plan.ChoosesConnections = setup.Plan.ChoosesConnections && spec.Pilot
+	setup.Follow(spec.Common)
+	if spec.Participant != nil && spec.Common.PerSec > 0 { // probes at the same time would disturb each other
+		setup.Plan.Rate = spec.Common.PerSec
+	}
+	setup.Plan.Pilot = spec.isPilot
+	setup.Plan.AwaitsPilots = spec.AwaitsPilots
+	setup.Plan.ChoosesConnections = setup.Plan.ChoosesConnections && (spec.searches || spec.AwaitsPilots)
+	setup.Plan.MigrateForP99 = setup.Plan.MigrateForP99 && spec.MigrateForP99
 	setup.Plan.Mover = spec.Mover
 	setup.Plan.Participant = spec.Participant
 	for _, other := range spec.Among {

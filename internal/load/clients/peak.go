@@ -72,6 +72,16 @@ const (
 	moreErrors = 0.01
 )
 
+// Reaches reports whether the step has a peak's throughput, as nearly as a search finds it.
+func (s Step) Reaches(peakPerSec float64) bool { return leastGain*s.PerSec >= peakPerSec }
+
+// Bearable returns the most connections that the step's target should get for the sake of a
+// faster one with which it is compared. With more, its queue would come near the default timeout.
+func (s Step) Bearable() int {
+	const longestQueue = 2 * maxQueue
+	return max(s.Connections, int(s.PerSec*longestQueue.Seconds())/max(1, s.Pipeline))
+}
+
 // Search raises the connections of a closed loop until its throughput stops growing.
 type Search struct {
 	From, Most int // connections

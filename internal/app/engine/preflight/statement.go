@@ -134,10 +134,32 @@ func (s *Statement) Include(later *Statement) {
 
 // Refusal returns an error that names everything that the run lacks, or nil if it
 // may begin.
-func (s *Statement) Refusal() error {
-	if len(s.Needs) == 0 {
+func (s *Statement) Refusal() error { return RefusalOf(s) }
+
+// RefusalOf is Refusal for the runs of one command on several targets.
+func RefusalOf(statements ...*Statement) error {
+	var paragraphs []string
+	var all Statement
+	for _, s := range statements {
+		if len(s.Needs) == 0 {
+			continue
+		}
+		all.Needs = append(all.Needs, s.Needs...)
+		if text := s.refusalText(); !slices.Contains(paragraphs, text) {
+			paragraphs = append(paragraphs, text)
+		}
+	}
+	if len(paragraphs) == 0 {
 		return nil
 	}
+	command := lists.Map(statements[0].run.Command, shell.Word)
+	if flags, agreeable := all.Flags(); agreeable && len(command) > 0 {
+		paragraphs = append(paragraphs, "To agree:\n  "+strings.Join(append(command, flags...), " "))
+	}
+	return app.Usagef("%s", strings.Join(paragraphs, "\n"))
+}
+
+func (s *Statement) refusalText() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "the run did not begin, and wrote nothing to %s. As planned, it %s.", s.run.Target.Name, s.Summary())
 	if unknown := s.Memory.unknownLimit(); unknown != "" && s.Writes {
@@ -146,10 +168,7 @@ func (s *Statement) Refusal() error {
 	for _, need := range s.Needs {
 		fmt.Fprintf(&text, "\n- %s: %s", need.Reason, need.Remedy)
 	}
-	if flags, agreeable := s.Flags(); agreeable && len(s.run.Command) > 0 {
-		fmt.Fprintf(&text, "\nTo agree:\n  %s", strings.Join(slices.Concat(lists.Map(s.run.Command, shell.Word), flags), " "))
-	}
-	return app.Usagef("%s", text.String())
+	return text.String()
 }
 
 // writes reports whether the run may change a key.

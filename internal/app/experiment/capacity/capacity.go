@@ -34,9 +34,8 @@ type System struct {
 	Name    string
 	Options run.Options
 
-	setup    *run.Setup
-	search   search.Plan
-	refusals results.Notices // of its pilot
+	setup  *run.Setup
+	search search.Plan
 }
 
 // Prepare implements experiment.Experiment.
@@ -129,7 +128,6 @@ func (s *System) measure(ctx context.Context, runner *experiment.Runner) (Record
 		return err
 	})
 	record.Notices = compare.RunNotices([]compare.Side{{Name: s.Name, Runs: runs}})
-	record.Notices.Add(s.refusals...)
 	record.Warnings = record.Notices.Texts()
 	return record, err
 }

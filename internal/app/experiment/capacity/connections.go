@@ -6,7 +6,6 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
 	"slotbench/results"
 )
 
@@ -20,24 +19,26 @@ func (e *Experiment) equalConnections(ctx context.Context, runner *experiment.Ru
 	if !e.needsPilots() {
 		return nil
 	}
-	var configs []results.Config
+	var pilots []*results.Record
 	for _, s := range e.Systems {
 		runner.Progress.Say("pilot of %s: finding the connections that saturate it", s.Name)
+		s.setup.Plan.Pilot = true
 		err := s.setup.WithSession(ctx, runner.Folder, func(session *engine.Session) error {
 			_, err := session.Peak(ctx, min(s.search.Trial, engine.DefaultProbe))
-			configs = append(configs, session.Record().Config)
-			s.refusals = engine.Refusals(session.Record().Notices)
+			pilots = append(pilots, session.Record())
 			return err
 		})
 		if err != nil {
 			return e.blame(s, err)
 		}
 	}
-	for _, s := range e.Systems {
-		s.Options.Connections = run.CommonConnections(configs)
+	for i, common := range experiment.EqualConnections(pilots) {
+		s := e.Systems[i]
+		s.Options.Connections = common.Connections
 		if err := e.prepare(runner.Runner, s); err != nil {
 			return e.blame(s, err)
 		}
+		s.setup.Follow(common)
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
@@ -50,8 +51,12 @@ func (s *Record) ownNotices() notice.List {
 		notices.Addf(limitedByConnections, "the replay has only %s, and each waits for its replies, so the server may handle more: "+
 			"--amplify adds clients with keys of their own", human.Counted(s.Config.Connections, "client"))
 	case s.limitedBy(results.LimitedByConnections):
-		notices.Addf(limitedByConnections, "this is the limit of loadgen's %s, not of the server, which did not slow down: raise --connections or --pipeline",
-			human.Counted(s.Config.Connections, "connection"))
+		raise := "--connections or --pipeline"
+		if len(engine.Refusals(s.Notices)) > 0 {
+			raise = "--pipeline"
+		}
+		notices.Addf(limitedByConnections, "this is the limit of loadgen's %s, not of the server, which did not slow down: raise %s",
+			human.Counted(s.Config.Connections, "connection"), raise)
 	}
 	switch errors := s.errorsText(); {
 	case s.limitedBy(results.LimitedByErrors):

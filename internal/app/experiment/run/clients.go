@@ -30,6 +30,21 @@ func (s *Setup) setClients() error {
 	return nil
 }
 
+// TakesConnections reports whether a pilot may choose the run's connections. The run must
+// saturate its target anyway. A closed loop gets no pilot if the user counts its requests, or
+// keeps what it writes.
+func (s *Setup) TakesConnections() bool {
+	p := &s.Plan
+	plainLoop := p.Closed() && p.Requests == 0 && (!s.Keep || s.Reuse)
+	return p.MayRaiseConnections() && (s.ProbesRate() || plainLoop)
+}
+
+// Follow gives a run the choices of pilots. Its options must have had their connections.
+func (s *Setup) Follow(common engine.Common) {
+	s.Plan.Common = common
+	s.Plan.GivenConnections = s.Plan.GivenConnections && common.Connections == 0
+}
+
 // CommonConnections returns the connections for systems that are compared, from their searches
 // for the peak: the most that one of them needs, as far as all have room for them.
 func CommonConnections(searched []results.Config) int {

@@ -35,6 +35,9 @@ func (s *Setup) setEvents() (err error) {
 	if s.events, err = s.Spec.Timeline(); err != nil {
 		return app.Usage(err)
 	}
+	if s.noEvents {
+		s.events = nil
+	}
 	for _, event := range s.Events {
 		event.Text = timeline.Format(event)
 		s.events = append(s.events, event)

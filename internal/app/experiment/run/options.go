@@ -80,6 +80,8 @@ type Options struct {
 	// the run that the question has described.
 	OverwriteAsked bool
 	KeyPrefix      *string
+
+	noEvents bool // not even those of the workload
 }
 
 // ClosedLoop returns options for the same load, but as a closed loop without a
@@ -97,6 +99,7 @@ func (o Options) ClosedLoop(length, warmup time.Duration) Options {
 	o.Strategy = ""
 	o.Events = nil
 	o.EventTexts = nil
+	o.noEvents = true
 	return o
 }
 

@@ -39,6 +39,7 @@ func ReadRuns(paths []string) ([]compare.Run, error) {
 		if err != nil {
 			return nil, app.Usage(err)
 		}
+		MarkChosenRate(path, record)
 		runs[i] = compare.Run{Path: path, Record: record}
 	}
 	return runs, nil

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment/agents"
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/base/lists"
@@ -36,6 +37,8 @@ type journal struct {
 	TurnMillis float64   `json:"turn_millis"`   // 0: whole runs
 	Why        string    `json:"why,omitempty"` // why the turns are longer than usual, or there are none
 	Runs       []int     `json:"runs"`          // for each point, the number of its complete runs
+	// Common holds the connections of each point, if pilots have chosen them.
+	Common []engine.Common `json:"pilots,omitempty"`
 	// LeftOut holds why the points with these indexes have no more runs, and no results.
 	LeftOut map[int]string `json:"left_out,omitempty"`
 	// Stalls holds, by the index of a point, its longest stall in rounds that were dropped.

@@ -17,13 +17,16 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 	if inTurns {
 		outline.Schedule += " " + versus.TurnsOutline(e.plan.turn(), e.Turn == nil)
 	}
+	if e.needsPilots() {
+		outline.Schedule += " Before that, a pilot fills and saturates each point once more, to find the connections for all."
+	}
 	for _, p := range e.points {
 		options := p.Options
 		options.Warmup = p.warmup()
 		if inTurns {
 			options.Warmup = new(time.Duration)
 		}
-		statement, err := runner.DryRun(ctx, experiment.RunSpec{Options: options})
+		statement, err := runner.DryRun(ctx, experiment.RunSpec{Options: options, AwaitsPilots: e.needsPilots()})
 		if err != nil {
 			return outline, fmt.Errorf("%s: %w", p.Name, err)
 		}

@@ -85,6 +85,9 @@ func (s *series) open() (err error) {
 }
 
 func (s *series) rounds(ctx context.Context) error {
+	if err := s.pilots(ctx); err != nil {
+		return err
+	}
 	s.announce()
 	for round := s.journal.complete(); round < s.Rounds; round = s.journal.complete() {
 		measure := s.wholeRuns
@@ -135,7 +138,11 @@ func (s *series) seed(round int) uint64 {
 func (s *series) run(round, index int) experiment.RunSpec {
 	options := s.points[index].Options.Repetition(s.seed(round))
 	systems := lists.Map(s.points, func(p *point) system.Options { return p.Options.System })
-	return experiment.RunSpec{Options: options, Folder: runFolder(round, index), Among: systems, DroppedStall: s.journal.Stalls[index]}
+	spec := experiment.RunSpec{Options: options, Folder: runFolder(round, index), Among: systems, DroppedStall: s.journal.Stalls[index]}
+	if index < len(s.journal.Common) {
+		spec.Common = s.journal.Common[index]
+	}
+	return spec
 }
 
 // wholeRuns makes the missing runs of a round, one after the other in a random order.

@@ -93,7 +93,7 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 			return "", fmt.Errorf("%s: %w", p.Name, err)
 		}
 	}
-	versus.EqualPriority(sides, lists.Map(e.points, func(p *point) *run.Setup { return p.setup }))
+	versus.EqualPriority(sides, e.setups())
 	if err := e.chooseMetric(); err != nil {
 		return "", err
 	}

@@ -78,8 +78,8 @@ func (s *series) takeTurns(ctx context.Context) error {
 		Fixed: !s.Adapts, WatchHoldup: machine.WatchHoldup,
 	}
 	var schedule *interleave.Scheduler
-	began, most := time.Now(), s.Runs
-	kept := began // when the first start began that has not been dropped
+	began, most := s.began, s.Runs
+	kept := time.Now() // when the first start began that has not been dropped
 	interim := ""
 	for n, made := 0, 0; made < s.Runs; n++ {
 		seed := s.order.Seed + uint64(n)
@@ -195,7 +195,7 @@ func longerTime(c *compare.Comparison, took time.Duration) string {
 // repetitions since the time kept, and most is the planned number.
 func (s *series) timeLeft(began, kept time.Time, made, most int) string {
 	if s.Most == 0 {
-		return fmt.Sprintf(" of %d%s", most, remaining(time.Since(began), made, most))
+		return fmt.Sprintf(" of %d%s", most, remaining(time.Since(kept), made, most))
 	}
 	left := s.Most - time.Since(began)
 	if made > 0 { // at least MinRuns repetitions are necessary
@@ -223,11 +223,11 @@ func (s *series) startAll(ctx context.Context, parts []*experiment.Runner, sched
 	records, errs := make([]*results.Record, len(s.Sides)), make([]error, len(s.Sides))
 	name := func(i int) string { return runFolder(n*len(s.Sides)+i, i) }
 	var sides sync.WaitGroup
-	for i, c := range s.Sides {
+	for i := range s.Sides {
 		sides.Go(func() {
 			seat := schedule.Participant(i)
 			defer seat.Leave()
-			r := s.run(c.Options.Repetition(seed), name(i))
+			r := s.run(i, seed, name(i))
 			r.Participant = seat
 			r.DroppedStall = s.stalls[i]
 			if i > 0 {

@@ -13,7 +13,7 @@ import (
 
 // OrderFile is the name of a file in a comparison's folder. It lists the runs
 // of each side.
-const OrderFile = "order.json"
+const OrderFile = rundir.OrderFile
 
 // maxOrderBytes is the maximum size of an order.json.
 const maxOrderBytes = 1 << 20

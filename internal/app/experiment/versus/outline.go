@@ -21,22 +21,17 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 	}
 	for i, c := range e.Sides {
 		if e.needsPilots() {
-			pilot, err := runner.DryRun(ctx, experiment.RunSpec{Options: c.Options.ClosedLoop(pilotDuration, pilotWarmup), Pilot: e.pilotsSearch()})
+			pilot, err := runner.DryRun(ctx, experiment.RunSpec{Options: c.Options}.Pilot(e.choosesConnections()))
 			if err != nil {
 				return outline, fmt.Errorf("pilot of %s: %w", c.Name, err)
 			}
 			outline.Add(c.Name+": one pilot run, for its peak throughput", pilot)
 		}
-		setup := *e.setups[i]
-		setup.Plan.ChoosesConnections = e.pilotsSearch()
-		if e.Turns != 0 {
-			setup.Plan.Warmup = 0
-		}
-		statement, err := setup.DryRun(ctx)
+		statement, err := e.statement(ctx, i)
 		if err != nil {
 			return outline, fmt.Errorf("side %s: %w", c.Name, err)
 		}
-		if setup.ProbesRate() {
+		if e.Turns != 0 && e.setups[i].ProbesRate() {
 			statement.OmitProbe()
 		}
 		outline.Add(c.Name+": each run", statement)

@@ -3,111 +3,89 @@ package versus
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/targets"
 )
 
-// pilotShare is the fraction of the slowest side's capacity that is used as the
-// rate for all sides.
-const pilotShare = 0.5
-
-// The durations used in a pilot, a short run that measures a side's capacity.
-const (
-	pilotDuration = 2 * time.Second
-	pilotWarmup   = 500 * time.Millisecond
-)
-
-// checkSides opens every side once, before any side is measured, so that a
-// wrong address, a missing program or an invalid server option is reported
-// early.
-func (s *series) checkSides(ctx context.Context) error {
-	for i, c := range s.Sides {
-		s.progress.BeginRun("checking whether %s can be measured", c.Name)
-		writes, err := checkSide(ctx, s.setups[i])
-		if err != nil {
-			return fmt.Errorf("side %s: %w", c.Name, err)
-		}
-		s.writes = append(s.writes, writes)
-	}
-	return nil
-}
-
-// checkSide returns an error if a side's target cannot be opened, or if its runs lack
-// the user's consent. It reports whether they write to an existing server.
-func checkSide(ctx context.Context, side *run.Setup) (writes bool, err error) {
-	if !side.System.Attached() {
-		return false, side.System.With(ctx, func(targets.Cluster) error { return nil })
-	}
-	statement, err := side.DryRun(ctx)
-	if err != nil {
-		return false, err
-	}
-	return statement.Writes, statement.Refusal()
-}
-
-func (e *Experiment) needsPilots() bool {
+// choosesRate reports whether pilots choose the rate, since a side would otherwise choose its own.
+func (e *Experiment) choosesRate() bool {
 	return slices.ContainsFunc(e.setups, (*run.Setup).ProbesRate)
 }
 
-// pilotsSearch reports whether the pilots may choose the connections of all sides.
-func (e *Experiment) pilotsSearch() bool {
-	return !slices.ContainsFunc(e.setups, func(side *run.Setup) bool { return !side.ProbesRate() || !side.Plan.ChoosesConnections })
+// choosesConnections reports whether pilots choose the connections of all sides. The closed
+// loops of a single side keep theirs, to stay comparable with runs of another day.
+func (e *Experiment) choosesConnections() bool {
+	return experiment.SearchesConnections(e.setups) && (len(e.Sides) > 1 || e.choosesRate())
 }
 
-// pilots picks a common rate and common connections for the sides that would otherwise choose their
-// own, because latencies are comparable only at the same rate. To find the
-// rate, it measures each side's capacity in a short run.
+func (e *Experiment) needsPilots() bool { return e.choosesRate() || e.choosesConnections() }
+
+// pilots finds the peak of each side, and from that the connections and the rate of all.
 func (s *series) pilots(ctx context.Context) error {
 	if !s.needsPilots() {
 		return nil
 	}
-	least := math.Inf(1)
-	searches := s.pilotsSearch()
-	var configs []results.Config
+	var pilots []*results.Record
 	for i, c := range s.Sides {
 		s.progress.BeginRun("pilot of %s: finding its peak throughput", c.Name)
-		pilot := s.run(c.Options.ClosedLoop(pilotDuration, pilotWarmup), filepath.Join("pilots", sideLetter(i)))
-		pilot.Pilot = searches
-		record, err := s.runner.Run(ctx, pilot)
-		switch {
-		case err != nil:
+		record, err := s.pilot(ctx, i)
+		if err != nil {
 			return fmt.Errorf("pilot of %s: %w", c.Name, err)
-		case record.Partial != "":
-			return fmt.Errorf("pilot of %s: %s", c.Name, record.Partial)
-		case record.Totals.OpsPerSec <= 0 || (record.Verdict.Status == results.Errors && !record.RareErrors()):
-			return fmt.Errorf("pilot of %s: it found no peak throughput: %v", c.Name, record.Verdict.Reasons)
 		}
-		s.sides[i].Capacity = record.Totals.OpsPerSec
-		s.order.Sides[i].Capacity = record.Totals.OpsPerSec
-		for _, n := range engine.Refusals(record.Notices) {
-			s.progress.Notify(n)
-		}
-		configs = append(configs, record.Config)
+		pilots = append(pilots, record)
 	}
-	connections := run.CommonConnections(configs)
-	for i, c := range s.Sides {
-		peak := s.sides[i].Capacity
-		if searches {
-			c.Options.Connections = connections
-			peak *= min(1, float64(connections)/float64(configs[i].Connections)) // fewer connections carry at least their share
-		}
-		least = min(least, peak)
+	if s.choosesConnections() {
+		s.common = experiment.EqualConnections(pilots)
 	}
-	rate := math.Floor(pilotShare * least)
-	s.progress.Say("target rate of all runs: %.0f ops/s, half of the lowest peak throughput", rate)
-	for i, c := range s.Sides {
-		if s.setups[i].ProbesRate() {
-			c.Options.Rate = &rate
-			c.Options.PreloadRate = cmp.Or(c.Options.PreloadRate, new(float64)) // this rate is no limit of the user's
-		}
+	if s.choosesRate() {
+		s.chooseRate(pilots)
 	}
 	return nil
+}
+
+func (s *series) pilot(ctx context.Context, side int) (*results.Record, error) {
+	spec := s.run(side, s.order.Seed, filepath.Join(experiment.PilotFolder, sideLetter(side)))
+	record, err := s.runner.Run(ctx, spec.Pilot(s.choosesConnections()))
+	switch {
+	case err != nil:
+		return nil, err
+	case record.Partial != "":
+		return nil, errors.New(record.Partial)
+	case s.choosesRate() && (record.Totals.OpsPerSec <= 0 || s.rulesOutConclusion(record)):
+		return nil, fmt.Errorf("it found no peak throughput: %v", record.Verdict.Reasons)
+	}
+	return record, nil
+}
+
+// chooseRate gives all sides one rate, because latencies are comparable only then.
+func (s *series) chooseRate(pilots []*results.Record) {
+	rate, least := math.Inf(1), math.Inf(1)
+	for i, pilot := range pilots {
+		peak := pilot.Totals.OpsPerSec
+		s.sides[i].Capacity = peak
+		s.order.Sides[i].Capacity = peak
+		own := pilot.Config.Connections
+		peak *= min(1, float64(cmp.Or(s.common[i].Connections, own))/float64(own)) // fewer connections carry at least their share
+		share := engine.ProbeShare
+		if s.AsSingleRuns {
+			share = engine.ShareOfPeak(pilot)
+		}
+		least = min(least, peak)
+		rate = min(rate, max(1, math.Floor(share*peak)))
+	}
+	s.progress.Say("target rate of all runs: %s, %.0f %% of the lowest peak throughput", human.Ops(rate), 100*rate/least)
+	for i, setup := range s.setups {
+		if setup.ProbesRate() {
+			s.common[i].PerSec = rate
+		}
+	}
 }

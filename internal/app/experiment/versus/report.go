@@ -51,7 +51,7 @@ func (s *series) conclude() *Report {
 	if lists.SumOf(s.sides, func(side compare.Side) int { return len(side.Runs) }) == 0 {
 		return found
 	}
-	c, err := compare.Compare(s.sides, compare.Options{Primary: s.Primary})
+	c, err := compare.Compare(s.sides, compare.Options{Primary: s.Primary, Gates: s.Gates})
 	if err != nil {
 		found.Failed = fmt.Errorf("the runs are in %s, but cannot be compared: %w", s.runner.Folder, err)
 		return found

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/system"
@@ -32,6 +33,9 @@ type Experiment struct {
 	Gates   []compare.Gate
 	// UndecidedPasses allows gates whose metric the runs will not measure.
 	UndecidedPasses bool
+	// AsSingleRuns chooses the rate and repeats the default migration as a single run does.
+	// Otherwise the rate is half of the lowest peak, and slots migrate once.
+	AsSingleRuns bool
 
 	setups []*run.Setup // one for each side; set by Prepare
 }
@@ -62,9 +66,11 @@ type series struct {
 	*Experiment
 	runner   *experiment.Runner
 	progress run.Progress
+	began    time.Time
 	order    order
-	sides    []compare.Side // with the runs so far
-	writes   []bool         // by side: its runs write to an existing server
+	common   []engine.Common // by side
+	sides    []compare.Side  // with the runs so far
+	writes   []bool          // by side: its runs write to an existing server
 	partial  int
 	hopeless bool            // a run has failed in a way that rules out any conclusion
 	stalls   []time.Duration // by side, the longest in runs that were dropped
@@ -78,6 +84,8 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 		return nil, app.Usagef("--out %s: it holds a comparison already", runner.Folder)
 	}
 	s := &series{Experiment: e, runner: runner, progress: runner.Progress, stalls: make([]time.Duration, len(e.Sides))}
+	s.began = time.Now()
+	s.common = make([]engine.Common, len(e.Sides))
 	s.order = order{Schema: orderSchema, Seed: run.ValueOr(e.Sides[0].Options.Seed, run.DefaultSeed)}
 	for _, c := range e.Sides {
 		s.order.Sides = append(s.order.Sides, orderSide{Name: c.Name, Runs: []string{}})
@@ -118,7 +126,7 @@ func (s *series) blocks(ctx context.Context) error {
 	for made, p := range points {
 		c := s.Sides[p.side]
 		s.progress.BeginRun("run %d of %d: %s%s", made+1, total, c.Name, remaining(time.Since(began), made, total))
-		r := s.run(c.Options.Repetition(p.seed), runFolder(made, p.side))
+		r := s.run(p.side, p.seed, runFolder(made, p.side))
 		record, err := s.runner.Run(ctx, r)
 		if record != nil {
 			err = errors.Join(err, s.keep(p.side, r.Folder, record))
@@ -134,9 +142,12 @@ func (s *series) blocks(ctx context.Context) error {
 }
 
 // run returns one run of the comparison, whose record goes to the given folder.
-func (s *series) run(options run.Options, dir string) experiment.RunSpec {
+func (s *series) run(side int, seed uint64, dir string) experiment.RunSpec {
 	systems := lists.Map(s.Sides, func(c *Side) system.Options { return c.Options.System })
-	return experiment.RunSpec{Options: options, Folder: dir, Among: systems}
+	return experiment.RunSpec{
+		Options: s.Sides[side].Options.Repetition(seed), Folder: dir, Among: systems,
+		Common: s.common[side], MigrateForP99: s.AsSingleRuns,
+	}
 }
 
 // runFolder returns the folder of a side's run, after the given number of runs.
@@ -161,6 +172,11 @@ func (s *series) keep(side int, name string, record *results.Record) error {
 	if record.Partial != "" || (failed && !compare.AcceptsErrors(s.Gates, record)) {
 		s.partial++
 	}
-	s.hopeless = s.hopeless || record.Partial != "" || (failed && !record.RareErrors() && !compare.AcceptsErrors(s.Gates, record))
+	s.hopeless = s.hopeless || record.Partial != "" || s.rulesOutConclusion(record)
 	return s.order.write(s.runner.Folder)
+}
+
+// rulesOutConclusion reports whether a run had more errors than a comparison or its gates accept.
+func (e *Experiment) rulesOutConclusion(record *results.Record) bool {
+	return record.Verdict.Status == results.Errors && !record.RareErrors() && !compare.AcceptsErrors(e.Gates, record)
 }
