@@ -83,6 +83,10 @@ func (a *Assessment) apply(rules ...rule) {
 
 func (a *Assessment) has(is func(finding) bool) bool { return slices.ContainsFunc(a.findings, is) }
 
+func (a *Assessment) without(is func(finding) bool) *Assessment {
+	return &Assessment{Verdict: a.Verdict, rec: a.rec, findings: slices.DeleteFunc(slices.Clone(a.findings), is)}
+}
+
 func (a *Assessment) demands(status string) bool {
 	return a.has(func(f finding) bool { return f.status == status })
 }

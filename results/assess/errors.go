@@ -52,9 +52,7 @@ func (a *Assessment) Failure() string {
 // WithoutRequestErrors returns the assessment for a user whose own gate decides about failed
 // requests. Lost keys and other failures remain.
 func (a *Assessment) WithoutRequestErrors() *Assessment {
-	rest := *a
-	rest.findings = slices.DeleteFunc(slices.Clone(a.findings), func(f finding) bool { return slices.Contains(requestErrors, f.Code) })
-	return &rest
+	return a.without(func(f finding) bool { return slices.Contains(requestErrors, f.Code) })
 }
 
 // judgeHarm reports damage to other users' data. This rule comes first, because

@@ -64,6 +64,15 @@ func noisy(rec *results.Record) effect {
 	}
 }
 
+// WithUsualNoise returns the assessment of a run on a machine that always takes up to a share of
+// its time. In a valid run, such noise is part of every baseline, and explains no change.
+func (a *Assessment) WithUsualNoise(share float64) *Assessment {
+	if a.Verdict.Status != results.Valid || a.rec.TakenShare() >= share {
+		return a
+	}
+	return a.without(func(f finding) bool { return f.cause == ByNoise })
+}
+
 // Disturbed says why the results of a load without jitter probes are partly those of
 // this machine, and what to do about it. It returns "" if they are not.
 func Disturbed(rec *results.Record) string {

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"maps"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -132,7 +133,7 @@ func TestFailoverAsClientsSawIt(t *testing.T) {
 		if last := c.asked[len(c.asked)-1]; last > c.successor+2*surveyStep || len(c.asked) > int(c.successor/surveyStep) {
 			t.Errorf("surviving nodes were polled %d times, most recently %s after the node died; want polling to stop at the takeover", len(c.asked), last)
 		}
-		if rec.Verdict.Status != results.Errors || len(rec.Verdict.Reasons) == 0 {
+		if rec.Verdict.Status != results.Valid || !slices.Contains(rec.Verdict.Codes, "event_errors") {
 			t.Errorf("%+v", rec.Verdict)
 		}
 	})

@@ -55,7 +55,8 @@ func (r *Runner) requestsFail(sent, done int64) {
 // watchClients looks for outages in the results of the run's own requests until
 // the load ends.
 func (r *Runner) watchClients(ctx context.Context) {
-	noticed := time.Now()
+	begun := time.Now()
+	noticed := begun
 	for r.goesOn(ctx) {
 		time.Sleep(clientsEvery)
 		now, ok := r.clock.At(time.Now())
@@ -66,6 +67,7 @@ func (r *Runner) watchClients(ctx context.Context) {
 			noticed = s.At.Add(1)
 			r.nodes.nodeAway(r.target.Topology.Owner(0), s.At, false)
 		}
+		r.noteSwitches(begun)
 		expected := r.expected.Load() // read before shutAt, which is set first
 		failing := r.witness.Failing(r.shutAt.Load(), unservedLeast)
 		if raised := r.alarm.Load(); raised != nil && len(failing) == 0 && time.Since(raised.raised) > outage.Patience &&
@@ -90,6 +92,19 @@ func (r *Runner) watchClients(ctx context.Context) {
 func (r *Runner) nodeReplaced(node int, after time.Time) {
 	if _, own := r.disturbed.Load(node); !own && !r.nodes.HasBeenDown(node) {
 		r.nodes.nodeAway(node, after, false)
+	}
+}
+
+// noteSwitches records the failovers since a moment that the load has followed, as a Sentinel told it to.
+func (r *Runner) noteSwitches(since time.Time) {
+	cluster, ok := r.target.Cluster.(targets.SwitchReporter)
+	if !ok || r.target.IsCluster() { // there, the slot map shows them
+		return
+	}
+	for _, s := range cluster.Switches() {
+		if s.Name == "" && s.At.After(since) {
+			r.nodeReplaced(r.target.Topology.Owner(0), s.At)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app/experiment/trend/changes"
 	"slotbench/internal/base/lists"
+	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
@@ -31,12 +32,12 @@ type MetricHistory struct {
 // metricHistory returns the values of a metric, without baselines.
 func (s *Series) metricHistory(m *compare.Metric) MetricHistory {
 	mh := MetricHistory{Metric: m.Name, Unit: m.Unit, Higher: m.Higher, Baselines: make([]*float64, len(s.Runs))}
-	figures := lists.Map(s.assessed, func(a *assess.Assessment) assess.Figure { return a.Figure(m.Name) })
-	usual := s.usualNoise(figures)
+	usualNoise := s.usualNoise()
 	lackedConnections := s.lackedConnections()
 	for i, rec := range s.records {
-		mh.Values = append(mh.Values, optional(figures[i].Value, figures[i].Known))
-		mh.LeftOut = append(mh.LeftOut, whyLeftOut(figures[i], usual))
+		f := s.assessed[i].WithUsualNoise(usualNoise).Figure(m.Name)
+		mh.Values = append(mh.Values, optional(f.Value, f.Known))
+		mh.LeftOut = append(mh.LeftOut, cmp.Or(f.Doubt(), &assess.Caveat{}).Text)
 		if lackedConnections(rec) {
 			mh.LeftOut[len(mh.LeftOut)-1] = whyFewConnections
 		}
@@ -55,24 +56,13 @@ func (s *Series) assessUnder(gates []compare.Gate) {
 	}
 }
 
-func isNoise(c assess.Caveat) bool { return c.Cause == assess.ByNoise }
-
-// whyLeftOut says why a figure does not describe the target, or returns "".
-func whyLeftOut(f assess.Figure, usualNoise float64) string {
-	if f.Only(isNoise).Leeway() < usualNoise {
-		f = f.Only(func(c assess.Caveat) bool { return !isNoise(c) })
-	}
-	return cmp.Or(f.Doubt(), &assess.Caveat{}).Text
-}
-
-// usualNoise returns the leeway up to which noise belongs to a machine that is never quiet. Such
-// noise is part of the baseline and of the normal range, and explains no change. It returns 0
-// unless enough batches are about as quiet as the quietest run.
-func (s *Series) usualNoise(figures []assess.Figure) float64 {
+// usualNoise returns the Record.TakenShare up to which noise belongs to a machine that is
+// never quiet. It returns 0 unless enough batches are about as quiet as the quietest run.
+func (s *Series) usualNoise() float64 {
 	const tolerance = 1.5
-	noise := lists.Map(figures, func(f assess.Figure) float64 { return f.Only(isNoise).Leeway() })
-	usual := math.Pow(slices.Min(noise), tolerance)
-	quiet := slices.DeleteFunc(slices.Clone(s.Batches), func(b Batch) bool { return slices.Min(noise[b.First:b.Last+1]) >= usual })
+	shares := lists.Map(s.records, (*results.Record).TakenShare)
+	usual := tolerance * slices.Min(shares)
+	quiet := slices.DeleteFunc(slices.Clone(s.Batches), func(b Batch) bool { return slices.Min(shares[b.First:b.Last+1]) >= usual })
 	if len(quiet) < changes.MinHistory {
 		return 0
 	}
