@@ -325,7 +325,7 @@ func TestJudge(t *testing.T) {
 			rec := test.rec()
 			test.change(rec)
 			got := Run(rec).Verdict
-			if got.Status != test.status {
+			if got.Status != test.status || len(got.Codes) != len(got.Reasons) {
 				t.Errorf("%s: %+v, want %s", name, got, test.status)
 				continue
 			}
@@ -346,5 +346,15 @@ func TestJudgeListsEveryReason(t *testing.T) {
 		if i >= len(got) || !strings.Contains(got[i], want) {
 			t.Fatalf("reasons %q, want %q at index %d", got, want, i)
 		}
+	}
+}
+
+func TestAnOldRecordKeepsItsVerdict(t *testing.T) {
+	rec := goodRecord()
+	rec.Totals.OpsPerSec = 6000
+	rec.Totals.Response.Count = 1000
+	rec.Verdict = results.Verdict{Status: results.Valid}
+	if a := Run(rec); a.Verdict.Status != results.Valid || a.Figure("p99").Kind != AtLeast {
+		t.Errorf("%+v, %+v; want the stored verdict, and the p99 of a backlog", a.Verdict, a.Figure("p99"))
 	}
 }
