@@ -28,7 +28,7 @@ other sides with each other.
 
 A side is the runs of one system: a folder of runs, or several runs, with --
 before the next side. A run is given as its folder or its run.json; quoted
-patterns are expanded. A single folder may be one that "run --vs" wrote, or any
+patterns are expanded. A single folder may be one that "versus" wrote, or any
 folder of runs, which are then grouped by configuration and target. Three or
 more single runs without -- are grouped in the same way.
 
@@ -41,7 +41,7 @@ these runs could have shown. "loadgen help methods" explains the statistics.
 
 ` + gateHelp,
 		Example: `  # ten interleaved runs of each, compared at the end
-  loadgen run --target local:redis --vs local:valkey --runs 10 --rate 20000
+  loadgen local:redis local:valkey --runs 10 --rate 20000
 
   # the same comparison again; two folders of runs; runs by name
   loadgen compare runs/20260102-150405-vs
@@ -71,7 +71,7 @@ these runs could have shown. "loadgen help methods" explains the statistics.
 
 func (o *compareOptions) run(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
-		return app.Usagef("compare wants runs: A B, A1 A2 -- B1 B2, or a folder that run --vs wrote (see loadgen compare --help)")
+		return app.Usagef("compare wants runs: A B, A1 A2 -- B1 B2, or a folder that versus wrote (see loadgen compare --help)")
 	}
 	if err := o.parseComparison(o.format, true); err != nil {
 		return err

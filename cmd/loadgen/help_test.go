@@ -37,7 +37,7 @@ func TestHelpIsTrue(t *testing.T) {
 			"wait-limit read-from: --nodes 3 --replicas 1 --wait-replicas 1",
 			"agents: --listen 127.0.0.1:0",
 			"tls: --port 7000",
-			"name: --vs reference",
+			"name primary turns: --vs reference",
 			"cannot-tell-exit: --gate 'p99 < 2ms'",
 			"--target redis://HOST:PORT",
 			"redis://HOST:PORT redis://new:6379 --allow-data",

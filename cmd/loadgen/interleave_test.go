@@ -61,8 +61,8 @@ func TestTurnsUsage(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
 		{"versus reference", "two systems"},
 		{"versus reference reference --turns 1ms", "--turns 1ms"},
-		{"versus reference reference --nodes 3 --migrate 5", "alternate whole runs"},
-		{"versus reference reference --phase steady,for=1s,rate=9", "alternate whole runs"},
+		{"versus reference reference --migrate 5 --turns 10ms", "alternate whole runs"},
+		{"versus reference reference --phase steady,for=1s,rate=9 --turns 10ms", "alternate whole runs"},
 		{"versus reference reference -w uniform --keys 900M", "of memory left"},
 		{"versus reference memcached://x", "memcached"},
 		{"versus reference reference --vs reference", "--vs does not apply to versus"},

@@ -27,6 +27,7 @@ import (
 
 const rootExamples = `  loadgen                                  # how fast is a cluster here?
   loadgen redis://HOST:PORT                # how fast is my server or cluster?
+  loadgen reference redis://HOST:PORT      # both, side by side
   loadgen versus local:redis local:valkey  # which is better?
   loadgen capacity local:redis             # which rate keeps p99 below 2 ms?
   loadgen rehearse redis://HOST --to 4     # what will resharding cost?
@@ -37,7 +38,7 @@ const rootExamples = `  loadgen                                  # how fast is a
 func newRoot(p *program) *cobra.Command {
 	o := &runCommand{program: p}
 	root := &cobra.Command{
-		Use:   "loadgen [SYSTEM]",
+		Use:   "loadgen [SYSTEM…]",
 		Short: "Benchmark a Redis or Valkey server or cluster, also while slots migrate",
 		Long: `loadgen benchmarks a Redis or Valkey server or cluster: its throughput and
 latency, also during a slot migration or a failover, and its slot skew.
@@ -45,12 +46,12 @@ latency, also during a slot migration or a failover, and its slot skew.
 Without a subcommand it does the same as "loadgen run": it starts a reference
 cluster of 3 nodes on this machine, fills it, finds its peak throughput,
 measures latency in an open loop at a lower target rate, migrates 100 slots
-midway, and stops the cluster.
+midway, and stops the cluster. Several systems get a column each.
 
 --connections and --requests are totals of the run, not of a thread or a client.`,
 		Example:       rootExamples,
 		Version:       process.Version(),
-		Args:          noArgs,
+		Args:          onlySystems,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
@@ -58,7 +59,7 @@ midway, and stops the cluster.
 				p.screenRows = human.ScreenOf(p.stdout).Height
 			}
 		},
-		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
+		RunE: o.runSystems,
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if hint := cli.HintForFlag(cmd, err); hint != nil {
@@ -128,7 +129,7 @@ func shortHelp(shared *pflag.FlagSet) cli.Help {
 			{Title: "Workload", Flags: []string{"workload", "command", "keys", "value-size", "ratio"}},
 			{Title: "Load", Flags: []string{"rate", "connections", "pipeline", "duration", "requests"}},
 			{Title: "Changes during the load", Flags: []string{"migrate", "event"}},
-			{Title: "Comparison", Flags: []string{"vs", "gate"}},
+			{Title: "Comparison", Flags: []string{"runs", "gate"}},
 			{Title: "Output", Flags: []string{"out", "label", "format", "details"}},
 		},
 		Rare: []string{"curve", "assume", "without", "snapshot", "undo", "arrival"},

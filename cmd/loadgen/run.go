@@ -52,10 +52,11 @@ const runExamples = `  # a running server or cluster; the run removes its keys a
   loadgen run --event 'at=3s kill node=1 for=2s' \
     --event 'at=7s migrate slots=100'
 
-  # ten interleaved runs of each of two systems; one system with two settings
-  loadgen run --target local:redis --vs local:valkey --runs 10 --rate 20000 \
-    --name 'Redis 7' --name 'Valkey 9'
-  loadgen run --vs-flag '--pipeline 16' --runs 10 --rate 0`
+  # three systems side by side, as a Markdown table
+  loadgen run reference local:redis redis://127.0.0.1:6379 --format markdown
+
+  # ten alternating runs of each of two settings, with statistics
+  loadgen run reference 'reference --nodes 6' --runs 10`
 
 // runCommand holds the flags of the run command. They describe the load, the
 // output, and the comparison with other runs.
@@ -107,7 +108,7 @@ func (o *runCommand) registerOutput(f *pflag.FlagSet) {
 func newRun(p *program) *cobra.Command {
 	o := &runCommand{program: p}
 	cmd := &cobra.Command{
-		Use:   "run [SYSTEM]",
+		Use:   "run [SYSTEM…]",
 		Short: "Run a benchmark and report it (the default command)",
 		Long: `run checks the target, preloads the workload's keys, finds the peak throughput
 in a short closed loop, warms up, and measures latency in an open loop at half
@@ -118,10 +119,10 @@ coordinated omission. In ops/s, a request of several commands is one op.
 
 --connections and --requests are totals of the run, not of a thread or a client.
 
-With --vs TARGET or --vs-flag FLAGS, run makes --runs runs of each system, in
-blocks of random order, and compares them like "loadgen compare". Without
---rate, a short closed loop on each system finds one rate for all. With --runs
-alone, it makes runs for a later comparison.
+Several systems are measured one after the other, with the same connections and
+at one rate, and shown side by side. Each may have flags of its own in quotes.
+With --runs 5 or more, their runs alternate, and statistics say which
+differences are real. With one system, --runs makes runs for "loadgen compare".
 
 Exit codes: 0 the run is complete, and its verdict is not ERRORS; 1 the run was
 interrupted or its verdict is ERRORS; 2 the command line is invalid; 3 a --gate
@@ -149,11 +150,24 @@ each event.
 
 ` + timeline.Help() + "\n" + gateHelp,
 		Example: runExamples,
-		Args:    noArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
+		Args:    onlySystems,
+		RunE:    o.runSystems,
 	}
 	o.register(cmd.Flags())
 	return cmd
+}
+
+// runSystems is run for the arguments that targetOrSystems has left.
+func (o *runCommand) runSystems(cmd *cobra.Command, args []string) error {
+	o.systems = args
+	if len(args) == 1 && !o.several(cmd.Flags().Changed) {
+		only, err := parseSystems(o.options, args, nil)
+		if err != nil {
+			return err
+		}
+		o.options = only[0].options
+	}
+	return o.run(cmd)
 }
 
 // run performs a benchmark run, and prints its report.
@@ -167,7 +181,7 @@ func (o *runCommand) run(cmd *cobra.Command) error {
 		return errDryRunFormat
 	}
 	if o.several(given) {
-		return o.runVersus(cmd)
+		return o.runSeveral(cmd)
 	}
 	if err := o.parseGates(false); err != nil {
 		return err

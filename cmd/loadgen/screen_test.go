@@ -16,20 +16,19 @@ func TestShortHelpFitsTheScreen(t *testing.T) {
 
 func TestOtherSpellingsAndTopics(t *testing.T) {
 	for line, want := range map[string]string{
-		"run --slo bad":                   `--gate "bad"`,
-		"run --warm-up bad":               `"--warmup"`,
-		"sweep --output":                  "flag needs an argument",
-		"capacity --slo bad":              "want METRIC < LIMIT",
-		"capacity --gate p99<1s":          "give its latency limit as --slo",
-		"run --json":                      "did you mean --format json?",
-		"failover":                        "\n  loadgen run local:redis --replicas 1 --event",
-		"cache --monitor 1m":              "\n  analyze cache redis://",
-		"rehearse --nodes 4":              "--to 4",
-		"local:redis8":                    "'local:redis --binary FILE'",
-		"versus valkey-9.1 redis":         "want local:valkey,",
-		"versus reference testdata":       "-w testdata",
-		"versus reference reference -n 5": "loadgen run A --vs B",
-		"help gates":                      "Gates, exit codes and CI",
+		"run --slo bad":             `--gate "bad"`,
+		"run --warm-up bad":         `"--warmup"`,
+		"sweep --output":            "flag needs an argument",
+		"capacity --slo bad":        "want METRIC < LIMIT",
+		"capacity --gate p99<1s":    "give its latency limit as --slo",
+		"run --json":                "did you mean --format json?",
+		"failover":                  "\n  loadgen run local:redis --replicas 1 --event",
+		"cache --monitor 1m":        "\n  analyze cache redis://",
+		"rehearse --nodes 4":        "--to 4",
+		"local:redis8":              "'local:redis --binary FILE'",
+		"versus valkey-9.1 redis":   "want local:valkey,",
+		"versus reference testdata": "-w testdata",
+		"help gates":                "Gates, exit codes and CI",
 	} {
 		var out bytes.Buffer
 		wantCode := exitUsage

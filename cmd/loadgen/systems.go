@@ -27,33 +27,63 @@ type namedSystem struct {
 // may have flags of its own that add to the common ones. Without arguments, the
 // common options are the only system. names replaces the names of the first systems.
 func parseSystems(common run.Options, args, names []string) ([]namedSystem, error) {
-	var all []namedSystem
-	for i, text := range args {
+	described, err := splitEach(args)
+	if err != nil {
+		return nil, err
+	}
+	if len(described) == 0 {
+		described = [][]string{targetOf(common)}
+	}
+	all, err := systemsOf(common, described)
+	if err != nil {
+		return nil, err
+	}
+	return all, rename(all, names)
+}
+
+// splitEach returns the words of each system: its target, and then its flags.
+func splitEach(args []string) (described [][]string, err error) {
+	for _, text := range args {
 		words := run.Words(text)
 		if len(words) == 0 || strings.HasPrefix(words[0], "-") {
-			return nil, app.Usagef("%q: want a system, such as local:redis", text)
+			return nil, app.Usagef("%q: want a target first, such as local:redis", endpoint.RemoveSecrets(text, words))
 		}
-		if i == 0 {
-			common.System.Target = endpoint.AddScheme(words[0])
-		}
+		described = append(described, words)
+	}
+	return described, nil
+}
+
+// targetOf returns the words of the system that --target names.
+func targetOf(o run.Options) []string { return []string{cmp.Or(o.System.Target, products.Reference)} }
+
+// systemsOf gives each system those of the common options that suit it, and its own flags.
+func systemsOf(common run.Options, described [][]string) (all []namedSystem, err error) {
+	common.System.Target = endpoint.AddScheme(described[0][0])
+	for _, words := range described {
 		s := namedSystem{options: common.WithTarget(words[0]), flags: words[1:]}
-		if err := change(&s.options, s.flags); err != nil {
-			return nil, app.Usagef("%s: %w", endpoint.RemoveSecrets(text, words), err)
+		for _, other := range described {
+			s.options = s.options.Beside(other[0])
 		}
+		err := change(&s.options, s.flags)
 		s.name = endpoint.RemoveSecrets(strings.Join(append([]string{s.options.System.Redacted()}, s.flags...), " "), words)
+		if err != nil {
+			return nil, app.Usagef("%s: %w", s.name, err)
+		}
 		all = append(all, s)
 	}
-	if len(all) == 0 {
-		all = []namedSystem{{name: cmp.Or(common.System.Redacted(), products.Reference), options: common}}
-	}
+	return all, nil
+}
+
+// rename gives the systems distinct names, the first ones those that the user has chosen.
+func rename(all []namedSystem, names []string) error {
 	sides := versus.NumberSameNames(lists.Map(all, func(s namedSystem) compare.Side { return compare.Side{Name: s.name} }))
 	if err := versus.RenameSides(sides, names); err != nil {
-		return nil, err
+		return err
 	}
 	for i := range all {
 		all[i].name = sides[i].Name
 	}
-	return all, nil
+	return nil
 }
 
 // nameOf returns the name in a flag or a server's option, with or without its value.

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
@@ -23,8 +24,8 @@ type targetForm func(cmd *cobra.Command, args []string) ([]string, error)
 // targetForms holds the form of each command that has a --target. Those that parse another
 // program's line call oneTarget themselves.
 var targetForms = map[string]targetForm{
-	"loadgen":  oneTarget,
-	"run":      oneTarget,
+	"loadgen":  targetOrSystems,
+	"run":      targetOrSystems,
 	"gossip":   oneTarget,
 	"up":       oneTarget,
 	"replay":   targetAmongFiles,
@@ -102,6 +103,27 @@ func takeTarget(cmd *cobra.Command, args []string, is func(string) bool) (rest [
 
 func oneTarget(cmd *cobra.Command, args []string) ([]string, error) {
 	return takeTarget(cmd, args, isSystem)
+}
+
+// targetOrSystems leaves the arguments if they name several systems, or one with its own flags.
+func targetOrSystems(cmd *cobra.Command, args []string) ([]string, error) {
+	if len(args) < 2 && !slices.ContainsFunc(args, isSystemWithFlags) {
+		return oneTarget(cmd, args)
+	}
+	if cmd.Flags().Changed("target") && onlySystems(cmd, args) == nil {
+		return nil, app.Usagef("both a flag and the arguments name a system: name all systems as arguments")
+	}
+	return args, nil
+}
+
+func isSystemWithFlags(arg string) bool {
+	words := run.Words(arg)
+	return len(words) > 1 && isSystem(words[0]) && strings.HasPrefix(words[1], "-")
+}
+
+// onlySystems is noArgs for a command that takes systems.
+func onlySystems(cmd *cobra.Command, args []string) error {
+	return noArgs(cmd, slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return isSystem(arg) || isSystemWithFlags(arg) }))
 }
 
 // targetAmongFiles is for a command that reads files. A file may be named like a system.

@@ -59,7 +59,7 @@ func TestPlantedTruths(t *testing.T) {
 
 // command returns the command whose report the line prints.
 func (r reading) command() string {
-	if strings.Contains(r.line, " --vs") {
+	if strings.Contains(r.line, " --vs") || strings.HasPrefix(r.line, bothLine) {
 		return "versus"
 	}
 	return strings.Fields(r.line)[0]

@@ -2,6 +2,9 @@ package main
 
 func init() { truths = append(truths, comparedTruths...) }
 
+// bothLine measures sysA and one more system side by side.
+const bothLine = "run --duration 2s --warmup 200ms" + fewKeys + sysA + " "
+
 // comparedTruths holds the rows of the table that are about the connections and the rate of compared systems.
 var comparedTruths = []truth{
 	{"ten times slower", systems{sysA: {limit(1000)}, sysB: {limit(100)}}, []reading{
@@ -20,6 +23,18 @@ var comparedTruths = []truth{
 			want: "throughput_ops_per_s=560..590|750 outcome=|better connections=50 limited_by=connections|server bounds="},
 		{line: sweepLine + sysA + " " + sysB + " --vary value-size=50,100",
 			want: "throughput_ops_per_s=2000|2000|750|750 limited_by="},
+	}},
+	{"side by side", systems{sysA: {limit(1000), slowSlot(400 * ms)}, sysB: {limit(500), slowSlot(600 * ms)}, existing: {limit(800), fullDestination}}, []reading{
+		{line: bothLine + "'" + sysB + " --nodes 6' " + existing + " --allow-data --arrival constant",
+			want: "runs=1 peak_ops_per_s=1000|500|800 throughput_ops_per_s=250 p50_us=1000|2000|1250 " +
+				"migration_s=0.1..1|0.1..1| outcome=|too+few+runs|too+few+runs"},
+		{line: bothLine + existing, exit: exitUsage, says: "--allow-data"},
+		{line: bothLine + existing + " --allow-data --allow-eviction --migrate 5 --nodes 4", want: "migration_s=0.01"},
+		{line: bothLine + existing + " --allow-data --runs 5 --primary throughput", // statistics need equal loads
+			want: "runs=5 migration_s= change_ratio=|0.8 outcome=|worse"},
+		{line: versusLine + "--rate 100 --primary migration" + moveKey,
+			want: "runs=5 migration_s=0.4|0.6 outcome=|worse"},
+		{line: versusLine + "--requests 500 -c 4", want: "runs=5 throughput_ops_per_s=1000|500 outcome=|worse"},
 	}},
 	{"far slower but nearer", systems{sysA: {limit(2000), distance(200 * ms)}, sysB: {limit(100)}}, []reading{
 		{line: runLine + "--rate 0 --vs " + sysB + " --runs 1", // the connections that saturate one would time out on the other

@@ -25,7 +25,7 @@ func TestUsageErrors(t *testing.T) {
 		{[]string{"frobnicate"}, `"frobnicate"`},
 		{[]string{"run", "extra"}, `"extra"`},
 		{[]string{"run", "redis://h", "--target", "redis://g"}, "two targets"},
-		{[]string{"redis://h", "redis://g"}, "two targets"},
+		{[]string{"reference", "reference", "--target", "reference"}, "name all systems as arguments"},
 		{[]string{"version", "redis://h"}, "unknown command or argument"},
 		{[]string{"capactiy"}, "did you mean capacity?"},
 		{[]string{"run", "--durration", "3s"}, "unknown flag --durration: did you mean --duration? (see loadgen run --help)"},
@@ -251,7 +251,7 @@ func TestHelpText(t *testing.T) {
 		wants []string
 	}{
 		{"--help", 45, []string{"loadgen redis://HOST:PORT", "versus local:redis local:valkey", "Studies: ", "workloads", "report", "up, ", "--help-all"}},
-		{"run --help", 80, []string{"Target:", "--rate", "--vs", "--gate", "--help-all"}},
+		{"run --help", 80, []string{"Target:", "--rate", "--runs", "--gate", "--help-all"}},
 		{"capacity --help", 80, []string{"Options:", "--target"}},
 		{"copy --help", 80, []string{"csv-summary"}},
 		{"--help-all", 500, []string{"totals", "gossip  ", "--tls-ca"}},

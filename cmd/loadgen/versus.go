@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -11,7 +12,6 @@ import (
 	"slotbench/internal/app/experiment/compat"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/versus"
-	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/shell"
 	"slotbench/results/compare"
@@ -34,11 +34,13 @@ func newVersus(p *program) *cobra.Command {
 so that the machine's noise affects all of them alike. It restarts each of them
 many times, says how they differ and how sure that is, and ends early once that
 is clear. If a system stalls, answers slowly or does not keep up, versus begins
-again with longer slices or whole runs.
+again with longer slices or whole runs. Migrations, events, recordings and
+agents always get whole runs, which take longer.
 
 A system is a target as in "loadgen run --target", and may have flags of its own
 in quotes. Local systems have one node; --nodes sets another number. The load
-is a closed loop; --rate makes it an open loop.`,
+is a closed loop with the connections that saturate every system; --rate makes
+it an open loop.`,
 		Example: `  loadgen versus local:redis local:valkey
   loadgen versus local:redis local:valkey -w monitor.log
   loadgen versus local:redis 'local:redis --server-arg "io-threads 4"'
@@ -59,9 +61,8 @@ is a closed loop; --rate makes it an open loop.`,
 	o.registerOutput(f)
 	o.registerDryRun(f)
 	o.registerComparison(f)
-	cli.Hide(f, "phase", "requests", "migrate", "migrate-at", "strategy", "event", "pause-probes")
-	cli.Hide(f, "agents", "join", "listen", "token", "link-ca", "link-cert", "link-key")
-	cli.SetDefault(f, "nodes", "1")
+	cli.SetDefault(f, "migrate", "0")
+	cli.SetDefault(f, "nodes", "1; 3 with --migrate or --event")
 	cli.SetDefault(f, "rate", "0")
 	cli.SetDefault(f, "arrival", "closed; poisson with --rate")
 	cli.SetDefault(f, "keys", "the workload's, but at most "+strconv.Itoa(versusKeys))
@@ -77,53 +78,62 @@ is a closed loop; --rate makes it an open loop.`,
 }
 
 // versusArgs compares the systems that the arguments name.
-func (o *runCommand) versusArgs(cmd *cobra.Command, args []string) error {
-	first := run.Words(args[0])
-	if len(first) == 0 {
-		return app.Usagef("versus %q: want a system, such as local:redis", args[0])
-	}
+func (o *runCommand) versusArgs(cmd *cobra.Command, args []string) (err error) {
 	for _, arg := range args {
 		if !isSystem(arg) && exists(arg) {
 			return app.Usagef("%[1]s is a path, not a system: give a recording or workload as -w %[1]s, "+
 				"a server as 'local:redis --binary PATH', and stored runs to loadgen compare", shell.Word(arg))
 		}
 	}
-	o.versus = args[1:]
-	o.most = versusTime
-	if o.options.Duration != 0 {
-		o.most = o.options.Duration
+	e := &versus.Experiment{
+		Runs: compare.MaxRuns, Most: cmp.Or(o.options.Duration, versusTime),
+		Turns: cmp.Or(o.turns, versusTurn), Adapts: o.turns == 0,
 	}
-	if len(o.options.Phases) > 0 || o.options.Requests > 0 {
-		return versus.ErrNoTurns
+	o.systems = args
+	o.options.Duration = 0
+	if e.Sides, err = o.parseSides(); err != nil {
+		return err
 	}
-	if o.options.Replays() { // each repetition is the whole recording, from its starting state
-		o.options.Duration = 0
-		o.runs = compare.MinRuns
-	} else {
-		o.chooseSlices()
+	hasEvents := slices.ContainsFunc(e.Sides, func(side *versus.Side) bool { return changesTarget(&side.Options) })
+	for _, side := range e.Sides {
+		setVersusDefaults(&side.Options, hasEvents)
 	}
-	o.options.System.Target = endpoint.AddScheme(first[0])
-	common := o.options
-	o.common = &common
-	if err := change(&o.options, first[1:]); err != nil {
-		return app.Usagef("versus %s: %w", endpoint.RemoveSecrets(args[0], first), err)
-	}
-	return o.runVersus(cmd)
+	versus.Align(e.Sides, !hasEvents && !o.options.Replays())
+	return o.runComparison(cmd, e)
 }
 
-// chooseSlices sets the defaults for comparing systems under a workload, in time slices.
-func (o *runCommand) chooseSlices() {
-	o.options.Duration = versus.StartLength
-	o.runs = compare.MaxRuns
-	if o.turns == 0 {
-		o.turns = versusTurn
-		o.adapts = true
+// workloadOf returns an empty workload for one that cannot be read. The run reports that.
+func workloadOf(o *run.Options) *workloads.Spec {
+	if !o.Replays() {
+		if spec, err := compat.Load(cmp.Or(o.Workload, workloads.Default)); err == nil {
+			return spec
+		}
 	}
-	if o.options.Rate == nil && o.options.Arrival == "" {
-		o.options.Rate = new(float64)
+	return new(workloads.Spec)
+}
+
+// changesTarget reports whether the user has asked for a migration or another event.
+func changesTarget(o *run.Options) bool {
+	return run.ValueOr(o.Migrate, 0) > 0 || len(o.EventTexts)+len(workloadOf(o).Events) > 0
+}
+
+// setVersusDefaults adds what versus chooses otherwise than a run does. If any side has
+// events, all keep the nodes and the duration of a run.
+func setVersusDefaults(o *run.Options, hasEvents bool) {
+	o.Migrate = cmp.Or(o.Migrate, new(int))
+	if s := &o.System; s.Nodes == 0 && !s.Attached() && !hasEvents {
+		s.Nodes = 1
 	}
-	spec, err := compat.Load(cmp.Or(o.options.Workload, workloads.Default))
-	if err == nil && o.options.Keys == 0 && spec.Keys > versusKeys && spec.Commands == nil { // commands in a file keep their keys
-		o.options.Keys = versusKeys
+	if o.Replays() { // each repetition is the whole recording, from its starting state
+		return
+	}
+	if o.Duration == 0 && o.Requests == 0 && len(o.Phases) == 0 && !hasEvents {
+		o.Duration = o.ConnectRamp + versus.StartLength
+	}
+	if o.Rate == nil && o.Arrival == "" && len(o.Phases) == 0 {
+		o.Rate = new(float64)
+	}
+	if spec := workloadOf(o); o.Keys == 0 && spec.Keys > versusKeys && spec.Commands == nil { // commands in a file keep their keys
+		o.Keys = versusKeys
 	}
 }

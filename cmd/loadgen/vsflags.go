@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,23 +15,21 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/versus"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
-	"slotbench/targets/products"
 )
 
 // versusOptions holds the flags that turn one run into several, for example to
 // compare systems.
 type versusOptions struct {
 	comparisonOptions
+	systems     []string // the arguments, if they name more than a --target
 	versus      []string
 	versusFlags []string
 	runs        int
 	turns       time.Duration // length of a turn, if the systems are loaded in turns; 0: runs are not split into turns
-	adapts      bool          // turns that prove too short give way to longer ones, or to whole runs
-	most        time.Duration // time budget, after which no new run starts; 0: no limit
-	common      *run.Options  // base options that each --vs side extends; nil: use the first side's options
 }
 
 // defaultRuns is the number of runs for each side if the user does not give
@@ -43,7 +42,7 @@ const maxRunsPerSide = 300
 func (o *versusOptions) register(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.versus, "vs", nil, "`target` to compare with, with its own flags, such as 'local:redis --binary /opt/redis-server'; may be repeated")
 	f.StringArrayVar(&o.versusFlags, "vs-flag", nil, "compare with the same target under other `flags`, such as '--pipeline 16'; may be repeated")
-	f.IntVar(&o.runs, "runs", defaultRuns, "number of runs, saved in one folder for loadgen compare; with --vs, runs per system, interleaved in random order "+
+	f.IntVar(&o.runs, "runs", defaultRuns, "number of runs of each system, in random order; 5 or more show which differences are real "+
 		fmt.Sprintf("(default: one run; %d with --vs)", defaultRuns))
 	o.registerComparison(f)
 }
@@ -52,13 +51,15 @@ func (o *versusOptions) register(f *pflag.FlagSet) {
 // its sides.
 func (o *versusOptions) registerComparison(f *pflag.FlagSet) {
 	o.registerNames(f)
-	f.DurationVar(&o.turns, "turns", 0, "with --vs, interleave the systems in time slices of this length, such as 50ms, so that the machine's noise affects all systems alike (default: whole runs alternate)")
-	f.StringVar(&o.primary, "primary", "", "with --vs, the `metric` that decides the conclusion (default: p99 of an open loop, throughput of a closed one)")
+	f.DurationVar(&o.turns, "turns", 0, "interleave several systems in time slices of this length, such as 50ms, so that the machine's noise affects all systems alike (default: whole runs alternate)")
+	f.StringVar(&o.primary, "primary", "", "the `metric` that decides a comparison (default: p99 of an open loop, throughput of a closed one)")
 	o.gateOptions.register(f)
 }
 
 // comparing reports whether several sides are compared.
-func (o *versusOptions) comparing() bool { return len(o.versus)+len(o.versusFlags) > 0 }
+func (o *versusOptions) comparing() bool {
+	return len(o.systems) > 1 || len(o.versus)+len(o.versusFlags) > 0
+}
 
 // several reports whether the command makes more than one run.
 func (o *versusOptions) several(given func(string) bool) bool { return o.comparing() || given("runs") }
@@ -66,31 +67,45 @@ func (o *versusOptions) several(given func(string) bool) bool { return o.compari
 func (o *versusOptions) checkVersus(given func(string) bool) error {
 	switch {
 	case !o.comparing() && given("primary"):
-		return app.Usagef("--primary: only with --vs or --vs-flag")
+		return app.Usagef("--primary: only with --vs, --vs-flag or several systems")
 	case !o.comparing() && o.turns != 0:
-		return app.Usagef("--turns: only with --vs or --vs-flag")
+		return app.Usagef("--turns: only with --vs, --vs-flag or several systems")
 	case !o.several(given) && given("name"):
-		return app.Usagef("--name: only with --vs, --vs-flag or --runs")
+		return app.Usagef("--name: only with --vs, --vs-flag, --runs or several systems")
 	case o.runs < 1 || o.runs > maxRunsPerSide:
 		return app.Usagef("--runs %d: want 1 to %d", o.runs, maxRunsPerSide)
 	}
 	return nil
 }
 
-// runVersus runs all sides, and prints their comparison.
-func (o *runCommand) runVersus(cmd *cobra.Command) error {
-	format := cmp.Or(o.format, output.Table)
-	if err := o.parseComparison(format, o.comparing()); err != nil {
-		return err
-	}
+// runSeveral makes the comparison of "run A B", "run --vs" or "run --runs".
+func (o *runCommand) runSeveral(cmd *cobra.Command) error {
 	sides, err := o.parseSides()
 	if err != nil {
 		return err
 	}
-	e := &versus.Experiment{
-		Sides: sides, Runs: o.runs, Turns: o.turns, Adapts: o.adapts, Most: o.most, Primary: o.metric, Gates: o.gates,
-		UndecidedPasses: o.undecidedPasses(),
+	e := &versus.Experiment{Sides: sides, Runs: o.runs, Turns: o.turns, AsSingleRuns: len(o.systems) > 1}
+	if e.AsSingleRuns && !cmd.Flags().Changed("runs") {
+		e.Runs = 1
 	}
+	if e.AsSingleRuns && e.Runs == 1 && e.Turns == 0 { // nothing is concluded, so each system migrates if it can
+		versus.EqualThreads(sides)
+	} else {
+		versus.Align(sides, e.Turns != 0)
+	}
+	return o.runComparison(cmd, e)
+}
+
+// runComparison runs all sides, and prints their comparison. The spellings of a
+// comparison differ only in the defaults that they have put into e.
+func (o *runCommand) runComparison(cmd *cobra.Command, e *versus.Experiment) error {
+	format := cmp.Or(o.format, output.Table)
+	if err := o.parseComparison(format, o.comparing()); err != nil {
+		return err
+	}
+	e.Primary = o.metric
+	e.Gates = o.gates
+	e.UndecidedPasses = o.undecidedPasses()
 	if o.dryRun {
 		return o.printOutline(cmd, e)
 	}
@@ -128,47 +143,48 @@ func (o *runCommand) printComparison(found *versus.Report, format string) error 
 	return o.write(found, format)
 }
 
-// parseSides returns all sides. The first one is the run that the command line
-// describes. Each --vs and --vs-flag changes that description for another side.
+// parseSides returns all sides: the arguments or else --target, each --vs, and each --vs-flag.
 func (o *runCommand) parseSides() ([]*versus.Side, error) {
-	first := &versus.Side{Name: endpoint.Redacted(cmp.Or(o.options.System.Target, products.Reference)), Options: o.options}
-	if client := o.options.Client; client.External() {
-		first.Name += " --driver " + client.Driver
+	described, err := splitEach(o.systems)
+	if err != nil {
+		return nil, err
 	}
-	all := []*versus.Side{first}
-	common := run.ValueOr(o.common, o.options)
-	for _, text := range o.versus {
-		words := run.Words(text)
-		if len(words) == 0 || strings.HasPrefix(words[0], "-") {
-			return nil, app.Usagef("--vs %q: want a target first; to compare settings of the same target use --vs-flag", text)
-		}
-		side := common.WithTarget(words[0])
-		if err := change(&side, words[1:]); err != nil {
-			return nil, app.Usagef("--vs %s: %w", endpoint.RemoveSecrets(text, words), err)
-		}
-		words[0] = endpoint.Redacted(cmp.Or(side.System.Target, products.Reference))
-		all = append(all, &versus.Side{Name: strings.Join(words, " "), Options: side})
+	if len(described) == 0 {
+		described = [][]string{targetOf(o.options)}
 	}
+	others, err := splitEach(o.versus)
+	if err != nil {
+		return nil, app.Usagef("--vs %w; to compare settings of the same target use --vs-flag", err)
+	}
+	described = append(described, others...)
+	names := map[int]string{}
 	for _, text := range o.versusFlags {
 		words := run.Words(text)
-		if len(words) == 0 || !strings.HasPrefix(words[0], "-") {
-			return nil, app.Usagef("--vs-flag %q: want flags, such as '--pipeline 16'", text)
-		}
-		side, flags := o.options, words
-		if words[0] == "--target" && len(words) > 1 {
-			side, flags = side.WithTarget(words[1]), words[2:]
-		}
-		if err := change(&side, flags); err != nil {
-			return nil, app.Usagef("--vs-flag %s: %w", endpoint.RemoveSecrets(text, words), err)
-		}
-		all = append(all, &versus.Side{Name: endpoint.RemoveSecrets(strings.Join(words, " "), words), Options: side})
-	}
-	for _, c := range all {
-		if s := &c.Options.System; o.common != nil && s.Nodes == 0 && !s.Attached() {
-			s.Nodes = 1
+		name := endpoint.RemoveSecrets(strings.Join(words, " "), words)
+		names[len(described)] = name
+		switch {
+		case len(words) == 0 || !strings.HasPrefix(words[0], "-"):
+			return nil, app.Usagef("--vs-flag %q: want flags, such as '--pipeline 16'", name)
+		case words[0] == "--target" && len(words) > 1:
+			described = append(described, words[1:])
+		default:
+			described = append(described, slices.Concat(described[0], words))
 		}
 	}
-	return all, versus.Align(all, o.turns != 0, o.names)
+	all, err := systemsOf(o.options, described)
+	if err != nil {
+		return nil, err
+	}
+	for i, name := range names {
+		all[i].name = name
+	}
+	if client := o.options.Client; client.External() {
+		all[0].name += " --driver " + client.Driver
+	}
+	if err := rename(all, o.names); err != nil {
+		return nil, err
+	}
+	return lists.Map(all, func(s namedSystem) *versus.Side { return &versus.Side{Name: s.name, Options: s.options} }), nil
 }
 
 // change applies further flags to the options of a run.

@@ -225,7 +225,7 @@ func (c *Comparison) orderWarnings() (warnings notice.List) {
 		firstB, lastB := span(side)
 		if min(base.Runs, side.Runs) >= minOrderRuns && (lastA < firstB || lastB < firstA) {
 			warnings.Add(notInterleaved.Newf("%s and %s were measured one after the other: "+
-				"a drift of the machine's speed looks like a difference between them; loadgen run --vs interleaves them", base.Name, side.Name).About(side.Name))
+				"a drift of the machine's speed looks like a difference between them; loadgen versus interleaves them", base.Name, side.Name).About(side.Name))
 		}
 	}
 	return warnings

@@ -14,7 +14,7 @@ import (
 // This file says what runs show about the metric of a gate. Package gate judges that.
 
 const (
-	whyNoBaseline  = "a limit on a change needs a baseline: use loadgen run --vs or loadgen compare"
+	whyNoBaseline  = "a limit on a change needs a baseline: use loadgen versus or loadgen compare"
 	whyNotMeasured = "it was not measured"
 )
 

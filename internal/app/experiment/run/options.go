@@ -124,15 +124,7 @@ func (o Options) WithTarget(target string) Options {
 		s.Nodes = 0
 		s.ServerCPUs = ""
 	} else {
-		s.Credentials = endpoint.Credentials{}
-		s.Maps = nil
-		s.AddressOnly = false
-		o.AllowData = false
-		o.Keep = false
-		o.Reuse = false
-		o.KeyPrefix = nil
-		o.Overwrite = false
-		o.AllowEviction = false
+		o.dropExistingOnly()
 	}
 	if s.Attached() || product.OwnArgs || products.Find(from).OwnArgs {
 		s.ServerArgs = nil
@@ -144,6 +136,39 @@ func (o Options) WithTarget(target string) Options {
 		}
 	}
 	if !redis.IsTLS(s.Target) {
+		s.TLS = endpoint.TLS{}
+	}
+	return o
+}
+
+// dropExistingOnly removes the options that only an existing server has.
+func (o *Options) dropExistingOnly() {
+	o.System.Credentials = endpoint.Credentials{}
+	o.System.Maps = nil
+	o.System.AddressOnly = false
+	o.AllowData = false
+	o.Keep = false
+	o.Reuse = false
+	o.KeyPrefix = nil
+	o.Overwrite = false
+	o.AllowEviction = false
+}
+
+// Beside returns the options of a command with several targets without those that can only
+// be meant for another one. So the order of local and existing servers does not matter.
+func (o Options) Beside(target string) Options {
+	s, other := &o.System, system.Options{Target: endpoint.AddScheme(target)}
+	switch {
+	case other.Attached() && !s.Attached():
+		o.dropExistingOnly()
+	case s.Attached() && !other.Attached():
+		s.Nodes = 0
+		s.ServerCPUs = ""
+		if other.Product().Replicas {
+			s.Replicas = 0
+		}
+	}
+	if redis.IsTLS(other.Target) && !redis.IsTLS(s.Target) {
 		s.TLS = endpoint.TLS{}
 	}
 	return o

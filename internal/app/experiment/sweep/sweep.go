@@ -85,9 +85,7 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 		e.points = append(e.points, p)
 	}
 	sides := lists.Map(e.points, func(p *point) *versus.Side { return &p.Side })
-	if err := versus.Align(sides, true, nil); err != nil {
-		return "", err
-	}
+	versus.Align(sides, true)
 	for _, p := range e.points {
 		if err := p.prepare(runner); err != nil {
 			return "", fmt.Errorf("%s: %w", p.Name, err)

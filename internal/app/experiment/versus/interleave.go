@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/app/engine/interleave"
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/experiment"
+	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -27,14 +28,24 @@ import (
 // chooses the time.
 const StartLength = 2 * time.Second
 
-// useWholeRuns is the remedy both for loadgen versus and for loadgen run --turns.
-const useWholeRuns = "alternate whole runs with loadgen run A --vs B, without --turns"
+// whyNoTurns returns why a run cannot be split into turns, or "".
+func whyNoTurns(s *run.Setup) string {
+	switch c := &s.Plan.Config; {
+	case c.Migrate > 0 || len(c.Events) > 0:
+		return "events and migrations last longer than a time slice"
+	case c.Replays || len(c.Phases) > 0 || c.Requests > 0:
+		return "a trace, --phase and --requests cannot be split into time slices"
+	case c.ConnectRamp > 0:
+		return "--connect-ramp does not fit into time slices"
+	case s.Agents.Shared():
+		return "agents cannot interleave systems"
+	}
+	return ""
+}
 
-// ErrNoTurns refuses a load that cannot be split into turns.
-var ErrNoTurns = app.Usagef("a trace, --phase and --requests cannot be split into time slices: %s", useWholeRuns)
-
-// checkTurns returns an error for runs that can't be loaded in turns.
-func (e *Experiment) checkTurns() error {
+// checkTurns replaces turns with whole runs where the load needs that. It returns an error
+// if the user has asked for such turns.
+func (e *Experiment) checkTurns(progress run.Progress) error {
 	if e.Turns == 0 {
 		return nil
 	}
@@ -45,16 +56,14 @@ func (e *Experiment) checkTurns() error {
 		return app.Usagef("--turns: only with --vs or --vs-flag")
 	}
 	for _, s := range e.setups {
-		c := &s.Plan.Config
-		switch {
-		case c.Migrate > 0 || len(c.Events) > 0:
-			return app.Usagef("events and migrations last longer than a time slice of %s: %s", e.Turns, useWholeRuns)
-		case c.Replays || len(c.Phases) > 0 || c.Requests > 0:
-			return ErrNoTurns
-		case c.ConnectRamp > 0:
-			return app.Usagef("--connect-ramp does not fit into time slices of %s: %s", e.Turns, useWholeRuns)
-		case s.Agents.Shared():
-			return app.Usagef("--join, --listen: agents cannot interleave systems: %s", useWholeRuns)
+		switch why := whyNoTurns(s); {
+		case why == "":
+		case !e.Adapts:
+			return app.Usagef("--turns %s: %s; leave it out to alternate whole runs", e.Turns, why)
+		default:
+			e.useWholeRuns()
+			progress.Say("%s: alternating %d whole runs of each system", why, e.Runs)
+			return nil
 		}
 	}
 	var plans []*engine.Plan

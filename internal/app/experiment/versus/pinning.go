@@ -42,7 +42,7 @@ func separateCPUs(all []*Side, m host.Machine) {
 func (c *Side) cannotBePinned() bool {
 	o := &c.Options
 	wire := o.Client.Driver == "" || o.Client.Driver == engine.DriverWire
-	return o.System.Attached() || !wire || o.System.ServerCPUs != "" || o.Client.CPUs != ""
+	return o.System.Attached() || !wire || o.Agents.Shared() || o.System.ServerCPUs != "" || o.Client.CPUs != ""
 }
 
 // splitCores divides a machine of at least two CPUs. The load gets a core for each

@@ -38,16 +38,17 @@ func (s *series) separateSides(ctx context.Context) error {
 }
 
 // useWholeRuns ends the use of turns, and fits the number of runs into the time budget.
-func (s *series) useWholeRuns() {
-	s.Turns = 0
-	if s.Most == 0 {
+func (e *Experiment) useWholeRuns() {
+	e.Turns = 0
+	if e.Most == 0 {
 		return
 	}
 	var block time.Duration
-	for _, setup := range s.setups {
-		block += setup.Plan.Warmup + setup.Plan.Duration + betweenRuns
+	for _, setup := range e.setups {
+		block += setup.Plan.Warmup + cmp.Or(setup.Plan.Duration, e.Most) + betweenRuns // a load without a duration may take any time
 	}
-	s.Runs = min(s.Runs, max(compare.MinRuns, int(s.Most/block)))
+	e.Runs = min(e.Runs, max(compare.MinRuns, int(e.Most/block)))
+	e.Most = 0
 }
 
 // sameServer returns the end of a sentence if two attached sides may share a server, and

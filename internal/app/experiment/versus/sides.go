@@ -6,8 +6,6 @@ import (
 	"slotbench/internal/app/experiment/client"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/base/host"
-	"slotbench/internal/base/lists"
-	"slotbench/results/compare"
 )
 
 // Side is one side of a comparison: the options of its runs, and its name.
@@ -17,22 +15,13 @@ type Side struct {
 }
 
 // Align changes the sides so that they can be compared: all of them migrate or
-// none, and in turns each has the same CPUs. It then gives them distinct names,
-// the first ones those that the user has chosen.
-func Align(all []*Side, inTurns bool, names []string) error {
+// none, and in turns each has the same CPUs.
+func Align(all []*Side, inTurns bool) {
 	dropDefaultMigration(all, inTurns)
-	equalThreads(all)
+	EqualThreads(all)
 	if inTurns {
 		separateCPUs(all, host.Actual())
 	}
-	named := NumberSameNames(lists.Map(all, func(c *Side) compare.Side { return compare.Side{Name: c.Name} }))
-	if err := RenameSides(named, names); err != nil {
-		return err
-	}
-	for i, c := range all {
-		c.Name = named[i].Name
-	}
-	return nil
 }
 
 // EqualPriority keeps the servers of all sides at their usual priority, unless every
@@ -62,9 +51,9 @@ func dropDefaultMigration(all []*Side, drop bool) {
 	}
 }
 
-// equalThreads gives all systems the same default number of threads, also if only
+// EqualThreads gives all systems the same default number of threads, also if only
 // some of them are on other machines.
-func equalThreads(all []*Side) {
+func EqualThreads(all []*Side) {
 	beside := slices.ContainsFunc(all, func(c *Side) bool { return !client.Remote(c.Options.System.Hosts()) })
 	for _, c := range all {
 		c.Options.Client.Beside = beside

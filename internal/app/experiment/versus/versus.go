@@ -58,7 +58,7 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 	if len(e.Sides) > 1 {
 		name = "vs"
 	}
-	return name, e.checkTurns()
+	return name, e.checkTurns(runner.Progress)
 }
 
 // series holds the state of a comparison while its runs are made.
