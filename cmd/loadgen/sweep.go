@@ -169,6 +169,9 @@ func checkVaried(f *pflag.FlagSet, setting sweep.Setting, systems []namedSystem)
 	switch {
 	case setting.Name == "target":
 		return errors.New("name the systems as arguments, as in loadgen sweep local:redis local:valkey")
+	case slices.Contains([]string{"cores", "cpus"}, setting.Name):
+		return errors.New("vary what uses the cores: server.io-threads=1,2,4 for the threads of a server, " +
+			"nodes=1,2,4 for the servers, or server-cpus=0,0-1,0-3 for the CPUs that they may use")
 	case flag == nil:
 		unknown := change(new(run.Options), []string{"--" + setting.Name}) // it suggests a flag
 		return fmt.Errorf("%w; an option of the servers is written server.%s", unknown, setting.Name)

@@ -40,6 +40,9 @@ var comparedTruths = []truth{
 		{line: runLine + "--rate 0 --vs " + sysB + " --runs 1", // the connections that saturate one would time out on the other
 			want: "connections=180..220 limited_by=connections|server bounds=throughput_ops_per_s:at_least| verdict=VALID"},
 		{line: sweepLine + sysA + " " + sysB + " --vary value-size=50,100",
-			want: "limited_by=connections|connections||"},
+			want: "limited_by=connections|connections|| connections=180..220 " +
+				"bounds=throughput_ops_per_s:at_least+value:at_least|throughput_ops_per_s:at_least+value:at_least||"},
+		{line: sweepLine + "--vary connections=10,20", // the result holds for these
+			want: "throughput_ops_per_s=45..50|90..100 connections=10|20 limited_by=connections bounds="},
 	}},
 }

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
@@ -47,12 +48,12 @@ func (r *Result) lacksMetric() bool {
 func (p *Point) hasInterval() bool { return p.primary != nil && p.primary.Interval() != nil }
 
 // speaks reports whether something can be concluded about the server from a point.
-func (p *Point) speaks() bool { return p.LimitedBy == "" && p.hasInterval() }
+func (p *Point) speaks() bool { return p.doubt == "" && p.hasInterval() }
 
 // isSound reports whether a point is a true figure of the whole setup: the servers,
 // the load generator and the machine together.
 func (p *Point) isSound() bool {
-	return p.hasInterval() && slices.Contains([]string{"", compare.ByNoise, compare.ByLoadgen, ByCores}, p.LimitedBy)
+	return p.hasInterval() && slices.Contains([]string{"", compare.ByNoise, compare.ByLoadgen, assess.ByConnections, ByCores}, p.doubt)
 }
 
 // where returns the points of a curve that match.
@@ -184,22 +185,10 @@ func (s stretch) ranking(metric string) string {
 	return fmt.Sprintf("%s is higher with %s than with %s", metric, s.setting.at(s.points[top].Value), human.Enumerate(below, "or"))
 }
 
-// limitTexts holds a sentence for each limit, with room for the points.
-var limitTexts = []struct{ limit, text string }{
-	{ByFailure, "There is no result for %s, where a run failed"},
-	{compare.ByErrors, "Requests failed or were disputed at %s"},
-	{compare.ByTurns, "The time slices were too short for %s"},
-	{compare.ByNoise, "The machine was noisy at %s"},
-	{compare.ByLoadgen, "loadgen itself limited %s"},
-	{ByHistory, "An existing server keeps the memory of earlier points, so use --primary memory.key for %s"},
-	{ByCores, "This machine's cores limited %s"},
-	{compare.ByBacklog, "The server did not keep up with the rate at %s"},
-}
-
 // limits names the points of a curve that say nothing about the server, and why.
 func (r *Result) limits(c *Curve) (text string) {
 	for _, l := range limitTexts {
-		if points := c.where(func(p *Point) bool { return p.LimitedBy == l.limit }); len(points) > 0 {
+		if points := c.where(func(p *Point) bool { return p.doubt == l.limit }); len(points) > 0 {
 			text += " " + fmt.Sprintf(l.text, r.Varied[0].at(valuesText(points))) + "."
 		}
 	}
@@ -212,7 +201,7 @@ func (r *Result) limits(c *Curve) (text string) {
 // isFair reports whether a point can be held against one of another curve.
 // Disturbances are no obstacle in turns, where they hit all points alike.
 func (r *Result) isFair(p *Point) bool {
-	return p.speaks() || p.isSound() && p.LimitedBy == compare.ByNoise && r.TurnMillis > 0 && p.Verdict != results.ClientBound && !p.fewCores
+	return p.speaks() || p.isSound() && p.doubt == compare.ByNoise && r.TurnMillis > 0 && p.Verdict != results.ClientBound && !p.fewCores
 }
 
 // against holds a curve against its base, where that is fair to both. It returns ""

@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 	"slotbench/results/tables"
@@ -42,11 +43,12 @@ func formatOf(m *compare.Metric) func(float64) string { return unitOf(m).text }
 
 // Document implements experiment.Content.
 func (r *Result) Document() *human.Document {
-	answer := human.Section{Lead: human.Say(r.Answer...), Charts: []human.Chart{r.chart(r.metric)}}
+	chart := human.Section{Charts: []human.Chart{r.chart(r.metric)}}
+	answer := human.Section{Title: "What the runs show", Notes: human.Say(r.Answer...)}
+	doc := &human.Document{Title: r.title(), Origin: r.origin, Sections: []human.Section{r.overview(), chart, answer}, Notices: r.allNotices()}
 	if r.lacksMetric() {
-		answer.Charts = nil
+		doc.Sections = []human.Section{{Lead: answer.Notes}}
 	}
-	doc := &human.Document{Title: r.title(), Origin: r.origin, Sections: []human.Section{answer}, Notices: r.allNotices()}
 	for i := range r.Curves {
 		doc.Sections = append(doc.Sections, r.section(&r.Curves[i]))
 	}
@@ -133,7 +135,7 @@ func (r *Result) chart(m *compare.Metric) plot.Curves {
 			line.Family, line.Kind = curve.System, curve.Second
 		}
 		for i, p := range curve.Points {
-			dot := plot.Point{X: xs[i], Y: math.NaN(), Doubtful: p.LimitedBy != ""}
+			dot := plot.Point{X: xs[i], Y: math.NaN(), Doubtful: p.doubt != ""}
 			if e := p.figure(m.Name); e != nil {
 				dot.Y = e.Value
 				dot.Note = fmt.Sprintf("%s at %s: %s, %s", curve.Name, setting.at(p.Value), e.text(formatOf(m)), p.verdictText())
@@ -162,7 +164,7 @@ var limitNames = map[string]string{compare.ByNoise: "noise", compare.ByTurns: "s
 func (r *Result) doubt() string {
 	var limits []string
 	for _, l := range limitTexts {
-		if l.limit != ByFailure && r.has(func(p Point) bool { return p.LimitedBy == l.limit }) {
+		if l.limit != ByFailure && r.has(func(p Point) bool { return p.doubt == l.limit }) {
 			limits = append(limits, cmp.Or(limitNames[l.limit], l.limit))
 		}
 	}
@@ -170,7 +172,7 @@ func (r *Result) doubt() string {
 }
 
 func (p *Point) verdictText() string {
-	switch p.LimitedBy {
+	switch p.doubt {
 	case ByFailure:
 		return "left out"
 	case ByCores:
@@ -190,9 +192,10 @@ func (r *Result) section(c *Curve) human.Section {
 	other := r.metrics()[slices.IndexFunc(r.metrics(), func(m *compare.Metric) bool { return m.Name == beside })]
 	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", "efficiency", "against", other.Name, "verdict").Numbers(0).Texts(7).Named(human.Summary)
 	s := human.Section{Title: c.Name}
+	notices := r.allNotices()
 	for i, p := range c.Points {
 		efficiency := p.Efficiency.text(human.Percent)
-		if efficiency != "" && (p.LimitedBy != "" || c.Points[i-1].LimitedBy != "") {
+		if efficiency != "" && (p.doubt != "" || c.Points[i-1].doubt != "") {
 			efficiency = "(" + efficiency + ")"
 		}
 		primary := p.figure(r.Metric)
@@ -202,7 +205,8 @@ func (r *Result) section(c *Curve) human.Section {
 			human.Shown(primary.spread()), human.Shown(p.Step.factor()).With("step_ratio", p.Step.number()),
 			human.Shown(efficiency), human.Shown(p.Against.factor()).With("change_ratio", p.Against.number()),
 			human.Shown(p.figure(other.Name).text(formatOf(other))),
-			human.Shown(p.verdictText()).With("limited_by", p.LimitedBy).With("verdict", p.Verdict))
+			tables.WithNotices(human.Shown(p.verdictText()).With("limited_by", p.LimitedBy).With("verdict", p.Verdict), notices).
+				With("bounds", p.bounds(r.Metric)).With("connections", tables.If(p.Connections > 0, p.Connections)))
 	}
 	s.Table = t.WithoutEmpty()
 	products := slices.Compact(lists.Map(c.where(func(p *Point) bool { return p.Failure == "" }), func(p *Point) string { return p.Product }))
@@ -210,6 +214,17 @@ func (r *Result) section(c *Curve) human.Section {
 		s.Title += " (" + report.ProductText(products[0]) + ")"
 	}
 	return s
+}
+
+// bounds names the columns of a point's row whose values are no plain measurements.
+func (p *Point) bounds(primary string) string {
+	var bounds []string
+	for _, c := range []struct{ column, metric string }{{"throughput_ops_per_s", throughput}, {"p50_us", p50}, {"p99_us", p99}, {"value", primary}} {
+		if e := p.figure(c.metric); e != nil && e.Kind != assess.Measured {
+			bounds = append(bounds, c.column+":"+strings.ReplaceAll(e.Kind, " ", "_"))
+		}
+	}
+	return strings.Join(bounds, " ")
 }
 
 // pointCell returns the first cell of a point's row, with what identifies it and its metrics.
@@ -238,10 +253,7 @@ func (e *Estimate) text(format func(float64) string) string {
 	if e == nil {
 		return ""
 	}
-	if e.LowerBound {
-		return "≥" + format(e.Value)
-	}
-	return format(e.Value)
+	return assess.Range{Kind: e.Kind}.Mark() + format(e.Value)
 }
 
 // spread returns the longer arm of the interval, as a share of the value.
@@ -292,7 +304,7 @@ func (r *Result) notes() []string {
 		notes = append(notes, "efficiency: the step divided by the growth of "+r.Varied[0].Name+
 			"; in brackets if one of its points was limited, so that it is not the server's")
 	}
-	if r.has(func(p Point) bool { return p.LimitedBy == ByCores }) {
+	if r.has(func(p Point) bool { return p.doubt == ByCores }) {
 		notes = append(notes, fmt.Sprintf("few cores: the servers had more threads than loadgen left them of this machine's %s",
 			human.Counted(r.sample.Environment.CPUs, "CPU")))
 	}

@@ -1,14 +1,10 @@
 package sweep
 
 import (
-	"math"
 	"slices"
-	"strconv"
 
-	"slotbench/internal/app/experiment/system"
-	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/product"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
@@ -20,62 +16,43 @@ const (
 	ByHistory = "history" // an existing server keeps the memory of earlier points
 )
 
-// limitOf returns what limited a metric in the runs of a point, or "".
-func limitOf(m *compare.Metric, runs []*results.Record) string {
-	cause := m.DoubtIn(runs).Cause
-	if cause == "" && m.Name == "memory" && !runs[0].Target.Launched {
-		return ByHistory
+// limitText has the words for a limit: a sentence with room for the points, and a note below a table.
+type limitText struct{ limit, text, note string }
+
+var limitTexts = []limitText{
+	{ByFailure, "There is no result for %s, where a run failed", "a run failed"},
+	{assess.ByErrors, "Requests failed or were disputed at %s", "requests failed or were disputed"},
+	{assess.ByTurns, "The time slices were too short for %s", "the time slices were too short: leave out --turns"},
+	{assess.ByConnections, "The connections limited %s", "limited by the connections, not by the server"},
+	{assess.ByNoise, "The machine was noisy at %s", "the machine was noisy: repeat on a quiet one"},
+	{assess.ByLoadgen, "loadgen itself limited %s", "limited by loadgen, not by the server"},
+	{ByHistory, "An existing server keeps the memory of earlier points, so use --primary memory.key for %s",
+		"includes the memory of earlier points: use --primary memory.key"},
+	{ByCores, "This machine's cores limited %s", "limited by this machine's cores, not by the server"},
+	{assess.ByBacklog, "The server did not keep up with the rate at %s", "the server did not keep up with the rate"},
+	{assess.ByStall, "The closed loop stalled at %s", "the closed loop stalled, which hides latency: give a --rate"},
+	{assess.ByMethod, "The runs could not measure it exactly at %s", "the runs could not measure it exactly"},
+}
+
+// setLimit says what limited a metric in the runs of a point.
+func (p *Point) setLimit(m *compare.Metric, runs assess.Runs, launched bool) {
+	often := func(has func(*assess.Assessment) bool) bool {
+		return assess.Often(len(runs)-len(slices.DeleteFunc(slices.Clone(runs), has)), len(runs))
+	}
+	p.fewCores = often((*assess.Assessment).LacksCores)
+	if doubt := runs.Figure(m.Name, 1).Doubt(); doubt != nil {
+		p.doubt = doubt.Cause
 	}
 	timed := m.Unit != compare.Bytes && m.Unit != compare.Share && m.Unit != compare.CPUMicros
-	if (cause == "" || cause == compare.ByBacklog) && timed && oftenLackCores(runs) {
-		return ByCores
+	switch {
+	case p.doubt == "" && m.Name == "memory" && !launched:
+		p.doubt = ByHistory
+	case (p.doubt == "" || p.doubt == assess.ByBacklog) && timed && p.fewCores:
+		p.doubt = ByCores
 	}
-	return cause
-}
-
-func oftenLackCores(runs []*results.Record) bool {
-	lacking := slices.DeleteFunc(slices.Clone(runs), func(r *results.Record) bool { return !lacksCores(r) })
-	return compare.Often(len(lacking), len(runs))
-}
-
-// busyCores is the share of their CPUs from which servers count as busy. It is low,
-// because other processes may have taken the rest.
-const busyCores = 0.5
-
-// lacksCores reports whether the servers of a run could have kept more CPUs busy
-// than this machine had for them. One thread that fills its one CPU is the
-// server's own limit, not the machine's.
-func lacksCores(r *results.Record) bool {
-	cpus := serverCPUs(r)
-	if !r.Environment.SharedHost || float64(serverThreads(r)) <= cpus {
-		return false
+	p.LimitedBy = p.doubt
+	byConnections := func(a *assess.Assessment) bool { return a.LimitedBy() == results.LimitedByConnections }
+	if p.doubt == "" && m.Name == throughput && often(byConnections) {
+		p.LimitedBy = assess.ByConnections
 	}
-	if slices.ContainsFunc(r.Nodes, func(n results.Node) bool { return n.CPUSeconds == nil }) {
-		return true
-	}
-	used := lists.SumOf(r.Nodes, func(n results.Node) float64 { return *n.CPUSeconds })
-	return used >= busyCores*cpus*r.Totals.Seconds
-}
-
-// serverThreads returns how many threads of all nodes together answer requests.
-func serverThreads(r *results.Record) int {
-	ioThreads, _ := strconv.Atoi(r.Target.Settings["io-threads"]) // not every server has them
-	return max(max(1, ioThreads)*len(r.Nodes), product.ThreadsIn(r.Target.Settings).Total(len(r.Nodes)))
-}
-
-// serverCPUs returns the number of CPUs that the load generator leaves to servers
-// on its machine.
-func serverCPUs(r *results.Record) float64 {
-	all := float64(r.Environment.CPUs)
-	if quota := r.Environment.CPUQuota; quota > 0 {
-		all = min(all, quota)
-	}
-	client := float64(r.Config.Threads)
-	if len(r.Client.BusyShare) > 0 { // threads that mostly wait can share a CPU
-		client = min(client, math.Ceil(lists.Sum(r.Client.BusyShare)))
-	}
-	if pinned, err := system.ParseCPUs("", r.Config.ServerCPUs); err == nil && len(pinned) > 0 {
-		return min(float64(len(pinned)), all-client)
-	}
-	return all - client
 }

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -58,13 +59,14 @@ type Curve struct {
 
 // Point is one system under one value of each setting.
 type Point struct {
-	Value     string              `json:"value"` // of the first setting
-	Product   string              `json:"product"`
-	Runs      []string            `json:"runs"` // their folders, within that of the sweep
-	Verdict   string              `json:"verdict"`
-	LimitedBy string              `json:"limited_by,omitempty"`
-	Failure   string              `json:"failure,omitempty"` // why the point was left out
-	Figures   map[string]Estimate `json:"figures"`           // by metric, in its unit
+	Value       string              `json:"value"` // of the first setting
+	Product     string              `json:"product"`
+	Runs        []string            `json:"runs"` // their folders, within that of the sweep
+	Verdict     string              `json:"verdict"`
+	LimitedBy   string              `json:"limited_by,omitempty"`
+	Failure     string              `json:"failure,omitempty"` // why the point was left out
+	Figures     map[string]Estimate `json:"figures"`           // by metric, in its unit
+	Connections int                 `json:"connections,omitempty"`
 	// Step and Against are ratios of the primary metric: to the point before, and to
 	// the point of the base curve. Efficiency is Step divided by the ratio of the
 	// values, for threads and nodes.
@@ -77,14 +79,16 @@ type Point struct {
 	target   string
 	mode     string
 	fewCores bool
+	doubt    string // LimitedBy, unless that names the user's own connections, for which the result holds
 }
 
 // Estimate is a value with its confidence interval.
 type Estimate struct {
 	Value    float64           `json:"value"`
 	Interval *compare.Interval `json:"interval"` // null: too few rounds
-	// LowerBound is true if a run's value is only a lower bound; see compare.Metric.IsLowerBound.
-	LowerBound bool `json:"lower_bound,omitempty"`
+	// Kind is that of an assess.Figure, and "" for a ratio. LowerBound is true for assess.AtLeast.
+	Kind       string `json:"kind,omitempty"`
+	LowerBound bool   `json:"lower_bound,omitempty"`
 }
 
 // analyse works out the result from the complete rounds of a sweep. If there is
@@ -111,7 +115,9 @@ func analyse(j *journal, read func(folder string) (*results.Record, error)) (*Re
 		p := Point{Value: values[0], Runs: []string{}, Figures: map[string]Estimate{}}
 		rounds := min(j.Runs[i], max(1, r.Rounds))
 		if failure, out := j.LeftOut[i]; out {
-			p.Failure, p.LimitedBy = failure, ByFailure
+			p.Failure = failure
+			p.LimitedBy = ByFailure
+			p.doubt = ByFailure
 			rounds = 0
 		}
 		var runs []*results.Record
@@ -174,16 +180,18 @@ func (p *Point) fill(metrics []*compare.Metric, runs []*results.Record) error {
 	p.Product = productOf(runs[0])
 	p.target = runs[0].Config.Target
 	p.mode = runs[0].Target.Mode
-	p.fewCores = oftenLackCores(runs)
+	p.Connections = runs[0].Config.Connections
 	p.Verdict = compare.VerdictOf(runs)
-	p.LimitedBy = limitOf(metrics[0], runs)
+	assessed := assess.All(runs)
+	p.setLimit(metrics[0], assessed, runs[0].Target.Launched)
 	for i, m := range metrics {
 		pooled, err := compare.Pool(m, runs)
 		if i == 0 {
 			p.primary, p.lacking = pooled, err
 		}
 		if err == nil {
-			p.Figures[m.Name] = Estimate{Value: pooled.Value, Interval: pooled.Interval(), LowerBound: slices.ContainsFunc(runs, m.IsLowerBound)}
+			kind := assessed.Figure(m.Name, pooled.Value).Kind
+			p.Figures[m.Name] = Estimate{Value: pooled.Value, Interval: pooled.Interval(), Kind: kind, LowerBound: kind == assess.AtLeast}
 		}
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/app/engine/interleave"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // planted describes simulated runs with known throughputs.
@@ -150,28 +151,26 @@ func TestEfficiency(t *testing.T) {
 	}
 }
 
-func TestLacksCores(t *testing.T) {
-	for _, c := range []struct {
-		cpus, nodes     int
-		threads, pinned string
-		used            float64 // CPUs, by each node
-		want            bool
-	}{
-		{2, 1, "1", "0", 1, false}, // its own limit
-		{2, 2, "1", "0", 0.5, true},
-		{2, 2, "1", "0", 0.1, false}, // hardly loaded
-		{2, 1, "2", "", 1.1, true},
-		{16, 1, "8", "", 8, false},
-		{16, 4, "1", "0-1", 0.5, true},
-		{1, 1, "1", "", 0.5, true}, // shares it with loadgen
-	} {
-		r := &results.Record{
-			Target:      results.Target{Launched: true, Settings: map[string]string{"io-threads": c.threads}},
-			Environment: results.Environment{SharedHost: true, CPUs: c.cpus}, Config: results.Config{Threads: 1, ServerCPUs: c.pinned},
-			Nodes: slices.Repeat([]results.Node{{CPUSeconds: &c.used}}, c.nodes), Totals: results.Totals{Seconds: 1},
-		}
-		if lacksCores(r) != c.want {
-			t.Errorf("%+v: got the opposite", c)
+func TestTableMarksALowerBound(t *testing.T) {
+	r := planted{"pipeline=1,4", [][]float64{{100, 400}}, 0, 5, func(point int, r *results.Record) {
+		r.Totals.Requests = 1000
+		r.Totals.Succeeded = 1000
+		r.Totals.LimitedBy = []string{results.LimitedByConnections, results.LimitedByServer}[point]
+	}}.analyse(t, 1)
+	points := r.Curves[0].Points
+	if !points[0].Figures[throughput].LowerBound || points[1].Figures[throughput].LowerBound {
+		t.Errorf("want a lower bound only at the first of %+v", points)
+	}
+	lead := r.Document().Sections[0]
+	if rows := fmt.Sprint(lead.Table.Rows); strings.Count(rows, "≥") != 1 || strings.Count(rows, "*") != 1 || strings.Contains(rows, "×") || len(lead.Notes) != 1 {
+		t.Errorf("want one marked bound, no ratio to it, and one note: %s, %v", rows, lead.Notes)
+	}
+}
+
+func TestEveryCauseHasWords(t *testing.T) {
+	for _, cause := range assess.Causes {
+		if !slices.ContainsFunc(limitTexts, func(l limitText) bool { return l.limit == cause }) && cause != assess.ByWorkload { // that is never a doubt
+			t.Errorf("no words for %q", cause)
 		}
 	}
 }
@@ -220,8 +219,8 @@ func TestAMetricThatNoRunHasGetsNoChart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if charts := r.Document().Sections[0].Charts; len(charts) > 0 || !strings.Contains(r.Answer[0], "a run has no migration") {
-		t.Errorf("%d charts, and the answer %q", len(charts), r.Answer)
+	if sections := r.Document().Sections; len(sections[0].Charts)+len(sections[1].Charts) > 0 || !strings.Contains(r.Answer[0], "a run has no migration") {
+		t.Errorf("a chart, or the answer %q", r.Answer)
 	}
 }
 

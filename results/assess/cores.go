@@ -1,0 +1,55 @@
+package assess
+
+import (
+	"math"
+	"slices"
+	"strconv"
+
+	"slotbench/internal/base/host"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
+	"slotbench/results"
+)
+
+// busyCores is the share of their CPUs from which servers count as busy. It is low,
+// because other processes may have taken the rest.
+const busyCores = 0.5
+
+// LacksCores reports whether the servers of a run could have kept more CPUs busy
+// than this machine had for them. One thread that fills its one CPU is the
+// server's own limit, not the machine's.
+func (a *Assessment) LacksCores() bool {
+	r := a.rec
+	cpus := serverCPUs(r)
+	if !r.Environment.SharedHost || float64(serverThreads(r)) <= cpus {
+		return false
+	}
+	if slices.ContainsFunc(r.Nodes, func(n results.Node) bool { return n.CPUSeconds == nil }) {
+		return true
+	}
+	used := lists.SumOf(r.Nodes, func(n results.Node) float64 { return *n.CPUSeconds })
+	return used >= busyCores*cpus*r.Totals.Seconds
+}
+
+// serverThreads returns how many threads of all nodes together answer requests.
+func serverThreads(r *results.Record) int {
+	ioThreads, _ := strconv.Atoi(r.Target.Settings["io-threads"]) // not every server has them
+	return max(max(1, ioThreads)*len(r.Nodes), product.ThreadsIn(r.Target.Settings).Total(len(r.Nodes)))
+}
+
+// serverCPUs returns the number of CPUs that the load generator leaves to servers
+// on its machine.
+func serverCPUs(r *results.Record) float64 {
+	all := float64(r.Environment.CPUs)
+	if quota := r.Environment.CPUQuota; quota > 0 {
+		all = min(all, quota)
+	}
+	client := float64(r.Config.Threads)
+	if len(r.Client.BusyShare) > 0 { // threads that mostly wait can share a CPU
+		client = min(client, math.Ceil(lists.Sum(r.Client.BusyShare)))
+	}
+	if pinned, err := host.ParseCPUs(r.Config.ServerCPUs); err == nil && len(pinned) > 0 {
+		return min(float64(len(pinned)), all-client)
+	}
+	return all - client
+}

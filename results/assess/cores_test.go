@@ -1,0 +1,34 @@
+package assess
+
+import (
+	"slices"
+	"testing"
+
+	"slotbench/results"
+)
+
+func TestLacksCores(t *testing.T) {
+	for _, c := range []struct {
+		cpus, nodes     int
+		threads, pinned string
+		used            float64 // CPUs, by each node
+		want            bool
+	}{
+		{2, 1, "1", "0", 1, false}, // its own limit
+		{2, 2, "1", "0", 0.5, true},
+		{2, 2, "1", "0", 0.1, false}, // hardly loaded
+		{2, 1, "2", "", 1.1, true},
+		{16, 1, "8", "", 8, false},
+		{16, 4, "1", "0-1", 0.5, true},
+		{1, 1, "1", "", 0.5, true}, // shares it with loadgen
+	} {
+		r := &results.Record{
+			Target:      results.Target{Launched: true, Settings: map[string]string{"io-threads": c.threads}},
+			Environment: results.Environment{SharedHost: true, CPUs: c.cpus}, Config: results.Config{Threads: 1, ServerCPUs: c.pinned},
+			Nodes: slices.Repeat([]results.Node{{CPUSeconds: &c.used}}, c.nodes), Totals: results.Totals{Seconds: 1},
+		}
+		if Run(r).LacksCores() != c.want {
+			t.Errorf("%+v: got the opposite", c)
+		}
+	}
+}
