@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 
@@ -43,6 +44,26 @@ func (n *node) account(t *tally) *results.TimeAccount {
 		a.NotRunningSeconds = seconds(notRunning)
 	}
 	return a
+}
+
+// LargeItems names the work that takes a large part of an account.
+func LargeItems(a results.TimeAccount) (items []string) {
+	add := func(seconds float64, what string) {
+		if seconds > 0 && seconds >= largeShare*a.Seconds {
+			items = append(items, human.Seconds(seconds)+" "+what)
+		}
+	}
+	for _, c := range a.Commands {
+		add(c.Seconds, "in "+c.Command)
+	}
+	if len(items) == 0 && a.CommandSeconds != nil {
+		add(*a.CommandSeconds, "in commands")
+	}
+	if a.OutsideSeconds != nil {
+		add(*a.OutsideSeconds, "busy outside commands")
+	}
+	add(float64(a.Changes[counters[defragTime].change])/1e3, "defragmenting (with breaks)")
+	return items
 }
 
 // account returns the stall's own account, or nil if the readings are too coarse for it.

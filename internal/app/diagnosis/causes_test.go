@@ -106,10 +106,11 @@ var plantings = map[string]struct {
 	"I/O threads":  {with(repeated(block{length: 300 * ms}), func(m *model) { m.rates = busyIO }), results.CauseSaturation},
 	"frozen with I/O threads": {with(repeated(block{length: 300 * ms, grows: map[string]int64{"other threads ms": -270}}),
 		func(m *model) { m.rates = busyIO }), results.CauseFrozen},
-	"long WAIT":    {steady(model{info: map[string]int64{"blocked_clients": 1, "cmdstat_wait": 1}}), results.CauseCommand},
-	"quick WAITs":  {steady(model{info: map[string]int64{"blocked_clients": 1}, perSec: map[string]int64{"WAIT": 100}}), ""},
-	"idle workers": {steady(model{info: map[string]int64{"blocked_clients": 1, "cmdstat_wait": 1, "total_blocking_keys": 1}}), ""},
-	"housekeeping": {steady(model{rates: map[string]int64{"total_active_defrag_time": 500, "expired_subkeys": 500}}), ""},
+	"long WAIT":     {steady(model{info: map[string]int64{"blocked_clients": 1, "cmdstat_wait": 1}}), results.CauseCommand},
+	"quick WAITs":   {steady(model{info: map[string]int64{"blocked_clients": 1}, perSec: map[string]int64{"WAIT": 100}}), ""},
+	"idle workers":  {steady(model{info: map[string]int64{"blocked_clients": 1, "cmdstat_wait": 1, "total_blocking_keys": 1}}), ""},
+	"steady defrag": {steady(model{share: 0.2, rates: map[string]int64{"total_active_defrag_time": 1000}}), results.CauseServerTask},
+	"housekeeping":  {steady(model{rates: map[string]int64{"total_active_defrag_time": 500, "expired_subkeys": 500}}), ""},
 
 	// Evidence that is there, but does not fit.
 	"frozen inside GET":  {repeated(block{length: 300 * ms, logged: inspect.LogEntry{Command: "GET", Key: "own:1"}}), results.CauseFrozen},
@@ -145,7 +146,7 @@ func TestPlantedCausesAreNamed(t *testing.T) {
 			for _, perSec := range []float64{300, 10} {
 				random := rand.New(rand.NewPCG(seed, 0))
 				p := plantings[name]
-				d := scenario{nodes: []*model{{}, p.plant(random)}, perSec: perSec}.diagnose(random)
+				d := scenario{nodes: []*model{{}, p.plant(random)}, perSec: perSec, sparse: perSec == 10}.diagnose(random)
 				if got := strings.Join(kindsOf(d), " "); got != p.want || got != "" && (d.Causes[0].Node != "node1" || (d.SlowRequests > 0 && d.Causes[0].Share < 0.9)) {
 					t.Errorf("%s, seed %d, %.0f requests a second: causes %+v, want %q on node1", name, seed, perSec, d.Causes, p.want)
 				}

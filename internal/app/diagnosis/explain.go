@@ -34,7 +34,11 @@ func (t *measurement) explain(logs []*nodeLog) *results.Diagnosis {
 			s.explain()
 		}
 	}
-	if d := t.report(t.attribute()); len(t.Requests)+len(d.Causes) > 0 {
+	requests := t.attribute()
+	for _, n := range t.inUse() {
+		n.stalls = append(n.stalls, n.unmetStalls()...)
+	}
+	if d := t.report(requests); len(t.Requests)+len(d.Causes) > 0 {
 		return d
 	}
 	return nil
@@ -52,7 +56,7 @@ func (t *measurement) prepare(logs []*nodeLog) {
 			t.fastest = min(cmp.Or(t.fastest, n.Fastest), n.Fastest)
 		}
 	}
-	t.floor = t.fastest + max(t.fastest, standOut)
+	t.floor = standsOutFrom(t.fastest)
 	for _, r := range t.Requests {
 		t.nodes[r.Node].requests = append(t.nodes[r.Node].requests, r)
 	}

@@ -30,6 +30,7 @@ type finding struct {
 
 	inferred bool          // the node has not timed it, so short stalls may fit it by chance
 	constant bool          // it is a cause even if no request stood out from the others
+	distance bool          // it is the round trip that the node has at all times
 	longest  time.Duration // for a period, the longest wait that it explains
 }
 
@@ -51,12 +52,14 @@ func starved(work *finding, took time.Duration) *finding {
 		evidence: fmt.Sprintf("%s passed in %s, with little CPU time", duration(took), work.label())}
 }
 
-// backgroundFinding describes the growth of aofTime, expiryTime or overLimitTime.
+// backgroundFinding describes the growth of aofTime, expiryTime, overLimitTime or defragTime.
 func backgroundFinding(t *tally, c counter) *finding {
 	f := map[counter]finding{
 		aofTime:       {kind: results.CauseFsync, how: fsyncText},
 		expiryTime:    {kind: results.CauseExpiry, how: expiryText, bigKeys: t.time(expiryTime) > priceRange*keyPrice*t.time(expired)},
 		overLimitTime: {kind: results.CauseEviction, how: evictionText},
+		defragTime: {kind: results.CauseServerTask, what: "defragmentation", how: "it defragmented its memory", constant: true,
+			remedy: "lower active-defrag-cycle-max, or turn activedefrag on only at quiet hours"},
 	}[c]
 	f.evidence = fmt.Sprintf("INFO: %s grew by %s in %s", counters[c].fields, duration(t.time(c)), duration(t.time(elapsed)))
 	return &f
@@ -105,6 +108,12 @@ func (n *node) freedFor(t *tally, took time.Duration) bool {
 // ranCommand describes a slow command. If it takes constant time and memory fell, it has freed
 // the old value of its key, or a key that has expired.
 func (s *stall) ranCommand(e inspect.LogEntry, evidence string) *finding {
+	if s.isOwnReading(e) {
+		return &finding{
+			kind: results.CauseLoadGenerator, what: "own " + e.Command, command: e.Command, client: results.OwnClient,
+			how: "a node worked on slotbench's own " + e.Command, evidence: evidence, remedy: "it does not happen while nothing polls the node",
+		}
+	}
 	f := s.node.commandFinding(e)
 	f.evidence = evidence
 	frees := s.node.freedFor(s.around, s.Length())
@@ -130,6 +139,14 @@ func (s *stall) ranCommand(e inspect.LogEntry, evidence string) *finding {
 		}
 	}
 	return f
+}
+
+// isOwnReading reports whether slotbench sent a slow command to watch the node. A reading has then
+// waited for all of it, and not only for its end.
+func (s *stall) isOwnReading(e inspect.LogEntry) bool {
+	least := s.node.Nodes[s.node.index].Fastest + cmp.Or(tookOf(e), s.Length()) - slack
+	waited := func(r reading) bool { return r.received-r.sent >= least }
+	return isReading(e.Command) && (s.node.load.Alone || slices.ContainsFunc(s.window, waited)) && !isOneOf(e.Command, s.node.load.Commands...)
 }
 
 // commandFinding says who ran a command, and on which key.

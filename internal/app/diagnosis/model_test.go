@@ -183,6 +183,7 @@ type scenario struct {
 	frozen   []stalls.Span // in which the load generator does not run
 	keyNames bool
 	thin     bool
+	sparse   bool
 	event    stalls.Span   // of the run
 	waits    []stalls.Span // in which the load's requests block, but no reading does
 }
@@ -191,6 +192,7 @@ func (s scenario) diagnose(random *rand.Rand) *results.Diagnosis {
 	zero := time.Unix(1_700_000_000, 0)
 	w := &Watch{zero: zero, collector: stalls.New(1, nil), options: Options{Load: Load{Commands: []string{"GET"}, Prefix: "own:"}, KeyNames: s.keyNames}}
 	w.options.Load.Waits = len(s.waits) > 0
+	w.options.Load.Sparse = s.sparse
 	w.Began(zero)
 	w.lateBeats = s.frozen
 	awake := func(at time.Duration) time.Duration {

@@ -26,6 +26,9 @@ func (n *node) markPeriods() {
 			w.mark(backgroundFinding(w.sum(), work.took), max(notableStall, n.turn(w)))
 		}
 	}
+	for w := range n.series(several, isDefragmenting) {
+		w.mark(backgroundFinding(w.sum(), defragTime), max(notableStall, n.turn(w)))
+	}
 	if n.traits.MainThread {
 		for w := range n.series(several-1, func(w window) bool { return n.steadyShare(&w.last().tally) >= largeShare }) {
 			n.markBusy(w)
@@ -39,9 +42,20 @@ func (n *node) markPeriods() {
 	for w := range n.series(several, n.isAllSlow) {
 		if f := n.distant(w); f != nil {
 			w.mark(f, n.turn(w))
+			if f.distance { // it explains no wait that stands out from it
+				f.longest = standsOutFrom(n.Nodes[n.index].Fastest) - 1
+			}
 		}
 	}
 	n.slower = n.slowerThanOthers()
+}
+
+// isDefragmenting reports whether defragmentation slowed an interval down. Its timer includes
+// its breaks, so there must be CPU time that the requests do not account for.
+func isDefragmenting(w window) bool {
+	r := w.last()
+	unaccounted := r.time(outsideTime) - priceRange*requestPrice*r.time(requests)
+	return isLarge(r.time(defragTime), r.time(elapsed)) && unaccounted >= max(r.time(commandTime), scale(r.time(elapsed), backgroundShare))
 }
 
 // series yields the longest windows of at least some intervals, each of which passes a test
@@ -144,6 +158,7 @@ func (n *node) distant(w window) *finding {
 	}
 	return &finding{
 		kind: results.CauseNetwork, how: "the network or a proxy added " + duration(fastest) + " to every request", constant: fastest >= farAway,
+		distance: fastest < standsOutFrom(n.Nodes[n.index].Fastest),
 		evidence: fmt.Sprintf("the node was busy for only %s of %s", duration(t.time(busyTime)), duration(t.time(elapsed))),
 	}
 }
@@ -181,4 +196,12 @@ func (n *node) periodAt(at, wait time.Duration) *finding {
 		return nil
 	}
 	return f
+}
+
+// period returns what slowed the node down, if that explains the stall. Its distance never does.
+func (s *stall) period() *finding {
+	if f := s.node.periodAt(s.Until, s.Length()); f != nil && !f.distance {
+		return f
+	}
+	return nil
 }

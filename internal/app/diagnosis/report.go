@@ -200,6 +200,11 @@ func (t *measurement) describe(g *group, all group) results.LatencyCause {
 		c.Text = "requests waited while " + f.how
 	case g.incident && len(lengths) == 0:
 		c.Text = where + " " + f.how
+	case f.distance && g.requests == 0:
+		c.Constant = true
+		c.Text = where + " is far away: " + f.how
+	case f.distance:
+		c.Text = "the round trips to " + where + ": " + f.how
 	case f.constant && g.requests == 0:
 		c.Constant = true
 		c.Text = where + " was slow while " + f.how

@@ -23,10 +23,11 @@ type stall struct {
 	clock  serverClock
 
 	// Set by explain.
-	commands  []use    // in which it was spent
-	busyShare float64  // of its length, on a CPU
-	cause     *finding // nil: unexplained
-	also      *finding // a second cause, or nil
+	commands  []use         // in which it was spent
+	inPieces  time.Duration // the part that pieces fill
+	busyShare float64       // of its length, on a CPU
+	cause     *finding      // nil: unexplained
+	also      *finding      // a second cause, or nil
 }
 
 // item is a part of a stall that the node has timed.
@@ -103,9 +104,9 @@ func (s *stall) explainTimed(it *item) {
 		s.also = stopped
 	case worked:
 	case cpu.share < largeShare:
-		s.cause = cmp.Or(s.ranLate(), s.node.periodAt(s.Until, s.Length()), stopped)
+		s.cause = cmp.Or(s.ranLate(), s.period(), stopped)
 	default:
-		s.cause = s.node.periodAt(s.Until, s.Length())
+		s.cause = s.period()
 	}
 }
 
@@ -113,7 +114,7 @@ func (s *stall) explainTimed(it *item) {
 func (s *stall) explainUntimed() {
 	s.cause = s.ranLate()
 	if !s.showsCPU() {
-		s.cause = cmp.Or(s.cause, s.pausedClients(), s.node.periodAt(s.Until, s.Length()))
+		s.cause = cmp.Or(s.cause, s.pausedClients(), s.period())
 		return
 	}
 	// The window's other stalls that nothing timed explains have their part of its CPU time.
@@ -129,7 +130,7 @@ func (s *stall) explainUntimed() {
 	if s.node.traits.MainThread && !s.answeredReading() && s.pausedClients() == nil {
 		work = s.node.busyWith(s.window, s.Length())
 	}
-	period := s.node.periodAt(s.Until, s.Length())
+	period := s.period()
 	switch {
 	case s.cause != nil:
 		return
@@ -234,18 +235,26 @@ func (s *stall) timedPieces() *item {
 	all := s.pieces()
 	var taken []*piece
 	slices.SortStableFunc(all, func(a, b *piece) int { return cmp.Compare((a.took - s.Length()).Abs(), (b.took - s.Length()).Abs()) })
-	it := &item{exact: true}
+	var took time.Duration
 	for _, p := range all {
-		isFull := isMost(it.took, s.Length()) && it.took+p.took > s.Length()+slack
-		if !p.used && !isFull && s.hasRoomFor(it.took+p.took) && (p.Command == "" || s.inSecond(p.Second)) {
-			it.took += p.took
+		isFull := isMost(took, s.Length()) && took+p.took > s.Length()+slack
+		if !p.used && !isFull && s.hasRoomFor(took+p.took) && (p.Command == "" || s.inSecond(p.Second)) {
+			took += p.took
 			taken = append(taken, p)
 		}
 	}
-	if !isMost(it.took, s.Length()) {
+	if !isMost(took, s.Length()) {
 		return nil
 	}
+	return s.take(taken...)
+}
+
+// take makes pieces part of the stall, and returns them as one item.
+func (s *stall) take(taken ...*piece) *item {
+	it := &item{exact: true}
 	for _, p := range taken {
+		it.took += p.took
+		s.inPieces += p.took
 		p.used = true
 		if p.Command != "" {
 			it.commands = addUses(it.commands, use{name: p.Command, took: p.took})
@@ -327,7 +336,7 @@ func (s *stall) timedByCounters() *item {
 		}
 		it := &item{took: took, commands: []use{{name: u.name, took: took}}, offCPU: waitsOffCPU(u.name), exact: u.calls == 1}
 		switch isBurst := !isMost(n.usual.calls[u.name].over(t), time.Duration(u.calls)); {
-		case !isOneCall && n.periodAt(s.Until, s.Length()) != nil:
+		case !isOneCall && s.period() != nil:
 			continue
 		case !isOneCall && isBurst && u.calls > several:
 			it.finding = n.busyInCommand(u)

@@ -50,6 +50,9 @@ const (
 
 func scale(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by) }
 
+// standsOutFrom returns the shortest wait that stands out from the fastest.
+func standsOutFrom(fastest time.Duration) time.Duration { return fastest + max(fastest, standOut) }
+
 func isLarge(part, whole time.Duration) bool { return part > 0 && part >= scale(whole, largeShare) }
 
 func isMost(part, whole time.Duration) bool { return part > 0 && part >= scale(whole, mostShare) }

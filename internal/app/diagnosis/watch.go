@@ -86,6 +86,8 @@ type Load struct {
 	Prefix     string // that all of its keys contain
 	Closed     bool   // it is a closed loop, which saturates a server on purpose
 	Migrates   bool   // the run moves slots
+	Sparse     bool   // its requests only sample the time, so that stalls fall between them
+	Alone      bool   // the nodes have no other clients
 	Waits      bool   // its requests may wait for other clients or for replicas, as BLPOP and WAIT do
 }
 

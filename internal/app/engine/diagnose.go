@@ -62,6 +62,7 @@ func NewReader(access targets.Access, addr string) redisclient.Client {
 // describeLoad says which commands are the run's own.
 func (e *engine) describeLoad() diagnosis.Load {
 	load := diagnosis.Load{Closed: e.Closed(), Open: e.Trace != nil || e.timeline.Len() > 0 || e.Workload.Receives(), Prefix: e.keyPrefix()}
+	load.Alone = !e.target.Attached()
 	load.Waits = e.WaitReplicas > 0
 	load.Migrates = len(e.timeline.Moves()) > 0
 	if e.Trace != nil {

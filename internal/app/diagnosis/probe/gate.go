@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
+	"slotbench/results"
 )
 
 // GateMetrics holds what a gate can limit.
@@ -65,7 +66,21 @@ func (r *Report) highestLatency(metric string) gate.Reading {
 			reading.Detail = "on " + n.Addr
 		}
 	}
+	if s := r.longestStall(); metric == "max" && reading.Value != nil && 1e3*s.Millis > *reading.Value {
+		reading.Value = new(1e3 * s.Millis) // a request at its start would have waited so long
+		reading.Detail = "a stall of " + s.Node
+	}
 	return reading
+}
+
+// longestStall returns the zero value if there was none.
+func (r *Report) longestStall() (longest results.Stall) {
+	for _, s := range r.Diagnosis.Stalls {
+		if s.Millis > longest.Millis {
+			longest = s
+		}
+	}
+	return longest
 }
 
 func (r *Report) longestOutage() gate.Reading {

@@ -115,7 +115,9 @@ func Measure(ctx context.Context, o Options) (*Report, error) {
 
 // measure sends the PINGs, and fills in what they and the servers' logs show.
 func (r *Report) measure(ctx context.Context, servers []*server, o Options) error {
-	watch := diagnosis.Start(ctx, diagnosis.Options{Nodes: lists.Map(servers, (*server).watched), Workers: 1, KeyNames: o.KeyNames})
+	watch := diagnosis.Start(ctx, diagnosis.Options{
+		Nodes: lists.Map(servers, (*server).watched), Workers: 1, KeyNames: o.KeyNames, Load: diagnosis.Load{Sparse: true},
+	})
 	if o.Began != nil {
 		o.Began(len(servers))
 	}

@@ -147,6 +147,8 @@ func TestGates(t *testing.T) {
 	late.noteLate(3)
 	failing := quietReport()
 	failing.Nodes[0].Failed = 1
+	stalled := quietReport()
+	stalled.Diagnosis.Stalls = []results.Stall{{Millis: 20}, {Millis: 120}}
 	afterFirstWait := func(wait time.Duration) *Report {
 		r := quietReport()
 		r.add(&server{pinger: &pinger{log: pingLog{pings: r.Nodes[0].pings}}}, diagnosis.Logged{}, wait, Options{})
@@ -159,6 +161,9 @@ func TestGates(t *testing.T) {
 		{quietReport(), "p99 < 1500us", gate.Held},
 		{quietReport(), "max < 2ms", gate.Broken},
 		{quietReport(), "max <= 2ms", gate.Held},
+		{stalled, "max < 100ms", gate.Broken},
+		{stalled, "max < 130ms", gate.Held},
+		{stalled, "p99 < 1500us", gate.Held},
 		{quietReport(), "stalls < 1", gate.Held},
 		{quietReport(), "errors <= 0", gate.Held},
 		{quietReport(), "errors < 0%", gate.Held},
@@ -186,6 +191,16 @@ func TestGates(t *testing.T) {
 	for _, text := range []string{"", "p99", "p90 < 1ms", "p99 > 1ms", "p99 < 5", "p99 < +5%", "stalls < 1ms", "errors < -1"} {
 		if _, err := GateMetrics.Parse(text); err == nil {
 			t.Errorf("the gate %q is accepted", text)
+		}
+	}
+}
+
+func TestALargeItemIsNamedWithoutAStall(t *testing.T) {
+	for millis, want := range map[int64]bool{14_900: true, 900: false} {
+		r := quietReport()
+		r.Diagnosis.Accounts = []results.TimeAccount{{Seconds: 15, Changes: map[string]int64{"defragmenting_ms": millis}}}
+		if answer := fmt.Sprint(r.answer()); strings.Contains(answer, "defragmenting") != want {
+			t.Errorf("%d ms of 15 s: %s", millis, answer)
 		}
 	}
 }

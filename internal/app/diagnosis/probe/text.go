@@ -54,9 +54,9 @@ func (r *Report) Document() *human.Document {
 
 // answer says what happened, and why.
 func (r *Report) answer() []human.Line {
-	lines := slices.Concat(r.failureLines(), r.findings())
+	lines := slices.Concat(r.failureLines(), r.findings(), r.largeItems())
 	if len(r.Diagnosis.TargetCauses()) == 0 && len(r.SlowLog) > 0 {
-		lines = append(lines, human.Line{Text: "Meanwhile the slow log gained " + describeLog(r.SlowLog) + ". None is known to have delayed a PING."})
+		lines = append(lines, human.Line{Text: "Meanwhile the slow log gained " + describeLog(r.SlowLog) + "."})
 	}
 	if len(r.Before.SlowLog) > 0 {
 		lines = append(lines, human.Line{Text: "From before this measurement, the slow log holds " + describeLog(r.Before.SlowLog) + "."})
@@ -78,10 +78,28 @@ func (r *Report) findings() []human.Line {
 	}
 	slowest := human.Micros(highest(slices.MaxFunc(r.Nodes, byMax)))
 	if d.StallCount > 0 {
-		return human.Say(fmt.Sprintf("No cause found in %s: the slowest PING took %s, and nothing that the nodes report fits the %s.",
-			human.Seconds(r.Seconds), slowest, human.Counted(d.StallCount, "stall")))
+		text := fmt.Sprintf("No cause found for %s in %s, of up to %s. The slowest PING took %s.",
+			human.Counted(d.StallCount, "stall"), human.Seconds(r.Seconds), human.Millis(r.longestStall().Millis), slowest)
+		for _, own := range d.Causes {
+			text += " There were " + own.Text + "."
+		}
+		return human.Say(text)
 	}
 	return []human.Line{{Text: fmt.Sprintf("No stall in %s: the slowest of %s took %s.", human.Seconds(r.Seconds), human.Counted(r.pings(), "PING"), slowest), Tone: human.Good}}
+}
+
+// largeItems says what took much of a node's time, unless a cause on that node does.
+func (r *Report) largeItems() []human.Line {
+	var texts []string
+	for _, a := range r.Diagnosis.Accounts {
+		if items := diagnosis.LargeItems(a); len(items) > 0 && r.causesOn(a.Node) == "" {
+			texts = append(texts, fmt.Sprintf("Of %s, %s spent %s.", human.Seconds(a.Seconds), a.Node, human.Enumerate(items, "and")))
+		}
+	}
+	if len(texts) > maxFailing {
+		texts = []string{fmt.Sprintf("%s %d more nodes were busy too.", texts[0], len(texts)-1)}
+	}
+	return human.Say(texts...)
 }
 
 func highest(n Node) float64 { return *cmp.Or(n.MaxUS, new(float64)) }
