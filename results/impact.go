@@ -6,4 +6,6 @@ type Impact struct {
 	PauseMillis      *float64 `json:"pause_ms"`    // the longest
 	DowntimeSeconds  *float64 `json:"downtime_s"`  // the longest
 	LostWrites       *float64 `json:"lost_writes"`
+	MovedSlots       *int64   `json:"moved_slots,omitempty" csv:"-"`
+	MovedKeys        *int64   `json:"moved_keys,omitempty" csv:"-"`
 }

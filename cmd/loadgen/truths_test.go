@@ -122,6 +122,15 @@ var truths = []truth{
 		{line: sweepLine + "--nodes 3 --primary skew --vary pipeline=1,2 -c 4",
 			want: "metric=skew value=1.9..2.1"},
 	}},
+	{"hot node of one system", systems{sysA: {limit(4000)}, sysB: {limit(4000), hotNode}}, []reading{
+		{line: runLine + "--vs " + sysB + " --runs 1 --event 'at=500ms kill node=2 for=600ms'", loads: openLoop, want: "downtime_s=0.58..0.65"},
+		{line: runLine + "--vs " + sysB + " --runs 1", loads: openLoop, want: "skew_ratio=1..1.15|1.85..2.15"},
+	}},
+	{"slot that holds up a twentieth of the requests", systems{sysA: {limit(9000), slowSlot(400 * ms)}, sysB: {limit(9000), slowSlot(600 * ms)}}, []reading{
+		// The slowest 1 % of all are the first fifth of those that wait.
+		{line: runLine + "--keys 20 --rate 3000 -c 500" + moveKey, want: "p99_during_us=280e3..360e3"},
+		{line: runLine + "--keys 20 --rate 3000 -c 500 --runs 1 --vs " + sysB + moveKey, want: "p99_during_us=280e3..360e3|420e3..540e3"},
+	}},
 	{"slow slot", systems{sysA: {limit(1000), slowSlot(400 * ms)}, sysB: {limit(1000), slowSlot(600 * ms)}}, []reading{
 		{line: runLine + "--pause-probes 5ms" + moveKey, loads: allLoads,
 			want:  "migration_s=0.4 pause_ms=405 pause_resolution_ms=10 lost_writes=0 errors=0 verdict=VALID",
@@ -134,7 +143,7 @@ var truths = []truth{
 		{line: runLine + "--keys 20" + moveKey, loads: openLoop, // one request in twenty waits for the slot
 			gates: "250ms < during.max < 410ms"},
 		{line: runLine + "--vs " + sysB + " --runs 5 --primary migration" + moveKey, loads: replicaReads,
-			want:  "migration_s=0.4|0.6 change_ratio=|1.5 outcome=|worse",
+			want:  "migration_s=0.4|0.6 moved_slots=1 moved_keys=2 errors=0 lost_writes=0 change_ratio=|1.5 outcome=|worse", // one key is the probe's
 			gates: "+45% < migration < +55%"},
 	}},
 	{"lost write", systems{sysA: {limit(1000), lostWrite}}, []reading{

@@ -140,7 +140,9 @@ func (a *Assessment) Impact() *results.Impact {
 		}
 		return nil
 	}
+	counts := Counts([]*results.Record{a.rec})
 	return &results.Impact{
+		MovedSlots: counts.MovedSlots, MovedKeys: counts.MovedKeys,
 		MigrationSeconds: value("migration"), PauseMillis: value("pause"),
 		DowntimeSeconds: value("downtime"), LostWrites: value("lost-writes"),
 	}

@@ -93,6 +93,8 @@ type Summary struct {
 	Verdicts map[string]int `json:"verdicts"`
 	Paths    []string       `json:"paths"`
 	Figures  []Figure       `json:"figures"`
+	results.RunCounts
+
 	runs     []Run
 	assessed assess.Runs
 }
@@ -193,6 +195,9 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 		if assess.RateIsChosen(c.Sides[i].runs[0].Record) && c.Sides[i].Figure("achieved-rate") == nil {
 			c.Sides[i].figures([]*Metric{knownMetric("achieved-rate")}, o.Seed)
 		}
+		if !o.OnlyPrimary {
+			c.Sides[i].figures(describedMetrics(primary), o.Seed)
+		}
 		if rate := sides[i].Capacity; rate > 0 && c.Sides[i].Figure("capacity") == nil {
 			c.Sides[i].Figures = append(c.Sides[i].Figures, Figure{Metric: "capacity", Unit: PerSecond, Center: rate, Values: []float64{rate}})
 		}
@@ -210,6 +215,11 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 	}
 	c.Warnings = append([]string{}, c.Notices.Texts()...)
 	return c, nil
+}
+
+// describedMetrics returns the metrics that reports show for each side, but do not test for a difference.
+func describedMetrics(primary *Metric) []*Metric {
+	return slices.DeleteFunc(lists.Map([]string{"during.p99", "skew", "downtime"}, knownMetric), func(m *Metric) bool { return m.Name == primary.Name })
 }
 
 // maxAmong limits how many sides are compared with each other, since the number
@@ -254,6 +264,7 @@ func summarise(side Side) (Summary, error) {
 	if s.Runs == 0 {
 		return s, fmt.Errorf("side %s: all of its %d runs are partial or measured nothing", side.Name, s.LeftOut)
 	}
+	s.RunCounts = assess.Counts(s.Records())
 	rec := s.runs[0].Record
 	s.Target = rec.Config.Target
 	nodes := human.Counted(rec.NodesAtStart(), "node") + product.ThreadsIn(rec.Target.Settings).Suffix()
@@ -359,4 +370,18 @@ func (s *Summary) Figure(metric string) *Figure {
 // qualified returns what the side's figure of a metric is worth. The side must have one.
 func (s *Summary) qualified(m *Metric) assess.Figure {
 	return s.assessed.Figure(m.Name, s.Figure(m.Name).Center)
+}
+
+// Assessed returns what the side's figure of a metric is worth. Lost writes are those of all runs.
+func (s *Summary) Assessed(metric string) assess.Figure {
+	if metric == "lost-writes" && s.LostWrites != nil {
+		return s.assessed.Figure(metric, *s.LostWrites)
+	}
+	f := s.Figure(metric)
+	if f == nil {
+		return assess.Figure{Metric: metric}
+	}
+	assessed := s.assessed.Figure(metric, f.Center)
+	assessed.Kind = cmp.Or(f.Kind, assessed.Kind) // a summary from JSON has no runs
+	return assessed
 }

@@ -32,15 +32,13 @@ func withLimits(records []*results.Record, row ...human.Cell) []human.Cell {
 			}
 		}
 	}
-	var connections *int
 	for _, rec := range records {
 		reasons = append(reasons, rec.Verdict.Codes...)
-		connections = &rec.Config.Connections
 	}
 	slices.Sort(reasons)
 	last := &row[len(row)-1]
 	*last = last.With("bounds", strings.Join(bounds, " ")).With("verdict_reasons", strings.Join(slices.Compact(reasons), " ")).
-		With("connections", connections).With("limited_by", tables.Distinct(lists.Map(runs, (*assess.Assessment).LimitedBy)))
+		With("connections", tables.If(len(records) > 0, assess.Counts(records).Connections)).With("limited_by", tables.Distinct(lists.Map(runs, (*assess.Assessment).LimitedBy)))
 	return row
 }
 

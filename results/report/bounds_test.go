@@ -35,7 +35,7 @@ func TestBoundsDoNotLookExact(t *testing.T) {
 	for format, wants := range map[string][]string{
 		"csv-summary": {",3.8418,,", "tail_is_lower_bound outage_unfinished writes_unchecked"},
 		FormatJSON:    {"tail_is_lower_bound", "outage_unfinished", "writes_unchecked"},
-		FormatTable:   {"≥3.84 s unknown"},
+		FormatTable:   {"downtime – ≥3.84 s*", "lost writes 0 unknown"},
 	} {
 		var out strings.Builder
 		err := WriteRuns(&out, format, []*results.Record{full(), neverBack()}, []string{"a", "b"}, Options{Width: 200})
@@ -86,7 +86,7 @@ func TestSlowLastRequests(t *testing.T) {
 func TestGatedOutageFitsTheScreen(t *testing.T) {
 	rec := judged(t, neverBack(), "downtime < 30s", "lost-writes < 1")
 	text := summary(t, rec, Options{Path: "runs/x/run.json", Page: "runs/x/report.html", Height: 24})
-	if strings.Count(text, "\n") > 23 || strings.Count(text, "Gate ") != 2 || !strings.Contains(text, "at least 3.84 s") {
+	if strings.Count(text, "\n") > 23 || strings.Count(text, "Gate ") != 2 || !strings.Contains(text, "≥3.84 s") {
 		t.Errorf("want the outage and both gates in 23 lines:\n%s", text)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -52,9 +53,9 @@ func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) 
 			case human.InCSV:
 				return comparisonTables(c)
 			case human.OnPage:
-				return comparisonPage(byProduct(c), sides, o)
+				return comparisonPage(byProduct(c), comparisonHeadline(c).section(0), sides, o)
 			}
-			return comparisonDocument(byProduct(c), o)
+			return comparisonDocument(byProduct(c), comparisonHeadline(c).section(o.Width), o)
 		},
 		Exports: []output.Export{
 			{Format: FormatCSV, File: "comparison.csv", Write: func(w io.Writer) error { return comparisonCSV(w, c) }},
@@ -64,9 +65,9 @@ func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) 
 	}
 }
 
-// comparisonDocument returns the comparison as text and tables. The outcomes of
-// the gates and the conclusions come first.
-func comparisonDocument(c *compare.Comparison, o Options) *human.Document {
+// comparisonDocument returns the comparison as text and tables. The headline, the
+// conclusions and the outcomes of the gates come first.
+func comparisonDocument(c *compare.Comparison, headline human.Section, o Options) *human.Document {
 	names := lists.Map(c.Sides, func(s compare.Summary) string { return s.Name })
 	doc := &human.Document{Title: fmt.Sprintf("%s against %s, %s", human.Enumerate(names[1:], "and"), names[0], c.Workload)}
 	if len(c.Against) == 0 {
@@ -77,13 +78,16 @@ func comparisonDocument(c *compare.Comparison, o Options) *human.Document {
 	}
 	doc.Origin = tables.Origin(slices.Concat(lists.Map(c.Sides, func(s compare.Summary) []*results.Record { return s.Records() })...)...)
 	doc.Notices = comparisonNotices(c)
-	doc.Sections = []human.Section{{ID: sectionConclusion, Notes: conclusions(c)}, gate.Section(c.Gates)}
+	doc.Sections = []human.Section{headline, {ID: sectionConclusion, Gap: true, Notes: conclusions(c)}, gate.Section(c.Gates)}
 	if len(c.Against) == 0 {
 		doc.Sections = append(doc.Sections, singleSideSection(&c.Sides[0]))
 	}
 	for i := range c.Against {
 		s := changesSection(c, &c.Against[i], &c.Sides[0], &c.Sides[1+i], o)
 		s.ID = pairSection(i)
+		if isSingleRuns(c) {
+			s.Only = human.InCSV
+		}
 		doc.Sections = append(doc.Sections, s)
 	}
 	compared, rest := comparedTables(c)
@@ -217,7 +221,7 @@ func outcomeText(c *compare.Change) string {
 // amongSection compares the sides other than the first with each other, by the
 // primary metric. The other output formats contain all metrics.
 func amongSection(c *compare.Comparison) human.Section {
-	if len(c.Among) == 0 {
+	if len(c.Among) == 0 || isSingleRuns(c) {
 		return human.Section{}
 	}
 	t := human.NewTable("", "change", fmt.Sprintf("%.0f %% interval", 100*c.Confidence), "p", "").Texts(4)
@@ -330,9 +334,9 @@ func upperFirst(text string) string { return strings.ToUpper(text[:1]) + text[1:
 // other outcomes are neutral.
 var outcomeTones = map[string]human.Tone{compare.Better: human.Good, compare.Worse: human.Bad}
 
-// centerText returns the value of a figure, marked if it is a lower bound.
+// centerText returns the value of a figure, marked if it is a bound.
 func centerText(f *compare.Figure) string {
-	return atLeastIf(f.LowerBound, gate.Format(f.Center, f.Unit))
+	return atLeastIf(f.LowerBound && f.Kind == "", assess.Range{Kind: f.Kind}.Mark()+gate.Format(f.Center, f.Unit)) // older files have no kind
 }
 
 // comparisonNotices returns the notices of a comparison, and one for each warning that

@@ -26,8 +26,8 @@ func ComparisonHTML(w io.Writer, c *compare.Comparison, sides []compare.Side, o 
 
 // comparisonPage returns the document of a comparison with the additions for a page:
 // an overview, and the pictures.
-func comparisonPage(c *compare.Comparison, sides []compare.Side, o Options) *human.Document {
-	doc := comparisonDocument(c, o)
+func comparisonPage(c *compare.Comparison, headline human.Section, sides []compare.Side, o Options) *human.Document {
+	doc := comparisonDocument(c, headline, o)
 	for i := range c.Against {
 		lists.Find(doc.Sections, func(s *human.Section) bool { return s.ID == pairSection(i) }).Pictures = intervalPictures(c, i)
 	}
@@ -35,7 +35,7 @@ func comparisonPage(c *compare.Comparison, sides []compare.Side, o Options) *hum
 		replaced := func(s human.Section) bool {
 			return s.ID == sectionSides || s.ID == sectionConclusion || s.ID == gate.TableName
 		}
-		doc.Sections = append(overview(c), slices.DeleteFunc(doc.Sections, replaced)...)
+		doc.Sections = slices.Insert(slices.DeleteFunc(doc.Sections, replaced), 1, overview(c)...)
 	}
 	doc.Sections = append(doc.Sections, human.Section{Title: "Latency of the systems", Pictures: pictures(sidesFigure(c, sides))})
 	return doc
@@ -142,7 +142,7 @@ const (
 // overviewMetrics holds the metrics that are shown as bars after the primary one.
 var overviewMetrics = []string{"capacity", "throughput", "p50", "p99", "cpu", "memory"}
 
-// overview returns the first screen of the page of several sides: a sentence on the
+// overview returns what follows the headline of several sides: a sentence on the
 // result of each side, the main metrics as bars, and the properties in which the
 // sides differ.
 func overview(c *compare.Comparison) []human.Section {
@@ -255,9 +255,6 @@ func comparedTables(c *compare.Comparison) (first, rest *human.Table) {
 	first, rest = newTable(), newTable()
 	first.Add(row("system", func(s compare.Summary) string { return systemOf(s.Product) })...)
 	first.Add(row("runs", func(s compare.Summary) string { return verdictsText(s.Verdicts) })...)
-	if !slices.ContainsFunc(c.Sides, func(s compare.Summary) bool { return s.Figure("capacity") == nil }) {
-		first.Add(row("capacity", func(s compare.Summary) string { return human.Rate(s.Figure("capacity").Center) })...)
-	}
 	for _, d := range c.Differences {
 		cells := cleanRow(d.What, d.Values)
 		switch {

@@ -39,7 +39,7 @@ func TestOverviewConclusions(t *testing.T) {
 		t.Errorf("got %+v, want %q among the lines", lead, want.Text)
 	}
 	alone, err := compare.Compare([]compare.Side{contender("only", 5, 1)}, compare.Options{})
-	if err != nil || comparisonPage(alone, nil, Options{}).Sections[0].Pictures != nil {
+	if err != nil || comparisonPage(alone, Section{}, nil, Options{}).Sections[0].Pictures != nil {
 		t.Errorf("comparing a single side: want no overview and no error; the error is %v", err)
 	}
 }

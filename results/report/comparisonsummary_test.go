@@ -18,7 +18,7 @@ func TestSummaryOfThreeSidesFitsAScreen(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	if err := ComparisonSummary(&out, c, Options{Width: 80, Path: "runs/vs"}); err != nil {
+	if err := ComparisonSummary(&out, c, Options{Width: 80, Height: 24, Path: "runs/vs"}); err != nil {
 		t.Fatal(err)
 	}
 	text := out.String()

@@ -15,17 +15,20 @@ import (
 // comparisonTables returns the document of a comparison for CSV. It adds the tables that
 // people see turned, with a column for each side.
 func comparisonTables(c *compare.Comparison) *human.Document {
-	doc := comparisonDocument(c, Options{})
+	doc := comparisonDocument(c, human.Section{}, Options{})
 	summary := human.NewTable("").Named(human.Summary)
 	differences := human.NewTable("").Named("differences")
 	for i := range c.Sides {
 		side := &c.Sides[i]
-		row := tables.WithNotices(sideSummary(c, i), doc.Notices).With("peak_ops_per_s", centerOf(side, "capacity"))
+		row := tables.WithNotices(sideSummary(c, i), doc.Notices).With("peak_ops_per_s", centerOf(side, "capacity")).
+			With("p99_during_us", centerOf(side, "during.p99")).With("moved_slots", side.MovedSlots).With("moved_keys", side.MovedKeys).
+			With("skew_ratio", centerOf(side, "skew")).With("downtime_s", centerOf(side, "downtime")).
+			With("errors", side.Errors).With("lost_writes", side.LostWrites)
 		summary.PutHidden(withLimits(side.Records(), row)...)
 		for _, d := range c.Differences {
 			differences.PutHidden(human.Text("name", side.Name).With("setting", d.What).With("setting_value", d.Values[i]))
 		}
-		runs := runsTable(side.Records(), side.Paths).Named("runs")
+		runs := runsTable(side.Records()).Named("runs")
 		runs.Data = lists.Map(runs.Data, func(row []human.Field) []human.Field { return append(human.Text("name", side.Name).Fields, row...) })
 		doc.Sections = append(doc.Sections, human.Section{Table: runs})
 		if len(c.Against) > 0 {

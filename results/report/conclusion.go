@@ -73,8 +73,16 @@ func differences(c *compare.Comparison, p *compare.Pair) []*compare.Change {
 	return all
 }
 
+// isSingleRuns reports whether each side has one run, so that there are no statistics.
+func isSingleRuns(c *compare.Comparison) bool {
+	return !slices.ContainsFunc(c.Sides, func(s compare.Summary) bool { return s.Runs > 1 })
+}
+
 // conclusions returns the conclusion for each side other than the base.
 func conclusions(c *compare.Comparison) []human.Line {
+	if len(c.Against) > 0 && isSingleRuns(c) {
+		return human.Say(fmt.Sprintf("Single runs differ by chance: --runs %d tests which differences are real.", c.MinRuns))
+	}
 	return lists.Map(c.Against, func(p compare.Pair) human.Line { return conclusion(c, &p) })
 }
 

@@ -27,7 +27,7 @@ const (
 // The IDs of sections. They place a picture in its section.
 const (
 	sectionVerdict     = "verdict"
-	sectionMeasured    = "measured"
+	sectionHeadline    = "headline"
 	sectionLatency     = "latency"
 	sectionDiagnosis   = "diagnosis"
 	sectionPhases      = "phases"
@@ -44,11 +44,13 @@ const (
 
 // runDocument returns the whole report of a run, the most important part first.
 func runDocument(rec *results.Record, o Options) *human.Document {
-	doc := &human.Document{Title: headline(rec), Origin: tables.Origin(rec), Notices: listedNotices(rec)}
+	doc := &human.Document{Title: runTitle(rec), Origin: tables.Origin(rec), Notices: listedNotices(rec)}
 	doc.Sections = append(doc.Sections,
-		verdictSection(rec),
+		runsHeadline(rec).section(o.Width),
+		commandsSection(rec),
+		verdictSection(rec, maxReasons),
 		gate.Section(rec.Gates),
-		human.Section{ID: sectionMeasured, Title: "Measured", Table: figuresTable(rec)},
+		human.Section{Notes: human.Say(setupTexts(rec)...)},
 		phasesSection(rec),
 		replaySection(rec),
 		latencySection(rec))
@@ -90,8 +92,8 @@ func atMost(most int, lines []human.Line, thing string) []human.Line {
 	return append(lines[:min(most, len(lines))], more(most, len(lines), thing)...)
 }
 
-// headline returns the workload and the target of the run.
-func headline(rec *results.Record) string { return rec.Name + " on " + targetText(rec) }
+// runTitle returns the workload and the target of the run.
+func runTitle(rec *results.Record) string { return rec.Name + " on " + targetText(rec) }
 
 func targetText(rec *results.Record) string {
 	t := rec.Target
@@ -185,7 +187,7 @@ func pauseText(m results.Migration) string {
 	if m.PauseMillis == nil {
 		return "not probed"
 	}
-	return human.MillisWithin(*m.PauseMillis, m.PauseResolution)
+	return tables.Pause(*m.PauseMillis, m.PauseResolution)
 }
 
 func harmText(m results.Migration) string {
@@ -230,3 +232,31 @@ func replaySection(rec *results.Record) human.Section {
 	}
 	return human.Section{ID: "replay", Title: "Replay", Table: t}
 }
+
+// systemName returns the product with its version, and the number of nodes if
+// there are several.
+func systemName(rec *results.Record) string {
+	product := cmp.Or(TargetName(rec.Target), rec.Config.Target)
+	if n := rec.NodesAtStart(); n > 1 {
+		product += fmt.Sprintf(" (%d nodes)", n)
+	}
+	return product
+}
+
+func orZero[T any](x *T) (value T) {
+	if x != nil {
+		value = *x
+	}
+	return value
+}
+
+// clauses joins the parts that are not empty with semicolons.
+func clauses(parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; ")
+}
+
+// hasPeak reports whether the run has probed the peak throughput.
+func hasPeak(rec *results.Record) bool { return rec.Probe != nil && rec.Probe.OpsPerSec > 0 }
+
+// hasTargetRate reports whether the run scheduled requests at a rate.
+func hasTargetRate(rec *results.Record) bool { return rec.Pacing != nil && rec.Pacing.Offered > 0 }

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // maxEvents limits how many events the table shows. The record has all of them.
@@ -89,10 +90,8 @@ func eventPause(e results.Event) string {
 		return atLeastIf(orZero(e.Outage).Unfinished, human.Seconds(*e.Unavailable))
 	case e.PauseMillis == nil:
 		return human.None
-	case *e.PauseMillis <= e.PauseResolution:
-		return "≤ " + human.Millis(e.PauseResolution)
 	}
-	return human.Millis(*e.PauseMillis)
+	return assess.Pause(*e.PauseMillis, e.PauseResolution).Mark() + human.Millis(*e.PauseMillis)
 }
 
 // outageLines describes the effects of a node's absence: on clients, on the

@@ -96,6 +96,7 @@ func saturated() *results.Record {
 // outage returns the record of a run in which a primary died and was replaced.
 func outage() *results.Record {
 	rec := full()
+	rec.Integrity.Lost = 2
 	rec.Target.Product, rec.Target.Version, rec.Target.Launched = "Redis", "7.0.15", false
 	rec.Migrations, rec.Config.MigrateSlots = nil, 0
 	rec.Verdict = results.Verdict{Status: results.Errors, Reasons: []string{"4244 of 8669 requests failed while 127.0.0.1:7001 was away, from 2.36 s on, which no event asked for"}}
@@ -202,7 +203,7 @@ func golden(t *testing.T, name string, got []byte) {
 }
 
 func TestTableIsCompact(t *testing.T) {
-	for name, limit := range map[string]int{"full.txt": 61, "attached.txt": 60, "interrupted.txt": 110} {
+	for name, limit := range map[string]int{"full.txt": 66, "attached.txt": 60, "interrupted.txt": 110} {
 		text, err := os.ReadFile(filepath.Join("testdata", name))
 		if err != nil {
 			t.Fatal(err)

@@ -115,7 +115,7 @@ func TestPageContent(t *testing.T) {
 	page := pageOf(t, measured())
 	for _, want := range []string{
 		"Verdict: VALID", "Latency by percentile", "Throughput over time", "Latency over time", "Latency by operation",
-		"Service time by node", "migration at 1.50 s for 400 ms (100 slots)", `data-layer="4"`, "Configuration and environment", "Migration", "Skew",
+		"Service time by node", "migration at 1.50 s for 400 ms (100 slots)", `data-layer="4"`, "Configuration and environment", "Migration", "Slot skew",
 		`"moved":[[5361,5460]]`, "half of the probe",
 	} {
 		if !strings.Contains(page, want) {
@@ -128,7 +128,7 @@ func TestPageContent(t *testing.T) {
 		}
 	}
 	several := pageOf(t, measured(), interrupted())
-	if !strings.Contains(several, "1: mixed on slotbench reference 0.1") || !strings.Contains(several, "2: mixed") || !strings.Contains(several, "Side by side") {
+	if strings.Count(several, `class="chapter">slotbench reference 0.1`) != 2 || !strings.Contains(several, "All metrics") {
 		t.Error("the page does not show the two runs side by side")
 	}
 	if err := HTML(io.Discard, nil, nil); err == nil {
@@ -296,8 +296,8 @@ func TestTimelineStandsUnderTheHeadline(t *testing.T) {
 	rec.Events = outage().Events
 	page := pageOf(t, rec)
 	at := strings.Index(page, `id="d-throughput"`)
-	if at < 0 || at > strings.Index(page, `class="cards"`) || strings.Count(page, `id="d-throughput"`) != 1 {
-		t.Fatal("the throughput over time must stand above the cards, and only there")
+	if at < 0 || !strings.Contains(page[:at], `class="large"`) || strings.Count(page, `id="d-throughput"`) != 1 {
+		t.Fatal("the throughput over time must stand below the headline, and only there")
 	}
 	picture, _, _ := strings.Cut(page[at:], "</figure>")
 	if name := ">" + rec.Events[0].Name + "</text>"; strings.Count(picture, name) != 2 {
@@ -314,13 +314,5 @@ func TestPageOfManyRunsDrawsAll(t *testing.T) {
 	picture, _, _ = strings.Cut(picture, `class="narrow"`)
 	if got := strings.Count(picture, `" data-line="`); got != 2*len(records) {
 		t.Errorf("%d buttons and lines for %d runs", got, len(records))
-	}
-}
-
-func TestOutageWithFewAnswersShowsTheLongest(t *testing.T) {
-	e := &results.Event{Before: &results.Window{P99US: new(500.0)}, During: &results.Window{Samples: 12, MaxUS: new(2000.0)}}
-	want := "max latency|2.00 ms|of 12 samples during the outage, too few for a p99; p99 before 500 µs"
-	if got := strings.Join(outageLatencyRow(e), "|"); got != want {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -1,7 +1,9 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/internal/text/human"
@@ -173,4 +175,21 @@ func redirectsText(r *results.Redirects) string {
 		return "not known"
 	}
 	return fmt.Sprintf("%s MOVED, %s ASK, %s TRYAGAIN, to %s", human.Count(r.Moved), human.Count(r.Ask), human.Count(r.TryAgain), human.Counted(r.Requests, "request"))
+}
+
+// worstMigration returns the migration with the most lost or duplicated keys,
+// counting a failure as one such key. In a tie it returns the first.
+func worstMigration(all []results.Migration) results.Migration {
+	rank := func(m results.Migration) int64 {
+		if m.Error != "" {
+			return 1 + m.Lost + m.Doubled
+		}
+		return m.Lost + m.Doubled
+	}
+	return slices.MaxFunc(all, func(a, b results.Migration) int { return cmp.Compare(rank(a), rank(b)) })
+}
+
+// allReadBack reports whether a run that found no lost key has shown that there is none.
+func allReadBack(rec *results.Record) bool {
+	return rec.Integrity != nil && rec.Integrity.Keys > 0 && rec.Integrity.Unchecked == 0
 }

@@ -8,13 +8,14 @@ import (
 )
 
 func TestAShortMeasurementKeepsItsPeak(t *testing.T) {
-	for errors, want := range map[int64]string{0: "Peak throughput: 60", 9: "none to quote"} {
+	for errors, want := range map[int64]string{0: "peak throughput|60", 80: "peak throughput|unknown"} {
 		rec := full()
 		rec.Probe = &results.Phase{Requests: 207, OpsPerSec: 60}
-		rec.Verdict.NoClaim = "too few"
+		rec.Verdict = results.Verdict{}
+		rec.Totals.Succeeded = 90 - errors
 		rec.Totals.Requests = 90
 		rec.Totals.Errors = errors
-		if got := throughputLines(rec)[0].Text; !strings.Contains(got, want) {
+		if got := headlineLines(runsHeadline(rec))[0]; !strings.Contains(got, want) {
 			t.Errorf("%d errors: got %q, want %q", errors, got, want)
 		}
 	}
@@ -27,7 +28,7 @@ func TestAWaitForConnectionsIsNamed(t *testing.T) {
 	rec.Totals.Service = results.Latency{Count: 3500, Min: 100e3, Mean: 101e3, P99: 103e3}
 	rec.Totals.Response.P99 = 138e3
 	rec.Pacing.Wait.P99 = 36e3
-	for _, text := range []string{latencyDoubt(rec), verdictAdvice(rec)} {
+	for _, text := range []string{summary(t, rec, Options{}), verdictAdvice(rec)} {
 		if !strings.Contains(text, "--connections") {
 			t.Errorf("got %q, want --connections named", text)
 		}

@@ -98,7 +98,7 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 			o.Path = paths[0]
 			switch view.Medium {
 			case human.InCSV:
-				return runsTables(records, paths)
+				return runsTables(records)
 			case human.OnPage:
 				return runsPage(records, paths)
 			case human.InMarkdownFiles:
@@ -161,7 +161,11 @@ func WriteRuns(w io.Writer, format string, records []*results.Record, paths []st
 	if len(records) == 1 || (format != FormatTable && format != FormatMarkdown) {
 		return runsOutput(records, paths, o).Write(w, format, o.style())
 	}
-	if err := o.write(w, runsOverview(records, paths), format == FormatMarkdown); err != nil {
+	overviewWidth := o.Width
+	if format == FormatMarkdown {
+		overviewWidth = 0
+	}
+	if err := o.write(w, runsOverview(records, paths, overviewWidth), format == FormatMarkdown); err != nil {
 		return err
 	}
 	for i, rec := range records {

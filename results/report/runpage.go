@@ -1,11 +1,8 @@
 package report
 
 import (
-	"fmt"
 	"io"
-	"path"
 	"slices"
-	"strings"
 
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -23,8 +20,8 @@ func runsPage(records []*results.Record, paths []string) *human.Document {
 	if len(records) == 1 {
 		return runPage(records[0], paths[0])
 	}
-	doc := runsOverview(records, paths)
-	names := runNames(records, paths)
+	doc := runsOverview(records, paths, 0)
+	names := systemNames(records)
 	for i, rec := range records {
 		chapter := runPage(rec, paths[i])
 		answer := &chapter.Sections[0]
@@ -36,19 +33,6 @@ func runsPage(records []*results.Record, paths []string) *human.Document {
 	return doc
 }
 
-// runNames returns the names of several runs: a number, followed by the run's folder.
-// If its path is empty, the workload and target replace the folder.
-func runNames(records []*results.Record, paths []string) (names []string) {
-	for i, rec := range records {
-		name := rec.Name + " on " + ProductText(tables.Product(rec.Target))
-		if paths[i] != "" {
-			name = path.Base(strings.TrimSuffix(paths[i], "/"+results.RunFile))
-		}
-		names = append(names, human.Clean(fmt.Sprintf("%d: %s", i+1, name)))
-	}
-	return names
-}
-
 // runPage returns the document of a run with the additions for a page: a short title,
 // the timeline of its events below the answer, the pictures, and the configuration.
 func runPage(rec *results.Record, where string) *human.Document {
@@ -57,15 +41,13 @@ func runPage(rec *results.Record, where string) *human.Document {
 	onTimeline := func(p human.Picture) bool {
 		return slices.ContainsFunc(timeline, func(above human.Picture) bool { return above.Name == p.Name })
 	}
-	first := min(1, len(timeline))
 	for _, s := range withPictures(runDocument(rec, Options{}), rec).Sections {
 		s.Pictures = slices.DeleteFunc(s.Pictures, onTimeline)
 		switch s.ID {
 		case sectionVerdict:
-			doc.Sections = append(doc.Sections, pageAnswer(rec, timeline[:first])...)
-			continue
-		case sectionMeasured:
-			s = human.Section{Layout: human.Cards, Table: s.Table, Pictures: timeline[first:]}
+			s = verdictSection(rec, len(rec.Verdict.Reasons))
+			s.Notes = append(s.Notes, briefDiagnosis(rec, pageColumns)...)
+			s.Pictures = timeline
 		case sectionCertificate, sectionClient:
 			s.Layout = human.Folded
 		}
@@ -77,10 +59,3 @@ func runPage(rec *results.Record, where string) *human.Document {
 
 // pageColumns is about the number of characters in a line of a page.
 const pageColumns = 120
-
-// pageAnswer returns the answer with the verdict and all its reasons. These follow the
-// timeline, so that it is on the first screen.
-func pageAnswer(rec *results.Record, timeline []human.Picture) []human.Section {
-	answer := slices.Concat(human.Say(answerText(rec)+"."), verdictLines(rec), briefDiagnosis(rec, pageColumns))
-	return []human.Section{{Lead: answer, Pictures: timeline}, {Lead: reasonLines(rec, len(rec.Verdict.Reasons))}}
-}

@@ -3,14 +3,11 @@ package report
 import (
 	"fmt"
 	"slices"
-	"strconv"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/product"
-	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/results/compare"
+	"slotbench/results/assess"
 )
 
 // sideBySideSection shows several records side by side. It gives ratios but draws no
@@ -20,7 +17,7 @@ func sideBySideSection(records []*results.Record, names []string) human.Section 
 	for i, rec := range records {
 		lines = append(lines, named(names[i], rec.Totals.ResponseHDR))
 	}
-	p := human.Section{Title: "Side by side", Table: sideBySideTable(records, names)}
+	p := human.Section{Title: "All metrics", Table: sideBySideTable(records, names)}
 	p.Notes = human.Say("In brackets: the ratio to the first run. Single runs also differ by chance: loadgen compare --format html uses several runs of each to show which differences are significant.")
 	description := "Latency by percentile, a line for each run."
 	if len(records) > maxLines {
@@ -31,16 +28,13 @@ func sideBySideSection(records []*results.Record, names []string) human.Section 
 	return p
 }
 
-// differingSettings lists the settings that differ between the runs.
+// differingSettings lists the settings of the load that differ between the runs.
 func differingSettings(records []*results.Record) []string {
 	var names []string
 	for _, row := range []struct {
 		name string
 		of   func(*results.Record) any
 	}{
-		{"target", func(r *results.Record) any { return r.Target.Product + r.Target.Version + r.Target.Mode }},
-		{"server threads", func(r *results.Record) any { return r.Target.Settings[product.ThreadsSetting] }},
-		{"number of nodes", func(r *results.Record) any { return r.NodesAtStart() }},
 		{"workload", func(r *results.Record) any { return r.Name }},
 		{"keys", func(r *results.Record) any { return r.Config.Keys }},
 		{"arrivals", func(r *results.Record) any { return r.Config.Arrival + r.Config.RateFrom }},
@@ -57,47 +51,23 @@ func differingSettings(records []*results.Record) []string {
 	return names
 }
 
-// sideBySideTable returns a table with a row for each figure and a column for each run.
+// sideBySideTable returns a table with a row for each metric and a column for each run.
 func sideBySideTable(records []*results.Record, names []string) *human.Table {
 	t := human.NewTable(append([]string{""}, names...)...)
-	addBounded := func(name string, value func(*results.Record) (float64, bool), format func(float64) string, isBound func(*results.Record) bool) {
-		row := []string{name}
-		first, ok := value(records[0])
-		for i, rec := range records {
-			v, known := value(rec)
-			text := human.None
-			if known {
-				text = atLeastIf(isBound(rec), format(v))
-				if i > 0 && ok && first > 0 && !isBound(rec) && !isBound(records[0]) {
-					text += " (" + strconv.FormatFloat(v/first, 'f', 2, 64) + "×)"
-				}
+	runs := assess.All(records)
+	for _, m := range assess.Metrics {
+		if !m.ShownFor(records) {
+			continue
+		}
+		first := runs[0].Figure(m.Name)
+		t.Add(cleanRow(m.Title, lists.Map(runs, func(run *assess.Assessment) string {
+			f := run.Figure(m.Name)
+			if run == runs[0] || first.Value <= 0 || first.Kind != assess.Measured || f.Kind != assess.Measured {
+				return assessedText(f)
 			}
-			row = append(row, text)
-		}
-		t.Add(row...)
+			return fmt.Sprintf("%s (%.2f×)", assessedText(f), f.Value/first.Value)
+		}))...)
 	}
-	add := func(name string, value func(*results.Record) (float64, bool), format func(float64) string) {
-		addBounded(name, value, format, func(*results.Record) bool { return false })
-	}
-	words := func(name string, text func(*results.Record) string) {
-		t.Add(cleanRow(name, lists.Map(records, text))...)
-	}
-	words("verdict", func(r *results.Record) string { return r.Verdict.Status })
-	words("target", func(r *results.Record) string {
-		return ProductText(r.Target.Product+" "+r.Target.Version) + product.ThreadsIn(r.Target.Settings).Suffix()
-	})
-	words("workload", func(r *results.Record) string { return r.Name })
-	add("target rate", func(r *results.Record) (float64, bool) { return r.Config.RatePerSec, !closedLoop(r) }, human.Rate)
-	add("errors", func(r *results.Record) (float64, bool) { return float64(r.Totals.Errors), true }, func(v float64) string { return human.Count(int64(v)) })
-	for _, m := range compare.Metrics {
-		if m.ShownFor(records) {
-			addBounded(m.Title, m.Value, func(v float64) string { return gate.Format(v, m.Unit) }, m.IsLowerBound)
-		}
-	}
-	add("node skew by operations", func(r *results.Record) (float64, bool) { return r.Skew.Ops.MaxOverMean, r.Skew.Ops.Nodes > 1 }, human.Ratio)
-	add("requests per client CPU second", func(r *results.Record) (float64, bool) {
-		return r.Client.RequestsPerCPUSecond, r.Client.CPUSeconds > 0
-	}, human.Number)
 	return t
 }
 

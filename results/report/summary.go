@@ -1,16 +1,13 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"math"
 	"path/filepath"
 	"slices"
-	"strings"
 
-	"slotbench/internal/base/lists"
-	"slotbench/internal/text/gate"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
@@ -24,116 +21,73 @@ const summaryWidth = 80
 // summaryReasons is the number of reasons for its verdict that a summary lists.
 const summaryReasons = 3
 
-// Summary writes the facts that a person needs right after a run: throughput,
-// latency, errors and the verdict; the load before, during and after a migration or
-// an outage; what was measured; the next steps; and the paths of the full reports.
+// Summary writes the facts that a person needs right after a run: the table of the main
+// figures, a row for each command, errors and the verdict, further events, the next steps,
+// and the paths of the full reports. A low screen loses details, but never a main figure.
 func Summary(w io.Writer, rec *results.Record, o Options) error {
 	if o.Width <= 0 || o.Width > summaryWidth {
 		o.Width = summaryWidth
 	}
-	var text strings.Builder
-	for level := range brevityLevels {
-		text.Reset()
-		if err := summaryDocument(rec, o, level).Terminal(&text, o.style()); err != nil {
-			return err
-		}
-		if o.Height <= 0 || strings.Count(text.String(), "\n") < o.Height {
-			break
-		}
-	}
-	_, err := io.WriteString(w, text.String())
-	return err
-}
-
-// brevity says which explanations a summary leaves to the whole report, if it is too tall
-// even without its details. Each level includes those before it. Results always stay.
-type brevity int
-
-const (
-	shortVerdict brevity = iota + 1
-	shortEvents
-	shortResults
-	brevityLevels
-)
-
-func summaryDocument(rec *results.Record, o Options, level brevity) *human.Document {
-	shortFrom := func(from brevity, lines []human.Line) []human.Line {
-		return slices.DeleteFunc(lines, func(l human.Line) bool { return level >= from && l.Indented })
-	}
 	reasons := summaryReasons
-	if level >= shortVerdict {
+	if o.Height > 0 {
 		reasons = 1
 	}
-	doc := &human.Document{
-		Notices: tables.ForScreen(listedNotices(rec).Serious().Where(isNotInResults), o.Height),
-		Sections: []human.Section{
-			{Lead: shortFrom(shortResults, keyResults(rec)), Notes: append(shortFrom(shortVerdict, verdictLines(rec)), reasonLines(rec, reasons)...)},
-			gate.Section(rec.Gates),
-			{Role: human.Detail, Notes: briefDiagnosis(rec, o.Width)},
-		},
-	}
-	for _, s := range []human.Section{outageSection(rec), migrationSection(rec)} {
-		answer := human.Section{Title: s.Title, Lead: s.Lead}
-		if level >= shortEvents && s.Table != nil {
-			answer = human.Section{Lead: []human.Line{{Text: s.Title, Tone: human.Strong}}}
-		}
-		doc.Sections = append(doc.Sections, answer, human.Section{Role: human.Detail, Table: s.Table})
-	}
+	h := runsHeadline(rec)
 	imitation := imitationSection(rec)
 	imitation.Role = human.Detail
-	doc.Sections = append(doc.Sections, otherEventsSection(rec), imitation, setupSection(rec))
-	for _, step := range nextSteps(rec) {
-		doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: human.Say(upperFirst(step))})
+	doc := &human.Document{Sections: []human.Section{
+		h.section(o.Width),
+		outageSection(rec),
+		commandsSection(rec),
+		verdictSection(rec, reasons),
+		h.screenGates(rec.Gates),
+		{Role: human.Detail, Notes: briefDiagnosis(rec, o.Width)},
+		otherEventsSection(rec),
+		imitation,
+	}}
+	for _, text := range slices.Concat(nextSteps(rec), setupTexts(rec)) {
+		doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: human.Say(upperFirst(text))})
 	}
 	doc.Sections = append(doc.Sections, human.Section{Notes: slices.Concat(detailsLine(o), pathLines(o))})
-	return doc
+	return writeScreen(w, doc, h.screenNotices(listedNotices(rec)), o)
 }
 
-// isNotInResults reports whether a notice says more than the "≥" or "at least" of a result.
-func isNotInResults(n results.Notice) bool {
-	return n.Code != "tail_is_lower_bound" && n.Code != "outage_unfinished"
-}
-
-// setupSection names the workload and the server, and has the results that describe
-// the workload rather than the server's speed.
-func setupSection(rec *results.Record) human.Section {
-	s := human.Section{Role: human.Detail, Title: "Workload " + headline(rec)}
-	if text := mixText(rec); text != "" {
-		s.Lead = append(s.Lead, human.Remark(text))
-	}
-	for _, row := range workloadRows(rec) {
-		s.Lead = append(s.Lead, human.Remark(fmt.Sprintf("%s %s: %s", row[0], row[1], row[2])))
-	}
-	return s
-}
-
-// maxMixed is the largest number of operations whose shares a summary lists.
-const maxMixed = 3
-
-// mixText describes the requests of a run, and whether loadgen competed with the
-// servers for CPUs.
-func mixText(rec *results.Record) string {
-	all := lists.SumOf(rec.Operations, func(op results.Operation) int64 { return op.Requests })
-	if all == 0 {
-		return ""
-	}
-	text := human.Counted(len(rec.Operations), "operation")
-	if len(rec.Operations) <= maxMixed {
-		text = strings.Join(lists.Map(rec.Operations, func(op results.Operation) string {
-			return human.Significant(100*float64(op.Requests)/float64(all), 2) + " % " + op.Name
-		}), ", ")
-	}
-	if keys := *cmp.Or(rec.ReachableKeys, &rec.Config.Keys); rec.Replay == nil && keys > 0 { // a trace has its own keys
-		text += " on " + human.Counted(keys, "key")
-		popularity, _ := rec.Config.Workload["popularity"].(map[string]any)
-		if kind, _ := popularity["kind"].(string); kind != "" && kind != "uniform" {
-			text += " (" + kind + ")"
+// writeScreen writes a summary with as many of its warnings and empty lines as the screen has room for.
+func writeScreen(w io.Writer, doc *human.Document, warnings notice.List, o Options) error {
+	doc.Notices = tables.ForScreen(warnings, o.Height)
+	if !doc.Fits(o.style()) {
+		doc.Notices = tables.ForScreen(warnings, 1)
+		for i := range doc.Sections {
+			doc.Sections[i].Gap = false
 		}
 	}
-	if rec.Environment.SharedHost {
-		text += "; loadgen shares the server's CPUs"
+	return doc.Terminal(w, o.style())
+}
+
+// commandsSection returns a row for each command. The headline has the figures of a single one.
+func commandsSection(rec *results.Record) human.Section {
+	if len(rec.Operations) < 2 {
+		return human.Section{}
 	}
-	return text
+	t := human.NewTable("command", "ops/s", "p50", "p99", "errors")
+	for _, op := range rec.Operations {
+		t.Add(op.Name, human.Number(op.OpsPerSec), latencyText(op.Response, op.Response.P50), latencyText(op.Response, op.Response.P99), human.Count(op.Errors))
+	}
+	return human.Section{Role: human.Detail, Gap: true, Table: firstRows(maxOperations, t), Notes: more(maxOperations, len(rec.Operations), "operation")}
+}
+
+// setupTexts returns facts about the load that the headline has no row for.
+func setupTexts(rec *results.Record) (texts []string) {
+	if why := whyHitsUnknown(rec); why != "" {
+		texts = append(texts, "The hit ratio is unknown: "+why)
+	}
+	if c := rec.Client.Connects; c != nil {
+		texts = append(texts, human.Counted(c.Count, "connect")+": "+connectsSentence(rec))
+	}
+	if rec.Environment.SharedHost {
+		texts = append(texts, "The servers shared their CPUs with loadgen")
+	}
+	return texts
 }
 
 // nextSteps returns advice, the most useful first. It depends on the verdict and, for

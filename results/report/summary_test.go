@@ -50,13 +50,13 @@ func migrated() *results.Record {
 // of a terminal with 24 rows.
 func TestSummaryOnASmallScreen(t *testing.T) {
 	o := Options{Path: "runs/x/run.json", Page: "runs/x/report.html", Height: 24}
-	if text := summary(t, migrated(), o); strings.Count(text, "\n") > 23 || !strings.HasPrefix(text, "Peak throughput: 40,070 ops/s") {
-		t.Errorf("want the default run to fit, and to begin with its throughput; got:\n%s", text)
+	if text := summary(t, migrated(), o); strings.Count(text, "\n") > 23 || !strings.Contains(text, "40,070 ops/s") {
+		t.Errorf("want the default run to fit, with its throughput; got:\n%s", text)
 	}
 	for name, want := range map[string][]string{
-		"migrated": {"Latency: p50", "Verdict: VALID", "Slot migration", " during", "slot skew"},
-		"outage":   {"Peak throughput", "Verdict: ERRORS", "slots unavailable for 3.84 s", " during"},
-		"nothing":  {"Nothing was measured", "FAILED after 0 of 10 slots"},
+		"migrated": {"p50 latency", "Verdict: VALID", "migration time", " GET ", "slot skew"},
+		"outage":   {"peak throughput", "Verdict: ERRORS", "3.84 s", "slot skew"},
+		"nothing":  {"Nothing was measured", "FAILED  after 0 of 10 slots"},
 	} {
 		lines := strings.Split(summary(t, runs[name](), o), "\n")
 		screen := strings.Join(lines, "\n")
@@ -134,8 +134,8 @@ func TestSummaryOfExpectedErrors(t *testing.T) {
 	rec := outage()
 	rec.Verdict.Status, rec.Totals.Succeeded, rec.Totals.Errors = results.Valid, rec.Pacing.Offered/2, rec.Pacing.Offered/2
 	text := summary(t, rec, Options{})
-	if offered := throughputRow(rec)[2]; !strings.Contains(text, verdictMeanings[results.Valid]+"\n- ") || !strings.Contains(offered, "; 50.0 % of the requests") {
-		t.Errorf("want the expected errors to be mentioned; got row %q and summary:\n%s", offered, text)
+	if !strings.Contains(text, "Verdict: VALID\n- ") || !strings.Contains(text, "Errors: 100,") {
+		t.Errorf("want the expected errors to be mentioned; got:\n%s", text)
 	}
 }
 
@@ -144,8 +144,9 @@ func TestSummaryOfExpectedErrors(t *testing.T) {
 func TestLatencyOfALateLoadGenerator(t *testing.T) {
 	rec := full()
 	rec.Pacing.Error.P99 = rec.Totals.Response.P99 / 2
-	if got := latencySentence(rec); !strings.Contains(got, "loadgen sent some requests late") {
-		t.Errorf("latencySentence = %q, want it to blame the load generator", got)
+	rec.Verdict = results.Verdict{}
+	if got := summary(t, rec, Options{}); !strings.Contains(got, "807 µs*") || !strings.Contains(got, "the server may do better") {
+		t.Errorf("want the p99 marked:\n%s", got)
 	}
 }
 
@@ -171,7 +172,7 @@ func TestSummaryHasTheMigrationBesideAnOutage(t *testing.T) {
 	rec := outage()
 	rec.Migrations = full().Migrations
 	rec.Events = append(rec.Events, results.Event{Name: "migration", Kind: "migrate", AtSeconds: rec.Migrations[0].AtSeconds})
-	if text := summary(t, rec, Options{}); strings.Count(text, "100 slots moved") != 1 {
+	if text := summary(t, rec, Options{}); strings.Count(text, "100 slots") != 1 {
 		t.Errorf("want the migration once in:\n%s", text)
 	}
 }
@@ -185,7 +186,7 @@ func TestOutageWithoutLoad(t *testing.T) {
 	e.Unavailable = nil
 	e.Outage = &results.Outage{}
 	e.During = &results.Window{}
-	for _, text := range []string{summary(t, rec, Options{}), clientsText(*e), outageAnswer(e)} {
+	for _, text := range []string{summary(t, rec, Options{}), clientsText(*e)} {
 		text = strings.Join(strings.Fields(text), " ")
 		if strings.Contains(text, "no request fail") || !strings.Contains(text, noLoad) {
 			t.Errorf("want %q, and no claim about requests; got:\n%s", noLoad, text)

@@ -22,11 +22,46 @@ var verdictMeanings = map[string]string{
 	results.Errors:       "something failed unexpectedly: read why before you use the measurement",
 }
 
-func verdictSection(rec *results.Record) human.Section {
-	return human.Section{ID: sectionVerdict, Notes: slices.Concat(human.Say(answerText(rec)+"."), verdictLines(rec), reasonLines(rec, maxReasons))}
+// verdictSection returns the errors, and the verdict with its first reasons.
+func verdictSection(rec *results.Record, reasons int) human.Section {
+	return human.Section{ID: sectionVerdict, Gap: true, Notes: slices.Concat(human.Say(errorsLine(rec)), verdictLines(rec), reasonLines(rec, reasons))}
 }
 
-// verdictLines returns the verdict with its meaning.
+// errorsLine counts the failed requests, and says whether all migrated keys arrived.
+func errorsLine(rec *results.Record) string {
+	t := rec.Totals
+	if t.Requests == 0 {
+		return "Nothing was measured"
+	}
+	text := fmt.Sprintf("Errors: %s of %s", human.Count(t.Errors), human.Counted(t.Requests, "request"))
+	if t.Errors > 0 {
+		text += " (" + errorKindsText(t) + ")"
+	}
+	return clauses(text, arrivalText(rec))
+}
+
+// arrivalText says what the read-back of migrated keys has found, or returns "".
+func arrivalText(rec *results.Record) string {
+	if len(rec.Migrations) == 0 {
+		return ""
+	}
+	m := worstMigration(rec.Migrations)
+	switch {
+	case m.Lost+m.Doubled > 0:
+		return "HARM to migrated keys: " + harmText(m)
+	case rec.Integrity == nil:
+		return "migrated keys were not read back"
+	case rec.Integrity.Unchecked > 0:
+		return "not all keys could be checked"
+	case rec.Integrity.Keys == 0:
+		return "no written key migrated"
+	case m.Unknown > 0 || rec.Integrity.Lost > 0 || !duplicatesChecked(m):
+		return "migrated keys: " + harmText(m)
+	}
+	return "no key lost or duplicated"
+}
+
+// verdictLines returns the verdict, with its meaning unless it has reasons that say more.
 func verdictLines(rec *results.Record) []human.Line {
 	v := rec.Verdict
 	lines := []human.Line{{Text: "Verdict: " + statusText(rec), Tone: tone(v.Status)}}
@@ -34,7 +69,7 @@ func verdictLines(rec *results.Record) []human.Line {
 	if v.Cause != "" && v.Status != results.Errors && v.Status != results.Valid {
 		meaning = "the measurement is not reliable, because of noise from " + v.Cause
 	}
-	if meaning != "" && !rec.Unfinished {
+	if meaning != "" && !rec.Unfinished && len(v.Reasons) == 0 {
 		lines = append(lines, human.Remark(meaning))
 	}
 	if rec.Partial != "" {

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // MigrationRow holds the cost of moving one slot in one run.
@@ -151,7 +152,7 @@ func migrationTable(moves []Move, groups ...columns) *human.Table {
 }
 
 var moveColumns = columns{heads: []string{"values", "time", "MB/s", "pause"}, cells: func(m Move) []human.Cell {
-	pause := human.OptionalValue("pause_ms", m.PauseMillis, func(ms float64) string { return human.MillisWithin(ms, m.Resolution) })
+	pause := human.OptionalValue("pause_ms", m.PauseMillis, func(ms float64) string { return Pause(ms, m.Resolution) })
 	return CellsIf(m.moved(), human.Value("moved_bytes", m.Keys*int64(m.ValueBytes), human.Bytes), human.Value("migration_s", m.Seconds, human.Seconds),
 		human.Shown(human.Significant(m.MBPerSec, 3)), pause.With("pause_resolution_ms", If(m.PauseMillis != nil, m.Resolution)))
 }}
@@ -192,3 +193,12 @@ var verdictColumn = columns{heads: []string{"verdict"}, kind: human.TextColumn, 
 
 // moved reports whether the run got far enough to have results.
 func (r *MigrationRow) moved() bool { return r.Product != "" && (r.Error == "" || r.Seconds != 0) }
+
+// Pause formats the longest gap between probes that were sent at some resolution:
+// "65.2 ms ± 20 ms", or "≤22.0 ms" if the gap shows no pause.
+func Pause(gapMillis, resolutionMillis float64) string {
+	if mark := assess.Pause(gapMillis, resolutionMillis).Mark(); mark != "" {
+		return mark + human.Millis(gapMillis)
+	}
+	return fmt.Sprintf("%s ± %.3g ms", human.Millis(gapMillis), resolutionMillis)
+}

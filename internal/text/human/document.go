@@ -76,7 +76,7 @@ type Layout int
 const (
 	Flow   Layout = iota
 	Folded        // hidden below its title at first, because few readers need it
-	Cards         // its table, made by Figures, as a card for each row
+	Large         // its table is the answer, in large type
 )
 
 // Line is a sentence, or an item of a list.

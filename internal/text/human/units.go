@@ -237,13 +237,3 @@ func IsUnit(word string) bool {
 	isName := func(unit step) bool { return word == unit.name || word == unit.name+"/s" || word == unit.name+"/op" }
 	return word == "%" || word == "ops/s" || slices.ContainsFunc(durations, isName) || slices.ContainsFunc(sizes, isName)
 }
-
-// MillisWithin formats milliseconds that were measured with the given resolution:
-// "35.2 ms ± 20 ms", or "≤ 20 ms".
-func MillisWithin(ms, resolution float64) string {
-	step := strconv.FormatFloat(resolution, 'g', 3, 64) + " ms" // as it was configured
-	if ms <= resolution {
-		return "≤ " + step
-	}
-	return Millis(ms) + " ± " + step
-}

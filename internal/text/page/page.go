@@ -56,13 +56,12 @@ type article struct {
 type section struct {
 	ID, Title       string
 	Answer          bool
-	Folded          bool
+	Folded, Large   bool
 	Contents        []section // the table of contents, if it stands before this section
 	Lead, Notes     []line
 	Drawing         []string
 	Charts          []figure
 	Table           *table
-	Cards           [][]string
 	Outline         *human.Outline
 	Small, Pictures []figure
 	Details         []section
@@ -122,7 +121,7 @@ func (b *builder) article(doc *human.Document, id string) article {
 	var titled []section
 	for i, s := range filled {
 		view := b.section(s, anchor(i))
-		view.Answer = i == 0 && s.Title == "" && len(s.Lead) > 0
+		view.Answer = i == 0 && s.Title == "" && len(s.Lead) > 0 && !view.Large
 		a.Sections = append(a.Sections, view)
 		if s.Title != "" {
 			titled = append(titled, view)
@@ -137,13 +136,8 @@ func (b *builder) article(doc *human.Document, id string) article {
 
 func (b *builder) section(s human.Section, id string) section {
 	view := section{
-		ID: id, Title: s.Title, Folded: s.Layout == human.Folded,
+		ID: id, Title: s.Title, Folded: s.Layout == human.Folded, Large: s.Layout == human.Large, Table: newTable(s.Title, s.Table),
 		Lead: b.lines(s.Lead), Notes: b.lines(s.Notes), Drawing: s.Drawing, Outline: s.Outline,
-	}
-	if s.Layout == human.Cards && s.Table != nil {
-		view.Cards = s.Table.Rows
-	} else {
-		view.Table = newTable(s.Title, s.Table)
 	}
 	for _, chart := range s.Charts {
 		view.Charts = append(view.Charts, b.figure(human.Picture{Image: chart}, s.Title))

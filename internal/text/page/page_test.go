@@ -37,7 +37,7 @@ func everything(text string, interactive bool) *human.Document {
 	for i, image := range images {
 		s.Pictures = append(s.Pictures, human.Picture{Image: image, Tables: []*human.Table{table}, Small: i == 0})
 	}
-	doc := &human.Document{Title: text, Sections: []human.Section{{Lead: lines}, s, s, s, s, s, {Layout: human.Cards, Table: table},
+	doc := &human.Document{Title: text, Sections: []human.Section{{Lead: lines}, s, s, s, s, s, {Layout: human.Large, Table: table},
 		{ID: "target", Title: text, Layout: human.Folded, Details: []human.Section{s}}}}
 	doc.Chapters = []*human.Document{{Title: text, Sections: doc.Sections}}
 	outline := &human.Outline{Heads: []string{text}, Rows: []human.OutlineRow{{ID: "row", Cells: []string{text}}}}

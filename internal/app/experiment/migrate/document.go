@@ -78,7 +78,7 @@ func largestMoves(methods []method) *human.Table {
 	t := human.NewTable("largest move", "keys", "time", "pause", "verdict").Texts(4)
 	for _, m := range methods {
 		row := m.rows[len(m.rows)-1]
-		pause := human.Optional(row.PauseMillis, func(ms float64) string { return human.MillisWithin(ms, row.Resolution) })
+		pause := human.Optional(row.PauseMillis, func(ms float64) string { return tables.Pause(ms, row.Resolution) })
 		t.Add(m.name, human.Count(row.Keys), human.Seconds(row.Seconds), pause, row.Verdict)
 	}
 	return t

@@ -1,0 +1,40 @@
+package assess
+
+import (
+	"math"
+	"slices"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
+	"slotbench/results"
+)
+
+// Counts returns the counts of the repetitions of a run.
+func Counts(records []*results.Record) (t results.RunCounts) {
+	var slots, keys []float64
+	lost := Named("lost-writes")
+	for _, rec := range records {
+		t.Connections = max(t.Connections, rec.Config.Connections)
+		t.Errors += rec.Totals.Errors
+		if len(rec.Migrations) == 0 {
+			continue
+		}
+		slots = append(slots, lists.SumOf(rec.Migrations, func(m results.Migration) float64 { return float64(m.Slots) }))
+		if !anyObserved(rec, func(results.Migration) bool { return true }) { // nobody counts the keys that others move
+			keys = append(keys, lists.SumOf(rec.Migrations, func(m results.Migration) float64 { return float64(m.Keys) }))
+		}
+	}
+	if slices.ContainsFunc(records, func(rec *results.Record) bool { _, checked := lost.Value(rec); return checked }) {
+		t.LostWrites = new(lost.HarmIn(gate.Count, records...))
+	}
+	t.MovedSlots = typicalCount(slots)
+	t.MovedKeys = typicalCount(keys)
+	return t
+}
+
+func typicalCount(counts []float64) *int64 {
+	if len(counts) == 0 {
+		return nil
+	}
+	return new(int64(math.Round(lists.Median(counts))))
+}

@@ -1,0 +1,87 @@
+package report
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"slotbench/internal/base/lists"
+	"slotbench/results"
+)
+
+// changed returns a synthetic record after a change.
+func changed(of func() *results.Record, how func(*results.Record)) *results.Record {
+	rec := of()
+	how(rec)
+	return rec
+}
+
+// headlineLines returns the rows of a headline with "|" between their cells, and then its notes.
+func headlineLines(h *headline) []string {
+	s := h.section(0)
+	rows := lists.Map(s.Table.Rows, func(row []string) string { return strings.Join(lists.Map(row, strings.TrimSpace), "|") })
+	return append(rows, lists.Map(s.Notes, func(l Line) string { return l.Text })...)
+}
+
+func TestHeadlineCells(t *testing.T) {
+	type all = []*results.Record
+	clientBound := changed(full, func(r *results.Record) { r.Probe.LimitedBy = results.LimitedByClient })
+	existing := changed(full, func(r *results.Record) {
+		r.Target.Launched = false
+		r.Migrations = nil
+		r.Config.MigrateSlots = 0
+	})
+	for _, c := range []struct {
+		want    string // the beginning of a line
+		records all
+	}{
+		{"peak throughput|40,070 ops/s|≥40,070 ops/s*|≥40,070 ops/s*", all{full(), clientBound, clientBound}},
+		{"* loadgen had no CPU time left", all{clientBound}},
+		{"peak throughput|40,070 ops/s|–", all{full(), attached()}},
+		{"throughput|–|20,010 ops/s", all{full(), attached()}},
+		{"with|50 clients|50 clients", all{full(), changed(full, func(r *results.Record) { r.Config.GivenConnections = true })}},
+		{"migration time|421 ms|needs --migrate", all{full(), existing}},
+		{"p99 latency|807 µs*|807 µs", all{full(), existing}},
+		{"migration time|FAILED", all{nothing()}},
+		{"lost writes|unknown", all{neverBack()}},
+	} {
+		lines := headlineLines(runsHeadline(c.records...))
+		if !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, c.want) }) {
+			t.Errorf("want %q in:\n%s", c.want, strings.Join(lines, "\n"))
+		}
+	}
+	if first := headlineLines(runsHeadline(neverBack()))[0]; !strings.HasPrefix(first, "downtime|≥3.84 s*") {
+		t.Errorf("after a failover, the table begins with %q", first)
+	}
+}
+
+func TestSystemNames(t *testing.T) {
+	const redis = "Redis 7.0.15"
+	with := func(how func(*results.Record)) *results.Record { return changed(attached, how) }
+	for want, other := range map[string]*results.Record{
+		"|Valkey 7.0.15":            with(func(r *results.Record) { r.Target.Product = "valkey"; r.Config.Pipeline = 8 }),
+		"|, io-threads 4":           with(func(r *results.Record) { r.Config.ServerArgs = []string{"io-threads 4"} }),
+		", pipeline 1|, pipeline 8": with(func(r *results.Record) { r.Config.Pipeline = 8 }),
+		", #1|, #2":                 attached(),
+	} {
+		if names := systemNames([]*results.Record{attached(), other}); strings.ReplaceAll(strings.Join(names, "|"), redis, "") != want {
+			t.Errorf("got %q, want %q after the product", names, want)
+		}
+	}
+}
+
+func TestManySystemsGetARowEach(t *testing.T) {
+	lines := headlineLines(runsHeadline(slices.Repeat([]*results.Record{full()}, 9)...))
+	if len(lines) != 9 || !strings.Contains(lines[8], "#9|40,070 ops/s|") {
+		t.Errorf("got:\n%s", strings.Join(lines, "\n"))
+	}
+}
+
+func TestATinyScreenKeepsTheFourFigures(t *testing.T) {
+	text := summary(t, migrated(), Options{Width: 40, Height: 5})
+	for _, figure := range []string{"40,070 ops/s", "807 µs", "421 ms", "1.031"} {
+		if !strings.Contains(text, figure) {
+			t.Errorf("no %s in:\n%s", figure, text)
+		}
+	}
+}

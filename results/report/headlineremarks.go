@@ -1,0 +1,150 @@
+package report
+
+import (
+	"fmt"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+	"slotbench/results/assess"
+)
+
+// remark returns what stands next to a figure of the only system: the conditions of a
+// single run, or the interval of repeated ones.
+func (c *column) remark(metric string) string {
+	if c.side != nil {
+		if f := c.side.Figure(metric); f != nil && f.Interval != nil {
+			return fmt.Sprintf("95 %% interval %s … %s", gate.Format(f.Interval.Low, f.Unit), gate.Format(f.Interval.High, f.Unit))
+		}
+		return ""
+	}
+	rec := c.first()
+	outage := worstOutage(rec)
+	switch {
+	case metric == "downtime" && outage != nil:
+		return clauses(outageAct(outage), takeoverText(rec, outage))
+	case metric == "lost-writes" && outage != nil && c.figure(metric).Kind != assess.AtLeast:
+		return writesText(outage)
+	case metric == "capacity":
+		return clauses(c.limitText(metric, rec.Probe.LimitedBy), spreadText(rec.Probe))
+	case metric == "throughput" && closedLoop(rec):
+		return clauses("closed loop", c.limitText(metric, rec.Totals.LimitedBy))
+	case metric == "throughput" && hasTargetRate(rec) && len(rec.Phases) > 0:
+		return "of a mean target rate of " + human.Ops(rec.Pacing.OfferedPerSec)
+	case metric == "throughput" && hasTargetRate(rec):
+		return "of a target rate of " + human.Ops(rec.Config.RatePerSec)
+	case metric == "p50":
+		return c.latencyLoadText()
+	case metric == "p99":
+		return c.tailText()
+	case metric == "migration":
+		return c.migrationText()
+	case metric == "during.p99":
+		return beforeText(rec, c.figure(metric).Value)
+	case metric == "skew":
+		return clauses("busiest node / mean", chanceText(rec.Skew.Ops))
+	case metric == "hits":
+		return hitsSentence(rec)
+	}
+	return ""
+}
+
+// limitText says what limited a closed loop, unless a footnote doubts its figure.
+func (c *column) limitText(metric, limit string) string {
+	var clients string
+	if c.first().Config.GivenConnections {
+		clients = "with " + clientsAndPipeline(c.first())
+	}
+	if limit == "" || c.figure(metric).Why != "" {
+		return clients
+	}
+	return clauses(clients, "limited by the "+limit)
+}
+
+// spreadText says how far the probe of another run may differ, if that is known.
+func spreadText(p *results.Phase) string {
+	if p.HighPerSec == 0 {
+		return ""
+	}
+	return fmt.Sprintf("a rerun may give %s to %s", human.Significant(p.LowPerSec, 2), human.Significant(p.HighPerSec, 2))
+}
+
+// latencyLoadText says under which load the latency was measured.
+func (c *column) latencyLoadText() string {
+	switch rec := c.first(); {
+	case closedLoop(rec):
+		return "at saturation; for less, set " + rateFlag(rec)
+	case !hasTargetRate(rec):
+		return ""
+	case rec.Pacing.Postponed > 0:
+		return "from the actual send time while the target held the load back"
+	case len(rec.Phases) > 1:
+		return "over all phases"
+	case assess.RateIsChosen(rec) && hasPeak(rec):
+		return fmt.Sprintf("at %s (%.0f %% of the peak)", human.Ops(rec.Config.RatePerSec), 100*rec.Config.RatePerSec/rec.Probe.OpsPerSec)
+	case assess.RateIsChosen(rec):
+		return "at " + human.Ops(rec.Config.RatePerSec)
+	}
+	return "from each request's scheduled send time"
+}
+
+// tailText returns the percentiles beyond the p99, and the p99 without noise.
+func (c *column) tailText() string {
+	text := fmt.Sprintf("p99.9 %s, max %s", assessedText(c.figure("p99.9")), assessedText(c.figure("max")))
+	if rec := c.first(); disturbed(rec) && !closedLoop(rec) {
+		text += "; p99 without noise " + assessedText(c.figure("undisturbed.p99"))
+	}
+	return text
+}
+
+// migrationText says what moved, and how long a slot paused.
+func (c *column) migrationText() string {
+	rec := c.first()
+	if len(rec.Migrations) == 0 {
+		return unmovedText(rec)
+	}
+	if m := lists.Find(rec.Migrations, func(m *results.Migration) bool { return m.Error != "" }); m != nil {
+		return fmt.Sprintf("after %s of %s: %s", human.Count(m.Slots), human.Counted(m.Asked, "slot"), withoutScript(m.Error))
+	}
+	text := movedCell(c)
+	if n := len(rec.Migrations); n > 1 {
+		text += fmt.Sprintf(" in %d migrations", n)
+	} else if rec.Migrations[0].Observed != nil {
+		text += " moved by somebody else"
+	}
+	if pause := c.figure("pause"); pause.Known {
+		text += "; pause " + assessedText(pause)
+	}
+	return text
+}
+
+// unmovedText says why no slot migrated, or returns "" if none was meant to.
+func unmovedText(rec *results.Record) string {
+	if rec.Config.MigrateSlots == 0 {
+		return ""
+	}
+	text := "of " + human.Counted(rec.Config.MigrateSlots, "slot")
+	if rec.Partial != "" {
+		text += "; the run ended first"
+	}
+	return text
+}
+
+// beforeText returns the p99 before the event during which it had a value.
+func beforeText(rec *results.Record, during float64) string {
+	for _, e := range rec.Events {
+		if orZero(orZero(e.During).P99US) == during && orZero(e.Before).P99US != nil {
+			return "before: " + windowP99(e.Before)
+		}
+	}
+	return ""
+}
+
+// chanceText returns the largest skew that chance explains, if that is known.
+func chanceText(s results.NodeSkew) string {
+	if s.BandHigh == 0 {
+		return ""
+	}
+	return "by chance ≤" + human.Ratio(s.BandHigh)
+}

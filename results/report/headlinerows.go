@@ -1,0 +1,221 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+	"slotbench/results/assess"
+)
+
+// row is a line of the headline.
+type row struct {
+	title  string
+	metric string // "" for words and counts
+	cells  []cell
+}
+
+func (r row) isEmpty() bool {
+	return !slices.ContainsFunc(r.cells, func(c cell) bool { return c.text != "" })
+}
+
+// rows returns the rows that some system has, and collects their footnotes.
+func (h *headline) rows() []row {
+	rows := []row{h.figures("downtime", "downtime")}
+	rows = append(rows, h.throughputRows()...)
+	rows = append(rows, h.figures("p50 latency", "p50"), h.p99Row(), h.rateRow(),
+		h.migrationRow(), h.words("  moved", movedCell), h.figures(h.duringTitle(), "during.p99"), h.figures("slot skew", "skew"))
+	for _, metric := range h.furtherMetrics() {
+		if !slices.ContainsFunc(rows, func(r row) bool { return r.metric == metric }) {
+			rows = append(rows, h.figures(metricTitle(metric), metric))
+		}
+	}
+	rows = append(rows, h.words("errors", errorsCell), h.lostRow(), h.words("verdict", verdictCell), h.words("gates", gatesCell))
+	return h.withInterval(slices.DeleteFunc(rows, row.isEmpty))
+}
+
+// figures returns the row of a metric.
+func (h *headline) figures(title, metric string) row {
+	return h.figuresIf(title, metric, func(*column) bool { return true })
+}
+
+// figuresIf returns the row of a metric that applies only to some systems.
+func (h *headline) figuresIf(title, metric string, applies func(*column) bool) row {
+	return row{title, metric, lists.Map(h.columns, func(c *column) cell {
+		if !applies(c) {
+			return cell{}
+		}
+		return h.figureCell(c, metric)
+	})}
+}
+
+// words returns a row of texts. It is empty for a single run, which says the same at more
+// length in its remarks and below the table.
+func (h *headline) words(title string, text func(*column) string) row {
+	if h.isOneRun() {
+		return row{}
+	}
+	return row{title: title, cells: lists.Map(h.columns, func(c *column) cell { return cell{text: text(c)} })}
+}
+
+// all reports whether the configuration of every system has a property.
+func (h *headline) all(has func(*results.Record) bool) bool {
+	return !slices.ContainsFunc(h.columns, func(c *column) bool { return !has(c.first()) })
+}
+
+// throughputRows returns the peaks, and the rates that loadgen did not choose.
+func (h *headline) throughputRows() []row {
+	peak := "capacity"
+	if h.comparison != nil && h.comparison.Primary == "throughput" && h.all(hasPeak) && h.all(assess.RateIsChosen) {
+		peak = "throughput" // the same figure, with the statistics of the conclusion
+	}
+	rows := []row{
+		h.figures("peak throughput", peak),
+		h.figuresIf("throughput", "throughput", func(c *column) bool { return !assess.RateIsChosen(c.first()) }),
+	}
+	base := clientsAndPipeline(h.columns[0].first())
+	if !h.all(func(rec *results.Record) bool { return !rec.Config.GivenConnections && clientsAndPipeline(rec) == base }) {
+		rows = append(rows, h.words("  with", func(c *column) string { return clientsAndPipeline(c.first()) }))
+	}
+	return rows
+}
+
+// p99Row returns the p99, and marks those that include a migration unless all do.
+func (h *headline) p99Row() row {
+	r := h.figures("p99 latency", "p99")
+	for i, c := range h.columns {
+		if migrates(c.first()) && !h.all(migrates) && r.cells[i].text != "" {
+			r.cells[i].mark += h.mark("includes a migration, which not every system had")
+		}
+	}
+	return r
+}
+
+// rateRow returns the load under which the latencies were measured.
+func (h *headline) rateRow() row {
+	if h.shared(givenRateText) != "" { // the line above the table has it
+		return row{}
+	}
+	return h.words("  measured at", func(c *column) string {
+		if closedLoop(c.first()) {
+			return "saturation"
+		}
+		rates := lists.Map(c.records, func(rec *results.Record) float64 { return rec.Config.RatePerSec })
+		if len(rates) == 0 || slices.Max(rates) <= 0 {
+			return ""
+		}
+		return human.Ops(lists.Median(rates))
+	})
+}
+
+// migrationRow returns the time of the migrations, or why a cluster has none.
+func (h *headline) migrationRow() row {
+	r := h.figures("migration time", "migration")
+	for i, c := range h.columns {
+		switch rec := c.first(); {
+		case slices.ContainsFunc(c.records, migrationFailed):
+			r.cells[i] = cell{text: "FAILED"}
+		case r.cells[i].text != "" || rec.Unfinished:
+		case rec.Config.MigrateSlots > 0:
+			r.cells[i].text = "none moved"
+		case !rec.Target.Launched && rec.Target.Mode == "cluster" && rec.NodesAtStart() > 1 && len(rec.Events) == 0:
+			r.cells[i].text = "needs --migrate"
+		}
+	}
+	return r
+}
+
+func migrates(rec *results.Record) bool { return len(rec.Migrations) > 0 }
+
+func migrationFailed(rec *results.Record) bool {
+	return slices.ContainsFunc(rec.Migrations, func(m results.Migration) bool { return m.Error != "" })
+}
+
+func movedCell(c *column) string {
+	switch t := c.counts; {
+	case t.MovedSlots == nil:
+		return ""
+	case t.MovedKeys == nil:
+		return human.Counted(*t.MovedSlots, "slot")
+	default:
+		return human.Counted(*t.MovedSlots, "slot") + ", " + human.Counted(*t.MovedKeys, "key")
+	}
+}
+
+func (h *headline) duringTitle() string {
+	onlyMigrates := func(rec *results.Record) bool {
+		return !slices.ContainsFunc(rec.Events, func(e results.Event) bool { return migrationOf(rec, e) == nil })
+	}
+	if h.all(onlyMigrates) {
+		return "p99 in migration"
+	}
+	return "p99 in events"
+}
+
+// furtherMetrics returns the metrics that only some tables have.
+func (h *headline) furtherMetrics() (metrics []string) {
+	wanted := []string{"delivery.p99", "hits"}
+	if c := h.comparison; c != nil {
+		metrics = []string{c.Primary}
+		if !isSingleRuns(c) {
+			wanted = append(wanted, "undisturbed.p99", "cpu", "memory")
+		}
+	}
+	records := slices.Concat(lists.Map(h.columns, func(c *column) []*results.Record { return c.records })...)
+	return append(metrics, slices.DeleteFunc(wanted, func(name string) bool { return !assess.Named(name).ShownFor(records) })...)
+}
+
+// lostRow returns the lost writes. A single run without an outage has them next to its errors.
+func (h *headline) lostRow() row {
+	if !h.isOneRun() {
+		return h.figures("lost writes", "lost-writes")
+	}
+	hasOutage := worstOutage(h.columns[0].first()) != nil
+	r := h.figuresIf("lost writes", "lost-writes", func(c *column) bool { return hasOutage || orZero(c.counts.LostWrites) > 0 })
+	if hasOutage && r.isEmpty() {
+		r.cells[0].text = human.None
+	}
+	return r
+}
+
+func errorsCell(c *column) string { return human.Count(c.counts.Errors) }
+
+func verdictCell(c *column) string {
+	switch rec := c.first(); {
+	case c.side != nil:
+		return verdictOf(c.side)
+	case rec.Partial != "":
+		return rec.Verdict.Status + ", partial"
+	default:
+		return rec.Verdict.Status
+	}
+}
+
+func gatesCell(c *column) string {
+	if c.side != nil { // a comparison lists its gates below
+		return ""
+	}
+	outcome, _ := gate.Cells(c.first().Gates)
+	return outcome.Text
+}
+
+// withInterval inserts the intervals of the changes below the metric that decides a comparison.
+func (h *headline) withInterval(rows []row) []row {
+	if h.comparison == nil {
+		return rows
+	}
+	intervals := h.words(fmt.Sprintf("  %.0f %% interval", 100*h.comparison.Confidence), func(c *column) string {
+		if c.against == nil {
+			return ""
+		}
+		return intervalText(c.against.Primary().Interval)
+	})
+	at := slices.IndexFunc(rows, func(r row) bool { return r.metric == h.comparison.Primary })
+	if at < 0 || intervals.isEmpty() {
+		return rows
+	}
+	return slices.Insert(rows, at+1, intervals)
+}

@@ -1,0 +1,115 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+)
+
+// worstOutage returns the event during which slots were unavailable the longest.
+// If clients noticed no outage, it returns the first event that took a node
+// down, or nil if there was none.
+func worstOutage(rec *results.Record) *results.Event {
+	var worst *results.Event
+	for i := range rec.Events {
+		e := &rec.Events[i]
+		if e.Outage == nil || e.Outcome != results.EventDone {
+			continue
+		}
+		if worst == nil || orZero(e.Unavailable) > orZero(worst.Unavailable) {
+			worst = e
+		}
+	}
+	return worst
+}
+
+// outageAct names the event that took a node away.
+func outageAct(e *results.Event) string {
+	return strings.ToLower(cmp.Or(timeline.Kind(e.Kind).Description().Verb, "losing")) + " " + cmp.Or(e.Target, "a node")
+}
+
+// unavailableText returns the length of an outage. It is only a lower bound if
+// the run ended first.
+func unavailableText(e *results.Event) string {
+	if e.Outage.Unfinished {
+		return "at least " + human.Seconds(*e.Unavailable)
+	}
+	return human.Seconds(*e.Unavailable)
+}
+
+// lostWrites returns the number of lostText, or nil if it is unknown.
+func lostWrites(e *results.Event) *int64 {
+	o := orZero(e.Outage)
+	if orZero(o.SplitWrites) > 0 && e.Successor != "" {
+		return o.SplitWrites
+	}
+	return o.LostWrites
+}
+
+// lostText describes the acknowledged writes that were lost. It returns "" if no
+// loss is known.
+func lostText(e *results.Event) string {
+	if split := e.Outage.SplitWrites; split != nil && *split > 0 && e.Successor != "" {
+		return human.Counted(*split, "acknowledged write") + " lost"
+	}
+	if orZero(e.Outage.LostWrites) > 0 {
+		return "the last acknowledged write of " + lostKeysText(e.Outage) + " lost"
+	}
+	return ""
+}
+
+// lostKeysText returns the known number of keys that lost a write.
+func lostKeysText(o *results.Outage) string {
+	if o.LostWritesAtLeast {
+		return "at least " + human.Counted(*o.LostWrites, "key")
+	}
+	return human.Counted(*o.LostWrites, "key")
+}
+
+// takeoverText says which node took over in an outage, and what delayed that.
+func takeoverText(rec *results.Record, e *results.Event) string {
+	var parts []string
+	timeout := nodeTimeoutText(rec, e)
+	switch {
+	case e.Outage.NameChanged != nil:
+		parts = append(parts, fmt.Sprintf("%s took over; the name changed at %s", e.Successor, human.Seconds(*e.Outage.NameChanged)))
+	case e.Successor != "" && timeout != "":
+		parts = append(parts, fmt.Sprintf("%s took over after %s and an election", e.Successor, timeout))
+	case e.Successor != "":
+		parts = append(parts, e.Successor+" took over")
+	case timeout != "":
+		parts = append(parts, "no failover was seen; a replica takes over only after "+timeout)
+	}
+	if late := e.Outage.Late; late != nil && *late > e.Outage.StagesBy {
+		parts = append(parts, fmt.Sprintf("the client needed another %s to switch", human.Seconds(*late)))
+	}
+	return clauses(parts...)
+}
+
+// nodeTimeoutText returns the setting that a cluster waits for before it replaces a
+// node. It returns "" if the setting is unknown or had no part in the outage, as in a
+// manual failover, or in one that was over sooner.
+func nodeTimeoutText(rec *results.Record, e *results.Event) string {
+	const setting = "cluster-node-timeout"
+	millis, err := strconv.ParseFloat(rec.Target.Settings[setting], 64)
+	if err != nil || rec.Target.Mode != "cluster" || e.Unavailable == nil || timeline.Kind(e.Kind).Has(timeline.AsksReplica) {
+		return ""
+	}
+	if e.Successor != "" && *e.Unavailable < millis/1e3 {
+		return ""
+	}
+	return fmt.Sprintf("%s (%s)", setting, human.Millis(millis))
+}
+
+// writesText says whether an outage has lost acknowledged writes.
+func writesText(e *results.Event) string {
+	if e.Outage.LostWrites == nil {
+		return cmp.Or(lostText(e), "not all acknowledged writes could be checked")
+	}
+	return cmp.Or(lostText(e), "no key lost its last acknowledged write")
+}
