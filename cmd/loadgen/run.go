@@ -111,8 +111,8 @@ func newRun(p *program) *cobra.Command {
 		Use:   "run [SYSTEM…]",
 		Short: "Run a benchmark and report it (the default command)",
 		Long: `run checks the target, preloads the workload's keys, finds the peak throughput
-in a short closed loop, warms up, and measures latency in an open loop at half
-of that rate. On a local cluster, slots migrate halfway through.
+in a short closed loop, warms up, and measures latency at half of that rate, or
+at 5 % on few shared CPUs. On a local cluster, slots migrate halfway through.
 
 Latency is measured from each request's scheduled send time, which avoids
 coordinated omission. In ops/s, a request of several commands is one op.

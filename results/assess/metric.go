@@ -159,17 +159,17 @@ func buildMetrics() []*Metric {
 				Hidden: true, Longest: true, whyNone: because("no node was away under load"),
 				Synonyms: []string{"unavailable", "outage", "failover", "recovery", "rto"}},
 			during("p50"), during("p99"), during("max"),
-			skew("skew", "operations", func(s *results.Skew) results.NodeSkew { return s.Ops }),
-			skew("skew.keys", "keys", func(s *results.Skew) results.NodeSkew { return s.Keys }),
+			skew("skew", "slot skew", "operations", func(s *results.Skew) results.NodeSkew { return s.Ops }),
+			skew("skew.keys", "slot skew of keys", "keys", func(s *results.Skew) results.NodeSkew { return s.Keys }),
 			{Name: "requests", Title: "requests", Unit: gate.Count, Higher: true, Help: "requests in the measurement", Hidden: true,
 				value: func(r *results.Record) (float64, bool) { return float64(r.Totals.Requests), true }},
 		},
 	)
 }
 
-func skew(name, things string, of func(*results.Skew) results.NodeSkew) *Metric {
+func skew(name, title, things string, of func(*results.Skew) results.NodeSkew) *Metric {
 	return &Metric{
-		Name: name, Title: "slot skew by " + things, Unit: gate.Ratio, Hidden: true, Synonyms: []string{"imbalance", "slot-skew"},
+		Name: name, Title: title, Unit: gate.Ratio, Hidden: true, Synonyms: []string{"imbalance", "slot-skew"},
 		Help:    things + " of the node with the most, over the mean",
 		whyNone: because("it needs several nodes with " + things),
 		value: func(r *results.Record) (float64, bool) {

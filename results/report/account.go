@@ -40,7 +40,7 @@ func accountSection(d *results.Diagnosis) human.Section {
 		slices.SortStableFunc(accounts, func(a, b results.TimeAccount) int { return cmp.Compare(rank(b), rank(a)) })
 		s.Notes = human.Say(fmt.Sprintf("These are %d of %d nodes: those with a cause, and the busiest.", maxAccounts, len(accounts)))
 	}
-	s.Table = human.NewTable("node", "watched", "in commands", "busy outside", "not running", "CPU").Names(0).Named("account")
+	s.Table = human.NewTable("node", "watched", "in commands", "other CPU", "not running", "CPU").Names(0).Named("account")
 	for i, a := range accounts {
 		put := s.Table.PutHidden
 		if i < maxAccounts {

@@ -49,7 +49,7 @@ func imitationSection(rec *results.Record) human.Section {
 		}
 		return format(*value)
 	}
-	t := human.NewTable("per request", "original", "imitation", "ratio", "").Texts(4)
+	t := human.NewTable("per request", "original", "this run", "ratio", "").Texts(4)
 	for _, row := range rec.Imitation {
 		format, remark := meanText, ""
 		if row.Share {

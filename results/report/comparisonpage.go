@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
@@ -152,6 +153,10 @@ func overview(c *compare.Comparison) []human.Section {
 		answer.Lead = append(answer.Lead, human.Line{Text: "Read the " + human.Counted(n, "warning") + " first.", Indented: true, Link: human.NoticesID})
 	}
 	shown := map[string]bool{}
+	if slices.ContainsFunc(c.Sides[0].Records(), assess.RateIsChosen) { // both metrics are the peak
+		shown["capacity"] = c.Primary == "throughput"
+		shown["throughput"] = c.Primary != "throughput"
+	}
 	for _, name := range append([]string{c.Primary}, overviewMetrics...) {
 		if name == "throughput" && name != c.Primary && !slices.ContainsFunc(c.Against, func(p compare.Pair) bool { return throughputMatters(p.Change(name)) }) {
 			continue // all sides reached the rate that they were offered

@@ -42,6 +42,8 @@ func (c *column) remark(metric string) string {
 		return c.migrationText()
 	case metric == "during.p99":
 		return beforeText(rec, c.figure(metric).Value)
+	case metric == "skew" && outage != nil:
+		return "busiest node / mean, with the outage"
 	case metric == "skew":
 		return clauses("busiest node / mean", chanceText(rec.Skew.Ops))
 	case metric == "hits":

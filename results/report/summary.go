@@ -31,6 +31,9 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 	reasons := summaryReasons
 	if o.Height > 0 {
 		reasons = 1
+		if isNoisy(rec.Verdict) { // one line says so
+			reasons = 0
+		}
 	}
 	h := runsHeadline(rec)
 	imitation := imitationSection(rec)
@@ -126,7 +129,7 @@ func verdictAdvice(rec *results.Record) string {
 	if c := rec.Diagnosis.MainCause(); c != nil && c.Remedy != "" && c.Kind != results.CauseEvent && status != results.Errors {
 		return c.Remedy
 	}
-	if rec.Verdict.Cause != "" && (status == results.ClientBound || status == results.Unsteady) {
+	if isNoisy(rec.Verdict) {
 		return "run again on a machine with less background load, or at another time"
 	}
 	if status == results.ClientBound && hasTargetRate(rec) && rec.Replay == nil {

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
@@ -22,9 +21,19 @@ var verdictMeanings = map[string]string{
 	results.Errors:       "something failed unexpectedly: read why before you use the measurement",
 }
 
-// verdictSection returns the errors, and the verdict with its first reasons.
+// verdictSection returns the errors, and the verdict with its first reasons or else with its meaning.
 func verdictSection(rec *results.Record, reasons int) human.Section {
-	return human.Section{ID: sectionVerdict, Gap: true, Notes: slices.Concat(human.Say(errorsLine(rec)), verdictLines(rec), reasonLines(rec, reasons))}
+	explained := reasons > 0 && len(rec.Verdict.Reasons) > 0
+	s := human.Section{ID: sectionVerdict, Gap: true, Notes: append(human.Say(errorsLine(rec)), verdictLines(rec, !explained)...)}
+	if reasons > 0 {
+		s.Notes = append(s.Notes, reasonLines(rec, reasons)...)
+	}
+	return s
+}
+
+// isNoisy reports whether noise has decided a verdict.
+func isNoisy(v results.Verdict) bool {
+	return v.Cause != "" && (v.Status == results.Unsteady || v.Status == results.ClientBound)
 }
 
 // errorsLine counts the failed requests, and says whether all migrated keys arrived.
@@ -61,15 +70,15 @@ func arrivalText(rec *results.Record) string {
 	return "no key lost or duplicated"
 }
 
-// verdictLines returns the verdict, with its meaning unless it has reasons that say more.
-func verdictLines(rec *results.Record) []human.Line {
+// verdictLines returns the verdict, and says if the run is partial.
+func verdictLines(rec *results.Record, withMeaning bool) []human.Line {
 	v := rec.Verdict
 	lines := []human.Line{{Text: "Verdict: " + statusText(rec), Tone: tone(v.Status)}}
 	meaning := verdictMeanings[v.Status]
-	if v.Cause != "" && v.Status != results.Errors && v.Status != results.Valid {
+	if isNoisy(v) {
 		meaning = "the measurement is not reliable, because of noise from " + v.Cause
 	}
-	if meaning != "" && !rec.Unfinished && len(v.Reasons) == 0 {
+	if meaning != "" && !rec.Unfinished && withMeaning {
 		lines = append(lines, human.Remark(meaning))
 	}
 	if rec.Partial != "" {

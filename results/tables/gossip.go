@@ -40,7 +40,7 @@ func GossipNotices(r GossipRow) notice.List {
 func Gossip(rows []GossipRow, origin human.Origin) *human.Document {
 	doc := &human.Document{Title: "Idle clusters", Origin: origin, More: "More: --format table"}
 	clusters := human.NewTable("nodes", "", "links", "messages/s", "claimed", "message", "packets", "traffic", "CPU", "memory",
-		"join seen", "move seen", "death seen").Texts(1).Named(human.Summary)
+		"join seen", "move seen", "failure detected").Texts(1).Named(human.Summary)
 	slots := human.NewTable("nodes", "slots", "message", "traffic", "of 16,384", "claimed").Named("slots")
 	for _, r := range rows {
 		doc.Notices.Add(GossipNotices(r)...)

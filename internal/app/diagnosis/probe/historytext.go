@@ -104,7 +104,7 @@ func (h History) eventSection() human.Section {
 }
 
 func (h History) commandSection() human.Section {
-	t := human.NewTable("node", "command", "calls", "in all", "each").Names(0, 1).Named("commands")
+	t := human.NewTable("node", "command", "calls", "total", "each").Names(0, 1).Named("commands")
 	for _, c := range h.Counters {
 		for _, command := range c.CostlyCommands {
 			took := float64(command.Micros)

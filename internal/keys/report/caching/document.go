@@ -67,6 +67,19 @@ func (r *Report) sizes() (sizes []int64) {
 	return slices.Compact(sizes)
 }
 
+// spaced leaves out the ascending sizes that are hardly larger than the one before, except
+// the answers and the last. The CSV has all.
+func (r *Report) spaced(sizes []int64) (shown []int64) {
+	const leastStep = 1.1
+	for i, bytes := range sizes {
+		needed := i == 0 || i == len(sizes)-1 || slices.ContainsFunc(r.Answers, func(p Point) bool { return p.Bytes == bytes })
+		if needed || float64(bytes) >= leastStep*float64(shown[len(shown)-1]) {
+			shown = append(shown, bytes)
+		}
+	}
+	return shown
+}
+
 func (r *Report) axisName() string {
 	if r.Assumed.Nodes > 1 {
 		return "maxmemory of a node"
@@ -75,7 +88,7 @@ func (r *Report) axisName() string {
 }
 
 func (r *Report) curveSection() human.Section {
-	sizes := r.sizes()
+	sizes := r.spaced(r.sizes())
 	if len(sizes) == 0 {
 		return human.Section{}
 	}

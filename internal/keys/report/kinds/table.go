@@ -24,7 +24,7 @@ func (r *Report) Section(top int) human.Section {
 	for _, l := range lines {
 		names = append(names, l.node.label())
 	}
-	t := human.NewTable("key pattern", "share", "keys", "each", "in all", "±", "type", "no TTL", "idle").Names(0).Texts(6)
+	t := human.NewTable("key pattern", "share", "keys", "each", "total", "±", "type", "no TTL", "idle").Names(0).Texts(6)
 	estimates := false
 	for i, name := range report.ShortenAll(names) {
 		n := lines[i].node

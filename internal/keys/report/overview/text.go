@@ -156,7 +156,7 @@ func (r *Report) describeTotal(what string, t, doubt keyset.Total) string {
 
 func (r *Report) adviceSection() human.Section {
 	return human.Section{
-		Title: "Worth a change",
+		Title: "Findings",
 		Lead:  lists.Map(r.Advice, func(a advice) human.Line { return human.Item(a.Text) }),
 	}
 }
