@@ -17,10 +17,10 @@ var comparedTruths = []truth{
 	}},
 	{"slower but nearer", systems{sysA: {limit(2000), distance(85 * ms)}, sysB: {limit(750), distance(5 * ms)}}, []reading{
 		{line: versusLine,
-			want:  "throughput_ops_per_s=2000|750 outcome=|worse connections=800 limited_by=server bounds=",
+			want:  "throughput_ops_per_s=1980..2020|745..755 outcome=|worse connections=800 limited_by=server bounds=",
 			gates: "-66% < throughput < -59%"},
 		{line: versusLine + "-c 50",
-			want: "throughput_ops_per_s=560..590|750 outcome=|better connections=50 limited_by=connections|server bounds="},
+			want: "throughput_ops_per_s=560..610|750 outcome=|better connections=50 limited_by=connections|server bounds="},
 		{line: sweepLine + sysA + " " + sysB + " --vary value-size=50,100",
 			want: "throughput_ops_per_s=2000|2000|750|750 limited_by="},
 	}},

@@ -210,3 +210,13 @@ func TestAllSidesAreCheckedFirst(t *testing.T) {
 		t.Error("the output folder exists; want none after a failed check")
 	}
 }
+
+func TestOneRefusalNamesAllServers(t *testing.T) {
+	t.Parallel()
+	const other = "redis://other.invalid"
+	on := systems{existing: {fullDestination}, other: {fullDestination}}
+	said := simulate(t, on.open, "reference "+existing+" "+other+" --quiet"+fewKeys).exits(exitUsage).stderr.String()
+	if strings.Count(said, "To agree") != 1 || !strings.Contains(said, existing) || !strings.Contains(said, other) {
+		t.Errorf("want one hint for both servers:\n%s", said)
+	}
+}

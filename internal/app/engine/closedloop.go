@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -63,8 +64,9 @@ func limitOf(step, lighter clients.Step) string {
 func (e *engine) limitIn(phase string, step clients.Step) string {
 	limit := limitOf(step, e.lighter)
 	enough := e.saturated || e.Common.saturates(step) || (limit == results.LimitedByEither && e.lacksCPUs())
+	fastest := min(step.Fastest, cmp.Or(e.lighter.Fastest, step.Fastest)) // new connections may have delayed all of a lighter load
 	// A stall may have spoilt the last short step of a search, so this loop must show a queue too.
-	if enough && step.PerSec > 0 && !step.ClientBusy && !step.Unqueued(clients.Step{Fastest: e.lighter.Fastest}) {
+	if enough && step.PerSec > 0 && !step.ClientBusy && !step.Unqueued(clients.Step{Fastest: fastest}) {
 		limit = results.LimitedByServer
 	}
 	return e.limitUnderQuota(phase, limit)

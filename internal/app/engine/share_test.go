@@ -9,9 +9,8 @@ import (
 
 func TestATunnelGetsHalfOfThePeakOnAnyMachine(t *testing.T) {
 	for roundTrip, want := range map[time.Duration]float64{time.Millisecond: CrowdedShare, 20 * time.Millisecond: ProbeShare} {
-		e := engine{rec: &results.Record{Environment: results.Environment{SharedHost: true, CPUs: 2}}, roundTrip: roundTrip}
-		e.rec.Config.Threads = 3
-		if got, _ := offeredShare(e.rec, e.roundTrip); got != want {
+		rec := &results.Record{Environment: results.Environment{SharedHost: true, CPUs: 2}, Config: results.Config{Threads: 3}}
+		if got, _ := offeredShare(rec, roundTrip); got != want {
 			t.Errorf("a round trip of %v: share %g, want %g", roundTrip, got, want)
 		}
 	}

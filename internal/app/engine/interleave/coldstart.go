@@ -11,6 +11,9 @@ import (
 type coldStart struct {
 	length int64       // length of a slice in nanoseconds
 	sides  []positions // one for each side; only the side that has the slice changes its own
+	// roundTrips holds the fastest reply of each side with a closed loop. Such a loop sends
+	// nothing between its first requests and their replies.
+	roundTrips []int64
 }
 
 // positions divides a slice into pieces, and adds up the response times of the
@@ -51,7 +54,11 @@ func (c *coldStart) nanos() int64 {
 	for i := range c.sides {
 		longest = max(longest, c.sides[i].cold())
 	}
-	return int64(longest) * c.length / pieces
+	var silent int64
+	for _, roundTrip := range c.roundTrips {
+		silent = max(silent, 2*roundTrip)
+	}
+	return max(int64(longest)*c.length/pieces, min(silent, int64(coldAtMost*float64(c.length))))
 }
 
 // cold returns the number of pieces that form the cold beginning. In these

@@ -86,7 +86,7 @@ func (t *Scheduler) Next(plan Plan, seed uint64) *Scheduler {
 	sides := len(plan.Sides)
 	next := &Scheduler{
 		plan: plan, missing: sides, broken: make(chan struct{}), over: make(chan struct{}),
-		cold: &coldStart{length: int64(plan.Length), sides: make([]positions, sides)},
+		cold: &coldStart{length: int64(plan.Length), sides: make([]positions, sides), roundTrips: make([]int64, sides)},
 		fit:  &sliceFit{length: plan.Length, sides: make([]sideFit, sides)},
 	}
 	if t != nil && t.plan.Length == plan.Length {

@@ -213,9 +213,13 @@ func (s *Side) close(kind sliceKind, end sliceEnd) {
 	s.fastest = time.Duration(shorter(int64(s.fastest), sums.fastest))
 	end.fastest = s.fastest
 	s.missed = max(s.missed, time.Duration(sums.missed)-end.holdup)
+	cold := s.participant.scheduler.cold
+	if s.closed && (kind == coldSlice || kind == warmupSlice) {
+		cold.roundTrips[s.participant.side] = int64(s.fastest)
+	}
 	switch kind {
 	case warmupSlice:
-		s.participant.scheduler.cold.sides[s.participant.side].merge(&seen)
+		cold.sides[s.participant.side].merge(&seen)
 		s.participant.scheduler.fit.add(s.participant.side, s.closed, end)
 	case measuredSlice:
 		s.participant.scheduler.fit.add(s.participant.side, s.closed, end)

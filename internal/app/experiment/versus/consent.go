@@ -32,7 +32,7 @@ func (s *series) checkSides(ctx context.Context) error {
 		return err
 	}
 	if err := preflight.RefusalOf(statements...); err != nil {
-		return err
+		return fmt.Errorf("each system would get %s:\n%w", s.schedule(), err)
 	}
 	return s.checkEach(false, func(side int) error {
 		return s.setups[side].System.With(ctx, func(targets.Cluster) error { return nil })

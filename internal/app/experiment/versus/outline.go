@@ -12,10 +12,7 @@ import (
 
 // Outline implements experiment.Outliner.
 func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (outline experiment.Outline, err error) {
-	outline.Schedule = fmt.Sprintf("Each system gets %s.", human.Counted(e.Runs, "run"))
-	if e.Most > 0 {
-		outline.Schedule = fmt.Sprintf("Each system gets %d runs, and more until the result is clear or %s have passed.", compare.MinRuns, e.Most)
-	}
+	outline.Schedule = "Each system gets " + e.schedule() + "."
 	if e.Turns != 0 {
 		outline.Schedule += " " + TurnsOutline(e.Turns, e.Adapts)
 	}
@@ -37,6 +34,18 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 		outline.Add(c.Name+": each run", statement)
 	}
 	return outline, nil
+}
+
+// schedule says which runs each side gets.
+func (e *Experiment) schedule() string {
+	runs := human.Counted(e.Runs, "run")
+	if e.Most > 0 {
+		runs = fmt.Sprintf("%d runs, and more until the result is clear or %s have passed", compare.MinRuns, e.Most)
+	}
+	if e.needsPilots() {
+		return "a pilot that saturates it for a few seconds, then " + runs
+	}
+	return runs
 }
 
 // TurnsOutline says for a dry run how time slices change the runs.
