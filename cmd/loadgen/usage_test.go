@@ -158,7 +158,7 @@ func TestPasswordsAreNotShown(t *testing.T) {
 		t.Errorf("malformed target shown as %q; want the password hidden", got)
 	}
 	for _, args := range [][]string{
-		{"run", "redis://:secret@h", "redis://:secret@g"}, {"run", "--target", "redis//:secret@h"}, {"run", "--target", ":secret@h:1"},
+		{"run", "redis://:secret@h", "redis://:secret@g --nonsense"}, {"run", "--target", "redis//:secret@h"}, {"run", "--target", ":secret@h:1"},
 		{"run", "--vs", "redis://:secret@h --nonsense"}, {"run", "--vs-flag", "redis://:secret@h"},
 		{"migrate", "--target", "redis://:secret@h:x"}, {"up", "--target", "redis://:secret@h"}, {"copy", "redis://:secret@h", "redis://:secret@h"}, {"--connections", "redis://:secret@h"},
 	} {
