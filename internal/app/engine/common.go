@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"context"
+
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/clients"
 )
@@ -26,4 +28,13 @@ const fromPilots = "chosen for all runs"
 // saturates reports whether the pilot has shown that a closed loop needs no more connections.
 func (c *Common) saturates(step clients.Step) bool {
 	return c.PeakConnections > 0 && (step.Connections >= c.PeakConnections || step.Reaches(c.PeakPerSec))
+}
+
+// settleCommon waits for a reply on each connection of a closed loop, if pilots chose their
+// number. A proxy may take longer to accept so many than a slice or a short warm-up lasts.
+func (e *engine) settleCommon(ctx context.Context, connections int) (err error) {
+	if e.Common.Connections > 0 && e.Closed() && e.ConnectRamp == 0 {
+		_, err = (&peakSearch{engine: e}).settle(ctx, connections)
+	}
+	return err
 }
