@@ -197,7 +197,19 @@ func (r *Record) LeastLatency(l Latency, of func(Latency) float64) float64 {
 	default: // the requests that were due during a wait may be all of the slowest
 		least = max(min(value, l.upTo(of(ranks)*r.speedLeft())), value-r.usualDelay(of))
 	}
-	return max(0, least, value-r.longestDelay())
+	return max(min(value, r.distance(l)), least, value-r.longestDelay())
+}
+
+// distance returns the part of every latency that noise cannot explain, in µs. Even the
+// fastest request may have waited for CPUs, or in the queue of a closed loop or an overload.
+func (r *Record) distance(l Latency) float64 {
+	switch {
+	case l.Min <= shortWaitMicros || (r.Pacing != nil && r.Totals.Late > 0):
+		return 0
+	case r.Pacing == nil:
+		return l.Min * r.speedLeft()
+	}
+	return l.Min
 }
 
 // upTo returns a time that is not above the one within which a share of the requests ended.

@@ -72,7 +72,7 @@ func TestRangesHoldThePlantedTruth(t *testing.T) {
 		"two thirds, with probes":      {plantedNoise{2000, 50, 100, 6000, 9e3, "seeing", 0}, "p50 p99 run"},
 		"two thirds that they miss":    {plantedNoise{2000, 50, 100, 6000, 9e3, "blind", 0}, "p50 p99 run"},
 		"a distant server":             {plantedNoise{2000, 50, 60e3, 3000, 9e3, "", 0}, ""},
-		"the same with long waits":     {plantedNoise{2000, 50, 60e3, 22e3, 66e3, "", 0.9}, "p50 p99 run"},
+		"the same with long waits":     {plantedNoise{2000, 50, 60e3, 22e3, 66e3, "", 0.9}, "p99 run"},
 		"a far one with long waits":    {plantedNoise{2000, 50, 200e3, 22e3, 66e3, "", 0.9}, ""},
 		"a busy server builds a queue": {plantedNoise{16_000, 50, 100, 3000, 9e3, "", 0}, "p50 p99 run"},
 		"so does a starved one":        {plantedNoise{4000, 50, 100, 9000, 10e3, "seeing", 0}, "p50 p99 run"},

@@ -19,6 +19,7 @@ import (
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
@@ -250,6 +251,7 @@ func (o *runCommand) claim(out string) (undoFolder string, release func(), err e
 // the run failed.
 func (o *runCommand) writeAndPrint(record *results.Record, out string) error {
 	record.Gates = compare.JudgeRun(o.gates, record)
+	assess.Fill(record) // a gate may have accepted errors
 	var path string
 	var unwritten error
 	if !o.unrecorded {

@@ -43,6 +43,8 @@ var truths = []truth{
 		{line: runLine, loads: closedLoops,
 			want:  "throughput_ops_per_s=1000 target_rate_ops_per_s= verdict=VALID notices=",
 			gates: "950 < throughput < 1050"},
+		{line: runLine + "--rate 1040 --arrival constant",
+			want: "verdict=SHORT-OFFERED limited_by=server"},
 		{line: runLine + "--rate 2000 --arrival constant", // the backlog grows by a second each second
 			want: "throughput_ops_per_s=1000 p50_us=1e6 p99_us=1.98e6 errors=0 verdict=SHORT-OFFERED"},
 		{line: versusLine + "--name old --name new --label k=v", loads: pipelined,
@@ -175,7 +177,8 @@ var truths = []truth{
 	{"failing reads", systems{sysA: {limit(1000), failingReads(10)}}, []reading{
 		{line: runLine + "--ratio 0:1", loads: pipelined, exit: exitFailed,
 			want: "throughput_ops_per_s= verdict=ERRORS"},
-		{line: runLine + "--ratio 0:1 --gate errors<11%", loads: pipelined, gates: "850 < throughput < 950"},
+		{line: runLine + "--ratio 0:1 --gate errors<11%", loads: pipelined,
+			want: "throughput_ops_per_s=900 bounds=", gates: "850 < throughput < 950"},
 		{line: runLine + "--ratio 0:1", loads: pipelined,
 			want:  "requests=2000 errors=200 verdict=ERRORS",
 			gates: "9% < errors < 11%"},

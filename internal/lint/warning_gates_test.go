@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/types"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -86,6 +87,11 @@ func TestEachWarningReachesItsGates(t *testing.T) {
 			continue
 		}
 		walked++
+		assess.Fill(rec)
+		figures := rec.Figures
+		if assess.Fill(rec); !reflect.DeepEqual(rec.Figures, figures) {
+			t.Errorf("%s has another effect once it is stored", kind.Code)
+		}
 		for _, metric := range found[0].Metrics {
 			if !decides(t, soundRun(), metric) || decides(t, rec, metric) {
 				t.Errorf("%s does not reach the gates on %s", kind.Code, metric)

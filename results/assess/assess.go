@@ -43,8 +43,8 @@ type rule func(*results.Record) []finding
 var rules = []rule{
 	judgeHarm, judgePorts, judgeErrors, judgeEvents, judgeOutages, judgeIntegrity, judgeCounters, judgeLeftChanged, judgeExtent,
 	judgeConnections, judgeNoiseRange, judgeAgents, judgeLibrary, judgeLag, judgeBusy, judgeStarved, judgeNoise, judgeCalibration,
-	judgePace, judgeLimits, judgeBurst, judgeClosedStalls, judgeProbeStall, judgeLastReplies,
-	judgeBounds, judgeResolution, judgeWarnings,
+	judgePace, judgeLimits, judgeBurst, judgeClosedStalls, judgeProbeStall, judgeProbeSwing, judgeLastReplies,
+	judgeBounds, judgeResolution,
 }
 
 // Assessment is what a run has shown.
@@ -60,6 +60,8 @@ type Assessment struct {
 func Run(rec *results.Record) *Assessment {
 	a := &Assessment{rec: rec, Verdict: rec.Verdict}
 	a.apply(rules...)
+	a.apply(a.judgeWarnings)
+	a.heedErrorGates()
 	if rec.Verdict.Status == "" {
 		a.apply(judgeDrift, judgeSwing) // slow, and needed only for the verdict
 		a.Verdict = a.verdict()
@@ -130,6 +132,9 @@ func Fill(rec *results.Record) {
 	rec.Impact = a.Impact()
 	rec.Notify(a.newNotices()...)
 	rec.Verdict = a.Verdict
+	if errorsAccepted(rec) {
+		rec.Verdict.NoClaim = a.noClaim()
+	}
 }
 
 // Impact returns the figures of a run's events. A lower bound of 0 says nothing, and is left out.

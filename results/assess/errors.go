@@ -24,6 +24,8 @@ const (
 	minRateSeconds  = 0.1
 )
 
+const fewRequests notice.Code = "few_requests"
+
 // requestErrors holds the findings that say no more than that requests failed.
 var requestErrors = []notice.Code{"requests_failed", "outage_errors", "many_errors"}
 
@@ -53,6 +55,38 @@ func (a *Assessment) Failure() string {
 // requests. Lost keys and other failures remain.
 func (a *Assessment) WithoutRequestErrors() *Assessment {
 	return a.without(func(f finding) bool { return slices.Contains(requestErrors, f.Code) })
+}
+
+// errorsAccepted reports whether the run had gates that limit its errors, and kept them all.
+func errorsAccepted(rec *results.Record) bool {
+	limits := slices.DeleteFunc(slices.Clone(rec.Gates), func(g gate.Result) bool {
+		_, operator, _, _ := gate.Split(g.Gate)
+		return g.Metric != "errors" || !strings.HasPrefix(operator, "<")
+	})
+	return len(limits) > 0 && gate.Worst(limits) == gate.Held
+}
+
+// heedErrorGates lets the figures stand that the run's own gates have judged. The verdict remains.
+func (a *Assessment) heedErrorGates() {
+	for i, f := range a.findings {
+		if slices.Contains(requestErrors, f.Code) && errorsAccepted(a.rec) {
+			a.findings[i].leaves = nil
+		}
+	}
+}
+
+// noClaim says why the achieved rate should not be quoted, or returns "".
+func (a *Assessment) noClaim() string {
+	rate := a.Figure("achieved-rate")
+	if !rate.Known {
+		return "nothing was measured"
+	}
+	for _, c := range rate.Caveats {
+		if c.Kind == Unknown || c.Code == fewRequests {
+			return c.Text
+		}
+	}
+	return ""
 }
 
 // judgeHarm reports damage to other users' data. This rule comes first, because
@@ -183,8 +217,7 @@ func judgeExtent(rec *results.Record) (found []finding) {
 	}
 	if t.Requests < minRateRequests || (0 < t.Seconds && t.Seconds < minRateSeconds) {
 		scatter := 1 + 2/math.Sqrt(float64(min(t.Requests, minRateRequests)))
-		rough := effect(func(_ *Metric, value float64) Range { return Range{value / scatter, value * scatter, Unknown} })
-		add("few_requests", ByWorkload, rough.on(measuredRates...), "%d requests in %.3g s are too few to state a rate", t.Requests, t.Seconds)
+		add(fewRequests, ByWorkload, offBy(scatter).on(measuredRates...), "%d requests in %.3g s are too few to state a rate", t.Requests, t.Seconds)
 	}
 	return found
 }

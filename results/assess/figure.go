@@ -172,6 +172,9 @@ func newFigure(name string, value float64, caveats []Caveat) Figure {
 		f.Why = doubt.Text
 	}
 	for _, c := range f.Caveats {
+		if c.Code == fewRequests { // comparisons have an interval for that, but the reader of one run must know
+			f.Why = cmp.Or(f.Why, c.Text)
+		}
 		f.widen(c)
 	}
 	return f

@@ -19,7 +19,6 @@ var (
 	connectionsMayLimit = notice.Define("connections_may_limit", notice.Warning)
 	clientLimit         = notice.Define("client_limit", unlisted)
 	connectionsWait     = notice.Define("connections_wait", notice.Warning)
-	peakNotSustained    = notice.Define("peak_not_sustained", notice.Warning)
 	slowLastRequests    = notice.Define("slow_last_requests", notice.Warning)
 )
 
@@ -55,7 +54,7 @@ func (a *Assessment) LimitedBy() string {
 		return rec.Totals.LimitedBy
 	case rec.Probe != nil:
 		return probeLimit(rec.Probe)
-	case !a.MissedRate():
+	case !a.MissedRate() && float64(rec.Totals.Succeeded-rec.Totals.Late) >= keptUpShare*float64(rec.Pacing.Offered):
 		return limitedByRate
 	case rec.LimitedByConnections():
 		return results.LimitedByConnections
@@ -109,25 +108,16 @@ func judgeLimit(rec *results.Record, limit string, idle float64, metrics ...stri
 	return []finding{f.with(ByConnections, atLeast.on(metrics...))}
 }
 
-// judgeBurst reports a peak that the measurement has disproved, as when a burst allowance runs out.
-func judgeBurst(rec *results.Record) []finding {
-	hadOutage := slices.ContainsFunc(rec.Events, func(e results.Event) bool { return e.Outage != nil })
-	if rec.Probe == nil || len(rec.Phases) > 0 || hadOutage || !FellBehind(rec) {
-		return nil
-	}
-	n := peakNotSustained.Newf("the peak did not last: later only %s were sustained", human.Ops(rec.Totals.OpsPerSec))
-	lower := effect(func(_ *Metric, peak float64) Range { return Range{min(peak, rec.Totals.OpsPerSec), peak, AtMost} })
-	return []finding{{Notice: n, cause: ByBacklog, leaves: lower.on("capacity")}}
-}
-
 // judgeConnections reports requests of an open loop that waited for a connection, and not for the target.
 func judgeConnections(rec *results.Record) []finding {
 	waited := func(m *Metric, value float64) Range {
 		switch {
-		case m.queues && m.quantile != nil:
-			return between(min(value, m.quantile.of(rec.Totals.Service)), value)
 		case m.queues:
-			return worsens(m, value)
+			r := between(min(value, m.quantile.of(rec.Totals.Service)), value)
+			if value > results.NoiseTolerance*r.Low {
+				r.Kind = AtMost
+			}
+			return r
 		case m.isMeasuredRate() && FellBehind(rec):
 			return Range{value, max(value, rec.Pacing.OfferedPerSec), AtLeast}
 		}

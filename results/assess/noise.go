@@ -51,7 +51,7 @@ func noisy(rec *results.Record) effect {
 	return func(m *Metric, value float64) Range {
 		micros := value * map[gate.Unit]float64{gate.Micros: 1, gate.Millis: 1e3, gate.Seconds: 1e6}[m.Unit]
 		switch {
-		case value == 0 || !m.isDelayable(rec):
+		case value == 0 || !m.isDelayable(rec), m.Unit == gate.PerSecond && hadSpareCPUs(rec, m, value):
 			return exactly(value)
 		case m.Unit == gate.PerSecond:
 			return between(value, rec.MostRate(value))
@@ -62,6 +62,23 @@ func noisy(rec *results.Record) effect {
 		}
 		return m.betterBy(micros/rec.LeastTime(micros), value)
 	}
+}
+
+// hadSpareCPUs reports whether a closed loop queued at its target, and needed less than half of
+// a CPU that noise left to it. Its waits for one then only shortened that queue.
+func hadSpareCPUs(rec *results.Record, m *Metric, perSec float64) bool {
+	limit, cpus := rec.Totals.LimitedBy, largest(rec.Client.BusyShare)
+	if m.Name == "capacity" {
+		limit, cpus = rec.Probe.LimitedBy, rec.Probe.BusyShare
+	}
+	if rec.Environment.SharedHost {
+		micros, known := serverCPU(rec)
+		if !known {
+			return false
+		}
+		cpus += perSec * micros / 1e6
+	}
+	return limit == results.LimitedByServer && 2*cpus < 1-rec.TakenShare()
 }
 
 // WithUsualNoise returns the assessment of a run on a machine that always takes up to a share of

@@ -13,10 +13,7 @@ import (
 // A closed loop sends nothing while its target stalls. So its percentiles lack the requests
 // that an application would have sent meanwhile: coordinated omission.
 
-var (
-	closedLoopStalled = notice.Define("closed_loop_stalled", notice.Warning)
-	probeStalled      = notice.Define("probe_stalled", notice.Note)
-)
+var closedLoopStalled = notice.Define("closed_loop_stalled", notice.Warning)
 
 const (
 	// leastStallMicros is more than a request waits for CPUs, even on an overloaded machine.
@@ -76,21 +73,4 @@ func judgeClosedStalls(rec *results.Record) []finding {
 		f.Severity = unlisted
 	}
 	return []finding{f.with(ByStall, omitted)}
-}
-
-// judgeProbeStall reports a stall in the search for the peak, which is too short to tell how often one comes.
-func judgeProbeStall(rec *results.Record) []finding {
-	p := rec.Probe
-	if p == nil || 1e6*p.StallSeconds < leastStallMicros || p.StallSeconds <= (1-keptUpShare)*p.Seconds {
-		return nil
-	}
-	without := effect(func(m *Metric, value float64) Range {
-		r := m.betterBy(p.Seconds/max(0, p.Seconds-p.StallSeconds), value)
-		if r.High > exactFactor*value {
-			r.Kind = AtLeast
-		}
-		return r
-	})
-	n := probeStalled.Newf("no reply came for %s of the %s in which the peak was measured", human.Seconds(p.StallSeconds), human.Seconds(p.Seconds))
-	return []finding{{Notice: n, cause: ByStall, leaves: without.on("capacity")}}
 }

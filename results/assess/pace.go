@@ -17,6 +17,7 @@ import (
 
 const (
 	keptUpShare       = 0.95 // of the requests that were due
+	leastLateShare    = 0.01 // is enough if the recorder has seen their backlog grow
 	offeredShare      = 0.97 // of the requests that the rate should give, beside the scatter of random arrivals
 	scatterDeviations = 4.0  // by which a Poisson count may differ from its mean
 	// leastIntervals is the fewest that have a median in each half.
@@ -72,8 +73,10 @@ func (l openLoop) busySeconds() float64 {
 
 // overran reports whether a backlog remained at the end of the load.
 func (l openLoop) overran() bool {
-	return l.endedShort() || l.totals.Window() < keptUpShare*l.busySeconds()
+	return l.endedShort() || l.totals.Window() < keptUpShare*l.busySeconds() || l.lateShare() > leastLateShare
 }
+
+func (l openLoop) lateShare() float64 { return float64(l.totals.Late) / float64(max(1, l.due)) }
 
 // fellBehind reports whether that backlog had built up over the load. Slow replies or a
 // stall at the end leave one too, but do not raise the median of the second half.
@@ -90,7 +93,11 @@ func (l openLoop) fellBehind() bool {
 	// Half of that rise is enough, since arrivals are random.
 	lowerMedian := func(x []float64) float64 { return slices.Sorted(slices.Values(x))[(len(x)-1)/2] }
 	half := len(medians) / 2
-	return lowerMedian(medians[half:])-lowerMedian(medians[:half]) > (1-keptUpShare)*l.totals.Window()/4
+	missing := 1 - keptUpShare
+	if l.lateShare() > leastLateShare {
+		missing = min(missing, l.lateShare())
+	}
+	return lowerMedian(medians[half:])-lowerMedian(medians[:half]) > missing*l.totals.Window()/4
 }
 
 // FellBehind reports whether the target or the connections of an open loop did not sustain its rate.

@@ -18,7 +18,7 @@ var noiseSigns = []notice.Code{"sent_late", "client_starved", "machine_noisy"}
 // verdict returns the gravest status of the findings, with all reasons.
 func (a *Assessment) verdict() results.Verdict {
 	rec := a.rec
-	v := results.Verdict{Status: results.Valid, Reasons: []string{}}
+	v := results.Verdict{Status: results.Valid, Reasons: []string{}, NoClaim: a.noClaim()}
 	for _, f := range a.findings {
 		if f.status == "" {
 			break
@@ -29,11 +29,6 @@ func (a *Assessment) verdict() results.Verdict {
 		if len(rec.Agents) == 0 && slices.Contains(noiseSigns, f.Code) {
 			v.Cause = rec.Disturber()
 		}
-	}
-	if rate := a.Figure("achieved-rate"); !rate.Known {
-		v.NoClaim = "nothing was measured"
-	} else if rate.Kind == Unknown {
-		v.NoClaim = rate.Why
 	}
 	if v.Status == results.ClientBound {
 		v.Agent = bottleneck(rec)

@@ -9,22 +9,18 @@ import (
 
 const connectionsRefused notice.Code = "connections_refused"
 
-// derived holds the warnings whose effect a rule finds in the record's numbers.
-var derived = []notice.Code{
-	tailIsLowerBound.Code, outageUnfinished.Code, writesUnchecked.Code, slowLastRequests.Code,
-	connectionsLimit.Code, connectionsMayLimit.Code, connectionsWait.Code, closedLoopStalled.Code,
-}
-
 // explanatory holds warnings that name metrics only in older records. They tell why a value
 // is what it is, and the target has earned that value.
 var explanatory = []notice.Code{
 	"server_forked", "server_full_sync", "server_rewrote_aof", "proxy_closed_connections", "pause_probe_keys_left", connectionsRefused,
 }
 
-// judgeWarnings widens the range of each metric that a warning of the run names.
-func judgeWarnings(rec *results.Record) (found []finding) {
+// judgeWarnings widens the range of each metric that a warning of the run names, unless a
+// rule has found the same in the record's numbers.
+func (a *Assessment) judgeWarnings(rec *results.Record) (found []finding) {
 	for _, n := range rec.Notices.Serious() {
-		if len(n.Metrics) > 0 && !slices.Contains(derived, n.Code) && !slices.Contains(explanatory, n.Code) {
+		derived := a.has(func(f finding) bool { return f.Code == n.Code })
+		if len(n.Metrics) > 0 && !derived && !slices.Contains(explanatory, n.Code) {
 			cause, leaves := effectOf(n.Code, rec)
 			found = append(found, finding{Notice: n, cause: cause, leaves: leaves.on(n.Metrics...)})
 		}

@@ -40,8 +40,18 @@ func inequality(base, other *Summary, m *Metric) string {
 		return fmt.Sprintf("the servers ran at different priorities (nice %d and %d)", *a.Target.Nice, *b.Target.Nice)
 	case m.Unit == Micros && probed(a) && probed(b) && differ(base.medianRate(), other.medianRate(), 1+rateDifference):
 		return "the systems chose different target rates; use the same --rate for all runs"
+	case m.Name == "throughput" && slices.ContainsFunc(slices.Concat(base.Records(), other.Records()), func(rec *results.Record) bool {
+		return assess.RateIsChosen(rec) != assess.RateIsChosen(a)
+	}):
+		return "some runs have a peak, and others only what their --rate achieved"
+	case m.Unit == Micros && a.Totals.AtSaturation && (base.lackedConnections() || other.lackedConnections()):
+		return "in a closed loop, latency mirrors the throughput, which the connections limited"
 	}
 	return ""
+}
+
+func (s *Summary) lackedConnections() bool {
+	return slices.ContainsFunc(s.assessed.Figure("throughput", 1).Caveats, func(c assess.Caveat) bool { return c.Cause == assess.ByConnections })
 }
 
 func prioritiesDiffer(a, b *results.Record) bool {

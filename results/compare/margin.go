@@ -11,8 +11,7 @@ import (
 type margin struct {
 	low, high float64
 	why       string
-	// twoBounds is true if neither side has a measurement, so that the ratio itself means nothing.
-	twoBounds bool
+	noRatio   bool // the ratio of the two values means nothing
 }
 
 func marginOf(base, other *Summary, m *Metric) margin {
@@ -23,12 +22,12 @@ func marginOf(base, other *Summary, m *Metric) margin {
 		}
 		return "for " + s.Name + ", " + cmp.Or(f.Why, f.Caveats[0].Text)
 	}
-	isBound := func(f assess.Figure) bool { return f.Mark() != "" || f.Kind == assess.Chosen }
+	twoBounds := from.Mark() != "" && to.Mark() != "" && to.Low <= from.High && from.Low <= to.High
 	widened := margin{
-		low:       (to.Low / to.Value) / (from.High / from.Value),
-		high:      (to.High / to.Value) / (from.Low / from.Value),
-		why:       why(base, from),
-		twoBounds: isBound(from) && isBound(to) && to.Low <= from.High && from.Low <= to.High,
+		low:     (to.Low / to.Value) / (from.High / from.Value),
+		high:    (to.High / to.Value) / (from.Low / from.Value),
+		why:     why(base, from),
+		noRatio: twoBounds || from.Kind == assess.Chosen || to.Kind == assess.Chosen,
 	}
 	if to.Why != "" || widened.why == "" {
 		widened.why = why(other, to)

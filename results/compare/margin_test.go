@@ -29,6 +29,8 @@ func TestRangesLimitConclusionsAndGates(t *testing.T) {
 		"a bound in one run":    {changed(exact("A", 1), 1, fewConnections), exact("B", 0.8), "throughput > -10%", Better, Held},
 		"a chosen rate":         {exact("A", 1, openLoop, chosen), exact("B", 1, openLoop, chosen), "throughput > -10%", NotMeasured, CannotTell},
 		"and the peaks":         {exact("A", 1, openLoop, peak(9e4)), exact("B", 1, openLoop, peak(9e3)), "throughput > -10%", Worse, Broken},
+		"a rate and a peak":     {exact("A", 1, openLoop), exact("B", 1, openLoop, peak(9e3)), "throughput > -10%", NoClaim, CannotTell},
+		"the mirror of a bound": {exact("A", 1, closedLoop, fewConnections), exact("B", 0.8, closedLoop), "p50 < +10%", NoClaim, CannotTell},
 		"intervals of probes":   {exact("A", 1, pause(202, 200)), exact("B", 1, pause(105, 100)), "pause < +10%", NotMeasured, CannotTell},
 		"a true pause":          {exact("A", 1, pause(202, 200)), exact("B", 1, pause(900, 200)), "pause < +10%", Worse, Broken},
 	} {

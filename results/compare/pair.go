@@ -50,7 +50,7 @@ func newChange(base, other *Summary, m *Metric, seed uint64) Change {
 		change.Outcome, change.Note = NotMeasured, why
 		return change
 	}
-	if change.margin = marginOf(base, other, m); change.margin.twoBounds {
+	if change.margin = marginOf(base, other, m); change.margin.noRatio {
 		change.Outcome, change.Note = NotMeasured, change.margin.why
 		return change
 	}

@@ -119,6 +119,8 @@ func (s *Summary) typicalReading(g Gate) gate.Reading {
 func (change *Change) reading(g Gate) gate.Reading {
 	r := gate.Reading{Value: new(change.Ratio - 1)}
 	switch {
+	case change.margin.noRatio:
+		return gate.Missing("the two values cannot be compared: " + change.Note)
 	case change.Outcome == NotMeasured:
 		return gate.Missing(whyNotMeasured + ": " + change.Note)
 	case change.Interval == nil:

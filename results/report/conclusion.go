@@ -99,9 +99,10 @@ func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
 	}
 	all := differences(c, p)
 	primaryText := undecidedText(primary)
+	open := primary.Outcome == compare.NoClaim || primary.Outcome == compare.NotMeasured
 	switch {
 	case len(all) > 0:
-	case primary.Outcome == compare.NoClaim:
+	case open:
 		return human.Line{Text: fmt.Sprintf("No conclusion about %s against %s in %s.", p.Other, p.Base, primaryText)}
 	default:
 		return human.Line{Text: fmt.Sprintf("No difference shown between %s and %s. %s.", p.Other, p.Base, upperFirst(primaryText))}
@@ -123,7 +124,7 @@ func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
 	line.Text += "."
 	if !slices.Contains(all, primary) {
 		lead := "No difference shown"
-		if primary.Outcome == compare.NoClaim {
+		if open {
 			lead = "No conclusion"
 		}
 		sentences := []string{line.Text, fmt.Sprintf("%s in %s.", lead, primaryText)}
@@ -141,7 +142,7 @@ func undecidedText(change *compare.Change) string {
 	text := title + ": " + changeText(change.Ratio)
 	switch change.Outcome {
 	case compare.NotMeasured:
-		return fmt.Sprintf("%s was not measured: %s", title, change.Note)
+		return title + ": " + change.Note
 	case compare.NoClaim:
 		return text + ", but " + change.Note
 	case compare.Negligible:

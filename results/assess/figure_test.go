@@ -1,0 +1,34 @@
+package assess
+
+import (
+	"math"
+	"testing"
+
+	"slotbench/results"
+)
+
+func TestRangesOnANoisyMachine(t *testing.T) {
+	probed := func(busy, high float64) func(*results.Record) {
+		return func(r *results.Record) {
+			r.Probe = &results.Phase{OpsPerSec: 600, BusyShare: busy, HighPerSec: high, LimitedBy: results.LimitedByServer}
+		}
+	}
+	for name, c := range map[string]struct {
+		change    func(*results.Record)
+		metric    string
+		low, high float64
+	}{
+		"a peak that needs little CPU": {probed(0.05, 870), "throughput", 600, 600},
+		"one that needs much":          {probed(0.4, 870), "throughput", 600, 2400},
+		"one that swung":               {probed(0.05, 1200), "throughput", 300, 1200},
+		"a distant server":             {func(*results.Record) {}, "p50", 20e3, 22e3},
+	} {
+		rec := goodRecord()
+		rec.Totals.Response = results.Latency{Count: 1000, Min: 20e3, P50: 22e3, P99: 30e3}
+		rec.Environment = results.Environment{OthersShare: 0.9, Waits: &results.CPUWaits{OthersShare: 0.5}}
+		c.change(rec)
+		if f := Run(rec).Figure(c.metric); math.Abs(f.Low-c.low) > 1 || math.Abs(f.High-c.high) > 1 {
+			t.Errorf("%s: %g to %g, want %g to %g", name, f.Low, f.High, c.low, c.high)
+		}
+	}
+}
