@@ -95,7 +95,7 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	cli.SetChoices(f, "type", "string", "hash", "list", "set", "zset", "stream")
 	f.StringVar(&o.slots, "slot", "", "copy only keys in these `slots`, such as 0-99,200")
 	f.StringVar(&o.maxRate, "max-rate", "", "maximum `bytes` to read and write per second, such as 50mb")
-	f.StringVar(&o.maxLatency, "max-latency", "150%", "while others use the source, slow down if its p99 latency exceeds this `time`, such as 5ms, or this share of its latency before the copy; off: never")
+	f.StringVar(&o.maxLatency, "max-latency", "auto", "while others use the source, slow down if its p99 latency exceeds this `time`, such as 5ms, or this share of its latency before the copy; auto: only leave most of a busy source's time to its clients; off: never")
 	f.StringVar(&o.onConflict, "on-conflict", string(keycopy.Fail), "what to do if the target has a `key` already: fail, skip or replace")
 	cli.SetChoices(f, "on-conflict", keycopy.Fail, keycopy.Skip, keycopy.Replace)
 	f.BoolVar(&o.job.Options.DryRun, "dry-run", false, "read everything, and say what would be copied, but write nothing")
@@ -246,7 +246,8 @@ func (o *copyOptions) readFilters() error {
 
 // readLatency parses --max-latency.
 func (o *copyOptions) readLatency() error {
-	if o.maxLatency == "off" {
+	o.job.Options.Paced = o.maxLatency == "auto"
+	if o.job.Options.Paced || o.maxLatency == "off" {
 		return nil
 	}
 	if share, isShare := strings.CutSuffix(o.maxLatency, "%"); isShare {
@@ -258,7 +259,7 @@ func (o *copyOptions) readLatency() error {
 		o.job.Options.MaxLatency = limit
 		return nil
 	}
-	return app.Usagef("--max-latency %q: want a time such as 5ms, a share from 100%% such as 150%%, or off", o.maxLatency)
+	return app.Usagef("--max-latency %q: want a time such as 5ms, a share from 100%% such as 150%%, auto or off", o.maxLatency)
 }
 
 // maxLatencyPercent is the largest percentage that --max-latency accepts.

@@ -20,7 +20,9 @@ import (
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/size"
+	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/walk"
 	"slotbench/targets"
 	"slotbench/targets/dflycluster"
 	"slotbench/targets/launch"
@@ -212,8 +214,8 @@ func (c *cluster) CountKeys(ctx context.Context, node int, slots []slot.Slot) ([
 	return lists.Map(stats, func(s targets.SlotStats) int64 { return s.Keys }), nil
 }
 
-// scanCount is the number of keys that one SCAN looks at.
-const scanCount = 10_000
+// errFoundAll ends a scan.
+var errFoundAll = errors.New("all keys were found")
 
 // KeysInSlot returns the names of up to limit keys that a node holds in a slot.
 // KeysInSlots is faster for several slots.
@@ -242,27 +244,25 @@ func (c *cluster) KeysInSlots(ctx context.Context, node int, slots []slot.Slot, 
 	}
 	found := map[string]bool{}
 	keys := make([][]string, len(slots))
-	for cursor := "0"; len(found) < wanted; {
-		answer, err := c.Nodes.Do(ctx, node, "SCAN", cursor, "COUNT", scanCount)
-		if err != nil {
-			return nil, err
-		}
-		pair, _ := answer.([]any)
-		if len(pair) != 2 {
-			return nil, fmt.Errorf("node %s: SCAN: the reply is not a cursor and a list of keys", c.Nodes.List()[node].Addr())
-		}
-		page, _ := pair[1].([]any)
-		for _, key := range page {
-			name, _ := key.(string)
+	if wanted == 0 {
+		return keys, nil
+	}
+	send := func(ctx context.Context, args ...any) (any, error) { return c.Nodes.Do(ctx, node, args...) }
+	err = walk.New(redisclient.Over(send), walk.Options{}).Scan(ctx, walk.Query{}, func(page []string) error {
+		for _, name := range page {
 			i, asked := index[slot.Of([]byte(name))]
 			if asked && !found[name] && len(keys[i]) < limit {
 				found[name] = true
 				keys[i] = append(keys[i], name)
 			}
 		}
-		if cursor = fmt.Sprint(pair[0]); cursor == "0" {
-			break
+		if len(found) >= wanted {
+			return errFoundAll
 		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, errFoundAll) {
+		return nil, err
 	}
 	return keys, nil
 }

@@ -312,9 +312,9 @@ func (n named) read(ctx context.Context, c *copying) error {
 		if len(names) == 0 {
 			continue
 		}
-		pieces := make(chan [][]byte, (len(names)+scanCount-1)/scanCount)
-		for piece := range slices.Chunk(names, scanCount) {
-			pieces <- piece
+		pieces := make(chan page, (len(names)+pageKeys-1)/pageKeys)
+		for piece := range slices.Chunk(names, pageKeys) {
+			pieces <- page{names: piece}
 		}
 		close(pieces)
 		for range min(linksPerNode, cap(pieces)) {

@@ -68,7 +68,7 @@ Before the first write:
 
 Reading and writing:
 
-	pass.go      one reading of the source; throttle.go and probe.go: its speed
+	pass.go      one reading of the source; lister.go, throttle.go and probe.go: its speed
 	source.go    keys of running servers; fetch.go, gather.go, expiry.go: their values
 	file.go      keys of RDB files; filelog.go and feed.go: of append-only files
 	sink.go      picks keys and routes them; link.go: connections to the nodes

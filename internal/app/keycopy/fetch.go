@@ -44,12 +44,13 @@ type fetcher struct {
 	mean        int      // mean size of the last values
 	ahead       int64    // how far the server's clock is ahead of the reference clock; see clocks
 	unowned     *SlotSet // slots whose keys the server does not serve; nil if there are none
+	page        page
 	wanted      [][]byte
 	sizes       []int // sizes of the wanted values in the server's memory; 0: unknown
 }
 
 // fetch reads the values of all keys whose names arrive on a channel.
-func (c *copying) fetch(ctx context.Context, from *route, addr string, named <-chan [][]byte) (err error) {
+func (c *copying) fetch(ctx context.Context, from *route, addr string, pages <-chan page) (err error) {
 	l, err := from.link(ctx, addr)
 	if err != nil {
 		return err
@@ -61,9 +62,12 @@ func (c *copying) fetch(ctx context.Context, from *route, addr string, named <-c
 	if !from.unowned.isEmpty() && !from.replicas[addr] {
 		f.unowned = &from.unowned
 	}
-	for names := range named {
-		if err = f.read(names); err != nil {
+	for f.page = range pages {
+		if err = f.read(f.page.names); err != nil {
 			return err
+		}
+		if f.page.fetched != nil {
+			f.page.fetched <- struct{}{}
 		}
 	}
 	return f.sink.end()
@@ -154,13 +158,19 @@ func (f *fetcher) isRunning(prefix string) (bool, error) {
 // window returns how many of the next values to read at once, given their
 // sizes.
 func (f *fetcher) window(sizes []int) (n int) {
-	if !f.c.throttle.needed() {
-		return min(len(sizes), max(1, windowBytes/max(1, f.mean)))
+	stretch := max(1, f.page.stretch)
+	limit := throttledBytes
+	switch {
+	case f.c.throttle.needed():
+	case f.page.busy:
+		limit = min(stretch*throttledBytes, windowBytes)
+	default:
+		return min(len(sizes), max(1, stretch*windowBytes/max(1, f.mean)))
 	}
 	for total := 0; n < len(sizes); n++ {
 		size := cmp.Or(sizes[n], f.mean)
 		total += size
-		if total > throttledBytes && n > 0 {
+		if total > limit && n > 0 {
 			break
 		}
 	}
@@ -184,7 +194,7 @@ func (f *fetcher) readLarge() error {
 		return nil
 	}
 	from := min(gatherFrom, linksPerNode*f.l.replyBytes())
-	if f.c.throttle.needed() {
+	if f.c.throttle.needed() || f.page.busy {
 		from = min(from, throttledGatherFrom)
 	}
 	tight := f.l.room().ForOneReply() < room.WatchableBytes

@@ -72,12 +72,14 @@ type Options struct {
 	// Probe measures the latency of source and target before, during and
 	// after the copy. The copy then takes one second longer.
 	Probe bool
+	// Paced leaves most of a busy source's time to its other clients, as package walk does.
+	Paced bool
 	// MaxLatency is the highest permitted p99 latency of small requests to
 	// a running source. LatencyFactor sets this limit as a multiple of the
 	// p99 before the copy.
 	//
 	// The copy slows down if the limit is exceeded and other clients use
-	// the source. If both are 0, it never slows down. Both need Probe.
+	// the source. If both are 0, there is no limit. Both need Probe.
 	MaxLatency    time.Duration
 	LatencyFactor float64
 	// Tell, if not nil, is called with messages that the user should read

@@ -36,9 +36,8 @@ type link struct {
 	// sizeless is true if the server does not report the sizes of its
 	// values.
 	sizeless    bool
-	hasFieldTTL bool      // the server has answered FIELDTTL
-	noFieldTTL  bool      // the server does not have that command
-	throttle    *throttle // limits the speed of reading if it delays other clients; nil: no limit
+	hasFieldTTL bool // the server has answered FIELDTTL
+	noFieldTTL  bool // the server does not have that command
 }
 
 // dial connects to a server and logs in. announced is the server's address as

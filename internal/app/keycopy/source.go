@@ -1,26 +1,16 @@
 package keycopy
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strconv"
 
 	"golang.org/x/sync/errgroup"
 
-	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/redis/walk"
 	"slotbench/targets/nodes"
 )
-
-// scanCount is the number of keys that a server examines for one SCAN, which
-// takes about a millisecond. If other clients use the server, throttledKeys is
-// used instead.
-const scanCount = 1000
 
 // running is a running server or cluster that is used as a source.
 type running struct{ nodes *nodes.Nodes }
@@ -71,7 +61,7 @@ func (r running) read(ctx context.Context, c *copying) error {
 	from.unowned = setOf(before.owners.Owned(slot.NoOwner)...)
 	readers, reading := errgroup.WithContext(ctx)
 	for _, node := range before.owners.Serving() {
-		readers.Go(func() error { return r.readNode(reading, c, from, node.Addr(), (*link).scan) })
+		readers.Go(func() error { return r.readNode(reading, c, from, node.Addr(), (*lister).scan) })
 	}
 	if err := readers.Wait(); err != nil {
 		return err
@@ -100,85 +90,6 @@ func (r running) expect(ctx context.Context, from *route, count *Progress) error
 		return none, nil
 	})
 	return err
-}
-
-// A lister lists key names on one node. It calls each with groups of names
-// until the callback returns an error or no names remain. The callback may keep
-// the names.
-type lister func(l *link, each func(names [][]byte) error) error
-
-// readNode reads the values of keys on one node. The function list provides the
-// names of these keys.
-func (r running) readNode(ctx context.Context, c *copying, from *route, addr string, list lister) error {
-	readers, ctx := errgroup.WithContext(ctx)
-	named := make(chan [][]byte)
-	for range linksPerNode {
-		readers.Go(func() error { return c.fetch(ctx, from, addr, named) })
-	}
-	readers.Go(func() error {
-		defer close(named)
-		l, err := dial(ctx, from.access, addr)
-		if err != nil {
-			return err
-		}
-		defer l.Close()
-		l.throttle = c.throttle
-		l.rooms = from.rooms
-		return list(l, func(names [][]byte) error {
-			select {
-			case named <- names:
-				return nil
-			case <-ctx.Done():
-				return context.Cause(ctx)
-			}
-		})
-	})
-	return readers.Wait()
-}
-
-// scan lists the names of all keys on a server with SCAN.
-func (l *link) scan(each func([][]byte) error) error {
-	fitting := walk.PageKeys[[]byte](l.replyBytes(), nil)
-	for cursor := "0"; ; {
-		count := scanCount
-		if l.throttle.needed() {
-			count = throttledKeys
-		}
-		reply, err := l.ask("SCAN", cursor, "COUNT", strconv.Itoa(min(count, fitting)))
-		if err != nil {
-			return err
-		}
-		names, err := namesOf(reply)
-		if err != nil {
-			return l.withAddr(fmt.Errorf("SCAN: %w", err))
-		}
-		cursor = string(names[0])
-		if len(names) > 1 {
-			fitting = walk.PageKeys(l.replyBytes(), names[1:])
-			if err := each(names[1:]); err != nil {
-				return err
-			}
-		}
-		if cursor == "0" {
-			return nil
-		}
-	}
-}
-
-// namesOf returns copies of the bulk strings in a reply. For SCAN, the first is
-// the cursor.
-func namesOf(reply resp.Reply) ([][]byte, error) {
-	var names [][]byte
-	parts := resp.ElementsOf(bytes.Clone(reply.Raw))
-	for part, ok := parts.Next(); ok; part, ok = parts.Next() {
-		if part.Kind == resp.Bulk {
-			names = append(names, part.Text)
-		}
-	}
-	if len(names) == 0 && reply.Len > 0 {
-		return nil, errors.New("the reply contains no bulk strings")
-	}
-	return names, nil
 }
 
 // slotState holds the owner of each slot, and the slots that are marked as
@@ -290,7 +201,7 @@ func (r running) readMoved(ctx context.Context, c *copying, from *route, before 
 				if node.Away || len(here) == 0 {
 					continue
 				}
-				err := r.readNode(ctx, c, from, node.Addr(), func(l *link, each func([][]byte) error) error { return l.listSlots(here, each) })
+				err := r.readNode(ctx, c, from, node.Addr(), func(l *lister, each func([][]byte) error) error { return l.listSlots(here, each) })
 				if err != nil {
 					return err
 				}
@@ -299,53 +210,6 @@ func (r running) readMoved(ctx context.Context, c *copying, from *route, before 
 		before = after
 	}
 	return errors.New("the source's slots keep moving: copy again when they have stopped")
-}
-
-// scanSlots does the same as listSlots, for servers that can only list all of
-// their keys.
-func (l *link) scanSlots(slots []slot.Slot, each func([][]byte) error) error {
-	wanted := [slot.DefaultCount]bool{}
-	for _, s := range slots {
-		wanted[s] = true
-	}
-	return l.scan(func(names [][]byte) error {
-		names = slices.DeleteFunc(names, func(name []byte) bool { return !wanted[slot.Of(name)] })
-		if len(names) == 0 {
-			return nil
-		}
-		return each(names)
-	})
-}
-
-// listSlots lists the names of the keys in the given slots on a node.
-func (l *link) listSlots(slots []slot.Slot, each func([][]byte) error) error {
-	for _, s := range slots {
-		number := strconv.Itoa(int(s))
-		count, err := l.ask("CLUSTER", "COUNTKEYSINSLOT", number)
-		if err != nil && containsAny(err.Error(), "wrong number of arguments", "unknown", "Unknown", "NOPERM") {
-			return l.scanSlots(slots, each) // Dragonfly cannot list the keys of a slot
-		}
-		if err != nil {
-			return err
-		}
-		if string(count.Text) == "0" {
-			continue
-		}
-		reply, err := l.ask("CLUSTER", "GETKEYSINSLOT", number, string(count.Text))
-		if err != nil {
-			return err
-		}
-		names, err := namesOf(reply)
-		if err != nil {
-			return l.withAddr(fmt.Errorf("GETKEYSINSLOT: %w", err))
-		}
-		for some := range slices.Chunk(names, scanCount) {
-			if err := each(some); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 // Unread describes slots of the source that no primary served.
@@ -405,7 +269,7 @@ func (r running) readReplicas(ctx context.Context, c *copying, from *route) erro
 			continue
 		}
 		from.replicas[u.Replica] = true
-		if err := r.readNode(ctx, c, from, u.Replica, (*link).scan); err != nil {
+		if err := r.readNode(ctx, c, from, u.Replica, (*lister).scan); err != nil {
 			return fmt.Errorf("replica of %s, which is down: %w", u.Node, err)
 		}
 	}

@@ -24,13 +24,16 @@ func InFlight(roundTrip time.Duration) int {
 	return int(min(maxInFlight, keysPerMilli*roundTrip/time.Millisecond))
 }
 
+// Distance returns by which factor the pages of a busy server are larger to hide the network.
+func (w *Walker) Distance() int { return max(1, InFlight(w.roundTrip)/busyPageKeys) }
+
 // Stretch returns by which factor a pipeline of slow commands may grow to hide the network:
 // up to 20, and 1 on a busy server, whose clients would wait for all of it.
 func (w *Walker) Stretch() int {
 	if w.busy || w.o.Gentle {
 		return 1
 	}
-	return max(1, InFlight(w.roundTrip)/busyPageKeys)
+	return w.Distance()
 }
 
 // pageKeys returns the COUNT of the next SCAN.
@@ -46,6 +49,8 @@ func (w *Walker) pageKeys() int {
 type Query struct {
 	Match, Type string
 	Limit       int64 // about how many keys the server may examine; 0: all
+	// MostKeys, if not nil, limits the next page, given the last one that had keys.
+	MostKeys func(last []string) int
 }
 
 // ErrLimit is the error of a scan that has reached its Limit before its end.
@@ -61,15 +66,20 @@ func (w *Walker) Scan(ctx context.Context, q Query, each func(keys []string) err
 	w.o.Progress.total.Add(left)
 	defer func() { w.o.Progress.total.Add(-left) }()
 	cursor := "0"
-	fitting := PageKeys[string](w.replyBytes, nil)
+	var last []string
+	fitting := PageKeys(w.replyBytes, nil)
 	for examined := int64(0); q.Limit == 0 || examined < q.Limit; {
 		count := min(w.pageKeys(), fitting)
+		if q.MostKeys != nil {
+			count = min(count, q.MostKeys(last))
+		}
 		next, keys, err := w.Do(ctx, q.command(cursor, count)...).Page()
 		if err != nil {
 			return fmt.Errorf("SCAN: %w", err)
 		}
 		fitting = max(fitting, 2*count) // pages without a match take no room
 		if len(keys) > 0 {
+			last = keys
 			fitting = PageKeys(w.replyBytes, keys)
 			if err := each(keys); err != nil {
 				return err

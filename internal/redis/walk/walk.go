@@ -42,6 +42,11 @@ type Options struct {
 	// Stays lets pipelines go on reading from a primary that has become a replica, since
 	// the cursor of a SCAN holds on no other server.
 	Stays bool
+	// Unpaced takes every server for idle.
+	Unpaced bool
+	// Quiet, if not nil, returns when the caller's other connections to the server are silent.
+	// Their commands would pass for those of other clients.
+	Quiet func()
 }
 
 // Walker is a client that rests between its pipelines. Only one goroutine may use it
@@ -117,8 +122,21 @@ func (w *Walker) send(ctx context.Context, batch redisclient.Batch) error {
 	return w.Client.Send(ctx, again)
 }
 
-// paced calls send when the server has had its rest, and sets the next one.
+// paced is Beside for one round trip.
 func (w *Walker) paced(ctx context.Context, send func() error) error {
+	return w.Beside(ctx, func() error {
+		began := time.Now()
+		err := send()
+		if err == nil {
+			w.roundTrip = min(w.roundTrip, time.Since(began))
+		}
+		return err
+	})
+}
+
+// Beside calls send when the server has had its rest, and sets the next one. It paces what the
+// caller sends on other connections.
+func (w *Walker) Beside(ctx context.Context, send func() error) error {
 	if err := w.check(ctx); err != nil {
 		return err
 	}
@@ -132,8 +150,7 @@ func (w *Walker) paced(ctx context.Context, send func() error) error {
 		return err
 	}
 	took := time.Since(began)
-	w.roundTrip = min(w.roundTrip, took)
-	waited := took - w.roundTrip
+	waited := max(0, took-w.roundTrip)
 	w.waited += waited
 	if w.busy || w.o.Gentle {
 		cost := time.Duration(w.cpuShare * float64(waited))
@@ -148,6 +165,9 @@ func (w *Walker) paced(ctx context.Context, send func() error) error {
 func (w *Walker) check(ctx context.Context) error {
 	if time.Since(w.checked) < checkEvery+checkEveryTrips*w.roundTrip || w.Options().KeysOnly {
 		return ctx.Err()
+	}
+	if w.o.Quiet != nil {
+		w.o.Quiet()
 	}
 	before, err := w.readInfo(ctx)
 	if err != nil {
@@ -167,7 +187,7 @@ func (w *Walker) check(ctx context.Context) error {
 	const commands = "total_commands_processed"
 	others := w.info.Int(commands) - before.Int(commands) - 1 // one was INFO
 	w.checked = time.Now()
-	w.busy = float64(others) > busyOpsPerSec*w.checked.Sub(began).Seconds()
+	w.busy = !w.o.Unpaced && float64(others) > busyOpsPerSec*w.checked.Sub(began).Seconds()
 	w.replyBytes = ReplyBytes(room.Of(w.info.Stats(0)))
 	w.waited = 0
 	return nil

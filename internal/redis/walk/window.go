@@ -86,9 +86,9 @@ func sizeOf(value any) int {
 
 // PageKeys returns how many names fit into limit, if they are like those of the last page.
 // Before the first page, names count as 1 KiB.
-func PageKeys[Name string | []byte](limit int, last []Name) int {
+func PageKeys(limit int, last []string) int {
 	if len(last) == 0 {
 		return max(1, limit>>10)
 	}
-	return max(1, limit/(frameBytes+lists.SumOf(last, func(name Name) int { return len(name) })/len(last)))
+	return max(1, limit/(frameBytes+lists.SumOf(last, func(name string) int { return len(name) })/len(last)))
 }
