@@ -236,9 +236,8 @@ type Migration struct {
 	// them. For an unsupported strategy, Migrate returns ErrUnsupported
 	// before it moves anything.
 	Strategy Strategy
-	// Batch is the number of keys in one MIGRATE. 0 means DefaultBatch or, if
-	// the source keeps serving other clients during a MIGRATE, as many keys as
-	// move in about 20 ms.
+	// Batch is the number of keys in one MIGRATE. 0 means as many as MaxBlock
+	// allows, up to DefaultBatch.
 	Batch   int
 	Timeout time.Duration // for one MIGRATE; 0 means DefaultMigrateTimeout
 	// If KeepPrimary is true, a node that gives away its last slot stays a
@@ -249,16 +248,18 @@ type Migration struct {
 	// MEMORY USAGE reports it. It bounds how long the source blocks its
 	// clients. A larger key is moved alone. 0 means no limit.
 	BatchBytes int64
-	// MaxBlock, if positive, is how long the keys of one MIGRATE should block
-	// its source. Batches are then sized by the time that they take, and small
-	// slots are opened and handed over in groups.
+	// MaxBlock is how long the keys of one MIGRATE should take. 0 means 2 ms,
+	// or no limit if Batch is set.
 	MaxBlock time.Duration
 	// Share, if positive, is the fraction of each node's time that slots may
-	// take while they move key by key.
+	// take while they move key by key. A source rests only with no slot open.
 	Share float64
 	// Parallel lets the sources send at the same time if all moves have one
-	// destination. Pace, Begin and End are then called concurrently.
+	// destination. Admit, Pace, Begin and End are then called concurrently.
 	Parallel bool
+	// Admit, if not nil, is called before a source opens slots, while it has none
+	// open. It may wait. If it returns an error, the migration ends.
+	Admit func(ctx context.Context) error
 	// Pace, if not nil, is called before each MIGRATE with the size of its
 	// keys. It may wait, to slow the migration down. If it returns an
 	// error, the migration ends. Migrate then finishes or undoes the
@@ -292,6 +293,10 @@ type Moved struct {
 	Took    time.Duration // how long it took until every node knew the new owner
 	Batch   int           // number of keys in the largest MIGRATE; 0 if the servers decide
 	Phases  Phases
+
+	// The rest is set only key by key, and is the same for slots that were open together.
+	Checking time.Duration // the part of Took in which keys were counted and nodes checked
+	Blocked  time.Duration // the longest MIGRATE; 0 if the source serves its clients meanwhile
 }
 
 // Signal is a signal that Cluster.Signal sends to a node's process.

@@ -17,6 +17,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/dragonfly"
@@ -56,6 +57,8 @@ type Balancer struct {
 	meter     nodes.Meter
 	keeping   sync.Mutex // held while a line of a step is stored
 	step      int
+	chosen    bool // the user has chosen the strategy
+	notices   notice.List
 	allClosed bool // every slot whose move this balancer began is on one node again
 }
 
@@ -76,7 +79,7 @@ func BeginBalance(ctx context.Context, n *nodes.Nodes, o BalanceOptions) (*Balan
 	if err != nil {
 		return nil, nil, err
 	}
-	b := &Balancer{nodes: n, pushed: pushed, options: o, lock: lock, allClosed: true}
+	b := &Balancer{nodes: n, pushed: pushed, options: o, lock: lock, allClosed: true, chosen: o.Strategy != ""}
 	held, stop := lock.Under(ctx)
 	b.stop = stop
 	if err := b.begin(held, own, dead); err != nil {
@@ -87,19 +90,6 @@ func BeginBalance(ctx context.Context, n *nodes.Nodes, o BalanceOptions) (*Balan
 
 // stamp formats a timestamp for the log.
 func stamp(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
-
-// bestStrategy returns the atomic strategy if all servers support it, and
-// otherwise key by key.
-func bestStrategy(ctx context.Context, n *nodes.Nodes) (targets.Strategy, error) {
-	d, err := n.Describe(ctx)
-	if err != nil {
-		return "", err
-	}
-	if slices.Contains(d.Can.Strategies, targets.Atomic) {
-		return targets.Atomic, nil
-	}
-	return targets.KeyByKey, nil
-}
 
 // Strategy reports how slots move.
 func (b *Balancer) Strategy() targets.Strategy { return b.options.Strategy }
@@ -193,14 +183,23 @@ type Step struct {
 	Joining  []string // for the log, as in MoveLine
 }
 
-// maxBlock is how long the keys of one MIGRATE should block their source: about what a
-// request takes within a data centre, so that clients hardly notice.
-const maxBlock = 500 * time.Microsecond
+// pacedBlock is how long the keys of one MIGRATE should block their source if the moves are
+// paced: about what a request takes within a data centre, so that clients hardly notice.
+const pacedBlock = 500 * time.Microsecond
 
-// Move moves the slots of a step, and returns the moves that were completed.
+// Move moves the slots of a step, and returns the moves that were completed. Even without an
+// error, it may leave some for a later step (strategy.go).
 // When ctx ends, Move first completes or undoes the unfinished moves of slots.
 // If that fails, the error wraps ErrSlotsOpen.
-func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, err error) {
+func (b *Balancer) Move(ctx context.Context, s *Step) ([]targets.Moved, error) {
+	if b.options.Strategy == targets.Atomic {
+		return b.moveAtomically(ctx, *s)
+	}
+	return b.moveBy(ctx, s, b.options.Strategy)
+}
+
+// moveBy logs a step, and moves all of its slots with one strategy.
+func (b *Balancer) moveBy(ctx context.Context, s *Step, strategy targets.Strategy) (moved []targets.Moved, err error) {
 	if b.throttle == nil {
 		if b.throttle, err = startClusterThrottle(ctx, b.nodes, b.options.Limits, b.keep, b.options.Say); err != nil {
 			return nil, err
@@ -209,11 +208,9 @@ func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, er
 	ctx = nodes.WithMeter(ctx, &b.meter)
 	slices.SortFunc(s.Moves, func(a, b targets.Move) int { return cmp.Compare(a.Slot, b.Slot) }) // halfMoved relies on this order
 	b.throttle.watchStep(s)
-	b.throttle.checkNodes(ctx) // a whole step can pass between two periodic checks
-	pace := b.throttle.pace
-	if b.options.Strategy != targets.KeyByKey { // the servers determine the speed of an atomic migration
-		pace = nil
-		if err := b.throttle.pace(ctx, lists.SumOf(s.Moves, func(m targets.Move) int64 { return s.Bytes(m.Slot) })); err != nil {
+	b.throttle.checkNodes(ctx)        // a whole step can pass between two periodic checks
+	if strategy != targets.KeyByKey { // the servers determine the speed of an atomic migration
+		if err := b.throttle.admit(ctx, lists.SumOf(s.Moves, func(m targets.Move) int64 { return s.Bytes(m.Slot) })); err != nil {
 			return nil, err
 		}
 	}
@@ -224,7 +221,7 @@ func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, er
 		return nil, err
 	}
 	sources := s.sources()
-	lines := lists.Map(sources, func(from int) *MoveLine { return b.moveLine(s, from) })
+	lines := lists.Map(sources, func(from int) *MoveLine { return b.moveLine(s, from, strategy) })
 	if err := b.lock.Note(ctx, func(h *Holder) { h.setSteps(lines) }); err != nil {
 		return nil, err
 	}
@@ -233,11 +230,16 @@ func (b *Balancer) Move(ctx context.Context, s *Step) (moved []targets.Moved, er
 			return nil, err
 		}
 	}
+	var maxBlock time.Duration
+	if b.options.Limits.Share > 0 {
+		maxBlock = pacedBlock
+	}
 	begun := time.Now()
 	logErrs := make([]error, len(lines))
 	moved, err = b.migrate(ctx, s.Moves, targets.Migration{
-		Strategy: b.options.Strategy, KeepPrimary: true, MayEvict: s.MayEvict, Sizes: s.Bytes,
-		Parallel: true, MaxBlock: maxBlock, Share: b.options.Limits.Share, Pace: pace,
+		Strategy: strategy, KeepPrimary: true, MayEvict: s.MayEvict, Sizes: s.Bytes,
+		Parallel: true, MaxBlock: maxBlock, Share: b.options.Limits.Share, Pace: b.throttle.pace,
+		Admit: func(ctx context.Context) error { return b.throttle.admit(ctx, 0) },
 		Begin: b.throttle.follow,
 		End: func(m targets.Moved) {
 			i := slices.Index(sources, m.From)
@@ -268,7 +270,7 @@ func (s *Step) sources() []int {
 }
 
 // moveLine returns the line that announces the moves of one source.
-func (b *Balancer) moveLine(s *Step, from int) *MoveLine {
+func (b *Balancer) moveLine(s *Step, from int, strategy targets.Strategy) *MoveLine {
 	var slots []slot.Slot
 	for _, m := range s.Moves {
 		if m.From == from {
@@ -278,7 +280,7 @@ func (b *Balancer) moveLine(s *Step, from int) *MoveLine {
 	list := b.nodes.List()
 	b.step++
 	return &MoveLine{Event: EventMove, Time: stamp(time.Now()), Step: b.step, Slots: slot.Ranges(slots), MayEvict: s.MayEvict, Joining: s.Joining,
-		From: list[from].ID, To: list[s.Moves[0].To].ID, How: string(b.options.Strategy), Bytes: lists.SumOf(slots, s.Bytes)}
+		From: list[from].ID, To: list[s.Moves[0].To].ID, How: string(strategy), Bytes: lists.SumOf(slots, s.Bytes)}
 }
 
 // keep stores a line of the log, for any goroutine.

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -64,7 +65,9 @@ type clusterThrottle struct {
 	stop   context.CancelFunc
 	group  sync.WaitGroup
 
-	pacing   sync.Mutex // held in pace, so that a pause of several sources is reported once
+	// admit and pace hold these, so that a pause of several sources is reported once.
+	admitting, pacing sync.Mutex
+
 	checking sync.Mutex // held in checkNodes, so that no older result replaces a newer one
 
 	unknownLag sync.Once // tells the user that a lag is unknown
@@ -75,6 +78,7 @@ type clusterThrottle struct {
 	moving    slot.Slot
 	sources   []int     // of the current step
 	mayEvict  bool      // as in the current step
+	full      string    // why the destination can take no more; "" if it can
 	latencies Latencies // since the last call of drain
 }
 
@@ -136,17 +140,17 @@ func (b *clusterThrottle) checkNodes(ctx context.Context) {
 	if to < 0 {
 		return
 	}
-	obstacle := b.obstacle(ctx, sources, to, mayEvict)
+	lag := b.whyLagging(ctx, append([]int{to}, sources...))
+	full := b.whyFull(ctx, to, mayEvict)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.throttle.Obstruct(obstacle)
+	b.full = full
+	b.throttle.Obstruct(cmp.Or(lag, full))
 }
 
-// obstacle returns the reason why no slot may move to a node now, or ""
-// if there is none. It ignores a node that does not answer, since the migration
-// itself will then fail.
-func (b *clusterThrottle) obstacle(ctx context.Context, sources []int, to int, mayEvict bool) string {
-	for _, i := range append([]int{to}, sources...) {
+// whyLagging names a replica of some nodes that is too far behind, or returns "".
+func (b *clusterThrottle) whyLagging(ctx context.Context, primaries []int) string {
+	for _, i := range primaries {
 		if b.limits.LagBytes == 0 {
 			break
 		}
@@ -159,6 +163,12 @@ func (b *clusterThrottle) obstacle(ctx context.Context, sources []int, to int, m
 			return fmt.Sprintf("a replica of %s is %s behind", addr, human.Bytes(behind))
 		}
 	}
+	return ""
+}
+
+// whyFull says why a node can take no keys now, or returns "". It ignores a node that does
+// not answer, since the migration itself will then fail.
+func (b *clusterThrottle) whyFull(ctx context.Context, to int, mayEvict bool) string {
 	if mayEvict {
 		return ""
 	}
@@ -194,15 +204,33 @@ func (b *clusterThrottle) follow(m targets.Move) {
 	b.from, b.to, b.moving = m.From, m.To, m.Slot
 }
 
-// pace waits until the given number of bytes may move. It returns an error if
-// that takes longer than obstacleTimeout.
+// admit waits until every limit lets slots with the given number of bytes begin to move.
+func (b *clusterThrottle) admit(ctx context.Context, bytes int64) error {
+	b.admitting.Lock()
+	defer b.admitting.Unlock()
+	return b.await(ctx, func() (time.Duration, string) { return b.throttle.Next(time.Now(), bytes) })
+}
+
+// pace waits until the given number of bytes of an open slot may move. Commands fail in such
+// a slot, so only the rate that follows from the user's limits, or a lack of room, holds it up.
 func (b *clusterThrottle) pace(ctx context.Context, bytes int64) error {
 	b.pacing.Lock()
 	defer b.pacing.Unlock()
+	return b.await(ctx, func() (time.Duration, string) {
+		if b.full != "" {
+			return obstacleWait, b.full
+		}
+		return b.throttle.nextAtRate(time.Now(), bytes), ""
+	})
+}
+
+// await waits until next, which it calls under b.mu, returns no wait. It returns an error if
+// that takes longer than obstacleTimeout.
+func (b *clusterThrottle) await(ctx context.Context, next func() (wait time.Duration, why string)) error {
 	waited, reason := time.Duration(0), ""
 	for {
 		b.mu.Lock()
-		wait, why := b.throttle.Next(time.Now(), bytes)
+		wait, why := next()
 		b.mu.Unlock()
 		if wait == 0 {
 			break

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -180,12 +181,10 @@ func (r *rollback) carryOut(ctx context.Context, p plan) (done int, errs []error
 	for _, id := range p.promote {
 		note(r.servers.Promote(ctx, id))
 	}
+	if err := r.close(ctx, p.closing); err != nil {
+		return done, append(errs, err)
+	}
 	for _, m := range p.closing {
-		if err := r.servers.CloseSlot(ctx, m.slot, m.from, m.to); hasOnlyOverwritten(err) {
-			r.overwritten = append(r.overwritten, err.Error())
-		} else if err != nil {
-			return done, append(errs, err)
-		}
 		r.closed[m.slot]++
 		if r.closed[m.slot] <= maxClosings {
 			done++
@@ -200,6 +199,34 @@ func (r *rollback) carryOut(ctx context.Context, p plan) (done int, errs []error
 		note(r.servers.Follow(ctx, f.id, f.of))
 	}
 	return done, errs
+}
+
+// groupCloser is a cluster that must close its slots together: after a failover of the source,
+// a destination accepts no key until it knows the owner of every slot that it imports.
+type groupCloser interface {
+	CloseSlots(ctx context.Context, open []nodes.Transit) error
+}
+
+// close ends interrupted moves.
+func (r *rollback) close(ctx context.Context, moves []move) error {
+	noted := func(err error) error {
+		if hasOnlyOverwritten(err) {
+			r.overwritten = append(r.overwritten, err.Error())
+			return nil
+		}
+		return err
+	}
+	if together, can := r.cluster.(groupCloser); can {
+		return noted(together.CloseSlots(ctx, lists.Map(moves, func(m move) nodes.Transit {
+			return nodes.Transit{Slots: []slot.Range{{First: m.slot, Last: m.slot}}, From: m.from, To: m.to}
+		})))
+	}
+	for _, m := range moves {
+		if err := noted(r.servers.CloseSlot(ctx, m.slot, m.from, m.to)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // move moves slots back to their old nodes. If a move fails, it continues with
@@ -237,7 +264,10 @@ func (r *rollback) move(ctx context.Context, moves []move) (done int, err error)
 		if len(moved) > 0 {
 			failures = 0
 		}
-		list = list[min(len(moved)+1, len(list)):]
+		list = slices.DeleteFunc(list, func(m targets.Move) bool {
+			return slices.ContainsFunc(moved, func(done targets.Moved) bool { return done.Move == m })
+		})
+		list = list[min(1, len(list)):]
 	}
 	return done, cmp.Or(errs...)
 }

@@ -168,9 +168,16 @@ func (b *Throttle) Next(now time.Time, bytes int64) (wait time.Duration, why str
 			b.resting = now
 		}
 		return b.paused.Sub(now), "latency"
-	case now.Before(b.pace.free):
-		return b.pace.free.Sub(now), ""
 	}
+	return b.nextAtRate(now, bytes), ""
+}
+
+// nextAtRate is Next without pauses and obstacles.
+func (b *Throttle) nextAtRate(now time.Time, bytes int64) time.Duration {
+	if now.Before(b.pace.free) {
+		return b.pace.free.Sub(now)
+	}
+	b.resting = time.Time{} // data moves, so probes are no baseline
 	b.pace.Reserve(now, bytes)
-	return 0, ""
+	return 0
 }

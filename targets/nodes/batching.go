@@ -5,19 +5,16 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/targets"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 )
 
-// The reference server serves other commands during a MIGRATE. Unless the caller sets a
-// limit, the number of keys is adjusted so that a MIGRATE takes about batchBudget there.
-// With batches of that size, the gap between commands is negligible.
-const (
-	batchBudget    = 20 * time.Millisecond
-	maxBudgetBatch = 1000 // largest number of keys that a server reads and copies at once
-)
+// defaultMaxBlock makes the round trips between MIGRATEs a small part of a move's time.
+const defaultMaxBlock = 2 * time.Millisecond
 
-// Redis and Valkey serve no other command during a MIGRATE. With Migration.MaxBlock, a
-// batch is limited by its work: its bytes, and keyWork for each key.
+// Redis and Valkey serve no other command during a MIGRATE, so a batch is limited by its
+// work: its bytes, and keyWork for each key. A server that does not block gets the same
+// batches, so that the times of products can be compared.
 const (
 	keyWork   = 512       // a key takes about as long as this many bytes of a value
 	leastWork = 16 << 10  // about 25 small keys, which take little longer than one
@@ -27,30 +24,17 @@ const (
 
 // batching holds the size of the next MIGRATE of one source.
 type batching struct {
-	keys   int
-	adapts bool // the number of keys may be adapted
-
 	maxBlock time.Duration // 0: the work is not limited
 	work     int64
 	fastest  time.Duration // of all MIGRATEs: what the network takes, and no smaller batch saves
 }
 
 // batchingOf returns the batching of a source.
-func (m *mover) batchingOf(ctx context.Context, source int) *batching {
+func (m *mover) batchingOf(source int) *batching {
 	if m.batches[source] == nil {
-		m.batches[source] = &batching{
-			keys:     m.how.Batch,
-			adapts:   m.freeBatches && m.nodes[source].servesDuringMigrate(ctx),
-			maxBlock: m.how.MaxBlock,
-			work:     leastWork,
-		}
+		m.batches[source] = &batching{maxBlock: m.how.MaxBlock, work: leastWork}
 	}
 	return m.batches[source]
-}
-
-// leavesBatchesFree reports whether nothing in how depends on the size of a MIGRATE.
-func leavesBatchesFree(how targets.Migration) bool {
-	return how.Batch <= 0 && how.BatchBytes <= 0 && how.Pace == nil && how.MaxBlock <= 0
 }
 
 // servesDuringMigrate reports whether a node serves other commands during a
@@ -58,17 +42,6 @@ func leavesBatchesFree(how targets.Migration) bool {
 func (n node) servesDuringMigrate(ctx context.Context) bool {
 	info, err := n.info(ctx)
 	return err == nil && info.Traits().ServesDuringMigrate
-}
-
-// learn adapts the number of keys to the duration of the last MIGRATE. It
-// limits the growth, because the first keys may not be typical.
-func (b *batching) learn(keys int, took time.Duration) {
-	const growth = 4
-	if !b.adapts || keys == 0 || took <= 0 {
-		return
-	}
-	fitting := int(int64(keys) * int64(batchBudget) / int64(took))
-	b.keys = max(1, min(fitting, growth*keys, maxBudgetBatch))
 }
 
 // learnWork adapts the limit of the work to the duration of the last MIGRATE. It changes by
@@ -101,64 +74,125 @@ func (b *batching) fitting(sizes []int64, maxBytes int64) int {
 
 func workOf(keys int, bytes int64) int64 { return int64(keys)*keyWork + bytes }
 
-// sizeListed sets the sizes of a slot's listed keys, as exactly as the limits need them.
-func (m *mover) sizeListed(ctx context.Context, from node, to *intake, p *movingSlot) (err error) {
-	b := m.batchingOf(ctx, p.From)
-	bytes := m.bytes[p.Slot]
+// sizeListed sets the sizes of the listed keys of slots, as exactly as the limits need them.
+func (m *mover) sizeListed(ctx context.Context, db int, moving ...*movingSlot) error {
+	defer m.checking(time.Now())
+	b := m.batchingOf(moving[0].From)
+	from, to := m.nodes[moving[0].From].in(db), m.intakes[moving[0].To]
 	exact := m.how.BatchBytes > 0 || to.limited()
-	switch {
-	case !exact && b.maxBlock <= 0:
-		p.sizes = make([]int64, len(p.listed))
-	case !exact && p.keys == 0 && len(p.listed) < b.keys && bytes > 0 && bytes <= b.work: // no key of this slot is large
-		p.sizes = slices.Repeat([]int64{bytes / int64(len(p.listed))}, len(p.listed))
-	default:
-		p.sizes, err = from.keySizes(ctx, p.listed)
+	var asked []*movingSlot
+	for _, p := range moving {
+		switch bytes := m.weights[p.Slot]; {
+		case len(p.listed) == 0 || (!exact && b.maxBlock <= 0):
+			p.sizes = make([]int64, len(p.listed))
+		case !exact && p.keys == 0 && len(p.listed) < m.how.Batch && bytes > 0 && bytes <= b.work: // no key of this slot is large
+			p.sizes = slices.Repeat([]int64{bytes / int64(len(p.listed))}, len(p.listed))
+		case db == 0 && !to.tight() && p.ahead.hasAll(p.listed):
+			p.sizes = lists.Map(p.listed, func(key string) int64 { return p.ahead.bytes[key] })
+		default:
+			asked = append(asked, p)
+		}
+	}
+	sizes, err := from.keySizes(ctx, lists.Map(asked, func(p *movingSlot) []string { return p.listed }))
+	for i := range sizes {
+		asked[i].sizes = sizes[i]
 	}
 	return err
 }
 
-// takeBatch makes as many of a slot's listed keys its batch as one MIGRATE may move, and
-// returns their size. It waits as long as the share of time and m.how.Pace require.
-func (m *mover) takeBatch(ctx context.Context, from node, to *intake, p *movingSlot) (bytes int64, err error) {
-	if err := m.rest(ctx); err != nil {
-		return 0, err
+// sizesAhead holds the sizes of a large slot's keys in database 0, from just before it was opened.
+// Measuring them afterwards would keep it open for a quarter longer.
+type sizesAhead struct {
+	bytes map[string]int64
+	at    time.Time
+}
+
+// aheadFor is how long sizesAhead hold, since clients may make keys grow.
+const aheadFor = 5 * time.Second
+
+func (s sizesAhead) hasAll(keys []string) bool {
+	return time.Since(s.at) < aheadFor && !slices.ContainsFunc(keys, func(key string) bool { return s.bytes[key] == 0 })
+}
+
+// sizeAhead measures the keys of a slot, if that is large and its batches will need their sizes.
+func (m *mover) sizeAhead(ctx context.Context, p *movingSlot) error {
+	if m.weights[p.Slot] < mostGroupWork || m.how.MaxBlock <= 0 || m.how.BatchBytes > 0 || m.intakes[p.To].tight() {
+		return nil
 	}
-	if len(p.sizes) == 0 || to.limited() { // the room depends on present sizes
-		if err := m.sizeListed(ctx, from, to, p); err != nil {
-			return 0, err
+	from := m.nodes[p.From]
+	answers, err := from.listKeys(ctx, []slot.Slot{p.Slot}, maxSizedAhead)
+	if err != nil {
+		return err
+	}
+	keys, _ := answers[0].StringSlice() // drain reports a refusal
+	p.ahead = sizesAhead{bytes: make(map[string]int64, len(keys)), at: time.Now()}
+	for part := range slices.Chunk(keys, keysAtOnce) {
+		sizes, err := from.keySizes(ctx, [][]string{part})
+		if err != nil || time.Since(p.ahead.at) > aheadFor/4 { // from afar, they would be too old
+			return err
+		}
+		for i, key := range part {
+			p.ahead.bytes[key] = sizes[0][i]
 		}
 	}
-	sizes := p.sizes[:m.batchingOf(ctx, p.From).fitting(p.sizes, m.how.BatchBytes)]
+	return nil
+}
+
+// maxSizedAhead keys take a node a few milliseconds to list.
+const maxSizedAhead = 25_000
+
+// checking notes that the time since began was spent on a check.
+func (m *mover) checking(began time.Time) { m.timing.Checking += time.Since(began) }
+
+// proposeBatch returns the sizes of as many of a slot's listed keys as one MIGRATE may move.
+// It waits as long as m.how.Pace requires.
+func (m *mover) proposeBatch(ctx context.Context, db int, to *intake, p *movingSlot) (sizes []int64, err error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	if len(p.sizes) == 0 || to.tight() { // the room depends on present sizes
+		if err := m.sizeListed(ctx, db, p); err != nil {
+			return nil, err
+		}
+	}
+	sizes = p.sizes[:m.batchingOf(p.From).fitting(p.sizes, m.how.BatchBytes)]
 	if m.how.Pace != nil {
 		sizes = sizes[:to.fitting(sizes)]
-		if err := m.how.Pace(ctx, sum(sizes)); err != nil {
-			return 0, err
+		err = m.how.Pace(ctx, sum(sizes))
+	}
+	return sizes, err
+}
+
+// takeBatch makes as many of the proposed keys a slot's batch as its destination has room for,
+// and returns their size. The caller calls done when they have arrived, or after an error.
+func (m *mover) takeBatch(ctx context.Context, to *intake, p *movingSlot, sizes []int64) (bytes int64, done func(), err error) {
+	defer m.checking(time.Now())
+	done = func() {}
+	if to.roomy {
+		if err := to.refresh(ctx); err != nil {
+			return 0, done, err
+		}
+		to.roomy = to.surelyTakes(sum(sizes), cap(m.crew.turns)) // the slot may have grown since it was weighed
+	}
+	look := to.refresh // clients may have filled it during a wait
+	if to.tight() {
+		m.crew.tight.Lock()
+		done = m.crew.tight.Unlock
+		if !to.surelyTakes(sum(sizes), cap(m.crew.turns)) {
+			look = to.look
 		}
 	}
-	if err := to.refresh(ctx); err != nil { // clients may have filled it during the wait
-		return 0, err
+	if err := look(ctx); err != nil {
+		return 0, done, err
 	}
 	keys := to.fitting(sizes)
 	p.batch = p.listed[:keys]
 	p.listed = p.listed[keys:]
 	p.sizes = p.sizes[keys:]
-	if to.limited() { // so few are measured again
+	if to.tight() { // so few are measured again
 		p.listed = p.listed[:min(len(p.listed), 2*keys)]
 		p.sizes = p.sizes[:len(p.listed)]
 	}
 	bytes = sum(sizes[:keys])
-	return bytes, to.admit(bytes)
-}
-
-// destinationPart is how much of a lane's time its destination is taken to work. The source
-// is blocked throughout, but the destination not while the source encodes and deletes keys.
-const destinationPart = 2. / 3
-
-// rest keeps the moves within their share of the time of each source, and of the
-// destination that the lanes have in common.
-func (m *mover) rest(ctx context.Context) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	return meterOf(ctx).rest(ctx, m.how.Share/max(1, destinationPart*float64(m.crew.working.Load())))
+	return bytes, done, to.admit(bytes)
 }

@@ -43,6 +43,8 @@ type unfinished struct {
 	*movingSlot
 	source, destination string // ids of the primaries between which it began
 
+	reopened [2]string // ids of the primaries for which reopen has last looked at it
+
 	steps int   // that have succeeded
 	over  bool  // it has ended, or was given up
 	err   error // of its last step
@@ -79,7 +81,14 @@ func (m *mover) takeSteps(ctx context.Context, moves []*unfinished, progress fun
 		if u.err = silent[pair]; u.err != nil {
 			continue
 		}
-		done, err := m.takeStep(ctx, u)
+		done := false
+		source, destination, err := m.findSides(ctx, u)
+		if err == nil && m.reopen(ctx, moves, pair, source, destination) {
+			source, destination, err = m.findSides(ctx, u)
+		}
+		if err == nil {
+			done, err = m.takeStep(ctx, u, source, destination)
+		}
 		if _, is := errors.AsType[silentShard](err); is {
 			silent[pair] = err
 		}
@@ -109,13 +118,8 @@ func retryTimeout(err error) time.Duration {
 	return troubleLimit
 }
 
-// takeStep looks at both sides of a move, and takes the next step towards its
-// end. It reports whether the move had ended.
-func (m *mover) takeStep(ctx context.Context, u *unfinished) (done bool, err error) {
-	source, destination, err := m.findSides(ctx, u)
-	if err != nil {
-		return false, err
-	}
+// takeStep takes the next step towards the end of a move. It reports whether the move had ended.
+func (m *mover) takeStep(ctx context.Context, u *unfinished, source, destination side) (done bool, err error) {
 	s := u.Slot
 	next, owner, other := nextRemedy(s, source, destination)
 	move := targets.Move{Slot: s, From: owner.node, To: other.node}
@@ -126,7 +130,7 @@ func (m *mover) takeStep(ctx context.Context, u *unfinished) (done bool, err err
 		return false, fmt.Errorf("%s and %s both claim the slot, and both hold keys of it",
 			m.nodes[source.node].Addr(), m.nodes[destination.node].Addr())
 	case tellOther:
-		if other.keys > 0 && other.hasOpen(s) && !other.claims(s) { // until then, clients create keys again that have left
+		if other.hasImported(s) { // until then, clients create keys again that have left
 			_ = m.nodes[owner.node].setSlot(ctx, s, "MIGRATING", other.id()) // finishMove repeats it
 		}
 		return false, m.tellOwner(ctx, s, owner, other)
@@ -360,8 +364,8 @@ func closeLanes(ctx context.Context, lanes []*mover, failure error) (err error) 
 	if len(lanes) == 0 {
 		return failure
 	}
-	m := slices.MinFunc(lanes, func(a, b *mover) int { return a.broken.timing.Started.Compare(b.broken.timing.Started) })
-	m.since = m.broken.timing.Started
+	m := slices.MinFunc(lanes, func(a, b *mover) int { return a.timing.Started.Compare(b.timing.Started) })
+	m.since = m.timing.Started
 	m.how.Pace = nil
 	m.how.Share = 0
 	clear(m.owned) // releaseLastSlot then asks the node

@@ -26,6 +26,9 @@ func (d side) hasOpen(s slot.Slot) bool {
 	return open
 }
 
+// hasImported reports whether the side imports a slot, and has keys of it.
+func (d side) hasImported(s slot.Slot) bool { return d.keys > 0 && d.hasOpen(s) && !d.claims(s) }
+
 // remedy is the next step towards the end of an unfinished move.
 type remedy int
 

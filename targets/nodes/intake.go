@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"slotbench/internal/base/await"
@@ -32,6 +31,9 @@ type intake struct {
 	// exempt is true if the node's evictions are not the move's concern: the caller
 	// allows them, or the node is a cache that was evicting before anything was sent.
 	exempt bool
+	// roomy is true while the current slots fit in any case. Each batch is still measured and
+	// charged, but other lanes send at the same time.
+	roomy bool
 
 	now      targets.NodeStats // at the last look
 	looked   time.Time
@@ -133,6 +135,15 @@ func (in *intake) isAmple() bool {
 // limited reports whether the node's room limits the move.
 func (in *intake) limited() bool { return !in.exempt && room.Of(in.now).NeedsBudget() }
 
+// tight reports whether the current slots might not fit.
+func (in *intake) tight() bool { return in.limited() && !in.roomy }
+
+// surelyTakes reports whether the last look leaves ampleBytes if each of some lanes sends as
+// much as this one has since, and bytes more, and all of it grows by worstGrowth.
+func (in *intake) surelyTakes(bytes int64, lanes int) bool {
+	return !in.limited() || float64(in.unseen+bytes)*worstGrowth*float64(max(1, lanes))+ampleBytes <= room.Of(in.now).Spendable()
+}
+
 // growth returns what all moves between the two nodes have measured.
 func (in *intake) growth() growth {
 	measured, _ := in.all.growths.Load([2]int{in.from, in.node})
@@ -145,10 +156,10 @@ func (in *intake) expect(ctx context.Context, slots []slot.Slot) error {
 	in.sending = 0
 	in.expected = 0
 	look := in.refresh
-	if in.limited() { // another lane may have used the room
+	if in.tight() { // another lane may have used the room
 		look = in.look
 	}
-	if err := look(ctx); err != nil || !in.limited() {
+	if err := look(ctx); err != nil || !in.tight() {
 		return err
 	}
 	sizes, err := in.all.node(in.from).weighSlots(ctx, slots)
@@ -187,7 +198,7 @@ func (in *intake) arrived(ctx context.Context) error {
 	in.expected -= in.sending
 	in.unseen += in.sending
 	in.sending = 0
-	if in.isAmple() {
+	if in.roomy || in.isAmple() {
 		return nil
 	}
 	sent, before, evicted := in.unseen, in.now, in.evicted
@@ -204,62 +215,6 @@ func (in *intake) arrived(ctx context.Context) error {
 
 func sum(sizes []int64) int64 { return lists.SumOf(sizes, func(size int64) int64 { return size }) }
 
-// keySizes returns the memory of each key: 0 if it is gone, or if MEMORY USAGE is not allowed.
-func (n node) keySizes(ctx context.Context, keys []string) ([]int64, error) {
-	answers, err := n.memoryOf(ctx, keys)
-	sizes := make([]int64, len(answers))
-	for i, answer := range answers {
-		sizes[i], _ = answer.Int64()
-	}
-	return sizes, err
-}
-
-// weighSlots estimates the memory of each slot's keys in all databases that the
-// user can reach.
-func (n node) weighSlots(ctx context.Context, slots []slot.Slot) ([]int64, error) {
-	databases, err := n.databases(ctx)
-	if err != nil {
-		databases = []int{0} // slots of such a node move only atomically
-	}
-	bytes := make([]int64, len(slots))
-	for _, db := range databases {
-		if n.reach(ctx, db) != nil {
-			continue // likewise
-		}
-		counts, err := n.in(db).countKeys(ctx, slots)
-		if err != nil {
-			return nil, err
-		}
-		for i, count := range counts {
-			more, err := n.in(db).weighSlot(ctx, slots[i], count)
-			if err != nil {
-				return nil, err
-			}
-			bytes[i] += more
-		}
-	}
-	return bytes, nil
-}
-
-// weighSlot estimates the memory of a slot with count keys from the first of them.
-// The largest of these stands only for itself.
-func (n node) weighSlot(ctx context.Context, s slot.Slot, count int64) (int64, error) {
-	if count == 0 {
-		return 0, nil
-	}
-	answers, err := n.listKeys(ctx, []slot.Slot{s}, weighedKeys)
-	if err != nil {
-		return 0, err
-	}
-	keys, _ := answers[0].StringSlice() // an atomic move does not need the right to list keys
-	sizes, err := n.keySizes(ctx, keys)
-	if err != nil || len(sizes) < 2 {
-		return sum(sizes), err
-	}
-	largest := slices.Max(sizes)
-	return largest + (sum(sizes)-largest)*(count-1)/int64(len(sizes)-1), nil
-}
-
 // migrateInParts moves slots atomically. Nobody can stop such a move in time, so
 // a node that can evict gets only as many slots at once as surely fit.
 func (n *Nodes) migrateInParts(ctx context.Context, moves []targets.Move, how targets.Migration,
@@ -269,15 +224,16 @@ func (n *Nodes) migrateInParts(ctx context.Context, moves []targets.Move, how ta
 	}
 	watched := intakes{}
 	defer func() { err = errors.Join(err, watched.evictions(ctx)) }()
-	limited := false
 	for _, b := range batches(moves) {
-		in, err := watched.of(ctx, n, b.Moves[0], how)
-		if err != nil {
+		if _, err := watched.of(ctx, n, b.Moves[0], how); err != nil {
 			return nil, err
 		}
-		limited = limited || in.limited()
 	}
-	if !limited {
+	fit := true
+	for _, in := range watched {
+		fit = fit && in.takesAll(ctx, moves, how.Sizes)
+	}
+	if fit {
 		return n.MigrateRanges(ctx, moves, how, by)
 	}
 	for _, b := range batches(moves) {
@@ -305,6 +261,27 @@ func (n *Nodes) migrateInParts(ctx context.Context, moves []targets.Move, how ta
 		}
 	}
 	return moved, nil
+}
+
+// takesAll reports whether the node surely has room for its part of moves. The sizes may be
+// old, so all that the sources now hold must fit too.
+func (in *intake) takesAll(ctx context.Context, moves []targets.Move, sizes func(slot.Slot) int64) bool {
+	if !in.limited() || sizes == nil {
+		return !in.limited()
+	}
+	var bytes, held int64
+	for _, b := range batches(moves) {
+		if b.To != in.node {
+			continue
+		}
+		source, err := in.all.InfoStats(ctx, b.From)
+		if err != nil || source.UsedBytes <= 0 {
+			return false
+		}
+		held += source.UsedBytes
+		bytes += lists.SumOf(b.slots(), sizes)
+	}
+	return in.surelyTakes(max(0, bytes)+held/worstGrowth, 1)
 }
 
 // admitSlots returns how many of the slots with the given sizes may move at once.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"slotbench/targets"
 )
@@ -34,6 +35,29 @@ func lanesOf(moves []targets.Move, parallel bool) (lanes [][]targets.Move) {
 		lanes[i] = append(lanes[i], move)
 	}
 	return lanes
+}
+
+// requestTime is about how long a node works on one request of a paced move.
+const requestTime = 300 * time.Microsecond
+
+// lanesAtOnce returns how many lanes may have slots open at the same time. Paced ones overlap
+// only to hide the network. More would queue at their destination, and a source that waits in
+// MIGRATE serves no client. The destination then rests while a source encodes and deletes keys.
+func (m *mover) lanesAtOnce(lanes int) int {
+	if m.how.Share > 0 {
+		return min(lanes, 1+int(m.distance()/requestTime))
+	}
+	return lanes
+}
+
+// distance returns the round trip to the nearest source.
+func (m *mover) distance() (least time.Duration) {
+	for _, source := range m.sources {
+		if least == 0 || source.distance < least {
+			least = source.distance
+		}
+	}
+	return least
 }
 
 // runLanes calls run for each lane at the same time. The first error ends the context of the

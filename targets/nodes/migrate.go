@@ -33,7 +33,7 @@ import (
 // the owner by gossip, even if they receive no command. In the opposite order,
 // there would be a moment without an owner.
 //
-// Small slots take each arrow together (slotgroups.go), and several sources may work
+// Small slots take each arrow together (grouping.go), and several sources may work
 // at once (lanes.go). Keys are replaced at the destination only after an
 // interruption (duplicates.go).
 //
@@ -52,6 +52,7 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 		return nil, err
 	}
 	work := lanesOf(moves, how.Parallel)
+	m.crew.turns = make(chan struct{}, m.lanesAtOnce(len(work)))
 	lanes := lists.Map(work, func([]targets.Move) *mover { return m.newLane() })
 	err = runLanes(ctx, len(lanes), func(ctx context.Context, i int) error { return lanes[i].moveLane(ctx, work[i]) })
 	if err != nil {
@@ -97,10 +98,13 @@ type mover struct {
 	moved  []targets.Moved
 	broken *group // a failure has left its slots open
 
-	intakes     intakes
-	freeBatches bool              // see leavesBatchesFree
-	batches     map[int]*batching // by source
-	largest     int               // number of keys in the largest MIGRATE of the current slots
+	weights map[slot.Slot]int64 // see weigh
+	sources map[int]sourceTraits
+
+	intakes intakes
+	batches map[int]*batching // by source
+	groups  grouping
+	timing  targets.Moved // what the current slots have in common
 
 	overwritten map[slot.Slot]error // see checkDuplicates
 
@@ -126,7 +130,6 @@ func (n *Nodes) newMover(ctx context.Context, moves []targets.Move, how targets.
 		}
 	}
 	m := n.plainMover(nodes, how)
-	m.freeBatches = leavesBatchesFree(how)
 	for _, move := range moves {
 		back := targets.Move{From: move.To, To: move.From} // slots may have to move back
 		for _, way := range []targets.Move{move, back} {
@@ -152,7 +155,9 @@ func (m *mover) newLane() *mover {
 	lane := m.all.plainMover(m.nodes, m.how)
 	lane.crew = m.crew
 	lane.bytes = m.bytes
-	lane.freeBatches = m.freeBatches
+	lane.weights = m.weights
+	lane.sources = m.sources
+	lane.groups = newGrouping(m.how.Share > 0, m.distance())
 	lane.owned = maps.Clone(m.owned)
 	lane.ports = maps.Clone(m.ports)
 	lane.runIDs = maps.Clone(m.runIDs)
@@ -170,7 +175,9 @@ func (m *mover) prepare(ctx context.Context, moves []targets.Move) error {
 	if err != nil {
 		return err
 	}
+	m.sources = map[int]sourceTraits{}
 	for _, b := range batches(moves) {
+		m.sources[b.From] = m.nodes[b.From].sourceTraits(ctx)
 		m.owned[b.From] = topology.Slots(b.From)
 		m.owned[b.To] = topology.Slots(b.To)
 		if _, err := m.count(ctx, m.nodes[b.From], b.Moves[:1]); err != nil {
@@ -182,11 +189,17 @@ func (m *mover) prepare(ctx context.Context, moves []targets.Move) error {
 		m.nodes[i].unreplicated = len(mates) == 0
 	}
 	m.bytes = slotSizes(ctx, moves, m.how, m.all.Bytes)
+	if err := m.weigh(ctx, moves); err != nil {
+		return err
+	}
 	return m.all.refuseBigKeys(ctx, moves, m.bytes)
 }
 
 // withDefaults returns how with defaults in its unset fields.
 func withDefaults(how targets.Migration) targets.Migration {
+	if how.Batch <= 0 && how.MaxBlock <= 0 {
+		how.MaxBlock = defaultMaxBlock
+	}
 	how.Batch = cmp.Or(max(0, how.Batch), targets.DefaultBatch)
 	how.Timeout = cmp.Or(max(0, how.Timeout), targets.DefaultMigrateTimeout)
 	return how

@@ -35,7 +35,7 @@ func (m *mover) drain(ctx context.Context, moving []*movingSlot) (failed int, er
 		return 0, err
 	}
 	for _, db := range databases {
-		answers, err := forEach(ctx, from.in(db), moving, func(p *movingSlot) []any { return m.listCommand(ctx, p) })
+		answers, err := forEach(ctx, from.in(db), moving, m.listCommand)
 		if err != nil {
 			return 0, err
 		}
@@ -59,8 +59,8 @@ func (m *mover) drain(ctx context.Context, moving []*movingSlot) (failed int, er
 }
 
 // listCommand returns the command that lists the next keys of a slot.
-func (m *mover) listCommand(ctx context.Context, p *movingSlot) []any {
-	return []any{"CLUSTER", "GETKEYSINSLOT", int(p.Slot), m.batchingOf(ctx, p.From).keys}
+func (m *mover) listCommand(p *movingSlot) []any {
+	return []any{"CLUSTER", "GETKEYSINSLOT", int(p.Slot), m.how.Batch}
 }
 
 // setSlots changes the state of slots at a node. After an error, failed is the
@@ -103,80 +103,94 @@ func (n node) setSlot(ctx context.Context, s slot.Slot, how ...any) error {
 
 // moveKeys moves keys of one database until the source has none.
 //
-// A source that blocks gets one MIGRATE at a time. In a pipeline, their timeouts would add
-// up if the destination stalled, until the source too was taken for dead.
+// A source gets one MIGRATE at a time. In a pipeline, their timeouts would add up if the
+// destination stalled, until the source too was taken for dead.
 func (m *mover) moveKeys(ctx context.Context, moving []*movingSlot, db int) (failed int, err error) {
-	for {
-		next := slices.DeleteFunc(slices.Clone(moving), func(p *movingSlot) bool { return len(p.listed) == 0 })
-		if len(next) == 0 {
-			return 0, nil
-		}
-		if !m.batchingOf(ctx, next[0].From).adapts {
-			next = next[:1]
-		}
-		if failed, err := m.sendBatches(ctx, next, db); err != nil {
-			return slices.Index(moving, next[failed]), err
+	if !m.intakes[moving[0].To].tight() { // otherwise each batch is measured
+		if err := m.sizeListed(ctx, db, moving...); err != nil {
+			return 0, err
 		}
 	}
+	for i, p := range moving {
+		for len(p.listed) > 0 {
+			if err := m.sendBatch(ctx, p, db); err != nil {
+				return i, err
+			}
+		}
+	}
+	return 0, nil
 }
 
-// sendBatches moves a batch of keys of each slot in one round trip, which also lists the
-// next keys of slots that have none listed.
-func (m *mover) sendBatches(ctx context.Context, moving []*movingSlot, db int) (failed int, err error) {
-	from := m.nodes[moving[0].From].in(db)
-	to := m.intakes[moving[0].To]
-	var commands [][]any
-	var keys int
-	var bytes int64
-	for i, p := range moving {
-		size, err := m.takeBatch(ctx, from, to, p)
-		if err != nil {
-			return i, err
-		}
-		command, err := m.migrateCommand(ctx, p, db)
-		if err != nil {
-			return i, err
-		}
-		keys += len(p.batch)
-		bytes += size
-		commands = append(commands, command)
-		if len(p.listed) == 0 {
-			commands = append(commands, m.listCommand(ctx, p))
-		}
-	}
-	meterOf(ctx).carry(workOf(keys, bytes))
-	done := m.crew.awaitTurn(m.how.Share > 0 && workOf(keys, bytes) > longWork)
-	began := time.Now()
-	answers, err := from.pipeline(ctx, time.Duration(len(moving))*m.how.Timeout+migrateSlack, commands)
-	done()
+// sendBatch moves a batch of a slot's keys in one round trip, which also lists the next keys
+// if none are listed.
+func (m *mover) sendBatch(ctx context.Context, p *movingSlot, db int) error {
+	from, to := m.nodes[p.From].in(db), m.intakes[p.To]
+	sizes, err := m.proposeBatch(ctx, db, to, p)
 	if err != nil {
-		return 0, err
+		return err
+	}
+	bytes, done, err := m.takeBatch(ctx, to, p, sizes)
+	defer done()
+	if err != nil {
+		return err
+	}
+	command, err := m.migrateCommand(ctx, p, db)
+	if err != nil {
+		return err
+	}
+	commands := [][]any{command}
+	if len(p.listed) == 0 {
+		commands = append(commands, m.listCommand(p))
+	}
+	answers, err := m.sendTimed(ctx, p.From, db, commands, workOf(len(p.batch), bytes))
+	if err != nil {
+		return err
+	}
+	fault := m.handleMigrated(p, from, answers[0])
+	if len(p.listed) == 0 {
+		p.listed, err = from.listedKeys(answers[1], p.Slot)
+	} else if p.broken > 0 { // its keys may be on both nodes, so they go first
+		p.listed = slices.Concat(p.batch, p.listed)
+		p.sizes = nil
+	}
+	if err := cmp.Or(fault, err); err != nil {
+		return err
+	}
+	defer m.checking(time.Now())
+	return to.arrived(ctx)
+}
+
+// sendTimed sends commands that begin with a MIGRATE of the given work, and notes their time.
+func (m *mover) sendTimed(ctx context.Context, source, db int, commands [][]any, work int64) ([]*redisclient.Reply, error) {
+	meterOf(ctx).carry(work)
+	defer m.crew.awaitTurn(m.how.Share > 0 && work > longWork)()
+	began := time.Now()
+	answers, err := m.nodes[source].in(db).pipeline(ctx, m.how.Timeout+migrateSlack, commands)
+	if err != nil {
+		return nil, err
 	}
 	took := time.Since(began)
-	b := m.batchingOf(ctx, moving[0].From)
-	b.learn(keys, took)
-	b.learnWork(workOf(keys, bytes), took)
-	for i, p := range moving { // all of them, since closing a slot depends on its reply
-		fault := m.handleMigrated(p, from, answers[0])
-		answers = answers[1:]
-		if len(p.listed) == 0 {
-			var unlisted error
-			p.listed, unlisted = from.listedKeys(answers[0], p.Slot)
-			answers = answers[1:]
-			fault = cmp.Or(fault, unlisted)
-		} else if p.broken > 0 { // its keys may be on both nodes, so they go first
-			p.listed = slices.Concat(p.batch, p.listed)
-			p.sizes = nil
-		}
-		if err == nil && fault != nil {
-			failed = i
-			err = fault
-		}
+	m.batchingOf(source).learnWork(work, took)
+	if m.sources[source].blocks {
+		m.timing.Blocked = max(m.timing.Blocked, took-m.sources[source].distance)
 	}
-	if err != nil {
-		return failed, err
+	return answers, nil
+}
+
+// sourceTraits says how to read the times of a node's MIGRATEs.
+type sourceTraits struct {
+	blocks   bool          // it serves no client meanwhile
+	distance time.Duration // of a round trip to it
+}
+
+func (n node) sourceTraits(ctx context.Context) sourceTraits {
+	trips := make([]time.Duration, 3)
+	for i := range trips {
+		began := time.Now()
+		_, _ = n.do(ctx, countCommand(0)...) // an error takes as long
+		trips[i] = time.Since(began)
 	}
-	return 0, to.arrived(ctx)
+	return sourceTraits{blocks: !n.servesDuringMigrate(ctx), distance: slices.Min(trips)}
 }
 
 // handleMigrated handles the source's reply to the MIGRATE of a slot's batch.
@@ -188,7 +202,7 @@ func (m *mover) handleMigrated(p *movingSlot, from node, migrated *redisclient.R
 	switch {
 	case answer == "OK":
 		p.keys += int64(len(p.batch))
-		m.largest = max(m.largest, len(p.batch))
+		m.timing.Batch = max(m.timing.Batch, len(p.batch))
 		p.broken, p.idle = 0, 0
 	case answer == "NOKEY": // the keys were deleted or have expired since they were listed
 		p.idle++

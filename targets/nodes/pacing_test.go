@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 
@@ -94,5 +95,36 @@ func TestRoomIsAmpleOnlyFarFromTheLimit(t *testing.T) {
 		if err := in.admit(c.sent); err != nil || in.isAmple() != c.want {
 			t.Errorf("%+v: got %t, %v", c, in.isAmple(), err)
 		}
+	}
+}
+
+// Opening and handing over take 2 ms, and slot 40 is large.
+func TestGroupsFindTheirOpenTime(t *testing.T) {
+	for perSlot, want := range map[time.Duration]int{time.Microsecond: pacedSlots, 1900 * time.Microsecond: 3, time.Second: 1} {
+		m := mover{groups: newGrouping(true, 0), weights: map[slot.Slot]int64{40: 1 << 20}}
+		var moves, next []targets.Move
+		for s := range slot.Slot(500) {
+			moves = append(moves, targets.Move{Slot: s})
+		}
+		for len(moves) > MaxOpenSlots {
+			var work int64
+			next, work = m.nextGroup(moves)
+			if len(next) > 1 && slices.Contains(next, targets.Move{Slot: 40}) {
+				t.Errorf("the large slot moves among %v", next)
+			}
+			keys := time.Duration(len(next)) * perSlot
+			m.groups.learn(work, keys+2*time.Millisecond, keys)
+			moves = moves[len(next):]
+		}
+		if len(next) != want {
+			t.Errorf("at %v a slot, groups have %d, want %d", perSlot, len(next), want)
+		}
+	}
+}
+
+func TestRoomMustSufficeForAllLanes(t *testing.T) {
+	in := intake{now: targets.NodeStats{LimitBytes: 150 << 20}}
+	if one, three := in.surelyTakes(1<<20, 1), in.surelyTakes(1<<20, 3); !one || three {
+		t.Errorf("a megabyte fits from one lane: %t, from three: %t", one, three)
 	}
 }

@@ -78,34 +78,3 @@ func TestPhasesOfBothSides(t *testing.T) {
 		t.Errorf("source without timestamps: got %+v, want the observed phases", got)
 	}
 }
-
-// TestBatchesFitTheirBudget checks how the number of keys in a MIGRATE adapts
-// to the duration of the previous MIGRATE. The number may change only if the
-// source serves other commands during a MIGRATE.
-func TestBatchesFitTheirBudget(t *testing.T) {
-	b := batching{keys: 100, adapts: true}
-	for _, step := range []struct {
-		took time.Duration
-		want int
-	}{
-		{time.Millisecond, 400}, // 2000 keys would fit, but the growth is limited to a factor of four
-		{batchBudget, 400},      // exactly the budget
-		{4 * batchBudget, 100},  // over the budget
-		{1000 * batchBudget, 1}, // a single key takes longer than the budget
-		{batchBudget / 100, 4},  // the growth is limited again
-		{0, 4},                  // no duration was measured
-		{batchBudget / 4, 16},
-	} {
-		b.learn(b.keys, step.took)
-		if b.keys != step.want {
-			t.Errorf("after %v: %d keys, want %d", step.took, b.keys, step.want)
-		}
-	}
-	b.keys = maxBudgetBatch
-	b.learn(b.keys, time.Microsecond)
-	fixed := batching{keys: 100}
-	fixed.learn(100, time.Microsecond)
-	if b.keys != maxBudgetBatch || fixed.keys != 100 {
-		t.Errorf("%d and %d keys, want %d at most and 100 as before", b.keys, fixed.keys, maxBudgetBatch)
-	}
-}

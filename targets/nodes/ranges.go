@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
 
@@ -61,6 +62,21 @@ type Progress struct {
 	// Phases holds the timing of the batch's phases, or nil if the servers do
 	// not report them.
 	Phases *targets.Phases
+}
+
+// ErrNoPrimaryAuth means that the nodes of an atomic migration could not log in to each other.
+var ErrNoPrimaryAuth = errors.New("set primaryauth (masterauth) on all nodes, or use the strategy key-by-key")
+
+// loginFailure matches the servers' messages for ErrNoPrimaryAuth. Before a login, a server
+// calls a command with many arguments an "unauthenticated" protocol error.
+var loginFailure = regexp.MustCompile(`AUTH|WRONGPASS|[Aa]uthenticat`)
+
+// failure returns the error of a batch that has failed.
+func (p Progress) failure() error {
+	if loginFailure.MatchString(p.Message) {
+		return fmt.Errorf("%s: %s: %w", p.State, p.Message, ErrNoPrimaryAuth)
+	}
+	return fmt.Errorf("%s: %s", p.State, p.Message)
 }
 
 // Limits for a migration that moves ranges of slots.
@@ -207,7 +223,7 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	if !progress.Moved && err == nil {
 		var where string
 		progress.Moved, where = r.findOwner(ctx, b, task)
-		err = r.moveError(b, fmt.Errorf("%s: %s", progress.State, progress.Message), where)
+		err = r.moveError(b, progress.failure(), where)
 	}
 	if !progress.Moved {
 		return nil, err

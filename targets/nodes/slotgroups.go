@@ -5,24 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"slotbench/internal/base/lists"
 	"slotbench/targets"
-)
-
-// Small slots are opened, checked and handed over in groups, with one write for all of
-// them. Otherwise the dozen round trips of a slot would take longer than moving its keys.
-// Without Migration.MaxBlock, only a source that serves during a MIGRATE gets groups.
-const (
-	// MaxOpenSlots is the largest number of slots that one source has open.
-	MaxOpenSlots  = 32
-	maxGroupBytes = 512 << 10 // of the keys and values in these slots
-	// The destination tells every node of each slot that it takes, and these read all such
-	// messages before they serve a client again: for 3 ms after 32 slots. Smaller groups lower the
-	// clients' p99 and take longer; gentleSlots is a little faster than redis-cli (scripts/trials movers).
-	gentleSlots = 12
 )
 
 // movingSlot is a slot that is moving.
@@ -32,6 +18,7 @@ type movingSlot struct {
 	batch  []string // the keys of the MIGRATE under way
 	listed []string // the keys to move after these
 	sizes  []int64  // of listed; empty until they are needed
+	ahead  sizesAhead
 	// replace makes MIGRATE overwrite keys at the destination. After an
 	// interruption, keys may exist on both nodes.
 	replace bool
@@ -44,9 +31,12 @@ type movingSlot struct {
 
 // crew is what the lanes of one migration share.
 type crew struct {
-	opened  sync.Map     // the slots that they have opened, which are no sign of another tool
-	working atomic.Int32 // how many of them are moving a group
-	room    sync.Mutex   // held for a group whose destination has limited room, so that none is spent twice
+	opened sync.Map      // the slots that they have opened, which are no sign of another tool
+	turns  chan struct{} // has an entry for each lane that moves a group; see lanesAtOnce
+	// So that no room is spent twice, a group that might not fit holds room alone, and a batch
+	// that might not fit holds tight.
+	room    sync.RWMutex
+	tight   sync.Mutex
 	sending sync.RWMutex // see awaitTurn
 }
 
@@ -65,35 +55,8 @@ func (c *crew) awaitTurn(long bool) (done func()) {
 type group struct {
 	moves   []targets.Move
 	slots   []*movingSlot
-	timing  targets.Moved // what its slots have in common
-	failure error         // why its slots were left open
-	failed  int           // index of the slot that failure is about
-}
-
-// nextGroup returns the longest prefix of moves that may be open at the same time.
-func (m *mover) nextGroup(ctx context.Context, moves []targets.Move) []targets.Move {
-	first := moves[0]
-	bytes := m.bytes[first.Slot]
-	if bytes < 0 || len(moves) == 1 || (m.how.MaxBlock <= 0 && !m.batchingOf(ctx, first.From).adapts) {
-		return moves[:1]
-	}
-	most := min(len(moves), MaxOpenSlots)
-	if m.how.Share > 0 {
-		most = min(most, gentleSlots)
-	}
-	if m.how.KeepPrimary { // see releaseLastSlot
-		most = min(most, m.owned[first.From]-1)
-	}
-	n := 1
-	for n < most && moves[n].From == first.From && moves[n].To == first.To {
-		size, known := m.bytes[moves[n].Slot]
-		bytes += size
-		if !known || size < 0 || bytes > maxGroupBytes {
-			break
-		}
-		n++
-	}
-	return moves[:n]
+	failure error // why its slots were left open
+	failed  int   // index of the slot that failure is about
 }
 
 // errEvicting stops the lanes; intakes.evictions has the message.
@@ -103,9 +66,9 @@ var errEvicting = errors.New("a destination evicts keys")
 // that the caller must close.
 func (m *mover) moveLane(ctx context.Context, moves []targets.Move) error {
 	for len(moves) > 0 {
-		next := m.nextGroup(ctx, moves)
+		next, work := m.nextGroup(moves)
 		moves = moves[len(next):]
-		if err := m.moveGroup(ctx, next); err != nil {
+		if err := m.moveInTurn(ctx, next, work); err != nil {
 			return err
 		}
 		if len(moves) > 0 && m.intakes[next[0].To].evictions() != nil {
@@ -115,25 +78,46 @@ func (m *mover) moveLane(ctx context.Context, moves []targets.Move) error {
 	return nil
 }
 
+// moveInTurn moves a group when the source has had its rest, and the other lanes and the caller
+// let it. All waiting is done here, while the lane has no slot open.
+func (m *mover) moveInTurn(ctx context.Context, moves []targets.Move, work int64) error {
+	_ = meterOf(ctx).rest(ctx, m.how.Share) // the end of ctx counts below
+	m.crew.turns <- struct{}{}
+	defer func() { <-m.crew.turns }()
+	err := ctx.Err()
+	if err == nil && m.how.Admit != nil {
+		err = m.how.Admit(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("migration ended before slot %d: %w", moves[0].Slot, err)
+	}
+	return m.moveGroup(ctx, moves, work)
+}
+
 // moveGroup moves slots between two nodes at the same time.
-func (m *mover) moveGroup(ctx context.Context, moves []targets.Move) error {
+func (m *mover) moveGroup(ctx context.Context, moves []targets.Move, work int64) error {
 	in, err := m.intakes.of(ctx, m.all, moves[0], m.how)
+	if err == nil {
+		err = in.refresh(ctx)
+	}
 	if err != nil {
 		return fmt.Errorf("migrate: slot %d stays where it is: %w", moves[0].Slot, err)
 	}
-	if in.limited() {
-		m.crew.room.Lock()
-		defer m.crew.room.Unlock()
+	in.roomy = work >= 0 && in.surelyTakes(work, cap(m.crew.turns))
+	defer func() { in.roomy = false }()
+	turn := m.crew.room.RLocker()
+	if in.tight() {
+		turn = &m.crew.room
 	}
-	m.crew.working.Add(1)
-	defer m.crew.working.Add(-1)
-	if err := m.rest(ctx); err != nil {
-		return fmt.Errorf("migration ended before slot %d: %w", moves[0].Slot, err)
+	turn.Lock()
+	defer turn.Unlock()
+	g := &group{moves: moves, slots: lists.Map(moves, func(move targets.Move) *movingSlot { return &movingSlot{Move: move} })}
+	if err := m.sizeAhead(ctx, g.slots[0]); err != nil {
+		return err
 	}
 	if err := m.checkGroup(ctx, moves); err != nil {
 		return err
 	}
-	g := &group{moves: moves, slots: lists.Map(moves, func(move targets.Move) *movingSlot { return &movingSlot{Move: move} })}
 	for _, move := range moves {
 		m.crew.opened.Store(move.Slot, true)
 		if m.how.Begin != nil {
@@ -145,6 +129,9 @@ func (m *mover) moveGroup(ctx context.Context, moves []targets.Move) error {
 			moves[g.failed].Slot, m.nodes[moves[0].From].Addr(), m.nodes[moves[0].To].Addr(), err)
 		m.broken = g
 		return g.failure
+	}
+	if work > 0 {
+		m.groups.learn(work, time.Since(m.timing.Started), m.timing.Phases.Snapshot.Took)
 	}
 	m.record(g)
 	return nil
@@ -178,29 +165,29 @@ func (m *mover) checkGroup(ctx context.Context, moves []targets.Move) error {
 
 // transfer opens the slots of a group, moves their keys, and hands them over.
 func (m *mover) transfer(ctx context.Context, g *group) (failed int, err error) {
-	m.largest = 0
-	g.timing.Started = time.Now()
+	m.timing = targets.Moved{Started: time.Now()}
 	if failed, err := m.open(ctx, g.slots); err != nil {
 		return failed, err
 	}
 	began := time.Now()
 	failed, err = m.drain(ctx, g.slots)
-	g.timing.Phases.Snapshot = targets.Phase{Began: began, Took: time.Since(began)}
+	m.timing.Phases.Snapshot = targets.Phase{Began: began, Took: time.Since(began)}
 	if err != nil {
 		return failed, err
 	}
+	drained := time.Now()
 	if failed, err := m.handOver(ctx, g.moves); err != nil {
 		return failed, err
 	}
-	g.timing.Phases.Takeover = targets.Phase{Began: m.takeover, Took: time.Since(m.takeover)}
+	m.timing.Checking += m.takeover.Sub(drained)
+	m.timing.Phases.Takeover = targets.Phase{Began: m.takeover, Took: time.Since(m.takeover)}
 	return 0, nil
 }
 
 // record adds the slots of a group that have reached their destination to m.moved.
 func (m *mover) record(g *group) {
-	one := g.timing
+	one := m.timing
 	one.Took = time.Since(one.Started)
-	one.Batch = m.largest
 	for i, p := range g.slots {
 		if g.failure != nil && !p.completed {
 			continue

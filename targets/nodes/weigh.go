@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 )
@@ -83,4 +84,82 @@ func (n node) addMemoryUsage(ctx context.Context, slots []slot.Slot, share float
 		}
 	}
 	return nil
+}
+
+// keySizes returns the memory of each key in some lists: 0 if it is gone, or if MEMORY USAGE
+// is not allowed.
+func (n node) keySizes(ctx context.Context, keys [][]string) (sizes [][]int64, err error) {
+	var all []int64
+	for part := range slices.Chunk(slices.Concat(keys...), keysAtOnce) {
+		answers, err := n.memoryOf(ctx, part)
+		if err != nil {
+			return nil, err
+		}
+		for _, answer := range answers {
+			size, _ := answer.Int64()
+			all = append(all, size)
+		}
+	}
+	for _, list := range keys {
+		sizes = append(sizes, all[:len(list)])
+		all = all[len(list):]
+	}
+	return sizes, nil
+}
+
+// weighSlots estimates the memory of each slot's keys in all databases that the
+// user can reach.
+func (n node) weighSlots(ctx context.Context, slots []slot.Slot) ([]int64, error) {
+	databases, err := n.databases(ctx)
+	if err != nil {
+		databases = []int{0} // slots of such a node move only atomically
+	}
+	bytes := make([]int64, len(slots))
+	for _, db := range databases {
+		if n.reach(ctx, db) != nil {
+			continue // likewise
+		}
+		counts, err := n.in(db).countKeys(ctx, slots)
+		if err != nil {
+			return nil, err
+		}
+		var filled []int
+		for i, count := range counts {
+			if count > 0 {
+				filled = append(filled, i)
+			}
+		}
+		for part := range slices.Chunk(filled, sizedAtOnce) {
+			sizes, err := n.in(db).firstKeySizes(ctx, lists.Map(part, func(i int) slot.Slot { return slots[i] }))
+			if err != nil {
+				return nil, err
+			}
+			for j, i := range part {
+				bytes[i] += extrapolate(sizes[j], counts[i])
+			}
+		}
+	}
+	return bytes, nil
+}
+
+// firstKeySizes returns the memory of the first keys of each slot.
+func (n node) firstKeySizes(ctx context.Context, slots []slot.Slot) ([][]int64, error) {
+	answers, err := n.listKeys(ctx, slots, weighedKeys)
+	if err != nil {
+		return nil, err
+	}
+	return n.keySizes(ctx, lists.Map(answers, func(answer *redisclient.Reply) []string {
+		keys, _ := answer.StringSlice() // an atomic move does not need the right to list keys
+		return keys
+	}))
+}
+
+// extrapolate estimates the memory of count keys from the sizes of some. The largest of these
+// stands only for itself.
+func extrapolate(sizes []int64, count int64) int64 {
+	if len(sizes) < 2 {
+		return sum(sizes)
+	}
+	largest := slices.Max(sizes)
+	return largest + (sum(sizes)-largest)*(count-1)/int64(len(sizes)-1)
 }

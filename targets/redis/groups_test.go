@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
+	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
 )
 
@@ -95,5 +98,72 @@ func failOverAmidGroups(r rig, victim int) {
 	}
 	if owned != len(slots) {
 		r.Errorf("%d slots have %d owners", len(slots), owned)
+	}
+}
+
+func TestSourcesWaitOnlyWithoutOpenSlots(t *testing.T) {
+	forProducts(t, func(t *testing.T, product string) {
+		r := newRig(t, product, 0)
+		var moves []targets.Move
+		for i := range slot.Slot(100) {
+			moves = append(moves, targets.Move{Slot: rigSlot + i, From: 0, To: 1})
+		}
+		groups := 0
+		moved, err := r.c.Migrate(suite.Context(t), moves, targets.Migration{Admit: func(context.Context) error {
+			groups++
+			checkNothingOpen(t, r.c)
+			return nil
+		}})
+		if err != nil || len(moved) != len(moves) || groups < 4 || groups > len(moves)/4 {
+			t.Errorf("%d slots have moved in %d groups: %v", len(moved), groups, err)
+		}
+	})
+}
+
+// A run is killed with three half-moved slots, and then their source dies.
+func TestRollBackClosesAGroupAfterAFailover(t *testing.T) {
+	suite.Long(t)
+	t.Parallel()
+	r := newRig(t, "redis", 1)
+	ctx := suite.Context(t)
+	slots := []slot.Slot{1, 2, 3}
+	keys := fill(r, clusterClient(t, r.c), slots, 4)
+	members, err := admin.Members(ctx, r.c)
+	r.must(err)
+	changes := &admin.RunChanges{Slots: []admin.ChangedSlots{{Slots: admin.SlotRanges{{First: 1, Last: 3}}, Home: r.ids[0], At: r.ids[1], Stay: true}}}
+	var successor string
+	for _, m := range members {
+		changes.Servers = append(changes.Servers, admin.ServerBefore{ID: m.ID, Addr: m.Addr(), Of: m.Of})
+		if m.Of == r.ids[0] {
+			successor = m.Addr()
+		}
+	}
+	host, port, _ := strings.Cut(r.c.Access().Addrs[1], ":")
+	for _, s := range slots {
+		r.do(1, "CLUSTER", "SETSLOT", strconv.Itoa(int(s)), "IMPORTING", r.ids[0])
+		r.do(0, "CLUSTER", "SETSLOT", strconv.Itoa(int(s)), "MIGRATING", r.ids[1])
+		r.do(0, "MIGRATE", host, port, keys[s][0], "0", "60000")
+	}
+	r.replicate(0)
+	r.must(r.c.Signal(ctx, 0, targets.Kill))
+	r.must(r.c.Failover(ctx, 0))
+	client := r.client(successor, 0)
+	r.must(client.Do(ctx, "CONFIG", "SET", "slowlog-max-len", 1_000_000, "slowlog-log-slower-than", 0).Err())
+	if o := admin.RollBack(ctx, r.c, changes); len(o.Stuck) > 0 {
+		t.Fatal(o.Stuck)
+	}
+	checkCounts(t, r.c, 1, slots, 4)
+	log, err := client.SlowLogGet(ctx, -1).Result()
+	r.must(err)
+	order := ""
+	for _, entry := range slices.Backward(log) {
+		if slices.Contains(entry.Args, "MIGRATING") {
+			order += entry.Args[2]
+		} else if slices.Contains(entry.Args, "COUNTKEYSINSLOT") {
+			order += " "
+		}
+	}
+	if !strings.HasPrefix(strings.TrimSpace(order), "123") {
+		t.Errorf("the slots were not reopened together: %q", strings.Fields(order))
 	}
 }

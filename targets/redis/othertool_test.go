@@ -77,12 +77,12 @@ func TestMigrateBesideAnotherTool(t *testing.T) {
 	for i, one := range []struct {
 		name          string
 		during, after func(a otherTool)
-		moved         int // number of slots that our migration moved
+		theirs, moved int // index of the slot that it takes; number of slots that our migration moved
 	}{
-		{"second slot opened before we reach it", func(a otherTool) { a.s++; a.begin() }, func(a otherTool) { a.s++; a.finish(keys) }, 1},
-		{"opened", func(a otherTool) { a.begin() }, func(a otherTool) { a.finish(keys) }, 0},
-		{"opened, some keys already moved", func(a otherTool) { a.begin(); a.moveKeys(5) }, func(a otherTool) { a.finish(keys) }, 0},
-		{"moved", func(a otherTool) { a.begin(); a.finish(keys) }, func(otherTool) {}, 0},
+		{"second slot opened before we reach it", func(a otherTool) { a.s++; a.begin() }, func(a otherTool) { a.s++; a.finish(keys) }, 1, 1},
+		{"opened", func(a otherTool) { a.begin() }, func(a otherTool) { a.finish(keys) }, 0, 1},
+		{"opened, some keys already moved", func(a otherTool) { a.begin(); a.moveKeys(5) }, func(a otherTool) { a.finish(keys) }, 0, 1},
+		{"moved", func(a otherTool) { a.begin(); a.finish(keys) }, func(otherTool) {}, 0, 0},
 	} {
 		first := slot.Slot(100 + 2*i)
 		slots := []slot.Slot{first, first + 1}
@@ -101,7 +101,8 @@ func TestMigrateBesideAnotherTool(t *testing.T) {
 			t.Errorf("%s: %d slots moved, %v", one.name, len(moved), err)
 		}
 		one.after(a)
-		theirs := slots[one.moved : one.moved+1]
+		checkCounts(t, c, one.moved, []slot.Slot{slots[1-one.theirs]}, keys)
+		theirs := slots[one.theirs : one.theirs+1]
 		checkCounts(t, c, 2, theirs, keys)
 		checkCounts(t, c, 0, theirs, 0)
 		checkCounts(t, c, 1, theirs, 0)

@@ -46,6 +46,11 @@ var (
 	_ targets.SwitchReporter  = (*cluster)(nil)
 )
 
+// CloseSlots ends several unfinished moves together, which may wait for each other.
+func (c *cluster) CloseSlots(ctx context.Context, open []nodes.Transit) error {
+	return c.Nodes.CloseSlots(ctx, open, false)
+}
+
 // Describe returns the description of the target.
 func (c *cluster) Describe(ctx context.Context) (targets.Description, error) {
 	d, err := c.Servers.Describe(ctx)

@@ -313,11 +313,12 @@ func TestMigrateInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(suite.Context(t))
 	defer cancel()
 	begun := 0
-	moved, err := c.Migrate(ctx, moves, targets.Migration{Batch: 1, Begin: func(targets.Move) {
+	moved, err := c.Migrate(ctx, moves, targets.Migration{Batch: 1, Pace: func(context.Context, int64) error {
 		begun++
-		if begun == 2 {
+		if begun == keysEach+1 { // the first key of the second slot
 			cancel()
 		}
+		return nil
 	}})
 	if !errors.Is(err, context.Canceled) {
 		t.Fatalf("got error %v, want context.Canceled", err)

@@ -27,8 +27,8 @@ compares their times and the clients' p99. All but "planning" move the same slot
 Key by key, on redis7:
 
   cli       redis-cli --cluster rebalance
-  default   analyze balance --apply --plan: no longer than cli, at twice its p99 at most
-  planning  the same without --plan, which first measures every key; the same limits
+  default   analyze balance --apply --plan: 1.25 times as fast as cli, at twice its p99 at most
+  planning  the same without --plan, which first measures every key; no slower than cli
   off       with --max-latency off: its moves take a third of cli's time at most
   far-cli   cli, 2 ms away from the nodes; the new node gets a tenth of a share
   far       default, likewise: its moves take a third of far-cli's time at most
@@ -78,7 +78,7 @@ type racer struct {
 
 var racers = []racer{
 	{name: "cli", move: (*heat).byCLI},
-	{name: "default", move: byBalance(true), rival: "cli", most: score{command: 1, p99: 2}},
+	{name: "default", move: byBalance(true), rival: "cli", most: score{command: 1 / 1.25, p99: 2}},
 	{name: "planning", move: byBalance(false), rival: "cli", most: score{command: 1, p99: 2}},
 	{name: "off", move: byBalance(true, "--max-latency", "off"), rival: "cli", most: score{moves: 1. / 3}},
 	{name: "far-cli", far: true, move: (*heat).byCLI},
