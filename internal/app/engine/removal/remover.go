@@ -55,7 +55,8 @@ func (m *remover) Next(r *request.Request) bool {
 			m.removal.setAside(key, "node-away")
 			continue
 		}
-		m.due = max(m.due, now-removalBurst) + m.each
+		window := time.Duration(m.removal.inFlight/removalConnections) * m.each // a distant server's replies come together
+		m.due = max(m.due, now-max(removalBurst, window)) + m.each
 		m.sent++
 		SetRequest(r, m.removal.command, key, m.sent)
 		return true
