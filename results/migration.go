@@ -49,6 +49,18 @@ type Migration struct {
 	// CPUSeconds is the processor time of all nodes during the migration.
 	// It is null if unknown.
 	CPUSeconds *float64 `json:"cpu_seconds,omitempty"`
+
+	// The next four are set only if the run itself moved slots key by key.
+	//
+	// Mover names the rules by which it did. Times are comparable only under the same.
+	Mover string `json:"mover,omitempty" csv:"-"`
+	// ServerSeconds is the time in MIGRATE by INFO commandstats, as the mean of all legs.
+	ServerSeconds float64 `json:"server_seconds,omitempty" csv:"-"`
+	// BlockedMillis is the longest MIGRATE, if its source served no client meanwhile.
+	BlockedMillis float64 `json:"blocked_ms,omitempty" csv:"-"`
+	// OpenMillis is the longest time for which a slot was open.
+	OpenMillis float64 `json:"open_ms,omitempty" csv:"-"`
+
 	// Observed is set if somebody else moved the slots. Keys and Bytes are then -1,
 	// and PauseMillis is the longest response time of the load's own requests.
 	Observed *Observation `json:"observed,omitempty" csv:"-"`

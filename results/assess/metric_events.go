@@ -118,7 +118,12 @@ func pause(r *results.Record) (millis float64, ok bool) {
 	if len(r.Migrations) == 0 {
 		return largestOf(r.Events, func(e results.Event) *float64 { return e.PauseMillis })
 	}
-	return largestOf(r.Migrations, func(m results.Migration) *float64 { return m.PauseMillis })
+	return largestOf(r.Migrations, func(m results.Migration) *float64 {
+		if m.PauseMillis == nil {
+			return nil
+		}
+		return new(max(*m.PauseMillis, m.BlockedMillis))
+	})
 }
 
 // during returns the metric of a response time during the worst event.

@@ -74,6 +74,13 @@ func pauseRange(rec *results.Record) (longest Range) {
 			add(e.PauseMillis, e.PauseResolution, false)
 		}
 	}
+	for _, m := range rec.Migrations { // the second witness: no pause was shorter than the longest MIGRATE
+		longest.Low = max(longest.Low, m.BlockedMillis)
+		longest.High = max(longest.High, m.BlockedMillis)
+		if m.BlockedMillis > longest.High/2 {
+			longest.Kind = Measured
+		}
+	}
 	return longest
 }
 

@@ -113,7 +113,7 @@ func (c *Comparison) findDifferences() {
 	for _, path := range paths {
 		s := all[path]
 		unknown := slices.ContainsFunc(s.values, func(values []string) bool { return len(values) == 0 })
-		if s.differs() && !(unknown && s.kind == ofPriority) {
+		if s.differs() && !(unknown && (s.kind == ofPriority || path == moverPath)) {
 			kinds[s.kind] = append(kinds[s.kind], path)
 			d := Difference{What: path}
 			for i := range c.Sides {

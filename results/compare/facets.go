@@ -90,6 +90,9 @@ func facets(rec *results.Record) []facet {
 	}
 	if len(rec.Migrations) > 0 {
 		all = append(all, facet{"strategy", rec.Migrations[0].Strategy, ofLoad})
+		if m := rec.Migrations[0]; m.Batch > 0 {
+			all = append(all, facet{moverPath, cmp.Or(m.Mover, "older"), ofClient})
+		}
 	}
 	if c.MigrateSlots > 0 {
 		all = append(all, facet{"migrate at", fmt.Sprint(c.MigrateAtShare), ofLoad})
@@ -181,6 +184,9 @@ func collectFacets(sides []Summary) map[string]*facetValues {
 // peakConnectionsPath is the path of the connections that a probe has chosen. Like its rate,
 // they are a result: a comparison warns if they differ, but they divide no series of runs.
 const peakConnectionsPath = "connections at the peak"
+
+// moverPath is the path of the rules by which a run moved slots key by key.
+const moverPath = "mover of slots"
 
 // priorityPath is the path of the servers' priority.
 const priorityPath = "priority"

@@ -39,6 +39,15 @@ func migrationTable(m results.Migration, hits string, readBack bool) *human.Tabl
 	t.Put(human.Shown("moved"), human.Shown(movedText(m)).With("at_s", m.AtSeconds).With("method", m.Strategy).With("from", m.From).With("to", m.To).
 		With("moved_slots", m.Slots).With("moved_keys", tables.If(m.Keys >= 0, m.Keys)).With("moved_bytes", tables.If(m.Bytes >= 0, m.Bytes)).
 		With("migration_s", tables.If(m.Observed.WhyLonger() == "", m.Seconds)))
+	if m.ServerSeconds > 0 {
+		t.Add("servers' time", human.Seconds(m.ServerSeconds)+" in MIGRATE; mover: "+m.Mover)
+	}
+	if m.OpenMillis > 0 {
+		t.Add("open slot", "for up to "+human.Millis(m.OpenMillis)+"; multi-key commands may fail meanwhile")
+	}
+	if m.BlockedMillis > 0 {
+		t.Add("one MIGRATE", "blocked its source for up to "+human.Millis(m.BlockedMillis))
+	}
 	if s := m.SlotMillis; s != nil {
 		t.Add("one slot", fmt.Sprintf("%s median, %s … %s", human.Millis(s.Median), human.Millis(s.Min), human.Millis(s.Max)))
 	}

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
@@ -76,6 +77,7 @@ func (p *planner) migration(s *step, choose func() ([]targets.Move, error)) (err
 	if s.moves, err = choose(); err != nil {
 		return err
 	}
+	s.posts = postsOf(p.model.Topology, s.moves)
 	p.model.Apply(s.moves)
 	if s.Keep {
 		return nil
@@ -146,6 +148,12 @@ func (r *Runner) moveFor(ctx context.Context, s *step, moves []targets.Move) err
 			s.cpuSeconds = new((after - before).Seconds())
 		}
 	}()
+	if earlier, known := r.timeInMigrate(ctx, s.strategy, moves); known {
+		defer func() {
+			later, _ := r.timeInMigrate(context.WithoutCancel(ctx), s.strategy, moves)
+			s.inMigrate = max(0, later-earlier)
+		}()
+	}
 	began := time.Now()
 	options := targets.Migration{
 		Strategy: s.strategy, Batch: s.Batch,
@@ -213,4 +221,26 @@ func (r *Runner) serverCPU(ctx context.Context) (total time.Duration, known bool
 		total += node.CPU
 	}
 	return total, len(stats) > 0
+}
+
+// timeInMigrate returns how long the nodes of some moves have spent in MIGRATE, by their own count.
+func (r *Runner) timeInMigrate(ctx context.Context, strategy targets.Strategy, moves []targets.Move) (total time.Duration, known bool) {
+	if strategy != targets.KeyByKey {
+		return 0, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, targetstate.StatsTimeout)
+	defer cancel()
+	nodes := map[int]bool{}
+	for _, m := range moves {
+		nodes[m.From] = true
+		nodes[m.To] = true
+	}
+	for node := range nodes {
+		text, err := r.target.Cluster.Command(ctx, node, "INFO", "commandstats")
+		if err != nil {
+			return 0, false
+		}
+		total += time.Duration(max(0, serverinfo.Parse(text).Subfields("cmdstat_migrate").Int("usec"))) * time.Microsecond
+	}
+	return total, true
 }

@@ -3,12 +3,14 @@ package events
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"slotbench/internal/app/engine/pauses"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/cleanup"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 )
@@ -19,7 +21,7 @@ func (r *Runner) addProbes() error {
 	if r.setup.NewProbeDriver == nil || !r.target.IsCluster() {
 		return nil
 	}
-	probed, pace := 0, pauses.PaceFor(r.setup.ProbeInterval, r.setup.Rate)
+	probed := 0
 	for _, s := range r.timeline.steps {
 		watched := s.moves
 		for _, risked := range s.telling {
@@ -33,8 +35,9 @@ func (r *Runner) addProbes() error {
 		if err != nil {
 			return err
 		}
+		pace := pauses.PaceFor(r.setup.ProbeInterval, r.setup.Rate, len(s.posts))
 		s.probe = pauses.New(driver, pauses.Options{
-			Pace: pace, Moves: watched, Prefix: r.setup.Prefix, Seed: r.setup.Seed, Count: r.target.Topology.Count(),
+			Pace: pace, Moves: watched, Posts: s.posts, Prefix: r.setup.Prefix, Seed: r.setup.Seed, Count: r.target.Topology.Count(),
 		})
 		if n := len(s.probe.Slots()); probed == 1 && r.target.Attached() {
 			r.setup.Tell(fmt.Sprintf("pause probes send %.3g ops/s to %s of each event, and see pauses from %s on; "+
@@ -42,6 +45,29 @@ func (r *Runner) addProbes() error {
 		}
 	}
 	return nil
+}
+
+// postsOf returns a slot that stays on each node of some moves, since a MIGRATE blocks its two
+// nodes as a whole. If none stays, it takes the last to leave, or the first to arrive.
+func postsOf(before *slot.Topology, moves []targets.Move) []slot.Slot {
+	posts := map[int]slot.Slot{}
+	moving := map[slot.Slot]bool{}
+	for _, m := range moves {
+		moving[m.Slot] = true
+		posts[m.From] = m.Slot
+		if _, has := posts[m.To]; !has {
+			posts[m.To] = m.Slot
+		}
+	}
+	for node := range posts {
+		for s := range slot.In(before.Owned(node)) {
+			if !moving[s] {
+				posts[node] = s
+				break
+			}
+		}
+	}
+	return slices.Compact(slices.Sorted(maps.Values(posts)))
 }
 
 // removeProbes removes the keys of a step's pause probe, even after an interruption.

@@ -22,6 +22,7 @@ func (f *filler) migration(s *step, event *results.Event) (detail string) {
 	}
 	if s.strategy == targets.KeyByKey {
 		out.Batch = cmp.Or(s.Batch, largestBatch(s.passes), targets.DefaultBatch)
+		fillKeyByKey(&out, s)
 	}
 	out.From, out.To = f.sideTexts(s.moves)
 	if s.probe != nil {
@@ -31,7 +32,8 @@ func (f *filler) migration(s *step, event *results.Event) (detail string) {
 		out.Legs = len(s.passes)
 	} else {
 		event.AtSeconds += movedAfter(s).Seconds() // begin at the first open slot; before that, the migration only counted keys
-		event.Seconds, out.AtSeconds = out.Seconds, event.AtSeconds
+		event.Seconds = movedFor(s.moved, s.ended.Sub(s.begun)).Seconds()
+		out.AtSeconds = event.AtSeconds
 	}
 	addMoved(&out, s.moved)
 	fillMovePhases(&out, s.moved)
@@ -129,8 +131,43 @@ func addMoved(out *results.Migration, moved []targets.Moved) {
 // slots move in one direction.
 func passSeconds(s *step) float64 {
 	return lists.Median(lists.Map(s.passes, func(pass []targets.Moved) float64 {
-		return movedFor(pass, s.ended.Sub(s.begun)).Seconds()
+		if len(pass) == 0 {
+			return s.ended.Sub(s.begun).Seconds()
+		}
+		return withoutChecks(pass).Seconds()
 	}))
+}
+
+// withoutChecks returns the time in which any slot was moving, less our own counting and
+// checking. What slots have spent together counts once.
+func withoutChecks(moved []targets.Moved) (total time.Duration) {
+	var until time.Time
+	for _, m := range slices.SortedFunc(slices.Values(moved), func(a, b targets.Moved) int { return a.Started.Compare(b.Started) }) {
+		own := m.Took - m.Checking
+		if end := m.Started.Add(own); end.After(until) {
+			total += min(own, end.Sub(until))
+			until = end
+		}
+	}
+	return total
+}
+
+// moverName must change with any rule of targets/nodes that changes the time of a migration.
+const moverName = "groups"
+
+// fillKeyByKey records what only a migration key by key has.
+func fillKeyByKey(out *results.Migration, s *step) {
+	out.Mover = moverName
+	if s.Batch > 0 {
+		out.Mover += fmt.Sprint(", batch=", s.Batch)
+	}
+	for _, pass := range s.passes {
+		for _, m := range pass {
+			out.BlockedMillis = max(out.BlockedMillis, millis(m.Blocked))
+			out.OpenMillis = max(out.OpenMillis, millis(m.Took))
+		}
+	}
+	out.ServerSeconds = s.inMigrate.Seconds() / float64(max(1, len(s.passes)))
 }
 
 // movedAfter returns the time from the start of a step until its first slot
@@ -149,9 +186,8 @@ func firstStart(moved []targets.Moved) time.Time {
 }
 
 // movedFor returns how long the slots took to move, from when the first slot
-// opens for migration until the new owner serves the last one. It excludes
-// other work, such as counting the keys. If no slot moved, movedFor returns
-// fallback.
+// opens for migration until the new owner serves the last one. If no slot
+// moved, movedFor returns fallback.
 func movedFor(moved []targets.Moved, fallback time.Duration) time.Duration {
 	if len(moved) == 0 {
 		return fallback

@@ -16,6 +16,7 @@ type step struct {
 	byFlag   bool // the event comes from the flag --migrate
 	forP99   bool // see Settings.ForP99
 	moves    []targets.Move
+	posts    []slot.Slot      // one on each node of the moves; see postsOf
 	doubts   []string         // those of a plan file
 	strategy targets.Strategy // how the slots are moved
 	node     int              // the node that the event affects; -1: none, or the node does not exist yet
@@ -39,6 +40,7 @@ type outcome struct {
 	moved        []targets.Moved   // the slots of the last pass
 	passes       [][]targets.Moved // the slots of each pass; in a pass, all slots move in the same direction
 	cpuSeconds   *float64          // CPU time of all nodes while slots moved; nil: unknown
+	inMigrate    time.Duration     // of all passes, by the servers' own count; 0: unknown
 	detail       string
 	outlivedLoad bool
 	lasts        bool  // the step affects the cluster even after it was carried out

@@ -1,6 +1,7 @@
 package observed
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -19,6 +20,11 @@ type history struct {
 
 	firstView, lastView time.Time // when the slot map was read
 	lastReading         time.Time // also one that failed
+
+	surveyGap time.Duration // for which a slot may be open unseen
+	// stale holds the slots that were open in the first view. They may be abandoned, and
+	// so are no sign of a migration.
+	stale map[slot.Slot]string
 
 	emptied sync.Map // by the id of each node of a move: whether it has no slots left
 
@@ -43,6 +49,9 @@ func newHistory(own []slot.Slot, onlyKeyByKey bool) *history {
 // if it could not be read. add returns the id of a node that has given slots away, or "".
 func (h *history) add(now time.Time, view *clusternodes.View, requests *period) (source string) {
 	if h.lastReading.IsZero() {
+		if view != nil {
+			h.stale = maps.Clone(view.Open)
+		}
 		h.firstView = now
 		h.lastView = now
 		h.lastReading = now
@@ -62,6 +71,13 @@ func (h *history) add(now time.Time, view *clusternodes.View, requests *period) 
 	if len(moves) > 0 {
 		h.current.add(moves, h.lastView, now)
 		source = moves[0].from.ID
+	}
+	for _, m := range moves {
+		if h.stale[m.slot] != "" {
+			h.current.underWay = true
+			h.current.keyByKey = true
+			delete(h.stale, m.slot)
+		}
 	}
 	switch {
 	case h.current == nil:
@@ -93,7 +109,7 @@ func (h *history) changes(view *clusternodes.View) (moves []move, open bool) {
 		}
 	}
 	for s := range view.Open {
-		open = open || !h.own[s]
+		open = open || (!h.own[s] && h.stale[s] == "")
 	}
 	return moves, open
 }
@@ -103,7 +119,7 @@ func (h *history) changes(view *clusternodes.View) (moves []move, open bool) {
 func (h *history) begin(now time.Time, stall time.Duration) {
 	h.current = &Migration{
 		firstSign: now, lead: max(now.Sub(h.lastView)/2, stall), keyByKey: h.onlyKeyByKey, underWay: h.lastView.Equal(h.firstView),
-		moved: map[slot.Slot]bool{}, before: h.calm, during: newPeriod(), after: newPeriod(),
+		firstGap: h.surveyGap, moved: map[slot.Slot]bool{}, before: h.calm, during: newPeriod(), after: newPeriod(),
 	}
 }
 

@@ -67,6 +67,8 @@ func TestHistory(t *testing.T) {
 		onlyKeyByKey      bool
 	}{
 		{"key by key", "0-4|5-8; =; 0-4|5-8 open; 1-4|0,5-8; 3-4|0-2,5-8; =", "[[0 2]] 1.5+2.5", false},
+		{"open from the start", "0-4|5-8 open; =; =; 1-4|0,5-8; =", "[[0 0]] 3+0 unseen", true},
+		{"beside an abandoned slot", "0-4|5-8 open; =; =; 0-3|4-8 open; =", "[[4 4]] 2.5+0.5", true},
 		{"atomic", "0-4|5-8; =; 0-2|3-8; =", "[[3 4]] 2+0 unseen", false},
 		{"between two readings", "0-4|5-8; =; 0-2|3-8; =", "[[3 4]] 1.5+0.5", true},
 		{"a short pause", "0-4|5-8; =; 0-3|4-8; =; =; 0-2|3-8; =", "[[3 4]] 1.5+3.5", true},

@@ -23,6 +23,7 @@ type Migration struct {
 
 	firstSign, lastMove time.Time     // of the readings that showed them
 	lead                time.Duration // by which the start is taken to precede firstSign
+	firstGap            time.Duration // for which its first slot may have been open unseen
 	lastGap             time.Duration // between lastMove and the view before it
 
 	keyByKey   bool // otherwise the keys may have been copied unseen, before the first sign
@@ -58,7 +59,7 @@ func (m *Migration) Slots() []slot.Slot { return slices.Sorted(maps.Keys(m.moved
 // sent bySlot requests to each slot. The p99 is only in the event's windows.
 func (m *Migration) Record(origin time.Time, bySlot []int64) (results.Event, results.Migration) {
 	seen := &results.Observation{
-		StartUnseen: m.underWay || !m.keyByKey, Unfinished: m.unfinished, ResolutionSeconds: max(m.lead, m.lastGap).Seconds(),
+		StartUnseen: m.underWay || !m.keyByKey, Unfinished: m.unfinished, ResolutionSeconds: max(m.lead, m.firstGap-m.lead, m.lastGap).Seconds(),
 		Ranges: lists.Map(slot.Ranges(m.Slots()), func(r slot.Range) results.SlotRange { return results.SlotRange{int(r.First), int(r.Last)} }),
 	}
 	began := m.firstSign

@@ -38,6 +38,7 @@ type Watch struct {
 	nodes   []slot.Node // those of the target, and replicas that have taken over
 	asked   int         // the node that gives the next reading
 	history *history
+	survey  *survey
 
 	// Replaced, if not nil, is called when a replica has taken the slots of one of the target's
 	// first nodes, with the time of the last reading before that.
@@ -51,11 +52,15 @@ func NewWatch(target targetstate.Target, workers int, own []slot.Slot) *Watch {
 	about := target.About // a managed service may move slots in a way of its own
 	onlyKeyByKey := about.Service == "" && slices.Equal(about.Can.Strategies, []targets.Strategy{targets.KeyByKey})
 	h := newHistory(own, onlyKeyByKey)
-	return &Watch{collector: newCollector(workers, h.own), target: target, nodes: target.Topology.Nodes, history: h}
+	h.surveyGap = surveyInterval(len(target.Topology.Nodes))
+	return &Watch{collector: newCollector(workers, h.own), target: target, nodes: target.Topology.Nodes, history: h, survey: newSurvey()}
 }
 
 // Run reads the slot map until loadOver is closed, and then once more.
 func (w *Watch) Run(ctx context.Context, loadOver <-chan struct{}) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer w.survey.asking.Wait()
+	defer cancel()
 	wait := func(d time.Duration, wake <-chan struct{}) (goesOn bool) {
 		select {
 		case <-loadOver:
@@ -75,7 +80,14 @@ func (w *Watch) Run(ctx context.Context, loadOver <-chan struct{}) {
 
 // read adds a reading to the history.
 func (w *Watch) read(ctx context.Context) {
-	view := w.view(ctx)
+	w.survey.round(ctx, w.nodes, w.asked, w.view)
+	timely, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	view := w.view(timely, w.asked, w.nodes[w.asked])
+	if view != nil {
+		w.survey.note(w.asked, view)
+		view.Open = w.survey.all()
+	}
 	before := w.history.lastView
 	source := w.history.add(time.Now(), view, w.take())
 	for i, node := range w.target.Topology.Nodes {
@@ -105,14 +117,12 @@ func (w *Watch) askNext(ctx context.Context) {
 }
 
 // view returns the slot map of one node, or nil if that is down or has left the cluster.
-func (w *Watch) view(ctx context.Context) *clusternodes.View {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
-	text, err := w.target.Cluster.Command(ctx, w.asked, "CLUSTER", "NODES")
+func (w *Watch) view(ctx context.Context, i int, node slot.Node) *clusternodes.View {
+	text, err := w.target.Cluster.Command(ctx, i, "CLUSTER", "NODES")
 	if err != nil {
 		return nil
 	}
-	view, err := clusternodes.ParseView(text, w.nodes[w.asked].Host)
+	view, err := clusternodes.ParseView(text, node.Host)
 	if err != nil || !view.HasSlots() {
 		return nil
 	}

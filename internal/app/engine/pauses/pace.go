@@ -23,7 +23,7 @@ const (
 	probeShare = 0.1
 )
 
-// Pace says how many slots are probed, and how long the interval between two
+// Pace says how many of Options.Moves are probed, and how long the interval between two
 // requests to the same slot is.
 type Pace struct {
 	Slots    int
@@ -35,15 +35,16 @@ func (p Pace) Resolution() time.Duration { return 2 * p.Interval }
 
 // PaceFor returns the pace of the probes during a load. ratePerSec is the rate
 // of the load, or 0 for a closed loop. If userInterval is 0, PaceFor chooses as
-// many slots and as short an interval as probeShare allows.
-func PaceFor(userInterval time.Duration, ratePerSec float64) Pace {
+// many slots and as short an interval as probeShare allows beside a number of Options.Posts.
+func PaceFor(userInterval time.Duration, ratePerSec float64, posts int) Pace {
+	most := max(1, maxProbedSlots-posts)
 	switch {
 	case userInterval > 0:
-		return Pace{maxProbedSlots, userInterval}
+		return Pace{most, userInterval}
 	case ratePerSec <= 0:
-		return Pace{maxProbedSlots, shortestInterval}
+		return Pace{most, shortestInterval}
 	}
 	budget := probeShare * ratePerSec
-	slots := max(1, min(maxProbedSlots, int(budget*longestInterval.Seconds())))
-	return Pace{slots, max(shortestInterval, time.Duration(float64(slots)/budget*1e9))}
+	slots := max(1, min(most, int(budget*longestInterval.Seconds())-posts))
+	return Pace{slots, max(shortestInterval, time.Duration(float64(slots+posts)/budget*1e9))}
 }

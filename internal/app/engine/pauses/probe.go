@@ -38,6 +38,7 @@ type Probe struct {
 type Options struct {
 	Pace   Pace
 	Moves  []targets.Move // the slots to choose from, with their destinations if they move
+	Posts  []slot.Slot    // are all probed, to see the pauses of their nodes
 	Prefix string         // of the probe's keys
 	Seed   uint64
 	Count  slot.Count // number of slots of the cluster
@@ -46,7 +47,7 @@ type Options struct {
 // New returns a probe that sends its requests through driver. Close closes the
 // driver.
 func New(driver request.Driver, o Options) *Probe {
-	return &Probe{pace: o.Pace, driver: driver, targets: probeTargets(o.Moves, o.Pace.Slots, o.Prefix), seed: o.Seed, count: o.Count}
+	return &Probe{pace: o.Pace, driver: driver, targets: probeTargets(o.Moves, o.Pace.Slots, o.Prefix, o.Posts...), seed: o.Seed, count: o.Count}
 }
 
 // Close closes the probe's connections.

@@ -121,7 +121,7 @@ func TestPaceFollowsTheRate(t *testing.T) {
 		5_000:   {2, 4 * time.Millisecond},
 		100_000: {4, time.Millisecond},
 	} {
-		got := PaceFor(0, rate)
+		got := PaceFor(0, rate, 0)
 		if got != want {
 			t.Errorf("%g/s: %+v, want %+v", rate, got, want)
 		}
@@ -129,7 +129,7 @@ func TestPaceFollowsTheRate(t *testing.T) {
 			t.Errorf("load of %g/s: the probes send %g/s, which exceeds probeShare", rate, sent)
 		}
 	}
-	if got := PaceFor(2*time.Millisecond, 300); got != (Pace{4, 2 * time.Millisecond}) {
+	if got := PaceFor(2*time.Millisecond, 300, 0); got != (Pace{4, 2 * time.Millisecond}) {
 		t.Errorf("with an explicit interval: got %+v, want 4 slots every 2 ms", got)
 	}
 }

@@ -22,8 +22,8 @@ type probeTarget struct {
 
 // probeTargets chooses the slots to probe, at most limit of them, and a key
 // with the given prefix in each. The slots are evenly spaced in moves, starting
-// with the first.
-func probeTargets(moves []targets.Move, limit int, prefix string) []probeTarget {
+// with the first. The posts follow them.
+func probeTargets(moves []targets.Move, limit int, prefix string, posts ...slot.Slot) []probeTarget {
 	n := min(limit, len(moves))
 	picked := make([]probeTarget, n)
 	wanted := make(map[slot.Slot]int, n)
@@ -31,6 +31,12 @@ func probeTargets(moves []targets.Move, limit int, prefix string) []probeTarget 
 		move := moves[i*len(moves)/n]
 		picked[i].slot, picked[i].to = move.Slot, move.To
 		wanted[move.Slot] = i
+	}
+	for _, s := range posts {
+		if _, has := wanted[s]; !has {
+			wanted[s] = len(picked)
+			picked = append(picked, probeTarget{slot: s, to: slot.NoOwner})
+		}
 	}
 	for number := 0; len(wanted) > 0; number++ {
 		key := fmt.Sprintf("%s{pause:%d}", prefix, number)
