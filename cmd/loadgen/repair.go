@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 
@@ -23,7 +24,8 @@ func newRepair(p *program) *cobra.Command {
 restore itself, because it was killed or a node was down. RUN is the run's
 folder, or the file ` + rollbacklog.FileName + ` in it, which exists only while something is
 left to restore. Without RUN, repair lists the runs in ./runs that left
-something behind, and changes nothing.
+something behind, and changes nothing. It also names the logs of interrupted
+balancers in this folder; repeating analyze balance --apply closes their slots.
 
 repair returns migrated slots, turns replicas that took over into replicas
 again, undoes commands, and removes the run's keys. It looks at the present
@@ -44,6 +46,9 @@ before the run, else 1.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return listUnrepaired(p.stdout)
+			}
+			if advice := rollbacklog.InterruptedBalancer(args[0]); advice != "" {
+				return errors.New(advice)
 			}
 			file, path, err := rollbacklog.Read(args[0])
 			if err != nil {
@@ -72,7 +77,11 @@ func printChanges(w io.Writer, f *rollbacklog.File, prefix string) {
 // commands that undo them.
 func listUnrepaired(out io.Writer) error {
 	left := rollbacklog.Unrepaired()
-	if len(left) == 0 {
+	balancers := rollbacklog.InterruptedBalancers()
+	for _, advice := range balancers {
+		fmt.Fprintln(out, advice)
+	}
+	if len(left)+len(balancers) == 0 {
 		_, err := fmt.Fprintf(out, "No run in %s has left anything behind.\n", rundir.Runs)
 		return err
 	}
