@@ -39,6 +39,10 @@ type Applied struct {
 	// Evicted is the number of keys that the new nodes of a full cache have evicted. It is nil
 	// if there are no such nodes, or if one did not tell.
 	Evicted *int64 `json:"evicted_keys,omitempty"`
+	// OpenSeconds is the longest time for which a slot was open, and OpenSlot that slot. It is
+	// nil if none has moved key by key.
+	OpenSeconds float64    `json:"longest_open_seconds,omitempty"`
+	OpenSlot    *slot.Slot `json:"longest_open_slot,omitempty"`
 }
 
 // planExecutor moves the slots of a plan.
@@ -197,6 +201,9 @@ func (w *planExecutor) run(ctx context.Context) error {
 	for _, n := range report.Notices.Serious() { // while the user can still stop
 		w.o.host.Say(human.NoticeLine(n).Cleaned().Text)
 	}
+	if lines := report.LongestOpen.Warning(); len(lines) > 0 && w.balancer.Strategy() == targets.KeyByKey {
+		w.o.host.Say(lines[0].Cleaned().Text)
+	}
 	w.o.host.Say(fmt.Sprintf("migrating %s with %s; Ctrl-C stops and leaves no slot open",
 		human.Counted(len(w.left), "slot"), human.Bytes(lists.SumOf(w.left, func(m rebalance.SlotMove) float64 { return w.size(m.Slot) }))))
 	index, err := w.nodeIndexes(ctx)
@@ -228,6 +235,7 @@ func (w *planExecutor) run(ctx context.Context) error {
 		err = context.Cause(ctx) // the balancer has closed the open slots
 	}
 	report.Applied.Seconds = time.Since(begun).Seconds()
+	report.Notices.Add(w.balancer.Notices()...)
 	w.reportEvictions(context.WithoutCancel(ctx), x, evicted)
 	report.Applied.After = report.ImbalanceWithout(w.left)
 	w.o.metrics.setImbalance(report, report.Applied.After)
@@ -265,6 +273,10 @@ func (w *planExecutor) arrived(moved []targets.Moved) {
 	var sources []string
 	for _, m := range moved {
 		w.moved = append(w.moved, rebalance.SlotMove(m.Move))
+		if keyByKey := m.Batch > 0; keyByKey && m.Took.Seconds() > applied.OpenSeconds {
+			applied.OpenSeconds = m.Took.Seconds()
+			applied.OpenSlot = &m.Slot
+		}
 		applied.Slots++
 		applied.Left--
 		applied.Bytes += w.size(m.Slot)

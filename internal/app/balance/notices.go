@@ -29,9 +29,14 @@ func (o *Options) planNotices() notice.List {
 const unevenRatio = 1.1
 
 // LeavesUneven reports whether the cluster is uneven after a plan, and no more even than before.
+// What no distribution of whole slots can avoid does not count.
 func LeavesUneven(r *planning.Report) bool {
 	before, after := r.Before.Worst(), r.Plan.Worst() // before is negative if a node is to leave
-	return after > unevenRatio && after >= before-DefaultTolerance
+	floor := 1.0
+	for _, f := range r.Floors {
+		floor = max(floor, f.Imbalance)
+	}
+	return after > unevenRatio*floor && after >= before-DefaultTolerance
 }
 
 // refusal returns why the moves of a plan file are not made, or "". A doubt alone does not

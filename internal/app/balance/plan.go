@@ -206,6 +206,9 @@ func (o *round) planFrom(ctx context.Context, summary *keyset.Summary, measuredB
 		bytesBySlot:  planning.Loads(summary, slot.Count(o.plan.Slots))[planning.Bytes],
 		sizeMismatch: sizeMismatch(summary.Servers()),
 	}
+	if o.pushed || o.Strategy == targets.Atomic {
+		r.LongestOpen = nil
+	}
 	r.Notices.Add(o.planNotices()...)
 	if o.pushed && plan.Plan.SlotsMoved > 0 {
 		r.Notices.Addf(configurationChanges, "Moving slots changes Dragonfly's cluster configuration, and pushing the old one again would delete "+

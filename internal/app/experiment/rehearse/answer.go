@@ -32,6 +32,9 @@ func (r *Report) answer() (lines []human.Line) {
 	if text := r.impact(m); text != "" {
 		lines = append(lines, human.Line{Text: text})
 	}
+	for _, method := range r.Methods {
+		lines = append(lines, method.LongestOpen.Warning()...)
+	}
 	if len(r.Staying) > 0 {
 		lines = append(lines, human.Line{Text: r.blocks(&r.Staying[0], "would") + " The plan therefore leaves it in place.", Tone: human.Fair})
 	}
@@ -230,6 +233,12 @@ func about(seconds float64) string {
 		return twoDigits(seconds*1e3) + " ms"
 	}
 	return twoDigits(seconds) + " s"
+}
+
+// pauseText formats the range of a pause.
+func pauseText(seconds float64) string {
+	low, high := pauseRange(seconds)
+	return about(low) + " to " + about(high)
 }
 
 func twoDigits(x float64) string {

@@ -59,7 +59,13 @@ func (r *Report) methodsSection() human.Section {
 	row("p99 before → during", func(m Method) string {
 		return human.Then(human.Optional(m.P99BeforeUS, human.Micros), human.Optional(m.P99DuringUS, human.Micros))
 	})
-	row("longest pause", func(m Method) string { return human.Optional(m.PauseSeconds, about) })
+	row("longest pause", func(m Method) string { return human.Optional(m.PauseSeconds, pauseText) })
+	row("longest open slot", func(m Method) string {
+		if m.LongestOpen == nil {
+			return ""
+		}
+		return about(m.LongestOpen.SecondsLow) + " to " + about(m.LongestOpen.SecondsHigh)
+	})
 	row("a fork, extrapolated", func(m Method) string { return someSeconds(m.ForkSeconds) })
 	for _, m := range r.Methods {
 		t.PutHidden(tables.CellsIf(m.Seconds != nil, human.Cell{}.With("migration_s", m.Seconds).With("reading_s", r.Source.ReadingSeconds).

@@ -146,3 +146,11 @@ func (d duration) over(delay float64) duration {
 	added := max(0, delay-d.throttled)
 	return duration{best: d.best + added, low: d.low + added, high: d.high + delay, throttled: max(0, d.throttled-delay)}
 }
+
+// pauseRange returns the range of the real pause, given the longest one of a sample. A long one
+// is that of a key, and known within a factor of 2. Short ones are mostly the stalls of a
+// machine, and were off by up to 6 (scripts/trials reshardings).
+func pauseRange(seconds float64) (low, high float64) {
+	const ofKeys, ofStalls, stallSeconds = 2, 6, 0.2
+	return min(seconds/ofKeys, max(seconds/ofStalls, seconds-stallSeconds)), max(seconds*ofKeys, min(seconds*ofStalls, seconds+stallSeconds))
+}

@@ -36,6 +36,7 @@ func (r *rehearsal) fill(row *Method, m *mover, record *results.Record) {
 	row.BigKeys = r.bigKeys(m, moves)
 	r.fillPause(row, m, moves)
 	r.fillDuration(row, m)
+	r.fillOpen(row, m)
 	first := lists.Find(record.Events, func(e *results.Event) bool { return e.Kind != string(timeline.Outage) })
 	if first != nil && first.Before != nil {
 		row.P99BeforeUS = first.Before.P99US
@@ -77,6 +78,7 @@ func (r *rehearsal) dropOverloaded(row *Method) {
 	row.Seconds, row.SecondsLow, row.SecondsHigh = nil, nil, nil
 	row.PauseSeconds, row.P99DuringUS = nil, nil
 	row.PauseKey = ""
+	row.LongestOpen = nil
 	for i := range row.BigKeys {
 		row.BigKeys[i].PauseSeconds = nil
 	}

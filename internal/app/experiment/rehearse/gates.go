@@ -31,6 +31,8 @@ func (r *Report) prediction(m *Method, metric string) (reading gate.Reading) {
 	case "pause":
 		if m.PauseSeconds != nil {
 			reading.Value = new(*m.PauseSeconds * 1e3)
+			low, high := pauseRange(*m.PauseSeconds)
+			reading.Interval = &gate.Interval{Low: low * 1e3, High: high * 1e3}
 		}
 	case "p99":
 		reading.Value = m.P99DuringUS

@@ -42,7 +42,7 @@ func (r *Report) cost(m *Method) string {
 		parts = append(parts, fmt.Sprintf("p99 %s → %s", human.Micros(*m.P99BeforeUS), human.Micros(*m.P99DuringUS)))
 	}
 	if m.PauseSeconds != nil {
-		parts = append(parts, "longest pause about "+about(*m.PauseSeconds))
+		parts = append(parts, "longest pause "+pauseText(*m.PauseSeconds))
 	}
 	return strings.TrimSuffix(fmt.Sprintf("%d → %s: %s", r.From, human.Counted(r.To, "node"), strings.Join(parts, ", ")), ": ")
 }

@@ -42,7 +42,8 @@ type mover struct {
 	canAtomic       bool
 	estimates       []nodes.BigKey // what the balancer's guard expects of the big keys
 	course          course
-	forkNanosPerMiB float64 // 0: no node has forked
+	timed           []targets.Moved // the moves of the course
+	forkNanosPerMiB float64         // 0: no node has forked
 }
 
 // errEnough ends the moves when the time for them is over.
@@ -181,6 +182,7 @@ func (m *mover) timedPass(ctx context.Context, moves []rebalance.SlotMove) ([]ta
 	m.timing = true
 	moved, steps, err := m.pass(ctx, moves)
 	m.timing = false
+	m.timed = append(m.timed, moved...)
 	after := m.balancer.Cost()
 	m.course.steps += steps
 	m.course.trips += after.Trips - before.Trips

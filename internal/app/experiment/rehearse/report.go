@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
@@ -139,6 +140,11 @@ type Method struct {
 
 	// PauseMillis is PauseSeconds in the unit of the other commands. Only Report.JSON sets it.
 	PauseMillis *float64 `json:"pause_ms,omitempty" csv:"-"`
+	// The range of the real pause. Only Report.JSON sets it.
+	PauseLow  float64 `json:"longest_pause_low_seconds,omitempty" csv:"-"`
+	PauseHigh float64 `json:"longest_pause_high_seconds,omitempty" csv:"-"`
+
+	LongestOpen *planning.OpenSlot `json:"longest_open_slot,omitempty" csv:"-"` // only key by key
 
 	run *results.Record // nil in a report that was read from a file
 }
@@ -208,6 +214,9 @@ func (r *Report) JSON() any {
 	whole.Methods = slices.Clone(r.Methods)
 	for i := range whole.Methods {
 		whole.Methods[i].PauseMillis = millis(r.Methods[i].PauseSeconds)
+		if m := &whole.Methods[i]; m.PauseSeconds != nil {
+			m.PauseLow, m.PauseHigh = pauseRange(*m.PauseSeconds)
+		}
 	}
 	return &whole
 }

@@ -31,7 +31,7 @@ func textOf(lines []human.Line) string {
 }
 
 func TestAnswerAndRemedy(t *testing.T) {
-	const first = "3 → 4 nodes: 14 to 19 minutes key by key, p99 400 µs → 5.00 ms, longest pause about 6 s"
+	const first = "3 → 4 nodes: 14 to 19 minutes key by key, p99 400 µs → 5.00 ms, longest pause 3 s to 12 s"
 	for _, c := range []struct {
 		timeout *float64
 		says    string
@@ -86,8 +86,8 @@ func TestGates(t *testing.T) {
 		{safe, "migration < 1h", compare.Held},
 		{safe, "migration < 17m", compare.CannotTell},
 		{safe, "migration < 14m", compare.Broken},
-		{safe, "pause < 7s", compare.Held},
-		{safe, "pause < 5s", compare.Broken},
+		{safe, "pause < 13s", compare.Held},
+		{safe, "pause < 2s", compare.Broken},
 		{safe, "p99 < 4ms", compare.Broken},
 		{harmful, "migration < 20m", compare.CannotTell},
 		{doubted, "migration < 20m", compare.CannotTell},

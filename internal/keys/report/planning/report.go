@@ -42,6 +42,8 @@ type Report struct {
 	// OpsSample is set if the plan balances recorded requests. The ops after the plan
 	// are then those of the requests that it has not seen, scaled to all.
 	OpsSample *OpsSample `json:"ops_sample,omitempty"`
+	// LongestOpen is nil unless a slot would be open for a notable time.
+	LongestOpen *OpenSlot `json:"longest_open_slot,omitempty"`
 
 	Bound       float64     `json:"bound"` // a lower bound on the cost of any plan within the tolerance
 	Gap         float64     `json:"gap"`   // how far the plan's cost exceeds Bound, as a fraction of Bound
@@ -226,6 +228,7 @@ func New(o *Options, s *keyset.Summary) (*Report, error) {
 	r.addNodes(&all, found)
 	r.setAfter(found.Plan.After)
 	r.addMoves(loads)
+	r.addLongestOpen(s, loads)
 	err = r.addSchedule(o, loads)
 	r.Notices = append(report.NoticesOf(s), r.ownNotices()...)
 	return r, err
