@@ -16,7 +16,8 @@ func (m *mover) reopen(ctx context.Context, all []*unfinished, pair [2]string, s
 	now := [2]string{source.id(), destination.id()}
 	var moves []targets.Move
 	for _, u := range all {
-		if now != pair && u.reopened != now && !u.over && [2]string{u.source, u.destination} == pair {
+		intact := source.view.Open[u.Slot] == destination.id() && destination.view.Open[u.Slot] == source.id()
+		if !intact && u.reopened != now && !u.over && [2]string{u.source, u.destination} == pair {
 			u.reopened = now
 			moves = append(moves, targets.Move{Slot: u.Slot})
 		}

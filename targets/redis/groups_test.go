@@ -130,7 +130,7 @@ func TestRollBackClosesAGroupAfterAFailover(t *testing.T) {
 	keys := fill(r, clusterClient(t, r.c), slots, 4)
 	members, err := admin.Members(ctx, r.c)
 	r.must(err)
-	changes := &admin.RunChanges{Slots: []admin.ChangedSlots{{Slots: admin.SlotRanges{{First: 1, Last: 3}}, Home: r.ids[0], At: r.ids[1], Stay: true}}}
+	changes := &admin.RunChanges{Slots: []admin.ChangedSlots{{Ranges: admin.SlotRanges{{First: 1, Last: 3}}, Home: r.ids[0], At: r.ids[1], Stay: true}}}
 	var successor string
 	for _, m := range members {
 		changes.Servers = append(changes.Servers, admin.ServerBefore{ID: m.ID, Addr: m.Addr(), Of: m.Of})
