@@ -126,6 +126,9 @@ func (p *Probe) Result() Result {
 		BeforeMillis: p.before.longestMillis(), DuringMillis: p.during.longestMillis(),
 		ResolutionMillis: millis(p.pace.Resolution()), Problems: p.problems,
 	}
+	if r.DuringMillis != nil { // an event may end before a slot's second request, which leaves no gap
+		*r.DuringMillis = max(*r.DuringMillis, r.ResolutionMillis)
+	}
 	for _, part := range []*gaps{p.before, p.during} {
 		if part != nil {
 			r.Requests += part.requests

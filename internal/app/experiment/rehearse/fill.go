@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
@@ -160,6 +161,9 @@ func (r *rehearsal) bigKeys(m *mover, moves []results.Event) []BigKey {
 // or nil. The probes tell that best, since the load's requests also wait for each other.
 func pauseOf(event *results.Event) *float64 {
 	switch {
+	case event.PauseMillis != nil && event.During != nil && event.During.MaxUS != nil: // the load is denser, and narrows the probes' range
+		probed := assess.Pause(*event.PauseMillis, event.PauseResolution)
+		return new(min(max(*event.During.MaxUS/1e3, probed.Low), probed.High) / 1e3)
 	case event.PauseMillis != nil:
 		return new(*event.PauseMillis / 1e3)
 	case event.During != nil && event.During.MaxUS != nil:
