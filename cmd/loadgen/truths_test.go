@@ -199,7 +199,7 @@ var truths = []truth{
 	}},
 	{"no pause", systems{}, []reading{
 		{line: runLine + "--rate 100 --migrate 100 --gate pause<50ms --cannot-tell-exit 4", exit: 4,
-			want: "max_us=100..1000 pause_resolution_ms=200 bounds=pause_ms:at_most"},
+			want: "max_us=100..1000 pause_resolution_ms=600 bounds=pause_ms:at_most"},
 		{line: runLine + "--rate 100 --migrate 100 --vs-flag '--pause-probes 50ms' --runs 5 --primary pause",
 			want: "change_ratio= outcome=|not+measured"},
 	}},
