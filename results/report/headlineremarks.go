@@ -88,7 +88,7 @@ func (c *column) latencyLoadText() string {
 	case assess.RateIsChosen(rec):
 		return "at " + human.Ops(rec.Config.RatePerSec)
 	}
-	return "from each request's scheduled send time"
+	return "from the scheduled send time"
 }
 
 // tailText returns the percentiles beyond the p99, and the p99 without noise.
