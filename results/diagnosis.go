@@ -93,6 +93,8 @@ type Stall struct {
 	Cause     string  `json:"cause"`    // a kind of LatencyCause; "": unexplained
 	Label     string  `json:"label"`    // as in LatencyCause
 	Evidence  string  `json:"evidence"` // what the node reported for that time
+	// EarlierMillis is by how much it may have begun before a request met it; 0 if the node timed it.
+	EarlierMillis float64 `json:"earlier_millis,omitempty"`
 	// Account is estimated from the readings around the stall, and has the changes between these.
 	// It is nil for a short stall, and without such readings.
 	Account *TimeAccount `json:"account,omitempty"`

@@ -233,6 +233,8 @@ func (r *Record) heavyDelay(of func(Latency) float64) float64 {
 	switch taken := r.TakenShare(); {
 	case taken < heavilyTakenShare && r.Pacing != nil: // the load's lag is a sample of the waits
 		return CPUWaitsPerRequest * of(r.Pacing.Error)
+	case r.Pacing == nil && of(ranks) > ranks.P99 && r.Disturber() == DisturbedByOthers: // its queue is never longer than usual
+		return r.Totals.Response.P99 + CPUWaitsPerRequest*rareWaitMicros
 	case taken >= OverloadedShare || r.Environment.OwnCPUs >= lightCPUs: // a queue may have grown
 		return math.Inf(1)
 	}

@@ -107,12 +107,18 @@ type extent struct {
 	seconds       float64 // until the last reply
 	windowSeconds float64
 	late          int64
+	stallSeconds  *float64
 }
 
 // extent returns the extent of the load whose records are in m.
 func (r *Recorder) extent(m *shard, t request.Tally) extent {
 	w := m.flow.Window(t, r.options.Closed)
+	var stall *float64
+	if r.options.Closed {
+		stall = new(float64(m.flow.LongestStall(t.Origin, t.Origin+w.Nanos)) / 1e9)
+	}
 	return extent{
+		stallSeconds:  stall,
 		seconds:       max(0, float64(max(t.End, m.lastAnswer)-t.Origin)/1e9),
 		windowSeconds: float64(w.Nanos) / 1e9,
 		late:          w.Late,
@@ -226,6 +232,7 @@ func (r *Recorder) totals(m *shard, e extent) Totals {
 		Seconds:        e.seconds,
 		WindowSeconds:  e.windowSeconds,
 		Late:           e.late,
+		StallSeconds:   e.stallSeconds,
 		OpsPerSec:      e.perSecond(m.requests - m.errors),
 		BytesOut:       m.bytesOut,
 		BytesIn:        m.bytesIn,

@@ -36,6 +36,9 @@ type Totals struct {
 	// LimitedBy says what limited a closed loop: LimitedByServer, LimitedByClient, LimitedByEither or
 	// LimitedByConnections. It is "" in an open loop, and in older records.
 	LimitedBy string `json:"limited_by,omitempty"`
+	// StallSeconds is the longest time without a successful reply in a closed loop, beyond a
+	// round trip. It is nil in an open loop, and in older records.
+	StallSeconds *float64 `json:"stall_seconds,omitempty" csv:"-"`
 }
 
 // Window returns the seconds over which the throughput was measured.

@@ -19,6 +19,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
+	"slotbench/results/compare"
 )
 
 // versusOptions holds the flags that turn one run into several, for example to
@@ -43,7 +44,7 @@ func (o *versusOptions) register(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.versus, "vs", nil, "`target` to compare with, with its own flags, such as 'local:redis --binary /opt/redis-server'; may be repeated")
 	f.StringArrayVar(&o.versusFlags, "vs-flag", nil, "compare with the same target under other `flags`, such as '--pipeline 16'; may be repeated")
 	f.IntVar(&o.runs, "runs", defaultRuns, "number of runs of each system, in random order; 5 or more show which differences are real "+
-		fmt.Sprintf("(default: one run; %d with --vs)", defaultRuns))
+		fmt.Sprintf("(default: one run; %d with a relative --gate; %d with --vs)", compare.MinRuns, defaultRuns))
 	o.registerComparison(f)
 }
 
@@ -87,6 +88,9 @@ func (o *runCommand) runSeveral(cmd *cobra.Command) error {
 	e := &versus.Experiment{Sides: sides, Runs: o.runs, Turns: o.turns, AsSingleRuns: len(o.systems) > 1}
 	if e.AsSingleRuns && !cmd.Flags().Changed("runs") {
 		e.Runs = 1
+		if gates, _ := compare.ParseGates(o.gateFlags.Texts); slices.ContainsFunc(gates, func(g compare.Gate) bool { return g.Relative }) {
+			e.Runs = compare.MinRuns // runComparison reports a gate that is invalid
+		}
 	}
 	if e.AsSingleRuns && e.Runs == 1 && e.Turns == 0 { // nothing is concluded, so each system migrates if it can
 		versus.EqualThreads(sides)

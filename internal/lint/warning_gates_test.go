@@ -48,7 +48,8 @@ var evidence = map[notice.Code]func(*results.Record){
 	"connections_limit":     func(r *results.Record) { r.Probe.LimitedBy = results.LimitedByConnections },
 	"connections_may_limit": func(r *results.Record) { r.Probe.LimitedBy = results.LimitedByEither },
 	"connections_wait":      func(r *results.Record) { r.Pacing.OfferedPerSec, r.Pacing.Wait.P99 = 10_000, 100 },
-	"peak_not_sustained":    func(r *results.Record) { r.Events, r.Pacing.Offered = nil, 2000 },
+	"peak_not_sustained":    func(r *results.Record) { r.Events, r.Pacing = nil, &results.Pacing{Offered: 2000, OfferedPerSec: 200} },
+	"probe_swung":           func(r *results.Record) { r.Probe.HighPerSec = 2000 },
 	"slow_last_requests": func(r *results.Record) {
 		r.Pacing, r.Config.Requests = nil, 1000
 		r.Totals.Late, r.Totals.WindowSeconds, r.Totals.OpsPerSec = 1, 1, 999

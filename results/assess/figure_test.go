@@ -4,6 +4,8 @@ import (
 	"math"
 	"testing"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
+
 	"slotbench/results"
 )
 
@@ -29,6 +31,21 @@ func TestRangesOnANoisyMachine(t *testing.T) {
 		c.change(rec)
 		if f := Run(rec).Figure(c.metric); math.Abs(f.Low-c.low) > 1 || math.Abs(f.High-c.high) > 1 {
 			t.Errorf("%s: %g to %g, want %g to %g", name, f.Low, f.High, c.low, c.high)
+		}
+	}
+}
+
+func TestSlowRepliesAreNoStall(t *testing.T) {
+	h := hdrhistogram.New(1, results.MaxNanos, 3)
+	_ = h.RecordValues(200e6, 20)
+	slow, _ := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase)
+	for withoutReply, want := range map[float64]string{0.001: Measured, 0.2: AtLeast} {
+		rec := closedRecord()
+		rec.Totals.Response = results.Latency{Count: 10_000, Mean: 1400, P50: 1000, P99: 1000, Max: 200e3}
+		rec.Totals.ResponseHDR = string(slow)
+		rec.Totals.StallSeconds = &withoutReply
+		if got := Run(rec).Figure("p99").Kind; got != want {
+			t.Errorf("%g s without a reply: p99 is %s, want %s", withoutReply, got, want)
 		}
 	}
 }

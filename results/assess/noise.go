@@ -53,6 +53,8 @@ func noisy(rec *results.Record) effect {
 		switch {
 		case value == 0 || !m.isDelayable(rec), m.Unit == gate.PerSecond && hadSpareCPUs(rec, m, value):
 			return exactly(value)
+		case m.isMeasuredRate() && rec.Pacing != nil:
+			return between(value, max(value, min(rec.MostRate(value), rec.Pacing.OfferedPerSec)))
 		case m.Unit == gate.PerSecond:
 			return between(value, rec.MostRate(value))
 		case m.latency != nil:

@@ -16,8 +16,8 @@ import (
 var closedLoopStalled = notice.Define("closed_loop_stalled", notice.Warning)
 
 const (
-	// leastStallMicros is more than a request waits for CPUs, even on an overloaded machine.
-	leastStallMicros = 25_000
+	// LeastStallMicros is more than a request waits for CPUs, even on an overloaded machine.
+	LeastStallMicros = 25_000
 	// exactFactor is the width of a range up to which its value counts as measured.
 	exactFactor = 1.1
 )
@@ -25,11 +25,21 @@ const (
 // stallMicros returns the response time from which a request of a closed loop has met a stall.
 func stallMicros(rec *results.Record) float64 {
 	median := rec.Totals.Response.P50
-	return median + max(median, leastStallMicros)
+	return median + max(median, LeastStallMicros)
 }
 
 func mayHaveStalled(rec *results.Record) bool {
-	return rec.Totals.AtSaturation && rec.Totals.Response.Max > stallMicros(rec)
+	return rec.Totals.AtSaturation && longestStall(rec) > stallMicros(rec)
+}
+
+// longestStall returns the longest response time that a stall has caused, in µs. If the other
+// clients of a single server went on meanwhile, a request was merely slow.
+func longestStall(rec *results.Record) float64 {
+	t := &rec.Totals
+	if t.StallSeconds == nil || len(rec.Nodes)+len(rec.Replicas) > 1 || rec.Turns != nil {
+		return t.Response.Max
+	}
+	return min(t.Response.Max, 1e6**t.StallSeconds+2*t.Response.P50)
 }
 
 // judgeClosedStalls reports the percentiles of a closed loop that steady arrivals would have found higher.
@@ -38,6 +48,7 @@ func judgeClosedStalls(rec *results.Record) []finding {
 		return nil
 	}
 	response := rec.Totals.Response
+	longest := longestStall(rec)
 	h, err := results.Histogram(rec.Totals.ResponseHDR)
 	if h == nil || err != nil {
 		return nil
@@ -46,18 +57,18 @@ func judgeClosedStalls(rec *results.Record) []finding {
 	// shareBeyond returns the share of the clients' time in which a stall had more than so long to go.
 	shareBeyond := func(micros float64) (share float64) {
 		for _, bar := range stalled {
-			share += float64(bar.Count) * max(0, float64(bar.To)/1e3-micros) / (float64(response.Count) * response.Mean)
+			share += float64(bar.Count) * max(0, min(longest, float64(bar.To)/1e3)-micros) / (float64(response.Count) * response.Mean)
 		}
 		return share
 	}
 	omitted := func(m *Metric, value float64) Range {
-		high := response.Max // the backlog of a stall can delay any later request that long
+		high := longest // the backlog of a stall can delay any later request that long
 		switch {
 		case !m.queues || m.quantile == nil:
 			high = value
 		case m.during: // the stall may have filled the whole event
 		case m.quantile.share == 0:
-			high = value + shareBeyond(value)*response.Max
+			high = value + shareBeyond(value)*longest
 		case shareBeyond(exactFactor*value) <= 1-m.quantile.share:
 			high = value
 		}
@@ -68,7 +79,7 @@ func judgeClosedStalls(rec *results.Record) []finding {
 	}
 	f := finding{Notice: closedLoopStalled.Newf(
 		"the closed loop stalled for up to %s and sent nothing meanwhile, so its percentiles are too low: measure latency with --rate",
-		human.Micros(response.Max))}
+		human.Micros(longest))}
 	if omitted(Named("p99"), response.P99).Kind == Measured && omitted(Named("p90"), response.P90).Kind == Measured {
 		f.Severity = unlisted
 	}

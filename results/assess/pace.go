@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -23,6 +24,8 @@ const (
 	// leastIntervals is the fewest that have a median in each half.
 	leastIntervals = 4
 )
+
+var backlogBetweenPhases = notice.Define("backlog_between_phases", notice.Note)
 
 // openLoop is a load with a rate.
 type openLoop struct {
@@ -136,6 +139,11 @@ func judgePace(rec *results.Record) (found []finding) {
 				"%sthe load ended in a stall, so throughput was %.0f ops/s at a target rate of %.0f ops/s: lengthen --duration",
 				l.name, l.totals.OpsPerSec, l.perSec).with(ByMethod, offered.on(measuredRates...)))
 		}
+	}
+	if t := &rec.Totals; len(rec.Phases) > 1 && t.Late > 0 {
+		n := backlogBetweenPhases.Newf("the throughput leaves out %d requests that were answered after their phase", t.Late)
+		all := effect(func(_ *Metric, value float64) Range { return between(value, value+float64(t.Late)/t.Window()) })
+		found = append(found, finding{Notice: n, cause: ByWorkload, leaves: all.on(measuredRates...)})
 	}
 	return append(found, judgeSchedule(rec)...)
 }

@@ -12,14 +12,14 @@ import (
 
 var (
 	probeStalled     = notice.Define("probe_stalled", notice.Note)
-	probeSwung       = notice.Define("probe_swung", notice.Note)
+	probeSwung       = notice.Define("probe_swung", notice.Warning)
 	peakNotSustained = notice.Define("peak_not_sustained", notice.Warning)
 )
 
 // judgeProbeStall reports a stall in the search for the peak, which is too short to tell how often one comes.
 func judgeProbeStall(rec *results.Record) []finding {
 	p := rec.Probe
-	if p == nil || 1e6*p.StallSeconds < leastStallMicros || p.StallSeconds <= (1-keptUpShare)*p.Seconds {
+	if p == nil || 1e6*p.StallSeconds < LeastStallMicros || p.StallSeconds <= (1-keptUpShare)*p.Seconds {
 		return nil
 	}
 	without := effect(func(m *Metric, value float64) Range {
@@ -51,6 +51,10 @@ func judgeProbeSwing(rec *results.Record) []finding {
 func judgeBurst(rec *results.Record) []finding {
 	hadOutage := slices.ContainsFunc(rec.Events, func(e results.Event) bool { return e.Outage != nil })
 	if rec.Probe == nil || len(rec.Phases) > 0 || hadOutage || !FellBehind(rec) {
+		return nil
+	}
+	ownFault := len(judgeLag(rec))+len(judgeBusy(rec)) > 0 || rec.LimitedByConnections()
+	if ownFault || rec.MostRate(rec.Totals.OpsPerSec) >= keptUpShare*rec.Pacing.OfferedPerSec {
 		return nil
 	}
 	n := peakNotSustained.Newf("the peak did not last: later only %s were sustained", human.Ops(rec.Totals.OpsPerSec))

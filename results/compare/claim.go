@@ -38,7 +38,7 @@ func inequality(base, other *Summary, m *Metric) string {
 		return "the servers ran on different CPU models"
 	case m.def.Timed() && prioritiesDiffer(a, b) && (base.waitedForCPUs() || other.waitedForCPUs()):
 		return fmt.Sprintf("the servers ran at different priorities (nice %d and %d)", *a.Target.Nice, *b.Target.Nice)
-	case m.Unit == Micros && probed(a) && probed(b) && differ(base.medianRate(), other.medianRate(), 1+rateDifference):
+	case m.Unit == Micros && (assess.RateIsChosen(a) || assess.RateIsChosen(b)) && differ(base.medianRate(), other.medianRate(), 1+rateDifference):
 		return "the systems chose different target rates; use the same --rate for all runs"
 	case m.Name == "throughput" && slices.ContainsFunc(slices.Concat(base.Records(), other.Records()), func(rec *results.Record) bool {
 		return assess.RateIsChosen(rec) != assess.RateIsChosen(a)

@@ -55,7 +55,7 @@ func (s *Summary) reading(g Gate, base *Summary, seed uint64) (r gate.Reading) {
 		return gate.Missing(whyNotMeasured + ": " + why)
 	case m.def.CountsHarm():
 		return harmReading(g, s.assessed, s.Records()...)
-	case m.IsWorstCase() && !g.Relative:
+	case (m.IsWorstCase() || s.Runs == 1) && !g.Relative:
 		r = s.worstReading(g)
 	case !g.Relative:
 		r = s.withFigure(m).typicalReading(g)

@@ -295,6 +295,9 @@ func (t *measurement) listStalls(all []*stall, named map[groupKey]bool) []result
 	listed := make([]results.Stall, len(all))
 	for i, s := range all {
 		listed[i] = results.Stall{Node: s.node.addr, AtSeconds: (s.From - t.origin).Seconds(), Millis: millis(s.Length()), Account: s.account()}
+		if s.inPieces == 0 && s.node.load.Sparse {
+			listed[i].EarlierMillis = millis(max(0, s.From-max(s.Earliest, t.origin)))
+		}
 		if named[s.cause.group()] {
 			listed[i].Cause = s.cause.kind
 			listed[i].Label = s.cause.label()

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // GateMetrics holds what a gate can limit.
@@ -28,6 +29,9 @@ func (r *Report) judge(g gate.Gate) gate.Result {
 	switch g.Metric {
 	case "stalls":
 		reading.Value = new(float64(r.Diagnosis.StallCount))
+		if s := r.longestStall(); s.Millis > 0 {
+			reading.Detail = "the longest took " + human.Millis(s.Millis)
+		}
 	case "causes":
 		reading.Value = new(float64(len(r.Diagnosis.TargetCauses())))
 		if len(r.Diagnosis.NotRead) > 0 && r.Diagnosis.StallCount > 0 {
@@ -48,7 +52,7 @@ func (r *Report) judge(g gate.Gate) gate.Result {
 	}
 	reading.Doubts = slices.Insert(reading.Doubts, 0, gate.NoPass(r.gap()))
 	if g.Metric == "downtime" || g.Metric == "max" {
-		reading.Add(gate.AtLeast(r.openOutage()))
+		reading.Add(gate.AtLeast(r.openOutage()), r.unseenStart(g.Unit))
 	}
 	return g.Judge(reading)
 }
@@ -73,6 +77,22 @@ func (r *Report) highestLatency(metric string) gate.Reading {
 	return reading
 }
 
+// unseenStart returns how long a stall may have been, of which a PING met only the end.
+// Shorter waits than assess.LeastStallMicros are ordinary ones for a CPU.
+func (r *Report) unseenStart(unit gate.Unit) gate.Doubt {
+	var millis float64
+	for _, s := range r.Diagnosis.Stalls {
+		if 1e3*s.Millis >= assess.LeastStallMicros && s.EarlierMillis > 0 {
+			millis = max(millis, s.Millis+s.EarlierMillis)
+		}
+	}
+	if millis <= r.longestStall().Millis {
+		return gate.Doubt{}
+	}
+	text := fmt.Sprintf("a stall may have begun between two PINGs, and lasted %s: raise --rate", human.Millis(millis))
+	return gate.UpTo(text, millis*map[gate.Unit]float64{gate.Micros: 1e3, gate.Seconds: 1e-3}[unit])
+}
+
 // longestStall returns the zero value if there was none.
 func (r *Report) longestStall() (longest results.Stall) {
 	for _, s := range r.Diagnosis.Stalls {
@@ -85,6 +105,9 @@ func (r *Report) longestStall() (longest results.Stall) {
 
 func (r *Report) longestOutage() gate.Reading {
 	reading := gate.Reading{Value: new(0.0)}
+	if s := r.longestStall(); s.Millis > float64(assess.ShortestOutage.Milliseconds()) {
+		reading = gate.Reading{Value: new(s.Millis / 1e3), Detail: "a stall of " + s.Node}
+	}
 	for _, n := range r.Nodes {
 		for _, o := range n.Outages {
 			if seconds := o.Millis / 1e3; seconds > *reading.Value {

@@ -149,6 +149,8 @@ func TestGates(t *testing.T) {
 	failing.Nodes[0].Failed = 1
 	stalled := quietReport()
 	stalled.Diagnosis.Stalls = []results.Stall{{Millis: 20}, {Millis: 120}}
+	frozen := quietReport()
+	frozen.Diagnosis.Stalls = []results.Stall{{Millis: 30, EarlierMillis: 130}}
 	afterFirstWait := func(wait time.Duration) *Report {
 		r := quietReport()
 		r.add(&server{pinger: &pinger{log: pingLog{pings: r.Nodes[0].pings}}}, diagnosis.Logged{}, wait, Options{})
@@ -163,6 +165,9 @@ func TestGates(t *testing.T) {
 		{quietReport(), "max <= 2ms", gate.Held},
 		{stalled, "max < 100ms", gate.Broken},
 		{stalled, "max < 130ms", gate.Held},
+		{stalled, "downtime < 100ms", gate.Broken},
+		{frozen, "max < 140ms", gate.CannotTell},
+		{frozen, "max < 170ms", gate.Held},
 		{stalled, "p99 < 1500us", gate.Held},
 		{quietReport(), "stalls < 1", gate.Held},
 		{quietReport(), "errors <= 0", gate.Held},
