@@ -58,7 +58,7 @@ func TestCompareExits(t *testing.T) {
 		{append(append(append([]string{}, as...), "--"), bs...), exitOK, "B is WORSE"},
 		{append(append([]string{}, as...), bs...), exitOK, "another 1 is WORSE"},
 		{[]string{filepath.Join(a, "*"), "--", filepath.Join(b, "*", results.RunFile)}, exitOK, "is WORSE"},
-		{[]string{as[0], bs[0]}, exitOK, "Too few runs"},
+		{[]string{as[0], bs[0]}, exitOK, "--runs 5"},
 		{[]string{as[0], as[1], "--", bs[0], "--", bs[1]}, exitOK, "C vs A"}, // sides get letters as names, unless each side is a single argument
 		{[]string{"--gate", "p99 < +50%", a, b}, exitOK, "passed: p99 +3"},
 		{[]string{"--gate", "p99 < +5%", a, b}, exitGate, "failed: p99 +3"},
