@@ -259,7 +259,7 @@ type Migration struct {
 	Parallel bool
 	// Admit, if not nil, is called before a source opens slots, while it has none
 	// open. It may wait. If it returns an error, the migration ends.
-	Admit func(ctx context.Context) error
+	Admit func(ctx context.Context, moves []Move) error
 	// Pace, if not nil, is called before each MIGRATE with the size of its
 	// keys. It may wait, to slow the migration down. If it returns an
 	// error, the migration ends. Migrate then finishes or undoes the

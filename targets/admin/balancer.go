@@ -239,7 +239,12 @@ func (b *Balancer) moveBy(ctx context.Context, s *Step, strategy targets.Strateg
 	moved, err = b.migrate(ctx, s.Moves, targets.Migration{
 		Strategy: strategy, KeepPrimary: true, MayEvict: s.MayEvict, Sizes: s.Bytes,
 		Parallel: true, MaxBlock: maxBlock, Share: b.options.Limits.Share, Pace: b.throttle.pace,
-		Admit: func(ctx context.Context) error { return b.throttle.admit(ctx, 0) },
+		Admit: func(ctx context.Context, group []targets.Move) error {
+			if !slices.ContainsFunc(group, func(m targets.Move) bool { return s.Bytes(m.Slot) != 0 }) {
+				return nil // empty slots need not wait until a big key before them is paid for
+			}
+			return b.throttle.admit(ctx, 0) // Pace counts the bytes
+		},
 		Begin: b.throttle.follow,
 		End: func(m targets.Moved) {
 			i := slices.Index(sources, m.From)

@@ -86,7 +86,7 @@ func (m *mover) moveInTurn(ctx context.Context, moves []targets.Move, work int64
 	defer func() { <-m.crew.turns }()
 	err := ctx.Err()
 	if err == nil && m.how.Admit != nil {
-		err = m.how.Admit(ctx)
+		err = m.how.Admit(ctx, moves)
 	}
 	if err != nil {
 		return fmt.Errorf("migration ended before slot %d: %w", moves[0].Slot, err)

@@ -109,7 +109,7 @@ func TestSourcesWaitOnlyWithoutOpenSlots(t *testing.T) {
 			moves = append(moves, targets.Move{Slot: rigSlot + i, From: 0, To: 1})
 		}
 		groups := 0
-		moved, err := r.c.Migrate(suite.Context(t), moves, targets.Migration{Admit: func(context.Context) error {
+		moved, err := r.c.Migrate(suite.Context(t), moves, targets.Migration{Admit: func(context.Context, []targets.Move) error {
 			groups++
 			checkNothingOpen(t, r.c)
 			return nil
