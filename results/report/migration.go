@@ -107,15 +107,6 @@ func phasesText(m results.Migration) string {
 	return text
 }
 
-// migrationTime returns the duration of a migration, as far as the run has seen it.
-func migrationTime(m results.Migration) string {
-	partly := m.Observed.WhyLonger() != ""
-	if partly && m.Seconds == 0 {
-		return "unknown"
-	}
-	return atLeastIf(partly, human.Seconds(m.Seconds))
-}
-
 // observedText says how many slots somebody else moved, and in what time.
 func observedText(m results.Migration) string {
 	text := "somebody else moved " + human.Counted(m.Slots, "slot")
