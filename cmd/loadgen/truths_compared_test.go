@@ -1,5 +1,13 @@
 package main
 
+import (
+	"context"
+	"testing"
+	"time"
+
+	"slotbench/internal/app/experiment/system"
+)
+
 func init() { truths = append(truths, comparedTruths...) }
 
 // bothLine measures sysA and one more system side by side.
@@ -47,4 +55,18 @@ var comparedTruths = []truth{
 		{line: sweepLine + "--vary connections=10,20", // the result holds for these
 			want: "throughput_ops_per_s=45..50|90..100 connections=10|20 limited_by=connections bounds="},
 	}},
+}
+
+func TestAnInterruptedComparisonShowsTheFinishedSystem(t *testing.T) {
+	t.Parallel()
+	s := &simulation{t: t}
+	opened := 0
+	open := func(o system.Options) (system.Simulated, error) {
+		if opened++; opened == 4 { // two checks, then the runs
+			time.AfterFunc(time.Second, func() { s.interrupt(context.Canceled) })
+		}
+		return plain(o)
+	}
+	s.run(open, bothLine+sysB+" --rate 100 --arrival constant --format csv-summary").exits(exitFailed)
+	s.checkCells("runs=1 throughput_ops_per_s=100")
 }

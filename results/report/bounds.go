@@ -20,14 +20,14 @@ var columnMetrics = map[string]string{
 
 // withLimits appends the last columns of a summary's row: which of its values are no plain
 // measurements, why the runs have their verdict, and what limited them.
-func withLimits(records []*results.Record, row ...human.Cell) []human.Cell {
+func withLimits(records []*results.Record, figure func(metric string) assess.Figure, row ...human.Cell) []human.Cell {
 	runs := assess.All(records)
 	var bounds, reasons []string
 	for _, cell := range row {
 		for _, field := range cell.Fields {
 			if metric, has := columnMetrics[field.Name]; has {
-				if kind := runs.Figure(metric, 1).Kind; kind != assess.Measured {
-					bounds = append(bounds, field.Name+":"+strings.ReplaceAll(kind, " ", "_"))
+				if f := figure(metric); f.Known && f.Kind != assess.Measured {
+					bounds = append(bounds, field.Name+":"+strings.ReplaceAll(f.Kind, " ", "_"))
 				}
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -24,7 +25,13 @@ func comparisonTables(c *compare.Comparison) *human.Document {
 			With("p99_during_us", centerOf(side, "during.p99")).With("moved_slots", side.MovedSlots).With("moved_keys", side.MovedKeys).
 			With("skew_ratio", centerOf(side, "skew")).With("downtime_s", centerOf(side, "downtime")).
 			With("errors", side.Errors).With("lost_writes", side.LostWrites)
-		summary.PutHidden(withLimits(side.Records(), row)...)
+		figure := func(metric string) assess.Figure {
+			if metric == "achieved-rate" {
+				metric = rateMetric(side)
+			}
+			return side.Assessed(metric)
+		}
+		summary.PutHidden(withLimits(side.Records(), figure, row)...)
 		for _, d := range c.Differences {
 			differences.PutHidden(human.Text("name", side.Name).With("setting", d.What).With("setting_value", d.Values[i]))
 		}
@@ -47,7 +54,7 @@ func sideSummary(c *compare.Comparison, index int) human.Cell {
 	side := &c.Sides[index]
 	records := side.Records()
 	labels := tables.Distinct(lists.Map(records, func(r *results.Record) string { return tables.Labels(r.Labels) }))
-	rate := orZero(cmp.Or(side.Figure("achieved-rate"), side.Figure("throughput"))).Metric
+	rate := rateMetric(side)
 	throughputLow, throughputHigh := tables.Bounds(orZero(side.Figure(rate)).Interval)
 	p99Low, p99High := tables.Bounds(orZero(side.Figure("p99")).Interval)
 	change := &compare.Change{}
@@ -64,6 +71,11 @@ func sideSummary(c *compare.Comparison, index int) human.Cell {
 		With("metric", c.Primary)
 	row = withChange(row, change).With("outcome", change.Outcome).With("verdict", verdictOf(side))
 	return tables.WithGates(row, gate.OfSide(c.Gates, side.Name))
+}
+
+// rateMetric returns the metric that holds the achieved rate of a side.
+func rateMetric(side *compare.Summary) string {
+	return orZero(cmp.Or(side.Figure("achieved-rate"), side.Figure("throughput"))).Metric
 }
 
 // withChange returns a cell with the ratio of a change and its interval.

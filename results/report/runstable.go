@@ -33,7 +33,7 @@ func runsTable(records []*results.Record) *human.Table {
 		row = tables.WithNotices(tables.WithGates(row, rec.Gates), assessed.Notices()).
 			With("pause_resolution_ms", pauseResolution(rec)).With("p99_during_us", metricOf(rec, "during.p99")).
 			With("moved_slots", impact.MovedSlots).With("moved_keys", impact.MovedKeys)
-		t.PutHidden(withLimits(records[i:i+1], row)...)
+		t.PutHidden(withLimits(records[i:i+1], assess.Run(rec).Figure, row)...)
 	}
 	return t
 }

@@ -92,7 +92,7 @@ func (p *planner) cannotMigrate(s *step) error {
 	}
 	advice := "; use --migrate 0, or a cluster"
 	if p.target.About.Can.Cannot["migrate"] != "" {
-		advice = "\nWithout a migration: --migrate 0"
+		advice = "\nWithout a migration: --migrate 0; for one of several systems: 'SYSTEM --migrate 0'"
 	}
 	return p.cannot("migrate", fmt.Sprintf("migrate %d slots", s.Slots), advice)
 }

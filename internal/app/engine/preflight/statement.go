@@ -154,6 +154,9 @@ func RefusalOf(statements ...*Statement) error {
 	}
 	command := lists.Map(statements[0].run.Command, shell.Word)
 	if flags, agreeable := all.Flags(); agreeable && len(command) > 0 {
+		if slices.ContainsFunc(statements, func(s *Statement) bool { return s.run.Target.Cluster.Access().Password != "" }) {
+			paragraphs = append(paragraphs, "Passwords are not shown: give them as before.")
+		}
 		paragraphs = append(paragraphs, "To agree:\n  "+strings.Join(append(command, flags...), " "))
 	}
 	return app.Usagef("%s", strings.Join(paragraphs, "\n"))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
@@ -47,19 +48,33 @@ func (r *Report) WriteSummary(w io.Writer, o report.Options) error {
 
 // conclude compares the finished runs, and stores the result.
 func (s *series) conclude() *Report {
-	found := &Report{Sides: s.sides, Folder: s.runner.Folder, Partial: s.partial, Longer: s.longer}
+	found := &Report{Sides: measured(s.sides), Folder: s.runner.Folder, Partial: s.partial, Longer: s.longer}
 	if lists.SumOf(s.sides, func(side compare.Side) int { return len(side.Runs) }) == 0 {
 		return found
 	}
-	c, err := compare.Compare(s.sides, compare.Options{Primary: s.Primary, Gates: s.Gates})
+	c, err := compare.Compare(found.Sides, compare.Options{Primary: s.Primary, Gates: s.Gates})
 	if err != nil {
 		found.Failed = fmt.Errorf("the runs are in %s, but cannot be compared: %w", s.runner.Folder, err)
 		return found
 	}
-	c.Gates = c.Judge(s.Gates)
+	if len(c.Sides) == len(s.sides) { // otherwise they might judge the wrong system
+		c.Gates = c.Judge(s.Gates)
+	}
 	found.Comparison = c
 	found.Failed = keepComparison(s.runner.Folder, c)
 	return found
+}
+
+// measured returns the sides that have a whole run, or all if none has. An interrupted
+// comparison then still shows those.
+func measured(sides []compare.Side) []compare.Side {
+	some := slices.DeleteFunc(slices.Clone(sides), func(side compare.Side) bool {
+		return !slices.ContainsFunc(side.Runs, func(r compare.Run) bool { return r.Record.Partial == "" })
+	})
+	if len(some) == 0 {
+		return sides
+	}
+	return some
 }
 
 // ComparisonFile is the file in a comparison's folder that holds the output of --format json.
@@ -92,6 +107,9 @@ func read(dir string) (experiment.Report, error) {
 			return nil, app.Usagef("%s: %w", path, err)
 		}
 	}
+	// They may have accepted errors. One that this release cannot parse only has its stored outcome.
+	options.Gates, _ = compare.ParseGates(lists.Map(stored.Gates, func(g compare.GateResult) string { return g.Gate }))
+	sides = measured(sides)
 	c, err := compare.Compare(sides, options)
 	if err != nil {
 		return nil, app.Usage(err)
