@@ -68,6 +68,7 @@ func newReport(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			rows := p.screenRows
 			p.screenRows = 0 // summaries name this command for the whole report
 			if reader := readerOf(args[0]); reader != nil && len(args) == 1 {
 				return reportExperiment(p, reader, args[0], format, files)
@@ -85,6 +86,9 @@ func newReport(p *program) *cobra.Command {
 			}
 			if files {
 				return reportFiles(p, runs)
+			}
+			if len(runs) > 1 {
+				p.screenRows = rows
 			}
 			return reportRuns(p, format, runs)
 		},
@@ -225,7 +229,7 @@ func reportFiles(p *program, runs []compare.Run) error {
 func reportRuns(p *program, format string, runs []compare.Run) error {
 	records := lists.Map(runs, func(r compare.Run) *results.Record { return r.Record })
 	paths := lists.Map(runs, func(r compare.Run) string { return r.Path })
-	return report.WriteRuns(p.stdout, format, records, paths, reportOptions(p.stdout, ""))
+	return report.WriteRuns(p.stdout, format, records, paths, p.screenOptions(""))
 }
 
 // writeReport writes the report of one record.

@@ -55,7 +55,10 @@ func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) 
 			case human.OnPage:
 				return comparisonPage(byProduct(c), comparisonHeadline(c).section(0), sides, o)
 			}
-			return comparisonDocument(byProduct(c), comparisonHeadline(c).section(o.Width), o)
+			h := comparisonHeadline(c)
+			doc := comparisonDocument(byProduct(c), h.section(o.Width), o)
+			doc.Notices = doc.Notices.Where(h.concerns)
+			return doc
 		},
 		Exports: []output.Export{
 			{Format: FormatCSV, File: "comparison.csv", Write: func(w io.Writer) error { return comparisonCSV(w, c) }},

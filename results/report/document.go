@@ -44,10 +44,11 @@ const (
 
 // runDocument returns the whole report of a run, the most important part first.
 func runDocument(rec *results.Record, o Options) *human.Document {
+	h := runsHeadline(rec)
 	doc := &human.Document{Title: runTitle(rec), Origin: tables.Origin(rec), Notices: listedNotices(rec)}
 	doc.Sections = append(doc.Sections,
-		runsHeadline(rec).section(o.Width),
-		commandsSection(rec),
+		h.section(o.Width),
+		h.columns[0].commandsSection(),
 		verdictSection(rec, maxReasons),
 		gate.Section(rec.Gates),
 		human.Section{Notes: human.Say(setupTexts(rec)...)},

@@ -179,18 +179,19 @@ func (h *headline) screenGates(gates []gate.Result) human.Section {
 
 // screenNotices returns the warnings that say more than the table and its footnotes.
 func (h *headline) screenNotices(all notice.List) notice.List {
-	singleRuns := h.comparison != nil && isSingleRuns(h.comparison)
+	noisy := slices.Contains(h.footnotes, causeNotes[assess.ByNoise])
 	return all.Serious().Where(func(n notice.Notice) bool {
-		switch n.Code {
-		case "verdict_noise":
-			return !slices.Contains(h.footnotes, causeNotes[assess.ByNoise])
-		case "load_differs":
-			return !singleRuns || !h.onlyMigrationsDiffer()
-		case "memory_method_differs": // single runs have no row for memory
-			return !singleRuns
-		}
-		return !slices.Contains(h.noted, n.Code)
+		return h.concerns(n) && !slices.Contains(h.noted, n.Code) && (!noisy || n.Code != "verdict_noise")
 	})
+}
+
+// concerns reports whether people need a notice. Single runs have no row for memory, and
+// their cells show which systems migrated.
+func (h *headline) concerns(n notice.Notice) bool {
+	if h.comparison == nil || !isSingleRuns(h.comparison) {
+		return true
+	}
+	return n.Code != "memory_method_differs" && (n.Code != "load_differs" || !h.onlyMigrationsDiffer())
 }
 
 // onlyMigrationsDiffer reports whether the loads are equal, except that some lack the migration.

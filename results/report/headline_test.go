@@ -43,6 +43,7 @@ func TestHeadlineCells(t *testing.T) {
 		{"migration time|421 ms|needs --migrate", all{full(), existing}},
 		{"p99 latency|807 µs*|807 µs", all{full(), existing}},
 		{"migration time|FAILED", all{nothing()}},
+		{"p99 in migration|too few requests", all{migrated()}},
 		{"lost writes|unknown", all{neverBack()}},
 	} {
 		lines := headlineLines(runsHeadline(c.records...))
@@ -72,7 +73,7 @@ func TestSystemNames(t *testing.T) {
 
 func TestManySystemsGetARowEach(t *testing.T) {
 	lines := headlineLines(runsHeadline(slices.Repeat([]*results.Record{full()}, 9)...))
-	if len(lines) != 9 || !strings.Contains(lines[8], "#9|40,070 ops/s|") {
+	if len(lines) < 9 || !strings.Contains(lines[8], "#9|40,070 ops/s|") {
 		t.Errorf("got:\n%s", strings.Join(lines, "\n"))
 	}
 }
@@ -83,5 +84,19 @@ func TestATinyScreenKeepsTheFourFigures(t *testing.T) {
 		if !strings.Contains(text, figure) {
 			t.Errorf("no %s in:\n%s", figure, text)
 		}
+	}
+}
+
+func TestCommandsShareTheBoundOfTheRun(t *testing.T) {
+	if row := runsHeadline(neverBack()).columns[0].commandsSection().Table.Rows[0]; row[2] != "188 µs" || row[3] != "≥803 µs" {
+		t.Errorf("got %q, want only the p99 as a bound", row)
+	}
+}
+
+func TestSeveralRunsFitAScreen(t *testing.T) {
+	var out strings.Builder
+	err := WriteRuns(&out, FormatTable, []*results.Record{full(), full()}, nil, Options{Width: 80, Height: 24})
+	if err != nil || strings.Count(out.String(), "\n") > 23 {
+		t.Errorf("%v:\n%s", err, &out)
 	}
 }

@@ -51,7 +51,11 @@ func (h *headline) section(width int) human.Section {
 	for i, text := range h.footnotes {
 		s.Notes = append(s.Notes, human.Line{Text: footnoteMark(i) + " " + withoutScript(boundLead.ReplaceAllString(text, "")), Tone: human.Fair})
 	}
-	s.Notes = append(s.Notes, changesLegend(rows)...)
+	legend := changesLegend(rows)
+	if legend == nil && !h.isOneRun() && slices.ContainsFunc(rows, func(r row) bool { return r.metric == "skew" }) {
+		legend = human.Say("Slot skew: requests of the busiest node / mean of all nodes.")
+	}
+	s.Notes = append(s.Notes, legend...)
 	return s
 }
 

@@ -58,7 +58,7 @@ func namingTraits(records []*results.Record) []trait {
 	traits := []trait{
 		func(rec *results.Record) string { return tables.Labels(rec.Labels) },
 		func(rec *results.Record) string { return strings.Join(rec.Config.ServerArgs, ", ") },
-		addressText, func(rec *results.Record) string { return rec.Name }, keysText, popularityText, givenRateText,
+		addressText, eventsText, func(rec *results.Record) string { return rec.Name }, keysText, popularityText, givenRateText,
 	}
 	properties := map[*results.Record]map[string]string{}
 	paths := map[string]string{}
@@ -103,6 +103,11 @@ func isAutomaticName(side *compare.Summary) bool {
 // addressText returns the address of an existing server, or the target that started a local one.
 func addressText(rec *results.Record) string {
 	return strings.TrimPrefix(rec.Config.Target, "redis://")
+}
+
+// eventsText names the kinds of a run's events.
+func eventsText(rec *results.Record) string {
+	return strings.Join(slices.Compact(lists.Map(rec.Events, func(e results.Event) string { return e.Kind })), " + ")
 }
 
 func keysText(rec *results.Record) string {

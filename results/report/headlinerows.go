@@ -27,7 +27,7 @@ func (h *headline) rows() []row {
 	rows := []row{h.figures("downtime", "downtime")}
 	rows = append(rows, h.throughputRows()...)
 	rows = append(rows, h.figures("p50 latency", "p50"), h.p99Row(), h.rateRow(),
-		h.migrationRow(), h.words("  moved", movedCell), h.figures(h.duringTitle(), "during.p99"), h.figures("slot skew", "skew"))
+		h.migrationRow(), h.words("  moved", movedCell), h.duringRow(), h.figures("slot skew", "skew"))
 	for _, metric := range h.furtherMetrics() {
 		if !slices.ContainsFunc(rows, func(r row) bool { return r.metric == metric }) {
 			rows = append(rows, h.figures(metricTitle(metric), metric))
@@ -122,7 +122,7 @@ func (h *headline) migrationRow() row {
 		case rec.Config.MigrateSlots > 0:
 			r.cells[i].text = "none moved"
 		case !rec.Target.Launched && rec.Target.Mode == "cluster" && rec.NodesAtStart() > 1 && len(rec.Events) == 0:
-			r.cells[i].text = "needs --migrate"
+			r.cells[i].text = "needs --migrate 100"
 		}
 	}
 	return r
@@ -143,6 +143,17 @@ func movedCell(c *column) string {
 	default:
 		return human.Counted(*t.MovedSlots, "slot") + ", " + human.Counted(*t.MovedKeys, "key")
 	}
+}
+
+// duringRow returns the p99 during events, or says that they were too short for one.
+func (h *headline) duringRow() row {
+	r := h.figures(h.duringTitle(), "during.p99")
+	for i, c := range h.columns {
+		if r.cells[i].text == "" && slices.ContainsFunc(c.first().Events, func(e results.Event) bool { return e.During != nil }) {
+			r.cells[i].text = "too few requests"
+		}
+	}
+	return r
 }
 
 func (h *headline) duringTitle() string {

@@ -168,6 +168,10 @@ func WriteRuns(w io.Writer, format string, records []*results.Record, paths []st
 	if err := o.write(w, runsOverview(records, paths, overviewWidth), format == FormatMarkdown); err != nil {
 		return err
 	}
+	if format == FormatTable && o.Height > 0 { // the reports would push the table off the screen
+		_, err := io.WriteString(w, "The report of each run: --format table\n")
+		return err
+	}
 	for i, rec := range records {
 		if _, err := io.WriteString(w, "\n"); err != nil {
 			return err

@@ -37,6 +37,8 @@ func differingSettings(records []*results.Record) []string {
 	}{
 		{"workload", func(r *results.Record) any { return r.Name }},
 		{"keys", func(r *results.Record) any { return r.Config.Keys }},
+		{"popularity", func(r *results.Record) any { return popularityText(r) }},
+		{"events", func(r *results.Record) any { return eventsText(r) }},
 		{"arrivals", func(r *results.Record) any { return r.Config.Arrival + r.Config.RateFrom }},
 		{"target rate", func(r *results.Record) any { return r.Config.RatePerSec }},
 		{"connections", func(r *results.Record) any { return r.Config.Connections }},

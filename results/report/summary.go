@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/tables"
 )
 
@@ -41,7 +42,7 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 	doc := &human.Document{Sections: []human.Section{
 		h.section(o.Width),
 		outageSection(rec),
-		commandsSection(rec),
+		h.columns[0].commandsSection(),
 		verdictSection(rec, reasons),
 		h.screenGates(rec.Gates),
 		{Role: human.Detail, Notes: briefDiagnosis(rec, o.Width)},
@@ -68,13 +69,20 @@ func writeScreen(w io.Writer, doc *human.Document, warnings notice.List, o Optio
 }
 
 // commandsSection returns a row for each command. The headline has the figures of a single one.
-func commandsSection(rec *results.Record) human.Section {
+func (c *column) commandsSection() human.Section {
+	rec := c.first()
 	if len(rec.Operations) < 2 {
 		return human.Section{}
 	}
+	latency := func(metric string, l results.Latency, us float64) string {
+		if l.Count > 0 && c.figure(metric).Kind == assess.AtLeast { // a stall or a backlog reaches every command
+			return atLeastIf(true, human.Micros(us))
+		}
+		return latencyText(l, us)
+	}
 	t := human.NewTable("command", "ops/s", "p50", "p99", "errors")
 	for _, op := range rec.Operations {
-		t.Add(op.Name, human.Number(op.OpsPerSec), latencyText(op.Response, op.Response.P50), latencyText(op.Response, op.Response.P99), human.Count(op.Errors))
+		t.Add(op.Name, human.Number(op.OpsPerSec), latency("p50", op.Response, op.Response.P50), latency("p99", op.Response, op.Response.P99), human.Count(op.Errors))
 	}
 	return human.Section{Role: human.Detail, Gap: true, Table: firstRows(maxOperations, t), Notes: more(maxOperations, len(rec.Operations), "operation")}
 }

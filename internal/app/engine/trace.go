@@ -154,10 +154,13 @@ func (e *engine) removeTraceKeys(ctx context.Context) error {
 }
 
 // keyspace returns how many keys the requests use. After a replay or commands, it is
-// the number of keys on the target.
+// the number of keys on the target, unless the commands can name only a fixed number.
 func (e *engine) keyspace(m *measurement) int64 {
 	if e.Trace == nil && !e.Workload.HasCommands() {
 		return e.Workload.Keys()
+	}
+	if reached := e.reachableKeys(); reached != nil && *reached > 0 {
+		return *reached
 	}
 	return max(targetstate.TotalKeys(m.After.Nodes), 1)
 }
