@@ -6,6 +6,8 @@ import (
 	"math/bits"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"slotbench/internal/base/hdr"
 )
 
 // MaxNanos is the longest duration that histograms hold: an hour. Longer
@@ -86,7 +88,9 @@ func (d *dist) record(nanos, n int64) {
 // merge adds the samples of another distribution.
 func (d *dist) merge(from *dist) {
 	if from.n > 0 {
-		d.h.Merge(from.h)
+		for _, bar := range hdr.Bars(from.h) {
+			_ = d.h.RecordValues(bar.From, bar.Count) // both have the same range
+		}
 		d.moments.merge(&from.moments)
 	}
 }

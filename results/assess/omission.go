@@ -5,6 +5,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"slotbench/internal/base/hdr"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -53,7 +54,7 @@ func judgeClosedStalls(rec *results.Record) []finding {
 	if h == nil || err != nil {
 		return nil
 	}
-	stalled := slices.DeleteFunc(h.Distribution(), func(bar hdrhistogram.Bar) bool { return bar.Count == 0 || float64(bar.To) < 1e3*stallMicros(rec) })
+	stalled := slices.DeleteFunc(hdr.Bars(h), func(bar hdrhistogram.Bar) bool { return float64(bar.To) < 1e3*stallMicros(rec) })
 	// shareBeyond returns the share of the clients' time in which a stall had more than so long to go.
 	shareBeyond := func(micros float64) (share float64) {
 		for _, bar := range stalled {

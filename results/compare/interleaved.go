@@ -12,6 +12,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/base/dist"
+	"slotbench/internal/base/hdr"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
@@ -97,7 +98,7 @@ func quantileOf(runs []*results.Record, share float64, text func(*results.Record
 		if h == nil {
 			return nil, errors.New("a run has no times")
 		}
-		bars[i] = slices.DeleteFunc(h.Distribution(), func(bar hdrhistogram.Bar) bool { return bar.Count == 0 })
+		bars[i] = hdr.Bars(h)
 		for _, bar := range bars[i] {
 			nanos = append(nanos, bar.To)
 		}
