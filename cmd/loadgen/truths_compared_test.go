@@ -36,7 +36,7 @@ var comparedTruths = []truth{
 		{line: bothLine + "'" + sysB + " --nodes 6' " + existing + " --allow-data --arrival constant",
 			want: "runs=1 peak_ops_per_s=1000|500|800 throughput_ops_per_s=250 p50_us=1000|2000|1250 " +
 				"migration_s=0.1..1|0.1..1| outcome=|too+few+runs|too+few+runs"},
-		{line: bothLine + sysB + " --migrate 0", want: "runs=1", gates: "450 < throughput < 550"},
+		{line: bothLine + sysB + " --migrate 0 --gate throughput<600", want: "runs=1 gate_outcome=broken|held", exit: exitGate},
 		{line: bothLine + sysB + " --migrate 0 --duration 500ms", want: "runs=5", gates: "-55% < throughput < -45%"},
 		{line: bothLine + existing, exit: exitUsage, says: "--allow-data"},
 		{line: bothLine + existing + " --allow-data --allow-eviction --migrate 5 --nodes 4", want: "migration_s=0.01"},

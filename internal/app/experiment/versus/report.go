@@ -58,7 +58,8 @@ func (s *series) conclude() *Report {
 		return found
 	}
 	if len(c.Sides) == len(s.sides) { // otherwise they might judge the wrong system
-		c.Gates = c.Judge(s.Gates)
+		first := compare.Comparison{Sides: c.Sides[:1]}
+		c.Gates = append(first.Judge(s.gatesOfFirst()), c.Judge(s.Gates)...)
 	}
 	found.Comparison = c
 	found.Failed = keepComparison(s.runner.Folder, c)

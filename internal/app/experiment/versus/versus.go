@@ -48,8 +48,12 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 			return "", fmt.Errorf("side %s: %w", c.Name, err)
 		}
 	}
-	for i := min(1, len(e.Sides)-1); i < len(e.Sides); i++ { // gates do not judge a baseline
-		if err := e.setups[i].CheckGates(e.Gates, e.UndecidedPasses); err != nil {
+	for i := range e.Sides {
+		gates := e.Gates
+		if i == 0 && len(e.Sides) > 1 {
+			gates = e.gatesOfFirst()
+		}
+		if err := e.setups[i].CheckGates(gates, e.UndecidedPasses); err != nil {
 			return "", fmt.Errorf("side %s: %w", e.Sides[i].Name, err)
 		}
 	}
@@ -59,6 +63,12 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 		name = "vs"
 	}
 	return name, e.checkTurns(runner.Progress)
+}
+
+// gatesOfFirst returns the gates that judge the first of several sides too. None judges a
+// baseline, but systems that merely stand side by side must all keep an absolute limit.
+func (e *Experiment) gatesOfFirst() []compare.Gate {
+	return slices.DeleteFunc(slices.Clone(e.Gates), func(g compare.Gate) bool { return g.Relative || !e.AsSingleRuns })
 }
 
 // series holds the state of a comparison while its runs are made.
