@@ -26,7 +26,7 @@ func TestHeadlineIsTheSameInEveryFormat(t *testing.T) {
 		return s.exits(exitOK)
 	}
 	var c compare.Comparison
-	if err := json.Unmarshal([]byte(printed("compare", "json").stdout.String()), &c); err != nil {
+	if err := json.Unmarshal(printed("compare", "json").stdout.Bytes(), &c); err != nil {
 		t.Fatal(err)
 	}
 	if skew := c.Sides[1].Figure("skew").Center; skew < 1.8 || skew > 2.2 {

@@ -67,7 +67,7 @@ one.`,
 	o.registerOutput(f)
 	o.registerDryRun(f)
 	f.Lookup("name").Usage = "`name` of a system in all output; repeat the flag in the order of the systems"
-	cli.SetDefault(f, "nodes", "1")
+	cli.SetDefault(f, "nodes", "1; 3 for skew or popularity")
 	f.Lookup("rate").Usage = "requests per second of an open loop, such as 20k (default: a closed loop)"
 	f.Lookup("duration").Usage = "how long each point is measured in each round"
 	cli.SetDefault(f, "duration", sweep.DefaultDuration.String())
@@ -134,6 +134,8 @@ func (o *sweepCommand) describe(f *pflag.FlagSet, args []string) (err error) {
 			return app.Usagef("--primary: %w", err)
 		}
 	}
+	aboutSkew := strings.HasPrefix(strings.ToLower(o.primary), "skew") ||
+		slices.ContainsFunc(o.sweep.Varied, func(s sweep.Setting) bool { return s.Name == "popularity" })
 	o.sweep.Options = func(system int, values []string) (run.Options, error) {
 		options := systems[system].options
 		for i, value := range values {
@@ -141,7 +143,7 @@ func (o *sweepCommand) describe(f *pflag.FlagSet, args []string) (err error) {
 				return options, err
 			}
 		}
-		return sweepDefaults(options), nil
+		return sweepDefaults(options, aboutSkew), nil
 	}
 	return nil
 }
@@ -189,12 +191,12 @@ func checkVaried(f *pflag.FlagSet, setting sweep.Setting, systems []namedSystem)
 	return nil
 }
 
-// sweepDefaults adds what a sweep chooses otherwise than a run does.
-func sweepDefaults(o run.Options) run.Options {
+// sweepDefaults adds what a sweep chooses otherwise than a run does. Skew needs the nodes of a run.
+func sweepDefaults(o run.Options, aboutSkew bool) run.Options {
 	if o.Rate == nil && o.Arrival == "" && len(o.Phases) == 0 && !o.Replays() {
 		o.Rate = new(float64)
 	}
-	if s := &o.System; s.Nodes == 0 && s.Replicas == 0 && o.Migrate == nil && !s.Attached() {
+	if s := &o.System; s.Nodes == 0 && s.Replicas == 0 && o.Migrate == nil && !s.Attached() && !aboutSkew {
 		s.Nodes = 1
 	}
 	if spec, err := workloads.Load(cmp.Or(o.Workload, workloads.Default)); err == nil && o.Keys == 0 && spec.Keys > versusKeys {

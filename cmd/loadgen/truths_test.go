@@ -121,8 +121,8 @@ var truths = []truth{
 			gates: "1.8 < skew < 2.2, 1.8 < skew.keys < 2.2"},
 		{line: runLine + "--format csv-nodes", loads: pipelined,
 			want: "slots=10923|2730|2731 keys=190..210|40..60|40..60 ops=1250..1420|270..400|270..400"},
-		{line: sweepLine + "--nodes 3 --primary skew --vary pipeline=1,2 -c 4",
-			want: "metric=skew value=1.9..2.1"},
+		{line: sweepLine + "--primary skew --vary pipeline=1,2 -c 4",
+			want: "metric=skew skew_ratio=1.9..2.1 value=1.9..2.1"},
 	}},
 	{"hot node of one system", systems{sysA: {limit(4000)}, sysB: {limit(4000), hotNode}}, []reading{
 		{line: runLine + "--vs " + sysB + " --runs 1 --event 'at=500ms kill node=2 for=600ms'", loads: openLoop, want: "downtime_s=0.58..0.65"},

@@ -151,6 +151,8 @@ func (h *headline) duringRow() row {
 	for i, c := range h.columns {
 		if r.cells[i].text == "" && slices.ContainsFunc(c.first().Events, func(e results.Event) bool { return e.During != nil }) {
 			r.cells[i].text = "too few requests"
+		} else if c.side != nil && r.cells[i].text != "" && len(c.side.Figure(r.metric).Values) < c.side.Runs {
+			r.cells[i].mark += h.mark("only from the runs whose event had enough requests")
 		}
 	}
 	return r

@@ -189,7 +189,10 @@ func (r *Result) section(c *Curve) human.Section {
 	if r.Metric != throughput {
 		beside = throughput
 	}
-	other := r.metrics()[slices.IndexFunc(r.metrics(), func(m *compare.Metric) bool { return m.Name == beside })]
+	if r.Varied[0].Name == "popularity" && r.Metric != skew && c.Points[0].figure(skew) != nil {
+		beside = skew
+	}
+	other := metricNamed(beside)
 	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", "efficiency", "against", other.Name, "verdict").Numbers(0).Texts(7).Named(human.Summary)
 	s := human.Section{Title: c.Name}
 	notices := r.allNotices()
@@ -206,7 +209,7 @@ func (r *Result) section(c *Curve) human.Section {
 			human.Shown(efficiency), human.Shown(p.Against.factor()).With("change_ratio", p.Against.number()),
 			human.Shown(p.figure(other.Name).text(formatOf(other))),
 			tables.WithNotices(human.Shown(p.verdictText()).With("limited_by", p.LimitedBy).With("verdict", p.Verdict), notices).
-				With("bounds", p.bounds(r.Metric)).With("connections", tables.If(p.Connections > 0, p.Connections)))
+				With("skew_ratio", p.figure(skew).number()).With("bounds", p.bounds(r.Metric)).With("connections", tables.If(p.Connections > 0, p.Connections)))
 	}
 	s.Table = t.WithoutEmpty()
 	products := slices.Compact(lists.Map(c.where(func(p *Point) bool { return p.Failure == "" }), func(p *Point) string { return p.Product }))

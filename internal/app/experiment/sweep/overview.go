@@ -1,10 +1,12 @@
 package sweep
 
 import (
+	"fmt"
 	"strings"
 
 	"slotbench/internal/text/human"
 	"slotbench/results/assess"
+	"slotbench/results/compare"
 )
 
 // marks holds the signs of the notes below a table.
@@ -37,7 +39,9 @@ func (r *Result) overview() human.Section {
 		}
 		t.Add(row...)
 	}
-	if hasRatios {
+	if hasRatios && r.Rounds < compare.MinRuns {
+		notes = append(notes, fmt.Sprintf("× is the ratio to the first row; ~: untested, which needs --runs %d", compare.MinRuns))
+	} else if hasRatios {
 		notes = append(notes, "× is the ratio to the first row; with ~, chance may explain it")
 	}
 	return human.Section{Table: t.WithoutEmpty(), Notes: human.Say(notes...)}

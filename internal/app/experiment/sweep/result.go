@@ -20,6 +20,7 @@ const (
 	throughput = "throughput"
 	p50        = "p50"
 	p99        = "p99"
+	skew       = "skew"
 )
 
 // Result is what a sweep has found. It is the output of --format json.
@@ -165,6 +166,10 @@ func (r *Result) metrics() []*compare.Metric {
 	return append([]*compare.Metric{r.metric}, others...)
 }
 
+func metricNamed(name string) *compare.Metric {
+	return compare.Metrics[slices.IndexFunc(compare.Metrics, func(m *compare.Metric) bool { return m.Name == name })]
+}
+
 func productOf(r *results.Record) string { return r.Target.Product + " " + r.Target.Version }
 
 // fill sets the figures of a point from its runs.
@@ -184,7 +189,7 @@ func (p *Point) fill(metrics []*compare.Metric, runs []*results.Record) error {
 	p.Verdict = compare.VerdictOf(runs)
 	assessed := assess.All(runs)
 	p.setLimit(metrics[0], assessed, runs[0].Target.Launched)
-	for i, m := range metrics {
+	for i, m := range append(slices.Clone(metrics), metricNamed(skew)) {
 		pooled, err := compare.Pool(m, runs)
 		if i == 0 {
 			p.primary, p.lacking = pooled, err
@@ -200,7 +205,7 @@ func (p *Point) fill(metrics []*compare.Metric, runs []*results.Record) error {
 // over returns the ratio of the primary metric at two points, or nil if there is
 // none. Its interval holds together with those of the given number of comparisons.
 func (p *Point) over(base *Point, comparisons int) *Estimate {
-	if p.primary == nil || base.primary == nil || base.primary.Value == 0 {
+	if p.primary == nil || base.primary == nil || base.primary.Value == 0 || (p.doubt == assess.ByConnections && p.doubt == base.doubt) {
 		return nil
 	}
 	return &Estimate{Value: p.primary.Value / base.primary.Value, Interval: p.primary.Over(base.primary, comparisons)}
