@@ -118,12 +118,26 @@ func pause(r *results.Record) (millis float64, ok bool) {
 	if len(r.Migrations) == 0 {
 		return largestOf(r.Events, func(e results.Event) *float64 { return e.PauseMillis })
 	}
-	return largestOf(r.Migrations, func(m results.Migration) *float64 {
-		if m.PauseMillis == nil {
-			return nil
+	return largestOf(r.Migrations, func(m results.Migration) *float64 { return pauseIn(r, m) })
+}
+
+// pauseIn returns the longest gap between the probes of a migration, but at least its longest MIGRATE.
+//
+// Where sparse probes saw no delay, a move key by key sets a closer bound. It waits for both nodes all
+// the time, so neither paused for longer than a slot was open, or than the steps in between took.
+func pauseIn(r *results.Record, m results.Migration) *float64 {
+	if m.PauseMillis == nil {
+		return nil
+	}
+	gap := *m.PauseMillis
+	e := lists.Find(r.Events, func(e *results.Event) bool { return e.AtSeconds == m.AtSeconds })
+	if m.OpenMillis > 0 && m.Legs == 0 && e != nil && percentileIn(e.During, "max") != nil {
+		seen := max(gap-m.PauseResolution, *e.During.MaxUS/1e3)
+		if most := m.OpenMillis + 1e3*(e.Seconds-m.Seconds); seen <= most && most < m.PauseResolution {
+			gap = min(gap, most)
 		}
-		return new(max(*m.PauseMillis, m.BlockedMillis))
-	})
+	}
+	return new(max(gap, m.BlockedMillis))
 }
 
 // during returns the metric of a response time during the worst event.

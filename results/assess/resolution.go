@@ -67,7 +67,7 @@ func pauseRange(rec *results.Record) (longest Range) {
 		longest.Low = max(longest.Low, r.Low)
 	}
 	for _, m := range rec.Migrations {
-		add(m.PauseMillis, m.PauseResolution, m.Observed != nil)
+		add(pauseIn(rec, m), m.PauseResolution, m.Observed != nil)
 	}
 	for _, e := range rec.Events {
 		if len(rec.Migrations) == 0 {

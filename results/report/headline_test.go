@@ -43,7 +43,7 @@ func TestHeadlineCells(t *testing.T) {
 		{"migration time|421 ms|needs --migrate", all{full(), existing}},
 		{"p99 latency|807 µs*|807 µs", all{full(), existing}},
 		{"migration time|FAILED", all{nothing()}},
-		{"p99 in migration|too few requests", all{migrated()}},
+		{"p99 in migration|max 13.6 ms*", all{migrated()}},
 		{"lost writes|unknown", all{neverBack()}},
 	} {
 		lines := headlineLines(runsHeadline(c.records...))

@@ -145,12 +145,12 @@ func movedCell(c *column) string {
 	}
 }
 
-// duringRow returns the p99 during events, or says that they were too short for one.
+// duringRow returns the p99 during events, or their slowest request if they were too short for one.
 func (h *headline) duringRow() row {
 	r := h.figures(h.duringTitle(), "during.p99")
 	for i, c := range h.columns {
-		if r.cells[i].text == "" && slices.ContainsFunc(c.first().Events, func(e results.Event) bool { return e.During != nil }) {
-			r.cells[i].text = "too few requests"
+		if slowest := c.figure("during.max"); r.cells[i].text == "" && slowest.Known {
+			r.cells[i] = cell{text: "max " + assessedText(slowest), mark: h.mark("too few requests for a p99: move more slots, or raise --rate")}
 		} else if c.side != nil && r.cells[i].text != "" && len(c.side.Figure(r.metric).Values) < c.side.Runs {
 			r.cells[i].mark += h.mark("only from the runs whose event had enough requests")
 		}

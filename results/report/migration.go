@@ -49,7 +49,7 @@ func migrationTable(m results.Migration, hits string, readBack bool) *human.Tabl
 		t.Add("one MIGRATE", "blocked its source for up to "+human.Millis(m.BlockedMillis))
 	}
 	if s := m.SlotMillis; s != nil {
-		t.Add("one slot", fmt.Sprintf("%s median, %s … %s", human.Millis(s.Median), human.Millis(s.Min), human.Millis(s.Max)))
+		t.Add("one slot", fmt.Sprintf("%s median, %s … %s, with its group and checks", human.Millis(s.Median), human.Millis(s.Min), human.Millis(s.Max)))
 	}
 	pause := pauseText(m)
 	if m.Observed != nil {

@@ -229,7 +229,7 @@ func (w *planExecutor) run(ctx context.Context) error {
 	switch {
 	case errors.Is(err, ErrNoRoom):
 		report.Applied.Why = err.Error()
-		err = fmt.Errorf("%s are left: %w (%s of it is kept free); raise maxmemory, or lower --headroom",
+		err = fmt.Errorf("%s left: %w (%s of it is kept free); raise maxmemory, or lower --headroom",
 			human.Counted(len(w.left), "slot"), err, w.o.Headroom)
 	case err != nil && ctx.Err() != nil && !errors.Is(err, admin.ErrSlotsOpen) && !errors.Is(err, nodes.ErrEvicted) && !errors.Is(err, nodes.ErrOverwritten):
 		err = context.Cause(ctx) // the balancer has closed the open slots

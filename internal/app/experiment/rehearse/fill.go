@@ -149,6 +149,9 @@ func (r *rehearsal) bigKeys(m *mover, moves []results.Event) []BigKey {
 		}
 		if k.PauseSeconds = pauseOf(&moves[i]); k.PauseSeconds != nil {
 			*k.PauseSeconds /= k.BuiltShare
+			if k.overstated {
+				*k.PauseSeconds /= overstatedTime
+			}
 			if m.strategy == targets.KeyByKey { // the source waits in MIGRATE while the key travels
 				*k.PauseSeconds += r.e.Network.RTTSeconds + r.e.Network.transfer(k.Bytes)
 			}
