@@ -79,6 +79,8 @@ type clusterThrottle struct {
 	sources   []int     // of the current step
 	mayEvict  bool      // as in the current step
 	full      string    // why the destination can take no more; "" if it can
+	lag       string    // names a replica that is too far behind; "" if none is
+	sinceLag  int64     // bytes that have moved since then
 	latencies Latencies // since the last call of drain
 }
 
@@ -145,6 +147,9 @@ func (b *clusterThrottle) checkNodes(ctx context.Context) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.full = full
+	if b.lag = lag; lag == "" {
+		b.sinceLag = 0
+	}
 	b.throttle.Obstruct(cmp.Or(lag, full))
 }
 
@@ -211,8 +216,12 @@ func (b *clusterThrottle) admit(ctx context.Context, bytes int64) error {
 	return b.await(ctx, func() (time.Duration, string) { return b.throttle.Next(time.Now(), bytes) })
 }
 
+// groupsBytes is enough for the open groups of small slots to end, however low the limit on lag.
+const groupsBytes = 4 << 20
+
 // pace waits until the given number of bytes of an open slot may move. Commands fail in such
-// a slot, so only the rate that follows from the user's limits, or a lack of room, holds it up.
+// a slot, so only the rate that follows from the user's limits, or a threat to the data, holds it
+// up: a lack of room, or a replica that would lack twice as much as the limit allows.
 func (b *clusterThrottle) pace(ctx context.Context, bytes int64) error {
 	b.pacing.Lock()
 	defer b.pacing.Unlock()
@@ -220,7 +229,14 @@ func (b *clusterThrottle) pace(ctx context.Context, bytes int64) error {
 		if b.full != "" {
 			return obstacleWait, b.full
 		}
-		return b.throttle.nextAtRate(time.Now(), bytes), ""
+		if b.lag != "" && b.sinceLag > max(b.limits.LagBytes, groupsBytes) {
+			return obstacleWait, b.lag
+		}
+		wait := b.throttle.nextAtRate(time.Now(), bytes)
+		if wait == 0 && b.lag != "" {
+			b.sinceLag += bytes
+		}
+		return wait, ""
 	})
 }
 
