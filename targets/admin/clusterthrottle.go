@@ -67,6 +67,7 @@ type clusterThrottle struct {
 
 	// admit and pace hold these, so that a pause of several sources is reported once.
 	admitting, pacing sync.Mutex
+	unchecked         int64 // bytes that pace has let move since it last checked the nodes
 
 	checking sync.Mutex // held in checkNodes, so that no older result replaces a newer one
 
@@ -225,11 +226,16 @@ const groupsBytes = 4 << 20
 func (b *clusterThrottle) pace(ctx context.Context, bytes int64) error {
 	b.pacing.Lock()
 	defer b.pacing.Unlock()
+	allowed := max(b.limits.LagBytes, groupsBytes)
+	if b.unchecked += bytes; b.limits.LagBytes > 0 && b.unchecked > allowed { // far more may move between two periodic checks
+		b.unchecked = 0
+		b.checkNodes(ctx)
+	}
 	return b.await(ctx, func() (time.Duration, string) {
 		if b.full != "" {
 			return obstacleWait, b.full
 		}
-		if b.lag != "" && b.sinceLag > max(b.limits.LagBytes, groupsBytes) {
+		if b.lag != "" && b.sinceLag > allowed {
 			return obstacleWait, b.lag
 		}
 		wait := b.throttle.nextAtRate(time.Now(), bytes)

@@ -8,7 +8,7 @@ import (
 func TestALaggingReplicaStopsOnlyALargeSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &clusterThrottle{
-			throttle: new(Throttle), lag: "a replica is behind", say: func(string) {}, keep: func(*MoveLine) error { return nil },
+			throttle: new(Throttle), to: -1, lag: "a replica is behind", say: func(string) {}, keep: func(*MoveLine) error { return nil },
 		}
 		b.limits.LagBytes = 10 << 20
 		moved := 0
