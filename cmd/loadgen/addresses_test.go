@@ -105,7 +105,7 @@ func TestPasswordStaysOffTheCommandLine(t *testing.T) {
 func TestServerCountsTheReconnects(t *testing.T) {
 	suite.Long(t)
 	addr := peer.Start(t)
-	rec := reachWith(t, addr, "--reconnect-every", "4").must(t, exitOK, "connects 150").rec
+	rec := reachWith(t, addr, "--reconnect-every", "4").must(t, exitOK, "150 connects").rec
 	if counted := *rec.Counters.Connections; counted < 150 || counted > 158 || rec.Totals.Errors > 0 || *rec.Client.Dropped > 0 {
 		t.Errorf("the server counted %d connections; %d errors, %d dropped", counted, rec.Totals.Errors, *rec.Client.Dropped)
 	}

@@ -71,6 +71,13 @@ func TestSystemNames(t *testing.T) {
 	}
 }
 
+func TestEqualRunsAreNamedByTheirFolders(t *testing.T) {
+	got := systemNames([]*results.Record{attached(), attached()}, "nightly/monday/run.json", "runs/20260102-150405-mixed")
+	if want := []string{"Redis 7.0.15, monday", "Redis 7.0.15"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestManySystemsGetARowEach(t *testing.T) {
 	lines := headlineLines(runsHeadline(slices.Repeat([]*results.Record{full()}, 9)...))
 	if len(lines) < 9 || !strings.Contains(lines[8], "#9|40,070 ops/s|") {

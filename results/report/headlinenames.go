@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -22,10 +24,10 @@ type trait func(*results.Record) string
 var loadTraits = []trait{func(rec *results.Record) string { return rec.Name }, keysText, popularityText, clientsAndPipeline, givenRateText}
 
 // systemNames names runs by product and nodes. Runs that this leaves alike get the traits
-// in which they differ, as few as possible, and in the end a number.
-func systemNames(records []*results.Record) []string {
+// in which they differ, as few as possible, then their folders, and in the end a number.
+func systemNames(records []*results.Record, paths ...string) []string {
 	names := lists.Map(records, productAndNodes)
-	for _, describe := range namingTraits(records) {
+	for _, describe := range append(namingTraits(records), folderTrait(records, paths)) {
 		values := lists.Map(records, describe)
 		for _, group := range namesakes(names) {
 			differ := slices.ContainsFunc(group, func(i int) bool { return values[i] != values[group[0]] })
@@ -42,6 +44,20 @@ func systemNames(records []*results.Record) []string {
 		}
 	}
 	return names
+}
+
+// datedFolder matches the names that loadgen gives to the folders of runs.
+var datedFolder = regexp.MustCompile(`^\d{8}-\d{6}`)
+
+// folderTrait returns the names that the user gave to the folders of runs.
+func folderTrait(records []*results.Record, paths []string) trait {
+	names := map[*results.Record]string{}
+	for i, path := range paths {
+		if name := filepath.Base(strings.TrimSuffix(path, results.RunFile)); name != "." && !datedFolder.MatchString(name) {
+			names[records[i]] = human.Clean(name)
+		}
+	}
+	return func(rec *results.Record) string { return names[rec] }
 }
 
 // namesakes returns the indices of equal names, in groups of two or more.

@@ -21,7 +21,7 @@ func runsPage(records []*results.Record, paths []string) *human.Document {
 		return runPage(records[0], paths[0])
 	}
 	doc := runsOverview(records, paths, 0)
-	names := systemNames(records)
+	names := systemNames(records, paths...)
 	for i, rec := range records {
 		chapter := runPage(rec, paths[i])
 		answer := &chapter.Sections[0]

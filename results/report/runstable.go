@@ -59,6 +59,9 @@ func firstRows(n int, t *human.Table) *human.Table {
 func runsOverview(records []*results.Record, paths []string, width int) *human.Document {
 	doc := &human.Document{Title: fmt.Sprintf("%d runs side by side", len(records)), Origin: tables.Origin(records...)}
 	h := runsHeadline(records...)
+	for i, name := range systemNames(records, paths...) {
+		h.columns[i].name = name
+	}
 	all := h.section(width)
 	if differ := differingSettings(records); len(differ) > 0 {
 		all.Notes = append(all.Notes, human.Item("The loads are not alike: they differ in "+strings.Join(differ, ", ")+".").As(human.Fair))
