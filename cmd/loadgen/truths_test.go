@@ -43,7 +43,7 @@ var truths = []truth{
 		{line: runLine, loads: closedLoops,
 			want:  "throughput_ops_per_s=1000 target_rate_ops_per_s= verdict=VALID notices=",
 			gates: "950 < throughput < 1050"},
-		{line: runLine + "--rate 1040 --arrival constant",
+		{line: runLine + "--rate 1045 --duration 5s --arrival constant",
 			want: "verdict=SHORT-OFFERED limited_by=server"},
 		{line: runLine + "--rate 2000 --arrival constant", // the backlog grows by a second each second
 			want: "throughput_ops_per_s=1000 p50_us=1e6 p99_us=1.98e6 errors=0 verdict=SHORT-OFFERED"},

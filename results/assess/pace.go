@@ -21,7 +21,7 @@ const (
 	leastLateShare    = 0.01 // is enough if the recorder has seen their backlog grow
 	offeredShare      = 0.97 // of the requests that the rate should give, beside the scatter of random arrivals
 	scatterDeviations = 4.0  // by which a Poisson count may differ from its mean
-	// leastIntervals is the fewest that have a median in each half.
+	// leastIntervals is the fewest that have a median in each quarter.
 	leastIntervals = 4
 )
 
@@ -79,10 +79,14 @@ func (l openLoop) overran() bool {
 	return l.endedShort() || l.totals.Window() < keptUpShare*l.busySeconds() || l.lateShare() > leastLateShare
 }
 
-func (l openLoop) lateShare() float64 { return float64(l.totals.Late) / float64(max(1, l.due)) }
+// lateShare returns the share of the requests in a growing backlog, beyond what random arrivals leave.
+func (l openLoop) lateShare() float64 {
+	due := float64(max(1, l.due))
+	return (float64(l.totals.Late) - scatterDeviations/2*math.Sqrt(due)) / due
+}
 
 // fellBehind reports whether that backlog had built up over the load. Slow replies or a
-// stall at the end leave one too, but do not raise the median of the second half.
+// stall leave one too, but their median latency does not keep rising.
 func (l openLoop) fellBehind() bool {
 	if l.unsent > 0 || !l.overran() {
 		return l.unsent > 0
@@ -92,15 +96,26 @@ func (l openLoop) fellBehind() bool {
 	if len(medians) < leastIntervals {
 		return l.endedShort()
 	}
-	// The wait grows by the missing share of each second, and the halves are half a load apart.
-	// Half of that rise is enough, since arrivals are random.
-	lowerMedian := func(x []float64) float64 { return slices.Sorted(slices.Values(x))[(len(x)-1)/2] }
-	half := len(medians) / 2
 	missing := 1 - keptUpShare
 	if l.lateShare() > leastLateShare {
 		missing = min(missing, l.lateShare())
 	}
-	return lowerMedian(medians[half:])-lowerMedian(medians[:half]) > missing*l.totals.Window()/4
+	return keepsRising(medians, missing, l.totals.Window())
+}
+
+// keepsRising reports whether the medians of a load's intervals grow as those of a queue that lacks a
+// share of its rate: by that share of each second. Half of that is enough from one quarter to the next,
+// since arrivals are random. A rise by a quarter of the load needs no such proof.
+func keepsRising(medians []float64, missing, seconds float64) bool {
+	const quarters = leastIntervals
+	part := func(from, to int) []float64 {
+		return slices.Sorted(slices.Values(medians[from*len(medians)/quarters : to*len(medians)/quarters]))
+	}
+	middle := func(sorted []float64) float64 { return sorted[(len(sorted)-1)/2] }
+	perQuarter := missing * seconds / quarters / 2
+	rises := func(quarter int) bool { return part(quarter, quarter+1)[0]-part(quarter-1, quarter)[0] > perQuarter }
+	byHalves := middle(part(2, 4)) - middle(part(0, 2))
+	return byHalves > seconds/quarters || (byHalves > missing*seconds/2 && rises(2) && rises(3))
 }
 
 // FellBehind reports whether the target or the connections of an open loop did not sustain its rate.

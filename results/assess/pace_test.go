@@ -20,6 +20,7 @@ func TestFellBehind(t *testing.T) {
 		"one distant node":     {[]float64{1, 1, 1, 1, 1, 1, 1, 1, 400, 400}, false},
 		"a stall at the end":   {[]float64{1, 2, 3, 4, 5, 6, 0, 450, 400}, false},
 		"a stall that is over": {[]float64{1, 0, 450, 400, 350, 300, 250, 200, 150}, false},
+		"one in the middle":    {[]float64{1, 1, 1, 1, 0, 420, 380, 340, 300}, false},
 		"too short to tell":    {[]float64{25, 75, 250}, false},
 	} {
 		rec := &results.Record{

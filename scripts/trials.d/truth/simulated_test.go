@@ -176,8 +176,9 @@ func simulatedPlan(t *testing.T, s *situation) engine.Plan {
 	server.plant.delay = max(server.plant.delay, loopback)
 	return engine.Plan{
 		Config: config, Name: spec.Name, Target: "simulated", Driver: "simulated", Workload: compiled,
-		Cluster:   simulatedTarget{},
-		NewDriver: func(*slot.Topology, engine.Role) (request.Driver, error) { return server, nil },
+		GivenConnections: true,
+		Cluster:          simulatedTarget{},
+		NewDriver:        func(*slot.Topology, engine.Role) (request.Driver, error) { return server, nil },
 	}
 }
 
