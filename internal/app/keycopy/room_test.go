@@ -108,7 +108,7 @@ func TestValuesGrow(t *testing.T) {
 		source.Value("COPY", "set:0", "set:"+strconv.Itoa(i))
 	}
 	o := logged(t)
-	refused(t, Running(source.nodes()), target.nodes(), o, "the writing stopped before")
+	refused(t, Running(source.nodes()), target.nodes(), o, "the writing stopped")
 	if evicted := target.infoField("evicted_keys"); evicted != "0" {
 		t.Errorf("the target has evicted %s keys", evicted)
 	}
