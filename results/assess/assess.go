@@ -4,8 +4,8 @@
 //	record ─rules─▶ findings ─┬─ the gravest status ──────────▶ verdict
 //	                          └─ the range that each leaves ──▶ figures
 //
-// A finding is a notice with its consequences, so no condition can reach the verdict and
-// miss a gate. The package reads only the record, and no text in it.
+// A finding is a notice with its consequences for both. Drift and swings change only the
+// verdict, since the figures of the whole run include them. The package reads only the record.
 package assess
 
 import (
