@@ -214,7 +214,7 @@ func (o *runCommand) run(cmd *cobra.Command) error {
 	}
 	defer release()
 	if !o.unrecorded {
-		setup.Plan.CreateIntervals = func() (io.WriteCloser, error) { return rundir.CreateIntervals(out, o.progress.Remark) }
+		setup.Plan.Hooks.CreateIntervals = func() (io.WriteCloser, error) { return rundir.CreateIntervals(out, o.progress.Remark) }
 	}
 	record, err := setup.Measure(ctx, undoFolder)
 	if record == nil {

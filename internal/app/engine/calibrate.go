@@ -77,7 +77,7 @@ func Calibrate(ctx context.Context, s *Session, length time.Duration) (*results.
 // configuration, but has no results. It holds only the values that affect
 // results.
 func (e *engine) calibrationConfig() *results.CalibrationFile {
-	fields := specMap(e.Workload.Spec())
+	fields := specMap(e.workload.Spec())
 	delete(fields, "prefix") // it changes with every run on an attached target
 	delete(fields, "phases") // only a phase's rate matters, and func calibrated compares rates separately
 	sum := sha256.Sum256(mustJSON(fields))
@@ -86,7 +86,7 @@ func (e *engine) calibrationConfig() *results.CalibrationFile {
 		Schema: results.Schema, Tool: process.Version(), Driver: e.Driver,
 		Machine:  fmt.Sprintf("%s, %d CPUs, %s %s", env.CPUModel, env.CPUs, env.OS, env.Kernel),
 		Workload: e.Name, WorkloadSum: hex.EncodeToString(sum[:8]),
-		Nodes: len(e.target.Topology.Nodes), Connections: e.Connections, Pipeline: e.Pipeline, Threads: e.Threads, CPUs: e.ClientCPUs,
+		Nodes: len(e.target.Topology.Nodes), Connections: e.shape.connections, Pipeline: e.Pipeline, Threads: e.Threads, CPUs: e.ClientCPUs,
 		Floors: []results.CalibrationFloor{},
 	}
 	if e.coordinator != nil {
@@ -106,11 +106,11 @@ func CalibrationName(c *results.CalibrationFile) string {
 // applyCalibration compares the run with its calibration, and adds the
 // comparison to the record.
 func (e *engine) applyCalibration() {
-	if e.Calibration == nil {
+	if e.Hooks.Calibration == nil {
 		return
 	}
 	own := e.calibrationConfig()
-	if c, path := e.Calibration(own); c != nil {
+	if c, path := e.Hooks.Calibration(own); c != nil {
 		e.rec.Calibration = calibrated(c, own, path, e.rec)
 	}
 }

@@ -61,7 +61,7 @@ func TestRunUsesItsCalibration(t *testing.T) {
 		plan, driver := fakePlan(t, fake.NewCluster(3, true))
 		driver.BusyShare = 0.8 // an idle worker would contradict the calibration
 		plan.Rate, plan.Migrate = 2000, 0
-		plan.Calibration = func(own *results.CalibrationFile) (*results.CalibrationFile, string) {
+		plan.Hooks.Calibration = func(own *results.CalibrationFile) (*results.CalibrationFile, string) {
 			c := *own
 			c.CeilingPerSec = 2100
 			return &c, "kept.json"

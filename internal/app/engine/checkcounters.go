@@ -28,7 +28,7 @@ const ownConnections = 8
 // reports the differences, and withholds a hit ratio that the servers dispute.
 func (e *engine) checkCounters(ctx context.Context, m *measurement) {
 	e.rec.Counters = e.compareCounters(ctx, m)
-	if e.Participant != nil && e.rec.Totals.HitRatio != nil && claimOf(e.rec, m.Result.Operations, e.Workload, 0).Expires {
+	if e.Participant != nil && e.rec.Totals.HitRatio != nil && claimOf(e.rec, m.Result.Operations, e.workload, 0).Expires {
 		e.rec.WithholdHitRatios()
 		e.rec.Notify(hitsWithheld.New("no hit ratio is stated, because keys go on expiring during the time slices of other systems: use loadgen run for it"))
 	}
@@ -71,12 +71,15 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 		before = slices.Concat(before, byAddr(m.Standby))
 		after = slices.Concat(after, byAddr(e.target.Standby(ctx)))
 	}
-	claim := claimOf(e.rec, m.Result.Operations, e.Workload, len(before))
+	claim := claimOf(e.rec, m.Result.Operations, e.workload, len(before))
 	claim.Commands += m.causes.Commands()
 	reshaped := e.timeline.Len() > 0 || len(e.rec.Migrations) > 0
-	claim.Open = claim.Open || reshaped || e.Trace != nil || withReplicas || e.Participant != nil || e.WaitReplicas > 0 || e.rec.Partial != ""
-	claim.Removes = claim.Removes || reshaped || e.Trace != nil
-	claim.Expires = claim.Expires || reshaped || e.Trace != nil
+	claim.Open = claim.Open || reshaped || withReplicas || e.Participant != nil || e.WaitReplicas > 0 || e.rec.Partial != ""
+	claim.Removes = claim.Removes || reshaped
+	claim.Expires = claim.Expires || reshaped
+	if e.traffic.traits().commands == nil { // they may do anything
+		claim.Open, claim.Removes, claim.Expires = true, true, true
+	}
 	claim.OtherLookups = !product.Named(e.target.About.Product).CountsLookupsLikeRedis
 	return counters.Compare(claim, before, after)
 }

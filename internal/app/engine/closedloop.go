@@ -15,7 +15,7 @@ import (
 // triesHalf reports whether a closed loop is preceded by one with half of its clients. That
 // must not change the mix of commands, nor add to what another program's command line sends.
 func (e *engine) triesHalf() bool {
-	return e.Connections > 1 && !e.StreamPerClient && !e.Workload.Verbatim() && !e.lacksCPUs()
+	return e.shape.connections > 1 && !e.StreamPerClient && !e.workload.Verbatim() && !e.lacksCPUs()
 }
 
 // sendClosed sends a closed loop that is no part of the measurement.
@@ -23,7 +23,7 @@ func (e *engine) sendClosed(ctx context.Context, name string, load request.Load,
 	count *sinks.Counter,
 ) (*results.Phase, clients.Step, error) {
 	load.Nanos = max(1, int64(length))
-	library := e.watchLibrary()
+	library := watchLibrary(e.driver)
 	phase, err := e.counted(ctx, name, 0, load, count)
 	if err != nil {
 		return phase, clients.Step{}, err
@@ -74,12 +74,12 @@ func (e *engine) limitIn(phase string, step clients.Step) string {
 
 // fillLimit records what limited a measured closed loop.
 func (e *engine) fillLimit(m *measurement) {
-	if !e.Closed() {
+	if !e.shape.closed {
 		return
 	}
 	totals := &e.rec.Totals
 	totals.LimitedBy = e.limitIn(inMeasurement, clients.Step{
-		Connections: e.Connections,
+		Connections: e.shape.connections,
 		Pipeline:    e.Pipeline,
 		PerSec:      totals.OpsPerSec,
 		Fastest:     time.Duration(1e3 * totals.Service.Min),

@@ -33,7 +33,7 @@ func (c *Common) saturates(step clients.Step) bool {
 // settleCommon waits for a reply on each connection of a closed loop, if pilots chose their
 // number. A proxy may take longer to accept so many than a slice or a short warm-up lasts.
 func (e *engine) settleCommon(ctx context.Context, connections int) (err error) {
-	if e.Common.Connections > 0 && e.Closed() && e.ConnectRamp == 0 {
+	if e.Common.Connections > 0 && e.shape.closed && e.ConnectRamp == 0 {
 		_, err = (&peakSearch{engine: e}).settle(ctx, connections)
 	}
 	return err

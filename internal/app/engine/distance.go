@@ -36,11 +36,11 @@ func (e *engine) measureDistance(ctx context.Context) error {
 }
 
 // preloadDepth returns the pipeline of each stream in a stage of the preload.
-func (e *engine) preloadDepth(stage, streams int) int {
-	if e.inFlight <= streams*preloadPipeline {
+func (g *generated) preloadDepth(stage, streams int) int {
+	if g.inFlight <= streams*preloadPipeline {
 		return preloadPipeline
 	}
-	w := e.Workload
+	w := g.workload
 	parts := int(w.Keys())
 	source := func(part int) request.Source { return w.Preload(part, parts) }
 	if w.HasCommands() {
@@ -53,5 +53,5 @@ func (e *engine) preloadDepth(stage, streams int) int {
 			bytes += len(r.Frame)
 		}
 	}
-	return max(preloadPipeline, min(e.inFlight, maxFlightBytes*sizedParts/bytes)/max(1, streams))
+	return max(preloadPipeline, min(g.inFlight, maxFlightBytes*sizedParts/bytes)/max(1, streams))
 }

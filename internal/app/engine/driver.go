@@ -25,7 +25,7 @@ const ledgerMemoryParts = 8
 
 // openDriver opens the driver of the load, and the records that span all phases.
 func (e *engine) openDriver() (err error) {
-	if e.driver, err = e.NewDriver(e.target.Topology, RoleLoad); err != nil {
+	if e.driver, err = e.Hooks.NewDriver(e.target.Topology, RoleLoad); err != nil {
 		return fmt.Errorf("driver %s: %w", e.Plan.Driver, err)
 	}
 	if agents, ok := e.driver.(distributed.AgentDriver); ok {
@@ -35,7 +35,7 @@ func (e *engine) openDriver() (err error) {
 	workers := e.driver.Workers()
 	e.ledger = consistency.NewLedger(e.ledgerSlots(), workers)
 	e.ledger.Allow(host.FreeBytes() / ledgerMemoryParts)
-	if e.cleansUp() && e.Trace == nil && e.cleanUpWay(0) == removal.ByRequests {
+	if e.cleansUp() && e.traffic.traits().recomputable && e.cleanUpWay(0) == removal.ByRequests {
 		e.written = removal.NewWritten(workers, e.preloaders())
 	}
 	return nil
@@ -58,7 +58,7 @@ func (e *engine) spareDriver() (reconnect, restore func()) {
 		if e.coordinator != nil {
 			return
 		}
-		if opened, err := e.NewDriver(e.target.Topology, RoleLoad); err == nil {
+		if opened, err := e.Hooks.NewDriver(e.target.Topology, RoleLoad); err == nil {
 			restore()
 			spare = opened
 			e.driver = opened
@@ -77,7 +77,7 @@ func (e *engine) newSet() int {
 // loadOf returns the load that a spec describes. No end is set for the load
 // yet.
 func (e *engine) loadOf(r streamspec.Spec, connections, pipeline int) request.Load {
-	r.Measured = e.Streams()
+	r.Measured = e.shape.streams()
 	r.Standalone = !e.target.IsCluster()
 	streams, err := e.streamMaker.Streams(&r, 0, 1)
 	if err != nil {
@@ -96,9 +96,9 @@ func (e *engine) sendWith(ctx context.Context, load request.Load, sink request.S
 	if !load.Fills { // the preload keeps its connections
 		load.Churn.Every = e.ReconnectEvery
 		load.Capped = e.capped()
-		load.Threads = e.loadThreads
+		load.Threads = e.shape.threads
 	}
-	if r, made := load.StreamSpec.(*streamspec.Spec); made && !r.Preload && r.Trace == nil && e.statement.Memory.HasBudget() {
+	if r, made := load.StreamSpec.(*streamspec.Spec); made && !r.Preload && !e.SelfTimed && e.statement.Memory.HasBudget() {
 		return e.sendWithinBudget(ctx, load, r, sink, hooks)
 	}
 	return e.sendAsIs(ctx, load, sink, hooks)
@@ -109,10 +109,10 @@ func (e *engine) sendAsIs(ctx context.Context, load request.Load, sink request.S
 	if e.cleansUp() {
 		e.changes.LogKeys(ctx)
 	}
-	load.Sink = e.sink(sink, load.Fills && e.recomputesPreload())
-	load.DrainNanos = int64(e.Drain)
+	load.Sink = e.sink(sink, load.Fills && e.traffic.traits().numberedKeys)
+	load.DrainNanos = int64(e.shape.drain)
 	if e.FillMisses {
-		load.Refill = e.Workload.Refill(e.driver.Workers(), e.cleansUp())
+		load.Refill = e.workload.Refill(e.driver.Workers(), e.cleansUp())
 	}
 	if deliveries := e.receivers.Sent(); deliveries != nil {
 		began := load.Began
@@ -227,5 +227,5 @@ func (e *engine) proxyHint(kinds map[string]int64) string {
 		return ""
 	}
 	return "the proxy closed connections, as it does at a command that it does not pass on; the workload has " +
-		strings.Join(e.Workload.Commands(), ", ")
+		strings.Join(e.workload.Commands(), ", ")
 }

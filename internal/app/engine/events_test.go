@@ -304,7 +304,7 @@ func TestEventThatIsNotReached(t *testing.T) {
 		plan := eventPlan(t, fake.NewCluster(3, true), "at=1500ms command node=0 run=PING")
 		ctx, cancel := context.WithCancelCause(t.Context())
 		defer cancel(nil)
-		plan.NewDriver = interruptedDriver(plan, func() { time.AfterFunc(time.Second, func() { cancel(errPlanned) }) })
+		plan.Hooks.NewDriver = interruptedDriver(plan, func() { time.AfterFunc(time.Second, func() { cancel(errPlanned) }) })
 		rec := mustRun(t, ctx, plan)
 		if e := rec.Events[0]; e.Outcome != results.EventNotReached || e.Before != nil || rec.Partial != errPlanned.Error() {
 			t.Errorf("event %+v, partial %q", e, rec.Partial)
@@ -315,7 +315,7 @@ func TestEventThatIsNotReached(t *testing.T) {
 // interruptedDriver returns a driver that calls begun when the measurement
 // begins.
 func interruptedDriver(plan *Plan, begun func()) func(*slot.Topology, Role) (request.Driver, error) {
-	open := plan.NewDriver
+	open := plan.Hooks.NewDriver
 	return func(t *slot.Topology, role Role) (request.Driver, error) {
 		d, err := open(t, role)
 		if driver, ok := d.(*fake.Driver); ok {

@@ -39,12 +39,14 @@ func fakePlan(t *testing.T, c *fake.Cluster) (*Plan, *fake.Driver) {
 	})
 	return &Plan{
 		Config: config, Name: "test", Target: "fake", Driver: "fake", Prefix: prefix, Workload: workload, Cluster: c,
-		NewDriver: func(*slot.Topology, Role) (request.Driver, error) {
-			opened++
-			return d, nil
+		Hooks: Hooks{
+			NewDriver: func(*slot.Topology, Role) (request.Driver, error) {
+				opened++
+				return d, nil
+			},
+			NewValues: c.Values,
 		},
-		NewValues: c.Values,
-		Pending:   &rollback.Pending{},
+		Pending: &rollback.Pending{},
 	}, d
 }
 

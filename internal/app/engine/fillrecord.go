@@ -2,17 +2,11 @@ package engine
 
 import (
 	"context"
-	"strings"
 
 	"slotbench/internal/app/engine/events"
-	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/targetstate"
-	"slotbench/internal/base/await"
-	"slotbench/internal/base/cleanup"
 	"slotbench/internal/base/fanout"
-	"slotbench/internal/base/lists"
-	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -21,15 +15,11 @@ import (
 )
 
 // fill writes the results of a measurement into the record.
-func (e *engine) fill(m *measurement) {
+func (e *engine) fill(m *measurement, parts []part) {
 	rec := e.rec
 	e.fillTotals(m)
 	e.fillClient(m)
-	if m.clients != nil {
-		m.clients.Fill(rec)
-	}
-	e.fillNoise(m)
-	m.library.fill(rec, e.LibraryOptions)
+	e.traffic.fillFidelity(m)
 	if m.library == nil { // client libraries do not report which server answered
 		rec.Replicas = e.metrics.Replicas(&m.Measurement, e.replicas(), rec.Nodes)
 	}
@@ -38,21 +28,12 @@ func (e *engine) fill(m *measurement) {
 		correctForSlices(rec, m)
 	}
 	e.fillLimit(m)
-	addrs := lists.Map(rec.Nodes, func(n results.Node) string { return n.Addr })
-	outcomes, notices := m.runner.Outcomes(&m.Measurement, addrs, e.driverFault() != nil)
-	e.fillOutcomes(outcomes)
-	e.note(notices)
+	for _, addTo := range parts {
+		addTo(rec)
+	}
 	e.note(metrics.Polling(m.Before.Nodes, m.After.Nodes))
-	e.fillDiagnosis(m)
 	e.fillSlots(m)
-	if m.sample != nil {
-		rec.Certificate = e.metrics.Fidelity(&m.Measurement, m.sample)
-	}
 	e.note(e.metrics.Interference(m.Before.Nodes, m.After.Nodes, rec.Environment.StealShare, e.timeline.CarriedOut))
-	if e.Trace != nil {
-		e.note(metrics.CheckScripts(&rec.Totals))
-		e.note(metrics.CheckCold(e.Trace, &rec.Totals, e.target.Shared()))
-	}
 	if rec.ErrorExamples = e.errorExamples(rec.Totals.ErrorKinds); rec.ErrorExamples != "" {
 		rec.Notify(results.RequestsFailed.New(results.FailedWith + rec.ErrorExamples))
 	}
@@ -68,16 +49,12 @@ func (e *engine) fill(m *measurement) {
 // fillImitation compares the load with the recorded traffic that it imitates, if there is any.
 // The record must have the servers' counters.
 func (e *engine) fillImitation(m *measurement) {
-	original, tolerance := e.Original, metrics.OfReplay()
-	if e.Trace == nil {
-		original = e.Workload.Spec().Original
-		tolerance = metrics.OfFit()
-	}
-	if original == nil || e.rec.Totals.Requests == 0 {
+	t := e.traffic.traits()
+	if t.original == nil || e.rec.Totals.Requests == 0 {
 		return
 	}
 	counts := metrics.Counts{Driver: e.Plan.Driver, Totals: e.rec.Totals, Nodes: e.rec.Nodes, Counters: e.rec.Counters, Turns: e.rec.Turns}
-	rows, notices := metrics.Imitation(*original, metrics.CostOf(counts, &m.Measurement), tolerance.WithPrefix(e.keyPrefix()))
+	rows, notices := metrics.Imitation(*t.original, metrics.CostOf(counts, &m.Measurement), t.tolerance.WithPrefix(t.prefix))
 	e.rec.Imitation = rows
 	e.note(notices)
 }
@@ -98,17 +75,11 @@ func (e *engine) fillTotals(m *measurement) {
 	rec.Totals = m.Result.Totals
 	rec.Pacing = m.Result.Pacing
 	rec.Intervals = m.Result.Intervals
-	if e.Trace == nil { // a trace has no planned rate
-		profiles, _ := e.profiles(e.measuredPhases()) // can't fail, because the load was computed from the same profiles
-		rec.Intervals = metrics.WithOffered(&m.Result, &rec.Config, rec.Phases, profiles)
-	}
 	e.note(m.Result.Notices)
 	rec.Operations = metrics.WithRequests(m.Result.Operations)
-	sent := m.digest.Sum()
-	rec.Sent = &results.SentDigest{Requests: int64(sent.Requests), Digest: sent.String()}
 }
 
-// fillClient records the connections of the load, and what it cost those who sent it.
+// fillClient records the connections and threads of the load.
 func (e *engine) fillClient(m *measurement) {
 	rec, client := e.rec, &e.rec.Client
 	client.BusyShare = m.Tally.BusyShare
@@ -123,42 +94,10 @@ func (e *engine) fillClient(m *measurement) {
 		client.Connections = new(m.Tally.Connections)
 		client.Dropped = new(m.Tally.Dropped)
 	}
-	onDemand := e.Closed() || (e.Trace != nil && e.Trace.Options().Clients > 0)
+	onDemand := e.shape.closed || e.traffic.traits().ownClients
 	e.note(e.metrics.CheckConnections(m.Tally, onDemand, rec.Totals.Requests, e.errorTexts(rec.Totals.ErrorKinds)))
 	if hint := e.proxyHint(rec.Totals.ErrorKinds); hint != "" {
 		rec.Notify(proxyClosedConnections.New(hint))
-	}
-	e.fillUsage(rec, m.Before.Host, m.After.Host)
-	if e.coordinator != nil {
-		var cpuSeconds float64
-		rec.Agents, cpuSeconds = e.coordinator.Agents()
-		fillClientCPU(rec, cpuSeconds)
-	}
-}
-
-// fillUsage records how much CPU time the machine and this process used between
-// two readings. A plan that watches no noise, as on a simulated clock, ignores the machine.
-func (e *engine) fillUsage(rec *results.Record, before, after machine.Usage) {
-	if e.WatchNoise != nil {
-		rec.Environment.StealShare = after.StealSince(before)
-		if share, known := after.PressureSince(before); known {
-			rec.Environment.PressureShare = share
-		}
-		rec.Environment.ThrottledSeconds = after.ThrottledSince(before).Seconds()
-	}
-	own := after.ProcessSince(before)
-	fillClientCPU(rec, own.CPU.Seconds())
-	rec.Client.RSSBytes = own.RSSBytes
-	rec.Client.GCCycles = own.GCCycles
-	rec.Client.GCPauseMaxUS = float64(own.GCPauseMax) / 1e3
-}
-
-// fillClientCPU records the CPU time of those who sent the load. The record must have
-// its totals.
-func fillClientCPU(rec *results.Record, seconds float64) {
-	rec.Client.CPUSeconds = seconds
-	if seconds > 0 {
-		rec.Client.RequestsPerCPUSecond = float64(rec.Totals.Requests) / seconds
 	}
 }
 
@@ -192,18 +131,12 @@ func correctForSlices(rec *results.Record, m *measurement) {
 	}
 }
 
-// fillOutcomes records what became of the events.
-func (e *engine) fillOutcomes(o events.Outcomes) {
-	e.rec.Events = o.Events
-	e.rec.Migrations = o.Migrations
-}
-
 // fillSlots records how keys and requests were spread over the slots and the nodes.
 func (e *engine) fillSlots(m *measurement) {
 	rec := e.rec
 	rec.Skew = e.metrics.Skew(&m.Measurement, rec.Nodes, rec.Replicas, e.keyspace(m))
 	touched := append(e.timeline.Touched(), events.ObservedSlots(rec.Migrations...)...)
-	if e.Mover != nil { // a balancer keeps its lock there, and sends its probes there
+	if e.Hooks.Mover != nil { // a balancer keeps its lock there, and sends its probes there
 		touched = append(touched, admin.LockSlot())
 	}
 	for _, key := range e.locks.Keys() { // the run renews them besides its load
@@ -242,62 +175,6 @@ func (e *engine) fillOwners(t *slot.Topology) {
 	}
 }
 
-// fillDeliveries records which messages the workload's receivers got.
-func (e *engine) fillDeliveries(ctx context.Context) {
-	if e.receivers == nil {
-		return
-	}
-	// Its own limit, since counting the keys of all slots may have used up that of the statistics.
-	ctx, cancel := cleanup.Within(ctx, await.Limit(ctx, targetstate.StatsTimeout))
-	defer cancel()
-	deliveries, notices := e.receivers.Deliveries(ctx, e.rec.Totals.RateSeconds())
-	e.rec.Deliveries = append(e.rec.Deliveries, deliveries...)
-	e.note(notices)
-	if e.coordinator != nil && len(deliveries) > 0 {
-		e.rec.Notify(deliveryClockOffset.Newf("agents sent the messages, and this machine received them: delivery latencies may be off by %.0f µs, "+
-			"the error of the agents' clocks", e.coordinator.ClockErrorMicros()))
-	}
-}
-
-// whyIncomparable explains why the servers' per-slot operation counts are bound
-// to differ from the load generator's, or "" if they should agree.
-func (e *engine) whyIncomparable() string {
-	if e.Trace != nil {
-		return "a trace's commands may have several keys"
-	}
-	if e.Workload.HasCommands() {
-		return "commands may have several keys, or none"
-	}
-	if e.FillMisses {
-		return "writes after misses are counted separately"
-	}
-	if e.Participant != nil {
-		return "the beginnings of time slices are not counted"
-	}
-	if e.Reads != nil {
-		return "replicas answered reads, and keep their own counts"
-	}
-	for _, op := range e.Workload.Ops() {
-		switch {
-		case op.Command == "PUBLISH" || op.Command == "SPUBLISH":
-			return op.Name + " has no key by which the servers could assign it to a slot"
-		case op.Keys > 1:
-			return op.Name + " is a single request with several keys"
-		case strings.HasPrefix(op.Command, "EVAL") || strings.HasPrefix(op.Command, "FCALL"):
-			return op.Name + " is a script, and the servers count each of its calls"
-		}
-	}
-	for _, r := range e.Workload.Receptions() {
-		if r.Command == request.ReadGroup {
-			return "the servers count what the consumers read and acknowledge too"
-		}
-	}
-	if e.nodes.Disturbed() {
-		return "a node was killed or failed over"
-	}
-	return ""
-}
-
 // fillNodeSettings adds the settings of each node that tells them, if they are wanted.
 func (e *engine) fillNodeSettings(ctx context.Context) {
 	cluster, can := e.Cluster.(targets.NodeSettings)
@@ -308,4 +185,34 @@ func (e *engine) fillNodeSettings(ctx context.Context) {
 		e.rec.Nodes[i].Settings, _ = cluster.SettingsOf(ctx, i) // without an answer, they stay unknown
 		return nil
 	})
+}
+
+// whyIncomparable explains why the servers' per-slot operation counts are bound
+// to differ from the load generator's, or "" if they should agree.
+func (e *engine) whyIncomparable() string {
+	switch why := e.traffic.traits().incomparable; {
+	case why != "":
+		return why
+	case e.FillMisses:
+		return "writes after misses are counted separately"
+	case e.Participant != nil:
+		return "the beginnings of time slices are not counted"
+	case e.Reads != nil:
+		return "replicas answered reads, and keep their own counts"
+	case e.nodes.Disturbed():
+		return "a node was killed or failed over"
+	}
+	return ""
+}
+
+// keyspace returns how many keys the requests use. After a replay or commands, it is
+// the number of keys on the target, unless the commands can name only a fixed number.
+func (e *engine) keyspace(m *measurement) int64 {
+	if e.traffic.traits().numberedKeys {
+		return e.workload.Keys()
+	}
+	if reached := e.reachableKeys(); reached != nil && *reached > 0 {
+		return *reached
+	}
+	return max(targetstate.TotalKeys(m.After.Nodes), 1)
 }

@@ -17,22 +17,22 @@ import (
 // sendSlices sends the measured load in interleaved slices with other systems. The times in
 // the record count only this system's own slices. They leave out the cold
 // beginning of each slice, when requests take longer than usual.
-func (e *engine) sendSlices(ctx context.Context, m *measurement, sink request.Sink) (total request.Tally, err error) {
+func (g *generated) sendSlices(ctx context.Context, m *measurement, sink request.Sink) (total request.Tally, err error) {
 	system := interleave.System{
-		Cluster: e.Cluster, Servers: e.serverProcesses(e.target.Before), Closed: e.Closed(), Sink: sink, Workers: e.driver.Workers(),
-		Unwatched: e.WatchNoise == nil,
+		Cluster: g.Cluster, Servers: g.serverProcesses(g.target.Before), Closed: g.shape.closed, Sink: sink, Workers: g.driver.Workers(),
+		Unwatched: g.Hooks.WatchNoise == nil,
 	}
-	set := e.newSet()
-	side := e.Participant.Ready(system, e.startWatch)
+	set := g.newSet()
+	side := g.Participant.Ready(system, g.startWatch)
 	// Only the beginning of a slice meets an idle target, and the record leaves that out.
-	warmup := sinks.NewCounter(e.driver.Workers())
+	warmup := sinks.NewCounter(g.driver.Workers())
 	defer func() {
-		e.lighter.Fastest = time.Duration(warmup.Flow().State().FastestNanos)
+		g.lighter.Fastest = time.Duration(warmup.Flow().State().FastestNanos)
 		if m.slices = side.Summary(); m.slices != nil {
-			e.rec.Turns = &m.slices.Slices
-			e.rec.DroppedStallMillis = float64(m.slices.Missed) / 1e6
-			e.rec.Config.WarmupSeconds = m.slices.Warmup.Seconds()
-			e.rec.Config.DurationSeconds = m.slices.Elapsed.Seconds()
+			g.rec.Turns = &m.slices.Slices
+			g.rec.DroppedStallMillis = float64(m.slices.Missed) / 1e6
+			g.rec.Config.WarmupSeconds = m.slices.Warmup.Seconds()
+			g.rec.Config.DurationSeconds = m.slices.Elapsed.Seconds()
 		}
 	}()
 	for side.HasSlices() {
@@ -43,13 +43,13 @@ func (e *engine) sendSlices(ctx context.Context, m *measurement, sink request.Si
 			}
 			return total, err
 		}
-		load := e.sliceLoad(set, slice.Number, slice.Length)
+		load := g.sliceLoad(set, slice.Number, slice.Length)
 		side.Begin(slice, &load)
 		sliceSink := slice.Sink
-		if e.Closed() && !slice.Measured {
+		if g.shape.closed && !slice.Measured {
 			sliceSink = sinks.Join(warmup, sliceSink)
 		}
-		tally, err := e.sendPart(ctx, m, load, sliceSink)
+		tally, err := g.sendPart(ctx, m, load, 0, sliceSink)
 		slice.End(tally.DrainEnd)
 		if err != nil {
 			return total, err
@@ -65,8 +65,8 @@ func (e *engine) sendSlices(ctx context.Context, m *measurement, sink request.Si
 		side.Pass(ctx, slice)
 	}
 	if noise := side.Finish(ctx); noise != nil {
-		noteNoise(&e.rec.Environment, noise, e.whyNoJitterProbes())
-		e.noteWaits(&e.rec.Environment, noise, total)
+		noteNoise(&g.rec.Environment, noise, g.whyNoJitterProbes())
+		g.noteWaits(&g.rec.Environment, noise, total)
 	}
 	return total, nil
 }
@@ -74,16 +74,16 @@ func (e *engine) sendSlices(ctx context.Context, m *measurement, sink request.Si
 // sliceLoad returns the load of one slice. Its requests continue those of the
 // previous slice. In an open loop, requests are due at the same times for all
 // systems.
-func (e *engine) sliceLoad(set, number int, length time.Duration) request.Load {
-	parts := streamspec.Spec{Set: set, Streams: e.Connections}
-	if !e.Closed() {
-		phase := workloads.Phase{Kind: workloads.PhaseSteady, For: length.String(), Rate: fmt.Sprintf("%f", e.rate)}
-		parts = streamspec.Spec{Set: set, Streams: e.Streams(), Arrival: e.Arrival, Phase: &phase, Number: number}
+func (g *generated) sliceLoad(set, number int, length time.Duration) request.Load {
+	parts := streamspec.Spec{Set: set, Streams: g.shape.connections}
+	if !g.shape.closed {
+		phase := workloads.Phase{Kind: workloads.PhaseSteady, For: length.String(), Rate: fmt.Sprintf("%f", g.shape.rate)}
+		parts = streamspec.Spec{Set: set, Streams: g.shape.streams(), Arrival: g.Arrival, Phase: &phase, Number: number}
 	}
-	load := e.loadOf(parts, e.Connections, e.Pipeline)
+	load := g.loadOf(parts, g.shape.connections, g.Pipeline)
 	load.Nanos = int64(length)
-	if !e.Closed() && e.Arrival == workloads.Constant {
-		interleave.Offset(load.Streams, number, e.rate)
+	if !g.shape.closed && g.Arrival == workloads.Constant {
+		interleave.Offset(load.Streams, number, g.shape.rate)
 	}
 	return load
 }

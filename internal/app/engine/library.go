@@ -6,15 +6,31 @@ import (
 
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/targets"
 )
 
-// libraryUse measures how much CPU time a client library uses during the
-// measurement, and how long the stages of its requests take.
+// observeLibrary measures a client library's CPU time, and the stages of its requests.
+func observeLibrary(_ context.Context, e *engine, m *measurement) (observer, error) {
+	if _, ok := e.driver.(targets.LibraryReporter); !ok {
+		return observer{}, nil
+	}
+	stages := results.NewStagesFor(e.driver.Workers())
+	start := func() { m.library = watchLibrary(e.driver) }
+	stop := func() part {
+		m.library.end()
+		return func(rec *results.Record) {
+			m.library.fill(rec, e.LibraryOptions)
+			stages.Fill(rec.Library)
+		}
+	}
+	return observer{sink: stages, start: start, stop: stop}, nil
+}
+
+// libraryUse measures how much CPU time a client library uses during a load.
 type libraryUse struct {
 	driver targets.LibraryReporter
-	stages results.StagesByWorker
 	before targets.Library
 	after  targets.Library
 	begun  time.Time
@@ -23,12 +39,12 @@ type libraryUse struct {
 
 // watchLibrary begins to measure the client library. It returns nil if the load
 // is not sent through a client library.
-func (e *engine) watchLibrary() *libraryUse {
-	driver, ok := e.driver.(targets.LibraryReporter)
+func watchLibrary(d request.Driver) *libraryUse {
+	driver, ok := d.(targets.LibraryReporter)
 	if !ok {
 		return nil
 	}
-	return &libraryUse{driver: driver, stages: results.NewStagesFor(driver.Workers()), before: driver.Library(), begun: time.Now()}
+	return &libraryUse{driver: driver, before: driver.Library(), begun: time.Now()}
 }
 
 // end stops the measurement. u may be nil.
@@ -38,16 +54,12 @@ func (u *libraryUse) end() {
 	}
 }
 
-// fill adds the results of the measurement to the record. u may be nil.
+// fill adds the results of the measurement to the record.
 func (u *libraryUse) fill(rec *results.Record, options map[string]any) {
-	if u == nil {
-		return
-	}
 	out := &results.Library{
 		Name: u.before.Name, Version: u.before.Version, Runtime: u.before.Runtime, Options: options, BusyShare: []float64{},
 	}
 	rec.Library = out
-	u.stages.Fill(out)
 	out.BusyShare = append(out.BusyShare, u.busyShares()...)
 	if len(out.BusyShare) == 0 || len(out.BusyShare) < len(u.after.CPU) {
 		return
@@ -77,11 +89,11 @@ func (u *libraryUse) busyShares() (shares []float64) {
 // that do no work and at the rate of the run. It does nothing if several
 // systems are measured in interleaved slices, since such a comparison has many runs.
 func (e *engine) measureOwnCost(ctx context.Context) {
-	if e.rec.Library == nil || e.LibraryCost == nil || e.Participant != nil || e.rec.Partial != "" || ctx.Err() != nil {
+	if e.rec.Library == nil || e.Hooks.LibraryCost == nil || e.Participant != nil || e.rec.Partial != "" || ctx.Err() != nil {
 		return
 	}
 	e.watch.Enter(progress.TimingLibrary, 0, 0, nil)
-	cost, err := e.LibraryCost(ctx, e.rec.Config.RatePerSec)
+	cost, err := e.Hooks.LibraryCost(ctx, e.rec.Config.RatePerSec)
 	if err != nil {
 		e.rec.Notify(libraryCostUnknown.Newf("the cost of the client library itself was not measured: %v", err))
 		return

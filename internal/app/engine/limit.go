@@ -15,17 +15,17 @@ const maxScheduled = 40_000_000
 // limit sets the end of a measured load: after the run's duration, or after its
 // number of requests. An open loop ends at the time when the last of these
 // requests is due, unless it is capped: it then sends all of them, however late.
-func (e *engine) limit(load *request.Load) {
-	load.Requests, load.Nanos = e.Requests, int64(e.Duration)
-	load.Pooled = e.Pooled && !e.isSession && e.Participant == nil // the sides of a comparison get the same requests
-	if e.Requests == 0 || e.Requests > maxScheduled || e.Closed() || e.capped() || load.Streams[0].Schedule == nil {
+func (g *generated) limit(load *request.Load) {
+	load.Requests, load.Nanos = g.Requests, int64(g.shape.duration)
+	load.Pooled = g.Pooled && !g.isSession && g.Participant == nil // the sides of a comparison get the same requests
+	if g.Requests == 0 || g.Requests > maxScheduled || g.shape.closed || g.capped() || load.Streams[0].Schedule == nil {
 		return
 	}
 	schedules := make([]request.Schedule, len(load.Streams))
 	for i := range schedules {
-		schedules[i] = e.Workload.Schedule(e.Arrival, i, len(schedules), e.rate)
+		schedules[i] = g.workload.Schedule(g.Arrival, i, len(schedules), g.shape.rate)
 	}
-	last := dueTime(schedules, e.Requests, e.rate) + 1
+	last := dueTime(schedules, g.Requests, g.shape.rate) + 1
 	if load.Nanos == 0 || last < load.Nanos {
 		load.Nanos = last
 	}

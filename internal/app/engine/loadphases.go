@@ -15,11 +15,6 @@ import (
 	"slotbench/workloads"
 )
 
-// phaseTrace is the phase kind used for a replay, which has a single phase. The
-// run does not judge whether this phase is steady, since the trace determines
-// its load.
-const phaseTrace = "trace"
-
 // MeasuredDuration returns the total duration of the measured phases.
 func MeasuredDuration(phases []workloads.Phase) time.Duration {
 	var sum time.Duration
@@ -78,8 +73,8 @@ func (e *engine) setMeanRate() error {
 		requests += p.Requests()
 		seconds += p.Seconds()
 	}
-	e.rate = requests / seconds
-	e.rec.Config.RatePerSec = e.rate
+	e.shape.rate = requests / seconds
+	e.rec.Config.RatePerSec = e.shape.rate
 	e.rec.Config.RateFrom = fromPhases
 	return nil
 }
@@ -106,7 +101,7 @@ func (e *engine) warmUpPhases(ctx context.Context) error {
 		// Warm-up phases have higher numbers than the measured phases.
 		// So the measured phases get the same random numbers with and
 		// without a warm-up.
-		load := e.phaseLoad(e.Streams(), set, warmups[i], p, len(e.Phases)+1+i)
+		load := e.phaseLoad(e.shape.streams(), set, warmups[i], p, len(e.Phases)+1+i)
 		if _, err := e.unmeasured(ctx, progress.WarmingUp, 0, load); err != nil || ctx.Err() != nil {
 			return err
 		}
@@ -118,8 +113,8 @@ func (e *engine) warmUpPhases(ctx context.Context) error {
 // set of streams stopped in the previous phase.
 func (e *engine) phaseLoad(first, set int, phase workloads.Phase, p workloads.Profile, number int) request.Load {
 	load := e.loadOf(streamspec.Spec{
-		First: first, Set: set, Streams: e.Streams(), Arrival: e.Arrival, Phase: &phase, Capacity: e.capacity(), Number: number,
-	}, e.Connections, e.Pipeline)
+		First: first, Set: set, Streams: e.shape.streams(), Arrival: e.Arrival, Phase: &phase, Capacity: e.capacity(), Number: number,
+	}, e.shape.connections, e.Pipeline)
 	load.Nanos = int64(p.Seconds() * 1e9)
 	return load
 }
@@ -133,23 +128,15 @@ func (e *engine) capacity() float64 {
 	return e.rec.Probe.OpsPerSec
 }
 
-// sendMeasured sends the measured load, as a whole or phase by phase.
-func (e *engine) sendMeasured(ctx context.Context, m *measurement, load request.Load, sink request.Sink) (request.Tally, error) {
-	switch {
-	case e.Participant != nil:
-		return e.sendSlices(ctx, m, sink)
-	case e.Trace != nil:
-		return e.sendTrace(ctx, m, sink)
-	case len(e.Phases) == 0:
-		return e.sendPart(ctx, m, load, sink)
-	}
-	phases := e.measuredPhases()
-	profiles, err := e.profiles(phases)
+// sendPhases sends the measured phases one after the other.
+func (g *generated) sendPhases(ctx context.Context, m *measurement, sink request.Sink) (request.Tally, error) {
+	phases := g.measuredPhases()
+	profiles, err := g.profiles(phases)
 	if err != nil {
 		return request.Tally{}, err
 	}
 	var total request.Tally
-	set := e.newSet()
+	set := g.newSet()
 	begun := time.Now()
 	for i, phase := range phases {
 		// All earlier requests have been answered or abandoned, so none
@@ -159,10 +146,9 @@ func (e *engine) sendMeasured(ctx context.Context, m *measurement, load request.
 		if i > 0 {
 			start = max(int64(time.Since(begun)), total.End, total.DrainEnd)
 		}
-		e.watch.Enter(fmt.Sprintf("%s (%d of %d)", phase.Name, i+1, len(phases)), phase.Duration(), 0, progress.LiveOf(m.recorder, 0))
-		load := e.phaseLoad(0, set, phase, profiles[i], i)
-		load.Began = m.startNoiseClock(start)
-		tally, err := e.sendPart(ctx, m, load, &sinks.Shifted{Next: sink, Start: start})
+		g.watch.Enter(fmt.Sprintf("%s (%d of %d)", phase.Name, i+1, len(phases)), phase.Duration(), 0, progress.LiveOf(m.recorder, 0))
+		load := g.phaseLoad(0, set, phase, profiles[i], i)
+		tally, err := g.sendPart(ctx, m, load, start, &sinks.Shifted{Next: sink, Start: start})
 		if err != nil {
 			return total, err
 		}
@@ -172,7 +158,7 @@ func (e *engine) sendMeasured(ctx context.Context, m *measurement, load request.
 		measured.Kind = phase.Kind
 		measured.TargetPerSec = profiles[i].MeanPerSec()
 		measured.LowPerSec, measured.HighPerSec = profiles[i].RangePerSec()
-		e.rec.Phases = append(e.rec.Phases, measured)
+		g.rec.Phases = append(g.rec.Phases, measured)
 		if ctx.Err() != nil || tally.Aborted != "" {
 			break
 		}

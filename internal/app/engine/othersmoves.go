@@ -17,13 +17,13 @@ func (e *engine) observesMigrations() bool {
 // checksObserved reports whether it also looks for writes that such a migration loses.
 // Verbatim values have no stamps to check.
 func (e *engine) checksObserved() bool {
-	return e.observesMigrations() && !e.Workload.Verbatim() && !e.sparesLedger()
+	return e.observesMigrations() && !e.workload.Verbatim() && !e.sparesLedger()
 }
 
 // sparesLedger reports whether the run records no writes for a migration that may never come.
 // That takes 4 to 19 % of the load's CPU time, which a closed loop would lose in throughput.
 func (e *engine) sparesLedger() bool {
-	return e.Closed() && !e.GatesLosses && !e.target.MayFailOver() && len(e.timeline.Watched()) == 0
+	return e.shape.closed && !e.GatesLosses && !e.target.MayFailOver() && len(e.timeline.Watched()) == 0
 }
 
 // observedToReadBack returns the slots that others have moved, if their writes were recorded.

@@ -29,7 +29,7 @@ const maxSettles = 5
 // MayRaiseConnections reports whether the load stays the same with other connections, and
 // the user has left their number open.
 func (p *Plan) MayRaiseConnections() bool {
-	if !p.ChoosesConnections || p.Trace != nil {
+	if !p.ChoosesConnections {
 		return false
 	}
 	keysByClient := p.StreamPerClient || (p.Closed() && p.Workload.DealsOut())
@@ -65,47 +65,47 @@ type peakSearch struct {
 	refused bool // the target did not take the connections of a step
 }
 
-// findPeak chooses the run's connections, and measures the throughput of a closed loop with them.
-func (e *engine) findPeak(ctx context.Context, length time.Duration) (*results.Phase, error) {
-	noteQuotas := e.watchQuotas(inSearch, "capacity")
-	p := peakSearch{engine: e, length: length}
+// peak chooses the run's connections, and measures the throughput of a closed loop with them.
+func (g *generated) peak(ctx context.Context, length time.Duration) (*results.Phase, error) {
+	noteQuotas := g.watchQuotas(inSearch, "capacity")
+	p := peakSearch{engine: g.engine, length: length}
 	if err := p.chooseConnections(ctx); err != nil {
 		return nil, err
 	}
-	e.connect(ctx, e.Connections)
+	g.connect(ctx, g.shape.connections)
 	length = max(length-p.spent, length/2)
-	count := sinks.NewCounter(e.driver.Workers())
+	count := sinks.NewCounter(g.driver.Workers())
 	stop := sliceRates(length, count)
-	phase, step, err := e.sendClosed(ctx, progress.Probing, p.nextLoad(e.Connections), length, count)
+	phase, step, err := g.sendClosed(ctx, progress.Probing, p.nextLoad(g.shape.connections), length, count)
 	rates := stop()
 	noteQuotas()
 	if err != nil || ctx.Err() != nil {
 		return phase, err
 	}
-	if e.coordinator != nil {
+	if g.coordinator != nil {
 		rates = nil // agents report their counts too rarely
 	}
-	phase.LowPerSec, phase.HighPerSec = probeRange(phase.OpsPerSec, rates, e.rec.Environment.SharedHost)
-	e.roundTrip = min(step.Fastest, cmp.Or(e.lighter.Fastest, step.Fastest))
+	phase.LowPerSec, phase.HighPerSec = probeRange(phase.OpsPerSec, rates, g.rec.Environment.SharedHost)
+	g.roundTrip = min(step.Fastest, cmp.Or(g.lighter.Fastest, step.Fastest))
 	phase.Steps = p.steps
-	phase.LimitedBy = e.limitIn(inSearch, step)
+	phase.LimitedBy = g.limitIn(inSearch, step)
 	return phase, nil
 }
 
 // chooseConnections raises the connections as far as that helps and the statement allows. If
 // they are fixed, it tries half of them, which shows whether they are the limit.
 func (p *peakSearch) chooseConnections(ctx context.Context) (err error) {
-	search := clients.Search{From: p.Connections, Most: p.statement.Connections(), Spread: leastSpread}
+	search := clients.Search{From: p.shape.connections, Most: p.statement.Connections(), Spread: leastSpread}
 	if p.rec.Environment.SharedHost {
 		search.Spread = leastSharedSpread
 	}
 	if !search.Raises() {
 		if p.triesHalf() {
-			p.lighter, err = p.step(ctx, p.Connections/2)
+			p.lighter, err = p.step(ctx, p.shape.connections/2)
 		}
 		p.openFirst(ctx)
 		if _, connects := p.driver.(targets.Connector); !connects && err == nil && p.triesHalf() {
-			_, err = p.settle(ctx, p.Connections) // or the probe would measure the pace of new connections
+			_, err = p.settle(ctx, p.shape.connections) // or the probe would measure the pace of new connections
 		}
 		return err
 	}
@@ -113,7 +113,7 @@ func (p *peakSearch) chooseConnections(ctx context.Context) (err error) {
 		return nil
 	}
 	if p.lacksCPUs() { // only another system can need more
-		p.choose(p.Connections, search)
+		p.choose(p.shape.connections, search)
 		return nil
 	}
 	var chosen clients.Step
@@ -129,7 +129,7 @@ func (p *peakSearch) chooseConnections(ctx context.Context) (err error) {
 	}
 	p.choose(chosen.Connections, search)
 	for range maxSettles {
-		if unanswered, err := p.settle(ctx, p.Connections); err != nil || unanswered == 0 {
+		if unanswered, err := p.settle(ctx, p.shape.connections); err != nil || unanswered == 0 {
 			return err
 		}
 	}
@@ -138,7 +138,7 @@ func (p *peakSearch) chooseConnections(ctx context.Context) (err error) {
 
 // choose sets the run's connections.
 func (p *peakSearch) choose(connections int, search clients.Search) {
-	p.Connections = connections
+	p.shape.connections = connections
 	p.metrics.Connections = connections
 	p.rec.Config.Connections = connections
 	p.rec.Config.StartConnections = search.From

@@ -33,7 +33,7 @@ func (p *peakSearch) tryConnect(ctx context.Context, connections int) *clients.R
 // openFirst opens the connections with which the run begins. If even they are too many, a run
 // that chooses its connections leaves half of the room to other clients.
 func (p *peakSearch) openFirst(ctx context.Context) {
-	tried := p.Connections
+	tried := p.shape.connections
 	refusal := p.tryConnect(ctx, tried)
 	if refusal == nil {
 		return
@@ -43,12 +43,12 @@ func (p *peakSearch) openFirst(ctx context.Context) {
 		p.choose(half, clients.Search{From: half, Most: half})
 		p.lighter = clients.Step{}
 	}
-	p.giveBack(ctx, refusal, tried, p.Connections)
+	p.giveBack(ctx, refusal, tried, p.shape.connections)
 }
 
 // openStep opens the connections of a step, and reports whether the target has taken them.
 func (p *peakSearch) openStep(ctx context.Context, connections int) (taken bool, err error) {
-	if connections <= p.Connections {
+	if connections <= p.shape.connections {
 		_, err := p.settle(ctx, connections)
 		return err == nil, err
 	}

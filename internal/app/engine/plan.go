@@ -5,10 +5,15 @@
 // record with a verdict. The engine parses no flags, though its messages name
 // them, and reaches products only through targets.Cluster.
 //
-// This package holds the order of the phases. The work of each is done in a
-// package below it, which gets what it needs as arguments and returns its results.
-// Only this package writes the record: record.go begins it, and fillrecord.go adds
-// the results of the measurement.
+// This package holds the order of the phases, and has three seams:
+//
+//   - A [Plan] is what the user asked for, and never changes. What the run decides on its
+//     way, such as the rate after the probe, is a shape (shape.go).
+//   - A [Traffic] is what the run sends: a workload or a recording.
+//   - An observer (observer.go) watches the measurement, and returns its part of the record.
+//
+// The packages below this one get what they need as arguments, and return their results.
+// Only this package writes the record.
 //
 // The package writes no file and prints nothing. It never flushes a database,
 // and never changes a setting of a target. If it did not launch the target
@@ -17,30 +22,19 @@
 package engine
 
 import (
-	"context"
-	"io"
 	"time"
 
-	"slotbench/internal/app/engine/events"
 	"slotbench/internal/app/engine/interleave"
-	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/readback"
 	"slotbench/internal/app/engine/rollback"
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/load/request"
 	"slotbench/internal/load/timeline"
-	"slotbench/internal/load/traffic"
-	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
-	"slotbench/targets/admin"
-	"slotbench/targets/receive"
 	"slotbench/workloads"
-	"slotbench/workloads/replay"
 )
 
 // RateProbe is a value for Config.Rate. The run then measures the target's
@@ -87,7 +81,7 @@ type Config struct {
 	Threads     int               // the most threads that run the clients
 	Extends     bool              // the run may take longer than Duration, if events need that
 	Warmup      time.Duration     // duration of the warm-up; 0: none
-	Replays     bool              // the load is the Trace of the Plan, which ends by itself
+	SelfTimed   bool              // the traffic has its own times and its own end; Rate only says whether they are kept
 	Phases      []workloads.Phase // phases with their own rates, whose durations add up to Duration; empty: one steady measurement
 	Probe       time.Duration     // duration of the capacity probe
 	Drain       time.Duration     // longest time to wait for the last answers
@@ -136,12 +130,7 @@ func (c *Config) Closed() bool { return c.Rate == 0 }
 
 // Streams returns the number of logical streams in the measurement. If a
 // workload gives each stream its own keys, it must be compiled for this number.
-func (c *Config) Streams() int {
-	if c.Closed() || c.StreamPerClient {
-		return c.Connections
-	}
-	return OpenStreams
-}
+func (c *Config) Streams() int { return shapeOf(c).streams() }
 
 // The types of other packages that callers of Run and Open meet.
 type (
@@ -155,19 +144,11 @@ type (
 	Values = readback.Values
 )
 
-// Role says what a driver does in a run.
-type Role uint8
-
-// The roles of a driver.
-const (
-	RoleLoad  Role = iota // sends the load of every phase, with Config.Threads threads
-	RolePause             // sends the pause probes during the load, with one thread that never spins
-)
-
 // Plan describes a run completely: a Config, the workload, the target, and
-// callbacks. The caller closes the cluster after Run has returned.
+// hooks. The engine never changes it. The caller closes the cluster after Run has returned.
 type Plan struct {
 	Config
+	Hooks    Hooks
 	Name     string            // name of the run
 	Command  []string          // the command line for the record
 	Labels   map[string]string // for the record
@@ -175,17 +156,9 @@ type Plan struct {
 	Driver   string            // name of the load driver
 	Prefix   string            // prefix of all keys that the run writes; "" on a launched target
 	Workload *workloads.Workload
-	Trace    *replay.Trace // sent instead of the workload's load; nil: no replay
+	Replay   *Replay // if not nil, is sent instead of Workload, which then needs nothing of the target
 	Cluster  targets.Cluster
 	Notices  notice.List // about the options, for the user and the record
-	// Survey returns the survey of Trace, as replay.NewSurvey does. It may be nil.
-	Survey func(context.Context) (*replay.Survey, error)
-	// TraceNotices qualifies the recording that Trace replays.
-	TraceNotices notice.List
-	// KeepsClients is true if the load's driver follows request.Load.Recorded.
-	KeepsClients bool
-	// Original is what the traffic of Trace cost when it was recorded; nil: unknown.
-	Original *traffic.Cost
 	// ChoosesThreads gives an open loop only those of Config.Threads that its work needs.
 	ChoosesThreads bool
 	// GivenConnections is true if the user has set Config.Connections.
@@ -215,54 +188,15 @@ type Plan struct {
 	// Run adds the list of replicas to it before it opens the driver for
 	// the load.
 	Reads *targets.Reads
-	// NewDriver opens a driver for a role. HidesRedirects must be true if
-	// that driver does not report redirects.
-	NewDriver      func(t *slot.Topology, role Role) (request.Driver, error)
+	// HidesRedirects is true if the load's driver does not report redirects.
 	HidesRedirects bool
-	// NewValues opens a reader for the values on each node. The run uses it
-	// to check the keys after the load.
-	NewValues func(t *slot.Topology) (readback.Values, error)
-	// Ready, if not nil, prepares the target for the workload. It returns an
-	// app.UsageError if the target lacks something that the workload needs.
-	Ready func(ctx context.Context, t *slot.Topology, s *Statement) error
 	// MigrateForP99 repeats the migration of Migrate until it has met enough requests for a p99,
 	// if the run finds its own rate. Runs at a given rate stay comparable with stored ones.
 	MigrateForP99 bool
-	// Mover, if not nil, moves the slots of events in place of Cluster.Migrate.
-	Mover events.Mover
-	// Lock, if not nil, takes a lock on a target, so that other programs do
-	// not change the target meanwhile.
-	Lock func(ctx context.Context, o admin.Options) (*admin.Lock, error)
-	// Listen, if not nil, starts the receivers of a workload.
-	Listen func(ctx context.Context, t *slot.Topology, all []request.Reception, sink request.Receipts) (*receive.Receivers, error)
-	// Watch, if not nil, is called regularly with the run's state, for
-	// example to print the progress. There is only one call at a time.
-	Watch func(progress.State)
-	// Warn, if not nil, is called before the load to warn that the run will
-	// be unable to measure something.
-	Warn func(notice.Notice)
-	// Tell, if not nil, is called with a message when the run does
-	// something other than sending its load.
-	Tell func(text string)
-	// CreateIntervals, if not nil, creates the results.IntervalsFile just before the measurement.
-	CreateIntervals func() (io.WriteCloser, error)
 	// Participant, if not nil, makes this run send its load in interleaved slices with other
 	// runs.
 	Participant *interleave.Participant
-	// Calibration, if not nil, returns the calibration that matches the
-	// run's configuration (runConfig), and the path of its file. It
-	// returns nil if there is none.
-	Calibration func(runConfig *results.CalibrationFile) (c *results.CalibrationFile, path string)
-	// WatchNoise, if not nil, starts a Watch that finds disturbances by
-	// other users of this machine's CPUs, as machine.StartWatch does.
-	WatchNoise func(machine.WatchOptions) *machine.Watch
-	// NewReader, if not nil, returns a client for the node with an address. The run reads
-	// the node's counters and logs with it, to explain slow requests.
-	NewReader func(addr string) redisclient.Client
-	// LibraryCost, if not nil, measures the cost of the client library
-	// itself, with servers that do no work. LibraryOptions are the options
-	// that the user gave to the library.
-	LibraryCost    func(ctx context.Context, rate float64) (*results.LibraryCost, error)
+	// LibraryOptions are the options that the user gave to a client library.
 	LibraryOptions map[string]any
 	// Pending holds the changes on the target that are not yet undone. The
 	// program must print them if it ends early.

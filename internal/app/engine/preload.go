@@ -30,7 +30,7 @@ const (
 
 // preloaders returns the number of streams in the preload.
 func (e *engine) preloaders() int {
-	return int(min(int64(preloadersOn(e.target, e.Connections)), e.Workload.Keys()))
+	return int(min(int64(preloadersOn(e.target, e.shape.connections)), e.workload.Keys()))
 }
 
 // preloadersOn returns the most connections that the preload opens. The keys may fill an
@@ -45,69 +45,62 @@ func preloadersOn(target targetstate.Target, loadConnections int) int {
 }
 
 // preload writes every key once. Then it counts the keys on the nodes.
-func (e *engine) preload(ctx context.Context) (err error) {
-	if e.Trace != nil {
-		return e.stageTrace(ctx)
-	}
-	if e.Workload.Spec().StartEmpty || e.Reuse {
+func (g *generated) preload(ctx context.Context) (err error) {
+	if g.workload.Spec().StartEmpty || g.Reuse {
 		return nil
 	}
-	if note := e.statement.PreloadNote(); note != "" {
-		e.Tell(note)
+	if note := g.statement.PreloadNote(); note != "" {
+		g.Hooks.Tell(note)
 	}
-	if e.Workload.HasCommands() {
-		return e.preloadStages(ctx)
+	if g.workload.HasCommands() {
+		return g.preloadStages(ctx)
 	}
-	parts := streamspec.Spec{Preload: true, Streams: e.preloaders(), Rate: e.statement.PreloadPerSec(), Arrival: workloads.Constant}
-	if len(e.Phases) == 0 && !e.FillMisses { // otherwise e.rate is not the rate at which keys are written
-		parts.SteadyRate = e.rate
+	parts := streamspec.Spec{Preload: true, Streams: g.preloaders(), Rate: g.statement.PreloadPerSec(), Arrival: workloads.Constant}
+	if len(g.Phases) == 0 && !g.FillMisses { // otherwise g.shape.rate is not the rate at which keys are written
+		parts.SteadyRate = g.shape.rate
 	}
-	if e.rec.Preload, err = e.sendPreload(ctx, parts, e.Workload.Preloaded()); err != nil || ctx.Err() != nil {
+	if g.rec.Preload, err = g.sendPreload(ctx, parts, g.workload.Preloaded()); err != nil || ctx.Err() != nil {
 		return err
 	}
-	notices, err := e.metrics.CountPreloaded(ctx, e.locks.Keys())
+	notices, err := g.metrics.CountPreloaded(ctx, g.locks.Keys())
 	if err != nil {
 		return err
 	}
-	e.note(notices)
-	if e.rec.Preload.Errors > 0 {
+	g.note(notices)
+	if g.rec.Preload.Errors > 0 {
 		return nil
 	}
-	if e.ledger != nil && e.recomputesPreload() {
-		e.ledger.Preloaded(func() request.Source { return e.Workload.PreloadFor(parts.SteadyRate, 0, 1) })
+	if g.ledger != nil { // it makes these writes again instead of storing them
+		g.ledger.Preloaded(func() request.Source { return g.workload.PreloadFor(parts.SteadyRate, 0, 1) })
 	}
-	placed, notices := e.metrics.CheckPlaced(ctx, e.locks.Keys())
+	placed, notices := g.metrics.CheckPlaced(ctx, g.locks.Keys())
 	if placed != nil {
-		e.accounts().Keys = placed
+		g.accounts().Keys = placed
 	}
-	e.note(notices)
+	g.note(notices)
 	return nil
 }
 
-// recomputesPreload reports whether the ledger makes the preload's writes again instead of
-// storing them. Commands may write a key several times, in an order that only the run shows.
-func (e *engine) recomputesPreload() bool { return e.Trace == nil && !e.Workload.HasCommands() }
-
 // sendPreload sends a preload, or one of its stages. Every request must succeed,
 // except in a verbatim workload: its original goes on, and the verdict names the errors.
-func (e *engine) sendPreload(ctx context.Context, parts streamspec.Spec, total int64) (*results.Phase, error) {
-	load := e.loadOf(parts, parts.Streams, e.preloadDepth(parts.Stage, parts.Streams))
+func (g *generated) sendPreload(ctx context.Context, parts streamspec.Spec, total int64) (*results.Phase, error) {
+	load := g.loadOf(parts, parts.Streams, g.preloadDepth(parts.Stage, parts.Streams))
 	load.Fills = true
-	phase, err := e.unmeasured(ctx, progress.Preloading, total, load)
-	if err == nil && ctx.Err() == nil && phase.Errors > 0 && (!e.Workload.Verbatim() || phase.Errors == phase.Requests) {
+	phase, err := g.unmeasured(ctx, progress.Preloading, total, load)
+	if err == nil && ctx.Err() == nil && phase.Errors > 0 && (!g.workload.Verbatim() || phase.Errors == phase.Requests) {
 		err = fmt.Errorf("preload: %d of %d writes failed (%s)%s",
-			phase.Errors, phase.Requests, assess.ErrorKinds(phase.ErrorKinds), e.errorTexts(phase.ErrorKinds))
+			phase.Errors, phase.Requests, assess.ErrorKinds(phase.ErrorKinds), g.errorTexts(phase.ErrorKinds))
 	}
 	return phase, err
 }
 
 // preloadStages sends the preload of a workload with commands. The record has the
 // sum of its stages.
-func (e *engine) preloadStages(ctx context.Context) error {
-	for i, stage := range e.Workload.PreloadStages() {
-		phase, err := e.sendStage(ctx, i, stage)
+func (g *generated) preloadStages(ctx context.Context) error {
+	for i, stage := range g.workload.PreloadStages() {
+		phase, err := g.sendStage(ctx, i, stage)
 		if phase != nil {
-			if before := e.rec.Preload; before != nil {
+			if before := g.rec.Preload; before != nil {
 				phase.Requests += before.Requests
 				phase.Errors += before.Errors
 				for kind, n := range before.ErrorKinds {
@@ -117,7 +110,7 @@ func (e *engine) preloadStages(ctx context.Context) error {
 				phase.BusyShare = max(phase.BusyShare, before.BusyShare)
 			}
 			phase.OpsPerSec = float64(phase.Requests-phase.Errors) / max(phase.Seconds, 1e-9)
-			e.rec.Preload = phase
+			g.rec.Preload = phase
 		}
 		if err != nil || ctx.Err() != nil {
 			return err
@@ -126,27 +119,27 @@ func (e *engine) preloadStages(ctx context.Context) error {
 	return nil
 }
 
-func (e *engine) sendStage(ctx context.Context, i int, stage workloads.PreloadStage) (*results.Phase, error) {
-	slowly := e.statement.Memory.PreloadsSlowly(i)
+func (g *generated) sendStage(ctx context.Context, i int, stage workloads.PreloadStage) (*results.Phase, error) {
+	slowly := g.statement.Memory.PreloadsSlowly(i)
 	if !stage.Once && !slowly {
 		parts := streamspec.Spec{Preload: true, Stage: i, Streams: int(min(stage.Parts, preloadConnections))}
-		parts.Rate = e.statement.PreloadPerSec()
+		parts.Rate = g.statement.PreloadPerSec()
 		parts.Arrival = workloads.Constant
-		return e.sendPreload(ctx, parts, stage.Requests)
+		return g.sendPreload(ctx, parts, stage.Requests)
 	}
-	if e.cleansUp() {
-		e.changes.LogKeys(ctx)
+	if g.cleansUp() {
+		g.changes.LogKeys(ctx)
 	}
-	e.watch.Enter(progress.Preloading, 0, 0, nil)
+	g.watch.Enter(progress.Preloading, 0, 0, nil)
 	began := time.Now()
-	gauge := e.statement.Memory.NewGauge()
+	gauge := g.statement.Memory.NewGauge()
 	admit := func() error {
-		if err := e.statement.Throttle.Wait(ctx); err != nil || !slowly {
+		if err := g.statement.Throttle.Wait(ctx); err != nil || !slowly {
 			return err
 		}
 		return gauge.Admit(ctx)
 	}
-	if err := sendInOrder(ctx, e.Cluster.Access(), e.target.Topology, e.Workload.Stage(i, 0, 1), admit); err != nil {
+	if err := sendInOrder(ctx, g.Cluster.Access(), g.target.Topology, g.workload.Stage(i, 0, 1), admit); err != nil {
 		return nil, fmt.Errorf("preload: %w", err)
 	}
 	return &results.Phase{Requests: stage.Requests, Seconds: time.Since(began).Seconds(), ErrorKinds: map[string]int64{}}, nil
@@ -155,7 +148,7 @@ func (e *engine) sendStage(ctx context.Context, i int, stage workloads.PreloadSt
 // keptHint returns how to measure on keys that an earlier run has left, or "" if
 // there seem to be none.
 func (e *engine) keptHint(ctx context.Context) string {
-	if e.Reuse || e.GivenPrefix || e.Trace != nil || !e.target.Attached() || e.target.Others.AtLeast == 0 {
+	if e.Reuse || e.GivenPrefix || !e.traffic.traits().recomputable || !e.target.Attached() || e.target.Others.AtLeast == 0 {
 		return ""
 	}
 	prefix := preflight.KeptPrefix(ctx, e.Cluster)

@@ -14,7 +14,6 @@ import (
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/engine/rollback"
-	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -30,7 +29,7 @@ func (e *engine) prepare(ctx context.Context, reshaping bool) (err error) {
 		return err
 	}
 	if !about.Launched {
-		e.locks = locks.New(e.Lock, e.Tell)
+		e.locks = locks.New(e.Hooks.Lock, e.Hooks.Tell)
 	}
 	defer func() {
 		if err != nil {
@@ -42,7 +41,7 @@ func (e *engine) prepare(ctx context.Context, reshaping bool) (err error) {
 		reshaping = false // the plan will be refused, so no lock is written for it
 	}
 	// A run must not take another run's version of a function library for the one to restore.
-	if reshaping || (!e.Keep && preflight.MayMakeObjects(e.Workload)) {
+	if reshaping || (!e.Keep && preflight.MayMakeObjects(e.workload)) {
 		if err := e.locks.TakeCluster(ctx); err != nil {
 			return err
 		}
@@ -72,9 +71,8 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	if target.Topology, err = e.Cluster.Topology(ctx); err != nil {
 		return fmt.Errorf("target %s: %w", e.Target, err)
 	}
-	if e.RatePerNode && e.rate > 0 {
-		e.rate *= float64(len(target.Topology.Nodes))
-		e.Rate = e.rate
+	if e.RatePerNode {
+		e.shape.rate *= float64(len(target.Topology.Nodes))
 	}
 	if err := e.fitTarget(ctx, target); err != nil {
 		return err
@@ -84,11 +82,12 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 		return fmt.Errorf("target %s: %w", e.Target, err)
 	}
 	target.Others = targetstate.CountOthers(ctx, e.Cluster, target.Before, len(e.locks.Keys()))
-	if err := e.dropPrefix(ctx, target); err != nil {
+	departures, err := e.traffic.fit(ctx, target)
+	if err != nil {
 		return err
 	}
 	e.beginRecord(target)
-	e.note(e.Common.Refusals)
+	e.note(slices.Concat(e.Common.Refusals, departures))
 	if err := e.state(ctx, target); err != nil {
 		return err
 	}
@@ -102,35 +101,8 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	if e.statement.KeepsNames() {
 		e.changes.KeepNames()
 	}
-	e.metrics = metrics.Run{Settings: e.Settings, Target: target, Workload: e.Workload}
+	e.metrics = metrics.Run{Settings: e.settings(), Target: target, Workload: e.workload}
 	return nil
-}
-
-// dropPrefix takes the prefix off the workload's keys, if the plan and the target allow it.
-// The lock and the probes keep it.
-func (e *engine) dropPrefix(ctx context.Context, target targetstate.Target) error {
-	if e.Unprefixed == nil || target.Shared() || (target.Attached() && !e.Overwrite && target.CheckUnused(ctx) != nil) {
-		return nil
-	}
-	w, err := e.Unprefixed()
-	if err != nil {
-		return err
-	}
-	e.Workload = w
-	e.streamMaker = streamspec.NewMaker(w, e.WaitReplicas, e.WaitLimit)
-	e.unprefixed = true
-	return nil
-}
-
-// keyPrefix returns what the run puts before the keys of its load.
-func (e *engine) keyPrefix() string {
-	switch {
-	case e.Trace != nil:
-		return e.Trace.Options().Prefix
-	case e.unprefixed:
-		return ""
-	}
-	return e.Prefix
 }
 
 // fitTarget plans the run for its target: the events, the receivers and the replicas
@@ -145,12 +117,12 @@ func (e *engine) fitTarget(ctx context.Context, target targetstate.Target) (err 
 	if err := e.timeline.CheckFailovers(ctx); err != nil {
 		return err
 	}
-	if longer := e.timeline.Duration(); longer > e.Duration {
-		e.Tell(fmt.Sprintf("the load takes %s instead of %s, to leave enough time for its events", longer, e.Duration))
-		e.Duration = longer
+	if longer := e.timeline.Duration(); longer > e.shape.duration {
+		e.Hooks.Tell(fmt.Sprintf("the load takes %s instead of %s, to leave enough time for its events", longer, e.shape.duration))
+		e.shape.duration = longer
 	}
 	if e.listens() {
-		if err := messages.Check(ctx, target, e.Workload); err != nil {
+		if err := messages.Check(ctx, target, e.workload); err != nil {
 			return err
 		}
 	}
@@ -181,18 +153,16 @@ func (e *engine) beginRecord(target targetstate.Target) {
 		e.rec.Notify(serversUnobserved.Newf("the target %s: the servers' keys, memory, evictions, CPU time and counts of commands could not be checked", why))
 	}
 	warnings := slices.Concat(e.Notices, e.timeline.Warnings())
-	if e.Trace == nil {
-		for i, doubt := range e.Workload.Spec().Doubts {
-			warnings.Add(workloadDoubt.New("the workload is in doubt: " + human.Clean(doubt)).About(fmt.Sprint(i + 1)))
-		}
+	for i, doubt := range e.workload.Spec().Doubts {
+		warnings.Add(workloadDoubt.New("the workload is in doubt: " + human.Clean(doubt)).About(fmt.Sprint(i + 1)))
 	}
 	if where := target.About.Bypassed; where != "" {
 		warnings.Addf(proxyBypassed, "%s; --address-only measures a proxy", where)
 	}
 	e.note(warnings)
-	if e.Warn != nil {
+	if e.Hooks.Warn != nil {
 		for _, n := range warnings {
-			e.Warn(n)
+			e.Hooks.Warn(n)
 		}
 	}
 }
@@ -201,7 +171,7 @@ func (e *engine) beginRecord(target targetstate.Target) {
 // lock on the run's keys, and makes the target ready.
 func (e *engine) admit(ctx context.Context) error {
 	if hint := e.keptHint(ctx); hint != "" {
-		e.Tell(hint)
+		e.Hooks.Tell(hint)
 	}
 	if err := e.statement.Refusal(); err != nil {
 		return err
@@ -210,7 +180,7 @@ func (e *engine) admit(ctx context.Context) error {
 		return err
 	}
 	// Verbatim runs remove nothing, and people start several at once.
-	if e.target.Attached() && e.writes() && !e.Workload.Verbatim() {
+	if e.target.Attached() && e.writes() && !e.workload.Verbatim() {
 		if err := e.locks.TakePrefix(ctx, e.Prefix); err != nil {
 			return err
 		}
@@ -231,8 +201,8 @@ func (e *engine) admit(ctx context.Context) error {
 		return err
 	}
 	e.note(notes)
-	if e.Ready != nil {
-		if err := e.Ready(ctx, e.target.Topology, e.statement); err != nil {
+	if e.Hooks.Ready != nil {
+		if err := e.Hooks.Ready(ctx, e.target.Topology, e.statement); err != nil {
 			return err
 		}
 	}

@@ -1,11 +1,13 @@
 package engine
 
 import (
+	"context"
 	"slices"
 	"time"
 
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/base/host"
+	"slotbench/internal/base/notice"
 	"slotbench/results"
 )
 
@@ -27,10 +29,22 @@ func (e *engine) limitUnderQuota(phase, limit string) string {
 	return limit
 }
 
+// observeQuotas watches the CPU quotas. It has no part, since the limit of a closed loop
+// needs its notices first.
+func observeQuotas(_ context.Context, e *engine, _ *measurement) (observer, error) {
+	var end func()
+	start := func() { end = e.watchQuotas(inMeasurement, append([]string{"throughput"}, notice.Latency...)...) }
+	stop := func() part {
+		end()
+		return nil
+	}
+	return observer{start: start, stop: stop}, nil
+}
+
 // watchQuotas notes, once for each phase, if CPU quotas throttle the servers before end
 // is called. affected names the metrics that the phase measures.
 func (e *engine) watchQuotas(phase string, affected ...string) (end func()) {
-	if e.WatchNoise == nil { // as in fillUsage
+	if e.Hooks.WatchNoise == nil { // as in fillUsage
 		return func() {}
 	}
 	began := time.Now()

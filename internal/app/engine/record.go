@@ -3,16 +3,12 @@ package engine
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/targetstate"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/results"
-	"slotbench/workloads"
-	"slotbench/workloads/replay"
 )
 
 // newRecord returns a record with everything that is known before the run sends
@@ -57,7 +53,7 @@ func (e *engine) newRecord(target targetstate.Target) *results.Record {
 
 // reachableKeys returns Record.ReachableKeys.
 func (e *engine) reachableKeys() *int64 {
-	if keys := e.Workload.ReachableKeys(); keys != e.Workload.Keys() {
+	if keys := e.workload.ReachableKeys(); keys != e.workload.Keys() {
 		return &keys
 	}
 	return nil
@@ -68,18 +64,18 @@ func (e *engine) note(notices notice.List) { e.rec.Notify(notices...) }
 
 // recordedConfig returns the options of the run in the form that the record uses.
 func (e *engine) recordedConfig() results.Config {
-	c := e.Recorded()
+	c := e.settings().Recorded()
 	c.Target = e.Target
 	c.Driver = e.Plan.Driver
-	c.Workload = e.workloadMap()
+	c.Workload = specMap(e.traffic.traits().spec)
 	c.Seed = e.Seed
-	c.Keys = e.Workload.Keys()
-	c.KeyPrefix = e.keyPrefix()
+	c.Keys = e.workload.Keys()
+	c.KeyPrefix = e.traffic.traits().prefix
 	c.Arrival = string(e.Arrival)
 	c.Threads = e.Threads
 	c.GivenConnections = e.GivenConnections
 	c.WarmupSeconds = e.Warmup.Seconds()
-	c.DrainSeconds = e.Drain.Seconds()
+	c.DrainSeconds = e.shape.drain.Seconds()
 	c.MigrateSlots = e.Migrate
 	c.Events = e.timeline.Texts()
 	c.ServerCPUs = e.ServerCPUs
@@ -100,7 +96,7 @@ func (e *engine) recordedConfig() results.Config {
 	case e.Rate == RateProbe:
 		c.RateFrom = fromProbe
 	default:
-		c.RatePerSec = e.rate
+		c.RatePerSec = e.shape.rate
 		c.RateFrom = "given"
 	}
 	return c
@@ -123,38 +119,9 @@ func mustJSON(value any) []byte {
 	return text
 }
 
-// opNames returns the names of the operations. The operations of a trace are
-// unknown before it is read. So opNames returns empty names for them, and
-// nameOps sets the names later.
-func (e *engine) opNames() []string {
-	if e.Trace != nil {
-		return make([]string, replay.MaxOps)
-	}
-	names := lists.Map(e.Workload.Ops(), func(op workloads.Operation) string { return op.Name })
-	if e.FillMisses {
-		names[len(names)-1] = results.FillName // the last operation is the preload; the measurement sends fills instead
-	}
-	return names
-}
-
-// nameOps sets the names of a trace's operations.
-func (e *engine) nameOps(operations []results.Operation) {
-	if e.Trace == nil {
-		return
-	}
-	for i, name := range e.Trace.Ops() {
+// nameOps sets the names of operations, which may have been unknown when their recorder was made.
+func nameOps(operations []results.Operation, t Traffic) {
+	for i, name := range t.opNames() {
 		operations[i].Name = name
-	}
-}
-
-// workloadMap describes the workload in the form that the record uses.
-func (e *engine) workloadMap() map[string]any {
-	if e.Trace == nil {
-		return specMap(e.Workload.Spec())
-	}
-	o := e.Trace.Options()
-	return map[string]any{
-		"name": e.Name, "files": strings.Join(o.Files, " "), "format": o.Format, "speed": o.Speed,
-		"amplify": o.Amplify, "limit": o.Limit, "fill": o.Fill, "max_bad": o.MaxBad,
 	}
 }

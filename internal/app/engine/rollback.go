@@ -38,7 +38,7 @@ func (e *engine) rollBack(ctx context.Context) {
 		return
 	}
 	e.watch.Enter(progress.Restoring, 0, 0, nil)
-	e.changes.RemoveKeys(ctx, e.removeKeys)
+	e.changes.RemoveKeys(ctx, e.traffic.removeKeys)
 	e.changes.RollBack(ctx)
 	for _, keys := range e.timeline.LeftProbeKeys() {
 		e.changes.RemoveProbeKeys(ctx, keys)
@@ -48,28 +48,21 @@ func (e *engine) rollBack(ctx context.Context) {
 // removeKeys removes every key that the run has written. If a removal fails, it
 // tries again as long as other keys can be removed, and for some time after
 // that, since a node may recover.
-func (e *engine) removeKeys(ctx context.Context) error {
-	if e.Trace != nil && e.Trace.Options().Survey != nil {
-		return e.removeLogKeys(ctx)
-	}
-	wrote := e.written
-	e.written = nil // the removal itself writes no keys
-	reconnect, restore := e.spareDriver()
+func (g *generated) removeKeys(ctx context.Context) error {
+	wrote := g.written
+	g.written = nil // the removal itself writes no keys
+	reconnect, restore := g.spareDriver()
 	defer restore()
 	job := removal.Job{
-		Target: e.target, Workload: e.Workload, Written: wrote, Also: e.timeline.ProbeKeys(), ByAgents: e.coordinator != nil,
-		PerSec: e.statement.CleanUpPerSec(), InFlight: e.inFlight, ErrorTexts: e.errorTexts, Reconnect: reconnect,
-		Standalone: !e.target.IsCluster(),
+		Target: g.target, Workload: g.workload, Written: wrote, Also: g.timeline.ProbeKeys(), ByAgents: g.coordinator != nil,
+		PerSec: g.statement.CleanUpPerSec(), InFlight: g.inFlight, ErrorTexts: g.errorTexts, Reconnect: reconnect,
+		Standalone: !g.target.IsCluster(),
 		Send: func(ctx context.Context, load request.Load, sink request.Sink) (request.Tally, error) {
-			return e.sendAsIs(ctx, load, sink, distributed.Hooks{})
+			return g.sendAsIs(ctx, load, sink, distributed.Hooks{})
 		},
-		Watch: func(live progress.Live) { e.watch.Enter(progress.Restoring, 0, 0, live) },
+		Watch: func(live progress.Live) { g.watch.Enter(progress.Restoring, 0, 0, live) },
 	}
-	remove := job.Do
-	if e.Trace != nil {
-		remove = e.removeTraceKeys
-	}
-	way, reach := e.cleanUpWay(wrote.Requests()), e.Workload.Reach()
+	way, reach := g.cleanUpWay(wrote.Requests()), g.workload.Reach()
 	if way == removal.ByNames {
 		job.Written = nil
 		job.ByAgents = false
@@ -77,19 +70,24 @@ func (e *engine) removeKeys(ctx context.Context) error {
 			job.Also = append(job.Also, string(key))
 		}
 	}
-	if e.lostAgents() == nil && way != removal.ByScan {
-		findsAll := e.Workload.HasCommands() || !reach.Hidden
-		if err := remove(ctx); e.lostAgents() == nil && (err != nil || findsAll) {
+	if g.lostAgents() == nil && way != removal.ByScan {
+		findsAll := g.workload.HasCommands() || !reach.Hidden
+		if err := job.Do(ctx); g.lostAgents() == nil && (err != nil || findsAll) {
 			return err
 		}
 	}
+	return g.removeByPrefix(ctx)
+}
+
+// removeByPrefix scans for the run's keys, and removes them.
+func (e *engine) removeByPrefix(ctx context.Context) error {
 	pace := walk.Options{Gentle: e.statement.Shared, Throttle: e.statement.Throttle, Progress: e.watchScans(progress.Restoring)}
 	return removal.ByPrefix(ctx, e.Cluster, e.Prefix, pace)
 }
 
 // cleanUpWay returns how the run finds its keys after a number of requests.
 func (e *engine) cleanUpWay(requests int64) removal.Way {
-	if !e.Workload.HasCommands() {
+	if !e.workload.HasCommands() {
 		return removal.ByRequests
 	}
 	return e.statement.CleanUpWay(requests)

@@ -24,14 +24,18 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/targets"
+	"slotbench/workloads"
 )
 
 // engine takes one run through its phases. The work of each phase is done in the
 // packages below this one. They return their results, and only the engine writes the record.
 type engine struct {
 	Plan
-	rec   *results.Record
-	watch progress.Watch
+	shape    shape
+	traffic  Traffic
+	workload *workloads.Workload // that of the plan, or its form without a prefix
+	rec      *results.Record
+	watch    progress.Watch
 
 	target    targetstate.Target  // set once, by survey
 	unloaded  []targets.NodeStats // statistics of the nodes before the preload, with the run's locks
@@ -43,12 +47,9 @@ type engine struct {
 	metrics   metrics.Run
 	receivers *messages.Receivers // nil if the workload has none
 
-	unprefixed bool                    // the workload is that of Plan.Unprefixed
-	isSession  bool                    // the caller chooses the loads
-	memoryLow  context.CancelCauseFunc // ends the current phases; see untilMemoryLow
+	isSession bool                    // the caller chooses the loads
+	memoryLow context.CancelCauseFunc // ends the current phases; see untilMemoryLow
 
-	rate        float64       // rate of the measured load; 0: closed loop
-	loadThreads int           // as request.Load.Threads, for open loops at that rate
 	lighter     clients.Step  // a closed loop with fewer connections than the run; zero if there was none
 	saturated   bool          // a search has shown that more connections gain nothing
 	inFlight    int           // see measureDistance
@@ -81,9 +82,6 @@ func Run(ctx context.Context, plan Plan) (*results.Record, error) {
 	e.rec.Started = started
 	defer stopWatching()
 	defer e.driver.Close()
-	if e.Trace != nil {
-		defer e.Trace.Stop()
-	}
 	err = e.guarded(ctx)
 	e.leaveTarget(ctx)
 	e.Earlier.WriteReceipt(ctx, e.statement, e.rec.Operations)
@@ -101,23 +99,25 @@ func newEngine(plan Plan) (*engine, error) {
 	if err := cmp.Or(plan.validateWait(), host.CheckVariable()); err != nil {
 		return nil, app.Usage(err)
 	}
+	plan.Pending = cmp.Or(plan.Pending, &rollback.Pending{})
+	if plan.Hooks.Tell == nil {
+		plan.Hooks.Tell = func(string) {}
+	}
 	e := &engine{
 		Plan:        plan,
+		shape:       shapeOf(&plan.Config),
+		workload:    plan.Workload,
 		locks:       locks.New(nil, nil),
-		rate:        max(0, plan.Rate),
 		streamMaker: streamspec.NewMaker(plan.Workload, plan.WaitReplicas, plan.WaitLimit),
 	}
-	e.Pending = cmp.Or(e.Pending, &rollback.Pending{})
-	if e.Tell == nil {
-		e.Tell = func(string) {}
-	}
+	e.traffic = newTraffic(e)
 	return e, nil
 }
 
 // begin prepares the target. The reshaping argument says whether slots may move or
 // primaries may change. The caller must call stopWatching.
 func (e *engine) begin(ctx context.Context, reshaping bool) (stopWatching func(), err error) {
-	stopWatching = e.watch.Start(e.Watch)
+	stopWatching = e.watch.Start(e.Hooks.Watch)
 	e.watch.Enter(progress.Checking, 0, 0, nil)
 	if err := e.prepare(ctx, reshaping); err != nil {
 		stopWatching()
@@ -146,7 +146,7 @@ func (e *engine) guarded(ctx context.Context) error {
 // phases runs the phases one after the other, until one of them fails.
 func (e *engine) phases(ctx context.Context) error {
 	for _, phase := range []func(context.Context) error{
-		e.logObjects, e.measureDistance, e.preload, e.slowStart, e.listen, e.probe, e.warmUp, e.measure, e.verify,
+		e.logObjects, e.measureDistance, e.traffic.preload, e.slowStart, e.listen, e.probe, e.warmUp, e.measure, e.verify,
 	} {
 		err := phase(ctx)
 		if ctx.Err() != nil { // the end of ctx is the reason why the phase failed
@@ -179,4 +179,4 @@ func (e *engine) finish(ctx context.Context, started time.Time, err error) {
 }
 
 // listens reports whether the workload has receivers of messages.
-func (e *engine) listens() bool { return e.Listen != nil && e.Trace == nil && e.Workload.Receives() }
+func (e *engine) listens() bool { return e.Hooks.Listen != nil && e.workload.Receives() }

@@ -13,7 +13,6 @@ import (
 	"slotbench/internal/app/engine/locks"
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/progress"
-	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/base/background"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
@@ -21,7 +20,6 @@ import (
 	"slotbench/results/assess"
 	"slotbench/targets"
 	"slotbench/targets/admin"
-	"slotbench/workloads/replay"
 )
 
 // Session is a target that is filled once, and then receives several loads.
@@ -31,9 +29,6 @@ type Session struct {
 	stop func()     // stops reporting the run's state
 	done func()     // stops checking the nodes' processes
 	gone chan error // receives an error if a node's process has ended
-
-	pace     *replay.Pace // of a trace
-	replayed bool         // the target is no longer in the trace's starting state
 }
 
 // trialDrain is how long a load waits for its last answers. If they take
@@ -57,14 +52,14 @@ func Open(ctx context.Context, plan Plan, fill bool) (*Session, error) {
 	}
 	s := &Session{e: e, stop: stopWatching, gone: make(chan error, 1)}
 	e.ledger = nil // a session does not check keys for lost writes
-	e.Drain = min(e.Drain, trialDrain)
+	e.shape.drain = min(e.shape.drain, trialDrain)
 	s.done = guard.New(e.target.Before, nil).Watch(func(err error) { s.gone <- err })
 	if !fill {
 		return s, nil
 	}
 	filling, end := e.untilMemoryLow(ctx)
 	defer end()
-	for _, phase := range []func(context.Context) error{e.logObjects, e.preload, e.slowStart, e.listen} {
+	for _, phase := range []func(context.Context) error{e.logObjects, e.traffic.preload, e.slowStart, e.listen} {
 		if err := phase(filling); err != nil || filling.Err() != nil {
 			return nil, errors.Join(err, context.Cause(filling), s.Close(ctx))
 		}
@@ -102,7 +97,7 @@ type Trial struct {
 }
 
 // AwaitReplies makes later trials wait at least so long for their last replies.
-func (s *Session) AwaitReplies(wait time.Duration) { s.e.Drain = max(s.e.Drain, wait) }
+func (s *Session) AwaitReplies(wait time.Duration) { s.e.shape.drain = max(s.e.shape.drain, wait) }
 
 // ClosedLoop is the rate of a trial in which each connection sends as fast as it
 // can.
@@ -113,13 +108,9 @@ const ClosedLoop = 0
 func (s *Session) Peak(ctx context.Context, length time.Duration) (*results.Phase, error) {
 	ctx, end := s.e.untilMemoryLow(ctx)
 	defer end()
-	defer func(drain time.Duration) { s.e.Drain = drain }(s.e.Drain)
+	defer func(drain time.Duration) { s.e.shape.drain = drain }(s.e.shape.drain)
 	s.AwaitReplies(DefaultDrain) // new connections may take longer than a trial waits
-	find := s.e.findPeak
-	if s.e.Trace != nil {
-		find = s.tracePeak
-	}
-	peak, err := find(ctx, length)
+	peak, err := s.e.traffic.peak(ctx, length)
 	return peak, cmp.Or(s.ended(ctx, false, ""), err)
 }
 
@@ -129,29 +120,20 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 	e := s.e
 	ctx, end := e.untilMemoryLow(ctx)
 	defer end()
-	e.rate, e.Plan.Rate = rate, rate
+	e.shape.rate = rate
+	e.shape.closed = rate == ClosedLoop
 	e.chooseThreads()
-	e.connect(ctx, e.Connections)
-	if warmup > 0 && e.Trace == nil {
-		load := e.load(e.Streams())
-		load.Nanos = int64(warmup)
-		if _, err := e.send(ctx, load, sinks.NewCounter(e.driver.Workers())); err != nil {
-			return t, err
-		}
-	}
-	e.note(e.receivers.Reset(ctx))
-	defer e.watchQuotas("a trial", "capacity")()
+	e.connect(ctx, e.shape.connections)
 	options := e.recorderOptions(nil, nil)
 	options.PlainSeries = true
 	recorder := results.NewRecorder(options)
-	load := e.load(0)
-	if e.Trace != nil {
-		var stop func()
-		if load, stop, err = s.traceLoad(ctx, s.pace.Speed(rate, length)); err != nil {
-			return t, err
-		}
-		defer stop()
+	load, endLoad, err := e.traffic.trial(ctx, warmup, length)
+	if err != nil {
+		return t, err
 	}
+	defer endLoad()
+	e.note(e.receivers.Reset(ctx))
+	defer e.watchQuotas("a trial", "capacity")()
 	load.Nanos = int64(length)
 	e.watch.Enter(progress.Trying, length, 0, func() progress.State {
 		l := recorder.Live()
@@ -254,8 +236,8 @@ func (s *Session) PlanTrialMoves(slots int, strategy targets.Strategy) ([]target
 func (s *Session) WatchTrial(ctx context.Context, interval time.Duration) (end func(Trial) string) {
 	e := s.e
 	var watch *machine.Watch
-	if e.WatchNoise != nil {
-		watch = e.WatchNoise(machine.WatchOptions{Servers: e.serverProcesses(e.target.Before, e.target.Standby(ctx)), Interval: interval})
+	if e.Hooks.WatchNoise != nil {
+		watch = e.Hooks.WatchNoise(machine.WatchOptions{Servers: e.serverProcesses(e.target.Before, e.target.Standby(ctx)), Interval: interval})
 	}
 	if watch == nil {
 		return func(Trial) string { return "" }
@@ -270,6 +252,10 @@ func (s *Session) WatchTrial(ctx context.Context, interval time.Duration) (end f
 		return assess.Disturbed(&rec)
 	}
 }
+
+// RecordedPerSec returns the rate at which the session's traffic was recorded, or 0 for a workload.
+// It is known after Peak.
+func (s *Session) RecordedPerSec() float64 { return s.e.traffic.traits().recordedPerSec }
 
 // Primaries returns the number of nodes that served slots when the session began.
 func (s *Session) Primaries() (n int) {

@@ -27,13 +27,13 @@ func (e *engine) slowStart(ctx context.Context) error {
 	if memory.MeasuresGrowth() && e.cleansUp() {
 		e.changes.LogKeys(ctx)
 	}
-	sender := preflight.NewSender(ctx, e.Cluster.Access(), e.target.Topology, e.Drain)
+	sender := preflight.NewSender(ctx, e.Cluster.Access(), e.target.Topology, e.shape.drain)
 	defer sender.Close()
 	throttle := redisclient.NewThrottle(e.statement.SlowStartPerSec())
 	gauge := memory.NewGauge()
-	sources := make([]request.Source, min(e.Streams(), slowStartStreams))
+	sources := make([]request.Source, min(e.shape.streams(), slowStartStreams))
 	for i := range sources {
-		sources[i] = e.Workload.Stream(i * e.Streams() / len(sources))
+		sources[i] = e.workload.Stream(i * e.shape.streams() / len(sources))
 	}
 	requests := preflight.SlowStartRequests
 	if e.Requests > 0 {
@@ -43,7 +43,7 @@ func (e *engine) slowStart(ctx context.Context) error {
 	var r request.Request
 	var replies, replyBytes float64
 	for i, began := 0, time.Now(); i < requests && time.Since(began) < preflight.SlowStartTime; i++ {
-		if !sources[i%len(sources)].Next(&r) || e.Workload.Ops()[r.Op].Waits || (r.Write && !memory.MeasuresGrowth()) {
+		if !sources[i%len(sources)].Next(&r) || e.workload.Ops()[r.Op].Waits || (r.Write && !memory.MeasuresGrowth()) {
 			continue
 		}
 		if err := cmp.Or(throttle.Wait(ctx), gauge.Admit(ctx)); err != nil {

@@ -11,7 +11,6 @@ import (
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/app/engine/targetstate"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/workloads"
@@ -43,8 +42,8 @@ func DryRunSession(ctx context.Context, plan Plan) (*Statement, error) {
 
 // surveyed returns a silent engine that has planned a run or a session for its target.
 func surveyed(ctx context.Context, plan Plan, isSession bool) (*engine, error) {
-	plan.Tell = nil
-	plan.Warn = nil
+	plan.Hooks.Tell = nil
+	plan.Hooks.Warn = nil
 	plan.Reservations = nil
 	e, err := newEngine(plan)
 	if err != nil {
@@ -60,19 +59,14 @@ func surveyed(ctx context.Context, plan Plan, isSession bool) (*engine, error) {
 
 // state makes the run's statement.
 func (e *engine) state(ctx context.Context, target targetstate.Target) (err error) {
-	if e.Trace != nil {
-		if err := e.fitTrace(ctx, target); err != nil {
-			return err
-		}
-	}
-	run := e.Plan.describe(e.loadPhases())
+	run := e.describe(e.loadPhases())
 	run.Target = target
-	run.Unprefixed = e.keyPrefix() != e.Prefix
+	run.Unprefixed = e.traffic.traits().prefix != e.Prefix
 	run.Replicas = len(e.replicas())
 	run.RaisesConnections = e.raisesConnections()
 	run.Listens = e.listens()
 	run.Events = e.timeline.Texts()
-	effects := claimOf(e.rec, make([]results.Operation, len(e.Workload.Ops())), e.Workload, 0)
+	effects := claimOf(e.rec, make([]results.Operation, len(e.workload.Ops())), e.workload, 0)
 	run.LosesKeys = effects.Removes || effects.Expires
 	run.Scans = e.watchScans(progress.Checking)
 	if e.statement, err = run.State(ctx); err != nil {
@@ -84,53 +78,52 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	return err
 }
 
-// describe returns what the checks need to know of a plan.
-func (p *Plan) describe(phases []preflight.Phase) *preflight.Run {
+// describe returns what the checks need to know of the run.
+func (e *engine) describe(phases []preflight.Phase) *preflight.Run {
 	return &preflight.Run{
-		Settings:           p.Settings,
-		Earlier:            p.Earlier,
-		Reservations:       p.Reservations,
-		Name:               p.Name,
-		Command:            p.Command,
-		Workload:           p.Workload,
-		Trace:              p.Trace,
-		Prefix:             p.Prefix,
-		GivenPrefix:        p.GivenPrefix,
+		Settings:           e.settings(),
+		Earlier:            e.Earlier,
+		Reservations:       e.Reservations,
+		Name:               e.Name,
+		Command:            e.Command,
+		Workload:           e.workload,
+		Demand:             e.traffic.traits().demand,
+		Prefix:             e.Prefix,
+		GivenPrefix:        e.GivenPrefix,
 		PreloadConnections: preloadConnections,
 		Phases:             phases,
-		RateLimit:          p.RateLimit,
-		LoadPhaseRate:      p.loadPhaseRate(),
+		RateLimit:          e.RateLimit,
+		LoadPhaseRate:      e.loadPhaseRate(),
 	}
 }
 
 // CheckTogether checks plans whose targets are launched on this machine at the same
 // time. It returns an error if the machine has too little memory for all of them.
 func CheckTogether(plans []*Plan) error {
-	return preflight.CheckTogether(lists.Map(plans, func(p *Plan) *preflight.Run { return p.describe(p.phasesAt(0, 0)) }))
+	var runs []*preflight.Run
+	for _, plan := range plans {
+		e, err := newEngine(*plan)
+		if err != nil {
+			return err
+		}
+		runs = append(runs, e.describe(e.phasesAt(shape{duration: e.shape.duration}, 0)))
+	}
+	return preflight.CheckTogether(runs)
 }
 
 // loadPhases returns the phases of the load that are still to come, as far as their
 // rates are known by now.
 func (e *engine) loadPhases() []preflight.Phase {
-	switch {
-	case e.isSession:
+	if e.isSession {
 		return []preflight.Phase{{Name: "trials"}}
-	case e.Trace != nil:
-		return []preflight.Phase{{Name: "replay", Seconds: e.Duration.Seconds(), ByTrace: !e.Trace.Closed()}}
 	}
-	phases := e.phasesAt(e.rate, e.capacity())
-	switch {
-	case e.Pilot:
-		phases = slices.Insert(phases, 0, preflight.Phase{Name: "probe", Seconds: searchStretch * e.Probe.Seconds()})
-	case e.raisesConnections() && !e.AwaitsPilots && e.capacity() == 0:
-		phases[0].Seconds *= searchStretch
-	}
-	return phases
+	return e.traffic.phasesAhead()
 }
 
-// phasesAt returns the phases of a load with a rate. capacity is the result of the
+// phasesAt returns the phases of a load with a shape. capacity is the result of the
 // probe, or 0 before it.
-func (c *Config) phasesAt(rate, capacity float64) (all []preflight.Phase) {
+func (c *Config) phasesAt(s shape, capacity float64) (all []preflight.Phase) {
+	rate := s.rate
 	probes := c.Rate == RateProbe && capacity == 0
 	if probes {
 		all = append(all, preflight.Phase{Name: "probe", Seconds: c.Probe.Seconds()})
@@ -165,7 +158,7 @@ func (c *Config) phasesAt(rate, capacity float64) (all []preflight.Phase) {
 	if warmsUp {
 		add("warm-up", rate, rate*c.Warmup.Seconds(), c.Warmup.Seconds())
 	}
-	requests, seconds := rate*c.Duration.Seconds(), c.Duration.Seconds()
+	requests, seconds := rate*s.duration.Seconds(), s.duration.Seconds()
 	if limit := float64(c.Requests); limit > 0 && (requests == 0 || limit < requests) {
 		requests = limit
 		if rate > 0 {

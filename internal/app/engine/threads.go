@@ -5,8 +5,8 @@ import "slotbench/internal/load/clients"
 // chooseThreads sets the threads of the open loops that follow, from their work. Warm-up and
 // measurement get the same threads, since connections belong to threads.
 func (e *engine) chooseThreads() {
-	e.loadThreads = 0
-	if !e.ChoosesThreads || e.Closed() {
+	e.shape.threads = 0
+	if !e.ChoosesThreads || e.shape.closed {
 		return
 	}
 	machines := 1
@@ -14,23 +14,23 @@ func (e *engine) chooseThreads() {
 		machines = e.driver.Workers()
 	}
 	work := clients.Work{
-		Connections:    e.Connections / machines,
+		Connections:    e.shape.connections / machines,
 		Pipeline:       e.Pipeline,
 		ReconnectEvery: e.ReconnectEvery,
 		TLS:            e.Cluster.Access().TLS != nil,
 	}
-	if e.Trace == nil {
-		highest := e.rate
+	if !e.SelfTimed {
+		highest := e.shape.rate
 		for _, phase := range e.loadPhases() {
 			highest = max(highest, phase.PerSec)
 		}
-		requestBytes, _ := e.Workload.RequestBytes()
+		requestBytes, _ := e.workload.RequestBytes()
 		work.PerSec = highest / float64(machines)
-		work.Bytes = requestBytes + e.Workload.ReplyBytes()
+		work.Bytes = requestBytes + e.workload.ReplyBytes()
 	}
-	e.loadThreads = work.Threads()
-	if e.loadThreads < e.Threads && !e.isSession {
+	e.shape.threads = work.Threads()
+	if e.shape.threads < e.Threads && !e.isSession {
 		e.rec.Config.MaxThreads = e.Threads
-		e.rec.Config.Threads = e.loadThreads
+		e.rec.Config.Threads = e.shape.threads
 	}
 }

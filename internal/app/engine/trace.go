@@ -10,7 +10,6 @@ import (
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/streamspec"
-	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
@@ -19,10 +18,15 @@ import (
 	"slotbench/workloads/replay"
 )
 
+// phaseTrace is the phase kind used for a replay, which has a single phase. The
+// run does not judge whether this phase is steady, since the trace determines
+// its load.
+const phaseTrace = "trace"
+
 // sendTrace replays the trace as one phase.
-func (e *engine) sendTrace(ctx context.Context, m *measurement, sink request.Sink) (request.Tally, error) {
-	t, load, err := e.startTrace(ctx, e.Trace.Options())
-	e.Trace = t
+func (r *replayed) sendTrace(ctx context.Context, m *measurement, sink request.Sink) (request.Tally, error) {
+	t, load, err := r.startTrace(ctx, r.trace.Options())
+	r.trace = t
 	defer t.Stop()
 	if err != nil {
 		return request.Tally{}, app.Usagef("replay: %w", err)
@@ -30,35 +34,34 @@ func (e *engine) sendTrace(ctx context.Context, m *measurement, sink request.Sin
 	if load.Recorded && !t.Closed() {
 		load.Pipeline = targets.MaxPipeline // the log does not show whether a client waited for its replies
 	}
-	load.Nanos = int64(e.Duration)
-	load.Began = m.startNoiseClock(0)
-	tally, err := e.sendPart(ctx, m, load, sink)
+	load.Nanos = int64(r.shape.duration)
+	tally, err := r.sendPart(ctx, m, load, 0, sink)
 	if err != nil {
 		return tally, err
 	}
 	t.Stop()
-	if counts, _ := t.Counts(); !counts.Ended && e.Duration > 0 && tally.Aborted == "" && !t.Closed() {
-		tally.End = max(tally.End, int64(e.Duration)) // the duration ended the replay, and no requests were due shortly before its end
+	if counts, _ := t.Counts(); !counts.Ended && r.shape.duration > 0 && tally.Aborted == "" && !t.Closed() {
+		tally.End = max(tally.End, int64(r.shape.duration)) // the duration ended the replay, and no requests were due shortly before its end
 	}
 	phase := m.recorder.EndPhase(tally, 0)
 	phase.Name, phase.Kind = "trace", phaseTrace
 	if seconds := float64(tally.End-tally.Origin) / 1e9; !t.Closed() && seconds > 0 {
-		e.rate = float64(phase.Offered) / seconds
-		e.rec.Config.RatePerSec = e.rate
-		e.rec.Config.RateFrom = "the trace's times"
-		if e.Duration == 0 {
-			e.rec.Config.DurationSeconds = seconds
+		r.shape.rate = float64(phase.Offered) / seconds
+		r.rec.Config.RatePerSec = r.shape.rate
+		r.rec.Config.RateFrom = "the trace's times"
+		if r.shape.duration == 0 {
+			r.rec.Config.DurationSeconds = seconds
 		}
 	}
-	phase.TargetPerSec = e.rate
-	phase.LowPerSec = e.rate
-	phase.HighPerSec = e.rate
-	e.nameOps(phase.Operations)
+	phase.TargetPerSec = r.shape.rate
+	phase.LowPerSec = r.shape.rate
+	phase.HighPerSec = r.shape.rate
+	nameOps(phase.Operations, r)
 	phase.Operations = metrics.WithRequests(phase.Operations)
-	e.rec.Phases = append(e.rec.Phases, phase)
+	r.rec.Phases = append(r.rec.Phases, phase)
 	var warnings notice.List
-	e.rec.Replay, warnings, m.traceErr = metrics.Replay(t, tally)
-	e.note(warnings)
+	r.rec.Replay, warnings, m.cutShort = metrics.Replay(t, tally)
+	r.note(warnings)
 	return tally, nil
 }
 
@@ -67,18 +70,18 @@ const readerLead = 200 * time.Millisecond
 
 // startTrace begins to read a trace, and returns its load, which must be sent at once. The caller
 // must stop the trace in any case.
-func (e *engine) startTrace(ctx context.Context, o replay.Options) (*replay.Trace, request.Load, error) {
-	streams := e.Streams()
+func (r *replayed) startTrace(ctx context.Context, o replay.Options) (*replay.Trace, request.Load, error) {
+	streams := r.shape.streams()
 	switch {
 	case o.Clients > 0:
-		streams = min(o.Clients, e.driver.Workers(), cmp.Or(e.loadThreads, o.Clients))
+		streams = min(o.Clients, r.driver.Workers(), cmp.Or(r.shape.threads, o.Clients))
 	case o.Speed == 0:
-		streams = e.Connections
+		streams = r.shape.connections
 	}
 	// The reader writes times into commands, so it must know the start. The IDs of stream entries
 	// fit best if the replay lies whole milliseconds after the recording.
 	start, reading := time.Now(), ctx
-	fixed := o.Survey != nil && o.Survey.HasTimes && e.coordinator == nil
+	fixed := o.Survey != nil && o.Survey.HasTimes && r.coordinator == nil
 	if fixed {
 		start = start.Add(readerLead + time.Duration(o.Survey.FirstNanos-start.UnixNano())%time.Millisecond)
 		var cancel context.CancelFunc
@@ -87,20 +90,20 @@ func (e *engine) startTrace(ctx context.Context, o replay.Options) (*replay.Trac
 	}
 	o.StartNanos = start.UnixNano()
 	t := replay.New(o)
-	load, err := e.openTrace(reading, t, streams, false)
+	load, err := r.openTrace(reading, t, streams, false)
 	if fixed && (err == nil || reading.Err() != nil) {
 		<-reading.Done()
 		load.Start = start
 		err = context.Cause(ctx)
 	}
-	load.Connections = e.Connections
-	load.Pipeline = e.Pipeline
+	load.Connections = r.shape.connections
+	load.Pipeline = r.Pipeline
 	if load.Recorded = o.Clients > 0; load.Recorded {
 		load.Connections = streams
 	}
-	if e.statement.Memory.HasBudget() {
+	if r.statement.Memory.HasBudget() {
 		for i, stream := range t.Streams() {
-			load.Streams[i].Source = budgeted{stream, e}
+			load.Streams[i].Source = budgeted{stream, r.engine}
 		}
 	}
 	return t, load, err
@@ -128,21 +131,21 @@ func (s budgeted) Next(r *request.Request) bool {
 }
 
 // removeTraceKeys reads a cache trace again and deletes the keys that it wrote.
-func (e *engine) removeTraceKeys(ctx context.Context) error {
-	t := e.Trace.Removal()
+func (r *replayed) removeTraceKeys(ctx context.Context) error {
+	t := r.trace.Removal()
 	defer t.Stop()
-	load, err := e.openTrace(ctx, t, preloadConnections, true)
+	load, err := r.openTrace(ctx, t, preloadConnections, true)
 	if err != nil {
 		return err
 	}
 	load.Connections = preloadConnections
-	load.Pipeline = max(preloadPipeline, e.inFlight/max(1, load.Connections))
-	if perSec := e.statement.PerSec; perSec > 0 && e.coordinator == nil {
+	load.Pipeline = max(preloadPipeline, r.inFlight/max(1, load.Connections))
+	if perSec := r.statement.PerSec; perSec > 0 && r.coordinator == nil {
 		for i := range load.Streams {
-			load.Streams[i].Schedule = e.Workload.Schedule(workloads.Constant, i, len(load.Streams), perSec)
+			load.Streams[i].Schedule = r.workload.Schedule(workloads.Constant, i, len(load.Streams), perSec)
 		}
 	}
-	phase, err := e.unmeasured(ctx, progress.Restoring, 0, load)
+	phase, err := r.unmeasured(ctx, progress.Restoring, 0, load)
 	_, readErr := t.Counts()
 	if err := cmp.Or(err, readErr, context.Cause(ctx)); err != nil {
 		return err
@@ -153,24 +156,12 @@ func (e *engine) removeTraceKeys(ctx context.Context) error {
 	return nil
 }
 
-// keyspace returns how many keys the requests use. After a replay or commands, it is
-// the number of keys on the target, unless the commands can name only a fixed number.
-func (e *engine) keyspace(m *measurement) int64 {
-	if e.Trace == nil && !e.Workload.HasCommands() {
-		return e.Workload.Keys()
-	}
-	if reached := e.reachableKeys(); reached != nil && *reached > 0 {
-		return *reached
-	}
-	return max(targetstate.TotalKeys(m.After.Nodes), 1)
-}
-
 // openTrace returns a load that replays a trace in the given number of streams.
 // If there are agents, they read the trace themselves. The caller must stop the
 // trace.
-func (e *engine) openTrace(ctx context.Context, t *replay.Trace, streams int, removes bool) (request.Load, error) {
-	cluster := e.target.IsCluster()
-	if e.coordinator == nil {
+func (r *replayed) openTrace(ctx context.Context, t *replay.Trace, streams int, removes bool) (request.Load, error) {
+	cluster := r.target.IsCluster()
+	if r.coordinator == nil {
 		err := t.Start(ctx, streams, cluster)
 		return request.Load{Streams: streamspec.TraceStreams(t)}, err
 	}

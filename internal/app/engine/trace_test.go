@@ -38,7 +38,7 @@ func tracePlan(t *testing.T, trace string, change func(*replay.Options)) (*Plan,
 	if plan.Workload, err = spec.Compile(workloads.Options{}); err != nil {
 		t.Fatal(err)
 	}
-	plan.Trace, plan.Replays = replay.New(options), true
+	plan.Replay, plan.SelfTimed = &Replay{Options: options}, true
 	plan.Rate, plan.Duration, plan.Warmup, plan.Migrate = 1, 0, 0, 0
 	if options.Speed == 0 {
 		plan.Rate, plan.Arrival = 0, workloads.Closed

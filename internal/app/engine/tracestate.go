@@ -7,12 +7,10 @@ import (
 	"maps"
 	"slices"
 
-	"slotbench/internal/app"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/staging"
 	"slotbench/internal/app/engine/streamspec"
-	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/text/human"
@@ -26,61 +24,37 @@ import (
 
 var keysMissing = notice.Define("replay_keys_missing", notice.Warning)
 
-// fitTrace replaces the plan's trace by one for the target.
-func (e *engine) fitTrace(ctx context.Context, target targetstate.Target) (err error) {
-	o := e.Trace.Options()
-	if e.Survey != nil {
-		if o.Survey, err = e.Survey(ctx); err != nil {
-			return cmp.Or(context.Cause(ctx), app.Usagef("replay: %w", err))
-		}
-	}
-	if e.isSession && o.Survey == nil {
-		return app.Usagef("only a recording or a MONITOR log can be sent at several rates: for a cache trace, use loadgen sweep --vary speed=1,2,4")
-	}
-	settings := staging.Settings{GivenPrefix: e.GivenPrefix, Overwrite: e.Overwrite, KeepsClients: e.KeepsClients}
-	if e.GivenConnections {
-		settings.Connections = e.Connections
-	}
-	o, notices := staging.Fit(ctx, o, target, settings)
-	e.note(slices.Concat(e.TraceNotices, notices))
-	e.Trace = replay.New(o)
-	e.Connections = cmp.Or(o.Clients, e.Connections)
-	e.rec.Config.Connections = e.Connections
-	e.rec.Config.KeyPrefix = o.Prefix
-	return nil
-}
-
-// stageTrace loads the scripts of MONITOR logs, and restores their keys.
-func (e *engine) stageTrace(ctx context.Context) error {
-	o := e.Trace.Options()
+// preload loads the scripts of MONITOR logs, and restores their keys.
+func (r *replayed) preload(ctx context.Context) error {
+	o := r.trace.Options()
 	if o.Survey == nil {
 		return nil
 	}
-	o.Loaded = staging.LoadScripts(ctx, e.target, o.Survey, e.statement.Libraries())
-	e.Trace = replay.New(o)
+	o.Loaded = staging.LoadScripts(ctx, r.target, o.Survey, r.statement.Libraries())
+	r.trace = replay.New(o)
 	if o.Restored() == 0 {
 		return nil
 	}
-	if e.cleansUp() {
-		e.changes.LogKeys(ctx)
+	if r.cleansUp() {
+		r.changes.LogKeys(ctx)
 	}
-	phase, refusal, err := e.sendAside(ctx, progress.Preloading, o.Restored(), e.Trace.Restoration())
+	phase, refusal, err := r.sendAside(ctx, progress.Preloading, o.Restored(), r.trace.Restoration())
 	if err != nil {
 		return fmt.Errorf("restore the recorded keys: %w", err)
 	}
-	e.rec.Preload = phase
+	r.rec.Preload = phase
 	switch {
 	case phase.ErrorKinds["OOM"] > 0:
 		return fmt.Errorf("the recorded keys do not fit into the target: %s; raise its maxmemory", refusal)
 	case phase.Errors == phase.Requests:
 		return fmt.Errorf("the target accepts none of the recorded keys: %s", refusal)
 	case phase.Errors > 0:
-		e.rec.Notify(keysMissing.Newf("some recorded keys could not be restored: %s", refusal))
+		r.rec.Notify(keysMissing.Newf("some recorded keys could not be restored: %s", refusal))
 	}
-	stats, _ := e.Cluster.Stats(ctx) // the measurement reports a node that does not answer
-	e.target.Evictions(stats, func(node targets.NodeStats, keys int64) {
-		if !e.rec.Notices.Has(keysMissing) {
-			e.rec.Notify(keysMissing.Newf("the recorded keys do not fit into the target: node %s evicted %s before the replay; raise its maxmemory",
+	stats, _ := r.Cluster.Stats(ctx) // the measurement reports a node that does not answer
+	r.target.Evictions(stats, func(node targets.NodeStats, keys int64) {
+		if !r.rec.Notices.Has(keysMissing) {
+			r.rec.Notify(keysMissing.Newf("the recorded keys do not fit into the target: node %s evicted %s before the replay; raise its maxmemory",
 				node.Addr, human.Counted(keys, "key")))
 		}
 	})
@@ -88,35 +62,35 @@ func (e *engine) stageTrace(ctx context.Context) error {
 }
 
 // removeLogKeys deletes the keys of the RDB files, and those that MONITOR logs have written.
-func (e *engine) removeLogKeys(ctx context.Context) error {
-	phase, refusal, err := e.sendAside(ctx, progress.Restoring, 0, e.Trace.Removal())
+func (r *replayed) removeLogKeys(ctx context.Context) error {
+	phase, refusal, err := r.sendAside(ctx, progress.Restoring, 0, r.trace.Removal())
 	if err != nil {
 		return err
 	}
 	if phase.Errors > 0 {
 		return fmt.Errorf("delete the keys: %s", refusal)
 	}
-	o := e.Trace.Options()
-	if e.target.Shared() || o.Prefix != "" || !o.RunsScripts() {
+	o := r.trace.Options()
+	if r.target.Shared() || o.Prefix != "" || !o.RunsScripts() {
 		return nil
 	}
-	topology, err := e.Cluster.Topology(ctx)
+	topology, err := r.Cluster.Topology(ctx)
 	if err != nil {
 		return err
 	}
-	notices, err := staging.RemoveStrays(ctx, e.Cluster.Access(), topology, &o, e.Overwrite || !e.target.Attached())
-	e.rec.Notices = notice.Merge(e.rec.Notices, notices)
+	notices, err := staging.RemoveStrays(ctx, r.Cluster.Access(), topology, &o, r.Overwrite || !r.target.Attached())
+	r.rec.Notices = notice.Merge(r.rec.Notices, notices)
 	return err
 }
 
 // sendAside sends a restoration or a removal. It opens a wire driver of its own, since
 // no other knows databases. refusal describes the errors, if there were some.
-func (e *engine) sendAside(ctx context.Context, name string, total int64, t *replay.Trace) (phase *results.Phase, refusal string, err error) {
-	topology, err := e.Cluster.Topology(ctx)
+func (r *replayed) sendAside(ctx context.Context, name string, total int64, t *replay.Trace) (phase *results.Phase, refusal string, err error) {
+	topology, err := r.Cluster.Topology(ctx)
 	if err != nil {
-		topology = e.target.Topology // redirects correct it
+		topology = r.target.Topology // redirects correct it
 	}
-	driver, err := e.NewDriver(topology, RolePause)
+	driver, err := r.Hooks.NewDriver(topology, RolePause)
 	if err != nil {
 		return nil, "", err
 	}
@@ -129,10 +103,10 @@ func (e *engine) sendAside(ctx context.Context, name string, total int64, t *rep
 	load := request.Load{
 		Streams: streamspec.TraceStreams(t), Recorded: true, Connections: 1, Pipeline: preloadConnections * preloadPipeline, Sink: count,
 	}
-	if perSec := e.statement.PerSec; perSec > 0 {
-		load.Streams[0].Schedule = e.Workload.Schedule(workloads.Constant, 0, 1, perSec)
+	if perSec := r.statement.PerSec; perSec > 0 {
+		load.Streams[0].Schedule = r.workload.Schedule(workloads.Constant, 0, 1, perSec)
 	}
-	e.watch.Enter(name, 0, total, func() progress.State {
+	r.watch.Enter(name, 0, total, func() progress.State {
 		ended, failed := count.Sums()
 		return progress.State{Requests: ended, Errors: failed}
 	})

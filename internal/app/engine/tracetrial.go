@@ -18,57 +18,49 @@ import (
 
 var logRepeated = notice.Define("replay_repeated", notice.Note, "capacity")
 
-// RecordedPerSec returns the rate at which the session's traffic was recorded, or 0 for a workload.
-// It is known after Peak.
-func (s *Session) RecordedPerSec() float64 {
-	if s.pace == nil {
-		return 0
-	}
-	return s.pace.PerSec() / float64(s.e.Trace.Options().Amplify)
-}
-
-// tracePeak is Peak for a trace.
-func (s *Session) tracePeak(ctx context.Context, length time.Duration) (peak *results.Phase, err error) {
-	e := s.e
-	if s.pace, err = e.Trace.Pace(ctx, e.target.IsCluster()); err != nil {
+func (r *replayed) peak(ctx context.Context, length time.Duration) (peak *results.Phase, err error) {
+	if r.pace, err = r.trace.Pace(ctx, r.target.IsCluster()); err != nil {
 		return nil, err
 	}
-	load, end, err := s.traceLoad(ctx, ClosedLoop)
+	load, end, err := r.traceLoad(ctx, ClosedLoop)
 	if err != nil {
 		return nil, err
 	}
 	defer end()
 	load.Nanos = int64(length)
-	return e.unmeasured(ctx, progress.Probing, 0, load)
+	return r.unmeasured(ctx, progress.Probing, 0, load)
+}
+
+func (r *replayed) trial(ctx context.Context, _, length time.Duration) (load request.Load, end func(), err error) {
+	return r.traceLoad(ctx, r.pace.Speed(r.shape.rate, length))
 }
 
 // traceLoad restores the starting state, and returns an endless load at a speed. The
 // caller must call end after it.
-func (s *Session) traceLoad(ctx context.Context, speed float64) (load request.Load, end func(), err error) {
-	e := s.e
-	o := e.Trace.Options()
-	if s.replayed && !o.ReadOnly {
-		if err := e.removeLogKeys(ctx); err != nil {
+func (r *replayed) traceLoad(ctx context.Context, speed float64) (load request.Load, end func(), err error) {
+	o := r.trace.Options()
+	if r.used && !o.ReadOnly {
+		if err := r.removeLogKeys(ctx); err != nil {
 			return load, nil, err
 		}
-		if err := e.stageTrace(ctx); err != nil {
+		if err := r.preload(ctx); err != nil {
 			return load, nil, err
 		}
 	}
-	s.replayed = true
+	r.used = true
 	o.Speed = speed
 	o.Endless = true
 	o.MaxBad = -1 // Pace has checked one pass
-	t, load, err := e.startTrace(ctx, o)
+	t, load, err := r.startTrace(ctx, o)
 	if err != nil {
 		t.Stop()
 		return load, nil, err
 	}
-	return load, func() { s.endTrace(t) }, nil
+	return load, func() { r.endTrace(t) }, nil
 }
 
 // endTrace stops the trace of a trial, and keeps its notices.
-func (s *Session) endTrace(t *replay.Trace) {
+func (r *replayed) endTrace(t *replay.Trace) {
 	t.Stop()
 	counts, _ := t.Counts()
 	notices := metrics.Departures(&counts)
@@ -76,5 +68,5 @@ func (s *Session) endTrace(t *replay.Trace) {
 		notices.Addf(logRepeated, "a trial that outlasts the log repeats it on the keys that it has left, "+
 			"where a miss may have become a hit: a longer recording avoids that")
 	}
-	s.e.rec.Notices = notice.Merge(s.e.rec.Notices, notices)
+	r.rec.Notices = notice.Merge(r.rec.Notices, notices)
 }

@@ -32,9 +32,11 @@ func (c *Config) Validate() error {
 	require(c.Warmup >= 0, "warmup %s: want 0 or more", c.Warmup)
 	require(c.Probe >= 0, "probe %s: want 0 or more", c.Probe)
 	require(c.Drain >= 0, "drain %s: want 0 or more", c.Drain)
-	require(c.Duration != 0 || c.Requests != 0 || c.Replays, "duration and requests are both 0: the run would never end")
+	require(c.Duration != 0 || c.Requests != 0 || c.SelfTimed, "duration and requests are both 0: the run would never end")
 	require(c.Rate != RateProbe || c.Probe != 0, "a probe of 0 s finds no peak throughput: give a rate")
-	errs = append(errs, c.validatePhases(), c.validateReplay(), c.validateRamp())
+	require(!c.SelfTimed || (len(c.Phases) == 0 && c.Requests == 0 && c.Warmup == 0 && c.Rate != RateProbe),
+		"a trace has its own times: leave out phases, --rate, --requests and --warmup")
+	errs = append(errs, c.validatePhases(), c.validateRamp())
 	require(c.Migrate >= 0 && c.Migrate <= int(slot.MaxCount), "migrate %d slots: want 0 to %d", c.Migrate, slot.MaxCount)
 	require(len(c.Events) <= timeline.MaxEvents, "%d events: at most %d", len(c.Events), timeline.MaxEvents)
 	if err := errors.Join(errs...); err != nil {
@@ -62,14 +64,6 @@ func (c *Config) validatePhases() error {
 	return workloads.ValidatePhases(c.Phases)
 }
 
-// validateReplay checks that the other settings allow a replay.
-func (c *Config) validateReplay() error {
-	if c.Replays && (len(c.Phases) > 0 || c.Requests > 0 || c.Warmup > 0 || c.Rate == RateProbe) {
-		return errors.New("a trace has its own times: leave out phases, --rate, --requests and --warmup")
-	}
-	return nil
-}
-
 // validateWait returns an error if the writes of the load can't wait for
 // replicas.
 func (p *Plan) validateWait() error {
@@ -78,8 +72,6 @@ func (p *Plan) validateWait() error {
 		return nil
 	case p.WaitReplicas < 0 || p.WaitLimit < time.Millisecond:
 		return fmt.Errorf("wait for %d replicas, for at most %s: want 1 replica or more, and 1ms or more", p.WaitReplicas, p.WaitLimit)
-	case p.Replays:
-		return fmt.Errorf("the writes of a trace cannot wait for replicas")
 	case len(p.Workload.Scripts()) > 0:
 		return fmt.Errorf("workload %s has scripts, which cannot wait for replicas", p.Name)
 	}

@@ -42,7 +42,7 @@ func (e *engine) verify(ctx context.Context) error {
 	}
 	e.note(warnings)
 	e.fillOwners(topology)
-	values, err := e.NewValues(topology)
+	values, err := e.Hooks.NewValues(topology)
 	if err != nil {
 		return fmt.Errorf("read-back: %w", err)
 	}
@@ -63,7 +63,7 @@ func (e *engine) verify(ctx context.Context) error {
 	}
 	e.rec.Integrity = integrity
 	outcomes := events.Outcomes{Events: e.rec.Events, Migrations: e.rec.Migrations}
-	e.fillOutcomes(e.nodes.WithLosses(outcomes, topology, examined, findings))
+	fillOutcomes(e.rec, e.nodes.WithLosses(outcomes, topology, examined, findings))
 	if n := integrity.Misreported; n > 0 {
 		e.rec.Notify(failedWritesApplied.Newf("%d keys hold the value of a write that failed for the client: the server had carried it out", n))
 	}
@@ -103,7 +103,7 @@ func (e *engine) ledgerSlots() []slot.Slot {
 // expectsFailover reports whether somebody else may promote a replica of a target. A managed
 // service does that behind a host name, or behind an address whose replicas are the only sign.
 func (e *engine) expectsFailover(target targetstate.Target) bool {
-	if !target.Attached() || e.Workload.Verbatim() { // verbatim values have no stamps to check
+	if !target.Attached() || e.workload.Verbatim() { // verbatim values have no stamps to check
 		return false
 	}
 	return e.Cluster.Access().Primary != nil || slices.ContainsFunc(target.Before, func(n targets.NodeStats) bool { return n.Copies > 0 })

@@ -81,7 +81,7 @@ func (r *Runner) setup(spec RunSpec) (*run.Setup, error) {
 	setup.Plan.AwaitsPilots = spec.AwaitsPilots
 	setup.Plan.ChoosesConnections = setup.Plan.ChoosesConnections && (spec.searches || spec.AwaitsPilots)
 	setup.Plan.MigrateForP99 = setup.Plan.MigrateForP99 && spec.MigrateForP99
-	setup.Plan.Mover = spec.Mover
+	setup.Plan.Hooks.Mover = spec.Mover
 	setup.Plan.Participant = spec.Participant
 	for _, other := range spec.Among {
 		setup.Plan.Command = run.HidePasswords(setup.Plan.Command, other.Target, other.Redacted())
@@ -103,7 +103,7 @@ func (r *Runner) Run(ctx context.Context, spec RunSpec) (*results.Record, error)
 	undoFolder := dir
 	if spec.Among != nil && spec.Participant == nil {
 		undoFolder = r.Folder // what one run leaves behind then keeps the next from beginning
-		setup.Plan.CreateIntervals = func() (io.WriteCloser, error) { return rundir.ReplaceIntervals(dir) }
+		setup.Plan.Hooks.CreateIntervals = func() (io.WriteCloser, error) { return rundir.ReplaceIntervals(dir) }
 	}
 	record, err := setup.Measure(ctx, undoFolder)
 	if record == nil {

@@ -54,8 +54,8 @@ func TestSearchGivesRefusedConnectionsBack(t *testing.T) {
 			plan.Duration = time.Second
 			plan.ChoosesConnections = !c.given
 			driver := &limited{most: c.most}
-			open := plan.NewDriver
-			plan.NewDriver = func(topology *slot.Topology, role engine.Role) (_ request.Driver, err error) {
+			open := plan.Hooks.NewDriver
+			plan.Hooks.NewDriver = func(topology *slot.Topology, role engine.Role) (_ request.Driver, err error) {
 				driver.Driver, err = open(topology, role)
 				return driver, err
 			}

@@ -104,7 +104,7 @@ func compareSimulated(t *testing.T, s *situation) reading {
 			plan := simulatedPlan(t, &one)
 			plan.Warmup = repeatWarmup
 			plan.Duration = repeatLength
-			plan.NewDriver = func(*slot.Topology, engine.Role) (request.Driver, error) { return server, nil }
+			plan.Hooks.NewDriver = func(*slot.Topology, engine.Role) (request.Driver, error) { return server, nil }
 			rec, err := engine.Run(t.Context(), plan)
 			if err != nil {
 				t.Fatalf("%s: %v", s.name(), err)
@@ -178,7 +178,7 @@ func simulatedPlan(t *testing.T, s *situation) engine.Plan {
 		Config: config, Name: spec.Name, Target: "simulated", Driver: "simulated", Workload: compiled,
 		GivenConnections: true,
 		Cluster:          simulatedTarget{},
-		NewDriver:        func(*slot.Topology, engine.Role) (request.Driver, error) { return server, nil },
+		Hooks:            engine.Hooks{NewDriver: func(*slot.Topology, engine.Role) (request.Driver, error) { return server, nil }},
 	}
 }
 

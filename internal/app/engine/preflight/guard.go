@@ -192,7 +192,7 @@ func (m *Memory) Spend(r *request.Request) error {
 // StartsSlowly reports whether some of the load's requests must be sent one at a time
 // first, because the size of their replies or of what they write is unknown.
 func (m *Memory) StartsSlowly() bool {
-	if m.run.Trace != nil || !m.guards() {
+	if !m.guards() {
 		return false
 	}
 	w := m.run.Workload

@@ -114,7 +114,7 @@ func (m *Memory) growthKnown() bool {
 			return false
 		}
 	}
-	return !m.writes || (m.run.Trace == nil && w.GrowthKnown())
+	return !m.writes || m.coversLoad
 }
 
 // needRoomKnown asks for consent if a node might evict keys of others before the
@@ -127,8 +127,8 @@ func (s *Statement) needRoomKnown() {
 			continue
 		}
 		if _, err := room.Of(node).Safe(0).Get(); err != nil && !r.AllowEviction {
-			size := "the keys of the trace"
-			if r.Trace == nil {
+			size := r.Demand.dataText(s.Memory)
+			if s.Memory.coversLoad {
 				size = "about " + human.Bytes(lists.SumOf(s.Memory.planned, need.total)) + " more"
 			}
 			s.need(AllowEviction, fmt.Sprintf("%v, so the run cannot tell whether its keys would evict others", err),

@@ -11,14 +11,7 @@ import (
 	"slotbench/workloads"
 )
 
-// dataText describes the keys that the run writes: "100,000 keys (34 MB)".
-func (m *Memory) dataText() string {
-	if m.restored != nil {
-		return fmt.Sprintf("%s (%s) and those of the log", human.Counted(m.run.preloadRequests(), "recorded key"), human.Bytes(lists.Sum(m.restored)))
-	}
-	if m.run.Trace != nil {
-		return "the keys of the trace"
-	}
+func (OfWorkload) dataText(m *Memory) string {
 	w := m.run.Workload
 	requests, seconds, open := plannedLoad(m.run.Phases)
 	data := func(needs []need) float64 {

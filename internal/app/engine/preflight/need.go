@@ -9,7 +9,6 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/workloads"
-	"slotbench/workloads/replay"
 )
 
 // The constants for estimating how much memory a run needs on the servers.
@@ -36,6 +35,7 @@ type estimate struct {
 	shares     [][]float64 // of each footprint, by node
 	preloads   bool
 	writes     bool
+	coversLoad bool // the footprints hold all that the load adds
 
 	connections   float64 // to each node
 	inFlight      float64 // requests on these connections
@@ -51,18 +51,20 @@ type estimate struct {
 }
 
 func newEstimate(r *Run, t *slot.Topology) *estimate {
-	w := r.Workload
 	e := &estimate{
 		preloads:      r.preloads(),
-		keysInRequest: float64(mostKeys(w)),
+		keysInRequest: float64(mostKeys(r.Workload)),
 		connections:   float64(r.Connections),
 		inFlight:      float64(r.Connections * r.Pipeline),
 		measured:      make([]float64, len(t.Nodes)),
 	}
-	if r.Trace != nil {
-		e.restored = restoredBytes(r.Trace.Options(), t)
-		return e // its requests are not known in advance
-	}
+	r.Demand.estimate(e, r, t)
+	return e
+}
+
+func (OfWorkload) estimate(e *estimate, r *Run, t *slot.Topology) {
+	w := r.Workload
+	e.coversLoad = w.GrowthKnown()
 	e.footprints = w.Footprints()
 	e.shares = lists.Map(e.footprints, func(f workloads.Footprint) []float64 { return sharesOf(w, f, t) })
 	for i := range e.footprints {
@@ -86,23 +88,6 @@ func newEstimate(r *Run, t *slot.Topology) *estimate {
 	if r.Listens {
 		e.addReceivers(w.Receptions(), len(t.Nodes))
 	}
-	return e
-}
-
-// restoredBytes returns the memory of a replay's starting state on each node.
-func restoredBytes(o replay.Options, t *slot.Topology) []float64 {
-	if o.Restored() == 0 {
-		return nil
-	}
-	bytes := make([]float64, len(t.Nodes))
-	for s, size := range o.Survey.SlotBytes {
-		owner := t.Owner(slot.Slot(s * int(t.Count()) / len(o.Survey.SlotBytes)))
-		bytes[max(0, owner)] += float64(size) * float64(o.Amplify)
-	}
-	for i := range bytes {
-		bytes[i] += float64(o.Restored()) * float64(len(o.Prefix)) / float64(len(bytes))
-	}
-	return bytes
 }
 
 // addReceivers adds the connections of subscribers and consumers.

@@ -86,14 +86,9 @@ func MayMakeObjects(w *workloads.Workload) bool {
 	return slices.Contains(w.Commands(), "FUNCTION") || slices.Contains(w.Commands(), "FT.CREATE")
 }
 
-// objects returns the objects that the workload creates. varies is true if a name has
-// a placeholder, so that there may be others.
-func (r *Run) objects() (all []Object, varies bool) {
+func (OfWorkload) objects(r *Run) (all []Object, varies bool) {
 	const each = 4 // examples of a line; two may have the same random name by chance
 	w := r.Workload
-	if r.Trace != nil {
-		return librariesOf(r.Trace.Options().Libraries), false
-	}
 	if !MayMakeObjects(w) {
 		return nil, false
 	}
@@ -117,23 +112,13 @@ func (r *Run) objects() (all []Object, varies bool) {
 	return all, varies
 }
 
-// librariesOf returns the first library of each name.
-func librariesOf(sources []string) (all []Object) {
-	for _, source := range sources {
-		name := libraryName.FindStringSubmatch(source)
-		if name != nil && !slices.ContainsFunc(all, func(o Object) bool { return o.Name == name[1] }) {
-			all = append(all, Object{Kind: library, Name: name[1], source: source})
-		}
-	}
-	return all
-}
-
 // Libraries returns the sources of the function libraries that a replay may load.
 func (s *Statement) Libraries() []string {
+	objects := s.Objects
 	if !s.run.Target.Attached() {
-		return s.run.Trace.Options().Libraries
+		objects, _ = s.run.Demand.objects(s.run)
 	}
-	return lists.Map(s.Objects, func(o Object) string { return o.source })
+	return lists.Map(objects, func(o Object) string { return o.source })
 }
 
 // findObjects finds out which objects the run creates or replaces, and how to undo that.
@@ -147,7 +132,7 @@ func (s *Statement) findObjects(ctx context.Context) {
 			s.need(Overwrite, reason, "choose another name, or add --overwrite to allow that")
 		}
 	}
-	objects, varies := r.objects()
+	objects, varies := r.Demand.objects(r)
 	if varies {
 		const reason = "the name of a function library or search index has a placeholder, so the run can neither protect nor remove it"
 		doubt(reason)

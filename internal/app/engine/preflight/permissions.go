@@ -30,16 +30,13 @@ import (
 func (s *Statement) CheckPermissions(ctx context.Context) error {
 	r := s.run
 	access := r.Target.Cluster.Access()
-	var commands [][]any // the commands of a trace are not known in advance
-	if r.Trace == nil {
-		commands = sampleCommands(r.Workload, r.preloads())
-	}
+	commands, prefix := r.Demand.samples(r)
 	for _, object := range s.Objects {
 		if !object.stays && !object.exists {
 			commands = append(commands, object.trialRemoval())
 		}
 	}
-	scans := s.removes() && r.Trace == nil && r.Workload.Reach().Hidden
+	scans := s.removes() && r.Workload.Reach().Hidden
 	if scans {
 		commands = append(commands, []any{"SCAN", "0", "COUNT", 1})
 	}
@@ -50,10 +47,6 @@ func (s *Statement) CheckPermissions(ctx context.Context) error {
 	if scans {
 		return app.Usagef("the run finds the keys of its commands with SCAN to delete them, and %s has no SCAN; nothing was written. "+
 			"Use a workload with families, or add --keep to leave the keys", r.Target.Name)
-	}
-	prefix := r.Prefix
-	if r.Unprefixed && r.Trace == nil {
-		prefix = ""
 	}
 	return Permissions(ctx, access, r.Target.Topology, prefix, commands, s.removes())
 }

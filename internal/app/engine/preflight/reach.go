@@ -49,7 +49,7 @@ func (s *Statement) findForeignKeys(ctx context.Context) {
 	if r.line() != nil { // redis-benchmark has no option for a prefix
 		remedy = "use other names of keys or an empty database, or add --overwrite if such keys may be changed"
 	}
-	switch taken, err := finder.find(ctx, r.Prefix, s.names(reach)).Get(); {
+	switch taken, err := finder.find(ctx, r.Prefix, r.Demand.names(s)).Get(); {
 	case err != nil:
 		doubt(fmt.Sprintf("loadgen cannot tell whether the run would overwrite keys (%v)", err), remedy)
 	case taken != nil && r.Reuse:
@@ -64,9 +64,6 @@ func (s *Statement) findForeignKeys(ctx context.Context) {
 // doubts returns the reasons why a workload may change keys outside its prefix. It
 // asks the target for the keys of commands that only the target knows.
 func (r *Run) doubts(ctx context.Context, reach workloads.Reach) []string {
-	if r.Trace != nil {
-		return nil
-	}
 	doubts := slices.Clone(reach.Doubts)
 	for _, words := range reach.Unlisted {
 		if r.onlyReads(ctx, words[0]) {
@@ -82,12 +79,9 @@ func (r *Run) doubts(ctx context.Context, reach workloads.Reach) []string {
 	return doubts
 }
 
-// names returns the names of the keys that the run may change.
-func (s *Statement) names(reach workloads.Reach) keyNames {
+func (OfWorkload) names(s *Statement) keyNames {
 	r, otherKeys := s.run, s.others.AtLeast
-	if r.Trace != nil {
-		return keyNames{each: r.Trace.EachWritten}
-	}
+	reach := r.Workload.Reach()
 	if reach.Names != nil && !r.FillMisses && max(quickScanKeys, s.asScanned(reach.NameCount)) < otherKeys {
 		return keyNames{each: func(_ context.Context, visit func([]byte) bool) error {
 			reach.Names(visit)

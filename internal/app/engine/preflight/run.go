@@ -17,7 +17,6 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/redis/walk"
 	"slotbench/workloads"
-	"slotbench/workloads/replay"
 )
 
 // Run describes a run that is about to begin.
@@ -33,11 +32,11 @@ type Run struct {
 	Name        string   // of the workload
 	Command     []string // the command line, which a refusal repeats with the missing flags
 	Workload    *workloads.Workload
-	Trace       *replay.Trace // sent instead of the workload's load; nil: no replay
-	Prefix      string        // of all keys that the run writes
-	Unprefixed  bool          // the keys of the load go without Prefix
-	GivenPrefix bool          // the user chose Prefix, so that other keys may have it
-	LosesKeys   bool          // the load deletes keys, or lets them expire
+	Demand      Demand
+	Prefix      string // of all keys that the run writes
+	Unprefixed  bool   // the keys of the load go without Prefix
+	GivenPrefix bool   // the user chose Prefix, so that other keys may have it
+	LosesKeys   bool   // the load deletes keys, or lets them expire
 
 	PreloadConnections int     // to each node, during the preload
 	Replicas           int     // number of replicas that answer reads
@@ -71,16 +70,4 @@ func (p Phase) saturates() bool { return p.PerSec == 0 && !p.ByProbe && !p.ByTra
 // preloads reports whether the run writes keys before its load.
 func (r *Run) preloads() bool { return r.preloadRequests() > 0 }
 
-// preloadRequests returns the number of requests in the preload.
-func (r *Run) preloadRequests() (requests int64) {
-	if r.Trace != nil {
-		return r.Trace.Options().Restored()
-	}
-	if r.Reuse {
-		return 0
-	}
-	for _, stage := range r.Workload.PreloadStages() {
-		requests += stage.Requests
-	}
-	return requests + r.Workload.Preloaded()
-}
+func (r *Run) preloadRequests() int64 { return r.Demand.preloadRequests(r) }

@@ -49,7 +49,7 @@ func (s *Statement) scanTexts() (texts []string) {
 	if s.scanned {
 		texts = append(texts, "the check whether the run's key names are free goes through all keys "+how+", also in a dry run")
 	}
-	if !s.removes() || r.Trace != nil || !r.Workload.Reach().Hidden || s.CleanUpWay(math.MaxInt64) != removal.ByScan {
+	if !s.removes() || !r.Workload.Reach().Hidden || s.CleanUpWay(math.MaxInt64) != removal.ByScan {
 		return texts
 	}
 	text := "the clean-up goes through all keys " + how

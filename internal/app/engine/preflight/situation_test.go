@@ -160,6 +160,7 @@ func (c situation) run(t *testing.T, s *server) *preflight.Run {
 	target.Before = must(s.Stats(ctx))
 	target.Others = targetstate.CountOthers(ctx, s.Cluster, target.Before, 0)
 	run := &preflight.Run{
+		Demand:   preflight.OfWorkload{},
 		Settings: c.flags, Target: target, Name: "test", Command: []string{"loadgen", "run"}, Prefix: runPrefix,
 		PreloadConnections: 1, RateLimit: c.rateLimit,
 		Phases: []preflight.Phase{cmp.Or(c.phase, preflight.Phase{Name: "measurement", PerSec: 100, Requests: 1000, Seconds: 10})},
@@ -173,7 +174,7 @@ func (c situation) run(t *testing.T, s *server) *preflight.Run {
 	run.Workload = must(c.spec().Compile(workloads.Options{Seed: 1, Keys: keys, Streams: 1, Prefix: run.Prefix, ValueSize: c.valueSize}))
 	run.Listens = run.Workload.Receives()
 	if c.trace != nil {
-		run.Trace = traceOf(t, c.trace, run.Prefix)
+		run.Demand = preflight.OfTrace{Options: traceOf(t, c.trace, run.Prefix).Options()}
 	}
 	s.commands()
 	return run

@@ -66,7 +66,7 @@ func (r *Run) State(ctx context.Context) (*Statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Statement{run: r, Notices: notes, Writes: r.writes(ctx), others: r.Earlier.others(ctx, r.Target)}
+	s := &Statement{run: r, Notices: notes, Writes: r.Demand.writes(ctx, r), others: r.Earlier.others(ctx, r.Target)}
 	if err := s.checkRole(); err != nil {
 		return nil, err
 	}
@@ -174,12 +174,8 @@ func (s *Statement) refusalText() string {
 	return text.String()
 }
 
-// writes reports whether the run may change a key.
-func (r *Run) writes(ctx context.Context) bool {
+func (OfWorkload) writes(ctx context.Context, r *Run) bool {
 	w := r.Workload
-	if r.Trace != nil {
-		return !r.Trace.Options().ReadOnly
-	}
 	if r.FillMisses || len(w.Spec().Consumers) > 0 {
 		return true
 	}

@@ -182,7 +182,7 @@ func (s *Statement) keysText() string {
 	if !s.Writes {
 		return "writes no keys"
 	}
-	text := "writes " + s.Memory.dataText()
+	text := "writes " + s.run.Demand.dataText(s.Memory)
 	switch {
 	case s.removes():
 		return text + " and deletes them at the end"
@@ -198,10 +198,8 @@ func (s *Statement) namesText() string {
 	switch {
 	case !s.Writes || !s.run.Target.Attached():
 		return ""
-	case s.KeepsNames() && s.run.Trace == nil:
-		text = ". Their names have no prefix, since the target is empty"
 	case s.KeepsNames():
-		text = ". They have their recorded names"
+		text = ". " + s.run.Demand.unprefixedText()
 	case !s.run.GivenPrefix && admin.IsRunPrefix(s.run.Prefix): // the rest of it depends on the flags of consent
 		text = fmt.Sprintf(". Their names begin with %q", admin.RunsPrefix)
 	case s.run.Prefix != "":

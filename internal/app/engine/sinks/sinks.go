@@ -11,12 +11,12 @@ import (
 type All []request.Sink
 
 // Join returns one list of the given sinks. Of a sink that is a list itself, it takes
-// the members.
+// the members. It leaves out nil.
 func Join(list ...request.Sink) (all All) {
 	for _, sink := range list {
 		if several, ok := sink.(All); ok {
 			all = append(all, several...)
-		} else {
+		} else if sink != nil {
 			all = append(all, sink)
 		}
 	}

@@ -50,7 +50,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 		return nil, err
 	}
 	client.RaiseProcs(s.Plan.Threads)
-	s.Plan.Watch = runner.Progress.Show
+	s.Plan.Hooks.Watch = runner.Progress.Show
 	found := &Report{path: e.File}
 	err = s.WithResponders(ctx, cpus, func(session *engine.Session) (err error) {
 		found.Calibration, err = engine.Calibrate(ctx, session, e.Trial)

@@ -35,7 +35,7 @@ func (s *Setup) checkAgents() error {
 		return app.Usagef("--join, --listen: an event cuts nodes off, and agents do not report the writes that these nodes still accept: " +
 			"leave out --join, --listen or the event")
 	}
-	if c.Replays {
+	if c.SelfTimed {
 		if _, err := s.traceOptions.Locate(); err != nil {
 			return app.Usagef("--join, --listen: %w", err)
 		}
@@ -79,7 +79,7 @@ func (s *Setup) newAgentDriver(access targets.Access, t *slot.Topology) (_ reque
 			return nil, err
 		}
 	}
-	if s.Plan.Trace != nil {
+	if s.Plan.Replay != nil {
 		if out.Trace, err = s.trace().Locate(); err != nil {
 			return nil, err
 		}

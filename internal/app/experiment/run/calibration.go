@@ -23,10 +23,10 @@ func (s *Setup) attachCalibration() error {
 		if err != nil {
 			return app.Usagef("--calibration: %w", err)
 		}
-		plan.Calibration = func(*results.CalibrationFile) (*results.CalibrationFile, string) { return c, s.Calibration }
+		plan.Hooks.Calibration = func(*results.CalibrationFile) (*results.CalibrationFile, string) { return c, s.Calibration }
 		return nil
 	}
-	plan.Calibration = func(own *results.CalibrationFile) (*results.CalibrationFile, string) {
+	plan.Hooks.Calibration = func(own *results.CalibrationFile) (*results.CalibrationFile, string) {
 		path, err := CalibrationPath(own)
 		if err != nil {
 			return nil, ""

@@ -26,7 +26,7 @@ func (s *Setup) setClients() error {
 	suggested := s.Spec.Run.Connections
 	usual := s.Given == nil && suggested == runconfig.DefaultConnections && slices.Contains(workloads.Names(), s.Workload)
 	p.GivenConnections = s.Connections != 0 || (suggested != 0 && !usual)
-	p.ChoosesConnections = !p.GivenConnections && !p.Replays && s.Client.Driver == engine.DriverWire // a library's pool is part of what is measured
+	p.ChoosesConnections = !p.GivenConnections && !p.SelfTimed && s.Client.Driver == engine.DriverWire // a library's pool is part of what is measured
 	return nil
 }
 

@@ -48,8 +48,6 @@ func (s *Setup) checkDriver() error {
 			s.Client.Driver)
 	case s.Client.ConnectTimeout != 0 && s.Client.Driver != engine.DriverWire:
 		return app.Usagef("--connect-timeout needs the wire driver: %s manages its connections itself", s.Client.Driver)
-	case s.FillMisses && len(s.Replay.Files) > 0:
-		return app.Usagef("--fill-misses: for a replay, use --fill instead, which writes the recorded sizes")
 	case s.OutageLimit < 0:
 		return app.Usagef("--outage-limit %s: want a positive time", s.OutageLimit)
 	case s.WaitLimit != 0 && s.WaitReplicas == 0:
@@ -81,18 +79,18 @@ func (s *Setup) connect(cluster targets.Cluster) {
 		s.failoverPatience = replacePatience
 	}
 	s.Plan.Cluster = cluster
-	s.Plan.NewDriver = func(t *slot.Topology, role engine.Role) (request.Driver, error) {
+	s.Plan.Hooks.NewDriver = func(t *slot.Topology, role engine.Role) (request.Driver, error) {
 		return s.openDriver(access, t, role)
 	}
 	if simulated, ok := cluster.(system.Simulated); ok { // all that follows needs sockets, or this machine
-		s.Plan.NewValues = simulated.Values
-		s.Plan.Calibration = nil
+		s.Plan.Hooks.NewValues = simulated.Values
+		s.Plan.Hooks.Calibration = nil
 		return
 	}
-	s.Plan.NewValues = func(t *slot.Topology) (engine.Values, error) {
+	s.Plan.Hooks.NewValues = func(t *slot.Topology) (engine.Values, error) {
 		return readback.NewValues(access, t), nil
 	}
-	s.Plan.Ready = func(ctx context.Context, t *slot.Topology, statement *engine.Statement) error {
+	s.Plan.Hooks.Ready = func(ctx context.Context, t *slot.Topology, statement *engine.Statement) error {
 		if s.checkGatesOn != nil {
 			if err := s.checkGatesOn(t); err != nil {
 				return err
@@ -116,17 +114,17 @@ func (s *Setup) connect(cluster targets.Cluster) {
 		}
 		return preflight.MakeReady(ctx, access, t, s.Plan.Workload)
 	}
-	s.Plan.Lock = func(ctx context.Context, o admin.Options) (*admin.Lock, error) {
+	s.Plan.Hooks.Lock = func(ctx context.Context, o admin.Options) (*admin.Lock, error) {
 		lock, _, err := admin.Take(ctx, access, o)
 		return lock, err
 	}
-	s.Plan.Listen = func(ctx context.Context, t *slot.Topology, all []request.Reception,
+	s.Plan.Hooks.Listen = func(ctx context.Context, t *slot.Topology, all []request.Reception,
 		sink request.Receipts) (*receive.Receivers, error) {
 		return receive.Open(ctx, access, t, all, sink)
 	}
-	s.Plan.WatchNoise = machine.StartWatch
+	s.Plan.Hooks.WatchNoise = machine.StartWatch
 	if !s.Verbatim() { // the servers get nothing but what the original program would send
-		s.Plan.NewReader = func(addr string) redisclient.Client { return engine.NewReader(access, addr) }
+		s.Plan.Hooks.NewReader = func(addr string) redisclient.Client { return engine.NewReader(access, addr) }
 	}
 }
 

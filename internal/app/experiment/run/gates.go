@@ -91,7 +91,7 @@ func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
 		return "only a run without a given rate probes the peak; did you mean throughput?", true
 	case family == "skew" && !s.System.Attached() && s.System.Nodes == 1 && !migrates:
 		return "there is only one node (--nodes)", true
-	case metric == "hits" && !p.Replays && !slices.ContainsFunc(p.Workload.Ops(), isRead):
+	case metric == "hits" && !p.SelfTimed && !slices.ContainsFunc(p.Workload.Ops(), isRead):
 		return "the workload only writes", false // some writes also tell whether they found their key
 	}
 	return "", false

@@ -47,8 +47,8 @@ func (s *Setup) checkLibrary() (err error) {
 	}
 	s.Plan.LibraryOptions, err = s.Client.LibraryOptions()
 	s.Plan.HidesRedirects = true
-	if s.Plan.Trace == nil {
-		s.Plan.LibraryCost = s.libraryCost
+	if !s.Plan.SelfTimed { // the cost is measured at chosen rates
+		s.Plan.Hooks.LibraryCost = s.libraryCost
 	}
 	return err
 }
@@ -77,7 +77,7 @@ func (s *Setup) openLibrary(access targets.Access, t *slot.Topology) (request.Dr
 	}
 	set := &options.Settings
 	set.Options = s.Plan.LibraryOptions
-	set.Replies = s.Plan.LibraryCost != nil && s.Plan.Workload.ChecksAnswers()
+	set.Replies = s.Plan.Hooks.LibraryCost != nil && s.Plan.Workload.ChecksAnswers()
 	var err error
 	if options.Dir, err = os.Getwd(); err != nil {
 		return nil, err

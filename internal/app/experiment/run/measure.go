@@ -76,7 +76,7 @@ func (s *Setup) WithSession(ctx context.Context, undoFolder string, use func(*en
 		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
-	s.Plan.Watch = s.runner.Progress.Show
+	s.Plan.Hooks.Watch = s.runner.Progress.Show
 	session, err := engine.Open(ctx, s.Plan, true)
 	if err != nil {
 		return err
@@ -117,9 +117,9 @@ func (s *Setup) Yields() bool {
 // With --metrics, it also serves the progress to Prometheus.
 func (s *Setup) watch() (stop func() error, err error) {
 	progress := s.runner.Progress
-	s.Plan.Watch = progress.Show
-	s.Plan.Tell = func(text string) { progress.Say("%s", text) }
-	s.Plan.Warn = progress.Notify
+	s.Plan.Hooks.Watch = progress.Show
+	s.Plan.Hooks.Tell = func(text string) { progress.Say("%s", text) }
+	s.Plan.Hooks.Warn = progress.Notify
 	if s.Metrics == "" {
 		return func() error { return nil }, nil
 	}
@@ -129,7 +129,7 @@ func (s *Setup) watch() (stop func() error, err error) {
 		return nil, err
 	}
 	progress.Say("metrics: http://%s/metrics", live.Addr())
-	s.Plan.Watch = func(state engine.State) {
+	s.Plan.Hooks.Watch = func(state engine.State) {
 		progress.Show(state)
 		live.Show(state)
 	}

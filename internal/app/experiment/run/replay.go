@@ -58,16 +58,16 @@ func (s *Setup) openRecording() (err error) {
 }
 
 // addRecording replaces the folder of a recording by its files, and returns those of its scripts.
-func (s *Setup) addRecording(o *replay.Options) (scripts []string) {
-	r := s.recording
+func (s *Setup) addRecording(planned *engine.Replay) (scripts []string) {
+	r, o := s.recording, &planned.Options
 	o.Files = slices.Concat(r.Logs(), r.Dumps())
 	o.Recording = true
 	o.SavedMillis = map[string]int64{}
 	for _, node := range r.Nodes {
 		o.SavedMillis[r.Path(node.Dump)] = node.DumpMicros / 1e3
 	}
-	s.Plan.Original = r.Cost()
-	s.Plan.TraceNotices = r.Notices
+	planned.Original = r.Cost()
+	planned.Notices = r.Notices
 	return lists.Map(slices.Concat(r.Scripts, r.Libraries), r.Path)
 }
 
@@ -81,16 +81,23 @@ func (s *Setup) setReplay() error {
 	}
 	c := &s.Plan.Config
 	c.Duration = s.Duration
-	options := s.trace()
+	planned := &engine.Replay{Options: s.trace(), Survey: s.survey}
+	options := &planned.Options
 	scripts := s.Replay.Scripts
 	if s.recording != nil {
-		scripts = slices.Concat(scripts, s.addRecording(&options))
+		scripts = slices.Concat(scripts, s.addRecording(planned))
 	}
 	switch {
 	case s.Keys != 0 || s.ValueSize != "" || s.Ratio != "" || s.Slot != nil ||
 		s.Rate != nil || s.Warmup != nil || s.Requests != 0 || len(s.Phases) > 0:
 		return app.Usagef("--keys, --value-size, --ratio, --slot, --rate, --warmup, --requests and --phase do not apply to a trace, " +
 			"which determines what is sent and when: leave them out; --speed changes its rate")
+	case s.FillMisses:
+		return app.Usagef("--fill-misses: for a replay, use --fill instead, which writes the recorded sizes")
+	case s.Popularity+s.TTL != "":
+		return app.Usagef("--popularity and --ttl do not apply to a trace, which determines what is sent: leave them out")
+	case s.WaitReplicas > 0:
+		return app.Usagef("the writes of a trace cannot wait for replicas: leave out --wait-replicas")
 	case s.Replay.MaxBad < 0:
 		return app.Usagef("--max-bad %d: want 1 or more", s.Replay.MaxBad)
 	case s.Arrival == string(workloads.Closed):
@@ -114,12 +121,13 @@ func (s *Setup) setReplay() error {
 		}
 		options.AddScript(string(text))
 	}
-	s.traceOptions = options
-	s.Plan.Survey = s.survey
-	s.Plan.KeepsClients = cmp.Or(s.Client.Driver, engine.DriverWire) == engine.DriverWire && !s.Agents.Shared() && s.ConnectRamp == 0
-	c.Replays = true
+	s.traceOptions = *options
+	s.Plan.Replay = planned
+	planned.KeepsClients = cmp.Or(s.Client.Driver, engine.DriverWire) == engine.DriverWire && !s.Agents.Shared() && s.ConnectRamp == 0
+	c.SelfTimed = true
 	c.Requests = 0
 	c.Phases = nil
+	c.Warmup = 0
 	c.Rate = 1
 	c.Arrival = cmp.Or(workloads.Arrival(s.Arrival), workloads.Poisson)
 	if options.Speed == 0 {

@@ -159,7 +159,7 @@ run: {rate: 700, connections: 7, pipeline: 3, duration: 4s, warmup: 1s, reconnec
 			c.RateLimit = 90
 		}},
 		"a trace ends by itself": {with(workload(traceFile(t))), func(c *engine.Config) {
-			c.Replays = true
+			c.SelfTimed = true
 			c.Rate = 1
 			c.Duration = 0
 			c.Warmup = 0

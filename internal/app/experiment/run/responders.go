@@ -58,11 +58,11 @@ func (s *Setup) libraryCost(ctx context.Context, rate float64) (cost *results.Li
 	p.Migrate = 0
 	p.Reads = nil
 	p.Participant = nil
-	p.Watch = nil
-	p.Warn = nil
-	p.Tell = nil
-	p.Calibration = nil
-	p.LibraryCost = nil
+	p.Hooks.Watch = nil
+	p.Hooks.Warn = nil
+	p.Hooks.Tell = nil
+	p.Hooks.Calibration = nil
+	p.Hooks.LibraryCost = nil
 	p.Pending = &engine.PendingChanges{}
 	err = own.WithResponders(ctx, nil, func(session *engine.Session) (err error) {
 		cost, err = engine.LibraryCost(ctx, session, rate)

@@ -65,14 +65,6 @@ func (r *Runner) Resolve(o Options) (*Setup, error) {
 		}
 	}
 	p := &s.Plan
-	p.Warmup = engine.DefaultWarmup
-	if suggested, err := time.ParseDuration(s.Spec.Run.Warmup); err == nil {
-		p.Warmup = suggested
-	}
-	p.Warmup = ValueOr(s.Warmup, p.Warmup)
-	if p.Replays {
-		p.Warmup = 0
-	}
 	p.Seed = ValueOr(s.Seed, DefaultSeed)
 	p.ServerArgs = s.System.ServerArgs
 	p.ServerCPUs = s.System.ServerCPUs
@@ -100,6 +92,10 @@ func (s *Setup) setSettings() error {
 	settings.Overwrite = s.Overwrite || s.OverwriteAsked
 	s.Plan.Config = engine.DefaultConfig(s.Client.Workers())
 	s.Plan.Settings = settings.WithDefaults()
+	if warmup, err := time.ParseDuration(suggested.Warmup); err == nil {
+		s.Plan.Warmup = warmup
+	}
+	s.Plan.Warmup = ValueOr(s.Warmup, s.Plan.Warmup)
 	return nil
 }
 

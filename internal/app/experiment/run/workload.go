@@ -15,7 +15,6 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/admin"
 	"slotbench/workloads"
-	"slotbench/workloads/replay"
 )
 
 var settingsIgnored = notice.Define("server_settings_ignored", notice.Warning)
@@ -44,9 +43,6 @@ func (s *Setup) setWorkload() error {
 
 // overrideSpec applies --popularity and --ttl.
 func (s *Setup) overrideSpec() (err error) {
-	if len(s.Replay.Files) > 0 && s.Popularity+s.TTL != "" {
-		return app.Usagef("--popularity and --ttl do not apply to a trace, which determines what is sent: leave them out")
-	}
 	if s.Popularity != "" {
 		if s.Spec, err = s.Spec.WithPopularity(s.Popularity); err != nil {
 			return app.Usagef("--popularity %q: %w", s.Popularity, err)
@@ -127,8 +123,7 @@ func isYAML(name string) bool {
 	return strings.HasSuffix(name, ".yaml") || strings.HasSuffix(name, ".yml")
 }
 
-// Compile compiles the workload for the number of streams in the plan, and
-// opens the trace if the user gave one.
+// Compile compiles the workload for the number of streams in the plan.
 func (s *Setup) Compile() error {
 	options := s.options
 	options.Prefix = s.Plan.Prefix
@@ -142,11 +137,6 @@ func (s *Setup) Compile() error {
 	if s.prefersNoPrefix() {
 		options.Prefix = ""
 		s.Plan.Unprefixed = func() (*workloads.Workload, error) { return s.Spec.Compile(options) }
-	}
-	if len(s.Replay.Files) > 0 {
-		trace := s.traceOptions
-		trace.Prefix = s.Plan.Prefix
-		s.Plan.Trace = replay.New(trace)
 	}
 	if s.Client.External() && slices.Contains(s.Plan.Workload.Commands(), "EXEC") {
 		return app.Usagef("workload %s has transactions, which only --driver wire and go-redis send", s.Plan.Name)

@@ -137,7 +137,7 @@ func (p *point) prepare(runner *run.Runner) (err error) {
 
 // warmup returns the warm-up of the point's whole runs.
 func (p *point) warmup() *time.Duration {
-	if p.Options.Warmup == nil && len(p.setup.Plan.Phases) == 0 && !p.setup.Plan.Replays {
+	if p.Options.Warmup == nil && len(p.setup.Plan.Phases) == 0 && !p.setup.Plan.SelfTimed {
 		return new(DefaultWarmup)
 	}
 	return p.Options.Warmup
@@ -146,7 +146,7 @@ func (p *point) warmup() *time.Duration {
 // isSteady reports whether the load is the same throughout, and ends by the clock.
 func (p *point) isSteady() bool {
 	c := &p.setup.Plan.Config
-	return c.Migrate == 0 && len(c.Events) == 0 && len(c.Phases) == 0 && c.Requests == 0 && !c.Replays
+	return c.Migrate == 0 && len(c.Events) == 0 && len(c.Phases) == 0 && c.Requests == 0 && !c.SelfTimed
 }
 
 func (p *point) isClosed() bool { return p.setup.Plan.Closed() && len(p.setup.Plan.Phases) == 0 }

@@ -16,7 +16,7 @@ type Simulated interface {
 	targets.Cluster
 	// OpenDriver stands in for the wire driver.
 	OpenDriver(access targets.Access, timeout time.Duration) request.Driver
-	// Values is engine.Plan.NewValues.
+	// Values is engine.Plan.Hooks.NewValues.
 	Values(*slot.Topology) (engine.Values, error)
 }
 

@@ -33,7 +33,7 @@ func whyNoTurns(s *run.Setup) string {
 	switch c := &s.Plan.Config; {
 	case c.Migrate > 0 || len(c.Events) > 0:
 		return "events and migrations last longer than a time slice"
-	case c.Replays || len(c.Phases) > 0 || c.Requests > 0:
+	case c.SelfTimed || len(c.Phases) > 0 || c.Requests > 0:
 		return "a trace, --phase and --requests cannot be split into time slices"
 	case c.ConnectRamp > 0:
 		return "--connect-ramp does not fit into time slices"

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -12,24 +13,45 @@ import (
 	"slotbench/targets"
 )
 
-// watchNoise starts a Watch that detects interference from other users of this
-// machine's CPUs, if the plan asks for it. It returns nil if other machines
-// send the load. If several systems are interleaved, it also returns nil, since a
-// common Watch then serves all of them.
-func (e *engine) watchNoise(standby []targets.NodeStats) *machine.Watch {
-	if e.coordinator != nil || e.Participant != nil {
-		return nil
+// observeNoise detects interference from other users of this machine's CPUs, unless other
+// machines send the load. Interleaved systems have a common Watch instead.
+func observeNoise(_ context.Context, e *engine, m *measurement) (observer, error) {
+	if e.Participant != nil && e.whyNoJitterProbes() == "" {
+		m.moments = e.Participant.Moments()
 	}
-	return e.startWatch(e.serverProcesses(e.target.Before, standby))
+	if e.coordinator != nil || e.Participant != nil {
+		return observer{}, nil
+	}
+	w := e.startWatch(e.serverProcesses(e.target.Before, m.Standby))
+	if w == nil {
+		return observer{}, nil
+	}
+	if w.HasJitterProbes() {
+		m.moments = w
+	}
+	began := func(origin time.Time, offset time.Duration) { w.Begin(origin.Add(-offset)) }
+	stop := func() part {
+		w.End()
+		return func(rec *results.Record) {
+			noteNoise(&rec.Environment, w, e.whyNoJitterProbes())
+			e.noteWaits(&rec.Environment, w, m.Tally)
+			w.Fill(rec.Intervals)
+			if share, ok := w.Share(); ok {
+				rec.Undisturbed = m.Result.Undisturbed
+				rec.Undisturbed.Share = share
+			}
+		}
+	}
+	return observer{began: began, stop: stop, close: w.End}, nil
 }
 
 // startWatch starts a Watch on this machine if the plan asks for it, otherwise
 // it returns nil.
 func (e *engine) startWatch(servers []int) *machine.Watch {
-	if e.WatchNoise == nil {
+	if e.Hooks.WatchNoise == nil {
 		return nil
 	}
-	return e.WatchNoise(machine.WatchOptions{Servers: servers, Interval: e.Interval, JitterProbes: e.whyNoJitterProbes() == ""})
+	return e.Hooks.WatchNoise(machine.WatchOptions{Servers: servers, Interval: e.Interval, JitterProbes: e.whyNoJitterProbes() == ""})
 }
 
 // maxWatchedRate is the highest number of requests a second for each CPU beside
@@ -38,7 +60,7 @@ func (e *engine) startWatch(servers []int) *machine.Watch {
 const maxWatchedRate = 3000
 
 func (e *engine) whyNoJitterProbes() string {
-	return whyNoJitterProbes(e.Closed(), e.NoJitterProbes, e.rate/float64(e.rec.Environment.CPUs))
+	return whyNoJitterProbes(e.shape.closed, e.NoJitterProbes, e.shape.rate/float64(e.rec.Environment.CPUs))
 }
 
 // MayProbeJitter reports whether the settings allow jitter probes, and so undisturbed latencies.
@@ -68,35 +90,12 @@ func (e *engine) serverProcesses(all ...[]targets.NodeStats) (servers []int) {
 			switch {
 			case node.PID > 0:
 				servers = append(servers, node.PID)
-			case e.WatchNoise != nil && node.Addr != "" && machine.MayHost(node.Addr, node.SystemBytes):
+			case e.Hooks.WatchNoise != nil && node.Addr != "" && machine.MayHost(node.Addr, node.SystemBytes):
 				servers = append(servers, machine.Unseen)
 			}
 		}
 	}
 	return servers
-}
-
-// startNoiseClock returns a function that tells the Watch when the load began.
-// The argument is this load's offset from the start of the measurement.
-func (m *measurement) startNoiseClock(start int64) func(origin time.Time) {
-	if m.noise == nil {
-		return nil
-	}
-	return func(origin time.Time) { m.noise.Begin(origin.Add(-time.Duration(start))) }
-}
-
-// fillNoise records the disturbances that the Watch found.
-func (e *engine) fillNoise(m *measurement) {
-	if m.noise == nil {
-		return
-	}
-	noteNoise(&e.rec.Environment, m.noise, e.whyNoJitterProbes())
-	e.noteWaits(&e.rec.Environment, m.noise, m.Tally)
-	m.noise.Fill(e.rec.Intervals)
-	if share, ok := m.noise.Share(); ok {
-		e.rec.Undisturbed = m.Result.Undisturbed
-		e.rec.Undisturbed.Share = share
-	}
 }
 
 // noteNoise records what a Watch found in its whole time. If it had no jitter probes,
@@ -132,19 +131,6 @@ func niceOf(nodes []targets.NodeStats) *int {
 		if nice, ok := process.Nice(node.PID); ok {
 			return &nice
 		}
-	}
-	return nil
-}
-
-// moments returns the source that tells the recorder when the machine was
-// disturbed, or nil if there is none. w is the run's own Watch, which may be
-// nil.
-func (e *engine) moments(w *machine.Watch) results.Moments {
-	switch {
-	case w.HasJitterProbes():
-		return w
-	case e.Participant != nil && e.whyNoJitterProbes() == "":
-		return e.Participant.Moments()
 	}
 	return nil
 }

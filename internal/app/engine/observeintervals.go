@@ -19,7 +19,7 @@ var intervalsUnwritten = notice.Define("intervals_unwritten", notice.Warning)
 // loses twice as much, and the interval that it was in.
 const flushEvery = time.Second
 
-// intervalFile writes the intervals of a measurement while it lasts. A nil one does nothing.
+// intervalFile writes the intervals of a measurement while it lasts.
 type intervalFile struct {
 	mu   sync.Mutex
 	log  *results.IntervalLog
@@ -27,20 +27,20 @@ type intervalFile struct {
 	stop func()
 }
 
-// logIntervals begins the file of intervals, if the plan has one. No failure ends the load.
-func (e *engine) logIntervals(m *measurement) *intervalFile {
-	if e.CreateIntervals == nil {
-		return nil
+// observeIntervals writes the file of intervals, if the plan has one. No failure ends the load.
+func observeIntervals(_ context.Context, e *engine, m *measurement) (observer, error) {
+	if e.Hooks.CreateIntervals == nil {
+		return observer{}, nil
 	}
-	file, err := e.CreateIntervals()
+	file, err := e.Hooks.CreateIntervals()
 	if err != nil {
 		e.rec.Notify(unwritten(err))
-		return nil
+		return observer{}, nil
 	}
 	known := *e.rec
 	known.Checks = slices.Clone(known.Checks)
 	known.Measured = time.Now()
-	known.Totals.AtSaturation = e.Closed()
+	known.Totals.AtSaturation = e.shape.closed
 	f := &intervalFile{log: m.recorder.LogIntervals(file, &known), file: file}
 	m.hooks.Intervals = f.log
 	told := false
@@ -49,13 +49,14 @@ func (e *engine) logIntervals(m *measurement) *intervalFile {
 		defer f.mu.Unlock()
 		if err := f.log.Flush(); err != nil && !told {
 			told = true
-			e.Tell(unwritten(err).Text + "; the load goes on")
+			e.Hooks.Tell(unwritten(err).Text + "; the load goes on")
 		}
 		return true
 	}
 	flush()
 	f.stop = background.Repeat(flushEvery, flush)
-	return f
+	m.intervals = f
+	return observer{close: func() { e.note(f.finish(max(m.Tally.End, m.Tally.DrainEnd))) }}, nil
 }
 
 func unwritten(err error) notice.Notice {
@@ -72,21 +73,9 @@ func (f *intervalFile) addMemory(p results.MemoryPoint) {
 
 // finish writes the last intervals of a load that ended at a time on its clock.
 func (f *intervalFile) finish(end int64) notice.List {
-	if f == nil {
-		return nil
-	}
 	f.stop()
 	if err := cmp.Or(f.log.Finish(end), f.file.Close()); err != nil {
 		return notice.List{unwritten(err)}
 	}
 	return nil
-}
-
-// watchMemory reads the servers' memory now and then, unless the run must send nothing but
-// its load, or has no time axis of its own.
-func (e *engine) watchMemory(ctx context.Context, m *measurement, file *intervalFile) (stop func() results.Memory) {
-	if e.Workload.Verbatim() || e.Participant != nil {
-		return func() results.Memory { return nil }
-	}
-	return e.target.WatchMemory(ctx, m.Before.Nodes, file.addMemory)
 }

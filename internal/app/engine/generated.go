@@ -1,0 +1,144 @@
+package engine
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"slotbench/internal/app/engine/metrics"
+	"slotbench/internal/app/engine/preflight"
+	"slotbench/internal/app/engine/sinks"
+	"slotbench/internal/app/engine/streamspec"
+	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/load/request"
+	"slotbench/results"
+	"slotbench/workloads"
+)
+
+// generated is the Traffic of a workload.
+type generated struct {
+	*engine
+	prefix string
+	sample *workloads.RequestSample // of the measurement; nil for commands
+}
+
+// fit takes the prefix off the keys, if the plan and the target allow it. The lock and the
+// probes keep it.
+func (g *generated) fit(ctx context.Context, target targetstate.Target) (notice.List, error) {
+	if g.Unprefixed == nil || target.Shared() || (target.Attached() && !g.Overwrite && target.CheckUnused(ctx) != nil) {
+		return nil, nil
+	}
+	w, err := g.Unprefixed()
+	if err != nil {
+		return nil, err
+	}
+	g.workload = w
+	g.streamMaker = streamspec.NewMaker(w, g.WaitReplicas, g.WaitLimit)
+	g.prefix = ""
+	return nil, nil
+}
+
+func (g *generated) traits() traits {
+	w := g.workload
+	t := traits{
+		demand:       preflight.OfWorkload{},
+		spec:         w.Spec(),
+		prefix:       g.prefix,
+		commands:     w.Commands(),
+		hidden:       w.Receives(),
+		incomparable: incomparable(w),
+		recomputable: true,
+		numberedKeys: !w.HasCommands(), // commands may write a key several times, in an order that only the run shows
+		original:     w.Spec().Original,
+		tolerance:    metrics.OfFit(),
+	}
+	for i := range w.Ops() {
+		effects := w.Effects(i)
+		t.hidden = t.hidden || effects.Hidden
+		t.perRequest = max(t.perRequest, effects.Commands)
+	}
+	return t
+}
+
+// incomparable returns traits.incomparable for a workload.
+func incomparable(w *workloads.Workload) string {
+	if w.HasCommands() {
+		return "commands may have several keys, or none"
+	}
+	for _, op := range w.Ops() {
+		switch {
+		case op.Command == "PUBLISH" || op.Command == "SPUBLISH":
+			return op.Name + " has no key by which the servers could assign it to a slot"
+		case op.Keys > 1:
+			return op.Name + " is a single request with several keys"
+		case strings.HasPrefix(op.Command, "EVAL") || strings.HasPrefix(op.Command, "FCALL"):
+			return op.Name + " is a script, and the servers count each of its calls"
+		}
+	}
+	for _, r := range w.Receptions() {
+		if r.Command == request.ReadGroup {
+			return "the servers count what the consumers read and acknowledge too"
+		}
+	}
+	return ""
+}
+
+func (g *generated) phasesAhead() []preflight.Phase {
+	phases := g.phasesAt(g.shape, g.capacity())
+	switch {
+	case g.Pilot:
+		phases = slices.Insert(phases, 0, preflight.Phase{Name: "probe", Seconds: searchStretch * g.Probe.Seconds()})
+	case g.raisesConnections() && !g.AwaitsPilots && g.capacity() == 0:
+		phases[0].Seconds *= searchStretch
+	}
+	return phases
+}
+
+func (g *generated) trial(ctx context.Context, warmup, _ time.Duration) (load request.Load, end func(), err error) {
+	if warmup > 0 {
+		load := g.load(g.shape.streams())
+		load.Nanos = int64(warmup)
+		_, err = g.send(ctx, load, sinks.NewCounter(g.driver.Workers()))
+	}
+	return g.load(0), func() {}, err
+}
+
+func (g *generated) measured(m *measurement) sender {
+	if !g.workload.HasCommands() { // only families are a plan to compare with
+		g.sample = g.workload.NewRequestSample(g.driver.Workers(), results.DefaultTagsOneIn)
+		m.sampled = g.sample
+	}
+	load := g.load(0)
+	g.limit(&load)
+	if m.hooks.Over != nil {
+		streamspec.MakeEndable(load.Streams, m.hooks.Over)
+	}
+	return func(ctx context.Context, sink request.Sink) (request.Tally, error) {
+		switch {
+		case g.Participant != nil:
+			return g.sendSlices(ctx, m, sink)
+		case len(g.Phases) > 0:
+			return g.sendPhases(ctx, m, sink)
+		}
+		return g.sendPart(ctx, m, load, 0, sink)
+	}
+}
+
+func (g *generated) opNames() []string {
+	names := lists.Map(g.workload.Ops(), func(op workloads.Operation) string { return op.Name })
+	if g.FillMisses {
+		names[len(names)-1] = results.FillName // the last operation is the preload; the measurement sends fills instead
+	}
+	return names
+}
+
+func (g *generated) fillFidelity(m *measurement) {
+	profiles, _ := g.profiles(g.measuredPhases()) // can't fail, because the load was computed from the same profiles
+	g.rec.Intervals = metrics.WithOffered(&m.Result, &g.rec.Config, g.rec.Phases, profiles)
+	if g.sample != nil {
+		g.rec.Certificate = g.metrics.Fidelity(&m.Measurement, g.sample)
+	}
+}

@@ -1,0 +1,77 @@
+package engine
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"slotbench/internal/app/engine/events"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
+	"slotbench/results"
+)
+
+// observeEvents carries out the events, and measures their effects and those of unplanned ones.
+func observeEvents(ctx context.Context, e *engine, m *measurement) (observer, error) {
+	runner, err := events.NewRunner(e.nodes, e.eventSetup(m.recorder))
+	if err != nil {
+		return observer{}, err
+	}
+	m.hooks.Began = func(origin time.Time) {
+		runner.Start(ctx, origin)
+		if e.UntilEvents {
+			runner.EndWithEvents(ctx, m.hooks.Over)
+		}
+		e.rec.Measured = origin
+		m.hooks.Began = nil // later phases continue the measurement
+	}
+	start := func() {
+		if e.coordinator == nil { // with agents, the load begins when they have agreed on a start
+			m.hooks.Began(time.Now())
+		}
+	}
+	stop := func() part {
+		runner.Finish()
+		return func(rec *results.Record) {
+			addrs := lists.Map(rec.Nodes, func(n results.Node) string { return n.Addr })
+			outcomes, notices := runner.Outcomes(&m.Measurement, addrs, e.driverFault() != nil)
+			fillOutcomes(rec, outcomes)
+			rec.Notify(notices...)
+		}
+	}
+	return observer{sink: runner.Sinks(), start: start, stop: stop, close: runner.Close}, nil
+}
+
+// fillOutcomes records what became of the events.
+func fillOutcomes(rec *results.Record, o events.Outcomes) {
+	rec.Events = o.Events
+	rec.Migrations = o.Migrations
+}
+
+// eventSetup returns what the events need of the measurement.
+func (e *engine) eventSetup(recorder *results.Recorder) events.Setup {
+	setup := events.Setup{
+		Recorder: recorder, Workers: e.driver.Workers(), Requests: e.Requests, Rate: e.shape.rate, Witness: e.watchesClients(),
+		Changes: e.changes, Locks: e.locks, Tell: e.Hooks.Tell, Mover: e.Hooks.Mover, Observe: e.observesMigrations(),
+		ProbeInterval: e.PauseProbe, Prefix: e.Prefix, Seed: e.Seed,
+	}
+	if e.PauseProbe != NoPauseProbes {
+		setup.NewProbeDriver = func() (request.Driver, error) {
+			driver, err := e.Hooks.NewDriver(e.target.Topology, RolePause)
+			if err != nil {
+				return nil, fmt.Errorf("driver %s of the pause probe: %w", e.Plan.Driver, err)
+			}
+			return driver, nil
+		}
+	}
+	return setup
+}
+
+// watchesClients reports whether slots may go out of service during the run.
+// The run then watches its own requests for outages.
+func (e *engine) watchesClients() bool {
+	if e.Participant != nil {
+		return false // in a comparison, a system gets no requests between its slices
+	}
+	return e.timeline.Len() > 0 || e.target.Attached() || e.target.About.Can.Failover
+}

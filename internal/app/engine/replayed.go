@@ -1,0 +1,108 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"slotbench/internal/app"
+	"slotbench/internal/app/engine/metrics"
+	"slotbench/internal/app/engine/preflight"
+	"slotbench/internal/app/engine/staging"
+	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/load/request"
+	"slotbench/internal/load/traffic"
+	"slotbench/workloads/replay"
+)
+
+// Replay describes recorded traffic for a Plan.
+type Replay struct {
+	Options replay.Options
+	// Survey returns the survey of the files, as replay.NewSurvey does. It may be nil.
+	Survey       func(context.Context) (*replay.Survey, error)
+	Notices      notice.List   // about the recording
+	KeepsClients bool          // the load's driver follows request.Load.Recorded
+	Original     *traffic.Cost // what the traffic cost when it was recorded; nil: unknown
+}
+
+// replayed is the Traffic of a recording, a MONITOR log or a cache trace.
+type replayed struct {
+	*engine
+	trace *replay.Trace
+	pace  *replay.Pace // known after peak
+	used  bool         // a trial has taken the target out of the starting state
+}
+
+func (r *replayed) fit(ctx context.Context, target targetstate.Target) (notices notice.List, err error) {
+	o := r.trace.Options()
+	if r.Replay.Survey != nil {
+		if o.Survey, err = r.Replay.Survey(ctx); err != nil {
+			return nil, cmp.Or(context.Cause(ctx), app.Usagef("replay: %w", err))
+		}
+	}
+	if r.isSession && o.Survey == nil {
+		return nil, app.Usagef("only a recording or a MONITOR log can be sent at several rates: for a cache trace, use loadgen sweep --vary speed=1,2,4")
+	}
+	settings := staging.Settings{GivenPrefix: r.GivenPrefix, Overwrite: r.Overwrite, KeepsClients: r.Replay.KeepsClients}
+	if r.GivenConnections {
+		settings.Connections = r.shape.connections
+	}
+	o, notices = staging.Fit(ctx, o, target, settings)
+	r.trace = replay.New(o)
+	r.shape.connections = cmp.Or(o.Clients, r.shape.connections)
+	return slices.Concat(r.Replay.Notices, notices), nil
+}
+
+func (r *replayed) traits() traits {
+	o := r.trace.Options()
+	t := traits{
+		demand: preflight.OfTrace{Options: o},
+		spec: map[string]any{
+			"name": r.Name, "files": strings.Join(o.Files, " "), "format": o.Format, "speed": o.Speed,
+			"amplify": o.Amplify, "limit": o.Limit, "fill": o.Fill, "max_bad": o.MaxBad,
+		},
+		prefix:       o.Prefix,
+		hidden:       true,
+		incomparable: "a trace's commands may have several keys",
+		ownClients:   o.Clients > 0,
+		original:     r.Replay.Original,
+		tolerance:    metrics.OfReplay(),
+	}
+	if r.pace != nil {
+		t.recordedPerSec = r.pace.PerSec() / float64(o.Amplify)
+	}
+	return t
+}
+
+func (r *replayed) phasesAhead() []preflight.Phase {
+	return []preflight.Phase{{Name: "replay", Seconds: r.shape.duration.Seconds(), ByTrace: !r.trace.Closed()}}
+}
+
+func (r *replayed) measured(m *measurement) sender {
+	return func(ctx context.Context, sink request.Sink) (request.Tally, error) { return r.sendTrace(ctx, m, sink) }
+}
+
+func (r *replayed) opNames() []string {
+	names := make([]string, replay.MaxOps)
+	copy(names, r.trace.Ops())
+	return names
+}
+
+func (r *replayed) fillFidelity(*measurement) {
+	r.note(metrics.CheckScripts(&r.rec.Totals))
+	r.note(metrics.CheckCold(r.trace, &r.rec.Totals, r.target.Shared()))
+}
+
+func (r *replayed) removeKeys(ctx context.Context) error {
+	if r.trace.Options().Survey != nil {
+		return r.removeLogKeys(ctx)
+	}
+	if r.lostAgents() == nil {
+		if err := r.removeTraceKeys(ctx); r.lostAgents() == nil {
+			return err
+		}
+	}
+	return r.removeByPrefix(ctx)
+}
