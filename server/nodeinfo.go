@@ -1,6 +1,9 @@
 package server
 
 import (
+	"sync"
+
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
 	"slotbench/server/command"
 )
@@ -20,8 +23,11 @@ func (s *Server) Info() command.NodeInfo {
 	}
 	info.NetInputBytes, info.NetOutputBytes = s.Traffic()
 	info.ReplicaOutputBytes = s.ReplicaTraffic()
-	info.RSSBytes, info.SystemBytes = memoryBytes()
-	info.UserSeconds, info.SystemSeconds = processorSeconds()
+	info.RSSBytes = max(0, host.Local().ResidentBytes(host.Self))
+	info.SystemBytes = machineBytes()
+	user, system := host.OwnCPU()
+	info.UserSeconds = user.Seconds()
+	info.SystemSeconds = system.Seconds()
 	for _, l := range s.loops {
 		info.Reads += l.reads.Load()
 		info.Writes += l.writes.Load()
@@ -112,3 +118,5 @@ func (s *Server) Settings() command.Settings { return settings{s} }
 // Limits returns the largest sizes of collections that are stored in a compact
 // encoding.
 func (s *Server) Limits() *command.Limits { return &s.config.Load().Limits }
+
+var machineBytes = sync.OnceValue(func() int64 { return host.Local().Memory().LimitBytes })

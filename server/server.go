@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net"
 	"runtime"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/base/host"
 	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
 	"slotbench/server/script"
@@ -165,9 +167,9 @@ const (
 // descriptors.
 func (s *Server) fitDescriptors() {
 	config := s.config.Load().clone()
-	limit := descriptorLimit()
+	limit := int(min(host.OpenFilesLimit(), math.MaxInt32))
 	own := ownDescriptors + loopDescriptors*(config.Loops-1)
-	if limit >= config.MaxClients+own {
+	if limit == 0 || limit >= config.MaxClients+own {
 		return
 	}
 	s.log.Warn("maxclients exceeds the limit on open files", "maxclients", config.MaxClients, "limit", limit)

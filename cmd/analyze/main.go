@@ -19,8 +19,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/docs"
+	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/base/process"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/endpoint"
@@ -156,7 +156,7 @@ func newRoot(p *program) *cobra.Command {
 finds big keys, hot keys and stalls, and sizes and balances clusters. Without a
 command, analyze dump.rdb and analyze redis://HOST:PORT mean analyze keys.`,
 		Example:       rootExamples,
-		Version:       process.Version(),
+		Version:       buildinfo.Version(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Args: func(cmd *cobra.Command, args []string) error {

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/base/process"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
@@ -111,7 +111,7 @@ func (p *program) complete(r report.Report) output.Report {
 	h.Source = cmp.Or(h.Source, report.SourceOf(p.inputs))
 	h.Notices = notice.Merge(p.notices, h.Notices)
 	h.Made = time.Now()
-	h.Release = process.Version()
+	h.Release = buildinfo.Version()
 	all := report.Output(r)
 	if p.passwordAdvice != "" {
 		var text strings.Builder

@@ -17,8 +17,8 @@ import (
 	"slotbench/internal/app/experiment/sweep"
 	"slotbench/internal/app/experiment/trend"
 	"slotbench/internal/app/experiment/versus"
+	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/process"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
 	"slotbench/results/compare"
@@ -50,7 +50,7 @@ midway, and stops the cluster. Several systems get a column each.
 
 --connections and --requests are totals of the run, not of a thread or a client.`,
 		Example:       rootExamples,
-		Version:       process.Version(),
+		Version:       buildinfo.Version(),
 		Args:          onlySystems,
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -113,7 +113,7 @@ func newVersion(p *program) *cobra.Command {
 		Short: "Print the version",
 		Args:  noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			_, err := fmt.Fprintln(p.stdout, "loadgen", process.Version())
+			_, err := fmt.Fprintln(p.stdout, "loadgen", buildinfo.Version())
 			return err
 		},
 	}

@@ -2,18 +2,16 @@ package main
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"math/rand/v2"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/host"
 )
 
 // Processes are frozen for 2 s about every 6 s, as on a virtual machine whose host is
@@ -28,8 +26,8 @@ const (
 
 // freezeRepeatedly stalls a process and its descendants until ctx ends. It leaves none stopped.
 func freezeRepeatedly(ctx context.Context, pid int) error {
-	if _, err := os.Stat("/proc/thread-self/children"); err != nil {
-		return fmt.Errorf("freezing needs Linux's lists of child processes: %w", err)
+	if len(host.Local().Children(os.Getppid())) == 0 { // this process is one
+		return errors.New("freezing needs Linux's lists of child processes")
 	}
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
 	defer stop()
@@ -47,7 +45,7 @@ func freezeRepeatedly(ctx context.Context, pid int) error {
 func freezeTree(pid int) (frozen []int) {
 	for level := []int{pid}; len(level) > 0; level = children(level) {
 		for _, pid := range level {
-			if !isStopped(pid) && syscall.Kill(pid, syscall.SIGSTOP) == nil {
+			if !host.Local().Stopped(pid) && syscall.Kill(pid, syscall.SIGSTOP) == nil {
 				frozen = append(frozen, pid)
 			}
 		}
@@ -66,24 +64,7 @@ func thaw(frozen []int) {
 // children returns the child processes of all threads of some processes.
 func children(parents []int) (pids []int) {
 	for _, parent := range parents {
-		lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", parent))
-		for _, list := range lists {
-			text, _ := os.ReadFile(list) // the thread may have ended
-			for word := range strings.FieldsSeq(string(text)) {
-				if pid, err := strconv.Atoi(word); err == nil {
-					pids = append(pids, pid)
-				}
-			}
-		}
+		pids = append(pids, host.Local().Children(parent)...)
 	}
 	return pids
-}
-
-// isStopped reports whether a process is stopped, or has a SIGSTOP pending.
-func isStopped(pid int) bool {
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // the process may have ended
-	_, mask, _ := strings.Cut(string(status), "\nShdPnd:")
-	var pending uint64
-	_, _ = fmt.Sscanf(mask, "%x", &pending)
-	return strings.Contains(string(status), "\nState:\tT") || pending&(1<<(syscall.SIGSTOP-1)) != 0
 }

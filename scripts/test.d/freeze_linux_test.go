@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/suite"
 )
 
@@ -33,7 +34,11 @@ func TestFreezeTree(t *testing.T) {
 	if want := []int{parent, pids[1]}; !slices.Equal(frozen, want) {
 		t.Errorf("froze %v, want %v", frozen, want)
 	}
-	suite.Until(t, "all have stopped", func() bool { return isStopped(parent) && isStopped(pids[0]) && isStopped(pids[1]) })
+	suite.Until(t, "all have stopped", func() bool {
+		return host.Local().Stopped(parent) && host.Local().Stopped(pids[0]) && host.Local().Stopped(pids[1])
+	})
 	thaw(frozen)
-	suite.Until(t, "only the first child is stopped", func() bool { return !isStopped(parent) && isStopped(pids[0]) && !isStopped(pids[1]) })
+	suite.Until(t, "only the first child is stopped", func() bool {
+		return !host.Local().Stopped(parent) && host.Local().Stopped(pids[0]) && !host.Local().Stopped(pids[1])
+	})
 }

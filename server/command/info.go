@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/base/process"
+	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/server/command/handler"
 	"slotbench/server/store"
@@ -97,7 +97,7 @@ func infoServer(p *infoPage) {
 		"server_name", "slotbench",
 		"redis_git_sha1", "00000000",
 		"redis_git_dirty", 0,
-		"redis_build_id", process.Version(),
+		"redis_build_id", buildinfo.Version(),
 		"redis_mode", mode,
 		"os", runtime.GOOS+" "+runtime.GOARCH,
 		"arch_bits", strconv.IntSize,

@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"strings"
 
+	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/host"
-	"slotbench/internal/base/process"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/shell"
 	"slotbench/server"
@@ -73,7 +73,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprint(stdout, shell.AsInstalled(help.String()))
 		return exitOK
 	case o.version:
-		fmt.Fprintf(stdout, "slotbench server %s, as Redis %s (%s)\n", process.Version(), command.Version, runtime.Version())
+		fmt.Fprintf(stdout, "slotbench server %s, as Redis %s (%s)\n", buildinfo.Version(), command.Version, runtime.Version())
 		return exitOK
 	}
 	if err := run(ctx, o, stdout, stderr); err != nil {

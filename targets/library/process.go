@@ -13,10 +13,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"slotbench/internal/base/host"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
 	"slotbench/targets/launch"
-	"slotbench/targets/nodes"
 )
 
 const (
@@ -272,7 +272,7 @@ func (p *process) stuck(now int64) error {
 }
 
 // cpu returns the CPU time of the driver, or -1 if it is unknown.
-func (p *process) cpu() time.Duration { return nodes.ProcessCPU(p.running.PID()) }
+func (p *process) cpu() time.Duration { return host.Local().ProcessCPU(p.running.PID()) }
 
 // close stops the driver. It first closes the driver's input, so that the
 // driver can exit on its own.

@@ -7,8 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/shirou/gopsutil/v3/process"
-
+	"slotbench/internal/base/host"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
@@ -99,19 +98,7 @@ func TestInfo(t *testing.T) {
 // TestIsServer checks that a process id reported by a server is only used if
 // the process matches the server's other INFO fields.
 func TestIsServer(t *testing.T) {
-	self, err := process.NewProcess(int32(os.Getpid()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	name, err := self.Name()
-	if err != nil {
-		t.Fatal(err)
-	}
-	createdMillis, err := self.CreateTime()
-	if err != nil {
-		t.Fatal(err)
-	}
-	created := time.UnixMilli(createdMillis)
+	name, created, _ := host.Local().Program(host.Self)
 	for _, c := range []struct {
 		executable, uptime string
 		age                time.Duration
@@ -126,13 +113,13 @@ func TestIsServer(t *testing.T) {
 		{name, "", 0, false},
 	} {
 		info := Info{"executable": c.executable, "uptime_in_seconds": c.uptime}
-		if got := isServer(self, info, created.Add(c.age)); got != c.want {
+		if got := isServer(os.Getpid(), info, created.Add(c.age)); got != c.want {
 			t.Errorf("%+v: isServer = %v", c, got)
 		}
 	}
 	n := node{Node: slot.Node{Host: "192.0.2.1", Port: 1}}
-	if new(processFinder).find(t.Context(), n, Info{"process_id": strconv.Itoa(os.Getpid())}) != nil {
-		t.Error("got a local process for a remote node; want nil")
+	if new(processFinder).find(t.Context(), n, Info{"process_id": strconv.Itoa(os.Getpid())}) != 0 {
+		t.Error("got a local process for a remote node")
 	}
 }
 

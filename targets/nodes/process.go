@@ -12,8 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/shirou/gopsutil/v3/process"
-
 	"slotbench/internal/base/host"
 	"slotbench/internal/redis/slot"
 )
@@ -34,32 +32,28 @@ type processFinder struct {
 	listed    time.Time // when contained was read
 }
 
-// find returns the process of the node that sent info, or nil if it is not on this
+// find returns the process id of the node that sent info, or 0 if it is not on this
 // machine, or cannot be told from others.
-func (f *processFinder) find(ctx context.Context, n node, info Info) *process.Process {
+func (f *processFinder) find(ctx context.Context, n node, info Info) int {
 	if n.pid != 0 {
-		return processOf(n.pid)
+		return ifRunning(n.pid)
 	}
 	reported := info.Int("process_id")
 	if reported <= 0 || reported > math.MaxInt32 {
-		return nil
+		return 0
 	}
-	if n.onLoopback() {
-		if proc := processOf(int(reported)); proc != nil && isServer(proc, info, time.Now()) {
-			return proc
-		}
+	if n.onLoopback() && isServer(int(reported), info, time.Now()) {
+		return int(reported)
 	}
 	key := [...]string{n.Addr(), info["run_id"], info["process_id"]}
-	if pid, ok := f.searched.Load(key); ok {
-		if proc := processOf(pid.(int)); proc != nil || pid == 0 {
-			return proc
-		}
+	if pid, ok := f.searched.Load(key); ok && ifRunning(pid.(int)) == pid {
+		return pid.(int)
 	}
 	pid, err := f.search(ctx, n, info, int(reported))
 	if err == nil {
 		f.searched.Store(key, pid)
 	}
-	return processOf(pid)
+	return pid
 }
 
 // search returns the id of the one process that can be a node, or 0. The proof is that it
@@ -67,12 +61,11 @@ func (f *processFinder) find(ctx context.Context, n node, info Info) *process.Pr
 func (f *processFinder) search(ctx context.Context, n node, info Info, reported int) (int, error) {
 	var named, sameAge []int // a container's script may have run long before it became the server
 	for _, pid := range append(f.inContainers(reported, info), reported) {
-		switch proc := processOf(pid); {
-		case proc == nil:
-		case isServer(proc, info, time.Now()):
+		switch {
+		case isServer(pid, info, time.Now()):
 			sameAge = append(sameAge, pid)
 			named = append(named, pid)
-		case info["executable"] != "" && hasName(proc, info):
+		case info["executable"] != "" && hasName(pid, info):
 			named = append(named, pid)
 		}
 	}
@@ -158,28 +151,23 @@ func (n node) onLoopback() bool {
 	return n.Host == "localhost" || slot.IsSocket(n.Host) || net.ParseIP(n.Host).IsLoopback()
 }
 
-// processOf returns a running process, or nil.
-func processOf(pid int) *process.Process {
-	proc, err := process.NewProcess(int32(pid))
-	if err != nil || pid == 0 {
-		return nil
+// ifRunning returns the id of a process, or 0 if it has ended.
+func ifRunning(pid int) int {
+	if pid == 0 || host.Ended(pid) {
+		return 0
 	}
-	return proc
+	return pid
 }
 
 // hasName reports whether a process runs the program that info names, if it names one.
-func hasName(proc *process.Process, info Info) bool {
-	name, err := proc.Name()
-	return err == nil && (info["executable"] == "" || filepath.Base(info["executable"]) == name)
+func hasName(pid int, info Info) bool {
+	name, _, ok := host.Local().Program(pid)
+	return ok && (info["executable"] == "" || filepath.Base(info["executable"]) == name)
 }
 
 // isServer reports whether a process has the name and the age of the server that sent info.
-func isServer(proc *process.Process, info Info, now time.Time) bool {
-	createdMillis, err := proc.CreateTime()
-	uptime := info.Int("uptime_in_seconds")
-	if err != nil || uptime < 0 || !hasName(proc, info) {
-		return false
-	}
-	age := now.Sub(time.UnixMilli(createdMillis))
-	return (age - time.Duration(uptime)*time.Second).Abs() <= uptimeTolerance
+func isServer(pid int, info Info, now time.Time) bool {
+	_, began, ok := host.Local().Program(pid)
+	uptime := time.Duration(info.Int("uptime_in_seconds")) * time.Second
+	return ok && uptime >= 0 && (now.Sub(began)-uptime).Abs() <= uptimeTolerance && hasName(pid, info)
 }

@@ -5,8 +5,10 @@ import (
 	"net/netip"
 	"runtime"
 	"testing"
+	"time"
 
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 )
 
@@ -30,7 +32,7 @@ func TestSearchAsksWhoHoldsTheConnection(t *testing.T) {
 	older := maps.Clone(info)
 	older["uptime_in_seconds"] = "100000"
 	var f processFinder
-	if proc := f.find(t.Context(), server, older); proc == nil || int64(proc.Pid) != info.Int("process_id") {
+	if proc := f.find(t.Context(), server, older); int64(proc) != info.Int("process_id") {
 		t.Errorf("found %v, want process %s", proc, info["process_id"])
 	}
 	if pid, err := f.search(t.Context(), server, twin, int(twin.Int("process_id"))); pid != 0 || err != nil {
@@ -52,4 +54,11 @@ func FuzzClientPorts(f *testing.F) {
 			t.Errorf("got %d and %d", port, peerPort)
 		}
 	})
+}
+
+func TestChildrenCPUWithoutAProcess(t *testing.T) {
+	stats := serverinfo.Parse("used_cpu_user:1\r\nused_cpu_sys:2\r\nused_cpu_user_children:4\r\nused_cpu_sys_children:8\r\n").Stats(0)
+	if stats.CPU != 15*time.Second || stats.ChildrenCPU != 12*time.Second {
+		t.Errorf("%s, of which %s in children; want 15s and 12s", stats.CPU, stats.ChildrenCPU)
+	}
 }

@@ -2,9 +2,6 @@ package nodes
 
 import (
 	"context"
-	"time"
-
-	"github.com/shirou/gopsutil/v3/process"
 
 	"slotbench/internal/base/host"
 	"slotbench/internal/redis/room"
@@ -38,17 +35,19 @@ func (n *Nodes) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 		if n.ReplicaOf() != "" { // its primary is not among the nodes, so its keys and its work count
 			stats[i].Replica = false
 		}
-		proc := n.processes.find(ctx, node, info)
-		if proc == nil {
+		pid := n.processes.find(ctx, node, info)
+		if pid == 0 {
 			return nil
 		}
-		addProcess(&stats[i], proc, info, n.processes.replicas(ctx, node, info))
-		if cpu := cpuTime(proc); cpu >= 0 {
-			stats[i].ChildrenCPU = childrenCPU(int(proc.Pid), stats[i].ChildrenCPU)
+		addProcess(&stats[i], pid, info, n.processes.replicas(ctx, node, info))
+		if cpu := host.Local().ProcessCPU(pid); cpu >= 0 {
+			if children, ok := host.Local().ChildrenCPU(pid); ok {
+				stats[i].ChildrenCPU = children
+			}
 			stats[i].CPU = cpu + stats[i].ChildrenCPU
 		}
-		if memory, err := proc.MemoryInfoWithContext(ctx); err == nil {
-			stats[i].RSSBytes = int64(memory.RSS)
+		if resident := host.Local().ResidentBytes(pid); resident >= 0 {
+			stats[i].RSSBytes = resident
 		}
 		return nil
 	})
@@ -66,34 +65,16 @@ func (n *Nodes) InfoStats(ctx context.Context, i int) (targets.NodeStats, error)
 	asked.addMemory(ctx, info)
 	stats := info.Stats(n.options.DB)
 	stats.Addr = asked.Addr()
-	if proc := n.processes.find(ctx, asked, info); proc != nil {
-		addProcess(&stats, proc, info, n.processes.replicas(ctx, asked, info))
+	if pid := n.processes.find(ctx, asked, info); pid != 0 {
+		addProcess(&stats, pid, info, n.processes.replicas(ctx, asked, info))
 	}
 	return stats, nil
 }
 
 // addProcess adds the id of a node's process, and the first memory limit that it or a replica reaches.
-func addProcess(stats *targets.NodeStats, proc *process.Process, info Info, replicas []int) {
-	stats.PID = int(proc.Pid)
+func addProcess(stats *targets.NodeStats, pid int, info Info, replicas []int) {
+	stats.PID = pid
 	if !info.Traits().OnDisk {
 		room.ReadOS(host.Local(), stats.PID, stats, replicas...)
 	}
-}
-
-// ProcessCPU returns the CPU time of a process on this machine, or -1 if it is
-// unknown.
-func ProcessCPU(pid int) time.Duration {
-	proc, err := process.NewProcess(int32(pid))
-	if err != nil {
-		return -1
-	}
-	return cpuTime(proc)
-}
-
-func cpuTime(proc *process.Process) time.Duration {
-	times, err := proc.Times()
-	if err != nil {
-		return -1
-	}
-	return time.Duration((times.User + times.System) * float64(time.Second))
 }

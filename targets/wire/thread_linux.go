@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"slotbench/internal/base/process"
+	"slotbench/internal/base/host"
 )
 
 // measuresCPU reports that threadCPU works on this system.
@@ -46,7 +46,7 @@ func threadCPU() int64 {
 }
 
 // threadWaits returns how long the calling thread has waited for a CPU, in nanoseconds.
-func threadWaits() int64 { return int64(process.RunDelay("/proc/thread-self/schedstat")) }
+func threadWaits() int64 { return int64(host.Local().Thread(host.Self, unix.Gettid()).Times().Waited) }
 
 // newEngine returns the engine that suits the options.
 func newEngine(c *core, t target, o Options) (engine, error) {

@@ -7,7 +7,6 @@ import (
 
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/base/host"
-	"slotbench/internal/base/process"
 	"slotbench/internal/load/request"
 	"slotbench/results"
 	"slotbench/targets"
@@ -128,7 +127,7 @@ func (e *engine) noteWaits(env *results.Environment, w *machine.Watch, t request
 // niceOf returns the scheduling priority of the first node on this machine, or nil.
 func niceOf(nodes []targets.NodeStats) *int {
 	for _, node := range nodes {
-		if nice, ok := process.Nice(node.PID); ok {
+		if nice, ok := host.Local().Nice(node.PID); ok && node.PID != 0 {
 			return &nice
 		}
 	}

@@ -13,7 +13,8 @@ type mount struct {
 	controllers []string // of version 1; nil for version 2
 }
 
-// parseMounts returns the control groups in /proc/PID/mountinfo.
+// parseMounts returns the control groups in /proc/PID/mountinfo. procfs would give up at one
+// odd line of another file system, and all limits would then be unknown.
 func parseMounts(text string) (mounts []mount) {
 	unescape := strings.NewReplacer(`\040`, " ", `\134`, `\`).Replace
 	for line := range strings.Lines(text) {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/prometheus/procfs"
 )
 
 // maxCPUs is the most CPUs that Linux can be built for.
@@ -42,6 +44,15 @@ func FormatCPUs(cpus []int) string {
 	return strings.Join(texts, ",")
 }
 
+// AllowedCPUs returns the CPUs on which a process may run, or none if it has ended.
+func (s System) AllowedCPUs(pid int) (cpus []int) {
+	status, _ := ask(s, pid, procfs.Proc.NewStatus)
+	for _, cpu := range status.CpusAllowedList {
+		cpus = append(cpus, int(cpu))
+	}
+	return cpus
+}
+
 // cores returns the cores on which a process may run. A CPU of unknown topology is a
 // core of its own on node 0.
 func (s System) cores(pid int) (cores []Core) {
@@ -56,9 +67,8 @@ func (s System) cores(pid int) (cores []Core) {
 		}
 	}
 	online := list("cpu/online")
-	allowed, _ := ParseCPUs(field(s.read(procDir(pid), "status"), "Cpus_allowed_list"))
 	coreOf := map[int]int{}
-	for _, cpu := range allowed {
+	for _, cpu := range s.AllowedCPUs(pid) {
 		if !slices.Contains(online, cpu) { // the mask includes CPUs that could be plugged in
 			continue
 		}

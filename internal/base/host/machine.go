@@ -1,9 +1,12 @@
-// Package host describes this machine as a process may use it: cores, NUMA nodes, CPU
-// quota and memory limit. Every default that depends on the machine's size comes from
-// one Machine, so tests can try machines that they do not have (package hosttest).
+// Package host describes this machine and its processes. No other package reads /proc or /sys.
 //
-// On Linux it reads /proc, /sys and control groups of version 1 or 2. Elsewhere it
-// knows only the number of CPUs and the memory. It never changes anything.
+// A Machine is what a process may use: cores, NUMA nodes, CPU quota and memory limit. Every
+// default that depends on the machine's size comes from one Machine, so tests can try machines
+// that they do not have (package hosttest). A System reads the counters.
+//
+// gopsutil supplies CPU times and memory, also on other systems than Linux, and procfs what only
+// Linux tells. The package parses only what they lack, chiefly control groups of version 1 and 2.
+// It never changes anything.
 package host
 
 import (

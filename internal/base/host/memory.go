@@ -2,7 +2,9 @@ package host
 
 import (
 	"cmp"
-	"strings"
+	"runtime"
+
+	"github.com/shirou/gopsutil/v3/mem"
 )
 
 // Pool is memory that processes share: that of a control group with a limit, or of the
@@ -40,20 +42,24 @@ func (s System) Pools(pid int) (pools []Pool, complete bool) {
 			ReclaimableBytes: cached("active_file"),
 		})
 	}
-	whole := s.wholeMemory()
+	whole := s.Memory()
 	if whole.LimitBytes <= 0 {
 		return pools, false
 	}
 	return append(pools, whole), !hidden
 }
 
-func (s System) wholeMemory() Pool {
-	meminfo := s.read("proc/meminfo")
-	bytes := func(name string) int64 { return count(strings.TrimSuffix(field(meminfo, name), " kB")) << 10 }
-	if bytes("MemAvailable") < 0 {
-		return portableMemory()
+// Memory returns the pool of the whole machine, or the zero Pool.
+func (s System) Memory() Pool {
+	m, err := mem.VirtualMemoryWithContext(s.rooted())
+	if err != nil {
+		return Pool{}
 	}
-	return Pool{LimitBytes: bytes("MemTotal"), FreeBytes: bytes("MemAvailable"), ReclaimableBytes: max(0, bytes("SwapFree"))}
+	pool := Pool{LimitBytes: int64(m.Total), FreeBytes: int64(m.Available), ReclaimableBytes: int64(m.SwapFree)}
+	if runtime.GOOS != "linux" { // macOS and Windows add swap space on demand
+		pool.ReclaimableBytes = pool.LimitBytes - pool.FreeBytes
+	}
+	return pool
 }
 
 // FreeBytes returns the memory that this process and its children can still take without

@@ -2,20 +2,23 @@ package host
 
 import (
 	"fmt"
-	"io/fs"
-	"path"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 // InnerPID returns the id that a process has in its container, or 0 if it shares the
 // process ids of this process.
 func (s System) InnerPID(pid int) int {
-	ids := strings.Fields(field(s.read(procDir(pid), "status"), "NSpid"))
+	status, _ := ask(s, pid, procfs.Proc.NewStatus)
+	ids := status.NSpids
 	if len(ids) < 2 {
 		return 0
 	}
-	return int(max(0, count(ids[len(ids)-1])))
+	return int(ids[len(ids)-1])
 }
 
 // Contained returns the processes in containers, by their InnerPID.
@@ -31,12 +34,14 @@ func (s System) Contained() map[int][]int {
 
 // PIDs returns the ids of all visible processes.
 func (s System) PIDs() (pids []int) {
-	entries, _ := fs.ReadDir(s.root, "proc")
-	for _, entry := range entries {
-		if pid := int(count(entry.Name())); pid > 0 {
-			pids = append(pids, pid)
-		}
+	if s.proc == nil {
+		return nil
 	}
+	all, _ := s.proc.AllProcs()
+	for _, proc := range all {
+		pids = append(pids, proc.PID)
+	}
+	slices.Sort(pids)
 	return pids
 }
 
@@ -55,22 +60,37 @@ func (s System) MayServe(pid, port, peerPort int) bool {
 	if sockets == nil {
 		return false
 	}
-	dir := path.Join(procDir(pid), "fd")
-	files, _ := fs.ReadDir(s.root, dir)
+	files, _ := ask(s, pid, procfs.Proc.FileDescriptorTargets)
 	hidden := true
-	for _, file := range files {
-		target, err := fs.ReadLink(s.root, path.Join(dir, file.Name()))
+	for _, target := range files {
 		if slices.Contains(sockets, target) {
 			return true
 		}
-		hidden = hidden && err != nil
+		hidden = hidden && target == ""
 	}
 	return hidden
 }
 
 // Title returns the words of a process's command line.
 func (s System) Title(pid int) []string {
-	return strings.Fields(strings.ReplaceAll(s.read(procDir(pid), "cmdline"), "\x00", " "))
+	args, _ := ask(s, pid, procfs.Proc.CmdLine)
+	return strings.Fields(strings.Join(args, " "))
+}
+
+// Program returns the name of the program that a process runs, and when the process began.
+func (s System) Program(pid int) (name string, began time.Time, ok bool) {
+	proc := portable(pid)
+	name, errName := proc.NameWithContext(s.rooted())
+	millis, errBegan := proc.CreateTimeWithContext(s.rooted())
+	return name, time.UnixMilli(millis), errName == nil && errBegan == nil
+}
+
+// Stopped reports whether a process is stopped, or has a SIGSTOP pending.
+func (s System) Stopped(pid int) bool {
+	const sigstop = 19
+	status := s.read(procDir(pid), "status") // procfs leaves out the signals
+	pending, _ := strconv.ParseUint(field(status, "ShdPnd"), 16, 64)
+	return strings.HasPrefix(field(status, "State"), "T") || pending&(1<<(sigstop-1)) != 0
 }
 
 // NamesPort reports whether a process's command line has a port, alone or in an address.

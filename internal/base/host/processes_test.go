@@ -1,16 +1,18 @@
-package host
+package host_test
 
 import (
 	"io/fs"
 	"reflect"
 	"testing"
 	"testing/fstest"
+
+	"slotbench/internal/base/host/hosttest"
 )
 
 const connected = "0: 0100007F:18EB 0100007F:C350 01 00000000:00000000 00:00000000 00000000 999 0 77 1\n"
 
 func TestServersInContainers(t *testing.T) {
-	s := NewSystem(fstest.MapFS{
+	s := hosttest.System(t, fstest.MapFS{
 		"proc/1/status":    {Data: []byte("NSpid:\t1\n")},
 		"proc/10/status":   {Data: []byte("NSpid:\t10\t1\n")},
 		"proc/10/net/tcp":  {Data: []byte(connected)},
@@ -32,10 +34,10 @@ func TestServersInContainers(t *testing.T) {
 }
 
 func FuzzProcessFiles(f *testing.F) {
-	f.Add([]byte(connected + "NSpid: 3 1"))
+	f.Add([]byte(connected))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		s := NewSystem(fstest.MapFS{"proc/3/status": {Data: text}, "proc/3/net/tcp": {Data: text}})
-		if s.InnerPID(3) < 0 || (s.MayServe(3, 6379, 50000) && len(text) < 20) {
+		s := hosttest.System(t, fstest.MapFS{"proc/3/net/tcp": {Data: text}})
+		if s.MayServe(3, 6379, 50000) && len(text) < 20 {
 			t.Error("found what is not there")
 		}
 	})

@@ -1,12 +1,17 @@
 package host
 
 import (
-	"io/fs"
+	"cmp"
+	"context"
 	"os"
-	"path"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/prometheus/procfs"
+	"github.com/shirou/gopsutil/v3/common"
+	"github.com/shirou/gopsutil/v3/process"
 )
 
 // Self stands for the process id of this process.
@@ -14,13 +19,17 @@ const Self = 0
 
 // System reads the kernel's files. What it cannot read is unknown, and no error.
 type System struct {
-	root   fs.FS
+	root   string
+	proc   *procfs.FS // nil if there is none
 	mounts []mount
 }
 
 // NewSystem returns the system whose folders proc and sys are in root.
-func NewSystem(root fs.FS) System {
+func NewSystem(root string) System {
 	s := System{root: root}
+	if proc, err := procfs.NewFS(s.path("proc")); err == nil {
+		s.proc = &proc
+	}
 	s.mounts = parseMounts(s.read(procDir(Self), "mountinfo"))
 	return s
 }
@@ -28,7 +37,7 @@ func NewSystem(root fs.FS) System {
 // Local returns the system on which this process runs.
 func Local() System { return local() }
 
-var local = sync.OnceValue(func() System { return NewSystem(os.DirFS("/")) })
+var local = sync.OnceValue(func() System { return NewSystem("/") })
 
 // Machine returns what a process may use. It has no cores if the system does not tell.
 func (s System) Machine(pid int) Machine {
@@ -48,6 +57,35 @@ func (s System) Machine(pid int) Machine {
 	return m
 }
 
+// rooted returns the context that makes gopsutil read this system, whatever HOST_PROC says.
+func (s System) rooted() context.Context {
+	return context.WithValue(context.Background(), common.EnvKey, common.EnvMap{common.HostProcEnvKey: s.path("proc")})
+}
+
+// portable returns a process for gopsutil. It need not exist.
+func portable(pid int) *process.Process {
+	return &process.Process{Pid: int32(cmp.Or(pid, os.Getpid()))}
+}
+
+// ask puts a question about a process to procfs.
+func ask[T any](s System, pid int, question func(procfs.Proc) (T, error)) (answer T, ok bool) {
+	if s.proc == nil {
+		return answer, false
+	}
+	proc, err := s.proc.Proc(pid)
+	if pid == Self {
+		proc, err = s.proc.Self()
+	}
+	if err == nil {
+		answer, err = question(proc)
+	}
+	return answer, err == nil
+}
+
+func (s System) path(elements ...string) string {
+	return filepath.Join(s.root, filepath.Join(elements...))
+}
+
 func procDir(pid int) string {
 	if pid == Self {
 		return "proc/self"
@@ -57,7 +95,7 @@ func procDir(pid int) string {
 
 // read returns the trimmed text of a small file, or "".
 func (s System) read(elements ...string) string {
-	text, _ := fs.ReadFile(s.root, strings.TrimPrefix(path.Join(elements...), "/"))
+	text, _ := os.ReadFile(s.path(elements...))
 	return strings.TrimSpace(string(text))
 }
 

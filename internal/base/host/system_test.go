@@ -36,14 +36,14 @@ func sixteen() files {
 }
 
 // system returns sixteen with other files laid over it.
-func system(layers ...files) host.System {
+func system(t *testing.T, layers ...files) host.System {
 	root := fstest.MapFS{}
 	for _, layer := range append([]files{sixteen()}, layers...) {
 		for name, text := range layer {
 			root[name] = &fstest.MapFile{Data: []byte(text)}
 		}
 	}
-	return host.NewSystem(root)
+	return hosttest.System(t, root)
 }
 
 var (
@@ -84,7 +84,7 @@ func TestMachine(t *testing.T) {
 		{version2, "16-quota", 3},
 		{files{"proc/self/status": "Cpus_allowed_list:\t3-6,12-13\n"}, "16-cpuset", 6},
 	} {
-		got := system(c.files).Machine(host.Self)
+		got := system(t, c.files).Machine(host.Self)
 		if !reflect.DeepEqual(got, hosttest.Machine(c.stored)) || got.CPUs() != c.cpus || len(got.NUMANodes()) != 2 {
 			t.Errorf("%s: %d CPUs in %+v", c.stored, got.CPUs(), got)
 		}
@@ -92,7 +92,7 @@ func TestMachine(t *testing.T) {
 }
 
 func TestCounters(t *testing.T) {
-	for _, s := range []host.System{system(version1), system(version2)} {
+	for _, s := range []host.System{system(t, version1), system(t, version2)} {
 		pools, complete := s.Pools(host.Self)
 		want := []host.Pool{
 			{Group: pools[0].Group, LimitBytes: 1 << 30, FreeBytes: 900, ReclaimableBytes: 5},
@@ -107,7 +107,7 @@ func TestCounters(t *testing.T) {
 // The limit of our own container says nothing about a process in another.
 func TestGroupOutOfSight(t *testing.T) {
 	for group, layer := range map[string]files{"4:memory:/docker/1ab": version1, "0::/../pod": version2} {
-		if pools, complete := system(layer, files{"proc/7/cgroup": group}).Pools(7); complete || len(pools) != 1 {
+		if pools, complete := system(t, layer, files{"proc/7/cgroup": group}).Pools(7); complete || len(pools) != 1 {
 			t.Errorf("%s: pools %+v, complete %v", group, pools, complete)
 		}
 	}
@@ -120,7 +120,7 @@ func TestCPUModel(t *testing.T) {
 		"CPU implementer\t: 0x61\nCPU part\t: 0x022\n":                     "ARM implementer 0x61 part 0x022",
 		"model: 1\n": "",
 	} {
-		if got := system(files{"proc/cpuinfo": cpuinfo}).Machine(host.Self).CPUModel; got != want {
+		if got := system(t, files{"proc/cpuinfo": cpuinfo}).Machine(host.Self).CPUModel; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -136,13 +136,14 @@ func FuzzFiles(f *testing.F) {
 	all := sixteen()
 	maps.Copy(all, version2)
 	all["proc/cpuinfo"] = "CPU part : 0xd40"
+	delete(all, "proc/self/status") // procfs parses it
 	names := slices.Sorted(maps.Keys(all))
 	for i, name := range names {
 		f.Add(uint(i), all[name])
 	}
 	f.Add(uint(0), `{"cores": [{"cpus": [0]}], "cpu_quota": 0.1}`)
 	f.Fuzz(func(t *testing.T, i uint, text string) {
-		m := system(all, files{names[i%uint(len(names))]: text}).Machine(host.Self)
+		m := system(t, all, files{names[i%uint(len(names))]: text}).Machine(host.Self)
 		if m.CPUQuota < 0 || m.MemoryLimitBytes < 0 || (len(m.Cores) > 0 && m.CPUs() < 1) {
 			t.Errorf("read %+v", m)
 		}

@@ -16,7 +16,7 @@ import (
 	"io"
 	"strconv"
 
-	"slotbench/internal/base/process"
+	"slotbench/internal/base/buildinfo"
 )
 
 // Version is the newest format version, and the one that Write produces. Read
@@ -94,7 +94,7 @@ func (f *File) digest() (string, error) {
 // Write writes a part in compressed form. It sets the Version, MadeBy and Digest
 // of f.
 func Write(w io.Writer, f *File) (err error) {
-	f.Version, f.MadeBy = Version, process.Version()
+	f.Version, f.MadeBy = Version, buildinfo.Version()
 	if f.Digest, err = f.digest(); err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func Read(r io.Reader) (*File, error) {
 		return nil, err
 	}
 	if version > Version {
-		return nil, fmt.Errorf("a summary file of version %d, and this analyze (%s) reads versions up to %d: update analyze, or make the summary file again with this version", version, process.Version(), Version)
+		return nil, fmt.Errorf("a summary file of version %d, and this analyze (%s) reads versions up to %d: update analyze, or make the summary file again with this version", version, buildinfo.Version(), Version)
 	}
 	f := &File{}
 	var syntax *json.SyntaxError

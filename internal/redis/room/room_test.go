@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"slotbench/internal/base/host"
+	"slotbench/internal/base/host/hosttest"
 	"slotbench/internal/redis/serverinfo"
 )
 
@@ -112,14 +112,14 @@ func TestLacking(t *testing.T) {
 		"proc/self/mountinfo":  "1 0 0:1 / /g rw - cgroup2 cgroup2 rw",
 		"proc/1/cgroup":        "0::/pod/a",
 		"proc/2/cgroup":        "0::/pod/b",
-		"proc/2/status":        "NSpid: 2 1",
+		"proc/2/status":        "NSpid:\t2\t1",
 		"proc/3/cgroup":        "0::/",
 		"g/pod/memory.max":     fmt.Sprint(128 * mib),
 		"g/pod/memory.current": fmt.Sprint(28 * mib),
 	} {
 		root[name] = &fstest.MapFile{Data: []byte(text)}
 	}
-	system := host.NewSystem(root)
+	system := hosttest.System(t, root)
 	for name, c := range map[string]struct {
 		demands []Demand
 		reclaim bool

@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/process"
 	"slotbench/internal/text/shell"
 )
 
@@ -69,7 +69,7 @@ func pageName(cmd *cobra.Command) string { return strings.ReplaceAll(cmd.Command
 // manPage returns the page of a command in roff. It shows each option as --help does.
 func manPage(cmd *cobra.Command, date time.Time) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, ".TH \"%s\" 1 \"%s\" \"slotbench %s\" slotbench\n", roff(strings.ToUpper(pageName(cmd))), date.Format("Jan 2006"), process.Version())
+	fmt.Fprintf(&b, ".TH \"%s\" 1 \"%s\" \"slotbench %s\" slotbench\n", roff(strings.ToUpper(pageName(cmd))), date.Format("Jan 2006"), buildinfo.Version())
 	b.WriteString(".nh\n.ad l\n") // break lines only between words, so that names and addresses can be copied
 	fmt.Fprintf(&b, ".SH NAME\n%s \\- %s\n", roff(pageName(cmd)), roff(cmd.Short))
 	fmt.Fprintf(&b, ".SH SYNOPSIS\n\\fB%s\\fP\n", roff(cmd.UseLine()))

@@ -9,10 +9,10 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/rdb"
 	"slotbench/scripts/trials.d/trial"
@@ -136,21 +136,5 @@ func percentiles(all []time.Duration) string {
 // memoryWithChildren returns the resident memory of a process and its child
 // processes. Pages that they share count once.
 func memoryWithChildren(pid int) int64 {
-	own := strconv.Itoa(pid)
-	children, _ := os.ReadFile(filepath.Join("/proc", own, "task", own, "children")) // there may be none
-	return lists.SumOf(append(strings.Fields(string(children)), own), proportionalMemory)
-}
-
-// proportionalMemory returns the Pss of a process: its resident memory, with
-// shared pages divided among their users. It returns 0 if the process has
-// ended.
-func proportionalMemory(pid string) int64 {
-	text, _ := os.ReadFile(filepath.Join("/proc", pid, "smaps_rollup"))
-	for line := range strings.Lines(string(text)) {
-		if words := strings.Fields(line); len(words) == 3 && words[0] == "Pss:" {
-			kilobytes, _ := strconv.ParseInt(words[1], 10, 64)
-			return kilobytes << 10
-		}
-	}
-	return 0
+	return lists.SumOf(append(host.Local().Forks(pid), pid), host.Local().ProportionalBytes)
 }

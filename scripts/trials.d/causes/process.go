@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strconv"
 	"syscall"
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/host"
 	"slotbench/scripts/trials.d/trial"
 )
 
@@ -18,11 +18,11 @@ import (
 
 // schedstat returns for how long the victim's main thread has run, and has waited for a CPU.
 func (s *site) schedstat() (ran, waited time.Duration, err error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/schedstat", s.pid))
-	if err == nil {
-		_, err = fmt.Sscan(string(text), &ran, &waited)
+	times := host.Local().Thread(s.pid, s.pid).Times()
+	if times.Ran == 0 {
+		err = fmt.Errorf("the kernel has no scheduling statistics of process %d", s.pid)
 	}
-	return ran, waited, err
+	return times.Ran, times.Waited, err
 }
 
 // threadSample is a result of schedstat.

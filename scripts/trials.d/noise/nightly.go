@@ -13,6 +13,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"slotbench/docs"
+	"slotbench/internal/base/host"
 	"slotbench/scripts/trials.d/trial"
 )
 
@@ -147,7 +148,5 @@ func (j nightlyJob) run(ctx context.Context) (code int, output string, err error
 }
 
 func loadAverage() string {
-	text, _ := os.ReadFile("/proc/loadavg")
-	minute, _, _ := strings.Cut(string(text), " ")
-	return minute
+	return fmt.Sprintf("%.2f", host.Local().LoadAverage())
 }

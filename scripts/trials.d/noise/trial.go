@@ -9,7 +9,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"runtime"
 	"strconv"
@@ -19,6 +18,7 @@ import (
 
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/host"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/scripts/trials.d/trial"
@@ -196,16 +196,9 @@ func (n *noiseTrial) stop(ctx context.Context, run *trial.Command) error {
 
 // serversOf returns the descendants of a process that were started with --port.
 func serversOf(pid int) (found []int) {
-	children, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
-	for _, file := range children {
-		text, _ := os.ReadFile(file)
-		for _, child := range strings.Fields(string(text)) {
-			child, _ := strconv.Atoi(child)
-			command, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", child))
-			if strings.Contains(string(command), "--port") {
-				found = append(found, child)
-			}
-			found = append(found, serversOf(child)...)
+	for _, child := range host.Local().Descendants(pid) {
+		if strings.Contains(strings.Join(host.Local().Title(child), " "), "--port") {
+			found = append(found, child)
 		}
 	}
 	return found

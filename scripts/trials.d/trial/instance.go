@@ -9,8 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/shirou/gopsutil/v3/process"
-
+	"slotbench/internal/base/host"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/launch"
@@ -81,16 +80,11 @@ func (s *Instance) Write(frames []byte) error {
 // Usage returns the CPU time of the server's process in seconds, and its
 // resident memory.
 func (s *Instance) Usage() (cpuSeconds float64, residentBytes int64, err error) {
-	p, err := process.NewProcess(int32(s.PID()))
-	if err != nil {
-		return 0, 0, err
+	cpu, resident := host.Local().ProcessCPU(s.PID()), host.Local().ResidentBytes(s.PID())
+	if s.PID() == 0 || cpu < 0 || resident < 0 {
+		return 0, 0, fmt.Errorf("process %d has ended", s.PID())
 	}
-	times, errTimes := p.Times()
-	memory, errMemory := p.MemoryInfo()
-	if err := errors.Join(errTimes, errMemory); err != nil {
-		return 0, 0, err
-	}
-	return times.User + times.System, int64(memory.RSS), nil
+	return cpu.Seconds(), resident, nil
 }
 
 // Tell sends a command on a new connection. It returns an error reply as an error.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/base/background"
+	"slotbench/internal/base/host"
 	"slotbench/targets"
 )
 
@@ -49,7 +49,7 @@ type Guard struct {
 // nobody restarts nodes.
 func New(nodes []targets.NodeStats, hooks *Hooks) *Guard {
 	g := &Guard{
-		nodes: map[int]targets.NodeStats{}, away: map[int]absence{}, hooks: hooks, isEnded: machine.ProcessEnded,
+		nodes: map[int]targets.NodeStats{}, away: map[int]absence{}, hooks: hooks, isEnded: host.Ended,
 	}
 	for i, node := range nodes {
 		g.Expect(i, node)

@@ -15,8 +15,8 @@ const (
 
 // holdup watches the end of a load.
 type holdup struct {
-	threads []string               // the files in which the kernel counts the waits of the servers' threads
-	steal   func() []time.Duration // returns what the host has taken from each CPU
+	delays func() []time.Duration // returns how long each of the servers' threads has waited for a CPU
+	steal  func() []time.Duration // returns what the host has taken from each CPU
 
 	mu     sync.Mutex
 	timer  *time.Timer
@@ -33,23 +33,24 @@ type holdup struct {
 // longest time that a thread of the servers waited for a CPU, and the longest
 // time for which the host took a CPU or this process did not run.
 func WatchHoldup(servers []int, length time.Duration) (end func() time.Duration) {
-	return watchHoldup(threadFiles(servers), stealByCPU, length)
+	threads := watchedThreads(servers)
+	return watchHoldup(func() []time.Duration { return runDelays(threads) }, stealByCPU, length)
 }
 
 // watchHoldup is WatchHoldup for the given sources of the kernel's counters.
-func watchHoldup(threads []string, steal func() []time.Duration, length time.Duration) (end func() time.Duration) {
-	h := &holdup{threads: threads, steal: steal}
+func watchHoldup(delays, steal func() []time.Duration, length time.Duration) (end func() time.Duration) {
+	h := &holdup{delays: delays, steal: steal}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	late := time.Now().Add(length + holdupGrace)
-	h.waited = runDelays(h.threads)
+	h.waited = h.delays()
 	if length <= holdupLead {
 		h.at(late, h.tick)
 		return h.end
 	}
 	h.at(late.Add(-holdupGrace-holdupLead), func() {
 		if time.Now().Before(late) { // otherwise the holdup has begun already
-			h.waited = runDelays(h.threads)
+			h.waited = h.delays()
 		}
 		h.at(late, h.tick)
 	})
@@ -87,7 +88,7 @@ func (h *holdup) end() time.Duration {
 	if h.stolen != nil {
 		taken = max(taken, largestGrowth(h.stolen, h.steal()))
 	}
-	return taken + largestGrowth(h.waited, runDelays(h.threads))
+	return taken + largestGrowth(h.waited, h.delays())
 }
 
 // largestGrowth returns the most that any counter has grown.

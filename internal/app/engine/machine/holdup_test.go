@@ -1,11 +1,8 @@
 package machine
 
 import (
-	"fmt"
 	"os"
-	"path/filepath"
 	"runtime"
-	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,21 +31,23 @@ func TestHoldup(t *testing.T) {
 		"the host takes a CPU, too": {waits: []wait{{1, 110 * ms, 5 * ms}}, stolen: 20 * ms, want: 25 * ms},
 	} {
 		t.Run(name, func(t *testing.T) {
-			threads := []string{filepath.Join(t.TempDir(), "0"), filepath.Join(t.TempDir(), "1")}
 			synctest.Test(t, func(t *testing.T) {
 				began := time.Now()
-				end := watchHoldup(threads, func() []time.Duration {
+				delays := func() []time.Duration {
+					totals := make([]time.Duration, 2)
+					for _, w := range c.waits {
+						if time.Since(began) >= w.at {
+							totals[w.thread] = w.total
+						}
+					}
+					return totals
+				}
+				end := watchHoldup(delays, func() []time.Duration {
 					if time.Since(began) > 120*ms {
 						return []time.Duration{0, time.Second + c.stolen}
 					}
 					return []time.Duration{0, time.Second}
 				}, 100*ms)
-				for _, w := range c.waits {
-					time.Sleep(time.Until(began.Add(w.at)))
-					if err := os.WriteFile(threads[w.thread], fmt.Appendf(nil, "999 %d 7\n", w.total), 0o600); err != nil {
-						t.Fatal(err)
-					}
-				}
 				time.Sleep(time.Until(began.Add(130 * ms)))
 				if got := end(); got != c.want {
 					t.Errorf("held up for %s, want %s", got, c.want)
@@ -63,7 +62,8 @@ func TestHoldup(t *testing.T) {
 func TestHoldupOfThisProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const late = 300 * time.Millisecond
-		h := &holdup{steal: func() []time.Duration { return nil }, due: time.Now().Add(-late)}
+		none := func() []time.Duration { return nil }
+		h := &holdup{delays: none, steal: none, due: time.Now().Add(-late)}
 		h.tick()
 		if got := h.end(); got != late-timerSlack {
 			t.Errorf("held up for %s, want %s", got, late-timerSlack)
@@ -71,18 +71,18 @@ func TestHoldupOfThisProcess(t *testing.T) {
 	})
 }
 
-func TestThreadFilesBeginWithMainThreads(t *testing.T) {
+func TestWatchedThreadsBeginWithMainThreads(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux counts the waits of threads")
 	}
 	pids := []int{os.Getpid(), os.Getppid()}
-	files := threadFiles(pids)
-	if len(files) <= len(pids) || len(files) > maxHoldupThreads {
-		t.Fatalf("files %q", files)
+	threads := watchedThreads(pids)
+	if len(threads) <= len(pids) || len(threads) > maxHoldupThreads {
+		t.Fatalf("threads %v", threads)
 	}
 	for i, pid := range pids {
-		if filepath.Base(filepath.Dir(files[i])) != strconv.Itoa(pid) {
-			t.Errorf("file %d is %s, want that of thread %d", i, files[i], pid)
+		if threads[i].ID() != pid {
+			t.Errorf("thread %d is %d, want %d", i, threads[i].ID(), pid)
 		}
 	}
 }

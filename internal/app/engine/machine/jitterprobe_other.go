@@ -2,15 +2,9 @@
 
 package machine
 
-import "time"
-
 // jitterProbeCPUs returns nil: there are no jitter probes, because Go's timers on this
 // system are not exact enough.
 func jitterProbeCPUs() []int { return nil }
-
-func serversCPU([]int) time.Duration { return 0 }
-
-func descendants(int) []int { return nil }
 
 type serverClock struct{}
 

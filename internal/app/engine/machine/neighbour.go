@@ -3,7 +3,6 @@ package machine
 import (
 	"net"
 	"net/netip"
-	"os"
 
 	"slotbench/internal/base/host"
 )
@@ -49,8 +48,7 @@ func onDevice(own netip.Addr) bool {
 		addrs, _ := one.Addrs()
 		for _, addr := range addrs {
 			if prefix, err := netip.ParsePrefix(addr.String()); err == nil && prefix.Addr() == own.WithZone("") {
-				_, err := os.Stat("/sys/class/net/" + one.Name + "/device")
-				return err == nil
+				return host.Local().IsNetworkCard(one.Name)
 			}
 		}
 	}

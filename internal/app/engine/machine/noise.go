@@ -7,12 +7,12 @@ package machine
 
 import (
 	"math"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/base/host"
 	"slotbench/results"
 )
 
@@ -87,7 +87,7 @@ func StartWatch(o WatchOptions) *Watch {
 		return nil
 	}
 	w := &Watch{started: time.Now(), ends: make(chan struct{}), unseen: slices.Contains(o.Servers, Unseen)}
-	for _, pid := range slices.Concat(o.Servers, descendants(os.Getpid())) { // the drivers of client libraries are no strangers either
+	for _, pid := range slices.Concat(o.Servers, host.Local().Descendants(host.Self)) { // the drivers of client libraries are no strangers either
 		if pid != Unseen && !slices.Contains(w.ours, pid) {
 			w.ours = append(w.ours, pid)
 		}
@@ -190,7 +190,7 @@ func (w *Watch) Others() float64 {
 	if !w.HasJitterProbes() {
 		// A closed loop spends much time in the interrupts of the network, which
 		// some kernels charge to no process.
-		known += time.Duration(last.ticks.interrupts-first.ticks.interrupts) * tick
+		known += last.times.Since(first.times).Interrupts
 	}
 	return last.OthersSince(first, known)
 }

@@ -1,12 +1,8 @@
 package machine
 
 import (
-	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"slotbench/internal/base/host"
@@ -22,44 +18,35 @@ import (
 type processCounters struct {
 	used      time.Duration
 	throttled time.Duration
-	threads   map[string]threadCounters
+	threads   map[int]host.ThreadTimes
 }
-
-type threadCounters struct{ ran, waited time.Duration }
 
 // scheduling is a reading of the counters of all CPUs, and of the run's processes by pid.
 type scheduling struct {
 	at        time.Time
-	cpus      map[int]cpuTicks
+	cpus      map[int]host.CPUTimes
 	processes map[int]processCounters
 }
 
 func readScheduling(pids []int) scheduling {
-	s := scheduling{processes: map[int]processCounters{}, cpus: map[int]cpuTicks{}}
+	s := scheduling{processes: map[int]processCounters{}}
 	for _, pid := range append(slices.Clip(pids), os.Getpid()) {
-		p := processCounters{used: serversCPU([]int{pid}), throttled: host.Local().Throttled(pid), threads: map[string]threadCounters{}}
-		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
-		for _, file := range files {
-			text := wholeFile(file)
-			p.threads[file] = threadCounters{time.Duration(numberAt(text, 0)), time.Duration(numberAt(text, 1))}
+		p := processCounters{used: serversCPU([]int{pid}), throttled: host.Local().Throttled(pid), threads: map[int]host.ThreadTimes{}}
+		for _, thread := range host.Local().Threads(pid) {
+			p.threads[thread.ID()] = thread.Times()
 		}
 		s.processes[pid] = p
 	}
 	s.at = time.Now()
-	for line := range strings.Lines(wholeFile("/proc/stat")) {
-		name, counts, _ := strings.Cut(line, " ")
-		if cpu, err := strconv.Atoi(strings.TrimPrefix(name, "cpu")); err == nil {
-			s.cpus[cpu] = parseCPUTicks("cpu " + counts)
-		}
-	}
+	s.cpus, _ = host.Local().CPUTimes()
 	return s
 }
 
 // since returns how long all threads of a process have run and waited since an earlier reading.
-func (p processCounters) since(before processCounters) (sum threadCounters) {
-	for file, thread := range p.threads {
-		sum.ran += max(0, thread.ran-before.threads[file].ran)
-		sum.waited += max(0, thread.waited-before.threads[file].waited)
+func (p processCounters) since(before processCounters) (sum host.ThreadTimes) {
+	for id, thread := range p.threads {
+		sum.Ran += max(0, thread.Ran-before.threads[id].Ran)
+		sum.Waited += max(0, thread.Waited-before.threads[id].Waited)
 	}
 	return sum
 }
@@ -93,18 +80,18 @@ func (w *Watch) Waits(load Load) (noise *results.CPUWaits, all *float64) {
 	for pid, now := range w.last.processes {
 		before := w.first.processes[pid]
 		sum := now.since(before)
-		p := party{cpus: allowedCPUs(pid), usedCPUs: max(0, float64(now.used-before.used)/elapsed)}
+		p := party{cpus: host.Local().AllowedCPUs(pid), usedCPUs: max(0, float64(now.used-before.used)/elapsed)}
 		if pid == os.Getpid() && len(load.CPUs) > 0 {
 			p.cpus = load.CPUs
 		}
 		if pid == os.Getpid() && load.Waited > 0 { // its other threads send nothing
-			sum = threadCounters{waited: load.Waited}
+			sum = host.ThreadTimes{Waited: load.Waited}
 			total += float64(load.Waited) / float64(load.Took)
 		} else {
-			total += float64(sum.waited) / elapsed
+			total += float64(sum.Waited) / elapsed
 		}
-		waited := max(0, sum.waited-max(0, now.throttled-before.throttled)) // a quota is a cause of its own
-		p.waitShare = float64(waited) / float64(max(load.Took, sum.ran+sum.waited))
+		waited := max(0, sum.Waited-max(0, now.throttled-before.throttled)) // a quota is a cause of its own
+		p.waitShare = float64(waited) / float64(max(load.Took, sum.Ran+sum.Waited))
 		parties = append(parties, p)
 	}
 	if total == 0 {
@@ -112,10 +99,8 @@ func (w *Watch) Waits(load Load) (noise *results.CPUWaits, all *float64) {
 	}
 	cpus := map[int]cpuShares{}
 	for cpu, now := range w.last.cpus {
-		before := w.first.cpus[cpu]
-		share := func(ticks int64) float64 { return float64(time.Duration(ticks)*tick) / elapsed }
-		stolen := share(now.steal - before.steal)
-		cpus[cpu] = cpuShares{1 - share(now.idle-before.idle) - share(now.interrupts-before.interrupts) - stolen, stolen}
+		spent := now.Since(w.first.cpus[cpu])
+		cpus[cpu] = cpuShares{1 - float64(spent.Idle+spent.Interrupts+spent.Steal)/elapsed, float64(spent.Steal) / elapsed}
 	}
 	noise = new(attribute(parties, cpus))
 	if w.unseen { // the others may be that server
@@ -159,10 +144,11 @@ func (p party) usedOn(cpus []int) (used float64) {
 	return used
 }
 
-// allowedCPUs returns the CPUs on which a process may run, or none if it has ended.
-func allowedCPUs(pid int) []int {
-	_, rest, _ := strings.Cut(wholeFile(fmt.Sprintf("/proc/%d/status", pid)), "Cpus_allowed_list:")
-	list, _, _ := strings.Cut(rest, "\n")
-	cpus, _ := host.ParseCPUs(strings.TrimSpace(list))
-	return cpus
+// serversCPU returns the CPU time of some processes, and of their children that have ended.
+func serversCPU(servers []int) (sum time.Duration) {
+	for _, pid := range servers {
+		ended, _ := host.Local().EndedChildrenCPU(pid)
+		sum += host.CPUClock(pid) + ended
+	}
+	return sum
 }

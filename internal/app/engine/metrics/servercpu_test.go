@@ -6,7 +6,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"slotbench/internal/base/host"
+	"slotbench/internal/base/host/hosttest"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/targets"
 )
@@ -18,7 +18,7 @@ func TestThrottling(t *testing.T) {
 		noticed  bool
 	}{{"/", 0, false}, {"/", 9, false}, {"/", 11, true}, {"/pod", 900, false}} {
 		read := func(periods int) Quotas {
-			return ReadQuotas(host.NewSystem(fstest.MapFS{
+			return ReadQuotas(hosttest.System(t, fstest.MapFS{
 				"proc/self/mountinfo": {Data: []byte("1 0 0:1 / /g rw - cgroup2 cgroup2 rw")},
 				"proc/self/cgroup":    {Data: []byte("0::" + c.ownGroup)},
 				"proc/7/cgroup":       {Data: []byte("0::/pod/redis")},
@@ -39,7 +39,7 @@ func TestClientQuota(t *testing.T) {
 		usedUp      bool
 	}{{"/", 490, false}, {"/", 510, true}, {"/pod", 900, false}} {
 		read := func(periods int) Quotas {
-			return ReadClientQuotas(host.NewSystem(fstest.MapFS{
+			return ReadClientQuotas(hosttest.System(t, fstest.MapFS{
 				"proc/self/mountinfo": {Data: []byte("1 0 0:1 / /g rw - cgroup2 cgroup2 rw")},
 				"proc/self/cgroup":    {Data: []byte("0::/pod")},
 				"proc/7/cgroup":       {Data: []byte("0::" + c.serverGroup)},

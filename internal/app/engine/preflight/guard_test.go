@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/suite"
@@ -192,7 +191,7 @@ func TestForkNeedsRoom(t *testing.T) {
 
 // TestThisMachine checks runs that need more than any machine has.
 func TestThisMachine(t *testing.T) {
-	if host.FreeBytes() < 0 || machine.OpenFilesLimit() == 0 {
+	if host.FreeBytes() < 0 || host.OpenFilesLimit() == 0 {
 		t.Skip("this system does not tell its limits")
 	}
 	c := situation{commands: appending.commands, valueSize: "1000"}

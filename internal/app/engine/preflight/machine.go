@@ -45,12 +45,12 @@ func (r *Run) checkSockets() error {
 	if r.Listens {
 		text = fmt.Sprintf(", and %d of the workload's receivers,", receiving)
 	}
-	if limit := machine.OpenFilesLimit(); limit > 0 && connections+receiving+spareFiles > limit {
+	if limit := host.OpenFilesLimit(); limit > 0 && connections+receiving+spareFiles > limit {
 		return app.Usagef("%d connections to each of %d nodes%s need %d open files, but only %d are allowed: "+
 			"raise the limit (ulimit -n) or lower --connections",
 			r.Connections, nodes, text, connections+receiving+spareFiles, limit)
 	}
-	if ports := machine.LocalPorts(); ports > 0 && r.Connections > ports {
+	if ports := host.Local().LocalPorts(); ports > 0 && r.Connections > ports {
 		return app.Usagef("%d connections to a node need as many local ports, "+
 			"but only %d are available (net.ipv4.ip_local_port_range)",
 			r.Connections, ports)

@@ -4,13 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"strings"
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/agentrpc"
 	"slotbench/internal/app/experiment/rollbacklog"
-	"slotbench/internal/base/process"
+	"slotbench/internal/base/buildinfo"
+	"slotbench/internal/base/host"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/endpoint"
 )
@@ -41,10 +40,10 @@ func (o *Options) Gather(ctx context.Context, attached bool, target string, say 
 	if err != nil {
 		return nil, err
 	}
-	own := network()
+	own := host.Local().LoopbackID()
 	accept := func(info agentrpc.AgentInfo) error { return reachable(attached, target, own, info.Network) }
 	count := func(found int) { say("waiting for agents: %d of %d", found, o.Count) }
-	group, err := agentrpc.Gather(ctx, link, o.Count, process.Version(), accept, count)
+	group, err := agentrpc.Gather(ctx, link, o.Count, buildinfo.Version(), accept, count)
 	if err != nil {
 		link.Close()
 		return nil, err
@@ -100,15 +99,4 @@ func hostOf(target string) string {
 	default:
 		return u.Hosts[0].Host
 	}
-}
-
-// network returns a string that identifies this process's loopback interface.
-// Processes with the same string can reach each other through that interface.
-func network() string {
-	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	space, err := os.Readlink("/proc/self/ns/net")
-	if err != nil {
-		space, _ = os.Hostname()
-	}
-	return strings.TrimSpace(string(boot)) + " " + space
 }

@@ -11,8 +11,8 @@ import (
 	"slotbench/internal/app/engine/distributed"
 	"slotbench/internal/app/experiment/rollbacklog"
 	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/host"
-	"slotbench/internal/base/process"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/targets"
 	"slotbench/targets/admin"
@@ -30,7 +30,7 @@ func Serve(ctx context.Context, o Link, name string, say Say) error {
 	if name == "" {
 		name, _ = os.Hostname()
 	}
-	info := agentrpc.AgentInfo{ID: rand.Text(), Name: name, Version: process.Version(), CPUs: host.This().CPUs(), Network: network()}
+	info := agentrpc.AgentInfo{ID: rand.Text(), Name: name, Version: buildinfo.Version(), CPUs: host.This().CPUs(), Network: host.Local().LoopbackID()}
 	say("agent %s is waiting for runs", name)
 	return agentrpc.Serve(ctx, link, &worker{say: say}, info, say)
 }

@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"slotbench/internal/app/experiment/rundir"
-	"slotbench/internal/base/process"
+	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/report"
@@ -41,7 +41,7 @@ func IsOriginal(program string) bool { return originalVersions[program] != "" }
 
 // Version returns the line that --version prints.
 func (t *Translation) Version() string {
-	return fmt.Sprintf("%s %s (slotbench loadgen %s)", t.Program, originalVersions[t.Program], process.Version())
+	return fmt.Sprintf("%s %s (slotbench loadgen %s)", t.Program, originalVersions[t.Program], buildinfo.Version())
 }
 
 // Wanted reports whether the user asked for a form that a script may parse.

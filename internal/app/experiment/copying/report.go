@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"slotbench/internal/app/keycopy"
+	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/base/process"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/targets/admin"
@@ -35,7 +35,7 @@ type Report struct {
 func (r *Report) finish(s *keycopy.Summary, failure error) {
 	r.Summary = s
 	r.Seconds = s.Took.Seconds()
-	r.Tool = process.Version()
+	r.Tool = buildinfo.Version()
 	if failure != nil {
 		r.Notices.Add(incomplete.New(failure.Error()))
 	}

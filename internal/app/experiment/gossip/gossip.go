@@ -15,9 +15,9 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/base/process"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
@@ -122,7 +122,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	rows, failures := table.Measure(ctx, runner, slices.Concat(
 		experiment.Grid([]string{simulated}, e.Simulated, experiment.BySystem, point),
 		experiment.Grid([]string{e.Target}, e.Processes, experiment.BySystem, point)))
-	found := &Report{Rows: rows, Started: started, Tool: process.Version()}
+	found := &Report{Rows: rows, Started: started, Tool: buildinfo.Version()}
 	for _, row := range rows {
 		for _, slots := range e.Slots {
 			if row.How == simulated && row.MessagesPerSec > 0 && slots != int(slot.DefaultCount) {

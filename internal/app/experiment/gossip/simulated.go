@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/base/host"
 	"slotbench/internal/redis/heartbeat"
 	"slotbench/internal/redis/slot"
 	"slotbench/results/tables"
@@ -47,7 +47,7 @@ func Simulate(ctx context.Context, simulator Simulator, nodes int, timeout time.
 	what := fmt.Sprintf("simulating %d nodes", nodes)
 	show(what, 0)
 	var done atomic.Uint64 // share of the simulation that is done, stored as the bits of a float64
-	quiet := heartbeat.Simulation{Seed: 1, Nodes: nodes, Timeout: timeout, CPU: machine.SelfCPU,
+	quiet := heartbeat.Simulation{Seed: 1, Nodes: nodes, Timeout: timeout, CPU: ownCPU,
 		Progress: func(share float64) { done.Store(math.Float64bits(share)) }}
 	if nodes > briefAboveNodes {
 		quiet.For = briefDuration
@@ -128,4 +128,9 @@ func withSlots(row tables.GossipRow, slots int) tables.GossipRow {
 	other.FailedSeconds = nil
 	other.Error = ""
 	return other
+}
+
+func ownCPU() time.Duration {
+	user, system := host.OwnCPU()
+	return user + system
 }

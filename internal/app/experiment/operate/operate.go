@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/rundir"
-	"slotbench/internal/base/process"
+	"slotbench/internal/base/buildinfo"
 	"slotbench/results/tables"
 )
 
@@ -51,7 +51,7 @@ func (e *Experiment) Prepare(*run.Runner) (string, error) { return "operate", e.
 func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*Report, error) {
 	found := &Report{dir: runner.Folder}
 	found.Costs.Started = time.Now()
-	found.Costs.Tool = process.Version()
+	found.Costs.Tool = buildinfo.Version()
 	found.Costs.NodeTimeoutSeconds = e.Timeout.Seconds()
 	e.atomic = map[plane]bool{}
 	created, createFailures := creationTable.Measure(ctx, runner, e.creationPoints(runner.Progress))

@@ -16,9 +16,9 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/process"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/load/timeline"
@@ -102,7 +102,7 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 	report := &Report{
 		Schema: schema, From: len(serving(from.owners)), MovedSlots: len(r.moves), Nodes: nodes, Imbalance: r.plan.Plan.Worst(),
 		Source: from.Source, Network: e.Network, Staying: staying, doubts: slices.Clone(from.doubts), dir: r.runner.Folder,
-		BytesAre: "memory, as MEMORY USAGE counts it", Started: time.Now(), Tool: process.Version(),
+		BytesAre: "memory, as MEMORY USAGE counts it", Started: time.Now(), Tool: buildinfo.Version(),
 	}
 	report.PlanDoubted = len(r.plan.File.Doubts) > 0
 	report.PlanRefused = report.PlanDoubted && balance.LeavesUneven(r.plan)

@@ -1,6 +1,5 @@
-// Package process describes running programs: the version of slotbench that this one
-// belongs to, and how the scheduler treats a process.
-package process
+// Package buildinfo knows the version of slotbench that this program belongs to.
+package buildinfo
 
 import (
 	"cmp"

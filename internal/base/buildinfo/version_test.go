@@ -1,4 +1,4 @@
-package process
+package buildinfo
 
 import (
 	"runtime/debug"

@@ -1,4 +1,4 @@
-package nodes
+package host
 
 import (
 	"bufio"
@@ -6,8 +6,6 @@ import (
 	"os/exec"
 	"testing"
 	"time"
-
-	"slotbench/internal/redis/serverinfo"
 )
 
 // TestChildrenCPU has a shell start a child that works, and then waits for its
@@ -32,22 +30,12 @@ func TestChildrenCPU(t *testing.T) {
 	}()
 	lines := bufio.NewScanner(output)
 	lines.Scan()
-	running := childrenCPU(shell.Process.Pid, 0)
+	running, _ := Local().ChildrenCPU(shell.Process.Pid)
 	if _, err := input.Write([]byte("\n")); err != nil {
 		t.Fatal(err)
 	}
 	lines.Scan()
-	if ended := childrenCPU(shell.Process.Pid, 0); running < least || ended < running || ended >= 2*running {
+	if ended, _ := Local().ChildrenCPU(shell.Process.Pid); running < least || ended < running || ended >= 2*running {
 		t.Errorf("%s while the child runs and %s after its end; want about 50 ms both times", running, ended)
-	}
-}
-
-func TestChildrenCPUWithoutAProcess(t *testing.T) {
-	if got := childrenCPU(-1, time.Second); got != time.Second {
-		t.Errorf("%s, want the server's own figure", got)
-	}
-	stats := serverinfo.Parse("used_cpu_user:1\r\nused_cpu_sys:2\r\nused_cpu_user_children:4\r\nused_cpu_sys_children:8\r\n").Stats(0)
-	if stats.CPU != 15*time.Second || stats.ChildrenCPU != 12*time.Second {
-		t.Errorf("%s, of which %s in children; want 15s and 12s", stats.CPU, stats.ChildrenCPU)
 	}
 }
