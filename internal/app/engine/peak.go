@@ -46,7 +46,15 @@ func (e *engine) raisesConnections() bool {
 // crowded reports whether the servers and the load generator have more busy threads than CPUs.
 func crowded(rec *results.Record) bool {
 	env := &rec.Environment
-	return env.SharedHost && env.CPUs < rec.NodesAtStart()+cmp.Or(rec.Config.MaxThreads, rec.Config.Threads)
+	return env.SharedHost && usableCPUs(env) < rec.NodesAtStart()+cmp.Or(rec.Config.MaxThreads, rec.Config.Threads)
+}
+
+// usableCPUs returns how many threads can be busy all the time, within the cpuset and the quota.
+func usableCPUs(env *results.Environment) int {
+	if env.CPUQuota > 0 {
+		return min(env.CPUs, int(env.CPUQuota))
+	}
+	return env.CPUs
 }
 
 // lacksCPUs reports whether CPUs are known to limit a closed loop, so that no other number of

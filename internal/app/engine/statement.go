@@ -73,7 +73,7 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 		return err
 	}
 	e.note(e.statement.Notices)
-	notices, err := run.CheckMachine(e.rec.Environment.CPUs)
+	notices, err := run.CheckMachine(usableCPUs(&e.rec.Environment))
 	e.note(notices)
 	return err
 }
