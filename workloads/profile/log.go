@@ -67,6 +67,7 @@ type loggedKey struct {
 // transaction is one that a client has begun.
 type transaction struct {
 	key     string
+	channel bool // key names a channel, which has nothing to do with a key of that name
 	steps   int
 	request *logged // nil if it is not in the sample
 }
@@ -85,7 +86,7 @@ func (l *Log) Add(c *traffic.Command, micros int64) {
 		verb = known.Name
 		l.found, _ = known.Keys(l.found, c.Args) // the grammar refuses what is malformed
 	}
-	if (verb == "PUBLISH" || verb == "SPUBLISH") && len(c.Args) > 1 {
+	if publishes(verb) && len(c.Args) > 1 {
 		l.found = append(l.found, keyspec.Key{Arg: 1})
 	}
 	defer l.noteWrites(c.Args)
@@ -107,6 +108,8 @@ func (l *Log) Add(c *traffic.Command, micros int64) {
 	}
 }
 
+func publishes(verb string) bool { return verb == "PUBLISH" || verb == "SPUBLISH" }
+
 func (l *Log) noteWrites(args [][]byte) {
 	for _, k := range l.found {
 		if k.Effect&(keyspec.Present|keyspec.Removes) != 0 && len(l.written) < maxWrittenKeys {
@@ -122,11 +125,12 @@ func (l *Log) addStep(t *transaction, verb string, args [][]byte) {
 		t.request = l.newRequest()
 		if single {
 			t.key = string(args[l.found[0].Arg])
+			t.channel = publishes(verb)
 		}
 		if t.request != nil {
 			t.request.transaction = single
 		}
-	case !single || t.key == "" || t.key != string(args[l.found[0].Arg]) || t.steps == workloads.MaxSteps:
+	case !single || t.key == "" || t.key != string(args[l.found[0].Arg]) || t.channel != publishes(verb) || t.steps == workloads.MaxSteps:
 		l.detached++
 		l.addCall(l.newRequest(), verb, args)
 		return

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -185,5 +186,15 @@ func TestPopularShape(t *testing.T) {
 	}
 	if reads < 1900 || reads > 2100 {
 		t.Errorf("%d of 4000 reads are large, want half", reads)
+	}
+}
+
+// Celery stores a result, and publishes it under the same name.
+func TestAKeyThatIsAlsoAChannel(t *testing.T) {
+	const store, publish = "SETEX task:1 60 done", "PUBLISH task:1 done"
+	for _, lines := range [][]string{{"MULTI", store, publish, "EXEC"}, {"MULTI", publish, store, "EXEC"}, {store, publish}} {
+		if _, w := fitTo(t, lines...); !slices.Contains(w.Commands(), "SETEX") || !slices.Contains(w.Commands(), "PUBLISH") {
+			t.Errorf("%q: the workload sends %v", lines, w.Commands())
+		}
 	}
 }
