@@ -35,6 +35,8 @@ type Capacity struct {
 	MaxErrorShare float64 `json:"max_error_share,omitempty"`
 	// RecordedPerSec is the mean rate of the recorded traffic that the trials replayed, or 0 for a workload.
 	RecordedPerSec float64 `json:"recorded_per_sec,omitempty"`
+	// Departures names the commands of that traffic that were split or not sent.
+	Departures []Departure `json:"departures,omitempty" csv:"-"`
 	// ProbeLimitedBy says what limited ProbePerSec, as Totals.LimitedBy does.
 	ProbeLimitedBy string `json:"probe_limited_by,omitempty"`
 }
@@ -65,6 +67,7 @@ type CapacityFinding struct {
 const (
 	LimitedByConnections = "connections" // the load's own connections were all busy
 	LimitedByErrors      = "errors"      // too many requests failed
+	LimitedByCopies      = "copies"      // there were too few copies of a recording, so they were sped up
 )
 
 // CapacityTax compares each search during a migration with the search before
@@ -102,4 +105,7 @@ type CapacityTrial struct {
 	TooManyErrors bool             `json:"too_many_errors,omitempty"` // errors failed the trial
 	ErrorKinds    map[string]int64 `json:"error_kinds,omitempty"`
 	ErrorTexts    string           `json:"error_texts,omitempty"` // an error reply of each kind, in quotes
+
+	Copies int    `json:"copies,omitempty" csv:"-"`  // of recorded traffic
+	SpedUp string `json:"sped_up,omitempty" csv:"-"` // why there were not enough of them for the recorded speed
 }

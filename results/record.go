@@ -315,4 +315,29 @@ type Replay struct {
 	Whole       bool             `json:"whole"`        // the trace was read to its end or to the given limit
 	// Blocking is the number of blocking commands and subscriptions. They have no latency, and are not in the totals.
 	Blocking int64 `json:"blocking,omitempty"`
+	// Departures names the commands that were split or not sent, the gravest first.
+	Departures []Departure `json:"departures,omitempty" csv:"-"`
+}
+
+// Departure counts the recorded requests with one command that a replay did not send as they were.
+type Departure struct {
+	Command   string `json:"command"`
+	Treatment string `json:"treatment"` // Dropped, LeftOut or "split"
+	Reason    string `json:"reason"`
+	Requests  int64  `json:"requests"` // without their copies
+	Pieces    int64  `json:"pieces"`   // sent for these requests
+}
+
+// The treatments of requests that were not sent.
+const (
+	Dropped = "dropped"  // they are work for the application
+	LeftOut = "left out" // they are only about a connection or the server
+)
+
+// Departures returns those of the run's replay, if it has one.
+func (r *Record) Departures() []Departure {
+	if r.Replay == nil {
+		return nil
+	}
+	return r.Replay.Departures
 }

@@ -75,7 +75,7 @@ are spread over it at random, or evenly with --arrival constant.`,
 	o.versusOptions.register(f)
 	f.Lookup("duration").Usage = "end after this time (default: at the end of the trace)"
 	f.Lookup("duration").DefValue = "0s"
-	f.Lookup("migrate").Usage = "slots to migrate during the replay; requires --duration (default: none)"
+	f.Lookup("migrate").Usage = "slots to migrate during the replay (default: none)"
 	f.Lookup("migrate").DefValue = "0"
 	f.Lookup("arrival").Usage = "how the operations of a second are spread, if the trace has only whole seconds: constant or poisson"
 	cli.SetChoices(f, "arrival", workloads.Constant, workloads.Poisson)

@@ -104,7 +104,6 @@ func TestUsageErrors(t *testing.T) {
 		{[]string{"replay", "x", "--amplify", "9999"}, "amplify 9999"},
 		{[]string{"replay", "x", "--rate", "5"}, "--rate does not apply"},
 		{[]string{"replay", "x", "--phase", "steady,for=1s,rate=5"}, "--phase does not apply"},
-		{[]string{"replay", "x", "--migrate", "5"}, "add --duration"},
 		{[]string{"replay", "-", "--target", "redis://h"}, "can't be read again"},
 		{[]string{"replay", "x", "--max-bad", "0"}, `"--max-bad" flag: want more than 0`},
 		{[]string{"replay", "x", "--trace-format", "pcap"}, "pcap"},

@@ -86,11 +86,15 @@ type bias struct {
 	existing    bool   // a side is an existing server
 	interleaved bool   // the sides had the same noise
 	bounds      bool   // both figures are only lower bounds
+	// baseSpared and otherSpared say that only this side was spared some recorded requests, or are "".
+	baseSpared, otherSpared string
 }
 
 func biasOf(base, other *Summary, m *Metric) bias {
 	b := bias{base: base.doubt(m), other: other.doubt(m), interleaved: base.InTurns() && other.InTurns()}
 	b.bounds = base.Figure(m.Name).LowerBound && other.Figure(m.Name).LowerBound
+	b.baseSpared = base.spared(other)
+	b.otherSpared = other.spared(base)
 	for _, s := range []*Summary{base, other} {
 		b.existing = b.existing || !s.runs[0].Record.Target.Launched
 		if n := s.Verdicts[results.ClientBound]; Often(n, s.Runs) && m.Unit != Bytes && m.Unit != Share {
@@ -101,6 +105,23 @@ func biasOf(base, other *Summary, m *Metric) bias {
 		b.history = "existing servers keep memory from earlier use, and the run's keys do not explain the difference: compare memory.key"
 	}
 	return b
+}
+
+// spared names the recorded commands that were dropped for the side but not for its rival, or returns "".
+func (s *Summary) spared(rival *Summary) string {
+	var commands []string
+	for _, d := range s.runs[0].Record.Departures() {
+		alike := func(r results.Departure) bool {
+			return r.Command == d.Command && r.Treatment == d.Treatment && r.Reason == d.Reason
+		}
+		if d.Treatment == results.Dropped && !slices.ContainsFunc(rival.runs[0].Record.Departures(), alike) {
+			commands = append(commands, human.Count(d.Requests)+" "+d.Command)
+		}
+	}
+	if commands == nil {
+		return ""
+	}
+	return fmt.Sprintf("the replay dropped %s for %s", human.Enumerate(commands, "and"), s.Name)
 }
 
 // growthExplains reports whether the memory that the sides gained in their runs makes
@@ -135,12 +156,12 @@ func (s *Summary) doubt(m *Metric) Doubt {
 // explains returns by which factor the bias may have made one side look worse than
 // the other, and why. It returns 1 and "" if there is no such bias.
 func (b bias) explains(otherLoses bool) (factor float64, why string) {
-	if b.history != "" {
-		return unbounded, b.history
-	}
-	loser, winner := b.base, b.other
+	loser, winner, spared := b.base, b.other, b.otherSpared
 	if otherLoses {
-		loser, winner = b.other, b.base
+		loser, winner, spared = b.other, b.base, b.baseSpared
+	}
+	if why := cmp.Or(spared, b.history); why != "" {
+		return unbounded, why
 	}
 	sharedNoise := b.interleaved && loser.Cause == ByNoise
 	if loser.Cause != "" && (b.bounds || (winner.Cause == "" && !sharedNoise)) {

@@ -130,6 +130,7 @@ func (change *Change) reading(g Gate) gate.Reading {
 	r.Interval = &Interval{Low: change.Interval.Low - 1, High: change.Interval.High - 1}
 	possible := change.possible()
 	r.Add(gate.MayBe(change.margin.why, possible.Low-1, possible.High-1))
+	r.Add(gate.NoPass(change.bias.otherSpared))
 	m := g.Metric
 	if g.Less == m.Higher { // the gate limits an improvement
 		return r

@@ -60,7 +60,11 @@ func imitationSection(rec *results.Record) human.Section {
 		}
 		t.Add(strings.ReplaceAll(row.Metric, "_", " "), text(row.Original, format), text(row.Imitation, format), text(row.Ratio, human.Ratio), remark)
 	}
-	return human.Section{Title: "Workload fidelity: this run and the recording", Table: t.WithoutEmpty()}
+	section := human.Section{Title: "Workload fidelity: this run and the recording", Table: t.WithoutEmpty()}
+	if len(rec.Events) > 0 && rec.Imitation[0].Imitation == nil {
+		section.Notes = human.Say("The servers' counters are left out, because they include the run's events.")
+	}
+	return section
 }
 
 func distanceText(d results.Distance) string {

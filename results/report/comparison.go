@@ -82,6 +82,7 @@ func comparisonDocument(c *compare.Comparison, headline human.Section, o Options
 	doc.Origin = tables.Origin(slices.Concat(lists.Map(c.Sides, func(s compare.Summary) []*results.Record { return s.Records() })...)...)
 	doc.Notices = comparisonNotices(c)
 	doc.Sections = []human.Section{headline, {ID: sectionConclusion, Gap: true, Notes: conclusions(c)}, gate.Section(c.Gates)}
+	doc.Sections = append(doc.Sections, departuresOfSides(c, false)...)
 	if len(c.Against) == 0 {
 		doc.Sections = append(doc.Sections, singleSideSection(&c.Sides[0]))
 	}

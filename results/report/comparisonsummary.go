@@ -24,8 +24,8 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 	if o.Path != "" {
 		details = "Details: loadgen report " + shell.Word(o.Path)
 	}
-	doc := &human.Document{Sections: []human.Section{
-		h.section(o.Width), {Gap: true, Notes: conclusions(c)}, gate.Section(c.Gates), among, {Notes: human.Say(details)},
-	}}
+	doc := &human.Document{Sections: []human.Section{h.section(o.Width), {Gap: true, Notes: conclusions(c)}, gate.Section(c.Gates)}}
+	doc.Sections = append(doc.Sections, departuresOfSides(c, true)...)
+	doc.Sections = append(doc.Sections, among, human.Section{Notes: human.Say(details)})
 	return writeScreen(w, doc, h.screenNotices(comparisonNotices(c)), o)
 }

@@ -50,6 +50,7 @@ func runDocument(rec *results.Record, o Options) *human.Document {
 		h.section(o.Width),
 		h.columns[0].commandsSection(),
 		verdictSection(rec, maxReasons),
+		departuresSection(rec, false),
 		gate.Section(rec.Gates),
 		human.Section{Notes: human.Say(setupTexts(rec)...)},
 		phasesSection(rec),
@@ -222,7 +223,7 @@ func replaySection(rec *results.Record) human.Section {
 	if r.Blocking > 0 {
 		t.Add("blocking", human.Count(r.Blocking)+" of these waited for data, and count neither in throughput nor in latency")
 	}
-	if len(r.Skipped) > 0 {
+	if len(r.Skipped) > 0 && len(r.Departures) == 0 {
 		t.Add("not replayed", strings.Join(byCount(r.Skipped), ", "))
 	}
 	if r.BadLines > 0 {

@@ -44,6 +44,7 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 		outageSection(rec),
 		h.columns[0].commandsSection(),
 		verdictSection(rec, reasons),
+		departuresSection(rec, true),
 		h.screenGates(rec.Gates),
 		{Role: human.Detail, Notes: briefDiagnosis(rec, o.Width)},
 		otherEventsSection(rec),

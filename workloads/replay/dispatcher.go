@@ -232,8 +232,8 @@ func (d *dispatcher) remember(key []byte, db int32) bool {
 }
 
 // queue adds the rendered request to the batch of its stream, unless another machine runs
-// that stream.
-func (d *dispatcher) queue(rec record) {
+// that stream. It returns the batch, or nil.
+func (d *dispatcher) queue(rec record) *batch {
 	d.number++
 	d.pending++
 	stream := int(rec.sender.Client) % len(d.batches)
@@ -241,15 +241,21 @@ func (d *dispatcher) queue(rec record) {
 		stream = int(hash.SplitMix(uint64(d.render.slot)) % uint64(len(d.batches)))
 	}
 	if !d.trace.owns(stream) {
-		return
+		return nil
 	}
 	if d.batches[stream] == nil {
 		d.batches[stream] = d.trace.takeBatch()
 	}
+	d.pendingOwn++
+	d.addTo(d.batches[stream], rec)
+	return d.batches[stream]
+}
+
+// addTo adds the rendered frame to a batch, as the latest request or as a piece of it.
+func (d *dispatcher) addTo(b *batch, rec record) {
 	rec.due = d.due
 	rec.number = d.number
-	d.batches[stream].add(&d.render, rec)
-	d.pendingOwn++
+	b.add(&d.render, rec)
 	d.pendingBytes += len(d.render.head) + len(d.render.tail)
 }
 

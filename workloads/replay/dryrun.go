@@ -38,8 +38,10 @@ func (t *Trace) Pace(ctx context.Context, cluster bool) (*Pace, error) {
 	o := t.options
 	o.Speed = 1
 	p := &Pace{nanos: o.Survey.LastNanos - o.Survey.FirstNanos, step: 1 + o.Survey.Lines*int64(o.Amplify)/maxPaceMarks}
+	var last uint64
 	err := New(o).each(ctx, cluster, func(r *request.Request, sender request.Sender) bool {
-		if sender.Use == request.Prompt {
+		if sender.Use == request.Prompt && r.Seq != last {
+			last = r.Seq
 			if p.requests%p.step == 0 {
 				p.marks = append(p.marks, r.Due)
 			}

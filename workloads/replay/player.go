@@ -22,14 +22,19 @@ type player struct {
 	earlier int64                 // recorded nanoseconds of the passes before this one
 
 	// The state of the current copy of a pipeline.
-	from   *pipeline
-	copy   int
-	sender request.Sender
-	atomic string // names the transaction that is being made; "" outside of one
-	made   draft
+	from    *pipeline
+	copy    int
+	sender  request.Sender
+	atomic  bool // a transaction is being made
+	made    draft
+	request recordedRequest
 
 	words [][]byte // the current command, as it is sent
 	text  []byte   // holds the words that differ from the recorded ones
+
+	pieceForms map[pieceForm]*request.Form
+	parts      [][][]byte        // the words of the current command's pieces
+	partOf     map[slot.Slot]int // indexes parts
 }
 
 // draft describes the request whose frame is in dispatcher.render.
@@ -54,6 +59,7 @@ func newPlayer(d *dispatcher) *player {
 	return &player{
 		dispatcher: d, Options: o, scripts: newScripts(o),
 		clients: map[string]int{}, slots: map[int32]slot.Slot{}, forms: map[int]*request.Form{},
+		pieceForms: map[pieceForm]*request.Form{}, partOf: map[slot.Slot]int{},
 	}
 }
 
@@ -67,6 +73,10 @@ func (p *player) play(from *pipeline) error {
 		p.last = nanos
 	}
 	p.last = max(p.last, nanos)
+	if p.UntilNanos > 0 && t.due(p.earlier, p.last-p.first) >= p.UntilNanos {
+		t.cut.Store(true)
+		return errEnough
+	}
 	t.mu.Lock()
 	t.counts.Format = Monitor
 	t.counts.Read += int64(len(from.lines))
@@ -83,6 +93,9 @@ func (p *player) play(from *pipeline) error {
 		p.sender = request.Sender{Link: request.Link{Client: p.client(from.client)}}
 		for i := range from.lines {
 			p.playLine(i)
+			if l := &from.lines[i]; !l.queued || l.role == roleExec {
+				p.commit()
+			}
 		}
 		p.commit() // the log may end within a transaction
 		if err := p.flushIfFull(); err != nil {
@@ -113,25 +126,26 @@ func (p *player) client(addr []byte) int32 {
 func (p *player) playLine(i int) {
 	l := &p.from.lines[i]
 	if l.called {
-		p.skip(skipScripted)
+		p.skip(l, skipScripted)
 		return
 	}
 	p.scripts.learn(l)
 	if why := p.refusal(l); why != "" {
-		p.skip(why)
+		p.skip(l, why)
 		return
 	}
+	p.request.name = l.name
 	if l.queued {
-		p.begin("MULTI")
+		p.request.name = "MULTI"
+		p.begin()
 	}
 	switch l.role {
 	case roleMulti:
 	case roleExec:
 		if p.made.commands == 0 && (i == 0 || p.from.lines[i-1].role == roleMulti) { // it was aborted, and must still end a WATCH
 			p.start(l)
-			p.finish("MULTI", nil)
+			p.finish(nil)
 		}
-		p.commit()
 	case roleScript:
 		p.playScript(l, p.from.calls(i))
 	default:
@@ -158,13 +172,6 @@ func (p *player) refusal(l *line) skip {
 
 // changes reports whether others can notice a command, apart from its cost.
 func (l *line) changes() bool { return l.writes || l.role == rolePublish || l.role == roleSubscribe }
-
-// skip counts a line that is not sent, once for all copies.
-func (p *player) skip(why skip) {
-	if p.copy == 0 {
-		p.trace.countSkipped(string(why))
-	}
-}
 
 // alter counts lines that are not sent as they were recorded.
 func (p *player) alter(how Alteration, lines int) {
@@ -223,12 +230,10 @@ func (p *player) send(l *line, form *request.Form) {
 	case !crosses:
 		p.put(l, p.words, l.firstKey(), form)
 	case l.perKey == 0:
-		p.skip(skipCrossSlot)
+		p.skip(l, skipCrossSlot)
 	default:
-		p.alter(SplitBySlot, 1)
-		for part := range slices.Chunk(p.words[1:], l.perKey) {
-			p.put(l, slices.Concat(p.words[:1], part), 1, nil)
-		}
+		p.request.crosses = true
+		p.putBySlot(l)
 	}
 }
 
@@ -250,8 +255,8 @@ func (p *player) put(l *line, words [][]byte, key int, form *request.Form) {
 	if p.made.commands > 0 {
 		elsewhere := p.trace.cluster && key > 0 && p.made.placed && s != r.slot
 		if elsewhere || p.database(l.db) != p.sender.DB || p.made.commands == maxAtomicLines {
-			p.alter(SplitBySlot, 1)
-			p.finish(p.atomic, nil)
+			p.request.crosses = true
+			p.finish(nil)
 		}
 	}
 	if p.made.commands == 0 {
@@ -268,11 +273,11 @@ func (p *player) put(l *line, words [][]byte, key int, form *request.Form) {
 	}
 	p.made.commands++
 	p.made.writes = p.made.writes || l.writes
-	if p.atomic == "" {
+	if !p.atomic {
 		if form == nil && p.Clients > 0 && (len(l.keys) == 0 || l.role == roleScript || l.name == "WATCH") {
 			form = noLookup
 		}
-		p.finish(l.name, form)
+		p.finish(form)
 	}
 }
 
@@ -282,7 +287,7 @@ func (p *player) start(l *line) {
 	p.sender.DB = p.database(l.db)
 	p.sender.Use = request.Prompt
 	switch {
-	case p.atomic != "":
+	case p.atomic:
 		p.render.head = append(p.render.head, frameMulti...)
 	case l.role == roleSubscribe:
 		p.sender.Use = request.Subscribed
@@ -291,10 +296,10 @@ func (p *player) start(l *line) {
 	}
 }
 
-// finish completes a request, and passes it to its stream.
-func (p *player) finish(name string, form *request.Form) {
+// finish completes a frame, and passes it to its stream.
+func (p *player) finish(form *request.Form) {
 	r := &p.render
-	if p.atomic != "" {
+	if p.atomic {
 		r.head = append(r.head, frameExec...)
 		replies := p.made.commands + 2
 		if p.forms[replies] == nil {
@@ -311,23 +316,20 @@ func (p *player) finish(name string, form *request.Form) {
 	}
 	p.slots[p.sender.Client] = r.slot
 	if p.trace.mode != removing {
-		p.queue(record{op: p.trace.op(name), write: p.made.writes, form: form, sender: p.sender})
+		p.queuePiece(record{write: p.made.writes, form: form, sender: p.sender})
 	}
 	p.sender.Joins = true
 	p.made = draft{}
 }
 
 // begin makes the following commands a transaction, if the driver can send one.
-func (p *player) begin(name string) {
-	if p.atomic == "" && p.Clients > 0 {
-		p.atomic = name
-	}
-}
+func (p *player) begin() { p.atomic = p.Clients > 0 }
 
-// commit ends the current transaction, if there is one.
+// commit ends the current request.
 func (p *player) commit() {
 	if p.made.commands > 0 {
-		p.finish(p.atomic, nil)
+		p.finish(nil)
 	}
-	p.atomic = ""
+	p.atomic = false
+	p.endRequest()
 }

@@ -95,6 +95,7 @@ type Options struct {
 	Confined   bool            // nothing is sent that may change or list keys without the prefix
 	ReadOnly   bool            // nothing is sent that changes anything
 	StartNanos int64           // the Unix time at which the replay begins; 0: times in arguments stay
+	UntilNanos int64           // the due time at which the reading ends; 0: none
 	Endless    bool            // the logs begin again at their end; needs a Survey
 }
 
@@ -133,6 +134,7 @@ type Counts struct {
 	Dealt      int64              // number of resulting requests, including copies and fills
 	Skipped    map[string]int64   // number of operations that are not replayed, by reason
 	Altered    [Alterations]int64 // number of operations that are not sent as recorded
+	Departures []Departure        // the commands of MONITOR logs that are split or not sent
 	Bad        int64              // number of invalid lines
 	Faults     []string           // file, line and reason of the first invalid lines
 	OutOfOrder int64              // number of operations timestamped earlier than the previous operation; they are sent together with that operation
@@ -171,6 +173,7 @@ type Trace struct {
 	queuedBytes atomic.Int64
 	horizon     atomic.Int64 // all requests that are due before this time are in the queue
 	ended       atomic.Bool  // whether no more requests will be added to the queue
+	cut         atomic.Bool  // the reading has ended at Options.UntilNanos
 	late        atomic.Int64
 	lateNanos   atomic.Int64
 	free        sync.Pool // holds *batch
@@ -287,8 +290,9 @@ func (t *Trace) Counts() (Counts, error) {
 	defer t.mu.Unlock()
 	c := t.counts
 	c.Skipped = maps.Clone(c.Skipped)
+	c.Departures = slices.Clone(c.Departures)
 	c.Faults = append([]string{}, t.counts.Faults...)
-	c.Late, c.LateNanos, c.Ended = t.late.Load(), t.lateNanos.Load(), t.ended.Load()
+	c.Late, c.LateNanos, c.Ended = t.late.Load(), t.lateNanos.Load(), t.ended.Load() && !t.cut.Load()
 	return c, t.err
 }
 

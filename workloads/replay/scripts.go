@@ -142,20 +142,21 @@ func (p *player) playScript(l *line, calls []line) {
 	astray := s.Strays && p.renames(l)
 	switch {
 	case len(calls) == 0 && s.Shown && (!s.logged || missing || astray):
-		p.skip(skipIdleScript)
+		p.skip(l, skipIdleScript)
 	case len(calls) == 0 && unsafe:
-		p.skip(skipUnconfined)
+		p.skip(l, skipUnconfined)
 	case len(calls) > 0 && missing:
-		p.sendCalls(l, calls, ScriptUnknown)
+		p.sendCalls(calls, ScriptUnknown)
 	case len(calls) > 0 && (unsafe || astray):
-		p.sendCalls(l, calls, ScriptUnconfined)
+		p.sendCalls(calls, ScriptUnconfined)
 	case len(calls) > 0 && s.Expires:
-		p.sendCalls(l, calls, ScriptExpires)
+		p.sendCalls(calls, ScriptExpires)
 	case len(calls) > 0 && p.leavesSlot(l, calls):
-		p.sendCalls(l, calls, ScriptCrossSlot)
+		p.request.crosses = true
+		p.sendCalls(calls, ScriptCrossSlot)
 	case p.trace.mode == removing:
 		p.send(l, nil)
-		p.sendCalls(l, calls, ScriptUnknown)
+		p.sendCalls(calls, ScriptUnknown)
 	case l.name == "EVALSHA" && p.Clients > 0:
 		p.send(l, s.form) // a replica that takes over lacks the script
 	default:
@@ -181,15 +182,14 @@ func (p *player) leavesSlot(l *line, calls []line) bool {
 }
 
 // sendCalls sends the commands that a script has called, as one transaction.
-func (p *player) sendCalls(l *line, calls []line, why Alteration) {
+func (p *player) sendCalls(calls []line, why Alteration) {
 	p.alter(why, 1)
-	p.begin(l.name)
+	p.begin()
 	for i := range calls {
-		if p.refusal(&calls[i]) == "" && calls[i].role != roleScript {
+		if why := p.refusal(&calls[i]); why != "" {
+			p.skip(&calls[i], why)
+		} else if calls[i].role != roleScript {
 			p.send(&calls[i], nil)
 		}
-	}
-	if !l.queued {
-		p.commit()
 	}
 }

@@ -51,6 +51,11 @@ func (t *Trace) Take(r Reading) {
 	for kind, n := range c.Skipped {
 		all.Skipped[kind] = max(all.Skipped[kind], n)
 	}
+	for _, d := range c.Departures {
+		if row := all.departure(d); d.Requests > row.Requests {
+			*row = d
+		}
+	}
 	for how, n := range c.Altered {
 		all.Altered[how] = max(all.Altered[how], n)
 	}

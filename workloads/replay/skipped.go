@@ -34,7 +34,6 @@ const (
 	ScriptUnconfined                   // it may use keys without the prefix
 	ScriptExpires                      // see Script.Expires
 	ScriptCrossSlot                    // its keys are in several slots
-	SplitBySlot                        // a command or transaction became several
 	FoldedDatabase                     // its database became a prefix
 	SharedConnection                   // its client is beyond Options.Clients
 	GuessedID                          // it names a stream entry to which the target gives another ID
@@ -43,6 +42,8 @@ const (
 
 // generalRemedy is the advice for a reason that remedies does not list.
 const generalRemedy = "loadgen help workload-format lists what a replay does not send"
+
+func (why skip) remedy() string { return cmp.Or(remedies[why], generalRemedy) }
 
 // Omission describes the part of a trace that a replay did not send.
 type Omission struct {
@@ -62,7 +63,7 @@ func (c *Counts) Omitted() Omission {
 		o.Skipped += c.Skipped[reason]
 		if c.Skipped[reason] > c.Skipped[o.Reason] {
 			o.Reason = reason
-			o.Remedy = cmp.Or(remedies[skip(reason)], generalRemedy)
+			o.Remedy = skip(reason).remedy()
 		}
 	}
 	return o

@@ -131,7 +131,7 @@ func (e *engine) sendAsIs(ctx context.Context, load request.Load, sink request.S
 	if e.coordinator != nil && load.StreamSpec != nil {
 		tally, err = e.coordinator.Send(ctx, load, distributed.Phase{Preloaded: e.cleansUp(), LedgerSlots: e.ledgerSlots(), Hooks: hooks})
 	} else {
-		tally, err = e.driver.Run(ctx, load)
+		tally, err = request.Send(ctx, e.driver, load)
 	}
 	load.NoteLimits(&tally)
 	return tally, err

@@ -54,6 +54,7 @@ func (e *engine) fillImitation(m *measurement) {
 		return
 	}
 	counts := metrics.Counts{Driver: e.Plan.Driver, Totals: e.rec.Totals, Nodes: e.rec.Nodes, Counters: e.rec.Counters, Turns: e.rec.Turns}
+	counts.HadEvents = len(e.rec.Events) > 0
 	rows, notices := metrics.Imitation(*t.original, metrics.CostOf(counts, &m.Measurement), t.tolerance.WithPrefix(t.prefix))
 	e.rec.Imitation = rows
 	e.note(notices)

@@ -142,3 +142,5 @@ func (g *generated) fillFidelity(m *measurement) {
 		g.rec.Certificate = g.metrics.Fidelity(&m.Measurement, g.sample)
 	}
 }
+
+func (g *generated) length(context.Context) (time.Duration, error) { return 0, nil }

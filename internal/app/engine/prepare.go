@@ -111,13 +111,17 @@ func (e *engine) fitTarget(ctx context.Context, target targetstate.Target) (err 
 	if err := preflight.Served(ctx, target); err != nil {
 		return err
 	}
-	if e.timeline, err = events.Plan(target, e.eventSettings()); err != nil {
+	settings := e.eventSettings()
+	if settings.Length, err = e.traffic.length(ctx); err != nil {
+		return err
+	}
+	if e.timeline, err = events.Plan(target, settings); err != nil {
 		return err
 	}
 	if err := e.timeline.CheckFailovers(ctx); err != nil {
 		return err
 	}
-	if longer := e.timeline.Duration(); longer > e.shape.duration {
+	if longer := e.timeline.Duration(); e.Extends && longer > e.shape.duration {
 		e.Hooks.Tell(fmt.Sprintf("the load takes %s instead of %s, to leave enough time for its events", longer, e.shape.duration))
 		e.shape.duration = longer
 	}
@@ -136,7 +140,7 @@ func (e *engine) fitTarget(ctx context.Context, target targetstate.Target) (err 
 func (p *Plan) eventSettings() events.Settings {
 	return events.Settings{
 		Events: p.Events, Migrate: p.Migrate, MigrateAt: p.MigrateAt, Strategy: p.Strategy,
-		Aimed: p.Workload.Spec().Slot, Duration: p.Duration, Extends: p.Extends,
+		Aimed: p.Workload.Spec().Slot, Duration: p.Duration, Extends: p.Extends, SelfTimed: p.SelfTimed,
 		ForP99: p.MigrateForP99 && p.Rate == RateProbe && len(p.Phases) == 0,
 	}
 }

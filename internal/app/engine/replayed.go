@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/metrics"
@@ -35,12 +36,30 @@ type replayed struct {
 	used  bool         // a trial has taken the target out of the starting state
 }
 
+// surveyFiles returns the survey of MONITOR logs, or nil for other traces.
+func (r *replayed) surveyFiles(ctx context.Context) (*replay.Survey, error) {
+	if r.Replay.Survey == nil {
+		return r.Replay.Options.Survey, nil
+	}
+	survey, err := r.Replay.Survey(ctx)
+	if err != nil {
+		return nil, cmp.Or(context.Cause(ctx), app.Usagef("replay: %w", err))
+	}
+	return survey, nil
+}
+
+func (r *replayed) length(ctx context.Context) (time.Duration, error) {
+	survey, err := r.surveyFiles(ctx)
+	if survey == nil || r.trace.Closed() {
+		return 0, err
+	}
+	return time.Duration(float64(survey.LastNanos-survey.FirstNanos) / r.trace.Options().Speed), nil
+}
+
 func (r *replayed) fit(ctx context.Context, target targetstate.Target) (notices notice.List, err error) {
 	o := r.trace.Options()
-	if r.Replay.Survey != nil {
-		if o.Survey, err = r.Replay.Survey(ctx); err != nil {
-			return nil, cmp.Or(context.Cause(ctx), app.Usagef("replay: %w", err))
-		}
+	if o.Survey, err = r.surveyFiles(ctx); err != nil {
+		return nil, err
 	}
 	if r.isSession && o.Survey == nil {
 		return nil, app.Usagef("only a recording or a MONITOR log can be sent at several rates: for a cache trace, use loadgen sweep --vary speed=1,2,4")

@@ -25,7 +25,9 @@ const phaseTrace = "trace"
 
 // sendTrace replays the trace as one phase.
 func (r *replayed) sendTrace(ctx context.Context, m *measurement, sink request.Sink) (request.Tally, error) {
-	t, load, err := r.startTrace(ctx, r.trace.Options())
+	o := r.trace.Options()
+	o.UntilNanos = int64(r.shape.duration)
+	t, load, err := r.startTrace(ctx, o)
 	r.trace = t
 	defer t.Stop()
 	if err != nil {

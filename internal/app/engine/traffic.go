@@ -17,6 +17,8 @@ import (
 // Traffic is what a run sends. Only newTraffic knows whether that is a workload or a
 // recording. The methods are listed in the order of their use.
 type Traffic interface {
+	// length returns the time after which the traffic ends by itself, or 0 if that is unknown.
+	length(ctx context.Context) (time.Duration, error)
 	// fit adapts the traffic to a target, from which it only reads.
 	fit(ctx context.Context, target targetstate.Target) (notice.List, error)
 	// traits may change in fit and in peak.

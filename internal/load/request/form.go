@@ -25,6 +25,11 @@ type Form struct {
 	// write. If it is not 0, the frame ends with a WAIT, and the server answers
 	// the request before the WAIT.
 	Replicas int
+	// Pieces, if not 0, is the number of pieces of the recorded request to which the frame
+	// belongs. They have the same Stream, Seq and Op.
+	Pieces int
+
+	joined []Request // see Request.Pieces
 }
 
 // The error classes of wrong answers.

@@ -70,6 +70,9 @@ func (c *Collector) Begin(origin time.Duration) { c.offset = int64(origin) }
 
 // Record notes a request.
 func (c *Collector) Record(worker int, q *request.Request) {
+	if pieces := q.Pieces(); pieces != nil {
+		q = &pieces[len(pieces)-1] // the request has waited for that node
+	}
 	node := int(q.Node)
 	if node < 0 && c.owner != nil {
 		node = c.owner(q.Slot)

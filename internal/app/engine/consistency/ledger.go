@@ -127,6 +127,12 @@ func (l *Ledger) NextPhase() {
 // Record adds a request that has ended. It ignores reads, other slots, and
 // writes that the server certainly did not carry out.
 func (l *Ledger) Record(worker int, r *request.Request) {
+	if pieces := r.Pieces(); pieces != nil {
+		for i := range pieces {
+			l.Record(worker, &pieces[i])
+		}
+		return
+	}
 	if !r.Write || !l.watched[r.Slot] {
 		return
 	}

@@ -193,7 +193,7 @@ func (st *PhaseRun) Run(ctx context.Context, start time.Time) (request.Tally, er
 	st.load.Start = start
 	st.before = machine.ReadUsage()
 	var err error
-	st.tally, err = st.agent.driver.Run(ctx, st.load)
+	st.tally, err = request.Send(ctx, st.agent.driver, st.load)
 	st.load.NoteLimits(&st.tally)
 	return st.tally, err
 }

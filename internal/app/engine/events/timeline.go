@@ -27,6 +27,8 @@ type Settings struct {
 	Aimed     *slot.Slot       // the slot that gets all requests of the workload; nil: none
 	Duration  time.Duration    // of the measurement; 0: it ends in another way
 	Extends   bool             // the measurement may take longer, if events need that
+	SelfTimed bool             // the load ends by itself
+	Length    time.Duration    // the time after which it does; 0: unknown
 }
 
 // steps returns all events in the order in which they are due in a measurement of
@@ -69,11 +71,18 @@ func Plan(target targetstate.Target, settings Settings) (*Timeline, error) {
 			t.duration = max(t.duration, s.neededDuration(nodeTimeout(target.About), t.duration))
 		}
 	}
+	limit := t.duration
+	if settings.Length > 0 {
+		t.duration = min(settings.Length, cmp.Or(limit, settings.Length))
+	}
 	t.steps = settings.steps(t.duration)
 	p := newPlanner(target, &settings)
 	var faults []error
 	for _, s := range t.steps {
-		switch err := p.plan(s, t.duration); {
+		if _, timed := s.Due(t.duration); !timed && settings.SelfTimed {
+			return nil, app.Usagef("event %q: the length of the trace is unknown before its end; add --duration", s.Text)
+		}
+		switch err := p.plan(s, limit); {
 		case err != nil && s.byFlag:
 			faults = append(faults, err)
 		case err != nil:

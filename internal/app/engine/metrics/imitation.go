@@ -48,11 +48,12 @@ type Overhead struct{ Commands, SocketReads, Hits int64 }
 
 // Counts holds the parts of a record that tell what its load cost.
 type Counts struct {
-	Driver   string
-	Totals   results.Totals
-	Nodes    []results.Node
-	Counters *results.Counters
-	Turns    *results.Turns
+	Driver    string
+	Totals    results.Totals
+	Nodes     []results.Node
+	Counters  *results.Counters
+	Turns     *results.Turns
+	HadEvents bool // such as a migration
 }
 
 // CostOf returns what the load of a record caused on the servers, without the run's overhead.
@@ -66,6 +67,13 @@ func CostOf(rec Counts, m *Measurement) traffic.Cost {
 	if rec.Driver == results.DriverWire { // client libraries tell only the size of the content
 		c.BytesIn = t.BytesOut + m.Tally.WaitBytesOut
 		c.BytesOut = t.BytesIn + m.Tally.WaitBytesIn
+	}
+	if rec.HadEvents { // the servers have also counted their commands and probes, and slots may have other owners
+		if t.HitRatio != nil {
+			c.Hits = t.Hits
+			c.Misses = t.Misses
+		}
+		return c
 	}
 	for _, node := range rec.Nodes {
 		c.BusiestShare = max(c.BusiestShare, node.OpsShare)

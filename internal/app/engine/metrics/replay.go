@@ -1,7 +1,9 @@
 package metrics
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
@@ -18,7 +20,7 @@ func Replay(trace *replay.Trace, tally request.Tally) (read *results.Replay, not
 		Format: counts.Format, Read: counts.Read, Requests: counts.Dealt, Skipped: counts.Skipped,
 		BadLines: counts.Bad, Faults: counts.Faults, OutOfOrder: counts.OutOfOrder, Crowded: counts.Crowded,
 		Late: counts.Late, LateMillis: float64(counts.LateNanos) / 1e6, SpanSeconds: float64(counts.SpanNanos) / 1e9,
-		Whole: counts.Ended && err == nil, Blocking: tally.Waits,
+		Whole: counts.Ended && err == nil, Blocking: tally.Waits, Departures: DepartureRows(&counts),
 	}
 	notices = Departures(&counts)
 	if float64(tally.Unserved) > skippedShare*float64(tally.Waits) {
@@ -57,7 +59,6 @@ var alterations = [replay.Alterations]struct {
 	replay.ScriptUnconfined: {traceScriptsReplaced, "prefix", "call a script that may miss the prefix of its keys" + replaced + "; it runs on a local or empty target, if its text is known (--script FILE)"},
 	replay.ScriptExpires:    {traceScriptsReplaced, "expiry", "call a script that sets a time of expiry, which is past by now" + replaced},
 	replay.ScriptCrossSlot:  {traceScriptsReplaced, "slots", "call a script with keys in several slots" + replaced + "; it runs on a standalone server"},
-	replay.SplitBySlot:      {traceAltered, "slots", "span several slots or databases, alone or in a transaction, and were split; a standalone server takes any slots"},
 	replay.FoldedDatabase:   {traceAltered, "databases", "use further databases, whose keys got a prefix such as db1: instead; an empty standalone server keeps them apart"},
 	replay.SharedConnection: {traceAltered, "clients", "come from more clients than the replay has connections, and share these; " +
 		"raise --connections, or imitate short connections with --reconnect-every"},
@@ -69,7 +70,10 @@ const replaced = ", so the commands that it called were sent as a transaction, w
 // Departures returns what a replay has left out or changed.
 func Departures(counts *replay.Counts) notice.List {
 	omitted := counts.Omitted()
-	notices := checkSkipped(omitted)
+	notices := checkDepartures(counts)
+	if !notices.Has(traceSkipped) {
+		notices = append(notices, checkSkipped(omitted)...)
+	}
 	for how, n := range counts.Altered {
 		if a := alterations[how]; n > 0 {
 			notices.Add(a.kind.Newf("%s of the commands %s", human.Percent(min(1, float64(n)/float64(omitted.Of))), a.text).About(a.subject))
@@ -78,7 +82,42 @@ func Departures(counts *replay.Counts) notice.List {
 	return notices
 }
 
-// If at least this share of a trace's operations is skipped, the record gets a warning.
+// DepartureRows returns the commands that were split or not sent, the gravest first.
+func DepartureRows(counts *replay.Counts) (rows []results.Departure) {
+	for _, d := range counts.Departures {
+		rows = append(rows, results.Departure(d))
+	}
+	order := []string{replay.Dropped, replay.Split, replay.LeftOut}
+	slices.SortStableFunc(rows, func(a, b results.Departure) int {
+		return cmp.Or(slices.Index(order, a.Treatment)-slices.Index(order, b.Treatment), cmp.Compare(b.Requests, a.Requests))
+	})
+	return rows
+}
+
+// checkDepartures names the commands that were dropped or split, however few they are.
+func checkDepartures(counts *replay.Counts) (notices notice.List) {
+	var dropped, split, remedies []string
+	for _, d := range DepartureRows(counts) {
+		text := human.Count(d.Requests) + " " + d.Command
+		switch d.Treatment {
+		case replay.Dropped:
+			dropped = append(dropped, text+" ("+d.Reason+")")
+			remedies = append(remedies, replay.Departure(d).Remedy())
+		case replay.Split:
+			split = append(split, text)
+		}
+	}
+	if len(dropped) > 0 {
+		notices.Addf(traceSkipped, "the replay dropped %s, so its load is lighter than the application's: %s", human.Enumerate(dropped, "and"), remedies[0])
+	}
+	if len(split) > 0 {
+		notices.Add(traceAltered.Newf("the replay split %s by slot or database: each counts as one request, but is no longer atomic",
+			human.Enumerate(split, "and")).About("slots"))
+	}
+	return notices
+}
+
+// If at least this share of a trace's operations is skipped, even harmless ones get a warning.
 const skippedShare = 0.05
 
 // checkSkipped returns a warning if the load lacks a noticeable part of the trace.

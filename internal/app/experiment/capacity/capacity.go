@@ -71,9 +71,6 @@ func (e *Experiment) prepare(runner *run.Runner, s *System) (err error) {
 	case e.Migrating:
 		options.Migrate = &slots // slots migrate on attached targets too
 		s.search.Migrate = slots
-		if options.Replays() {
-			options.Duration = s.search.Trial // a replay with a migration needs one
-		}
 	}
 	if s.setup, err = runner.Prepare(options, time.Now()); err != nil {
 		return err

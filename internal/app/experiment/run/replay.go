@@ -81,6 +81,7 @@ func (s *Setup) setReplay() error {
 	}
 	c := &s.Plan.Config
 	c.Duration = s.Duration
+	c.Extends = false
 	planned := &engine.Replay{Options: s.trace(), Survey: s.survey}
 	options := &planned.Options
 	scripts := s.Replay.Scripts
@@ -104,9 +105,6 @@ func (s *Setup) setReplay() error {
 		return app.Usagef("--arrival closed: for a trace, use --speed 0 instead")
 	case s.System.Attached() && !s.Keep && !s.Replay.Rereadable():
 		return app.Usagef("a trace on standard input or a pipe can't be read again to remove its keys: use a file, or --keep")
-	case ValueOr(s.Migrate, 0) > 0 && c.Duration == 0:
-		return app.Usagef("--migrate %d: the length of the trace is unknown before its end; "+
-			"add --duration, and slots migrate halfway through", *s.Migrate)
 	}
 	if err := options.Validate(); err != nil {
 		return app.Usage(err)
