@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/server/command"
@@ -55,16 +56,11 @@ func (p parameter) setWords(c *Config, value string) error {
 // unsupported holds Redis's default values of the parameters that this server
 // lacks. A line of a configuration file with one of these values can be ignored.
 var unsupported = map[string]string{
-	// parameters about memory and background work
-	"active-expire-effort": "1", "activerehashing": "yes", "dynamic-hz": "yes", "jemalloc-bg-thread": "yes", "disable-thp": "yes",
-	"activedefrag": "no", "active-defrag-cycle-max": "25", "active-defrag-cycle-min": "1", "active-defrag-ignore-bytes": "100mb",
-	"active-defrag-max-scan-fields": "1000", "active-defrag-threshold-lower": "10", "active-defrag-threshold-upper": "100",
-	"lazyfree-lazy-eviction": "no", "lazyfree-lazy-expire": "no", "lazyfree-lazy-server-del": "no", "lazyfree-lazy-user-del": "no",
-	"lazyfree-lazy-user-flush": "no", "replica-lazy-flush": "no", "slave-lazy-flush": "no",
+	// parameters about memory
 	"replica-ignore-maxmemory": "yes", "slave-ignore-maxmemory": "yes",
-	// parameters about missing data types and client-side caching
-	"tracking-table-max-keys": "1000000",
-	"locale-collate":          "",
+	// parameters of Redis 8 and Valkey 9
+	"locale-collate": "", "cluster-databases": "1", "import-mode": "no", "log-format": "legacy", "log-timestamp-format": "legacy",
+	"rdb-version-check": "strict", "aof-load-corrupt-tail-max-size": "0", "cluster-manual-failover-timeout": "5000",
 	// parameters about the process
 	"always-show-logo": "no", "aof_rewrite_cpulist": "", "bgsave_cpulist": "", "bio_cpulist": "", "server_cpulist": "",
 	"crash-log-enabled": "yes", "crash-memcheck-enabled": "yes", "ignore-warnings": "", "io-threads-do-reads": "no",
@@ -87,14 +83,29 @@ var unsupported = map[string]string{
 	"propagation-error-behavior": "ignore", "rdb-del-sync-files": "no", "replica-announced": "yes", "replica-ignore-disk-write-errors": "no",
 }
 
+// ineffective holds the beginnings of the names of parameters that tune something which this
+// server lacks. So any value of theirs can be ignored.
+var ineffective = []string{
+	// background work
+	"activedefrag", "active-defrag-", "active-expire-effort", "activerehashing", "dynamic-hz", "jemalloc-bg-thread", "disable-thp",
+	"lazyfree-lazy-", "replica-lazy-flush", "slave-lazy-flush",
+	// batches and buffers
+	"lookahead", "prefetch-batch-max-size", "max-new-connections-per-cycle", "max-new-tls-connections-per-cycle",
+	"dual-channel-replication-enabled", "replica-full-sync-buffer-limit",
+	// missing types and commands
+	"array-", "stream-idmp-", "vset-", "tracking-table-max-keys", "key-memory-histograms",
+	"commandlog-large-", "commandlog-request-larger-than", "commandlog-reply-larger-than",
+}
+
 // remarks holds directives that the server ignores although users may notice
 // the difference. A key consists of a parameter's name and value; the value *
 // stands for any. The remark is written to the log.
 var remarks = map[[2]string]string{
-	{"daemonize", "yes"}:   "the process stays in the foreground: have a supervisor or the shell start it",
-	{"pidfile", "*"}:       "no pid file is written: the line \"ready\" on standard output has the process's id",
-	{"databases", "16"}:    "there is only database 0: SELECT of another one fails",
-	{"supervised", "auto"}: "the server does not tell the supervisor when it is ready: a systemd unit needs Type=simple",
+	{"daemonize", "yes"}:             "the process stays in the foreground: have a supervisor or the shell start it",
+	{"hide-user-data-from-log", "*"}: "an error in the log may name a key",
+	{"pidfile", "*"}:                 "no pid file is written: the line \"ready\" on standard output has the process's id",
+	{"databases", "16"}:              "there is only database 0: SELECT of another one fails",
+	{"supervised", "auto"}:           "the server does not tell the supervisor when it is ready: a systemd unit needs Type=simple",
 }
 
 // PassOver reports whether the server can ignore a directive whose parameter it
@@ -103,7 +114,8 @@ var remarks = map[[2]string]string{
 func PassOver(name, value string) (remark string, ok bool) {
 	name = strings.ToLower(name)
 	redisDefault, known := unsupported[name]
-	if known && sameValue(value, redisDefault) {
+	begins := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
+	if (known && sameValue(value, redisDefault)) || slices.ContainsFunc(ineffective, begins) {
 		return "", true
 	}
 	if remark, ok = remarks[[2]string{name, strings.ToLower(value)}]; !ok {

@@ -141,32 +141,36 @@ var parameters = withOldNames(slices.Concat(replicaParameters, clusterParameters
 	number("timeout", true, func(c *Config) *int { return &c.TimeoutSeconds }, "seconds until an idle client is closed; 0: never").between(0, math.MaxInt32),
 }))
 
-// oldNames maps names from earlier versions of Redis to the current ones.
+// aliases maps the names that Valkey or earlier versions of Redis use to those of Redis 7.0.
 // CONFIG and the command line still accept the old names.
-var oldNames = map[string]string{
-	"cluster-slave-no-failover":     "cluster-replica-no-failover",
-	"cluster-slave-validity-factor": "cluster-replica-validity-factor",
-	"hash-max-ziplist-entries":      "hash-max-listpack-entries",
-	"hash-max-ziplist-value":        "hash-max-listpack-value",
-	"list-max-ziplist-size":         "list-max-listpack-size",
-	"lua-time-limit":                "busy-reply-threshold",
-	"min-slaves-max-lag":            "min-replicas-max-lag",
-	"min-slaves-to-write":           "min-replicas-to-write",
-	"repl-ping-slave-period":        "repl-ping-replica-period",
-	"slave-announce-ip":             "replica-announce-ip",
-	"slave-announce-port":           "replica-announce-port",
-	"slave-priority":                "replica-priority",
-	"slave-read-only":               "replica-read-only",
-	"slave-serve-stale-data":        "replica-serve-stale-data",
-	"slaveof":                       "replicaof",
-	"zset-max-ziplist-entries":      "zset-max-listpack-entries",
-	"zset-max-ziplist-value":        "zset-max-listpack-value",
+var aliases = map[string]string{
+	"cluster-slave-no-failover":         "cluster-replica-no-failover",
+	"cluster-slave-validity-factor":     "cluster-replica-validity-factor",
+	"commandlog-execution-slower-than":  "slowlog-log-slower-than",
+	"commandlog-slow-execution-max-len": "slowlog-max-len",
+	"hash-max-ziplist-entries":          "hash-max-listpack-entries",
+	"hash-max-ziplist-value":            "hash-max-listpack-value",
+	"list-max-ziplist-size":             "list-max-listpack-size",
+	"lua-time-limit":                    "busy-reply-threshold",
+	"min-slaves-max-lag":                "min-replicas-max-lag",
+	"min-slaves-to-write":               "min-replicas-to-write",
+	"primaryauth":                       "masterauth",
+	"primaryuser":                       "masteruser",
+	"repl-ping-slave-period":            "repl-ping-replica-period",
+	"slave-announce-ip":                 "replica-announce-ip",
+	"slave-announce-port":               "replica-announce-port",
+	"slave-priority":                    "replica-priority",
+	"slave-read-only":                   "replica-read-only",
+	"slave-serve-stale-data":            "replica-serve-stale-data",
+	"slaveof":                           "replicaof",
+	"zset-max-ziplist-entries":          "zset-max-listpack-entries",
+	"zset-max-ziplist-value":            "zset-max-listpack-value",
 }
 
 // withOldNames adds a parameter for each old name, and sorts all parameters by
 // name.
 func withOldNames(rows []parameter) []parameter {
-	for old, name := range oldNames {
+	for old, name := range aliases {
 		row := rows[slices.IndexFunc(rows, func(p parameter) bool { return p.name == name })]
 		rows = append(rows, custom(old, row.mutable, row.get, row.set, "the old name of "+name))
 	}

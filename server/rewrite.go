@@ -65,7 +65,7 @@ func (c *Config) edits(directives []configfile.Directive) (edits []configfile.Ed
 		if _, passed := PassOver(d.Name, d.Value()); passed {
 			continue
 		}
-		d.Name = cmp.Or(oldNames[d.Name], d.Name)
+		d.Name = cmp.Or(aliases[d.Name], d.Name)
 		if d.Name == "dir" && len(d.Words) == 1 && !filepath.IsAbs(d.Words[0]) {
 			d.Words = []string{filepath.Join(c.File.Dir, d.Words[0])}
 		}
@@ -76,7 +76,7 @@ func (c *Config) edits(directives []configfile.Directive) (edits []configfile.Ed
 	}
 	add := func(name string, values []string) {
 		edit := configfile.Edit{Names: []string{name}, Values: values}
-		for old, present := range oldNames {
+		for old, present := range aliases {
 			if present == name {
 				edit.Names = append(edit.Names, old)
 			}
@@ -87,7 +87,7 @@ func (c *Config) edits(directives []configfile.Directive) (edits []configfile.Ed
 		edits = append(edits, edit)
 	}
 	for _, p := range parameters {
-		if _, old := oldNames[p.name]; !old && (invalid[p.name] || p.get(&written) != p.get(c)) {
+		if _, old := aliases[p.name]; !old && (invalid[p.name] || p.get(&written) != p.get(c)) {
 			included := slices.ContainsFunc(lines[p.name], func(d configfile.Directive) bool { return d.File != c.File.Path })
 			add(p.name, p.lines(c, included))
 		}

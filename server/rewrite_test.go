@@ -84,7 +84,11 @@ func TestPassOver(t *testing.T) {
 		ok, remarked bool
 	}{
 		{"lazyfree-lazy-expire", "no", true, false},
-		{"lazyfree-lazy-expire", "yes", false, false},
+		{"lazyfree-lazy-expire", "yes", true, false},
+		{"array-slice-size", "4096", true, false},
+		{"hide-user-data-from-log", "yes", true, true},
+		{"commandlog-execution-slower-than", "10000", false, false}, // an alias
+		{"replica-ignore-maxmemory", "no", false, false},
 		{"Active-Defrag-Ignore-Bytes", "104857600", true, false},
 		{"supervised", "auto", true, true},
 		{"supervised", "systemd", false, false},

@@ -107,10 +107,15 @@ func redacted(cmd *Command, args [][]byte) [][]byte {
 		}
 	case "config|set":
 		for at := 2; at < len(args); at += 2 {
-			if handler.IsWord(args[at], "requirepass") {
+			if handler.WordIndex(args[at], secretParameters...) >= 0 {
 				hide(at+1, 1)
 			}
 		}
 	}
 	return args
+}
+
+// secretParameters includes some that the server lacks, since a refused command is logged too.
+var secretParameters = []string{
+	"requirepass", "masterauth", "masteruser", "primaryauth", "primaryuser", "tls-key-file-pass", "tls-client-key-file-pass",
 }

@@ -74,7 +74,7 @@ func (o *options) logIgnored(log *slog.Logger) {
 		}
 	}
 	if len(names) > 0 {
-		log.Info("directives of the configuration file were passed over: the server does not have them, and their values are Redis's defaults",
+		log.Info("directives of the configuration file were passed over: the server does not have them, and their values change nothing here",
 			"directives", strings.Join(names, " "))
 	}
 }
