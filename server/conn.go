@@ -17,7 +17,6 @@ const (
 	commandsPerTurn   = 64       // commands of one connection before others have their turn
 	writeBytesPerTurn = 1 << 20  // bytes written to one connection before others have their turn
 	replyBytesPerTurn = 1 << 20  // bytes of replies to one connection before others have their turn
-	compactAtBytes    = 64 << 10 // the output buffer may be compacted once this much of it has been written
 )
 
 // conn is a client's connection. It belongs to its loop; other goroutines use
@@ -43,6 +42,8 @@ type conn struct {
 	out          []byte // replies
 	sent         int    // how much of c.out has been written
 	peak         int    // the largest size of c.out since it was allocated
+
+	backlog backlog // replies before those in c.out
 
 	inbox inbox // any goroutine may use it
 
@@ -121,7 +122,7 @@ func (c *conn) keep(rest []byte) {
 }
 
 // pending returns the number of reply bytes that wait to be written.
-func (c *conn) pending() int { return len(c.out) - c.sent }
+func (c *conn) pending() int { return c.backlog.bytes + len(c.out) - c.sent }
 
 // unsent returns the number of bytes that the client has not received. For a
 // replica, it includes changes that were not sent yet.
@@ -133,15 +134,16 @@ func (c *conn) unsent() int64 {
 	return unsent
 }
 
-// written notes that n bytes of c.out were written, and releases memory that is
+// written notes that n bytes of c.next were written, and releases memory that is
 // no longer needed.
-func (c *conn) written(n int) {
+func (c *conn) written(n int, account *command.ReplyAccount) {
+	if c.backlog.bytes > 0 {
+		c.backlog.advance(n, account)
+		return
+	}
 	c.sent += n
 	c.peak = max(c.peak, len(c.out))
 	switch {
-	case c.sent < len(c.out) && c.sent >= compactAtBytes && c.sent > len(c.out)/2:
-		c.out = c.out[:copy(c.out, c.out[c.sent:])]
-		c.sent = 0
 	case c.sent < len(c.out):
 	case cap(c.out) > keepBytes:
 		c.out, c.sent, c.peak = nil, 0, 0

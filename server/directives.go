@@ -59,7 +59,7 @@ var unsupported = map[string]string{
 	// parameters about memory
 	"replica-ignore-maxmemory": "yes", "slave-ignore-maxmemory": "yes",
 	// parameters of Redis 8 and Valkey 9
-	"locale-collate": "", "cluster-databases": "1", "import-mode": "no", "log-format": "legacy", "log-timestamp-format": "legacy",
+	"locale-collate": "", "import-mode": "no", "log-format": "legacy", "log-timestamp-format": "legacy",
 	"rdb-version-check": "strict", "aof-load-corrupt-tail-max-size": "0", "cluster-manual-failover-timeout": "5000",
 	// parameters about the process
 	"always-show-logo": "no", "aof_rewrite_cpulist": "", "bgsave_cpulist": "", "bio_cpulist": "", "server_cpulist": "",

@@ -250,6 +250,7 @@ func (l *loop) close(c *conn) {
 		c.timer.Stop()
 	}
 	l.unfeed(c)
+	c.backlog.discard(l.server.dispatcher.Replies())
 	l.server.dispatcher.Leave(&c.client, l.nowMillis())
 	l.forget(c)
 	c.socket.close()

@@ -165,18 +165,6 @@ func parkedConnection(t *testing.T, start starter) {
 	}
 }
 
-func TestWrittenReleasesMemory(t *testing.T) {
-	c := &conn{out: make([]byte, 1<<20)}
-	c.written(600 << 10)
-	if c.pending() != 424<<10 || c.sent != 0 {
-		t.Errorf("after a partial write, %d bytes are pending at offset %d; want 424 KiB at offset 0", c.pending(), c.sent)
-	}
-	c.written(c.pending())
-	if c.out != nil {
-		t.Errorf("the drained buffer still has a capacity of %d bytes, want it released", cap(c.out))
-	}
-}
-
 func TestSoftOutputLimit(t *testing.T) {
 	limit := OutputLimit{HardBytes: 100, SoftBytes: 10, SoftSeconds: 2}
 	c := &conn{out: make([]byte, 50)}

@@ -53,9 +53,9 @@ func (b *bufferSizes) add(c *conn) {
 	if c.fed {
 		total = &b.replicaBytes
 	}
-	*total += int64(cap(c.in)+cap(c.out)) + c.client.QueuedBytes
+	*total += int64(cap(c.in)+cap(c.out)+c.backlog.bytes) + c.client.QueuedBytes
 	b.longestInput = max(b.longestInput, int64(cap(c.in)))
-	b.longestOutput = max(b.longestOutput, int64(cap(c.out)))
+	b.longestOutput = max(b.longestOutput, int64(cap(c.out)+c.backlog.bytes))
 }
 
 // Traffic returns the number of bytes that clients have sent and received since

@@ -53,17 +53,20 @@ func (l *loop) flush(c *conn) {
 	if l.failure != nil || !l.storeImported(c) {
 		return
 	}
+	account := l.server.dispatcher.Replies()
 	for written := 0; c.pending() > 0; {
-		if written >= writeBytesPerTurn {
+		n := 0
+		if next := c.next(); written < writeBytesPerTurn {
+			n = l.send(c, next[:min(len(next), writeBytesPerTurn)])
+		} else {
 			l.touch(c)
-			return
 		}
-		n := l.send(c, c.out[c.sent:min(len(c.out), c.sent+writeBytesPerTurn)])
 		if n <= 0 {
+			c.shelve(account)
 			return
 		}
 		l.writes.Add(1)
-		c.written(n)
+		c.written(n, account)
 		written += n
 	}
 	switch {

@@ -232,4 +232,8 @@ type Config struct {
 	Attach func(*Dispatcher)
 	// Commands holds additional commands, which tests use.
 	Commands []Command
+
+	// ProcessBytes is the most memory that the process may have. If it is not 0, the server
+	// owns the process, and sets the pace of its garbage collector.
+	ProcessBytes int64
 }

@@ -1,8 +1,6 @@
 package command
 
 import (
-	"runtime"
-	systemdebug "runtime/debug"
 	"sync"
 	"sync/atomic"
 )
@@ -28,7 +26,8 @@ type vitals struct {
 	samples [samplesKept]counterSample // ring buffer; samples[next] is the oldest one
 	next    int
 
-	garbage garbage // guarded by Dispatcher.ticking
+	heapLimit heapLimit // guarded by Dispatcher.ticking
+	garbage   garbage   // guarded by Dispatcher.ticking
 }
 
 // counterSample holds the values of some counters at one instant.
@@ -84,15 +83,7 @@ func (d *Dispatcher) sampleVitals(nowMillis int64) {
 	}
 	m, f := d.readMemory(), d.footprint()
 	d.vitals.notePeak(d.measureMemory(m, f))
-	if d.vitals.garbage.due(m.allocated, f.Dropped, m.cycles) {
-		if d.vitals.garbage.left(m.allocated, f.Dropped) < returnedBytes {
-			runtime.GC()
-		} else {
-			systemdebug.FreeOSMemory()
-		}
-		m = readMemory()
-		d.vitals.garbage.collected(m.allocated, f.Dropped, m.cycles)
-	}
+	d.tendGarbage(m, f)
 }
 
 // sampleCounters reads the counters if sampleMillis have passed since the last
@@ -109,51 +100,4 @@ func (d *Dispatcher) sampleCounters(nowMillis int64) bool {
 	w.samples[w.next] = counterSample{nowMillis, d.sum(commandsOf), in, out, d.received(), d.Node.ReplicaTraffic()}
 	w.next = (w.next + 1) % samplesKept
 	return true
-}
-
-// The Go runtime collects garbage only after the heap has grown. After UNLINK
-// of a large set, or after a large command, an idle server would keep the
-// memory for minutes. Therefore, the server itself starts a collection if these
-// conditions hold.
-const (
-	// After idleSamples successive samples without a collection, the runtime is
-	// unlikely to start one soon.
-	idleSamples     = 4
-	minGarbageBytes = 1 << 20 // less garbage is not worth a collection
-	// The garbage must also be at least 1/garbagePart of the heap.
-	garbagePart = 4
-	// If there is at least this much garbage, the server also returns the
-	// memory to the operating system. The runtime would return most of it only
-	// after a further collection.
-	returnedBytes = 16 << 20
-)
-
-// garbage decides when the server starts a garbage collection.
-type garbage struct {
-	heap    int64 // size of the heap after the last collection that the server has started
-	dropped int64 // value of Footprint.Dropped after that collection
-	cycles  int64 // number of collections as of the last sample
-	idle    int   // number of samples since the last collection
-}
-
-// due reports whether to start a collection now. Each call is one sample. heap
-// is the heap size, including garbage. dropped is Footprint.Dropped. cycles is
-// the number of collections so far.
-func (g *garbage) due(heap, dropped, cycles int64) bool {
-	if cycles != g.cycles {
-		g.cycles, g.idle = cycles, 0
-		return false
-	}
-	g.idle++
-	return g.idle >= idleSamples && g.left(heap, dropped) >= max(minGarbageBytes, heap/garbagePart)
-}
-
-// left returns an upper bound on the bytes of garbage. The arguments are the
-// same as for g.due.
-func (g *garbage) left(heap, dropped int64) int64 { return max(0, heap-g.heap) + dropped - g.dropped }
-
-// collected must be called after a collection that the server has started. The
-// arguments are the same as for g.due.
-func (g *garbage) collected(heap, dropped, cycles int64) {
-	*g = garbage{heap: heap, dropped: dropped, cycles: cycles}
 }

@@ -19,10 +19,12 @@ const errOOM = "OOM command not allowed when used memory > 'maxmemory'."
 // the disk, or the copies that a snapshot or a slot migration makes. Each eviction
 // would add to them.
 type memoryLimit struct {
-	bytes atomic.Int64 // maxmemory; 0: no limit
-	// others is the memory in use outside the store, as measured after the last
-	// garbage collection.
+	bytes   atomic.Int64 // maxmemory; 0: no limit
+	replies ReplyAccount
+	// others is the memory in use besides the store and those replies, as garbage
+	// collections have measured it.
 	others  atomic.Int64
+	rise    atomic.Int64 // the higher value of others that awaits confirmRise; 0: none
 	exempt  atomic.Int64 // further memory outside the store, which does not count for the limit
 	host    atomic.Int64 // memory that the server needs only because the host is large
 	copied  atomic.Bool  // a snapshot or a migration has run since measureMemory last did
@@ -40,8 +42,8 @@ const noiseBytes = 512 << 10
 
 // SetMaxMemory sets the value of maxmemory. 0 means no limit.
 func (d *Dispatcher) SetMaxMemory(bytes int64) {
-	d.maxmemory.bytes.Store(bytes)
 	d.measureMemory(d.readMemory(), d.footprint())
+	d.maxmemory.bytes.Store(bytes)
 	// The event loops evict keys only if the excess grows. The existing excess is
 	// left to a goroutine.
 	d.maxmemory.excess.Store(d.excess())
@@ -81,7 +83,11 @@ func (d *Dispatcher) measureMemory(m memoryFigures, f store.Footprint) int64 {
 		before := l.others.Load()
 		// The collection may not have counted the dropped objects, but a server never uses nothing.
 		others := max(noiseBytes, min(max(before, least), most))
-		if change := others - before; max(change, -change) >= noiseBytes {
+		l.rise.Store(0)
+		if others >= before+noiseBytes && l.bytes.Load() != 0 {
+			l.rise.Store(others)
+			others = before
+		} else if max(others-before, before-others) >= noiseBytes {
 			l.others.Store(others)
 		}
 		exempt := most - others
@@ -91,7 +97,24 @@ func (d *Dispatcher) measureMemory(m memoryFigures, f store.Footprint) int64 {
 		l.exempt.Store(exempt)
 		l.cycles.Store(m.cycles)
 	}
-	return d.storeBytes() + l.others.Load() + l.exempt.Load()
+	return d.countedBytes() + l.exempt.Load()
+}
+
+// confirmRise lets the rise that the last collection has found count, up to a value. Until
+// then it evicts nothing, since a collection also finds what a large command needs for a moment.
+func (l *memoryLimit) confirmRise(upTo int64) {
+	if added := min(l.rise.Load(), upTo) - l.others.Load(); added > 0 {
+		if l.rise.Load() < upTo+noiseBytes {
+			l.rise.Store(0)
+		}
+		l.others.Add(added)
+		l.exempt.Store(max(0, l.exempt.Load()-added))
+	}
+}
+
+// countedBytes returns the memory that counts for maxmemory.
+func (d *Dispatcher) countedBytes() int64 {
+	return d.storeBytes() + d.Replies().Waiting() + d.maxmemory.others.Load()
 }
 
 // emptyBytes is the most that an empty server counts as used memory. It is about
@@ -106,6 +129,7 @@ func (d *Dispatcher) MeasureEmpty() {
 	m := d.readMemory()
 	d.maxmemory.host.Store(max(0, m.live-emptyBytes))
 	d.vitals.startup = d.measureMemory(m, d.footprint())
+	d.maxmemory.confirmRise(emptyBytes)
 }
 
 // storeBytes returns the memory that the store uses.
@@ -125,7 +149,7 @@ func (d *Dispatcher) excess() int64 {
 	if limit == 0 || d.arena != nil && d.arena.Retains() {
 		return 0
 	}
-	return d.storeBytes() + d.maxmemory.others.Load() - limit
+	return d.countedBytes() - limit
 }
 
 // KeepMaxMemory evicts keys if the memory in use exceeds maxmemory. Each event

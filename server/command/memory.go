@@ -99,11 +99,14 @@ func (d *Dispatcher) readMemory() memoryFigures {
 	return m
 }
 
-// footprint returns the memory that the store uses outside the Go heap.
+// footprint returns the memory of the store. The buffers of waiting replies count as
+// its Objects, since they too are parts of Go's heap whose size is known at any time.
 func (d *Dispatcher) footprint() (f store.Footprint) {
 	if own, ok := d.Store.(interface{ Footprint() store.Footprint }); ok {
 		f = own.Footprint()
 	}
+	f.Objects += d.Replies().heap.Load()
+	f.Dropped += d.Replies().dropped.Load()
 	return f
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -120,6 +121,7 @@ func run(ctx context.Context, o options, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+	n.commands.ProcessBytes = memoryLimit()
 	if _, err := fmt.Fprintf(stdout, "ready addr=%s pid=%d\n", n.Addr(), os.Getpid()); err != nil {
 		return errors.Join(err, n.Close())
 	}
@@ -130,6 +132,16 @@ func run(ctx context.Context, o options, stdout, stderr io.Writer) error {
 	})
 	defer stop()
 	return n.Run(serving)
+}
+
+// memoryLimit returns the memory of this process's container or machine, as far as it is known.
+func memoryLimit() int64 {
+	bytes := int64(math.MaxInt64)
+	pools, _ := host.Local().Pools(host.Self)
+	for _, pool := range pools {
+		bytes = min(pool.LimitBytes, bytes)
+	}
+	return bytes
 }
 
 // levels holds the slog level for each value of the parameter loglevel.

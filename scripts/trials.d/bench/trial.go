@@ -34,6 +34,7 @@ The parts, of which -only chooses some:
   durable       SETs per CPU second with a replica and an append-only file
   expiry        seconds until 600,000 keys that are due together are gone
   memory        resident bytes a key, and after churn
+  full          highest resident memory of a full cache
   tail          p99.9 with 2M keys at half load
   server        plain, types, memory and tail; 40 minutes
   snapshot      time, memory and latency while a million keys are saved
@@ -57,7 +58,7 @@ and memtier_benchmark from PATH, or from REDIS_BENCHMARK and so on.
 `
 
 // benchParts holds the names of the measurements, in the order in which they run.
-var benchParts = []string{"plain", "types", "commands", "durable", "expiry", "memory", "tail", "snapshot", "client", "migrate", "paced", "stall"}
+var benchParts = []string{"plain", "types", "commands", "durable", "expiry", "memory", "full", "tail", "snapshot", "client", "migrate", "paced", "stall"}
 
 // benchmarks maps the name of each measurement to its function.
 var benchmarks = map[string]func(context.Context, benchOptions) error{
@@ -71,6 +72,7 @@ var benchmarks = map[string]func(context.Context, benchOptions) error{
 	"durable":  benchDurable,
 	"expiry":   benchExpiry,
 	"memory":   benchMemory,
+	"full":     benchFull,
 	"tail":     benchTail,
 	"snapshot": benchSnapshot,
 	"client":   benchClients,

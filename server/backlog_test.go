@@ -1,0 +1,40 @@
+package server
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"testing"
+
+	"slotbench/server/command"
+)
+
+func TestBacklogKeepsTheOrderAndCountsWhatWaits(t *testing.T) {
+	random := rand.NewChaCha8([32]byte{})
+	sizes := rand.New(random)
+	var c conn
+	var account command.ReplyAccount
+	var made, read []byte
+	for turn := 0; turn < 200 || c.pending() > 0; turn++ {
+		if turn < 200 {
+			reply := make([]byte, sizes.IntN(2*keepBytes))
+			_, _ = random.Read(reply)
+			made, c.out = append(made, reply...), append(c.out, reply...)
+		}
+		n := min(len(c.next()), sizes.IntN(keepBytes))
+		read = append(read, c.next()[:n]...)
+		c.written(n, &account)
+		c.shelve(&account)
+		waiting := len(made) - len(read)
+		if uncounted := waiting - int(account.Waiting()); c.pending() != waiting || uncounted < 0 || uncounted > keepBytes {
+			t.Fatalf("turn %d: %d bytes wait, %d are pending, %d are counted", turn, waiting, c.pending(), account.Waiting())
+		}
+	}
+	if !bytes.Equal(read, made) || len(c.backlog.blocks) > 0 || cap(c.out) > keepBytes {
+		t.Errorf("the replies have changed, or memory stays: %d blocks, %d bytes", len(c.backlog.blocks), cap(c.out))
+	}
+	c.out = made
+	c.shelve(&account)
+	if c.backlog.discard(&account); account.Waiting() != 0 {
+		t.Errorf("%d bytes count after the client has left", account.Waiting())
+	}
+}

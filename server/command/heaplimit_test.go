@@ -1,0 +1,51 @@
+package command
+
+import (
+	"testing"
+
+	"slotbench/server/store"
+)
+
+func TestCollectorKeepsToTheLimits(t *testing.T) {
+	const mb = 1 << 20
+	for _, c := range []struct {
+		what                                           string
+		maxmemory, container, live, holes, store, want int64
+	}{
+		{"a container", 0, 1000, 200, 0, 100, 900 - 16 - 100},
+		{"one that is smaller than maxmemory", 5000, 1000, 200, 0, 0, 900 - 16},
+		{"full of hashes", 200, 1000, 190, 0, 10, 260 - 16 - 10},
+		{"full of strings", 200, 1000, 5, 0, 250, 5 + 16},
+		{"fragmented", 200, 1000, 190, 100, 0, 290 + 16},
+		{"beyond every limit", 200, 1000, 2000, 0, 0, 2160},
+	} {
+		var h heapLimit
+		var got int64
+		for range samplesKept {
+			got = h.choose(c.maxmemory*mb, c.container*mb, memoryFigures{live: c.live * mb, active: c.holes * mb}, store.Footprint{Taken: c.store * mb})
+		}
+		if got != c.want*mb {
+			t.Errorf("%s: the limit is %d MiB, want %d", c.what, got/mb, c.want)
+		}
+	}
+}
+
+func TestOnlyLastingMemoryEvicts(t *testing.T) {
+	const mb = 1 << 20
+	b := newTestContext(t, nil)
+	b.measureMemory(memoryFigures{live: 5 * mb}, store.Footprint{})
+	b.maxmemory.others.Store(5 * mb)
+	b.maxmemory.bytes.Store(1 << 40)
+	var g garbage
+	for i, step := range []struct{ live, want int64 }{{90, 5}, {5, 5}, {30, 5}, {90, 5}, {30, 5}, {60, 30}, {6, 6}} {
+		b.measureMemory(memoryFigures{cycles: int64(i + 1), live: step.live * mb}, store.Footprint{})
+		b.maxmemory.confirmRise(g.lastingRise(b.maxmemory.rise.Load()))
+		if got := b.maxmemory.others.Load() / mb; got != step.want {
+			t.Errorf("sample %d: %d of %d MiB count, want %d", i, got, step.live, step.want)
+		}
+	}
+	before := b.excess()
+	if b.Replies().Hold(40*mb, 50*mb); b.excess() != before+40*mb {
+		t.Errorf("40 MiB of waiting replies count as %d bytes", b.excess()-before)
+	}
+}
