@@ -45,14 +45,29 @@ var infoSections = []struct {
 // infoPage holds the reply to INFO while the sections write their lines.
 type infoPage struct {
 	*Context
-	text        strings.Builder
+	text        []byte
 	node        NodeInfo
-	account     func() store.Account // adds up all slots, so only a section that needs it calls it
 	replication ReplicationState
 }
 
 // line writes the line "name:value".
-func (p *infoPage) line(name string, value any) { fmt.Fprintf(&p.text, "%s:%v\r\n", name, value) }
+func (p *infoPage) line(name string, value any) {
+	text := append(append(p.text, name...), ':')
+	switch value := value.(type) {
+	case string:
+		text = append(text, value...)
+	case int:
+		text = strconv.AppendInt(text, int64(value), 10)
+	case int64:
+		text = strconv.AppendInt(text, value, 10)
+	default:
+		text = fmt.Append(text, value)
+	}
+	p.text = append(text, "\r\n"...)
+}
+
+// infoBytes is the usual size of a reply to INFO.
+const infoBytes = 8 << 10
 
 func info(c *Context) {
 	wanted := make(map[string]bool)
@@ -61,19 +76,18 @@ func info(c *Context) {
 	}
 	all := wanted["all"] || wanted["everything"]
 	defaults := len(wanted) == 0 || wanted["default"]
-	page := &infoPage{Context: c, node: c.Node.Info(), replication: c.replicationState()}
-	page.account = sync.OnceValue(func() store.Account { return store.Total(c.Store) })
+	page := &infoPage{Context: c, text: make([]byte, 0, infoBytes), node: c.Node.Info(), replication: c.replicationState()}
 	for _, section := range infoSections {
 		if !all && !wanted[strings.ToLower(section.title)] && (section.optional || !defaults) {
 			continue
 		}
-		if page.text.Len() > 0 {
-			page.text.WriteString("\r\n")
+		if len(page.text) > 0 {
+			page.text = append(page.text, "\r\n"...)
 		}
-		page.text.WriteString("# " + section.title + "\r\n")
+		page.text = append(page.text, "# "+section.title+"\r\n"...)
 		section.write(page)
 	}
-	c.Verbatim(page.text.String())
+	c.Verbatim(string(page.text))
 }
 
 // lines writes several lines "name:value". The arguments alternate between
@@ -84,6 +98,8 @@ func (p *infoPage) lines(namesAndValues ...any) {
 	}
 }
 
+var ownExecutable = sync.OnceValues(os.Executable)
+
 func infoServer(p *infoPage) {
 	mode := "standalone"
 	if p.node.ClusterEnabled {
@@ -91,7 +107,7 @@ func infoServer(p *infoPage) {
 	}
 	uptime := (p.NowMillis - p.node.StartedMillis) / 1000
 	hz, _ := p.Node.Settings().Get("hz")
-	executable, _ := os.Executable() // the path is only informational, so ignore the error
+	executable, _ := ownExecutable() // the path is only informational, so ignore the error
 	p.lines(
 		"redis_version", Version,
 		"server_name", "slotbench",
@@ -137,7 +153,7 @@ func infoClients(p *infoPage) {
 }
 
 func infoMemory(p *infoPage) {
-	m := p.memory(p.node, p.account())
+	m := p.memory(p.node)
 	sized := func(name string, bytes int64) {
 		p.line(name, bytes)
 		p.line(name+"_human", humanBytes(uint64(bytes)))
@@ -299,9 +315,14 @@ func infoErrorStats(p *infoPage) {
 }
 
 func infoLatencyStats(p *infoPage) {
+	stats := p.allStats()
 	for _, cmd := range p.all {
+		timed := func(s *Stats) bool { return s.calls[cmd.id].durations.Load() != nil }
+		if !slices.ContainsFunc(stats, timed) || p.latency.hidden.Load() {
+			continue
+		}
 		counts, calls := p.durationsOf(cmd)
-		if calls == 0 || p.latency.hidden.Load() {
+		if calls == 0 {
 			continue
 		}
 		micros := func(percent float64) float64 { return float64(percentile(&counts, calls, percent/100)) / 1000 }
@@ -314,8 +335,8 @@ func infoCluster(p *infoPage) {
 }
 
 func infoKeyspace(p *infoPage) {
-	if account := p.account(); account.Keys > 0 {
-		p.line("db0", fmt.Sprintf("keys=%d,expires=%d,avg_ttl=%d", account.Keys, account.Expiring, p.meanTTLMillis()))
+	if keys, expiring := p.Store.KeyCounts(); keys > 0 {
+		p.line("db0", fmt.Sprintf("keys=%d,expires=%d,avg_ttl=%d", keys, expiring, p.meanTTLMillis(expiring)))
 	}
 }
 
@@ -326,10 +347,10 @@ const (
 
 // meanTTLMillis returns the mean time to live of the keys that have an expiry.
 // It is an estimate: it reads only some keys, beginning at a random slot.
-func (c *Context) meanTTLMillis() int64 {
+func (c *Context) meanTTLMillis(expiring int64) int64 {
 	slots := uint64(c.Store.Count())
 	sum, seen, looked := int64(0), int64(0), 0
-	for i, first := uint64(0), c.Random()%slots; i < slots && seen < ttlSample && looked < ttlSampleLook; i++ {
+	for i, first := uint64(0), c.Random()%slots; i < slots && seen < min(expiring, ttlSample) && looked < ttlSampleLook; i++ {
 		s := slot.Slot((first + i) % slots)
 		if c.Store.Account(s).Expiring == 0 {
 			continue

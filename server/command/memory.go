@@ -110,10 +110,12 @@ func (d *Dispatcher) footprint() (f store.Footprint) {
 	return f
 }
 
-// memory returns the complete memoryFigures. account is the sum over all slots.
-func (c *Context) memory(node NodeInfo, account store.Account) memoryFigures {
+// memory returns the complete memoryFigures.
+func (c *Context) memory(node NodeInfo) memoryFigures {
 	m := c.readMemory()
-	m.rss, m.dataset, m.keys = node.RSSBytes, account.Bytes, account.Keys
+	m.rss = node.RSSBytes
+	m.dataset = c.storeBytes()
+	m.keys, _ = c.Store.KeyCounts()
 	f := c.footprint()
 	m.used = c.measureMemory(m, f)
 	m.allocated += f.Used
@@ -140,7 +142,7 @@ func share(part, whole int64) float64 {
 
 func memoryStats(c *Context) {
 	node := c.Node.Info()
-	m := c.memory(node, store.Total(c.Store))
+	m := c.memory(node)
 	replication := c.replicationState()
 	_, scriptBytes := c.scripting.engine.Cached()
 	c.Fields(
@@ -167,7 +169,7 @@ const (
 )
 
 func memoryDoctor(c *Context) {
-	m := c.memory(c.Node.Info(), store.Total(c.Store))
+	m := c.memory(c.Node.Info())
 	switch {
 	case m.used < doctorMinBytes:
 		c.Verbatim("Very little memory is in use, so that there is nothing to report.\n")

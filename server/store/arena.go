@@ -30,6 +30,8 @@ type Arena struct {
 	// Commands read the fields above, and never write them.
 	_ [cacheLineBytes]byte
 
+	changes changeSum
+
 	sweeping sync.Mutex // held during Expire
 	expirer  Expirer
 
@@ -50,6 +52,7 @@ func NewArena(n slot.Count, processors int) *Arena {
 		heapBytes: space.heapBytes,
 		tables:    make([]table, n),
 		groups:    make([]group, n/GroupSlots),
+		changes:   changeSum{stale: make([]atomic.Uint64, (n+63)/64), summed: make([]int64, n)},
 		short:     make(chan struct{}, 1),
 		shards:    make([]shard, space.shards),
 	}
@@ -119,6 +122,15 @@ func (a *Arena) Account(s slot.Slot) Account { return a.tables[s].read() }
 
 // GroupKeys returns the number of keys in a group of slots.
 func (a *Arena) GroupKeys(i int) int64 { return a.groups[i].keys.Load() }
+
+// KeyCounts returns the number of all keys, and of those with an expiry.
+func (a *Arena) KeyCounts() (keys, expiring int64) {
+	for i := range a.groups {
+		keys += a.groups[i].keys.Load()
+		expiring += a.groups[i].expiring.Load()
+	}
+	return keys, expiring
+}
 
 // ResetUse sets every slot's Use to zero.
 func (a *Arena) ResetUse() {

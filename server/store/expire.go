@@ -113,7 +113,7 @@ func (t *table) KeepDue(on bool) (was bool) {
 // noteExpired must be called before an expired entry is removed. It reports the
 // key to the OnShed callback, and keeps the removal from counting as a change.
 func (t *table) noteExpired(e entry) {
-	t.changes.add(-1)
+	t.addChanges(-1)
 	t.noteShed(e)
 }
 

@@ -103,7 +103,7 @@ func (b FastTable) Set(h *Hint, value []byte, nowMillis, bytes int64) bool {
 			} else {
 				f.count(e, nowMillis)
 			}
-			t.changes.add(1)
+			t.addChanges(1)
 			return true
 		}
 	}
@@ -118,7 +118,7 @@ func (b FastTable) Set(h *Hint, value []byte, nowMillis, bytes int64) bool {
 	ref := t.insert(h.hash, l)
 	copy(t.begin(ref, l, Entry{Type: String, Value: value}), h.Key)
 	t.noteUse(b.s.entry(ref))
-	t.changes.add(1)
+	t.addChanges(1)
 	return true
 }
 

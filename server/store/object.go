@@ -91,7 +91,7 @@ func (t *table) Changed(key []byte) {
 // ChangedUnwatched works like Changed, but does not notify the watchers.
 func (t *table) ChangedUnwatched(key []byte) {
 	if t.accountKey(key) {
-		t.changes.add(1)
+		t.addChanges(1)
 	}
 }
 

@@ -139,6 +139,8 @@ type Store interface {
 	// Changes returns the number of changes to keys in all slots since the
 	// start. Deletions of expired keys do not count. It needs no lock.
 	Changes() int64
+	// KeyCounts returns the number of all keys, and of those with an expiry. It needs no lock.
+	KeyCounts() (keys, expiring int64)
 	// Expired returns the number of keys that were deleted because they had
 	// expired.
 	Expired() int64

@@ -20,7 +20,8 @@ type table struct {
 	showsExpired bool  // expired keys are visible; see KeepDue
 	hasShed      bool  // t.shed is not empty
 	watching     bool  // t.watched is not empty
-	_            [5]byte
+	unsummed     bool  // see changeSum
+	_            [4]byte
 
 	// The second cache line has the other fields that most lookups need, and
 	// those that change with the number of keys.
@@ -258,7 +259,7 @@ const clearAtOnce = 16
 // Clear removes every key.
 func (t *table) Clear() {
 	t.touchAll()
-	t.changes.add(t.account.keys.load())
+	t.addChanges(t.account.keys.load())
 	t.found = place{}
 	t.dropObjects()
 	if t.buckets != 0 {

@@ -2,20 +2,9 @@ package store
 
 import "slices"
 
-// Changes returns the number of changes to the slot's keys.
-func (t *table) Changes() int64 { return t.changes.load() }
-
-// Changes returns the number of changes to the keys of all slots.
-func (a *Arena) Changes() (sum int64) {
-	for i := range a.tables {
-		sum += a.tables[i].changes.load()
-	}
-	return sum
-}
-
 // touch counts a change of a key, and notifies the key's watchers.
 func (t *table) touch(key []byte) {
-	t.changes.add(1)
+	t.addChanges(1)
 	if t.watching {
 		t.notifyWatchers(key)
 	}
