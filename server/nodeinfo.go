@@ -2,6 +2,7 @@ package server
 
 import (
 	"sync"
+	"time"
 
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
@@ -23,7 +24,7 @@ func (s *Server) Info() command.NodeInfo {
 	}
 	info.NetInputBytes, info.NetOutputBytes = s.Traffic()
 	info.ReplicaOutputBytes = s.ReplicaTraffic()
-	info.RSSBytes = max(0, host.Local().ResidentBytes(host.Self))
+	info.RSSBytes = s.resident.bytes()
 	info.SystemBytes = machineBytes()
 	user, system := host.OwnCPU()
 	info.UserSeconds = user.Seconds()
@@ -39,6 +40,24 @@ func (s *Server) Info() command.NodeInfo {
 	}
 	info.CutSweeps = s.cutSweeps.Load()
 	return info
+}
+
+// residentSize reads the process's resident memory at most ten times a second, as Redis
+// does, since that costs a third of INFO.
+type residentSize struct {
+	mu   sync.Mutex
+	read time.Time
+	last int64
+}
+
+func (r *residentSize) bytes() int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if time.Since(r.read) >= time.Second/10 {
+		r.read = time.Now()
+		r.last = max(0, host.Local().ResidentBytes(host.Self))
+	}
+	return r.last
 }
 
 // bufferSizes describes the memory used by a loop's connections, in bytes.

@@ -49,7 +49,8 @@ type Server struct {
 	replicas                        atomic.Int32
 	connections, rejected           atomic.Int64
 	outputLimitHits, queryLimitHits atomic.Int64
-	cutSweeps                       atomic.Int64            // how many sweeps for expired keys were cut short
+	cutSweeps                       atomic.Int64 // how many sweeps for expired keys were cut short
+	resident                        residentSize
 	serveHTTP                       func(net.Conn)          // serves HTTP clients; nil: they are refused
 	feeders                         atomic.Pointer[[]*loop] // the loops that have replicas; nil: none
 	feeding                         sync.Mutex              // serializes changes of feeders

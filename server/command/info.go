@@ -341,7 +341,7 @@ func infoKeyspace(p *infoPage) {
 }
 
 const (
-	ttlSample     = 64   // how many expiring keys are sampled for the mean
+	ttlSample     = 20   // how many expiring keys are sampled for the mean
 	ttlSampleLook = 1024 // how many keys may be read to collect that sample
 )
 
