@@ -180,5 +180,5 @@ func (c *conn) measure() {
 	}
 	c.client.QueryFreeBytes = cap(c.in) - len(c.in)
 	c.client.OutputBytes = int(c.unsent())
-	c.client.ReplyRoomBytes, c.client.ReplyPeakBytes = cap(c.out), max(c.peak, len(c.out))
+	c.client.ReplyRoomBytes, c.client.ReplyPeakBytes = c.backlog.bytes+cap(c.out), max(c.peak, c.backlog.bytes+len(c.out))
 }

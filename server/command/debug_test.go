@@ -272,8 +272,11 @@ func TestMemoryStats(t *testing.T) {
 	for i := 0; i+1 < len(v.Elems); i += 2 {
 		stats[v.Elems[i].Text] = v.Elems[i+1].Text
 	}
-	if stats["keys.count"] != "1" || stats["dataset.bytes"] != c.Text("MEMORY", "USAGE", "k") || stats["keys.bytes-per-key"] != stats["dataset.bytes"] {
-		t.Errorf("MEMORY STATS = %v, want one key with the size that MEMORY USAGE reports", stats)
+	dataset, _ := strconv.Atoi(stats["dataset.bytes"])
+	usage, _ := strconv.Atoi(c.Text("MEMORY", "USAGE", "k"))
+	const bucketBytes = 64
+	if stats["keys.count"] != "1" || dataset < usage || dataset > usage+bucketBytes || stats["keys.bytes-per-key"] != stats["dataset.bytes"] {
+		t.Errorf("MEMORY STATS = %v, want one key with the size that MEMORY USAGE reports, and its table", stats)
 	}
 	if stats["lua.caches"] != "8" {
 		t.Errorf("MEMORY STATS = %v, want lua.caches to be 8, the size of the script", stats)

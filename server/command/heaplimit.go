@@ -15,8 +15,8 @@ const (
 	containerShare = 0.9 // of the limit at which the kernel ends the process
 	programBytes   = 16 << 20
 	// The limit always leaves room for so much garbage, or the collector would never rest.
-	leastGarbageShare = 0.08 // of the live objects
-	leastGarbageBytes = 16 << 20
+	leastGarbageShare = 0.06 // of the live objects
+	leastGarbageBytes = 12 << 20
 	// limitStepBytes is the smallest change of the limit, since each stops all goroutines.
 	limitStepBytes = 2 << 20
 )

@@ -15,9 +15,9 @@ func TestCollectorKeepsToTheLimits(t *testing.T) {
 		{"a container", 0, 1000, 200, 0, 100, 900 - 16 - 100},
 		{"one that is smaller than maxmemory", 5000, 1000, 200, 0, 0, 900 - 16},
 		{"full of hashes", 200, 1000, 190, 0, 10, 260 - 16 - 10},
-		{"full of strings", 200, 1000, 5, 0, 250, 5 + 16},
-		{"fragmented", 200, 1000, 190, 100, 0, 290 + 16},
-		{"beyond every limit", 200, 1000, 2000, 0, 0, 2160},
+		{"full of strings", 200, 1000, 5, 0, 250, 5 + 12},
+		{"fragmented", 200, 1000, 190, 100, 0, 290 + 12},
+		{"beyond every limit", 200, 1000, 2000, 0, 0, 2120},
 	} {
 		var h heapLimit
 		var got int64

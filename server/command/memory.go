@@ -49,7 +49,7 @@ type memoryFigures struct {
 	active    int64 // memory that the allocator has reserved for `allocated`
 	resident  int64 // memory obtained from the system and not yet released
 	runtime   int64 // memory of the Go runtime itself, such as stacks
-	dataset   int64 // memory of all keys
+	dataset   int64 // memory of all keys and their tables
 	rss       int64 // resident memory of the process, as the system reports it
 	startup   int64 // value of `used` when the server started
 	peak      int64 // highest value of `used` so far
