@@ -6,6 +6,7 @@ import (
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/tuning"
 )
 
 // The limits of a spec.
@@ -263,6 +264,9 @@ func (s *Step) mix() Mix {
 	return Mix{Command: s.Command, Keys: s.Keys, TTL: s.TTL, Start: s.Start, End: s.End, By: s.By, Count: s.Count, Expect: s.Expect, Misses: s.Misses}
 }
 
+// RecordedServer holds the product, the version and the settings of a recorded server.
+type RecordedServer = tuning.Server
+
 // Suggestions holds the recommended settings for a run of the workload.
 // Command-line flags override them.
 type Suggestions struct {
@@ -286,6 +290,9 @@ type Suggestions struct {
 	// and their settings, such as "maxmemory 1gb".
 	Nodes  int      `yaml:"nodes,omitempty" json:"nodes,omitempty"`
 	Server []string `yaml:"server,omitempty" json:"server,omitempty"`
+	// Recorded is the server whose traffic the workload imitates. A local target gets those of
+	// its settings that it accepts, and any other difference is a notice.
+	Recorded *RecordedServer `yaml:"recorded,omitempty" json:"recorded,omitempty"`
 	// Burst is the number of a stream's requests that are due together in an open loop, as those of a pipeline are.
 	Burst int `yaml:"burst,omitempty" json:"burst,omitempty"`
 }

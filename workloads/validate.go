@@ -12,6 +12,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/tuning"
 )
 
 // Validate checks the whole spec. The error is a *Faults that lists every fault.
@@ -276,6 +277,13 @@ func (r *Suggestions) validate(f *Faults) {
 	}
 	f.addIf(r.ReconnectEvery < 0, "run.reconnect_every", "is %d; want at least 1", r.ReconnectEvery)
 	f.addIf(r.Nodes < 0, "run.nodes", "is %d; want at least 1", r.Nodes)
+	if r.Recorded != nil {
+		for _, name := range slices.Sorted(maps.Keys(r.Recorded.Settings)) {
+			value := r.Recorded.Settings[name]
+			f.addIf(!tuning.Harmless(name, value), "run.recorded.settings",
+				"%q is not among the settings and values that a recording holds; give it in run.server or with --server-arg", clip(name+" "+value))
+		}
+	}
 	for i, setting := range r.Server {
 		name, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(setting)), " ")
 		f.addIf(!serverSetting.MatchString(setting) || reachesOut.MatchString(name), fmt.Sprintf("run.server[%d]", i),

@@ -225,9 +225,13 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 		Logged:      s.LoggedOps > 0,
 	}
 	shape.LoggedSeconds, shape.LoggedNodes = s.LoggedTime()
-	if len(inputs) == 1 && o.reading.filters.text() == "" && o.reading.live.db == everyDB { // its counters cover all of a recording
+	if len(inputs) == 1 {
 		if r, err := recording.Open(inputs[0]); err == nil {
-			shape.Original = r.Cost()
+			shape.Server = r.Server()
+			shape.Nodes = len(r.Nodes)
+			if o.reading.filters.text() == "" && o.reading.live.db == everyDB { // its counters cover all of a recording
+				shape.Original = r.Cost()
+			}
 		}
 	}
 	if shape.Logged && len(s.Heavy.ByOps) > 0 {

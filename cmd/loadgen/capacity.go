@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/capacity"
 	"slotbench/internal/app/experiment/capacity/search"
+	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/output"
 )
@@ -102,6 +103,9 @@ func (o *capacityOptions) run(cmd *cobra.Command, args []string) error {
 	if err := checkFormat(format, output.WithTables(capacity.Tables...)...); err != nil {
 		return err
 	}
+	if err := o.chooseTarget(cmd.Context(), args); err != nil {
+		return err
+	}
 	systems, err := parseSystems(o.options, args, o.names)
 	if err != nil {
 		return err
@@ -109,7 +113,7 @@ func (o *capacityOptions) run(cmd *cobra.Command, args []string) error {
 	e := &capacity.Experiment{Objectives: o.slo, Migrating: o.during != "", Search: o.search}
 	for _, s := range systems {
 		if i := slices.IndexFunc(s.flags, func(word string) bool { return isForeign(cmd.Flags(), word) }); i >= 0 {
-			return app.Usagef("--%s does not apply to capacity: leave it out", nameOf(s.flags[i]))
+			return app.Usagef("--%s does not apply to capacity: leave it out", system.OptionName(s.flags[i]))
 		}
 		e.Systems = append(e.Systems, &capacity.System{Name: s.name, Options: s.options})
 	}

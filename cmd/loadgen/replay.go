@@ -42,6 +42,11 @@ Each client keeps its order, database, transactions and pipelines, and scripts
 run. Keys keep their names, unless the target holds other keys and the log
 writes: then they get a prefix. The report names what was changed or left out.
 
+A local target gets a recording's number of nodes, and its settings for
+persistence, eviction and encodings, unless --nodes or --server-arg sets them.
+If the reference server lacks a command, the default target is the recorded
+product from PATH.
+
 Cache traces are replayed in order, on an empty keyspace:
   twitter  timestamp,key,key_size,value_size,client,op,TTL
   meta     op_time,key,key_size,op,op_count,size,cache_hits,ttl,…; or the older

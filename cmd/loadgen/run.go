@@ -181,6 +181,9 @@ func (o *runCommand) run(cmd *cobra.Command) error {
 	if o.dryRun && o.format != "" {
 		return errDryRunFormat
 	}
+	if err := o.chooseTarget(ctx, o.systems); err != nil {
+		return err
+	}
 	if o.several(given) {
 		return o.runSeveral(cmd)
 	}

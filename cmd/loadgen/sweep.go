@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/sweep"
+	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/shell"
@@ -67,7 +68,7 @@ one.`,
 	o.registerOutput(f)
 	o.registerDryRun(f)
 	f.Lookup("name").Usage = "`name` of a system in all output; repeat the flag in the order of the systems"
-	cli.SetDefault(f, "nodes", "1; 3 for skew or popularity")
+	cli.SetDefault(f, "nodes", "1, or as recorded; 3 for skew or popularity")
 	f.Lookup("rate").Usage = "requests per second of an open loop, such as 20k (default: a closed loop)"
 	f.Lookup("duration").Usage = "how long each point is measured in each round"
 	cli.SetDefault(f, "duration", sweep.DefaultDuration.String())
@@ -83,6 +84,9 @@ one.`,
 }
 
 func (o *sweepCommand) run(cmd *cobra.Command, args []string) error {
+	if err := o.chooseTarget(cmd.Context(), args); err != nil {
+		return err
+	}
 	format := cmp.Or(o.format, output.Table)
 	if err := errors.Join(checkFormat(format, output.Standard...), o.describe(cmd.Flags(), args)); err != nil {
 		return err
@@ -161,7 +165,7 @@ func longName(f *pflag.FlagSet, name string) string {
 func checkVaried(f *pflag.FlagSet, setting sweep.Setting, systems []namedSystem) error {
 	if option, ok := setting.ServerOption(); ok {
 		for _, s := range systems {
-			if slices.ContainsFunc(s.options.System.ServerArgs, func(arg string) bool { return strings.EqualFold(nameOf(arg), option) }) {
+			if slices.ContainsFunc(s.options.System.ServerArgs, func(arg string) bool { return strings.EqualFold(system.OptionName(arg), option) }) {
 				return fmt.Errorf("--server-arg sets %s too: leave that out", option)
 			}
 		}
@@ -182,7 +186,7 @@ func checkVaried(f *pflag.FlagSet, setting sweep.Setting, systems []namedSystem)
 		return nil
 	}
 	gives := func(word string) bool {
-		return strings.HasPrefix(word, "--") && nameOf(word) == flag.Name ||
+		return strings.HasPrefix(word, "--") && system.OptionName(word) == flag.Name ||
 			flag.Shorthand != "" && strings.HasPrefix(word, "-"+flag.Shorthand)
 	}
 	if flag.Changed || slices.ContainsFunc(systems, func(s namedSystem) bool { return slices.ContainsFunc(s.flags, gives) }) {
@@ -196,7 +200,7 @@ func sweepDefaults(o run.Options, aboutSkew bool) run.Options {
 	if o.Rate == nil && o.Arrival == "" && len(o.Phases) == 0 && !o.Replays() {
 		o.Rate = new(float64)
 	}
-	if s := &o.System; s.Nodes == 0 && s.Replicas == 0 && o.Migrate == nil && !s.Attached() && !aboutSkew {
+	if s := &o.System; s.Nodes == 0 && s.Replicas == 0 && o.Migrate == nil && !s.Attached() && !aboutSkew && !hasRecordedShape(&o) {
 		s.Nodes = 1
 	}
 	if spec, err := workloads.Load(cmp.Or(o.Workload, workloads.Default)); err == nil && o.Keys == 0 && spec.Keys > versusKeys {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"strings"
 	"unicode"
 
@@ -9,6 +10,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
@@ -39,6 +41,14 @@ func parseSystems(common run.Options, args, names []string) ([]namedSystem, erro
 		return nil, err
 	}
 	return all, rename(all, names)
+}
+
+// chooseTarget lets the traffic choose the target, unless arguments name the systems.
+func (o *runCommand) chooseTarget(ctx context.Context, systems []string) error {
+	if len(systems) > 0 {
+		return nil
+	}
+	return o.runner.ChooseTarget(ctx, &o.options)
 }
 
 // splitEach returns the words of each system: its target, and then its flags.
@@ -86,16 +96,10 @@ func rename(all []namedSystem, names []string) error {
 	return nil
 }
 
-// nameOf returns the name in a flag or a server's option, with or without its value.
-func nameOf(option string) string {
-	option = strings.TrimLeft(option, "- ")
-	return option[:strings.IndexAny(option+" ", " =")]
-}
-
 // isForeign reports whether a word is a flag that the command does not have.
 func isForeign(f *pflag.FlagSet, word string) bool {
 	if strings.HasPrefix(word, "--") {
-		return !strings.Contains(word, " ") && f.Lookup(nameOf(word)) == nil
+		return !strings.Contains(word, " ") && f.Lookup(system.OptionName(word)) == nil
 	}
 	return len(word) > 1 && word[0] == '-' && unicode.IsLetter(rune(word[1])) && f.ShorthandLookup(word[1:2]) == nil
 }

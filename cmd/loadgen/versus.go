@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/app/experiment/compat"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/versus"
+	"slotbench/internal/load/recording"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/shell"
 	"slotbench/results/compare"
@@ -62,7 +63,7 @@ it an open loop.`,
 	o.registerDryRun(f)
 	o.registerComparison(f)
 	cli.SetDefault(f, "migrate", "0")
-	cli.SetDefault(f, "nodes", "1; 3 with --migrate or --event")
+	cli.SetDefault(f, "nodes", "1, or as recorded; 3 with --migrate or --event")
 	cli.SetDefault(f, "rate", "0")
 	cli.SetDefault(f, "arrival", "closed; poisson with --rate")
 	cli.SetDefault(f, "keys", "the workload's, but at most "+strconv.Itoa(versusKeys))
@@ -112,6 +113,11 @@ func workloadOf(o *run.Options) *workloads.Spec {
 	return new(workloads.Spec)
 }
 
+// hasRecordedShape reports whether the traffic says on how many nodes it was recorded.
+func hasRecordedShape(o *run.Options) bool {
+	return recording.Is(o.Workload) || workloadOf(o).Run.Recorded != nil
+}
+
 // changesTarget reports whether the user has asked for a migration or another event.
 func changesTarget(o *run.Options) bool {
 	return run.ValueOr(o.Migrate, 0) > 0 || len(o.EventTexts)+len(workloadOf(o).Events) > 0
@@ -121,7 +127,7 @@ func changesTarget(o *run.Options) bool {
 // events, all keep the nodes and the duration of a run.
 func setVersusDefaults(o *run.Options, hasEvents bool) {
 	o.Migrate = cmp.Or(o.Migrate, new(int))
-	if s := &o.System; s.Nodes == 0 && !s.Attached() && !hasEvents {
+	if s := &o.System; s.Nodes == 0 && !s.Attached() && !hasEvents && !hasRecordedShape(o) {
 		s.Nodes = 1
 	}
 	if o.Replays() { // each repetition is the whole recording, from its starting state

@@ -102,7 +102,7 @@ func (m *memoryModel) describe(keys int64, s *keyset.Summary) notice.List {
 			human.Bytes(fitted), m.shape.Model.Server(), strings.Join(doubts, "; "))
 	}
 	found := notice.List{result}
-	if len(m.f.packedElements) > 0 {
+	if s := m.shape.Server; len(m.f.packedElements) > 0 && (s == nil || s.Settings["hash-max-listpack-entries"] == "") {
 		found.Addf(needsLimits, "the workload takes that memory only with the keyspace's limits for small collections, such as "+
 			"hash-max-listpack-entries; with the defaults it takes more")
 	}

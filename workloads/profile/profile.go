@@ -42,10 +42,12 @@ type Shape struct {
 	Keys         int64 // number of keys in the workload; 0 means the number in the input
 	BySlot       bool  // whether to keep the slots and tags of the keys, which needs Miner.Spread
 
-	Log           *Log            // the commands of MONITOR logs; may be nil
-	LoggedSeconds float64         // the time that they cover
-	LoggedNodes   int             // how many of them cover a moment
-	Original      *workloads.Cost // of a recording; nil: unknown
+	Log           *Log                      // the commands of MONITOR logs; may be nil
+	LoggedSeconds float64                   // the time that they cover
+	LoggedNodes   int                       // how many of them cover a moment
+	Original      *workloads.Cost           // of a recording; nil: unknown
+	Server        *workloads.RecordedServer // likewise
+	Nodes         int                       // the number of its primaries
 }
 
 // Fitted is a workload, together with the templates from which its families

@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/tuning"
 	"slotbench/internal/text/human"
 	"slotbench/workloads"
 )
@@ -32,6 +33,7 @@ const (
 // fitLog gives the workload the commands, hot keys and pace of a log. It reports whether
 // there were commands that it could fit.
 func (f *Fitted) fitLog(s Shape, scale float64) bool {
+	f.fitServer(s, scale)
 	if s.Log == nil || s.Log.requests == 0 {
 		return false
 	}
@@ -54,6 +56,21 @@ func (f *Fitted) fitLog(s Shape, scale float64) bool {
 		f.note("no logged command can be fitted, so each type gets one read and one write")
 	}
 	return len(f.Spec.Operations) > 0
+}
+
+// fitServer makes a local target like the recorded servers.
+func (f *Fitted) fitServer(s Shape, scale float64) {
+	if s.Server == nil {
+		return
+	}
+	server := *s.Server
+	server.Settings = maps.Clone(server.Settings)
+	if scale > 1 && cmp.Or(server.Settings[tuning.MaxMemory], "0") != "0" {
+		delete(server.Settings, tuning.MaxMemory)
+		f.note("the workload has more keys than the recording, so a local server does not get its maxmemory")
+	}
+	f.Spec.Run.Recorded = &server
+	f.Spec.Run.Nodes = s.Nodes
 }
 
 // addOperations adds the most frequent operations, as far as a workload has room for them.

@@ -26,7 +26,8 @@ const (
 
 // rule holds what a replay knows about a command.
 type rule struct {
-	name    string // in capitals, without a subcommand
+	command *keyspec.Command // nil if it is unknown
+	name    string           // in capitals, without a subcommand
 	role    role
 	refusal skip
 	writes  bool
@@ -70,7 +71,7 @@ func newRule(c *keyspec.Command) *rule {
 		return &rule{role: roleRefused, refusal: "unknown command"}
 	}
 	name, _, _ := strings.Cut(c.Name, " ")
-	r := &rule{name: name, role: roles[name], refusal: refusals[name], writes: c.Writes(), perKey: argumentsPerKey[name]}
+	r := &rule{command: c, name: name, role: roles[name], refusal: refusals[name], writes: c.Writes(), perKey: argumentsPerKey[name]}
 	if r.refusal == "" && r.role == roleKeyed && !c.HasKeys() {
 		r.refusal = skipAdmin
 	}

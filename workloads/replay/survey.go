@@ -34,6 +34,8 @@ type Survey struct {
 	Databases             []int // ascending
 	BusiestDB             int
 	Scripts               map[string]*Script
+	// Uses holds the commands that a target must have. Scripts are not among them, since their calls can stand in.
+	Uses map[keyspec.Use]bool `json:"-"`
 
 	Keys      int64    // in the RDB files
 	SlotBytes []uint64 `json:"-"` // their estimated memory
@@ -60,7 +62,7 @@ func NewSurvey(ctx context.Context, o Options) (*Survey, error) {
 	}
 	s := &surveyor{clients: map[string]bool{}, databases: map[int]int64{}, Survey: &Survey{
 		Scripts: newScripts(&o), Libraries: slices.Clone(o.Libraries), SlotBytes: make([]uint64, slot.DefaultCount),
-		logs: new(o.logSet(ctx)), shapes: map[string]bool{},
+		logs: new(o.logSet(ctx)), shapes: map[string]bool{}, Uses: map[keyspec.Use]bool{},
 	}}
 	o.Survey = s.Survey
 	// The replay itself reports bad lines, and a log that cannot be read to its end.
@@ -139,6 +141,9 @@ func (s *surveyor) addPipeline(p *pipeline) error {
 
 func (s *surveyor) addLine(l *line) {
 	scripts(s.Scripts).learn(l)
+	if l.role != roleScript {
+		s.Uses[l.command.Use(l.args)] = true
+	}
 	expiry, _ := l.expiryTime()
 	s.Changes = s.Changes || l.changes()
 	s.Publishes = s.Publishes || l.role == rolePublish
@@ -160,6 +165,9 @@ func (s *surveyor) addStray(call *line, k keyspec.Key) {
 
 func (s *surveyor) addKey(_ *rdb.Skimmer, e *rdb.Entry, _ int64) error {
 	s.Keys++
+	if e.FieldsExpire() {
+		s.Uses[keyspec.Use{Name: "HEXPIRE"}] = true
+	}
 	s.SlotBytes[slot.Of(e.Key)] += e.MemoryBytes
 	s.addDatabase(e.DB, 0)
 	return nil

@@ -6,13 +6,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/keythread"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/tap"
+	"slotbench/internal/redis/tuning"
 )
 
 // node records one primary.
@@ -91,7 +94,7 @@ func (n *node) record(ctx context.Context, keys string) error {
 	if err := n.saveCounters(l, dump); err != nil {
 		return err
 	}
-	n.learnThreads(context.WithoutCancel(ctx), serverinfo.Parse(l.Before))
+	n.describe(context.WithoutCancel(ctx), serverinfo.Parse(l.Before))
 	if dump != nil {
 		if noDump = dump.wait(); noDump != nil && ctx.Err() == nil {
 			n.notices.Add(snapshotFailed.Newf("The snapshot of %s broke off (%v): check the server's log.", n.Addr, noDump).About(n.Addr))
@@ -127,10 +130,16 @@ func (n *node) saveCounters(l *tap.Log, dump *snapshot) error {
 	return n.files.write(n.After, l.After)
 }
 
-// learnThreads notes how a Dragonfly divides its keys. After an error, the recording lacks that.
-func (n *node) learnThreads(ctx context.Context, info serverinfo.Info) {
+// describe notes the server's replicas and settings, and how a Dragonfly divides its keys.
+// After an error, the recording lacks that.
+func (n *node) describe(ctx context.Context, info serverinfo.Info) {
 	client := redisclient.New(n.options)
 	defer client.Close()
+	n.Replicas = len(n.info.Replicas())
+	n.Settings, _ = tuning.Read(func(args ...string) (string, error) {
+		lines, err := client.Do(ctx, lists.Map(args, func(arg string) any { return arg })...).StringSlice()
+		return strings.Join(lines, "\n"), err
+	})
 	if evidence, err := keythread.Learn(ctx, client, info); err == nil && !evidence.Empty() {
 		evidence.Settle(ctx, client, nil)
 		n.Threads = &evidence

@@ -23,6 +23,8 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/keythread"
+	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/redis/tuning"
 )
 
 // The manifest's name, and the version of the format. New fields need no new version.
@@ -70,6 +72,9 @@ type Node struct {
 	Cost traffic.Cost `json:"cost"`
 	// CommandsPerSecBefore is the server's rate before MONITOR could slow it down, or nil if unknown.
 	CommandsPerSecBefore *float64 `json:"commands_per_sec_before,omitempty"`
+	// Settings holds those that package tuning lists; nil if the server forbids CONFIG.
+	Settings map[string]string `json:"settings,omitempty"`
+	Replicas int               `json:"replicas,omitempty"`
 	// Threads says how a Dragonfly divides its keys; nil for other products.
 	Threads *keythread.Evidence `json:"threads,omitempty"`
 }
@@ -164,6 +169,11 @@ func (r *Recording) Path(name string) string { return filepath.Join(r.Dir, name)
 func (r *Recording) Info() string {
 	text, _ := os.ReadFile(r.Path(r.Nodes[0].Before))
 	return string(text)
+}
+
+// Server describes the first node.
+func (r *Recording) Server() *tuning.Server {
+	return tuning.Describe(serverinfo.Parse(r.Info()), r.Nodes[0].Settings)
 }
 
 // Logs returns the paths of the MONITOR logs.

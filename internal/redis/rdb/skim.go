@@ -138,6 +138,11 @@ type Entry struct {
 	lastExpiryMillis int64 // of the element that expires last
 }
 
+// FieldsExpire reports whether the key is a hash in which some fields have a time to live.
+func (e *Entry) FieldsExpire() bool {
+	return e.Kind == Hash && (e.expiringElements > 0 || e.Encoding == EncodingListpackExpiring)
+}
+
 // Skimmer reads the keys of a file and skips their values. Its memory use does
 // not depend on the size of the values.
 type Skimmer struct {

@@ -46,9 +46,10 @@ type Statement struct {
 	Throttle *redisclient.Throttle
 	// Shared is true if the target may hold keys that neither this run nor an
 	// earlier run of the same command has written.
-	Shared  bool
-	Needs   []Need      // empty if the run may begin
-	Notices notice.List // for the record
+	Shared      bool
+	Needs       []Need      // empty if the run may begin
+	Notices     notice.List // for the record
+	Differences notice.List // between the target and a recorded server
 
 	run     *Run
 	others  targetstate.Others

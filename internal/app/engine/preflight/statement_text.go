@@ -84,6 +84,9 @@ func (s *Statement) Document() *human.Document {
 		holds = "may hold keys in other databases"
 	}
 	facts.Add("target", s.run.Target.Name+" "+holds)
+	for _, n := range s.Differences {
+		facts.Add("recording", n.Text)
+	}
 	facts.Add("keys", s.keysText()+s.namesText())
 	for _, text := range s.scanTexts() {
 		facts.Add("scan", text)

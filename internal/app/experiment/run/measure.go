@@ -29,7 +29,7 @@ func (s *Setup) Measure(ctx context.Context, undoFolder string) (record *results
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, stop()) }()
-	cluster, err := s.openTarget(ctx)
+	cluster, err := s.openTarget(ctx, false)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
@@ -46,23 +46,26 @@ func (s *Setup) Measure(ctx context.Context, undoFolder string) (record *results
 
 // DryRun opens the target, and returns what the run would do to it. It writes nothing.
 func (s *Setup) DryRun(ctx context.Context) (*engine.Statement, error) {
-	return s.dryRun(ctx, engine.DryRun)
+	return s.dryRun(ctx, false, engine.DryRun)
 }
 
 // DryRunSession is DryRun for WithSession.
 func (s *Setup) DryRunSession(ctx context.Context) (*engine.Statement, error) {
-	return s.dryRun(ctx, engine.DryRunSession)
+	return s.dryRun(ctx, true, engine.DryRunSession)
 }
 
-func (s *Setup) dryRun(ctx context.Context, state func(context.Context, engine.Plan) (*engine.Statement, error)) (statement *engine.Statement, err error) {
+func (s *Setup) dryRun(ctx context.Context, session bool, state func(context.Context, engine.Plan) (*engine.Statement, error)) (statement *engine.Statement, err error) {
 	s.findEarlier()
-	err = s.System.With(ctx, func(cluster targets.Cluster) (err error) {
-		dry := *s
-		dry.connect(cluster)
-		statement, err = state(ctx, dry.Plan)
-		return err
-	})
-	return statement, err
+	dry := *s
+	cluster, err := dry.openLikeRecorded(ctx, session)
+	if err != nil {
+		return nil, err
+	}
+	dry.connect(cluster)
+	if statement, err = state(ctx, dry.Plan); err == nil {
+		statement.Differences = dry.Plan.Notices.Of(settingsAdopted, settingsDiffer, settingsUnknown, shapeDiffers, commandsLacking)
+	}
+	return statement, errors.Join(err, cluster.Close(context.WithoutCancel(ctx)))
 }
 
 // WithSession opens and fills the target, passes it to use for several loads, and
@@ -71,7 +74,7 @@ func (s *Setup) WithSession(ctx context.Context, undoFolder string, use func(*en
 	if err := s.runner.startUndoFile(&s.System, undoFolder); err != nil {
 		return err
 	}
-	cluster, err := s.openTarget(ctx)
+	cluster, err := s.openTarget(ctx, true)
 	if err != nil {
 		return err
 	}
@@ -89,7 +92,7 @@ func (s *Setup) WithSession(ctx context.Context, undoFolder string, use func(*en
 }
 
 // openTarget waits for the agents, opens the target, and adds it to the plan.
-func (s *Setup) openTarget(ctx context.Context) (targets.Cluster, error) {
+func (s *Setup) openTarget(ctx context.Context, session bool) (targets.Cluster, error) {
 	if err := s.AwaitAgents(ctx, s.System.Redacted()); err != nil {
 		return nil, err
 	}
@@ -97,7 +100,7 @@ func (s *Setup) openTarget(ctx context.Context) (targets.Cluster, error) {
 		s.runner.Progress.Say("target: %s", s.System.Redacted())
 	}
 	s.System.Yield = s.Yields()
-	cluster, err := s.System.Open(ctx)
+	cluster, err := s.openLikeRecorded(ctx, session)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/recording"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/targets/admin"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
@@ -51,9 +52,8 @@ func (s *Setup) openRecording() (err error) {
 	if s.recording, err = recording.Open(s.Replay.Files[0]); err != nil {
 		return app.Usage(err)
 	}
-	if !s.recording.Cluster {
-		s.Spec.Run.Nodes = 1
-	}
+	s.Spec.Run.Nodes = len(s.recording.Nodes)
+	s.Spec.Run.Recorded = s.recording.Server()
 	return nil
 }
 
@@ -120,6 +120,7 @@ func (s *Setup) setReplay() error {
 		options.AddScript(string(text))
 	}
 	s.traceOptions = *options
+	s.uses = s.surveyedUses
 	s.Plan.Replay = planned
 	planned.KeepsClients = cmp.Or(s.Client.Driver, engine.DriverWire) == engine.DriverWire && !s.Agents.Shared() && s.ConnectRamp == 0
 	c.SelfTimed = true
@@ -146,6 +147,14 @@ func (s *Setup) survey(ctx context.Context) (*replay.Survey, error) {
 		s.runner.surveys.Store(key, survey)
 	}
 	return survey, err
+}
+
+// surveyedUses returns the commands of the logs. The run reports why they cannot be read.
+func (s *Setup) surveyedUses(ctx context.Context) map[keyspec.Use]bool {
+	if survey, _ := s.survey(ctx); survey != nil {
+		return survey.Uses
+	}
+	return nil
 }
 
 // trace returns the options for replaying the trace.

@@ -2,6 +2,7 @@ package run
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"slotbench/internal/load/recording"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/slot"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
@@ -25,10 +27,11 @@ type Setup struct {
 	runner           *Runner
 	typed            Options // as the user gave them
 	options          workloads.Options
-	recording        *recording.Recording       // nil unless one is replayed
-	traceOptions     replay.Options             // set by setReplay
-	events           []timeline.Event           // first the workload's, then those of the options
-	checkGatesOn     func(*slot.Topology) error // set by CheckGates
+	recording        *recording.Recording                       // nil unless one is replayed
+	traceOptions     replay.Options                             // set by setReplay
+	events           []timeline.Event                           // first the workload's, then those of the options
+	checkGatesOn     func(*slot.Topology) error                 // set by CheckGates
+	uses             func(context.Context) map[keyspec.Use]bool // the commands of recorded traffic; nil: those of Spec
 	clientCPUs       []int
 	failoverPatience time.Duration // how much longer a server may be down while another replaces it
 	// costsLibrary is true while a client library's own cost is measured. If

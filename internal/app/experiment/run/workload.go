@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment/compat"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
@@ -113,7 +114,11 @@ func (s *Setup) suggestSystem() error {
 		return app.Usagef("workload %s has settings of Redis, which %s does not take: %s", s.Spec.Name, system.Target, strings.Join(settings, ", "))
 	}
 	system.ServerArgs = slices.Concat(settings, system.ServerArgs)
-	if system.Replicas == 0 && ValueOr(s.Migrate, 0) == 0 && len(s.Events)+len(s.EventTexts) == 0 { // these need a cluster
+	needsCluster := system.Replicas > 0 || ValueOr(s.Migrate, 0) > 0 || len(s.Events)+len(s.EventTexts) > 0
+	if suggested.Recorded != nil {
+		suggested.Nodes = min(suggested.Nodes, maxRecordedNodes)
+	}
+	if (!system.Emulated || suggested.Nodes == 1) && (!needsCluster || suggested.Nodes > engine.DefaultNodes) {
 		system.Nodes = cmp.Or(system.Nodes, suggested.Nodes)
 	}
 	return nil

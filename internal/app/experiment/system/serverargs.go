@@ -83,3 +83,9 @@ func (o *Options) Threads() (servers, each int) {
 	}
 	return cmp.Or(o.Nodes, engine.DefaultNodes) * (1 + o.Replicas), each
 }
+
+// OptionName returns the name in a flag or a server's option, with or without its value.
+func OptionName(option string) string {
+	option = strings.TrimLeft(option, "- ")
+	return option[:strings.IndexAny(option+" ", " =")]
+}
