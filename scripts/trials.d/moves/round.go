@@ -34,6 +34,16 @@ type movesRow struct {
 	span    time.Duration // the duration of an undisturbed move
 }
 
+// add adds the sums of another row.
+func (r *movesRow) add(other *movesRow) {
+	r.rounds += other.rounds
+	r.moved += other.moved
+	r.stayed += other.stayed
+	r.lost += other.lost
+	r.duplicated += other.duplicated
+	r.broken += other.broken
+}
+
 func say(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }
 
 // run runs the rounds. It replaces a cluster that does not recover.

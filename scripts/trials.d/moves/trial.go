@@ -37,6 +37,11 @@ moved or stayed, of writes that were lost or exist twice (including deleted ones
 back), and of clusters that did not recover within a minute. Each round has a line on
 standard error. The exit code is 1 if there was a fault.
 
+With -double, both nodes of a move between reference servers are killed or stopped, at a
+message of the handover that a proxy has caught. They return in either order.
+
+  scripts/trials moves -double 300                  takes about four minutes
+
 With -replicas, the primary has a replica of the same or another product. Its slots move
 to another node and back all the time, key by key in groups or as a whole, and it is killed
 at a random moment. The replica must take over, and no write may be lost that WAIT had
@@ -67,6 +72,7 @@ type movesOptions struct {
 	fsync   string
 
 	replicas string
+	double   int
 }
 
 // Define defines the flags of the trial, and returns it.
@@ -77,6 +83,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.StringVar(&o.pairs, "pairs", "mixed", "pairs source-target, separated by commas: ours-valkey, valkey-ours, valkey-valkey, ours-ours; mixed means the first two; or all")
 	flags.StringVar(&o.cases, "cases", strings.Join(cases, ","), "events during the moves, separated by commas")
 	flags.StringVar(&o.replicas, "replicas", "", "test replicas instead: pairs primary-replica of ours, redis8 and valkey, separated by commas; or mixed or all")
+	flags.IntVar(&o.double, "double", 0, "test this many double faults during handovers instead")
 	flags.StringVar(&o.planted, "planted", "", "build the reference server with a fault: lost-tail loses writes during a move")
 	flags.StringVar(&o.fsync, "fsync", "always", "appendfsync of all nodes")
 	return trial.New(movesUsage, func(ctx context.Context) error {
@@ -86,7 +93,10 @@ func Define(flags *flag.FlagSet) trial.Trial {
 			rows = nil
 			pairs, err = pairRows(o.replicas)
 		}
-		if err == nil && o.rounds < 1 {
+		if o.double > 0 {
+			rows, pairs = []*movesRow{{from: ours, to: ours, event: doubleFault}}, nil
+		}
+		if err == nil && (o.rounds < 1 || o.double < 0) {
 			err = errors.New("want 1 round or more")
 		}
 		if err != nil {
@@ -154,7 +164,12 @@ func movesTry(ctx context.Context, o movesOptions, rows []*movesRow, pairs []*pa
 	for i, r := range rows {
 		fmt.Fprintf(os.Stderr, "%s to %s, %s\n", r.from, r.to, r.event)
 		r.cluster, r.random = &movesCluster{commands: commands, fsync: o.fsync}, rand.New(rand.NewPCG(o.seed, uint64(i)))
-		if err := r.run(ctx, o.rounds); err != nil {
+		if r.event == doubleFault {
+			err = r.runDoubles(ctx, o)
+		} else {
+			err = r.run(ctx, o.rounds)
+		}
+		if err != nil {
 			return fmt.Errorf("%s to %s, %s: %w", r.from, r.to, r.event, err)
 		}
 		wrong = wrong || r.lost+r.duplicated+r.broken > 0
