@@ -35,7 +35,7 @@ func (m *Machine) NextTickMillis() int64 {
 // needsTicks reports whether the node waits for an event whose timing it cannot
 // predict, and so needs a Tick every 100 ms.
 func (m *Machine) needsTicks() bool {
-	if m.state.waits || m.handover.until != 0 || len(m.suspects) > 0 {
+	if m.state.waits || m.handover.until != 0 || len(m.suspects) > 0 || len(m.grants) > 0 {
 		return true
 	}
 	primary := m.self.of

@@ -126,7 +126,11 @@ func (m *Machine) applyUpdate(c *Claim) {
 		return
 	}
 	n := m.byID[c.ID]
-	if n == nil || n == m.self || n.epoch >= c.Epoch {
+	if n == nil || n == m.self {
+		return
+	}
+	if n.epoch >= c.Epoch {
+		m.concedeReported(n, c)
 		return
 	}
 	m.promote(n)

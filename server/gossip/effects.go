@@ -27,6 +27,9 @@ type Effects struct {
 	// Save means that Machine.File must be on disk before any of the work below
 	// is done.
 	Save bool
+	// Handover means that the file records a grant of slots, or their takeover. It must
+	// survive every failure that the node's keys survive.
+	Handover bool
 	// Changed means that Machine.Map returns a new map.
 	Changed bool
 	// Lost holds slots that another node has taken over. Delete their keys.

@@ -10,7 +10,17 @@ import (
 
 // File returns the current content of nodes.conf.
 func (m *Machine) File() *File {
-	return &File{CurrentEpoch: m.currentEpoch, LastVoteEpoch: m.lastVoteEpoch, Members: m.Members(), Opened: m.listOpened(), Remains: m.remains.list()}
+	return &File{
+		CurrentEpoch: m.currentEpoch, LastVoteEpoch: m.lastVoteEpoch, Members: m.Members(), Opened: m.listOpened(),
+		Remains: m.remains.list(), Grants: m.listGrants(),
+	}
+}
+
+func (m *Machine) listGrants() (all []Grant) {
+	for _, g := range m.grants {
+		all = append(all, g.Grant)
+	}
+	return all
 }
 
 func (m *Machine) listOpened() (all []Opened) {
@@ -59,6 +69,10 @@ func (m *Machine) Restore(f *File) error {
 		if m.owner(s) != m.self && m.peer(s) == nil {
 			m.remains.leaving.Add(s)
 		}
+	}
+	for _, g := range f.Grants {
+		m.grants = append(m.grants, &grant{Grant: g, restored: true})
+		m.note("Node %s may have taken slots of this node, which serves no keys until it knows.", g.Target)
 	}
 	m.currentEpoch, m.lastVoteEpoch = max(m.currentEpoch, f.CurrentEpoch), f.LastVoteEpoch
 	m.remains.loading = true

@@ -39,6 +39,7 @@ type Machine struct {
 	opened    Slots                     // open slots: those marked as migrating or importing
 	unclaimed Slots                     // slots that their owner's last claim lacked, and that no other node has claimed yet
 	remains   remains                   // slots of other nodes whose keys this node has
+	grants    []*grant                  // slots of this node that another may have taken
 	unowned   int                       // number of slots without an owner
 	size      int                       // number of primaries that own slots, which are the voters
 
@@ -91,6 +92,7 @@ func (m *Machine) Tick(l Local) {
 		m.forgetRemains()
 	}
 	m.forgetDeparted()
+	m.askTargets()
 	m.expireHandover()
 	m.advanceHandover()
 	m.repeatFinalOffset()
@@ -118,6 +120,7 @@ func (m *Machine) begin(l Local) { m.local = l }
 
 // end completes a step by doing any follow-up work that the step has triggered.
 func (m *Machine) end() {
+	m.settleGrants()
 	if m.handover.progressed {
 		m.handover.progressed = false
 		m.advanceHandover()

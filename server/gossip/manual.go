@@ -125,7 +125,7 @@ func (m *Machine) advanceHandover() {
 	case h.replica != nil:
 		// Once the server has applied the pause, its offset is final. But the replica
 		// must not accept writes to slots that another node may still take.
-		if !h.paused && m.effects.PauseMillis == 0 && !m.local.Granting {
+		if !h.paused && m.effects.PauseMillis == 0 && !m.local.Granting && len(m.grants) == 0 {
 			h.paused = true
 			m.ping(h.replica.out, Ping)
 		}

@@ -32,7 +32,7 @@ func (m *Machine) Map() *topology.Map {
 		}
 		return index[seat]
 	}
-	v := topology.View{Nodes: nodes, Self: int(index[m.self.seat]), CurrentEpoch: m.currentEpoch, Down: m.state.down}
+	v := topology.View{Nodes: nodes, Self: int(index[m.self.seat]), CurrentEpoch: m.currentEpoch, Down: m.state.down, Why: m.doubt()}
 	if m.lastMap != nil && slices.Equal(mapped, m.mapped) {
 		m.lastMap = m.lastMap.Revise(v, func(yield func(topology.Held) bool) {
 			for s := range each(&m.changedSlots) {

@@ -20,6 +20,14 @@ type File struct {
 	// Remains holds slots of other nodes whose keys this node is deleting.
 	// Redis ignores this entry.
 	Remains []slot.Range
+	// Grants holds the handovers whose outcome is unknown. Redis ignores them too.
+	Grants []Grant
+}
+
+// Grant is this node's permission for another to take some of its slots.
+type Grant struct {
+	Target string // id of the other node
+	Slots  []slot.Range
 }
 
 // Opened is a slot that this node marks as migrating or importing.
@@ -53,15 +61,20 @@ func (f *File) Append(b []byte) []byte {
 		}
 	}
 	b = fmt.Appendf(b, "vars currentEpoch %d lastVoteEpoch %d", f.CurrentEpoch, f.LastVoteEpoch)
-	for i, r := range f.Remains {
-		if i == 0 {
-			b = append(b, " remains "...)
-		} else {
-			b = append(b, ',')
-		}
-		b = appendRange(b, r)
+	b = appendRanges(b, " remains ", f.Remains)
+	for _, g := range f.Grants {
+		b = appendRanges(b, " granted "+g.Target+":", g.Slots)
 	}
 	return append(b, '\n')
+}
+
+// appendRanges appends a prefix and ranges with commas between them, if there are any.
+func appendRanges(b []byte, prefix string, ranges []slot.Range) []byte {
+	for _, r := range ranges {
+		b = appendRange(append(b, prefix...), r)
+		prefix = ","
+	}
+	return b
 }
 
 // appendRange appends a range of slots as "5" or "5-7".

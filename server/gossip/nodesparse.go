@@ -82,6 +82,14 @@ func (p *fileParser) parseVars(fields []string) error {
 			}
 			p.file.Remains = ranges
 			continue
+		case "granted":
+			target, list, _ := strings.Cut(fields[i+1], ":")
+			ranges, err := slot.ParseRanges(list, slot.DefaultCount)
+			if err != nil || len(ranges) == 0 || !IsID(target) {
+				return fmt.Errorf("granted %q: want ID:SLOTS", fields[i+1])
+			}
+			p.file.Grants = append(p.file.Grants, Grant{Target: target, Slots: ranges})
+			continue
 		default: // written by a newer server
 			continue
 		}

@@ -103,6 +103,9 @@ func (m *Machine) answerPing(on *link, sender *node, msg *Message) {
 	}
 	m.learnRole(sender, msg)
 	m.applyClaim(sender, msg)
+	if !on.inbound && msg.Type == Pong {
+		m.countDenial(sender, msg)
+	}
 	m.separateEpochs(sender, msg.ConfigEpoch)
 	m.applyGossip(sender, msg.Gossip)
 	m.applyExtensions(sender, msg)

@@ -43,7 +43,7 @@ func (m *Machine) updateState() {
 	if st.waits {
 		return
 	}
-	down := m.settings.FullCoverage && m.unowned > 0
+	down := (m.settings.FullCoverage && m.unowned > 0) || m.doubt() != ""
 	reachable := 0
 	for _, n := range m.nodes {
 		if n.owned == 0 {

@@ -17,6 +17,7 @@ func (m *Machine) TakeSlots(l Local, slots []slot.Slot) (epoch uint64, err error
 		m.own(s, m.self)
 	}
 	m.topologyChanged()
+	m.saveHandover()
 	m.announce()
 	return m.self.epoch, nil
 }
@@ -26,8 +27,11 @@ func (m *Machine) TakeSlots(l Local, slots []slot.Slot) (epoch uint64, err error
 func (m *Machine) Concede(l Local, id string, epoch uint64, slots []slot.Slot) {
 	m.begin(l)
 	defer m.end()
-	n := m.byID[id]
-	if n == nil || !n.is(Primary) {
+	m.concede(m.byID[id], epoch, slots)
+}
+
+func (m *Machine) concede(n *node, epoch uint64, slots []slot.Slot) {
+	if n == nil || !n.is(Primary) || len(slots) == 0 {
 		return
 	}
 	claimed := *n.slots

@@ -80,6 +80,7 @@ func (n *Node) newCluster() (*cluster, error) {
 		Settings: clusterSettings(&config), Node: gossipRole{n.role}, Log: n.config.Log,
 		Unwritable: func() bool { return n.control.unwritable() != "" },
 		Granting:   func() bool { return n.moves.Granting() },
+		Durable:    n.aof.wanted.Load,
 	})
 	c.Plane = p
 	return c, err

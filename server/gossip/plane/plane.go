@@ -40,6 +40,8 @@ type Config struct {
 	// Granting returns gossip.Local.Granting. After Node.HoldWrites, the node must grant
 	// no more slots. It may be nil.
 	Granting func() bool
+	// Durable reports whether the node's writes survive a power failure. It may be nil.
+	Durable func() bool
 }
 
 // Settings holds the parameters that may change while the node runs.

@@ -42,6 +42,9 @@ func (p *Plane) act(do func(gossip.Local) error) error {
 		result, _ = p.runMachine(func(l gossip.Local) error { p.machine.Advance(l); return nil })
 		p.carryOut(result)
 	}
+	if p.over { // the step could not be saved
+		return errOver
+	}
 	return err
 }
 
@@ -75,7 +78,7 @@ func (p *Plane) carryOut(r stepResult) {
 		p.config.Log.Info(note)
 	}
 	if r.file != nil {
-		if err := p.save(r.file); err != nil {
+		if err := p.save(r.file, r.Handover && p.config.Durable != nil && p.config.Durable()); err != nil {
 			p.over = true // the node must not send messages about a state that is not on disk
 			p.config.Node.Fail(err)
 			return
@@ -116,18 +119,18 @@ func (p *Plane) carryOut(r stepResult) {
 // neither vote nor claim other slots under these epochs again.
 type usedEpochs struct{ current, vote, own uint64 }
 
-// save writes nodes.conf. If the node's epochs have changed, the file is on
+// save writes nodes.conf. If that is urgent, or the node's epochs have changed, the file is on
 // disk when save returns. Other changes are on disk after about a second. This
 // delay makes a reshard faster, since a reshard changes the owners of slots
 // thousands of times.
-func (p *Plane) save(f *gossip.File) error {
+func (p *Plane) save(f *gossip.File, urgent bool) error {
 	now := usedEpochs{current: f.CurrentEpoch, vote: f.LastVoteEpoch}
 	for i := range f.Members {
 		if f.Members[i].Flags&gossip.Myself != 0 {
 			now.own = f.Members[i].ConfigEpoch
 		}
 	}
-	if p.epochsOnDisk != nil && *p.epochsOnDisk == now {
+	if !urgent && p.epochsOnDisk != nil && *p.epochsOnDisk == now {
 		return p.nodesFile.WriteQuickly(f.Append(nil))
 	}
 	p.epochsOnDisk = &now

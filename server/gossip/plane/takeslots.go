@@ -36,10 +36,20 @@ func (p *Plane) TakeSlots(_ string, slots []slot.Slot, untilMillis int64) (epoch
 	return epoch, err
 }
 
-// Reclaim makes sure that this node stays the owner of slots that it had
-// promised to another node. To that end, it raises this node's epoch above the
-// other node's.
-func (p *Plane) Reclaim(string) { p.BumpEpoch() }
+// Grant records in the node's file that another node may take slots.
+func (p *Plane) Grant(target string, slots []slot.Slot) error {
+	return p.order(func(l gossip.Local) error { return p.machine.Grant(l, target, slots) })
+}
+
+// Undecided reports whether it is unknown if a granted slot was taken. Once it has
+// returned false, Map shows the owner.
+func (p *Plane) Undecided(s slot.Slot) (undecided bool) {
+	err := p.order(func(gossip.Local) error { undecided = p.machine.Undecided(s); return nil })
+	return undecided || err != nil
+}
+
+// Reclaim does nothing: slots that are no longer Undecided cannot be taken.
+func (p *Plane) Reclaim(string) {}
 
 // Concede records that another node has taken slots of this node under the
 // given epoch.

@@ -10,7 +10,8 @@
 // If a migration fails before the grant, the slots stay at the source. After
 // the grant, the source cannot know at once whether the target has taken them.
 // So it holds back writes until the control plane shows the owner. Otherwise an
-// acknowledged write could be lost.
+// acknowledged write could be lost. The control plane remembers the grant across
+// a restart.
 //
 // Every state has a limit, after which the migration fails. If the owner is still
 // unknown then, the migration is shown as failed, and the writes stay held.
@@ -66,6 +67,12 @@ type Cluster interface {
 	// owner may take writes again: unless the cluster decides between the two
 	// nodes, TakeSlots must then fail.
 	TakeSlots(migration string, slots []slot.Slot, untilMillis int64) (epoch uint64, err error)
+	// Grant records that the target may take slots. If this node restarts, it does
+	// not serve them until it knows their owner.
+	Grant(target string, slots []slot.Slot) error
+	// Undecided reports whether it is too early to Reclaim a granted slot, since
+	// the target may own it without this node's knowledge.
+	Undecided(s slot.Slot) bool
 	// Reclaim makes sure that the slots of a migration stay at this node,
 	// although they were granted to the target.
 	Reclaim(migration string)

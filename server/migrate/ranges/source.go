@@ -216,7 +216,7 @@ func (s *source) act(a Action) {
 	case TellPaused:
 		s.out.add(syncCommand("PAUSED"))
 	case Grant:
-		s.out.add(syncCommand("FAILOVER-GRANTED"))
+		s.moves.running.Go(s.grant)
 	case Close:
 		_ = s.conn.Close()
 	case Reclaim:
@@ -232,6 +232,15 @@ func (s *source) act(a Action) {
 			s.release()
 		}
 	}
+}
+
+// grant allows the target to take the slots, once the control plane has recorded that.
+func (s *source) grant() {
+	if err := s.moves.config.Cluster.Grant(s.order.Target, s.slots); err != nil {
+		s.moves.config.Log.Warn("cannot grant slots", "name", s.order.Name, "error", err)
+		return // both nodes go on as if the message were lost
+	}
+	s.out.add(syncCommand("FAILOVER-GRANTED"))
 }
 
 func (s *source) release() { s.moves.config.Flights.FreeSlots(s.slots) }
@@ -275,6 +284,9 @@ func (s *source) checkOwner(known *topology.Map, members []topology.Member) {
 	lostMillis := s.lostMillis
 	s.mu.Unlock()
 	if lostMillis == 0 || members == nil {
+		return
+	}
+	if cluster := s.moves.config.Cluster; cluster.Undecided(s.slots[0]) || !cluster.Map().Owns(s.slots[0]) {
 		return
 	}
 	i := slices.IndexFunc(members, func(m topology.Member) bool { return m.ID == s.order.Target })

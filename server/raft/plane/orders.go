@@ -341,6 +341,12 @@ func (p *Plane) Concede(string, uint64, []slot.Slot) {}
 // ObserveEpoch does nothing: the epoch is the count of the cluster's decisions.
 func (p *Plane) ObserveEpoch(uint64) {}
 
+// Grant does nothing: the cluster knows of the migration, and decides its outcome.
+func (p *Plane) Grant(string, []slot.Slot) error { return nil }
+
+// Undecided returns false, since Reclaim asks the cluster for a decision.
+func (p *Plane) Undecided(slot.Slot) bool { return false }
+
 // Reclaim waits until the cluster has decided that the target of a migration
 // can no longer take the slots.
 func (p *Plane) Reclaim(migration string) {
