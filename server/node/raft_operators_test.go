@@ -1,7 +1,6 @@
 package node
 
 import (
-	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -220,22 +219,14 @@ func TestRaftNodesAskAtOnce(t *testing.T) {
 	for name, ask := range map[string]func(t *testing.T, all []*member, i int){
 		"meet": func(_ *testing.T, all []*member, i int) { all[i].meet(all[(i+1)%3]) },
 		"create": func(t *testing.T, all []*member, i int) {
-			body := fmt.Sprintf(`{"cluster_id": "c", "nodes": [%q, %q, %q]}`, all[i].addr, all[(i+1)%3].addr, all[(i+2)%3].addr)
-			answer, err := http.Post("http://"+all[i].addr+"/v1/cluster/create", "application/json", strings.NewReader(body))
-			if err != nil {
-				t.Error(err)
-				return
+			if status := postCreate(t, "c", all[i].addr, all[(i+1)%3].addr, all[(i+2)%3].addr); status != http.StatusCreated {
+				t.Errorf("status %d, want 201", status)
 			}
-			answer.Body.Close()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var all []*member
-			for i := range 3 {
-				all = append(all, startMember(t, nil, nil))
-				awaitReply(t, all[i].client, "CLUSTER INFO", "cluster_state:ok")
-			}
+			all := startLoners(t, 3)
 			var asking sync.WaitGroup
 			for i := range all {
 				asking.Go(func() { ask(t, all, i) })

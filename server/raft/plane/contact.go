@@ -26,6 +26,8 @@ type Contact struct {
 	Slots     slot.Count
 	Alone     bool // its cluster has no other node
 	Keys      int64
+	Owned     []slot.Range  // as clients number them
+	Cluster   string        // id of its cluster
 	Name      string        // of its cluster
 	Leader    string        // id of the leader that it follows, or ""
 	Position  raft.Position // the end of its log
@@ -143,12 +145,14 @@ func (a Asker) Find(ctx context.Context, addr string) (c Contact, err error) {
 	slots, _ := strconv.Atoi(info[slotsField])
 	c.Slots, c.Alone, c.localHost = slot.Count(slots), info["cluster_known_nodes"] == "1", localHost
 	c.Name, _ = url.QueryUnescape(info[nameField])
+	c.Cluster = info[idField]
 	c.Leader = info[leaderField]
 	c.Position.Term, _ = strconv.ParseUint(info[termField], 10, 64)
 	c.Position.Index, _ = strconv.ParseUint(info[indexField], 10, 64)
 	c.Keys, _ = strconv.ParseInt(replies[2], 10, 64)
 	if own, found := clusternodes.Find(replies[1], clusternodes.Line.IsMyself); found {
 		c.ID = own.ID
+		c.Owned, _ = own.Owned()
 		c.Bus = net.JoinHostPort(host, strconv.Itoa(own.BusPort()))
 	}
 	if c.ID == "" || c.Slots.Validate() != nil {

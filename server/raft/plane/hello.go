@@ -25,6 +25,8 @@ type hello struct {
 	Cluster string `json:"cluster,omitempty"` // id of the sender's cluster; "": it has none yet
 	Host    string `json:"host,omitempty"`    // the host that the sender announces; "": the one from which it connects
 	BusPort int    `json:"busPort,omitempty"` // 0: the sender has the first version
+
+	Reserve bool `json:"reserve,omitempty"` // the connection is no link, but a reservation; see Plane.reserve
 }
 
 // frame returns the hello as a frame.
@@ -63,6 +65,18 @@ func greet(conn net.Conn, from *bufio.Reader, password string) (hello, error) {
 		err = errNoProof
 	}
 	return h, err
+}
+
+// sayHello begins a connection that this node has dialled.
+func (p *Plane) sayHello(conn net.Conn, h hello) error {
+	nonce, err := readGreeting(conn)
+	if err != nil {
+		return err
+	}
+	_, password := p.config.Node.Passwords()
+	h.Proof = prove(password, nonce)
+	_, err = conn.Write(h.frame())
+	return err
 }
 
 // envelope returns a message without a part from the sender of the hello. dialled

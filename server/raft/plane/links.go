@@ -93,6 +93,13 @@ func (l *links) introduce(self raft.Node, cluster string) {
 	l.self = hello{From: raft.Number(self.ID), Cluster: cluster, Host: self.Host, BusPort: self.BusPort}
 }
 
+// introduction returns what this node says about itself.
+func (l *links) introduction() hello {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.self
+}
+
 // listen accepts connections until the links are closed.
 func (l *links) listen(from net.Listener) {
 	l.running.Go(func() {
@@ -113,6 +120,10 @@ func (l *links) accept(conn net.Conn) {
 		return
 	} else if err != nil {
 		l.log.Debug("a connection to the bus does not come from a node", "from", conn.RemoteAddr(), "error", err)
+		return
+	}
+	if h.Reserve {
+		l.owner.serveReservation(conn)
 		return
 	}
 	envelope := h.envelope(conn, "")
@@ -213,14 +224,9 @@ func (k *link) dial() {
 	defer context.AfterFunc(l.ctx, func() { _ = conn.Close() })()
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(greetingTimeout))
-	nonce, err := readGreeting(conn)
-	if err == nil {
-		_, others := l.owner.config.Node.Passwords()
-		h := k.self
-		h.To, h.Proof = k.to.Load(), prove(others, nonce)
-		_, err = conn.Write(h.frame())
-	}
-	if err != nil {
+	h := k.self
+	h.To = k.to.Load()
+	if err := l.owner.sayHello(conn, h); err != nil {
 		l.log.Debug("unexpected reply from a node's cluster bus", "addr", k.addr, "error", err)
 		k.close()
 		if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) { // the process was just ending, or a proxy has nobody behind it

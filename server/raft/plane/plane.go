@@ -121,7 +121,8 @@ type Plane struct {
 
 	file atomic.Pointer[dataFile] // the file that the node has loaded, until it has had a lease; nil: none
 
-	meeting sync.Mutex // held while the node enters a cluster, or founds one for others
+	meeting  sync.Mutex    // held while the node enters a cluster
+	reserved chan struct{} // has an element while the node takes part in a creation
 	// unplaced means that this node, alone with all slots, has refused to add some.
 	unplaced atomic.Bool
 
@@ -146,6 +147,7 @@ func Open(c Config) (*Plane, error) {
 	p := &Plane{config: c, listeners: listeners, began: time.Now().Add(-time.Second), waiting: map[uint64]chan raft.Answer{}}
 	p.ctx, p.end = context.WithCancel(context.Background())
 	p.inbox.woken, p.news.woken = make(chan struct{}, 1), make(chan struct{}, 1)
+	p.reserved = make(chan struct{}, 1)
 	p.settings.Store(&c.Settings)
 	p.sweeper = store.StartSweeper(c.Store, c.Node.NowMillis, func() bool { return p.heldFor.Load() != 0 })
 	self := c.Self
