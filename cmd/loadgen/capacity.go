@@ -44,6 +44,9 @@ Further trials at lower rates give the curve of latency against load. Several
 systems, each a target with flags of its own in quotes, are searched one after
 the other and drawn in one chart.
 
+With a recording (-w), a trial sends as many copies of the traffic as its rate
+needs, each with its own clients and at about the recorded speed.
+
 With --during migrate, each search is followed by another one while slots
 migrate back and forth. The difference is the reshard tax: the capacity that
 migration costs.

@@ -87,6 +87,9 @@ func judgeLimit(rec *results.Record, limit string, idle float64, metrics ...stri
 	if rec.Notices.Has(notice.Kind{Code: connectionsRefused}) {
 		raise = "--pipeline"
 	}
+	if rec.Notices.Has(notice.Kind{Code: "trace_few_clients"}) {
+		raise = "--amplify"
+	}
 	var f finding
 	switch {
 	case limit == results.LimitedByClient:

@@ -38,6 +38,8 @@ func effectOf(code notice.Code, rec *results.Record) (cause string, leaves effec
 		return ByMethod, atMost
 	case "server_throttled", "fills_failed", "pause_probe_errors", "no_failover_expected":
 		return ByMethod, worsens
+	case "trace_few_clients": // a comparison still shows which system serves them faster
+		return ByWorkload, atLeast
 	case "trace_bursts":
 		return ByWorkload, worsens
 	case "trace_reader_late":

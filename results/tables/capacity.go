@@ -56,6 +56,8 @@ func PutCapacity(t *human.Table, name string, c *results.Capacity, notices notic
 		median := human.Value("capacity_ops_per_s", f.PerSec, human.Rate)
 		if f.PerSec == 0 {
 			median.Text = "never met"
+		} else if f.LimitedBy == results.LimitedByCopies {
+			median.Text = "≥ " + median.Text
 		}
 		cells := []human.Cell{
 			SystemCell(name, c.Started, c.Config.Target, Product(c.Target)).With("name", name).With("workload", c.Name).

@@ -324,15 +324,15 @@ func (d *dispatcher) readFiles(ctx context.Context) error {
 		}
 	}
 	logs := newPlayer(d)
-	for {
-		before := d.number
-		err := t.options.walk(ctx, visitor{rows: d.readTrace, pipeline: logs.play, bad: t.countBad})
-		if err != nil || !t.options.Endless || d.number == before {
+	if t.options.copies != nil {
+		if t.mode == replaying {
+			return logs.playCopies()
+		}
+		if err := d.removeCopies(); err != nil {
 			return err
 		}
-		logs.earlier += t.options.Survey.LastNanos - d.first
-		d.last = d.first
 	}
+	return t.options.walk(ctx, visitor{rows: d.readTrace, pipeline: logs.play, bad: t.countBad})
 }
 
 // readTrace reads one cache trace. It returns errEnough when it reaches Options.Limit.

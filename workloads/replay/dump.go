@@ -31,7 +31,11 @@ func (o Options) Restored() int64 {
 	if o.Survey == nil || o.ReadOnly {
 		return 0
 	}
-	return o.Survey.Keys * int64(o.Amplify)
+	keys := o.Survey.Keys
+	if o.copies != nil {
+		keys += o.copies.restored
+	}
+	return keys * int64(o.Amplify)
 }
 
 // dumpVisitor gets the content of RDB files.
@@ -121,7 +125,7 @@ func (o *Options) beginMillis(name string, savedMillis int64) int64 {
 func (d *dispatcher) readDumps(ctx context.Context) error {
 	o := &d.trace.options
 	restores := d.trace.mode == restoring
-	var key, payload, ttl []byte
+	var payload, ttl []byte
 	return o.walkDumps(ctx, dumpVisitor{values: restores, key: func(file *rdb.Skimmer, e *rdb.Entry, ttlMillis int64) error {
 		if restores {
 			kind, version, value := file.Kept()
@@ -132,19 +136,48 @@ func (d *dispatcher) readDumps(ctx context.Context) error {
 			rdb.Widen(payload)
 			ttl = strconv.AppendInt(ttl[:0], ttlMillis, 10)
 		}
-		for number := range o.Amplify {
-			key = appendKey(key[:0], o.prefixIn(e.DB), e.Key, number)
+		var copies []int32
+		if restores && o.copies != nil { // removeCopies has all of their keys
+			copies = o.copies.keys[databaseKey{e.DB, string(e.Key)}]
+		}
+		return d.eachName(e.DB, e.Key, append([]int32{0}, copies...), func(key []byte) {
 			if restores {
 				d.write(o.database(e.DB), wordRestore, key, ttl, payload, wordReplace)
 			} else {
 				d.removeKey(key, o.database(e.DB))
 			}
+		})
+	}})
+}
+
+// removeCopies makes a DEL for each key that Copies have for themselves.
+func (d *dispatcher) removeCopies() error {
+	o := &d.trace.options
+	for recorded, copies := range o.copies.keys {
+		remove := func(key []byte) { d.write(o.database(recorded.db), wordDel, key) }
+		if err := d.eachName(recorded.db, []byte(recorded.name), copies, remove); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// eachName lets visit make a request for each name that a recorded key has in some Copies.
+func (d *dispatcher) eachName(db int, recorded []byte, copies []int32, visit func(key []byte)) error {
+	o, r := &d.trace.options, &d.render
+	for _, looped := range copies {
+		for number := range o.Amplify {
+			r.key = appendKey(r.key[:0], o.prefixIn(db), recorded, number)
+			if looped > 0 {
+				r.key = o.copies.ownKey(r.key, 0, looped)
+			}
+			visit(r.key)
 			if err := d.flushIfFull(); err != nil {
 				return err
 			}
 		}
-		return nil
-	}})
+	}
+	return nil
 }
 
 var (

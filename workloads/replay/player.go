@@ -19,7 +19,8 @@ type player struct {
 	clients map[string]int
 	slots   map[int32]slot.Slot   // that each client has used last
 	forms   map[int]*request.Form // of transactions, by their number of replies
-	earlier int64                 // recorded nanoseconds of the passes before this one
+	earlier int64                 // added to the recorded times of a Loop's copy
+	looped  int32                 // the number of that copy
 
 	// The state of the current copy of a pipeline.
 	from    *pipeline
@@ -63,7 +64,7 @@ func newPlayer(d *dispatcher) *player {
 	}
 }
 
-// play makes the requests of all copies of a pipeline.
+// play makes the requests of the logs' next pipeline.
 func (p *player) play(from *pipeline) error {
 	t := p.trace
 	nanos := from.nanos()
@@ -73,7 +74,7 @@ func (p *player) play(from *pipeline) error {
 		p.last = nanos
 	}
 	p.last = max(p.last, nanos)
-	if p.UntilNanos > 0 && t.due(p.earlier, p.last-p.first) >= p.UntilNanos {
+	if p.UntilNanos > 0 && t.due(0, p.last-p.first) >= p.UntilNanos {
 		t.cut.Store(true)
 		return errEnough
 	}
@@ -85,11 +86,15 @@ func (p *player) play(from *pipeline) error {
 		t.counts.OutOfOrder += int64(len(from.lines))
 	}
 	t.mu.Unlock()
+	return p.playAmplified(from)
+}
 
+// playAmplified makes the requests of a pipeline at the time p.last, Amplify times.
+func (p *player) playAmplified(from *pipeline) error {
 	p.from = from
 	gap := min(max(0, from.until-p.last), maxCopyGapNanos)
 	for p.copy = 0; p.copy < p.Amplify; p.copy++ {
-		p.due = t.due(p.earlier+p.last-p.first, gap*int64(p.copy)/int64(p.Amplify))
+		p.due = p.trace.due(p.earlier+p.last-p.first, gap*int64(p.copy)/int64(p.Amplify))
 		p.sender = request.Sender{Link: request.Link{Client: p.client(from.client)}}
 		for i := range from.lines {
 			p.playLine(i)
@@ -119,6 +124,9 @@ func (p *player) client(addr []byte) int32 {
 	default:
 		n = int(hash.SplitMix(hash.FNV1a(addr)) % uint64(p.Clients))
 		p.alter(SharedConnection, len(p.from.lines))
+	}
+	if p.looped > 0 {
+		n += int(p.looped) * p.Survey.Clients
 	}
 	return int32((n*p.Amplify + p.copy) % p.Clients)
 }
@@ -189,10 +197,10 @@ func (p *player) rename(l *line) (crosses bool) {
 	p.text = p.text[:0]
 	if p.renames(l) {
 		for _, k := range l.keys {
-			p.words[k.Arg] = p.name(p.prefixIn(l.db), l.args[k.Arg])
+			p.words[k.Arg] = p.key(l.db, l.args[k.Arg])
 		}
 		for i, channel := range channels(l.role, l.args) {
-			p.words[1+i] = p.name(p.Prefix, channel)
+			p.words[1+i] = p.channel(channel)
 		}
 	}
 	return p.trace.cluster && len(l.keys) > 1 && !p.within(l, slot.Of(p.words[l.keys[0].Arg]))
@@ -203,11 +211,25 @@ func (p *player) within(l *line, s slot.Slot) bool {
 	return !slices.ContainsFunc(l.keys, func(k keyspec.Key) bool { return slot.Of(p.words[k.Arg]) != s })
 }
 
-func (p *player) renames(l *line) bool { return p.Prefix != "" || p.copy > 0 || p.folds(l.db) }
+func (p *player) renames(l *line) bool {
+	return p.Prefix != "" || p.copy > 0 || p.folds(l.db) || (p.looped > 0 && p.Survey.Changes)
+}
 
-func (p *player) name(prefix string, recorded []byte) []byte {
+func (p *player) key(db int, recorded []byte) []byte {
 	from := len(p.text)
-	p.text = appendKey(p.text, prefix, recorded, p.copy)
+	p.text = appendKey(p.text, p.prefixIn(db), recorded, p.copy)
+	if p.looped > 0 && p.copies.loop.written[string(recorded)] != nil {
+		p.text = p.copies.ownKey(p.text, from, p.looped)
+	}
+	return p.text[from:]
+}
+
+func (p *player) channel(recorded []byte) []byte {
+	from := len(p.text)
+	p.text = appendKey(p.text, p.Prefix, recorded, p.copy)
+	if p.looped > 0 {
+		p.text = appendMark(p.text, p.looped)
+	}
 	return p.text[from:]
 }
 

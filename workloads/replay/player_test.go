@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
@@ -175,18 +174,6 @@ func TestStartingState(t *testing.T) {
 	for _, dump := range [][]byte{whole[:len(whole)-12], bytes.Replace(whole, []byte("value"), []byte("other"), 1)} {
 		if _, err := NewSurvey(t.Context(), Options{Files: []string{write(t, "dump", dump), write(t, "log", log)}}); err == nil {
 			t.Errorf("%q was accepted", dump)
-		}
-	}
-}
-
-func TestPaceFollowsAnUnevenLog(t *testing.T) {
-	pace, err := surveyed(t, Options{}, logOf("0 a get k; 1 b brpop q 0; 6000000 a get k; 7000000 a get k; 8000000 a get k")).Pace(t.Context(), false)
-	if err != nil || pace.PerSec() != 0.5 {
-		t.Fatalf("got %+v, %v; want 4 requests in 8 s", pace, err)
-	}
-	for perSec, want := range map[float64]float64{0: 0, 2: 7, 4: 8, 9: 22} {
-		if got := pace.Speed(perSec, time.Second); got != want {
-			t.Errorf("%g requests in a second: speed %g, want %g", perSec, got, want)
 		}
 	}
 }

@@ -4,9 +4,10 @@
 //
 // MONITOR logs are merged by time (merge.go) and cut into the pipelines of their clients
 // (log.go), which a player turns into requests. RDB files hold their starting state (dump.go).
-// A Survey reads all of that once beforehand.
+// A Survey reads all of that once beforehand. A request that crosses slots is sent in pieces
+// (pieces.go), and higher rates are made of copies of the traffic (copies.go).
 //
-// Memory use does not depend on the length of the trace: one goroutine reads
+// Except in a Loop, memory use does not depend on the length of the trace: one goroutine reads
 // the trace, and waits while a queue of limited size is full. If the goroutine
 // is too slow, requests have due times in the past. The package opens no socket
 // and reads no clock.
@@ -96,7 +97,8 @@ type Options struct {
 	ReadOnly   bool            // nothing is sent that changes anything
 	StartNanos int64           // the Unix time at which the replay begins; 0: times in arguments stay
 	UntilNanos int64           // the due time at which the reading ends; 0: none
-	Endless    bool            // the logs begin again at their end; needs a Survey
+
+	copies *Copies // played instead of the logs; see Copies.Options
 }
 
 // Validate returns an error that lists every fault.

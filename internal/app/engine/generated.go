@@ -97,13 +97,13 @@ func (g *generated) phasesAhead() []preflight.Phase {
 	return phases
 }
 
-func (g *generated) trial(ctx context.Context, warmup, _ time.Duration) (load request.Load, end func(), err error) {
+func (g *generated) trial(ctx context.Context, warmup, _ time.Duration) (_ trialLoad, err error) {
 	if warmup > 0 {
 		load := g.load(g.shape.streams())
 		load.Nanos = int64(warmup)
 		_, err = g.send(ctx, load, sinks.NewCounter(g.driver.Workers()))
 	}
-	return g.load(0), func() {}, err
+	return trialLoad{Load: g.load(0), end: func() {}}, err
 }
 
 func (g *generated) measured(m *measurement) sender {

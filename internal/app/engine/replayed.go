@@ -32,8 +32,8 @@ type Replay struct {
 type replayed struct {
 	*engine
 	trace *replay.Trace
-	pace  *replay.Pace // known after peak
-	used  bool         // a trial has taken the target out of the starting state
+	loop  *replay.Loop // known after peak
+	room  replay.Room  // for its copies
 }
 
 // surveyFiles returns the survey of MONITOR logs, or nil for other traces.
@@ -64,14 +64,18 @@ func (r *replayed) fit(ctx context.Context, target targetstate.Target) (notices 
 	if r.isSession && o.Survey == nil {
 		return nil, app.Usagef("only a recording or a MONITOR log can be sent at several rates: for a cache trace, use loadgen sweep --vary speed=1,2,4")
 	}
-	settings := staging.Settings{GivenPrefix: r.GivenPrefix, Overwrite: r.Overwrite, KeepsClients: r.Replay.KeepsClients}
-	if r.GivenConnections {
-		settings.Connections = r.shape.connections
-	}
-	o, notices = staging.Fit(ctx, o, target, settings)
+	o, notices = staging.Fit(ctx, o, target, r.stagingSettings())
 	r.trace = replay.New(o)
 	r.shape.connections = cmp.Or(o.Clients, r.shape.connections)
 	return slices.Concat(r.Replay.Notices, notices), nil
+}
+
+func (r *replayed) stagingSettings() staging.Settings {
+	settings := staging.Settings{GivenPrefix: r.GivenPrefix, Overwrite: r.Overwrite, KeepsClients: r.Replay.KeepsClients}
+	if r.GivenConnections {
+		settings.Connections = r.Connections
+	}
+	return settings
 }
 
 func (r *replayed) traits() traits {
@@ -89,8 +93,9 @@ func (r *replayed) traits() traits {
 		original:     r.Replay.Original,
 		tolerance:    metrics.OfReplay(),
 	}
-	if r.pace != nil {
-		t.recordedPerSec = r.pace.PerSec() / float64(o.Amplify)
+	if r.loop != nil {
+		t.recordedPerSec = r.loop.PerSec()
+		t.departures = metrics.DepartureRows(&r.loop.Counts)
 	}
 	return t
 }

@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/app/engine/locks"
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/progress"
+	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/base/background"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
@@ -92,6 +93,8 @@ type Trial struct {
 	MovedKeys    int64
 	ErrorTexts   string // an error reply of each kind, in quotes
 	ClientBehind bool   // the load generator itself was late, so the latencies are not the target's alone
+	Copies       int    // of recorded traffic; 0 for a workload
+	SpedUp       string // why they were too few for the recorded speed, or ""
 
 	tally request.Tally
 }
@@ -127,22 +130,26 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 	options := e.recorderOptions(nil, nil)
 	options.PlainSeries = true
 	recorder := results.NewRecorder(options)
-	load, endLoad, err := e.traffic.trial(ctx, warmup, length)
+	load, err := e.traffic.trial(ctx, warmup, length)
 	if err != nil {
 		return t, err
 	}
-	defer endLoad()
+	defer load.end()
 	e.note(e.receivers.Reset(ctx))
 	defer e.watchQuotas("a trial", "capacity")()
-	load.Nanos = int64(length)
-	e.watch.Enter(progress.Trying, length, 0, func() progress.State {
+	load.Nanos = int64(load.warmup + length)
+	e.watch.Enter(progress.Trying, load.warmup+length, 0, func() progress.State {
 		l := recorder.Live()
 		return progress.State{Requests: l.Requests, Errors: l.Errors, OpsPerSec: l.OpsPerSec, P50US: l.P50US, P99US: l.P99US}
 	})
-	tally, err := e.send(ctx, load, recorder)
+	tally, err := e.send(ctx, load.Load, sinks.After(int64(load.warmup), recorder))
 	if err != nil {
 		return t, err
 	}
+	tally.End = max(0, tally.End-int64(load.warmup))
+	tally.DrainEnd = max(0, tally.DrainEnd-int64(load.warmup))
+	t.Copies = load.copies
+	t.SpedUp = load.spedUp
 	t.Result = recorder.Result(tally, rate)
 	t.tally = tally
 	t.BusyShare = tally.BusyShare
@@ -256,6 +263,9 @@ func (s *Session) WatchTrial(ctx context.Context, interval time.Duration) (end f
 // RecordedPerSec returns the rate at which the session's traffic was recorded, or 0 for a workload.
 // It is known after Peak.
 func (s *Session) RecordedPerSec() float64 { return s.e.traffic.traits().recordedPerSec }
+
+// Departures names the recorded commands that are split or not sent. They are known after Peak.
+func (s *Session) Departures() []results.Departure { return s.e.traffic.traits().departures }
 
 // Primaries returns the number of nodes that served slots when the session began.
 func (s *Session) Primaries() (n int) {

@@ -6,23 +6,29 @@ import (
 
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/progress"
+	"slotbench/internal/app/engine/runconfig"
+	"slotbench/internal/app/engine/staging"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
+	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/targets"
 	"slotbench/workloads/replay"
 )
 
-// A trial of a session replays MONITOR logs at the speed that gives its rate, from their
-// starting state. Each client waits for its replies: a few clients that send a hundred times as fast
-// would otherwise form deep pipelines, which cost a server far less than the recorded traffic.
+// A trial of a session sends as many copies of MONITOR logs as its rate needs, on their
+// starting state. workloads/replay/copies.go describes them.
 
-var logRepeated = notice.Define("replay_repeated", notice.Note, "capacity")
+var (
+	logRepeated = notice.Define("replay_repeated", notice.Note, "capacity")
+	logTooLong  = notice.Define("replay_beginning_only", notice.Warning)
+)
 
-func (r *replayed) peak(ctx context.Context, length time.Duration) (peak *results.Phase, err error) {
-	if r.pace, err = r.trace.Pace(ctx, r.target.IsCluster()); err != nil {
+func (r *replayed) peak(ctx context.Context, length time.Duration) (*results.Phase, error) {
+	if err := r.readLoop(ctx); err != nil {
 		return nil, err
 	}
-	load, end, err := r.traceLoad(ctx, ClosedLoop)
+	load, end, err := r.startCopies(ctx, r.loop.ClosedLoop(runconfig.DefaultConnections, r.room))
 	if err != nil {
 		return nil, err
 	}
@@ -31,42 +37,56 @@ func (r *replayed) peak(ctx context.Context, length time.Duration) (peak *result
 	return r.unmeasured(ctx, progress.Probing, 0, load)
 }
 
-func (r *replayed) trial(ctx context.Context, _, length time.Duration) (load request.Load, end func(), err error) {
-	return r.traceLoad(ctx, r.pace.Speed(r.shape.rate, length))
+// readLoop prepares the copies of all trials. The target must be in the starting state.
+func (r *replayed) readLoop(ctx context.Context) (err error) {
+	o := r.trace.Options()
+	if r.loop, err = replay.NewLoop(ctx, o, r.target.IsCluster()); err != nil {
+		return err
+	}
+	r.note(metrics.Departures(&r.loop.Counts))
+	if !r.loop.Whole {
+		r.rec.Notify(logTooLong.Newf("the trials use only the first %s of the recording, because they keep it in memory",
+			human.Seconds(float64(r.loop.Counts.SpanNanos)/1e9)))
+	}
+	if o.Survey.Changes {
+		r.rec.Notify(logRepeated.New("copies begin anywhere in the log and repeat it, so some hits and misses differ from the recorded ones"))
+	}
+	r.room, err = staging.RoomForCopies(ctx, r.target, r.stagingSettings())
+	return err
 }
 
-// traceLoad restores the starting state, and returns an endless load at a speed. The
-// caller must call end after it.
-func (r *replayed) traceLoad(ctx context.Context, speed float64) (load request.Load, end func(), err error) {
-	o := r.trace.Options()
-	if r.used && !o.ReadOnly {
+func (r *replayed) trial(ctx context.Context, warmup, length time.Duration) (t trialLoad, err error) {
+	copies := r.loop.AtRate(r.shape.rate, warmup, length, r.room)
+	t = trialLoad{warmup: warmup, copies: copies.Count, spedUp: copies.SpedUp}
+	t.Load, t.end, err = r.startCopies(ctx, copies)
+	// At the recorded speed, requests are sent at their times, as in a replay. Faster clients wait for
+	// their replies. They would otherwise form deep pipelines, which cost a server far less.
+	if t.Recorded && copies.SpedUp == "" {
+		t.Pipeline = targets.MaxPipeline
+	}
+	return t, err
+}
+
+// startCopies restores the starting state of copies, and returns their load. The caller must
+// call end after it.
+func (r *replayed) startCopies(ctx context.Context, copies *replay.Copies) (load request.Load, end func(), err error) {
+	o := copies.Options()
+	if !o.ReadOnly {
 		if err := r.removeLogKeys(ctx); err != nil {
 			return load, nil, err
 		}
+		r.trace = replay.New(o)
 		if err := r.preload(ctx); err != nil {
 			return load, nil, err
 		}
 	}
-	r.used = true
-	o.Speed = speed
-	o.Endless = true
-	o.MaxBad = -1 // Pace has checked one pass
+	if o.Clients > 0 {
+		r.shape.connections = o.Clients
+		r.chooseThreads()
+	}
 	t, load, err := r.startTrace(ctx, o)
 	if err != nil {
 		t.Stop()
-		return load, nil, err
 	}
-	return load, func() { r.endTrace(t) }, nil
-}
-
-// endTrace stops the trace of a trial, and keeps its notices.
-func (r *replayed) endTrace(t *replay.Trace) {
-	t.Stop()
-	counts, _ := t.Counts()
-	notices := metrics.Departures(&counts)
-	if survey := t.Options().Survey; survey.Changes && counts.Read > survey.Lines {
-		notices.Addf(logRepeated, "a trial that outlasts the log repeats it on the keys that it has left, "+
-			"where a miss may have become a hit: a longer recording avoids that")
-	}
-	r.rec.Notices = notice.Merge(r.rec.Notices, notices)
+	return load, t.Stop, err
 }

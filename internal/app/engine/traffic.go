@@ -31,9 +31,9 @@ type Traffic interface {
 
 	// peak measures the highest throughput.
 	peak(ctx context.Context, length time.Duration) (*results.Phase, error)
-	// trial warms up, and returns a session's load at the rate of the engine's shape. The
-	// caller sends it at once, and then calls end.
-	trial(ctx context.Context, warmup, length time.Duration) (load request.Load, end func(), err error)
+	// trial returns a session's load at the rate of the engine's shape. It sends the warm-up, or
+	// makes it a part of that load.
+	trial(ctx context.Context, warmup, length time.Duration) (trialLoad, error)
 
 	// measured prepares the load of a measurement. Slow work belongs here, not into the sender.
 	measured(m *measurement) sender
@@ -48,6 +48,15 @@ type Traffic interface {
 
 // sender sends the load of a measurement.
 type sender func(ctx context.Context, sink request.Sink) (request.Tally, error)
+
+// trialLoad is the load of a trial. The caller sends it at once, and then calls end.
+type trialLoad struct {
+	request.Load
+	end    func()
+	warmup time.Duration // its beginning, which does not count
+	copies int           // see Trial
+	spedUp string
+}
 
 // traits describes a Traffic.
 type traits struct {
@@ -68,6 +77,7 @@ type traits struct {
 	original       *traffic.Cost // of the traffic that it imitates; nil: none, or unknown
 	tolerance      metrics.Tolerance
 	recordedPerSec float64 // 0: it has no rate of its own
+	departures     []results.Departure
 }
 
 func newTraffic(e *engine) Traffic {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/text/human"
@@ -26,6 +27,10 @@ func Replay(trace *replay.Trace, tally request.Tally) (read *results.Replay, not
 	if float64(tally.Unserved) > skippedShare*float64(tally.Waits) {
 		notices.Addf(traceUnserved, "%s never ran, because an earlier one of their client still waited for data or for its timeout",
 			human.Counted(tally.Unserved, "blocking command"))
+	}
+	if o := trace.Options(); trace.Closed() && 0 < o.Clients && o.Clients < runconfig.DefaultConnections {
+		notices.Addf(traceFewClients, "--speed 0 shows how fast the replay's %s can send; loadgen capacity adds copies of them to find the server's limit",
+			human.Counted(o.Clients, "client"))
 	}
 	if counts.Late > 0 {
 		notices.Addf(traceReaderLate, "the trace's reader was late for %d requests, by up to %.0f ms or more: "+

@@ -49,3 +49,21 @@ func (s *Shifted) Record(worker int, r *request.Request) {
 	r.Shift(s.Start)
 	s.Next.Record(worker, r)
 }
+
+// After returns a sink that leaves out the requests of a warm-up, and makes the timestamps of
+// the others relative to its end.
+func After(warmupNanos int64, next request.Sink) request.Sink {
+	if warmupNanos == 0 {
+		return next
+	}
+	return &warm{Shifted{Next: next, Start: -warmupNanos}}
+}
+
+type warm struct{ Shifted }
+
+// Record implements request.Sink.
+func (w *warm) Record(worker int, r *request.Request) {
+	if r.Due+w.Start >= 0 {
+		w.Shifted.Record(worker, r)
+	}
+}

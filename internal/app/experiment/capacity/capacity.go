@@ -76,7 +76,7 @@ func (e *Experiment) prepare(runner *run.Runner, s *System) (err error) {
 		return err
 	}
 	if options.Replay.Speed != nil {
-		return app.Usagef("--speed does not apply to capacity, which searches for it: leave it out")
+		return app.Usagef("--speed does not apply to capacity, which adds copies of the traffic instead: leave it out")
 	}
 	if len(s.setup.Plan.Events) > 0 {
 		return app.Usagef("workload %s has events: a search cannot repeat them", s.setup.Workload)

@@ -58,6 +58,8 @@ func (r *Report) Document() *human.Document {
 		more = human.Section{Only: human.OffTerminal, Title: "All percentiles", Charts: []human.Chart{chart}}
 	}
 	doc.Sections = []human.Section{answer, more, r.ratesSection()}
+	replayed := lists.Map(r.Systems, func(s Record) tables.Replayed { return tables.Replayed{System: s.name(), Departures: s.Departures} })
+	doc.Sections = append(doc.Sections, tables.Departures(true, replayed...)...)
 	for _, s := range r.Systems {
 		method := tables.CapacityMethod(s.Capacity)
 		if r.several {
@@ -130,6 +132,9 @@ func (s *Record) findingText(f *results.CapacityFinding) string {
 }
 
 func rateText(f *results.CapacityFinding) string {
+	if f.LimitedBy == results.LimitedByCopies {
+		return "at least " + human.Ops(f.PerSec)
+	}
 	if f.Low >= f.High {
 		return human.Ops(f.PerSec)
 	}

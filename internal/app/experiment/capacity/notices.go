@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"slotbench/internal/app/engine"
-	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
@@ -18,11 +17,35 @@ import (
 
 // clientsText says with how many clients the capacity was measured.
 func (s *Record) clientsText() string {
+	if passed := s.highestPassed(); passed.Copies > 1 {
+		return fmt.Sprintf("up to %s copies of the recorded clients", human.Count(passed.Copies))
+	}
 	if s.RecordedPerSec > 0 {
 		return human.Counted(s.Config.Connections, "client") + " and the recorded pipelines"
 	}
 	return fmt.Sprintf("%s and pipeline %d", human.Counted(s.Config.Connections, "connection"), s.Config.Pipeline)
 }
+
+// highestPassed returns the trial with the highest rate up to the capacity that has passed.
+func (s *Record) highestPassed() (highest results.CapacityTrial) {
+	for _, t := range s.Trials {
+		if t.Passed && t.RatePerSec <= s.Idle.PerSec && t.RatePerSec > highest.RatePerSec {
+			highest = t
+		}
+	}
+	return highest
+}
+
+// whySpedUp says why the last trial that had too few copies had no more.
+func (s *Record) whySpedUp() (why string) {
+	for _, t := range s.Trials {
+		why = cmp.Or(t.SpedUp, why)
+	}
+	return why
+}
+
+// pipelinedFactor is how far beyond the peak throughput a capacity shows more than the error of the probe.
+const pipelinedFactor = 1.25
 
 // limitedBy reports whether a finding has the given cause.
 func (s *Record) limitedBy(cause string) bool {
@@ -31,6 +54,8 @@ func (s *Record) limitedBy(cause string) bool {
 
 var (
 	limitedByConnections = notice.Define("capacity_limited_by_connections", notice.Warning)
+	limitedByCopies      = notice.Define("capacity_limited_by_copies", notice.Warning)
+	beyondPeak           = notice.Define("capacity_beyond_peak", notice.Warning)
 	limitedByErrors      = notice.Define("capacity_limited_by_errors", notice.Warning)
 	limitedByLoadgen     = notice.Define("capacity_limited_by_loadgen", notice.Warning)
 	errorsBelowCapacity  = notice.Define("errors_below_capacity", notice.Warning)
@@ -47,9 +72,8 @@ func (s *Record) ownNotices() notice.List {
 		notices.Addf(limitedByLoadgen, "loadgen itself was late in the trials that failed, so the server may handle more")
 	}
 	switch {
-	case s.RecordedPerSec > 0 && (s.limitedBy(results.LimitedByConnections) || s.Config.Connections < runconfig.DefaultConnections):
-		notices.Addf(limitedByConnections, "the replay has only %s, and each waits for its replies, so the server may handle more: "+
-			"--amplify adds clients with keys of their own", human.Counted(s.Config.Connections, "client"))
+	case s.limitedBy(results.LimitedByCopies):
+		notices.Addf(limitedByCopies, "the server may handle more: the recorded clients were sped up and waited for their replies, because %s", s.whySpedUp())
 	case s.limitedBy(results.LimitedByConnections):
 		raise := "--connections or --pipeline"
 		if len(engine.Refusals(s.Notices)) > 0 {
@@ -57,6 +81,9 @@ func (s *Record) ownNotices() notice.List {
 		}
 		notices.Addf(limitedByConnections, "this is the limit of loadgen's %s, not of the server, which did not slow down: raise %s",
 			human.Counted(s.Config.Connections, "connection"), raise)
+	case s.highestPassed().Copies > 0 && s.Idle.PerSec > pipelinedFactor*s.ProbePerSec:
+		notices.Addf(beyondPeak, "the copies send at their recorded times, which forms pipelines on a busy server: clients that wait for each reply reached only %s",
+			human.Ops(s.ProbePerSec))
 	}
 	switch errors := s.errorsText(); {
 	case s.limitedBy(results.LimitedByErrors):

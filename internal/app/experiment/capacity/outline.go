@@ -1,11 +1,13 @@
 package capacity
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/text/human"
+	"slotbench/workloads/replay"
 )
 
 // Outline implements experiment.Outliner.
@@ -21,6 +23,10 @@ func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline
 			return outline, e.blame(s, err)
 		}
 		outline.Add(s.Name, statement)
+		if s.setup.Plan.SelfTimed && s == e.Systems[0] {
+			outline.Schedule += fmt.Sprintf(" A trial sends copies of the recorded traffic, over up to %d connections to each node, "+
+				"and in at most half of the free memory.", cmp.Or(s.Options.Connections, replay.MaxClients))
+		}
 		if e.Migrating {
 			outline.Schedule += fmt.Sprintf(" Each search of %s is repeated during a migration of %s, back and forth.", s.Name, human.Counted(s.search.Migrate, "slot"))
 		}

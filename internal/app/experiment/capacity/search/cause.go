@@ -26,6 +26,9 @@ func explain(f *results.CapacityFinding, c *results.Capacity, during bool) {
 	switch {
 	case mostly(deciding, func(t results.CapacityTrial) bool { return t.TooManyErrors }):
 		f.LimitedBy = results.LimitedByErrors
+	case mostly(deciding, func(t results.CapacityTrial) bool { return t.SpedUp != "" }):
+		f.LimitedBy = results.LimitedByCopies
+	case c.RecordedPerSec > 0 && c.Config.Driver == results.DriverWire: // copies wait for no connection
 	case mostly(deciding, func(t results.CapacityTrial) bool { return waitedForConnections(t, c) }):
 		f.LimitedBy = results.LimitedByConnections
 	}

@@ -107,6 +107,7 @@ func Find(ctx context.Context, s *engine.Session, p Plan) (*results.Capacity, er
 	if err == nil {
 		out.ProbePerSec = probe.OpsPerSec
 		out.RecordedPerSec = s.RecordedPerSec()
+		out.Departures = s.Departures()
 		out.ProbeLimitedBy = probe.LimitedBy
 		out.Config = rec.Config // with the connections that the probe has chosen
 		try := func(ctx context.Context, rate float64, during bool) (results.CapacityTrial, error) {
@@ -147,6 +148,7 @@ func (p *Plan) trial(ctx context.Context, s *engine.Session, rate float64, durin
 		ClientBehind: t.ClientBehind, Disturbed: disturbed(t), MovedSlots: t.MovedSlots, MovedKeys: t.MovedKeys,
 		ServiceP50US: t.Totals.Service.P50, ServiceMeanUS: t.Totals.Service.Mean,
 		TooManyErrors: byErrors, ErrorKinds: t.Totals.ErrorKinds, ErrorTexts: t.ErrorTexts,
+		Copies: t.Copies, SpedUp: t.SpedUp,
 	}, err
 }
 

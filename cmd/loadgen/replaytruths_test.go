@@ -1,0 +1,50 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// steadyLog returns a MONITOR log in which one client sends the commands in turn, 100 a second for 4 s.
+func steadyLog(t *testing.T, commands ...string) string {
+	t.Helper()
+	var log []byte
+	for i := range 400 {
+		words := strings.ReplaceAll(commands[i%len(commands)], " ", `" "`)
+		log = fmt.Appendf(log, "%d.%02d0000 [0 a:1] \"%s\"\n", 1_700_000_000+i/100, i%100, words)
+	}
+	path := filepath.Join(t.TempDir(), "log")
+	if err := os.WriteFile(path, log, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestPlantedTruthsOfRecordings(t *testing.T) {
+	t.Parallel()
+	const search = "capacity --searches 1 --curve 0 --trial 1s --hold 0 --slo p90<30ms"
+	near := systems{sysA: {limit(1000)}, sysB: {limit(2000)}}
+	far := systems{sysA: {limit(1000), distance(4 * ms)}} // one client that waits gets 200 replies a second
+	plain := []string{"get a", "set b v"}
+	for _, c := range []struct {
+		name       string
+		on         systems
+		log        []string
+		line, want string
+	}{
+		{"a limit of ten times the rate", far, plain, search, "capacity_ops_per_s=900..1050 limited_by="},
+		{"no copies", far, plain, search + " -c 1", "capacity_ops_per_s=180..210 limited_by=copies"},
+		{"pieces", near, []string{"del a b c d"}, "run --nodes 3", "requests=400 throughput_ops_per_s=100 p50_us=4000"},
+		{"a limit for pieces", near, []string{"del a b c d"}, search + " --nodes 3", "capacity_ops_per_s=225..260"},
+		{"an event", near, plain, "run --nodes 3" + moveKey, "requests=400"},
+		{"a migration halfway", near, plain, "run --nodes 3 --migrate 1", "requests=400 moved_slots=1"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			simulate(t, c.on.open, c.line+" --quiet --format csv-summary", "-w", steadyLog(t, c.log...)).exits(0).checkCells(c.want)
+		})
+	}
+	simulate(t, near.open, "replay --speed 0 --migrate 1", steadyLog(t, plain...)).exits(2)
+}

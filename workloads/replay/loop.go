@@ -1,0 +1,143 @@
+package replay
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/rdb"
+)
+
+const (
+	maxLoopBytes = 256 << 20 // of the logs in memory; the rest is left out
+	lineBytes    = 320       // memory of a line and its pipeline, without the arguments
+	argBytes     = 40        // memory of an argument, without its text
+	newKeyBytes  = 100       // what a server needs for a key, without its name and value
+)
+
+// Loop holds MONITOR logs in memory, with their end joined to their beginning, so that
+// Copies can play them from any point. It never changes.
+type Loop struct {
+	Counts Counts // of one round
+	Whole  bool   // the logs fit into memory
+
+	options   Options
+	cluster   bool
+	pipelines []pipeline
+	times     []int64 // of the pipelines, from the first; ascending
+	requests  []int64 // the times of the requests that have a latency
+	nanos     int64   // the length of a round
+
+	written  map[string]*writtenKey // by recorded name
+	stateful bool                   // a connection blocks, subscribes or watches, so clients cannot share it
+}
+
+// writtenKey describes a key that the logs change.
+type writtenKey struct {
+	bytes    int64 // an estimate of its memory
+	restored bool  // an RDB file has it
+}
+
+// NewLoop reads the files, which must have a Survey.
+func NewLoop(ctx context.Context, o Options, cluster bool) (*Loop, error) {
+	l := &Loop{options: o, cluster: cluster, written: map[string]*writtenKey{}}
+	var lines, size int64
+	err := o.walk(ctx, visitor{bad: func(*input, fault) error { return nil }, pipeline: func(p *pipeline) error {
+		if size > maxLoopBytes {
+			return errEnough
+		}
+		l.add(p)
+		lines += int64(len(p.lines))
+		size += int64(len(p.bytes) + len(p.args)*argBytes + len(p.lines)*lineBytes)
+		return nil
+	}})
+	if l.Whole = err == nil; !l.Whole && !errors.Is(err, errEnough) {
+		return nil, err
+	}
+	o.Limit = lines
+	if err := l.timeRequests(ctx, o); err != nil {
+		return nil, err
+	}
+	last := len(l.times) - 1
+	if len(l.requests) == 0 || l.times[last] == 0 {
+		return nil, errors.New("the log is too short to have a rate")
+	}
+	l.nanos = l.times[last] + max(1, l.times[last]/int64(last)) // the mean gap joins the ends
+	return l, o.walkDumps(ctx, dumpVisitor{key: func(_ *rdb.Skimmer, e *rdb.Entry, _ int64) error {
+		if key := l.written[string(e.Key)]; key != nil {
+			key.bytes = max(key.bytes, int64(e.MemoryBytes))
+			key.restored = true
+		}
+		return nil
+	}})
+}
+
+// add keeps a copy of a pipeline.
+func (l *Loop) add(p *pipeline) {
+	kept := pipeline{client: bytes.Clone(p.client), lines: slices.Clone(p.lines)}
+	for i := range kept.lines {
+		line := &kept.lines[i]
+		line.args = lists.Map(line.args, bytes.Clone)
+		line.keys = slices.Clone(line.keys)
+		if line.refusal() == "" {
+			l.addLine(line)
+		}
+	}
+	at := int64(0)
+	if n := len(l.times); n > 0 {
+		at = max(l.times[n-1], p.nanos()-l.pipelines[0].nanos())
+	}
+	l.pipelines = append(l.pipelines, kept)
+	l.times = append(l.times, at)
+}
+
+func (l *Loop) addLine(line *line) {
+	l.stateful = l.stateful || line.blocks() || line.role == roleSubscribe || line.name == "WATCH"
+	size := lists.SumOf(line.args, func(arg []byte) int { return len(arg) })
+	for _, k := range line.keys {
+		if !k.Effect.Has(keyspec.Writes) {
+			continue
+		}
+		name := string(line.args[k.Arg])
+		if l.written[name] == nil {
+			l.written[name] = &writtenKey{}
+		}
+		l.written[name].bytes = max(l.written[name].bytes, int64(newKeyBytes+size/len(line.keys)))
+	}
+}
+
+// timeRequests plays one round without sending it.
+func (l *Loop) timeRequests(ctx context.Context, o Options) error {
+	o.Speed = 1
+	o.Amplify = 1
+	t := New(o)
+	var last uint64
+	err := t.each(ctx, l.cluster, func(r *request.Request, sender request.Sender) bool {
+		if sender.Use == request.Prompt && r.Seq != last { // pieces have the same number
+			l.requests = append(l.requests, r.Due)
+		}
+		last = r.Seq
+		return true
+	})
+	l.Counts, _ = t.Counts() // each has returned the error
+	return err
+}
+
+// PerSec returns the mean rate as recorded.
+func (l *Loop) PerSec() float64 { return float64(len(l.requests)) * 1e9 / float64(l.nanos) }
+
+// before returns how many of the times lie before a point, which may be in any round.
+func (l *Loop) before(times []int64, nanos int64) int64 {
+	n, _ := slices.BinarySearch(times, nanos%l.nanos)
+	return nanos/l.nanos*int64(len(times)) + int64(n)
+}
+
+// nth returns a pipeline of any round, and its time.
+func (l *Loop) nth(n int64) (p *pipeline, nanos int64) {
+	round, i := n/int64(len(l.times)), n%int64(len(l.times))
+	return &l.pipelines[i], round*l.nanos + l.times[i]
+}
