@@ -10,8 +10,9 @@ import (
 type recordedRequest struct {
 	name    string // in reports
 	pieces  int
-	batch   *batch // ends with the pieces; nil: another machine sends them
-	crosses bool   // its keys are in several slots or databases
+	slot    slot.Slot // of the latest piece
+	batch   *batch    // ends with the pieces; nil: another machine sends them
+	crosses bool      // its keys are in several slots or databases
 }
 
 // pieceForm identifies the form of a piece.
@@ -27,6 +28,8 @@ const maxPieceForms = 1 << 12
 func (p *player) queuePiece(rec record) {
 	r := &p.request
 	rec.op = p.trace.op(r.name)
+	r.crosses = r.crosses || (p.trace.cluster && r.pieces > 0 && r.slot != p.render.slot)
+	r.slot = p.render.slot
 	r.pieces++
 	switch {
 	case r.pieces == 1:

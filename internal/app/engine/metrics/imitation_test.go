@@ -22,6 +22,12 @@ func TestCostLacksTheOverhead(t *testing.T) {
 	if got := CostOf(rec, m); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
+	rec.HadEvents = true
+	rec.Totals = results.Totals{Requests: 50, Hits: 10, Misses: 40, HitRatio: new(0.2)}
+	want = traffic.Cost{Requests: 50, Commands: -1, BytesIn: -1, BytesOut: -1, SocketReads: -1, Hits: 10, Misses: 40}
+	if got := CostOf(rec, m); got != want {
+		t.Errorf("with a migration: got %+v, want %+v", got, want)
+	}
 }
 
 func TestImitation(t *testing.T) {
