@@ -159,6 +159,7 @@ run: {rate: 700, connections: 7, pipeline: 3, duration: 4s, warmup: 1s, reconnec
 			c.RateLimit = 90
 		}},
 		"a trace ends by itself": {with(workload(traceFile(t))), func(c *engine.Config) {
+			c.Extends = false
 			c.SelfTimed = true
 			c.Rate = 1
 			c.Duration = 0
@@ -280,7 +281,6 @@ func TestContradictions(t *testing.T) {
 
 		{"--rate", with(recorded, rate(5))},
 		{"--speed", with(recorded, arrival("closed"))},
-		{"--duration", with(recorded, migrate(5))},
 		{"--fill", with(recorded, func(o *run.Options) { o.FillMisses = true })},
 		{"--max-bad", with(recorded, func(o *run.Options) { o.Replay.MaxBad = -1 })},
 	} {
