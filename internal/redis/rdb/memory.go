@@ -86,7 +86,7 @@ type model struct {
 	// tables is true if the server has Valkey's hash tables with buckets,
 	// instead of tables with linked entries.
 	tables bool
-	// tracked is true if the server records the memory of its collections (8.8);
+	// tracked is true if the server records the memory of its collections (8.6);
 	// see trackedStream.
 	tracked       bool
 	consumerBytes uint64
@@ -97,12 +97,14 @@ type model struct {
 
 // The versions in which structures changed, as 10000·major + 100·minor.
 const (
+	version70       = 70000
 	version72       = 70200
 	version74       = 70400
 	version81       = 80100
 	version82       = 80200
-	version88       = 80800
+	version86       = 80600
 	version90       = 90000
+	version91       = 90100
 	formatOfRedis72 = 11
 	formatOfRedis74 = 12
 	formatOfRedis86 = 13
@@ -150,13 +152,13 @@ func (i *Info) version() int {
 	case i.Product == Valkey:
 		return version90
 	case i.Version >= formatOfRedis86:
-		return 80600
+		return version86
 	case i.Version >= formatOfRedis74:
 		return version74
 	case i.Version >= formatOfRedis72:
 		return version72
 	}
-	return 70000
+	return version70
 }
 
 func newModel(info *Info, cluster bool) model {
@@ -172,13 +174,13 @@ func newModel(info *Info, cluster bool) model {
 	if version >= version72 {
 		m.consumerBytes += millisBytes // for the time when the consumer was last active
 	}
-	if info.Product == Valkey { // since 9.0, the object has no pointer to the string
+	if info.Product == Valkey && version >= version91 { // the object has no pointer to the string
 		m.embeddedBytes, m.headBytes = 128, objectBytes-pointerBytes
 	}
 	if cluster && info.LinksSlots() {
 		m.entryBytes += SlotLinkBytes // pointers to the next and the previous key of the slot
 	}
-	m.tracked = info.Product == Redis && version >= version88
+	m.tracked = info.Product == Redis && version >= version86
 	m.growth = newGrowth(info, version, m.tables)
 	return m
 }
@@ -431,16 +433,17 @@ func (m *model) sortedSet(n, bytes uint64) uint64 {
 	return objectBytes + zsetBytes + skiplistBytes + allocated(24+skiplistLevels*skiplistLevel) + m.table(n, m.sortedSetSteps) + bytes
 }
 
-// Redis 8.8 records the memory of sets and streams, and MEMORY USAGE reports
+// Since 8.6, Redis records the memory of sets and streams, and MEMORY USAGE reports
 // it. It counts the requested bytes, not the sizes that jemalloc allocates. A
 // sorted set stores each member within its skiplist node. The constants were
-// measured with Redis 8.8.
+// measured with Redis 8.6 and 8.8.
 const (
 	trackedStream   = 240 // a stream with one node of entries, in addition to the node itself
 	trackedNode     = 56  // each further node, in addition to the node itself
 	trackedGroup    = 190
 	trackedConsumer = 106 // in addition to its name
 	trackedPending  = 152 // an unacknowledged entry, in the trees of the group and of the consumer
+	trackedBranch   = 60  // an inner node in those trees
 )
 
 // allocatedByRedis returns the size that jemalloc allocates for n bytes in

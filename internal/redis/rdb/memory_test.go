@@ -90,3 +90,16 @@ func TestAllocatedStreams(t *testing.T) {
 		}
 	}
 }
+
+// The figures are the replies of these servers to MEMORY USAGE.
+func TestVersionsAtWhichTheModelChanges(t *testing.T) {
+	for version, want := range map[string]uint64{"9.0.3": 32, "9.1.0": 24} {
+		if got := NewEstimator(Info{Product: Valkey, Server: version}, false).String(3, 5, false); got != want {
+			t.Errorf("a string on Valkey %s: %d bytes, want %d", version, got, want)
+		}
+	}
+	m := newModel(&Info{Server: "8.6.2"}, false)
+	if got := m.stream(&radixTree{ids: 1}, 0, 52); got != 308 {
+		t.Errorf("a stream on Redis 8.6: %d bytes, want 308", got)
+	}
+}

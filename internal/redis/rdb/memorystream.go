@@ -1,7 +1,7 @@
 package rdb
 
 // This file estimates the memory of streams. MEMORY USAGE is far from what they add to
-// used_memory: Redis before 8.8 counts 244 bytes for each node of a radix tree, and 8.8
+// used_memory: Redis before 8.6 counts 244 bytes for each node of a radix tree, and 8.6
 // leaves out the room that a stream's last node has for further entries. So the model
 // knows both figures.
 
@@ -48,7 +48,8 @@ func (m *model) group(pending *radixTree) uint64 {
 	case m.allocatedStreams:
 		return allocatedGroup + pending.ids*m.allocated(streamNACKBytes) + m.radix(pending)
 	case m.tracked:
-		return trackedGroup + pending.ids*trackedPending
+		pending.end()
+		return trackedGroup + pending.ids*trackedPending + (max(pending.nodes, pending.ids+1)-pending.ids-1)*trackedBranch
 	}
 	return streamGroupBytes + pending.ids*streamNACKBytes + m.radix(pending)
 }
