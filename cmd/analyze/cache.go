@@ -19,7 +19,6 @@ import (
 	"slotbench/internal/keys/report/caching"
 	"slotbench/internal/keys/unpack"
 	"slotbench/internal/load/recording"
-	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
@@ -89,6 +88,7 @@ func newCache(p *program) *cobra.Command {
 
 // cache reads the traffic and the dumps, and prints the curve.
 func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) error {
+	p.filter = o.report.Filter
 	live := o.reading.monitor > 0
 	if o.reading.topology == "" && !o.nodesSet {
 		o.reading.topology = topologyOf(args[:1])
@@ -170,14 +170,14 @@ func (o *cacheOptions) finish(recorder *hitcurve.Recorder) (*hitcurve.Sample, er
 	return sample, err
 }
 
-// picking returns a function that calls add with the accesses that --db and --match select.
+// picking returns a function that calls add with the accesses that the filters select.
 func (o *cacheOptions) picking(add func(*accesses.Access)) func(*accesses.Access) {
 	if o.report.Filter == "" {
 		return add
 	}
-	db, match := o.reading.live.db, []byte(o.reading.filters.match)
+	f := &o.reading.filters
 	return func(a *accesses.Access) {
-		if (db == everyDB || a.DB == db) && (len(match) == 0 || glob.Match(match, a.Key)) {
+		if (f.dbs == nil || slices.Contains(f.dbs, a.DB)) && f.filter.PicksName(a.Key) {
 			add(a)
 		}
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -58,8 +57,8 @@ func (o *cacheOptions) add(cmd *cobra.Command) {
 		"`product` whose memory is counted, such as redis-8.2 or valkey-9 (default: that of the RDB file, or redis-7.0)")
 	f.StringVar(&o.base, "empty-server", defaultEmptyServer, "`memory` that a node uses without keys, with the buffers of its clients; "+
 		"an RDB file or a running server replaces the default")
-	f.IntVar(&o.reading.live.db, "db", everyDB, "only the keys of this database, as if they had the memory to themselves (-1: all)")
-	f.StringVar(&o.reading.filters.match, "match", "", "only the keys that match this `pattern`, as in KEYS")
+	f.IntSliceVar(&o.reading.filters.dbs, "db", nil, "only the keys of the databases with these `numbers`, as if they had the memory to themselves (-1: all)")
+	o.reading.filters.addPatterns(f)
 	f.IntVar(&o.report.Model.Samples, "maxmemory-samples", hitcurve.DefaultSamples,
 		"number of keys that a server looks at for each eviction")
 	o.output.add(cmd, "curve", "misses", "patterns", "nodes")
@@ -83,11 +82,8 @@ func (o *cacheOptions) validate(cmd *cobra.Command, args []string) error {
 	o.reading.live.sample = keyset.DefaultSample
 	o.baseSet = cmd.Flags().Changed("empty-server")
 	o.policySet = cmd.Flags().Changed("policy")
-	o.report.Filter = o.reading.filters.text()
-	if db := o.reading.live.db; db != everyDB {
-		o.report.Filter = strings.TrimSpace(fmt.Sprintf("--db %d %s", db, o.report.Filter))
-	}
 	o.reading.validate(f, args)
+	o.report.Filter = o.reading.filters.text()
 	f.refuseRepeated(args)
 	o.validateModel(f)
 	o.validateQuestion(f)

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -47,4 +50,43 @@ func FuzzSize(f *testing.F) {
 			t.Fatalf("parseSize(%q) = %d, want an error for a count of keys", text, size)
 		}
 	})
+}
+
+func TestRepeatedFilters(t *testing.T) {
+	dump := "REDIS0009\xfa\x05ctime\x011"
+	for db, name := range []string{"a1", "a2", "b1", "c1"} { // the key of database n lives for n hours
+		expiry := binary.LittleEndian.AppendUint64(nil, uint64(1000+db*3_600_000))
+		dump += fmt.Sprintf("\xfe%c\xfc%s\x00\x02%s\x01v", db, expiry, name)
+	}
+	dump += "\xff" + strings.Repeat("\x00", 8)
+	run := func(args ...string) string {
+		out, _ := analyzeOK(t, dump, args...)
+		return out
+	}
+	for flags, want := range map[string]int{
+		"--ttl >90m --ttl <150m":          1,
+		"--match a* --match b*":           3,
+		"--exclude a* --exclude c*":       1,
+		"--db 1 --db 2 --db 1":            2,
+		"--slot 0-9000 --slot 9001-16383": 4,
+		"--min-bytes 1MB --min-bytes 1":   0,
+	} {
+		var r struct {
+			Keys   int
+			Source struct{ Filter string }
+			Read   []struct{ Databases []struct{ Keys int } }
+		}
+		out := run(append([]string{"keys", "-", "--format", "json"}, strings.Fields(flags)...)...)
+		if err := json.Unmarshal([]byte(out), &r); err != nil || r.Keys != want || len(r.Read[0].Databases) != want || r.Source.Filter == "" {
+			t.Errorf("%s: got %+v, error %v; want %d keys", flags, r, err, want)
+		}
+	}
+	for _, format := range []string{"table", "markdown", "html", "csv", "csv-summary", "csv-ttls"} {
+		if !strings.Contains(run("keys", "-", "--exclude", "c1", "--format", format), "--exclude c1") {
+			t.Errorf("%s lacks the filter", format)
+		}
+	}
+	if out := run("keys", "-"); !strings.Contains(out, "already expired") {
+		t.Errorf("the summary lacks the expired key:\n%s", out)
+	}
 }

@@ -229,7 +229,7 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 		if r, err := recording.Open(inputs[0]); err == nil {
 			shape.Server = r.Server()
 			shape.Nodes = len(r.Nodes)
-			if o.reading.filters.text() == "" && o.reading.live.db == everyDB { // its counters cover all of a recording
+			if o.reading.filters.text() == "" { // its counters cover all of a recording
 				shape.Original = r.Cost()
 			}
 		}

@@ -312,7 +312,7 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		ByGiven:    o.bySet,
 		NodesGiven: o.nodesSet || o.topology != "",
 		WhatIf:     o.dragonfly.words(),
-		Narrowed:   len(o.reading.filters.given()) > 0 || o.reading.live.db != everyDB,
+		Narrowed:   o.reading.filters.text() != "",
 		Arguments:  lists.Map(inputs, keyset.Redacted),
 		Selection:  flagWords(o.reading.live.flags, append([]string{"db", "input"}, filterNames...)),
 		Layout:     flagWords(o.reading.live.flags, []string{"nodes", "topology"}),

@@ -49,6 +49,7 @@ type program struct {
 	whole  bool      // reports are not fitted to the screen
 
 	inputs  []keyset.Note // what was read
+	filter  string        // the flags that selected their keys
 	notices notice.List   // about these inputs, until a report or a message has shown them
 
 	recorded map[string]*recording.Recording // the files that stand for the recordings among the inputs

@@ -109,6 +109,7 @@ func (p *program) listed(o outputFlags, top, brief int) int {
 func (p *program) complete(r report.Report) output.Report {
 	h := r.Head()
 	h.Source = cmp.Or(h.Source, report.SourceOf(p.inputs))
+	h.Source.Filter = p.filter
 	h.Notices = notice.Merge(p.notices, h.Notices)
 	h.Made = time.Now()
 	h.Release = buildinfo.Version()

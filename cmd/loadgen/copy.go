@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,7 +28,7 @@ import (
 // copyOptions holds the flags of the copy command.
 type copyOptions struct {
 	*program
-	slots        string
+	slots        []string
 	kinds        []string
 	maxRate      string
 	maxLatency   string
@@ -90,10 +91,11 @@ with 1. Ctrl-C is the regular end of --follow, but not of --switch.`,
 
 func (o *copyOptions) register(f *pflag.FlagSet) {
 	f.SortFlags = false
-	f.StringVar(&o.job.Options.Match, "match", "", "copy only keys that match this `pattern`, as in KEYS")
+	f.StringArrayVar(&o.job.Options.Names.Match, "match", nil, "copy only keys that match this `pattern`, as in KEYS, or one of several")
+	f.StringArrayVar(&o.job.Options.Names.Exclude, "exclude", nil, "leave out the keys that match this `pattern`; may be repeated")
 	f.StringSliceVar(&o.kinds, "type", nil, "copy only keys of these `types`: string, hash, list, set, zset, stream")
 	cli.SetChoices(f, "type", "string", "hash", "list", "set", "zset", "stream")
-	f.StringVar(&o.slots, "slot", "", "copy only keys in these `slots`, such as 0-99,200")
+	f.StringSliceVar(&o.slots, "slot", nil, "copy only keys in these `slots`, such as 0-99,200")
 	f.StringVar(&o.maxRate, "max-rate", "", "maximum `bytes` to read and write per second, such as 50mb")
 	f.StringVar(&o.maxLatency, "max-latency", "auto", "while others use the source, slow down if its p99 latency exceeds this `time`, such as 5ms, or this share of its latency before the copy; auto: only leave most of a busy source's time to its clients; off: never")
 	f.StringVar(&o.onConflict, "on-conflict", string(keycopy.Fail), "what to do if the target has a `key` already: fail, skip or replace")
@@ -231,8 +233,10 @@ func (o *copyOptions) readFilters() error {
 		}
 		o.job.Options.Kinds = append(o.job.Options.Kinds, kind)
 	}
-	if o.slots != "" {
-		ranges, err := slot.ParseRanges(o.slots, slot.DefaultCount)
+	names := &o.job.Options.Names
+	names.Match = slices.DeleteFunc(names.Match, func(pattern string) bool { return pattern == "" })
+	if len(o.slots) > 0 {
+		ranges, err := slot.ParseRanges(strings.Join(o.slots, ","), slot.DefaultCount)
 		if err != nil {
 			return app.Usagef("--slot: %w", err)
 		}

@@ -5,7 +5,6 @@ package keycopy
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -148,10 +147,7 @@ func checkDragonflyFile(ctx context.Context, in io.ReaderAt, path string) (*rdb.
 		return nil, err
 	}
 	defer end()
-	for err == nil {
-		_, err = s.Next()
-	}
-	if !errors.Is(err, io.EOF) {
+	if err := s.SkipKeys(); err != nil {
 		return nil, fmt.Errorf("%w. Nothing of it was copied", err)
 	}
 	return &header.Dragonfly, nil

@@ -3,7 +3,6 @@ package keycopy
 import (
 	"bufio"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -61,13 +60,8 @@ func (f file) read(ctx context.Context, c *copying) error {
 	return nil
 }
 
-// check verifies the file's checksum, which is in the last 8 bytes. Dragonfly
-// may write padding after the checksum to fill the last block.
+// check verifies the whole file, and returns to its start.
 func (f file) check(ctx context.Context, in *os.File) error {
-	info, err := in.Stat()
-	if err != nil {
-		return err
-	}
 	head := make([]byte, magicBytes)
 	if _, err := io.ReadFull(in, head); err != nil {
 		return errors.New("too short for an RDB file")
@@ -75,55 +69,27 @@ func (f file) check(ctx context.Context, in *os.File) error {
 	if _, _, ok := rdb.Magic(head); !ok {
 		return errors.New("no RDB file: it begins with neither REDIS nor VALKEY and a version; if it is compressed, unpack it first")
 	}
-	const sumBytes = 8
-	sum := rdb.CRC64(0, head)
-	left := info.Size() - int64(len(head)) - sumBytes
-	for buf := make([]byte, 1<<20); left > 0; {
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		n, err := in.Read(buf[:min(left, int64(len(buf)))])
-		if err != nil {
-			return err
-		}
-		sum, left = rdb.CRC64(sum, buf[:n]), left-int64(n)
+	s := rdb.NewSkimmer(io.NewSectionReader(in, 0, math.MaxInt64), true)
+	s.Pulse = func(int64) error { return context.Cause(ctx) }
+	err := s.SkipKeys()
+	if err == nil {
+		err = s.CheckEnd()
 	}
-	last := make([]byte, sumBytes)
-	if _, err := io.ReadFull(in, last); err != nil {
-		return err
-	}
-	if stored := binary.LittleEndian.Uint64(last); stored != 0 && stored != sum && !isPaddedDump(in, info.Size()) {
-		return errors.New("the checksum is wrong: the file is damaged or cut off, and nothing of it was copied")
+	if err != nil {
+		return fmt.Errorf("%w; nothing of it was copied", err)
 	}
 	_, err = in.Seek(0, io.SeekStart)
 	return err
-}
-
-// isPaddedDump reports whether a file holds a complete dump with a correct
-// checksum, followed only by padding up to the end of the block.
-func isPaddedDump(in *os.File, size int64) bool {
-	if size%rdb.BlockBytes != 0 {
-		return false
-	}
-	end, err := skimDump(in)
-	return err == nil && rdb.Padded(end, size-end)
 }
 
 // skimDump reads the dump at the start of a file, checks its checksum, and
 // returns its length.
 func skimDump(in io.ReaderAt) (int64, error) {
 	s := rdb.NewSkimmer(bufio.NewReader(io.NewSectionReader(in, 0, math.MaxInt64)), true)
-	var err error
-	for err == nil {
-		_, err = s.Next()
-	}
-	if !errors.Is(err, io.EOF) {
+	if err := s.SkipKeys(); err != nil {
 		return 0, err
 	}
-	if sum, right := s.Checksum(); sum != 0 && !right {
-		return 0, errors.New("the checksum is wrong")
-	}
-	return s.Offset(), nil
+	return s.Offset(), s.Verify()
 }
 
 // keys reads the keys of the file.

@@ -38,7 +38,7 @@ func (c Conflict) resolves() bool { return c == Skip || c == Replace }
 // Options configures a copy. The zero value copies all keys at full speed, and
 // overwrites nothing.
 type Options struct {
-	Match string     // pattern for names of keys, as in KEYS; "": all keys
+	Names glob.Selection
 	Kinds []rdb.Kind // nil: all types
 	Slots *[slot.DefaultCount]bool
 	// MaxRate limits the speed of the copy, in bytes of values per second.
@@ -107,8 +107,8 @@ func (o *Options) Validate() error {
 	default:
 		errs = append(errs, fmt.Errorf("on-conflict %q: want fail, skip or replace", o.OnConflict))
 	}
-	if len(o.Match) > glob.MaxPatternBytes {
-		errs = append(errs, fmt.Errorf("match: longer than %d bytes", glob.MaxPatternBytes))
+	if err := o.Names.Validate(); err != nil {
+		errs = append(errs, err)
 	}
 	if o.Follow && o.DryRun {
 		errs = append(errs, errors.New("follow: cannot be combined with a dry run"))

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/suite"
+	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
@@ -295,7 +296,7 @@ func TestFilters(t *testing.T) {
 		o    Options
 		want string
 	}{
-		"match": {Options{Match: "user:*"}, "user:1 user:2 user:list"},
+		"match": {Options{Names: glob.Selection{Match: []string{"user:*"}}}, "user:1 user:2 user:list"},
 		"type":  {Options{Kinds: []rdb.Kind{rdb.List}}, "user:list"},
 		"slot":  {Options{Slots: &one}, "user:1"},
 	} {

@@ -12,7 +12,6 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/known"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
@@ -107,7 +106,7 @@ func (c *copying) checkFileRoom(from Source) error {
 	f, isFile := from.(file)
 	_, noLog := os.Stat(c.Log)
 	mayHaveKeys := noLog == nil || c.OnConflict.resolves()
-	filtered := c.Match != "" || c.Kinds != nil
+	filtered := !c.Names.IsZero() || c.Kinds != nil
 	if !isFile || mayHaveKeys || filtered {
 		return nil
 	}
@@ -191,7 +190,7 @@ func (c *copying) newShare(ctx context.Context, source running, node int) (float
 	}
 	fresh := 0
 	for _, name := range names {
-		if c.Match != "" && !glob.Match([]byte(c.Match), []byte(name)) {
+		if !c.Names.Selects([]byte(name)) {
 			continue
 		}
 		if c.Kinds != nil {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/admin"
@@ -39,7 +38,7 @@ func (c *copying) wants(key []byte) bool {
 }
 
 func (c *copying) picks(key []byte) bool {
-	return (c.Match == "" || glob.Match([]byte(c.Match), key)) && (c.Slots == nil || c.Slots[slot.Of(key)])
+	return c.Names.Selects(key) && (c.Slots == nil || c.Slots[slot.Of(key)])
 }
 
 // put adds a key whose name the filters accept. It copies the bytes of key and

@@ -23,50 +23,37 @@ func (s *Summary) HasModelledMemory() bool {
 }
 
 // readAOF reads an append-only file. The file may begin with a dump; the rest
-// is commands. A log may consist of several such files. The remaining keys are
-// known only after the last file.
+// is commands. A log may consist of several such files.
 func (in *input) readAOF(ctx context.Context, o *Options, workers []*worker) error {
-	keys := in.log.keyspace(o)
+	log := in.changeLog(o)
 	head, err := in.reader.Peek(sniffBytes)
 	if len(head) == 0 && err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
 	p := &protocol{in: in.reader}
 	if looksLikeRDB(head) {
-		if p.in, p.offset, err = in.preamble(ctx, o); err != nil {
+		in.dataMayFollow = true
+		d := newDump(in, o)
+		d.log = log
+		d.skimmer.Keep(func(e *rdb.Entry) bool { return e.Kind != rdb.String && log.reach.Names(e.Key) })
+		if err := d.readAll(ctx, workers); err != nil {
 			return err
 		}
+		log.setBase(in.note.Dump, o) // it may have had no key
+		p.in, p.offset = restOf(d.skimmer), d.skimmer.Offset()
 	}
-	keys.Select(0)
-	for {
-		if err := ctx.Err(); err != nil {
-			return err
+	log.keys.Select(0)
+	err = log.eachCommand(ctx, in.note.Name, p, func(c *aof.Command) {
+		if log.reach == nil || p.offset <= log.ends[in.note.Name] {
+			in.note.Lines++
+			workers[0].applyLogged(log.keys, c.Args, c.Lengths)
 		}
-		began := p.offset
-		args, err := p.command()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return fmt.Errorf("offset %d: %w", began, err)
-		}
-		in.note.Lines++
-		if len(args) > 0 {
-			workers[0].applyLogged(keys, args, p.lengths)
-		}
+	})
+	if errors.Is(err, errTruncated) && len(log.files) > 1 && in.note.Name == log.files[len(log.files)-1] {
+		in.note.Notices.Addf(LogCut, "ends within a command, which is left out, as a server does; any later changes are missing")
+		return nil
 	}
-}
-
-// keyspace returns the keys that result from all commands of a log so far. It
-// creates the keyspace for the first file of the log.
-func (l *oplog) keyspace(o *Options) *aof.Keyspace {
-	if l.keys == nil {
-		l.keys = aof.NewKeyspace()
-		if o.elementBytes > 0 {
-			l.keys.Hold(o.elementBytes)
-		}
-	}
-	return l.keys
+	return err
 }
 
 // applyLogged executes a command of an append-only file on the keys in memory,
@@ -95,52 +82,6 @@ func (w *worker) applyLogged(keys *aof.Keyspace, args [][]byte, lengths []uint64
 		}
 	}
 	keys.Do(spec, &aof.Command{Args: args, Lengths: lengths})
-}
-
-// preamble reads the dump at the beginning of an append-only file, and adds its
-// keys to those of the log. It returns a reader of the commands after the dump,
-// and the offset where they begin.
-func (in *input) preamble(ctx context.Context, o *Options) (rest *bufio.Reader, offset int64, err error) {
-	s := rdb.NewSkimmer(in.reader, false)
-	s.Cluster = o.ClusterMode
-	s.Keep()
-	s.Pulse = func(int64) error { return ctx.Err() }
-	defer func() {
-		in.note.Dump = s.Info()
-		in.log.keys.Server(s.Info(), o.ClusterMode || s.Info().Cluster)
-	}()
-	for {
-		e, err := s.Next()
-		if errors.Is(err, io.EOF) {
-			return restOf(s), s.Offset(), nil
-		}
-		if err != nil {
-			return nil, 0, err
-		}
-		t, version, value := s.Kept()
-		in.log.keys.Load(e, t, version, value)
-		in.note.Lines++
-	}
-}
-
-// countKeys adds the keys that remain at the end of an append-only file.
-func (w *worker) countKeys(keys *aof.Keyspace) {
-	w.sums.Untracked = w.sums.Untracked || keys.Missed()
-	keys.Each(func(f *aof.FoundKey) {
-		if !w.o.wantsDB(f.DB) {
-			return
-		}
-		w.text = append(w.text[:0], f.Name...)
-		w.current = Key{Text: w.text, Bytes: f.Bytes, Elements: f.Elements, Kind: f.Kind, HasBytes: true, HasKind: f.Kind != rdb.None, DB: f.DB, HasDB: true}
-		if w.o.Filter != nil && !w.wants(&w.current) {
-			return
-		}
-		w.sums.Distinct++
-		if f.Unsure {
-			w.sums.UnsureKeys++
-		}
-		w.addKey(&w.current)
-	})
 }
 
 // inlineTried is the largest number of lines that are checked for commands.
@@ -181,7 +122,7 @@ func looksLikeInline(head []byte) bool {
 
 // readInline reads inline commands, as redis-cli --pipe accepts them.
 func (in *input) readInline(ctx context.Context, o *Options, workers []*worker) error {
-	keys := in.log.keyspace(o)
+	keys := in.changeLog(o).keys
 	lines, number := bufio.NewScanner(in.reader), in.headerLines
 	lines.Buffer(nil, MaxLineBytes)
 	var words [][]byte

@@ -251,7 +251,7 @@ func compareLog(t *testing.T, seed int, folder string, want map[string]string, o
 	}
 	left, more := maps.Clone(want), uint64(0)
 	for db := range loadedDBs {
-		o.OneDB, o.DB = true, db
+		o.DBs = []int{db}
 		o.Visit = func() func(*Key) {
 			return func(k *Key) {
 				name := fmt.Sprintf("%d %s", db, k.Text)

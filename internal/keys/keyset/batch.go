@@ -96,7 +96,8 @@ func (c *batchQueue) end() {
 }
 
 // addBatch adds a batch of keys with values.
-func (w *worker) addBatch(b *batch) {
+func (d *dump) addBatch(w *worker, b *batch) {
+	var db Database
 	from := 0
 	e := &w.current
 	*e = Key{HasBytes: true, HasKind: true, HasTTL: true, HasDB: true}
@@ -108,6 +109,14 @@ func (w *worker) addBatch(b *batch) {
 		e.home = threadload.Home{Server: b.server, Thread: int(it.thread)}
 		e.setExpiry(it.expireMillis, b.nowMillis)
 		from = it.end
-		w.addKey(e)
+		if e.DB != db.DB {
+			d.noteDB(db)
+			db = Database{DB: e.DB}
+		}
+		if w.addKey(e) {
+			db.Keys++
+			db.Bytes += e.Bytes
+		}
 	}
+	d.noteDB(db)
 }

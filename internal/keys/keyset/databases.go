@@ -27,7 +27,7 @@ type Database struct {
 }
 
 // wantsDB reports whether a database must be read.
-func (o *Options) wantsDB(db int) bool { return !o.OneDB || db == o.DB }
+func (o *Options) wantsDB(db int) bool { return o.DBs == nil || slices.Contains(o.DBs, db) }
 
 // withDBs reports whether inputs of a format contain the database of each key.
 func (f Format) withDBs() bool { return f == RDB || f == AOF || f == Live }
@@ -58,18 +58,18 @@ func (o *Options) pickedDB(address string) (*Options, error) {
 		return o, nil
 	}
 	db := u.DB
-	if o.OneDB && db != o.DB {
-		return nil, fmt.Errorf("the URL names database %d, but database %d is selected", db, o.DB)
+	if !o.wantsDB(db) || len(o.DBs) > 1 {
+		return nil, fmt.Errorf("the URL names database %d, but --db selects another: leave out one of them", db)
 	}
 	own := *o
-	own.OneDB, own.DB = true, db
+	own.DBs = []int{db}
 	return &own, nil
 }
 
 // databases returns the databases of a server that contain keys.
 func databases(ctx context.Context, client redisclient.Client, o *Options) ([]int, error) {
-	if o.OneDB {
-		return []int{o.DB}, nil
+	if o.DBs != nil {
+		return o.DBs, nil
 	}
 	held := inspect.Keyspace(ctx, client)
 	others, err := held.Others().Get()

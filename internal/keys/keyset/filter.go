@@ -12,7 +12,7 @@ import (
 // Filter selects keys by their properties. A field with the zero value accepts
 // all keys.
 type Filter struct {
-	Match    string // a pattern as in KEYS
+	Names    glob.Selection
 	Kinds    []rdb.Kind
 	TTL      *Lifetimes
 	Idle     *Lifetimes // by the time since the last use; Never must be false
@@ -36,13 +36,17 @@ func (l *Lifetimes) holds(e *Key) bool {
 	return left > l.Over && left < l.Under
 }
 
+// PicksName reports whether the patterns and the slots accept a key.
+func (f *Filter) PicksName(key []byte) bool {
+	return f.Names.Selects(key) && (f.Slots == nil || f.Slots[slot.Of(key)])
+}
+
 // picks reports whether the filter accepts a key. known is false if this cannot
 // be decided, because the input lacks a property that the filter needs.
 func (f *Filter) picks(e *Key) (picked, known bool) {
 	idle, hasIdle := e.Idle()
 	switch {
-	case f.Match != "" && !glob.Match([]byte(f.Match), e.Text),
-		f.Slots != nil && !f.Slots[slot.Of(e.Text)],
+	case !f.PicksName(e.Text),
 		f.Kinds != nil && e.HasKind && !slices.Contains(f.Kinds, e.Kind),
 		f.TTL != nil && e.HasTTL && !f.TTL.holds(e),
 		f.Idle != nil && hasIdle && (idle <= f.Idle.Over || idle >= f.Idle.Under),
@@ -60,7 +64,7 @@ func (f *Filter) byValue() bool { return f != nil && (f.TTL != nil || f.Idle != 
 
 // bySlotAlone reports whether the filter checks only the slots.
 func (f *Filter) bySlotAlone() bool {
-	return f.Slots != nil && f.Match == "" && f.Kinds == nil && !f.byValue()
+	return f.Slots != nil && f.Names.IsZero() && f.Kinds == nil && !f.byValue()
 }
 
 // wants reports whether the filter accepts a key. If not, it counts the key as
@@ -84,7 +88,7 @@ func (w *worker) wantsOperation(op *operation) bool {
 		return true
 	}
 	picked, known := w.o.Filter.picks(&Key{Text: op.key, Kind: op.kind, HasKind: op.kind != rdb.None})
-	if !known && w.log.keys == nil {
+	if !known && w.log.changes == nil {
 		w.sums.Unjudged++
 	}
 	return picked

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"slotbench/internal/base/lists"
 )
 
 // columnNames maps names of columns to their meanings. The names do not contain
@@ -190,9 +193,12 @@ func (c *columns) onlyTitles(above []byte) bool {
 // is none, and only one column is unknown, that column is the key.
 func parseHeader(line []byte, separator byte, rest []byte) *columns {
 	c, plain, other, others := noColumns(separator), true, absent, 0
-	for text := range strings.SplitSeq(string(line), string(separator)) {
+	ours := areRows(line, separator)
+	names := c.headerNames(line)
+	for _, text := range names {
 		known, unit, ok := columnMeaning(text)
 		switch {
+		case ours && ok && isAdded(text, names):
 		case ok && c.at[known] == absent:
 			c.at[known] = c.count
 			plain = plain && (known != keyColumn || columnName(text) != "name")
@@ -220,6 +226,25 @@ func parseHeader(line []byte, separator byte, rest []byte) *columns {
 		return nil
 	}
 	return c
+}
+
+// headerNames splits a header. A name in quotes may contain the separator.
+func (c *columns) headerNames(line []byte) []string {
+	fields, err := c.splitRecord(line, nil, nil)
+	if err != nil {
+		return strings.Split(string(line), string(c.separator))
+	}
+	return lists.Map(fields, func(f field) string { return string(f.text) })
+}
+
+// isAdded reports whether a column is not among RowColumns, and means the same as one of
+// them that is present, as "name" and "size (KB)" do.
+func isAdded(name string, all []string) bool {
+	meaning, _, _ := columnMeaning(name)
+	return !slices.Contains(RowColumns, name) && slices.ContainsFunc(all, func(other string) bool {
+		its, _, known := columnMeaning(other)
+		return known && its == meaning && slices.Contains(RowColumns, other)
+	})
 }
 
 // fits reports whether the columns for bytes and operations hold numbers. It
@@ -401,18 +426,21 @@ var RowColumns = []string{
 	"idle",
 }
 
-// areRows reports whether a header has the columns of RowColumns. The separator
-// can vary, since a spreadsheet may have changed it.
+// areRows reports whether a header is that of RowColumns, after a spreadsheet may have
+// added, removed, moved or quoted columns. No other program combines the columns of
+// redis-rdb-tools with slot or ttl.
 func areRows(header []byte, separator byte) bool {
-	all := strings.Join(RowColumns, string(separator))
-	return string(header) == all || string(header)+string(separator)+"idle" == all // older files lack the last column
+	names := lists.Map(strings.Split(string(header), string(separator)), columnName)
+	has := func(name string) bool { return slices.Contains(names, name) }
+	return has("key") && has("size_in_bytes") && (has("slot") || (has("len_largest_element") && has("ttl")))
 }
 
 // fromRow converts a record of RowColumns to the form that other programs
 // write.
 func (p *rowValues) fromRow() {
+	hasTTL := p[ttlColumn] != nil // without that column, an empty expiry means never
 	for i := range p {
-		if len(p[i]) == 0 && column(i) != keyColumn {
+		if len(p[i]) == 0 && column(i) != keyColumn && (column(i) != expiryColumn || hasTTL) {
 			p[i] = nil
 		}
 	}

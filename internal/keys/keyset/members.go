@@ -88,9 +88,12 @@ func manifest(folder string, text []byte) ([]member, error) {
 		return nil, err
 	}
 	log := newOplog()
+	log.changes = &changeLog{keys: aof.NewKeyspace()}
 	var members []member
 	for _, f := range m.Live() {
-		members = append(members, member{filepath.Join(folder, f.Name), log})
+		name := filepath.Join(folder, f.Name)
+		log.changes.files = append(log.changes.files, name)
+		members = append(members, member{name, log})
 	}
 	return members, nil
 }

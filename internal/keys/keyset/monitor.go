@@ -37,7 +37,7 @@ func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, worke
 	own := *o
 	own.Format = Monitor
 	own.Stdin = from
-	own.OneDB = false // the workers skip the commands of other databases
+	own.DBs = nil // the workers skip the commands of other databases
 	first := len(s.Inputs)
 	err := s.readMember(ctx, member{name: "-"}, &own, workers)
 	_ = from.Close() // unblocks the writer if reading has failed

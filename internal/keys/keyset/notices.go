@@ -31,6 +31,8 @@ var (
 	SharedAddress       = notice.Define("shared_address", notice.Warning)
 	OnlyFindings        = notice.Define("only_findings", notice.Warning, MetricKeys, MetricMemory)
 	RDBCommands         = notice.Define("rdb_commands_left_out", notice.Warning, MetricKeys, MetricMemory)
+	LogCut              = notice.Define("aof_truncated", notice.Warning, MetricKeys, MetricMemory)
+	TimeOfFile          = notice.Define("ttl_from_file_time", notice.Note, MetricTTL)
 	PartOfSnapshot      = notice.Define("part_of_snapshot", notice.Warning)
 	ModuleSizes         = notice.Define("module_sizes", notice.Warning, MetricMemory)
 	OtherProduct        = notice.Define("sizes_of_other_product", notice.Warning, MetricMemory)

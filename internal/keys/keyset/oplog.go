@@ -5,7 +5,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
@@ -27,10 +26,9 @@ type oplog struct {
 	opsOnly bool        // another input lists the keys, so the log records none
 	shards  [oplogShards]oplogShard
 
-	// keys holds the keys with their values. It is used for a log that
-	// contains every change, such as an append-only file. In that case, the
-	// other fields are not used.
-	keys *aof.Keyspace
+	// changes is set for a log that contains every change, such as an append-only
+	// file. The other fields are then not used.
+	changes *changeLog
 }
 
 const (
@@ -146,9 +144,9 @@ func (s *oplogShard) insert(hash uint64) *tracked {
 }
 
 // count adds the keys that still exist at the end of the log.
-func (l *oplog) count(w *worker) {
-	if l.keys != nil {
-		w.countKeys(l.keys)
+func (l *oplog) count(w *worker, first *Note) {
+	if l.changes != nil {
+		l.changes.count(w, first)
 		return
 	}
 	hasBytes := l.sized.Load()

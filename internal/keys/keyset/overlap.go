@@ -84,7 +84,7 @@ func (all origins) claim(name string, dump rdb.Info) error {
 
 // claimServers is like claim for running servers.
 func (all origins) claimServers(name string, t *slot.Topology, o *Options) error {
-	id := fmt.Sprint(slices.Sorted(slices.Values(lists.Map(t.Nodes, slot.Node.Addr))), o.OneDB, o.DB)
+	id := fmt.Sprint(slices.Sorted(slices.Values(lists.Map(t.Nodes, slot.Node.Addr))), o.DBs)
 	if other := all.rival(id, name); other != nil {
 		return duplicateError("it leads to the same servers as " + other.name)
 	}
@@ -110,7 +110,7 @@ func (o *Options) preferPrimaries(ctx context.Context, inputs []string) {
 		if err != nil || info["master_replid"] == "" {
 			continue
 		}
-		id := fmt.Sprint(info["master_replid"], own.OneDB, own.DB)
+		id := fmt.Sprint(info["master_replid"], own.DBs)
 		o.histories[Redacted(url)] = id
 		if primary := info["role"] == "master"; o.origins[id] == nil || (primary && !hasPrimary[id]) {
 			o.origins[id] = &origin{name: Redacted(url)}

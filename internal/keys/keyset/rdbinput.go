@@ -5,11 +5,11 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 
 	"slotbench/internal/keys/dfs"
 	"slotbench/internal/keys/partfile"
@@ -57,13 +57,20 @@ type dump struct {
 	now      int64 // the reference timestamp for TTLs, in Unix milliseconds
 	reported int64 // the offset at which the progress was last reported
 	released int
-	db       Database // the database of the current keys, and their sums so far
+	log      *changeLog // nil unless the dump is the base of an append-only file
+	noting   sync.Mutex // guards in.note.DBs
 	streams  []Stream
 	server   *threadload.Server // nil unless the keys are counted by thread
 }
 
 // readDump reads an RDB file, from a mapped file or a reader.
 func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) error {
+	err := newDump(in, o).readAll(ctx, workers)
+	in.note.Period = moment(in.note.Dump.CreatedUnix * 1e6)
+	return err
+}
+
+func newDump(in *input, o *Options) *dump {
 	d := &dump{in: in, o: o, now: o.Now.UnixMilli()}
 	if in.data != nil {
 		d.skimmer = rdb.NewMemorySkimmer(in.data)
@@ -74,6 +81,12 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 	d.skimmer.Cluster = o.ClusterMode
 	d.skimmer.As = o.As
 	d.skimmer.Allocated = o.Allocated
+	return d
+}
+
+// readAll reads the keys and the trailer, and completes the input's note.
+func (d *dump) readAll(ctx context.Context, workers []*worker) error {
+	in, o := d.in, d.o
 	end, err := dfs.Attach(d.skimmer, in.note.Name, o.Progress)
 	if err != nil {
 		return err
@@ -86,7 +99,6 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 		in.note.Dump.UsedMemory = 0 // it is that of all threads
 	}
 	in.note.Lines = d.keys
-	in.note.Period = moment(in.note.Dump.CreatedUnix * 1e6)
 	if n := in.note.Dump.ModuleValues; n > 0 {
 		in.note.Notices.Addf(ModuleSizes, "the memory of %s of modules is unknown: analyze counts their size in the RDB file, which may be "+
 			"a fraction of it; the running server knows it", human.Counted(n, "key"))
@@ -98,7 +110,6 @@ func (in *input) readDump(ctx context.Context, o *Options, workers []*worker) er
 	if in.note.Dump.Dragonfly.Version != "" {
 		in.note.Notices.Addf(OtherProduct, "Dragonfly wrote this file: the sizes are those that the keys would have on Redis %s", in.note.Dump.Server)
 	}
-	d.endDB(0)
 	w := workers[0]
 	w.locked(func() { w.sums.Streams = append(w.sums.Streams, d.streams...) })
 	if err == nil {
@@ -134,7 +145,7 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 		defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 		defer func() { err = faultToError(recover(), err) }()
 	}
-	d.queue = startWorkers(workers, (*worker).addBatch)
+	d.queue = startWorkers(workers, d.addBatch)
 	defer d.queue.end()
 	d.skimmer.Pulse = func(offset int64) error {
 		d.reportProgress(offset)
@@ -158,28 +169,22 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 			}
 		}
 		if first {
-			d.server = d.o.addSnapshot(d.in.note.Name, d.skimmer.Info().Dragonfly.Shards)
+			d.begin(ctx)
 		}
 		if d.server != nil {
 			d.server.Holds(e.Key, e.Shard)
 		}
+		if d.log != nil && !d.log.passes(e, d.skimmer) {
+			d.keys++
+			continue
+		}
 		if !d.o.wantsDB(e.DB) {
 			continue
 		}
-		if e.DB != d.db.DB {
-			d.endDB(e.DB)
-		}
-		d.db.Keys++
-		d.db.Bytes += e.MemoryBytes
 		if e.Kind == rdb.Stream {
 			d.noteStream(e)
 		}
 		d.keys++
-		if d.keys == 1 {
-			if created := d.skimmer.Info().CreatedUnix; created > 0 {
-				d.now = created * 1000
-			}
-		}
 		b := d.queue.current
 		b.text = append(b.text, e.Key...)
 		b.nowMillis = d.now
@@ -196,6 +201,28 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 	}
 }
 
+// begin uses the header, once the first key has been read.
+func (d *dump) begin(ctx context.Context) {
+	info := d.skimmer.Info()
+	d.server = d.o.addSnapshot(d.in.note.Name, info.Dragonfly.Shards)
+	if d.log != nil {
+		d.log.setBase(info, d.o)
+		d.log.lookAhead(ctx, d.o)
+		d.now = d.log.endMillis(d.o)
+	} else if info.CreatedUnix > 0 {
+		d.now = info.CreatedUnix * 1000
+	}
+}
+
+// noteDB adds to the sums of a database. All workers call it.
+func (d *dump) noteDB(more Database) {
+	d.noting.Lock()
+	defer d.noting.Unlock()
+	if more.Keys > 0 {
+		d.in.note.addDB(more)
+	}
+}
+
 // endMillis returns when a key ends, or 0 for never. Dragonfly keeps a key whose elements
 // have all expired until a command reads them.
 func (d *dump) endMillis(e *rdb.Entry) int64 {
@@ -203,15 +230,6 @@ func (d *dump) endMillis(e *rdb.Entry) int64 {
 		return end
 	}
 	return e.ExpireMillis
-}
-
-// endDB records the number of keys of the current database. The argument next
-// is the index of the following database.
-func (d *dump) endDB(next int) {
-	if d.db.Keys > 0 {
-		d.in.note.addDB(d.db)
-	}
-	d.db = Database{DB: next}
 }
 
 // noteStream keeps what the dump says about a stream, if it is one of the largest.
@@ -246,7 +264,6 @@ func (d *dump) reportProgress(offset int64) {
 // trailer checks the end of the file: its checksum, and whether data follows.
 func (d *dump) trailer() error {
 	stored, right := d.skimmer.Checksum()
-	end := d.skimmer.Offset()
 	switch {
 	case stored == 0:
 		d.in.note.Checksum = "none"
@@ -256,22 +273,11 @@ func (d *dump) trailer() error {
 		d.in.note.Checksum = "right"
 	default:
 		d.in.note.Checksum = "wrong"
-		return fmt.Errorf("RDB at offset %d: the checksum is wrong: the file is damaged, so the keys read from it may be wrong",
-			end-8)
 	}
 	if d.in.dataMayFollow {
-		return nil
+		return d.skimmer.Verify()
 	}
-	held, rest := d.skimmer.Rest()
-	more := int64(len(held))
-	if d.in.data == nil && rest != nil {
-		n, _ := io.CopyN(io.Discard, rest, rdb.BlockBytes)
-		more += n
-	}
-	if more > 0 && !rdb.Padded(end, more) {
-		return fmt.Errorf("RDB at offset %d: there is more data after the end of the file", end)
-	}
-	return nil
+	return d.skimmer.CheckEnd()
 }
 
 // faultToError returns errShrank if fault, the result of recover, is a memory

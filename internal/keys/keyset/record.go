@@ -73,7 +73,7 @@ func (w *worker) addRow(p *rowValues, unit uint64) (err error) {
 	if e.Bytes, err = quantityIn(p[bytesColumn], unit); err != nil {
 		return fmt.Errorf("bytes %s: %w", snippet(p[bytesColumn]), err)
 	}
-	e.HasBytes, e.HasOps = p[bytesColumn] != nil, p[opsColumn] != nil
+	e.HasBytes, e.HasOps = p[bytesColumn] != nil, p[opsColumn] != nil && !isMissing(p[opsColumn])
 	if e.HasOps {
 		if e.Ops, err = quantity(p[opsColumn]); err != nil {
 			return fmt.Errorf("ops %s: %w", snippet(p[opsColumn]), err)

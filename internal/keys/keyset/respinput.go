@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/keyspec"
 )
 
@@ -34,6 +35,8 @@ type protocol struct {
 	ends    []int
 	args    [][]byte
 	lengths []uint64 // the full lengths of the arguments, even of those that args holds truncated
+
+	stampSeconds int64 // the Unix time of the last annotation; 0: none
 }
 
 // errTruncated is returned when the stream ends in the middle of an element.
@@ -125,6 +128,10 @@ func truncatedIfEOF(err error) error {
 func (p *protocol) command() ([][]byte, error) {
 	line, err := p.line()
 	for err == nil && (len(line) == 0 || line[0] == '#') {
+		if stamp, ok := bytes.CutPrefix(line, []byte(aof.Annotation)); ok {
+			seconds, _ := amount(stamp)
+			p.stampSeconds = int64(seconds)
+		}
 		line, err = p.line()
 	}
 	if err != nil {

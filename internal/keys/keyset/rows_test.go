@@ -39,3 +39,16 @@ func FuzzRows(f *testing.F) {
 		}
 	})
 }
+
+func TestRowsEditedInASpreadsheet(t *testing.T) {
+	for _, table := range []string{
+		"\"key\",\"size_in_bytes\",\"ttl\",\"ops\",\"slot\"\n\"'=a\",\"72\",\"-1\",\"\"\n",
+		"ops;ttl;size_in_bytes;key;owner;slot\n;-1;72;'=a;me\n",
+		"name,size (KB),\"who, why\",key,size_in_bytes,expiry,ops,slot\nx,0.07,me,'=a,72,,\n",
+	} {
+		k := keysIn(t, writeFile(t, "in", table))["0 =a"]
+		if k.Bytes != 72 || k.HasOps || !k.HasTTL {
+			t.Errorf("%q: got %+v", table, k)
+		}
+	}
+}

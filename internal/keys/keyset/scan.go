@@ -130,15 +130,17 @@ func (n *nodeScan) connect(db int) *walk.Walker {
 	return walk.New(redisclient.New(own), walk.Options{Progress: n.o.Scans, Nodes: n.nodes, Stays: true})
 }
 
-// scanDB reads the keys of one database. Filtering by name and type is left to
-// the server.
+// scanDB reads the keys of one database. The server filters by type, and by a single
+// pattern.
 func (n *nodeScan) scanDB(ctx context.Context, db int) error {
 	o := n.o
 	client := n.connect(db)
 	defer client.Close()
 	match, kinds := "", []rdb.Kind{rdb.None}
 	if o.Filter != nil {
-		match = o.Filter.Match
+		if len(o.Filter.Names.Match) == 1 {
+			match = o.Filter.Names.Match[0]
+		}
 		if o.Filter.Kinds != nil {
 			kinds = o.Filter.Kinds
 		}
@@ -161,6 +163,11 @@ func (n *nodeScan) scanDB(ctx context.Context, db int) error {
 			for _, key := range keys {
 				o.Progress.Add(int64(len(key)))
 			}
+			if o.Filter != nil {
+				listed := len(keys)
+				keys = slices.DeleteFunc(keys, func(key string) bool { return !o.Filter.PicksName([]byte(key)) })
+				n.w.locked(func() { n.w.sums.LeftOut += uint64(listed - len(keys)) })
+			}
 			return s.add(ctx, keys)
 		})
 		n.w.locked(s.addDoubts)
@@ -182,12 +189,17 @@ func (n *nodeScan) add(k *liveKey) {
 	*e = k.Key
 	e.Text = []byte(k.name)
 	e.home.Server = n.server
+	if !e.HasBytes {
+		e.Bytes = uint64(len(k.name))
+	}
+	if !w.addKey(e) {
+		return
+	}
 	if e.HasBytes {
 		w.sums.Measured++
 		n.note.addDB(Database{DB: e.DB, Keys: 1, Bytes: e.Bytes})
 	} else {
 		n.note.addDB(Database{DB: e.DB, Keys: 1})
-		e.Bytes = uint64(len(k.name))
 	}
 	if e.Estimated {
 		w.sums.Guessed++
@@ -197,13 +209,9 @@ func (n *nodeScan) add(k *liveKey) {
 	}
 	w.sums.BytesVariance += e.BytesVariance
 	w.sums.Sampled = w.sums.Sampled || e.BytesVariance > 0
-	leftOut := w.sums.LeftOut
-	w.addKey(e)
-	if w.sums.LeftOut == leftOut {
-		n.picked += e.Bytes
-		n.sized = n.sized || e.HasBytes
-		n.hasOps = n.hasOps || e.HasOps
-	}
+	n.picked += e.Bytes
+	n.sized = n.sized || e.HasBytes
+	n.hasOps = n.hasOps || e.HasOps
 }
 
 // warnOfTouch must be called before a command that counts as a use of a key.
@@ -227,7 +235,7 @@ func (n *nodeScan) counted(db int, name string) (count uint64, known bool) {
 // readsAll reports whether every key of a server is read, so that their sum can
 // be held against its memory.
 func (n *nodeScan) readsAll(server *footprint.Server) bool {
-	return server != nil && n.o.Filter == nil && n.copies == nil && (!n.o.OneDB || server.UsesOnly(n.o.DB))
+	return server != nil && n.o.Filter == nil && n.copies == nil && (n.o.DBs == nil || slices.ContainsFunc(n.o.DBs, server.UsesOnly))
 }
 
 // readFootprint returns the memory of a server, or nil if it does not report it.

@@ -239,9 +239,9 @@ func (v *Values) join(other *Values) {
 // addKey adds a key with all its properties, unless the filter excludes it.
 // The key escapes to the visitors, so callers that add many keys fill w.current
 // and pass that.
-func (w *worker) addKey(e *Key) {
+func (w *worker) addKey(e *Key) (added bool) {
 	if w.o.Filter != nil && !w.wants(e) {
-		return
+		return false
 	}
 	if e.HasBytes {
 		w.sums.HasBytes = true
@@ -270,4 +270,5 @@ func (w *worker) addKey(e *Key) {
 	w.show(e)
 	w.place(e.Text, e.Bytes, e.Ops)
 	w.threads.AddKey(e.home, e.Text, e.Bytes, e.Ops)
+	return true
 }

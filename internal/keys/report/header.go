@@ -33,7 +33,8 @@ type Source struct {
 	Target  string    `json:"target"`            // files and URLs, without passwords
 	Product string    `json:"product,omitempty"` // of the server
 	Version string    `json:"version,omitempty"`
-	Time    time.Time `json:"time,omitzero"` // when the data was taken, if the inputs say so
+	Time    time.Time `json:"time,omitzero"`    // when the data was taken, if the inputs say so
+	Filter  string    `json:"filter,omitempty"` // the flags that selected the keys
 }
 
 // SourceOf describes some inputs. If they differ, it has the time of the latest, and
@@ -84,7 +85,14 @@ func (h *Header) addTo(doc *human.Document) {
 		doc.Origin.Subject += " (" + h.Source.Product + " " + h.Source.Version + ")"
 	}
 	source := Data("time", h.Source.Time).With("target", h.Source.Target).With("product", h.Source.Product).With("version", h.Source.Version)
+	filter := h.Source.Filter
+	if filter != "" && len(doc.Sections) > 0 {
+		doc.Sections[0].Lead = slices.Concat(doc.Sections[0].Lead, human.Say("Filter: "+filter))
+	}
 	for _, t := range doc.NamedTables() {
+		if filter != "" {
+			t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field { return slices.Concat(row, Data("filter", filter).Fields) })
+		}
 		if t.Name == human.Summary {
 			t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field { return slices.Concat(source.Fields, row) })
 		}
@@ -107,16 +115,15 @@ func Doubts(all notice.List) []string {
 	return lists.Map(inputDoubts(all).Serious().Texts(), human.Clean)
 }
 
-// withInputDoubts adds that column to a sheet, if there are any.
-func (h *Header) withInputDoubts(rows [][]string) [][]string {
-	codes := inputDoubts(h.Notices).Codes()
-	if len(codes) == 0 {
-		return rows
+// withColumns adds the columns input_doubts and filter to a sheet, unless they are empty.
+func (h *Header) withColumns(rows [][]string) [][]string {
+	add := func(cell, below string) {
+		for i := 0; i < len(rows) && below != ""; i++ {
+			rows[i] = append(slices.Clip(rows[i]), cell)
+			cell = below
+		}
 	}
-	cell := "input_doubts"
-	for i := range rows {
-		rows[i] = append(slices.Clip(rows[i]), cell)
-		cell = strings.Join(codes, " ")
-	}
+	add("input_doubts", strings.Join(inputDoubts(h.Notices).Codes(), " "))
+	add("filter", human.SheetText(h.Source.Filter))
 	return rows
 }

@@ -43,7 +43,7 @@ func Output(r Report) output.Report {
 			return asInstalled(doc)
 		},
 		Exports: []output.Export{
-			{Format: output.CSV, Write: func(w io.Writer) error { return csv.NewWriter(w).WriteAll(h.withInputDoubts(r.Sheet())) }},
+			{Format: output.CSV, Write: func(w io.Writer) error { return csv.NewWriter(w).WriteAll(h.withColumns(r.Sheet())) }},
 			{Format: output.JSON, Write: func(w io.Writer) error { return NewJSONEncoder(w).Encode(r) }},
 		},
 	}

@@ -3,6 +3,7 @@ package aof
 import (
 	"hash/maphash"
 	"maps"
+	"slices"
 
 	"github.com/tidwall/btree"
 
@@ -14,14 +15,16 @@ import (
 // elements are tracked, their number is exact; afterwards, only a range is
 // known.
 type collection struct {
-	minLen, maxLen uint64 // the smallest and largest possible number of elements
-	textBytes      uint64 // approximate total length of the elements
-	large          bool   // whether any element is too long for a packed encoding
-	texts          bool   // whether any element is not an integer
-	dumped         uint64 // memory size from the dump; 0 if unknown or changed since
+	minLen, maxLen uint64   // the smallest and largest possible number of elements
+	textBytes      uint64   // approximate total of the elements' packedLength
+	large          bool     // whether any element is too long for a packed encoding
+	texts          bool     // whether any element is not an integer
+	peakLen        uint64   // the largest minLen so far
+	dumped         *dumped  // nil unless the value is from a dump
+	added          []uint64 // the milliseconds in the ids of a stream's last entries
 
 	// members maps the members of a set or sorted set to their scores, or
-	// the fields of a hash to the lengths of their values. It is nil if
+	// the fields of a hash to the packedLength of their values. It is nil if
 	// they are not tracked. While they are tracked, c.minLen equals c.maxLen.
 	members map[string]float64
 	order   *btree.BTreeG[scored] // the members of a sorted set in order; nil until it is needed
@@ -91,6 +94,7 @@ func (s *Keyspace) addMemory(c *collection, bytes int) {
 func (c *collection) addedBetween(least, most uint64, textBytes uint64) {
 	c.minLen += least
 	c.maxLen += most
+	c.peakLen = max(c.peakLen, c.minLen)
 	c.textBytes += textBytes
 }
 
@@ -189,6 +193,7 @@ func (s *Keyspace) copyOf(c *collection) *collection {
 	}
 	other := *c
 	other.order, other.memoryBytes = nil, 0
+	other.added = slices.Clone(c.added)
 	other.members = maps.Clone(c.members)
 	if c.list != nil {
 		other.list = c.list.clone()
@@ -200,19 +205,10 @@ func (s *Keyspace) copyOf(c *collection) *collection {
 // noteText records the text and length of an added element. The text may be only
 // the beginning of the element.
 func (c *collection) noteText(text []byte, length uint64) {
-	c.textBytes += length
+	c.textBytes += packedLength(text, length)
 	c.large = c.large || length > packedBytes
 	_, isInteger := resp.ParseInt(text)
 	c.texts = c.texts || !isInteger
 }
 
 func (s *Keyspace) hash(text []byte) uint64 { return maphash.Bytes(s.seed, text) }
-
-// memory returns the approximate memory that a server needs for a key with this
-// collection.
-func (c *collection) memory(e *rdb.Estimator, kind rdb.Kind, nameBytes int) uint64 {
-	if c.dumped > 0 {
-		return c.dumped
-	}
-	return e.Collection(nameBytes, rdb.Shape{Kind: kind, Elements: c.maxLen, TextBytes: c.textBytes, Large: c.large, Texts: c.texts})
-}

@@ -47,7 +47,7 @@ func (s *Keyspace) combine(c *Command, kind rdb.Kind, how combination, sources [
 // collection with the smallest and the largest possible number of elements.
 func bounds(how combination, parts []*collection) *collection {
 	r := *parts[0]
-	r.members, r.order, r.memoryBytes, r.dumped = nil, nil, 0, 0
+	r.members, r.order, r.memoryBytes, r.dumped = nil, nil, 0, nil
 	for _, p := range parts[1:] {
 		switch how {
 		case union:

@@ -61,7 +61,7 @@ type handler struct {
 
 // handlers maps the names of commands to their handlers, which compute the
 // exact effect.
-var handlers = joined(genericCommands, stringCommands, hashCommands, listCommands, setCommands, sortedSetCommands, geoCommands, streamCommands)
+var handlers = joined(genericCommands, expiryCommands, stringCommands, hashCommands, listCommands, setCommands, sortedSetCommands, geoCommands, streamCommands)
 
 func joined(all ...map[string]handler) map[string]handler {
 	sum := map[string]handler{}

@@ -19,12 +19,8 @@ var genericCommands = map[string]handler{
 	"RESTORE":        {4, (*Keyspace).restore},
 	"RESTORE-ASKING": {4, (*Keyspace).restore},
 	"SORT":           {2, (*Keyspace).sort},
-	"CLUSTER":        {3, (*Keyspace).flushSlot},
-	"TRIMSLOTS":      {5, (*Keyspace).trimSlots},
-	"EXPIRE":         {1, nothing}, // when a key expires, the log has a DEL
-	"PEXPIRE":        {1, nothing},
-	"EXPIREAT":       {1, nothing},
-	"PEXPIREAT":      {1, nothing},
+	"CLUSTER":        {3, (*Keyspace).emptySlots},
+	"TRIMSLOTS":      {5, (*Keyspace).emptySlots},
 }
 
 // nothing is the handler of commands that do not change the keys.
@@ -85,7 +81,17 @@ func (s *Keyspace) copyKey(c *Command) {
 // type.
 func (s *Keyspace) restore(c *Command) {
 	e, t, version, value := rdb.SkimDump(c.Args[3], len(c.Args[1]))
-	s.put(s.selected, c.Args[1], s.loaded(&e, t, version, value))
+	if bytes, ok := s.estimator.Dump(string(c.Args[1]), c.Args[3]); ok {
+		e.MemoryBytes = bytes
+	}
+	e.Key = c.Args[1]
+	k := s.loaded(&e, t, version, value)
+	if c.option(4, "ABSTTL") > 0 {
+		k.expiry = c.expiry(2, unixMillis)
+	} else {
+		k.expiry = c.expiry(2, inMillis)
+	}
+	s.put(s.selected, c.Args[1], k)
 }
 
 // sort applies SORT key … STORE destination, whose result is a list.
@@ -145,33 +151,11 @@ func (s *Keyspace) store(name []byte, kind rdb.Kind, result *collection) {
 	s.put(s.selected, name, key{value: result, kind: kind})
 }
 
-// flushSlot applies CLUSTER FLUSHSLOT slot, which Valkey logs.
-func (s *Keyspace) flushSlot(c *Command) {
-	if at := c.number(2, -1); c.is(1, "FLUSHSLOT") {
-		s.emptySlots(at, at)
-	}
-}
-
-// trimSlots applies TRIMSLOTS RANGES count first last …, which Redis logs when
-// slots have moved to another node.
-func (s *Keyspace) trimSlots(c *Command) {
-	for i := 3; i+1 < len(c.Args) && c.is(1, "RANGES"); i += 2 {
-		s.emptySlots(c.number(i, -1), c.number(i+1, -1))
-	}
-}
-
 // emptySlots marks slots whose keys the server has deleted. sweep removes the
 // keys of all these slots before the next command. Removing them slot by slot
 // would be slow, because a log may name thousands of slots and each search goes
 // through all keys.
-func (s *Keyspace) emptySlots(first, last int) {
-	for at := max(first, 0); at <= last && at < int(slot.DefaultCount); at++ {
-		if s.emptied == nil {
-			s.emptied = make([]bool, slot.DefaultCount)
-		}
-		s.emptied[at] = true
-	}
-}
+func (s *Keyspace) emptySlots(c *Command) { s.emptied.addEmptied(c) }
 
 // sweep removes the keys of the slots that emptySlots has marked.
 func (s *Keyspace) sweep() {

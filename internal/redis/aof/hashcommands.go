@@ -37,8 +37,8 @@ func (s *Keyspace) setFields(c *Command, from, to int) {
 		} else {
 			h.noteText(nil, c.length(i))
 		}
-		h.noteText(nil, length)
-		s.set(h, c.Args[i], float64(length))
+		h.noteText(c.Args[i+1], length)
+		s.set(h, c.Args[i], float64(packedLength(c.Args[i+1], length)))
 	}
 }
 

@@ -21,7 +21,7 @@ const (
 )
 
 // Keyspace applies the commands of an append-only file to a model of the keys.
-// When all commands have been applied, it holds the type, the number of
+// When all commands have been applied, it holds the type, the expiry, the number of
 // elements and the approximate memory of each key. It stores no values, except
 // the members of sets and sorted sets and the names of fields, because these
 // show when a collection becomes empty and its key disappears.
@@ -33,6 +33,7 @@ const (
 //	keyspace.go    databases and keys
 //	collection.go  the elements of a collection
 //	load.go        values from dumps and from RESTORE
+//	memory.go      sizes and encodings
 //	do.go          the table of commands; *commands.go contain their effects
 type Keyspace struct {
 	dbs      map[int]database
@@ -43,7 +44,7 @@ type Keyspace struct {
 	maxKeys         int // MaxKeys, or less in tests
 	maxElementBytes int
 	missed          bool
-	emptied         []bool // slots whose keys s.sweep will remove; nil if there are none
+	emptied         slotSet // slots whose keys s.sweep will remove; nil if there are none
 	estimator       *rdb.Estimator
 	seed            maphash.Seed
 	found           []keyspec.Key // the keys of the current command; reused
@@ -54,11 +55,14 @@ type database map[string]key
 
 // key describes a key of the model.
 type key struct {
-	value   *collection // nil for strings and values of modules
-	length  uint64      // length of a string
-	kind    rdb.Kind
-	integer bool // whether a string is an integer
-	unsure  bool // the key may not exist, because of a command without a handler
+	value       *collection // nil for strings and values of modules
+	length      uint64      // length of a string
+	expiry      expiry
+	kind        rdb.Kind
+	shared      bool // as in rdb.Entry
+	hyperLogLog bool
+	integer     bool // whether a string is an integer
+	unsure      bool // the key may not exist, because of a command without a handler
 }
 
 // mayBeGone reports whether the key may not exist, because a command whose
@@ -68,7 +72,7 @@ func (k *key) mayBeGone() bool {
 }
 
 // NewKeyspace returns a Keyspace without keys. It estimates memory as Redis 7.0
-// uses it, unless Server sets another version.
+// uses it, unless SizeWith sets another version.
 func NewKeyspace() *Keyspace {
 	return &Keyspace{
 		dbs: map[int]database{}, maxKeys: MaxKeys, maxElementBytes: MaxElementBytes,
@@ -80,11 +84,8 @@ func NewKeyspace() *Keyspace {
 // MaxElementBytes.
 func (s *Keyspace) Hold(elementBytes int) { s.maxElementBytes = elementBytes }
 
-// Server sets the server that wrote the log. The memory of keys depends on its
-// version.
-func (s *Keyspace) Server(info rdb.Info, cluster bool) {
-	s.estimator = rdb.NewEstimator(info, cluster)
-}
+// SizeWith sets the model of the memory of keys. It must precede Load.
+func (s *Keyspace) SizeWith(e *rdb.Estimator) { s.estimator = e }
 
 // Select selects the database for the following commands.
 func (s *Keyspace) Select(db int) { s.selected = db }
@@ -97,32 +98,33 @@ func (s *Keyspace) Missed() bool { return s.missed }
 
 // FoundKey describes a key of the Keyspace.
 type FoundKey struct {
-	DB       int
-	Name     string
-	Kind     rdb.Kind
-	Elements uint64 // largest possible number of elements
-	Bytes    uint64 // approximate memory, as MEMORY USAGE reports it
+	DB           int
+	Name         string
+	Kind         rdb.Kind
+	Elements     uint64 // largest possible number of elements
+	Bytes        uint64 // approximate memory, as MEMORY USAGE reports it
+	Encoding     rdb.Encoding
+	Shared       bool  // as in rdb.Entry
+	ExpireMillis int64 // Unix time; 0: never
 	// Unsure means that the key may not exist, because a command whose effect is
 	// not known exactly may have emptied it.
 	Unsure bool
 }
 
 // Each calls the given function for every key, in no particular order. The
-// FoundKey is valid only during that call.
-func (s *Keyspace) Each(do func(*FoundKey)) {
+// FoundKey is valid only during that call. endMillis is when the log ends.
+func (s *Keyspace) Each(endMillis int64, do func(*FoundKey)) {
 	if s.emptied != nil {
 		s.sweep()
 	}
 	var f FoundKey
 	for db, keys := range s.dbs {
 		for name, k := range keys {
-			f = FoundKey{DB: db, Name: name, Kind: k.kind, Elements: 1, Unsure: k.mayBeGone()}
+			f = FoundKey{DB: db, Name: name, Kind: k.kind, Elements: 1, Unsure: k.mayBeGone(), Shared: k.shared, ExpireMillis: k.expiry.at(endMillis)}
 			if c := k.value; c != nil {
 				f.Elements = c.maxLen
-				f.Bytes = c.memory(s.estimator, k.kind, len(name))
-			} else {
-				f.Bytes = s.estimator.String(len(name), k.length, k.integer)
 			}
+			f.Bytes, f.Encoding = k.memory(s.estimator, len(name))
 			do(&f)
 		}
 	}
@@ -218,7 +220,6 @@ func (s *Keyspace) change(name []byte, kind rdb.Kind) *collection {
 			k.unsure = false
 			s.dbs[s.selected][string(name)] = k
 		}
-		k.value.dumped = 0
 		return k.value
 	}
 	c := newCollection(kind)
@@ -233,7 +234,6 @@ func (s *Keyspace) existing(name []byte, kind rdb.Kind) *collection {
 	if !there || k.kind != kind || k.value == nil {
 		return nil
 	}
-	k.value.dumped = 0
 	return k.value
 }
 

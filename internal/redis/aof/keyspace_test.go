@@ -23,7 +23,7 @@ func do(s *Keyspace, line string) {
 // text. A question mark follows keys that may not exist.
 func keysOf(s *Keyspace) string {
 	var all []string
-	s.Each(func(f *FoundKey) {
+	s.Each(0, func(f *FoundKey) {
 		text := fmt.Sprintf("%d:%s=%s/%d", f.DB, f.Name, f.Kind, f.Elements)
 		if f.Unsure {
 			text += "?"
@@ -103,7 +103,7 @@ func TestCounterDoesNotGrow(t *testing.T) {
 	for range 20000 {
 		do(s, "INCR counter")
 	}
-	s.Each(func(f *FoundKey) {
+	s.Each(0, func(f *FoundKey) {
 		if f.Bytes < 40 || f.Bytes > 80 {
 			t.Errorf("the counter takes %d bytes, want 40 to 80", f.Bytes)
 		}

@@ -13,7 +13,7 @@ func (s *Keyspace) Load(e *rdb.Entry, t rdb.Type, version uint16, value []byte) 
 // loaded returns a key with a value from a dump.
 func (s *Keyspace) loaded(e *rdb.Entry, t rdb.Type, version uint16, value []byte) key {
 	if e.Kind == rdb.String {
-		return key{kind: e.Kind, length: e.TextBytes, integer: e.Encoding == rdb.EncodingInt}
+		return key{kind: e.Kind, length: e.TextBytes, integer: e.Encoding == rdb.EncodingInt, shared: e.Shared, expiry: expiry(max(e.ExpireMillis, 0))}
 	}
 	c, complete := newCollection(e.Kind), false
 	if value != nil && (c.members != nil || c.list != nil) {
@@ -28,8 +28,15 @@ func (s *Keyspace) loaded(e *rdb.Entry, t rdb.Type, version uint16, value []byte
 			c.textBytes, c.texts = e.MemoryBytes/2, true
 		}
 	}
-	c.dumped = e.MemoryBytes
-	return key{kind: e.Kind, value: c}
+	if e.Kind == rdb.Stream && value != nil { // most of a short stream's memory is unused
+		c.textBytes = min(c.textBytes, uint64(len(value)))
+	}
+	k := key{kind: e.Kind, value: c, expiry: expiry(max(e.ExpireMillis, 0))}
+	c.large = c.large || e.Encoding == rdb.EncodingHashtable || e.Encoding == rdb.EncodingSkiplist
+	d := &dumped{bytes: e.MemoryBytes, encoding: e.Encoding}
+	d.estimatedBytes, d.estimatedEncoding = k.estimate(s.estimator, len(e.Key))
+	c.dumped = d
+	return k
 }
 
 // loader adds the elements of a dumped value to a collection.
@@ -52,7 +59,7 @@ func (r *loader) Text(text []byte) {
 	case r.text == nil:
 		r.text = append([]byte{}, text...)
 	default: // the value of a field
-		r.s.set(r.c, r.text, float64(len(text)))
+		r.s.set(r.c, r.text, float64(packedLength(text, uint64(len(text)))))
 		r.text = nil
 	}
 }

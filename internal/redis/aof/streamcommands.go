@@ -2,15 +2,15 @@ package aof
 
 import (
 	"bytes"
-	"math"
 	"slices"
+	"strconv"
 
 	"slotbench/internal/redis/rdb"
 )
 
 var streamCommands = map[string]handler{
 	"XADD":          {5, (*Keyspace).addEntry},
-	"XTRIM":         {4, func(s *Keyspace, c *Command) { s.trimEntries(c.Args[1], c.maxLenOption(2, len(c.Args))) }},
+	"XTRIM":         {4, func(s *Keyspace, c *Command) { s.trimEntries(c, len(c.Args)) }},
 	"XDEL":          {3, func(s *Keyspace, c *Command) { s.deleteEntries(c.Args[1], len(c.Args)-2) }},
 	"XGROUP CREATE": {5, (*Keyspace).createGroup},
 }
@@ -19,14 +19,21 @@ var streamCommands = map[string]handler{
 func (s *Keyspace) addEntry(c *Command) {
 	stream := s.change(c.Args[1], rdb.Stream)
 	firstField := 3 // unless there are options; it follows the ID
+	if at := c.trimOption("MINID", 5); at > 0 && !isStreamID(c.Args[2]) {
+		firstField = min(at+2, len(c.Args))
+	}
 	for firstField < len(c.Args)-2 && !isStreamID(c.Args[firstField-1]) {
 		firstField++
 	}
-	for i := firstField; i < len(c.Args); i++ {
+	for i := firstField + 1; i < len(c.Args); i += 2 { // entries share the names of their fields
 		stream.noteText(c.Args[i], c.length(i))
+		if i > firstField+1 {
+			stream.textBytes += packedHeadBytes
+		}
 	}
 	stream.addedOne()
-	s.trimEntries(c.Args[1], c.maxLenOption(2, firstField))
+	stream.added = append(stream.added, idMillis(c.Args[firstField-1]))
+	s.trimEntries(c, firstField)
 }
 
 // isStreamID reports whether an argument is the ID of an entry: two numbers
@@ -40,28 +47,42 @@ func isDigits(text []byte) bool {
 	return len(text) > 0 && !slices.ContainsFunc(text, func(b byte) bool { return b < '0' || b > '9' })
 }
 
-// maxLenOption returns the argument of MAXLEN among c.Args[from:to], which limits
-// the number of entries. Without MAXLEN, it returns math.MaxInt.
-func (c *Command) maxLenOption(from, to int) int {
-	at := c.option(from, "MAXLEN")
+// idMillis returns the first part of an ID.
+func idMillis(id []byte) uint64 {
+	millis, _, _ := bytes.Cut(id, []byte{'-'})
+	n, _ := strconv.ParseUint(string(millis), 10, 64)
+	return n
+}
+
+// trimOption returns the position of the argument of MAXLEN or MINID in c.Args[:to], or 0.
+func (c *Command) trimOption(word string, to int) int {
+	at := c.option(2, word)
 	if at == 0 || at+1 >= to {
-		return math.MaxInt
+		return 0
 	}
 	if c.is(at+1, "=") || c.is(at+1, "~") {
 		at++
 	}
-	return c.number(at+1, math.MaxInt)
+	return min(at+1, len(c.Args)-1)
 }
 
-// trimEntries deletes the entries of a stream beyond a limit. A server refuses a
-// negative limit.
-func (s *Keyspace) trimEntries(key []byte, limit int) {
-	stream := s.existing(key, rdb.Stream)
-	if stream == nil || limit < 0 {
+// trimEntries applies MAXLEN or MINID in c.Args[:to]. The ids of a dump's entries are
+// unknown, so MINID removes them only once it has reached a later entry.
+func (s *Keyspace) trimEntries(c *Command, to int) {
+	stream := s.existing(c.Args[1], rdb.Stream)
+	if stream == nil {
 		return
 	}
-	if stream.maxLen > uint64(limit) {
-		s.deleteEntries(key, int(stream.maxLen)-limit)
+	limit := -1
+	if at := c.trimOption("MAXLEN", to); at > 0 {
+		limit = c.number(at, limit)
+	} else if at := c.trimOption("MINID", to); at > 0 {
+		if older, found := slices.BinarySearch(stream.added, idMillis(c.Args[at])); older > 0 || found {
+			limit = len(stream.added) - older
+		}
+	}
+	if limit >= 0 && stream.maxLen > uint64(limit) {
+		s.deleteEntries(c.Args[1], int(stream.maxLen)-limit)
 	}
 }
 
@@ -69,6 +90,7 @@ func (s *Keyspace) trimEntries(key []byte, limit int) {
 func (s *Keyspace) deleteEntries(key []byte, n int) {
 	if stream := s.existing(key, rdb.Stream); stream != nil {
 		stream.removed(uint64(n))
+		stream.added = stream.added[len(stream.added)-int(min(uint64(len(stream.added)), stream.maxLen)):]
 	}
 }
 

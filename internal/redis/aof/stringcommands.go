@@ -9,15 +9,14 @@ import (
 )
 
 var stringCommands = map[string]handler{
-	"SET":         {3, func(s *Keyspace, c *Command) { s.setString(c, 1, 2) }},
-	"GETSET":      {3, func(s *Keyspace, c *Command) { s.setString(c, 1, 2) }},
-	"SETEX":       {4, func(s *Keyspace, c *Command) { s.setString(c, 1, 3) }},
-	"PSETEX":      {4, func(s *Keyspace, c *Command) { s.setString(c, 1, 3) }},
+	"SET":         {3, func(s *Keyspace, c *Command) { s.setString(c, 1, 2, s.expiryOption(c, 1, 3)) }},
+	"GETSET":      {3, func(s *Keyspace, c *Command) { s.setString(c, 1, 2, never) }},
+	"SETEX":       {4, func(s *Keyspace, c *Command) { s.setString(c, 1, 3, c.expiry(2, inSeconds)) }},
+	"PSETEX":      {4, func(s *Keyspace, c *Command) { s.setString(c, 1, 3, c.expiry(2, inMillis)) }},
 	"SETNX":       {3, (*Keyspace).setNew},
 	"MSETNX":      {3, (*Keyspace).setNew},
 	"MSET":        {3, func(s *Keyspace, c *Command) { s.setPairs(c, 1, len(c.Args)) }},
 	"MSETEX":      {4, func(s *Keyspace, c *Command) { s.setPairs(c, 2, 2+2*c.number(1, 0)) }},
-	"GETEX":       {1, nothing},
 	"APPEND":      {3, func(s *Keyspace, c *Command) { s.lengthen(c, func(n uint64) uint64 { return n + c.length(2) }) }},
 	"SETRANGE":    {4, (*Keyspace).setRange},
 	"SETBIT":      {4, func(s *Keyspace, c *Command) { s.lengthen(c, atLeast(c.number(2, 0)/8+1)) }},
@@ -33,15 +32,16 @@ var stringCommands = map[string]handler{
 }
 
 // setString sets the key c.Args[name] to c.Args[value].
-func (s *Keyspace) setString(c *Command, name, value int) {
-	_, isInteger := resp.ParseInt(c.Args[value])
-	s.put(s.selected, c.Args[name], key{kind: rdb.String, length: c.length(value), integer: isInteger})
+func (s *Keyspace) setString(c *Command, name, value int, e expiry) {
+	n, isInteger := resp.ParseInt(c.Args[value])
+	s.put(s.selected, c.Args[name], key{kind: rdb.String, length: c.length(value), integer: isInteger, shared: isInteger && rdb.IsShared(n), expiry: e})
 }
 
-// setPairs sets the keys in Args[from:to]. Each key is followed by its value.
+// setPairs sets the keys in Args[from:to]. Each key is followed by its value, and the
+// last by any options.
 func (s *Keyspace) setPairs(c *Command, from, to int) {
 	for i := from; i+1 < min(to, len(c.Args)); i += 2 {
-		s.setString(c, i, i+1)
+		s.setString(c, i, i+1, s.expiryOption(c, i, to))
 	}
 }
 
@@ -62,7 +62,7 @@ func (s *Keyspace) lengthen(c *Command, to func(uint64) uint64) {
 	if k.kind != rdb.String {
 		k = key{}
 	}
-	s.put(s.selected, c.Args[1], key{kind: rdb.String, length: to(k.length)})
+	s.put(s.selected, c.Args[1], key{kind: rdb.String, length: to(k.length), expiry: k.expiry, hyperLogLog: c.is(0, "PFADD") || c.is(0, "PFMERGE")})
 }
 
 func atLeast(length int) func(uint64) uint64 {
@@ -79,9 +79,9 @@ func (s *Keyspace) setRange(c *Command) {
 func (s *Keyspace) count(c *Command) {
 	k, there := s.find(c.Args[1])
 	if !there || k.kind != rdb.String {
-		k = key{length: 1}
+		k = key{length: 1, shared: true}
 	}
-	s.put(s.selected, c.Args[1], key{kind: rdb.String, length: k.length, integer: true})
+	s.put(s.selected, c.Args[1], key{kind: rdb.String, length: k.length, integer: true, shared: k.shared, expiry: k.expiry})
 }
 
 // bitField applies BITFIELD key [SET type offset value | INCRBY …], which
@@ -153,5 +153,5 @@ func (s *Keyspace) mergeHyperLogLogs(c *Command) {
 		k, _ := s.find(name)
 		longest = max(longest, k.length)
 	}
-	s.put(s.selected, c.Args[1], key{kind: rdb.String, length: longest})
+	s.lengthen(c, atLeast(int(longest)))
 }

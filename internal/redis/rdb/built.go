@@ -2,6 +2,7 @@ package rdb
 
 import (
 	"fmt"
+	"math/bits"
 	"slices"
 )
 
@@ -23,6 +24,8 @@ type Built struct {
 	ScoreDigits uint64 // of each score in a sorted set
 	// RaisedLimits is true if the server keeps any number of short elements packed.
 	RaisedLimits bool
+	// Unpacked is true if the value once exceeded a limit. Servers do not pack it again.
+	Unpacked bool
 }
 
 // MaxPackedBytes is the length of the longest element that a packed hash, set or
@@ -80,6 +83,8 @@ func (e *Estimator) Packs(b *Built) bool {
 	elements, longest := b.totals()
 	most := uint64(packedElements)
 	switch {
+	case b.Unpacked:
+		return false
 	case b.Kind == Set && b.Integers:
 		most = packedIntegers
 	case b.Kind == Set && !e.model.smallLists:
@@ -97,11 +102,51 @@ func (e *Estimator) Built(name int, expires bool, b *Built) uint64 {
 		return m.key(name, expires) + e.collection(b)
 	}
 	_, length := b.totals()
-	seen := EncodingRaw
-	if b.Integers {
-		seen = EncodingInt
+	return m.string(e.Encoding(name, expires, b), name, expires, length)
+}
+
+// SparseLog returns the memory of a key with a sparse HyperLogLog of some length.
+func (e *Estimator) SparseLog(name int, expires bool, length uint64) uint64 {
+	return objectBytes + e.model.sparseLog(length) + e.model.key(name, expires)
+}
+
+// Encoding returns the encoding that the server chooses for a value.
+func (e *Estimator) Encoding(name int, expires bool, b *Built) Encoding {
+	switch packed := e.Packs(b); {
+	case b.Kind == String && b.Integers:
+		return EncodingInt
+	case b.Kind == String:
+		_, length := b.totals()
+		return e.model.stringEncoding(EncodingRaw, name, expires, length)
+	case b.Kind == Stream:
+		return EncodingStream
+	case b.Kind == List && e.model.smallLists && b.sum(b.entry) < quicklistNodeBytes:
+		return EncodingListpack
+	case b.Kind == List:
+		return EncodingQuicklist
+	case packed && b.Kind == Set && b.Integers:
+		return EncodingIntset
+	case packed && e.info.version() < version70:
+		return EncodingZiplist
+	case packed:
+		return EncodingListpack
+	case b.Kind == SortedSet:
+		return EncodingSkiplist
 	}
-	return m.string(m.stringEncoding(seen, name, expires, length), name, expires, length)
+	return EncodingHashtable
+}
+
+// PackedLength returns the length of the text that takes as much room in a listpack as n.
+func PackedLength(n int64) uint64 {
+	switch width := bits.Len64(uint64(max(n, ^n))) + 1; {
+	case n >= 0 && n < 128:
+		return 0
+	case width <= 13:
+		return 1
+	case width <= 32:
+		return uint64(width+7) / 8
+	}
+	return 8
 }
 
 func (e *Estimator) collection(b *Built) uint64 {
@@ -185,6 +230,9 @@ func (m *model) builtStream(b *Built) uint64 {
 	}
 	for _, r := range b.Runs {
 		c.add(r.Count, streamEntryBytes+b.entry(r.Bytes))
+	}
+	if c.entries == 0 {
+		return m.stream(new(radixTree), 0, 0)
 	}
 	// Each id has a leaf, and mostly a run of bytes before it.
 	return m.stream(&radixTree{ids: c.full + 1, nodes: 2*c.full + 1}, c.fullBytes, c.length)

@@ -78,7 +78,7 @@ func (s *Skimmer) beginValue(id uint64) {
 	}
 	v := &openValue{}
 	v.skimmer = Skimmer{As: s.As, w: window{in: v}, info: s.info, model: s.model, entry: Entry{DB: s.entry.DB}}
-	if s.keepsWhole {
+	if s.keeps != nil {
 		v.skimmer.KeepWhole()
 	}
 	if last := len(s.pieces.spare) - 1; last >= 0 {

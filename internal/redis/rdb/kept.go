@@ -1,19 +1,25 @@
 package rdb
 
-// MaxKept is the length of the longest value that Kept returns after a call of
-// Keep.
-const MaxKept = 64 << 10
+import "math"
 
-// Keep makes the Skimmer keep the encoded values that it skips, so that Kept
-// can return them. Values longer than MaxKept are not kept. Keep only works
-// with a Skimmer from NewSkimmer.
-func (s *Skimmer) Keep() { s.keeps = true }
+// maxKeptBytes is about the length of the longest value that Keep keeps.
+const maxKeptBytes = 64 << 20
 
-// KeepWhole is like Keep but keeps values of any length.
-func (s *Skimmer) KeepWhole() { s.keeps, s.keepsWhole = true, true }
+// Keep makes the Skimmer keep the encoded values of some keys for Kept, unless they
+// are huge. The entry that wanted gets has only its key, database and kind.
+func (s *Skimmer) Keep(wanted func(*Entry) bool) {
+	s.keeps = wanted
+	s.keptLimit = maxKeptBytes
+}
 
-// Kept returns the encoded value of the last key, or nil if the value was too
-// long. To decode the value, pass it to Walk with the returned type and
+// KeepWhole is like Keep, but keeps all values, of any length.
+func (s *Skimmer) KeepWhole() {
+	s.keeps = func(*Entry) bool { return true }
+	s.keptLimit = math.MaxInt
+}
+
+// Kept returns the encoded value of the last key, or nil if the value was not
+// kept. To decode the value, pass it to Walk with the returned type and
 // version. It is valid until the next key is read.
 func (s *Skimmer) Kept() (t Type, version uint16, value []byte) {
 	return s.keptType, s.version(), s.kept
@@ -30,22 +36,13 @@ func (s *Skimmer) version() uint16 {
 
 // keep calls skip, and keeps the value that it skips.
 func (s *Skimmer) keep(skip func(*Skimmer) uint64) uint64 {
-	if !s.keeps {
+	if s.keeps == nil || !s.keeps(&s.entry) {
+		s.kept = nil
 		return skip(s)
 	}
-	if s.keepsWhole {
-		s.w.record()
-		bytes := skip(s)
-		s.kept = s.w.take()
-		return bytes
-	}
-	s.w.fill(MaxKept) // so that the value is contiguous in the buffer; the file may end earlier
-	base, from := s.w.base, s.w.at
+	s.w.recordUpTo(s.keptLimit)
 	bytes := skip(s)
-	s.kept = nil
-	if s.w.err == nil && s.w.base == base && s.w.at-from <= MaxKept {
-		s.kept = s.w.buf[from:s.w.at:s.w.at]
-	}
+	s.kept = s.w.take()
 	return bytes
 }
 

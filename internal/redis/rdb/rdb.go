@@ -116,8 +116,3 @@ func unsupported(what string) error { return fmt.Errorf("%w: %s are not supporte
 // BlockBytes is the block size of the files that Dragonfly writes with SAVE RDB.
 // Their last block is padded with arbitrary bytes.
 const BlockBytes = 4096
-
-// Padded reports whether the bytes after a dump may be the padding of the
-// file's last block. end is the length of the dump, and the second argument is
-// the number of bytes after it.
-func Padded(end, more int64) bool { return more < BlockBytes && (end+more)%BlockBytes == 0 }

@@ -182,10 +182,10 @@ type Skimmer struct {
 
 	whole bool // set by a Reader: do not skip values, and refuse data that would be lost
 
-	keeps      bool
-	keepsWhole bool
-	keptType   Type
-	kept       []byte
+	keeps     func(*Entry) bool
+	keptLimit int
+	keptType  Type
+	kept      []byte
 
 	sum   uint64 // checksum in the file
 	right bool   // the checksum is correct

@@ -91,8 +91,11 @@ const sharedIntegers = 10000
 
 func (e *Entry) setInteger(value int64) {
 	e.Encoding = EncodingInt
-	e.Shared = value >= 0 && value < sharedIntegers
+	e.Shared = IsShared(value)
 }
+
+// IsShared returns Entry.Shared for an integer.
+func IsShared(value int64) bool { return value >= 0 && value < sharedIntegers }
 
 // sparseLogHead is the start of a sparse HyperLogLog.
 const sparseLogHead = "HYLL\x01"

@@ -36,16 +36,28 @@ type window struct {
 	sum     uint64 // checksum of the stream before buf
 
 	recording bool
+	limit     int    // recording stops beyond this length
 	from      int    // start of the recorded bytes in buf
 	recorded  []byte // recorded bytes before buf
 }
 
 // record starts to keep all bytes that are read.
-func (w *window) record() { w.recording, w.from, w.recorded = true, w.at, w.recorded[:0] }
+func (w *window) record() { w.recordUpTo(math.MaxInt) }
 
-// take ends recording, and returns the bytes. They are valid until the next
-// read.
+// recordUpTo is like record, but gives up once it has copied more than limit bytes.
+func (w *window) recordUpTo(limit int) {
+	w.recording = true
+	w.limit = limit
+	w.from = w.at
+	w.recorded = w.recorded[:0]
+}
+
+// take ends recording, and returns the bytes, or nil if there were too many. They are
+// valid until the next read.
 func (w *window) take() []byte {
+	if !w.recording {
+		return nil
+	}
 	w.recording = false
 	if len(w.recorded) == 0 {
 		return w.buf[w.from:w.at:w.at]
@@ -106,6 +118,7 @@ func (w *window) slide() {
 	}
 	if w.recording {
 		w.recorded, w.from = append(w.recorded, w.buf[w.from:w.at]...), 0
+		w.recording = len(w.recorded) <= w.limit
 	}
 	w.base += int64(w.at)
 	w.buf = w.buf[:copy(w.buf, w.buf[w.at:])]

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"slotbench/internal/keys/footprint"
+	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/text/human"
 )
@@ -172,6 +173,9 @@ func (r *Report) usedMemory() []human.Line {
 	}
 	used, keys := uint64(0), uint64(0)
 	for _, in := range r.Read {
+		if in.Format == keyset.AOF.String() { // its used_memory is older than its keys
+			return nil
+		}
 		used += in.UsedMemory
 		for _, db := range in.DBs {
 			keys += db.Bytes

@@ -78,6 +78,9 @@ func (r *Report) detailSections() []human.Section {
 	return append(append(all, r.valueSections()...), r.tagsSection())
 }
 
+// notableExpiredShare is the share of keys or bytes from which the lead mentions expired keys.
+const notableExpiredShare = 0.01
+
 // lead returns the report's opening lines: the count and size of all
 // keys, of those that never expire and of idle ones, and the servers' own figure.
 func (r *Report) lead() []human.Line {
@@ -89,6 +92,9 @@ func (r *Report) lead() []human.Line {
 		for _, t := range v.TTLs {
 			if t.TTL == keyset.NoTTL.String() {
 				lines = append(lines, human.Say(r.describeTotal("never expire", t.Total, v.ForeverError))...)
+			}
+			if t.TTL == keyset.Expired.String() && max(report.Share(t.Keys, r.Keys), report.Share(t.Bytes, r.Bytes)) >= notableExpiredShare {
+				lines = append(lines, human.Say(r.describeTotal("had already expired", t.Total, keyset.Total{}))...)
 			}
 		}
 		if v.Idle != nil && (v.Idle.Keys > 0 || r.Measured == 0) {
