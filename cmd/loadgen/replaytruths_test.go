@@ -28,23 +28,30 @@ func TestPlantedTruthsOfRecordings(t *testing.T) {
 	const search = "capacity --searches 1 --curve 0 --trial 1s --hold 0 --slo p90<30ms"
 	near := systems{sysA: {limit(1000)}, sysB: {limit(2000)}}
 	far := systems{sysA: {limit(1000), distance(4 * ms)}} // one client that waits gets 200 replies a second
-	plain := []string{"get a", "set b v"}
+	mixed := []string{"get a", "set b v"}
 	for _, c := range []struct {
 		name       string
 		on         systems
 		log        []string
 		line, want string
 	}{
-		{"a limit of ten times the rate", far, plain, search, "capacity_ops_per_s=900..1050 limited_by="},
-		{"no copies", far, plain, search + " -c 1", "capacity_ops_per_s=180..210 limited_by=copies"},
+		{"a limit of ten times the rate", far, mixed, search, "capacity_ops_per_s=900..1050 limited_by="},
+		{"no copies", far, mixed, search + " -c 1", "capacity_ops_per_s=180..210 limited_by=copies"},
 		{"pieces", near, []string{"del a b c d"}, "run --nodes 3", "requests=400 throughput_ops_per_s=100 p50_us=4000"},
 		{"a limit for pieces", near, []string{"del a b c d"}, search + " --nodes 3", "capacity_ops_per_s=225..260"},
-		{"an event", near, plain, "run --nodes 3" + moveKey, "requests=400"},
-		{"a migration halfway", near, plain, "run --nodes 3 --migrate 1", "requests=400 moved_slots=1"},
+		{"an event", near, mixed, "run --nodes 3" + moveKey, "requests=400"},
+		{"a migration halfway", near, mixed, "run --nodes 3 --migrate 1", "requests=400 moved_slots=1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			simulate(t, c.on.open, c.line+" --quiet --format csv-summary", "-w", steadyLog(t, c.log...)).exits(0).checkCells(c.want)
 		})
 	}
-	simulate(t, near.open, "replay --speed 0 --migrate 1", steadyLog(t, plain...)).exits(2)
+	simulate(t, near.open, "replay --speed 0 --migrate 1", steadyLog(t, mixed...)).exits(2)
+}
+
+// Whichever piece stands for a request, the read-back after a migration must know what all have done.
+func TestASplitDeletionIsNoLostKey(t *testing.T) {
+	t.Parallel()
+	log := steadyLog(t, "set "+movedKey+" v", "del a b c d e f g h "+movedKey)
+	simulate(t, plain, "run --quiet --nodes 3"+moveKey, "-w", log).exits(0)
 }

@@ -109,15 +109,7 @@ func biasOf(base, other *Summary, m *Metric) bias {
 
 // spared names the recorded commands that were dropped for the side but not for its rival, or returns "".
 func (s *Summary) spared(rival *Summary) string {
-	var commands []string
-	for _, d := range s.runs[0].Record.Departures() {
-		alike := func(r results.Departure) bool {
-			return r.Command == d.Command && r.Treatment == d.Treatment && r.Reason == d.Reason
-		}
-		if d.Treatment == results.Dropped && !slices.ContainsFunc(rival.runs[0].Record.Departures(), alike) {
-			commands = append(commands, human.Count(d.Requests)+" "+d.Command)
-		}
-	}
+	commands := assess.Spared(s.runs[0].Record, rival.runs[0].Record)
 	if commands == nil {
 		return ""
 	}

@@ -46,13 +46,7 @@ func errorsLine(rec *results.Record) string {
 	if t.Errors > 0 {
 		text += " (" + errorKindsText(t) + ")"
 	}
-	var dropped int64
-	for _, d := range rec.Departures() {
-		if d.Treatment == results.Dropped {
-			dropped += d.Requests
-		}
-	}
-	if dropped > 0 {
+	if dropped := assess.Dropped(rec.Departures()); dropped > 0 {
 		text = clauses(text, human.Counted(dropped, "recorded request")+" dropped")
 	}
 	return clauses(text, arrivalText(rec))

@@ -7,7 +7,8 @@ import (
 )
 
 // Form describes requests that consist of several commands or whose answer is
-// checked. Requests of the same kind share a Form, which never changes.
+// checked. Requests of the same kind share a Form, which never changes. Only a joined request
+// has one of its own.
 type Form struct {
 	// Answers is the number of answers to the frame, at least 1. The last one
 	// is the answer to the request. For example, a transaction gets an answer

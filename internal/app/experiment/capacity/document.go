@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/report"
 	"slotbench/results/tables"
 )
@@ -108,6 +109,9 @@ func (s *Record) answer() []human.Line {
 		text += "; while slots migrate, up to " + s.findingText(during)
 	default:
 		text += "; while slots migrate, at no rate"
+	}
+	if dropped := assess.Dropped(s.Departures); dropped > 0 {
+		text += ", but with " + human.Counted(dropped, "recorded request") + " dropped"
 	}
 	lines := human.Say(text + ".")
 	if s.Config.Connections > 0 {

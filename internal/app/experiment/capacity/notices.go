@@ -81,7 +81,7 @@ func (s *Record) ownNotices() notice.List {
 		}
 		notices.Addf(limitedByConnections, "this is the limit of loadgen's %s, not of the server, which did not slow down: raise %s",
 			human.Counted(s.Config.Connections, "connection"), raise)
-	case s.highestPassed().Copies > 0 && s.Idle.PerSec > pipelinedFactor*s.ProbePerSec:
+	case s.highestPassed().Copies > 0 && s.Idle.PerSec > pipelinedFactor*s.ProbePerSec && s.Idle.Disturbed == "":
 		notices.Addf(beyondPeak, "the copies send at their recorded times, which forms pipelines on a busy server: clients that wait for each reply reached only %s",
 			human.Ops(s.ProbePerSec))
 	}

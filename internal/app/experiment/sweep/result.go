@@ -77,6 +77,7 @@ type Point struct {
 
 	primary  *compare.Pooled // nil if the runs lack the metric
 	lacking  error           // why they do
+	sample   *results.Record // one of the runs, or nil
 	target   string
 	mode     string
 	fewCores bool
@@ -129,6 +130,7 @@ func analyse(j *journal, read func(folder string) (*results.Record, error)) (*Re
 			}
 			runs = append(runs, record)
 			p.Runs = append(p.Runs, runFolder(round, i))
+			p.sample = record
 			r.note(record)
 		}
 		all = append(all, runs...)
@@ -141,6 +143,7 @@ func analyse(j *journal, read func(folder string) (*results.Record, error)) (*Re
 	r.Notices = compare.RunNotices(sides)
 	r.Warnings = append([]string{}, r.Notices.Texts()...)
 	r.origin = tables.Origin(all...)
+	r.markSpared(all)
 	r.relate()
 	r.Answer = r.answer()
 	return r, nil

@@ -151,6 +151,17 @@ func TestEfficiency(t *testing.T) {
 	}
 }
 
+func TestNoAnswerFromAPointThatDroppedRequests(t *testing.T) {
+	r := planted{"nodes=1,3", [][]float64{{100, 400}}, 0.01, 5, func(point int, r *results.Record) {
+		r.Replay = &results.Replay{Departures: []results.Departure{
+			{Command: "WAIT", Treatment: results.Dropped}, {Command: "BRPOP", Treatment: results.Dropped},
+		}[:1+point]}
+	}}.analyse(t, 1)
+	if points := r.Curves[0].Points; !points[0].speaks() || points[1].isSound() || points[1].LimitedBy != ByDropped {
+		t.Errorf("want only the second of %+v left out", points)
+	}
+}
+
 func TestTableMarksALowerBound(t *testing.T) {
 	r := planted{"pipeline=1,4", [][]float64{{100, 400}}, 0, 5, func(point int, r *results.Record) {
 		r.Totals.Requests = 1000
