@@ -12,7 +12,6 @@ import (
 	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/ranking"
 	"slotbench/internal/load/recording"
-	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
 )
 
@@ -98,7 +97,7 @@ func (p *program) dump(ctx context.Context, o *dumpOptions, inputs []string) err
 			_ = ranking.WriteHeader(out, o.format) // writing to a buffer never fails
 		},
 		NewFormatter: func() func(*bytes.Buffer, []keyset.Key) {
-			return func(out *bytes.Buffer, keys []keyset.Key) { writeRows(out, keys, o.format, topology, terminal) }
+			return ranking.NewRowWriter(o.format, topology, terminal).Write
 		},
 		Failed: cancel,
 	})
@@ -124,18 +123,4 @@ func (p *program) dump(ctx context.Context, o *dumpOptions, inputs []string) err
 		return fmt.Errorf("write the rows: %w", failure)
 	}
 	return err
-}
-
-// writeRows writes a row for each key. For a terminal, it quotes the names that
-// have control characters, which the terminal would obey.
-func writeRows(out *bytes.Buffer, keys []keyset.Key, format string, topology *slot.Topology, terminal bool) {
-	write, end := ranking.RowWriter(out, format)
-	defer end()
-	for i := range keys {
-		r := ranking.NewRow(&keys[i], topology)
-		if terminal {
-			r.Key = report.Printable(r.Key)
-		}
-		_ = write(&r) // writing to a buffer never fails
-	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/report/ranking"
 )
 
 // oddKeys is CSV with keys that need quotes or escapes in another format.
@@ -115,7 +116,7 @@ func TestFilters(t *testing.T) {
 func TestRowsForATerminal(t *testing.T) {
 	for _, format := range []string{"csv", "jsonl"} {
 		var out bytes.Buffer
-		writeRows(&out, []keyset.Key{{Text: []byte("a\x1b[41m")}, {Text: []byte("b\u009b2J\a")}}, format, nil, true)
+		ranking.NewRowWriter(format, nil, true).Write(&out, []keyset.Key{{Text: []byte("a\x1b[41m")}, {Text: []byte("b\u009b2J\a")}})
 		if strings.ContainsAny(out.String(), "\x1b\u009b\a") || !strings.Contains(out.String(), `x1b[41m`) {
 			t.Errorf("%s: %q", format, out.String())
 		}

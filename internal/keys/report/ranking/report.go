@@ -232,8 +232,12 @@ func (r *Report) Sheet() [][]string {
 		"rank", "database", "type", "key", "size_in_bytes", "encoding", "num_elements", "ops", "ttl", "slot", "node", "idle",
 	}}
 	for i, k := range r.Top {
-		c := k.cells(nil)
-		rows = append(rows, []string{strconv.Itoa(i + 1), c[0], c[1], c[2], c[3], c[4], c[5], c[11], c[8], c[9], c[10], c[12]})
+		count := func(n *uint64) string { return formatOptional(n, report.Uint) }
+		ttl := formatOptional(k.TTL, func(seconds float64) string { return strconv.FormatFloat(seconds, 'f', -1, 64) })
+		rows = append(rows, []string{
+			strconv.Itoa(i + 1), formatOptional(k.DB, strconv.Itoa), k.Type, human.SheetText(k.Key), count(k.Bytes), k.Encoding,
+			count(k.Elements), count(k.Ops), ttl, strconv.Itoa(k.Slot), k.Node, count(k.Idle),
+		})
 	}
 	return rows
 }

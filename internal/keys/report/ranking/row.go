@@ -1,16 +1,12 @@
 package ranking
 
 import (
-	"encoding/csv"
-	"io"
 	"strconv"
 	"time"
 	"unicode/utf8"
 
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/text/human"
 )
 
 // Row is the output for a key. Unknown fields are nil or empty.
@@ -75,38 +71,6 @@ func formatOptional[T any](value *T, format func(T) string) string {
 		return ""
 	}
 	return format(*value)
-}
-
-// cells appends the row's cells, in the order of keyset.RowColumns.
-func (r *Row) cells(cells []string) []string {
-	ttl := formatOptional(r.TTL, func(seconds float64) string { return strconv.FormatFloat(seconds, 'f', -1, 64) })
-	return append(cells, formatOptional(r.DB, strconv.Itoa), r.Type, human.SheetText(r.Key),
-		formatOptional(r.Bytes, report.Uint), r.Encoding,
-		formatOptional(r.Elements, report.Uint), "", r.Expiry, ttl, strconv.Itoa(r.Slot), r.Node,
-		formatOptional(r.Ops, report.Uint), formatOptional(r.Idle, report.Uint))
-}
-
-// WriteHeader writes what precedes the rows in the given format.
-func WriteHeader(out io.Writer, format string) error {
-	if format == "jsonl" {
-		return nil
-	}
-	return csv.NewWriter(out).WriteAll([][]string{keyset.RowColumns})
-}
-
-// RowWriter returns a function that writes a row in the given format, and one
-// that must be called after the last row.
-func RowWriter(out io.Writer, format string) (write func(*Row) error, end func()) {
-	if format == "jsonl" {
-		objects := report.NewJSONEncoder(out)
-		return func(r *Row) error { return objects.Encode(r) }, func() {}
-	}
-	records := csv.NewWriter(out)
-	var cells []string
-	return func(r *Row) error {
-		cells = r.cells(cells[:0])
-		return records.Write(cells)
-	}, records.Flush
 }
 
 // ttlOf returns a key's time to live in seconds, or -1 if the key never expires.
