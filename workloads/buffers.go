@@ -1,15 +1,11 @@
 package workloads
 
 import (
-	"slices"
-
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/keyspec"
 )
 
-// valueReaders lists the commands that answer with one value for each key or field.
-var valueReaders = []string{"GET", "MGET", "GETEX", "GETDEL", "GETSET", "HGET", "HMGET", "LINDEX", "LPOP", "RPOP", "BLPOP", "BRPOP"}
-
-func readsValues(verb string) bool { return slices.Contains(valueReaders, verb) }
+func readsValues(verb string) bool { return keyspec.Of(verb).Is(keyspec.ReturnsValues) }
 
 // ReplyBytes estimates the mean size of a reply of the load. It counts only replies
 // that consist of single values; the size of a range or of a whole collection

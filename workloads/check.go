@@ -6,18 +6,8 @@ import (
 	"strings"
 
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/resp"
-)
-
-// answerCheck says which parts of a command's answer are values.
-type answerCheck uint8
-
-const (
-	checkNothing answerCheck = iota
-	checkWhole               // the answer is a value
-	checkEach                // each element is a value
-	checkSecond              // every second element is a value, after its name
-	checkByKey               // element i is the value of key i
 )
 
 // newForm returns the request.Form that tells a driver how many answers an
@@ -43,7 +33,7 @@ func (s *Spec) newForm(calls []Mix, transaction bool) *request.Form {
 	case transaction:
 		f.Answers += 1 + len(calls)
 		f.Check = func(r *request.Request, raw []byte) string { return checkExec(r, raw, checks) }
-	case checks[0].where != checkNothing || len(checks[0].expect) > 0:
+	case checks[0].where != keyspec.NoValues || len(checks[0].expect) > 0:
 		f.Check = checks[0].answer
 	case f.Script == "":
 		return nil
@@ -58,7 +48,7 @@ func (w *Workload) ChecksAnswers() bool {
 
 // check describes the correct answers of one command.
 type check struct {
-	where  answerCheck
+	where  keyspec.Answer
 	expect [][]byte // accepted answers; empty: any
 }
 
@@ -97,9 +87,9 @@ func (c *check) expects(text []byte) bool {
 // returns an error class, or "" if they do.
 func (c *check) values(r *request.Request, first resp.Reply, rest *resp.Elements) string {
 	switch c.where {
-	case checkNothing:
+	case keyspec.NoValues:
 		return ""
-	case checkWhole:
+	case keyspec.OneValue:
 		return checkValue(first.Text, r.Key())
 	}
 	key := r.Key()
@@ -109,11 +99,11 @@ func (c *check) values(r *request.Request, first resp.Reply, rest *resp.Elements
 		if !ok {
 			return request.ClassUnexpected
 		}
-		if c.where == checkByKey && at+length <= len(r.Frame) {
+		if c.where == keyspec.ValuePerKey && at+length <= len(r.Frame) {
 			key = r.Frame[at : at+length]
 			at, length = nextBulk(r.Frame, at, length)
 		}
-		if part.Kind == resp.Bulk && (c.where != checkSecond || i%2 == 1) {
+		if part.Kind == resp.Bulk && (c.where != keyspec.NamedValues || i%2 == 1) {
 			if class := checkValue(part.Text, key); class != "" {
 				return class
 			}

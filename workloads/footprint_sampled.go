@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 )
 
@@ -86,17 +87,8 @@ const (
 	growingString    = 2 // a string that grows reserves up to this factor of its length
 )
 
-// elementCommands describes the commands that add an element unless it is there.
-// The arguments after the key come in groups, and one of each group is the element.
-var elementCommands = map[string]struct {
-	group, element int
-	overhead       float64
-}{
-	"HSET": {2, 0, fieldOverhead}, "HMSET": {2, 0, fieldOverhead}, "HSETNX": {2, 0, fieldOverhead},
-	"HINCRBY": {2, 0, fieldOverhead}, "HINCRBYFLOAT": {2, 0, fieldOverhead},
-	"SADD": {1, 0, memberOverhead},
-	"ZADD": {2, 1, rankedOverhead}, "ZINCRBY": {2, 1, rankedOverhead}, "GEOADD": {3, 2, rankedOverhead},
-}
+// elementOverhead holds the overhead of a member or field.
+var elementOverhead = [rdb.Kinds]float64{rdb.Hash: fieldOverhead, rdb.Set: memberOverhead, rdb.SortedSet: rankedOverhead}
 
 // writesOf returns what a command writes to each of its keys. sent holds its
 // arguments in some requests.
@@ -124,7 +116,7 @@ func (k *keyspace) writesOf(words []lineWord, sent [][][]byte) (all []keyWrite) 
 		if key.Value > 0 {
 			write.data = k.pattern(words[key.Arg])
 		}
-		if !write.estimate(k, command.Name, key, words, sizes) {
+		if !write.estimate(k, command, key, words, sizes) {
 			continue
 		}
 		itself := keyWrite{data: "key " + k.pattern(words[key.Arg]), keys: write.keys, samples: write.samples}
@@ -137,44 +129,44 @@ func (k *keyspace) writesOf(words []lineWord, sent [][][]byte) (all []keyWrite) 
 
 // estimate fills in the sizes of a write, without the key itself. sizes holds the mean length of each of the
 // command's words. It returns false if the command adds nothing.
-func (write *keyWrite) estimate(k *keyspace, name string, key keyspec.Key, words []lineWord, sizes []float64) bool {
+func (write *keyWrite) estimate(k *keyspace, c *keyspec.Command, key keyspec.Key, words []lineWord, sizes []float64) bool {
 	rest := 0.0
 	for _, size := range sizes[key.Arg+1:] {
 		rest += size
 	}
 	elements := float64(len(words) - key.Arg - 1)
 	value, values := 0.0, 1.0 // a key holds up to this many values of this size
-	switch layout, adds := elementCommands[name]; {
+	switch {
 	case key.Value > 0:
 		value = valueSlack * sizes[key.Value]
-		if name != "MSET" && len(words) > 3 {
+		if !c.Is(keyspec.Splittable) && len(words) > 3 {
 			value += ttlOverhead
 		}
-	case adds:
-		value = valueSlack*rest + layout.overhead*max(1, math.Floor(elements/float64(layout.group)))
-		for last := len(words); last-layout.group > key.Arg; last -= layout.group { // options come first
-			values = max(values, k.variants(words[last-layout.group+layout.element]))
+	case c.Change == keyspec.AddsMembers:
+		value = valueSlack*rest + elementOverhead[key.Kind]*max(1, math.Floor(elements/float64(c.Group)))
+		for last := len(words); last-c.Group > key.Arg; last -= c.Group { // options come first
+			values = max(values, k.variants(words[last-c.Group+c.Member()]))
 		}
-	case oneOf(name, "SETNX MSETNX"):
+	case c.Change == keyspec.SetsString:
 		value = valueSlack * sizes[min(key.Arg+1, len(sizes)-1)]
-	case oneOf(name, "INCR DECR INCRBY DECRBY INCRBYFLOAT"):
+	case c.Change == keyspec.Counts:
 		value = counterBytes
-	case name == "PFADD":
+	case c.Change == keyspec.Sketches:
 		value = valueSlack * rest
 		values = hyperLogLogBytes / max(1, value)
-	case name == "SETBIT" && len(words) > 2:
+	case c.Change == keyspec.SetsBit && len(words) > 2:
 		value = growingString * k.highest(words[2]) / 8
-	case name == "SETRANGE" && len(words) > 3:
+	case c.Change == keyspec.SetsRange && len(words) > 3:
 		value = growingString * (k.highest(words[2]) + sizes[3])
-	case name == "APPEND":
+	case c.Change == keyspec.Appends:
 		write.endless = growingString * rest
-	case oneOf(name, "LPUSH RPUSH LPUSHX RPUSHX LINSERT"):
+	case c.Change == keyspec.Pushes:
 		write.endless = listSlack*rest + listOverhead*elements
-	case name == "XADD":
+	case c.Change == keyspec.AddsEntry:
 		write.endless = valueSlack*rest + entryOverhead
-	case oneOf(name, "PERSIST HPERSIST XDEL XDELEX XTRIM XACK XACKDEL"):
+	case c.Change == keyspec.Persists, c.Change == keyspec.Acknowledges, shortensStream(c):
 		return false
-	case key.Effect.Has(keyspec.MayRemove) && !key.Effect.Has(keyspec.Replaces) && name != "HSETEX":
+	case key.Effect.Has(keyspec.MayRemove) && !key.Effect.Has(keyspec.Replaces) && c.Change != keyspec.MayAdd:
 		return false
 	default:
 		value = math.Inf(1)
@@ -186,17 +178,20 @@ func (write *keyWrite) estimate(k *keyspace, name string, key keyspec.Key, words
 	return true
 }
 
-// oneOf reports whether a name is among some, which spaces separate.
-func oneOf(name, names string) bool { return slices.Contains(strings.Fields(names), name) }
+func shortensStream(c *keyspec.Command) bool {
+	return c.Change == keyspec.RemovesEntries || c.Change == keyspec.MayRemoveEntries || c.Change == keyspec.TrimsStream
+}
 
 // removesData reports whether a command may remove keys or elements.
 func removesData(words []lineWord) bool {
 	args := exampleOf(words, "?")
 	command := keyspec.Find(args)
-	if command != nil && command.Name == "XADD" {
-		return slices.ContainsFunc(args, func(arg []byte) bool { return oneOf(strings.ToUpper(string(arg)), "MAXLEN MINID") })
+	if command != nil && command.Change == keyspec.AddsEntry {
+		return slices.ContainsFunc(args, func(arg []byte) bool {
+			return strings.EqualFold(string(arg), "MAXLEN") || strings.EqualFold(string(arg), "MINID")
+		})
 	}
-	return command != nil && (command.MayRemove() || oneOf(command.Name, "XTRIM XDEL XDELEX XACKDEL"))
+	return command != nil && (command.MayRemove() || shortensStream(command))
 }
 
 // pattern returns a text that is the same for words that stand for the same texts,

@@ -5,6 +5,9 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/rdb"
 )
 
 // This file sizes the writes of a program whose keys have declared types.
@@ -43,8 +46,9 @@ func (w *Workload) typedWrites(p *program) (all []keyWrite) {
 // hidesGrowth reports whether a command may add more than its family's type lets expect.
 func (c *callProgram) hidesGrowth() bool {
 	_, named := commands[c.verb]
-	anyBit := c.verb == "SETBIT" && !hasStep(c.steps, argIndex)
-	return !named || c.otherKeys || c.verb == "SETRANGE" || anyBit
+	change := keyspec.Of(c.verb).Change
+	anyBit := change == keyspec.SetsBit && !hasStep(c.steps, argIndex)
+	return !named || c.otherKeys || change == keyspec.SetsRange || anyBit
 }
 
 // valueBytes returns the mean size of the family's values.
@@ -108,15 +112,15 @@ func (w *Workload) typedWrite(f *family, r *requestProgram, c *callProgram) keyW
 		write.bytes = key + payload
 		return write
 	}
-	switch c.verb {
-	case "LPUSH", "RPUSH", "LPUSHX", "RPUSHX", "LINSERT", "APPEND":
+	switch row := keyspec.Of(c.verb); {
+	case row.Change == keyspec.Pushes, row.Change == keyspec.Appends:
 		write.bytes = payload
 		if kept, trimmed := w.trimmed(f); trimmed {
 			write.most = all * (key + kept*f.elementBytes(kept))
 		}
-	case "LPOP", "RPOP":
+	case row.Change == keyspec.Pops && row.Kind() == rdb.List:
 		write.bytes = -f.elementBytes(f.elements.count.mean()) * times
-	case "XADD":
+	case row.Change == keyspec.AddsEntry:
 		write.bytes = payload + entryOverhead
 		if hasStep(c.steps, argLength) {
 			write.most = all * (f.footprint() + streamNodeSlack*write.bytes)
@@ -206,7 +210,7 @@ func (w *Workload) trimmed(f *family) (kept float64, ok bool) {
 	for _, p := range w.load.picks {
 		for _, call := range p.calls() {
 			texts := call.constants()
-			if call.verb != "LTRIM" || p.familyOf(call) != f || len(texts) != 2 {
+			if keyspec.Of(call.verb).Change != keyspec.KeepsRanks || p.familyOf(call) != f || len(texts) != 2 {
 				continue
 			}
 			first, errFirst := strconv.ParseFloat(texts[0], 64)

@@ -182,6 +182,6 @@ func (m *Mix) call() (call, error) {
 	// The arguments in a form can change the kind of answer, so the answer check
 	// of the known command does not apply.
 	c := commands[f.name]
-	c.ttl, c.check, c.many = false, checkNothing, false
+	c.ttl, c.check, c.many = false, keyspec.NoValues, false
 	return callOf(c, f), nil
 }

@@ -324,7 +324,7 @@ func hasChangingScript(words []lineWord, args [][]byte) bool {
 	source := 1
 	if len(args) > 2 && string(args[0]) == "SCRIPT" && strings.EqualFold(string(args[1]), "LOAD") {
 		source = 2
-	} else if !oneOf(string(args[0]), "EVAL EVAL_RO") {
+	} else if !keyspec.Of(string(args[0])).Is(keyspec.BySource) {
 		return false
 	}
 	_, literal := words[source].literal()
@@ -337,5 +337,6 @@ func scriptOnlyReads(args [][]byte) bool {
 	if name == "EVAL" {
 		return scriptkeys.OnlyReads(string(args[1]))
 	}
-	return oneOf(name, "EVAL_RO EVALSHA_RO FCALL_RO")
+	c := keyspec.Of(name)
+	return c.Script() && !c.Writes()
 }

@@ -5,81 +5,27 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"slotbench/internal/redis/keyspec"
 )
 
 // This file reduces a logged command to its pattern and its sizes. The only texts that it
-// keeps are those of the tables below, so nothing of the user's can reach a workload.
+// keeps are those of keyspec and of its options, so nothing of the user's can reach a workload.
 
-// grammars holds the arguments of the commands that can be fitted, by their roles:
-//
-//	key, keys, pairs   one key; all further ones; keys with values. numkeys is their number
-//	value, text        bytes that the key stores as an element or as a whole; other bytes
-//	element, removed   a field or member; one that the command removes
-//	name               a field that must not be one of the preload's
-//	size, start, end   numbers that decide how much is read or kept
-//	offset, index      a position in a string; in a list
-//	score, step        a score; an increment
-//	min, max, below    the bounds of a range of scores; a bound of a range that is removed
-//	first, last        the bounds of a range of stream ids or members
-//	seconds, millis    a time to live
-//	=TEXT              anything, which becomes TEXT
-//	options            any number of options
-//	each               the roles after it repeat to the end; with "every", they are written out
-var grammars = byName(map[string]string{
-	"GET GETDEL STRLEN INCR DECR TYPE TTL PTTL EXPIRETIME PEXPIRETIME PERSIST DUMP": "key",
-	"HGETALL HKEYS HVALS HLEN LLEN SCARD SMEMBERS ZCARD XLEN":                       "key",
-	"MGET EXISTS TOUCH DEL UNLINK PFCOUNT SINTER SUNION SDIFF":                      "keys",
-	"SINTERCARD ZINTERCARD ZINTER ZUNION ZDIFF LMPOP ZMPOP":                         "numkeys keys options",
-
-	"EXPIRE":    "key seconds options",
-	"PEXPIRE":   "key millis options",
-	"EXPIREAT":  "key =" + distantSeconds + " options",
-	"PEXPIREAT": "key =" + distantSeconds + "000 options",
-
-	"SET SETNX GETSET":          "key value options",
-	"SETEX":                     "key seconds value",
-	"PSETEX":                    "key millis value",
-	"MSET MSETNX":               "pairs",
-	"GETEX XTRIM":               "key options",
-	"INCRBY DECRBY INCRBYFLOAT": "key step",
-	"APPEND PUBLISH SPUBLISH":   "key text",
-	"SETRANGE":                  "key offset text",
-	"GETBIT SETBIT":             "key offset =1",
-	"BITPOS":                    "key =1 start end options",
-	"PFADD":                     "key each text",
-
-	"GETRANGE SUBSTR BITCOUNT LRANGE LTRIM ZRANGE ZREVRANGE ZREMRANGEBYRANK": "key start end options",
-	"LPOP RPOP SPOP SRANDMEMBER HRANDFIELD ZRANDMEMBER ZPOPMIN ZPOPMAX":      "key size options",
-	"HGET HEXISTS HSTRLEN SISMEMBER ZSCORE ZRANK ZREVRANK":                   "key element options",
-
-	"HMGET SADD SMISMEMBER ZMSCORE GEOPOS GEOHASH": "key each element",
-	"HDEL SREM ZREM":       "key each removed",
-	"HSCAN SSCAN ZSCAN":    "key =0 options",
-	"HSET HMSET HSETNX":    "key each element value",
-	"HINCRBY HINCRBYFLOAT": "key name step",
-	"HEXPIRE":              "key seconds options =1 name",
-	"HPEXPIRE":             "key millis options =1 name",
-	"HTTL HPTTL HPERSIST":  "key options =1 name",
-
-	"LPUSH RPUSH LPUSHX RPUSHX": "key each value",
-	"LINDEX LSET":               "key index value",
-	"LREM":                      "key size text",
-	"LPOS":                      "key text options",
-	"LMOVE RPOPLPUSH":           "key key options",
-	"SMOVE":                     "key key element",
-
-	"ZADD":                                "key options each score element",
-	"ZINCRBY":                             "key step element",
-	"ZRANGEBYSCORE ZCOUNT ZRANGE|BYSCORE": "key min max options",
-	"ZREVRANGEBYSCORE ZRANGE|BYSCORE|REV": "key max min options",
-	"ZREMRANGEBYSCORE":                    "key below below",
-	"ZRANGEBYLEX ZLEXCOUNT ZRANGE|BYLEX XRANGE": "key first last options",
-	"ZREVRANGEBYLEX ZRANGE|BYLEX|REV XREVRANGE": "key last first options",
-	"GEOADD":  "key options each ={number:0-80} ={number:0-80} element",
-	"GEODIST": "key element element options",
-
-	"XADD": "key options =* every name text",
-})
+// grammars holds the roles of keyspec.Command.Syntax. With some options, ZRANGE has those of an older command.
+var grammars = func() map[string][]string {
+	all := map[string][]string{}
+	for c := range keyspec.All() {
+		if c.Syntax != "" {
+			all[c.Name] = strings.Fields(c.Syntax)
+		}
+	}
+	for _, by := range []string{"BYSCORE", "BYLEX"} {
+		all["ZRANGE|"+by] = all["ZRANGE"+by]
+		all["ZRANGE|"+by+"|REV"] = all["ZREVRANGE"+by]
+	}
+	return all
+}()
 
 // options holds the roles of the arguments that follow each option.
 var options = byName(map[string]string{
@@ -88,8 +34,8 @@ var options = byName(map[string]string{
 
 	"EX":         "seconds",
 	"PX":         "millis",
-	"EXAT":       "=" + distantSeconds,
-	"PXAT":       "=" + distantSeconds + "000",
+	"EXAT":       "unix",
+	"PXAT":       "unixms",
 	"COUNT RANK": "size",
 	"LIMIT":      "size size",
 	"MAXLEN":     "~ size",
@@ -220,6 +166,10 @@ func (p *callParser) take(role string) {
 		if word := strings.ToLower(string(text)); slices.Contains([]string{"-inf", "+inf", "inf", "-", "+"}, word) {
 			a.role = "=" + word
 		}
+	case "unix":
+		a.role = "=" + distantSeconds
+	case "unixms":
+		a.role = "=" + distantSeconds + "000"
 	case "offset", "seconds", "millis":
 		a.number = p.integer(text)
 	case "size":
@@ -265,5 +215,7 @@ func (c *call) pattern() string {
 func (c *call) has(roles ...string) bool {
 	return slices.ContainsFunc(c.args, func(a argument) bool { return slices.Contains(roles, a.role) })
 }
+
+func (c *call) command() *keyspec.Command { return keyspec.Of(c.verb) }
 
 func (c *call) is(verbs ...string) bool { return slices.Contains(verbs, c.verb) }

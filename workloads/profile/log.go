@@ -108,7 +108,7 @@ func (l *Log) Add(c *traffic.Command, micros int64) {
 	}
 }
 
-func publishes(verb string) bool { return verb == "PUBLISH" || verb == "SPUBLISH" }
+func publishes(verb string) bool { return keyspec.Of(verb).Is(keyspec.Publishes) }
 
 func (l *Log) noteWrites(args [][]byte) {
 	for _, k := range l.found {

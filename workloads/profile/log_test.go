@@ -14,7 +14,6 @@ import (
 	"slotbench/internal/keys/template"
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/traffic"
-	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
@@ -102,11 +101,6 @@ func TestServerAcceptsFittedCommands(t *testing.T) {
 	for command := range strings.SplitSeq(strings.Join(everyGrammar, ";"), ";") {
 		if !verbs[strings.Fields(command)[0]] {
 			t.Errorf("%s was not sent: %v", command, f.notices)
-		}
-	}
-	for name := range grammars {
-		if verb, _, _ := strings.Cut(name, "|"); keyspec.Named(verb) == nil {
-			t.Errorf("%s is no command", verb)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/workloads"
 )
 
@@ -207,7 +208,7 @@ func (o *operation) fitsShapes(lengths []int64) bool {
 
 // guessed reports whether the size of a command's reply depends on the user's values.
 func (c *call) guessed() bool {
-	return c.is("SINTER", "SUNION", "SDIFF", "ZINTER", "ZUNION", "ZDIFF") ||
+	return c.command().Is(keyspec.Combines) ||
 		(c.has("min", "max", "first", "last") && !c.is("ZCOUNT", "ZLEXCOUNT"))
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/workloads"
@@ -34,7 +35,9 @@ func (r *logged) calling(verbs ...string) bool {
 	return slices.ContainsFunc(r.calls, func(c call) bool { return c.is(verbs...) })
 }
 
-func (r *logged) counts() bool { return r.calling("INCR", "DECR", "INCRBY", "DECRBY", "INCRBYFLOAT") }
+func (r *logged) counts() bool {
+	return slices.ContainsFunc(r.calls, func(c call) bool { return c.command().Change == keyspec.Counts })
+}
 
 // usages divides the requests among the families, and adds the families that are missing.
 // A request for which there is no room becomes unfitted.
@@ -58,7 +61,7 @@ func (f *Fitted) usages(s Shape, scale float64) (all []*usage) {
 		key := &r.keys[0]
 		p := keyPattern{template: key.template, sketches: r.calling("PFADD", "PFCOUNT")}
 		p.kind = cmp.Or(types[cmp.Or(r.kind, key.kind, kinds[key.template])], workloads.String)
-		if r.calling("PUBLISH", "SPUBLISH") {
+		if publishes(r.calls[0].verb) {
 			p.kind = workloads.Channel
 		}
 		p.counter = counted[p.template] && p.kind == workloads.String && !p.sketches

@@ -26,69 +26,61 @@ const (
 
 // rule holds what a replay knows about a command.
 type rule struct {
-	command *keyspec.Command // nil if it is unknown
-	name    string           // in capitals, without a subcommand
+	command *keyspec.Command
+	name    string // in capitals, without a subcommand
 	role    role
 	refusal skip
 	writes  bool
 	perKey  int // arguments for each key, if the command can be sent key by key
 }
 
-var roles = byCommand(map[role]string{
-	roleKeyless:   "PING ECHO TIME DBSIZE UNWATCH SCRIPT",
-	roleListing:   "KEYS SCAN RANDOMKEY",
-	roleSelect:    "SELECT",
-	roleMulti:     "MULTI",
-	roleExec:      "EXEC DISCARD",
-	rolePublish:   "PUBLISH SPUBLISH",
-	roleSubscribe: "SUBSCRIBE UNSUBSCRIBE PSUBSCRIBE PUNSUBSCRIBE SSUBSCRIBE SUNSUBSCRIBE",
-})
-
-// refusals lists the commands that are not replayed. So is any other without a key or a role.
-var refusals = byCommand(map[skip]string{
-	skipAdmin:            "MIGRATE PFDEBUG RESTORE-ASKING",
-	skipConnection:       "ASKING AUTH CLIENT HELLO QUIT READONLY READWRITE RESET",
-	"waits for replicas": "WAIT WAITAOF",
-})
-
-// argumentsPerKey lists the commands that cluster clients divide by slot.
-var argumentsPerKey = byCommand(map[int]string{1: "MGET DEL UNLINK EXISTS TOUCH WATCH", 2: "MSET"})
-
-// byCommand inverts a table whose values are lists of commands.
-func byCommand[T comparable](table map[T]string) map[string]T {
-	all := map[string]T{}
-	for value, names := range table {
-		for name := range strings.FieldsSeq(names) {
-			all[name] = value
-		}
-	}
-	return all
-}
-
 // newRule returns the rule for a command, which is nil if it is unknown.
 func newRule(c *keyspec.Command) *rule {
 	if c == nil {
-		return &rule{role: roleRefused, refusal: "unknown command"}
+		return &rule{command: new(keyspec.Command), role: roleRefused, refusal: "unknown command"}
 	}
 	name, _, _ := strings.Cut(c.Name, " ")
-	r := &rule{command: c, name: name, role: roles[name], refusal: refusals[name], writes: c.Writes(), perKey: argumentsPerKey[name]}
-	if r.refusal == "" && r.role == roleKeyed && !c.HasKeys() {
-		r.refusal = skipAdmin
-	}
-	switch {
-	case r.refusal != "":
-		r.role = roleRefused
-	case c.Script():
-		r.role = roleScript
-	}
+	r := &rule{command: c, name: name, writes: c.Writes(), perKey: c.ArgumentsPerKey()}
+	r.role, r.refusal = roleOf(c)
 	return r
+}
+
+// roleOf returns how a command is replayed, or why it is not.
+func roleOf(c *keyspec.Command) (role, skip) {
+	switch {
+	case c.Is(keyspec.Internal | keyspec.Administers):
+		return roleRefused, skipAdmin
+	case c.Script():
+		return roleScript, ""
+	case c.HasKeys():
+		return roleKeyed, ""
+	case c.Name == "SELECT":
+		return roleSelect, ""
+	case c.Name == "MULTI":
+		return roleMulti, ""
+	case c.Is(keyspec.Transacts):
+		return roleExec, ""
+	case c.Is(keyspec.Trivial), c.Name == "SCRIPT":
+		return roleKeyless, ""
+	case c.Is(keyspec.Lists):
+		return roleListing, ""
+	case c.Is(keyspec.Publishes):
+		return rolePublish, ""
+	case c.Is(keyspec.Subscribes):
+		return roleSubscribe, ""
+	case c.Is(keyspec.OfConnection):
+		return roleRefused, skipConnection
+	case c.Is(keyspec.Waits):
+		return roleRefused, "waits for replicas"
+	}
+	return roleRefused, skipAdmin
 }
 
 // refusal returns why no replay sends a line, or "".
 func (l *line) refusal() skip {
 	switch l.name {
 	case "SCRIPT":
-		if !l.has(1, "LOAD") && !l.has(1, "EXISTS") {
+		if !l.command.IsHarmless(l.args) {
 			return skipAdmin
 		}
 	case "COPY", "MOVE":
@@ -112,7 +104,7 @@ func (l *line) has(arg int, word string) bool {
 
 // blocks reports whether a command may wait for other clients.
 func (l *line) blocks() bool {
-	return (l.name[0] == 'B' || l.name[0] == 'X') && !l.queued && !l.called && keyspec.Blocks(l.args)
+	return l.command.HasKeys() && !l.queued && !l.called && l.command.Blocks(l.args)
 }
 
 // channels returns the arguments of a command that are channels.

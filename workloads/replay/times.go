@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"math"
 	"strconv"
+
+	"slotbench/internal/redis/keyspec"
 )
 
 // Some arguments are readings of the recorded server's clock. They move to the time of the
@@ -11,12 +13,12 @@ import (
 
 // expiryTime returns the argument that is a time of expiry, or 0, and its unit in nanoseconds.
 func (l *line) expiryTime() (arg int, unit float64) {
-	switch l.name {
-	case "EXPIREAT", "HEXPIREAT":
+	switch c := l.command; {
+	case c.Is(keyspec.AtSeconds):
 		arg, unit = 2, 1e9
-	case "PEXPIREAT", "HPEXPIREAT":
+	case c.Is(keyspec.AtMillis):
 		arg, unit = 2, 1e6
-	case "SET", "GETEX", "HGETEX", "HSETEX", "RESTORE":
+	case c.Is(keyspec.AtOption):
 		for i := 2; i < len(l.args) && !l.has(i, "FIELDS"); i++ {
 			switch {
 			case l.has(i, "EXAT"):

@@ -13,7 +13,7 @@ func kindOfCommand(command string) string {
 	switch {
 	case isScript(command):
 		return results.CauseScript
-	case isOneOf(command, "DEL", "UNLINK", "GETDEL", "FLUSHALL", "FLUSHDB"):
+	case keyspec.Of(command).Is(keyspec.Frees):
 		return results.CauseDelete
 	case forksChild(command):
 		return results.CauseFork
@@ -28,38 +28,27 @@ func isOneOf(command string, names ...string) bool {
 }
 
 // Blocks reports whether a command may wait for other clients or for replicas.
-func Blocks(command string) bool { return keyspec.Blocks([][]byte{[]byte(command), []byte("BLOCK")}) }
+func Blocks(command string) bool { return keyspec.Of(command).Is(keyspec.Waits | keyspec.WaitsIfAsked) }
 
-func isScript(command string) bool {
-	return strings.HasPrefix(command, "EVAL") || strings.HasPrefix(command, "FCALL")
-}
+func isScript(command string) bool { return keyspec.Of(command).Script() }
 
 func callsCommands(command string) bool { return command == "EXEC" || isScript(command) }
 
-func forksChild(command string) bool {
-	return isOneOf(command, "BGSAVE", "BGREWRITEAOF", "SYNC", "PSYNC")
-}
+func forksChild(command string) bool { return keyspec.Of(command).Is(keyspec.Forks) }
 
 // replacesKey reports whether a command frees a key's old value, and takes no time otherwise.
-func replacesKey(command string) bool { return isOneOf(command, "SET", "SETEX", "PSETEX", "RENAME") }
+func replacesKey(command string) bool { return keyspec.Of(command).Is(keyspec.FreesOld) }
 
 // looksUpKey reports whether a command takes constant time once it has found its key.
-func looksUpKey(command string) bool {
-	return isOneOf(command, "GET", "GETEX", "INCR", "INCRBY", "DECR", "EXISTS", "EXPIRE", "PEXPIRE", "TTL", "PTTL", "TYPE",
-		"HGET", "HSET", "HINCRBY", "LPUSH", "RPUSH", "LPOP", "RPOP", "SADD", "SISMEMBER", "ZADD", "ZSCORE")
-}
+func looksUpKey(command string) bool { return keyspec.Of(command).Is(keyspec.Quick) }
 
 // setsExpiry reports whether a command deletes its key if it is given a time in the past.
-func setsExpiry(command string) bool {
-	return isOneOf(command, "EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT")
-}
+func setsExpiry(command string) bool { return keyspec.Of(command).Change == keyspec.SetsTTL }
 
 func isSimple(command string) bool { return replacesKey(command) || looksUpKey(command) }
 
 // waitsOffCPU reports whether a command may block a node without using its CPU.
-func waitsOffCPU(command string) bool {
-	return isOneOf(command, "DEBUG", "MIGRATE", "SAVE", "BGREWRITEAOF", "FLUSHALL", "CONFIG REWRITE", "CLUSTER SAVECONFIG", "ACL SAVE")
-}
+func waitsOffCPU(command string) bool { return keyspec.Of(command).Is(keyspec.Sleeps) }
 
 // senderOf says whether a command is one of the load's or another client's, or "" if that
 // is unknown. key is "" if unknown. Anybody can work on the load's keys.

@@ -33,9 +33,9 @@ func (c *command) appendAccesses(all []Access) (_ []Access, known bool) {
 	case spec.Script(): // the commands that it calls have lines of their own
 		return all, true
 	}
-	c.scanners.note(c, spec.Name)
+	c.scanners.note(c, spec)
 	switch spec.Name {
-	case "WATCH", "MEMORY USAGE", "EVAL_RO", "EVALSHA_RO", "FCALL_RO":
+	case "WATCH", "MEMORY USAGE":
 		return all, true
 	}
 	var err error
@@ -54,22 +54,20 @@ func (c *command) appendAccesses(all []Access) (_ []Access, known bool) {
 		if writes {
 			c.scanners.assign(c.client, application)
 		} else {
-			a.Op = c.scanners.opOfRead(c, spec.Name)
+			a.Op = c.scanners.opOfRead(c, spec)
 		}
 		if !writes || keyspec.ReadsWhileWriting(c.args[0]) || spec.Name == "SET" && hasOption(c.args[min(3, len(c.args)):], "GET") {
 			all = append(all, a)
 		}
-		if writes && c.describeWrite(&a, spec.Name, k) {
+		if writes && c.describeWrite(&a, spec, k) {
 			all = append(all, a)
 		}
 	}
 	return all, true
 }
 
-func readOp(name string) Op {
-	switch name {
-	case "EXISTS", "TYPE", "TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME",
-		"OBJECT ENCODING", "OBJECT FREQ", "OBJECT IDLETIME", "OBJECT REFCOUNT":
+func readOp(spec *keyspec.Command) Op {
+	if spec.Is(keyspec.Peeks) {
 		return Peek
 	}
 	return Read
@@ -77,24 +75,24 @@ func readOp(name string) Op {
 
 // describeWrite completes the access to a key that the command writes. It reports
 // false if the command changes nothing after all.
-func (c *command) describeWrite(a *Access, name string, k keyspec.Key) bool {
+func (c *command) describeWrite(a *Access, spec *keyspec.Command, k keyspec.Key) bool {
 	rest := c.args[k.Arg+1:]
-	switch name {
-	case "SET", "MSET", "GETSET", "SETNX", "MSETNX", "SETEX", "PSETEX", "MSETEX":
+	switch name := spec.Name; {
+	case spec.Change == keyspec.SetsString:
 		at := max(k.Value, k.Arg+1)
 		if at >= len(c.args) {
 			return false
 		}
 		c.describeSet(a, name, c.args[at])
-	case "INCR", "DECR", "INCRBY", "DECRBY", "INCRBYFLOAT":
+	case spec.Change == keyspec.Counts:
 		a.Op = Edit
 		a.Value = counter
-	case "EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT":
+	case spec.Change == keyspec.SetsTTL:
 		return len(rest) > 0 && c.describeExpiry(a, name, rest[0])
-	case "PERSIST":
+	case spec.Change == keyspec.Persists && k.Kind == rdb.None:
 		a.Op = Expire
 		a.TTLMillis = 0
-	case "GETEX":
+	case name == "GETEX":
 		a.Op = Expire
 		a.TTLMillis = 0
 		return hasOption(rest, "PERSIST") || len(rest) > 1 && c.describeExpiry(a, string(bytes.ToUpper(rest[0])), rest[1])
@@ -110,12 +108,12 @@ func (c *command) describeWrite(a *Access, name string, k keyspec.Key) bool {
 			a.Op = Edit
 			c.edit = Part{Members: c.edit.Members[:0]}
 			a.Part = &c.edit
-			a.Part.describeEdit(a, name, k.Kind, rest)
+			a.Part.describeEdit(a, spec, k.Kind, rest)
 		default:
 			a.Op = Touch
 			c.touch = Part{Members: c.touch.Members[:0]}
 			a.Part = &c.touch
-			a.Part.describeTouch(a, name, rest)
+			a.Part.describeTouch(a, spec, rest)
 		}
 	}
 	return true

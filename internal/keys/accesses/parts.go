@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
-	"strings"
 
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/rdb"
 )
 
@@ -30,38 +30,34 @@ const (
 
 // describeEdit completes the access of a command that adds to a value. args are those
 // after the key.
-func (p *Part) describeEdit(a *Access, name string, kind rdb.Kind, args [][]byte) {
+func (p *Part) describeEdit(a *Access, c *keyspec.Command, kind rdb.Kind, args [][]byte) {
 	a.Value.Kind = kind
-	switch name {
-	case "HSET", "HMSET", "HSETNX", "HINCRBY", "HINCRBYFLOAT":
-		a.Value.addTexts(args)
-		a.Value.Elements = p.name(args, 0, 2)
-	case "SADD":
-		a.Value.addTexts(args)
-		a.Value.Elements = p.name(args, 0, 1)
-	case "ZADD", "ZINCRBY":
-		a.Value.Elements = p.name(skipWords(args, "NX", "XX", "GT", "LT", "CH", "INCR"), 1, 2)
-		a.Value.addTexts(p.Members)
-	case "GEOADD":
-		a.Value.Elements = p.name(skipWords(args, "NX", "XX", "CH"), 2, 3)
-		a.Value.addTexts(p.Members)
-	case "LPUSH", "RPUSH":
+	switch name := c.Name; c.Change {
+	case keyspec.AddsMembers:
+		if kind != rdb.SortedSet {
+			a.Value.Elements = p.name(args, c.Member(), c.Group)
+			a.Value.addTexts(args)
+			break
+		}
+		a.Value.Elements = p.name(skipWords(args, "NX", "XX", "GT", "LT", "CH", "INCR"), c.Member(), c.Group)
+		a.Value.addTexts(p.Members) // scores are no texts
+	case keyspec.Pushes:
 		a.Value.addTexts(args)
 		a.Value.Elements = uint64(len(args))
-	case "LSET":
-	case "XADD":
+	case keyspec.SetsElement:
+	case keyspec.AddsEntry:
 		p.describeEntry(a, skipWords(args, "NOMKSTREAM", "KEEPREF", "DELREF", "ACKED"))
-	case "APPEND":
+	case keyspec.Appends:
 		a.Value = stringOf(0)
 		a.Value.addTexts(args)
-	case "SETRANGE":
+	case keyspec.SetsRange:
 		a.Value = stringOf(countAt(args, 0))
 		a.Value.addTexts(args[min(1, len(args)):])
 		p.Overwrite = true
-	case "SETBIT":
+	case keyspec.SetsBit:
 		a.Value = stringOf(countAt(args, 0)/8 + 1)
 		p.Overwrite = true
-	case "LMOVE", "BLMOVE", "RPOPLPUSH", "BRPOPLPUSH", "SMOVE":
+	case keyspec.Moves:
 		a.Op = Touch // the source may have been empty, as it is for a worker that polls
 		a.Opaque = name
 	default: // the value grows by the arguments at most
@@ -100,29 +96,31 @@ func (p *Part) describeLimit(a *Access, name string, args [][]byte) [][]byte {
 }
 
 // describeTouch completes the access of a command that changes only a value that exists.
-func (p *Part) describeTouch(a *Access, name string, args [][]byte) {
-	switch name {
-	case "HDEL", "SREM", "ZREM":
+func (p *Part) describeTouch(a *Access, c *keyspec.Command, args [][]byte) {
+	switch name := c.Name; c.Change {
+	case keyspec.RemovesMembers:
 		p.name(args, 0, 1)
-	case "SMOVE":
-		p.name(args, 1, 1)
-	case "LPOP", "RPOP", "SPOP", "ZPOPMIN", "ZPOPMAX":
+	case keyspec.Moves:
+		if c.Kind() == rdb.Set {
+			p.name(args, 1, 1)
+		} else {
+			p.Popped = 1
+		}
+	case keyspec.Pops:
 		p.Popped = max(countAt(args, 0), 1)
-	case "LREM", "BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX", "LMOVE", "BLMOVE", "RPOPLPUSH", "BRPOPLPUSH":
+	case keyspec.PopsOne:
 		p.Popped = 1
-	case "XDEL":
+	case keyspec.RemovesEntries:
 		p.Popped = uint64(len(args))
-	case "XTRIM":
+	case keyspec.TrimsStream:
 		p.describeLimit(a, name, args)
-	case "LTRIM", "ZREMRANGEBYRANK":
-		if len(args) != 2 || !p.describeRanks(name == "LTRIM", numberOf(args[0]), numberOf(args[1])) {
+	case keyspec.KeepsRanks, keyspec.RemovesRanks:
+		if len(args) != 2 || !p.describeRanks(c.Change == keyspec.KeepsRanks, numberOf(args[0]), numberOf(args[1])) {
 			a.Opaque = name
 		}
-	case "XACK", "XREADGROUP", "XCLAIM", "XAUTOCLAIM", "XSETID":
+	case keyspec.Delivers, keyspec.Acknowledges:
 	default:
-		if !strings.HasPrefix(name, "XGROUP") {
-			a.Opaque = name
-		}
+		a.Opaque = name
 	}
 }
 

@@ -3,6 +3,8 @@ package accesses
 import (
 	"maps"
 	"strings"
+
+	"slotbench/internal/redis/keyspec"
 )
 
 // A key scanner, such as redis-cli --bigkeys or analyze keys, inspects the keys that the
@@ -36,14 +38,14 @@ type scanners struct {
 }
 
 // note takes every command, and looks for the signs of a scanner.
-func (s *scanners) note(c *command, name string) {
-	switch name {
-	case "SCAN", "CLUSTERSCAN", "KEYS", "RANDOMKEY":
+func (s *scanners) note(c *command, spec *keyspec.Command) {
+	switch {
+	case spec.Is(keyspec.Lists):
 		s.scanUntil = c.nanos + scanNanos
 		fallthrough
-	case "MEMORY USAGE", "OBJECT ENCODING", "OBJECT FREQ", "OBJECT IDLETIME", "OBJECT REFCOUNT":
+	case spec.Name == "MEMORY USAGE", strings.HasPrefix(spec.Name, "OBJECT "):
 		s.assign(c.client, max(scanner, s.roles[c.client]))
-	case "CLIENT":
+	case spec.Name == "CLIENT":
 		if len(c.args) != 3 || !hasOption(c.args[1:2], "NO-TOUCH") {
 			return
 		}
@@ -56,32 +58,21 @@ func (s *scanners) note(c *command, name string) {
 }
 
 // opOfRead returns the Op of a command that only reads its keys.
-func (s *scanners) opOfRead(c *command, name string) Op {
+func (s *scanners) opOfRead(c *command, spec *keyspec.Command) Op {
 	switch r := s.roles[c.client]; {
 	case r == noTouchScanner:
 		return Inspect
 	case r == application:
-	case !inspects(name):
+	case !spec.Is(keyspec.Describes):
 		s.assign(c.client, application)
 	case r == scanner, c.nanos < s.scanUntil:
 		s.assign(c.client, scanner)
-		if readOp(name) == Peek {
+		if readOp(spec) == Peek {
 			return Inspect
 		}
 		return Measure
 	}
-	return readOp(name)
-}
-
-// inspects reports whether scanners use a command to describe a key.
-func inspects(name string) bool {
-	switch name {
-	case "TYPE", "TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME",
-		"STRLEN", "LLEN", "SCARD", "ZCARD", "HLEN", "XLEN",
-		"DUMP", "HRANDFIELD", "HPTTL", "HSCAN", "SSCAN", "ZSCAN":
-		return true
-	}
-	return strings.HasPrefix(name, "OBJECT ") || strings.HasPrefix(name, "XINFO ")
+	return readOp(spec)
 }
 
 // assign gives a connection a role. If there are too many, those of the application are

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/serverinfo"
 )
 
@@ -85,16 +86,13 @@ func commands(fields serverinfo.Info) map[string]Command {
 	return all
 }
 
-// wrappers are the commands that run other commands.
-var wrappers = []string{"EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "FCALL", "FCALL_RO", "EXEC"}
-
 // Busy returns the share of the interval that the server spent in commands, at
 // least. The counters do not say which commands ran inside others, so the truth
 // may be up to twice as much.
 func (n *Node) Busy() float64 {
 	var outer, plain float64
 	for _, c := range n.Commands {
-		if slices.Contains(wrappers, c.Name) {
+		if c.Name == "EXEC" || keyspec.Of(c.Name).Script() { // they run other commands
 			outer += float64(c.Micros)
 		} else {
 			plain += float64(c.Micros)

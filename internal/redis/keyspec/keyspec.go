@@ -1,12 +1,17 @@
-// Package keyspec describes the keys of every Redis command: their positions
-// among the arguments, the command's effect on them, and their type. The table
-// contains the commands of Redis up to 8 and Valkey up to 9; a test compares it
+// Package keyspec says what every Redis command does: where its keys are, how it changes them,
+// what its arguments mean, and what else it acts on. Other packages ask for a column of its
+// table, so that a new command is one row.
+//
+// The table contains the commands of Redis up to 8 and Valkey up to 9; a test compares it
 // with real servers' replies to COMMAND. The package does not execute commands.
 package keyspec
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"iter"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -58,8 +63,53 @@ type Key struct {
 
 // Command describes a command, or a subcommand of a container such as XGROUP.
 type Command struct {
-	Name  string // in capitals; a subcommand follows its container: "XGROUP CREATE"
-	specs []spec
+	Name   string // in capitals; a subcommand follows its container: "XGROUP CREATE"
+	Traits Traits
+	Change Change
+	Group  int // with AddsMembers, the number of arguments for each member
+	// Harmless lists the subcommands of an administrative command that a load may send.
+	Harmless []string
+
+	// Syntax gives the role of each argument, if a workload can be fitted to the command:
+	//
+	//	key, keys, pairs   one key; all further ones; keys with values. numkeys is their number
+	//	value, text        bytes that the key stores as an element or as a whole; other bytes
+	//	element, removed   a field or member; one that the command removes
+	//	name               a field that must not be one of the preload's
+	//	size, start, end   numbers that decide how much is read or kept
+	//	offset, index      a position in a string; in a list
+	//	score, step        a score; an increment
+	//	min, max, below    the bounds of a range of scores; a bound of a range that is removed
+	//	first, last        the bounds of a range of stream ids or members
+	//	seconds, millis    a time to live
+	//	unix, unixms       a moment of expiry
+	//	=TEXT              anything, which becomes TEXT
+	//	options            any number of options
+	//	each               the roles after it repeat to the end; with "every", they are written out
+	Syntax string
+	// Form holds the arguments, as placeholders, if a workload may name the command without any.
+	Form   string
+	Answer Answer // to that form
+
+	specs      []spec
+	evidence   evidence
+	newOptions []string // those that it got after Redis 7.0
+}
+
+// Kind returns the type of the command's first key, or None.
+func (c *Command) Kind() rdb.Kind {
+	if !c.HasKeys() {
+		return rdb.None
+	}
+	return c.specs[0].kind
+}
+
+// ArgumentsPerKey returns the size of the parts of a Splittable command, and 0 for any other.
+func (c *Command) ArgumentsPerKey() int {
+	if !c.Is(Splittable) {
+		return 0
+	}
+	return c.specs[0].step
 }
 
 // Writes reports whether the command may change a key.
@@ -76,9 +126,7 @@ func (c *Command) HasKeys() bool { return len(c.specs) > 0 }
 
 // Script reports whether the command runs a script, whose effect on its keys is
 // unknown.
-func (c *Command) Script() bool {
-	return strings.HasPrefix(c.Name, "EVAL") || strings.HasPrefix(c.Name, "FCALL")
-}
+func (c *Command) Script() bool { return c.Is(RunsScript) }
 
 func (c *Command) any(bits Effect) bool {
 	return slices.ContainsFunc(c.specs, func(s spec) bool { return s.effect.Has(bits) })
@@ -112,24 +160,41 @@ type spec struct {
 // maxName is the maximum length of a command or subcommand name.
 const maxName = 32
 
-// commands holds all commands by name.
-var commands = makeCommands()
+// rows holds the whole table by Name. commands holds what Find returns, by the name in the
+// table, and containers the commands whose keys depend on the subcommand.
+var rows, commands, containers = index()
 
-// containers holds the commands whose keys depend on the subcommand.
-var containers = map[string]bool{}
-
-func makeCommands() map[string]*Command {
-	all := make(map[string]*Command)
+func index() (rows, commands map[string]*Command, containers map[string]bool) {
+	rows = map[string]*Command{}
+	commands = map[string]*Command{}
+	containers = map[string]bool{}
 	for _, row := range table {
-		for name := range strings.FieldsSeq(row.names) {
-			c := &Command{Name: strings.ReplaceAll(name, "|", " "), specs: row.specs}
+		for name := range strings.FieldsSeq(row.Name) {
+			c := new(row)
+			c.Name = strings.ReplaceAll(name, "|", " ")
+			rows[c.Name] = c
+			if c.Is(traitsOnly) {
+				continue
+			}
+			commands[name] = c
 			if container, _, found := strings.Cut(name, "|"); found {
 				containers[container] = true
 			}
-			all[name] = c
 		}
 	}
-	return all
+	return rows, commands, containers
+}
+
+// All returns the commands that Find knows, in any order.
+func All() iter.Seq[*Command] { return maps.Values(commands) }
+
+var unknown = &Command{}
+
+// Of returns the row for a name in capitals, or else that of its container, or else an empty
+// one. That suits a question for a trait. A guard asks Find, since an unknown command may write.
+func Of(name string) *Command {
+	container, _, _ := strings.Cut(name, " ")
+	return cmp.Or(rows[name], rows[container], unknown)
 }
 
 // Find returns the command that args invokes, or nil if it is unknown. args

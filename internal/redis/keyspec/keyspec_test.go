@@ -98,3 +98,26 @@ func TestKeysOfRandomArguments(t *testing.T) {
 		}
 	}
 }
+
+func TestRowsAreConsistent(t *testing.T) {
+	seen := map[string]bool{}
+	for _, c := range table {
+		for name := range strings.FieldsSeq(c.Name) {
+			if seen[name] {
+				t.Errorf("%s has two rows", name)
+			}
+			seen[name] = true
+		}
+		for fault, has := range map[string]bool{
+			"a Change without a write":          c.Change != 0 && !c.Writes(),
+			"only one of AddsMembers and Group": (c.Change == AddsMembers) != (c.Group > 0),
+			"an Answer without a Form":          c.Answer != NoValues && c.Form == "",
+			"arguments, but no key or channel":  c.Syntax+c.Form != "" && !c.HasKeys() && !c.Is(Publishes),
+			"parts, but no open range of keys":  c.Is(Splittable) && (len(c.specs) != 1 || c.specs[0].last != -1),
+		} {
+			if has {
+				t.Errorf("%s has %s", c.Name, fault)
+			}
+		}
+	}
+}

@@ -2,6 +2,7 @@ package keyspec
 
 import (
 	"bytes"
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -41,35 +42,12 @@ const (
 	noneIsMiss                     // TYPE
 )
 
-// evidences holds the evidence of each command whose reply has any.
-var evidences = func() map[string]evidence {
-	all := map[string]evidence{}
-	for kind, names := range map[evidence]string{
-		nullIsMiss:  "GET GETEX GETDEL GETSET DUMP",
-		emptyIsMiss: "HGETALL HKEYS HVALS HLEN LLEN SMEMBERS SCARD ZCARD SRANDMEMBER HRANDFIELD ZRANDMEMBER",
-		valueIsHit:  "HGET LINDEX ZSCORE ZRANK ZREVRANK GEODIST",
-		contentIsHit: "STRLEN GETRANGE SUBSTR GETBIT BITCOUNT BITPOS HEXISTS HSTRLEN SISMEMBER LPOS XLEN XRANGE XREVRANGE GEOSEARCH " +
-			"ZCOUNT ZLEXCOUNT ZRANGEBYSCORE ZREVRANGEBYSCORE ZRANGEBYLEX ZREVRANGEBYLEX",
-		rankRange:      "LRANGE ZRANGE ZREVRANGE",
-		elementIsHit:   "HMGET SMISMEMBER ZMSCORE GEOPOS GEOHASH",
-		elementPerKey:  "MGET",
-		countOfKeys:    "EXISTS TOUCH",
-		minusTwoIsMiss: "TTL PTTL EXPIRETIME PEXPIRETIME",
-		noneIsMiss:     "TYPE",
-	} {
-		for name := range strings.FieldsSeq(names) {
-			all[name] = kind
-		}
-	}
-	return all
-}()
-
 func evidenceOf(name []byte) evidence {
 	var scratch [maxName]byte
 	if len(name) > maxName {
 		return noEvidence
 	}
-	return evidences[string(appendUpper(scratch[:0], name))]
+	return cmp.Or(commands[string(appendUpper(scratch[:0], name))], unknown).evidence
 }
 
 // ReadsWhileWriting reports whether a command that writes also counts as a

@@ -73,6 +73,9 @@ func checkCommand(t *testing.T, server *peer.Conn, row resp.Value) {
 		t.Errorf("%s is not in the table", name)
 		return
 	}
+	if slices.ContainsFunc(flags, func(f resp.Value) bool { return f.Text == "blocking" }) && !c.Is(Waits|WaitsIfAsked) {
+		t.Errorf("%s may block, but the table does not say so", name)
+	}
 	words := strings.Split(name, "|")
 	count := int(arity)
 	if arity < 0 {

@@ -1,160 +1,288 @@
 package keyspec
 
-import "slotbench/internal/redis/rdb"
+import (
+	"strings"
 
-// row describes commands with the same keys and effects. A subcommand is
-// written after its container: XGROUP|CREATE.
-type row struct {
-	names string
-	specs []spec
-}
+	"slotbench/internal/redis/rdb"
+)
 
-// The functions below make specs for common positions of keys.
+// table holds all commands. A row may name several, and a subcommand follows its container:
+// XGROUP|CREATE. Only the keys are required; the other columns are described at Command.
+var table = []Command{
+	// Keys of any type, and scripts.
+	{Name: "EXISTS", specs: specs(from(1, anyKind, reads)), Traits: Splittable | Peeks | Quick, evidence: countOfKeys,
+		Syntax: "keys", Form: "{key}"},
+	{Name: "TOUCH", specs: specs(from(1, anyKind, reads)), Traits: Splittable, evidence: countOfKeys, Syntax: "keys", Form: "{key}"},
+	{Name: "WATCH", specs: specs(from(1, anyKind, reads)), Traits: Watches | Splittable},
+	{Name: "TYPE", specs: key(anyKind, reads), Traits: Peeks | Describes | Quick, evidence: noneIsMiss, Syntax: "key", Form: "{key}"},
+	{Name: "TTL", specs: key(anyKind, reads), Traits: Peeks | Describes | Quick, evidence: minusTwoIsMiss, Syntax: "key", Form: "{key}"},
+	{Name: "PTTL", specs: key(anyKind, reads), Traits: Peeks | Describes | Quick, evidence: minusTwoIsMiss, Syntax: "key"},
+	{Name: "EXPIRETIME PEXPIRETIME", specs: key(anyKind, reads), Traits: Peeks | Describes, evidence: minusTwoIsMiss, Syntax: "key"},
+	{Name: "DUMP", specs: key(anyKind, reads), Traits: Describes, evidence: nullIsMiss, Syntax: "key"},
+	{Name: "OBJECT|ENCODING OBJECT|FREQ OBJECT|IDLETIME OBJECT|REFCOUNT", specs: specs(span(2, 2, 1, anyKind, reads)),
+		Traits: Peeks | Describes},
+	{Name: "MEMORY|USAGE", specs: specs(span(2, 2, 1, anyKind, reads))},
+	{Name: "DEL UNLINK", specs: specs(from(1, anyKind, removes)), Traits: Splittable | Frees, Syntax: "keys", Form: "{key}"},
+	{Name: "MOVE", specs: key(anyKind, removes)},
+	{Name: "EXPIRE", specs: key(anyKind, expires), Traits: Quick, Change: SetsTTL, Syntax: "key seconds options", Form: "{key} {seconds}"},
+	{Name: "PEXPIRE", specs: key(anyKind, expires), Traits: Quick, Change: SetsTTL, Syntax: "key millis options", Form: "{key} {millis}"},
+	{Name: "EXPIREAT", specs: key(anyKind, expires), Traits: AtSeconds, Change: SetsTTL, Syntax: "key unix options"},
+	{Name: "PEXPIREAT", specs: key(anyKind, expires), Traits: AtMillis, Change: SetsTTL, Syntax: "key unixms options"},
+	{Name: "PERSIST", specs: key(anyKind, edits), Change: Persists, Syntax: "key", Form: "{key}"},
+	{Name: "RENAME", specs: specs(at1(anyKind, removes), span(2, 2, 1, anyKind, sets)), Traits: FreesOld},
+	{Name: "RENAMENX", specs: specs(at1(anyKind, removes), span(2, 2, 1, anyKind, sets))},
+	{Name: "COPY", specs: specs(at1(anyKind, reads), span(2, 2, 1, anyKind, sets))},
+	{Name: "RESTORE", specs: key(anyKind, sets), Traits: AtOption},
+	{Name: "RESTORE-ASKING", specs: key(anyKind, sets), Traits: Internal},
+	{Name: "MIGRATE", specs: specs(
+		spec{first: 3, last: 3, step: 1, maybeEmpty: true, effect: removes}, spec{place: restAfter, word: "KEYS", first: 6, step: 1, effect: removes}),
+		Traits: Administers | Internal | Sleeps},
+	{Name: "SORT", specs: specs(at1(anyKind, reads), after("STORE", 2, rdb.List, stores))},
+	{Name: "SORT_RO", specs: key(anyKind, reads)},
+	{Name: "EVAL", specs: specs(numbered(2, anyKind, anything)), Traits: RunsScript | BySource},
+	{Name: "EVALSHA", specs: specs(numbered(2, anyKind, anything)), Traits: RunsScript | ByHash},
+	{Name: "FCALL", specs: specs(numbered(2, anyKind, anything)), Traits: RunsScript},
+	{Name: "EVAL_RO", specs: specs(numbered(2, anyKind, reads)), Traits: RunsScript | BySource},
+	{Name: "EVALSHA_RO", specs: specs(numbered(2, anyKind, reads)), Traits: RunsScript | ByHash},
+	{Name: "FCALL_RO", specs: specs(numbered(2, anyKind, reads)), Traits: RunsScript},
 
-// at1 describes a key that is the first argument.
-func at1(kind rdb.Kind, effect Effect) spec { return span(1, 1, 1, kind, effect) }
+	// Strings.
+	{Name: "GET", specs: key(rdb.String, reads), Traits: ReturnsValues | Quick, evidence: nullIsMiss,
+		Syntax: "key", Form: "{key}", Answer: OneValue},
+	{Name: "GETRANGE", specs: key(rdb.String, reads), evidence: contentIsHit, Syntax: "key start end options", Form: "{key} {start} {end}"},
+	{Name: "SUBSTR", specs: key(rdb.String, reads), evidence: contentIsHit, Syntax: "key start end options"},
+	{Name: "STRLEN", specs: key(rdb.String, reads), Traits: Describes, evidence: contentIsHit, Syntax: "key", Form: "{key}"},
+	{Name: "GETBIT", specs: key(rdb.String, reads), Traits: OnBits, evidence: contentIsHit, Syntax: "key offset =1", Form: "{key} {index}"},
+	{Name: "BITCOUNT", specs: key(rdb.String, reads), Traits: OnBits, evidence: contentIsHit, Syntax: "key start end options", Form: "{key}"},
+	{Name: "BITPOS", specs: key(rdb.String, reads), Traits: OnBits, evidence: contentIsHit,
+		Syntax: "key =1 start end options", Form: "{key} {number:0-1}"},
+	{Name: "BITFIELD_RO DIGEST", specs: key(rdb.String, reads)},
+	{Name: "LCS", specs: specs(span(1, 2, 1, rdb.String, reads))},
+	{Name: "MGET", specs: specs(from(1, rdb.String, reads)), Traits: Splittable | ReturnsValues, evidence: elementPerKey,
+		Syntax: "keys", Form: "{keys}", Answer: ValuePerKey},
+	{Name: "PFCOUNT", specs: specs(from(1, rdb.String, reads)), Syntax: "keys"},
+	{Name: "SET", specs: specs(at1(rdb.String, sets).holding(1)), Traits: AtOption | FreesOld, Change: SetsString,
+		newOptions: strings.Fields("IFEQ IFNE IFDEQ IFDNE"), Syntax: "key value options", Form: "{key} {value} {px}"},
+	{Name: "GETSET", specs: specs(at1(rdb.String, sets).holding(1)), Traits: ReturnsValues, Change: SetsString, evidence: nullIsMiss,
+		Syntax: "key value options", Form: "{key} {value}", Answer: OneValue},
+	{Name: "SETEX", specs: specs(at1(rdb.String, sets|Expires).holding(2)), Traits: FreesOld, Change: SetsString,
+		Syntax: "key seconds value", Form: "{key} {seconds} {value}"},
+	{Name: "PSETEX", specs: specs(at1(rdb.String, sets|Expires).holding(2)), Traits: FreesOld, Change: SetsString,
+		Syntax: "key millis value", Form: "{key} {millis} {value}"},
+	{Name: "SETNX", specs: key(rdb.String, fills), Change: SetsString, Syntax: "key value options", Form: "{key} {value}"},
+	{Name: "APPEND", specs: key(rdb.String, fills), Change: Appends, Syntax: "key text", Form: "{key} {value}"},
+	{Name: "SETRANGE", specs: key(rdb.String, fills), Change: SetsRange, Syntax: "key offset text", Form: "{key} {start} {value}"},
+	{Name: "SETBIT", specs: key(rdb.String, fills), Traits: OnBits, Change: SetsBit,
+		Syntax: "key offset =1", Form: "{key} {index} {number:0-1}"},
+	{Name: "INCR DECR", specs: key(rdb.String, fills), Traits: Quick, Change: Counts, Syntax: "key", Form: "{key}"},
+	{Name: "INCRBY", specs: key(rdb.String, fills), Traits: Quick, Change: Counts, Syntax: "key step", Form: "{key} {by}"},
+	{Name: "DECRBY", specs: key(rdb.String, fills), Change: Counts, Syntax: "key step", Form: "{key} {by}"},
+	{Name: "INCRBYFLOAT", specs: key(rdb.String, fills), Change: Counts, Syntax: "key step"},
+	{Name: "PFADD", specs: key(rdb.String, fills), Change: Sketches, Syntax: "key each text"},
+	{Name: "BITFIELD", specs: key(rdb.String, edits)}, // BITFIELD with only GET does not create the key
+	{Name: "GETDEL", specs: key(rdb.String, removes), Traits: ReturnsValues | Frees, evidence: nullIsMiss,
+		Syntax: "key", Form: "{key}", Answer: OneValue},
+	{Name: "DELEX DELIFEQ", specs: key(rdb.String, removes)},
+	{Name: "GETEX", specs: key(rdb.String, expires), Traits: ReturnsValues | AtOption | Quick, evidence: nullIsMiss,
+		Syntax: "key options", Form: "{key} {px}", Answer: OneValue},
+	{Name: "MSET", specs: specs(span(1, -1, 2, rdb.String, sets).holding(1)), Traits: Splittable, Change: SetsString,
+		Syntax: "pairs", Form: "{pairs}"},
+	{Name: "MSETNX", specs: specs(span(1, -1, 2, rdb.String, fills)), Change: SetsString, Syntax: "pairs"},
+	{Name: "MSETEX", specs: specs(spec{place: counted, first: 1, step: 2, kind: rdb.String, effect: sets | Expires, value: 1}),
+		Change: SetsString},
+	{Name: "BITOP", specs: specs(span(2, 2, 1, rdb.String, stores), from(3, rdb.String, reads)),
+		newOptions: strings.Fields("DIFF DIFF1 ANDOR ONE")},
+	{Name: "PFMERGE", specs: specs(at1(rdb.String, fills), from(2, rdb.String, reads))},
+	{Name: "PFDEBUG", specs: specs(span(2, 2, 1, rdb.String, edits)), Traits: Internal},
 
-// from describes keys from the given argument to the last one.
-func from(first int, kind rdb.Kind, effect Effect) spec { return span(first, -1, 1, kind, effect) }
+	// Hashes.
+	{Name: "HGET", specs: key(rdb.Hash, reads), Traits: ReturnsValues | Quick, evidence: valueIsHit,
+		Syntax: "key element options", Form: "{key} {field}", Answer: OneValue},
+	{Name: "HMGET", specs: key(rdb.Hash, reads), Traits: ReturnsValues, evidence: elementIsHit,
+		Syntax: "key each element", Form: "{key} [{field}]", Answer: Values},
+	{Name: "HGETALL", specs: key(rdb.Hash, reads), evidence: emptyIsMiss, Syntax: "key", Form: "{key}", Answer: NamedValues},
+	{Name: "HEXISTS HSTRLEN", specs: key(rdb.Hash, reads), evidence: contentIsHit, Syntax: "key element options", Form: "{key} {field}"},
+	{Name: "HLEN", specs: key(rdb.Hash, reads), Traits: Describes, evidence: emptyIsMiss, Syntax: "key", Form: "{key}"},
+	{Name: "HKEYS", specs: key(rdb.Hash, reads), evidence: emptyIsMiss, Syntax: "key", Form: "{key}"},
+	{Name: "HVALS", specs: key(rdb.Hash, reads), evidence: emptyIsMiss, Syntax: "key", Form: "{key}", Answer: Values},
+	{Name: "HRANDFIELD", specs: key(rdb.Hash, reads), Traits: Describes, evidence: emptyIsMiss, Syntax: "key size options"},
+	{Name: "HSCAN", specs: key(rdb.Hash, reads), Traits: Describes, newOptions: strings.Fields("NOVALUES"), Syntax: "key =0 options"},
+	{Name: "HTTL", specs: key(rdb.Hash, reads), Syntax: "key options =1 name"},
+	{Name: "HPTTL", specs: key(rdb.Hash, reads), Traits: Describes, Syntax: "key options =1 name"},
+	{Name: "HEXPIRETIME HPEXPIRETIME", specs: key(rdb.Hash, reads)},
+	{Name: "HSET", specs: key(rdb.Hash, fills), Traits: Quick, Change: AddsMembers, Group: 2,
+		Syntax: "key each element value", Form: "{key} [{field} {value}]"},
+	{Name: "HMSET", specs: key(rdb.Hash, fills), Change: AddsMembers, Group: 2, Syntax: "key each element value"},
+	{Name: "HSETNX", specs: key(rdb.Hash, fills), Change: AddsMembers, Group: 2,
+		Syntax: "key each element value", Form: "{key} {field} {value}"},
+	{Name: "HINCRBY", specs: key(rdb.Hash, fills), Traits: Quick, Change: AddsMembers, Group: 2,
+		Syntax: "key name step", Form: "{key} {field} {by}"},
+	{Name: "HINCRBYFLOAT", specs: key(rdb.Hash, fills), Change: AddsMembers, Group: 2, Syntax: "key name step"},
+	{Name: "HDEL", specs: key(rdb.Hash, drains), Change: RemovesMembers, Syntax: "key each removed", Form: "{key} [{field}]"},
+	{Name: "HGETDEL", specs: key(rdb.Hash, drains)},
+	{Name: "HEXPIRE", specs: key(rdb.Hash, expires), Syntax: "key seconds options =1 name"},
+	{Name: "HPEXPIRE", specs: key(rdb.Hash, expires), Syntax: "key millis options =1 name"},
+	{Name: "HEXPIREAT", specs: key(rdb.Hash, expires), Traits: AtSeconds},
+	{Name: "HPEXPIREAT", specs: key(rdb.Hash, expires), Traits: AtMillis},
+	{Name: "HGETEX", specs: key(rdb.Hash, expires), Traits: AtOption},
+	{Name: "HSETEX", specs: key(rdb.Hash, expires), Traits: AtOption, Change: MayAdd},
+	{Name: "HPERSIST", specs: key(rdb.Hash, edits), Change: Persists, Syntax: "key options =1 name"},
 
-func span(first, last, step int, kind rdb.Kind, effect Effect) spec {
-	return spec{first: first, last: last, step: step, kind: kind, effect: effect}
-}
+	// Lists.
+	{Name: "LLEN", specs: key(rdb.List, reads), Traits: Describes, evidence: emptyIsMiss, Syntax: "key", Form: "{key}"},
+	{Name: "LINDEX", specs: key(rdb.List, reads), Traits: ReturnsValues, evidence: valueIsHit,
+		Syntax: "key index value", Form: "{key} {index}", Answer: OneValue},
+	{Name: "LRANGE", specs: key(rdb.List, reads), evidence: rankRange,
+		Syntax: "key start end options", Form: "{key} {start} {end}", Answer: Values},
+	{Name: "LPOS", specs: key(rdb.List, reads), evidence: contentIsHit, Syntax: "key text options"},
+	{Name: "LPUSH RPUSH", specs: key(rdb.List, fills), Traits: Quick, Change: Pushes, Syntax: "key each value", Form: "{key} [{value}]"},
+	{Name: "LSET", specs: key(rdb.List, fills), Change: SetsElement, Syntax: "key index value", Form: "{key} {index} {value}"},
+	{Name: "LPUSHX RPUSHX", specs: key(rdb.List, edits), Change: Pushes, Syntax: "key each value"},
+	{Name: "LINSERT", specs: key(rdb.List, edits), Change: Pushes},
+	{Name: "LPOP RPOP", specs: key(rdb.List, drains), Traits: ReturnsValues | Quick, Change: Pops,
+		Syntax: "key size options", Form: "{key}", Answer: OneValue},
+	{Name: "LREM", specs: key(rdb.List, drains), Change: PopsOne, Syntax: "key size text"},
+	{Name: "LTRIM", specs: key(rdb.List, drains), Change: KeepsRanks, Syntax: "key start end options", Form: "{key} {start} {end}"},
+	{Name: "BLPOP BRPOP", specs: specs(span(1, -2, 1, rdb.List, drains)), Traits: ReturnsValues | Waits, Change: PopsOne},
+	{Name: "LMPOP", specs: specs(numbered(1, rdb.List, drains)), Syntax: "numkeys keys options"},
+	{Name: "BLMPOP", specs: specs(numbered(2, rdb.List, drains)), Traits: Waits},
+	{Name: "LMOVE RPOPLPUSH", specs: specs(at1(rdb.List, drains), span(2, 2, 1, rdb.List, fills)), Change: Moves, Syntax: "key key options"},
+	{Name: "BLMOVE BRPOPLPUSH", specs: specs(at1(rdb.List, drains), span(2, 2, 1, rdb.List, fills)), Traits: Waits, Change: Moves},
 
-// numbered describes keys that are preceded by their count. The count is the
-// argument at the given position.
-func numbered(number int, kind rdb.Kind, effect Effect) spec {
-	return spec{place: counted, first: number, step: 1, kind: kind, effect: effect}
-}
+	// Sets.
+	{Name: "SCARD", specs: key(rdb.Set, reads), Traits: Describes, evidence: emptyIsMiss, Syntax: "key", Form: "{key}"},
+	{Name: "SISMEMBER", specs: key(rdb.Set, reads), Traits: Quick, evidence: contentIsHit,
+		Syntax: "key element options", Form: "{key} {member}"},
+	{Name: "SMISMEMBER", specs: key(rdb.Set, reads), evidence: elementIsHit, Syntax: "key each element", Form: "{key} [{member}]"},
+	{Name: "SMEMBERS", specs: key(rdb.Set, reads), evidence: emptyIsMiss, Syntax: "key", Form: "{key}"},
+	{Name: "SRANDMEMBER", specs: key(rdb.Set, reads), evidence: emptyIsMiss, Syntax: "key size options", Form: "{key}"},
+	{Name: "SSCAN", specs: key(rdb.Set, reads), Traits: Describes, Syntax: "key =0 options"},
+	{Name: "SINTER SUNION SDIFF", specs: specs(from(1, rdb.Set, reads)), Traits: Combines, Syntax: "keys"},
+	{Name: "SINTERCARD", specs: specs(numbered(1, rdb.Set, reads)), Syntax: "numkeys keys options"},
+	{Name: "SADD", specs: key(rdb.Set, fills), Traits: Quick, Change: AddsMembers, Group: 1,
+		Syntax: "key each element", Form: "{key} [{member}]"},
+	{Name: "SREM", specs: key(rdb.Set, drains), Change: RemovesMembers, Syntax: "key each removed", Form: "{key} [{member}]"},
+	{Name: "SPOP", specs: key(rdb.Set, drains), Change: Pops, Syntax: "key size options", Form: "{key}"},
+	{Name: "SMOVE", specs: specs(at1(rdb.Set, drains), span(2, 2, 1, rdb.Set, fills)), Change: Moves, Syntax: "key key element"},
+	{Name: "SINTERSTORE SUNIONSTORE SDIFFSTORE", specs: specs(at1(rdb.Set, stores), from(2, rdb.Set, reads))},
 
-// after describes a key that follows a word. The word is at position first or
-// later.
-func after(word string, first int, kind rdb.Kind, effect Effect) spec {
-	return spec{place: afterWord, word: word, first: first, step: 1, kind: kind, effect: effect}
-}
+	// Sorted sets.
+	{Name: "ZCARD", specs: key(rdb.SortedSet, reads), Traits: Describes, evidence: emptyIsMiss, Syntax: "key", Form: "{key}"},
+	{Name: "ZCOUNT ZRANGEBYSCORE", specs: key(rdb.SortedSet, reads), evidence: contentIsHit,
+		Syntax: "key min max options", Form: "{key} {low} {high}"},
+	{Name: "ZLEXCOUNT ZRANGEBYLEX", specs: key(rdb.SortedSet, reads), evidence: contentIsHit, Syntax: "key first last options"},
+	{Name: "ZSCORE", specs: key(rdb.SortedSet, reads), Traits: Quick, evidence: valueIsHit,
+		Syntax: "key element options", Form: "{key} {member}"},
+	{Name: "ZMSCORE", specs: key(rdb.SortedSet, reads), evidence: elementIsHit, Syntax: "key each element", Form: "{key} [{member}]"},
+	{Name: "ZRANK ZREVRANK", specs: key(rdb.SortedSet, reads), evidence: valueIsHit, newOptions: strings.Fields("WITHSCORE"),
+		Syntax: "key element options", Form: "{key} {member}"},
+	{Name: "ZRANGE ZREVRANGE", specs: key(rdb.SortedSet, reads), evidence: rankRange,
+		Syntax: "key start end options", Form: "{key} {start} {end}"},
+	{Name: "ZREVRANGEBYSCORE", specs: key(rdb.SortedSet, reads), evidence: contentIsHit,
+		Syntax: "key max min options", Form: "{key} {high} {low}"},
+	{Name: "ZREVRANGEBYLEX", specs: key(rdb.SortedSet, reads), evidence: contentIsHit, Syntax: "key last first options"},
+	{Name: "ZRANDMEMBER", specs: key(rdb.SortedSet, reads), evidence: emptyIsMiss, Syntax: "key size options"},
+	{Name: "ZSCAN", specs: key(rdb.SortedSet, reads), Traits: Describes, newOptions: strings.Fields("NOSCORES"), Syntax: "key =0 options"},
+	{Name: "GEOPOS GEOHASH", specs: key(rdb.SortedSet, reads), evidence: elementIsHit, Syntax: "key each element"},
+	{Name: "GEODIST", specs: key(rdb.SortedSet, reads), evidence: valueIsHit, Syntax: "key element element options"},
+	{Name: "GEOSEARCH", specs: key(rdb.SortedSet, reads), evidence: contentIsHit, newOptions: strings.Fields("BYPOLYGON")},
+	{Name: "GEORADIUS_RO GEORADIUSBYMEMBER_RO", specs: key(rdb.SortedSet, reads)},
+	{Name: "ZINTER ZUNION ZDIFF", specs: specs(numbered(1, anyKind, reads)), Traits: Combines, Syntax: "numkeys keys options"}, // these also accept sets
+	{Name: "ZINTERCARD", specs: specs(numbered(1, anyKind, reads)), Syntax: "numkeys keys options"},
+	{Name: "ZADD", specs: key(rdb.SortedSet, fills), Traits: Quick, Change: AddsMembers, Group: 2,
+		Syntax: "key options each score element", Form: "{key} [{score} {member}]"},
+	{Name: "ZINCRBY", specs: key(rdb.SortedSet, fills), Change: AddsMembers, Group: 2,
+		Syntax: "key step element", Form: "{key} {score} {member}"},
+	{Name: "GEOADD", specs: key(rdb.SortedSet, fills), Change: AddsMembers, Group: 3,
+		Syntax: "key options each ={number:0-80} ={number:0-80} element"},
+	{Name: "ZREM", specs: key(rdb.SortedSet, drains), Change: RemovesMembers, Syntax: "key each removed", Form: "{key} [{member}]"},
+	{Name: "ZPOPMIN ZPOPMAX", specs: key(rdb.SortedSet, drains), Change: Pops, Syntax: "key size options", Form: "{key}"},
+	{Name: "ZREMRANGEBYRANK", specs: key(rdb.SortedSet, drains), Change: RemovesRanks,
+		Syntax: "key start end options", Form: "{key} {start} {end}"},
+	{Name: "ZREMRANGEBYSCORE", specs: key(rdb.SortedSet, drains), Syntax: "key below below", Form: "{key} {low} {high}"},
+	{Name: "ZREMRANGEBYLEX", specs: key(rdb.SortedSet, drains)},
+	{Name: "BZPOPMIN BZPOPMAX", specs: specs(span(1, -2, 1, rdb.SortedSet, drains)), Traits: Waits, Change: PopsOne},
+	{Name: "ZMPOP", specs: specs(numbered(1, rdb.SortedSet, drains)), Syntax: "numkeys keys options"},
+	{Name: "BZMPOP", specs: specs(numbered(2, rdb.SortedSet, drains)), Traits: Waits},
+	{Name: "ZINTERSTORE ZUNIONSTORE ZDIFFSTORE", specs: specs(at1(rdb.SortedSet, stores), numbered(2, anyKind, reads))},
+	{Name: "ZRANGESTORE", specs: specs(at1(rdb.SortedSet, stores), span(2, 2, 1, rdb.SortedSet, reads))},
+	{Name: "GEOSEARCHSTORE", specs: specs(at1(rdb.SortedSet, stores), span(2, 2, 1, rdb.SortedSet, reads)),
+		newOptions: strings.Fields("BYPOLYGON")},
+	{Name: "GEORADIUS",
+		specs: specs(at1(rdb.SortedSet, reads), after("STORE", 6, rdb.SortedSet, stores), after("STOREDIST", 6, rdb.SortedSet, stores))},
+	{Name: "GEORADIUSBYMEMBER",
+		specs: specs(at1(rdb.SortedSet, reads), after("STORE", 5, rdb.SortedSet, stores), after("STOREDIST", 5, rdb.SortedSet, stores))},
 
-// holding returns the spec for a command that sets the key's whole value. The
-// parameter is the distance from the key to the value argument.
-func (s spec) holding(value int) spec {
-	s.value = value
-	return s
-}
+	// Streams. A stream still exists when its last entry is removed.
+	{Name: "XLEN", specs: key(rdb.Stream, reads), Traits: Describes, evidence: contentIsHit, Syntax: "key", Form: "{key}"},
+	{Name: "XRANGE", specs: key(rdb.Stream, reads), evidence: contentIsHit, Syntax: "key first last options"},
+	{Name: "XREVRANGE", specs: key(rdb.Stream, reads), evidence: contentIsHit, Syntax: "key last first options"},
+	{Name: "XPENDING", specs: key(rdb.Stream, reads)},
+	{Name: "XINFO|STREAM XINFO|GROUPS XINFO|CONSUMERS", specs: specs(span(2, 2, 1, rdb.Stream, reads)), Traits: Describes},
+	{Name: "XADD", specs: key(rdb.Stream, fills), Change: AddsEntry, newOptions: strings.Fields("KEEPREF DELREF"),
+		Syntax: "key options =* every name text", Form: "{key} * {field} {value}"},
+	{Name: "XDEL", specs: key(rdb.Stream, edits), Change: RemovesEntries},
+	{Name: "XDELEX XACKDEL", specs: key(rdb.Stream, edits), Change: MayRemoveEntries},
+	{Name: "XTRIM", specs: key(rdb.Stream, edits), Change: TrimsStream, newOptions: strings.Fields("KEEPREF DELREF ACKED"),
+		Syntax: "key options"},
+	{Name: "XSETID", specs: key(rdb.Stream, edits), Change: Delivers},
+	{Name: "XACK", specs: key(rdb.Stream, edits), Traits: Consumes, Change: Acknowledges},
+	{Name: "XCLAIM XAUTOCLAIM", specs: key(rdb.Stream, edits), Traits: Consumes, Change: Delivers},
+	{Name: "XCFGSET", specs: key(rdb.Stream, edits)},
+	{Name: "XGROUP|CREATE XGROUP|SETID XGROUP|DESTROY XGROUP|CREATECONSUMER XGROUP|DELCONSUMER",
+		specs: specs(span(2, 2, 1, rdb.Stream, edits)), Traits: Consumes, Change: Delivers},
+	{Name: "XREAD", specs: specs(streams(1, reads)), Traits: Consumes | WaitsIfAsked},
+	{Name: "XREADGROUP", specs: specs(streams(4, edits)), Traits: Consumes | WaitsIfAsked, Change: Delivers}, // changes the group's list of delivered entries
 
-func specs(all ...spec) []spec { return all }
+	// Vector sets, and the commands that Redis 8 took over from the modules of Redis Stack.
+	{Name: "VCARD VDIM VEMB VGETATTR VINFO VISMEMBER VLINKS VRANDMEMBER VRANGE VSIM JSON.GET JSON.TYPE JSON.STRLEN JSON.ARRINDEX " +
+		"JSON.ARRLEN JSON.OBJKEYS JSON.OBJLEN JSON.RESP BF.EXISTS BF.MEXISTS BF.INFO BF.CARD BF.SCANDUMP CF.EXISTS CF.MEXISTS " +
+		"CF.COUNT CF.INFO CF.SCANDUMP CMS.QUERY CMS.INFO TOPK.QUERY TOPK.COUNT TOPK.LIST TOPK.INFO TDIGEST.MIN TDIGEST.MAX " +
+		"TDIGEST.QUANTILE TDIGEST.CDF TDIGEST.TRIMMED_MEAN TDIGEST.RANK TDIGEST.REVRANK TDIGEST.BYRANK TDIGEST.BYREVRANK " +
+		"TDIGEST.INFO TS.GET TS.INFO TS.RANGE TS.REVRANGE", specs: key(rdb.Module, reads)},
+	{Name: "VADD JSON.SET JSON.MERGE BF.ADD BF.MADD BF.INSERT BF.RESERVE BF.LOADCHUNK CF.ADD CF.ADDNX CF.INSERT CF.INSERTNX " +
+		"CF.RESERVE CF.LOADCHUNK CMS.INITBYDIM CMS.INITBYPROB TOPK.RESERVE TDIGEST.CREATE TS.CREATE TS.ADD TS.INCRBY TS.DECRBY",
+		specs: key(rdb.Module, fills)},
+	{Name: "VREM JSON.DEL JSON.FORGET", specs: key(rdb.Module, drains)},
+	{Name: "VSETATTR JSON.NUMINCRBY JSON.NUMMULTBY JSON.STRAPPEND JSON.ARRAPPEND JSON.ARRINSERT JSON.ARRPOP JSON.ARRTRIM JSON.TOGGLE " +
+		"JSON.CLEAR CF.DEL CMS.INCRBY TOPK.ADD TOPK.INCRBY TDIGEST.ADD TDIGEST.RESET TS.ALTER TS.DEL", specs: key(rdb.Module, edits)},
+	{Name: "JSON.MGET", specs: specs(span(1, -2, 1, rdb.Module, reads))},
+	{Name: "JSON.MSET", specs: specs(span(1, -1, 3, rdb.Module, fills))},
+	{Name: "TS.MADD", specs: specs(span(1, -1, 3, rdb.Module, edits))},
+	{Name: "TS.CREATERULE TS.DELETERULE", specs: specs(span(1, 2, 1, rdb.Module, edits))},
 
-// anyKind marks keys of commands that accept every type.
-const anyKind = rdb.None
-
-// streams describes the keys of XREAD. They follow the word STREAMS and precede
-// the same number of ids.
-func streams(first int, effect Effect) spec {
-	return spec{place: halfAfter, word: "STREAMS", first: first, step: 1, kind: rdb.Stream, effect: effect}
-}
-
-// table holds all commands: first those with keys, then those without.
-var table = []row{
-	{"EXISTS TOUCH WATCH", specs(from(1, anyKind, reads))},
-	{"TYPE TTL PTTL EXPIRETIME PEXPIRETIME DUMP", specs(at1(anyKind, reads))},
-	{"OBJECT|ENCODING OBJECT|FREQ OBJECT|IDLETIME OBJECT|REFCOUNT MEMORY|USAGE", specs(span(2, 2, 1, anyKind, reads))},
-	{"DEL UNLINK", specs(from(1, anyKind, removes))},
-	{"MOVE", specs(at1(anyKind, removes))},
-	{"EXPIRE PEXPIRE EXPIREAT PEXPIREAT", specs(at1(anyKind, expires))},
-	{"PERSIST", specs(at1(anyKind, edits))},
-	{"RENAME RENAMENX", specs(at1(anyKind, removes), span(2, 2, 1, anyKind, sets))},
-	{"COPY", specs(at1(anyKind, reads), span(2, 2, 1, anyKind, sets))},
-	{"RESTORE RESTORE-ASKING", specs(at1(anyKind, sets))},
-	{"MIGRATE", specs(
-		spec{first: 3, last: 3, step: 1, maybeEmpty: true, effect: removes}, spec{place: restAfter, word: "KEYS", first: 6, step: 1, effect: removes})},
-	{"SORT", specs(at1(anyKind, reads), after("STORE", 2, rdb.List, stores))},
-	{"SORT_RO", specs(at1(anyKind, reads))},
-	{"EVAL EVALSHA FCALL", specs(numbered(2, anyKind, anything))},
-	{"EVAL_RO EVALSHA_RO FCALL_RO", specs(numbered(2, anyKind, reads))},
-
-	{"GET GETRANGE SUBSTR STRLEN GETBIT BITCOUNT BITPOS BITFIELD_RO DIGEST", specs(at1(rdb.String, reads))},
-	{"LCS", specs(span(1, 2, 1, rdb.String, reads))},
-	{"MGET PFCOUNT", specs(from(1, rdb.String, reads))},
-	{"SET GETSET", specs(at1(rdb.String, sets).holding(1))},
-	{"SETEX PSETEX", specs(at1(rdb.String, sets|Expires).holding(2))},
-	{"SETNX APPEND SETRANGE SETBIT INCR DECR INCRBY DECRBY INCRBYFLOAT PFADD", specs(at1(rdb.String, fills))},
-	{"BITFIELD", specs(at1(rdb.String, edits))}, // BITFIELD with only GET does not create the key
-	{"GETDEL DELEX DELIFEQ", specs(at1(rdb.String, removes))},
-	{"GETEX", specs(at1(rdb.String, expires))},
-	{"MSET", specs(span(1, -1, 2, rdb.String, sets).holding(1))},
-	{"MSETNX", specs(span(1, -1, 2, rdb.String, fills))},
-	{"MSETEX", specs(spec{place: counted, first: 1, step: 2, kind: rdb.String, effect: sets | Expires, value: 1})},
-	{"BITOP", specs(span(2, 2, 1, rdb.String, stores), from(3, rdb.String, reads))},
-	{"PFMERGE", specs(at1(rdb.String, fills), from(2, rdb.String, reads))},
-	{"PFDEBUG", specs(span(2, 2, 1, rdb.String, edits))},
-
-	{"HGET HMGET HGETALL HEXISTS HLEN HKEYS HVALS HSTRLEN HRANDFIELD HSCAN HTTL HPTTL HEXPIRETIME HPEXPIRETIME", specs(at1(rdb.Hash, reads))},
-	{"HSET HMSET HSETNX HINCRBY HINCRBYFLOAT", specs(at1(rdb.Hash, fills))},
-	{"HDEL HGETDEL", specs(at1(rdb.Hash, drains))},
-	{"HEXPIRE HPEXPIRE HEXPIREAT HPEXPIREAT HGETEX HSETEX", specs(at1(rdb.Hash, expires))},
-	{"HPERSIST", specs(at1(rdb.Hash, edits))},
-
-	{"LLEN LINDEX LRANGE LPOS", specs(at1(rdb.List, reads))},
-	{"LPUSH RPUSH LSET", specs(at1(rdb.List, fills))},
-	{"LPUSHX RPUSHX LINSERT", specs(at1(rdb.List, edits))},
-	{"LPOP RPOP LREM LTRIM", specs(at1(rdb.List, drains))},
-	{"BLPOP BRPOP", specs(span(1, -2, 1, rdb.List, drains))},
-	{"LMPOP", specs(numbered(1, rdb.List, drains))},
-	{"BLMPOP", specs(numbered(2, rdb.List, drains))},
-	{"LMOVE RPOPLPUSH BLMOVE BRPOPLPUSH", specs(at1(rdb.List, drains), span(2, 2, 1, rdb.List, fills))},
-
-	{"SCARD SISMEMBER SMISMEMBER SMEMBERS SRANDMEMBER SSCAN", specs(at1(rdb.Set, reads))},
-	{"SINTER SUNION SDIFF", specs(from(1, rdb.Set, reads))},
-	{"SINTERCARD", specs(numbered(1, rdb.Set, reads))},
-	{"SADD", specs(at1(rdb.Set, fills))},
-	{"SREM SPOP", specs(at1(rdb.Set, drains))},
-	{"SMOVE", specs(at1(rdb.Set, drains), span(2, 2, 1, rdb.Set, fills))},
-	{"SINTERSTORE SUNIONSTORE SDIFFSTORE", specs(at1(rdb.Set, stores), from(2, rdb.Set, reads))},
-
-	{"ZCARD ZCOUNT ZLEXCOUNT ZSCORE ZMSCORE ZRANK ZREVRANK ZRANGE ZREVRANGE ZRANGEBYSCORE ZREVRANGEBYSCORE ZRANGEBYLEX " +
-		"ZREVRANGEBYLEX ZRANDMEMBER ZSCAN GEOPOS GEODIST GEOHASH GEOSEARCH GEORADIUS_RO GEORADIUSBYMEMBER_RO", specs(at1(rdb.SortedSet, reads))},
-	{"ZINTER ZUNION ZDIFF ZINTERCARD", specs(numbered(1, anyKind, reads))}, // these also accept sets
-	{"ZADD ZINCRBY GEOADD", specs(at1(rdb.SortedSet, fills))},
-	{"ZREM ZPOPMIN ZPOPMAX ZREMRANGEBYRANK ZREMRANGEBYSCORE ZREMRANGEBYLEX", specs(at1(rdb.SortedSet, drains))},
-	{"BZPOPMIN BZPOPMAX", specs(span(1, -2, 1, rdb.SortedSet, drains))},
-	{"ZMPOP", specs(numbered(1, rdb.SortedSet, drains))},
-	{"BZMPOP", specs(numbered(2, rdb.SortedSet, drains))},
-	{"ZINTERSTORE ZUNIONSTORE ZDIFFSTORE", specs(at1(rdb.SortedSet, stores), numbered(2, anyKind, reads))},
-	{"ZRANGESTORE GEOSEARCHSTORE", specs(at1(rdb.SortedSet, stores), span(2, 2, 1, rdb.SortedSet, reads))},
-	{"GEORADIUS", specs(at1(rdb.SortedSet, reads), after("STORE", 6, rdb.SortedSet, stores), after("STOREDIST", 6, rdb.SortedSet, stores))},
-	{"GEORADIUSBYMEMBER", specs(at1(rdb.SortedSet, reads), after("STORE", 5, rdb.SortedSet, stores), after("STOREDIST", 5, rdb.SortedSet, stores))},
-
-	{"XLEN XRANGE XREVRANGE XPENDING", specs(at1(rdb.Stream, reads))},
-	{"XINFO|STREAM XINFO|GROUPS XINFO|CONSUMERS", specs(span(2, 2, 1, rdb.Stream, reads))},
-	{"XADD", specs(at1(rdb.Stream, fills))},
-	// A stream still exists when its last entry is removed.
-	{"XDEL XDELEX XTRIM XSETID XACK XACKDEL XCLAIM XAUTOCLAIM XCFGSET", specs(at1(rdb.Stream, edits))},
-	{"XGROUP|CREATE XGROUP|SETID XGROUP|DESTROY XGROUP|CREATECONSUMER XGROUP|DELCONSUMER", specs(span(2, 2, 1, rdb.Stream, edits))},
-	{"XREAD", specs(streams(1, reads))},
-	{"XREADGROUP", specs(streams(4, edits))}, // changes the group's list of delivered entries
-
-	// Vector sets, and the commands that Redis 8 took over from the modules of
-	// Redis Stack.
-	{"VCARD VDIM VEMB VGETATTR VINFO VISMEMBER VLINKS VRANDMEMBER VRANGE VSIM", specs(at1(rdb.Module, reads))},
-	{"VADD", specs(at1(rdb.Module, fills))},
-	{"VREM", specs(at1(rdb.Module, drains))},
-	{"VSETATTR", specs(at1(rdb.Module, edits))},
-	{"JSON.GET JSON.TYPE JSON.STRLEN JSON.ARRINDEX JSON.ARRLEN JSON.OBJKEYS JSON.OBJLEN JSON.RESP " +
-		"BF.EXISTS BF.MEXISTS BF.INFO BF.CARD BF.SCANDUMP CF.EXISTS CF.MEXISTS CF.COUNT CF.INFO CF.SCANDUMP " +
-		"CMS.QUERY CMS.INFO TOPK.QUERY TOPK.COUNT TOPK.LIST TOPK.INFO TDIGEST.MIN TDIGEST.MAX TDIGEST.QUANTILE TDIGEST.CDF " +
-		"TDIGEST.TRIMMED_MEAN TDIGEST.RANK TDIGEST.REVRANK TDIGEST.BYRANK TDIGEST.BYREVRANK TDIGEST.INFO " +
-		"TS.GET TS.INFO TS.RANGE TS.REVRANGE", specs(at1(rdb.Module, reads))},
-	{"JSON.MGET", specs(span(1, -2, 1, rdb.Module, reads))},
-	{"JSON.SET JSON.MERGE BF.ADD BF.MADD BF.INSERT BF.RESERVE BF.LOADCHUNK CF.ADD CF.ADDNX CF.INSERT CF.INSERTNX CF.RESERVE CF.LOADCHUNK " +
-		"CMS.INITBYDIM CMS.INITBYPROB TOPK.RESERVE TDIGEST.CREATE TS.CREATE TS.ADD TS.INCRBY TS.DECRBY", specs(at1(rdb.Module, fills))},
-	{"JSON.MSET", specs(span(1, -1, 3, rdb.Module, fills))},
-	{"JSON.NUMINCRBY JSON.NUMMULTBY JSON.STRAPPEND JSON.ARRAPPEND JSON.ARRINSERT JSON.ARRPOP JSON.ARRTRIM JSON.TOGGLE JSON.CLEAR " +
-		"CF.DEL CMS.INCRBY TOPK.ADD TOPK.INCRBY TDIGEST.ADD TDIGEST.RESET TS.ALTER TS.DEL", specs(at1(rdb.Module, edits))},
-	{"JSON.DEL JSON.FORGET", specs(at1(rdb.Module, drains))},
-	{"TS.MADD", specs(span(1, -1, 3, rdb.Module, edits))},
-	{"TS.CREATERULE TS.DELETERULE", specs(span(1, 2, 1, rdb.Module, edits))},
-
-	{"ACL ASKING AUTH BGREWRITEAOF BGSAVE CLIENT CLUSTER CLUSTERSCAN COMMAND COMMANDLOG CONFIG DBSIZE DEBUG DISCARD ECHO EXEC FAILOVER " +
-		"FLUSHALL FLUSHDB FUNCTION HELLO INFO KEYS LASTSAVE LATENCY LOLWUT MEMORY MODULE MONITOR MULTI OBJECT PFSELFTEST PING " +
-		"PSUBSCRIBE PSYNC PUBLISH PUBSUB PUNSUBSCRIBE QUIT RANDOMKEY READONLY READWRITE REPLCONF REPLICAOF RESET ROLE SAVE SCAN SCRIPT " +
-		"SELECT SHUTDOWN SLAVEOF SLOWLOG SPUBLISH SSUBSCRIBE SUBSCRIBE SUNSUBSCRIBE SWAPDB SYNC TIME TRIMSLOTS UNSUBSCRIBE UNWATCH WAIT WAITAOF " +
-		"XGROUP XINFO DFLYCLUSTER", nil},
+	// Commands without keys.
+	{Name: "ACL", Traits: Administers, Harmless: strings.Fields("WHOAMI CAT")},
+	{Name: "ASKING AUTH HELLO QUIT READONLY READWRITE RESET SELECT", Traits: OfConnection},
+	{Name: "BGREWRITEAOF", Traits: Administers | Forks | Sleeps},
+	{Name: "BGSAVE", Traits: Administers | Forks},
+	{Name: "CLIENT", Traits: OfConnection, Harmless: strings.Fields("INFO LIST ID GETNAME SETNAME SETINFO")},
+	{Name: "CLUSTER", Traits: Administers | Reshapes, Harmless: strings.Fields("INFO NODES SLOTS SHARDS MYID KEYSLOT COUNTKEYSINSLOT")},
+	{Name: "CLUSTERSCAN", Traits: Lists | Internal},
+	{Name: "COMMAND INFO PUBSUB", Traits: Reports},
+	{Name: "COMMANDLOG LASTSAVE LOLWUT MEMORY OBJECT PFSELFTEST ROLE XINFO"},
+	{Name: "CONFIG", Traits: Administers, Harmless: strings.Fields("GET")},
+	{Name: "DBSIZE", Traits: Reports | Trivial},
+	{Name: "DEBUG SAVE", Traits: Administers | Sleeps},
+	{Name: "DISCARD EXEC MULTI", Traits: Transacts},
+	{Name: "ECHO PING TIME", Traits: Trivial},
+	{Name: "FAILOVER REPLICAOF SLAVEOF DFLYCLUSTER", Traits: Administers | Reshapes},
+	{Name: "FLUSHALL", Traits: Administers | Frees | Sleeps},
+	{Name: "FLUSHDB", Traits: Administers | Frees},
+	{Name: "FUNCTION", Traits: StoresScripts, Harmless: strings.Fields("LOAD LIST")},
+	{Name: "KEYS RANDOMKEY SCAN", Traits: Lists},
+	{Name: "LATENCY", Harmless: strings.Fields("LATEST HISTOGRAM HISTORY")},
+	{Name: "MODULE SHUTDOWN SWAPDB", Traits: Administers},
+	{Name: "MONITOR REPLCONF", Traits: OfConnection | Internal},
+	{Name: "PSUBSCRIBE PUNSUBSCRIBE SSUBSCRIBE SUBSCRIBE SUNSUBSCRIBE UNSUBSCRIBE", Traits: Subscribes},
+	{Name: "PSYNC SYNC", Traits: OfConnection | Internal | Forks},
+	{Name: "PUBLISH SPUBLISH", Traits: Publishes, Syntax: "key text", Form: "{key} {value}"},
+	{Name: "SCRIPT", Traits: StoresScripts, Harmless: strings.Fields("LOAD EXISTS")},
+	{Name: "SLOWLOG", Harmless: strings.Fields("GET LEN")},
+	{Name: "TRIMSLOTS", Traits: Wipes},
+	{Name: "UNWATCH", Traits: Trivial | Watches},
+	{Name: "WAIT WAITAOF", Traits: Waits},
+	{Name: "XGROUP", Traits: Consumes},
+	{Name: "SFLUSH FT.DROP FT.DROPINDEX", Traits: traitsOnly | Wipes},
+	{Name: "CONFIG|REWRITE CLUSTER|SAVECONFIG ACL|SAVE", Traits: traitsOnly | Administers | Sleeps},
 }

@@ -17,25 +17,11 @@ type Use struct {
 // maxArity exceeds the number of words that any command requires.
 const maxArity = 16
 
-// newOptions holds the options that commands got after Redis 7.0.
-var newOptions = map[string][]string{
-	"SET":            {"IFEQ", "IFNE", "IFDEQ", "IFDNE"},
-	"BITOP":          {"DIFF", "DIFF1", "ANDOR", "ONE"},
-	"HSCAN":          {"NOVALUES"},
-	"ZSCAN":          {"NOSCORES"},
-	"ZRANK":          {"WITHSCORE"},
-	"ZREVRANK":       {"WITHSCORE"},
-	"GEOSEARCH":      {"BYPOLYGON"},
-	"GEOSEARCHSTORE": {"BYPOLYGON"},
-	"XADD":           {"KEEPREF", "DELREF"},
-	"XTRIM":          {"KEEPREF", "DELREF", "ACKED"},
-}
-
 // Use returns how args uses the command. args begins with its name.
 func (c *Command) Use(args [][]byte) Use {
 	name, _, _ := strings.Cut(c.Name, " ")
 	use := Use{Name: name, Words: min(len(args), maxArity)}
-	for _, option := range newOptions[name] {
+	for _, option := range c.newOptions {
 		for i, arg := range args {
 			if len(arg) == len(option) && strings.EqualFold(string(arg), option) && !c.isData(args, i) {
 				use.Option = option

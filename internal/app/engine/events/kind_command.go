@@ -3,10 +3,10 @@ package events
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/keyspec"
 )
 
 func init() { define(timeline.Command, command{}) }
@@ -44,9 +44,6 @@ func (command) describe(s *step, _ float64) string { return strings.Join(s.Run, 
 // maxReplyBytes is the length at which a reply is cut off in the record.
 const maxReplyBytes = 200
 
-// reshapingCommands lists the commands that may change slots or roles.
-var reshapingCommands = []string{"CLUSTER", "FAILOVER", "REPLICAOF", "SLAVEOF", "DFLYCLUSTER"}
-
 func (command) reshapes(event *timeline.Event) bool {
-	return slices.Contains(reshapingCommands, strings.ToUpper(event.Run[0]))
+	return keyspec.Of(strings.ToUpper(event.Run[0])).Is(keyspec.Reshapes)
 }

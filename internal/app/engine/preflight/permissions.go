@@ -313,8 +313,7 @@ func marked(command []any, mark string, key func(string)) []any {
 			key(name)
 		}
 	}
-	switch strings.ToUpper(string(words[0])) {
-	case "PUBLISH", "SPUBLISH":
+	if keyspec.Of(strings.ToUpper(string(words[0]))).Is(keyspec.Publishes) {
 		changed[1] = string(words[1]) + mark
 	}
 	return changed
