@@ -5,24 +5,10 @@ import (
 	"slices"
 )
 
-// The memory that servers need in addition to the bytes of keys and values.
-// These are the largest figures measured on Redis 7.0 and Valkey 9.1,
-// standalone and as a cluster, in bytes.
+// What a workload does not say of its writes. Package keysize has the sizes of all else.
 const (
-	keyOverhead     = 112   // a string with its entry in the table of keys
-	ttlOverhead     = 56    // a time to live
-	valueSlack      = 1.125 // the allocator rounds up a value by up to this factor
-	packedElements  = 128   // largest number of elements in a collection that is stored in one piece
-	packedBytes     = 64    // largest size of an element in such a collection
-	packedOverhead  = 12    // each element of such a collection
-	fieldOverhead   = 84    // a field of a larger hash
-	memberOverhead  = 80    // a member of a larger set
-	rankedOverhead  = 108   // a member of a larger sorted set
-	listOverhead    = 10    // an element of a list
-	listSlack       = 1.4   // factor for the spare room of short lists
-	entryOverhead   = 32    // an entry of a stream
-	unknownBytes    = 100   // assumed size of the data that a script writes
-	streamNodeSlack = 100   // number of entries by which a stream may exceed MAXLEN ~
+	unknownBytes    = 100 // assumed size of the data that a script writes
+	streamNodeSlack = 100 // number of entries by which a stream may exceed MAXLEN ~
 )
 
 // Footprint estimates the memory of a family's keys on a server, in bytes.

@@ -9,8 +9,8 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/keysize"
 	"slotbench/internal/redis/keyspec"
-	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 )
 
@@ -80,16 +80,6 @@ func (s *stream) sampleArguments(p *pick) (requests [][][][]byte) {
 // unbounded reports whether the write adds more the more often it is sent.
 func (write *keyWrite) unbounded() bool { return write.endless > 0 || math.IsInf(write.most, 1) }
 
-// The memory of values whose size is not that of the arguments.
-const (
-	hyperLogLogBytes = 12 << 10
-	counterBytes     = 24
-	growingString    = 2 // a string that grows reserves up to this factor of its length
-)
-
-// elementOverhead holds the overhead of a member or field.
-var elementOverhead = [rdb.Kinds]float64{rdb.Hash: fieldOverhead, rdb.Set: memberOverhead, rdb.SortedSet: rankedOverhead}
-
 // writesOf returns what a command writes to each of its keys. sent holds its
 // arguments in some requests.
 func (k *keyspace) writesOf(words []lineWord, sent [][][]byte) (all []keyWrite) {
@@ -120,7 +110,7 @@ func (k *keyspace) writesOf(words []lineWord, sent [][][]byte) (all []keyWrite) 
 			continue
 		}
 		itself := keyWrite{data: "key " + k.pattern(words[key.Arg]), keys: write.keys, samples: write.samples}
-		itself.bytes = keyOverhead + sizes[key.Arg]
+		itself.bytes = keysize.Key(sizes[key.Arg])
 		itself.most = itself.keys * itself.bytes
 		all = append(all, write, itself)
 	}
@@ -138,32 +128,32 @@ func (write *keyWrite) estimate(k *keyspace, c *keyspec.Command, key keyspec.Key
 	value, values := 0.0, 1.0 // a key holds up to this many values of this size
 	switch {
 	case key.Value > 0:
-		value = valueSlack * sizes[key.Value]
+		value = keysize.String(sizes[key.Value])
 		if !c.Is(keyspec.Splittable) && len(words) > 3 {
-			value += ttlOverhead
+			value += keysize.TTL
 		}
 	case c.Change == keyspec.AddsMembers:
-		value = valueSlack*rest + elementOverhead[key.Kind]*max(1, math.Floor(elements/float64(c.Group)))
+		value = keysize.Elements(key.Kind, max(1, math.Floor(elements/float64(c.Group))), rest)
 		for last := len(words); last-c.Group > key.Arg; last -= c.Group { // options come first
 			values = max(values, k.variants(words[last-c.Group+c.Member()]))
 		}
 	case c.Change == keyspec.SetsString:
-		value = valueSlack * sizes[min(key.Arg+1, len(sizes)-1)]
+		value = keysize.String(sizes[min(key.Arg+1, len(sizes)-1)])
 	case c.Change == keyspec.Counts:
-		value = counterBytes
+		value = keysize.Counter
 	case c.Change == keyspec.Sketches:
-		value = valueSlack * rest
-		values = hyperLogLogBytes / max(1, value)
+		value = keysize.String(rest)
+		values = keysize.HyperLogLog / max(1, value)
 	case c.Change == keyspec.SetsBit && len(words) > 2:
-		value = growingString * k.highest(words[2]) / 8
+		value = keysize.GrownString(k.highest(words[2]) / 8)
 	case c.Change == keyspec.SetsRange && len(words) > 3:
-		value = growingString * (k.highest(words[2]) + sizes[3])
+		value = keysize.GrownString(k.highest(words[2]) + sizes[3])
 	case c.Change == keyspec.Appends:
-		write.endless = growingString * rest
+		write.endless = keysize.GrownString(rest)
 	case c.Change == keyspec.Pushes:
-		write.endless = listSlack*rest + listOverhead*elements
+		write.endless = keysize.Elements(key.Kind, elements, rest)
 	case c.Change == keyspec.AddsEntry:
-		write.endless = valueSlack*rest + entryOverhead
+		write.endless = keysize.Elements(key.Kind, 1, rest)
 	case c.Change == keyspec.Persists, c.Change == keyspec.Acknowledges, shortensStream(c):
 		return false
 	case key.Effect.Has(keyspec.MayRemove) && !key.Effect.Has(keyspec.Replaces) && c.Change != keyspec.MayAdd:

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"slotbench/internal/redis/keysize"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/rdb"
 )
@@ -64,12 +65,12 @@ func (f *family) footprint() float64 {
 	if f.hasShapedSizes() {
 		return f.shaping.footprint(f.elements.kind, int(math.Ceil(f.meanKeyBytes())))
 	}
-	key := keyOverhead + f.meanKeyBytes()
+	key := keysize.Key(f.meanKeyBytes())
 	switch f.elements.kind {
 	case String:
-		return key + valueSlack*f.valueBytes()
+		return key + keysize.String(f.valueBytes())
 	case Bitmap:
-		return key + valueSlack*f.elements.count.mean()/8
+		return key + keysize.String(f.elements.count.mean()/8)
 	case Stream, Channel:
 		if f.shaping == nil {
 			return key
@@ -81,33 +82,18 @@ func (f *family) footprint() float64 {
 // elementBytes returns the memory of one element in a collection of count
 // elements.
 func (f *family) elementBytes(count float64) float64 {
-	e := &f.elements
-	name, value := e.nameBytes(), f.valueBytes()
-	packed := count <= packedElements
-	switch e.kind {
-	case Hash:
-		if packed && value <= packedBytes {
-			return name + value + packedOverhead
-		}
-		return name + valueSlack*value + fieldOverhead
-	case Set:
-		return name + memberOverhead
-	case SortedSet:
-		if packed {
-			return name + scoreBytes + packedOverhead
-		}
-		return name + rankedOverhead
-	case List:
-		return listSlack*value + listOverhead
+	kind := f.elements.kind
+	if kind == String || kind == Bitmap || kind == Channel { // what is appended to these counts like an entry
+		kind = Stream
 	}
-	return valueSlack*value + entryOverhead
+	return keysize.Element(shapeKinds[kind], count, f.elements.nameBytes(), f.valueBytes())
 }
 
 // typedWrite estimates how much memory a command of a request adds to a family.
 func (w *Workload) typedWrite(f *family, r *requestProgram, c *callProgram) keyWrite {
 	write := keyWrite{data: f.data(), most: math.Inf(1), ttl: c.ttl}
 	payload, times := c.written(f)
-	all, key := float64(f.keys), keyOverhead+f.meanKeyBytes()
+	all, key := float64(f.keys), keysize.Key(f.meanKeyBytes())
 	if r.insert {
 		write.bytes = key + payload
 		return write
@@ -121,7 +107,7 @@ func (w *Workload) typedWrite(f *family, r *requestProgram, c *callProgram) keyW
 	case row.Change == keyspec.Pops && row.Kind() == rdb.List:
 		write.bytes = -f.elementBytes(f.elements.count.mean()) * times
 	case row.Change == keyspec.AddsEntry:
-		write.bytes = payload + entryOverhead
+		write.bytes = payload + keysize.Elements(rdb.Stream, 1, 0)
 		if hasStep(c.steps, argLength) {
 			write.most = all * (f.footprint() + streamNodeSlack*write.bytes)
 		}
@@ -170,15 +156,15 @@ func (c *callProgram) written(f *family) (payload, repeats float64) {
 		switch s.kind {
 		case argValue:
 			if s.sizes != nil {
-				return valueSlack * s.sizes.mean()
+				return keysize.String(s.sizes.mean())
 			}
-			return valueSlack * f.valueBytes()
+			return keysize.String(f.valueBytes())
 		case argPairs:
-			return repeats * valueSlack * f.valueBytes()
+			return repeats * keysize.String(f.valueBytes())
 		case argElement:
-			return f.elementBytes(float64(f.elements.universe)) - valueSlack*f.valueBytes()
+			return f.elementBytes(float64(f.elements.universe)) - keysize.String(f.valueBytes())
 		case argSeconds, argMillis:
-			return ttlOverhead
+			return keysize.TTL
 		}
 		return 0
 	}
@@ -189,7 +175,7 @@ func (c *callProgram) written(f *family) (payload, repeats float64) {
 		payload += repeats * max(0, one(&c.group[i]))
 	}
 	if f.elements.kind == List {
-		payload += repeats * listOverhead
+		payload += keysize.Elements(rdb.List, repeats, 0)
 	}
 	return payload, repeats
 }

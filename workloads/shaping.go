@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/keysize"
 )
 
 // shaping gives each key of a family one of its shapes. A key keeps its shape in
@@ -150,19 +150,10 @@ func (f *family) setShapes(in *Family, resized bool) {
 // hasShapedSizes reports whether the shapes determine the sizes of the family's values.
 func (f *family) hasShapedSizes() bool { return f.shaping != nil && !f.shaping.resized }
 
-// footprint returns the mean memory of a key on a cluster node of Redis 7.0, which
-// needs more than later servers.
+// footprint returns the mean memory of a key.
 func (g *shaping) footprint(kind Type, keyBytes int) float64 {
-	const entryRounding = 8 // of each element of a hash table, which the model leaves out
-	var server rdb.Info
-	model, tables := rdb.NewEstimator(server, true), server.Tables()
 	return g.mean(func(s *Shape) float64 {
-		value := s.Built(kind)
-		bytes := float64(model.Built(keyBytes, false, value) + tables.KeyBytes)
-		if (kind == Hash || kind == Set || kind == SortedSet) && !model.Packs(value) {
-			bytes += float64(entryRounding * s.Elements)
-		}
-		return bytes + float64(tables.ExpiryBytes)*float64(s.Expiring)/float64(max(s.Keys, 1))
+		return keysize.Built(keyBytes, float64(s.Expiring)/float64(max(s.Keys, 1)), s.Built(kind))
 	})
 }
 

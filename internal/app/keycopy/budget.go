@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/keysize"
 	"slotbench/internal/redis/room"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
@@ -107,40 +107,11 @@ func (o *owned) isUnchanged(i *item) bool {
 	return known && e.sum == i.sum()
 }
 
-// What a value takes in memory in its least compact encoding.
-const (
-	allocatorGrowth = 1.25 // allocators round sizes up
-	opaqueGrowth    = 4    // of a payload whose elements cannot be counted
-)
-
-// textOverhead holds the bytes that each element, field or value takes beside its text.
-var textOverhead = [rdb.Kinds]int{rdb.String: 100, rdb.List: 4, rdb.Set: 56, rdb.Hash: 36, rdb.SortedSet: 110}
-
 // memoryFor estimates the memory that a server needs to receive and store an item.
 func memoryFor(i *item) float64 {
-	bytes := float64(len(i.key))
+	bytes := keysize.Restored(len(i.key), kindOf(i), i.payload)
 	if !needsPieces(i) {
 		bytes += float64(len(i.payload)) // in the buffer of the connection
 	}
-	var size textCounter
-	overhead := textOverhead[kindOf(i)]
-	if overhead == 0 || rdb.WalkDump(&size, i.payload) != nil {
-		return bytes + opaqueGrowth*float64(len(i.payload))
-	}
-	return bytes + allocatorGrowth*float64(size.bytes) + float64(size.texts*overhead)
+	return bytes
 }
-
-// textCounter is an rdb.Expirer that measures a value.
-type textCounter struct{ texts, bytes int }
-
-// Text counts a text.
-func (c *textCounter) Text(text []byte) {
-	c.texts++
-	c.bytes += len(text)
-}
-
-// Score does nothing, since textOverhead includes scores.
-func (*textCounter) Score(float64) {}
-
-// Expires does nothing.
-func (*textCounter) Expires(int64) {}
