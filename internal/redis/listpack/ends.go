@@ -158,9 +158,6 @@ func TextAtEnd(lp []byte, first bool, scratch []byte) []byte {
 	if !first {
 		at = Prev(lp, End(lp))
 	}
-	if head := lp[at]; isShortHead(head) {
-		return lp[at+1 : at+1+int(head&0x3F)]
-	}
-	v, _ := readOther(lp, at)
-	return v.Bytes(scratch)
+	text, _ := Text(lp, at, scratch)
+	return text
 }

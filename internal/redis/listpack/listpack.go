@@ -130,13 +130,21 @@ func backBytes(n int) int {
 	return 5
 }
 
+// strides holds the size of an element by its first byte. It is 0 for the
+// strings whose length takes further bytes.
+var strides = func() (strides [256]uint8) {
+	for b := range byte(0xF5) {
+		if isShortHead(b) || isIntHead(b) {
+			strides[b] = uint8(nextOther([]byte{b}, 0))
+		}
+	}
+	return strides
+}()
+
 // Next returns the position after an element, which is the next element or End.
 func Next(lp []byte, at int) int {
-	switch b := lp[at]; {
-	case b < 0x80:
-		return at + 2
-	case b < 0xC0: // a short string, by far the most frequent element
-		return at + 2 + int(b&0x3F)
+	if stride := strides[lp[at]]; stride != 0 {
+		return at + int(stride)
 	}
 	return nextOther(lp, at)
 }
@@ -162,36 +170,56 @@ func Prev(lp []byte, at int) int {
 	}
 }
 
-// Read returns the element at a position, and the position after it.
+// Read returns the element at a position, and the position after it. Text and
+// Int are faster in a loop, since a Value is too large to stay in registers.
 func Read(lp []byte, at int) (v Value, next int) {
-	if b := lp[at]; b >= 0x80 && b < 0xC0 { // a short string
-		end := at + 1 + int(b&0x3F)
-		return Value{Text: lp[at+1 : end : end]}, end + 1
+	if isIntHead(lp[at]) {
+		n, next, _ := Int(lp, at)
+		return Value{Int: n, IsInt: true}, next
 	}
-	return readOther(lp, at)
+	text, next := Text(lp, at, nil)
+	return Value{Text: text}, next
 }
 
-func readOther(lp []byte, at int) (v Value, next int) {
-	head, data := sizes(lp, at)
-	next = at + head + data + backBytes(head+data)
+// Text returns the text of the element at a position, as Value.Bytes does, and
+// the position after it.
+func Text(lp []byte, at int, scratch []byte) (text []byte, next int) {
+	var from, to int
+	switch b := lp[at]; {
+	case isShortHead(b):
+		from = at + 1
+		to = from + int(b&0x3F)
+	case b&0xF0 == 0xE0:
+		from = at + 2
+		to = from + (int(b&0x0F)<<8 | int(lp[at+1]))
+	case b == 0xF0:
+		from = at + 5
+		to = from + int(binary.LittleEndian.Uint32(lp[at+1:]))
+	default:
+		n, next, _ := Int(lp, at)
+		return strconv.AppendInt(scratch[:0], n, 10), next
+	}
+	return lp[from:to:to], to + backBytes(to-at)
+}
+
+// Int returns the integer at a position, and the position after it. If the
+// element is a string, ok is false.
+func Int(lp []byte, at int) (n int64, next int, ok bool) {
 	switch b := lp[at]; {
 	case b < 0x80:
-		v = Value{Int: int64(b), IsInt: true}
-	case b >= 0xC0 && b < 0xE0:
-		v = Value{Int: int64(int16((uint16(b&0x1F)<<8|uint16(lp[at+1]))<<3) >> 3), IsInt: true}
+		return int64(b), at + 2, true
+	case b&0xE0 == 0xC0:
+		return int64(int16((uint16(b&0x1F)<<8|uint16(lp[at+1]))<<3) >> 3), at + 3, true
 	case b == 0xF1:
-		v = Value{Int: int64(int16(binary.LittleEndian.Uint16(lp[at+1:]))), IsInt: true}
+		return int64(int16(binary.LittleEndian.Uint16(lp[at+1:]))), at + 4, true
 	case b == 0xF2:
-		u := uint32(lp[at+1]) | uint32(lp[at+2])<<8 | uint32(lp[at+3])<<16
-		v = Value{Int: int64(int32(u<<8) >> 8), IsInt: true}
+		return int64(int32(binary.LittleEndian.Uint32(lp[at:])) >> 8), at + 5, true
 	case b == 0xF3:
-		v = Value{Int: int64(int32(binary.LittleEndian.Uint32(lp[at+1:]))), IsInt: true}
+		return int64(int32(binary.LittleEndian.Uint32(lp[at+1:]))), at + 6, true
 	case b == 0xF4:
-		v = Value{Int: int64(binary.LittleEndian.Uint64(lp[at+1:])), IsInt: true}
-	default:
-		v = Value{Text: lp[at+head : at+head+data : at+head+data]}
+		return int64(binary.LittleEndian.Uint64(lp[at+1:])), at + 10, true
 	}
-	return v, next
+	return 0, Next(lp, at), false
 }
 
 // Seek returns the position of the element with the given index, or -1 if there
@@ -245,8 +273,10 @@ func Find(lp []byte, at int, text []byte, step int) int {
 		}
 		if isShortHead(head) { // the compiler does not inline Next
 			at += 2 + int(head&0x3F)
+		} else if stride := strides[head]; stride != 0 {
+			at += int(stride)
 		} else {
-			at = Next(lp, at)
+			at = nextOther(lp, at)
 		}
 	}
 	return -1

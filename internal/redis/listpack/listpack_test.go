@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -176,4 +177,36 @@ func BenchmarkAppend(b *testing.B) {
 			lp = Append(lp, text)
 		}
 	}
+}
+
+// FuzzElement checks that every way to read or skip an element agrees with what
+// was written.
+func FuzzElement(f *testing.F) {
+	for i, text := range texts {
+		f.Add(text, int64(-1)<<i)
+	}
+	f.Fuzz(func(t *testing.T, text string, number int64) {
+		written := []string{text, strconv.FormatInt(number, 10), "last"}
+		lp := AppendNew(nil)
+		var starts []int
+		for _, w := range written {
+			starts = append(starts, End(lp))
+			lp = Append(lp, []byte(w))
+		}
+		starts = append(starts, End(lp))
+		for i, want := range written {
+			at, end := starts[i], starts[i+1]
+			if got, next := Text(lp, at, nil); string(got) != want || next != end || Next(lp, at) != end {
+				t.Fatalf("Text = %q, %d, and Next = %d; want %q, %d", got, next, Next(lp, at), want, end)
+			}
+			parsed, _ := strconv.ParseInt(want, 10, 64)
+			isInt := strconv.FormatInt(parsed, 10) == want
+			if n, next, ok := Int(lp, at); ok != isInt || next != end || (ok && n != parsed) {
+				t.Fatalf("Int of %q = %d, %d, %v", want, n, next, ok)
+			}
+			if got, first := Find(lp, First, []byte(want), 1), starts[slices.Index(written, want)]; got != first {
+				t.Fatalf("Find(%q) = %d, want %d", want, got, first)
+			}
+		}
+	})
 }
