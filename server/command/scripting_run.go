@@ -55,7 +55,6 @@ type scriptRun struct {
 	runner         *script.Runner
 	script         *script.Script
 	client         Client
-	begun          int64  // time when the run began, in nanoseconds
 	lastError      string // last error returned by a command that the script called; "": none
 	flags          Flags  // MayWrite or ReadOnly
 	roams          bool   // this run has taken the scripting.roaming lock, and releases it
@@ -255,7 +254,10 @@ func (r *scriptRun) start(owner *Context, job script.Job, out []byte) (done bool
 	if r.runner == nil {
 		r.runner = owner.scripting.engine.Runner()
 	}
-	r.owner, r.script, r.client, r.needsMoreSlots = owner, job.Script, *owner.Client, false
+	r.owner = owner
+	r.script = job.Script
+	r.client = *owner.Client
+	r.needsMoreSlots = false
 	r.root = cmp.Or(owner.outer, owner)
 	r.flags = MayWrite
 	if job.ReadOnly {
@@ -265,7 +267,6 @@ func (r *scriptRun) start(owner *Context, job script.Job, out []byte) (done bool
 	r.client.script, r.client.tx, r.client.Reply = nil, nil, ReplyOn
 	r.inner = owner.Inner(mode, &r.client)
 	r.inner.script, r.inner.nested = r, 0
-	r.begun = owner.Clock()
 	job.Host, job.Out = r, out
 	return r.runner.Start(job)
 }
@@ -303,7 +304,7 @@ func (r *scriptRun) end(c *Context) (needsMoreSlots bool) {
 	if r.owner == c { // c.execute counts this run
 		return false
 	}
-	nanos := c.Clock() - r.begun
+	nanos := c.Clock() - r.runner.Begun()
 	calls := &c.stats.calls[c.Command.id]
 	calls.Calls.Add(1)
 	calls.addTimed(nanos, 1)

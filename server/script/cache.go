@@ -38,6 +38,9 @@ func (c *cache) Lookup(hash []byte) *Script {
 	if len(hash) != len(lower) {
 		return nil
 	}
+	if s := find(&c.byHash, hash); s != nil {
+		return s
+	}
 	for i, b := range hash {
 		if b >= 'A' && b <= 'Z' {
 			b += 'a' - 'A'

@@ -142,6 +142,20 @@ func TestStatesDoNotLeak(t *testing.T) {
 	}
 }
 
+func TestArgumentsDoNotLeak(t *testing.T) {
+	const show = "local s = '' for k, v in pairs(ARGV) do s = s .. k .. type(v) .. v end return {ok = s}"
+	e := newTestEngine()
+	for _, change := range []string{"", "ARGV[1] = 7", "ARGV[2] = nil", "ARGV[9] = 'z'", "ARGV.x = 'z'", "ARGV[0] = 'z'", "table.remove(ARGV, 1)"} {
+		for _, args := range [][]string{{}, {"7"}, {"7", "c", "b"}, {"7", "b", "c", "d"}} {
+			eval(t, e, &fakeHost{}, change, 2, "7", "b", "c")
+			got := eval(t, e, &fakeHost{}, show, 2, args...)
+			if want := eval(t, newTestEngine(), &fakeHost{}, show, 2, args...); got != want || got[0] != '+' {
+				t.Errorf("after %q, the arguments %v are %q, want %q", change, args, got, want)
+			}
+		}
+	}
+}
+
 func TestCacheIsBounded(t *testing.T) {
 	e := newTestEngine()
 	load := func(n int, keep bool) *Script {

@@ -65,7 +65,7 @@ const maxNumberBytes = 200
 // parseNumber parses a number as Lua's tonumber does. It accepts the syntax of
 // C's strtod, hexadecimal integers, and white space around the number.
 func parseNumber(text string) (float64, bool) {
-	text = strings.Trim(text, " \t\n\v\f\r")
+	text = trimSpace(text)
 	if text == "" || len(text) > maxNumberBytes {
 		return 0, false
 	}
@@ -95,10 +95,22 @@ func parseNumber(text string) (float64, bool) {
 	return f, true
 }
 
+// trimSpace removes what C's isspace accepts from both ends of a text.
+func trimSpace(text string) string {
+	isSpace := func(b byte) bool { return b == ' ' || (b >= '\t' && b <= '\r') }
+	for text != "" && isSpace(text[0]) {
+		text = text[1:]
+	}
+	for text != "" && isSpace(text[len(text)-1]) {
+		text = text[:len(text)-1]
+	}
+	return text
+}
+
 // parseBase parses an integer in any base other than ten, as Lua's tonumber
 // does.
 func parseBase(text string, base int) (float64, bool) {
-	text = strings.Trim(text, " \t\n\v\f\r")
+	text = trimSpace(text)
 	digits := strings.TrimLeft(text, "+-")
 	if len(text)-len(digits) > 1 || digits == "" || strings.Contains(digits, "_") {
 		return 0, false

@@ -170,6 +170,9 @@ func (r *Runner) Kill() (ok bool) {
 // meaningless.
 func (r *Runner) GiveUp() { r.budget.stop(errGivenUp) }
 
+// Begun returns the time on Config.Clock at which the latest script began.
+func (r *Runner) Begun() int64 { return r.budget.start }
+
 // Detached reports whether Start has returned before the end of the script.
 func (r *Runner) Detached() bool { return r.detached }
 
@@ -236,17 +239,30 @@ func (r *Runner) function(s *Script) *lua.LFunction {
 // reuses the previous script's table t, unless that script has left something
 // else in it.
 func (r *Runner) fill(t *lua.LTable, values [][]byte, name string) *lua.LTable {
-	for range t.MaxN() {
-		t.Remove(t.MaxN())
+	for n := t.MaxN(); n > len(values); n-- {
+		t.Remove(n)
 	}
-	if key, _ := t.Next(lua.LNil); key != lua.LNil || t.Metatable != lua.LNil || t.MaxN() != 0 || t.Len() != 0 {
+	setStrings(t, values)
+	last := lua.LNil
+	if len(values) > 0 {
+		last = number(float64(len(values)))
+	}
+	if key, _ := t.Next(last); key != lua.LNil || t.Metatable != lua.LNil {
 		t = r.state.CreateTable(len(values), 0)
 		r.globals.RawSetString(name, t)
-	}
-	for i, v := range values {
-		t.RawSetInt(i+1, lua.LString(v))
+		setStrings(t, values)
 	}
 	return t
+}
+
+// setStrings sets the first elements of a table. Arguments such as a limit are
+// often those of the previous run; keeping one saves two allocations.
+func setStrings(t *lua.LTable, values [][]byte) {
+	for i, v := range values {
+		if had, ok := t.RawGetInt(i + 1).(lua.LString); !ok || string(had) != string(v) {
+			t.RawSetInt(i+1, lua.LString(v))
+		}
+	}
 }
 
 // locate is called when an error is raised. It stores the position in the
