@@ -32,7 +32,6 @@ type commandFacts struct {
 	args     [][]byte // the arguments, which point into the connection's input
 	err      error    // protocol error that was found instead of a command
 	prepared command.Prepared
-	keyed    bool // batch.hints has an element for this command
 }
 
 // batch holds commands of several connections. The loop runs them together, so
@@ -76,7 +75,10 @@ func (b *batch) hintsOf(part []item) []store.Hint {
 	return b.hints[first:b.spent]
 }
 
-func (b *batch) hinted(it *item) bool { return it.general < 0 || b.generals[it.general].keyed }
+// hinted reports whether b.hints has an element for a command.
+func (b *batch) hinted(it *item) bool {
+	return it.general < 0 || b.generals[it.general].prepared.Keyed()
+}
 
 // add adds the command in c.turn[from:end], which is not on the fast path. Like
 // addFast, it sets fields one by one.
@@ -96,11 +98,8 @@ func (b *batch) add(c *conn, from, end int, args [][]byte, err error, d *command
 	default:
 		p := d.Prepare(args)
 		g.prepared = p
-		if s, keyed := p.Slot(); keyed {
-			g.keyed = true
-			hint := appendEmpty(&b.hints)
-			hint.Slot = s
-			hint.Key = args[1]
+		if p.Keyed() {
+			p.FillHint(appendEmpty(&b.hints), args)
 		} else if p.Unknown() && speaksHTTP(args[0]) {
 			g.err = errHTTP
 		}

@@ -70,8 +70,9 @@ func (a *Applier) Expect(commands [][][]byte) {
 	a.hints = a.hints[:0]
 	for _, args := range commands {
 		if len(args) > 0 {
-			if s, keyed := a.context.Prepare(args).Slot(); keyed {
-				a.hints = append(a.hints, store.Hint{Slot: s, Key: args[1]})
+			if p := a.context.Prepare(args); p.Keyed() {
+				a.hints = append(a.hints, store.Hint{})
+				p.FillHint(&a.hints[len(a.hints)-1], args)
 			}
 		}
 	}

@@ -133,6 +133,9 @@ type Command struct {
 	// Last counts from the end. Last 0 means that there is one key. Step 0
 	// means 1.
 	First, Last, Step int
+	// Element is the position of the argument that usually names a field or a
+	// member, or 0. Only prefetching uses it.
+	Element int
 	// KeySpec holds the flags of the keys in COMMAND INFO, such as "RO ACCESS".
 	KeySpec string
 	// Keys finds the keys if First, Last and Step cannot describe their

@@ -18,7 +18,7 @@ type Context struct {
 	Client  *Client
 	Command *Command
 	Text    []byte      // Args as received on the wire, valid until the handler returns; nil: not available
-	Hint    *store.Hint // what Prefetch has found out about the key in Args[1]; nil: nothing
+	Hint    *store.Hint // what Prefetch has found out about the first key; nil: nothing
 
 	// Store holds the keys. If the Context belongs to a transaction or a
 	// script, Store is a view of the locked slots, whose Lock and Unlock do

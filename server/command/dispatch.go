@@ -2,6 +2,7 @@ package command
 
 import (
 	"slotbench/internal/redis/slot"
+	"slotbench/server/store"
 )
 
 // Outcome is the result of Context.Run. It says what the event loop must do
@@ -28,22 +29,37 @@ const (
 type Prepared struct {
 	cmd       *Command // nil: there is no such command
 	container *Command
-	slot      slot.Slot // slot of the key in args[1], if keyed is true
-	keyed     bool      // args[1] is a key
+	slot      slot.Slot // slot of the key at keyAt
+	keyAt     uint8     // position of the first key, if the command has any; 0: unknown
 }
 
 // Unknown reports whether the server does not have the command or subcommand.
 func (p Prepared) Unknown() bool { return p.cmd == nil }
 
-// Slot returns the slot of the command's first argument, if that is a key. The
-// caller can then have Prefetch load the key into the processor's cache.
-func (p Prepared) Slot() (s slot.Slot, keyed bool) { return p.slot, p.keyed }
+// Keyed reports whether Prepare has found the command's first key.
+func (p Prepared) Keyed() bool { return p.keyAt != 0 }
+
+// FillHint describes a command to Prefetch. Keyed must be true, and h zero.
+func (p Prepared) FillHint(h *store.Hint, args [][]byte) {
+	h.Slot = p.slot
+	h.Key = args[p.keyAt]
+	if at := p.cmd.Element; at != 0 && at < len(args) {
+		h.Element = args[at]
+	}
+}
 
 // Prepare looks up a command before it runs.
 func (d *Dispatcher) Prepare(args [][]byte) (p Prepared) {
 	p.cmd, p.container = d.find(args)
-	if p.cmd != nil && p.cmd.First == 1 && len(args) > 1 && p.cmd.Flags&OffLoop == 0 {
-		p.slot, p.keyed = d.slotCount.Of(args[1]), true
+	switch {
+	case p.cmd == nil:
+	case p.cmd.First == 1 && len(args) > 1 && p.cmd.Flags&OffLoop == 0:
+		p.keyAt = 1
+	case p.cmd.Flags&Holding != 0 && len(args) > 3 && string(args[2]) != "0": // EVAL script numkeys key
+		p.keyAt = 3
+	}
+	if p.Keyed() {
+		p.slot = d.slotCount.Of(args[p.keyAt])
 	}
 	return p
 }

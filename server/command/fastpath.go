@@ -101,7 +101,7 @@ func (c *Context) FastGet(client *Client, h *store.Hint, text, out []byte) (_ []
 	}
 	before := len(out)
 	if found {
-		out = appendValue(out, value)
+		out = handler.AppendBulk(out, value)
 		c.hits++
 	} else {
 		out = resp.AppendNull(out, client.Proto)
@@ -176,23 +176,6 @@ func (c *Context) noteFastDuration(cmd *Command, start int64) int64 {
 	nanos := c.Clock() - start
 	c.stats.calls[cmd.id].addTimed(nanos, fastSamplePeriod)
 	return nanos * fastSamplePeriod
-}
-
-// appendValue appends value as a bulk string, like resp.AppendBulk. It is
-// faster for lengths from 100 to 999 bytes, which are the most frequent.
-func appendValue(out, value []byte) []byte {
-	n := len(value)
-	if n < 100 || n > 999 || cap(out)-len(out) < n+8 {
-		return handler.AppendBulk(out, value)
-	}
-	at := len(out)
-	out = out[:at+n+8]
-	reply := out[at:]
-	reply[0], reply[1], reply[2], reply[3] = '$', byte('0'+n/100), byte('0'+n/10%10), byte('0'+n%10)
-	reply[4], reply[5] = '\r', '\n'
-	copy(reply[6:], value)
-	reply[n+6], reply[n+7] = '\r', '\n'
-	return out
 }
 
 // publishFastCounts adds the fast-path commands that ran since its last call to the

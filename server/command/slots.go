@@ -16,7 +16,7 @@ import (
 // will be resumed when the slot is free. Otherwise, lockSlots has replied with an
 // error, for example because the keys are in several slots of a cluster.
 func (c *Context) lockSlots(cmd *Command) bool {
-	if c.prepared.keyed && cmd.Last == 1 && cmd.Keys == nil && !c.detached { // most commands have one key
+	if c.prepared.keyAt == 1 && cmd.Last == 1 && cmd.Keys == nil && !c.detached { // most commands have one key
 		c.Slot = c.prepared.slot
 		t, ok := c.Store.TryLock(c.Slot, c.NowMillis)
 		if !ok {
@@ -36,7 +36,13 @@ func (c *Context) lockSlots(cmd *Command) bool {
 	if !c.findSlots(cmd) {
 		return false
 	}
-	return c.holdUnlessBusy()
+	if !c.holdUnlessBusy() {
+		return false
+	}
+	if c.Hint != nil && len(c.slots) == 1 {
+		c.Table.Expect(c.Hint)
+	}
+	return true
 }
 
 // lockFailed returns the outcome of a command for which lockSlots has returned
@@ -70,7 +76,7 @@ func (c *Context) findSlots(cmd *Command) bool {
 	}
 	n := c.Store.Count()
 	first := c.prepared.slot
-	if !c.prepared.keyed {
+	if int(c.prepared.keyAt) != c.KeyPositions[0] {
 		first = n.Of(c.Args[c.KeyPositions[0]])
 	}
 	c.Slot = first

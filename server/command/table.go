@@ -34,7 +34,7 @@ func adopt(rows []handler.Command) (commands []Command) {
 		commands = append(commands, Command{
 			Name: row.Name, Arity: row.Arity, Flags: row.Flags, Categories: row.Categories,
 			First: row.First, Last: row.Last, Step: row.Step, KeySpec: row.KeySpec, Keys: row.Keys, Reaches: row.Reaches,
-			Subcommands: adopt(row.Subcommands), handle: row.Run,
+			Element: row.Element, Subcommands: adopt(row.Subcommands), handle: row.Run,
 		})
 	}
 	return commands

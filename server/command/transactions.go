@@ -120,10 +120,11 @@ func (c *Context) execLocking(tx *transaction) Outcome {
 		if !c.holdUnlessBusy() {
 			return c.lockFailed(c.execCommand)
 		}
-		ready := make(chan struct{})
+		var ready chan struct{}
 		resume := client.Resume
 		if c.detached {
-			resume = func() { close(ready) }
+			resumed := make(chan struct{})
+			ready, resume = resumed, func() { close(resumed) }
 		}
 		inFlight := func(key []byte) bool { return c.Flights.awaitFor(tx.flags, key, resume) }
 		if !slices.ContainsFunc(tx.written, inFlight) && !c.awaitLateHold(tx.flags, resume) {
@@ -252,7 +253,7 @@ func (c *Context) runQueue(queue []queued) {
 // If not, it has replied with an error or a redirection. If held is nil, no slot
 // is locked, and the keys of a moving slot count as present.
 func (c *Context) routeTransaction(tx *transaction, held *heldSlots) bool {
-	names := slices.Concat(tx.keys, tx.channels)
+	names := append(slices.Clip(tx.keys), tx.channels...)
 	if c.Router == nil || len(names) == 0 {
 		return true
 	}

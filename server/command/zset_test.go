@@ -229,3 +229,31 @@ func TestMergingExpiredSets(t *testing.T) {
 	b.expect("ZUNION 3 {k}1 {k}2 {k}3 WITHSCORES", "*4\r\n$1\r\na\r\n$1\r\n1\r\n$1\r\nb\r\n$1\r\n7\r\n")
 	b.expect("ZDIFFSTORE {k}d 2 {k}1 {k}2", ":2\r\n")
 }
+
+// TestZAddOfManyEqualsOneByOne has duplicates, long members and -0 on both sides
+// of the limit for listpacks.
+func TestZAddOfManyEqualsOneByOne(t *testing.T) {
+	rnd := rand.New(rand.NewPCG(3, 4))
+	b := newSortedSetContext(t, 40)
+	for round := range 100 {
+		b.run("DEL many single")
+		scores := append(sampleScores(rnd, 50), math.Copysign(0, -1))
+		line := "ZADD many"
+		for range 30 + rnd.IntN(60) {
+			pair := fmt.Sprintf(" %v %d", scores[rnd.IntN(len(scores))], rnd.IntN(70))
+			if rnd.IntN(300) == 0 {
+				pair += strings.Repeat("x", 64)
+			}
+			line += pair
+			b.run("ZADD single" + pair)
+		}
+		if got, want := b.run(line), b.run("ZCARD single"); got != want {
+			t.Fatalf("round %d: ZADD replied %q, want %q", round, got, want)
+		}
+		for _, ask := range []string{"OBJECT ENCODING %s", "ZRANGE %s 0 -1 WITHSCORES"} {
+			if got, want := b.run(fmt.Sprintf(ask, "many")), b.run(fmt.Sprintf(ask, "single")); got != want {
+				t.Fatalf("round %d, %s: got %q, want %q", round, ask, got, want)
+			}
+		}
+	}
+}

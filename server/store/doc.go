@@ -47,7 +47,7 @@
 // # Invariants
 //
 //  1. A slot's buckets, entries and Objects are read, written and freed only under
-//     the slot's lock. The exception is Prefetch, which uses what it reads only as
+//     the slot's lock. The exception is Prefetch, which uses buckets and entries only as
 //     addresses to load. It cannot fault, since a shard never moves or unmaps its range.
 //  2. Keys and values that a Table returns point into the shard. They are valid until
 //     the next change of the table or Unlock: Tidy may then move them.

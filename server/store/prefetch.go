@@ -1,6 +1,7 @@
 package store
 
 import (
+	"encoding/binary"
 	"sync/atomic"
 	"unsafe"
 
@@ -9,10 +10,13 @@ import (
 
 // Hint describes a lookup that will follow soon.
 type Hint struct {
-	Slot     slot.Slot
 	Key      []byte
+	Element  []byte // the field or member that the command names; nil: none
+	Slot     slot.Slot
 	FastPath bool      // the lookup will use a FastTable
 	cell     uint8     // the cell in which Prefetch has seen the key
+	inObject bool      // the key has an Object, of which more should be loaded
+	object   uint32    // the number of that Object
 	at       reference // the object that the latest pass of Prefetch loaded; 0: nothing
 	hash     uint64    // hash of Key; 0: not computed yet
 }
@@ -23,12 +27,15 @@ type Hint struct {
 // these steps, and each pass handles all keys. So the memory accesses for
 // different keys happen at the same time.
 //
-// Prefetch takes no lock. The data that it reads may be outdated, or may change
+// These passes take no lock. The data that they read may be outdated, or may change
 // at the same time. Prefetch uses it only to compute addresses in the Arena's
-// address space, and changes nothing but the hints.
+// address space, and changes nothing but the hints. For large collections,
+// prefetchObjects makes further passes.
 func (a *Arena) Prefetch(hints []Hint) {
 	if !raceEnabled {
-		a.prefetchAll(hints)
+		if a.prefetchAll(hints) {
+			a.prefetchObjects(hints)
+		}
 		return
 	}
 	// The race detector would report the outdated reads. So the slot stays locked
@@ -41,9 +48,12 @@ func (a *Arena) Prefetch(hints []Hint) {
 			t.mu.Unlock()
 		}
 	}
+	a.prefetchObjects(hints)
 }
 
-func (a *Arena) prefetchAll(hints []Hint) {
+// prefetchAll makes the passes without a lock. It reports whether a hint needs
+// prefetchObjects.
+func (a *Arena) prefetchAll(hints []Hint) (objects bool) {
 	for i := range hints {
 		hint := &hints[i]
 		t := &a.tables[hint.Slot]
@@ -64,10 +74,18 @@ func (a *Arena) prefetchAll(hints []Hint) {
 		}
 	}
 	for i := range hints {
-		if hint := &hints[i]; hint.at != 0 {
-			prefetchValue(a.shardOf(hint.Slot), hint.at)
+		hint := &hints[i]
+		switch s := a.shardOf(hint.Slot); {
+		case hint.at == 0:
+		case !s.entry(hint.at).hasObject():
+			prefetchRest(s, hint.at)
+		case i == 0 || hint.hash != hints[i-1].hash || hint.Element != nil: // not for each push to one queue
+			prefetch(unsafe.Pointer(&a.tables[hint.Slot].objects))
+			hint.inObject = true
+			objects = true
 		}
 	}
+	return objects
 }
 
 // peek returns the address for a reference that may be stale. It returns nil
@@ -119,15 +137,15 @@ func (h *Hint) prefetchEntry(s *shard, at reference) reference {
 
 // prefetchBytes is the largest part of an entry that Prefetch loads. If a
 // command reads further, the processor loads the rest by itself.
-const prefetchBytes = 4 * cacheLineBytes
+const prefetchBytes = 16 * cacheLineBytes
 
-// prefetchValue loads the rest of an entry. prefetchEntry has loaded the first
+// prefetchRest loads the rest of an entry. prefetchEntry has loaded the first
 // two cache lines.
-func prefetchValue(s *shard, at reference) {
+func prefetchRest(s *shard, at reference) {
 	p := s.at(at)
 	end := int(uintptr(p)%cacheLineBytes) + s.entry(at).approximateBytes()
-	for line := 2 * cacheLineBytes; line < end; line += cacheLineBytes {
-		prefetch(unsafe.Add(p, line))
+	if rest := end - 2*cacheLineBytes; rest > 0 {
+		prefetchRange(unsafe.Add(p, 2*cacheLineBytes-uintptr(p)%cacheLineBytes), uintptr(rest))
 	}
 }
 
@@ -135,8 +153,11 @@ func prefetchValue(s *shard, at reference) {
 // prefetchBytes.
 func (e entry) approximateBytes() int {
 	key, value := int(e.head[4]), int(e.head[5])
-	if max(key, value) > lengthShort {
+	switch {
+	case key > lengthShort || value == length4:
 		return prefetchBytes
+	case value == length2:
+		value = 2 + int(binary.LittleEndian.Uint16(e.head[headBytes:]))
 	}
 	return min(headBytes+key+value, prefetchBytes)
 }

@@ -14,3 +14,8 @@ func prefetch(p unsafe.Pointer)
 //
 //go:noescape
 func prefetch2(p unsafe.Pointer)
+
+// prefetchRange makes the processor load the cache lines of the n bytes at p.
+//
+//go:noescape
+func prefetchRange(p unsafe.Pointer, n uintptr)

@@ -8,3 +8,5 @@ import "unsafe"
 func prefetch(unsafe.Pointer) {}
 
 func prefetch2(unsafe.Pointer) {}
+
+func prefetchRange(unsafe.Pointer, uintptr) {}

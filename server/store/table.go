@@ -90,14 +90,19 @@ func (t *table) locate(key []byte) (ref reference, l layout, hash uint64) {
 
 // Expect makes the next lookup first try the cell in which Prefetch has seen its
 // key. The lookup compares the keys, so a stale hint does no harm.
-func (t *table) Expect(h *Hint) {
+func (t *table) Expect(h *Hint) { t.found = t.hinted(h) }
+
+// hinted returns the place in which Prefetch has seen a key. The place is empty,
+// or has a key with the same tag.
+func (t *table) hinted(h *Hint) place {
 	if h.at == 0 || t.buckets == 0 {
-		return
+		return place{}
 	}
 	at := t.shard.bucketRef(t.buckets, t.buckets.index(h.hash))
 	if b := t.shard.bucket(at); b.tags[h.cell] == tagOf(h.hash) {
-		t.found = place{ref: b.refs[h.cell], bucket: at, cell: h.cell}
+		return place{ref: b.refs[h.cell], bucket: at, cell: h.cell}
 	}
+	return place{}
 }
 
 // findPlace works like find, but also deletes an expired key that the store

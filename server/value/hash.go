@@ -41,4 +41,8 @@ func (h *Hash) Scan(cursor uint64, want int, visit func(field, value []byte)) (n
 func (h *Hash) Random(pick uint64) (field, value []byte) { return h.entry(h.random(pick)) }
 
 // Clone returns a deep copy.
-func (h *Hash) Clone() *Hash { return &Hash{h.clone()} }
+func (h *Hash) Clone() *Hash {
+	c := new(Hash)
+	c.copyFrom(&h.table)
+	return c
+}

@@ -195,15 +195,15 @@ func checkReads(rnd *rand.Rand, l *List, model []string) error {
 	from := rnd.IntN(n)
 	count := rnd.IntN(n - from + 1)
 	var there, back []string
-	l.Range(from, count, false, func(v listpack.Value) bool {
-		there = append(there, string(v.Append(nil)))
+	l.Range(from, count, false, nil, func(text []byte) bool {
+		there = append(there, string(text))
 		return true
 	})
 	if !slices.Equal(there, model[from:from+count]) {
 		return fmt.Errorf("Range(%d, %d) towards the tail differs from the model", from, count)
 	}
-	l.Range(from, min(count, from+1), true, func(v listpack.Value) bool {
-		back = append(back, string(v.Append(nil)))
+	l.Range(from, min(count, from+1), true, nil, func(text []byte) bool {
+		back = append(back, string(text))
 		return true
 	})
 	slices.Reverse(back)

@@ -37,8 +37,8 @@ func (l *List) TextAtEnd(head bool, scratch []byte) []byte {
 
 // Range calls visit for some elements, until visit returns false. It begins at
 // index, and moves towards the head or the tail. It visits up to count
-// elements, all of which must exist.
-func (l *List) Range(index, count int, toHead bool, visit func(listpack.Value) bool) {
+// elements, all of which must exist. The text of an integer is written to scratch.
+func (l *List) Range(index, count int, toHead bool, scratch []byte, visit func(text []byte) bool) {
 	if count == 0 {
 		return
 	}
@@ -55,10 +55,10 @@ func (l *List) Range(index, count int, toHead bool, visit func(listpack.Value) b
 			if toHead {
 				have = min(count, offset+1)
 			}
-			if !RangePacked(n.text(), offset, have, toHead, visit) {
+			if !RangePacked(n.text(), offset, have, toHead, scratch, visit) {
 				return
 			}
-		} else if !visit(listpack.Value{Text: n.text()}) {
+		} else if !visit(n.text()) {
 			return
 		}
 		count -= have
@@ -76,11 +76,12 @@ func (l *List) Range(index, count int, toHead bool, visit func(listpack.Value) b
 
 // RangePacked does the same as List.Range for a listpack. It returns false if
 // visit has returned false.
-func RangePacked(lp []byte, index, count int, toHead bool, visit func(listpack.Value) bool) bool {
+func RangePacked(lp []byte, index, count int, toHead bool, scratch []byte, visit func(text []byte) bool) bool {
+	prefetchElements(lp, index, count, toHead)
 	at := listpack.Seek(lp, index)
 	for range count {
-		v, next := listpack.Read(lp, at)
-		if !visit(v) {
+		text, next := listpack.Text(lp, at, scratch)
+		if !visit(text) {
 			return false
 		}
 		at = next
@@ -96,7 +97,7 @@ func RangePacked(lp []byte, index, count int, toHead bool, visit func(listpack.V
 // false. The string is valid only during the call of visit.
 func (l *List) Each(visit func(text []byte) bool) {
 	var scratch [32]byte
-	l.Range(0, l.Len(), false, func(v listpack.Value) bool { return visit(v.Bytes(scratch[:])) })
+	l.Range(0, l.Len(), false, scratch[:], visit)
 }
 
 // Search calls visit with the index of each element that is equal to text, until

@@ -38,4 +38,8 @@ func (s *Set) Scan(cursor uint64, want int, visit func(member []byte)) (next uin
 func (s *Set) Random(pick uint64) []byte { return s.key(s.random(pick)) }
 
 // Clone returns a deep copy.
-func (s *Set) Clone() *Set { return &Set{s.clone()} }
+func (s *Set) Clone() *Set {
+	c := new(Set)
+	c.copyFrom(&s.table)
+	return c
+}

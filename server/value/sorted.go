@@ -31,10 +31,14 @@ type SortedSet struct {
 var sortedSeed = maphash.MakeSeed()
 
 // NewSortedSet returns an empty set.
-func NewSortedSet() *SortedSet {
+func NewSortedSet() *SortedSet { return NewSortedSetFor(0) }
+
+// NewSortedSetFor returns an empty set that will get about n members. That saves
+// the first steps of its growth.
+func NewSortedSetFor(n int) *SortedSet {
 	s := new(SortedSet)
-	s.records.init()
-	s.index.init()
+	s.records.init(n)
+	s.index.init(n)
 	return s
 }
 

@@ -43,9 +43,23 @@ func newSortedSegment(slots int, depth uint8) *sortedSegment {
 	return &sortedSegment{make([]uint16, slots), make([]uint32, slots), 0, depth}
 }
 
-func (x *sortedIndex) init() {
-	x.directory = []*sortedSegment{newSortedSegment(minSegment, 0)}
-	x.bytes = 8 + indexSegmentBytes + minSegment*slotBytes
+// maxFirstDepth limits the memory that init wastes if fewer members arrive.
+const maxFirstDepth = 2
+
+// init makes an empty index with room for about n members.
+func (x *sortedIndex) init(n int) {
+	slots := minSegment
+	for n > slots*7/8 && slots < maxSegment<<maxFirstDepth {
+		slots *= 2
+	}
+	for ; slots > maxSegment; slots /= 2 {
+		x.depth++
+	}
+	x.directory = make([]*sortedSegment, 1<<x.depth)
+	for i := range x.directory {
+		x.directory[i] = newSortedSegment(slots, x.depth)
+		x.bytes += 8 + indexSegmentBytes + int64(slots)*slotBytes
+	}
 }
 
 func (x *sortedIndex) segment(hash uint64) *sortedSegment { return x.directory[hash>>(64-x.depth)] }

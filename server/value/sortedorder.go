@@ -1,6 +1,10 @@
 package value
 
-import "bytes"
+import (
+	"bytes"
+
+	"slotbench/server/store"
+)
 
 // sortedNode is a node of the tree that contains the members of a SortedSet in
 // order. A leaf has an entry for each of its members. An inner node has an
@@ -66,14 +70,27 @@ func (n *sortedNode) size() uint32 {
 	return sum
 }
 
+// below returns the number of entries in a node whose score is lower than score.
+func (n *sortedNode) below(score float64) int {
+	scores := n.scores[:n.n]
+	store.PrefetchSlice(scores)
+	low := 0
+	for left := len(scores); left > 0; left /= 2 {
+		lower := 0 // a number, since a branch would be mispredicted every second time
+		if scores[low+left/2] < score {
+			lower = 1
+		}
+		low += -lower & (left - left/2)
+	}
+	return low
+}
+
 // upTo returns the number of entries in a node that are not greater than the
 // given score and member.
 func (s *SortedSet) upTo(n *sortedNode, score float64, member []byte) int {
-	low, high := 0, int(n.n)
-	for low < high {
-		mid := int(uint(low+high) / 2)
-		at := n.scores[mid]
-		if at < score || at == score && bytes.Compare(s.records.member(n.refs[mid]), member) <= 0 {
+	low, high := n.below(score), int(n.n)
+	for mid := low; low < high; mid = (low + high) / 2 { // most scores are unique, so try the first one first
+		if n.scores[mid] == score && bytes.Compare(s.records.member(n.refs[mid]), member) <= 0 {
 			low = mid + 1
 		} else {
 			high = mid
@@ -157,6 +174,7 @@ func (s *SortedSet) insert(score float64, ref uint32, member []byte) {
 // insertUnder returns the second half as a new node.
 func (s *SortedSet) insertUnder(n *sortedNode, score float64, ref uint32, member []byte) (right *sortedNode) {
 	if n.fan == nil {
+		store.PrefetchSlice(n.refs[:])
 		return s.placeIn(n, s.upTo(n, score, member), score, ref, nil)
 	}
 	i := s.childFor(n, score, member)

@@ -19,12 +19,13 @@ import (
 //	record: score (8) | length of the member (varint) | member | padding to a whole unit
 //	room:   previous room in its list (4) | roomMark (4) | next room (4) | units (4)
 type sortedRecords struct {
-	pages  [][]byte // page 0 is not used; a long record has a page of its own
-	live   []uint32 // for each page, how many units hold records
-	unused []uint32 // numbers of pages that have no memory
-	tail   uint32   // page to which new records are added; 0: there is none
-	free   [roomLists]uint32
-	filled uint64 // a bit for each list in free, which is 1 if the list is not empty
+	pages    [][]byte // page 0 is not used; a long record has a page of its own
+	live     []uint32 // for each page, how many units hold records
+	unused   []uint32 // numbers of pages that have no memory
+	tail     uint32   // page to which new records are added; 0: there is none
+	expected uint32   // number of records for which the first page gets room at once
+	free     [roomLists]uint32
+	filled   uint64 // a bit for each list in free, which is 1 if the list is not empty
 
 	liveUnits, freeUnits int
 	bytes                int64
@@ -58,7 +59,9 @@ const (
 	roomMark = 0xFFFC0000
 )
 
-func (r *sortedRecords) init() {
+// init prepares for about n records.
+func (r *sortedRecords) init(n int) {
+	r.expected = uint32(min(n, pageUnits))
 	r.pages, r.live = make([][]byte, 1, 2), make([]uint32, 1, 2)
 	r.bytes = 2 * pageNumberBytes
 }
@@ -130,7 +133,11 @@ func (r *sortedRecords) alloc(units int) uint32 {
 	}
 	page := r.pages[r.tail]
 	if at := len(page); at+need > cap(page) {
-		grown := make([]byte, at, min(pageBytes, max(minPageBytes, 2*cap(page), at+need)))
+		size := max(minPageBytes, 2*cap(page), at+need)
+		for at == 0 && size < int(r.expected)*need {
+			size *= 2
+		}
+		grown := make([]byte, at, min(pageBytes, size))
 		copy(grown, page)
 		r.bytes += int64(cap(grown) - cap(page))
 		page = grown

@@ -3,6 +3,7 @@ package value
 import (
 	"bytes"
 	"hash/maphash"
+	"math"
 	"sort"
 )
 
@@ -28,18 +29,13 @@ func (s *SortedSet) Rank(member []byte) (int, bool) {
 // RankOfScore returns the number of members whose score is lower than score. If
 // above is true, it also counts the members with this score.
 func (s *SortedSet) RankOfScore(score float64, above bool) int {
-	return s.countBefore(func(n *sortedNode) int {
-		low, high := 0, int(n.n)
-		for low < high {
-			mid := int(uint(low+high) / 2)
-			if at := n.scores[mid]; at < score || above && at == score {
-				low = mid + 1
-			} else {
-				high = mid
-			}
+	if above {
+		if math.IsInf(score, 1) {
+			return s.count
 		}
-		return low
-	})
+		score = math.Nextafter(score, math.Inf(1))
+	}
+	return s.countBefore(func(n *sortedNode) int { return n.below(score) })
 }
 
 // RankOfMember returns the number of members whose bytes are less than those of
@@ -68,6 +64,7 @@ func (s *SortedSet) EachFrom(rank int, reverse bool, visit func(member []byte, s
 	for rank < s.count {
 		leaf, at := s.locate(rank)
 		rank += int(leaf.n) - at
+		s.prefetchRecords(leaf.refs[at:min(at+firstRecords, int(leaf.n))])
 		for ; at < int(leaf.n); at++ {
 			if !visit(s.records.member(leaf.refs[at]), leaf.scores[at]) {
 				return
@@ -99,6 +96,7 @@ func (s *SortedSet) eachDown(rank int, visit func(member []byte, score float64) 
 	for rank >= 0 {
 		leaf, at := s.locate(rank)
 		rank -= at + 1
+		s.prefetchRecords(leaf.refs[max(0, at+1-firstRecords) : at+1])
 		for ; at >= 0; at-- {
 			if !visit(s.records.member(leaf.refs[at]), leaf.scores[at]) {
 				return

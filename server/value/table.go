@@ -35,6 +35,9 @@ type table struct {
 	count     int
 
 	emptyingAt int // position in the slab that is being emptied
+
+	firstDirectory [1]uint32 // see appendInline
+	firstSegments  [1]segment
 }
 
 // segment contains the entries whose hashes share a prefix.
@@ -64,10 +67,8 @@ const (
 	maxDepth    = 24 // largest number of bits in a prefix; the tag needs the low bits of the hash
 	cursorShift = 64 - maxDepth - 32
 
-	tableBytes   = int64(unsafe.Sizeof(table{}))
-	groupBytes   = int64(unsafe.Sizeof(group{}))
-	segmentBytes = int64(unsafe.Sizeof(segment{}))
-	slabHead     = int64(unsafe.Sizeof(slab{}))
+	tableBytes = int64(unsafe.Sizeof(table{}))
+	groupBytes = int64(unsafe.Sizeof(group{}))
 )
 
 // seed is random, so that clients cannot choose keys with the same hash.
@@ -264,6 +265,10 @@ func (t *table) tidy() {
 		}
 		t.beginEmptying(t.chunkSize)
 		t.emptyingAt = 0
+		if t.head < 0 {
+			sl := &t.list[t.emptying]
+			t.reserve(len(sl.data) - sl.free)
+		}
 	}
 	data := t.list[t.emptying].data
 	for until := t.emptyingAt + tidyBytes; t.emptyingAt < until && t.emptyingAt < len(data); {

@@ -38,12 +38,30 @@ func (s *segment) full() bool {
 	return int(s.count+1)*100 > len(s.groups)*groupSlots*fullPercent
 }
 
+// beginIndex gives an empty table a segment for count entries, or the widest.
+func (t *table) beginIndex(count int) {
+	for _, t.groups = range widths {
+		if count*100 <= t.groups*groupSlots*fullPercent {
+			break
+		}
+	}
+	t.directory = appendInline(nil, t.firstDirectory[:], 0)
+	t.segments = appendInline(nil, t.firstSegments[:], segment{groups: make([]group, t.groups)})
+	t.widest = t.groups
+	t.deepest = 1
+}
+
+// Reserve makes room in a new table for about count entries, whose texts have
+// textBytes in total.
+func (t *table) Reserve(count, textBytes int) {
+	t.beginIndex(count)
+	t.reserve(textBytes + count*(2+granuleBytes-1)) // two lengths, and padding
+}
+
 // makeRoom ensures that the segment for a hash has a slot for another entry.
 func (t *table) makeRoom(hash uint64) {
 	if len(t.directory) == 0 {
-		t.directory = []uint32{0}
-		t.segments = []segment{{groups: make([]group, 1)}}
-		t.groups, t.deepest = 1, 1
+		t.beginIndex(1)
 		return
 	}
 	for {
@@ -114,7 +132,7 @@ func (t *table) split(number int) {
 		half.insert(hash, r)
 	})
 	t.segments[number] = halves[0]
-	t.segments = append(t.segments, halves[1])
+	t.segments = appendInline(t.segments, t.firstSegments[:], halves[1])
 	if depth == t.depth {
 		t.deepest += 2
 	}
@@ -307,20 +325,21 @@ func (t *table) Len() int { return t.count }
 
 // Bytes returns how much memory the table uses.
 func (t *table) Bytes() int64 {
-	return tableBytes + t.bytes + int64(cap(t.list))*slabHead + int64(cap(t.vacant))*4 + int64(cap(t.free))*8 +
-		int64(cap(t.directory))*4 + int64(cap(t.segments))*segmentBytes + int64(t.groups)*groupBytes
+	return tableBytes + t.bytes + int64(t.groups)*groupBytes + int64(cap(t.vacant))*4 + int64(cap(t.free))*8 +
+		outsideBytes(t.list, t.firstSlabs[:]) +
+		outsideBytes(t.directory, t.firstDirectory[:]) +
+		outsideBytes(t.segments, t.firstSegments[:])
 }
 
-// clone returns a deep copy.
-func (t *table) clone() table {
-	c := *t
-	c.slabs = t.slabs.clone()
-	c.directory = slices.Clone(t.directory)
-	c.segments = slices.Clone(t.segments)
-	for i := range c.segments {
-		c.segments[i].groups = slices.Clone(c.segments[i].groups)
+// copyFrom makes t a deep copy of another table.
+func (t *table) copyFrom(from *table) {
+	*t = *from
+	t.unshare()
+	t.directory = appendInline(nil, t.firstDirectory[:], from.directory...)
+	t.segments = appendInline(nil, t.firstSegments[:], from.segments...)
+	for i := range t.segments {
+		t.segments[i].groups = slices.Clone(t.segments[i].groups)
 	}
-	return c
 }
 
 // Chains returns a histogram of group occupancy: element i is the number of

@@ -30,6 +30,8 @@ type slabs struct {
 
 	free   []chunkRef               // head of the free list for each size, or noChunk; nil until a chunk is freed
 	filled [sizeClasses / 64]uint64 // a bit for each list in free, which is 1 if the list is not empty
+
+	firstSlabs [2]slab // see appendInline; a small table is tidied from one into the other
 }
 
 // slab is a piece of memory that is divided into chunks.
@@ -90,6 +92,14 @@ func (s *slabs) alloc(n int) chunkRef {
 		}
 	}
 	return s.cut(n)
+}
+
+// reserve begins a slab for chunks of n bytes in total, which saves growing it
+// in small steps. There must be no s.head.
+func (s *slabs) reserve(n int) {
+	if n > firstBytes && n <= ownSlabBytes {
+		s.head = int(s.add(0, n) >> granuleBits)
+	}
 }
 
 // cut allocates a chunk of n bytes at the end of the slab s.head. If this slab
@@ -154,7 +164,7 @@ func (s *slabs) add(n, room int) chunkRef {
 		s.list[number] = sl
 		return s.extend(int(number), n)
 	}
-	s.list = append(s.list, sl)
+	s.list = appendInline(s.list, s.firstSlabs[:], sl)
 	return s.extend(len(s.list)-1, n)
 }
 
@@ -347,15 +357,15 @@ func (s *slabs) beginEmptying(chunkSize func(chunk []byte) int) {
 	}
 }
 
-// clone returns a deep copy.
-func (s *slabs) clone() slabs {
-	c := *s
-	c.list, c.vacant, c.free = slices.Clone(s.list), slices.Clone(s.vacant), slices.Clone(s.free)
-	for i := range c.list {
-		if data := c.list[i].data; data != nil {
-			c.list[i].data = append(piece(len(data)), data...)
-			c.bytes += int64(cap(c.list[i].data) - cap(data))
+// unshare turns a shallow copy into a deep one.
+func (s *slabs) unshare() {
+	s.list = appendInline(nil, s.firstSlabs[:], s.list...)
+	s.vacant = slices.Clone(s.vacant)
+	s.free = slices.Clone(s.free)
+	for i := range s.list {
+		if data := s.list[i].data; data != nil {
+			s.list[i].data = append(piece(len(data)), data...)
+			s.bytes += int64(cap(s.list[i].data) - cap(data))
 		}
 	}
-	return c
 }

@@ -14,20 +14,20 @@ import (
 // value.Hash.
 func hashCommands() []handler.Command {
 	return []handler.Command{
-		{Name: "hset", Arity: -4, Flags: write | denyOOM | fast, First: 1, KeySpec: "RW UPDATE", Run: hSet},
-		{Name: "hmset", Arity: -4, Flags: write | denyOOM | fast, First: 1, KeySpec: "RW UPDATE", Run: hMSet},
-		{Name: "hsetnx", Arity: 4, Flags: write | denyOOM | fast, First: 1, KeySpec: "RW INSERT", Run: hSetNX},
-		{Name: "hincrby", Arity: 4, Flags: write | denyOOM | fast, First: 1, KeySpec: "RW ACCESS UPDATE", Run: hIncrBy},
-		{Name: "hincrbyfloat", Arity: 4, Flags: write | denyOOM | fast, First: 1, KeySpec: "RW ACCESS UPDATE", Run: hIncrByFloat},
-		{Name: "hdel", Arity: -3, Flags: write | fast, First: 1, KeySpec: "RW DELETE", Run: hDel},
-		{Name: "hget", Arity: 3, Flags: readOnly | fast, First: 1, KeySpec: "RO ACCESS", Run: hGet},
-		{Name: "hmget", Arity: -3, Flags: readOnly | fast, First: 1, KeySpec: "RO ACCESS", Run: hMGet},
+		{Name: "hset", Arity: -4, Flags: write | denyOOM | fast, First: 1, Element: 2, KeySpec: "RW UPDATE", Run: hSet},
+		{Name: "hmset", Arity: -4, Flags: write | denyOOM | fast, First: 1, Element: 2, KeySpec: "RW UPDATE", Run: hMSet},
+		{Name: "hsetnx", Arity: 4, Flags: write | denyOOM | fast, First: 1, Element: 2, KeySpec: "RW INSERT", Run: hSetNX},
+		{Name: "hincrby", Arity: 4, Flags: write | denyOOM | fast, First: 1, Element: 2, KeySpec: "RW ACCESS UPDATE", Run: hIncrBy},
+		{Name: "hincrbyfloat", Arity: 4, Flags: write | denyOOM | fast, First: 1, Element: 2, KeySpec: "RW ACCESS UPDATE", Run: hIncrByFloat},
+		{Name: "hdel", Arity: -3, Flags: write | fast, First: 1, Element: 2, KeySpec: "RW DELETE", Run: hDel},
+		{Name: "hget", Arity: 3, Flags: readOnly | fast, First: 1, Element: 2, KeySpec: "RO ACCESS", Run: hGet},
+		{Name: "hmget", Arity: -3, Flags: readOnly | fast, First: 1, Element: 2, KeySpec: "RO ACCESS", Run: hMGet},
 		{Name: "hgetall", Arity: 2, Flags: readOnly, First: 1, KeySpec: "RO ACCESS", Run: hGetAll},
 		{Name: "hkeys", Arity: 2, Flags: readOnly, First: 1, KeySpec: "RO ACCESS", Run: hKeys},
 		{Name: "hvals", Arity: 2, Flags: readOnly, First: 1, KeySpec: "RO ACCESS", Run: hVals},
 		{Name: "hlen", Arity: 2, Flags: readOnly | fast, First: 1, KeySpec: "RO", Run: hLen},
-		{Name: "hstrlen", Arity: 3, Flags: readOnly | fast, First: 1, KeySpec: "RO", Run: hStrLen},
-		{Name: "hexists", Arity: 3, Flags: readOnly | fast, First: 1, KeySpec: "RO", Run: hExists},
+		{Name: "hstrlen", Arity: 3, Flags: readOnly | fast, First: 1, Element: 2, KeySpec: "RO", Run: hStrLen},
+		{Name: "hexists", Arity: 3, Flags: readOnly | fast, First: 1, Element: 2, KeySpec: "RO", Run: hExists},
 		{Name: "hrandfield", Arity: -2, Flags: readOnly, First: 1, KeySpec: "RO ACCESS", Run: hRandField},
 		{Name: "hscan", Arity: -3, Flags: readOnly, First: 1, KeySpec: "RO ACCESS",
 			Run: func(c *handler.Call) { scanCollection(c, store.Hash) }},
@@ -47,21 +47,20 @@ func hashLen(e store.Entry) int {
 }
 
 // fieldValue looks up a field. ok is false if the field or the key does not
-// exist.
-func fieldValue(e store.Entry, field []byte) (v listpack.Value, ok bool) {
+// exist. The text of a packed integer is written to scratch.
+func fieldValue(e *store.Entry, field, scratch []byte) (text []byte, ok bool) {
 	if e.Object != nil {
-		v.Text, ok = e.Object.(*value.Hash).Get(field)
-		return v, ok
+		return e.Object.(*value.Hash).Get(field)
 	}
 	if len(e.Value) == 0 {
-		return v, false
+		return nil, false
 	}
 	at := listpack.Find(e.Value, listpack.First, field, 2)
 	if at < 0 {
-		return v, false
+		return nil, false
 	}
-	v, _ = listpack.Read(e.Value, listpack.Next(e.Value, at))
-	return v, true
+	text, _ = listpack.Text(e.Value, listpack.Next(e.Value, at), scratch)
+	return text, true
 }
 
 // EachField calls visit for each field of a hash. The order is not defined.
@@ -82,24 +81,24 @@ func EachField(e store.Entry, visit func(field, value listpack.Value)) {
 }
 
 func hGet(c *handler.Call) {
-	e, _, ok := lookupCollection(c, c.Args[1], store.Hash)
+	e, ok := loadCollection(c, c.Args[1], store.Hash)
 	if ok {
 		replyField(c, e, c.Args[2])
 	}
 }
 
-// replyField replies with the value of a field, or with null if the replyField does not
+// replyField replies with the value of a field, or with null if the field does not
 // exist.
-func replyField(c *handler.Call, e store.Entry, field []byte) {
-	if v, found := fieldValue(e, field); found {
-		replyElement(c, v)
+func replyField(c *handler.Call, e *store.Entry, field []byte) {
+	if text, found := fieldValue(e, field, c.Scratch[:]); found {
+		c.Bulk(text)
 	} else {
 		c.Null()
 	}
 }
 
 func hMGet(c *handler.Call) {
-	e, _, ok := lookupCollection(c, c.Args[1], store.Hash)
+	e, ok := loadCollection(c, c.Args[1], store.Hash)
 	if !ok {
 		return
 	}
@@ -114,24 +113,25 @@ func hMGet(c *handler.Call) {
 const replyHeadBytes = 8
 
 func hGetAll(c *handler.Call) {
-	e, _, ok := lookupCollection(c, c.Args[1], store.Hash)
+	e, ok := loadCollection(c, c.Args[1], store.Hash)
 	if !ok {
 		return
 	}
-	n := hashLen(e)
+	n := hashLen(*e)
 	c.Map(n)
 	if e.Object != nil {
-		EachField(e, func(field, value listpack.Value) {
-			c.Bulk(field.Text)
-			c.Bulk(value.Text)
+		e.Object.(*value.Hash).Each(func(field, text []byte) bool {
+			c.Bulk(field)
+			c.Bulk(text)
+			return true
 		})
 		return
 	}
 	c.Out = slices.Grow(c.Out, len(e.Value)+2*n*replyHeadBytes)
 	for at := listpack.First; at < listpack.End(e.Value); {
-		var v listpack.Value
-		v, at = listpack.Read(e.Value, at)
-		replyElement(c, v)
+		var text []byte
+		text, at = listpack.Text(e.Value, at, c.Scratch[:])
+		c.Bulk(text)
 	}
 }
 
@@ -141,12 +141,12 @@ func hVals(c *handler.Call) { fieldsOrValues(c, true) }
 // fieldsOrValues replies with all values of a hash if values is true, and
 // otherwise with all fields.
 func fieldsOrValues(c *handler.Call, values bool) {
-	e, _, ok := lookupCollection(c, c.Args[1], store.Hash)
+	e, ok := loadCollection(c, c.Args[1], store.Hash)
 	if !ok {
 		return
 	}
-	c.Array(hashLen(e))
-	EachField(e, func(field, value listpack.Value) {
+	c.Array(hashLen(*e))
+	EachField(*e, func(field, value listpack.Value) {
 		if values {
 			replyElement(c, value)
 		} else {
@@ -156,21 +156,21 @@ func fieldsOrValues(c *handler.Call, values bool) {
 }
 
 func hLen(c *handler.Call) {
-	if e, _, ok := lookupCollection(c, c.Args[1], store.Hash); ok {
-		c.Int(int64(hashLen(e)))
+	if e, ok := loadCollection(c, c.Args[1], store.Hash); ok {
+		c.Int(int64(hashLen(*e)))
 	}
 }
 
 func hStrLen(c *handler.Call) {
-	if e, _, ok := lookupCollection(c, c.Args[1], store.Hash); ok {
-		v, _ := fieldValue(e, c.Args[2])
-		c.Int(int64(v.Len()))
+	if e, ok := loadCollection(c, c.Args[1], store.Hash); ok {
+		text, _ := fieldValue(e, c.Args[2], c.Scratch[:])
+		c.Int(int64(len(text)))
 	}
 }
 
 func hExists(c *handler.Call) {
-	if e, _, ok := lookupCollection(c, c.Args[1], store.Hash); ok {
-		_, found := fieldValue(e, c.Args[2])
+	if e, ok := loadCollection(c, c.Args[1], store.Hash); ok {
+		_, found := fieldValue(e, c.Args[2], c.Scratch[:])
 		c.OneOrZero(found)
 	}
 }

@@ -42,7 +42,7 @@ func hSetNX(c *handler.Call) {
 	if !ok {
 		return
 	}
-	if _, found := fieldValue(e, c.Args[2]); found {
+	if _, found := fieldValue(&e, c.Args[2], c.Scratch[:]); found {
 		c.Int(0)
 		return
 	}
@@ -122,8 +122,13 @@ func setAll(h *value.Hash, pairs [][]byte) (added int64) {
 // listpack lp and then those in pairs. lp may be empty. setLarge returns how
 // many fields in pairs are not in lp.
 func setLarge(c *handler.Call, key []byte, e *store.Entry, lp []byte, pairs [][]byte) (added int64) {
+	packed, textBytes := store.Entry{Value: lp}, len(lp)
+	for _, text := range pairs {
+		textBytes += len(text)
+	}
 	h := value.NewHash()
-	EachField(store.Entry{Value: lp}, func(field, value listpack.Value) {
+	h.Reserve(hashLen(packed)+len(pairs)/2, textBytes)
+	EachField(packed, func(field, value listpack.Value) {
 		var a, b [handler.MaxIntBytes]byte
 		h.Set(field.Bytes(a[:]), value.Bytes(b[:]))
 	})
@@ -230,13 +235,10 @@ func hIncrBy(c *handler.Call) {
 		return
 	}
 	n := int64(0)
-	if v, found := fieldValue(e, field); found {
-		n = v.Int
-		if !v.IsInt {
-			if n, ok = handler.ParseInt(v.Text); !ok {
-				c.Error("ERR hash value is not an integer")
-				return
-			}
+	if text, found := fieldValue(&e, field, c.Scratch[:]); found {
+		if n, ok = handler.ParseInt(text); !ok {
+			c.Error("ERR hash value is not an integer")
+			return
 		}
 	}
 	if n, ok = sumOf(c, n, by); ok {
@@ -262,8 +264,8 @@ func hIncrByFloat(c *handler.Call) {
 		return
 	}
 	sum := new(big.Float).SetPrec(handler.LongDoubleBits)
-	if v, found := fieldValue(e, field); found {
-		if sum, ok = handler.ParseLongDouble(v.Bytes(c.Scratch[:])); !ok {
+	if text, found := fieldValue(&e, field, c.Scratch[:]); found {
+		if sum, ok = handler.ParseLongDouble(text); !ok {
 			c.Error("ERR hash value is not a float")
 			return
 		}

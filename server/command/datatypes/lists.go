@@ -248,17 +248,6 @@ func (l *list) keepPacked(from, to int) {
 	l.table.Resize(l.key, after, store.Plain)
 }
 
-// each calls visit for count elements, beginning at an index. It goes towards
-// the head if toHead is true, and otherwise towards the tail. The list must
-// have count elements in that direction.
-func (l *list) each(index, count int, toHead bool, visit func(listpack.Value) bool) {
-	if l.large != nil {
-		l.large.Range(index, count, toHead, visit)
-	} else if count > 0 {
-		value.RangePacked(l.packed, index, count, toHead, visit)
-	}
-}
-
 // search calls visit with the index of each element that equals text, until
 // visit returns false. It compares at most `most` elements. If toHead is true,
 // it begins at the tail, and otherwise at the head.
@@ -274,12 +263,17 @@ func (l *list) search(text []byte, toHead bool, most int, visit func(index int) 
 func replyElement(c *handler.Call, v listpack.Value) { c.Bulk(v.Bytes(c.Scratch[:])) }
 
 // writeElements writes count elements of a list to the reply, beginning at an
-// index.
+// index. The list must have count elements in that direction.
 func writeElements(c *handler.Call, l *list, index, count int, toHead bool) {
-	l.each(index, count, toHead, func(v listpack.Value) bool {
-		replyElement(c, v)
+	write := func(text []byte) bool {
+		c.Bulk(text)
 		return true
-	})
+	}
+	if l.large != nil {
+		l.large.Range(index, count, toHead, c.Scratch[:], write)
+	} else if count > 0 {
+		value.RangePacked(l.packed, index, count, toHead, c.Scratch[:], write)
+	}
 }
 
 // replyElements replies with an array of count elements, beginning at an index. It

@@ -47,7 +47,8 @@ func lRange(c *handler.Call) {
 	if !ok {
 		return
 	}
-	if l, ok := lookupList(c, c.Args[1]); ok {
+	var l list
+	if l.lookUp(c, c.Args[1]) {
 		from, to := indexRange(start, stop, l.length)
 		replyElements(c, &l, from, to-from, false)
 	}

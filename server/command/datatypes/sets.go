@@ -13,10 +13,10 @@ import (
 // listpack. A large set is stored as a value.Set.
 func setCommands() []handler.Command {
 	return append([]handler.Command{
-		{Name: "sadd", Arity: -3, Flags: write | denyOOM | fast, First: 1, KeySpec: "RW INSERT", Run: sAdd},
-		{Name: "srem", Arity: -3, Flags: write | fast, First: 1, KeySpec: "RW DELETE", Run: sRem},
-		{Name: "sismember", Arity: 3, Flags: readOnly | fast, First: 1, KeySpec: "RO", Run: sIsMember},
-		{Name: "smismember", Arity: -3, Flags: readOnly | fast, First: 1, KeySpec: "RO ACCESS", Run: sMIsMember},
+		{Name: "sadd", Arity: -3, Flags: write | denyOOM | fast, First: 1, Element: 2, KeySpec: "RW INSERT", Run: sAdd},
+		{Name: "srem", Arity: -3, Flags: write | fast, First: 1, Element: 2, KeySpec: "RW DELETE", Run: sRem},
+		{Name: "sismember", Arity: 3, Flags: readOnly | fast, First: 1, Element: 2, KeySpec: "RO", Run: sIsMember},
+		{Name: "smismember", Arity: -3, Flags: readOnly | fast, First: 1, Element: 2, KeySpec: "RO ACCESS", Run: sMIsMember},
 		{Name: "scard", Arity: 2, Flags: readOnly | fast, First: 1, KeySpec: "RO", Run: sCard},
 		{Name: "smembers", Arity: 2, Flags: readOnly, First: 1, KeySpec: "RO ACCESS", Run: sMembers},
 		{Name: "spop", Arity: -2, Flags: write | fast, First: 1, KeySpec: "RW ACCESS DELETE", Run: sPop},

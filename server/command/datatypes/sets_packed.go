@@ -71,6 +71,7 @@ func (b *setBuild) chooseForm(count int, first []byte) {
 		b.form, b.pack = store.Plain, listpack.AppendNew(b.pack)
 	default:
 		b.object = value.NewSet()
+		b.object.Reserve(count, 0)
 	}
 }
 

@@ -352,8 +352,8 @@ func (j *sortJob) follow(pattern, element []byte) []byte {
 	}
 	switch e, _ := j.Host.LockedTable(key).Get(key); {
 	case field != nil && e.Type == store.Hash:
-		if v, found := fieldValue(e, field); found {
-			return nonNil(v.Bytes(nil))
+		if text, found := fieldValue(&e, field, nil); found {
+			return nonNil(text)
 		}
 	case field == nil && e.Type == store.String:
 		return nonNil(e.Value)

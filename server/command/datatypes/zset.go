@@ -24,15 +24,15 @@ import (
 //   - zset_packed: reading and changing small sets
 func sortedSetCommands() []handler.Command {
 	return slices.Concat([]handler.Command{
-		{Name: "zadd", Arity: -4, Flags: write | denyOOM | fast, First: 1, KeySpec: "RW UPDATE", Run: zAdd},
-		{Name: "zincrby", Arity: 4, Flags: write | denyOOM | fast, First: 1, KeySpec: "RW ACCESS UPDATE", Run: zIncrBy},
-		{Name: "zrem", Arity: -3, Flags: write | fast, First: 1, KeySpec: "RW DELETE", Run: zRem},
+		{Name: "zadd", Arity: -4, Flags: write | denyOOM | fast, First: 1, Element: 3, KeySpec: "RW UPDATE", Run: zAdd},
+		{Name: "zincrby", Arity: 4, Flags: write | denyOOM | fast, First: 1, Element: 3, KeySpec: "RW ACCESS UPDATE", Run: zIncrBy},
+		{Name: "zrem", Arity: -3, Flags: write | fast, First: 1, Element: 2, KeySpec: "RW DELETE", Run: zRem},
 		{Name: "zcard", Arity: 2, Flags: readOnly | fast, First: 1, KeySpec: "RO", Run: zCard},
-		{Name: "zscore", Arity: 3, Flags: readOnly | fast, First: 1, KeySpec: "RO ACCESS", Run: zScore},
-		{Name: "zmscore", Arity: -3, Flags: readOnly | fast, First: 1, KeySpec: "RO ACCESS", Run: zMScore},
-		{Name: "zrank", Arity: 3, Flags: readOnly | fast, First: 1, KeySpec: "RO ACCESS",
+		{Name: "zscore", Arity: 3, Flags: readOnly | fast, First: 1, Element: 2, KeySpec: "RO ACCESS", Run: zScore},
+		{Name: "zmscore", Arity: -3, Flags: readOnly | fast, First: 1, Element: 2, KeySpec: "RO ACCESS", Run: zMScore},
+		{Name: "zrank", Arity: 3, Flags: readOnly | fast, First: 1, Element: 2, KeySpec: "RO ACCESS",
 			Run: func(c *handler.Call) { zRank(c, false) }},
-		{Name: "zrevrank", Arity: 3, Flags: readOnly | fast, First: 1, KeySpec: "RO ACCESS",
+		{Name: "zrevrank", Arity: 3, Flags: readOnly | fast, First: 1, Element: 2, KeySpec: "RO ACCESS",
 			Run: func(c *handler.Call) { zRank(c, true) }},
 		{Name: "zrandmember", Arity: -2, Flags: readOnly, First: 1, KeySpec: "RO ACCESS", Run: zRandMember},
 		{Name: "zscan", Arity: -3, Flags: readOnly, First: 1, KeySpec: "RO ACCESS",
@@ -57,12 +57,13 @@ type zset struct {
 // lookupSortedSet looks up the sorted set of a key. If the key has another type, ok is
 // false, and lookupSortedSet has replied with an error.
 func lookupSortedSet(c *handler.Call, key []byte) (z zset, ok bool) {
-	e, found := c.Lookup(key)
-	if found && e.Type != store.SortedSet {
-		c.WrongType()
+	e, ok := loadCollection(c, key, store.SortedSet)
+	if !ok {
 		return z, false
 	}
-	z = zsetOf(e)
+	z.packed = e.Value
+	z.large, _ = e.Object.(*value.SortedSet)
+	z.expireAtMillis = e.ExpireAtMillis
 	z.table, z.key = c.TableOf(key), key
 	return z, true
 }
@@ -109,7 +110,7 @@ func (z *zset) score(member []byte) (float64, bool) {
 
 // enlarge converts a packed or absent set to a value.SortedSet.
 func (z *zset) enlarge() {
-	large := value.NewSortedSet()
+	large := value.NewSortedSetFor(z.size() + 1)
 	z.eachFrom(0, func(member []byte, score float64) bool {
 		large.Put(member, score)
 		return true

@@ -81,14 +81,21 @@ const (
 // addScored adds the members in the arguments with their scores. The first
 // score is c.Args[pairs].
 func addScored(c *handler.Call, o addOptions, pairs int) {
+	minusZero := false // a listpack stores -0 as 0, so it matters when the set is enlarged
 	for at := pairs; at < len(c.Args); at += 2 {
-		if _, ok := parseScore(c.Args[at]); !ok {
+		score, ok := parseScore(c.Args[at])
+		if !ok {
 			c.Error(handler.ErrNotFloat)
 			return
 		}
+		minusZero = minusZero || (score == 0 && math.Signbit(score))
 	}
 	z, ok := lookupSortedSet(c, c.Args[1])
 	if !ok {
+		return
+	}
+	if len(c.Args)-pairs >= 2*manyMembers && !z.exists() && o == (addOptions{}) && !minusZero {
+		storeSortedSet(c, z.key, sortedSetFrom(c.Args[pairs:]))
 		return
 	}
 	var counts additions
@@ -100,6 +107,21 @@ func addScored(c *handler.Call, o addOptions, pairs int) {
 		counts[became]++
 	}
 	replyAdditions(c, &z, o, &counts, score)
+}
+
+// A new set with at least manyMembers is built as ZUNIONSTORE builds its result,
+// since inserting them into a listpack takes quadratic time.
+const manyMembers = 32
+
+// sortedSetFrom returns a set with the given members, each of which follows its
+// valid score.
+func sortedSetFrom(pairs [][]byte) *value.SortedSet {
+	s := value.NewSortedSetFor(len(pairs) / 2)
+	for ; len(pairs) > 0; pairs = pairs[2:] {
+		score, _ := parseScore(pairs[0])
+		s.Put(pairs[1], score)
+	}
+	return s
 }
 
 // additions counts the members of a ZADD by outcome.

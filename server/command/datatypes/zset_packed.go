@@ -19,11 +19,11 @@ const scoreTextBytes = 32
 // packedScore reads the score at a position of a listpack. It also returns the
 // position after the score.
 func packedScore(lp []byte, at int) (float64, int) {
-	v, next := listpack.Read(lp, at)
-	if v.IsInt {
-		return float64(v.Int), next
+	if n, next, ok := listpack.Int(lp, at); ok {
+		return float64(n), next
 	}
-	return textScore(v.Text), next
+	text, next := listpack.Text(lp, at, nil)
+	return textScore(text), next
 }
 
 // textScore parses a score that this server or Redis has formatted.
@@ -35,14 +35,12 @@ func textScore(text []byte) float64 {
 	return f
 }
 
-// compareElement compares an element's string form with a byte string, as
-// bytes.Compare does.
-func compareElement(v listpack.Value, with []byte) int {
-	if !v.IsInt {
-		return bytes.Compare(v.Text, with)
-	}
+// compareElement compares the text of the element at a position with a byte
+// string, as bytes.Compare does.
+func compareElement(lp []byte, at int, with []byte) int {
 	var scratch [handler.MaxIntBytes]byte
-	return bytes.Compare(v.Bytes(scratch[:]), with)
+	text, _ := listpack.Text(lp, at, scratch[:])
+	return bytes.Compare(text, with)
 }
 
 // packedPlace returns the position in a listpack at which a new member must be
@@ -56,9 +54,8 @@ func packedPlace(lp []byte, score float64, member []byte) int {
 		return end // fast path for scores that only grow, such as timestamps
 	}
 	for at := listpack.First; at < end; {
-		v, scoreAt := listpack.Read(lp, at)
-		other, next := packedScore(lp, scoreAt)
-		if other > score || other == score && compareElement(v, member) > 0 {
+		other, next := packedScore(lp, listpack.Next(lp, at))
+		if other > score || (other == score && compareElement(lp, at, member) > 0) {
 			return at
 		}
 		at = next

@@ -83,9 +83,9 @@ func (z *zset) eachFrom(rank int, visit func(member []byte, score float64) bool)
 	}
 	var scratch [handler.MaxIntBytes]byte
 	for at := listpack.Seek(z.packed, 2*rank); at >= 0 && at < listpack.End(z.packed); {
-		v, scoreAt := listpack.Read(z.packed, at)
+		member, scoreAt := listpack.Text(z.packed, at, scratch[:])
 		score, next := packedScore(z.packed, scoreAt)
-		if !visit(v.Bytes(scratch[:]), score) {
+		if !visit(member, score) {
 			return
 		}
 		at = next
@@ -188,8 +188,8 @@ func replyPacked(c *handler.Call, lp []byte, from, n int, reverse bool, shape pa
 		if shape == valueInPair {
 			c.Array(2)
 		}
-		v, scoreAt := listpack.Read(lp, at)
-		c.Bulk(v.Bytes(c.Scratch[:]))
+		member, scoreAt := listpack.Text(lp, at, c.Scratch[:])
+		c.Bulk(member)
 		if shape != withoutValue {
 			score, _ := packedScore(lp, scoreAt)
 			replyScore(c, score)

@@ -35,6 +35,7 @@ type Command struct {
 	Arity             int
 	Flags             Flags
 	First, Last, Step int
+	Element           int
 	KeySpec           string
 	Keys              func(positions []int, args [][]byte) ([]int, bool)
 	Reaches           func(args [][]byte) bool

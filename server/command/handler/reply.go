@@ -1,6 +1,7 @@
 package handler
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"strconv"
@@ -43,8 +44,35 @@ const largeReplyBytes = 64 << 10
 // Bulk writes a bulk string to the reply.
 func (c *Call) Bulk(b []byte) { c.Out = AppendBulk(c.Out, b) }
 
+// bulkHeads holds the first line of each short bulk string as a little-endian
+// word, whose last byte is the line's length. Formatting the lengths of mixed
+// values would cost a mispredicted branch each.
+var bulkHeads = func() (heads [1000]uint64) {
+	for n := range heads {
+		var head [8]byte
+		head[7] = byte(copy(head[:], "$"+strconv.Itoa(n)+"\r\n"))
+		heads[n] = binary.LittleEndian.Uint64(head[:])
+	}
+	return heads
+}()
+
 // AppendBulk appends a bulk string to out.
 func AppendBulk(out, b []byte) []byte {
+	room := out[len(out):cap(out)]
+	if len(b) >= len(bulkHeads) || len(room) < len(b)+len("$999\r\n\r\n") {
+		return appendGrowing(out, b)
+	}
+	head := bulkHeads[len(b)]
+	binary.LittleEndian.PutUint64(room, head)
+	from := int(head >> 56)
+	to := from + len(b)
+	room[to+1], room[to] = '\n', '\r'
+	copy(room[from:to], b)
+	return out[:len(out)+to+2]
+}
+
+// appendGrowing appends a bulk string that may not fit into out.
+func appendGrowing(out, b []byte) []byte {
 	if need := len(b) + resp.MaxBulkHead; need > largeReplyBytes && need > cap(out)-len(out) {
 		out = slices.Grow(out, max(need, len(out)))
 	}
