@@ -31,6 +31,7 @@ The parts, of which -only chooses some:
 
   plain, types  operations per server CPU second, and latency at one rate
   commands      the same for INCR, HSET, SADD, LPUSH and RPOP at pipeline 64
+  presets       server CPU time for six of loadgen's presets, and for INFO
   durable       SETs per CPU second with a replica and an append-only file
   expiry        seconds until 600,000 keys that are due together are gone
   memory        resident bytes a key, and after churn
@@ -58,7 +59,7 @@ and memtier_benchmark from PATH, or from REDIS_BENCHMARK and so on.
 `
 
 // benchParts holds the names of the measurements, in the order in which they run.
-var benchParts = []string{"plain", "types", "commands", "durable", "expiry", "memory", "full", "tail", "snapshot", "client", "migrate", "paced", "stall"}
+var benchParts = []string{"plain", "types", "commands", "presets", "durable", "expiry", "memory", "full", "tail", "snapshot", "client", "migrate", "paced", "stall"}
 
 // benchmarks maps the name of each measurement to its function.
 var benchmarks = map[string]func(context.Context, benchOptions) error{
@@ -69,6 +70,7 @@ var benchmarks = map[string]func(context.Context, benchOptions) error{
 		return benchServers(ctx, o, "Types", matching(o, typeLoads()))
 	},
 	"commands": benchCommands,
+	"presets":  benchPresets,
 	"durable":  benchDurable,
 	"expiry":   benchExpiry,
 	"memory":   benchMemory,
@@ -108,7 +110,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	var only, match string
 	flags.IntVar(&o.rounds, "rounds", 5, "number of interleaved rounds; the medians are printed")
 	flags.StringVar(&only, "only", strings.Join(benchParts, ","), "parts to measure, separated by commas")
-	flags.StringVar(&match, "match", "", "measure only loads whose name matches this regular expression, such as '^GET.*pipeline 1$' (plain, types, commands, client, migrate, paced)")
+	flags.StringVar(&match, "match", "", "measure only loads whose name matches this regular expression, such as '^GET.*pipeline 1$' (plain, types, commands, presets, client, migrate, paced)")
 	flags.BoolVar(&o.quick, "quick", false, "measure fewer loads")
 	flags.BoolVar(&o.tls, "tls", false, "let the load generators use TLS; needs openssl (client)")
 	flags.IntVar(&o.serverCPU, "server-cpu", 0, "core for the server")
