@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/accesses"
 	"slotbench/internal/keys/hitcurve"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/caching"
@@ -101,13 +102,30 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 		return err
 	}
 	logs, dumps := splitTraffic(ctx, args)
+	files, err := p.takeInventory(ctx, logs, inventory.Options{Traffic: true})
+	if err != nil {
+		return err
+	}
+	if others := files.Others(); len(others) > 0 && !slices.Contains(files.Paths, logs[0]) { // a folder or an archive
+		if len(files.Saves) > 0 && len(dumps) == 0 {
+			dumps = logs[:1]
+		}
+		logs = others
+	}
+	if o.reading.topology == "" {
+		p.noteAssumed(o.nodes)
+	}
 	recorder := hitcurve.NewRecorder(owners, hitcurve.Limits{})
 	var flaws error
 	if live {
 		flaws = p.watchServers(ctx, o, args[0], recorder)
 	} else {
-		flaws = p.readTraffic(ctx, o, logs, interruptibleReader(ctx, p.stdin), recorder)
+		flaws = files.Error(p.readTraffic(ctx, o, logs, interruptibleReader(ctx, p.stdin), recorder))
 	}
+	for i := range o.report.Inputs {
+		o.report.Inputs[i].Name = files.Name(o.report.Inputs[i].Name)
+	}
+	files.Rename(p.notices)
 	if o.report.Inputs == nil {
 		if errors.Is(flaws, accesses.ErrNoTraffic) && len(logs) > 1 {
 			flaws = fmt.Errorf("%w\nTRAFFIC comes before KEYSPACE: name %s first", flaws, logs[1])

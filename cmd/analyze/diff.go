@@ -85,7 +85,7 @@ func newDiff(p *program) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&o.interval, "interval", "", "`time` between the keyspaces, such as 36h or 7d (default: as the inputs tell)")
 	f.StringVar(&o.reading.topology, "topology", "",
-		"owners of the slots: a file as for analyze keys, or a redis:// URL (default: those of NEW, if it is running)")
+		"owners of the slots: a file as for analyze keys, or a redis:// URL (default: those of NEW)")
 	f.IntVar(&o.nodes, "nodes", 0, "instead of --topology, divide the slots evenly over this many nodes")
 	f.IntVar(&o.compare.Top, "top", 10, "number of key patterns in each table; half as many keys are listed")
 	o.memory.add(f)
@@ -142,7 +142,7 @@ func (p *program) diff(ctx context.Context, o *diffOptions) error {
 		o.reading.slotOwners = slot.Even(slot.DefaultCount, make([]slot.Node, o.nodes))
 	}
 	var err error
-	if o.compare.Owners, err = o.reading.owners(ctx, o.inputs[1]); err != nil {
+	if o.compare.Owners, err = p.owners(ctx, &o.reading, o.inputs[1]); err != nil {
 		return err
 	}
 	for i, side := range o.inputs {
@@ -151,7 +151,15 @@ func (p *program) diff(ctx context.Context, o *diffOptions) error {
 		}
 	}
 	o.reading.byLength = true
-	o.dumps = keyset.AreDumps(ctx, slices.Concat(o.inputs[:]...))
+	o.dumps = true
+	for _, side := range o.inputs {
+		v, err := p.inventoryOf(ctx, &o.reading, side)
+		if err != nil {
+			return err
+		}
+		o.dumps = o.dumps && v.OnlyDumps()
+	}
+	p.noteAssumed(o.nodes)
 	older := growth.NewReading()
 	faultsOfOld, err := p.readSide(ctx, o, "OLD", o.inputs[0], older)
 	if err != nil {
@@ -183,8 +191,11 @@ func (p *program) readSide(ctx context.Context, o *diffOptions, side string, inp
 	owners := o.compare.Owners
 	read := keyset.Options{Visit: into.Visit, VisitPart: into.VisitPart, ClusterMode: owners != nil && len(owners.Nodes) > 1}
 	read.Allocated = o.dumps
-	earlier := len(p.notices)
+	earlier, described := len(p.notices), len(p.described)
 	into.Summary, flaws = p.read(ctx, &o.reading, inputs, read)
+	for i := described; i < len(p.described); i++ {
+		p.described[i] = side + ": " + p.described[i]
+	}
 	for i := earlier; i < len(p.notices); i++ {
 		p.notices[i].Subject = cmp.Or(p.notices[i].Subject, side)
 		p.notices[i].Text = side + ": " + p.notices[i].Text

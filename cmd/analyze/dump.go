@@ -79,7 +79,7 @@ func (o *dumpOptions) validate(f *faults) {
 var errLogRows = errors.New("the input is a log of operations, not a list of keys: want an RDB file, key lines, CSV, JSON or a running server; analyze top --by ops lists the keys of a log")
 
 func (p *program) dump(ctx context.Context, o *dumpOptions, inputs []string) error {
-	topology, err := o.reading.owners(ctx, inputs)
+	topology, err := p.owners(ctx, &o.reading, inputs)
 	if err != nil {
 		return err
 	}

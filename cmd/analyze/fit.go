@@ -190,7 +190,7 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 	o.reading.byLength = true
 	var today *keyset.Summary // with the sizes on the server whose used_memory is known
 	if o.server != nil {
-		if today, err = readAsToday(ctx, &o.reading, inputs); today == nil {
+		if today, err = p.readAsToday(ctx, &o.reading, inputs); today == nil {
 			return nil, shape, err
 		}
 	}
@@ -208,6 +208,7 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 			log.Visit(k)
 		}
 	}
+	o.reading.traffic = true
 	s, err = p.readNames(ctx, &o.reading, inputs, keyset.Options{
 		Visit: visit, VisitCommand: log.Add, VisitPart: visitPart, As: o.server, Allocated: true, ByThread: threadsOf(inputs),
 	})

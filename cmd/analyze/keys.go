@@ -32,9 +32,8 @@ const keysExamples = `  # what fills the memory? as a table, and as a page to lo
   printf 'key,bytes,ops\ncart:{u1}:7,120,9000\nuser:2,80,3\n' |
     analyze keys - --by ops
 
-  # which slots of an RDB file are the largest, on the present nodes?
-  redis-cli cluster nodes > nodes.txt
-  analyze keys dump-*.rdb --by bytes --topology nodes.txt
+  # which node and which slots are the largest, from one RDB file of each shard?
+  analyze keys dump-*.rdb --by bytes
 
   # a running cluster, without an RDB file
   analyze keys redis://127.0.0.1:7000
@@ -53,7 +52,11 @@ const keysExamples = `  # what fills the memory? as a table, and as a page to lo
 const keysLong = `keys shows which key patterns take the memory or get the requests. It also
 counts the keys by hash slot, node and hash tag, and reports whether the
 distribution is more uneven than random hashing would be. INPUT is a file, - for
-standard input, the folder of an append-only file, or a server's URL.
+standard input, a folder, a tar or zip archive, or a server's URL.
+
+Of a backup, analyze reads the latest data of each server, and says what it has
+left out. Files with disjoint slots are the nodes of a cluster; a nodes.conf or
+nodes.json among them adds the addresses. Archives are unpacked into TMPDIR.
 
 analyze recognises the format of an input by its content, never by its name;
 --input names the format where that fails:
@@ -192,7 +195,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 		return p.keys(cmd.Context(), o, args)
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&o.nodes, "nodes", 3, "divide the slots evenly over this many nodes")
+	flags.IntVar(&o.nodes, "nodes", 3, "assume this many nodes with equal slots, even if the inputs tell the real ones")
 	flags.IntSliceVar(&o.slots, "slots", []int{int(slot.DefaultCount)},
 		"numbers of slots to report on, powers of two from 1024 to 32768")
 	flags.IntVar(&o.top, "top", 10, "number of key patterns, slots and hash tags to list")
@@ -206,7 +209,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	addSince(flags, &o.since)
 	o.reading.addMonitor(flags)
 	flags.StringVar(&o.topology, "topology", "",
-		"owners of the slots: a file with the output of CLUSTER NODES, SLOTS or SHARDS, a nodes.conf, Dragonfly's JSON, "+
+		"owners of the slots: a file with the output of CLUSTER NODES, SLOTS or SHARDS, a nodes.conf or nodes.json, Dragonfly's JSON, "+
 			"or that of ElastiCache or MemoryDB; or the redis:// URL of a cluster")
 	flags.BoolVar(&o.templates, "templates", false,
 		"also name the key patterns that load the fullest node, and how many slots they can reach; several times slower "+
@@ -271,6 +274,16 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	if o.slotOwners, err = topologyFrom(ctx, o.topology, o.nodes, &o.reading.live); err != nil {
 		return err
 	}
+	o.reading.traffic = o.measure == keyset.Ops || o.partial
+	actual := o.slotOwners
+	if o.topology == "" {
+		if actual, err = p.ownersInFiles(ctx, &o.reading, inputs); err != nil {
+			return err
+		}
+	}
+	if actual != nil && !o.nodesSet && o.dragonfly.threads == 0 {
+		o.slotOwners = actual
+	}
 	o.reading.slotOwners = o.slotOwners
 	o.reading.byLength = true
 	o.reading.monitorOnly = o.reading.monitor > 0 && o.measure != keyset.Bytes
@@ -280,7 +293,8 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		Since:       o.since,
 		RankTags:    o.measure,
 		TagCounters: max(keyset.DefaultTagCounters, 2*o.top),
-		ClusterMode: o.topology != "" && len(o.slotOwners.Nodes) > 1,
+		ClusterMode: actual != nil && (len(actual.Nodes) > 1 || o.topology == ""),
+		Owners:      actual,
 	}
 	if read.ByThread, err = o.dragonfly.counter(inputs, o.slotOwners); err != nil {
 		return err
@@ -310,7 +324,9 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		Top:        o.top,
 		By:         o.measure,
 		ByGiven:    o.bySet,
-		NodesGiven: o.nodesSet || o.topology != "",
+		NodesGiven: o.nodesSet || actual != nil,
+		Assumed:    actual != o.slotOwners,
+		Actual:     actual,
 		WhatIf:     o.dragonfly.words(),
 		Narrowed:   o.reading.filters.text() != "",
 		Arguments:  lists.Map(inputs, keyset.Redacted),

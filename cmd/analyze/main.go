@@ -48,9 +48,11 @@ type program struct {
 	stderr io.Writer // messages
 	whole  bool      // reports are not fitted to the screen
 
-	inputs  []keyset.Note // what was read
-	filter  string        // the flags that selected their keys
-	notices notice.List   // about these inputs, until a report or a message has shown them
+	taken     inventories
+	described []string      // what they say about the inputs, until a report or a message has shown it
+	inputs    []keyset.Note // what was read
+	filter    string        // the flags that selected their keys
+	notices   notice.List   // about these inputs, until a report or a message has shown them
 
 	recorded map[string]*recording.Recording // the files that stand for the recordings among the inputs
 
@@ -92,7 +94,8 @@ func (f *faults) err() error {
 // execute runs the command line, and returns the exit code.
 func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	stderr = cli.Stderr(stderr)
-	p := &program{stdin: stdin, stdout: stdout, stderr: stderr, passwordAdvice: passwordAdvice(args)}
+	p := &program{stdin: stdin, stdout: stdout, stderr: stderr, passwordAdvice: passwordAdvice(args), taken: inventories{}}
+	defer p.taken.close()
 	defer func() {
 		if p.passwordAdvice != "" && p.hinted.Load() {
 			p.say(p.passwordAdvice)

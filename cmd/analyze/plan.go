@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/report"
+	"slotbench/internal/keys/report/overview"
 	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
@@ -53,8 +54,9 @@ const planExamples = `  # which slots to move to balance the bytes of 12 nodes, 
   analyze plan keys.csv --nodes 12 --what-if 3..24`
 
 const planLong = `plan reports which slots should move to which node, the cost of moving them, and
-the lowest cost of any plan. INPUT is as for analyze keys; a single running
-cluster also gives the topology. Nodes are numbered in the order of their slots,
+the lowest cost of any plan. INPUT is as for analyze keys; a running cluster, or
+the RDB files of all its primaries, also give the topology. Without one, three
+equal nodes are assumed. Nodes are numbered in the order of their slots,
 and every plan shows addresses and ids next to the numbers. While a slot is open
 (half moved), there is no plan; the message says how to close the slot.
 
@@ -110,7 +112,8 @@ type planOptions struct {
 	since       []string
 
 	plan        planning.Options
-	whatIfNodes [2]int // the smallest and the largest number of nodes for --what-if
+	inFiles     *slot.Topology // the nodes that have written the inputs; nil if unknown
+	whatIfNodes [2]int         // the smallest and the largest number of nodes for --what-if
 }
 
 func newPlan(p *program) *cobra.Command {
@@ -126,6 +129,9 @@ func newPlan(p *program) *cobra.Command {
 				o.topology = topologyOf(args)
 			}
 			if err := o.readTopology(cmd.Context(), cmd.Flags().Changed("nodes")); err != nil {
+				return err
+			}
+			if err := p.findNodes(cmd.Context(), o, args, cmd.Flags().Changed("nodes") || cmd.Flags().Changed("slots")); err != nil {
 				return err
 			}
 			if err := planning.RefuseEmulated(cmd.Context(), o.topology, o.reading.live.access, o.plan.Current); err != nil {
@@ -185,6 +191,12 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 	if summary == nil {
 		return err
 	}
+	if o.plan.Current == nil {
+		p.noteAssumed(o.plan.Nodes)
+		if o.inFiles != nil {
+			p.described = append(p.described, overview.ActualOf(summary, o.inFiles).String())
+		}
+	}
 	o.plan.Stop = ctx.Done()
 	search := watchSearch(p.stderr)
 	if o.whatIf != "" {
@@ -212,7 +224,8 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 // readForPlan reads the inputs. It returns no summary if there is nothing to
 // plan with. If it returns a summary and an error, not everything was read.
 func (p *program) readForPlan(ctx context.Context, o *planOptions, inputs []string, own keyset.Options) (*keyset.Summary, error) {
-	own.ClusterMode = o.topology != "" && o.plan.Nodes > 1
+	own.ClusterMode = o.inFiles != nil || (o.topology != "" && o.plan.Nodes > 1)
+	own.Owners = o.plan.Current
 	own.Since = o.since
 	own.RankTags = o.plan.RankTags()
 	own.SplitOps = slices.Contains(o.plan.Measures, planning.Ops)

@@ -1,10 +1,13 @@
 package main
 
 import (
+	"context"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
+
+	"slotbench/internal/base/notice"
 )
 
 // validateNames resolves the node names given in --remove and --weights.
@@ -71,4 +74,27 @@ func parseWeight(f *faults, text, number string) float64 {
 		return 0
 	}
 	return w
+}
+
+var slotsGuessed = notice.Define("empty_slots_assumed", notice.Note)
+
+// findNodes takes the topology from the files of a whole cluster, unless flags have decided it.
+func (p *program) findNodes(ctx context.Context, o *planOptions, inputs []string, given bool) error {
+	o.reading.traffic = slices.Contains(o.by, "ops")
+	if o.topology != "" {
+		return nil
+	}
+	v, err := p.inventoryOf(ctx, &o.reading, inputs)
+	if err != nil || v.Layout == nil {
+		return err
+	}
+	o.inFiles = v.Layout.Owners
+	if given || v.Whole() == nil {
+		return nil
+	}
+	o.plan.SetTopology(v.Whole())
+	if v.Layout.From == "" {
+		p.notices.Addf(slotsGuessed, "The owners of empty slots are assumed from their neighbours. To carry the plan out, make it with --topology.")
+	}
+	return nil
 }

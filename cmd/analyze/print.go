@@ -111,6 +111,8 @@ func (p *program) complete(r report.Report) output.Report {
 	h.Source = cmp.Or(h.Source, report.SourceOf(p.inputs))
 	h.Source.Filter = p.filter
 	h.Notices = notice.Merge(p.notices, h.Notices)
+	h.Inventory = append(h.Inventory, p.described...)
+	p.described = nil
 	h.Made = time.Now()
 	h.Release = buildinfo.Version()
 	all := report.Output(r)
@@ -147,6 +149,10 @@ func (p *program) say(text string) {
 
 // sayNotices prints the notices on the inputs, and some more, on standard error.
 func (p *program) sayNotices(more ...notice.Notice) {
+	for _, line := range p.described {
+		p.say(human.Clean(line))
+	}
+	p.described = nil
 	for _, n := range notice.Merge(p.notices, more) {
 		p.say(human.NoticeLine(n).Cleaned().Text)
 	}

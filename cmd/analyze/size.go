@@ -270,8 +270,9 @@ func capacityOfNode(path string) (perSec float64, from string, err error) {
 // size reads the inputs, and prints the smallest cluster that fits.
 func (p *program) size(ctx context.Context, o *sizeOptions, inputs []string) error {
 	o.reading.byLength = true
+	o.reading.traffic = o.assumed.Traffic != nil
 	if o.assumed.Server != nil {
-		today, err := readAsToday(ctx, &o.reading, inputs)
+		today, err := p.readAsToday(ctx, &o.reading, inputs)
 		if today == nil {
 			return err
 		}
@@ -315,7 +316,7 @@ func (p *program) savePlan(path string, r *sizing.Report) error {
 
 // readAsToday reads the inputs with the sizes on the server that wrote them, to compare
 // those of --server with them. Only RDB files tell enough about each key for that.
-func readAsToday(ctx context.Context, o *readingOptions, inputs []string) (*keyset.Summary, error) {
+func (p *program) readAsToday(ctx context.Context, o *readingOptions, inputs []string) (*keyset.Summary, error) {
 	want := errors.New("--server: want RDB files, which are read twice; BGSAVE makes one of a running server")
 	for _, name := range inputs {
 		info, err := os.Stat(name)
@@ -323,7 +324,7 @@ func readAsToday(ctx context.Context, o *readingOptions, inputs []string) (*keys
 			return nil, usageError{want}
 		}
 	}
-	quiet := &program{stderr: io.Discard} // the second reading says the same
+	quiet := &program{stderr: io.Discard, taken: p.taken} // the second reading says the same
 	s, err := quiet.read(ctx, o, inputs, keyset.Options{Allocated: true, VisitPart: func(*partfile.File) error { return want }})
 	switch {
 	case s == nil || s.Partial:

@@ -93,7 +93,8 @@ func (o *topOptions) validate(f *faults) {
 }
 
 func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error {
-	topology, err := o.reading.owners(ctx, inputs)
+	o.reading.traffic = o.by == "ops"
+	topology, err := p.owners(ctx, &o.reading, inputs)
 	if err != nil {
 		return err
 	}

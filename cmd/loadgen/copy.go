@@ -50,7 +50,8 @@ func newCopy(p *program) *cobra.Command {
 		Long: `copy copies the keys of a running cluster or server, of an RDB file or of an
 append-only file, to a running cluster or server. Values, types and times to
 live arrive as they are, also in a cluster with other nodes, and between Redis
-and Valkey. For a snapshot of Dragonfly, name its folder or its summary file.
+and Valkey. SOURCE may also be a folder or an archive with the backup of a
+cluster or a snapshot of Dragonfly, or - for standard input.
 
 copy changes nothing on the source. On the target it overwrites nothing unless
 you ask for it: by default it stops at the first key that already exists.

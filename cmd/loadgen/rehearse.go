@@ -56,7 +56,7 @@ func newRehearse(p *program) *cobra.Command {
 		Short: "Predict what resharding your cluster will cost",
 		Long:  rehearseLong,
 		Example: `  loadgen rehearse redis://10.0.0.1:6379 --to 4
-  loadgen rehearse dumps/ monitor.log --from 3 --to 6 --rate 20k
+  loadgen rehearse dumps/ monitor.log --to 6 --rate 20k
   loadgen rehearse redis://10.0.0.1:6379 --to 2 --rtt 500us --bandwidth 1Gbit
   loadgen rehearse redis://10.0.0.1:6379 --to 4 --gate 'pause < 200ms'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -79,7 +79,7 @@ func newRehearse(p *program) *cobra.Command {
 	f := cmd.Flags()
 	f.SortFlags = false
 	f.IntVar(&o.To, "to", 0, "number of primaries afterwards")
-	f.IntVar(&o.From, "from", 0, "number of primaries now, with the slots divided evenly (default: as the running cluster has them)")
+	f.IntVar(&o.From, "from", 0, "number of primaries now, with the slots divided evenly (default: as the running cluster or its backup has them)")
 	f.StringVar(&o.Topology, "topology", "", "`file` with the output of CLUSTER NODES, or the cluster's URL, if the source is files")
 	f.StringSliceVar(&o.Remove, "remove", nil, "`nodes` that leave, by number, address or id (default: those with the highest addresses)")
 	f.StringVar(&o.pin, "pin", "", "`slots` that must not move, such as 0-99,200")

@@ -50,11 +50,7 @@ func (o *Options) walkDumps(ctx context.Context, v dumpVisitor) error {
 	if o.Survey == nil || o.ReadOnly {
 		return nil
 	}
-	files, err := dfs.Group(o.Files)
-	if err != nil {
-		return err
-	}
-	for _, name := range files {
+	for _, name := range o.Files {
 		err := o.eachFile(ctx, name, func(name string, file *bufio.Reader) error {
 			if !isDump(file) {
 				return nil

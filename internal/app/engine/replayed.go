@@ -23,9 +23,10 @@ type Replay struct {
 	Options replay.Options
 	// Survey returns the survey of the files, as replay.NewSurvey does. It may be nil.
 	Survey       func(context.Context) (*replay.Survey, error)
-	Notices      notice.List   // about the recording
-	KeepsClients bool          // the load's driver follows request.Load.Recorded
-	Original     *traffic.Cost // what the traffic cost when it was recorded; nil: unknown
+	Notices      notice.List              // about the recording
+	ShowPaths    func(text string) string // gives temporary files in a text the names that the user knows; may be nil
+	KeepsClients bool                     // the load's driver follows request.Load.Recorded
+	Original     *traffic.Cost            // what the traffic cost when it was recorded; nil: unknown
 }
 
 // replayed is the Traffic of a recording, a MONITOR log or a cache trace.
@@ -83,7 +84,7 @@ func (r *replayed) traits() traits {
 	t := traits{
 		demand: preflight.OfTrace{Options: o},
 		spec: map[string]any{
-			"name": r.Name, "files": strings.Join(o.Files, " "), "format": o.Format, "speed": o.Speed,
+			"name": r.Name, "files": r.Replay.shown(strings.Join(o.Files, " ")), "format": o.Format, "speed": o.Speed,
 			"amplify": o.Amplify, "limit": o.Limit, "fill": o.Fill, "max_bad": o.MaxBad,
 		},
 		prefix:       o.Prefix,
@@ -129,4 +130,11 @@ func (r *replayed) removeKeys(ctx context.Context) error {
 		}
 	}
 	return r.removeByPrefix(ctx)
+}
+
+func (r *Replay) shown(text string) string {
+	if r.ShowPaths == nil {
+		return text
+	}
+	return r.ShowPaths(text)
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/suite"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -51,11 +52,17 @@ func write(t *testing.T, dir string, rewrites bool, args ...string) *peer.Conn {
 // into loads an append-only file into a new server, and returns that server.
 func into(t *testing.T, path string) (*peer.Conn, error) {
 	t.Helper()
-	log, is, err := FindFileLog(path)
-	if err != nil || !is {
-		t.Fatalf("FindFileLog(%s) = %v, %v; want true and no error", path, is, err)
+	return feed(t, logAt(t, path))
+}
+
+func logAt(t *testing.T, path string) *FileLog {
+	t.Helper()
+	found, err := inventory.Take(t.Context(), []string{path}, inventory.Options{})
+	if err != nil || len(found.Saves) != 1 {
+		t.Fatalf("%s is not one append-only file: %v", path, err)
 	}
-	return feed(t, log)
+	t.Cleanup(found.Close)
+	return NewFileLog(filepath.Base(path), found.Saves[0].Log())
 }
 
 func feed(t *testing.T, log *FileLog) (*peer.Conn, error) {
@@ -116,10 +123,7 @@ func TestLoadOldFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	written := write(t, dir, false)
-	log, _, err := FindFileLog(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	log := logAt(t, dir)
 	var text []byte
 	for _, name := range log.files {
 		part, err := os.ReadFile(name)
@@ -157,11 +161,5 @@ func TestBadFiles(t *testing.T) {
 		if _, err := into(t, path); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: %v, want %q", name, err, test.want)
 		}
-	}
-	if _, is, err := FindFileLog(t.TempDir()); !is || err == nil {
-		t.Errorf("FindFileLog of an empty directory = %v, %v; want true and an error", is, err)
-	}
-	if _, is, err := FindFileLog(filepath.Join(t.TempDir(), "none")); is || errors.Is(err, os.ErrNotExist) {
-		t.Errorf("FindFileLog of a missing file = %v, %v; want false and no error", is, err)
 	}
 }

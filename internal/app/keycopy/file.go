@@ -12,50 +12,82 @@ import (
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/dfs"
 	"slotbench/internal/redis/rdb"
 )
 
-// file is an RDB file as a source.
+// file is an RDB file, or the summary of a Dragonfly snapshot.
 type file struct{ path string }
 
-// File returns a source with the keys of an RDB file, or of the Dragonfly snapshot
-// whose summary it is. A copy verifies the file before it writes anything.
-func File(path string) Source { return file{path} }
+// files is a source with one file for each server.
+type files []file
 
-func (f file) Names() []string { return []string{filepath.Base(f.path)} }
+// Files returns a source with the keys of RDB files, or of the Dragonfly snapshots
+// whose summaries they are. A copy verifies all before it writes anything.
+func Files(paths ...string) Source {
+	return files(lists.Map(paths, func(path string) file { return file{path} }))
+}
+
+func (all files) Names() []string {
+	return lists.Map(all, func(f file) string { return filepath.Base(f.path) })
+}
+
+// bytes returns the size on disk.
+func (f file) bytes() int64 {
+	info, err := os.Stat(f.path)
+	if err != nil {
+		return 0 // reading reports that
+	}
+	return info.Size() + dfs.ShardBytes(f.path)
+}
 
 // holds returns a function that finds no key. It is only called for keys that the
-// file does not contain.
-func (f file) holds(context.Context) (func([][]byte) ([]int64, error), func(), error) {
+// files do not contain.
+func (files) holds(context.Context) (func([][]byte) ([]int64, error), func(), error) {
 	return func(names [][]byte) ([]int64, error) { return make([]int64, len(names)), nil }, func() {}, nil
 }
 
-// read reads the file from beginning to end. It writes the values to the target
+// read reads the files one after the other. It writes the values to the target
 // in the encoding of the file.
-func (f file) read(ctx context.Context, c *copying) error {
+func (all files) read(ctx context.Context, c *copying) error {
+	for _, f := range all {
+		if err := f.use(func(in *os.File) error { return f.verify(ctx, c, in) }); err != nil {
+			return err
+		}
+	}
+	c.count.Expected.Store(lists.SumOf(all, file.bytes))
+	for _, f := range all {
+		if err := f.use(func(in *os.File) error { return f.keys(ctx, c, in) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// use calls read with the open file, and names the file in an error.
+func (f file) use(read func(*os.File) error) error {
 	in, err := os.Open(f.path)
 	if err != nil {
 		return err
 	}
 	defer in.Close()
+	if err := read(in); err != nil {
+		return fmt.Errorf("%s: %w", f.path, err)
+	}
+	return nil
+}
+
+func (f file) verify(ctx context.Context, c *copying, in *os.File) error {
 	dragonfly, err := checkDragonflyFile(ctx, in, f.path)
-	if err == nil && dragonfly == nil {
-		err = f.check(ctx, in)
-	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", f.path, err)
+		return err
 	}
-	if dragonfly != nil {
-		if why := dfs.Incomplete(f.path, *dragonfly); why != "" {
-			c.warn(fileOfOneThread.New(f.path + " " + why))
-		}
+	if dragonfly == nil {
+		return f.check(ctx, in)
 	}
-	if info, err := in.Stat(); err == nil {
-		c.count.Expected.Store(info.Size() + dfs.ShardBytes(f.path))
-	}
-	if err := f.keys(ctx, c, in); err != nil {
-		return fmt.Errorf("%s: %w", f.path, err)
+	if why := dfs.Incomplete(f.path, *dragonfly); why != "" {
+		c.warn(fileOfOneThread.New(f.path + " " + why))
 	}
 	return nil
 }
@@ -104,9 +136,10 @@ func (f file) keys(ctx context.Context, c *copying, in io.Reader) error {
 	defer end()
 	sink := c.newSink(ctx)
 	var payload []byte
+	earlier := c.count.Seen.Load()
 	for {
 		e, err := s.Next()
-		c.count.Seen.Store(max(s.Offset(), shardBytes.Load()))
+		c.count.Seen.Store(earlier + max(s.Offset(), shardBytes.Load()))
 		if errors.Is(err, io.EOF) {
 			return sink.end()
 		}

@@ -202,7 +202,7 @@ func TestFile(t *testing.T) {
 	source.Value("SELECT", "0")
 	source.Text("SAVE")
 	path := filepath.Join(dir, "dump.rdb")
-	if s := mustCopy(t, File(path), target.nodes(), Options{}); s.OtherDBs != 1 {
+	if s := mustCopy(t, Files(path), target.nodes(), Options{}); s.OtherDBs != 1 {
 		t.Errorf("counted %d keys in other databases, want 1", s.OtherDBs)
 	}
 	compare(t, source, target)
@@ -216,7 +216,7 @@ func TestFile(t *testing.T) {
 	if err := os.WriteFile(path, padded, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	mustCopy(t, File(path), target.nodes(), Options{}) // a file as Dragonfly writes it
+	mustCopy(t, Files(path), target.nodes(), Options{}) // a file as Dragonfly writes it
 	compare(t, source, target)
 
 	text[len(text)/2] ^= 1
@@ -224,7 +224,7 @@ func TestFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	target.Text("FLUSHALL")
-	if _, err := Copy(context.Background(), File(path), target.nodes(), Options{}); err == nil || !strings.Contains(err.Error(), "checksum") {
+	if _, err := Copy(context.Background(), Files(path), target.nodes(), Options{}); err == nil || !strings.Contains(err.Error(), "checksum") {
 		t.Errorf("copy of a damaged file returned %v, want a checksum error", err)
 	}
 	if left := target.Text("DBSIZE"); left != "0" {

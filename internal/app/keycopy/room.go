@@ -103,19 +103,15 @@ func (c *copying) checkRoom(ctx context.Context, source running, from side) erro
 // bound on the memory that its keys need. It checks nothing if the target may
 // already have some of the keys.
 func (c *copying) checkFileRoom(from Source) error {
-	f, isFile := from.(file)
+	f, isFile := from.(files)
 	_, noLog := os.Stat(c.Log)
 	mayHaveKeys := noLog == nil || c.OnConflict.resolves()
 	filtered := !c.Names.IsZero() || c.Kinds != nil
 	if !isFile || mayHaveKeys || filtered {
 		return nil
 	}
-	info, err := os.Stat(f.path)
-	if err != nil {
-		return err
-	}
 	one := slot.Even(slot.DefaultCount, make([]slot.Node, 1))
-	return c.warnIfDry(c.tooLarge(one, []float64{float64(info.Size())}))
+	return c.warnIfDry(c.tooLarge(one, []float64{float64(lists.SumOf(f, file.bytes))}))
 }
 
 // checkRoomKnown returns an error if the copy could evict keys of others, and

@@ -45,7 +45,7 @@ func TestFileRoom(t *testing.T) {
 	source, target := start(t, "--dir", dir, "--rdbcompression", "no"), start(t, "--maxmemory", "3mb")
 	source.Text("SET", "a", strings.Repeat("x", 4<<20))
 	source.Text("SAVE")
-	refused(t, File(filepath.Join(dir, "dump.rdb")), target.nodes(), Options{}, "has room for")
+	refused(t, Files(filepath.Join(dir, "dump.rdb")), target.nodes(), Options{}, "has room for")
 }
 
 func TestUnknownRoom(t *testing.T) {

@@ -2,8 +2,7 @@
 // together. A snapshot consists of NAME-summary.dfs, which stands for all of it, and a
 // numbered file for each thread: NAME-0000.dfs and so on. Package rdb reads their content.
 //
-// It never chooses among several snapshots, since nothing in them tells an older one of
-// the same server from that of another node.
+// It never chooses among several snapshots: package inventory does.
 package dfs
 
 import (
@@ -13,8 +12,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"slotbench/internal/base/lists"
 )
 
 // FileName matches the end of the name of a snapshot's file. Dragonfly adds .tmp while it
@@ -51,11 +48,11 @@ func (s snapshot) numbered() ([]string, error) {
 	}), err
 }
 
-// filesIn returns the files of all snapshots in a folder, and its RDB files, sorted by name.
+// filesIn returns the files of all snapshots in a folder, sorted by name.
 func filesIn(folder string) (files []string, err error) {
 	entries, err := os.ReadDir(folder)
 	for _, entry := range entries {
-		if (FileName.MatchString(entry.Name()) || isRDB(entry.Name())) && !strings.HasPrefix(entry.Name(), "._") { // macOS adds those to copies
+		if FileName.MatchString(entry.Name()) && !strings.HasPrefix(entry.Name(), "._") { // macOS adds those to copies
 			files = append(files, filepath.Join(folder, entry.Name()))
 		}
 	}
@@ -70,15 +67,19 @@ func IsSummary(path string) bool {
 	return part == summaryPart
 }
 
-// ShardBytes returns the size of the numbered files that a summary stands for. It is 0 for
-// any other path.
-func ShardBytes(path string) (bytes int64) {
+// Shards returns the numbered files that a summary stands for, and nil for any other path.
+func Shards(path string) []string {
 	s, part := parse(path)
 	if part != summaryPart {
-		return 0
+		return nil
 	}
 	files, _ := s.numbered() // reading reports errors
-	for _, file := range files {
+	return files
+}
+
+// ShardBytes returns the size of the Shards of a path.
+func ShardBytes(path string) (bytes int64) {
+	for _, file := range Shards(path) {
 		if info, err := os.Stat(file); err == nil {
 			bytes += info.Size()
 		}
@@ -86,23 +87,8 @@ func ShardBytes(path string) (bytes int64) {
 	return bytes
 }
 
-// Find returns the file that stands for the one snapshot in a folder. It returns "" if the
-// path is no folder, or has no snapshot.
-func Find(folder string) (string, error) {
-	files, _ := filesIn(folder)
-	files, err := Group(files)
-	if !slices.ContainsFunc(files, FileName.MatchString) {
-		return "", err
-	}
-	if len(files) > 1 {
-		return "", severalError(files)
-	}
-	return files[0], nil
-}
-
 // Group replaces the files of each snapshot by its summary, in a list such as a folder or a
-// shell's pattern gives. It drops unfinished snapshots, and keeps other inputs. Several
-// snapshots of one folder are an error, unless only their summaries are listed.
+// shell's pattern gives. It drops unfinished snapshots, and keeps other inputs.
 func Group(inputs []string) (grouped []string, err error) {
 	listed := map[snapshot][]string{}
 	saves := map[string][]string{} // the finished snapshots and RDB files of each folder
@@ -124,8 +110,6 @@ func Group(inputs []string) (grouped []string, err error) {
 		case s.unfinished() && len(saves[s.folder()]) == 0:
 			return nil, fmt.Errorf("%s: Dragonfly has not finished this snapshot: wait for the save to end, or save again", path)
 		case s.unfinished():
-		case part != summaryPart && len(saves[s.folder()]) > 1:
-			return nil, severalError(saves[s.folder()])
 		case listed[s] != nil:
 			own, err := s.standingFor(listed[s])
 			if err != nil {
@@ -150,11 +134,4 @@ func (s snapshot) standingFor(files []string) ([]string, error) {
 		return nil, fmt.Errorf("the snapshot is incomplete: %s is missing, which says how many files it has; put it next to them", s.summary())
 	}
 	return files, nil
-}
-
-// severalError returns the error for the summaries and RDB files of one folder.
-func severalError(saves []string) error {
-	times := lists.Map(saves, savedUnix)
-	return fmt.Errorf("%s has the files of %d snapshots: name one, such as the newest, %s. "+
-		"If they are of different nodes, name the summary file of each", filepath.Dir(saves[0]), len(saves), saves[slices.Index(times, slices.Max(times))])
 }

@@ -92,12 +92,6 @@ func (s snapshot) check() (names []string, err error) {
 
 func savedAt(file *rdb.Info) string { return time.Unix(file.CreatedUnix, 0).UTC().Format(time.RFC3339) }
 
-// savedUnix returns when an RDB file was written, or 0 if that is unknown.
-func savedUnix(path string) int64 {
-	header, _ := readHeader(path)
-	return header.CreatedUnix
-}
-
 func readHeader(path string) (rdb.Info, error) {
 	var files opener
 	defer files.close()

@@ -10,6 +10,7 @@ import (
 	"io"
 	"slices"
 
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/rdb"
@@ -31,7 +32,7 @@ func (in *input) readAOF(ctx context.Context, o *Options, workers []*worker) err
 		return err
 	}
 	p := &protocol{in: in.reader}
-	if looksLikeRDB(head) {
+	if inventory.IsDump(head) {
 		in.dataMayFollow = true
 		d := newDump(in, o)
 		d.log = log

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/unpack"
 	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/rdb"
@@ -114,7 +115,7 @@ func (l *changeLog) lookAhead(ctx context.Context, o *Options) {
 
 func (l *changeLog) lookAt(ctx context.Context, name string, file *unpack.File) error {
 	p := &protocol{in: file.Reader}
-	if head, _ := p.in.Peek(sniffBytes); looksLikeRDB(head) {
+	if head, _ := p.in.Peek(sniffBytes); inventory.IsDump(head) {
 		s := rdb.NewSkimmer(p.in, false)
 		s.Pulse = func(int64) error { return ctx.Err() }
 		if err := s.SkipKeys(); err != nil {

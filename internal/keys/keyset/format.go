@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/unpack"
 	"slotbench/internal/load/traffic"
@@ -106,8 +107,8 @@ type recogniser struct {
 // recognisers holds the formats in the order in which they are tried.
 var recognisers = []recogniser{
 	{Part, partfile.IsPart},
-	{AOF, looksLikePreamble},
-	{RDB, looksLikeRDB},
+	{AOF, inventory.HasPreamble},
+	{RDB, inventory.IsDump},
 	{SlotStats, looksLikeSlotStats},
 	{AOF, looksLikeCommands},
 	{RESP, resp.LooksRESP},

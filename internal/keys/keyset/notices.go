@@ -1,7 +1,10 @@
 package keyset
 
 import (
+	"slices"
+
 	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/text/human"
 )
 
@@ -16,9 +19,9 @@ const (
 
 // The notices of Summary.Coverage. They apply to all that is computed from the inputs.
 var (
-	Duplicate       = notice.Define("duplicate", notice.Note)           // an input was left out, since another has its keys or requests
-	Overlap         = notice.Define("overlap", notice.Warning)          // keys or requests probably count twice
-	MissingKeys     = notice.Define("missing_keys", notice.Warning)     // those of a node, probably
+	Duplicate       = inventory.Duplicate                               // an input was left out, since another has its keys or requests
+	Overlap         = inventory.Overlap                                 // keys or requests probably count twice
+	MissingKeys     = inventory.MissingKeys                             // those of a node, probably
 	MissingRequests = notice.Define("missing_requests", notice.Warning) // those to a node, probably
 	CommonTime      = notice.Define("common_time", notice.Note)         // logs count only for the time that all of them cover
 	DifferentTimes  = notice.Define("different_times", notice.Warning)  // logs cover times that differ too much for that to be safe
@@ -55,7 +58,7 @@ const MaxInputsListed = 8
 
 // Notices returns all that reading has found, Coverage included.
 func (s *Summary) Notices() notice.List {
-	all := append(s.Coverage(), s.Losses...)
+	all := slices.Concat(s.Coverage(), s.strayNotice, s.Losses)
 	count := map[notice.Code]int{}
 	for _, in := range s.Inputs {
 		for _, n := range in.Notices {

@@ -60,7 +60,11 @@ var lineReaders = map[Format]func(*worker, []byte) error{
 // it calls read with each file in it. If a file fails, it continues with the
 // next ones, and returns all errors.
 func eachFile(ctx context.Context, p member, o *Options, read func(member, *unpack.File) error) error {
-	files, err := unpack.Open(ctx, p.name, unpack.Options{Threads: o.Threads, Stdin: o.Stdin, Progress: o.Progress})
+	from, stdin := p.name, o.Stdin
+	if o.Inventory != nil && o.Inventory.Pipe(from) != nil {
+		from, stdin = "-", o.Inventory.Pipe(from)
+	}
+	files, err := unpack.Open(ctx, from, unpack.Options{Threads: o.Threads, Stdin: stdin, Progress: o.Progress})
 	if err != nil {
 		return err
 	}
@@ -75,18 +79,11 @@ func eachFile(ctx context.Context, p member, o *Options, read func(member, *unpa
 			failures = append(failures, err)
 			break
 		}
-		if dfs.FileName.MatchString(file.Name) {
-			failures = append(failures, fmt.Errorf("%s: part of a Dragonfly snapshot: unpack the archive and name the folder", file.Name))
-			break
-		}
 		own := p
 		if file.Name != "" {
 			own.name += ":" + file.Name
-			err = refuseFolderFile(file.Name)
 		}
-		if err == nil {
-			err = read(own, file)
-		}
+		err = read(own, file)
 		if err != nil && file.Name != "" {
 			err = fmt.Errorf("%s: %w", file.Name, err)
 		}

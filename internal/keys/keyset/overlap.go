@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/redisclient"
@@ -17,6 +17,9 @@ import (
 	"slotbench/internal/text/human"
 )
 
+// Package inventory chooses among the files that servers have written. Running servers, summary
+// files and lists are compared here, with each other and with those files.
+//
 // Inputs overlap in two ways. If their origin proves it (one file, one running
 // server, one replication id), only one of them is read. If only their keys suggest
 // it, all are read, with a doubt: two servers may have the same names for other data.
@@ -31,26 +34,6 @@ type origin struct {
 // origins holds the inputs that count, by replication id or by address.
 type origins map[string]*origin
 
-// replicationID returns the id that a primary shares with its replicas, or "". A
-// snapshot of Dragonfly has only an id that it shares with its copies.
-func replicationID(dump *rdb.Info) string {
-	if dump.Dragonfly.Shards > 0 {
-		return dump.Dragonfly.SnapshotID
-	}
-	if strings.Trim(dump.ReplicationID, "0") == "" {
-		return ""
-	}
-	return dump.ReplicationID
-}
-
-// prefer chooses a dump unless a later one of the same data is known.
-func (all origins) prefer(name string, dump rdb.Info) {
-	id := replicationID(&dump)
-	if chosen := all[id]; id != "" && (chosen == nil || chosen.dump.ReplicationOffset < dump.ReplicationOffset) {
-		all[id] = &origin{name: name, dump: dump}
-	}
-}
-
 // rival returns the input that counts instead of the one with this name, or nil.
 func (all origins) rival(id, name string) *origin {
 	if chosen := all[id]; chosen != nil && (chosen.counted || chosen.name != name) {
@@ -62,7 +45,7 @@ func (all origins) rival(id, name string) *origin {
 // claim returns a duplicateError if another dump has the data of this one.
 // Otherwise this one counts from now on.
 func (all origins) claim(name string, dump rdb.Info) error {
-	id := replicationID(&dump)
+	id := inventory.ReplicationID(&dump)
 	if id == "" {
 		return nil
 	}
@@ -183,20 +166,26 @@ func Repeats(name string, earlier []string) bool {
 // holds 1 to 4 for the value with the most keys. Other keys agree in a quarter of
 // the slots, even if they come from a node with the same slots.
 type fingerprint struct {
-	name    string
-	fullest [slot.DefaultCount]uint8
-	used    []slot.Slot
+	name     string
+	fullest  [slot.DefaultCount]uint8
+	used     []slot.Slot
+	compared bool // by the inventory, which knows better
+	strays   []Stray
 }
 
 // Two inputs seem to have the same keys if both use sharedSlots of the slots of the
 // smaller one, and if agreeingSlots of those agree.
 const (
+	leastUsedSlots  = 50
 	sharedSlots     = 0.7
 	agreeingSlots   = 0.65
 	maxFingerprints = 512 // further inputs are compared only with the first ones
 )
 
 func (f *fingerprint) resembles(other *fingerprint) bool {
+	if f.compared && other.compared {
+		return false
+	}
 	if len(f.used) > len(other.used) {
 		return other.resembles(f)
 	}
@@ -215,7 +204,8 @@ func (f *fingerprint) resembles(other *fingerprint) bool {
 // fingerprints compares each input with the earlier ones.
 type fingerprints struct {
 	earlier []*fingerprint
-	before  [1 << 16]uint64 // the keys of all earlier inputs, by CRC16
+	before  [1 << 16]uint64           // the keys of all earlier inputs, by CRC16
+	bytes   [slot.DefaultCount]uint64 // their bytes by slot, if they are nodes
 }
 
 // compareWithEarlier takes the fingerprint of the keys that were read since its last
@@ -236,7 +226,7 @@ func (all *fingerprints) take(name string, keys [1 << 16]uint64, workers []*work
 	for _, w := range workers {
 		w.addKeysByCRC(&keys)
 	}
-	f := &fingerprint{name: inputName(name)}
+	f := &fingerprint{name: inputName(name), compared: workers[0].o.Inventory.Compared(name)}
 	for at := range f.fullest {
 		most := uint64(0)
 		for crc := at; crc < len(keys); crc += len(f.fullest) {
@@ -249,12 +239,14 @@ func (all *fingerprints) take(name string, keys [1 << 16]uint64, workers []*work
 			f.used = append(f.used, slot.Slot(at))
 		}
 	}
+	f.strays = all.strays(name, &keys, workers)
 	all.before = keys
 	return f
 }
 
 // compare records a doubt if an earlier input seems to have the keys of a fingerprint.
 func (s *Summary) compare(f *fingerprint) {
+	s.Strays = append(s.Strays, f.strays...)
 	if at := slices.IndexFunc(s.prints.earlier, f.resembles); at >= 0 {
 		s.overlaps.Addf(Overlap, "%s seems to have the same keys as %s, and they count twice. "+
 			"If it is a replica or another copy, leave it out.", f.name, s.prints.earlier[at].name)

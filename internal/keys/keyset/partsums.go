@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/footprint"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/sketch"
 	"slotbench/internal/keys/threadload"
@@ -262,7 +263,7 @@ func (n *Note) Row() InputRow {
 	}
 	if n.Format == RDB {
 		row.ClusterNode = n.Dump.Cluster
-		row.ReplicationID = replicationID(&n.Dump)
+		row.ReplicationID = inventory.ReplicationID(&n.Dump)
 	}
 	if n.Scanned.Server != "" {
 		row.Scanned = ScannedRow{n.Scanned.Product.String(), n.Scanned.Server, n.Scanned.Cluster}

@@ -2,12 +2,10 @@ package keyset
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"io"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"sync"
 
@@ -116,15 +114,6 @@ func (d *dump) readAll(ctx context.Context, workers []*worker) error {
 		err = d.trailer()
 	}
 	return err
-}
-
-// AreDumps reports whether all inputs are RDB files, or folders of them. An input that
-// can be read only once does not count as one.
-func AreDumps(ctx context.Context, inputs []string) bool {
-	var o Options
-	o.setDefaults()
-	files, err := expandInputs(inputs)
-	return err == nil && !slices.ContainsFunc(files, func(file string) bool { return formatOf(ctx, file, o) != RDB })
 }
 
 // header returns what an RDB file says before its first key. It reports false if there
@@ -292,18 +281,6 @@ func faultToError(fault any, err error) error {
 	default:
 		panic(fault)
 	}
-}
-
-// looksLikeRDB reports whether the text begins with the magic number of an RDB
-// file. A key could begin with the same text. To exclude that, there must be no
-// line end before the first opcode.
-func looksLikeRDB(head []byte) bool {
-	const magicBytes = 9
-	if _, _, ok := rdb.Magic(head); !ok {
-		return false
-	}
-	return len(head) == magicBytes || bytes.IndexByte(head,
-		0) >= 0 || head[magicBytes] >= 0x80 || head[magicBytes] < ' ' && !strings.ContainsRune("\t\r\n", rune(head[magicBytes]))
 }
 
 // restOf returns a reader of the data that follows an RDB file in the same

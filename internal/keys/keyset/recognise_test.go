@@ -314,12 +314,12 @@ func TestTailOfLog(t *testing.T) {
 	}
 }
 
-// TestArchives checks that every file of an archive is read, even if another one
-// fails.
+// TestArchives checks that every dump of an archive is read, even if another one
+// fails, and nothing else.
 func TestArchives(t *testing.T) {
 	var zipped, tarred bytes.Buffer
 	z, a := zip.NewWriter(&zipped), tar.NewWriter(&tarred)
-	for _, file := range []struct{ name, data string }{{"dump.rdb", tinyDump(100)}, {"page.html", "<html>"}, {"keys.csv", "key,bytes\nuser:1,5\n"}} {
+	for _, file := range []struct{ name, data string }{{"dump.rdb", tinyDump(100)}, {"a.rdb", "<html>"}, {"keys.csv", "key,bytes\nuser:1,5\n"}} {
 		w, err := z.Create(file.name)
 		if err == nil {
 			_, err = w.Write([]byte(file.data))
@@ -339,10 +339,10 @@ func TestArchives(t *testing.T) {
 	for packed, data := range map[string]string{"zip": zipped.String(), "gzip, tar": gzipped(t, tarred.String())} {
 		path := writeFile(t, "archive", data)
 		s, err := Read(context.Background(), []string{path}, Options{})
-		if err == nil || !strings.Contains(err.Error(), "page.html: looks like an XML or HTML page") || !s.Partial {
+		if err == nil || !strings.Contains(err.Error(), "archive:a.rdb: looks like an XML or HTML page") || !s.Partial {
 			t.Errorf("%s: %v", packed, err)
 		}
-		if s.Keys != 101 || len(s.Inputs) != 2 || s.Inputs[0].Name != path+":dump.rdb" || s.Inputs[1].Packed != packed || s.Inputs[0].Checksum != "right" {
+		if s.Keys != 100 || len(s.Inputs) != 1 || s.Inputs[0].Name != path+":dump.rdb" || s.Inputs[0].Packed != packed || s.Inputs[0].Checksum != "right" {
 			t.Errorf("%s: %d keys, inputs %+v", packed, s.Keys, s.Inputs)
 		}
 	}

@@ -187,16 +187,6 @@ func (p *protocol) bytesToHold(length uint64) int {
 	return most
 }
 
-// looksLikePreamble reports whether the text begins like an append-only file of
-// Redis 4 to 6. Such a file begins with a dump that is marked as a preamble.
-func looksLikePreamble(head []byte) bool {
-	return looksLikeRDB(head) && bytes.Contains(head[:min(len(head), maxPreambleHead)], []byte("aof-preamble\xc0\x01"))
-}
-
-// maxPreambleHead is the number of leading bytes of a dump that are searched for the
-// preamble marker.
-const maxPreambleHead = 1 << 10
-
 // looksLikeCommands reports whether a stream in the Redis protocol contains
 // commands rather than keys, that is, whether its first bulk string is a
 // command name.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/suite"
+	"slotbench/internal/keys/inventory"
 )
 
 // TestFoldersOfSnapshots arranges real files of Dragonfly as users may have them.
@@ -31,11 +32,11 @@ func TestFoldersOfSnapshots(t *testing.T) {
 		{"mixed", whole + "zstd/dump-0001*>d/dump-0001*", "d", "dump-0001.dfs belongs to another snapshot"},
 		{"left by more threads", "zstd/dump-*>d/dump-* " + whole, "d", "dump-0002.dfs belongs to another snapshot"},
 		{"one file twice", whole + "lzf/dump-0000*>d/dump-0001*", "d", "of another thread"},
-		{"two snapshots", whole + "zstd/dump-*>d/new-*", "d", "files of 2 snapshots"},
-		{"two snapshots by pattern", whole + "zstd/dump-*>d/new-*", "d/*", "files of 2 snapshots"},
-		{"with an RDB file", whole + "lzf/dump-0001.dfs>d/dump.rdb", "d", "files of 2 snapshots"},
+		{"two snapshots", whole + "zstd/dump-*>d/new-*", "d", "without proof"},
+		{"two snapshots by pattern", whole + "zstd/dump-*>d/new-*", "d/*", "they count twice"},
+		{"with an RDB file", whole + "lzf/dump-0001.dfs>d/dump.rdb", "d", "without proof"},
 		{"two nodes by summary", whole + "zstd/dump-*>d/new-*", "d/*summary.dfs", "171 keys"},
-		{"two nodes in folders", "lzf/dump-*>d/a/dump-* zstd/dump-*>d/b/dump-*", "d", "171 keys"},
+		{"two nodes in folders", "lzf/dump-*>d/a/dump-* zstd/dump-*>d/b/dump-*", "d/*/*", "171 keys"},
 		{"a copy", whole + "lzf/dump-*>e/dump-*", "?", "84 keys in [d/dump-summary.dfs]. e/dump-summary.dfs is left out"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -47,7 +48,7 @@ func TestFoldersOfSnapshots(t *testing.T) {
 			inputs, _ := filepath.Glob(c.inputs)
 			for _, o := range []Options{{Threads: 2}, {Threads: 1, Checksums: ChecksumNever}} {
 				s, err := Read(t.Context(), inputs, o)
-				got := fmt.Sprintf("%d keys in %v. %s", s.Keys, s.Names, strings.Join(s.Notices().Of(Duplicate, PartOfSnapshot).Texts(), " "))
+				got := fmt.Sprintf("%d keys in %v. %s", s.Keys, s.Names, strings.Join(s.Notices().Of(Duplicate, Overlap, inventory.Ambiguous, PartOfSnapshot).Texts(), " "))
 				if err != nil {
 					got = err.Error()
 				}

@@ -53,15 +53,12 @@ func (f Format) listsKeys() bool {
 }
 
 // formatOf returns the format of a file. It returns Auto if the input cannot be
-// read, or can be read only once. It enters an RDB file in o.origins, so that the
-// latest of several copies is the one that counts.
+// read, or can be read only once.
 func formatOf(ctx context.Context, name string, o Options) (format Format) {
 	info, err := os.Stat(name)
 	switch {
 	case name == "-" || err != nil:
 		return Auto
-	case info.IsDir():
-		return AOF
 	case !info.Mode().IsRegular():
 		return Auto
 	}
@@ -76,7 +73,6 @@ func formatOf(ctx context.Context, name string, o Options) (format Format) {
 			if format = in.note.Format; format == RDB && p.name == name {
 				o.dumps[name] = true
 				if dump, hasKeys := in.header(); hasKeys {
-					o.origins.prefer(name, dump)
 					o.sharded[name] = dump.Dragonfly.Shards > 0
 				}
 			}

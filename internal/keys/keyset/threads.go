@@ -38,7 +38,7 @@ func (o *Options) addSnapshot(name string, shards int) *threadload.Server {
 	if !o.ByThread.Open() || shards < 1 || shards > keythread.Max {
 		return nil
 	}
-	return o.ByThread.Add(name, threadload.Snapshot, nil, keythread.Among(shards, shards, keythread.Rules...))
+	return o.ByThread.Add(o.Inventory.Name(name), threadload.Snapshot, nil, keythread.Among(shards, shards, keythread.Rules...))
 }
 
 // addMonitored adds the primaries at a URL, before their requests are read.

@@ -16,6 +16,8 @@ import (
 type Header struct {
 	Source  Source      `json:"source"`
 	Notices notice.List `json:"notices"`
+	// Inventory says in words which files of a backup were read, and which were left out.
+	Inventory []string `json:"inventory,omitempty"`
 	// InputDoubts is an older field, which Output fills from Notices.
 	InputDoubts []keyset.StoredNotice `json:"input_doubts,omitempty"`
 
@@ -80,6 +82,9 @@ func Unmodelled(inputs []keyset.Note) string {
 // with the source.
 func (h *Header) addTo(doc *human.Document) {
 	doc.Notices = notice.Merge(h.Notices, doc.Notices)
+	if len(doc.Sections) > 0 {
+		doc.Sections[0].Lead = slices.Concat(doc.Sections[0].Lead, human.Say(h.Inventory...))
+	}
 	doc.Origin = human.Origin{Subject: h.Source.Target, Time: h.Made, Version: h.Release}
 	if h.Source.Version != "" {
 		doc.Origin.Subject += " (" + h.Source.Product + " " + h.Source.Version + ")"

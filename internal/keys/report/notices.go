@@ -14,6 +14,7 @@ var (
 	BadLines          = notice.Define("bad_lines", notice.Warning)
 	ServerFull        = notice.Define("server_full", notice.Warning, keyset.MetricKeys, keyset.MetricMemory)
 	MemoryUnexplained = notice.Define("memory_unexplained", notice.Warning, keyset.MetricMemory)
+	AssumedTopology   = notice.Define("topology_assumed", notice.Note, "skew")
 	SizesSampled      = notice.Define("sizes_sampled", notice.Note, keyset.MetricMemory)
 
 	sizesModelled   = notice.Define("sizes_modelled", notice.Note, keyset.MetricMemory)

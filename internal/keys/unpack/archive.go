@@ -13,9 +13,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/klauspost/compress/zstd"
 )
+
+// IsArchive reports whether a file begins like a tar or zip archive.
+func IsArchive(head []byte) bool { return isZip(head) || isTar(head) }
 
 // isZip reports whether a file begins like a zip archive, which may be empty.
 func isZip(head []byte) bool {
@@ -86,7 +90,7 @@ func (in *Input) tar(whole *File) func() (*File, error) {
 			if files > MaxFiles {
 				return nil, errMany
 			}
-			return in.member(header.Name, joined(whole.Packed, "tar"), archive, whole.ahead)
+			return in.member(header.Name, header.ModTime, joined(whole.Packed, "tar"), archive, whole.ahead)
 		}
 	}
 }
@@ -122,7 +126,7 @@ func (in *Input) zip(whole *File) (func() (*File, error), error) {
 		if err != nil {
 			return nil, fmt.Errorf("zip: %s: %w", file.Name, err)
 		}
-		f, err := in.member(file.Name, joined(whole.Packed, "zip"), reader, whole.ahead)
+		f, err := in.member(file.Name, file.Modified, joined(whole.Packed, "zip"), reader, whole.ahead)
 		if err != nil {
 			reader.Close()
 			return nil, err
@@ -186,12 +190,16 @@ func refuseOffice(archive *zip.Reader) error {
 }
 
 // member opens a file of an archive. The file may itself be compressed.
-func (in *Input) member(name, packed string, r io.Reader, outer []*prefetcher) (*File, error) {
-	f := &File{Name: name, Packed: packed, ahead: slices.Clone(outer)}
+func (in *Input) member(name string, modified time.Time, packed string, r io.Reader, outer []*prefetcher) (*File, error) {
+	f := &File{Name: name, Modified: modified, Packed: packed, ahead: slices.Clone(outer)}
 	limited := in.bound(r, packed[strings.LastIndexByte(packed, ' ')+1:])
-	err := in.unpack(f, bufio.NewReaderSize(limited, PeekBytes))
+	f.Reader = bufio.NewReaderSize(limited, PeekBytes)
+	if in.o.AsStored {
+		return f, nil
+	}
+	err := in.unpack(f, f.Reader)
 	if err == nil {
-		if head, _ := f.Peek(tarHeaderBytes); isZip(head) || isTar(head) {
+		if head, _ := f.Peek(tarHeaderBytes); IsArchive(head) {
 			err = errors.New("an archive within the archive: unpack the outer one first")
 		}
 	}

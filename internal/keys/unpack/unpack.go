@@ -45,6 +45,8 @@ type Options struct {
 	// Progress, if not nil, is increased by the number of compressed bytes that
 	// were read.
 	Progress *atomic.Int64
+	// AsStored returns the files of an archive as they are, even if they are compressed or archives.
+	AsStored bool
 
 	freeBytes int64 // replaces RatioFreeBytes in tests
 }
@@ -64,9 +66,10 @@ type Input struct {
 // Input.Next.
 type File struct {
 	*bufio.Reader
-	Name   string   // name within the archive, or ""
-	Packed string   // formats that were decompressed, such as "gzip" or "gzip, tar", or ""
-	OnDisk *os.File // the file itself if it is neither compressed nor in an archive and can be read at any position, or nil
+	Name     string    // name within the archive, or ""
+	Modified time.Time // as the archive has it
+	Packed   string    // formats that were decompressed, such as "gzip" or "gzip, tar", or ""
+	OnDisk   *os.File  // the file itself if it is neither compressed nor in an archive and can be read at any position, or nil
 
 	ahead   []*prefetcher
 	closers closers

@@ -1,6 +1,6 @@
 // Package clustermap reads the owners of slots from the output of a cluster:
 // CLUSTER NODES or nodes.conf, CLUSTER SLOTS, CLUSTER SHARDS, redis-cli
-// --cluster check, Dragonfly's configuration, and the JSON of cloud services. It
+// --cluster check and backup, Dragonfly's configuration, and the JSON of cloud services. It
 // connects to no server.
 package clustermap
 
@@ -30,6 +30,7 @@ const (
 	Shards    Form = "CLUSTER SHARDS"
 	Dragonfly Form = "Dragonfly's configuration"
 	Check     Form = "redis-cli --cluster check"
+	Backup    Form = "nodes.json of redis-cli --cluster backup"
 	Cloud     Form = "a cloud service's description"
 )
 
@@ -48,7 +49,10 @@ func Parse(text []byte) (*slot.Topology, Form, error) {
 	case looksLikeCheck(trimmed):
 		t, err := parseCheck(trimmed)
 		return t, Check, err
-	case trimmed[0] == '[' && bytes.Contains(trimmed, []byte(`"slot_ranges"`)):
+	case looksLikeBackup(trimmed):
+		t, err := parseBackup(trimmed)
+		return t, Backup, err
+	case looksLikeDragonfly(trimmed):
 		t, err := parseDragonfly(trimmed)
 		return t, Dragonfly, err
 	case looksLikeCloud(trimmed):
@@ -67,6 +71,16 @@ func Parse(text []byte) (*slot.Topology, Form, error) {
 		return t, Slots, err
 	}
 	return nil, "", errNoTopology
+}
+
+// Resembles reports whether a file begins like one of the forms that no list of keys can have.
+func Resembles(head []byte) bool {
+	text := bytes.TrimSpace(head)
+	return len(text) > 0 && (clusternodes.Resembles(string(text)) || looksLikeBackup(text) || looksLikeDragonfly(text) || looksLikeCloud(text))
+}
+
+func looksLikeDragonfly(text []byte) bool {
+	return text[0] == '[' && bytes.Contains(text, []byte(`"slot_ranges"`))
 }
 
 var errNoTopology = errors.New("no topology: want the text of CLUSTER NODES, CLUSTER SLOTS, CLUSTER SHARDS, redis-cli --cluster check, a nodes.conf, Dragonfly's configuration, or a cloud service's description of the shards in JSON")

@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/app/keycopy"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
@@ -36,12 +37,18 @@ type Job struct {
 // Run opens both sides, copies, and closes them. Once the copy has begun, it
 // returns a report even if there is an error.
 func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
+	files, err := j.Source.inventory(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer files.Close()
+	defer func() { err = files.Error(err) }()
 	target, closeTarget, err := j.connect(ctx, j.Target, false)
 	if err != nil {
 		return nil, fmt.Errorf("target: %w", err)
 	}
 	defer func() { err = errors.Join(err, closeTarget()) }()
-	source, closeSource, err := j.openSource(ctx)
+	source, closeSource, err := j.openSource(ctx, files)
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
 	}
@@ -55,6 +62,8 @@ func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
 	r := &Report{Source: strings.Join(source.Names(), " "), Target: endpoint.Redacted(j.Target), Began: time.Now(), DryRun: options.DryRun}
 	if j.Source.URL != "" {
 		r.Source = endpoint.Redacted(j.Source.URL)
+	} else if len(files.Saves) > 1 {
+		r.Source = j.Source.path
 	}
 	end := j.Watch()
 	summary, err := keycopy.Copy(ctx, source, target, options)
@@ -66,19 +75,19 @@ func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
 		err = fmt.Errorf("%w; to resume, start the same command again (%s records what was written)", err, options.Log)
 	}
 	r.finish(summary, err)
+	r.Notices = slices.Concat(r.Notices, files.Notices.Serious(), files.Description())
+	files.Rename(r.Notices)
 	return r, err
 }
 
 // openSource returns the source, and a function that closes it.
-func (j *Job) openSource(ctx context.Context) (_ keycopy.Source, end func() error, err error) {
+func (j *Job) openSource(ctx context.Context, files *inventory.Inventory) (_ keycopy.Source, end func() error, err error) {
 	nothing := func() error { return nil }
 	switch s := j.Source; {
 	case s.snapshot != nil:
 		return s.snapshot, nothing, nil
-	case s.aof != nil:
-		return load(ctx, s.aof, j.Binary)
-	case s.dump != "":
-		return keycopy.File(s.dump), nothing, nil
+	case s.IsFile():
+		return j.openBackup(ctx, files)
 	}
 	from, end, err := j.connect(ctx, j.Source.URL, true)
 	if err != nil {

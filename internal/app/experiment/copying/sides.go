@@ -2,44 +2,30 @@ package copying
 
 import (
 	"fmt"
+	"os"
 	"strings"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/app/keycopy"
-	"slotbench/internal/keys/dfs"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/targets/redis"
 )
 
 // Source is where a copy gets its keys. Exactly one field is set.
 type Source struct {
-	URL      string           // of running servers
-	dump     string           // path of an RDB file, or of the summary of a Dragonfly snapshot
-	aof      *keycopy.FileLog // an append-only file
-	snapshot keycopy.Source   // the values that earlier copies have replaced
+	URL      string         // of running servers
+	path     string         // of a file, a folder or an archive
+	snapshot keycopy.Source // the values that earlier copies have replaced
 }
 
-// IsFile reports whether the source is an RDB file or an append-only file.
-func (s Source) IsFile() bool { return s.dump != "" || s.aof != nil }
+// IsFile reports whether the source is a backup.
+func (s Source) IsFile() bool { return s.path != "" }
 
 // ParseSource returns the source that a user has named: a file if there is one of
 // that name, or else running servers.
 func ParseSource(text string) (Source, error) {
-	log, isLog, err := keycopy.FindFileLog(text)
-	switch summary, unusable := dfs.Find(text); {
-	case unusable != nil:
-		return Source{}, app.Usagef("source: %w", unusable)
-	case summary != "" && err == nil:
-		return Source{}, app.Usagef("source %s has a Dragonfly snapshot and an append-only file: name %s, or the manifest", text, summary)
-	case summary != "":
-		return Source{dump: summary}, nil
-	case err != nil:
-		return Source{}, app.Usagef("source: %w", err)
-	case isLog:
-		return Source{aof: log}, nil
-	case rundir.IsFile(text):
-		return Source{dump: text}, nil
+	if _, err := os.Stat(text); err == nil || text == "-" {
+		return Source{path: text}, nil
 	}
 	url := endpoint.AddScheme(text)
 	if !redis.IsURL(url) {

@@ -137,7 +137,7 @@ func nodesOf(plan *planning.Report, from *source, limitBytes float64) (nodes []N
 	}
 	for i, p := range plan.Nodes {
 		n := Node{
-			Name: cmp.Or(p.Addr, fmt.Sprint("node ", i)), New: i >= len(from.owners.Nodes), id: p.ID, replicas: from.replicas[p.ID],
+			Name: cmp.Or(p.Addr, p.File, fmt.Sprint("node ", i)), New: i >= len(from.owners.Nodes), id: p.ID, replicas: from.replicas[p.ID],
 			SlotsBefore: p.SlotsBefore, SlotsAfter: p.SlotsAfter, BytesBefore: p.BytesBefore, BytesAfter: p.BytesAfter,
 			UsedAfter: p.BytesAfter * overhead, MayEvict: fullCache && p.SlotsBefore == 0,
 		}

@@ -82,8 +82,6 @@ func (e *Experiment) Prepare(*run.Runner) (name string, err error) {
 	faultIf(e.To == 0 && len(e.Remove) == 0, "--to is missing or 0: say how many primaries the cluster is to have, such as --to 4")
 	faultIf(e.To < 0 || e.To > maxNodes, "--to %d: want 1 to %d", e.To, maxNodes)
 	faultIf(e.From < 0 || e.From > maxNodes, "--from %d: want 1 to %d", e.From, maxNodes)
-	faultIf(len(e.Inputs) > 0 && e.From == 0 && e.owners() == "",
-		"--from is missing: say how many primaries the cluster has now, or give its layout with --topology")
 	faultIf(e.MaxMemoryBytes != 0 && e.MaxMemoryBytes < minMemoryBytes, "--max-memory: want 100kB or more, with a unit as in 500MB")
 	faultIf(e.Duration < time.Second || e.Duration > maxDuration, "--duration %s: want 1s to 5m", e.Duration)
 	faultIf(e.Rate < 0, "--rate %g: want requests per second, such as 20k", e.Rate)

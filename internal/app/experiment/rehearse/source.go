@@ -16,6 +16,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/naming"
@@ -49,12 +50,15 @@ type Source struct {
 	ReadingSeconds float64 `json:"reading_seconds,omitempty"`
 	EvenLayout     bool    `json:"layout_assumed_even"`
 	Standalone     bool    `json:"standalone"` // it is a server outside any cluster
+
+	notes notice.List // on the files that were read
 }
 
 // source is a Source with its keys.
 type source struct {
 	Source
 	url       string // of the running cluster, with its password; "": unknown
+	files     *inventory.Inventory
 	owners    *slot.Topology
 	summary   *keyset.Summary
 	templates []*template.Template
@@ -70,9 +74,13 @@ const namedKeys = 64
 
 // readSource reads the layout, the settings and the keys of the source. It sends no
 // command that writes.
-func (e *Experiment) readSource(ctx context.Context, progress run.Progress) (*source, error) {
+func (e *Experiment) readSource(ctx context.Context, progress run.Progress) (_ *source, err error) {
 	s := &source{Source: Source{Inputs: lists.Map(e.Inputs, keyset.Redacted)}}
 	progress.Say("reading %s", strings.Join(s.Inputs, " "))
+	if s.files, err = inventory.Take(ctx, e.Inputs, inventory.Options{Traffic: true, Stdin: os.Stdin}); err != nil {
+		return nil, err
+	}
+	defer s.files.Close()
 	if err := e.readLayout(ctx, s, progress); err != nil {
 		return nil, err
 	}
@@ -103,6 +111,9 @@ func (e *Experiment) readLayout(ctx context.Context, s *source, progress run.Pro
 		if s.owners, err = planning.ReadTopology(ctx, from, e.Access); err != nil {
 			return err
 		}
+	} else if saved := s.files.Whole(); saved != nil && (e.From == 0 || e.From == len(serving(saved))) {
+		s.owners = saved
+		return nil
 	}
 	standalone := from != "" && len(s.owners.Nodes) == 1 && s.owners.Nodes[0].ID == ""
 	if err := planning.RefuseEmulated(ctx, from, e.Access, s.owners); err != nil {
@@ -112,6 +123,9 @@ func (e *Experiment) readLayout(ctx context.Context, s *source, progress run.Pro
 		standalone = true
 	}
 	switch {
+	case from == "" && e.From == 0:
+		return app.Usagef("%s", strings.Join(append(s.files.Notices.Serious().Texts(),
+			"--from is missing: say how many primaries the cluster has now, or give its layout with --topology"), "\n"))
 	case standalone && e.From == 0:
 		return app.Usagef("%s is no cluster: to rehearse with its keys all the same, give the number of primaries with --from", keyset.Redacted(from))
 	case standalone || from == "":
@@ -235,7 +249,7 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 	s.summary, err = keyset.Read(ctx, e.Inputs, keyset.Options{
 		Visit: miners.Visit, VisitPart: miners.VisitPart, Stdin: os.Stdin, Access: e.Access, Monitor: e.Monitor,
 		ByLength: true, Lengths: true, Encodings: true, Ranked: namedKeys, ClusterMode: true, RankTags: keyset.Bytes,
-		Warn: progress.Note,
+		Warn: progress.Note, Inventory: s.files,
 	})
 	sums := s.summary
 	switch {
@@ -256,6 +270,7 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 	s.templates = miners.Templates()
 	s.loads = planning.Loads(sums, slot.DefaultCount)
 	s.doubts = sums.Coverage().Serious()
+	s.notes = s.files.Description()
 	for _, n := range append(sums.Notices().Of(keyset.MonitorCut, tap.Slowed), sums.Losses...) {
 		progress.Note(n.Text)
 	}

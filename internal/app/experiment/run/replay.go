@@ -109,7 +109,7 @@ func (s *Setup) setReplay() error {
 	if err := options.Validate(); err != nil {
 		return app.Usage(err)
 	}
-	if err := options.Check(); err != nil {
+	if err := s.findFiles(planned); err != nil {
 		return app.Usage(err)
 	}
 	for _, file := range scripts {

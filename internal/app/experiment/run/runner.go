@@ -43,6 +43,7 @@ type Runner struct {
 	undoNeedsPassword bool
 	unlisted          bool // the run changes an attached target, but has no folder for that file
 
+	files        *sync.Map               // the replayFiles of each list of arguments; parts share it
 	surveys      sync.Map                // a *replay.Survey for each trace that was read
 	kept         *sync.Map               // a *preflight.Earlier for each target on which runs leave verbatim keys; parts share it
 	reservations *preflight.Reservations // of the runs at the same time; parts share it
@@ -54,13 +55,14 @@ type Runner struct {
 
 // NewRunner returns a Runner. The caller must call Close.
 func NewRunner(progress Progress) *Runner {
-	return &Runner{Progress: progress, pending: &engine.PendingChanges{}, kept: new(sync.Map), reservations: new(preflight.Reservations)}
+	return &Runner{Progress: progress, pending: &engine.PendingChanges{}, kept: new(sync.Map), files: new(sync.Map), reservations: new(preflight.Reservations)}
 }
 
 // Part returns a Runner for one of several systems that are under test at the
 // same time. It has its own list of changes, and shows no progress.
 func (r *Runner) Part() *Runner {
 	part := NewRunner(quiet{r.Progress})
+	part.files = r.files
 	part.kept = r.kept
 	part.reservations = r.reservations
 	r.parts = append(r.parts, part)
@@ -85,6 +87,7 @@ func (r *Runner) Recording() bool { return r.recording.Load() }
 
 // Close releases the agents, if there are any.
 func (r *Runner) Close() {
+	r.removeReplayFiles()
 	if r.joined != nil {
 		r.joined.Release()
 		r.joined = nil

@@ -1,6 +1,7 @@
 package growth
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -10,6 +11,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/footprint"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report/sizing"
 	"slotbench/internal/redis/slot"
@@ -203,10 +205,7 @@ func (r *Report) bySlot(a, b *keyset.Summary) []float64 {
 }
 
 func nameOf(t *slot.Topology, i int) string {
-	if t.Nodes[i].Port > 0 {
-		return t.Nodes[i].Addr()
-	}
-	return fmt.Sprintf("node %d", i)
+	return cmp.Or(inventory.NodeName(t.Nodes[i]), fmt.Sprintf("node %d", i))
 }
 
 // forecastOf returns the forecast for a node whose keys take the given memory, and that

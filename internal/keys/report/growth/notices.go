@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/report/sizing"
@@ -58,10 +59,10 @@ func (r *Report) compareInputs(older, newer *Reading) {
 	before := older.Summary.Bins.BySlot(keyset.Keys, slot.DefaultCount)
 	after := newer.Summary.Bins.BySlot(keyset.Keys, slot.DefaultCount)
 	const otherNodes = "Only %s has keys in the slots %s. If the inputs are not of the same nodes, or slots have moved, that is no change."
-	if gaps := keyset.Gaps(before, after); len(gaps) > 0 {
-		r.Notices.Addf(otherSlots, otherNodes, "NEW", keyset.DescribeGaps(gaps))
-	} else if gaps := keyset.Gaps(after, before); len(gaps) > 0 {
-		r.Notices.Addf(otherSlots, otherNodes, "OLD", keyset.DescribeGaps(gaps))
+	if gaps := inventory.Gaps(before, after); len(gaps) > 0 {
+		r.Notices.Addf(otherSlots, otherNodes, "NEW", inventory.DescribeGaps(gaps))
+	} else if gaps := inventory.Gaps(after, before); len(gaps) > 0 {
+		r.Notices.Addf(otherSlots, otherNodes, "OLD", inventory.DescribeGaps(gaps))
 	}
 	if longest := max(r.Old.period.Seconds(), r.New.period.Seconds()); r.SecondsFrom == "inputs" && longest > looseShare*r.Seconds {
 		r.Notices.Addf(roughInterval, "The inputs of one keyspace were taken up to %s apart, so the time between the two is rough.", span(longest))

@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/report"
@@ -40,6 +41,9 @@ type Report struct {
 	RankedBy string       `json:"ranked_by"` // the measure by which slots and tags are ranked
 	Skew     nodesSkew    `json:"skew"`
 	Nodes    []nodeReport `json:"nodes"`
+	// Assumed is set if Nodes are not those of a real cluster. Actual then has those, if the inputs tell them.
+	Assumed bool    `json:"topology_assumed"`
+	Actual  *Actual `json:"actual,omitempty"`
 	// OrphanSlots and OrphanKeys count the slots that no node of the topology
 	// owns, and their keys.
 	OrphanSlots int    `json:"slots_without_owner,omitempty"`
@@ -106,6 +110,7 @@ func (n *nodesSkew) known() []measureSkew {
 type nodeReport struct {
 	Node      int     `json:"node"`           // nodes are numbered from 0
 	Addr      string  `json:"addr,omitempty"` // "" if the topology gives no address
+	File      string  `json:"file,omitempty"` // names a node without an address
 	Range     string  `json:"range"`
 	Slots     int     `json:"slots"`
 	Keys      uint64  `json:"keys"`
@@ -169,6 +174,8 @@ type Options struct {
 	By         keyset.Measure // ranks slots and hash tags
 	ByGiven    bool           // By is the user's choice, and ranks the kinds of keys too
 	NodesGiven bool           // Owners is the user's choice or a real cluster, and no default
+	Assumed    bool           // Owners is no real cluster
+	Actual     *slot.Topology // the real one; nil if unknown
 	Narrowed   bool           // a filter or a database selects the keys
 	Arguments  []string       // the inputs as the user named them, without passwords
 	Access     []string       // the flags for connecting to running servers, which suggested commands repeat
@@ -225,12 +232,11 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *kinds
 		kindRows:     max(o.Top, 1),
 	}
 	r.FromRDB = s.HasModelledMemory()
-	bySlot := [...][]uint64{
-		s.Bins.BySlot(keyset.Keys, slot.DefaultCount),
-		s.Bins.BySlot(keyset.Bytes, slot.DefaultCount),
-		s.Bins.BySlot(keyset.Ops, slot.DefaultCount),
-	}
+	bySlot := loadsBySlot(s)
 	r.clientSlotKeys = bySlot[keyset.Keys]
+	if r.Assumed = o.Assumed; o.Assumed && o.Actual != nil {
+		r.Actual = ActualOf(s, o.Actual)
+	}
 	r.addNodes(o.Owners, bySlot, s)
 	r.BySlots = lists.Map(o.SlotCounts, func(n slot.Count) slotsReport { return overSlots(s, n) })
 	r.attribute(s, o, mined)
@@ -248,7 +254,7 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *kinds
 		r.Patterns = []report.Pattern{{Pattern: r.Prefixes.Prefix}}
 	}
 	r.threadsReport = newThreads(s)
-	r.Notices = slices.Concat(report.NoticesOf(s), r.ownNotices(), r.threadNotices(s))
+	r.Notices = slices.Concat(report.NoticesOf(s), r.ownNotices(s), r.threadNotices(s))
 	r.Tags = []tagReport{}
 	for _, tag := range s.Tags.Top(o.Top) {
 		weight := o.By.Of(tag.Keys, tag.Bytes, tag.Ops)
@@ -297,6 +303,9 @@ func (r *Report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset
 		node.Bytes = lists.AddUp(node.Bytes, bySlot[keyset.Bytes][at])
 		node.Ops = lists.AddUp(node.Ops, bySlot[keyset.Ops][at])
 	}
+	if !r.Assumed {
+		r.moveStrays(topology, s.Strays)
+	}
 	for i := range r.Nodes {
 		node := &r.Nodes[i]
 		node.Node = i
@@ -306,6 +315,8 @@ func (r *Report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset
 			s.Keys-r.OrphanKeys) * float64(len(r.Nodes)) // the mean excludes slots without an owner, as in SkewOfNodes
 		if at := topology.Nodes[i]; at.Port > 0 {
 			node.Addr = at.Addr()
+		} else {
+			node.File = inventory.NodeName(at)
 		}
 	}
 	skew := func(m keyset.Measure) rebalance.NodeSkew {

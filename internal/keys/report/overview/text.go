@@ -101,6 +101,9 @@ func (r *Report) lead() []human.Line {
 			lines = append(lines, human.Say(r.describeTotal("were not used for 30 days", *v.Idle, v.IdleError))...)
 		}
 	}
+	if r.Actual != nil {
+		lines = append(lines, human.Say(r.Actual.String())...)
+	}
 	return slices.Concat(lines, r.usedMemory(), r.threadLead())
 }
 
@@ -132,6 +135,8 @@ func (r *Report) describeAll() string {
 	}
 	if r.supposed {
 		text += " in " + human.Counted(len(r.Inputs), "file")
+	} else if r.Assumed && len(r.Nodes) > 1 {
+		text += " on " + human.Counted(len(r.Nodes), "assumed node")
 	} else {
 		text += " on " + human.Counted(len(r.Nodes), "node")
 	}
@@ -174,8 +179,8 @@ func (r *Report) balanceSection() human.Section {
 	if len(r.Nodes) < 2 {
 		return s
 	}
-	if r.supposed {
-		s.Title += fmt.Sprintf(", if there were %d (--nodes, --topology)", len(r.Nodes))
+	if r.Assumed {
+		s.Title = fmt.Sprintf("Balance of %d assumed nodes (--nodes, --topology)", len(r.Nodes))
 	}
 	if r.balanceMatters() {
 		s.Role = human.Body
@@ -232,12 +237,12 @@ func (r *Report) nodesSection() human.Section {
 		s.Title = fmt.Sprintf("Nodes (the %d fullest of %s)", report.MaxNodeRows, human.Count(len(r.Nodes)))
 	}
 	s.Table = human.NewTable("node", "range", "slots", "keys", "bytes", "ops", "of keys", "over mean").Texts(1).Named("nodes")
-	if len(nodes) > 0 && nodes[0].Addr == "" {
+	if len(nodes) > 0 && nodes[0].Addr+nodes[0].File == "" {
 		s.Table.Numbers(0)
 	}
 	for _, n := range nodes {
 		row := append([]human.Cell{
-			human.Shown(strings.TrimSpace(strconv.Itoa(n.Node)+" "+n.Addr)).With("node", n.name()),
+			human.Shown(strings.TrimSpace(strconv.Itoa(n.Node)+" "+n.Addr+n.File)).With("node", n.name()),
 			human.Value("ranges", n.Range, report.Shorten), human.Value("slots", n.Slots, human.Count),
 		}, r.Loads(n.Keys, n.Bytes, n.Ops)...)
 		s.Table.Put(append(row, human.Value("keys_share", n.KeysShare, human.Percent), human.Value("keys_skew_ratio", n.OverMean, human.Ratio))...)
@@ -246,13 +251,8 @@ func (r *Report) nodesSection() human.Section {
 	return s
 }
 
-// name returns the node's address, or its number if the address is unknown.
-func (n *nodeReport) name() string {
-	if n.Addr == "" {
-		return strconv.Itoa(n.Node)
-	}
-	return n.Addr
-}
+// name returns the node's address, or else its file or its number.
+func (n *nodeReport) name() string { return cmp.Or(n.Addr, n.File, strconv.Itoa(n.Node)) }
 
 // slotsSection returns a table with a column for each slot count and measure.
 // The values expected from random hashing are in parentheses.

@@ -20,6 +20,8 @@ func (o *Options) nodeNames(i int) (addr, id string) {
 		id = n.ID
 		if n.Host != "" {
 			addr = n.Addr()
+		} else {
+			addr = n.Hostname // its file
 		}
 	}
 	if i < len(o.Addrs) {

@@ -125,6 +125,7 @@ type planFloor struct {
 type planNode struct {
 	Node        int     `json:"node"`
 	Addr        string  `json:"addr,omitempty"`
+	File        string  `json:"file,omitempty"` // names a node without an address
 	ID          string  `json:"id,omitempty"`
 	Weight      float64 `json:"weight"`
 	SlotsBefore int     `json:"slots_before"`
@@ -319,6 +320,8 @@ func (r *Report) addNodes(all *rebalance.Problem, found *rebalance.Result) {
 		}
 		if node.Host != "" {
 			n.Addr = node.Addr()
+		} else {
+			n.File = node.Hostname
 		}
 		if all.Weights != nil {
 			n.Weight = all.Weights[i]

@@ -62,7 +62,7 @@ func (r *Report) fullest() []human.Line {
 	}
 	slices.SortStableFunc(over, func(a, b planNode) int { return cmp.Compare(b.OverBefore, a.OverBefore) })
 	names := lists.Map(over[:min(len(over), namedNodes)], func(n planNode) string {
-		return fmt.Sprintf("%s (%s)", cmp.Or(n.Addr, "node "+n.name()), human.Ratio(n.OverBefore))
+		return fmt.Sprintf("%s (%s)", cmp.Or(n.Addr, n.File, "node "+n.name()), human.Ratio(n.OverBefore))
 	})
 	if more := len(over) - namedNodes; more > 0 {
 		names = append(names, human.Count(more)+" more above the tolerance")
@@ -313,7 +313,11 @@ func (r *Report) numbering() human.Section {
 // nodesSection shows what the plan does to each node, by the first balanced measure.
 func (r *Report) nodesSection() human.Section {
 	first := r.BalancedBy[0]
-	t := human.NewTable("node", "address", "slots", first, "× fair share").Numbers(0).Texts(1).Named("nodes")
+	place := "address"
+	if r.Nodes[0].File != "" {
+		place = "file"
+	}
+	t := human.NewTable("node", place, "slots", first, "× fair share").Numbers(0).Texts(1).Named("nodes")
 	for _, n := range r.Nodes {
 		t.PutHidden(r.nodeData(&n)...)
 	}
@@ -323,7 +327,7 @@ func (r *Report) nodesSection() human.Section {
 		if n.Weight > 0 {
 			over = human.Then(human.Ratio(n.OverBefore), human.Ratio(n.OverAfter))
 		}
-		t.Add(strconv.Itoa(n.Node), n.Addr, human.Then(human.Count(n.SlotsBefore), human.Count(n.SlotsAfter)), r.loadsOf(&n)[first], over)
+		t.Add(strconv.Itoa(n.Node), n.Addr+n.File, human.Then(human.Count(n.SlotsBefore), human.Count(n.SlotsAfter)), r.loadsOf(&n)[first], over)
 	}
 	s := human.Section{Title: "Nodes, before → after", Table: t.WithoutEmpty()}
 	if more := len(r.Nodes) - len(shown); more > 0 {
@@ -344,7 +348,7 @@ func (r *Report) nodeData(n *planNode) []human.Cell {
 }
 
 // name returns the node's address, or its number if that is unknown.
-func (n *planNode) name() string { return cmp.Or(n.Addr, strconv.Itoa(n.Node)) }
+func (n *planNode) name() string { return cmp.Or(n.Addr, n.File, strconv.Itoa(n.Node)) }
 
 // otherLoadsSection shows the measures for which nodesSection has no room.
 func (r *Report) otherLoadsSection() human.Section {

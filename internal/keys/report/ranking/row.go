@@ -5,6 +5,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
 )
@@ -97,11 +98,11 @@ func ownerOf(t *slot.Topology, s slot.Slot) string {
 		return ""
 	}
 	i := t.Owner(s)
-	switch {
-	case i == slot.NoOwner:
+	if i == slot.NoOwner {
 		return ""
-	case t.Nodes[i].Port > 0:
-		return t.Nodes[i].Addr()
+	}
+	if name := inventory.NodeName(t.Nodes[i]); name != "" {
+		return name
 	}
 	return strconv.Itoa(i)
 }

@@ -1,4 +1,4 @@
-package keyset
+package inventory
 
 import (
 	"fmt"

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/report"
+	"slotbench/internal/load/recording"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+)
+
+// inventories holds those that a command has taken, by their arguments. Each is taken once,
+// since that may use up a pipe.
+type inventories map[string]*inventory.Inventory
+
+func (all inventories) close() {
+	for _, v := range all {
+		v.Close()
+	}
+}
+
+// inventoryOf returns what the inputs stand for.
+func (p *program) inventoryOf(ctx context.Context, o *readingOptions, inputs []string) (*inventory.Inventory, error) {
+	inputs, err := p.expandRecordings(inputs, (*recording.Recording).Inputs)
+	if err != nil {
+		return nil, err
+	}
+	format, _ := keyset.ParseFormat(o.input) // validate reports a mistake
+	return p.takeInventory(ctx, inputs, inventory.Options{
+		Traffic: o.traffic, Literal: format.Literal(), Complete: p.areRecorded(inputs), Threads: o.threads, Stdin: interruptibleReader(ctx, p.stdin),
+	})
+}
+
+func (p *program) takeInventory(ctx context.Context, inputs []string, o inventory.Options) (*inventory.Inventory, error) {
+	key := fmt.Sprintf("%q %t", inputs, o.Traffic)
+	if v := p.taken[key]; v != nil {
+		return v, nil
+	}
+	watch := newWatcher(p.stderr, func(w *watcher, elapsed time.Duration) string {
+		return fmt.Sprintf("looking through the files: %s in %.0f s", human.Bytes(w.read.Load()), elapsed.Seconds())
+	})
+	defer watch.stop()
+	o.Progress = &watch.read
+	v, err := inventory.Take(ctx, inputs, o)
+	if errors.Is(err, errInterrupted) {
+		return nil, fmt.Errorf("%w before any key was counted", errInterrupted)
+	} else if err == nil {
+		p.taken[key] = v
+	}
+	return v, err
+}
+
+// owners returns the real owners of the slots, or nil if neither --topology nor the inputs tell them.
+func (p *program) owners(ctx context.Context, o *readingOptions, inputs []string) (_ *slot.Topology, err error) {
+	if o.slotOwners != nil {
+		return o.slotOwners, nil
+	}
+	if from := cmp.Or(o.topology, topologyOf(inputs)); from != "" {
+		o.slotOwners, err = topologyFrom(ctx, from, 0, &o.live)
+		return o.slotOwners, err
+	}
+	o.slotOwners, err = p.ownersInFiles(ctx, o, inputs)
+	return o.slotOwners, err
+}
+
+// ownersInFiles returns the nodes that have written the inputs, or nil if they are no cluster.
+func (p *program) ownersInFiles(ctx context.Context, o *readingOptions, inputs []string) (*slot.Topology, error) {
+	v, err := p.inventoryOf(ctx, o, inputs)
+	if err != nil || v.Layout == nil {
+		return nil, err
+	}
+	return v.Layout.Owners, nil
+}
+
+// noteAssumed says that the nodes of a report are not those of a real cluster.
+func (p *program) noteAssumed(nodes int) {
+	if nodes > 1 {
+		p.notices.Addf(report.AssumedTopology, "The topology is assumed: %d nodes with equal ranges of slots. "+
+			"The RDB files of all primaries, or --topology, give the real one.", nodes)
+	}
+}

@@ -1,0 +1,66 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"slotbench/internal/app/engine"
+	"slotbench/internal/app/experiment/loading"
+	"slotbench/internal/keys/inventory"
+)
+
+// replayFiles is what the arguments of a replay stand for.
+type replayFiles struct {
+	*inventory.Inventory
+	readable []string // its paths, with RDB files in place of append-only files
+}
+
+// findFiles replaces folders and archives by the files that count, and checks those.
+func (s *Setup) findFiles(planned *engine.Replay) error {
+	o := &planned.Options
+	if o.Recording {
+		return o.Check()
+	}
+	files, err := s.runner.replayFiles(o.Files)
+	if err != nil {
+		return err
+	}
+	o.Files = files.readable
+	planned.ShowPaths = files.Name
+	planned.Notices = slices.Concat(files.Notices.Serious(), files.Description())
+	return files.Error(o.Check())
+}
+
+// replayFiles takes the inventory once for all runs of a command.
+func (r *Runner) replayFiles(args []string) (files replayFiles, err error) {
+	key := fmt.Sprintf("%q", args)
+	if known, ok := r.files.Load(key); ok {
+		return known.(replayFiles), nil
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM) // options are resolved without a context
+	defer stop()
+	const quietFor = 2 * time.Second
+	defer time.AfterFunc(quietFor, func() { r.Progress.Say("looking through %s", strings.Join(args, " ")) }).Stop()
+	if files.Inventory, err = inventory.Take(ctx, args, inventory.Options{Traffic: true}); err != nil {
+		return files, err
+	}
+	if files.readable, err = loading.AsDumps(ctx, files.Inventory, ""); err != nil {
+		files.Close()
+		return files, files.Error(err)
+	}
+	r.files.Store(key, files)
+	return files, nil
+}
+
+func (r *Runner) removeReplayFiles() {
+	for key, files := range r.files.Range {
+		files.(replayFiles).Close()
+		r.files.Delete(key)
+	}
+}

@@ -1,0 +1,159 @@
+package inventory
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/dfs"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/human"
+)
+
+// Describe says in a sentence what is read, and in another what is left out. It returns nothing
+// if the arguments say it all.
+func (v *Inventory) Describe() (lines []string) {
+	if (len(v.Saves) < 2 || v.o.Complete) && !slices.ContainsFunc(v.files, func(f *file) bool { return !f.named || f.fate != read }) {
+		return nil
+	}
+	root := commonFolder(lists.Map(v.files, func(f *file) string { return v.Name(f.path) }))
+	short := func(path string) string {
+		if _, isURL := endpoint.FormOf(path); isURL {
+			return endpoint.Redacted(path)
+		}
+		return strings.TrimPrefix(v.Name(path), root)
+	}
+	names := func(wanted func(*file) bool) (names []string) {
+		for _, f := range v.files {
+			if wanted(f) {
+				names = append(names, short(f.path))
+			}
+		}
+		return names
+	}
+	var taken, left []string
+	if len(v.Saves) > 0 {
+		taken = append(taken, v.describeSaves(short))
+	}
+	if others := names(func(f *file) bool { return f.fate == read && !f.isSave() }); len(others) > 0 {
+		taken = append(taken, someOf(others))
+	}
+	for _, reason := range []struct {
+		fate
+		text string
+	}{{superseded, " (older, or a replica)"}, {notLoaded, " (not what the server loads)"}, {unfinished, " (unfinished)"}, {skipped, ""}} {
+		if own := names(func(f *file) bool { return f.fate == reason.fate }); len(own) > 0 {
+			left = append(left, someOf(own)+reason.text)
+		}
+	}
+	lines = append(lines, "Read "+strings.Join(taken, "; and ")+".")
+	if len(left) > 0 {
+		lines = append(lines, "Left out: "+strings.Join(left, "; ")+".")
+	}
+	return lines
+}
+
+// Description returns the lines of Describe as a note, if there are any.
+func (v *Inventory) Description() notice.List {
+	if lines := v.Describe(); lines != nil {
+		return notice.List{Described.New(strings.Join(lines, " "))}
+	}
+	return nil
+}
+
+func (v *Inventory) describeSaves(short func(string) string) string {
+	text := short(v.Saves[0].path)
+	if len(v.Saves) > 1 {
+		titles := lists.Map(v.Saves, (*Save).title)
+		text = human.Enumerate(lists.Map(slices.Compact(slices.Sorted(slices.Values(titles))), func(title string) string {
+			return human.Counted(len(slices.DeleteFunc(slices.Clone(titles), func(t string) bool { return t != title })), title)
+		}), "and")
+		if folder := commonFolder(lists.Map(v.Saves, func(s *Save) string { return short(s.path) })); folder != "" {
+			text += " in " + folder[:len(folder)-1]
+		}
+	}
+	times := slices.DeleteFunc(lists.Map(v.Saves, (*Save).writtenUnix), func(t int64) bool { return t <= 0 })
+	if len(times) > 0 {
+		text += ", saved " + strings.Join(slices.Compact([]string{minute(slices.Min(times)), minute(slices.Max(times))}), " to ") + " UTC"
+	}
+	switch {
+	case v.Layout != nil && v.Layout.From != "":
+		text += ", with the nodes of " + short(v.Layout.From)
+	case v.Layout != nil:
+		text += ", as the nodes of a cluster"
+	case len(v.Saves) > 1:
+		text += ", as one keyspace: their slots show no cluster"
+	}
+	return text
+}
+
+func (s *Save) title() string {
+	switch {
+	case s.isLog():
+		return "append-only file"
+	case dfs.IsSummary(s.path):
+		return "Dragonfly snapshot"
+	}
+	return "RDB file"
+}
+
+// writtenUnix is like savedUnix, but for an append-only save it returns the time of its last file.
+func (s *Save) writtenUnix() int64 {
+	if s.isLog() {
+		return s.files()[len(s.parts)].modified.Unix()
+	}
+	return s.savedUnix()
+}
+
+func minute(unix int64) string { return time.Unix(unix, 0).UTC().Format("2006-01-02 15:04") }
+
+// dated returns the name of a save with its time.
+func (s *Save) dated() string {
+	if s.savedUnix() == 0 {
+		return s.name
+	}
+	return s.name + " (" + minute(s.savedUnix()) + " UTC)"
+}
+
+// someOf lists the first names, and counts the others.
+func someOf(names []string) string {
+	const named = 3
+	if len(names) > named+1 {
+		names = append(names[:named:named], human.Count(len(names)-named)+" more")
+	}
+	return human.Enumerate(names, "and")
+}
+
+func namesOf(saves []*Save) []string { return lists.Map(saves, func(s *Save) string { return s.name }) }
+
+// folderEnd matches up to the end of the last folder or archive in a name. A colon between digits is
+// that of a time or an address.
+var folderEnd = regexp.MustCompile(`^.*(/|\D:)`)
+
+// commonFolder returns the folder or archive that has all names, with its separator, or "".
+func commonFolder(names []string) string {
+	common := names[0]
+	for _, name := range names {
+		for !strings.HasPrefix(name, common) {
+			common = common[:len(common)-1]
+		}
+	}
+	return folderEnd.FindString(common)
+}
+
+// shortNames names saves by their folders if these tell them apart, or else by their files.
+func shortNames(saves []*Save) []string {
+	root := commonFolder(namesOf(saves))
+	names := lists.Map(saves, func(s *Save) string { return strings.TrimPrefix(s.name, root) })
+	for {
+		folders := lists.Map(names, filepath.Dir)
+		if slices.Contains(folders, ".") || len(slices.Compact(slices.Sorted(slices.Values(folders)))) < len(names) {
+			return names
+		}
+		names = folders
+	}
+}

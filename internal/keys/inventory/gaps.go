@@ -1,0 +1,66 @@
+package inventory
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+)
+
+// A range of unused slots is a gap if chance leaves it with a probability below
+// e^-evidence. A narrow range needs more evidence, since the CRC16 of similar names is
+// not quite random.
+const (
+	leastUsedSlots = 50
+	wideShare      = 0.1 // of all slots
+	wideEvidence   = 21
+	narrowSlots    = 32 // the narrowest gap
+	narrowEvidence = 100
+)
+
+// Gaps returns the ranges of slots that are unused although use is expected there.
+// The arguments hold a count for each slot. If expected is nil, all slots are alike.
+func Gaps(used, expected []uint64) (gaps []slot.Range) {
+	if expected == nil {
+		expected = slices.Repeat([]uint64{1}, len(used))
+	}
+	inUse := func(n uint64) float64 { return float64(min(n, 1)) }
+	usedSlots, expectedSlots := lists.SumOf(used, inUse), lists.SumOf(expected, inUse)
+	if usedSlots < leastUsedSlots {
+		return nil
+	}
+	for from := 0; from < len(used); from++ {
+		to := from
+		for to < len(used) && used[to] == 0 {
+			to++
+		}
+		evidence := -usedSlots * math.Log1p(-lists.SumOf(expected[from:to], inUse)/expectedSlots)
+		wide := float64(to-from) >= wideShare*float64(len(used))
+		if (wide && evidence >= wideEvidence) || (to-from >= narrowSlots && evidence >= narrowEvidence) {
+			gaps = append(gaps, slot.Range{First: slot.Slot(from), Last: slot.Slot(to - 1)})
+		}
+		from = to
+	}
+	return gaps
+}
+
+// DescribeGaps names the first ranges, and the share of all in the slots.
+func DescribeGaps(gaps []slot.Range) string {
+	const named = 3
+	names := lists.Map(gaps[:min(len(gaps), named)], slot.Range.String)
+	if len(gaps) > named {
+		names = append(names, human.Counted(len(gaps)-named, "more range"))
+	}
+	share := float64(lists.SumOf(gaps, slot.Range.Len)) / float64(slot.DefaultCount)
+	return fmt.Sprintf("%s (%s of all)", human.Enumerate(names, "and"), human.Percent(share))
+}
+
+// Missing returns the notice for gaps in the slots of keys.
+func Missing(gaps []slot.Range) notice.Notice {
+	return MissingKeys.Newf("No key is in the slots %s. If the inputs lack nodes of a cluster, "+
+		"the totals are too small: give the files of all primaries.", DescribeGaps(gaps))
+}

@@ -1,0 +1,134 @@
+// Package inventory decides which files of a backup are read. Arguments, folders,
+// archives and pipes go through the same steps:
+//
+//	list.go    lists the files, after scratch.go has unpacked archives
+//	kind.go    recognises each by its content
+//	saves.go   groups them into saves: the data of one server at one time
+//	census.go  skims the names of the keys, if there is anything to decide
+//	choose.go  keeps one save of each server
+//	layout.go  finds out whether these servers are the nodes of a cluster
+//
+// It leaves nothing out silently, and a choice without proof is a warning. It connects
+// to no server, and decides nothing by the times of files, since copying changes them. A damaged
+// file stays in the inventory, so that its reader reports the damage.
+package inventory
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"sync/atomic"
+
+	"slotbench/internal/base/notice"
+)
+
+// The notices of an inventory.
+var (
+	Described   = notice.Define("inventory", notice.Note)           // the lines of Describe
+	Duplicate   = notice.Define("duplicate", notice.Note)           // an input is left out, since another has its data
+	Overlap     = notice.Define("overlap", notice.Warning)          // keys probably count twice
+	Ambiguous   = notice.Define("ambiguous_inputs", notice.Warning) // the user may have meant other files
+	MixedDates  = notice.Define("mixed_dates", notice.Warning)      // the servers were saved at different times
+	MissingKeys = notice.Define("missing_keys", notice.Warning)     // those of a node, probably
+	OtherLayout = notice.Define("topology_ignored", notice.Warning) // a topology among the files does not fit their keys
+)
+
+// Options configures Take.
+type Options struct {
+	Traffic  bool // logs of requests count even if they lie next to keys
+	Literal  bool // a file that is named itself is read, whatever it seems to be
+	Complete bool // the caller knows that each file is of another server, so there is nothing to choose or to tell
+	Plain    bool // the caller reads only saves, and needs them as uncompressed files
+	// Stdin is the input "-". If it is nil, Take reads from no pipe. Otherwise the
+	// caller must read those that remain through Inventory.Pipe.
+	Stdin    io.Reader
+	Threads  int           // 0: one per processor
+	Progress *atomic.Int64 // counts the bytes that were read; may be nil
+}
+
+// Inventory is what some arguments stand for.
+type Inventory struct {
+	Paths   []string // the files, pipes and URLs to read, in the order of the arguments
+	Saves   []*Save  // those of them that a server has written
+	Layout  *Layout  // nil unless the saves are nodes of one cluster, and no other input has keys
+	Notices notice.List
+
+	o       Options
+	files   []*file
+	scratch scratch
+	pipes   map[string]io.Reader
+	closers []io.Closer
+}
+
+// Take makes the inventory of files, folders, archives and pipes. It keeps any other
+// argument as it is. Unless it fails, the caller must call Close.
+func Take(ctx context.Context, args []string, o Options) (*Inventory, error) {
+	v := &Inventory{o: o, pipes: map[string]io.Reader{}}
+	if err := v.take(ctx, args); err != nil {
+		v.Close()
+		return nil, v.Error(cmp.Or(context.Cause(ctx), err))
+	}
+	v.Rename(v.Notices)
+	return v, nil
+}
+
+func (v *Inventory) take(ctx context.Context, args []string) error {
+	for _, arg := range args {
+		if err := v.list(ctx, arg, len(args) > 1); err != nil {
+			return err
+		}
+	}
+	if err := v.findSaves(ctx); err != nil {
+		return err
+	}
+	maps := v.readMaps(ctx)
+	if !v.o.Complete && (len(v.Saves) > 1 || len(maps) > 0) {
+		if err := v.takeCensus(ctx); err != nil {
+			return err
+		}
+		v.chooseInFolders(ctx)
+		v.chooseAmongCopies()
+		v.checkDates()
+		v.findLayout(maps)
+	}
+	for _, s := range v.Saves {
+		if err := v.makeReadable(ctx, s); err != nil {
+			return err
+		}
+	}
+	for _, f := range v.files {
+		if f.fate == read {
+			v.Paths = append(v.Paths, f.path)
+		}
+	}
+	return nil
+}
+
+// Pipe returns the whole content of a pipe among the Paths, or nil if Take has not opened it.
+func (v *Inventory) Pipe(path string) io.Reader { return v.pipes[path] }
+
+// OnlyDumps reports whether all Paths are RDB files or snapshots.
+func (v *Inventory) OnlyDumps() bool {
+	return len(v.Saves) == len(v.Paths) && !slices.ContainsFunc(v.Saves, (*Save).isLog)
+}
+
+// Compared reports whether the keys of a path were compared with those of the other Saves.
+func (v *Inventory) Compared(path string) bool {
+	return slices.ContainsFunc(v.Saves, func(s *Save) bool { return s.path == path && s.bySlot != nil })
+}
+
+// Others returns the Paths that are no Saves.
+func (v *Inventory) Others() []string {
+	return slices.DeleteFunc(slices.Clone(v.Paths), func(path string) bool {
+		return slices.ContainsFunc(v.Saves, func(s *Save) bool { return s.path == path })
+	})
+}
+
+// Close closes the pipes, and removes what was unpacked.
+func (v *Inventory) Close() {
+	for _, c := range v.closers {
+		_ = c.Close() // it was only read
+	}
+	v.scratch.remove()
+}

@@ -1,0 +1,213 @@
+package inventory
+
+import (
+	"cmp"
+	"slices"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
+)
+
+// Layout is the cluster whose nodes have written the saves.
+type Layout struct {
+	// Owners lacks the nodes whose data is missing, so that they do not count as empty. A node without
+	// an address has the name of its file as its Hostname.
+	Owners *slot.Topology
+	// From is the path of the topology. Without one, empty slots are given to their neighbours.
+	From string
+}
+
+// NodeName returns the address of a node, or else the name of its file, or "".
+func NodeName(n slot.Node) string {
+	if n.Port > 0 {
+		return n.Addr()
+	}
+	return n.Hostname
+}
+
+// Holders returns the node of a topology that has written each path. It returns nil unless the
+// saves are nodes of that cluster.
+func (v *Inventory) Holders(t *slot.Topology) map[string]int {
+	if v.Layout == nil || t == nil {
+		return nil
+	}
+	nodes, _ := holders(v.Saves, t)
+	if nodes == nil {
+		return nil
+	}
+	byPath := map[string]int{}
+	for i, node := range nodes {
+		byPath[v.Saves[i].path] = node
+	}
+	return byPath
+}
+
+func (v *Inventory) findLayout(maps []slotMap) {
+	if slices.ContainsFunc(v.files, func(f *file) bool { return f.fate == read && !f.isSave() && !f.isTraffic() }) {
+		return
+	}
+	if best := v.bestMap(maps); best != nil {
+		v.Layout = v.describedLayout(best)
+		return
+	}
+	if len(maps) > 0 {
+		v.Notices.Addf(OtherLayout, "%s is ignored, since its nodes are not those of the files. To use it anyway, pass it as --topology.", maps[0].path)
+	}
+	if haveOwnSlots(v.Saves...) {
+		v.Layout = v.inferredLayout()
+	} else if slices.ContainsFunc(v.Saves, v.isShard) {
+		rivals := slices.DeleteFunc(slices.Clone(v.Saves), func(s *Save) bool {
+			return !slices.ContainsFunc(v.Saves, func(other *Save) bool { return other != s && min(s.keys, other.keys) > 0 && !haveOwnSlots(s, other) })
+		})
+		if len(rivals) > 0 {
+			v.Notices.Addf(Ambiguous, "Some files are shards, but not all of one cluster at one time: the slots of %s overlap. "+
+				"All are counted; to see the nodes, name the files of one backup.", someOf(namesOf(rivals)))
+		}
+	}
+}
+
+// describedLayout returns the layout of a topology that fits the saves.
+func (v *Inventory) describedLayout(m *slotMap) *Layout {
+	held, _ := holders(v.Saves, m.owners)
+	var absent []int
+	for i := range m.owners.Serving() {
+		if !slices.Contains(held, i) {
+			absent = append(absent, i)
+		}
+	}
+	if empty := slices.DeleteFunc(slices.Clone(held), func(node int) bool { return node != slot.NoOwner }); len(empty) >= len(absent) {
+		absent = nil
+	}
+	l := &Layout{Owners: slot.NewTopology(slot.DefaultCount, nil), From: m.path}
+	names := shortNames(v.Saves)
+	for i, node := range m.owners.Nodes {
+		if slices.Contains(absent, i) {
+			continue
+		}
+		if at := slices.Index(held, i); at >= 0 && node.Host == "" {
+			node = slot.Node{ID: node.ID, Hostname: names[at]}
+		}
+		for _, r := range m.owners.Owned(i) {
+			l.Owners.SetRange(r, len(l.Owners.Nodes))
+		}
+		l.Owners.Nodes = append(l.Owners.Nodes, node)
+	}
+	if absent != nil {
+		missing := lists.Map(absent, func(i int) string { return cmp.Or(NodeName(m.owners.Nodes[i]), m.owners.Nodes[i].ID) })
+		v.Notices.Addf(MissingKeys, "The data of %s is missing, with the slots %s according to %s. The totals are too small: "+
+			"give the files of all primaries.", someOf(missing), DescribeGaps(l.Owners.Owned(slot.NoOwner)), m.path)
+	}
+	return l
+}
+
+// inferredLayout gives each slot to the save that has most of its keys. Nodes are in the order of their slots.
+func (v *Inventory) inferredLayout() *Layout {
+	t := slot.NewTopology(slot.DefaultCount, nil)
+	keys := make([]uint64, slot.DefaultCount)
+	var order []*Save
+	for at := range keys {
+		s := slices.MaxFunc(v.Saves, func(a, b *Save) int { return cmp.Compare(a.bySlot[at], b.bySlot[at]) })
+		if keys[at] = uint64(s.bySlot[at]); keys[at] > 0 {
+			if !slices.Contains(order, s) {
+				order = append(order, s)
+			}
+			t.SetOwner(slot.Slot(at), slices.Index(order, s))
+		}
+	}
+	order = append(order, slices.DeleteFunc(slices.Clone(v.Saves), func(s *Save) bool { return slices.Contains(order, s) })...)
+	t.Nodes = lists.Map(shortNames(order), func(name string) slot.Node { return slot.Node{Hostname: name} })
+	gaps := Gaps(keys, nil)
+	if len(gaps) > 0 {
+		v.Notices.Add(Missing(gaps))
+	}
+	even := slot.Even(slot.DefaultCount, t.Nodes)
+	for _, r := range t.Owned(slot.NoOwner) {
+		if !slices.Contains(gaps, r) {
+			fill(t, r, even)
+		}
+	}
+	return &Layout{Owners: t}
+}
+
+// fill divides a range of empty slots between its neighbours: as in an even cluster if that has
+// their border in it, or else in the middle.
+func fill(t *slot.Topology, r slot.Range, even *slot.Topology) {
+	below, above := r.First-1, r.Last+1
+	if r.First == 0 {
+		below = above
+	} else if int(above) == int(t.Count()) {
+		above = below
+	}
+	left, right := t.Owner(below), t.Owner(above)
+	isEven := right == left+1 && even.Owner(below) == left && even.Owner(above) == right
+	for s := range slot.In([]slot.Range{r}) {
+		switch {
+		case isEven:
+			t.SetOwner(s, even.Owner(s))
+		case s-r.First <= r.Last-s:
+			t.SetOwner(s, left)
+		default:
+			t.SetOwner(s, right)
+		}
+	}
+}
+
+// The evidence for a cluster. Disjoint slots alone are none: the CRC16 is linear, so that a:0…a:999
+// and b:0…b:999 may well share no slot. But only a cluster keeps slots in runs, or divides nearly all.
+const (
+	leastBorders = 8    // between saves, that chance must lead one to expect
+	borderShare  = 0.25 // of those, that may occur
+	nearlyAll    = 0.9
+)
+
+// haveOwnSlots reports whether saves divide the slots as the nodes of one cluster do, even during a migration.
+func haveOwnSlots(saves ...*Save) bool {
+	saves = slices.DeleteFunc(slices.Clone(saves), func(s *Save) bool { return s.keys == 0 })
+	if len(saves) < 2 {
+		return false
+	}
+	type slots struct{ used, alone, inRun float64 }
+	each := make([]slots, len(saves))
+	previous := -1
+	for at := range int(slot.DefaultCount) {
+		users, user := 0, 0
+		for i, s := range saves {
+			if s.bySlot[at] > 0 {
+				each[i].used++
+				users++
+				user = i
+			}
+		}
+		if users == 1 {
+			each[user].alone++
+			if previous == user || previous < 0 {
+				each[user].inRun++
+			}
+			previous = user
+		}
+	}
+	all := lists.SumOf(each, func(s slots) float64 { return s.used })
+	alone := lists.SumOf(each, func(s slots) float64 { return s.alone })
+	borders := (all+alone)/2 - lists.SumOf(each, func(s slots) float64 { return s.inRun }) // a shared slot is one too
+	byChance := lists.SumOf(each, func(s slots) float64 { return s.used * (1 - s.used/all) })
+	anyLacks := func(part func(slots) float64) bool {
+		return slices.ContainsFunc(each, func(s slots) bool { return part(s) <= most*s.used && (s.used >= leastBorders || len(saves) == 2) })
+	}
+	switch {
+	case anyLacks(func(s slots) float64 { return s.alone }):
+		return false
+	case byChance >= leastBorders && alone >= nearlyAll*float64(slot.DefaultCount):
+		return true
+	case alone == all && !slices.ContainsFunc(saves, func(s *Save) bool { return !s.header.Cluster }):
+		return true
+	}
+	return byChance >= leastBorders && borders <= borderShare*byChance && !anyLacks(func(s slots) float64 { return s.inRun })
+}
+
+// Whole returns the owners of the slots if the saves are all nodes of a cluster, or else nil.
+func (v *Inventory) Whole() *slot.Topology {
+	if v.Layout == nil || v.Layout.Owners.Slots(slot.NoOwner) > 0 {
+		return nil
+	}
+	return v.Layout.Owners
+}

@@ -1,0 +1,208 @@
+package inventory
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"slotbench/internal/keys/unpack"
+)
+
+// maxNesting is how deep archives may lie in each other.
+const maxNesting = 2
+
+// list adds the files that an argument stands for.
+func (v *Inventory) list(ctx context.Context, arg string, several bool) error {
+	f := &file{path: arg}
+	var found []*file
+	info, err := os.Stat(arg)
+	switch {
+	case arg != "-" && err != nil: // a URL, or a mistake that its reader reports
+		err = nil
+	case arg != "-" && info.IsDir():
+		f = nil
+		found, err = v.listFolder(ctx, arg, 0)
+	case arg != "-" && info.Mode().IsRegular():
+		f = recognise(ctx, arg)
+	default:
+		f, err = v.listPipe(ctx, arg, several)
+	}
+	if err == nil && f != nil && f.kind == archive {
+		found, err = v.listArchive(ctx, f.path, 0)
+	} else if err == nil && f != nil {
+		f.named = true
+		if v.o.Plain && f.kind == unknown && f.protocol {
+			f.kind = commands
+		}
+		if v.o.Literal && !f.isTraffic() {
+			f.kind = unknown
+		}
+		v.files = append(v.files, f)
+		return nil
+	}
+	if err == nil {
+		err = v.pick(found, f != nil)
+	}
+	if err != nil && (!several || !errors.Is(err, errNoInput)) {
+		return fmt.Errorf("%s: %w", arg, err)
+	}
+	if err != nil { // as the folder of logs among the matches of a shell's pattern
+		found = append(found, &file{path: arg, named: true, kind: clutter})
+		v.Notices.Addf(Ambiguous, "%s holds no keys. If it is the backup of a server, that server is missing.", arg)
+	}
+	v.files = append(v.files, found...)
+	return nil
+}
+
+// listFolder returns the files in a folder and below. It opens the archives among them unless
+// a server's data lies there too.
+func (v *Inventory) listFolder(ctx context.Context, folder string, nesting int) (found []*file, err error) {
+	err = fs.WalkDir(os.DirFS(folder), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || name == "." {
+			return err
+		}
+		if own := entry.Name(); strings.HasPrefix(own, ".") || own == "lost+found" || own == "__MACOSX" {
+			if entry.IsDir() {
+				return fs.SkipDir
+			}
+			return nil
+		}
+		path := filepath.Join(folder, name)
+		if info, err := os.Stat(path); err != nil || info.Mode().IsRegular() {
+			found = append(found, recognise(ctx, path))
+		} else if !entry.IsDir() { // a socket, or a link to a folder
+			found = append(found, &file{path: path, kind: clutter})
+		}
+		return ctx.Err()
+	})
+	if err != nil || nesting == maxNesting || slices.ContainsFunc(found, (*file).isSave) {
+		return found, err
+	}
+	for _, f := range found {
+		if f.kind == archive {
+			members, err := v.listArchive(ctx, f.path, nesting)
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", filepath.Base(f.path), err)
+			}
+			f.fate = used
+			found = append(found, members...)
+		}
+	}
+	return found, nil
+}
+
+func (v *Inventory) listArchive(ctx context.Context, path string, nesting int) ([]*file, error) {
+	folder, err := v.unpackArchive(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	return v.listFolder(ctx, folder, nesting+1)
+}
+
+var errNoInput = errors.New("a directory or archive without RDB, append-only, summary or CSV files, and without logs of requests: name the files")
+
+// pick skips what a folder or an archive holds besides its best kind of input. Any text can be a list
+// of keys, so only an archive, which was packed for a purpose, can stand for files of unknown kinds.
+func (v *Inventory) pick(found []*file, packed bool) error {
+	for _, f := range found {
+		if f.isSave() && unfinishedName.MatchString(f.base()) {
+			f.fate = unfinished
+		}
+	}
+	for _, best := range []func(*file) bool{
+		(*file).isSave,
+		func(f *file) bool { return f.kind == summary },
+		func(f *file) bool { return f.kind == table },
+		func(f *file) bool { return f.isTraffic() || (packed && f.kind == unknown) },
+	} {
+		if slices.ContainsFunc(found, func(f *file) bool { return f.fate == read && best(f) }) {
+			skipUnless(found, func(f *file) bool { return best(f) || (v.o.Traffic && f.isTraffic()) })
+			return nil
+		}
+	}
+	skipUnless(found, (*file).isSave)
+	return errNoInput
+}
+
+func skipUnless(files []*file, wanted func(*file) bool) {
+	for _, f := range files {
+		if f.fate == read && !wanted(f) {
+			f.fate = skipped
+		}
+	}
+}
+
+// listPipe looks at the beginning of a pipe. It stores a save that has to be read twice.
+func (v *Inventory) listPipe(ctx context.Context, path string, several bool) (*file, error) {
+	f := &file{path: path}
+	if v.o.Stdin == nil || len(v.pipes) > 0 { // its writer may wait until an earlier pipe has been read
+		return f, nil
+	}
+	in := v.o.Stdin
+	if path != "-" {
+		pipe, err := os.Open(path)
+		if err != nil {
+			return f, nil // its reader reports that
+		}
+		v.closers = append(v.closers, pipe)
+		context.AfterFunc(ctx, func() { _ = pipe.SetReadDeadline(time.Unix(1, 0)) })
+		in = pipe
+	}
+	f.kind, in = peek(ctx, in)
+	if f.isSave() && (several || v.o.Plain) {
+		stored, err := v.TempFile(path)
+		if err == nil {
+			err = store(ctx, stored, in, time.Time{})
+		}
+		return recognise(ctx, stored), err
+	}
+	if f.kind != archive && !f.isTraffic() {
+		f.kind = unknown
+	}
+	v.pipes[path] = in
+	return f, nil
+}
+
+// A tar header shows what a pipe holds, but a decompressor may need a whole block to yield it.
+const (
+	plainPeekBytes  = 512
+	packedPeekBytes = 5 << 20
+)
+
+// peek returns the kind of a stream, and a reader of all of it.
+func peek(ctx context.Context, in io.Reader) (k kind, whole io.Reader) {
+	var head bytes.Buffer
+	for more := int64(plainPeekBytes); head.Len() < packedPeekBytes; more *= 2 {
+		_, ended := io.CopyN(&head, in, more)
+		if ended = cmp.Or(ended, ctx.Err()); ended != nil {
+			in = failedReader{ended}
+		}
+		enough := false
+		err := open(ctx, "-", unpack.Options{Stdin: bytes.NewReader(head.Bytes())}, func(content *unpack.File) error {
+			k = kindOf(content)
+			enough = content.Buffered() >= plainPeekBytes
+			return nil
+		})
+		if err != nil && unpack.IsArchive(head.Bytes()) {
+			k = archive
+		}
+		if enough || ended != nil {
+			break
+		}
+	}
+	return k, io.MultiReader(&head, in)
+}
+
+// failedReader repeats the error that has ended a stream.
+type failedReader struct{ err error }
+
+func (r failedReader) Read([]byte) (int, error) { return 0, r.err }

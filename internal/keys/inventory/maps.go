@@ -1,0 +1,127 @@
+package inventory
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"slotbench/internal/redis/clustermap"
+	"slotbench/internal/redis/clusternodes"
+	"slotbench/internal/redis/slot"
+)
+
+// slotMap is a topology among the files.
+type slotMap struct {
+	*file
+	owners *slot.Topology
+}
+
+// identity is what the nodes.conf in its data folder says about a server.
+type identity struct {
+	shard   string // the id of its primary, or its own; "": unknown
+	replica bool
+	cluster []string // the ids of all servers
+}
+
+func (s *Save) isOfOtherCluster(other *Save) bool {
+	return s.shard != "" && other.shard != "" && !slices.ContainsFunc(s.cluster, func(id string) bool { return slices.Contains(other.cluster, id) })
+}
+
+// readMaps returns the topologies, and gives the saves their identities.
+func (v *Inventory) readMaps(ctx context.Context) (maps []slotMap) {
+	for _, f := range v.files {
+		if f.kind != topology || len(v.Saves) == 0 {
+			continue
+		}
+		var owners *slot.Topology
+		text, err := f.text(ctx)
+		if err == nil {
+			owners, _, err = clustermap.Parse(text)
+		}
+		if err != nil {
+			v.Notices.Addf(OtherLayout, "%s is ignored: %v.", f.path, err)
+			continue
+		}
+		f.fate = used
+		maps = append(maps, slotMap{f, owners})
+		if f.base() == "nodes.conf" || strings.Contains(string(text), "\nvars ") { // not the answer of just any node
+			for _, s := range v.onlyServerIn(filepath.Dir(f.path)) {
+				s.identity = identityIn(string(text))
+			}
+		}
+	}
+	return maps
+}
+
+// onlyServerIn returns the saves of a data folder, or nil if they may be of several servers.
+func (v *Inventory) onlyServerIn(folder string) []*Save {
+	saves := slices.DeleteFunc(slices.Clone(v.Saves), func(s *Save) bool { return !s.isIn(folder) })
+	if len(saves) > 2 || (len(saves) == 2 && saves[0].isLog() == saves[1].isLog()) {
+		return nil
+	}
+	return saves
+}
+
+func identityIn(nodesConf string) (id identity) {
+	for line := range clusternodes.Lines(nodesConf) {
+		id.cluster = append(id.cluster, line.ID)
+		if line.IsMyself() {
+			id.shard = line.ID
+			if id.replica = line.IsReplica(); id.replica {
+				id.shard = line.Of
+			}
+		}
+	}
+	return id
+}
+
+// holders returns the node of each save in a topology, and the number of keys in slots of their own
+// nodes. An empty save may have slot.NoOwner. The result is nil unless each save is another node.
+func holders(saves []*Save, t *slot.Topology) (nodes []int, atHome uint64) {
+	needed := most
+	if len(saves) == 1 { // it may be of a server that has all slots
+		needed = nearlyAll
+	}
+	for _, s := range saves {
+		if s.bySlot == nil || t.Count() != slot.DefaultCount {
+			return nil, 0
+		}
+		keys := make([]uint64, len(t.Nodes))
+		for at, n := range s.bySlot {
+			if owner := t.Owner(slot.Slot(at)); owner != slot.NoOwner {
+				keys[owner] += uint64(n)
+			}
+		}
+		node := slices.IndexFunc(t.Nodes, func(n slot.Node) bool {
+			return n.ID != "" && (n.ID == s.shard || strings.HasSuffix(s.base(), "-"+n.ID+".rdb")) // as redis-cli names it
+		})
+		fullest := slices.Index(keys, slices.Max(keys))
+		if importing := node >= 0 && t.Slots(node) == 0; s.keys > 0 && !importing {
+			if float64(keys[fullest]) <= needed*float64(s.keys) {
+				return nil, 0
+			}
+			node = fullest
+			atHome += keys[node]
+		}
+		if node != slot.NoOwner && slices.Contains(nodes, node) {
+			return nil, 0
+		}
+		nodes = append(nodes, node)
+	}
+	return nodes, atHome
+}
+
+// bestMap returns the topology that explains most keys, and of equal ones that nearest to the saves.
+func (v *Inventory) bestMap(maps []slotMap) (best *slotMap) {
+	var highest []uint64
+	for i, m := range maps {
+		nodes, atHome := holders(v.Saves, m.owners)
+		score := []uint64{atHome, uint64(len(commonFolder([]string{v.Name(m.path), v.Saves[0].name})))}
+		if nodes != nil && slices.Compare(score, highest) > 0 {
+			best = &maps[i]
+			highest = score
+		}
+	}
+	return best
+}
