@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
@@ -151,6 +152,8 @@ func (s *Setup) survey(ctx context.Context) (*replay.Survey, error) {
 
 // surveyedUses returns the commands of the logs. The run reports why they cannot be read.
 func (s *Setup) surveyedUses(ctx context.Context) map[keyspec.Use]bool {
+	const quietFor = 2 * time.Second
+	defer time.AfterFunc(quietFor, func() { s.runner.Progress.Say("reading the recorded commands and keys") }).Stop()
 	if survey, _ := s.survey(ctx); survey != nil {
 		return survey.Uses
 	}
