@@ -1,7 +1,11 @@
 package lint
 
 import (
+	"io/fs"
+	"os"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -25,5 +29,23 @@ func TestRequiredLibrariesAreLinked(t *testing.T) {
 		if !slices.Contains(linked, library) {
 			t.Errorf("no program links %s", library)
 		}
+	}
+}
+
+func TestOnlyHostAsksTheKernel(t *testing.T) {
+	enterModule(t)
+	asks := regexp.MustCompile(`"(/proc\b|/sys/|github.com/shirou/gopsutil|github.com/prometheus/procfs)`)
+	err := filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || within(filepath.ToSlash(path), "internal/base/host") {
+			return err
+		}
+		source, err := os.ReadFile(path)
+		if found := asks.FindSubmatch(source); found != nil {
+			t.Errorf("%s uses %s: ask internal/base/host", path, found[1])
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
