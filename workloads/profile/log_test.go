@@ -192,3 +192,14 @@ func TestAKeyThatIsAlsoAChannel(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRecordedServerIsKept(t *testing.T) {
+	server := &workloads.RecordedServer{Settings: map[string]string{"maxmemory": "9000", "hz": "17"}}
+	for scale, maxMemory := range map[float64]string{1: "9000", 2: ""} {
+		f := &Fitted{Spec: new(workloads.Spec)}
+		f.fitLog(Shape{Server: server, Nodes: 4}, scale)
+		if run := f.Spec.Run; run.Nodes != 4 || run.Recorded.Settings["hz"] != "17" || run.Recorded.Settings["maxmemory"] != maxMemory {
+			t.Errorf("%g times the keys: %d nodes with %v", scale, run.Nodes, run.Recorded.Settings)
+		}
+	}
+}

@@ -25,7 +25,7 @@ import (
 func TestRecord(t *testing.T) {
 	for user, rights := range map[string]string{"snapshot": "+psync", "touched": "-psync"} {
 		t.Run(user, func(t *testing.T) {
-			addr := peer.Start(t, "--repl-diskless-sync-delay", "0")
+			addr := peer.Start(t, "--repl-diskless-sync-delay", "0", "--hz", "17", "--masterauth", "sesame")
 			client, err := resp.Dial(addr)
 			if err != nil {
 				t.Fatal(err)
@@ -53,6 +53,9 @@ func TestRecord(t *testing.T) {
 			r, err := recording.Open(dir)
 			if err != nil {
 				t.Fatal(err)
+			}
+			if s := r.Server(); s.Settings["hz"] != "17" || r.Nodes[0].Replicas != 0 {
+				t.Errorf("recorded the settings %v, and %d replicas", s.Settings, r.Nodes[0].Replicas)
 			}
 			log, _ := os.ReadFile(r.Logs()[0])
 			polls := int64(strings.Count(string(log), "commandstats"))
