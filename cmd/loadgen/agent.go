@@ -46,7 +46,7 @@ func registerLink(f *pflag.FlagSet, o *agents.Link) {
 	f.StringVar(&o.Join, "join", "", "`URL` of the NATS server over which load machines work together, such as nats://HOST:4222 or tls://HOST:4222")
 	f.StringVar(&o.Listen, "listen", "", "run that NATS server within this process, at `HOST:PORT`")
 	f.StringVar(&o.Token, "token", "", "`text` that the NATS server requires (default: the variable "+agents.TokenVariable+")")
-	f.StringVar(&o.CA, "link-ca", "", "`file` with the certificates to trust between load machines")
+	f.StringVar(&o.CA, "link-ca", "", "`file` with the certificates to trust between load machines; with any --link-… flag, TLS is required")
 	f.StringVar(&o.Cert, "link-cert", "", "`file` with this machine's certificate")
 	f.StringVar(&o.Key, "link-key", "", "`file` with this machine's key")
 }

@@ -76,6 +76,7 @@ type Agent struct {
 	// these fields.
 	body     []byte
 	lastCall uint64
+	lastFrom string // the session of lastCall
 	lastBody []byte
 	answer   *message
 }
@@ -256,8 +257,9 @@ func (a *Agent) onQuestion(m *nats.Msg) {
 		_ = m.Respond(pack(a.piece(question.Offset)))
 		return
 	}
-	if question.Call != a.lastCall || a.answer == nil {
+	if question.Call != a.lastCall || question.Session != a.lastFrom || a.answer == nil {
 		a.lastCall = question.Call
+		a.lastFrom = question.Session
 		a.answer, a.lastBody = a.do(question)
 	}
 	answer := *a.answer

@@ -25,7 +25,6 @@ const (
 type Driver struct {
 	group *Group
 	local request.Driver // sends the loads that agents can't send
-	phase int
 
 	mu     sync.Mutex
 	clocks []clockAccount // one entry for each agent
@@ -110,8 +109,8 @@ func (d *Driver) Ask(ctx context.Context, question string) ([][]byte, error) {
 
 // Share makes all agents carry out their parts of a phase at the same time.
 func (d *Driver) Share(ctx context.Context, t distributed.Task) (request.Tally, error) {
-	d.phase++
-	if err := d.tell(ctx, message{Kind: kindBegin, Phase: d.phase}, t.Order()); err != nil {
+	d.group.phase++
+	if err := d.tell(ctx, message{Kind: kindBegin, Phase: d.group.phase}, t.Order()); err != nil {
 		return request.Tally{}, err
 	}
 	if err := d.start(ctx, t); err != nil {
@@ -140,7 +139,7 @@ func (d *Driver) start(ctx context.Context, t distributed.Task) error {
 	t.Began(origin)
 	return d.each(func(m *member) error {
 		at := int64(origin.Sub(d.group.base)) + d.clocks[m.index].used.offset
-		_, err := m.ask(ctx, message{Kind: kindStart, Phase: d.phase, At: at}, nil)
+		_, err := m.ask(ctx, message{Kind: kindStart, Phase: d.group.phase, At: at}, nil)
 		return err
 	})
 }
@@ -172,7 +171,7 @@ func (d *Driver) follow(ctx context.Context, t distributed.Task) (reasons []stri
 			case lost != nil:
 				addReason(lost.Error())
 				continue
-			case state == nil || state.Phase != d.phase:
+			case state == nil || state.Phase != d.group.phase:
 				going++
 				continue
 			case state.Fault != "":
@@ -180,7 +179,7 @@ func (d *Driver) follow(ctx context.Context, t distributed.Task) (reasons []stri
 			case !state.Ended:
 				going++
 			}
-			if status != nil && status.Phase == d.phase && status.Body != nil {
+			if status != nil && status.Phase == d.group.phase && status.Body != nil {
 				if err := t.AddProgress(m.index, status.Body); err != nil {
 					m.giveUp(fmt.Errorf("agent %s: %w", m.info.Name, err))
 				}
@@ -190,10 +189,10 @@ func (d *Driver) follow(ctx context.Context, t distributed.Task) (reasons []stri
 			return reasons
 		}
 		if tell := t.Update(); tell != nil {
-			_ = d.command(message{Kind: kindUpdate, Phase: d.phase}, tell) // if an agent does not answer, the loop notices it
+			_ = d.command(message{Kind: kindUpdate, Phase: d.group.phase}, tell) // if an agent does not answer, the loop notices it
 		}
 		if len(reasons) > 0 && !stopped {
-			stopped = d.command(message{Kind: kindStop, Phase: d.phase}, nil) == nil // if this fails, the loop tries again
+			stopped = d.command(message{Kind: kindStop, Phase: d.group.phase}, nil) == nil // if this fails, the loop tries again
 		}
 	}
 }
@@ -229,7 +228,7 @@ func (d *Driver) collect(ctx context.Context, t distributed.Task) (request.Tally
 	reports := make([][]byte, len(d.group.members))
 	refused := make([]error, len(reports))
 	_ = d.each(func(m *member) error { // the loop below handles the error of each agent
-		reports[m.index], refused[m.index] = m.ask(ctx, message{Kind: kindReport, Phase: d.phase}, nil)
+		reports[m.index], refused[m.index] = m.ask(ctx, message{Kind: kindReport, Phase: d.group.phase}, nil)
 		if refused[m.index] == nil {
 			d.checkClock(ctx, m)
 		}
@@ -318,6 +317,10 @@ func join(all, t request.Tally) request.Tally {
 	all.Connects = all.Connects.Plus(t.Connects)
 	all.NoPorts += t.NoPorts
 	all.Postponed += t.Postponed
+	all.Waits += t.Waits
+	all.Unserved += t.Unserved
+	all.WaitBytesOut += t.WaitBytesOut
+	all.WaitBytesIn += t.WaitBytesIn
 	all.Aborted = cmp.Or(all.Aborted, t.Aborted)
 	return all
 }

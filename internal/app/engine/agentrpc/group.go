@@ -23,6 +23,7 @@ type Group struct {
 	session    string
 	base       time.Time // origin of the coordinator's timestamps
 	members    []*member
+	phase      int // counts on through all runs, since an agent repeats the end of a phase until the next begins
 	status     *nats.Subscription
 	end        context.CancelFunc
 	background sync.WaitGroup // waits for the goroutines of beat and followClocks
@@ -57,7 +58,8 @@ const (
 // found so far.
 func Gather(ctx context.Context, link *Link, n int, version string, acceptable func(AgentInfo) error, wait func(found int)) (*Group, error) {
 	c := &Group{link: link, version: version, session: rand.Text(), base: time.Now()}
-	ctx, c.end = context.WithCancel(ctx)
+	session, end := context.WithCancel(context.WithoutCancel(ctx)) // an interrupted run still needs its agents
+	c.end = end
 	answers, err := link.conn.SubscribeSync(link.conn.NewInbox())
 	if err != nil {
 		return nil, err
@@ -82,7 +84,7 @@ func Gather(ctx context.Context, link *Link, n int, version string, acceptable f
 			if err := acceptable(info); err != nil {
 				return nil, errors.Join(fmt.Errorf("agent %s: %w", info.Name, err), c.Close())
 			}
-			c.members = append(c.members, &member{group: c, info: info, last: time.Now()})
+			c.members = append(c.members, &member{group: c, info: info})
 		}
 		if len(c.members) != reported && len(c.members) < n {
 			reported = len(c.members)
@@ -92,7 +94,7 @@ func Gather(ctx context.Context, link *Link, n int, version string, acceptable f
 	// The agents answer in any order. Sort them, so that each has the same
 	// part of the load in every run.
 	slices.SortFunc(c.members, func(a, b *member) int { return strings.Compare(a.info.Name+a.info.ID, b.info.Name+b.info.ID) })
-	if err := c.claim(ctx); err != nil {
+	if err := c.claim(ctx, session); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
@@ -126,17 +128,20 @@ func (c *Group) call(ctx context.Context, answers *nats.Subscription) ([]AgentIn
 	}
 }
 
-// claim reserves the agents for this session.
-func (c *Group) claim(ctx context.Context) error {
+// claim reserves the agents for this session, and keeps in touch with them until it ends.
+func (c *Group) claim(ctx, session context.Context) error {
+	for i, m := range c.members {
+		m.index = i
+		m.last = time.Now() // it had nothing to say while the others joined
+	}
 	status, err := c.link.conn.Subscribe(subjectStatus+c.session, c.onStatus)
 	if err != nil {
 		return err
 	}
 	c.status = status
-	c.background.Go(func() { c.beat(ctx) })
-	defer c.background.Go(func() { c.followClocks(ctx) })
-	for i, m := range c.members {
-		m.index = i
+	c.background.Go(func() { c.beat(session) })
+	defer c.background.Go(func() { c.followClocks(session) })
+	for _, m := range c.members {
 		if _, err := m.ask(ctx, message{Kind: kindClaim}, nil); err != nil {
 			return err
 		}
@@ -194,7 +199,10 @@ func (c *Group) onStatus(m *nats.Msg) {
 	from := c.members[status.Index]
 	from.mu.Lock()
 	defer from.mu.Unlock()
-	from.last, from.state = time.Now(), status
+	from.last = time.Now()
+	if from.state == nil || status.At >= from.state.At { // the end of a phase may overtake its last progress
+		from.state = status
+	}
 	if status.Left && from.lost == nil {
 		from.lost = fmt.Errorf("agent %s was ended", from.info.Name)
 	}

@@ -19,6 +19,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
 	"strconv"
@@ -46,11 +47,11 @@ type LinkOptions struct {
 	Listen string      // HOST:PORT at which this process runs a NATS server, or ""
 	Token  string      // secret that the server requires, or ""
 	Server *tls.Config // TLS for the server in this process; nil: no TLS
-	Client *tls.Config // TLS for connecting to another server; nil: the system's certificates
+	Client *tls.Config // requires TLS of another server; nil: only tls:// does, with the system's certificates
 	Pace   Pace        // zero value: DefaultPace
-	// Patience limits how long Open waits for a server that does not answer
-	// yet.
-	Patience time.Duration
+	// Retry is called while the other server does not answer, and reports whether to
+	// try again. If it is nil, there is one attempt.
+	Retry func(error) bool
 }
 
 // Validate returns an error if the options are invalid or unsafe. If other
@@ -108,6 +109,9 @@ func (o *LinkOptions) url() (*url.URL, error) {
 	if err != nil || u.Hostname() == "" || u.Scheme != "nats" && u.Scheme != "tls" {
 		return nil, fmt.Errorf("%q is not a NATS server URL: want nats://HOST:%d, or tls://", o.Join, DefaultPort)
 	}
+	if o.Client != nil {
+		u.Scheme = "tls"
+	}
 	if u.Port() == "" {
 		u.Host = net.JoinHostPort(u.Hostname(), strconv.Itoa(DefaultPort))
 	}
@@ -147,10 +151,10 @@ func Open(o LinkOptions) (*Link, error) {
 		if err != nil {
 			return nil, err
 		}
-		if u.Scheme == "tls" {
+		if o.Client != nil {
 			options = append(options, nats.Secure(o.Client))
 		}
-		conn, err := connect(u.String(), options, o.Patience)
+		conn, err := connect(u.String(), options, o.Retry)
 		if err != nil {
 			return nil, fmt.Errorf("NATS server %s: %w", u.Host, err)
 		}
@@ -168,15 +172,27 @@ func Open(o LinkOptions) (*Link, error) {
 	return &Link{conn: conn, own: own, pace: o.Pace}, nil
 }
 
-// connect connects to a server. The server may still be starting, so connect
-// retries until the duration patience has elapsed.
-func connect(url string, options []nats.Option, patience time.Duration) (*nats.Conn, error) {
-	for began := time.Now(); ; time.Sleep(reconnectWait) {
+// The reasons for which a server that answers cannot be joined.
+var (
+	ErrNoTLS   = nats.ErrSecureConnWanted
+	ErrRefused = nats.ErrAuthorization
+)
+
+// connect connects to a server, which may not have started yet.
+func connect(url string, options []nats.Option, retry func(error) bool) (*nats.Conn, error) {
+	for ; ; time.Sleep(reconnectWait) {
 		conn, err := nats.Connect(url, options...)
-		if err == nil || !errors.Is(err, nats.ErrNoServers) || time.Since(began) > patience {
+		if !isAbsent(err) || retry == nil || !retry(err) {
 			return conn, err
 		}
 	}
+}
+
+// isAbsent reports whether an error means that no server is there. In a container, its name may
+// not resolve yet, or a forwarded port may accept the connection and close it.
+func isAbsent(err error) bool {
+	failed, ok := errors.AsType[*net.OpError](err)
+	return errors.Is(err, nats.ErrNoServers) || err == io.EOF || (ok && failed.Op == "dial")
 }
 
 // listen starts a NATS server in this process.

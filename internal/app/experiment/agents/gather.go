@@ -1,9 +1,11 @@
 package agents
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/agentrpc"
@@ -16,6 +18,10 @@ import (
 
 // Max is the largest number of agents in a run.
 const Max = engine.OpenStreams
+
+// joinPatience limits how long a run waits for a NATS server that may still be starting.
+// An agent waits without a limit.
+const joinPatience = 10 * time.Second
 
 // Options chooses the agents that send the load.
 type Options struct {
@@ -36,9 +42,11 @@ type Joined struct {
 // Gather waits until all agents have joined. attached and target serve only to
 // check that the agents can reach the target.
 func (o *Options) Gather(ctx context.Context, attached bool, target string, say Say) (*Joined, error) {
-	link, err := o.open(say, "agents join with: loadgen agent --join")
+	joining, cancel := context.WithTimeout(ctx, joinPatience)
+	defer cancel()
+	link, err := o.open(joining, say, "agents join with: loadgen agent")
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	own := host.Local().LoopbackID()
 	accept := func(info agentrpc.AgentInfo) error { return reachable(attached, target, own, info.Network) }

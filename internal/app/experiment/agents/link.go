@@ -5,12 +5,15 @@ package agents
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
-	"time"
+	"sync"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/agentrpc"
@@ -20,10 +23,6 @@ import (
 // --token is not given. A token on the command line would be visible to every
 // user of the machine.
 const TokenVariable = "SLOTBENCH_TOKEN"
-
-// joinPatience limits how long a process waits for a NATS server that may still
-// be starting.
-const joinPatience = 10 * time.Second
 
 // Link describes the connection between load machines.
 type Link struct {
@@ -56,7 +55,7 @@ func (o *Link) HideToken(words []string) []string {
 
 // options converts a Link to the options that package agentrpc uses.
 func (o *Link) options() (agentrpc.LinkOptions, error) {
-	link := agentrpc.LinkOptions{Join: o.Join, Listen: o.Listen, Token: cmp.Or(o.Token, os.Getenv(TokenVariable)), Patience: joinPatience}
+	link := agentrpc.LinkOptions{Join: o.Join, Listen: o.Listen, Token: cmp.Or(o.Token, os.Getenv(TokenVariable))}
 	var pool *x509.CertPool
 	if o.CA != "" {
 		text, err := os.ReadFile(o.CA)
@@ -79,8 +78,13 @@ func (o *Link) options() (agentrpc.LinkOptions, error) {
 		}
 		certificates = []tls.Certificate{pair}
 	}
-	link.Client = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: pool, Certificates: certificates}
-	if o.Listen != "" && len(certificates) > 0 {
+	switch {
+	case o.CA == "" && o.Cert == "":
+	case o.Listen == "":
+		link.Client = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: pool, Certificates: certificates}
+	case o.Cert == "":
+		return link, app.Usagef("--link-ca with --listen: TLS needs this machine's certificate; add --link-cert and --link-key")
+	default:
 		link.Server = &tls.Config{MinVersion: tls.VersionTLS12, ClientCAs: pool, Certificates: certificates}
 		if pool != nil {
 			link.Server.ClientAuth = tls.RequireAndVerifyClientCert
@@ -98,20 +102,42 @@ func (o *Link) Check() error {
 	return err
 }
 
-// open connects to the NATS server through which load machines communicate. If
-// this process runs the server, open says how other machines can join.
-// That message consists of the joining argument and the server's address.
-func (o *Link) open(say Say, joining string) (*agentrpc.Link, error) {
+// open connects to the NATS server through which load machines communicate, and waits for
+// it until ctx ends. If this process runs the server, open says how others can join: with the
+// words in joining, followed by the flags.
+func (o *Link) open(ctx context.Context, say Say, joining string) (*agentrpc.Link, error) {
 	options, err := o.options()
 	if err != nil {
 		return nil, err
 	}
+	var once sync.Once
+	options.Retry = func(why error) bool {
+		once.Do(func() { say("waiting for %s (%v)", o.HideToken([]string{o.Join})[0], why) })
+		return ctx.Err() == nil
+	}
 	link, err := agentrpc.Open(options)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w%s", err, remedy(err))
 	}
 	if addr := link.Addr(); addr != "" {
-		say("%s nats://%s", joining, addr)
+		say("%s %s", joining, o.joinFlags(addr, options.Server, ownHosts()))
+		if options.Token != "" {
+			say("they need the token, which is not printed: set %s there first", TokenVariable)
+		}
 	}
 	return link, nil
+}
+
+// remedy returns the advice for an error in joining a server, or "".
+func remedy(err error) string {
+	_, untrusted := errors.AsType[x509.UnknownAuthorityError](err)
+	switch {
+	case errors.Is(err, agentrpc.ErrNoTLS):
+		return "; tls:// and the --link-… flags require TLS: give the listening machine --link-cert and --link-key"
+	case errors.Is(err, agentrpc.ErrRefused):
+		return "; set " + TokenVariable + " or --token to the server's token"
+	case untrusted:
+		return "; name the certificate to trust with --link-ca"
+	}
+	return ""
 }

@@ -22,8 +22,11 @@ import (
 // Serve works as an agent for one run after another, until ctx ends. An empty
 // name stands for the machine's.
 func Serve(ctx context.Context, o Link, name string, say Say) error {
-	link, err := o.open(say, "other machines join with: --join")
+	link, err := o.open(ctx, say, "other machines join with:")
 	if err != nil {
+		if ctx.Err() != nil {
+			return nil
+		}
 		return err
 	}
 	defer link.Close()
