@@ -6,7 +6,7 @@ import "slotbench/internal/load/request"
 type Agent struct {
 	Name string `json:"name"`
 	CPUs int    `json:"cpus"`
-	Lost string `json:"lost,omitempty"` // why the agent was lost, or "" if it was not; a lost agent's figures are missing
+	Lost string `json:"lost,omitempty"` // why the agent was lost, or "" if it was not; its Load is that of the intervals that it had sent
 	// ClockOffsetMillis is the offset of the machine's wall clock from the
 	// coordinator's. All timestamps use the coordinator's clock, so no figure
 	// depends on this offset.

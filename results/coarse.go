@@ -97,10 +97,22 @@ func (d *coarseDist) latency() Latency { return d.moments.latency(d.quantile) }
 // encodeHistogram.
 func (d *coarseDist) hdr() string {
 	h := hdrhistogram.New(1<<coarseUnitBits, MaxNanos, 2)
+	d.recordIn(h)
+	return encodeHistogram(h)
+}
+
+func (d *coarseDist) recordIn(h *hdrhistogram.Histogram) {
 	for cell, n := range &d.cells {
 		if n > 0 {
 			_ = h.RecordValues(min(coarseTop(cell), MaxNanos), int64(n)) // cannot fail: the value is within the histogram's range
 		}
 	}
-	return encodeHistogram(h)
+}
+
+// fine returns the distribution as a dist, with each sample at the upper end of its cell.
+func (d *coarseDist) fine() *dist {
+	fine := newDist()
+	fine.moments = d.moments
+	d.recordIn(fine.h)
+	return fine
 }

@@ -52,6 +52,8 @@ type loggedInterval struct {
 	// Response is a coarseDist as the codec writes it. An HDR histogram would have to be
 	// compressed during the measurement.
 	Response []byte `json:"response"`
+	// Operations is only in the lines of StreamIntervals, and in no file.
+	Operations []byte `json:"operations,omitempty"`
 }
 
 // maxUnlogged is the largest number of intervals that wait for a slow disk; they take 32 MB.
@@ -61,9 +63,10 @@ var errLogBehind = errors.New("the disk does not keep up")
 
 // unlogged holds the intervals that an IntervalLog has yet to write. series.mu guards it.
 type unlogged struct {
-	spans map[int64]*span // by their start
-	free  []*span
-	err   error // why some intervals are missing
+	spans   map[int64]*span // by their start
+	free    []*span
+	err     error // why some intervals are missing
+	streams bool  // see StreamIntervals
 
 	latest      *span // the newest interval that was written; nil: none
 	latestStart int64
@@ -96,6 +99,9 @@ func (u *unlogged) add(p *workerSpan, start int64) {
 	into.spanCounts.merge(p.spanCounts)
 	for op := range p.ops {
 		into.response.merge(p.ops[op].response)
+		if u.streams && p.ops[op].requests > 0 {
+			into.streamed.add(op, &p.ops[op])
+		}
 	}
 }
 
@@ -108,6 +114,7 @@ func (u *unlogged) release(s *span, start int64) {
 	if s != nil {
 		s.spanCounts = spanCounts{}
 		s.response.reset()
+		s.streamed.reset()
 		u.free = append(u.free, s)
 	}
 }
@@ -219,6 +226,6 @@ func (s *span) logged(atNanos, nanos int64) *loggedInterval {
 		Hits: s.reads.hits, Misses: s.reads.misses, Undecided: s.reads.undecided,
 		P50US: s.response.micros(50), P99US: s.response.micros(99), P999US: s.response.micros(99.9),
 		MaxUS: float64(s.response.max) / 1e3, LagMaxUS: float64(s.lag) / 1e3,
-		Response: c.text,
+		Response: c.text, Operations: s.streamed.encode(),
 	}
 }

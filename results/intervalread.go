@@ -44,7 +44,7 @@ func ReadIntervals(r io.Reader) (*Record, error) {
 		if damaged != nil {
 			return nil, damaged
 		}
-		if err := sum.addLine(lines.Bytes()); err != nil {
+		if _, err := sum.addLine(lines.Bytes()); err != nil {
 			damaged = fmt.Errorf("line %d: %w", number, err)
 		}
 	}
@@ -83,24 +83,32 @@ func readLine(text []byte, into *span) (line logLine, err error) {
 	return line, nil
 }
 
-func (s *loggedSum) addLine(text []byte) error {
+// addLine adds a line after the header, and returns its interval, or nil.
+func (s *loggedSum) addLine(text []byte) (*loggedInterval, error) {
 	line, err := readLine(text, s.scratch)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if line.Memory != nil {
 		s.memory = append(s.memory, *line.Memory)
 	}
 	in := line.Interval
 	if in == nil {
-		return nil
+		return nil, nil
 	}
 	s.merge(s.scratch.spanCounts)
 	s.seconds = max(s.seconds, in.AtSeconds+in.Seconds)
 	s.series.total.merge(s.scratch.response)
-	s.scratch.moveTo(s.series.spanAt(int64(in.AtSeconds*1e9) + s.series.step/2))
-	return nil
+	s.scratch.moveTo(s.spanOf(in))
+	return in, nil
 }
+
+func (s *loggedSum) spanOf(in *loggedInterval) *span {
+	return s.series.spanAt(int64(in.AtSeconds*1e9) + s.series.step/2)
+}
+
+// unclassifiedKind stands for the errors of intervals, which do not have their kinds.
+const unclassifiedKind = "unclassified"
 
 func (s *loggedSum) fill(rec *Record) {
 	response := s.series.total
@@ -126,7 +134,7 @@ func (s *loggedSum) fill(rec *Record) {
 	rec.Verdict = Verdict{Status: Unsteady, Reasons: []string{"the checks at the end of a run were not made"}, Codes: []string{"unfinished"}}
 	switch {
 	case s.errors > 0:
-		rec.Totals.ErrorKinds = map[string]int64{"unclassified": s.errors}
+		rec.Totals.ErrorKinds = map[string]int64{unclassifiedKind: s.errors}
 		rec.Verdict.Status = Errors
 		rec.Verdict.Reasons = append(rec.Verdict.Reasons, fmt.Sprintf("at least %d requests failed", s.errors))
 		rec.Verdict.Codes = append(rec.Verdict.Codes, string(RequestsFailed.Code))

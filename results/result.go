@@ -114,7 +114,10 @@ type extent struct {
 func (r *Recorder) extent(m *shard, t request.Tally) extent {
 	w := m.flow.Window(t, r.options.Closed)
 	var stall *float64
-	if r.options.Closed {
+	switch {
+	case m.wholeUntil > t.Origin:
+		w = m.flow.Until(t.Origin, m.wholeUntil)
+	case r.options.Closed:
 		stall = new(float64(m.flow.LongestStall(t.Origin, t.Origin+w.Nanos)) / 1e9)
 	}
 	return extent{
@@ -137,7 +140,7 @@ func (r *Recorder) merge(parts []*shard) *shard {
 		r.settle(s)
 		s.calm.finish()
 		if s.spanEnd > s.spanStart {
-			s.countBytes()
+			s.countInterval()
 			r.series.mu.Lock() // Live may run at the same time
 			r.series.take(s.span, s.spanStart)
 			r.series.mu.Unlock()
@@ -159,6 +162,7 @@ func (s *shard) add(from *shard) {
 	s.atLeast += from.atLeast
 	s.reads.merge(from.reads)
 	s.lastAnswer = max(s.lastAnswer, from.lastAnswer)
+	s.wholeUntil = earliest(s.wholeUntil, from.wholeUntil)
 	s.flow.Merge(from.flow.State())
 	for kind, n := range from.kinds {
 		s.kinds[kind] += n
@@ -328,7 +332,7 @@ func (r *Recorder) notices(m *shard, t Totals) (found Notices) {
 	if t.AtLeast > 0 {
 		found.Addf(latencyLowerBounds, "%d of %d response times are lower bounds: these requests ended without an answer", t.AtLeast, t.Response.Count)
 	}
-	if t.Late > 0 && t.Seconds > notedOverrun*t.WindowSeconds {
+	if t.Late > 0 && m.wholeUntil == 0 && t.Seconds > notedOverrun*t.WindowSeconds {
 		found.Addf(lateReplies, "%d of the replies came up to %.3g s after the load had ended; they count for latency, but not for throughput",
 			t.Late, t.Seconds-t.WindowSeconds)
 	}

@@ -27,7 +27,8 @@ func (c *spanCounts) merge(from spanCounts) {
 type span struct {
 	spanCounts
 	response *coarseDist
-	ops      []*opSpan // by operation, for the first MaxSeriesOps; nil if it had no requests
+	ops      []*opSpan   // by operation, for the first MaxSeriesOps; nil if it had no requests
+	streamed streamedOps // only while the span waits for the log of StreamIntervals
 }
 
 func newSpan() *span { return &span{response: newCoarseDist()} }
@@ -268,9 +269,12 @@ type workerSpan struct {
 
 // workerOpSpan holds a worker's records of one operation in an interval.
 type workerOpSpan struct {
+	opCounts
 	response          *coarseDist
 	bytesOut, bytesIn int64
 }
+
+type opCounts struct{ requests, errors, misses int64 }
 
 func newWorkerSpan(ops int) *workerSpan {
 	p := &workerSpan{ops: make([]workerOpSpan, ops)}

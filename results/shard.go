@@ -25,6 +25,7 @@ type shard struct {
 	atLeast           int64
 	reads             reads
 	lastAnswer        int64
+	wholeUntil        int64 // later requests of a lost process are missing; 0: none was lost
 	flow              throughput.Flow
 	kinds             map[string]int64
 	ops               []opShard
@@ -57,6 +58,7 @@ type opShard struct {
 	bytesOut, bytesIn        int64
 	redirects                Redirects
 	response, service        *dist
+	earlier                  opCounts // the part that belongs to earlier intervals
 }
 
 type nodeShard struct {
@@ -284,14 +286,19 @@ func (s *shard) nextInterval(all *series, q *request.Request) {
 	}
 	begun := s.spanEnd != math.MinInt64
 	if begun {
-		s.countBytes()
+		s.countInterval()
 	}
 	s.spanStart, s.spanEnd = all.nextInterval(s.span, s.spanStart, begun, q.Due, q.Done)
 }
 
-// countBytes sets the current interval's byte counts to the totals minus the
-// bytes of earlier intervals.
-func (s *shard) countBytes() {
+// countInterval sets the current interval's bytes, and the counts of its operations, to the
+// totals minus those of earlier intervals.
+func (s *shard) countInterval() {
 	s.span.bytesOut, s.span.bytesIn = s.bytesOut-s.earlierOut, s.bytesIn-s.earlierIn
 	s.earlierOut, s.earlierIn = s.bytesOut, s.bytesIn
+	for i := range s.ops {
+		op := &s.ops[i]
+		s.span.ops[i].opCounts = opCounts{op.requests - op.earlier.requests, op.errors - op.earlier.errors, op.misses - op.earlier.misses}
+		op.earlier = opCounts{op.requests, op.errors, op.misses}
+	}
 }

@@ -17,7 +17,7 @@ func judgeAgents(rec *results.Record) []finding {
 		busiest := largest(a.Load.BusyShare)
 		switch {
 		case a.Lost != "":
-			reasons = append(reasons, reason("agent_lost", results.ShortOffered, "%s: its share of the load and its results are missing", a.Lost).
+			reasons = append(reasons, reason("agent_lost", results.ShortOffered, "%s: %s", a.Lost, lostText(rec, &a)).
 				with(ByErrors, partOfLoad))
 		case a.Load.LagP99US > limit && mostlyService(&rec.Totals) && busiest <= results.MaxBusyShare:
 			advice := ""
@@ -40,6 +40,15 @@ func judgeAgents(rec *results.Record) []finding {
 		}
 	}
 	return reasons
+}
+
+// lostText says what a record has of an agent that was lost.
+func lostText(rec *results.Record, a *results.Agent) string {
+	if a.Load.Requests == 0 {
+		return "its share of the load and its results are missing"
+	}
+	return fmt.Sprintf("the throughput is that of the first %s; its %s count in totals and operations, but not for nodes, slots, events or service time",
+		human.Seconds(rec.Totals.Window()), human.Counted(a.Load.Requests, "reported request"))
 }
 
 // agentAdvice says what the user can do about a late or disturbed agent.

@@ -88,6 +88,11 @@ func (f *Flow) Window(t request.Tally, closed bool) Window {
 	return w
 }
 
+// Until returns the window that ends at an instant, although the load went on.
+func (f *Flow) Until(origin, end int64) Window {
+	return Window{Nanos: end - origin, Late: f.succeeded.total - int64(math.Round(f.succeeded.upTo(end)))}
+}
+
 // LongestStall returns the longest time between two instants without a successful reply, less a round trip.
 func (f *Flow) LongestStall(from, until int64) (nanos int64) {
 	for _, p := range append(f.succeeded.points(), Point{At: until}) {

@@ -91,8 +91,6 @@ func (m *Coordinator) Send(ctx context.Context, load request.Load, phase Phase) 
 		FillMisses: load.Refill != nil, Preloaded: phase.Preloaded, Threads: load.Threads,
 	}}
 	t.order.Endable = phase.Over != nil
-	t.order.Intervals = phase.Intervals != nil
-	t.received = map[int]int{}
 	t.trace = t.order.Recipe.Reader
 	t.order.LedgerSlack = slackOf(m.agents.Agents())
 	t.add(load.Sink, 0)
@@ -107,7 +105,7 @@ func (m *Coordinator) Send(ctx context.Context, load request.Load, phase Phase) 
 		}
 	}
 	tally, err := m.agents.Share(ctx, t)
-	return tally, errors.Join(err, stop())
+	return tally, errors.Join(err, stop(), t.salvage())
 }
 
 // leastSlack is the smallest clock error that slackOf assumes. The clocks may

@@ -27,17 +27,28 @@ type intervalLines struct {
 	Fault  string // why the log has ended early, or ""
 }
 
-// addTo adds the lines after the bytes that were received before, and returns their new number.
-func (l intervalLines) addTo(log *results.IntervalLog, received int) int {
-	if l.Fault != "" {
-		log.Add(nil, errors.New("on an agent: "+l.Fault))
+// inbox receives the intervals of one agent.
+type inbox struct {
+	received int // bytes
+	past     *results.Streamed
+	log      *results.IntervalLog // nil: the run writes none
+}
+
+// add adds the lines that were not received before.
+func (in *inbox) add(l intervalLines) error {
+	var fresh []byte
+	if known := in.received - l.Offset; known >= 0 && known < len(l.Text) {
+		fresh = l.Text[known:]
+		in.received += len(fresh)
 	}
-	known := received - l.Offset
-	if known < 0 || known >= len(l.Text) {
-		return received
+	if in.log != nil {
+		var fault error
+		if l.Fault != "" {
+			fault = errors.New("on an agent: " + l.Fault)
+		}
+		in.log.Add(fresh, fault)
 	}
-	log.Add(l.Text[known:], nil)
-	return l.Offset + len(l.Text)
+	return in.past.Add(fresh)
 }
 
 // outbox keeps an agent's intervals until the coordinator confirms them, since messages of
@@ -53,7 +64,7 @@ type outbox struct {
 
 func newOutbox(recorder *results.Recorder) *outbox {
 	o := new(outbox)
-	o.log = recorder.LogIntervals(&o.text, new(results.Record))
+	o.log = recorder.StreamIntervals(&o.text)
 	return o
 }
 

@@ -10,32 +10,40 @@ import (
 	"slotbench/results"
 )
 
+func receive(t *testing.T, in *inbox, lines intervalLines) {
+	t.Helper()
+	if err := in.add(lines); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestIntervalsSurviveLostMessages(t *testing.T) {
 	const agents, seconds = 2, 50
 	options := results.RecorderOptions{Workers: 1, Ops: []string{"GET"}, Interval: time.Second, TagsOneIn: -1}
 	var file bytes.Buffer
-	log := results.NewRecorder(options).LogIntervals(&file, &results.Record{Name: "soak"})
+	all := results.NewRecorder(options)
+	log := all.LogIntervals(&file, &results.Record{Name: "soak"})
 	random := rand.New(rand.NewPCG(1, 2))
 	for range agents {
 		recorder := results.NewRecorder(options)
 		recorder.Align(0)
 		box := newOutbox(recorder)
-		received := 0
+		in := &inbox{past: all.NewStreamed(), log: log}
 		for i := range int64(10 * seconds) {
 			r := request.Request{Due: i * 1e8}
 			r.Outcome = request.Outcome{Status: request.OK, Written: r.Due + 1, Done: r.Due + 1000}
 			recorder.Record(0, &r)
 			if lines := box.next(time.Unix(0, r.Due)); random.IntN(9) == 0 {
-				received = lines.addTo(log, received)
+				receive(t, in, lines)
 			}
 			if random.IntN(20) == 0 {
-				box.confirm(received)
+				box.confirm(in.received)
 			}
 		}
 		if _, err := recorder.State(); err != nil || box.confirmed == 0 {
 			t.Fatalf("%d bytes were confirmed: %v", box.confirmed, err)
 		}
-		box.rest().addTo(log, received)
+		receive(t, in, box.rest())
 	}
 	if err := log.Finish(seconds * 1e9); err != nil {
 		t.Fatal(err)
@@ -49,7 +57,7 @@ func TestIntervalsSurviveLostMessages(t *testing.T) {
 			t.Errorf("%d requests at %g s, want %d", in.Requests, in.AtSeconds, 10*agents)
 		}
 	}
-	intervalLines{Fault: "too slow"}.addTo(log, 0)
+	receive(t, &inbox{past: all.NewStreamed(), log: log}, intervalLines{Fault: "too slow"})
 	if log.Flush() == nil {
 		t.Error("the log goes on without an agent's part")
 	}

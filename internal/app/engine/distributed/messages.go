@@ -26,14 +26,13 @@ type order struct {
 	Churn                        request.Churn
 	Capped                       bool
 
-	Counts    bool                     // count requests and errors
-	Recorder  *results.RecorderOptions // the options of the recorder in this process; nil: there is none
-	Edges     []int64                  // times at which the recorder's windows have opened and closed so far
-	Intervals bool                     // send each interval of the recorder when it has ended
-	Census    bool
-	Witness   bool
-	Moving    [][]slot.Slot // for the witness: the slots that events move
-	Digest    bool
+	Counts   bool                     // count requests and errors
+	Recorder *results.RecorderOptions // the options of the recorder in this process; nil: there is none
+	Edges    []int64                  // times at which the recorder's windows have opened and closed so far
+	Census   bool
+	Witness  bool
+	Moving   [][]slot.Slot // for the witness: the slots that events move
+	Digest   bool
 	// Ledger lists the slots in which agents record the last write to each
 	// key. The integrity check reads these records; nil means no slots.
 	Ledger     []slot.Range

@@ -143,9 +143,7 @@ func (st *PhaseRun) sinks() request.Sink {
 		}
 		st.recorder = results.NewRecorder(options)
 		st.recorder.Align(0)
-		if o.Intervals {
-			st.intervals = newOutbox(st.recorder)
-		}
+		st.intervals = newOutbox(st.recorder)
 		st.recorder.FollowEdges(o.Edges)
 		measured = append(measured, st.recorder)
 	}

@@ -39,8 +39,8 @@ type task struct {
 	deliveries *results.Deliveries
 	follow     func(origin time.Time) // called when the load begins
 
-	received    map[int]int // see phaseUpdate
-	unconfirmed int         // bytes of lines since the last update, including repeated ones
+	inboxes     map[int]*inbox // of the agents whose reports are still missing; empty without a recorder
+	unconfirmed int            // bytes of lines since the last update, including repeated ones
 
 	edgesSent int    // number of edges that the agents have received
 	ended     bool   // the agents have received the order to end the load
@@ -65,6 +65,10 @@ func (t *task) add(sink request.Sink, shift int64) {
 		o.Moments = nil // only this process can use them
 		t.order.Recorder, t.order.Edges = &o, s.Edges()
 		t.edgesSent = len(t.order.Edges)
+		t.inboxes = map[int]*inbox{}
+		for agent := range t.coordinator.agents.Workers() {
+			t.inboxes[agent] = &inbox{past: s.NewStreamed(), log: t.phase.Intervals}
+		}
 		t.sample, t.order.Census = s.Sampled().(*workloads.RequestSample)
 	case *outage.Witness:
 		t.witness, t.order.Witness = s, true
@@ -120,9 +124,12 @@ func (t *task) Update() []byte {
 	if t.recorder == nil {
 		return nil
 	}
-	o := phaseUpdate{Edges: t.recorder.Edges(), Over: t.order.Endable && t.phase.Over.Load(), Received: t.received}
+	o := phaseUpdate{Edges: t.recorder.Edges(), Over: t.order.Endable && t.phase.Over.Load(), Received: map[int]int{}}
 	if len(o.Edges) == t.edgesSent && o.Over == t.ended && t.unconfirmed < confirmBytes {
 		return nil
+	}
+	for agent, in := range t.inboxes {
+		o.Received[agent] = in.received
 	}
 	t.unconfirmed = 0
 	t.edgesSent, t.ended = len(o.Edges), o.Over
@@ -130,11 +137,25 @@ func (t *task) Update() []byte {
 }
 
 // addIntervals passes on the lines of an agent that are new.
-func (t *task) addIntervals(agent int, lines intervalLines) {
-	if t.order.Intervals {
-		t.received[agent] = lines.addTo(t.phase.Intervals, t.received[agent])
-		t.unconfirmed += len(lines.Text)
+func (t *task) addIntervals(agent int, lines intervalLines) error {
+	if t.recorder == nil {
+		return nil
 	}
+	t.unconfirmed += len(lines.Text)
+	return t.inboxes[agent].add(lines)
+}
+
+// salvage records the intervals of the agents that have sent no report.
+func (t *task) salvage() error {
+	for agent, in := range t.inboxes {
+		t.recorder.Forget(agent)
+		load, err := in.past.Salvage(t.order.Shift)
+		if err != nil {
+			return err
+		}
+		t.coordinator.loads = append(t.coordinator.loads, agentLoad{agent, load})
+	}
+	return nil
 }
 
 // AddProgress adds an agent's progress to the records of the phase.
@@ -143,7 +164,9 @@ func (t *task) AddProgress(agent int, text []byte) error {
 	if err := decode(text, &n); err != nil {
 		return err
 	}
-	t.addIntervals(agent, n.Intervals)
+	if err := t.addIntervals(agent, n.Intervals); err != nil {
+		return err
+	}
 	if t.counter != nil {
 		t.counter.Set(agent, n.Ended, n.Errors, nil)
 	}
@@ -170,7 +193,9 @@ func (t *task) AddReport(agent int, text []byte) error {
 	if err := decode(text, &r); err != nil {
 		return err
 	}
-	t.addIntervals(agent, r.Intervals)
+	if err := t.addIntervals(agent, r.Intervals); err != nil {
+		return err
+	}
 	if t.counter != nil {
 		t.counter.Set(agent, r.Ended, r.Errors, r.Kinds)
 		t.counter.AddFlow(agent, r.Flow)
@@ -181,6 +206,7 @@ func (t *task) AddReport(agent int, text []byte) error {
 			return err
 		}
 	}
+	delete(t.inboxes, agent)
 	if t.sample != nil && r.Census != nil {
 		if err := t.sample.Add(r.Census); err != nil {
 			return err
