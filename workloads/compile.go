@@ -58,7 +58,9 @@ type Workload struct {
 	stages   []*program // of the preload
 	pool     []byte
 	contents map[string]content // by their text in the spec
-	absent   int64              // number of keys that the preload does not write
+	files    []string
+	locate   func(name string) string // may be nil
+	absent   int64                    // number of keys that the preload does not write
 	// needsStreams is true if a stream's requests depend on the number of
 	// streams.
 	needsStreams bool
@@ -68,7 +70,11 @@ type Workload struct {
 
 // Compile applies the options and compiles the workload. The error lists every
 // problem in the spec and the options.
-func (s *Spec) Compile(o Options) (*Workload, error) {
+func (s *Spec) Compile(o Options) (*Workload, error) { return s.CompileWith(o, nil) }
+
+// CompileWith is like Compile, on a machine that has the files of values and datasets at other
+// paths. locate returns the path for each of [Workload.Files].
+func (s *Spec) CompileWith(o Options, locate func(name string) string) (*Workload, error) {
 	effective, err := s.apply(o)
 	if err != nil {
 		return nil, err
@@ -76,7 +82,7 @@ func (s *Spec) Compile(o Options) (*Workload, error) {
 	if err := effective.Validate(); err != nil {
 		return nil, err
 	}
-	w := &Workload{spec: *effective, seed: o.Seed, streams: max(o.Streams, 1), keys: effective.Keys, contents: map[string]content{}}
+	w := &Workload{spec: *effective, seed: o.Seed, streams: max(o.Streams, 1), keys: effective.Keys, contents: map[string]content{}, locate: locate}
 	random := newRandom(o.Seed, forPool, 0)
 	w.pool = request.NewPool(&random.pcg)
 	w.reach.Prefix = o.Prefix

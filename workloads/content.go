@@ -83,7 +83,7 @@ func (w *Workload) newContent(text string, own *sizes) (c content, err error) {
 		case contentRepeat:
 			c.pool = bytes.Repeat([]byte(parameter), request.ChunkBytes)
 		case contentFile, contentLines:
-			if c.values, err = readValues(parameter, kind == contentLines); err != nil {
+			if c.values, err = readValues(w.useFile(parameter), kind == contentLines); err != nil {
 				return content{}, err
 			}
 			fallthrough // for {value:SIZE}

@@ -65,11 +65,11 @@ func parseDataset(in io.Reader, tabs bool, limit int) (*dataset, error) {
 
 // compileDataset reads the dataset of a stage, and checks that it has the columns of the lines.
 // It returns nil if there is none.
-func compileDataset(stage *Stage) (*dataset, error) {
+func (w *Workload) compileDataset(stage *Stage) (*dataset, error) {
 	if stage.Dataset == "" {
 		return nil, nil
 	}
-	d, err := readDataset(stage.Dataset, stage.Rows)
+	d, err := readDataset(w.useFile(stage.Dataset), stage.Rows)
 	if err != nil {
 		return nil, err
 	}

@@ -142,7 +142,7 @@ func (w *Workload) compileKeyspace(stage *Stage) (k *keyspace, err error) {
 	if k.content, err = w.newContent(stage.Content, &k.sizes); err != nil {
 		return nil, err
 	}
-	if k.dataset, err = compileDataset(stage); err != nil {
+	if k.dataset, err = w.compileDataset(stage); err != nil {
 		return nil, err
 	}
 	k.text = k.content

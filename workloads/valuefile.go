@@ -17,6 +17,18 @@ const (
 	MaxValueLines     = 1 << 22
 )
 
+// Files returns the names of the files of values and of the datasets that the workload has read.
+func (w *Workload) Files() []string { return slices.Clone(w.files) }
+
+// useFile notes that the workload needs a file, and returns its path.
+func (w *Workload) useFile(name string) string {
+	w.files = append(w.files, name)
+	if w.locate != nil {
+		return w.locate(name)
+	}
+	return name
+}
+
 // readValues returns the values in a file: each line that is not empty, or the
 // whole file.
 func readValues(path string, byLine bool) ([][]byte, error) {

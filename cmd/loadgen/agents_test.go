@@ -3,13 +3,16 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"slotbench/internal/app/experiment/agents"
 	"slotbench/internal/base/suite"
@@ -138,6 +141,70 @@ func TestAgentsSendMessages(t *testing.T) {
 		if d.Published == 0 || d.Delivered != d.Expected || d.Lost == nil || *d.Lost != 0 || d.Extra != 0 || d.Response.Count != d.Delivered {
 			t.Errorf("deliveries = %+v; want every message delivered exactly once", d)
 		}
+	}
+}
+
+// lineWith returns what follows a text in the next line of stderr that has it.
+func (p *loadgenProcess) lineWith(text string) string {
+	p.t.Helper()
+	defer time.AfterFunc(suite.Timeout, func() { _ = p.cmd.Process.Kill() }).Stop()
+	for line := range p.phases {
+		if _, rest, found := strings.Cut(line, text); found {
+			return rest
+		}
+	}
+	p.t.Fatalf("loadgen did not print %q:\n%s", text, p.stderr.String())
+	return ""
+}
+
+// TestAgentsJoinOverTLS has one agent that starts before the run, and one that is given the
+// run's hint. The workload has a file of values.
+func TestAgentsJoinOverTLS(t *testing.T) {
+	suite.Long(t)
+	t.Parallel()
+	cert, key := certificate(t)
+	link := []string{"--link-ca", cert, "--link-cert", cert, "--link-key", key}
+	plain, _ := startAgents(t, "plain")
+	if p := start(t, append([]string{"agent", "--join", plain}, link...)...); p.lineWith("require TLS") == "" || p.wait() == exitOK {
+		t.Error("an agent with certificates joined a server without TLS")
+	}
+	addr := fmt.Sprintf("127.0.0.1:%d", suite.Port(t))
+	start(t, append([]string{"agent", "--join", "nats://" + addr}, link...)...).lineWith("waiting for nats://")
+	values := filepath.Join(t.TempDir(), "value")
+	mustWrite(t, values, bytes.Repeat([]byte("v"), 3000))
+	run := start(t, briefly(append(link, "--listen", addr, "--agents", "2", "--migrate", "0", "--keys", "100", "--ratio", "1:0", "--value-file", values)...)...)
+	start(t, strings.Fields(run.lineWith("agents join with: loadgen"))...)
+	if code := run.wait(); code != exitOK {
+		t.Fatalf("exit %d:\n%s", code, run.stderr.String())
+	}
+	if totals := run.record().Totals; totals.Requests != 2000 || totals.BytesOut/totals.Requests/100 != 30 {
+		t.Errorf("%d requests have %d bytes", totals.Requests, totals.BytesOut)
+	}
+}
+
+// TestLostAgentKeepsItsPast ends the only agent of a run once an interval has arrived.
+func TestLostAgentKeepsItsPast(t *testing.T) {
+	suite.Long(t)
+	t.Parallel()
+	run := start(t, "run", "--listen", "127.0.0.1:0", "--rate", "500", "--duration", "1h", "--warmup", "0", "--keys", "100", "--nodes", "1",
+		"--format", "json", "--out", "run")
+	agent := start(t, strings.Fields(run.lineWith("agents join with: loadgen"))...)
+	var streamed int64
+	suite.Until(t, "an interval", func() bool {
+		text, _ := os.ReadFile(filepath.Join(run.dir, "run", results.IntervalsFile))
+		if r, err := results.ReadIntervals(bytes.NewReader(text)); err == nil {
+			streamed = r.Totals.Requests
+		}
+		return streamed > 0
+	})
+	if err := agent.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	if run.wait() == exitOK {
+		t.Error("the run succeeded without its agent")
+	}
+	if r := run.record(); r.Totals.Requests < streamed || r.Agents[0].Load.Requests != r.Totals.Requests || !slices.Contains(r.Verdict.Codes, "agent_lost") {
+		t.Errorf("%d requests after %d were streamed; agents %+v, verdict %+v", r.Totals.Requests, streamed, r.Agents, r.Verdict)
 	}
 }
 

@@ -50,6 +50,8 @@ func givenConnections(rec *results.Record) bool {
 // "rate" for a target rate that was reached, or "" if the record does not tell.
 func (a *Assessment) LimitedBy() string {
 	switch rec := a.rec; {
+	case anyAgentLost(rec):
+		return ""
 	case rec.Pacing == nil:
 		return rec.Totals.LimitedBy
 	case rec.Probe != nil:

@@ -282,6 +282,9 @@ func (d *dispatcher) flush() error {
 	t.counts.Dealt += int64(d.pendingOwn)
 	t.mu.Unlock()
 	d.pending, d.pendingOwn, d.pendingBytes = 0, 0, 0
+	if d.number > queuedRecords { // one machine's share may never fill the queue
+		t.becomeReady()
+	}
 	for t.queued.Load() > queuedRecords || t.queuedBytes.Load() > queuedBytes {
 		t.becomeReady()
 		select {

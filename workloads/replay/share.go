@@ -1,16 +1,12 @@
 package replay
 
-import (
-	"errors"
-	"fmt"
-	"os"
-	"path/filepath"
-)
+import "errors"
 
 // Share limits this trace to the streams i for which i%of == index. Other
 // machines run the other streams. Each machine reads the whole trace, so that
 // the requests do not depend on the number of machines. Call Share before
-// Start.
+// Start. Each machine may start its own multiple of "of" streams if the trace has
+// Options.Clients: client c is on machine c%of in any case.
 func (t *Trace) Share(index, of int) { t.index, t.of = index, of }
 
 // owns reports whether this machine runs the given stream.
@@ -67,48 +63,4 @@ func (t *Trace) Take(r Reading) {
 	if t.err == nil && r.Fault != "" {
 		t.err = errors.New(r.Fault)
 	}
-}
-
-// File identifies a file of the trace, which must be the same on other
-// machines.
-type File struct {
-	Path  string // absolute path
-	Bytes int64
-}
-
-// Locate returns the files with absolute paths, so that other machines can find
-// them. It returns an error for inputs that only this machine can read, such as
-// pipes.
-func (o Options) Locate() ([]File, error) {
-	var files []File
-	for _, name := range o.Files {
-		info, err := os.Stat(name)
-		if name == "-" || err == nil && !info.Mode().IsRegular() {
-			return nil, fmt.Errorf("trace %s: a run on several machines needs the trace in a file", name)
-		}
-		if err != nil {
-			return nil, err
-		}
-		path, err := filepath.Abs(name)
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, File{path, info.Size()})
-	}
-	return files, nil
-}
-
-// Compare returns an error if the files on this machine differ from the files
-// on another machine. The error describes the difference.
-func Compare(files []File) error {
-	for _, f := range files {
-		info, err := os.Stat(f.Path)
-		switch {
-		case err != nil:
-			return fmt.Errorf("each machine needs the trace at the same path: %w", err)
-		case info.Size() != f.Bytes:
-			return fmt.Errorf("%s has %d bytes here, but %d on the machine that starts the run: all need the same trace", f.Path, info.Size(), f.Bytes)
-		}
-	}
-	return nil
 }

@@ -2,10 +2,8 @@ package replay
 
 import (
 	"cmp"
-	"os"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -39,28 +37,5 @@ func TestShare(t *testing.T) {
 				t.Errorf("%d machines together report %+v, but a single machine reports %+v", of, ours, theirs)
 			}
 		}
-	}
-}
-
-func TestFilesOfOtherMachines(t *testing.T) {
-	path := write(t, "t.csv", manyLines(10, 3))
-	files, err := Options{Files: []string{path}}.Locate()
-	if err != nil || Compare(files) != nil {
-		t.Fatal(err, Compare(files))
-	}
-	if err := os.WriteFile(path, []byte("shorter"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := Compare(files); err == nil || !strings.Contains(err.Error(), "has 7 bytes") {
-		t.Errorf("got error %v, want one about the different size", err)
-	}
-	if err := os.Remove(path); err != nil {
-		t.Fatal(err)
-	}
-	if err := Compare(files); err == nil || !strings.Contains(err.Error(), "at the same path") {
-		t.Errorf("got error %v, want one about the missing file", err)
-	}
-	if _, err := (Options{Files: []string{"-"}}).Locate(); err == nil {
-		t.Error("Locate accepted standard input; want an error, because other machines cannot read it")
 	}
 }

@@ -18,7 +18,6 @@ import (
 	"slotbench/internal/base/cleanup"
 	"slotbench/internal/load/request"
 	"slotbench/results"
-	"slotbench/targets"
 )
 
 // measurement holds the results of the measured part of a run, and what its observers share.
@@ -102,17 +101,11 @@ func (e *engine) connect(ctx context.Context, connections int) {
 	if e.ReconnectEvery > 0 || e.ConnectRamp > 0 || e.traffic.traits().ownClients {
 		return
 	}
-	switch driver := e.driver.(type) {
-	case threadsConnector:
-		driver.ConnectThreads(ctx, connections, e.shape.threads)
-	case targets.Connector:
-		driver.Connect(ctx, connections)
+	if e.coordinator != nil {
+		e.coordinator.ConnectFirst()
+	} else {
+		distributed.Connect(ctx, e.driver, connections, e.shape.threads)
 	}
-}
-
-// threadsConnector is a targets.Connector whose connections belong to threads.
-type threadsConnector interface {
-	ConnectThreads(ctx context.Context, connections, threads int)
 }
 
 // outageHint returns the advice for a run that has given up on its target.

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"slotbench/internal/app/engine/events"
@@ -17,17 +18,19 @@ func observeEvents(ctx context.Context, e *engine, m *measurement) (observer, er
 	if err != nil {
 		return observer{}, err
 	}
-	m.hooks.Began = func(origin time.Time) {
-		runner.Start(ctx, origin)
-		if e.UntilEvents {
-			runner.EndWithEvents(ctx, m.hooks.Over)
-		}
-		e.rec.Measured = origin
-		m.hooks.Began = nil // later phases continue the measurement
+	var once sync.Once // later phases continue the measurement
+	began := func(origin time.Time, _ time.Duration) {
+		once.Do(func() {
+			runner.Start(ctx, origin)
+			if e.UntilEvents {
+				runner.EndWithEvents(ctx, m.hooks.Over)
+			}
+			e.rec.Measured = origin
+		})
 	}
 	start := func() {
 		if e.coordinator == nil { // with agents, the load begins when they have agreed on a start
-			m.hooks.Began(time.Now())
+			began(time.Now(), 0)
 		}
 	}
 	stop := func() part {
@@ -39,7 +42,7 @@ func observeEvents(ctx context.Context, e *engine, m *measurement) (observer, er
 			rec.Notify(notices...)
 		}
 	}
-	return observer{sink: runner.Sinks(), start: start, stop: stop, close: runner.Close}, nil
+	return observer{sink: runner.Sinks(), start: start, began: began, stop: stop, close: runner.Close}, nil
 }
 
 // fillOutcomes records what became of the events.

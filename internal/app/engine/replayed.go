@@ -125,9 +125,7 @@ func (r *replayed) removeKeys(ctx context.Context) error {
 		return r.removeLogKeys(ctx)
 	}
 	if r.lostAgents() == nil {
-		if err := r.removeTraceKeys(ctx); r.lostAgents() == nil {
-			return err
-		}
+		return r.removeTraceKeys(ctx)
 	}
 	return r.removeByPrefix(ctx)
 }

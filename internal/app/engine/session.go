@@ -174,7 +174,7 @@ func (s *Session) ended(ctx context.Context, gone bool, why string) error {
 	case gone:
 		return fmt.Errorf("the target is gone: %s", why)
 	}
-	return nil
+	return s.e.lostAgents()
 }
 
 // TrialWithMigration sends a load as Trial does. Meanwhile, slots migrate back and

@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/streamspec"
-	"slotbench/internal/base/lists"
+	"slotbench/internal/base/await"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/targets"
@@ -67,8 +67,12 @@ func (r *replayed) sendTrace(ctx context.Context, m *measurement, sink request.S
 	return tally, nil
 }
 
-// readerLead is the time that the reader of a trace gets before a start that is fixed in advance.
-const readerLead = 200 * time.Millisecond
+// Before a start that is fixed in advance, the reader of a trace gets readerLead, and the messages
+// to agents get agentsLead.
+const (
+	readerLead = 200 * time.Millisecond
+	agentsLead = time.Second
+)
 
 // startTrace begins to read a trace, and returns its load, which must be sent at once. The caller
 // must stop the trace in any case.
@@ -76,27 +80,28 @@ func (r *replayed) startTrace(ctx context.Context, o replay.Options) (*replay.Tr
 	streams := r.shape.streams()
 	switch {
 	case o.Clients > 0:
-		streams = min(o.Clients, r.driver.Workers(), cmp.Or(r.shape.threads, o.Clients))
+		streams = streamspec.RecordedStreams(o.Clients, 1, r.driver.Workers(), r.shape.threads) // agents have their own numbers
 	case o.Speed == 0:
 		streams = r.shape.connections
 	}
 	// The reader writes times into commands, so it must know the start. The IDs of stream entries
 	// fit best if the replay lies whole milliseconds after the recording.
-	start, reading := time.Now(), ctx
-	fixed := o.Survey != nil && o.Survey.HasTimes && r.coordinator == nil
-	if fixed {
-		start = start.Add(readerLead + time.Duration(o.Survey.FirstNanos-start.UnixNano())%time.Millisecond)
-		var cancel context.CancelFunc
-		reading, cancel = context.WithDeadline(ctx, start)
-		defer cancel()
+	start, readFor := time.Now(), time.Duration(0)
+	if o.Survey != nil && o.Survey.HasTimes {
+		readFor = readerLead + time.Duration(o.Survey.FirstNanos-start.UnixNano())%time.Millisecond
+		start = start.Add(readFor)
+		if r.coordinator != nil {
+			start = start.Add(agentsLead)
+		}
 	}
 	o.StartNanos = start.UnixNano()
 	t := replay.New(o)
-	load, err := r.openTrace(reading, t, streams, false)
-	if fixed && (err == nil || reading.Err() != nil) {
-		<-reading.Done()
+	load, err := r.openTrace(ctx, t, streams, readFor)
+	if readFor > 0 && err == nil {
 		load.Start = start
-		err = context.Cause(ctx)
+		if r.coordinator == nil {
+			err = await.Pause(ctx, time.Until(start))
+		}
 	}
 	load.Connections = r.shape.connections
 	load.Pipeline = r.Pipeline
@@ -136,13 +141,13 @@ func (s budgeted) Next(r *request.Request) bool {
 func (r *replayed) removeTraceKeys(ctx context.Context) error {
 	t := r.trace.Removal()
 	defer t.Stop()
-	load, err := r.openTrace(ctx, t, preloadConnections, true)
+	streams, err := streamspec.StartTrace(ctx, t, preloadConnections, r.target.IsCluster(), 0)
 	if err != nil {
 		return err
 	}
-	load.Connections = preloadConnections
+	load := request.Load{Streams: streams, Connections: preloadConnections}
 	load.Pipeline = max(preloadPipeline, r.inFlight/max(1, load.Connections))
-	if perSec := r.statement.PerSec; perSec > 0 && r.coordinator == nil {
+	if perSec := r.statement.PerSec; perSec > 0 {
 		for i := range load.Streams {
 			load.Streams[i].Schedule = r.workload.Schedule(workloads.Constant, i, len(load.Streams), perSec)
 		}
@@ -161,17 +166,15 @@ func (r *replayed) removeTraceKeys(ctx context.Context) error {
 // openTrace returns a load that replays a trace in the given number of streams.
 // If there are agents, they read the trace themselves. The caller must stop the
 // trace.
-func (r *replayed) openTrace(ctx context.Context, t *replay.Trace, streams int, removes bool) (request.Load, error) {
-	cluster := r.target.IsCluster()
+func (r *replayed) openTrace(ctx context.Context, t *replay.Trace, streams int, readFor time.Duration) (load request.Load, err error) {
 	if r.coordinator == nil {
-		err := t.Start(ctx, streams, cluster)
-		return request.Load{Streams: streamspec.TraceStreams(t)}, err
+		load.Streams, err = streamspec.StartTrace(ctx, t, streams, r.target.IsCluster(), readFor)
+		return load, err
 	}
-	order := streamspec.TraceOrder{Options: t.Options(), Removal: removes, Cluster: cluster}
-	files, err := order.Options.Locate()
-	if err != nil {
-		return request.Load{}, err
+	if t.Closed() {
+		load.Streams = make([]request.Stream, streams) // a closed loop is known by its streams
 	}
-	order.Options.Files, order.Options.Stdin = lists.Map(files, func(f replay.File) string { return f.Path }), nil
-	return request.Load{StreamSpec: &streamspec.Spec{Streams: streams, Trace: &order, Reader: t}}, nil
+	order, err := t.Order(ctx, r.target.IsCluster())
+	load.StreamSpec = &streamspec.Spec{Streams: streams, Trace: &streamspec.TraceOrder{Order: order, ReadFor: readFor}, Reader: t}
+	return load, err
 }

@@ -17,8 +17,9 @@ import (
 // Worker prepares runs on an agent. The command "loadgen agent" implements it.
 type Worker interface {
 	// Prepare prepares an agent's part of a run. index is the agent's
-	// number, and agents is the number of agents.
-	Prepare(ctx context.Context, setup []byte, index, agents int) (Part, error)
+	// number, and agents is the number of agents. locate returns the path of a
+	// file that the coordinator has sent.
+	Prepare(ctx context.Context, setup []byte, index, agents int, locate func(name string) string) (Part, error)
 }
 
 // Part is an agent's part of a run.
@@ -53,6 +54,7 @@ type Agent struct {
 	info   AgentInfo
 	say    func(format string, args ...any)
 	base   time.Time // origin of the agent's timestamps
+	files  fileStore
 
 	mu            sync.Mutex // guards the fields below
 	session       string
@@ -211,6 +213,9 @@ func (a *Agent) leave(ctx context.Context, why error) {
 			a.say("%v", err)
 		}
 	}
+	if err := a.files.clear(); err != nil {
+		a.say("%v", err)
+	}
 	a.mu.Lock()
 	a.leaving = false
 	a.mu.Unlock()
@@ -350,10 +355,14 @@ func (a *Agent) work(m *message, body []byte) ([]byte, error) {
 	part, phaseRun, phase := a.part, a.phaseRun, a.phase
 	a.mu.Unlock()
 	switch m.Kind {
+	case kindOffer:
+		return a.files.offer(body)
+	case kindAppend:
+		return nil, a.files.append(body)
 	case kindPrepare:
 		ctx, cancel := context.WithTimeout(context.Background(), prepareLimit)
 		defer cancel()
-		made, err := a.worker.Prepare(ctx, body, a.index, a.agents)
+		made, err := a.worker.Prepare(ctx, body, a.index, a.agents, a.files.locate)
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if a.session != m.Session && made != nil { // the agent left the session while it prepared the run

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,13 +37,18 @@ type fakeWorker struct {
 	abandoned chan string    // receives the changes to undo when Abandon is called
 	closed    chan bool
 	told      chan string
+	locates   atomic.Pointer[func(string) string] // of the latest run
 }
 
 func newFakeWorker() *fakeWorker {
-	return &fakeWorker{make(chan time.Time, 9), make(chan error, 9), make(chan string, 9), make(chan bool, 9), make(chan string, 9)}
+	return &fakeWorker{
+		began: make(chan time.Time, 9), ended: make(chan error, 9), abandoned: make(chan string, 9),
+		closed: make(chan bool, 9), told: make(chan string, 9),
+	}
 }
 
-func (worker *fakeWorker) Prepare(_ context.Context, setup []byte, index, agents int) (Part, error) {
+func (worker *fakeWorker) Prepare(_ context.Context, setup []byte, index, agents int, locate func(string) string) (Part, error) {
+	worker.locates.Store(&locate)
 	if string(setup) == "impossible" {
 		return nil, errors.New("no such workload")
 	}
@@ -93,8 +99,11 @@ func newFakeTask(order string) *fakeTask {
 	return &fakeTask{order: order, heard: make(chan int, 1000), reports: map[int]string{}}
 }
 
-func (task *fakeTask) Order() []byte      { return []byte(task.order) }
-func (task *fakeTask) Began(at time.Time) { task.origin = at }
+func (task *fakeTask) Order() []byte { return []byte(task.order) }
+func (task *fakeTask) Begin(at time.Time) time.Time {
+	task.origin = at
+	return at
+}
 func (task *fakeTask) Update() []byte {
 	if task.tell == "" {
 		return nil

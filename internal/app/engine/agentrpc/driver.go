@@ -43,7 +43,7 @@ var _ distributed.AgentDriver = (*Driver)(nil)
 // the loads that agents can't send.
 func NewDriver(ctx context.Context, group *Group, setup []byte, local request.Driver) (*Driver, error) {
 	d := &Driver{group: group, local: local, clocks: make([]clockAccount, len(group.members))}
-	err := d.tell(ctx, message{Kind: kindPrepare}, setup)
+	err := tell(ctx, d.group.members, message{Kind: kindPrepare}, setup)
 	if err = errors.Join(err, d.Lost()); err != nil {
 		return nil, errors.Join(err, d.Close())
 	}
@@ -51,11 +51,11 @@ func NewDriver(ctx context.Context, group *Group, setup []byte, local request.Dr
 }
 
 // each calls do concurrently for every agent that is not lost. If an agent is
-// lost during the call, its error is dropped; d.Lost reports the loss.
-func (d *Driver) each(do func(*member) error) error {
-	faults := make([]error, len(d.group.members))
+// lost during the call, its error is dropped; Driver.Lost reports the loss.
+func each(members []*member, do func(*member) error) error {
+	faults := make([]error, len(members))
 	var all sync.WaitGroup
-	for i, m := range d.group.members {
+	for i, m := range members {
 		if m.gone() == nil {
 			all.Go(func() {
 				if err := do(m); m.gone() == nil {
@@ -80,7 +80,7 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 func (d *Driver) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), prepareLimit)
 	defer cancel()
-	return errors.Join(d.tell(ctx, message{Kind: kindFinish}, nil), d.local.Close())
+	return errors.Join(tell(ctx, d.group.members, message{Kind: kindFinish}, nil), d.local.Close())
 }
 
 // Lost returns an error that names the lost agents, or nil if there are none.
@@ -100,7 +100,7 @@ func (d *Driver) Lost() error {
 // Ask sends a question to all agents and returns their answers.
 func (d *Driver) Ask(ctx context.Context, question string) ([][]byte, error) {
 	answers := make([][]byte, len(d.group.members))
-	err := d.each(func(m *member) (err error) {
+	err := each(d.group.members, func(m *member) (err error) {
 		answers[m.index], err = m.ask(ctx, message{Kind: kindAsk}, []byte(question))
 		return err
 	})
@@ -110,7 +110,7 @@ func (d *Driver) Ask(ctx context.Context, question string) ([][]byte, error) {
 // Share makes all agents carry out their parts of a phase at the same time.
 func (d *Driver) Share(ctx context.Context, t distributed.Task) (request.Tally, error) {
 	d.group.phase++
-	if err := d.tell(ctx, message{Kind: kindBegin, Phase: d.group.phase}, t.Order()); err != nil {
+	if err := tell(ctx, d.group.members, message{Kind: kindBegin, Phase: d.group.phase}, t.Order()); err != nil {
 		return request.Tally{}, err
 	}
 	if err := d.start(ctx, t); err != nil {
@@ -135,9 +135,8 @@ func (d *Driver) start(ctx context.Context, t distributed.Task) error {
 		d.clocks[i].used = best
 		round = max(round, best.round)
 	}
-	origin := time.Now().Add(startLead + 4*time.Duration(round))
-	t.Began(origin)
-	return d.each(func(m *member) error {
+	origin := t.Begin(time.Now().Add(startLead + 4*time.Duration(round)))
+	return each(d.group.members, func(m *member) error {
 		at := int64(origin.Sub(d.group.base)) + d.clocks[m.index].used.offset
 		_, err := m.ask(ctx, message{Kind: kindStart, Phase: d.group.phase, At: at}, nil)
 		return err
@@ -202,7 +201,7 @@ func (d *Driver) follow(ctx context.Context, t distributed.Task) (reasons []stri
 func (d *Driver) command(m message, body []byte) error {
 	ctx, cancel := context.WithTimeout(context.Background(), d.group.link.pace.Lost)
 	defer cancel()
-	return d.tell(ctx, m, body)
+	return tell(ctx, d.group.members, m, body)
 }
 
 // takeStatus returns an agent's latest state. It also returns the latest
@@ -227,7 +226,7 @@ func (d *Driver) collect(ctx context.Context, t distributed.Task) (request.Tally
 	var faults []error
 	reports := make([][]byte, len(d.group.members))
 	refused := make([]error, len(reports))
-	_ = d.each(func(m *member) error { // the loop below handles the error of each agent
+	_ = each(d.group.members, func(m *member) error { // the loop below handles the error of each agent
 		reports[m.index], refused[m.index] = m.ask(ctx, message{Kind: kindReport, Phase: d.group.phase}, nil)
 		if refused[m.index] == nil {
 			d.checkClock(ctx, m)
@@ -295,9 +294,9 @@ func (d *Driver) Agents() []results.Agent {
 	return all
 }
 
-// tell sends the same message to all agents.
-func (d *Driver) tell(ctx context.Context, m message, body []byte) error {
-	return d.each(func(to *member) error {
+// tell sends the same message to several agents.
+func tell(ctx context.Context, members []*member, m message, body []byte) error {
+	return each(members, func(to *member) error {
 		_, err := to.ask(ctx, m, body)
 		return err
 	})

@@ -1,10 +1,16 @@
 package agentrpc
 
 import (
+	"context"
 	"errors"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"slotbench/internal/load/request"
 )
 
 // roundsTask is a Task that calls task.round in each iteration of Driver.follow.
@@ -40,5 +46,50 @@ func TestFaultIsNamedOnce(t *testing.T) {
 	}})
 	if want := []string{"agent a: it broke", "agent b is lost"}; !slices.Equal(reasons, want) {
 		t.Errorf("reasons = %q, want %q", reasons, want)
+	}
+}
+
+// TestLaterRunIsNotCutShort leaves the end of one run's first phase as the agent's latest word,
+// and starts the first phase of the next run.
+func TestLaterRunIsNotCutShort(t *testing.T) {
+	t.Parallel()
+	pace := calm
+	pace.Status = time.Hour
+	f := gather(t, pace, 0)
+	driver := f.drive(t)
+	_, err := driver.Share(t.Context(), newFakeTask("short"))
+	if err := errors.Join(err, driver.Close()); err != nil {
+		t.Fatal(err)
+	}
+	driver = f.drive(t)
+	ctx, stop := context.WithCancelCause(t.Context())
+	defer stop(nil)
+	tally, err := driver.Share(ctx, roundsTask{newFakeTask("lasts"), func() { stop(errors.New("enough")) }})
+	if err != nil || tally.Aborted != "enough" {
+		t.Errorf("the phase ended by itself: %+v, %v", tally, err)
+	}
+	f.dismiss(t, driver)
+}
+
+// TestJoinKeepsEveryCount fails for a new count of a tally that agents would lose.
+func TestJoinKeepsEveryCount(t *testing.T) {
+	var one request.Tally
+	for field, value := range reflect.ValueOf(&one).Elem().Fields() {
+		if value.CanInt() && field.Name != "Origin" {
+			value.SetInt(1)
+			if reflect.ValueOf(join(request.Tally{}, one)).FieldByName(field.Name).IsZero() {
+				t.Errorf("%s is lost", field.Name)
+			}
+		}
+	}
+}
+
+func TestLateProgressDoesNotUndoTheEnd(t *testing.T) {
+	m := new(member)
+	group := &Group{members: []*member{m}}
+	group.onStatus(&nats.Msg{Data: pack(&message{At: 2, Ended: true})})
+	group.onStatus(&nats.Msg{Data: pack(&message{At: 1})})
+	if state, _ := m.takeStatus(); !state.Ended {
+		t.Error("the end of the phase, which has the tally, is forgotten")
 	}
 }

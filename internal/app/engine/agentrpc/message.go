@@ -20,6 +20,8 @@ const (
 // The kinds of messages to an agent.
 const (
 	kindClaim   = "claim"   // join a session
+	kindOffer   = "offer"   // look for a file, and answer if it is missing
+	kindAppend  = "append"  // continue the copy of that file
 	kindPrepare = "prepare" // prepare a run
 	kindBegin   = "begin"   // prepare a phase
 	kindStart   = "start"   // start the phase at a given time

@@ -45,7 +45,7 @@ type AgentDriver interface {
 // goroutine at a time calls its methods.
 type Task interface {
 	Order() []byte                                // returns the description of the phase for the agents
-	Began(origin time.Time)                       // sets the phase's start, the origin of the agents' timestamps
+	Begin(earliest time.Time) time.Time           // chooses the phase's start, the origin of the agents' timestamps
 	Update() []byte                               // returns a message for the agents during the phase; nil: none
 	AddProgress(agent int, progress []byte) error // adds an agent's progress
 	AddReport(agent int, report []byte) error     // adds an agent's final report
@@ -60,6 +60,7 @@ type Coordinator struct {
 	knownNodes []string          // addresses of the nodes that the agents' drivers have found
 	quotes     map[string]string // for each class of error, the first message that an agent received
 	loads      []agentLoad       // the load that each agent sent in the measurement
+	connect    bool              // see ConnectFirst
 }
 
 // NewCoordinator returns the coordinator of a run whose target has the given topology.
@@ -70,9 +71,8 @@ func NewCoordinator(agents AgentDriver, t *slot.Topology) *Coordinator {
 // Hooks connects a load that agents send with what else goes on in the run. The zero
 // value does nothing.
 type Hooks struct {
-	Over      *atomic.Bool           // ends the load when it is set; nil: the load ends by itself
-	Began     func(origin time.Time) // if not nil, is called when the agents have agreed on a start
-	Intervals *results.IntervalLog   // if not nil, gets the intervals of the agents
+	Over      *atomic.Bool         // ends the load when it is set; nil: the load ends by itself
+	Intervals *results.IntervalLog // if not nil, gets the intervals of the agents
 }
 
 // Phase holds what the agents must know of a phase beside its load.
@@ -82,14 +82,18 @@ type Phase struct {
 	LedgerSlots []slot.Slot // the slots of the load's consistency.Ledger
 }
 
+// ConnectFirst makes the agents open their connections before the next load begins.
+func (m *Coordinator) ConnectFirst() { m.connect = true }
+
 // Send makes the agents send a load that has a StreamSpec. What they record is added
 // to the sinks of the load.
 func (m *Coordinator) Send(ctx context.Context, load request.Load, phase Phase) (request.Tally, error) {
-	t := &task{coordinator: m, phase: phase, order: order{
+	t := &task{coordinator: m, phase: phase, start: load.Start, order: order{
 		Recipe: *load.StreamSpec.(*streamspec.Spec), Connections: load.Connections, Pipeline: load.Pipeline, Slots: load.Slots,
 		Requests: load.Requests, Nanos: load.Nanos, DrainNanos: load.DrainNanos, Churn: load.Churn, Capped: load.Capped,
-		FillMisses: load.Refill != nil, Preloaded: phase.Preloaded, Threads: load.Threads,
+		FillMisses: load.Refill != nil, Preloaded: phase.Preloaded, Threads: load.Threads, Recorded: load.Recorded, Connect: m.connect,
 	}}
+	m.connect = false
 	t.order.Endable = phase.Over != nil
 	t.trace = t.order.Recipe.Reader
 	t.order.LedgerSlack = slackOf(m.agents.Agents())
@@ -98,9 +102,11 @@ func (m *Coordinator) Send(ctx context.Context, load request.Load, phase Phase) 
 		return request.Tally{}, fmt.Errorf("agents do not support the sink %s", t.unknown)
 	}
 	stop := func() error { return nil }
-	if t.deliveries != nil {
-		t.follow = func(origin time.Time) {
-			t.deliveries.Begin(origin)
+	t.began = func(origin time.Time) {
+		if load.Began != nil {
+			load.Began(origin)
+		}
+		if t.deliveries != nil {
 			stop = followNotes(ctx, m.agents, t.deliveries)
 		}
 	}

@@ -24,7 +24,8 @@ type order struct {
 	Endable                      bool  // the load may end early, on a message from this process
 	Shift                        int64 // start of the phase on the recorder's clock; agents add it to all timestamps
 	Churn                        request.Churn
-	Capped                       bool
+	Capped, Recorded             bool
+	Connect                      bool // open the connections before the start
 
 	Counts   bool                     // count requests and errors
 	Recorder *results.RecorderOptions // the options of the recorder in this process; nil: there is none

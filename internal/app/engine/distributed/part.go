@@ -24,16 +24,19 @@ type Part struct {
 	streamMaker   *streamspec.Maker
 	ledger        *consistency.Ledger
 	written       *removal.Written
-	trace         *replay.Trace // the trace that was replayed last
+	traces        replay.Remote
+	trace         *replay.Trace // of the latest phase; nil: this agent read none
 	notes         *notes        // notes of messages to receivers
 }
 
 // NewPart returns one agent's part of a run. index is the agent's number,
-// and agents is the number of agents. Close also closes the driver.
-func NewPart(w *workloads.Workload, t *slot.Topology, driver request.Driver, index, agents, waitReplicas int, waitLimit time.Duration) *Part {
+// and agents is the number of agents. locate returns the path of a trace's file.
+// Close also closes the driver.
+func NewPart(w *workloads.Workload, t *slot.Topology, driver request.Driver, index, agents, waitReplicas int, waitLimit time.Duration,
+	locate func(name string) string) *Part {
 	return &Part{
 		index: index, agents: agents, workload: w, topology: t, driver: driver,
-		streamMaker: streamspec.NewMaker(w, waitReplicas, waitLimit),
+		streamMaker: streamspec.NewMaker(w, waitReplicas, waitLimit), traces: replay.Remote{Locate: locate},
 	}
 }
 
@@ -57,17 +60,20 @@ func (s *Part) Answer(question string) ([]byte, error) {
 	return nil, fmt.Errorf("unknown question %q", question)
 }
 
-// readTrace opens a trace and returns this agent's share of its streams.
-func (s *Part) readTrace(o *streamspec.TraceOrder, streams int) ([]request.Stream, error) {
-	s.trace = replay.New(o.Options)
-	if o.Removal {
-		s.trace = s.trace.Removal()
+// readTrace opens the trace of an order, and returns this agent's share of its streams.
+func (s *Part) readTrace(ctx context.Context, o *order) (_ []request.Stream, err error) {
+	trace, streams := o.Recipe.Trace, o.Recipe.Streams
+	if o.Recorded {
+		streams = streamspec.RecordedStreams(trace.Options.Clients, s.agents, s.driver.Workers(), o.Threads)
+	}
+	if s.index >= streams {
+		return nil, nil
+	}
+	if s.trace, err = s.traces.Trace(ctx, trace.Order); err != nil {
+		return nil, err
 	}
 	s.trace.Share(s.index, s.agents)
-	if err := s.trace.Start(context.Background(), streams, o.Cluster); err != nil {
-		return nil, fmt.Errorf("replay: %w", err)
-	}
-	return streamspec.TraceStreams(s.trace), nil
+	return streamspec.StartTrace(ctx, s.trace, streams, trace.Cluster, trace.ReadFor)
 }
 
 // stopTrace stops reading the trace.

@@ -56,14 +56,15 @@ func (s *Part) Begin(text []byte) (*PhaseRun, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.Endable {
+	if o.Endable && o.Recipe.Trace == nil { // as on one machine, no event shortens a replay
 		streamspec.MakeEndable(streams, &st.over)
 	}
 	st.load = request.Load{
 		Streams: streams, Connections: share(o.Connections, s.index, s.agents), Pipeline: o.Pipeline,
 		Nanos: o.Nanos, DrainNanos: o.DrainNanos, Slots: o.Slots, Churn: o.Churn, Capped: o.Capped, Threads: o.Threads,
+		Recorded: o.Recorded,
 	}
-	if len(streams) > 0 && streams[0].Schedule == nil {
+	if o.Recorded || (len(streams) > 0 && streams[0].Schedule == nil) {
 		st.load.Connections = len(streams)
 	}
 	if o.Requests > 0 {
@@ -75,6 +76,9 @@ func (s *Part) Begin(text []byte) (*PhaseRun, error) {
 	if o.FillMisses {
 		st.load.Refill = s.workload.Refill(s.driver.Workers(), o.Preloaded)
 	}
+	if o.Connect && !st.idle {
+		Connect(context.Background(), s.driver, st.load.Connections, o.Threads)
+	}
 	return st, nil
 }
 
@@ -82,9 +86,10 @@ func (s *Part) Begin(text []byte) (*PhaseRun, error) {
 func (st *PhaseRun) streams(r *streamspec.Spec) (streams []request.Stream, err error) {
 	s := st.agent
 	s.stopTrace()
+	s.trace = nil
 	switch {
 	case r.Trace != nil:
-		return s.readTrace(r.Trace, r.Streams)
+		return s.readTrace(context.Background(), &st.order)
 	case r.Removal != nil:
 		st.removal, streams = removal.ForAgent(r.Removal, s.agents, s.written, s.workload, s.topology)
 		return streams, nil
@@ -260,7 +265,7 @@ func (st *PhaseRun) Report() ([]byte, error) {
 	if st.order.Preloaders > 0 {
 		r.Preloads, r.Streams = s.written.Sums()
 	}
-	if st.order.Recipe.Trace != nil {
+	if s.trace != nil {
 		s.stopTrace()
 		r.Trace = new(s.trace.Reading())
 	}

@@ -37,7 +37,9 @@ type task struct {
 	removals    []removal.Progress // what each agent has removed so far
 
 	deliveries *results.Deliveries
-	follow     func(origin time.Time) // called when the load begins
+
+	start time.Time // zero: as soon as possible
+	began func(origin time.Time)
 
 	inboxes     map[int]*inbox // of the agents whose reports are still missing; empty without a recorder
 	unconfirmed int            // bytes of lines since the last update, including repeated ones
@@ -104,17 +106,17 @@ func (t *task) Order() []byte {
 	return text
 }
 
-// Began records when the phase began.
-func (t *task) Began(origin time.Time) {
+// Begin returns the start of the phase.
+func (t *task) Begin(earliest time.Time) time.Time {
+	origin := earliest
+	if t.start.After(earliest) {
+		origin = t.start
+	}
 	if t.clock != nil {
 		t.clock.Begin(origin.Add(-time.Duration(t.order.Shift)))
 	}
-	if t.phase.Began != nil {
-		t.phase.Began(origin)
-	}
-	if t.follow != nil {
-		t.follow(origin)
-	}
+	t.began(origin)
+	return origin
 }
 
 // Update returns a message with the edges of the recorder's windows. The

@@ -3,6 +3,10 @@
 package streamspec
 
 import (
+	"cmp"
+	"context"
+	"time"
+
 	"slotbench/internal/load/request"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
@@ -49,12 +53,31 @@ func (r *Spec) Open() bool {
 	return r.Rate > 0 || r.Phase != nil || r.Trace != nil && r.Trace.Options.Speed > 0
 }
 
-// TraceOrder describes the trace that agents replay. Each agent reads the
-// trace's files on its own machine.
+// TraceOrder describes the trace that agents replay. Each agent reads all of it.
 type TraceOrder struct {
-	Options replay.Options
-	Removal bool // delete the keys that the trace wrote, instead of replaying the trace
-	Cluster bool
+	replay.Order
+	ReadFor time.Duration // the longest time to read ahead before the start; 0: until the queue is full
+}
+
+// RecordedStreams returns the number of streams for recorded clients: one for each thread of each
+// machine. threads limits a driver's workers, unless it is 0.
+func RecordedStreams(clients, machines, workers, threads int) int {
+	return min(clients, machines*min(workers, cmp.Or(threads, workers)))
+}
+
+// StartTrace begins to read a trace. readFor is as in a TraceOrder.
+func StartTrace(ctx context.Context, t *replay.Trace, streams int, cluster bool, readFor time.Duration) ([]request.Stream, error) {
+	reading := ctx
+	if readFor > 0 {
+		var cancel context.CancelFunc
+		reading, cancel = context.WithTimeout(ctx, readFor)
+		defer cancel()
+	}
+	err := t.Start(reading, streams, cluster)
+	if reading.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	return TraceStreams(t), err
 }
 
 // TraceStreams returns the streams of a trace in the form that a driver needs.

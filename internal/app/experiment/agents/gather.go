@@ -59,6 +59,11 @@ func (o *Options) Gather(ctx context.Context, attached bool, target string, say 
 	return &Joined{link, group}, nil
 }
 
+// SendFile gives the agents a file that a run needs. While it is copied, show gets the share that is done.
+func (j *Joined) SendFile(ctx context.Context, name string, show func(share float64)) error {
+	return j.group.SendFile(ctx, name, show)
+}
+
 // NewDriver returns a driver that has the agents send the load. local is a driver
 // of this process for what they do not send.
 func (j *Joined) NewDriver(order []byte, local request.Driver) (request.Driver, error) {

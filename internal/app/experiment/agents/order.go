@@ -14,7 +14,6 @@ import (
 	"slotbench/targets/goredis"
 	"slotbench/targets/wire"
 	"slotbench/workloads"
-	"slotbench/workloads/replay"
 )
 
 // Order describes a run. The process that starts the run sends this
@@ -36,7 +35,6 @@ type Order struct {
 	AddressOnly        bool
 	Reads              *targets.Reads
 	Topology           Topology
-	Trace              []replay.File // the trace files that each agent reads on its own machine
 
 	Driver         string
 	Threads        int // 0 lets the agent choose, based on its CPUs

@@ -16,7 +16,6 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/targets"
 	"slotbench/targets/admin"
-	"slotbench/workloads/replay"
 )
 
 // Serve works as an agent for one run after another, until ctx ends. An empty
@@ -42,15 +41,12 @@ func Serve(ctx context.Context, o Link, name string, say Say) error {
 type worker struct{ say Say }
 
 // Prepare compiles the workload and opens a driver.
-func (w *worker) Prepare(ctx context.Context, text []byte, index, count int) (agentrpc.Part, error) {
+func (w *worker) Prepare(ctx context.Context, text []byte, index, count int, locate func(string) string) (agentrpc.Part, error) {
 	var s Order
 	if err := json.Unmarshal(text, &s); err != nil {
 		return nil, err
 	}
-	if err := replay.Compare(s.Trace); err != nil {
-		return nil, err
-	}
-	workload, err := s.Spec.Compile(s.Options)
+	workload, err := s.Spec.CompileWith(s.Options, locate)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +71,7 @@ func (w *worker) Prepare(ctx context.Context, text []byte, index, count int) (ag
 	if err != nil {
 		return nil, errors.Join(err, p.stopWatching())
 	}
-	p.Part = distributed.NewPart(workload, t, driver, index, count, s.WaitReplicas, s.WaitLimit)
+	p.Part = distributed.NewPart(workload, t, driver, index, count, s.WaitReplicas, s.WaitLimit, locate)
 	return p, nil
 }
 

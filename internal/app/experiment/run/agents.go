@@ -5,9 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
+	"slotbench/internal/app/engine/agentrpc"
 	"slotbench/internal/app/experiment/agents"
 	"slotbench/internal/app/experiment/client"
 	"slotbench/internal/load/request"
@@ -35,22 +37,47 @@ func (s *Setup) checkAgents() error {
 		return app.Usagef("--join, --listen: an event cuts nodes off, and agents do not report the writes that these nodes still accept: " +
 			"leave out --join, --listen or the event")
 	}
-	if c.SelfTimed {
-		if _, err := s.traceOptions.Locate(); err != nil {
-			return app.Usagef("--join, --listen: %w", err)
-		}
+	if err := checkFiles(s.traceOptions.Files); err != nil {
+		return err
 	}
 	return s.Agents.Check()
 }
 
-// AwaitAgents waits until all agents of a run have joined. If agents have
-// already joined for an earlier run, it does nothing. The target argument is
-// used only to check reachability and in error messages.
-func (s *Setup) AwaitAgents(ctx context.Context, target string) (err error) {
-	if r := s.runner; s.Agents.Shared() && r.joined == nil {
-		r.joined, err = s.Agents.Gather(ctx, s.System.Attached(), target, r.Progress.Say)
+// checkFiles returns an error if agents cannot get one of the files.
+func checkFiles(names []string) error {
+	for _, name := range names {
+		if err := agentrpc.CheckFile(name); err != nil {
+			return app.Usagef("--join, --listen: %w", err)
+		}
 	}
-	return err
+	return nil
+}
+
+// AwaitAgents waits until all agents of a run have joined, unless they have for an earlier run,
+// and gives them the run's files. The target argument is used only to check reachability and in
+// error messages.
+func (s *Setup) AwaitAgents(ctx context.Context, target string) error {
+	if !s.Agents.Shared() {
+		return nil
+	}
+	files, err := s.traceOptions.TraceFiles(ctx)
+	files = append(files, s.Plan.Workload.Files()...)
+	if err := cmp.Or(err, checkFiles(files)); err != nil {
+		return err
+	}
+	r := s.runner
+	if r.joined == nil {
+		if r.joined, err = s.Agents.Gather(ctx, s.System.Attached(), target, r.Progress.Say); err != nil {
+			return err
+		}
+	}
+	for _, name := range files {
+		show := func(share float64) { r.Progress.ShowStep("sending "+filepath.Base(name)+" to the agents", share) }
+		if err := r.joined.SendFile(ctx, name, show); err != nil {
+			return fmt.Errorf("send %s to the agents: %w", name, err)
+		}
+	}
+	return nil
 }
 
 // newAgentDriver returns a driver that delegates sending the load to the agents.
@@ -76,11 +103,6 @@ func (s *Setup) newAgentDriver(access targets.Access, t *slot.Topology) (_ reque
 		files.ServerName = access.TLS.ServerName
 		files.SkipVerify = access.TLS.InsecureSkipVerify
 		if out.TLS, err = files.Read(); err != nil {
-			return nil, err
-		}
-	}
-	if s.Plan.Replay != nil {
-		if out.Trace, err = s.trace().Locate(); err != nil {
 			return nil, err
 		}
 	}

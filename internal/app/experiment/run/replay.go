@@ -123,7 +123,7 @@ func (s *Setup) setReplay() error {
 	s.traceOptions = *options
 	s.uses = s.surveyedUses
 	s.Plan.Replay = planned
-	planned.KeepsClients = cmp.Or(s.Client.Driver, engine.DriverWire) == engine.DriverWire && !s.Agents.Shared() && s.ConnectRamp == 0
+	planned.KeepsClients = cmp.Or(s.Client.Driver, engine.DriverWire) == engine.DriverWire && s.ConnectRamp == 0
 	c.SelfTimed = true
 	c.Requests = 0
 	c.Phases = nil
