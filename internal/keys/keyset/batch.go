@@ -42,6 +42,20 @@ type item struct {
 	expireMillis int64 // Unix time in milliseconds; 0: never
 }
 
+func (it *item) set(e *rdb.Entry, expireMillis int64) {
+	it.bytes = e.MemoryBytes
+	it.elements = e.Elements
+	it.kind = e.Kind
+	it.encoding = e.Encoding
+	it.shared = e.Shared
+	it.thread = uint16(e.Shard)
+	it.db = int32(e.DB)
+	it.expireMillis = expireMillis
+	if e.HasIdle {
+		it.idle = idleOf(e.Idle)
+	}
+}
+
 // batchQueue passes full batches from a reader to the workers, and empty ones
 // back.
 type batchQueue struct {

@@ -178,12 +178,10 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 		b.text = append(b.text, e.Key...)
 		b.nowMillis = d.now
 		b.server = d.server
-		idle := uint32(0)
-		if e.HasIdle {
-			idle = idleOf(e.Idle)
-		}
-		b.items = append(b.items,
-			item{len(b.text), e.MemoryBytes, e.Elements, e.Kind, e.Encoding, e.Shared, uint16(e.Shard), int32(e.DB), idle, d.endMillis(e)})
+		b.items = append(b.items, item{})
+		it := &b.items[len(b.items)-1] // filled in place, since copying one would wait for its narrow fields
+		it.end = len(b.text)
+		it.set(e, d.endMillis(e))
 		if err := d.queue.sendIfFull(ctx); err != nil {
 			return err
 		}

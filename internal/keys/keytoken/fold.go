@@ -24,10 +24,18 @@ func Fold(out, key []byte) (_ []byte, last Class) {
 		if len(out) >= MaxFoldedBytes {
 			return append(out, IDMark), Word
 		}
-		begin, chars := at, Chars(0)
-		for ; at < len(key) && charOf[key[at]] != delimiter; at++ {
-			chars |= charOf[key[at]]
+		// Words of letters stay as they are, and are copied together with their delimiters.
+		from, begin, chars := at, at, Chars(0)
+		for limit := at + min(maxWordBytes, MaxFoldedBytes-len(out)-1); at < len(key); at++ {
+			if c := charOf[key[at]]; c != delimiter {
+				chars |= c
+			} else if chars&^HexLetter == Letter && key[at] != '@' && at < limit {
+				begin, chars = at+1, 0
+			} else {
+				break
+			}
 		}
+		out = append(out, key[from:begin]...)
 		word := key[begin:at]
 		if chars.Only(HexDigit) && len(word) > 0 && at < len(key) {
 			if length, class := joinedID(key[begin:], len(word)); length > 0 {
@@ -82,7 +90,7 @@ func foldWord(out, word []byte, class, last Class) ([]byte, Class) {
 	digits := runOf(word[from:], Digit)
 	switch rest := word[from+digits:]; {
 	case digits == 0:
-	case len(word) >= minMixedBytes && CharsOf(rest).Has(Digit):
+	case len(word) >= minMixedBytes && runOf(rest, ^Digit) < len(rest):
 		return append(out, IDMark), Word
 	case len(rest) == 0, digits > 2: // user17 and user123cart, but not i18n or 2fa
 		return append(append(append(out, word[:from]...), IDMark), rest...), last

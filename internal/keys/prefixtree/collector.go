@@ -106,6 +106,10 @@ func (c *Counter) flush() {
 	c.collector.mu.Lock()
 	defer c.collector.mu.Unlock()
 	c.table.moveTo(c.collector.table)
+	// If the forms are too many for it anyway, the table had better fit into the processor's cache.
+	if len(c.collector.table.forms) > 2*counterForms && c.table.maxForms == counterForms {
+		c.table = newTable(counterForms/16, counterTextBytes)
+	}
 }
 
 // prefixLength returns the length of the part of a key that matches a prefix, or

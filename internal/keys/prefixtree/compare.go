@@ -125,7 +125,7 @@ func (c *comparison) share(form string, list []cursor, unsure bool) *shared {
 		totals := &s.sides[side]
 		for _, at := range list {
 			if entry := *tree.table.entry(c.joint.table.forms[at.form].hash); entry > 0 {
-				totals.addForm(&tree.table.forms[entry-1], allSure)
+				totals.addForm(&tree.table.forms[entry&tree.table.mask()-1], allSure)
 			}
 		}
 		if totals.unsure = unsure; !unsure {

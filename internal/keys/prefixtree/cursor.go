@@ -48,7 +48,7 @@ func (t *table) passed(c cursor) []byte { return t.span(&c, c.from, c.at) }
 // together. If withDelimiter is set, or the words are empty, the delimiters after
 // them are equal too.
 func (t *table) byWord(list []cursor, withDelimiter bool) iter.Seq[[]cursor] {
-	for chunk := range slices.Chunk(list, 64) {
+	for chunk := range slices.Chunk(list, touchedAtOnce) {
 		t.touch(chunk)
 		for i := range chunk {
 			c := &chunk[i]
@@ -72,6 +72,22 @@ func (c *cursor) advance(rest []byte, n int) {
 	if n < len(rest) {
 		c.next = rest[n]
 	}
+}
+
+// touchedAtOnce is the number of forms whose memory is fetched together.
+const touchedAtOnce = 64
+
+// formAt returns the form of list[i], to a loop over the list. It touches the next forms.
+func (t *table) formAt(list []cursor, i int) *form {
+	if i%touchedAtOnce == 0 {
+		sum := uint64(0)
+		for j := i; j < min(len(list), i+touchedAtOnce); j++ {
+			f := &t.forms[list[j].form]
+			sum += f.amount[keys] + uint64(f.sure) // in its first and last cache line
+		}
+		t.touched = byte(sum)
+	}
+	return &t.forms[list[i].form]
 }
 
 // touch reads a byte at each cursor. Nothing depends on these reads, so the
@@ -113,8 +129,8 @@ func stepOver(list []cursor) {
 }
 
 func (t *table) sumOf(list []cursor) (s sums) {
-	for _, c := range list {
-		s.add(&t.forms[c.form].sums)
+	for i := range list {
+		s.add(&t.formAt(list, i).sums)
 	}
 	return s
 }

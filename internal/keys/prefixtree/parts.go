@@ -41,11 +41,18 @@ func (b *builder) byValue(p position, pattern *Row, which int) []*Row {
 	value := func(c *cursor) []byte { return b.span(c, c.values[which][0], c.values[which][1]) }
 	var candidates []*Row
 	values := 0
+	largest := 0.0 // share of a form
+	for i := range pattern.forms {
+		largest = max(largest, b.formAt(pattern.forms, i).shareOf(&b.all))
+	}
 	for i := range pattern.forms {
 		pattern.forms[i].key = keyOf(value(&pattern.forms[i]))
 	}
 	for group := range b.runs(pattern.forms) {
 		values++
+		if float64(len(group)+1)*largest < significant { // most values are not worth adding up
+			continue
+		}
 		if own := b.sumOf(group); own.shareOf(&b.all) < significant {
 			continue
 		}
@@ -82,7 +89,7 @@ func (b *builder) byTraits(p position, pattern *Row) []*Row {
 			continue
 		}
 		for i := range pattern.forms {
-			f := &b.forms[pattern.forms[i].form]
+			f := b.formAt(pattern.forms, i)
 			pattern.forms[i].key = uint64(f.kind)
 			if byID {
 				pattern.forms[i].key = uint64(b.lastID(p, pattern.forms[i], star))
@@ -91,6 +98,9 @@ func (b *builder) byTraits(p position, pattern *Row) []*Row {
 		var rows []*Row
 		differ := false
 		for group := range b.runs(pattern.forms) {
+			if len(group) == len(pattern.forms) {
+				break
+			}
 			name := p.prefix
 			if byID {
 				name = name[:star] + idNames[group[0].key] + name[star+1:]

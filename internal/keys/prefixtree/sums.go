@@ -63,7 +63,7 @@ func (s *sums) addKey(k *keyset.Key) {
 }
 
 func (s *sums) add(o *sums) {
-	for m, n := range o.amount {
+	for m, n := range &o.amount {
 		s.amount[m] = lists.AddUp(s.amount[m], n)
 	}
 	s.largest = max(s.largest, o.largest)

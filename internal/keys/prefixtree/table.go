@@ -32,7 +32,10 @@ const allSure = math.MaxUint16
 type table struct {
 	forms []form
 	text  []byte
-	index []uint32 // open addressing; 1 + the position in forms, or 0 if free
+	// index uses open addressing. An entry is 0 if free. Otherwise its bits in t.mask are
+	// 1 + the position in forms, and the others are from the hash, so that a search reads
+	// hardly any form in vain.
+	index []uint32
 
 	maxForms, maxText int
 
@@ -53,7 +56,7 @@ func hashOf(text []byte, t traits) uint64 {
 }
 
 func newTable(maxForms, maxText int) *table {
-	return &table{index: make([]uint32, 256), maxForms: maxForms, maxText: maxText}
+	return &table{index: make([]uint32, 512), maxForms: maxForms, maxText: maxText}
 }
 
 func (t *table) textOf(f *form) []byte { return t.text[f.from : f.from+uint32(f.length)] }
@@ -68,15 +71,15 @@ func (t *table) full() bool {
 func (t *table) find(text []byte, traits traits, hash uint64) int {
 	entry := t.entry(hash)
 	if *entry > 0 {
-		return int(*entry) - 1
+		return int(*entry&t.mask()) - 1
 	}
 	t.forms = append(withRoom(t.forms, 1, t.maxForms), form{
 		traits: traits, hash: hash, from: uint32(len(t.text)), length: uint16(len(text)), sure: allSure,
 	})
 	t.text = append(withRoom(t.text, len(text), t.maxText), text...)
-	*entry = uint32(len(t.forms))
+	*entry = t.tagOf(hash) | uint32(len(t.forms))
 	if 2*len(t.forms) > len(t.index) {
-		t.index = make([]uint32, 2*len(t.index))
+		t.index = make([]uint32, 4*len(t.index))
 		t.reindex()
 	}
 	return len(t.forms) - 1
@@ -95,18 +98,35 @@ func withRoom[T any](list []T, more, limit int) []T {
 // entry returns the entry of the index that has a hash, or the free one where it
 // belongs.
 func (t *table) entry(hash uint64) *uint32 {
-	mask := uint64(len(t.index) - 1)
-	for at := hash & mask; ; at = (at + 1) & mask {
-		if entry := &t.index[at]; *entry == 0 || t.forms[*entry-1].hash == hash {
+	mask, tag := t.mask(), t.tagOf(hash)
+	for at := uint32(hash) & mask; ; at = (at + 1) & mask {
+		if entry := &t.index[at]; *entry == 0 || (*entry&^mask == tag && t.forms[*entry&mask-1].hash == hash) {
 			return entry
 		}
 	}
 }
 
+func (t *table) mask() uint32 { return uint32(len(t.index) - 1) }
+
+func (t *table) tagOf(hash uint64) uint32 { return uint32(hash>>32) &^ t.mask() }
+
+// touchIndex is like touch, for the entries of the first of some forms.
+func (t *table) touchIndex(forms []form) {
+	sum := uint32(0)
+	for i := range min(len(forms), touchedAtOnce) {
+		sum += t.index[uint32(forms[i].hash)&t.mask()]
+	}
+	t.touched = byte(sum)
+}
+
 func (t *table) reindex() {
 	clear(t.index)
 	for i := range t.forms {
-		*t.entry(t.forms[i].hash) = uint32(i + 1)
+		if i%touchedAtOnce == 0 {
+			t.touchIndex(t.forms[i:])
+		}
+		hash := t.forms[i].hash
+		*t.entry(hash) = t.tagOf(hash) | uint32(i+1)
 	}
 }
 
@@ -123,6 +143,9 @@ func (t *table) add(text []byte, traits traits, hash uint64, s *sums) *form {
 // moveTo adds all forms to another table, and empties this one.
 func (t *table) moveTo(other *table) {
 	for i := range t.forms {
+		if i%touchedAtOnce == 0 {
+			other.touchIndex(t.forms[i:])
+		}
 		f := &t.forms[i]
 		other.add(t.textOf(f), f.traits, f.hash, &f.sums)
 	}

@@ -1,7 +1,6 @@
 package prefixtree
 
 import (
-	"cmp"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -29,21 +28,20 @@ func (t *table) thin() {
 	}
 	for depth := blockDepth; len(t.forms) > t.maxForms*3/4 || len(t.text) > t.maxText*3/4; depth /= 2 {
 		all := t.total()
-		s := sampler{table: t, shares: make([]float32, len(t.forms)), anySize: depth == 0}
+		s := sampler{table: t, shares: make([]float32, len(t.forms)), classes: make([]uint16, len(t.forms)), anySize: depth == 0}
+		list := slices.Grow(t.cursors[:0], len(t.forms))[:len(t.forms)]
+		t.cursors = list
 		for i := range t.forms {
-			s.shares[i] = float32(t.forms[i].shareOf(&all))
+			f := &t.forms[i]
+			list[i] = t.cursorOf(i)
+			s.classes[i] = uint16(f.kind)<<8 | uint16(f.life)
+			s.shares[i] = float32(f.shareOf(&all))
 		}
-		s.threshold = t.threshold(s.shares)
+		s.threshold = t.threshold(list, s.shares)
 		for m := range loads {
 			t.quantum[m] = max(t.quantum[m], s.threshold*float64(all.amount[m]))
 		}
-		light := slices.Grow(t.cursors[:0], len(t.forms))
-		t.cursors = light
-		for i := range t.forms {
-			if float64(s.shares[i]) < s.threshold {
-				light = append(light, t.cursorOf(i))
-			}
-		}
+		light := slices.DeleteFunc(list, func(c cursor) bool { return float64(s.shares[c.form]) >= s.threshold })
 		s.divide(light, depth)
 		t.compact()
 	}
@@ -52,14 +50,14 @@ func (t *table) thin() {
 
 // threshold returns the share from which a form is kept for certain, so that at
 // most half of the forms and of their text are expected to stay.
-func (t *table) threshold(shares []float32) float64 {
+func (t *table) threshold(all []cursor, shares []float32) float64 {
 	threshold := 1 / float64(len(t.forms))
 	for ; ; threshold *= 1.5 {
 		forms, text := 0.0, 0.0
 		for i := range t.forms {
 			chance := min(1, float64(shares[i])/threshold)
 			forms += chance
-			text += chance * float64(t.forms[i].length)
+			text += chance * float64(all[i].length)
 		}
 		if forms <= float64(t.maxForms)/2 && text <= float64(t.maxText)/2 {
 			return threshold
@@ -71,6 +69,7 @@ func (t *table) threshold(shares []float32) float64 {
 type sampler struct {
 	*table
 	shares    []float32 // of each form
+	classes   []uint16  // the kind and life of each form, which are slow to fetch from there
 	kept      []*form   // reused by sample
 	chances   []float64
 	threshold float64
@@ -97,8 +96,7 @@ func (s *sampler) divide(list []cursor, depth int) {
 		}
 	}
 	for i := range rest {
-		f := &s.forms[rest[i].form]
-		rest[i].key = uint64(f.kind)<<8 | uint64(f.life)
+		rest[i].key = uint64(s.classes[rest[i].form])
 	}
 	for block := range s.runs(rest) {
 		if len(block) >= leastForms || s.anySize {
@@ -136,7 +134,7 @@ func (s *sampler) sample(block []cursor, sure uint16) {
 	kept, chances := s.kept[:0], s.chances[:0]
 	defer func() { s.kept, s.chances = kept, chances }()
 	for i, c := range block {
-		f := &s.forms[c.form]
+		f := s.formAt(block, i)
 		before.add(&f.sums)
 		sure = min(sure, f.sure)
 		chance := float64(s.shares[c.form]) / s.threshold
@@ -150,24 +148,29 @@ func (s *sampler) sample(block []cursor, sure uint16) {
 			after[m] += float64(n) / chance
 		}
 	}
+	// Rounding the running sums keeps the totals exact.
+	var sum [amounts]float64
+	var given [amounts]uint64
+	heaviest := kept[0]
 	for i, f := range kept {
 		f.sure = sure
 		f.squares /= chances[i]
 		f.variance /= chances[i]
-	}
-	for m, total := range before.amount {
-		// Rounding the running sum keeps the total exact.
-		sum, given := 0.0, uint64(0)
-		for i, f := range kept {
-			sum += float64(f.amount[m]) / chances[i]
-			upTo := total
-			if part := sum / after[m] * float64(total); i < len(kept)-1 && part < float64(total) {
-				upTo = max(given, uint64(math.Round(part)))
+		for m, total := range &before.amount {
+			if total == 0 {
+				continue
 			}
-			f.amount[m], given = upTo-given, upTo
+			sum[m] += float64(f.amount[m]) / chances[i]
+			upTo := total
+			if part := sum[m] / after[m] * float64(total); i < len(kept)-1 && part < float64(total) {
+				upTo = max(given[m], uint64(math.Round(part)))
+			}
+			f.amount[m], given[m] = upTo-given[m], upTo
+		}
+		if f.largest > heaviest.largest {
+			heaviest = f
 		}
 	}
-	heaviest := slices.MaxFunc(kept, func(a, b *form) int { return cmp.Compare(a.largest, b.largest) })
 	heaviest.largest = before.largest
 }
 
@@ -178,10 +181,10 @@ const dropped = math.MaxUint32
 func (t *table) compact() {
 	forms, text := t.forms[:0], t.text[:0]
 	for i := range t.forms {
-		if f := t.forms[i]; f.from != dropped {
-			own := t.textOf(&f)
+		if f := &t.forms[i]; f.from != dropped {
+			own := t.textOf(f)
 			f.from = uint32(len(text))
-			forms, text = append(forms, f), append(text, own...)
+			forms, text = append(forms, *f), append(text, own...)
 		}
 	}
 	t.forms, t.text = forms, text

@@ -285,8 +285,8 @@ func (b *builder) row(form string, role Role, list []cursor, unsure bool) *Row {
 	b.rows++
 	r := &Row{Name: printed(form), Role: role, form: form, forms: list, patterns: 1}
 	r.unsure = unsure
-	for _, c := range list {
-		r.addForm(&b.forms[c.form], allSure)
+	for i := range list {
+		r.addForm(b.formAt(list, i), allSure)
 	}
 	return r
 }

@@ -17,6 +17,9 @@ func (s *Keyspace) loaded(e *rdb.Entry, t rdb.Type, version uint16, value []byte
 	}
 	c, complete := newCollection(e.Kind), false
 	if value != nil && (c.members != nil || c.list != nil) {
+		if c.members != nil && e.Elements <= uint64(max(0, s.maxElementBytes-s.elementBytes)/memberBytes) {
+			c.members = make(map[string]float64, e.Elements)
+		}
 		r := loader{s: s, c: c, kind: e.Kind}
 		_, _, err := rdb.Walk(&r, t, version, value)
 		complete = err == nil && c.maxLen == e.Elements && r.text == nil

@@ -13,6 +13,7 @@ type Reach struct {
 	seed maphash.Seed
 	// names holds hashes, for all databases together. A collision only loads a key in vain.
 	names map[uint64]struct{}
+	marks [1 << 16]uint8 // a bit for each of names; unlike them, it stays in the processor's cache
 	found []keyspec.Key
 
 	selected int
@@ -49,7 +50,9 @@ func (r *Reach) Add(c *Command) {
 	}
 	r.found, _ = spec.Keys(r.found[:0], c.Args)
 	for _, k := range r.found {
-		r.names[maphash.Bytes(r.seed, c.Args[k.Arg])] = struct{}{}
+		hash := maphash.Bytes(r.seed, c.Args[k.Arg])
+		r.names[hash] = struct{}{}
+		r.marks[uint16(hash)] |= 1 << (hash >> 61)
 	}
 	switch spec.Name {
 	case "SELECT":
@@ -73,7 +76,11 @@ func (r *Reach) Names(key []byte) bool {
 	if r == nil {
 		return true
 	}
-	_, named := r.names[maphash.Bytes(r.seed, key)]
+	hash := maphash.Bytes(r.seed, key)
+	if r.marks[uint16(hash)]&(1<<(hash>>61)) == 0 {
+		return false
+	}
+	_, named := r.names[hash]
 	return named
 }
 

@@ -12,6 +12,10 @@ import (
 // windowBytes is the size of the buffer for a stream.
 const windowBytes = 1 << 20
 
+// readBytes limits one read, so that its bytes are still in the processor's cache when
+// they are parsed and summed.
+const readBytes = 128 << 10
+
 // maxEmptyReads limits how many consecutive reads may return neither data
 // nor an error.
 const maxEmptyReads = 100
@@ -87,7 +91,7 @@ func (w *window) fill(n int) bool {
 		}
 		w.slide()
 		held := len(w.buf)
-		got, err := w.in.Read(w.buf[held:cap(w.buf)])
+		got, err := w.in.Read(w.buf[held:min(cap(w.buf), held+readBytes)])
 		w.buf = w.buf[:held+got]
 		empty++
 		if got > 0 {
