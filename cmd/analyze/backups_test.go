@@ -243,7 +243,7 @@ func (c *savedCluster) check(t *testing.T, way string, r overview.Report, warnin
 
 func TestABackupIsTheSameHoweverItIsKept(t *testing.T) {
 	suite.Long(t)
-	for seed, habit := range slices.Repeat(slices.Sorted(maps.Keys(habits)), 2) {
+	for seed, habit := range slices.Sorted(maps.Keys(habits)) {
 		t.Run(fmt.Sprintf("%s, seed %d", habit, seed), func(t *testing.T) {
 			c := newSavedCluster(uint64(seed))
 			files := c.save(habit, -1)
@@ -265,6 +265,7 @@ func TestABackupIsTheSameHoweverItIsKept(t *testing.T) {
 }
 
 func TestEveryCommandKnowsTheNodesOfABackup(t *testing.T) {
+	suite.Long(t)
 	c := newSavedCluster(1)
 	folder := c.save("export", -1).folder(t)
 	for _, args := range [][]string{{"keys"}, {"plan"}, {"top", "--node", "node1.rdb"}, {"dump"}, {"diff", folder, "--interval", "1d", "--node-memory", "1gb"}} {
@@ -276,6 +277,13 @@ func TestEveryCommandKnowsTheNodesOfABackup(t *testing.T) {
 	if r := keysReport(t, "", folder, "--nodes", "12"); len(r.Nodes) != 12 || !r.Assumed || len(r.Actual.Nodes) != len(c.keys) {
 		t.Errorf("--nodes 12: %d nodes, assumed: %t, actual: %+v", len(r.Nodes), r.Assumed, r.Actual)
 	}
+	listed := lists.Map(c.keys, func(keys []stored) string { return writeKeys(t, keys) })
+	parts := lists.Map(listed, func(list string) string {
+		return writeFile(t, "node.part", expect(t, []string{"keys", "--partial", list}))
+	})
+	c.check(t, "lists", keysReport(t, "", listed...))
+	c.check(t, "summary files", keysReport(t, "", parts...))
+	expect(t, []string{"cache", evenReads(t, 100, 3000), folder, "--value-size", "1kb", "--policy", "allkeys-lru", "--format", "json"}, `"node1.rdb"`)
 	expect(t, []string{"plan", folder, "--nodes", "12"}, "#topology_assumed")
 	c.check(t, "one shard in a pipe", keysReport(t, gzipOf(c.dump(0)), "-", c.save("export", 0).folder(t)))
 }

@@ -94,27 +94,26 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 	if o.reading.topology == "" && !o.nodesSet {
 		o.reading.topology = topologyOf(args[:1])
 	}
-	owners, err := o.cluster(ctx)
+	args, err := p.expandRecordings(args, (*recording.Recording).Inputs)
 	if err != nil {
 		return err
 	}
-	if args, err = p.expandRecordings(args, (*recording.Recording).Inputs); err != nil {
-		return err
-	}
-	logs, dumps := splitTraffic(ctx, args)
-	files, err := p.takeInventory(ctx, logs, inventory.Options{Traffic: true})
+	files, err := p.takeInventory(ctx, args, inventory.Options{Traffic: !live, Literal: o.reading.format().Literal(), Complete: p.areRecorded(args)})
 	if err != nil {
 		return err
 	}
-	if others := files.Others(); len(others) > 0 && !slices.Contains(files.Paths, logs[0]) { // a folder or an archive
-		if len(files.Saves) > 0 && len(dumps) == 0 {
-			dumps = logs[:1]
-		}
-		logs = others
+	owners, err := o.cluster(ctx, files.Whole())
+	if err != nil {
+		return err
 	}
 	if o.reading.topology == "" {
 		p.noteAssumed(o.nodes)
 	}
+	paths := files.Paths
+	if paths[0] != args[0] { // a folder or an archive
+		paths = files.TrafficFirst()
+	}
+	logs, dumps := splitTraffic(ctx, paths)
 	recorder := hitcurve.NewRecorder(owners, hitcurve.Limits{})
 	var flaws error
 	if live {
@@ -142,7 +141,7 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 		ctx = context.WithoutCancel(ctx)
 	}
 	if len(dumps) > 0 {
-		if err := p.readDumps(ctx, o, dumps, recorder.AddDumped); err != nil {
+		if err := p.readDumps(ctx, o, lists.Map(dumps, files.Name), files.Only(dumps), recorder.AddDumped); err != nil {
 			return errors.Join(flaws, err)
 		}
 	}
@@ -214,14 +213,15 @@ func splitTraffic(ctx context.Context, args []string) (logs, dumps []string) {
 	return logs, dumps
 }
 
-// cluster returns the nodes that own slots, or nil for one server.
-func (o *cacheOptions) cluster(ctx context.Context) (*slot.Topology, error) {
-	if o.reading.topology == "" && o.nodes == 1 {
-		return nil, nil
-	}
-	all, err := topologyFrom(ctx, o.reading.topology, o.nodes, &o.reading.live)
-	if err != nil {
-		return nil, err
+// cluster returns the nodes that own slots, or nil for one server. all holds those that the files tell, or nil.
+func (o *cacheOptions) cluster(ctx context.Context, all *slot.Topology) (_ *slot.Topology, err error) {
+	if all == nil || o.nodesSet || o.reading.topology != "" {
+		if o.reading.topology == "" && o.nodes == 1 {
+			return nil, nil
+		}
+		if all, err = topologyFrom(ctx, o.reading.topology, o.nodes, &o.reading.live); err != nil {
+			return nil, err
+		}
 	}
 	if len(all.Nodes) == 1 && o.reading.monitor > 0 {
 		return nil, nil
@@ -233,7 +233,7 @@ func (o *cacheOptions) cluster(ctx context.Context) (*slot.Topology, error) {
 		places = append(places, i)
 		name := node.Addr()
 		if o.reading.topology == "" {
-			name = fmt.Sprint(i)
+			name = cmp.Or(inventory.NodeName(node), fmt.Sprint(i))
 		}
 		o.report.NodeNames = append(o.report.NodeNames, name)
 	}
@@ -269,12 +269,12 @@ func (p *program) readTraffic(ctx context.Context, o *cacheOptions, logs []strin
 }
 
 // readDumps calls visit with the keys of the keysets. Each must be whole, since a key that
-// it lacks counts as missing.
-func (p *program) readDumps(ctx context.Context, o *cacheOptions, dumps []string, visit func(*keyset.Key)) error {
+// it lacks counts as missing. files is their inventory, or nil.
+func (p *program) readDumps(ctx context.Context, o *cacheOptions, dumps []string, files *inventory.Inventory, visit func(*keyset.Key)) error {
 	cluster := len(o.report.NodeNames) > 0
 	reading := o.reading
 	reading.monitor = 0
-	s, err := p.read(ctx, &reading, dumps, keyset.Options{Visit: serialized(visit), ClusterMode: cluster})
+	s, err := p.read(ctx, &reading, dumps, keyset.Options{Visit: serialized(visit), ClusterMode: cluster, Inventory: files})
 	switch {
 	case ctx.Err() != nil:
 		return fmt.Errorf("%w while the RDB file was read, so there is no curve", errInterrupted)

@@ -39,7 +39,7 @@ func (p *program) watchServers(ctx context.Context, o *cacheOptions, url string,
 	spool := bufio.NewWriter(file)
 	encoder := gob.NewEncoder(spool)
 	var errSpool error
-	err = p.readDumps(ctx, o, []string{url}, func(k *keyset.Key) {
+	err = p.readDumps(ctx, o, []string{url}, nil, func(k *keyset.Key) {
 		if errSpool == nil {
 			errSpool = encoder.Encode(k)
 		}

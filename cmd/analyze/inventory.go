@@ -31,9 +31,8 @@ func (p *program) inventoryOf(ctx context.Context, o *readingOptions, inputs []s
 	if err != nil {
 		return nil, err
 	}
-	format, _ := keyset.ParseFormat(o.input) // validate reports a mistake
 	return p.takeInventory(ctx, inputs, inventory.Options{
-		Traffic: o.traffic, Literal: format.Literal(), Complete: p.areRecorded(inputs), Threads: o.threads, Stdin: interruptibleReader(ctx, p.stdin),
+		Traffic: o.traffic, Literal: o.format().Literal(), Complete: p.areRecorded(inputs), Threads: o.threads, Stdin: interruptibleReader(ctx, p.stdin),
 	})
 }
 
@@ -65,23 +64,32 @@ func (p *program) owners(ctx context.Context, o *readingOptions, inputs []string
 		o.slotOwners, err = topologyFrom(ctx, from, 0, &o.live)
 		return o.slotOwners, err
 	}
-	o.slotOwners, err = p.ownersInFiles(ctx, o, inputs)
+	v, err := p.inventoryWithNodes(ctx, o, inputs)
+	if err == nil {
+		o.slotOwners = v.Owners()
+	}
 	return o.slotOwners, err
 }
 
-// ownersInFiles returns the nodes that have written the inputs, or nil if they are no cluster.
-func (p *program) ownersInFiles(ctx context.Context, o *readingOptions, inputs []string) (*slot.Topology, error) {
+// inventoryWithNodes is inventoryOf for a command that asks for the Layout.
+func (p *program) inventoryWithNodes(ctx context.Context, o *readingOptions, inputs []string) (*inventory.Inventory, error) {
 	v, err := p.inventoryOf(ctx, o, inputs)
-	if err != nil || v.Layout == nil {
-		return nil, err
+	if err == nil {
+		defer watchWork(p.stderr, "comparing the slots of the files, %.0f s").stop()
+		keyset.FindNodes(ctx, v, o.format(), o.threads)
 	}
-	return v.Layout.Owners, nil
+	return v, err
+}
+
+// format returns the value of --input, even before validate has checked it.
+func (o *readingOptions) format() keyset.Format {
+	format, _ := keyset.ParseFormat(o.input)
+	return format
 }
 
 // noteAssumed says that the nodes of a report are not those of a real cluster.
 func (p *program) noteAssumed(nodes int) {
 	if nodes > 1 {
-		p.notices.Addf(report.AssumedTopology, "The topology is assumed: %d nodes with equal ranges of slots. "+
-			"The RDB files of all primaries, or --topology, give the real one.", nodes)
+		p.notices.Addf(report.AssumedTopology, "The topology is assumed: %d nodes with equal slots (--nodes, --topology).", nodes)
 	}
 }

@@ -275,11 +275,13 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		return err
 	}
 	o.reading.traffic = o.measure == keyset.Ops || o.partial
-	actual := o.slotOwners
+	actual, clusterMode := o.slotOwners, len(o.slotOwners.Nodes) > 1
 	if o.topology == "" {
-		if actual, err = p.ownersInFiles(ctx, &o.reading, inputs); err != nil {
+		v, err := p.inventoryWithNodes(ctx, &o.reading, inputs)
+		if err != nil {
 			return err
 		}
+		actual, clusterMode = v.Owners(), v.SavedByCluster()
 	}
 	if actual != nil && !o.nodesSet && o.dragonfly.threads == 0 {
 		o.slotOwners = actual
@@ -293,7 +295,7 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		Since:       o.since,
 		RankTags:    o.measure,
 		TagCounters: max(keyset.DefaultTagCounters, 2*o.top),
-		ClusterMode: actual != nil && (len(actual.Nodes) > 1 || o.topology == ""),
+		ClusterMode: clusterMode,
 		Owners:      actual,
 	}
 	if read.ByThread, err = o.dragonfly.counter(inputs, o.slotOwners); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/report"
@@ -112,8 +113,8 @@ type planOptions struct {
 	since       []string
 
 	plan        planning.Options
-	inFiles     *slot.Topology // the nodes that have written the inputs; nil if unknown
-	whatIfNodes [2]int         // the smallest and the largest number of nodes for --what-if
+	inFiles     *inventory.Inventory // nil unless it knows the nodes
+	whatIfNodes [2]int               // the smallest and the largest number of nodes for --what-if
 }
 
 func newPlan(p *program) *cobra.Command {
@@ -194,7 +195,7 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 	if o.plan.Current == nil {
 		p.noteAssumed(o.plan.Nodes)
 		if o.inFiles != nil {
-			p.described = append(p.described, overview.ActualOf(summary, o.inFiles).String())
+			p.described = append(p.described, overview.ActualOf(summary, o.inFiles.Owners()).String())
 		}
 	}
 	o.plan.Stop = ctx.Done()
@@ -224,7 +225,7 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 // readForPlan reads the inputs. It returns no summary if there is nothing to
 // plan with. If it returns a summary and an error, not everything was read.
 func (p *program) readForPlan(ctx context.Context, o *planOptions, inputs []string, own keyset.Options) (*keyset.Summary, error) {
-	own.ClusterMode = o.inFiles != nil || (o.topology != "" && o.plan.Nodes > 1)
+	own.ClusterMode = (o.inFiles != nil && o.inFiles.SavedByCluster()) || (o.topology != "" && o.plan.Nodes > 1)
 	own.Owners = o.plan.Current
 	own.Since = o.since
 	own.RankTags = o.plan.RankTags()

@@ -84,11 +84,11 @@ func (p *program) findNodes(ctx context.Context, o *planOptions, inputs []string
 	if o.topology != "" {
 		return nil
 	}
-	v, err := p.inventoryOf(ctx, &o.reading, inputs)
+	v, err := p.inventoryWithNodes(ctx, &o.reading, inputs)
 	if err != nil || v.Layout == nil {
 		return err
 	}
-	o.inFiles = v.Layout.Owners
+	o.inFiles = v
 	if given || v.Whole() == nil {
 		return nil
 	}

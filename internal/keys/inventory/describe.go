@@ -17,7 +17,7 @@ import (
 // Describe says in a sentence what is read, and in another what is left out. It returns nothing
 // if the arguments say it all.
 func (v *Inventory) Describe() (lines []string) {
-	if (len(v.Saves) < 2 || v.o.Complete) && !slices.ContainsFunc(v.files, func(f *file) bool { return !f.named || f.fate != read }) {
+	if v.Layout == nil && (len(v.Saves) < 2 || v.o.Complete) && !slices.ContainsFunc(v.files, func(f *file) bool { return !f.named || f.fate != read }) {
 		return nil
 	}
 	root := commonFolder(lists.Map(v.files, func(f *file) string { return v.Name(f.path) }))
@@ -25,7 +25,7 @@ func (v *Inventory) Describe() (lines []string) {
 		if _, isURL := endpoint.FormOf(path); isURL {
 			return endpoint.Redacted(path)
 		}
-		return strings.TrimPrefix(v.Name(path), root)
+		return withoutManifest(strings.TrimPrefix(v.Name(path), root))
 	}
 	names := func(wanted func(*file) bool) (names []string) {
 		for _, f := range v.files {
@@ -40,14 +40,17 @@ func (v *Inventory) Describe() (lines []string) {
 		taken = append(taken, v.describeSaves(short))
 	}
 	if others := names(func(f *file) bool { return f.fate == read && !f.isSave() }); len(others) > 0 {
-		taken = append(taken, someOf(others))
+		taken = append(taken, firstOf(others, 2*briefBytes))
+		if v.Layout != nil && len(v.Saves) == 0 {
+			taken[0] += asNodes
+		}
 	}
 	for _, reason := range []struct {
 		fate
 		text string
 	}{{superseded, " (older, or a replica)"}, {notLoaded, " (not what the server loads)"}, {unfinished, " (unfinished)"}, {skipped, ""}} {
 		if own := names(func(f *file) bool { return f.fate == reason.fate }); len(own) > 0 {
-			left = append(left, someOf(own)+reason.text)
+			left = append(left, firstOf(own, briefBytes)+reason.text)
 		}
 	}
 	lines = append(lines, "Read "+strings.Join(taken, "; and ")+".")
@@ -64,6 +67,8 @@ func (v *Inventory) Description() notice.List {
 	}
 	return nil
 }
+
+const asNodes = ", as the nodes of a cluster"
 
 func (v *Inventory) describeSaves(short func(string) string) string {
 	text := short(v.Saves[0].path)
@@ -84,7 +89,7 @@ func (v *Inventory) describeSaves(short func(string) string) string {
 	case v.Layout != nil && v.Layout.From != "":
 		text += ", with the nodes of " + short(v.Layout.From)
 	case v.Layout != nil:
-		text += ", as the nodes of a cluster"
+		text += asNodes
 	case len(v.Saves) > 1:
 		text += ", as one keyspace: their slots show no cluster"
 	}
@@ -109,6 +114,9 @@ func (s *Save) writtenUnix() int64 {
 	return s.savedUnix()
 }
 
+// withoutManifest names an append-only folder instead of its usual manifest.
+func withoutManifest(name string) string { return strings.TrimSuffix(name, "/appendonly.aof.manifest") }
+
 func minute(unix int64) string { return time.Unix(unix, 0).UTC().Format("2006-01-02 15:04") }
 
 // dated returns the name of a save with its time.
@@ -119,11 +127,21 @@ func (s *Save) dated() string {
 	return s.name + " (" + minute(s.savedUnix()) + " UTC)"
 }
 
-// someOf lists the first names, and counts the others.
-func someOf(names []string) string {
-	const named = 3
-	if len(names) > named+1 {
-		names = append(names[:named:named], human.Count(len(names)-named)+" more")
+// The room for a list of names in a description, and in a warning.
+const (
+	briefBytes = 36
+	fullBytes  = 240
+)
+
+func someOf(names []string) string { return firstOf(names, fullBytes) }
+
+// firstOf lists at least one name, and counts those that do not fit.
+func firstOf(names []string, room int) string {
+	for i, name := range names {
+		if room -= len(name) + len(", "); room < 0 && i > 0 {
+			names = append(names[:i:i], human.Count(len(names)-i)+" more")
+			break
+		}
 	}
 	return human.Enumerate(names, "and")
 }

@@ -36,7 +36,7 @@ var (
 
 // Options configures Take.
 type Options struct {
-	Traffic  bool // logs of requests count even if they lie next to keys
+	Traffic  bool // unless another input has requests, the MONITOR logs next to keys count
 	Literal  bool // a file that is named itself is read, whatever it seems to be
 	Complete bool // the caller knows that each file is of another server, so there is nothing to choose or to tell
 	Plain    bool // the caller reads only saves, and needs them as uncompressed files
@@ -79,6 +79,7 @@ func (v *Inventory) take(ctx context.Context, args []string) error {
 			return err
 		}
 	}
+	v.addLogsNextToKeys()
 	if err := v.findSaves(ctx); err != nil {
 		return err
 	}
@@ -118,11 +119,24 @@ func (v *Inventory) Compared(path string) bool {
 	return slices.ContainsFunc(v.Saves, func(s *Save) bool { return s.path == path && s.bySlot != nil })
 }
 
-// Others returns the Paths that are no Saves.
-func (v *Inventory) Others() []string {
-	return slices.DeleteFunc(slices.Clone(v.Paths), func(path string) bool {
-		return slices.ContainsFunc(v.Saves, func(s *Save) bool { return s.path == path })
-	})
+// TrafficFirst returns the Paths with the logs of requests in front.
+func (v *Inventory) TrafficFirst() []string {
+	var logs, others []string
+	for _, f := range v.files {
+		if f.fate == read && f.isTraffic() {
+			logs = append(logs, f.path)
+		} else if f.fate == read {
+			others = append(others, f.path)
+		}
+	}
+	return append(logs, others...)
+}
+
+// Only returns a view with some of the Paths, which needs no Close.
+func (v *Inventory) Only(paths []string) *Inventory {
+	view := *v
+	view.Paths = paths
+	return &view
 }
 
 // Close closes the pipes, and removes what was unpacked.

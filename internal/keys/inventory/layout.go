@@ -2,7 +2,9 @@ package inventory
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
+	"strconv"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
@@ -54,7 +56,7 @@ func (v *Inventory) findLayout(maps []slotMap) {
 		v.Notices.Addf(OtherLayout, "%s is ignored, since its nodes are not those of the files. To use it anyway, pass it as --topology.", maps[0].path)
 	}
 	if haveOwnSlots(v.Saves...) {
-		v.Layout = v.inferredLayout()
+		v.Layout = v.inferredLayout(v.Saves)
 	} else if slices.ContainsFunc(v.Saves, v.isShard) {
 		rivals := slices.DeleteFunc(slices.Clone(v.Saves), func(s *Save) bool {
 			return !slices.ContainsFunc(v.Saves, func(other *Save) bool { return other != s && min(s.keys, other.keys) > 0 && !haveOwnSlots(s, other) })
@@ -101,12 +103,12 @@ func (v *Inventory) describedLayout(m *slotMap) *Layout {
 }
 
 // inferredLayout gives each slot to the save that has most of its keys. Nodes are in the order of their slots.
-func (v *Inventory) inferredLayout() *Layout {
+func (v *Inventory) inferredLayout(saves []*Save) *Layout {
 	t := slot.NewTopology(slot.DefaultCount, nil)
 	keys := make([]uint64, slot.DefaultCount)
 	var order []*Save
 	for at := range keys {
-		s := slices.MaxFunc(v.Saves, func(a, b *Save) int { return cmp.Compare(a.bySlot[at], b.bySlot[at]) })
+		s := slices.MaxFunc(saves, func(a, b *Save) int { return cmp.Compare(a.bySlot[at], b.bySlot[at]) })
 		if keys[at] = uint64(s.bySlot[at]); keys[at] > 0 {
 			if !slices.Contains(order, s) {
 				order = append(order, s)
@@ -114,8 +116,8 @@ func (v *Inventory) inferredLayout() *Layout {
 			t.SetOwner(slot.Slot(at), slices.Index(order, s))
 		}
 	}
-	order = append(order, slices.DeleteFunc(slices.Clone(v.Saves), func(s *Save) bool { return slices.Contains(order, s) })...)
-	t.Nodes = lists.Map(shortNames(order), func(name string) slot.Node { return slot.Node{Hostname: name} })
+	order = append(order, slices.DeleteFunc(slices.Clone(saves), func(s *Save) bool { return slices.Contains(order, s) })...)
+	t.Nodes = lists.Map(shortNames(order), nodeNamed)
 	gaps := Gaps(keys, nil)
 	if len(gaps) > 0 {
 		v.Notices.Add(Missing(gaps))
@@ -127,6 +129,47 @@ func (v *Inventory) inferredLayout() *Layout {
 		}
 	}
 	return &Layout{Owners: t}
+}
+
+// backupName matches the files of redis-cli --cluster backup.
+var backupName = regexp.MustCompile(`^(?:redis|valkey)-node-(.+)-(\d+)-([0-9a-f]{40})\.rdb`)
+
+func nodeNamed(file string) slot.Node {
+	if m := backupName.FindStringSubmatch(file); m != nil {
+		port, _ := strconv.Atoi(m[2]) // it consists of digits
+		return slot.Node{Host: m[1], Port: port, ID: m[3]}
+	}
+	return slot.Node{Hostname: file}
+}
+
+// FindNodesInLists sets the Layout if the inputs are lists of keys or summary files with disjoint slots. Only
+// the caller can read those: count returns the keys of a file by slot, or nil if it cannot be of a shard.
+func (v *Inventory) FindNodesInLists(count func(path string, isSummary bool) []uint64) {
+	files := slices.DeleteFunc(slices.Clone(v.files), func(f *file) bool { return f.fate != read || f.isTraffic() })
+	if len(v.Saves) > 0 || v.Layout != nil || len(files) < 2 || slices.ContainsFunc(files, func(f *file) bool { return f.size == 0 }) {
+		return
+	}
+	var shards []*Save
+	taken := make([]bool, slot.DefaultCount)
+	for _, f := range files {
+		s := &Save{file: f, name: v.Name(f.path), census: census{bySlot: make([]uint32, slot.DefaultCount)}}
+		for at, keys := range count(f.path, f.kind == summary) {
+			if keys > 0 && taken[at] {
+				return
+			} else if keys > 0 {
+				taken[at] = true
+				s.bySlot[at] = 1
+				s.keys += keys
+			}
+		}
+		if s.keys == 0 {
+			return
+		}
+		shards = append(shards, s)
+	}
+	if haveOwnSlots(shards...) {
+		v.Layout = v.inferredLayout(shards)
+	}
 }
 
 // fill divides a range of empty slots between its neighbours: as in an even cluster if that has
@@ -152,57 +195,16 @@ func fill(t *slot.Topology, r slot.Range, even *slot.Topology) {
 	}
 }
 
-// The evidence for a cluster. Disjoint slots alone are none: the CRC16 is linear, so that a:0…a:999
-// and b:0…b:999 may well share no slot. But only a cluster keeps slots in runs, or divides nearly all.
-const (
-	leastBorders = 8    // between saves, that chance must lead one to expect
-	borderShare  = 0.25 // of those, that may occur
-	nearlyAll    = 0.9
-)
-
-// haveOwnSlots reports whether saves divide the slots as the nodes of one cluster do, even during a migration.
-func haveOwnSlots(saves ...*Save) bool {
-	saves = slices.DeleteFunc(slices.Clone(saves), func(s *Save) bool { return s.keys == 0 })
-	if len(saves) < 2 {
-		return false
+// Owners returns those of the Layout, or nil.
+func (v *Inventory) Owners() *slot.Topology {
+	if v.Layout == nil {
+		return nil
 	}
-	type slots struct{ used, alone, inRun float64 }
-	each := make([]slots, len(saves))
-	previous := -1
-	for at := range int(slot.DefaultCount) {
-		users, user := 0, 0
-		for i, s := range saves {
-			if s.bySlot[at] > 0 {
-				each[i].used++
-				users++
-				user = i
-			}
-		}
-		if users == 1 {
-			each[user].alone++
-			if previous == user || previous < 0 {
-				each[user].inRun++
-			}
-			previous = user
-		}
-	}
-	all := lists.SumOf(each, func(s slots) float64 { return s.used })
-	alone := lists.SumOf(each, func(s slots) float64 { return s.alone })
-	borders := (all+alone)/2 - lists.SumOf(each, func(s slots) float64 { return s.inRun }) // a shared slot is one too
-	byChance := lists.SumOf(each, func(s slots) float64 { return s.used * (1 - s.used/all) })
-	anyLacks := func(part func(slots) float64) bool {
-		return slices.ContainsFunc(each, func(s slots) bool { return part(s) <= most*s.used && (s.used >= leastBorders || len(saves) == 2) })
-	}
-	switch {
-	case anyLacks(func(s slots) float64 { return s.alone }):
-		return false
-	case byChance >= leastBorders && alone >= nearlyAll*float64(slot.DefaultCount):
-		return true
-	case alone == all && !slices.ContainsFunc(saves, func(s *Save) bool { return !s.header.Cluster }):
-		return true
-	}
-	return byChance >= leastBorders && borders <= borderShare*byChance && !anyLacks(func(s slots) float64 { return s.inRun })
+	return v.Layout.Owners
 }
+
+// SavedByCluster reports whether the Saves are those of servers in cluster mode.
+func (v *Inventory) SavedByCluster() bool { return v.Layout != nil && len(v.Saves) > 0 }
 
 // Whole returns the owners of the slots if the saves are all nodes of a cluster, or else nil.
 func (v *Inventory) Whole() *slot.Topology {

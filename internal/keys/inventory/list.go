@@ -50,7 +50,7 @@ func (v *Inventory) list(ctx context.Context, arg string, several bool) error {
 		return nil
 	}
 	if err == nil {
-		err = v.pick(found, f != nil)
+		err = pick(found, f != nil)
 	}
 	if err != nil && (!several || !errors.Is(err, errNoInput)) {
 		return fmt.Errorf("%s: %w", arg, err)
@@ -112,7 +112,7 @@ var errNoInput = errors.New("a directory or archive without RDB, append-only, su
 
 // pick skips what a folder or an archive holds besides its best kind of input. Any text can be a list
 // of keys, so only an archive, which was packed for a purpose, can stand for files of unknown kinds.
-func (v *Inventory) pick(found []*file, packed bool) error {
+func pick(found []*file, packed bool) error {
 	for _, f := range found {
 		if f.isSave() && unfinishedName.MatchString(f.base()) {
 			f.fate = unfinished
@@ -125,12 +125,23 @@ func (v *Inventory) pick(found []*file, packed bool) error {
 		func(f *file) bool { return f.isTraffic() || (packed && f.kind == unknown) },
 	} {
 		if slices.ContainsFunc(found, func(f *file) bool { return f.fate == read && best(f) }) {
-			skipUnless(found, func(f *file) bool { return best(f) || (v.o.Traffic && f.isTraffic()) })
+			skipUnless(found, best)
 			return nil
 		}
 	}
 	skipUnless(found, (*file).isSave)
 	return errNoInput
+}
+
+func (v *Inventory) addLogsNextToKeys() {
+	if !v.o.Traffic || slices.ContainsFunc(v.files, func(f *file) bool { return f.fate == read && f.isTraffic() }) {
+		return
+	}
+	for _, f := range v.files {
+		if f.kind == monitorLog {
+			f.fate = read
+		}
+	}
 }
 
 func skipUnless(files []*file, wanted func(*file) bool) {

@@ -60,7 +60,7 @@ func (v *Inventory) findSaves(ctx context.Context) error {
 	v.skipNamedClutter()
 	for _, f := range v.files {
 		if f.fate == read && f.isSave() {
-			s := &Save{file: f, name: v.Name(f.path)}
+			s := &Save{file: f, name: withoutManifest(v.Name(f.path))}
 			if err := v.addParts(ctx, s); err != nil {
 				return fmt.Errorf("%s: %w", f.path, err)
 			}

@@ -2,7 +2,10 @@ package keyset
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"io"
+	"os"
 	"slices"
 	"strings"
 
@@ -77,4 +80,27 @@ func (s *Summary) addInventory(o *Options) {
 			human.Counted(lists.SumOf(s.Strays, func(stray Stray) uint64 { return stray.Keys }), "key"), human.Enumerate(nodes, "and"),
 			slot.Text(slot.Ranges(lists.Map(s.Strays, func(stray Stray) slot.Slot { return stray.Slot }))))
 	}
+}
+
+// FindNodes completes an inventory whose inputs are the lists or summary files of a cluster's nodes. It reads a
+// whole list only if its beginning avoids a range of slots.
+func FindNodes(ctx context.Context, v *inventory.Inventory, format Format, threads int) {
+	const headBytes = 1 << 20
+	bySlot := func(input string, stdin io.Reader) []uint64 {
+		s, _ := Read(ctx, []string{input}, Options{Format: format, Threads: threads, Stdin: stdin}) // the real reading reports errors
+		return s.Bins.BySlot(Keys, slot.DefaultCount)
+	}
+	v.FindNodesInLists(func(path string, isSummary bool) []uint64 {
+		file, err := os.Open(path)
+		if err != nil {
+			return nil
+		}
+		defer file.Close()
+		if info, err := file.Stat(); err == nil && info.Size() > headBytes && !isSummary {
+			if head := bySlot("-", io.LimitReader(file, headBytes)); slices.Max(head) > 0 && inventory.Gaps(head, nil) == nil {
+				return nil
+			}
+		}
+		return bySlot(path, nil)
+	})
 }

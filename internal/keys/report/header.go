@@ -83,7 +83,9 @@ func Unmodelled(inputs []keyset.Note) string {
 func (h *Header) addTo(doc *human.Document) {
 	doc.Notices = notice.Merge(h.Notices, doc.Notices)
 	if len(doc.Sections) > 0 {
-		doc.Sections[0].Lead = slices.Concat(doc.Sections[0].Lead, human.Say(h.Inventory...))
+		doc.Sections[0].Lead = slices.Concat(doc.Sections[0].Lead, human.Say(h.Inventory...), human.Say(doc.Notices.Of(AssumedTopology).Texts()...))
+		// A short screen leaves out notes, but this one is a part of the answer.
+		doc.Notices = doc.Notices.Where(func(n notice.Notice) bool { return n.Code != AssumedTopology.Code })
 	}
 	doc.Origin = human.Origin{Subject: h.Source.Target, Time: h.Made, Version: h.Release}
 	if h.Source.Version != "" {

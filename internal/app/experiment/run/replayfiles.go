@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment/loading"
 	"slotbench/internal/keys/inventory"
+	"slotbench/internal/text/human"
 )
 
 // replayFiles is what the arguments of a replay stand for.
@@ -53,6 +54,9 @@ func (r *Runner) replayFiles(args []string) (files replayFiles, err error) {
 	if files.readable, err = loading.AsDumps(ctx, files.Inventory, ""); err != nil {
 		files.Close()
 		return files, files.Error(err)
+	}
+	for _, line := range files.Describe() {
+		r.Progress.Note(human.Clean(line))
 	}
 	r.files.Store(key, files)
 	return files, nil

@@ -215,6 +215,9 @@ func chanceCell(low, high float64) human.Cell {
 	return human.Shown(band).With("chance_low_ratio", report.Known(low, high > 0)).With("chance_high_ratio", report.Known(high, high > 0))
 }
 
+// Above unevenSlots, the skew of real nodes matters even if their numbers of slots explain it.
+const unevenSlots = 1.1
+
 // balanceMatters reports whether the balance of the nodes is part of the answer. To
 // a question about memory it is, if a node stands out and no advice says why.
 func (r *Report) balanceMatters() bool {
@@ -222,6 +225,9 @@ func (r *Report) balanceMatters() bool {
 		return true
 	}
 	a := r.attributionBy(keyset.Bytes)
+	if a != nil && !a.beyondChance && !r.Assumed && a.MaxOverMean > unevenSlots {
+		return true
+	}
 	if a == nil || !a.beyondChance || r.supposed {
 		return false
 	}
