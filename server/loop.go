@@ -44,8 +44,8 @@ type loop struct {
 	clean    []*conn      // the previous round's l.dirty, whose memory is reused
 	input    []byte
 	batch    batch
-	contexts []*command.Context // free contexts for commands on other goroutines
-	config   *Config            // the configuration for this round
+	workers  []*worker // idle
+	config   *Config   // the configuration for this round
 	now      time.Time
 	tidied   int64          // time of the last housekeeping, in Unix milliseconds
 	replicas []*conn        // replicas to which this loop sends changes
@@ -101,6 +101,7 @@ func (l *loop) post(task func()) bool {
 
 // serve runs the loop until a task sets l.stopped.
 func (l *loop) serve() error {
+	defer l.endWorkers()
 	idle := false
 	for !l.stopped {
 		wait := briefly

@@ -7,13 +7,13 @@ import (
 )
 
 // park makes a connection wait until its command has run on another goroutine,
-// or can be run again. It stores a copy of the command.
+// or can be run again. It keeps args, which must be a copy.
 //
 // The engine continues to report the connection's input until some arrives. Few
 // clients send more before they get the reply, and the system calls that stop
 // and restart the reports would cost more than a short command.
 func (l *loop) park(c *conn, args [][]byte, size int) {
-	c.parked, c.parkedArgs, c.parkedBytes = true, command.CloneArgs(args), size
+	c.parked, c.parkedArgs, c.parkedBytes = true, args, size
 	l.updateParkedInterest(c)
 }
 
@@ -70,58 +70,6 @@ func (l *loop) unpark(c *conn) bool {
 	}
 	l.again(c)
 	return true
-}
-
-// detach runs a parked command on another goroutine. The command gets a copy of
-// the client, since CLIENT LIST may read the original at the same time.
-func (l *loop) detach(c *conn) {
-	client := c.client
-	x := l.spareContext()
-	x.Client, x.Args, x.NowMillis = &client, c.parkedArgs, l.nowMillis()
-	x.SetBytesIn(c.parkedBytes)
-	l.server.detached.Go(func() {
-		x.RunDetached()
-		l.post(func() { l.finishDetached(c, client, x) })
-	})
-}
-
-// maxSpareContexts is the number of contexts that a loop keeps for later
-// commands on other goroutines.
-const maxSpareContexts = 16
-
-func (l *loop) spareContext() *command.Context {
-	if n := len(l.contexts); n > 0 {
-		x := l.contexts[n-1]
-		l.contexts = l.contexts[:n-1]
-		return x
-	}
-	return l.server.dispatcher.NewContext(l.stats)
-}
-
-// finishDetached sends the reply of a command that ran on another goroutine.
-func (l *loop) finishDetached(c *conn, client command.Client, x *command.Context) {
-	reply := x.Out
-	x.Client, x.Args, x.Out = nil, nil, nil
-	if len(l.contexts) < maxSpareContexts {
-		l.contexts = append(l.contexts, x)
-	}
-	c.parkedArgs = nil
-	if !l.unpark(c) {
-		l.server.dispatcher.Leave(&client, l.nowMillis()) // undo what the command has registered for the client, such as a subscription
-		return
-	}
-	replyAt := len(c.out)
-	proto := c.client.Proto
-	c.client = client
-	if c.out == nil {
-		c.out = reply
-	} else {
-		c.out = append(c.out, reply...)
-	}
-	if c.client.MessagesFirst {
-		l.insertMessages(c, replyAt, proto)
-	}
-	l.answered(c)
 }
 
 // resume runs a parked command again.

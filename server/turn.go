@@ -287,10 +287,9 @@ func (l *loop) command(c *conn, p command.Prepared, args [][]byte, size int, tex
 		l.answered(c)
 	case command.Parked:
 		l.server.waiting.Add(1)
-		l.park(c, args, size)
+		l.park(c, command.CloneArgs(args), size)
 	case command.Detached:
-		l.park(c, args, size)
-		l.detach(c)
+		l.detach(c, args, size, x.Command.Brief)
 	case command.Blocked:
 		l.block(c)
 	}

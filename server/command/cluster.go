@@ -55,14 +55,14 @@ func clusterCommands() []Command {
 		{Name: "countkeysinslot", Arity: 3, Flags: query | AllSlots, Run: countKeysInSlot},
 		{Name: "delslots", Arity: -3, Flags: change, Run: changeSlots(Cluster.DeleteSlots, (*Context).slotArgs)},
 		{Name: "delslotsrange", Arity: -4, Flags: change, Run: changeSlots(Cluster.DeleteSlots, (*Context).slotRangeArgs)},
-		{Name: "getkeysinslot", Arity: 4, Flags: query | OffLoop | AllSlots, Run: getKeysInSlot},
+		{Name: "getkeysinslot", Arity: 4, Flags: query | OffLoop | AllSlots, Brief: true, Light: listsFewKeys, Run: getKeysInSlot},
 		{Name: "info", Arity: 2, Flags: query, Run: clusterInfo},
 		{Name: "keyslot", Arity: 3, Flags: query, Run: keySlot},
 		{Name: "links", Arity: 2, Flags: query, Run: clusterLinks},
 		{Name: "myid", Arity: 2, Flags: query, Run: clusterMyID},
 		{Name: "nodes", Arity: 2, Flags: query, Run: clusterNodes},
 		{Name: "replicas", Arity: 3, Flags: Admin | Stale, Run: clusterReplicas},
-		{Name: "setslot", Arity: -4, Flags: change, Run: setSlot},
+		{Name: "setslot", Arity: -4, Flags: change, Brief: true, Run: setSlot},
 		{Name: "shards", Arity: 2, Flags: query, Run: clusterShards},
 		{Name: "slot-stats", Arity: -4, Flags: query | OffLoop, Run: slotStats},
 		{Name: "slaves", Arity: 3, Flags: Admin | Stale, Run: clusterReplicas},
@@ -296,6 +296,15 @@ func (c *Context) keysIn(s slot.Slot) int64 {
 		return a.Keys
 	}
 	return c.countKeys(s, func([]byte) bool { return true })
+}
+
+// listsFewKeys reports whether CLUSTER GETKEYSINSLOT names a small slot, and need not wait for it.
+func listsFewKeys(c *Context) bool {
+	named, ok := handler.ParseInt(c.Args[2])
+	if !ok || named < 0 || named >= int64(slot.DefaultCount) || c.alert.Load()&alertOccupied != 0 {
+		return false
+	}
+	return lists.SumOf(c.Store.Count().Sharing(slot.Slot(named)), func(s slot.Slot) int64 { return c.Store.Account(s).Keys }) <= listingStep
 }
 
 func getKeysInSlot(c *Context) {

@@ -151,6 +151,12 @@ type Command struct {
 	// LeavesLoop reports whether a command without keys must run off the event
 	// loop with the given arguments. If it is nil, the flags decide.
 	LeavesLoop func(args [][]byte) bool
+	// Brief marks an OffLoop command that mostly ends or begins to wait within
+	// microseconds, which is sooner than another thread could start it.
+	Brief bool
+	// Light reports whether an OffLoop command without keys may stay on the event
+	// loop this time. It may be nil.
+	Light func(*Context) bool
 
 	Categories string // ACL categories, separated by spaces; "": those of the group
 	Doc               // from commands.txt

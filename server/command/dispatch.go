@@ -117,7 +117,8 @@ func (c *Context) run() Outcome {
 		}
 	}
 	if cmd.First == 0 && cmd.Keys == nil {
-		if cmd.Flags&OffLoop != 0 || cmd.LeavesLoop != nil && cmd.LeavesLoop(c.Args) {
+		offLoop := cmd.Flags&OffLoop != 0 && (cmd.Light == nil || !cmd.Light(c))
+		if offLoop || cmd.LeavesLoop != nil && cmd.LeavesLoop(c.Args) {
 			return Detached
 		}
 		c.execute(cmd)

@@ -24,7 +24,7 @@ type Migration struct {
 // migrateCommands returns MIGRATE.
 func migrateCommands() []Command {
 	return []Command{
-		{Name: "migrate", Arity: -6, Flags: Write | MovableKeys | Dangerous | OffLoop | AnyPlace | Alone, First: 3, Keys: migrateKeys,
+		{Name: "migrate", Arity: -6, Flags: Write | MovableKeys | Dangerous | OffLoop | AnyPlace | Alone, Brief: true, First: 3, Keys: migrateKeys,
 			KeySpec: "RW ACCESS DELETE|RW ACCESS DELETE INCOMPLETE", Run: migrate},
 	}
 }

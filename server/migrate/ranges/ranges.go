@@ -42,6 +42,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"slotbench/internal/base/lists"
@@ -145,7 +146,7 @@ type Moves struct {
 	records   bool       // changes are recorded in the journal
 	mu        sync.Mutex
 	jobs      []job                    // the newest is first
-	active    int                      // number of migrations that have not ended
+	active    atomic.Int64             // number of migrations that have not ended
 	begun     int                      // total number of migrations started
 	expected  map[string]chan struct{} // migrations that this node has requested, by name; each channel is closed when its migration begins
 }
@@ -198,6 +199,9 @@ func (m *Moves) Close() error {
 // TopologyChanged makes the migrations check the owners of their slots soon. It
 // takes no lock and does not wait.
 func (m *Moves) TopologyChanged() {
+	if m.active.Load() == 0 {
+		return
+	}
 	select {
 	case m.changed <- struct{}{}:
 	default:
@@ -254,7 +258,7 @@ func (m *Moves) watch() {
 func (m *Moves) unfinished() (jobs []job) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.active == 0 {
+	if m.active.Load() == 0 {
 		return nil
 	}
 	for _, j := range m.jobs {
@@ -270,7 +274,7 @@ func (m *Moves) add(j job) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.jobs = append([]job{j}, m.jobs...)
-	m.active++
+	m.active.Add(1)
 	m.begun++
 	m.TopologyChanged() // wakes m.watch
 	for i := len(m.jobs) - 1; i >= 0 && len(m.jobs) > maxLog; i-- {
@@ -286,7 +290,7 @@ func (m *Moves) record() {
 	m.recording.Lock()
 	defer m.recording.Unlock()
 	m.mu.Lock()
-	on := m.active > 0
+	on := m.active.Load() > 0
 	m.mu.Unlock()
 	if on == m.records {
 		return
@@ -309,8 +313,8 @@ const recordsLinger = 2 * time.Second
 // ended records that a migration has ended.
 func (m *Moves) ended() {
 	m.mu.Lock()
-	m.active--
-	last, begun := m.active == 0, m.begun
+	m.active.Add(-1)
+	last, begun := m.active.Load() == 0, m.begun
 	m.mu.Unlock()
 	if !last {
 		return
