@@ -1,5 +1,7 @@
 package gossip
 
+import "slices"
+
 // An epoch orders the claims to slots: of two claims to the same slot, the one
 // with the higher epoch wins. The current epoch is the highest one that this
 // node has seen.
@@ -46,6 +48,10 @@ func (m *Machine) takeHighestEpoch() bool {
 // them change it, until all epochs differ.
 func (m *Machine) separateEpochs(other *node, epoch uint64) {
 	if epoch != m.self.epoch || !m.self.is(Primary) || !other.is(Primary) || m.self.id >= other.id {
+		return
+	}
+	// A grant keeps the epoch, unless its target shares it for good: neither claim would win.
+	if len(m.grants) > 0 && !slices.ContainsFunc(m.grants, func(g *grant) bool { return g.Target == other.id && g.expired(m.now()) }) {
 		return
 	}
 	m.takeNewEpoch()

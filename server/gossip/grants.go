@@ -17,6 +17,10 @@ import (
 // That the target has failed is not enough: it may return with the slots and their
 // latest writes. Meanwhile, the migration holds back writes to the slots. A restart ends
 // the migration, so a node that finds a grant in its file serves no keys instead.
+//
+// The node still claims the slots, so the target needs a higher epoch. Therefore a grant
+// names the node's epoch, and the node keeps that epoch while the grant lasts. If it needs
+// a higher one to take slots from another node, that has to wait.
 
 // GrantMillis is the time after a grant within which its target must take the slots.
 const GrantMillis = 5000
@@ -35,15 +39,35 @@ type grant struct {
 
 // Grant records that another node may take slots of this node. Tell that node only
 // after the step's effects, and confirm no write to the slots while they are Undecided.
-func (m *Machine) Grant(l Local, target string, slots []slot.Slot) error {
+// Grant returns the lowest epoch under which the slots may be taken.
+func (m *Machine) Grant(l Local, target string, slots []slot.Slot) (least uint64, err error) {
 	m.begin(l)
 	defer m.end()
 	if slices.ContainsFunc(slots, m.Undecided) {
-		return refuse("The outcome of an earlier migration of the slots is not known yet")
+		return 0, refuse("The outcome of an earlier migration of the slots is not known yet")
+	}
+	// Nodes that grant slots in a circle would wait for each other if their epochs were all
+	// equal. Every circle has a step to a higher id and one to a lower id, so they differ.
+	for m.remains.arriving != noSlots && len(m.grants) == 0 && (m.self.epoch%2 == 0) != (m.self.id < target) {
+		m.takeNewEpoch()
 	}
 	m.grants = append(m.grants, &grant{Grant: Grant{Target: target, Slots: slot.Ranges(slots)}})
 	m.saveHandover()
-	return nil
+	return m.self.epoch + 1, nil
+}
+
+// PrepareClaim gives this node an epoch for TakeSlots. least is the result of the old
+// owner's Grant, or 0 if that is unknown. PrepareClaim returns false while this node's own
+// grants keep its epoch too low.
+func (m *Machine) PrepareClaim(l Local, least uint64) bool {
+	m.begin(l)
+	defer m.end()
+	if len(m.grants) > 0 {
+		return least != 0 && m.self.epoch >= least
+	}
+	m.observeEpoch(least)
+	m.takeHighestEpoch()
+	return true
 }
 
 // Undecided reports whether this node has granted a slot, and does not know yet whether

@@ -1,10 +1,19 @@
 package gossip
 
 import (
+	"math/rand/v2"
 	"testing"
 
 	"slotbench/internal/redis/slot"
 )
+
+// grant allows another server to take slots, and returns the lowest epoch for that.
+func (s *server) grant(to *server, slots ...slot.Slot) uint64 {
+	s.w.t.Helper()
+	least, err := s.Grant(s.local(), to.id(), slots)
+	s.must(err)
+	return least
+}
 
 // TestGrantSurvivesDoubleFault kills both nodes of a handover, and starts the source first.
 func TestGrantSurvivesDoubleFault(t *testing.T) {
@@ -29,7 +38,7 @@ func TestGrantSurvivesDoubleFault(t *testing.T) {
 			source.settings.FullCoverage = false
 			target.BumpEpoch(target.local())
 			w.run(3000)
-			source.must(source.Grant(source.local(), target.id(), slots))
+			source.grant(target, slots...)
 			source.kill()
 			if !c.announced {
 				target.kill()
@@ -45,7 +54,7 @@ func TestGrantSurvivesDoubleFault(t *testing.T) {
 				if m := source.Map(); m.Serves() || m.Why() == "" {
 					t.Fatalf("while the outcome is unknown, the source serves: %t, because %q", m.Serves(), m.Why())
 				}
-				if source.Grant(source.local(), w.nodes[2].id(), slots) == nil {
+				if _, err := source.Grant(source.local(), w.nodes[2].id(), slots); err == nil {
 					t.Fatal("the source grants the slots a second time")
 				}
 				source.restart()
@@ -68,8 +77,48 @@ func TestGrantSurvivesDoubleFault(t *testing.T) {
 func TestGrantOutlastsEarlyAnswers(t *testing.T) {
 	w := cluster(t, 3, 0)
 	source := w.nodes[0]
-	source.must(source.Grant(source.local(), w.nodes[1].id(), []slot.Slot{3}))
+	source.grant(w.nodes[1], 3)
 	if took := w.until("the grant ends", func() bool { return !source.Undecided(3) }); took < GrantMillis || took > GrantMillis+1000 {
 		t.Errorf("the grant ended after %d ms, want soon after %d", took, GrantMillis)
+	}
+}
+
+// TestGrantsInACircle lets each node hand a slot to the next, with their steps in random
+// order and their announcements delayed. Every slot must stay with the node that took it.
+func TestGrantsInACircle(t *testing.T) {
+	for seed := range uint64(100) {
+		w := cluster(t, 3, 0)
+		w.run(2000)
+		random := rand.New(rand.NewPCG(w.seed, seed))
+		var steps [3]int
+		var least [3]uint64
+		for range 200 {
+			i := random.IntN(3)
+			source, target, slots := w.nodes[i], w.nodes[(i+1)%3], []slot.Slot{slot.Slot(i * 6000)}
+			switch steps[i] {
+			case 0, 1:
+				target.Await(target.local(), slots)
+				epoch, _ := target.BumpEpoch(target.local())
+				if seed%2 == 0 {
+					source.ObserveEpoch(source.local(), epoch)
+				}
+			case 2:
+				least[i] = source.grant(target, slots...)
+			case 3:
+				if !target.PrepareClaim(target.local(), least[i]) {
+					continue
+				}
+				_, _ = target.TakeSlots(target.local(), slots)
+			default:
+				target.act()
+			}
+			steps[i]++
+		}
+		w.until("all nodes agree", w.agree)
+		for i, s := range w.nodes {
+			if got, want := s.owner(slot.Slot(i*6000)).id, w.nodes[(i+1)%3].id(); got != want {
+				t.Fatalf("order %d: the slot of node %d is at %s, want %s", seed, i, got, want)
+			}
+		}
 	}
 }

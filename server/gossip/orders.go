@@ -133,11 +133,12 @@ func (m *Machine) SetConfigEpoch(l Local, epoch uint64) error {
 }
 
 // BumpEpoch gives this node a new epoch above all others, unless it already has
-// the highest one. It returns the node's epoch, and whether it has changed.
+// the highest one, or has granted slots. It returns the node's epoch, and
+// whether it has changed.
 func (m *Machine) BumpEpoch(l Local) (epoch uint64, bumped bool) {
 	m.begin(l)
 	defer m.end()
-	bumped = m.takeHighestEpoch()
+	bumped = len(m.grants) == 0 && m.takeHighestEpoch()
 	return m.self.epoch, bumped
 }
 

@@ -3,15 +3,17 @@ package gossip
 import "slotbench/internal/redis/slot"
 
 // TakeSlots makes this node the owner of slots, and announces this to all nodes
-// at once. It returns the epoch of the claim, which is above all others. Call
-// TakeSlots when the old owner has agreed and all keys have arrived.
+// at once. It returns the epoch of the claim. Call TakeSlots right after
+// PrepareClaim, when the old owner has agreed and all keys have arrived.
 func (m *Machine) TakeSlots(l Local, slots []slot.Slot) (epoch uint64, err error) {
 	m.begin(l)
 	defer m.end()
 	if m.self.is(Replica) {
 		return 0, refuse("Slot migration can only be used on primary nodes.")
 	}
-	m.takeHighestEpoch()
+	if len(m.grants) == 0 {
+		m.takeHighestEpoch()
+	}
 	for _, s := range slots {
 		m.open(s, nil)
 		m.own(s, m.self)

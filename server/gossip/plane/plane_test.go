@@ -203,7 +203,7 @@ func TestSlotsAreNotTakenTooLate(t *testing.T) {
 		p := openFile(t, node, pairFile)
 		*node.file = p.config.File
 		p.Loaded()
-		_, err := p.TakeSlots("", []slot.Slot{9000}, node.NowMillis()+millis)
+		_, err := p.TakeSlots("", []slot.Slot{9000}, 0, node.NowMillis()+millis)
 		if (err == nil) != taken || p.Map().Foreign(9000) == taken {
 			t.Errorf("with %d ms left: error %v, the slot is another node's: %v", millis, err, p.Map().Foreign(9000))
 		}

@@ -2,6 +2,7 @@ package plane
 
 import (
 	"slices"
+	"time"
 
 	"slotbench/internal/redis/slot"
 	"slotbench/server/gossip"
@@ -11,7 +12,11 @@ import (
 const (
 	errTooLate     = topology.Refusal("The target could not take the slots in time: its disk is slow, or its process was suspended")
 	errHandingOver = topology.Refusal("The target node is handing over to its replica")
+	errGranting    = topology.Refusal("The target node waits for the outcome of a migration of its own slots")
 )
+
+// claimPause is the interval at which TakeSlots checks whether this node's grants have ended.
+const claimPause = time.Millisecond
 
 // TakeSlots makes this node the owner of slots, and returns the epoch of its
 // claim. Call it when the old owner has agreed and all keys have arrived.
@@ -19,10 +24,23 @@ const (
 // It fails after untilMillis, since the claim would replace writes that the old owner
 // has confirmed since. The time counts after every wait for the disk: for an earlier
 // step, and for a new epoch.
-func (p *Plane) TakeSlots(_ string, slots []slot.Slot, untilMillis int64) (epoch uint64, err error) {
+func (p *Plane) TakeSlots(_ string, slots []slot.Slot, least uint64, untilMillis int64) (epoch uint64, err error) {
 	p.acting.Lock()
 	defer p.acting.Unlock()
-	_ = p.act(func(l gossip.Local) error { p.machine.BumpEpoch(l); return nil }) // the next step has the same error
+	for ready := false; ; {
+		if err := p.act(func(l gossip.Local) error { ready = p.machine.PrepareClaim(l, least); return nil }); err != nil {
+			return 0, err
+		}
+		if ready {
+			break
+		}
+		if p.config.Node.NowMillis() > untilMillis {
+			return 0, errGranting
+		}
+		p.acting.Unlock()
+		time.Sleep(claimPause)
+		p.acting.Lock()
+	}
 	err = p.act(func(l gossip.Local) (err error) {
 		if l.NowMillis > untilMillis {
 			return errTooLate
@@ -36,9 +54,14 @@ func (p *Plane) TakeSlots(_ string, slots []slot.Slot, untilMillis int64) (epoch
 	return epoch, err
 }
 
-// Grant records in the node's file that another node may take slots.
-func (p *Plane) Grant(target string, slots []slot.Slot) error {
-	return p.order(func(l gossip.Local) error { return p.machine.Grant(l, target, slots) })
+// Grant records in the node's file that another node may take slots, and returns
+// the lowest epoch for that.
+func (p *Plane) Grant(target string, slots []slot.Slot) (least uint64, err error) {
+	err = p.order(func(l gossip.Local) (err error) {
+		least, err = p.machine.Grant(l, target, slots)
+		return err
+	})
+	return least, err
 }
 
 // Undecided reports whether it is unknown if a granted slot was taken. Once it has

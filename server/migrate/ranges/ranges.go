@@ -66,11 +66,12 @@ type Cluster interface {
 	// the other nodes. The old owner has granted the slots. TakeSlots returns
 	// the epoch of the new ownership. After untilMillis, in Unix time, the old
 	// owner may take writes again: unless the cluster decides between the two
-	// nodes, TakeSlots must then fail.
-	TakeSlots(migration string, slots []slot.Slot, untilMillis int64) (epoch uint64, err error)
+	// nodes, TakeSlots must then fail. least comes from the source's Grant, or is 0.
+	TakeSlots(migration string, slots []slot.Slot, least uint64, untilMillis int64) (epoch uint64, err error)
 	// Grant records that the target may take slots. If this node restarts, it does
-	// not serve them until it knows their owner.
-	Grant(target string, slots []slot.Slot) error
+	// not serve them until it knows their owner. It returns the lowest epoch under
+	// which the target may take them, or 0 if that does not matter.
+	Grant(target string, slots []slot.Slot) (least uint64, err error)
 	// Undecided reports whether it is too early to Reclaim a granted slot, since
 	// the target may own it without this node's knowledge.
 	Undecided(s slot.Slot) bool

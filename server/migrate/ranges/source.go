@@ -131,7 +131,7 @@ func (s *source) listen(peer *resp.Conn) {
 // CAPA. Valkey ignores them. Messages on the cluster bus would give the source
 // the same information, but later.
 const (
-	epochWord = "epoch" // the epoch under which the target will take the slots
+	epochWord = "epoch" // the epoch under which the target will take the slots; from a source, the lowest that it may use
 	takenWord = "taken" // the target has taken the slots under this epoch
 )
 
@@ -236,11 +236,16 @@ func (s *source) act(a Action) {
 
 // grant allows the target to take the slots, once the control plane has recorded that.
 func (s *source) grant() {
-	if err := s.moves.config.Cluster.Grant(s.order.Target, s.slots); err != nil {
+	least, err := s.moves.config.Cluster.Grant(s.order.Target, s.slots)
+	if err != nil {
 		s.moves.config.Log.Warn("cannot grant slots", "name", s.order.Name, "error", err)
 		return // both nodes go on as if the message were lost
 	}
-	s.out.add(syncCommand("FAILOVER-GRANTED"))
+	var epoch []byte
+	if s.bulk {
+		epoch = syncCommand("CAPA", epochWord, strconv.FormatUint(least, 10))
+	}
+	s.out.add(append(epoch, syncCommand("FAILOVER-GRANTED")...))
 }
 
 func (s *source) release() { s.moves.config.Flights.FreeSlots(s.slots) }

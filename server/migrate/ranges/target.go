@@ -22,6 +22,8 @@ type target struct {
 	input    *inbox
 	sparing  bool // the migration fails rather than make this node evict keys
 
+	leastEpoch uint64 // see Cluster.Grant; only the goroutine of t.run uses it
+
 	running context.Context // ends when the migration fails, or the node ends
 	end     context.CancelFunc
 
@@ -200,6 +202,9 @@ func (t *target) take(importer *command.Importer, args [][]byte, text []byte) er
 		}
 		return importer.Step(func() { t.handle(GrantReceived, "") })
 	case "capa":
+		if len(args) == 5 && string(args[3]) == epochWord {
+			t.leastEpoch, _ = strconv.ParseUint(string(args[4]), 10, 64)
+		}
 	default:
 		return errors.New("the other node sent CLUSTER " + string(bytes.Join(args[1:min(3, len(args))], []byte(" "))))
 	}
@@ -286,7 +291,7 @@ func (t *target) handle(e Event, text string) {
 	case AskTakeover:
 		t.push(syncCommand("REQUEST-FAILOVER"))
 	case TakeOver:
-		epoch, err := t.moves.config.Cluster.TakeSlots(t.order.Name, t.slots, requestedMillis+takeoverMillis)
+		epoch, err := t.moves.config.Cluster.TakeSlots(t.order.Name, t.slots, t.leastEpoch, requestedMillis+takeoverMillis)
 		if err != nil {
 			t.handle(Refused, err.Error())
 			return

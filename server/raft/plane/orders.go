@@ -327,7 +327,7 @@ func (p *Plane) EmptySlots(slots []slot.Slot) {
 // TakeSlots makes this node the owner of the slots of a migration, after the
 // source has granted them. It returns an error only if the cluster refuses the
 // change or this node shuts down.
-func (p *Plane) TakeSlots(migration string, _ []slot.Slot, _ int64) (epoch uint64, err error) {
+func (p *Plane) TakeSlots(migration string, _ []slot.Slot, _ uint64, _ int64) (epoch uint64, err error) {
 	if _, err := p.decide(p.ctx, &raft.Command{Take: &raft.Take{Move: migration, Node: p.id()}}); err != nil {
 		return 0, err
 	}
@@ -342,7 +342,7 @@ func (p *Plane) Concede(string, uint64, []slot.Slot) {}
 func (p *Plane) ObserveEpoch(uint64) {}
 
 // Grant does nothing: the cluster knows of the migration, and decides its outcome.
-func (p *Plane) Grant(string, []slot.Slot) error { return nil }
+func (p *Plane) Grant(string, []slot.Slot) (least uint64, err error) { return 0, nil }
 
 // Undecided returns false, since Reclaim asks the cluster for a decision.
 func (p *Plane) Undecided(slot.Slot) bool { return false }
