@@ -73,13 +73,14 @@ func (a *Arena) prefetchAll(hints []Hint) (objects bool) {
 			hint.at = hint.prefetchEntry(a.shardOf(hint.Slot), hint.at)
 		}
 	}
+	var seen seenKeys
 	for i := range hints {
 		hint := &hints[i]
 		switch s := a.shardOf(hint.Slot); {
 		case hint.at == 0:
 		case !s.entry(hint.at).hasObject():
 			prefetchRest(s, hint.at)
-		case i == 0 || hint.hash != hints[i-1].hash || hint.Element != nil: // not for each push to one queue
+		case seen.add(hint.hash):
 			prefetch(unsafe.Pointer(&a.tables[hint.Slot].objects))
 			hint.inObject = true
 			objects = true

@@ -28,6 +28,19 @@ func PrefetchSlice[T any](s []T) {
 // PrefetchValue works like PrefetchSlice, for one value.
 func PrefetchValue[T any](p *T) { prefetchRange(unsafe.Pointer(p), unsafe.Sizeof(*p)) }
 
+// seenKeys has a bit for the hash of each key whose Object a batch loads. A key
+// that occurs again is hot: further steps would find its memory in the cache,
+// and compete with other event loops for its slot.
+type seenKeys [16]uint64
+
+// add reports whether a hash is new. A rare false "no" costs only time.
+func (s *seenKeys) add(hash uint64) bool {
+	word, bit := &s[hash/64%uint64(len(s))], uint64(1)<<(hash%64)
+	isNew := *word&bit == 0
+	*word |= bit
+	return isNew
+}
+
 // prefetchObjects continues Prefetch for the keys that have an Object. Go's
 // slices and interfaces must not be read while they change, so each step locks
 // the slot. It skips a slot that is locked, and waits for no memory meanwhile.

@@ -23,17 +23,21 @@ func (o *steppedObject) Prefetch(step int, element []byte) bool {
 // locked, and the key of slot 3 is deleted between two steps.
 func TestPrefetchInterleavesObjects(t *testing.T) {
 	a := NewArena(slot.MinCount, 1)
-	key := []byte("key")
+	var seen seenKeys
 	var hints []Hint
 	var steps []string
 	for s := range slot.Slot(4) {
+		key := []byte("key")
+		for !seen.add(a.hash(key)) { // the seed is random
+			key = append(key, '+')
+		}
 		o := &steppedObject{onStep: func(step int, element []byte) {
 			if _, free := a.TryLock(s, 0); free {
 				t.Fatalf("slot %d is not locked in step %d", s, step)
 			}
 			steps = append(steps, fmt.Sprint(string(element), step))
 			if s == 0 && step == 1 {
-				a.Lock(3, 0).Delete(key)
+				a.Lock(3, 0).Delete(hints[3].Key)
 				a.Unlock(3)
 			}
 		}}

@@ -60,19 +60,21 @@ func (t *table) Prefetch(step int, key []byte) (more bool) {
 
 // Prefetch implements store.Prefetcher.
 func (s *SortedSet) Prefetch(step int, member []byte) (more bool) {
+	root := s.root // compared with nil below, since the compiler's own check would wait for the node
 	switch {
-	case s.root == nil:
+	case root == nil:
 		return false
 	case step == 0:
 		store.PrefetchValue(&s.index.directory[0])
 		store.PrefetchValue(&s.records.pages[s.records.tail])
 		store.PrefetchValue(&s.records.live[s.records.tail])
-		store.PrefetchValue(&s.root.n)
-		store.PrefetchValue(&s.root.scores[0])
+		store.PrefetchValue(&root.n)
+		store.PrefetchValue(&root.scores[0])
 		return true
-	case step == 1 && s.root.fan != nil:
-		store.PrefetchValue(&s.root.fan.children[0])
-		store.PrefetchValue(&s.root.fan.counts[0])
+	}
+	if fan := root.fan; step == 1 && fan != nil {
+		store.PrefetchValue(&fan.children[0])
+		store.PrefetchValue(&fan.counts[0])
 	}
 	if member == nil {
 		return false

@@ -174,11 +174,11 @@ func (s *SortedSet) insert(score float64, ref uint32, member []byte) {
 // insertUnder returns the second half as a new node.
 func (s *SortedSet) insertUnder(n *sortedNode, score float64, ref uint32, member []byte) (right *sortedNode) {
 	if n.fan == nil {
-		store.PrefetchSlice(n.refs[:])
 		return s.placeIn(n, s.upTo(n, score, member), score, ref, nil)
 	}
 	i := s.childFor(n, score, member)
 	child := n.fan.children[i]
+	store.PrefetchValue(child)
 	split := s.insertUnder(child, score, ref, member)
 	n.scores[i], n.refs[i] = child.scores[0], child.refs[0]
 	if split == nil {
