@@ -52,6 +52,12 @@ type batch struct {
 // keepArguments.
 const keepArguments = 16 << 10
 
+// full reports whether the batch takes no further connection. Long commands end
+// it early, so that b.args stays in the cache and can be reused.
+func (b *batch) full() bool {
+	return len(b.items) >= batchCommands || len(b.args) >= keepArguments/8
+}
+
 func (b *batch) clear() {
 	if cap(b.args) > keepArguments {
 		b.args = nil

@@ -21,7 +21,7 @@ func (l *loop) serveReady() {
 		l.batch.gets, l.batch.sets = l.context.FastPathOpen()
 		l.batch.web = l.server.serveHTTP != nil
 		l.batch.count = l.server.dispatcher.Store.Count()
-		for at < len(ready) && used+readBytes <= len(l.input) && len(l.batch.items) < batchCommands {
+		for at < len(ready) && used+readBytes <= len(l.input) && !l.batch.full() {
 			c := ready[at]
 			used += l.receive(c, l.input[used:used+readBytes])
 			if !c.closed {

@@ -30,6 +30,21 @@ type transaction struct {
 	keys     [][]byte // keys of all commands
 	channels [][]byte // shard channels of all commands
 	written  [][]byte // keys of the commands that write
+
+	// The slices begin in these arrays, which saves allocations.
+	firstQueue              [shortTransaction]queued
+	firstKeys, firstWritten [shortTransaction][]byte
+}
+
+// shortTransaction is the number of commands for which a new transaction has room.
+const shortTransaction = 2
+
+func newTransaction(asking bool) *transaction {
+	tx := &transaction{asking: asking}
+	tx.queue = tx.firstQueue[:0]
+	tx.keys = tx.firstKeys[:0]
+	tx.written = tx.firstWritten[:0]
+	return tx
 }
 
 // queued is a command in a transaction.
@@ -51,7 +66,7 @@ func multi(c *Context) {
 		c.Error("ERR MULTI calls can not be nested")
 		return
 	}
-	client.tx = &transaction{asking: c.asking}
+	client.tx = newTransaction(c.asking)
 	client.state |= inTransaction
 	c.OK()
 }
