@@ -23,6 +23,7 @@ type order struct {
 	Requests, Nanos, DrainNanos  int64
 	Endable                      bool  // the load may end early, on a message from this process
 	Shift                        int64 // start of the phase on the recorder's clock; agents add it to all timestamps
+	WarmupNanos                  int64 // see sinks.After
 	Churn                        request.Churn
 	Capped, Recorded             bool
 	Connect                      bool // open the connections before the start

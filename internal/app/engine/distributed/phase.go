@@ -152,6 +152,7 @@ func (st *PhaseRun) sinks() request.Sink {
 		st.recorder.FollowEdges(o.Edges)
 		measured = append(measured, st.recorder)
 	}
+	measured = sinks.Join(sinks.After(o.WarmupNanos, measured))
 	if o.Shift != 0 {
 		all = append(all, &sinks.Shifted{Next: measured, Start: o.Shift})
 	} else {

@@ -58,6 +58,9 @@ func (t *task) add(sink request.Sink, shift int64) {
 		}
 	case *sinks.Shifted:
 		t.add(s.Next, shift+s.Start)
+	case *sinks.Warm:
+		t.order.WarmupNanos = -s.Start
+		t.add(s.Next, shift)
 	case *sinks.Counter:
 		t.counter, t.order.Counts = s, true
 	case *results.Recorder:

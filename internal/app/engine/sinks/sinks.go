@@ -56,13 +56,14 @@ func After(warmupNanos int64, next request.Sink) request.Sink {
 	if warmupNanos == 0 {
 		return next
 	}
-	return &warm{Shifted{Next: next, Start: -warmupNanos}}
+	return &Warm{Shifted{Next: next, Start: -warmupNanos}}
 }
 
-type warm struct{ Shifted }
+// Warm is the sink that After returns for a warm-up.
+type Warm struct{ Shifted }
 
 // Record implements request.Sink.
-func (w *warm) Record(worker int, r *request.Request) {
+func (w *Warm) Record(worker int, r *request.Request) {
 	if r.Due+w.Start >= 0 {
 		w.Shifted.Record(worker, r)
 	}
