@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/inventory"
+	backup "slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -57,7 +57,7 @@ func into(t *testing.T, path string) (*peer.Conn, error) {
 
 func logAt(t *testing.T, path string) *FileLog {
 	t.Helper()
-	found, err := inventory.Take(t.Context(), []string{path}, inventory.Options{})
+	found, err := backup.Take(t.Context(), []string{path}, backup.Options{})
 	if err != nil || len(found.Saves) != 1 {
 		t.Fatalf("%s is not one append-only file: %v", path, err)
 	}
