@@ -68,6 +68,7 @@ func execute(args []string, stdout, stderr io.Writer) int {
 // execute runs a command line until ctx ends, and returns the exit code.
 func (p *program) execute(ctx context.Context, args []string) int {
 	defer p.runner.Close()
+	p.runner.Interrupted = ctx.Done()
 	root := newRoot(p)
 	root.SetArgs(cli.SpellOutValues(root, cli.SpellOutHost(root, args)))
 	root.SetOut(p.stdout)

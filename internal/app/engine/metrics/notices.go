@@ -29,7 +29,7 @@ var (
 	traceScriptsMissing  = notice.Define("trace_scripts_missing", notice.Warning)
 	traceScriptsReplaced = notice.Define("trace_scripts_replaced", notice.Warning)
 	traceAltered         = notice.Define("trace_altered", notice.Warning)
-	traceFewClients      = notice.Define("trace_few_clients", notice.Warning, "throughput")
+	traceFewClients      = notice.Define("trace_few_clients", notice.Warning, "throughput", "capacity")
 	traceUnserved        = notice.Define("trace_unserved", notice.Warning)
 	tracePrefixMisses    = notice.Define("trace_prefix_misses", notice.Warning)
 	traceColdStart       = notice.Define("trace_cold_start", notice.Note, "hits")

@@ -3,11 +3,8 @@ package run
 import (
 	"context"
 	"fmt"
-	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"slotbench/internal/app/engine"
@@ -44,8 +41,15 @@ func (r *Runner) replayFiles(args []string) (files replayFiles, err error) {
 	if known, ok := r.files.Load(key); ok {
 		return known.(replayFiles), nil
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM) // options are resolved without a context
+	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
+	go func() {
+		select {
+		case <-r.Interrupted:
+			stop()
+		case <-ctx.Done():
+		}
+	}()
 	const quietFor = 2 * time.Second
 	defer time.AfterFunc(quietFor, func() { r.Progress.Say("looking through %s", strings.Join(args, " ")) }).Stop()
 	if files.Inventory, err = inventory.Take(ctx, args, inventory.Options{Traffic: true}); err != nil {

@@ -35,6 +35,8 @@ type Progress interface {
 // agents, and the list of what is still to be undone.
 type Runner struct {
 	Progress Progress
+	// Interrupted, once closed, ends the slow parts of Prepare, which has no context. It may be nil.
+	Interrupted <-chan struct{}
 
 	pending *engine.PendingChanges
 	// undoPath is the file in which a run on an attached target records its
