@@ -53,6 +53,6 @@ func TestPlantedTruthsOfRecordings(t *testing.T) {
 // Whichever piece stands for a request, the read-back after a migration must know what all have done.
 func TestASplitDeletionIsNoLostKey(t *testing.T) {
 	t.Parallel()
-	log := steadyLog(t, append(slices.Repeat([]string{"set " + movedKey + " v"}, 399), "del a b c d e f g h i j k l m n o p q r s t "+movedKey)...)
+	log := steadyLog(t, append(slices.Repeat([]string{"set " + movedKey + " v"}, 398), "del a b c d e f g h "+movedKey, "get a")...)
 	simulate(t, plain, "run --quiet --nodes 3"+moveKey, "-w", log).exits(0)
 }
