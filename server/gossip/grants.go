@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"slotbench/internal/redis/slot"
+	"slotbench/server/topology"
 )
 
 // A node that has granted slots to the target of a migration does not know who owns
@@ -21,9 +22,6 @@ import (
 // The node still claims the slots, so the target needs a higher epoch. Therefore a grant
 // names the node's epoch, and the node keeps that epoch while the grant lasts. If it needs
 // a higher one to take slots from another node, that has to wait.
-
-// GrantMillis is the time after a grant within which its target must take the slots.
-const GrantMillis = 5000
 
 // denialsNeeded is the number of pongs that show that the target has not taken the slots.
 // The first may have been written long ago. The second answers a later ping.
@@ -98,7 +96,7 @@ func (g *grant) expired(now int64) bool { return g.expires != 0 && now > g.expir
 func (m *Machine) askTargets() {
 	for _, g := range m.grants {
 		if g.expires == 0 {
-			g.expires = m.now() + GrantMillis
+			g.expires = m.now() + topology.GrantMillis
 		}
 		if n := m.byID[g.Target]; n != nil && n.pingSent == 0 && g.expired(m.now()) {
 			m.ping(n.out, Ping)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/slot"
+	"slotbench/server/topology"
 )
 
 // grant allows another server to take slots, and returns the lowest epoch for that.
@@ -78,8 +79,8 @@ func TestGrantOutlastsEarlyAnswers(t *testing.T) {
 	w := cluster(t, 3, 0)
 	source := w.nodes[0]
 	source.grant(w.nodes[1], 3)
-	if took := w.until("the grant ends", func() bool { return !source.Undecided(3) }); took < GrantMillis || took > GrantMillis+1000 {
-		t.Errorf("the grant ended after %d ms, want soon after %d", took, GrantMillis)
+	if took := w.until("the grant ends", func() bool { return !source.Undecided(3) }); took < topology.GrantMillis || took > topology.GrantMillis+1000 {
+		t.Errorf("the grant ended after %d ms, want soon after %d", took, topology.GrantMillis)
 	}
 }
 

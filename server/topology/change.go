@@ -215,3 +215,7 @@ func (m *Map) Alone(self Node) (*Map, error) {
 	self.ConfigEpoch = m.Self().ConfigEpoch
 	return New(m.Count(), self).Add(m.Owned())
 }
+
+// GrantMillis is the time within which the target of an atomic migration must take the
+// slots that their owner has granted to it.
+const GrantMillis = 5000

@@ -40,7 +40,7 @@ standard error. The exit code is 1 if there was a fault.
 With -double, both nodes of a move between reference servers are killed or stopped, at a
 message of the handover that a proxy has caught. They return in either order.
 
-  scripts/trials moves -double 300                  takes about four minutes
+  scripts/trials moves -double 300                  takes up to five minutes
 
 With -replicas, the primary has a replica of the same or another product. Its slots move
 to another node and back all the time, key by key in groups or as a whole, and it is killed

@@ -1,6 +1,6 @@
 package ranges
 
-import "slotbench/server/gossip"
+import "slotbench/server/topology"
 
 // State is the state of a migration at the source or at the target. Diagrams of
 // the states are in the comments of exporting and importing.
@@ -172,7 +172,7 @@ const (
 	// grantMillis is how long after the grant the source waits for the target
 	// to take the slots. After that, the source checks whether it can reclaim
 	// them. grantMillis is longer than leaseMillis.
-	grantMillis = gossip.GrantMillis
+	grantMillis = topology.GrantMillis
 	// takeoverMillis is how long after its request the target may take the slots, if
 	// its disk holds it up. The rest of grantMillis is for telling the source.
 	takeoverMillis = grantMillis - 500
