@@ -144,6 +144,14 @@ func TestAgentsSendMessages(t *testing.T) {
 	}
 }
 
+func TestAgentsSendTheTrialsOfARecording(t *testing.T) {
+	suite.Long(t)
+	t.Parallel()
+	url, _ := startAgents(t, "a", "b")
+	p := start(t, "capacity", "--workload", recordTransactions(t), "--trial", "200ms", "--join", url, "--agents", "2")
+	p.lineWith("ops/s  p99") // the result of a trial
+}
+
 // lineWith returns what follows a text in the next line of stderr that has it.
 func (p *loadgenProcess) lineWith(text string) string {
 	p.t.Helper()
@@ -203,7 +211,11 @@ func TestLostAgentKeepsItsPast(t *testing.T) {
 	if run.wait() == exitOK {
 		t.Error("the run succeeded without its agent")
 	}
-	if r := run.record(); r.Totals.Requests < streamed || r.Agents[0].Load.Requests != r.Totals.Requests || !slices.Contains(r.Verdict.Codes, "agent_lost") {
+	r := run.record()
+	if r.Counters.NotCompared == "" {
+		t.Errorf("the servers are held against an incomplete count: %+v", r.Counters)
+	}
+	if r.Totals.Requests < streamed || r.Agents[0].Load.Requests != r.Totals.Requests || !slices.Contains(r.Verdict.Codes, "agent_lost") {
 		t.Errorf("%d requests after %d were streamed; agents %+v, verdict %+v", r.Totals.Requests, streamed, r.Agents, r.Verdict)
 	}
 }

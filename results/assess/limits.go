@@ -157,7 +157,7 @@ const warnedOverrun = 2
 func judgeLastReplies(rec *results.Record) []finding {
 	t := &rec.Totals
 	perSec, differs := rec.RateToLastReply()
-	if !differs {
+	if !differs || anyAgentLost(rec) {
 		return nil
 	}
 	f := finding{Notice: slowLastRequests.Newf("the throughput leaves out the last %d replies, which took another %.3g s; with them it is %.1f ops/s",

@@ -74,6 +74,9 @@ func comparableIntervals(rec *results.Record, s stretch) []results.Interval {
 	if rec.Totals.Seconds > 0 {
 		end = min(end, rec.Totals.Seconds)
 	}
+	if anyAgentLost(rec) { // the load was not constant after that
+		end = min(end, rec.Totals.Window())
+	}
 	if whole := rec.Config.DurationSeconds; whole > 0 && len(rec.Phases) == 0 { // answers may have arrived after this time
 		end = min(end, whole)
 	}

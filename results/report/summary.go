@@ -132,6 +132,9 @@ func detailsLine(o Options) []human.Line {
 // verdictAdvice returns advice that fits the run's verdict.
 func verdictAdvice(rec *results.Record) string {
 	status := rec.Verdict.Status
+	if slices.Contains(rec.Verdict.Codes, "agent_lost") {
+		return "look at the lost agent's output and its network, and run again"
+	}
 	if status == results.ClientBound && rec.WaitedWithIdleConnections() {
 		return "run again with more --connections, or with fewer threads or agents"
 	}

@@ -24,6 +24,9 @@ const (
 // its load, for statistics and locks.
 const ownConnections = 8
 
+// lostRequests says why the counts of a run that lost an agent differ from the servers'.
+const lostRequests = "a lost agent did not report all of its requests"
+
 // checkCounters holds the record's metrics against the servers' counters. It
 // reports the differences, and withholds a hit ratio that the servers dispute.
 func (e *engine) checkCounters(ctx context.Context, m *measurement) {
@@ -53,6 +56,8 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 	switch {
 	case m.AfterErr != nil || m.Tally.TargetGone || e.nodes.AnyDown():
 		return counters.NotCompared("a node did not answer after the measurement")
+	case e.lostAgents() != nil:
+		return counters.NotCompared(lostRequests)
 	case e.target.About.Unseen != "":
 		return counters.NotCompared("the target " + e.target.About.Unseen)
 	case e.nodes.Disturbed():

@@ -50,7 +50,7 @@ func (e *engine) fill(m *measurement, parts []part) {
 // The record must have the servers' counters.
 func (e *engine) fillImitation(m *measurement) {
 	t := e.traffic.traits()
-	if t.original == nil || e.rec.Totals.Requests == 0 {
+	if t.original == nil || e.rec.Totals.Requests == 0 || e.lostAgents() != nil {
 		return
 	}
 	counts := metrics.Counts{Driver: e.Plan.Driver, Totals: e.rec.Totals, Nodes: e.rec.Nodes, Counters: e.rec.Counters, Turns: e.rec.Turns}
@@ -96,7 +96,9 @@ func (e *engine) fillClient(m *measurement) {
 		client.Dropped = new(m.Tally.Dropped)
 	}
 	onDemand := e.shape.closed || e.traffic.traits().ownClients
-	e.note(e.metrics.CheckConnections(m.Tally, onDemand, rec.Totals.Requests, e.errorTexts(rec.Totals.ErrorKinds)))
+	if e.lostAgents() == nil { // or some connections were not counted
+		e.note(e.metrics.CheckConnections(m.Tally, onDemand, rec.Totals.Requests, e.errorTexts(rec.Totals.ErrorKinds)))
+	}
 	if hint := e.proxyHint(rec.Totals.ErrorKinds); hint != "" {
 		rec.Notify(proxyClosedConnections.New(hint))
 	}
@@ -194,6 +196,8 @@ func (e *engine) whyIncomparable() string {
 	switch why := e.traffic.traits().incomparable; {
 	case why != "":
 		return why
+	case e.lostAgents() != nil:
+		return lostRequests
 	case e.FillMisses:
 		return "writes after misses are counted separately"
 	case e.Participant != nil:

@@ -2,6 +2,7 @@ package agentrpc
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -133,7 +134,7 @@ func Serve(ctx context.Context, link *Link, worker Worker, info AgentInfo, say f
 				if now {
 					say("reconnected to the NATS server")
 				} else {
-					say("no connection to the NATS server (%v): trying again", link.conn.LastError())
+					say("no connection to the NATS server (%v): waiting for it", cmp.Or(link.conn.LastError(), errors.New("it has ended")))
 				}
 			}
 			a.tick(ctx)

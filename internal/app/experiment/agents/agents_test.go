@@ -1,6 +1,8 @@
 package agents
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"strings"
 	"testing"
 )
@@ -31,5 +33,22 @@ func TestTokensAreNotShown(t *testing.T) {
 	redacted := strings.Join(o.HideToken([]string{"run", "--token=s3cret", "--token", "s3cret", "--join", o.Join}), " ")
 	if want := "run --token=TOKEN --token TOKEN --join nats://TOKEN@127.0.0.1"; redacted != want {
 		t.Errorf("redacted arguments = %s, want %s", redacted, want)
+	}
+}
+
+func TestJoinFlags(t *testing.T) {
+	server := &tls.Config{Certificates: []tls.Certificate{{Leaf: &x509.Certificate{DNSNames: []string{"load.test"}}}}}
+	for _, test := range []struct {
+		link   Link
+		server *tls.Config
+		want   string
+	}{
+		{Link{Listen: ":0"}, nil, "--join nats://192.0.2.1:4222"},
+		{Link{Listen: ":0", Cert: "/my cert", Key: "/key"}, server, "--join tls://load.test:4222 --link-ca '/my cert'"},
+		{Link{Listen: ":0", CA: "/ca", Cert: "/cert", Key: "/key"}, server, "--join tls://load.test:4222 --link-ca /ca --link-cert /cert --link-key /key"},
+	} {
+		if got := test.link.joinFlags("[::]:4222", test.server, []string{"192.0.2.1"}); got != test.want {
+			t.Errorf("got %s, want %s", got, test.want)
+		}
 	}
 }
