@@ -228,3 +228,13 @@ func parseSize(text string) (uint64, error) {
 	}
 	return uint64(n), nil
 }
+
+// filterFlagsIn returns the flags in a result of filterFlags.text, without their values.
+func filterFlagsIn(text string) (flags []string) {
+	for _, name := range slices.Concat(filterNames, []string{"db"}) {
+		if strings.Contains(text, "--"+name+" ") {
+			flags = append(flags, "--"+name)
+		}
+	}
+	return flags
+}

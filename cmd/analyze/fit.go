@@ -139,6 +139,9 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 		fmt.Fprintf(p.stderr, "analyze: generating %s to compare them with the keyspace\n", human.Counted(w.Keys(), "key"))
 	}
 	var lines []string
+	if p.filter != "" { // a workload gets shared, and a pattern may name what was to stay private
+		lines = append(lines, "only the keys that a filter selected: "+strings.Join(filterFlagsIn(p.filter), " "))
+	}
 	for _, n := range append(profile.Divergences(fitted, w, s, shape), overview.ThreadsNotFitted(s)...) {
 		line := n.Text
 		if n.Serious() {
@@ -244,7 +247,7 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 		shape.ExcessBytes = sizing.ExcessOfKeys(s)
 	}
 	// Running servers and summary files have the sizes of MEMORY USAGE.
-	if !hasParts.Load() && s.Measured == 0 && slices.ContainsFunc(s.Inputs, func(in keyset.Note) bool { return in.Format == keyset.RDB }) {
+	if !hasParts.Load() && s.Measured == 0 && s.HasModelledMemory() {
 		shape.Model = shape.Model.Allocated()
 	} else {
 		shape.Doubts = sizing.DoubtPending(s)

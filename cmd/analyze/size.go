@@ -329,7 +329,9 @@ func (p *program) readAsToday(ctx context.Context, o *readingOptions, inputs []s
 	switch {
 	case s == nil || s.Partial:
 		return nil, cmp.Or(err, errors.New("the inputs were not read to their end"))
-	case slices.ContainsFunc(s.Inputs, func(in keyset.Note) bool { return in.Format != keyset.RDB && in.Format != keyset.Monitor }),
+	case slices.ContainsFunc(s.Inputs, func(in keyset.Note) bool {
+		return in.Format != keyset.RDB && in.Format != keyset.AOF && in.Format != keyset.Monitor
+	}),
 		!s.HasModelledMemory():
 		return nil, want
 	}

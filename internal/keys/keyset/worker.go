@@ -44,6 +44,7 @@ type worker struct {
 	// several sums at the same time.
 	pending     [pendingKeys]pendingKey
 	pendingKeys int
+	touched     uint64 // keeps the compiler from dropping the early loads
 
 	ends   [stretchBytes + 1]uint32 // the ends of the lines that are processed together
 	crcs   [stretchBytes + 1]uint16 // the CRC16 of each of these lines
@@ -231,6 +232,11 @@ func (w *worker) addPending() {
 	if w.wide == nil && w.pendingKeys > 0 {
 		w.wide = new([1 << 16]uint64)
 	}
+	sum := uint64(0)
+	for i := range w.pending[:w.pendingKeys] { // a short loop has more loads in flight
+		sum += w.wide[w.pending[i].crc]
+	}
+	w.touched = sum
 	for i := range w.pending[:w.pendingKeys] {
 		k := &w.pending[i]
 		if k.ops > 0 {

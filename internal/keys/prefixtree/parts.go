@@ -40,17 +40,18 @@ const (
 func (b *builder) byValue(p position, pattern *Row, which int) []*Row {
 	value := func(c *cursor) []byte { return b.span(c, c.values[which][0], c.values[which][1]) }
 	var candidates []*Row
-	values := 0
-	largest := 0.0 // share of a form
-	for i := range pattern.forms {
-		largest = max(largest, b.formAt(pattern.forms, i).shareOf(&b.all))
-	}
+	values, passed := 0, 0
 	for i := range pattern.forms {
 		pattern.forms[i].key = keyOf(value(&pattern.forms[i]))
 	}
 	for group := range b.runs(pattern.forms) {
 		values++
-		if float64(len(group)+1)*largest < significant { // most values are not worth adding up
+		most := 0.0 // an upper bound of the share, which spares most values their sums
+		for range group {
+			most += b.formAt(pattern.forms, passed).shareOf(&b.all)
+			passed++
+		}
+		if most < significant/2 {
 			continue
 		}
 		if own := b.sumOf(group); own.shareOf(&b.all) < significant {

@@ -1,7 +1,6 @@
 package prefixtree
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 )
@@ -34,7 +33,13 @@ const shortList = 48
 // positions have a few words, which one more byte of the key tells apart.
 func (s *sorter) sort(list []cursor, shift uint) {
 	if len(list) < shortList {
-		slices.SortStableFunc(list, func(a, b cursor) int { return cmp.Compare(a.key, b.key) })
+		for i := 1; i < len(list); i++ {
+			c, at := list[i], i
+			for ; at > 0 && list[at-1].key > c.key; at-- {
+				list[at] = list[at-1]
+			}
+			list[at] = c
+		}
 		return
 	}
 	var ends [256]int

@@ -144,8 +144,10 @@ func (s *sampler) sample(block []cursor, sure uint16) {
 		}
 		chance = max(chance, math.SmallestNonzeroFloat32)
 		kept, chances = append(kept, f), append(chances, chance)
-		for m, n := range f.amount {
-			after[m] += float64(n) / chance
+		for m, n := range &f.amount {
+			if n > 0 {
+				after[m] += float64(n) / chance
+			}
 		}
 	}
 	// Rounding the running sums keeps the totals exact.

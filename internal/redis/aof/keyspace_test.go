@@ -49,6 +49,7 @@ func TestKeysAfterCommands(t *testing.T) {
 		{"XADD s 1-1 f v; XADD s MAXLEN = 1 1-2 f v; XDEL s 1-2", "0:s=stream/0"},
 		{"GEOADD g 2.35 48.85 paris 13.4 52.5 berlin; GEOSEARCHSTORE n g FROMMEMBER paris BYRADIUS 500 km; GEOSEARCHSTORE m g FROMLONLAT 2 48 BYBOX 3000 3000 km", "0:g=zset/2 0:m=zset/2 0:n=zset/1"},
 		{"SET a 1; SET b 1; CLUSTER FLUSHSLOT 15495", "0:b=string/1"},
+		{"XADD s 1-1 f v; XADD s 2-0 f v; XADD s 3-0 f v; XADD s MINID = 3-0 4-0 f v", "0:s=stream/2"},
 		{"SET a 1; EVAL code 1 a", "0:a=string/1?"},
 		{"SADD s a b; SPOP s; SREM s a b; SADD t a; SPOP t", ""}, // a log only has SREM if it removed something
 	} {
@@ -193,6 +194,16 @@ func TestRestoreOfDamagedPayload(t *testing.T) {
 			if s.keys != 1 {
 				t.Fatalf("%q: %d keys, want 1", payload, s.keys)
 			}
+		}
+	}
+}
+
+func TestReachNamesOnlyKeys(t *testing.T) {
+	r := NewReach()
+	r.Add(&Command{Args: bytes.Fields([]byte("SMOVE from to member"))})
+	for name, want := range map[string]bool{"from": true, "to": true, "member": false} {
+		if r.Names([]byte(name)) != want {
+			t.Errorf("%s: want %v", name, want)
 		}
 	}
 }
