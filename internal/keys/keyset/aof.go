@@ -50,8 +50,9 @@ func (in *input) readAOF(ctx context.Context, o *Options, workers []*worker) err
 			workers[0].applyLogged(log.keys, c.Args, c.Lengths)
 		}
 	})
-	if errors.Is(err, errTruncated) && len(log.files) > 1 && in.note.Name == log.files[len(log.files)-1] {
-		in.note.Notices.Addf(LogCut, "ends within a command, which is left out, as a server does; any later changes are missing")
+	endsFolder := len(log.files) > 1 && in.note.Name == log.files[len(log.files)-1]
+	if errors.Is(err, errOpenTransaction) || (endsFolder && errors.Is(err, errTruncated)) {
+		in.note.Notices.Addf(LogCut, "ends within a command or transaction, which is left out, as a server does; any later changes are missing")
 		return nil
 	}
 	return err

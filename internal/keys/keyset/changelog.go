@@ -1,16 +1,19 @@
 package keyset
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/unpack"
 	"slotbench/internal/redis/aof"
@@ -63,15 +66,22 @@ func (l *changeLog) setBase(info rdb.Info, o *Options) {
 
 // endMillis returns the time from which TTLs count. The base may be days older.
 func (l *changeLog) endMillis(o *Options) int64 {
-	return cmp.Or(max(l.baseMillis, cmp.Or(l.stampMillis, l.modifiedMillis)), o.Now.UnixMilli())
+	return cmp.Or(max(l.baseMillis, cmp.Or(l.stampMillis, min(l.modifiedMillis, o.Now.UnixMilli()))), o.Now.UnixMilli())
 }
 
-// eachCommand calls do with the commands of a file, and notes their time.
+var errOpenTransaction = errors.New("the file ends within a transaction")
+
+// eachCommand calls do with the commands of a file, and notes their time. Those of a
+// transaction wait for its EXEC.
 func (l *changeLog) eachCommand(ctx context.Context, name string, p *protocol, do func(*aof.Command)) error {
 	var c aof.Command
+	var queued []aof.Command // from MULTI on
 	for first := true; ctx.Err() == nil; first = false {
 		began := p.offset
 		args, err := p.command()
+		if errors.Is(err, io.EOF) && len(queued) > 0 {
+			return errOpenTransaction
+		}
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
@@ -84,7 +94,17 @@ func (l *changeLog) eachCommand(ctx context.Context, name string, p *protocol, d
 				l.modifiedMillis = info.ModTime().UnixMilli()
 			}
 		}
-		if len(args) > 0 {
+		switch {
+		case len(args) == 0:
+		case bytes.EqualFold(args[0], []byte("DISCARD")):
+			queued = queued[:0]
+		case bytes.EqualFold(args[0], []byte("MULTI")), len(queued) > 0 && !bytes.EqualFold(args[0], []byte("EXEC")):
+			queued = append(queued, aof.Command{Args: lists.Map(args, bytes.Clone), Lengths: slices.Clone(p.lengths)})
+		default:
+			for i := range queued {
+				do(&queued[i])
+			}
+			queued = queued[:0]
 			c = aof.Command{Args: args, Lengths: p.lengths}
 			do(&c)
 		}

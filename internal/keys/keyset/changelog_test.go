@@ -94,14 +94,16 @@ func appendOnlyFolder(t *testing.T, commands string, modified time.Time) string 
 
 func TestKeysOfABaseAfterCommands(t *testing.T) {
 	for commands, want := range map[string]string{ // database, name and seconds to live
-		commandsOf("SWAPDB 0 1", "FLUSHDB", "SWAPDB 2 1"):                    "2 k1:0,2 k2:0",
-		commandsOf("SWAPDB 0 1", "SELECT 1", "FLUSHDB"):                      "",
-		commandsOf("FLUSHALL", "SETEX k2 7 v"):                               "0 k2:7",
-		commandsOf("CLUSTER FLUSHSLOT 12706"):                                "0 k2:0",
-		commandsOf("EXPIREAT k1 1060", "SET k1 1 KEEPTTL", "INCR k1"):        "0 k1:60,0 k2:0",
-		commandsOf("EXPIREAT k1 1060", "SET k1 PX", "GETEX k2 PXAT 1005000"): "0 k1:0,0 k2:5",
-		"#TS:900\r\n" + commandsOf("EXPIREAT k1 1060", "RENAME k1 k2"):       "0 k2:160",
-		commandsOf("DEL k1") + "*2\r\n$3\r\nDEL\r\n$2\r\nk":                  "0 k2:0",
+		commandsOf("SWAPDB 0 1", "FLUSHDB", "SWAPDB 2 1"):                                                   "2 k1:0,2 k2:0",
+		commandsOf("SWAPDB 0 1", "SELECT 1", "FLUSHDB"):                                                     "",
+		commandsOf("MULTI", "DEL k1", "EXEC", "MULTI", "DEL k2"):                                            "0 k2:0",
+		commandsOf("FLUSHALL", "HSET h a 1 b 2", "HEXPIREAT h 1009 FIELDS 2 a b", "COPY h g", "HSET g a 1"): "0 g:0,0 h:9",
+		commandsOf("FLUSHALL", "SETEX k2 7 v"):                                                              "0 k2:7",
+		commandsOf("CLUSTER FLUSHSLOT 12706"):                                                               "0 k2:0",
+		commandsOf("EXPIREAT k1 1060", "SET k1 1 KEEPTTL", "INCR k1"):                                       "0 k1:60,0 k2:0",
+		commandsOf("EXPIREAT k1 1060", "SET k1 PX", "GETEX k2 PXAT 1005000"):                                "0 k1:0,0 k2:5",
+		"#TS:900\r\n" + commandsOf("EXPIREAT k1 1060", "RENAME k1 k2"):                                      "0 k2:160",
+		commandsOf("DEL k1") + "*2\r\n$3\r\nDEL\r\n$2\r\nk":                                                 "0 k2:0",
 	} {
 		var got []string
 		for name, k := range keysIn(t, appendOnlyFolder(t, commands, time.Unix(1000, 0))) {

@@ -26,8 +26,9 @@ type collection struct {
 	// members maps the members of a set or sorted set to their scores, or
 	// the fields of a hash to the packedLength of their values. It is nil if
 	// they are not tracked. While they are tracked, c.minLen equals c.maxLen.
-	members map[string]float64
-	order   *btree.BTreeG[scored] // the members of a sorted set in order; nil until it is needed
+	members  map[string]float64
+	order    *btree.BTreeG[scored] // the members of a sorted set in order; nil until it is needed
+	expiries map[string]expiry     // of those members that expire; nil if none ever did
 	// list holds hashes of a list's elements, or nil if they are not tracked.
 	list        *list
 	memoryBytes int // approximate memory used by c.members, c.order and c.list
@@ -75,6 +76,7 @@ func newCollection(kind rdb.Kind) *collection {
 func (s *Keyspace) stopTracking(c *collection) {
 	if c != nil {
 		s.elementBytes -= c.memoryBytes
+		c.expiries = nil
 		c.members, c.order, c.list, c.memoryBytes = nil, nil, nil, 0
 	}
 }
@@ -157,6 +159,7 @@ func (s *Keyspace) unset(c *collection, member []byte) bool {
 		return false
 	}
 	delete(c.members, string(member))
+	delete(c.expiries, string(member))
 	if c.order != nil {
 		c.order.Delete(scored{old, string(member)})
 	}
@@ -194,6 +197,7 @@ func (s *Keyspace) copyOf(c *collection) *collection {
 	other := *c
 	other.order, other.memoryBytes = nil, 0
 	other.added = slices.Clone(c.added)
+	other.expiries = maps.Clone(c.expiries)
 	other.members = maps.Clone(c.members)
 	if c.list != nil {
 		other.list = c.list.clone()

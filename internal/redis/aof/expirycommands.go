@@ -1,6 +1,7 @@
 package aof
 
 import (
+	"cmp"
 	"math"
 
 	"slotbench/internal/redis/resp"
@@ -14,6 +15,13 @@ var expiryCommands = map[string]handler{
 	"PEXPIREAT": {3, expire(unixMillis)},
 	"PERSIST":   {2, func(s *Keyspace, c *Command) { s.setExpiry(c.Args[1], never) }},
 	"GETEX":     {3, func(s *Keyspace, c *Command) { s.setExpiry(c.Args[1], s.expiryOption(c, 1, 2)) }},
+
+	"HEXPIRE":    {6, expireFields(inSeconds)},
+	"HPEXPIRE":   {6, expireFields(inMillis)},
+	"HEXPIREAT":  {6, expireFields(unixSeconds)},
+	"HPEXPIREAT": {6, expireFields(unixMillis)},
+	"HPERSIST":   {5, expireFields(never)},
+	"HGETEX":     {1, nothing}, // servers log one of the above
 }
 
 // expiry is a Unix time in milliseconds, as servers log it. A negative one is a time to
@@ -80,4 +88,37 @@ func (s *Keyspace) setExpiry(name []byte, e expiry) {
 		k.expiry = e
 		s.put(s.selected, name, k)
 	}
+}
+
+// expireFields returns the handler of HEXPIRE key time … FIELDS count field …, or a variant.
+func expireFields(unit expiry) func(*Keyspace, *Command) {
+	return func(s *Keyspace, c *Command) {
+		h := s.collection(c.Args[1])
+		for i := c.option(2, "FIELDS") + 2; i < len(c.Args); i++ {
+			h.expireField(c.Args[i], c.expiry(2, unit))
+		}
+	}
+}
+
+func (c *collection) expireField(name []byte, e expiry) {
+	switch {
+	case e == never:
+		delete(c.expiries, string(name))
+	case !c.contains(name):
+	case c.expiries == nil:
+		c.expiries = map[string]expiry{string(name): e}
+	default:
+		c.expiries[string(name)] = e
+	}
+}
+
+// end is like rdb.Entry.EndMillis: a hash whose fields all expire ends with the last.
+func (k *key) end(logEndMillis int64) int64 {
+	own, last := k.expiry.at(logEndMillis), int64(0)
+	if c := k.value; c != nil && len(c.expiries) == len(c.members) {
+		for _, e := range c.expiries {
+			last = max(last, e.at(logEndMillis))
+		}
+	}
+	return cmp.Or(min(own, last), own, last)
 }

@@ -3,19 +3,14 @@ package aof
 import "slotbench/internal/redis/rdb"
 
 var hashCommands = map[string]handler{
-	"HSET":         {4, func(s *Keyspace, c *Command) { s.setFields(c, 2, len(c.Args)) }},
-	"HMSET":        {4, func(s *Keyspace, c *Command) { s.setFields(c, 2, len(c.Args)) }},
+	"HSET":         {4, func(s *Keyspace, c *Command) { s.replaceFields(c, 2, never) }},
+	"HMSET":        {4, func(s *Keyspace, c *Command) { s.replaceFields(c, 2, never) }},
 	"HSETNX":       {4, (*Keyspace).setNewField},
 	"HSETEX":       {6, (*Keyspace).setExpiringFields},
 	"HINCRBY":      {4, func(s *Keyspace, c *Command) { s.setFields(c, 2, 4) }},
 	"HINCRBYFLOAT": {4, func(s *Keyspace, c *Command) { s.setFields(c, 2, 4) }},
 	"HDEL":         {3, func(s *Keyspace, c *Command) { s.take(c.Args[1], rdb.Hash, c.Args[2:]) }},
 	"HGETDEL":      {5, func(s *Keyspace, c *Command) { s.take(c.Args[1], rdb.Hash, c.Args[4:]) }},
-	"HEXPIRE":      {1, nothing}, // when a field expires, the log has an HDEL
-	"HPEXPIRE":     {1, nothing},
-	"HEXPIREAT":    {1, nothing},
-	"HPEXPIREAT":   {1, nothing},
-	"HGETEX":       {1, nothing},
 }
 
 // setFields sets the fields in Args[from:to]. Each field is followed by its
@@ -50,8 +45,21 @@ func (s *Keyspace) setNewField(c *Command) {
 
 // setExpiringFields applies HSETEX key … FIELDS count field value …
 func (s *Keyspace) setExpiringFields(c *Command) {
-	if at := c.option(2, "FIELDS"); at > 0 {
+	at := c.option(2, "FIELDS")
+	switch options := (&Command{Args: c.Args[:at]}); {
+	case options.option(2, "KEEPTTL") > 0:
 		s.setFields(c, at+2, len(c.Args))
+	case at > 0:
+		s.replaceFields(c, at+2, s.expiryOption(options, 1, 2))
+	}
+}
+
+// replaceFields sets the fields in Args[from:], and their expiry.
+func (s *Keyspace) replaceFields(c *Command, from int, e expiry) {
+	s.setFields(c, from, len(c.Args))
+	h := s.collection(c.Args[1])
+	for i := from; i < len(c.Args); i += 2 {
+		h.expireField(c.Args[i], e)
 	}
 }
 

@@ -120,7 +120,7 @@ func (s *Keyspace) Each(endMillis int64, do func(*FoundKey)) {
 	var f FoundKey
 	for db, keys := range s.dbs {
 		for name, k := range keys {
-			f = FoundKey{DB: db, Name: name, Kind: k.kind, Elements: 1, Unsure: k.mayBeGone(), Shared: k.shared, ExpireMillis: k.expiry.at(endMillis)}
+			f = FoundKey{DB: db, Name: name, Kind: k.kind, Elements: 1, Unsure: k.mayBeGone(), Shared: k.shared, ExpireMillis: k.end(endMillis)}
 			if c := k.value; c != nil {
 				f.Elements = c.maxLen
 			}

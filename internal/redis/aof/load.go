@@ -48,6 +48,7 @@ type loader struct {
 	c    *collection
 	kind rdb.Kind
 	text []byte // a member awaiting its score, or a field awaiting its value
+	last []byte // the last complete field
 }
 
 // Text adds an element, or a part of one: a member, a field or a value.
@@ -63,9 +64,13 @@ func (r *loader) Text(text []byte) {
 		r.text = append([]byte{}, text...)
 	default: // the value of a field
 		r.s.set(r.c, r.text, float64(packedLength(text, uint64(len(text)))))
+		r.last = r.text
 		r.text = nil
 	}
 }
+
+// Expires implements rdb.Expirer.
+func (r *loader) Expires(atMillis int64) { r.c.expireField(r.last, expiry(max(atMillis, 0))) }
 
 // Score sets the score of the last member.
 func (r *loader) Score(score float64) {

@@ -62,6 +62,7 @@ func (k *key) estimate(e *rdb.Estimator, nameBytes int) (uint64, rdb.Encoding) {
 // built describes a collection as one whose elements have nearly equal lengths.
 func (c *collection) built(e *rdb.Estimator, kind rdb.Kind) rdb.Built {
 	b := rdb.Built{Kind: kind, Integers: kind == rdb.Set && !c.texts, Unpacked: c.large, Runs: []rdb.Run{{Count: max(c.peakLen, c.maxLen)}}}
+	b.Expiring = uint64(len(c.expiries))
 	b.Unpacked = !e.Packs(&b)
 	n := max(c.maxLen, 1)
 	var names, values, longest uint64

@@ -26,6 +26,7 @@ type Built struct {
 	RaisedLimits bool
 	// Unpacked is true if the value once exceeded a limit. Servers do not pack it again.
 	Unpacked bool
+	Expiring uint64 // the number of fields with an expiry
 }
 
 // MaxPackedBytes is the length of the longest element that a packed hash, set or
@@ -83,7 +84,7 @@ func (e *Estimator) Packs(b *Built) bool {
 	elements, longest := b.totals()
 	most := uint64(packedElements)
 	switch {
-	case b.Unpacked:
+	case b.Unpacked, b.Expiring > 0 && e.model.tables:
 		return false
 	case b.Kind == Set && b.Integers:
 		most = packedIntegers
@@ -126,6 +127,8 @@ func (e *Estimator) Encoding(name int, expires bool, b *Built) Encoding {
 		return EncodingQuicklist
 	case packed && b.Kind == Set && b.Integers:
 		return EncodingIntset
+	case packed && b.Expiring > 0:
+		return EncodingListpackExpiring
 	case packed && e.info.version() < version70:
 		return EncodingZiplist
 	case packed:
@@ -160,10 +163,13 @@ func (e *Estimator) collection(b *Built) uint64 {
 		return m.builtList(b)
 	case b.Kind == Stream:
 		return m.builtStream(b)
+	case packed && b.Expiring > 0: // each field has a third entry: its expiry, or 0
+		fields := elements*(listpackEntry(b.FieldBytes)+integerEntry(1)) + b.Expiring*millisBytes
+		return m.packed(EncodingListpackExpiring, listpackHead+fields+b.sum(b.entry))
 	case b.Kind == Hash && packed:
 		return listpack(listpackEntry(b.FieldBytes))
 	case b.Kind == Hash:
-		return m.hash(elements, b.sum(func(length uint64) uint64 { return m.field(b.FieldBytes, length, false) }))
+		return m.hash(elements, b.sum(func(length uint64) uint64 { return m.field(b.FieldBytes, length, 2*b.Expiring > elements) }))
 	case b.Kind == SortedSet && packed:
 		return listpack(integerEntry(b.ScoreDigits))
 	case b.Kind == SortedSet:
