@@ -12,7 +12,7 @@ import (
 // serverCommands returns the server commands, except COMMAND.
 func serverCommands() []Command {
 	return []Command{
-		{Name: "info", Arity: -1, Flags: Loading | Stale | OffLoop | Dangerous, Run: info},
+		{Name: "info", Arity: -1, Flags: Loading | Stale | OffLoop | Dangerous, Brief: true, Run: info},
 		{Name: "config", Arity: -2, Subcommands: configCommands()},
 		{Name: "dbsize", Arity: 1, Flags: ReadOnly | Fast | AllSlots, Run: dbSize, Categories: "keyspace"},
 		{Name: "flushall", Arity: -1, Flags: Write | OffLoop | Dangerous | AllSlots, Run: flush, Categories: "keyspace"},
