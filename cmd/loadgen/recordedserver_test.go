@@ -68,6 +68,9 @@ func TestATargetLikeTheRecordedServer(t *testing.T) {
 		"an existing server":  {[]string{"--target", "redis://" + nodetest.Start(t)}, 1, "no 0 10 ", true},
 	} {
 		rec := replayed(t, 0, append(c.flags, dir)...)
+		if (rec.Target.Mode == "cluster") != (c.nodes > 1) {
+			t.Errorf("%s: the target's mode is %s", name, rec.Target.Mode)
+		}
 		s := rec.Target.Settings
 		got := strings.Join([]string{s["appendonly"], s["maxmemory"], s["hz"], s["save"]}, " ")
 		if differ := noticesWith(rec, "recorded_settings_differ"); got != c.want || len(rec.Nodes) != c.nodes || (len(differ) > 0) != c.differs {

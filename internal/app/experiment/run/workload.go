@@ -117,6 +117,7 @@ func (s *Setup) suggestSystem() error {
 	needsCluster := system.Replicas > 0 || ValueOr(s.Migrate, 0) > 0 || len(s.Events)+len(s.EventTexts) > 0
 	if suggested.Recorded != nil {
 		suggested.Nodes = min(suggested.Nodes, maxRecordedNodes)
+		system.Standalone = !needsCluster
 	}
 	if (!system.Emulated || suggested.Nodes == 1) && (!needsCluster || suggested.Nodes > engine.DefaultNodes) {
 		system.Nodes = cmp.Or(system.Nodes, suggested.Nodes)

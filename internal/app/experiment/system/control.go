@@ -40,5 +40,8 @@ func (o *Options) gossips() bool {
 	case ControlPushed, ControlRaft:
 		return false
 	}
+	if o.Nodes == 1 {
+		return o.Standalone // gossiping nodes are launched as Redis is
+	}
 	return o.Nodes > 1 && (o.Partitions || o.Atomic || o.Replaced && o.Replicas > 0)
 }

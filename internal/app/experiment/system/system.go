@@ -30,6 +30,7 @@ type Options struct {
 	ServerCPUs string
 	ServerArgs []string // as the user gave them
 	Emulated   bool
+	Standalone bool   // a single reference node is no cluster, as a single Redis is none
 	FirstPort  int    // port of the first server, from which the next ones count up; 0: free ports
 	Control    string // how reference nodes agree on the owners of slots
 	// Yield gives the load generator priority if it needs the same CPU as a
