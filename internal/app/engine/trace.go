@@ -49,6 +49,9 @@ func (r *replayed) sendTrace(ctx context.Context, m *measurement, sink request.S
 	phase.Name, phase.Kind = "trace", phaseTrace
 	if seconds := float64(tally.End-tally.Origin) / 1e9; !t.Closed() && seconds > 0 {
 		r.shape.rate = float64(phase.Offered) / seconds
+		if counted := phase.Totals.RateSeconds(); counted > 0 && r.lostAgents() != nil { // its later requests are unknown
+			r.shape.rate = float64(phase.Offered) / counted
+		}
 		r.rec.Config.RatePerSec = r.shape.rate
 		r.rec.Config.RateFrom = "the trace's times"
 		if r.shape.duration == 0 {
