@@ -169,17 +169,28 @@ func (s *Server) awaitRound() {
 	}
 }
 
-// tidy handles tidyKeys keys at a time, and stops after 1/tidyPart of the tick
-// interval.
+// tidy handles tidyKeys keys at a time, and stops after a share of the tick interval.
 const (
-	tidyKeys = 500
-	tidyPart = 25
+	tidyKeys            = 500
+	leastTidyShare      = 0.04
+	mostTidyShare       = 0.5
+	tolerableWasteBytes = 16 << 20
 )
+
+// tidyShare grows with the fragmentation. A full cache that turns to values of another size
+// would otherwise hold the pages of both for long.
+func tidyShare(f store.Footprint) float64 {
+	return min(max(leastTidyShare, 2*float64(f.Taken-f.Used-tolerableWasteBytes)/float64(1+f.Used+f.Objects)), mostTidyShare)
+}
 
 // tidy does a part of the store's periodic maintenance. It reports whether
 // there is more to do.
 func (w *clockwork) tidy(st store.Store, now time.Time) (more bool) {
-	for end := time.Now().Add(w.pause() / tidyPart); time.Now().Before(end); {
+	share := leastTidyShare
+	if arena, ok := st.(*store.Arena); ok {
+		share = tidyShare(arena.Footprint())
+	}
+	for end := time.Now().Add(time.Duration(share * float64(w.pause()))); time.Now().Before(end); {
 		if !st.Tidy(now.UnixMilli(), tidyKeys) {
 			return false
 		}
