@@ -304,6 +304,8 @@ func TestAKeyCountsForTheNodeThatHoldsIt(t *testing.T) {
 func TestDoubtfulBackups(t *testing.T) {
 	users, carts := numbered("a:%d", 900, 10), numbered("b:%d", 700, 10)
 	old := func(keys []stored) string { return rdbOf(keys, "ctime", fmt.Sprint(dumpedAt-86400)) }
+	packed, _ := tree{"1.rdb": rdbOf(shard(users, 1, 2))}.archives(rand.New(rand.NewPCG(1, 0)))
+	many := slices.DeleteFunc(numbered("user:%d", 3000, 10), func(k stored) bool { return slot.Of([]byte(k.name)) >= 16000 })
 	const log = "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$3\r\na:1\r\n$1\r\nx\r\n"
 	for name, c := range map[string]struct {
 		files tree
@@ -326,7 +328,11 @@ func TestDoubtfulBackups(t *testing.T) {
 		"two clusters": {tree{
 			"a/0.rdb": rdbOf(shard(users, 0, 2)), "a/1.rdb": rdbOf(shard(users, 1, 2)), "b/0.rdb": rdbOf(shard(carts, 0, 2)), "b/1.rdb": rdbOf(shard(carts, 1, 2)),
 		}, "1600 true [ambiguous_inputs]"},
-		"another topology": {tree{"dump.rdb": rdbOf(users), "nodes.json": newSavedCluster(1).nodesJSON()}, "900 true [topology_ignored]"},
+		"weekdays":                 {tree{"dump-Mon.rdb": old(users), "dump-Tue.rdb": rdbOf(carts)}, "700 true [ambiguous_inputs]"},
+		"deleted after the log":    {tree{"dump.rdb": rdbOf(nil, "ctime", fmt.Sprint(dumpedAt+5)), "appendonly.aof": log}, "0 true [ambiguous_inputs empty_input]"},
+		"one shard in an archive":  {tree{"0.rdb": rdbOf(shard(users, 0, 2)), "1.tar": packed}, "900 false []"},
+		"a small shard is missing": {tree{"0.rdb": rdbOf(shard(many, 0, 2)), "1.rdb": rdbOf(shard(many, 1, 2))}, fmt.Sprint(len(many), " false [missing_keys]")},
+		"another topology":         {tree{"dump.rdb": rdbOf(users), "nodes.json": newSavedCluster(1).nodesJSON()}, "900 true [topology_ignored]"},
 	} {
 		r := keysReport(t, "", c.files.folder(t))
 		if got := fmt.Sprint(r.Keys, r.Assumed, r.Notices.Serious().Codes()); got != c.want {

@@ -112,7 +112,7 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	cli.SetChoices(f, "without", keycopy.Needs()...)
 	f.StringSliceVar(&o.job.Options.Assume, "assume", nil, "`facts` to take for granted: deleted, that keys which a restarted or "+
 		"emptied source lacks were deleted on purpose; replicated, that the target's replicas have everything; "+
-		"room, that the keys fit in a target that hides its memory; "+
+		"partial, that a backup lacks shards on purpose; room, that the keys fit in a target that hides its memory; "+
 		"unchanged, that no client has written to copied keys whose values cannot be checked")
 	f.StringVar(&o.job.Options.Snapshot, "snapshot", "", "with --on-conflict replace: `folder` in which to keep the replaced values")
 	f.StringVar(&o.job.Binary, "binary", "", "server that loads an append-only file (default: redis-server or valkey-server)")

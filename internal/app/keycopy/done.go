@@ -15,12 +15,13 @@ const (
 	AssumeDeleted    = "deleted"    // copied keys that the source lacks were deleted on purpose
 	AssumeReplicated = "replicated" // the target's replicas need no check
 	AssumeUnchanged  = "unchanged"  // copied keys whose values cannot be checked still hold what a copy wrote
+	AssumePartial    = "partial"    // a backup lacks shards on purpose
 	AssumeRoom       = "room"       // the keys fit in a target that does not say how much memory it has
 )
 
 // Assumptions returns the possible values of Options.Assume.
 func Assumptions() []string {
-	return []string{AssumeDeleted, AssumeReplicated, AssumeRoom, AssumeUnchanged}
+	return []string{AssumeDeleted, AssumePartial, AssumeReplicated, AssumeRoom, AssumeUnchanged}
 }
 
 // facts is everything that decides whether a copy is done.

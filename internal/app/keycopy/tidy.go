@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"slotbench/internal/redis/slot"
@@ -51,6 +52,30 @@ func emptiedShards(source *Lineage, has, gone *perSlot) (slots SlotSet) {
 	return slots
 }
 
+// emptiedRanges is emptiedShards for a backup, which does not say which shards it had. It returns the
+// ranges in which more slots in a row have lost all their keys than chance explains.
+func emptiedRanges(has, gone *perSlot) (slots SlotSet) {
+	const chance = 1e-4
+	var used, emptied float64
+	for s := range has {
+		used += float64(min(has[s]+gone[s], 1))
+		if has[s] == 0 && gone[s] > 0 {
+			emptied++
+		}
+	}
+	for from := 0; from < len(has); from++ {
+		to, inRow := from, 0
+		for ; to < len(has) && has[to] == 0; to++ {
+			inRow += min(gone[to], 1)
+		}
+		if inRow > 0 && used*math.Pow(emptied/used, float64(inRow)) < chance {
+			slots = slots.with(setOf(slot.Range{First: slot.Slot(from), Last: slot.Slot(to - 1)}))
+		}
+		from = to
+	}
+	return slots
+}
+
 // tidy deletes the keys that the copy has written earlier, but that the source no
 // longer has. An interrupted copy then ends with the same result as one without
 // an interruption. Keys that the filters exclude stay, and so do
@@ -76,6 +101,11 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 	suspect := c.source.Suspect
 	if !flushed && c.Kinds == nil {
 		suspect = suspect.with(emptiedShards(&c.source.Lineage, c.owned.bySlot(), goneBySlot))
+	}
+	if slices.Contains(c.Assume, AssumePartial) {
+		suspect = allSlots
+	} else if _, isRunning := from.(running); !isRunning {
+		suspect = suspect.with(emptiedRanges(c.owned.bySlot(), goneBySlot))
 	}
 	if slices.Contains(c.Assume, AssumeDeleted) {
 		suspect = SlotSet{}

@@ -30,6 +30,7 @@ type census struct {
 	keys     uint64
 	live     sample // the keys at the end
 	ever     sample // for an append-only file: deleted keys too
+	sure     sample // for an append-only file: the keys that no command can have emptied
 	checksum uint64 // of an RDB file; 0: none
 	damaged  bool
 }
@@ -43,10 +44,11 @@ func (v *Inventory) takeCensus(ctx context.Context) error {
 	readers := min(cmp.Or(max(v.o.Threads, 0), runtime.GOMAXPROCS(0)), maxReaders)
 	_ = fanout.AtMost(readers, v.Saves, func(_ int, s *Save) error {
 		s.bySlot = make([]uint32, slot.DefaultCount)
-		c := &counter{Save: s, reading: unpack.Options{Progress: v.o.Progress}, touched: map[keyID]bool{}}
+		c := &counter{Save: s, reading: unpack.Options{Progress: v.o.Progress}, touched: map[keyID]presence{}}
 		s.damaged = c.count(ctx) != nil
 		s.live.trim()
 		s.ever.trim()
+		s.sure.trim()
 		return nil
 	})
 	return ctx.Err()
@@ -59,12 +61,21 @@ const slotMask = keyID(slot.DefaultCount - 1)
 
 func idOf(key []byte) keyID { return keyID(xxhash.Sum64(key))&^slotMask | keyID(slot.Of(key)) }
 
+// presence says whether a key exists.
+type presence uint8
+
+const (
+	deleted presence = iota
+	shrunk           // it is gone if it has lost its last element
+	present
+)
+
 // counter takes the census of one save.
 type counter struct {
 	*Save
 	reading unpack.Options
-	touched map[keyID]bool // whether a key exists after the commands
-	flushed bool           // the commands have deleted the keys of the dump
+	touched map[keyID]presence // whether a key exists after the commands
+	flushed bool               // the commands have deleted the keys of the dump
 }
 
 // count reads the commands first, so that the keys of the dump need not be held.
@@ -74,10 +85,8 @@ func (c *counter) count(ctx context.Context) (err error) {
 			err = errors.Join(err, open(ctx, path, c.reading, func(in *unpack.File) error { return c.readCommands(ctx, in) }))
 		}
 	}
-	for id, exists := range c.touched {
-		if exists {
-			c.add(id)
-		}
+	for id, p := range c.touched {
+		c.add(id, p)
 	}
 	if c.isLog() && c.header.Version == 0 {
 		return err
@@ -85,7 +94,13 @@ func (c *counter) count(ctx context.Context) (err error) {
 	return errors.Join(err, open(ctx, c.first(), c.reading, func(in *unpack.File) error { return c.readDump(ctx, in) }))
 }
 
-func (c *counter) add(id keyID) {
+func (c *counter) add(id keyID, p presence) {
+	if p == deleted {
+		return
+	}
+	if p == present && c.isLog() {
+		c.sure.add(id)
+	}
 	c.keys++
 	c.bySlot[id&slotMask]++
 	c.live.add(id)
@@ -101,7 +116,7 @@ func (c *counter) readDump(ctx context.Context, in io.Reader) error {
 	err = skim(ctx, skimmer, func(e *rdb.Entry) {
 		id := idOf(e.Key)
 		if _, touched := c.touched[id]; !touched && !c.flushed {
-			c.add(id)
+			c.add(id, present)
 		}
 		if c.isLog() {
 			c.ever.add(id)
@@ -154,24 +169,31 @@ func (c *counter) readCommands(ctx context.Context, in *unpack.File) error {
 		case is("select"):
 			db, _ = strconv.Atoi(string(args[1])) // a server logs only valid commands
 		default:
-			keys = append(keys[:0], keyspec.Key{Arg: 1}) // as in most commands of modules
+			keys = append(keys[:0], keyspec.Key{Arg: 1, Effect: keyspec.MayRemove}) // as in most commands of modules
 			if spec := keyspec.Find(args); spec != nil {
 				keys, _ = spec.Keys(keys[:0], args)
 			}
 			for _, k := range keys {
-				c.touch(idOf(args[k.Arg]), !is("del") && !is("unlink"))
+				switch id := idOf(args[k.Arg]); {
+				case k.Effect.Has(keyspec.Removes):
+					c.touch(id, deleted)
+				case k.Effect.Has(keyspec.MayRemove):
+					c.touch(id, shrunk)
+				case k.Effect.Has(keyspec.Writes):
+					c.touch(id, present)
+				}
 			}
 		}
 	}
 	return ctx.Err()
 }
 
-func (c *counter) touch(id keyID, exists bool) {
+func (c *counter) touch(id keyID, p presence) {
 	c.ever.add(id)
 	if _, known := c.touched[id]; known || len(c.touched) < maxTouched {
-		c.touched[id] = exists
-	} else if exists {
-		c.add(id)
+		c.touched[id] = p
+	} else {
+		c.add(id, min(p, shrunk))
 	}
 }
 

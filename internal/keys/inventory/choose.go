@@ -54,10 +54,10 @@ func (v *Inventory) chooseLoaded(ctx context.Context, log, d *Save) {
 		loaded, other = d, log
 	}
 	other.fate = notLoaded
-	_, onlyLogged := log.live.within(&d.live)
+	_, onlyLogged := log.sure.within(&d.live)
 	switch {
 	case setting == "" && stale:
-		v.Notices.Addf(Ambiguous, "%s is read, since it has newer keys than %s. But a server with appendonly yes would load the latter: "+
+		v.Notices.Addf(Ambiguous, "%s is read, since it has later changes than %s. But a server with appendonly yes would load the latter: "+
 			"name the one to read.", d.name, log.name)
 	case setting == "yes" && stale, setting == "no" && !stale && onlyLogged > 0:
 		v.Notices.Addf(Ambiguous, "%s is read, since %s says appendonly %s. But %s seems to be newer: name the one to read.",
@@ -66,10 +66,12 @@ func (v *Inventory) chooseLoaded(ctx context.Context, log, d *Save) {
 }
 
 // endsBefore reports whether an append-only file had ended when a dump was saved. While it is
-// written, it names every key that exists.
+// written, it names every key that exists. If keys have only disappeared, the time of its file
+// must agree, which a copy can only make later.
 func (s *Save) endsBefore(d *Save) bool {
 	_, lacking := d.live.within(&s.ever)
-	return lacking > 0 && !s.damaged && d.header.CreatedUnix > s.header.CreatedUnix
+	_, gone := s.sure.within(&d.live)
+	return (lacking > 0 || (gone > 0 && d.savedUnix() > s.writtenUnix())) && !s.damaged && d.header.CreatedUnix > s.header.CreatedUnix
 }
 
 var appendOnlyLine = regexp.MustCompile(`(?im)^[ \t]*appendonly[ \t]+"?(yes|no)\b`)
@@ -108,7 +110,9 @@ func (v *Inventory) chooseAmongCopies() {
 			kept[slices.Index(kept, later)] = s
 			s, later = later, s
 		}
-		s.fate = superseded
+		if s.fate = superseded; s.replica {
+			s.fate = ofReplica
+		}
 		if proof == "" {
 			guessed = append(guessed, s.name)
 			instead = append(instead, later.name)
@@ -227,6 +231,7 @@ func ReplicationID(header *rdb.Info) string {
 
 var (
 	timestamp = regexp.MustCompile(`(?:^|\D)(20\d\d)[-_/.]?(0[1-9]|1[0-2])[-_/.]?([0-3]\d)((?:[-_T ]?[0-2]\d(?:[-:_]?[0-5]\d){1,2})?)(?:\D|$)`)
+	rotation  = regexp.MustCompile(`(?i)(\b|_)((mon|tues?|wed(nes)?|thu(rs)?|fri|sat(ur)?|sun)(day)?|(hour|dai|week|month)ly\.\d+)(\b|_)`)
 	oldCopy   = regexp.MustCompile(`(\.rdb|\.aof)[-._](bak|old|orig|prev|backup|save|\d\d?|)$`)
 )
 
@@ -241,11 +246,12 @@ func (s *Save) stamp() string {
 
 func (s *Save) day() string { return s.stamp()[:min(len(s.stamp()), len("20060102"))] }
 
-// precedesByName reports whether two names differ only in a date or a suffix such as .bak. A time of day
+// precedesByName reports whether two names differ only in a date, a weekday or a suffix such as .bak. A time of day
 // is not enough, since the servers of one backup differ in that; but Dragonfly itself names its saves so.
 func (s *Save) precedesByName(later *Save) bool {
 	series := func(s *Save) string {
-		return oldCopy.ReplaceAllString(timestamp.ReplaceAllString(withoutPacking(s.name), ""), "$1")
+		undated := timestamp.ReplaceAllString(withoutPacking(s.name), "")
+		return oldCopy.ReplaceAllString(rotation.ReplaceAllString(undated, ""), "$1")
 	}
 	return series(s) == series(later) && (s.day() != later.day() || s.stamp() == later.stamp() || dfs.IsSummary(s.path))
 }

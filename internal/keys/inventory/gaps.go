@@ -64,3 +64,23 @@ func Missing(gaps []slot.Range) notice.Notice {
 	return MissingKeys.Newf("No key is in the slots %s. If the inputs lack nodes of a cluster, "+
 		"the totals are too small: give the files of all primaries.", DescribeGaps(gaps))
 }
+
+// borderEvidence is enough for a gap between two nodes, since there are few such places.
+const borderEvidence = 12
+
+// gapsBetweenNodes adds the ranges of small nodes to some gaps. In t, only slots with keys have an
+// owner. The empty ranges within nodes show how wide chance makes them for these names.
+func gapsBetweenNodes(t *slot.Topology, gaps []slot.Range) []slot.Range {
+	empty := t.Owned(slot.NoOwner)
+	usual := 0
+	for _, r := range empty {
+		within := r.First > 0 && int(r.Last) < int(t.Count())-1 && t.Owner(r.First-1) == t.Owner(r.Last+1)
+		if within && !slices.Contains(gaps, r) {
+			usual = max(usual, r.Len())
+		}
+	}
+	usedShare := 1 - float64(t.Slots(slot.NoOwner))/float64(t.Count())
+	return slices.DeleteFunc(empty, func(r slot.Range) bool {
+		return !slices.Contains(gaps, r) && (r.Len() <= 2*usual || float64(r.Len())*usedShare < borderEvidence)
+	})
+}

@@ -9,7 +9,7 @@
 //	layout.go  finds out whether these servers are the nodes of a cluster
 //
 // It leaves nothing out silently, and a choice without proof is a warning. It connects
-// to no server, and decides nothing by the times of files, since copying changes them. A damaged
+// to no server, and decides nothing by the time of a file alone, since copying changes it. A damaged
 // file stays in the inventory, so that its reader reports the damage.
 package inventory
 
@@ -108,6 +108,9 @@ func (v *Inventory) take(ctx context.Context, args []string) error {
 
 // Pipe returns the whole content of a pipe among the Paths, or nil if Take has not opened it.
 func (v *Inventory) Pipe(path string) io.Reader { return v.pipes[path] }
+
+// IsOneDataFolder reports whether the input is that of one node, with its own nodes.conf.
+func (v *Inventory) IsOneDataFolder() bool { return len(v.Saves) == 1 && v.Saves[0].shard != "" }
 
 // OnlyDumps reports whether all Paths are RDB files or snapshots.
 func (v *Inventory) OnlyDumps() bool {

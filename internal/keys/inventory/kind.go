@@ -47,6 +47,7 @@ const (
 	unfinished      // a server was still writing it
 	notLoaded       // the server has another save in the same folder
 	superseded      // a replica, a copy or an older save
+	ofReplica       // its nodes.conf says so
 )
 
 // file is a candidate for reading.

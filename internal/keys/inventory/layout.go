@@ -118,7 +118,7 @@ func (v *Inventory) inferredLayout(saves []*Save) *Layout {
 	}
 	order = append(order, slices.DeleteFunc(slices.Clone(saves), func(s *Save) bool { return slices.Contains(order, s) })...)
 	t.Nodes = lists.Map(shortNames(order), nodeNamed)
-	gaps := Gaps(keys, nil)
+	gaps := gapsBetweenNodes(t, Gaps(keys, nil))
 	if len(gaps) > 0 {
 		v.Notices.Add(Missing(gaps))
 	}

@@ -63,8 +63,7 @@ func (v *Inventory) list(ctx context.Context, arg string, several bool) error {
 	return nil
 }
 
-// listFolder returns the files in a folder and below. It opens the archives among them unless
-// a server's data lies there too.
+// listFolder returns the files in a folder and below. It opens the archives among them.
 func (v *Inventory) listFolder(ctx context.Context, folder string, nesting int) (found []*file, err error) {
 	err = fs.WalkDir(os.DirFS(folder), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || name == "." {
@@ -84,23 +83,31 @@ func (v *Inventory) listFolder(ctx context.Context, folder string, nesting int) 
 		}
 		return ctx.Err()
 	})
-	if err != nil || nesting == maxNesting || slices.ContainsFunc(found, (*file).isSave) {
-		return found, err
+	if err != nil {
+		return nil, err
 	}
 	for _, f := range found {
-		if f.kind == archive {
-			members, err := v.listArchive(ctx, f.path, nesting)
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w", filepath.Base(f.path), err)
-			}
+		if f.kind != archive {
+			continue
+		}
+		members, err := v.listArchive(ctx, f.path, nesting)
+		switch {
+		case err == nil:
 			f.fate = used
 			found = append(found, members...)
+		case slices.ContainsFunc(found, func(f *file) bool { return f.isSave() || f.kind == summary || f.kind == table }):
+			v.Notices.Addf(Ambiguous, "%s is left out, and may hold a node or a later save: %v.", f.path, err)
+		default:
+			return nil, fmt.Errorf("%s: %w", filepath.Base(f.path), err)
 		}
 	}
-	return found, nil
+	return found, ctx.Err()
 }
 
 func (v *Inventory) listArchive(ctx context.Context, path string, nesting int) ([]*file, error) {
+	if nesting == maxNesting {
+		return nil, errors.New("an archive within two others: unpack the outer one first")
+	}
 	folder, err := v.unpackArchive(ctx, path)
 	if err != nil {
 		return nil, err

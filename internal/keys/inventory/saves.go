@@ -28,6 +28,9 @@ type Save struct {
 // Path returns the path of the file, the manifest, or the summary of the snapshot.
 func (s *Save) Path() string { return s.path }
 
+// Header returns what the save says about its server. It is zero for a log without a dump.
+func (s *Save) Header() rdb.Info { return s.header }
+
 // Log returns the files of an append-only save in their order, and nil for any other.
 func (s *Save) Log() []string {
 	switch s.kind {

@@ -125,6 +125,9 @@ func (s *Summary) addPart(in *input, o *Options) error {
 	if err := s.addSums(&p, partIDs); err != nil {
 		return partfile.Damaged(err)
 	}
+	if notes == 0 && len(o.Inventory.Saves) == 0 { // the first part decides for the others
+		o.ClusterMode = o.ClusterMode || f.Recipe.Cluster
+	}
 	if f.Recipe.Cluster != o.ClusterMode {
 		remarkCluster(name, s.Inputs[notes:], o.ClusterMode)
 	}
@@ -152,7 +155,7 @@ func remarkCluster(part string, notes []Note, cluster bool) {
 		}
 		text := "%s was made without --topology. Its sizes lack the 16 bytes of overhead per key on a cluster node: make it again with --topology to count them"
 		if !cluster {
-			text = "%s was made with --topology. Its sizes include the 16 bytes of overhead per key on a cluster node: use --topology here too"
+			text = "%s was made for a cluster. Its sizes include the 16 bytes of overhead per key on a cluster node: use --topology here too"
 		}
 		notes[i].Notices.Addf(OtherTopology, text, part)
 		return

@@ -126,7 +126,7 @@ func (in *Input) zip(whole *File) (func() (*File, error), error) {
 		if err != nil {
 			return nil, fmt.Errorf("zip: %s: %w", file.Name, err)
 		}
-		f, err := in.member(file.Name, file.Modified, joined(whole.Packed, "zip"), reader, whole.ahead)
+		f, err := in.member(file.Name, zipTime(file), joined(whole.Packed, "zip"), reader, whole.ahead)
 		if err != nil {
 			reader.Close()
 			return nil, err
@@ -134,6 +134,16 @@ func (in *Input) zip(whole *File) (func() (*File, error), error) {
 		f.closers = append([]func(){func() { reader.Close() }}, f.closers...)
 		return f, nil
 	}, nil
+}
+
+// zipTime returns when a file was modified. Without a zone, which package zip shows as UTC, it
+// assumes the local one, as unzip does, but never returns the future.
+func zipTime(f *zip.File) time.Time {
+	t := f.Modified
+	if t.Location() == time.UTC {
+		t = time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, time.Local)
+	}
+	return slices.MinFunc([]time.Time{t, time.Now()}, time.Time.Compare)
 }
 
 // Constants of the format that package zip does not export.

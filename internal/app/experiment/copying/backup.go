@@ -14,7 +14,7 @@ import (
 )
 
 // inventory returns the files of the source. A copy writes, so it refuses what analyze only warns of.
-func (s Source) inventory(ctx context.Context) (*inventory.Inventory, error) {
+func (s Source) inventory(ctx context.Context, partial bool) (*inventory.Inventory, error) {
 	if !s.IsFile() {
 		return new(inventory.Inventory), nil
 	}
@@ -31,6 +31,9 @@ func (s Source) inventory(ctx context.Context) (*inventory.Inventory, error) {
 	case len(files.Saves) > 1 && files.Layout == nil:
 		err = app.Usagef("source %s has the files of several servers that are no cluster, such as %s and %s. %s",
 			s.path, files.Name(files.Saves[0].Path()), files.Name(files.Saves[1].Path()), advice)
+	case files.Notices.Has(inventory.MissingKeys) && !files.IsOneDataFolder() && !partial:
+		err = app.Usagef("source %s lacks a shard. %s\nNothing was copied: add its file, or pass --assume %s to copy the others",
+			s.path, files.Notices.Of(inventory.MissingKeys)[0].Text, keycopy.AssumePartial)
 	case len(files.Saves) == 0 && !rundir.IsFile(s.path):
 		err = app.Usagef("source %s has no RDB file and no append-only file", s.path)
 	default:

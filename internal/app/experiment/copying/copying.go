@@ -37,7 +37,7 @@ type Job struct {
 // Run opens both sides, copies, and closes them. Once the copy has begun, it
 // returns a report even if there is an error.
 func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
-	files, err := j.Source.inventory(ctx)
+	files, err := j.Source.inventory(ctx, slices.Contains(j.Options.Assume, keycopy.AssumePartial))
 	if err != nil {
 		return nil, err
 	}

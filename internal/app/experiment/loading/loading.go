@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"slotbench/internal/app/experiment/system"
@@ -16,6 +17,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/host"
 	"slotbench/internal/keys/inventory"
+	"slotbench/internal/redis/rdb"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
 )
@@ -30,7 +32,7 @@ import (
 // that wrote the file.
 func Start(ctx context.Context, save *inventory.Save, binary string, args ...string) (_ *nodes.Nodes, end func() error, err error) {
 	log := keycopy.NewFileLog(filepath.Base(save.Path()), save.Log())
-	command, err := loader(binary)
+	command, err := loader(binary, save.Header().Product)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -47,6 +49,11 @@ func Start(ctx context.Context, save *inventory.Save, binary string, args ...str
 	end = func() error { return errors.Join(server.Close(), stop()) }
 	free := host.FreeBytes()
 	if err := log.Into(ctx, server, keycopy.FeedOptions{MemoryBytes: max(0, free/10*8)}); err != nil {
+		if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
+			h := save.Header()
+			err = fmt.Errorf("%s: %s has refused it: want a server as new as the one that wrote it (%s %s), first in PATH, or as --binary of copy",
+				log.Name, command[0], h.Product, h.Server)
+		}
 		if binary == "" && command[0] != "redis-server" && command[0] != "valkey-server" {
 			err = fmt.Errorf("%w (the reference server loaded it, because redis-server and valkey-server are not installed)", err)
 		}
@@ -100,11 +107,15 @@ func saveDump(ctx context.Context, server *nodes.Nodes) error {
 // loader returns the command line of the server that loads a file. It prefers
 // an installed Redis or Valkey, since the reference server has neither modules
 // nor functions.
-func loader(binary string) ([]string, error) {
+func loader(binary string, writer rdb.Product) ([]string, error) {
 	if binary != "" {
 		return []string{binary}, nil
 	}
-	for _, name := range []string{"redis-server", "valkey-server"} {
+	names := []string{"redis-server", "valkey-server"}
+	if writer == rdb.Valkey {
+		slices.Reverse(names)
+	}
+	for _, name := range names {
 		if _, err := exec.LookPath(name); err == nil {
 			return []string{name}, nil
 		}

@@ -1,0 +1,68 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"slotbench/internal/base/suite"
+	"slotbench/internal/keys/inventory"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/slot"
+)
+
+// savedShards returns a folder with the data folders of three shards. The first has an
+// append-only file, and a dump from before its keys.
+func savedShards(t *testing.T, keys int) string {
+	folder := t.TempDir()
+	for i, appendOnly := range []string{"yes", "no", "no"} {
+		dir := filepath.Join(folder, fmt.Sprint(i))
+		if err := os.Mkdir(dir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		server := peer.Dial(t, peer.Start(t, "--dir", dir, "--appendonly", appendOnly, "--appendfsync", "always"))
+		server.Do("SAVE")
+		command := []string{"MSET"}
+		for n := range keys {
+			if key := fmt.Sprint("user:", n); int(slot.Of([]byte(key)))*3/int(slot.DefaultCount) == i {
+				command = append(command, key, "x")
+			}
+		}
+		if server.Do(command...); appendOnly == "no" {
+			server.Do("SAVE")
+		}
+	}
+	return folder
+}
+
+func TestCopyOfABackupLosesNoShard(t *testing.T) {
+	suite.Long(t)
+	folder, target, log := savedShards(t, 900), peer.Start(t), filepath.Join(t.TempDir(), "copy.jsonl")
+	copyIt := func(source string, flags ...string) *loadgenProcess {
+		return start(t, append([]string{"copy", source, "redis://" + target, "--log", log}, flags...)...)
+	}
+	copyIt(folder).expectExit(0)
+	if err := os.RemoveAll(filepath.Join(folder, "1")); err != nil {
+		t.Fatal(err)
+	}
+	copyIt(folder).expectExit(exitUsage)
+	copyIt(folder, "--assume", "partial").expectExit(exitFailed)
+	copyIt(filepath.Join(folder, "2", "dump.rdb")).expectExit(exitFailed)
+	if keys := peer.Dial(t, target).Do("DBSIZE"); !strings.Contains(keys, "900") {
+		t.Errorf("the target has %q keys, want 900", keys)
+	}
+}
+
+func TestReplayRestoresABackup(t *testing.T) {
+	suite.Long(t)
+	folder, target := savedShards(t, 900), peer.Start(t)
+	if err := os.WriteFile(filepath.Join(folder, "monitor.log"), []byte(`1700000000.1 [0 127.0.0.1:1] "GET" "user:1"`+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	rec := replayed(t, 0, folder, "--target", "redis://"+target, "--keep")
+	if keys := peer.Dial(t, target).Do("KEYS", "user:*"); strings.Count(keys, "user:") != 900 || !rec.Notices.Has(inventory.Described) {
+		t.Errorf("the target has %d keys, want 900; notices: %s", strings.Count(keys, "user:"), rec.Notices.Codes())
+	}
+}
