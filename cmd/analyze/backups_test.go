@@ -138,7 +138,7 @@ func (c *savedCluster) nodesConf(myself int) (text string) {
 		}
 		text += fmt.Sprintf("%040d 127.0.0.1:%d@0 %s 0 0 1 connected %s\n", i, 7000+i, role, strings.Trim(fmt.Sprint(c.owners.Owned(i)), "[]"))
 	}
-	return text + "vars currentEpoch 1 lastVoteEpoch 0\n"
+	return text + "dead 127.0.0.1:6999@0 master - 0 0 1 disconnected\nvars currentEpoch 1 lastVoteEpoch 0\n"
 }
 
 func (c *savedCluster) nodesJSON() string {
@@ -294,7 +294,7 @@ func TestAKeyCountsForTheNodeThatHoldsIt(t *testing.T) {
 	c.keys[0] = c.keys[0][30:]
 	stray := string(keyset.StrayKeys.Code)
 	c.check(t, "found", keysReport(t, "", c.save("redis-cli", -1).folder(t)), stray)
-	r := keysReport(t, "", c.save("export", -1).folder(t), "--topology", writeFile(t, "nodes.conf", c.nodesConf(0)), "--threads", "1")
+	r := keysReport(t, "", c.save("export", -1).folder(t), "--topology", writeFile(t, "nodes.json", c.nodesJSON()), "--threads", "1")
 	c.check(t, "given", r, stray)
 	if own := keysReport(t, c.dump(1), "-", "--topology", writeFile(t, "nodes.json", c.nodesJSON())); r.Nodes[1].Bytes != own.Bytes {
 		t.Errorf("the node has %d bytes, but its file %d", r.Nodes[1].Bytes, own.Bytes)
@@ -328,6 +328,7 @@ func TestDoubtfulBackups(t *testing.T) {
 		"two clusters": {tree{
 			"a/0.rdb": rdbOf(shard(users, 0, 2)), "a/1.rdb": rdbOf(shard(users, 1, 2)), "b/0.rdb": rdbOf(shard(carts, 0, 2)), "b/1.rdb": rdbOf(shard(carts, 1, 2)),
 		}, "1600 true [ambiguous_inputs]"},
+		"other keys in one folder": {tree{"1.rdb": rdbOf(users), "2.rdb": rdbOf(carts)}, "1600 true [ambiguous_inputs]"},
 		"weekdays":                 {tree{"dump-Mon.rdb": old(users), "dump-Tue.rdb": rdbOf(carts)}, "700 true [ambiguous_inputs]"},
 		"deleted after the log":    {tree{"dump.rdb": rdbOf(nil, "ctime", fmt.Sprint(dumpedAt+5)), "appendonly.aof": log}, "0 true [ambiguous_inputs empty_input]"},
 		"one shard in an archive":  {tree{"0.rdb": rdbOf(shard(users, 0, 2)), "1.tar": packed}, "900 false []"},

@@ -50,7 +50,7 @@ func TestCopyOfABackupLosesNoShard(t *testing.T) {
 	copyIt(folder).expectExit(exitUsage)
 	copyIt(folder, "--assume", "partial").expectExit(exitFailed)
 	copyIt(filepath.Join(folder, "2", "dump.rdb")).expectExit(exitFailed)
-	if keys := peer.Dial(t, target).Do("DBSIZE"); !strings.Contains(keys, "900") {
+	if keys := string(peer.Dial(t, target).Do("DBSIZE")); !strings.Contains(keys, "900") {
 		t.Errorf("the target has %q keys, want 900", keys)
 	}
 }
@@ -62,7 +62,7 @@ func TestReplayRestoresABackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	rec := replayed(t, 0, folder, "--target", "redis://"+target, "--keep")
-	if keys := peer.Dial(t, target).Do("KEYS", "user:*"); strings.Count(keys, "user:") != 900 || !rec.Notices.Has(inventory.Described) {
+	if keys := string(peer.Dial(t, target).Do("KEYS", "user:*")); strings.Count(keys, "user:") != 900 || !rec.Notices.Has(inventory.Described) {
 		t.Errorf("the target has %d keys, want 900; notices: %s", strings.Count(keys, "user:"), rec.Notices.Codes())
 	}
 }

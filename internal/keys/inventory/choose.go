@@ -167,17 +167,17 @@ func (v *Inventory) laterSave(s *Save, kept []*Save) (later *Save, proof string)
 		}
 		share := s.shareIn(k)
 		if k.shareIn(s) >= most && k.spansMostOf(s) { // the server has lost keys
-			share = max(share, most)
+			held += most
 		}
 		if held += share; share > largest {
 			later = k
 			largest = share
 		}
 	}
-	if held >= most {
+	if later != nil && held >= most {
 		switch {
 		case v.isShard(s) && v.isShard(later):
-			proof = "has the slots and keys of"
+			proof = "shares its keys with the later"
 		case s.precedesByName(later):
 			proof = "is an earlier save of the keys of"
 		}

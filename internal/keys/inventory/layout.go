@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
@@ -65,7 +66,18 @@ func (v *Inventory) findLayout(maps []slotMap) {
 			v.Notices.Addf(Ambiguous, "Some files are shards, but not all of one cluster at one time: the slots of %s overlap. "+
 				"All are counted; to see the nodes, name the files of one backup.", someOf(namesOf(rivals)))
 		}
+	} else if found := slices.DeleteFunc(slices.Clone(v.Saves), func(s *Save) bool { return s.named }); len(found) > 1 && !areDataFolders(found) {
+		v.Notices.Addf(Ambiguous, "%s are added up as different servers, since their keys differ. If they are saves of one server, "+
+			"name the latest; otherwise name each.", someOf(namesOf(found)))
 	}
+}
+
+// areDataFolders reports whether each save has a folder of its own.
+func areDataFolders(saves []*Save) bool {
+	return !slices.ContainsFunc(saves, func(s *Save) bool {
+		home := folderEnd.FindString(s.name)
+		return slices.ContainsFunc(saves, func(other *Save) bool { return other != s && strings.HasPrefix(other.name, home) })
+	})
 }
 
 // describedLayout returns the layout of a topology that fits the saves.
@@ -77,13 +89,15 @@ func (v *Inventory) describedLayout(m *slotMap) *Layout {
 			absent = append(absent, i)
 		}
 	}
-	if empty := slices.DeleteFunc(slices.Clone(held), func(node int) bool { return node != slot.NoOwner }); len(empty) >= len(absent) {
+	empty := slices.DeleteFunc(slices.Clone(held), func(node int) bool { return node != slot.NoOwner })
+	if len(empty) >= len(absent) {
 		absent = nil
 	}
 	l := &Layout{Owners: slot.NewTopology(slot.DefaultCount, nil), From: m.path}
 	names := shortNames(v.Saves)
 	for i, node := range m.owners.Nodes {
-		if slices.Contains(absent, i) {
+		gone := m.owners.Slots(i) == 0 && !slices.Contains(held, i) && len(empty) == 0 // as after a failover
+		if gone || slices.Contains(absent, i) {
 			continue
 		}
 		if at := slices.Index(held, i); at >= 0 && node.Host == "" {

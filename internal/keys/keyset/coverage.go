@@ -29,7 +29,8 @@ func (s *Summary) Coverage() notice.List {
 	if onlyLogs {
 		keys = nil
 	}
-	if s.LoggedOps > 0 && !watched {
+	onlySaves := !slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Format != AOF && in.Format != RDB })
+	if s.LoggedOps > 0 && !watched && !onlySaves {
 		notices = append(notices, RequestCoverage(s.Bins.BySlot(Ops, slot.DefaultCount), keys)...)
 	}
 	return notices

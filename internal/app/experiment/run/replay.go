@@ -45,7 +45,7 @@ func (o *Options) Replays() bool {
 // openRecording opens the folder of a recording, if the user has named one.
 func (s *Setup) openRecording() (err error) {
 	if !slices.ContainsFunc(s.Replay.Files, recording.Is) {
-		return nil
+		return s.suggestSavedNodes()
 	}
 	if len(s.Replay.Files) > 1 {
 		return app.Usagef("a recording is replayed alone: to combine it with other files, name its RDB files and logs")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment/loading"
 	"slotbench/internal/keys/inventory"
@@ -17,6 +18,18 @@ import (
 type replayFiles struct {
 	*inventory.Inventory
 	readable []string // its paths, with RDB files in place of append-only files
+}
+
+// suggestSavedNodes gives a local target as many nodes as the backup has.
+func (s *Setup) suggestSavedNodes() error {
+	files, err := s.runner.replayFiles(s.Replay.Files)
+	if err != nil {
+		return app.Usage(err)
+	}
+	if owners := files.Whole(); owners != nil {
+		s.Spec.Run.Nodes = len(owners.Nodes)
+	}
+	return nil
 }
 
 // findFiles replaces folders and archives by the files that count, and checks those.
