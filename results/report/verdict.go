@@ -49,6 +49,9 @@ func errorsLine(rec *results.Record) string {
 	if dropped := assess.Dropped(rec.Departures()); dropped > 0 {
 		text = clauses(text, human.Counted(dropped, "recorded request")+" dropped")
 	}
+	if rec.Replay != nil && rec.Replay.Blocking > 0 {
+		text = clauses(text, human.Counted(rec.Replay.Blocking, "blocking command")+" also sent, which no figure includes")
+	}
 	return clauses(text, arrivalText(rec))
 }
 

@@ -25,9 +25,11 @@ import (
 // still samples the whole recording. They share the keys that the logs only read. Of each
 // other key, a copy has its own in the same slot: queues and locks then work as recorded,
 // and a hot slot stays hot. In contrast, Options.Amplify multiplies the whole keyspace.
+// passes.go gives these keys the state that they had in the recording.
 
 const (
 	maxCopies       = 10_000
+	maxSkipped      = 4e6      // pipelines before the starts of all copies; looking through them takes about a second
 	connectionBytes = 56 << 10 // of a server's buffers for a client
 )
 
@@ -41,7 +43,9 @@ type Copies struct {
 	speed    float64
 	nanos    int64 // the recorded time that each copy plays
 	clients  int
-	keys     map[databaseKey][]int32 // the copies, except the first, that use a written key
+	repeats  bool                    // a copy stays on its keys when it begins the loop again
+	keys     map[databaseKey][]int32 // the passes, except the first, that use a written key
+	missed   [][]int32               // by copy, the pipelines to catch up on, the latest first
 	restored int64                   // how many of their keys come from RDB files
 }
 
@@ -68,7 +72,10 @@ func (l *Loop) AtRate(perSec float64, warmup, length time.Duration, room Room) *
 
 // ClosedLoop returns endless copies with at least so many clients, as fast as possible.
 func (l *Loop) ClosedLoop(clients int, room Room) *Copies {
-	return l.copies(float64(clients)/float64(cmp.Or(l.options.Clients, clients)), room, func(c *Copies) { c.nanos = maxNanos })
+	return l.copies(float64(clients)/float64(cmp.Or(l.options.Clients, clients)), room, func(c *Copies) {
+		c.nanos = maxNanos
+		c.repeats = true
+	})
 }
 
 // copies returns the wanted number of copies, or as many as there is room for. pace sets their speed and time.
@@ -87,13 +94,15 @@ func (l *Loop) copies(wanted float64, room Room, pace func(*Copies)) *Copies {
 	}
 	if why := cmp.Or(room.NoKeys, l.whyNoKeys()); why != "" && l.options.Survey.Changes {
 		limit(1, why)
+		c.repeats = true
 	}
 	for {
 		c.clients = min(clients*c.Count, connections)
 		pace(c)
-		if fits := c.findKeys(room.Bytes - float64((c.clients-clients)*connectionBytes)); fits || c.Count == 1 {
+		if fits := c.findKeys(room.Bytes - float64((c.clients-clients)*connectionBytes)); fits || (c.Count == 1 && c.repeats) {
 			return c
 		}
+		c.repeats = c.repeats || c.Count == 1
 		limit(c.Count/2, "more copies need too much of the target's memory")
 	}
 }
@@ -113,6 +122,9 @@ func (l *Loop) whyNoKeys() string {
 // number of copies evenly, and fall into no period of the traffic.
 func (c *Copies) start(number int) int64 {
 	_, share := math.Modf(float64(number) * math.Phi)
+	if len(c.loop.written) > 0 {
+		share *= min(1, maxSkipped/(float64(c.Count)*float64(len(c.loop.times))/2))
+	}
 	return int64(share * float64(c.loop.nanos))
 }
 
@@ -137,42 +149,6 @@ func (c *Copies) speedFor(perSec float64, warmup, length time.Duration) float64 
 	return speed(sort.Search(steps-1, func(step int) bool { return reaches(speed(step)) }))
 }
 
-// findKeys lists the keys that the copies need for themselves, and reports whether they fit.
-func (c *Copies) findKeys(roomBytes float64) bool {
-	l := c.loop
-	c.keys = map[databaseKey][]int32{}
-	c.restored = 0
-	for number := 1; number < c.Count && roomBytes >= 0 && len(l.written) > 0; number++ {
-		end := l.before(l.times, c.start(number)+min(c.nanos, l.nanos))
-		for n := l.before(l.times, c.start(number)); n < end; n++ {
-			p, _ := l.nth(n)
-			for i := range p.lines {
-				roomBytes -= float64(c.addKeys(&p.lines[i], int32(number)) * int64(l.options.Amplify))
-			}
-		}
-	}
-	return roomBytes >= 0
-}
-
-// addKeys lists the keys of a line for the latest copy, and returns the memory of the new ones.
-func (c *Copies) addKeys(l *line, number int32) (bytes int64) {
-	for _, k := range l.keys {
-		written := c.loop.written[string(l.args[k.Arg])]
-		if written == nil {
-			continue
-		}
-		key := databaseKey{l.db, string(l.args[k.Arg])}
-		if users := c.keys[key]; len(users) == 0 || users[len(users)-1] != number {
-			c.keys[key] = append(users, number)
-			bytes += written.bytes
-			if written.restored {
-				c.restored++
-			}
-		}
-	}
-	return bytes
-}
-
 // Options returns the options of a trace that plays the copies. Its Restoration and its
 // Removal include their keys.
 func (c *Copies) Options() Options {
@@ -188,7 +164,7 @@ func appendMark(name []byte, number int32) []byte {
 	return strconv.AppendInt(append(name, copyMark, copyMark), int64(number), 10)
 }
 
-// ownKey turns the key text[from:] into that of a copy.
+// ownKey turns the key text[from:] into that of a pass.
 func (c *Copies) ownKey(text []byte, from int, number int32) []byte {
 	key := text[from:]
 	if _, tagged := slot.Tag(key); c.loop.cluster && !tagged {
@@ -215,6 +191,7 @@ func (p *player) playCopies() error {
 		from = *h.pipeline
 		from.until = from.nanos() + heads[0].after - h.after
 		p.looped = h.number
+		p.pass = c.pass(h.number, h.n/int64(len(l.times)))
 		p.last = from.nanos()
 		p.earlier = h.after - (p.last - p.first)
 		if err := p.playAmplified(&from); err != nil {

@@ -35,9 +35,9 @@ func TestCopiesShareOnlyWhatTheyRead(t *testing.T) {
 	loop := loopOf(t, Options{}, false, dumpOf(0, 9, "r", "w"), logOf("0 a get r; 250000 a incr w; 500000 a get w; 750000 a publish c m"))
 	trace := New(loop.AtRate(8, 0, time.Second, ampleRoom).Options())
 	for trace, want := range map[*Trace]string{
-		trace:               "0 GET r; 1 PUBLISH c~~1 m; 0 INCR w; 1 GET r; 0 GET w; 1 INCR w~~1; 0 PUBLISH c m; 1 GET w~~1",
-		trace.Restoration(): "0 RESTORE r 9000; 0 RESTORE w 9000; 0 RESTORE w~~1 9000",
-		trace.Removal():     "0 DEL r; 0 DEL w; 0 DEL w~~1",
+		trace:               "0 GET r; 1 PUBLISH c~~1 m; 0 INCR w; 1 GET r; 0 GET w; 1 INCR w~~3; 0 PUBLISH c m; 1 GET w~~3",
+		trace.Restoration(): "0 RESTORE r 9000; 0 RESTORE w 9000; 0 RESTORE w~~3 9000",
+		trace.Removal():     "0 DEL r; 0 DEL w; 0 DEL w~~3",
 	} {
 		if got := transcript(t, trace, false); got != want {
 			t.Errorf("got\n%s, want\n%s", got, want)
@@ -77,6 +77,38 @@ func TestCopiesHaveTheirRateAndLeaveNoKey(t *testing.T) {
 	}
 }
 
+// Each key of the log is written, renamed a second later, and deleted after another one.
+func TestCopiesFindTheirKeysAsRecorded(t *testing.T) {
+	var lines []string
+	for step, command := range []string{"setnx t%d v", "rename t%d k%[1]d", "getdel k%d"} {
+		for i := range 10 {
+			lines = append(lines, fmt.Sprint((10*step+i)*100_000, " a ")+fmt.Sprintf(command, i))
+		}
+	}
+	loop := loopOf(t, Options{RecordedNanos: 4e9}, false, logOf(strings.Join(lines, ";")+"; 3000000 a setnx once v"))
+	if got := loop.PerSec(); got != 31.0/4 {
+		t.Errorf("%g requests a second, want 31 in the 4 s of the recording", got)
+	}
+	for _, length := range []time.Duration{time.Second / 2, 10 * time.Second} {
+		copies, exists := loop.AtRate(100, 0, length, ampleRoom), map[string]bool{}
+		for _, trace := range []*Trace{copies.CatchUp(1), New(copies.Options()), New(copies.Options()).Removal()} {
+			for sent := range strings.SplitSeq(transcript(t, trace, false), "; ") {
+				words := strings.Fields(sent)[1:]
+				if words[0] != "DEL" && exists[words[1]] == (words[0] == "SETNX") {
+					t.Fatalf("in %s, %q finds another state than in the recording", length, sent)
+				}
+				delete(exists, words[1])
+				if made := map[string]int{"SETNX": 1, "RENAME": 2}[words[0]]; made > 0 {
+					exists[words[made]] = true
+				}
+			}
+		}
+		if len(exists) > 0 {
+			t.Errorf("not removed: %v", exists)
+		}
+	}
+}
+
 func TestLimitsOfCopies(t *testing.T) {
 	for _, c := range []struct {
 		first  string
@@ -88,7 +120,7 @@ func TestLimitsOfCopies(t *testing.T) {
 		{"get k", Room{Bytes: 1 << 30, Connections: 7}, 7},
 		{"get k", Room{Bytes: 1 << 30, NoKeys: "forbidden"}, 1000},
 		{"incr k", Room{Bytes: 1 << 30, NoKeys: "forbidden"}, 1},
-		{"set k " + strings.Repeat("v", 200_000), Room{Bytes: 1 << 20}, 3},
+		{"set k " + strings.Repeat("v", 200_000), Room{Bytes: 1 << 20}, 1},
 		{"evalsha ab 1 k; 1 lua incr other", ampleRoom, 1},
 	} {
 		loop := loopOf(t, Options{Loaded: loaded}, false, logOf("0 a "+c.first+"; 500000 a get k"))

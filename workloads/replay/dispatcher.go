@@ -321,6 +321,9 @@ func (t *Trace) read(ctx context.Context) {
 // readFiles makes the requests of the trace's mode.
 func (d *dispatcher) readFiles(ctx context.Context) error {
 	t := d.trace
+	if t.mode == catchingUp {
+		return newPlayer(d).catchUp()
+	}
 	if t.mode != replaying {
 		if err := d.readDumps(ctx); err != nil || t.mode == restoring {
 			return err

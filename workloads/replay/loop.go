@@ -67,6 +67,9 @@ func NewLoop(ctx context.Context, o Options, cluster bool) (*Loop, error) {
 		return nil, errors.New("the log is too short to have a rate")
 	}
 	l.nanos = l.times[last] + max(1, l.times[last]/int64(last)) // the mean gap joins the ends
+	if l.Whole && l.options.Limit == 0 {
+		l.nanos = max(l.nanos, o.RecordedNanos)
+	}
 	return l, o.walkDumps(ctx, dumpVisitor{key: func(_ *rdb.Skimmer, e *rdb.Entry, _ int64) error {
 		if key := l.written[string(e.Key)]; key != nil {
 			key.bytes = max(key.bytes, int64(e.MemoryBytes))

@@ -13,8 +13,9 @@ type Order struct {
 	Options Options // without RDB files, which only one machine restores
 	Cluster bool
 
-	Copies      int // 0: the logs are played once
-	CopiesNanos int64
+	Copies       int // 0: the logs are played once
+	CopiesNanos  int64
+	CopiesRepeat bool
 }
 
 // TraceFiles returns the files that hold more than RDB data.
@@ -42,6 +43,7 @@ func (t *Trace) Order(ctx context.Context, cluster bool) (order Order, err error
 	if c := t.options.copies; c != nil {
 		order.Copies = c.Count
 		order.CopiesNanos = c.nanos
+		order.CopiesRepeat = c.repeats
 	}
 	order.Options.Files, err = t.options.TraceFiles(ctx)
 	return order, err
@@ -70,6 +72,6 @@ func (r *Remote) Trace(ctx context.Context, order Order) (*Trace, error) {
 		}
 		r.loop = loop
 	}
-	o.copies = &Copies{Count: order.Copies, loop: r.loop, nanos: order.CopiesNanos}
+	o.copies = &Copies{Count: order.Copies, loop: r.loop, nanos: order.CopiesNanos, repeats: order.CopiesRepeat}
 	return New(o), nil
 }

@@ -21,6 +21,7 @@ type player struct {
 	forms   map[int]*request.Form // of transactions, by their number of replies
 	earlier int64                 // added to the recorded times of a Loop's copy
 	looped  int32                 // the number of that copy
+	pass    int32                 // and of its keys
 
 	// The state of the current copy of a pipeline.
 	from    *pipeline
@@ -142,6 +143,14 @@ func (p *player) playLine(i int) {
 		p.skip(l, why)
 		return
 	}
+	if p.trace.mode == catchingUp {
+		if !l.writes {
+			return
+		}
+		if l.blocks() {
+			p.begin() // in a transaction, it does not wait
+		}
+	}
 	p.request.name = l.name
 	if l.queued {
 		p.request.name = "MULTI"
@@ -212,14 +221,14 @@ func (p *player) within(l *line, s slot.Slot) bool {
 }
 
 func (p *player) renames(l *line) bool {
-	return p.Prefix != "" || p.copy > 0 || p.folds(l.db) || (p.looped > 0 && p.Survey.Changes)
+	return p.Prefix != "" || p.copy > 0 || p.folds(l.db) || (p.pass > 0 && p.Survey.Changes)
 }
 
 func (p *player) key(db int, recorded []byte) []byte {
 	from := len(p.text)
 	p.text = appendKey(p.text, p.prefixIn(db), recorded, p.copy)
-	if p.looped > 0 && p.copies.loop.written[string(recorded)] != nil {
-		p.text = p.copies.ownKey(p.text, from, p.looped)
+	if p.pass > 0 && p.copies.loop.written[string(recorded)] != nil {
+		p.text = p.copies.ownKey(p.text, from, p.pass)
 	}
 	return p.text[from:]
 }

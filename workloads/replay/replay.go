@@ -81,11 +81,12 @@ type Options struct {
 	Seed    uint64    // seed of the values, and of the times within a tick
 
 	// The other options are for MONITOR logs. These describe the recording.
-	Scripts     []string         // texts of scripts that the logs may lack
-	Libraries   []string         `json:"-"` // sources of functions that the files may lack
-	Recording   bool             // all files are of one recording, and not made by hand
-	SavedMillis map[string]int64 // when each RDB file of a recording was made
-	Survey      *Survey          // nil: no RDB file is read, and each line is judged by those before it
+	Scripts       []string         // texts of scripts that the logs may lack
+	Libraries     []string         `json:"-"` // sources of functions that the files may lack
+	Recording     bool             // all files are of one recording, and not made by hand
+	RecordedNanos int64            // its length, with the idle time at both ends
+	SavedMillis   map[string]int64 // when each RDB file of a recording was made
+	Survey        *Survey          // nil: no RDB file is read, and each line is judged by those before it
 	// IsLock, if not nil, selects keys of the RDB files that are left out.
 	IsLock func(key []byte) bool `json:"-"`
 
@@ -151,9 +152,10 @@ type Counts struct {
 type mode uint8
 
 const (
-	replaying mode = iota
-	restoring      // writes the keys of the RDB files
-	removing       // deletes the keys that the other two write
+	replaying  mode = iota
+	restoring       // writes the keys of the RDB files
+	catchingUp      // see Copies.CatchUp
+	removing        // deletes the keys that the others write
 )
 
 // Trace reads a trace while a load sends its requests.

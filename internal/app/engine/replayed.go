@@ -32,9 +32,10 @@ type Replay struct {
 // replayed is the Traffic of a recording, a MONITOR log or a cache trace.
 type replayed struct {
 	*engine
-	trace *replay.Trace
-	loop  *replay.Loop // known after peak
-	room  replay.Room  // for its copies
+	trace  *replay.Trace
+	chosen staging.Settings // known after fit
+	loop   *replay.Loop     // known after peak
+	room   replay.Room      // for its copies
 }
 
 // surveyFiles returns the survey of MONITOR logs, or nil for other traces.
@@ -65,18 +66,14 @@ func (r *replayed) fit(ctx context.Context, target targetstate.Target) (notices 
 	if r.isSession && o.Survey == nil {
 		return nil, app.Usagef("only a recording or a MONITOR log can be sent at several rates: for a cache trace, use loadgen sweep --vary speed=1,2,4")
 	}
-	o, notices = staging.Fit(ctx, o, target, r.stagingSettings())
+	r.chosen = staging.Settings{GivenPrefix: r.GivenPrefix, Overwrite: r.Overwrite, KeepsClients: r.Replay.KeepsClients}
+	if r.GivenConnections {
+		r.chosen.Connections = r.shape.connections
+	}
+	o, notices = staging.Fit(ctx, o, target, r.chosen)
 	r.trace = replay.New(o)
 	r.shape.connections = cmp.Or(o.Clients, r.shape.connections)
 	return slices.Concat(r.Replay.Notices, notices), nil
-}
-
-func (r *replayed) stagingSettings() staging.Settings {
-	settings := staging.Settings{GivenPrefix: r.GivenPrefix, Overwrite: r.Overwrite, KeepsClients: r.Replay.KeepsClients}
-	if r.GivenConnections {
-		settings.Connections = r.Connections
-	}
-	return settings
 }
 
 func (r *replayed) traits() traits {

@@ -83,7 +83,7 @@ func (r *replayed) removeLogKeys(ctx context.Context) error {
 	return err
 }
 
-// sendAside sends a restoration or a removal. It opens a wire driver of its own, since
+// sendAside sends a trace that prepares or removes keys. It opens a wire driver of its own, since
 // no other knows databases. refusal describes the errors, if there were some.
 func (r *replayed) sendAside(ctx context.Context, name string, total int64, t *replay.Trace) (phase *results.Phase, refusal string, err error) {
 	topology, err := r.Cluster.Topology(ctx)

@@ -20,7 +20,7 @@ import (
 // starting state. workloads/replay/copies.go describes them.
 
 var (
-	logRepeated = notice.Define("replay_repeated", notice.Note, "capacity")
+	logRepeated = notice.Define("replay_repeated", notice.Warning)
 	logTooLong  = notice.Define("replay_beginning_only", notice.Warning)
 )
 
@@ -48,15 +48,16 @@ func (r *replayed) readLoop(ctx context.Context) (err error) {
 		r.rec.Notify(logTooLong.Newf("the trials use only the first %s of the recording, because they keep it in memory",
 			human.Seconds(float64(r.loop.Counts.SpanNanos)/1e9)))
 	}
-	if o.Survey.Changes {
-		r.rec.Notify(logRepeated.New("copies begin anywhere in the log and repeat it, so some hits and misses differ from the recorded ones"))
-	}
-	r.room, err = staging.RoomForCopies(ctx, r.target, r.stagingSettings())
+	r.room, err = staging.RoomForCopies(ctx, r.target, r.chosen)
 	return err
 }
 
 func (r *replayed) trial(ctx context.Context, warmup, length time.Duration) (t trialLoad, err error) {
 	copies := r.loop.AtRate(r.shape.rate, warmup, length, r.room)
+	if copies.Repeats() && !r.rec.Notices.Has(logRepeated) {
+		r.rec.Notify(logRepeated.New("trials repeated the log on the keys that it had left, " +
+			"where a miss may become a hit, or a command fail: a longer recording avoids that"))
+	}
 	t = trialLoad{warmup: warmup, copies: copies.Count, spedUp: copies.SpedUp}
 	t.Load, t.end, err = r.startCopies(ctx, copies)
 	// At the recorded speed, requests are sent at their times, as in a replay. Faster clients wait for
@@ -77,6 +78,11 @@ func (r *replayed) startCopies(ctx context.Context, copies *replay.Copies) (load
 		}
 		r.trace = replay.New(o)
 		if err := r.preload(ctx); err != nil {
+			return load, nil, err
+		}
+	}
+	if missed := copies.CatchUp(time.Now().UnixNano()); missed != nil {
+		if _, _, err := r.sendAside(ctx, progress.Preloading, 0, missed); err != nil { // some may fail, as in the recording
 			return load, nil, err
 		}
 	}

@@ -66,6 +66,7 @@ func (s *Setup) addRecording(planned *engine.Replay) (scripts []string) {
 	o.SavedMillis = map[string]int64{}
 	for _, node := range r.Nodes {
 		o.SavedMillis[r.Path(node.Dump)] = node.DumpMicros / 1e3
+		o.RecordedNanos = max(o.RecordedNanos, int64(node.Duration()))
 	}
 	planned.Original = r.Cost()
 	planned.Notices = r.Notices

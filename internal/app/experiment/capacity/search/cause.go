@@ -24,10 +24,10 @@ func explain(f *results.CapacityFinding, c *results.Capacity, during bool) {
 	f.Disturbed = disturbedFinding(c.Trials, during)
 	deciding := decidingTrials(c.Trials, during)
 	switch {
+	case mostly(deciding, func(t results.CapacityTrial) bool { return t.SpedUp != "" }): // a repeated log may also cause errors
+		f.LimitedBy = results.LimitedByCopies
 	case mostly(deciding, func(t results.CapacityTrial) bool { return t.TooManyErrors }):
 		f.LimitedBy = results.LimitedByErrors
-	case mostly(deciding, func(t results.CapacityTrial) bool { return t.SpedUp != "" }):
-		f.LimitedBy = results.LimitedByCopies
 	case c.RecordedPerSec > 0 && c.Config.Driver == results.DriverWire: // copies wait for no connection
 	case mostly(deciding, func(t results.CapacityTrial) bool { return waitedForConnections(t, c) }):
 		f.LimitedBy = results.LimitedByConnections
