@@ -40,6 +40,7 @@ func TestPlantedTruthsOfRecordings(t *testing.T) {
 		{"no copies", far, mixed, search + " -c 1", "capacity_ops_per_s=180..210 limited_by=copies"},
 		{"pieces", near, []string{"del a b c d"}, "run --nodes 3", "requests=400 throughput_ops_per_s=100 p50_us=4000"},
 		{"a limit for pieces", near, []string{"del a b c d"}, search + " --nodes 3", "capacity_ops_per_s=225..260"},
+		{"a duration beyond its end", near, mixed, "run --duration 10s", "requests=400 verdict=VALID"},
 		{"an event", near, mixed, "run --nodes 3" + moveKey, "requests=400"},
 		{"a migration halfway", near, mixed, "run --nodes 3 --migrate 1", "requests=400 moved_slots=1"},
 	} {

@@ -116,6 +116,7 @@ func TestLimitsOfCopies(t *testing.T) {
 		copies int
 	}{
 		{"incr k", ampleRoom, 1000},
+		{"info; 100 b watch k; 200 c info; 300 d info", ampleRoom, MaxClients / 2},
 		{"brpop q 0; 1 a get k", ampleRoom, MaxClients},
 		{"get k", Room{Bytes: 1 << 30, Connections: 7}, 7},
 		{"get k", Room{Bytes: 1 << 30, NoKeys: "forbidden"}, 1000},

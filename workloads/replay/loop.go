@@ -27,6 +27,7 @@ type Loop struct {
 
 	options   Options
 	cluster   bool
+	clients   int // of one copy
 	pipelines []pipeline
 	times     []int64 // of the pipelines, from the first; ascending
 	requests  []int64 // the times of the requests that have a latency
@@ -44,7 +45,7 @@ type writtenKey struct {
 
 // NewLoop reads the files, which must have a Survey.
 func NewLoop(ctx context.Context, o Options, cluster bool) (*Loop, error) {
-	l := &Loop{options: o, cluster: cluster, written: map[string]*writtenKey{}}
+	l := &Loop{options: o, cluster: cluster, clients: o.Survey.Clients, written: map[string]*writtenKey{}}
 	var lines, size int64
 	err := o.walk(ctx, visitor{bad: func(*input, fault) error { return nil }, pipeline: func(p *pipeline) error {
 		if size > maxLoopBytes {
@@ -57,6 +58,9 @@ func NewLoop(ctx context.Context, o Options, cluster bool) (*Loop, error) {
 	}})
 	if l.Whole = err == nil; !l.Whole && !errors.Is(err, errEnough) {
 		return nil, err
+	}
+	if l.stateful {
+		l.reuseConnections()
 	}
 	o.Limit = lines
 	if err := l.timeRequests(ctx, o); err != nil {
@@ -111,6 +115,39 @@ func (l *Loop) addLine(line *line) {
 		}
 		l.written[name].bytes = max(l.written[name].bytes, int64(newKeyBytes+size/len(line.keys)))
 	}
+}
+
+// reuseConnections gives each client the name of one that has ended, if there is any. An
+// application that connects for each web request then needs only a few connections for a copy.
+func (l *Loop) reuseConnections() {
+	waits := func(line line) bool { return line.refusal() == "" && (line.blocks() || line.role == roleSubscribe) }
+	ends := map[string]int{} // the last pipeline of each client; one that waits never ends
+	for i, p := range l.pipelines {
+		if slices.ContainsFunc(p.lines, waits) {
+			i = len(l.pipelines)
+		}
+		ends[string(p.client)] = max(ends[string(p.client)], i)
+	}
+	names := map[string][]byte{}
+	var free [][]byte
+	l.clients = 0
+	for i := range l.pipelines {
+		p := &l.pipelines[i]
+		recorded := string(p.client)
+		switch _, named := names[recorded]; {
+		case named:
+		case len(free) > 0:
+			names[recorded] = free[0]
+			free = free[1:]
+		default:
+			names[recorded] = p.client
+			l.clients++
+		}
+		if p.client = names[recorded]; ends[recorded] == i {
+			free = append(free, p.client)
+		}
+	}
+	l.options.Clients = min(l.options.Clients, l.clients*l.options.Amplify)
 }
 
 // timeRequests plays one round without sending it.

@@ -127,7 +127,7 @@ func (p *player) client(addr []byte) int32 {
 		p.alter(SharedConnection, len(p.from.lines))
 	}
 	if p.looped > 0 {
-		n += int(p.looped) * p.Survey.Clients
+		n += int(p.looped) * p.copies.loop.clients
 	}
 	return int32((n*p.Amplify + p.copy) % p.Clients)
 }

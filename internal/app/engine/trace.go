@@ -42,7 +42,8 @@ func (r *replayed) sendTrace(ctx context.Context, m *measurement, sink request.S
 		return tally, err
 	}
 	t.Stop()
-	if counts, _ := t.Counts(); !counts.Ended && r.shape.duration > 0 && tally.Aborted == "" && !t.Closed() {
+	counts, _ := t.Counts()
+	if !counts.Ended && r.shape.duration > 0 && tally.Aborted == "" && !t.Closed() {
 		tally.End = max(tally.End, int64(r.shape.duration)) // the duration ended the replay, and no requests were due shortly before its end
 	}
 	phase := m.recorder.EndPhase(tally, 0)
@@ -54,7 +55,7 @@ func (r *replayed) sendTrace(ctx context.Context, m *measurement, sink request.S
 		}
 		r.rec.Config.RatePerSec = r.shape.rate
 		r.rec.Config.RateFrom = "the trace's times"
-		if r.shape.duration == 0 {
+		if r.shape.duration == 0 || (counts.Ended && tally.Aborted == "") {
 			r.rec.Config.DurationSeconds = seconds
 		}
 	}
