@@ -44,6 +44,9 @@ func firstUser(list string, own int) string {
 			continue
 		}
 		name, subcommand, _ := strings.Cut(client["cmd"], "|")
+		if name == "restore-asking" { // a node keeps the connection of its last MIGRATE for ten seconds
+			continue
+		}
 		command := keyspec.Find([][]byte{[]byte(name), []byte(subcommand)})
 		if (command != nil && command.HasKeys()) || name == "exec" || strings.ContainsAny(client["flags"], "xP") {
 			return client["addr"]
