@@ -44,6 +44,13 @@ func TestOnlyLastingMemoryEvicts(t *testing.T) {
 			t.Errorf("sample %d: %d of %d MiB count, want %d", i, got, step.live, step.want)
 		}
 	}
+	b.scripting.anyLong.Store(true)
+	for cycle := range int64(2) {
+		b.measureMemory(memoryFigures{cycles: 100 + cycle, live: 90 * mb}, store.Footprint{})
+	}
+	if b.maxmemory.rise.Load() != 0 {
+		t.Error("the memory of a running script is about to count")
+	}
 	before := b.excess()
 	if b.Replies().Hold(40*mb, 50*mb); b.excess() != before+40*mb {
 		t.Errorf("40 MiB of waiting replies count as %d bytes", b.excess()-before)

@@ -17,7 +17,7 @@ const errOOM = "OOM command not allowed when used memory > 'maxmemory'."
 // Garbage does not count as used memory, since the Go runtime collects it when
 // it needs memory. As in Redis, neither do the changes that wait for a replica or
 // the disk, or the copies that a snapshot or a slot migration makes. Each eviction
-// would add to them.
+// would add to them. Nor does the memory of a running script count.
 type memoryLimit struct {
 	bytes   atomic.Int64 // maxmemory; 0: no limit
 	replies ReplyAccount
@@ -27,8 +27,8 @@ type memoryLimit struct {
 	rise    atomic.Int64 // the higher value of others that awaits confirmRise; 0: none
 	exempt  atomic.Int64 // further memory outside the store, which does not count for the limit
 	host    atomic.Int64 // memory that the server needs only because the host is large
-	copied  atomic.Bool  // a snapshot or a migration has run since measureMemory last did
-	copying atomic.Int64 // collections before this one may have counted the copies of a snapshot or migration
+	copied  atomic.Bool  // a snapshot, a migration or a long script has run since measureMemory last did
+	copying atomic.Int64 // collections before this one may have counted their copies
 	cycles  atomic.Int64 // number of garbage collections when the others field was last set
 	dropped atomic.Int64 // Footprint.Dropped when measureMemory last ran
 	excess  atomic.Int64 // bytes above maxmemory when enforceLimit last ran
@@ -69,7 +69,7 @@ func (d *Dispatcher) tickMemory(nowMillis int64) {
 func (d *Dispatcher) measureMemory(m memoryFigures, f store.Footprint) int64 {
 	l := &d.maxmemory
 	dropped := f.Dropped - l.dropped.Swap(f.Dropped)
-	if l.copied.Swap(d.alert.Load()&alertPreserved != 0 || d.departing.Load() != nil) {
+	if l.copied.Swap(d.alert.Load()&alertPreserved != 0 || d.departing.Load() != nil || d.scripting.anyLong.Load()) {
 		l.copying.Store(m.cycles + 2) // the next collection may have begun
 	}
 	if m.cycles == 0 || m.cycles != l.cycles.Load() {

@@ -33,6 +33,7 @@ func (c *Context) finishRun(r *scriptRun) {
 		defer timer.Stop()
 	}
 	r.runner.Finish()
+	d.maxmemory.copied.Store(true)
 	s.mu.Lock()
 	delete(s.long, r)
 	s.anyLong.Store(len(s.long) > 0)
