@@ -3,6 +3,7 @@ package run
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -51,6 +52,21 @@ func (s *Setup) setEvents() (err error) {
 	}
 	s.Plan.PauseProbe, err = s.pauseProbe()
 	return err
+}
+
+// eventsNeedCluster reports whether the user's events overrule a workload's single node. A recorded
+// server keeps its shape, unless they change the topology or name a further node.
+func (s *Setup) eventsNeedCluster() bool {
+	all := slices.Clone(s.Events)
+	for _, text := range s.EventTexts {
+		if event, err := timeline.Parse(text); err == nil { // setEvents reports the others
+			all = append(all, event)
+		}
+	}
+	return slices.ContainsFunc(all, func(e timeline.Event) bool {
+		index, _ := strconv.Atoi(e.Node)
+		return s.Spec.Run.Recorded == nil || e.Kind.Has(timeline.Reshapes) || index > 0
+	})
 }
 
 // launchedOnlyEvent returns the first event that only works on servers that

@@ -114,7 +114,7 @@ func (s *Setup) suggestSystem() error {
 		return app.Usagef("workload %s has settings of Redis, which %s does not take: %s", s.Spec.Name, system.Target, strings.Join(settings, ", "))
 	}
 	system.ServerArgs = slices.Concat(settings, system.ServerArgs)
-	needsCluster := system.Replicas > 0 || ValueOr(s.Migrate, 0) > 0 || len(s.Events)+len(s.EventTexts) > 0
+	needsCluster := system.Replicas > 0 || ValueOr(s.Migrate, 0) > 0 || s.eventsNeedCluster()
 	if suggested.Recorded != nil {
 		suggested.Nodes = min(suggested.Nodes, maxRecordedNodes)
 		system.Standalone = !needsCluster
