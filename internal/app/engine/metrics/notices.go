@@ -30,6 +30,7 @@ var (
 	traceScriptsReplaced = notice.Define("trace_scripts_replaced", notice.Warning)
 	traceAltered         = notice.Define("trace_altered", notice.Warning)
 	traceFewClients      = notice.Define("trace_few_clients", notice.Warning, "throughput", "capacity")
+	traceAborts          = notice.Define("trace_aborts", notice.Warning)
 	traceUnserved        = notice.Define("trace_unserved", notice.Warning)
 	tracePrefixMisses    = notice.Define("trace_prefix_misses", notice.Warning)
 	traceColdStart       = notice.Define("trace_cold_start", notice.Note, "hits")

@@ -135,6 +135,18 @@ func checkSkipped(o replay.Omission) (notices notice.List) {
 	return notices
 }
 
+// CheckAborts returns a warning if transactions after a WATCH got a null reply.
+func CheckAborts(ops []results.Operation) (notices notice.List) {
+	watches := slices.ContainsFunc(ops, func(op results.Operation) bool { return op.Name == "WATCH" })
+	for _, op := range ops {
+		if watches && op.Name == "MULTI" && op.Misses > 0 {
+			notices.Addf(traceAborts, "%s of %s were aborted by WATCH, or only read missing keys, and count as successes: "+
+				"clients overlap more than they did if --speed is higher or the target is slower", human.Count(op.Misses), human.Counted(op.Requests, "transaction"))
+		}
+	}
+	return notices
+}
+
 // CheckScripts returns a warning if a trace called scripts that the target does not have.
 func CheckScripts(t *results.Totals) (notices notice.List) {
 	if n := t.ErrorKinds["NOSCRIPT"]; n > 0 {

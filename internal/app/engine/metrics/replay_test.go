@@ -49,3 +49,10 @@ func checkWarning(t *testing.T, got notice.List, kind notice.Kind, facts ...stri
 		}
 	}
 }
+
+func TestAbortsNeedAWatch(t *testing.T) {
+	ops := []results.Operation{{Name: "MULTI", Requests: 9, Misses: 1}, {Name: "WATCH", Requests: 9}}
+	if !CheckAborts(ops).Has(traceAborts) || CheckAborts(ops[:1]) != nil {
+		t.Errorf("with WATCH: %v; without: %v", CheckAborts(ops), CheckAborts(ops[:1]))
+	}
+}
