@@ -24,6 +24,7 @@ type actor struct {
 	// then ADDSLOTS to the owner of an open slot.
 	unassigned map[slot.Slot]bool
 	departed   map[slot.Slot]bool // slots that this replica's shard has lost (departed.go)
+	spared     []slot.Slot        // slots whose keys stay until their move is decided (stray.go)
 }
 
 // starting is the reason a node gives for refusing clients until it has
@@ -109,6 +110,7 @@ func (p *Plane) primaryIn(s *raft.State) slot.Node {
 func (p *Plane) follow(primary slot.Node) {
 	if primary.Host != "" && primary != p.actor.follows {
 		p.config.Node.Follow(primary)
+		p.importing.Clear()
 	}
 	p.actor.follows = primary
 }
@@ -161,6 +163,7 @@ func (p *Plane) publish(s *raft.State, why string) {
 	p.actor.shown, p.actor.manners = s, manners
 	next := p.mapOf(s, why)
 	_ = p.Change(func(*topology.Map) (*topology.Map, error) { return next, nil })
+	p.published.Store(s)
 	if !p.swept.Load() {
 		return
 	}
@@ -171,7 +174,7 @@ func (p *Plane) publish(s *raft.State, why string) {
 		case s.Owners[at] == slot.NoOwner:
 			unassigned[at] = true
 		default: // the sweeper first waits for commands that still use the old topology
-			p.sweeper.Mark(at, p.Map().Stray)
+			p.sweeper.Mark(at, p.isStray)
 			lost = true
 		}
 	}
@@ -217,23 +220,6 @@ func (p *Plane) peers(s *raft.State) (peers []int16) {
 		peers[o.Slot] = int16(peer)
 	}
 	return peers
-}
-
-// sweepStrayKeys deletes the keys of other nodes' slots. A restarted node may have
-// read them from its files, and a node without a lease could not delete them.
-// It spares the open slots whose target is this node, even if only the source has a mark.
-func (p *Plane) sweepStrayKeys(s *raft.State) {
-	if p.swept.Load() || !p.loaded.Load() {
-		return
-	}
-	p.swept.Store(true)
-	for at := range slot.Slot(p.config.Store.Count()) {
-		arrives := func(o raft.Open) bool { return o.Slot == at && o.Target == p.id() }
-		if p.config.Store.Account(at).Keys > 0 && !slices.ContainsFunc(s.Open, arrives) {
-			p.sweeper.Mark(at, p.Map().Stray)
-		}
-	}
-	p.sweeper.Wake()
 }
 
 // handOver holds back writes while this primary hands over to a replica, and

@@ -190,8 +190,8 @@ func (p *Plane) awaitAdmission(addr string) error {
 		case v == nil || v.life != p.life.Load():
 		case v.refused:
 			return topology.Refusal(v.fault)
-		case v.state != nil && v.state.Index(p.id()) >= 0 && len(v.state.Nodes) > 1:
-			return nil
+		case v.state != nil && v.state.Index(p.id()) >= 0 && len(v.state.Nodes) > 1 && len(p.Map().Nodes()) > 1:
+			return nil // the topology follows the view, and the next command must not see the former slots
 		case v.state == nil && time.Since(asked) > askPause:
 			asked = time.Now()
 			p.inbox.add(func(l raft.Local) { p.machine.Beat(l) })
@@ -288,7 +288,13 @@ func (p *Plane) Reset(hard bool) error {
 	self := *p.self.Load()
 	self.ID = slot.NewID()
 	p.unplaced.Store(false)
-	if err := p.begin(self, "", func(raft.Local) (raft.Disk, error) { return p.firstDisk(self, false), nil }); err != nil {
+	err := p.begin(self, "", func(raft.Local) (raft.Disk, error) {
+		if p.machine.Refused() {
+			p.retired = append(p.retired, raft.Number(p.id()))
+		}
+		return p.firstDisk(self, false), nil
+	})
+	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(p.ctx, orderTimeout)

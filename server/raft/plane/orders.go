@@ -307,29 +307,15 @@ func (p *Plane) BytesSent() int64 { return p.links.bytes.Load() }
 // queue was full.
 func (p *Plane) Cut() int64 { return p.links.cut.Load() }
 
-// AwaitSlots prepares this node to receive other nodes' slots: it deletes
-// the old keys that this node may still have in them.
-func (p *Plane) AwaitSlots(slots []slot.Slot) { p.EmptySlots(slots) }
-
-// EmptySlots deletes the keys that this node has in other nodes' slots. A node
-// without a lease keeps them until it has one, because it may already own the
-// slots and not have learned of that yet.
-func (p *Plane) EmptySlots(slots []slot.Slot) {
-	if !p.leased(time.Now()) {
-		p.swept.Store(false)
-		return
-	}
-	for _, s := range slots {
-		p.sweeper.Empty(s, func(s slot.Slot) bool { return p.Map().Foreign(s) })
-	}
-}
-
 // TakeSlots makes this node the owner of the slots of a migration, after the
 // source has granted them. It returns an error only if the cluster refuses the
 // change or this node shuts down.
-func (p *Plane) TakeSlots(migration string, _ []slot.Slot, _ uint64, _ int64) (epoch uint64, err error) {
+func (p *Plane) TakeSlots(migration string, slots []slot.Slot, _ uint64, _ int64) (epoch uint64, err error) {
 	if _, err := p.decide(p.ctx, &raft.Command{Take: &raft.Take{Move: migration, Node: p.id()}}); err != nil {
 		return 0, err
+	}
+	for _, s := range slots {
+		p.importing.Delete(s)
 	}
 	return p.Map().Self().ConfigEpoch, nil
 }

@@ -104,9 +104,10 @@ type Plane struct {
 	end           context.CancelFunc
 	running       sync.WaitGroup
 	inbox         inbox
-	machine       *raft.Machine                 // only the goroutine of p.run uses this and the next two fields
+	machine       *raft.Machine                 // only the goroutine of p.run uses this and the next three fields
 	hadAllSlots   bool                          // the node owned all slots before it asked to join a cluster
 	withdrawnFrom string                        // address of the node whose cluster did not admit this one in time
+	retired       []uint64                      // this node's former numbers, which their clusters have removed
 	life          atomic.Int64                  // number of clusters that the node has left
 	position      atomic.Pointer[raft.Position] // the end of the machine's log
 	news          news                          // passed from p.run to p.act
@@ -118,6 +119,9 @@ type Plane struct {
 	loaded  atomic.Bool   // the node's data are loaded
 	swept   atomic.Bool   // the keys of other nodes' slots have been deleted
 	heldFor atomic.Uint64 // the HandingAt of the handover for which writes are held back; see raft.Copy
+
+	published atomic.Pointer[raft.State] // the state of the topology; unlike view, it is never ahead of it
+	importing sync.Map                   // has a slot.Slot as a key from AwaitSlots until its import ends
 
 	file atomic.Pointer[dataFile] // the file that the node has loaded, until it has had a lease; nil: none
 

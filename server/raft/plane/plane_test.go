@@ -64,3 +64,35 @@ func TestStartNamesThePrimary(t *testing.T) {
 		t.Errorf("the primary is %+v, want %+v", got, want)
 	}
 }
+
+// TestLateMessageAfterReset sends a reset node a message for its former id. That claims
+// the node only if the former cluster has not removed it.
+func TestLateMessageAfterReset(t *testing.T) {
+	const removal = "this node was removed from its cluster: CLUSTER RESET HARD makes it a cluster of its own" // part of the protocol
+	for _, removed := range []bool{true, false} {
+		file, err := OpenFile(filepath.Join(t.TempDir(), "raft.db"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		self := raft.Node{ID: strings.Repeat("b", 40), Host: "127.0.0.1", Port: 1}
+		p, err := Open(Config{Store: store.NewArena(slot.MinCount, 1), File: file, Self: self, NewPort: true,
+			Bind: []string{"127.0.0.1"}, Node: follower{}, Log: slog.New(slog.DiscardHandler)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = p.Close() })
+		p.Start()
+		if removed {
+			p.receive(raft.Message{From: 1, Grant: &raft.Grant{Refused: removal}})
+		}
+		if err := p.Reset(false); err != nil {
+			t.Fatal(err)
+		}
+		p.receive(raft.Message{From: 1, For: raft.Number(self.ID), Origin: raft.Origin{Host: "former"}})
+		faults := make(chan string)
+		p.inbox.add(func(raft.Local) { faults <- p.machine.Fault() })
+		if fault := <-faults; strings.Contains(fault, "former") == removed {
+			t.Errorf("removed is %t, and the fault is %q", removed, fault)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package plane
 import (
 	"errors"
 	"math"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -207,9 +208,13 @@ func (p *Plane) post(l raft.Letter) {
 	p.links.send(l.To, addr, encodeMessage(l.Message), l.Raft != nil && l.Raft.GetType() == pb.MsgSnap)
 }
 
-// receive handles a message from another node.
+// receive handles a message from another node. It drops those for a retired number:
+// their cluster no longer expects a member here, so they must not claim this node.
 func (p *Plane) receive(m raft.Message) {
 	p.inbox.addUnlessFull(func(l raft.Local) {
+		if slices.Contains(p.retired, m.For) {
+			return
+		}
 		p.resumeJoin(m)
 		p.machine.Receive(l, m)
 	}, maxSteps)
