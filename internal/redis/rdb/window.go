@@ -45,10 +45,7 @@ type window struct {
 	recorded  []byte // recorded bytes before buf
 }
 
-// record starts to keep all bytes that are read.
-func (w *window) record() { w.recordUpTo(math.MaxInt) }
-
-// recordUpTo is like record, but gives up once it has copied more than limit bytes.
+// recordUpTo starts to keep the bytes that are read, and gives up once it has copied more than limit bytes.
 func (w *window) recordUpTo(limit int) {
 	w.recording = true
 	w.limit = limit
