@@ -329,6 +329,9 @@ func TestDoubtfulBackups(t *testing.T) {
 			"a/0.rdb": rdbOf(shard(users, 0, 2)), "a/1.rdb": rdbOf(shard(users, 1, 2)), "b/0.rdb": rdbOf(shard(carts, 0, 2)), "b/1.rdb": rdbOf(shard(carts, 1, 2)),
 		}, "1600 true [ambiguous_inputs]"},
 		"other keys in one folder": {tree{"1.rdb": rdbOf(users), "2.rdb": rdbOf(carts)}, "1600 true [ambiguous_inputs]"},
+		"deleted after the base": {tree{
+			"dump.rdb": rdbOf(users[:500]), "appendonly.aof.1.base.rdb": old(users), "appendonly.aof.manifest": "file appendonly.aof.1.base.rdb seq 1 type b\n",
+		}, "500 true [ambiguous_inputs]"},
 		"weekdays":                 {tree{"dump-Mon.rdb": old(users), "dump-Tue.rdb": rdbOf(carts)}, "700 true [ambiguous_inputs]"},
 		"deleted after the log":    {tree{"dump.rdb": rdbOf(nil, "ctime", fmt.Sprint(dumpedAt+5)), "appendonly.aof": log}, "0 true [ambiguous_inputs empty_input]"},
 		"one shard in an archive":  {tree{"0.rdb": rdbOf(shard(users, 0, 2)), "1.tar": packed}, "900 false []"},

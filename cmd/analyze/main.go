@@ -94,8 +94,7 @@ func (f *faults) err() error {
 // execute runs the command line, and returns the exit code.
 func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	stderr = cli.Stderr(stderr)
-	p := &program{stdin: stdin, stdout: stdout, stderr: stderr, passwordAdvice: passwordAdvice(args), taken: inventories{}}
-	defer p.taken.close()
+	p := &program{stdin: stdin, stdout: stdout, stderr: stderr, passwordAdvice: passwordAdvice(args)}
 	defer func() {
 		if p.passwordAdvice != "" && p.hinted.Load() {
 			p.say(p.passwordAdvice)
@@ -108,6 +107,7 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	}, cli.EndBy)
 	defer stop()
 	root := newRoot(p)
+	defer p.taken.close()
 	root.SetArgs(cli.SpellOutValues(root, cli.SpellOutHost(root, withDefaultCommand(root, args))))
 	root.SetOut(stdout)
 	root.SetErr(stderr)
@@ -153,6 +153,7 @@ var shortHelp = cli.Help{
 }
 
 func newRoot(p *program) *cobra.Command {
+	p.taken = inventories{}
 	root := &cobra.Command{
 		Use:   cli.Called("analyze"),
 		Short: "Find big keys, hot keys and uneven nodes, and size a cluster",

@@ -50,6 +50,7 @@ func TestCopyOfABackupLosesNoShard(t *testing.T) {
 		t.Fatal(err)
 	}
 	copyIt(folder).expectExit(exitUsage)
+	copyIt(filepath.Join(folder, "2")).expectExit(exitUsage)
 	copyIt(folder, "--assume", "partial").expectExit(exitFailed)
 	copyIt(filepath.Join(folder, "2", "dump.rdb")).expectExit(exitFailed)
 	if keys := string(peer.Dial(t, target).Do("DBSIZE")); !strings.Contains(keys, "900") {

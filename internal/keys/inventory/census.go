@@ -31,6 +31,7 @@ type census struct {
 	live     sample // the keys at the end
 	ever     sample // for an append-only file: deleted keys too
 	sure     sample // for an append-only file: the keys that no command can have emptied
+	constant sample // for an append-only file: the keys of its dump that have neither changed nor a TTL
 	checksum uint64 // of an RDB file; 0: none
 	damaged  bool
 }
@@ -48,6 +49,7 @@ func (v *Inventory) takeCensus(ctx context.Context) error {
 		s.damaged = c.count(ctx) != nil
 		s.live.trim()
 		s.ever.trim()
+		s.constant.trim()
 		s.sure.trim()
 		return nil
 	})
@@ -73,9 +75,10 @@ const (
 // counter takes the census of one save.
 type counter struct {
 	*Save
-	reading unpack.Options
-	touched map[keyID]presence // whether a key exists after the commands
-	flushed bool               // the commands have deleted the keys of the dump
+	reading     unpack.Options
+	touched     map[keyID]presence // whether a key exists after the commands
+	flushed     bool               // the commands have deleted the keys of the dump
+	flushedSome bool               // or those of a database other than 0
 }
 
 // count reads the commands first, so that the keys of the dump need not be held.
@@ -117,6 +120,9 @@ func (c *counter) readDump(ctx context.Context, in io.Reader) error {
 		id := idOf(e.Key)
 		if _, touched := c.touched[id]; !touched && !c.flushed {
 			c.add(id, present)
+			if c.isLog() && !c.flushedSome && e.EndMillis() == 0 && len(c.touched) < maxTouched {
+				c.constant.add(id)
+			}
 		}
 		if c.isLog() {
 			c.ever.add(id)
@@ -165,6 +171,8 @@ func (c *counter) readCommands(ctx context.Context, in *unpack.File) error {
 		case is("flushall"), is("flushdb") && db == 0:
 			clear(c.touched)
 			c.flushed = true
+		case is("flushdb"):
+			c.flushedSome = true
 		case len(args) < 2:
 		case is("select"):
 			db, _ = strconv.Atoi(string(args[1])) // a server logs only valid commands

@@ -66,12 +66,13 @@ func (v *Inventory) chooseLoaded(ctx context.Context, log, d *Save) {
 }
 
 // endsBefore reports whether an append-only file had ended when a dump was saved. While it is
-// written, it names every key that exists. If keys have only disappeared, the time of its file
-// must agree, which a copy can only make later.
+// written, it names every key that exists. Keys of its commands may also be later than
+// the dump, so their absence counts only with the time of the file, which a copy can only make later.
 func (s *Save) endsBefore(d *Save) bool {
 	_, lacking := d.live.within(&s.ever)
 	_, gone := s.sure.within(&d.live)
-	return (lacking > 0 || (gone > 0 && d.savedUnix() > s.writtenUnix())) && !s.damaged && d.header.CreatedUnix > s.header.CreatedUnix
+	_, lost := s.constant.within(&d.live)
+	return (lacking > 0 || (lost > 0 && !d.damaged) || (gone > 0 && d.savedUnix() > s.writtenUnix())) && !s.damaged && d.header.CreatedUnix > s.header.CreatedUnix
 }
 
 var appendOnlyLine = regexp.MustCompile(`(?im)^[ \t]*appendonly[ \t]+"?(yes|no)\b`)

@@ -84,7 +84,8 @@ func (v *Inventory) take(ctx context.Context, args []string) error {
 		return err
 	}
 	maps := v.readMaps(ctx)
-	if !v.o.Complete && (len(v.Saves) > 1 || len(maps) > 0) {
+	mayBeShard := v.o.Plain && len(v.Saves) == 1 && !v.Saves[0].named // other callers count the slots themselves
+	if !v.o.Complete && (len(v.Saves) > 1 || mayBeShard || len(maps) > 0) {
 		if err := v.takeCensus(ctx); err != nil {
 			return err
 		}
@@ -109,8 +110,10 @@ func (v *Inventory) take(ctx context.Context, args []string) error {
 // Pipe returns the whole content of a pipe among the Paths, or nil if Take has not opened it.
 func (v *Inventory) Pipe(path string) io.Reader { return v.pipes[path] }
 
-// IsOneDataFolder reports whether the input is that of one node, with its own nodes.conf.
-func (v *Inventory) IsOneDataFolder() bool { return len(v.Saves) == 1 && v.Saves[0].shard != "" }
+// IsOneDataFolder reports whether the input is that of one node, with more than a dump.
+func (v *Inventory) IsOneDataFolder() bool {
+	return len(v.Saves) == 1 && (v.Saves[0].shard != "" || len(v.Saves[0].parts) > 0)
+}
 
 // OnlyDumps reports whether all Paths are RDB files or snapshots.
 func (v *Inventory) OnlyDumps() bool {

@@ -56,6 +56,11 @@ func (v *Inventory) findLayout(maps []slotMap) {
 	if len(maps) > 0 {
 		v.Notices.Addf(OtherLayout, "%s is ignored, since its nodes are not those of the files. To use it anyway, pass it as --topology.", maps[0].path)
 	}
+	if v.o.Plain && len(v.Saves) == 1 {
+		if gaps := Gaps(lists.Map(v.Saves[0].bySlot, func(n uint32) uint64 { return uint64(n) }), nil); gaps != nil {
+			v.Notices.Add(Missing(gaps))
+		}
+	}
 	if haveOwnSlots(v.Saves...) {
 		v.Layout = v.inferredLayout(v.Saves)
 	} else if slices.ContainsFunc(v.Saves, v.isShard) {
