@@ -209,7 +209,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	addSince(flags, &o.since)
 	o.reading.addMonitor(flags)
 	flags.StringVar(&o.topology, "topology", "",
-		"owners of the slots: a file with the output of CLUSTER NODES, SLOTS or SHARDS, a nodes.conf or nodes.json, Dragonfly's JSON, "+
+		"owners of the slots: a file with the output of CLUSTER NODES, SLOTS or SHARDS, a nodes.conf, a nodes.json, Dragonfly's JSON, "+
 			"or that of ElastiCache or MemoryDB; or the redis:// URL of a cluster")
 	flags.BoolVar(&o.templates, "templates", false,
 		"also name the key patterns that load the fullest node, and how many slots they can reach; several times slower "+
