@@ -29,8 +29,8 @@ type Flights struct {
 	mu      sync.Mutex
 	waiting map[string][]func() // functions that resume waiting clients, by key in flight
 	bySlot  map[slot.Slot]int   // number of keys in flight
-	held    map[slot.Slot]struct{}
-	stalled []func() // functions that resume the clients that wait for whole slots
+	held    map[slot.Slot]int   // number of holds; the next may begin before the last has ended
+	stalled []func()            // functions that resume the clients that wait for whole slots
 }
 
 // HoldSlots delays writes to the given slots until FreeSlots is called. Some
@@ -40,11 +40,11 @@ func (f *Flights) HoldSlots(n slot.Count, slots []slot.Slot) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.held == nil {
-		f.held = make(map[slot.Slot]struct{}, len(slots))
+		f.held = make(map[slot.Slot]int, len(slots))
 	}
 	f.count.Store(int64(n))
 	for _, s := range slots {
-		f.held[s] = struct{}{}
+		f.held[s]++
 		f.noteBusy(s)
 	}
 }
@@ -54,7 +54,11 @@ func (f *Flights) HoldSlots(n slot.Count, slots []slot.Slot) {
 func (f *Flights) FreeSlots(slots []slot.Slot) {
 	f.mu.Lock()
 	for _, s := range slots {
-		delete(f.held, s)
+		if f.held[s] > 1 {
+			f.held[s]--
+		} else {
+			delete(f.held, s)
+		}
 		f.noteBusy(s)
 	}
 	wake := f.stalled // a client that also needs another held slot will wait again

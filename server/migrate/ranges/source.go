@@ -229,7 +229,7 @@ func (s *source) act(a Action) {
 	case Release:
 		if s.held {
 			s.held = false
-			s.release()
+			s.moves.running.Go(s.release)
 		}
 	}
 }
@@ -248,10 +248,23 @@ func (s *source) grant() {
 	s.out.add(append(epoch, syncCommand("FAILOVER-GRANTED")...))
 }
 
-func (s *source) release() { s.moves.config.Flights.FreeSlots(s.slots) }
+// release lets writes to the slots go on. A command checks first the owner and then the
+// hold, so one that has seen the former owner must still find the hold.
+func (s *source) release() {
+	s.awaitCommands()
+	s.moves.config.Flights.FreeSlots(s.slots)
+}
 
-// hold holds back new writes to the slots. Then it locks each slot once, to
-// wait for writes that have already begun.
+// awaitCommands locks each slot once, to wait for the commands that have begun.
+func (s *source) awaitCommands() {
+	st, now := s.moves.config.Store, time.Now().UnixMilli()
+	for _, at := range s.slots {
+		st.Lock(at, now)
+		st.Unlock(at)
+	}
+}
+
+// hold holds back new writes to the slots, and waits for those that have begun.
 func (s *source) hold() {
 	s.mu.Lock()
 	if s.machine.state.Over() {
@@ -263,11 +276,7 @@ func (s *source) hold() {
 	s.pauseBegan = time.Now().UnixMicro()
 	s.moves.config.Flights.HoldSlots(st.Count(), s.slots)
 	s.mu.Unlock()
-	now := time.Now().UnixMilli()
-	for _, at := range s.slots {
-		st.Lock(at, now)
-		st.Unlock(at)
-	}
+	s.awaitCommands()
 	s.stoppedSending.Store(true) // the target deletes expired keys itself once it owns the slots
 	s.handle(Held, "")
 }
