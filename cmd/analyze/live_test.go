@@ -339,7 +339,7 @@ func TestADumpAndALogOfTheSameServer(t *testing.T) {
 	if err := os.WriteFile(log, []byte(lines), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, []string{"keys", dump}, " in 1 file.", "!on 3 nodes", "if there were 3")
+	expect(t, []string{"keys", dump}, " in 1 file.", "!on 3 nodes", "3 assumed nodes")
 	for _, inputs := range [][]string{{dump, log}, {log, dump}} {
 		if r := overviewOf(t, inputs...); r.Keys != 400 || r.Ops != 2 {
 			t.Errorf("%v: %d keys and %d operations, want 400 and 2", inputs, r.Keys, r.Ops)
