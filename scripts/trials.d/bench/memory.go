@@ -8,10 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strconv"
-	"time"
 
-	"slotbench/internal/base/background"
 	"slotbench/internal/redis/resp"
 )
 
@@ -63,45 +60,6 @@ func benchMemory(ctx context.Context, o benchOptions) error {
 	fmt.Printf("Resident memory above a base of %d MB, by key, without keys and values themselves\n", baseBytes>>20)
 	printRows(append([]string{"resident bytes per key, without its payload"}, o.serverNames()...), rows)
 	return benchChurn(ctx, o)
-}
-
-// benchFull writes four times maxmemory into a cache, and prints its highest resident memory.
-func benchFull(ctx context.Context, o benchOptions) error {
-	const limitBytes = 200 << 20
-	var rows [][]string
-	for _, d := range []dataSet{
-		{name: "strings of 1 kB", texts: []string{"SET v:%011d VALUE"}, valueBytes: 1000, payloadBytes: 1000},
-		{name: "hashes of 10 × 50 B", texts: []string{"HSET hash:%011d FIELDS"}, valueBytes: 50, payloadBytes: 600},
-		{name: "hashes of 10 × 100 B", texts: []string{"HSET hash:%011d FIELDS"}, valueBytes: 100, payloadBytes: 1100},
-	} {
-		row := []string{d.name}
-		for _, p := range o.servers {
-			progress("%s: %s", p.name, d.name)
-			s, err := o.start(ctx, p, "--maxmemory", strconv.Itoa(limitBytes), "--maxmemory-policy", "allkeys-lru")
-			if err != nil {
-				return err
-			}
-			var peak int64
-			var unread error
-			stop := background.Repeat(10*time.Millisecond, func() bool {
-				var rss int64
-				_, rss, unread = s.Usage()
-				peak = max(peak, rss)
-				return unread == nil
-			})
-			err = s.fill(ctx, d.valueBytes, 4*limitBytes/d.payloadBytes, d.texts...)
-			stop()
-			s.stop()
-			if err := cmp.Or(err, unread); err != nil {
-				return err
-			}
-			row = append(row, fmt.Sprintf("%.2f", float64(peak)/limitBytes))
-		}
-		rows = append(rows, row)
-	}
-	progressEnd()
-	printRows(append([]string{"highest resident memory / maxmemory 200mb"}, o.serverNames()...), rows)
-	return nil
 }
 
 // benchChurn compares two servers with the same data: one after many changes,
