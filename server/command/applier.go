@@ -24,8 +24,14 @@ type Applier struct {
 }
 
 // NewApplier returns an Applier.
-func (d *Dispatcher) NewApplier() *Applier {
-	a := &Applier{context: d.NewContext(d.NewStats())}
+func (d *Dispatcher) NewApplier() *Applier { return d.newApplier(d.appliedStats()) }
+
+// NewLoader returns an Applier for an append-only file. As in Redis, INFO does not
+// count its commands.
+func (d *Dispatcher) NewLoader() *Applier { return d.newApplier(d.unlistedStats()) }
+
+func (d *Dispatcher) newApplier(stats *Stats) *Applier {
+	a := &Applier{context: d.NewContext(stats)}
 	a.client = Client{Proto: 2, Authenticated: true, Resume: func() {}}
 	a.context.Client, a.context.trusted = &a.client, true
 	return a

@@ -267,7 +267,7 @@ func (c *Context) retry(w *Waiter, q *waitQueue, held *heldSlots) (reply []byte,
 	if !inner.stillBlocked {
 		c.noteSlow(w.command, &w.client, w.args, nanos)
 		calls := &c.stats.calls[w.command.id]
-		calls.Nanos.Add(nanos)
+		calls.exact.nanos.Add(nanos) // the call was counted when it blocked
 		if inner.Failed {
 			calls.Failed.Add(1)
 			c.stats.countError(inner.ErrorText)

@@ -40,6 +40,7 @@ type Dispatcher struct {
 	scripting       scripting
 	mu              sync.Mutex
 	stats           []*Stats
+	appliedStats    func() *Stats // shared by all Appliers, since each import has its own Applier
 	latency         latencyMonitor
 	vitals          vitals
 	// plainBytes is set by DEBUG QUICKLIST-PACKED-THRESHOLD, and passed to
@@ -161,6 +162,7 @@ func NewDispatcher(config Config) *Dispatcher {
 		watched.OnChange(d.topologyChanged)
 	}
 	d.vitals.startup = d.measureMemory(readMemory(), d.footprint())
+	d.appliedStats = sync.OnceValue(d.NewStats)
 	return d
 }
 

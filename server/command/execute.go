@@ -13,33 +13,36 @@ func (c *Context) sampled(n uint64) bool {
 	return c.sample < math.MaxUint64/n
 }
 
+// timingWeight returns the number of calls that the time of the next one stands
+// for, or 0 if it need not be timed.
+func (c *Context) timingWeight(cmd *Command, calls *CallStats) int64 {
+	switch {
+	case cmd.Flags&OffLoop != 0, cmd.First == 0 && cmd.Flags&Fast == 0, c.detached && c.mode == Direct: // it may be slow
+		return 1
+	case c.group.exact, c.latency.thresholdNanos.Load() != 0, calls.exact.calls.Load() < exactCalls:
+		return 1
+	case c.sampled(sampleEvery):
+		return sampleEvery
+	}
+	return 0
+}
+
 // execute runs the handler of the command. Only some commands are timed, and
 // each sample stands for several commands. For a timed command, execute returns
 // the duration multiplied by that weight. For any other command, it returns 0.
 func (c *Context) execute(cmd *Command) (nanos int64) {
 	calls := &c.stats.calls[cmd.id]
 	c.commands++
-	weight := int64(1) // how many commands this sample stands for; 0: do not time this one
-	if (cmd.First != 0 || cmd.Flags&Fast != 0) && cmd.Flags&OffLoop == 0 && c.latency.thresholdNanos.Load() == 0 {
-		weight = 0
-		if c.sampled(sampleEvery) {
-			weight = sampleEvery
-		} else if calls.durations.Load() == nil { // time the first call, so that INFO always has a duration
-			weight = 1
-		}
-	}
+	weight := c.timingWeight(cmd, calls)
 	if c.alert.Load()&(alertRecorded|alertPreserved) != 0 {
 		c.prepare(cmd)
 	}
-	if weight > 0 || c.group.exact {
+	if weight > 0 {
 		client, args := c.Client, c.Args
 		start := c.Clock()
 		cmd.run(c)
 		nanos = c.Clock() - start
 		c.group.since += nanos
-		if c.detached && c.mode == Direct {
-			weight = 1 // commands off the event loop are always timed
-		}
 		c.noteSlow(cmd, client, args, nanos)
 		calls.addTimed(nanos, weight)
 		c.noteLatency(cmd, nanos)
@@ -97,3 +100,6 @@ func (c *Context) charge(cmd *Command, nanos int64, replyBytes int) {
 // Of the fast commands, one in sampleEvery is timed. Reading the clock takes
 // about as long as running such a command. All other commands are timed.
 const sampleEvery = 16
+
+// The first exactCalls of a command are all timed, since they would give too few samples.
+const exactCalls = 4 * sampleEvery

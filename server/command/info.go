@@ -289,15 +289,12 @@ func infoCommandStats(p *infoPage) {
 		var calls, nanos, rejected, failed int64
 		for _, s := range stats {
 			calls += s.calls[cmd.id].Calls.Load()
-			nanos += s.calls[cmd.id].Nanos.Load()
+			nanos += s.calls[cmd.id].nanos()
 			rejected += s.calls[cmd.id].Rejected.Load()
 			failed += s.calls[cmd.id].Failed.Load()
 		}
 		if calls+rejected == 0 {
 			continue
-		}
-		if _, timed := p.durationsOf(cmd); timed > 0 { // estimate the duration of all calls from that of the timed ones
-			nanos = int64(float64(nanos) / float64(timed) * float64(calls))
 		}
 		if calls > 0 {
 			nanos = max(nanos, 1000) // show at least 1 µs, since no call takes zero time

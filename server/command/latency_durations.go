@@ -36,10 +36,30 @@ func classNanos(class int) int64 {
 	return int64(durationParts+part+1)<<(power-4) - 1
 }
 
+// timedCalls holds the number of some calls and their total time.
+type timedCalls struct{ calls, nanos atomic.Int64 }
+
+func (t *timedCalls) reset() {
+	t.calls.Store(0)
+	t.nanos.Store(0)
+}
+
+// nanos returns the total time in the handler. A call that was not timed counts
+// as the mean of the samples.
+func (s *CallStats) nanos() int64 {
+	mean := float64(s.samples.nanos.Load()) / float64(max(1, s.samples.calls.Load()))
+	return s.exact.nanos.Load() + int64(mean*float64(max(0, s.Calls.Load()-s.exact.calls.Load())))
+}
+
 // addTimed counts a call that took nanos. If only some calls are timed, weight
 // is the number of calls that this one represents.
 func (s *CallStats) addTimed(nanos, weight int64) {
-	s.Nanos.Add(nanos * weight)
+	sums := &s.samples
+	if weight == 1 {
+		sums = &s.exact
+	}
+	sums.calls.Add(weight)
+	sums.nanos.Add(nanos * weight)
 	d := s.durations.Load()
 	if d == nil {
 		d = new(durations)

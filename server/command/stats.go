@@ -58,16 +58,23 @@ func (d *Dispatcher) errorCodes() map[string]int64 {
 // CallStats holds the counters of a command on one event loop.
 type CallStats struct {
 	Calls    atomic.Int64
-	Nanos    atomic.Int64 // total time in the handler; an estimate if only some calls are timed
 	Rejected atomic.Int64 // calls that were refused before the command ran
 	Failed   atomic.Int64 // calls that ran and replied with an error
 
+	exact     timedCalls                // those that had to be timed, and stand only for themselves
+	samples   timedCalls                // those that were chosen at random, and stand for all others
 	durations atomic.Pointer[durations] // durations of the timed calls; nil: none was timed
 }
 
+// unlistedStats returns new counters that INFO does not show.
+func (d *Dispatcher) unlistedStats() *Stats {
+	return &Stats{calls: make([]CallStats, len(d.all)), codes: make(map[string]int64)}
+}
+
 // NewStats returns new counters, and includes them in the sums that INFO shows.
+// They are never freed.
 func (d *Dispatcher) NewStats() *Stats {
-	stats := &Stats{calls: make([]CallStats, len(d.all)), codes: make(map[string]int64)}
+	stats := d.unlistedStats()
 	d.mu.Lock()
 	stats.lane = 1 + len(d.stats) // lane 0 is for changes that no command makes
 	d.stats = append(d.stats, stats)
@@ -97,7 +104,8 @@ func (d *Dispatcher) resetStats() {
 		s.mu.Unlock()
 		for i := range s.calls {
 			s.calls[i].Calls.Store(0)
-			s.calls[i].Nanos.Store(0)
+			s.calls[i].exact.reset()
+			s.calls[i].samples.reset()
 			s.calls[i].Rejected.Store(0)
 			s.calls[i].Failed.Store(0)
 			s.calls[i].durations.Store(nil)

@@ -24,6 +24,8 @@ type quietNode struct {
 
 func (n quietNode) Password() string { return n.password }
 
+func (quietNode) Info() NodeInfo { return NodeInfo{} }
+
 func (quietNode) Settings() Settings { return noSettings{} }
 
 // defaultLimits holds the default limits of Redis.

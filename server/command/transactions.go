@@ -255,7 +255,7 @@ func (c *Context) runQueue(queue []queued) {
 	inner.Check()
 	nanos := inner.group.since - start
 	c.group.since += nanos
-	c.stats.calls[c.execCommand.id].Nanos.Add(nanos)
+	c.stats.calls[c.execCommand.id].addTimed(nanos, 1)
 	c.Out, inner.Out = inner.Out, nil
 	c.Absorb(inner)
 	if c.lockedView.grown { // a script has locked further slots

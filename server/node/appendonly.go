@@ -175,7 +175,7 @@ func (a *appendOnly) Reload() error {
 		if err := control.dispatcher.Moment(*ctx, func() {}); err != nil { // wait for running commands
 			return err
 		}
-		control.dispatcher.NewApplier().Apply(flushAll, 0)
+		control.dispatcher.NewLoader().Apply(flushAll, 0)
 		_, err := a.file.Load(*ctx, aofKeys{a.node})
 		return err
 	})
@@ -201,4 +201,4 @@ func (k aofKeys) Load(ctx context.Context, in io.Reader) (bytes int64, rest io.R
 	return loaded.Bytes, loaded.Rest, err
 }
 
-func (k aofKeys) Commands() persist.AOFApplier { return k.control.dispatcher.NewApplier() }
+func (k aofKeys) Commands() persist.AOFApplier { return k.control.dispatcher.NewLoader() }

@@ -128,6 +128,9 @@ func TestKeysOutliveTheNode(t *testing.T) {
 					if got := digest(c); want != "" && got != want {
 						t.Errorf("after a restart the node has %s, want %s", got, want)
 					}
+					if stats := c.Text("INFO", "commandstats"); strings.Contains(stats, "cmdstat_set:") {
+						t.Errorf("INFO counts the commands of the file:\n%s", stats)
+					}
 					changeKeys(c, r, fewer(800))
 					if answer := string(c.Do("BGREWRITEAOF")); !strings.HasPrefix(answer, "+Background") {
 						t.Errorf("BGREWRITEAOF = %q, want +Background...", answer)
