@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -53,6 +54,37 @@ func moveSlots(t testing.TB, from, to *client, ranges string) {
 			t.Fatalf("the migration did not succeed: %v; on the target: %v", move, lastMove(t, to))
 		}
 	}
+}
+
+// TestEndedMovesKeepLittleMemory moves slots one by one. What stays of them would count for
+// maxmemory. The test measures the whole process, so it must not run in parallel.
+func TestEndedMovesKeepLittleMemory(t *testing.T) {
+	suite.Long(t)
+	const moves, mostBytesEach = 40, 16 << 10
+	addrs := startPair(t, nil)
+	from, to := dial(t, addrs[0]), dial(t, addrs[1])
+	move := func(key string) {
+		from.expect("SET "+key+" v", "+OK\r\n")
+		moveSlots(t, from, to, fmt.Sprintf("%d %[1]d", slot.Of([]byte(key))))
+	}
+	liveBytes := func() int64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.GC() // empties the pools
+		runtime.ReadMemStats(&m)
+		return int64(m.HeapAlloc)
+	}
+	move("first")
+	before := liveBytes()
+	for i := range moves {
+		move(fmt.Sprint("key", i))
+	}
+	suite.Eventually(t, func() error {
+		if each := (liveBytes() - before) / moves; each > mostBytesEach {
+			return fmt.Errorf("each move has left %d bytes", each)
+		}
+		return nil
+	})
 }
 
 // unpredictable lists commands and options whose replies may differ between two

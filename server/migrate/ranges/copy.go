@@ -82,13 +82,16 @@ func (s *source) step(at slot.Slot, do func(store.Table)) bool {
 		return false
 	}
 	s.moves.config.Store.Step(at, time.Now().UnixMilli(), func(t store.Table) {
+		if s.running.Err() != nil { // the slot may already have a later receiver
+			return
+		}
 		t.KeepDue(true)
 		do(t)
 		if s.backlog.scanned && len(s.backlog.queue) == 0 {
 			s.moves.receivers[at].wants = command.AllChanges
 		}
 	})
-	return true
+	return s.running.Err() == nil
 }
 
 const (

@@ -45,7 +45,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/server/command"
@@ -146,7 +145,7 @@ type Moves struct {
 	recording sync.Mutex // guards the records field, and is held while Config.Record runs
 	records   bool       // changes are recorded in the journal
 	mu        sync.Mutex
-	jobs      []job                    // the newest is first
+	log       []listed                 // the newest is first
 	active    atomic.Int64             // number of migrations that have not ended
 	begun     int                      // total number of migrations started
 	expected  map[string]chan struct{} // migrations that this node has requested, by name; each channel is closed when its migration begins
@@ -161,6 +160,7 @@ type changeReceiver struct {
 
 // job is a migration from this node (source) or to this node (target).
 type job interface {
+	run()
 	describe() command.SlotMigration
 	state() State
 	advanced() bool
@@ -168,10 +168,6 @@ type job interface {
 	handle(e Event, text string)
 	checkOwner(m *topology.Map, members []topology.Member)
 }
-
-// maxLog is the largest number of migrations in the list. Beyond that, the
-// oldest finished migrations are removed.
-const maxLog = 1000
 
 // New returns the Moves of a node. Call Start before the first migration, and
 // Close at the end.
@@ -255,36 +251,6 @@ func (m *Moves) watch() {
 	}
 }
 
-// unfinished returns the migrations that have not ended.
-func (m *Moves) unfinished() (jobs []job) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.active.Load() == 0 {
-		return nil
-	}
-	for _, j := range m.jobs {
-		if !j.state().Over() {
-			jobs = append(jobs, j)
-		}
-	}
-	return jobs
-}
-
-// add adds a new migration to the list.
-func (m *Moves) add(j job) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.jobs = append([]job{j}, m.jobs...)
-	m.active.Add(1)
-	m.begun++
-	m.TopologyChanged() // wakes m.watch
-	for i := len(m.jobs) - 1; i >= 0 && len(m.jobs) > maxLog; i-- {
-		if m.jobs[i].state().Over() {
-			m.jobs = slices.Delete(m.jobs, i, i+1)
-		}
-	}
-}
-
 // record starts or stops the recording of changes in the journal. They are
 // recorded while there are migrations.
 func (m *Moves) record() {
@@ -341,7 +307,7 @@ func (m *Moves) Begin(orders []command.SlotOrder) error {
 		o.Name = cmp.Or(o.Name, slot.NewID())
 		s := newSource(m, o)
 		m.add(s)
-		m.running.Go(s.run)
+		m.launch(s)
 	}
 	return nil
 }
@@ -373,16 +339,8 @@ func (m *Moves) Accept(o command.SlotOrder, client *command.Client) command.Inta
 		delete(m.expected, o.Name)
 	}
 	m.mu.Unlock()
-	m.running.Go(t.run)
+	m.launch(t)
 	return t
-}
-
-// All returns the running migrations and the last ones that have ended.
-func (m *Moves) All() []command.SlotMigration {
-	m.mu.Lock()
-	jobs := slices.Clone(m.jobs)
-	m.mu.Unlock()
-	return lists.Map(jobs, job.describe)
 }
 
 // Exporting reports whether a slot is being moved from this node.

@@ -53,6 +53,19 @@ func (s *source) run() {
 	} else {
 		s.moves.config.Ended(s.describe(), state == Cancelled)
 	}
+	s.leaveSlots()
+}
+
+// leaveSlots removes the slots' references to a migration that has ended.
+func (s *source) leaveSlots() {
+	st, now := s.moves.config.Store, time.Now().UnixMilli()
+	for _, at := range s.slots {
+		st.Lock(at, now)
+		if s.moves.receivers[at].to == s {
+			s.moves.receivers[at] = changeReceiver{}
+		}
+		st.Unlock(at)
+	}
 }
 
 // serveTarget connects to the target, and handles its messages until the
