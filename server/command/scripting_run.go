@@ -304,7 +304,7 @@ func (r *scriptRun) end(c *Context) (needsMoreSlots bool) {
 	if r.owner == c { // c.execute counts this run
 		return false
 	}
-	nanos := c.Clock() - r.runner.Begun()
+	nanos := r.runner.ElapsedNanos()
 	calls := &c.stats.calls[c.Command.id]
 	calls.Calls.Add(1)
 	calls.addTimed(nanos, 1)

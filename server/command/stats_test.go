@@ -48,3 +48,18 @@ func TestImportsLeaveNoCountersBehind(t *testing.T) {
 		t.Errorf("%d sets of counters with %d commands, want 2 with 10", sets, commands)
 	}
 }
+
+// TestScriptIsNotChargedForWaiting lets a long script wait for its goroutine, as it does
+// behind many others.
+func TestScriptIsNotChargedForWaiting(t *testing.T) {
+	b := newTestContext(t, nil)
+	const long = `EVAL "for i = 1, 3e5 do end" 1 k`
+	b.runToEnd(long) // compiles it
+	if b.run(long) != Detached || b.Client.script == nil {
+		t.Fatal("the script has not begun on the loop, or has not left it")
+	}
+	for end := b.Clock() + 2*1000*DefaultSlowMicros; b.Clock() < end; {
+	}
+	b.RunDetached()
+	b.expect("SLOWLOG LEN", ":0\r\n")
+}

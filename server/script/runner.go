@@ -61,6 +61,8 @@ type Runner struct {
 	flushes     int64 // Engine.flushes when the Lua state was created
 	proto       int   // protocol version that the script has chosen with redis.setresp
 	nativeDepth int   // number of nested Go functions that call Lua
+	pausedAt    int64 // the time on Config.Clock at which Start left the script unfinished
+	waitNanos   int64 // from then until Finish
 	killed      atomic.Bool
 	wrote       atomic.Bool
 
@@ -112,18 +114,21 @@ func newRunner(e *Engine) *Runner {
 func (r *Runner) Start(job Job) (done bool) {
 	r.job, r.failed, r.detached, r.running = job, false, false, true
 	r.uses++
+	r.waitNanos = 0
 	r.killed.Store(false)
 	r.wrote.Store(false)
 	r.budget.begin(r.engine.config.Clock())
 	r.resume()
 	if r.running {
 		r.job.Out = nil // the caller may use this buffer again
+		r.pausedAt = r.engine.config.Clock()
 	}
 	return !r.running
 }
 
 // Finish runs the rest of a script that has not ended in Start.
 func (r *Runner) Finish() {
+	r.waitNanos = r.engine.config.Clock() - r.pausedAt
 	for r.running {
 		r.resume()
 	}
@@ -170,8 +175,11 @@ func (r *Runner) Kill() (ok bool) {
 // meaningless.
 func (r *Runner) GiveUp() { r.budget.stop(errGivenUp) }
 
-// Begun returns the time on Config.Clock at which the latest script began.
-func (r *Runner) Begun() int64 { return r.budget.start }
+// ElapsedNanos returns the time since the latest script began, without that between Start
+// and Finish, in which it has only waited for a processor.
+func (r *Runner) ElapsedNanos() int64 {
+	return r.engine.config.Clock() - r.budget.start - r.waitNanos
+}
 
 // Detached reports whether Start has returned before the end of the script.
 func (r *Runner) Detached() bool { return r.detached }
