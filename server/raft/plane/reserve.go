@@ -33,7 +33,7 @@ func (p *Plane) reserveSelf(ctx, held context.Context) error {
 
 // reserve is like reserveSelf, for any node. An older version answers at once.
 func (p *Plane) reserve(ctx, held context.Context, n Contact) error {
-	if n.ID == p.id() {
+	if n.Bus == "" { // this node, whose id changes if an earlier creation is undone meanwhile
 		return p.reserveSelf(ctx, held)
 	}
 	conn, err := (&net.Dialer{LocalAddr: p.config.Source}).DialContext(ctx, "tcp", n.Bus)
