@@ -71,7 +71,8 @@ func TestOtherModule(t *testing.T) {
 		t.Helper()
 		command := exec.CommandContext(t.Context(), "go", args...)
 		command.Dir = dir
-		command.Env = append(os.Environ(), "GOPROXY=off", "GOWORK=auto")
+		// A workspace would need the go.mod of every dependency, even of those that no build here downloads.
+		command.Env = append(os.Environ(), "GOPROXY=off", "GOWORK=off")
 		output, err := command.CombinedOutput()
 		if err != nil {
 			t.Fatalf("go %v: %v\n%s", args, err, output)
@@ -80,8 +81,6 @@ func TestOtherModule(t *testing.T) {
 	}
 	ours := strings.TrimSuffix(module, "/")
 	goCommand("mod", "edit", "-module=example.com/other", "-require="+ours+"@v0.0.0", "-replace="+ours+"="+root)
-	// In a workspace, this module's packages come from the build cache. With a version, they would not.
-	goCommand("work", "init", ".", root)
 
 	// The program's target answers each request in exactly 1 ms, for 1000 requests.
 	got := strings.ReplaceAll(goCommand("run", "."), "\u00a0", " ")
