@@ -298,11 +298,12 @@ func TestReplicaGivesUpASilentPrimary(t *testing.T) {
 		r.Follow("a", 1)
 		p := <-arriving
 		p.say(sent)
-		<-arriving
+		next := <-arriving // the garbage collector would close a dropped connection, which changes the fault
 		if s := r.read(); !strings.Contains(s.fault, "the primary has sent nothing for 20ms") {
 			t.Errorf("waiting for %s: got status %+v; want a timeout error", awaited, s)
 		}
 		_ = p.Close()
+		_ = next.Close()
 	}
 }
 
