@@ -33,6 +33,7 @@ func meter(ctx context.Context, addr string, recorded calls) (sum traffic.Cost, 
 	defer conn.Close()
 	question := []string{"INFO", "stats", "commandstats"}
 	var last string
+	wasClean := false // the replies to a period's last commands are sent in the next
 	for await.Pause(ctx, 50*time.Millisecond) == nil {
 		replies, err := conn.Exchange(question)
 		if err != nil {
@@ -44,12 +45,14 @@ func meter(ctx context.Context, addr string, recorded calls) (sum traffic.Cost, 
 		ran := calls{}
 		ran.add(before, -1)
 		ran.add(after, 1)
-		if commands := grown("total_commands_processed") - 1; last != "" && onlyReplayed(ran, recorded, commands) {
+		commands := grown("total_commands_processed") - 1
+		clean := last != "" && onlyReplayed(ran, recorded, commands)
+		if clean && wasClean {
 			sum.Commands += commands
 			sum.BytesIn += grown("total_net_input_bytes") - int64(len(resp.AppendCommand(nil, question...)))
 			sum.BytesOut += grown("total_net_output_bytes") - int64(len(resp.AppendBulk(nil, []byte(last))))
 		}
-		last = replies[0].Text
+		last, wasClean = replies[0].Text, clean
 	}
 	return sum, nil
 }
