@@ -4,7 +4,7 @@
 //   added    jobs that BullMQ accepted
 //   failed   jobs that it refused with an error
 //   left     accepted jobs that no worker has run at the end
-//   doubled  jobs that ran more than once
+//   doubled  jobs that ran more than once, unless the kill met their first run
 //   down     milliseconds for which the cluster said that it is down
 //
 // The last field counts the errors of adds and workers by their text.
@@ -28,6 +28,7 @@ const addEveryMillis = 100 // for each queue
 const delaysMillis = [0, 0, 0, 0, 200] // of the jobs in turn
 const movesAroundKill = 6 // before it, and again after it
 const moveEveryMillis = 700
+const killReachMillis = 250 // a job that runs so near the kill may not be marked as done, on any server
 const drainMillis = 40_000 // how long workers may take for the last jobs
 // A job's lock outlasts a failover. If its worker has lost an answer, the job
 // runs again before drainMillis are over.
@@ -45,10 +46,11 @@ function pick(list) {
 
 // Tally counts what becomes of the jobs, which are numbered from 0.
 class Tally {
-  runs = [] // by job: how often it has run
+  runs = [] // by job: the times at which it has run
   added = []
   failed = 0
   downMillis = 0
+  killedAt = 0
   errors = new Map()
 
   error(who, error) {
@@ -57,11 +59,11 @@ class Tally {
   }
 
   left() {
-    return this.added.filter(job => this.runs[job] === 0).length
+    return this.added.filter(job => this.runs[job].length === 0).length
   }
 
   toString() {
-    const doubled = this.runs.filter(count => count > 1).length
+    const doubled = this.runs.filter(times => times.length > 1 && Math.abs(times[0] - this.killedAt) > killReachMillis).length
     const errors = [...this.errors].map(([text, count]) => `${count} × ${text}`).join('; ')
     return [this.added.length, this.failed, this.left(), doubled, this.downMillis, errors].join('\t')
   }
@@ -74,7 +76,7 @@ async function openQueue(name, cluster, tally) {
   const options = { enableReadyCheck: Boolean(process.env.READY_CHECK), redisOptions: { maxRetriesPerRequest: null } }
   const connect = () => new Redis.Cluster(addresses, options)
   const queue = new Queue(name, { connection: connect(), defaultJobOptions: { removeOnComplete: 50 } })
-  const worker = new Worker(name, async job => void tally.runs[job.data.job]++, { connection: connect(), ...workerOptions })
+  const worker = new Worker(name, async job => void tally.runs[job.data.job].push(Date.now()), { connection: connect(), ...workerOptions })
   queue.on('error', error => tally.error('queue', error))
   worker.on('error', error => tally.error('worker', error))
   await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()])
@@ -83,7 +85,7 @@ async function openQueue(name, cluster, tally) {
 
 // add adds the next job to a queue.
 async function add(queue, tally) {
-  const job = tally.runs.push(0) - 1
+  const job = tally.runs.push([]) - 1
   try {
     await queue.add('job', { job }, { delay: delaysMillis[job % delaysMillis.length] })
     tally.added.push(job)
@@ -112,7 +114,9 @@ const queues = await Promise.all(names.map(name => openQueue(name, cluster, tall
 
 const adding = setInterval(() => queues.forEach(queue => add(queue, tally)), addEveryMillis)
 await moveSome(cluster, slots)
-tally.downMillis = await cluster.kill(await cluster.owner(pick(slots)))
+const victim = await cluster.owner(pick(slots))
+tally.killedAt = Date.now()
+tally.downMillis = await cluster.kill(victim)
 await moveSome(cluster, slots)
 clearInterval(adding)
 
