@@ -44,6 +44,10 @@ func TestSizesOfUnevenCollections(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	suite.Until(t, "the last key with a TTL has expired", func() bool {
+		n, err := client.Exists(ctx, "{a}gone:600").Result()
+		return err == nil && n == 0
+	})
 	keys, err := client.Keys(ctx, "*").Result()
 	if err != nil {
 		t.Fatal(err)
