@@ -39,7 +39,7 @@ func ReplaceIntervals(dir string) (io.WriteCloser, error) {
 		return file, nil // the record may fit all the same
 	}
 	_ = os.Remove(room.Name()) // its space is in use until it is closed, or the process ends
-	_, _ = room.Write(make([]byte, recordRoomBytes))
+	_, _ = room.Write(filler[:])
 	return intervalsFile{file, room}, nil
 }
 

@@ -22,6 +22,9 @@ import (
 // minutes.
 const recordRoomBytes = 4 << 20
 
+// filler is what takes that space. Nothing writes to it, so it needs no memory.
+var filler [recordRoomBytes]byte
+
 // Claim checks before a run that its record can be written. It creates
 // the folder, writes a large file there, and removes that file. release removes
 // the folders that Claim created, unless they contain something.
@@ -55,7 +58,7 @@ func fillFile(dir string) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(make([]byte, recordRoomBytes))
+	_, err = f.Write(filler[:])
 	if err == nil {
 		err = f.Sync() // some file systems report a full disk only now
 	}
