@@ -10,7 +10,6 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/client"
 	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/app/experiment/system"
@@ -49,7 +48,6 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	if err := s.AwaitAgents(ctx, "of responders"); err != nil {
 		return nil, err
 	}
-	client.RaiseProcs(s.Plan.Threads)
 	s.Plan.Hooks.Watch = runner.Progress.Show
 	found := &Report{path: e.File}
 	err = s.WithResponders(ctx, cpus, func(session *engine.Session) (err error) {

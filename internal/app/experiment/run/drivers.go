@@ -87,6 +87,7 @@ func (s *Setup) connect(cluster targets.Cluster) {
 		s.Plan.Hooks.Calibration = nil
 		return
 	}
+	client.RaiseProcs(s.Plan.Threads + len(s.Plan.Events) + machine.Threads())
 	s.Plan.Hooks.NewValues = func(t *slot.Topology) (engine.Values, error) {
 		return readback.NewValues(access, t), nil
 	}

@@ -6,8 +6,6 @@ import (
 	"fmt"
 
 	"slotbench/internal/app/engine"
-	"slotbench/internal/app/engine/machine"
-	"slotbench/internal/app/experiment/client"
 	"slotbench/internal/app/experiment/promexport"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
@@ -104,7 +102,6 @@ func (s *Setup) openTarget(ctx context.Context, session bool) (targets.Cluster, 
 	if err != nil {
 		return nil, err
 	}
-	client.RaiseProcs(s.Plan.Threads + len(s.Plan.Events) + machine.Threads())
 	s.connect(cluster)
 	s.findEarlier()
 	return cluster, nil
