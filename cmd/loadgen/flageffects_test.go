@@ -80,7 +80,7 @@ func seconds(nanos int64) float64 { return time.Duration(nanos).Seconds() }
 
 // TestFlagsTakeEffect follows flags to both ends: the system and the record.
 func TestFlagsTakeEffect(t *testing.T) {
-	t.Parallel()
+	onOneCPU(t)
 	type all = []any
 	for _, c := range []struct {
 		flags string
@@ -138,7 +138,7 @@ func TestFlagsTakeEffect(t *testing.T) {
 
 // TestFlagsOfExperimentsTakeEffect looks at the lengths of the loads that a system gets.
 func TestFlagsOfExperimentsTakeEffect(t *testing.T) {
-	t.Parallel()
+	onOneCPU(t)
 	const search = "capacity --slo p90<50ms --searches 1 --curve 0 --resolution 0.3 --trial 700ms "
 	for line, want := range map[string][]time.Duration{
 		search + "--warmup 130ms": {130 * ms, 700 * ms, 7000 * ms},

@@ -14,7 +14,7 @@ import (
 // TestHeadlineIsTheSameInEveryFormat compares single runs of two systems, of which the
 // second has half the speed and a node with twice its share of the slots.
 func TestHeadlineIsTheSameInEveryFormat(t *testing.T) {
-	t.Parallel()
+	onOneCPU(t)
 	planted := systems{sysA: {limit(1000)}, sysB: {limit(500), hotNode}}
 	var folders, cells []string
 	for _, target := range []string{sysA, sysB} {

@@ -25,7 +25,7 @@ func steadyLog(t *testing.T, commands ...string) string {
 }
 
 func TestPlantedTruthsOfRecordings(t *testing.T) {
-	t.Parallel()
+	onOneCPU(t)
 	const search = "capacity --searches 1 --curve 0 --trial 1s --hold 0 --slo p90<30ms"
 	near := systems{sysA: {limit(1000)}, sysB: {limit(2000)}}
 	far := systems{sysA: {limit(1000), distance(4 * ms)}} // one client that waits gets 200 replies a second

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/csv"
+	"runtime"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -44,6 +45,13 @@ func (all systems) open(o system.Options) (system.Simulated, error) {
 
 // plain opens systems without plants.
 var plain = systems{}.open
+
+// onOneCPU takes the place of t.Parallel in a test of many simulations. Their goroutines take
+// turns, so further threads only look for work, at a cost of a third more CPU time.
+func onOneCPU(t *testing.T) {
+	before := runtime.GOMAXPROCS(1)
+	t.Cleanup(func() { runtime.GOMAXPROCS(before) })
+}
 
 // simulate runs a command line on a simulated clock. The arguments in more are not split.
 func simulate(t *testing.T, open system.Simulator, line string, more ...string) *simulation {

@@ -37,7 +37,7 @@ type loads []string
 const tolerance = 0.03
 
 func TestPlantedTruths(t *testing.T) {
-	t.Parallel()
+	onOneCPU(t)
 	for _, truth := range truths {
 		for _, r := range truth.readings {
 			if r.loads == nil {
