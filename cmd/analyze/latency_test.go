@@ -37,6 +37,7 @@ func latencyOf(t *testing.T, wantCode int, args ...string) (r probe.Report) {
 }
 
 func TestLatencyOfAClusterWithANodeThatIsDown(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	reference := system.Options{Nodes: 2, Replicas: 1}
 	if err := reference.Check(); err != nil {
@@ -125,6 +126,7 @@ func TestLatencyOfManagedServices(t *testing.T) {
 }
 
 func TestLatencyOfABusyServer(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	addr := peer.Start(t, "--busy-reply-threshold", "1")
 	other := dialServer(t, addr)

@@ -57,6 +57,7 @@ func tempInput(t *testing.T, text string) string {
 }
 
 func TestSupposedThreads(t *testing.T) {
+	suite.Long(t)
 	keys := queueKeys()
 	flags := []string{"--dragonfly-threads=4", "--dragonfly-shard-by=tag"}
 	list := tempInput(t, strings.Join(keys, "\n"))

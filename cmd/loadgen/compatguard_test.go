@@ -49,6 +49,7 @@ func TestLineAsksOnlyForOthersKeys(t *testing.T) {
 }
 
 func TestLineClaimsNoKeyWrittenMeanwhile(t *testing.T) {
+	suite.Long(t)
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	addr := peer.Start(t)
 	admin := peer.Dial(t, addr)

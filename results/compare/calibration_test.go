@@ -66,6 +66,7 @@ const fewReplicates = 1000
 // 5 % of comparisons may show a difference, whatever the runs' distribution. The
 // seeds are fixed; scripts/trials calibrate-compare does the same with many more runs.
 func TestSameSystemsRarelyDiffer(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	const cases = 400
 	for _, test := range []struct {

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"slotbench/internal/base/suite"
 )
 
 // TestHashesAndSetsAtRandom sends the same random commands to a real
@@ -12,6 +14,7 @@ import (
 // so low that encodings change all the time. Other tests check the commands
 // that reply with random elements.
 func TestHashesAndSetsAtRandom(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)

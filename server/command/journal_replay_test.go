@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -191,6 +192,7 @@ const (
 )
 
 func TestJournalLeadsToTheSameKeys(t *testing.T) {
+	suite.Long(t)
 	var all []*form
 	for _, f := range forms() {
 		for range max(1, f.weight) {

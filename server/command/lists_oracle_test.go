@@ -30,6 +30,7 @@ func TestListsInClusterAsRedis(t *testing.T) {
 // TestLargeListsAsRedis runs the same commands on two kinds of large lists:
 // those with many elements per node, and those with only a few.
 func TestLargeListsAsRedis(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	var fill strings.Builder
 	for i := range 300 {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 )
 
@@ -65,6 +66,7 @@ func TestBusyScriptWithoutKeys(t *testing.T) {
 // TestWaitingForABusyScript sends commands that must wait for an endless
 // script. When the script counts as busy, they must get an error.
 func TestWaitingForABusyScript(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	for _, keys := range [][]string{{"0"}, {"1", "k"}} {
 		addr := startNode(t, false)

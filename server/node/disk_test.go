@@ -127,6 +127,7 @@ func inFolder(dir string) func(*server.Config) {
 // TestRedisLoadsOurSnapshots checks that a real server can load a node's
 // snapshot, with and without compressed strings.
 func TestRedisLoadsOurSnapshots(t *testing.T) {
+	suite.Long(t)
 	for _, compression := range []string{"yes", "no"} {
 		t.Run("rdbcompression "+compression, func(t *testing.T) {
 			dir := t.TempDir()
@@ -148,6 +149,7 @@ func TestRedisLoadsOurSnapshots(t *testing.T) {
 // TestRedisSnapshotsAreLoaded checks that a node can load a real server's
 // snapshot.
 func TestRedisSnapshotsAreLoaded(t *testing.T) {
+	suite.Long(t)
 	for _, compression := range []string{"yes", "no"} {
 		t.Run("rdbcompression "+compression, func(t *testing.T) {
 			dir := t.TempDir()

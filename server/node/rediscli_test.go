@@ -186,6 +186,7 @@ func TestRedisCLICluster(t *testing.T) {
 // TestRedisBenchmark runs the benchmarks of redis-benchmark, which must report
 // no error.
 func TestRedisBenchmark(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	benchmark := filepath.Join(filepath.Dir(peer.CLI(t)), "redis-benchmark")
 	if _, err := os.Stat(benchmark); err != nil {

@@ -143,6 +143,7 @@ func TestFollowSparesAFullSource(t *testing.T) {
 }
 
 func TestRepliesFitIntoTheSource(t *testing.T) {
+	suite.Long(t)
 	source := start(t, "--maxmemory-policy", "allkeys-lru", "--rdbcompression", "no")
 	page := strings.Repeat("x", 200_000)
 	source.setKeys("page", 40, page)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/sketch"
 	"slotbench/internal/redis/rdb"
@@ -103,6 +104,7 @@ const maxPartBytes = 1_100_000
 // TestPartOfABillionKeysIsSmall makes the sums of a billion keys, with more hash
 // tags than are counted separately.
 func TestPartOfABillionKeysIsSmall(t *testing.T) {
+	suite.Long(t)
 	random := rand.New(rand.NewPCG(8, 0))
 	s := &Summary{Tags: newTags(&Options{TagCounters: DefaultTagCounters}), HasBytes: true, HasOps: true}
 	around := func(mean, deviation float64) uint64 {
