@@ -24,9 +24,11 @@ func runTests(command []string, freeze bool) error {
 	tests.Stdout = os.Stdout
 	tests.Stderr = os.Stderr
 	tests.Cancel = func() error { return tests.Process.Signal(os.Interrupt) }
-	// These are meant for the compiler. Some tests measure their own heap.
+	// These are meant for the compiler. Short tests gain from its GOGC too, since their small heaps
+	// are collected hundreds of times. The full forms measure servers' memory as users would find it.
+	short := slices.Contains(command, "-test.short=true")
 	tests.Env = slices.DeleteFunc(os.Environ(), func(setting string) bool {
-		return strings.HasPrefix(setting, "GOGC=") || strings.HasPrefix(setting, "GOMEMLIMIT=")
+		return strings.HasPrefix(setting, "GOGC=") && !short || strings.HasPrefix(setting, "GOMEMLIMIT=")
 	})
 	if err := tests.Start(); err != nil {
 		return err

@@ -37,7 +37,7 @@ func buildAndRun(m *testing.M) int {
 	}
 	defer os.RemoveAll(dir)
 	serverBinary = filepath.Join(dir, "server")
-	build := exec.Command("go", "build", "-o", serverBinary, "slotbench/cmd/server")
+	build := exec.Command("go", "build", "-ldflags=-w", "-o", serverBinary, "slotbench/cmd/server")
 	build.Stderr = os.Stderr
 	if err := build.Run(); err != nil {
 		fmt.Fprintln(os.Stderr, "build the server:", err)
