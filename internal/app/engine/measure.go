@@ -91,7 +91,9 @@ func (e *engine) openMeasurement(ctx context.Context, m *measurement) error {
 	if e.ledger != nil {
 		e.ledgerOrigin = e.ledger.Last() + 1
 	}
-	runtime.GC() // collect the garbage of the preparations now, not during the load
+	if e.Hooks.WatchNoise != nil { // on a simulated clock, a collection delays nothing
+		runtime.GC() // collect the garbage of the preparations now, not during the load
+	}
 	m.Before.Overhead = e.overhead(m)
 	return m.Before.ReadNodes(ctx, e.target)
 }
