@@ -49,6 +49,7 @@ func change(c *peer.Conn, load *peer.Load, steps int) {
 // change, and breaks their connections several times. In the end, the replicas
 // must have the node's data, after a single full sync.
 func TestFollowersHaveTheSameData(t *testing.T) {
+	suite.Long(t)
 	suite.Race(t)
 	eachRealServer(t, func(t *testing.T) {
 		for name, parameters := range map[string][]string{
@@ -92,6 +93,7 @@ func TestFollowersHaveTheSameData(t *testing.T) {
 // In TestFollowersOfFollowers, real servers replicate from a node, which itself
 // replicates from another node. All must have the same data in the end.
 func TestFollowersOfFollowers(t *testing.T) {
+	suite.Long(t)
 	twoLoops := func(c *server.Config) { c.Loops = 2 }
 	first, middle := startNode(t, twoLoops), startNode(t, twoLoops)
 	ours, between := peer.Dial(t, first), peer.Dial(t, middle)

@@ -85,6 +85,7 @@ func TestNodeFollowsRedis(t *testing.T) {
 // TestNodesSwapRoles makes a replica the new primary of its old primary and
 // of the other replicas. None of them may need a full sync.
 func TestNodesSwapRoles(t *testing.T) {
+	suite.Long(t)
 	t.Parallel()
 	small := func(c *server.Config) {
 		c.Primary.PingSeconds, c.Dir = 1000, t.TempDir()

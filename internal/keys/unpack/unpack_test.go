@@ -18,6 +18,8 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
+
+	"slotbench/internal/base/suite"
 )
 
 // bzipped is "user:1\nuser:2\n" compressed with bzip2, which Go's library cannot
@@ -182,6 +184,7 @@ func TestRefused(t *testing.T) {
 // A decompression bomb must be rejected in every format, but the same data must
 // be accepted if it is below the size threshold.
 func TestBombs(t *testing.T) {
+	suite.Long(t)
 	const free = 1 << 20
 	zeros := strings.Repeat("\x00", 16*free)
 	for name, data := range map[string]string{

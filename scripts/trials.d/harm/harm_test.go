@@ -57,6 +57,7 @@ func TestCommandsInReport(t *testing.T) {
 // TestEveryFaultIsDrawn checks that the same seed chooses the same situations,
 // and that all actions and conditions are among them.
 func TestEveryFaultIsDrawn(t *testing.T) {
+	suite.Long(t)
 	all := everything()
 	missing := all.names()
 	const rounds = 2000
