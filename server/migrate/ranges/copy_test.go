@@ -24,6 +24,7 @@ type copying struct {
 	source  *source
 	sent    []byte // all that the outbox has received
 	steps   []int  // bytes that each step has added to the outbox
+	waiting func() // plays what happens while a step waits for its slot; may be nil
 	between func() // plays the clients that run after a step; may be nil
 }
 
@@ -47,6 +48,9 @@ func newCopying(t *testing.T, bytesPerSecond *int64, sizes ...int) *copying {
 }
 
 func (c *copying) Background(_ slot.Slot, step func()) {
+	if c.waiting != nil {
+		c.waiting()
+	}
 	c.drain()
 	step()
 	c.steps = append(c.steps, c.drain())
@@ -100,6 +104,17 @@ func TestStepsAreShort(t *testing.T) {
 	}
 	if _, full := c.source.out.size(); full {
 		t.Error("the big value counts towards the limit on waiting changes")
+	}
+}
+
+// TestLateStepLeavesTheSlotAlone ends a migration while its first step waits. If the
+// step claimed the slot's changes, a later migration of that slot would miss them.
+func TestLateStepLeavesTheSlotAlone(t *testing.T) {
+	c := newCopying(t, new(int64), 10)
+	c.waiting = c.source.end
+	c.source.copy()
+	if wants := c.source.moves.Wants(copiedSlot); wants != command.NoChanges || !slices.Equal(c.steps, []int{0}) {
+		t.Errorf("the migration asks for changes (%v), and its steps sent %v bytes; want none, and one empty step", wants, c.steps)
 	}
 }
 
