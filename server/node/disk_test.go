@@ -263,10 +263,7 @@ func TestDamagedFilePreventsStart(t *testing.T) {
 	}
 	config := server.DefaultConfig(1)
 	config.Bind, config.Port, config.Dir, config.Saving.Points = []string{"127.0.0.1"}, 0, dir, []server.SavePoint{{Seconds: 1, Changes: 0}}
-	n, err := New(Config{Server: config})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := newNode(t, Config{Server: config})
 	err = n.Run(t.Context())
 	if err == nil || !strings.Contains(err.Error(), file) || !strings.Contains(err.Error(), `in the value of "k"`) || !strings.Contains(err.Error(), "offset") {
 		t.Errorf("Run returned %v, want an error that names the file, the offset and the key", err)

@@ -55,10 +55,7 @@ func TestRaftPrimaryWithFullDisk(t *testing.T) {
 func TestUnstoredKeyIsNotConfirmed(t *testing.T) {
 	t.Parallel()
 	config := testConfig(t)
-	n, err := New(Config{Server: config})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := newNode(t, Config{Server: config})
 	n.commands.AppendOnly = fullFile{n.aof}
 	peer.Run(t, n.Run)
 	dial(t, n.Addr()).expect("SET old value", "+OK\r\n")

@@ -153,10 +153,7 @@ func TestGossipingNodeRestarts(t *testing.T) {
 	config.Bind, config.Port, config.Dir, config.ClusterEnabled, config.Cluster.File = []string{"127.0.0.1"}, 0, t.TempDir(), true, "nodes.conf"
 	var before string
 	for range 2 {
-		n, err := New(Config{Server: config})
-		if err != nil {
-			t.Fatal(err)
-		}
+		n := newNode(t, Config{Server: config})
 		if second, err := New(Config{Server: config}); before != "" && err == nil {
 			_ = second.Close()
 			t.Error("a second node opened the same nodes.conf; want an error")

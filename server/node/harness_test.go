@@ -6,6 +6,8 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -56,12 +58,23 @@ func startLogged(t testing.TB, change func(*server.Config), log *slog.Logger) st
 // and returns its address.
 func startConfigured(t testing.TB, c Config) string {
 	t.Helper()
-	n, err := New(c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := newNode(t, c)
 	peer.Run(t, n.Run)
 	return n.Addr()
+}
+
+// newNode opens a node, once its ports and its nodes.conf are free. While a parallel test starts
+// a process, the child holds copies of all descriptors, and so keeps a closed listener or lock alive.
+func newNode(t testing.TB, c Config) (n *Node) {
+	t.Helper()
+	suite.Eventually(t, func() (err error) {
+		n, err = New(c)
+		if err != nil && !errors.Is(err, syscall.EADDRINUSE) && !strings.Contains(err.Error(), "another node uses this file") {
+			t.Fatal(err)
+		}
+		return err
+	})
+	return n
 }
 
 // client is a test's connection to a server.

@@ -22,10 +22,7 @@ func TestLoopsWriteInOneOrder(t *testing.T) {
 	config := testConfig(t)
 	config.Loops, config.AllLoops = loops, true
 	config.AppendOnly.On = true
-	n, err := New(Config{Server: config})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := newNode(t, Config{Server: config})
 	end := peer.Run(t, n.Run)
 	primary := dialLoaded(t, n.Addr())
 	replica := peer.Dial(t, startReplica(t, n.Addr(), func(*server.Config) {}))

@@ -43,10 +43,7 @@ func startMember(t *testing.T, join *member, change func(*server.Config)) *membe
 // start starts the node from its folder, at new ports unless it has withKeptPorts.
 func (m *member) start(t *testing.T) {
 	t.Helper()
-	n, err := New(Config{Server: m.config})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := newNode(t, Config{Server: m.config})
 	m.node = n
 	m.addr = n.Addr()
 	m.stop = peer.Run(t, n.Run)

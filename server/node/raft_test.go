@@ -77,10 +77,7 @@ func TestRaftNodeRestarts(t *testing.T) {
 	config.ClusterEnabled, config.Cluster.Control, config.Cluster.File = true, server.ControlRaft, "raft.db"
 	id := ""
 	for range 3 {
-		n, err := New(Config{Server: config, Slots: 1024})
-		if err != nil {
-			t.Fatal(err)
-		}
+		n := newNode(t, Config{Server: config, Slots: 1024})
 		end := peer.Run(t, n.Run)
 		c := dial(t, n.Addr())
 		awaitReply(t, c, "CLUSTER INFO", "cluster_state:ok")
@@ -103,10 +100,7 @@ func TestRaftKeepsReplicatedKeys(t *testing.T) {
 	config := testConfig(t)
 	config.ClusterEnabled, config.Cluster.Control, config.Cluster.File, config.Cluster.TimeoutMillis = true, server.ControlRaft, "raft.db", peer.DetectionMillis
 	run := func() (addr string, end func()) {
-		n, err := New(Config{Server: config})
-		if err != nil {
-			t.Fatal(err)
-		}
+		n := newNode(t, Config{Server: config})
 		return n.Addr(), peer.Run(t, n.Run)
 	}
 	first, end := run()

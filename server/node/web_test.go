@@ -22,10 +22,7 @@ func startWeb(t *testing.T, handler http.Handler) string {
 	config := server.DefaultConfig(2)
 	config.Bind, config.Port, config.Dir = []string{"127.0.0.1"}, 0, t.TempDir()
 	var log testLog
-	n, err := New(Config{Server: config, Slots: slot.DefaultCount, Log: log.logger()})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := newNode(t, Config{Server: config, Slots: slot.DefaultCount, Log: log.logger()})
 	n.serveWeb(handler)
 	peer.Run(t, n.Run)
 	return n.Addr()
