@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
+	"slotbench/internal/testkit"
 )
 
 // loggedLoad records ten requests a second. One of its workers is idle for a minute at a time.
@@ -87,7 +87,7 @@ func TestIntervalLines(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, lines, _ := strings.Cut(file.String(), "\n")
-	suite.Golden(t, "testdata/intervals-1.jsonl", lines)
+	testkit.Golden(t, "testdata/intervals-1.jsonl", lines)
 }
 
 type fullDisk struct{ writes int }

@@ -5,9 +5,9 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // maxHourBytes is the size limit for the record of a one-hour run.
@@ -17,7 +17,7 @@ const maxHourBytes = 20 << 20
 // nodes, with eight operations and all slots in use. Neighbouring slots have
 // different owners, and the response times span five orders of magnitude.
 func TestHourStaysSmall(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const operations, nodes, perSecond, seconds = 8, 12, 50, 3600
 	names := make([]string, operations)
 	for i := range names {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server/command"
 )
 
@@ -209,11 +209,11 @@ func blockedClientsHangUp(t *testing.T, start starter) {
 			}
 		}
 	}
-	suite.Until(t, "all clients are blocked", func() bool { return blocked() == strconv.Itoa(clients) })
+	testkit.Until(t, "all clients are blocked", func() bool { return blocked() == strconv.Itoa(clients) })
 	for _, c := range conns {
 		c.Close()
 	}
-	suite.Until(t, "the blocked clients are gone", func() bool { return blocked() == "0" && s.clients.Load() == 1 })
+	testkit.Until(t, "the blocked clients are gone", func() bool { return blocked() == "0" && s.clients.Load() == 1 })
 	if got := control.ask("RPUSH all x", 1)[0]; got != ":1" {
 		t.Errorf("RPUSH = %s, want :1", got)
 	}
@@ -265,13 +265,13 @@ func queuedCommandsAreBounded(t *testing.T, start starter) {
 	c.ask("CONFIG SET client-query-buffer-limit 1mb", 1)
 	c.ask("MULTI", 1)
 	line := "SET k " + strings.Repeat("x", 60_000) + "\r\n"
-	_ = c.conn.SetWriteDeadline(time.Now().Add(suite.Timeout))
+	_ = c.conn.SetWriteDeadline(time.Now().Add(testkit.Timeout))
 	for range 1000 {
 		if _, err := c.conn.Write([]byte(line)); err != nil {
 			break
 		}
 	}
-	suite.Until(t, "the client is disconnected", func() bool { return s.clients.Load() == 0 })
+	testkit.Until(t, "the client is disconnected", func() bool { return s.clients.Load() == 0 })
 	if n := s.queryLimitHits.Load(); n != 1 {
 		t.Errorf("%d clients were disconnected at the query buffer limit, want 1", n)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server/command"
 	"slotbench/server/journal"
 )
@@ -79,7 +79,7 @@ func changesPassBeforeReplies(t *testing.T, start starter) {
 // Another loop must answer reads of other keys meanwhile, but must not show the
 // changed key before the change is stored.
 func TestReadersWaitOnlyForWhatTheyRead(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	var holding atomic.Bool
 	entered, release := make(chan struct{}, 2), make(chan struct{})
 	s := startServer(t, 2, command.Config{
@@ -110,7 +110,7 @@ func TestReadersWaitOnlyForWhatTheyRead(t *testing.T) {
 	reader.send("*2\r\n$3\r\nGET\r\n$3\r\nkey\r\n")
 	select {
 	case <-entered:
-	case <-time.After(suite.Timeout):
+	case <-time.After(testkit.Timeout):
 		t.Error("the changed key was read without waiting for the change to be stored")
 	}
 	holding.Store(false)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server/command"
 )
 
@@ -63,12 +63,12 @@ func endsWithItsGoroutines(t *testing.T, start starter) {
 		greedy := s.connect(t)
 		greedy.send("SETRANGE big 2000000 x\r\n" + strings.Repeat("GET big\r\n", 20))
 		other := s.connect(t)
-		suite.Until(t, "the large key exists", func() bool { return other.ask("EXISTS big", 1)[0] == ":1" })
+		testkit.Until(t, "the large key exists", func() bool { return other.ask("EXISTS big", 1)[0] == ":1" })
 	})
 	for _, owned := range []string{"server.(*pipe)", "server.(*portable", "server.(*loop)"} {
 		// A goroutine may still be running its last step after it has signalled
 		// its end.
-		suite.Eventually(t, func() error {
+		testkit.Eventually(t, func() error {
 			if stacks := allStacks(); strings.Contains(stacks, owned) {
 				return fmt.Errorf("a goroutine of %s is left over:\n%s", owned, stacks)
 			}

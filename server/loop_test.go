@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server/command"
 	"slotbench/server/store"
 )
@@ -40,7 +40,7 @@ func startOn(t *testing.T, engine string, loops int, commands command.Config) *S
 		commands.Store = store.NewArena(slot.DefaultCount, 1)
 	}
 	peer.Run(t, func(ctx context.Context) error { return s.Run(ctx, commands) })
-	suite.Until(t, "a loop is active, and so all loops exist", func() bool { return s.active.Load() > 0 })
+	testkit.Until(t, "a loop is active, and so all loops exist", func() bool { return s.active.Load() > 0 })
 	return s
 }
 
@@ -61,7 +61,7 @@ func (s *Server) connect(t *testing.T) *testClient {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	_ = conn.SetDeadline(time.Now().Add(suite.Timeout))
+	_ = conn.SetDeadline(time.Now().Add(testkit.Timeout))
 	return &testClient{t, conn, bufio.NewReader(conn)}
 }
 

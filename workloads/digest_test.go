@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
+	"slotbench/internal/testkit"
 )
 
 // TestDigests compares all that workloads send and estimate with stored digests,
@@ -30,7 +30,7 @@ func TestDigests(t *testing.T) {
 			fmt.Fprintln(&b, "generated", seed, digestOf(w))
 		}
 	}
-	suite.Golden(t, filepath.Join("testdata", "digests.txt"), b.String())
+	testkit.Golden(t, filepath.Join("testdata", "digests.txt"), b.String())
 }
 
 func compileText(text string, o Options) (*Workload, error) {

@@ -14,7 +14,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
 
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // validFile is a file without faults. The test cases below change parts of it.
@@ -133,7 +133,7 @@ func TestFaultsHavePositions(t *testing.T) {
 // TestParseRejectsHugeFiles checks that files of the maximum size and nesting
 // depth are rejected, and quickly.
 func TestParseRejectsHugeFiles(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, unit := range []string{"[", "{", "- ", "a: ", "? ", "&a ", "*a ", "!t ", "|\n", "'", "- {a: [", "\t", "---\n", "a:\n ", "# \n", "families:\n", "%"} {
 		if _, err := Parse("f", []byte(strings.Repeat(unit, MaxFileBytes/len(unit)))); err == nil {
 			t.Errorf("Parse accepted a file of repeated %q; want an error", unit)

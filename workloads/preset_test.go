@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // TestPresetsGolden compares the presets' requests with stored ones, because
@@ -34,7 +34,7 @@ func TestPresetsGolden(t *testing.T) {
 			}
 		}
 	}
-	suite.Golden(t, filepath.Join("testdata", "presets.txt"), b.String())
+	testkit.Golden(t, filepath.Join("testdata", "presets.txt"), b.String())
 }
 
 func TestPresetsAreComplete(t *testing.T) {

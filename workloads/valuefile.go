@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 )
 
 // The limits of a file of values, which is held in memory.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // analyze runs the command line with the given standard input.
@@ -44,7 +44,7 @@ func analyzeOK(t *testing.T, stdin string, args ...string) (stdout, stderr strin
 }
 
 func TestGolden(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, test := range []struct {
 		name string
 		code int
@@ -69,9 +69,9 @@ func TestGolden(t *testing.T) {
 			}
 			golden := filepath.Join("testdata", "golden", test.name)
 			if strings.HasSuffix(test.name, ".json") {
-				equalJSON(t, decode(t, stdout), decode(t, suite.ReadGolden(t, golden, stdout)), "")
+				equalJSON(t, decode(t, stdout), decode(t, testkit.ReadGolden(t, golden, stdout)), "")
 			} else {
-				suite.Golden(t, golden, undated(stdout))
+				testkit.Golden(t, golden, undated(stdout))
 			}
 		})
 	}

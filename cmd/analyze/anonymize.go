@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/app/analyze/anonymize"
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report"
-	"slotbench/internal/keys/report/anonymous"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/text/cli"
 )
@@ -116,7 +116,7 @@ func (p *program) anonymize(ctx context.Context, o *anonymizeOptions, inputs []s
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	d := anonymous.NewWriter(o.secret, o.output, isTerminal(p.stdout))
+	d := anonymize.NewWriter(o.secret, o.output, isTerminal(p.stdout))
 	out := report.NewStream(p.stdout, report.StreamOptions{Begin: d.Begin, NewFormatter: d.NewFormatter, Failed: cancel})
 	s, err := p.readWith(ctx, &o.reading, inputs, func() func(*keyset.Key) {
 		add := out.Visit()

@@ -7,14 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/report/overview"
+	"slotbench/internal/app/analyze/keys"
+	"slotbench/internal/testkit"
 )
 
 // TestAnonymize checks that the output has the same histograms of keys, bytes
 // and operations as the original, and none of the original's words.
 func TestAnonymize(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	var text strings.Builder
 	text.WriteString("key,bytes,ops,type,ttl\n")
 	for i := range 2000 {
@@ -24,7 +24,7 @@ func TestAnonymize(t *testing.T) {
 	if code != exitOK || strings.Contains(shared, "customer") || strings.Contains(shared, "basket") || strings.Contains(shared, "shopper") {
 		t.Fatalf("exit %d, %s: %.200s", code, stderr, shared)
 	}
-	var reports [2]overview.Report
+	var reports [2]keys.Report
 	for i, input := range []string{text.String(), shared} {
 		code, stdout, stderr := analyze(t, input, "keys", "-", "--format", "json", "--slots", "1024,32768", "--top", "0")
 		if err := json.Unmarshal([]byte(stdout), &reports[i]); err != nil || code != exitOK {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/keys/report/overview"
+	"slotbench/internal/app/analyze/keys"
 )
 
 // TestAttribution uses a keyset with a heavy hash tag, a big key and a hot key.
@@ -27,7 +27,7 @@ func TestAttribution(t *testing.T) {
 	if code != exitOK {
 		t.Fatalf("exit %d: %s", code, stderr)
 	}
-	var r overview.Report
+	var r keys.Report
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil {
 		t.Fatal(err)
 	}

@@ -19,12 +19,12 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/app/analyze/keys"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/overview"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // tree holds the content of files by their paths.
@@ -211,7 +211,7 @@ func (c *savedCluster) save(habit string, except int) tree {
 	return files
 }
 
-func keysReport(t *testing.T, stdin string, args ...string) (r overview.Report) {
+func keysReport(t *testing.T, stdin string, args ...string) (r keys.Report) {
 	t.Helper()
 	code, stdout, stderr := analyze(t, stdin, append([]string{"keys", "--format", "json"}, args...)...)
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != exitOK || strings.Contains(stdout, "slotbench-unpacked") {
@@ -221,7 +221,7 @@ func keysReport(t *testing.T, stdin string, args ...string) (r overview.Report) 
 }
 
 // check compares a report with the truth.
-func (c *savedCluster) check(t *testing.T, way string, r overview.Report, warnings ...string) {
+func (c *savedCluster) check(t *testing.T, way string, r keys.Report, warnings ...string) {
 	t.Helper()
 	want := lists.Map(c.keys, func(keys []stored) uint64 { return uint64(len(keys)) })
 	var got []uint64
@@ -242,7 +242,7 @@ func (c *savedCluster) check(t *testing.T, way string, r overview.Report, warnin
 }
 
 func TestABackupIsTheSameHoweverItIsKept(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for seed, habit := range slices.Sorted(maps.Keys(habits)) {
 		t.Run(fmt.Sprintf("%s, seed %d", habit, seed), func(t *testing.T) {
 			c := newSavedCluster(uint64(seed))
@@ -265,7 +265,7 @@ func TestABackupIsTheSameHoweverItIsKept(t *testing.T) {
 }
 
 func TestEveryCommandKnowsTheNodesOfABackup(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	c := newSavedCluster(1)
 	folder := c.save("export", -1).folder(t)
 	for _, args := range [][]string{{"keys"}, {"plan"}, {"top", "--node", "node1.rdb"}, {"dump"}, {"diff", folder, "--interval", "1d", "--node-memory", "1gb"}} {

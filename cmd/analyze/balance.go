@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/app/balance"
+	"slotbench/internal/app/analyze/balance"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/size"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
@@ -95,7 +95,7 @@ type balanceOptions struct {
 func newBalance(p *program) *cobra.Command {
 	o := &balanceOptions{planOptions: planOptions{
 		reading: readingOptions{input: "auto", checksum: "auto"},
-		plan:    planning.Options{Slots: int(slot.DefaultCount)},
+		plan:    plan.Options{Slots: int(slot.DefaultCount)},
 	}}
 	cmd := &cobra.Command{
 		Use:     "balance URL",

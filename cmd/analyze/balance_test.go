@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/app/balance"
-	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/report/planning"
+	"slotbench/internal/app/analyze/balance"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets/nodes/scripted"
 )
 
@@ -32,13 +32,13 @@ func unbalancedKeys() []liveKey {
 // slots with large keys must move, and the report must say how the sizes were
 // measured.
 func TestBalanceReports(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for _, useSlotStats := range []bool{true, false} {
 		url := startServers(t, 3, unbalancedKeys(), useSlotStats)
 		code, stdout, stderr := analyze(t, "", "balance", url, "--format", "json", "--sample", "1")
 		var r struct {
-			planning.Report
+			plan.Report
 			MeasuredBy string `json:"measured_by"`
 		}
 		if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != exitOK {
@@ -58,7 +58,7 @@ func TestBalanceReports(t *testing.T) {
 // of a single very heavy slot. The node's other heavy slot must move. Its many
 // light slots must move only if --tolerance is set.
 func TestBalanceSkipsMovesWithLittleEffect(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	keys := someKeys(6000)
 	for i := range keys {
@@ -126,7 +126,7 @@ func TestLimitFlags(t *testing.T) {
 // TestBalanceDryRun checks that the plan is divided over the time windows, and
 // that --when decides whether anything would move.
 func TestBalanceDryRun(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	url := startServers(t, 3, unbalancedKeys(), true)
 	args := []string{"balance", url, "--apply", "--dry-run", "--window", "Mon 02:00-02:10 Europe/Berlin", "--max-rate", "1kb", "--log", filepath.Join(t.TempDir(), "none")}
@@ -142,7 +142,7 @@ func TestBalanceDryRun(t *testing.T) {
 
 // TestBalanceOfDragonfly balances four slots, which the first node has at first.
 func TestBalanceOfDragonfly(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	d := scripted.StartDragonfly(t, 2, 1)
 	keys := []string{"b", "c", "f", "g"}
 	for _, key := range keys {

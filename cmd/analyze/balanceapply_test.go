@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/app/balance"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/analyze/balance"
+	"slotbench/internal/app/analyze/plan"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/await"
-	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server/node"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
@@ -69,13 +69,13 @@ func unbalancedCluster(t *testing.T) (url string, n *nodes.Nodes, keys int) {
 // TestBalanceApplies checks that slots with large values leave the node that
 // holds them all. No key may be lost. A second run must have nothing to move.
 func TestBalanceApplies(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	url, n, keys := unbalancedCluster(t)
 	path := filepath.Join(t.TempDir(), "log.jsonl")
 	code, stdout, stderr := analyze(t, "", "balance", url, "--apply", "--log", path, "--max-latency", "off", "--format", "json", "--tolerance", "5%")
 	var r struct {
-		planning.Report
+		plan.Report
 		Applied *balance.Applied `json:"applied"`
 	}
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != exitOK || r.Applied == nil {
@@ -131,7 +131,7 @@ func TestBalanceApplies(t *testing.T) {
 // the load to one key when slots begin to move. The result must be that of the new load,
 // although the plan has promised a better one.
 func TestBalanceMeasuresRequestsAgain(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	url, n, _ := unbalancedCluster(t)
 	var hot []string
@@ -160,7 +160,7 @@ func TestBalanceMeasuresRequestsAgain(t *testing.T) {
 	}
 	code, stdout, stderr := analyze(t, "", "balance", url, "--monitor", "5s", "--apply", "--log", path, "--max-latency", "off", "--format", "json")
 	var r struct {
-		planning.Report
+		plan.Report
 		Applied *balance.Applied `json:"applied"`
 	}
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != exitOK || r.OpsSample == nil {
@@ -174,7 +174,7 @@ func TestBalanceMeasuresRequestsAgain(t *testing.T) {
 // TestBalanceFollowsAPlan moves slots that no search would choose, and finds nothing
 // left to do the second time.
 func TestBalanceFollowsAPlan(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	url, n, _ := unbalancedCluster(t)
 	dir := t.TempDir()
@@ -197,7 +197,7 @@ func TestBalanceFollowsAPlan(t *testing.T) {
 
 // TestBalanceWeighsTheDoubtsOfAPlan has a cluster whose first node is the fullest.
 func TestBalanceWeighsTheDoubtsOfAPlan(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	url, n, _ := unbalancedCluster(t)
 	const doubt = "A node is missing."

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/app/balance"
+	"slotbench/internal/app/analyze/balance"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
@@ -23,7 +23,7 @@ type balanceHost struct {
 }
 
 // Wanted implements balance.Host.
-func (h *balanceHost) Wanted(owners *slot.Topology) (*planning.Options, error) {
+func (h *balanceHost) Wanted(owners *slot.Topology) (*plan.Options, error) {
 	h.round = h.flags
 	h.round.plan.SetTopology(owners)
 	h.flags.plan.Order = h.round.plan.Order // nodes keep their numbers in later rounds

@@ -11,14 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app/analyze/cache"
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/accesses"
 	"slotbench/internal/keys/hitcurve"
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report"
-	"slotbench/internal/keys/report/caching"
-	"slotbench/internal/keys/unpack"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -156,7 +156,7 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 	}
 	simulator := hitcurve.NewSimulator(sample)
 	watch := watchSimulations(p.stderr, &simulator.Done)
-	r, err := caching.New(ctx, sample, simulator, o.report)
+	r, err := cache.New(ctx, sample, simulator, o.report)
 	watch.stop()
 	if err != nil {
 		return errors.Join(flaws, fmt.Errorf("%w during the simulations, so there is no curve", errInterrupted))

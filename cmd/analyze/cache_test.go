@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/report/caching"
+	"slotbench/internal/app/analyze/cache"
+	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/peer"
-	"slotbench/internal/redis/tap"
+	"slotbench/internal/testkit"
 )
 
 // evenReads returns a MONITOR log that reads each of some keys equally often. A cache then
@@ -27,13 +27,13 @@ func evenReads(t *testing.T, keys, reads int) string {
 }
 
 func TestCacheAnswers(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	dump := "key,bytes\n"
 	for i := range 500 {
 		dump += fmt.Sprintf("user:%d,200000\n", i)
 	}
 	args := []string{"cache", evenReads(t, 500, 12_000), writeFile(t, "keys.csv", dump)}
-	var r caching.Report
+	var r cache.Report
 	if err := json.Unmarshal([]byte(expect(t, append(args, "--hits", "60%", "--format", "json"))), &r); err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func stampedLog(t *testing.T) (path string, unlimited float64) {
 func TestCacheSaysIfFillsPassForUpdates(t *testing.T) {
 	log, want := stampedLog(t)
 	args := []string{"cache", log, "--maxmemory", "1gb", "--policy", "allkeys-lru"}
-	var r caching.Report
+	var r cache.Report
 	if err := json.Unmarshal([]byte(expect(t, append(args, "--format", "json"))), &r); err != nil {
 		t.Fatal(err)
 	}

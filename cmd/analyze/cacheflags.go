@@ -7,10 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app/analyze/cache"
+	"slotbench/internal/app/connflags"
 	"slotbench/internal/base/size"
 	"slotbench/internal/keys/hitcurve"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/caching"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
@@ -27,10 +28,10 @@ type cacheOptions struct {
 	nodesSet                bool // the user has set --nodes
 	baseSet, policySet      bool // and --empty-server, --policy
 	output                  outputFlags
-	recorded                rdb.Info          // the product whose keys were read
-	configured              *caching.Counters // of the recorded servers; nil: unknown
+	recorded                rdb.Info        // the product whose keys were read
+	configured              *cache.Counters // of the recorded servers; nil: unknown
 
-	report caching.Options
+	report cache.Options
 }
 
 // Limits of the flags of analyze cache.
@@ -64,9 +65,9 @@ func (o *cacheOptions) add(cmd *cobra.Command) {
 	o.output.add(cmd, "curve", "misses", "patterns", "nodes")
 	addDetails(f)
 	o.reading.addMonitor(f)
-	cli.RegisterCredentials(f, &o.reading.live.access.Credentials)
-	cli.RegisterMap(f, &o.reading.live.maps, "a cluster")
-	cli.RegisterTLS(f, &o.reading.live.tls)
+	connflags.RegisterCredentials(f, &o.reading.live.access.Credentials)
+	connflags.RegisterMap(f, &o.reading.live.maps, "a cluster")
+	connflags.RegisterTLS(f, &o.reading.live.tls)
 }
 
 func (o *cacheOptions) validate(cmd *cobra.Command, args []string) error {
@@ -142,7 +143,7 @@ func (o *cacheOptions) validateQuestion(f *faults) {
 	if o.baseSet {
 		o.checkSizes(f, o.report.Model.Server.BaseBytes)
 	} else { // the inputs may show less than the default
-		o.checkSizes(f, caching.MinBaseBytes)
+		o.checkSizes(f, cache.MinBaseBytes)
 	}
 	if o.hits == "" {
 		return

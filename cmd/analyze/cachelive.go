@@ -14,16 +14,16 @@ import (
 	"strings"
 	"sync"
 
+	"slotbench/internal/app/analyze/cache"
 	"slotbench/internal/keys/accesses"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/hitcurve"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/caching"
 	"slotbench/internal/load/recording"
+	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/serverinfo"
-	"slotbench/internal/redis/tap"
 )
 
 // watchServers reads the keys of running servers, and then their traffic and counters. In
@@ -150,7 +150,7 @@ func (o *cacheOptions) useRecordings(byFile map[string]*recording.Recording) {
 	}
 	// Only a snapshot tells the server's memory itself.
 	base := overhead / int64(max(1, len(watched)))
-	if o.report.Observed == nil && o.report.Unmodelled == "" && !o.baseSet && base >= caching.MinBaseBytes {
+	if o.report.Observed == nil && o.report.Unmodelled == "" && !o.baseSet && base >= cache.MinBaseBytes {
 		o.report.Model.Server.BaseBytes = base
 	}
 	o.useWatched(watched)
@@ -182,8 +182,8 @@ func (o *cacheOptions) useProduct(product rdb.Info) {
 
 // countersOf adds up what the servers have counted. It returns nil if one of them does not
 // say, if its counters were reset, or if they are not configured alike.
-func countersOf(watched []*tap.Log) *caching.Counters {
-	var all *caching.Counters
+func countersOf(watched []*tap.Log) *cache.Counters {
+	var all *cache.Counters
 	var limit uint64
 	for _, w := range watched {
 		memory := footprint.Parse(w.Addr, w.After)
@@ -193,7 +193,7 @@ func countersOf(watched []*tap.Log) *caching.Counters {
 			return nil
 		}
 		if all == nil {
-			all = &caching.Counters{Policy: memory.Policy}
+			all = &cache.Counters{Policy: memory.Policy}
 			limit = memory.Limit
 		}
 		if memory.Policy != all.Policy || memory.Limit != limit {
@@ -219,10 +219,10 @@ func increase(w *tap.Log, counter string) (_ int64, known bool) {
 const refusingFill = 0.95
 
 // likelyRefusals returns nil unless a server is full and cannot evict.
-func likelyRefusals(servers []footprint.Server) *caching.Refusals {
+func likelyRefusals(servers []footprint.Server) *cache.Refusals {
 	for _, s := range servers {
 		if s.Fill() >= refusingFill && (s.Policy == "noeviction" || s.NothingToEvict) {
-			return &caching.Refusals{Policy: s.Policy}
+			return &cache.Refusals{Policy: s.Policy}
 		}
 	}
 	return nil
@@ -230,9 +230,9 @@ func likelyRefusals(servers []footprint.Server) *caching.Refusals {
 
 // refusalsOf returns the OOM errors of the watched servers, or nil if there were none. If a server
 // does not count its errors, its memory decides, before the traffic (earlier) and after it.
-func refusalsOf(watched []*tap.Log, earlier *caching.Refusals) *caching.Refusals {
-	var counted caching.Refusals
-	var likely *caching.Refusals
+func refusalsOf(watched []*tap.Log, earlier *cache.Refusals) *cache.Refusals {
+	var counted cache.Refusals
+	var likely *cache.Refusals
 	for _, w := range watched {
 		before, after := serverinfo.Parse(w.Before), serverinfo.Parse(w.After)
 		if _, counts := increase(w, "total_error_replies"); !counts {
@@ -253,8 +253,8 @@ func refusalsOf(watched []*tap.Log, earlier *caching.Refusals) *caching.Refusals
 
 // observedIn returns the memory of the servers whose keys were read, or nil unless all
 // inputs tell it.
-func observedIn(s *keyset.Summary) *caching.Observed {
-	o := &caching.Observed{}
+func observedIn(s *keyset.Summary) *cache.Observed {
+	o := &cache.Observed{}
 	for _, in := range s.Inputs {
 		for _, server := range in.Servers {
 			o.Nodes++

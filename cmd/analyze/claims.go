@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/app/claims"
+	"slotbench/internal/app/analyze/claims"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 )

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/analyze/templates"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/naming"
 	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets/nodes/scripted"
 )
 
@@ -142,7 +142,7 @@ func someKeys(number int) []liveKey {
 // TestManyNodesAtOnce runs every command on a cluster whose nodes all answer at
 // the same time. It is most useful with -race.
 func TestManyNodesAtOnce(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	url := startCluster(t, 3, someKeys(3000))
 	for _, command := range []string{"keys", "keys --templates", "top", "dump", "plan", "templates", "anonymize", "fit", "schemes --keys 2000 --timing 1ms"} {
 		t.Run(command, func(t *testing.T) {
@@ -168,7 +168,7 @@ func TestLargeKeysDoNotRaiseOtherEstimates(t *testing.T) {
 	if code != exitOK {
 		t.Fatalf("exit %d: %s", code, stderr)
 	}
-	var r naming.Report
+	var r templates.Report
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil {
 		t.Fatal(err)
 	}

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app/analyze/diff"
 	"slotbench/internal/base/typed"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/growth"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/gate"
@@ -64,7 +64,7 @@ type diffOptions struct {
 	output   outputFlags
 
 	inputs  [2][]string
-	compare growth.Options
+	compare diff.Options
 	dumps   bool // all inputs are RDB files, so no size has to agree with MEMORY USAGE
 }
 
@@ -160,7 +160,7 @@ func (p *program) diff(ctx context.Context, o *diffOptions) error {
 		o.dumps = o.dumps && v.OnlyDumps()
 	}
 	p.noteAssumed(o.nodes)
-	older := growth.NewReading()
+	older := diff.NewReading()
 	faultsOfOld, err := p.readSide(ctx, o, "OLD", o.inputs[0], older)
 	if err != nil {
 		return err
@@ -171,10 +171,10 @@ func (p *program) diff(ctx context.Context, o *diffOptions) error {
 		return err
 	}
 	o.compare.Top = p.listed(o.output, o.compare.Top, 5)
-	r, err := growth.New(older, newer, o.compare)
+	r, err := diff.New(older, newer, o.compare)
 	if err == nil {
 		if o.dumps {
-			r.Notices.Addf(growth.SizesAllocated, "Sizes include the allocator's rounding, and with several nodes a cluster's overhead. "+
+			r.Notices.Addf(diff.SizesAllocated, "Sizes include the allocator's rounding, and with several nodes a cluster's overhead. "+
 				"So they may exceed those of analyze keys, which follow MEMORY USAGE.")
 		}
 		err = p.print(o.output, r)
@@ -187,7 +187,7 @@ func (p *program) diff(ctx context.Context, o *diffOptions) error {
 
 // readSide reads one of the keysets. After flaws, such as bad lines, it can still be
 // compared; after err it cannot.
-func (p *program) readSide(ctx context.Context, o *diffOptions, side string, inputs []string, into *growth.Reading) (flaws, err error) {
+func (p *program) readSide(ctx context.Context, o *diffOptions, side string, inputs []string, into *diff.Reading) (flaws, err error) {
 	owners := o.compare.Owners
 	read := keyset.Options{Visit: into.Visit, VisitPart: into.VisitPart, ClusterMode: owners != nil && len(owners.Nodes) > 1}
 	read.Allocated = o.dumps
@@ -206,7 +206,7 @@ func (p *program) readSide(ctx context.Context, o *diffOptions, side string, inp
 	case into.Summary == nil:
 		return nil, flaws
 	}
-	if err := growth.Check(into.Summary); err != nil {
+	if err := diff.Check(into.Summary); err != nil {
 		return nil, errors.Join(flaws, fmt.Errorf("cannot compare %s: %w", side, err))
 	}
 	return flaws, nil

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/report/growth"
+	"slotbench/internal/app/analyze/diff"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // stored is a generated key, with the kind that it was made for.
@@ -56,7 +56,7 @@ func keysOf(r *rand.Rand, kind string, n, bytes, ttl int) (keys []stored) {
 	return keys
 }
 
-func diffOf(t *testing.T, args ...string) (r growth.Report) {
+func diffOf(t *testing.T, args ...string) (r diff.Report) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(expect(t, append([]string{"diff", "--format", "json"}, args...))), &r); err != nil {
 		t.Fatal(err)
@@ -104,7 +104,7 @@ func leakingPair(seed uint64) (before, after []stored, leak string) {
 
 // TestDiffAgreesWithBruteForce compares twenty pairs, as files and as parts.
 func TestDiffAgreesWithBruteForce(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for seed := range uint64(20) {
 		before, after, leak := leakingPair(seed)
 		want := map[string][4]uint64{}
@@ -133,7 +133,7 @@ func TestDiffAgreesWithBruteForce(t *testing.T) {
 			sums := want[k.Name]
 			delete(want, k.Name)
 			if sums != [4]uint64{k.OldKeys, k.NewKeys, k.OldBytes, k.NewBytes} || k.Growth != float64(sums[3])-float64(sums[2]) ||
-				(k.State == growth.Appeared) != (sums[0] == 0) || (k.State == growth.Vanished) != (sums[1] == 0) {
+				(k.State == diff.Appeared) != (sums[0] == 0) || (k.State == diff.Vanished) != (sums[1] == 0) {
 				t.Errorf("seed %d: %+v, want the keys and bytes %v", seed, k, sums)
 			}
 		}
@@ -151,7 +151,7 @@ func TestDiffAgreesWithBruteForce(t *testing.T) {
 
 // checkGrownKeys checks what is said of single keys. If whole is set, the largest new
 // key must be among them.
-func checkGrownKeys(t *testing.T, keys []growth.Key, before, after []stored, whole bool) {
+func checkGrownKeys(t *testing.T, keys []diff.Key, before, after []stored, whole bool) {
 	t.Helper()
 	old := map[string]uint64{}
 	for _, k := range before {
@@ -164,7 +164,7 @@ func checkGrownKeys(t *testing.T, keys []growth.Key, before, after []stored, who
 	}
 	added := slices.DeleteFunc(slices.Clone(after), func(k stored) bool { return old[k.name] > 0 })
 	largest := slices.MaxFunc(added, func(a, b stored) int { return a.bytes - b.bytes })
-	if whole && !slices.Contains(keys, growth.Key{Name: largest.name, Bytes: uint64(largest.bytes)}) {
+	if whole && !slices.Contains(keys, diff.Key{Name: largest.name, Bytes: uint64(largest.bytes)}) {
 		t.Errorf("the largest new key %v is missing", largest)
 	}
 }
@@ -172,7 +172,7 @@ func checkGrownKeys(t *testing.T, keys []growth.Key, before, after []stored, who
 // TestDiffNamesOneTenantAmongMany has three tenants become forty, which analyze keys
 // would show as three kinds and as one.
 func TestDiffNamesOneTenantAmongMany(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	r := rand.New(rand.NewPCG(1, 46))
 	var before []stored
 	for _, tenant := range []string{"acme", "globex", "initech"} {
@@ -241,7 +241,7 @@ func TestDiffRefuses(t *testing.T) {
 // TestDiffOfAnUnchangedServer reads a server in all ways. It has enough keys for their
 // traits to be sampled, and a collection that is measured only in part.
 func TestDiffOfAnUnchangedServer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	s := dialServer(t, peer.Start(t))
 	s.lua(`for i = 1, 22000 do r('SET', 'session:' .. i, string.rep('x', i % 200), 'EX', 9000 + i) end
 		for i = 1, 500 do for j = 1, 9 do r('HSET', 'cart:' .. i, 'item' .. j, string.rep('y', 10 * j)) end end

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/analyze/dump"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/ranking"
+	"slotbench/internal/testkit"
 )
 
 // oddKeys is CSV with keys that need quotes or escapes in another format.
@@ -63,7 +63,7 @@ func TestDumpOfPlainKeys(t *testing.T) {
 // TestFilters checks that every command reads exactly the keys that the filters
 // select, from files and from servers.
 func TestFilters(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const input = "key,type,bytes,ttl\nuser:1,string,10,-1\nuser:2,hash,2000,60\ncart:1,hash,3000,8640000\n"
 	url := startCluster(t, 2, []liveKey{{"user:1", "string", 10, 1, -1, 0}, {"user:2", "hash", 2000, 3, 60_000, 0}, {"cart:1", "hash", 3000, 3, 8_640_000_000, 0}})
 	path := filepath.Join(t.TempDir(), "nodes.txt")
@@ -116,7 +116,7 @@ func TestFilters(t *testing.T) {
 func TestRowsForATerminal(t *testing.T) {
 	for _, format := range []string{"csv", "jsonl"} {
 		var out bytes.Buffer
-		ranking.NewRowWriter(format, nil, true).Write(&out, []keyset.Key{{Text: []byte("a\x1b[41m")}, {Text: []byte("b\u009b2J\a")}})
+		dump.NewRowWriter(format, nil, true).Write(&out, []keyset.Key{{Text: []byte("a\x1b[41m")}, {Text: []byte("b\u009b2J\a")}})
 		if strings.ContainsAny(out.String(), "\x1b\u009b\a") || !strings.Contains(out.String(), `x1b[41m`) {
 			t.Errorf("%s: %q", format, out.String())
 		}

@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/size"
 	"slotbench/internal/base/typed"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
@@ -184,7 +184,7 @@ func (p *filterFlags) forTopology(t *slot.Topology) (*keyset.Filter, error) {
 	if t == nil {
 		return nil, misusef("--node needs the owners of the slots: add --topology with a file or the URL of a server")
 	}
-	named := planning.Options{Current: t} // only used to call findNode
+	named := plan.Options{Current: t} // only used to call findNode
 	picked := map[int]bool{}
 	for _, name := range p.nodes {
 		node, err := named.FindNode(name, len(t.Nodes))

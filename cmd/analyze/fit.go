@@ -13,12 +13,12 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app/analyze/keys"
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/app/analyze/size"
+	"slotbench/internal/app/analyze/templates"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/partfile"
-	"slotbench/internal/keys/report"
-	"slotbench/internal/keys/report/naming"
-	"slotbench/internal/keys/report/overview"
-	"slotbench/internal/keys/report/sizing"
 	"slotbench/internal/keys/template"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/rdb"
@@ -142,7 +142,7 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 	if p.filter != "" { // a workload gets shared, and a pattern may name what was to stay private
 		lines = append(lines, "only the keys that a filter selected: "+strings.Join(filterFlagsIn(p.filter), " "))
 	}
-	for _, n := range append(profile.Divergences(fitted, w, s, shape), overview.ThreadsNotFitted(s)...) {
+	for _, n := range append(profile.Divergences(fitted, w, s, shape), keys.ThreadsNotFitted(s)...) {
 		line := n.Text
 		if n.Serious() {
 			line = human.NoticeLine(n).Text
@@ -197,7 +197,7 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 			return nil, shape, err
 		}
 	}
-	m := &naming.Miners{Configure: func(miner *template.Miner) { miner.Spread = true }}
+	m := &templates.Miners{Configure: func(miner *template.Miner) { miner.Spread = true }}
 	var hasParts atomic.Bool
 	visitPart := func(part *partfile.File) error {
 		hasParts.Store(true)
@@ -244,15 +244,15 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 	if o.server != nil {
 		shape.Model = rdb.NewEstimator(*o.server, s.Recipe().Cluster)
 	} else {
-		shape.ExcessBytes = sizing.ExcessOfKeys(s)
+		shape.ExcessBytes = size.ExcessOfKeys(s)
 	}
 	// Running servers and summary files have the sizes of MEMORY USAGE.
 	if !hasParts.Load() && s.Measured == 0 && s.HasModelledMemory() {
 		shape.Model = shape.Model.Allocated()
 	} else {
-		shape.Doubts = sizing.DoubtPending(s)
+		shape.Doubts = size.DoubtPending(s)
 	}
-	shape.Doubts = append(shape.Doubts, sizing.DoubtSizes(cmp.Or(today, s), shape.StringBytes())...)
+	shape.Doubts = append(shape.Doubts, size.DoubtSizes(cmp.Or(today, s), shape.StringBytes())...)
 	return s, shape, err
 }
 

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/report/naming"
+	"slotbench/internal/app/analyze/templates"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/workloads"
 )
 
@@ -41,7 +41,7 @@ func shopKeyset() string {
 // TestFitRoundTrip fits a workload, generates its keys and values, and checks
 // that they resemble the original keyset.
 func TestFitRoundTrip(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	keyset := shopKeyset()
 	file := filepath.Join(t.TempDir(), "fitted.yaml")
 	code, _, stderr := analyze(t, keyset, "fit", "-", "-o", file)
@@ -92,7 +92,7 @@ func TestShortFit(t *testing.T) {
 // TestFitFewerKeys fits a tenth of the keys, and checks that slots keep their
 // shares.
 func TestFitFewerKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	code, stdout, stderr := analyze(t, shopKeyset(), "fit", "-", "--keys", "2700")
 	if code != exitOK || !strings.Contains(stderr, "made from 27,000 keys") || !strings.Contains(stdout, "keys: 2700\n") {
 		t.Fatalf("exit %d: %s", code, stderr)
@@ -128,9 +128,9 @@ func TestFitComparesMemory(t *testing.T) {
 
 // compareFamilies checks that customers and baskets have the same lengths and
 // sizes in both reports. The heavy basket has a family of its own.
-func compareFamilies(t *testing.T, original, fitted *naming.Report) {
+func compareFamilies(t *testing.T, original, fitted *templates.Report) {
 	t.Helper()
-	sum := func(r *naming.Report, like func(text string) bool) (s naming.Row) {
+	sum := func(r *templates.Report, like func(text string) bool) (s templates.Row) {
 		for _, f := range r.Templates {
 			if like(f.Template) {
 				s.Keys += f.Keys
@@ -142,7 +142,7 @@ func compareFamilies(t *testing.T, original, fitted *naming.Report) {
 		return s
 	}
 	tagged := func(text string) bool { return strings.Contains(text, "{") }
-	for name, pair := range map[string][2]naming.Row{
+	for name, pair := range map[string][2]templates.Row{
 		"tagged": {sum(original, tagged), sum(fitted, tagged)},
 		"others": {sum(original, func(text string) bool { return strings.HasPrefix(text, "customer") }), sum(fitted, func(text string) bool { return !tagged(text) && strings.HasSuffix(text, "-<int>:<int>") })},
 	} {
@@ -153,10 +153,10 @@ func compareFamilies(t *testing.T, original, fitted *naming.Report) {
 	}
 }
 
-func templatesOf(t *testing.T, keyset string) *naming.Report {
+func templatesOf(t *testing.T, keyset string) *templates.Report {
 	t.Helper()
 	code, stdout, stderr := analyze(t, keyset, "templates", "-", "--format", "json")
-	var r naming.Report
+	var r templates.Report
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != exitOK {
 		t.Fatalf("exit %d, %v: %s", code, err, stderr)
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/gate"
 )
 
@@ -22,7 +22,7 @@ func living(pattern string, n, ttl int) []stored {
 
 // In each case, 100 kB of keys stay, and a node has room for 1 MB.
 func TestForecastContinuesWhatCanGoOn(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const day, never = 86400, -1
 	users, leak := living("user:%d", 1000, never), living("lock:%d", 100, never)
 	mixed := func(short, long int) []stored {
@@ -153,7 +153,7 @@ func TestSizesBeyondUsedMemoryAreScaled(t *testing.T) {
 }
 
 func TestUnusedRoomIsDividedWithTheKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	size := func(dump string, flags ...string) []string {
 		return append([]string{"size", dump, "--nodes", "1"}, flags...)
 	}

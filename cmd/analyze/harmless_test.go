@@ -13,15 +13,15 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/base/tcpproxy"
 	"slotbench/internal/load/recording"
+	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/serverinfo"
-	"slotbench/internal/redis/tap"
+	"slotbench/internal/testkit"
 )
 
 // recordDuring records a server until some traffic has ended MONITOR.
@@ -80,7 +80,7 @@ func TestACutRecordingOfAFullCacheKeepsItsKeys(t *testing.T) {
 }
 
 func TestReadersReportRefusedWrites(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for _, args := range [][]string{
 		{"keys"}, {"top", "--monitor", "1ms"}, {"latency", "--duration", "1s"}, {"record", "--duration", "1ms", "--out", t.TempDir()},
@@ -90,7 +90,7 @@ func TestReadersReportRefusedWrites(t *testing.T) {
 		s.Text("SET", "a", "1")
 		s.Text("CONFIG", "SET", "maxmemory", "1")
 		var mu sync.Mutex
-		proxy := suite.Proxy(t, addr, tcpproxy.Options{OnConnect: func(_ context.Context, conn *tcpproxy.Conn) bool {
+		proxy := testkit.Proxy(t, addr, tcpproxy.Options{OnConnect: func(_ context.Context, conn *tcpproxy.Conn) bool {
 			conn.Hold = func(context.Context) {
 				mu.Lock()
 				defer mu.Unlock()
@@ -110,7 +110,7 @@ func TestSentinelsLeadToThePrimary(t *testing.T) {
 	addr := peer.Start(t)
 	dialServer(t, addr).Text("MSET", "a", "1", "b", "2")
 	host, port, _ := net.SplitHostPort(addr)
-	sentinel := suite.Proxy(t, addr, tcpproxy.Options{OnConnect: func(_ context.Context, conn *tcpproxy.Conn) bool {
+	sentinel := testkit.Proxy(t, addr, tcpproxy.Options{OnConnect: func(_ context.Context, conn *tcpproxy.Conn) bool {
 		conn.Requests = func(_ context.Context, to io.Writer, from io.Reader) { // the server plays a Sentinel by scripts
 			for commands := (aof.Reader{In: from}); ; {
 				words, _, err := commands.Next()

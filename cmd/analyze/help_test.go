@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/cli/helptest"
 	"slotbench/internal/text/shell"
@@ -21,7 +21,7 @@ func TestHelpFitsATerminal(t *testing.T) {
 }
 
 func TestHelpIsTrue(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	empty, err := os.Open(os.DevNull)
 	if err != nil {
 		t.Fatal(err)

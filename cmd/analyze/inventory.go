@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"

@@ -8,11 +8,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/app/analyze/keys"
+	"slotbench/internal/app/analyze/patterns"
+	"slotbench/internal/app/analyze/templates"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/kinds"
-	"slotbench/internal/keys/report/naming"
-	"slotbench/internal/keys/report/overview"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
 )
@@ -301,10 +301,10 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	if read.ByThread, err = o.dragonfly.counter(inputs, o.slotOwners); err != nil {
 		return err
 	}
-	found := &kinds.Counter{Prefix: o.prefix}
+	found := &patterns.Counter{Prefix: o.prefix}
 	read.Survey = found.Survey
 	read.VisitPart = found.VisitPart
-	mined := &naming.Miners{Configure: naming.CountByNode(o.slotOwners)}
+	mined := &templates.Miners{Configure: templates.CountByNode(o.slotOwners)}
 	if o.templates {
 		read.Visit = mined.Visit
 		read.VisitPart = refusePart
@@ -320,7 +320,7 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		return errors.Join(err, missing)
 	}
 	o.top = p.listed(o.output, o.top, 4) // their groups take rows too
-	shown := &overview.Options{
+	shown := &keys.Options{
 		Owners:     o.slotOwners,
 		SlotCounts: o.counts,
 		Top:        o.top,
@@ -338,5 +338,5 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		Monitor:    o.reading.monitor,
 		Details:    o.details,
 	}
-	return errors.Join(err, p.print(o.output, overview.New(summary, shown, mined.Templates(), found)))
+	return errors.Join(err, p.print(o.output, keys.New(summary, shown, mined.Templates(), found)))
 }

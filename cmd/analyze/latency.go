@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/app/diagnosis/probe"
+	"slotbench/internal/app/analyze/latency"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/text/gate"
@@ -44,7 +44,7 @@ after Ctrl-C; 2 for an invalid command line; 3 if a --gate did not pass.`
 
 // latencyOptions holds the flags of analyze latency.
 type latencyOptions struct {
-	probe      probe.Options
+	probe      latency.Options
 	connection connectionFlags
 	gates      gate.Flags
 	output     outputFlags
@@ -65,13 +65,13 @@ func newLatency(p *program) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.DurationVar(&o.probe.Duration, "duration", probe.DefaultDuration, "how long to measure")
-	f.IntVar(&o.probe.Rate, "rate", probe.DefaultRate, "PINGs per second to each node; a higher rate finds shorter stalls")
+	f.DurationVar(&o.probe.Duration, "duration", latency.DefaultDuration, "how long to measure")
+	f.IntVar(&o.probe.Rate, "rate", latency.DefaultRate, "PINGs per second to each node; a higher rate finds shorter stalls")
 	f.BoolVar(&o.probe.PrimariesOnly, "primaries-only", false, "leave out the replicas of a cluster")
 	f.BoolVar(&o.probe.PingOnly, "ping-only", false, "on Dragonfly, read no absent keys: spares keyspace_misses, but misses most stalls")
 	f.BoolVar(&o.probe.KeyNames, "key-names", false, "show the whole names of keys in the slow log, instead of their patterns")
 	o.gates.Register(f, "p99 < 2ms")
-	o.output.add(cmd, probe.Tables...)
+	o.output.add(cmd, latency.Tables...)
 	addDetails(f)
 	o.connection.add(f)
 	return cmd
@@ -84,17 +84,17 @@ func (o *latencyOptions) validate(args []string) error {
 	f := &faults{}
 	o.connection.validate(f, args)
 	o.probe.Cluster = inspect.Cluster{URL: args[0], Access: o.connection.access}
-	if d := o.probe.Duration; d < time.Second || d > probe.MaxDuration {
-		f.addf("--duration %s: want 1s to %.0fm", d, probe.MaxDuration.Minutes())
+	if d := o.probe.Duration; d < time.Second || d > latency.MaxDuration {
+		f.addf("--duration %s: want 1s to %.0fm", d, latency.MaxDuration.Minutes())
 	}
-	f.checkRange("--rate", o.probe.Rate, 1, probe.MaxRate)
+	f.checkRange("--rate", o.probe.Rate, 1, latency.MaxRate)
 	var err error
-	if o.probe.Gates, err = o.gates.Parse(probe.GateMetrics); err != nil {
+	if o.probe.Gates, err = o.gates.Parse(latency.GateMetrics); err != nil {
 		f.addf("%w", err)
 	}
 	for _, g := range o.probe.Gates {
-		if g.Metric == "p99" && float64(o.probe.Rate)*o.probe.Duration.Seconds() < probe.MinForP99 {
-			f.addf("--gate %q: p99 needs %d PINGs to each node: raise --rate or --duration, or limit max", g.Text, probe.MinForP99)
+		if g.Metric == "p99" && float64(o.probe.Rate)*o.probe.Duration.Seconds() < latency.MinForP99 {
+			f.addf("--gate %q: p99 needs %d PINGs to each node: raise --rate or --duration, or limit max", g.Text, latency.MinForP99)
 		}
 	}
 	o.output.validate(f)
@@ -108,7 +108,7 @@ func (p *program) latency(ctx context.Context, o *latencyOptions) error {
 		p.say(fmt.Sprintf("sending PINGs to %s for %s; Ctrl-C ends it early", human.Counted(nodes, "node"), human.Seconds(o.probe.Duration.Seconds())))
 		stopProgress = watchWork(p.stderr, "measuring, %.0f s").stop
 	}
-	r, err := probe.Measure(ctx, o.probe)
+	r, err := latency.Measure(ctx, o.probe)
 	stopProgress()
 	if err != nil {
 		return fmt.Errorf("%s: %w", keyset.Redacted(o.probe.Cluster.URL), err)
@@ -119,7 +119,7 @@ func (p *program) latency(ctx context.Context, o *latencyOptions) error {
 	switch {
 	case r.Interrupted:
 		return context.Cause(ctx)
-	case !slices.ContainsFunc(r.Nodes, probe.Node.Answered):
+	case !slices.ContainsFunc(r.Nodes, latency.Node.Answered):
 		return errors.New("no node answered a PING")
 	}
 	return o.gates.Check(r.Gates)

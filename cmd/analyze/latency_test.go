@@ -12,22 +12,22 @@ import (
 	"time"
 
 	"slotbench/docs"
-	"slotbench/internal/app/diagnosis/probe"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/analyze/latency"
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/await"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/base/tcpproxy"
-	"slotbench/internal/keys/report"
 	"slotbench/internal/redis/imitation"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 )
 
 // latencyOf runs analyze latency for a second, and checks its exit code.
-func latencyOf(t *testing.T, wantCode int, args ...string) (r probe.Report) {
+func latencyOf(t *testing.T, wantCode int, args ...string) (r latency.Report) {
 	t.Helper()
 	code, stdout, stderr := analyze(t, "", append([]string{"latency", "--duration", "1s", "--format", "json"}, args...)...)
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != wantCode {
@@ -37,7 +37,7 @@ func latencyOf(t *testing.T, wantCode int, args ...string) (r probe.Report) {
 }
 
 func TestLatencyOfAClusterWithANodeThatIsDown(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	reference := system.Options{Nodes: 2, Replicas: 1}
 	if err := reference.Check(); err != nil {
@@ -49,7 +49,7 @@ func TestLatencyOfAClusterWithANodeThatIsDown(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = cluster.Close(context.Background()) })
 	seed, other := cluster.Access().Addrs[0], cluster.Access().Addrs[1]
-	down := suite.Proxy(t, other, tcpproxy.Options{})
+	down := testkit.Proxy(t, other, tcpproxy.Options{})
 	down.Refuse()
 	r := latencyOf(t, gate.ExitBroken, seed, "--map", other+"="+down.Addr(), "--gate", "max < 600s")
 	if len(r.Nodes) != 4 {
@@ -73,14 +73,14 @@ func TestLatencyOnlyReadsAndShowsNoValue(t *testing.T) {
 		s.Text("SET", "cart:ann", "4111-secret")
 		s.Text("EVAL", "return 'secret'", "0", "secret")
 		s.Text("CONFIG", "RESETSTAT")
-		ctx := await.Patiently(t.Context(), suite.Timeout)
-		r, err := probe.Measure(ctx, probe.Options{Cluster: inspect.Cluster{URL: s.url}, Duration: time.Second / 5, Rate: 50, KeyNames: keyNames})
+		ctx := await.Patiently(t.Context(), testkit.Timeout)
+		r, err := latency.Measure(ctx, latency.Options{Cluster: inspect.Cluster{URL: s.url}, Duration: time.Second / 5, Rate: 50, KeyNames: keyNames})
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, format := range output.Standard {
 			var out strings.Builder
-			r.Before.SlowLog = slices.DeleteFunc(r.Before.SlowLog, func(c probe.SlowCommand) bool { return c.Command != "SET" && c.Command != "EVAL" })
+			r.Before.SlowLog = slices.DeleteFunc(r.Before.SlowLog, func(c latency.SlowCommand) bool { return c.Command != "SET" && c.Command != "EVAL" })
 			if err := report.Output(r).Write(&out, format, human.Style{}); err != nil {
 				t.Fatal(err)
 			}
@@ -126,7 +126,7 @@ func TestLatencyOfManagedServices(t *testing.T) {
 }
 
 func TestLatencyOfABusyServer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addr := peer.Start(t, "--busy-reply-threshold", "1")
 	other := dialServer(t, addr)
@@ -143,8 +143,8 @@ func TestLatencyAfterAnInterrupt(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	cluster := inspect.Cluster{URL: "redis://" + peer.Start(t)}
-	r, err := probe.Measure(ctx, probe.Options{Cluster: cluster, Duration: probe.MaxDuration, Rate: 1, Began: func(int) { interrupt() }})
-	if err != nil || !r.Interrupted || r.Seconds >= probe.MaxDuration.Seconds() || len(r.Document().Sections) == 0 {
+	r, err := latency.Measure(ctx, latency.Options{Cluster: cluster, Duration: latency.MaxDuration, Rate: 1, Began: func(int) { interrupt() }})
+	if err != nil || !r.Interrupted || r.Seconds >= latency.MaxDuration.Seconds() || len(r.Document().Sections) == 0 {
 		t.Errorf("report %+v, error %v", r, err)
 	}
 }
@@ -154,7 +154,7 @@ func TestLatencyGatesInTheManual(t *testing.T) {
 	for _, page := range docs.Pages() {
 		for _, m := range regexp.MustCompile(`analyze latency .*--gate '([^']+)'`).FindAllStringSubmatch(page.Text, -1) {
 			gates++
-			if _, err := probe.GateMetrics.Parse(m[1]); err != nil {
+			if _, err := latency.GateMetrics.Parse(m[1]); err != nil {
 				t.Errorf("%s: %s: %v", page.Name, m[1], err)
 			}
 		}

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/app/analyze/keys"
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/report"
-	"slotbench/internal/keys/report/overview"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 )
 
 // liveServer is a real server with a connection for setting it up.
@@ -73,7 +73,7 @@ func noticesOf(t *testing.T, text string) notice.List {
 	return h.Notices
 }
 
-func overviewOf(t *testing.T, inputs ...string) (r overview.Report) {
+func overviewOf(t *testing.T, inputs ...string) (r keys.Report) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(expect(t, append([]string{"keys", "--format", "json"}, inputs...))), &r); err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func overviewOf(t *testing.T, inputs ...string) (r overview.Report) {
 }
 
 func TestLargeKeysThatNoLengthBetrays(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	s := dialServer(t, peer.Start(t))
 	s.lua(`for i = 1, 3000 do r('HSET', 'job:'..i, 'a', 1, 'data', string.rep('x', i % 1000 == 234 and 2e6 or 100)) end`)
@@ -109,7 +109,7 @@ func TestSuggestedCommandsKeepTheUser(t *testing.T) {
 }
 
 func TestMemoryThatIsNotKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	s := dialServer(t, peer.Start(t))
 	for i := range 50 {
@@ -126,7 +126,7 @@ func TestMemoryThatIsNotKeys(t *testing.T) {
 }
 
 func TestAFullServerIsNamedFirst(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	s := dialServer(t, peer.Start(t, "--maxmemory", "8mb", "--maxmemory-policy", "allkeys-lru"))
 	for i := range 500 {
@@ -138,7 +138,7 @@ func TestAFullServerIsNamedFirst(t *testing.T) {
 }
 
 func TestAFullServerWithNothingToEvict(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	s := dialServer(t, peer.Start(t, "--maxmemory-policy", "volatile-lru"))
 	s.Text("SET", "page", strings.Repeat("x", 4<<20))
@@ -153,7 +153,7 @@ func TestAFullServerWithNothingToEvict(t *testing.T) {
 }
 
 func TestMemoryThatINFOOnlyCounts(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	names := make([]string, 40_000)
 	for i := range names {
@@ -175,7 +175,7 @@ func TestMemoryThatINFOOnlyCounts(t *testing.T) {
 // TestCommandsWithoutKeys sends a known number of commands while analyze watches.
 // The server ends the watch once it has sent them all, so no time window matters.
 func TestCommandsWithoutKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addr := peer.Start(t)
 	s, watcher := dialServer(t, addr), peer.Dial(t, addr)
@@ -188,7 +188,7 @@ func TestCommandsWithoutKeys(t *testing.T) {
 	}()
 	monitor := regexp.MustCompile(`(?m)^id=(\d+) .* flags=O .* obl=0 oll=0 `) // with nothing left to send
 	awaitMonitor := func() (id string) {
-		suite.Until(t, "analyze watches, and has been sent all commands", func() bool {
+		testkit.Until(t, "analyze watches, and has been sent all commands", func() bool {
 			if len(printed) > 0 {
 				t.Fatalf("analyze has ended early:\n%s", <-printed)
 			}
@@ -230,7 +230,7 @@ func TestPlansFromLogs(t *testing.T) {
 }
 
 func TestReadingLeavesIdleTimes(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	s := dialServer(t, peer.Start(t, "--maxmemory-policy", "allkeys-lru"))
 	s.lua(`r('HSET', 'h', 'f', 'v') r('SET', 's', 'v') local h, s = r('DUMP', 'h'), r('DUMP', 's') r('DEL', 'h', 's')
@@ -260,7 +260,7 @@ func TestReadingLeavesIdleTimes(t *testing.T) {
 }
 
 func TestHotKeysByLFUCounters(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	s := dialServer(t, peer.Start(t, "--maxmemory-policy", "allkeys-lfu", "--lfu-decay-time", "0"))
 	s.lua(`for i = 1, 3000 do r('SET', 'user:'..i, 'v') end for i = 1, 2000 do r('GET', 'user:777') r('GET', 'user:2345') end`)
@@ -272,7 +272,7 @@ func TestHotKeysByLFUCounters(t *testing.T) {
 }
 
 func TestWhyAStreamIsLarge(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	s := dialServer(t, peer.Start(t))
 	s.lua(`for i = 1, 5000 do r('XADD', 'jobs', '*', 'a', i) end r('XGROUP', 'CREATE', 'jobs', 'g', 0)`)
@@ -286,7 +286,7 @@ func TestWhyAStreamIsLarge(t *testing.T) {
 }
 
 func TestHashesEndWithTheirFields(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	s := dialServer(t, peer.StartValkey(t, []string{"HEXPIRE"}))
 	s.lua(`for i = 1, 300 do
@@ -298,7 +298,7 @@ func TestHashesEndWithTheirFields(t *testing.T) {
 }
 
 func TestSmallKeysInADumpOfValkey(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	s := dialServer(t, peer.StartValkey(t, []string{"HEXPIRE"}))
 	s.lua(`for i = 1, 200 do
@@ -311,7 +311,7 @@ func TestSmallKeysInADumpOfValkey(t *testing.T) {
 }
 
 func TestUsersWithFewRights(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addr := peer.Start(t)
 	s := dialServer(t, addr)
@@ -330,7 +330,7 @@ func TestUsersWithFewRights(t *testing.T) {
 }
 
 func TestADumpAndALogOfTheSameServer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	s := dialServer(t, peer.Start(t))
 	s.lua(`for i = 1, 200 do r('SET', 'session:'..i, 'v', 'EX', 9000) r('SET', 'product:'..i, 'v') end`)
@@ -363,7 +363,7 @@ func monitored(held []*liveKey) []byte {
 // TestAHotNodeLeadsToAPlan follows the manual from the hot node to its balance.
 // One tag has the operations, and another on another node has more keys.
 func TestAHotNodeLeadsToAPlan(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	keys := someKeys(300)
 	for i := range 200 {
@@ -394,7 +394,7 @@ func TestAHotNodeLeadsToAPlan(t *testing.T) {
 // TestGuessesAboutALargeDatabase has enough keys for a sample, and rare
 // exceptions that it mostly passes.
 func TestGuessesAboutALargeDatabase(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	s := dialServer(t, peer.Start(t))
 	s.lua(`for i = 1, 25000 do r('SET', 'cart:'..i, 'v', 'EX', 9000) if i % 25 == 0 then r('PERSIST', 'cart:'..i) end end`)

@@ -3,8 +3,8 @@
 // workloads of the same shape. Each subcommand has a file.
 //
 // This package contains the flags, the wiring and the output. internal/keys/keyset
-// reads the inputs; internal/keys/report and internal/keys/report/planning make the
-// reports; internal/app/balance moves slots.
+// reads the inputs; internal/app/analyze/report and internal/app/analyze/plan make the
+// reports; internal/app/analyze/balance moves slots.
 package main
 
 import (

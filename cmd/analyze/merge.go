@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app/analyze/merge"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/partfile"
-	"slotbench/internal/keys/report/collection"
 	"slotbench/internal/text/cli"
 )
 
@@ -63,7 +63,7 @@ func refusePart(*partfile.File) error {
 // writePart reads the inputs, and writes the results to standard output as a
 // part. Later commands can combine several summary files.
 func (p *program) writePart(ctx context.Context, o *keysOptions, inputs []string, read keyset.Options) error {
-	c := collection.New(!o.noNames)
+	c := merge.New(!o.noNames)
 	read.VisitPart = c.VisitPart
 	if !o.noNames {
 		read.Visit = c.Visit

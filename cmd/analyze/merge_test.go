@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // makeParts writes several files with keys of the same shop, and makes a part
@@ -61,7 +61,7 @@ func makePart(t *testing.T, name string, args ...string) string {
 // format, every command must print the same for the parts as for the files,
 // byte for byte.
 func TestPartsGiveTheSameOutputAsFiles(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	inputs, parts := makeParts(t, 10, 125)
 	rack := makePart(t, filepath.Join(t.TempDir(), "rack.part"), parts[:4]...)
 	for i, command := range []string{
@@ -118,7 +118,7 @@ func unpacked(t *testing.T, name string) string {
 // TestPartsWithoutNames makes parts with --no-names. They must omit all key
 // text but keep everything else.
 func TestPartsWithoutNames(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	inputs, parts := makeParts(t, 2, 3000, "--no-names")
 	for _, part := range parts {
 		for _, word := range []string{"customer", "basket", "shopper", "visit", "profile"} {
@@ -156,7 +156,7 @@ func section(t *testing.T, text, title string) string {
 // TestUnusablePartsAreSkipped checks that unusable parts are left out, with an
 // error that names each part and the remedy.
 func TestUnusablePartsAreSkipped(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	inputs, parts := makeParts(t, 3, 40)
 	folder := t.TempDir()
 	write := func(name, text string) string {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/base/size"
-	"slotbench/internal/keys/report/sizing"
+	"slotbench/internal/app/analyze/size"
+	bytesize "slotbench/internal/base/size"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/human"
 )
@@ -16,8 +16,8 @@ import (
 type nodeFlags struct {
 	memory, reserve, base, keyOverhead string
 
-	node     *sizing.Node // nil without --node-memory
-	overhead sizing.Overhead
+	node     *size.Node // nil without --node-memory
+	overhead size.Overhead
 }
 
 // defaultEmptyServer is about what a node of a cluster uses without keys.
@@ -44,13 +44,13 @@ func (n *nodeFlags) validate(f *faults, flags *pflag.FlagSet, sought bool) {
 	}
 	before := len(f.list)
 	bytes := func(flag, text string) float64 {
-		whole, err := size.Whole(text)
+		whole, err := bytesize.Whole(text)
 		if err != nil {
 			f.addf("%s %q: %w", flag, text, err)
 		}
 		return float64(whole)
 	}
-	n.node = &sizing.Node{
+	n.node = &size.Node{
 		Reserve:   f.share("--headroom", n.reserve, maxReserve),
 		BaseBytes: bytes("--empty-server", n.base),
 	}
@@ -58,12 +58,12 @@ func (n *nodeFlags) validate(f *faults, flags *pflag.FlagSet, sought bool) {
 		n.node.MemoryBytes = bytes("--node-memory", n.memory)
 	}
 	if flags.Changed("key-overhead") {
-		n.overhead = sizing.Overhead{KeyBytes: bytes("--key-overhead", n.keyOverhead), From: sizing.Given}
+		n.overhead = size.Overhead{KeyBytes: bytes("--key-overhead", n.keyOverhead), From: size.Given}
 	}
 	if given && len(f.list) == before && n.node.RoomBytes() <= 0 {
 		f.addf("--node-memory %s is %s, which the headroom and the empty server (%s) use up: "+
 			"want more, with a unit as in 13GB, or a smaller --empty-server",
-			n.memory, sizing.Exactly(n.node.MemoryBytes), human.Bytes(n.node.BaseBytes))
+			n.memory, size.Exactly(n.node.MemoryBytes), human.Bytes(n.node.BaseBytes))
 	}
 }
 

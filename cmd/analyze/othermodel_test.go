@@ -5,14 +5,14 @@ import (
 	"path/filepath"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/recording"
+	"slotbench/internal/testkit"
 	"slotbench/targets/nodes/scripted"
 )
 
 // TestModelsAreNotDragonflys gives cache and size each kind of file that can come from Dragonfly.
 func TestModelsAreNotDragonflys(t *testing.T) {
-	snapshot := suite.Decoded(t, "../../internal/redis/rdb/testdata/snapshots/lzf")
+	snapshot := testkit.Decoded(t, "../../internal/redis/rdb/testdata/snapshots/lzf")
 	const warning = `"code":"model_of_other_product"`
 	log := evenReads(t, 100, 3000)
 	recorded := recording.Recording{Dir: filepath.Dir(log)}
@@ -41,7 +41,7 @@ func TestModelsAreNotDragonflys(t *testing.T) {
 }
 
 func TestDiffOfASnapshotAndItsServer(t *testing.T) {
-	snapshot := suite.Decoded(t, "../../internal/redis/rdb/testdata/snapshots/lzf")
+	snapshot := testkit.Decoded(t, "../../internal/redis/rdb/testdata/snapshots/lzf")
 	server := "redis://" + scripted.StartSharded(t, [][]string{{"a"}, {"b"}})
 	expect(t, []string{"diff", snapshot, server, "--format", "json"}, `"unit":"keys"`, "compared_by_keys", "!server_upgraded")
 }

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestVersion1StaysReadable reads testdata/version1.part, which was made from
 // testdata/shop.csv by the first release that could write parts. That fixture
 // must never change.
 func TestVersion1StaysReadable(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const part = "testdata/version1.part"
 	code, stdout, stderr := analyze(t, "", "merge", part, "--format", "json", "--slots", "1024", "--top", "4")
 	if code != exitOK {

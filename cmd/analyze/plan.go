@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app/analyze/keys"
+	"slotbench/internal/app/analyze/plan"
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
-	"slotbench/internal/keys/report"
-	"slotbench/internal/keys/report/overview"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
 )
@@ -112,7 +112,7 @@ type planOptions struct {
 	reading     readingOptions
 	since       []string
 
-	plan        planning.Options
+	plan        plan.Options
 	inFiles     *inventory.Inventory // nil unless it knows the nodes
 	whatIfNodes [2]int               // the smallest and the largest number of nodes for --what-if
 }
@@ -135,7 +135,7 @@ func newPlan(p *program) *cobra.Command {
 			if err := p.findNodes(cmd.Context(), o, args, cmd.Flags().Changed("nodes") || cmd.Flags().Changed("slots")); err != nil {
 				return err
 			}
-			if err := planning.RefuseEmulated(cmd.Context(), o.topology, o.reading.live.access, o.plan.Current); err != nil {
+			if err := plan.RefuseEmulated(cmd.Context(), o.topology, o.reading.live.access, o.plan.Current); err != nil {
 				if o.emit != "" {
 					return err
 				}
@@ -195,20 +195,20 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 	if o.plan.Current == nil {
 		p.noteAssumed(o.plan.Nodes)
 		if o.inFiles != nil {
-			p.described = append(p.described, overview.ActualOf(summary, o.inFiles.Owners()).String())
+			p.described = append(p.described, keys.ActualOf(summary, o.inFiles.Owners()).String())
 		}
 	}
 	o.plan.Stop = ctx.Done()
 	search := watchSearch(p.stderr)
 	if o.whatIf != "" {
-		sizes, failure := planning.WhatIf(ctx, &o.plan, summary, o.whatIfNodes[0], o.whatIfNodes[1])
+		sizes, failure := plan.WhatIf(ctx, &o.plan, summary, o.whatIfNodes[0], o.whatIfNodes[1])
 		search.stop()
 		if failure == nil {
 			failure = cmp.Or(p.print(o.output, sizes), context.Cause(ctx))
 		}
 		return errors.Join(err, failure)
 	}
-	report, failure := planning.New(&o.plan, summary)
+	report, failure := plan.New(&o.plan, summary)
 	search.stop()
 	if failure != nil {
 		return errors.Join(err, failure)
@@ -229,7 +229,7 @@ func (p *program) readForPlan(ctx context.Context, o *planOptions, inputs []stri
 	own.Owners = o.plan.Current
 	own.Since = o.since
 	own.RankTags = o.plan.RankTags()
-	own.SplitOps = slices.Contains(o.plan.Measures, planning.Ops)
+	own.SplitOps = slices.Contains(o.plan.Measures, plan.Ops)
 	summary, err := p.read(ctx, &o.reading, inputs, own)
 	if summary == nil || err != nil && summary.Keys == 0 {
 		return nil, err
@@ -240,7 +240,7 @@ func (p *program) readForPlan(ctx context.Context, o *planOptions, inputs []stri
 	return summary, err
 }
 
-func (p *program) printPlan(o *planOptions, r *planning.Report) error {
+func (p *program) printPlan(o *planOptions, r *plan.Report) error {
 	if o.emit == "" {
 		return p.print(o.output, r)
 	}

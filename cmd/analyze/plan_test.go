@@ -12,16 +12,16 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/app/claims"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/analyze/claims"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/keys/rebalance"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/output"
 )
 
 func TestPlanGolden(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	when := []string{"--start", "2026-03-27T00:00:00Z"}
 	for _, test := range []struct {
 		name string
@@ -43,7 +43,7 @@ func TestPlanGolden(t *testing.T) {
 			if code != exitOK {
 				t.Fatalf("exit %d: %s", code, stderr)
 			}
-			suite.Golden(t, filepath.Join("testdata", "golden", test.name), undated(stdout))
+			testkit.Golden(t, filepath.Join("testdata", "golden", test.name), undated(stdout))
 		})
 	}
 }
@@ -51,30 +51,30 @@ func TestPlanGolden(t *testing.T) {
 // TestPlanFileMatchesReport checks that the plan file leads to the
 // distribution that the report predicts.
 func TestPlanFileMatchesReport(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	file, stderr := analyzeOK(t, "", "plan", "testdata/shop.csv", "--nodes", "2", "--add", "2", "--emit", "plan")
 	if !strings.Contains(stderr, "The plan moves") {
 		t.Errorf("stderr lacks the plan's summary: %q", stderr)
 	}
-	plan, err := rebalance.ReadPlan(strings.NewReader(file))
+	planned, err := rebalance.ReadPlan(strings.NewReader(file))
 	if err != nil {
 		t.Fatal(err)
 	}
 	owners := slot.Even(slot.DefaultCount, make([]slot.Node, 2))
 	owners.Nodes = make([]slot.Node, 4)
-	for m := range plan.Slots() {
+	for m := range planned.Slots() {
 		if owners.Owner(m.Slot) != m.From {
 			t.Fatalf("the plan moves slot %d from node %d, which does not own it", m.Slot, m.From)
 		}
 		owners.SetOwner(m.Slot, m.To)
 	}
 	stdout, _ := analyzeOK(t, "", "plan", "testdata/shop.csv", "--nodes", "2", "--add", "2", "--format", "json")
-	var report planning.Report
+	var report plan.Report
 	if err := json.Unmarshal([]byte(stdout), &report); err != nil {
 		t.Fatal(err)
 	}
-	if report.Plan.SlotsMoved != plan.Len() || plan.Len() == 0 || report.Gap < 0 || !report.Within {
-		t.Errorf("report = %+v; want a non-empty plan within the tolerance that moves the file's %d slots", report, plan.Len())
+	if report.Plan.SlotsMoved != planned.Len() || planned.Len() == 0 || report.Gap < 0 || !report.Within {
+		t.Errorf("report = %+v; want a non-empty plan within the tolerance that moves the file's %d slots", report, planned.Len())
 	}
 	bytesOf := make([]float64, 4)
 	for key, size := range shopKeys(t) {
@@ -90,7 +90,7 @@ func TestPlanFileMatchesReport(t *testing.T) {
 // TestPlanOfATopology checks that the plan uses the owners, addresses and ids of
 // a topology, and gives slots to a primary that has none.
 func TestPlanOfATopology(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	a, b := strings.Repeat("a", 40), strings.Repeat("b", 40)
 	path := filepath.Join(t.TempDir(), "nodes.txt")
 	text := a + " 10.0.0.1:6379@16379 myself,master - 0 0 1 connected 0-16383\n" + b + " 10.0.0.2:6379@16379 master - 0 0 2 connected\n"
@@ -98,12 +98,12 @@ func TestPlanOfATopology(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, stdout, stderr := analyze(t, "", "plan", "testdata/shop.csv", "--topology", path, "--emit", "plan")
-	plan, err := rebalance.ReadPlan(strings.NewReader(stdout))
+	planned, err := rebalance.ReadPlan(strings.NewReader(stdout))
 	if code != exitOK || err != nil {
 		t.Fatalf("exit %d, %v: %s", code, err, stderr)
 	}
-	if want := []rebalance.PlanNode{{ID: a, Addr: "10.0.0.1:6379"}, {ID: b, Addr: "10.0.0.2:6379"}}; !slices.Equal(plan.Nodes, want) || plan.Len() == 0 {
-		t.Errorf("the plan has nodes %+v and moves %d slots; want nodes %+v and at least one move", plan.Nodes, plan.Len(), want)
+	if want := []rebalance.PlanNode{{ID: a, Addr: "10.0.0.1:6379"}, {ID: b, Addr: "10.0.0.2:6379"}}; !slices.Equal(planned.Nodes, want) || planned.Len() == 0 {
+		t.Errorf("the plan has nodes %+v and moves %d slots; want nodes %+v and at least one move", planned.Nodes, planned.Len(), want)
 	}
 	code, stdout, stderr = analyze(t, "", "plan", "testdata/shop.csv", "--topology", path, "--add", "1", "--addrs", "10.0.0.3:6379", "--emit", "redis-cli")
 	if code != exitOK || !strings.Contains(stdout, "2) host=10.0.0.3 ") || !strings.Contains(stdout, "0) host=10.0.0.1 port=6379 wanted="+a) {
@@ -210,7 +210,7 @@ func TestPlanNamesTheHeavyTag(t *testing.T) {
 		fmt.Fprintf(&data, "user:%d,100\n{huge}:%d,400\n", i, i)
 	}
 	code, stdout, stderr := analyze(t, data.String(), "plan", "-", "--nodes", "4", "--format", "json")
-	var report planning.Report
+	var report plan.Report
 	if err := json.Unmarshal([]byte(stdout), &report); err != nil || code != exitOK {
 		t.Fatalf("exit %d, %v: %s", code, err, stderr)
 	}
@@ -222,9 +222,9 @@ func TestPlanNamesTheHeavyTag(t *testing.T) {
 
 func TestRateOfARun(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "run.json")
-	for text, want := range map[string]planning.Speed{
-		`{"migrations":[{"keys":10,"bytes":4000,"seconds":2},{"keys":10,"bytes":2000,"seconds":1}]}`: {PerSecond: 2000, Unit: planning.Bytes, From: path},
-		`{"migrations":[{"keys":10,"bytes":-1,"seconds":2}]}`:                                        {PerSecond: 5, Unit: planning.Keys, From: path},
+	for text, want := range map[string]plan.Speed{
+		`{"migrations":[{"keys":10,"bytes":4000,"seconds":2},{"keys":10,"bytes":2000,"seconds":1}]}`: {PerSecond: 2000, Unit: plan.Bytes, From: path},
+		`{"migrations":[{"keys":10,"bytes":-1,"seconds":2}]}`:                                        {PerSecond: 5, Unit: plan.Keys, From: path},
 		`{"migrations":[]}`: {},
 		`{`:                 {},
 	} {
@@ -232,7 +232,7 @@ func TestRateOfARun(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := speedOfRun(path)
-		if got != want || (err != nil) != (want == planning.Speed{}) {
+		if got != want || (err != nil) != (want == plan.Speed{}) {
 			t.Errorf("speedOfRun with record %s = %+v, %v; want %+v", text, got, err, want)
 		}
 	}
@@ -244,7 +244,7 @@ func TestRateOfARun(t *testing.T) {
 }
 
 func TestSchemesAndClaimsPrint(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, args := range [][]string{{"schemes", "--keys", "20000", "--nodes", "3", "--to", "6", "--timing", "1ms"}, {"schemes", "-", "--timing", "1ms"}} {
 		for _, format := range []string{"table", "csv", "markdown", "json"} {
 			code, stdout, stderr := analyze(t, "a\nb\r\n\n", append(args, "--format", format)...)

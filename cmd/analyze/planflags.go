@@ -12,10 +12,10 @@ import (
 	"time"
 	_ "time/tzdata" // --window can name a time zone, and some machines lack the zone database
 
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/size"
 	"slotbench/internal/base/typed"
 	"slotbench/internal/keys/rebalance"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/slot"
 )
 
@@ -91,7 +91,7 @@ func (o *planOptions) validateNodes(f *faults) {
 		}
 	}
 	for _, addr := range o.plan.Addrs {
-		if _, err := planning.SplitAddr(addr); err != nil {
+		if _, err := plan.SplitAddr(addr); err != nil {
 			f.addf("--addrs %q: want HOST:PORT", addr)
 		}
 	}
@@ -121,7 +121,7 @@ func (o *planOptions) validateMeasures(f *faults) {
 		o.by = []string{"ops"}
 	}
 	for _, name := range o.by {
-		m := slices.Index(planning.MeasureNames, name)
+		m := slices.Index(plan.MeasureNames, name)
 		switch {
 		case name == "count" && len(o.by) == 1:
 			o.plan.ByCount = true
@@ -130,8 +130,8 @@ func (o *planOptions) validateMeasures(f *faults) {
 				"measures, use slots")
 		case m < 0:
 			f.addf("--by %q: want bytes, keys, ops, slots or count", name)
-		case !slices.Contains(o.plan.Measures, planning.Measure(m)):
-			o.plan.Measures = append(o.plan.Measures, planning.Measure(m))
+		case !slices.Contains(o.plan.Measures, plan.Measure(m)):
+			o.plan.Measures = append(o.plan.Measures, plan.Measure(m))
 		}
 	}
 }
@@ -188,26 +188,26 @@ func parseShare(text string, most float64) (float64, error) {
 }
 
 // parseSpeed parses bytes or keys a second.
-func parseSpeed(text string) (planning.Speed, error) {
+func parseSpeed(text string) (plan.Speed, error) {
 	if bytes, err := size.PerSecond(text); err == nil {
-		return planning.Speed{PerSecond: bytes, Unit: planning.Bytes, From: "given"}, nil
+		return plan.Speed{PerSecond: bytes, Unit: plan.Bytes, From: "given"}, nil
 	}
 	number, inKeys := strings.CutSuffix(strings.TrimSuffix(strings.TrimSpace(text), "/s"), "keys")
 	keys, ok := typed.Number(number)
 	if !inKeys || !ok || !(keys > 0) || math.IsInf(keys, 1) {
-		return planning.Speed{}, errors.New("want a number with a unit, such as 50MB/s, 8MiB/s or 20000keys/s")
+		return plan.Speed{}, errors.New("want a number with a unit, such as 50MB/s, 8MiB/s or 20000keys/s")
 	}
-	return planning.Speed{PerSecond: keys, Unit: planning.Keys, From: "given"}, nil
+	return plan.Speed{PerSecond: keys, Unit: plan.Keys, From: "given"}, nil
 }
 
 // speedOfRun returns the speed of the migrations in a run record of loadgen.
-func speedOfRun(path string) (planning.Speed, error) {
+func speedOfRun(path string) (plan.Speed, error) {
 	data, err := readFileStart(path, maxRunBytes+1)
 	if err != nil {
-		return planning.Speed{}, err
+		return plan.Speed{}, err
 	}
 	if len(data) > maxRunBytes {
-		return planning.Speed{}, fmt.Errorf("%s: larger than %d bytes", path, maxRunBytes)
+		return plan.Speed{}, fmt.Errorf("%s: larger than %d bytes", path, maxRunBytes)
 	}
 	var record struct {
 		Migrations []struct {
@@ -217,7 +217,7 @@ func speedOfRun(path string) (planning.Speed, error) {
 		} `json:"migrations"`
 	}
 	if err := json.Unmarshal(data, &record); err != nil {
-		return planning.Speed{}, fmt.Errorf("%s: not a loadgen run record: %w", path, err)
+		return plan.Speed{}, fmt.Errorf("%s: not a loadgen run record: %w", path, err)
 	}
 	keys := 0.0
 	bytes := 0.0
@@ -234,9 +234,9 @@ func speedOfRun(path string) (planning.Speed, error) {
 	}
 	switch {
 	case !(seconds > 0) || !(keys > 0):
-		return planning.Speed{}, fmt.Errorf("%s: the run has no migration of keys: run loadgen with --migrate", path)
+		return plan.Speed{}, fmt.Errorf("%s: the run has no migration of keys: run loadgen with --migrate", path)
 	case hasBytes:
-		return planning.Speed{PerSecond: bytes / seconds, Unit: planning.Bytes, From: path}, nil
+		return plan.Speed{PerSecond: bytes / seconds, Unit: plan.Bytes, From: path}, nil
 	}
-	return planning.Speed{PerSecond: keys / seconds, Unit: planning.Keys, From: path}, nil
+	return plan.Speed{PerSecond: keys / seconds, Unit: plan.Keys, From: path}, nil
 }

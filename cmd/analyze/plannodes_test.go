@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/report/planning"
+	"slotbench/internal/app/analyze/plan"
+	"slotbench/internal/testkit"
 )
 
 // nodesFile writes the output of CLUSTER NODES for three primaries. The lines
@@ -29,7 +29,7 @@ func nodesFile(t *testing.T, open string) string {
 // TestPlanNamesNodes checks that flags accept a node's number, address, id or
 // id prefix, and that the report shows the number of each node.
 func TestPlanNamesNodes(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	path := nodesFile(t, "")
 	for _, test := range []struct {
 		args []string
@@ -45,7 +45,7 @@ func TestPlanNamesNodes(t *testing.T) {
 	} {
 		args := append([]string{"plan", "testdata/shop.csv", "--topology", path, "--format", "json"}, test.args...)
 		code, stdout, stderr := analyze(t, "", args...)
-		var report planning.Report
+		var report plan.Report
 		if err := json.Unmarshal([]byte(stdout), &report); err != nil || code != exitOK {
 			t.Fatalf("%v: exit %d, %v: %s", test.args, code, err, stderr)
 		}

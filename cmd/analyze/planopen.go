@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/clusternodes"
 )
@@ -22,7 +22,7 @@ func (p *program) refuseOpen(ctx context.Context, o *planOptions) error {
 	if err != nil || len(open) == 0 {
 		return err
 	}
-	err = planning.OpenSlotsError(open, dragonfly, o.plan.Current, o.topology)
+	err = plan.OpenSlotsError(open, dragonfly, o.plan.Current, o.topology)
 	if o.whatIf != "" { // --what-if only compares, and moves nothing
 		fmt.Fprintln(p.stderr, "analyze: warning:", err)
 		return nil
@@ -34,9 +34,9 @@ func (p *program) refuseOpen(ctx context.Context, o *planOptions) error {
 // --topology.
 func (p *program) openSlots(ctx context.Context, o *planOptions) (open []clusternodes.Open, dragonfly bool, err error) {
 	if keyset.IsLive(o.topology) {
-		return planning.OpenSlots(ctx, o.topology, o.reading.live.access, o.plan.Current, p.say)
+		return plan.OpenSlots(ctx, o.topology, o.reading.live.access, o.plan.Current, p.say)
 	}
-	text, err := readFileStart(o.topology, planning.MaxTopologyBytes)
+	text, err := readFileStart(o.topology, plan.MaxTopologyBytes)
 	if err != nil {
 		return nil, false, fmt.Errorf("--topology: %w", err)
 	}
@@ -49,7 +49,7 @@ func (p *program) openSlots(ctx context.Context, o *planOptions) (open []cluster
 	}
 	which := "does not say which slots are open (half moved)"
 	if reporter != "" {
-		which = "names the open (half moved) slots only of " + planning.NodeName(o.plan.Current, reporter)
+		which = "names the open (half moved) slots only of " + plan.NodeName(o.plan.Current, reporter)
 	}
 	fmt.Fprintf(p.stderr, "analyze: %s %s; emitted scripts ask every node before they move anything\n", o.topology, which)
 	return nil, false, nil

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/app/experiment/demo"
-	"slotbench/internal/app/experiment/system"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/demo"
+	"slotbench/internal/app/run/system"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/shell"
 )
 
@@ -83,7 +83,7 @@ func analyzeLines(t *testing.T, pages ...string) (lines []string) {
 // tutorial on the practice cluster, in a terminal. The names and numbers that it expects are
 // those of the cluster's workload.
 func TestTheManualFindsWhatWasPlanted(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	addr, planted := startPracticeCluster(t)
 	name := map[string]string{}
 	for _, p := range planted.Problems {
@@ -119,7 +119,7 @@ func TestTheManualFindsWhatWasPlanted(t *testing.T) {
 			if question == "latency" {
 				stdout, _ := analyzeOK(t, "", args...)
 				remedy := regexp.MustCompile(`(?s)What to do.*\n- ` + name["slow command"] + `: `)
-				if suite.RealTime(t) && !remedy.MatchString(stdout) { // the machine's own stalls may hide the planted ones
+				if testkit.RealTime(t) && !remedy.MatchString(stdout) { // the machine's own stalls may hide the planted ones
 					t.Errorf("the report has no remedy for the slow command:\n%s", stdout)
 				}
 				return
@@ -136,7 +136,7 @@ func TestTheManualFindsWhatWasPlanted(t *testing.T) {
 			if findings[question] == nil {
 				t.Fatalf("add to this test what %q must find", question)
 			}
-			if question == "balance --monitor" && !suite.RealTime(t) { // a plan needs the full rate of requests
+			if question == "balance --monitor" && !testkit.RealTime(t) { // a plan needs the full rate of requests
 				analyzeOK(t, "", args...)
 			} else {
 				expectOnScreen(t, args, findings[question]...)

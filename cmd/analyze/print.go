@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/report"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"

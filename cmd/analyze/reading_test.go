@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // damagedDump is an RDB file with one key and a wrong checksum.
@@ -15,7 +15,7 @@ const damagedDump = "REDIS0011\xfe\x00\x00\x01a\x01b\xff12345678"
 // TestReadingFlags checks that the flags for reading work in every command that
 // reads.
 func TestReadingFlags(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	path := filepath.Join(t.TempDir(), "dump.rdb")
 	if err := os.WriteFile(path, []byte(damagedDump), 0o600); err != nil {
 		t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/app/recorder"
+	"slotbench/internal/app/analyze/record"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/inspect"
@@ -38,9 +38,9 @@ Exit status: 0 if the recording was saved; 1 if not, or if a failure cut it
 short or left out keys; 2 for an invalid command line.`
 
 func newRecord(p *program) *cobra.Command {
-	o := recorder.Options{Say: p.say}
+	o := record.Options{Say: p.say}
 	var connection connectionFlags
-	choices := []string{recorder.Auto, recorder.All, recorder.Touched}
+	choices := []string{record.Auto, record.All, record.Touched}
 	cmd := &cobra.Command{
 		Use:     "record URL",
 		Short:   "Record the keys and the traffic of a server, for a replay",
@@ -62,11 +62,11 @@ func newRecord(p *program) *cobra.Command {
 				return err
 			}
 			o.Cluster = inspect.Cluster{URL: args[0], Access: connection.access}
-			r, err := recorder.Record(cmd.Context(), o)
+			r, err := record.Record(cmd.Context(), o)
 			if err != nil {
 				return err
 			}
-			outcome, failed := recorder.Outcome(r, o.Duration, cmd.Context().Err() != nil)
+			outcome, failed := record.Outcome(r, o.Duration, cmd.Context().Err() != nil)
 			p.say(outcome)
 			p.sayNotices(r.Notices...)
 			if failed {
@@ -78,7 +78,7 @@ func newRecord(p *program) *cobra.Command {
 	f := cmd.Flags()
 	f.DurationVar(&o.Duration, "duration", 30*time.Second, "how long to record")
 	f.StringVar(&o.Dir, "out", "recording", "new or empty `folder` for the recording")
-	f.StringVar(&o.Keys, "keys", recorder.Auto, "which keys to save: all; touched (those in the log, read after it); or auto "+
+	f.StringVar(&o.Keys, "keys", record.Auto, "which keys to save: all; touched (those in the log, read after it); or auto "+
 		"(all, unless they use more than 1 GiB, a server is nearly full, or replication is forbidden)")
 	addAllowEviction(f, &o.AllowEviction)
 	cli.SetChoices(f, "keys", choices...)

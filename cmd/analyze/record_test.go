@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/recording"
+	"slotbench/internal/testkit"
 )
 
 // The second node is empty and idle, which in a recording is no sign of a missing file.
 func TestCommandsTakeARecording(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	r := &recording.Recording{Dir: t.TempDir()}
 	r.Nodes = []recording.Node{{Log: "1.log", Dump: "1.rdb"}, {Log: "2.log", Dump: "2.rdb"}}
 	keys := shard(numbered("user:%d", 900, 10), 0, 2)

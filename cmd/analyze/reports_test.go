@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/output/outputtest"
 )
@@ -122,7 +122,7 @@ func TestEveryReport(t *testing.T) {
 	for _, c := range reportCases {
 		t.Run(c.line, func(t *testing.T) {
 			if c.name == "" {
-				suite.Long(t)
+				testkit.Long(t)
 			}
 			args := strings.Fields(c.line)
 			if i := slices.Index(args, "SERVER"); i >= 0 {
@@ -140,7 +140,7 @@ func TestEveryReport(t *testing.T) {
 			}
 			headers[args[0]] = header
 			if c.name != "" {
-				suite.Golden(t, filepath.Join(golden, c.name+".txt"), transcript(c.line, outputs))
+				testkit.Golden(t, filepath.Join(golden, c.name+".txt"), transcript(c.line, outputs))
 			}
 		})
 	}

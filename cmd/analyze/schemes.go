@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app/analyze/schemes"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/schemes"
 )
 
 const schemesExamples = `  # a million keys user:0, user:1, … on 12 nodes, then on 13

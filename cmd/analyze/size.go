@@ -18,13 +18,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/app/analyze/diff"
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/typed"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/partfile"
-	"slotbench/internal/keys/report"
-	"slotbench/internal/keys/report/growth"
-	"slotbench/internal/keys/report/sizing"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -82,7 +82,7 @@ type sizeOptions struct {
 	planFile    string
 	output      outputFlags
 
-	assumed sizing.Assumptions
+	assumed size.Assumptions
 }
 
 // maxReplicas is the largest value of --replicas.
@@ -141,11 +141,11 @@ func (o *sizeOptions) validate(f *faults, flags *pflag.FlagSet) {
 	a.Flags = readingWords(flags)
 	a.OwnFlags = flagWords(flags, assumptionFlags)
 	f.refuseRepeated(flags.Args())
-	f.checkRange("--min-nodes", a.MinNodes, 1, sizing.MaxNodes)
+	f.checkRange("--min-nodes", a.MinNodes, 1, size.MaxNodes)
 	a.BaseGiven = flags.Changed("empty-server")
 	f.checkRange("--replicas", a.Replicas, 0, maxReplicas)
 	if flags.Changed("nodes") {
-		f.checkRange("--nodes", a.Nodes, 1, sizing.MaxNodes)
+		f.checkRange("--nodes", a.Nodes, 1, size.MaxNodes)
 		if flags.Changed("min-nodes") {
 			f.addf("--nodes and --min-nodes both say how many primaries there are: give one")
 		}
@@ -183,7 +183,7 @@ func (o *sizeOptions) validateGrowth(f *faults, flags *pflag.FlagSet) {
 	text, err := readFileStart(o.growth, maxRunBytes)
 	if err != nil {
 		f.addf("--growth: want a share such as 40%%, or a file from analyze diff --format json: %w", err)
-	} else if o.assumed.Growth, err = growth.Extend(text, horizon); err != nil {
+	} else if o.assumed.Growth, err = diff.Extend(text, horizon); err != nil {
 		f.addf("--growth %s: %w", o.growth, err)
 	}
 }
@@ -203,7 +203,7 @@ func (o *sizeOptions) validateTraffic(f *faults, flags *pflag.FlagSet) {
 		f.refuseWithout(flags, "node-rate", "rate", "rate-growth", "rate-headroom", "monitor")
 		return
 	}
-	t := &sizing.Traffic{Growth: o.assumed.Growth.Share, NodeFrom: sizing.Given, Reserve: f.share("--rate-headroom", o.rateReserve, maxReserve)}
+	t := &size.Traffic{Growth: o.assumed.Growth.Share, NodeFrom: size.Given, Reserve: f.share("--rate-headroom", o.rateReserve, maxReserve)}
 	o.assumed.Traffic = t
 	var ok bool
 	if t.NodePerSec, ok = parseRequestRate(o.nodeRate); !ok {
@@ -289,7 +289,7 @@ func (p *program) size(ctx context.Context, o *sizeOptions, inputs []string) err
 	}
 	o.assumed.Arguments = lists.Map(inputs, keyset.Redacted)
 	search := watchWork(p.stderr, "placing the slots, %.0f s")
-	r, failure := sizing.New(summary, o.assumed, ctx.Done())
+	r, failure := size.New(summary, o.assumed, ctx.Done())
 	search.stop()
 	if failure == nil {
 		failure = cmp.Or(p.print(o.output, r), p.savePlan(o.planFile, r), r.Err())
@@ -298,7 +298,7 @@ func (p *program) size(ctx context.Context, o *sizeOptions, inputs []string) err
 }
 
 // savePlan writes the file of --save-plan, if that is given and a cluster fits.
-func (p *program) savePlan(path string, r *sizing.Report) error {
+func (p *program) savePlan(path string, r *size.Report) error {
 	if path == "" {
 		return nil
 	}

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/analyze/diff"
+	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/base/typed"
-	"slotbench/internal/keys/report/growth"
-	"slotbench/internal/keys/report/sizing"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
 	"slotbench/targets/redis"
@@ -30,7 +30,7 @@ func numbered(pattern string, n, bytes int) (keys []stored) {
 }
 
 func TestSizeTakesGrowthFromADiff(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	before := numbered("user:%d", 1000, 1000)
 	sizeAfter := func(added []stored) []string {
 		now := writeKeys(t, append(added, before...))
@@ -45,7 +45,7 @@ func TestSizeTakesGrowthFromADiff(t *testing.T) {
 }
 
 func TestSizeTakesTheRateOfACapacityRun(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	keys := writeKeys(t, numbered("user:%d", 3000, 10))
 	folder := func(c results.Capacity) string {
 		c.Schema = results.Schema
@@ -96,9 +96,9 @@ func TestSizePrintsATestThatFitsItsNodes(t *testing.T) {
 	expect(t, []string{"size", dump, "--node-memory", "1gb", "--nodes", "2"}, "Test it on 2 such nodes", "!raise maxmemory")
 }
 
-func sizeOf(t *testing.T, args ...string) *sizing.Report {
+func sizeOf(t *testing.T, args ...string) *size.Report {
 	t.Helper()
-	var r sizing.Report
+	var r size.Report
 	if err := json.Unmarshal([]byte(expect(t, append([]string{"size", "--format", "json"}, args...))), &r); err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +108,7 @@ func sizeOf(t *testing.T, args ...string) *sizing.Report {
 // TestSizePrintsStepsThatPlaceTheSlots runs them on an empty cluster. With even ranges,
 // the first node would get three keys, each of which fills a node.
 func TestSizePrintsStepsThatPlaceTheSlots(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	var keys []stored
 	for i := 0; len(keys) < 3; i++ {
 		if name := fmt.Sprint("big:", i); slot.Of([]byte(name)) < 8 {
@@ -203,7 +203,7 @@ func FuzzSizeFlags(f *testing.F) {
 		if perSec, ok := parseRequestRate(text); ok && !(perSec >= 1 && perSec <= maxRequestRate) {
 			t.Errorf("a rate of %v", perSec)
 		}
-		if g, err := growth.Extend([]byte(text), 365*typed.Day); err == nil && !(g.Share >= 0) {
+		if g, err := diff.Extend([]byte(text), 365*typed.Day); err == nil && !(g.Share >= 0) {
 			t.Errorf("a growth of %v", g.Share)
 		}
 	})

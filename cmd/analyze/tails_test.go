@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 	"slotbench/targets/nodes/scripted"
 )
 
@@ -87,7 +87,7 @@ func serveHashes(t *testing.T, hashes []tailedHash, bias float64) (url string, t
 // TestIntervalsCoverHeavyTails reads servers whose memory lies mostly in a few
 // fields that no length betrays. The interval must cover the truth 95 times in 100.
 func TestIntervalsCoverHeavyTails(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	const seeds = 100
 	covered, narrow := 0, 0

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app/analyze/templates"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/naming"
 	"slotbench/internal/text/cli"
 )
 
@@ -84,7 +84,7 @@ func (o *templatesOptions) validate(f *faults) {
 
 func (p *program) templates(ctx context.Context, o *templatesOptions, inputs []string) error {
 	o.reading.traffic = o.measure == keyset.Ops
-	m := &naming.Miners{}
+	m := &templates.Miners{}
 	s, err := p.readWith(ctx, &o.reading, inputs, m.Visit, m.VisitPart)
 	if s == nil {
 		return err
@@ -92,6 +92,6 @@ func (p *program) templates(ctx context.Context, o *templatesOptions, inputs []s
 	if missing := missingMeasure(o.measure, s); missing != nil {
 		return errors.Join(err, missing)
 	}
-	r := naming.NewReport(s, m.Templates(), o.measure, p.listed(o.output, o.top, 15))
+	r := templates.NewReport(s, m.Templates(), o.measure, p.listed(o.output, o.top, 15))
 	return errors.Join(err, p.print(o.output, r))
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/keys/report/naming"
+	"slotbench/internal/app/analyze/templates"
 )
 
 // TestTemplates checks the templates and their totals when several threads read
@@ -22,7 +22,7 @@ func TestTemplates(t *testing.T) {
 	if code != exitOK {
 		t.Fatalf("exit %d: %s", code, stderr)
 	}
-	var r naming.Report
+	var r templates.Report
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // The size of the smallest common terminal.
@@ -27,7 +27,7 @@ var invisible = regexp.MustCompile(`(?m)^.*\r\x1b\[K|\x1b\[[0-9;]*m|\r`)
 // text that it leaves there.
 func inTerminal(t *testing.T, args ...string) (code int, shown string) {
 	t.Helper()
-	screen, terminal := suite.Terminal(t, screenColumns, screenRows)
+	screen, terminal := testkit.Terminal(t, screenColumns, screenRows)
 	written := make(chan []byte)
 	go func() {
 		text, _ := io.ReadAll(screen) // ends with EIO when the terminal is closed

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/report/overview"
+	"slotbench/internal/app/analyze/keys"
 	"slotbench/internal/redis/keythread"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/output/outputtest"
 	"slotbench/targets/nodes/scripted"
 )
@@ -32,7 +32,7 @@ func queueKeys() (keys []string) {
 var queueCounts = []uint64{476, 503, 4526, 495}
 
 // wantThreads checks the keys by thread, and the one notice on threads or its absence.
-func wantThreads(t *testing.T, want []uint64, code string, args ...string) (r overview.Report) {
+func wantThreads(t *testing.T, want []uint64, code string, args ...string) (r keys.Report) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(expect(t, append([]string{"keys", "--format", "json"}, args...))), &r); err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ func tempInput(t *testing.T, text string) string {
 }
 
 func TestSupposedThreads(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	keys := queueKeys()
 	flags := []string{"--dragonfly-threads=4", "--dragonfly-shard-by=tag"}
 	list := tempInput(t, strings.Join(keys, "\n"))
@@ -112,7 +112,7 @@ func TestThreadsOfServer(t *testing.T) {
 
 func TestThreadsOfSnapshots(t *testing.T) {
 	for name, m := range map[string]keythread.Mapping{"lz4-default": {Threads: 4, Rule: keythread.ByKey}, "zstd": {Threads: 3, Rule: keythread.ByTag}} {
-		folder := suite.Decoded(t, "../../internal/redis/rdb/testdata/snapshots/"+name)
+		folder := testkit.Decoded(t, "../../internal/redis/rdb/testdata/snapshots/"+name)
 		counts := make([]uint64, m.Threads)
 		for line := range strings.Lines(readFile(t, folder+"/keys.tsv")) {
 			if thread, err := strconv.Atoi(strings.Split(line, "\t")[3]); err == nil {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app/analyze/top"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/ranking"
 	"slotbench/internal/text/cli"
 )
 
@@ -57,7 +57,7 @@ type topOptions struct {
 	by      string
 	output  outputFlags
 	top     int
-	measure *ranking.Measure
+	measure *top.Measure
 	given   func(flag string) bool
 }
 
@@ -85,7 +85,7 @@ func (o *topOptions) validate(f *faults) {
 	if o.reading.monitor > 0 && !o.given("by") {
 		o.by = "ops"
 	}
-	if o.measure = ranking.MeasureNamed(o.by); o.measure == nil {
+	if o.measure = top.MeasureNamed(o.by); o.measure == nil {
 		f.addf("--by %q: want bytes, ops, elements, ttl or idle", o.by)
 	}
 	f.checkRange("--top", o.top, 1, maxTop)
@@ -106,12 +106,12 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 	if o.measure.NeedsEveryKey() && !o.given("sample") {
 		o.reading.live.sample = 1
 	}
-	r := ranking.NewRankers(o.measure, o.top)
+	r := top.NewRankers(o.measure, o.top)
 	s, err := p.readWith(ctx, &o.reading, inputs, r.Visit, r.VisitPart)
 	if s == nil {
 		return err
 	}
-	ranked, failure := r.Report(s, ranking.Options{
+	ranked, failure := r.Report(s, top.Options{
 		Owners: topology,
 		Live:   slices.ContainsFunc(inputs, keyset.IsLive),
 		Types:  o.reading.filters.kinds,

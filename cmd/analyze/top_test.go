@@ -8,18 +8,18 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/report/ranking"
+	"slotbench/internal/app/analyze/top"
+	"slotbench/internal/testkit"
 )
 
 // rankedBy runs analyze top and returns its report.
-func rankedBy(t *testing.T, stdin string, args ...string) ranking.Report {
+func rankedBy(t *testing.T, stdin string, args ...string) top.Report {
 	t.Helper()
 	code, stdout, stderr := analyze(t, stdin, append([]string{"top", "--format", "json"}, args...)...)
 	if code != exitOK {
 		t.Fatalf("%v: exit %d: %s", args, code, stderr)
 	}
-	var r ranking.Report
+	var r top.Report
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func rankedBy(t *testing.T, stdin string, args ...string) ranking.Report {
 // several threads matches the start of a sorted list of all keys. A second copy
 // of the input must not change the ranking.
 func TestTopEqualsAFullSort(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	random := rand.New(rand.NewPCG(4, 0))
 	type key struct {
 		name    string
@@ -82,7 +82,7 @@ func TestTopOfALog(t *testing.T) {
 // TestTopOfAClusterFindsTheLongest checks that the only large key is found,
 // although it is not in the sample.
 func TestTopOfAClusterFindsTheLongest(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	keys := someKeys(3000)
 	for i := range keys {
 		keys[i].kind = "hash"

@@ -5,8 +5,8 @@ import (
 	"io"
 	"os"
 
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/slot"
 )
 
@@ -19,7 +19,7 @@ func topologyFrom(ctx context.Context, from string, nodes int, live *liveFlags) 
 	if err := live.parseAccess(); err != nil && keyset.IsLive(from) {
 		return nil, usageError{err}
 	}
-	return planning.ReadTopology(ctx, from, live.access)
+	return plan.ReadTopology(ctx, from, live.access)
 }
 
 // readFileStart returns the content of a file, or only its first limit bytes if

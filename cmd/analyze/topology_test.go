@@ -6,13 +6,13 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/keys/report/planning"
+	"slotbench/internal/app/analyze/plan"
 )
 
 // TestNodesKeepTheirNumbers checks that moved slots and a failover do not change
 // the node numbers, which --weights and the plan use.
 func TestNodesKeepTheirNumbers(t *testing.T) {
-	o := &planOptions{topology: filepath.Join(t.TempDir(), "nodes"), plan: planning.Options{Slots: 16384}}
+	o := &planOptions{topology: filepath.Join(t.TempDir(), "nodes"), plan: plan.Options{Slots: 16384}}
 	read := func(lines string) []string {
 		t.Helper()
 		if err := os.WriteFile(o.topology, []byte(lines), 0o600); err != nil {

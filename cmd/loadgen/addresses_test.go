@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/targets/nodes/scripted"
 )
@@ -54,7 +54,7 @@ func (r reached) must(t *testing.T, code int, texts ...string) reached {
 }
 
 func TestDatabaseOverAUnixSocket(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	dir, err := os.MkdirTemp("", "s") // the path of t.TempDir may be too long for a socket
 	if err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func TestDatabaseOverAUnixSocket(t *testing.T) {
 }
 
 func TestPasswordStaysOffTheCommandLine(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const password = "example-word"
 	file := filepath.Join(t.TempDir(), "password")
 	if err := os.WriteFile(file, []byte(password+"\r\n"), 0o600); err != nil {
@@ -103,7 +103,7 @@ func TestPasswordStaysOffTheCommandLine(t *testing.T) {
 }
 
 func TestServerCountsTheReconnects(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	addr := peer.Start(t)
 	rec := reachWith(t, addr, "--reconnect-every", "4").must(t, exitOK, "150 connects").rec
 	if counted := *rec.Counters.Connections; counted < 150 || counted > 158 || rec.Totals.Errors > 0 || *rec.Client.Dropped > 0 {
@@ -113,7 +113,7 @@ func TestServerCountsTheReconnects(t *testing.T) {
 }
 
 func TestTwemproxy(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	servers := []string{peer.Start(t), peer.Start(t)}
 	proxy := peer.StartTwemproxy(t, servers...)
 	reachWith(t, proxy).must(t, exitUsage, "may hold keys", "twemproxy")
@@ -135,7 +135,7 @@ func TestTwemproxy(t *testing.T) {
 // TestShardsBehindOneAddress has a proxy that names itself for each of three shards,
 // and passes on the INFO of five keys.
 func TestShardsBehindOneAddress(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	proxy := scripted.Start(t, 1, nil)
 	addr := proxy.Nodes[0].Addr()
 	proxy.Answers(func(_ int, words []string) []byte {

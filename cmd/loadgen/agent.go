@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/app/experiment/agents"
+	"slotbench/internal/app/run/agents"
 )
 
 func newAgent(p *program) *cobra.Command {

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/app/experiment/agents"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/run/agents"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
@@ -41,7 +41,7 @@ func startAgents(t *testing.T, names ...string) (url string, agents []*loadgenPr
 // TestAgents checks that two agents send the same requests as a single process,
 // and that the run merges their records into one.
 func TestAgents(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	url, agents := startAgents(t, "a", "b")
 	shared := start(t, briefly("--join", url, "--agents", "2", "--migrate", "10")...)
@@ -90,7 +90,7 @@ func TestAgents(t *testing.T) {
 // TestAgentsOnAttachedCluster checks that agents replay a trace on an attached
 // cluster as a single process does, and remove the keys that they wrote.
 func TestAgentsOnAttachedCluster(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	url, _ := startAgents(t, "a", "b")
 	_, up := bringUp(t, "--nodes", "2")
@@ -126,7 +126,7 @@ func TestAgentsOnAttachedCluster(t *testing.T) {
 // TestAgentsSendMessages checks that messages published by agents all reach the
 // process that started the run, and that none is counted as lost.
 func TestAgentsSendMessages(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	url, _ := startAgents(t, "a", "b")
 	p := start(t, briefly("--join", url, "--agents", "2", "--migrate", "0", "--keys", "100", "--rate", "500", "-w", "pubsub")...)
@@ -145,7 +145,7 @@ func TestAgentsSendMessages(t *testing.T) {
 }
 
 func TestAgentsSendTheTrialsOfARecording(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	url, _ := startAgents(t, "a", "b")
 	p := start(t, "capacity", "--workload", recordTransactions(t), "--trial", "200ms", "--join", url, "--agents", "2")
@@ -155,7 +155,7 @@ func TestAgentsSendTheTrialsOfARecording(t *testing.T) {
 // lineWith returns what follows a text in the next line of stderr that has it.
 func (p *loadgenProcess) lineWith(text string) string {
 	p.t.Helper()
-	defer time.AfterFunc(suite.Timeout, func() { _ = p.cmd.Process.Kill() }).Stop()
+	defer time.AfterFunc(testkit.Timeout, func() { _ = p.cmd.Process.Kill() }).Stop()
 	for line := range p.phases {
 		if _, rest, found := strings.Cut(line, text); found {
 			return rest
@@ -168,7 +168,7 @@ func (p *loadgenProcess) lineWith(text string) string {
 // TestAgentsJoinOverTLS has one agent that starts before the run, and one that is given the
 // run's hint. The workload has a file of values.
 func TestAgentsJoinOverTLS(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	cert, key := certificate(t)
 	link := []string{"--link-ca", cert, "--link-cert", cert, "--link-key", key}
@@ -176,7 +176,7 @@ func TestAgentsJoinOverTLS(t *testing.T) {
 	if p := start(t, append([]string{"agent", "--join", plain}, link...)...); p.lineWith("require TLS") == "" || p.wait() == exitOK {
 		t.Error("an agent with certificates joined a server without TLS")
 	}
-	addr := fmt.Sprintf("127.0.0.1:%d", suite.Port(t))
+	addr := fmt.Sprintf("127.0.0.1:%d", testkit.Port(t))
 	start(t, append([]string{"agent", "--join", "nats://" + addr}, link...)...).lineWith("waiting for nats://")
 	values := filepath.Join(t.TempDir(), "value")
 	mustWrite(t, values, bytes.Repeat([]byte("v"), 3000))
@@ -192,13 +192,13 @@ func TestAgentsJoinOverTLS(t *testing.T) {
 
 // TestLostAgentKeepsItsPast ends the only agent of a run once an interval has arrived.
 func TestLostAgentKeepsItsPast(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	run := start(t, "run", "--listen", "127.0.0.1:0", "--rate", "500", "--duration", "1h", "--warmup", "0", "--keys", "100", "--nodes", "1",
 		"--format", "json", "--out", "run")
 	agent := start(t, strings.Fields(run.lineWith("agents join with: loadgen"))...)
 	var streamed int64
-	suite.Until(t, "an interval", func() bool {
+	testkit.Until(t, "an interval", func() bool {
 		text, _ := os.ReadFile(filepath.Join(run.dir, "run", results.IntervalsFile))
 		if r, err := results.ReadIntervals(bytes.NewReader(text)); err == nil {
 			streamed = r.Totals.Requests

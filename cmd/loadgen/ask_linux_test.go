@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server/node/nodetest"
 )
 
@@ -26,12 +26,12 @@ func TestAnswerOnATerminal(t *testing.T) {
 			addr := nodetest.Start(t)
 			server := peer.Dial(t, addr)
 			server.Text("SET", "mine", "1")
-			screen, terminal := suite.Terminal(t, 80, 24)
+			screen, terminal := testkit.Terminal(t, 80, 24)
 			if _, err := screen.WriteString(c.typed); err != nil {
 				t.Fatal(err)
 			}
-			run := exec.CommandContext(suite.Context(t), binary, "run", "--target", "redis://"+addr, "--keys", "10", "--keep",
-				"--rate", "0", "--warmup", "0s", "-n", "10", "-c", "1", "--timeout", suite.Timeout.String(), "--files=false")
+			run := exec.CommandContext(testkit.Context(t), binary, "run", "--target", "redis://"+addr, "--keys", "10", "--keep",
+				"--rate", "0", "--warmup", "0s", "-n", "10", "-c", "1", "--timeout", testkit.Timeout.String(), "--files=false")
 			run.Dir = t.TempDir()
 			run.Stdin = terminal
 			run.Stderr = terminal

@@ -25,11 +25,11 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets/nodes"
 )
 
@@ -97,7 +97,7 @@ func startForeignCluster(t *testing.T, s clusterShape) *foreignCluster {
 		key := fmt.Sprintf("theirs:%d", i)
 		c.must(int(slot.Of([]byte(key)))*3/int(slot.DefaultCount), "SET", key, "value")
 	}
-	suite.Until(c.t, "replicas have the keys", func() bool {
+	testkit.Until(c.t, "replicas have the keys", func() bool {
 		for i, of := range s.replicas {
 			if c.must(primaries+i, "DBSIZE") != c.must(of, "DBSIZE") {
 				return false
@@ -140,7 +140,7 @@ func firstSlotOf(primary int) int { return (primary*int(slot.DefaultCount) + 2) 
 // launch starts one more server on a free port.
 func (c *foreignCluster) launch(s clusterShape) {
 	for try := range 5 {
-		port := suite.Port(c.t)
+		port := testkit.Port(c.t)
 		server := &foreignServer{port: port, dir: c.t.TempDir(), args: append([]string{
 			"--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--repl-diskless-sync-delay", "0",
 			"--cluster-enabled", "yes", "--cluster-config-file", fmt.Sprintf("nodes-%s-%d.conf", c.mark, port),
@@ -148,12 +148,12 @@ func (c *foreignCluster) launch(s clusterShape) {
 			"--dbfilename", fmt.Sprintf("dump-%s-%d.rdb", c.mark, port),
 		}, s.args...)}
 		if s.tls {
-			server.tls = suite.Port(c.t)
+			server.tls = testkit.Port(c.t)
 			server.args = append(server.args, "--tls-port", strconv.Itoa(server.tls))
 		}
 		server.Client = redis.NewClient(&redis.Options{
 			Addr: fmt.Sprintf("127.0.0.1:%d", port), Password: s.password, Protocol: 2, DisableIdentity: true, MaxRetries: -1,
-			ReadTimeout: suite.Timeout,
+			ReadTimeout: testkit.Timeout,
 		})
 		c.servers = append(c.servers, server)
 		if c.start(len(c.servers) - 1) {
@@ -185,7 +185,7 @@ func (c *foreignCluster) start(i int) bool {
 		_ = server.cmd.Wait() // the exit code does not matter
 		close(ended)
 	}()
-	for deadline := time.Now().Add(suite.Timeout); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(testkit.Timeout); time.Now().Before(deadline); {
 		if server.Ping(context.Background()).Err() == nil {
 			return true
 		}

@@ -12,10 +12,10 @@ import (
 	"syscall"
 	"testing"
 
-	"slotbench/internal/app/experiment/rollbacklog"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/run/rollbacklog"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // ending is a test case: one way in which a run on an attached cluster can end.
@@ -44,7 +44,7 @@ const lastSlot = int(slot.DefaultCount) - 1
 // number of slots.
 func gains(server, slots int) func(*foreignCluster) {
 	return func(c *foreignCluster) {
-		suite.Until(c.t, "slots move", func() bool { return c.owned(server) > slots })
+		testkit.Until(c.t, "slots move", func() bool { return c.owned(server) > slots })
 	}
 }
 
@@ -134,7 +134,7 @@ var endings = []ending{
 		during: func(c *foreignCluster, _ *loadgenProcess) {
 			gains(1, 5470)(c)
 			c.kill(c.servers[2])
-			suite.Until(c.t, "the replica takes over", func() bool { return c.owned(3) > 0 })
+			testkit.Until(c.t, "the replica takes over", func() bool { return c.owned(3) > 0 })
 			c.start(2)
 		},
 		expect: func(c *foreignCluster, state map[string]string) { c.swap(state, 2, 3) }, exit: -2},
@@ -146,7 +146,7 @@ var endings = []ending{
 		after:  func(c *foreignCluster) { c.must(1, "CONFIG", "SET", "maxmemory", "0") }, exit: exitFailed},
 	{name: "the user moves one of the run's slots elsewhere", shape: clusterShape{}, args: []string{"--event", lastFifty, "--duration", "4s"},
 		during: func(c *foreignCluster, _ *loadgenProcess) {
-			suite.Until(c.t, "all 50 slots have moved", func() bool { return c.owned(0) == firstSlotOf(1)+50 })
+			testkit.Until(c.t, "all 50 slots have moved", func() bool { return c.owned(0) == firstSlotOf(1)+50 })
 			c.give(slot.Slot(lastSlot), 0, 1)
 		},
 		expect: func(c *foreignCluster, state map[string]string) { c.checkUserMoveKept(state, lastSlot) }},
@@ -216,7 +216,7 @@ func (c *foreignCluster) checkUserMoveKept(state map[string]string, s int) {
 // ways. After each run, the cluster must be as before. Otherwise the run must
 // say so, exit with 1, and print a command that restores the cluster.
 func TestAttachedClusterStaysAsItWas(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	realServer(t)
 	all := os.Getenv("ATTACHED") != ""
 	if !all {
@@ -280,7 +280,7 @@ func (e *ending) run(t *testing.T) {
 	if e.expect != nil {
 		e.expect(c, before)
 	}
-	suite.Eventually(t, func() error {
+	testkit.Eventually(t, func() error {
 		if apart := differences(before, c.state()); len(apart) > 0 {
 			return fmt.Errorf("exit %d, and the cluster is not as it was:\n%s\n%s", code, strings.Join(apart, "\n"), said)
 		}

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // savedShards returns a folder with the data folders of three shards. The first has an
@@ -40,7 +40,7 @@ func savedShards(t *testing.T, keys int) string {
 }
 
 func TestCopyOfABackupLosesNoShard(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	folder, target, log := savedShards(t, 900), peer.Start(t), filepath.Join(t.TempDir(), "copy.jsonl")
 	copyIt := func(source string, flags ...string) *loadgenProcess {
 		return start(t, append([]string{"copy", source, "redis://" + target, "--log", log}, flags...)...)
@@ -59,7 +59,7 @@ func TestCopyOfABackupLosesNoShard(t *testing.T) {
 }
 
 func TestReplayRestoresABackup(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	folder, target := savedShards(t, 900), peer.Start(t)
 	if err := os.WriteFile(filepath.Join(folder, "monitor.log"), []byte(`1700000000.1 [0 127.0.0.1:1] "GET" "user:1"`+"\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -7,14 +7,14 @@ import (
 	"path/filepath"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
 // TestCalibrate measures null responders, which do no work, and checks the file
 // with the results.
 func TestCalibrate(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	flags := []string{"--keys", "500", "--nodes", "1", "--quiet"}
 	p := start(t, append([]string{"calibrate", "--trial", "50ms", "--out", "mine.json"}, flags...)...)

@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/capacity"
 	"slotbench/internal/app/experiment/capacity/search"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/output"
 )

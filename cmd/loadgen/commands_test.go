@@ -15,9 +15,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/shell"
 )
 
@@ -29,7 +29,7 @@ type session struct {
 }
 
 func newSession(t *testing.T, options ...string) session {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addr := peer.Start(t, options...)
 	return session{t, addr, clientOf(t, addr)}
@@ -136,7 +136,7 @@ func TestKeptKeysAreReused(t *testing.T) {
 }
 
 func TestCommandsInACluster(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	p := start(t, slices.Concat(strings.Fields("run"+closedLoop), []string{"--command", "MGET {key} {key}"})...)
 	if exit := p.wait(); exit != exitUsage || !strings.Contains(p.stderr.String(), "Give them one hash tag") {
@@ -176,14 +176,14 @@ func TestMemtierLine(t *testing.T) {
 			Percentiles map[string]any `json:"Percentile Latencies"`
 		} `json:"ALL STATS"`
 	}
-	text := suite.ReadFile(t, filepath.Join(p.dir, "out.json"))
+	text := testkit.ReadFile(t, filepath.Join(p.dir, "out.json"))
 	if err := json.Unmarshal(text, &out); err != nil || out.All["Gets"].Count != 300 || out.All["Sets"].Percentiles["p75.00"] == nil {
 		t.Errorf("out.json: %+v, %v", out, err)
 	}
 	if gets := out.All["Gets"]; math.Abs(gets.Sent*1024/gets.PerSec-29.8) > 0.3 { // 30 bytes, or 28 and 31 for one and three digits
 		t.Errorf("%v KB for %v GETs", gets.Sent, gets.PerSec)
 	}
-	for file, text := range suite.ReadTree(t, filepath.Join(p.dir, "run")) {
+	for file, text := range testkit.ReadTree(t, filepath.Join(p.dir, "run")) {
 		if strings.Contains(text+p.stdout.String()+p.stderr.String(), "hush") {
 			t.Errorf("%s or a message has the password", file)
 		}
@@ -209,7 +209,7 @@ func TestRedisBenchmarkLine(t *testing.T) {
 	}
 	// A launched server is new for each test, and must still have the keys of SET.
 	p = s.run("redis-benchmark -n 200 -c 4 -t set,get -q -- --target reference --out run", 0, "GET: ")
-	if text := suite.ReadFile(t, filepath.Join(p.dir, "run", "02-get", "run.json")); !strings.Contains(string(text), `"hits": 200`) {
+	if text := testkit.ReadFile(t, filepath.Join(p.dir, "run", "02-get", "run.json")); !strings.Contains(string(text), `"hits": 200`) {
 		t.Errorf("GET did not find its key:\n%.2000s", text)
 	}
 	s.run("run --rps 100", exitUsage, "loadgen has --rate")

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/app/experiment/versus"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/run/rundir"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -43,7 +43,7 @@ func writeRuns(t *testing.T, folder, target string, n int, slower float64) (path
 }
 
 func TestCompareExits(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	dir := t.TempDir()
 	a, b := filepath.Join(dir, "a"), filepath.Join(dir, "bb")
 	as, bs := writeRuns(t, a, "one", 6, 1), writeRuns(t, b, "another", 6, 1.3)

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/compat"
+	"slotbench/internal/app/compat"
 	"slotbench/internal/base/await"
 	"slotbench/internal/text/cli"
 	"slotbench/results"

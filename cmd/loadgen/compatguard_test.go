@@ -10,14 +10,14 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 )
 
 // TestLineAsksOnlyForOthersKeys plays conversations with one server. A step is a command of an
 // application, a line that must run, or, after "!", a line that must ask for consent.
 func TestLineAsksOnlyForOthersKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	addr := peer.Start(t)
 	admin := peer.Dial(t, addr)
@@ -49,7 +49,7 @@ func TestLineAsksOnlyForOthersKeys(t *testing.T) {
 }
 
 func TestLineClaimsNoKeyWrittenMeanwhile(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	addr := peer.Start(t)
 	admin := peer.Dial(t, addr)
@@ -58,7 +58,7 @@ func TestLineClaimsNoKeyWrittenMeanwhile(t *testing.T) {
 	for command, want := range map[string]int{"MSET": exitUsage, "SET": exitUsage, "MGET": exitOK} {
 		admin.Do("FLUSHALL")
 		first := start(t, append(line, "--command", "XREAD BLOCK 0 STREAMS gate 0")...)
-		suite.Until(t, "the line waits", func() bool { return strings.Contains(admin.Text("INFO", "clients"), "blocked_clients:1") })
+		testkit.Until(t, "the line waits", func() bool { return strings.Contains(admin.Text("INFO", "clients"), "blocked_clients:1") })
 		admin.Do(command, "user:900", "mine")
 		admin.Do("CLIENT", "UNBLOCK", regexp.MustCompile(`(?m)^id=(\d+) .*cmd=xread`).FindStringSubmatch(admin.Text("CLIENT", "LIST"))[1])
 		if code := first.wait(); code != exitOK {

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/app/experiment/compat"
-	"slotbench/internal/app/experiment/compat/compattest"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/compat"
+	"slotbench/internal/app/compat/compattest"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
@@ -66,7 +66,7 @@ func TestOutputIsThatOfMemtier(t *testing.T) {
 			}
 			all += fmt.Sprintf("==> %s\n%s", file, strings.Replace(string(text), `"port": `+port, `"port": PORT`, 1))
 		}
-		suite.Golden(t, filepath.Join("testdata", "memtier-"+name+".txt"), strings.Join(compattest.Shape(all), "\n"))
+		testkit.Golden(t, filepath.Join("testdata", "memtier-"+name+".txt"), strings.Join(compattest.Shape(all), "\n"))
 		if name == "default" {
 			checkClientFiles(t, p.dir)
 		}
@@ -83,7 +83,7 @@ func checkClientFiles(t *testing.T, dir string) {
 	}
 	var bytesOut, misses int64
 	for client := range 2 {
-		text := suite.ReadFile(t, filepath.Join(dir, fmt.Sprintf("client-1-0-%d.csv", client)))
+		text := testkit.ReadFile(t, filepath.Join(dir, fmt.Sprintf("client-1-0-%d.csv", client)))
 		series, _, _ := strings.Cut(strings.TrimPrefix(string(text), "Per-Second Benchmark Data\n"), "\n\n")
 		rows, err := csv.NewReader(strings.NewReader(series)).ReadAll()
 		if err != nil || len(rows) < 2 {

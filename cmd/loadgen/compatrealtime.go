@@ -7,7 +7,7 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/progress"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 )
 
 // realtimeProgress prints throughput and latency at regular intervals in place of the progress

@@ -17,8 +17,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
@@ -41,7 +41,7 @@ type application struct {
 func newApplication(t *testing.T) *application {
 	addr := peer.Start(t, "--maxmemory-policy", "allkeys-random")
 	open := func(db int) *redis.Client {
-		client := redis.NewClient(&redis.Options{Addr: addr, DB: db, ReadTimeout: suite.Timeout, MaxRetries: -1})
+		client := redis.NewClient(&redis.Options{Addr: addr, DB: db, ReadTimeout: testkit.Timeout, MaxRetries: -1})
 		t.Cleanup(func() { _ = client.Close() })
 		return client
 	}
@@ -178,7 +178,7 @@ var consentLoads = []struct {
 // state. What the server held may change only if a flag of consent covers that, and a
 // refusal must name all flags that are missing.
 func TestConsentCoversEveryChange(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	a := newApplication(t)
 	for seed := *consentSeed; seed < *consentSeed+*consentSeeds; seed++ {
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -255,7 +255,7 @@ func (a *application) judge(args []string, onlyReads bool, roomBytes int64) (nam
 // TestReuseNeedsProof checks that --reuse changes keys under a prefix of the user's only
 // if their values show that a run wrote them.
 func TestReuseNeedsProof(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	a := newApplication(t)
 	a.reset(-1, 0)
 	for _, step := range []struct {
@@ -288,7 +288,7 @@ func TestReuseNeedsProof(t *testing.T) {
 
 // TestStatement checks what runs say and refuse before they write.
 func TestStatement(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	a := newApplication(t)
 	a.do(a.admin, "ACL", "SETUSER", "limited", "on", ">pw", "~*", "+@all", "-scan", "-function|delete")
 	limited := strings.Replace(a.url, "//", "//limited:pw@", 1)
@@ -330,7 +330,7 @@ func TestStatement(t *testing.T) {
 // TestNothingIsEvicted tries ways to fill a server that an estimate of keys and buffers
 // alone would miss.
 func TestNothingIsEvicted(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	a := newApplication(t)
 	trace := filepath.Join(t.TempDir(), "trace.log")
 	var lines strings.Builder

@@ -13,8 +13,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/copying"
+	"slotbench/internal/app/connflags"
 	"slotbench/internal/app/keycopy"
+	"slotbench/internal/app/keycopy/sides"
 	"slotbench/internal/base/size"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/rdb"
@@ -39,7 +40,7 @@ type copyOptions struct {
 	switchLimits keycopy.Switch
 	format       string
 
-	job copying.Job // flags that need no parsing are stored here directly
+	job sides.Job // flags that need no parsing are stored here directly
 }
 
 func newCopy(p *program) *cobra.Command {
@@ -118,12 +119,12 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	f.StringVar(&o.job.Binary, "binary", "", "server that loads an append-only file (default: redis-server or valkey-server)")
 	f.StringVar(&o.undo, "undo", "", "restore the replaced values from this `folder` of a copy with --snapshot")
 	f.StringVar(&o.job.Options.Log, "log", "", "`file` in which copy logs what it writes (default: copy-SOURCE-TARGET.jsonl, with their first addresses)")
-	f.StringVar(&o.format, "format", output.Table, "format of the report on stdout: "+human.Enumerate(copying.Formats, "or"))
-	cli.SetChoices(f, "format", copying.Formats...)
+	f.StringVar(&o.format, "format", output.Table, "format of the report on stdout: "+human.Enumerate(sides.Formats, "or"))
+	cli.SetChoices(f, "format", sides.Formats...)
 	o.progress.register(f)
-	cli.RegisterMap(f, &o.job.Maps, "a cluster")
-	cli.RegisterCredentials(f, &o.job.Credentials)
-	cli.RegisterTLS(f, &o.job.TLS)
+	connflags.RegisterMap(f, &o.job.Maps, "a cluster")
+	connflags.RegisterCredentials(f, &o.job.Credentials)
+	connflags.RegisterTLS(f, &o.job.TLS)
 }
 
 // run copies the keys, or puts replaced ones back, and prints the summary.
@@ -146,8 +147,8 @@ func (o *copyOptions) run(ctx context.Context, args []string, given func(string)
 // unless an argument names the target.
 func (o *copyOptions) readSides(args []string, given func(string) bool) (err error) {
 	if o.undo == "" {
-		if o.job.Target, err = copying.ParseTarget(args[1]); err == nil {
-			o.job.Source, err = copying.ParseSource(args[0])
+		if o.job.Target, err = sides.ParseTarget(args[1]); err == nil {
+			o.job.Source, err = sides.ParseSource(args[0])
 		}
 		return err
 	}
@@ -155,13 +156,13 @@ func (o *copyOptions) readSides(args []string, given func(string) bool) (err err
 		return app.Usagef("--undo replaces what a copy has written: --snapshot and --log do not apply")
 	}
 	var target string
-	if o.job.Source, target, err = copying.Replaced(o.undo); err != nil {
+	if o.job.Source, target, err = sides.Replaced(o.undo); err != nil {
 		return err
 	}
 	if len(args) > 0 {
 		target = args[0]
 	}
-	o.job.Target, err = copying.ParseTarget(target)
+	o.job.Target, err = sides.ParseTarget(target)
 	return err
 }
 
@@ -187,7 +188,7 @@ func (o *copyOptions) checkCombination(given func(string) bool) error {
 	if err := o.job.Credentials.Check(o.job.Source.URL, o.job.Target); err != nil {
 		return app.Usage(err)
 	}
-	return checkFormat(o.format, copying.Formats...)
+	return checkFormat(o.format, sides.Formats...)
 }
 
 // check parses and checks the flags. given reports whether the user set a flag.

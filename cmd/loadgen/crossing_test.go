@@ -14,8 +14,8 @@ import (
 	"strconv"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/recording"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
@@ -25,7 +25,7 @@ const crossedRequests = 300
 // TestRecordsAgreeWithServers crosses the kinds of traffic with the kinds of runs, on one machine
 // and on two. Each request has one INCR, which nothing else in a run sends.
 func TestRecordsAgreeWithServers(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	workload := filepath.Join(t.TempDir(), "counters.yaml")
 	mustWrite(t, workload, []byte(`{name: counters, keys: 100, families: [{name: n, key: "n:%d", counter: true}], operations: [{command: INCR, weight: 1}]}`))
@@ -39,7 +39,7 @@ func TestRecordsAgreeWithServers(t *testing.T) {
 			t.Parallel()
 			url, _ := startAgents(t, "a", "b")
 			_, up := bringUp(t, "--nodes", "2")
-			common := []string{"run", "--target", "redis://" + up.Addrs[0], "--out", "run", "--files=false", "--timeout", suite.Timeout.String()}
+			common := []string{"run", "--target", "redis://" + up.Addrs[0], "--out", "run", "--files=false", "--timeout", testkit.Timeout.String()}
 			for _, kind := range []crossedRun{{"one run", nil, 1, 0}, {"repeated", []string{"--runs", "3"}, 3, 0}, {"migration", []string{"--migrate", "20"}, 1, 1}} {
 				for agents, link := range map[int][]string{0: nil, 2: {"--join", url, "--agents", "2"}} {
 					t.Run(fmt.Sprintf("%s, %d agents", kind.name, agents), func(t *testing.T) {

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestRunReadsItsNodesForCauses checks that the evidence reaches the record. Which requests
 // are slow is left to chance here; scripts/trials causes plants causes.
 func TestRunReadsItsNodesForCauses(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	p := start(t, quickly("--rate", "500")...)
 	p.expectExit(exitOK)

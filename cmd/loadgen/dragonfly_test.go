@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/app/experiment/rollbacklog"
-	"slotbench/internal/app/experiment/rundir"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/run/rollbacklog"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
 	"slotbench/targets/nodes/scripted"
@@ -20,7 +20,7 @@ import (
 // a migration is unfinished, and must print the command that ends the
 // migration.
 func TestAttachedDragonfly(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	d := scripted.StartDragonfly(t, 2, 1)
 	run := func(args ...string) (code int, text string) {
 		var stdout, stderr bytes.Buffer

@@ -8,7 +8,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/internal/text/human"
 )
 

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestDryRunsWriteNothing takes the servers' counts of commands as its witness.
 func TestDryRunsWriteNothing(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	_, up := bringUp(t, "--nodes", "2")
 	inTrafficFolder(t)
 	changes := regexp.MustCompile(`cmdstat_(set|mset|del|unlink|eval|migrate|cluster\|setslot):calls=\d+`)

@@ -24,8 +24,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/app/experiment/system"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/run/system"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/targets/launch"
 )
@@ -139,7 +139,7 @@ func (p *loadgenProcess) nodes() (pids []int) {
 // reach waits until loadgen prints the given line on stderr.
 func (p *loadgenProcess) reach(line string) {
 	p.t.Helper()
-	timeout := time.After(suite.Timeout)
+	timeout := time.After(testkit.Timeout)
 	for {
 		select {
 		case got, ok := <-p.phases:
@@ -150,14 +150,14 @@ func (p *loadgenProcess) reach(line string) {
 				return
 			}
 		case <-timeout:
-			p.t.Fatalf("loadgen did not print %q within %s", line, suite.Timeout)
+			p.t.Fatalf("loadgen did not print %q within %s", line, testkit.Timeout)
 		}
 	}
 }
 
 // runTimeout ends a loadgen that hangs. One command may start several clusters, and wait
 // for a node that never comes back, so it gets more than a single step does.
-const runTimeout = 3 * suite.Timeout
+const runTimeout = 3 * testkit.Timeout
 
 // wait waits until loadgen ends, checks that no process is left, and returns
 // the exit code.
@@ -173,7 +173,7 @@ func (p *loadgenProcess) wait() (exit int) {
 	case <-time.After(runTimeout):
 		p.t.Fatalf("still running after %s:\n%s", runTimeout, p.stderr.String())
 	}
-	suite.Eventually(p.t, func() error {
+	testkit.Eventually(p.t, func() error {
 		if left := p.family(); len(left) > 0 {
 			return fmt.Errorf("processes %v were left running", left)
 		}
@@ -213,7 +213,7 @@ func counted(requests int, args []string) []string {
 	if slices.Contains(args, "--duration") || slices.Contains(args, "--requests") {
 		return args
 	}
-	return append(args, "--requests", strconv.Itoa(requests), "--timeout", suite.Timeout.String())
+	return append(args, "--requests", strconv.Itoa(requests), "--timeout", testkit.Timeout.String())
 }
 
 func TestRunWithMigration(t *testing.T) {
@@ -259,7 +259,7 @@ func TestRunWithMigration(t *testing.T) {
 }
 
 func TestGoRedisDriver(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	p := start(t, briefly("--driver", "go-redis", "--migrate", "20")...)
 	if code := p.wait(); code != exitOK {
@@ -272,10 +272,10 @@ func TestGoRedisDriver(t *testing.T) {
 }
 
 func TestCapacityOfARealServer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	p := start(t, strings.Fields("capacity --nodes 1 --keys 100 -c 2 --slo p50<10s --searches 1 --curve 0 --trial 200ms --warmup 0s --hold 0 "+
-		"--resolution 0.4 --format json --timeout "+suite.Timeout.String())...)
+		"--resolution 0.4 --format json --timeout "+testkit.Timeout.String())...)
 	p.expectExit(exitOK)
 	var found results.Capacity
 	if err := json.Unmarshal(p.stdout.Bytes(), &found); err != nil || len(found.Trials) == 0 {
@@ -284,7 +284,7 @@ func TestCapacityOfARealServer(t *testing.T) {
 }
 
 func TestSignals(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for _, test := range []struct {
 		signal syscall.Signal
@@ -336,7 +336,7 @@ func TestSignals(t *testing.T) {
 // with "2>&1 | head -1". The run must continue to its end, and must leave
 // nothing on the attached server.
 func TestClosedOutputPipe(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	_, up := bringUp(t, "--nodes", "1")
 	out := filepath.Join(t.TempDir(), "run")
@@ -362,7 +362,7 @@ func TestClosedOutputPipe(t *testing.T) {
 }
 
 func TestNodeDiesMidRun(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for _, nodes := range []string{"3", "1"} {
 		t.Run(nodes+" nodes", func(t *testing.T) {
@@ -419,7 +419,7 @@ func bringUp(t *testing.T, args ...string) (*loadgenProcess, upAddrs) {
 }
 
 func TestUp(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	_, up := bringUp(t, "--nodes", "2")
 	if len(up.Addrs) != 2 || up.Nodes[0].Slots != "0-8191" || up.Nodes[1].Slots != "8192-16383" || len(up.Nodes[0].ID) != 40 {

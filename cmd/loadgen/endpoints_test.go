@@ -12,10 +12,10 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/base/tcpproxy"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
@@ -60,7 +60,7 @@ func runDuring(t *testing.T, server *peer.Conn, change func(), flags ...string) 
 	var out bytes.Buffer
 	ended := make(chan int, 1)
 	go func() { ended <- execute(append(own, flags...), &out, &out) }()
-	suite.Until(t, "the measurement has begun", func() bool {
+	testkit.Until(t, "the measurement has begun", func() bool {
 		hits, _ := serverinfo.Parse(server.Text("INFO", "stats")).Number("keyspace_hits").Get()
 		return hits > 30 || len(ended) > 0
 	})
@@ -74,7 +74,7 @@ func runDuring(t *testing.T, server *peer.Conn, change func(), flags ...string) 
 }
 
 func TestFailoverBehindAName(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, oldEnds := range []bool{true, false} { // an old primary that lives on fails no request
 		lastByte := resolveAllTo(t)
 		addr := peer.Start(t, "--repl-diskless-sync-delay", "0")
@@ -83,7 +83,7 @@ func TestFailoverBehindAName(t *testing.T) {
 		replica.Do("CONFIG", "SET", "bind", "127.0.0.2")
 		replica.Do("CONFIG", "SET", "port", port)
 		replica.Do("REPLICAOF", "127.0.0.1", port)
-		suite.Until(t, "the replica is online", func() bool { return strings.Contains(old.Text("INFO", "replication"), "state=online") })
+		testkit.Until(t, "the replica is online", func() bool { return strings.Contains(old.Text("INFO", "replication"), "state=online") })
 		rec, output := runDuring(t, old, func() {
 			replica.Do("REPLICAOF", "NO", "ONE")
 			if oldEnds {
@@ -104,7 +104,7 @@ func TestFailoverBehindAName(t *testing.T) {
 }
 
 func TestRunWaitsForItsServer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for limit, givesUp := range map[string]bool{"0s": false, "500ms": true} {
 		addr := peer.Start(t)
 		server := peer.Dial(t, addr)
@@ -117,12 +117,12 @@ func TestRunWaitsForItsServer(t *testing.T) {
 }
 
 func TestProxyBeforeACluster(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	node := peer.Start(t, "--cluster-enabled", "yes")
 	admin := peer.Dial(t, node)
 	admin.Do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-	suite.Until(t, "the cluster serves", func() bool { return strings.Contains(admin.Text("CLUSTER", "INFO"), "cluster_state:ok") })
-	proxy := suite.Proxy(t, node, tcpproxy.Options{}).Addr()
+	testkit.Until(t, "the cluster serves", func() bool { return strings.Contains(admin.Text("CLUSTER", "INFO"), "cluster_state:ok") })
+	proxy := testkit.Proxy(t, node, tcpproxy.Options{}).Addr()
 	if got := reachWith(t, proxy).must(t, exitOK, "goes directly to "+node).rec.Nodes[0].Addr; got != node {
 		t.Errorf("the load went to %s, want the node", got)
 	}
@@ -143,9 +143,9 @@ func TestProxyBeforeACluster(t *testing.T) {
 }
 
 func TestVersusOfOneServer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	addr := peer.Start(t)
-	proxy := suite.Proxy(t, addr, tcpproxy.Options{}).Addr()
+	proxy := testkit.Proxy(t, addr, tcpproxy.Options{}).Addr()
 	var out bytes.Buffer
 	code := execute([]string{"run", addr, "--vs", proxy, "--turns", "50ms", "--runs", "2", "--duration", "200ms", "--warmup", "0s",
 		"--rate", "500", "--keys", "50", "--out", t.TempDir()}, &out, &out)

@@ -5,7 +5,7 @@ package main
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
@@ -14,7 +14,7 @@ import (
 // Meanwhile, slots move. The run must not count evicted keys as errors or
 // losses.
 func TestCacheAtItsLimit(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	p := start(t, "run", "--workload", "twitter-52", "--keys", "20000", "--value-size", "2000", "--fill-misses", "--nodes", "2", "--migrate", "200",
 		"--server-arg", "maxmemory 18mb", "--server-arg", "maxmemory-policy allkeys-lru",

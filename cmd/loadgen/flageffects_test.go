@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/fake"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
 	"slotbench/results"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/workloads"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/runconfig"
-	"slotbench/internal/app/experiment/client"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/client"
 	"slotbench/internal/text/cli"
 	"slotbench/targets"
 	"slotbench/targets/library"

@@ -5,8 +5,9 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/app/connflags"
 	"slotbench/internal/app/engine"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
@@ -39,8 +40,8 @@ func registerServers(f *pflag.FlagSet, o *system.Options) {
 		f.BoolVar(&o.Emulated, "emulated", false, "with "+system.Those(system.Emulates, "and")+": one node that emulates a cluster")
 		registerAdminOffset(f, &o.AdminOffset)
 		registerServerArgs(f, &o.ServerArgs)
-		cli.RegisterCredentials(f, &o.Credentials)
-		cli.RegisterTLS(f, &o.TLS)
+		connflags.RegisterCredentials(f, &o.Credentials)
+		connflags.RegisterTLS(f, &o.TLS)
 	})
 }
 
@@ -51,7 +52,7 @@ func registerNodes(f *pflag.FlagSet, o *system.Options) {
 		f.StringVar(&o.Control, "control", system.ControlAuto, "how local reference nodes agree on who owns the slots: pushed (loadgen tells them), gossip (as in Redis Cluster, so that replicas take over), raft (by consensus; replicas take over too), or auto (gossip for runs that cut nodes off, that move slots atomically, or that have replicas and events that take nodes away)")
 		cli.SetChoices(f, "control", system.ControlPushed, system.ControlGossip, system.ControlRaft, system.ControlAuto)
 		f.StringVar(&o.ServerCPUs, "server-cpus", "", "`CPUs` for local servers, such as 0,2-3 (default: not pinned)")
-		cli.RegisterMap(f, &o.Maps, "the existing cluster")
+		connflags.RegisterMap(f, &o.Maps, "the existing cluster")
 		f.BoolVar(&o.AddressOnly, "address-only", false, "send all requests to the target's own address, such as a proxy, and not to the cluster nodes that it announces")
 	})
 }

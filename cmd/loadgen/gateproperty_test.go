@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/gate"
 )
 
@@ -116,7 +116,7 @@ func gatesAround(truth map[string]trueRange) map[string]bool {
 }
 
 func TestGatesOfRunsAgreeWithTheTruth(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	var byDefault, others gateTally
 	for seed := range 100 {
@@ -137,7 +137,7 @@ func TestGatesOfRunsAgreeWithTheTruth(t *testing.T) {
 }
 
 func TestGatesOfComparisonsAgreeWithTheTruth(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	lines := []string{
 		"versus --duration 10s " + sysA + " " + sysB,

@@ -8,7 +8,7 @@ import (
 
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/gossip"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/output"
 	"slotbench/server/sim"

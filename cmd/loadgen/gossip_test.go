@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results/tables"
 )
 
 func TestGossipFormats(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	flags := []string{"gossip", "--simulate", "5", "--processes", "0", "--slots", "1024", "--node-timeout", "1s"}
 	for format, check := range map[string]func(out string) bool{

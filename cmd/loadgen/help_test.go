@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/cli/helptest"
 )
@@ -20,7 +20,7 @@ func TestHelpFitsATerminal(t *testing.T) {
 }
 
 func TestHelpIsTrue(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const commands = `1700000000.000001 [0 127.0.0.1:5000] "SET" "a" "1"` + "\n"
 	const existing = "admin-port-offset tls-skip-verify address-only allow-data overwrite allow-eviction keep reuse"
 	helptest.Check(t, helptest.Program{

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
 // TestTurns loads two systems in turns. Both must have the same number of turns
 // and the same seeds.
 func TestTurns(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for _, rate := range []string{"0", "1000"} {
 		t.Run("rate "+rate, func(t *testing.T) { checkTurns(t, rate) })
@@ -40,7 +40,7 @@ func checkTurns(t *testing.T, rate string) {
 
 // TestTurnsOfRealServers checks that only an open loop reports statistics for the undisturbed periods.
 func TestTurnsOfRealServers(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for _, rate := range []string{"0", "1000"} {
 		p := start(t, quickly("--rate", rate, "--vs", "reference", "--runs", "1", "--duration", "300ms", "--turns", "10ms")...)

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/targets/library"
 )
@@ -35,7 +35,7 @@ func findClients() {
 // TestLibrariesSendTheSameRequests sends the same load with every installed client
 // library. The values that reads return are checked.
 func TestLibrariesSendTheSameRequests(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	findClients()
 	run := func(t *testing.T, driver string, more ...string) (*results.Record, error) {
@@ -74,7 +74,7 @@ func TestLibrariesSendTheSameRequests(t *testing.T) {
 // TestLostDriverLeavesTheTargetAsItWas kills the driver during a run on an
 // attached server.
 func TestLostDriverLeavesTheTargetAsItWas(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	python, err := exec.LookPath("python3")
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 )
@@ -17,7 +17,7 @@ import (
 // another program does. It must not write keys that another run could mistake
 // for its own. In both cases, the error must name the other run.
 func TestRunsRespectLocks(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := startForeignCluster(t, clusterShape{})
 	addr := fmt.Sprintf("127.0.0.1:%d", c.servers[0].port)

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/cleanup"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"

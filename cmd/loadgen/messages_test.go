@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"slotbench/internal/app/engine"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/targets/products"
 )
 
@@ -46,7 +46,7 @@ consumers:
 // TestMessagesArrive counts messages of every kind while slots move. It uses
 // the reference cluster and a real one, each with both drivers.
 func TestMessagesArrive(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	const gossiping = "gossiping"
 	for _, target := range []string{products.Reference, gossiping, products.Redis} {
@@ -56,7 +56,7 @@ func TestMessagesArrive(t *testing.T) {
 			}
 			t.Run(fmt.Sprint(target, " ", by), func(t *testing.T) {
 				text := messages + referenceReceivers
-				args := []string{"--target", target, "--driver", by, "--nodes", "2", "--migrate", "20", "--timeout", suite.Timeout.String(),
+				args := []string{"--target", target, "--driver", by, "--nodes", "2", "--migrate", "20", "--timeout", testkit.Timeout.String(),
 					"--rate", "600", "--requests", "900", "--warmup", "100ms", "-c", "8", "--files=false", "--format", "json", "--out", "run"}
 				groups := 2
 				switch target {
@@ -82,7 +82,7 @@ func TestMessagesArrive(t *testing.T) {
 					// of their channel moved. On a busy
 					// machine, more than a few may be lost.
 					if d.Published < 100 || d.Lost == nil || d.Delivered+*d.Lost != d.Expected || (*d.Lost > 0 && d.Moved == 0) ||
-						(suite.RealTime(t) && *d.Lost > d.Expected/4) {
+						(testkit.RealTime(t) && *d.Lost > d.Expected/4) {
 						t.Errorf("%s: %d published, %d of %d delivered, lost %v, %d moved", d.Name, d.Published, d.Delivered, d.Expected, d.Lost, d.Moved)
 					}
 					if d.Delay.Count != d.Delivered || d.Delay.P50 <= 0 || d.Response.Mean < d.Delay.Mean || d.DelayHDR == "" {
@@ -110,7 +110,7 @@ func workloadFile(t *testing.T, text string) string {
 // node. The run must be refused if the nodes of the reference cluster do not
 // gossip, because they then do not forward messages to each other.
 func TestReceiversAreRefused(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	text := messages + strings.Replace(referenceReceivers, "channels: 4", "channels: 4, nodes: any", 1)
 	p := start(t, "run", "-w", workloadFile(t, text), "--rate", "500", "--duration", "500ms", "--nodes", "2")

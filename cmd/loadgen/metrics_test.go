@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/app/experiment/promexport"
+	"slotbench/internal/app/run/promexport"
 )
 
 // TestMetricsAddress checks that an unusable address is a usage error, and is

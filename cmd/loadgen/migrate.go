@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app/connflags"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/migrate"
-	"slotbench/internal/text/cli"
 	"slotbench/internal/text/output"
 	"slotbench/targets/products"
 )
@@ -71,7 +71,7 @@ a slot did not return.`,
 	f.StringVar(&e.Binary, "binary", "", "`path` of the server to launch, if there is only one local target")
 	registerServerArgs(f, &e.ServerArgs)
 	registerAdminOffset(f, &e.AdminOffset)
-	cli.RegisterCredentials(f, &e.Credentials)
+	connflags.RegisterCredentials(f, &e.Credentials)
 	f.StringVar(&out, "out", "", "`folder` of the records (default: runs/TIME-migrate)")
 	f.StringVar(&format, "format", output.Table, "")
 	offerFormats(f, output.Standard)

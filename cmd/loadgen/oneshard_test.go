@@ -7,16 +7,16 @@ import (
 	"syscall"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
 // With one shard, only the promoted replica can tell who has the slots. It takes over at once,
 // so that hardly a request fails.
 func TestTheLoadFollowsAFailoverOfTheOnlyShard(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	options := []string{"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"}
 	addrs := []string{peer.Start(t, options...), peer.Start(t, options...)}
@@ -24,7 +24,7 @@ func TestTheLoadFollowsAFailoverOfTheOnlyShard(t *testing.T) {
 	cluster.Form("0-16383")
 	cluster.Replicate(1, 0)
 	awaitReads := func(node *peer.Conn) {
-		suite.Until(t, "the node serves the load", func() bool {
+		testkit.Until(t, "the node serves the load", func() bool {
 			return serverinfo.Parse(node.Text("INFO", "commandstats")).Subfields("cmdstat_get").Int("calls") > 500
 		})
 	}

@@ -9,7 +9,7 @@ import (
 
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/operate"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/output"
 	"slotbench/targets/products"

@@ -6,14 +6,14 @@ import (
 	"encoding/json"
 	"testing"
 
-	"slotbench/internal/app/experiment/system"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/run/system"
+	"slotbench/internal/testkit"
 	"slotbench/results/tables"
 )
 
 // TestOperate carries out a quick task with two control planes.
 func TestOperate(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for control, tasks := range map[string]string{system.ControlGossip: "configure", system.ControlPushed: "move"} {
 		t.Run(control, func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"slotbench/internal/app/engine"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/targets/products"
 )
 
@@ -68,7 +68,7 @@ operations:
 // fail, and no read may return the value of another key. The certificate in the
 // record must show that the load matched the plan.
 func TestEveryKindOfOperation(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "kinds.yaml")
 	if err := os.WriteFile(file, []byte(kinds), 0o600); err != nil {
@@ -78,7 +78,7 @@ func TestEveryKindOfOperation(t *testing.T) {
 		for _, by := range []string{engine.DriverWire, engine.DriverGoRedis} {
 			t.Run(fmt.Sprint(target, " ", by), func(t *testing.T) {
 				args := []string{"run", "-w", file, "--target", target, "--driver", by, "--nodes", "2", "--migrate", "40",
-					"--requests", "2000", "--timeout", suite.Timeout.String(), "--warmup", "100ms", "-c", "8", "--format", "json", "--out", "run"}
+					"--requests", "2000", "--timeout", testkit.Timeout.String(), "--warmup", "100ms", "-c", "8", "--format", "json", "--out", "run"}
 				if target == products.Redis {
 					args = append(args, "--binary", realServer(t))
 				}
@@ -103,7 +103,7 @@ func TestEveryKindOfOperation(t *testing.T) {
 // TestForeignValuesAreFound overwrites the workload's values, and checks that
 // the run reports them as foreign when it reads them.
 func TestForeignValuesAreFound(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	_, up := bringUp(t, "--target", products.Redis, "--binary", realServer(t), "--nodes", "1")
 	c := clientOf(t, up.Addrs[0])
@@ -130,7 +130,7 @@ func TestForeignValuesAreFound(t *testing.T) {
 // TestUnknownCommandIsRefused runs a workload with a command that the reference
 // server does not support.
 func TestUnknownCommandIsRefused(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "lacking.yaml")
 	text := "name: lacking\nkeys: 50\nfamilies: [{name: s, key: \"s:%d\"}]\noperations: [{command: \"DELEX {key}\"}]\n"

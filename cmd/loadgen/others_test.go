@@ -17,10 +17,10 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/app/experiment/system"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 	"slotbench/targets/admin"
 )
 
@@ -164,7 +164,7 @@ func (c besideKeys) args(t *testing.T, addr string) []string {
 // leave them as they are, or refuse, unless the user has allowed more. It must not
 // refuse where it can prove that it is harmless.
 func TestKeysOfOthersStay(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	server := peer.Start(t, "--maxmemory", "50mb", "--maxmemory-policy", "allkeys-lru")
 	admin := clientOf(t, server)

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/targets/products"
 )
@@ -19,7 +19,7 @@ import (
 // the primary acknowledges writes, which are lost afterwards. If each write
 // waits for a replica, no write may be lost.
 func TestPartition(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	server := realServer(t)
 	for name, flags := range map[string][]string{
@@ -41,7 +41,7 @@ func TestPartition(t *testing.T) {
 			if code != want || r.Partial != "" {
 				t.Fatalf("exit %d, want %d; verdict %+v, partial %q:\n%s", code, want, r.Verdict, r.Partial, &p.stderr)
 			}
-			if !suite.RealTime(t) { // a stall is an outage too
+			if !testkit.RealTime(t) { // a stall is an outage too
 				r.Events = slices.DeleteFunc(r.Events, func(e results.Event) bool { return e.Text == "" })
 			}
 			if len(r.Events) != 1 || r.Events[0].Outcome != results.EventDone || r.Events[0].Outage == nil {
@@ -52,7 +52,7 @@ func TestPartition(t *testing.T) {
 			if waits && o.LostWrites != nil && *o.LostWrites > 0 {
 				t.Errorf("with WAIT, %d keys lost a write", *o.LostWrites)
 			}
-			if suite.RealTime(t) { // the takeover must fit into the partition, and the return into the run
+			if testkit.RealTime(t) { // the takeover must fit into the partition, and the return into the run
 				if e.Successor == "" || o.Agreed == nil || o.Promoted == nil || o.SplitWrites == nil || o.ReturnedAs != results.ReturnedReplica {
 					t.Fatalf("successor %q, outage %+v", e.Successor, o)
 				}
@@ -70,7 +70,7 @@ func TestPartition(t *testing.T) {
 // TestPartitionIsRefused checks partitions that can't work. Some must be
 // refused before any server is launched, and others when the target is known.
 func TestPartitionIsRefused(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	unused, err := net.Listen("tcp", "127.0.0.1:0") // reserves an address that the run should never connect to
 	if err != nil {

@@ -6,15 +6,15 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 )
 
 // TestPermissionsAreNamed runs loadgen as users who each lack a necessary
 // permission. The run must be refused before it writes anything. The error must
 // list the missing ACL rules.
 func TestPermissionsAreNamed(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addr := peer.Start(t)
 	admin := clientOf(t, addr)

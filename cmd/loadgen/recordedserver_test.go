@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"slotbench/internal/base/notice"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/server/node/nodetest"
 )
@@ -42,7 +42,7 @@ func recordedOn(t *testing.T, info string, settings map[string]string, commands 
 
 func replayed(t *testing.T, exit int, args ...string) *results.Record {
 	t.Helper()
-	p := start(t, append([]string{"replay", "--format", "json", "--files=false", "--timeout", suite.Timeout.String()}, args...)...)
+	p := start(t, append([]string{"replay", "--format", "json", "--files=false", "--timeout", testkit.Timeout.String()}, args...)...)
 	p.expectExit(exit)
 	return p.record()
 }
@@ -52,7 +52,7 @@ func noticesWith(rec *results.Record, code notice.Code) notice.List {
 }
 
 func TestATargetLikeTheRecordedServer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const memory = "1000000000"
 	dir := recordedOn(t, "redis_version:7.0.15\r\naof_enabled:1\r\n",
 		map[string]string{"maxmemory": memory, "maxmemory-policy": "allkeys-lfu", "hz": "20", "save": "900 1", "maxclients": "1"}, "SET a 1")
@@ -81,7 +81,7 @@ func TestATargetLikeTheRecordedServer(t *testing.T) {
 }
 
 func TestCommandsThatTheReferenceServerLacks(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const valkey = "redis_version:7.2.4\r\nvalkey_version:9.0.0\r\n"
 	newer := []string{"HEXPIRE h 9 FIELDS 1 a", "ZRANK z a withscore", "SET a 1 IFEQ 2"}
 	path := filepath.Dir(peer.Valkey(t))

@@ -20,9 +20,9 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/base/await"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/base/tcpproxy"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/targets/products"
 )
 
@@ -42,7 +42,7 @@ func realServer(t *testing.T) string {
 }
 
 func clientOf(t *testing.T, addr string) *redis.Client {
-	c := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: suite.Timeout})
+	c := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: testkit.Timeout})
 	t.Cleanup(func() { _ = c.Close() })
 	return c
 }
@@ -50,7 +50,7 @@ func clientOf(t *testing.T, addr string) *redis.Client {
 // TestAttachedRedisStaysAsItWas runs on targets that hold another user's keys:
 // a single server and a cluster, each with both drivers.
 func TestAttachedRedisStaysAsItWas(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	server := realServer(t)
 	for _, test := range []struct {
@@ -109,7 +109,7 @@ func TestAttachedRedisStaysAsItWas(t *testing.T) {
 // least until the stall ends. The upper bound needs a quiet machine, so a
 // separate script checks it.
 func TestStallShowsInResponseTimes(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	const rate, seconds, capacity = 4000.0, 4.0, 50_000.0
 	const stall = 0.8        // seconds
@@ -132,7 +132,7 @@ func TestStallShowsInResponseTimes(t *testing.T) {
 			}
 		}
 	}
-	proxy := suite.Proxy(t, peer.Start(t), tcpproxy.Options{OnConnect: func(_ context.Context, conn *tcpproxy.Conn) bool {
+	proxy := testkit.Proxy(t, peer.Start(t), tcpproxy.Options{OnConnect: func(_ context.Context, conn *tcpproxy.Conn) bool {
 		conn.Requests = stallOnce
 		return true
 	}})
@@ -149,7 +149,7 @@ func TestStallShowsInResponseTimes(t *testing.T) {
 	if p99 < least {
 		t.Errorf("response p99 %.3f s: after a stall of %.3f s it must be at least %.3f s", p99, stall, least)
 	}
-	if suite.RealTime(t) && service > p99/2 {
+	if testkit.RealTime(t) && service > p99/2 {
 		t.Errorf("service p99 %.3f s, want at most half the response p99: no more than 10 of %d requests were in flight during the stall", service, r.Totals.Requests)
 	}
 }
@@ -157,7 +157,7 @@ func TestStallShowsInResponseTimes(t *testing.T) {
 // TestReadsFromReplicas checks that replicas answer all reads, and primaries
 // all writes.
 func TestReadsFromReplicas(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	p := start(t, "run", "--target", products.Redis, "--binary", realServer(t), "--nodes", "2", "--replicas", "1", "--migrate", "0",
 		"--read-from", "replica", "--keys", "500", "--rate", "1000", "--duration", "500ms", "--warmup", "0s", "--format", "json", "--out", "run")

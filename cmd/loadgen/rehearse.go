@@ -11,9 +11,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/connflags"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/rehearse"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/size"
 	"slotbench/internal/keys/keyset"
@@ -97,9 +98,9 @@ func newRehearse(p *program) *cobra.Command {
 	f.DurationVar(&o.NodeTimeout, "node-timeout", 0, "cluster-node-timeout of the real nodes (default: the running cluster's)")
 	f.StringVar(&o.nodeMemory, "node-memory", "", "maxmemory of each real node, in `bytes` (default: the running cluster's)")
 	o.gateOptions.register(f)
-	cli.RegisterCredentials(f, &o.Access.Credentials)
-	cli.RegisterTLS(f, &o.tls)
-	cli.RegisterMap(f, &o.maps, "the source")
+	connflags.RegisterCredentials(f, &o.Access.Credentials)
+	connflags.RegisterTLS(f, &o.tls)
+	connflags.RegisterMap(f, &o.maps, "the source")
 	f.StringVar(&o.out, "out", "", "`folder` of the plan and the records (default: runs/TIME-rehearse)")
 	f.StringVar(&o.format, "format", output.Table, "")
 	offerFormats(f, output.WithTables(rehearse.Tables...))
@@ -147,7 +148,7 @@ func (o *rehearseCommand) parse(f *pflag.FlagSet, args []string) error {
 	attach, err := system.AttachOptions(o.tls, o.maps)
 	o.Access.TLS = attach.TLS
 	o.Access.Reach = attach.Reach
-	o.AccessWords = cli.AccessWords(f, o.tls, o.maps)
+	o.AccessWords = connflags.AccessWords(f, o.tls, o.maps)
 	return errors.Join(append(faults, err)...)
 }
 

@@ -12,15 +12,15 @@ import (
 	"testing"
 
 	"slotbench/internal/app/experiment/rehearse"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets/redis"
 )
 
 // TestRehearse rehearses on a running cluster of 60 keys, and interrupts a second rehearsal.
 func TestRehearse(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	_, up := bringUp(t, "--nodes", "2")
 	url := "redis://" + up.Addrs[0]
@@ -77,7 +77,7 @@ func TestRehearse(t *testing.T) {
 	if !m.Recommended || m.HarmedKeys > 0 || m.MeasuredSeconds <= 0 || m.Measured.Slots <= found.Rehearsal.Sample.Slots {
 		t.Errorf("method = %+v; want a sample that moved more than once, without harm", m)
 	}
-	if suite.RealTime(t) && (m.Seconds == nil || m.PauseSeconds == nil) { // an overloaded rehearsal predicts nothing
+	if testkit.RealTime(t) && (m.Seconds == nil || m.PauseSeconds == nil) { // an overloaded rehearsal predicts nothing
 		t.Errorf("method = %+v; want a time and a pause", m)
 	}
 	again := start(t, "report", dir, "--format", "json")

@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/rollbacklog"
-	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/app/connflags"
+	"slotbench/internal/app/run/rollbacklog"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/redis/endpoint"
-	"slotbench/internal/text/cli"
 	"slotbench/internal/text/shell"
 )
 
@@ -59,7 +59,7 @@ before the run, else 1.`,
 			return rollbacklog.Repair(cmd.Context(), file, path, p.progress.Note)
 		},
 	}
-	cli.RegisterPasswordFile(cmd.Flags(), &login)
+	connflags.RegisterPasswordFile(cmd.Flags(), &login)
 	return cmd
 }
 

@@ -5,7 +5,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/internal/text/cli"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"

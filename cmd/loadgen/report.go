@@ -13,7 +13,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"

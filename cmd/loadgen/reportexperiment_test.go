@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/results"
 	"slotbench/results/tables"
 )

@@ -18,7 +18,7 @@ import (
 	"slotbench/internal/app/experiment/calibrate"
 	"slotbench/internal/app/experiment/gossip"
 	"slotbench/internal/app/experiment/versus"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/output/outputtest"
@@ -44,7 +44,7 @@ var reportingCommands = map[string]struct{ args, results string }{
 	"trend":           {"nights", "trend"},
 	"gossip":          {"", "gossip"},
 	"calibrate":       {"", "calibrate"},
-	"copy":            {"ADDRESS OTHER", ""}, // package copying makes the same checks of its result
+	"copy":            {"ADDRESS OTHER", ""}, // package sides makes the same checks of its result
 }
 
 var otherCommands = []string{"workloads", "up", "drivers", "agent", "repair", "version", "man"}
@@ -202,7 +202,7 @@ func offeredFormats(t *testing.T, line string) []string {
 }
 
 func (s storedResult) check(t *testing.T, manual, golden string) {
-	suite.Long(t)
+	testkit.Long(t)
 	if dir := strings.TrimPrefix(s.line, "report "); readerOf(dir) != nil {
 		s.print(t, output.CSVSummary)
 		s.report = readStored(t, dir) // once, since statistics take long
@@ -222,7 +222,7 @@ func (s storedResult) check(t *testing.T, manual, golden string) {
 	if err := outputtest.Check(outputs, manual); err != nil {
 		t.Error(err)
 	}
-	suite.Golden(t, golden, pinned.String())
+	testkit.Golden(t, golden, pinned.String())
 }
 
 func readStored(t *testing.T, dir string) experiment.Report {
@@ -251,7 +251,7 @@ func TestSummariesOfExperimentsFitTheScreen(t *testing.T) {
 }
 
 func TestComparisonsWriteTheirFiles(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	enterStoredResults(t)
 	for _, dir := range []string{"versus", "repeated"} {
 		if code := execute([]string{"report", "--files", dir}, io.Discard, io.Discard); code != exitOK {

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/output"

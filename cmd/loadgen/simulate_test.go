@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/fake"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
 )

@@ -12,9 +12,9 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/sweep"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/shell"

@@ -12,18 +12,18 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/app/experiment/rundir"
 	"slotbench/internal/app/experiment/sweep"
-	"slotbench/internal/app/experiment/system"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/run/rundir"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
 // TestSweepGoesOn makes a round in turns and one in whole runs, adds another to
 // each, and checks that every run had the values of its point.
 func TestSweepGoesOn(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for _, turns := range []string{"20ms", "0"} {
 		out := filepath.Join(t.TempDir(), "sweep")
@@ -33,7 +33,7 @@ func TestSweepGoesOn(t *testing.T) {
 		}
 		run(exitOK, "--rounds", "1")
 		first := filepath.Join(out, "round01-point001", results.RunFile)
-		before := suite.ReadFile(t, first)
+		before := testkit.ReadFile(t, first)
 		run(exitUsage, "--rounds", "2", "--connections", "7")
 		var found sweep.Result
 		if err := json.Unmarshal(run(exitOK, "--rounds", "2").stdout.Bytes(), &found); err != nil || found.Rounds != 2 {
@@ -60,7 +60,7 @@ func TestSweepGoesOn(t *testing.T) {
 
 // TestSweepLeavesOutAFailingPoint has a point whose servers cannot start.
 func TestSweepLeavesOutAFailingPoint(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	open := func(o system.Options) (system.Simulated, error) {
 		if slices.Contains(o.ServerArgs, "maxmemory-policy wrong") {
@@ -86,7 +86,7 @@ func TestSweepLeavesOutAFailingPoint(t *testing.T) {
 
 // TestSweepOfAnExistingServer measures on kept keys, and then changes a setting of the server.
 func TestSweepOfAnExistingServer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	server := peer.Start(t)
 	out := filepath.Join(t.TempDir(), "sweep")

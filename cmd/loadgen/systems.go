@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/app/experiment/versus"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/results/compare"

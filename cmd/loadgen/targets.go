@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 )
 
 func init() { truths = append(truths, comparedTruths...) }

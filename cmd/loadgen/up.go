@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/demo"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/demo"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"

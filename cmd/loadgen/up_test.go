@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/targets/redis"
 )
 
@@ -36,7 +36,7 @@ func reservePorts(t *testing.T, n int) (first int, listeners []net.Listener) {
 }
 
 func TestUpOnChosenPorts(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	first, listeners := reservePorts(t, 3)
 	var want []string

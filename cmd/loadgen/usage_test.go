@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app/engine"
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/system"
 	"slotbench/workloads"
 )
 

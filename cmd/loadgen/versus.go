@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/compat"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/compat"
 	"slotbench/internal/app/experiment/versus"
+	"slotbench/internal/app/run"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/shell"

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/app/experiment/system"
 	"slotbench/internal/app/experiment/versus"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -36,7 +36,7 @@ func (p *simulation) comparison() *compare.Comparison {
 }
 
 func TestVersus(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	p := simulate(t, plain, quickLine, "--rate", "500", "--vs", "reference", "--vs-flag", "--pipeline 2", "--runs", "2", "--seed", "9", "-n", "150",
 		"--name", "Reference 1", "--gate", "p99 < 100s", "--cannot-tell-exit", "0").exits(exitOK)
@@ -82,7 +82,7 @@ func TestVersus(t *testing.T) {
 // TestVersusPilots compares systems without giving a rate. All sides must get
 // the same rate.
 func TestVersusPilots(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	p := simulate(t, plain, quickLine, "--vs", "reference", "--runs", "1", "-n", "150").exits(exitOK)
 	var rates []float64
@@ -99,7 +99,7 @@ func TestVersusPilots(t *testing.T) {
 // TestVersusInterrupted interrupts a comparison. It must keep the finished
 // runs, and compare them.
 func TestVersusInterrupted(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	p := &simulation{t: t}
 	opened := 0
@@ -173,13 +173,13 @@ func TestVersusUsage(t *testing.T) {
 // TestVersusHidesPasswords checks that the output hides the passwords of both
 // sides.
 func TestVersusHidesPasswords(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	one := "redis://:secret1@" + peer.Start(t, "--requirepass", "secret1")
 	other := "redis://:secret2@" + peer.Start(t, "--requirepass", "secret2")
 	p := start(t, "run", "--target", one, "--vs", other, "--runs", "1", "--rate", "0", "--warmup", "0s", "--requests", "200", "--keys", "500", "--out", "vs")
 	p.expectExit(exitOK)
-	said := suite.ReadTree(t, filepath.Join(p.dir, "vs"))
+	said := testkit.ReadTree(t, filepath.Join(p.dir, "vs"))
 	records := 0
 	for name := range said {
 		if filepath.Base(name) == results.RunFile {

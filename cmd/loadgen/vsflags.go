@@ -13,8 +13,8 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/versus"
+	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/human"

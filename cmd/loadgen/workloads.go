@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/compat"
 	"slotbench/internal/app/engine/runconfig"
-	"slotbench/internal/app/experiment/compat"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/workloads"
 )
 

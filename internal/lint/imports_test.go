@@ -8,7 +8,11 @@ import (
 )
 
 // testKit is the package that owns the flag -rewrite.
-const testKit = "internal/base/suite"
+const testKit = "internal/testkit"
+
+// libraries are the trees in internal below the applications. Each may import only those
+// after it. The test kit needs base, and the fixtures of the others need the kit.
+var libraries = []string{"internal/keys", "internal/load", "internal/redis", "internal/text", "internal/base"}
 
 // anyFlagLibrary stands for each of flagLibraries in the import graph.
 const anyFlagLibrary = "a flag library"
@@ -39,10 +43,10 @@ func forbidden(a arrow) string {
 		}
 		return "use internal/redis/redisclient: every package that reaches go-redis's types compiles slowly"
 	case a.to == anyFlagLibrary:
-		if from == "cmd" || from == "docs" || within(a.from, "internal/text") || a.from == testKit {
+		if from == "cmd" || from == "docs" || within(a.from, "internal/text") || a.from == "internal/app/connflags" || a.from == testKit {
 			return ""
 		}
-		return "only cmd, scripts, docs, internal/text and the test kit know flags; take a plain struct"
+		return "only cmd, scripts, docs, internal/text, connflags and the test kit know flags; take a plain struct"
 	case from == "cmd":
 		if to == "cmd" && program(a.from) != program(a.to) {
 			return "a program must not import another program's packages"
@@ -51,23 +55,49 @@ func forbidden(a arrow) string {
 	case to == "cmd" || to == "scripts":
 		return "library code must not import cmd or scripts"
 	case isApplication(a.from):
-		if to == "server" || to == "docs" {
-			return "runs and experiments reach a server only through targets"
-		}
-		if within(a.from, "internal/app/engine") && within(a.to, "internal/app/experiment") {
-			return "a run does not know the experiments that are made of runs"
-		}
-		return ""
+		return forbiddenInApplication(a)
 	case isApplication(a.to):
 		return "only programs and experiments may import " + a.to
 	case from == "internal" && to != "internal":
 		return "packages in internal may import only from internal"
-	case from != "internal" && to != "internal" && from != to:
+	case from == "internal":
+		return forbiddenInLibrary(a)
+	case to != "internal" && from != to:
 		return from + " and " + to + " share code only through internal"
 	case from == "server":
 		return forbiddenInServer(a)
 	case a.from == "results" && a.to != "internal" && strings.HasPrefix(a.to, "results/"):
 		return "results must not import its own subpackages"
+	}
+	return ""
+}
+
+// forbiddenInApplication returns the reason why an import by an application is forbidden, or "".
+func forbiddenInApplication(a arrow) string {
+	switch {
+	case topDir(a.to) == "server" || topDir(a.to) == "docs":
+		return "runs and experiments reach a server only through targets"
+	case within(a.to, "internal/app/experiment") && !within(a.from, "internal/app/experiment"):
+		return "experiments are made of the other applications, which do not know them"
+	case within(a.from, "internal/app/engine") && within(a.to, "internal/app/run"):
+		return "the engine gets a plan, and does not know the options from which package run made it"
+	}
+	return ""
+}
+
+// forbiddenInLibrary returns the reason why an import among the libraries is forbidden, or "".
+func forbiddenInLibrary(a arrow) string {
+	rank := func(path string) int {
+		if path == testKit {
+			return len(libraries) - 1
+		}
+		return slices.IndexFunc(libraries, func(tree string) bool { return within(path, tree) })
+	}
+	switch from, to := rank(a.from), rank(a.to); {
+	case from < 0 || to < 0:
+		return fmt.Sprintf("a package in internal belongs in internal/app or in one of %v", libraries)
+	case to < from:
+		return fmt.Sprintf("each of %v may import only those after it", libraries)
 	}
 	return ""
 }
@@ -165,6 +195,15 @@ func TestForbiddenArrows(t *testing.T) {
 		{"internal/load/request", "internal/app/engine/consistency"},
 		{"internal/app/engine", "internal/app/experiment"},
 		{"internal/app/engine", "server/node"},
+		{"internal/app/engine/events", "internal/app/run/system"},
+		{"internal/app/run", "internal/app/experiment/sweep"},
+		{"internal/keys/keyset", "internal/app/analyze/report"},
+		{"internal/load/traffic", "internal/keys/keyset"},
+		{"internal/redis/inspect", "internal/load/tap"},
+		{"internal/text/cli", "internal/redis/endpoint"},
+		{"internal/base/host", "internal/text/human"},
+		{"internal/testkit", "internal/redis/peer"},
+		{"internal/keys/keyset", "internal/other"},
 		{"server/raft/plane", "server/gossip/plane"},
 	} {
 		if forbidden(a) == "" {

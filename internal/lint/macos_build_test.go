@@ -11,13 +11,13 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestCompilesForMacOS type-checks every package and its tests as they would be built for
 // macOS. A build would find the same errors but take ten times as long.
 func TestCompilesForMacOS(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	enterModule(t)
 	here, err := os.Getwd()
 	if err != nil {

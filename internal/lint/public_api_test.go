@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // publicPackages lists the packages that other modules may import.
@@ -51,7 +51,7 @@ func TestPublicAPINamesItsTypes(t *testing.T) {
 // TestOtherModule builds and runs the program in testdata/othermodule as a module of its
 // own, which the compiler does not let import internal packages. It needs no network.
 func TestOtherModule(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	enterModule(t)
 	root, err := os.Getwd()
 	if err != nil {

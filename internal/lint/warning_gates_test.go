@@ -77,7 +77,7 @@ func TestEachWarningReachesItsGates(t *testing.T) {
 		case dir == "results/assess" && evidence[kind.Code] != nil:
 			evidence[kind.Code](rec)
 		case dir == "results/assess":
-		case (dir == "results" || within(dir, "internal/app/engine") || dir == "internal/app/experiment/run") && kind.Metrics != nil:
+		case (dir == "results" || within(dir, "internal/app/engine") || dir == "internal/app/run") && kind.Metrics != nil:
 			rec.Notify(kind.New("planted"))
 		default:
 			continue

@@ -5,14 +5,14 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
 // TestIntervalsCoverDespiteEarlyEnds counts how often the interval at which a
 // comparison ends holds the true difference.
 func TestIntervalsCoverDespiteEarlyEnds(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const trials = 600
 	m := knownMetric("throughput")
 	for _, faster := range []float64{0, 0.03, 0.06, 0.2} {

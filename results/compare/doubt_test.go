@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/notice"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/results/assess"
 )
@@ -116,7 +116,7 @@ func exact(name string, slower float64, change ...func(*results.Record)) Side {
 }
 
 func TestSystematicErrorsLimitConclusionsAndGates(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	existing := func(r *results.Record) { r.Target.Launched = false }
 	nice := func(n int) func(*results.Record) { return func(r *results.Record) { r.Target.Nice = &n } }
 	quiet := func(r *results.Record) { r.Environment.WaitShare = new(0.001) }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
@@ -103,7 +103,7 @@ func TestTurnsAreCalibrated(t *testing.T) {
 // TestEarlyEnds checks that ending comparisons early hardly raises the rate of
 // false positives.
 func TestEarlyEnds(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for name, draw := range map[string]func(*rand.Rand) (a, b []*results.Record){
 		"steady noise": func(r *rand.Rand) (a, b []*results.Record) { return turnGroups(r, 0) }, "bursts": burstGroups,
 	} {

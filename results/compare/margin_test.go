@@ -3,12 +3,12 @@ package compare
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
 func TestRangesLimitConclusionsAndGates(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	fewConnections := func(r *results.Record) { r.Totals.LimitedBy = results.LimitedByConnections }
 	given := func(r *results.Record) { r.Config.GivenConnections = true }
 	chosen := func(r *results.Record) { r.Config.RateChosen = true }

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -83,13 +83,13 @@ func TestComparisonGolden(t *testing.T) {
 			}
 			path := filepath.Join("testdata", "compare-"+name+form.suffix)
 			if form.format == FormatCSV {
-				suite.ReadGolden(t, path, out.Bytes())
+				testkit.ReadGolden(t, path, out.Bytes())
 				if rows, err := csv.NewReader(&out).ReadAll(); err != nil || len(rows) < 10 {
 					t.Errorf("got %d CSV rows, error %v; want at least 10 rows", len(rows), err)
 				}
 				continue // the last digits differ between machines
 			}
-			suite.Golden(t, path, out.Bytes())
+			testkit.Golden(t, path, out.Bytes())
 		}
 	}
 }

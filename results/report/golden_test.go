@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 )
@@ -199,7 +199,7 @@ func TestGolden(t *testing.T) {
 
 func golden(t *testing.T, name string, got []byte) {
 	t.Helper()
-	suite.Golden(t, filepath.Join("testdata", name), got)
+	testkit.Golden(t, filepath.Join("testdata", name), got)
 }
 
 func TestTableIsCompact(t *testing.T) {

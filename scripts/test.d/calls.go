@@ -12,7 +12,7 @@ import (
 )
 
 // printCallers prints a line "./FOLDER NAME" for each test in the files that
-// calls the function mark of package suite.
+// calls the function mark of package testkit.
 func printCallers(out io.Writer, mark string, paths []string) error {
 	for _, path := range paths {
 		source, err := os.ReadFile(path)
@@ -30,7 +30,7 @@ func printCallers(out io.Writer, mark string, paths []string) error {
 	return nil
 }
 
-// callers returns the names of the tests in a file that call suite's mark. A
+// callers returns the names of the tests in a file that call testkit's mark. A
 // call outside a test is an error, since it would have no effect.
 func callers(mark, path string, source []byte) ([]string, error) {
 	positions := token.NewFileSet()
@@ -45,7 +45,7 @@ func callers(mark, path string, source []byte) ([]string, error) {
 		}
 		function, ok := declaration.(*ast.FuncDecl)
 		if !ok || function.Recv != nil || !strings.HasPrefix(function.Name.Name, "Test") {
-			return nil, fmt.Errorf("%s: suite.%s has no effect here: call it in the Test function", positions.Position(declaration.Pos()), mark)
+			return nil, fmt.Errorf("%s: testkit.%s has no effect here: call it in the Test function", positions.Position(declaration.Pos()), mark)
 		}
 		names = append(names, function.Name.Name)
 	}
@@ -55,7 +55,7 @@ func callers(mark, path string, source []byte) ([]string, error) {
 func mentions(root ast.Node, mark string) bool {
 	for node := range ast.Preorder(root) {
 		if selector, ok := node.(*ast.SelectorExpr); ok && selector.Sel.Name == mark {
-			if name, ok := selector.X.(*ast.Ident); ok && name.Name == "suite" {
+			if name, ok := selector.X.(*ast.Ident); ok && name.Name == "testkit" {
 				return true
 			}
 		}

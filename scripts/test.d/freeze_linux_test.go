@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/host"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestFreezeTree has a shell with two children, one of which is stopped already.
@@ -23,7 +23,7 @@ func TestFreezeTree(t *testing.T) {
 		_ = shell.Wait()
 	})
 	var pids []int
-	suite.Until(t, "the shell has two children", func() bool {
+	testkit.Until(t, "the shell has two children", func() bool {
 		pids = children([]int{parent})
 		return len(pids) == 2
 	})
@@ -34,11 +34,11 @@ func TestFreezeTree(t *testing.T) {
 	if want := []int{parent, pids[1]}; !slices.Equal(frozen, want) {
 		t.Errorf("froze %v, want %v", frozen, want)
 	}
-	suite.Until(t, "all have stopped", func() bool {
+	testkit.Until(t, "all have stopped", func() bool {
 		return host.Local().Stopped(parent) && host.Local().Stopped(pids[0]) && host.Local().Stopped(pids[1])
 	})
 	thaw(frozen)
-	suite.Until(t, "only the first child is stopped", func() bool {
+	testkit.Until(t, "only the first child is stopped", func() bool {
 		return !host.Local().Stopped(parent) && host.Local().Stopped(pids[0]) && !host.Local().Stopped(pids[1])
 	})
 }

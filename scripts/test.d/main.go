@@ -1,7 +1,7 @@
 // Command test does the parts of scripts/test that a shell cannot do well.
 //
 //	test report                   reads the output of go test -json, and prints a summary
-//	test callers NAME FILE…       prints the folder and name of each test that calls suite.NAME
+//	test callers NAME FILE…       prints the folder and name of each test that calls testkit.NAME
 //	test settled MODULE FILE      reads the output of go test -short -json, writes the tests that
 //	                              need not run again to FILE, and prints the packages without others
 //	test exec PROGRAM…            runs a test program, and prints its CPU time

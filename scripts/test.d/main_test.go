@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // ended returns the events of one test of package p.
@@ -21,7 +21,7 @@ func ended(name, outcome string, output ...string) []event {
 
 func TestReport(t *testing.T) {
 	passes := ended("TestA", "pass", "    a_test.go:1: chatter")
-	long := ended("TestB", "skip", "    b_test.go:2: "+suite.LongReason, "--- SKIP: TestB (0.00s)")
+	long := ended("TestB", "skip", "    b_test.go:2: "+testkit.LongReason, "--- SKIP: TestB (0.00s)")
 	lacks := func(name string) []event {
 		return ended(name, "skip", "    c_test.go:3: redis-server not found: "+name, "--- SKIP: "+name)
 	}
@@ -81,15 +81,15 @@ func TestReport(t *testing.T) {
 
 func TestRaceTests(t *testing.T) {
 	const source = `package p
-func TestShares(t *testing.T) { t.Parallel(); suite.Race(t) }
-func TestAlone(t *testing.T) { suite.Long(t) /* suite.Race(t) */ }
-func TestInSubtest(t *testing.T) { t.Run("a", func(t *testing.T) { suite.Race(t) }) }
+func TestShares(t *testing.T) { t.Parallel(); testkit.Race(t) }
+func TestAlone(t *testing.T) { testkit.Long(t) /* testkit.Race(t) */ }
+func TestInSubtest(t *testing.T) { t.Run("a", func(t *testing.T) { testkit.Race(t) }) }
 `
 	got, err := callers("Race", "p_test.go", []byte(source))
 	if want := []string{"TestShares", "TestInSubtest"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
-	_, err = callers("Race", "p_test.go", []byte(source+"func start(t *testing.T) { suite.Race(t) }\n"))
+	_, err = callers("Race", "p_test.go", []byte(source+"func start(t *testing.T) { testkit.Race(t) }\n"))
 	if err == nil || !strings.Contains(err.Error(), "p_test.go:5") {
 		t.Errorf("a call outside a test: got %v, want an error with its line", err)
 	}

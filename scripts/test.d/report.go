@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 const (
@@ -39,7 +39,7 @@ type tally struct {
 	out                  io.Writer
 	running              map[test][]string // the output of each test that has not ended
 	passed, failed, long int
-	lacking              map[test]string // the reason of each skip, except those of suite.Long
+	lacking              map[test]string // the reason of each skip, except those of testkit.Long
 	failedPackages       []string
 }
 
@@ -103,7 +103,7 @@ func (t *tally) endTest(id test, outcome string) {
 		t.failed++
 		t.printOutput(id)
 	case "skip":
-		if reason := skipReason(t.running[id]); reason == suite.LongReason {
+		if reason := skipReason(t.running[id]); reason == testkit.LongReason {
 			t.long++
 		} else {
 			t.lacking[id] = reason

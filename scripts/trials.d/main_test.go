@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/shell"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -75,11 +75,11 @@ func TestSummary(t *testing.T) {
 		chosen          []entry
 		want, wantError string
 	}{
-		{runner{limit: suite.Timeout}, []entry{passes, skips},
+		{runner{limit: testkit.Timeout}, []entry{passes, skips},
 			"ok passes N s\nskip skips needs no-such-program: install it\n\n1 passed, 0 failed, 1 skipped in N s\n", ""},
-		{runner{limit: suite.Timeout, forbidSkips: true}, []entry{skips},
+		{runner{limit: testkit.Timeout, forbidSkips: true}, []entry{skips},
 			"skip skips needs no-such-program: install it\n\n0 passed, 0 failed, 1 skipped in N s\n", "FORBID_SKIPS forbids to skip skips"},
-		{runner{limit: suite.Timeout}, []entry{fails, gone, passes},
+		{runner{limit: testkit.Timeout}, []entry{fails, gone, passes},
 			"FAIL fails N s exit status 1\n lost a key\nFAIL gone N s its test no longer exists\n ok [no tests to run]\n" +
 				"ok passes N s\n\n1 passed, 2 failed, 0 skipped in N s\n",
 			"to repeat what has failed: scripts/trials -short fails gone"},

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 func TestBitmapsAsRedis(t *testing.T) {
@@ -25,7 +25,7 @@ func TestBitmapsAsRedis(t *testing.T) {
 }
 
 func TestBitmapsInClusterAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		~CLUSTER ADDSLOTSRANGE 0 16383

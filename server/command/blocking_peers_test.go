@@ -3,7 +3,7 @@ package command_test
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestBlockingAnswersAsRedis runs conversations in which some clients wait
@@ -174,7 +174,7 @@ func TestUnblocking(t *testing.T) {
 }
 
 func TestBlockingInAClusterAnswersAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	oracleWithClients(t, true, `
 		a! BLPOP {x}1 {x}2 0

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server/store"
 	"slotbench/server/topology"
 )
@@ -122,7 +122,7 @@ func popped(key, value string) string {
 }
 
 func TestBlockedClientsAreServedInOrder(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	for name, router := range map[string]Router{"standalone": nil, "cluster": scriptedRouter{}} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestClients(t, router)

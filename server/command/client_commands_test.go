@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 )
 
 func TestClientCommandsAnswerAsRedis(t *testing.T) {
@@ -144,7 +144,7 @@ func TestClientMemoryAsRedis(t *testing.T) {
 		for range 32 {
 			reader.Send([]string{"GET", "k"})
 		}
-		suite.Until(t, addr+" shows the buffered output of a client that does not read", func() bool {
+		testkit.Until(t, addr+" shows the buffered output of a client that does not read", func() bool {
 			return !unmeasured.MatchString(c.Text("CLIENT", "LIST"))
 		})
 	}

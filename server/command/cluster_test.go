@@ -3,7 +3,7 @@ package command_test
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // awaitOK is a line of a conversation. It makes the test wait until the cluster
@@ -11,7 +11,7 @@ import (
 const awaitOK = "!cluster_state:ok\n"
 
 func TestClusterAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		CLUSTER
@@ -118,7 +118,7 @@ func TestClusterAsRedis(t *testing.T) {
 // supports. It uses a single node. The tests of server/node check the effects
 // between several nodes.
 func TestGossipCommandsAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		CLUSTER MEET

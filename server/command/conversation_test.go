@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 )
 
 // testClient is a client in a test with several clients. Unlike peer.Conn, it
@@ -24,12 +24,12 @@ type testClient struct {
 
 func dialTestClient(t *testing.T, addr string) *testClient {
 	t.Helper()
-	conn, err := net.DialTimeout("tcp", addr, suite.Timeout)
+	conn, err := net.DialTimeout("tcp", addr, testkit.Timeout)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	_ = conn.SetDeadline(time.Now().Add(suite.Timeout))
+	_ = conn.SetDeadline(time.Now().Add(testkit.Timeout))
 	return &testClient{t: t, conn: resp.Conn{Conn: conn}}
 }
 
@@ -109,7 +109,7 @@ func (s *testServer) runLine(line string) string {
 	case '!': // send a command, and wait until the client is blocked
 		before := s.blocked()
 		v.send(words...)
-		suite.Until(s.t, "the client blocks: "+line, func() bool { return s.blocked() != before })
+		testkit.Until(s.t, "the client blocks: "+line, func() bool { return s.blocked() != before })
 		return ""
 	case '.': // close the connection
 		v.conn.Close()

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 	"slotbench/server/node"
 )
 
@@ -53,7 +53,7 @@ func forms() (all []*form) {
 }
 
 func TestDifferential(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	seeds, steps := shortSeeds, shortSteps
 	if text := os.Getenv(stepsVariable); text != "" {
 		seed := rand.Uint64()

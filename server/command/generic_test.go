@@ -3,7 +3,7 @@ package command_test
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // The tests do not compare OBJECT HELP, since its text differs from Redis's on
@@ -37,7 +37,7 @@ func TestGenericAsRedis(t *testing.T) {
 }
 
 func TestGenericInClusterAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		~CLUSTER ADDSLOTSRANGE 0 16383

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestHashesAndSetsAtRandom sends the same random commands to a real
@@ -14,7 +14,7 @@ import (
 // so low that encodings change all the time. Other tests check the commands
 // that reply with random elements.
 func TestHashesAndSetsAtRandom(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 )
 
 // measured matches the durations in INFO commandstats, which differ from run to
@@ -17,7 +17,7 @@ var measured = regexp.MustCompile(`usec=\d+,usec_per_call=[\d.]+`)
 // TestCountersAsRedis compares the command and error counts in INFO
 // with Redis's.
 func TestCountersAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	commands := [][]string{
 		{"GET", "k"}, {"GET", "k"}, {"SET", "k", "v"}, {"GET"}, {"LPUSH", "k", "x"}, {"NOSUCH"},

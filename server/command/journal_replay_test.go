@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	commands "slotbench/server/command"
 	"slotbench/server/journal"
 	"slotbench/server/store"
@@ -192,7 +192,7 @@ const (
 )
 
 func TestJournalLeadsToTheSameKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	var all []*form
 	for _, f := range forms() {
 		for range max(1, f.weight) {

@@ -3,7 +3,7 @@ package command_test
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestBlockingListCommandsAsRedis runs blocking list commands that need not
@@ -81,7 +81,7 @@ func TestWaitingForListsAsRedis(t *testing.T) {
 }
 
 func TestWaitingForListsInClusterAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	oracleWithClients(t, true, waitingForLists)
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 func TestListsAsRedis(t *testing.T) {
@@ -15,7 +15,7 @@ func TestListsAsRedis(t *testing.T) {
 }
 
 func TestListsInClusterAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		~CLUSTER ADDSLOTSRANGE 0 16383
@@ -30,7 +30,7 @@ func TestListsInClusterAsRedis(t *testing.T) {
 // TestLargeListsAsRedis runs the same commands on two kinds of large lists:
 // those with many elements per node, and those with only a few.
 func TestLargeListsAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	var fill strings.Builder
 	for i := range 300 {

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server/journal"
 )
 
@@ -122,13 +122,13 @@ func TestTransactionLocksScriptsSlots(t *testing.T) {
 }
 
 func TestPauseWaitsForRunningWrites(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	g := newGate()
 	b := newTestContext(t, nil, g.command())
 	written := b.another().begin("GATE k")
 	<-g.reached
 	paused := b.begin("CLIENT PAUSE 100000 WRITE")
-	suite.Until(t, "writes are delayed", func() bool { return b.alert.Load()&alertPaused != 0 })
+	testkit.Until(t, "writes are delayed", func() bool { return b.alert.Load()&alertPaused != 0 })
 	if outcome := b.another().run("INCR other"); outcome != Parked {
 		t.Errorf("a new write has the outcome %d, want it parked", outcome)
 	}
@@ -145,7 +145,7 @@ func TestPauseWaitsForRunningWrites(t *testing.T) {
 // TestPauseDelaysAdmittedWrites pauses after commands were admitted, but before
 // they begin off the event loop.
 func TestPauseDelaysAdmittedWrites(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	for _, line := range []string{"FLUSHALL", "SORT l BY w* STORE k", `EVAL "redis.call('dbsize') redis.call('del', 'l')" 0`} {
 		b := newTestContext(t, nil)
 		b.run("RPUSH l 1")
@@ -160,7 +160,7 @@ func TestPauseDelaysAdmittedWrites(t *testing.T) {
 			defer close(ended)
 			writer.RunDetached()
 		}()
-		suite.Until(t, line+" waits or has written", func() bool {
+		testkit.Until(t, line+" waits or has written", func() bool {
 			b.paused.mu.Lock()
 			defer b.paused.mu.Unlock()
 			return len(b.paused.waiting) > 0 || b.Changes() != before
@@ -203,7 +203,7 @@ func TestScriptsAreResumedInTurns(t *testing.T) {
 		}
 	}
 	b.Store.Unlock(one[0].slot)
-	b.occupied.scripts.timer = time.AfterFunc(suite.Timeout, func() {}) // the turn never times out
+	b.occupied.scripts.timer = time.AfterFunc(testkit.Timeout, func() {}) // the turn never times out
 	b.vacate(one)
 	if len(resumed) != scriptsPerTurn {
 		t.Errorf("%d clients were resumed at first, want %d", len(resumed), scriptsPerTurn)
@@ -211,5 +211,5 @@ func TestScriptsAreResumedInTurns(t *testing.T) {
 	b.occupied.scripts.timer = nil
 	b.occupy(one)
 	b.vacate(one)
-	suite.Until(t, "all clients are resumed, although none runs its script", func() bool { return len(resumed) == clients })
+	testkit.Until(t, "all clients are resumed, although none runs its script", func() bool { return len(resumed) == clients })
 }

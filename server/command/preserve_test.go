@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server/value"
 )
 
@@ -13,7 +13,7 @@ import (
 // another goroutine has saved the slot. Clients that use other slots must not
 // wait.
 func TestLargeSlotIsPreservedOffTheLoop(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	for _, lines := range [][]string{
 		{"SET {x}2 1"},
 		{"LPUSH {x}list 1"},

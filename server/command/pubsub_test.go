@@ -3,7 +3,7 @@ package command_test
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 func TestPubsubAnswersAsRedis(t *testing.T) {
@@ -121,7 +121,7 @@ func TestPubsubAnswersAsRedisInRESP3(t *testing.T) {
 }
 
 func TestShardedPubsubAnswersAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	oracleWithClients(t, true, `
 		~a: HELLO 3

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 	"slotbench/server/node"
 )
 
@@ -63,7 +63,7 @@ func joinThree(t *testing.T, start func() (addr string)) threeNodes {
 // TestRedirectionsComeFirstAsRedis sends the same commands to nodes that have
 // reasons both to redirect and to refuse them.
 func TestRedirectionsComeFirstAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	theirs := joinThree(t, func() string {
 		return peer.Start(t, "--cluster-enabled", "yes")

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 )
 
 // TestBusyScriptWithoutKeys runs an endless script without declared keys, which
@@ -66,7 +66,7 @@ func TestBusyScriptWithoutKeys(t *testing.T) {
 // TestWaitingForABusyScript sends commands that must wait for an endless
 // script. When the script counts as busy, they must get an error.
 func TestWaitingForABusyScript(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for _, keys := range [][]string{{"0"}, {"1", "k"}} {
 		addr := startNode(t, false)

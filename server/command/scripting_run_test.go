@@ -6,14 +6,14 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 )
 
 // TestKillScript ends an endless script with SCRIPT KILL. Meanwhile, the server
 // must serve other clients.
 func TestKillScript(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, cluster := range []bool{false, true} {
 		for _, text := range []string{
 			"while true do end",
@@ -73,7 +73,7 @@ func TestBusyScript(t *testing.T) {
 // same value. Other clients must never see different values. The scripts and
 // other clients also increment a counter, which must not lose any increment.
 func TestScriptsAreAtomic(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	for _, cluster := range []bool{false, true} {
 		addr := startNode(t, cluster)
 		if cluster {
@@ -139,7 +139,7 @@ return n`
 // keys in two slots without declaring them. Half of the scripts use them in the
 // opposite order, which must not cause a deadlock.
 func TestScriptsWithUndeclaredKeys(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	addr := startNode(t, false)
 	const text = `
 local from, to = ARGV[1], ARGV[2]

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestScriptsLikeRedis compares the replies to the commands in testdata/scripts
 // with Redis's. For a file whose name ends in cluster.txt, both servers run in
 // cluster mode.
 func TestScriptsLikeRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	files, err := filepath.Glob("testdata/scripts/*.txt")
 	if err != nil || len(files) == 0 {

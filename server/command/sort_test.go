@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 func TestSortAsRedis(t *testing.T) {
@@ -24,7 +24,7 @@ func TestSortAsRedis(t *testing.T) {
 }
 
 func TestSortInClusterAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		~CLUSTER ADDSLOTSRANGE 0 16383

@@ -3,7 +3,7 @@ package command_test
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestTransactionsAnswerAsRedis checks that whole transactions get the same
@@ -148,7 +148,7 @@ func TestTransactionsAnswerAsRedis(t *testing.T) {
 }
 
 func TestTransactionsAnswerAsRedisInACluster(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	oracle(t, true, `
 		~CLUSTER ADDSLOTSRANGE 0 16383

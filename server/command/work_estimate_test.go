@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )
@@ -143,7 +143,7 @@ func (b *testContext) finish(line string) string {
 const largeSize = 100_000
 
 func TestHeavyCommandsLeaveTheLoop(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	b := newTestContext(t, nil)
 	b.fill(largeSize)
 	for line := range strings.Lines(strings.TrimSpace(heavyLines)) {
@@ -162,7 +162,7 @@ func TestHeavyCommandsLeaveTheLoop(t *testing.T) {
 }
 
 func TestLightCommandsStayOnTheLoop(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	b := newTestContext(t, nil)
 	b.fill(largeSize)
 	for line := range strings.Lines(strings.TrimSpace(lightLines)) {
@@ -178,7 +178,7 @@ func TestLightCommandsStayOnTheLoop(t *testing.T) {
 // TestManyArgumentsLeaveTheLoop checks that commands with very many arguments
 // run off the event loop.
 func TestManyArgumentsLeaveTheLoop(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	b := newTestContext(t, nil)
 	many := strings.Repeat(" {k}x v", 2500)
 	for _, line := range []string{"MSET" + many, "DEL" + many, "MGET" + many, "HSET {k}h" + many, "WATCH" + many,

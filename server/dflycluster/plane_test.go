@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server/store"
 	"slotbench/server/topology"
 )
@@ -49,7 +49,7 @@ func configure(t *testing.T, p *Plane, config ...string) {
 func awaitSwept(t *testing.T, p *Plane) {
 	t.Helper()
 	for s := range slot.Slot(p.store.Count()) {
-		suite.Until(t, "the slot is swept", func() bool { return !p.sweeper.Marked(s) })
+		testkit.Until(t, "the slot is swept", func() bool { return !p.sweeper.Marked(s) })
 	}
 }
 
@@ -176,7 +176,7 @@ func TestAssignIgnoresExpiredKeys(t *testing.T) {
 // Meanwhile, commands lock the slot, check its owner, and write if this node
 // owns it. When the slot has another owner, no command may write any more.
 func TestChangesMeetCommands(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	p, st := newPlane(t, 0)
 	configure(t, p, shardJSON("a", 1, low), shardJSON("b", 2, high))
 	var group sync.WaitGroup

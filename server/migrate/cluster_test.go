@@ -14,9 +14,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 	"slotbench/server/node"
 )
@@ -127,8 +127,8 @@ func move(from, to *member, s slot.Slot, keysAtOnce int) {
 // writers change its keys. In the end, the slot's owner must have every key
 // with the last value that its writer has set. The other node must have no key.
 func TestMigrationUnderLoad(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	const (
 		writers = 4
 		steps   = 600 // number of operations of each writer

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/testkit"
 	"slotbench/server/command"
 )
 
@@ -169,7 +169,7 @@ func TestFailures(t *testing.T) {
 // five keys. These two must be deleted, although the transfer was waiting for
 // all answers.
 func TestAnswersBeforeSilence(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -231,7 +231,7 @@ func TestDeadIdleLink(t *testing.T) {
 // opposite orders. Each key must be moved once, and the migrations must not
 // block each other for ever.
 func TestTwoMigrationsOfTheSameKeys(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	var mu sync.Mutex
 	restored := make(map[string]int)
 	s := newSource(t, script(t, func(words []string) string {
@@ -272,7 +272,7 @@ func TestTwoMigrationsOfTheSameKeys(t *testing.T) {
 }
 
 func TestCloseEndsTransfers(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	asked := make(chan struct{})
 	never := make(chan struct{})
 	t.Cleanup(func() { close(never) })
@@ -347,7 +347,7 @@ func TestRealServer(t *testing.T) {
 }
 
 func TestNobodyListens(t *testing.T) {
-	addr := fmt.Sprint("127.0.0.1:", suite.Port(t))
+	addr := fmt.Sprint("127.0.0.1:", testkit.Port(t))
 	s := newSource(t, new(net.Dialer).DialContext)
 	s.set("a", "v", 0)
 	if _, err := s.migrate(command.Migration{Addr: addr}, "a"); fmt.Sprint(err) != "IOERR error or timeout writing to target instance" {

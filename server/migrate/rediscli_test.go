@@ -11,8 +11,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 )
 
 // cliLimit is the time limit for one call of redis-cli. It is long, since the
@@ -90,7 +90,7 @@ func TestRedisCLI(t *testing.T) {
 // Meanwhile, the source must answer a read of the key. A write to the key must
 // wait, and must run after the migration has failed.
 func TestWritesOfKeysInFlightWait(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	ours := startNode(t, false)
 	target := newSilent(t)
 	ours.conn.Text("SET", "k", "old")
@@ -102,7 +102,7 @@ func TestWritesOfKeysInFlightWait(t *testing.T) {
 	<-target.asked
 	written := make(chan string, 1)
 	go func() { written <- string(writing.Do("APPEND", "k", "+new")) }()
-	suite.Until(t, "the write is blocked", func() bool { return blocked(reading) != idle })
+	testkit.Until(t, "the write is blocked", func() bool { return blocked(reading) != idle })
 	if got := reading.Text("GET", "k"); got != "old" {
 		t.Errorf("GET of a key in flight = %q, want old", got)
 	}

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -184,7 +184,7 @@ func TestKeysOfARealServer(t *testing.T) {
 // TestAppendOnlyAtRunTime turns the append-only file off and on with CONFIG SET
 // while clients change keys. The last file must have all keys.
 func TestAppendOnlyAtRunTime(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	dir := t.TempDir()
 	want := ""
 	t.Run("run", func(t *testing.T) {
@@ -213,8 +213,8 @@ func TestAppendOnlyAtRunTime(t *testing.T) {
 // snapshot. DEBUG LOADAOF must load the file even if appendonly is no. If there
 // is no file, it must keep the keys.
 func TestRewriteAfterSave(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	c := peer.Dial(t, startNode(t, func(c *server.Config) { c.Debug, c.Saving.SavePauseMicros = "yes", 1_000_000 }))
 	c.Text("SET", "k", "v")

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 	"slotbench/server/configfile"
 )
@@ -143,7 +143,7 @@ func TestStartsWithRedisDefaults(t *testing.T) {
 // TestRedisCLISetsTimeouts changes the node timeout of all nodes with redis-cli
 // --cluster set-timeout. The nodes must write it to their configuration files.
 func TestRedisCLISetsTimeouts(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	var paths []string
 	addrs := startGossiping(t, 3, func(config *server.Config) {

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -127,7 +127,7 @@ func inFolder(dir string) func(*server.Config) {
 // TestRedisLoadsOurSnapshots checks that a real server can load a node's
 // snapshot, with and without compressed strings.
 func TestRedisLoadsOurSnapshots(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, compression := range []string{"yes", "no"} {
 		t.Run("rdbcompression "+compression, func(t *testing.T) {
 			dir := t.TempDir()
@@ -149,7 +149,7 @@ func TestRedisLoadsOurSnapshots(t *testing.T) {
 // TestRedisSnapshotsAreLoaded checks that a node can load a real server's
 // snapshot.
 func TestRedisSnapshotsAreLoaded(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, compression := range []string{"yes", "no"} {
 		t.Run("rdbcompression "+compression, func(t *testing.T) {
 			dir := t.TempDir()
@@ -166,7 +166,7 @@ func TestRedisSnapshotsAreLoaded(t *testing.T) {
 // awaitLoaded waits until a node has loaded its keys.
 func awaitLoaded(t *testing.T, c *peer.Conn) {
 	t.Helper()
-	suite.Until(t, "the node serves clients", func() bool { return !strings.HasPrefix(string(c.Do("DBSIZE")), "-LOADING") })
+	testkit.Until(t, "the node serves clients", func() bool { return !strings.HasPrefix(string(c.Do("DBSIZE")), "-LOADING") })
 }
 
 // TestNodeKeepsItsDataOnDisk checks that a node with a save point saves its
@@ -232,7 +232,7 @@ func TestFailedSaveIsReported(t *testing.T) {
 	if reply := string(c.Do("SHUTDOWN")); !strings.HasPrefix(reply, "-ERR Errors trying to SHUTDOWN") {
 		t.Errorf("SHUTDOWN = %q, want an error", reply)
 	}
-	if after := suite.ReadFile(t, filepath.Join(dir, "dump.rdb")); string(after) != string(before) {
+	if after := testkit.ReadFile(t, filepath.Join(dir, "dump.rdb")); string(after) != string(before) {
 		t.Error("the failed saves modified the old file")
 	}
 	if err := os.Remove(temporary); err != nil {
@@ -268,7 +268,7 @@ func TestDamagedFilePreventsStart(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), file) || !strings.Contains(err.Error(), `in the value of "k"`) || !strings.Contains(err.Error(), "offset") {
 		t.Errorf("Run returned %v, want an error that names the file, the offset and the key", err)
 	}
-	if after := suite.ReadFile(t, file); string(after) != string(cut) {
+	if after := testkit.ReadFile(t, file); string(after) != string(cut) {
 		t.Error("the node modified the damaged file")
 	}
 }

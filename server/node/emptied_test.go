@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -15,7 +15,7 @@ import (
 // starts a node with a copy of the snapshot file, as if the server had been
 // killed. The number of keys must be the same as with a real server's file.
 func TestFlushedKeysAfterAKillAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, test := range []struct {
 		name, points string
 		commands     [][]string

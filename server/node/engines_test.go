@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -39,8 +39,8 @@ var conformance = []struct {
 }
 
 func TestEngines(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	for _, engine := range server.Engines() {
 		start := func(t *testing.T, change func(*server.Config), log ...*slog.Logger) string {
 			t.Helper()

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -67,7 +67,7 @@ func TestSavedIdleTimesAndCountersAsRedis(t *testing.T) {
 		policy, restore, ask string
 		least, most          int
 	}{
-		{"allkeys-lru", "IDLETIME", "IDLETIME", 1000, 1000 + int(suite.Timeout.Seconds())},
+		{"allkeys-lru", "IDLETIME", "IDLETIME", 1000, 1000 + int(testkit.Timeout.Seconds())},
 		{"volatile-lfu", "FREQ", "FREQ", 77, 77},
 	} {
 		dir := t.TempDir()

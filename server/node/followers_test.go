@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -18,7 +18,7 @@ import (
 func untilEqual(t *testing.T, ours, theirs *peer.Conn) {
 	t.Helper()
 	sameDigest := strings.Contains(theirs.Text("INFO", "server"), "redis_version:7.0.")
-	suite.Eventually(t, func() error {
+	testkit.Eventually(t, func() error {
 		want, got := ours.Text("DEBUG", "DIGEST"), theirs.Text("DEBUG", "DIGEST")
 		if want == strings.Repeat("0", len(want)) {
 			t.Fatal("our server is empty, so there is nothing to compare")
@@ -49,8 +49,8 @@ func change(c *peer.Conn, load *peer.Load, steps int) {
 // change, and breaks their connections several times. In the end, the replicas
 // must have the node's data, after a single full sync.
 func TestFollowersHaveTheSameData(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	eachRealServer(t, func(t *testing.T) {
 		for name, parameters := range map[string][]string{
 			"marked": {"repl-diskless-sync", "yes"}, "by length": {"repl-diskless-sync", "no"},
@@ -93,7 +93,7 @@ func TestFollowersHaveTheSameData(t *testing.T) {
 // In TestFollowersOfFollowers, real servers replicate from a node, which itself
 // replicates from another node. All must have the same data in the end.
 func TestFollowersOfFollowers(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	twoLoops := func(c *server.Config) { c.Loops = 2 }
 	first, middle := startNode(t, twoLoops), startNode(t, twoLoops)
 	ours, between := peer.Dial(t, first), peer.Dial(t, middle)

@@ -7,9 +7,9 @@ import (
 	"syscall"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 )
 
 // TestFullDiskAcceptsNoSlots offers a slot, in both ways, to a node that cannot
@@ -38,7 +38,7 @@ func TestFullDiskAcceptsNoSlots(t *testing.T) {
 // TestRaftPrimaryWithFullDisk checks that a replica replaces a primary that cannot
 // write its append-only file, and that health says so while it lasts.
 func TestRaftPrimaryWithFullDisk(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, c := startThree(t, withAppendOnly)
 	replicate(t, b, a)

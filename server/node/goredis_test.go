@@ -14,9 +14,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -96,7 +96,7 @@ var libraryUses = []struct {
 // TestGoRedis runs the typical uses of go-redis on one node and on a cluster of
 // three nodes, with RESP2 and RESP3.
 func TestGoRedis(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	useLibrary(t, map[string][]string{"node": {startNode(t, nil)}, "cluster": startCluster(t, 3)})
 }
 
@@ -113,7 +113,7 @@ func useLibrary(t *testing.T, targets map[string][]string) {
 				c := redis.NewUniversalClient(&redis.UniversalOptions{Addrs: addrs, Protocol: protocol,
 					ClientName: "typical", MaxRetries: -1})
 				t.Cleanup(func() { _ = c.Close() })
-				ctx, cancel := context.WithTimeout(t.Context(), suite.Timeout)
+				ctx, cancel := context.WithTimeout(t.Context(), testkit.Timeout)
 				t.Cleanup(cancel)
 				for _, u := range libraryUses {
 					t.Run(u.name, func(t *testing.T) {

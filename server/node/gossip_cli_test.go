@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 )
 
 // clusterCLI runs redis-cli --cluster, the tool for managing a cluster.
@@ -48,7 +48,7 @@ func (m clusterCLI) awaitAgreement(addrs []string, nodes int) {
 		}
 		return fmt.Sprint(owned)
 	}
-	suite.Until(m.t, "all nodes agree on the slots", func() bool {
+	testkit.Until(m.t, "all nodes agree on the slots", func() bool {
 		first := ownersAt(clients[0])
 		return !slices.ContainsFunc(clients[1:], func(c *client) bool { return ownersAt(c) != first })
 	})
@@ -69,7 +69,7 @@ func idOf(t *testing.T, addr string) string {
 // TestRedisCLIManagesACluster moves slots, adds nodes and removes them, all
 // with redis-cli. No key may be lost.
 func TestRedisCLIManagesACluster(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	all := startGossiping(t, 5, nil)
 	addrs := all[:3]
@@ -119,7 +119,7 @@ func TestRedisCLIManagesACluster(t *testing.T) {
 // In TestRedisCLIRepairsACluster, a cluster has interrupted migrations and
 // slots without an owner. redis-cli must be able to repair it.
 func TestRedisCLIRepairsACluster(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addrs := startGossiping(t, 3, nil)
 	createCluster(t, addrs)
@@ -144,7 +144,7 @@ func TestRedisCLIRepairsACluster(t *testing.T) {
 // TestRedisCLIImportsAServer copies the keys of a single server into a cluster
 // with redis-cli.
 func TestRedisCLIImportsAServer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	alone := startNode(t, nil)
 	c := dial(t, alone)

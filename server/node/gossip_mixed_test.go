@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -14,7 +14,7 @@ import (
 // replica replaces the slotbench primary. Each election needs votes from both
 // kinds of server. No key may be lost.
 func TestFailoverAmongRealServers(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	real := func() string {
 		return startReal(t, "--cluster-enabled", "yes", "--cluster-node-timeout", fmt.Sprint(peer.DetectionMillis))

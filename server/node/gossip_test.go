@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -37,7 +37,7 @@ func createCluster(t *testing.T, addrs []string) {
 // awaitReply repeats a command until the reply contains want.
 func awaitReply(t testing.TB, c *client, line, want string) {
 	t.Helper()
-	suite.Eventually(t, func() error {
+	testkit.Eventually(t, func() error {
 		if got := c.try(line); !strings.Contains(got, want) {
 			return fmt.Errorf("%s still answers %q, want %q", line, got, want)
 		}
@@ -63,7 +63,7 @@ func (c *client) try(line string) string {
 // TestRedisCLICreatesACluster uses redis-cli to create a cluster with replicas.
 // The key that it writes must be readable at one replica.
 func TestRedisCLICreatesACluster(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addrs := startGossiping(t, 6, nil)
 	cli := peer.CLI(t)
@@ -147,7 +147,7 @@ func TestDflyClusterConfigEndsGossip(t *testing.T) {
 // across a restart, even on another port. A second node must not be able to use
 // the same file.
 func TestGossipingNodeRestarts(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	t.Parallel()
 	config := server.DefaultConfig(1)
 	config.Bind, config.Port, config.Dir, config.ClusterEnabled, config.Cluster.File = []string{"127.0.0.1"}, 0, t.TempDir(), true, "nodes.conf"
@@ -181,7 +181,7 @@ func TestGossipingNodeRestarts(t *testing.T) {
 // TestConfigSetDuringFailovers sends CONFIG SET continuously while a replica
 // and its primary swap roles.
 func TestConfigSetDuringFailovers(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addrs := startGossiping(t, 4, nil)
 	cluster := peer.DialCluster(t, addrs...)

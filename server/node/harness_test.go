@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -67,7 +67,7 @@ func startConfigured(t testing.TB, c Config) string {
 // a process, the child holds copies of all descriptors, and so keeps a closed listener or lock alive.
 func newNode(t testing.TB, c Config) (n *Node) {
 	t.Helper()
-	suite.Eventually(t, func() (err error) {
+	testkit.Eventually(t, func() (err error) {
 		n, err = New(c)
 		if err != nil && !errors.Is(err, syscall.EADDRINUSE) && !strings.Contains(err.Error(), "another node uses this file") {
 			t.Fatal(err)
@@ -99,7 +99,7 @@ func dial(t testing.TB, addr string) *client {
 // renewDeadline gives the next exchange its own time. So a poll gives up before its
 // connection does, and says what it has waited for.
 func (c *client) renewDeadline() {
-	_ = c.conn.SetDeadline(time.Now().Add(suite.Timeout)) // on a closed connection, the exchange fails too
+	_ = c.conn.SetDeadline(time.Now().Add(testkit.Timeout)) // on a closed connection, the exchange fails too
 }
 
 // closeWrite closes the sending direction of the connection.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -33,7 +33,7 @@ func (l *testLog) logger() *slog.Logger {
 // until blocks until the log contains the given text.
 func (l *testLog) until(t *testing.T, text string) {
 	t.Helper()
-	suite.Until(t, fmt.Sprintf("the log says %q", text), func() bool { return l.count(text) > 0 })
+	testkit.Until(t, fmt.Sprintf("the log says %q", text), func() bool { return l.count(text) > 0 })
 }
 
 // count returns how often the given text occurs in the log.
@@ -130,7 +130,7 @@ func testFloods(t *testing.T, start starter) {
 				}
 				other.expect("PING", "+PONG\r\n")
 			}
-			suite.Until(t, "the client is closed", func() bool { return infoField(t, other, "connected_clients") == 1 })
+			testkit.Until(t, "the client is closed", func() bool { return infoField(t, other, "connected_clients") == 1 })
 			if f.counter != "" {
 				if n := infoField(t, other, f.counter); n != 1 {
 					t.Errorf("%s is %d, want 1", f.counter, n)
@@ -164,7 +164,7 @@ var bombs = []struct{ text, want string }{
 // TestScriptBombs runs each script in the bombs table while another client is
 // being served. It kills scripts that do not end by themselves.
 func TestScriptBombs(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	addr := startNode(t, func(c *server.Config) { c.BusyMillis = 0 }) // allow SCRIPT KILL at once, even on a slow machine
 	for _, bomb := range bombs {
 		runner, other := dial(t, addr), dial(t, addr)
@@ -193,7 +193,7 @@ func TestScriptBombs(t *testing.T) {
 // TestMillionArguments sends commands with up to a million arguments.
 // While such a command runs, other clients must be served.
 func TestMillionArguments(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, cluster := range []bool{false, true} {
 		addr := startNode(t, func(c *server.Config) { c.ClusterEnabled = cluster })
 		giant, other := dial(t, addr), dial(t, addr)

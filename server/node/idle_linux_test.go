@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -25,7 +25,7 @@ var maxIdleBytes = map[string]int{"epoll": 4 << 10, "portable": 16 << 10}
 // TestIdleClients opens thousands of connections and sends one command on each.
 // The server runs in its own process, so that its memory can be measured.
 func TestIdleClients(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)

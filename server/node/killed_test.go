@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 )
 
 // sequenceWriter is a client that appends 1, 2, 3 and so on to a list, each
@@ -96,7 +96,7 @@ const killsPerPolicy = 3
 // or while it loads its data. After each restart, the node must have all
 // acknowledged changes, and no transaction may be stored in part.
 func TestKilledNodes(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	kills, _ := strconv.Atoi(os.Getenv("CRASH_KILLS"))
 	if kills == 0 {
 		kills = killsPerPolicy

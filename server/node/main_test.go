@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestMain runs a node instead of the tests if NODE_TEST_CHILD is set. So the
@@ -93,7 +93,7 @@ func awaitExit(t *testing.T, cmd *exec.Cmd) {
 		if err != nil {
 			t.Errorf("the child exited with %v, want exit code 0", err)
 		}
-	case <-time.After(suite.Timeout):
+	case <-time.After(testkit.Timeout):
 		t.Error("timed out waiting for the child to exit")
 	}
 }
@@ -173,7 +173,7 @@ func TestPortInUse(t *testing.T) {
 }
 
 func TestMainEndsWithItsContext(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	out, in := io.Pipe()
 	code := make(chan int, 1)
@@ -192,7 +192,7 @@ func TestMainEndsWithItsContext(t *testing.T) {
 		if c != exitOK {
 			t.Errorf("exit code %d, want 0", c)
 		}
-	case <-time.After(suite.Timeout):
+	case <-time.After(testkit.Timeout):
 		t.Error("Main did not return after its context was cancelled")
 	}
 }

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestLittleAddressSpace runs a node under ulimit -v. It must store or refuse
 // long values, and keep its other keys.
 func TestLittleAddressSpace(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	cmd := exec.Command("sh", "-c", `ulimit -v 4000000 && exec "$@"`, "sh", os.Args[0],
 		"--port", "0", "--bind", "127.0.0.1", "--dir", t.TempDir(), "--exit-with-parent-fd", "0")
 	cmd.Env = append(os.Environ(), "NODE_TEST_CHILD=1", "GOMAXPROCS=2") // each thread takes address space

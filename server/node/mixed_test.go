@@ -6,8 +6,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 )
 
 // TestMixedCluster creates a cluster of slotbench nodes and real servers. A
@@ -15,7 +15,7 @@ import (
 // real primary. Each election needs votes from both kinds of server. No key may
 // be lost.
 func TestMixedCluster(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	eachRealServer(t, func(t *testing.T) {
 		ours := startGossiping(t, 3, nil)
 		var real []string

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -16,8 +16,8 @@ import (
 // whose results depend on their order: within a slot, across slots, and on the
 // fast path of SET. The replica and the append-only file must repeat that order.
 func TestLoopsWriteInOneOrder(t *testing.T) {
-	suite.Race(t)
-	suite.Long(t)
+	testkit.Race(t)
+	testkit.Long(t)
 	const loops = 8
 	config := testConfig(t)
 	config.Loops, config.AllLoops = loops, true
@@ -69,7 +69,7 @@ func TestLoopsWriteInOneOrder(t *testing.T) {
 // TestLoopsKeepMaxMemoryTogether lets eight loops write into a full cache. They
 // must keep the limit, and must not all free the same excess.
 func TestLoopsKeepMaxMemoryTogether(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const loops, each, old = 8, 1500, 20_000
 	_, addr, _ := startChild(t, "--io-threads", strconv.Itoa(loops), "--io-threads-always-active", "yes", "--maxmemory-eviction-tenacity", "100")
 	c := dial(t, addr)

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/base/tcpproxy"
+	"slotbench/internal/testkit"
 )
 
 // startLoners starts nodes that are each a cluster of their own.
@@ -50,7 +50,7 @@ func postCreate(t *testing.T, name string, addrs ...string) int {
 // TestRaftOverlappingCreates sends two creates at once whose lists share one node. The
 // nodes of a create that succeeds must be in one cluster, and all others as they were.
 func TestRaftOverlappingCreates(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	for _, names := range [][2]string{{"a", "b"}, {"a", "a"}} {
 		t.Run(names[0]+names[1], func(t *testing.T) {
 			t.Parallel()
@@ -92,7 +92,7 @@ func TestRaftOverlappingCreates(t *testing.T) {
 func TestRaftFailedCreateIsUndone(t *testing.T) {
 	t.Parallel()
 	all := startLoners(t, 4)
-	last := suite.Proxy(t, all[3].addr, tcpproxy.Options{OnConnect: func(context.Context, *tcpproxy.Conn) bool {
+	last := testkit.Proxy(t, all[3].addr, tcpproxy.Options{OnConnect: func(context.Context, *tcpproxy.Conn) bool {
 		return len(all[2].node.raft.View().State.Nodes) == 1
 	}})
 	if status := postCreate(t, "a", all[0].addr, all[1].addr, all[2].addr, last.Addr()); status == http.StatusCreated {

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -23,7 +23,7 @@ func withAppendOnly(c *server.Config) {
 // awaitHealth waits until the member's health contains a text.
 func (m *member) awaitHealth(t *testing.T, want string) {
 	t.Helper()
-	suite.Until(t, "health with "+want, func() bool {
+	testkit.Until(t, "health with "+want, func() bool {
 		answer, err := http.Get("http://" + m.addr + "/v1/cluster/health")
 		if err != nil {
 			t.Fatal(err)
@@ -56,7 +56,7 @@ func (m *member) backUp(t *testing.T) (restore func()) {
 // TestRaftIntactFileBeatsLaggingReplica restarts a primary whose last write has
 // reached only its own file.
 func TestRaftIntactFileBeatsLaggingReplica(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, c := startThree(t, withAppendOnly)
 	replicate(t, b, a)
@@ -72,7 +72,7 @@ func TestRaftIntactFileBeatsLaggingReplica(t *testing.T) {
 // TestRaftRestartedReplicaBeatsOldFolder restarts a whole shard. The primary's
 // folder is a backup from before it had a replica.
 func TestRaftRestartedReplicaBeatsOldFolder(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, c := startThree(t, withKeptPorts(t, withAppendOnly))
 	awaitReply(t, a.client, "SET key old", "+OK")
@@ -96,7 +96,7 @@ func TestRaftRestartedReplicaBeatsOldFolder(t *testing.T) {
 // back with a write that its successor lacks, and must save it. Redis must load
 // the copy, and the append-only file with its annotations.
 func TestRaftKeepsDivergedKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, c := startThree(t, func(c *server.Config) { c.AppendOnly.On = true })
 	replicate(t, b, a)

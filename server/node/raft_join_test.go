@@ -4,14 +4,14 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
 // TestRaftJoinEndsWithoutAdmission asks a lone node to join the last node of a cluster,
 // which can decide nothing.
 func TestRaftJoinEndsWithoutAdmission(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, last := startThree(t, nil)
 	for _, m := range []*member{last, a, b} {
@@ -30,7 +30,7 @@ func TestRaftJoinEndsWithoutAdmission(t *testing.T) {
 
 // TestRaftLateAdmission lets a cluster regain its quorum after a node has given up joining.
 func TestRaftLateAdmission(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, c := startThree(t, withKeptPorts(t, func(c *server.Config) { c.Cluster.TimeoutMillis = 10_000 })) // a keeps the request for four times as long
 	lone := startMember(t, nil, nil)

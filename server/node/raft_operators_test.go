@@ -8,8 +8,8 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -69,7 +69,7 @@ func dialMember(t *testing.T, addr, password string) *client {
 // old address. A port that the kernel chose may go to any client while the node is down.
 func withKeptPorts(t *testing.T, change func(*server.Config)) func(*server.Config) {
 	return func(c *server.Config) {
-		c.Port = suite.Port(t)
+		c.Port = testkit.Port(t)
 		if change != nil {
 			change(c)
 		}
@@ -107,8 +107,8 @@ func replicate(t *testing.T, replica, primary *member) {
 // TestRaftWipedPrimary starts the first node again with an empty folder. It must
 // not become a second cluster, and its replica must keep the keys.
 func TestRaftWipedPrimary(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	a, b, _ := startThree(t, withKeptPorts(t, nil))
 	replicate(t, b, a)
@@ -128,7 +128,7 @@ func TestRaftWipedPrimary(t *testing.T) {
 
 // TestRaftAllAddressesChange restarts all nodes at other ports.
 func TestRaftAllAddressesChange(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, c := startThree(t, nil)
 	for _, m := range []*member{a, b, c} {
@@ -147,7 +147,7 @@ func TestRaftAllAddressesChange(t *testing.T) {
 
 // TestRaftResetNodeServesNoKeys removes a replica as redis-cli does.
 func TestRaftResetNodeServesNoKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, _ := startThree(t, nil)
 	replicate(t, b, a)
@@ -167,8 +167,8 @@ func TestRaftResetNodeServesNoKeys(t *testing.T) {
 // TestRaftLostMajority recovers a cluster at its last node, which is a replica.
 // A lost node that comes back follows it.
 func TestRaftLostMajority(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	a, b, c := startThree(t, nil)
 	replicate(t, b, a)
@@ -185,7 +185,7 @@ func TestRaftLostMajority(t *testing.T) {
 
 // TestRaftForcedFailover promotes a replica that the leader would not choose.
 func TestRaftForcedFailover(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, _ := startThree(t, func(c *server.Config) { c.Cluster.NoFailover = true })
 	replicate(t, b, a)
@@ -212,7 +212,7 @@ func TestRaftOpenMemberTakesNoOrders(t *testing.T) {
 
 // TestRaftNodesAskAtOnce lets three lone nodes form a cluster at the same time.
 func TestRaftNodesAskAtOnce(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	for name, ask := range map[string]func(t *testing.T, all []*member, i int){
 		"meet": func(_ *testing.T, all []*member, i int) { all[i].meet(all[(i+1)%3]) },
 		"create": func(t *testing.T, all []*member, i int) {
@@ -258,7 +258,7 @@ func TestRaftCreateAsRedisCLI(t *testing.T) {
 
 // TestRaftOldLog starts a member with a backup of its log.
 func TestRaftOldLog(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, c := startThree(t, nil)
 	c.stop()

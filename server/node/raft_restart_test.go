@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
 // TestRaftPrimaryWithOldSnapshot restarts a primary, within the node timeout,
 // from a snapshot that lacks a key. Its replica has the key, and must keep it.
 func TestRaftPrimaryWithOldSnapshot(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for name, savesFirst := range map[string]bool{"saved with a replica": false, "saved before it had one": true} {
 		t.Run(name, func(t *testing.T) {
@@ -42,7 +42,7 @@ func TestRaftPrimaryWithOldSnapshot(t *testing.T) {
 // TestRaftPrimaryWithOldAppendOnlyFile restarts a primary, within the node timeout,
 // from a backup of its folder that lacks a key. Its replica must keep the key.
 func TestRaftPrimaryWithOldAppendOnlyFile(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, _ := startThree(t, withAppendOnly)
 	replicate(t, b, a)
@@ -59,7 +59,7 @@ func TestRaftPrimaryWithOldAppendOnlyFile(t *testing.T) {
 // TestRaftOldSnapshotWithoutFailover restarts a primary whose replica may not replace
 // it. The primary must serve again, although the replica is ahead.
 func TestRaftOldSnapshotWithoutFailover(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, _ := startThree(t, func(c *server.Config) { c.Cluster.NoFailover = true })
 	replicate(t, b, a)
@@ -132,7 +132,7 @@ func TestIsOwnAddress(t *testing.T) {
 // TestRaftSnapshotIsForgotten recovers a lost majority at a primary that began
 // with a snapshot long ago. That snapshot must not count against it.
 func TestRaftSnapshotIsForgotten(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, c := startThree(t, nil)
 	awaitReply(t, a.client, "SET key old", "+OK")

@@ -5,15 +5,15 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
 // TestRaftOpenSlotSurvivesFailover replaces one side of a migration that has moved
 // one of two keys. Both keys must stay readable, even after the target has restarted.
 func TestRaftOpenSlotSurvivesFailover(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for _, side := range []string{"source", "target"} {
 		t.Run(side, func(t *testing.T) {
@@ -45,7 +45,7 @@ func TestRaftOpenSlotSurvivesFailover(t *testing.T) {
 // TestRaftFixKeepsKeys repairs an open slot with redis-cli, which sends DELSLOTS to
 // both nodes. The source has more keys, and must end up with all of them.
 func TestRaftFixKeepsKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	cli := peer.CLI(t)
 	source, target, _ := startThree(t, withAppendOnly)
@@ -66,7 +66,7 @@ func TestRaftFixKeepsKeys(t *testing.T) {
 // TestRaftPromotedReplicaDeletesDepartedKeys cuts a replica off from its primary's changes,
 // moves a slot away, and promotes the replica.
 func TestRaftPromotedReplicaDeletesDepartedKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target, heir := startThree(t, func(c *server.Config) { c.Cluster.TimeoutMillis = 5000 })
 	replicate(t, heir, source)
@@ -87,10 +87,10 @@ func TestRaftPromotedReplicaDeletesDepartedKeys(t *testing.T) {
 // TestSourceGrantsNothingDuringAFailover holds a source's writes, as a manual failover
 // does. Its replica and the target would both take the slot.
 func TestSourceGrantsNothingDuringAFailover(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target, _ := startThree(t, func(c *server.Config) { c.Cluster.TimeoutMillis = 5000 })
-	suite.Eventually(t, func() error { return source.node.role.HoldWrites(math.MaxInt64) })
+	testkit.Eventually(t, func() error { return source.node.role.HoldWrites(math.MaxInt64) })
 	awaitReply(t, source.client, "CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE "+target.id(), "+OK")
 	awaitReply(t, source.client, "CLUSTER GETSLOTMIGRATIONS", "handing over to its replica")
 	awaitReply(t, target.client, "GET {b}", "-MOVED")

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -43,7 +43,7 @@ func startRaft(t *testing.T, nodes int, change func(*server.Config)) []string {
 // MIGRATESLOTS, and then key by key with redis-cli. redis-cli must find no
 // error in the cluster.
 func TestRaftCluster(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	t.Parallel()
 	addrs := startRaft(t, 3, nil)
 	a, b := dial(t, addrs[0]), dial(t, addrs[1])
@@ -95,7 +95,7 @@ func TestRaftNodeRestarts(t *testing.T) {
 // TestRaftKeepsReplicatedKeys restarts a primary that has stored no data. Its
 // replica still has the keys, and must become the primary.
 func TestRaftKeepsReplicatedKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	config := testConfig(t)
 	config.ClusterEnabled, config.Cluster.Control, config.Cluster.File, config.Cluster.TimeoutMillis = true, server.ControlRaft, "raft.db", peer.DetectionMillis
@@ -138,7 +138,7 @@ func TestRaftKeepsReplicatedKeys(t *testing.T) {
 // TestRaftOverHTTP forms a cluster of two nodes through the HTTP interface,
 // and gives some slots to the second node.
 func TestRaftOverHTTP(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	t.Parallel()
 	var addrs []string
 	for range 2 {

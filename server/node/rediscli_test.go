@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -20,7 +20,7 @@ import (
 // standard input.
 func runTool(t *testing.T, input, binary string, args ...string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), suite.Timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testkit.Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, binary, args...)
 	cmd.Stdin = strings.NewReader(input)
@@ -94,7 +94,7 @@ func TestRedisCLI(t *testing.T) {
 // function waits until a line of its output contains the given text.
 func follow(t *testing.T, cli string, args ...string) (await func(text string)) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), suite.Timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), testkit.Timeout)
 	cmd := exec.CommandContext(ctx, cli, args...)
 	out, err := cmd.StdoutPipe()
 	if err == nil {
@@ -186,7 +186,7 @@ func TestRedisCLICluster(t *testing.T) {
 // TestRedisBenchmark runs the benchmarks of redis-benchmark, which must report
 // no error.
 func TestRedisBenchmark(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	benchmark := filepath.Join(filepath.Dir(peer.CLI(t)), "redis-benchmark")
 	if _, err := os.Stat(benchmark); err != nil {

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -33,7 +33,7 @@ func sameAnswers(t *testing.T, theirs, ours *peer.Conn, lines ...string) {
 // replica to the same primary in a cluster. Both must give the same replies to
 // scripts and transactions.
 func TestScriptsOnClusterReplicasAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	cluster := peer.DialCluster(t, startReal(t, "--cluster-enabled", "yes"), startReal(t, "--cluster-enabled", "yes"), startGossiping(t, 1, nil)[0])
 	cluster.Form("0-16383")
@@ -55,7 +55,7 @@ func TestScriptsOnClusterReplicasAsRedis(t *testing.T) {
 // replica refuse the same commands and scripts when they have lost their
 // primary and may not serve stale data.
 func TestScriptsOnAStaleReplicaAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addr := startReal(t)
 	theirs, ours := startRealReplica(t, addr), peer.Dial(t, startReplica(t, addr, nil))
@@ -83,7 +83,7 @@ func TestScriptsOnAStaleReplicaAsRedis(t *testing.T) {
 // TestClusterReplicaContinuesAfterRestart checks that a replica in a cluster
 // requests only the missed changes after a restart, and not all data.
 func TestClusterReplicaContinuesAfterRestart(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addr, dir, at := startReal(t, "--cluster-enabled", "yes"), t.TempDir(), 0
 	theirs := peer.Dial(t, addr)
@@ -118,7 +118,7 @@ func TestClusterReplicaContinuesAfterRestart(t *testing.T) {
 // TestSmallSyncsGoUnnoticed runs full syncs of a small data set. Meanwhile, a
 // client of the replica must get no error, and must find all keys.
 func TestSmallSyncsGoUnnoticed(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	before := loadPatience
 	t.Cleanup(func() { loadPatience = before })
 	loadPatience = time.Hour // this machine may be busy

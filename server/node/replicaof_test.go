@@ -8,8 +8,8 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -42,7 +42,7 @@ const linked = "master_link_status:up"
 // data change. A second node replicates the first. All three must end up with
 // the same data. Broken connections must not cause another full sync.
 func TestNodeFollowsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	eachRealServer(t, func(t *testing.T) {
 		for _, diskless := range []string{"yes", "no"} {
 			t.Run("diskless "+diskless, func(t *testing.T) {
@@ -85,7 +85,7 @@ func TestNodeFollowsRedis(t *testing.T) {
 // TestNodesSwapRoles makes a replica the new primary of its old primary and
 // of the other replicas. None of them may need a full sync.
 func TestNodesSwapRoles(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	small := func(c *server.Config) {
 		c.Primary.PingSeconds, c.Dir = 1000, t.TempDir()
@@ -147,7 +147,7 @@ func TestReplicaLeavesExpiryToItsPrimary(t *testing.T) {
 // which slotbench does not support. The replica must name the library in its
 // log, and must keep its old data.
 func TestReplicaRefusesFunctionLibraries(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addr := startReal(t)
 	theirs := peer.Dial(t, addr)
@@ -192,7 +192,7 @@ func TestParametersOfReplicas(t *testing.T) {
 // TestKilledLink checks that CLIENT KILL can close a replica's connection to
 // its primary, as in Redis. The replica must then continue without a full sync.
 func TestKilledLink(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addr := startReal(t)
 	theirs, ours := peer.Dial(t, addr), peer.Dial(t, startReplica(t, addr, nil))

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -57,7 +57,7 @@ func dialReplica(t *testing.T, addr string, capabilities ...string) *fakeReplica
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	_ = conn.SetDeadline(time.Now().Add(suite.Timeout))
+	_ = conn.SetDeadline(time.Now().Add(testkit.Timeout))
 	r := &fakeReplica{t, conn, bufio.NewReader(conn)}
 	words := []string{"REPLCONF", "listening-port", "1234"}
 	for _, capability := range capabilities {
@@ -209,7 +209,7 @@ func TestRedisAnswersWait(t *testing.T) {
 // TestWritesNeedReplicas checks the parameter min-replicas-to-write: a node
 // must refuse writes if too few replicas are connected.
 func TestWritesNeedReplicas(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	t.Parallel()
 	addr := startNode(t, func(c *server.Config) {
 		c.Primary.MinReplicas, c.Primary.MinReplicasLag = 1, 1
@@ -244,7 +244,7 @@ func TestChangesBeginWithSelect(t *testing.T) {
 // In TestReplicasShareASnapshot, three replicas request a full sync. The node
 // must wait for the third one, and then send the same snapshot to all of them.
 func TestReplicasShareASnapshot(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	addr := startNode(t, func(c *server.Config) { c.Primary.DelaySeconds, c.Primary.DelayReplicas = 10000, 3 })
 	var replicas [3]*fakeReplica
 	for i := range replicas {

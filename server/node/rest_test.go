@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // askREST sends a request below /v1/cluster/, and returns the answer, which
@@ -72,7 +72,7 @@ func TestCreateNamesJoinedNodes(t *testing.T) {
 // TestMoveIntoFullNode moves more keys than fit. No key may be lost, and the
 // operation must name the cause.
 func TestMoveIntoFullNode(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const keys, valueBytes = 400, 100 << 10 // the tag b is in slot 3300, and the tag a in 15495
 	addrs := startRaft(t, 2, nil)
 	a, b := dial(t, addrs[0]), dial(t, addrs[1])

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -175,7 +175,7 @@ func clientThatDoesNotRead(t *testing.T, start starter) {
 		gets = resp.AppendCommand(gets, "GET", "k")
 	}
 	c.send(gets)
-	suite.Until(t, "the client is closed", func() bool {
+	testkit.Until(t, "the client is closed", func() bool {
 		return infoField(t, other, "client_output_buffer_limit_disconnections") == 1
 	})
 	if n, err := io.Copy(io.Discard, c.conn); n > 90<<20 {
@@ -190,7 +190,7 @@ func queryBufferLimit(t *testing.T, start starter) {
 	addr := start(t, func(c *server.Config) { c.QueryLimitBytes = 1 << 20 })
 	c, other := dial(t, addr), dial(t, addr)
 	_, _ = c.conn.Write(raw("SET", "k", strings.Repeat("x", 8<<20))) // fails when the server closes the connection
-	suite.Until(t, "the client is closed", func() bool {
+	testkit.Until(t, "the client is closed", func() bool {
 		return infoField(t, other, "client_query_buffer_limit_disconnections") == 1
 	})
 }
@@ -278,7 +278,7 @@ func halfOpenAndVanishedClients(t *testing.T, start starter) {
 		gone.conn.Close()
 	}
 	c := dial(t, addr)
-	suite.Until(t, "the vanished clients are forgotten", func() bool { return infoField(t, c, "connected_clients") == 1 })
+	testkit.Until(t, "the vanished clients are forgotten", func() bool { return infoField(t, c, "connected_clients") == 1 })
 }
 
 func idleClientIsClosed(t *testing.T, start starter) {
@@ -295,7 +295,7 @@ func keysExpireUnread(t *testing.T, start starter) {
 		c.expect(fmt.Sprintf("SET k%d v PX 20", i), "+OK\r\n")
 	}
 	c.expect("SET stays v", "+OK\r\n")
-	suite.Until(t, "only one key is left", func() bool { return c.do("DBSIZE") == ":1\r\n" })
+	testkit.Until(t, "only one key is left", func() bool { return c.do("DBSIZE") == ":1\r\n" })
 	if n := infoField(t, c, "expired_keys"); n != 200 {
 		t.Errorf("%d keys are counted as expired, want 200", n)
 	}

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 	"slotbench/server/node/testdata/counted"
 )
@@ -84,7 +84,7 @@ var sharingConditions = []sharingCondition{
 // The mutexes of the slots and of the allocators are judged apart, since there
 // are at least as many of them as loops: the load must spread over them.
 func TestLoopsShareNoLock(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	binary, declarations := buildCounted(t)
 	for _, condition := range sharingConditions {
 		t.Run(condition.name, func(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -14,7 +14,7 @@ import (
 // are evicted more slowly than the large keys arrive. The move may cost the cache its
 // own keys, but it must fail rather than end with moved keys evicted.
 func TestImportIntoACache(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	const ownKeys, ownBytes, movedBytes = 100_000, 100, 20_000
 	for _, test := range []struct {

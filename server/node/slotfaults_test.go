@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 	"slotbench/server/command"
 )
@@ -30,7 +30,7 @@ func startFilledPair(t *testing.T, keys int) (from, to *client, target string) {
 // fields that describe it.
 func awaitMoveEnd(t testing.TB, c *client) (move map[string]string) {
 	t.Helper()
-	suite.Eventually(t, func() error {
+	testkit.Eventually(t, func() error {
 		move = lastMove(t, c)
 		switch move["state"] {
 		case "success", "failed", "cancelled":
@@ -50,8 +50,8 @@ func awaitKeys(t *testing.T, c *client, keys int) {
 // TestCancelledMovesLeaveAllKeys cancels migrations after varying delays.
 // Afterwards, each key must be on the node that owns its slot, and only there.
 func TestCancelledMovesLeaveAllKeys(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	const keys = 2000
 	from, to, target := startFilledPair(t, keys)
@@ -77,7 +77,7 @@ func TestCancelledMovesLeaveAllKeys(t *testing.T) {
 // TestTargetsAskForSlots moves slots with CLUSTER MIGRATION IMPORT, the command
 // of Redis 8.4, which is sent to the target.
 func TestTargetsAskForSlots(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	const keys = 200
 	from, to, _ := startFilledPair(t, keys)
@@ -115,7 +115,7 @@ func TestTargetsAskForSlots(t *testing.T) {
 // TestMovesEndWithTheirNodes interrupts migrations: the target or the source
 // shuts down, the target runs out of memory, or FLUSHALL deletes the keys.
 func TestMovesEndWithTheirNodes(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	const keys = 2000
 	begin := func(t *testing.T) (from, to *client) {
@@ -136,7 +136,7 @@ func TestMovesEndWithTheirNodes(t *testing.T) {
 	t.Run("source", func(t *testing.T) {
 		t.Parallel()
 		from, to := begin(t)
-		suite.Until(t, "the target has begun the import", func() bool { return strings.Contains(to.do("CLUSTER GETSLOTMIGRATIONS"), "IMPORT") })
+		testkit.Until(t, "the target has begun the import", func() bool { return strings.Contains(to.do("CLUSTER GETSLOTMIGRATIONS"), "IMPORT") })
 		from.send(raw("SHUTDOWN", "NOSAVE"))
 		if move := awaitMoveEnd(t, to); move["state"] == "failed" {
 			awaitKeys(t, to, 0)
@@ -172,7 +172,7 @@ func TestMovesEndWithTheirNodes(t *testing.T) {
 // does not own their slots yet. After a restart, the node must have neither the
 // keys nor the slots.
 func TestKilledTargetDeletesReceivedKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	start := func(port string) (*exec.Cmd, string) {
@@ -205,7 +205,7 @@ func TestKilledTargetDeletesReceivedKeys(t *testing.T) {
 // that have expired by the target's clock. The target must keep them, whatever
 // its clients and its own sweep do, since the source may still extend their life.
 func TestTargetKeepsExpiredKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addrs := startPair(t, func(c *server.Config) { c.Debug = "yes" })
 	stream, to := dial(t, addrs[1]), dial(t, addrs[1])

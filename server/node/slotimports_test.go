@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server/command"
 )
 
@@ -45,7 +45,7 @@ func expectImportFailure(t *testing.T, c *client, why string) {
 }
 
 func TestPausedTargetTakesNoSlots(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target := startSourceAndTarget(t)
 	to, stream := dial(t, target), beginImport(t, source, target)
@@ -59,7 +59,7 @@ func TestPausedTargetTakesNoSlots(t *testing.T) {
 	}
 	to.expect("CLIENT PAUSE 3600000 WRITE", "+OK\r\n")
 	_, _ = stream.conn.Write(raw("CLUSTER", "SYNCSLOTS", "FAILOVER-GRANTED")) // on a busy machine, the request may have expired
-	suite.Until(t, "the grant is used or expires", func() bool { return !strings.HasPrefix(lastMove(t, to)["state"], "failover-") })
+	testkit.Until(t, "the grant is used or expires", func() bool { return !strings.HasPrefix(lastMove(t, to)["state"], "failover-") })
 	if move := lastMove(t, to); move["state"] == "success" {
 		t.Fatalf("import during the pause = %v, want no takeover", move)
 	}
@@ -69,7 +69,7 @@ func TestPausedTargetTakesNoSlots(t *testing.T) {
 }
 
 func TestShutdownEndsImports(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target := startSourceAndTarget(t)
 	to := dial(t, target)
@@ -91,7 +91,7 @@ func TestShutdownEndsImports(t *testing.T) {
 }
 
 func TestTargetWithoutReplicasTakesNoSlots(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target := startSourceAndTarget(t)
 	to := dial(t, target)
@@ -104,7 +104,7 @@ func TestTargetWithoutReplicasTakesNoSlots(t *testing.T) {
 }
 
 func TestReplicateEndsImports(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target := startSourceAndTarget(t)
 	to := dial(t, target)
@@ -118,7 +118,7 @@ func TestReplicateEndsImports(t *testing.T) {
 // slots: one in an atomic migration, the other as from MIGRATE. Both nodes must
 // delete the first key, which the source still has, and keep the second.
 func TestFailoverDropsOnlyAbandonedKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target := startSourceAndTarget(t)
 	third := startGossiping(t, 1, nil)[0]

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -59,7 +59,7 @@ func moveSlots(t testing.TB, from, to *client, ranges string) {
 // TestEndedMovesKeepLittleMemory moves slots one by one. What stays of them would count for
 // maxmemory. The test measures the whole process, so it must not run in parallel.
 func TestEndedMovesKeepLittleMemory(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const moves, mostBytesEach = 40, 16 << 10
 	addrs := startPair(t, nil)
 	from, to := dial(t, addrs[0]), dial(t, addrs[1])
@@ -79,7 +79,7 @@ func TestEndedMovesKeepLittleMemory(t *testing.T) {
 	for i := range moves {
 		move(fmt.Sprint("key", i))
 	}
-	suite.Eventually(t, func() error {
+	testkit.Eventually(t, func() error {
 		if each := (liveBytes() - before) / moves; each > mostBytesEach {
 			return fmt.Errorf("each move has left %d bytes", each)
 		}
@@ -96,8 +96,8 @@ var unpredictable = []string{"ZINCRBY", "SPOP", "EVAL", "PEXPIRE", "EXPIRE", "PX
 // slot moves back and forth. A single server gets the same commands. All
 // replies and the final data must be the same.
 func TestClientsDoNotNoticeThatSlotsMove(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	changeWhileSlotsMove(t, startPair(t, func(c *server.Config) { c.Loops = 2 }))
 }
@@ -106,7 +106,7 @@ func TestClientsDoNotNoticeThatSlotsMove(t *testing.T) {
 // TestClientsDoNotNoticeThatSlotsMove, but the second node is a real
 // valkey-server. It also compares the errors of the two nodes.
 func TestSlotsMoveToValkeyAndBack(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	real := peer.StartValkey(t, []string{"cluster|migrateslots"}, "--cluster-enabled", "yes", "--enable-debug-command", "yes")
 	addrs := append(startGossiping(t, 1, nil), real)
@@ -223,8 +223,8 @@ func cancelledMove(t *testing.T, from, to *client, ranges string, checks int) (m
 // while keys of all types change. In the end, the target's replica must have
 // the same data as the target.
 func TestReplicasFollowSlotsThatMove(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	addrs := startPair(t, func(c *server.Config) { c.Debug = "yes" })
 	replicas := startGossiping(t, 2, func(c *server.Config) { c.Debug = "yes" })

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -30,7 +30,7 @@ func startWeb(t *testing.T, handler http.Handler) string {
 
 // TestHTTPClients sends HTTP requests and Redis commands to the same port.
 func TestHTTPClients(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	large := bytes.Repeat([]byte("0123456789abcdef"), 1<<16)
 	addr := startWeb(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)

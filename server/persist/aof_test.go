@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 func (m *model) must(err error) {
@@ -155,7 +155,7 @@ func TestOldSingleFile(t *testing.T) {
 }
 
 func TestRewritesBeginByThemselves(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	for _, c := range []struct {
 		bytes, base, min int64
 		percent          int

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 )
 
 // writeAOF creates a folder with an append-only file that consists of the given
@@ -100,7 +100,7 @@ func TestDamagedFilesAreRefused(t *testing.T) {
 			t.Errorf("%q: %v, want %s", c.files, err, c.want)
 		}
 		for i, name := range names {
-			if left := suite.ReadFile(t, name); string(left) != c.files[i] {
+			if left := testkit.ReadFile(t, name); string(left) != c.files[i] {
 				t.Errorf("%q was changed to %q", c.files[i], left)
 			}
 		}

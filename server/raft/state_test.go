@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 func id(i int) string { return fmt.Sprintf("%040x", i) }
@@ -255,7 +255,7 @@ func randomCommand(r *rand.Rand, s *State) Command {
 // nothing. It also applies the commands to a decoded copy of the state, which
 // must stay equal.
 func TestRandomCommands(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	accepted := map[string]int{}
 	for seed := range uint64(40) {
 		r := rand.New(rand.NewPCG(seed, 0))

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server/command"
 	"slotbench/server/journal"
 )
@@ -14,7 +14,7 @@ import (
 // failover. The replica waits for exactly the primary's final offset. So the
 // primary must not add a PING or a request for acknowledgements to the history.
 func TestNothingIsAddedWhileHeld(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	log, held, now := journal.New(0, 1<<20), false, int64(0)
 	p := NewPrimary(PrimaryConfig{
 		Journal: log, Record: func(bool) {}, OnAppend: func() {}, OnTooFew: func(bool) {}, Held: func() bool { return held },

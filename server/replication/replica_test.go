@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 )
 
 // The ids of two replication histories.
@@ -219,7 +219,7 @@ func startReplica(t *testing.T, n *fakeNode, timeout time.Duration) (*Replica, <
 // of a transaction. After the first full sync, the replica must request only
 // the missed changes.
 func TestReplicaGoesOnAfterEachCut(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	n := newFakeNode()
 	r, arriving := startReplica(t, n, time.Minute)
 	if !r.Follow("a", 1) || r.Follow("a", 1) {

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server/command"
 )
 
@@ -25,7 +25,7 @@ func drain(t *transfer, d *delivery) (got []byte) {
 }
 
 func TestTransferWaitsForTheSlowest(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	quick, slow, gone := idle(), idle(), idle()
 	tr := newTransfer(true, []*delivery{quick, slow, gone})
 	data := make([]byte, 3*aheadBytes)
@@ -62,7 +62,7 @@ func TestTransferWaitsForTheSlowest(t *testing.T) {
 }
 
 func TestTransferEndsWithoutReplicas(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	for name, end := range map[string]func(*transfer, *delivery){
 		"the last replica leaves": (*transfer).leave,
 		"the node shuts down":     func(tr *transfer, _ *delivery) { tr.abandon() },

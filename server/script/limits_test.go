@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // limitedEngine returns an engine that ends a script when the heap has grown by
@@ -20,7 +20,7 @@ func limitedEngine(memoryBytes int64) *Engine {
 // TestRunawayScriptsEnd runs scripts that use memory, stack or time without
 // limit. Each must end with an error.
 func TestRunawayScriptsEnd(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, c := range []struct{ text, want string }{
 		{"local s = 'x' while true do s = s .. s end", "memory"},
 		{"local s = string.rep('x', 1e6) while true do s = s .. s .. s end", "memory"},
@@ -160,7 +160,7 @@ func TestArgumentsDoNotLeak(t *testing.T) {
 }
 
 func TestCacheIsBounded(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	e := newTestEngine()
 	load := func(n int, keep bool) *Script {
 		s, err := e.Load([]byte("return "+strings.Repeat(" ", n%100)+strconv.Itoa(n)), keep)

@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server/gossip"
 )
 
@@ -42,7 +42,7 @@ func (b *broken) Take() gossip.Effects {
 // TestBrokenRules breaks the rule behind each invariant. At least one run must
 // detect that. The same seeds must pass with correct machines.
 func TestBrokenRules(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, test := range []struct {
 		invariant Invariant
 		rule      string

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/heartbeat"
+	"slotbench/internal/testkit"
 	"slotbench/server/gossip"
 	"slotbench/server/gossip/plane"
 )
@@ -43,7 +43,7 @@ func TestMeasure(t *testing.T) {
 // TestBusBytes compares the lengths from busBytes with the lengths of encoded
 // messages.
 func TestBusBytes(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	seen := map[gossip.Type]int{}
 	for seed := range uint64(10) {
 		Run(Options{Seed: seed, New: func(id gossip.Identity, s gossip.Settings, seed uint64) Machine {

@@ -6,14 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server/raft"
 )
 
 // TestRaftBrokenRules breaks rules on purpose. At least one run must detect
 // each broken rule.
 func TestRaftBrokenRules(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, test := range []struct {
 		rule, notice string
 		options      Options
@@ -56,7 +56,7 @@ func TestRaftBrokenRules(t *testing.T) {
 
 // TestRaftReplay checks that the same seed gives the same run.
 func TestRaftReplay(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for seed := range uint64(5) {
 		first, second := RunRaft(Options{Seed: seed, Record: true}), RunRaft(Options{Seed: seed, Record: true})
 		if first.Transcript != second.Transcript || first.Messages != second.Messages {

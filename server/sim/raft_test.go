@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // raftSeedsTested is the number of seeds to run, which takes a few seconds of
@@ -15,7 +15,7 @@ var raftSeedsBroken = []uint64{208, 333, 1064, 1469, 1737, 2053, 2340, 2359, 469
 
 // TestRaftInvariants runs many seeds. scripts/trials simulate -control raft runs more.
 func TestRaftInvariants(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	seeds := uint64(raftSeedsTested)
 	var takeovers, decisions, elections int
 	for i := range seeds + uint64(len(raftSeedsBroken)) {

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // seedsTested is the number of seeds to run, which takes about five seconds of
@@ -15,7 +15,7 @@ const seedsTested = 300
 // TestInvariants runs many seeds; scripts/trials simulate runs more. The runs must contain
 // enough failovers and lost writes to test the invariants.
 func TestInvariants(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	results := make([]Result, seedsTested) // results[i] belongs to seed i+1
 	var running sync.WaitGroup
 	workers := runtime.GOMAXPROCS(0)
@@ -56,7 +56,7 @@ func TestManualFailoverOutlastsAgreement(t *testing.T) {
 // TestReplay checks that the same seed gives the same run, and that different
 // seeds give different runs.
 func TestReplay(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	seen := map[string]uint64{}
 	for seed := range uint64(8) {
 		first, second := Run(Options{Seed: seed, Record: true}), Run(Options{Seed: seed, Record: true})

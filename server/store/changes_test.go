@@ -6,12 +6,12 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 func TestTotalsAgreeWithTheSlots(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	a := NewArena(slot.DefaultCount, 2)
 	var writers sync.WaitGroup
 	const writes = 3000

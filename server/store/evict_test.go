@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // cache is an Arena in which a test evicts keys.
@@ -206,7 +206,7 @@ func TestKeysThatMustStay(t *testing.T) {
 // TestEvictionUnderLoad evicts keys while other goroutines use the store, and
 // while the policy changes.
 func TestEvictionUnderLoad(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	c := newCache(t)
 	const steps, keep = 20_000, 1 << 20
 	var working sync.WaitGroup

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // TestOneSlotGrowsAndShrinks adds many keys to a slot and removes them again.
@@ -81,7 +81,7 @@ func TestClearOfALargeSlotIsLeftToTidy(t *testing.T) {
 // unsynchronised accesses. In the end, each goroutine must find the last values
 // that it has set.
 func TestConcurrentUse(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	a := NewArena(slot.MinCount, 4)
 	const writers, keys = 4, 200
 	steps := 20_000

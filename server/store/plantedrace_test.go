@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 const plantVariable = "SLOTBENCH_PLANT_RACE"
@@ -18,7 +18,7 @@ const plantVariable = "SLOTBENCH_PLANT_RACE"
 // It starts another process, which reads a value after Unlock while another
 // goroutine writes the value.
 func TestPlantedRace(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	if os.Getenv(plantVariable) != "" {
 		plantRace()
 		return

@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // heldPages returns the number of pages in chunks that may be backed by
@@ -35,7 +35,7 @@ func fill(a *Arena, keys int, size func(i int) int) {
 // TestReclaim deletes keys and changes the sizes of values. After Tidy, the
 // Arena must not use much more memory than a new one with the same keys.
 func TestReclaim(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, c := range []struct {
 		name    string

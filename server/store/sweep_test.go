@@ -3,8 +3,8 @@ package store
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 func sweepFill(st Store, s slot.Slot) {
@@ -36,7 +36,7 @@ func TestSweepDeletesMarkedForeignSlots(t *testing.T) {
 }
 
 func TestSweepWaitsForHandover(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	st := NewArena(slot.DefaultCount, 1)
 	asked, swept := 0, make(chan struct{})
 	w := StartSweeper(st, func() int64 { return 0 }, func() bool {

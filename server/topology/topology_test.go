@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // abc returns the nodes in the transcripts. The transcripts show the view of
@@ -48,7 +48,7 @@ func TestTranscripts(t *testing.T) {
 				}
 				fmt.Fprintf(&got, "%s\n----\n%s\n\n", line, runLine(t, h, strings.Fields(line[2:])))
 			}
-			suite.Golden(t, file, got.String())
+			testkit.Golden(t, file, got.String())
 		})
 	}
 }

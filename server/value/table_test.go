@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // check fails the test if the parts of a table are not consistent. Each slot
@@ -304,7 +304,7 @@ func TestRandomIsUniform(t *testing.T) {
 // TestRoomIsReused makes many changes to a hash. Afterwards, the hash may use
 // at most 20% more memory than a new one with the same content.
 func TestRoomIsReused(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const fields, changes = 20_000, 200_000
 	random := rand.New(rand.NewPCG(5, 6))
 	fill := bytes.Repeat([]byte("v"), 200)

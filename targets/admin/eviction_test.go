@@ -8,8 +8,8 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
@@ -28,7 +28,7 @@ type evictingPair struct {
 const hashesPerSlot = 60
 
 func newEvictingPair(t *testing.T, product string, room int64) *evictingPair {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	launched := redistest.LaunchWith(t, redis.LaunchOptions{Product: product, Nodes: 2})
 	n, err := redis.Connect(t.Context(), "redis://"+launched.Access().Addrs[0], redis.AttachOptions{})

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
@@ -17,7 +17,7 @@ import (
 
 // pairWithKey returns a cluster of two shards, and the move of a slot that holds a key.
 func pairWithKey(t *testing.T, product string, replicas int) (*nodes.Nodes, []targets.Move) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	launched := redistest.LaunchWith(t, redis.LaunchOptions{Product: product, Nodes: 2, Replicas: replicas})
 	n, err := redis.Connect(t.Context(), "redis://"+launched.Access().Addrs[0], redis.AttachOptions{})

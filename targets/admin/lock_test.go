@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/redis/redistest"
 )
@@ -77,7 +77,7 @@ func (c *cluster) free(what string) {
 }
 
 func TestLock(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := launch(t)
 	c.free("unlocked cluster")
@@ -119,7 +119,7 @@ func TestLock(t *testing.T) {
 // TestForeignKey checks that the error names a key that is not a lock, and the
 // command that removes it.
 func TestForeignKey(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := launch(t)
 	for _, words := range [][]string{
@@ -135,7 +135,7 @@ func TestForeignKey(t *testing.T) {
 
 // TestUnwritable checks that work continues if a server cannot store the lock.
 func TestUnwritable(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := launch(t)
 	c.do(c.at, "CONFIG", "SET", "maxmemory", "1")
@@ -174,7 +174,7 @@ func TestUnwritable(t *testing.T) {
 // TestLockMoves checks that the lock is renewed while the slot of its key
 // moves, and also after that.
 func TestLockMoves(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := launch(t)
 	l, said, err := c.take(Options{}, c.Access())
@@ -208,7 +208,7 @@ func TestLockMoves(t *testing.T) {
 // TestReleaseAfterSwitch releases a lock after Sentinels have named another primary.
 // The old one still takes writes until they reconfigure it.
 func TestReleaseAfterSwitch(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	old := &cluster{Cluster: redistest.Launch(t, 1), t: t}
 	next := &cluster{Cluster: redistest.Launch(t, 1), t: t}

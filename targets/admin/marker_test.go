@@ -3,9 +3,9 @@ package admin
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/base/tcpproxy"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
@@ -16,7 +16,7 @@ func TestShareKeys(t *testing.T) {
 		other         string
 		same, unknown bool
 	}{
-		"a proxy":             {other: suite.Proxy(t, server, tcpproxy.Options{}).Addr(), same: true},
+		"a proxy":             {other: testkit.Proxy(t, server, tcpproxy.Options{}).Addr(), same: true},
 		"another server":      {other: peer.Start(t)},
 		"a server that hides": {other: peer.Start(t, "--rename-command", "GET", ""), unknown: true},
 	} {

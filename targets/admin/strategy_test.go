@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
@@ -18,7 +18,7 @@ import (
 
 // valkeyPair returns two nodes, and the moves that empty the first.
 func valkeyPair(t *testing.T, password string) (n *nodes.Nodes, moves []targets.Move) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	launched := redistest.LaunchWith(t, redis.LaunchOptions{Product: "valkey", Nodes: 2})
 	for node := range 2 {

@@ -4,13 +4,13 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"
 )
 
 func TestLibraryIsRemovedAfterAFailover(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	ctx := t.Context()
 	cluster := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1})

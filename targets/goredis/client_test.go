@@ -11,8 +11,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
@@ -99,8 +99,8 @@ func TestRepeatsAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := &outcomeLog{}
-	_, err = d.Run(suite.Context(t), request.Load{
-		Connections: 1, Requests: 1, DrainNanos: int64(suite.Timeout), Sink: b,
+	_, err = d.Run(testkit.Context(t), request.Load{
+		Connections: 1, Requests: 1, DrainNanos: int64(testkit.Timeout), Sink: b,
 		Streams: []request.Stream{{Source: &script{make: func(uint64) []string { return []string{"SET", "k", "v"} }}}},
 	})
 	d.Close()

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis/redistest"
@@ -102,7 +102,7 @@ func mixed(i uint64) []string {
 }
 
 func closed(connections, pipeline int, requests int64, make func(uint64) []string, b *outcomeLog) request.Load {
-	load := request.Load{Connections: connections, Pipeline: pipeline, Requests: requests, DrainNanos: int64(suite.Timeout), Sink: b}
+	load := request.Load{Connections: connections, Pipeline: pipeline, Requests: requests, DrainNanos: int64(testkit.Timeout), Sink: b}
 	for range connections {
 		load.Streams = append(load.Streams, request.Stream{Source: &script{make: make}})
 	}
@@ -111,7 +111,7 @@ func closed(connections, pipeline int, requests int64, make func(uint64) []strin
 
 func driver(t testing.TB, c targets.Cluster, o Options) *Driver {
 	t.Helper()
-	topology, err := c.Topology(suite.Context(t))
+	topology, err := c.Topology(testkit.Context(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,12 +124,12 @@ func driver(t testing.TB, c targets.Cluster, o Options) *Driver {
 }
 
 func TestClosedLoop(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	c := redistest.Launch(t, 1)
 	d := driver(t, c, Options{})
 	for _, pipeline := range []int{0, 1, 7} {
 		b := &outcomeLog{}
-		tally, err := d.Run(suite.Context(t), closed(5, pipeline, 1003, mixed, b))
+		tally, err := d.Run(testkit.Context(t), closed(5, pipeline, 1003, mixed, b))
 		if err != nil || tally.Aborted != "" || tally.TargetGone || tally.Sent != 1003 {
 			t.Fatalf("unexpected result of Run: %+v, %v", tally, err)
 		}
@@ -160,15 +160,15 @@ func TestClosedLoop(t *testing.T) {
 }
 
 func TestOpenLoop(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	c := redistest.Launch(t, 1)
 	d := driver(t, c, Options{})
 	b := &outcomeLog{}
-	load := request.Load{Connections: 4, Pipeline: 1, Nanos: 400e6, DrainNanos: int64(suite.Timeout), Sink: b}
+	load := request.Load{Connections: 4, Pipeline: 1, Nanos: 400e6, DrainNanos: int64(testkit.Timeout), Sink: b}
 	for i := range 3 {
 		load.Streams = append(load.Streams, request.Stream{Source: &script{make: mixed}, Schedule: &every{int64(i), 1e6}})
 	}
-	tally, err := d.Run(suite.Context(t), load)
+	tally, err := d.Run(testkit.Context(t), load)
 	if err != nil || len(b.seen) != 1200 || tally.Sent != 1200 || tally.End != 399e6+2 || tally.DrainEnd < tally.End {
 		t.Errorf("got %d requests, tally %+v, error %v; want 1200 requests", len(b.seen), tally, err)
 	}
@@ -181,10 +181,10 @@ func TestOpenLoop(t *testing.T) {
 // TestRedirectsAreSeen moves slots, which must cause redirects. No request may
 // be lost or executed twice.
 func TestRedirectsAreSeen(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	d := driver(t, c, Options{})
 	topology, err := c.Topology(ctx)
 	if err != nil {
@@ -254,7 +254,7 @@ func TestTargetGone(t *testing.T) {
 		t.Run(loop, func(t *testing.T) {
 			c := redistest.Launch(t, 1)
 			d := driver(t, c, Options{GoneAfter: 200 * time.Millisecond})
-			ctx := suite.Context(t)
+			ctx := testkit.Context(t)
 			b := &outcomeLog{}
 			killed := make(chan error, 1)
 			get := func(i uint64) []string {
@@ -265,7 +265,7 @@ func TestTargetGone(t *testing.T) {
 			}
 			load := closed(2, 1, 0, get, b)
 			if loop == "open" {
-				load.Nanos = int64(suite.Timeout)
+				load.Nanos = int64(testkit.Timeout)
 				load.Streams = []request.Stream{{Source: &script{make: get}, Schedule: &every{0, 1e5}}}
 			} else {
 				load.Streams[1].Source = &script{make: func(uint64) []string { return []string{"GET", "key"} }}
@@ -289,11 +289,11 @@ func TestTargetGone(t *testing.T) {
 // the last replies. The phase must still end, and every request that was due
 // must have an outcome.
 func TestDrainGivesUp(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 1)
 	d := driver(t, c, Options{})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	if _, err := d.Run(ctx, closed(3, 1, 30, mixed, &outcomeLog{})); err != nil {
 		t.Fatal(err)
 	}
@@ -325,10 +325,10 @@ func TestDrainGivesUp(t *testing.T) {
 
 // TestInterruptShortensTheDrain interrupts a load while the server holds back a reply.
 func TestInterruptShortensTheDrain(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 1)
-	d := driver(t, c, Options{Timeout: suite.Timeout})
+	d := driver(t, c, Options{Timeout: testkit.Timeout})
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	b := &outcomeLog{}
@@ -339,7 +339,7 @@ func TestInterruptShortensTheDrain(t *testing.T) {
 		_, err := d.Run(ctx, load)
 		ended <- err
 	}()
-	suite.Until(t, "the request waits", func() bool {
+	testkit.Until(t, "the request waits", func() bool {
 		info, _ := c.Command(ctx, 0, "INFO", "clients")
 		return strings.Contains(info, "blocked_clients:1")
 	})
@@ -357,7 +357,7 @@ func TestPasswordAndRefusals(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := &outcomeLog{}
-	if _, err := d.Run(suite.Context(t), closed(1, 1, 10, mixed, b)); err != nil || b.count(request.Failed) > 5 {
+	if _, err := d.Run(testkit.Context(t), closed(1, 1, 10, mixed, b)); err != nil || b.count(request.Failed) > 5 {
 		t.Errorf("%d requests failed, error %v; want at most 5 and no error", b.count(request.Failed), err)
 	}
 	ok := closed(1, 1, 1, mixed, b)
@@ -374,14 +374,14 @@ func TestPasswordAndRefusals(t *testing.T) {
 		load := ok
 		load.Streams = append([]request.Stream(nil), ok.Streams...)
 		spoil(&load)
-		if _, err := d.Run(suite.Context(t), load); err == nil {
+		if _, err := d.Run(testkit.Context(t), load); err == nil {
 			t.Errorf("%s: Run accepted the load, want an error", name)
 		}
 	}
 	if err := d.Close(); err != nil {
 		t.Error(err)
 	}
-	if _, err := d.Run(suite.Context(t), ok); err == nil {
+	if _, err := d.Run(testkit.Context(t), ok); err == nil {
 		t.Error("Run succeeded on a closed driver, want an error")
 	}
 	if _, err := New(targets.Access{}, nil, Options{}); err == nil {
@@ -407,7 +407,7 @@ func TestReachMapsAddresses(t *testing.T) {
 	defer listener.Close()
 	access := targets.Access{Reach: func(string) string { return listener.Addr().String() }}
 	r := &run{driver: &Driver{access: access, seen: []string{"an address without a port"}}}
-	if err := r.reach(suite.Context(t)); err != nil {
+	if err := r.reach(testkit.Context(t)); err != nil {
 		t.Error(err)
 	}
 }

@@ -4,8 +4,8 @@ import (
 	"runtime"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
+	"slotbench/internal/testkit"
 	"slotbench/targets/redis/redistest"
 )
 
@@ -21,7 +21,7 @@ func TestLaneCount(t *testing.T) {
 }
 
 func TestSeveralLanesSendEveryRequest(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	c := redistest.Launch(t, 1)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4 * laneCPUs))
 	d := driver(t, c, Options{})
@@ -30,7 +30,7 @@ func TestSeveralLanesSendEveryRequest(t *testing.T) {
 	for i := range 8 {
 		load.Streams = append(load.Streams, request.Stream{Source: &script{make: mixed}, Schedule: &every{int64(i), 2e6}})
 	}
-	tally, err := d.Run(suite.Context(t), load)
+	tally, err := d.Run(testkit.Context(t), load)
 	if err != nil || len(b.seen) != 400 || tally.Sent != 400 || tally.End != 98e6+7 {
 		t.Errorf("got %d requests, tally %+v, error %v; want 400 requests", len(b.seen), tally, err)
 	}

@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"
@@ -71,7 +71,7 @@ func TestTLS(t *testing.T) {
 	config := &tls.Config{RootCAs: trust, MinVersion: tls.VersionTLS12}
 	node := redistest.Start(t, nodes.Options{TLS: config}, "--tls-port", "--port", "0",
 		"--tls-cert-file", certFile, "--tls-key-file", keyFile, "--tls-ca-cert-file", certFile, "--tls-auth-clients", "no")
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	if _, err := redis.Attach(ctx, "rediss://"+node.Addr(), redis.AttachOptions{}); err == nil {
 		t.Error("Attach accepted an untrusted certificate, want an error")
 	}

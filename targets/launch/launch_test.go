@@ -19,7 +19,7 @@ import (
 
 	"github.com/shirou/gopsutil/v3/process"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
@@ -79,7 +79,7 @@ func server(kind string) Spec {
 
 // lineOf waits for a line with the given prefix and returns the rest of it.
 func lineOf(p *Process, prefix string) string {
-	late := time.After(suite.Timeout)
+	late := time.After(testkit.Timeout)
 	for {
 		for line := range strings.Lines(p.output.String()) {
 			if rest, ok := strings.CutPrefix(line, prefix); ok && strings.HasSuffix(line, "\n") {
@@ -121,7 +121,7 @@ func TestCloseEndsServerAndRemovesFolder(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			spec := server(kind)
 			if kind == "polite" {
-				spec.Grace = suite.Timeout
+				spec.Grace = testkit.Timeout
 			}
 			p := startServer(t, spec)
 			dir := lineOf(p, "dir=")
@@ -184,8 +184,8 @@ func TestNothingOutlivesTheLauncher(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = launcher.Wait()
-		suite.Until(t, "server ended", func() bool { return gone(pid) })
-		suite.Until(t, "guard ended", func() bool { return gone(guard) })
+		testkit.Until(t, "server ended", func() bool { return gone(pid) })
+		testkit.Until(t, "guard ended", func() bool { return gone(guard) })
 		if _, err := os.Stat(dir); !os.IsNotExist(err) {
 			t.Errorf("the folder is still there: %v", err)
 		}
@@ -203,14 +203,14 @@ func TestServerDiesWithItsGuard(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-p.Ended()
-	suite.Until(t, "server ended", func() bool { return gone(p.PID()) })
+	testkit.Until(t, "server ended", func() bool { return gone(p.PID()) })
 	if err := p.Signal(context.Background(), syscall.SIGCONT); err == nil {
 		t.Error("Signal succeeded after the guard was killed, want an error")
 	}
 }
 
 func TestSignalsAndRestart(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	ctx := context.Background()
 	p := startServer(t, server("stubborn"))
 	group := &Processes{}
@@ -228,11 +228,11 @@ func TestSignalsAndRestart(t *testing.T) {
 		if err := group.Signal(ctx, "here", targets.Pause); err != nil {
 			t.Fatal(err)
 		}
-		suite.Until(t, "stopped", func() bool { return state() == "T" })
+		testkit.Until(t, "stopped", func() bool { return state() == "T" })
 		if err := group.Signal(ctx, "here", targets.Resume); err != nil {
 			t.Fatal(err)
 		}
-		suite.Until(t, "continued", func() bool { return state() != "T" })
+		testkit.Until(t, "continued", func() bool { return state() != "T" })
 	}
 	if err := group.Signal(ctx, "here", targets.Kill); err != nil {
 		t.Fatal(err)
@@ -249,7 +249,7 @@ func TestSignalsAndRestart(t *testing.T) {
 	if p.PID() == first || gone(p.PID()) {
 		t.Errorf("pid after Restart is %d, was %d; want a new, running process", p.PID(), first)
 	}
-	suite.Until(t, "started in the same folder", func() bool {
+	testkit.Until(t, "started in the same folder", func() bool {
 		return strings.Count(p.output.String(), "dir="+dir+"\n") == 2
 	})
 	if err := group.Signal(ctx, "here", "dance"); err == nil {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 const host = "127.0.0.1"
@@ -99,7 +99,7 @@ func (k *lineClient) expect(want string) {
 // TestCut checks that Cut delays only the data between servers on different
 // sides, on existing and on new connections. Heal must deliver the data.
 func TestCut(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	n := newNetwork(t)
 	a, b, c := newServer(t, n, "a"), newServer(t, n, "b"), newServer(t, n, "c")
 	old := connect(t, a.Source, b)
@@ -157,7 +157,7 @@ func TestCutAgain(t *testing.T) {
 // TestCloseWhileCut checks that Close ends connections whose data is being
 // delayed.
 func TestCloseWhileCut(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	n := newNetwork(t)
 	a, b := newServer(t, n, "a"), newServer(t, n, "b")
 	if err := n.Cut([]string{a.addr()}); err != nil {
@@ -175,7 +175,7 @@ func TestCloseWhileCut(t *testing.T) {
 }
 
 func TestReach(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	n := newNetwork(t)
 	a := newServer(t, n, "a")
 	direct, err := net.Dial("tcp", n.Reach(a.addr()))

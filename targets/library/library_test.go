@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets/launch"
 )
 
@@ -241,7 +241,7 @@ func TestMissedKeysAreWritten(t *testing.T) {
 }
 
 func TestFaultyDriversEndTheRun(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for fault, why := range map[string]string{
 		"dies": "out of luck", "prints": "not an answer", "closes": "closed its standard output", "talks": "is not pending", "lies": "CLOCK_MONOTONIC", "stops": "hangs", "repeats": "is not pending", "keeps": "none of its 4 requests",
@@ -299,7 +299,7 @@ func (s *interrupting) Next(r *request.Request) bool {
 }
 
 func TestInterruptShortensTheDrain(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	d, err := open(t, "keeps", 1)
 	if err != nil {
@@ -312,9 +312,9 @@ func TestInterruptShortensTheDrain(t *testing.T) {
 	var seen counts
 	tally, err := d.Run(ctx, request.Load{
 		Streams:     []request.Stream{{Source: &interrupting{interrupt: interrupt}, Schedule: &every{nanos: 10_000}}},
-		Connections: 10, DrainNanos: int64(suite.Timeout), Sink: &seen,
+		Connections: 10, DrainNanos: int64(testkit.Timeout), Sink: &seen,
 	})
-	if err != nil || seen.by[request.CutOff] == 0 || tally.DrainEnd >= int64(suite.Timeout) {
+	if err != nil || seen.by[request.CutOff] == 0 || tally.DrainEnd >= int64(testkit.Timeout) {
 		t.Errorf("%v, %+v, %v; want requests that were cut off before the end of the drain", seen.by, tally, err)
 	}
 }

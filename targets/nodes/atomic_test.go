@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/nodes/scripted"
 )
@@ -321,7 +321,7 @@ func TestFailedButMoved(t *testing.T) {
 // TestUnclearOwner uses two nodes that do not agree on the owner of the slots.
 // The error must not name an owner.
 func TestUnclearOwner(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, c := range []struct {
 		name, want string
 		leave      int

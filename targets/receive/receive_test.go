@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/nodes/scripted"
 )
@@ -35,7 +35,7 @@ func (b *inbox) wait(t *testing.T, n int) []string {
 		select {
 		case one := <-b.came:
 			all = append(all, one)
-		case <-time.After(suite.Timeout):
+		case <-time.After(testkit.Timeout):
 			t.Fatalf("timed out after receiving only %q", all)
 		}
 	}
@@ -63,7 +63,7 @@ func message(kind, channel, text string) []byte { return resp.AppendCommand(nil,
 // for one, and another moves to a different node later. Messages arrive
 // immediately after the confirmations.
 func TestSubscribersFollow(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	var c *scripted.Cluster
 	ready := make(chan struct{})
 	c = scripted.Start(t, 2, func(node int, words []string) []byte {
@@ -102,7 +102,7 @@ func TestSubscribersFollow(t *testing.T) {
 // TestConsumersReadAndAcknowledge simulates a stream of two entries, a moving
 // slot, and a consumer group that no longer exists.
 func TestConsumersReadAndAcknowledge(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	value := make([]byte, request.StampBytes)
 	request.PutStamp(value, []byte("s"), 1, 2)
 	entries := resp.AppendArray(nil, 1)
@@ -161,7 +161,7 @@ func TestConsumersReadAndAcknowledge(t *testing.T) {
 		t.Errorf("got %d unacknowledged entries before the XACK reply, want 2", got)
 	}
 	close(answer)
-	suite.Until(t, "all entries are acknowledged", func() bool { return r.Unacknowledged() == 0 })
+	testkit.Until(t, "all entries are acknowledged", func() bool { return r.Unacknowledged() == 0 })
 	if got := r.Counts()[0]; got.Moved != 1 || got.Errors != 1 || got.Reconnects != 0 || got.Acked != 2 {
 		t.Errorf("got counts %+v, want 1 move, 1 error, no reconnects and 2 acknowledgements", got)
 	}
@@ -170,7 +170,7 @@ func TestConsumersReadAndAcknowledge(t *testing.T) {
 // TestReceiversFollowThePrimary replaces the primary. The old one keeps its
 // connections open, but the receivers must connect to the new one.
 func TestReceiversFollowThePrimary(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	c := scripted.Start(t, 2, func(node int, words []string) []byte {
 		channel := words[1]
 		return append(confirm(words[0], channel), message("message", channel, fmt.Sprint("from ", node))...)

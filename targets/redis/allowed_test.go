@@ -6,8 +6,8 @@ import (
 
 	goredis "github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/redis/redistest"
 )
@@ -15,9 +15,9 @@ import (
 // TestForbiddenKeyAfterEmptySlots checks that no slot moves if the ACL forbids a
 // key of the last one, however many empty slots come before it.
 func TestForbiddenKeyAfterEmptySlots(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
-	c, ctx := redistest.Launch(t, 2), suite.Context(t)
+	c, ctx := redistest.Launch(t, 2), testkit.Context(t)
 	topology, err := c.Topology(ctx)
 	if err != nil {
 		t.Fatal(err)

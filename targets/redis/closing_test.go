@@ -14,10 +14,10 @@ import (
 	goredis "github.com/redis/go-redis/v9"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
@@ -56,7 +56,7 @@ func newRig(t *testing.T, product string, replicas int) rig {
 
 // forProducts runs a test on Redis and on Valkey.
 func forProducts(t *testing.T, test func(t *testing.T, product string)) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	peer.Binary(t)
 	peer.Valkey(t)
@@ -77,13 +77,13 @@ func (r rig) must(err error) {
 
 func (r rig) do(node int, words ...string) string {
 	r.Helper()
-	answer, err := r.c.Command(suite.Context(r), node, words...)
+	answer, err := r.c.Command(testkit.Context(r), node, words...)
 	r.must(err)
 	return answer
 }
 
 func (r rig) client(addr string, db int) *goredis.Client {
-	client := goredis.NewClient(&goredis.Options{Addr: addr, DB: db, ReadTimeout: suite.Timeout})
+	client := goredis.NewClient(&goredis.Options{Addr: addr, DB: db, ReadTimeout: testkit.Timeout})
 	r.Cleanup(func() { client.Close() })
 	return client
 }
@@ -96,7 +96,7 @@ func (r rig) write(value string) {
 	for _, db := range r.databases {
 		client := r.client(r.c.Access().Addrs[0], db)
 		for i := range rigKeys {
-			r.must(client.Set(suite.Context(r), rigKey(i), value, 0).Err())
+			r.must(client.Set(testkit.Context(r), rigKey(i), value, 0).Err())
 		}
 	}
 }
@@ -104,8 +104,8 @@ func (r rig) write(value string) {
 // await waits until a condition holds.
 func (r rig) await(check func(context.Context) error) {
 	r.Helper()
-	ctx := suite.Context(r)
-	suite.Eventually(r, func() error { return check(ctx) })
+	ctx := testkit.Context(r)
+	testkit.Eventually(r, func() error { return check(ctx) })
 }
 
 // replicate waits until the replica of a node has all its keys.
@@ -126,7 +126,7 @@ func (r rig) replicate(node int) {
 // have arrived.
 func (r rig) move(midway func()) ([]targets.Moved, error) {
 	batches := 0
-	return r.c.Migrate(suite.Context(r), []targets.Move{{Slot: rigSlot, From: 0, To: 1}}, targets.Migration{
+	return r.c.Migrate(testkit.Context(r), []targets.Move{{Slot: rigSlot, From: 0, To: 1}}, targets.Migration{
 		Batch: rigKeys / 3,
 		Pace: func(context.Context, int64) error {
 			if batches++; batches == 2 {
@@ -147,21 +147,21 @@ func (r rig) abandon() {
 	addrs := r.c.Access().Addrs
 	host, port, _ := strings.Cut(addrs[1], ":")
 	for _, db := range r.databases {
-		r.must(r.client(addrs[0], db).Migrate(suite.Context(r), host, port, rigKey(0), db, suite.Timeout).Err())
+		r.must(r.client(addrs[0], db).Migrate(testkit.Context(r), host, port, rigKey(0), db, testkit.Timeout).Err())
 	}
 }
 
 func (r rig) restart(node int) {
 	r.Helper()
-	r.must(r.c.Signal(suite.Context(r), node, targets.Kill))
-	r.must(r.c.Start(suite.Context(r), node))
+	r.must(r.c.Signal(testkit.Context(r), node, targets.Kill))
+	r.must(r.c.Start(testkit.Context(r), node))
 }
 
 // check demands that the slot has one owner, is open nowhere, and has no keys
 // elsewhere. It returns how often clients read each value.
 func (r rig) check() map[string]int {
 	r.Helper()
-	members, err := r.c.(targets.Restorable).Members(suite.Context(r))
+	members, err := r.c.(targets.Restorable).Members(testkit.Context(r))
 	r.must(err)
 	values := map[string]int{}
 	for _, m := range members {
@@ -174,7 +174,7 @@ func (r rig) check() map[string]int {
 		for _, db := range r.databases {
 			client := r.client(m.Addr(), db)
 			if !slot.Holds(m.Owned, rigSlot) {
-				if keys, err := client.ClusterCountKeysInSlot(suite.Context(r), int(rigSlot)).Result(); err != nil || keys > 0 {
+				if keys, err := client.ClusterCountKeysInSlot(testkit.Context(r), int(rigSlot)).Result(); err != nil || keys > 0 {
 					r.Errorf("%s holds %d keys in database %d, but not the slot (%v)", m.Addr(), keys, db, err)
 				}
 				continue
@@ -211,7 +211,7 @@ func (r rig) follow(advice error) {
 		}
 	}
 	_, commands, _ := strings.Cut(advice.Error(), "is kept:\n")
-	shell := exec.CommandContext(suite.Context(r), "sh", "-c", commands)
+	shell := exec.CommandContext(testkit.Context(r), "sh", "-c", commands)
 	shell.Env = append(os.Environ(), "PATH="+filepath.Dir(peer.CLI(r))+string(os.PathListSeparator)+os.Getenv("PATH"))
 	if out, err := shell.CombinedOutput(); err != nil || commands == "" {
 		r.Fatalf("%v\nwhich gave %v: %s", advice, err, out)
@@ -220,7 +220,7 @@ func (r rig) follow(advice error) {
 
 // TestMigrateMovesEveryDatabase moves a slot that has keys in two databases.
 func TestMigrateMovesEveryDatabase(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	r := newRig(t, "valkey", 0)
 	moved, err := r.move(func() {})
@@ -228,7 +228,7 @@ func TestMigrateMovesEveryDatabase(t *testing.T) {
 		t.Errorf("Migrate = %+v, %v; want one slot with %d keys", moved, err, 2*rigKeys)
 	}
 	r.checkWhole("new")
-	moved, err = r.c.Migrate(suite.Context(t), []targets.Move{{Slot: rigSlot, From: 1, To: 0}}, targets.Migration{Strategy: targets.Atomic})
+	moved, err = r.c.Migrate(testkit.Context(t), []targets.Move{{Slot: rigSlot, From: 1, To: 0}}, targets.Migration{Strategy: targets.Atomic})
 	if err != nil || len(moved) != 1 || moved[0].Keys != 2*rigKeys {
 		t.Errorf("atomic Migrate = %+v, %v; want one slot with %d keys", moved, err, 2*rigKeys)
 	}
@@ -249,9 +249,9 @@ func TestMigrateFollowsAFailover(t *testing.T) {
 				moved, err := r.move(func() {
 					r.replicate(c.node)
 					if c.kill {
-						r.must(r.c.Signal(suite.Context(t), c.node, targets.Kill))
+						r.must(r.c.Signal(testkit.Context(t), c.node, targets.Kill))
 					}
-					r.must(r.c.Failover(suite.Context(t), c.node))
+					r.must(r.c.Failover(testkit.Context(t), c.node))
 				})
 				if len(moved) != 1 || err == nil || !strings.Contains(err.Error(), "has taken over from") {
 					t.Errorf("%d slots moved, error %v; want one, and an error that names the failover", len(moved), err)
@@ -268,9 +268,9 @@ func TestCloseSlotAfterFailovers(t *testing.T) {
 	forProducts(t, func(t *testing.T, product string) {
 		r := newRig(t, product, 1)
 		r.abandon()
-		r.must(r.c.Failover(suite.Context(t), 1))
-		r.must(r.c.Failover(suite.Context(t), 0))
-		r.must(r.c.(targets.Restorable).CloseSlot(suite.Context(t), rigSlot, r.ids[0], r.ids[1]))
+		r.must(r.c.Failover(testkit.Context(t), 1))
+		r.must(r.c.Failover(testkit.Context(t), 0))
+		r.must(r.c.(targets.Restorable).CloseSlot(testkit.Context(t), rigSlot, r.ids[0], r.ids[1]))
 		r.checkWhole("new")
 	})
 }
@@ -278,11 +278,11 @@ func TestCloseSlotAfterFailovers(t *testing.T) {
 // TestKeysBegunAgainAfterAFailover writes a list and a counter at a new primary, which does not
 // know that they have left. The list must keep its elements, and the counter must be reported.
 func TestKeysBegunAgainAfterAFailover(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	const list, counter = rigTag + "list", rigTag + "counter"
 	r := newRig(t, "redis", 1)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	cluster := r.c.(targets.Restorable)
 	r.do(0, "RPUSH", list, "a", "b")
 	r.do(0, "SET", counter, "41")
@@ -321,13 +321,13 @@ func TestAdviceReunitesStrays(t *testing.T) {
 			r.do(node, "CLUSTER", "SETSLOT", strconv.Itoa(int(rigSlot)), "STABLE")
 		}
 		checker := r.c.(targets.StrayChecker)
-		err := checker.CheckStrays(suite.Context(t))
+		err := checker.CheckStrays(testkit.Context(t))
 		if !errors.Is(err, nodes.ErrStrays) || !strings.Contains(err.Error(), fmt.Sprintf("left %d key", len(r.databases))) {
 			t.Fatalf("CheckStrays = %v, want one stray in each database", err)
 		}
 		r.follow(err)
 		r.checkWhole("new")
-		r.must(checker.CheckStrays(suite.Context(t)))
+		r.must(checker.CheckStrays(testkit.Context(t)))
 	})
 }
 

@@ -4,15 +4,15 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/targets/redis"
 )
 
 // TestCommandsRunInTheDatabaseOfTheURL keeps an event such as FLUSHDB away from
 // database 0.
 func TestCommandsRunInTheDatabaseOfTheURL(t *testing.T) {
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	addr := peer.Start(t)
 	admin := peer.Dial(t, addr)
 	admin.Do("MSET", "a", "1", "b", "2")

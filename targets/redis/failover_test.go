@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"
@@ -16,7 +16,7 @@ import (
 // slotsOf returns the number of slots of each node.
 func slotsOf(t testing.TB, c targets.Cluster) []int {
 	t.Helper()
-	topology, err := c.Topology(suite.Context(t))
+	topology, err := c.Topology(testkit.Context(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,11 +31,11 @@ func slotsOf(t testing.TB, c targets.Cluster) []int {
 // primary again. No acknowledged write may be lost. Afterwards, slots must
 // still be able to move between the other nodes.
 func TestFailover(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	d, err := c.Describe(ctx)
 	if err != nil || !d.Can.Failover || !d.Can.Resize || len(d.Can.Cannot) != 0 {
 		t.Fatalf("Describe = %+v, %v", d.Can, err)
@@ -84,10 +84,10 @@ func TestFailover(t *testing.T) {
 // TestFailoverOfAKilledNode forces the promotion of a killed primary's replica.
 // The old primary must return as a replica.
 func TestFailoverOfAKilledNode(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	before := slotsOf(t, c)
 	if err := c.Signal(ctx, 1, targets.Kill); err != nil {
 		t.Fatal(err)
@@ -106,10 +106,10 @@ func TestFailoverOfAKilledNode(t *testing.T) {
 // TestFailoverOfAnAttachedCluster checks that Close restores the roles in an
 // attached cluster.
 func TestFailoverOfAnAttachedCluster(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	launched := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	before := slotsOf(t, launched)
 	c, err := redis.Attach(ctx, "redis://"+launched.Access().Addrs[0], redis.AttachOptions{})
 	if err != nil {
@@ -134,10 +134,10 @@ func TestFailoverOfAnAttachedCluster(t *testing.T) {
 }
 
 func TestAddAndRemoveNode(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	node, err := c.AddNode(ctx)
 	if err != nil || node != 3 {
 		t.Fatalf("AddNode = %d, %v; want 3", node, err)
@@ -188,7 +188,7 @@ func TestAddAndRemoveNode(t *testing.T) {
 func TestSingleServerRefusesChanges(t *testing.T) {
 	t.Parallel()
 	alone := redistest.Launch(t, 1)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	d, err := alone.Describe(ctx)
 	if err != nil || d.Can.Cannot["failover"] == "" || d.Can.Cannot["resize"] == "" {
 		t.Errorf("Describe = %+v, %v", d.Can, err)

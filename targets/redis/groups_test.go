@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
@@ -20,8 +20,8 @@ import (
 // TestOpenGroupsSurviveAFailover replaces a node while two sources have several slots open:
 // some empty, some half moved and some untouched. Each must end on one node with all its keys.
 func TestOpenGroupsSurviveAFailover(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	for victim, name := range []string{"source", "destination"} {
 		t.Run(name, func(t *testing.T) {
@@ -33,7 +33,7 @@ func TestOpenGroupsSurviveAFailover(t *testing.T) {
 
 func failOverAmidGroups(r rig, victim int) {
 	const keys = 10
-	ctx := suite.Context(r)
+	ctx := testkit.Context(r)
 	var moves []targets.Move
 	var slots []slot.Slot
 	for i := range slot.Slot(4) {
@@ -109,7 +109,7 @@ func TestSourcesWaitOnlyWithoutOpenSlots(t *testing.T) {
 			moves = append(moves, targets.Move{Slot: rigSlot + i, From: 0, To: 1})
 		}
 		groups := 0
-		moved, err := r.c.Migrate(suite.Context(t), moves, targets.Migration{Admit: func(context.Context, []targets.Move) error {
+		moved, err := r.c.Migrate(testkit.Context(t), moves, targets.Migration{Admit: func(context.Context, []targets.Move) error {
 			groups++
 			checkNothingOpen(t, r.c)
 			return nil
@@ -122,10 +122,10 @@ func TestSourcesWaitOnlyWithoutOpenSlots(t *testing.T) {
 
 // A run is killed with three half-moved slots, and then their source dies.
 func TestRollBackClosesAGroupAfterAFailover(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	r := newRig(t, "redis", 1)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	slots := []slot.Slot{1, 2, 3}
 	keys := fill(r, clusterClient(t, r.c), slots, 4)
 	members, err := admin.Members(ctx, r.c)

@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/testkit"
 	"slotbench/targets/admin"
 )
 
@@ -42,8 +42,8 @@ func TestOnlyAPromotedReplicaIsAccepted(t *testing.T) {
 
 // TestNameLeadsToAnotherServer points a name at an unrelated server, and then at the replica.
 func TestNameLeadsToAnotherServer(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	addr := peer.Start(t, "--repl-diskless-sync-delay", "0")
 	_, port, _ := net.SplitHostPort(addr)
 	old := peer.Dial(t, addr)
@@ -62,7 +62,7 @@ func TestNameLeadsToAnotherServer(t *testing.T) {
 	old.Do("SET", key, "ours")
 	stranger.Do("SET", key, "theirs")
 	replica.Do("REPLICAOF", "127.0.0.1", port)
-	suite.Until(t, "the replica has the key", func() bool { return replica.Value("GET", key).Text == "ours" })
+	testkit.Until(t, "the replica has the key", func() bool { return replica.Value("GET", key).Text == "ours" })
 
 	var lastByte atomic.Int32
 	c, err := Attach(t.Context(), "redis://cache.test:"+port, AttachOptions{FollowName: true, Resolve: func(context.Context, string, string) ([]netip.Addr, error) {
@@ -74,7 +74,7 @@ func TestNameLeadsToAnotherServer(t *testing.T) {
 	defer c.Close(t.Context())
 	awaitSwitch := func(to, refused string) {
 		t.Helper()
-		suite.Eventually(t, func() error {
+		testkit.Eventually(t, func() error {
 			all := c.(*cluster).Switches()
 			if len(all) != 1 || all[0].To != to+":"+port || all[0].Refused != refused || all[0].NameChanged.IsZero() {
 				return fmt.Errorf("switches %+v, want one to %s, refused for %q", all, to, refused)
@@ -119,5 +119,5 @@ func TestNameLeadsToTheSameServer(t *testing.T) {
 	}
 	conn.Do("CLIENT", "KILL", "TYPE", "normal")
 	lastByte.Store(2)
-	suite.Until(t, "the target uses the new address", func() bool { return c.Access().Primary() == "127.0.0.2:"+port })
+	testkit.Until(t, "the target uses the new address", func() bool { return c.Access().Primary() == "127.0.0.2:"+port })
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/redis/redistest"
 )
@@ -69,8 +69,8 @@ func (a otherTool) finish(keys int) {
 // TestMigrateBesideAnotherTool moves a slot while another tool moves the same
 // slot. The other tool must succeed, and the slot must keep all of its keys.
 func TestMigrateBesideAnotherTool(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	const keys = 30
 	c := redistest.Launch(t, 3)
@@ -89,7 +89,7 @@ func TestMigrateBesideAnotherTool(t *testing.T) {
 		fill(t, clusterClient(t, c), slots, keys)
 		a := otherTool{t, c, first, 0}
 		batches := 0
-		moved, err := c.Migrate(suite.Context(t), []targets.Move{{Slot: first, From: 0, To: 1}, {Slot: first + 1, From: 0, To: 1}}, targets.Migration{
+		moved, err := c.Migrate(testkit.Context(t), []targets.Move{{Slot: first, From: 0, To: 1}, {Slot: first + 1, From: 0, To: 1}}, targets.Migration{
 			Strategy: targets.KeyByKey, Batch: 10, Pace: func(context.Context, int64) error {
 				batches++
 				if batches == 2 { // some keys have arrived by now
@@ -114,7 +114,7 @@ func TestMigrateBesideAnotherTool(t *testing.T) {
 // our source or destination. Our slot must not change its owner before that
 // move ends.
 func TestOwnerChangeAwaitsOtherMoves(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for from, theirs := range []slot.Slot{7, 8000} {
 		t.Run(strconv.Itoa(from), func(t *testing.T) {
@@ -142,7 +142,7 @@ func changeOwnerDuringMove(t *testing.T, a otherTool) {
 		done <- held
 		a.finish(0)
 	}
-	moved, err := c.Migrate(suite.Context(t), []targets.Move{{Slot: ours, From: 0, To: 1}}, targets.Migration{
+	moved, err := c.Migrate(testkit.Context(t), []targets.Move{{Slot: ours, From: 0, To: 1}}, targets.Migration{
 		Strategy: targets.KeyByKey, Pace: func(context.Context, int64) error {
 			a.begin()
 			go watch()

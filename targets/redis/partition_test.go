@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"
@@ -20,10 +20,10 @@ import (
 // accepts writes until it detects that the others do not answer. Then a replica
 // on their side replaces it. The writes are lost when the old primary returns.
 func TestSplitBrain(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1, Partitions: true, Args: []string{"--cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)}})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	if d, err := c.Describe(ctx); err != nil || !d.Can.Partition || !d.Can.Failover {
 		t.Fatalf("Describe = %+v, %v", d.Can, err)
 	}
@@ -43,21 +43,21 @@ func TestSplitBrain(t *testing.T) {
 		t.Fatalf("the isolated node refused a write right after the partition: %v", err)
 	}
 	observer := c.(targets.Observer)
-	suite.Eventually(t, func() error {
+	testkit.Eventually(t, func() error {
 		seen, err := observer.Observe(ctx, 0, owned)
 		if err == nil && (!seen.Agreed || seen.Successor == "") {
 			err = fmt.Errorf("got sighting %+v, want an agreed failure and a successor", seen)
 		}
 		return err
 	})
-	suite.Eventually(t, func() error {
+	testkit.Eventually(t, func() error {
 		if _, err := command(0, "SET", key, "refused"); err == nil {
 			return errors.New("the side without a majority still takes writes")
 		}
 		return nil
 	})
 	heal()
-	suite.Eventually(t, func() error {
+	testkit.Eventually(t, func() error {
 		topology, err := c.Topology(ctx)
 		if err != nil {
 			return err
@@ -82,7 +82,7 @@ func TestSplitBrain(t *testing.T) {
 func TestNoPartitionWithoutAProxy(t *testing.T) {
 	t.Parallel()
 	c := redistest.Launch(t, 1)
-	if _, err := c.(targets.Partitionable).Partition(suite.Context(t), []int{0}, false); !errors.Is(err, targets.ErrUnsupported) {
+	if _, err := c.(targets.Partitionable).Partition(testkit.Context(t), []int{0}, false); !errors.Is(err, targets.ErrUnsupported) {
 		t.Errorf("%v, want ErrUnsupported", err)
 	}
 }

@@ -17,10 +17,10 @@ import (
 
 	goredis "github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
@@ -38,7 +38,7 @@ func TestAttachToSingleServerWithPassword(t *testing.T) {
 	t.Parallel()
 	access := nodes.Options{Password: "s3cret:@/"}
 	node := redistest.Start(t, access, "--port", "--requirepass", "s3cret:@/")
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	if _, err := redis.Attach(ctx, "redis://"+node.Addr(), redis.AttachOptions{}); err == nil || !strings.Contains(err.Error(), "REDISCLI_AUTH") {
 		t.Errorf("Attach without the password: got %v, want an error that says how to give one", err)
 	}
@@ -90,7 +90,7 @@ func TestAttachToSingleServerWithPassword(t *testing.T) {
 func TestAttachWithAnEmptyPassword(t *testing.T) {
 	t.Parallel()
 	node := redistest.Start(t, nodes.Options{Username: "worker"}, "--port", "--user", "worker", "on", "nopass", "~*", "&*", "+@all", "--user", "default", "off")
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	c, err := redis.Attach(ctx, "redis://worker:@"+node.Addr(), redis.AttachOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -112,7 +112,7 @@ func TestAttachSaysThatThereIsNoTLS(t *testing.T) {
 		for _, url := range []string{"rediss://:s3cret@" + node.Addr(), "rediss+sentinel://" + node.Addr() + "/main"} {
 			t.Run(url[:10]+password, func(t *testing.T) {
 				t.Parallel()
-				_, err := redis.Attach(suite.Context(t), url, redis.AttachOptions{})
+				_, err := redis.Attach(testkit.Context(t), url, redis.AttachOptions{})
 				if err == nil || !strings.Contains(err.Error(), node.Addr()+" speaks no TLS") {
 					t.Errorf("%s: got %v, want an error that says the server has no TLS", url, err)
 				}
@@ -122,7 +122,7 @@ func TestAttachSaysThatThereIsNoTLS(t *testing.T) {
 }
 
 func TestAttachRefuses(t *testing.T) {
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	for url, want := range map[string]string{
 		"http://x":                   "scheme",
 		"redis://":                   "no host",
@@ -143,12 +143,12 @@ func TestAttachRefuses(t *testing.T) {
 
 func TestLaunchRefuses(t *testing.T) {
 	for _, o := range []redis.LaunchOptions{{Product: "mysql", Nodes: 1}, {Product: "redis"}, {Product: "valkey", Nodes: 1000}} {
-		if _, err := redis.Launch(suite.Context(t), o); err == nil {
+		if _, err := redis.Launch(testkit.Context(t), o); err == nil {
 			t.Errorf("Launch(%+v) succeeded; want an error", o)
 		}
 	}
 	o := redis.LaunchOptions{Product: "redis", Nodes: 1, Binary: peer.Binary(t), Args: []string{"--no-such-option", "1"}}
-	if _, err := redis.Launch(suite.Context(t), o); err == nil || !strings.Contains(err.Error(), "no-such-option") {
+	if _, err := redis.Launch(testkit.Context(t), o); err == nil || !strings.Contains(err.Error(), "no-such-option") {
 		t.Errorf("got %v, want an error that names the unknown option", err)
 	}
 }
@@ -177,9 +177,9 @@ func fill(t testing.TB, client *goredis.ClusterClient, slots []slot.Slot, n int)
 		for i := range n {
 			key := fmt.Sprintf("{%d}:%d", tag, i)
 			keys[s] = append(keys[s], key)
-			pipe.Set(suite.Context(t), key, "0", 0)
+			pipe.Set(testkit.Context(t), key, "0", 0)
 		}
-		if _, err := pipe.Exec(suite.Context(t)); err != nil {
+		if _, err := pipe.Exec(testkit.Context(t)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -212,7 +212,7 @@ func incrementKeys(t testing.TB, client *goredis.ClusterClient, keys []string, s
 
 func plan(t testing.TB, c targets.Cluster, n int) ([]targets.Move, []slot.Slot) {
 	t.Helper()
-	topology, err := c.Topology(suite.Context(t))
+	topology, err := c.Topology(testkit.Context(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -228,10 +228,10 @@ func plan(t testing.TB, c targets.Cluster, n int) ([]targets.Move, []slot.Slot) 
 }
 
 func TestMigrateUnderWrites(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	d, err := c.Describe(ctx)
 	if err != nil || d.Mode != "cluster" || !d.Launched || !d.Can.Migrate || !d.Can.Signal {
 		t.Fatalf("Describe = %+v, %v", d, err)
@@ -289,7 +289,7 @@ func TestMigrateUnderWrites(t *testing.T) {
 
 func checkCounts(t testing.TB, c targets.Cluster, node int, slots []slot.Slot, want int64) {
 	t.Helper()
-	counts, err := c.CountKeys(suite.Context(t), node, slots)
+	counts, err := c.CountKeys(testkit.Context(t), node, slots)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -303,14 +303,14 @@ func checkCounts(t testing.TB, c targets.Cluster, node int, slots []slot.Slot, w
 // TestMigrateInterrupted interrupts a migration. No slot may stay marked as
 // moving, and no key may be lost.
 func TestMigrateInterrupted(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 3)
 	client := clusterClient(t, c)
 	const keysEach = 40
 	keys := fill(t, client, slots, keysEach)
-	ctx, cancel := context.WithCancel(suite.Context(t))
+	ctx, cancel := context.WithCancel(testkit.Context(t))
 	defer cancel()
 	begun := 0
 	moved, err := c.Migrate(ctx, moves, targets.Migration{Batch: 1, Pace: func(context.Context, int64) error {
@@ -327,7 +327,7 @@ func TestMigrateInterrupted(t *testing.T) {
 	checkNothingOpen(t, c)
 	for s, list := range keys {
 		for _, key := range list {
-			if n, err := client.Exists(suite.Context(t), key).Result(); err != nil || n != 1 {
+			if n, err := client.Exists(testkit.Context(t), key).Result(); err != nil || n != 1 {
 				t.Errorf("slot %d: EXISTS %s = %d, %v; want 1", s, key, n, err)
 			}
 		}
@@ -340,14 +340,14 @@ func TestMigrateInterrupted(t *testing.T) {
 // arrived. The migration must be completed, because the destination may already
 // have changed these keys.
 func TestMigrateInterruptedWithinASlot(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 2)
 	client := clusterClient(t, c)
 	const keysEach = 3000
 	fill(t, client, slots, keysEach)
-	ctx, cancel := context.WithCancel(suite.Context(t))
+	ctx, cancel := context.WithCancel(testkit.Context(t))
 	defer cancel()
 	arrived := make(chan error, 1)
 	moved, err := c.Migrate(ctx, moves, targets.Migration{Batch: 1, Begin: func(move targets.Move) {
@@ -377,12 +377,12 @@ func TestMigrateInterruptedWithinASlot(t *testing.T) {
 // TestMigrateRefusesLeftovers uses a destination that still has keys of another
 // migration. These keys must not change.
 func TestMigrateRefusesLeftovers(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 1)
 	key := fill(t, clusterClient(t, c), slots, 1)[slots[0]][0]
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	topology, err := c.Topology(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -414,12 +414,12 @@ func TestMigrateRefusesLeftovers(t *testing.T) {
 // the migration has counted the keys there. The migration must not overwrite
 // the key, not even while it ends the move after the failure.
 func TestMigrateKeepsAKeyOfTheDestination(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 1)
 	key := fill(t, clusterClient(t, c), slots, 3)[slots[0]][1]
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	topology, err := c.Topology(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -456,7 +456,7 @@ func checkNothingOpen(t testing.TB, c targets.Cluster) {
 	for _, addr := range c.Access().Addrs {
 		client := goredis.NewClient(&goredis.Options{Addr: addr})
 		defer client.Close()
-		text, err := client.ClusterNodes(suite.Context(t)).Result()
+		text, err := client.ClusterNodes(testkit.Context(t)).Result()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -471,13 +471,13 @@ func checkNothingOpen(t testing.TB, c targets.Cluster) {
 // stays marked as moving, and the error must contain the commands that end the
 // move.
 func TestMigrateToAKilledNode(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 1)
 	client := clusterClient(t, c)
 	fill(t, client, slots, 20)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	killed := make(chan error, 1)
 	_, err := c.Migrate(ctx, moves, targets.Migration{Batch: 1, Timeout: 100 * time.Millisecond, Begin: func(m targets.Move) {
 		killed <- c.Signal(ctx, m.To, targets.Kill)
@@ -504,11 +504,11 @@ func TestMigrateToAKilledNode(t *testing.T) {
 }
 
 func TestMigrateRefuses(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
 	moves, slots := plan(t, c, 2)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	from := goredis.NewClient(&goredis.Options{Addr: c.Access().Addrs[moves[0].From]})
 	defer from.Close()
 	topology, err := c.Topology(ctx)
@@ -537,10 +537,10 @@ func TestMigrateRefuses(t *testing.T) {
 }
 
 func TestAttachToCluster(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	launched := redistest.Launch(t, 3)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	addrs := launched.Access().Addrs
 	c, err := redis.Attach(ctx, "redis://"+addrs[2], redis.AttachOptions{})
 	if err != nil {
@@ -573,7 +573,7 @@ func TestAttachToCluster(t *testing.T) {
 func TestStopAndContinue(t *testing.T) {
 	t.Parallel()
 	c := redistest.Launch(t, 1)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	if err := c.Signal(ctx, 0, targets.Pause); err != nil {
 		t.Fatal(err)
 	}
@@ -608,7 +608,7 @@ func beLauncher(binary string) {
 }
 
 func TestServersEndWithAKilledLauncher(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	binary := peer.Binary(t)
 	self, err := os.Executable()
@@ -631,7 +631,7 @@ func TestServersEndWithAKilledLauncher(t *testing.T) {
 		t.Fatal(line, err, killErr)
 	}
 	for _, pid := range pids {
-		suite.Until(t, fmt.Sprintf("redis-server %d has ended with its launcher", pid), func() bool {
+		testkit.Until(t, fmt.Sprintf("redis-server %d has ended with its launcher", pid), func() bool {
 			stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 			return errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) || strings.Contains(string(stat), ") Z ")
 		})

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"
@@ -16,7 +16,7 @@ import (
 // memberOf returns the role and slots that a server reports for itself.
 func memberOf(t *testing.T, c targets.Cluster, id string) targets.Member {
 	t.Helper()
-	members, err := c.(targets.Restorable).Members(suite.Context(t))
+	members, err := c.(targets.Restorable).Members(testkit.Context(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,10 +31,10 @@ func memberOf(t *testing.T, c targets.Cluster, id string) targets.Member {
 // the node stays a primary. Otherwise it becomes a replica, as is usual in
 // Redis, and can be made a primary again.
 func TestEmptiedNode(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 2)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	node, err := c.AddNode(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -76,10 +76,10 @@ func TestEmptiedNode(t *testing.T) {
 // TestCloseSlot ends the move of a slot that a killed program left unfinished.
 // All of the slot's keys must then be on one node.
 func TestCloseSlot(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 2)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	topology, err := c.Topology(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -106,10 +106,10 @@ func TestCloseSlot(t *testing.T) {
 // each node may name another one as the owner. The node with a slot's keys must
 // get the slot.
 func TestCloseSlotWithoutOwner(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	topology, err := c.Topology(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -145,10 +145,10 @@ func TestCloseSlotWithoutOwner(t *testing.T) {
 // migrations need. The error must name the missing rule, and no slot may be
 // marked as moving.
 func TestMissingPermissionIsNamed(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	launched := redistest.Launch(t, 2)
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	everywhere := func(words ...string) {
 		t.Helper()
 		for i := range 2 {

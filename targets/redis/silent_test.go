@@ -7,9 +7,9 @@ import (
 
 	goredis "github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"
@@ -21,10 +21,10 @@ import (
 // that timeout only once. Slots that were not yet marked as moving need no
 // cleanup.
 func TestMigrateWithASilentReplica(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Product: "valkey", Nodes: 2, Replicas: 1})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	replicas, err := c.(targets.ReplicasLister).Replicas(ctx)
 	if err != nil {
 		t.Fatal(err)

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
@@ -17,8 +17,8 @@ import (
 // but it keeps them if it returns before the election.
 func awaitTakeover(t *testing.T, c targets.Cluster) {
 	t.Helper()
-	ctx := suite.Context(t)
-	suite.Eventually(t, func() error {
+	ctx := testkit.Context(t)
+	testkit.Eventually(t, func() error {
 		topology, err := c.Topology(ctx)
 		if err == nil && (len(topology.Nodes) != 4 || topology.Slots(3) == 0) {
 			err = errors.New("no replica has taken over yet")
@@ -29,7 +29,7 @@ func awaitTakeover(t *testing.T, c targets.Cluster) {
 
 // TestReplaceNode kills a primary, and replaces it under both control planes.
 func TestReplaceNode(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for _, consensus := range []bool{false, true} {
 		t.Run(fmt.Sprint("consensus ", consensus), func(t *testing.T) {
@@ -37,7 +37,7 @@ func TestReplaceNode(t *testing.T) {
 			c := start(t, Options{
 				Nodes: 3, Replicas: 1, Gossip: !consensus, Consensus: consensus, Args: []string{"--cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)},
 			})
-			ctx := suite.Context(t)
+			ctx := testkit.Context(t)
 			if err := errors.Join(c.Signal(ctx, 1, targets.Kill), c.(targets.Replacer).ReplaceNode(ctx, 1)); err != nil {
 				t.Fatal(err)
 			}
@@ -56,10 +56,10 @@ func TestReplaceNode(t *testing.T) {
 // themselves, and accept it as a replica when it returns. No acknowledged write
 // may be lost.
 func TestGossipingNodesElect(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true, Args: []string{"--cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)}})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	if d, err := c.Describe(ctx); err != nil || d.Product != "slotbench" || !d.Can.Failover || !d.Can.Resize || !d.Can.Signal {
 		t.Fatalf("Describe = %+v, %v; want slotbench with failover, resize and signals", d, err)
 	}
@@ -69,7 +69,7 @@ func TestGossipingNodesElect(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	suite.Eventually(t, func() error { // wait until the replicas have all keys
+	testkit.Eventually(t, func() error { // wait until the replicas have all keys
 		stats, err := c.(targets.StandbyReporter).Standby(ctx)
 		keys := int64(0)
 		for _, s := range stats {
@@ -87,7 +87,7 @@ func TestGossipingNodesElect(t *testing.T) {
 	if err := c.Start(ctx, 0); err != nil {
 		t.Fatal(err)
 	}
-	suite.Eventually(t, func() error {
+	testkit.Eventually(t, func() error {
 		stats, err := c.Stats(ctx)
 		if err == nil && !stats[0].Replica {
 			known, _ := c.Command(ctx, 0, "CLUSTER", "NODES")
@@ -96,7 +96,7 @@ func TestGossipingNodesElect(t *testing.T) {
 		return err
 	})
 	for i := range 100 {
-		suite.Eventually(t, func() error {
+		testkit.Eventually(t, func() error {
 			got, err := client.Get(ctx, fmt.Sprint("key", i)).Int()
 			if err == nil && got != i {
 				err = fmt.Errorf("key%d is %d", i, got)
@@ -109,10 +109,10 @@ func TestGossipingNodesElect(t *testing.T) {
 // TestFailoverAndResizeWithGossip checks that manual failover and adding and
 // removing nodes work as they do with real servers.
 func TestFailoverAndResizeWithGossip(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	if err := c.Failover(ctx, 1); err != nil {
 		t.Fatal(err)
 	}
@@ -133,17 +133,17 @@ func TestFailoverAndResizeWithGossip(t *testing.T) {
 // accept writes until it detects that the others do not answer. The others must
 // replace it.
 func TestGossipingNodesArePartitioned(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	c := start(t, Options{Nodes: 3, Replicas: 1, Gossip: true, Partitions: true, Args: []string{"--cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)}})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	heal, err := c.(targets.Partitionable).Partition(ctx, []int{2}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	awaitTakeover(t, c)
 	heal()
-	suite.Eventually(t, func() error {
+	testkit.Eventually(t, func() error {
 		stats, err := c.Stats(ctx)
 		if err == nil && !stats[2].Replica {
 			err = errors.New("the node that was cut off is not a replica yet")

@@ -13,8 +13,8 @@ import (
 
 	goredis "github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/launch"
 )
@@ -49,7 +49,7 @@ func buildAndRun(m *testing.M) int {
 func start(t testing.TB, o Options) targets.Cluster {
 	t.Helper()
 	o.Command = []string{serverBinary}
-	c, err := Launch(suite.Context(t), o)
+	c, err := Launch(testkit.Context(t), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func client(t testing.TB, c targets.Cluster) *goredis.ClusterClient {
 func TestMigrateUnderWrites(t *testing.T) {
 	t.Parallel()
 	c := start(t, Options{Nodes: 3})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	d, err := c.Describe(ctx)
 	if err != nil || d.Product != "slotbench" || d.Mode != "cluster" || !d.Launched || !d.Can.Migrate || !d.Can.SlotStats {
 		t.Fatalf("Describe = %+v, %v; want a launched slotbench cluster with migration and slot statistics", d, err)
@@ -147,7 +147,7 @@ func TestMigrateUnderWrites(t *testing.T) {
 // node's totals.
 func checkSlotStats(t testing.TB, c targets.Cluster, moves []targets.Move, keys int64) {
 	t.Helper()
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	bySlot, err := c.SlotStats(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -182,7 +182,7 @@ func checkSlotStats(t testing.TB, c targets.Cluster, moves []targets.Move, keys 
 
 func TestKillAndStart(t *testing.T) {
 	c := start(t, Options{Nodes: 2})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	before, err := c.Topology(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -214,7 +214,7 @@ func TestKillAndStart(t *testing.T) {
 
 func TestOneNode(t *testing.T) {
 	c := start(t, Options{Nodes: 1})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	if err := c.Signal(ctx, 0, targets.Kill); err != nil {
 		t.Fatal(err)
 	}
@@ -233,11 +233,11 @@ func TestOneNode(t *testing.T) {
 
 func TestLaunchRefuses(t *testing.T) {
 	for _, o := range []Options{{Nodes: 3}, {Command: []string{serverBinary}}, {Command: []string{serverBinary}, Nodes: 1000}} {
-		if _, err := Launch(suite.Context(t), o); err == nil {
+		if _, err := Launch(testkit.Context(t), o); err == nil {
 			t.Errorf("Launch(%+v) succeeded, want an error", o)
 		}
 	}
-	_, err := Launch(suite.Context(t), Options{Command: []string{serverBinary}, Nodes: 1, Args: []string{"--no-such-option", "1"}})
+	_, err := Launch(testkit.Context(t), Options{Command: []string{serverBinary}, Nodes: 1, Args: []string{"--no-such-option", "1"}})
 	if err == nil || !strings.Contains(err.Error(), "no-such-option") {
 		t.Errorf("Launch with an unknown option: got %v, want an error that names the option", err)
 	}
@@ -250,7 +250,7 @@ func TestLaunchRefuses(t *testing.T) {
 
 func TestAddAndRemoveNode(t *testing.T) {
 	c := start(t, Options{Nodes: 2})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	if d, err := c.Describe(ctx); err != nil || !d.Can.Resize || d.Can.Failover || d.Can.Cannot["failover"] == "" {
 		t.Errorf("capabilities = %+v, %v; want resize, and a reason why failover is unsupported", d.Can, err)
 	}
@@ -303,7 +303,7 @@ func TestAddAndRemoveNode(t *testing.T) {
 func TestReplicas(t *testing.T) {
 	t.Parallel()
 	c := start(t, Options{Nodes: 2, Replicas: 1, Args: []string{"--repl-diskless-sync-delay", "0"}})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	lister := c.(targets.ReplicasLister)
 	replicas, err := lister.Replicas(ctx)
 	if err != nil || len(replicas) != 2 || replicas[0].Of == replicas[1].Of {

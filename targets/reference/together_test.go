@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
@@ -17,7 +17,7 @@ import (
 func TestSmallSlotsMoveTogether(t *testing.T) {
 	t.Parallel()
 	c := start(t, Options{Nodes: 2})
-	ctx := suite.Context(t)
+	ctx := testkit.Context(t)
 	client := client(t, c)
 	const keys = 3000
 	for i := range keys {

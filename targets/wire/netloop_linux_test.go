@@ -3,7 +3,7 @@ package wire
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // portableByDefault makes the function drive return drivers that use netLoop.
@@ -13,8 +13,8 @@ var portableByDefault bool
 // tests in which connections end between phases, because netLoop may detect
 // that too late.
 func TestPortableEngine(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	portableByDefault = true
 	defer func() { portableByDefault = false }()
 	for _, test := range []struct {

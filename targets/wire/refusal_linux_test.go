@@ -4,11 +4,11 @@ import (
 	"net"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 func TestTryConnectReportsTheLimit(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	accepted := 0
 	server := serveScriptOver(t, ok, func(conn net.Conn) net.Conn {
 		if accepted++; accepted > 3 {
@@ -16,7 +16,7 @@ func TestTryConnectReportsTheLimit(t *testing.T) {
 		}
 		return conn
 	})
-	d := drive(t, server.access(), nil, Options{Threads: 3, ConnectTimeout: suite.Timeout})
+	d := drive(t, server.access(), nil, Options{Threads: 3, ConnectTimeout: testkit.Timeout})
 	if got := d.TryConnect(t.Context(), 3); got != nil {
 		t.Fatalf("within the limit: %+v", got)
 	}

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
@@ -30,8 +30,8 @@ func useTLS(t *testing.T, version uint16) {
 
 // TestEventLoopWithTLS repeats the driver's tests with TLS.
 func TestEventLoopWithTLS(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		useTLS(t, version)
 		for name, test := range map[string]func(*testing.T){

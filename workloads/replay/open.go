@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/keyspec"
 )

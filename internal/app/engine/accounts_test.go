@@ -6,9 +6,9 @@ import (
 	"testing/synctest"
 
 	"slotbench/internal/app/engine/fake"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // TestPlacedKeysAgree checks that after a normal preload the servers have as
@@ -30,7 +30,7 @@ func TestPlacedKeysAgree(t *testing.T) {
 // TestPlacedKeysDiffer adds a key that the run did not write, and checks that
 // the record names its slot.
 func TestPlacedKeysDiffer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := fake.NewCluster(3, true)
 		plan, d := fakePlan(t, c)

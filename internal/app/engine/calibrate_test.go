@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/fake"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
@@ -56,7 +56,7 @@ func TestCalibrated(t *testing.T) {
 // TestRunUsesItsCalibration checks that a run finds the calibration for its
 // configuration, and uses it in its record and verdict.
 func TestRunUsesItsCalibration(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		plan, driver := fakePlan(t, fake.NewCluster(3, true))
 		driver.BusyShare = 0.8 // an idle worker would contradict the calibration
@@ -79,7 +79,7 @@ func TestRunUsesItsCalibration(t *testing.T) {
 // TestCalibrate calibrates on the fake cluster, which can serve 5000 requests a
 // second.
 func TestCalibrate(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		plan, _ := fakePlan(t, fake.NewCluster(3, true))
 		s, err := Open(t.Context(), *plan, false)

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 
 	"slotbench/internal/app/engine/fake"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/targets"
 )
@@ -41,7 +41,7 @@ func (c *counting) Standby(context.Context) ([]targets.NodeStats, error) {
 // TestServersCountTooFewCommands checks situations in which the primaries count
 // only half of the requests. None is an error.
 func TestServersCountTooFewCommands(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for name, c := range map[string]struct {
 		replicas             int
 		options              map[string]any

@@ -13,10 +13,10 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/fake"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
@@ -42,7 +42,7 @@ func eventPlan(t *testing.T, c *fake.Cluster, texts ...string) *Plan {
 }
 
 func TestKilledNodeComesBack(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := fake.NewCluster(3, true)
 		plan := eventPlan(t, c, "at=500ms kill node=1 for=400ms")
@@ -161,7 +161,7 @@ func TestEventsAreRefusedBeforeTheRun(t *testing.T) {
 }
 
 func TestAttachedTargetsRefuseIrreversibleEvents(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for text, want := range map[string]string{
 		"at=1s kill node=1":                           "only local nodes",
 		"at=1s stop node=1 for=1s":                    "only local nodes",
@@ -187,8 +187,8 @@ func TestAttachedTargetsRefuseIrreversibleEvents(t *testing.T) {
 // moments. Each time, the slots must return to their owners, and the effects of
 // commands must be undone.
 func TestAttachedTargetIsLeftAsItWasAfterEvents(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	for _, interruptAt := range []time.Duration{0, 300 * time.Millisecond, 700 * time.Millisecond, 1250 * time.Millisecond, 1900 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
 			c := fake.NewCluster(3, false)
@@ -224,7 +224,7 @@ func TestAttachedTargetIsLeftAsItWasAfterEvents(t *testing.T) {
 // target. Slots that moved with keep=yes must stay at their new owner, and all
 // others must return.
 func TestKeptSlotsStay(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := fake.NewCluster(3, false)
 		want := c.Owners.Clone()
@@ -267,7 +267,7 @@ func TestPlanFile(t *testing.T) {
 // earlier migration is unfinished, even if only one of the two nodes reports
 // it.
 func TestPlanFileOverAnOpenSlot(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "plan.json")
 		if err := os.WriteFile(path, []byte(goodPlan), 0o644); err != nil {

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/fake"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/targets"
 )
@@ -83,8 +83,8 @@ func (r *replaced) die() {
 // another machine. The record must hold the times at which clients and the
 // remaining nodes noticed it.
 func TestFailoverAsClientsSawIt(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := &replaced{
 			Cluster: fake.NewCluster(3, false), suspected: 600 * time.Millisecond, agreed: 700 * time.Millisecond,

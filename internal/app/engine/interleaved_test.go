@@ -10,7 +10,7 @@ import (
 
 	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/app/engine/interleave"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/workloads"
 )
@@ -106,7 +106,7 @@ func simulateTurns(t *testing.T, plan interleave.Plan, rate float64, second beha
 }
 
 func TestTurnsThatAreTooShort(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
 		rate   float64
@@ -148,7 +148,7 @@ func TestConstantArrivalsInTurns(t *testing.T) {
 
 // TestLongTurnsGiveTrueFigures compares throughputs with arithmetic.
 func TestLongTurnsGiveTrueFigures(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const ms = time.Millisecond
 	whole := interleave.Plan{Length: 4 * time.Second, Measured: 4 * time.Second}
 	for name, c := range map[string]struct {
@@ -173,7 +173,7 @@ func TestLongTurnsGiveTrueFigures(t *testing.T) {
 // TestOpenLoopKeepsItsBacklog stalls a system for 40 ms in every 1,000
 // requests. Some 40 requests fall due in each stall, so p99 is about 30 ms.
 func TestOpenLoopKeepsItsBacklog(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	plan := interleave.Plan{Length: 10 * time.Millisecond, Measured: 4 * time.Second, Fixed: true}
 	rec, _ := simulateTurns(t, plan, 1000, stallsByWork(40*time.Millisecond, 1000), 1)
 	if p99 := rec.Totals.Response.P99; p99 < 25_000 || p99 > 40_000 || rec.Pacing.Error.P99 > 100 {
@@ -182,7 +182,7 @@ func TestOpenLoopKeepsItsBacklog(t *testing.T) {
 }
 
 func TestFixedTurnsSayThatTheyAreTooShort(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	plan := interleave.Plan{Length: 10 * time.Millisecond, Measured: time.Second, Fixed: true}
 	rec, _ := simulateTurns(t, plan, 1000, slowBy(1133*time.Microsecond), 1)
 	if turns := rec.Turns; turns.Count != 100 || !strings.Contains(turns.TooShort, "too short for second") {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/fake"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
@@ -46,7 +46,7 @@ func (w *writer) Command(ctx context.Context, node int, args ...string) (string,
 }
 
 func TestSnapshotsAndRewritesLastUntilTheyAreWritten(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for text, want := range map[string]string{"at=500ms save node=1": "BGSAVE", "at=500ms rewrite node=1": "BGREWRITEAOF"} {
 		for _, status := range []string{"ok", "err"} {
 			synctest.Test(t, func(t *testing.T) {
@@ -77,7 +77,7 @@ func TestASnapshotOfDragonflyEnds(t *testing.T) {
 }
 
 func TestASnapshotThatNeverEnds(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := fake.NewCluster(3, true)
 		plan := eventPlan(t, c, "at=500ms save node=1")

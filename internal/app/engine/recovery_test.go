@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/fake"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
@@ -50,8 +50,8 @@ func runWithRefusals(t *testing.T, event string, refusals []refusedPeriod) (rec 
 }
 
 func TestEventLastsUntilClientsRecover(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	const (
 		kill   = "at=1s kill node=1 for=500ms"
 		freeze = "at=1s stop node=1 for=500ms"

@@ -11,8 +11,8 @@ import (
 	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/app/engine/removal"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
+	"slotbench/internal/testkit"
 	"slotbench/workloads"
 )
 
@@ -50,7 +50,7 @@ func TestRemovalFollowsTheWrites(t *testing.T) {
 // TestRemovalAwaitsNodes stops a node during the measurement, either for a
 // while or for good.
 func TestRemovalAwaitsNodes(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, test := range []struct {
 		back time.Duration // how long after the start of the run the node returns
 		left bool

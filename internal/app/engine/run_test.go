@@ -16,9 +16,9 @@ import (
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/base/cleanup"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/workloads"
@@ -81,7 +81,7 @@ func TestRunOfALaunchedCluster(t *testing.T) {
 // TestNodeJoinsDuringThePreload adds a node during the preload, as happens when
 // a replica is promoted.
 func TestNodeJoinsDuringThePreload(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := fake.NewCluster(3, true)
 		plan, driver := fakePlan(t, c)
@@ -125,7 +125,7 @@ func TestRunFindsLostAndDoubledKeys(t *testing.T) {
 // TestEachMigrationHasItsOwnLosses loses a key in the first of two migrations,
 // and checks that only this migration counts it.
 func TestEachMigrationHasItsOwnLosses(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := fake.NewCluster(3, true)
 		plan := eventPlan(t, c, "at=500ms migrate slots=0-999 to=1", "at=1s migrate slots=1000-1999 to=1")
@@ -171,7 +171,7 @@ func keysIn(w *workloads.Workload, moves []targets.Move) []string {
 }
 
 func TestAttachedTargetIsLeftAsItWas(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, interruptAt := range []time.Duration{
 		0, 100 * time.Millisecond, 500 * time.Millisecond, time.Second, 1900 * time.Millisecond,
 		1950 * time.Millisecond, 2500 * time.Millisecond,
@@ -306,7 +306,7 @@ func TestRefusals(t *testing.T) {
 }
 
 func TestFailuresMarkTheRecord(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for name, test := range map[string]struct {
 		arrange func(*Plan, *fake.Driver)
 		partial string // text that the record's field Partial must contain
@@ -424,7 +424,7 @@ operations:
 `
 
 func TestInsertedKeysAreRemoved(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, closed := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			c := fake.NewCluster(3, false)

@@ -7,15 +7,15 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment/capacity/search"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // TestCapacityOfASession searches for the capacity of the fake cluster, which
 // is 5000 requests a second. Afterwards every slot must be back at its owner,
 // and an attached target must be empty again.
 func TestCapacityOfASession(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		plan, keys := engine.AttachedFakePlan(t, 3)
 		before, _ := plan.Cluster.Topology(t.Context())

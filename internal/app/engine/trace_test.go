@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"slotbench/internal/app/engine/fake"
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
@@ -55,7 +55,7 @@ func traceText() string {
 }
 
 func TestReplayRun(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for _, speed := range []float64{10, 0} {
 		plan, c := tracePlan(t, traceText(), func(o *replay.Options) { o.Speed = speed })
@@ -89,7 +89,7 @@ func TestReplayRun(t *testing.T) {
 }
 
 func TestReplayOfABadTrace(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	plan, c := tracePlan(t, traceText()+strings.Repeat("bad\n", 9), func(o *replay.Options) { o.MaxBad = 5 })
 	rec, err := Run(context.Background(), *plan)
@@ -124,7 +124,7 @@ func TestReplayRefusesOtherTimes(t *testing.T) {
 // reads from an empty cache. If the replay fills the cache, there must be no
 // note.
 func TestReplayNotesAnEmptyCache(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	text := strings.ReplaceAll(strings.ReplaceAll(traceText(), "set", "get"), "delete", "get")
 	for _, fill := range []bool{false, true} {

@@ -5,7 +5,7 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/preflight"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/internal/text/human"
 )
 

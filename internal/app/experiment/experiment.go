@@ -28,8 +28,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/results"
 )
 

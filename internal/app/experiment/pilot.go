@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/results"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/shell"

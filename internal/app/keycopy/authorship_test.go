@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 )
 
 func (s *server) wantValues(want string, keys ...string) {
@@ -72,7 +72,7 @@ func TestRestartedTargetWithOwnKeys(t *testing.T) {
 // TestOwnValuesInOtherEncodings changes and deletes keys of every type, which the
 // target encodes differently, and dumps in another order.
 func TestOwnValuesInOtherEncodings(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	binaries := []string{peer.Binary(t)}
 	if other := os.Getenv("VALKEY_SERVER"); other != "" {
 		binaries = append(binaries, other)

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
@@ -77,7 +77,7 @@ func TestSameServer(t *testing.T) {
 // slots unserved. An earlier copy wrote keys of those slots to the target,
 // where they must stay.
 func TestDeadShard(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	cluster, target := redistest.Launch(t, 3, "--cluster-require-full-coverage", "no"), start(t)
 	fill := func(value string) {
@@ -113,7 +113,7 @@ func TestDeadShard(t *testing.T) {
 	if err := cluster.Signal(t.Context(), 2, targets.Kill); err != nil {
 		t.Fatal(err)
 	}
-	suite.Until(t, "the other nodes mark the node as failed", func() bool {
+	testkit.Until(t, "the other nodes mark the node as failed", func() bool {
 		topology, err := n.Topology(t.Context())
 		return err == nil && topology.Slots(slot.NoOwner) > 0
 	})
@@ -132,8 +132,8 @@ func TestDeadShard(t *testing.T) {
 
 // TestShardDies kills a node of the source during a copy.
 func TestShardDies(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	cluster, target := redistest.Launch(t, 3), start(t)
 	n, err := redis.Connect(t.Context(), "redis://"+cluster.Access().Addrs[0], redis.AttachOptions{})
@@ -156,14 +156,14 @@ func TestShardDies(t *testing.T) {
 	defer copying.Wait()
 	to := target.nodes()
 	copying.Go(func() { refused(t, Running(n), to, o, "of the source, which has slots 10923-16383, does not answer") })
-	suite.Until(t, "the copy has begun", func() bool { return o.Progress.Seen.Load() > 0 })
+	testkit.Until(t, "the copy has begun", func() bool { return o.Progress.Seen.Load() > 0 })
 	_ = cluster.Signal(context.Background(), 2, targets.Kill)
 }
 
 // TestDeadPrimary copies from a cluster with a dead primary. The primary's
 // replica is not allowed to replace it. The copy must read from the replica.
 func TestDeadPrimary(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	cluster := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1,
 		Args: []string{"--cluster-require-full-coverage", "no", "--cluster-replica-no-failover", "yes", "--repl-diskless-sync-delay", "0"}})
@@ -183,7 +183,7 @@ func TestDeadPrimary(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	suite.Until(t, "the replica has everything", func() bool {
+	testkit.Until(t, "the replica has everything", func() bool {
 		info, err := n.Info(t.Context(), 2)
 		return err == nil && info.ReplicaWithin(0)
 	})
@@ -195,7 +195,7 @@ func TestDeadPrimary(t *testing.T) {
 	if err := cluster.Signal(t.Context(), 2, targets.Kill); err != nil {
 		t.Fatal(err)
 	}
-	suite.Until(t, "the other nodes mark the node as failed", func() bool {
+	testkit.Until(t, "the other nodes mark the node as failed", func() bool {
 		topology, err := n.Topology(t.Context())
 		return err == nil && topology.Slots(slot.NoOwner) > 0
 	})

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/nodes/scripted"
@@ -121,7 +121,7 @@ func TestShortenedTTLs(t *testing.T) {
 // TestCopyOfASnapshot copies keys of several threads, and values that are in pieces.
 func TestCopyOfASnapshot(t *testing.T) {
 	target := start(t)
-	snapshot := Files(suite.Decoded(t, "../../redis/rdb/testdata/snapshots/lz4-default") + "/dump-summary.dfs")
+	snapshot := Files(testkit.Decoded(t, "../../redis/rdb/testdata/snapshots/lz4-default") + "/dump-summary.dfs")
 	s := mustCopy(t, snapshot, target.nodes(), Options{Verify: true, Kinds: []rdb.Kind{rdb.List, rdb.SortedSet}})
 	if s.Verified.Same != 6 || target.Text("EXISTS", "list:big", "list:long", "list:small", "zset:long", "zset:small", "geo") != "6" {
 		t.Errorf("%d keys copied, %+v; want 3 lists and 3 sorted sets", s.Keys, s.Verified)

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 )
 
 // restartable starts a server that restart can restart.
@@ -26,7 +26,7 @@ func (s *server) restart() {
 	s.t.Helper()
 	before := s.infoField("run_id")
 	s.Send([]string{"DEBUG", "CRASH-AND-RECOVER"})
-	suite.Until(s.t.(*testing.T), "the server is back", func() bool {
+	testkit.Until(s.t.(*testing.T), "the server is back", func() bool {
 		c, err := resp.Dial(s.addr)
 		if err != nil {
 			return false
@@ -43,7 +43,7 @@ func (s *server) replicate(of *server) {
 	s.t.Helper()
 	host, port, _ := strings.Cut(of.addr, ":")
 	s.Text("REPLICAOF", host, port)
-	suite.Until(s.t.(*testing.T), "the replica is online", func() bool {
+	testkit.Until(s.t.(*testing.T), "the replica is online", func() bool {
 		return s.infoField("master_link_status") == "up" && strings.Contains(of.infoField("slave0"), "online")
 	})
 }
@@ -77,7 +77,7 @@ func switching(t *testing.T, text string, act func()) Options {
 // of keys, at the end of the first read.
 func spoiledSource(t *testing.T, source, target *server, keys int, spoil func()) Source {
 	return &losingSource{running{source.nodes()}, func() {
-		suite.Until(t, "the last batch is written", func() bool { return target.Text("DBSIZE") == strconv.Itoa(keys) })
+		testkit.Until(t, "the last batch is written", func() bool { return target.Text("DBSIZE") == strconv.Itoa(keys) })
 		spoil()
 	}}
 }
@@ -186,7 +186,7 @@ func TestSourceFromOlderSnapshot(t *testing.T) {
 
 // TestSourceRestartsWhileFollowed loses a key whose change is still to be copied.
 func TestSourceRestartsWhileFollowed(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target := restartable(t), start(t)
 	source.setKeys("saved:", 10, "v")
@@ -195,7 +195,7 @@ func TestSourceRestartsWhileFollowed(t *testing.T) {
 	o := switching(t, "everything is copied", func() {
 		source.Text("SET", "unsaved", "2")
 		want := "offset=" + source.infoField("master_repl_offset") + ","
-		suite.Until(t, "the copy has heard of the change", func() bool {
+		testkit.Until(t, "the copy has heard of the change", func() bool {
 			return strings.Contains(source.infoField("slave0"), want) || source.infoField("master_repl_offset") != want[7:len(want)-1]
 		})
 		source.restart()
@@ -207,7 +207,7 @@ func TestSourceRestartsWhileFollowed(t *testing.T) {
 // TestUnacknowledgedWrites breaks the connections while the target holds back the
 // new values.
 func TestUnacknowledgedWrites(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
 	source.setKeys("key:", 100, "old")
@@ -221,7 +221,7 @@ func TestUnacknowledgedWrites(t *testing.T) {
 		_, err := Copy(t.Context(), from, to, o)
 		ended <- err
 	}()
-	suite.Until(t, "a write waits", func() bool { return target.infoField("blocked_clients") != "0" })
+	testkit.Until(t, "a write waits", func() bool { return target.infoField("blocked_clients") != "0" })
 	target.Value("CLIENT", "KILL", "TYPE", "normal")
 	target.Text("CLIENT", "UNPAUSE")
 	if err := <-ended; err != nil {
@@ -234,7 +234,7 @@ func TestUnacknowledgedWrites(t *testing.T) {
 
 // TestFlushBeforePause empties the target after all checks before the pause.
 func TestFlushBeforePause(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
 	source.setKeys("key:", 100, "v")
@@ -269,7 +269,7 @@ func TestSourceLosesItsRole(t *testing.T) {
 			defer cancel()
 			o := switching(t, "holds writes", func() {
 				heir.Text("REPLICAOF", "NO", "ONE")
-				suite.Until(t, "the source misses its replica", func() bool { return source.infoField("connected_slaves") == "1" })
+				testkit.Until(t, "the source misses its replica", func() bool { return source.infoField("connected_slaves") == "1" })
 				if demote {
 					source.replicate(heir)
 				}
@@ -290,7 +290,7 @@ func TestSourceLosesItsRole(t *testing.T) {
 // TestReplicaOfTarget stops the target's replica from applying writes. The copy
 // must wait for it.
 func TestReplicaOfTarget(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target, replica := start(t), start(t, quickReplicas...), start(t)
 	source.setKeys("key:", 100, "v")

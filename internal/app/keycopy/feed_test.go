@@ -10,11 +10,11 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	backup "slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets/nodes"
 )
 
@@ -40,7 +40,7 @@ func write(t *testing.T, dir string, rewrites bool, args ...string) *peer.Conn {
 	conn.Text("XADD", "stream", "1-1", "field", "value")
 	conn.Text("SET", "soon", "v", "PX", "1")
 	conn.Text("SET", "expires", "v", "PXAT", "4000000000123")
-	suite.Eventually(t, func() error { // the end of a rewrite deletes the files that it replaces
+	testkit.Eventually(t, func() error { // the end of a rewrite deletes the files that it replaces
 		if !strings.Contains(conn.Text("INFO", "persistence"), "aof_rewrite_in_progress:0") {
 			return errors.New("the rewrite has not ended")
 		}
@@ -85,7 +85,7 @@ func same(t *testing.T, a, b *peer.Conn) {
 	ask := func(c *peer.Conn) peer.Ask {
 		return func(args ...string) resp.Value { return c.Value(args...) }
 	}
-	suite.Eventually(t, func() error {
+	testkit.Eventually(t, func() error {
 		if differences := peer.Differences(ask(a), ask(b), 5); len(differences) > 0 {
 			return errors.New(strings.Join(differences, "\n"))
 		}
@@ -98,7 +98,7 @@ func same(t *testing.T, a, b *peer.Conn) {
 
 // TestLoadFiles loads the files of real servers in all formats.
 func TestLoadFiles(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for name, args := range map[string][]string{
 		"commands": {"--aof-use-rdb-preamble", "no"}, "dump": {"--aof-timestamp-enabled", "yes"},
@@ -119,7 +119,7 @@ func TestLoadFiles(t *testing.T) {
 // TestLoadOldFile loads a file as servers before Redis 7.0 write it: a dump
 // followed by commands. The last transaction is incomplete.
 func TestLoadOldFile(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	written := write(t, dir, false)

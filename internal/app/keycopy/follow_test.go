@@ -15,12 +15,12 @@ import (
 
 	goredis "github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"
@@ -110,7 +110,7 @@ func startFollowing(t *testing.T, from Source, to *server, o Options) (p *Progre
 		return r.s, r.err
 	}
 	t.Cleanup(func() { _, _ = end() })
-	suite.Until(t, "everything is copied", func() bool {
+	testkit.Until(t, "everything is copied", func() bool {
 		select {
 		case r = <-ended:
 			if o.Switch == nil {
@@ -129,14 +129,14 @@ func awaitLastChange(t *testing.T, source, target *server) {
 	t.Helper()
 	stamp := strconv.FormatInt(time.Now().UnixNano(), 10)
 	source.Text("SET", "stamp", stamp)
-	suite.Until(t, "the last change arrives", func() bool { return target.Value("GET", "stamp").Text == stamp })
+	testkit.Until(t, "the last change arrives", func() bool { return target.Value("GET", "stamp").Text == stamp })
 }
 
 // TestFollow changes keys of all types during and after the copy. It also
 // interrupts the connection.
 func TestFollow(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
 	source.fill(11)
@@ -169,7 +169,7 @@ func TestFollow(t *testing.T) {
 	source.Text("FLUSHALL")
 	source.Text("SET", "after", "v")
 	awaitLastChange(t, source, target)
-	suite.Until(t, "the flushed keys are deleted", func() bool { return target.Text("DBSIZE") == "2" })
+	testkit.Until(t, "the flushed keys are deleted", func() bool { return target.Text("DBSIZE") == "2" })
 	if s, err := end(); err != nil || s.Followed == 0 {
 		t.Errorf("copy returned %+v, %v; want followed changes and no error", s, err)
 	}
@@ -187,8 +187,8 @@ func (s *server) infoField(name string) string {
 // TestSwitch writes to the source until the copy pauses its writes for the
 // switch. All acknowledged writes must be on the target.
 func TestSwitch(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
 	source.fill(13)
@@ -224,12 +224,12 @@ func TestSwitch(t *testing.T) {
 // TestFollowFlushedSlot empties a slot of the source. The replication stream
 // then contains only one command.
 func TestFollowFlushedSlot(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addr := peer.StartValkey(t, nil, append(quickReplicas, "--cluster-enabled", "yes")...)
 	source, target := &server{peer.Dial(t, addr), addr, t}, start(t)
 	source.Text("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-	suite.Until(t, "the cluster is up", func() bool { return source.infoCluster("cluster_state") == "ok" })
+	testkit.Until(t, "the cluster is up", func() bool { return source.infoCluster("cluster_state") == "ok" })
 	for _, key := range []string{"{a}1", "{a}2", "b"} {
 		source.Text("SET", key, "v")
 	}
@@ -237,7 +237,7 @@ func TestFollowFlushedSlot(t *testing.T) {
 	if reply := source.Value("CLUSTER", "FLUSHSLOT", fmt.Sprint(slot.Of([]byte("a")))); reply.Kind == resp.Error {
 		t.Skip(reply.Text)
 	}
-	suite.Until(t, "the target has one key", func() bool { n, _ := target.Value("DBSIZE").Int(); return n == 1 })
+	testkit.Until(t, "the target has one key", func() bool { n, _ := target.Value("DBSIZE").Int(); return n == 1 })
 	if _, err := end(); err != nil {
 		t.Error(err)
 	}
@@ -262,13 +262,13 @@ func TestFollowWithoutPSYNC(t *testing.T) {
 // TestFollowFailover promotes a replica that lacks a write. That write is
 // already on the target, and must disappear there too.
 func TestFollowFailover(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	first, second, target := start(t, quickReplicas...), start(t, quickReplicas...), start(t)
 	first.Text("MSET", "a", "1", "b", "1")
 	host, port, _ := strings.Cut(first.addr, ":")
 	second.Text("REPLICAOF", host, port)
-	suite.Until(t, "the replica has everything", func() bool { return second.Value("GET", "b").Text == "1" })
+	testkit.Until(t, "the replica has everything", func() bool { return second.Value("GET", "b").Text == "1" })
 	second.Text("REPLICAOF", "NO", "ONE")
 	source := first.nodes()
 	startFollowing(t, Running(source), target, Options{})
@@ -281,7 +281,7 @@ func TestFollowFailover(t *testing.T) {
 		t.Fatal(err)
 	}
 	source.Appoint(slot.Node{Host: host, Port: number})
-	suite.Until(t, "the target holds what the new primary has", func() bool {
+	testkit.Until(t, "the target holds what the new primary has", func() bool {
 		return target.Text("DBSIZE") == "2" && target.Text("GET", "a") == "1" && target.Text("GET", "b") == "2"
 	})
 	awaitLastChange(t, second, target)
@@ -290,7 +290,7 @@ func TestFollowFailover(t *testing.T) {
 // TestSwitchTakesTooLong stalls the target while writes to the source are
 // paused. The source must accept writes again, and the copy must continue.
 func TestSwitchTakesTooLong(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
 	source.Text("SET", "a", "1")
@@ -321,7 +321,7 @@ func TestSwitchTakesTooLong(t *testing.T) {
 		t.Fatalf("the copy ended early: %v", err)
 	}
 	source.Text("SET", "a", "3") // the source does not reply while its writes are paused
-	suite.Until(t, "the copy resumes", func() bool { return target.Text("GET", "a") == "3" })
+	testkit.Until(t, "the copy resumes", func() bool { return target.Text("GET", "a") == "3" })
 	cancel(errors.New("the test ends"))
 	if err := <-ended; err == nil || !strings.Contains(err.Error(), "before clients could switch") {
 		t.Errorf("an interrupted switch returned %v, want an error that says so", err)
@@ -331,7 +331,7 @@ func TestSwitchTakesTooLong(t *testing.T) {
 // TestFollowMovingSlots copies from a cluster whose slots move, while clients
 // write to it.
 func TestFollowMovingSlots(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	cluster, target := redistest.Launch(t, 3, quickReplicas...), start(t)
 	addr := cluster.Access().Addrs[0]
@@ -382,7 +382,7 @@ func TestFollowMovingSlots(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	suite.Until(t, "the target has the latest value of every key", func() bool {
+	testkit.Until(t, "the target has the latest value of every key", func() bool {
 		for key, value := range last {
 			if target.Value("GET", key).Text != value {
 				return false
@@ -408,7 +408,7 @@ func TestFollowTypes(t *testing.T) {
 	source.Value("DEL", "hash")
 	source.Text("SET", "hash", "a string now")
 	source.Value("HSET", "last", "f", "v")
-	suite.Until(t, "the key that was a hash is deleted", func() bool {
+	testkit.Until(t, "the key that was a hash is deleted", func() bool {
 		return target.Text("EXISTS", "last") == "1" && target.Text("EXISTS", "hash") == "0"
 	})
 	if got := target.Text("GET", "string"); got != "1" {

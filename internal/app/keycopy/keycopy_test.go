@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"
@@ -148,7 +148,7 @@ func mustCopy(t *testing.T, from Source, to *nodes.Nodes, o Options) *Summary {
 // TestProducts copies between every pair of available servers: redis-server,
 // and the server in VALKEY_SERVER if that variable is set.
 func TestProducts(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	binaries := []string{peer.Binary(t)}
 	if other := os.Getenv("VALKEY_SERVER"); other != "" {
 		binaries = append(binaries, other)
@@ -175,7 +175,7 @@ func TestProducts(t *testing.T) {
 // TestClusters copies from a server to a cluster, and from the cluster to
 // another server.
 func TestClusters(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target := start(t), start(t)
 	source.fill(2)
@@ -192,7 +192,7 @@ func TestClusters(t *testing.T) {
 }
 
 func TestFile(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	source, target := start(t, "--dir", dir), start(t)

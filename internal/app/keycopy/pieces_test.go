@@ -6,17 +6,17 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // TestPieces copies values of every type that are too large for one command.
 // Some of the keys already have a value on the target. No temporary key may
 // remain there.
 func TestPieces(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target := start(t), start(t)
 	const elements = 120_000
@@ -123,7 +123,7 @@ func sameValue(a, b *server, key string) bool {
 // TestGather reads values of every type in pieces. The payloads must be equal
 // to those of DUMP.
 func TestGather(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	s := start(t)
 	s.fill(3)
 	l, err := dial(t.Context(), s.nodes().Access(), s.addr)

@@ -4,13 +4,13 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestRenewedExpiry holds back three keys until they have expired. The source has
 // kept two of them in the meantime.
 func TestRenewedExpiry(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target := start(t), start(t)
 	from, to := Running(source.nodes()), target.nodes()
@@ -24,11 +24,11 @@ func TestRenewedExpiry(t *testing.T) {
 	t.Cleanup(copying.Wait)
 	copying.Go(func() { s, err = Copy(t.Context(), from, to, Options{}) })
 	expired := func() bool { return source.Text("EXISTS", "ended") == "0" }
-	suite.Until(t, "the keys are read", func() bool { return target.infoField("blocked_clients") != "0" || expired() })
+	testkit.Until(t, "the keys are read", func() bool { return target.infoField("blocked_clients") != "0" || expired() })
 	if source.Text("EXPIRE", "renewed", "3600") != "1" || source.Text("PERSIST", "persisted") != "1" {
 		t.Fatal("the keys expired before they were read")
 	}
-	suite.Until(t, "the third key expires", expired)
+	testkit.Until(t, "the third key expires", expired)
 	target.Text("CLIENT", "UNPAUSE")
 	copying.Wait()
 	if has := target.Text("EXISTS", "renewed", "persisted", "ended"); err != nil || has != "2" || s.Rewritten != 2 || len(s.Warnings) != 1 {

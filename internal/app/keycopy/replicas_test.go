@@ -3,7 +3,7 @@ package keycopy
 import (
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 func TestLacking(t *testing.T) {
@@ -30,8 +30,8 @@ func TestLacking(t *testing.T) {
 
 // TestReplicaDropsKeys empties a replica whose offset stays right.
 func TestReplicaDropsKeys(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t, quickReplicas...)
 	replica := start(t, "--replica-read-only", "no")

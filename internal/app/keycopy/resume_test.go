@@ -11,17 +11,17 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/testkit"
 )
 
 // TestResume interrupts copies at random times while the source changes. At the
 // end, the source no longer changes. After one more copy, source and target
 // must be equal.
 func TestResume(t *testing.T) {
-	suite.Long(t)
-	suite.Race(t)
+	testkit.Long(t)
+	testkit.Race(t)
 	t.Parallel()
 	source, target := start(t), start(t)
 	source.fill(4)

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
@@ -86,7 +86,7 @@ func TestEvictionEndsCopy(t *testing.T) {
 	for i := range 300 {
 		target.Text("SET", "fills:"+strconv.Itoa(i), value)
 	}
-	suite.Until(t, "the copy ends by itself", func() bool { return source.infoField("connected_slaves") == "0" })
+	testkit.Until(t, "the copy ends by itself", func() bool { return source.infoField("connected_slaves") == "0" })
 	s, err := end()
 	var full errFull
 	if !errors.As(err, &full) {
@@ -124,7 +124,7 @@ func TestFinalEvictions(t *testing.T) {
 	c := &copying{to: &route{all: target.nodes()}, before: make([]targets.NodeStats, 1), shared: true}
 	target.setKeys("theirs:", 3, "v")
 	target.Text("CONFIG", "SET", "maxmemory", "1")
-	suite.Until(t, "all keys are evicted", func() bool { return target.Text("DBSIZE") == "0" })
+	testkit.Until(t, "all keys are evicted", func() bool { return target.Text("DBSIZE") == "0" })
 	const want = "evicted 3 keys during the copy, which may have been the target's own"
 	if err := c.withEvictions(t.Context(), errors.New("evicted 1 key")); !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
@@ -143,7 +143,7 @@ func TestFollowSparesAFullSource(t *testing.T) {
 }
 
 func TestRepliesFitIntoTheSource(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	source := start(t, "--maxmemory-policy", "allkeys-lru", "--rdbcompression", "no")
 	page := strings.Repeat("x", 200_000)
 	source.setKeys("page", 40, page)

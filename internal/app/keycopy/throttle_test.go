@@ -4,13 +4,13 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestOtherClientsAreCounted checks that the commands of other clients are
 // counted, but not the copy's own.
 func TestOtherClientsAreCounted(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source := start(t)
 	source.fill(4)

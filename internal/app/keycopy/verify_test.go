@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestVerify changes keys on both sides after the copy. The next run must
 // report them.
 func TestVerify(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	source, target := start(t), start(t)
 	source.fill(5)

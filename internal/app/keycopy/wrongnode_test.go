@@ -4,10 +4,10 @@ import (
 	"errors"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/roster"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
@@ -17,7 +17,7 @@ import (
 // TestSwappedAddresses leads the address of each of two nodes to the other. Every kind of
 // connection must notice that, with or without ids, and none may object to the right way.
 func TestSwappedAddresses(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	addrs := redistest.LaunchWith(t, redis.LaunchOptions{Product: "redis", Nodes: 2}).Access().Addrs
 	url := "redis://" + addrs[0]

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/base/tcpproxy"
+	"slotbench/internal/testkit"
 )
 
 // serve starts a server that answers each line with its name and the line. It
@@ -79,7 +79,7 @@ func (c client) next(within time.Duration) string {
 
 func (c client) expect(want string) {
 	c.t.Helper()
-	within := suite.Timeout
+	within := testkit.Timeout
 	if want == "silent" {
 		within = 30 * time.Millisecond
 	}
@@ -95,16 +95,16 @@ func (c client) ask(line, want string) {
 }
 
 func TestLastReplyArrivesBeforeTheClose(t *testing.T) {
-	suite.Race(t)
-	c := dial(t, suite.Proxy(t, serve(t, "a"), tcpproxy.Options{}))
+	testkit.Race(t)
+	c := dial(t, testkit.Proxy(t, serve(t, "a"), tcpproxy.Options{}))
 	c.ask("quit", "a quit")
 	c.expect("closed")
 }
 
 func TestCutSetTargetAndRefuse(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	other := serve(t, "b")
-	p := suite.Proxy(t, serve(t, "a"), tcpproxy.Options{})
+	p := testkit.Proxy(t, serve(t, "a"), tcpproxy.Options{})
 	first := dial(t, p)
 	first.ask("1", "a 1")
 	p.SetTarget(other)
@@ -119,8 +119,8 @@ func TestCutSetTargetAndRefuse(t *testing.T) {
 }
 
 func TestFreezeLosesNothing(t *testing.T) {
-	suite.Race(t)
-	p := suite.Proxy(t, serve(t, "a"), tcpproxy.Options{})
+	testkit.Race(t)
+	p := testkit.Proxy(t, serve(t, "a"), tcpproxy.Options{})
 	c := dial(t, p)
 	p.Freeze()
 	c.ask("1", "silent")
@@ -136,7 +136,7 @@ func TestFreezeLosesNothing(t *testing.T) {
 }
 
 func TestCloseEndsADelay(t *testing.T) {
-	p := suite.Proxy(t, serve(t, "a"), tcpproxy.Options{Delay: time.Hour})
+	p := testkit.Proxy(t, serve(t, "a"), tcpproxy.Options{Delay: time.Hour})
 	c := dial(t, p)
 	c.ask("1", "silent")
 	p.Close()
@@ -144,10 +144,10 @@ func TestCloseEndsADelay(t *testing.T) {
 }
 
 func TestHooks(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	admit := make(chan bool, 1)
 	release := make(chan struct{})
-	p := suite.Proxy(t, serve(t, "a"), tcpproxy.Options{OnConnect: func(_ context.Context, conn *tcpproxy.Conn) bool {
+	p := testkit.Proxy(t, serve(t, "a"), tcpproxy.Options{OnConnect: func(_ context.Context, conn *tcpproxy.Conn) bool {
 		conn.Hold = func(ctx context.Context) {
 			select {
 			case <-release:

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 )
 
 var opNames = []string{"read", "peek", "set", "add", "replace", "edit", "touch", "expire", "delete", "inspect", "measure"}

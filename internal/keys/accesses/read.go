@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"slotbench/internal/base/hash"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/unpack"
 	"slotbench/internal/load/traffic"
 )
 

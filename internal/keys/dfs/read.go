@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/human"
 )

@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"slotbench/internal/base/hash"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/accesses"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 const second = int64(1e9)
@@ -152,7 +152,7 @@ func TestCurveIsThatOfExactLRU(t *testing.T) {
 // The log of an application has the writes that followed the misses of one server. They
 // must not count at other sizes, and keys from before the log must expire too.
 func TestALogPredictsOtherSizes(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, c := range []struct {
 		name            string
 		recorded, asked int64
@@ -197,7 +197,7 @@ func TestEachNodeEvictsByItself(t *testing.T) {
 // A fifth of the reads go to a key that always hits, a tenth to one that is deleted before
 // each, and a twentieth to one that never exists. No sample may depend on having them.
 func TestASampleHasTheErrorThatItStates(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	sizes := []int64{1.5e6, 2.2e6, 3e6, 4.5e6}
 	covered, points, errorSum := 0, 0, 0.0
 	for seed := range uint64(6) {

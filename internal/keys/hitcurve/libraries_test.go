@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/accesses"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/unpack"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/testkit"
 )
 
 // monitorLog writes commands as MONITOR shows them.
@@ -60,7 +60,7 @@ func TestDatabasesHaveDifferentKeys(t *testing.T) {
 // The reads that a library adds after a miss are in the log only where the recorded server
 // has missed. Both ratios must be right for a smaller and a larger server.
 func TestFollowUpsAreNoRequests(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, c := range []struct {
 		name, afterMiss string
 		misses, hits    float64 // that keyspace_misses and keyspace_hits count for one miss

@@ -15,8 +15,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/dfs"
-	"slotbench/internal/keys/unpack"
 	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/rdb"

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/dfs"
 	"slotbench/internal/keys/partfile"
-	"slotbench/internal/keys/unpack"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/clustermap"

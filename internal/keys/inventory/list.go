@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 )
 
 // maxNesting is how deep archives may lie in each other.

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/dfs"
-	"slotbench/internal/keys/unpack"
 	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/rdb"
 )

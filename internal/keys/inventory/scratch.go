@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 )
 
 // scratch is a private temporary folder. Archives are unpacked into it, since the choice among their

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/inventory"
-	"slotbench/internal/keys/unpack"
 	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/rdb"
 )

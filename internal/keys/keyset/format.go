@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"slotbench/internal/base/notice"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/partfile"
-	"slotbench/internal/keys/unpack"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"

@@ -13,8 +13,8 @@ import (
 
 	"github.com/pierrec/lz4/v4"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/testkit"
 )
 
 // tinyDump returns an RDB file with the given number of strings, one of which
@@ -46,7 +46,7 @@ func lz4ed(t testing.TB, data string) string {
 // TestRecognised checks that each format is detected from its content, with every
 // kind of compression.
 func TestRecognised(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const command = "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$5\r\nvalue\r\n"
 	for _, test := range []struct {
 		format    Format

@@ -11,7 +11,7 @@ import (
 
 	"slotbench/internal/base/hash"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/slot"

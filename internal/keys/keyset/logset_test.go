@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"slotbench/internal/base/notice"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // request is one of the 3,000 a second that an evenly loaded cluster of three nodes gets.
@@ -113,7 +113,7 @@ func countByNode(all requests) (counts [3]int) {
 }
 
 func TestLogsOfAClusterCountAsASet(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	all := evenRequests(1, 8, 30_000)
 	of := all.of
 	a, b, c := of(0, 0, 3), of(1, 0, 3), of(2, 0, 3)

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/testkit"
 )
 
 // TestSizesOfUnevenCollections asks about only one key in a hundred, and checks
@@ -14,7 +14,7 @@ import (
 // keys that are much longer than others with similar names, and keys with large
 // elements.
 func TestSizesOfUnevenCollections(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	client, port := realServer(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -44,7 +44,7 @@ func TestSizesOfUnevenCollections(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	suite.Until(t, "the last key with a TTL has expired", func() bool {
+	testkit.Until(t, "the last key with a TTL has expired", func() bool {
 		n, err := client.Exists(ctx, "{a}gone:600").Result()
 		return err == nil && n == 0
 	})

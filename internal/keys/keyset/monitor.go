@@ -13,10 +13,10 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/effort"
+	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/impact"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/tap"
 	"slotbench/internal/text/human"
 )
 

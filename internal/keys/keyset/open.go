@@ -11,8 +11,8 @@ import (
 	"os"
 	"sync/atomic"
 
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/dfs"
-	"slotbench/internal/keys/unpack"
 )
 
 // input is an open input, ready for the workers.

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/base/suite"
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
+	"slotbench/internal/testkit"
 )
 
 func TestForeignInputs(t *testing.T) {
@@ -159,7 +159,7 @@ func TestFileShrinksWhileRead(t *testing.T) {
 // lines that were read before. These must be complete lines from the beginning
 // of the input.
 func TestCancelKeepsWhatWasRead(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	cause := errors.New("interrupted")
 	stdin := readerFunc(func(p []byte) (int, error) {

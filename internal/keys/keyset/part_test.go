@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/sketch"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // TestSquaresAreExact adds squares in different orders, with sums that a float64
@@ -104,7 +104,7 @@ const maxPartBytes = 1_100_000
 // TestPartOfABillionKeysIsSmall makes the sums of a billion keys, with more hash
 // tags than are counted separately.
 func TestPartOfABillionKeysIsSmall(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	random := rand.New(rand.NewPCG(8, 0))
 	s := &Summary{Tags: newTags(&Options{TagCounters: DefaultTagCounters}), HasBytes: true, HasOps: true}
 	around := func(mean, deviation float64) uint64 {

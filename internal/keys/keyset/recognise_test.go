@@ -12,8 +12,8 @@ import (
 	"unicode/utf16"
 
 	"slotbench/internal/base/notice"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/testkit"
 )
 
 func inUTF16(text string) string {
@@ -27,7 +27,7 @@ func inUTF16(text string) string {
 // TestSavedByHand reads files as people save them. The format must be detected.
 // Each key must be in its slot, with its bytes and operations.
 func TestSavedByHand(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	sized := []wantedKey{{"user:1", 100, 0}, {"user:2", 90000, 0}}
 	plain := []wantedKey{{"user:1", 6, 0}, {"user:2", 6, 0}}
 	logged := []wantedKey{{"user:1", 0, 2}, {"user:2", 0, 1}}

@@ -12,10 +12,10 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // realServer starts a redis-server that owns all slots. It skips the test if
@@ -26,7 +26,7 @@ func realServer(t *testing.T) (client *redis.Client, port string) {
 	_, port, _ = net.SplitHostPort(addr)
 	client = redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: time.Minute, MaxRetries: -1})
 	t.Cleanup(func() { client.Close() })
-	ctx, cancel := context.WithTimeout(context.Background(), suite.Timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), testkit.Timeout)
 	defer cancel()
 	if err := client.ClusterAddSlotsRange(ctx, 0, 16383).Err(); err != nil {
 		t.Fatal(err)
@@ -47,10 +47,10 @@ func realServer(t *testing.T) (client *redis.Client, port string) {
 // that a real server reports. The keys are read in two forms: unquoted, and
 // quoted as redis-cli prints them on a terminal.
 func TestSlotsOfARealServer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	client, port := realServer(t)
-	ctx, cancel := context.WithTimeout(context.Background(), suite.Timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), testkit.Timeout)
 	defer cancel()
 	var keys bytes.Buffer
 	pipe := client.Pipeline()
@@ -100,10 +100,10 @@ func TestSlotsOfARealServer(t *testing.T) {
 // append-only directory, its replication stream, and SCAN. In each case, the
 // key count of every slot must match the server's.
 func TestEveryFormatOfARealServer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	client, port := realServer(t)
-	ctx, cancel := context.WithTimeout(context.Background(), suite.Timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), testkit.Timeout)
 	defer cancel()
 	pipe := client.Pipeline()
 	for i := range 3000 {

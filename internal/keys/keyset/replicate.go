@@ -6,12 +6,12 @@ import (
 	"context"
 	"fmt"
 
+	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/serverinfo"
-	"slotbench/internal/redis/tap"
 )
 
 // replicate connects to a server as a replica, and reads the dump that the

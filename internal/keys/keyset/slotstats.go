@@ -9,8 +9,8 @@ import (
 	"strconv"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/footprint"
-	"slotbench/internal/keys/unpack"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 )

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/inventory"
+	"slotbench/internal/testkit"
 )
 
 // TestFoldersOfSnapshots arranges real files of Dragonfly as users may have them.
 func TestFoldersOfSnapshots(t *testing.T) {
-	stored := suite.Decoded(t, "../../redis/rdb/testdata/snapshots")
+	stored := testkit.Decoded(t, "../../redis/rdb/testdata/snapshots")
 	const whole = "lzf/dump-*>d/dump-* " // what * matches is kept
 	for _, c := range []struct{ name, files, inputs, want string }{
 		{"folder", whole, "d", "84 keys in [d/dump-summary.dfs]."},
@@ -62,7 +62,7 @@ func TestFoldersOfSnapshots(t *testing.T) {
 
 // TestExpiriesOfASnapshot reads 12 sessions with a TTL, and a set of which only the members expire.
 func TestExpiriesOfASnapshot(t *testing.T) {
-	s, err := Read(t.Context(), []string{suite.Decoded(t, "../../redis/rdb/testdata/snapshots/lzf")}, Options{})
+	s, err := Read(t.Context(), []string{testkit.Decoded(t, "../../redis/rdb/testdata/snapshots/lzf")}, Options{})
 	if expiring := s.Keys - s.Values.TTLs[NoTTL].Keys; err != nil || expiring != 12 {
 		t.Errorf("%d keys expire, want 12: %v", expiring, err)
 	}

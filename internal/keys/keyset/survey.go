@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 )
 
 // surveyInputs finds out whether the operations come from a MONITOR log, and

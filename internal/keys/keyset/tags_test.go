@@ -7,14 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // TestTagSumsAreLowerBounds checks that a tag's sum is never too high, and
 // never too low by more than Tags.Error. This must also hold for unlisted tags.
 func TestTagSumsAreLowerBounds(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	random := rand.New(rand.NewPCG(5, 0))
 	zipf := rand.NewZipf(random, 1.1, 5, 200_000)
 	for _, shape := range []struct {

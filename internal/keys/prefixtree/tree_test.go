@@ -12,8 +12,8 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/testkit"
 )
 
 var seeds = flag.Uint64("seeds", 12, "how many random schemes to try")
@@ -149,7 +149,7 @@ func treeOf(list []keyset.Key, maxForms int) *Tree {
 // TestRowsHaveAllTheirKeys holds the trees of random schemes against brute force,
 // with room for all forms and with room for few.
 func TestRowsHaveAllTheirKeys(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for seed := range *seeds {
 		list := randomKeys(rand.New(rand.NewPCG(seed, 42)), 6000)
 		for _, maxForms := range []int{MaxForms, 1500} {
@@ -180,7 +180,7 @@ func outline(tree *Tree, rows []*Row) (text string) {
 }
 
 func TestOrderAndGoroutinesDoNotMatter(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	r := rand.New(rand.NewPCG(7, 42))
 	list := randomKeys(r, 4*counterForms)
 	tree := treeOf(list, MaxForms)

@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // small returns a random problem that is small enough to try every distribution.
@@ -73,7 +73,7 @@ func cheapest(p *Problem) float64 {
 // with the known optimum. No bound may be above the optimum, and no plan below
 // it. Nearly all plans must reach it.
 func TestSolveAgainstEveryDistribution(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	solved, optimal, missed := 0, 0, 0
 	seeds := uint64(400)
 	if raced {
@@ -121,7 +121,7 @@ func TestSolveAgainstEveryDistribution(t *testing.T) {
 
 // TestSolveIsDeterministic checks that equal problems have equal plans.
 func TestSolveIsDeterministic(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for seed := range uint64(3) {
 		loads := zipfTags(rand.New(rand.NewPCG(seed, 3)), 16384, 20_000, 1)
 		a, b := Solve(newProblem(even(13), loads)), Solve(newProblem(even(13), loads))

@@ -5,15 +5,15 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // TestCrowds plans for many nodes with only a few slots each. The plans must stay
 // within the limits, be close to the bound, and respect weights and pinned
 // slots.
 func TestCrowds(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, test := range []struct {
 		nodes, more int
 		sigma, gap  float64

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 func emitted(t *testing.T, name, addr string) (string, error) {
@@ -118,7 +118,7 @@ func runScript(t *testing.T, text, end string, before func(log string)) (output,
 // TestScriptsWait checks the scripts for servers that are not available in
 // tests. They must wait until a migration has ended, and report a failed one.
 func TestScriptsWait(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	for _, test := range []struct {
 		emitter, end, said, asked string
 		fails                     bool
@@ -148,7 +148,7 @@ func TestScriptsWait(t *testing.T) {
 // TestScriptComparesTheOwners lets every migration complete, while the slots stay on
 // their old nodes.
 func TestScriptComparesTheOwners(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	text, err := emitted(t, "migration-import", "10.0.0.1:6379")
 	if err != nil {

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // live is a cluster of real servers.
@@ -57,7 +57,7 @@ func startLiveWith(t *testing.T, start func(testing.TB, ...string) string, owner
 // await waits until every node reports these owners.
 func (c *live) await(want *slot.Topology) {
 	c.t.Helper()
-	suite.Eventually(c.t, func() error {
+	testkit.Eventually(c.t, func() error {
 		for _, conn := range c.conns {
 			if difference := c.differs(conn, want); difference != "" {
 				return errors.New("the cluster does not agree: " + difference)
@@ -107,7 +107,7 @@ func uneven() *slot.Topology {
 // TestByCountIsRedisCLI compares the result of ByCount with that of the real
 // tool, slot by slot.
 func TestByCountIsRedisCLI(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	cli := peer.CLI(t)
 	before := uneven()
@@ -129,7 +129,7 @@ func TestByCountIsRedisCLI(t *testing.T) {
 // TestScriptOnARealCluster checks that an emitted script leads to the planned
 // owners, and moves every key, whatever bytes it contains.
 func TestScriptOnARealCluster(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	cli := peer.CLI(t)
 	before := uneven()
 	c := startLive(t, before)
@@ -170,7 +170,7 @@ func TestScriptOnARealCluster(t *testing.T) {
 
 // TestScriptRefusesAnUnfitDestination checks function libraries and failed saves.
 func TestScriptRefusesAnUnfitDestination(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	cli := peer.CLI(t)
 	before := slot.Even(slot.DefaultCount, make([]slot.Node, 2))
@@ -218,7 +218,7 @@ func sh(t *testing.T, script string, environment ...string) *exec.Cmd {
 // first finish these slots and then the others. It must stop if another program
 // has opened other slots.
 func TestScriptWithPasswordKilledAndRunAgain(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	cli := peer.CLI(t)
 	before := slot.Even(slot.DefaultCount, make([]slot.Node, 2))

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/redis/slot"
 )
 

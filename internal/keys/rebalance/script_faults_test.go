@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // keysScriptFor returns the script that moves slot 3300, that of the tag {b}, from
@@ -27,7 +27,7 @@ func keysScriptFor(t *testing.T, before *slot.Topology) (string, *slot.Topology)
 // TestScriptMovesEveryDatabase moves a slot of Valkey that has keys in two
 // databases.
 func TestScriptMovesEveryDatabase(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	cli := peer.CLI(t)
 	before := slot.Even(slot.DefaultCount, make([]slot.Node, 2))
@@ -56,7 +56,7 @@ func TestScriptMovesEveryDatabase(t *testing.T) {
 // TestScriptFollowsAFailover replaces a node by its replica after a killed script
 // has left a slot half moved. The same script must finish the move.
 func TestScriptFollowsAFailover(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	cli := peer.CLI(t)
 	const keys = 20

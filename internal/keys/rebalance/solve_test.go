@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // lognormal returns slots with independent random loads.
@@ -57,7 +57,7 @@ func grown(nodes, more int) *slot.Topology {
 // TestSolveNearTheBound checks the figures that the project promises: a cost
 // within 2 % of the bound, and a result at least as even as that of valkey-cli.
 func TestSolveNearTheBound(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	type shape struct{ nodes, more int }
 	for _, test := range []struct {
 		name   string

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 func keys() []string {
@@ -37,7 +37,7 @@ func keys() []string {
 // TestShapeStays checks that CRCs, lengths and delimiters stay the same, and
 // that different keys stay different.
 func TestShapeStays(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	k, again := NewAnonymizer("secret"), NewAnonymizer("secret")
 	from := map[string]string{}
 	seen := map[string]bool{}

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/testkit"
 )
 
 // groupingKeys is the number of keys in TestGrouping. scripts/trials templates sets a
@@ -199,7 +199,7 @@ func TestGrouping(t *testing.T) {
 }
 
 func TestGroupingOfMixes(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	keys := *groupingKeys / 4
 	for name, schemes := range mixes {
 		for _, miners := range []int{1, 2} {

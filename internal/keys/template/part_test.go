@@ -10,8 +10,8 @@ import (
 	"reflect"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/testkit"
 )
 
 // TestJoinedPartsEqualOneMiner divides keys among several Miners. It writes
@@ -79,7 +79,7 @@ const maxPartBytes = 900_000
 // TestPartOfABillionKeysIsSmall checks the size of a part in two cases: a
 // billion keys with templates of all kinds, and keys without any structure.
 func TestPartOfABillionKeysIsSmall(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	random := rand.New(rand.NewPCG(7, 2))
 	many, unstructured := New(), New()
 	many.Spread, unstructured.Spread = true, true

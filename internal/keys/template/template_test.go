@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // knownFamily is a family of keys whose template is known.
@@ -120,7 +120,7 @@ func TestKnownTemplatesAreFound(t *testing.T) {
 // TestBounded checks the limits with random words in every place, and delimiters
 // in every order.
 func TestBounded(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	r := rand.New(rand.NewPCG(5, 2))
 	m := New()
 	const keys = 100_000

@@ -9,12 +9,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestPace opens connections to a server with one thread, on the simulated clock.
 func TestPace(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	const ms = time.Millisecond
 	for name, c := range map[string]struct{ distance, jitter, handshake, within time.Duration }{
 		"near, RSA 4096":     {ms, 0, 8 * ms, 20 * time.Second},

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"io"
 
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 )
 
 // Format is a format of recorded traffic.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 )
 
 // The traces in text that libCacheSim reads name only objects. As in oracleGeneral, each

@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strconv"
 
-	"slotbench/internal/keys/unpack"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // DetectionMillis is the node timeout for a test that waits until a failure is
@@ -74,7 +74,7 @@ func (c Cluster) Replicate(replica, primary int) {
 func (c Cluster) Meet() {
 	c[0].t.Helper()
 	var met time.Time
-	suite.Eventually(c[0].t, func() error {
+	testkit.Eventually(c[0].t, func() error {
 		views := make([]view, len(c))
 		for i, node := range c {
 			reply := node.Value("CLUSTER", "NODES")

@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestClusterAgreesOnReturn reads every view once, without waiting.
 func TestClusterAgreesOnReturn(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	start := func() string {
 		return Start(t, "--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0")
 	}

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // FailSave makes a save of a server on this machine fail, as on a full disk. The server
@@ -20,7 +20,7 @@ func (c *Conn) FailSave() {
 	}
 	c.t.Cleanup(func() { _ = os.RemoveAll(file) }) // a server that cannot save refuses to shut down
 	c.Text("CONFIG", "SET", "save", "3600 1")
-	suite.Eventually(c.t, func() error {
+	testkit.Eventually(c.t, func() error {
 		if strings.Contains(c.Text("INFO", "persistence"), "rdb_last_bgsave_status:err") {
 			return nil
 		}

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // failoverAgain is longer than the five seconds after which a server gives up a manual
@@ -18,7 +18,7 @@ const failoverAgain = 6 * time.Second
 func Promote(t testing.TB, order func(), promoted func() bool) {
 	t.Helper()
 	var ordered time.Time
-	suite.Until(t, "the replica has become a primary", func() bool {
+	testkit.Until(t, "the replica has become a primary", func() bool {
 		if time.Since(ordered) > failoverAgain {
 			order()
 			ordered = time.Now()

@@ -21,13 +21,13 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 )
 
 // startLimit is how long a server may take to start, to accept a connection or
 // to reply. It is generous, to allow for a busy machine.
-const startLimit = suite.Timeout
+const startLimit = testkit.Timeout
 
 // Binary returns the path of a real redis-server: REDIS_SERVER, or the one in
 // PATH.
@@ -90,7 +90,7 @@ func StartTwemproxy(t testing.TB, servers ...string) (addr string) {
 		if err := os.WriteFile(path, []byte(pool), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return []string{"--conf-file", path, "--stats-addr", "127.0.0.1", "--stats-port", strconv.Itoa(suite.Port(t))}
+		return []string{"--conf-file", path, "--stats-addr", "127.0.0.1", "--stats-port", strconv.Itoa(testkit.Port(t))}
 	})
 }
 
@@ -159,7 +159,7 @@ func start(t testing.TB, binary string, args []string) (addr string) {
 func startOnFreePort(t testing.TB, binary string, args func(port int) []string) (addr string) {
 	t.Helper()
 	for range 5 { // another process may take the port first
-		port := suite.Port(t)
+		port := testkit.Port(t)
 		addr = net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
 		cmd := exec.Command(binary, args(port)...)
 		var output bytes.Buffer
@@ -332,10 +332,10 @@ func Run(t testing.TB, run func(context.Context) error) (end func()) {
 }
 
 // Await repeats a command until its raw reply contains text, and returns that
-// reply. It fails the test after suite.Timeout.
+// reply. It fails the test after testkit.Timeout.
 func (c *Conn) Await(text string, args ...string) (reply string) {
 	c.t.Helper()
-	suite.Eventually(c.t, func() error {
+	testkit.Eventually(c.t, func() error {
 		if reply = string(c.Do(args...)); !strings.Contains(reply, text) {
 			return fmt.Errorf("%q still answers %.2000q, want %q", args, reply, text)
 		}
@@ -345,10 +345,10 @@ func (c *Conn) Await(text string, args ...string) (reply string) {
 }
 
 // AwaitChange repeats a command while its raw reply begins with prefix, and
-// returns the first other reply. It fails the test after suite.Timeout.
+// returns the first other reply. It fails the test after testkit.Timeout.
 func (c *Conn) AwaitChange(prefix string, args ...string) (reply string) {
 	c.t.Helper()
-	suite.Until(c.t, fmt.Sprintf("%q no longer answers %q", args, prefix), func() bool {
+	testkit.Until(c.t, fmt.Sprintf("%q no longer answers %q", args, prefix), func() bool {
 		reply = string(c.Do(args...))
 		return !strings.HasPrefix(reply, prefix)
 	})

@@ -19,7 +19,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 const (
@@ -56,7 +56,7 @@ func contentOf(t testing.TB, path string) []byte {
 // TestRealSnapshots compares the snapshots of Dragonfly 1.40.1 with what it said about each key.
 func TestRealSnapshots(t *testing.T) {
 	for _, name := range []string{"lz4-default", "zstd", "lzf", "none-small-chunks"} {
-		folder := suite.Decoded(t, "testdata/snapshots/"+name)
+		folder := testkit.Decoded(t, "testdata/snapshots/"+name)
 		var want, got []string
 		for _, row := range strings.Split(strings.TrimSpace(string(contentOf(t, folder+"/keys.tsv"))), "\n")[1:] {
 			cells := strings.Split(row, "\t")
@@ -209,7 +209,7 @@ func TestPiecesAreNotCollected(t *testing.T) {
 }
 
 func FuzzShardFile(f *testing.F) {
-	stored := suite.Decoded(f, "testdata/snapshots")
+	stored := testkit.Decoded(f, "testdata/snapshots")
 	f.Add(contentOf(f, stored+"/zstd/dump-0000.dfs")[magicBytes:])
 	f.Add(contentOf(f, stored+"/lz4-default/dump-0000.dfs")[magicBytes:])
 	f.Add([]byte(openValues(3) + frameOf(opLZ4Frame, openValues(2)) + frameOf(opZstdFrame, openValues(2)) + "\xde\x00\x00\x00\xdf\x00\x00\x00" + shardEnd))

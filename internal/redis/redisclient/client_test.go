@@ -7,10 +7,10 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/testkit"
 )
 
 func open(t *testing.T, o redisclient.Options) redisclient.Client {
@@ -76,7 +76,7 @@ func TestLoginAndDatabase(t *testing.T) {
 }
 
 func TestFailedDialIsNoReply(t *testing.T) {
-	err := open(t, redisclient.Options{Addr: fmt.Sprint("127.0.0.1:", suite.Port(t))}).Do(t.Context(), "PING").Err()
+	err := open(t, redisclient.Options{Addr: fmt.Sprint("127.0.0.1:", testkit.Port(t))}).Do(t.Context(), "PING").Err()
 	if failed, is := errors.AsType[*net.OpError](err); !is || failed.Op != "dial" || redisclient.IsErrorReply(err) {
 		t.Errorf("got %v, want the error of the dial", err)
 	}

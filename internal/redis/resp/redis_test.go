@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // startRedis starts a real redis-server, 7.0 or newer, for the test and returns
@@ -57,7 +57,7 @@ func TestMalformedAnswersEqualRedis(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_ = conn.SetDeadline(time.Now().Add(suite.Timeout))
+		_ = conn.SetDeadline(time.Now().Add(testkit.Timeout))
 		if _, err := conn.Write([]byte(v.stream)); err != nil {
 			t.Fatal(err)
 		}
@@ -78,7 +78,7 @@ func TestRoundTripWithRedis(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(suite.Timeout))
+	_ = conn.SetDeadline(time.Now().Add(testkit.Timeout))
 	var reader ReplyReader
 	var buf []byte
 	ask := func(args ...string) Value {

@@ -10,9 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/testkit"
 )
 
 const (
@@ -98,7 +98,7 @@ func TestLimitAndProgress(t *testing.T) {
 }
 
 func TestAWalkStaysOnADemotedPrimary(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	options := []string{"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"}
 	var replica redisclient.Options
 	replica.Addr = peer.Start(t, options...)

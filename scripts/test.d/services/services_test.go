@@ -10,9 +10,9 @@ import (
 
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/imitation"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -118,7 +118,7 @@ func build(t *testing.T) programs {
 // TestServices runs every command against every kind of site. Each is right by the real
 // servers' keys and counters, or is refused with a remedy before anything is written.
 func TestServices(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	p := build(t)
 	begin := func(name string, test func(*testing.T)) {
 		t.Run(name, func(t *testing.T) {
@@ -183,7 +183,7 @@ func keptKeysOnReader(t *testing.T, p programs) {
 	const line = "loadgen run --target %s --keys 50 --ratio 0:1 --rate 0 --requests 100 --warmup 0s --format json %s"
 	c := newCheck(t, p, row{}, s, "")
 	c.try(line, s.primary(), "--keep")
-	suite.Until(t, "the keys have arrived", func() bool { return len(s.contents()) == 50 })
+	testkit.Until(t, "the keys have arrived", func() bool { return len(s.contents()) == 50 })
 	out, _ := c.try(line, s.url(), "--reuse")
 	var rec results.Record
 	c.decode(out, &rec)
@@ -404,7 +404,7 @@ func (c *check) copyTo() {
 	for _, conn := range c.site.writers {
 		conn.Text("FLUSHALL")
 	}
-	suite.Until(c.t, "the site is empty", func() bool { return len(c.site.contents()) == 0 })
+	testkit.Until(c.t, "the site is empty", func() bool { return len(c.site.contents()) == 0 })
 	if _, ran := c.try("loadgen copy %s %s --verify", source.url(), c.site.url()); ran {
 		c.site.wantContents(c.t, source.contents())
 	}

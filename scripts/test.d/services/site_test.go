@@ -13,11 +13,11 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/imitation"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/testkit"
 )
 
 // site is a system under test: the address that a user has, and the real servers behind it,
@@ -145,7 +145,7 @@ func (s *site) fill() *site {
 		}
 		s.write(command...)
 	}
-	suite.Until(s.t, "the keys have arrived", func() bool { return len(s.contents()) == userKeys })
+	testkit.Until(s.t, "the keys have arrived", func() bool { return len(s.contents()) == userKeys })
 	return s
 }
 
@@ -210,7 +210,7 @@ type programs string
 func (p programs) run(t *testing.T, line string) outcome {
 	t.Helper()
 	words := strings.Fields(line)
-	cmd := exec.CommandContext(suite.Context(t), filepath.Join(string(p), words[0]), words[1:]...)
+	cmd := exec.CommandContext(testkit.Context(t), filepath.Join(string(p), words[0]), words[1:]...)
 	var stdout, stderr bytes.Buffer
 	cmd.Dir = t.TempDir()
 	cmd.Stdout = &stdout

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"sync"
 
-	"slotbench/internal/keys/report/caching"
+	"slotbench/internal/app/analyze/cache"
 	"slotbench/internal/text/human"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -233,7 +233,7 @@ func (c *libraryCase) compare(measured ratios, r *report) (application, keyspace
 		}
 		return human.Percent(measured) + ", " + human.Optional(predicted, human.Percent)
 	}
-	var answer caching.Point
+	var answer cache.Point
 	if len(r.Answers) > 0 {
 		answer = r.Answers[0]
 	}

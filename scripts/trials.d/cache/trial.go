@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"slotbench/internal/app/analyze/cache"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report/caching"
 	"slotbench/internal/text/human"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -129,7 +129,7 @@ func predict(ctx context.Context, o options, c *testCase, m *measurement) (predi
 
 // report is the JSON of analyze cache.
 type report struct {
-	caching.Report
+	cache.Report
 	Doubts []keyset.StoredNotice `json:"input_doubts"`
 }
 

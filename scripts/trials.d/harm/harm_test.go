@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/scripts/trials.d/trial"
 )
 
@@ -25,7 +25,7 @@ const harmTestLimit = 7 * time.Minute
 // half an hour. With this seed, analyze balance starts while loadgen run is
 // migrating, and that migration covers only about a hundred slots.
 func TestNothingIsLost(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	peer.CLI(t)
 	t.Setenv(trial.ProgramsVariable, t.TempDir())
 	var out strings.Builder
@@ -57,7 +57,7 @@ func TestCommandsInReport(t *testing.T) {
 // TestEveryFaultIsDrawn checks that the same seed chooses the same situations,
 // and that all actions and conditions are among them.
 func TestEveryFaultIsDrawn(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	all := everything()
 	missing := all.names()
 	const rounds = 2000

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/scripts/trials.d/trial"
 )
 
@@ -24,7 +24,7 @@ const historiesTestLimit = time.Minute
 // while slots move and a replica takes over: each must behave as if there were
 // only one copy of it.
 func TestClusterIsLinearizable(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	if err := trial.Build(t.Context(), dir, "slotbench/cmd/server"); err != nil {

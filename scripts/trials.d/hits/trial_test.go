@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/scripts/trials.d/trial"
 )
 
@@ -19,7 +19,7 @@ func TestMain(m *testing.M) {
 // redis-server under a short load. It leaves out the LRU policies: they record
 // access times only in whole seconds, which is too coarse for a short load.
 func TestHitsAsRedis(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	redis, err := exec.LookPath("redis-server")
 	if err != nil {
 		t.Skipf("%v; install it with scripts/peers", err)

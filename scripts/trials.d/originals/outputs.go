@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/app/experiment/compat/compattest"
+	"slotbench/internal/app/compat/compattest"
 	"slotbench/scripts/trials.d/trial"
 	"slotbench/targets/redis"
 )

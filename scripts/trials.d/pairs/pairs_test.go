@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/scripts/trials.d/trial"
 	"slotbench/server/node"
 )
@@ -25,12 +25,12 @@ func TestMain(m *testing.M) {
 
 // TestPairs is the short form of the trial.
 func TestPairs(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := options{server: []string{self, serveArg}, seed: 1, round: 400 * time.Millisecond, stall: suite.Timeout, rate: 4000}
+	o := options{server: []string{self, serveArg}, seed: 1, round: 400 * time.Millisecond, stall: testkit.Timeout, rate: 4000}
 	for _, test := range []struct{ features, loops string }{
 		{"scripts,transactions", "1"},
 		{"scripts,sort,pauses", "8"},

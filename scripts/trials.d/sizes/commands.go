@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/keys/report/sizing"
+	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/text/human"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -85,7 +85,7 @@ func (r round) tryCommands(ctx context.Context, dump string) error {
 
 // propose returns the answer of analyze size for nodes that hold a part of the keys,
 // and their memory.
-func (r round) propose(ctx context.Context, dump string) (answer *sizing.Report, memory string, err error) {
+func (r round) propose(ctx context.Context, dump string) (answer *size.Report, memory string, err error) {
 	var keys struct {
 		Bytes float64 `json:"bytes"`
 	}
@@ -93,7 +93,7 @@ func (r round) propose(ctx context.Context, dump string) (answer *sizing.Report,
 		return nil, "", err
 	}
 	for share := dumpsPerNode; share < 4; share *= 1.5 { // a big key or hash tag needs a larger node
-		answer = &sizing.Report{}
+		answer = &size.Report{}
 		memory = strconv.Itoa(int(1.5 * (nodeBaseBytes + share*keys.Bytes)))
 		_, err = trial.RunJSON(ctx, answer, trial.Program("analyze"), "size", dump, "--format", "json", "--node-memory", memory,
 			"--empty-server", strconv.Itoa(nodeBaseBytes), "--reserve", "33%")

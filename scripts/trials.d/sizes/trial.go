@@ -15,7 +15,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/keys/report/sizing"
+	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/text/human"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -79,12 +79,12 @@ func (r round) try(ctx context.Context, k keyset) error {
 	if err != nil {
 		return err
 	}
-	sizes := []*sizing.Size{answer.Size(answer.Nodes), answer.Size(answer.Nodes - 1)}
+	sizes := []*size.Size{answer.Size(answer.Nodes), answer.Size(answer.Nodes - 1)}
 	switch {
 	case k.giant != "" && (answer.Nodes > 0 || len(answer.Giants) != 1 || answer.Giants[0].Tag != k.giant):
 		return fmt.Errorf("%d nodes and the giants %+v, want no size because of {%s}", answer.Nodes, answer.Giants, k.giant)
 	case k.giant != "":
-		sizes = []*sizing.Size{&answer.Sizes[len(answer.Sizes)-1]}
+		sizes = []*size.Size{&answer.Sizes[len(answer.Sizes)-1]}
 	case answer.Nodes < 3:
 		return fmt.Errorf("%d nodes, want a cluster", answer.Nodes)
 	}
@@ -110,7 +110,7 @@ func (r round) try(ctx context.Context, k keyset) error {
 }
 
 // ask dumps the keyset from a single server, and returns what analyze says about it.
-func (r round) ask(ctx context.Context, k keyset) (*sizing.Report, error) {
+func (r round) ask(ctx context.Context, k keyset) (*size.Report, error) {
 	dir, err := os.MkdirTemp("", "sizes")
 	if err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func (r round) ask(ctx context.Context, k keyset) (*sizing.Report, error) {
 	defer empty.Close()
 	result, err := trial.Run(ctx, trial.Program("analyze"), "size", filepath.Join(dir, "dump.rdb"), "--format", "json",
 		"--node-memory", nodeMemory, "--empty-server", empty.Client.Info("used_memory"))
-	answer := &sizing.Report{}
+	answer := &size.Report{}
 	if json.Unmarshal(result.Stdout, answer) != nil { // the exit code is 1 if no size helps
 		return nil, errors.Join(errors.New("analyze has no answer"), err)
 	}

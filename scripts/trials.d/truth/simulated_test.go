@@ -13,9 +13,9 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment/capacity/search"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/targets"
@@ -27,28 +27,28 @@ import (
 // the server are stand-ins.
 
 func TestOpenLoopsOfAllPairs(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	measureSimulated(t, byOpen, pairCount)
 }
 
 func TestClosedLoopsOfAllPairs(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	measureSimulated(t, byClosed, pairCount)
 }
 
 func TestCapacityOfAllPairs(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	measureSimulated(t, byCapacity, pairCount)
 }
 
 func TestComparisonsOfTheFirstDraws(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	measureSimulated(t, byCompare, outOfDraws)
 }
 
 // A loose objective leaves room for a queue that grows for a whole short trial.
 func TestCapacityIsNotAboveARateLimit(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const limit = 300
 	s := &situation{
 		instrument: byCapacity, seed: 1, objective: time.Second,

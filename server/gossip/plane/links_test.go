@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/server/gossip"
 )
 
@@ -56,7 +56,7 @@ func (r *recorder) expect(want string) {
 		if got != want {
 			r.t.Fatalf("%s, want %s", got, want)
 		}
-	case <-time.After(suite.Timeout):
+	case <-time.After(testkit.Timeout):
 		r.t.Fatalf("timed out waiting for an event, want %s", want)
 	}
 }
@@ -88,7 +88,7 @@ func send(links *Links, m *gossip.Message, to ...gossip.Link) {
 }
 
 func TestLinks(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	var a, b recorder
 	atA, _ := open(t, &a)
 	atB, port := open(t, &b)
@@ -136,7 +136,7 @@ func TestLinks(t *testing.T) {
 // TestBrokenLink sends malformed data. A message with a wrong version must be
 // skipped, but bytes that are not a message must close the link.
 func TestBrokenLink(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	var a recorder
 	links, port := open(t, &a)
 	conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
@@ -162,7 +162,7 @@ func TestBrokenLink(t *testing.T) {
 // TestSlowNode checks that the link to a node that does not read is closed when
 // its send queue overflows.
 func TestSlowNode(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	var a recorder
 	slow := recorder{stall: make(chan struct{})}
 	atA, _ := open(t, &a)
@@ -182,7 +182,7 @@ func TestSlowNode(t *testing.T) {
 // In TestClosedWhileAccepted, the machine closes a link while the handler's
 // Accepted method is still running. The connection must be closed, too.
 func TestClosedWhileAccepted(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	var links *Links
 	ready := make(chan struct{})
 	h := &closesAtOnce{ready: ready, do: func(e *gossip.Effects) { links.Do(e) }}
@@ -198,7 +198,7 @@ func TestClosedWhileAccepted(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = conn.Close() }()
-	if err := conn.SetDeadline(time.Now().Add(suite.Timeout)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(testkit.Timeout)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := conn.Read(make([]byte, 1)); err != io.EOF {

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server/gossip"
 	"slotbench/server/topology"
 )
@@ -165,7 +165,7 @@ func (r real) line(id string) string {
 // want.
 func await(t testing.TB, view string, line func(id string) string, id string, want ...string) {
 	t.Helper()
-	suite.Eventually(t, func() error {
+	testkit.Eventually(t, func() error {
 		text := line(id)
 		if text == "" || slices.ContainsFunc(want, func(s string) bool { return !strings.Contains(text, s) }) {
 			return fmt.Errorf("%s: %q, want %q", view, text, want)
@@ -178,7 +178,7 @@ func await(t testing.TB, view string, line func(id string) string, id string, wa
 // ways: first the slotbench node starts the handshake, then the real server
 // does.
 func TestClusterWithARealServer(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	for _, ours := range []bool{true, false} {
 		theirs := startReal(t, "100", "199")
@@ -224,7 +224,7 @@ func TestClusterWithARealServer(t *testing.T) {
 // for it to detect a failure itself. It must mark a peer as failed when the
 // real servers report the failure.
 func TestRealServersReportAFailure(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b, c := startReal(t, "0", "99"), startReal(t, "100", "199"), startReal(t, "200", "299")
 	n := startNode(t, time.Minute.Milliseconds())
@@ -241,7 +241,7 @@ func TestRealServersReportAFailure(t *testing.T) {
 // In TestRealServerCorrectsAClaim, our node has an outdated claim to slots. A
 // third node must tell it who owns them now.
 func TestRealServerCorrectsAClaim(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	a, b := startReal(t), startReal(t, "100", "199")
 	a.Text("CLUSTER", "SET-CONFIG-EPOCH", "3") // otherwise our node would share epoch 0 with a, and might get a new epoch above b's

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server/gossip"
 	"slotbench/server/store"
 	"slotbench/server/topology"
@@ -111,7 +111,7 @@ func TestLostSlotLosesItsKeys(t *testing.T) {
 	if r := p.Route(5); r.Kind != topology.Moved && r.Kind != topology.Down {
 		t.Errorf("slot 5 has the route %+v, want Moved or Down", r)
 	}
-	suite.Until(t, "slot 5 is swept", func() bool { return !p.sweeper.Marked(5) })
+	testkit.Until(t, "slot 5 is swept", func() bool { return !p.sweeper.Marked(5) })
 	for s, want := range map[slot.Slot]int64{5: 0, 6: 1} {
 		if got := p.config.Store.Account(s).Keys; got != want {
 			t.Errorf("slot %d has %d keys, want %d", s, got, want)
@@ -149,7 +149,7 @@ func TestAssignKeepsSlotWithKeys(t *testing.T) {
 // step waits for that lock. The goroutine must still be able to publish a
 // message and to read the members.
 func TestCommandsDoNotWaitForSteps(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	p := openPair(t)
 	p.config.Store.Lock(5, 0)
 	done := make(chan error, 1)

@@ -6,14 +6,14 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 )
 
 // TestInboxLosesNothing passes commands of many sizes through an inbox, in
 // pieces of random sizes. The reader must get them unchanged.
 func TestInboxLosesNothing(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	random := rand.New(rand.NewPCG(7, 7))
 	var sent [][]byte
 	var stream []byte

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // world simulates a migration with a source and a target, in which random
@@ -195,7 +195,7 @@ func (w *world) randomStep() {
 // In the end, one node must own the slots, and must have every acknowledged
 // write.
 func TestNoAcknowledgedWriteIsLost(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	t.Parallel()
 	ends := map[string]int{}
 	for seed := range uint64(5000) {

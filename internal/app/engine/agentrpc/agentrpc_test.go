@@ -12,16 +12,16 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/base/tcpproxy"
 	"slotbench/internal/load/request"
+	"slotbench/internal/testkit"
 )
 
 // The timeouts of calm are so long that no agent counts as lost, even on a busy
 // machine. The timeouts of quick expire soon.
 var (
 	calm = Pace{
-		Beat: 20 * time.Millisecond, Status: 20 * time.Millisecond, Orphan: suite.Timeout, Lost: 2 * suite.Timeout, Cleanup: time.Millisecond,
+		Beat: 20 * time.Millisecond, Status: 20 * time.Millisecond, Orphan: testkit.Timeout, Lost: 2 * testkit.Timeout, Cleanup: time.Millisecond,
 	}
 	quick = Pace{
 		Beat: 20 * time.Millisecond, Status: 20 * time.Millisecond,
@@ -160,7 +160,7 @@ func gather(t *testing.T, pace Pace, delays ...time.Duration) *testGroup {
 	ctx, stop := context.WithCancel(context.Background())
 	var serving sync.WaitGroup
 	for i, delay := range delays {
-		f.proxies = append(f.proxies, suite.Proxy(t, link.Addr(), tcpproxy.Options{Delay: delay, OnConnect: onConnect}))
+		f.proxies = append(f.proxies, testkit.Proxy(t, link.Addr(), tcpproxy.Options{Delay: delay, OnConnect: onConnect}))
 		worker := newFakeWorker()
 		f.workers = append(f.workers, worker)
 		agent, err := Open(LinkOptions{Join: "nats://" + f.proxies[i].Addr(), Token: "secret", Pace: pace})
@@ -211,8 +211,8 @@ func awaitValue[T any](t *testing.T, what string, from <-chan T) (got T) {
 	t.Helper()
 	select {
 	case got = <-from:
-	case <-time.After(suite.Timeout):
-		t.Fatalf("no %s within %s", what, suite.Timeout)
+	case <-time.After(testkit.Timeout):
+		t.Fatalf("no %s within %s", what, testkit.Timeout)
 	}
 	return got
 }
@@ -268,7 +268,7 @@ func TestLateAnswer(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	ctx, stop := context.WithTimeout(context.Background(), suite.Timeout)
+	ctx, stop := context.WithTimeout(context.Background(), testkit.Timeout)
 	defer stop()
 	found := errors.New("found")
 	if _, err := Gather(ctx, link, 1, "1", func(AgentInfo) error { return found }, func(int) {}); !errors.Is(err, found) {
@@ -305,7 +305,7 @@ func TestProgressAndUpdatesArrive(t *testing.T) {
 // TestCutLink cuts the connection of one agent. This agent must stop by itself,
 // and the others must stop when the coordinator notices the loss.
 func TestCutLink(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	f := gather(t, quick, 0, 0)
 	driver := f.drive(t)
@@ -334,7 +334,7 @@ func TestCutLink(t *testing.T) {
 // TestSilentAgent checks that an agent counts as lost if it is reserved but never
 // sends its state.
 func TestSilentAgent(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	pace := quick
 	pace.Status = time.Hour
@@ -374,7 +374,7 @@ func TestStalledLink(t *testing.T) {
 // TestVanishedCoordinator stops the messages of a coordinator. Its agent must
 // stop, clean up, and then work for the next coordinator.
 func TestVanishedCoordinator(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	f := gather(t, quick, 0)
 	driver := f.drive(t)
@@ -429,7 +429,7 @@ func TestAgentsAreRefused(t *testing.T) {
 // another token, as after a restart with an old configuration. When the right
 // server is back, the agent must connect again.
 func TestAnAgentOutlivesRefusals(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	f := gather(t, quick, 0)
 	if err := f.group.Close(); err != nil {
@@ -449,7 +449,7 @@ func TestAnAgentOutlivesRefusals(t *testing.T) {
 	}
 	p.SetTarget(f.link.Addr())
 	p.Cut()
-	ctx, stop := context.WithTimeout(context.Background(), suite.Timeout)
+	ctx, stop := context.WithTimeout(context.Background(), testkit.Timeout)
 	defer stop()
 	again, err := Gather(ctx, f.link, 1, "1", func(AgentInfo) error { return nil }, func(int) {})
 	if err != nil {

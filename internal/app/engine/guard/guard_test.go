@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
@@ -44,7 +44,7 @@ func (a *guardedNodes) guard(returns bool) *Guard {
 func (a *guardedNodes) name(node int) string { return string(rune('a' + node)) }
 
 func TestGuardOfLaunchedNodes(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	var a guardedNodes
 	g := a.guard(false)
 	if err := g.check(time.Time{}); err != nil {

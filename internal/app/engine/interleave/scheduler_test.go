@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/machine"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
+	"slotbench/internal/testkit"
 )
 
 func TestSliceOrder(t *testing.T) {
@@ -59,7 +59,7 @@ func takeSlices(scheduler *Scheduler, sides int, leaves func(side, slice int) bo
 }
 
 func TestSidesTakeSlices(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	var none *Scheduler
 	plan := Plan{Sides: []string{"a", "b", "c"}, Length: time.Millisecond, Measured: 20 * time.Millisecond}
 	scheduler := none.Next(plan, 5)

@@ -7,13 +7,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestHoldup lets two threads wait for a CPU, on a simulated clock. The load
 // lasts 100 ms, and its last answer comes 30 ms later.
 func TestHoldup(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	const ms = time.Millisecond
 	type wait struct {
 		thread    int

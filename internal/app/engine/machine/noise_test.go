@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 )
 
@@ -105,7 +105,7 @@ func TestWatch(t *testing.T) {
 	}
 	defer w.End()
 	w.Begin(time.Now())
-	suite.Until(t, "the watch has observed 5 ms", func() bool { return w.Known() >= 5*milli })
+	testkit.Until(t, "the watch has observed 5 ms", func() bool { return w.Known() >= 5*milli })
 	w.End()
 	if share, ok := w.Share(); !ok || share < 0 || share > 1 {
 		t.Errorf("Share() = %g, %t; want 0 to 1, true", share, ok)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // TestServerClock checks that the CPU time of a server counts, and also that of a
@@ -27,7 +27,7 @@ func TestServerClock(t *testing.T) {
 	}()
 	o := newServerClock([]int{server.Process.Pid})
 	o.note()
-	suite.Until(t, "the server's child has used CPU time", func() bool { return o.ran() >= int64(10*time.Millisecond) })
+	testkit.Until(t, "the server's child has used CPU time", func() bool { return o.ran() >= int64(10*time.Millisecond) })
 	if gone := newServerClock([]int{1 << 24}); gone.sum() != 0 || serversCPU(gone.servers) != 0 {
 		t.Error("got CPU time for a nonexistent process, want 0")
 	}

@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 func TestSurveyKeepsTheSlotOfABlockedNode(t *testing.T) {
-	suite.Race(t)
+	testkit.Race(t)
 	s := newSurvey()
 	replies := make(chan *clusternodes.View, 1)
 	round := func() {

@@ -7,9 +7,9 @@ import (
 
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/base/host"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/room"
+	"slotbench/internal/testkit"
 )
 
 // roomy is a cache with 20 MB of headroom.
@@ -75,7 +75,7 @@ func TestWatchStopsTheRun(t *testing.T) {
 			defer statement.Memory.Watch(t.Context(), func(err error) { stopped <- err })()
 			select {
 			case <-stopped:
-			case <-suite.Context(t).Done():
+			case <-testkit.Context(t).Done():
 				t.Error("the run goes on")
 			}
 		})

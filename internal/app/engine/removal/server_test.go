@@ -8,11 +8,11 @@ import (
 	"slotbench/internal/app/engine/removal"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/walk"
+	"slotbench/internal/testkit"
 	"slotbench/server/node/nodetest"
 	"slotbench/targets"
 	"slotbench/targets/nodes/scripted"
@@ -100,7 +100,7 @@ func removeWithTheWireDriver(t *testing.T, cluster targets.Cluster, w *workloads
 	if err != nil {
 		return err
 	}
-	driver, err := wire.New(cluster.Access(), topology, wire.Options{Timeout: suite.Timeout})
+	driver, err := wire.New(cluster.Access(), topology, wire.Options{Timeout: testkit.Timeout})
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func removeWithTheWireDriver(t *testing.T, cluster targets.Cluster, w *workloads
 	job.Also = []string{prefix + "probe"}
 	job.Send = func(ctx context.Context, load request.Load, sink request.Sink) (request.Tally, error) {
 		load.Sink = sink
-		load.DrainNanos = int64(suite.Timeout)
+		load.DrainNanos = int64(testkit.Timeout)
 		return driver.Run(ctx, load)
 	}
 	return job.Do(t.Context())

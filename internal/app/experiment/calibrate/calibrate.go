@@ -10,9 +10,9 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/rundir"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/rundir"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"

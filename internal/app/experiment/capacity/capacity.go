@@ -13,7 +13,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/capacity/search"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/compare"

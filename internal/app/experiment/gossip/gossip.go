@@ -13,8 +13,8 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"

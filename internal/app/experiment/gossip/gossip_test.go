@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
 	"slotbench/results/tables"
 	"slotbench/server/sim"
 	"slotbench/targets/redis"
@@ -57,11 +57,11 @@ func TestGossipWithSlots(t *testing.T) {
 }
 
 func TestGossipOfProcesses(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	t.Parallel()
 	const timeout = peer.DetectionMillis * time.Millisecond
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 4, Args: []string{"--cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)}})
-	row, err := measureBus(suite.Context(t), c, timeout, 2500, quietly)
+	row, err := measureBus(testkit.Context(t), c, timeout, 2500, quietly)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"

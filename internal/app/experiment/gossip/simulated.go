@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/host"
 	"slotbench/internal/redis/heartbeat"
 	"slotbench/internal/redis/slot"

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/size"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"

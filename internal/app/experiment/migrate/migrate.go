@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/rundir"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/rundir"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/results/tables"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 )

@@ -17,13 +17,13 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/ports"
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 	"slotbench/server/node"
 	"slotbench/targets/products"
 )
@@ -62,7 +62,7 @@ const (
 // that create a cluster, and those of one task. With OPERATE_REPLICAS=N, it tries
 // every task on every system, with N replicas.
 func TestTypedCommands(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	peer.CLI(t)
 	if help, _ := exec.Command("curl", "--help", "all").Output(); !bytes.Contains(help, []byte("--json")) {
 		t.Skip("no curl with --json")
@@ -130,7 +130,7 @@ func tagOf(w *script, ports []int, port int) string {
 func freePorts(t *testing.T, n int) []int {
 	reserved := make([]int, n)
 	for i := range reserved {
-		reserved[i] = suite.Port(t)
+		reserved[i] = testkit.Port(t)
 	}
 	return reserved
 }

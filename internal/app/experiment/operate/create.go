@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/results/tables"
 	"slotbench/targets"

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/buildinfo"
 	"slotbench/results/tables"
 )

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"testing"
 
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/targets/products"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/rundir"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/rundir"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/load/timeline"
 	"slotbench/targets"
 	"slotbench/targets/products"

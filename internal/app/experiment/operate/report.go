@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/output"
 	"slotbench/results/tables"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"

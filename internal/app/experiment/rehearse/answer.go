@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/app/balance"
+	"slotbench/internal/app/analyze/balance"
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/report"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/human"
 	"slotbench/results"

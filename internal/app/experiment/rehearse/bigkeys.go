@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report"
 	"slotbench/internal/keys/template"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"

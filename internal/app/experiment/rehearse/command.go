@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"

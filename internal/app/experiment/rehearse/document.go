@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/report"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"

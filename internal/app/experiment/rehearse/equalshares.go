@@ -3,7 +3,7 @@ package rehearse
 import (
 	"math"
 
-	"slotbench/internal/keys/report/planning"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/redis/slot"
 )
 
@@ -17,10 +17,10 @@ type EqualShares struct {
 }
 
 // equalShares returns what redis-cli would do with the nodes of a plan.
-func equalShares(plan *planning.Report, from *source) *EqualShares {
-	e := &EqualShares{Imbalance: plan.Counted.Worst()}
+func equalShares(planned *plan.Report, from *source) *EqualShares {
+	e := &EqualShares{Imbalance: planned.Counted.Worst()}
 	moving := make([]bool, slot.DefaultCount)
-	for m := range plan.CountedPlan().Slots() {
+	for m := range planned.CountedPlan().Slots() {
 		moving[m.Slot] = true
 		e.MovedSlots++
 		e.MovedKeys += int64(from.volumeOf(m.Slot).Keys)

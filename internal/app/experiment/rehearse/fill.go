@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"slotbench/internal/app/balance"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/analyze/balance"
+	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"

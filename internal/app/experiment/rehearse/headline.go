@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"slotbench/internal/keys/report/planning"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/text/human"
 )
 
@@ -25,7 +25,7 @@ func (r *Report) headlineSection() human.Section {
 		if len(e.BigKeys) > 0 {
 			big = "moves " + titles(e.BigKeys)
 		}
-		s.Table.Add("redis-cli", human.Count(e.MovedSlots), human.Bytes(e.MovedBytes), planning.FormatRatio(e.Imbalance)+" ", big)
+		s.Table.Add("redis-cli", human.Count(e.MovedSlots), human.Bytes(e.MovedBytes), plan.FormatRatio(e.Imbalance)+" ", big)
 	}
 	s.Table = s.Table.WithoutEmpty()
 	s.Notes = append(s.Notes, answer[1:]...)

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/app/balance"
+	"slotbench/internal/app/analyze/balance"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/rebalance"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/admin"
@@ -21,7 +21,7 @@ import (
 // mover moves the slots of all events of a run with one balancer: first the big keys,
 // then the rest.
 type mover struct {
-	plan     *planning.Report // of the real cluster
+	plan     *plan.Report // of the real cluster
 	sample   *sample
 	strategy targets.Strategy
 	duration time.Duration // for the rest, from its first slot on

@@ -8,19 +8,19 @@ import (
 	"strings"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/balance"
+	"slotbench/internal/app/analyze/balance"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/footprint"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
 
 // planOptions returns the balancer's options for the wanted number of nodes. Primaries
 // that have joined, and have no slots yet, are the first of the new nodes.
-func (e *Experiment) planOptions(s *source) (*planning.Options, error) {
-	o := &planning.Options{
-		Slots: int(slot.DefaultCount), Measures: []planning.Measure{planning.Bytes}, Pinned: slices.Clone(e.Pin),
+func (e *Experiment) planOptions(s *source) (*plan.Options, error) {
+	o := &plan.Options{
+		Slots: int(slot.DefaultCount), Measures: []plan.Measure{plan.Bytes}, Pinned: slices.Clone(e.Pin),
 		Tolerance: balance.DefaultTolerance, ToleranceText: human.Percent(balance.DefaultTolerance),
 	}
 	o.SetTopology(s.owners)
@@ -66,7 +66,7 @@ func leavers(t *slot.Topology) (nodes []int) {
 }
 
 // makePlan plans the moves. The slots of the staying keys do not move.
-func (e *Experiment) makePlan(ctx context.Context, s *source, staying []BigKey) (*planning.Report, error) {
+func (e *Experiment) makePlan(ctx context.Context, s *source, staying []BigKey) (*plan.Report, error) {
 	o, err := e.planOptions(s)
 	if err != nil {
 		return nil, err
@@ -75,18 +75,18 @@ func (e *Experiment) makePlan(ctx context.Context, s *source, staying []BigKey) 
 		o.Pinned = append(o.Pinned, slot.Range{First: k.Slot, Last: k.Slot})
 	}
 	o.Stop = ctx.Done()
-	plan, err := planning.New(o, s.summary)
+	planned, err := plan.New(o, s.summary)
 	if err = cmp.Or(context.Cause(ctx), err); err != nil {
 		return nil, err
 	}
-	if plan.File.Len() == 0 {
-		why := lists.Map(plan.Remarks(), func(l human.Line) string { return " " + l.Text })
+	if planned.File.Len() == 0 {
+		why := lists.Map(planned.Remarks(), func(l human.Line) string { return " " + l.Text })
 		return nil, fmt.Errorf("no move would make the fullest node notably smaller, so there is nothing to rehearse.%s "+
 			"Split what fills that node first: analyze keys lists it", strings.Join(why, ""))
 	}
-	plan.File.Anchor(s.owners)
-	plan.File.Doubts = lists.Map(s.doubts.Texts(), human.Clean)
-	return plan, nil
+	planned.File.Anchor(s.owners)
+	planned.File.Doubts = lists.Map(s.doubts.Texts(), human.Clean)
+	return planned, nil
 }
 
 // Node is a primary before and after the resharding.
@@ -125,7 +125,7 @@ func (n *Node) overflows() bool {
 }
 
 // nodesOf returns the nodes of a plan. limitBytes, if not 0, is the maxmemory of all.
-func nodesOf(plan *planning.Report, from *source, limitBytes float64) (nodes []Node) {
+func nodesOf(planned *plan.Report, from *source, limitBytes float64) (nodes []Node) {
 	all := footprint.Sum(from.summary.Servers())
 	servers := slices.Concat(from.summary.Servers(), from.empty)
 	fullCache := slices.ContainsFunc(servers, func(s footprint.Server) bool {
@@ -135,7 +135,7 @@ func nodesOf(plan *planning.Report, from *source, limitBytes float64) (nodes []N
 	if all.Compared && all.Keys > 0 {
 		overhead = max(1, float64(all.Keys+all.Tables)/float64(all.Keys))
 	}
-	for i, p := range plan.Nodes {
+	for i, p := range planned.Nodes {
 		n := Node{
 			Name: cmp.Or(p.Addr, p.File, fmt.Sprint("node ", i)), New: i >= len(from.owners.Nodes), id: p.ID, replicas: from.replicas[p.ID],
 			SlotsBefore: p.SlotsBefore, SlotsAfter: p.SlotsAfter, BytesBefore: p.BytesBefore, BytesAfter: p.BytesAfter,

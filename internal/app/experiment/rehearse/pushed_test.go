@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes/scripted"

@@ -12,15 +12,15 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/app/balance"
+	"slotbench/internal/app/analyze/balance"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
-	"slotbench/internal/app/experiment/system"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/rebalance"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/slot"
@@ -37,7 +37,7 @@ type rehearsal struct {
 	e      *Experiment
 	runner *experiment.Runner
 	from   *source
-	plan   *planning.Report
+	plan   *plan.Report
 	moves  []rebalance.SlotMove
 	sample *sample
 	spec   *workloads.Spec
@@ -61,11 +61,11 @@ const (
 
 // newRehearsal makes the plan and its sample.
 func (e *Experiment) newRehearsal(ctx context.Context, runner *experiment.Runner, from *source, staying []BigKey) (*rehearsal, error) {
-	plan, err := e.makePlan(ctx, from, staying)
+	planned, err := e.makePlan(ctx, from, staying)
 	if err != nil {
 		return nil, err
 	}
-	r := &rehearsal{e: e, runner: runner, from: from, plan: plan, moves: slices.Collect(plan.File.Slots())}
+	r := &rehearsal{e: e, runner: runner, from: from, plan: planned, moves: slices.Collect(planned.File.Slots())}
 	r.report = r.newReport(staying)
 	if from.ReadingSeconds > 0 {
 		r.timeReading(ctx)
@@ -259,9 +259,9 @@ func localPlan(moves []rebalance.SlotMove, existing, nodes, added int) *rebalanc
 	return rebalance.NewPlan(before, after)
 }
 
-func writePlan(path string, plan *rebalance.Plan) error {
+func writePlan(path string, planned *rebalance.Plan) error {
 	var text bytes.Buffer
-	if err := plan.Write(&text); err != nil {
+	if err := planned.Write(&text); err != nil {
 		return err
 	}
 	return results.WriteFile(path, text.Bytes())

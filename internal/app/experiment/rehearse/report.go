@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
@@ -144,7 +144,7 @@ type Method struct {
 	PauseLow  float64 `json:"longest_pause_low_seconds,omitempty" csv:"-"`
 	PauseHigh float64 `json:"longest_pause_high_seconds,omitempty" csv:"-"`
 
-	LongestOpen *planning.OpenSlot `json:"longest_open_slot,omitempty" csv:"-"` // only key by key
+	LongestOpen *plan.OpenSlot `json:"longest_open_slot,omitempty" csv:"-"` // only key by key
 
 	run *results.Record // nil in a report that was read from a file
 }
@@ -185,7 +185,7 @@ func (r *Report) Output() output.Report { return experiment.Output(r, r.dir, Tab
 
 // CSV implements experiment.Content. It has a row for each method.
 func (r *Report) CSV(w io.Writer) error {
-	type plan struct {
+	type resharding struct {
 		From       int   `json:"from"`
 		To         int   `json:"to"`
 		MovedSlots int   `json:"moved_slots"`
@@ -194,7 +194,7 @@ func (r *Report) CSV(w io.Writer) error {
 		Doubts     int   `json:"doubts"`
 	}
 	columns := &output.Columns{}
-	shared := output.Flatten(columns, &plan{r.From, r.To, r.MovedSlots, r.MovedKeys, r.MovedBytes, len(r.Doubts)})
+	shared := output.Flatten(columns, &resharding{r.From, r.To, r.MovedSlots, r.MovedKeys, r.MovedBytes, len(r.Doubts)})
 	gateNames, _ := gate.Columns(nil)
 	lines := [][]string{slices.Concat(shared.Names(), output.Flatten[Method](columns, nil).Names(), gateNames)}
 	for _, m := range r.Methods {

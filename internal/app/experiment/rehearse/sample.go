@@ -5,10 +5,10 @@ import (
 	"math"
 	"slices"
 
-	"slotbench/internal/app/balance"
+	"slotbench/internal/app/analyze/balance"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/rebalance"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/keys/template"
 	"slotbench/internal/redis/slot"
 	"slotbench/workloads/profile"
@@ -94,14 +94,14 @@ func newSample(from *source, moves []rebalance.SlotMove, bytes, bigBytes float64
 }
 
 func (s *source) volumeOf(at slot.Slot) Volume {
-	return Volume{Slots: 1, Keys: s.loads[planning.Keys][at], Bytes: s.loads[planning.Bytes][at]}
+	return Volume{Slots: 1, Keys: s.loads[plan.Keys][at], Bytes: s.loads[plan.Bytes][at]}
 }
 
 // requestShares returns each slot's share of the requests. If they are unknown, all keys get the same.
 func (s *source) requestShares() []float64 {
-	loads := s.loads[planning.Keys]
+	loads := s.loads[plan.Keys]
 	if s.summary.Ops > 0 {
-		loads = s.loads[planning.Ops]
+		loads = s.loads[plan.Ops]
 	}
 	all := lists.Sum(loads)
 	return lists.Map(loads, func(load float64) float64 { return load / all })

@@ -11,20 +11,20 @@ import (
 	"time"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/analyze/plan"
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/app/analyze/templates"
+	"slotbench/internal/app/run"
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/report"
-	"slotbench/internal/keys/report/naming"
-	"slotbench/internal/keys/report/planning"
 	"slotbench/internal/keys/template"
+	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/redis/tap"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -62,7 +62,7 @@ type source struct {
 	owners    *slot.Topology
 	summary   *keyset.Summary
 	templates []*template.Template
-	loads     [][]float64 // by planning.Measure and slot
+	loads     [][]float64 // by plan.Measure and slot
 	settings  []string    // options of its servers that change the cost of a move
 	doubts    notice.List
 	empty     []footprint.Server     // the primaries without slots
@@ -108,7 +108,7 @@ func (e *Experiment) readSource(ctx context.Context, progress run.Progress) (_ *
 func (e *Experiment) readLayout(ctx context.Context, s *source, progress run.Progress) (err error) {
 	from := e.owners()
 	if from != "" {
-		if s.owners, err = planning.ReadTopology(ctx, from, e.Access); err != nil {
+		if s.owners, err = plan.ReadTopology(ctx, from, e.Access); err != nil {
 			return err
 		}
 	} else if saved := s.files.Whole(); saved != nil && (e.From == 0 || e.From == len(serving(saved))) {
@@ -116,7 +116,7 @@ func (e *Experiment) readLayout(ctx context.Context, s *source, progress run.Pro
 		return nil
 	}
 	standalone := from != "" && len(s.owners.Nodes) == 1 && s.owners.Nodes[0].ID == ""
-	if err := planning.RefuseEmulated(ctx, from, e.Access, s.owners); err != nil {
+	if err := plan.RefuseEmulated(ctx, from, e.Access, s.owners); err != nil {
 		if e.From < 2 {
 			return app.Usagef("%w; --from N rehearses with its keys in such a cluster of 2 or more", err)
 		}
@@ -141,9 +141,9 @@ func (e *Experiment) readLayout(ctx context.Context, s *source, progress run.Pro
 		return nil
 	}
 	s.url = from
-	open, dragonfly, err := planning.OpenSlots(ctx, from, e.Access, s.owners, progress.Note)
+	open, dragonfly, err := plan.OpenSlots(ctx, from, e.Access, s.owners, progress.Note)
 	if err == nil && len(open) > 0 {
-		return planning.OpenSlotsError(open, dragonfly, s.owners, from)
+		return plan.OpenSlotsError(open, dragonfly, s.owners, from)
 	}
 	return err
 }
@@ -244,7 +244,7 @@ func commandRate(ctx context.Context, n *nodes.Nodes) *float64 {
 
 // readKeys reads the inputs, as analyze fit does.
 func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progress) (err error) {
-	miners := &naming.Miners{Configure: func(m *template.Miner) { m.Spread = true }}
+	miners := &templates.Miners{Configure: func(m *template.Miner) { m.Spread = true }}
 	began := time.Now()
 	s.summary, err = keyset.Read(ctx, e.Inputs, keyset.Options{
 		Visit: miners.Visit, VisitPart: miners.VisitPart, Stdin: os.Stdin, Access: e.Access, Monitor: e.Monitor,
@@ -268,7 +268,7 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 	s.Keys = sums.Keys
 	s.Bytes = sums.Bytes
 	s.templates = miners.Templates()
-	s.loads = planning.Loads(sums, slot.DefaultCount)
+	s.loads = plan.Loads(sums, slot.DefaultCount)
 	s.doubts = sums.Coverage().Serious()
 	s.notes = s.files.Description()
 	for _, n := range append(sums.Notices().Of(keyset.MonitorCut, tap.Slowed), sums.Losses...) {

@@ -12,8 +12,8 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
-	"slotbench/internal/app/experiment/agents"
-	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/app/run/agents"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/results/compare"

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/results"
 )

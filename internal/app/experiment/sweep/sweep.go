@@ -24,8 +24,8 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/interleave"
-	"slotbench/internal/app/experiment/run"
 	"slotbench/internal/app/experiment/versus"
+	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/results/compare"
 )

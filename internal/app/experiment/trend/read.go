@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -35,7 +35,7 @@ func simulatedNights(r *rand.Rand) (runs []compare.Run, perNight int) {
 }
 
 func TestSimulatedBatches(t *testing.T) {
-	suite.Long(t)
+	testkit.Long(t)
 	const gate = "p99 < +10%"
 	r := rand.New(rand.NewPCG(*seed, 0))
 	var alarms, refused, missed int

@@ -18,7 +18,7 @@ import (
 	"slotbench/internal/app/engine/interleave"
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/results/compare"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/lists"
 	"slotbench/results/compare"
 )

@@ -11,7 +11,7 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment/rundir"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/results"
 	"slotbench/results/compare"
 )

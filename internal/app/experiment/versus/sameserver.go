@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
 	"slotbench/results/compare"
 	"slotbench/targets"
 	"slotbench/targets/admin"

@@ -3,8 +3,8 @@ package versus
 import (
 	"slices"
 
-	"slotbench/internal/app/experiment/client"
-	"slotbench/internal/app/experiment/run"
+	"slotbench/internal/app/run"
+	"slotbench/internal/app/run/client"
 	"slotbench/internal/base/host"
 )
 

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 // CheckReference fails if a generated page of the manual is not the given text. A
@@ -12,7 +12,7 @@ import (
 func CheckReference(t *testing.T, page, title, text string) {
 	path := filepath.Join("..", "..", "docs", "reference", page+".md")
 	want := "# " + title + "\n\n`scripts/docs-reference` makes this page from the program's own help.\n" + text
-	if suite.ReadGolden(t, path, want) != want {
+	if testkit.ReadGolden(t, path, want) != want {
 		t.Errorf("docs/%s.md is not what the program's help says: run scripts/docs-reference", page)
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/base/suite"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/testkit"
 	"slotbench/scripts/trials.d/trial"
 )
 
@@ -52,7 +52,7 @@ func TestPlantedFaults(t *testing.T) {
 	if command == nil {
 		t.Skip("redis-server not found; install it with scripts/peers")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), suite.Timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testkit.Timeout)
 	defer cancel()
 	s, err := trial.Serve(ctx, command, nil)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"slotbench/internal/base/suite"
+	"slotbench/internal/testkit"
 )
 
 var (
@@ -99,7 +99,7 @@ type trial func(r *rand.Rand, scatter func(*rand.Rand) float64) bool
 // expectShare checks for each scatter that the share of successes is between least and
 // most, as far as the number of histories can tell.
 func expectShare(t *testing.T, least, most float64, try trial) {
-	suite.Long(t)
+	testkit.Long(t)
 	slack := func(share float64) float64 { return 2 * math.Sqrt(share*(1-share)/float64(*histories)) }
 	for i, name := range slices.Sorted(maps.Keys(scatters)) {
 		r := rand.New(rand.NewPCG(*seed, uint64(i)))

@@ -1,0 +1,142 @@
+// Package anonymize writes the output of analyze anonymize: keys whose text is
+// replaced, and what that still reveals.
+package anonymize
+
+import (
+	"bytes"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"strconv"
+
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/text/human"
+)
+
+// Writer holds what the goroutines share that replace the text of keys.
+type Writer struct {
+	secret, output string
+	terminal       bool     // the output goes to a terminal
+	columns        []column // nil if the output is lines
+	anonymizers    []*template.Anonymizer
+}
+
+// NewWriter returns a Writer for a report.Stream. output is "lines", "csv" or "auto",
+// which chooses CSV if the keys have more than a name.
+func NewWriter(secret, output string, terminal bool) *Writer {
+	return &Writer{secret: secret, output: output, terminal: terminal}
+}
+
+// Begin chooses the columns for which the first key has a value, and writes the
+// header.
+func (d *Writer) Begin(out *bytes.Buffer, k *keyset.Key) {
+	if d.output != "csv" && (d.output != "auto" || !k.HasBytes && !k.HasOps && !k.HasKind && !k.HasTTL) {
+		return
+	}
+	var head []string
+	for _, c := range columns {
+		if c.has(k) {
+			d.columns = append(d.columns, c)
+			head = append(head, c.name)
+		}
+	}
+	_ = csv.NewWriter(out).WriteAll([][]string{head}) // writing to a buffer never fails
+}
+
+// NewFormatter returns the function with which one goroutine writes keys.
+func (d *Writer) NewFormatter() func(*bytes.Buffer, []keyset.Key) {
+	anonymizer := template.NewAnonymizer(d.secret)
+	d.anonymizers = append(d.anonymizers, anonymizer)
+	var key []byte
+	var record []string
+	return func(out *bytes.Buffer, keys []keyset.Key) {
+		records := csv.NewWriter(out)
+		defer records.Flush()
+		for i := range keys {
+			key = anonymizer.Append(key[:0], keys[i].Text)
+			if d.terminal { // control characters are delimiters, and stay
+				key = []byte(report.Printable(string(key)))
+			} else if d.columns == nil && mustQuote(key) {
+				key = resp.AppendQuoted(nil, key)
+			}
+			if d.columns == nil {
+				out.Write(key)
+				out.WriteByte('\n')
+				continue
+			}
+			record = record[:0]
+			for _, c := range d.columns {
+				record = append(record, c.text(&keys[i], key))
+			}
+			_ = records.Write(record)
+		}
+	}
+}
+
+// PrintLeaks prints which properties of the original keys the output still reveals.
+func (d *Writer) PrintLeaks(w io.Writer) {
+	var l template.Leaks
+	for _, a := range d.anonymizers {
+		l.Join(&a.Leaks)
+	}
+	say := func(format string, args ...any) { fmt.Fprintf(w, "analyze: "+format+"\n", args...) }
+	say("replaced the text of %s. Slots, lengths, delimiters, the kinds of pieces and which of them are equal stay the same.", human.Counted(l.Keys, "key"))
+	for kind, name := range []string{"number", "name", "identifier", "date", "IPv4 host"} {
+		if l.Left[kind] == 0 {
+			continue
+		}
+		why := fmt.Sprintf("no other text of that length and kind has the same CRC16; the longest has %s", human.Counted(l.Longest[kind], "byte"))
+		if template.Kind(kind) == template.Dates {
+			why = "dates are always kept"
+		}
+		say("%s of %s did not change (%s).", human.Count(l.Left[kind]), human.Counted(l.Pieces[kind], name), why)
+	}
+	if l.Unchanged > 0 {
+		say("%s did not change at all: too short, or only delimiters and dates.", human.Counted(l.Unchanged, "key"))
+	}
+	say("Each piece of the hashed part keeps its CRC16, from which likely names can be guessed (see analyze anonymize --help).")
+}
+
+// column is a column of the CSV output.
+type column struct {
+	name string
+	has  func(*keyset.Key) bool
+	show func(*keyset.Key) string // called only if has returns true
+}
+
+func (c *column) text(k *keyset.Key, key []byte) string {
+	switch {
+	case c.name == "key":
+		return string(key)
+	case !c.has(k):
+		return ""
+	}
+	return c.show(k)
+}
+
+// columns holds all possible columns. The output contains only the columns for
+// which the first key has a value.
+var columns = []column{
+	{"key", func(*keyset.Key) bool { return true }, nil},
+	{"bytes", func(k *keyset.Key) bool { return k.HasBytes }, func(k *keyset.Key) string { return report.Uint(k.Bytes) }},
+	{"ops", func(k *keyset.Key) bool { return k.HasOps }, func(k *keyset.Key) string { return report.Uint(k.Ops) }},
+	{"type", hasKind, func(k *keyset.Key) string { return k.Kind.String() }},
+	{"encoding", hasKind, func(k *keyset.Key) string { return k.Encoding.String() }},
+	{"num_elements", hasKind, func(k *keyset.Key) string { return report.Uint(k.Elements) }},
+	{"ttl", func(k *keyset.Key) bool { return k.HasTTL }, func(k *keyset.Key) string { return strconv.Itoa(ttlSeconds[k.TTL]) }},
+}
+
+func hasKind(k *keyset.Key) bool { return k.HasKind }
+
+// ttlSeconds holds the longest time to live of each class, and -1 for keys that
+// never expire.
+var ttlSeconds = [keyset.TTLClasses]int{-1, 0, 60, 3600, 86400, 7 * 86400, 30 * 86400, 365 * 86400}
+
+// mustQuote reports whether a key needs quotes, because the line would
+// otherwise be read back as a different key.
+func mustQuote(key []byte) bool {
+	return len(key) == 0 || key[0] == '"' || key[len(key)-1] == '\r' || bytes.IndexByte(key, '\n') >= 0
+}

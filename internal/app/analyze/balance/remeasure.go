@@ -1,0 +1,86 @@
+package balance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"slotbench/internal/app/analyze/plan"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/slot"
+)
+
+// remeasure replaces the predicted imbalance by ops with one that is measured on the
+// cluster as it is now. A slot's bytes move with it, but its requests are a forecast.
+// The argument failure is the error with which the moves have ended.
+func (o *round) remeasure(ctx context.Context, r *Report, left []rebalance.SlotMove, failure error) {
+	ops := plan.Ops.String()
+	if r.Applied == nil || r.Applied.Slots == 0 || !slices.Contains(r.BalancedBy, ops) {
+		return
+	}
+	if failure != nil {
+		r.Applied.OpsUnmeasured = "the moves have ended early"
+		return
+	}
+	o.host.Say("measuring the requests again")
+	read := o.countRequests
+	if r.OpsSample != nil {
+		read = o.recordRequests
+	}
+	thirds, err := read(ctx)
+	if err == nil && lists.SumOf(thirds[:], lists.Sum) == 0 {
+		err = errors.New("no request was seen after the moves")
+	}
+	if err != nil {
+		r.Applied.OpsUnmeasured = endpoint.RemoveSecrets(err.Error(), []string{o.URL})
+		return
+	}
+	measured := r.ImbalanceIn(thirds, left)
+	r.Applied.OpsMeasured = &measured
+	r.Applied.After[ops] = measured.Estimate
+	o.metrics.setImbalance(r, r.Applied.After)
+}
+
+// recordRequests returns the requests of each slot in the thirds of a new recording.
+func (o *round) recordRequests(ctx context.Context) (thirds [3][]float64, err error) {
+	summary, err := o.host.Record(ctx)
+	if err != nil {
+		return thirds, err
+	}
+	thirds, _ = summary.OpsInThirds(slot.DefaultCount)
+	return thirds, nil
+}
+
+// countingTime is the time between two readings of the servers' counters.
+const countingTime = time.Second
+
+// countRequests returns what the servers count for each slot in three periods.
+func (o *round) countRequests(ctx context.Context) (thirds [3][]float64, err error) {
+	cluster := inspect.Cluster{URL: o.URL, Access: o.Access}
+	last, err := keyset.SlotOps(ctx, cluster)
+	if err != nil {
+		return thirds, fmt.Errorf("the statistics of slots: %w", err)
+	}
+	for i := range thirds {
+		select {
+		case <-ctx.Done():
+			return thirds, context.Cause(ctx)
+		case <-time.After(countingTime):
+		}
+		now, err := keyset.SlotOps(ctx, cluster)
+		if err != nil {
+			return thirds, fmt.Errorf("the statistics of slots: %w", err)
+		}
+		for at := range now {
+			thirds[i] = append(thirds[i], max(0, now[at]-last[at]))
+		}
+		last = now
+	}
+	return thirds, nil
+}

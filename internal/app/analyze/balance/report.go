@@ -1,0 +1,119 @@
+package balance
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"slotbench/internal/app/analyze/plan"
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
+)
+
+// The ways to measure the sizes of slots.
+const (
+	measuredBySlotStats   = "slot-stats"
+	measuredByReplication = "replication"
+	measuredBySample      = "sample"
+	measuredByMoves       = "moving-slots"
+)
+
+// sizeSources describes each method of measuring. The plan itself describes
+// the accuracy of a sample.
+var sizeSources = map[string]string{
+	measuredBySlotStats:   "The slot sizes were reported by the servers (CLUSTER SLOT-STATS, DFLYCLUSTER GETSLOTINFO).",
+	measuredByReplication: "The sizes are exact: they were read as a replica reads them.",
+	measuredBySample:      "The servers do not report how large their slots are, so analyze has measured each key (MEMORY USAGE).",
+	measuredByMoves:       "Each key that the plan moves was measured (MEMORY USAGE). The other slots share the rest of their node's memory (INFO) by their numbers of keys.",
+}
+
+// Report is the report of analyze balance: a plan for a running cluster,
+// and the part of it that was executed.
+type Report struct {
+	*plan.Report
+	MeasuredBy   string `json:"measured_by"`
+	OpsAreMicros bool   `json:"ops_are_cpu_microseconds,omitempty"`
+	// Stay holds the slots that do not move because of a large key.
+	Stay []stayingSlot `json:"slots_that_stay,omitempty"`
+	// Applied reports the executed part of the plan. It is nil if there was
+	// nothing to do.
+	Applied *Applied `json:"applied,omitempty"`
+
+	// WhyNot is the reason not to execute the plan, or "" if there is none.
+	WhyNot string `json:"why_not,omitempty"`
+
+	refused      bool   // WhyNot is a fault of the plan file
+	howToApply   string // what to change in a command that only plans; "" with --apply
+	bytesBySlot  []float64
+	sizeMismatch string // the difference between bytesBySlot and the nodes' own statistics; "" if it is small
+}
+
+// Document returns the plan's document. Its answer says what was moved, or how to
+// move it.
+func (r *Report) Document() *human.Document {
+	d := r.Report.Document()
+	d.Title = "Rebalancing"
+	lead := d.Sections[0].Lead
+	switch {
+	case r.Applied != nil && r.Applied.Left == 0: // the plan's numbers are those of the result
+		lead = slices.Concat(human.Say(r.Applied.describe(r)), r.Remarks())
+	case r.Applied != nil:
+		lead = append(human.Say(r.Applied.describe(r)), lead...)
+	case r.WhyNot != "":
+		lead = append(human.Say(r.WhyNot), lead...)
+	}
+	method := human.Section{Role: human.Detail, Title: "How the slots were measured", Lead: human.Say(sizeSources[r.MeasuredBy])}
+	if r.OpsAreMicros && slices.Contains(r.BalancedBy, plan.Ops.String()) {
+		lead = append(lead, human.Say("It balances CPU time, not requests.")...)
+	}
+	if r.howToApply != "" && r.WhyNot == "" && r.Plan.SlotsMoved > 0 {
+		lead = append(lead, human.Say("Nothing was moved. To migrate these slots, "+r.howToApply+".")...)
+	}
+	d.Sections[0].Lead = lead
+	summary := d.Sections[0].Table
+	summary.Data[0] = append(summary.Data[0], r.appliedData().Fields...)
+	d.Sections = append(d.Sections, method)
+	return d
+}
+
+// appliedData returns the columns of the summary that say what was done.
+func (r *Report) appliedData() human.Cell {
+	a := cmp.Or(r.Applied, &Applied{})
+	after := lists.Map(r.BalancedBy, func(name string) float64 { return a.After[name] })
+	return report.If(r.Applied != nil, report.Data("applied_slots", a.Slots).With("applied_bytes", a.Bytes).With("duration_s", a.Seconds).
+		With("skew_ratio", report.Known(slices.Max(after), slices.Min(after) >= 0)))
+}
+
+// describe returns a sentence on the moved slots and their effect.
+func (a *Applied) describe(r *Report) string {
+	by := strings.Join(r.BalancedBy, " and ")
+	worst := 0.0
+	for _, name := range r.BalancedBy {
+		worst = max(worst, a.After[name])
+	}
+	now := "is " + plan.FormatRatio(worst) + " now."
+	switch {
+	case a.OpsUnmeasured != "":
+		now = fmt.Sprintf("is expected to be %s now. That was not measured: %s.", plan.FormatRatio(worst), a.OpsUnmeasured)
+	case a.OpsMeasured != nil:
+		now += fmt.Sprintf(" The ops were measured again after the moves: %s (95 %% interval).", plan.FormatInterval(*a.OpsMeasured))
+	}
+	text := fmt.Sprintf("Moved %s with %s in %s. ", human.Counted(a.Slots, "slot"), human.Bytes(a.Bytes), human.Seconds(a.Seconds))
+	switch { // a negative ratio means load on a node that is to leave
+	case slices.ContainsFunc(r.BalancedBy, func(name string) bool { return a.After[name] < 0 }):
+		text += "A node that is to leave is not empty yet."
+	case r.Before.Worst() < 0:
+		text += fmt.Sprintf("The slot skew by %s %s", by, now)
+	default:
+		text += fmt.Sprintf("The slot skew by %s was %s, and %s", by, plan.FormatRatio(r.Before.Worst()), now)
+	}
+	if a.OpenSlot != nil {
+		text += fmt.Sprintf(" Of the moved slots, %d was open for longest: %s.", *a.OpenSlot, human.Seconds(a.OpenSeconds))
+	}
+	if a.Left > 0 {
+		text += fmt.Sprintf(" %s of the plan did not move.", human.Counted(a.Left, "slot"))
+	}
+	return text
+}

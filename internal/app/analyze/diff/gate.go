@@ -1,0 +1,81 @@
+package diff
+
+import (
+	"fmt"
+	"math"
+
+	"slotbench/internal/text/gate"
+)
+
+// The metrics that a gate can limit.
+const (
+	Full     = "full"     // the time after NEW until the first node is full
+	Headroom = "headroom" // until the first node cuts into its headroom
+	Growth   = "growth"   // the growth between the keysets, with that outside the keys
+)
+
+// GateMetrics describes the metrics to the parser.
+var GateMetrics = gate.Table{
+	{Name: Full, Unit: gate.Days, Higher: true, OneSided: true},
+	{Name: Headroom, Unit: gate.Days, Higher: true, OneSided: true, Synonyms: []string{"reserve"}},
+	{Name: Growth, Unit: gate.Bytes, IsChange: true, Synonyms: []string{"memory", "keys"}},
+}
+
+// judgeGate returns the outcome of a gate. No gate holds on inputs that are in doubt.
+func (r *Report) judgeGate(g gate.Gate) gate.Result {
+	var reading gate.Reading
+	switch g.Metric {
+	case Growth:
+		reading = r.growthReading(g.Relative)
+	case Full:
+		reading = r.daysReading(r.firstFullDays, "is full")
+	case Headroom:
+		reading = r.daysReading(r.Forecast.DaysToReserve, "cuts into its headroom")
+	}
+	if r.unsure {
+		reading.Add(gate.NoPass("the inputs are in doubt"))
+	}
+	return g.Judge(reading)
+}
+
+func (r *Report) growthReading(relative bool) gate.Reading {
+	value := r.realGrowth()
+	if r.Outside != nil {
+		value += r.Outside.Growth
+	}
+	scale := 1.0
+	if relative {
+		scale = max(r.oldAmount(), 1)
+	}
+	reading := gate.Reading{Value: new(value / scale)}
+	if r.Error > 0 {
+		reading.Interval = &gate.Interval{Low: (value - r.Error) / scale, High: (value + r.Error) / scale}
+	}
+	return reading
+}
+
+// daysReading returns the time until an event, which is nil beyond MaxDays.
+func (r *Report) daysReading(days *float64, event string) gate.Reading {
+	reading := gate.Reading{Value: days}
+	switch {
+	case days == nil:
+		reading = gate.Reading{Value: new(math.Inf(1)), Detail: "no node " + event + " if this goes on"}
+		reading.Add(gate.MayBe("the forecast does not reach as far as the limit", MaxDays+1))
+	case *days == 0:
+		reading.Detail = "a node " + event + " already"
+	default:
+		reading.Detail = fmt.Sprintf("a node %s %s after NEW", event, span(*days*daySeconds))
+	}
+	if r.Overstated != nil && len(r.Nodes) > 0 {
+		reading.Add(gate.NoPass("the sizes of the keys do not show which node grows"))
+	}
+	return reading
+}
+
+// oldAmount returns the size of OLD, in the unit of the report.
+func (r *Report) oldAmount() float64 {
+	if r.byBytes {
+		return r.Old.realBytes()
+	}
+	return float64(r.Old.Keys)
+}

@@ -1,0 +1,281 @@
+// Package diff compares two keysets of one system, and is the report of analyze
+// diff. It reads no input and no clock. It also estimates when a node will be
+// full.
+//
+// A change is reported only if it exceeds the errors of both readings, and a rate
+// only if the inputs or the user tell the time between them.
+package diff
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/app/analyze/size"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/prefixtree"
+	"slotbench/internal/redis/product"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/gate"
+)
+
+// Options says what is known besides the keysets, and how much is shown.
+type Options struct {
+	Interval time.Duration  // the time between the keysets; 0: as the inputs tell
+	Owners   *slot.Topology // nil if they are unknown
+	Node     *size.Node     // nil: no forecast; without memory: each node is full at its maxmemory
+	Overhead size.Overhead  // zero: as the new keyset suggests
+	Top      int            // the number of rows in each table
+	Gates    []gate.Gate
+}
+
+// Version is the version of a Report in JSON, which analyze size reads.
+const Version = 1
+
+// Report is the report of analyze diff, and its JSON output.
+type Report struct {
+	report.Header
+	Version int  `json:"slotbench_diff"`
+	Old     Side `json:"old"`
+	New     Side `json:"new"`
+	// Seconds is the time between the keysets, or 0 if it is unknown.
+	Seconds     float64 `json:"seconds"`
+	SecondsFrom string  `json:"seconds_from,omitempty"` // "inputs" or "given"
+
+	Unit    string `json:"unit"` // of every growth: bytes, or keys if an input has no sizes
+	Changed bool   `json:"changed"`
+	// Growth is the difference of the totals, without what the errors of the readings
+	// explain. Error is by how much it may still be wrong.
+	Growth float64 `json:"growth"`
+	Error  float64 `json:"growth_error,omitempty"`
+	// Unplaced is the part of Growth that is in none of Kinds, because it is known only
+	// in sum. LeftOut is the difference of the totals that is not in Growth.
+	Unplaced float64 `json:"growth_of_no_kind,omitempty"`
+	LeftOut  float64 `json:"left_out_as_error,omitempty"`
+
+	Kinds      []Kind        `json:"kinds"` // the largest gain first
+	Keys       []Key         `json:"keys"`
+	Slots      []SlotGrowth  `json:"slots,omitempty"`
+	Nodes      []Node        `json:"nodes,omitempty"`
+	Trend      *Trend        `json:"trend,omitempty"` // nil without sizes or the time between the keysets
+	Outside    *Outside      `json:"outside_keys,omitempty"`
+	Overstated *Overstated   `json:"by_used_memory,omitempty"`
+	Forecast   *Forecast     `json:"forecast,omitempty"`
+	Gates      []gate.Result `json:"gates,omitempty"`
+	Doubts     []string      `json:"doubts,omitempty"` // the texts of the Notices that compare the inputs
+
+	judge
+	top           int
+	unsure        bool     // the inputs may not be the same whole system, one after the other
+	firstFullDays *float64 // the earliest DaysToFull of all nodes
+}
+
+// Side describes one of the keysets.
+type Side struct {
+	report.Totals
+	Taken  time.Time    `json:"taken,omitzero"` // for several inputs, halfway between the first and the last
+	Usages []size.Usage `json:"used_memory,omitempty"`
+
+	period keyset.Period
+	method string
+	flags  string
+	pieces int // dumps or servers
+}
+
+// The ways in which sizes are found.
+const (
+	byModel        = "computed from an RDB file"
+	byClusterModel = "computed from an RDB file for a cluster"
+	byServer       = "measured on the server"
+	byInput        = "given in the input"
+)
+
+func sideOf(s *keyset.Summary) Side {
+	side := Side{Totals: report.TotalsOf(s), Usages: size.UsagesOf(s), method: byInput, flags: s.Recipe().Flags}
+	for _, in := range s.Inputs {
+		side.period = side.period.Join(in.Period)
+		side.pieces += max(len(in.Servers), 1)
+	}
+	if side.period.Known() && !slices.ContainsFunc(s.Inputs, func(in keyset.Note) bool { return !in.Period.Known() }) {
+		side.Taken = side.period.Middle()
+	}
+	linked := slices.ContainsFunc(s.Inputs, func(in keyset.Note) bool { return in.Dump.LinksSlots() })
+	switch {
+	case s.HasModelledMemory() && linked && s.Recipe().Cluster:
+		side.method = byClusterModel
+	case s.HasModelledMemory():
+		side.method = byModel
+	case s.Measured > 0:
+		side.method = byServer
+	}
+	return side
+}
+
+// Check returns an error if a keyset cannot be compared with another.
+func Check(s *keyset.Summary) error {
+	if s.Partial {
+		return errors.New("it was not read to its end, and what is missing would pass for a change")
+	}
+	if slices.ContainsFunc(s.Inputs, func(in keyset.Note) bool { return in.Empty }) && s.Keys == 0 {
+		return errors.New("the input is empty, which would pass for the loss of all keys")
+	}
+	if slices.ContainsFunc(s.Inputs, func(in keyset.Note) bool { return in.Format == keyset.Monitor || in.Format == keyset.Twitter }) {
+		return errors.New("a log has only the keys that were requested: want an RDB file, a running server, a list of keys, or a summary file of one")
+	}
+	return nil
+}
+
+// New compares two keysets that have passed Check.
+func New(older, newer *Reading, o Options) (*Report, error) {
+	a, b := older.Summary, newer.Summary
+	r := &Report{Version: Version, Old: sideOf(a), New: sideOf(b), Unit: "keys", Kinds: []Kind{}, Keys: []Key{}, top: o.Top}
+	if r.Old.flags != r.New.flags {
+		return nil, fmt.Errorf("OLD was read with the filters %q and NEW with %q: use the same for both", r.Old.flags, r.New.flags)
+	}
+	r.chooseUnit(a, b)
+	r.setTime(o.Interval)
+	var pairs []prefixtree.Pair
+	named := older.hasNames() && newer.hasNames()
+	if named {
+		pairs = prefixtree.Compare(older.kinds.Collector(), newer.kinds.Collector())
+	}
+	r.addKinds(pairs, a, b)
+	if named && r.byBytes {
+		r.Keys = append(r.Keys, grownKeys(older, newer, r.leastKeyGrowth(a, b))...)
+	}
+	r.Changed = r.Growth != 0 || len(r.Kinds) > 0 || a.Keys != b.Keys
+	r.compareInputs(older, newer)
+	if r.byBytes {
+		was, is := serverOf(a), serverOf(b)
+		upgraded := was != is && was != "" && is != ""
+		r.addOutside(upgraded)
+		cohorts := cohortsOfTotals(a, b)
+		if named {
+			least := r.leastKeyGrowth(a, b)
+			if upgraded {
+				least = roughKeyGrowth
+			}
+			cohorts = cohortsOf(pairs, renewalsOf(pairs, older, newer, r.Seconds, least), b)
+		}
+		if r.Seconds > 0 {
+			r.addTrend(cohorts, a, b, upgraded)
+			r.Changed = r.Changed || r.hiddenGrowth() > 0
+		}
+		r.addOverstated()
+	}
+	if err := r.addNodes(a, b, o); err != nil {
+		return r, err
+	}
+	r.Doubts = r.Notices.Texts()
+	r.addNotices()
+	r.unsure = r.Notices.Has(wrongOrder) || r.Notices.Has(otherSlots) || isUnsure(a, o) || isUnsure(b, o)
+	for _, g := range o.Gates {
+		if g.Metric == Growth && !g.Relative && !r.byBytes {
+			return r, fmt.Errorf("--gate %q: an input has no sizes; a limit in percent applies to the number of keys", g.Text)
+		}
+		r.Gates = append(r.Gates, r.judgeGate(g))
+	}
+	return r, nil
+}
+
+// isUnsure reports whether a keyset has a doubt that no gate may pass over. The files
+// of one node are enough if no other node is asked about.
+func isUnsure(s *keyset.Summary, o Options) bool {
+	return slices.ContainsFunc(s.Coverage(), func(n notice.Notice) bool {
+		return n.Serious() && (n.Code != keyset.MissingKeys.Code || o.Owners != nil)
+	})
+}
+
+func (r *Report) setTime(given time.Duration) {
+	switch {
+	case given > 0:
+		r.Seconds, r.SecondsFrom = given.Seconds(), "given"
+	case !r.Old.Taken.IsZero() && r.New.Taken.After(r.Old.Taken):
+		r.Seconds, r.SecondsFrom = r.New.Taken.Sub(r.Old.Taken).Seconds(), "inputs"
+	}
+}
+
+// deviations is the width of an error in standard deviations, as for the kinds.
+const deviations = 4
+
+// addKinds adds the kinds that have changed, and the growth of all keys.
+func (r *Report) addKinds(pairs []prefixtree.Pair, a, b *keyset.Summary) {
+	placed, variance := 0.0, 0.0
+	for i := range pairs {
+		if k, changed := r.kind(&pairs[i]); changed {
+			r.Kinds = append(r.Kinds, k)
+			placed += k.Growth
+			variance += k.Error * k.Error
+		}
+	}
+	sortKinds(r.Kinds)
+	whole, margin := float64(b.Keys)-float64(a.Keys), 0.0
+	if r.byBytes {
+		whole = float64(b.Bytes) - float64(a.Bytes)
+		margin = deviations * math.Sqrt(a.BytesVariance+b.BytesVariance)
+	}
+	r.Growth = whole
+	r.Error = margin
+	switch {
+	case r.methodsDiffer && len(pairs) == 0:
+		byKeys, bySize := r.split(a.Keys, b.Keys, a.Bytes, b.Bytes)
+		if r.Growth = byKeys + bySize; math.Abs(r.Growth) <= margin {
+			r.Growth = 0
+		}
+	case r.methodsDiffer, math.Abs(whole-placed) <= margin:
+		r.Growth = placed
+		r.Error = min(margin, math.Sqrt(variance))
+	}
+	r.Unplaced = r.Growth - placed
+	r.LeftOut = whole - r.Growth
+}
+
+// roughKeyGrowth is the factor from which a key has grown if its sizes are only roughly comparable.
+const roughKeyGrowth = 1.5
+
+// leastKeyGrowth returns the factor from which a single key has grown. The size of
+// a long collection may be an estimate, whose error is not kept for each key.
+func (r *Report) leastKeyGrowth(a, b *keyset.Summary) float64 {
+	if r.methodsDiffer || a.Sampled || b.Sampled {
+		return roughKeyGrowth
+	}
+	return 1
+}
+
+// chooseUnit compares by bytes if the sizes of both keysets allow it.
+func (r *Report) chooseUnit(a, b *keyset.Summary) {
+	methodsDiffer := a.Keys > 0 && b.Keys > 0 && r.Old.method != r.New.method
+	switch other := report.Unmodelled(a.Inputs); {
+	case (!a.HasBytes && a.Keys > 0) || (!b.HasBytes && b.Keys > 0):
+	case methodsDiffer && other != "" && other == report.Unmodelled(b.Inputs):
+		r.Notices.Addf(onlyOneSized, "A file does not tell the sizes that its keys have on %s, so the keyspaces are compared by the number of keys. "+
+			"To compare bytes, keep a summary of the running server (analyze keys URL --partial).", other)
+	default:
+		r.byBytes = true
+		r.Unit = "bytes"
+		r.methodsDiffer = methodsDiffer
+	}
+}
+
+// serverOf returns the product and release of the first dump or running server, or "".
+func serverOf(s *keyset.Summary) string {
+	for _, in := range s.Inputs {
+		if name, version := in.Server(); product.Named(name).Unmodelled { // the version of Redis that it claims means nothing
+			return product.Named(name).String() + " " + strings.TrimPrefix(version, "df-")
+		}
+		for _, server := range []*rdb.Info{&in.Dump, &in.Scanned} {
+			if server.Server != "" {
+				var major, minor int
+				_, _ = fmt.Sscanf(server.Server, "%d.%d", &major, &minor) // a version that is no number compares as 0.0
+				return fmt.Sprintf("%s %d.%d", server.Product, major, minor)
+			}
+		}
+	}
+	return ""
+}

@@ -1,0 +1,134 @@
+package diff
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/keys/prefixtree"
+)
+
+// Kind is a kind of keys that has changed.
+type Kind struct {
+	Name  string `json:"name"`
+	State string `json:"state"`
+	// Growth is in the unit of the report, and negative for a loss. It is the sum of
+	// ByKeys, from the number of the keys, and BySize, from their mean size.
+	Growth float64 `json:"growth"`
+	ByKeys float64 `json:"growth_by_keys"`
+	BySize float64 `json:"growth_by_size"`
+	Error  float64 `json:"growth_error,omitempty"` // by how much Growth may be wrong, in either direction
+
+	OldKeys  uint64 `json:"old_keys"`
+	NewKeys  uint64 `json:"new_keys"`
+	OldBytes uint64 `json:"old_bytes"`
+	NewBytes uint64 `json:"new_bytes"`
+	// Forever is the share of the keys that never expire, or null if that is unknown.
+	Forever *float64 `json:"never_expire_share"`
+}
+
+// The states of a kind.
+const (
+	Appeared = "appeared"
+	Grew     = "grew"
+	Shrank   = "shrank"
+	Vanished = "vanished"
+	Changed  = "changed" // in the number of its keys, but not measurably in bytes
+)
+
+// If two keysets were measured in different ways, the size of the same key may
+// differ by methodShare of itself, and by methodBytes more.
+const (
+	methodShare = 0.15
+	methodBytes = 16
+)
+
+// judge compares amounts of the two keysets.
+type judge struct {
+	byBytes       bool
+	methodsDiffer bool
+}
+
+// kind returns the change of a kind, and reports whether it exceeds the errors.
+func (j judge) kind(p *prefixtree.Pair) (k Kind, changed bool) {
+	k = Kind{Name: report.Printable(p.Name), OldKeys: p.Old.Keys, NewKeys: p.New.Keys, OldBytes: p.Old.Bytes, NewBytes: p.New.Bytes}
+	now := &p.New.Totals
+	if now.Keys == 0 {
+		now = &p.Old.Totals
+	}
+	if now.Dated > 0 {
+		k.Forever = new(report.Share(now.Forever, now.Dated))
+	}
+	keys := float64(k.NewKeys) - float64(k.OldKeys)
+	keysError := math.Hypot(p.Old.Errors.Keys, p.New.Errors.Keys)
+	k.Growth = keys
+	k.ByKeys = keys
+	k.Error = keysError
+	if j.byBytes {
+		k.ByKeys, k.BySize = j.split(k.OldKeys, k.NewKeys, k.OldBytes, k.NewBytes)
+		k.Growth = k.ByKeys + k.BySize
+		k.Error = math.Hypot(p.Old.Errors.Bytes, p.New.Errors.Bytes)
+	}
+	switch {
+	case k.OldKeys == 0 && p.Old.Errors.Keys == 0:
+		k.State = Appeared
+	case k.NewKeys == 0 && p.New.Errors.Keys == 0:
+		k.State = Vanished
+	case k.Growth > k.Error:
+		k.State = Grew
+	case -k.Growth > k.Error:
+		k.State = Shrank
+	default:
+		k.State = Changed
+		k.Growth = 0
+		k.ByKeys = 0
+		k.BySize = 0
+		return k, math.Abs(keys) > keysError
+	}
+	return k, k.OldKeys+k.NewKeys > 0
+}
+
+// split divides a change of bytes into that from the number of the keys, and that
+// from their mean size. The latter is 0 if the ways of measuring may explain it.
+func (j judge) split(oldKeys, newKeys, oldBytes, newBytes uint64) (byKeys, bySize float64) {
+	change := float64(newBytes) - float64(oldBytes)
+	if oldKeys == 0 || newKeys == 0 {
+		return change, 0
+	}
+	keys := float64(newKeys) - float64(oldKeys)
+	oldEach := float64(oldBytes) / float64(oldKeys)
+	newEach := float64(newBytes) / float64(newKeys)
+	if j.methodsDiffer && math.Abs(newEach-oldEach) <= methodShare*max(oldEach, newEach)+methodBytes {
+		return math.Round(keys * newEach), 0
+	}
+	byKeys = math.Round(keys * oldEach)
+	return byKeys, change - byKeys
+}
+
+// sortKinds puts the largest gain first, and the largest loss last.
+func sortKinds(kinds []Kind) {
+	slices.SortFunc(kinds, func(a, b Kind) int { return cmp.Or(cmp.Compare(b.Growth, a.Growth), cmp.Compare(a.Name, b.Name)) })
+}
+
+// leadingPrefix returns the longest prefix whose kinds have together gained more
+// than half of all gains, and what they gained. It returns "" if there is none.
+func leadingPrefix(kinds []Kind) (prefix string, gained float64) {
+	gains := map[string]float64{}
+	all := 0.0
+	for _, k := range kinds {
+		all += max(k.Growth, 0)
+		for i := range len(k.Name) {
+			if strings.IndexByte(":|/.", k.Name[i]) >= 0 {
+				gains[k.Name[:i+1]] += k.Growth
+			}
+		}
+	}
+	for one, gain := range gains {
+		if 2*gain > all && len(one) > len(prefix) {
+			prefix, gained = one, gain
+		}
+	}
+	return prefix, gained
+}

@@ -1,0 +1,250 @@
+package keys
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"slotbench/internal/app/analyze/patterns"
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+)
+
+// advice is a recommendation to change some keys.
+type advice struct {
+	Name  string  `json:"name"` // a key, a kind of keys or a hash tag
+	Share float64 `json:"share"`
+	Text  string  `json:"text"`
+}
+
+// The report gives at most maxAdvice pieces of advice. The other constants are
+// the smallest shares of all bytes or operations that trigger advice.
+const (
+	maxAdvice          = 3
+	neverExpiringShare = 0.005 // keys that never expire, although most other keys of their kind expire
+	temporaryNameShare = 0.005 // keys that never expire, although their names sound temporary
+	bigKeyShare        = 0.01
+	hotKeyShare        = 0.05
+	obviousKeyShare    = 0.6 // even among few keys
+	idleShare          = 0.1
+	smallShare         = 0.05 // many small strings
+	longNameShare      = 0.05
+	tagShare           = 0.05 // of the mean node's load
+)
+
+// A group of strings gets advice if it has at least smallKeys strings, and if
+// their mean size is at most smallBytes. The size includes the key's name, which
+// accounts for most of the bytes of such a small string.
+const (
+	smallBytes = 96
+	smallKeys  = 10_000
+)
+
+// longNameBytes is the mean name length at or above which the report
+// recommends shorter names.
+const longNameBytes = 48
+
+// advise sets r.Advice to the recommendations that affect the largest shares of
+// the bytes or operations. If the user has named a measure, they concern only that.
+func (r *Report) advise(s *keyset.Summary) {
+	r.Advice = []advice{}
+	asked := func(m keyset.Measure) bool { return m == r.focus || !r.focusOnly }
+	if s.HasBytes && asked(keyset.Bytes) {
+		for _, k := range r.Prefixes.Kinds {
+			r.adviseKind(k, float64(max(s.Bytes, 1)))
+		}
+		r.adviseSmallStrings(r.Prefixes.Tree)
+		r.adviseKeys(s, keyset.Bytes, bigKeyShare)
+		if idle := s.Values.Idle; report.Share(idle.Bytes, s.Bytes) > idleShare {
+			r.suggest("idle", report.Share(idle.Bytes, s.Bytes), "%s were not used for 30 days: they take %s (%s). "+
+				"analyze dump --idle '>30d' lists them.",
+				human.Counted(idle.Keys, "key"), human.Bytes(idle.Bytes), human.Percent(report.Share(idle.Bytes, s.Bytes)))
+		}
+	}
+	if s.HasOps && !s.OpsAreMicros && asked(keyset.Ops) {
+		r.adviseKeys(s, keyset.Ops, hotKeyShare)
+	}
+	measures := []keyset.Measure{r.focus, keyset.Bytes, keyset.Ops}
+	if r.focusOnly {
+		measures = measures[:1]
+	}
+	for _, by := range measures {
+		if r.adviseTag(by) {
+			break
+		}
+	}
+	slices.SortStableFunc(r.Advice, func(a, b advice) int { return cmp.Compare(b.Share, a.Share) })
+	r.Advice = r.Advice[:min(len(r.Advice), maxAdvice)]
+}
+
+// suggest adds advice. The share is the fraction of all bytes or operations that
+// the change would affect.
+func (r *Report) suggest(name string, share float64, format string, args ...any) {
+	r.Advice = append(r.Advice, advice{name, share, fmt.Sprintf(format, args...)})
+}
+
+// adviseTag looks for a hash tag that alone makes some node the fullest by a
+// measure, and reports whether there is one.
+func (r *Report) adviseTag(by keyset.Measure) bool {
+	a := r.attributionBy(by)
+	if a == nil || r.supposed {
+		return false
+	}
+	main := a.largestPart()
+	if !a.beyondChance || main.Cause != hashTags || main.Mean <= tagShare || len(a.Tags) == 0 {
+		return false
+	}
+	tag := a.Tags[0]
+	share := report.Share(tag.Load, by.Of(r.Keys, r.Bytes, r.Ops))
+	r.suggest(tag.Name, main.Mean/float64(len(r.Nodes)), "The hash tag %s puts %s of the %s into one slot, on node %s. "+
+		"Without such tags, the slot skew would be %s, not %s.",
+		tag.Name, human.Percent(share), a.By, r.Nodes[a.Node].name(), human.Ratio(main.Without), human.Ratio(a.MaxOverMean))
+	return true
+}
+
+// adviseKind gives advice on the keys of one kind. allBytes is the sum over all
+// kinds.
+func (r *Report) adviseKind(k *patterns.Node, allBytes float64) {
+	if k.Keys == 0 || k.Bytes == 0 {
+		return
+	}
+	forever := float64(k.ForeverBytes) / allBytes
+	nameBytes := k.Total.KeyBytes / k.Keys
+	nameShare := float64(k.Total.KeyBytes) / allBytes
+	switch {
+	case k.Forever > 0 && 2*k.Forever < k.Total.Dated && forever > neverExpiringShare:
+		r.suggest(k.Name, forever, "%s of the %s %s never expire, though the others do: %s.", human.Count(k.Forever),
+			human.Counted(k.Keys, "key"), k.Name, human.Bytes(k.ForeverBytes))
+	case k.Forever > 0 && forever > temporaryNameShare && soundsTemporary(k.Name):
+		r.suggest(k.Name, forever, "%s %s never expire: %s (%s).", human.Counted(k.Forever, "key"), k.Name,
+			human.Bytes(k.ForeverBytes), human.Percent(forever))
+	case nameBytes >= longNameBytes && nameShare > longNameShare:
+		r.suggest(k.Name, nameShare, "The names %s, %s each, take %s (%s).", k.Name, human.Bytes(nameBytes),
+			human.Bytes(k.Total.KeyBytes), human.Percent(nameShare))
+	}
+}
+
+// adviseSmallStrings gives advice on groups of many small strings, beginning with the
+// largest groups.
+func (r *Report) adviseSmallStrings(nodes []*patterns.Node) {
+	for _, n := range nodes {
+		if n.Share < smallShare || n.Bytes == 0 || n.IsOthers() {
+			continue
+		}
+		if each := n.Bytes / max(n.Keys, 1); n.Type == rdb.String.String() && n.Keys >= smallKeys && each <= smallBytes {
+			if 2*n.Forever < n.Total.Dated {
+				continue // as fields, they would lose their times to live on most servers
+			}
+			r.suggest(n.Name, n.Share/2,
+				"%s %s take %s each, most of it names and overhead. As fields of small hashes they take less than half.",
+				human.Counted(n.Keys, "string"), n.Name, human.Bytes(each))
+		} else {
+			r.adviseSmallStrings(n.Kinds)
+		}
+	}
+}
+
+// adviseKeys gives advice on heavy keys. A key is heavy if its share of all
+// bytes or operations reaches minShare.
+func (r *Report) adviseKeys(s *keyset.Summary, by keyset.Measure, minShare float64) {
+	keys, all := s.Heavy.By(by), by.Of(s.Keys, s.Bytes, s.Ops)
+	if a := r.attributionBy(by); by == keyset.Ops && a != nil && a.beyondChance && !r.supposed {
+		// Only the hot node's keys answer why it is hot, and of these only
+		// those that are not hot merely as members of a hash tag.
+		keys = slices.DeleteFunc(slices.Clone(keys), func(k keyset.HeavyKey) bool {
+			return !slices.ContainsFunc(a.heavy, func(c contributor) bool { return c.Name == keyName(&k) })
+		})
+	}
+	if len(keys) == 0 || report.Share(keys[0].Load(by),
+		all) < max(minShare, min(obviousKeyShare, heavyKeyFactor/float64(max(r.Keys, 1)))) {
+		return
+	}
+	first := &keys[0]
+	name := keyName(first)
+	heavy, sum := 0, uint64(0)
+	for i := range keys {
+		if report.Share(keys[i].Load(by), all) < minShare {
+			break
+		}
+		heavy++
+		sum += keys[i].Load(by)
+	}
+	problem, load := "big key", "takes "+human.Bytes(first.Bytes)
+	if by == keyset.Ops {
+		problem = "hot key"
+		load = "gets " + human.Counted(first.Ops, "operation")
+	}
+	text := fmt.Sprintf("The %s %s %s (%s)", problem, name, load, human.Percent(report.Share(first.Load(by), all)))
+	if heavy > 1 {
+		text += fmt.Sprintf(". Together, the %d keys with at least %g %% each have %s", heavy, 100*minShare, human.Percent(report.Share(sum, all)))
+	}
+	text += "."
+	at := slices.IndexFunc(s.Streams, func(st keyset.Stream) bool { return string(st.Key) == first.Text })
+	if at >= 0 && by == keyset.Bytes {
+		text += " " + report.DescribeStream(&s.Streams[at], "It")
+	}
+	r.suggest(name, report.Share(sum, all), "%s", text)
+}
+
+// largestPart returns the largest component of the fullest node's excess load.
+func (a *attributionReport) largestPart() (most rebalance.LoadPart) {
+	for _, p := range a.Parts {
+		if p.Mean > most.Mean {
+			most = p
+		}
+	}
+	return most
+}
+
+// hasCause reports whether most of the fullest node's excess load has another
+// cause than chance.
+func (a *attributionReport) hasCause() bool {
+	return slices.Contains([]string{bigKeys, hotKeys, hashTags, rebalance.Ownership}, a.largestPart().Cause)
+}
+
+// mainCause returns the cause of the fullest node's load in a few words.
+func (a *attributionReport) mainCause(keys uint64) string {
+	first := func(list []contributor) string {
+		if len(list) == 0 {
+			return ""
+		}
+		text := report.Shorten(list[0].Name)
+		if len(list) > 1 && list[1].Mean > list[0].Mean/4 {
+			text += " and others"
+		}
+		return text
+	}
+	switch main := a.largestPart(); {
+	case !a.isNotable():
+		return "chance"
+	case main.Cause == bigKeys || main.Cause == hotKeys:
+		return "the key " + first(a.Keys)
+	case main.Cause == hashTags:
+		return "the hash tag " + first(a.Tags)
+	case main.Cause == rebalance.Ownership:
+		return "it owns more slots"
+	case keys < fewKeys:
+		return "there are few keys"
+	case a.beyondChance:
+		return "no single key or tag"
+	}
+	return "chance"
+}
+
+// Hashing cannot spread fewer than fewKeys keys evenly over the nodes.
+const fewKeys = 1000
+
+// slotCause returns the name and share of the key that has more than half of a
+// slot's load. It returns "" if there is no such key.
+func slotCause(s *keyset.Summary, by keyset.Measure, at int, load uint64) string {
+	for _, k := range s.Heavy.By(by) {
+		if weight := k.Load(by); int(slot.DefaultCount.FromCRC(k.ID.CRC())) == at && 2*weight > load && !k.Unnamed {
+			return fmt.Sprintf("%s %s", report.Printable(k.Text), human.Percent(report.Share(weight, load)))
+		}
+	}
+	return ""
+}

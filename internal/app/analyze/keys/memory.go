@@ -1,0 +1,217 @@
+package keys
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/keys/footprint"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/text/human"
+)
+
+// purpose is something for which a server uses memory.
+type purpose struct {
+	id, name string // in CSV, and for people
+	bytes    func(*footprint.Server) uint64
+	extra    bool   // used_memory does not include it
+	notable  uint64 // from this size on it may be what the user is looking for; 0: never
+	hint     string // what to do then
+}
+
+// An idle server has a few megabytes of each of these.
+const (
+	notableBufferBytes   = 2 << 20
+	notableResidentBytes = 32 << 20
+)
+
+// notablePurposeShare is the share of used_memory from which a purpose is notable.
+const notablePurposeShare = 0.2
+
+// purposes add up to used_memory, except for those that lie beyond it.
+var purposes = []purpose{
+	{id: "keys", name: "keys", bytes: func(s *footprint.Server) uint64 { return s.Keys }},
+	{id: "tables", name: "tables of the keys", bytes: func(s *footprint.Server) uint64 { return s.Tables }},
+	{
+		id:      "clients",
+		name:    "client buffers",
+		bytes:   func(s *footprint.Server) uint64 { return s.Clients },
+		notable: notableBufferBytes,
+		hint: "CLIENT LIST shows whose they are: unread replies (omem), which client-output-buffer-limit bounds, " +
+			"or requests and open transactions (qbuf, multi-mem)",
+	},
+	{
+		id:      "replication",
+		name:    "replication and AOF buffers",
+		bytes:   func(s *footprint.Server) uint64 { return s.Replication },
+		notable: notableBufferBytes,
+		hint:    "repl-backlog-size is large, or a replica is behind (INFO replication)",
+	},
+	{
+		id:      "scripts",
+		name:    "scripts and functions",
+		bytes:   func(s *footprint.Server) uint64 { return s.Scripts },
+		notable: notableBufferBytes,
+		hint:    "every different text of EVAL is kept, so pass values as arguments; SCRIPT FLUSH frees them",
+	},
+	{id: "base", name: "the server itself", bytes: func(s *footprint.Server) uint64 { return s.Base }},
+	{
+		id:      "unexplained",
+		name:    "unexplained",
+		bytes:   func(s *footprint.Server) uint64 { return uint64(max(s.Unexplained, 0)) },
+		notable: notableBufferBytes,
+		hint: "keys written during the reading, elements of very long collections, the allocator's rounding, " +
+			"or what INFO does not list, such as modules",
+	},
+	{
+		id:      "fragmentation",
+		name:    "fragmentation",
+		extra:   true,
+		bytes:   func(s *footprint.Server) uint64 { return s.Fragmentation },
+		notable: notableResidentBytes,
+		hint:    "the process keeps memory that it no longer uses; see MEMORY PURGE and activedefrag",
+	},
+	{
+		id:      "lua",
+		name:    "Lua",
+		extra:   true,
+		bytes:   func(s *footprint.Server) uint64 { return s.Lua },
+		notable: notableResidentBytes,
+		hint:    "compiled scripts and their garbage; SCRIPT FLUSH frees them",
+	},
+}
+
+// isNotable reports whether the purpose takes much of a server's memory.
+func (p *purpose) isNotable(s *footprint.Server) bool {
+	return p.notable > 0 && p.bytes(s) >= p.notable && report.Share(p.bytes(s), s.Used) >= notablePurposeShare
+}
+
+// maxEntryBytes is a generous size for a tracked key or a channel. If they would
+// not fill the unexplained memory even at this size, they are not its cause.
+const maxEntryBytes = 1000
+
+// hintFor returns what to do if the purpose takes much of a server's memory.
+func (p *purpose) hintFor(s *footprint.Server) string {
+	switch {
+	case p.id != "unexplained" || max(s.TrackedKeys, s.Channels) < p.bytes(s)/maxEntryBytes:
+		return p.hint
+	case s.TrackedKeys >= s.Channels:
+		return fmt.Sprintf("probably the %s that the server remembers for CLIENT TRACKING; tracking-table-max-keys bounds them",
+			human.Counted(s.TrackedKeys, "key"))
+	}
+	return fmt.Sprintf("probably the subscriptions to %s; CLIENT LIST shows whose they are (sub, psub, ssub)",
+		human.Counted(s.Channels, "channel"))
+}
+
+// minShownShare is the smallest share of used_memory that gets a row.
+const minShownShare = 0.01
+
+// memorySection divides the memory of the running servers by purpose. It also
+// reports whether much of it is not keys, on any server.
+func (r *Report) memorySection() (s human.Section, surprising bool) {
+	all := footprint.Sum(r.Servers)
+	if !all.Compared {
+		return s, false
+	}
+	s.Title = "What the server uses its memory for"
+	if len(r.Servers) > 1 {
+		s.Title = "What the servers use their memory for"
+	}
+	t := human.NewTable("", "memory", "of used_memory", "most on").Texts(3).Named("memory")
+	hasExtra := false
+	for _, p := range purposes {
+		most := slices.MaxFunc(r.Servers, func(a, b footprint.Server) int { return cmp.Compare(p.bytes(&a), p.bytes(&b)) })
+		bytes := p.bytes(&all)
+		notable := p.isNotable(&most)
+		where := ""
+		if p.id == "unexplained" {
+			bytes = max(bytes, p.bytes(&most)) // an excess on another server does not explain it
+		}
+		if notable {
+			surprising = true
+			s.Notes = append(s.Notes, human.Item(p.name+": "+p.hintFor(&most)))
+		}
+		if notable && len(r.Servers) > 1 {
+			where = fmt.Sprintf("%s (%s)", most.Addr, human.Bytes(p.bytes(&most)))
+		}
+		name := human.Shown(p.name).With("purpose", p.id).With("in_used_memory", !p.extra)
+		if p.extra {
+			name.Text += " (extra)"
+		}
+		share := report.Share(bytes, all.Used)
+		put := t.PutHidden
+		if notable || share >= minShownShare || p.id == "keys" {
+			put = t.Put
+			hasExtra = hasExtra || p.extra
+		}
+		put(name, human.Value("memory_bytes", bytes, human.Bytes), human.Value("memory_share", share, human.Percent), human.Shown(where))
+	}
+	s.Table = t.WithoutEmpty()
+	if hasExtra {
+		s.Notes = append(s.Notes, human.Item("extra: memory of the process on top of used_memory"))
+	}
+	return s, surprising
+}
+
+// A dump's server is mentioned if the keys are less than dumpShare of its memory.
+const dumpShare = 0.5
+
+// usedMemory returns a sentence that holds the keys against the memory of their
+// servers, or nothing if that is unknown.
+func (r *Report) usedMemory() []human.Line {
+	if all := footprint.Sum(r.Servers); all.Used > 0 {
+		text := "The server uses "
+		if len(r.Servers) > 1 {
+			text = "The servers use "
+		}
+		text += human.Bytes(all.Used) + " (used_memory)"
+		if all.Compared {
+			text += ", of which the keys are " + human.Percent(report.Share(all.Keys, all.Used))
+		}
+		return human.Say(text + ".")
+	}
+	used, keys := uint64(0), uint64(0)
+	for _, in := range r.Read {
+		if in.Format == keyset.AOF.String() { // its used_memory is older than its keys
+			return nil
+		}
+		used += in.UsedMemory
+		for _, db := range in.DBs {
+			keys += db.Bytes
+		}
+	}
+	if r.narrowed || keys == 0 || used < keys+notableResidentBytes/4 || report.Share(keys, used) >= dumpShare {
+		return nil
+	}
+	return human.Say(fmt.Sprintf("When the RDB file was written, used_memory was %s, of which the keys are %s. "+
+		"analyze keys with the server's URL shows the rest.", human.Bytes(used), human.Percent(report.Share(keys, used))))
+}
+
+// addMemory adds a row for each purpose on each running server, and one for each
+// database.
+func (r *Report) addMemory(sheet *report.Sheet) {
+	for i := range r.Servers {
+		s := &r.Servers[i]
+		add := func(name string, bytes uint64) {
+			sheet.Add(map[string]string{"kind": "memory", "name": s.Addr + "/" + name, "bytes": report.Uint(bytes)})
+		}
+		add("used_memory", s.Used)
+		add("maxmemory", s.Limit)
+		for _, p := range purposes {
+			if s.Compared {
+				add(p.id, p.bytes(s))
+			}
+		}
+	}
+	for _, in := range r.Read {
+		for _, db := range in.DBs {
+			sheet.Add(map[string]string{
+				"kind":  "database",
+				"name":  fmt.Sprint(db.DB),
+				"keys":  fmt.Sprint(db.Keys),
+				"bytes": report.Uint(db.Bytes),
+			})
+		}
+	}
+}

@@ -1,0 +1,394 @@
+// Package keys makes the report of analyze keys: what takes the memory, what
+// is worth a change, and which node is the fullest and why.
+package keys
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"slotbench/internal/app/analyze/patterns"
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/slot"
+)
+
+// Report is the report of analyze keys, and its JSON output.
+type Report struct {
+	report.Header
+	report.Totals
+	keyset.Counters
+	Lines int64            `json:"lines"`
+	Bad   []keyset.BadLine `json:"bad"` // the first bad lines
+
+	Read   []inputReport `json:"read"` // the recognised formats of the inputs
+	Values *valuesReport `json:"values,omitempty"`
+	Since  []string      `json:"since,omitempty"` // the earlier slot statistics that were subtracted
+	// NamesLeftOut reports whether parts were made with --no-names.
+	NamesLeftOut bool `json:"names_left_out,omitempty"`
+	// BytesError is half the width of the 95 % confidence interval of Bytes, if
+	// Bytes was estimated from a sample.
+	BytesError float64 `json:"bytes_error,omitempty"`
+	// ByLength is set if a server has refused to tell sizes.
+	ByLength bool `json:"bytes_from_lengths,omitempty"`
+	FromRDB  bool `json:"bytes_estimated,omitempty"`
+
+	RankedBy string       `json:"ranked_by"` // the measure by which slots and tags are ranked
+	Skew     nodesSkew    `json:"skew"`
+	Nodes    []nodeReport `json:"nodes"`
+	// Assumed is set if Nodes are not those of a real cluster. Actual then has those, if the inputs tell them.
+	Assumed bool    `json:"topology_assumed"`
+	Actual  *Actual `json:"actual,omitempty"`
+	// OrphanSlots and OrphanKeys count the slots that no node of the topology
+	// owns, and their keys.
+	OrphanSlots int    `json:"slots_without_owner,omitempty"`
+	OrphanKeys  uint64 `json:"keys_without_owner,omitempty"`
+
+	threadsReport
+
+	BySlots  []slotsReport  `json:"by_slots"`
+	Hottest  []hotSlot      `json:"hottest_slots"` // counted for the 16384 slots that clients use
+	Tags     []tagReport    `json:"tags"`
+	TagTotal tagTotalReport `json:"tag_total"`
+
+	Attribution []attributionReport `json:"attribution,omitempty"`      // by measure
+	Efforts     []effort.Node       `json:"commands_by_node,omitempty"` // during --monitor, the busiest node first
+
+	Prefixes *patterns.Report `json:"prefixes,omitempty"` // the kinds of keys
+	Patterns []report.Pattern `json:"patterns"`           // the leaves of Prefixes
+	Streams  []keyset.Stream  `json:"streams,omitempty"`  // the largest streams
+	Advice   []advice         `json:"advice,omitempty"`   // recommended changes
+
+	focus     keyset.Measure // what the user asks about
+	focusOnly bool           // the user has named the focus, and gets no advice on other measures
+	supposed  bool           // the inputs are dumps, and the user has not said that there are nodes
+	narrowed  bool           // only some keys were read
+	monitor   time.Duration  // as asked for
+	monitored time.Duration  // less, if MONITOR ended early
+	arguments []string
+	selection []string
+	layout    []string
+	access    []string
+	whatIf    []string
+	details   bool // show everything
+	kindRows  int  // the largest number of kinds in the table
+
+	clientSlotKeys []uint64 // number of keys in each of the 16384 slots that clients use
+}
+
+// nodesSkew holds the skew of the nodes by each measure that the inputs contain.
+type nodesSkew struct {
+	Keys  rebalance.NodeSkew  `json:"keys"`
+	Bytes *rebalance.NodeSkew `json:"bytes,omitempty"`
+	Ops   *rebalance.NodeSkew `json:"ops,omitempty"`
+}
+
+// measureSkew is the skew by one measure, with the name of the measure.
+type measureSkew struct {
+	*rebalance.NodeSkew
+	by      string
+	measure keyset.Measure
+}
+
+// known returns the skew by each measure that the inputs contain.
+func (n *nodesSkew) known() []measureSkew {
+	var known []measureSkew
+	for m, s := range []*rebalance.NodeSkew{&n.Keys, n.Bytes, n.Ops} {
+		if s != nil {
+			known = append(known, measureSkew{s, keyset.Measure(m).String(), keyset.Measure(m)})
+		}
+	}
+	return known
+}
+
+// nodeReport describes a node and its share of the 16384 slots.
+type nodeReport struct {
+	Node      int     `json:"node"`           // nodes are numbered from 0
+	Addr      string  `json:"addr,omitempty"` // "" if the topology gives no address
+	File      string  `json:"file,omitempty"` // names a node without an address
+	Range     string  `json:"range"`
+	Slots     int     `json:"slots"`
+	Keys      uint64  `json:"keys"`
+	Bytes     uint64  `json:"bytes"`
+	Ops       uint64  `json:"ops"`
+	KeysShare float64 `json:"keys_share"`
+	OverMean  float64 `json:"keys_over_mean"` // the number of keys, divided by the mean per node
+}
+
+// slotsReport is the distribution of the keyset over a certain number of slots.
+type slotsReport struct {
+	Slots          int                 `json:"slots"`
+	Histogram      []uint64            `json:"histogram"` // number of keys by slot
+	Skew           rebalance.SlotSkew  `json:"skew"`
+	BytesHistogram []uint64            `json:"bytes_histogram,omitempty"`
+	BytesSkew      *rebalance.SlotSkew `json:"bytes_skew,omitempty"`
+	OpsHistogram   []uint64            `json:"ops_histogram,omitempty"`
+	OpsSkew        *rebalance.SlotSkew `json:"ops_skew,omitempty"`
+}
+
+// hotSlot is one of the slots with the largest load.
+type hotSlot struct {
+	Slot     int     `json:"slot"`
+	Node     int     `json:"node"` // -1 if no node owns it
+	Keys     uint64  `json:"keys"`
+	Bytes    uint64  `json:"bytes"`
+	Ops      uint64  `json:"ops"`
+	Share    float64 `json:"share"`            // the share of all load, by the measure of the ranking
+	OverMean float64 `json:"over_mean"`        // the same load, divided by the mean per slot
+	Cause    string  `json:"mostly,omitempty"` // the key that has more than half of the load
+}
+
+// tagReport describes one of the heaviest hash tags. Its loads are lower
+// bounds. For the measure that ranks the tags, the undercount is at most Error.
+// For the other measures, it is unbounded.
+type tagReport struct {
+	Tag   string  `json:"tag"` // quoted as by redis-cli if it is not printable
+	Keys  uint64  `json:"keys"`
+	Bytes uint64  `json:"bytes"`
+	Ops   uint64  `json:"ops"`
+	Share float64 `json:"share"` // the share of all load, by the measure of the ranking
+	Slot  int     `json:"slot"`
+	Error uint64  `json:"error"`
+	// Unnamed is set if the tag comes from a part file that omits its name.
+	Unnamed bool `json:"unnamed,omitempty"`
+}
+
+// tagTotalReport sums up all hash tags.
+type tagTotalReport struct {
+	TaggedKeys uint64 `json:"tagged_keys"`
+	LongTags   uint64 `json:"keys_with_long_tags"` // keys with tags too long for the ranking
+	Known      int    `json:"known_tags"`          // the number of tags tracked; if Error is 0, every tag is tracked
+	Error      uint64 `json:"error"`
+}
+
+// Options say what a report shows.
+type Options struct {
+	Owners     *slot.Topology // the owners of the slots
+	SlotCounts []slot.Count   // the numbers of slots to report on
+	Top        int            // the number of kinds, slots and hash tags to list
+	By         keyset.Measure // ranks slots and hash tags
+	ByGiven    bool           // By is the user's choice, and ranks the kinds of keys too
+	NodesGiven bool           // Owners is the user's choice or a real cluster, and no default
+	Assumed    bool           // Owners is no real cluster
+	Actual     *slot.Topology // the real one; nil if unknown
+	Narrowed   bool           // a filter or a database selects the keys
+	Arguments  []string       // the inputs as the user named them, without passwords
+	Access     []string       // the flags for connecting to running servers, which suggested commands repeat
+	WhatIf     []string       // the flags that suppose threads, which the command for the details repeats
+	Selection  []string       // the flags that choose keys, which suggested reports repeat
+	Layout     []string       // --nodes or --topology with its value, if one was given
+	Monitor    time.Duration  // how long the commands of running servers were read
+	Details    bool           // also show slots, nodes, hash tags, types and times to live
+}
+
+// kindsBy returns the measure by which the kinds of keys are ranked: by default
+// bytes if the inputs have them, and otherwise operations.
+func (o *Options) kindsBy(s *keyset.Summary) keyset.Measure {
+	switch {
+	case o.ByGiven:
+		return o.By
+	case s.HasBytes:
+		return keyset.Bytes
+	case s.HasOps:
+		return keyset.Ops
+	}
+	return keyset.Keys
+}
+
+// New makes the report from a summary.
+func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patterns.Counter) *Report {
+	r := &Report{
+		Totals:       report.TotalsOf(s),
+		Counters:     s.Counters,
+		Lines:        s.Lines,
+		Bad:          append([]keyset.BadLine{}, s.Bad...),
+		Read:         newInputs(s.Inputs),
+		Values:       newValues(s),
+		BytesError:   report.BytesError(s),
+		Since:        s.Since,
+		NamesLeftOut: s.NamesLeftOut,
+		RankedBy:     o.By.String(),
+		TagTotal:     tagTotalReport{s.TaggedKeys, s.LongTags, s.Tags.Len(), s.Tags.Error()},
+		ByLength:     s.NoSizes != "",
+		Streams:      s.Streams,
+		Efforts:      s.Efforts,
+		focus:        o.kindsBy(s),
+		focusOnly:    o.ByGiven,
+		supposed:     !o.NodesGiven && areDumps(s.Inputs),
+		narrowed:     o.Narrowed,
+		monitor:      o.Monitor,
+		monitored:    s.Monitored.Round(time.Millisecond),
+		arguments:    o.Arguments,
+		selection:    o.Selection,
+		layout:       o.Layout,
+		access:       o.Access,
+		whatIf:       o.WhatIf,
+		details:      o.Details,
+		kindRows:     max(o.Top, 1),
+	}
+	r.FromRDB = s.HasModelledMemory()
+	bySlot := loadsBySlot(s)
+	r.clientSlotKeys = bySlot[keyset.Keys]
+	if r.Assumed = o.Assumed; o.Assumed && o.Actual != nil {
+		r.Actual = ActualOf(s, o.Actual)
+	}
+	r.addNodes(o.Owners, bySlot, s)
+	r.BySlots = lists.Map(o.SlotCounts, func(n slot.Count) slotsReport { return overSlots(s, n) })
+	r.attribute(s, o, mined)
+	r.Hottest = hottest(s, bySlot, o)
+	r.Prefixes = patterns.NewReport(found, r.focus, s)
+	if r.Prefixes.Count == 0 && r.Prefixes.Prefix == "" {
+		r.Prefixes = nil // slot statistics, and parts without names
+	} else {
+		r.advise(s)
+		r.Patterns = patterns.Leaves(r.Prefixes.Tree, "")
+	}
+	if r.Prefixes == nil {
+		r.Patterns = []report.Pattern{{Pattern: "*", Keys: r.Keys, Bytes: r.Bytes, Ops: r.Ops}}
+	} else if len(r.Patterns) == 0 {
+		r.Patterns = []report.Pattern{{Pattern: r.Prefixes.Prefix}}
+	}
+	r.threadsReport = newThreads(s)
+	r.Notices = slices.Concat(report.NoticesOf(s), r.ownNotices(s), r.threadNotices(s))
+	r.Tags = []tagReport{}
+	for _, tag := range s.Tags.Top(o.Top) {
+		weight := o.By.Of(tag.Keys, tag.Bytes, tag.Ops)
+		if weight == 0 {
+			break
+		}
+		row := tagReport{
+			Tag:   report.Printable(tag.Text),
+			Keys:  tag.Keys,
+			Bytes: tag.Bytes,
+			Ops:   tag.Ops,
+			Share: report.Share(weight, o.By.Of(s.Keys, s.Bytes, s.Ops)),
+			Slot:  int(slot.DefaultCount.FromCRC(tag.ID.CRC())),
+			Error: r.TagTotal.Error,
+		}
+		if tag.Text == "" {
+			row.Tag = report.Unnamed(tag.ID)
+			row.Unnamed = true
+		}
+		r.Tags = append(r.Tags, row)
+	}
+	return r
+}
+
+// areDumps reports whether all inputs are files that a server has written, apart from logs.
+func areDumps(inputs []keyset.Note) bool {
+	dump := func(n keyset.Note) bool { return n.Format == keyset.RDB || n.Format == keyset.AOF }
+	other := func(n keyset.Note) bool { return !dump(n) && n.Format != keyset.Monitor }
+	return slices.ContainsFunc(inputs, dump) && !slices.ContainsFunc(inputs, other)
+}
+
+// addNodes sums up the load of the slots by node, and calculates the skew of the
+// nodes.
+func (r *Report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset.Summary) {
+	r.Nodes = make([]nodeReport, len(topology.Nodes))
+	for at, keys := range bySlot[keyset.Keys] {
+		i := topology.Owner(slot.Slot(at))
+		if i == slot.NoOwner {
+			r.OrphanSlots++
+			r.OrphanKeys += keys
+			continue
+		}
+		node := &r.Nodes[i]
+		node.Slots++
+		node.Keys += keys
+		node.Bytes = lists.AddUp(node.Bytes, bySlot[keyset.Bytes][at])
+		node.Ops = lists.AddUp(node.Ops, bySlot[keyset.Ops][at])
+	}
+	if !r.Assumed {
+		r.moveStrays(topology, s.Strays)
+	}
+	for i := range r.Nodes {
+		node := &r.Nodes[i]
+		node.Node = i
+		node.Range = report.Ranges(topology.Owned(i))
+		node.KeysShare = report.Share(node.Keys, s.Keys)
+		node.OverMean = report.Share(node.Keys,
+			s.Keys-r.OrphanKeys) * float64(len(r.Nodes)) // the mean excludes slots without an owner, as in SkewOfNodes
+		if at := topology.Nodes[i]; at.Port > 0 {
+			node.Addr = at.Addr()
+		} else {
+			node.File = inventory.NodeName(at)
+		}
+	}
+	skew := func(m keyset.Measure) rebalance.NodeSkew {
+		loads := lists.Map(r.Nodes, func(n nodeReport) float64 { return float64(m.Of(n.Keys, n.Bytes, n.Ops)) })
+		return rebalance.SkewOfNodes(loads, r.slotsByNode(), drawsOf(s, m))
+	}
+	r.Skew.Keys = skew(keyset.Keys)
+	if s.HasBytes {
+		r.Skew.Bytes = new(skew(keyset.Bytes))
+	}
+	if s.HasOps {
+		r.Skew.Ops = new(skew(keyset.Ops))
+	}
+}
+
+// drawsOf returns the number of equal keys whose load would vary by chance as much as a measure.
+func drawsOf(s *keyset.Summary, m keyset.Measure) int64 {
+	switch m {
+	case keyset.Bytes:
+		return rebalance.EffectiveDraws(float64(s.Bytes), s.ByteSquares)
+	case keyset.Ops:
+		return rebalance.EffectiveDraws(float64(s.Ops), s.OpSquares)
+	}
+	return int64(s.Keys)
+}
+
+// slotsByNode returns the number of slots that each node owns.
+func (r *Report) slotsByNode() []int {
+	return lists.Map(r.Nodes, func(n nodeReport) int { return n.Slots })
+}
+
+// overSlots returns the distribution of the keyset over n slots.
+func overSlots(s *keyset.Summary, n slot.Count) slotsReport {
+	r := slotsReport{Slots: int(n), Histogram: s.Bins.BySlot(keyset.Keys, n)}
+	r.Skew = rebalance.SkewOfSlots(r.Histogram)
+	if s.HasBytes {
+		r.BytesHistogram = s.Bins.BySlot(keyset.Bytes, n)
+		r.BytesSkew = new(rebalance.SkewOfLoads(r.BytesHistogram, drawsOf(s, keyset.Bytes)))
+	}
+	if s.HasOps {
+		r.OpsHistogram = s.Bins.BySlot(keyset.Ops, n)
+		r.OpsSkew = new(rebalance.SkewOfLoads(r.OpsHistogram, drawsOf(s, keyset.Ops)))
+	}
+	return r
+}
+
+// hottest returns the slots with the largest load by a measure. Slots of equal
+// load are ordered by number. Slots without load are left out.
+func hottest(summary *keyset.Summary, bySlot [3][]uint64, o *Options) []hotSlot {
+	load := bySlot[o.By]
+	slots := make([]int, len(load))
+	for i := range slots {
+		slots[i] = i
+	}
+	slices.SortFunc(slots, func(a, b int) int {
+		return cmp.Or(cmp.Compare(load[b], load[a]), cmp.Compare(a, b))
+	})
+	hot, total := []hotSlot{}, lists.Sum(load)
+	for _, s := range slots[:min(o.Top, len(slots))] {
+		if load[s] == 0 {
+			break
+		}
+		hot = append(hot, hotSlot{
+			Slot:     s,
+			Node:     o.Owners.Owner(slot.Slot(s)),
+			Cause:    slotCause(summary, o.By, s, load[s]),
+			Keys:     bySlot[keyset.Keys][s],
+			Bytes:    bySlot[keyset.Bytes][s],
+			Ops:      bySlot[keyset.Ops][s],
+			Share:    report.Share(load[s], total),
+			OverMean: report.Share(load[s], total) * float64(len(load)),
+		})
+	}
+	return hot
+}

@@ -1,0 +1,386 @@
+package keys
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+)
+
+// Document implements report.Report. A terminal shows slots, nodes, types and hash tags
+// only with --details.
+func (r *Report) Document() *human.Document {
+	doc := &human.Document{Title: "Keyspace by key pattern, slot and node"}
+	add := func(sections ...human.Section) { doc.Sections = append(doc.Sections, sections...) }
+	memory, surprising := r.memorySection()
+	commands, hot := effortSection(r.Efforts), effort.StandsOut(r.Efforts)
+	if r.Keys == 0 && r.Ops == 0 {
+		lead := slices.Concat(busiestNode(r.Efforts), human.Say(r.describeNone()), r.usedMemory())
+		add(human.Section{Lead: lead}, r.PatternSummary(r.Patterns), memory, commands)
+		return doc
+	}
+	var treemap, outline human.Section
+	if r.Prefixes != nil && len(r.Prefixes.Tree) > 0 {
+		treemap, outline = r.Prefixes.PageSections()
+	}
+	add(human.Section{Lead: r.lead()}, r.PatternSummary(r.Patterns), treemap)
+	var later []human.Section
+	addIf := func(matters bool, s human.Section) {
+		if matters {
+			add(s)
+		} else {
+			later = append(later, report.Detail(s))
+		}
+	}
+	addIf(surprising, memory)
+	addIf(hot, commands)
+	if len(r.Threads) > 0 {
+		matters := r.hotThread() != nil || r.supposesThreads()
+		addIf(matters, r.threadBalanceSection())
+		addIf(matters, r.threadsSection())
+	}
+	if r.Prefixes != nil {
+		add(r.Prefixes.Section(r.kindRows))
+		if r.Prefixes.Prefix != "" && !r.details {
+			add(outline)
+			return doc
+		}
+	}
+	add(r.adviceSection(), r.balanceSection())
+	add(later...)
+	add(report.Detail(human.Section{Title: "Inputs", Notes: human.Say(r.describeInputs()...)}))
+	for _, s := range r.detailSections() {
+		if !r.details {
+			s.Only = human.OffTerminal
+		}
+		add(s)
+	}
+	if !r.details {
+		add(r.nextSteps()...)
+	}
+	add(outline)
+	return doc
+}
+
+func (r *Report) detailSections() []human.Section {
+	all := append([]human.Section{r.nodesSection()}, r.attributionSections()...)
+	all = append(all, r.slotsSection(), r.hottestSection(), r.heat())
+	return append(append(all, r.valueSections()...), r.tagsSection())
+}
+
+// notableExpiredShare is the share of keys or bytes from which the lead mentions expired keys.
+const notableExpiredShare = 0.01
+
+// lead returns the report's opening lines: the count and size of all
+// keys, of those that never expire and of idle ones, and the servers' own figure.
+func (r *Report) lead() []human.Line {
+	lines := slices.Concat(busiestNode(r.Efforts), human.Say(r.describeAll()))
+	if r.HasOps && r.LoggedOps == 0 {
+		lines = append(lines, human.Say("They get "+human.Counted(r.Ops, "operation")+".")...)
+	}
+	if v := r.Values; v != nil {
+		for _, t := range v.TTLs {
+			if t.TTL == keyset.NoTTL.String() {
+				lines = append(lines, human.Say(r.describeTotal("never expire", t.Total, v.ForeverError))...)
+			}
+			if t.TTL == keyset.Expired.String() && max(report.Share(t.Keys, r.Keys), report.Share(t.Bytes, r.Bytes)) >= notableExpiredShare {
+				lines = append(lines, human.Say(r.describeTotal("had already expired", t.Total, keyset.Total{}))...)
+			}
+		}
+		if v.Idle != nil && (v.Idle.Keys > 0 || r.Measured == 0) {
+			lines = append(lines, human.Say(r.describeTotal("were not used for 30 days", *v.Idle, v.IdleError))...)
+		}
+	}
+	if r.Actual != nil {
+		lines = append(lines, human.Say(r.Actual.String())...)
+	}
+	return slices.Concat(lines, r.usedMemory(), r.threadLead())
+}
+
+// onlyWatched reports whether the keys are just those that MONITOR showed, and
+// not all that the servers hold.
+func (r *Report) onlyWatched() bool {
+	return r.monitor > 0 && !slices.ContainsFunc(r.Read, func(in inputReport) bool { return in.Format != keyset.Monitor.String() })
+}
+
+// describeNone returns the sentence on inputs without keys.
+func (r *Report) describeNone() string {
+	if r.onlyWatched() {
+		return fmt.Sprintf("No key was requested in %s.", r.monitored)
+	}
+	return report.NoKeys
+}
+
+// describeAll returns the sentence on all keys.
+func (r *Report) describeAll() string {
+	if r.Keys == 0 && r.LoggedOps > 0 {
+		return fmt.Sprintf("%s, after which none of their keys is left.", human.Counted(r.LoggedOps, "operation"))
+	}
+	text := human.Counted(r.Keys, "key")
+	if r.HasBytes {
+		text += " take " + human.Bytes(r.Bytes)
+	}
+	if r.onlyWatched() {
+		text += " requested in " + r.monitored.String()
+	}
+	if r.supposed {
+		text += " in " + human.Counted(len(r.Inputs), "file")
+	} else if r.Assumed && len(r.Nodes) > 1 {
+		text += " on " + human.Counted(len(r.Nodes), "assumed node")
+	} else {
+		text += " on " + human.Counted(len(r.Nodes), "node")
+	}
+	switch {
+	case r.BytesError > 0:
+		text += fmt.Sprintf(" (an estimate: ± %s)", human.Bytes(r.BytesError))
+	case r.ByLength:
+		text += " (a rough estimate)"
+	}
+	return text + "."
+}
+
+// describeTotal returns a sentence on some keys. Guesses may make their sums wrong
+// by doubt.
+func (r *Report) describeTotal(what string, t, doubt keyset.Total) string {
+	text := fmt.Sprintf("%s %s", human.Counted(t.Keys, "key"), what)
+	if r.HasBytes {
+		text += fmt.Sprintf(": %s, %s of the memory", human.Bytes(t.Bytes), human.Percent(report.Share(t.Bytes, r.Bytes)))
+		if r.usedMemory() != nil { // the next line speaks of the server's memory
+			text += " of all keys"
+		}
+	}
+	if doubt.Keys > 0 {
+		text += fmt.Sprintf(" (± %s, %s)", human.Counted(doubt.Keys, "key"), human.Bytes(doubt.Bytes))
+	}
+	return text + "."
+}
+
+func (r *Report) adviceSection() human.Section {
+	return human.Section{
+		Title: "Findings",
+		Lead:  lists.Map(r.Advice, func(a advice) human.Line { return human.Item(a.Text) }),
+	}
+}
+
+// balanceSection returns a table with a row for each measure. It compares the
+// skew of the nodes with that of random hashing, and names the cause.
+func (r *Report) balanceSection() human.Section {
+	s := human.Section{Role: human.Detail, Title: "Balance of the nodes"}
+	if len(r.Nodes) < 2 {
+		return s
+	}
+	if r.Assumed {
+		s.Title = fmt.Sprintf("Balance of %d assumed nodes (--nodes, --topology)", len(r.Nodes))
+	}
+	if r.balanceMatters() {
+		s.Role = human.Body
+	}
+	s.Table = human.NewTable("by", "fullest node", "slot skew", "by chance", "because of").Texts(4).Named("skew")
+	for i, n := range r.Skew.known() {
+		if n.MaxOverMean == 0 {
+			continue // the logged commands deleted every key, so there is no load
+		}
+		because := ""
+		if i < len(r.Attribution) {
+			because = r.Attribution[i].mainCause(r.Keys)
+		}
+		s.Table.Put(human.Text("metric", n.by), human.Text("node", r.Nodes[n.Fullest].name()), human.Value("skew_ratio", n.MaxOverMean, human.Ratio),
+			chanceCell(n.BandLow, n.BandHigh), human.Text("cause", because))
+	}
+	if effort.StandsOut(r.Efforts) {
+		n := &r.Efforts[0]
+		mean := lists.SumOf(r.Efforts, func(n effort.Node) float64 { return n.Busy() }) / float64(len(r.Efforts))
+		s.Table.Put(human.Text("metric", "time"), human.Text("node", n.Addr), human.Value("skew_ratio", n.Busy()/mean, human.Ratio),
+			human.Shown(human.None), human.Text("cause", report.Printable(n.Commands[0].Name)))
+	}
+	return s
+}
+
+// chanceCell returns the band of random hashing, which is unknown if high is 0.
+func chanceCell(low, high float64) human.Cell {
+	band := human.None
+	if high > 0 {
+		band = human.Ratio(low) + "–" + human.Ratio(high)
+	}
+	return human.Shown(band).With("chance_low_ratio", report.Known(low, high > 0)).With("chance_high_ratio", report.Known(high, high > 0))
+}
+
+// Above unevenSlots, the skew of real nodes matters even if their numbers of slots explain it.
+const unevenSlots = 1.1
+
+// balanceMatters reports whether the balance of the nodes is part of the answer. To
+// a question about memory it is, if a node stands out and no advice says why.
+func (r *Report) balanceMatters() bool {
+	if r.focus != keyset.Bytes || r.focusOnly {
+		return true
+	}
+	a := r.attributionBy(keyset.Bytes)
+	if a != nil && !a.beyondChance && !r.Assumed && a.MaxOverMean > unevenSlots {
+		return true
+	}
+	if a == nil || !a.beyondChance || r.supposed {
+		return false
+	}
+	return len(a.Tags) == 0 || !slices.ContainsFunc(r.Advice, func(given advice) bool { return given.Name == a.Tags[0].Name })
+}
+
+func (r *Report) nodesSection() human.Section {
+	s := human.Section{Title: "Nodes"}
+	nodes := r.Nodes
+	if len(nodes) > report.MaxNodeRows {
+		nodes = slices.Clone(nodes)
+		slices.SortStableFunc(nodes, func(a, b nodeReport) int { return cmp.Compare(b.Keys, a.Keys) })
+		s.Title = fmt.Sprintf("Nodes (the %d fullest of %s)", report.MaxNodeRows, human.Count(len(r.Nodes)))
+	}
+	s.Table = human.NewTable("node", "range", "slots", "keys", "bytes", "ops", "of keys", "over mean").Texts(1).Named("nodes")
+	if len(nodes) > 0 && nodes[0].Addr+nodes[0].File == "" {
+		s.Table.Numbers(0)
+	}
+	for _, n := range nodes {
+		row := append([]human.Cell{
+			human.Shown(strings.TrimSpace(strconv.Itoa(n.Node)+" "+n.Addr+n.File)).With("node", n.name()),
+			human.Value("ranges", n.Range, report.Shorten), human.Value("slots", n.Slots, human.Count),
+		}, r.Loads(n.Keys, n.Bytes, n.Ops)...)
+		s.Table.Put(append(row, human.Value("keys_share", n.KeysShare, human.Percent), human.Value("keys_skew_ratio", n.OverMean, human.Ratio))...)
+	}
+	s.Table = report.First(report.MaxNodeRows, s.Table)
+	return s
+}
+
+// name returns the node's address, or else its file or its number.
+func (n *nodeReport) name() string { return cmp.Or(n.Addr, n.File, strconv.Itoa(n.Node)) }
+
+// slotsSection returns a table with a column for each slot count and measure.
+// The values expected from random hashing are in parentheses.
+func (r *Report) slotsSection() human.Section {
+	s := human.Section{Title: "Slots (in brackets: what random hashing gives)", Table: human.NewTable("").Named("spread")}
+	rows := [][]string{
+		{"fullest over mean"}, {""}, {"empty slots"}, {"coefficient of variation"}, {"Gini coefficient"},
+		{"share of the fullest 1 %"}, {"share of the fullest 12 %"}, {"χ², as z"},
+	}
+	add := func(n int, by string, k *rebalance.SlotSkew) {
+		if k == nil {
+			return
+		}
+		name := human.Count(n) + " by " + by
+		s.Table.Columns = append(s.Table.Columns, human.Column{Head: name})
+		for i, cell := range []string{
+			human.Ratio(k.MaxOverMean), "(" + human.Ratio(k.BandLow) + "–" + human.Ratio(k.BandHigh) + ")",
+			withExpected(float64(k.Empty), k.ExpectedEmpty, func(x float64) string { return human.Count(uint64(x + 0.5)) }),
+			withExpected(k.CV, k.ExpectedCV, human.Ratio), withExpected(k.Gini, k.ExpectedGini, human.Ratio),
+			withExpected(k.Top1Share, k.ExpectedTop1Share, human.Percent),
+			withExpected(k.Top12Share, k.ExpectedTop12Share, human.Percent),
+			signed(k.ChiSquareZ),
+		} {
+			rows[i] = append(rows[i], cell)
+		}
+		s.Table.PutHidden(report.Data("slots", n).With("metric", by).With("skew_ratio", k.MaxOverMean).
+			With("chance_low_ratio", k.BandLow).With("chance_high_ratio", k.BandHigh).With("empty_slots", k.Empty).With("variation_ratio", k.CV).
+			With("gini", k.Gini).With("top_1_percent_share", k.Top1Share).With("top_12_percent_share", k.Top12Share).With("chi_square_z", k.ChiSquareZ))
+		s.Lead = append(s.Lead, human.Say(fmt.Sprintf("%s: %s.", name, k.Reading))...)
+	}
+	for i := range r.BySlots {
+		b := &r.BySlots[i]
+		add(b.Slots, "keys", &b.Skew)
+		add(b.Slots, "bytes", b.BytesSkew)
+		add(b.Slots, "ops", b.OpsSkew)
+	}
+	s.Table.Rows = rows
+	return s
+}
+
+// withExpected formats a value, followed in parentheses by the value expected
+// from random hashing, if that is known.
+func withExpected(seen, expected float64, format func(float64) string) string {
+	if expected == 0 {
+		return format(seen)
+	}
+	return fmt.Sprintf("%s (%s)", format(seen), format(expected))
+}
+
+func (r *Report) hottestSection() human.Section {
+	t := human.NewTable("slot", "node", "keys", "bytes", "ops", "share", "over mean", "mostly").Numbers(0).Names(7).Named("slots")
+	for _, h := range r.Hottest {
+		node := ""
+		if h.Node != slot.NoOwner {
+			node = r.Nodes[h.Node].name()
+		}
+		row := append([]human.Cell{human.Value("slot", h.Slot, strconv.Itoa), human.Shown(strconv.Itoa(h.Node)).With("node", node)}, r.Loads(h.Keys, h.Bytes, h.Ops)...)
+		t.Put(append(row, human.Value("load_share", h.Share, human.Percent), human.Value("skew_ratio", h.OverMean, human.Ratio), human.Text("cause", h.Cause))...)
+	}
+	return human.Section{Title: "Hottest slots by " + r.RankedBy, Table: t.WithoutEmpty()}
+}
+
+func (r *Report) tagsSection() human.Section {
+	total := &r.TagTotal
+	if total.TaggedKeys == 0 {
+		return human.Section{}
+	}
+	tags := human.Counted(total.Known, "different tag")
+	if total.Error > 0 {
+		tags = "more than " + tags
+	}
+	t := human.NewTable("tag", "slot", "keys", "bytes", "ops", "share").Names(0).Named("tags")
+	for _, tag := range r.Tags {
+		row := append([]human.Cell{human.Value("tag", tag.Tag, report.Shorten), human.Value("slot", tag.Slot, strconv.Itoa)}, r.Loads(tag.Keys, tag.Bytes, tag.Ops)...)
+		t.Put(append(row, human.Value("load_share", tag.Share, human.Percent))...)
+	}
+	lead := human.Say(human.Counted(total.TaggedKeys, "key") + " with " + tags + ".")
+	return human.Section{Title: "Heaviest hash tags by " + r.RankedBy, Lead: lead, Table: t.WithoutEmpty()}
+}
+
+// The map shows the 16384 slots as heatRows lines of heatColumns cells.
+const (
+	heatRows    = 8
+	heatColumns = 64
+	heatCells   = heatRows * heatColumns
+)
+
+// heat draws a map of the slots, and marks ranges with more or fewer keys than
+// random hashing would give them.
+func (r *Report) heat() human.Section {
+	perCell := len(r.clientSlotKeys) / heatCells
+	mean := float64(r.Keys) / heatCells
+	var cells []byte
+	for keys := range slices.Chunk(r.clientSlotKeys, perCell) {
+		cells = append(cells, heatCharacter((float64(lists.Sum(keys))-mean)/math.Sqrt(mean)))
+	}
+	s := human.Section{Title: "Map of the slots by keys"}
+	if string(cells) == strings.Repeat(".", heatCells) {
+		s.Lead = human.Say(fmt.Sprintf("Each of the %d ranges of %d slots is within ±4σ of random hashing.", heatCells, perCell))
+		return s
+	}
+	for first := 0; first < heatCells; first += heatColumns {
+		s.Drawing = append(s.Drawing, fmt.Sprintf("%6d %s", first*perCell, cells[first:first+heatColumns]))
+	}
+	s.Lead = human.Say(fmt.Sprintf("Each character stands for %d slots: . within ±4σ of random hashing, - below, + above, "+
+		"# from 16σ, @ from 64σ.", perCell))
+	return s
+}
+
+// heatCharacter returns the character for a cell that deviates from random
+// hashing by the given number of standard deviations. With random hashing,
+// fewer than one map in a hundred has a cell beyond four standard deviations.
+func heatCharacter(deviations float64) byte {
+	switch {
+	case deviations >= 64:
+		return '@'
+	case deviations >= 16:
+		return '#'
+	case deviations >= 4:
+		return '+'
+	case deviations >= -4:
+		return '.'
+	}
+	return '-'
+}

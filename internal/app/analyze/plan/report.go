@@ -1,0 +1,453 @@
+package plan
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+)
+
+// Report is the report of analyze plan, and its JSON output.
+type Report struct {
+	report.Header
+	report.Totals
+	// Measured counts the keys of running servers. Sampled is set if some of
+	// their sizes are estimates.
+	Measured   uint64  `json:"measured_keys,omitempty"`
+	Sampled    bool    `json:"bytes_sampled,omitempty"`
+	BytesError float64 `json:"bytes_error,omitempty"` // half the width of the 95 % confidence interval
+	Slots      int     `json:"slots"`
+
+	BalancedBy []string `json:"balanced_by"`
+	CostUnit   string   `json:"cost_unit"` // the unit of Moved and Bound: bytes or keys
+	Tolerance  float64  `json:"tolerance"` // the tolerance of the search; lower than the flag if Tightened is set
+	Tightened  bool     `json:"tightened"` // the rule of valkey-cli gives a more even result than the flag demands
+	Within     bool     `json:"within_tolerance"`
+	// The heaviest slot of the fullest node is a lower bound on that
+	// node's load. Spared is the minimum number of other slots that would
+	// have to leave the node to bring its load within the tolerance of
+	// that bound. They stay, since moving them is not worth the cost.
+	Spared int `json:"slots_not_worth_moving,omitempty"`
+	// Whole is a plan that comes closer to the tolerance, but is not worth
+	// its higher cost. It is nil if no such plan exists.
+	Whole   *planWhole `json:"whole_plan,omitempty"`
+	Stopped bool       `json:"stopped"` // the search was interrupted
+	// OpsSample is set if the plan balances recorded requests. The ops after the plan
+	// are then those of the requests that it has not seen, scaled to all.
+	OpsSample *OpsSample `json:"ops_sample,omitempty"`
+	// LongestOpen is nil unless a slot would be open for a notable time.
+	LongestOpen *OpenSlot `json:"longest_open_slot,omitempty"`
+
+	Bound       float64     `json:"bound"` // a lower bound on the cost of any plan within the tolerance
+	Gap         float64     `json:"gap"`   // how far the plan's cost exceeds Bound, as a fraction of Bound
+	Before      Outcome     `json:"before"`
+	Plan        Outcome     `json:"plan"`
+	Counted     Outcome     `json:"by_count"` // the result of valkey-cli --cluster rebalance
+	Floors      []planFloor `json:"floors"`
+	Nodes       []planNode  `json:"nodes"`
+	Moves       []planMove  `json:"moves"`
+	MovedKeys   float64     `json:"moved_keys"`
+	MovedBytes  float64     `json:"moved_bytes"`
+	Rate        *planRate   `json:"rate,omitempty"`
+	Schedule    []planSpan  `json:"schedule,omitempty"`
+	Overrun     int         `json:"slots_longer_than_a_window,omitempty"`
+	Seconds     float64     `json:"seconds,omitempty"` // how long the moves take, excluding the waits between windows
+	byCount     bool        // the plan follows the rule of valkey-cli
+	prescribed  bool        // the plan is not the result of the search
+	contained   []Measure   // the measures that the inputs contain, and the number of slots
+	windowed    bool        // slots move only in windows
+	before      *slot.Topology
+	result      *rebalance.Result
+	scored      *rebalance.Problem // has the loads by every measure, by which the plan is judged
+	targets     [][]float64        // the fair shares, by measure and node
+	reached     *Outcome           // has the imbalance after a part of the plan; nil unless StopBefore was called
+	costUnknown bool               // the inputs name only keys that were requested
+
+	// File holds the moves as a plan file does.
+	File *rebalance.Plan `json:"-"`
+}
+
+// Outcome is the state of the cluster after a plan, with the cost of getting
+// there.
+type Outcome struct {
+	Moved      float64            `json:"moved"`
+	MovedShare float64            `json:"moved_share"`
+	SlotsMoved int                `json:"slots_moved"`
+	Ranges     int                `json:"ranges"`          // the number of ranges that all nodes own together
+	Imbalance  map[string]float64 `json:"max_over_target"` // by measure
+	balanced   []string
+}
+
+// Worst returns the largest imbalance over all balanced measures. It returns -1
+// if a node that should be empty has load.
+func (o *Outcome) Worst() float64 {
+	worst := 0.0
+	for _, name := range o.balanced {
+		if o.Imbalance[name] < 0 {
+			return -1
+		}
+		worst = max(worst, o.Imbalance[name])
+	}
+	return worst
+}
+
+// planWhole holds the cost and the outcome of a plan that is not worthwhile.
+type planWhole struct {
+	Moved     float64 `json:"moved"`
+	Slots     int     `json:"slots_moved"`
+	Ranges    int     `json:"ranges_moved"`
+	Imbalance float64 `json:"max_over_target"`
+	tolerance string  // the value of --tolerance that selects this plan
+}
+
+// planFloor is the lowest imbalance that any distribution of whole slots can
+// reach, with the slots that cause it.
+type planFloor struct {
+	By        string      `json:"by"`
+	Imbalance float64     `json:"max_over_target"`
+	Slots     []slot.Slot `json:"slots,omitempty"`
+	Together  int         `json:"together,omitempty"` // at least one node must hold this many of the heaviest slots
+	SlotShare float64     `json:"slot_share,omitempty"`
+	Tag       string      `json:"tag,omitempty"`       // the heaviest hash tag in the first of the slots
+	TagShare  float64     `json:"tag_share,omitempty"` // Tag's share of that slot's load (a lower bound)
+	Key       string      `json:"key,omitempty"`       // the key that has most of that slot's load
+	nameless  bool        // the inputs contain slot statistics, without keys and tags
+}
+
+// planNode is a node before and after the plan.
+type planNode struct {
+	Node        int     `json:"node"`
+	Addr        string  `json:"addr,omitempty"`
+	File        string  `json:"file,omitempty"` // names a node without an address
+	ID          string  `json:"id,omitempty"`
+	Weight      float64 `json:"weight"`
+	SlotsBefore int     `json:"slots_before"`
+	SlotsAfter  int     `json:"slots_after"`
+	KeysBefore  float64 `json:"keys_before"`
+	KeysAfter   float64 `json:"keys_after"`
+	BytesBefore float64 `json:"bytes_before"`
+	BytesAfter  float64 `json:"bytes_after"`
+	OpsBefore   float64 `json:"ops_before"`
+	OpsAfter    float64 `json:"ops_after"`
+	// OverBefore and OverAfter are the node's load divided by its target, for
+	// the measure with the largest ratio. They are 0 for a node that leaves.
+	OverBefore float64 `json:"over_target_before"`
+	OverAfter  float64 `json:"over_target_after"`
+	RangeAfter string  `json:"range_after"`
+}
+
+// planMove is a range of slots that moves.
+type planMove struct {
+	Start int     `json:"start"`
+	End   int     `json:"end"`
+	From  int     `json:"from"`
+	To    int     `json:"to"`
+	Keys  float64 `json:"keys"`
+	Bytes float64 `json:"bytes"`
+	Ops   float64 `json:"ops"`
+}
+
+// planRate is the speed at which slots move.
+type planRate struct {
+	PerSecond float64 `json:"per_second"`
+	Unit      string  `json:"unit"`
+	From      string  `json:"from"`
+}
+
+// planSpan is a period during which slots move, with the amount moved.
+type planSpan struct {
+	Begin     time.Time `json:"begin"`
+	End       time.Time `json:"end"`
+	Slots     int       `json:"slots"`
+	Moved     float64   `json:"moved"` // in the unit of the rate
+	FirstSlot int       `json:"first_slot"`
+}
+
+// New searches for a plan, and returns the report on it.
+func New(o *Options, s *keyset.Summary) (*Report, error) {
+	t := o.traffic(s)
+	p := o.problem(s, t, o.Add, o.Remove)
+	found, err := o.search(p, t)
+	if err != nil {
+		return nil, err
+	}
+	var sample *OpsSample
+	if t != nil {
+		sample = o.score(t, found)
+	}
+	r := &Report{
+		Totals:      report.TotalsOf(s),
+		Measured:    s.Measured,
+		Sampled:     s.Sampled,
+		BytesError:  report.BytesError(s),
+		Slots:       o.Slots,
+		CostUnit:    costMeasure(s).String(),
+		Tolerance:   found.Problem.Tolerance,
+		Tightened:   found.Tightened && !o.isPrescribed(),
+		Within:      found.Within() || o.isPrescribed(),
+		Stopped:     found.Stopped,
+		OpsSample:   sample,
+		costUnknown: t != nil && t.keysAreLogged,
+		Bound:       found.Bound,
+		Gap:         found.Gap(),
+		byCount:     o.ByCount,
+		prescribed:  o.isPrescribed(),
+		contained:   []Measure{Keys},
+		windowed:    len(o.Windows) > 0,
+		before:      p.Before,
+		File:        rebalance.NewPlan(p.Before, found.Plan.After),
+		result:      found,
+	}
+	if s.HasBytes {
+		r.contained = append(r.contained, Bytes)
+	}
+	if s.HasOps {
+		r.contained = append(r.contained, Ops)
+	}
+	r.contained = append(r.contained, Slots)
+	r.BalancedBy = lists.Map(o.balanced(), Measure.String)
+	loads := Loads(s, slot.Count(o.Slots))
+	all := *p
+	all.Loads = loads
+	scored := all
+	r.scored = &scored
+	if t != nil && found.Plan.Slots > 0 {
+		scored.Loads = slices.Clone(loads)
+		scored.Loads[Ops] = t.HeldOut()
+	}
+	r.Before = r.outcome(&all, found.Before)
+	r.Plan = r.outcome(r.scored, found.Plan)
+	r.Counted = r.outcome(&all, found.Counted)
+	r.addLimits(o, &all, s)
+	r.addNodes(&all, found)
+	r.setAfter(found.Plan.After)
+	r.addMoves(loads)
+	r.addLongestOpen(s, loads)
+	err = r.addSchedule(o, loads)
+	r.Notices = append(report.NoticesOf(s), r.ownNotices()...)
+	return r, err
+}
+
+// addLimits adds what keeps the plan from a perfect balance.
+func (r *Report) addLimits(o *Options, all *rebalance.Problem, s *keyset.Summary) {
+	found, p := r.result, r.result.Problem
+	if whole := found.Whole; len(rebalance.Moves(found.Plan.After, whole.After)) > 0 {
+		r.Whole = &planWhole{
+			Moved:     whole.Moved,
+			Slots:     whole.Slots,
+			Ranges:    len(rebalance.Moves(p.Before, whole.After)),
+			Imbalance: finite(whole.Worst()),
+			tolerance: o.ToleranceText,
+		}
+	}
+	for i, floor := range found.Floors {
+		if p.GiantTolerance > 0 && floor.Imbalance > 1+o.Tolerance && !r.withinNoise() {
+			r.Spared = max(r.Spared, found.Problem.SlotsToFloor(found.Plan, floor))
+		}
+		m := o.balanced()[i]
+		r.Floors = append(r.Floors, newPlanFloor(m, all.Floor(int(m)), all.Loads, s))
+	}
+	if r.withinNoise() {
+		r.Tolerance = o.Tolerance
+		r.Tightened = false
+		r.Within = r.OpsSample.Before.Low <= found.Floors[slices.Index(o.balanced(), Ops)].Imbalance*(1+o.Tolerance)
+	}
+}
+
+// withinNoise reports whether no slot moves because a recording is too short to show a gain.
+func (r *Report) withinNoise() bool { return r.OpsSample != nil && r.OpsSample.WithinNoise }
+
+func (r *Report) addMoves(loads [][]float64) {
+	for _, m := range r.File.Moves {
+		move := planMove{Start: m.Start, End: m.End, From: m.From, To: m.To}
+		for at := m.Start; at <= m.End; at++ {
+			move.Keys = move.Keys + loads[Keys][at]
+			move.Bytes = move.Bytes + loads[Bytes][at]
+			move.Ops = move.Ops + loads[Ops][at]
+		}
+		r.Moves = append(r.Moves, move)
+		r.MovedKeys += move.Keys
+		r.MovedBytes += move.Bytes
+	}
+}
+
+func (r *Report) outcome(all *rebalance.Problem, o *rebalance.Outcome) Outcome {
+	full := all.Assess(o.After)
+	out := Outcome{
+		Moved:      o.Moved,
+		SlotsMoved: o.Slots,
+		Ranges:     o.Fragments,
+		Imbalance:  map[string]float64{},
+		balanced:   r.BalancedBy,
+	}
+	if total := lists.Sum(all.Cost); total > 0 {
+		out.MovedShare = o.Moved / total
+	}
+	for _, m := range r.contained {
+		out.Imbalance[m.String()] = finite(full.Imbalance[m])
+	}
+	return out
+}
+
+// finite returns x, or -1 if x is infinite, since JSON has no infinite numbers.
+// The imbalance is infinite if a node that should be empty has load.
+func finite(x float64) float64 {
+	if x > 1e300 {
+		return -1
+	}
+	return x
+}
+
+func (r *Report) addNodes(all *rebalance.Problem, found *rebalance.Result) {
+	before := all.Assess(found.Before.After)
+	r.targets = all.Targets()
+	for i, node := range found.Plan.After.Nodes {
+		n := planNode{
+			Node:        i,
+			ID:          node.ID,
+			Weight:      1,
+			SlotsBefore: int(before.Loads[Slots][i]),
+			KeysBefore:  before.Loads[Keys][i],
+			BytesBefore: before.Loads[Bytes][i],
+			OpsBefore:   before.Loads[Ops][i],
+		}
+		if node.Host != "" {
+			n.Addr = node.Addr()
+		} else {
+			n.File = node.Hostname
+		}
+		if all.Weights != nil {
+			n.Weight = all.Weights[i]
+		}
+		for _, name := range r.BalancedBy {
+			m := slices.Index(MeasureNames, name)
+			if target := r.targets[m][i]; target > 0 {
+				n.OverBefore = max(n.OverBefore, before.Loads[m][i]/target)
+			}
+		}
+		r.Nodes = append(r.Nodes, n)
+	}
+}
+
+// setAfter sets what the nodes have in the end.
+func (r *Report) setAfter(owners *slot.Topology) {
+	loads := r.scored.Assess(owners).Loads
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		n.SlotsAfter = int(loads[Slots][i])
+		n.KeysAfter = loads[Keys][i]
+		n.BytesAfter = loads[Bytes][i]
+		n.OpsAfter = loads[Ops][i]
+		n.RangeAfter = report.Ranges(owners.Owned(i))
+		n.OverAfter = 0
+		for _, name := range r.BalancedBy {
+			m := slices.Index(MeasureNames, name)
+			if target := r.targets[m][i]; target > 0 {
+				n.OverAfter = max(n.OverAfter, loads[m][i]/target)
+			}
+		}
+	}
+}
+
+// StopBefore notes that the plan was executed except for some moves. What the report
+// calls "after" is then the state that was reached.
+func (r *Report) StopBefore(left []rebalance.SlotMove) {
+	r.setAfter(r.ownersWithout(left))
+	r.reached = &Outcome{Imbalance: r.ImbalanceWithout(left), balanced: r.BalancedBy}
+}
+
+// newPlanFloor returns the report on a floor: a lower bound on the imbalance,
+// set by slots that cannot be divided. The report names the heaviest hash tag
+// of the slot that causes the floor.
+func newPlanFloor(m Measure, floor rebalance.Floor, loads [][]float64, s *keyset.Summary) planFloor {
+	f := planFloor{
+		By:        m.String(),
+		Imbalance: floor.Imbalance,
+		Slots:     floor.Slots,
+		Together:  floor.Together,
+		nameless:  s.SlotsOnly,
+	}
+	if len(floor.Slots) == 0 || m == Slots {
+		return f
+	}
+	heaviest := floor.Slots[0]
+	giant := GiantIn(s, m, loads[m], heaviest)
+	f.SlotShare = giant.Share
+	f.Tag = giant.Tag
+	f.TagShare = giant.TagShare
+	f.Key = giant.Key
+	return f
+}
+
+// addSchedule adds a schedule of the moves, if their speed is known.
+func (r *Report) addSchedule(o *Options, loads [][]float64) error {
+	if o.Speed.PerSecond == 0 {
+		return nil
+	}
+	r.Rate = &planRate{o.Speed.PerSecond, o.Speed.Unit.String(), o.Speed.From}
+	var costs []float64
+	var slots []int
+	for m := range r.File.Slots() {
+		costs = append(costs, loads[o.Speed.Unit][m.Slot])
+		slots = append(slots, int(m.Slot))
+		r.Seconds += loads[o.Speed.Unit][m.Slot] / o.Speed.PerSecond
+	}
+	schedule, err := rebalance.NewSchedule(costs, o.Speed.PerSecond, o.Windows, o.Begin)
+	if err != nil {
+		return fmt.Errorf("schedule: %w", err)
+	}
+	r.Overrun = schedule.Overrun
+	for _, span := range schedule.Spans {
+		r.Schedule = append(r.Schedule, planSpan{span.Begin, span.End, span.Slots, span.Cost, slots[span.First]})
+	}
+	return nil
+}
+
+// ToleranceError returns an error if the plan exceeds the tolerance.
+func (r *Report) ToleranceError(o *Options) error {
+	if r.Within || r.withinNoise() {
+		return nil
+	}
+	return fmt.Errorf("no plan within %s was found: the slot skew ends at %s",
+		o.ToleranceText, human.Ratio(r.Plan.Worst()))
+}
+
+// Emit writes a file or script that executes the plan. The name is one of
+// rebalance.EmitNames.
+func (r *Report) Emit(w io.Writer, name string, doubts ...string) error {
+	file := *r.File
+	file.Doubts = doubts
+	return rebalance.Emitters[name](w, &file, r.before)
+}
+
+// CountedPlan returns the moves of valkey-cli --cluster rebalance.
+func (r *Report) CountedPlan() *rebalance.Plan {
+	return rebalance.NewPlan(r.before, r.result.Counted.After)
+}
+
+// ImbalanceWithout returns the load of the fullest node divided by its target,
+// for each measure. It assumes that all slots of the plan have moved except
+// those in left.
+func (r *Report) ImbalanceWithout(left []rebalance.SlotMove) map[string]float64 {
+	outcome := r.scored.Assess(r.ownersWithout(left))
+	imbalance := map[string]float64{}
+	for _, name := range r.BalancedBy {
+		imbalance[name] = finite(outcome.Imbalance[slices.Index(MeasureNames, name)])
+	}
+	return imbalance
+}
+
+func (r *Report) ownersWithout(left []rebalance.SlotMove) *slot.Topology {
+	owners := r.result.Plan.After.Clone()
+	for _, m := range left {
+		owners.SetOwner(m.Slot, m.From)
+	}
+	return owners
+}

@@ -1,0 +1,171 @@
+package plan
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+)
+
+// traffic is a recording whose requests are to be balanced.
+type traffic struct {
+	*rebalance.Sample
+	estimate      []float64 // the requests that each slot can expect
+	seconds       float64   // the length of the recording; 0 if it is unknown
+	byTime        bool      // see keyset.Summary.OpsInThirds
+	keysAreLogged bool      // the inputs name only requested keys, so the costs of slots are unknown
+}
+
+// traffic returns the recording in the inputs. It returns nil if requests are not to be
+// balanced, or if the inputs give totals, which are taken as exact.
+func (o *Options) traffic(s *keyset.Summary) *traffic {
+	if !slices.Contains(o.balanced(), Ops) || s.LoggedOps == 0 || s.LoggedOps != s.Ops {
+		return nil
+	}
+	thirds, byTime := s.OpsInThirds(slot.Count(o.Slots))
+	t := &traffic{Sample: rebalance.NewSample(thirds), byTime: byTime, keysAreLogged: s.KeysAreLogged()}
+	var keys []float64
+	if !t.keysAreLogged {
+		keys = Loads(s, slot.Count(o.Slots))[Keys]
+	}
+	t.estimate = t.Estimate(o.owners(), keys)
+	for _, in := range s.Inputs {
+		if in.Format == keyset.Monitor {
+			t.seconds = max(t.seconds, in.Period.Seconds())
+		}
+	}
+	return t
+}
+
+// OpsSample says how certain a plan by recorded requests is.
+type OpsSample struct {
+	Requests    float64 `json:"requests"`
+	Seconds     float64 `json:"seconds,omitempty"`
+	HeldOut     float64 `json:"held_out_requests"` // they score the plan, which has not seen them
+	SplitByTime bool    `json:"split_by_time"`     // else at random, which assumes independent requests
+
+	// Before and After are the busiest node's requests, divided by its fair share.
+	Before rebalance.Interval `json:"before"`
+	After  rebalance.Interval `json:"after"`
+
+	// WithinNoise is set if no slot moves because the sample cannot show a gain.
+	// NeededRequests is then the size of a sample that would show a gain of NeededFor,
+	// unless the busiest node is known closely enough.
+	WithinNoise    bool    `json:"gain_within_noise"`
+	NeededFor      float64 `json:"needed_for_gain,omitempty"`
+	NeededRequests float64 `json:"needed_requests,omitempty"`
+	NeededSeconds  float64 `json:"needed_seconds,omitempty"`
+
+	vague bool // slots move, but the result may be notably less even than the plan aims for
+}
+
+// notableGain is the smallest gain for which a longer recording is advised.
+const notableGain = 0.05
+
+// vagueFactor is by how much the interval after a plan may exceed its aim
+// before a longer recording is advised.
+const vagueFactor = 1.15
+
+// score judges a plan by the requests that it has not seen. If they cannot show that
+// it gains anything, and no slot has to move for another reason, it cancels the plan.
+func (o *Options) score(t *traffic, found *rebalance.Result) *OpsSample {
+	p := found.Problem
+	s := &OpsSample{
+		Requests:    t.Requests(),
+		Seconds:     t.seconds,
+		HeldOut:     t.HeldOutRequests(),
+		SplitByTime: t.byTime,
+		Before:      t.Imbalance(p, p.Before),
+	}
+	ops := slices.Index(o.balanced(), Ops)
+	best := found.Floors[ops].Imbalance
+	expected := found.Before.Imbalance[ops] - found.Plan.Imbalance[ops]
+	gain, deviation := t.Gain(p, t.estimate, found.Plan.After)
+	switch {
+	case found.Plan.Slots == 0:
+		s.WithinNoise = o.isWithin(found, ops) && s.Before.High > best*(1+o.Tolerance) && best <= 1+o.Tolerance
+		deviation = (s.Before.High - s.Before.Estimate) / 2 * math.Sqrt(s.Requests/max(s.HeldOut, 1))
+	case rebalance.IsSignificant(gain, deviation), o.mustMove(found):
+		s.After = t.Score(p, found.Plan.After)
+		s.vague = s.After.High > vagueFactor*found.Plan.Imbalance[ops]
+		return s
+	default:
+		s.WithinNoise = true
+		found.Plan = found.Before
+		found.Whole = found.Before
+	}
+	s.After = s.Before
+	if s.WithinNoise && s.Before.High > best+notableGain {
+		s.NeededFor = max(expected, notableGain)
+		s.NeededRequests = roundUp(max(2*s.Requests, t.RequestsToShow(s.NeededFor, deviation)))
+		s.NeededSeconds = roundUp(s.Seconds * s.NeededRequests / s.Requests)
+	}
+	return s
+}
+
+// isWithin reports whether a measure is within the tolerance before the plan.
+func (o *Options) isWithin(found *rebalance.Result, measure int) bool {
+	return found.Before.Imbalance[measure] <= found.Floors[measure].Imbalance*(1+o.Tolerance)
+}
+
+// mustMove reports whether slots have to move whatever the requests are: a node leaves
+// or is empty, or another measure is uneven.
+func (o *Options) mustMove(found *rebalance.Result) bool {
+	if found.Problem.Resizes() {
+		return true
+	}
+	for i, m := range o.balanced() {
+		if m != Ops && !o.isWithin(found, i) {
+			return true
+		}
+	}
+	return false
+}
+
+// roundUp rounds up to a whole number with two significant digits.
+func roundUp(x float64) float64 {
+	unit := math.Pow(10, max(0, math.Floor(math.Log10(x))-1))
+	return math.Ceil(x/unit) * unit
+}
+
+// FormatInterval formats the interval of a ratio, rounded outwards.
+func FormatInterval(in rebalance.Interval) string {
+	return fmt.Sprintf("%.2f to %.2f", math.Floor(100*in.Low)/100, math.Ceil(100*in.High)/100)
+}
+
+// noMove says why no slot moves, and what would settle the question.
+func (s *OpsSample) noMove() []human.Line {
+	return human.Say(fmt.Sprintf("No slot moves: among %s, a gain would be within the noise. The slot skew by ops is %s "+
+		"(95 %% interval).", human.Counted(int64(s.Requests), "request"), FormatInterval(s.Before)))
+}
+
+// tooFew says how long a recording must be to show a gain.
+func (s *OpsSample) tooFew() notice.Notice {
+	needed := human.Counted(int64(s.NeededRequests), "request")
+	if s.NeededSeconds > 0 {
+		needed = fmt.Sprintf("%s (%s)", human.Seconds(s.NeededSeconds), needed)
+	}
+	return tooFewRequests.Newf("Too few operations: record for longer. It takes about %s to show a gain of %.2f.", needed, s.NeededFor)
+}
+
+// method says where the figures after the plan come from.
+func (s *OpsSample) method() string {
+	third := "a random third"
+	if s.SplitByTime {
+		third = "the last third"
+	}
+	return fmt.Sprintf("The ops afterwards, and their 95 %% interval, come from %s of the %s, which the plan has not seen.",
+		third, human.Counted(int64(s.Requests), "request"))
+}
+
+// ImbalanceIn returns the imbalance by ops in other traffic than the plan was made
+// from, with the requests of each slot in three parts. It assumes that all slots of the
+// plan have moved except those in left.
+func (r *Report) ImbalanceIn(thirds [3][]float64, left []rebalance.SlotMove) rebalance.Interval {
+	return rebalance.NewSample(thirds).Imbalance(r.result.Problem, r.ownersWithout(left))
+}

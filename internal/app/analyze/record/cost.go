@@ -1,0 +1,43 @@
+package record
+
+import (
+	"slotbench/internal/load/tap"
+	"slotbench/internal/load/traffic"
+	"slotbench/internal/redis/serverinfo"
+)
+
+// clientsCost returns what the clients caused during a log. dump is the snapshot that was sent
+// meanwhile, or nil.
+func clientsCost(l *tap.Log, dump *snapshot) traffic.Cost {
+	before := serverinfo.Parse(l.Before)
+	after := serverinfo.Parse(l.After)
+	own := l.Own.Cost
+	if dump != nil {
+		acks := dump.acks.Load()
+		own.Commands += acks
+		own.SocketReads += acks
+		own.BytesIn += acks * int64(len(ack))
+	}
+	grown := func(field string, own int64) int64 {
+		if !l.Exact || before[field] == "" || after[field] == "" {
+			return -1
+		}
+		return max(-1, after.Int(field)-before.Int(field)-own) // negative after CONFIG RESETSTAT
+	}
+	replicated := grown("total_net_repl_output_bytes", 0)
+	c := traffic.Cost{
+		Commands:     grown("total_commands_processed", own.Commands),
+		BytesIn:      grown("total_net_input_bytes", own.BytesIn),
+		BytesOut:     grown("total_net_output_bytes", own.BytesOut+max(0, replicated)),
+		SocketReads:  grown("total_reads_processed", own.SocketReads),
+		Hits:         grown("keyspace_hits", 0),
+		Misses:       grown("keyspace_misses", 0),
+		Errors:       grown("total_error_replies", own.Errors),
+		Nodes:        1,
+		BusiestShare: 1,
+	}
+	if replicated < 0 && (dump != nil || after.Int("connected_slaves") > 0) { // before Redis 7.0
+		c.BytesOut = -1
+	}
+	return c
+}

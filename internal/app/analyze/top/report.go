@@ -1,0 +1,252 @@
+package top
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"slotbench/internal/app/analyze/dump"
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/footprint"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+)
+
+// Report is the report of analyze top.
+type Report struct {
+	report.Header
+	Inputs   []string `json:"inputs"`
+	Partial  bool     `json:"partial"`
+	RankedBy string   `json:"ranked_by"`
+	Keys     uint64   `json:"keys"` // the number of compared keys
+	// Measured counts the keys whose size was measured on running servers.
+	// Exact reports whether the ranking is certain to be complete.
+	Measured uint64 `json:"measured_keys,omitempty"`
+	Exact    bool   `json:"exact"`
+	// LengthsAsked lists the types for which running servers were asked for every
+	// key's length.
+	LengthsAsked []string `json:"lengths_asked,omitempty"`
+	UnsureKeys   uint64   `json:"unsure_keys,omitempty"` // keys of an append-only file that may no longer exist
+	OpsError     uint64   `json:"ops_error,omitempty"`   // the most by which an operation count can be too low
+	LongKeys     uint64   `json:"operations_on_long_keys,omitempty"`
+	Modelled     bool     `json:"bytes_estimated,omitempty"` // the bytes come from a model of the server that wrote the dump
+	Top          []Key    `json:"top"`
+
+	Servers []footprint.Server `json:"servers,omitempty"` // the memory of running servers
+	Streams []keyset.Stream    `json:"streams,omitempty"` // what the largest streams hold
+
+}
+
+// Key is a ranked key. Its name is quoted in redis-cli's style if it is not
+// printable.
+type Key struct {
+	dump.Row
+	Cut bool `json:"key_cut,omitempty"`
+}
+
+// Options say what a report knows beside the keys.
+type Options struct {
+	Owners *slot.Topology // nil if the owners of the slots are unknown
+	Live   bool           // some input is a running server
+	Types  []string       // the types that a filter selects; empty for all
+}
+
+// Report returns the report on the keys that were visited. It returns an error
+// if the inputs lack the measure.
+func (r *Rankers) Report(s *keyset.Summary, o Options) (*Report, error) {
+	all := r.joined(&s.Logged)
+	if len(all.list) == 0 && s.Keys+s.LoggedOps > 0 {
+		return nil, fmt.Errorf("--by %s: the inputs lack this measure; want %s", r.by.name, r.by.want)
+	}
+	ranked := newTopReport(r.by.name, s, all, o.Owners)
+	if all.estimated > 0 && o.Live && r.by.name == "elements" {
+		ranked.LengthsAsked = o.Types
+		if len(ranked.LengthsAsked) == 0 {
+			ranked.LengthsAsked = []string{"hash", "list", "set", "zset", "stream", "string"}
+		}
+	}
+	if r.by.name == "ops" {
+		if s.LoggedOps == 0 && o.Live {
+			ranked.Exact = false
+		}
+		ranked.OpsError = s.Logged.Error()
+		ranked.LongKeys = s.Logged.LongOps
+	}
+	ranked.addNotices(all.estimated)
+	return ranked, nil
+}
+
+func newTopReport(by string, s *keyset.Summary, all *leaders, t *slot.Topology) *Report {
+	r := &Report{
+		Inputs:     s.Names,
+		Partial:    s.Partial,
+		RankedBy:   by,
+		Keys:       s.Keys,
+		Measured:   s.Measured,
+		Exact:      all.estimated == 0 && !s.Partial && !s.Untracked && s.UnsureKeys == 0,
+		UnsureKeys: s.UnsureKeys,
+		Top:        []Key{},
+	}
+	r.Servers = s.Servers()
+	r.Notices = report.NoticesOf(s)
+	if by == "bytes" {
+		r.Streams = s.Streams
+	}
+	if by == "bytes" && s.Sampled {
+		r.Exact = false
+	}
+	for _, n := range s.Inputs {
+		r.Modelled = r.Modelled || by == "bytes" && n.Dump.Version > 0
+	}
+	for _, k := range all.sorted() {
+		r.Top = append(r.Top, newTopKey(&k, t))
+	}
+	return r
+}
+
+func newTopKey(k *rankedKey, t *slot.Topology) Key {
+	key := k.Key
+	if key.Kind == rdb.String {
+		key.Elements = 0
+	}
+	r := dump.NewRow(&key, t)
+	r.Key = report.Printable(k.text)
+	r.KeyBytes = nil
+	r.Slot = int(k.slot)
+	r.Node = dump.OwnerOf(t, k.slot)
+	if k.Encoding == rdb.EncodingUnknown {
+		r.Encoding = ""
+	}
+	return Key{r, k.cut}
+}
+
+var (
+	opsInexact = notice.Define("ops_inexact", notice.Warning, keyset.MetricOps)
+	longKeys   = notice.Define("long_keys_left_out", notice.Warning, keyset.MetricOps)
+	unasked    = notice.Define("ranking_incomplete", notice.Warning)
+)
+
+// addNotices adds what the ranking lacks. estimated counts the keys whose weight was not read.
+func (r *Report) addNotices(estimated uint64) {
+	if r.OpsError > 0 {
+		r.Notices.Addf(opsInexact, "There are too many keys to count each: operations are lower bounds, and up to %s too low.", human.Count(r.OpsError))
+	}
+	if estimated > 0 {
+		r.Notices.Addf(unasked, "The ranking leaves out %s of %s, which the server was not asked about. --exact asks about all.",
+			human.Count(estimated), human.Counted(r.Keys, "key"))
+	}
+	if r.LongKeys > 0 {
+		r.Notices.Addf(longKeys, "The ranking leaves out %s on keys longer than %s.", human.Counted(r.LongKeys, "operation"), human.Bytes(keyset.MaxTagBytes))
+	}
+}
+
+func (r *Report) answer() string {
+	switch {
+	case len(r.Top) == 0:
+		return report.NoKeys
+	case r.Exact && r.OpsError == 0:
+		return "The ranking is exact: it covers " + allKeys(r.Keys) + "."
+	}
+	return "The ranking is an estimate."
+}
+
+// data returns the key's row of the summary.
+func (k *Key) data() human.Cell {
+	var expires *bool
+	ttl := k.TTL
+	if ttl != nil {
+		expires = new(*ttl >= 0)
+		ttl = report.Known(*ttl, *expires)
+	}
+	return report.Data("key", k.Key).With("type", k.Type).With("memory_bytes", k.Bytes).With("requests", k.Ops).With("elements", k.Elements).
+		With("expires", expires).With("ttl_s", ttl).With("idle_s", k.Idle).With("database", k.DB).With("slot", k.Slot).With("node", k.Node)
+}
+
+// lastFirst returns a list with its last element moved to the front.
+func lastFirst[T any](list []T) []T { return slices.Concat(list[len(list)-1:], list[:len(list)-1]) }
+
+func allKeys(n uint64) string {
+	if n == 1 {
+		return "the only key"
+	}
+	return "all " + human.Counted(n, "key")
+}
+
+// Document returns the ranking in a readable form.
+func (r *Report) Document() *human.Document {
+	doc := &human.Document{Title: "Keys by " + r.RankedBy}
+	// The key is the last column, so that it can be copied as a whole.
+	t := human.NewTable("bytes", "ops", "elements", "type", "ttl", "idle", "db", "slot", "key").Numbers(0).Texts(3).Names(8).Named(human.Summary)
+	if len(r.Top) == 0 {
+		t.PutHidden(report.If(false, new(Key).data()))
+	}
+	count := func(n *uint64) string { return formatOptional(n, human.Count[uint64]) }
+	var notes []human.Line
+	for _, k := range r.Top {
+		db, idle, key := "", "", k.Key
+		if k.DB != nil && *k.DB != 0 {
+			db = strconv.Itoa(*k.DB)
+		}
+		if k.Idle != nil && (r.RankedBy == "idle" || *k.Idle >= report.MinShownIdleSeconds) {
+			idle = report.Idle(*k.Idle)
+		}
+		if k.Cut {
+			key += "…"
+		}
+		t.Add(count(k.Bytes), count(k.Ops), count(k.Elements), k.Type, formatOptional(k.TTL, formatTTL), idle, db,
+			strconv.Itoa(k.Slot), key)
+		t.PutHidden(k.data())
+		for i := range r.Streams {
+			if report.Printable(string(r.Streams[i].Key)) == k.Key {
+				notes = append(notes, human.Item(report.DescribeStream(&r.Streams[i], key)))
+			}
+		}
+	}
+	// On a narrow page, that column would lie beyond the edge.
+	onPage := &human.Table{Columns: lastFirst(t.Columns), Rows: lists.Map(t.Rows, lastFirst)}
+	doc.Sections = []human.Section{
+		{Lead: human.Say(r.answer())},
+		{Only: human.OffPage, Title: doc.Title, Table: t.WithoutEmpty(), Notes: notes},
+		{Only: human.OnPage, Title: doc.Title, Table: onPage.WithoutEmpty(), Notes: notes},
+	}
+	return doc
+}
+
+// formatTTL formats a time to live.
+func formatTTL(seconds float64) string {
+	switch {
+	case seconds < 0:
+		return "never"
+	case seconds == 0:
+		return "expired"
+	}
+	return human.Seconds(seconds)
+}
+
+// Sheet returns a row for each ranked key.
+func (r *Report) Sheet() [][]string {
+	rows := [][]string{{
+		"rank", "database", "type", "key", "size_in_bytes", "encoding", "num_elements", "ops", "ttl", "slot", "node", "idle",
+	}}
+	for i, k := range r.Top {
+		count := func(n *uint64) string { return formatOptional(n, report.Uint) }
+		ttl := formatOptional(k.TTL, func(seconds float64) string { return strconv.FormatFloat(seconds, 'f', -1, 64) })
+		rows = append(rows, []string{
+			strconv.Itoa(i + 1), formatOptional(k.DB, strconv.Itoa), k.Type, human.SheetText(k.Key), count(k.Bytes), k.Encoding,
+			count(k.Elements), count(k.Ops), ttl, strconv.Itoa(k.Slot), k.Node, count(k.Idle),
+		})
+	}
+	return rows
+}
+
+// formatOptional formats a value, and returns "" for nil.
+func formatOptional[T any](value *T, format func(T) string) string {
+	if value == nil {
+		return ""
+	}
+	return format(*value)
+}

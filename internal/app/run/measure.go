@@ -1,0 +1,137 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"slotbench/internal/app/engine"
+	"slotbench/internal/app/run/promexport"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+	"slotbench/targets"
+)
+
+var sessionProblems = notice.Define("session_problems", notice.Warning)
+
+// Measure opens the target, carries out the plan, and closes the target. It
+// lists the changes to an attached target in a file in undoFolder, unless that is "".
+// Once the run has begun, measure returns a record even if there is an error.
+func (s *Setup) Measure(ctx context.Context, undoFolder string) (record *results.Record, err error) {
+	if err := s.runner.startUndoFile(&s.System, undoFolder); err != nil {
+		return nil, err
+	}
+	stop, err := s.watch()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, stop()) }()
+	cluster, err := s.openTarget(ctx, false)
+	if err != nil {
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
+	record, err = engine.Run(ctx, s.Plan)
+	if record != nil && ValueOr(record.EvictedKeys, 0) > 0 { // not every report has room for a run's warnings
+		s.runner.Progress.Note(fmt.Sprintf("%s evicted %s during the run", s.System.Redacted(), human.Counted(*record.EvictedKeys, "key")))
+	}
+	return record, err
+}
+
+// DryRun opens the target, and returns what the run would do to it. It writes nothing.
+func (s *Setup) DryRun(ctx context.Context) (*engine.Statement, error) {
+	return s.dryRun(ctx, false, engine.DryRun)
+}
+
+// DryRunSession is DryRun for WithSession.
+func (s *Setup) DryRunSession(ctx context.Context) (*engine.Statement, error) {
+	return s.dryRun(ctx, true, engine.DryRunSession)
+}
+
+func (s *Setup) dryRun(ctx context.Context, session bool, state func(context.Context, engine.Plan) (*engine.Statement, error)) (statement *engine.Statement, err error) {
+	s.findEarlier()
+	dry := *s
+	cluster, err := dry.openLikeRecorded(ctx, session)
+	if err != nil {
+		return nil, err
+	}
+	dry.connect(cluster)
+	if statement, err = state(ctx, dry.Plan); err == nil {
+		statement.Differences = dry.Plan.Notices.Of(settingsAdopted, settingsDiffer, settingsUnknown, shapeDiffers, commandsLacking)
+	}
+	return statement, errors.Join(err, cluster.Close(context.WithoutCancel(ctx)))
+}
+
+// WithSession opens and fills the target, passes it to use for several loads, and
+// undoes all changes. It lists those to an attached target in a file in undoFolder.
+func (s *Setup) WithSession(ctx context.Context, undoFolder string, use func(*engine.Session) error) (err error) {
+	if err := s.runner.startUndoFile(&s.System, undoFolder); err != nil {
+		return err
+	}
+	cluster, err := s.openTarget(ctx, true)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
+	s.Plan.Hooks.Watch = s.runner.Progress.Show
+	session, err := engine.Open(ctx, s.Plan, true)
+	if err != nil {
+		return err
+	}
+	err = use(session)
+	if left := session.Close(ctx); left != nil {
+		s.runner.Progress.Notify(sessionProblems.New(left.Error()))
+	}
+	return err
+}
+
+// openTarget waits for the agents, opens the target, and adds it to the plan.
+func (s *Setup) openTarget(ctx context.Context, session bool) (targets.Cluster, error) {
+	if err := s.AwaitAgents(ctx, s.System.Redacted()); err != nil {
+		return nil, err
+	}
+	if !s.runner.Progress.InSeries() {
+		s.runner.Progress.Say("target: %s", s.System.Redacted())
+	}
+	s.System.Yield = s.Yields()
+	cluster, err := s.openLikeRecorded(ctx, session)
+	if err != nil {
+		return nil, err
+	}
+	s.connect(cluster)
+	s.findEarlier()
+	return cluster, nil
+}
+
+// Yields reports whether the run launches its servers with a lower priority than its own.
+func (s *Setup) Yields() bool {
+	o := &s.System
+	return !o.Attached() && !o.SamePriority && o.ServerCPUs == "" && !s.spins(true, o.Nodes)
+}
+
+// watch shows the progress of the run on the terminal until stop is called.
+// With --metrics, it also serves the progress to Prometheus.
+func (s *Setup) watch() (stop func() error, err error) {
+	progress := s.runner.Progress
+	s.Plan.Hooks.Watch = progress.Show
+	s.Plan.Hooks.Tell = func(text string) { progress.Say("%s", text) }
+	s.Plan.Hooks.Warn = progress.Notify
+	if s.Metrics == "" {
+		return func() error { return nil }, nil
+	}
+	labels := map[string]string{"workload": s.Spec.Name, "target": s.System.Redacted(), "driver": s.Client.Driver}
+	live, err := promexport.Serve(s.Metrics, labels)
+	if err != nil {
+		return nil, err
+	}
+	progress.Say("metrics: http://%s/metrics", live.Addr())
+	s.Plan.Hooks.Watch = func(state engine.State) {
+		progress.Show(state)
+		live.Show(state)
+	}
+	return live.Close, nil
+}

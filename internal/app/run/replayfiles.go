@@ -1,0 +1,87 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"slotbench/internal/app"
+	"slotbench/internal/app/engine"
+	"slotbench/internal/app/keycopy/aofload"
+	"slotbench/internal/keys/inventory"
+	"slotbench/internal/text/human"
+)
+
+// replayFiles is what the arguments of a replay stand for.
+type replayFiles struct {
+	*inventory.Inventory
+	readable []string // its paths, with RDB files in place of append-only files
+}
+
+// suggestSavedNodes gives a local target as many nodes as the backup has.
+func (s *Setup) suggestSavedNodes() error {
+	files, err := s.runner.replayFiles(s.Replay.Files)
+	if err != nil {
+		return app.Usage(err)
+	}
+	if owners := files.Whole(); owners != nil {
+		s.Spec.Run.Nodes = len(owners.Nodes)
+	}
+	return nil
+}
+
+// findFiles replaces folders and archives by the files that count, and checks those.
+func (s *Setup) findFiles(planned *engine.Replay) error {
+	o := &planned.Options
+	if o.Recording {
+		return o.Check()
+	}
+	files, err := s.runner.replayFiles(o.Files)
+	if err != nil {
+		return err
+	}
+	o.Files = files.readable
+	planned.ShowPaths = files.Name
+	planned.Notices = slices.Concat(files.Notices.Serious(), files.Description())
+	return files.Error(o.Check())
+}
+
+// replayFiles takes the inventory once for all runs of a command.
+func (r *Runner) replayFiles(args []string) (files replayFiles, err error) {
+	key := fmt.Sprintf("%q", args)
+	if known, ok := r.files.Load(key); ok {
+		return known.(replayFiles), nil
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	go func() {
+		select {
+		case <-r.Interrupted:
+			stop()
+		case <-ctx.Done():
+		}
+	}()
+	const quietFor = 2 * time.Second
+	defer time.AfterFunc(quietFor, func() { r.Progress.Say("looking through %s", strings.Join(args, " ")) }).Stop()
+	if files.Inventory, err = inventory.Take(ctx, args, inventory.Options{Traffic: true}); err != nil {
+		return files, err
+	}
+	if files.readable, err = aofload.AsDumps(ctx, files.Inventory, ""); err != nil {
+		files.Close()
+		return files, files.Error(err)
+	}
+	for _, line := range files.Describe() {
+		r.Progress.Note(human.Clean(line))
+	}
+	r.files.Store(key, files)
+	return files, nil
+}
+
+func (r *Runner) removeReplayFiles() {
+	for key, files := range r.files.Range {
+		files.(replayFiles).Close()
+		r.files.Delete(key)
+	}
+}

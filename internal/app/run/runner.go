@@ -1,0 +1,97 @@
+package run
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"slotbench/internal/app/engine"
+	"slotbench/internal/app/engine/preflight"
+	"slotbench/internal/app/run/agents"
+	"slotbench/internal/base/notice"
+)
+
+// Progress shows the user what goes on. Its methods may be called from several
+// goroutines.
+type Progress interface {
+	// Say prints a message on a line of its own, unless the user wants quiet.
+	Say(format string, args ...any)
+	// Notify prints a notice, unless the user wants quiet.
+	Notify(notice.Notice)
+	// Note prints a message that the user must see in any case.
+	Note(text string)
+	// BeginRun begins one of a series of runs, with the formatted text as heading.
+	BeginRun(format string, args ...any)
+	// InSeries reports whether BeginRun has been called.
+	InSeries() bool
+	// Show shows the state of a run.
+	Show(engine.State)
+	// ShowStep shows any other step, and the share of it that is done.
+	ShowStep(step string, share float64)
+	// End removes what Show and ShowStep have drawn.
+	End()
+}
+
+// Runner makes runs, one after the other. It holds what outlasts a run: the
+// agents, and the list of what is still to be undone.
+type Runner struct {
+	Progress Progress
+	// Interrupted, once closed, ends the slow parts of Prepare, which has no context. It may be nil.
+	Interrupted <-chan struct{}
+
+	pending *engine.PendingChanges
+	// undoPath is the file in which a run on an attached target records its
+	// changes. undoNeedsPassword reports whether the target needs a password.
+	undoPath          string
+	undoNeedsPassword bool
+	unlisted          bool // the run changes an attached target, but has no folder for that file
+
+	files        *sync.Map               // the replayFiles of each list of arguments; parts share it
+	surveys      sync.Map                // a *replay.Survey for each trace that was read
+	kept         *sync.Map               // a *preflight.Earlier for each target on which runs leave verbatim keys; parts share it
+	reservations *preflight.Reservations // of the runs at the same time; parts share it
+
+	recording atomic.Bool    // set once a run has begun, so that there is a record to write
+	parts     []*Runner      // one per system when several are interleaved
+	joined    *agents.Joined // the agents that send the loads; nil if this process sends them
+}
+
+// NewRunner returns a Runner. The caller must call Close.
+func NewRunner(progress Progress) *Runner {
+	return &Runner{Progress: progress, pending: &engine.PendingChanges{}, kept: new(sync.Map), files: new(sync.Map), reservations: new(preflight.Reservations)}
+}
+
+// Part returns a Runner for one of several systems that are under test at the
+// same time. It has its own list of changes, and shows no progress.
+func (r *Runner) Part() *Runner {
+	part := NewRunner(quiet{r.Progress})
+	part.files = r.files
+	part.kept = r.kept
+	part.reservations = r.reservations
+	r.parts = append(r.parts, part)
+	r.recording.Store(true)
+	return part
+}
+
+// quiet is a Progress that passes on only notes.
+type quiet struct{ loud Progress }
+
+func (q quiet) Note(text string)       { q.loud.Note(text) }
+func (quiet) Say(string, ...any)       {}
+func (quiet) Notify(notice.Notice)     {}
+func (quiet) BeginRun(string, ...any)  {}
+func (quiet) InSeries() bool           { return false }
+func (quiet) Show(engine.State)        {}
+func (quiet) ShowStep(string, float64) {}
+func (quiet) End()                     {}
+
+// Recording reports whether a run has begun, so that there is a record to wait for.
+func (r *Runner) Recording() bool { return r.recording.Load() }
+
+// Close releases the agents, if there are any.
+func (r *Runner) Close() {
+	r.removeReplayFiles()
+	if r.joined != nil {
+		r.joined.Release()
+		r.joined = nil
+	}
+}

@@ -1,0 +1,39 @@
+// Package testkit is the test kit of the module:
+//
+//   - [Long], [Race] and [RealTime] declare in which runs of scripts/test a test takes part.
+//   - [Timeout], [Context], [Eventually] and [Until] wait with a deadline.
+//   - [Golden] compares output with a file, and the flag -rewrite updates the file.
+//   - [ReadFile] and [ReadTree] read what a program has written.
+//   - [Port] reserves a port for a server in another process, or for none.
+//   - [Proxy] injects network faults.
+//   - Terminal opens a pseudo-terminal, on Linux.
+//
+// A test program that links this package asks no name server.
+//
+// Real servers and the fixture that forms clusters are in internal/redis/peer. No
+// product imports this package.
+package testkit
+
+import "testing"
+
+// LongReason is what a test says when Long skips it. scripts/test counts such
+// tests apart from those that lack a program.
+const LongReason = "a long test, which -short leaves out"
+
+// Long skips the test under -short, as scripts/test runs it without --all.
+// Call it first in a test that takes more than about half a second of CPU time,
+// or waits for more than two seconds.
+func Long(t testing.TB) {
+	t.Helper()
+	if testing.Short() && !raceDetector {
+		t.Skip(LongReason)
+	}
+}
+
+// Race declares that goroutines share memory in this test, so that
+// scripts/test --all repeats it under the race detector. That run uses -short
+// for smaller inputs, and Long does not skip there.
+//
+// The call does nothing. scripts/test finds it in the source, so it must stand
+// in the Test function itself, not in a function that the test calls.
+func Race(*testing.T) {}
