@@ -100,6 +100,7 @@ func readRun(path string, unmarshal func([]byte) (*Record, error)) (*Record, err
 	if err != nil {
 		return nil, fmt.Errorf("run record %s: %w", path, err)
 	}
+	rec.completeFrom(path)
 	return rec, nil
 }
 
@@ -123,10 +124,7 @@ func Unmarshal(text []byte) (*Record, error) {
 	if err := json.Unmarshal(text, rec); err != nil {
 		return nil, withLine(text, err)
 	}
-	rec.Totals.deriveLowerBounds()
-	if rec.Notices == nil { // an older record
-		rec.Notices = rec.AllNotices()
-	}
+	rec.complete()
 	return rec, nil
 }
 

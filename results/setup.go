@@ -48,7 +48,7 @@ type Config struct {
 	MaxThreads int `json:"max_threads,omitempty"`
 	// RateChosen is true if an experiment chose RatePerSec, and not the user.
 	RateChosen bool `json:"rate_chosen,omitempty" csv:"-"`
-	// GivenConnections is true if the user set Connections. Older records do not tell.
+	// GivenConnections is true if the user set Connections.
 	GivenConnections bool `json:"connections_given,omitempty" csv:"-"`
 }
 

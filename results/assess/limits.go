@@ -2,7 +2,6 @@ package assess
 
 import (
 	"cmp"
-	"slices"
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
@@ -39,11 +38,6 @@ func chosenRate(rec *results.Record, m *Metric, value float64) (c Caveat, applie
 		c.Minor = false
 	}
 	return c, true
-}
-
-// givenConnections reports whether the user set the connections. Older records tell by a note.
-func givenConnections(rec *results.Record) bool {
-	return rec.Config.GivenConnections || slices.ContainsFunc(rec.Notices.Of(connectionsLimit), func(n notice.Notice) bool { return !n.Serious() })
 }
 
 // LimitedBy returns what limited the throughput: one of the values of results.Totals.LimitedBy,
@@ -100,12 +94,12 @@ func judgeLimit(rec *results.Record, limit string, idle float64, metrics ...stri
 		return []finding{f.with(ByLoadgen, more.on(metrics...))}
 	case limit == results.LimitedByConnections:
 		f.Notice = connectionsLimit.Newf("the throughput of the closed loop is that of %s, and the server may handle more: raise %s", connections, raise)
-	case limit == results.LimitedByEither && !givenConnections(rec):
+	case limit == results.LimitedByEither && !rec.Config.GivenConnections:
 		f.Notice = connectionsMayLimit.Newf("%s may not have saturated the server: raise %s", connections, raise)
 	default:
 		return nil
 	}
-	if givenConnections(rec) { // the result holds for that number
+	if rec.Config.GivenConnections { // the result holds for that number
 		f.Severity = notice.Note
 		f.Metrics = metrics[:1]
 		return []finding{f}
@@ -142,7 +136,7 @@ func judgeConnections(rec *results.Record) []finding {
 	}
 	f := finding{Notice: connectionsWait.Newf("requests waited for loadgen's %s, not for the target: raise --connections",
 		human.Counted(rec.Config.Connections, "connection"))}
-	if givenConnections(rec) {
+	if rec.Config.GivenConnections {
 		f.Severity = notice.Note
 		return []finding{f}
 	}

@@ -56,9 +56,6 @@ func Read(ctx context.Context, words []string, progress func(share float64)) (St
 				return context.Cause(ctx)
 			}
 			records[i], failures[i] = results.ReadBrief(path)
-			if failures[i] == nil {
-				rundir.MarkChosenRate(path, records[i])
-			}
 			if failures[i] == nil && assess.NeedsWhole(records[i]) {
 				records[i], failures[i] = results.ReadRun(path)
 			}

@@ -13,6 +13,9 @@ import (
 	"slotbench/results/report"
 )
 
+// OrderFile is the file in a comparison's folder that lists the runs of each side.
+const OrderFile = "order.json"
+
 // WriteRun writes a record into a folder, after it has moved an older one aside.
 func WriteRun(dir string, record *results.Record, note func(text string)) error {
 	return errors.Join(MoveAside(dir, results.RunFile, note), results.WriteRun(dir, record))
@@ -39,7 +42,6 @@ func ReadRuns(paths []string) ([]compare.Run, error) {
 		if err != nil {
 			return nil, app.Usage(err)
 		}
-		MarkChosenRate(path, record)
 		runs[i] = compare.Run{Path: path, Record: record}
 	}
 	return runs, nil

@@ -1,0 +1,77 @@
+package results
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"slotbench/internal/base/notice"
+)
+
+// This file derives the fields that older records lack. It runs when a record is read, so
+// no other code takes a missing field for false. What a record cannot tell stays nil or "".
+
+// complete derives what follows from the record alone.
+func (r *Record) complete() {
+	r.Totals.deriveLowerBounds()
+	if r.Notices == nil {
+		r.Notices = r.AllNotices()
+	}
+	r.Config.GivenConnections = r.Config.GivenConnections || r.showsGivenConnections()
+}
+
+// showsGivenConnections reports whether the user set the connections, as far as the notices,
+// the command line and the workload tell.
+func (r *Record) showsGivenConnections() bool {
+	limits := r.Notices.Of(notice.Kind{Code: "connections_limit"})
+	if slices.ContainsFunc(limits, func(n Notice) bool { return !n.Serious() }) { // otherwise it was a warning
+		return true
+	}
+	searched := r.Config.StartConnections > 0
+	return !searched && (setsConnections(r.Command, r.Config.Connections) || r.Config.workloadSetsConnections())
+}
+
+var (
+	connectionsFlag = regexp.MustCompile(`[ =](?:--connections[ =]|-c[ =]?|--vary[ =](?:connections|c)=)(\d[^ '"]*)`)
+	// The lines of these programs always set the connections.
+	otherProgram = regexp.MustCompile(`^(\S+ |\S*/)?(memtier(_benchmark)?|(redis|valkey)-benchmark)( |$)`)
+)
+
+// setsConnections reports whether a command line asks for a number of connections. In a
+// comparison, another number is meant for another system.
+func setsConnections(command []string, connections int) bool {
+	line := strings.Join(command, " ")
+	return otherProgram.MatchString(line) || slices.ContainsFunc(connectionsFlag.FindAllStringSubmatch(line, -1), func(match []string) bool {
+		n, err := strconv.Atoi(match[1])
+		return err != nil || n == connections // a list or "1k" is no plain number
+	})
+}
+
+// presetConnections is the default, which the presets repeat. It is no choice of the user.
+const presetConnections = 50
+
+func (c *Config) workloadSetsConnections() bool {
+	suggestions, _ := c.Workload["run"].(map[string]any)
+	return c.Connections != presetConnections && suggestions["connections"] == float64(c.Connections)
+}
+
+// completeFrom derives what follows from the files around the record's own. Releases that
+// stored no figures called a rate given, although the pilots of a comparison had chosen it.
+func (r *Record) completeFrom(path string) {
+	if r.Config.RateFrom != "given" || len(r.Figures) > 0 {
+		return
+	}
+	var order struct {
+		Sides []struct {
+			Peak float64 `json:"capacity_per_sec"`
+		} `json:"sides"`
+	}
+	text, err := os.ReadFile(filepath.Join(filepath.Dir(path), "..", "order.json")) // most runs belong to no comparison
+	if err == nil && json.Unmarshal(text, &order) == nil && len(order.Sides) > 0 && order.Sides[0].Peak > 0 {
+		r.Config.RateChosen = true
+	}
+}
