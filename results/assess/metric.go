@@ -32,6 +32,8 @@ type Metric struct {
 	// is shown if it is of interest for any run. Nil means that it is of
 	// interest for every run that has a value.
 	shows func(*results.Record) bool
+	// ofMover is true if the value depends on how loadgen itself moves slots.
+	ofMover bool
 	// queues is true for a time that includes the wait in the load's own queue.
 	queues bool
 	// whyNone says why a run has no value. It is nil if the record does not tell.
@@ -53,6 +55,15 @@ func (m *Metric) sourceIn(rec *results.Record) *Metric {
 		return Named("capacity")
 	}
 	return m
+}
+
+// MethodsDiffer says why the metric of two runs does not compare because loadgen's own method
+// has changed between them, or returns "".
+func (m *Metric) MethodsDiffer(a, b *results.Record) string {
+	if x, y := mover(a), mover(b); m.ofMover && x != "" && y != "" && x != y {
+		return fmt.Sprintf("different versions of loadgen's slot mover (%s and %s)", x, y)
+	}
+	return ""
 }
 
 // CountsHarm reports whether the metric counts errors or losses.
@@ -144,8 +155,8 @@ func buildMetrics() []*Metric {
 				value: achievedRate, Hidden: true},
 			{Name: "hits", Title: "hit ratio", Unit: gate.Share, Higher: true, Help: "share of the reads that found their key", value: hits,
 				shows: func(r *results.Record) bool { ratio, ok := hits(r); return ok && ratio < 1 }},
-			{Name: "migration", Title: "migration", Unit: gate.Seconds, Help: "time of all migrations together", value: migration},
-			{Name: "pause", Title: "pause", Unit: gate.Millis, Help: "longest pause of a migrating slot, or else of any event", value: pause,
+			{Name: "migration", Title: "migration", Unit: gate.Seconds, Help: "time of all migrations together", value: migration, ofMover: true},
+			{Name: "pause", Title: "pause", Unit: gate.Millis, Help: "longest pause of a migrating slot, or else of any event", value: pause, ofMover: true,
 				shows: func(r *results.Record) bool { return len(r.Migrations) > 0 }},
 			counting(failures, Metric{Name: "errors", Title: "errors", Unit: gate.Share, Help: "requests that failed",
 				Synonyms: []string{"failed", "failures", "error-rate"}}),

@@ -1,6 +1,9 @@
 package assess
 
 import (
+	"cmp"
+	"strings"
+
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
 	"slotbench/results"
@@ -113,6 +116,17 @@ func migration(r *results.Record) (seconds float64, ok bool) {
 	return seconds, len(r.Migrations) > 0
 }
 
+// mover names the rules by which a run moved slots key by key, or returns "". A batch size is
+// the user's choice, and no part of them.
+func mover(r *results.Record) string {
+	m := lists.Find(r.Migrations, func(m *results.Migration) bool { return m.Batch > 0 })
+	if m == nil {
+		return ""
+	}
+	rules, _, _ := strings.Cut(m.Mover, ",")
+	return cmp.Or(rules, "older")
+}
+
 // pause returns the longest pause of a migrating slot, or else that of any event.
 func pause(r *results.Record) (millis float64, ok bool) {
 	if len(r.Migrations) == 0 {
@@ -143,7 +157,7 @@ func pauseIn(r *results.Record, m results.Migration) *float64 {
 // during returns the metric of a response time during the worst event.
 func during(name string) *Metric {
 	return &Metric{
-		Name: "during." + name, Title: name + " during events", Unit: gate.Micros, Hidden: true, queues: true, during: true,
+		Name: "during." + name, Title: name + " during events", Unit: gate.Micros, Hidden: true, queues: true, during: true, ofMover: true,
 		Help:     "response time during the worst migration or event",
 		whyNone:  because("no migration or event had enough requests; during.max needs only one"),
 		quantile: lists.Find(quantiles, func(q *quantile) bool { return q.name == name }),

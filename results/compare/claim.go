@@ -31,6 +31,9 @@ const (
 // their comparison and spoils a metric, or "".
 func inequality(base, other *Summary, m *Metric) string {
 	a, b := base.runs[0].Record, other.runs[0].Record
+	if why := m.def.MethodsDiffer(a, b); why != "" {
+		return why
+	}
 	switch {
 	case m.Unit == Bytes && a.Target.Launched != b.Target.Launched:
 		return "a local server is new, while an existing one may hold memory from earlier use and is measured in another way"

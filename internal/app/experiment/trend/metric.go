@@ -33,14 +33,11 @@ type MetricHistory struct {
 func (s *Series) metricHistory(m *compare.Metric) MetricHistory {
 	mh := MetricHistory{Metric: m.Name, Unit: m.Unit, Higher: m.Higher, Baselines: make([]*float64, len(s.Runs))}
 	usualNoise := s.usualNoise()
-	lackedConnections := s.lackedConnections()
+	otherMethod := s.otherMethod(m)
 	for i, rec := range s.records {
 		f := s.assessed[i].WithUsualNoise(usualNoise).Figure(m.Name)
 		mh.Values = append(mh.Values, optional(f.Value, f.Known))
-		mh.LeftOut = append(mh.LeftOut, cmp.Or(f.Doubt(), &assess.Caveat{}).Text)
-		if lackedConnections(rec) {
-			mh.LeftOut[len(mh.LeftOut)-1] = whyFewConnections
-		}
+		mh.LeftOut = append(mh.LeftOut, cmp.Or(otherMethod(rec), cmp.Or(f.Doubt(), &assess.Caveat{}).Text))
 	}
 	return mh
 }

@@ -45,7 +45,6 @@ func newMember(run compare.Run) member {
 		m.key[name] = m.others[name]
 	}
 	m.key["product"] = m.others["product"]
-	m.key["mover of slots"] = m.others["mover of slots"]                // another one changes the time and the p99 of any server
 	if target, err := url.Parse(run.Record.Config.Target); err == nil { // in CI, one of the two is often new each night
 		m.others["host"] = target.Hostname()
 		m.others["port"] = target.Port()

@@ -4,7 +4,31 @@ import (
 	"slices"
 
 	"slotbench/results"
+	"slotbench/results/assess"
+	"slotbench/results/compare"
 )
+
+// A change in loadgen's own method is no change of the target. It ends the history of the
+// metrics that it affects, and the series goes on with the others.
+
+// otherMethod returns a function that says why a run's value of a metric does not compare with
+// those of today's method, or returns "".
+func (s *Series) otherMethod(m *compare.Metric) func(*results.Record) string {
+	def := assess.Named(m.Name)
+	newest := s.records[len(s.records)-1]
+	for _, rec := range s.records {
+		if _, measured := def.Value(rec); measured {
+			newest = rec
+		}
+	}
+	lackedConnections := s.lackedConnections()
+	return func(rec *results.Record) string {
+		if m.Unit != compare.Bytes && m.Unit != compare.Share && lackedConnections(rec) {
+			return whyFewConnections
+		}
+		return def.MethodsDiffer(rec, newest)
+	}
+}
 
 const whyFewConnections = "its peak throughput, and so its rate, was limited by fixed connections; other runs raise them"
 
