@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/experiment/sweep"
 	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/cleanup"
@@ -70,6 +71,7 @@ func (p *program) execute(ctx context.Context, args []string) int {
 	defer p.runner.Close()
 	p.runner.Interrupted = ctx.Done()
 	root := newRoot(p)
+	p.commandLine = append(os.Args[:1:1], args...)
 	root.SetArgs(cli.SpellOutValues(root, cli.SpellOutHost(root, args)))
 	root.SetOut(p.stdout)
 	root.SetErr(p.stderr)
@@ -116,8 +118,11 @@ type program struct {
 	runner   *run.Runner
 	// screenRows is the height of the terminal on which a report's answer must remain
 	// visible. It is 0 for a pipe, and if the user has asked for a format or for details.
-	screenRows int
-	dryRun     bool
+	screenRows  int
+	dryRun      bool
+	commandLine []string // with the name of the program
+	// takeSweep, if it is not nil, gets the sweep that the command line describes, which then does not run.
+	takeSweep func(*sweep.Experiment)
 }
 
 // newProgram returns a program that prints its progress on stderr.

@@ -2,8 +2,10 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -87,9 +89,15 @@ func (o *sweepCommand) run(cmd *cobra.Command, args []string) error {
 	if err := o.chooseTarget(cmd.Context(), args); err != nil {
 		return err
 	}
+	o.options.CommandLine = o.commandLine
+	o.sweep.Parse = func(command []string) (*sweep.Experiment, error) { return parseSweep(cmd.Context(), command) }
 	format := cmp.Or(o.format, output.Table)
 	if err := errors.Join(checkFormat(format, output.Standard...), o.describe(cmd.Flags(), args)); err != nil {
 		return err
+	}
+	if o.takeSweep != nil {
+		o.takeSweep(&o.sweep)
+		return nil
 	}
 	if err := checkOut(o.out, sweep.Reader); err != nil {
 		return err
@@ -111,6 +119,20 @@ func (o *sweepCommand) run(cmd *cobra.Command, args []string) error {
 		return errReported
 	}
 	return err
+}
+
+// parseSweep returns the sweep that the command line of a record describes. It runs nothing.
+func parseSweep(ctx context.Context, command []string) (described *sweep.Experiment, err error) {
+	p := newProgram(io.Discard, io.Discard)
+	p.takeSweep = func(e *sweep.Experiment) { described = e }
+	args := command[min(1, len(command)):]
+	if found, _, _ := newRoot(p).Find(args); found.Name() == "sweep" {
+		p.execute(ctx, args)
+	}
+	if described == nil {
+		return nil, fmt.Errorf("%q describes no sweep", command)
+	}
+	return described, nil
 }
 
 // describe turns the flags and the systems into the experiment.

@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,10 +11,8 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
-	"slotbench/internal/app/run/agents"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/endpoint"
 	"slotbench/results/compare"
 )
 
@@ -29,7 +26,7 @@ const schema = 1
 // journal is the content of journalFile.
 type journal struct {
 	Schema     int       `json:"schema"`
-	Identity   string    `json:"identity"` // a digest of the options of all points
+	Identity   string    `json:"identity"` // see Experiment.identity
 	Systems    []string  `json:"systems"`
 	Varied     []Setting `json:"varied"`
 	Metric     string    `json:"metric"`
@@ -163,21 +160,4 @@ func parseJournal(text []byte) (*journal, error) {
 	}
 	_, err := compare.MetricNamed(j.Metric)
 	return &j, err
-}
-
-// identity returns a digest of everything that must be the same for a sweep to go
-// on. It leaves out passwords and tokens, since the folder may be passed on.
-func (e *Experiment) identity() (string, error) {
-	digest := sha256.New()
-	out := json.NewEncoder(digest)
-	err := errors.Join(out.Encode(e.Varied), out.Encode(e.Turn))
-	for _, p := range e.points {
-		o := p.Options
-		o.System.Target = endpoint.Redacted(o.System.Target)
-		o.Agents = agents.Options{Count: o.Agents.Count}
-		o.System.TLS.Made = nil
-		//lint:ignore SA1026 the only field that JSON cannot hold is nil
-		err = errors.Join(err, out.Encode(o), out.Encode(p.setup.Spec))
-	}
-	return fmt.Sprintf("%x", digest.Sum(nil)[:12]), err
 }

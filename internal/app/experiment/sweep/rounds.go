@@ -70,13 +70,13 @@ func (s *series) open() (err error) {
 	if s.journal, err = readJournal(s.runner.Folder); err != nil {
 		return err
 	}
-	switch made := s.journal.begun(); {
-	case s.journal.Identity != s.plan.Identity || len(s.journal.Runs) != len(s.points):
-		return app.Usagef("--out %s holds a sweep with other systems, flags or CPUs: "+
-			"repeat its command to go on, or choose another folder", s.runner.Folder)
-	case made > s.Rounds:
+	if err := s.checkSame(); err != nil {
+		return err
+	}
+	if made := s.journal.begun(); made > s.Rounds {
 		return app.Usagef("--runs %d: %s holds %d rounds already", s.Rounds, s.runner.Folder, made)
 	}
+	s.journal.Identity = s.plan.Identity
 	s.journal.Systems = s.plan.Systems
 	s.journal.Metric = s.plan.Metric
 	s.journal.Rounds = s.Rounds

@@ -60,6 +60,8 @@ type Experiment struct {
 	Rounds  int
 	Turn    *time.Duration  // nil: DefaultTurn, or whatever suits the points; 0: whole runs
 	Primary *compare.Metric // nil: throughput of closed loops, p99 of open ones
+	// Parse returns the sweep that a stored command line describes, without preparing it.
+	Parse func(command []string) (*Experiment, error)
 
 	points []*point
 	plan   journal // without runs

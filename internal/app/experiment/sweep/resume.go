@@ -1,0 +1,133 @@
+package sweep
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"slotbench/internal/app"
+	"slotbench/internal/app/run/agents"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/shell"
+	"slotbench/results"
+	"slotbench/workloads"
+)
+
+// A sweep resumes if the user asks for the same again. That is decided by the command line, in
+// whichever spelling, and by what it refers to: the workload's file, and the machine's CPUs.
+
+// checkSame returns an error unless the folder's sweep is this one.
+func (s *series) checkSame() error {
+	same := s.journal.Identity == s.plan.Identity
+	var command []string
+	for i, runs := range s.journal.Runs {
+		if runs == 0 {
+			continue
+		}
+		first, err := results.ReadBrief(s.runner.Path(runFolder(0, i)))
+		if err != nil {
+			return app.Usage(err)
+		}
+		command = first.Command
+		if same = same || s.isAskedBy(command); !same || len(s.journal.Runs) != len(s.points) {
+			break
+		}
+		if what := s.points[i].changeSince(&first.Config); what != "" {
+			return app.Usagef("--out %s holds a sweep with %s: choose another folder", s.runner.Folder, what)
+		}
+	}
+	if !same || len(s.journal.Runs) != len(s.points) {
+		return app.Usagef("--out %s holds a sweep with other systems or flags: choose another folder, or repeat its command to go on\n  %s",
+			s.runner.Folder, strings.Join(lists.Map(command, shell.Word), " "))
+	}
+	return nil
+}
+
+// isAskedBy reports whether a stored command line describes this sweep. The digest of another
+// release says nothing, so both lines are read by this one.
+func (e *Experiment) isAskedBy(command []string) bool {
+	identityOf := func(command []string) (string, error) {
+		described, err := e.Parse(command)
+		if err != nil {
+			return "", err
+		}
+		return described.identity()
+	}
+	stored, err := identityOf(command)
+	own, ownErr := identityOf(e.points[0].setup.Plan.Command) // as it would be stored, without passwords
+	return err == nil && ownErr == nil && stored == own
+}
+
+// identity returns a digest of what the user has asked for. It leaves out passwords and tokens,
+// since the folder may be passed on.
+func (e *Experiment) identity() (string, error) {
+	if err := e.check(); err != nil {
+		return "", err
+	}
+	asked := []any{e.Varied, e.Turn}
+	grid := journal{Systems: e.Systems, Varied: e.Varied}
+	for _, at := range grid.places() {
+		o, err := e.Options(at.system, grid.values(at))
+		if err != nil {
+			return "", err
+		}
+		o.CommandLine = nil
+		o.System.Target = endpoint.Redacted(o.System.Target)
+		o.Agents = agents.Options{Count: o.Agents.Count}
+		o.System.TLS.Made = nil
+		asked = append(asked, givenFields(reflect.ValueOf(o)))
+	}
+	text, err := json.Marshal(asked)
+	sum := sha256.Sum256(text)
+	return fmt.Sprintf("%x", sum[:12]), err
+}
+
+// givenFields returns the exported fields of a struct that are not zero, by their names. The
+// field of a flag is zero until the user gives it, so a new flag does not change the result.
+func givenFields(options reflect.Value) map[string]any {
+	given := map[string]any{}
+	for field, value := range options.Fields() {
+		switch {
+		case !field.IsExported() || value.IsZero():
+		case value.Kind() != reflect.Struct:
+			given[field.Name] = value.Interface()
+		default:
+			if inner := givenFields(value); len(inner) > 0 {
+				given[field.Name] = inner
+			}
+		}
+	}
+	return given
+}
+
+// changeSince names what the same options mean otherwise than in a stored run, or returns "".
+func (p *point) changeSince(stored *results.Config) string {
+	if stored.ServerCPUs != p.setup.Plan.ServerCPUs || stored.ClientCPUs != p.setup.Plan.ClientCPUs {
+		return "other CPUs"
+	}
+	if p.Options.Replays() {
+		return ""
+	}
+	var spec workloads.Spec
+	text, err := json.Marshal(stored.Workload)
+	if errors.Join(err, json.Unmarshal(text, &spec)) != nil || !slices.Equal(loadOf(spec), loadOf(p.setup.Plan.Workload.Spec())) {
+		return "another version of the workload " + p.setup.Plan.Name
+	}
+	return ""
+}
+
+// loadOf returns the JSON of a workload without its prose, and without the prefix that a run chooses.
+func loadOf(spec workloads.Spec) []byte {
+	spec.Description = ""
+	spec.Source = ""
+	spec.Departs = ""
+	spec.Doubts = nil
+	spec.Prefix = ""
+	text, _ := json.Marshal(spec) // it was read from YAML or JSON
+	return text
+}
