@@ -146,6 +146,29 @@ func TestEveryReport(t *testing.T) {
 	}
 }
 
+func TestColumnsDependOnNoOption(t *testing.T) {
+	writeInputs(t)
+	for line, options := range map[string][]string{
+		"keys new.rdb --nodes 3":             {"--db 0", "monitor.log --by ops", "--slots 1024", "new.rdb"},
+		"top new.rdb":                        {"--type string", "--by ttl"},
+		"templates new.rdb":                  {"--match user:*", "monitor.log"},
+		"size new.rdb --node-memory 8mb":     {"--ttl none", "--growth 40%"},
+		"diff old.rdb new.rdb --interval 1d": {"--db 0", "--nodes 2 --node-memory 8mb --gate growth<+900%"},
+		"plan new.rdb --nodes 2":             {"--by keys", "--add 1 --rate 1MB/s"},
+	} {
+		plain := allFormats(t, strings.Fields(line)...)
+		for _, option := range options {
+			for format, text := range allFormats(t, strings.Fields(line+" "+option)...) {
+				got, _, _ := strings.Cut(text, "\n")
+				want, _, _ := strings.Cut(cmp.Or(plain[format], text), "\n")
+				if strings.HasPrefix(format, output.CSV) && (got != want || !strings.Contains(got, ",filter")) {
+					t.Errorf("%s, %s: with %s, the columns\n%s are\n%s", line, format, option, want, got)
+				}
+			}
+		}
+	}
+}
+
 // transcript returns the text of a report, and the first rows of each of its tables.
 func transcript(line string, outputs map[string]string) string {
 	const maxLines = 8

@@ -79,7 +79,7 @@ func MetricsCSV(w io.Writer, records ...*results.Record) error {
 // metricRows returns the numbers of a record in the order of its fields.
 func metricRows(rec *results.Record) (rows []metricRow) {
 	inOrder := *recordColumns
-	inOrder.Last = nil
+	inOrder.Order = nil
 	for _, cell := range blankUnknown(rec, "", output.Flatten(&inOrder, rec)) {
 		if value, err := strconv.ParseFloat(cell.Text, 64); cell.Numeric && err == nil {
 			rows = append(rows, metricRow{cell.Name, value, unitOf(cell.Name)})

@@ -1,7 +1,9 @@
 package report
 
 import (
+	"embed"
 	"reflect"
+	"strings"
 
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/output"
@@ -23,40 +25,25 @@ var recordColumns = &output.Columns{
 			return output.Cells{{Name: "labels", Text: sheetText(tables.Labels(labels.(map[string]string)))}}
 		},
 	},
-	Last: addedColumns,
+	Order: map[reflect.Type][]string{
+		reflect.TypeFor[results.Record]():    columnsOf("runs"),
+		reflect.TypeFor[results.Operation](): columnsOf("operations"),
+		reflect.TypeFor[results.Event]():     columnsOf("events"),
+		reflect.TypeFor[results.Node]():      columnsOf("nodes"),
+		reflect.TypeFor[results.Interval]():  columnsOf("intervals"),
+	},
 }
 
-// addedColumns lists, for each type of row, the columns that came after its
-// first release. They follow the others in this order, wherever their fields
-// stand, because scripts read columns by position. Only append to these lists.
-var addedColumns = map[reflect.Type][]string{
-	reflect.TypeFor[results.Record](): {
-		"environment.no_wakers",
-		"preload.low_per_sec", "preload.high_per_sec", "probe.low_per_sec", "probe.high_per_sec",
-		"totals.undecided",
-		"events.0.outage.unfinished",
-		"counters.commands", "counters.hits", "counters.misses", "counters.expired",
-		"turns.forks", "turns.lengthened", "turns.too_short",
-		"counters.not_compared",
-		"environment.own_cpus",
-		"config.reconnect_every", "config.connect_ramp_seconds", "counters.connections", "client.connects_without_port",
-		"client.connect_us.count", "client.connect_us.min", "client.connect_us.mean", "client.connect_us.p50", "client.connect_us.p90",
-		"client.connect_us.p95", "client.connect_us.p99", "client.connect_us.p999", "client.connect_us.p9999", "client.connect_us.max",
-		"evicted_keys",
-		"totals.window_seconds", "totals.late", "calibration.contradicted",
-		"environment.wait_share", "target.nice",
-		"dropped_stall_millis",
-		"events.0.outage.name_changed_seconds",
-		"target.service",
-		"pacing.postponed",
-		"config.start_connections", "config.max_connections", "config.max_threads",
-		"environment.machine.cpu_model", "environment.machine.cpu_quota", "environment.machine.memory_bytes",
-		"environment.machine.memory_limit_bytes", "environment.machine.assumed",
-		"preload.limited_by", "probe.limited_by", "totals.limited_by",
-		"gate_outcome", "gates", "labels",
-		"replay.blocking",
-	},
-	reflect.TypeFor[results.Operation](): {"bytes_out", "bytes_in"},
-	reflect.TypeFor[results.Event]():     {"outage.unfinished", "outage.name_changed_seconds"},
-	reflect.TypeFor[results.Node]():      {"growth.keys", "growth.bytes"},
+// columnFiles lists the columns of each table in their order. Scripts read them by position,
+// so the column of a new field comes last, wherever the field stands. Only append to these files.
+//
+//go:embed columns
+var columnFiles embed.FS
+
+func columnsOf(table string) []string {
+	text, err := columnFiles.ReadFile("columns/" + table + ".txt")
+	if err != nil {
+		panic(err)
+	}
+	return strings.Fields(string(text))
 }

@@ -36,8 +36,8 @@ type Columns struct {
 	Joined []string       // paths of lists of strings that become one cell
 	// Custom returns, by their paths, the cells of further lists and maps.
 	Custom map[string]func(value any) Cells
-	// Last lists, by the type of the row, the columns that follow all others.
-	Last map[reflect.Type][]string
+	// Order lists, by the type of the row, the columns that come first, in this order.
+	Order map[reflect.Type][]string
 }
 
 // Cell is a field of a flattened struct.
@@ -58,11 +58,12 @@ func (row Cells) Texts() []string { return lists.Map(row, func(c Cell) string { 
 // Flatten returns the cells of a struct. If v is nil, they are empty.
 func Flatten[T any](c *Columns, v *T) Cells {
 	row := c.object(reflect.ValueOf(v).Elem(), reflect.TypeFor[T](), "")
-	for _, name := range c.Last[reflect.TypeFor[T]()] {
-		i := slices.IndexFunc(row, func(c Cell) bool { return c.Name == name })
-		moved := row[i]
-		row = append(slices.Delete(row, i, i+1), moved)
+	fromEnd := map[string]int{} // negative, so that the other columns follow
+	order := c.Order[reflect.TypeFor[T]()]
+	for i, name := range order {
+		fromEnd[name] = i - len(order)
 	}
+	slices.SortStableFunc(row, func(a, b Cell) int { return fromEnd[a.Name] - fromEnd[b.Name] })
 	return row
 }
 

@@ -17,7 +17,7 @@ import (
 // tablePrefix and the name of a table make its format.
 const tablePrefix = "csv-"
 
-// noticesColumn is the last column of every summary. It is in every row, since rows get
+// noticesColumn ends every summary, but for added columns. It is in every row, since rows get
 // filtered and appended.
 const noticesColumn = "notices"
 
@@ -64,10 +64,12 @@ func NoticeCodes(notices notice.List) human.Field {
 // sheet returns a header with the names of all fields, and the rows below it.
 func sheet(rows [][]human.Field) [][]string {
 	var header []string
-	for _, row := range rows {
-		for _, f := range row {
-			if !slices.Contains(header, f.Name) {
-				header = append(header, f.Name)
+	for _, added := range []bool{false, true} {
+		for _, row := range rows {
+			for _, f := range row {
+				if f.Added == added && !slices.Contains(header, f.Name) {
+					header = append(header, f.Name)
+				}
 			}
 		}
 	}

@@ -78,8 +78,8 @@ func Unmodelled(inputs []keyset.Note) string {
 	return ""
 }
 
-// addTo gives a document the notices and the origin, and begins each row of its summary
-// with the source.
+// addTo gives a document the notices and the origin. The rows of its summary get the source,
+// and those of all tables the filter.
 func (h *Header) addTo(doc *human.Document) {
 	doc.Notices = notice.Merge(h.Notices, doc.Notices)
 	if len(doc.Sections) > 0 {
@@ -97,12 +97,12 @@ func (h *Header) addTo(doc *human.Document) {
 		doc.Sections[0].Lead = slices.Concat(doc.Sections[0].Lead, human.Say("Filter: "+filter))
 	}
 	for _, t := range doc.NamedTables() {
-		if filter != "" {
-			t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field { return slices.Concat(row, Data("filter", filter).Fields) })
-		}
+		shared := human.Cell{}
 		if t.Name == human.Summary {
-			t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field { return slices.Concat(source.Fields, row) })
+			shared = source
 		}
+		shared = shared.WithAdded("filter", filter)
+		t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field { return slices.Concat(shared.Fields, row) })
 	}
 }
 
@@ -122,10 +122,10 @@ func Doubts(all notice.List) []string {
 	return lists.Map(inputDoubts(all).Serious().Texts(), human.Clean)
 }
 
-// withColumns adds the columns input_doubts and filter to a sheet, unless they are empty.
+// withColumns adds the columns input_doubts and filter to a sheet.
 func (h *Header) withColumns(rows [][]string) [][]string {
 	add := func(cell, below string) {
-		for i := 0; i < len(rows) && below != ""; i++ {
+		for i := range rows {
 			rows[i] = append(slices.Clip(rows[i]), cell)
 			cell = below
 		}
