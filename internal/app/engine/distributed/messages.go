@@ -15,6 +15,11 @@ import (
 	"slotbench/workloads/replay"
 )
 
+// Protocol is the version of all that a coordinator and its agents send each other. Builds
+// from source may have no version of their own, so raise it with any change to these messages,
+// to the states within them, to those of package agentrpc, or to agents.Order.
+const Protocol = 1
+
 // order tells the agents what to do in a phase.
 type order struct {
 	Recipe                       streamspec.Spec // the field's name is part of the wire format

@@ -10,7 +10,6 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/agentrpc"
 	"slotbench/internal/app/run/rollbacklog"
-	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/host"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/endpoint"
@@ -51,7 +50,7 @@ func (o *Options) Gather(ctx context.Context, attached bool, target string, say 
 	own := host.Local().LoopbackID()
 	accept := func(info agentrpc.AgentInfo) error { return reachable(attached, target, own, info.Network) }
 	count := func(found int) { say("waiting for agents: %d of %d", found, o.Count) }
-	group, err := agentrpc.Gather(ctx, link, o.Count, buildinfo.Version(), accept, count)
+	group, err := agentrpc.Gather(ctx, link, o.Count, version(), accept, count)
 	if err != nil {
 		link.Close()
 		return nil, err

@@ -2,10 +2,13 @@ package agents
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/app/engine/distributed"
 	"slotbench/internal/app/run/client"
+	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/roster"
@@ -15,6 +18,12 @@ import (
 	"slotbench/targets/wire"
 	"slotbench/workloads"
 )
+
+// version returns what a coordinator and an agent compare when they meet. Builds that
+// know no protocol version compare this text too, and so refuse.
+func version() string {
+	return fmt.Sprintf("%s with protocol %d", buildinfo.Version(), distributed.Protocol)
+}
 
 // Order describes a run. The process that starts the run sends this
 // description to each agent.

@@ -11,7 +11,6 @@ import (
 	"slotbench/internal/app/engine/distributed"
 	"slotbench/internal/app/run/rollbacklog"
 	"slotbench/internal/app/run/system"
-	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/host"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/targets"
@@ -32,7 +31,7 @@ func Serve(ctx context.Context, o Link, name string, say Say) error {
 	if name == "" {
 		name, _ = os.Hostname()
 	}
-	info := agentrpc.AgentInfo{ID: rand.Text(), Name: name, Version: buildinfo.Version(), CPUs: host.This().CPUs(), Network: host.Local().LoopbackID()}
+	info := agentrpc.AgentInfo{ID: rand.Text(), Name: name, Version: version(), CPUs: host.This().CPUs(), Network: host.Local().LoopbackID()}
 	say("agent %s is waiting for runs", name)
 	return agentrpc.Serve(ctx, link, &worker{say: say}, info, say)
 }

@@ -1,0 +1,40 @@
+package distributed
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"reflect"
+	"testing"
+)
+
+// describe writes what gob sends of a type.
+func describe(w io.Writer, t reflect.Type, seen map[reflect.Type]bool) {
+	fmt.Fprint(w, t.Kind(), " ")
+	if seen[t] {
+		return
+	}
+	seen[t] = true
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
+		describe(w, t.Elem(), seen)
+	case reflect.Struct:
+		for field := range t.Fields() {
+			if field.IsExported() {
+				fmt.Fprint(w, field.Name, " ")
+				describe(w, field.Type, seen)
+			}
+		}
+	}
+}
+
+func TestOtherMessagesAreAnotherProtocol(t *testing.T) {
+	digests := map[int]string{1: "5db45fa96ad2"}
+	digest := sha256.New()
+	for _, message := range []any{order{}, report{}, agentProgress{}, phaseUpdate{}} {
+		describe(digest, reflect.TypeOf(message), map[reflect.Type]bool{})
+	}
+	if got := fmt.Sprintf("%.6x", digest.Sum(nil)); got != digests[Protocol] {
+		t.Errorf("the messages have changed: raise Protocol, and add its digest %s to this test", got)
+	}
+}
