@@ -357,3 +357,57 @@ func TestAnArchiveLeavesNothingBehind(t *testing.T) {
 		}
 	}
 }
+
+func TestAnArchiveOfOneFileIsThatFile(t *testing.T) {
+	for name, text := range map[string]string{
+		"dump.rdb": rdbOf(numbered("user:%d", 100, 10)), "keys.txt": "a\nb\n", "keys.csv": "key,bytes\na,5\n", "monitor.log": readFile(t, evenReads(t, 30, 400)),
+	} {
+		tarred, zipped := tree{"data/" + name: text}.archives(rand.New(rand.NewPCG(1, 0)))
+		want := keysReport(t, "", writeFile(t, name, text))
+		for _, path := range []string{writeFile(t, "one.tgz", gzipOf(tarred)), writeFile(t, "one.zip", zipped)} {
+			if got := keysReport(t, "", path); got.Keys != want.Keys || got.Bytes != want.Bytes || got.Source.Target != path+":data/"+name {
+				t.Errorf("%s: %d keys of %d bytes, want %d of %d", got.Source.Target, got.Keys, got.Bytes, want.Keys, want.Bytes)
+			}
+		}
+	}
+}
+
+func TestTheTimeOfADataFolder(t *testing.T) {
+	const based, dumped, changed, copied = dumpedAt - 9000, dumpedAt, dumpedAt + 600, dumpedAt + 90_000
+	const stem, set = "appendonlydir/appendonly.aof", "*3\r\n$3\r\nSET\r\n$4\r\nlate\r\n$1\r\nv\r\n"
+	users := numbered("user:%d", 100, 10)
+	for name, c := range map[string]struct {
+		hasDump, keepsTimes bool
+		stamp               string
+		want                int64
+		byDump              bool
+	}{
+		"cp -a":                 {hasDump: true, keepsTimes: true, want: changed},
+		"cp -r":                 {hasDump: true, want: dumped, byDump: true},
+		"cp -a without a dump":  {keepsTimes: true, want: changed},
+		"cp -r without a dump":  {want: time.Time{}.Unix()},
+		"cp -r with timestamps": {stamp: fmt.Sprintf("#TS:%d\r\n", changed), want: changed},
+	} {
+		files := tree{
+			stem + ".manifest":   "file appendonly.aof.2.base.rdb seq 2 type b\nfile appendonly.aof.2.incr.aof seq 2 type i\n",
+			stem + ".2.base.rdb": rdbOf(users, "ctime", fmt.Sprint(based)),
+			stem + ".2.incr.aof": c.stamp + "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n" + set,
+		}
+		if c.hasDump {
+			files["dump.rdb"] = rdbOf(users)
+		}
+		folder := files.folder(t)
+		for file := range files {
+			modified := time.Unix(copied, 0)
+			if c.keepsTimes {
+				modified = time.Unix(cmp.Or(map[string]int64{stem + ".2.incr.aof": changed, "dump.rdb": dumped}[file], based), 0)
+			}
+			if err := os.Chtimes(filepath.Join(folder, file), modified, modified); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if r := keysReport(t, "", folder); r.Keys != 101 || r.Source.Time.Unix() != c.want || r.Notices.Has(inventory.DatedByDump) != c.byDump {
+			t.Errorf("%s: %d keys of %v, want 101 of %v; notices %v", name, r.Keys, r.Source.Time, time.Unix(c.want, 0).UTC(), r.Notices.Codes())
+		}
+	}
+}

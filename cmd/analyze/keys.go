@@ -56,7 +56,8 @@ standard input, a folder, a tar or zip archive, or a server's URL.
 
 Of a backup, analyze reads the latest data of each server, and says what it has
 left out. Files with disjoint slots are the nodes of a cluster; a nodes.conf or
-nodes.json among them adds the addresses. Archives are unpacked into TMPDIR.
+nodes.json among them adds the addresses. An archive of several files is
+unpacked into TMPDIR.
 
 analyze recognises the format of an input by its content, never by its name;
 --input names the format where that fails:

@@ -90,7 +90,7 @@ func (in *Input) tar(whole *File) func() (*File, error) {
 			if files > MaxFiles {
 				return nil, errMany
 			}
-			return in.member(header.Name, header.ModTime, joined(whole.Packed, "tar"), archive, whole.ahead)
+			return in.member(&File{Name: header.Name, Modified: header.ModTime, Bytes: header.Size}, "tar", archive, whole)
 		}
 	}
 }
@@ -126,7 +126,7 @@ func (in *Input) zip(whole *File) (func() (*File, error), error) {
 		if err != nil {
 			return nil, fmt.Errorf("zip: %s: %w", file.Name, err)
 		}
-		f, err := in.member(file.Name, zipTime(file), joined(whole.Packed, "zip"), reader, whole.ahead)
+		f, err := in.member(&File{Name: file.Name, Modified: zipTime(file), Bytes: file.FileInfo().Size()}, "zip", reader, whole)
 		if err != nil {
 			reader.Close()
 			return nil, err
@@ -200,9 +200,10 @@ func refuseOffice(archive *zip.Reader) error {
 }
 
 // member opens a file of an archive. The file may itself be compressed.
-func (in *Input) member(name string, modified time.Time, packed string, r io.Reader, outer []*prefetcher) (*File, error) {
-	f := &File{Name: name, Modified: modified, Packed: packed, ahead: slices.Clone(outer)}
-	limited := in.bound(r, packed[strings.LastIndexByte(packed, ' ')+1:])
+func (in *Input) member(f *File, format string, r io.Reader, archive *File) (*File, error) {
+	f.Packed = joined(archive.Packed, format)
+	f.ahead = slices.Clone(archive.ahead)
+	limited := in.bound(r, format)
 	f.Reader = bufio.NewReaderSize(limited, PeekBytes)
 	if in.o.AsStored {
 		return f, nil
@@ -215,7 +216,7 @@ func (in *Input) member(name string, modified time.Time, packed string, r io.Rea
 	}
 	if err != nil {
 		f.close()
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, fmt.Errorf("%s: %w", f.Name, err)
 	}
 	return f, nil
 }

@@ -68,6 +68,7 @@ type File struct {
 	*bufio.Reader
 	Name     string    // name within the archive, or ""
 	Modified time.Time // as the archive has it
+	Bytes    int64     // likewise
 	Packed   string    // formats that were decompressed, such as "gzip" or "gzip, tar", or ""
 	OnDisk   *os.File  // the file itself if it is neither compressed nor in an archive and can be read at any position, or nil
 

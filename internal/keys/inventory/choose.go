@@ -54,6 +54,10 @@ func (v *Inventory) chooseLoaded(ctx context.Context, log, d *Save) {
 		loaded, other = d, log
 	}
 	other.fate = notLoaded
+	log.dump = d
+	if _, unsaved := log.sure.within(&d.live); loaded == log && unsaved > 0 && !log.hasOwnTimes() {
+		v.Notices.Addf(DatedByDump, "%s has later keys than %s, but counts as saved with it, since the files have the time of their copying.", log.name, d.name)
+	}
 	_, onlyLogged := log.sure.within(&d.live)
 	switch {
 	case setting == "" && stale:
@@ -276,12 +280,4 @@ func (v *Inventory) checkDates() {
 		v.Notices.Addf(MixedDates, "Not of the same date as %s, but counted with it: %s. The latest backup may lack a node; "+
 			"to read one backup, name its files.", newest.dated(), someOf(lists.Map(older, (*Save).dated)))
 	}
-}
-
-// savedUnix returns the time of the data, or 0 if it is unknown.
-func (s *Save) savedUnix() int64 {
-	if s.isLog() {
-		return 0
-	}
-	return s.header.CreatedUnix
 }

@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"cmp"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -81,7 +82,7 @@ func (v *Inventory) describeSaves(short func(string) string) string {
 			text += " in " + folder[:len(folder)-1]
 		}
 	}
-	times := slices.DeleteFunc(lists.Map(v.Saves, (*Save).writtenUnix), func(t int64) bool { return t <= 0 })
+	times := slices.DeleteFunc(lists.Map(v.Saves, func(s *Save) int64 { return cmp.Or(s.TakenUnix(), s.writtenUnix()) }), func(t int64) bool { return t <= 0 })
 	if len(times) > 0 {
 		text += ", saved " + strings.Join(slices.Compact([]string{minute(slices.Min(times)), minute(slices.Max(times))}), " to ") + " UTC"
 	}
@@ -104,14 +105,6 @@ func (s *Save) title() string {
 		return "Dragonfly snapshot"
 	}
 	return "RDB file"
-}
-
-// writtenUnix is like savedUnix, but for an append-only save it returns the time of its last file.
-func (s *Save) writtenUnix() int64 {
-	if s.isLog() {
-		return s.files()[len(s.parts)].modified.Unix()
-	}
-	return s.savedUnix()
 }
 
 // withoutManifest names an append-only folder instead of its usual manifest.

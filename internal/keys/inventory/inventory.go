@@ -1,7 +1,7 @@
 // Package inventory decides which files of a backup are read. Arguments, folders,
 // archives and pipes go through the same steps:
 //
-//	list.go    lists the files, after scratch.go has unpacked archives
+//	list.go    lists the files, after archive.go has opened archives
 //	kind.go    recognises each by its content
 //	saves.go   groups them into saves: the data of one server at one time
 //	census.go  skims the names of the keys, if there is anything to decide
@@ -27,6 +27,7 @@ import (
 var (
 	Described   = notice.Define("inventory", notice.Note)           // the lines of Describe
 	Duplicate   = notice.Define("duplicate", notice.Note)           // an input is left out, since another has its data
+	DatedByDump = notice.Define("dated_by_dump", notice.Note)       // an append-only file may be later than its date
 	Overlap     = notice.Define("overlap", notice.Warning)          // keys probably count twice
 	Ambiguous   = notice.Define("ambiguous_inputs", notice.Warning) // the user may have meant other files
 	MixedDates  = notice.Define("mixed_dates", notice.Warning)      // the servers were saved at different times
@@ -58,7 +59,7 @@ type Inventory struct {
 	files   []*file
 	scratch scratch
 	pipes   map[string]io.Reader
-	closers []io.Closer
+	closers []func()
 }
 
 // Take makes the inventory of files, folders, archives and pipes. It keeps any other
@@ -110,6 +111,16 @@ func (v *Inventory) take(ctx context.Context, args []string) error {
 // Pipe returns the whole content of a pipe among the Paths, or nil if Take has not opened it.
 func (v *Inventory) Pipe(path string) io.Reader { return v.pipes[path] }
 
+// SaveAt returns the save among the Paths that has a path, or nil.
+func (v *Inventory) SaveAt(path string) *Save {
+	for _, s := range v.Saves {
+		if s.path == path {
+			return s
+		}
+	}
+	return nil
+}
+
 // IsOneDataFolder reports whether the input is that of one node, with more than a dump.
 func (v *Inventory) IsOneDataFolder() bool {
 	return len(v.Saves) == 1 && (v.Saves[0].shard != "" || len(v.Saves[0].parts) > 0)
@@ -147,8 +158,8 @@ func (v *Inventory) Only(paths []string) *Inventory {
 
 // Close closes the pipes, and removes what was unpacked.
 func (v *Inventory) Close() {
-	for _, c := range v.closers {
-		_ = c.Close() // it was only read
+	for _, release := range slices.Backward(v.closers) {
+		release()
 	}
 	v.scratch.remove()
 }

@@ -55,6 +55,7 @@ type file struct {
 	path     string
 	named    bool // it is an argument itself
 	packed   bool // it is compressed
+	linked   bool // path is a link to the archive whose only file it is
 	protocol bool // it begins with an array, which may be a command or a list of keys
 	kind     kind
 	fate     fate
@@ -91,13 +92,21 @@ func recognise(ctx context.Context, path string) *file {
 		f.size = info.Size()
 		f.modified = info.ModTime()
 	}
-	_ = open(ctx, path, unpack.Options{}, func(content *unpack.File) error { // its reader reports errors
-		f.kind = kindOf(content)
-		head, _ := content.Peek(1)
-		f.protocol = string(head) == "*"
-		f.packed = content.Packed != ""
-		return nil
-	})
+	if open(ctx, path, unpack.Options{}, func(content *unpack.File) error { f.recogniseIn(content); return nil }) != nil {
+		f.recogniseByName() // its reader reports the error
+	}
+	return f
+}
+
+func (f *file) recogniseIn(content *unpack.File) {
+	f.kind = kindOf(content)
+	head, _ := content.Peek(1)
+	f.protocol = string(head) == "*"
+	f.packed = content.Packed != ""
+	f.recogniseByName()
+}
+
+func (f *file) recogniseByName() {
 	switch name := f.base(); {
 	case f.kind != unknown:
 	case dumpName.MatchString(name), dfs.FileName.MatchString(name):
@@ -115,7 +124,6 @@ func recognise(ctx context.Context, path string) *file {
 	case clutterName.MatchString(name):
 		f.kind = clutter
 	}
-	return f
 }
 
 // kindOf recognises a file by its beginning. An archive that begins with a cache trace counts as

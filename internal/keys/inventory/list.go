@@ -17,9 +17,6 @@ import (
 	"slotbench/internal/base/unpack"
 )
 
-// maxNesting is how deep archives may lie in each other.
-const maxNesting = 2
-
 // list adds the files that an argument stands for.
 func (v *Inventory) list(ctx context.Context, arg string, several bool) error {
 	f := &file{path: arg}
@@ -104,17 +101,6 @@ func (v *Inventory) listFolder(ctx context.Context, folder string, nesting int) 
 	return found, ctx.Err()
 }
 
-func (v *Inventory) listArchive(ctx context.Context, path string, nesting int) ([]*file, error) {
-	if nesting == maxNesting {
-		return nil, errors.New("an archive within two others: unpack the outer one first")
-	}
-	folder, err := v.unpackArchive(ctx, path)
-	if err != nil {
-		return nil, err
-	}
-	return v.listFolder(ctx, folder, nesting+1)
-}
-
 var errNoInput = errors.New("a directory or archive without RDB, append-only, summary or CSV files, and without logs of requests: name the files")
 
 // pick skips what a folder or an archive holds besides its best kind of input. Any text can be a list
@@ -171,7 +157,7 @@ func (v *Inventory) listPipe(ctx context.Context, path string, several bool) (*f
 		if err != nil {
 			return f, nil // its reader reports that
 		}
-		v.closers = append(v.closers, pipe)
+		v.closers = append(v.closers, func() { _ = pipe.Close() }) // it was only read
 		context.AfterFunc(ctx, func() { _ = pipe.SetReadDeadline(time.Unix(1, 0)) })
 		in = pipe
 	}

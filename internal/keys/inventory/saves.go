@@ -21,6 +21,7 @@ type Save struct {
 	name   string  // for the user
 	header rdb.Info
 	bytes  int64
+	dump   *Save // for an append-only file: the dump in its data folder, or nil
 	census
 	identity
 }

@@ -19,8 +19,7 @@ import (
 	"slotbench/internal/base/unpack"
 )
 
-// scratch is a private temporary folder. Archives are unpacked into it, since the choice among their
-// files needs all of them, and an append-only folder has an order of its own.
+// scratch is a private temporary folder. Archives are unpacked into it.
 type scratch struct {
 	root    string
 	folders int
@@ -112,37 +111,6 @@ func (v *Inventory) Packed(path string) string {
 		}
 	}
 	return ""
-}
-
-// unpackArchive returns a folder with the regular files of an archive.
-func (v *Inventory) unpackArchive(ctx context.Context, path string) (string, error) {
-	from, pipe := path, v.pipes[path]
-	if pipe != nil {
-		from = "-"
-		delete(v.pipes, path)
-	}
-	in, err := unpack.Open(ctx, from, unpack.Options{Threads: v.o.Threads, Stdin: pipe, Progress: v.o.Progress, AsStored: true})
-	if err != nil {
-		return "", err
-	}
-	defer in.Close()
-	folder, err := v.tempFolder()
-	for first := true; err == nil; first = false {
-		var member *unpack.File
-		if member, err = in.Next(); errors.Is(err, io.EOF) {
-			return folder, nil
-		} else if err != nil {
-			break
-		}
-		if first {
-			v.scratch.aliases = append(v.scratch.aliases, alias{folder + "/", path + ":", member.Packed})
-		}
-		inside := filepath.Clean("/" + cmp.Or(member.Name, filepath.Base(path))) // without any ..
-		if err = store(ctx, filepath.Join(folder, inside), member, member.Modified); err != nil {
-			err = fmt.Errorf("%s: %w", member.Name, err)
-		}
-	}
-	return "", err
 }
 
 // TempFile returns the path for a temporary file that stands for an input, and has its name.

@@ -50,12 +50,27 @@ func (in *input) readAOF(ctx context.Context, o *Options, workers []*worker) err
 			workers[0].applyLogged(log.keys, c.Args, c.Lengths)
 		}
 	})
+	in.note.Period = moment(p.stampSeconds * 1e6)
 	endsFolder := len(log.files) > 1 && in.note.Name == log.files[len(log.files)-1]
 	if errors.Is(err, errOpenTransaction) || (endsFolder && errors.Is(err, errTruncated)) {
 		in.note.Notices.Addf(LogCut, "ends within a command or transaction, which is left out, as a server does; any later changes are missing")
 		return nil
 	}
 	return err
+}
+
+// dateLog gives all files of an append-only save one time: its last timestamp, or the time
+// that the inventory has found.
+func dateLog(files []Note, takenUnix int64) {
+	micros := takenUnix * 1e6
+	for _, f := range files {
+		if f.Period.Known() {
+			micros = max(f.Period.ToMicros, files[0].Dump.CreatedUnix*1e6)
+		}
+	}
+	for i := range files {
+		files[i].Period = moment(micros)
+	}
 }
 
 // applyLogged executes a command of an append-only file on the keys in memory,

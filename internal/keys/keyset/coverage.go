@@ -51,7 +51,9 @@ func RequestCoverage(requests, keys []uint64) notice.List {
 const maxOfKind = 2
 
 func firstOfEachKind(all notice.List) (notices notice.List) {
-	for _, kind := range []notice.Kind{Overlap, DifferentTimes, MissingRequests, Duplicate, CommonTime, inventory.Ambiguous, inventory.MixedDates, inventory.OtherLayout} {
+	for _, kind := range []notice.Kind{
+		Overlap, DifferentTimes, MissingRequests, Duplicate, CommonTime, inventory.Ambiguous, inventory.MixedDates, inventory.OtherLayout, inventory.DatedByDump,
+	} {
 		own := all.Of(kind)
 		if more := len(own) - maxOfKind; more > 0 {
 			own = own[:maxOfKind]

@@ -15,12 +15,10 @@ type member struct {
 // membersOf returns the files to read for an input: those that it lists if it is a
 // manifest, or else the input itself.
 func (o *Options) membersOf(name string) []member {
-	for _, save := range o.Inventory.Saves {
-		if files := save.Log(); save.Path() == name && len(files) > 0 && files[0] != name {
-			log := newOplog()
-			log.changes = &changeLog{keys: aof.NewKeyspace(), files: files}
-			return lists.Map(files, func(file string) member { return member{file, log} })
-		}
+	if save := o.Inventory.SaveAt(name); save != nil && len(save.Log()) > 0 && save.Log()[0] != name {
+		log := newOplog()
+		log.changes = &changeLog{keys: aof.NewKeyspace(), files: save.Log()}
+		return lists.Map(save.Log(), func(file string) member { return member{file, log} })
 	}
 	return []member{{name: name}}
 }

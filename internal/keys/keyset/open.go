@@ -80,6 +80,9 @@ func eachFile(ctx context.Context, p member, o *Options, read func(member, *unpa
 			break
 		}
 		own := p
+		if o.Inventory != nil && o.Inventory.IsLinked(p.name) {
+			file.Name = ""
+		}
 		if file.Name != "" {
 			own.name += ":" + file.Name
 		}

@@ -3,6 +3,7 @@ package diff
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/app/analyze/size"
@@ -66,6 +67,9 @@ func (r *Report) compareInputs(older, newer *Reading) {
 	}
 	if longest := max(r.Old.period.Seconds(), r.New.period.Seconds()); r.SecondsFrom == "inputs" && longest > looseShare*r.Seconds {
 		r.Notices.Addf(roughInterval, "The inputs of one keyspace were taken up to %s apart, so the time between the two is rough.", span(longest))
+	}
+	if r.SecondsFrom == "inputs" && slices.Concat(older.Summary.Notices(), newer.Summary.Notices()).Has(inventory.DatedByDump) {
+		r.Notices.Addf(roughInterval, "The interval is that between the dumps, but the append-only files have later keys. Give --interval, or copy with cp -a.")
 	}
 	if r.methodsDiffer {
 		r.Notices.Addf(methodsDiffer, "The sizes of OLD are %s, and those of NEW %s. So a key pattern whose keys differ in size by less than %.0f %% and %d bytes "+

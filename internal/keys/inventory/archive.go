@@ -1,0 +1,129 @@
+package inventory
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"slotbench/internal/base/host"
+	"slotbench/internal/base/unpack"
+	"slotbench/internal/keys/dfs"
+	"slotbench/internal/text/human"
+)
+
+// An archive of several files is unpacked, since the choice among them needs all. One of a single
+// file is read in place, as a compressed file is.
+
+// maxNesting is how deep archives may lie in each other.
+const maxNesting = 2
+
+// listArchive returns the files in an archive.
+func (v *Inventory) listArchive(ctx context.Context, path string, nesting int) ([]*file, error) {
+	if nesting == maxNesting {
+		return nil, errors.New("an archive within two others: unpack the outer one first")
+	}
+	folder, err := v.tempFolder()
+	if err != nil {
+		return nil, err
+	}
+	from, pipe := path, v.pipes[path]
+	if pipe != nil {
+		from = "-"
+		delete(v.pipes, path)
+	} else if only := v.linkOnlyFile(ctx, path, folder); only != nil {
+		return []*file{only}, nil
+	}
+	in, err := unpack.Open(ctx, from, unpack.Options{Threads: v.o.Threads, Stdin: pipe, Progress: v.o.Progress, AsStored: true})
+	if err != nil {
+		return nil, err
+	}
+	v.closers = append(v.closers, in.Close)
+	member, err := in.Next()
+	if err != nil {
+		return nil, err
+	}
+	if pipe != nil && !v.o.Plain && !fits(member) { // a pipe does not tell in time whether more files follow
+		v.pipes[path] = io.MultiReader(member, archiveEnd{in, lacksRoomFor(member)})
+		return []*file{{path: path}}, nil
+	}
+	defer in.Close()
+	v.scratch.aliases = append(v.scratch.aliases, alias{folder + "/", path + ":", member.Packed})
+	for ; err == nil; member, err = in.Next() {
+		if !fits(member) {
+			return nil, lacksRoomFor(member)
+		}
+		if err := store(ctx, placeOf(member, path, folder), member, member.Modified); err != nil {
+			return nil, fmt.Errorf("%s: %w", member.Name, err)
+		}
+	}
+	if !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	return v.listFolder(ctx, folder, nesting+1)
+}
+
+// placeOf returns the path that a file of an archive gets in a folder.
+func placeOf(member *unpack.File, archive, folder string) string {
+	return filepath.Join(folder, filepath.Clean("/"+cmp.Or(member.Name, filepath.Base(archive)))) // without any ..
+}
+
+// linkOnlyFile returns the only file of an archive, as a link to the archive that has the file's
+// name. It returns nil if there are several, or if the file's reader needs it on the disk.
+func (v *Inventory) linkOnlyFile(ctx context.Context, path, folder string) *file {
+	in, err := unpack.Open(ctx, path, unpack.Options{Threads: v.o.Threads, Progress: v.o.Progress, AsStored: true})
+	if err != nil {
+		return nil // unpacking reports that, and any other error
+	}
+	defer in.Close()
+	member, err := in.Next()
+	if err != nil || member.Name == "" || packingSuffix.MatchString(member.Name) || dfs.FileName.MatchString(filepath.Base(member.Name)) {
+		return nil
+	}
+	f := &file{path: placeOf(member, path, folder), size: member.Bytes, modified: member.Modified, linked: true}
+	f.recogniseIn(&unpack.File{Reader: member.Reader, Packed: member.Packed})
+	if !slices.Contains([]kind{dump, table, monitorLog, unknown}, f.kind) {
+		return nil
+	}
+	if _, err := in.Next(); !errors.Is(err, io.EOF) {
+		return nil
+	}
+	target, err := filepath.Abs(path)
+	if errors.Join(err, os.MkdirAll(filepath.Dir(f.path), 0o700), os.Symlink(target, f.path)) != nil {
+		return nil
+	}
+	v.scratch.aliases = append(v.scratch.aliases, alias{prefix: folder + "/", name: path + ":"})
+	return f
+}
+
+// IsLinked reports whether one of the Paths is an archive that stands for its only file.
+func (v *Inventory) IsLinked(path string) bool {
+	return slices.ContainsFunc(v.files, func(f *file) bool { return f.linked && f.path == path })
+}
+
+// archiveEnd is what follows the first file of an archive: the end, or an error if there is another.
+type archiveEnd struct {
+	in        *unpack.Input
+	ifSeveral error
+}
+
+func (e archiveEnd) Read([]byte) (int, error) {
+	_, err := e.in.Next()
+	return 0, cmp.Or(err, e.ifSeveral)
+}
+
+var freeDiskBytes = host.FreeDiskBytes // tests replace it
+
+// fits reports whether the folder for temporary files has room for a file, or does not tell.
+func fits(member *unpack.File) bool {
+	free, known := freeDiskBytes(os.TempDir())
+	return !known || member.Bytes <= free
+}
+
+func lacksRoomFor(member *unpack.File) error {
+	return lacksRoom(fmt.Errorf("%s has %s", member.Name, human.Bytes(member.Bytes)))
+}

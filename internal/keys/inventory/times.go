@@ -1,0 +1,43 @@
+package inventory
+
+import "time"
+
+// savedUnix returns the time of the data by a header, or 0 for an append-only file.
+func (s *Save) savedUnix() int64 {
+	if s.isLog() {
+		return 0
+	}
+	return s.header.CreatedUnix
+}
+
+// writtenUnix is like savedUnix, but gives an append-only file its modification time.
+func (s *Save) writtenUnix() int64 {
+	if s.isLog() {
+		return s.files()[len(s.parts)].modified.Unix()
+	}
+	return s.savedUnix()
+}
+
+// TakenUnix returns the time of the data, or 0 if it is unknown. For an append-only file, that is its
+// last change, or the time of the dump next to it if that is later or if a copy has lost the former.
+func (s *Save) TakenUnix() int64 {
+	taken := s.savedUnix()
+	if s.dump != nil {
+		taken = max(s.header.CreatedUnix, s.dump.savedUnix())
+	}
+	if s.isLog() && s.hasOwnTimes() {
+		taken = max(taken, s.writtenUnix())
+	}
+	return taken
+}
+
+// hasOwnTimes reports whether the files of an append-only save have the times at which the server wrote them.
+// Its base and its dump tell: the time of such a file is then nearer to that in its header than to the last change.
+// A copy that loses the times gives all files the same.
+func (s *Save) hasOwnTimes() bool {
+	changed := s.files()[len(s.parts)].modified
+	shows := func(f *file, createdUnix int64) bool {
+		return createdUnix > 0 && f.modified.Sub(time.Unix(createdUnix, 0)).Abs() < f.modified.Sub(changed).Abs()
+	}
+	return (len(s.parts) > 0 && shows(s.parts[0], s.header.CreatedUnix)) || (s.dump != nil && shows(s.dump.file, s.dump.savedUnix()))
+}
