@@ -30,9 +30,10 @@ const NoiseTolerance = 1.25
 
 // The shares of waiting at which its effect changes.
 const (
-	// disturbingShare reaches p99: two threads that wait this long delay one request in a hundred.
+	// From disturbingShare on, noise changes p99: two threads that wait this long delay one request in a hundred.
 	disturbingShare = 0.005
-	// heavilyTakenShare reaches the typical request, and costs a throughput about NoiseTolerance.
+	// From heavilyTakenShare on, noise delays the median request too, and lowers the throughput
+	// by a factor of about NoiseTolerance.
 	heavilyTakenShare = 0.1
 	// OverloadedShare is the share of the time in which tasks wait for a CPU from
 	// which a machine is overloaded. Below it, a thread that wakes up waits for a few

@@ -126,10 +126,10 @@ func members(v nodes.View) string {
 	return strings.Join(names, ", ")
 }
 
-// byOwnWord returns a topology in which each node has the slots that it says it
+// asClaimed returns a topology in which each node has the slots that it says it
 // serves. A slot that its owner in t disowns, and that nobody claims, goes to
 // the node that this owner names.
-func byOwnWord(t *slot.Topology, reports []report) *slot.Topology {
+func asClaimed(t *slot.Topology, reports []report) *slot.Topology {
 	t = t.Clone()
 	index := map[string]int{}
 	for i, node := range t.Nodes {
@@ -172,6 +172,6 @@ func common(t *slot.Topology, reports []report) known.Value[*slot.Topology] {
 	if len(servers) != 1 || served != int(t.Count()) {
 		return known.Not[*slot.Topology](errDiffer)
 	}
-	t = byOwnWord(t, reports)
+	t = asClaimed(t, reports)
 	return known.Of(t, checkHarmless(t, reports))
 }

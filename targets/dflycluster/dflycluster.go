@@ -146,7 +146,7 @@ func (c *Cluster) configurationOfOthers(ctx context.Context, node int) (nodes.Df
 		replicas, err := c.replicas(ctx, i)
 		p := nodes.DflyConfig{Topology: topology, Replicas: replicas}
 		others := slices.DeleteFunc(present(p), func(other int) bool { return other == node })
-		p.Topology = byOwnWord(topology, c.askPrimaries(ctx, others))
+		p.Topology = asClaimed(topology, c.askPrimaries(ctx, others))
 		return p, err
 	}
 	if len(c.Nodes.List()) == 1 {

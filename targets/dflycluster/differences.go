@@ -62,7 +62,7 @@ func afterRestart(t *slot.Topology, reports []report) (_ *slot.Topology, how str
 		return nil, ""
 	}
 	restarted := reports[at]
-	t = byOwnWord(t, reports)
+	t = asClaimed(t, reports)
 	for _, r := range reports {
 		s, _ := r.state.Get() // checkAgreed has seen it
 		for _, m := range s.finished {

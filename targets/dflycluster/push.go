@@ -130,7 +130,7 @@ func (c *Cluster) Served(ctx context.Context) (t *slot.Topology, sure bool, err 
 		_, err := r.state.Get()
 		return err != nil
 	})
-	return byOwnWord(t, reports), sure, nil
+	return asClaimed(t, reports), sure, nil
 }
 
 // firstConfiguration returns the configuration of the first node that answers.

@@ -107,7 +107,7 @@ func (c *Cluster) Migrate(ctx context.Context, moves []targets.Move, strategy ta
 	defer c.pushing.Unlock()
 	config, errPush := c.firstConfiguration(ctx)
 	if errPush == nil { // another migration may be running, so the nodes need not agree
-		config.Topology = byOwnWord(config.Topology, c.askPrimaries(ctx, present(config)))
+		config.Topology = asClaimed(config.Topology, c.askPrimaries(ctx, present(config)))
 		errPush = c.push(ctx, config, nil)
 	}
 	return moved, errors.Join(err, errPush)

@@ -172,13 +172,13 @@ func (m *mover) takeBatch(ctx context.Context, to *intake, p *movingSlot, sizes 
 		if err := to.refresh(ctx); err != nil {
 			return 0, done, err
 		}
-		to.roomy = to.surelyTakes(sum(sizes), cap(m.crew.turns)) // the slot may have grown since it was weighed
+		to.roomy = to.surelyTakes(sum(sizes), cap(m.shared.turns)) // the slot may have grown since it was weighed
 	}
 	look := to.refresh // clients may have filled it during a wait
 	if to.tight() {
-		m.crew.tight.Lock()
-		done = m.crew.tight.Unlock
-		if !to.surelyTakes(sum(sizes), cap(m.crew.turns)) {
+		m.shared.tight.Lock()
+		done = m.shared.tight.Unlock
+		if !to.surelyTakes(sum(sizes), cap(m.shared.turns)) {
 			look = to.look
 		}
 	}

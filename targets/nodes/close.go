@@ -57,7 +57,7 @@ type unfinished struct {
 // key while any of its slots has no owner (see tellOwner). It calls progress after each step.
 func (m *mover) close(ctx context.Context, all []*unfinished, progress func()) error {
 	for _, u := range all {
-		m.crew.opened.Store(u.Slot, true)
+		m.shared.opened.Store(u.Slot, true)
 	}
 	advanced := time.Now()
 	for left := slices.Clone(all); len(left) > 0; {

@@ -52,7 +52,7 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 		return nil, err
 	}
 	work := lanesOf(moves, how.Parallel)
-	m.crew.turns = make(chan struct{}, m.lanesAtOnce(len(work)))
+	m.shared.turns = make(chan struct{}, m.lanesAtOnce(len(work)))
 	lanes := lists.Map(work, func([]targets.Move) *mover { return m.newLane() })
 	err = runLanes(ctx, len(lanes), func(ctx context.Context, i int) error { return lanes[i].moveLane(ctx, work[i]) })
 	if err != nil {
@@ -94,7 +94,7 @@ type mover struct {
 
 	diskChecked map[int]time.Time // by node: when it was last able to save
 
-	crew   *crew
+	shared *sharedByLanes
 	moved  []targets.Moved
 	broken *group // a failure has left its slots open
 
@@ -146,14 +146,14 @@ func (n *Nodes) plainMover(nodes []node, how targets.Migration) *mover {
 	return &mover{
 		all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(), intakes: intakes{},
 		owned: map[int]int{}, ports: map[[2]int]int{}, runIDs: map[string]known.Value[string]{},
-		diskChecked: map[int]time.Time{}, batches: map[int]*batching{}, crew: &crew{}, overwritten: map[slot.Slot]error{},
+		diskChecked: map[int]time.Time{}, batches: map[int]*batching{}, shared: &sharedByLanes{}, overwritten: map[slot.Slot]error{},
 	}
 }
 
 // newLane returns a mover for another goroutine, with what m has found out.
 func (m *mover) newLane() *mover {
 	lane := m.all.plainMover(m.nodes, m.how)
-	lane.crew = m.crew
+	lane.shared = m.shared
 	lane.bytes = m.bytes
 	lane.weights = m.weights
 	lane.sources = m.sources

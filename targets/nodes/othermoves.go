@@ -79,7 +79,7 @@ func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) (view Vie
 			now.owned[side] = own.Owned
 			for s, peer := range view.Open {
 				one := openSlot{view.Myself, peer, s}
-				if _, ours := m.crew.opened.Load(s); ours || m.all.isAbandoned(one) {
+				if _, ours := m.shared.opened.Load(s); ours || m.all.isAbandoned(one) {
 					continue
 				}
 				if seen[one].IsZero() {

@@ -10,8 +10,8 @@ import (
 // replica has replaced one of the two. That node knows of no open slot, so its clients miss
 // the keys that have left, and create them again.
 //
-// reopen only anticipates what each slot's own step does, and so leaves errors to that. It
-// reports whether it may have changed anything.
+// Each slot is later reopened on its own as well, so reopen only saves time, and ignores errors.
+// It reports whether it may have changed anything.
 func (m *mover) reopen(ctx context.Context, all []*unfinished, pair [2]string, source, destination side) bool {
 	now := [2]string{source.id(), destination.id()}
 	var moves []targets.Move

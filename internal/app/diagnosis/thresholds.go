@@ -8,7 +8,8 @@ const (
 	// An item of an account is large from this share on, so there are at most two. A thread that
 	// shares its CPU with one other must have both: "KEYS on half a CPU".
 	largeShare = 1.0 / 3
-	// Something explains a wait if it lasted for this share of it: "frozen after a quick fork".
+	// A cause, such as a fork, explains a request's wait if it covers at least this share of the
+	// wait: "frozen after a quick fork".
 	mostShare = 0.5
 	// A main thread has no time left from this share on: "neighbour".
 	saturatedShare = 0.9

@@ -64,14 +64,14 @@ func tokenBucket(each, burst time.Duration) behaviour {
 }
 
 // simulateTurns compares a system without faults with a second one, on a
-// simulated clock. It stops after the given number of starts, or at a misfit.
+// simulated clock. It stops after the given number of starts, or if the slices are too short.
 // It returns the second system's last record.
-func simulateTurns(t *testing.T, plan interleave.Plan, rate float64, second behaviour, starts int, changes ...func(*Plan)) (rec *results.Record, misfit *interleave.Misfit) {
+func simulateTurns(t *testing.T, plan interleave.Plan, rate float64, second behaviour, starts int, changes ...func(*Plan)) (rec *results.Record, tooShort *interleave.TooShort) {
 	plan.Sides = []string{"first", "second"}
 	synctest.Test(t, func(t *testing.T) {
 		var schedule *interleave.Scheduler
 		stalls := []func(time.Time) time.Duration{nil, second()}
-		for n := 0; n < starts && misfit == nil; n++ {
+		for n := 0; n < starts && tooShort == nil; n++ {
 			schedule = schedule.Next(plan, uint64(n))
 			var sides sync.WaitGroup
 			for side, stall := range stalls {
@@ -99,10 +99,10 @@ func simulateTurns(t *testing.T, plan interleave.Plan, rate float64, second beha
 				})
 			}
 			sides.Wait()
-			misfit = schedule.Misfit()
+			tooShort = schedule.TooShort()
 		}
 	})
-	return rec, misfit
+	return rec, tooShort
 }
 
 func TestTurnsThatAreTooShort(t *testing.T) {
@@ -126,9 +126,9 @@ func TestTurnsThatAreTooShort(t *testing.T) {
 		"a rate limit, with a burst": {0, tokenBucket(350*time.Microsecond, 100*ms), "without the rests"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, misfit := simulateTurns(t, interleave.Plan{Length: 10 * ms, Measured: 2 * time.Second}, c.rate, c.second, 3)
-			if (misfit == nil) != (c.reason == "") || misfit != nil && (misfit.Side != 1 || !strings.Contains(misfit.Reason, c.reason)) {
-				t.Errorf("misfit %+v, want %q of the second side", misfit, c.reason)
+			_, tooShort := simulateTurns(t, interleave.Plan{Length: 10 * ms, Measured: 2 * time.Second}, c.rate, c.second, 3)
+			if (tooShort == nil) != (c.reason == "") || tooShort != nil && (tooShort.Side != 1 || !strings.Contains(tooShort.Reason, c.reason)) {
+				t.Errorf("tooShort %+v, want %q of the second side", tooShort, c.reason)
 			}
 		})
 	}

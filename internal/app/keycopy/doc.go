@@ -72,14 +72,14 @@ Reading and writing:
 	source.go    keys of running servers; fetch.go, gather.go, expiry.go: their values
 	file.go      keys of RDB files; filelog.go and feed.go: of append-only files
 	sink.go      picks keys and routes them; link.go: connections to the nodes
-	write.go     writes batches; single.go: keys that failed in one; pieces.go: large values
+	write.go     writes batches; retry.go: keys that failed in one; pieces.go: large values
 	budget.go    writes no more than fits
 	tidy.go      deletes keys that the source has deleted
 
 What the copy has written:
 
 	journal.go     finds and writes the log; copylog.go: its format
-	owned.go       the keys in the log; history.go: their values
+	copiedkeys.go  the keys in the log; history.go: their values
 	authorship.go  finds keys that others have written since
 	snapshot.go    saves replaced values; undo.go: checks them before a rollback
 
@@ -91,11 +91,11 @@ Following a source:
 
 Deciding that it is done:
 
-	done.go       judges the facts; settle.go: reads them, and applies the remedies
-	observe.go    watches both sides; primaries.go: what a node says of itself
-	lineage.go    finds restarts and failovers
-	keycount.go   counts and looks up the target's keys; replicas.go: those of its replicas
-	renewed.go    copies keys that expired too early
-	verify.go     compares source and target
+	completion.go   judges the facts; settle.go: reads them, and applies the remedies
+	observe.go      watches both sides; primaries.go: what a node says of itself
+	lineage.go      finds restarts and failovers
+	keycount.go     counts and looks up the target's keys; replicas.go: those of its replicas
+	renewedttls.go  copies keys that expired too early
+	verify.go       compares source and target
 */
 package keycopy

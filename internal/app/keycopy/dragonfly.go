@@ -107,9 +107,9 @@ func (g *gathering) needsDump(texts [][]byte, width int) (needs bool, err error)
 	return needs, nil
 }
 
-// setDragonflys writes a value of a type that only Dragonfly can restore. Other
+// setDragonflyType writes a value of a type that only Dragonfly can restore. Other
 // servers get a hash by commands, if their fields can expire.
-func (w *writer) setDragonflys(i *item, act action) (refusal string, err error) {
+func (w *writer) setDragonflyType(i *item, act action) (refusal string, err error) {
 	refusal, err = w.whole(i, act)
 	if err != nil || !containsAny(refusal, replyFormat, replyVersion) {
 		return refusal, err

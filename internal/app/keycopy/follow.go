@@ -166,7 +166,7 @@ func (f *follower) step(ctx context.Context) (done bool, err error) {
 	case again:
 		return false, f.readAll(ctx, flush)
 	case !f.c.stale.isEmpty():
-		return false, f.c.mend(ctx, f.source)
+		return false, f.c.rereadStale(ctx, f.source)
 	case f.c.lost.keys > 0: // the next round might delete them
 		return false, f.c.establish(ctx, f.source, ending{})
 	case f.c.Verify && f.c.verified == nil:

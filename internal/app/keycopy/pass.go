@@ -27,7 +27,7 @@ func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err
 	}
 	c.verified = nil
 	c.owned.startReading(slots)
-	if _, err := c.tidyRevived(ctx); err != nil { // or they would pass for keys of the target's own
+	if _, err := c.deleteReappeared(ctx); err != nil { // or they would pass for keys of the target's own
 		return err
 	}
 	if err := c.pass(ctx, from, c.write); err != nil {
@@ -36,7 +36,7 @@ func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err
 	if err := c.tidy(ctx, from, flushed); err != nil || c.DryRun {
 		return err
 	}
-	revived, err := c.tidyRevived(ctx)
+	revived, err := c.deleteReappeared(ctx)
 	if err != nil {
 		return err
 	}
@@ -51,8 +51,8 @@ func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err
 	return c.logLineages()
 }
 
-// mend reads the stale slots again, after either side may have lost keys.
-func (c *copying) mend(ctx context.Context, from Source) error {
+// rereadStale reads the stale slots again, after either side may have lost keys.
+func (c *copying) rereadStale(ctx context.Context, from Source) error {
 	count := c.count
 	c.count = new(Progress)
 	defer func() {

@@ -53,7 +53,7 @@ type doneCheck struct {
 	audited bool             // the target has been asked for every key
 	renewed bool             // the source has been asked for the keys that have expired on the target
 	silent  map[string]bool  // replicas that do not say what they hold; only their offsets count
-	mends   int
+	rereads int
 
 	waitsFor finding // the last finding that it has waited for
 	since    time.Time
@@ -105,14 +105,14 @@ func (q *doneCheck) act(ctx context.Context, from Source, found findings) (err e
 	}
 	switch next.remedy {
 	case copyAgain:
-		if q.mends == settleTries {
+		if q.rereads == settleTries {
 			return found.failure(copyAgain)
 		}
 		q.audited = false
 		q.renewed = false
 		clear(q.written)
-		if err = q.c.mend(ctx, from); err == nil {
-			q.mends++
+		if err = q.c.rereadStale(ctx, from); err == nil {
+			q.rereads++
 		}
 	case askByName:
 		err = q.c.audit(ctx)

@@ -211,10 +211,10 @@ func (c *copying) forgetKeys(names [][]byte) error {
 	return c.journal.record(EventDeleted, "", keys...)
 }
 
-// tidyRevived looks for keys that the copy had deleted, and that a target with
+// deleteReappeared looks for keys that the copy had deleted, and that a target with
 // older data has again. It deletes those with a value that the copy wrote. The
 // others may be a client's: it returns their names, unless the user keeps such keys.
-func (c *copying) tidyRevived(ctx context.Context) (others [][]byte, err error) {
+func (c *copying) deleteReappeared(ctx context.Context) (others [][]byte, err error) {
 	if c.DryRun || c.target.Suspect.isEmpty() || !c.owned.hasDeleted() {
 		return nil, nil
 	}

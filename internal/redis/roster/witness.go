@@ -15,8 +15,8 @@ import (
 // witnessKeys is the COUNT of the SCAN that shows whose keys a server holds.
 const witnessKeys = "100"
 
-// testimony is what a server without a usable id has said on one connection.
-type testimony struct {
+// evidence is what a server without a usable id has said on one connection.
+type evidence struct {
 	view  string     // its CLUSTER NODES, which is fresher than the Roster
 	keys  []string   // the first page of its SCAN
 	probe resp.Value // its reply to EXISTS in a slot of the expected node; an empty server has no keys to show
@@ -43,7 +43,7 @@ func (e Expected) askWitnesses(m Member, ask Ask) (hidden bool, err error) {
 	if id := replies[2]; id.Err() == nil && e.roster.addrOf(id.Text) != "" { // older Dragonflies have only this command
 		return true, e.CheckID(id.Text)
 	}
-	said := testimony{view: replies[0].Text}
+	said := evidence{view: replies[0].Text}
 	if page := replies[1].Elems; len(page) == 2 {
 		for _, key := range page[1].Elems {
 			said.keys = append(said.keys, key.Text)
@@ -58,9 +58,9 @@ func (e Expected) askWitnesses(m Member, ask Ask) (hidden bool, err error) {
 	return true, e.judge(m, said)
 }
 
-// judge returns a WrongNode if a testimony is not that of m. Keys count more than the flag
+// judge returns a WrongNode if the evidence is not that of m. Keys count more than the flag
 // "myself", which a service that makes up its ids may set anywhere.
-func (e Expected) judge(m Member, said testimony) error {
+func (e Expected) judge(m Member, said evidence) error {
 	t, _, err := clustermap.Parse([]byte(said.view))
 	if err != nil {
 		return nil // no evidence

@@ -33,7 +33,7 @@ this:
 	summary := side.Summary()
 
 The experiment calls [Participant.Leave] when a run has ended, however it ended. After
-all runs, [Scheduler.Misfit] says whether it must try again with longer slices.
+all runs, [Scheduler.TooShort] says whether it must try again with longer slices.
 
 # The order of slices
 
@@ -64,7 +64,7 @@ forgive a backlog: that would be coordinated omission.
 # Whether slices are long enough
 
 fit.go looks at how each slice has ended. Slices are too short for a system that
-answers slowly, overruns its slices, or gains from its rests. The [Misfit] names the
+answers slowly, overruns its slices, or gains from its rests. The [TooShort] names the
 length that would do. It ends all sides at once with [ErrTooShort], unless the user has
 fixed the length; then the runs go on, and their records say that they are too short.
 
@@ -74,7 +74,7 @@ fixed the length; then the runs go on, and their records say that they are too s
     the sides' channels. A side passes it on only after its last answer, so its
     requests never overlap another side's.
   - Only the side that has the token uses the Scheduler's position, cold beginnings, fit
-    and misfit. They need no lock, since the channel orders the accesses.
+    and tooShort. They need no lock, since the channel orders the accesses.
   - The first slice begins when all sides are ready, so no preload disturbs a slice.
   - All sides leave out a cold beginning of the same length: the longest that any side
     has shown. It is fixed before a side's first measured slice.

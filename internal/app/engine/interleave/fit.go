@@ -82,8 +82,8 @@ const (
 	tiredAlike  = 1.5 // in a closed loop, whatever the others do
 )
 
-// Misfit says why slices are too short for a system.
-type Misfit struct {
+// TooShort says why slices are too short for a system.
+type TooShort struct {
 	Side   int
 	Reason string        // what the system does, such as "stalls for up to 400 ms"
 	Needs  time.Duration // the length of slices that would be long enough; Endless if there is none
@@ -94,8 +94,8 @@ type Misfit struct {
 // rest.
 const Endless = time.Duration(math.MaxInt64)
 
-// Sentence describes the misfit of the slices in a plan.
-func (m *Misfit) Sentence(plan *Plan) string {
+// Sentence says why the slices of a plan are too short.
+func (m *TooShort) Sentence(plan *Plan) string {
 	return fmt.Sprintf("time slices of %s are too short for %s, which %s", plan.Length, plan.Sides[m.Side], m.Reason)
 }
 
@@ -107,10 +107,10 @@ func (f *sliceFit) add(side int, closed bool, end sliceEnd) {
 	f.urgent = f.urgent || end.overrun-end.holdup >= longStall
 }
 
-// judge returns the misfit that needs the longest slices, or nil if there is
+// judge returns the finding that needs the longest slices, or nil if there is
 // none. It is called after each group of slices; last is true after the last
 // group of a start. To save time, it mostly looks only once in fewSlices calls.
-func (f *sliceFit) judge(last bool) (worst *Misfit) {
+func (f *sliceFit) judge(last bool) (worst *TooShort) {
 	taken := len(f.sides[0].ends)
 	due := last || f.urgent || taken >= f.judged+fewSlices
 	if taken == 0 || !due {
@@ -123,7 +123,7 @@ func (f *sliceFit) judge(last bool) (worst *Misfit) {
 		all[i] = f.sides[i].overruns()
 	}
 	for i := range f.sides {
-		for _, m := range []*Misfit{f.slow(&f.sides[i]), f.stalls(all, i), f.tires(i)} {
+		for _, m := range []*TooShort{f.slow(&f.sides[i]), f.stalls(all, i), f.tires(i)} {
 			if m != nil && (worst == nil || m.Needs > worst.Needs) {
 				m.Side = i
 				worst = m
@@ -136,7 +136,7 @@ func (f *sliceFit) judge(last bool) (worst *Misfit) {
 // slow finds a system whose usual answer takes too much of a slice. In a closed
 // loop, the usual overrun is about one response time. An open loop needs no
 // such test, since its requests do not wait for answers.
-func (f *sliceFit) slow(s *sideFit) *Misfit {
+func (f *sliceFit) slow(s *sideFit) *TooShort {
 	if !s.closed || len(s.ends) < fewSlices {
 		return nil
 	}
@@ -147,7 +147,7 @@ func (f *sliceFit) slow(s *sideFit) *Misfit {
 	if quickEnough || mayBeNoise {
 		return nil
 	}
-	return &Misfit{Reason: "takes about " + roughly(usual) + " to answer", Needs: manyDelays * usual}
+	return &TooShort{Reason: "takes about " + roughly(usual) + " to answer", Needs: manyDelays * usual}
 }
 
 func (s *sideFit) usualOverrun() time.Duration {
@@ -188,7 +188,7 @@ func (s *sideFit) overruns() (o overruns) {
 
 // stalls finds a system that overruns its slices: for long, or more than
 // another system does, or very often.
-func (f *sliceFit) stalls(all []overruns, side int) *Misfit {
+func (f *sliceFit) stalls(all []overruns, side int) *TooShort {
 	o := all[side]
 	spent := (time.Duration(len(f.sides[side].ends)) * f.length).Seconds()
 	noAccident := o.longCount > 1 || o.longest >= certainStall.Seconds()
@@ -204,7 +204,7 @@ func (f *sliceFit) stalls(all []overruns, side int) *Misfit {
 	}
 	// The mean is weighted by length, so that the stalls that cost the most time decide.
 	typical := fromSeconds(o.squares / o.sum)
-	m := &Misfit{Stall: fromSeconds(o.longest), Needs: max(manyDelays*typical, fromSeconds(f.length.Seconds()*o.sum/spent/aimedShare))}
+	m := &TooShort{Stall: fromSeconds(o.longest), Needs: max(manyDelays*typical, fromSeconds(f.length.Seconds()*o.sum/spent/aimedShare))}
 	m.Reason = "stalls for up to " + roughly(m.Stall)
 	if !f.sides[side].closed {
 		m.Reason = "stalls or does not keep up, and falls up to " + roughly(m.Stall) + " behind"
@@ -213,11 +213,11 @@ func (f *sliceFit) stalls(all []overruns, side int) *Misfit {
 }
 
 // tires finds a system that was slower in each of tiredTimes endurance slices.
-func (f *sliceFit) tires(side int) *Misfit {
+func (f *sliceFit) tires(side int) *TooShort {
 	if len(f.sides[side].fatigue) < tiredTimes || !f.alwaysTired(side) {
 		return nil
 	}
-	return &Misfit{Reason: "is slower without the rests between them, as under a quota or a rate limit", Needs: Endless}
+	return &TooShort{Reason: "is slower without the rests between them, as under a quota or a rate limit", Needs: Endless}
 }
 
 // alwaysTired reports whether a side has tired in every endurance slice so far.

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// TestMachineIsNoMisfit has a machine that delays both sides by a scheduler's
+// TestMachineMakesNoSliceTooShort has a machine that delays both sides by a scheduler's
 // slices without reporting it, and now and then stands still.
-func TestMachineIsNoMisfit(t *testing.T) {
+func TestMachineMakesNoSliceTooShort(t *testing.T) {
 	for seed := range uint64(10) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		fit := sliceFit{length: 10 * time.Millisecond, sides: make([]sideFit, 2)}
@@ -24,8 +24,8 @@ func TestMachineIsNoMisfit(t *testing.T) {
 				}
 				fit.add(side, true, end)
 			}
-			if misfit := fit.judge(false); misfit != nil {
-				t.Fatalf("seed %d, slice %d: %+v", seed, slice, misfit)
+			if tooShort := fit.judge(false); tooShort != nil {
+				t.Fatalf("seed %d, slice %d: %+v", seed, slice, tooShort)
 			}
 		}
 	}

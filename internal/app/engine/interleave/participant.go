@@ -65,14 +65,14 @@ func (s *Participant) pass() {
 	t.at++
 	last := t.at == len(t.order)
 	groupEnded := t.at%len(t.starts) == 0
-	if groupEnded && t.misfit == nil && !t.plan.Whole() {
-		t.misfit = t.fit.judge(last)
+	if groupEnded && t.tooShort == nil && !t.plan.Whole() {
+		t.tooShort = t.fit.judge(last)
 	}
 	switch {
 	case last:
 		t.noise.End()
 		close(t.over)
-	case t.misfit != nil && !t.plan.Fixed:
+	case t.tooShort != nil && !t.plan.Fixed:
 		t.breakOff(true)
 	default:
 		t.starts[t.order[t.at]] <- struct{}{}

@@ -62,11 +62,11 @@ type Scheduler struct {
 	over   chan struct{}   // closed after the last slice of all sides
 
 	// Only the side that has the slice uses these fields.
-	at     int // index of the current slice
-	cold   *coldStart
-	fit    *sliceFit
-	misfit *Misfit
-	cut    bool // the misfit has ended the slices; set before broken is closed
+	at       int // index of the current slice
+	cold     *coldStart
+	fit      *sliceFit
+	tooShort *TooShort
+	cut      bool // tooShort has ended the slices; set before broken is closed
 
 	mu      sync.Mutex
 	missing int            // number of sides that are not ready yet
@@ -92,7 +92,7 @@ func (t *Scheduler) Next(plan Plan, seed uint64) *Scheduler {
 	if t != nil && t.plan.Length == plan.Length {
 		next.cold = t.cold
 		next.fit = t.fit
-		next.misfit = t.misfit
+		next.tooShort = t.tooShort
 	}
 	groups, _ := plan.warmups()
 	groups += plan.count()
@@ -107,9 +107,9 @@ func (t *Scheduler) Next(plan Plan, seed uint64) *Scheduler {
 	return next
 }
 
-// Misfit returns why the slices were too short, or nil if they were long
+// TooShort returns why the slices were too short, or nil if they were long
 // enough. Call it after all runs have ended.
-func (t *Scheduler) Misfit() *Misfit { return t.misfit }
+func (t *Scheduler) TooShort() *TooShort { return t.tooShort }
 
 // sliceOrder returns the side that has each slice. Each group contains all sides,
 // in a new random order.

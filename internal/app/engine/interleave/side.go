@@ -169,8 +169,8 @@ func (s *Side) Pass(ctx context.Context, slice *TimeSlice) {
 func (s *Side) Finish(ctx context.Context) *machine.Watch {
 	all := s.participant.scheduler
 	noise, complete := s.participant.watched(ctx)
-	if complete && all.misfit != nil {
-		s.tooShort = all.misfit.Sentence(&all.plan)
+	if complete && all.tooShort != nil {
+		s.tooShort = all.tooShort.Sentence(&all.plan)
 	}
 	if noise != nil {
 		if share, ok := noise.Share(); ok {
@@ -257,7 +257,7 @@ func (s *Side) behind(late time.Duration) time.Duration {
 		return 0
 	case s.participant.scheduler.plan.Whole():
 		return backlog
-	case s.participant.scheduler.misfit != nil: // the backlog might grow without end, and the record says that it is no measurement
+	case s.participant.scheduler.tooShort != nil: // the backlog might grow without end, and the record says that it is no measurement
 		return 0
 	}
 	return min(backlog, maxBacklog)

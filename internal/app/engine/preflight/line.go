@@ -129,7 +129,7 @@ func (e *Earlier) CountWrites(ctx context.Context, target targetstate.Target) {
 		return
 	}
 	e.counted = true
-	if before, err := testify(ctx, e.receipts, target); err == nil {
+	if before, err := askWrites(ctx, e.receipts, target); err == nil {
 		e.expected = before.writes
 	}
 }

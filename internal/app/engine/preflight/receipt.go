@@ -112,7 +112,7 @@ func (r *receipt) pattern() (*regexp.Regexp, error) {
 
 // readReceipt returns the valid receipt for a target, or nil.
 func readReceipt(ctx context.Context, folder string, target targetstate.Target) *receipt {
-	now, err := testify(ctx, folder, target)
+	now, err := askWrites(ctx, folder, target)
 	if err != nil {
 		return nil
 	}
@@ -130,7 +130,7 @@ func readReceipt(ctx context.Context, folder string, target targetstate.Target) 
 // writeReceipt writes the receipt for a target, and removes old ones. It refuses unless the servers
 // have counted exactly the expected writes.
 func writeReceipt(ctx context.Context, folder string, target targetstate.Target, names []string, expected writeCounts) error {
-	now, err := testify(ctx, folder, target)
+	now, err := askWrites(ctx, folder, target)
 	if err != nil {
 		return err
 	}
@@ -150,19 +150,19 @@ func writeReceipt(ctx context.Context, folder string, target targetstate.Target,
 	return os.WriteFile(now.path, text, 0o600) // a part of it is no valid JSON
 }
 
-// testimony is what the primaries of a target say about their writes.
-type testimony struct {
+// writeEvidence is what the primaries of a target say about their writes.
+type writeEvidence struct {
 	nodes  map[string]witness // of the primaries that hold keys, by run_id
 	writes writeCounts        // the sum over all primaries
 	path   string             // of the receipt for these server processes and the run's database
 }
 
-// testify asks the primaries of a target about their writes.
-func testify(ctx context.Context, folder string, target targetstate.Target) (*testimony, error) {
+// askWrites asks the primaries of a target about their writes.
+func askWrites(ctx context.Context, folder string, target targetstate.Target) (*writeEvidence, error) {
 	if folder == "" || target.About.Unseen != "" || target.About.Service != "" { // a service may make up its INFO
 		return nil, errors.New("there is no folder, or the servers cannot be seen")
 	}
-	t := &testimony{nodes: map[string]witness{}, writes: writeCounts{}}
+	t := &writeEvidence{nodes: map[string]witness{}, writes: writeCounts{}}
 	var ids []string
 	var mu sync.Mutex
 	err := fanout.Each(ctx, target.Topology.Nodes, fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) error {

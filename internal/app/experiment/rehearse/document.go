@@ -166,7 +166,7 @@ func (r *Report) nodesSection() human.Section {
 	return s
 }
 
-// timelineSection shows the latency in the course of each run.
+// timelineSection shows the latency during each run.
 func (r *Report) timelineSection() human.Section {
 	s := human.Section{Only: human.OffTerminal, Title: "Timeline of the rehearsal"}
 	for _, m := range r.Methods {

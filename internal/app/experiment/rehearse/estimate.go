@@ -6,9 +6,9 @@ import (
 	"slotbench/internal/base/lists"
 )
 
-// course records how the moves of a rehearsal went on. Its times count from the first
+// history records the progress of the moves of a rehearsal. Its times count from the first
 // move of a big key, and its work is that of the rest.
-type course struct {
+type history struct {
 	points     []progress
 	moved      Volume
 	seconds    float64 // until the last move
@@ -23,16 +23,16 @@ type course struct {
 // progress is the state after a slot has moved.
 type progress struct{ seconds, work float64 }
 
-func (c *course) add(seconds float64, v Volume) {
-	c.moved.add(v)
-	c.seconds = seconds
-	c.points = append(c.points, progress{seconds, c.moved.work()})
+func (h *history) add(seconds float64, v Volume) {
+	h.moved.add(v)
+	h.seconds = seconds
+	h.points = append(h.points, progress{seconds, h.moved.work()})
 }
 
 // at returns the last state that was reached by a time, which must not be before the first.
-func (c *course) at(seconds float64) progress {
-	last := c.points[0]
-	for _, p := range c.points {
+func (h *history) at(seconds float64) progress {
+	last := h.points[0]
+	for _, p := range h.points {
 		if p.seconds <= seconds {
 			last = p
 		}
@@ -46,7 +46,7 @@ type duration struct {
 	throttled       float64 // the part of best in which the balancer only waits
 }
 
-// How the range of a duration follows from a course.
+// How the range of a duration follows from a history.
 const (
 	stretches    = 6    // of equal length, whose speeds are compared
 	studentT     = 2.57 // for a 95 % interval from that many
@@ -55,16 +55,16 @@ const (
 	finishedWork = 0.99 // share of the work from which nothing is left to extrapolate
 )
 
-// estimate extrapolates a course to the given work. The batches take a while to find
+// estimate extrapolates a history to the given work. The batches take a while to find
 // their size, so the work that is left goes at the speed of the second half. It reports
-// false if the course is too short to have a speed.
-func (c *course) estimate(work float64) (d duration, ok bool) {
-	if len(c.points) == 0 {
+// false if the history is too short to have a speed.
+func (h *history) estimate(work float64) (d duration, ok bool) {
+	if len(h.points) == 0 {
 		return d, false
 	}
-	first, last := c.at(c.points[0].seconds+sameInstant), c.points[len(c.points)-1]
-	half := c.at((first.seconds + last.seconds) / 2)
-	d = duration{best: last.seconds, throttled: c.restedSeconds * work / last.work}
+	first, last := h.at(h.points[0].seconds+sameInstant), h.points[len(h.points)-1]
+	half := h.at((first.seconds + last.seconds) / 2)
+	d = duration{best: last.seconds, throttled: h.restedSeconds * work / last.work}
 	further := 0.0
 	if last.work < finishedWork*work {
 		if last.work == half.work {
@@ -74,7 +74,7 @@ func (c *course) estimate(work float64) (d duration, ok bool) {
 		further = share * (last.seconds - half.seconds)
 	}
 	// What is extrapolated rests on half of the stretches.
-	own := 1 + max(leastSpread, c.spread(first, last))
+	own := 1 + max(leastSpread, h.spread(first, last))
 	extrapolated := 1 + (own-1)*math.Sqrt2
 	d.low = d.best/own + further/extrapolated
 	d.high = d.best*own + further*extrapolated
@@ -84,14 +84,14 @@ func (c *course) estimate(work float64) (d duration, ok bool) {
 
 // spread returns half the width of the 95 % interval of the mean speed between two
 // states, as a share of it.
-func (c *course) spread(first, last progress) float64 {
+func (h *history) spread(first, last progress) float64 {
 	if last.work == first.work {
 		return 0
 	}
 	shares := make([]float64, stretches) // of the work, as multiples of the mean
 	before := first.work
 	for i := range shares {
-		reached := c.at(first.seconds + (last.seconds-first.seconds)*float64(i+1)/stretches + 1e-9).work
+		reached := h.at(first.seconds + (last.seconds-first.seconds)*float64(i+1)/stretches + 1e-9).work
 		shares[i] = (reached - before) * stretches / (last.work - first.work)
 		before = reached
 	}
@@ -101,13 +101,13 @@ func (c *course) spread(first, last progress) float64 {
 
 // stepSeconds returns what an atomic step takes apart from its keys: the line through the small
 // steps and the mean one, at no work. It is 0 if the two are too alike to tell.
-func (c *course) stepSeconds() float64 {
-	if len(c.smallSteps) == 0 {
+func (h *history) stepSeconds() float64 {
+	if len(h.smallSteps) == 0 {
 		return 0
 	}
-	seconds := lists.Median(lists.Map(c.smallSteps, func(p progress) float64 { return p.seconds }))
-	mean := progress{(c.seconds - c.bigSeconds) / float64(c.steps), c.moved.work() / float64(c.steps)}
-	part := c.smallSteps[0].work / mean.work
+	seconds := lists.Median(lists.Map(h.smallSteps, func(p progress) float64 { return p.seconds }))
+	mean := progress{(h.seconds - h.bigSeconds) / float64(h.steps), h.moved.work() / float64(h.steps)}
+	part := h.smallSteps[0].work / mean.work
 	if part > 0.5 {
 		return 0
 	}
@@ -116,11 +116,11 @@ func (c *course) stepSeconds() float64 {
 
 // inSteps corrects the estimate for some work, which the real cluster moves atomically in fewer
 // steps than a small sample takes, but with a longer fork in each.
-func (c *course) inSteps(d duration, work, steps, forkSeconds float64) duration {
-	each := c.stepSeconds()
-	assumed := float64(c.steps) * work / c.moved.work()
+func (h *history) inSteps(d duration, work, steps, forkSeconds float64) duration {
+	each := h.stepSeconds()
+	assumed := float64(h.steps) * work / h.moved.work()
 	with := func(seconds float64) float64 {
-		return max(c.bigSeconds, seconds-assumed*each) + steps*(each+forkSeconds)
+		return max(h.bigSeconds, seconds-assumed*each) + steps*(each+forkSeconds)
 	}
 	return duration{best: with(d.best), low: with(d.low), high: with(d.high)}
 }

@@ -2,8 +2,8 @@ package rehearse
 
 import "testing"
 
-// simulate moves equal slots until a time, and returns the course and the time that all would take.
-func simulate(slots int, each Volume, start, until float64, takes func(slot int) float64) (c course, all float64) {
+// simulate moves equal slots until a time, and returns the history and the time that all would take.
+func simulate(slots int, each Volume, start, until float64, takes func(slot int) float64) (c history, all float64) {
 	all = start
 	for i := range slots {
 		if all += takes(i); all <= until {
@@ -48,7 +48,7 @@ func TestUnsteadyMovesWidenTheRange(t *testing.T) {
 }
 
 func TestOneStepHasNoSpeed(t *testing.T) {
-	var c course
+	var c history
 	if _, ok := c.estimate(1); ok {
 		t.Error("there is an estimate although nothing has moved")
 	}
@@ -67,7 +67,7 @@ func TestNetworkDelay(t *testing.T) {
 
 // A sample moves in ten steps of 0.2 s and 1 ms a slot. The real cluster takes two.
 func TestAtomicStepsOfTheSampleDoNotCount(t *testing.T) {
-	c := course{steps: 10, smallSteps: []progress{{0.203, Volume{Slots: 3}.work()}}}
+	c := history{steps: 10, smallSteps: []progress{{0.203, Volume{Slots: 3}.work()}}}
 	for step := range c.steps {
 		c.add(0.3*float64(step+1), Volume{Slots: 100})
 	}

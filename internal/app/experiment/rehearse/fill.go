@@ -87,7 +87,7 @@ func (r *rehearsal) dropOverloaded(row *Method) {
 
 // restOf returns the event in which the slots without big keys have moved, or nil if none has.
 func (m *mover) restOf(moves []results.Event) *results.Event {
-	if len(moves) <= len(m.sample.big) || len(m.course.points) == 0 {
+	if len(moves) <= len(m.sample.big) || len(m.history.points) == 0 {
 		return nil
 	}
 	return &moves[len(m.sample.big)]
@@ -95,19 +95,19 @@ func (m *mover) restOf(moves []results.Event) *results.Event {
 
 // fillDuration extrapolates the time of the moves, and allows for the network.
 func (r *rehearsal) fillDuration(row *Method, m *mover) {
-	row.MeasuredSeconds = m.course.seconds
-	row.Measured = m.course.moved.rounded()
-	d, ok := m.course.estimate(r.sample.rest.work())
+	row.MeasuredSeconds = m.history.seconds
+	row.Measured = m.history.moved.rounded()
+	d, ok := m.history.estimate(r.sample.rest.work())
 	if !ok || len(m.tried) < len(r.sample.big) {
 		return
 	}
 	work := r.sample.rest.work()
-	trips := float64(m.course.trips) * work / m.course.moved.work()
+	trips := float64(m.history.trips) * work / m.history.moved.work()
 	if m.strategy != targets.KeyByKey {
 		size := func(s slot.Slot) float64 { return r.from.volumeOf(s).Bytes }
 		steps := float64(balance.CountSteps(m.strategy, r.plan, r.report.Rehearsal.Replicas > 0, size))
-		d = m.course.inSteps(d, work, steps, row.ForkSeconds)
-		trips = float64(m.course.trips) * steps / float64(m.course.steps)
+		d = m.history.inSteps(d, work, steps, row.ForkSeconds)
+		trips = float64(m.history.trips) * steps / float64(m.history.steps)
 		row.MeasuredSeconds = min(row.MeasuredSeconds, d.best) // without the steps that only the sample needs
 	}
 	row.ExtrapolatedSeconds = d.best - row.MeasuredSeconds
@@ -200,7 +200,7 @@ func (r *rehearsal) fillPause(row *Method, m *mover, moves []results.Event) {
 	}
 }
 
-// timelineOf returns the latency in the course of a run, and the times of its moves.
+// timelineOf returns the latency during a run, and the times of its moves.
 func timelineOf(record *results.Record, moves []results.Event, big []BigKey) (t Timeline) {
 	for _, in := range record.Intervals {
 		if in.Requests > 0 {

@@ -33,7 +33,7 @@ type mover struct {
 	balancer *admin.Balancer
 	index    []int       // the balancer's index of each node of the run
 	began    time.Time   // plus the time of the moves that are not timed
-	timing   bool        // the present moves count towards the course
+	timing   bool        // the moves that run now are timed, and go into history
 	deadline *time.Timer // starts when the first slot of the rest has moved
 	stop     func()      // ends the moves of the rest
 	failed   bool
@@ -41,8 +41,8 @@ type mover struct {
 	tried           []slot.Slot // of the big keys that began to move
 	canAtomic       bool
 	estimates       []nodes.BigKey // what the balancer's guard expects of the big keys
-	course          course
-	timed           []targets.Moved // the moves of the course
+	history         history
+	timed           []targets.Moved // the moves of the history
 	forkNanosPerMiB float64         // 0: no node has forked
 }
 
@@ -67,8 +67,8 @@ func (m *mover) move(ctx context.Context, cluster targets.Cluster, moves []targe
 		if len(staying) == 0 || slices.ContainsFunc(staying, inSlot) {
 			m.tried = append(m.tried, moves[0].Slot)
 			moved, _, err = m.pass(ctx, left)
-			m.course.seconds = time.Since(m.began).Seconds()
-			m.course.bigSeconds = m.course.seconds
+			m.history.seconds = time.Since(m.began).Seconds()
+			m.history.bigSeconds = m.history.seconds
 		}
 		return moved, err
 	}
@@ -146,7 +146,7 @@ func (m *mover) note(line *admin.MoveLine) error {
 	if m.deadline == nil {
 		m.deadline = time.AfterFunc(m.duration, m.stop)
 	}
-	m.course.add(time.Since(m.began).Seconds(), m.sample.volumes[line.Slots[0].First])
+	m.history.add(time.Since(m.began).Seconds(), m.sample.volumes[line.Slots[0].First])
 	return nil
 }
 
@@ -160,7 +160,7 @@ func (m *mover) moveRest(ctx context.Context, moves []rebalance.SlotMove) (arriv
 		if arrived, err = m.timedPass(ctx, next); err != nil || len(next) < len(moves) {
 			break
 		}
-		if next = m.sample.within(moves, m.sample.rest.work()-m.course.moved.work()); len(next) == 0 {
+		if next = m.sample.within(moves, m.sample.rest.work()-m.history.moved.work()); len(next) == 0 {
 			break
 		}
 		paused := time.Now()
@@ -176,7 +176,7 @@ func (m *mover) moveRest(ctx context.Context, moves []rebalance.SlotMove) (arriv
 	return arrived, err
 }
 
-// timedPass makes moves, and adds them to the course.
+// timedPass makes moves, and adds them to the history.
 func (m *mover) timedPass(ctx context.Context, moves []rebalance.SlotMove) ([]targets.Moved, error) {
 	before := m.balancer.Cost()
 	m.timing = true
@@ -184,9 +184,9 @@ func (m *mover) timedPass(ctx context.Context, moves []rebalance.SlotMove) ([]ta
 	m.timing = false
 	m.timed = append(m.timed, moved...)
 	after := m.balancer.Cost()
-	m.course.steps += steps
-	m.course.trips += after.Trips - before.Trips
-	m.course.restedSeconds += (after.Rested - before.Rested).Seconds()
+	m.history.steps += steps
+	m.history.trips += after.Trips - before.Trips
+	m.history.restedSeconds += (after.Rested - before.Rested).Seconds()
 	return moved, err
 }
 
@@ -210,7 +210,7 @@ func (m *mover) rewind(ctx context.Context, arrived []targets.Moved) ([]targets.
 		return arrived, err
 	}
 	work := lists.SumOf(few, func(one rebalance.SlotMove) float64 { return m.sample.volumes[one.Slot].work() })
-	m.course.smallSteps = append(m.course.smallSteps, progress{time.Since(began).Seconds() / float64(steps), work / float64(steps)})
+	m.history.smallSteps = append(m.history.smallSteps, progress{time.Since(began).Seconds() / float64(steps), work / float64(steps)})
 	return m.moveBack(ctx, arrived)
 }
 

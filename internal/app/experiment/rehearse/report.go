@@ -149,7 +149,7 @@ type Method struct {
 	run *results.Record // nil in a report that was read from a file
 }
 
-// Timeline holds the course of a run.
+// Timeline holds the latency of a run over time.
 type Timeline struct {
 	Latency []Latency `json:"latency"`
 	Moves   []Span    `json:"moves"`

@@ -129,17 +129,17 @@ func (r *Result) describe(c *Curve) string {
 		return fmt.Sprintf("the runs cannot tell how %s depends on %s.%s", r.metric.Title, setting.Name, r.limits(c))
 	case len(server.points) < 2:
 		return fmt.Sprintf("no answer about the server.%s For server, loadgen and machine together, %s.",
-			r.limits(c), whole.course(r.metric.Title))
+			r.limits(c), whole.describe(r.metric.Title))
 	}
-	text := server.course(r.metric.Title) + "." + r.limits(c)
+	text := server.describe(r.metric.Title) + "." + r.limits(c)
 	if len(whole.points) > len(server.points) {
-		text += fmt.Sprintf(" For server, loadgen and machine together, %s.", whole.course(r.metric.Title))
+		text += fmt.Sprintf(" For server, loadgen and machine together, %s.", whole.describe(r.metric.Title))
 	}
 	return text
 }
 
-// course says how a metric moves along two points or more.
-func (s stretch) course(metric string) string {
+// describe says how a metric moves along two points or more.
+func (s stretch) describe(metric string) string {
 	if s.setting.numbers() == nil {
 		return s.ranking(metric)
 	}
@@ -168,7 +168,7 @@ func (s stretch) course(metric string) string {
 	return fmt.Sprintf("%s; from there up to %s the runs cannot tell (%s)", text, end, changesText(room))
 }
 
-// ranking is the course of a setting whose values have no order.
+// ranking describes a setting whose values have no order.
 func (s stretch) ranking(metric string) string {
 	slices.SortStableFunc(s.points, func(a, b *Point) int { return cmp.Compare(a.primary.Value, b.primary.Value) })
 	top := len(s.points) - 1

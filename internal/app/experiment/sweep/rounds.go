@@ -214,16 +214,16 @@ func (s *series) takeTurns(ctx context.Context, round int) error {
 		s.schedule = nil
 		return s.leaveOut(active[failed.index], records[failed.index], failed.err)
 	}
-	misfit := s.schedule.Misfit()
-	switch length, why := nextTurn(&plan, misfit, records); {
+	tooShort := s.schedule.TooShort()
+	switch length, why := nextTurn(&plan, tooShort, records); {
 	case why == "" || plan.Fixed:
-	case length > 0 && misfit.Stall == 0 && round > 0: // slow answers hide nothing, so the rounds so far stay
+	case length > 0 && tooShort.Stall == 0 && round > 0: // slow answers hide nothing, so the rounds so far stay
 		s.journal.setTurn(length, fmt.Sprintf("from round %d on, since %s", round+1, why))
 		s.progress.Say("%s: repeating the round in longer time slices", why)
 		return s.journal.write(s.runner.Folder)
 	default:
-		if misfit != nil && misfit.Stall > 0 {
-			s.journal.noteStall(active[misfit.Side], misfit.Stall)
+		if tooShort != nil && tooShort.Stall > 0 {
+			s.journal.noteStall(active[tooShort.Side], tooShort.Stall)
 		}
 		return s.beginAgain(length, why)
 	}
@@ -269,13 +269,13 @@ const (
 // nextTurn judges a round in turns. If it was unfit, nextTurn says why, and returns
 // the length of turns to try next, or 0 for whole runs. Longer turns get one try,
 // since a try can cost all rounds so far.
-func nextTurn(plan *interleave.Plan, misfit *interleave.Misfit, records []*results.Record) (length time.Duration, why string) {
-	if misfit != nil {
+func nextTurn(plan *interleave.Plan, tooShort *interleave.TooShort, records []*results.Record) (length time.Duration, why string) {
+	if tooShort != nil {
 		longest := plan.Measured / leastTurns
-		if needs := max(misfit.Needs, 2*plan.Length); needs <= longest && plan.Why == "" {
+		if needs := max(tooShort.Needs, 2*plan.Length); needs <= longest && plan.Why == "" {
 			length = needs.Round(turnUnit)
 		}
-		return length, misfit.Sentence(plan)
+		return length, tooShort.Sentence(plan)
 	}
 	for i, record := range records {
 		if t := record.Turns; t != nil && (t.AwayCPUs > awayLimit || t.Forks > 0) {

@@ -189,7 +189,7 @@ func TestEveryCauseHasWords(t *testing.T) {
 func TestNextTurn(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
-		misfit      *interleave.Misfit
+		tooShort    *interleave.TooShort
 		why         string // of earlier turns
 		away        float64
 		want        time.Duration
@@ -197,12 +197,12 @@ func TestNextTurn(t *testing.T) {
 	}{
 		{nil, "", 0.01, 50 * ms, false},
 		{nil, "", 0.5, 0, true},
-		{&interleave.Misfit{Needs: 200 * ms}, "", 0, 200 * ms, true},
-		{&interleave.Misfit{Needs: 200 * ms}, "too short", 0, 0, true},
-		{&interleave.Misfit{Needs: interleave.Endless}, "", 0, 0, true},
+		{&interleave.TooShort{Needs: 200 * ms}, "", 0, 200 * ms, true},
+		{&interleave.TooShort{Needs: 200 * ms}, "too short", 0, 0, true},
+		{&interleave.TooShort{Needs: interleave.Endless}, "", 0, 0, true},
 	} {
 		plan := &interleave.Plan{Sides: []string{"a"}, Length: 50 * ms, Measured: time.Second, Why: c.why}
-		got, why := nextTurn(plan, c.misfit, []*results.Record{{Turns: &results.Turns{AwayCPUs: c.away}}})
+		got, why := nextTurn(plan, c.tooShort, []*results.Record{{Turns: &results.Turns{AwayCPUs: c.away}}})
 		if got != c.want || (why != "") != c.beginsAgain {
 			t.Errorf("%+v: turns of %s, because %q", c, got, why)
 		}

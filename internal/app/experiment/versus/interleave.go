@@ -100,9 +100,9 @@ func (s *series) takeTurns(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return fmt.Errorf("%w after %d complete repetitions", context.Cause(ctx), made)
 		}
-		if misfit := schedule.Misfit(); misfit != nil && s.Adapts && !s.interrupted() {
-			s.stalls[misfit.Side] = max(s.stalls[misfit.Side], misfit.Stall)
-			plan = lengthened(plan, misfit, s.Most-time.Since(began))
+		if tooShort := schedule.TooShort(); tooShort != nil && s.Adapts && !s.interrupted() {
+			s.stalls[tooShort.Side] = max(s.stalls[tooShort.Side], tooShort.Stall)
+			plan = lengthened(plan, tooShort, s.Most-time.Since(began))
 			s.progress.Say("%s", plan.Why)
 			if err := s.dropRuns(); err != nil {
 				return err
@@ -145,15 +145,15 @@ const (
 // lengthened returns the plan that replaces one whose turns were too short. It
 // has longer turns or whole runs. left is the time that the comparison still
 // has.
-func lengthened(plan interleave.Plan, misfit *interleave.Misfit, left time.Duration) interleave.Plan {
-	why := misfit.Sentence(&plan)
-	if needs := max(misfit.Needs, 2*plan.Length); needs <= longestTurn {
+func lengthened(plan interleave.Plan, tooShort *interleave.TooShort, left time.Duration) interleave.Plan {
+	why := tooShort.Sentence(&plan)
+	if needs := max(tooShort.Needs, 2*plan.Length); needs <= longestTurn {
 		plan.Length = needs.Round(turnUnit)
 		plan.Why = fmt.Sprintf("%s: using longer turns (time slices of %s) instead", why, plan.Length)
 		return plan
 	}
 	share := left / time.Duration((compare.MinRuns+1)*len(plan.Sides)) // one more, for the time between the runs
-	length := max(StartLength, share, min(stallsInWhole*misfit.Stall, wholeForStalls))
+	length := max(StartLength, share, min(stallsInWhole*tooShort.Stall, wholeForStalls))
 	plan.Length = min(length, interleave.MaxLength).Round(wholeUnit)
 	plan.Measured = plan.Length
 	plan.Why = fmt.Sprintf("%s: using whole runs of %s instead", why, plan.Length)

@@ -30,7 +30,7 @@ func TestLengthened(t *testing.T) {
 		"no longer than a turn may": {length: 10 * ms, needs: interleave.Endless, left: time.Hour, want: interleave.MaxLength, whole: true},
 	} {
 		plan := interleave.Plan{Sides: []string{"a", "b"}, Length: c.length, Measured: StartLength}
-		got := lengthened(plan, &interleave.Misfit{Side: 1, Reason: "stalls", Needs: c.needs, Stall: c.stall}, c.left)
+		got := lengthened(plan, &interleave.TooShort{Side: 1, Reason: "stalls", Needs: c.needs, Stall: c.stall}, c.left)
 		measured, remedy := plan.Measured, "longer turns (time slices of "
 		if c.whole {
 			measured, remedy = c.want, "whole runs of "

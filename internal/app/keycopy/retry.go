@@ -112,7 +112,7 @@ func (w *writer) attempt(i *item, act action, there bool) (again bool, err error
 // reply as the refusal.
 func (w *writer) set(i *item, act action) (refusal string, err error) {
 	if rdb.OnlyDragonfly(i.payload) {
-		return w.setDragonflys(i, act)
+		return w.setDragonflyType(i, act)
 	}
 	inPieces := needsPieces(i)
 	if !inPieces {
