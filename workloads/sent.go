@@ -3,6 +3,7 @@ package workloads
 import (
 	"math"
 
+	"slotbench/internal/base/dist"
 	"slotbench/internal/base/lists"
 )
 
@@ -201,8 +202,7 @@ func fitZipf(n int64, meanLog float64, draws int64) (exponent, margin float64) {
 	if variance <= 0 || draws == 0 {
 		return exponent, 0
 	}
-	const standardErrors = 1.96 // of a 95 % confidence interval
-	return exponent, standardErrors / math.Sqrt(variance*float64(draws))
+	return exponent, dist.Normal95 / math.Sqrt(variance*float64(draws))
 }
 
 // bisect returns the number between low and high at which tooSmall changes from

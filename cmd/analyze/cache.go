@@ -131,8 +131,8 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 		}
 		return flaws
 	}
-	if err := refuseCopiedLogs(o.report.Inputs); err != nil {
-		return err
+	if err := accesses.RefuseCopies(o.report.Inputs); err != nil {
+		return usageError{err}
 	}
 	for _, in := range o.report.Inputs {
 		p.noteInputs([]keyset.Note{{Name: in.Name}})

@@ -76,6 +76,13 @@ func (f *faults) addf(format string, args ...any) {
 	f.list = append(f.list, fmt.Errorf(format, args...))
 }
 
+// add records an error, unless it is nil.
+func (f *faults) add(err error) {
+	if err != nil {
+		f.list = append(f.list, err)
+	}
+}
+
 // checkRange records an error if a flag's value is out of range.
 func (f *faults) checkRange(flag string, value, least, most int) {
 	if value < least || value > most {

@@ -204,7 +204,7 @@ func (o *compatCommand) presentRun(index int, record *results.Record, path strin
 	if o.details || (isTerminal(o.stdout) && !series && !original.CSV && !original.Quiet) {
 		return errors.Join(err, o.print(record, path))
 	}
-	if verdict := record.Verdict; verdict.Status != results.Valid && (!o.progress.onlyWarnings || wentWrong(record)) {
+	if verdict := record.Verdict; verdict.Status != results.Valid && (!o.progress.onlyWarnings || assess.Run(record).MissedItsLoad()) { // the other verdicts apply to the original too
 		text := fmt.Sprintf("%s is %s", human.Clean(o.line.Runs[index].Title), verdict.Status)
 		first := !slices.ContainsFunc(o.records, func(r *results.Record) bool { return r != record && r.Verdict.Status == verdict.Status })
 		if (first || verdict.Status == results.Errors) && len(verdict.Reasons) > 0 {
@@ -216,10 +216,4 @@ func (o *compatCommand) presentRun(index int, record *results.Record, path strin
 		o.progress.Say("record: %s; loadgen report FOLDER prints it in full", filepath.Dir(path))
 	}
 	return err
-}
-
-// wentWrong reports whether a run did not do what its line asked for. The other verdicts
-// are doubts that apply to the original's results too.
-func wentWrong(record *results.Record) bool {
-	return record.Verdict.Status == results.Errors || assess.Run(record).MissedRate()
 }

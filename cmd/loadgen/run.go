@@ -285,8 +285,7 @@ func (o *runCommand) writeAndPrint(record *results.Record, out string) error {
 		format = cmp.Or(format, output.Table)
 	}
 	gates := o.enforceCompared(o.program, format, record.Gates)
-	failed := record.Verdict.Status == results.Errors && !compare.AcceptsErrors(o.gates, record)
-	if record.Partial != "" || failed || (unwritten != nil && gates == nil) {
+	if assess.Run(record).Failed(compare.AcceptsErrors(o.gates, record)) || (unwritten != nil && gates == nil) {
 		return errReported
 	}
 	return gates

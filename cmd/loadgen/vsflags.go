@@ -85,14 +85,18 @@ func (o *runCommand) runSeveral(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	e := &versus.Experiment{Sides: sides, Runs: o.runs, Turns: o.turns, AsSingleRuns: len(o.systems) > 1}
-	if e.AsSingleRuns && !cmd.Flags().Changed("runs") {
+	sideBySide := len(o.systems) > 1 // "A B" treats each system as a single run does, unlike "A --vs B"
+	e := &versus.Experiment{
+		Sides: sides, Runs: o.runs, Turns: o.turns,
+		GatesJudgeFirst: sideBySide, SparesCrowdedMachine: sideBySide, RepeatsMigration: sideBySide,
+	}
+	if sideBySide && !cmd.Flags().Changed("runs") {
 		e.Runs = 1
 		if gates, _ := compare.ParseGates(o.gateFlags.Texts); slices.ContainsFunc(gates, func(g compare.Gate) bool { return g.Relative }) {
 			e.Runs = compare.MinRuns // runComparison reports a gate that is invalid
 		}
 	}
-	if e.AsSingleRuns && e.Runs == 1 && e.Turns == 0 { // nothing is concluded, so each system migrates if it can
+	if sideBySide && e.Runs == 1 && e.Turns == 0 { // nothing is concluded, so each system migrates if it can
 		versus.EqualThreads(sides)
 	} else {
 		versus.Align(sides, e.Turns != 0)

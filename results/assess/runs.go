@@ -67,3 +67,7 @@ func (r Range) scaled(from, to float64) Range {
 	}
 	return Range{r.Low / from * to, r.High / from * to, r.Kind}
 }
+
+// StallFactor is by how much a metric over all requests of several runs must differ from that of
+// the typical run to show that a few runs were much worse.
+const StallFactor = 1.5

@@ -41,7 +41,7 @@ func inequality(base, other *Summary, m *Metric) string {
 		return "the servers ran on different CPU models"
 	case m.def.Timed() && prioritiesDiffer(a, b) && (base.waitedForCPUs() || other.waitedForCPUs()):
 		return fmt.Sprintf("the servers ran at different priorities (nice %d and %d)", *a.Target.Nice, *b.Target.Nice)
-	case m.Unit == Micros && (assess.RateIsChosen(a) || assess.RateIsChosen(b)) && differ(base.medianRate(), other.medianRate(), 1+rateDifference):
+	case m.Unit == Micros && (assess.RateIsChosen(a) || assess.RateIsChosen(b)) && !comparableRates(base.medianRate(), other.medianRate()):
 		return "the systems chose different target rates; use the same --rate for all runs"
 	case m.Name == "throughput" && slices.ContainsFunc(slices.Concat(base.Records(), other.Records()), func(rec *results.Record) bool {
 		return assess.RateIsChosen(rec) != assess.RateIsChosen(a)
@@ -70,15 +70,15 @@ func (s *Summary) waitedForCPUs() bool {
 	})
 }
 
-// rateDifference is the relative difference of two probed rates from which their
-// latencies cannot be compared.
-const rateDifference = 0.1
-
 func (s *Summary) medianRate() float64 {
 	return lists.Median(lists.Map(s.runs, func(run Run) float64 { return run.Record.Config.RatePerSec }))
 }
 
-func differ(a, b, factor float64) bool { return max(a, b) > factor*min(a, b) }
+// comparableRates reports whether latencies at two rates that loadgen chose can be compared.
+func comparableRates(a, b float64) bool {
+	const mostApart = 1.1
+	return max(a, b) <= mostApart*min(a, b)
+}
 
 // bias holds what may have shifted a metric's ratio between two sides.
 type bias struct {
@@ -198,10 +198,6 @@ func (change *Change) claim(m *Metric) {
 	}
 }
 
-// stallFactor is how many times worse than in the typical run a metric of all
-// requests together must be to show that a few runs were much worse.
-const stallFactor = 1.5
-
 // overAllRequests returns a metric of all requests of a side's runs together. It
 // leaves out the runs in which noise or the load generator explains a bad value. ok
 // is false if the metric does not come from requests.
@@ -229,7 +225,7 @@ func (s *Summary) overAllRequests(m *Metric, typical float64) (value float64, ok
 // but users do not.
 func (s *Summary) stall(m *Metric) string {
 	f := s.Figure(m.Name)
-	if f == nil || f.Pooled == nil || m.worseBy(*f.Pooled/f.Center) < stallFactor {
+	if f == nil || f.Pooled == nil || m.worseBy(*f.Pooled/f.Center) < assess.StallFactor {
 		return ""
 	}
 	worst := slices.Max(f.Values)

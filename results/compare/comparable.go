@@ -15,8 +15,7 @@ import (
 // Limits for reporting differences between the sides.
 const (
 	maxDiffers   = 12
-	rateScatter  = 0.02 // tolerated relative spread of probed rates
-	minOrderRuns = 2    // the order of runs is checked only if both sides have this many
+	minOrderRuns = 2 // the order of runs is checked only if both sides have this many
 )
 
 // checkSides returns an error if comparing the sides would be meaningless.
@@ -155,7 +154,7 @@ func listed(names []string) string {
 }
 
 // rateWarnings returns a warning if the runs probed their own rates and those
-// rates differ by more than rateScatter.
+// rates are not comparable.
 func (c *Comparison) rateWarnings() notice.List {
 	var rates []float64
 	for _, side := range c.Sides {
@@ -169,7 +168,7 @@ func (c *Comparison) rateWarnings() notice.List {
 		return nil
 	}
 	low, high := slices.Min(rates), slices.Max(rates)
-	if high <= low*(1+rateScatter) {
+	if comparableRates(low, high) {
 		return nil
 	}
 	return notice.List{ratesDiffer.Newf("each run derived its own target rate, %.0f to %.0f ops/s: latencies at different rates are not comparable; use the same --rate for all runs", low, high)}

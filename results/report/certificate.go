@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"slotbench/internal/base/dist"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
@@ -183,17 +184,13 @@ func (s distribution) cumulated(name string, shares []float64) plot.Line {
 	return line
 }
 
-// chanceDeviations is a number of standard deviations: 95 of 100 samples are at
-// most this far from the mean.
-const chanceDeviations = 1.96
-
 // requestedCumulated returns the specified distribution as a staircase, which has no
 // points if there is none. Its intervals contain 95 of 100 random samples.
 func (s distribution) requestedCumulated() plot.Line {
 	line := s.cumulated("requested", s.Asked)
 	line.Shape = plot.Steps
 	for i, p := range line.Points {
-		off := chanceDeviations * math.Sqrt(max(0, p.Y*(1-p.Y)/float64(s.Samples)))
+		off := dist.Normal95 * math.Sqrt(max(0, p.Y*(1-p.Y)/float64(s.Samples)))
 		line.Points[i].Low = max(0, p.Y-off)
 		line.Points[i].High = min(1, p.Y+off)
 	}
@@ -214,7 +211,7 @@ func (s distribution) rankPanel(name string) plot.Curves {
 		at := math.Sqrt(float64(b.first) * float64(b.last))
 		keys := float64(b.last - b.first + 1)
 		if len(s.Asked) > 0 {
-			off := chanceDeviations * math.Sqrt(b.asked/float64(s.Samples))
+			off := dist.Normal95 * math.Sqrt(b.asked/float64(s.Samples))
 			asked.Points = append(asked.Points, plot.Point{X: at, Y: b.asked / keys, Low: (b.asked - off) / keys, High: (b.asked + off) / keys})
 		}
 		if b.sent > 0 { // a logarithmic axis cannot show 0

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
@@ -27,15 +28,11 @@ var metricFamilies = [][]string{
 // maxPerFamily limits how many metrics from one family a conclusion names.
 const maxPerFamily = 2
 
-// minThroughputChange is the smallest change in throughput that matters if both
-// sides were offered the same load.
-const minThroughputChange = 0.01
-
 // throughputMatters reports whether a change in throughput is worth mentioning
 // although both sides were offered the same load. The change must be
-// statistically significant and at least minThroughputChange.
+// statistically significant and at least compare.LeastDifference.
 func throughputMatters(change *compare.Change) bool {
-	return change != nil && change.Interval != nil && max(change.Ratio-1, 1-change.Ratio) >= minThroughputChange && !change.Interval.Holds(1)
+	return change != nil && change.Interval != nil && max(change.Ratio-1, 1-change.Ratio) >= compare.LeastDifference-1 && !change.Interval.Holds(1)
 }
 
 // differs reports whether a change, which may be nil, shows a difference.
@@ -148,15 +145,11 @@ func undecidedText(change *compare.Change) string {
 	case compare.Negligible:
 		return text + ", which two processes of one program may differ by"
 	}
-	if pooled := change.Pooled; pooled != nil && max(*pooled/change.Ratio, change.Ratio / *pooled) >= notablePooled {
+	if pooled := change.Pooled; pooled != nil && max(*pooled/change.Ratio, change.Ratio / *pooled) >= assess.StallFactor {
 		return fmt.Sprintf("%s in the typical run, but %s over all requests", text, changeText(*pooled))
 	}
 	return text + ", which may be chance"
 }
-
-// notablePooled is the factor between the change of the typical run and that over all
-// requests from which a conclusion names both.
-const notablePooled = 1.5
 
 // referenceProduct is the product of the reference server in records. Its version is
 // that of the Redis which it imitates, and would read as the version of slotbench.

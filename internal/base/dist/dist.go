@@ -9,6 +9,9 @@ import (
 	"gonum.org/v1/gonum/mathext"
 )
 
+// Normal95 is half the width of a 95 % confidence interval, in standard deviations.
+const Normal95 = 1.96
+
 // NormalCDF returns the probability that a standard normal variable is at most z.
 func NormalCDF(z float64) float64 { return math.Erfc(-z/math.Sqrt2) / 2 }
 

@@ -34,6 +34,19 @@ type Input struct {
 	Beginning uint64 `json:"-"`
 }
 
+// RefuseCopies returns an error for each log that begins with the same requests at the same times
+// as another. Each request would count twice, and hit the second time. It is for the traces and
+// pipes that keyset.CheckLogs cannot compare before they are read.
+func RefuseCopies(logs []Input) (err error) {
+	for i, log := range logs {
+		same := func(other Input) bool { return other.Beginning == log.Beginning }
+		if at := slices.IndexFunc(logs[:i], same); at >= 0 && log.Beginning != 0 {
+			err = errors.Join(err, fmt.Errorf("%s begins with the same requests as %s, so it is a copy, and would count twice: name one of them", log.Name, logs[at].Name))
+		}
+	}
+	return err
+}
+
 // ErrNoTraffic is the error for a file of another format.
 var ErrNoTraffic = errors.New("want the output of MONITOR, a cache trace of Twitter, Meta or libCacheSim, or a trace with one key a line")
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"math/bits"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -157,7 +156,7 @@ func (s *Save) isAheadOf(other *Save) bool {
 func (v *Inventory) laterSave(s *Save, kept []*Save) (later *Save, proof string) {
 	for _, k := range kept {
 		switch {
-		case isSameFile(s.path, k.path), s.keys > 0 && s.checksum != 0 && s.checksum == k.checksum:
+		case Repeats(s.path, []string{k.path}), s.keys > 0 && s.checksum != 0 && s.checksum == k.checksum:
 			return k, "is a copy of"
 		case s.sharesHistory(k) && !haveOwnSlots(s, k):
 			return k, "has the replication id of"
@@ -209,12 +208,6 @@ func (s *Save) spansMostOf(other *Save) bool {
 		others |= uint64(min(other.bySlot[at], 1)) << (at * 64 / len(s.bySlot))
 	}
 	return float64(bits.OnesCount64(own&others)) > most*float64(bits.OnesCount64(others))
-}
-
-func isSameFile(a, b string) bool {
-	x, errA := os.Stat(a)
-	y, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(x, y)
 }
 
 func (s *Save) sharesHistory(other *Save) bool {

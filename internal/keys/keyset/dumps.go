@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/keys/inventory"
 )
 
 // maxDumpReaders limits the RDB files that are read at once. Each takes megabytes for
@@ -15,7 +16,7 @@ const maxDumpReaders = 16
 // cluster are. No such input depends on what was read before it.
 func (o *Options) areDistinctDumps(inputs []string) bool {
 	for i, name := range inputs {
-		if !o.dumps[name] || Repeats(name, inputs[:i]) {
+		if !o.dumps[name] || inventory.Repeats(name, inputs[:i]) {
 			return false
 		}
 	}

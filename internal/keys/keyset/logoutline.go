@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/base/hash"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/unpack"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/slot"
@@ -134,7 +135,7 @@ func eachLog(ctx context.Context, path string, read func(name string, file *unpa
 // several. It leaves alone what can be read only once.
 func outlineLogs(ctx context.Context, inputs []string) (logs []*outline) {
 	for i, path := range inputs {
-		if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() || Repeats(path, inputs[:i]) {
+		if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() || inventory.Repeats(path, inputs[:i]) {
 			continue
 		}
 		eachLog(ctx, path, func(name string, file *unpack.File) error {

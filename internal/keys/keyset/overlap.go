@@ -3,7 +3,6 @@ package keyset
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 
 	"slotbench/internal/base/lists"
@@ -149,16 +148,6 @@ func (s *Summary) claimPart(name string, rows []InputRow, all origins) error {
 	}
 	s.overlaps = append(s.overlaps, copies...)
 	return nil
-}
-
-// Repeats reports whether an input is the same file as an earlier one, as when
-// patterns overlap.
-func Repeats(name string, earlier []string) bool {
-	info, err := os.Stat(name)
-	return err == nil && info.Mode().IsRegular() && slices.ContainsFunc(earlier, func(other string) bool {
-		before, err := os.Stat(other)
-		return err == nil && os.SameFile(info, before)
-	})
 }
 
 // fingerprint recognises the keys of an input in another format, and after small

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/dist"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/keytoken"
 	"slotbench/internal/keys/template"
@@ -28,7 +29,7 @@ func (c *Collector) addTemplate(t *template.Template) (hash uint64) {
 	if !t.HasBytes {
 		all.amount[size], all.largest = 0, 0
 	}
-	if e := t.BytesError() / 1.96; e > 0 {
+	if e := t.BytesError() / dist.Normal95; e > 0 {
 		all.variance = e * e
 	}
 	lost := t.Text == template.Other // its keys are missing from any of the rows

@@ -83,7 +83,7 @@ type Interval struct {
 // deviations that go with it.
 const (
 	tail       = 0.025
-	deviations = 1.96
+	deviations = dist.Normal95
 )
 
 // Imbalance returns the largest ratio of a node's requests to its target, if the slots

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"slotbench/internal/base/dist"
 	"slotbench/internal/base/hash"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/rdb"
@@ -57,13 +58,13 @@ type Stats struct {
 func (s *Stats) BytesError() float64 {
 	n, all := s.measured, s.measured+float64(s.Estimated)
 	if s.Estimated == 0 {
-		return 1.96 * math.Sqrt(s.variance)
+		return dist.Normal95 * math.Sqrt(s.variance)
 	}
 	if n < 2 {
 		return -1
 	}
 	spread := max(0, s.measuredSquares-s.measuredBytes*s.measuredBytes/n) / (n - 1)
-	return 1.96 * math.Sqrt(all*float64(s.Estimated)/n*spread+s.variance)
+	return dist.Normal95 * math.Sqrt(all*float64(s.Estimated)/n*spread+s.variance)
 }
 
 // LargestBytes returns the size of the largest key.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"slotbench/internal/base/dist"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/text/human"
@@ -53,13 +54,9 @@ const NoKeys = "There are no keys."
 // table shows the fullest.
 const MaxNodeRows = 48
 
-// Normal95 is the number of standard errors on either side of the mean that
-// contain 95 % of a normal distribution.
-const Normal95 = 1.96
-
 // BytesError returns the margin of error (95 % confidence) of a byte total that
 // was estimated from a sample.
-func BytesError(s *keyset.Summary) float64 { return Normal95 * math.Sqrt(s.BytesVariance) }
+func BytesError(s *keyset.Summary) float64 { return dist.Normal95 * math.Sqrt(s.BytesVariance) }
 
 // describeSample returns a sentence that says how accurate estimated sizes are.
 func describeSample(s *keyset.Summary) string {

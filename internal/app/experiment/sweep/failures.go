@@ -1,11 +1,11 @@
 package sweep
 
 import (
-	"errors"
 	"fmt"
 	"strconv"
 
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
@@ -61,10 +61,10 @@ func (s *series) blame(f pointFailure) error {
 
 // runError returns why a run does not count, or nil.
 func runError(record *results.Record, err error) error {
-	if err == nil && record.Partial != "" {
-		return errors.New(record.Partial)
+	if err != nil {
+		return err
 	}
-	return err
+	return assess.Run(record).Stopped()
 }
 
 // checkUnchanged returns an error if a point's server is no longer that of its first

@@ -14,6 +14,8 @@ import (
 	"slotbench/internal/app/run"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
+	"slotbench/results/compare"
 )
 
 // choosesRate reports whether pilots choose the rate, since a side would otherwise choose its own.
@@ -60,7 +62,7 @@ func (s *series) pilot(ctx context.Context, side int) (*results.Record, error) {
 		return nil, err
 	case record.Partial != "":
 		return nil, errors.New(record.Partial)
-	case s.choosesRate() && (record.Totals.OpsPerSec <= 0 || s.rulesOutConclusion(record)):
+	case s.choosesRate() && (record.Totals.OpsPerSec <= 0 || assess.Run(record).RulesOutConclusion(compare.AcceptsErrors(s.Gates, record))):
 		return nil, fmt.Errorf("it found no peak throughput: %v", record.Verdict.Reasons)
 	}
 	return record, nil
@@ -76,7 +78,7 @@ func (s *series) chooseRate(pilots []*results.Record) {
 		own := pilot.Config.Connections
 		peak *= min(1, float64(cmp.Or(s.common[i].Connections, own))/float64(own)) // fewer connections carry at least their share
 		share := engine.ProbeShare
-		if s.AsSingleRuns {
+		if s.SparesCrowdedMachine {
 			share = engine.ShareOfPeak(pilot)
 		}
 		least = min(least, peak)

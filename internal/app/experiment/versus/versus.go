@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
@@ -33,9 +34,13 @@ type Experiment struct {
 	Gates   []compare.Gate
 	// UndecidedPasses allows gates whose metric the runs will not measure.
 	UndecidedPasses bool
-	// AsSingleRuns chooses the rate and repeats the default migration as a single run does.
-	// Otherwise the rate is half of the lowest peak, and slots migrate once.
-	AsSingleRuns bool
+	// GatesJudgeFirst applies absolute gates to the first side too, which is then no baseline.
+	GatesJudgeFirst bool
+	// SparesCrowdedMachine lowers the rate as a single run does if the servers share few CPUs
+	// with loadgen. Otherwise the rate is half of the lowest peak.
+	SparesCrowdedMachine bool
+	// RepeatsMigration repeats the default migration until its p99 has enough requests.
+	RepeatsMigration bool
 
 	setups []*run.Setup // one for each side; set by Prepare
 }
@@ -68,7 +73,7 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 // gatesOfFirst returns the gates that judge the first of several sides too. None judges a
 // baseline, but systems that merely stand side by side must all keep an absolute limit.
 func (e *Experiment) gatesOfFirst() []compare.Gate {
-	return slices.DeleteFunc(slices.Clone(e.Gates), func(g compare.Gate) bool { return g.Relative || !e.AsSingleRuns })
+	return slices.DeleteFunc(slices.Clone(e.Gates), func(g compare.Gate) bool { return g.Relative || !e.GatesJudgeFirst })
 }
 
 // series holds the state of a comparison while its runs are made.
@@ -156,7 +161,7 @@ func (s *series) run(side int, seed uint64, dir string) experiment.RunSpec {
 	systems := lists.Map(s.Sides, func(c *Side) system.Options { return c.Options.System })
 	return experiment.RunSpec{
 		Options: s.Sides[side].Options.Repetition(seed), Folder: dir, Among: systems,
-		Common: s.common[side], MigrateForP99: s.AsSingleRuns,
+		Common: s.common[side], MigrateForP99: s.RepeatsMigration,
 	}
 }
 
@@ -178,15 +183,10 @@ func remaining(elapsed time.Duration, made, total int) string {
 func (s *series) keep(side int, name string, record *results.Record) error {
 	s.sides[side].Runs = append(s.sides[side].Runs, compare.Run{Path: filepath.Join(s.runner.Folder, name), Record: record})
 	s.order.Sides[side].Runs = append(s.order.Sides[side].Runs, name)
-	failed := record.Verdict.Status == results.Errors
-	if record.Partial != "" || (failed && !compare.AcceptsErrors(s.Gates, record)) {
+	assessed, errorsAllowed := assess.Run(record), compare.AcceptsErrors(s.Gates, record)
+	if assessed.Failed(errorsAllowed) {
 		s.partial++
 	}
-	s.hopeless = s.hopeless || record.Partial != "" || s.rulesOutConclusion(record)
+	s.hopeless = s.hopeless || assessed.Stopped() != nil || assessed.RulesOutConclusion(errorsAllowed)
 	return s.order.write(s.runner.Folder)
-}
-
-// rulesOutConclusion reports whether a run had more errors than a comparison or its gates accept.
-func (e *Experiment) rulesOutConclusion(record *results.Record) bool {
-	return record.Verdict.Status == results.Errors && !record.RareErrors() && !compare.AcceptsErrors(e.Gates, record)
 }
