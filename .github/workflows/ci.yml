@@ -5,6 +5,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call: # by release.yml
   schedule: # with --cold
     - cron: "53 1 * * *"
 permissions:
@@ -23,7 +24,8 @@ jobs:
       - uses: actions/setup-go@v5
         id: go
         with:
-          go-version-file: go.mod
+          go-version: "1.26" # as in release.yml; the nightly jobs take the oldest, from go.mod
+          check-latest: true
       - uses: mamba-org/setup-micromamba@v2 # scripts/peers takes Valkey and the linters from conda-forge
       - uses: actions/cache@v4 # saved once for each set of dependencies and build flags
         if: github.event_name != 'schedule'

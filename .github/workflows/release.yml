@@ -1,12 +1,17 @@
-# Attaches the packages of scripts/package to the release of a tag such as v1.2.3.
+# Tests a tag such as v1.2.3, and publishes its release with the packages of scripts/package.
 name: release
 on:
   push:
     tags: ["v[0-9]*"]
 permissions:
-  contents: write # creates the release
+  contents: read
 jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
   packages:
+    needs: test
+    permissions:
+      contents: write # creates the release
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
@@ -16,7 +21,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: "1.26" # go.mod would give 1.26.0, without the later security fixes
+          check-latest: true
           cache: false
       - name: Measure with this machine's package
         run: scripts/package --try
@@ -27,9 +33,11 @@ jobs:
           scripts/package
           cd dist
           sha256sum slotbench-* >SHA256SUMS
-      - name: Attach them to the release
+      - name: Publish the release
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
-          gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1 || gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes
+          # An immutable release takes no files once it is published.
+          gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1 || gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes
           gh release upload "$GITHUB_REF_NAME" dist/* --clobber
+          gh release edit "$GITHUB_REF_NAME" --draft=false
