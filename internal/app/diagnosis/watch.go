@@ -29,6 +29,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/stalls"
 	"slotbench/internal/redis/inspect"
@@ -124,9 +125,8 @@ func Start(ctx context.Context, o Options) *Watch {
 	w.finishing = finishing
 	w.abort = abort
 	begun := make(chan struct{}, len(o.Nodes))
+	w.logs = lists.Map(o.Nodes, func(node Node) *nodeLog { return &nodeLog{addr: node.Addr, unseen: node.Unseen, traits: node.Product} })
 	for i, node := range o.Nodes {
-		log := &nodeLog{addr: node.Addr, unseen: node.Unseen, traits: node.Product}
-		w.logs = append(w.logs, log)
 		if node.Client == nil {
 			begun <- struct{}{}
 			continue
