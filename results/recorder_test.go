@@ -10,7 +10,6 @@ import (
 
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 )
 
 const second = int64(time.Second)
@@ -354,7 +353,6 @@ func TestOddOptionsAndOutcomes(t *testing.T) {
 // TestConcurrentUse uses workers, windows and Live at the same time, for the
 // race detector.
 func TestConcurrentUse(t *testing.T) {
-	testkit.Race(t)
 	const workers, each = 4, 5000
 	r := NewRecorder(RecorderOptions{Workers: workers, Ops: []string{"GET"}, Interval: time.Millisecond})
 	var group sync.WaitGroup
@@ -385,7 +383,6 @@ func TestConcurrentUse(t *testing.T) {
 }
 
 func TestLive(t *testing.T) {
-	testkit.Race(t)
 	r := NewRecorder(RecorderOptions{Ops: []string{"GET"}, Interval: time.Second})
 	if live := r.Live(); live != (Live{}) {
 		t.Errorf("before the first request: %+v", live)

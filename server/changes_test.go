@@ -79,7 +79,6 @@ func changesPassBeforeReplies(t *testing.T, start starter) {
 // Another loop must answer reads of other keys meanwhile, but must not show the
 // changed key before the change is stored.
 func TestReadersWaitOnlyForWhatTheyRead(t *testing.T) {
-	testkit.Race(t)
 	var holding atomic.Bool
 	entered, release := make(chan struct{}, 2), make(chan struct{})
 	s := startServer(t, 2, command.Config{

@@ -2,14 +2,11 @@ package server
 
 import (
 	"testing"
-
-	"slotbench/internal/testkit"
 )
 
 // TestIdleClockPauses checks that an idle server ticks only rarely until a loop
 // has work again.
 func TestIdleClockPauses(t *testing.T) {
-	testkit.Race(t)
 	s := &Server{loops: []*loop{{}, {}}, clockWoken: make(chan struct{}, 1)}
 	w := &clockwork{Server: s, govern: newGovernTicker(s)}
 	defer w.govern.Stop()

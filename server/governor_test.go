@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/testkit"
 	"slotbench/server/command"
 )
 
@@ -169,7 +168,6 @@ func TestPinnedConnectionsStay(t *testing.T) {
 // TestLoopsShareConnections changes the number of loops of a real server. One
 // connection is blocked meanwhile, and must follow after its reply.
 func TestLoopsShareConnections(t *testing.T) {
-	testkit.Race(t)
 	const connections = 50
 	s := startServer(t, 32, command.Config{})
 	s.activate(5)

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/peer"
-	"slotbench/internal/testkit"
 	"slotbench/server/command"
 )
 
@@ -156,7 +155,6 @@ func transfers(t *testing.T, use []mover) (wrong int) {
 }
 
 func TestTransfersAreAtomic(t *testing.T) {
-	testkit.Race(t)
 	var whole []mover
 	for _, m := range movers {
 		if !m.torn {
@@ -183,7 +181,6 @@ func TestTornTransfersAreSeen(t *testing.T) {
 // SET in a transaction. At the same time, scripts and plain commands increment
 // the same key.
 func TestWatchedIncrementsLoseNothing(t *testing.T) {
-	testkit.Race(t)
 	addr := startAtomic(t)
 	if n := countUp(t, addr, true); n != atomicClients*atomicRounds {
 		t.Errorf("counted to %d, want %d", n, atomicClients*atomicRounds)

@@ -17,6 +17,17 @@ jobs:
         with:
           go-version-file: go.mod
       - run: scripts/newcomer --long
+  race: # all short tests, also those that .ci/run leaves out under the race detector
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - uses: mamba-org/setup-micromamba@v2
+      - run: sudo env "PATH=$PATH" scripts/peers
+      - run: scripts/test --race
   short:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

@@ -218,3 +218,17 @@ func TestBalanceWeighsTheDoubtsOfAPlan(t *testing.T) {
 	heavy := slot.Of([]byte("3")) // a hash tag with large keys on the first node
 	expect(t, slices.Concat(command(heavy, heavy, 0, 1), apply), "Moved 1 slot", doubt)
 }
+
+// TestRunOnACluster is what scripts/test --all runs of this program under the race detector.
+func TestRunOnACluster(t *testing.T) {
+	testkit.LongButRaced(t)
+	url, _, held := unbalancedCluster(t)
+	recording := filepath.Join(t.TempDir(), "recording")
+	expect(t, []string{"latency", url, "--duration", "500ms"})
+	expect(t, []string{"record", url, "--duration", "500ms", "--out", recording})
+	for _, input := range []string{url, recording} {
+		if r := keysReport(t, "", input); r.Keys != uint64(held) {
+			t.Errorf("%s has %d keys, want %d", input, r.Keys, held)
+		}
+	}
+}

@@ -1,6 +1,6 @@
 // Package testkit is the test kit of the module:
 //
-//   - [Long], [Race] and [RealTime] declare in which runs of scripts/test a test takes part.
+//   - [Long], [NoRace] and [RealTime] declare in which runs of scripts/test a test takes part.
 //   - [Timeout], [Context], [Eventually] and [Until] wait with a deadline.
 //   - [Golden] compares output with a file, and the flag -rewrite updates the file.
 //   - [ReadFile] and [ReadTree] read what a program has written.
@@ -20,20 +20,31 @@ import "testing"
 // tests apart from those that lack a program.
 const LongReason = "a long test, which -short leaves out"
 
+// NoRaceReason begins what a test says when NoRace skips it.
+const NoRaceReason = "not under the race detector"
+
 // Long skips the test under -short, as scripts/test runs it without --all.
 // Call it first in a test that takes more than about half a second of CPU time,
 // or waits for more than two seconds.
 func Long(t testing.TB) {
 	t.Helper()
-	if testing.Short() && !raceDetector {
+	if testing.Short() {
 		t.Skip(LongReason)
 	}
 }
 
-// Race declares that goroutines share memory in this test, so that
-// scripts/test --all repeats it under the race detector. That run uses -short
-// for smaller inputs, and Long does not skip there.
-//
-// The call does nothing. scripts/test finds it in the source, so it must stand
-// in the Test function itself, not in a function that the test calls.
-func Race(*testing.T) {}
+// LongButRaced is like Long, but the race detector runs the test with the short ones.
+func LongButRaced(t testing.TB) {
+	t.Helper()
+	if !RaceDetector {
+		Long(t)
+	}
+}
+
+// NoRace skips the test under the race detector, which otherwise runs every short test.
+func NoRace(t testing.TB, why string) {
+	t.Helper()
+	if RaceDetector {
+		t.Skip(NoRaceReason + ": " + why)
+	}
+}

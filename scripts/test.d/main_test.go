@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -43,6 +44,11 @@ func TestReport(t *testing.T) {
 			wantOutput:  "SKIP  p TestC: redis-server not found: TestC\n",
 			wantError:   "tests were skipped",
 		},
+		"a test may opt out of the race detector": {
+			events:      slices.Concat(passes, long, ended("TestH", "skip", "    h_test.go:1: "+testkit.NoRaceReason+": it counts allocations"), packagePasses),
+			forbidSkips: true,
+			wantOutput:  "     1  not under the race detector\n",
+		},
 		"a failed test shows its output": {
 			events:     slices.Concat(passes, ended("TestE", "fail", "    e_test.go:5: got 1, want 2"), packageFails),
 			wantOutput: "---- p TestE\n    e_test.go:5: got 1, want 2\n",
@@ -79,18 +85,18 @@ func TestReport(t *testing.T) {
 	}
 }
 
-func TestRaceTests(t *testing.T) {
-	const source = `package p
-func TestShares(t *testing.T) { t.Parallel(); testkit.Race(t) }
-func TestAlone(t *testing.T) { testkit.Long(t) /* testkit.Race(t) */ }
-func TestInSubtest(t *testing.T) { t.Run("a", func(t *testing.T) { testkit.Race(t) }) }
-`
-	got, err := callers("Race", "p_test.go", []byte(source))
-	if want := []string{"TestShares", "TestInSubtest"}; err != nil || !slices.Equal(got, want) {
-		t.Errorf("got %v, %v; want %v", got, err, want)
-	}
-	_, err = callers("Race", "p_test.go", []byte(source+"func start(t *testing.T) { testkit.Race(t) }\n"))
-	if err == nil || !strings.Contains(err.Error(), "p_test.go:5") {
-		t.Errorf("a call outside a test: got %v, want an error with its line", err)
+func TestEveryStepMustReport(t *testing.T) {
+	for steps, want := range map[string]string{
+		"step a true; step b true":                           "all passed",
+		"step a true; step b false":                          "FAILED: b",
+		"step a true; step b sh -c 'exit 3'":                 "SKIPPED: b\nall passed",
+		"FORBID_SKIPS=1; step a true; step b sh -c 'exit 3'": "FAILED: b",
+		`(step a sh -c 'kill -9 $PPID'; step b true)`:        "FAILED: a\nFAILED: b",
+	} {
+		script := exec.Command("bash", "-c", `FORBID_SKIPS=; . ./steps.sh; log=$0; `+steps+"; conclude a b", t.TempDir())
+		out, err := script.CombinedOutput()
+		if !strings.Contains(string(out), want) || (err == nil) != strings.Contains(want, "all passed") {
+			t.Errorf("%s: %v, want %q in\n%s", steps, err, want, out)
+		}
 	}
 }

@@ -36,11 +36,12 @@ type test struct{ pkg, name string }
 
 // tally counts the results of tests, and prints failures as they arrive.
 type tally struct {
-	out                  io.Writer
-	running              map[test][]string // the output of each test that has not ended
-	passed, failed, long int
-	lacking              map[test]string // the reason of each skip, except those of testkit.Long
-	failedPackages       []string
+	out            io.Writer
+	running        map[test][]string // the output of each test that has not ended
+	passed, failed int
+	long, unraced  int             // skipped by testkit.Long and testkit.NoRace
+	lacking        map[test]string // the reason of each other skip
+	failedPackages []string
 }
 
 // report reads the events of go test. It prints a line for each package, the
@@ -72,7 +73,7 @@ func report(events io.Reader, out io.Writer, forbidSkips bool) error {
 		return errors.New("go test ended before its tests did")
 	case t.passed == 0:
 		return errors.New("no test ran")
-	case forbidSkips && t.long+len(t.lacking) > 0:
+	case forbidSkips && len(t.lacking) > 0:
 		return errors.New("tests were skipped, which FORBID_SKIPS forbids")
 	}
 	return nil
@@ -105,6 +106,8 @@ func (t *tally) endTest(id test, outcome string) {
 	case "skip":
 		if reason := skipReason(t.running[id]); reason == testkit.LongReason {
 			t.long++
+		} else if strings.HasPrefix(reason, testkit.NoRaceReason) {
+			t.unraced++
 		} else {
 			t.lacking[id] = reason
 		}
@@ -165,9 +168,12 @@ func skipReason(output []string) string {
 }
 
 func (t *tally) summarize(listSkips bool) {
-	fmt.Fprintf(t.out, "\n%d passed, %d failed, %d skipped\n", t.passed, t.failed, t.long+len(t.lacking))
+	fmt.Fprintf(t.out, "\n%d passed, %d failed, %d skipped\n", t.passed, t.failed, t.long+t.unraced+len(t.lacking))
 	if t.long > 0 {
 		fmt.Fprintf(t.out, "%6d  long tests: ./scripts/test --all runs them\n", t.long)
+	}
+	if t.unraced > 0 {
+		fmt.Fprintf(t.out, "%6d  %s\n", t.unraced, testkit.NoRaceReason)
 	}
 	if listSkips {
 		for _, id := range slices.SortedFunc(maps.Keys(t.lacking), compareTests) {

@@ -5,14 +5,12 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/testkit"
 	"slotbench/server/store"
 )
 
 // TestChangeDuringARetryWakesTheClient changes a client's second key while another
 // event loop runs its command again for the first, in vain.
 func TestChangeDuringARetryWakesTheClient(t *testing.T) {
-	testkit.Race(t)
 	var duringRetry func()
 	awaitB := func(c *Context) {
 		if c.mode == Retried {

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 	"slotbench/server/store"
 	"slotbench/server/topology"
 )
@@ -122,7 +121,6 @@ func popped(key, value string) string {
 }
 
 func TestBlockedClientsAreServedInOrder(t *testing.T) {
-	testkit.Race(t)
 	for name, router := range map[string]Router{"standalone": nil, "cluster": scriptedRouter{}} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestClients(t, router)

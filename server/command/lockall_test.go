@@ -10,7 +10,6 @@ import (
 
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 	commands "slotbench/server/command"
 	"slotbench/server/journal"
 	"slotbench/server/store"
@@ -92,7 +91,6 @@ func (p *keySnapshot) Preserve(s slot.Slot, t store.Table) {
 // the journal has recorded since. The resulting data must match the original's
 // final data.
 func TestSnapshotAndJournalGiveAllKeys(t *testing.T) {
-	testkit.Race(t)
 	const loops = 3
 	steps, snapshots := 1500, 6
 	if testing.Short() {

@@ -122,7 +122,6 @@ func TestTransactionLocksScriptsSlots(t *testing.T) {
 }
 
 func TestPauseWaitsForRunningWrites(t *testing.T) {
-	testkit.Race(t)
 	g := newGate()
 	b := newTestContext(t, nil, g.command())
 	written := b.another().begin("GATE k")
@@ -145,7 +144,6 @@ func TestPauseWaitsForRunningWrites(t *testing.T) {
 // TestPauseDelaysAdmittedWrites pauses after commands were admitted, but before
 // they begin off the event loop.
 func TestPauseDelaysAdmittedWrites(t *testing.T) {
-	testkit.Race(t)
 	for _, line := range []string{"FLUSHALL", "SORT l BY w* STORE k", `EVAL "redis.call('dbsize') redis.call('del', 'l')" 0`} {
 		b := newTestContext(t, nil)
 		b.run("RPUSH l 1")

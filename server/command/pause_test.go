@@ -5,14 +5,12 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/testkit"
 	"slotbench/server/journal"
 )
 
 // TestHoldWritesStopsChanges calls HoldWrites repeatedly while several
 // event loops write. After HoldWrites has returned, the journal must not grow.
 func TestHoldWritesStopsChanges(t *testing.T) {
-	testkit.Race(t)
 	const loops, steps, holds, moments = 3, 1500, 10, 2
 	log := journal.New(0, 1<<30)
 	w := newTestDispatcher(t, streamLimits[0], log)

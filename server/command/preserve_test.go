@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/testkit"
 	"slotbench/server/value"
 )
 
@@ -13,7 +12,6 @@ import (
 // another goroutine has saved the slot. Clients that use other slots must not
 // wait.
 func TestLargeSlotIsPreservedOffTheLoop(t *testing.T) {
-	testkit.Race(t)
 	for _, lines := range [][]string{
 		{"SET {x}2 1"},
 		{"LPUSH {x}list 1"},

@@ -73,7 +73,6 @@ func TestBusyScript(t *testing.T) {
 // same value. Other clients must never see different values. The scripts and
 // other clients also increment a counter, which must not lose any increment.
 func TestScriptsAreAtomic(t *testing.T) {
-	testkit.Race(t)
 	for _, cluster := range []bool{false, true} {
 		addr := startNode(t, cluster)
 		if cluster {
@@ -139,7 +138,6 @@ return n`
 // keys in two slots without declaring them. Half of the scripts use them in the
 // opposite order, which must not cause a deadlock.
 func TestScriptsWithUndeclaredKeys(t *testing.T) {
-	testkit.Race(t)
 	addr := startNode(t, false)
 	const text = `
 local from, to = ARGV[1], ARGV[2]

@@ -8,14 +8,12 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 )
 
 // TestSortSeesOneMoment runs SORT with BY keys in many slots while another client
 // changes all of them together. SORT must never see a mixture of old and new
 // values.
 func TestSortSeesOneMoment(t *testing.T) {
-	testkit.Race(t)
 	b := newTestContext(t, nil)
 	const elements, rounds = 20, 300
 	var push strings.Builder

@@ -178,7 +178,6 @@ func TestLightCommandsStayOnTheLoop(t *testing.T) {
 // TestManyArgumentsLeaveTheLoop checks that commands with very many arguments
 // run off the event loop.
 func TestManyArgumentsLeaveTheLoop(t *testing.T) {
-	testkit.Race(t)
 	b := newTestContext(t, nil)
 	many := strings.Repeat(" {k}x v", 2500)
 	for _, line := range []string{"MSET" + many, "DEL" + many, "MGET" + many, "HSET {k}h" + many, "WATCH" + many,

@@ -176,7 +176,6 @@ func TestAssignIgnoresExpiredKeys(t *testing.T) {
 // Meanwhile, commands lock the slot, check its owner, and write if this node
 // owns it. When the slot has another owner, no command may write any more.
 func TestChangesMeetCommands(t *testing.T) {
-	testkit.Race(t)
 	p, st := newPlane(t, 0)
 	configure(t, p, shardJSON("a", 1, low), shardJSON("b", 2, high))
 	var group sync.WaitGroup

@@ -6,8 +6,6 @@ import (
 	"runtime"
 	"sync"
 	"testing"
-
-	"slotbench/internal/testkit"
 )
 
 // drain reads all bytes that are available now.
@@ -29,7 +27,6 @@ func pattern(offset int64, n int) []byte {
 }
 
 func TestReadersSeeEveryByteOnce(t *testing.T) {
-	testkit.Race(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	const begin = 12345
 	l := New(begin, 0)
@@ -105,7 +102,6 @@ func TestNextUntilStopsAtEnd(t *testing.T) {
 }
 
 func TestWritersAndReadersAtOnce(t *testing.T) {
-	testkit.Race(t)
 	l := New(0, 0)
 	const writers, each = 4, 2000
 	reader := l.ReadOn()
@@ -131,7 +127,6 @@ func TestWritersAndReadersAtOnce(t *testing.T) {
 // longer than a block. Whenever a reader reads up to End, it must get whole
 // records, each at the offset that Append has returned.
 func TestReadersWaitForCopies(t *testing.T) {
-	testkit.Race(t)
 	const writers, each = 8, 300
 	l := New(0, 0)
 	reader := l.ReadOn()

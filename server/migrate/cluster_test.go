@@ -127,8 +127,7 @@ func move(from, to *member, s slot.Slot, keysAtOnce int) {
 // writers change its keys. In the end, the slot's owner must have every key
 // with the last value that its writer has set. The other node must have no key.
 func TestMigrationUnderLoad(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	const (
 		writers = 4
 		steps   = 600 // number of operations of each writer

@@ -231,7 +231,6 @@ func TestDeadIdleLink(t *testing.T) {
 // opposite orders. Each key must be moved once, and the migrations must not
 // block each other for ever.
 func TestTwoMigrationsOfTheSameKeys(t *testing.T) {
-	testkit.Race(t)
 	var mu sync.Mutex
 	restored := make(map[string]int)
 	s := newSource(t, script(t, func(words []string) string {
@@ -272,7 +271,6 @@ func TestTwoMigrationsOfTheSameKeys(t *testing.T) {
 }
 
 func TestCloseEndsTransfers(t *testing.T) {
-	testkit.Race(t)
 	asked := make(chan struct{})
 	never := make(chan struct{})
 	t.Cleanup(func() { close(never) })

@@ -90,7 +90,6 @@ func TestRedisCLI(t *testing.T) {
 // Meanwhile, the source must answer a read of the key. A write to the key must
 // wait, and must run after the migration has failed.
 func TestWritesOfKeysInFlightWait(t *testing.T) {
-	testkit.Race(t)
 	ours := startNode(t, false)
 	target := newSilent(t)
 	ours.conn.Text("SET", "k", "old")

@@ -184,7 +184,6 @@ func TestKeysOfARealServer(t *testing.T) {
 // TestAppendOnlyAtRunTime turns the append-only file off and on with CONFIG SET
 // while clients change keys. The last file must have all keys.
 func TestAppendOnlyAtRunTime(t *testing.T) {
-	testkit.Race(t)
 	dir := t.TempDir()
 	want := ""
 	t.Run("run", func(t *testing.T) {
@@ -213,8 +212,7 @@ func TestAppendOnlyAtRunTime(t *testing.T) {
 // snapshot. DEBUG LOADAOF must load the file even if appendonly is no. If there
 // is no file, it must keep the keys.
 func TestRewriteAfterSave(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	c := peer.Dial(t, startNode(t, func(c *server.Config) { c.Debug, c.Saving.SavePauseMicros = "yes", 1_000_000 }))
 	c.Text("SET", "k", "v")

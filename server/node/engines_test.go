@@ -39,8 +39,7 @@ var conformance = []struct {
 }
 
 func TestEngines(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	for _, engine := range server.Engines() {
 		start := func(t *testing.T, change func(*server.Config), log ...*slog.Logger) string {
 			t.Helper()

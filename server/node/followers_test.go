@@ -49,8 +49,7 @@ func change(c *peer.Conn, load *peer.Load, steps int) {
 // change, and breaks their connections several times. In the end, the replicas
 // must have the node's data, after a single full sync.
 func TestFollowersHaveTheSameData(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	eachRealServer(t, func(t *testing.T) {
 		for name, parameters := range map[string][]string{
 			"marked": {"repl-diskless-sync", "yes"}, "by length": {"repl-diskless-sync", "no"},

@@ -96,7 +96,6 @@ var libraryUses = []struct {
 // TestGoRedis runs the typical uses of go-redis on one node and on a cluster of
 // three nodes, with RESP2 and RESP3.
 func TestGoRedis(t *testing.T) {
-	testkit.Race(t)
 	useLibrary(t, map[string][]string{"node": {startNode(t, nil)}, "cluster": startCluster(t, 3)})
 }
 

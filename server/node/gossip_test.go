@@ -147,7 +147,6 @@ func TestDflyClusterConfigEndsGossip(t *testing.T) {
 // across a restart, even on another port. A second node must not be able to use
 // the same file.
 func TestGossipingNodeRestarts(t *testing.T) {
-	testkit.Race(t)
 	t.Parallel()
 	config := server.DefaultConfig(1)
 	config.Bind, config.Port, config.Dir, config.ClusterEnabled, config.Cluster.File = []string{"127.0.0.1"}, 0, t.TempDir(), true, "nodes.conf"

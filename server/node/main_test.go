@@ -173,7 +173,6 @@ func TestPortInUse(t *testing.T) {
 }
 
 func TestMainEndsWithItsContext(t *testing.T) {
-	testkit.Race(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	out, in := io.Pipe()
 	code := make(chan int, 1)

@@ -11,7 +11,6 @@ import (
 
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 	"slotbench/server"
 	"slotbench/server/persist"
 	"slotbench/server/store"
@@ -22,7 +21,6 @@ import (
 // changes two slots. In every snapshot file, the sum of all accounts must be
 // the same.
 func TestSavedTransactionsAreWhole(t *testing.T) {
-	testkit.Race(t)
 	dir := t.TempDir()
 	addr := startNode(t, func(c *server.Config) { c.Dir, c.Loops = dir, 2 })
 	const clients, begin = 3, 1000

@@ -16,8 +16,7 @@ import (
 // whose results depend on their order: within a slot, across slots, and on the
 // fast path of SET. The replica and the append-only file must repeat that order.
 func TestLoopsWriteInOneOrder(t *testing.T) {
-	testkit.Race(t)
-	testkit.Long(t)
+	testkit.LongButRaced(t)
 	const loops = 8
 	config := testConfig(t)
 	config.Loops, config.AllLoops = loops, true

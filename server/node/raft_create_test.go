@@ -50,7 +50,6 @@ func postCreate(t *testing.T, name string, addrs ...string) int {
 // TestRaftOverlappingCreates sends two creates at once whose lists share one node. The
 // nodes of a create that succeeds must be in one cluster, and all others as they were.
 func TestRaftOverlappingCreates(t *testing.T) {
-	testkit.Race(t)
 	for _, names := range [][2]string{{"a", "b"}, {"a", "a"}} {
 		t.Run(names[0]+names[1], func(t *testing.T) {
 			t.Parallel()

@@ -107,8 +107,7 @@ func replicate(t *testing.T, replica, primary *member) {
 // TestRaftWipedPrimary starts the first node again with an empty folder. It must
 // not become a second cluster, and its replica must keep the keys.
 func TestRaftWipedPrimary(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	a, b, _ := startThree(t, withKeptPorts(t, nil))
 	replicate(t, b, a)
@@ -167,8 +166,7 @@ func TestRaftResetNodeServesNoKeys(t *testing.T) {
 // TestRaftLostMajority recovers a cluster at its last node, which is a replica.
 // A lost node that comes back follows it.
 func TestRaftLostMajority(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	a, b, c := startThree(t, nil)
 	replicate(t, b, a)
@@ -212,7 +210,6 @@ func TestRaftOpenMemberTakesNoOrders(t *testing.T) {
 
 // TestRaftNodesAskAtOnce lets three lone nodes form a cluster at the same time.
 func TestRaftNodesAskAtOnce(t *testing.T) {
-	testkit.Race(t)
 	for name, ask := range map[string]func(t *testing.T, all []*member, i int){
 		"meet": func(_ *testing.T, all []*member, i int) { all[i].meet(all[(i+1)%3]) },
 		"create": func(t *testing.T, all []*member, i int) {

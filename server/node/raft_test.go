@@ -43,7 +43,6 @@ func startRaft(t *testing.T, nodes int, change func(*server.Config)) []string {
 // MIGRATESLOTS, and then key by key with redis-cli. redis-cli must find no
 // error in the cluster.
 func TestRaftCluster(t *testing.T) {
-	testkit.Race(t)
 	t.Parallel()
 	addrs := startRaft(t, 3, nil)
 	a, b := dial(t, addrs[0]), dial(t, addrs[1])
@@ -138,7 +137,6 @@ func TestRaftKeepsReplicatedKeys(t *testing.T) {
 // TestRaftOverHTTP forms a cluster of two nodes through the HTTP interface,
 // and gives some slots to the second node.
 func TestRaftOverHTTP(t *testing.T) {
-	testkit.Race(t)
 	t.Parallel()
 	var addrs []string
 	for range 2 {

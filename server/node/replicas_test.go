@@ -209,7 +209,6 @@ func TestRedisAnswersWait(t *testing.T) {
 // TestWritesNeedReplicas checks the parameter min-replicas-to-write: a node
 // must refuse writes if too few replicas are connected.
 func TestWritesNeedReplicas(t *testing.T) {
-	testkit.Race(t)
 	t.Parallel()
 	addr := startNode(t, func(c *server.Config) {
 		c.Primary.MinReplicas, c.Primary.MinReplicasLag = 1, 1
@@ -244,7 +243,6 @@ func TestChangesBeginWithSelect(t *testing.T) {
 // In TestReplicasShareASnapshot, three replicas request a full sync. The node
 // must wait for the third one, and then send the same snapshot to all of them.
 func TestReplicasShareASnapshot(t *testing.T) {
-	testkit.Race(t)
 	addr := startNode(t, func(c *server.Config) { c.Primary.DelaySeconds, c.Primary.DelayReplicas = 10000, 3 })
 	var replicas [3]*fakeReplica
 	for i := range replicas {

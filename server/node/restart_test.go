@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/peer"
-	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -83,7 +82,6 @@ func TestReplicasContinueAfterPrimaryRestart(t *testing.T) {
 // has not acknowledged all changes. After SHUTDOWN ABORT, the node must
 // continue.
 func TestShutdownWaitsForReplicas(t *testing.T) {
-	testkit.Race(t)
 	dir := t.TempDir()
 	t.Chdir(dir) // Main changes the working directory; this restores it after the test
 	addr, code := runMain(t, t.Context(), "--dir", dir, "--shutdown-timeout", "1000000", "--repl-diskless-sync-delay", "0")

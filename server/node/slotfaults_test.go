@@ -50,8 +50,7 @@ func awaitKeys(t *testing.T, c *client, keys int) {
 // TestCancelledMovesLeaveAllKeys cancels migrations after varying delays.
 // Afterwards, each key must be on the node that owns its slot, and only there.
 func TestCancelledMovesLeaveAllKeys(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	const keys = 2000
 	from, to, target := startFilledPair(t, keys)

@@ -96,8 +96,7 @@ var unpredictable = []string{"ZINCRBY", "SPOP", "EVAL", "PEXPIRE", "EXPIRE", "PX
 // slot moves back and forth. A single server gets the same commands. All
 // replies and the final data must be the same.
 func TestClientsDoNotNoticeThatSlotsMove(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	changeWhileSlotsMove(t, startPair(t, func(c *server.Config) { c.Loops = 2 }))
 }
@@ -223,8 +222,7 @@ func cancelledMove(t *testing.T, from, to *client, ranges string, checks int) (m
 // while keys of all types change. In the end, the target's replica must have
 // the same data as the target.
 func TestReplicasFollowSlotsThatMove(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	addrs := startPair(t, func(c *server.Config) { c.Debug = "yes" })
 	replicas := startGossiping(t, 2, func(c *server.Config) { c.Debug = "yes" })

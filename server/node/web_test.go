@@ -12,7 +12,6 @@ import (
 
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -30,7 +29,6 @@ func startWeb(t *testing.T, handler http.Handler) string {
 
 // TestHTTPClients sends HTTP requests and Redis commands to the same port.
 func TestHTTPClients(t *testing.T) {
-	testkit.Race(t)
 	large := bytes.Repeat([]byte("0123456789abcdef"), 1<<16)
 	addr := startWeb(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)

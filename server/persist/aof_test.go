@@ -12,8 +12,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"slotbench/internal/testkit"
 )
 
 func (m *model) must(err error) {
@@ -155,7 +153,6 @@ func TestOldSingleFile(t *testing.T) {
 }
 
 func TestRewritesBeginByThemselves(t *testing.T) {
-	testkit.Race(t)
 	for _, c := range []struct {
 		bytes, base, min int64
 		percent          int

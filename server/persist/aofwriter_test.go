@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"slotbench/internal/redis/resp"
-	"slotbench/internal/testkit"
 	"slotbench/server/command"
 	"slotbench/server/journal"
 )
@@ -152,7 +151,6 @@ func TestFullDiskWithAlways(t *testing.T) {
 // TestGroupCommit checks that event loops that wait during a sync share the
 // next sync.
 func TestGroupCommit(t *testing.T) {
-	testkit.Race(t)
 	w := newTestWriter(FsyncAlways)
 	const loops = 8
 	begun, release := make(chan struct{}), make(chan struct{})
@@ -187,7 +185,6 @@ func TestGroupCommit(t *testing.T) {
 // TestWritesWaitForASync checks that a write waits for a running sync, but for
 // no more than two seconds.
 func TestWritesWaitForASync(t *testing.T) {
-	testkit.Race(t)
 	w := newTestWriter(FsyncEverySecond)
 	release := make(chan struct{})
 	begun := make(chan struct{}, 1)

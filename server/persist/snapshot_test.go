@@ -11,7 +11,6 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/testkit"
 	"slotbench/server/store"
 	"slotbench/server/value"
 )
@@ -89,7 +88,6 @@ func TestSnapshotIsOfOneMoment(t *testing.T) {
 // TestSnapshotAmongWriters is meant for the race detector. Several goroutines
 // change keys in several slots during a snapshot.
 func TestSnapshotAmongWriters(t *testing.T) {
-	testkit.Race(t)
 	n := newNode()
 	const writers, keys = 3, 200
 	var keysOf [writers][]string

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"testing"
 
-	"slotbench/internal/testkit"
 	"slotbench/server/command"
 	"slotbench/server/journal"
 )
@@ -14,7 +13,6 @@ import (
 // failover. The replica waits for exactly the primary's final offset. So the
 // primary must not add a PING or a request for acknowledgements to the history.
 func TestNothingIsAddedWhileHeld(t *testing.T) {
-	testkit.Race(t)
 	log, held, now := journal.New(0, 1<<20), false, int64(0)
 	p := NewPrimary(PrimaryConfig{
 		Journal: log, Record: func(bool) {}, OnAppend: func() {}, OnTooFew: func(bool) {}, Held: func() bool { return held },

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"slotbench/internal/redis/resp"
-	"slotbench/internal/testkit"
 )
 
 // The ids of two replication histories.
@@ -219,7 +218,6 @@ func startReplica(t *testing.T, n *fakeNode, timeout time.Duration) (*Replica, <
 // of a transaction. After the first full sync, the replica must request only
 // the missed changes.
 func TestReplicaGoesOnAfterEachCut(t *testing.T) {
-	testkit.Race(t)
 	n := newFakeNode()
 	r, arriving := startReplica(t, n, time.Minute)
 	if !r.Follow("a", 1) || r.Follow("a", 1) {

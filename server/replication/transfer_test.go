@@ -7,7 +7,6 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/internal/testkit"
 	"slotbench/server/command"
 )
 
@@ -25,7 +24,6 @@ func drain(t *transfer, d *delivery) (got []byte) {
 }
 
 func TestTransferWaitsForTheSlowest(t *testing.T) {
-	testkit.Race(t)
 	quick, slow, gone := idle(), idle(), idle()
 	tr := newTransfer(true, []*delivery{quick, slow, gone})
 	data := make([]byte, 3*aheadBytes)
@@ -62,7 +60,6 @@ func TestTransferWaitsForTheSlowest(t *testing.T) {
 }
 
 func TestTransferEndsWithoutReplicas(t *testing.T) {
-	testkit.Race(t)
 	for name, end := range map[string]func(*transfer, *delivery){
 		"the last replica leaves": (*transfer).leave,
 		"the node shuts down":     func(tr *transfer, _ *delivery) { tr.abandon() },

@@ -7,11 +7,9 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 )
 
 func TestTotalsAgreeWithTheSlots(t *testing.T) {
-	testkit.Race(t)
 	a := NewArena(slot.DefaultCount, 2)
 	var writers sync.WaitGroup
 	const writes = 3000

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 )
 
 // cache is an Arena in which a test evicts keys.
@@ -206,7 +205,6 @@ func TestKeysThatMustStay(t *testing.T) {
 // TestEvictionUnderLoad evicts keys while other goroutines use the store, and
 // while the policy changes.
 func TestEvictionUnderLoad(t *testing.T) {
-	testkit.Race(t)
 	c := newCache(t)
 	const steps, keep = 20_000, 1 << 20
 	var working sync.WaitGroup

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 )
 
 // TestOneSlotGrowsAndShrinks adds many keys to a slot and removes them again.
@@ -81,7 +80,6 @@ func TestClearOfALargeSlotIsLeftToTidy(t *testing.T) {
 // unsynchronised accesses. In the end, each goroutine must find the last values
 // that it has set.
 func TestConcurrentUse(t *testing.T) {
-	testkit.Race(t)
 	a := NewArena(slot.MinCount, 4)
 	const writers, keys = 4, 200
 	steps := 20_000

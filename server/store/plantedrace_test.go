@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 )
 
 const plantVariable = "SLOTBENCH_PLANT_RACE"
@@ -18,7 +17,6 @@ const plantVariable = "SLOTBENCH_PLANT_RACE"
 // It starts another process, which reads a value after Unlock while another
 // goroutine writes the value.
 func TestPlantedRace(t *testing.T) {
-	testkit.Race(t)
 	if os.Getenv(plantVariable) != "" {
 		plantRace()
 		return

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 )
 
 func sweepFill(st Store, s slot.Slot) {
@@ -36,7 +35,6 @@ func TestSweepDeletesMarkedForeignSlots(t *testing.T) {
 }
 
 func TestSweepWaitsForHandover(t *testing.T) {
-	testkit.Race(t)
 	st := NewArena(slot.DefaultCount, 1)
 	asked, swept := 0, make(chan struct{})
 	w := StartSweeper(st, func() int64 { return 0 }, func() bool {

@@ -124,7 +124,6 @@ func driver(t testing.TB, c targets.Cluster, o Options) *Driver {
 }
 
 func TestClosedLoop(t *testing.T) {
-	testkit.Race(t)
 	c := redistest.Launch(t, 1)
 	d := driver(t, c, Options{})
 	for _, pipeline := range []int{0, 1, 7} {
@@ -160,7 +159,6 @@ func TestClosedLoop(t *testing.T) {
 }
 
 func TestOpenLoop(t *testing.T) {
-	testkit.Race(t)
 	c := redistest.Launch(t, 1)
 	d := driver(t, c, Options{})
 	b := &outcomeLog{}

@@ -21,7 +21,6 @@ func TestLaneCount(t *testing.T) {
 }
 
 func TestSeveralLanesSendEveryRequest(t *testing.T) {
-	testkit.Race(t)
 	c := redistest.Launch(t, 1)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4 * laneCPUs))
 	d := driver(t, c, Options{})

@@ -210,7 +210,6 @@ func TestServerDiesWithItsGuard(t *testing.T) {
 }
 
 func TestSignalsAndRestart(t *testing.T) {
-	testkit.Race(t)
 	ctx := context.Background()
 	p := startServer(t, server("stubborn"))
 	group := &Processes{}

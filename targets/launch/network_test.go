@@ -8,8 +8,6 @@ import (
 	"strconv"
 	"testing"
 	"time"
-
-	"slotbench/internal/testkit"
 )
 
 const host = "127.0.0.1"
@@ -99,7 +97,6 @@ func (k *lineClient) expect(want string) {
 // TestCut checks that Cut delays only the data between servers on different
 // sides, on existing and on new connections. Heal must deliver the data.
 func TestCut(t *testing.T) {
-	testkit.Race(t)
 	n := newNetwork(t)
 	a, b, c := newServer(t, n, "a"), newServer(t, n, "b"), newServer(t, n, "c")
 	old := connect(t, a.Source, b)
@@ -157,7 +154,6 @@ func TestCutAgain(t *testing.T) {
 // TestCloseWhileCut checks that Close ends connections whose data is being
 // delayed.
 func TestCloseWhileCut(t *testing.T) {
-	testkit.Race(t)
 	n := newNetwork(t)
 	a, b := newServer(t, n, "a"), newServer(t, n, "b")
 	if err := n.Cut([]string{a.addr()}); err != nil {
@@ -175,7 +171,6 @@ func TestCloseWhileCut(t *testing.T) {
 }
 
 func TestReach(t *testing.T) {
-	testkit.Race(t)
 	n := newNetwork(t)
 	a := newServer(t, n, "a")
 	direct, err := net.Dial("tcp", n.Reach(a.addr()))

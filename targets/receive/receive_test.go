@@ -63,7 +63,6 @@ func message(kind, channel, text string) []byte { return resp.AppendCommand(nil,
 // for one, and another moves to a different node later. Messages arrive
 // immediately after the confirmations.
 func TestSubscribersFollow(t *testing.T) {
-	testkit.Race(t)
 	var c *scripted.Cluster
 	ready := make(chan struct{})
 	c = scripted.Start(t, 2, func(node int, words []string) []byte {
@@ -102,7 +101,6 @@ func TestSubscribersFollow(t *testing.T) {
 // TestConsumersReadAndAcknowledge simulates a stream of two entries, a moving
 // slot, and a consumer group that no longer exists.
 func TestConsumersReadAndAcknowledge(t *testing.T) {
-	testkit.Race(t)
 	value := make([]byte, request.StampBytes)
 	request.PutStamp(value, []byte("s"), 1, 2)
 	entries := resp.AppendArray(nil, 1)
@@ -170,7 +168,6 @@ func TestConsumersReadAndAcknowledge(t *testing.T) {
 // TestReceiversFollowThePrimary replaces the primary. The old one keeps its
 // connections open, but the receivers must connect to the new one.
 func TestReceiversFollowThePrimary(t *testing.T) {
-	testkit.Race(t)
 	c := scripted.Start(t, 2, func(node int, words []string) []byte {
 		channel := words[1]
 		return append(confirm(words[0], channel), message("message", channel, fmt.Sprint("from ", node))...)

@@ -31,8 +31,7 @@ func slotsOf(t testing.TB, c targets.Cluster) []int {
 // primary again. No acknowledged write may be lost. Afterwards, slots must
 // still be able to move between the other nodes.
 func TestFailover(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 3, Replicas: 1})
 	ctx := testkit.Context(t)

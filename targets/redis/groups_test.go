@@ -20,8 +20,7 @@ import (
 // TestOpenGroupsSurviveAFailover replaces a node while two sources have several slots open:
 // some empty, some half moved and some untouched. Each must end on one node with all its keys.
 func TestOpenGroupsSurviveAFailover(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	for victim, name := range []string{"source", "destination"} {
 		t.Run(name, func(t *testing.T) {

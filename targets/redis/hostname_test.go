@@ -42,8 +42,7 @@ func TestOnlyAPromotedReplicaIsAccepted(t *testing.T) {
 
 // TestNameLeadsToAnotherServer points a name at an unrelated server, and then at the replica.
 func TestNameLeadsToAnotherServer(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	addr := peer.Start(t, "--repl-diskless-sync-delay", "0")
 	_, port, _ := net.SplitHostPort(addr)
 	old := peer.Dial(t, addr)

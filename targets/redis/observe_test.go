@@ -5,14 +5,12 @@ import (
 
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
 // TestSightings parses the replies of a server while node "a" has failed and
 // its replica "r" replaces it.
 func TestSightings(t *testing.T) {
-	testkit.Race(t)
 	const (
 		b = "b 127.0.0.1:2@12 myself,master - 0 0 2 connected 8192-16383\n"
 		r = "r 127.0.0.1:3@13 slave a 0 0 1 connected\n"

@@ -69,8 +69,7 @@ func (a otherTool) finish(keys int) {
 // TestMigrateBesideAnotherTool moves a slot while another tool moves the same
 // slot. The other tool must succeed, and the slot must keep all of its keys.
 func TestMigrateBesideAnotherTool(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	const keys = 30
 	c := redistest.Launch(t, 3)

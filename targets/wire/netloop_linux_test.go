@@ -13,8 +13,7 @@ var portableByDefault bool
 // tests in which connections end between phases, because netLoop may detect
 // that too late.
 func TestPortableEngine(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	portableByDefault = true
 	defer func() { portableByDefault = false }()
 	for _, test := range []struct {

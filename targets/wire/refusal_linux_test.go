@@ -8,7 +8,6 @@ import (
 )
 
 func TestTryConnectReportsTheLimit(t *testing.T) {
-	testkit.Race(t)
 	accepted := 0
 	server := serveScriptOver(t, ok, func(conn net.Conn) net.Conn {
 		if accepted++; accepted > 3 {

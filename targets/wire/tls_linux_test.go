@@ -30,8 +30,7 @@ func useTLS(t *testing.T, version uint16) {
 
 // TestEventLoopWithTLS repeats the driver's tests with TLS.
 func TestEventLoopWithTLS(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		useTLS(t, version)
 		for name, test := range map[string]func(*testing.T){

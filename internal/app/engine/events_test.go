@@ -42,7 +42,6 @@ func eventPlan(t *testing.T, c *fake.Cluster, texts ...string) *Plan {
 }
 
 func TestKilledNodeComesBack(t *testing.T) {
-	testkit.Race(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := fake.NewCluster(3, true)
 		plan := eventPlan(t, c, "at=500ms kill node=1 for=400ms")
@@ -187,8 +186,7 @@ func TestAttachedTargetsRefuseIrreversibleEvents(t *testing.T) {
 // moments. Each time, the slots must return to their owners, and the effects of
 // commands must be undone.
 func TestAttachedTargetIsLeftAsItWasAfterEvents(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	for _, interruptAt := range []time.Duration{0, 300 * time.Millisecond, 700 * time.Millisecond, 1250 * time.Millisecond, 1900 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
 			c := fake.NewCluster(3, false)

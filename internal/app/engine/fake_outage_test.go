@@ -83,8 +83,7 @@ func (r *replaced) die() {
 // another machine. The record must hold the times at which clients and the
 // remaining nodes noticed it.
 func TestFailoverAsClientsSawIt(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := &replaced{
 			Cluster: fake.NewCluster(3, false), suspected: 600 * time.Millisecond, agreed: 700 * time.Millisecond,

@@ -50,8 +50,7 @@ func runWithRefusals(t *testing.T, event string, refusals []refusedPeriod) (rec 
 }
 
 func TestEventLastsUntilClientsRecover(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	const (
 		kill   = "at=1s kill node=1 for=500ms"
 		freeze = "at=1s stop node=1 for=500ms"

@@ -81,7 +81,6 @@ func TestRunOfALaunchedCluster(t *testing.T) {
 // TestNodeJoinsDuringThePreload adds a node during the preload, as happens when
 // a replica is promoted.
 func TestNodeJoinsDuringThePreload(t *testing.T) {
-	testkit.Race(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := fake.NewCluster(3, true)
 		plan, driver := fakePlan(t, c)

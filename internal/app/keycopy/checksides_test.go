@@ -132,8 +132,7 @@ func TestDeadShard(t *testing.T) {
 
 // TestShardDies kills a node of the source during a copy.
 func TestShardDies(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	cluster, target := redistest.Launch(t, 3), start(t)
 	n, err := redis.Connect(t.Context(), "redis://"+cluster.Access().Addrs[0], redis.AttachOptions{})

@@ -207,7 +207,6 @@ func TestSourceRestartsWhileFollowed(t *testing.T) {
 // TestUnacknowledgedWrites breaks the connections while the target holds back the
 // new values.
 func TestUnacknowledgedWrites(t *testing.T) {
-	testkit.Race(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
 	source.setKeys("key:", 100, "old")

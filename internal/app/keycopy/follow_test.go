@@ -135,8 +135,7 @@ func awaitLastChange(t *testing.T, source, target *server) {
 // TestFollow changes keys of all types during and after the copy. It also
 // interrupts the connection.
 func TestFollow(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
 	source.fill(11)
@@ -187,8 +186,7 @@ func (s *server) infoField(name string) string {
 // TestSwitch writes to the source until the copy pauses its writes for the
 // switch. All acknowledged writes must be on the target.
 func TestSwitch(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t)
 	source.fill(13)

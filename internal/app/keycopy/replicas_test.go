@@ -30,8 +30,7 @@ func TestLacking(t *testing.T) {
 
 // TestReplicaDropsKeys empties a replica whose offset stays right.
 func TestReplicaDropsKeys(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	source, target := start(t, quickReplicas...), start(t, quickReplicas...)
 	replica := start(t, "--replica-read-only", "no")

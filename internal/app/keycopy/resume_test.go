@@ -20,8 +20,7 @@ import (
 // end, the source no longer changes. After one more copy, source and target
 // must be equal.
 func TestResume(t *testing.T) {
-	testkit.Long(t)
-	testkit.Race(t)
+	testkit.LongButRaced(t)
 	t.Parallel()
 	source, target := start(t), start(t)
 	source.fill(4)

@@ -95,14 +95,12 @@ func (c client) ask(line, want string) {
 }
 
 func TestLastReplyArrivesBeforeTheClose(t *testing.T) {
-	testkit.Race(t)
 	c := dial(t, testkit.Proxy(t, serve(t, "a"), tcpproxy.Options{}))
 	c.ask("quit", "a quit")
 	c.expect("closed")
 }
 
 func TestCutSetTargetAndRefuse(t *testing.T) {
-	testkit.Race(t)
 	other := serve(t, "b")
 	p := testkit.Proxy(t, serve(t, "a"), tcpproxy.Options{})
 	first := dial(t, p)
@@ -119,7 +117,6 @@ func TestCutSetTargetAndRefuse(t *testing.T) {
 }
 
 func TestFreezeLosesNothing(t *testing.T) {
-	testkit.Race(t)
 	p := testkit.Proxy(t, serve(t, "a"), tcpproxy.Options{})
 	c := dial(t, p)
 	p.Freeze()
@@ -144,7 +141,6 @@ func TestCloseEndsADelay(t *testing.T) {
 }
 
 func TestHooks(t *testing.T) {
-	testkit.Race(t)
 	admit := make(chan bool, 1)
 	release := make(chan struct{})
 	p := testkit.Proxy(t, serve(t, "a"), tcpproxy.Options{OnConnect: func(_ context.Context, conn *tcpproxy.Conn) bool {

@@ -15,7 +15,6 @@ import (
 
 	"slotbench/internal/base/unpack"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 )
 
 // trickyLines returns lines that cover every special case of the line formats.
@@ -88,7 +87,6 @@ func TestReadEqualsNaive(t *testing.T) {
 
 // TestReadFiles reads whole files, plain and compressed, with Read.
 func TestReadFiles(t *testing.T) {
-	testkit.Race(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	data := trickyLines(random, 5000)
 	data += "\n" + strings.Repeat("tail:{x}:1\n", 200_000) // longer than a chunk
@@ -260,7 +258,6 @@ func FuzzReadCSVAnyLimit(f *testing.F) {
 }
 
 func TestReadManyInputs(t *testing.T) {
-	testkit.Race(t)
 	good := writeFile(t, "a.txt", "one\ntwo\n\"bad\n")
 	sheet := writeFile(t, "b.csv", "key,bytes,ops\nthree,10,2\nfour,20,x\n")
 	missing := filepath.Join(t.TempDir(), "missing")

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"slotbench/internal/base/unpack"
-	"slotbench/internal/testkit"
 )
 
 func TestForeignInputs(t *testing.T) {
@@ -159,7 +158,6 @@ func TestFileShrinksWhileRead(t *testing.T) {
 // lines that were read before. These must be complete lines from the beginning
 // of the input.
 func TestCancelKeepsWhatWasRead(t *testing.T) {
-	testkit.Race(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	cause := errors.New("interrupted")
 	stdin := readerFunc(func(p []byte) (int, error) {

@@ -180,7 +180,6 @@ func outline(tree *Tree, rows []*Row) (text string) {
 }
 
 func TestOrderAndGoroutinesDoNotMatter(t *testing.T) {
-	testkit.Race(t)
 	r := rand.New(rand.NewPCG(7, 42))
 	list := randomKeys(r, 4*counterForms)
 	tree := treeOf(list, MaxForms)

@@ -76,7 +76,7 @@ func TestSolveAgainstEveryDistribution(t *testing.T) {
 	testkit.Long(t)
 	solved, optimal, missed := 0, 0, 0
 	seeds := uint64(400)
-	if raced {
+	if testkit.RaceDetector {
 		seeds = 100
 	}
 	for seed := range seeds {

@@ -38,7 +38,7 @@ func TestCrowds(t *testing.T) {
 				t.Errorf("%s: pinned slot %d moves", label, s)
 			}
 		}
-		if raced {
+		if testkit.RaceDetector {
 			return
 		}
 	}

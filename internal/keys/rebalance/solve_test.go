@@ -75,7 +75,7 @@ func TestSolveNearTheBound(t *testing.T) {
 		{"giants", func(r *rand.Rand, n int) []float64 { return planted(r, 16384, n, 1.5, 0.9, 0.7, 0.7, 0.5) }, []shape{{12, 0}, {64, 0}, {12, 1}}},
 	} {
 		for i, shape := range test.shapes {
-			if raced && i > 0 {
+			if testkit.RaceDetector && i > 0 {
 				continue // the search uses a single goroutine, so the race detector can find nothing
 			}
 			label := fmt.Sprintf("%s, %d+%d nodes", test.name, shape.nodes, shape.more)

@@ -8,13 +8,10 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"slotbench/internal/testkit"
 )
 
 // TestPace opens connections to a server with one thread, on the simulated clock.
 func TestPace(t *testing.T) {
-	testkit.Race(t)
 	const ms = time.Millisecond
 	for name, c := range map[string]struct{ distance, jitter, handshake, within time.Duration }{
 		"near, RSA 4096":     {ms, 0, 8 * ms, 20 * time.Second},

@@ -17,7 +17,6 @@ import (
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/serverinfo"
-	"slotbench/internal/testkit"
 )
 
 const (
@@ -153,7 +152,6 @@ func (m *model) connect(ctx context.Context) *resp.Conn {
 }
 
 func TestWatchdog(t *testing.T) {
-	testkit.Race(t)
 	const whole, cut, refused = "whole", "cut", "refused"
 	for name, c := range map[string]struct {
 		situation

@@ -11,13 +11,11 @@ import (
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 )
 
 // TestOpenSlotsAsksEveryPrimary opens a slot between two nodes, neither of
 // which is in the URL. OpenSlots finds the slot only if it asks every primary.
 func TestOpenSlotsAsksEveryPrimary(t *testing.T) {
-	testkit.Race(t)
 	t.Parallel()
 	var conns peer.Cluster
 	topology := slot.NewTopology(slot.DefaultCount, nil)

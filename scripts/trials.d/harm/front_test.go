@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/resp"
-	"slotbench/internal/testkit"
 )
 
 const someInfo = "# Server\r\nrun_id:7\r\nrun_idle:8\r\n\r\n# Keyspace\r\ndb0:keys=3\r\n"
@@ -52,7 +51,6 @@ func behindFront(t *testing.T) (*front, *resp.Client) {
 }
 
 func TestFrontForbidsOneCommandOfAPipeline(t *testing.T) {
-	testkit.Race(t)
 	f, client := behindFront(t)
 	f.change(func() { f.forbidNth = 2 })
 	replies := client.Send([]string{"ECHO", "a"}, []string{"INFO"}, []string{"ECHO", "b"})
@@ -67,7 +65,6 @@ func TestFrontForbidsOneCommandOfAPipeline(t *testing.T) {
 }
 
 func TestFrontHidesAPartOfInfo(t *testing.T) {
-	testkit.Race(t)
 	f, client := behindFront(t)
 	for hidden, want := range map[string]string{
 		"# Keyspace": "# Server\r\nrun_id:7\r\nrun_idle:8\r\n\r\n",
@@ -81,7 +78,6 @@ func TestFrontHidesAPartOfInfo(t *testing.T) {
 }
 
 func TestFrontCutsAtTheByte(t *testing.T) {
-	testkit.Race(t)
 	f, client := behindFront(t)
 	word := strings.Repeat("x", 100)
 	whole := len(resp.AppendBulk(nil, word))

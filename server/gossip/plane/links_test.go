@@ -88,7 +88,6 @@ func send(links *Links, m *gossip.Message, to ...gossip.Link) {
 }
 
 func TestLinks(t *testing.T) {
-	testkit.Race(t)
 	var a, b recorder
 	atA, _ := open(t, &a)
 	atB, port := open(t, &b)
@@ -136,7 +135,6 @@ func TestLinks(t *testing.T) {
 // TestBrokenLink sends malformed data. A message with a wrong version must be
 // skipped, but bytes that are not a message must close the link.
 func TestBrokenLink(t *testing.T) {
-	testkit.Race(t)
 	var a recorder
 	links, port := open(t, &a)
 	conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
@@ -162,7 +160,6 @@ func TestBrokenLink(t *testing.T) {
 // TestSlowNode checks that the link to a node that does not read is closed when
 // its send queue overflows.
 func TestSlowNode(t *testing.T) {
-	testkit.Race(t)
 	var a recorder
 	slow := recorder{stall: make(chan struct{})}
 	atA, _ := open(t, &a)
@@ -182,7 +179,6 @@ func TestSlowNode(t *testing.T) {
 // In TestClosedWhileAccepted, the machine closes a link while the handler's
 // Accepted method is still running. The connection must be closed, too.
 func TestClosedWhileAccepted(t *testing.T) {
-	testkit.Race(t)
 	var links *Links
 	ready := make(chan struct{})
 	h := &closesAtOnce{ready: ready, do: func(e *gossip.Effects) { links.Do(e) }}

@@ -149,7 +149,6 @@ func TestAssignKeepsSlotWithKeys(t *testing.T) {
 // step waits for that lock. The goroutine must still be able to publish a
 // message and to read the members.
 func TestCommandsDoNotWaitForSteps(t *testing.T) {
-	testkit.Race(t)
 	p := openPair(t)
 	p.config.Store.Lock(5, 0)
 	done := make(chan error, 1)

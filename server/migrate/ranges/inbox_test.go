@@ -7,13 +7,11 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/resp"
-	"slotbench/internal/testkit"
 )
 
 // TestInboxLosesNothing passes commands of many sizes through an inbox, in
 // pieces of random sizes. The reader must get them unchanged.
 func TestInboxLosesNothing(t *testing.T) {
-	testkit.Race(t)
 	random := rand.New(rand.NewPCG(7, 7))
 	var sent [][]byte
 	var stream []byte

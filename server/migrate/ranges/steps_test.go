@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
-
-	"slotbench/internal/testkit"
 )
 
 // world simulates a migration with a source and a target, in which random
@@ -195,7 +193,6 @@ func (w *world) randomStep() {
 // In the end, one node must own the slots, and must have every acknowledged
 // write.
 func TestNoAcknowledgedWriteIsLost(t *testing.T) {
-	testkit.Race(t)
 	t.Parallel()
 	ends := map[string]int{}
 	for seed := range uint64(5000) {

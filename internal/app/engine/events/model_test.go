@@ -11,7 +11,6 @@ import (
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
@@ -86,7 +85,6 @@ func FuzzPlanMoves(f *testing.F) {
 // instead of 16,384. Each of these slots stands for 16 slots of the protocol,
 // which must move together.
 func TestMovesTogether(t *testing.T) {
-	testkit.Race(t)
 	own := slot.Count(1024)
 	m := newMoveModel(own.Even(make([]slot.Node, 3)), targets.Description{OwnSlots: own})
 	for _, event := range []timeline.Event{{Slots: 100}, {From: "2", To: timeline.All, AllSlots: true}, {Ranges: []slot.Range{{First: 17, Last: 33}}}} {

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
@@ -44,7 +43,6 @@ func (a *guardedNodes) guard(returns bool) *Guard {
 func (a *guardedNodes) name(node int) string { return string(rune('a' + node)) }
 
 func TestGuardOfLaunchedNodes(t *testing.T) {
-	testkit.Race(t)
 	var a guardedNodes
 	g := a.guard(false)
 	if err := g.check(time.Time{}); err != nil {

@@ -10,7 +10,6 @@ import (
 
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/load/request"
-	"slotbench/internal/testkit"
 )
 
 func TestSliceOrder(t *testing.T) {
@@ -59,7 +58,6 @@ func takeSlices(scheduler *Scheduler, sides int, leaves func(side, slice int) bo
 }
 
 func TestSidesTakeSlices(t *testing.T) {
-	testkit.Race(t)
 	var none *Scheduler
 	plan := Plan{Sides: []string{"a", "b", "c"}, Length: time.Millisecond, Measured: 20 * time.Millisecond}
 	scheduler := none.Next(plan, 5)

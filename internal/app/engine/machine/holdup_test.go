@@ -6,14 +6,11 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"slotbench/internal/testkit"
 )
 
 // TestHoldup lets two threads wait for a CPU, on a simulated clock. The load
 // lasts 100 ms, and its last answer comes 30 ms later.
 func TestHoldup(t *testing.T) {
-	testkit.Race(t)
 	const ms = time.Millisecond
 	type wait struct {
 		thread    int

@@ -7,11 +7,9 @@ import (
 
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/testkit"
 )
 
 func TestSurveyKeepsTheSlotOfABlockedNode(t *testing.T) {
-	testkit.Race(t)
 	s := newSurvey()
 	replies := make(chan *clusternodes.View, 1)
 	round := func() {

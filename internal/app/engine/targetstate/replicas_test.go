@@ -3,12 +3,10 @@ package targetstate
 import (
 	"testing"
 
-	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
 func TestReplicasAreComparedWithTheirPrimaries(t *testing.T) {
-	testkit.Race(t)
 	before := []targets.NodeStats{{Addr: "127.0.0.1:1", FullSyncs: 3}, {Addr: "127.0.0.1:2", FullSyncs: -1}}
 	primaries := []targets.NodeStats{{Addr: "127.0.0.1:1", StreamOffset: 1000, FullSyncs: 5}, {Addr: "127.0.0.1:2", StreamOffset: 500, FullSyncs: 2}}
 	copies := []targets.NodeStats{
