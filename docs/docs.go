@@ -1,5 +1,10 @@
 // Package docs embeds the pages of the manual, so that a program without a
 // checkout can print them: `loadgen help record-format`. It reads no file.
+//
+// The guide has a page for each task, in the order of the variable guide, and reference/ has formats
+// and details. The name of a removed page goes into subjects (topics.go). Pages describe the present,
+// and only reference/measured-figures.md has measured figures. Samples and pictures are real output:
+// "scripts/docs-commands -update" and "scripts/trials pictures" make them again.
 package docs
 
 import (

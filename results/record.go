@@ -9,6 +9,12 @@
 // its Name, Target and Config. The Recorder gives no verdict. [WriteRun] stores the
 // record, and package report prints it. The program internal/lint/testdata/othermodule/main.go in
 // this module is a worked example.
+//
+// # Adding a field
+//
+// A new field needs a row in docs/reference/record-format.md, its column at the end of a list in
+// results/report/columns, and a line in each report that should show it; tests check the first two.
+// If older records tell its value in another way, older.go derives it.
 package results
 
 import (

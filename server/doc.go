@@ -18,4 +18,26 @@
 // round, before it sends replies, each loop passes the new changes on: the append-only
 // file writes them, and each loop sends them to the replicas whose connections it owns
 // (changes.go). A new replica first gets a snapshot.
+//
+// # Adding a parameter
+//
+// Add a row to parameters.go, which --help and CONFIG show, and one to
+// docs/reference/reference-server.md if it bounds something.
+//
+// # What the loops share
+//
+// TestLoopsShareNoLock in server/node starts 32 loops, sends GET, SET, HSET and a script at
+// pipeline 16, and counts the uses of shared locks in 1,000 requests. Plain requests take none,
+// even while a key of another slot migrates. The limits below are estimates: the CPU time of a
+// request divided by the time for which it holds the lock, with 0.6 µs for a request and 0.1 µs
+// for fetching a cache line from another core.
+//
+//   - The allocators, one for each loop, when keys are added, expire or are evicted: 30 to 100
+//     uses of the busiest. They saturate at 35 to 70 cores with 32 loops, and later with more.
+//   - The end of the journal, with a replica or an append-only file: an atomic addition for each
+//     write. It saturates at 7 cores with only writes, and at 70 with 10 % writes.
+//   - The journal's list of blocks, every 64 KiB of changes: 2 uses; 30 cores with only writes.
+//   - The append-only file, once in a round unless another loop has written the changes: at most
+//     63 uses; 2 cores if each round wrote alone. Waiting loops share one write, so the real limit
+//     is what one thread can write to a file.
 package server

@@ -3,8 +3,7 @@
 // workloads of the same shape. Each subcommand has a file.
 //
 // This package contains the flags, the wiring and the output. internal/keys/keyset
-// reads the inputs; internal/app/analyze/report and internal/app/analyze/plan make the
-// reports; internal/app/analyze/balance moves slots.
+// reads the inputs, and each command's work is in its folder below internal/app/analyze.
 package main
 
 import (

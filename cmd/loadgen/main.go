@@ -4,8 +4,15 @@
 // skew of slots and nodes. Each subcommand has a file. The entry points of
 // loadgen's child processes are here too.
 //
-// This package holds the flags and the printing. internal/app/experiment prepares and
-// conducts runs and experiments, and internal/app/engine executes a run.
+// This package holds the flags and the printing. internal/app/run prepares a run,
+// internal/app/engine executes it, and internal/app/experiment has the commands that make several.
+//
+// # Planted truths
+//
+// truths_test.go runs whole command lines on a cluster with a known limit, distance, stall or fault,
+// without sockets or a real clock. A row names the plants (plants_test.go), and the cells of
+// csv-summary, the gates and the exit code that must follow. Other tests that need no process call
+// simulate too.
 package main
 
 import (

@@ -10,6 +10,8 @@ import (
 	"testing"
 )
 
+var commentedPath = regexp.MustCompile(`\s(cmd|docs|internal|results|scripts|server|targets|workloads)/[a-z0-9_./-]*[a-z0-9]`)
+
 // TestEveryPackageHasAComment demands one package comment in each package. It is
 // the only place that says what the package does.
 func TestEveryPackageHasAComment(t *testing.T) {
@@ -32,6 +34,11 @@ func TestEveryPackageHasAComment(t *testing.T) {
 				continue
 			}
 			commented = append(commented, name)
+			for _, path := range commentedPath.FindAllString(file.Doc.Text(), -1) {
+				if _, err := os.Stat(strings.TrimSpace(path)); err != nil {
+					t.Errorf("%s: the package comment names%s, which does not exist", name, path)
+				}
+			}
 			opening := "Package " + file.Name.Name + " "
 			if file.Name.Name == "main" {
 				opening = "Command "

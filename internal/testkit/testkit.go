@@ -12,6 +12,14 @@
 //
 // Real servers and the fixture that forms clusters are in internal/redis/peer. No
 // product imports this package.
+//
+// # Tests that fail only for a fault
+//
+// A test with processes ends by a count or an event, and checks every exit code and read. It never
+// repeats until it passes, or skips because it lost a race. Test verdicts and gates on stored
+// records. What holds only on a quiet machine stands under [RealTime].
+// "scripts/trials freeze 3 ./PACKAGE" must pass: it stops the tests and their servers for 2 s about
+// every 6 s.
 package testkit
 
 import "testing"

@@ -6,6 +6,13 @@
 //
 // A finding is a notice with its consequences for both. Drift and swings change only the
 // verdict, since the figures of the whole run include them. The package reads only the record.
+//
+// Noise is judged once, by how long the load and its servers waited for a CPU (results/noise.go).
+//
+// # Adding a metric
+//
+// Add a row to metric.go, with a function that reads it from a record. Gates, comparisons and the
+// pages of several runs read that table. List it in docs/gates.md too; a test checks that.
 package assess
 
 import (

@@ -3,6 +3,10 @@
 //
 // list.go has a row for each trial. A trial is a package below this folder, or a
 // script in shell/. The packages share only the harness, package trial.
+//
+// A new package has a function Define. It takes servers, clusters, programs and tables from package
+// trial, checks acknowledged writes with trial/ledger, and reads the programs' JSON, not their prose.
+// PROGRAMS=FOLDER tries other builds of the programs, and TRIAL_FOLDER=FOLDER keeps a trial's files.
 package main
 
 import (

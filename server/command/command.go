@@ -23,6 +23,14 @@
 // whose store treats these slots as locked (nested.go). Off the loop, the slots are marked
 // occupied: loops park the connections that need them instead of waiting for a lock.
 // lockorder.go has the order of all locks.
+//
+// # Adding a command
+//
+// A command is a row in its group's table (name, arity, flags, keys), and a handler in a file of
+// the group. A command of a data type lies in package datatypes and takes a *handler.Call; if it
+// can be slow, it also gets a row in work_rows.go there. Any other lies here and takes a *Context.
+// Both need a description in commands.txt, and forms in forms_*_test.go, from which the
+// differential test generates commands. "scripts/trials differential 100000" must find no difference.
 package command
 
 import "slotbench/server/command/handler"

@@ -2,6 +2,9 @@
 // commands, the connections and the files. It only connects these parts; their
 // logic is in their own packages. The program cmd/server runs a node, and so do
 // the child processes of loadgen. No other package knows all of the parts.
+//
+// A check of a client library is a function in goredis_test.go, or in
+// scripts/trials.d/shell/clients.d for other languages. It must pass on a real redis-server too.
 package node
 
 import (

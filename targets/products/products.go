@@ -1,6 +1,22 @@
 // Package products is the table of the servers that loadgen can launch. Checks of
 // flags, help, completion and the experiments read it, so a new product needs only
 // its own package and a row here.
+//
+// # Adding a product
+//
+// It need not be a clone of Redis. A server that loadgen does not launch needs only step 3.
+//
+//  1. A package below targets has a function Launch that returns a targets.Cluster. Embed
+//     launch.Servers, call its Use, start each server with StartServer, and form the cluster in the
+//     product's own way. Then write Start, Failover, AddNode and RemoveNode, which may return
+//     targets.ErrUnsupported. Override Describe to say what the product cannot do, and why, and any
+//     method of launch.Shared whose commands it lacks. targets/optional.go lists further abilities.
+//  2. A row here calls Launch, which makes it --target local:NAME. If a running cluster of the
+//     product needs its own target too, the row has Name and Over.
+//  3. A row in internal/redis/product recognises its servers by INFO, names them in reports, and
+//     says how they differ from Redis.
+//
+// Then run scripts/docs-reference.
 package products
 
 import (

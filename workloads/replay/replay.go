@@ -11,6 +11,11 @@
 // the trace, and waits while a queue of limited size is full. If the goroutine
 // is too slow, requests have due times in the past. The package opens no socket
 // and reads no clock.
+//
+// A replay keeps the recorded clients: targets/wire/recorded.go sends each request on its client's
+// connection, and internal/app/engine/staging decides whether keys may keep their names. Each
+// departure from the log is counted, and is a notice. The pieces of a request are joined before any
+// sink sees them (internal/load/request/pieces.go).
 package replay
 
 import (

@@ -19,6 +19,12 @@
 // amount, and old entries are never mistaken for new ones.
 //
 // The package sends no command that changes a server, and keeps no value of a key.
+//
+// # Adding a cause
+//
+// A cause gets no rule of its own, but a counter in tally.go, its words as a finding or an incident,
+// its remedy, and a planting in causes_test.go. Tuned numbers live only in thresholds.go. Then run
+// "scripts/trials causes".
 package diagnosis
 
 import (

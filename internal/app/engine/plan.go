@@ -19,6 +19,9 @@
 // and never changes a setting of a target. If it did not launch the target
 // itself, it undoes its changes at the end, even if the run fails or is
 // interrupted.
+//
+// An observer of the measurement is a file like observeservers.go, and a line in observers
+// (observer.go). Its stop returns its part of the record.
 package engine
 
 import (

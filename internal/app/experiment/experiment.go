@@ -19,6 +19,17 @@
 //     share one engine.Session. calibrate keeps a file in the user's cache.
 //
 // The package knows no experiment, no flag library and no terminal.
+//
+// # Adding an experiment
+//
+//  1. A package below this one declares its own rows and tables. Prepare and Measure fill the rows
+//     with a [Table], and store them. The report has Document, CSV (output.WriteRows) and JSON, and
+//     its Output calls [Output]. The document has an Origin, its Notices, and a table named
+//     human.Summary, whose columns go into docs/reference/reports.md. A [Reader] reads the rows again.
+//  2. A file in cmd/loadgen imitates operate.go: it has the flags, and calls [Run] and p.write. Its
+//     --target needs a row in targets.go. If it can load an existing server, it has an Outline for
+//     --dry-run.
+//  3. newRoot adds the command, and readers the Reader. reports_test.go then asks for a stored result.
 package experiment
 
 import (

@@ -6,6 +6,11 @@
 // then rest on a guess. A Value gives up its content only together with an
 // error, so each reader has to decide what it does without the content: find
 // out in another way, ask the user, or refuse.
+//
+// For such decisions, use Nodes.Keyspace, Nodes.ReplicaLags, room.Of and Info.Number. Info.Int and
+// the -1 of NodeStats are only for figures that are shown. One node's opinion is not the cluster's,
+// and an error reply comes from a server that is up (nodes.IsAnswer). Try a change with its
+// commands forbidden by an ACL.
 package known
 
 import "errors"

@@ -4,6 +4,13 @@
 // Code decides by a notice's code, severity and metrics, never by its text, so the text
 // can be reworded freely. The package that finds a condition declares its Kind. Package
 // human renders the notices of every report.
+//
+// # Adding a notice
+//
+// Call [Define] with a new code, then Record.Notify or [List.Addf]. A released code stays. If a run's
+// warning names metrics, no gate on them can decide, unless results/assess/warnings.go knows a
+// narrower range. What follows from a record's numbers is a rule in that package instead.
+// Experiments learn what their runs noticed in results/compare/runs.go.
 package notice
 
 import (

@@ -6,6 +6,9 @@
 // open loop, a request therefore waits if its thread's connections are busy, even if
 // those of another are idle. That is why threads follow from the work, and the machine
 // only limits them.
+//
+// Connections open at the server's pace, since its other clients wait behind each handshake. Drivers
+// and receivers share that rule (pace.go).
 package clients
 
 import "math"

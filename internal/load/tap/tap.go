@@ -1,5 +1,8 @@
 // Package tap reads MONITOR for every command, and opens the connections for PSYNC. Their replies
 // are streams, which the client library cannot read. It changes no setting of a server.
+//
+// Reading costs a server memory too, so this is the only reader of MONITOR, and ends it before its
+// output buffer evicts keys. internal/redis/impact reports what a server lost meanwhile.
 package tap
 
 import (

@@ -7,6 +7,13 @@
 // its duration (50%). Values with spaces need quotes, as in redis-cli. Kinds
 // lists the kinds and their options. The package reads no clock and does not
 // execute the events.
+//
+// # Adding a kind of event
+//
+// Its row in kinds.go has the name, options, traits and words, which workload files and reports
+// need without an engine. A file kind_NAME.go in internal/app/engine/events plans it, carries it
+// out, and logs how to undo it. Help, verdict and reports ask for its traits, and a test fails if
+// either file is missing. A new option also needs a setter and a getter in options.go.
 package timeline
 
 import (

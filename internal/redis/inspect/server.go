@@ -6,6 +6,10 @@
 // the servers behind a URL, and connects to each of them for a moment. The replies are
 // parsed by clusternodes and serverinfo; what differs between products comes from the
 // table in product.
+//
+// A new question to a running server is a method of [Server]. Nothing but those two packages parses
+// INFO or CLUSTER NODES. So that the cost follows the job and not the cluster, ask several nodes
+// with fanout.Each, and scan keys with a walk.Walker.
 package inspect
 
 import (

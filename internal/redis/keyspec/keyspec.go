@@ -4,6 +4,12 @@
 //
 // The table contains the commands of Redis up to 8 and Valkey up to 9; a test compares it
 // with real servers' replies to COMMAND. The package does not execute commands.
+//
+// # Adding a command
+//
+// Add a row to table.go. Its keys are enough to send and replay it. Change lets runs and cache
+// models size it, Syntax lets analyze fit imitate it, and Form lets a workload name it without
+// arguments.
 package keyspec
 
 import (

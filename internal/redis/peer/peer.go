@@ -1,6 +1,10 @@
 // Package peer starts real servers, so that tests can compare slotbench with
 // them. If none is installed, it skips the test. It also generates commands for
 // such tests, and runs slotbench's own servers within the test process.
+//
+// It shows the servers' logs when a test fails, forms clusters ([Cluster]), and repeats a manual
+// failover (Promote). Keep the default node timeout, or take [DetectionMillis] if the test waits
+// for a failure to be detected.
 package peer
 
 import (

@@ -8,6 +8,13 @@
 //
 // The table describes running servers, whoever started them. How loadgen launches a
 // product is in targets/products.
+//
+// # Adding a managed service
+//
+// Add a row with Service, an imitation in internal/redis/imitation/services.go, a row in
+// scripts/test.d/services/services_test.go, and its lines in docs/reference/managed-services.md. A
+// value that the service makes up in INFO is dropped in internal/redis/serverinfo/standins.go, so
+// that every reader finds it unknown. No code outside this table looks for a version field.
 package product
 
 import (

@@ -5,6 +5,9 @@
 // The package keeps go-redis behind the interface Client. Every package that can
 // reach a type of go-redis, even through an unexported field, costs the compiler
 // seconds, so no exported name here may lead to one. TestGoRedisStaysHidden checks that.
+//
+// The same holds for other large libraries: keep their types out of your structs.
+// "go build -debug-actiongraph FILE" shows the time of each package.
 package redisclient
 
 import (

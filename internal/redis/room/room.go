@@ -8,6 +8,8 @@
 //
 // The package sends no command, and never takes an unknown room for an endless one
 // without saying so.
+//
+// internal/redis/keysize says what a key will take.
 package room
 
 import (

@@ -1,6 +1,9 @@
 // Package tuning lists the settings of a server that cost time or memory, and that are harmless
 // to store, to share and to give to another server. It never asks for a path, an address or a
 // secret, and passes on no value but numbers and known words.
+//
+// internal/app/run/recordedserver.go applies them, so that a local target resembles the recorded
+// server. That target is also asked for its commands before any is sent.
 package tuning
 
 import (

@@ -1,5 +1,16 @@
 // Package cli holds the parts that the programs' command lines share: man
 // pages, the width of the help, signals, and the flags for reaching servers.
+//
+// # Adding a flag or a command
+//
+// Register it, a command under its task with [AddCommands], and its help follows. option.go shows
+// how to word a description, and [SetChoices] declares the values that shells complete. A flag of
+// loadgen run appears in the short --help if a group in cmd/loadgen/root.go names it. A command that
+// shares flags and refuses some calls [Hide].
+//
+// TestHelpIsTrue tries every example and offered value with a context that has ended, so check the
+// arguments before you start anything. A flag that needs another gets a line in that test's
+// Companions. Then run scripts/docs-reference.
 package cli
 
 import (

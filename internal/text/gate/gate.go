@@ -3,6 +3,8 @@
 //
 // A command supplies a Table of its metrics to parse a Gate, and later a Reading of the
 // metric to judge it. The package knows no metric, and never decides by a text.
+//
+// To give another command gates, also register its [Flags].
 package gate
 
 import (

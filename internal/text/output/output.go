@@ -9,6 +9,10 @@
 //
 // A report describes its content once, as a human.Document, and gets the formats for
 // people and a CSV of each table from that. The package knows no particular report, and opens no file.
+//
+// A new format of a report is an [Export]. A new kind of chart is a type in package plot that
+// implements human.Image, or human.Chart if a terminal can show it too. After a change to package
+// page, run "scripts/trials page".
 package output
 
 import (

@@ -1,6 +1,26 @@
 // Package report holds what the reports of analyze share: how they get all formats,
-// their first fields, and the way they print the names of keys. Each report on a keyspace
-// is a package below this one. None of them reads an input or knows a flag.
+// their first fields, and the way they print the names of keys. Each command has a package
+// of its name next to this one. None of them knows a flag.
+//
+// A prediction is tested before it is printed: a cache's model on the recorded server, a plan on
+// requests that it has not seen.
+//
+// # Adding a column
+//
+//  1. Add the value to the command's struct, which is also its JSON.
+//  2. In its Document, add it to the table for people, and with human.Cell.WithAdded to the row of
+//     csv-summary, where it then comes last. In its Sheet, append it to the header and the rows.
+//  3. Name it in docs/reference/reports.md, assert its value in a test, and update the golden files:
+//     go test ./cmd/analyze -run TestEveryReport -short -rewrite
+//
+// # Adding a report
+//
+//  1. A package next to this one has a struct that embeds [Header] for its notices. Its Document
+//     returns the answer, tables and charts; its named tables become csv-NAME. Sheet gives csv.
+//  2. A file in cmd/analyze imitates templates.go: it calls add and validate of its outputFlags,
+//     reads the inputs, and ends with p.print.
+//  3. newRoot adds the command. A test then asks for a line in reportCases, and for the columns in
+//     docs/reference/reports.md.
 package report
 
 import (

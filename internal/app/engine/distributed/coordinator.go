@@ -6,6 +6,9 @@
 // Each agent gets a streamspec.Spec of its share of the streams, and the moment at which
 // to begin. Its Part has a counterpart of every sink of the phase, whose states come back
 // and are added up. Events, pauses and migrations remain with the engine.
+//
+// A recording is divided by client instead. If an agent is lost, the intervals that it has streamed
+// replace its report (results/streamed.go).
 package distributed
 
 import (

@@ -1,5 +1,8 @@
 // Package fake is a cluster and a load driver in memory, for tests. Both run on the
 // clock of a testing/synctest bubble, and open no socket. No program links it.
+//
+// internal/app/run/system/simulated.go lets it stand in for a target, so that whole experiments
+// run in tests without a server.
 package fake
 
 import (

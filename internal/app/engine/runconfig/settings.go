@@ -4,6 +4,15 @@
 //
 // An option that must be parsed or derived first, such as the rate, is not here: it
 // has one form in run.Options, and another in engine.Config.
+//
+// # Adding an option of a run
+//
+//  1. Add a field to Settings. Its default goes into WithDefaults, and its range into Validate.
+//  2. Bind its flag in cmd/loadgen/flags_run.go. The commands that share these flags, --vs-flag and
+//     sweep then have it. Give it a row in TestFlagsTakeEffect there.
+//  3. Use it: e.Field in the engine, r.Field in preflight and metrics.
+//
+// If records should store the value, it also needs a field of results.Config, which Recorded fills.
 package runconfig
 
 import (
