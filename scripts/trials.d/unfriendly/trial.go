@@ -1,4 +1,5 @@
-package benchanalyze
+// Package unfriendly checks the time and memory of analyze on keys that are hard to group.
+package unfriendly
 
 import (
 	"bytes"
@@ -42,8 +43,14 @@ type unfriendlyOptions struct {
 	write       bool
 }
 
-// DefineUnfriendly defines the flags of the trial unfriendly, and returns it.
-func DefineUnfriendly(flags *flag.FlagSet) trial.Trial {
+// cost is what one run of analyze took.
+type cost struct {
+	wall, cpu time.Duration
+	peak      int64 // bytes of memory
+}
+
+// Define defines the flags of the trial unfriendly, and returns it.
+func Define(flags *flag.FlagSet) trial.Trial {
 	var o unfriendlyOptions
 	flags.IntVar(&o.keys, "keys", 1_000_000, "number of keys")
 	flags.IntVar(&o.times, "times", 10, "also try this many times as many keys; 0: do not")

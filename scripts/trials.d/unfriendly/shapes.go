@@ -1,4 +1,4 @@
-package benchanalyze
+package unfriendly
 
 import (
 	"bufio"
