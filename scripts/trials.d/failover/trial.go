@@ -21,11 +21,6 @@ those in the servers' logs.
 
 It fails if a time differs from that in the logs by more than -tolerance.
 
-  scripts/trials failover -kills 10 -node-timeout 3s      compared with the reference server
-
-With -kills, it kills primaries of both products in turn, each in a new cluster, and
-prints the median, the shortest and the longest time of each stage.
-
 `
 
 // failoverOptions holds the flags.
@@ -39,7 +34,6 @@ type failoverOptions struct {
 	restart     time.Duration // after the kill; 0: never
 	tolerance   time.Duration
 	driver      string
-	kills       int // kills per product, for the medians; 0 runs a single failover and checks it against the logs
 }
 
 // Define defines the flags of the trial, and returns it.
@@ -54,7 +48,6 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.DurationVar(&o.restart, "restart-after", 7*time.Second, "time from the kill to the restart of the primary; 0 means no restart")
 	flags.DurationVar(&o.tolerance, "tolerance", 100*time.Millisecond, "largest allowed difference between loadgen's times and those in the logs")
 	flags.StringVar(&o.driver, "driver", "wire", "driver of loadgen: wire or go-redis")
-	flags.IntVar(&o.kills, "kills", 0, "compare the reference server with -server, with this number of kills of each")
 	return trial.New(failoverUsage, func(ctx context.Context) error { return failoverTry(ctx, o) })
 }
 
@@ -65,9 +58,6 @@ func failoverTry(ctx context.Context, o failoverOptions) error {
 		return trial.ErrUsage
 	}
 	dir := trial.Folder()
-	if o.kills > 0 {
-		return failoverMedians(ctx, o, dir)
-	}
 	s := &failoverServers{log: filepath.Join(dir, "servers.log"), close: func() {}}
 	defer func() { s.close() }()
 	start := s.launchCluster
