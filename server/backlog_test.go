@@ -2,9 +2,12 @@ package server
 
 import (
 	"bytes"
+	"fmt"
 	"math/rand/v2"
+	"net"
 	"testing"
 
+	"slotbench/internal/testkit"
 	"slotbench/server/command"
 )
 
@@ -36,5 +39,24 @@ func TestBacklogKeepsTheOrderAndCountsWhatWaits(t *testing.T) {
 	c.shelve(&account)
 	if c.backlog.discard(&account); account.Waiting() != 0 {
 		t.Errorf("%d bytes count after the client has left", account.Waiting())
+	}
+}
+
+// unreadRepliesLeaveWithTheirClient checks that a reply counts for maxmemory only while
+// its client is connected.
+func unreadRepliesLeaveWithTheirClient(t *testing.T, start starter) {
+	const valueBytes = 16 << 20 // far more than the sockets hold
+	s := start(t, 1, command.Config{})
+	c := s.connect(t)
+	if tcp, ok := c.conn.(*net.TCPConn); ok {
+		_ = tcp.SetReadBuffer(4096)
+	}
+	c.send(fmt.Sprintf("SETRANGE k %d x\r\nGET k\r\n", valueBytes-1))
+	account := s.dispatcher.Replies()
+	testkit.Until(t, "the reply waits", func() bool { return account.Waiting() > 0 })
+	c.conn.Close()
+	testkit.Until(t, "the client is gone", func() bool { return s.clients.Load() == 0 })
+	if waiting := account.Waiting(); waiting != 0 {
+		t.Errorf("%d bytes count for maxmemory after their client has left, want 0", waiting)
 	}
 }

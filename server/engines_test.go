@@ -29,6 +29,7 @@ var conformance = []struct {
 	{"QueuesBetweenLoops", queuesBetweenLoops},
 	{"BlockedClientsHangUp", blockedClientsHangUp},
 	{"SubscriberThatNeverReads", subscriberThatNeverReads},
+	{"UnreadRepliesLeaveWithTheirClient", unreadRepliesLeaveWithTheirClient},
 	{"MessagesPrecedeLaterReplies", messagesPrecedeLaterReplies},
 	{"SubscribersComeAndGo", subscribersComeAndGo},
 	{"SubscribersSeeOneOrder", subscribersSeeOneOrder},

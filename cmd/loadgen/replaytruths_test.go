@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -49,6 +50,19 @@ func TestPlantedTruthsOfRecordings(t *testing.T) {
 		})
 	}
 	simulate(t, near.open, "replay --speed 0 --migrate 1", steadyLog(t, mixed...)).exits(2)
+}
+
+func TestAReplayMigratesHalfwayAtEverySpeed(t *testing.T) {
+	onOneCPU(t)
+	log := steadyLog(t, "get a", "set b v")
+	for speed, wantSeconds := range map[string]float64{"0.5": 4, "2": 1} {
+		moves := simulate(t, plain, "replay --quiet --nodes 3 --migrate 1 --speed "+speed, log).exits(0).record().Migrations
+		if len(moves) != 1 || moves[0].Slots != 1 {
+			t.Errorf("at speed %s: %d migrations, want one of one slot", speed, len(moves))
+		} else if got := moves[0].AtSeconds; math.Abs(got/wantSeconds-1) > tolerance {
+			t.Errorf("at speed %s: the migration begins at %g s, want %g", speed, got, wantSeconds)
+		}
+	}
 }
 
 // Whichever piece stands for a request, the read-back after a migration must know what all have done.

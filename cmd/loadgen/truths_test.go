@@ -182,6 +182,8 @@ var truths = []truth{
 		{line: runLine + "--ratio 0:1", loads: pipelined,
 			want:  "requests=2000 errors=200 verdict=ERRORS",
 			gates: "9% < errors < 11%"},
+		{line: runLine + "--ratio 0:1 --rate 400 --arrival constant --runs 3 --vs " + sysB, exit: exitFailed, // 80 in each run
+			want: "runs=3 errors=240|0 verdict=ERRORS|VALID"},
 		{line: searchLine + "--slo p90<10ms --max-errors 0.2",
 			want: "capacity_ops_per_s=800..1010 gate_outcome=held"},
 	}},

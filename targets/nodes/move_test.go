@@ -5,7 +5,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/resp"
 	"slotbench/targets"
 	"slotbench/targets/nodes/scripted"
@@ -32,5 +35,43 @@ func TestSetSlotsStopsAfterTheFirstRefusal(t *testing.T) {
 		if failed != want.failed || int(asked.Load()) != want.asked || err == nil || !strings.Contains(err.Error(), noReplicas) {
 			t.Errorf("call %d: slot %d failed (%v) after %d commands, want %+v", i, failed, err, asked.Load(), want)
 		}
+	}
+}
+
+// farSource is a node on a simulated clock. It answers single commands with its INFO.
+type farSource struct {
+	redisclient.Client
+	info            string
+	roundTrip, work time.Duration // work is that of a pipeline
+}
+
+func (f *farSource) Do(context.Context, ...any) *redisclient.Reply {
+	time.Sleep(f.roundTrip)
+	return redisclient.ReplyOf(f.info)
+}
+
+func (f *farSource) Send(context.Context, redisclient.Batch) error {
+	time.Sleep(f.roundTrip + f.work)
+	return nil
+}
+
+func TestBlockedIsTheLongestMigrateWithoutTheNetwork(t *testing.T) {
+	const ms = time.Millisecond
+	for info, want := range map[string]time.Duration{"redis_version:7.0.0": 30 * ms, "slotbench_version:1.0.0": 0} {
+		synctest.Test(t, func(t *testing.T) {
+			source := &farSource{info: info, roundTrip: 5 * ms}
+			m := new(Nodes).plainMover([]node{{client: source}}, targets.Migration{})
+			m.sources = map[int]sourceTraits{0: m.nodes[0].sourceTraits(t.Context())}
+			for _, work := range []time.Duration{10 * ms, 30 * ms, 20 * ms} {
+				source.work = work
+				if _, err := m.sendTimed(t.Context(), 0, 0, [][]any{{"MIGRATE"}}, keyWork); err != nil {
+					t.Fatal(err)
+				}
+			}
+			m.record(&group{moves: []targets.Move{{}}, slots: []*movingSlot{{}}})
+			if got := m.moved[0].Blocked; got != want {
+				t.Errorf("%s: the source was blocked for %v, want %v", info, got, want)
+			}
+		})
 	}
 }

@@ -4,16 +4,19 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"slotbench/internal/app/engine/fake"
+	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/streamspec"
 
 	"slotbench/internal/load/request"
 	"slotbench/results"
+	"slotbench/targets"
 	"slotbench/workloads"
 )
 
@@ -71,6 +74,53 @@ func testPhasedRun(t *testing.T) {
 	}
 	if requests != rec.Totals.Requests {
 		t.Errorf("the phases add up to %d requests; want the run's total of %d", requests, rec.Totals.Requests)
+	}
+}
+
+// ownCluster gives its nodes the pid of this process, so that no route to their addresses is looked up.
+type ownCluster struct{ *fake.Cluster }
+
+func (c ownCluster) Stats(ctx context.Context) ([]targets.NodeStats, error) {
+	stats, err := c.Cluster.Stats(ctx)
+	for i := range stats {
+		stats[i].PID = os.Getpid()
+	}
+	return stats, err
+}
+
+// TestNoiseKeepsItsTimeAcrossPhases uses a watch that lasts from a second before the
+// first phase until the end of the last. It must know of that time, and of no other.
+func TestNoiseKeepsItsTimeAcrossPhases(t *testing.T) {
+	synctest.Test(t, testNoiseKeepsItsTimeAcrossPhases)
+}
+
+func testNoiseKeepsItsTimeAcrossPhases(t *testing.T) {
+	plan, d := phasedPlan(t, "steady,for=1s,rate=100", "steady,for=2s,rate=50")
+	plan.Cluster = ownCluster{d.Cluster}
+	var watch *machine.Watch
+	plan.Hooks.WatchNoise = func(o machine.WatchOptions) *machine.Watch {
+		o.JitterProbes = false // they sleep on the real clock
+		watch = machine.StartWatch(o)
+		time.Sleep(time.Second)
+		return watch
+	}
+	rec, err := Run(context.Background(), *plan)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if watch == nil {
+		t.Skip("this system has no watch for noise")
+	}
+	for _, in := range rec.Intervals {
+		if in.Noise == nil {
+			t.Errorf("the noise of the interval at %g s is unknown", in.AtSeconds)
+		}
+	}
+	for atSeconds, want := range map[float64]bool{-1.1: false, -0.9: true, 2.9: true, 3.1: false} {
+		moment := []results.Interval{{AtSeconds: atSeconds, Seconds: 0.01}}
+		if watch.Fill(moment); (moment[0].Noise != nil) != want {
+			t.Errorf("the noise at %g s is known: %t, want %t", atSeconds, !want, want)
+		}
 	}
 }
 

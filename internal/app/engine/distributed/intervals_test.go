@@ -28,7 +28,9 @@ func TestIntervalsSurviveLostMessages(t *testing.T) {
 		recorder := results.NewRecorder(options)
 		recorder.Align(0)
 		box := newOutbox(recorder)
-		in := &inbox{past: all.NewStreamed(), log: log}
+		salvaged := results.NewRecorder(options)
+		salvaged.Align(0)
+		in := &inbox{past: salvaged.NewStreamed(), log: log}
 		for i := range int64(10 * seconds) {
 			r := request.Request{Due: i * 1e8}
 			r.Outcome = request.Outcome{Status: request.OK, Written: r.Due + 1, Done: r.Due + 1000}
@@ -44,6 +46,10 @@ func TestIntervalsSurviveLostMessages(t *testing.T) {
 			t.Fatalf("%d bytes were confirmed: %v", box.confirmed, err)
 		}
 		receive(t, in, box.rest())
+		// If the agent were lost now, lines that came several times must count once.
+		if load, err := in.past.Salvage(0); err != nil || load.Requests != 10*seconds {
+			t.Errorf("the agent's past has %d requests, want %d: %v", load.Requests, 10*seconds, err)
+		}
 	}
 	if err := log.Finish(seconds * 1e9); err != nil {
 		t.Fatal(err)
