@@ -224,8 +224,8 @@ func TestRunOnACluster(t *testing.T) {
 	testkit.LongButRaced(t)
 	url, _, held := unbalancedCluster(t)
 	recording := filepath.Join(t.TempDir(), "recording")
-	expect(t, []string{"latency", url, "--duration", "500ms"})
-	expect(t, []string{"record", url, "--duration", "500ms", "--out", recording})
+	expect(t, []string{"latency", url, "--duration", "1s"})
+	expect(t, []string{"record", url, "--duration", "1s", "--out", recording})
 	for _, input := range []string{url, recording} {
 		if r := keysReport(t, "", input); r.Keys != uint64(held) {
 			t.Errorf("%s has %d keys, want %d", input, r.Keys, held)
