@@ -32,11 +32,12 @@ func (r *Record) showsGivenConnections() bool {
 		return true
 	}
 	searched := r.Config.StartConnections > 0
-	return !searched && (setsConnections(r.Command, r.Config.Connections) || r.Config.workloadSetsConnections())
+	return !searched && (setsConnections(r.Command, r.Config.Connections) || r.workloadSetsConnections())
 }
 
 var (
 	connectionsFlag = regexp.MustCompile(`[ =](?:--connections[ =]|-c[ =]?|--vary[ =](?:connections|c)=)(\d[^ '"]*)`)
+	workloadFile    = regexp.MustCompile(` (-w ?|--workload[ =])\S*[./]`)
 	// The lines of these programs always set the connections.
 	otherProgram = regexp.MustCompile(`^(\S+ |\S*/)?(memtier(_benchmark)?|(redis|valkey)-benchmark)( |$)`)
 )
@@ -51,12 +52,13 @@ func setsConnections(command []string, connections int) bool {
 	})
 }
 
-// presetConnections is the default, which the presets repeat. It is no choice of the user.
+// presetConnections is the default, which the presets repeat. Only in a file is it the user's choice.
 const presetConnections = 50
 
-func (c *Config) workloadSetsConnections() bool {
-	suggestions, _ := c.Workload["run"].(map[string]any)
-	return c.Connections != presetConnections && suggestions["connections"] == float64(c.Connections)
+func (r *Record) workloadSetsConnections() bool {
+	suggestions, _ := r.Config.Workload["run"].(map[string]any)
+	isOwn := r.Config.Connections != presetConnections || workloadFile.MatchString(strings.Join(r.Command, " "))
+	return isOwn && suggestions["connections"] == float64(r.Config.Connections)
 }
 
 // completeFrom derives what follows from the files around the record's own. Releases that

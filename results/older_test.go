@@ -25,6 +25,7 @@ func TestOlderRecordsTellWhoSetTheConnections(t *testing.T) {
 		{"/bin/loadgen|memtier|-t|2|--", `"connections": 100`, true},
 		{"redis-benchmark|--", `"connections": 50`, true},
 		{"loadgen|-w|own.yaml", `"connections": 8, "workload": {"run": {"connections": 8}}`, true},
+		{"loadgen|-w|own.yaml", `"connections": 50, "workload": {"run": {"connections": 50}}`, true},
 		{"loadgen|-w|preset", `"connections": 50, "workload": {"run": {"connections": 50}}`, false},
 		{"", `"connections": 8}, "notices": [{"code": "connections_limit", "severity": "note"}], "probe": {`, true},
 		{"", `"connections": 8}, "notices": [{"code": "connections_limit", "severity": "warning"}], "probe": {`, false},
