@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -142,5 +143,20 @@ func TestSweepUsage(t *testing.T) {
 		if code := execute(strings.Fields(args), &stdout, &stderr); code != exitUsage || !strings.Contains(stderr.String(), want) {
 			t.Errorf("%s: exit %d, want %d and %q: %s", args, code, exitUsage, want, &stderr)
 		}
+	}
+}
+
+func TestSweepRefusesOtherValues(t *testing.T) {
+	t.Parallel()
+	out, values := t.TempDir(), filepath.Join(t.TempDir(), "values")
+	for i, c := range []struct {
+		value string
+		want  int
+	}{{"aaaa", exitOK}, {"aaaa", exitOK}, {"zzzz", exitUsage}} {
+		if err := os.WriteFile(values, []byte(c.value), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		simulate(t, plain, "sweep --vary pipeline=1,2 --keys 100 --rate 100 --duration 100ms --turns 0",
+			"--value-file", values, "--runs", fmt.Sprint(i+1), "--out", out).exits(c.want)
 	}
 }

@@ -34,6 +34,8 @@ type journal struct {
 	TurnMillis float64   `json:"turn_millis"`   // 0: whole runs
 	Why        string    `json:"why,omitempty"` // why the turns are longer than usual, or there are none
 	Runs       []int     `json:"runs"`          // for each point, the number of its complete runs
+	// Files holds digests of the files that the values or the traffic come from, by their paths.
+	Files map[string]string `json:"files,omitempty"`
 	// Common holds the connections of each point, if pilots have chosen them.
 	Common []engine.Common `json:"pilots,omitempty"`
 	// LeftOut holds why the points with these indexes have no more runs, and no results.

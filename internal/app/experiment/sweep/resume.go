@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -19,7 +21,7 @@ import (
 )
 
 // A sweep resumes if the user asks for the same again. That is decided by the command line, in
-// whichever spelling, and by what it refers to: the workload's file, and the machine's CPUs.
+// whichever spelling, and by what it refers to: the workload and its files, and the machine's CPUs.
 
 // checkSame returns an error unless the folder's sweep is this one.
 func (s *series) checkSame() error {
@@ -45,7 +47,33 @@ func (s *series) checkSame() error {
 		return app.Usagef("--out %s holds a sweep with other systems or flags: choose another folder, or repeat its command to go on\n  %s",
 			s.runner.Folder, strings.Join(lists.Map(command, shell.Word), " "))
 	}
+	for path, digest := range s.journal.Files {
+		if s.plan.Files[path] != digest {
+			return app.Usagef("--out %s holds a sweep with another version of %s: choose another folder", s.runner.Folder, path)
+		}
+	}
 	return nil
+}
+
+// fileDigests returns journal.Files. The size and the beginning stand for a file, which may be huge.
+func (e *Experiment) fileDigests() map[string]string {
+	const headBytes = 1 << 20
+	digests := map[string]string{}
+	for _, p := range e.points {
+		for _, path := range slices.Concat(p.Options.Replay.Files, p.setup.Plan.Workload.Files()) {
+			info, err := os.Stat(path)
+			if err != nil || !info.Mode().IsRegular() {
+				continue
+			}
+			digest := sha256.New()
+			if file, err := os.Open(path); err == nil { // the run reports a file that it cannot read
+				_, _ = io.CopyN(digest, file, headBytes)
+				_ = file.Close()
+			}
+			digests[path] = fmt.Sprintf("%d:%.12x", info.Size(), digest.Sum(nil))
+		}
+	}
+	return digests
 }
 
 // isAskedBy reports whether a stored command line describes this sweep. The digest of another

@@ -77,6 +77,7 @@ func (s *series) open() (err error) {
 		return app.Usagef("--runs %d: %s holds %d rounds already", s.Rounds, s.runner.Folder, made)
 	}
 	s.journal.Identity = s.plan.Identity
+	s.journal.Files = s.plan.Files
 	s.journal.Systems = s.plan.Systems
 	s.journal.Metric = s.plan.Metric
 	s.journal.Rounds = s.Rounds

@@ -100,6 +100,7 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 	if err := e.chooseTurns(); err != nil {
 		return "", err
 	}
+	e.plan.Files = e.fileDigests()
 	e.plan.Identity, err = e.identity()
 	return "sweep-" + e.Varied[0].Name, err
 }
