@@ -413,7 +413,7 @@ func TestAgentsAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := Gather(context.Background(), f.link, 1, "2", func(AgentInfo) error { return nil }, func(int) {})
-	if err == nil || !strings.Contains(err.Error(), "agent a has version 1, this program 2") {
+	if err == nil || !strings.Contains(err.Error(), "agent a has version 1, but this program has 2") {
 		t.Error(err)
 	}
 	_, err = Gather(context.Background(), f.link, 1, "1", func(AgentInfo) error { return errors.New("cannot reach it") }, func(int) {})

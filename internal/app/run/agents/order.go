@@ -22,7 +22,7 @@ import (
 // version returns what a coordinator and an agent compare when they meet. Builds that
 // know no protocol version compare this text too, and so refuse.
 func version() string {
-	return fmt.Sprintf("%s with protocol %d", buildinfo.Version(), distributed.Protocol)
+	return fmt.Sprintf("%s (protocol %d)", buildinfo.Version(), distributed.Protocol)
 }
 
 // Order describes a run. The process that starts the run sends this
