@@ -19,12 +19,14 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/app/analyze/diff"
 	"slotbench/internal/app/analyze/keys"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
+	"slotbench/internal/text/gate"
 )
 
 // tree holds the content of files by their paths.
@@ -362,7 +364,7 @@ func TestAnArchiveOfOneFileIsThatFile(t *testing.T) {
 	for name, text := range map[string]string{
 		"dump.rdb": rdbOf(numbered("user:%d", 100, 10)), "keys.txt": "a\nb\n", "keys.csv": "key,bytes\na,5\n", "monitor.log": readFile(t, evenReads(t, 30, 400)),
 	} {
-		tarred, zipped := tree{"data/" + name: text}.archives(rand.New(rand.NewPCG(1, 0)))
+		tarred, zipped := tree{"data/" + name: text, "SHA256SUMS": "0  data/" + name + "\n"}.archives(rand.New(rand.NewPCG(1, 0)))
 		want := keysReport(t, "", writeFile(t, name, text))
 		for _, path := range []string{writeFile(t, "one.tgz", gzipOf(tarred)), writeFile(t, "one.zip", zipped)} {
 			if got := keysReport(t, "", path); got.Keys != want.Keys || got.Bytes != want.Bytes || got.Source.Target != path+":data/"+name {
@@ -372,42 +374,70 @@ func TestAnArchiveOfOneFileIsThatFile(t *testing.T) {
 	}
 }
 
-func TestTheTimeOfADataFolder(t *testing.T) {
-	const based, dumped, changed, copied = dumpedAt - 9000, dumpedAt, dumpedAt + 600, dumpedAt + 90_000
-	const stem, set = "appendonlydir/appendonly.aof", "*3\r\n$3\r\nSET\r\n$4\r\nlate\r\n$1\r\nv\r\n"
+// dataFolder is that of a server that got a further key 600 s after its dump.
+type dataFolder struct {
+	dumped  int64 // when the dump was saved
+	noDump  bool
+	stamped bool  // the commands have timestamps
+	copied  int64 // the time of all files; 0: each has its own
+}
+
+func (d dataFolder) write(t *testing.T) string {
+	const stem = "appendonlydir/appendonly.aof"
+	based, changed := d.dumped-9000, d.dumped+600
 	users := numbered("user:%d", 100, 10)
-	for name, c := range map[string]struct {
-		hasDump, keepsTimes bool
-		stamp               string
-		want                int64
-		byDump              bool
-	}{
-		"cp -a":                 {hasDump: true, keepsTimes: true, want: changed},
-		"cp -r":                 {hasDump: true, want: dumped, byDump: true},
-		"cp -a without a dump":  {keepsTimes: true, want: changed},
-		"cp -r without a dump":  {want: time.Time{}.Unix()},
-		"cp -r with timestamps": {stamp: fmt.Sprintf("#TS:%d\r\n", changed), want: changed},
+	files := tree{
+		stem + ".manifest":   "file appendonly.aof.2.base.rdb seq 2 type b\nfile appendonly.aof.2.incr.aof seq 2 type i\n",
+		stem + ".2.base.rdb": rdbOf(users, "ctime", fmt.Sprint(based)),
+		stem + ".2.incr.aof": "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$4\r\nlate\r\n$1\r\nv\r\n",
+	}
+	if d.stamped {
+		files[stem+".2.incr.aof"] = fmt.Sprintf("#TS:%d\r\n", changed) + files[stem+".2.incr.aof"]
+	}
+	if !d.noDump {
+		files["dump.rdb"] = rdbOf(users, "ctime", fmt.Sprint(d.dumped))
+	}
+	folder := files.folder(t)
+	for file := range files {
+		modified := time.Unix(cmp.Or(d.copied, map[string]int64{stem + ".2.incr.aof": changed, "dump.rdb": d.dumped}[file], based), 0)
+		if err := os.Chtimes(filepath.Join(folder, file), modified, modified); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return folder
+}
+
+func TestTheTimeOfADataFolder(t *testing.T) {
+	const changed, copied = dumpedAt + 600, dumpedAt + 90_000
+	for folder, want := range map[dataFolder]int64{
+		{}:                             changed,
+		{noDump: true}:                 changed,
+		{copied: copied}:               dumpedAt,
+		{copied: copied, noDump: true}: time.Time{}.Unix(),
+		{copied: copied, noDump: true, stamped: true}: changed,
 	} {
-		files := tree{
-			stem + ".manifest":   "file appendonly.aof.2.base.rdb seq 2 type b\nfile appendonly.aof.2.incr.aof seq 2 type i\n",
-			stem + ".2.base.rdb": rdbOf(users, "ctime", fmt.Sprint(based)),
-			stem + ".2.incr.aof": c.stamp + "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n" + set,
+		folder.dumped = dumpedAt
+		if r := keysReport(t, "", folder.write(t)); r.Keys != 101 || r.Source.Time.Unix() != want || r.Notices.Has(inventory.DatedByDump) != (want == dumpedAt) {
+			t.Errorf("%+v: %d keys of %v, want 101 of %v; notices %v", folder, r.Keys, r.Source.Time, time.Unix(want, 0).UTC(), r.Notices.Codes())
 		}
-		if c.hasDump {
-			files["dump.rdb"] = rdbOf(users)
-		}
-		folder := files.folder(t)
-		for file := range files {
-			modified := time.Unix(copied, 0)
-			if c.keepsTimes {
-				modified = time.Unix(cmp.Or(map[string]int64{stem + ".2.incr.aof": changed, "dump.rdb": dumped}[file], based), 0)
-			}
-			if err := os.Chtimes(filepath.Join(folder, file), modified, modified); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if r := keysReport(t, "", folder); r.Keys != 101 || r.Source.Time.Unix() != c.want || r.Notices.Has(inventory.DatedByDump) != c.byDump {
-			t.Errorf("%s: %d keys of %v, want 101 of %v; notices %v", name, r.Keys, r.Source.Time, time.Unix(c.want, 0).UTC(), r.Notices.Codes())
+	}
+}
+
+func TestDiffOfDataFolders(t *testing.T) {
+	const day = 86400
+	for name, c := range map[string]struct {
+		oldCopied, newCopied int64
+		want                 int
+	}{
+		"cp -a":                {0, 0, exitOK},
+		"cp -r each night":     {dumpedAt + 700, dumpedAt + day + 2000, exitOK},
+		"cp -r of both, later": {dumpedAt + 9*day, dumpedAt + 9*day, gate.ExitBroken},
+	} {
+		before, after := dataFolder{dumped: dumpedAt, copied: c.oldCopied}, dataFolder{dumped: dumpedAt + day, copied: c.newCopied}
+		code, stdout, stderr := analyze(t, "", "diff", before.write(t), after.write(t), "--node-memory", "1gb", "--gate", "full > 1d", "--format", "json")
+		var r diff.Report
+		if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != c.want || r.Seconds != day {
+			t.Errorf("%s: exit %d after %g s, want %d after a day: %v: %s", name, code, r.Seconds, c.want, err, stderr)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,11 +54,8 @@ func isTar(head []byte) bool {
 	return sum == stored
 }
 
-// isMacMetadata reports whether name is a metadata file that macOS adds to
-// archives.
-func isMacMetadata(name string) bool {
-	return strings.HasPrefix(name, "__MACOSX/") || strings.HasPrefix(path.Base(name), "._") || path.Base(name) == ".DS_Store"
-}
+// metadata matches the files that describe an archive's others: those that macOS adds, and checksums.
+var metadata = regexp.MustCompile(`^__MACOSX/|(^|/)(\._[^/]*|\.DS_Store|(?i:(md5|sha\d*|check)sums?(\.txt)?))$|\.(md5|sha\d+)$`)
 
 var (
 	errEmpty = errors.New("the archive holds no file")
@@ -83,7 +80,7 @@ func (in *Input) tar(whole *File) func() (*File, error) {
 				return nil, io.EOF
 			case err != nil:
 				return nil, fmt.Errorf("tar: %w", err)
-			case header.Typeflag != tar.TypeReg && header.Typeflag != tar.TypeGNUSparse || isMacMetadata(header.Name):
+			case header.Typeflag != tar.TypeReg && header.Typeflag != tar.TypeGNUSparse || metadata.MatchString(header.Name):
 				continue
 			}
 			files++
@@ -106,7 +103,7 @@ func (in *Input) zip(whole *File) (func() (*File, error), error) {
 	if err := refuseOffice(archive); err != nil {
 		return nil, err
 	}
-	files := slices.DeleteFunc(archive.File, func(f *zip.File) bool { return !f.Mode().IsRegular() || isMacMetadata(f.Name) })
+	files := slices.DeleteFunc(archive.File, func(f *zip.File) bool { return !f.Mode().IsRegular() || metadata.MatchString(f.Name) })
 	switch {
 	case len(files) == 0:
 		return nil, errEmpty

@@ -75,13 +75,13 @@ func placeOf(member *unpack.File, archive, folder string) string {
 // linkOnlyFile returns the only file of an archive, as a link to the archive that has the file's
 // name. It returns nil if there are several, or if the file's reader needs it on the disk.
 func (v *Inventory) linkOnlyFile(ctx context.Context, path, folder string) *file {
-	in, err := unpack.Open(ctx, path, unpack.Options{Threads: v.o.Threads, Progress: v.o.Progress, AsStored: true})
+	in, err := unpack.Open(ctx, path, unpack.Options{Threads: v.o.Threads, Progress: v.o.Progress})
 	if err != nil {
 		return nil // unpacking reports that, and any other error
 	}
 	defer in.Close()
 	member, err := in.Next()
-	if err != nil || member.Name == "" || packingSuffix.MatchString(member.Name) || dfs.FileName.MatchString(filepath.Base(member.Name)) {
+	if err != nil || member.Name == "" || dfs.FileName.MatchString(withoutPacking(filepath.Base(member.Name))) {
 		return nil
 	}
 	f := &file{path: placeOf(member, path, folder), size: member.Bytes, modified: member.Modified, linked: true}

@@ -3,6 +3,7 @@ package inventory
 import (
 	"archive/tar"
 	"bytes"
+	"compress/gzip"
 	"errors"
 	"io"
 	"os"
@@ -25,14 +26,23 @@ func TestArchivesWithoutRoomToUnpack(t *testing.T) {
 	}{
 		{"dump.rdb", false, true},
 		{"dump.rdb", true, true},
+		{"SHA256SUMS dump.rdb dump.rdb.md5", false, true},
+		{"dump.rdb.gz", false, true},
 		{"1.rdb 2.rdb", false, false},
 		{"1.rdb 2.rdb", true, false},
 	} {
 		var archive bytes.Buffer
 		w := tar.NewWriter(&archive)
 		for name := range strings.FieldsSeq(c.files) {
-			_ = w.WriteHeader(&tar.Header{Name: name, Size: int64(len(dump))}) // writing to memory cannot fail
-			_, _ = io.WriteString(w, dump)
+			content := bytes.NewBufferString(dump)
+			if strings.HasSuffix(name, ".gz") {
+				content.Reset()
+				packed := gzip.NewWriter(content)
+				_, _ = io.WriteString(packed, dump) // writing to memory cannot fail
+				_ = packed.Close()
+			}
+			_ = w.WriteHeader(&tar.Header{Name: name, Size: int64(content.Len())})
+			_, _ = content.WriteTo(w)
 		}
 		path := filepath.Join(t.TempDir(), "backup.tar")
 		if err := errors.Join(w.Close(), os.WriteFile(path, archive.Bytes(), 0o600)); err != nil {

@@ -54,7 +54,7 @@ func (v *Inventory) chooseLoaded(ctx context.Context, log, d *Save) {
 	}
 	other.fate = notLoaded
 	log.dump = d
-	if _, unsaved := log.sure.within(&d.live); loaded == log && unsaved > 0 && !log.hasOwnTimes() {
+	if loaded == log && log.CopiedUnix() > 0 {
 		v.Notices.Addf(DatedByDump, "%s has later keys than %s, but counts as saved with it, since the files have the time of their copying.", log.name, d.name)
 	}
 	_, onlyLogged := log.sure.within(&d.live)

@@ -92,7 +92,7 @@ func recognise(ctx context.Context, path string) *file {
 		f.size = info.Size()
 		f.modified = info.ModTime()
 	}
-	if open(ctx, path, unpack.Options{}, func(content *unpack.File) error { f.recogniseIn(content); return nil }) != nil {
+	if open(ctx, path, unpack.Options{AsStored: true}, func(content *unpack.File) error { f.recogniseIn(content); return nil }) != nil {
 		f.recogniseByName() // its reader reports the error
 	}
 	return f
@@ -164,7 +164,6 @@ func trafficIn(head []byte) kind {
 
 // open calls use with the decompressed content of a file, or with the first file of an archive.
 func open(ctx context.Context, path string, o unpack.Options, use func(*unpack.File) error) error {
-	o.AsStored = true
 	in, err := unpack.Open(ctx, path, o)
 	if err != nil {
 		return err

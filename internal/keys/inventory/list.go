@@ -191,7 +191,7 @@ func peek(ctx context.Context, in io.Reader) (k kind, whole io.Reader) {
 			in = failedReader{ended}
 		}
 		enough := false
-		err := open(ctx, "-", unpack.Options{Stdin: bytes.NewReader(head.Bytes())}, func(content *unpack.File) error {
+		err := open(ctx, "-", unpack.Options{Stdin: bytes.NewReader(head.Bytes()), AsStored: true}, func(content *unpack.File) error {
 			k = kindOf(content)
 			enough = content.Buffered() >= plainPeekBytes
 			return nil

@@ -31,6 +31,18 @@ func (s *Save) TakenUnix() int64 {
 	return taken
 }
 
+// CopiedUnix returns the time of the files if TakenUnix is only that of a dump which lacks some
+// of the keys, and otherwise 0.
+func (s *Save) CopiedUnix() int64 {
+	if s.dump == nil || s.hasOwnTimes() {
+		return 0
+	}
+	if _, unsaved := s.sure.within(&s.dump.live); unsaved == 0 {
+		return 0
+	}
+	return s.writtenUnix()
+}
+
 // hasOwnTimes reports whether the files of an append-only save have the times at which the server wrote them.
 // Its base and its dump tell: the time of such a file is then nearer to that in its header than to the last change.
 // A copy that loses the times gives all files the same.

@@ -8,7 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/aof"
@@ -61,16 +63,23 @@ func (in *input) readAOF(ctx context.Context, o *Options, workers []*worker) err
 
 // dateLog gives all files of an append-only save one time: its last timestamp, or the time
 // that the inventory has found.
-func dateLog(files []Note, takenUnix int64) {
-	micros := takenUnix * 1e6
+func dateLog(files []Note, save *inventory.Save) {
+	micros, copied := save.TakenUnix()*1e6, save.CopiedUnix()
 	for _, f := range files {
 		if f.Period.Known() {
 			micros = max(f.Period.ToMicros, files[0].Dump.CreatedUnix*1e6)
+			copied = 0
 		}
 	}
 	for i := range files {
 		files[i].Period = moment(micros)
+		files[i].CopiedUnix = copied
 	}
+}
+
+// ContinuesLog reports whether the input is a later file of an append-only folder, and so no further server.
+func (n *Note) ContinuesLog() bool {
+	return n.Format == AOF && strings.Contains(filepath.Base(n.Name), ".incr.aof")
 }
 
 // applyLogged executes a command of an append-only file on the keys in memory,

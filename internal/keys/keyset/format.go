@@ -311,6 +311,7 @@ type Note struct {
 	Servers    []footprint.Server // for running servers: the memory of each primary
 	Service    string             // for running servers: the name of their managed service; "" if none was recognised
 	Period     Period             // when the input was taken
+	CopiedUnix int64              // for an append-only file whose Period is that of an earlier dump: when it was copied
 	Empty      bool               // the input has nothing but white space
 
 	HidesThreads bool // a running Dragonfly does not tell its number of threads

@@ -82,10 +82,11 @@ type Side struct {
 	Taken  time.Time    `json:"taken,omitzero"` // for several inputs, halfway between the first and the last
 	Usages []size.Usage `json:"used_memory,omitempty"`
 
-	period keyset.Period
-	method string
-	flags  string
-	pieces int // dumps or servers
+	period     keyset.Period
+	method     string
+	flags      string
+	pieces     int   // dumps or servers
+	copiedUnix int64 // as in keyset.Note
 }
 
 // The ways in which sizes are found.
@@ -100,7 +101,10 @@ func sideOf(s *keyset.Summary) Side {
 	side := Side{Totals: report.TotalsOf(s), Usages: size.UsagesOf(s), method: byInput, flags: s.Recipe().Flags}
 	for _, in := range s.Inputs {
 		side.period = side.period.Join(in.Period)
-		side.pieces += max(len(in.Servers), 1)
+		side.copiedUnix = max(side.copiedUnix, in.CopiedUnix)
+		if !in.ContinuesLog() {
+			side.pieces += max(len(in.Servers), 1)
+		}
 	}
 	if side.period.Known() && !slices.ContainsFunc(s.Inputs, func(in keyset.Note) bool { return !in.Period.Known() }) {
 		side.Taken = side.period.Middle()
@@ -174,7 +178,7 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 	}
 	r.Doubts = r.Notices.Texts()
 	r.addNotices()
-	r.unsure = r.Notices.Has(wrongOrder) || r.Notices.Has(otherSlots) || isUnsure(a, o) || isUnsure(b, o)
+	r.unsure = r.Notices.Has(wrongOrder) || r.Notices.Has(otherSlots) || r.copiesDisagree() || isUnsure(a, o) || isUnsure(b, o)
 	for _, g := range o.Gates {
 		if g.Metric == Growth && !g.Relative && !r.byBytes {
 			return r, fmt.Errorf("--gate %q: an input has no sizes; a limit in percent applies to the number of keys", g.Text)

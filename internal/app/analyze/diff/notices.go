@@ -3,7 +3,7 @@ package diff
 import (
 	"cmp"
 	"fmt"
-	"slices"
+	"math"
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/app/analyze/size"
@@ -48,6 +48,17 @@ var (
 // have been taken without a remark.
 const looseShare = 0.1
 
+// secondsBetweenCopies returns the interval if append-only files that have lost their times
+// were copied straight from the server.
+func (r *Report) secondsBetweenCopies() float64 {
+	return float64(cmp.Or(r.New.copiedUnix, r.New.Taken.Unix()) - cmp.Or(r.Old.copiedUnix, r.Old.Taken.Unix()))
+}
+
+// copiesDisagree reports whether that interval contradicts the one that their dumps give.
+func (r *Report) copiesDisagree() bool {
+	return r.SecondsFrom == "inputs" && r.Old.copiedUnix+r.New.copiedUnix > 0 && math.Abs(r.secondsBetweenCopies()-r.Seconds) > looseShare*r.Seconds
+}
+
 // compareInputs adds the reasons why a change may not be what it seems.
 func (r *Report) compareInputs(older, newer *Reading) {
 	if !r.New.Taken.IsZero() && r.Old.Taken.After(r.New.Taken) {
@@ -68,8 +79,9 @@ func (r *Report) compareInputs(older, newer *Reading) {
 	if longest := max(r.Old.period.Seconds(), r.New.period.Seconds()); r.SecondsFrom == "inputs" && longest > looseShare*r.Seconds {
 		r.Notices.Addf(roughInterval, "The inputs of one keyspace were taken up to %s apart, so the time between the two is rough.", span(longest))
 	}
-	if r.SecondsFrom == "inputs" && slices.Concat(older.Summary.Notices(), newer.Summary.Notices()).Has(inventory.DatedByDump) {
-		r.Notices.Addf(roughInterval, "The interval is that between the dumps, but the append-only files have later keys. Give --interval, or copy with cp -a.")
+	if r.copiesDisagree() {
+		r.Notices.Addf(roughInterval, "The interval is that between the dumps, but the append-only files have later keys, and were copied %s apart. "+
+			"Give --interval, or copy with cp -a.", span(math.Abs(r.secondsBetweenCopies())))
 	}
 	if r.methodsDiffer {
 		r.Notices.Addf(methodsDiffer, "The sizes of OLD are %s, and those of NEW %s. So a key pattern whose keys differ in size by less than %.0f %% and %d bytes "+

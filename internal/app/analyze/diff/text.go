@@ -368,6 +368,8 @@ func (r *Report) whyNoTime() string {
 		return "OLD does not tell when it was taken"
 	case after:
 		return "NEW does not tell when it was taken"
+	case r.Old.copiedUnix+r.New.copiedUnix > 0:
+		return "the copies have lost the times of their files, and the dump in NEW is not the later one"
 	}
 	return "NEW was not taken after OLD"
 }
