@@ -86,6 +86,7 @@ func NewRecorder(o RecorderOptions) *Recorder {
 	}
 	r := &Recorder{options: o, remote: map[int]*progress{}}
 	r.series.init(int64(o.Interval))
+	r.series.span(0) // or Live would add it, perhaps while Result reads the series
 	for w := range o.Workers {
 		r.shards = append(r.shards, newShard(&o, w))
 	}

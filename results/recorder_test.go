@@ -504,3 +504,13 @@ func TestHitRatio(t *testing.T) {
 		}
 	}
 }
+
+// The race detector is the judge here: the progress line goes on while a run takes its result.
+func TestLiveChangesNothingThatResultReads(t *testing.T) {
+	r := NewRecorder(RecorderOptions{Ops: []string{"GET"}, Nodes: 1})
+	live := make(chan Live)
+	go func() { live <- r.Live() }()
+	if result := r.Result(request.Tally{}, 0); result.Totals.Requests != 0 || (<-live).Requests != 0 {
+		t.Errorf("an empty recorder has the result %+v", result.Totals)
+	}
+}
