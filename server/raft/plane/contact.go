@@ -118,6 +118,9 @@ func (a Asker) send(ctx context.Context, addr string, commands ...[]string) (rep
 		if err != nil {
 			return nil, "", fmt.Errorf("%s: %w", addr, err)
 		}
+		if value.Kind == resp.Error && strings.HasPrefix(value.Text, "LOADING") { // no refusal, so a joining node tries again
+			return nil, "", fmt.Errorf("%s: %s", addr, value.Text)
+		}
 		if value.Kind == resp.Error {
 			return nil, "", fmt.Errorf("%s: %w", addr, topology.Refusal(strings.TrimPrefix(value.Text, "ERR ")))
 		}
