@@ -180,6 +180,12 @@ func TestDiffGates(t *testing.T) {
 			t.Errorf("%s: exit %d, want %d: %s", text, code, want, stderr)
 		}
 	}
+	for text, want := range map[string]int{"headroom > 2d": exitOK, "headroom > 4d": gate.ExitBroken} { // 200 of 500 kB, and 100 more a day
+		args := slices.Concat([]string{"diff", before, after, "--interval", "1d", "--gate", text}, bareNode, []string{"--reserve", "50%"})
+		if code, _, stderr := analyze(t, "", args...); code != want {
+			t.Errorf("%s: exit %d, want %d: %s", text, code, want, stderr)
+		}
+	}
 	code, stdout, _ := analyze(t, "", "diff", after, writeKeys(t, shard(keys, 0, 2)), "--gate", "growth < +1%", "--format", "json")
 	if code != gate.ExitBroken || !strings.Contains(stdout, gate.CannotTell) {
 		t.Errorf("with a node missing: exit %d: %s", code, stdout)

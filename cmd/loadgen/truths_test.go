@@ -1,6 +1,12 @@
 package main
 
-import "time"
+import (
+	"testing"
+	"time"
+
+	"slotbench/internal/app/engine/fake"
+	"slotbench/targets"
+)
 
 // The targets of the table. A line without one measures sysA.
 const (
@@ -218,4 +224,19 @@ var truths = []truth{
 			want:  "downtime_s=0.6..0.65 errors=60..100",
 			gates: "550ms < downtime < 700ms"},
 	}},
+}
+
+func TestSlotsMoveByTheChosenStrategy(t *testing.T) {
+	onOneCPU(t)
+	for _, line := range []string{runLine + "--rate 100", searchLine + "--slo p90<10ms --during migrate"} {
+		var cluster *fake.Cluster
+		atomic := func(s *fake.System) {
+			cluster = s.Cluster
+			cluster.OtherStrategies = []targets.Strategy{targets.Atomic}
+		}
+		simulate(t, systems{sysA: {limit(200), atomic}}.open, line+" --nodes 2 --migrate 2 --strategy atomic").exits(exitOK)
+		if used := cluster.MovedBy; len(used) == 0 || used[0] != targets.Atomic { // they move back by the default
+			t.Errorf("%s: slots moved by %q", line, used)
+		}
+	}
 }

@@ -316,3 +316,16 @@ func TestAppendOnlyTurnedOnDuringARewriteAsRedis(t *testing.T) {
 		c.Await("aof_last_bgrewrite_status:ok", "INFO", "persistence")
 	}
 }
+
+// The base has a key that is due by now, and a later command had removed its TTL in time.
+func TestAKeyOutlivesTheTTLInItsBase(t *testing.T) {
+	dir := t.TempDir()
+	const dueKey = "\xfc\x01\x00\x00\x00\x00\x00\x00\x00\x00\x01k\x01v" // k = v, until 1 ms after 1970 began
+	log := "REDIS0010\xfe\x00" + dueKey + "\xff\x00\x00\x00\x00\x00\x00\x00\x00" + "*2\r\n$7\r\nPERSIST\r\n$1\r\nk\r\n"
+	if err := os.WriteFile(filepath.Join(dir, "appendonly.aof"), []byte(log), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := dialLoaded(t, startNode(t, withAOF(dir))).Text("GET", "k"); got != "v" {
+		t.Errorf("GET k = %q, want v", got)
+	}
+}

@@ -302,6 +302,7 @@ func keysExpireUnread(t *testing.T, start starter) {
 }
 
 func servingAllocatesNothing(t *testing.T, start starter) {
+	testkit.NoRace(t, "it empties sync.Pool at random, which allocates")
 	c := dial(t, start(t, nil))
 	var round []byte
 	for i := range 32 {

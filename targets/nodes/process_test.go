@@ -4,12 +4,14 @@ import (
 	"maps"
 	"net/netip"
 	"runtime"
+	"strconv"
 	"testing"
 	"time"
 
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // A process of the right name and age is not enough, and the wrong age is no obstacle.
@@ -60,5 +62,36 @@ func TestChildrenCPUWithoutAProcess(t *testing.T) {
 	stats := serverinfo.Parse("used_cpu_user:1\r\nused_cpu_sys:2\r\nused_cpu_user_children:4\r\nused_cpu_sys_children:8\r\n").Stats(0)
 	if stats.CPU != 15*time.Second || stats.ChildrenCPU != 12*time.Second {
 		t.Errorf("%s, of which %s in children; want 15s and 12s", stats.CPU, stats.ChildrenCPU)
+	}
+}
+
+func TestCPUTimeIncludesThatOfForks(t *testing.T) {
+	testkit.Long(t)
+	addr := netip.MustParseAddrPort(peer.Start(t, "--enable-debug-command", "yes"))
+	n := New(Options{}, []slot.Node{{Host: addr.Addr().String(), Port: int(addr.Port())}})
+	defer n.Close()
+	counted := func() (own, forks float64) {
+		info, err := n.Info(t.Context(), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		seconds := func(field string) float64 {
+			value, _ := strconv.ParseFloat(info[field], 64) // a missing one fails the comparison
+			return value
+		}
+		return seconds("used_cpu_user") + seconds("used_cpu_sys"), seconds("used_cpu_user_children") + seconds("used_cpu_sys_children")
+	}
+	c := peer.Dial(t, addr.String())
+	c.Text("DEBUG", "POPULATE", "200000")
+	const ticks = 0.05 // the kernel rounds each of four times down to 10 ms
+	own, forks := counted()
+	for ; forks < 3*ticks; own, forks = counted() {
+		c.Text("BGSAVE")
+		c.Await("rdb_bgsave_in_progress:0", "INFO", "persistence")
+	}
+	stats, err := n.Stats(t.Context())
+	later, _ := counted()
+	if err != nil || stats[0].CPU.Seconds() < own+forks-ticks || stats[0].CPU.Seconds() > later+forks+ticks {
+		t.Errorf("%+v, %v; the server counts %.2f s, and %.2f s of its forks", stats, err, own, forks)
 	}
 }

@@ -40,6 +40,9 @@ type Cluster struct {
 	Log        []string      // the calls that the cluster received
 	LimitBytes map[int]int64 // memory limit of each node
 
+	OtherStrategies []targets.Strategy // besides key by key
+	MovedBy         []targets.Strategy // of each migration so far
+
 	FailsOver    bool
 	Lose, Double string // a key that a migration loses, and a key that it leaves on both nodes
 	MigrateErr   error  // if set, a migration returns this error after its first slot
@@ -100,7 +103,7 @@ func (c *Cluster) Describe(context.Context) (targets.Description, error) {
 	return targets.Description{
 		Product: "fake", Version: "1", Mode: mode, Launched: c.Launched, Settings: map[string]string{targetstate.ReplicaSetting: "yes"},
 		Can: targets.Abilities{
-			Migrate: len(c.Data) > 1, Strategies: []targets.Strategy{targets.KeyByKey},
+			Migrate: len(c.Data) > 1, Strategies: append([]targets.Strategy{targets.KeyByKey}, c.OtherStrategies...),
 			Signal: c.Launched, Resize: c.Launched, Failover: c.FailsOver,
 		},
 	}, nil
@@ -169,6 +172,7 @@ func (c *Cluster) KeysInSlot(_ context.Context, node int, s slot.Slot, limit int
 func (c *Cluster) Migrate(ctx context.Context, moves []targets.Move, how targets.Migration) ([]targets.Moved, error) {
 	c.Lock()
 	c.note("migrate %d slots to node %d", len(moves), moves[0].To)
+	c.MovedBy = append(c.MovedBy, how.Strategy)
 	c.Unlock()
 	var moved []targets.Moved
 	for _, move := range moves {
