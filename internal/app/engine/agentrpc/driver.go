@@ -132,7 +132,9 @@ func (d *Driver) start(ctx context.Context, t distributed.Task) error {
 		if !ok {
 			return fmt.Errorf("agent %s: its clock offset is not known", m.info.Name)
 		}
+		d.mu.Lock() // the progress line calls Agents meanwhile
 		d.clocks[i].used = best
+		d.mu.Unlock()
 		round = max(round, best.round)
 	}
 	origin := t.Begin(time.Now().Add(startLead + 4*time.Duration(round)))
