@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/testkit"
+
 	"golang.org/x/tools/go/packages"
 )
 
@@ -20,6 +22,7 @@ var goRedisUsers = []string{"internal/redis/redisclient", "targets/goredis"}
 // TestGoRedisStaysHidden checks that no exported name of those packages leads to a
 // type of go-redis, even through an unexported field or method.
 func TestGoRedisStaysHidden(t *testing.T) {
+	testkit.NoRace(t, "it only reads types, and would compile the module once more, with cgo")
 	enterModule(t)
 	for _, path := range goRedisUsers {
 		loaded, err := packages.Load(&packages.Config{Mode: packages.NeedTypes}, module+path)

@@ -29,6 +29,7 @@ var opaqueTypes = []string{
 // meets in a public package: in a signature, a field, a constant or a variable, also
 // of a type that is only an alias. An internal type needs an alias in one of them.
 func TestPublicAPINamesItsTypes(t *testing.T) {
+	testkit.NoRace(t, "it only reads types, and would compile the module once more, with cgo")
 	enterModule(t)
 	var paths []string
 	for _, path := range publicPackages {
