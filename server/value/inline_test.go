@@ -3,9 +3,12 @@ package value
 import (
 	"strconv"
 	"testing"
+
+	"slotbench/internal/testkit"
 )
 
 func TestReservedHashAllocatesOnce(t *testing.T) {
+	testkit.NoRace(t, "its instrumentation allocates")
 	text := make([]byte, 100)
 	allocations := testing.AllocsPerRun(10, func() {
 		h := NewHash()
