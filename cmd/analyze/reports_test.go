@@ -48,6 +48,12 @@ var reportCases = []reportCase{
 	{"", "claims"},
 }
 
+// filterPlaces holds the place of the last released column in csv-summary and csv. Unlike the
+// golden files, it never changes.
+var filterPlaces = map[string][2]int{
+	"keys": {14, 15}, "merge": {14, 15}, "top": {17, 14}, "templates": {14, 35}, "diff": {23, 15}, "size": {20, 12}, "cache": {17, 16}, "plan": {18, 19},
+}
+
 func readFile(t *testing.T, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -139,6 +145,14 @@ func TestEveryReport(t *testing.T) {
 				t.Errorf("the columns depend on the result:\n%s\n%s", earlier, header)
 			}
 			headers[args[0]] = header
+			place := func(format string) int {
+				names, _, _ := strings.Cut(outputs[format], "\n")
+				return 1 + slices.Index(strings.Split(names, ","), "filter")
+			}
+			want, pinned := filterPlaces[args[0]]
+			if got := [2]int{place(output.CSVSummary), place(output.CSV)}; pinned && got != want && !slices.Contains(args, "--what-if") {
+				t.Errorf("filter is column %v of csv-summary and csv, want %v: a new column goes after it; see package report", got, want)
+			}
 			if c.name != "" {
 				testkit.Golden(t, filepath.Join(golden, c.name+".txt"), transcript(c.line, outputs))
 			}

@@ -22,7 +22,8 @@ func If(known bool, c human.Cell) (cell human.Cell) {
 		return c
 	}
 	for _, f := range c.Fields {
-		cell = cell.With(f.Name, nil)
+		f.Value = nil
+		cell.Fields = append(cell.Fields, f)
 	}
 	return cell
 }

@@ -122,15 +122,18 @@ func Doubts(all notice.List) []string {
 	return lists.Map(inputDoubts(all).Serious().Texts(), human.Clean)
 }
 
-// withColumns adds the columns input_doubts and filter to a sheet.
-func (h *Header) withColumns(rows [][]string) [][]string {
-	add := func(cell, below string) {
-		for i := range rows {
-			rows[i] = append(slices.Clip(rows[i]), cell)
-			cell = below
-		}
+// sheetOf returns the Sheet of a report with the columns input_doubts and filter. They precede
+// the columns that it has gained since.
+func sheetOf(r Report) [][]string {
+	h, rows := r.Head(), r.Sheet()
+	added := 0
+	if extended, ok := r.(Extended); ok {
+		added = extended.AddedColumns()
 	}
-	add("input_doubts", strings.Join(inputDoubts(h.Notices).Codes(), " "))
-	add("filter", human.SheetText(h.Source.Filter))
+	shared := []string{"input_doubts", "filter"}
+	for i, row := range rows {
+		rows[i] = slices.Insert(slices.Clip(row), len(row)-added, shared...)
+		shared = []string{strings.Join(inputDoubts(h.Notices).Codes(), " "), human.SheetText(h.Source.Filter)}
+	}
 	return rows
 }

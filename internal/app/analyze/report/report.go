@@ -7,11 +7,13 @@
 //
 // # Adding a column
 //
-//  1. Add the value to the command's struct, which is also its JSON.
-//  2. In its Document, add it to the table for people, and with human.Cell.WithAdded to the row of
-//     csv-summary, where it then comes last. In its Sheet, append it to the header and the rows.
-//  3. Name it in docs/reference/reports.md, assert its value in a test, and update the golden files:
-//     go test ./cmd/analyze -run TestEveryReport -short -rewrite
+//  1. Add the value to the struct of the command's rows, which is also its JSON. If summary files
+//     must carry it, see the package's part.go and internal/keys/partfile/FIELDS.md.
+//  2. In Document, add it to the table for people, whose Numbers, Texts and Names count columns,
+//     and with human.Cell.WithAdded to the row of csv-summary.
+//  3. Append it to the header and the rows of Sheet, and implement [Extended].
+//  4. Name it in docs/reference/reports.md, assert its value in a test, and update the golden files
+//     (go test ./cmd/analyze -short -rewrite) and the manual's samples (scripts/docs-commands -update).
 //
 // # Adding a report
 //
@@ -46,6 +48,12 @@ type Report interface {
 	Sheet() [][]string
 }
 
+// Extended is a Report whose Sheet has gained columns after its release.
+type Extended interface {
+	// AddedColumns returns how many of the last columns these are.
+	AddedColumns() int
+}
+
 // Output returns a report in all its formats. It completes the report's Header.
 func Output(r Report) output.Report {
 	h := r.Head()
@@ -63,7 +71,7 @@ func Output(r Report) output.Report {
 			return asInstalled(doc)
 		},
 		Exports: []output.Export{
-			{Format: output.CSV, Write: func(w io.Writer) error { return csv.NewWriter(w).WriteAll(h.withColumns(r.Sheet())) }},
+			{Format: output.CSV, Write: func(w io.Writer) error { return csv.NewWriter(w).WriteAll(sheetOf(r)) }},
 			{Format: output.JSON, Write: func(w io.Writer) error { return NewJSONEncoder(w).Encode(r) }},
 		},
 	}
