@@ -247,13 +247,17 @@ func TestAgentsWaitForReplicas(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
 	url, _ := startAgents(t, "a", "b")
-	_, up := bringUp(t, "--nodes", "1", "--replicas", "1")
+	_, up := bringUp(t, "--nodes", "3", "--replicas", "1")
 	start(t, briefly("--target", "redis://"+up.Addrs[0], "--join", url, "--agents", "2", "--ratio", "1:0", "--keys", "100", "--warmup", "0s",
 		"--requests", "200", "--wait-replicas", "1", "--wait-limit", testkit.Timeout.String(), "--timeout", (2*testkit.Timeout).String())...).expectExit(exitOK)
-	stats := clientOf(t, up.Addrs[0]).Info(t.Context(), "commandstats").Val()
-	var waits int
-	_, after, _ := strings.Cut(stats, "cmdstat_wait:calls=")
-	if _, err := fmt.Sscanf(after, "%d", &waits); err != nil || waits < 200 || waits > 310 { // the preload may wait too
-		t.Errorf("the server got %d WAITs for 200 writes:\n%s", waits, stats)
+	waits := 0
+	for _, addr := range up.Addrs {
+		var calls int
+		_, after, _ := strings.Cut(clientOf(t, addr).Info(t.Context(), "commandstats").Val(), "cmdstat_wait:calls=")
+		_, _ = fmt.Sscanf(after, "%d", &calls) // a replica has no such line
+		waits += calls
+	}
+	if waits < 200 || waits > 310 { // the preload may wait too
+		t.Errorf("the servers got %d WAITs for 200 writes", waits)
 	}
 }
