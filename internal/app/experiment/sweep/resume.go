@@ -23,10 +23,14 @@ import (
 // A sweep resumes if the user asks for the same again. That is decided by the command line, in
 // whichever spelling, and by what it refers to: the workload and its files, and the machine's CPUs.
 
-// checkSame returns an error unless the folder's sweep is this one.
+// checkSame returns an error unless the folder's sweep, which has runs, is this one.
 func (s *series) checkSame() error {
-	same := s.journal.Identity == s.plan.Identity
-	var command []string
+	for path, digest := range s.journal.Files {
+		if now, used := s.plan.Files[path]; used && now != digest {
+			return s.otherSweep("another version of " + path)
+		}
+	}
+	isAsked := s.journal.Identity == s.plan.Identity
 	for i, runs := range s.journal.Runs {
 		if runs == 0 {
 			continue
@@ -35,24 +39,20 @@ func (s *series) checkSame() error {
 		if err != nil {
 			return app.Usage(err)
 		}
-		command = first.Command
-		if same = same || s.isAskedBy(command); !same || len(s.journal.Runs) != len(s.points) {
-			break
+		isAsked = isAsked || s.isAskedBy(first.Command)
+		if !isAsked || len(s.journal.Runs) != len(s.points) {
+			return fmt.Errorf("%w, or repeat its command to go on\n  %s",
+				s.otherSweep("other systems or flags"), strings.Join(lists.Map(first.Command, shell.Word), " "))
 		}
 		if what := s.points[i].changeSince(&first.Config); what != "" {
-			return app.Usagef("--out %s holds a sweep with %s: choose another folder", s.runner.Folder, what)
-		}
-	}
-	if !same || len(s.journal.Runs) != len(s.points) {
-		return app.Usagef("--out %s holds a sweep with other systems or flags: choose another folder, or repeat its command to go on\n  %s",
-			s.runner.Folder, strings.Join(lists.Map(command, shell.Word), " "))
-	}
-	for path, digest := range s.journal.Files {
-		if s.plan.Files[path] != digest {
-			return app.Usagef("--out %s holds a sweep with another version of %s: choose another folder", s.runner.Folder, path)
+			return s.otherSweep(what)
 		}
 	}
 	return nil
+}
+
+func (s *series) otherSweep(with string) error {
+	return app.Usagef("--out %s holds a sweep with %s: choose another folder", s.runner.Folder, with)
 }
 
 // fileDigests returns journal.Files. The size and the beginning stand for a file, which may be huge.

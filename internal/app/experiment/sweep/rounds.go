@@ -62,13 +62,15 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 
 // open begins a new journal, or takes up the one in the folder.
 func (s *series) open() (err error) {
-	if !Reader.Holds(s.runner.Folder) {
+	if Reader.Holds(s.runner.Folder) {
+		if s.journal, err = readJournal(s.runner.Folder); err != nil {
+			return err
+		}
+	}
+	if s.journal == nil || s.journal.begun() == 0 {
 		s.journal = &s.plan
 		s.journal.Runs = make([]int, len(s.points))
 		return nil
-	}
-	if s.journal, err = readJournal(s.runner.Folder); err != nil {
-		return err
 	}
 	if err := s.checkSame(); err != nil {
 		return err
