@@ -21,6 +21,9 @@ func (r *Record) complete() {
 	if r.Notices == nil {
 		r.Notices = r.AllNotices()
 	}
+	if r.Target.Replicas == 0 && r.Replication != nil {
+		r.Target.Replicas = r.Replication.Replicas
+	}
 	r.Config.GivenConnections = r.Config.GivenConnections || r.showsGivenConnections()
 }
 

@@ -64,6 +64,10 @@ type Record struct {
 	Certificate *Certificate `json:"certificate"` // compares the sent requests with the workload; null: nothing was measured
 	Checks      []Check      `json:"checks"`      // the Notices, without codes
 
+	// Outside holds the response times of the requests that no migration met. It is nil if no
+	// slot moved, if both the run and somebody else moved some, and in older records.
+	Outside *Latency `json:"outside_migration_us,omitempty" csv:"-"`
+
 	// Notices qualifies the results. Add to it with Notify.
 	Notices Notices `json:"notices" csv:"-"`
 	// ErrorExamples quotes some of the servers' error replies.

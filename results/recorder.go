@@ -158,7 +158,8 @@ func (r *Recorder) settle(s *shard) {
 	op.bytesIn += s.pending.bytesIn
 	s.span.ops[q.Op].bytesOut += s.pending.bytesOut
 	s.span.ops[q.Op].bytesIn += s.pending.bytesIn
-	segment := s.segment(r.windows.segment(q.Due))
+	part := r.windows.segment(q.Due)
+	segment := s.segment(part)
 	segment.requests += n
 	if !q.Status.Succeeded() {
 		segment.errors += n
@@ -188,13 +189,18 @@ func (r *Recorder) settle(s *shard) {
 			s.failed(op, q, n)
 			return
 		}
-		s.unanswered(op, segment, q, cmp.Or(q.Err, q.Status.String()), n)
+		s.unanswered(op, q, cmp.Or(q.Err, q.Status.String()), n)
 	default:
-		s.unanswered(op, segment, q, q.Status.String(), n)
+		s.unanswered(op, q, q.Status.String(), n)
 	}
 	response := q.Done - q.Due
 	op.response.record(response, n)
-	segment.response.record(response, n)
+	if timed := r.windows.timed(s, part, q.Due); timed != nil {
+		timed.record(response, n)
+		if !q.Status.Succeeded() {
+			timed.unanswered += n
+		}
+	}
 	if s.calm != nil {
 		s.calm.record(dueGroup{q.Due, response, lag, n, !q.Status.Succeeded()})
 	}

@@ -38,6 +38,7 @@ type Result struct {
 	TagsOneIn    int
 	TagSamples   int64
 	Windows      []EventWindow // in the order in which they were opened
+	Outside      *Latency      // see Record.Outside
 	Notices      Notices
 	Checks       []Check // the Notices, without codes
 }
@@ -69,6 +70,7 @@ func (r *Recorder) Result(t request.Tally, ratePerSec float64) Result {
 		Nodes:       nodeResults(m.nodes),
 		Undisturbed: m.calm.result(),
 		Windows:     r.windowResults(m.segments, t.Origin, t.End),
+		Outside:     r.windows.outside(m.segments),
 	}
 	for i := range result.Operations {
 		if !r.options.PlainSeries {

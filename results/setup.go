@@ -50,6 +50,10 @@ type Config struct {
 	RateChosen bool `json:"rate_chosen,omitempty" csv:"-"`
 	// GivenConnections is true if the user set Connections.
 	GivenConnections bool `json:"connections_given,omitempty" csv:"-"`
+	// SystemFlags holds the flags that the user gave to this one of several systems.
+	SystemFlags []string `json:"system_flags,omitempty" csv:"-"`
+	// ValueBytes is the mean size of the load's values. It is 0 if that is unknown.
+	ValueBytes float64 `json:"value_bytes,omitempty" csv:"-"`
 }
 
 // FillName is the name of the operation that writes keys after misses.
@@ -130,6 +134,10 @@ type Target struct {
 	// Service is the managed service that runs it, such as "elasticache". It is "" if
 	// none was recognised.
 	Service string `json:"service,omitempty"`
+	// Replicas is the number of replicas that were connected to its primaries at the start.
+	Replicas int `json:"replicas,omitempty" csv:"-"`
+	// Strategies lists the ways in which it can move slots. Older records have none.
+	Strategies []string `json:"strategies,omitempty" csv:"-"`
 }
 
 // Proxy describes the delay of a proxy between the nodes. The figures are round

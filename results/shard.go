@@ -189,10 +189,9 @@ func (s *shard) failed(op *opShard, q *request.Request, n int64) {
 
 // unanswered counts n requests that got no reply, or that no server accepted
 // in time. Their response times are lower bounds.
-func (s *shard) unanswered(op *opShard, segment *segmentShard, q *request.Request, kind string, n int64) {
+func (s *shard) unanswered(op *opShard, q *request.Request, kind string, n int64) {
 	s.atLeast += n
 	s.span.ops[q.Op].response.unanswered += n
-	segment.response.unanswered += n
 	op.response.unanswered += n
 	if q.Written != 0 {
 		op.service.unanswered += n

@@ -17,12 +17,17 @@ type windows struct {
 	times   [2 * MaxWindows]int64 // the edges' timestamps without the lead; used for lengths and rates
 	set     atomic.Int32          // number of valid edges; they are ascending and never change
 	dropped [2 * MaxWindows]bool  // edges of dropped windows, which no longer divide the run
+
+	roles [2 * MaxWindows]edgeRole // set before the edge becomes valid
+	// rests holds the instants at which migrations stopped and went on, in turn. It only grows.
+	rests atomic.Pointer[[]int64]
 }
 
 // windowSpan holds the indices of a window's edges.
 type windowSpan struct {
 	opened, closed int
 	dropped        bool
+	migration      bool
 }
 
 // stillOpen is the index of the closing edge while a window is open.
@@ -51,14 +56,17 @@ func (w *windows) segment(due int64) int {
 // The lead does not lengthen the window, since most requests due during it have
 // already been recorded.
 func (r *Recorder) OpenWindow(at, lead int64) (number int) {
-	w := &r.windows
+	return r.windows.open(at, lead, plainEdge)
+}
+
+func (w *windows) open(at, lead int64, role edgeRole) (number int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(w.spans) == MaxWindows {
 		w.refused++
 		return NoWindow
 	}
-	w.spans = append(w.spans, windowSpan{opened: w.edge(at, lead), closed: stillOpen})
+	w.spans = append(w.spans, windowSpan{opened: w.edge(at, lead, role), closed: stillOpen, migration: role == migrationBegins})
 	return len(w.spans) - 1
 }
 
@@ -68,9 +76,15 @@ func (r *Recorder) CloseWindow(number int, at int64) {
 	w := &r.windows
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if number >= 0 && number < len(w.spans) && w.spans[number].closed == stillOpen {
-		w.spans[number].closed = w.edge(at, 0)
+	if number < 0 || number >= len(w.spans) || w.spans[number].closed != stillOpen {
+		return
 	}
+	role := plainEdge
+	if w.spans[number].migration {
+		role = migrationEnds
+		w.setResting(at, false)
+	}
+	w.spans[number].closed = w.edge(at, 0, role)
 }
 
 // DropWindow removes a window that is no longer needed, such as an outage that
@@ -101,7 +115,7 @@ func (w *windows) next(i, step int) int {
 
 // edge adds an edge and returns its index. The edge is never earlier than the
 // last one. The caller must hold w.mu.
-func (w *windows) edge(at, lead int64) int {
+func (w *windows) edge(at, lead int64, role edgeRole) int {
 	n := int(w.set.Load())
 	due := max(0, at-lead)
 	if n > 0 {
@@ -109,6 +123,7 @@ func (w *windows) edge(at, lead int64) int {
 	}
 	w.edges[n].Store(due)
 	w.times[n] = at
+	w.roles[n] = role
 	w.set.Store(int32(n + 1))
 	return n
 }
@@ -135,7 +150,9 @@ type Window struct {
 type EventWindow struct {
 	OpenedAt, ClosedAt    int64 // instants on the run clock; ClosedAt is 0 if the window was never closed
 	Before, During, After Window
-	Redirects             *Redirects // of the requests due in the window; null if the driver hides them
+	// Redirects counts those of the requests due in the window, and for a migration those after
+	// it too, when clients learn the new owners. It is null if the driver hides them.
+	Redirects *Redirects
 }
 
 // windowResults computes the windows from the merged segments. The run lasted
@@ -171,13 +188,17 @@ func (r *Recorder) windowResults(segments []*segmentShard, origin, end int64) []
 		result := EventWindow{OpenedAt: edge(span.opened)}
 		result.Before, _ = stretch(w.next(span.opened-1, -1), span.opened)
 		closed := set
+		var later Redirects
 		if span.closed != stillOpen {
 			closed = span.closed
 			result.ClosedAt = edge(closed)
-			result.After, _ = stretch(closed, w.next(closed+1, 1))
+			result.After, later = stretch(closed, w.next(closed+1, 1))
 		}
 		var redirects Redirects
 		result.During, redirects = stretch(span.opened, closed)
+		if span.migration {
+			redirects.merge(later)
+		}
 		if !r.options.HideRedirects {
 			result.Redirects = &redirects
 		}

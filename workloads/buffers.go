@@ -1,6 +1,9 @@
 package workloads
 
 import (
+	"slices"
+	"strings"
+
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/keyspec"
 )
@@ -17,6 +20,30 @@ func (w *Workload) ReplyBytes() (bytes float64) {
 		}
 	}
 	return bytes
+}
+
+// ValueBytes returns the mean size of the values in the keys that the load uses, or 0 if the
+// workload writes no value.
+func (w *Workload) ValueBytes() (bytes float64) {
+	if w.HasCommands() && !w.spec.drawsValues() {
+		return 0
+	}
+	for _, p := range w.load.picks {
+		for _, call := range p.calls() {
+			bytes += p.share * p.familyOf(call).valueBytes()
+			break // the first stands for its request
+		}
+	}
+	return bytes
+}
+
+// drawsValues reports whether a command line of the load or the preload has a generated value.
+func (s *Spec) drawsValues() bool {
+	lines := slices.Clone(s.Commands.Send)
+	for _, stage := range s.Preload {
+		lines = append(lines, stage.Send...)
+	}
+	return slices.ContainsFunc(lines, func(l Line) bool { return strings.Contains(strings.Join(l.texts(), " "), "{value}") })
 }
 
 // RequestBytes estimates the mean size of a request of the load, and of the preload's

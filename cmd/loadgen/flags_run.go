@@ -82,8 +82,7 @@ func registerClients(f *pflag.FlagSet, o *run.Options) {
 		f.DurationVar(&o.OutageLimit, "outage-limit", 0, "end the run if no node can be reached for this `time` "+
 			"(default: on existing servers, a timed load goes on to its end)")
 		f.StringVar(&o.Client.CPUs, "client-cpus", "", "`CPUs` for the threads, such as 0,2-3 (default: not pinned)")
-		f.StringVar(&o.PauseProbes, "pause-probes", "auto", "how often to probe the slots of an event, to measure their pause: auto (with at most a tenth of the target rate), off, or the `time` between two probes of a slot, such as 1ms")
-		cli.SetChoices(f, "pause-probes", "auto", "off")
+		registerPauseProbes(f, &o.PauseProbes)
 		f.IntVar(&o.Agents.Count, "agents", 1, "with --join or --listen, number of load machines (loadgen agent) that send the load together")
 		registerLink(f, &o.Agents.Link)
 	})
@@ -147,4 +146,10 @@ func registerAllowEviction(f *pflag.FlagSet, to *bool) {
 func registerPreloadRate(f *pflag.FlagSet, to **float64) {
 	pointerFlag(f, to, rateVar, "preload-rate", 0, "ops/s of the preload, the checks and the clean-up (0: no limit) "+
 		"(default: --rate on a server that holds other keys, otherwise no limit)")
+}
+
+func registerPauseProbes(f *pflag.FlagSet, interval *string) {
+	f.StringVar(interval, "pause-probes", "auto", "how often to probe the slots of an event, to measure their pause: "+
+		"auto (with at most a tenth of the load's rate), off, or the `time` between two probes of a slot, such as 1ms")
+	cli.SetChoices(f, "pause-probes", "auto", "off")
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -38,7 +39,7 @@ func TestHeadlineIsTheSameInEveryFormat(t *testing.T) {
 		format                func(float64) string
 	}{
 		{"peak throughput", "capacity", "peak_ops_per_s", human.Ops},
-		{"p99 latency", "p99", "p99_us", human.Micros},
+		{"p99 outside migration", "outside.p99", "p99_outside_us", human.Micros},
 		{"migration time", "migration", "migration_s", human.Seconds},
 		{"slot skew", "skew", "skew_ratio", human.Ratio},
 	} {
@@ -63,6 +64,54 @@ func TestHeadlineIsTheSameInEveryFormat(t *testing.T) {
 					t.Errorf("%s as %s: want %q, and no conclusion, in %.900s", command, format, want, text)
 				}
 			}
+		}
+	}
+}
+
+func TestReportHasARowForEachComparedSystem(t *testing.T) {
+	onOneCPU(t)
+	planted := systems{sysB: {failingReads(10)}}.open
+	args := []string{"report", "--format", "csv-summary", simulate(t, planted, runLine+"--rate 100").out}
+	for range 2 {
+		args = append(args, simulate(t, planted, runLine+"--rate 100 --migrate 2 '"+sysA+" --nodes 2' "+sysB).exits(exitFailed).out)
+	}
+	s := &simulation{t: t}
+	s.exit = execute(args, &s.stdout, &s.stderr)
+	for column, want := range map[string]string{
+		"nodes": "3|2|3|2|3", "method": "|key-by-key|key-by-key|key-by-key|key-by-key", "notices": "||verdict_errors||verdict_errors",
+	} {
+		if got := strings.Join(s.exits(exitOK).columns()[column], "|"); got != want {
+			t.Errorf("%s is %s, want %s", column, got, want)
+		}
+	}
+}
+
+func TestMigrateTakesSystemsAndPrintsTheMainTable(t *testing.T) {
+	onOneCPU(t)
+	s := simulate(t, plain, "migrate --bytes 20kb --slots 10 --rate 2000 --format markdown reference 'reference --nodes 2'").exits(exitOK)
+	text := strings.Join(strings.Fields(s.stdout.String()), " ")
+	for _, want := range []string{"fake 1 (3 nodes) | fake 1 (2 nodes)", "migration time | 20.0 ms | 20.0 ms", "0 of 28 moved keys", "To repeat it"} {
+		if !strings.Contains(text, want) || strings.Contains(text, "100,000 keys") {
+			t.Errorf("want %q, and none of the default sizes", want)
+		}
+	}
+}
+
+func TestASweepOfOneSystemHasAllFourFigures(t *testing.T) {
+	onOneCPU(t)
+	text := simulate(t, plain, "sweep --runs 1 --duration 1s -c 2 --vary nodes=2,3 --migrate 5").exits(exitOK).stdout.String()
+	want := regexp.MustCompile(`Only 10,000 of the workload's 100,000 keys(?s:.*) throughput +p99 outside +migration +slot skew\n +2 +10,0\d0/s\S* +2\d\d µs +10.0 ms +1\.\d+\n`)
+	if !want.MatchString(text) {
+		t.Errorf("want %s", want)
+	}
+}
+
+func TestEachCommandIsCheckedForAConstantKey(t *testing.T) {
+	onOneCPU(t)
+	for command, want := range map[string]string{"GET user:{id}:cart": "keys_unreached", "GET config": "key_is_constant", "GET user:{n}:cart": ""} {
+		record := simulate(t, plain, "run --keys 100 --rate 200 --duration 1s --warmup 0s --files=false --command 'SET user:{n}:cart {value}' --command", command).record()
+		if got := regexp.MustCompile(`keys_unreached|key_is_constant`).FindString(fmt.Sprint(record.Notices.Codes())); got != want {
+			t.Errorf("%s: got the notice %q, want %q", command, got, want)
 		}
 	}
 }

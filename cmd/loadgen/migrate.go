@@ -9,6 +9,9 @@ import (
 	"slotbench/internal/app/connflags"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/migrate"
+	"slotbench/internal/app/run"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/output"
 	"slotbench/targets/products"
 )
@@ -16,23 +19,25 @@ import (
 func newMigrate(p *program) *cobra.Command {
 	e := &migrate.Experiment{}
 	var out, format string
+	var systems []string
 	cmd := &cobra.Command{
 		Use:   "migrate [SYSTEM…]",
 		Short: "Measure how long it takes to move slots",
 		Long: `migrate fills one slot, or --slots, with keys, sends a steady load to these and
-other slots, and moves them to another node. It prints a row for each size,
-strategy and target with the duration, the pause of a slot, and the p99 before,
-during and after. For the resharding of your own keys, see loadgen rehearse.
+other slots, and moves them to another node. For each size it prints the table
+of a comparison, with a column for each system and strategy. For the resharding
+of your own keys, see loadgen rehearse.
 
-Each row is a run, whose folder contains the workload file and the record.
+A system is a target as in "loadgen run --target", and may have flags of its own
+in quotes. Each column is a run, whose folder has the workload and the record.
 
 Slots of a running cluster return to their nodes. If that cluster holds keys,
 migrate asks once, or needs --allow-data. The exit code is 1 if a move failed or
 a slot did not return.`,
 		Example: `  loadgen migrate
-  loadgen migrate --target reference,local:redis --sizes 100,10k --bytes 100mb
-  loadgen migrate --target local:valkey --strategy key-by-key,atomic
-  loadgen migrate --bytes 1gb --sizes "" --slots 100
+  loadgen migrate local:redis local:valkey --bytes 20mb --slots 1000
+  loadgen migrate local:redis 'local:redis --binary FILE' --sizes 100,10k
+  loadgen migrate local:valkey --strategy atomic
   loadgen migrate --server-arg 'cluster-slot-migration-max-rate 100mb'`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -42,6 +47,14 @@ a slot did not return.`,
 			if !cmd.Flags().Changed("rate") && e.PreloadRate == nil {
 				e.PreloadRate = new(float64) // the default rate is no limit of the user's
 			}
+			if cmd.Flags().Changed("bytes") && !cmd.Flags().Changed("sizes") {
+				e.Sizes = nil
+			}
+			described, err := splitEach(systems)
+			if err != nil {
+				return err
+			}
+			e.Systems = lists.Map(described, migrateSystem)
 			if isTerminal(os.Stdin) && isTerminal(p.stderr) {
 				e.Confirm = p.confirm
 			}
@@ -60,13 +73,14 @@ a slot did not return.`,
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringSliceVar(&e.Targets, "target", []string{products.Reference}, "`systems` under test, as in loadgen run, separated by commas")
+	f.StringSliceVar(&systems, "target", []string{products.Reference}, "`systems` under test, as in loadgen run, separated by commas")
 	f.StringSliceVar(&e.Strategies, "strategy", nil, "how slots move, separated by commas (default: every strategy of the target)")
 	f.StringSliceVar(&e.Sizes, "sizes", []string{"100", "1k", "10k", "100k"}, "numbers of `keys` in the slot, such as 100 or 10k")
-	f.StringSliceVar(&e.Bytes, "bytes", nil, "total `bytes` of the slot's values, such as 10mb or 1gb; may be combined with --sizes")
+	f.StringSliceVar(&e.Bytes, "bytes", nil, "total `bytes` of the slot's values, such as 10mb or 1gb, in place of the default --sizes")
 	f.IntVar(&e.ValueBytes, "value-size", 1024, "`bytes` of a value")
 	f.IntVar(&e.Slots, "slots", 1, "number of slots that hold the keys and move")
 	rateVar(f, &e.Rate, "rate", migrate.DefaultRate, "requests per second while the slot moves, a tenth of them to the keys that move")
+	registerPauseProbes(f, &e.PauseProbes)
 	f.IntVar(&e.Nodes, "nodes", 3, "number of nodes to launch")
 	f.StringVar(&e.Binary, "binary", "", "`path` of the server to launch, if there is only one local target")
 	registerServerArgs(f, &e.ServerArgs)
@@ -81,4 +95,16 @@ a slot did not return.`,
 	registerPreloadRate(f, &e.PreloadRate)
 	registerAllowEviction(f, &e.AllowEviction)
 	return cmd
+}
+
+// migrateSystem returns the system that a target and its flags describe.
+func migrateSystem(words []string) migrate.System {
+	target, flags := endpoint.AddScheme(words[0]), words[1:]
+	return migrate.System{
+		Name: typedName(target, flags), Target: target,
+		Change: func(o *run.Options) error {
+			o.SystemFlags = flags
+			return change(o, flags)
+		},
+	}
 }

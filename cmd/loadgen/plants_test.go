@@ -1,12 +1,17 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
+	"slotbench/targets"
 )
 
 const ms = time.Millisecond
@@ -100,6 +105,46 @@ func failover(after, refusing time.Duration) plant {
 				return "CLUSTERDOWN"
 			}
 			return ""
+		}
+	}
+}
+
+// blockingMoves stops all nodes for as long as each slot takes to move.
+func blockingMoves(takes time.Duration) plant {
+	return func(s *fake.System) {
+		var until atomic.Int64
+		s.MoveTook = takes
+		s.Opens = func(targets.Move) { until.Store(time.Now().Add(takes).UnixNano()) }
+		s.Driver.Stall = func(at time.Time) time.Duration { return time.Duration(max(0, until.Load()-at.UnixNano())) }
+	}
+}
+
+// slowChecks delays a mover before its first slot and after its last, as a distant cluster does.
+func slowChecks(takes time.Duration) plant {
+	return func(s *fake.System) { s.ChecksTook = takes }
+}
+
+// losesKeys makes the last node forget some keys when a slot of another opens.
+func losesKeys(n int) plant {
+	return func(s *fake.System) {
+		s.Opens = func(targets.Move) {
+			for _, key := range slices.Sorted(maps.Keys(s.Data[2]))[:n] {
+				delete(s.Data[2], key)
+			}
+		}
+	}
+}
+
+// dies makes a system answer no statistics from the beginning of its nth load on.
+func dies(nth int) plant {
+	return func(s *fake.System) {
+		loads := 0
+		s.Driver.Begins = func(request.Load) {
+			if loads++; loads == nth {
+				s.Lock()
+				defer s.Unlock()
+				s.StatsErr = errors.New("connection refused")
+			}
 		}
 	}
 }

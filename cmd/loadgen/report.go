@@ -13,6 +13,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
+	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/cli"
@@ -46,8 +47,8 @@ func newReport(p *program) *cobra.Command {
   loadgen report runs/20260102-150405-mixed
   loadgen report runs --format markdown    # all runs in a folder, side by side
 
-  # CSV with one line per run, node, operation or event
-  loadgen report --format csv-summary runs/*
+  # CSV with one line per run or compared system, node, operation or event
+  loadgen report --format csv-summary runs
   loadgen report --format csv-nodes runs/*
 
   # one HTML page, which needs no network; it shows several runs side by side
@@ -72,6 +73,9 @@ func newReport(p *program) *cobra.Command {
 			p.screenRows = 0 // summaries name this command for the whole report
 			if reader := readerOf(args[0]); reader != nil && len(args) == 1 {
 				return reportExperiment(p, reader, args[0], format, files)
+			}
+			if format == output.CSVSummary && !files && slices.ContainsFunc(args, versus.Reader.Holds) {
+				return reportSystems(p, args)
 			}
 			args = withoutExperiments(p, args)
 			if err := cmp.Or(checkFormat(format, report.AllFormats()...), checkRuns(args)); err != nil {
@@ -148,17 +152,20 @@ func withoutExperiments(p *program, paths []string) (runs []string) {
 	if !slices.ContainsFunc(paths, func(path string) bool { return readerOf(path) == nil && !holdsRuns(path) }) {
 		return paths
 	}
-	for _, path := range paths {
-		switch {
-		case readerOf(path) != nil:
-			p.progress.Note(human.Clean(path) + " holds an experiment, and is left out: name it alone for its report")
-		case holdsRuns(path):
-			p.progress.Note(human.Clean(path + " is a folder of runs, and is left out: add " + filepath.Join(path, "*")))
-		default:
-			runs = append(runs, path)
-		}
+	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return isLeftOut(p, path) })
+}
+
+// isLeftOut reports whether a folder holds an experiment or several runs, and says so.
+func isLeftOut(p *program, path string) bool {
+	switch {
+	case readerOf(path) != nil:
+		p.progress.Note(human.Clean(path) + " holds an experiment, and is left out: name it alone for its report")
+	case holdsRuns(path):
+		p.progress.Note(human.Clean(path + " is a folder of runs, and is left out: add " + filepath.Join(path, "*")))
+	default:
+		return false
 	}
-	return runs
+	return true
 }
 
 // holdsRuns reports whether a folder is no run, but has runs in its subfolders.

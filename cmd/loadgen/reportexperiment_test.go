@@ -22,7 +22,7 @@ func TestReportOfAnExperiment(t *testing.T) {
 families: [{name: slot, key: "m:%d:%[slot]s", slots: "350 350", share: 700}, {name: background, key: "b:%d", share: 10000}]}`
 	moved := &results.Record{
 		Schema: results.Schema, Config: results.Config{Target: "local:redis"},
-		Migrations: []results.Migration{{Strategy: "atomic", Seconds: 2}},
+		Migrations: []results.Migration{{Strategy: "atomic", Seconds: 2}}, Totals: results.Totals{Requests: 1},
 	}
 	err := errors.Join(
 		rundir.WriteJSON("c/capacity.json", results.Capacity{Schema: results.Schema, Idle: results.CapacityFinding{PerSec: 12345}}),

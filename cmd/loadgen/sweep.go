@@ -169,6 +169,12 @@ func (o *sweepCommand) describe(f *pflag.FlagSet, args []string) (err error) {
 				return options, err
 			}
 		}
+		if spec, err := workloads.Load(cmp.Or(options.Workload, workloads.Default)); err == nil && options.Keys == 0 && spec.Keys > versusKeys {
+			options.Keys = versusKeys
+			if len(options.Commands) == 0 && !options.Replays() {
+				o.sweep.WorkloadKeys = spec.Keys
+			}
+		}
 		return sweepDefaults(options, aboutSkew), nil
 	}
 	return nil
@@ -224,9 +230,6 @@ func sweepDefaults(o run.Options, aboutSkew bool) run.Options {
 	}
 	if s := &o.System; s.Nodes == 0 && s.Replicas == 0 && o.Migrate == nil && !s.Attached() && !aboutSkew && !hasRecordedShape(&o) {
 		s.Nodes = 1
-	}
-	if spec, err := workloads.Load(cmp.Or(o.Workload, workloads.Default)); err == nil && o.Keys == 0 && spec.Keys > versusKeys {
-		o.Keys = versusKeys
 	}
 	return o
 }

@@ -74,14 +74,20 @@ func systemsOf(common run.Options, described [][]string) (all []namedSystem, err
 		for _, other := range described {
 			s.options = s.options.Beside(other[0])
 		}
+		s.options.SystemFlags = s.flags
 		err := change(&s.options, s.flags)
-		s.name = endpoint.RemoveSecrets(strings.Join(append([]string{s.options.System.Redacted()}, s.flags...), " "), words)
+		s.name = typedName(s.options.System.Target, s.flags)
 		if err != nil {
 			return nil, app.Usagef("%s: %w", s.name, err)
 		}
 		all = append(all, s)
 	}
 	return all, nil
+}
+
+// typedName returns a target with its flags, without passwords.
+func typedName(target string, flags []string) string {
+	return endpoint.RemoveSecrets(strings.Join(append([]string{endpoint.Redacted(target)}, flags...), " "), append([]string{target}, flags...))
 }
 
 // rename gives the systems distinct names, the first ones those that the user has chosen.

@@ -150,7 +150,7 @@ func targetList(cmd *cobra.Command, args []string) (rest []string, err error) {
 		systems = list.GetSlice()
 	}
 	for _, word := range args {
-		if named := splitSystems(word); isSystem(named[0]) {
+		if named := splitSystems(word); isSystem(named[0]) || isSystemWithFlags(word) {
 			systems = append(systems, named...)
 		} else {
 			rest = append(rest, word)

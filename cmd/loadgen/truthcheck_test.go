@@ -59,11 +59,13 @@ func TestPlantedTruths(t *testing.T) {
 
 // command returns the command whose report the line prints.
 func (r reading) command() string {
-	if strings.Contains(r.line, " --vs") || strings.HasPrefix(r.line, bothLine) {
+	if strings.Contains(r.line, " --vs") || strings.HasPrefix(r.line, bothLine) || (strings.HasPrefix(r.line, runLine) && len(namedSystems.FindAllString(r.line, 2)) > 1) {
 		return "versus"
 	}
 	return strings.Fields(r.line)[0]
 }
+
+var namedSystems = regexp.MustCompile(sysA + "|" + sysB)
 
 // check runs a line with the gates of both sides.
 func (r reading) check(t *testing.T, on systems, line string) {

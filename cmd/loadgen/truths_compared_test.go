@@ -68,5 +68,5 @@ func TestAnInterruptedComparisonShowsTheFinishedSystem(t *testing.T) {
 		return plain(o)
 	}
 	s.run(open, bothLine+sysB+" --rate 100 --arrival constant --format csv-summary").exits(exitFailed)
-	s.checkCells("runs=1 throughput_ops_per_s=100")
+	s.checkCells("runs=1|0 throughput_ops_per_s=100| notices=|system_failed")
 }

@@ -44,7 +44,7 @@ var truths = []truth{
 				"bounds=throughput_ops_per_s:chosen verdict_reasons= connections=50 limited_by=server",
 			gates: "900 < throughput < 1100, 900 < capacity < 1100, 950us < cpu < 1050us, 55kB < memory < 65kB, 190B < memory.key < 210B"},
 		{line: runLine + "--arrival constant --label k=v", loads: openLoop,
-			want:  ofA + "labels=k=v throughput_ops_per_s=400 requests=800 p50_us=1000 max_us=1000 verdict=VALID",
+			want:  ofA + "labels=k=v failure= throughput_ops_per_s=400 requests=800 p50_us=1000 max_us=1000 verdict=VALID",
 			gates: "380 < throughput < 420, 790 < requests < 810, 0.9ms < mean < 1.1ms"},
 		{line: runLine, loads: closedLoops,
 			want:  "throughput_ops_per_s=1000 target_rate_ops_per_s= verdict=VALID notices=",
@@ -56,6 +56,8 @@ var truths = []truth{
 		{line: versusLine + "--name old --name new --label k=v", loads: pipelined,
 			want: "target=reference|local:redis product=fake version=1 workload=uniform name=old|new labels=k=v runs=5 notices= " +
 				"p99_us=16000|32000 memory_bytes=60000 peak_ops_per_s= bounds= verdict_reasons= connections=2 limited_by=server gate_outcome=|broken " +
+				"system=old|new nodes=1 replicas=0 method= moved_bytes= checked_keys= pause_ms= pause_resolution_ms= failure= hit_share=1 " +
+				"p50_outside_us=12000|24000 p99_outside_us=16000|32000 p999_us=16000|32000 max_us=16000|32000 duration_s=2..2.2 requests=2000..11000 target_rate_ops_per_s= " +
 				"throughput_ops_per_s=1000|500 metric=throughput change_ratio=|0.5 outcome=|worse verdict=VALID",
 			gates: "-55% < throughput < -45%, 1.9ms < cpu < 2.1ms"},
 		{line: runLine + sysB + " --vs " + sysA + " --runs 1 --arrival constant --format csv-runs",
@@ -147,12 +149,47 @@ var truths = []truth{
 			want: "moved_slots=1 moved_keys=1"},
 		{line: runLine + "--migrate 5 --pause-probes 5ms", loads: openLoop, // other slots pause only between two probes
 			want: "migration_s=0.01 pause_ms=2"},
+		{line: sweepLine + "--nodes 3 --vary rate=200,400 --arrival constant" + moveKey, want: "migration_s=0.4 p99_outside_us=1000"},
 		{line: runLine + "--migrate 5 --strategy atomic", exit: exitUsage, says: "atomic"},
 		{line: runLine + "--keys 20" + moveKey, loads: openLoop, // one request in twenty waits for the slot
 			gates: "250ms < during.max < 410ms"},
 		{line: runLine + "--vs " + sysB + " --runs 5 --primary migration" + moveKey, loads: replicaReads,
 			want:  "migration_s=0.4|0.6 moved_slots=1 moved_keys=2 errors=0 lost_writes=0 change_ratio=|1.5 outcome=|worse", // one key is the probe's
 			gates: "+45% < migration < +55%"},
+	}},
+	{"delay only while a slot moves", systems{sysA: {limit(9000), blockingMoves(400 * ms), slowChecks(300 * ms)}, sysB: {limit(9000)}}, []reading{
+		{line: runLine + "--duration 3s --rate 3000 --arrival constant -c 500" + moveKey,
+			want:  "migration_s=0.4 p99_during_us=397e3 p50_outside_us=111 p99_outside_us=111 p99_us=340e3..400e3 " +
+				"method=key-by-key moved_bytes=10 checked_keys=1 nodes=3 replicas=0 runs=1 system=fake+1+(3+nodes)",
+			gates: "380ms < during.p99 < 410ms, 100us < outside.p99 < 125us, 100us < outside.p50 < 125us"},
+		{line: runLine + "--duration 3s --rate 3000 --arrival constant -c 500 " + sysA + " " + sysB + moveKey,
+			want: "p99_outside_us=111 method=key-by-key moved_bytes=10 checked_keys=1 nodes=3"},
+		{line: runLine + "--duration 5s --rate 3000 --arrival constant -c 500 --event 'at=1s migrate slots=1 for=2s'", // the checks between two moves are no part of them
+			want: "migration_s=0.4 p99_outside_us=111", gates: "250ms < during.p50 < 280ms"},
+		{line: runLine + "--duration 1500ms --rate 9000 --arrival constant -c 500 --gate during.p99<1s --cannot-tell-exit 4" + moveKey, exit: 4,
+			want: "notices=event_outlasted_load"},
+	}},
+	{"first slot opens after the load", systems{sysA: {blockingMoves(300 * ms), slowChecks(3 * time.Second)}}, []reading{
+		{line: runLine + "--rate 2000 --gate during.p99<250ms --cannot-tell-exit 4" + moveKey, exit: 4,
+			want: "migration_s=0.3 p99_during_us= gate_outcome=cannot+tell"},
+	}},
+	{"stall before the first slot opens", systems{sysA: {limit(9000), slowChecks(time.Second), stall(1400*ms, 300*ms), slowSlot(400 * ms)}}, []reading{
+		{line: runLine + "--duration 4s --rate 3000 --arrival constant -c 2000 --keys 100k --warmup 0s" + moveKey,
+			gates: "100us < during.p50 < 125us"},
+	}},
+	{"keys vanish outside the moved slots", systems{sysA: {losesKeys(2)}}, []reading{
+		{line: runLine + "--rate 400 --ratio 0:1 --gate lost-writes<1 --cannot-tell-exit 4" + moveKey, exit: 4, says: "keys are missing",
+			want: "verdict_reasons=keys_vanished gate_outcome=cannot+tell"},
+	}},
+	{"replicas on one side", systems{}, []reading{
+		{line: runLine + sysB + " '" + sysB + " --replicas 1 --server-arg=hz=50'", loads: openLoop,
+			want: "system=fake+1+(3+nodes)|fake+1+(3+nodes,+3+replicas,+hz=50) replicas=0|3"},
+	}},
+	{"system that dies", systems{sysB: {dies(2)}}, []reading{
+		{line: runLine + sysB + " " + sysA + " '" + sysA + " --nodes 2' -c 2", loads: openLoop, exit: exitFailed, says: "connection refused",
+			want: "runs=0|1|1 verdict=|VALID|VALID notices=system_failed||"},
+		{line: runLine + sysB + " " + sysA, exit: exitFailed, says: "pilot (" + sysB, want: "runs=0|1 peak_ops_per_s=|10000"},
+		{line: versusLine + "'" + sysA + " -P 1' -c 2 --rate 400", exit: exitFailed, want: "runs=5|0|5"},
 	}},
 	{"lost write", systems{sysA: {limit(1000), lostWrite}}, []reading{
 		{line: runLine + "--keys 20 --ratio 1:1" + moveKey, loads: allLoads, exit: exitFailed,
@@ -202,7 +239,7 @@ var truths = []truth{
 	}},
 	{"freeze", systems{sysA: {limit(500), stall(3*time.Second, 1800*ms)}}, []reading{
 		{line: runLine + "--duration 8s --rate 0 -c 4 --gate p99<300ms --cannot-tell-exit 4", exit: 4,
-			want: "p99_us=8000 notices=closed_loop_stalled bounds=p99_us:at_least"},
+			want: "p99_us=8000 notices=closed_loop_stalled bounds=p99_us:at_least+p99_outside_us:at_least"},
 		{line: runLine + "--duration 8s --rate 0 -c 4", gates: "7ms < p50 < 9ms"},
 	}},
 	{"no pause", systems{}, []reading{

@@ -49,7 +49,7 @@ type rule func(*results.Record) []finding
 // rules holds the rules that bear on figures. Among equally grave findings, the first is quoted.
 var rules = []rule{
 	judgeHarm, judgePorts, judgeErrors, judgeEvents, judgeOutages, judgeIntegrity, judgeCounters, judgeLeftChanged, judgeExtent,
-	judgeConnections, judgeNoiseRange, judgeAgents, judgeLibrary, judgeLag, judgeBusy, judgeStarved, judgeNoise, judgeCalibration,
+	judgeConnections, judgeNoiseRange, judgeAgents, judgeLibrary, judgeLag, judgeBusy, judgeStarved, judgeCalibration,
 	judgePace, judgeLimits, judgeBurst, judgeClosedStalls, judgeProbeStall, judgeProbeSwing, judgeLastReplies,
 	judgeBounds, judgeResolution,
 }
@@ -71,6 +71,7 @@ func Run(rec *results.Record) *Assessment {
 	a.heedErrorGates()
 	if rec.Verdict.Status == "" {
 		a.apply(judgeDrift, judgeSwing) // slow, and needed only for the verdict
+		a.apply(a.judgeNoise)
 		a.Verdict = a.verdict()
 		return a
 	}
@@ -124,7 +125,7 @@ const unlisted notice.Severity = ""
 // headline holds the metrics whose figures a record stores.
 var headline = []string{
 	"throughput", "capacity", "achieved-rate", "p50", "p99", "p99.9", "max", "cpu", "hits",
-	"migration", "pause", "during.p99", "downtime", "lost-writes", "skew",
+	"migration", "pause", "outside.p50", "outside.p99", "during.p99", "downtime", "lost-writes", "skew",
 }
 
 // Fill stores the assessment of a record in it, for readers of its JSON.

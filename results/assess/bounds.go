@@ -72,9 +72,18 @@ func whySlowerDuring(r *results.Record, m *Metric) string {
 			return "it falls among requests that got no reply"
 		case own == nil && *w.MaxUS > value:
 			return "an event had too few requests for a " + m.quantile.name
+		case outlastedLoad(r, e):
+			return "the load ended before the migration did"
 		}
 	}
 	return whyPartlySeen(r)
+}
+
+// outlastedLoad reports whether an event is a migration of which the load met only the beginning.
+// Slots that moved back and forth have had a whole move before that.
+func outlastedLoad(r *results.Record, e results.Event) bool {
+	once := slices.ContainsFunc(r.Migrations, func(m results.Migration) bool { return m.AtSeconds == e.AtSeconds && m.Legs == 0 })
+	return once && r.Outside != nil && e.After != nil && e.After.Seconds == 0
 }
 
 // whyMoreUndelivered says why more messages may be lost than the run has counted, or returns "".
@@ -89,6 +98,9 @@ func whyMoreUndelivered(r *results.Record) string {
 
 // whyMoreLost says why more writes may be lost than the run has counted, or returns "".
 func whyMoreLost(r *results.Record) string {
+	if missing := r.Counters.Dispute(results.FigureKeys); missing != "" {
+		return missing
+	}
 	if r.Integrity != nil && r.Integrity.Unchecked > 0 {
 		return human.Count(r.Integrity.Unchecked) + " keys or writes could not be checked"
 	}

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -31,10 +32,15 @@ func (a *Assessment) LacksCores() bool {
 	return used >= busyCores*cpus*r.Totals.Seconds
 }
 
+// ThreadsOfNode returns how many threads answer requests in the node that has the most.
+func ThreadsOfNode(r *results.Record) int {
+	ioThreads, _ := strconv.Atoi(r.Target.Settings["io-threads"]) // not every server has them
+	return slices.Max(append(product.ThreadsIn(r.Target.Settings), ioThreads, 1))
+}
+
 // serverThreads returns how many threads of all nodes together answer requests.
 func serverThreads(r *results.Record) int {
-	ioThreads, _ := strconv.Atoi(r.Target.Settings["io-threads"]) // not every server has them
-	return max(max(1, ioThreads)*len(r.Nodes), product.ThreadsIn(r.Target.Settings).Total(len(r.Nodes)))
+	return cmp.Or(product.ThreadsIn(r.Target.Settings).Total(len(r.Nodes)), ThreadsOfNode(r)*len(r.Nodes))
 }
 
 // serverCPUs returns the number of CPUs that the load generator leaves to servers

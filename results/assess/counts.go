@@ -11,7 +11,7 @@ import (
 
 // Counts returns the counts of the repetitions of a run.
 func Counts(records []*results.Record) (t results.RunCounts) {
-	var slots, keys []float64
+	var slots, keys, bytes []float64
 	lost := Named("lost-writes")
 	for _, rec := range records {
 		t.Connections = max(t.Connections, rec.Config.Connections)
@@ -23,12 +23,16 @@ func Counts(records []*results.Record) (t results.RunCounts) {
 		if !anyObserved(rec, func(results.Migration) bool { return true }) { // nobody counts the keys that others move
 			keys = append(keys, lists.SumOf(rec.Migrations, func(m results.Migration) float64 { return float64(m.Keys) }))
 		}
+		if !slices.ContainsFunc(rec.Migrations, func(m results.Migration) bool { return m.Bytes < 0 }) {
+			bytes = append(bytes, lists.SumOf(rec.Migrations, func(m results.Migration) float64 { return float64(m.Bytes) }))
+		}
 	}
 	if slices.ContainsFunc(records, func(rec *results.Record) bool { _, checked := lost.Value(rec); return checked }) {
 		t.LostWrites = new(lost.HarmIn(gate.Count, records...))
 	}
 	t.MovedSlots = typicalCount(slots)
 	t.MovedKeys = typicalCount(keys)
+	t.MovedBytes = typicalCount(bytes)
 	return t
 }
 

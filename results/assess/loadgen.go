@@ -99,9 +99,9 @@ func judgeLag(rec *results.Record) []finding {
 			human.Micros(lag), human.Micros(u.Lag.P99), human.Percent(u.Share), cmp.Or(disturbance(rec), "other processes or the host took its CPUs; this system does not report which"))}
 	}
 	if mostlyService(&rec.Totals) {
-		return []finding{lateButServed(rec, "loadgen "+lateText(lag, limit), disturbedAdvice(rec))}
+		return []finding{lateButServed(rec, "loadgen "+lateText(lag, limit), NoiseAdvice(rec))}
 	}
-	advice := disturbedAdvice(rec)
+	advice := NoiseAdvice(rec)
 	if advice == "" {
 		advice = "give it a free CPU (" + pinningFlags(rec) + "), lower --rate, or add --threads where CPUs are free"
 		if rec.Environment.PressureShare > results.OverloadedShare {
@@ -120,15 +120,15 @@ func judgeLag(rec *results.Record) []finding {
 func mostlyService(t *results.Totals) bool { return t.Service.P99 > serviceShareLimit*t.Response.P99 }
 
 // lateButServed judges a late load generator in a run whose p99 is mostly service
-// time. The run is valid unless the p99 is well above the service time, or noise on
-// the machine, which the advice is about, may be part of the service time too.
+// time. The run is valid unless the p99 is well above the service time. judgeNoise
+// decides whether noise, which the advice is about, is part of the service time too.
 func lateButServed(rec *results.Record, late, noiseAdvice string) finding {
 	t := &rec.Totals
 	text := fmt.Sprintf("most of the p99 latency of %s is service time (%s), though %s", human.Micros(t.Response.P99), human.Micros(t.Service.P99), late)
-	switch {
-	case noiseAdvice != "":
-		return delay(rec, "sent_late", results.Unsteady, "%s; %s", text, noiseAdvice)
-	case t.Response.P99 > results.PromptRatio*t.Service.P99:
+	if noiseAdvice != "" {
+		text += "; " + noiseAdvice
+	}
+	if t.Response.P99 > results.PromptRatio*t.Service.P99 {
 		return delay(rec, "sent_late", results.Unsteady, "%s", text)
 	}
 	return delay(rec, "sent_late", results.Valid, "%s", text)
@@ -171,7 +171,7 @@ func judgeStarved(rec *results.Record) []finding {
 		if busy, got := rec.Client.BusyShare[i], cpu/seconds; busy-got > starvedLimit {
 			return []finding{delay(rec, "client_starved", results.ClientBound,
 				"a worker of the load generator wanted to run %.0f %% of the time and got a CPU for %.0f %%: %s",
-				100*busy, 100*got, cmp.Or(disturbedAdvice(rec), "give it a free CPU ("+pinningFlags(rec)+")"))}
+				100*busy, 100*got, cmp.Or(NoiseAdvice(rec), "give it a free CPU ("+pinningFlags(rec)+")"))}
 		}
 	}
 	return nil

@@ -44,6 +44,7 @@ type Metric struct {
 	histogram func(*results.Record) string
 	quantile  *quantile // also of the response times during events
 	during    bool
+	outside   bool
 }
 
 // Value returns the metric's value in a run, and whether the run has one.
@@ -62,6 +63,9 @@ func (m *Metric) sourceIn(rec *results.Record) *Metric {
 func (m *Metric) MethodsDiffer(a, b *results.Record) string {
 	if x, y := mover(a), mover(b); m.ofMover && x != "" && y != "" && x != y {
 		return fmt.Sprintf("different versions of loadgen's slot mover (%s and %s)", x, y)
+	}
+	if m.during && migrated(a) && migrated(b) && (a.Outside == nil) != (b.Outside == nil) {
+		return "different versions of loadgen, the older of which counted requests from before the first slot opened"
 	}
 	return ""
 }
@@ -169,7 +173,7 @@ func buildMetrics() []*Metric {
 			{Name: "downtime", Title: "downtime", Unit: gate.Seconds, Help: "longest time without service for a slot", value: downtime,
 				Hidden: true, Longest: true, whyNone: because("no node was away under load"),
 				Synonyms: []string{"unavailable", "outage", "failover", "recovery", "rto"}},
-			during("p50"), during("p99"), during("max"),
+			outside("p50"), outside("p99"), during("p50"), during("p99"), during("max"),
 			skew("skew", "slot skew", "operations", func(s *results.Skew) results.NodeSkew { return s.Ops }),
 			skew("skew.keys", "slot skew of keys", "keys", func(s *results.Skew) results.NodeSkew { return s.Keys }),
 			{Name: "requests", Title: "requests", Unit: gate.Count, Higher: true, Help: "requests in the measurement", Hidden: true,

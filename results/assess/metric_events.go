@@ -2,6 +2,7 @@ package assess
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
@@ -145,8 +146,8 @@ func pauseIn(r *results.Record, m results.Migration) *float64 {
 	}
 	gap := *m.PauseMillis
 	e := lists.Find(r.Events, func(e *results.Event) bool { return e.AtSeconds == m.AtSeconds })
-	if m.OpenMillis > 0 && m.Legs == 0 && e != nil && percentileIn(e.During, "max") != nil {
-		seen := max(gap-m.PauseResolution, *e.During.MaxUS/1e3)
+	if m.OpenMillis > 0 && m.Legs == 0 && e != nil {
+		seen := max(gap-m.PauseResolution, *cmp.Or(percentileIn(e.During, "max"), new(0.0))/1e3)
 		if most := m.OpenMillis + 1e3*(e.Seconds-m.Seconds); seen <= most && most < m.PauseResolution {
 			gap = min(gap, most)
 		}
@@ -165,6 +166,29 @@ func during(name string) *Metric {
 			return largestOf(r.Events, func(e results.Event) *float64 { return percentileIn(e.During, name) })
 		},
 	}
+}
+
+// outside returns the metric of a response time outside migrations. If no slot moved, it is that
+// of the whole run.
+func outside(name string) *Metric {
+	q := lists.Find(quantiles, func(q *quantile) bool { return q.name == name })
+	latency := func(r *results.Record) results.Latency {
+		if r.Outside == nil && !migrated(r) {
+			return r.Totals.Response
+		}
+		return *cmp.Or(r.Outside, &results.Latency{})
+	}
+	return &Metric{
+		Name: "outside." + name, Title: name + " outside migration", Unit: gate.Micros, queues: true, outside: true,
+		Help:     "response time while no slot migrates",
+		whyNone:  because("the record has no requests apart from its migrations"),
+		quantile: q, latency: latency, shows: migrated,
+		value: func(r *results.Record) (float64, bool) { return q.of(latency(r)), latency(r).Count > 0 },
+	}
+}
+
+func migrated(r *results.Record) bool {
+	return slices.ContainsFunc(r.Migrations, func(m results.Migration) bool { return m.Slots > 0 })
 }
 
 func percentileIn(w *results.Window, name string) *float64 {

@@ -3,6 +3,7 @@ package assess
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/internal/base/notice"
@@ -11,14 +12,27 @@ import (
 	"slotbench/results"
 )
 
-// judgeNoise reports a machine that was disturbed most of the time. If the
-// disturbances also delayed the load generator, other rules report that.
-func judgeNoise(rec *results.Record) []finding {
-	if !rec.MostlyDisturbed() || len(judgeLag(rec))+len(judgeStarved(rec)) > 0 {
+// tabled holds the timed metrics of the table that leads every report.
+var tabled = []string{"throughput", "outside.p50", "outside.p99", "migration", "during.p99"}
+
+// judgeNoise gives the verdict UNSTEADY exactly if noise puts a figure of that table in doubt. It
+// needs the other findings, which may have said so already.
+func (a *Assessment) judgeNoise(rec *results.Record) []finding {
+	said := a.has(func(f finding) bool { return f.cause == ByNoise && gravity(f.status) > 0 })
+	inDoubt := slices.ContainsFunc(tabled, func(name string) bool {
+		f := a.Figure(name)
+		if whole, isOutside := strings.CutPrefix(name, "outside."); isOutside && !f.Known { // the table then has that
+			f = a.Figure(whole)
+		}
+		return f.Only(func(c Caveat) bool { return c.Cause == ByNoise }).Doubt() != nil
+	})
+	if said || !inDoubt {
 		return nil
 	}
-	return []finding{reason("machine_noisy", results.Unsteady, "the results include noise from this machine, because %s", disturbedAdvice(rec))}
+	return []finding{reason(machineNoisy, results.Unsteady, "the results include noise from this machine, because %s", NoiseAdvice(rec))}
 }
+
+const machineNoisy notice.Code = "machine_noisy"
 
 var noiseRange = notice.Define("noise_range", notice.Note)
 
@@ -57,6 +71,10 @@ func noisy(rec *results.Record) effect {
 			return between(value, max(value, min(rec.MostRate(value), rec.Pacing.OfferedPerSec)))
 		case m.Unit == gate.PerSecond:
 			return between(value, rec.MostRate(value))
+		case m.outside && migrated(rec) && rec.Undisturbed != nil && m.quantile.of(rec.Undisturbed.Response) >= value:
+			unprobed := *rec // the undisturbed moments include the migration, and so say nothing
+			unprobed.Undisturbed = nil
+			return between(unprobed.LeastLatency(m.latency(rec), m.quantile.of), value)
 		case m.latency != nil:
 			return between(rec.LeastLatency(m.latency(rec), m.quantile.of), value)
 		case m.isOutage(rec):
@@ -84,12 +102,18 @@ func hadSpareCPUs(rec *results.Record, m *Metric, perSec float64) bool {
 }
 
 // WithUsualNoise returns the assessment of a run on a machine that always takes up to a share of
-// its time. In a valid run, such noise is part of every baseline, and explains no change.
+// its time. In a sound run, such noise is part of every baseline, and explains no change.
 func (a *Assessment) WithUsualNoise(share float64) *Assessment {
-	if a.Verdict.Status != results.Valid || a.rec.TakenShare() >= share {
+	if !a.IsSound() || a.rec.TakenShare() >= share {
 		return a
 	}
 	return a.without(func(f finding) bool { return f.cause == ByNoise })
+}
+
+// IsSound reports whether the run is VALID, or would be but for noise that spared most requests.
+func (a *Assessment) IsSound() bool {
+	onlyNoise := slices.Index(a.Verdict.Codes, string(machineNoisy)) == 0 // it follows all other grave reasons
+	return a.Verdict.Status == results.Valid || (onlyNoise && !a.rec.MostlyDisturbed())
 }
 
 // Disturbed says why the results of a load without jitter probes are partly those of
@@ -98,7 +122,7 @@ func Disturbed(rec *results.Record) string {
 	env := &rec.Environment
 	switch {
 	case rec.MostlyDisturbed():
-		return disturbedAdvice(rec)
+		return NoiseAdvice(rec)
 	case env.NoWakers == results.NoWakersUnseenServer && env.PressureShare >= results.OverloadedShare:
 		return fmt.Sprintf("tasks waited for a CPU %s of the time, behind other processes or a server whose process loadgen cannot see: "+
 			"repeat the run with more free CPUs", human.Percent(env.PressureShare))
@@ -121,9 +145,9 @@ func disturbance(rec *results.Record) string {
 	return ""
 }
 
-// disturbedAdvice describes the disturbance, and says what the user can do
+// NoiseAdvice describes the disturbance, and says what the user can do
 // about it.
-func disturbedAdvice(rec *results.Record) string {
+func NoiseAdvice(rec *results.Record) string {
 	switch text := disturbance(rec); rec.Disturber() {
 	case results.DisturbedByQuota:
 		return text + ": raise the container's limit, or lower --rate"

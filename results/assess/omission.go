@@ -65,7 +65,7 @@ func judgeClosedStalls(rec *results.Record) []finding {
 	omitted := func(m *Metric, value float64) Range {
 		high := longest // the backlog of a stall can delay any later request that long
 		switch {
-		case !m.queues || m.quantile == nil:
+		case !m.queues || m.quantile == nil, m.outside && m.latency(rec).Max <= stallMicros(rec):
 			high = value
 		case m.during: // the stall may have filled the whole event
 		case m.quantile.share == 0:

@@ -13,7 +13,7 @@ var statuses = []string{results.Valid, results.Unsteady, results.ShortOffered, r
 func gravity(status string) int { return slices.Index(statuses, status) }
 
 // noiseSigns holds the reasons for which noise is to blame, if there was any.
-var noiseSigns = []notice.Code{"sent_late", "client_starved", "machine_noisy"}
+var noiseSigns = []notice.Code{"sent_late", "client_starved", machineNoisy}
 
 // verdict returns the gravest status of the findings, with all reasons.
 func (a *Assessment) verdict() results.Verdict {

@@ -16,7 +16,7 @@ func goodRecord() *results.Record {
 		Preload: &results.Phase{Requests: 1000},
 		Totals: results.Totals{
 			Requests: 100_000, Succeeded: 100_000, Seconds: 10, OpsPerSec: 10_000,
-			Response: results.Latency{P99: 800},
+			Response: results.Latency{Count: 100_000, P99: 800},
 		},
 		Client: results.Client{BusyShare: []float64{0.5, 0.6}},
 		Pacing: &results.Pacing{OfferedPerSec: 10_000, Offered: 100_000, Sent: 100_000, Error: results.Latency{P99: 50}},
@@ -201,7 +201,7 @@ var judgedClients = map[string]judgeCase{
 	}, results.ClientBound, "waiting for a CPU 10.0 % of the time"},
 	"lag in disturbed moments": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Environment.StealShare, r.Undisturbed = 2000, 0.05, undisturbed(0.91, 350, 90)
-	}, results.Valid, "2.00 ms late (p99), but only 90.0 µs late in the 91.0 % of the time without noise; the host"},
+	}, results.Unsteady, "noise from this machine, because the host"}, // and not the client's fault
 	"lag in undisturbed moments too": {goodRecord, func(r *results.Record) {
 		r.Pacing.Error.P99, r.Undisturbed = 2000, undisturbed(0.91, 350, 101)
 	}, results.ClientBound, "give it a free CPU"},

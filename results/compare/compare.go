@@ -36,6 +36,16 @@ type Side struct {
 	// Capacity is the rate that a closed loop reached before the runs, in
 	// requests per second, or 0 if it was not measured.
 	Capacity float64
+	// Failure says why the system lacks runs, or is "". If it has no whole run, the comparison
+	// then lists it in Unmeasured.
+	Failure string
+}
+
+// Unmeasured is a system that failed, or was interrupted, before it had a whole run.
+type Unmeasured struct {
+	Name   string `json:"name"`
+	Index  int    `json:"index"` // among all systems, in the user's order
+	Reason string `json:"reason"`
 }
 
 // Options selects the sides, metrics and gates of a comparison.
@@ -54,13 +64,14 @@ type Options struct {
 
 // Comparison is the result of Compare. Its JSON is the output of --format json.
 type Comparison struct {
-	Schema     int       `json:"schema"`
-	Workload   string    `json:"workload"`
-	Confidence float64   `json:"confidence"`
-	Power      float64   `json:"power"`
-	MinRuns    int       `json:"min_runs"`
-	Primary    string    `json:"primary"`
-	Sides      []Summary `json:"sides"` // the first is the base
+	Schema     int          `json:"schema"`
+	Workload   string       `json:"workload"`
+	Confidence float64      `json:"confidence"`
+	Power      float64      `json:"power"`
+	MinRuns    int          `json:"min_runs"`
+	Primary    string       `json:"primary"`
+	Sides      []Summary    `json:"sides"` // the first is the base
+	Unmeasured []Unmeasured `json:"unmeasured,omitempty"`
 	// Differs lists the differences between the sides' configurations and
 	// targets. One of them may be the subject of the comparison.
 	Differs []string `json:"differs"`
@@ -164,12 +175,13 @@ var fivePercent = math.Log(1.05)
 // Compare compares every side with the first. Given only one side, it describes
 // the scatter of that side's runs. It returns an error if the comparison would
 // be meaningless.
-func Compare(sides []Side, o Options) (*Comparison, error) {
+func Compare(all []Side, o Options) (*Comparison, error) {
+	sides, unmeasured := splitUnmeasured(all)
 	if err := checkSides(sides); err != nil {
 		return nil, err
 	}
 	c := &Comparison{Schema: Schema, Confidence: Confidence, Power: Power, MinRuns: MinRuns,
-		Workload: sides[0].Runs[0].Record.Name, Gates: []GateResult{}, seed: o.Seed}
+		Workload: sides[0].Runs[0].Record.Name, Unmeasured: unmeasured, Gates: []GateResult{}, seed: o.Seed}
 	for _, side := range sides {
 		s, err := summarise(side)
 		if err != nil {
@@ -202,7 +214,7 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 			c.Sides[i].Figures = append(c.Sides[i].Figures, Figure{Metric: "capacity", Unit: PerSecond, Center: rate, Values: []float64{rate}})
 		}
 	}
-	c.Notices = append(c.stallWarnings(primary), c.Notices...)
+	c.Notices = slices.Concat(failureNotices(all), c.stallWarnings(primary), c.Notices)
 	for i := range c.Sides[1:] {
 		c.Against = append(c.Against, newPair(&c.Sides[0], &c.Sides[1+i], shown, primary, o.Seed))
 	}
@@ -252,7 +264,7 @@ func (c *Comparison) Side(name string) *Summary {
 func summarise(side Side) (Summary, error) {
 	s := Summary{Name: side.Name, Verdicts: map[string]int{}}
 	for _, run := range side.Runs {
-		if run.Record.Partial != "" || run.Record.Totals.Requests == 0 {
+		if !isWhole(run) {
 			s.LeftOut++
 			continue
 		}

@@ -15,13 +15,22 @@ import (
 var columnMetrics = map[string]string{
 	"peak_ops_per_s": "capacity", "throughput_ops_per_s": "achieved-rate",
 	"p50_us": "p50", "p99_us": "p99", "p999_us": "p99.9", "max_us": "max", "p99_during_us": "during.p99", "hit_share": "hits",
+	"p50_outside_us": "outside.p50", "p99_outside_us": "outside.p99",
 	"migration_s": "migration", "pause_ms": "pause", "downtime_s": "downtime", "lost_writes": "lost-writes", "skew_ratio": "skew",
 }
 
 // withLimits appends the last columns of a summary's row: which of its values are no plain
-// measurements, why the runs have their verdict, and what limited them.
-func withLimits(records []*results.Record, figure func(metric string) assess.Figure, row ...human.Cell) []human.Cell {
+// measurements, why the runs have their verdict, what limited them, and their conditions.
+func (c *column) withLimits(row ...human.Cell) []human.Cell {
+	records := c.records
 	runs := assess.All(records)
+	figure := func(metric string) assess.Figure {
+		if metric == "achieved-rate" && c.side != nil {
+			metric = rateMetric(c.side)
+		}
+		return c.figure(metric)
+	}
+	row[0] = c.withConditions(row[0])
 	var bounds, reasons []string
 	for _, cell := range row {
 		for _, field := range cell.Fields {
@@ -40,6 +49,24 @@ func withLimits(records []*results.Record, figure func(metric string) assess.Fig
 	*last = last.With("bounds", strings.Join(bounds, " ")).With("verdict_reasons", strings.Join(slices.Compact(reasons), " ")).
 		With("connections", tables.If(len(records) > 0, assess.Counts(records).Connections)).With("limited_by", tables.Distinct(lists.Map(runs, (*assess.Assessment).LimitedBy)))
 	return row
+}
+
+// withConditions adds the columns that say what the system is, and how its slots moved.
+func (c *column) withConditions(cell human.Cell) human.Cell {
+	rec := c.first()
+	latency := func(percentile string) *float64 {
+		f := c.figure("outside." + percentile)
+		if !f.Known && !slices.ContainsFunc(c.records, migrates) { // a comparison has only the metrics that it shows
+			f = c.figure(percentile)
+		}
+		return tables.If(f.Known, f.Value)
+	}
+	checked := lists.SumOf(c.records, func(rec *results.Record) int64 { return orZero(rec.Integrity).Keys })
+	methods := tables.Distinct(lists.Map(rec.Migrations, func(m results.Migration) string { return m.Strategy }))
+	return cell.WithAdded("system", c.head.String()).WithAdded("nodes", tables.If(rec.NodesAtStart() > 0, rec.NodesAtStart())).
+		WithAdded("replicas", tables.If(rec.NodesAtStart() > 0, rec.Target.Replicas)).
+		WithAdded("method", methods).WithAdded("moved_bytes", c.counts.MovedBytes).WithAdded("checked_keys", tables.If(checked > 0, checked)).
+		WithAdded("p50_outside_us", latency("p50")).WithAdded("p99_outside_us", latency("p99"))
 }
 
 // pauseResolution returns by how many milliseconds the pause of a run is uncertain, or nil if it has none.

@@ -49,16 +49,17 @@ func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) 
 		Tables: []string{human.Summary, "runs", "metrics", "changes", "differences", gate.TableName},
 		Document: func(view output.View) *human.Document {
 			o := Options{Width: view.Width, Path: path}
-			switch view.Medium {
-			case human.InCSV:
+			if view.Medium == human.InCSV {
 				return comparisonTables(c)
-			case human.OnPage:
-				return comparisonPage(byProduct(c), comparisonHeadline(c).section(0), sides, o)
 			}
 			h := comparisonHeadline(c)
-			doc := comparisonDocument(byProduct(c), h.section(o.Width), o)
-			doc.Notices = doc.Notices.Where(h.concerns)
-			return doc
+			table := h.section(o.Width)
+			named := byHeads(c)
+			named.Notices = named.Notices.Where(h.concerns)
+			if view.Medium == human.OnPage {
+				return comparisonPage(named, table, slices.DeleteFunc(slices.Clone(sides), func(s compare.Side) bool { return c.Side(s.Name) == nil }), o)
+			}
+			return comparisonDocument(named, table, o)
 		},
 		Exports: []output.Export{
 			{Format: FormatCSV, File: "comparison.csv", Write: func(w io.Writer) error { return comparisonCSV(w, c) }},
@@ -79,7 +80,10 @@ func comparisonDocument(c *compare.Comparison, headline human.Section, o Options
 	if len(c.Gates) > 0 {
 		doc.Title = fmt.Sprintf("Gates %s: %s", gate.Word(gate.Worst(c.Gates)), doc.Title)
 	}
-	doc.Origin = tables.Origin(slices.Concat(lists.Map(c.Sides, func(s compare.Summary) []*results.Record { return s.Records() })...)...)
+	records := slices.Concat(lists.Map(c.Sides, func(s compare.Summary) []*results.Record { return s.Records() })...)
+	doc.Origin = tables.Origin(records...)
+	doc.Origin.Subject = "" // the title has the systems
+	doc.Commands = tables.Commands(records...)
 	doc.Notices = comparisonNotices(c)
 	doc.Sections = []human.Section{headline, {ID: sectionConclusion, Gap: true, Notes: conclusions(c)}, gate.Section(c.Gates)}
 	doc.Sections = append(doc.Sections, departuresOfSides(c, false)...)

@@ -98,24 +98,3 @@ func TestConclusionNamesAllMetrics(t *testing.T) {
 		t.Errorf("%+v\nwant %s", got, want)
 	}
 }
-
-func TestSidesAreNamedByProduct(t *testing.T) {
-	c := &compare.Comparison{
-		Sides:    []compare.Summary{{Name: "local:redis", Target: "local:redis", Product: "redis 7.0.15 (cluster, 3 nodes)"}, {Name: "local:valkey", Target: "local:valkey", Product: "valkey 9.1.0 (cluster, 3 nodes)"}},
-		Against:  []compare.Pair{{Base: "local:redis", Other: "local:valkey", Claim: "1 run of local:valkey failed"}},
-		Warnings: []string{"local:redis and local:valkey did not have the same seeds"},
-	}
-	named := byProduct(c)
-	if p := named.Against[0]; named.Sides[1].Name != "Valkey 9.1.0" || p.Base != "Redis 7.0.15" || p.Claim != "1 run of Valkey 9.1.0 failed" ||
-		named.Notices[0].Text != "Redis 7.0.15 and Valkey 9.1.0 did not have the same seeds" || c.Sides[0].Name != "local:redis" {
-		t.Errorf("byProduct = %+v; want product names throughout, and the original unchanged", named)
-	}
-	c.Sides[1].Name = "with a patch"
-	if byProduct(c) != c {
-		t.Error("byProduct replaced a name that the user had chosen")
-	}
-	c.Sides[1].Name, c.Sides[1].Product = "local:valkey", c.Sides[0].Product
-	if byProduct(c) != c {
-		t.Error("byProduct renamed the sides although they have the same product")
-	}
-}

@@ -17,7 +17,7 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 		o.Width = summaryWidth
 	}
 	h := comparisonHeadline(c)
-	c = byProduct(c)
+	c = byHeads(c)
 	among := amongSection(c)
 	among.Role = human.Detail
 	details := "Details: --format table"

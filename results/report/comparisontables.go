@@ -2,13 +2,14 @@ package report
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -17,21 +18,16 @@ import (
 // people see turned, with a column for each side.
 func comparisonTables(c *compare.Comparison) *human.Document {
 	doc := comparisonDocument(c, human.Section{}, Options{})
+	h := comparisonHeadline(c)
 	summary := human.NewTable("").Named(human.Summary)
 	differences := human.NewTable("").Named("differences")
 	for i := range c.Sides {
 		side := &c.Sides[i]
-		row := tables.WithNotices(sideSummary(c, i), doc.Notices).With("peak_ops_per_s", centerOf(side, "capacity")).
+		row := tables.WithNotices(sideSummary(c, i), noticesOfSide(c, side)).With("peak_ops_per_s", centerOf(side, "capacity")).
 			With("p99_during_us", centerOf(side, "during.p99")).With("moved_slots", side.MovedSlots).With("moved_keys", side.MovedKeys).
 			With("skew_ratio", centerOf(side, "skew")).With("downtime_s", centerOf(side, "downtime")).
 			With("errors", side.Errors).With("lost_writes", side.LostWrites)
-		figure := func(metric string) assess.Figure {
-			if metric == "achieved-rate" {
-				metric = rateMetric(side)
-			}
-			return side.Assessed(metric)
-		}
-		summary.PutHidden(withLimits(side.Records(), figure, row)...)
+		summary.PutHidden(h.columns[i].withLimits(withRunColumns(row, side).WithAdded("failure", ""))...)
 		for _, d := range c.Differences {
 			differences.PutHidden(human.Text("name", side.Name).With("setting", d.What).With("setting_value", d.Values[i]))
 		}
@@ -46,7 +42,78 @@ func comparisonTables(c *compare.Comparison) *human.Document {
 		doc.Sections = append(doc.Sections, changesSection(c, &p, c.Side(p.Base), c.Side(p.Other), Options{}))
 	}
 	doc.Sections = append(doc.Sections, human.Section{Table: summary}, human.Section{Table: differences})
+	for _, t := range doc.NamedTables() {
+		for i, row := range t.Data {
+			t.Data[i] = h.withSystem(row)
+		}
+	}
+	for _, u := range c.Unmeasured {
+		values := map[string]any{"name": u.Name, "system": u.Name, "workload": c.Workload, "runs": 0, "notices": "system_failed", "failure": u.Reason}
+		row := lists.Map(summary.Data[0], func(f human.Field) human.Field {
+			return human.Field{Name: f.Name, Value: values[f.Name], Added: f.Added}
+		})
+		summary.Data = slices.Insert(summary.Data, max(0, min(u.Index, len(summary.Data))), row)
+	}
 	return doc
+}
+
+// withSystem gives a row of CSV that has the name of a side the head of that side too.
+func (h *headline) withSystem(row []human.Field) []human.Field {
+	name := lists.Find(row, func(f *human.Field) bool { return f.Name == "name" })
+	at := slices.IndexFunc(h.columns, func(c *column) bool { return name != nil && name.Value == c.side.Name })
+	if at < 0 {
+		return row
+	}
+	system := human.Field{Name: "system", Value: h.columns[at].head.String(), Added: true}
+	if own := lists.Find(row, func(f *human.Field) bool { return f.Name == system.Name }); own != nil {
+		*own = system
+		return row
+	}
+	return append(row, system)
+}
+
+// noticesOfSide returns the notices of a comparison, without those that only concern other sides.
+func noticesOfSide(c *compare.Comparison, side *compare.Summary) notice.List {
+	ofRuns := func(s *compare.Summary) notice.List {
+		return compare.RunNotices([]compare.Side{{Name: s.Name, Runs: lists.Map(s.Records(), func(r *results.Record) compare.Run { return compare.Run{Record: r} })}})
+	}
+	own := ofRuns(side)
+	var ofAny notice.List
+	for i := range c.Sides {
+		ofAny = append(ofAny, ofRuns(&c.Sides[i])...)
+	}
+	return comparisonNotices(c).Where(func(n notice.Notice) bool {
+		isOthers := n.Subject != side.Name && (c.Side(n.Subject) != nil || n.Code == "system_failed")
+		return slices.ContainsFunc(own, n.Same) || (!isOthers && !slices.ContainsFunc(ofAny, n.Same))
+	})
+}
+
+// withRunColumns adds the columns that otherwise only the summary of a single run has.
+func withRunColumns(row human.Cell, side *compare.Summary) human.Cell {
+	records := side.Records()
+	each := func(value func(*results.Record) *float64) (values []float64) {
+		for _, rec := range records {
+			if v := value(rec); v != nil {
+				values = append(values, *v)
+			}
+		}
+		return values
+	}
+	median := func(value func(*results.Record) *float64) *float64 {
+		if values := each(value); len(values) > 0 {
+			return new(lists.Median(values))
+		}
+		return nil
+	}
+	var longest *float64
+	if values := each(func(r *results.Record) *float64 { return metricOf(r, "max") }); len(values) > 0 {
+		longest = new(slices.Max(values))
+	}
+	return row.WithAdded("duration_s", median(func(r *results.Record) *float64 { return new(r.Totals.Window()) })).
+		WithAdded("target_rate_ops_per_s", median(targetRate)).WithAdded("p999_us", centerOf(side, "p99.9")).WithAdded("max_us", longest).
+		WithAdded("requests", tables.If(len(records) > 0, lists.SumOf(records, func(r *results.Record) int64 { return r.Totals.Requests }))).
+		WithAdded("hit_share", median(func(r *results.Record) *float64 { return r.Totals.HitRatio })).
+		WithAdded("pause_ms", centerOf(side, "pause")).WithAdded("pause_resolution_ms", median(pauseResolution))
 }
 
 // sideSummary returns the main metrics of a side, and its change against the first.

@@ -2,12 +2,10 @@ package report
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -175,58 +173,4 @@ func productName(name, version string) string {
 		return "the reference cluster"
 	}
 	return strings.TrimSpace(product.Named(name).String() + " " + version)
-}
-
-// byProduct returns the comparison with its sides renamed to product and
-// version, such as "Redis 7.0.15". It renames them only if the user did not name
-// them and the new names are unique. Machine-readable formats keep the names of
-// the targets.
-func byProduct(c *compare.Comparison) *compare.Comparison {
-	var old, names []string
-	for _, s := range c.Sides {
-		product, _, _ := strings.Cut(s.Product, " (")
-		product, version, _ := strings.Cut(product, " ")
-		name := productName(product, version)
-		chosen := s.Name != s.Target && s.Name != product+" "+version
-		if chosen || name == "" || slices.Contains(names, name) {
-			return c
-		}
-		old, names = append(old, regexp.QuoteMeta(s.Name)), append(names, name)
-	}
-	word := regexp.MustCompile(`(^|[\s"(])(` + strings.Join(old, "|") + `)($|[\s",:;)])`)
-	rename := func(text string) string {
-		return word.ReplaceAllStringFunc(text, func(found string) string {
-			parts := word.FindStringSubmatch(found)
-			side := slices.IndexFunc(c.Sides, func(s compare.Summary) bool { return s.Name == parts[2] })
-			return parts[1] + names[side] + parts[3]
-		})
-	}
-	named := *c
-	named.Sides = slices.Clone(c.Sides)
-	for i := range named.Sides {
-		_, nodes, _ := strings.Cut(c.Sides[i].Product, " (")
-		named.Sides[i].Name, named.Sides[i].Product = names[i], strings.TrimSuffix(nodes, ")")
-	}
-	pairs := func(all []compare.Pair) []compare.Pair {
-		all = slices.Clone(all)
-		for i := range all {
-			p := &all[i]
-			p.Base, p.Other, p.Claim, p.Changes = rename(p.Base), rename(p.Other), rename(p.Claim), slices.Clone(p.Changes)
-			for j := range p.Changes {
-				p.Changes[j].Note = rename(p.Changes[j].Note)
-			}
-		}
-		return all
-	}
-	named.Against, named.Among = pairs(c.Against), pairs(c.Among)
-	named.Notices = lists.Map(comparisonNotices(c), func(n notice.Notice) notice.Notice {
-		n.Text = rename(n.Text)
-		return n
-	})
-	named.Warnings = nil
-	named.Gates = slices.Clone(c.Gates)
-	for i := range named.Gates {
-		named.Gates[i].Side, named.Gates[i].Why = rename(named.Gates[i].Side), rename(named.Gates[i].Why)
-	}
-	return &named
 }

@@ -126,10 +126,15 @@ func comparisonCSV(w io.Writer, c *compare.Comparison) error {
 	lines := [][]string{{"base", "other", "metric", "unit", "primary", "base.runs", "other.runs", "base.center", "other.center",
 		"ratio", "ratio.low", "ratio.high", "p", "p.corrected", "detectable", "power_5", "runs_for_5", "outcome", "note",
 		"base.low", "base.high", "base.product", "base.verdict", "other.low", "other.high", "other.product", "other.verdict",
-		"gate_outcome", "gates"}}
+		"gate_outcome", "gates", "base.system", "other.system"}}
+	heads := map[string]string{}
+	for i, h := range sideHeads(c.Sides) {
+		heads[c.Sides[i].Name] = sheetText(h.String())
+	}
 	add := func(change *compare.Change, base, other *compare.Summary) {
 		_, gates := gate.Columns(gate.OfSide(c.Gates, cmp.Or(other.Name, base.Name)))
-		lines = append(lines, slices.Concat(csvChange(change, base, other), csvSide(base, change.Metric), csvSide(other, change.Metric), gates))
+		lines = append(lines, slices.Concat(csvChange(change, base, other), csvSide(base, change.Metric), csvSide(other, change.Metric), gates,
+			[]string{heads[base.Name], heads[other.Name]}))
 	}
 	for _, p := range slices.Concat(c.Against, c.Among) {
 		for _, change := range p.Changes {

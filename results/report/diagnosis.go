@@ -172,17 +172,20 @@ func StallMarks(d *results.Diagnosis) []Mark {
 	})
 }
 
-// runStallMarks returns the marks of a run's stalls. The time axis of interleaved slices
-// leaves out the other systems' turns, so that stalls have no place on it, and an outage has
-// marks of its own.
+// runStallMarks returns the marks of a run's stalls. They have no labels, which would bury those
+// of its events. The time axis of interleaved slices leaves out the other systems' turns, so that
+// stalls have no place on it, and an outage has marks of its own.
 func runStallMarks(rec *results.Record) []plot.Rule {
-	if rec.Turns != nil && rec.Turns.Count > 1 || worstOutage(rec) != nil {
+	if rec.Diagnosis == nil || (rec.Turns != nil && rec.Turns.Count > 1) || worstOutage(rec) != nil {
 		return nil
 	}
-	if rec.Diagnosis == nil || !isLong(rec) {
-		return StallMarks(rec.Diagnosis)
-	}
-	ofTarget := *rec.Diagnosis // over hours, some delays of the load generator are certain
-	ofTarget.Stalls = slices.DeleteFunc(slices.Clone(ofTarget.Stalls), func(s results.Stall) bool { return s.Cause == results.CauseLoadGenerator })
-	return StallMarks(&ofTarget)
+	marked := *rec.Diagnosis
+	marked.Stalls = slices.DeleteFunc(slices.Clone(marked.Stalls), func(s results.Stall) bool {
+		isNoise := s.Millis <= longestWaitMillis && slices.Contains([]string{"", results.CauseFrozen, results.CauseLoadGenerator}, s.Cause)
+		return isNoise || (isLong(rec) && s.Cause == results.CauseLoadGenerator) // over hours, some delays of the load generator are certain
+	})
+	return lists.Map(StallMarks(&marked), func(mark plot.Rule) plot.Rule {
+		mark.Name = ""
+		return mark
+	})
 }

@@ -44,12 +44,13 @@ const (
 
 // runDocument returns the whole report of a run, the most important part first.
 func runDocument(rec *results.Record, o Options) *human.Document {
-	h := runsHeadline(rec)
-	doc := &human.Document{Title: runTitle(rec), Origin: tables.Origin(rec), Notices: listedNotices(rec)}
+	h := runHeadline(rec)
+	table := h.section(o.Width)
+	doc := &human.Document{Title: runTitle(rec), Origin: tables.Origin(rec), Notices: listedNotices(rec).Where(h.concerns), Commands: tables.Commands(rec)}
 	doc.Sections = append(doc.Sections,
-		h.section(o.Width),
+		table,
 		h.columns[0].commandsSection(),
-		verdictSection(rec, maxReasons),
+		h.verdictSection(maxReasons),
 		departuresSection(rec, false),
 		gate.Section(rec.Gates),
 		human.Section{Notes: human.Say(setupTexts(rec)...)},
@@ -254,7 +255,7 @@ func orZero[T any](x *T) (value T) {
 
 // clauses joins the parts that are not empty with semicolons.
 func clauses(parts ...string) string {
-	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; ")
+	return listed(parts, "; ")
 }
 
 // hasPeak reports whether the run has probed the peak throughput.

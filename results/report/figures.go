@@ -82,7 +82,7 @@ func onlyFirst(n int) string {
 	if n <= maxLines {
 		return ""
 	}
-	return fmt.Sprintf(" Only the first %d of %d are drawn.", maxLines, n)
+	return fmt.Sprintf(" Only %d of %d are drawn.", maxLines, n)
 }
 
 // everyPercentileLine shows latency by percentile. The x axis is logarithmic in

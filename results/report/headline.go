@@ -23,6 +23,8 @@ import (
 //	headlinerows.go     which rows there are
 //	headlineremarks.go  what a single run says next to its figures
 //	headlinenames.go    the heads of the columns
+//	headlineconditions.go  the load and the CPUs, above the table
+//	headlinenoise.go  saying once that the machine was noisy
 //	headlinelayout.go   fitting the table to its medium
 
 // headline holds the systems of the table, and the footnotes of its cells so far.
@@ -31,11 +33,12 @@ type headline struct {
 	comparison *compare.Comparison // nil: each column is one run
 	footnotes  []string
 	noted      []notice.Code // of the notices that a footnote quotes
+	noiseMark  string        // of the footnote on noise; "": there is none
 }
 
 // column is a system with its runs.
 type column struct {
-	name    string
+	head    head
 	records []*results.Record // none in a comparison that was read from JSON
 	figure  func(metric string) assess.Figure
 	counts  results.RunCounts
@@ -52,11 +55,11 @@ func (c *column) first() *results.Record {
 }
 
 // runsHeadline returns a headline with a column for each run.
-func runsHeadline(records ...*results.Record) *headline {
+func runsHeadline(records []*results.Record, paths ...string) *headline {
 	h := &headline{}
-	for i, name := range systemNames(records) {
+	for i, name := range runHeads(records, paths...) {
 		own := records[i : i+1]
-		h.columns = append(h.columns, &column{name: name, records: own, figure: assess.Run(own[0]).Figure, counts: assess.Counts(own)})
+		h.columns = append(h.columns, &column{head: name, records: own, figure: assess.Run(own[0]).Figure, counts: assess.Counts(own)})
 	}
 	return h
 }
@@ -64,20 +67,23 @@ func runsHeadline(records ...*results.Record) *headline {
 // comparisonHeadline returns a headline with a column for each side.
 func comparisonHeadline(c *compare.Comparison) *headline {
 	h := &headline{comparison: c}
-	for i := range c.Sides {
+	for i, name := range sideHeads(c.Sides) {
 		side := &c.Sides[i]
-		col := &column{name: side.Name, records: side.Records(), figure: side.Assessed, counts: side.RunCounts, side: side}
+		col := &column{head: name, records: side.Records(), figure: side.Assessed, counts: side.RunCounts, side: side}
 		if i > 0 && min(side.Runs, c.Sides[0].Runs) >= c.MinRuns {
 			col.against = &c.Against[i-1]
 		}
 		h.columns = append(h.columns, col)
 	}
-	for i, name := range systemNames(lists.Map(h.columns, (*column).first)) {
-		if col := h.columns[i]; len(col.records) > 0 && isAutomaticName(col.side) {
-			col.name = name
-		}
-	}
 	return h
+}
+
+// runHeadline returns the headline of a single run.
+func runHeadline(rec *results.Record) *headline { return runsHeadline([]*results.Record{rec}) }
+
+// records returns the runs of all systems.
+func (h *headline) records() []*results.Record {
+	return slices.Concat(lists.Map(h.columns, func(c *column) []*results.Record { return c.records })...)
 }
 
 // isOneRun reports whether the table describes a single run, and so has room for remarks.
@@ -95,13 +101,15 @@ func (h *headline) figureCell(c *column, metric string) cell {
 	return cell{text: assessedText(f), mark: h.footnote(f), change: c.change(metric)}
 }
 
+const unknown = "unknown"
+
 // assessedText returns a figure with its unit, and marks a bound.
 func assessedText(f assess.Figure) string {
 	switch unit := assess.Named(f.Metric).Unit; {
 	case !f.Known:
 		return human.None
 	case f.Kind == assess.Unknown, f.Kind == assess.AtLeast && f.Value == 0:
-		return "unknown"
+		return unknown
 	case unit == gate.PerSecond:
 		return f.Mark() + human.Ops(f.Value)
 	case unit == gate.Ratio:
@@ -129,7 +137,6 @@ func (c *column) change(metric string) string {
 // causeNotes words the causes whose evidence the verdict or a warning gives at length.
 var causeNotes = map[string]string{
 	assess.ByErrors:  "the run had errors, so this may not describe the server",
-	assess.ByNoise:   "the machine was noisy, so the server may do better: rerun on a quiet one",
 	assess.ByLoadgen: "loadgen was too busy or late, so the server may do better",
 	assess.ByBacklog: "the rate was too high: requests queued, the longer the run the more",
 }
@@ -137,8 +144,15 @@ var causeNotes = map[string]string{
 // footnote returns the mark of the line that qualifies a figure, or "" if it needs none.
 func (h *headline) footnote(f assess.Figure) string {
 	text := f.Why
+	if f.Metric == "pause" && f.Kind == assess.AtMost { // one note for all resolutions
+		text = "no pause showed at this resolution of the probes (--pause-probes)"
+	}
 	if doubt := f.Doubt(); doubt != nil && f.Kind == assess.Measured {
 		text = cmp.Or(causeNotes[doubt.Cause], text)
+		if doubt.Cause == assess.ByNoise {
+			h.noiseMark = h.mark(h.noiseNote())
+			return h.noiseMark
+		}
 	}
 	if text == "" {
 		return ""
@@ -179,22 +193,22 @@ func (h *headline) screenGates(gates []gate.Result) human.Section {
 
 // screenNotices returns the warnings that say more than the table and its footnotes.
 func (h *headline) screenNotices(all notice.List) notice.List {
-	noisy := slices.Contains(h.footnotes, causeNotes[assess.ByNoise])
-	return all.Serious().Where(func(n notice.Notice) bool {
-		return h.concerns(n) && !slices.Contains(h.noted, n.Code) && (!noisy || n.Code != "verdict_noise")
-	})
+	return all.Serious().Where(func(n notice.Notice) bool { return h.concerns(n) && !slices.Contains(h.noted, n.Code) })
 }
 
-// concerns reports whether people need a notice. Single runs have no row for memory, and
-// their cells show which systems migrated.
+// concerns reports whether people need a notice below the table. Single runs have no row for memory, and
+// their cells show which systems migrated, and how.
 func (h *headline) concerns(n notice.Notice) bool {
-	if h.comparison == nil || !isSingleRuns(h.comparison) {
+	switch {
+	case h.repeatsNoise(n), n.Code == "system_failed" && h.comparison.Side(n.Subject) == nil:
+		return false
+	case h.comparison == nil || !isSingleRuns(h.comparison):
 		return true
 	}
 	return n.Code != "memory_method_differs" && (n.Code != "load_differs" || !h.onlyMigrationsDiffer())
 }
 
-// onlyMigrationsDiffer reports whether the loads are equal, except that some lack the migration.
+// onlyMigrationsDiffer reports whether the loads are equal, except for their migrations.
 func (h *headline) onlyMigrationsDiffer() bool {
 	load := func(rec *results.Record) map[string]string {
 		still := *rec
@@ -204,5 +218,5 @@ func (h *headline) onlyMigrationsDiffer() bool {
 		return properties
 	}
 	base := load(h.columns[0].first())
-	return !h.all(migrates) && h.all(func(rec *results.Record) bool { return maps.Equal(load(rec), base) })
+	return h.all(func(rec *results.Record) bool { return maps.Equal(load(rec), base) })
 }

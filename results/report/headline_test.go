@@ -39,48 +39,26 @@ func TestHeadlineCells(t *testing.T) {
 		{"* loadgen had no CPU time left", all{clientBound}},
 		{"peak throughput|40,070 ops/s|–", all{full(), attached()}},
 		{"throughput|–|20,010 ops/s", all{full(), attached()}},
-		{"with|50 clients|50 clients", all{full(), changed(full, func(r *results.Record) { r.Config.GivenConnections = true })}},
+		{"with|50 clients, pipeline 1|50 clients, pipeline 1", all{full(), changed(full, func(r *results.Record) { r.Config.GivenConnections = true })}},
 		{"migration time|421 ms|needs --migrate", all{full(), existing}},
 		{"p99 latency|807 µs*|807 µs", all{full(), existing}},
 		{"migration time|FAILED", all{nothing()}},
 		{"p99 in migration|max 13.6 ms*", all{migrated()}},
 		{"lost writes|unknown", all{neverBack()}},
 	} {
-		lines := headlineLines(runsHeadline(c.records...))
+		lines := headlineLines(runsHeadline(c.records))
 		if !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, c.want) }) {
 			t.Errorf("want %q in:\n%s", c.want, strings.Join(lines, "\n"))
 		}
 	}
-	if first := headlineLines(runsHeadline(neverBack()))[0]; !strings.HasPrefix(first, "downtime|≥3.84 s*") {
+	if first := headlineLines(runHeadline(neverBack()))[0]; !strings.HasPrefix(first, "downtime|≥3.84 s*") {
 		t.Errorf("after a failover, the table begins with %q", first)
 	}
 }
 
-func TestSystemNames(t *testing.T) {
-	const redis = "Redis 7.0.15"
-	with := func(how func(*results.Record)) *results.Record { return changed(attached, how) }
-	for want, other := range map[string]*results.Record{
-		"|Valkey 7.0.15":            with(func(r *results.Record) { r.Target.Product = "valkey"; r.Config.Pipeline = 8 }),
-		"|, io-threads 4":           with(func(r *results.Record) { r.Config.ServerArgs = []string{"io-threads 4"} }),
-		", pipeline 1|, pipeline 8": with(func(r *results.Record) { r.Config.Pipeline = 8 }),
-		", #1|, #2":                 attached(),
-	} {
-		if names := systemNames([]*results.Record{attached(), other}); strings.ReplaceAll(strings.Join(names, "|"), redis, "") != want {
-			t.Errorf("got %q, want %q after the product", names, want)
-		}
-	}
-}
-
-func TestEqualRunsAreNamedByTheirFolders(t *testing.T) {
-	got := systemNames([]*results.Record{attached(), attached()}, "nightly/monday/run.json", "runs/20260102-150405-mixed")
-	if want := []string{"Redis 7.0.15, monday", "Redis 7.0.15"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
 func TestManySystemsGetARowEach(t *testing.T) {
-	lines := headlineLines(runsHeadline(slices.Repeat([]*results.Record{full()}, 9)...))
-	if len(lines) < 9 || !strings.Contains(lines[8], "#9|40,070 ops/s|") {
+	lines := headlineLines(runsHeadline(slices.Repeat([]*results.Record{full()}, 9)))
+	if len(lines) < 9 || !strings.Contains(lines[8], "#9)|40,070 ops/s|") {
 		t.Errorf("got:\n%s", strings.Join(lines, "\n"))
 	}
 }
@@ -95,7 +73,7 @@ func TestATinyScreenKeepsTheFourFigures(t *testing.T) {
 }
 
 func TestCommandsShareTheBoundOfTheRun(t *testing.T) {
-	if row := runsHeadline(neverBack()).columns[0].commandsSection().Table.Rows[0]; row[2] != "188 µs" || row[3] != "≥803 µs" {
+	if row := runHeadline(neverBack()).columns[0].commandsSection().Table.Rows[0]; row[2] != "188 µs" || row[3] != "≥803 µs" {
 		t.Errorf("got %q, want only the p99 as a bound", row)
 	}
 }

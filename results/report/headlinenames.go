@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
@@ -17,178 +19,212 @@ import (
 	"slotbench/results/tables"
 )
 
-// trait words a property of a run. It returns "" if the run lacks it.
-type trait func(*results.Record) string
+// head names a system in tables, sentences and charts: "Redis 7.0.15 (3 nodes, appendonly yes)".
+// It holds what the run saw and what the user typed, and never a guess from the servers' settings.
+type head struct {
+	product string
+	facts   []string
+}
 
-// loadTraits describe the load. The line above the headline has those that all systems share.
-var loadTraits = []trait{func(rec *results.Record) string { return rec.Name }, keysText, popularityText, clientsAndPipeline, givenRateText}
+func (h head) String() string {
+	if len(h.facts) == 0 {
+		return h.product
+	}
+	return h.product + " (" + strings.Join(h.facts, ", ") + ")"
+}
 
-// systemNames names runs by product and nodes. Runs that this leaves alike get the traits
-// in which they differ, as few as possible, then their folders, and in the end a number.
-func systemNames(records []*results.Record, paths ...string) []string {
-	names := lists.Map(records, productAndNodes)
-	for _, describe := range append(namingTraits(records), folderTrait(records, paths)) {
-		values := lists.Map(records, describe)
-		for _, group := range namesakes(names) {
-			differ := slices.ContainsFunc(group, func(i int) bool { return values[i] != values[group[0]] })
-			for _, i := range group {
-				if differ && values[i] != "" {
-					names[i] += ", " + values[i]
-				}
-			}
+// The flags that a head leaves out.
+var (
+	// shownFlags have their values in the record, or in a row of the table.
+	shownFlags = []string{"target", "nodes", "replicas", "cores", "server-arg", "user", "password-file"}
+	// reserveFlags appear only if two heads would be the same.
+	reserveFlags = []string{"binary", "strategy"}
+	// outputFlags change no result.
+	outputFlags = []string{"out", "format", "files", "details", "quiet", "gate", "name", "label", "allow-data"}
+)
+
+// headOf returns the head of a run, with some of the flags that the user has typed for it.
+func headOf(rec *results.Record, flags []string) head {
+	h := head{product: productText(rec)}
+	if rec.NodesAtStart() > 0 {
+		h.facts = append(h.facts, shapeText(rec))
+	}
+	if n := rec.Target.Replicas; n > 0 {
+		h.facts = append(h.facts, human.Counted(n, "replica"))
+	}
+	if address, isURL := strings.CutPrefix(rec.Config.Target, "redis://"); (isURL || strings.Contains(address, "://")) && rec.Target.Product != "" {
+		h.facts = append(h.facts, address)
+	}
+	h.facts = slices.Concat(h.facts, rec.Config.ServerArgs, slices.DeleteFunc(slices.Clone(flags), func(flag string) bool {
+		return isAnyOf(flag, shownFlags) || isAnyOf(flag, reserveFlags)
+	}))
+	h.facts = lists.Map(h.facts, tables.WithoutSecret)
+	return h
+}
+
+func productText(rec *results.Record) string {
+	t := rec.Target
+	if t.Product == referenceProduct {
+		return "reference"
+	}
+	t.Settings = nil // the shape has the threads
+	return cmp.Or(TargetName(t), rec.Config.Target)
+}
+
+// shapeText returns the nodes, with the threads of each if it has several or divides keys by them.
+func shapeText(rec *results.Record) string {
+	nodes := human.Counted(rec.NodesAtStart(), "node")
+	switch own, each := product.ThreadsIn(rec.Target.Settings), assess.ThreadsOfNode(rec); {
+	case len(own) > 1:
+		return nodes + own.Suffix()
+	case len(own) == 1 || each > 1:
+		return nodes + " × " + human.Counted(each, "thread")
+	}
+	return nodes
+}
+
+// flagsIn returns the flags among the words of a command line, each with its value.
+func flagsIn(words []string) (flags []string) {
+	takesValue := false
+	for _, word := range words {
+		switch {
+		case isFlag.MatchString(word):
+			name, value, joined := strings.Cut(word, "=")
+			flags = append(flags, strings.TrimSpace(name+" "+value))
+			takesValue = !joined
+		case takesValue && !isSystem.MatchString(word):
+			flags[len(flags)-1] += " " + word
 		}
 	}
-	for _, group := range namesakes(names) {
-		for _, i := range group {
-			names[i] += fmt.Sprintf(", #%d", i+1)
+	return flags
+}
+
+var (
+	isFlag   = regexp.MustCompile(`^--?[a-zA-Z]`)
+	isSystem = regexp.MustCompile(`^(reference$|local:)|://`)
+)
+
+func isAnyOf(flag string, names []string) bool {
+	name, _, _ := strings.Cut(strings.TrimLeft(flag, "-"), " ")
+	return slices.Contains(names, name)
+}
+
+// sideHeads returns the heads of the sides of a comparison. A name that the user chose is the whole head.
+func sideHeads(sides []compare.Summary) []head {
+	heads := make([]head, len(sides))
+	reserves := make([][]string, len(sides))
+	for i := range sides {
+		side := &sides[i]
+		if heads[i].product = side.Name; !isAutomaticName(side) {
+			continue
 		}
+		rec := side.Records()[0]
+		typed := flagsIn(strings.Fields(numbered.ReplaceAllString(side.Name, "")))
+		heads[i] = headOf(rec, typed)
+		reserves[i] = slices.DeleteFunc(typed, func(flag string) bool { return !isAnyOf(flag, reserveFlags) })
 	}
-	return names
+	return distinct(heads, func(i int) string { return strings.Join(reserves[i], " ") })
+}
+
+// numbered matches what tells two sides of one name apart.
+var numbered = regexp.MustCompile(` \(\d+\)$`)
+
+// isAutomaticName reports whether a side is named after its target, flags or product, and not by the user.
+func isAutomaticName(side *compare.Summary) bool {
+	return len(side.Records()) > 0 && (side.Name == productOf(side) || isFlag.MatchString(side.Name) || strings.HasPrefix(side.Name+" ", side.Target+" "))
+}
+
+// runHeads returns the heads of separate runs, each with the flags that not all commands have.
+// Their paths may be missing.
+func runHeads(records []*results.Record, paths ...string) []head {
+	typed := lists.Map(records, func(rec *results.Record) []string { return flagsIn(rec.Command) })
+	heads := make([]head, len(records))
+	reserves := make([][]string, len(records))
+	for i, rec := range records {
+		own := slices.DeleteFunc(slices.Clone(typed[i]), func(flag string) bool {
+			isShared := !slices.ContainsFunc(typed, func(other []string) bool { return !slices.Contains(other, flag) })
+			return isShared || isAnyOf(flag, outputFlags)
+		})
+		own = append(own, flagsIn(rec.Config.SystemFlags)...)
+		heads[i] = headOf(rec, own)
+		reserves[i] = slices.DeleteFunc(own, func(flag string) bool { return !isAnyOf(flag, reserveFlags) })
+	}
+	return distinct(heads,
+		func(i int) string { return tables.Labels(records[i].Labels) },
+		func(i int) string { return strings.Join(reserves[i], " ") },
+		func(i int) string { return folderName(slices.Concat(paths, make([]string, len(records)))[i]) })
 }
 
 // datedFolder matches the names that loadgen gives to the folders of runs.
 var datedFolder = regexp.MustCompile(`^\d{8}-\d{6}`)
 
-// folderTrait returns the names that the user gave to the folders of runs.
-func folderTrait(records []*results.Record, paths []string) trait {
-	names := map[*results.Record]string{}
-	for i, path := range paths {
-		if name := filepath.Base(strings.TrimSuffix(path, results.RunFile)); name != "." && !datedFolder.MatchString(name) {
-			names[records[i]] = human.Clean(name)
+// folderName returns the name that the user gave to the folder of a run, or "".
+func folderName(path string) string {
+	if name := filepath.Base(strings.TrimSuffix(path, results.RunFile)); name != "." && !datedFolder.MatchString(name) {
+		return human.Clean(name)
+	}
+	return ""
+}
+
+// distinct adds to equal heads the further facts in which they differ, and in the end a number.
+func distinct(heads []head, further ...func(i int) string) []head {
+	for _, fact := range append(further, func(i int) string { return fmt.Sprint("#", i+1) }) {
+		byName := map[string][]int{}
+		for i, h := range heads {
+			byName[h.String()] = append(byName[h.String()], i)
+		}
+		for namesakes := range maps.Values(byName) {
+			differ := slices.ContainsFunc(namesakes, func(i int) bool { return fact(i) != fact(namesakes[0]) })
+			for _, i := range namesakes {
+				if differ && fact(i) != "" {
+					heads[i].facts = append(heads[i].facts, fact(i))
+				}
+			}
 		}
 	}
-	return func(rec *results.Record) string { return names[rec] }
+	return heads
 }
 
-// namesakes returns the indices of equal names, in groups of two or more.
-func namesakes(names []string) [][]int {
-	byName := map[string][]int{}
-	for i, name := range names {
-		byName[name] = append(byName[name], i)
+// byHeads returns a comparison for people, in which every side has the name of its head. The
+// formats for programs keep the names that the user typed.
+func byHeads(c *compare.Comparison) *compare.Comparison {
+	named := *c
+	named.Sides = slices.Clone(c.Sides)
+	names := map[string]string{}
+	for i, h := range sideHeads(c.Sides) {
+		names[c.Sides[i].Name] = h.String()
+		named.Sides[i].Name = h.String()
 	}
-	return slices.DeleteFunc(slices.Collect(maps.Values(byName)), func(group []int) bool { return len(group) < 2 })
-}
-
-// namingTraits returns what may tell runs apart, the most telling first.
-func namingTraits(records []*results.Record) []trait {
-	traits := []trait{
-		func(rec *results.Record) string { return tables.Labels(rec.Labels) },
-		func(rec *results.Record) string { return strings.Join(rec.Config.ServerArgs, ", ") },
-		addressText, eventsText, func(rec *results.Record) string { return rec.Name }, keysText, popularityText, givenRateText,
+	for _, u := range c.Unmeasured { // so that no other name is replaced within it
+		names[u.Name] = u.Name
 	}
-	properties := map[*results.Record]map[string]string{}
-	paths := map[string]string{}
-	for _, rec := range records {
-		load, others := compare.Properties(rec)
-		maps.Copy(load, others)
-		maps.Copy(paths, load)
-		properties[rec] = load
-	}
-	shortFirst := func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }
-	for _, path := range slices.SortedFunc(maps.Keys(paths), shortFirst) {
-		traits = append(traits, func(rec *results.Record) string {
-			text := strings.TrimPrefix(path[strings.LastIndex(path, ".")+1:], "setting ") + " " + properties[rec][path]
-			if properties[rec][path] == "" || len(text) > maxTraitBytes {
-				return ""
-			}
-			return text
+	longestFirst := slices.SortedFunc(maps.Keys(names), func(a, b string) int { return len(b) - len(a) })
+	word := regexp.MustCompile(`(^|[\s"(])(` + strings.Join(lists.Map(longestFirst, regexp.QuoteMeta), "|") + `)($|[\s",:;)])`)
+	rename := func(text string) string {
+		return word.ReplaceAllStringFunc(text, func(found string) string {
+			parts := word.FindStringSubmatch(found)
+			return parts[1] + names[parts[2]] + parts[3]
 		})
 	}
-	return traits
-}
-
-// maxTraitBytes keeps scripts and tables of a workload out of the names.
-const maxTraitBytes = 32
-
-func productAndNodes(rec *results.Record) string {
-	name := cmp.Or(TargetName(rec.Target), rec.Config.Target)
-	if rec.Target.Product == referenceProduct {
-		name = "reference"
+	pairs := func(all []compare.Pair) []compare.Pair {
+		return lists.Map(all, func(p compare.Pair) compare.Pair {
+			p.Base, p.Other, p.Claim = names[p.Base], names[p.Other], rename(p.Claim)
+			p.Changes = lists.Map(p.Changes, func(change compare.Change) compare.Change {
+				change.Note = rename(change.Note)
+				return change
+			})
+			return p
+		})
 	}
-	if n := rec.NodesAtStart(); n > 1 {
-		name += ", " + human.Counted(n, "node")
-	}
-	return name
-}
-
-// isAutomaticName reports whether a side is named after its target or product, and not by the user.
-func isAutomaticName(side *compare.Summary) bool {
-	return side.Name == productOf(side) || strings.HasPrefix(side.Name+" ", side.Target+" ")
-}
-
-// addressText returns the address of an existing server, or the target that started a local one.
-func addressText(rec *results.Record) string {
-	return strings.TrimPrefix(rec.Config.Target, "redis://")
-}
-
-// eventsText names the kinds of a run's events.
-func eventsText(rec *results.Record) string {
-	return strings.Join(slices.Compact(lists.Map(rec.Events, func(e results.Event) string { return e.Kind })), " + ")
-}
-
-func keysText(rec *results.Record) string {
-	if keys := *cmp.Or(rec.ReachableKeys, &rec.Config.Keys); keys > 0 && rec.Replay == nil { // a trace has its own keys
-		return human.Counted(keys, "key")
-	}
-	return ""
-}
-
-func popularityText(rec *results.Record) string {
-	popularity, _ := rec.Config.Workload["popularity"].(map[string]any)
-	kind, _ := popularity["kind"].(string)
-	if exponent, has := popularity["exponent"]; has {
-		return fmt.Sprint(kind, " ", exponent)
-	}
-	if kind == rec.Name {
-		return ""
-	}
-	return kind
-}
-
-func givenRateText(rec *results.Record) string {
-	if !hasTargetRate(rec) || assess.RateIsChosen(rec) || len(rec.Phases) > 0 {
-		return ""
-	}
-	return "at " + human.Ops(rec.Config.RatePerSec)
-}
-
-// clientsAndPipeline names the load for which the rate of a closed loop holds.
-// Other clients or another pipeline get another rate from the same target.
-func clientsAndPipeline(rec *results.Record) string {
-	switch c := rec.Config; {
-	case c.Connections == 0:
-		return ""
-	case c.Pipeline > 1:
-		return fmt.Sprintf("%s, pipeline %d", human.Counted(c.Connections, "client"), c.Pipeline)
-	default:
-		return human.Counted(c.Connections, "client")
-	}
-}
-
-// loadText describes the load, as far as all systems got the same.
-func (h *headline) loadText() string {
-	var shared []string
-	for _, describe := range loadTraits {
-		if text := h.shared(describe); text != "" {
-			shared = append(shared, text)
-		}
-	}
-	text := "Load: " + cmp.Or(strings.Join(shared, ", "), human.None)
-	switch c := h.comparison; {
-	case c == nil:
-		return text
-	case len(c.Sides) == 1:
-		return clauses(text, human.Counted(c.Sides[0].Runs, "run"))
-	default:
-		return clauses(text, runsText(c))
-	}
-}
-
-// shared returns a trait if all systems have the same, or else "".
-func (h *headline) shared(describe trait) string {
-	text := describe(h.columns[0].first())
-	if h.all(func(rec *results.Record) bool { return describe(rec) == text }) {
-		return text
-	}
-	return ""
+	named.Against, named.Among = pairs(c.Against), pairs(c.Among)
+	named.Notices = lists.Map(comparisonNotices(c), func(n notice.Notice) notice.Notice {
+		n.Text = rename(n.Text)
+		return n
+	})
+	named.Warnings = nil
+	named.Gates = lists.Map(c.Gates, func(g compare.GateResult) compare.GateResult {
+		g.Side, g.Why = rename(g.Side), rename(g.Why)
+		return g
+	})
+	return &named
 }

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
@@ -34,12 +35,16 @@ func (c *column) remark(metric string) string {
 		return "of a mean target rate of " + human.Ops(rec.Pacing.OfferedPerSec)
 	case metric == "throughput" && hasTargetRate(rec):
 		return "of a target rate of " + human.Ops(rec.Config.RatePerSec)
-	case metric == "p50":
+	case metric == "outside.p99":
+		return "whole run: p99 " + assessedText(c.figure("p99")) + ", " + c.tailText()
+	case metric == "p50", metric == "outside.p50":
 		return c.latencyLoadText()
 	case metric == "p99":
 		return c.tailText()
 	case metric == "migration":
 		return c.migrationText()
+	case metric == "during.p99" && rec.Outside != nil && len(rec.Events) == 1:
+		return "of " + human.Counted(orZero(rec.Events[0].During).Samples, "request")
 	case metric == "during.p99":
 		return beforeText(rec, c.figure(metric).Value)
 	case metric == "skew" && outage != nil:
@@ -83,8 +88,6 @@ func (c *column) latencyLoadText() string {
 		return "from the actual send time while the target held the load back"
 	case len(rec.Phases) > 1:
 		return "over all phases"
-	case assess.RateIsChosen(rec) && hasPeak(rec):
-		return fmt.Sprintf("at %s (%.0f %% of the peak)", human.Ops(rec.Config.RatePerSec), 100*rec.Config.RatePerSec/rec.Probe.OpsPerSec)
 	case assess.RateIsChosen(rec):
 		return "at " + human.Ops(rec.Config.RatePerSec)
 	}
@@ -109,11 +112,14 @@ func (c *column) migrationText() string {
 	if m := lists.Find(rec.Migrations, func(m *results.Migration) bool { return m.Error != "" }); m != nil {
 		return fmt.Sprintf("after %s of %s: %s", human.Count(m.Slots), human.Counted(m.Asked, "slot"), withoutScript(m.Error))
 	}
-	text := movedCell(c)
+	text := strings.ReplaceAll(movedCell(c), softBreak, " ")
 	if n := len(rec.Migrations); n > 1 {
 		text += fmt.Sprintf(" in %d migrations", n)
 	} else if rec.Migrations[0].Observed != nil {
 		text += " moved by somebody else"
+	}
+	if rec.Migrations[0].Strategy != "" {
+		text += ", " + methodText(rec)
 	}
 	if pause := c.figure("pause"); pause.Known {
 		text += "; pause " + assessedText(pause)

@@ -1,8 +1,10 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
@@ -24,17 +26,33 @@ func (r row) isEmpty() bool {
 
 // rows returns the rows that some system has, and collects their footnotes.
 func (h *headline) rows() []row {
-	rows := []row{h.figures("downtime", "downtime")}
+	rows := []row{h.systemRow(), h.ownRow("load", workloadTraits), h.ownRow("CPUs", cpuTraits), h.figures("downtime", "downtime")}
 	rows = append(rows, h.throughputRows()...)
-	rows = append(rows, h.figures("p50 latency", "p50"), h.p99Row(), h.rateRow(),
-		h.migrationRow(), h.words("  moved", movedCell), h.duringRow(), h.figures("slot skew", "skew"))
+	rows = append(rows, h.latencyRow("p50"), h.latencyRow("p99"), h.rateRow(),
+		h.migrationRow(), h.words("  method", func(c *column) string { return methodText(c.first()) }), h.words("  moved", movedCell),
+		h.figuresIf("  longest pause", "pause", func(c *column) bool { return !h.isOneRun() && migrates(c.first()) }),
+		h.duringRow(), h.figures("slot skew", "skew"))
 	for _, metric := range h.furtherMetrics() {
-		if !slices.ContainsFunc(rows, func(r row) bool { return r.metric == metric }) {
-			rows = append(rows, h.figures(metricTitle(metric), metric))
+		if !slices.ContainsFunc(rows, func(r row) bool { return r.metric == metric && !r.isEmpty() }) {
+			rows = append(rows, h.figures(cmp.Or(wholeRunTitles[metric], metricTitle(metric)), metric))
 		}
 	}
 	rows = append(rows, h.words("errors", errorsCell), h.lostRow(), h.words("verdict", verdictCell), h.words("gates", gatesCell))
 	return h.withInterval(slices.DeleteFunc(rows, row.isEmpty))
+}
+
+// wholeRunTitles names the latencies that the table has only if they decide a comparison with migrations.
+var wholeRunTitles = map[string]string{"p50": "p50 of the whole run", "p99": "p99 of the whole run"}
+
+// systemRow says what the systems are whose names the user chose.
+func (h *headline) systemRow() row {
+	return h.words("system", func(c *column) string {
+		if c.side == nil || len(c.records) == 0 || isAutomaticName(c.side) {
+			return ""
+		}
+		own := headOf(c.first(), flagsIn(c.first().Config.SystemFlags))
+		return strings.Join(append([]string{own.product}, own.facts...), ","+softBreak)
+	})
 }
 
 // figures returns the row of a metric.
@@ -78,17 +96,23 @@ func (h *headline) throughputRows() []row {
 	}
 	base := clientsAndPipeline(h.columns[0].first())
 	if !h.all(func(rec *results.Record) bool { return !rec.Config.GivenConnections && clientsAndPipeline(rec) == base }) {
-		rows = append(rows, h.words("  with", func(c *column) string { return clientsAndPipeline(c.first()) }))
+		rows = append(rows, h.words("  with", func(c *column) string { return strings.Replace(clientsAndPipeline(c.first()), ", ", ","+softBreak, 1) }))
 	}
 	return rows
 }
 
-// p99Row returns the p99, and marks those that include a migration unless all do.
-func (h *headline) p99Row() row {
-	r := h.figures("p99 latency", "p99")
+// latencyRow returns a percentile of ordinary service. If a system with a migration lacks that
+// figure, all have that of their whole runs.
+func (h *headline) latencyRow(percentile string) row {
+	outside := "outside." + percentile
+	lacking := slices.ContainsFunc(h.columns, func(c *column) bool { return !c.figure(outside).Known && c.figure(percentile).Known })
+	if !lacking && slices.ContainsFunc(h.records(), migrates) {
+		return h.figures(metricTitle(outside), outside)
+	}
+	r := h.figures(percentile+" latency", percentile)
 	for i, c := range h.columns {
-		if migrates(c.first()) && !h.all(migrates) && r.cells[i].text != "" {
-			r.cells[i].mark += h.mark("includes a migration, which not every system had")
+		if migrates(c.first()) && r.cells[i].text != "" {
+			r.cells[i].mark += h.mark("of the whole run, which includes the migration")
 		}
 	}
 	return r
@@ -135,14 +159,17 @@ func migrationFailed(rec *results.Record) bool {
 }
 
 func movedCell(c *column) string {
-	switch t := c.counts; {
-	case t.MovedSlots == nil:
-		return ""
-	case t.MovedKeys == nil:
-		return human.Counted(*t.MovedSlots, "slot")
-	default:
-		return human.Counted(*t.MovedSlots, "slot") + ", " + human.Counted(*t.MovedKeys, "key")
+	var parts []string
+	if slots := c.counts.MovedSlots; slots != nil {
+		parts = append(parts, human.Counted(*slots, "slot"))
 	}
+	if keys := c.counts.MovedKeys; keys != nil {
+		parts = append(parts, human.Counted(*keys, "key"))
+	}
+	if bytes := c.counts.MovedBytes; bytes != nil {
+		parts = append(parts, human.Bytes(*bytes))
+	}
+	return strings.Join(parts, ","+softBreak)
 }
 
 // duringRow returns the p99 during events, or their slowest request if they were too short for one.
@@ -172,19 +199,27 @@ func (h *headline) duringTitle() string {
 func (h *headline) furtherMetrics() (metrics []string) {
 	wanted := []string{"delivery.p99", "hits"}
 	if c := h.comparison; c != nil {
-		metrics = []string{c.Primary}
+		if !isSingleRuns(c) || wholeRunTitles[c.Primary] == "" {
+			metrics = []string{c.Primary}
+		}
 		if !isSingleRuns(c) {
 			wanted = append(wanted, "undisturbed.p99", "cpu", "memory")
 		}
 	}
-	records := slices.Concat(lists.Map(h.columns, func(c *column) []*results.Record { return c.records })...)
+	records := h.records()
 	return append(metrics, slices.DeleteFunc(wanted, func(name string) bool { return !assess.Named(name).ShownFor(records) })...)
 }
 
 // lostRow returns the lost writes. A single run without an outage has them next to its errors.
 func (h *headline) lostRow() row {
 	if !h.isOneRun() {
-		return h.figures("lost writes", "lost-writes")
+		r := h.figures("lost writes", "lost-writes")
+		for i, c := range h.columns {
+			if checked := checkedText(c.records...); r.cells[i].text != "" && r.cells[i].text != unknown && checked != "" {
+				r.cells[i].text += " of " + checked
+			}
+		}
+		return r
 	}
 	hasOutage := worstOutage(h.columns[0].first()) != nil
 	r := h.figuresIf("lost writes", "lost-writes", func(c *column) bool { return hasOutage || orZero(c.counts.LostWrites) > 0 })
@@ -192,6 +227,19 @@ func (h *headline) lostRow() row {
 		r.cells[0].text = human.None
 	}
 	return r
+}
+
+// checkedText names the keys that runs have read back, or returns "".
+func checkedText(records ...*results.Record) string {
+	keys := lists.SumOf(records, func(rec *results.Record) int64 { return orZero(rec.Integrity).Keys })
+	which := "moved"
+	if slices.ContainsFunc(records, func(rec *results.Record) bool { return worstOutage(rec) != nil || !migrates(rec) }) {
+		which = "checked"
+	}
+	if keys == 0 {
+		return ""
+	}
+	return strings.Replace(human.Counted(keys, which+" key"), " ", softBreak, 1)
 }
 
 func errorsCell(c *column) string { return human.Count(c.counts.Errors) }

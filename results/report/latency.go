@@ -39,7 +39,7 @@ func latencySection(rec *results.Record) human.Section {
 func operationsSection(rec *results.Record) human.Section {
 	t := human.NewTable("", "requests", "errors", "misses", "ops/s", "response p50", "p99", "service p50", "p99")
 	all := rec.Operations
-	for _, op := range all[:min(maxOperations, len(all))] {
+	for _, op := range busiestOperations(all, maxOperations) {
 		t.Add(op.Name, human.Count(op.Requests), human.Count(op.Errors), human.Count(op.Misses), human.Number(op.OpsPerSec),
 			latencyText(op.Response, op.Response.P50), latencyText(op.Response, op.Response.P99),
 			latencyText(op.Service, op.Service.P50), latencyText(op.Service, op.Service.P99))

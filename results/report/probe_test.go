@@ -15,7 +15,7 @@ func TestAShortMeasurementKeepsItsPeak(t *testing.T) {
 		rec.Totals.Succeeded = 90 - errors
 		rec.Totals.Requests = 90
 		rec.Totals.Errors = errors
-		if got := headlineLines(runsHeadline(rec))[0]; !strings.Contains(got, want) {
+		if got := headlineLines(runHeadline(rec))[0]; !strings.Contains(got, want) {
 			t.Errorf("%d errors: got %q, want %q", errors, got, want)
 		}
 	}
@@ -28,7 +28,7 @@ func TestAWaitForConnectionsIsNamed(t *testing.T) {
 	rec.Totals.Service = results.Latency{Count: 3500, Min: 100e3, Mean: 101e3, P99: 103e3}
 	rec.Totals.Response.P99 = 138e3
 	rec.Pacing.Wait.P99 = 36e3
-	for _, text := range []string{summary(t, rec, Options{}), verdictAdvice(rec)} {
+	for _, text := range []string{summary(t, rec, Options{}), verdictAdvice(rec, false)} {
 		if !strings.Contains(text, "--connections") {
 			t.Errorf("got %q, want --connections named", text)
 		}

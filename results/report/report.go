@@ -122,6 +122,11 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 	}
 }
 
+// RunOutput returns the report of a run in AllFormats.
+func RunOutput(rec *results.Record) Output {
+	return runsOutput([]*results.Record{rec}, []string{""}, Options{})
+}
+
 // Formats returns the names of the formats that Write has for every record.
 func Formats() []string { return certainFormats(runsOutput(nil, nil, Options{})) }
 
@@ -165,7 +170,13 @@ func WriteRuns(w io.Writer, format string, records []*results.Record, paths []st
 	if format == FormatMarkdown {
 		overviewWidth = 0
 	}
-	if err := o.write(w, runsOverview(records, paths, overviewWidth), format == FormatMarkdown); err != nil {
+	overview := runsOverview(records, paths, overviewWidth)
+	if style := o.style(); format == FormatTable && o.Height > 0 {
+		if style.Height--; !overview.Fits(style) { // one more line follows
+			compact(&overview.Sections[0])
+		}
+	}
+	if err := o.write(w, overview, format == FormatMarkdown); err != nil {
 		return err
 	}
 	if format == FormatTable && o.Height > 0 { // the reports would push the table off the screen

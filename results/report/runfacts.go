@@ -32,9 +32,6 @@ func factsSection(rec *results.Record, path string) human.Section {
 	add("Target", fields(reflect.ValueOf(rec.Target)))
 	add("Machine of the load generator", fields(reflect.ValueOf(rec.Environment)))
 	add("Timing", timingFacts(rec))
-	if len(rec.Command) > 0 {
-		s.Details = append(s.Details, human.Section{Title: "Command", Drawing: []string{human.Clean(strings.Join(rec.Command, " "))}})
-	}
 	if text, err := json.MarshalIndent(rec.Config.Workload, "", "  "); err == nil && len(rec.Config.Workload) > 0 {
 		s.Details = append(s.Details, human.Section{Title: "Workload", Drawing: strings.Split(string(text), "\n")})
 	}

@@ -4,9 +4,9 @@ import (
 	"io"
 	"slices"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/results/tables"
 )
 
 // HTML writes the full reports of the records as one self-contained page, side
@@ -21,7 +21,7 @@ func runsPage(records []*results.Record, paths []string) *human.Document {
 		return runPage(records[0], paths[0])
 	}
 	doc := runsOverview(records, paths, 0)
-	names := systemNames(records, paths...)
+	names := lists.Map(runHeads(records, paths...), head.String)
 	for i, rec := range records {
 		chapter := runPage(rec, paths[i])
 		answer := &chapter.Sections[0]
@@ -36,17 +36,20 @@ func runsPage(records []*results.Record, paths []string) *human.Document {
 // runPage returns the document of a run with the additions for a page: a short title,
 // the timeline of its events below the answer, the pictures, and the configuration.
 func runPage(rec *results.Record, where string) *human.Document {
-	doc := &human.Document{Title: systemName(rec) + ", " + rec.Name, Origin: tables.Origin(rec), Notices: listedNotices(rec)}
+	h := runHeadline(rec)
+	h.section(0) // for its footnotes
+	whole := withPictures(runDocument(rec, Options{}), rec)
+	doc := &human.Document{Title: h.columns[0].head.String() + ", " + rec.Name, Origin: whole.Origin, Notices: whole.Notices, Commands: whole.Commands}
 	timeline := pictures(timelineFigures(rec)...)
 	onTimeline := func(p human.Picture) bool {
 		return slices.ContainsFunc(timeline, func(above human.Picture) bool { return above.Name == p.Name })
 	}
-	for _, s := range withPictures(runDocument(rec, Options{}), rec).Sections {
+	for _, s := range whole.Sections {
 		s.Pictures = slices.DeleteFunc(s.Pictures, onTimeline)
 		switch s.ID {
 		case sectionVerdict:
-			s = verdictSection(rec, len(rec.Verdict.Reasons))
-			s.Notes = append(s.Notes, briefDiagnosis(rec, pageColumns)...)
+			s = h.verdictSection(len(rec.Verdict.Reasons))
+			s.Notes = append(s.Notes, briefDiagnosis(h.withoutNoise(rec), pageColumns)...)
 			s.Pictures = timeline
 		case sectionCertificate, sectionClient:
 			s.Layout = human.Folded

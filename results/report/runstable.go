@@ -15,13 +15,13 @@ import (
 // runsTable returns the summary of runs for CSV, with a row for each.
 func runsTable(records []*results.Record) *human.Table {
 	t := human.NewTable("")
-	for i, rec := range records {
+	for _, rec := range records {
 		totals := rec.Totals
 		assessed := assess.Run(rec)
 		impact := assessed.Impact()
 		row := tables.SystemCell("", rec.Started, rec.Config.Target, tables.Product(rec.Target)).
 			With("workload", rec.Name).With("labels", tables.Labels(rec.Labels)).With("duration_s", totals.Window()).
-			With("target_rate_ops_per_s", tables.If(hasTargetRate(rec), orZero(rec.Pacing).OfferedPerSec)).
+			With("target_rate_ops_per_s", targetRate(rec)).
 			With("peak_ops_per_s", metricOf(rec, "capacity")).
 			With("throughput_ops_per_s", tables.If(totals.Requests > 0 && rec.Verdict.NoClaim == "", totals.OpsPerSec)).
 			With("p50_us", metricOf(rec, "p50")).With("p99_us", metricOf(rec, "p99")).
@@ -33,9 +33,13 @@ func runsTable(records []*results.Record) *human.Table {
 		row = tables.WithNotices(tables.WithGates(row, rec.Gates), assessed.Notices()).
 			With("pause_resolution_ms", pauseResolution(rec)).With("p99_during_us", metricOf(rec, "during.p99")).
 			With("moved_slots", impact.MovedSlots).With("moved_keys", impact.MovedKeys)
-		t.PutHidden(withLimits(records[i:i+1], assess.Run(rec).Figure, row)...)
+		t.PutHidden(runHeadline(rec).columns[0].withLimits(row.WithAdded("runs", 1).WithAdded("failure", rec.Partial))...)
 	}
 	return t
+}
+
+func targetRate(rec *results.Record) *float64 {
+	return tables.If(hasTargetRate(rec), orZero(rec.Pacing).OfferedPerSec)
 }
 
 // metricOf returns a metric of a run as gates read it, or nil if the run has none.
@@ -58,17 +62,14 @@ func firstRows(n int, t *human.Table) *human.Table {
 // runsOverview returns the beginning of the report of several runs.
 func runsOverview(records []*results.Record, paths []string, width int) *human.Document {
 	doc := &human.Document{Title: fmt.Sprintf("%d runs side by side", len(records)), Origin: tables.Origin(records...)}
-	h := runsHeadline(records...)
-	for i, name := range systemNames(records, paths...) {
-		h.columns[i].name = name
-	}
+	h := runsHeadline(records, paths...)
 	all := h.section(width)
-	if differ := differingSettings(records); len(differ) > 0 {
+	if differ := loadDifferences(records); len(differ) > 0 {
 		all.Notes = append(all.Notes, human.Item("The loads are not alike: they differ in "+strings.Join(differ, ", ")+".").As(human.Fair))
 	}
 	folders := human.NewTable("system", "run", "labels").Names(1).Texts(2)
 	for i, c := range h.columns {
-		folders.Add(c.name, paths[i], tables.Labels(records[i].Labels))
+		folders.Add(c.head.String(), paths[i], tables.Labels(records[i].Labels))
 	}
 	doc.Sections = []human.Section{all, {Gap: true, Table: folders.WithoutEmpty()}}
 	return doc

@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"slices"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
@@ -26,31 +25,6 @@ func sideBySideSection(records []*results.Record, names []string) human.Section 
 	}
 	p.Pictures = pictures(everyPercentileLine("compare", "Latency by percentile", description, lines))
 	return p
-}
-
-// differingSettings lists the settings of the load that differ between the runs.
-func differingSettings(records []*results.Record) []string {
-	var names []string
-	for _, row := range []struct {
-		name string
-		of   func(*results.Record) any
-	}{
-		{"workload", func(r *results.Record) any { return r.Name }},
-		{"keys", func(r *results.Record) any { return r.Config.Keys }},
-		{"popularity", func(r *results.Record) any { return popularityText(r) }},
-		{"events", func(r *results.Record) any { return eventsText(r) }},
-		{"arrivals", func(r *results.Record) any { return r.Config.Arrival + r.Config.RateFrom }},
-		{"target rate", func(r *results.Record) any { return r.Config.RatePerSec }},
-		{"connections", func(r *results.Record) any { return r.Config.Connections }},
-		{"pipeline", func(r *results.Record) any { return r.Config.Pipeline }},
-		{"threads", func(r *results.Record) any { return r.Config.Threads }},
-		{"driver", func(r *results.Record) any { return r.Config.Driver }},
-	} {
-		if slices.ContainsFunc(records, func(rec *results.Record) bool { return row.of(rec) != row.of(records[0]) }) {
-			names = append(names, row.name)
-		}
-	}
-	return names
 }
 
 // sideBySideTable returns a table with a row for each metric and a column for each run.

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
@@ -36,21 +37,23 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 			reasons = 0
 		}
 	}
-	h := runsHeadline(rec)
+	h := runHeadline(rec)
+	table := h.section(o.Width)
+	quiet := h.withoutNoise(rec)
 	imitation := imitationSection(rec)
 	imitation.Role = human.Detail
 	doc := &human.Document{Sections: []human.Section{
-		h.section(o.Width),
+		table,
 		outageSection(rec),
 		h.columns[0].commandsSection(),
-		verdictSection(rec, reasons),
+		h.verdictSection(reasons),
 		departuresSection(rec, true),
 		h.screenGates(rec.Gates),
-		{Role: human.Detail, Notes: briefDiagnosis(rec, o.Width)},
+		{Role: human.Detail, Notes: briefDiagnosis(quiet, o.Width)},
 		otherEventsSection(rec),
 		imitation,
 	}}
-	for _, text := range slices.Concat(nextSteps(rec), setupTexts(rec)) {
+	for _, text := range slices.Concat(nextSteps(quiet, h.noiseMark != ""), setupTexts(rec)) {
 		doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: human.Say(upperFirst(text))})
 	}
 	doc.Sections = append(doc.Sections, human.Section{Notes: slices.Concat(detailsLine(o), pathLines(o))})
@@ -65,6 +68,9 @@ func writeScreen(w io.Writer, doc *human.Document, warnings notice.List, o Optio
 		for i := range doc.Sections {
 			doc.Sections[i].Gap = false
 		}
+	}
+	if !doc.Fits(o.style()) {
+		compact(&doc.Sections[0])
 	}
 	return doc.Terminal(w, o.style())
 }
@@ -82,10 +88,18 @@ func (c *column) commandsSection() human.Section {
 		return latencyText(l, us)
 	}
 	t := human.NewTable("command", "ops/s", "p50", "p99", "errors")
-	for _, op := range rec.Operations {
+	for _, op := range busiestOperations(rec.Operations, maxOperations) {
 		t.Add(op.Name, human.Number(op.OpsPerSec), latency("p50", op.Response, op.Response.P50), latency("p99", op.Response, op.Response.P99), human.Count(op.Errors))
 	}
-	return human.Section{Role: human.Detail, Gap: true, Table: firstRows(maxOperations, t), Notes: more(maxOperations, len(rec.Operations), "operation")}
+	return human.Section{Role: human.Detail, Gap: true, Table: t, Notes: more(maxOperations, len(rec.Operations), "operation")}
+}
+
+// busiestOperations returns all operations in their order, or, if there are too many, those with the most requests.
+func busiestOperations(all []results.Operation, most int) []results.Operation {
+	if len(all) <= most {
+		return all
+	}
+	return slices.SortedStableFunc(slices.Values(all), func(a, b results.Operation) int { return cmp.Compare(b.Requests, a.Requests) })[:most]
 }
 
 // setupTexts returns facts about the load that the headline has no row for.
@@ -96,19 +110,16 @@ func setupTexts(rec *results.Record) (texts []string) {
 	if c := rec.Client.Connects; c != nil {
 		texts = append(texts, human.Counted(c.Count, "connect")+": "+connectsSentence(rec))
 	}
-	if rec.Environment.SharedHost {
-		texts = append(texts, "The servers shared their CPUs with loadgen")
-	}
 	return texts
 }
 
 // nextSteps returns advice, the most useful first. It depends on the verdict and, for
 // a replayed trace, on the skew of the user's keys.
-func nextSteps(rec *results.Record) (steps []string) {
+func nextSteps(rec *results.Record, noiseIsNoted bool) (steps []string) {
 	if rec.Target.Launched && rec.Verdict.Status == results.Valid {
 		steps = append(steps, "to measure your own server: loadgen redis://HOST:PORT")
 	}
-	if advice := verdictAdvice(rec); advice != "" {
+	if advice := verdictAdvice(rec, noiseIsNoted); advice != "" {
 		steps = append(steps, advice)
 	}
 	if hot := rec.Skew.HottestSlot; len(hot) > 0 && rec.Replay != nil && uneven(rec.Skew.Ops) { // only a replayed trace has the user's own keys
@@ -130,7 +141,7 @@ func detailsLine(o Options) []human.Line {
 }
 
 // verdictAdvice returns advice that fits the run's verdict.
-func verdictAdvice(rec *results.Record) string {
+func verdictAdvice(rec *results.Record, noiseIsNoted bool) string {
 	status := rec.Verdict.Status
 	if slices.Contains(rec.Verdict.Codes, "agent_lost") {
 		return "look at the lost agent's output and its network, and run again"
@@ -140,6 +151,9 @@ func verdictAdvice(rec *results.Record) string {
 	}
 	if c := rec.Diagnosis.MainCause(); c != nil && c.Remedy != "" && c.Kind != results.CauseEvent && status != results.Errors {
 		return c.Remedy
+	}
+	if isNoisy(rec.Verdict) && noiseIsNoted {
+		return ""
 	}
 	if isNoisy(rec.Verdict) {
 		return "run again on a machine with less background load, or at another time"

@@ -36,6 +36,7 @@ func migrated() *results.Record {
 	rec := full()
 	rec.Checks = nil
 	rec.Migrations[0].Legs = 3
+	rec.Outside = new(rec.Totals.Response)
 	rec.Probe.LowPerSec, rec.Probe.HighPerSec = 31_200, 52_400
 	rec.Events = []results.Event{{
 		Name: "migration", Kind: "migrate", AtSeconds: rec.Migrations[0].AtSeconds,
@@ -54,7 +55,7 @@ func TestSummaryOnASmallScreen(t *testing.T) {
 		t.Errorf("want the default run to fit, with its throughput; got:\n%s", text)
 	}
 	for name, want := range map[string][]string{
-		"migrated": {"p50 latency", "Verdict: VALID", "migration time", " GET ", "slot skew"},
+		"migrated": {"p50 outside", "Verdict: VALID", "migration time", " GET ", "slot skew"},
 		"outage":   {"peak throughput", "Verdict: ERRORS", "3.84 s", "slot skew"},
 		"nothing":  {"Nothing was measured", "FAILED  after 0 of 10 slots"},
 	} {
@@ -145,7 +146,8 @@ func TestLatencyOfALateLoadGenerator(t *testing.T) {
 	rec := full()
 	rec.Pacing.Error.P99 = rec.Totals.Response.P99 / 2
 	rec.Verdict = results.Verdict{}
-	if got := summary(t, rec, Options{}); !strings.Contains(got, "807 µs*") || !strings.Contains(got, "the server may do better") {
+	rec.Migrations = nil
+	if got := summary(t, rec, Options{}); !strings.Contains(got, "807 µs*") || !strings.Contains(got, "may have made this worse") {
 		t.Errorf("want the p99 marked:\n%s", got)
 	}
 }

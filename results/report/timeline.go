@@ -222,7 +222,7 @@ func operationsTimeFigure(rec *results.Record) *figure {
 		Description: fmt.Sprintf("The p99 latency of each operation in intervals with at least %d of its requests.", minIntervalSamples),
 		X:           timeAxis(all), Y: plot.Axis{Label: "p99 latency", Log: true, Format: plot.Micros}}, human.Micros, human.NewTable("from", "for").Numbers(0))
 	f.Description += onlyFirst(len(rec.Operations))
-	for _, op := range rec.Operations[:min(len(rec.Operations), maxLines)] {
+	for _, op := range busiestOperations(rec.Operations, maxLines) {
 		if op.Intervals == nil || len(op.Intervals.ResponseHDR) != len(rec.Intervals) {
 			continue
 		}

@@ -21,10 +21,17 @@ var verdictMeanings = map[string]string{
 	results.Errors:       "something failed unexpectedly: read why before you use the measurement",
 }
 
-// verdictSection returns the errors, and the verdict with its first reasons or else with its meaning.
-func verdictSection(rec *results.Record, reasons int) human.Section {
+// verdictSection returns the errors, and the verdict of a single run with its first reasons or else
+// with its meaning. Call it after the table has been made.
+func (h *headline) verdictSection(reasons int) human.Section {
+	rec := h.withoutNoise(h.columns[0].first())
 	explained := reasons > 0 && len(rec.Verdict.Reasons) > 0
-	s := human.Section{ID: sectionVerdict, Gap: true, Notes: append(human.Say(errorsLine(rec)), verdictLines(rec, !explained)...)}
+	byNoise := h.noiseMark != "" && isNoisy(rec.Verdict)
+	verdict := verdictLines(rec, !explained && !byNoise)
+	if byNoise {
+		verdict[0].Text += ", see " + h.noiseMark
+	}
+	s := human.Section{ID: sectionVerdict, Gap: true, Notes: append(human.Say(errorsLine(rec)), verdict...)}
 	if reasons > 0 {
 		s.Notes = append(s.Notes, reasonLines(rec, reasons)...)
 	}
@@ -64,6 +71,8 @@ func arrivalText(rec *results.Record) string {
 	switch {
 	case m.Lost+m.Doubled > 0:
 		return "HARM to migrated keys: " + harmText(m)
+	case rec.Counters.Dispute(results.FigureKeys) != "":
+		return "keys are MISSING"
 	case rec.Integrity == nil:
 		return "migrated keys were not read back"
 	case rec.Integrity.Unchecked > 0:
@@ -73,7 +82,7 @@ func arrivalText(rec *results.Record) string {
 	case m.Unknown > 0 || rec.Integrity.Lost > 0 || !duplicatesChecked(m):
 		return "migrated keys: " + harmText(m)
 	}
-	return "no key lost or duplicated"
+	return "0 of " + strings.ReplaceAll(checkedText(rec), softBreak, " ") + " lost or duplicated"
 }
 
 // verdictLines returns the verdict, and says if the run is partial.

@@ -2,7 +2,9 @@ package tables
 
 import (
 	"fmt"
+	"slices"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -68,9 +70,15 @@ func PutCapacity(t *human.Table, name string, c *results.Capacity, notices notic
 			human.Shown(human.Rate(f.Low)+" … "+human.Rate(f.High)).With("capacity_low_ops_per_s", f.Low).With("capacity_high_ops_per_s", f.High),
 			human.OptionalValue("confidence_share", If(f.BriefPerSec == 0, f.Confidence), human.Percent))...)
 		tried := countTrials(c.Trials, func(t results.CapacityTrial) bool { return t.During == f.migrating })
-		last := human.Shown(human.Count(tried)).With("peak_ops_per_s", If(c.ProbePerSec > 0, c.ProbePerSec)).With("limited_by", f.LimitedBy)
+		last := human.Shown(human.Count(tried)).With("peak_ops_per_s", If(c.ProbePerSec > 0, peakOf(c))).With("limited_by", f.LimitedBy)
 		t.Put(append(cells, human.Value("searches", len(f.Searches), human.Count), WithNotices(WithGates(last, f.Gates), notices))...)
 	}
+}
+
+// peakOf returns the highest throughput that a system has shown. Requests that come on a schedule
+// form pipelines on a busy server, so it may sustain more of them than of a closed loop.
+func peakOf(c *results.Capacity) float64 {
+	return slices.Max(append(lists.Map(findingsOf(c), func(f finding) float64 { return f.PerSec }), c.ProbePerSec))
 }
 
 // CapacityMethod says how a capacity was searched.
@@ -80,9 +88,14 @@ func CapacityMethod(c *results.Capacity) human.Section {
 	behind := countTrials(c.Trials, func(t results.CapacityTrial) bool { return t.ClientBehind })
 	t.Add("trials", fmt.Sprintf("%d of %s each; loadgen itself was late in %d", len(c.Trials), human.Seconds(c.TrialSeconds), behind))
 	t.Add("errors allowed", fmt.Sprintf("%.3g %%", 100*c.MaxErrorShare))
-	t.Add("peak throughput", human.Optional(If(c.ProbePerSec > 0, c.ProbePerSec), human.Ops))
-	if c.ProbeLimitedBy != "" {
+	switch {
+	case c.ProbePerSec > 0 && peakOf(c) > c.ProbePerSec:
+		t.Add("peak throughput", "at least the capacity; a closed loop reached less")
+	case c.ProbeLimitedBy != "":
+		t.Add("peak throughput", human.Ops(c.ProbePerSec))
 		t.Add("peak limited by", "the "+human.Clean(c.ProbeLimitedBy))
+	default:
+		t.Add("peak throughput", human.Optional(If(c.ProbePerSec > 0, c.ProbePerSec), human.Ops))
 	}
 	if c.HoldSeconds > 0 && c.Partial == "" && c.Idle.PerSec > 0 {
 		t.Add("confirmed", "in a load of "+human.Seconds(c.HoldSeconds))

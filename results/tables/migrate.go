@@ -60,7 +60,7 @@ func (r *MigrationRow) Fill(rec *results.Record) {
 	r.PauseMillis, r.Resolution = m.PauseMillis, m.PauseResolution
 	r.P99BeforeUS, r.P99DuringUS, r.P99AfterUS, r.SamplesDuring = m.P99BeforeUS, m.P99DuringUS, m.P99AfterUS, m.SamplesDuring
 	r.DuringLowerBounds = m.DuringLowerBounds
-	if len(rec.Migrations) > 1 && m.P99DuringUS == nil { // the slot moved back and forth, and the later moves together were long enough for a p99
+	if len(rec.Migrations) > 1 && m.P99DuringUS == nil { // older releases moved the slot back and forth in a second event
 		again := rec.Migrations[1]
 		r.P99DuringUS, r.SamplesDuring = again.P99DuringUS, again.SamplesDuring
 		r.DuringLowerBounds = again.DuringLowerBounds
@@ -84,14 +84,16 @@ func firstFailure(all []results.Migration) string {
 // Move is a MigrationRow with what else its run knows. The row itself must stay comparable.
 type Move struct {
 	MigrationRow
-	Started time.Time   `json:"started,omitzero"`
-	Tool    string      `json:"tool"`
-	Notices notice.List `json:"notices"`
+	Started time.Time       `json:"started,omitzero"`
+	Tool    string          `json:"tool"`
+	Notices notice.List     `json:"notices"`
+	Record  *results.Record `json:"-"` // nil if the run never began
 }
 
 // Fill sets a move from the record of its run.
 func (m *Move) Fill(rec *results.Record) {
 	m.MigrationRow.Fill(rec)
+	m.Record = rec
 	m.Started = rec.Started
 	m.Tool = rec.Environment.Tool
 	m.Notices = rec.AllNotices()
@@ -102,15 +104,9 @@ func (m *Move) Failure() notice.List {
 	return Failure(fmt.Sprintf("%s, %s, %s", m.Target, m.Strategy, human.Counted(m.Keys, "key")), m.Error)
 }
 
-// MigrationTables returns the moves as three tables that fit a terminal, and as a summary
-// with the columns of all. Each of them names the move of a row in full.
-func MigrationTables(moves []Move) []human.Section {
-	return []human.Section{
-		{Title: "Every move", Table: migrationTable(moves, moveColumns), Notes: []human.Line{human.Item("each row is one run, and has no interval")}},
-		{Title: "Latency (p99)", Table: migrationTable(moves, latencyColumns("before"), verdictColumn)},
-		{Title: "Redirects, errors and lost keys", Table: migrationTable(moves, harmColumns)},
-		{Only: human.InCSV, Table: wideMigrationTable(moves).Named(human.Summary)},
-	}
+// MigrationSummary returns the summary of moves for CSV.
+func MigrationSummary(moves []Move) *human.Table {
+	return wideMigrationTable(moves).Named(human.Summary)
 }
 
 // AllMigrationColumns returns the rows as one wide table.
@@ -123,10 +119,6 @@ func AllMigrationColumns(rows []MigrationRow) human.Section {
 	return s
 }
 
-func wideMigrationTable(moves []Move) *human.Table {
-	return migrationTable(moves, moveColumns, latencyColumns("p99 before"), harmColumns, verdictColumn)
-}
-
 // columns is a group of columns of migrations.
 type columns struct {
 	heads []string
@@ -134,7 +126,8 @@ type columns struct {
 	cells func(Move) []human.Cell
 }
 
-func migrationTable(moves []Move, groups ...columns) *human.Table {
+func wideMigrationTable(moves []Move) *human.Table {
+	groups := []columns{moveColumns, latencyColumns, harmColumns, verdictColumn}
 	t := human.NewTable("target", "strategy", "keys").Texts(1)
 	for _, group := range groups {
 		for _, head := range group.heads {
@@ -157,16 +150,14 @@ var moveColumns = columns{heads: []string{"values", "time", "MB/s", "pause"}, ce
 		human.Shown(human.Significant(m.MBPerSec, 3)), pause.With("pause_resolution_ms", If(m.PauseMillis != nil, m.Resolution)))
 }}
 
-func latencyColumns(firstHead string) columns {
-	return columns{heads: []string{firstHead, "during", "after"}, cells: func(m Move) []human.Cell {
-		during := duringCell(m.P99DuringUS, m.P99DuringUS != nil && m.DuringLowerBounds.Include(*m.P99DuringUS))
-		if m.P99DuringUS == nil {
-			during.Text = "too short"
-		}
-		return CellsIf(m.moved(), human.OptionalValue("p99_before_us", m.P99BeforeUS, human.Micros), during,
-			human.OptionalValue("p99_after_us", m.P99AfterUS, human.Micros))
-	}}
-}
+var latencyColumns = columns{heads: []string{"p99 before", "during", "after"}, cells: func(m Move) []human.Cell {
+	during := duringCell(m.P99DuringUS, m.P99DuringUS != nil && m.DuringLowerBounds.Include(*m.P99DuringUS))
+	if m.P99DuringUS == nil {
+		during.Text = "too short"
+	}
+	return CellsIf(m.moved(), human.OptionalValue("p99_before_us", m.P99BeforeUS, human.Micros), during,
+		human.OptionalValue("p99_after_us", m.P99AfterUS, human.Micros))
+}}
 
 // duringCell returns the p99 during a migration or task.
 func duringCell(p99 *float64, lowerBound bool) human.Cell {

@@ -397,7 +397,7 @@ func (s *stall) notRunning() *finding {
 			how: "it hardly ran, during a rewrite of its append-only file", evidence: "little or no CPU time"}
 	}
 	return &finding{kind: results.CauseFrozen, what: "no CPU", inferred: true,
-		how: "it hardly ran: its process was stopped, or the network cut it off", evidence: "little or no CPU time"}
+		how: "it hardly ran: it got no CPU, its process was stopped, or the network cut it off", evidence: "little or no CPU time"}
 }
 
 // ioThreadsRan reports whether I/O threads can have worked for a large part of the stall. Had the

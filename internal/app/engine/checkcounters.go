@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/app/engine/counters"
+	"slotbench/internal/app/engine/events"
 	"slotbench/internal/redis/product"
 	"slotbench/results"
 	"slotbench/targets"
@@ -19,6 +20,9 @@ const (
 	commandsPerSecond     = 50 // statistics, and the acknowledgements of replicas
 	commandsPerGreeting   = 3  // the handshake of the wire driver: login, SELECT and READONLY
 )
+
+// leastKeyBytes is what the shortest key takes in a request. It bounds the keys that requests name.
+const leastKeyBytes = int64(len("$1\r\nk\r\n"))
 
 // ownConnections is the most connections that a run opens to a node beside those of
 // its load, for statistics and locks.
@@ -80,7 +84,8 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 	claim.Commands += m.causes.Commands()
 	reshaped := e.timeline.Len() > 0 || len(e.rec.Migrations) > 0
 	claim.Open = claim.Open || reshaped || withReplicas || e.Participant != nil || e.WaitReplicas > 0 || e.rec.Partial != ""
-	claim.Removes = claim.Removes || reshaped
+	claim.Removes = claim.Removes || e.timeline.SendsCommands()
+	claim.OwnsKeys = !e.target.Shared() && !e.workload.Verbatim() && len(events.ObservedSlots(e.rec.Migrations...)) == 0
 	claim.Expires = claim.Expires || reshaped
 	if e.traffic.traits().commands == nil { // they may do anything
 		claim.Open, claim.Removes, claim.Expires = true, true, true
@@ -106,7 +111,10 @@ func claimOf(rec *results.Record, sent []results.Operation, w *workloads.Workloa
 		c.Commands += sent[i].Requests * int64(effects.Commands)
 		if op.Weight > 0 {
 			c.Open = c.Open || effects.Hidden
-			c.Removes = c.Removes || effects.Deletes
+			c.Removes = c.Removes || (effects.Deletes && effects.Hidden)
+			if effects.Deletes {
+				c.Deleted += sent[i].BytesOut / leastKeyBytes
+			}
 			c.Expires = c.Expires || effects.Expires
 		}
 	}

@@ -49,6 +49,7 @@ func observeEvents(ctx context.Context, e *engine, m *measurement) (observer, er
 func fillOutcomes(rec *results.Record, o events.Outcomes) {
 	rec.Events = o.Events
 	rec.Migrations = o.Migrations
+	rec.Outside = o.Outside
 }
 
 // eventSetup returns what the events need of the measurement.
@@ -57,6 +58,9 @@ func (e *engine) eventSetup(recorder *results.Recorder) events.Setup {
 		Recorder: recorder, Workers: e.driver.Workers(), Requests: e.Requests, Rate: e.shape.rate, Witness: e.watchesClients(),
 		Changes: e.changes, Locks: e.locks, Tell: e.Hooks.Tell, Mover: e.Hooks.Mover, Observe: e.observesMigrations(),
 		ProbeInterval: e.PauseProbe, Prefix: e.Prefix, Seed: e.Seed,
+	}
+	if e.SelfTimed {
+		setup.Rate = 0
 	}
 	if e.PauseProbe != NoPauseProbes {
 		setup.NewProbeDriver = func() (request.Driver, error) {

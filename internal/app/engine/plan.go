@@ -107,10 +107,11 @@ type Config struct {
 	// PauseProbe is the interval between probes of a slot around the time
 	// of an event. 0 chooses the shortest interval at which the probes
 	// remain a small share of the load. NoPauseProbes disables the probes.
-	PauseProbe time.Duration
-	ServerCPUs string
-	ServerArgs []string // the user's options for the servers that the run launches
-	ClientCPUs string
+	PauseProbe  time.Duration
+	ServerCPUs  string
+	ServerArgs  []string // the user's options for the servers that the run launches
+	ClientCPUs  string
+	SystemFlags []string // as in results.Config
 }
 
 // DefaultConfig returns the default settings for a load generator with the

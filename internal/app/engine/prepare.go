@@ -141,7 +141,7 @@ func (p *Plan) eventSettings() events.Settings {
 	return events.Settings{
 		Events: p.Events, Migrate: p.Migrate, MigrateAt: p.MigrateAt, Strategy: p.Strategy,
 		Aimed: p.Workload.Spec().Slot, Duration: p.Duration, Extends: p.Extends, SelfTimed: p.SelfTimed,
-		ForP99: p.MigrateForP99 && p.Rate == RateProbe && len(p.Phases) == 0,
+		ForP99: p.MigrateForP99 && p.Rate == RateProbe && len(p.Phases) == 0, AllForP99: p.MigrateForP99 && p.UntilEvents,
 	}
 }
 

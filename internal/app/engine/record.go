@@ -7,8 +7,10 @@ import (
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/results"
+	"slotbench/targets"
 )
 
 // newRecord returns a record with everything that is known before the run sends
@@ -33,14 +35,16 @@ func (e *engine) newRecord(target targetstate.Target) *results.Record {
 		Environment:   machine.Describe(),
 		ReachableKeys: e.reachableKeys(),
 		Target: results.Target{
-			Product:   target.About.Product,
-			Version:   target.About.Version,
-			Service:   target.About.Service,
-			Mode:      target.About.Mode,
-			Launched:  target.About.Launched,
-			Settings:  target.About.Settings,
-			Placement: target.About.Placement,
-			Nice:      niceOf(target.Before),
+			Product:    target.About.Product,
+			Version:    target.About.Version,
+			Service:    target.About.Service,
+			Mode:       target.About.Mode,
+			Launched:   target.About.Launched,
+			Settings:   target.About.Settings,
+			Placement:  target.About.Placement,
+			Nice:       niceOf(target.Before),
+			Replicas:   int(lists.SumOf(target.Before, func(n targets.NodeStats) int64 { return max(0, n.Copies) })),
+			Strategies: lists.Map(target.About.Can.Strategies, func(s targets.Strategy) string { return string(s) }),
 		},
 		Operations: []results.Operation{},
 		Deliveries: []results.Delivery{},
@@ -81,6 +85,10 @@ func (e *engine) recordedConfig() results.Config {
 	c.ServerCPUs = e.ServerCPUs
 	c.ServerArgs = e.ServerArgs
 	c.ClientCPUs = e.ClientCPUs
+	c.SystemFlags = e.SystemFlags
+	if !e.SelfTimed {
+		c.ValueBytes = e.workload.ValueBytes()
+	}
 	if e.Reads != nil {
 		c.ReadFrom = string(e.Reads.From)
 	}

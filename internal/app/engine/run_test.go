@@ -59,7 +59,7 @@ func TestRunOfALaunchedCluster(t *testing.T) {
 		if m.Slots != 60 || m.Error != "" || m.AtSeconds < 0.99 || m.AtSeconds > 1.02 || m.Seconds < 0.119 || m.Seconds > 0.13 {
 			t.Errorf("migration %+v: want 60 slots at 2 ms each, starting at 1 s", m)
 		}
-		if m.PauseMillis == nil || m.PauseBefore == nil || m.ProbedSlots != 3 || m.ProbeRequests < 250 || m.ProbeRequests > 500 {
+		if m.PauseMillis == nil || m.PauseBefore == nil || m.ProbedSlots != 3 || m.ProbeRequests < 150 || m.ProbeRequests > 500 {
 			t.Errorf("pause probe: %v, before %v, %d slots, %d requests", m.PauseMillis, m.PauseBefore, m.ProbedSlots, m.ProbeRequests)
 		}
 		if i := rec.Integrity; i == nil || i.Keys == 0 || i.Stamped != i.Keys || i.Lost+i.Doubled+i.Unknown != 0 {

@@ -46,6 +46,8 @@ type RunSpec struct {
 	// Among lists all systems, if the run is one of a comparison. The record's
 	// command line then shows none of their passwords, and replaces an older record.
 	Among []system.Options
+	// GoesOn lets the run begin although that of another system has left something behind.
+	GoesOn bool
 	// Participant, if not nil, makes the run send its load in turns with others.
 	Participant *interleave.Participant
 	// DroppedStall is the longest stall of the system in runs that the experiment has
@@ -102,7 +104,9 @@ func (r *Runner) Run(ctx context.Context, spec RunSpec) (*results.Record, error)
 	dir := r.Path(spec.Folder)
 	undoFolder := dir
 	if spec.Among != nil && spec.Participant == nil {
-		undoFolder = r.Folder // what one run leaves behind then keeps the next from beginning
+		if len(r.Leftovers()) == 0 || !spec.GoesOn {
+			undoFolder = r.Folder // what one run leaves behind then keeps the next from beginning
+		}
 		setup.Plan.Hooks.CreateIntervals = func() (io.WriteCloser, error) { return rundir.ReplaceIntervals(dir) }
 	}
 	record, err := setup.Measure(ctx, undoFolder)

@@ -65,22 +65,50 @@ func (o *Options) commandSpec() (*workloads.Spec, error) {
 	return spec, commandFaults(spec, texts, preload)
 }
 
-var keysUnreached = notice.Define("keys_unreached", notice.Warning)
+var (
+	keysUnreached = notice.Define("keys_unreached", notice.Warning)
+	keyIsConstant = notice.Define("key_is_constant", notice.Note)
+)
 
-// guessedPlaceholder matches the end of a key that was probably meant to vary, such as user:{id} or user:%d.
-var guessedPlaceholder = regexp.MustCompile(`^\S+\s+\S*(:\{\w+\}|%\d*d)(\s|$)`)
+// guessedPlaceholder matches a part of a key that was probably meant to vary, as in user:{id}:cart or user:%d.
+var guessedPlaceholder = regexp.MustCompile(`:\{\w+\}|%\d*d`)
 
 // unreachedKeys warns if the keys of --command cannot vary as much as the user seems to expect.
 func (s *Setup) unreachedKeys() (found notice.List) {
+	const advice = "For more, write {key} or {n} into the key, as in user:{n}; other text, such as {id} or %d, is sent as it is"
 	reached := s.Plan.Workload.ReachableKeys()
+	isFew := 0 < reached && reached < s.Plan.Workload.Keys()
+	for _, line := range s.Commands {
+		switch key := constantKey(line); {
+		case key == "":
+		case guessedPlaceholder.MatchString(key):
+			found.Add(keysUnreached.Newf("--command %.80s always uses the same key. %s", shell.Quote(line.Command), advice).About(key))
+		case !isFew: // the load line has the keys of the other commands
+			found.Add(keyIsConstant.Newf("--command %.80s always uses the same key", shell.Quote(line.Command)).About(key))
+		}
+	}
 	variesElsewhere := slices.ContainsFunc(s.Commands, func(l workloads.Line) bool { return drawsKey.MatchString(l.Command) })
-	guessed := slices.ContainsFunc(s.Commands, func(l workloads.Line) bool { return guessedPlaceholder.MatchString(l.Command) })
-	expected := guessed || (len(s.Commands) > 0 && s.typed.Keys > 0 && !variesElsewhere)
-	if expected && 0 < reached && reached < s.Plan.Workload.Keys() {
-		found.Addf(keysUnreached, "--command reaches only %s. For more, write {key} or {n} into the key, as in user:{n}; "+
-			"other text, such as {id} or %%d, is sent as it is", human.Counted(reached, "key"))
+	if isFew && len(found) == 0 && len(s.Commands) > 0 && s.typed.Keys > 0 && !variesElsewhere {
+		found.Addf(keysUnreached, "--command reaches only %s. %s", human.Counted(reached, "key"), advice)
 	}
 	return found
+}
+
+// constantKey returns the key of a command line if it has one that never varies, and otherwise "".
+func constantKey(line workloads.Line) string {
+	args, _ := resp.SplitWords([]byte(line.Command), nil)
+	if len(args) == 0 || keyspec.Find(args) == nil {
+		return ""
+	}
+	keys, _ := keyspec.Find(args).Keys(nil, args)
+	for _, key := range keys {
+		read := workloads.Line{Command: workloads.JoinLine([]string{"GET", string(args[key.Arg])})}
+		alone := workloads.Spec{Name: "key", Keys: CommandKeys, Commands: &workloads.Commands{Send: []workloads.Line{read}}}
+		if w, err := alone.Compile(workloads.Options{}); err == nil && w.ReachableKeys() == 1 {
+			return string(args[key.Arg])
+		}
+	}
+	return ""
 }
 
 // nameLines gives lines of the same command names of their own, such as "GET 2".

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/run/rollbacklog"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/app/run/system"
@@ -62,11 +63,25 @@ type Leftover struct {
 	NeedsPassword bool     // the repair needs the target's password
 }
 
-// Leftovers returns what the last run, and those of all parts, have not undone.
+// Leftovers returns what the last run, those of all parts, and those set aside have not undone.
 func (r *Runner) Leftovers() (all []Leftover) {
 	for _, part := range r.parts {
 		all = append(all, part.Leftovers()...)
 	}
+	return slices.Concat(all, r.aside, r.lastLeftover())
+}
+
+// SetLeftoversAside keeps what the last run has not undone apart from the runs that follow on
+// other targets. It reports whether there is a file from which to repair it.
+func (r *Runner) SetLeftoversAside() (toRepair bool) {
+	left := r.lastLeftover()
+	r.aside = append(r.aside, left...)
+	r.pending = &engine.PendingChanges{}
+	r.undoPath = ""
+	return len(left) > 0 && left[0].UndoPath != ""
+}
+
+func (r *Runner) lastLeftover() (all []Leftover) {
 	own := Leftover{Lines: r.pending.Lines()}
 	if changes := r.pending.Undo.Changes(); !changes.Empty() && (r.undoPath != "" || r.unlisted) {
 		own.Lines = slices.Concat(own.Lines, changes.Lines())

@@ -40,6 +40,8 @@ type Options struct {
 	// CommandLine is the command line for the record, if that of the process has
 	// passwords outside of addresses.
 	CommandLine []string
+	// SystemFlags holds the flags that only this one of several systems has, for its name.
+	SystemFlags []string
 	// NeedsCluster makes the run refuse an attached server that is no cluster.
 	NeedsCluster bool
 	// Line is set if the run is a part of another program's command line.

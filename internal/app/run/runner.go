@@ -43,7 +43,8 @@ type Runner struct {
 	// changes. undoNeedsPassword reports whether the target needs a password.
 	undoPath          string
 	undoNeedsPassword bool
-	unlisted          bool // the run changes an attached target, but has no folder for that file
+	aside             []Leftover // see SetLeftoversAside
+	unlisted          bool       // the run changes an attached target, but has no folder for that file
 
 	files        *sync.Map               // the replayFiles of each list of arguments; parts share it
 	surveys      sync.Map                // a *replay.Survey for each trace that was read

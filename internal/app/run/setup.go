@@ -72,6 +72,7 @@ func (r *Runner) Resolve(o Options) (*Setup, error) {
 	p.ServerArgs = s.System.ServerArgs
 	p.ServerCPUs = s.System.ServerCPUs
 	p.ClientCPUs = s.Client.CPUs
+	p.SystemFlags = HidePasswords(s.SystemFlags, "", "")
 	p.Name = s.Spec.Name
 	if s.CommandLine == nil {
 		s.CommandLine = os.Args

@@ -5,7 +5,7 @@ import "slices"
 // Groups of a run's metrics that notices affect together.
 var (
 	// Response holds the latencies that count from the scheduled send time.
-	Response = slices.Concat(percentiles(""), percentiles("undisturbed."))
+	Response = slices.Concat(percentiles(""), percentiles("undisturbed."), []string{"outside.p50", "outside.p99"})
 	// Latency holds all latencies of requests.
 	Latency = slices.Concat(Response, percentiles("service."))
 	// Delivery holds the latencies of messages.

@@ -30,6 +30,8 @@ type Document struct {
 	// More says where to find the details that a terminal had no room for, such as
 	// "More: --details". It is shown only if a section was left out.
 	More string
+	// Commands holds the lines that repeat the result. Markdown and pages end with them.
+	Commands string
 	// Chapters are further documents that follow the sections, such as one for each
 	// run. Only a page shows them.
 	Chapters []*Document
@@ -130,7 +132,12 @@ func (l Line) As(t Tone) Line {
 // Filled returns the sections that a medium shows and that are not empty there, with
 // their sentences and tables cleaned by Clean. The notices are among them.
 func (d *Document) Filled(medium Medium) []Section {
-	return d.withNotices(filled(d.Sections, medium), medium)
+	sections := d.withNotices(filled(d.Sections, medium), medium)
+	if d.Commands == "" {
+		return sections
+	}
+	repeat := Section{Only: OffTerminal, Title: "To repeat it", Notes: []Line{{Text: "The command, without passwords:", Script: d.Commands}}}
+	return append(sections, filled([]Section{repeat}, medium)...)
 }
 
 func filled(sections []Section, medium Medium) (shown []Section) {

@@ -40,8 +40,12 @@ type Claim struct {
 	// OtherLookups is true if the servers may count other commands as hits and
 	// misses than the run does.
 	OtherLookups bool
-	Removes      bool // the run may have deleted keys or moved them
-	Expires      bool // the run may have given keys a time to live
+	Removes      bool  // the run may have deleted any number of keys
+	Deleted      int64 // otherwise, the most that it has deleted
+	// OwnsKeys is true if the servers held no keys of others, and nobody else moved slots. Their
+	// counts of keys are then exact, as long as none expire.
+	OwnsKeys bool
+	Expires  bool // the run may have given keys a time to live
 }
 
 // Compare holds a claim against the statistics of the same servers before and
@@ -72,7 +76,7 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 		return out
 	}
 	if evicted := growth(func(n targets.NodeStats) int64 { return n.Evicted }); evicted != nil && !c.Removes && countKeys(before) && countKeys(after) {
-		out.Findings = append(out.Findings, keys(primaryKeys(before), primaryKeys(after), *out.Expired+*evicted))
+		out.Findings = append(out.Findings, keys(c, primaryKeys(before), primaryKeys(after), *out.Expired+*evicted))
 	}
 	if !c.Expires && !slices.ContainsFunc(before, func(n targets.NodeStats) bool { return n.Expiring < 0 }) {
 		expiring := sum(before, func(n targets.NodeStats) int64 { return n.Expiring })
@@ -200,13 +204,19 @@ func hits(c Claim, hits, misses int64, alone bool) results.Finding {
 
 // keys looks for keys that vanished. One command of another client can remove
 // all of them, so the finding is the same with and without other clients.
-func keys(before, after, expiredOrEvicted int64) results.Finding {
+func keys(c Claim, before, after, expiredOrEvicted int64) results.Finding {
 	f := results.Finding{Figure: results.FigureKeys, Outcome: results.Agrees}
-	if exceeds(before, after+expiredOrEvicted, before) {
-		f.Outcome = results.Disagrees
-		f.Text = fmt.Sprintf("the servers held %s keys before the measurement and %s after it, but the run deleted none, and %s expired or were evicted",
-			human.Count(before), human.Count(after), human.Count(expiredOrEvicted))
+	explained := after + expiredOrEvicted + c.Deleted
+	if isExact := c.OwnsKeys && expiredOrEvicted == 0; !exceeds(before, explained, before) && (!isExact || before <= explained) {
+		return f
 	}
+	deleted := "none"
+	if c.Deleted > 0 {
+		deleted = "at most " + human.Count(c.Deleted)
+	}
+	f.Outcome = results.Disagrees
+	f.Text = fmt.Sprintf("keys are missing: the servers held %s before the measurement and %s after it, but the run deleted %s, and %s expired or were evicted",
+		human.Count(before), human.Count(after), deleted, human.Count(expiredOrEvicted))
 	return f
 }
 

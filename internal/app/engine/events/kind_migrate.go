@@ -12,7 +12,6 @@ import (
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
-	"slotbench/results"
 	"slotbench/targets"
 )
 
@@ -137,68 +136,6 @@ func aim(moves []targets.Move, t *slot.Topology, aimed slot.Slot) []targets.Move
 	}
 	return aimedMoves
 }
-
-// moveFor moves a step's slots to their destination. If the step has a
-// duration, moveFor then moves them back and forth until the duration has
-// elapsed. The slots always end at the destination.
-func (r *Runner) moveFor(ctx context.Context, s *step, moves []targets.Move) error {
-	before, known := r.serverCPU(ctx)
-	defer func() {
-		if after, knownAfter := r.serverCPU(context.WithoutCancel(ctx)); known && knownAfter && after >= before {
-			s.cpuSeconds = new((after - before).Seconds())
-		}
-	}()
-	if earlier, known := r.timeInMigrate(ctx, s.strategy, moves); known {
-		defer func() {
-			later, _ := r.timeInMigrate(context.WithoutCancel(ctx), s.strategy, moves)
-			s.inMigrate = max(0, later-earlier)
-		}()
-	}
-	began := time.Now()
-	options := targets.Migration{
-		Strategy: s.strategy, Batch: s.Batch,
-		KeepPrimary: r.target.Attached() && !s.Keep, MayEvict: !r.target.Protected(),
-	}
-	for {
-		moved, err := r.migrate(ctx, moves, options)
-		s.moved = moved
-		s.passes = append(s.passes, moved)
-		atDestination := len(s.passes)%2 == 1
-		if err != nil || (atDestination && r.movedEnough(s, time.Since(began))) {
-			return err
-		}
-		moves = Reversed(moves)
-	}
-}
-
-// requestsForP99 exceeds what a p99 needs by almost six standard deviations of Poisson arrivals.
-const requestsForP99 = 1.2 * results.MinWindowSamples
-
-// movedEnough reports whether the slots of a step can stay at their destination.
-func (r *Runner) movedEnough(s *step, elapsed time.Duration) bool {
-	if len(s.passes) >= maxPasses {
-		return true
-	}
-	if !s.forP99 {
-		return elapsed >= s.For
-	}
-	at, _ := s.Due(r.timeline.duration)
-	needed := time.Duration(requestsForP99 / r.setup.Rate * float64(time.Second))
-	backAndForth := 2 * elapsed / time.Duration(len(s.passes))
-	return elapsed >= needed || at+max(needed, elapsed+backAndForth) >= r.timeline.duration
-}
-
-// migrate moves slots once.
-func (r *Runner) migrate(ctx context.Context, moves []targets.Move, how targets.Migration) ([]targets.Moved, error) {
-	if r.setup.Mover != nil {
-		return r.setup.Mover(ctx, r.target.Cluster, moves, how)
-	}
-	return r.target.Cluster.Migrate(ctx, moves, how)
-}
-
-// maxPasses limits how many passes moveFor makes; a move in either direction is
-// one pass. The number is odd, so that the slots end at the destination.
-const maxPasses = 9_999
 
 // Reversed returns the same moves in the opposite direction.
 func Reversed(moves []targets.Move) []targets.Move {

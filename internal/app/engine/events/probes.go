@@ -1,8 +1,8 @@
 package events
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -11,7 +11,6 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/cleanup"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/text/human"
 	"slotbench/targets"
 )
 
@@ -35,16 +34,21 @@ func (r *Runner) addProbes() error {
 		if err != nil {
 			return err
 		}
-		pace := pauses.PaceFor(r.setup.ProbeInterval, r.setup.Rate, len(s.posts))
 		s.probe = pauses.New(driver, pauses.Options{
-			Pace: pace, Moves: watched, Posts: s.posts, Prefix: r.setup.Prefix, Seed: r.setup.Seed, Count: r.target.Topology.Count(),
+			Interval: r.setup.ProbeInterval, Rate: r.setup.Rate,
+			Moves: watched, Posts: s.posts, Prefix: r.setup.Prefix, Seed: r.setup.Seed, Count: r.target.Topology.Count(),
 		})
-		if n := len(s.probe.Slots()); probed == 1 && r.target.Attached() {
-			r.setup.Tell(fmt.Sprintf("pause probes send %.3g ops/s to %s of each event, and see pauses from %s on; "+
-				"--pause-probes off disables them", float64(n)/pace.Interval.Seconds(), human.Counted(n, "slot"), pace.Resolution().Round(time.Millisecond/10)))
+		if probed == 1 && r.target.Attached() {
+			r.setup.Tell(s.probe.Describe() + "; --pause-probes off disables them")
 		}
 	}
 	return nil
+}
+
+// loadRate returns the rate of the load, or else its throughput since it began.
+func (r *Runner) loadRate(began time.Time) float64 {
+	const unseen = 64 // requests that a worker may not have reported yet
+	return cmp.Or(r.setup.Rate, float64(max(unseen, r.recorder.Live().Requests))/time.Since(began).Seconds())
 }
 
 // postsOf returns a slot that stays on each node of some moves, since a MIGRATE blocks its two

@@ -19,6 +19,7 @@ import (
 type Outcomes struct {
 	Events     []results.Event
 	Migrations []results.Migration
+	Outside    *results.Latency // see results.Record.Outside
 }
 
 // filler collects the Outcomes of one measurement.
@@ -39,7 +40,7 @@ type filler struct {
 // that only its requests show are dropped.
 func (r *Runner) Outcomes(m *metrics.Measurement, addrs []string, driverFailed bool) (Outcomes, notice.List) {
 	f := &filler{target: r.target, nodes: r.nodes, runner: r, addrs: addrs, m: m}
-	f.out = Outcomes{Events: []results.Event{}, Migrations: []results.Migration{}}
+	f.out = Outcomes{Events: []results.Event{}, Migrations: []results.Migration{}, Outside: m.Result.Outside}
 	if r.witness != nil {
 		f.clients = r.witness.Parts(m.Tally.End)
 	}

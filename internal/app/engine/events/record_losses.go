@@ -15,7 +15,8 @@ import (
 // event and outage. owners holds the owners of the slots now, and examined the slots
 // that were read.
 func (n *Nodes) WithLosses(o Outcomes, owners *slot.Topology, examined map[slot.Slot]bool, found *consistency.Findings) Outcomes {
-	o = Outcomes{Events: slices.Clone(o.Events), Migrations: slices.Clone(o.Migrations)}
+	o.Events = slices.Clone(o.Events)
+	o.Migrations = slices.Clone(o.Migrations)
 	n.fillLost(o.Events, owners, examined, found)
 	n.timeline.fillDamage(o.Migrations, found)
 	return o

@@ -30,10 +30,6 @@ func (f *filler) migration(s *step, event *results.Event) (detail string) {
 	}
 	if len(s.passes) > 1 {
 		out.Legs = len(s.passes)
-	} else {
-		event.AtSeconds += movedAfter(s).Seconds() // begin at the first open slot; before that, the migration only counted keys
-		event.Seconds = movedFor(s.moved, s.ended.Sub(s.begun)).Seconds()
-		out.AtSeconds = event.AtSeconds
 	}
 	addMoved(&out, s.moved)
 	fillMovePhases(&out, s.moved)
@@ -168,15 +164,6 @@ func fillKeyByKey(out *results.Migration, s *step) {
 		}
 	}
 	out.ServerSeconds = s.inMigrate.Seconds() / float64(max(1, len(s.passes)))
-}
-
-// movedAfter returns the time from the start of a step until its first slot
-// began to move.
-func movedAfter(s *step) time.Duration {
-	if len(s.moved) == 0 {
-		return 0
-	}
-	return max(0, firstStart(s.moved).Sub(s.begun))
 }
 
 // firstStart returns the time at which the first slot began to move. moved must

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/app/engine/observed"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -17,7 +18,14 @@ func (f *filler) fillObserved() {
 		return
 	}
 	origin := now.Add(time.Duration(f.m.Tally.Origin - onClock))
-	for _, m := range f.runner.others.Migrations() {
+	others := f.runner.others.Migrations()
+	if len(others) > 0 {
+		f.out.Outside = nil
+		if len(f.out.Migrations) == 0 {
+			f.out.Outside = new(observed.Outside(others))
+		}
+	}
+	for _, m := range others {
 		event, migration := m.Record(origin, f.m.Result.Slots)
 		fillP99(&migration, &event)
 		if f.m.Result.Totals.Redirects == nil { // the driver hides them

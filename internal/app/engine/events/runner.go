@@ -23,11 +23,11 @@ import (
 // The durations and limits for running a timeline of events.
 const (
 	eventPrecision = 5 * time.Millisecond // largest delay of an event
-	baselineLead   = 2 * time.Second      // a pause probe begins this long before its event
+	baselineLead   = 2 * time.Second      // a pause probe begins at most this long before its event
 	probeTail      = 200 * time.Millisecond
 	// maxProbedEvents is the largest number of events with a pause probe,
 	// which measures how long slots go unserved. Each probe takes a thread,
-	// and sends 4,000 requests a second around its event.
+	// and sends up to 4,000 requests a second around its event.
 	maxProbedEvents = 8
 	// The recorder keeps separate results for each event's window, the period
 	// during which the event runs. errorLead and errorTail extend the window of
@@ -48,7 +48,7 @@ type Setup struct {
 	Recorder *results.Recorder
 	Workers  int     // of the load's driver
 	Requests int64   // number of requests after which the load ends; 0: none
-	Rate     float64 // of the load; 0: closed loop
+	Rate     float64 // of the load; 0: it has none in advance, as a closed loop or a replay
 	// Witness makes the Runner look for outages in the load's own requests.
 	Witness bool
 	// Observe makes it look for migrations that others make. It needs Witness.
@@ -191,14 +191,14 @@ func (r *Runner) runStep(ctx context.Context, start time.Time, s *step) {
 		}
 		return
 	}
-	if !r.await(ctx, start, max(0, at-baselineLead), timed, 0) {
+	if !r.await(ctx, start, max(at/2, at-baselineLead), timed, requests/2) {
 		return
 	}
-	stop := s.probe.Before(ctx)
+	stop := s.probe.Before(ctx, r.loadRate(start))
 	due := r.await(ctx, start, at, timed, requests) && r.awaitActed(ctx, s.after)
 	stop()
 	if due {
-		stop = s.probe.During(ctx)
+		stop = s.probe.During(ctx, r.loadRate(start), !s.Kind.Has(timeline.MovesSlots))
 		r.carryOut(ctx, s)
 		_ = await.Pause(ctx, probeTail)
 		r.awaitServed(ctx, s)
@@ -258,7 +258,7 @@ func (r *Runner) carryOut(ctx context.Context, s *step) {
 	}
 	s.begun = time.Now()
 	s.openAt, s.haveClock = r.clock.At(s.begun)
-	if s.haveClock {
+	if s.haveClock && !s.Kind.Has(timeline.MovesSlots) { // see moving.go
 		lead := time.Duration(0)
 		if s.Kind.Has(timeline.FailsRequests) {
 			lead = errorLead
@@ -313,7 +313,9 @@ func (r *Runner) awaitServed(ctx context.Context, s *step) {
 
 // conclude records the end of a step, and closes its window in the recorder.
 func (r *Runner) conclude(ctx context.Context, s *step) {
-	s.ended = time.Now()
+	if s.ended.IsZero() { // a migration knows its own end
+		s.ended = time.Now()
+	}
 	switch {
 	case !s.haveClock:
 	case s.Kind.Has(timeline.FailsRequests):

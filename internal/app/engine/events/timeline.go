@@ -23,6 +23,7 @@ type Settings struct {
 	Migrate   int              // number of slots that the flag --migrate moves; 0: none
 	MigrateAt float64          // start of that migration as a share of the run
 	ForP99    bool             // that migration is repeated until it has met enough requests for a p99
+	AllForP99 bool             // so is each migration among the Events
 	Strategy  targets.Strategy // how slots move unless an event says so; "": the target's default
 	Aimed     *slot.Slot       // the slot that gets all requests of the workload; nil: none
 	Duration  time.Duration    // of the measurement; 0: it ends in another way
@@ -43,7 +44,7 @@ func (c *Settings) steps(duration time.Duration) []*step {
 		steps = append(steps, &step{Event: event, byFlag: true, forP99: c.ForP99})
 	}
 	for _, event := range c.Events {
-		steps = append(steps, &step{Event: event})
+		steps = append(steps, &step{Event: event, forP99: c.AllForP99})
 	}
 	order := func(s *step) time.Duration {
 		at, _ := s.Due(max(duration, 1)) // without a duration, events that are due after a share of the requests sort first
@@ -182,6 +183,11 @@ func (t *Timeline) CarriedOut(node int, trait timeline.Traits) (n int64) {
 // that can leave every counter higher than it was before the load.
 func (t *Timeline) ResetsStatistics() bool {
 	return slices.ContainsFunc(t.steps, func(s *step) bool { return strings.Contains(strings.ToUpper(s.Text), "RESETSTAT") })
+}
+
+// SendsCommands reports whether an event sends a command of the user's, which may do anything.
+func (t *Timeline) SendsCommands() bool {
+	return slices.ContainsFunc(t.steps, func(s *step) bool { return s.Kind == timeline.Command })
 }
 
 // ProbeKeys returns the keys of all pause probes.

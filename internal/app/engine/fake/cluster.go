@@ -34,6 +34,7 @@ type Cluster struct {
 	Data       []map[string]string // the keys and values of each node
 	Launched   bool
 	MoveTook   time.Duration // time to move one slot
+	ChecksTook time.Duration // before the first slot of a migration opens, and after its last has moved
 	StartTook  time.Duration
 	SignalTook time.Duration // how long a signal takes to have its effect
 	Dead       map[int]bool
@@ -42,6 +43,8 @@ type Cluster struct {
 
 	OtherStrategies []targets.Strategy // besides key by key
 	MovedBy         []targets.Strategy // of each migration so far
+
+	Opens func(targets.Move) // is called with the lock held when a slot opens; may be nil
 
 	FailsOver    bool
 	Lose, Double string // a key that a migration loses, and a key that it leaves on both nodes
@@ -133,6 +136,9 @@ func (c *Cluster) Stats(context.Context) ([]targets.NodeStats, error) {
 		stats[i].LimitBytes = c.LimitBytes[i]
 		stats[i].UsedBytes = KeyBytes * stats[i].Keys
 		stats[i].RSSBytes = stats[i].UsedBytes
+		if c.Replicated && c.Launched {
+			stats[i].Copies = 1
+		}
 	}
 	return stats, err
 }
@@ -174,6 +180,7 @@ func (c *Cluster) Migrate(ctx context.Context, moves []targets.Move, how targets
 	c.note("migrate %d slots to node %d", len(moves), moves[0].To)
 	c.MovedBy = append(c.MovedBy, how.Strategy)
 	c.Unlock()
+	time.Sleep(c.ChecksTook)
 	var moved []targets.Moved
 	for _, move := range moves {
 		if ctx.Err() != nil {
@@ -187,9 +194,16 @@ func (c *Cluster) Migrate(ctx context.Context, moves []targets.Move, how targets
 		if err != nil {
 			return moved, err
 		}
+		if how.Begin != nil {
+			how.Begin(move)
+		}
 		time.Sleep(takes)
 		moved = append(moved, targets.Moved{Move: move, Keys: c.moveSlot(move), Bytes: 10, Started: started, Took: time.Since(started)})
+		if how.End != nil {
+			how.End(moved[len(moved)-1])
+		}
 	}
+	time.Sleep(c.ChecksTook)
 	return moved, nil
 }
 
@@ -204,6 +218,9 @@ func (c *Cluster) openSlot(move targets.Move, how targets.Migration) (time.Durat
 		c.countersOf(move.To).Evicted += int64(len(c.Data[move.To]))
 		clear(c.Data[move.To])
 		delete(c.Full, move.To)
+	}
+	if c.Opens != nil {
+		c.Opens(move)
 	}
 	if takes, slow := c.SlowSlots[move.Slot]; slow {
 		c.blockedUntil[move.Slot] = time.Now().Add(takes)

@@ -1,12 +1,14 @@
 package observed
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"slotbench/internal/base/hdr"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
@@ -103,4 +105,21 @@ func (m *Migration) exposed(bySlot []int64) float64 {
 		}
 	}
 	return float64(requests) * float64(sent) / float64(max(1, lists.Sum(bySlot))) / float64(len(m.from))
+}
+
+// Outside returns the response times before, between and after all migrations of a measurement.
+func Outside(all []*Migration) results.Latency {
+	counts := map[int64]int64{}
+	var unanswered results.LowerBounds
+	for _, p := range append(lists.Map(all, func(m *Migration) *period { return m.after }), all[0].before) {
+		for _, bar := range hdr.Bars(p.response) {
+			counts[min(bar.To, int64(p.longest))] += bar.Count
+		}
+		if w := p.window(p.from); w != nil && w.LowerBounds > 0 {
+			unanswered = min(cmp.Or(unanswered, w.LowerBounds), w.LowerBounds)
+		}
+	}
+	outside := results.LatencyOf(counts)
+	outside.LowerBounds = unanswered
+	return outside
 }

@@ -20,6 +20,7 @@ type gap struct {
 	successes int64
 	goodDue   int64 // latest due time of a successful request
 	begun     bool
+	aside     bool // the event has not been going on since the latest success
 }
 
 // note adds a request that has ended.
@@ -27,7 +28,9 @@ func (g *gap) note(due, done int64, success bool) {
 	if !g.begun {
 		g.begun, g.since = true, due
 	}
-	g.longest = max(g.longest, done-g.since)
+	if !g.aside {
+		g.longest = max(g.longest, done-g.since)
+	}
 	if success {
 		g.successes++
 		g.since = max(g.since, done)
@@ -43,13 +46,15 @@ func (g *gap) note(due, done int64, success bool) {
 // Each slot is probed by a single client, so its results arrive in the right
 // order even if several workers record them.
 type gaps struct {
-	mu       sync.Mutex     // several workers may record
-	index    map[uint16]int // position of each probed slot in reads, writes and owners
-	reads    []gap
-	writes   []gap
-	requests int64
-	failures int64
-	owners   []servedBy
+	mu         sync.Mutex     // several workers may record
+	index      map[uint16]int // position of each probed slot in reads, writes and owners
+	reads      []gap
+	writes     []gap
+	requests   int64
+	failures   int64
+	owners     []servedBy
+	idle       bool // the event is not going on
+	hasCounted bool // it has been
 }
 
 // servedBy records when a slot's new owner first served a request as the slot's
@@ -89,11 +94,25 @@ func (p *gaps) Record(_ int, r *request.Request) {
 	if s := &p.owners[i]; success && s.first.IsZero() && int(r.Node) == s.node && r.Ask == 0 {
 		s.first = time.Now()
 	}
+	g := &p.reads[i]
 	if r.Write {
-		p.writes[i].note(r.Due, r.Done, success)
-	} else {
-		p.reads[i].note(r.Due, r.Done, success)
+		g = &p.writes[i]
 	}
+	g.note(r.Due, r.Done, success)
+	g.aside = p.idle && (success || g.aside)
+}
+
+// count says whether the event is going on. After its end, each gap counts until its next success.
+func (p *gaps) count(goingOn bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.idle = !goingOn
+	for i := range p.reads {
+		for _, g := range []*gap{&p.reads[i], &p.writes[i]} {
+			g.aside = !goingOn && (g.aside || !p.hasCounted)
+		}
+	}
+	p.hasCounted = p.hasCounted || goingOn
 }
 
 // served reports whether every probed slot has served both a read and a write

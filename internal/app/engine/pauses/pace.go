@@ -1,6 +1,12 @@
 package pauses
 
-import "time"
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"slotbench/internal/text/human"
+)
 
 // A pause probe measures how long slots go unserved. For each slot that it
 // watches, it sends one request per interval, a write and a read in turn. It
@@ -10,7 +16,7 @@ const (
 	maxProbedSlots  = 4
 	probeValueBytes = 64
 
-	// shortestInterval is the shortest interval that PaceFor chooses. With
+	// shortestInterval is the shortest interval that a probe chooses. With
 	// 1 ms and four slots, the probes use 3 % of one CPU on a server that
 	// handles 120,000 operations per second of CPU time.
 	shortestInterval = time.Millisecond
@@ -23,28 +29,28 @@ const (
 	probeShare = 0.1
 )
 
-// Pace says how many of Options.Moves are probed, and how long the interval between two
-// requests to the same slot is.
-type Pace struct {
-	Slots    int
-	Interval time.Duration
+// slotsFor returns how many of Options.Moves are probed beside the Posts: as many as probeShare
+// allows at longestInterval.
+func (o *Options) slotsFor() int {
+	most := max(1, maxProbedSlots-len(o.Posts))
+	if o.Interval > 0 || o.Rate <= 0 {
+		return most
+	}
+	return max(1, min(most, int(probeShare*o.Rate*longestInterval.Seconds())-len(o.Posts)))
 }
 
-// Resolution returns the length of the shortest pause that the probe can see.
-func (p Pace) Resolution() time.Duration { return 2 * p.Interval }
+// intervalAt returns the time between two requests to a slot, beside a load of some rate.
+func (p *Probe) intervalAt(ratePerSec float64) time.Duration {
+	return cmp.Or(p.options.Interval, max(shortestInterval, time.Duration(float64(len(p.targets))/(probeShare*ratePerSec)*1e9)))
+}
 
-// PaceFor returns the pace of the probes during a load. ratePerSec is the rate
-// of the load, or 0 for a closed loop. If userInterval is 0, PaceFor chooses as
-// many slots and as short an interval as probeShare allows beside a number of Options.Posts.
-func PaceFor(userInterval time.Duration, ratePerSec float64, posts int) Pace {
-	most := max(1, maxProbedSlots-posts)
-	switch {
-	case userInterval > 0:
-		return Pace{most, userInterval}
-	case ratePerSec <= 0:
-		return Pace{most, shortestInterval}
+// Describe says what the probes add to the load.
+func (p *Probe) Describe() string {
+	slots := human.Counted(len(p.targets), "slot")
+	if p.options.Interval == 0 && p.options.Rate <= 0 {
+		return fmt.Sprintf("pause probes send up to %.0f %% of the load's rate to %s of each event", 100*probeShare, slots)
 	}
-	budget := probeShare * ratePerSec
-	slots := max(1, min(most, int(budget*longestInterval.Seconds())-posts))
-	return Pace{slots, max(shortestInterval, time.Duration(float64(slots+posts)/budget*1e9))}
+	interval := p.intervalAt(p.options.Rate)
+	return fmt.Sprintf("pause probes send %s to %s of each event, and see pauses from %s on",
+		human.Ops(float64(len(p.targets))/interval.Seconds()), slots, (2 * interval).Round(time.Millisecond/10))
 }

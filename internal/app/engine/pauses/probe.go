@@ -24,11 +24,10 @@ const (
 // Probe measures the pauses of some slots before and during one event. Only one
 // goroutine at a time may call its methods.
 type Probe struct {
-	pace    Pace
-	driver  request.Driver
-	targets []probeTarget
-	seed    uint64
-	count   slot.Count // number of slots of the cluster
+	options  Options
+	driver   request.Driver
+	targets  []probeTarget
+	interval time.Duration // of the last part that has begun
 
 	before, during *gaps // nil: that part has not begun
 	problems       []string
@@ -36,18 +35,19 @@ type Probe struct {
 
 // Options describes a Probe.
 type Options struct {
-	Pace   Pace
-	Moves  []targets.Move // the slots to choose from, with their destinations if they move
-	Posts  []slot.Slot    // are all probed, to see the pauses of their nodes
-	Prefix string         // of the probe's keys
-	Seed   uint64
-	Count  slot.Count // number of slots of the cluster
+	Interval time.Duration  // between two requests to a slot; 0: it follows the rate of the load
+	Rate     float64        // of the load, if that is known in advance
+	Moves    []targets.Move // the slots to choose from, with their destinations if they move
+	Posts    []slot.Slot    // are all probed, to see the pauses of their nodes
+	Prefix   string         // of the probe's keys
+	Seed     uint64
+	Count    slot.Count // number of slots of the cluster
 }
 
 // New returns a probe that sends its requests through driver. Close closes the
 // driver.
 func New(driver request.Driver, o Options) *Probe {
-	return &Probe{pace: o.Pace, driver: driver, targets: probeTargets(o.Moves, o.Pace.Slots, o.Prefix, o.Posts...), seed: o.Seed, count: o.Count}
+	return &Probe{options: o, driver: driver, targets: probeTargets(o.Moves, o.slotsFor(), o.Prefix, o.Posts...)}
 }
 
 // Close closes the probe's connections.
@@ -63,21 +63,32 @@ func (p *Probe) Keys() []string {
 	return lists.Map(p.targets, func(t probeTarget) string { return t.key })
 }
 
-// Before measures the pauses without the event, until stop is called.
-func (p *Probe) Before(ctx context.Context) (stop func()) {
+// Before measures the pauses without the event, beside a load of some rate, until stop is called.
+func (p *Probe) Before(ctx context.Context, ratePerSec float64) (stop func()) {
 	p.before = newGaps(p.targets)
-	return p.send(ctx, p.before)
+	return p.send(ctx, p.before, ratePerSec)
 }
 
-// During measures the pauses of the event, until stop is called.
-func (p *Probe) During(ctx context.Context) (stop func()) {
+// During is like Before for the event. If that has not begun yet, pauses count only after Count.
+func (p *Probe) During(ctx context.Context, ratePerSec float64, begun bool) (stop func()) {
 	p.during = newGaps(p.targets)
-	return p.send(ctx, p.during)
+	p.during.count(begun)
+	return p.send(ctx, p.during, ratePerSec)
 }
 
-func (p *Probe) send(ctx context.Context, sink *gaps) (stop func()) {
+// Count says whether the event is going on. A pause counts in full if it overlaps the event.
+// p may be nil.
+func (p *Probe) Count(goingOn bool) {
+	if p != nil {
+		p.during.count(goingOn)
+	}
+}
+
+func (p *Probe) send(ctx context.Context, sink *gaps, ratePerSec float64) (stop func()) {
+	p.interval = p.intervalAt(ratePerSec)
+	streams := probeLoad(p.targets, p.interval, p.options.Seed)
 	return background.Go(ctx, func(ctx context.Context) {
-		if _, err := p.driver.Run(ctx, p.load(sink, probeLoad(p.targets, p.pace.Interval, p.seed))); err != nil {
+		if _, err := p.driver.Run(ctx, p.load(sink, streams)); err != nil {
 			p.problems = append(p.problems, err.Error())
 		}
 	})
@@ -90,7 +101,7 @@ func (p *Probe) load(sink request.Sink, streams []request.Stream) request.Load {
 		Connections: 1,
 		Pipeline:    probePipeline,
 		DrainNanos:  int64(probeDrain),
-		Slots:       int(p.count),
+		Slots:       int(p.options.Count),
 		Sink:        sink,
 	}
 }
@@ -124,7 +135,7 @@ type Result struct {
 func (p *Probe) Result() Result {
 	r := Result{
 		BeforeMillis: p.before.longestMillis(), DuringMillis: p.during.longestMillis(),
-		ResolutionMillis: millis(p.pace.Resolution()), Problems: p.problems,
+		ResolutionMillis: millis(2 * p.interval), Problems: p.problems,
 	}
 	if r.DuringMillis != nil { // an event may end before a slot's second request, which leaves no gap
 		*r.DuringMillis = max(*r.DuringMillis, r.ResolutionMillis)

@@ -115,22 +115,40 @@ func TestProbeRemover(t *testing.T) {
 // TestPaceFollowsTheRate checks that the probes remain a small share of the
 // load at low rates, and use the finest resolution at high rates.
 func TestPaceFollowsTheRate(t *testing.T) {
-	for rate, want := range map[float64]Pace{
-		0:       {4, time.Millisecond},
-		300:     {1, 33333333},
-		5_000:   {2, 4 * time.Millisecond},
-		100_000: {4, time.Millisecond},
+	moves := []targets.Move{{Slot: 1}, {Slot: 2}, {Slot: 3}, {Slot: 4}, {Slot: 5}}
+	for _, c := range []struct {
+		options  Options
+		rate     float64
+		slots    int
+		interval time.Duration
+	}{
+		{Options{}, 500, 4, 80 * time.Millisecond}, // as in a replay or a closed loop
+		{Options{Rate: 300}, 300, 1, 33333333},
+		{Options{Rate: 5_000}, 5_000, 2, 4 * time.Millisecond},
+		{Options{Rate: 100_000}, 100_000, 4, time.Millisecond},
+		{Options{Rate: 300, Interval: 2 * time.Millisecond}, 300, 4, 2 * time.Millisecond},
 	} {
-		got := PaceFor(0, rate, 0)
-		if got != want {
-			t.Errorf("%g/s: %+v, want %+v", rate, got, want)
-		}
-		if sent := float64(got.Slots) / got.Interval.Seconds(); rate > 0 && sent > 1.001*probeShare*rate {
-			t.Errorf("load of %g/s: the probes send %g/s, which exceeds probeShare", rate, sent)
+		c.options.Moves = moves
+		if p := New(nil, c.options); len(p.Slots()) != c.slots || p.intervalAt(c.rate) != c.interval {
+			t.Errorf("%g/s: %d slots every %s, want %d every %s", c.rate, len(p.Slots()), p.intervalAt(c.rate), c.slots, c.interval)
 		}
 	}
-	if got := PaceFor(2*time.Millisecond, 300, 0); got != (Pace{4, 2 * time.Millisecond}) {
-		t.Errorf("with an explicit interval: got %+v, want 4 slots every 2 ms", got)
+}
+
+func TestOnlyPausesThatOverlapTheEventCount(t *testing.T) {
+	p := newGaps([]probeTarget{{slot: 7}})
+	succeeds := func(at int64) {
+		p.Record(0, &request.Request{Slot: 7, Outcome: request.Outcome{Done: at, Status: request.OK}})
+	}
+	p.count(false)
+	succeeds(1000) // a stall during the mover's checks
+	p.count(true)
+	succeeds(1010)
+	p.count(false)
+	succeeds(1050) // held by the last handover
+	succeeds(3000)
+	if got := p.reads[0].longest; got != 40 {
+		t.Errorf("the longest pause is %d, want 40", got)
 	}
 }
 

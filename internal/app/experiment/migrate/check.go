@@ -7,9 +7,8 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/run"
-	"slotbench/internal/app/run/system"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/size"
-	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets/redis"
@@ -35,7 +34,8 @@ func (e *Experiment) check() (sizes []int64, err error) {
 	case e.Slots < 1 || e.Slots > int(slot.DefaultCount)/e.Nodes:
 		return nil, app.Usagef("--slots %d: want 1 to %d, the slots of one of %d nodes", e.Slots, int(slot.DefaultCount)/e.Nodes, e.Nodes)
 	}
-	if e.AdminOffset != 0 && !slices.ContainsFunc(e.Targets, redis.IsURL) {
+	all := lists.Map(e.Systems, func(s System) string { return s.Target })
+	if e.AdminOffset != 0 && !slices.ContainsFunc(all, redis.IsURL) {
 		return nil, app.Usagef("--admin-port-offset is for an existing Dragonfly cluster (--target redis://host:port)")
 	}
 	for _, strategy := range e.Strategies {
@@ -43,25 +43,27 @@ func (e *Experiment) check() (sizes []int64, err error) {
 			return nil, app.Usagef("--strategy %q: want %s", strategy, human.Enumerate(run.Strategies, "or"))
 		}
 	}
-	for i, target := range e.Targets {
-		e.Targets[i] = endpoint.AddScheme(target)
-		t := system.Options{Target: e.Targets[i]}
-		if !t.Attached() && strings.Contains(target, "@") {
+	for _, s := range e.Systems {
+		if !redis.IsURL(s.Target) && strings.Contains(s.Target, "@") {
 			return nil, app.Usagef("--target: a URL must begin with a scheme, as in redis://user:password@host:port; " +
 				"a comma in a password is %%2C")
 		}
-		if !t.Attached() {
-			t.ServerArgs = e.ServerArgs
+		if err := s.Change(&run.Options{}); err != nil {
+			return nil, app.Usagef("%s: %w", s.Name, err)
 		}
-		if err := t.Check(); err != nil {
+		options := e.options(s, "")
+		if options.Workload != "" || options.Keys != 0 || options.ValueSize != "" || options.Migrate != nil || options.Commands != nil {
+			return nil, app.Usagef("%s: migrate makes its own workload, the same for all systems; to move the slots of another, use loadgen run --migrate N", s.Name)
+		}
+		if err := options.System.Check(); err != nil {
 			return nil, err
 		}
 	}
 	launches := func(target string) bool { return !redis.IsURL(target) }
-	if len(e.ServerArgs) > 0 && !slices.ContainsFunc(e.Targets, launches) {
+	if len(e.ServerArgs) > 0 && !slices.ContainsFunc(all, launches) {
 		return nil, app.Usagef("--server-arg is for servers that loadgen launches; change an existing one with CONFIG SET")
 	}
-	if err := e.Credentials.Check(e.Targets...); err != nil {
+	if err := e.Credentials.Check(all...); err != nil {
 		return nil, app.Usage(err)
 	}
 	for _, text := range e.Sizes {

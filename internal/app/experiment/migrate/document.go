@@ -2,14 +2,20 @@ package migrate
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
+	"strings"
 
+	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/internal/text/plot"
+	"slotbench/internal/text/shell"
 	"slotbench/results"
+	"slotbench/results/compare"
+	"slotbench/results/report"
 	"slotbench/results/tables"
 )
 
@@ -36,52 +42,85 @@ func (r *Report) methods() (all []method) {
 }
 
 // Document implements experiment.Content.
-func (r *Report) Document() *human.Document {
-	methods := r.methods()
-	answer := human.Section{Lead: []human.Line{r.answer()}, Table: largestMoves(methods)}
-	clients := human.Section{Only: human.OffTerminal, Title: "What clients saw"}
-	if slices.ContainsFunc(methods, func(m method) bool { return len(m.rows) > 1 }) { // single points make no curve
-		answer.Charts = bySize(methods, "time of the move", func(row tables.Move) *float64 { return new(row.Seconds * 1e6) })
+func (r *Report) Document() *human.Document { return r.document(output.View{}) }
+
+// document returns the main table for each size, the largest first, and the curves over all sizes.
+func (r *Report) document(view output.View) *human.Document {
+	doc := &human.Document{Title: "Moving slots under load"}
+	sizes := slices.Compact(slices.Sorted(slices.Values(lists.Map(r.Rows, func(m tables.Move) int64 { return m.Keys }))))
+	for _, keys := range slices.Backward(sizes) {
+		section, notices := r.mainTable(keys, view)
+		doc.Notices.Add(notices...)
+		if len(doc.Sections) > 0 {
+			section.Title = human.Counted(keys, "key")
+			section.Role = human.Detail
+			section.Layout = human.Flow
+			section.ID = ""
+			section.Lead = nil // the same conditions
+		}
+		doc.Sections = append(doc.Sections, section)
 	}
-	clients.Charts = slices.Concat(
-		bySize(methods, "pause of a slot, or the probes' resolution", pauseMicros),
-		bySize(methods, "p99 during the move", func(row tables.Move) *float64 { return row.P99DuringUS }))
-	doc := &human.Document{
-		Title:    "Moving slots under load",
-		Sections: slices.Concat([]human.Section{answer}, tables.MigrationTables(r.Rows), []human.Section{clients}),
-		Notices:  slices.Clone(r.Notices),
+	if methods := r.methods(); len(sizes) > 1 { // single points make no curve
+		times := human.Section{Charts: bySize(methods, "migration time", func(row tables.Move) *float64 { return new(row.Seconds * 1e6) })}
+		doc.Sections = slices.Insert(doc.Sections, 1, times)
+		doc.Sections = append(doc.Sections, human.Section{Only: human.OffTerminal, Title: "What clients saw", Charts: slices.Concat(
+			bySize(methods, "longest pause, or the probes' resolution", pauseMicros),
+			bySize(methods, "p99 in migration", func(row tables.Move) *float64 { return row.P99DuringUS }))})
 	}
-	doc.Origin.Subject = tables.Distinct(lists.Map(r.Rows, func(m tables.Move) string { return tables.Subject(m.Target, m.Product) }))
+	doc.Sections = append(doc.Sections, human.Section{Only: human.InCSV, Table: tables.MigrationSummary(r.Rows)})
+	var records []*results.Record
 	for _, m := range r.Rows {
 		doc.Notices.Add(m.Failure()...)
-		doc.Origin.Time = cmp.Or(doc.Origin.Time, m.Started)
-		doc.Origin.Version = cmp.Or(doc.Origin.Version, m.Tool)
+		if m.Record != nil {
+			records = append(records, m.Record)
+		}
 	}
+	doc.Origin = tables.Origin(records...)
+	doc.Commands = tables.Commands(records...)
 	return doc
 }
 
-// answer sums up the harm of all moves.
-func (r *Report) answer() human.Line {
-	done := lists.SumOf(r.methods(), func(m method) int { return len(m.rows) })
-	errors := lists.SumOf(r.Rows, func(m tables.Move) int64 { return m.Errors })
-	harmed := lists.SumOf(r.Rows, func(m tables.Move) int64 { return m.Lost + m.Doubled })
-	line := human.Line{Text: fmt.Sprintf("%d of %s succeeded, with %s and %s lost or duplicated.",
-		done, human.Counted(len(r.Rows), "move"), human.Counted(errors, "error"), human.Counted(harmed, "key"))}
-	if errors+harmed > 0 || done < len(r.Rows) {
-		line.Tone = human.Bad
+// terminalWidth is that of the table, unless a terminal has its own.
+const terminalWidth = 80
+
+// mainTable returns the table of a comparison for the moves of one size, with what their runs have noticed.
+func (r *Report) mainTable(keys int64, view output.View) (human.Section, notice.List) {
+	var sides []compare.Side
+	for _, m := range r.Rows {
+		if m.Keys != keys {
+			continue
+		}
+		side := compare.Side{Name: m.Target, Failure: shell.DropScript(m.Error)}
+		if !strings.Contains(side.Name, "--strategy") {
+			side.Name += " --strategy " + m.Strategy
+		}
+		if m.Record != nil {
+			side.Runs = []compare.Run{{Path: side.Name, Record: firstMove(m.Record)}}
+		}
+		sides = append(sides, side)
 	}
-	return line
+	c, err := compare.Compare(versus.NumberSameNames(sides), compare.Options{Primary: migrationTime})
+	if err != nil { // no run is whole, and the notices say why
+		return human.Section{Lead: []human.Line{{Text: "No move of " + human.Counted(keys, "key") + " succeeded.", Tone: human.Bad}}}, r.Notices
+	}
+	if view.Medium == human.OnTerminal {
+		view.Width = cmp.Or(view.Width, terminalWidth)
+	}
+	view.Medium = human.OnTerminal // the table is the same everywhere
+	whole := report.ComparisonOutput(c, nil, "").Document(view)
+	return whole.Sections[0], whole.Notices.Where(func(n notice.Notice) bool { return slices.ContainsFunc(r.Notices, n.Same) })
 }
 
-// largestMoves returns a table with the largest move of each method.
-func largestMoves(methods []method) *human.Table {
-	t := human.NewTable("largest move", "keys", "time", "pause", "verdict").Texts(4)
-	for _, m := range methods {
-		row := m.rows[len(m.rows)-1]
-		pause := human.Optional(row.PauseMillis, func(ms float64) string { return tables.Pause(ms, row.Resolution) })
-		t.Add(m.name, human.Count(row.Keys), human.Seconds(row.Seconds), pause, row.Verdict)
+var migrationTime, _ = compare.MetricNamed("migration")
+
+// firstMove returns a record with only its first migration. Older releases added a second for the p99.
+func firstMove(rec *results.Record) *results.Record {
+	if len(rec.Migrations) < 2 || rec.Migrations[1].Error != "" {
+		return rec
 	}
-	return t
+	first := *rec
+	first.Migrations = rec.Migrations[:1]
+	return &first
 }
 
 func pauseMicros(row tables.Move) *float64 {

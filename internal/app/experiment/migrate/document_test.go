@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"regexp"
 	"strings"
 	"testing"
 
@@ -11,24 +10,25 @@ import (
 	"slotbench/results/tables"
 )
 
-func TestTablesFitATerminalAndNameEveryMove(t *testing.T) {
-	r := &Report{Rows: []tables.Move{{MigrationRow: tables.MigrationRow{
-		Target: "local:valkey", Product: "valkey 9.1.0", Strategy: "key-by-key", Keys: 100_000, ValueBytes: 1024,
-		Seconds: 0.0902, MBPerSec: 0.968, PauseMillis: new(18.8), Resolution: 2,
-		P99BeforeUS: new(6070.0), P99AfterUS: new(30400.0), Moved: 12_345, Ask: 12_345, Verdict: results.ClientBound,
-	}}}}
+func TestMovesStandSideBySide(t *testing.T) {
+	move := func(strategy string, seconds float64) tables.Move {
+		m := tables.Move{MigrationRow: tables.MigrationRow{Target: "local:valkey", Keys: 700, ValueBytes: 1024}}
+		m.Fill(&results.Record{
+			Config: results.Config{Target: "local:valkey"}, Target: results.Target{Product: "valkey", Version: "9.1.0"},
+			Totals: results.Totals{Requests: 1000}, Verdict: results.Verdict{Status: results.Valid},
+			Migrations: []results.Migration{{Strategy: strategy, Slots: 2, Seconds: seconds}, {Slots: 2, Seconds: seconds}}, // as older releases moved
+		})
+		return m
+	}
+	failed := tables.Move{MigrationRow: tables.MigrationRow{Target: "local:redis", Strategy: "atomic", Keys: 700, Error: "it is too old"}}
+	r := &Report{Rows: []tables.Move{move("key-by-key", 2), move("atomic", 0.5), failed}}
 	var out strings.Builder
 	if err := r.Output().Write(&out, report.FormatTable, human.Style{Width: 80}); err != nil {
 		t.Fatal(err)
 	}
-	text := out.String()
-	named := regexp.MustCompile(`local:valkey +key-by-key +100,000 `).FindAllString(text, -1)
-	if len(named) != 3 || strings.Count(text, " target ") != 3 {
-		t.Errorf("want three whole tables:\n%s", text)
-	}
-	for _, head := range tables.AllMigrationColumns(nil).Table.Heads() {
-		if !strings.Contains(text, strings.TrimPrefix(head, "p99 ")) {
-			t.Errorf("no column %q in\n%s", head, text)
+	for _, want := range []string{"migration time 2.00 s 500 ms –", "method key by key atomic –", "VALID VALID no result*", "* it is too old"} {
+		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
+			t.Errorf("want %q in:\n%s", want, &out)
 		}
 	}
 }

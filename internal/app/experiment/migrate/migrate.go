@@ -28,13 +28,14 @@ const DefaultRate = 5000.0
 // Experiment describes the migrations to measure. Each field has the flag of the
 // same name.
 type Experiment struct {
-	Targets    []string
-	Strategies []string // none: all that a target supports
-	Sizes      []string // numbers of keys
-	Bytes      []string // further sizes, as the sum of the values
-	ValueBytes int
-	Slots      int
-	Rate       float64
+	Systems     []System
+	Strategies  []string // none: all that a target supports
+	Sizes       []string // numbers of keys
+	Bytes       []string // further sizes, as the sum of the values
+	ValueBytes  int
+	Slots       int
+	Rate        float64
+	PauseProbes string
 
 	Nodes         int
 	Binary        string
@@ -50,6 +51,14 @@ type Experiment struct {
 	Confirm func(ctx context.Context, warning string) error
 
 	keys []int64 // all sizes; set by Prepare
+}
+
+// System is a target with flags of its own.
+type System struct {
+	Name   string // as the user typed it, without passwords
+	Target string
+	// Change applies its flags to the common options.
+	Change func(*run.Options) error
 }
 
 // Prepare implements experiment.Experiment.
@@ -68,23 +77,26 @@ var table = experiment.Table[tables.Move]{
 func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*Report, error) {
 	found := &Report{dir: runner.Folder}
 	var failures []error
-	for _, target := range e.Targets {
-		strategies, err := e.strategiesOf(ctx, target)
-		if err != nil {
-			return found, fmt.Errorf("target %s: %w", endpoint.Redacted(target), err)
+	for _, s := range e.Systems {
+		strategies, err := e.strategiesOf(ctx, s)
+		if err != nil && (len(e.Systems) == 1 || ctx.Err() != nil) {
+			return found, fmt.Errorf("target %s: %w", s.Name, err)
 		}
-		agreed, err := e.ask(ctx, runner.Runner, target, strategies[0])
+		if err != nil { // its runs fail for the same reason, and keep their places in the table
+			strategies = []string{string(targets.KeyByKey)}
+		}
+		agreed, err := e.ask(ctx, runner.Runner, s, strategies[0])
 		if err != nil {
 			return found, errors.Join(append(failures, err)...)
 		}
 		point := func(strategy string, keys int64) experiment.Point[tables.Move] {
-			return e.point(runner, target, strategy, keys, agreed)
+			return e.point(runner, s, strategy, keys, agreed)
 		}
 		table := table
-		table.OneTarget = redis.IsURL(target)
+		table.OneTarget = redis.IsURL(s.Target)
 		rows, err := table.Measure(ctx, runner, experiment.Grid(strategies, e.keys, experiment.BySetting, point))
 		if rows == nil {
-			removeWorkload(runner.Path(runFolder(target, strategies[0], e.keys[0])))
+			removeWorkload(runner.Path(runFolder(s.Name, strategies[0], e.keys[0])))
 		}
 		found.Rows = append(found.Rows, rows...)
 		found.Notices = runner.Notices()
@@ -95,8 +107,8 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 
 // ask asks the user once for all runs on a target, with the figures of the largest. It
 // returns the question to which the user has agreed.
-func (e *Experiment) ask(ctx context.Context, runner *run.Runner, target, strategy string) (run.Question, error) {
-	options := e.options(target, strategy)
+func (e *Experiment) ask(ctx context.Context, runner *run.Runner, s System, strategy string) (run.Question, error) {
+	options := e.options(s, strategy)
 	if e.Confirm == nil || !options.System.Attached() {
 		return run.Question{}, nil
 	}
@@ -113,20 +125,24 @@ func (e *Experiment) ask(ctx context.Context, runner *run.Runner, target, strate
 		"with the keys that they hold, and then moves them back.", question.Text))
 }
 
-// options returns the options of the runs on a target, without a workload.
-func (e *Experiment) options(target, strategy string) run.Options {
-	options := run.Options{System: e.system(target), Rate: &e.Rate, Strategy: strategy, PauseProbes: "1ms"}
+// options returns the options of the runs on a system, without a workload.
+func (e *Experiment) options(s System, strategy string) run.Options {
+	options := run.Options{System: e.system(s.Target), Rate: new(e.Rate), PauseProbes: e.PauseProbes}
 	options.PreloadRate = e.PreloadRate
 	if options.System.Attached() {
 		options.AllowData = e.AllowData
 		options.AllowEviction = e.AllowEviction
 	}
+	_ = s.Change(&options) // check has reported its error
+	options.Strategy = cmp.Or(options.Strategy, strategy)
 	return options
 }
 
 // runFolder returns the name of the folder of one run.
-func runFolder(target, strategy string, keys int64) string {
-	return fmt.Sprintf("%s-%s-%d", rundir.FileName(endpoint.Redacted(target)), strategy, keys)
+func runFolder(name, strategy string, keys int64) string {
+	const most = 150 // of a name, which may have long paths
+	name = rundir.FileName(tables.WithoutSecret(name))
+	return fmt.Sprintf("%s-%s-%d", name[max(0, len(name)-most):], strategy, keys)
 }
 
 // pointName returns the name of one run in a message.
@@ -135,17 +151,17 @@ func pointName(target, strategy string, keys int64) string {
 }
 
 // point returns the point for a target that moves a number of keys by a strategy.
-func (e *Experiment) point(runner *experiment.Runner, target, strategy string, keys int64, agreed run.Question) experiment.Point[tables.Move] {
-	shown := endpoint.Redacted(target)
-	dir := runFolder(target, strategy, keys)
-	options := agreed.Agreed(e.options(target, strategy))
+func (e *Experiment) point(runner *experiment.Runner, s System, strategy string, keys int64, agreed run.Question) experiment.Point[tables.Move] {
+	shown := s.Name
+	dir := runFolder(shown, strategy, keys)
+	options := agreed.Agreed(e.options(s, strategy))
 	options.Workload = filepath.Join(runner.Path(dir), workloadFile)
 	return experiment.Point[tables.Move]{
 		Name: pointName(shown, strategy, keys),
 		Row:  tables.Move{MigrationRow: tables.MigrationRow{Target: shown, Strategy: strategy, Keys: keys, ValueBytes: e.ValueBytes, Slots: e.Slots}},
 		Run: func(*tables.Move) (experiment.RunSpec, error) {
 			title := fmt.Sprintf("%s: %s, %d keys in %d slot(s)", shown, strategy, keys, e.Slots)
-			r := experiment.RunSpec{Options: options, Folder: dir, Title: title, UntilEvents: true}
+			r := experiment.RunSpec{Options: options, Folder: dir, Title: title, UntilEvents: true, MigrateForP99: true}
 			return r, writeWorkload(options.Workload, e.workload(keys))
 		},
 	}
@@ -170,11 +186,15 @@ func (e *Experiment) system(target string) system.Options {
 // strategiesOf returns the migration strategies to measure on a target: those
 // the user gave, or else all that the target supports. In the latter case it
 // briefly opens the target to find out.
-func (e *Experiment) strategiesOf(ctx context.Context, target string) (list []string, err error) {
+func (e *Experiment) strategiesOf(ctx context.Context, s System) (list []string, err error) {
+	own := e.options(s, "")
+	if own.Strategy != "" {
+		return []string{own.Strategy}, nil
+	}
 	if len(e.Strategies) > 0 {
 		return e.Strategies, nil
 	}
-	options := e.system(target)
+	options := own.System
 	options.Atomic = true // needed for the target to report whether it supports atomic migrations
 	err = options.With(ctx, func(cluster targets.Cluster) error {
 		about, err := cluster.Describe(ctx)

@@ -5,12 +5,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -30,7 +32,9 @@ func (r *Report) Output() output.Report {
 	if len(r.Rows) == 0 {
 		return output.Report{}
 	}
-	return experiment.Output(r, r.dir)
+	out := experiment.Output(r, r.dir)
+	out.Document = func(view output.View) *human.Document { return experiment.Finish(r.document(view), view, r.dir) }
+	return out
 }
 
 // CSV implements experiment.Content.
@@ -83,7 +87,7 @@ func read(dir string) (experiment.Report, error) {
 			return nil, app.Usagef("%s is no run of loadgen migrate: name the folders of the runs themselves", run.Path)
 		}
 		row := tables.Move{MigrationRow: planned}
-		row.Target = run.Record.Config.Target
+		row.Target = strings.Join(append([]string{run.Record.Config.Target}, run.Record.Config.SystemFlags...), " ")
 		row.Fill(run.Record)
 		found.Rows = append(found.Rows, row)
 		points = append(points, compare.Side{Name: pointName(row.Target, row.Strategy, row.Keys), Runs: []compare.Run{run}})

@@ -11,7 +11,6 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"slotbench/internal/app/run/rundir"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -24,12 +23,6 @@ const (
 	migratedSlot   = 1234
 	backgroundKeys = 10_000
 	slotWeight     = 10 // percentage of the requests that use keys in the moving slots
-	// If a slot has fewer bytes than quickBytes and fewer keys than
-	// quickKeys, it moves too fast to measure a p99 during one move. It
-	// then moves back and forth until there are enough requests.
-	quickBytes     = 100_000_000
-	quickKeys      = 50_000
-	repeatAt       = 4 * time.Second
 	migrateEventAt = 2 * time.Second
 )
 
@@ -65,7 +58,7 @@ func (e *Experiment) workload(keys int64) *workloads.Spec {
 		moving,
 		{Name: "background", Key: "background:%d", Share: new(float64(backgroundKeys)), Weight: new(100.0 - slotWeight)},
 	}
-	spec.Events = lists.Map(e.events(keys, slots), timeline.Format)
+	spec.Events = []string{timeline.Format(timeline.Event{At: migrateEventAt, Kind: timeline.Migrate, Ranges: []slot.Range{slots}})}
 	return spec
 }
 
@@ -76,21 +69,6 @@ func evenly(keys, slots int64) string {
 		each[i] = strconv.FormatInt((i+1)*keys/slots-i*keys/slots, 10)
 	}
 	return strings.Join(each, " ")
-}
-
-// events returns the migration. If the slots are small, a second event moves them
-// back and forth, until there are enough requests for a p99.
-func (e *Experiment) events(keys int64, slots slot.Range) []timeline.Event {
-	once := timeline.Event{At: migrateEventAt, Kind: timeline.Migrate, Ranges: []slot.Range{slots}}
-	if keys >= quickKeys || keys*int64(e.ValueBytes) >= quickBytes {
-		return []timeline.Event{once}
-	}
-	const spare = 1.5
-	length := time.Duration(spare * results.MinWindowSamples / e.Rate * float64(time.Second)).Round(time.Millisecond)
-	again := once
-	again.At = repeatAt
-	again.For = max(length, time.Millisecond)
-	return []timeline.Event{once, again}
 }
 
 // writeWorkload writes a workload file. The run reads it, so that the file shows

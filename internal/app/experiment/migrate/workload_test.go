@@ -11,11 +11,10 @@ import (
 )
 
 // TestMigrateWorkload checks the workload for a row. It must be valid, and its
-// keys must be in the moving slot. If the slot is so small that it moves too
-// fast, it must move back and forth.
+// keys must be in the moving slot.
 func TestMigrateWorkload(t *testing.T) {
 	o := &Experiment{ValueBytes: 100, Rate: 5000, Slots: 1}
-	for keys, events := range map[int64]int{1: 2, 100: 2, 100_000: 1} {
+	for _, keys := range []int64{1, 100, 100_000} {
 		spec, w := compileMigrateWorkload(t, o, keys)
 		inSlot := int64(0)
 		for i := range w.Keys() {
@@ -23,11 +22,8 @@ func TestMigrateWorkload(t *testing.T) {
 				inSlot++
 			}
 		}
-		if inSlot != keys || len(spec.Events) != events {
-			t.Errorf("%d keys in the slot, want %d; %d events, want %d", inSlot, keys, len(spec.Events), events)
-		}
-		if events > 1 && !strings.HasSuffix(spec.Events[1], " for=300ms") {
-			t.Errorf("%d keys: event is %q, want for=300ms (1500 requests at 5000/s)", keys, spec.Events[1])
+		if inSlot != keys || len(spec.Events) != 1 {
+			t.Errorf("%d keys in the slot, want %d; %d events, want 1", inSlot, keys, len(spec.Events))
 		}
 	}
 }

@@ -30,6 +30,7 @@ var units = map[compare.Unit]unit{
 	compare.Seconds:   {human.Seconds, plot.Seconds},
 	compare.Bytes:     {human.Bytes[float64], plot.Bytes},
 	compare.Share:     {human.Percent, plot.Percent},
+	gate.Ratio:        {human.Ratio, plot.Count},
 }
 
 func unitOf(m *compare.Metric) unit {
@@ -46,6 +47,9 @@ func (r *Result) Document() *human.Document {
 	chart := human.Section{Charts: []human.Chart{r.chart(r.metric)}}
 	answer := human.Section{Title: "What the runs show", Notes: human.Say(r.Answer...)}
 	doc := &human.Document{Title: r.title(), Origin: r.origin, Sections: []human.Section{r.overview(), chart, answer}, Notices: r.allNotices()}
+	if r.sample != nil {
+		doc.Commands = tables.Commands(r.sample)
+	}
 	if r.lacksMetric() {
 		doc.Sections = []human.Section{{Lead: answer.Notes}}
 	}
@@ -209,7 +213,8 @@ func (r *Result) section(c *Curve) human.Section {
 			human.Shown(efficiency), human.Shown(p.Against.factor()).With("change_ratio", p.Against.number()),
 			human.Shown(p.figure(other.Name).text(formatOf(other))),
 			tables.WithNotices(human.Shown(p.verdictText()).With("limited_by", p.LimitedBy).With("verdict", p.Verdict), notices).
-				With("skew_ratio", p.figure(skew).number()).With("bounds", p.bounds(r.Metric)).With("connections", tables.If(p.Connections > 0, p.Connections)))
+				With("skew_ratio", p.figure(skew).number()).With("bounds", p.bounds(r.Metric)).With("connections", tables.If(p.Connections > 0, p.Connections)).
+				WithAdded("migration_s", p.figure(migration).number()).WithAdded("p99_outside_us", cmp.Or(p.figure(outsideP99), p.figure(p99)).number()))
 	}
 	s.Table = t.WithoutEmpty()
 	products := slices.Compact(lists.Map(c.where(func(p *Point) bool { return p.Failure == "" }), func(p *Point) string { return p.Product }))

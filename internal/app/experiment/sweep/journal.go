@@ -25,15 +25,16 @@ const schema = 1
 
 // journal is the content of journalFile.
 type journal struct {
-	Schema     int       `json:"schema"`
-	Identity   string    `json:"identity"` // see Experiment.identity
-	Systems    []string  `json:"systems"`
-	Varied     []Setting `json:"varied"`
-	Metric     string    `json:"metric"`
-	Rounds     int       `json:"rounds"`        // as planned
-	TurnMillis float64   `json:"turn_millis"`   // 0: whole runs
-	Why        string    `json:"why,omitempty"` // why the turns are longer than usual, or there are none
-	Runs       []int     `json:"runs"`          // for each point, the number of its complete runs
+	Schema       int       `json:"schema"`
+	Identity     string    `json:"identity"` // see Experiment.identity
+	Systems      []string  `json:"systems"`
+	Varied       []Setting `json:"varied"`
+	Metric       string    `json:"metric"`
+	Rounds       int       `json:"rounds"`                  // as planned
+	TurnMillis   float64   `json:"turn_millis"`             // 0: whole runs
+	Why          string    `json:"why,omitempty"`           // why the turns are longer than usual, or there are none
+	Runs         []int     `json:"runs"`                    // for each point, the number of its complete runs
+	WorkloadKeys int64     `json:"workload_keys,omitempty"` // as in Experiment
 	// Files holds digests of the files that the values or the traffic come from, by their paths.
 	Files map[string]string `json:"files,omitempty"`
 	// Common holds the connections of each point, if pilots have chosen them.

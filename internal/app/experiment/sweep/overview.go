@@ -1,61 +1,128 @@
 package sweep
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
+	"slotbench/results/tables"
 )
 
 // marks holds the signs of the notes below a table.
 var marks = []string{"*", "†", "‡", "§"}
 
-// overview returns the table with which a report begins: a row for each value of the first
-// setting, and two columns for each curve.
+// overview returns the table with which a report begins, below its conditions.
 func (r *Result) overview() human.Section {
 	markOf, notes := r.footnotes()
-	heads := []string{r.Varied[0].Name}
-	for _, c := range r.Curves {
-		heads = append(heads, r.columnName(&c), "")
+	table := r.bySystem
+	if len(r.journal.Systems) == 1 {
+		table = r.byMetric
 	}
-	t := human.NewTable(heads...).Numbers(0)
-	hasRatios := false
-	for i, value := range r.Varied[0].Values {
-		row := []string{value}
-		for _, c := range r.Curves {
-			p := &c.Points[i]
-			figure := human.None
-			if e := p.figure(r.Metric); e != nil && e.Kind != assess.Unknown {
-				figure = e.text(formatOf(r.metric))
-			}
-			ratio := ""
-			if first := &c.Points[0]; i > 0 && p.isMeasured(r.Metric) && first.isMeasured(r.Metric) {
-				ratio = p.over(first, len(c.Points)-1).factor()
-			}
-			hasRatios = hasRatios || ratio != ""
-			row = append(row, figure+markOf[p.LimitedBy], ratio)
-		}
-		t.Add(row...)
-	}
+	t := table(markOf).WithoutEmpty()
+	hasRatios := slices.ContainsFunc(t.Rows, func(row []string) bool { return strings.Contains(strings.Join(row[1:], ""), "×") })
 	if hasRatios && r.Rounds < compare.MinRuns {
 		notes = append(notes, fmt.Sprintf("× is the ratio to the first row; ~: untested, which needs --runs %d", compare.MinRuns))
 	} else if hasRatios {
 		notes = append(notes, "× is the ratio to the first row; with ~, chance may explain it")
 	}
-	return human.Section{Table: t.WithoutEmpty(), Notes: human.Say(notes...)}
+	if len(r.journal.Systems) == 1 && !r.hasFigure(migration) {
+		notes = append(notes, "no slot migrated: add --migrate 100, with --nodes 2 or more")
+	}
+	return human.Section{Lead: r.conditions(), Table: t, Notes: human.Say(notes...)}
+}
+
+// conditions says on which CPUs the sweep ran, and whether it had fewer keys than its workload.
+func (r *Result) conditions() (lines []human.Line) {
+	if r.sample == nil {
+		return nil
+	}
+	if all, used := r.journal.WorkloadKeys, r.sample.Config.Keys; used < all {
+		lines = human.Say(fmt.Sprintf("Only %s of the workload's %s were used: --keys %d uses all", human.Count(used), human.Counted(all, "key"), all))
+	}
+	if cpus := tables.CPUs(r.sample); cpus != "" {
+		lines = append(lines, human.Say("CPUs: "+cpus+", "+tables.Placement(r.sample))...)
+	}
+	return lines
+}
+
+// byMetric returns a row for each point of the only system, with the figures of a comparison.
+func (r *Result) byMetric(markOf map[string]string) *human.Table {
+	latency, latencyTitle := p99, "p99"
+	if r.hasFigure(migration) && r.hasFigure(outsideP99) {
+		latency, latencyTitle = outsideP99, "p99 outside"
+	}
+	titles := map[string]string{throughput: throughput, latency: latencyTitle, migration: migration, skew: "slot skew"}
+	metrics := []string{throughput, latency, migration, skew}
+	if !slices.Contains(metrics, r.Metric) {
+		metrics = slices.Insert(metrics, 0, r.Metric)
+	}
+	heads := lists.Map(r.Varied, func(s Setting) string { return s.Name })
+	for _, metric := range metrics {
+		if heads = append(heads, cmp.Or(titles[metric], r.metric.Title)); metric == r.Metric {
+			heads = append(heads, "")
+		}
+	}
+	t := human.NewTable(heads...).Numbers(0)
+	for _, c := range r.Curves {
+		for i, p := range c.Points {
+			row := []string{p.Value, c.Second}[:len(r.Varied)]
+			for _, metric := range metrics {
+				if metric == r.Metric {
+					row = append(row, r.primaryCells(&c, i, markOf)...)
+				} else {
+					row = append(row, p.figureText(metricNamed(metric)))
+				}
+			}
+			t.Add(row...)
+		}
+	}
+	return t
+}
+
+// bySystem returns a row for each value of the first setting, and two columns for each curve.
+func (r *Result) bySystem(markOf map[string]string) *human.Table {
+	heads := []string{r.Varied[0].Name}
+	for _, c := range r.Curves {
+		heads = append(heads, c.Name, "")
+	}
+	t := human.NewTable(heads...).Numbers(0)
+	for i, value := range r.Varied[0].Values {
+		row := []string{value}
+		for _, c := range r.Curves {
+			row = append(row, r.primaryCells(&c, i, markOf)...)
+		}
+		t.Add(row...)
+	}
+	return t
+}
+
+// primaryCells returns the primary metric of a point with its mark, and its ratio to the first point.
+func (r *Result) primaryCells(c *Curve, i int, markOf map[string]string) []string {
+	p, first := &c.Points[i], &c.Points[0]
+	ratio := ""
+	if i > 0 && p.isMeasured(r.Metric) && first.isMeasured(r.Metric) {
+		ratio = p.over(first, len(c.Points)-1).factor()
+	}
+	return []string{p.figureText(r.metric) + markOf[p.LimitedBy], ratio}
+}
+
+func (p *Point) figureText(m *compare.Metric) string {
+	if e := p.figure(m.Name); e != nil && e.Kind != assess.Unknown {
+		return e.text(formatOf(m))
+	}
+	return human.None
+}
+
+func (r *Result) hasFigure(metric string) bool {
+	return r.has(func(p Point) bool { return p.figure(metric) != nil })
 }
 
 func (p *Point) isMeasured(metric string) bool { return p.Figures[metric].Kind == assess.Measured }
-
-// columnName returns the name of a curve, without a system that all curves share.
-func (r *Result) columnName(c *Curve) string {
-	if len(r.journal.Systems) == 1 && len(r.Varied) > 1 {
-		return r.Varied[1].at(c.Second)
-	}
-	return c.Name
-}
 
 // footnotes returns the mark of each limit that a point has, and the lines that explain them.
 func (r *Result) footnotes() (markOf map[string]string, notes []string) {

@@ -21,6 +21,8 @@ const (
 	p50        = "p50"
 	p99        = "p99"
 	skew       = "skew"
+	migration  = "migration"
+	outsideP99 = "outside.p99"
 )
 
 // Result is what a sweep has found. It is the output of --format json.
@@ -192,7 +194,11 @@ func (p *Point) fill(metrics []*compare.Metric, runs []*results.Record) error {
 	p.Verdict = compare.VerdictOf(runs)
 	assessed := assess.All(runs)
 	p.setLimit(metrics[0], assessed, runs[0].Target.Launched)
-	for i, m := range append(slices.Clone(metrics), metricNamed(skew)) {
+	metrics = append(slices.Clone(metrics), metricNamed(skew))
+	if len(runs[0].Migrations) > 0 {
+		metrics = append(metrics, metricNamed(migration), metricNamed(outsideP99))
+	}
+	for i, m := range metrics {
 		pooled, err := compare.Pool(m, runs)
 		if i == 0 {
 			p.primary, p.lacking = pooled, err

@@ -105,6 +105,7 @@ func (e *Experiment) identity() (string, error) {
 			return "", err
 		}
 		o.CommandLine = nil
+		o.SystemFlags = nil
 		o.System.Target = endpoint.Redacted(o.System.Target)
 		o.Agents = agents.Options{Count: o.Agents.Count}
 		o.System.TLS.Made = nil

@@ -173,8 +173,8 @@ func TestTableMarksALowerBound(t *testing.T) {
 		t.Errorf("want a lower bound only at the first of %+v", points)
 	}
 	lead := r.Document().Sections[0]
-	if rows := fmt.Sprint(lead.Table.Rows); strings.Count(rows, "≥") != 1 || strings.Count(rows, "*") != 1 || strings.Contains(rows, "×") || len(lead.Notes) != 1 {
-		t.Errorf("want one marked bound, no ratio to it, and one note: %s, %v", rows, lead.Notes)
+	if rows := fmt.Sprint(lead.Table.Rows); strings.Count(rows, "≥") != 1 || strings.Count(rows, "*") != 1 || strings.Contains(rows, "×") || len(lead.Notes) != 2 {
+		t.Errorf("want one marked bound, no ratio to it, and notes on it and on migrations: %s, %v", rows, lead.Notes)
 	}
 }
 

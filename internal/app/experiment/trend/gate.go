@@ -24,7 +24,7 @@ func (h *History) judge(gates []compare.Gate) {
 		if !s.Current {
 			continue
 		}
-		anyValid := slices.ContainsFunc(s.Runs[s.newestBatch().First:], func(r Run) bool { return r.Verdict == results.Valid })
+		anyValid := slices.ContainsFunc(s.assessed[s.newestBatch().First:], (*assess.Assessment).IsSound)
 		for _, g := range gates {
 			r := s.judge(g)
 			if why := s.whyAmbiguous(g, r.Outcome); why != "" {

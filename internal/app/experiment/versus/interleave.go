@@ -3,12 +3,10 @@ package versus
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -21,6 +19,7 @@ import (
 	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
@@ -82,7 +81,6 @@ func (e *Experiment) checkTurns(progress run.Progress) error {
 func (s *series) takeTurns(ctx context.Context) error {
 	parts := lists.Map(s.Sides, func(*Side) *experiment.Runner { return s.runner.Part() })
 	plan := interleave.Plan{
-		Sides:  lists.Map(s.Sides, func(c *Side) string { return c.Name }),
 		Length: s.Turns, Measured: cmp.Or(s.Sides[0].Options.Duration, engine.DefaultDuration),
 		Fixed: !s.Adapts, WatchHoldup: machine.WatchHoldup,
 	}
@@ -91,17 +89,27 @@ func (s *series) takeTurns(ctx context.Context) error {
 	kept := time.Now() // when the first start began that has not been dropped
 	interim := ""
 	for n, made := 0, 0; made < s.Runs; n++ {
+		active := s.active()
+		if len(active) < 2 {
+			return s.measureLast(ctx, made)
+		}
+		plan.Sides = lists.Map(active, func(i int) string { return s.Sides[i].Name })
 		seed := s.order.Seed + uint64(n)
 		s.progress.BeginRun("start %d%s%s", made+1, s.timeLeft(began, kept, made, most), interim)
 		schedule = schedule.Next(plan, seed)
 		if err := s.startAll(ctx, parts, schedule, n, seed); err != nil {
-			return fmt.Errorf("start %d: %w", made+1, err)
+			return err
 		}
 		if ctx.Err() != nil {
 			return fmt.Errorf("%w after %d complete repetitions", context.Cause(ctx), made)
 		}
-		if tooShort := schedule.TooShort(); tooShort != nil && s.Adapts && !s.interrupted() {
-			s.stalls[tooShort.Side] = max(s.stalls[tooShort.Side], tooShort.Stall)
+		if len(s.active()) < len(active) { // the others repeat this start
+			schedule = nil
+			continue
+		}
+		if tooShort := schedule.TooShort(); tooShort != nil && s.Adapts {
+			side := active[tooShort.Side]
+			s.stalls[side] = max(s.stalls[side], tooShort.Stall)
 			plan = lengthened(plan, tooShort, s.Most-time.Since(began))
 			s.progress.Say("%s", plan.Why)
 			if err := s.dropRuns(); err != nil {
@@ -133,6 +141,15 @@ func (s *series) takeTurns(ctx context.Context) error {
 	return nil
 }
 
+// measureLast gives one run to the only side that is left, unless it has some.
+func (s *series) measureLast(ctx context.Context, made int) error {
+	if made > 0 {
+		return nil
+	}
+	s.Runs = 1
+	return s.blocks(ctx)
+}
+
 // The limits of lengthened turns, and of the whole runs that replace them.
 const (
 	turnUnit       = 10 * time.Millisecond
@@ -158,11 +175,6 @@ func lengthened(plan interleave.Plan, tooShort *interleave.TooShort, left time.D
 	plan.Measured = plan.Length
 	plan.Why = fmt.Sprintf("%s: using whole runs of %s instead", why, plan.Length)
 	return plan
-}
-
-// interrupted reports whether the last run of any side is partial.
-func (s *series) interrupted() bool {
-	return slices.ContainsFunc(s.sides, func(side compare.Side) bool { return side.Runs[len(side.Runs)-1].Record.Partial != "" })
 }
 
 // dropRuns forgets all runs so far, because their turns were too short. Earlier
@@ -226,33 +238,50 @@ func interimChanges(c *compare.Comparison) string {
 	return text + " so far"
 }
 
-// startAll launches every side once, and loads them all in turns. parts holds a
-// runner for each side.
+// startAll launches every active side once, and loads them all in turns. parts holds a
+// runner for each side. The first side to fail ends the runs of all, which then do not count.
 func (s *series) startAll(ctx context.Context, parts []*experiment.Runner, schedule *interleave.Scheduler, n int, seed uint64) error {
-	records, errs := make([]*results.Record, len(s.Sides)), make([]error, len(s.Sides))
+	records := make([]*results.Record, len(s.Sides))
 	name := func(i int) string { return runFolder(n*len(s.Sides)+i, i) }
+	var failed struct {
+		once sync.Once
+		side int
+		err  error
+	}
 	var sides sync.WaitGroup
-	for i := range s.Sides {
+	for place, i := range s.active() {
 		sides.Go(func() {
-			seat := schedule.Participant(i)
+			seat := schedule.Participant(place)
 			defer seat.Leave()
 			r := s.run(i, seed, name(i))
 			r.Participant = seat
 			r.DroppedStall = s.stalls[i]
-			if i > 0 {
+			if place > 0 {
 				r.Options.Metrics = "" // only the first side can use the address of --metrics
 			}
-			records[i], errs[i] = parts[i].Run(ctx, r)
+			record, err := parts[i].Run(ctx, r)
+			if records[i] = record; record != nil {
+				err = cmp.Or(err, assess.Run(record).Stopped())
+			}
+			if err != nil {
+				failed.once.Do(func() { failed.side, failed.err = i, err })
+			}
 		})
 	}
 	sides.Wait()
+	if ctx.Err() != nil {
+		failed.err = nil
+	}
+	if err := s.failIf(failed.side, fmt.Sprintf("start %d", n+1), failed.err); err != nil {
+		return err
+	}
 	for i, record := range records {
-		if record != nil {
-			errs[i] = errors.Join(errs[i], s.keep(i, name(i), record))
-		}
-		if errs[i] != nil {
-			errs[i] = fmt.Errorf("%s: %w", s.Sides[i].Name, errs[i])
+		if record != nil && (failed.err == nil || i == failed.side) {
+			if err := s.keep(i, name(i), record); err != nil {
+				return err
+			}
 		}
 	}
-	return errors.Join(errs...)
+	s.hopeless = s.hopeless && failed.err == nil
+	return nil
 }

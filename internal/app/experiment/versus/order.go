@@ -33,6 +33,7 @@ type orderSide struct {
 	// Capacity is the highest rate of this side, measured in a short run
 	// before the comparison. 0 means that there was no such run.
 	Capacity float64 `json:"capacity_per_sec,omitempty"`
+	Failure  string  `json:"failure,omitempty"` // why it got no further runs
 }
 
 // orderSchema is the version of the format of order.json.
@@ -77,7 +78,7 @@ func (o *order) read(dir string) ([]compare.Side, error) {
 		if err != nil {
 			return nil, err
 		}
-		sides[i] = compare.Side{Name: side.Name, Capacity: side.Capacity, Runs: runs}
+		sides[i] = compare.Side{Name: side.Name, Capacity: side.Capacity, Runs: runs, Failure: side.Failure}
 	}
 	return NumberSameNames(sides), nil
 }

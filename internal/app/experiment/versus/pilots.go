@@ -3,7 +3,6 @@ package versus
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"path/filepath"
@@ -36,14 +35,17 @@ func (s *series) pilots(ctx context.Context) error {
 	if !s.needsPilots() {
 		return nil
 	}
-	var pilots []*results.Record
+	pilots := make([]*results.Record, len(s.Sides)) // nil: it has failed
 	for i, c := range s.Sides {
 		s.progress.BeginRun("pilot of %s: finding its peak throughput", c.Name)
 		record, err := s.pilot(ctx, i)
-		if err != nil {
-			return fmt.Errorf("pilot of %s: %w", c.Name, err)
+		if err := cmp.Or(context.Cause(ctx), s.failIf(i, "pilot", err)); err != nil {
+			return err
 		}
-		pilots = append(pilots, record)
+		pilots[i] = record
+	}
+	if len(s.active()) == 0 {
+		return nil
 	}
 	if s.choosesConnections() {
 		s.common = experiment.EqualConnections(pilots)
@@ -57,11 +59,11 @@ func (s *series) pilots(ctx context.Context) error {
 func (s *series) pilot(ctx context.Context, side int) (*results.Record, error) {
 	spec := s.run(side, s.order.Seed, filepath.Join(experiment.PilotFolder, sideLetter(side)))
 	record, err := s.runner.Run(ctx, spec.Pilot(s.choosesConnections()))
-	switch {
+	switch err := s.runError(record, err); {
+	case ctx.Err() != nil:
+		return nil, nil
 	case err != nil:
 		return nil, err
-	case record.Partial != "":
-		return nil, errors.New(record.Partial)
 	case s.choosesRate() && (record.Totals.OpsPerSec <= 0 || assess.Run(record).RulesOutConclusion(compare.AcceptsErrors(s.Gates, record))):
 		return nil, fmt.Errorf("it found no peak throughput: %v", record.Verdict.Reasons)
 	}
@@ -71,7 +73,8 @@ func (s *series) pilot(ctx context.Context, side int) (*results.Record, error) {
 // chooseRate gives all sides one rate, because latencies are comparable only then.
 func (s *series) chooseRate(pilots []*results.Record) {
 	rate, least := math.Inf(1), math.Inf(1)
-	for i, pilot := range pilots {
+	for _, i := range s.active() {
+		pilot := pilots[i]
 		peak := pilot.Totals.OpsPerSec
 		s.sides[i].Capacity = peak
 		s.order.Sides[i].Capacity = peak

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"slices"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
@@ -48,8 +47,8 @@ func (r *Report) WriteSummary(w io.Writer, o report.Options) error {
 
 // conclude compares the finished runs, and stores the result.
 func (s *series) conclude() *Report {
-	found := &Report{Sides: measured(s.sides), Folder: s.runner.Folder, Partial: s.partial, Longer: s.longer}
-	if lists.SumOf(s.sides, func(side compare.Side) int { return len(side.Runs) }) == 0 {
+	found := &Report{Sides: explainMissing(s.sides), Folder: s.runner.Folder, Partial: s.partial, Longer: s.longer}
+	if !s.hasRuns() {
 		return found
 	}
 	c, err := compare.Compare(found.Sides, compare.Options{Primary: s.Primary, Gates: s.Gates})
@@ -64,18 +63,6 @@ func (s *series) conclude() *Report {
 	found.Comparison = c
 	found.Failed = keepComparison(s.runner.Folder, c)
 	return found
-}
-
-// measured returns the sides that have a whole run, or all if none has. An interrupted
-// comparison then still shows those.
-func measured(sides []compare.Side) []compare.Side {
-	some := slices.DeleteFunc(slices.Clone(sides), func(side compare.Side) bool {
-		return !slices.ContainsFunc(side.Runs, func(r compare.Run) bool { return r.Record.Partial == "" })
-	})
-	if len(some) == 0 {
-		return sides
-	}
-	return some
 }
 
 // ComparisonFile is the file in a comparison's folder that holds the output of --format json.
@@ -110,7 +97,7 @@ func read(dir string) (experiment.Report, error) {
 	}
 	// They may have accepted errors. One that this release cannot parse only has its stored outcome.
 	options.Gates, _ = compare.ParseGates(lists.Map(stored.Gates, func(g compare.GateResult) string { return g.Gate }))
-	sides = measured(sides)
+	sides = explainMissing(sides)
 	c, err := compare.Compare(sides, options)
 	if err != nil {
 		return nil, app.Usage(err)

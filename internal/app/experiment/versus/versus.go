@@ -86,14 +86,15 @@ type series struct {
 	common   []engine.Common // by side
 	sides    []compare.Side  // with the runs so far
 	writes   []bool          // by side: its runs write to an existing server
+	failures []error         // of the sides that get no further runs
 	partial  int
 	hopeless bool            // a run has failed in a way that rules out any conclusion
 	stalls   []time.Duration // by side, the longest in runs that were dropped
 	longer   string          // describes how small a difference a longer comparison could show, or ""
 }
 
-// Measure implements experiment.Experiment. If it is interrupted or a run fails, it
-// keeps the finished runs and compares those.
+// Measure implements experiment.Experiment. A system that fails gets no further runs, while the
+// others go on. After that, or after an interruption, it compares the finished runs.
 func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*Report, error) {
 	if Reader.Holds(runner.Folder) {
 		return nil, app.Usagef("--out %s: it holds a comparison already", runner.Folder)
@@ -120,7 +121,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	default:
 		stopped = s.blocks(ctx)
 	}
-	return s.conclude(), stopped
+	return s.conclude(), errors.Join(append(s.failures, stopped)...)
 }
 
 // blocks makes the runs in blocks. In each block, every side runs once, with
@@ -140,17 +141,20 @@ func (s *series) blocks(ctx context.Context) error {
 	began, total := time.Now(), len(points)
 	for made, p := range points {
 		c := s.Sides[p.side]
+		if s.sides[p.side].Failure != "" {
+			continue
+		}
 		s.progress.BeginRun("run %d of %d: %s%s", made+1, total, c.Name, remaining(time.Since(began), made, total))
 		r := s.run(p.side, p.seed, runFolder(made, p.side))
 		record, err := s.runner.Run(ctx, r)
 		if record != nil {
 			err = errors.Join(err, s.keep(p.side, r.Folder, record))
 		}
-		if err != nil {
-			return fmt.Errorf("run %d of %d (%s): %w", made+1, total, c.Name, err)
-		}
 		if ctx.Err() != nil {
 			return fmt.Errorf("%w after %d of %d runs", context.Cause(ctx), made, total)
+		}
+		if err := s.failIf(p.side, fmt.Sprintf("run %d of %d", made+1, total), s.runError(record, err)); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -160,7 +164,7 @@ func (s *series) blocks(ctx context.Context) error {
 func (s *series) run(side int, seed uint64, dir string) experiment.RunSpec {
 	systems := lists.Map(s.Sides, func(c *Side) system.Options { return c.Options.System })
 	return experiment.RunSpec{
-		Options: s.Sides[side].Options.Repetition(seed), Folder: dir, Among: systems,
+		Options: s.Sides[side].Options.Repetition(seed), Folder: dir, Among: systems, GoesOn: true,
 		Common: s.common[side], MigrateForP99: s.RepeatsMigration,
 	}
 }

@@ -1,0 +1,145 @@
+package events
+
+import (
+	"context"
+	"time"
+
+	"slotbench/results"
+	"slotbench/targets"
+)
+
+// A migration begins when its first slot opens, and ends when its last is handed over. The
+// mover's checks before and after that are no part of it. This file finds both instants, which
+// bound the migration's time, its response times, its pause and its mark in charts.
+
+// moveFor moves a step's slots to their destination, and then back and forth until they have
+// moved enough. The slots always end at the destination.
+func (r *Runner) moveFor(ctx context.Context, s *step, moves []targets.Move) error {
+	before, known := r.serverCPU(ctx)
+	defer func() {
+		if after, knownAfter := r.serverCPU(context.WithoutCancel(ctx)); known && knownAfter && after >= before {
+			s.cpuSeconds = new((after - before).Seconds())
+		}
+	}()
+	if earlier, known := r.timeInMigrate(ctx, s.strategy, moves); known {
+		defer func() {
+			later, _ := r.timeInMigrate(context.WithoutCancel(ctx), s.strategy, moves)
+			s.inMigrate = max(0, later-earlier)
+		}()
+	}
+	m := &moving{Runner: r, step: s, called: time.Now()}
+	defer m.end()
+	for {
+		moved, err := m.pass(ctx, moves)
+		s.moved = moved
+		s.passes = append(s.passes, moved)
+		if err != nil || m.isLast {
+			return err
+		}
+		moves = Reversed(moves)
+	}
+}
+
+// moving follows the passes of one migration. In a pass, all slots move in one direction.
+type moving struct {
+	*Runner
+	step   *step
+	called time.Time     // before the checks of the first pass
+	since  time.Time     // when the current pass opened its first slot; zero while no slot moves
+	total  time.Duration // of the passes that have ended
+	isLast bool          // no pass follows the one that has ended
+}
+
+// pass moves slots once.
+func (m *moving) pass(ctx context.Context, moves []targets.Move) ([]targets.Moved, error) {
+	left := len(moves)
+	how := targets.Migration{
+		Strategy: m.step.strategy, Batch: m.step.Batch,
+		KeepPrimary: m.target.Attached() && !m.step.Keep, MayEvict: !m.target.Protected(),
+		Begin: func(targets.Move) { m.slotOpens() },
+		End: func(moved targets.Moved) {
+			if left--; left == 0 {
+				m.passEnds(moved.Started.Add(moved.Took))
+			}
+		},
+	}
+	defer func() {
+		if left > 0 { // it failed, or left slots out
+			m.passEnds(time.Now())
+		}
+	}()
+	if m.setup.Mover != nil {
+		m.slotOpens()
+		return m.setup.Mover(ctx, m.target.Cluster, moves, how)
+	}
+	return m.target.Cluster.Migrate(ctx, moves, how)
+}
+
+func (m *moving) slotOpens() {
+	if !m.since.IsZero() {
+		return
+	}
+	s := m.step
+	m.since = time.Now()
+	s.probe.Count(true)
+	at, known := m.clock.At(m.since)
+	if len(s.passes) > 0 {
+		m.recorder.RestMigration(at, false)
+		return
+	}
+	s.begun = m.since
+	s.openAt, s.haveClock = at, known
+	if known {
+		s.window = m.recorder.OpenMigration(at)
+	}
+}
+
+func (m *moving) passEnds(at time.Time) {
+	s := m.step
+	if !m.since.IsZero() {
+		m.total += at.Sub(m.since)
+		m.since = time.Time{}
+		s.ended = at
+	}
+	s.probe.Count(false)
+	passes := len(s.passes) + 1
+	if m.isLast = passes%2 == 1 && m.isEnough(passes); m.isLast {
+		m.end()
+	} else if onClock, known := m.clock.At(at); known {
+		m.recorder.RestMigration(onClock, true)
+	}
+}
+
+// end closes the migration's window. It may be called again.
+func (m *moving) end() {
+	if at, known := m.clock.At(m.step.ended); known {
+		m.recorder.CloseWindow(m.step.window, at)
+	}
+}
+
+// The limits of moving back and forth.
+const (
+	// maxPasses is odd, so that the slots end at the destination.
+	maxPasses = 9_999
+	// requestsForP99 exceeds what a p99 needs by almost six standard deviations of Poisson arrivals.
+	requestsForP99 = 1.2 * results.MinWindowSamples
+	// longestForP99 is how long a user who has asked for one migration waits for its p99.
+	longestForP99 = 20 * time.Second
+)
+
+// isEnough reports whether the slots can stay at their destination after some passes. For a
+// p99, they move on only if the time that is left suffices for one.
+func (m *moving) isEnough(passes int) bool {
+	elapsed := time.Since(m.called)
+	switch {
+	case passes >= maxPasses:
+		return true
+	case !m.step.forP99:
+		return elapsed >= m.step.For
+	}
+	needed := requestsForP99 / m.setup.Rate
+	at, _ := m.step.Due(m.timeline.duration)
+	backAndForth := 2 * elapsed / time.Duration(passes)
+	expected := max(elapsed.Seconds()*needed/m.total.Seconds(), (elapsed + backAndForth).Seconds())
+	return m.total.Seconds() >= needed || expected >= min(m.timeline.duration-at, longestForP99).Seconds()
+}

@@ -1,0 +1,35 @@
+package compare
+
+import (
+	"slices"
+
+	"slotbench/internal/base/notice"
+)
+
+var systemFailed = notice.Define("system_failed", notice.Error)
+
+// splitUnmeasured sets the sides apart that have failed without a whole run, unless all have.
+func splitUnmeasured(all []Side) (measured []Side, unmeasured []Unmeasured) {
+	for i, side := range all {
+		if side.Failure == "" || slices.ContainsFunc(side.Runs, isWhole) {
+			measured = append(measured, side)
+		} else {
+			unmeasured = append(unmeasured, Unmeasured{Name: side.Name, Index: i, Reason: side.Failure})
+		}
+	}
+	if len(measured) == 0 {
+		return all, nil
+	}
+	return measured, unmeasured
+}
+
+func isWhole(run Run) bool { return run.Record.Partial == "" && run.Record.Totals.Requests > 0 }
+
+func failureNotices(all []Side) (notices notice.List) {
+	for _, side := range all {
+		if side.Failure != "" {
+			notices.Add(systemFailed.Newf("%s: %s", side.Name, side.Failure).About(side.Name))
+		}
+	}
+	return notices
+}

@@ -1,0 +1,80 @@
+package results
+
+import (
+	"slices"
+	"sort"
+)
+
+// This file divides the response times of a run with migrations, by the time at which each
+// request was due:
+//
+//	outside │ during │ rest │ during │ backlog │ outside
+//	        ▲ the first slot opens   ▲ the last is handed over
+//
+// Slots that move back and forth rest between two moves. The backlog lasts as long as the slowest
+// request of the migration took: at up to half of the peak throughput, the queue behind that
+// request is gone by then. Rests and backlogs count only in the figures of the whole run.
+
+// edgeRole says what begins at an edge.
+type edgeRole uint8
+
+const (
+	plainEdge edgeRole = iota
+	migrationBegins
+	migrationEnds
+)
+
+// OpenMigration is OpenWindow for a migration, at the instant at which its first slot opens. Only
+// one may be open at a time. Result.Outside leaves its requests out.
+func (r *Recorder) OpenMigration(at int64) (number int) {
+	return r.windows.open(at, 0, migrationBegins)
+}
+
+// RestMigration says that the open migration moves no slot from an instant on, or that it goes on.
+func (r *Recorder) RestMigration(at int64, resting bool) {
+	r.windows.mu.Lock()
+	defer r.windows.mu.Unlock()
+	r.windows.setResting(at, resting)
+}
+
+// setResting begins or ends a rest. The caller must hold w.mu.
+func (w *windows) setResting(at int64, resting bool) {
+	var rests []int64
+	if earlier := w.rests.Load(); earlier != nil {
+		rests = *earlier
+	}
+	if resting != (len(rests)%2 == 1) {
+		w.rests.Store(new(append(rests, at))) // readers see only their own length
+	}
+}
+
+// timed returns the distribution for the response time of a request in segment i, or nil if it was
+// due in a rest or a backlog.
+func (w *windows) timed(s *shard, i int, due int64) *dist {
+	switch {
+	case i == 0:
+	case w.roles[i-1] == migrationEnds && due < w.edges[i-1].Load()+s.segment(i-1).response.max:
+		return nil
+	case w.roles[i-1] == migrationBegins:
+		if rests := w.rests.Load(); rests != nil && sort.Search(len(*rests), func(n int) bool { return (*rests)[n] > due })%2 == 1 {
+			return nil
+		}
+	}
+	return s.segment(i).response
+}
+
+// outside returns the response times outside all migrations, or nil if there was none.
+func (w *windows) outside(segments []*segmentShard) *Latency {
+	migrations := slices.DeleteFunc(slices.Clone(w.spans), func(span windowSpan) bool { return !span.migration })
+	if len(migrations) == 0 || w.refused > 0 {
+		return nil
+	}
+	sum := newDist()
+	for i, segment := range segments {
+		covers := func(span windowSpan) bool { return span.opened < i && (i <= span.closed || span.closed == stillOpen) }
+		if !slices.ContainsFunc(migrations, covers) {
+			sum.merge(segment.response)
+		}
+	}
+	return new(sum.latency())
+}

@@ -1,0 +1,258 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
+	"slotbench/results"
+	"slotbench/results/assess"
+	"slotbench/results/compare"
+	"slotbench/results/tables"
+)
+
+// trait words a condition of a run. It returns "" if the run lacks it. The lines above the
+// table have the conditions that all systems share, and its rows the others.
+type trait func(*results.Record) string
+
+var (
+	workloadTraits = []trait{func(rec *results.Record) string { return rec.Name }, mixText, keysText, popularityText, valuesText}
+	cpuTraits      = []trait{tables.CPUs, tables.Placement}
+)
+
+const cpusLead = "CPUs: "
+
+// conditions returns the lines above the table.
+func (h *headline) conditions() []human.Line {
+	load := "Load: " + cmp.Or(h.sharedText(append(slices.Clone(workloadTraits), clientsAndPipeline, givenRateText)...), human.None)
+	switch c := h.comparison; {
+	case c == nil:
+	case len(c.Sides) == 1:
+		load = clauses(load, human.Counted(c.Sides[0].Runs, "run"))
+	default:
+		load = clauses(load, runsText(c))
+	}
+	cpus := h.sharedText(cpuTraits...)
+	if cpus != "" {
+		cpus = cpusLead + cpus
+	}
+	if second := clauses(cpus, h.rateChoice()); second != "" {
+		return human.Say(load, upperFirst(second))
+	}
+	return human.Say(load)
+}
+
+// sharedText lists the traits that all systems have in common.
+func (h *headline) sharedText(traits ...trait) string {
+	return listed(lists.Map(traits, func(describe trait) string { return h.shared(describe) }), ", ")
+}
+
+// shared returns a trait if all systems have the same, or else "".
+func (h *headline) shared(describe trait) string {
+	text := describe(h.columns[0].first())
+	if h.all(func(rec *results.Record) bool { return describe(rec) == text }) {
+		return text
+	}
+	return ""
+}
+
+// ownRow returns a row with the traits in which the systems differ.
+func (h *headline) ownRow(title string, traits []trait) row {
+	own := slices.DeleteFunc(slices.Clone(traits), func(describe trait) bool { return h.shared(describe) != "" })
+	return h.words(title, func(c *column) string {
+		return listed(lists.Map(own, func(describe trait) string { return describe(c.first()) }), ","+softBreak)
+	})
+}
+
+// listed joins the parts that are not empty.
+func listed(parts []string, separator string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
+}
+
+// rateChoice says how the rate of all systems came about, or returns "".
+func (h *headline) rateChoice() string {
+	switch {
+	case h.all(closedLoop) && !h.isOneRun(): // a remark says it
+		return "closed loop"
+	case h.shared(givenRateText) != "":
+		return "rate as given"
+	case !h.all(assess.RateIsChosen):
+		return ""
+	case h.comparison == nil && !h.isOneRun():
+		return "each run chose its rate from its peak"
+	}
+	lowest := slices.Min(lists.Map(h.columns, func(c *column) float64 { return c.figure("capacity").Value }))
+	peak := "the lowest peak"
+	if len(h.columns) == 1 {
+		peak = "the peak"
+	}
+	if lowest <= 0 {
+		return "rate chosen from " + peak
+	}
+	return fmt.Sprintf("rate: %.0f %% of %s", 100*h.columns[0].first().Config.RatePerSec/lowest, peak)
+}
+
+// mixedCommands is the number of commands that the load line names.
+const mixedCommands = 3
+
+// mixText returns the shares of the commands in the workload, or those that a replay sent.
+func mixText(rec *results.Record) string {
+	weights := map[string]float64{}
+	commands, _ := rec.Config.Workload["commands"].(map[string]any)
+	lines, _ := commands["send"].([]any)
+	operations, _ := rec.Config.Workload["operations"].([]any)
+	for _, item := range slices.Concat(operations, lines) {
+		fields, _ := item.(map[string]any)
+		command, _ := fields["command"].(string)
+		name, _ := fields["name"].(string)
+		verb, _, _ := strings.Cut(command, " ")
+		weight, given := fields["weight"].(float64)
+		if fields["clients"] != nil { // their speed decides the mix
+			return sentMixText(rec)
+		}
+		if !given {
+			weight = 1
+		}
+		weights[cmp.Or(strings.ToUpper(verb), name, "transaction")] += weight
+	}
+	if len(weights) == 0 {
+		return sentMixText(rec)
+	}
+	return sharesText(weights)
+}
+
+func sentMixText(rec *results.Record) string {
+	requests := map[string]float64{}
+	for _, op := range rec.Operations {
+		requests[op.Name] += float64(op.Requests)
+	}
+	return sharesText(requests)
+}
+
+func sharesText(weights map[string]float64) string {
+	maps.DeleteFunc(weights, func(_ string, weight float64) bool { return weight <= 0 })
+	names := slices.SortedFunc(maps.Keys(weights), func(a, b string) int { return cmp.Or(cmp.Compare(weights[b], weights[a]), cmp.Compare(a, b)) })
+	total := lists.Sum(slices.Collect(maps.Values(weights)))
+	parts := lists.Map(names[:min(mixedCommands, len(names))], func(name string) string {
+		return fmt.Sprintf("%.3g %% %s", math.Round(1000*weights[name]/total)/10, name)
+	})
+	if len(names) > mixedCommands {
+		parts = append(parts, human.Counted(len(names)-mixedCommands, "more command"))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// valuesText returns the size of the values: the mean, unless the workload has a single size.
+func valuesText(rec *results.Record) string {
+	if rec.Config.ValueBytes <= 0 {
+		return ""
+	}
+	size := human.Bytes(math.Round(rec.Config.ValueBytes))
+	load, _ := compare.Properties(rec)
+	var sizes []string
+	for path, value := range load {
+		if strings.HasSuffix(path, "value_size") && !slices.Contains(sizes, value) {
+			sizes = append(sizes, value)
+		}
+	}
+	if len(sizes) > 1 || strings.ContainsAny(strings.Join(sizes, ""), "-:, ") {
+		return "mean value " + size
+	}
+	return "values of " + size
+}
+
+func keysText(rec *results.Record) string {
+	if keys := *cmp.Or(rec.ReachableKeys, &rec.Config.Keys); keys > 0 && rec.Replay == nil { // a trace has its own keys
+		return human.Counted(keys, "key")
+	}
+	return ""
+}
+
+func popularityText(rec *results.Record) string {
+	popularity, _ := rec.Config.Workload["popularity"].(map[string]any)
+	kind, _ := popularity["kind"].(string)
+	if exponent, has := popularity["exponent"]; has {
+		return fmt.Sprint(kind, " ", exponent)
+	}
+	if kind == rec.Name {
+		return ""
+	}
+	return kind
+}
+
+func givenRateText(rec *results.Record) string {
+	if !hasTargetRate(rec) || assess.RateIsChosen(rec) || len(rec.Phases) > 0 {
+		return ""
+	}
+	return "at " + human.Ops(rec.Config.RatePerSec)
+}
+
+// clientsAndPipeline names the load for which the rate of a closed loop holds.
+// Other clients or another pipeline get another rate from the same target.
+func clientsAndPipeline(rec *results.Record) string {
+	if rec.Config.Connections == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s, pipeline %d", human.Counted(rec.Config.Connections, "client"), max(1, rec.Config.Pipeline))
+}
+
+// The strategies of migrations, as records name them.
+const (
+	keyByKey = "key-by-key"
+	atomic   = "atomic"
+)
+
+var methodNames = map[string]string{keyByKey: "key by key", "pushed": "streamed", "": "not seen"}
+
+// methodText says how the slots of a run moved.
+func methodText(rec *results.Record) string {
+	return tables.Distinct(lists.Map(rec.Migrations, func(m results.Migration) string { return cmp.Or(methodNames[m.Strategy], m.Strategy) }))
+}
+
+// atomicHint says how to measure the atomic migration of the systems that have one, and did not use it.
+func (h *headline) atomicHint() []human.Line {
+	movedBy := func(rec *results.Record, strategy string) bool {
+		return slices.ContainsFunc(rec.Migrations, func(m results.Migration) bool { return m.Strategy == strategy && m.Observed == nil })
+	}
+	var hints []string
+	for _, c := range h.columns {
+		rec := c.first()
+		can := slices.Contains(rec.Target.Strategies, atomic) || (rec.Target.Product == referenceProduct && rec.Target.Launched)
+		isShown := !h.all(func(other *results.Record) bool {
+			return other.Config.Target != rec.Config.Target || !movedBy(other, atomic)
+		})
+		if hint := shell.Word(rec.Config.Target + " --strategy atomic"); can && movedBy(rec, keyByKey) && !isShown && !slices.Contains(hints, hint) {
+			hints = append(hints, hint)
+		}
+	}
+	switch {
+	case len(hints) == 0:
+		return nil
+	case len(h.columns) == 1:
+		return human.Say("It can also move slots atomically: --strategy atomic")
+	case len(hints) == 1:
+		return human.Say("To move slots atomically: " + hints[0])
+	}
+	return []human.Line{{Text: "To move slots atomically:", Script: "  " + strings.Join(hints, " ")}}
+}
+
+// loadDifferences names the properties in which the loads of separate runs differ.
+func loadDifferences(records []*results.Record) []string {
+	loads := lists.Map(records, func(rec *results.Record) map[string]string { load, _ := compare.Properties(rec); return load })
+	differ := map[string]bool{}
+	for _, load := range loads {
+		for path, value := range load {
+			if slices.ContainsFunc(loads, func(other map[string]string) bool { return other[path] != value }) {
+				parts := strings.Split(path, ".")
+				differ[strings.ReplaceAll(parts[min(1, len(parts)-1)], "_", " ")] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(differ))
+}

@@ -1,0 +1,26 @@
+package tables
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"slotbench/results"
+)
+
+func TestNoPeakIsBelowTheCapacity(t *testing.T) {
+	c := &results.Capacity{ProbePerSec: 4321, Idle: results.CapacityFinding{PerSec: 9000}}
+	doc := Capacity(c, "")
+	for _, s := range doc.Sections {
+		for _, row := range s.Table.Data {
+			for _, f := range row {
+				if peak, _ := f.Value.(*float64); f.Name == "peak_ops_per_s" && *peak != 9000 {
+					t.Errorf("the peak in CSV is %g, want the capacity", *peak)
+				}
+			}
+		}
+		if rows := fmt.Sprint(s.Table.Rows); strings.Contains(rows, "4,321") {
+			t.Errorf("the closed loop's rate is shown in %s", rows)
+		}
+	}
+}
