@@ -115,6 +115,9 @@ type Description struct {
 	Service string
 	// ReplicaOf names the primary if the target is a single replica, which takes only reads.
 	ReplicaOf string
+	// CrossSlot is true for a cluster that serves a command with keys of several slots, as
+	// one server does that only emulates a cluster.
+	CrossSlot bool
 }
 
 // Abilities lists the changes that a target can make.

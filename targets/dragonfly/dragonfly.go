@@ -1,6 +1,6 @@
 // Package dragonfly implements a target for Dragonfly. It attaches to running
-// servers, or launches them from a local binary. The servers form either an
-// externally configured cluster or a single node that emulates a cluster.
+// servers, or launches them from a local binary. The servers form an externally
+// configured cluster, or a single node that is standalone or emulates a cluster.
 //
 // The tests use nodes that replay replies recorded from Dragonfly v1.40.1.
 // docs/reference/dragonfly.md says what was tried on a real one.
@@ -33,6 +33,7 @@ import (
 type Options struct {
 	Nodes     int
 	Emulated  bool     // a single node that has all slots and behaves like a cluster
+	Grows     bool     // a single node is a real cluster, which others can join
 	Binary    string   // "": dragonfly, looked up in PATH
 	CPUs      []int    // the CPUs that all servers share; nil: any
 	Yield     bool     // the servers have a lower priority than this program, if both need a CPU
@@ -49,6 +50,14 @@ func (o Options) Validate() error {
 	return err
 }
 
+// isStandalone reports whether the server runs without a cluster mode, as a single Redis does.
+func (o Options) isStandalone() bool { return o.Nodes == 1 && !o.Emulated && !o.Grows }
+
+// fileless reports whether the servers have no file name for snapshots.
+func (o Options) fileless() bool {
+	return !slices.ContainsFunc(o.Args, func(arg string) bool { return strings.Contains(arg, "dbfilename") })
+}
+
 // Launch starts servers on this machine, without persistence,
 // on free ports of the loopback interface. Close stops them. They
 // also stop when this program ends, even if it is killed.
@@ -56,15 +65,17 @@ func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
+	spec := func(port int) launch.Spec { return o.spec(port, uint64(host.Actual().MemoryBytes)) }
+	if o.isStandalone() {
+		return launchStandalone(ctx, o, spec)
+	}
 	c, err := dflycluster.Launch(ctx, dflycluster.Options{
-		Nodes: o.Nodes, Spec: func(port int) launch.Spec { return o.spec(port, uint64(host.Actual().MemoryBytes)) },
-		AdminPorts: true, Emulated: o.Emulated, CPUs: o.CPUs, FirstPort: o.FirstPort,
+		Nodes: o.Nodes, Spec: spec, AdminPorts: true, Emulated: o.Emulated, CPUs: o.CPUs, FirstPort: o.FirstPort,
 	})
 	if err != nil {
 		return nil, err
 	}
-	fileless := !slices.ContainsFunc(o.Args, func(arg string) bool { return strings.Contains(arg, "dbfilename") })
-	return &cluster{Cluster: c, emulated: o.Emulated, fileless: fileless, portOffset: dflycluster.AdminPort(0)}, nil
+	return &cluster{Cluster: c, emulated: o.Emulated, fileless: o.fileless(), portOffset: dflycluster.AdminPort(0)}, nil
 }
 
 // spec returns the command line of a server on a port. memoryBytes is the
@@ -78,15 +89,18 @@ func (o Options) spec(port int, memoryBytes uint64) launch.Spec {
 	binary := cmp.Or(o.Binary, "dragonfly")
 	args := []string{
 		"--bind=" + launch.Host, "--port=" + strconv.Itoa(port),
-		"--admin_bind=" + launch.Host, "--admin_port=" + strconv.Itoa(dflycluster.AdminPort(port)),
 		"--proactor_threads=" + strconv.Itoa(o.threads(memoryBytes)),
 		"--proactor_affinity_mode=off", // or every node would pin its first thread to the same CPU
 		"--dbfilename=", "--noversion_check",
 		"--maxmemory=" + strconv.FormatUint(memoryBytes, 10), "--logtostderr",
 	}
-	if o.Emulated {
+	if !o.isStandalone() {
+		args = append(args, "--admin_bind="+launch.Host, "--admin_port="+strconv.Itoa(dflycluster.AdminPort(port)))
+	}
+	switch {
+	case o.Emulated:
 		args = append(args, "--cluster_mode=emulated") // an emulated cluster chooses its own id
-	} else {
+	case !o.isStandalone():
 		args = append(args, "--cluster_mode=yes", "--cluster_node_id=node-"+strconv.Itoa(port))
 	}
 	return launch.Spec{Path: binary, Args: append(args, o.Args...), CPUs: o.CPUs, Yield: o.Yield}
@@ -158,14 +172,12 @@ func (c *cluster) Describe(ctx context.Context) (targets.Description, error) {
 		return d, err
 	}
 	d.Can.Strategies = nil
-	d.Can.Cannot["rewrite"] = "Dragonfly has no append-only file"
-	if c.fileless {
-		d.Can.Cannot["save"] = "local nodes have no snapshot file; set one with --server-arg 'dbfilename dump'"
-	}
+	describePersistence(d.Can.Cannot, c.fileless)
 	if c.emulated {
 		const why = "an emulated cluster has one node"
 		d.Mode, d.Can.SlotStats, d.Can.Resize, d.Can.Migrate = "cluster", false, false, false
 		d.Can.Cannot["resize"], d.Can.Cannot["migrate"] = why, why
+		d.CrossSlot = true
 		return d, nil
 	}
 	if !d.Can.Migrate {
@@ -177,6 +189,14 @@ func (c *cluster) Describe(ctx context.Context) (targets.Description, error) {
 	}
 	d.Can.Strategies = []targets.Strategy{targets.Pushed}
 	return d, nil
+}
+
+// describePersistence adds the reasons why servers cannot write their data to a file.
+func describePersistence(cannot map[string]string, fileless bool) {
+	cannot["rewrite"] = "Dragonfly has no append-only file"
+	if fileless {
+		cannot["save"] = "local nodes have no snapshot file; set one with --server-arg 'dbfilename dump'"
+	}
 }
 
 // SlotStats returns the statistics of each node's slots from DFLYCLUSTER

@@ -60,7 +60,7 @@ func TestDescribe(t *testing.T) {
 	emulated.Emulated = true
 	c := open(t, emulated, 0)
 	d, err = c.Describe(ctx)
-	if err != nil || d.Mode != "cluster" || d.Can.SlotStats || d.Can.Migrate {
+	if err != nil || d.Mode != "cluster" || d.Can.SlotStats || d.Can.Migrate || !d.CrossSlot {
 		t.Errorf("unexpected description of an emulated cluster: %+v, %v", d, err)
 	}
 	if _, err := c.SlotStats(ctx); !errors.Is(err, targets.ErrUnsupported) {
@@ -177,14 +177,17 @@ func TestMigrateFails(t *testing.T) {
 }
 
 func TestSpec(t *testing.T) {
-	const always = "--bind=127.0.0.1 --port=7001 --admin_bind=127.0.0.1 --admin_port=17001 --proactor_threads=1 --proactor_affinity_mode=off --dbfilename= " +
-		"--noversion_check --maxmemory=4096 --logtostderr "
+	const always = "--bind=127.0.0.1 --port=7001 --proactor_threads=1 --proactor_affinity_mode=off --dbfilename= " +
+		"--noversion_check --maxmemory=4096 --logtostderr"
+	const admin = " --admin_bind=127.0.0.1 --admin_port=17001"
 	for _, c := range []struct {
 		options Options
 		want    string
 	}{
-		{Options{Nodes: 2, Args: []string{"--maxmemory=1gb"}}, "--cluster_mode=yes --cluster_node_id=node-7001 --maxmemory=1gb"},
-		{Options{Nodes: 1, Emulated: true}, "--cluster_mode=emulated"},
+		{Options{Nodes: 2, Args: []string{"--maxmemory=1gb"}}, admin + " --cluster_mode=yes --cluster_node_id=node-7001 --maxmemory=1gb"},
+		{Options{Nodes: 1, Emulated: true}, admin + " --cluster_mode=emulated"},
+		{Options{Nodes: 1, Grows: true}, admin + " --cluster_mode=yes --cluster_node_id=node-7001"},
+		{Options{Nodes: 1}, ""},
 	} {
 		spec := c.options.spec(7001, 4096)
 		if got := strings.Join(spec.Args, " "); spec.Path != "dragonfly" || got != always+c.want {

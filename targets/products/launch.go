@@ -21,7 +21,8 @@ type Options struct {
 	Yield     bool     // the servers have a lower priority than this program
 	Args      []string // further options of the servers
 	Emulated  bool
-	FirstPort int // port of the first server, from which the next ones count up; 0: free ports
+	Grows     bool // nodes will be added, so that a single one should be a cluster
+	FirstPort int  // port of the first server, from which the next ones count up; 0: free ports
 	// Gossip and Consensus choose the control plane of a product with Controls.
 	Gossip, Consensus bool
 	// Partitions routes the traffic between the servers through a proxy that can
@@ -50,6 +51,7 @@ func launchDragonfly(ctx context.Context, o Options) (targets.Cluster, error) {
 		o.Nodes = 1
 	}
 	return dragonfly.Launch(ctx, dragonfly.Options{
-		Nodes: o.Nodes, Emulated: o.Emulated, Binary: o.Binary, CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, FirstPort: o.FirstPort,
+		Nodes: o.Nodes, Emulated: o.Emulated, Grows: o.Grows, Binary: o.Binary, CPUs: o.CPUs, Yield: o.Yield, Args: o.Args,
+		FirstPort: o.FirstPort,
 	})
 }

@@ -78,7 +78,7 @@ func (e *engine) newSet() int {
 // yet.
 func (e *engine) loadOf(r streamspec.Spec, connections, pipeline int) request.Load {
 	r.Measured = e.shape.streams()
-	r.Standalone = !e.target.IsCluster()
+	r.Standalone = !e.target.NeedsOneSlot()
 	streams, err := e.streamMaker.Streams(&r, 0, 1)
 	if err != nil {
 		panic("engine: a validated phase has no profile: " + err.Error())

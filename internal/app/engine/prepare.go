@@ -68,6 +68,7 @@ func (e *engine) describeTarget(ctx context.Context) (targets.Description, error
 // only reads from the target.
 func (e *engine) survey(ctx context.Context, about targets.Description) (err error) {
 	target := targetstate.Target{Name: e.Target, Cluster: e.Cluster, About: about}
+	target.CrossSlot = about.CrossSlot && e.Driver == DriverWire // the cluster clients of libraries refuse or split such commands
 	if target.Topology, err = e.Cluster.Topology(ctx); err != nil {
 		return fmt.Errorf("target %s: %w", e.Target, err)
 	}

@@ -56,7 +56,7 @@ func (g *generated) removeKeys(ctx context.Context) error {
 	job := removal.Job{
 		Target: g.target, Workload: g.workload, Written: wrote, Also: g.timeline.ProbeKeys(), ByAgents: g.coordinator != nil,
 		PerSec: g.statement.CleanUpPerSec(), InFlight: g.inFlight, ErrorTexts: g.errorTexts, Reconnect: reconnect,
-		Standalone: !g.target.IsCluster(),
+		Standalone: !g.target.NeedsOneSlot(),
 		Send: func(ctx context.Context, load request.Load, sink request.Sink) (request.Tally, error) {
 			return g.sendAsIs(ctx, load, sink, distributed.Hooks{})
 		},

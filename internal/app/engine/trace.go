@@ -145,7 +145,7 @@ func (s budgeted) Next(r *request.Request) bool {
 func (r *replayed) removeTraceKeys(ctx context.Context) error {
 	t := r.trace.Removal()
 	defer t.Stop()
-	streams, err := streamspec.StartTrace(ctx, t, preloadConnections, r.target.IsCluster(), 0)
+	streams, err := streamspec.StartTrace(ctx, t, preloadConnections, r.target.NeedsOneSlot(), 0)
 	if err != nil {
 		return err
 	}
@@ -172,13 +172,13 @@ func (r *replayed) removeTraceKeys(ctx context.Context) error {
 // trace.
 func (r *replayed) openTrace(ctx context.Context, t *replay.Trace, streams int, readFor time.Duration) (load request.Load, err error) {
 	if r.coordinator == nil {
-		load.Streams, err = streamspec.StartTrace(ctx, t, streams, r.target.IsCluster(), readFor)
+		load.Streams, err = streamspec.StartTrace(ctx, t, streams, r.target.NeedsOneSlot(), readFor)
 		return load, err
 	}
 	if t.Closed() {
 		load.Streams = make([]request.Stream, streams) // a closed loop is known by its streams
 	}
-	order, err := t.Order(ctx, r.target.IsCluster())
+	order, err := t.Order(ctx, r.target.NeedsOneSlot())
 	load.StreamSpec = &streamspec.Spec{Streams: streams, Trace: &streamspec.TraceOrder{Order: order, ReadFor: readFor}, Reader: t}
 	return load, err
 }

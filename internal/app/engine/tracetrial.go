@@ -40,7 +40,7 @@ func (r *replayed) peak(ctx context.Context, length time.Duration) (*results.Pha
 // readLoop prepares the copies of all trials. The target must be in the starting state.
 func (r *replayed) readLoop(ctx context.Context) (err error) {
 	o := r.trace.Options()
-	if r.loop, err = replay.NewLoop(ctx, o, r.target.IsCluster()); err != nil {
+	if r.loop, err = replay.NewLoop(ctx, o, r.target.NeedsOneSlot()); err != nil {
 		return err
 	}
 	r.note(metrics.Departures(&r.loop.Counts))

@@ -370,3 +370,11 @@ func TestPlanHasNoPassword(t *testing.T) {
 		t.Errorf("the record would show %q", shown)
 	}
 }
+
+func TestOneNodeGrowsOnlyByItsEvents(t *testing.T) {
+	for text, want := range map[string]bool{"at=1s add-node": true, "at=1s kill node=0": false} {
+		if got := mustPrepare(t, with(target("local:dragonfly"), nodes(1), event(text))).System.Grows; got != want {
+			t.Errorf("%s: Grows is %t", text, got)
+		}
+	}
+}

@@ -7,7 +7,9 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/resp"
+	"slotbench/targets"
 	"slotbench/workloads"
 )
 
@@ -17,9 +19,9 @@ func (r *Run) checkCommands() (notes notice.List, err error) {
 	w := r.Workload
 	switch {
 	case !w.HasCommands():
-		if r.Target.IsCluster() && slices.ContainsFunc(w.Spec().Operations, func(m workloads.Mix) bool { return m.AnySlot }) {
-			notes.Add(keysRepeated.New("a cluster refuses keys of several slots in one command, so the operations with any_slot repeat " +
-				"the keys of one slot, which costs less; a standalone server (--nodes 1) gets different keys"))
+		if r.Target.NeedsOneSlot() && slices.ContainsFunc(w.Spec().Operations, func(m workloads.Mix) bool { return m.AnySlot }) {
+			notes.Add(keysRepeated.Newf("a cluster refuses keys of several slots in one command, so the operations with any_slot repeat "+
+				"the keys of one slot, which costs less; for different keys, %s", standaloneAdvice(r.Target.About)))
 		}
 		return notes, nil
 	case r.FillMisses:
@@ -37,6 +39,9 @@ func (r *Run) checkCommands() (notes notice.List, err error) {
 	if slices.ContainsFunc(w.Ops(), func(op workloads.Operation) bool { return op.Keys == 0 }) {
 		notes.Add(keylessCommands.New("commands without a key went to all primaries, in proportion to their slots"))
 	}
+	if !r.Target.NeedsOneSlot() {
+		return notes, nil
+	}
 	count := r.Target.Topology.Count()
 	for _, commands := range exampleRequests(w) {
 		var keys [][]byte
@@ -45,11 +50,27 @@ func (r *Run) checkCommands() (notes notice.List, err error) {
 		}
 		if i := slices.IndexFunc(keys, func(key []byte) bool { return count.Of(key) != count.Of(keys[0]) }); i > 0 {
 			return nil, app.Usagef("a cluster refuses %s with keys of several slots, such as %.60q and %.60q. Give them one hash tag, "+
-				"as in MGET {{slot}}:{key} {{slot}}:{key}, or measure a single server (--nodes 1)",
-				strings.ToUpper(string(commands[0][0])), keys[0], keys[i])
+				"as in MGET {{slot}}:{key} {{slot}}:{key}, or %s",
+				strings.ToUpper(string(commands[0][0])), keys[0], keys[i], standaloneAdvice(r.Target.About))
 		}
 	}
 	return notes, nil
+}
+
+// standaloneAdvice says how to get a target that takes keys of several slots in place of a cluster.
+func standaloneAdvice(cluster targets.Description) string {
+	const advice = "measure a standalone server"
+	switch {
+	case cluster.CrossSlot && cluster.Launched:
+		return advice + " (--nodes 1 in place of --emulated)"
+	case cluster.CrossSlot:
+		return "use it as a standalone server (--address-only)"
+	case !cluster.Launched:
+		return advice
+	case cluster.Product == product.Reference:
+		return advice + " (--nodes 1 --control gossip)"
+	}
+	return advice + " (--nodes 1)"
 }
 
 // keysOf returns the keys of a command, as far as they are known.

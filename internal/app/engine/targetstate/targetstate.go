@@ -36,6 +36,8 @@ type Target struct {
 	Others   Others              // keys before anything was sent
 	// OthersFailOver says that somebody else may promote a replica, even if the run cannot.
 	OthersFailOver bool
+	// CrossSlot says that both a cluster and the driver take commands with keys of several slots.
+	CrossSlot bool
 	// Polls, if not nil, counts the INFO commands that the watches have sent to primaries.
 	Polls *atomic.Int64
 }
@@ -54,6 +56,9 @@ func (t Target) MayFailOver() bool { return t.About.Can.Failover || t.OthersFail
 
 // IsCluster reports whether the target distributes keys over nodes by slot.
 func (s Target) IsCluster() bool { return s.About.Mode == ModeCluster }
+
+// NeedsOneSlot reports whether all keys of a command must be in the same slot.
+func (s Target) NeedsOneSlot() bool { return s.IsCluster() && !s.CrossSlot }
 
 // Attached reports whether the run uses a target that it did not launch, and
 // that others may use.

@@ -45,6 +45,7 @@ type Options struct {
 	Partitions bool // an event cuts off nodes from the others
 	Replaced   bool // an event stops a node that a replica could replace
 	Atomic     bool // slots move atomically, which only gossiping nodes support
+	Grows      bool `json:"-"` // an event changes the topology, so that a single Dragonfly must be a cluster
 
 	// These describe the way to running servers.
 	Credentials endpoint.Credentials
