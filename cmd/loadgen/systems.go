@@ -68,13 +68,15 @@ func targetOf(o run.Options) []string { return []string{cmp.Or(o.System.Target, 
 
 // systemsOf gives each system those of the common options that suit it, and its own flags.
 func systemsOf(common run.Options, described [][]string) (all []namedSystem, err error) {
-	common.System.Target = endpoint.AddScheme(described[0][0])
+	targets := lists.Map(described, func(words []string) string { return endpoint.AddScheme(words[0]) })
+	common.System.Target = targets[0]
 	for _, words := range described {
 		s := namedSystem{options: common.WithTarget(words[0]), flags: words[1:]}
 		for _, other := range described {
 			s.options = s.options.Beside(other[0])
 		}
 		s.options.SystemFlags = s.flags
+		s.options.System.ShareServerArgs(targets)
 		err := change(&s.options, s.flags)
 		s.name = typedName(s.options.System.Target, s.flags)
 		if err != nil {

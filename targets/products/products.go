@@ -21,6 +21,8 @@ package products
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/targets"
@@ -86,6 +88,20 @@ func (p Product) Known() bool { return p.Launch != nil }
 // Installed reports whether the product's server is a program on this machine,
 // which --binary may name.
 func (p Product) Installed() bool { return p.Known() && !p.BuiltIn }
+
+// The server options whose spelling does not tell their product. Otherwise, Dragonfly's have
+// underscores, and those of redis-server have none.
+var (
+	commonOptions    = []string{"maxmemory", "maxclients", "hz", "timeout", "dbfilename"}
+	dragonflyOptions = []string{"dbnum", "flagfile", "luagc", "v", "vmodule"}
+)
+
+// Takes reports whether the product's server may have an option of that name.
+func (p Product) Takes(option string) bool {
+	option = strings.ToLower(option)
+	own := strings.Contains(option, "_") || slices.Contains(dragonflyOptions, option)
+	return p.Known() && (p.OwnArgs == own || slices.Contains(commonOptions, option))
+}
 
 // Targets returns the targets of the products that have a property.
 func Targets(has func(Product) bool) (names []string) {

@@ -125,11 +125,9 @@ func (o Options) WithTarget(target string) Options {
 		s.Credentials = s.Credentials.Beside(s.Target)
 		s.Nodes = 0
 		s.ServerCPUs = ""
+		s.ServerArgs = nil
 	} else {
 		o.dropExistingOnly()
-	}
-	if s.Attached() || product.OwnArgs || products.Find(from).OwnArgs {
-		s.ServerArgs = nil
 	}
 	if !product.Replicas {
 		s.Replicas = 0
@@ -166,6 +164,7 @@ func (o Options) Beside(target string) Options {
 	case s.Attached() && !other.Attached():
 		s.Nodes = 0
 		s.ServerCPUs = ""
+		s.ServerArgs = nil
 		if other.Product().Replicas {
 			s.Replicas = 0
 		}

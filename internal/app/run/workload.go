@@ -12,8 +12,11 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/compat"
 	"slotbench/internal/app/engine"
+	"slotbench/internal/app/run/system"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 	"slotbench/targets/admin"
 	"slotbench/workloads"
 )
@@ -139,6 +142,10 @@ func (s *Setup) Compile() error {
 		return app.Usage(err)
 	}
 	s.Plan.Notices = s.unreachedKeys()
+	if foreign := s.System.ForeignArgs; len(foreign) > 0 {
+		names := human.Enumerate(lists.Map(foreign, system.OptionName), "and")
+		s.Plan.Notices.Add(settingsIgnored.Newf("it ran without --server-arg %s, which only other products take", names).About(names))
+	}
 	s.Plan.Unprefixed = nil
 	if s.prefersNoPrefix() {
 		options.Prefix = ""

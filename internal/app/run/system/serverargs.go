@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/resp"
+	"slotbench/targets/products"
 )
 
 // reservedServerOptions lists the options that --server-arg may not set.
@@ -55,6 +56,21 @@ func (o *Options) args() (args []string, err error) {
 		args = append(append(args, "--"+words[0]), words[1:]...)
 	}
 	return args, nil
+}
+
+// ShareServerArgs prepares the options that the user has given for all of several targets. It moves
+// those that this product lacks, and another of them has, to ForeignArgs.
+func (o *Options) ShareServerArgs(targets []string) {
+	shared := o.ServerArgs
+	o.ServerArgs = nil
+	for _, arg := range shared {
+		takes := func(target string) bool { return products.Find(target).Takes(OptionName(arg)) }
+		if o.Attached() || takes(o.Target) || !slices.ContainsFunc(targets, takes) { // an option of none ends in an error
+			o.ServerArgs = append(o.ServerArgs, arg)
+		} else {
+			o.ForeignArgs = append(o.ForeignArgs, arg)
+		}
+	}
 }
 
 // CheckNodeTimeout returns an error for a --node-timeout beyond its limits.

@@ -40,6 +40,8 @@ type Options struct {
 	Yield bool
 	// SamePriority forbids Yield, because the system is compared with one that does not yield.
 	SamePriority bool `json:"-"`
+	// ForeignArgs holds the shared options that only the other systems of a command get.
+	ForeignArgs []string `json:"-"`
 
 	// These say what a run needs. They determine the default control plane.
 	Partitions bool // an event cuts off nodes from the others
