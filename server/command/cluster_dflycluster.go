@@ -1,6 +1,8 @@
 package command
 
 import (
+	"slices"
+
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/server/command/handler"
@@ -36,12 +38,17 @@ func dflySlotInfo(c *Context) {
 		return
 	}
 	slots := make([]slot.Slot, 0, len(c.Args)-3)
-	for at := 3; at < len(c.Args); at++ {
-		n, ok := c.IntBetween(at, 0, int64(c.Store.Count())-1, "ERR Invalid slot id")
-		if !ok {
+	most := max(len(c.Args), int(c.Store.Count())) // repeated ranges must not make a short command expensive
+	for _, word := range c.Args[3:] {
+		ranges, err := slot.ParseRanges(string(word), c.Store.Count())
+		if err != nil || len(ranges) != 1 {
+			c.Error("ERR Invalid slot id")
 			return
 		}
-		slots = append(slots, slot.Slot(n))
+		if slots = slices.AppendSeq(slots, slot.In(ranges)); len(slots) > most {
+			c.Error("ERR The ranges hold more slots than exist")
+			return
+		}
 	}
 	c.Array(len(slots))
 	for _, s := range slots {

@@ -92,6 +92,11 @@ func TestDflycluster(t *testing.T) {
 	expectReply(t, c, "DFLYCLUSTER CONFIG []", `-"ERR Invalid cluster configuration."`)
 	expectReply(t, c, "DFLYCLUSTER CONFIG {bad", `-"ERR Invalid cluster configuration."`)
 	expectReply(t, c, "DFLYCLUSTER GETSLOTINFO SLOTS 20000", `-"ERR Invalid slot id"`)
+	expectReply(t, c, "DFLYCLUSTER GETSLOTINFO SLOTS 0-20000", `-"ERR Invalid slot id"`)
+	expectReply(t, c, "DFLYCLUSTER GETSLOTINFO SLOTS 0-16383 0-9", `-"ERR The ranges hold more slots than exist"`)
+	if got := c.Value("DFLYCLUSTER", "GETSLOTINFO", "SLOTS", "7-9", "3").Elems; len(got) != 4 || got[2].Elems[0].Text != "9" {
+		t.Errorf("GETSLOTINFO of a range and a slot has %d entries, want slots 7, 8, 9 and 3", len(got))
+	}
 	expectReply(t, c, "DFLYCLUSTER GETSLOTINFO SLOTS", `-"ERR syntax error"`)
 	expectReply(t, c, "DFLYCLUSTER GETSLOTINFO", `-"ERR syntax error"`)
 	expectReply(t, c, "DFLYCLUSTER SLOT-MIGRATION-STATUS", `*""`)

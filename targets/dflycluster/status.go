@@ -41,11 +41,7 @@ func (c *Cluster) SlotStats(ctx context.Context) ([][]targets.SlotStats, error) 
 // node owns them.
 func (c *Cluster) SlotInfo(ctx context.Context, node int, slots []slot.Slot) (stats []targets.SlotStats, err error) {
 	for part := range slices.Chunk(slots, maxAsked) {
-		args := []any{"DFLYCLUSTER", "GETSLOTINFO", "SLOTS"}
-		for _, s := range part {
-			args = append(args, int(s))
-		}
-		answer, err := c.Nodes.Do(ctx, node, args...)
+		answer, err := c.Nodes.SlotInfo(ctx, node, part)
 		if err != nil {
 			return nil, err
 		}

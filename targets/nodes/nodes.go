@@ -272,6 +272,14 @@ func (n *Nodes) Do(ctx context.Context, i int, args ...any) (any, error) {
 	return n.node(i).do(ctx, args...)
 }
 
+// SlotInfo returns a node's reply to DFLYCLUSTER GETSLOTINFO, as Do would.
+func (n *Nodes) SlotInfo(ctx context.Context, i int, slots []slot.Slot) (any, error) {
+	asked := n.node(i)
+	return asked.call(ctx, []any{"DFLYCLUSTER", "GETSLOTINFO"}, func(ctx context.Context) *redisclient.Reply {
+		return inspect.SlotInfo(ctx, asked.client, slots)
+	})
+}
+
 // Ask works like Do for a server that need not be in the list, such as a
 // replica. It uses a new connection.
 func (n *Nodes) Ask(ctx context.Context, server slot.Node, args ...any) (any, error) {
@@ -287,13 +295,18 @@ func (n node) reader() inspect.Server { return inspect.Server{Send: n.do, Name: 
 
 // do sends a command with the default timeout.
 func (n node) do(ctx context.Context, args ...any) (any, error) {
+	return n.call(ctx, args, func(ctx context.Context) *redisclient.Reply { return n.client.Do(ctx, args...) })
+}
+
+// call lets send ask the node within the default timeout. args names the command for errors and the meter.
+func (n node) call(ctx context.Context, args []any, send func(context.Context) *redisclient.Reply) (any, error) {
 	if n.err != nil {
 		return nil, n.err
 	}
 	ctx, cancel := context.WithTimeout(ctx, await.Limit(ctx, CallTimeout))
 	defer cancel()
 	defer meterOf(ctx).request(args)()
-	answer, err := n.client.Do(ctx, args...).Result()
+	answer, err := send(ctx).Result()
 	if err != nil && !errors.Is(err, redisclient.ErrNil) {
 		return nil, fmt.Errorf("node %s: %s: %w", n.Addr(), commandName(args), endpoint.ExplainLoading(err))
 	}

@@ -97,12 +97,9 @@ func SlotOps(ctx context.Context, cluster inspect.Cluster) ([]float64, error) {
 // one command blocks every thread while that reads its slots.
 func askSlotInfo(ctx context.Context, client redisclient.Client) (parts []any, err error) {
 	const perCommand = 1024
-	for first := 0; first < int(slot.DefaultCount); first += perCommand {
-		args := []any{"DFLYCLUSTER", "GETSLOTINFO", "SLOTS"}
-		for i := range perCommand {
-			args = append(args, first+i)
-		}
-		part, err := client.Do(ctx, args...).Result()
+	all := slices.Collect(slot.In([]slot.Range{{Last: slot.Slot(slot.DefaultCount - 1)}}))
+	for slots := range slices.Chunk(all, perCommand) {
+		part, err := inspect.SlotInfo(ctx, client, slots).Result()
 		if err != nil {
 			return nil, err
 		}

@@ -252,13 +252,13 @@ func (d *Dragonfly) slotInfo(m *member, words []string) []byte {
 	for key := range m.keys {
 		counts[slot.Of([]byte(key))]++
 	}
-	list := resp.AppendArray(nil, len(words)-1)
-	for _, word := range words[1:] {
-		n, err := strconv.ParseUint(word, 10, 16)
-		if err != nil || n >= uint64(slot.DefaultCount) {
-			return resp.AppendError(nil, "ERR Invalid slot id")
-		}
-		s := slot.Slot(n)
+	ranges, err := slot.ParseRanges(strings.Join(words[1:], " "), slot.DefaultCount)
+	if err != nil {
+		return resp.AppendError(nil, "ERR Invalid slot id")
+	}
+	slots := slices.Collect(slot.In(ranges))
+	list := resp.AppendArray(nil, len(slots))
+	for _, s := range slots {
 		list = resp.AppendInt(resp.AppendArray(list, 9), int64(s))
 		for _, field := range []struct {
 			name  string
@@ -321,4 +321,19 @@ func (d *Dragonfly) info(node int) string {
 		"thread_count:1\r\nuptime_in_seconds:45\r\n\r\n# Replication\r\nrole:" + role + "\r\n" + replicas +
 		"\r\n# Keyspace\r\ndb0:keys=" + strconv.Itoa(len(d.members[node].keys)) + ",expires=0,hits=1,misses=1,hit_ratio=50.00,avg_ttl=-1\r\n\r\n" +
 		"# Cpu\r\nused_cpu_sys:1.3393\r\nused_cpu_user:0.782730\r\n\r\n# Cluster\r\ncluster_enabled:1\r\n\r\n"
+}
+
+// RequirePipelinedSlotInfo makes each node hold back its reply to DFLYCLUSTER GETSLOTINFO until it gets
+// another command. A real Dragonfly answers a lone one too, but with a write for each word.
+func (d *Dragonfly) RequirePipelinedSlotInfo() {
+	held := map[int][]byte{}
+	d.Answers(func(node int, words []string) []byte {
+		replies := append(held[node], d.answer(node, words)...)
+		delete(held, node)
+		if len(words) > 1 && words[1] == "GETSLOTINFO" {
+			held[node] = replies
+			return nil
+		}
+		return replies
+	})
 }
