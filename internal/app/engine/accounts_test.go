@@ -1,7 +1,9 @@
 package engine
 
 import (
+	"context"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -9,6 +11,8 @@ import (
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
+	"slotbench/targets"
+	"slotbench/workloads"
 )
 
 // TestPlacedKeysAgree checks that after a normal preload the servers have as
@@ -51,4 +55,40 @@ func TestPlacedKeysDiffer(t *testing.T) {
 			t.Errorf("no warning among %+v", rec.Notices)
 		}
 	})
+}
+
+// countsSlotReads is a fake cluster that counts the questions about single slots.
+type countsSlotReads struct {
+	describedAs
+	reads *atomic.Int64
+}
+
+func (c countsSlotReads) SlotStats(ctx context.Context) ([][]targets.SlotStats, error) {
+	c.reads.Add(1)
+	return c.Cluster.SlotStats(ctx)
+}
+
+func (c countsSlotReads) CountKeys(ctx context.Context, node int, slots []slot.Slot) ([]int64, error) {
+	c.reads.Add(1)
+	return c.Cluster.CountKeys(ctx, node, slots)
+}
+
+func TestPilotReadsNoSlots(t *testing.T) {
+	for _, pilot := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			c := fake.NewCluster(2, true)
+			plan, _ := fakePlan(t, c)
+			var reads atomic.Int64
+			plan.Cluster = countsSlotReads{describedAs{c, func(d *targets.Description) { d.Can.SlotStats = true }}, &reads}
+			plan.Pilot = pilot
+			plan.Rate = 0
+			plan.Arrival = workloads.Closed
+			plan.Migrate = 0
+			plan.Duration = plan.Probe
+			mustRun(t, t.Context(), plan)
+			if (reads.Load() == 0) != pilot {
+				t.Errorf("pilot: %t; slots were read %d times", pilot, reads.Load())
+			}
+		})
+	}
 }

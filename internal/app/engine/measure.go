@@ -78,7 +78,7 @@ func (e *engine) measure(ctx context.Context) (err error) {
 // openMeasurement opens the observers, and reads the nodes' statistics before the load.
 func (e *engine) openMeasurement(ctx context.Context, m *measurement) error {
 	m.Standby = e.target.Standby(ctx)
-	if err := m.Before.ReadSlots(ctx, e.target); err != nil {
+	if err := e.metrics.ReadSlots(ctx, &m.Before); err != nil {
 		return err
 	}
 	for _, open := range observers {
@@ -147,7 +147,7 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement, parts []p
 	}
 	m.After.Overhead = e.overhead(m)
 	if m.AfterErr = m.After.ReadNodes(asking, e.target); m.AfterErr == nil {
-		m.AfterErr = m.After.ReadSlots(asking, e.target)
+		m.AfterErr = e.metrics.ReadSlots(asking, &m.After)
 	}
 	if m.AfterErr != nil {
 		e.nodes.ExcuseEmptied()

@@ -102,7 +102,7 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	if e.statement.KeepsNames() {
 		e.changes.KeepNames()
 	}
-	e.metrics = metrics.Run{Settings: e.settings(), Target: target, Workload: e.workload}
+	e.metrics = metrics.Run{Settings: e.settings(), Target: target, Workload: e.workload, SkipsSlots: e.Pilot}
 	return nil
 }
 

@@ -33,13 +33,13 @@ func (s *Snapshot) ReadNodes(ctx context.Context, target targetstate.Target) (er
 	return err
 }
 
-// ReadSlots reads the statistics by slot, if the target has any. That can keep a node busy
-// for seconds, so it does not belong between two readings of the nodes.
-func (s *Snapshot) ReadSlots(ctx context.Context, target targetstate.Target) (err error) {
-	if !target.About.Can.SlotStats {
+// ReadSlots adds the statistics by slot to a snapshot, if the target has any. That can keep a node
+// busy for seconds, so it does not belong between two readings of the nodes.
+func (r Run) ReadSlots(ctx context.Context, s *Snapshot) (err error) {
+	if !r.Target.About.Can.SlotStats || r.SkipsSlots {
 		return nil
 	}
-	if s.Slots, err = target.Cluster.SlotStats(ctx); errors.Is(err, targets.ErrUnsupported) {
+	if s.Slots, err = r.Target.Cluster.SlotStats(ctx); errors.Is(err, targets.ErrUnsupported) {
 		return nil
 	}
 	return err
@@ -58,11 +58,13 @@ type Measurement struct {
 }
 
 // Run describes the run that was measured. Its methods return parts of the record,
-// and change none of their arguments.
+// and change none of their arguments, except for ReadSlots.
 type Run struct {
 	runconfig.Settings
 	Target   targetstate.Target
 	Workload *workloads.Workload
+	// SkipsSlots spares the servers all questions about single slots, if only the throughput is wanted.
+	SkipsSlots bool
 }
 
 // WithRequests returns only those operations that have sent requests.

@@ -61,11 +61,9 @@ func (r Run) CheckPlaced(ctx context.Context, lockKeys []string) (k *results.Key
 	}
 	asking, cancel := context.WithTimeout(ctx, targetstate.StatsTimeout)
 	defer cancel()
-	var accounts [][]targets.SlotStats
-	if r.Target.About.Can.SlotStats {
-		accounts, _ = r.Target.Cluster.SlotStats(asking) // if a server has no statistics by slot, KeysBySlot counts the keys
-	}
-	server, keySource := r.KeysBySlot(asking, accounts)
+	var now Snapshot
+	_ = r.ReadSlots(asking, &now) // if a server has no statistics by slot, KeysBySlot counts the keys
+	server, keySource := r.KeysBySlot(asking, now.Slots)
 	if server == nil || r.Target.Topology.Count() > slot.DefaultCount {
 		return nil, nil
 	}
@@ -78,7 +76,7 @@ func (r Run) CheckPlaced(ctx context.Context, lockKeys []string) (k *results.Key
 	for _, key := range lockKeys {
 		client[r.Target.Topology.Count().Of([]byte(key))]++
 	}
-	k = &results.KeyAgreement{Server: lists.Sum(server), Client: lists.Sum(client), Bytes: accountedBytes(accounts), Keeping: keySource}
+	k = &results.KeyAgreement{Server: lists.Sum(server), Client: lists.Sum(client), Bytes: accountedBytes(now.Slots), Keeping: keySource}
 	k.Apart, k.SlotsApart = differingSlots(server, client)
 	if k.SlotsApart > 0 && !r.FillMisses { // with --fill-misses the target is a cache, which may have evicted keys
 		notices.Addf(preloadSlotsDiffer, "after the preload %d slots hold a different number of keys than were written (%d held, %d written; "+
@@ -116,7 +114,7 @@ const (
 // numbers. It uses the nodes' statistics by slot if there are any, and CLUSTER
 // COUNTKEYSINSLOT otherwise. It returns nil if neither is available.
 func (r Run) KeysBySlot(ctx context.Context, accounts [][]targets.SlotStats) (keys []int64, keySource string) {
-	if !r.Target.IsCluster() {
+	if !r.Target.IsCluster() || r.SkipsSlots {
 		return nil, ""
 	}
 	keys = make([]int64, min(r.Target.Topology.Count(), slot.DefaultCount))
