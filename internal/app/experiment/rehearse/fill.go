@@ -97,17 +97,12 @@ func (m *mover) restOf(moves []results.Event) *results.Event {
 func (r *rehearsal) fillDuration(row *Method, m *mover) {
 	row.MeasuredSeconds = m.history.seconds
 	row.Measured = m.history.moved.rounded()
-	d, ok := m.history.estimate(r.sample.rest.work())
+	d, repeats, ok := r.extrapolate(m, row.ForkSeconds)
 	if !ok || len(m.tried) < len(r.sample.big) {
 		return
 	}
-	work := r.sample.rest.work()
-	trips := float64(m.history.trips) * work / m.history.moved.work()
+	trips := float64(m.history.trips) * repeats
 	if m.strategy != targets.KeyByKey {
-		size := func(s slot.Slot) float64 { return r.from.volumeOf(s).Bytes }
-		steps := float64(balance.CountSteps(m.strategy, r.plan, r.report.Rehearsal.Replicas > 0, size))
-		d = m.history.inSteps(d, work, steps, row.ForkSeconds)
-		trips = float64(m.history.trips) * steps / float64(m.history.steps)
 		row.MeasuredSeconds = min(row.MeasuredSeconds, d.best) // without the steps that only the sample needs
 	}
 	row.ExtrapolatedSeconds = d.best - row.MeasuredSeconds
@@ -118,6 +113,26 @@ func (r *rehearsal) fillDuration(row *Method, m *mover) {
 	row.Seconds = new(over.best + reading)
 	row.SecondsLow = new(over.low + reading/readingSpread)
 	row.SecondsHigh = new(over.high + reading*readingSpread)
+}
+
+// extrapolate returns the time of all moves on loopback, and how many times as many round trips they
+// need as the sample. It reports false if too little has moved.
+func (r *rehearsal) extrapolate(m *mover, forkSeconds float64) (d duration, repeats float64, ok bool) {
+	work := r.sample.rest.work()
+	if m.strategy == targets.KeyByKey {
+		d, ok = m.history.estimate(work)
+		return d, work / m.history.moved.work(), ok
+	}
+	size := func(s slot.Slot) float64 { return r.from.volumeOf(s).Bytes }
+	steps := float64(balance.CountSteps(m.strategy, r.plan, r.report.Rehearsal.Replicas > 0, size))
+	repeats = steps / float64(m.history.steps)
+	if m.strategy == targets.Pushed {
+		d, ok = m.migrations.estimate(m.history.bigSeconds, m.history.stepSeconds(), steps, r.sample.rest.payload())
+		d.throttled = m.history.restedSeconds * repeats
+	} else if d, ok = m.history.estimate(work); ok {
+		d = m.history.inSteps(d, work, steps, forkSeconds)
+	}
+	return d, repeats, ok
 }
 
 // timeReading measures how long the command takes to read a running source, if it only has to

@@ -42,6 +42,7 @@ type mover struct {
 	canAtomic       bool
 	estimates       []nodes.BigKey // what the balancer's guard expects of the big keys
 	history         history
+	migrations      migrations      // the same by steps, if they are pushed
 	timed           []targets.Moved // the moves of the history
 	forkNanosPerMiB float64         // 0: no node has forked
 }
@@ -146,8 +147,16 @@ func (m *mover) note(line *admin.MoveLine) error {
 	if m.deadline == nil {
 		m.deadline = time.AfterFunc(m.duration, m.stop)
 	}
-	m.history.add(time.Since(m.began).Seconds(), m.sample.volumes[line.Slots[0].First])
+	m.record(line.Step, time.Since(m.began).Seconds(), m.sample.volumes[line.Slots[0].First])
 	return nil
+}
+
+// record notes that a slot has moved in a step.
+func (m *mover) record(step int, seconds float64, v Volume) {
+	m.history.add(seconds, v)
+	if m.strategy == targets.Pushed {
+		m.migrations.add(step, seconds, v)
+	}
 }
 
 // moveRest moves the sampled slots again and again, until as much has moved as the plan

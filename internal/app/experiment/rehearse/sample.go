@@ -26,9 +26,10 @@ const keyPriceBytes = 256
 
 // work returns one measure of the effort to move a volume. Its weights matter little,
 // since a sample has the proportions of the plan.
-func (v Volume) work() float64 {
-	return v.Slots*balance.SlotPriceBytes + v.Keys*keyPriceBytes + v.Bytes
-}
+func (v Volume) work() float64 { return v.Slots*balance.SlotPriceBytes + v.payload() }
+
+// payload returns the part of the work that is due to the keys.
+func (v Volume) payload() float64 { return v.Keys*keyPriceBytes + v.Bytes }
 
 func (v Volume) rounded() Volume {
 	return Volume{Slots: v.Slots, Keys: math.Round(v.Keys), Bytes: math.Round(v.Bytes)}
