@@ -187,6 +187,8 @@ type Phase struct {
 	Steps     []ProbeStep `json:"steps,omitempty" csv:"-"`
 	// StallSeconds is the longest time without a successful reply in the probe, beyond a round trip.
 	StallSeconds float64 `json:"stall_seconds,omitempty" csv:"-"`
+	// ServerCPUSeconds is the CPU time of all primaries in the probe of a run with --cores; 0: unknown.
+	ServerCPUSeconds float64 `json:"server_cpu_seconds,omitempty" csv:"-"`
 }
 
 // Client holds the load generator's own use of the machine.

@@ -54,6 +54,9 @@ type Config struct {
 	SystemFlags []string `json:"system_flags,omitempty" csv:"-"`
 	// ValueBytes is the mean size of the load's values. It is 0 if that is unknown.
 	ValueBytes float64 `json:"value_bytes,omitempty" csv:"-"`
+	// Cores is the value of --cores, or 0. CoresShared says why the servers did not have them to themselves.
+	Cores       int    `json:"cores,omitempty" csv:"-"`
+	CoresShared string `json:"cores_shared,omitempty" csv:"-"`
 }
 
 // FillName is the name of the operation that writes keys after misses.

@@ -13,6 +13,8 @@ type Skew struct {
 	Statistics  *SlotSkew  `json:"statistics"`
 	Reading     string     `json:"reading"` // the skew in a sentence
 	Accounts    *Agreement `json:"accounts"`
+	// Threads stands in for Ops in a single server that divides its keys among threads; otherwise nil.
+	Threads *NodeSkew `json:"threads,omitempty" csv:"-"`
 }
 
 // NodeSkew compares the node that has the most keys or operations with the mean

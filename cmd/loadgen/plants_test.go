@@ -148,3 +148,24 @@ func dies(nth int) plant {
 		}
 	}
 }
+
+// scales lets one node serve 200 ops/s, and more nodes a multiple of that. A request takes 5 ms of CPU time.
+func scales(speedup func(nodes float64) float64) plant {
+	return func(s *fake.System) {
+		s.Driver.CPU = 5 * ms
+		s.Driver.Service = time.Duration(float64(s.Driver.CPU) / speedup(float64(len(s.Data))))
+	}
+}
+
+var (
+	linear      = scales(func(n float64) float64 { return n })
+	serialTenth = scales(func(n float64) float64 { return 1 / (0.1 + 0.9/n) })
+	upToTwo     = scales(func(n float64) float64 { return min(n, 2) })
+)
+
+// busyClient leaves the load no CPU time with more than two nodes.
+func busyClient(s *fake.System) {
+	if len(s.Data) > 2 {
+		s.Driver.BusyShare = 1
+	}
+}

@@ -125,7 +125,7 @@ func shortHelp(shared *pflag.FlagSet) cli.Help {
 	return cli.Help{
 		Shared: shared,
 		Groups: []cli.Group{
-			{Title: "Target", Flags: []string{"target", "nodes", "replicas", "password-file", "allow-data", "dry-run"}},
+			{Title: "Target", Flags: []string{"target", "nodes", "cores", "replicas", "password-file", "allow-data", "dry-run"}},
 			{Title: "Workload", Flags: []string{"workload", "command", "keys", "value-size", "ratio"}},
 			{Title: "Load", Flags: []string{"rate", "connections", "pipeline", "duration", "requests"}},
 			{Title: "Changes during the load", Flags: []string{"migrate", "event"}},

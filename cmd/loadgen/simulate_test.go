@@ -13,6 +13,7 @@ import (
 
 	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/app/run/system"
+	"slotbench/internal/base/host/hosttest"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
 )
@@ -79,7 +80,9 @@ func (s *simulation) run(open system.Simulator, line string, more ...string) *si
 	synctest.Test(t, func(t *testing.T) {
 		var ctx context.Context
 		ctx, s.interrupt = context.WithCancelCause(t.Context())
-		s.exit = newProgram(&s.stdout, &s.stderr).execute(system.Simulate(ctx, staggered), args)
+		p := newProgram(&s.stdout, &s.stderr)
+		p.runner.Machine = hosttest.Machine("16")
+		s.exit = p.execute(system.Simulate(ctx, staggered), args)
 	})
 	t.Logf("loadgen %q: exit %d\n%.3000s%s", args, s.exit, &s.stdout, &s.stderr)
 	return s

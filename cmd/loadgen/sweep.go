@@ -38,9 +38,9 @@ func newSweep(p *program) *cobra.Command {
 		Short: "Measure how throughput or latency depends on a setting",
 		Long: `sweep measures systems under each value of one or two settings, draws the
 curves, and says where they grow and where they stop. A setting is a flag of a
-run, such as pipeline, nodes or value-size, or server.NAME for an option of the
-local servers. Points that loadgen or this machine limited are marked, and
-nothing is concluded about the server from them.
+run, such as pipeline, cores, nodes or value-size, or server.NAME for an option
+of the local servers. Points that loadgen or this machine limited are marked,
+and nothing is concluded about the server from them.
 
 Every round measures all points in a random order, on new servers. Ctrl-C keeps
 the complete rounds, and the same command with --out FOLDER goes on from there.
@@ -52,7 +52,7 @@ one.`,
 		Example: `  loadgen sweep local:redis local:valkey --vary pipeline=1,4,16,64
   loadgen sweep local:valkey --vary server.io-threads=1,2,4,8 \
     --vary value-size=100,10k
-  loadgen sweep reference local:redis --vary nodes=1,2,4,8`,
+  loadgen sweep local:dragonfly local:redis --vary cores=1,2,4,8`,
 		RunE: o.run,
 	}
 	f := cmd.Flags()
@@ -203,9 +203,8 @@ func checkVaried(f *pflag.FlagSet, setting sweep.Setting, systems []namedSystem)
 	switch {
 	case setting.Name == "target":
 		return errors.New("name the systems as arguments, as in loadgen sweep local:redis local:valkey")
-	case slices.Contains([]string{"cores", "cpus"}, setting.Name):
-		return errors.New("vary what uses the cores: server.io-threads=1,2,4 for the threads of a server, " +
-			"nodes=1,2,4 for the servers, or server-cpus=0,0-1,0-3 for the CPUs that they may use")
+	case setting.Name == "cpus":
+		return errors.New("write cores=1,2,4, which gives each system that many CPUs")
 	case flag == nil:
 		unknown := change(new(run.Options), []string{"--" + setting.Name}) // it suggests a flag
 		return fmt.Errorf("%w; an option of the servers is written server.%s", unknown, setting.Name)
@@ -228,7 +227,7 @@ func sweepDefaults(o run.Options, aboutSkew bool) run.Options {
 	if o.Rate == nil && o.Arrival == "" && len(o.Phases) == 0 && !o.Replays() {
 		o.Rate = new(float64)
 	}
-	if s := &o.System; s.Nodes == 0 && s.Replicas == 0 && o.Migrate == nil && !s.Attached() && !aboutSkew && !hasRecordedShape(&o) {
+	if s := &o.System; s.Nodes == 0 && s.Cores == 0 && s.Replicas == 0 && o.Migrate == nil && !s.Attached() && !aboutSkew && !hasRecordedShape(&o) {
 		s.Nodes = 1
 	}
 	return o

@@ -26,9 +26,10 @@ type reading struct {
 	want string
 	// gates lists "LOW < METRIC < HIGH", with commas. At each limit, the gate that is true
 	// must pass, and its opposite must fail.
-	gates string
-	exit  int    // if no gate fails
-	says  string // on stderr, or among the reasons of a run's verdict
+	gates     string
+	exit      int    // if no gate fails
+	says      string // on stderr, or among the reasons of a run's verdict
+	concludes string // in the report of the line's folder
 }
 
 // loads holds the flags of each load.
@@ -83,6 +84,13 @@ func (r reading) check(t *testing.T, on systems, line string) {
 	s.checkGates(failing, "broken")
 	if !strings.Contains(s.stderr.String(), r.says) && !strings.Contains(strings.Join(s.record().Verdict.Reasons, "\n"), r.says) {
 		t.Errorf("it does not say %q", r.says)
+	}
+	if r.concludes != "" {
+		var text strings.Builder
+		newProgram(&text, &text).execute(t.Context(), []string{"report", s.out})
+		if !strings.Contains(strings.Join(strings.Fields(text.String()), " "), r.concludes) {
+			t.Errorf("it does not conclude %q:\n%s", r.concludes, &text)
+		}
 	}
 }
 

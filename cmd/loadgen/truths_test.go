@@ -30,6 +30,7 @@ const (
 	runLine    = "run --duration 2s --warmup 200ms --migrate 0 --files=false" + fewKeys
 	versusLine = "versus " + sysA + " " + sysB + " --duration 5s" + fewKeys
 	sweepLine  = "sweep --runs 1 --duration 2s" + fewKeys
+	coresLine  = "sweep --runs 5 --duration 1s -c 8 --vary cores=1,2,4,8" + fewKeys
 	searchLine = "capacity --searches 1 --curve 0 --trial 1s --hold 0 --resolution 0.1 --arrival constant" + fewKeys
 )
 
@@ -95,6 +96,24 @@ var truths = []truth{
 		{line: runLine + "--vs " + sysB + " --runs 1 --format csv-runs", // the default connections carry only 250 ops/s
 			want: "target_rate_ops_per_s=400..510 p50_us=201000"},
 	}},
+	{"linear scaling, and a serial tenth", systems{sysA: {linear}, sysB: {serialTenth}}, []reading{
+		{line: coresLine + sysA + " " + sysB,
+			want:      "efficiency_ratio=|1|1|1||0.909|0.769|0.588 server_cpus=1|2|4|8|1|1.82|3.08|4.71 limited_by=",
+			concludes: "local:redis: throughput grows from cores 1 up to 8 (4.7"},
+		{line: runLine + "--cores 4", loads: loads{"", "--rate 0 -c 8"},
+			want: "cores=4 nodes=4 server_cpus=4 ops_per_cpu_s=200 thread_skew_ratio= verdict=VALID"},
+		{line: runLine + sysA + " " + sysB + " '" + sysA + " --nodes 2' --cores 4",
+			want: "cores=4 nodes=4|4|2 server_cpus=4|3.08|2 ops_per_cpu_s=200 thread_skew_ratio= peak_ops_per_s=800|615|400"},
+		{line: sweepLine + "--runs 5 --duration 1s -c 32 --vary cores=8,16", // the machine has 16 CPUs
+			want: "limited_by=|shared efficiency_ratio= step_ratio=", concludes: "the runs cannot tell how throughput depends on cores"},
+		{line: runLine + "--cores 16 --rate 0 -c 32 --gate throughput>10k --cannot-tell-exit 4", exit: 4, want: "verdict_reasons=cores_shared"},
+	}},
+	{"scaling that the server or the client stops", systems{sysA: {upToTwo}, sysB: {upToTwo, busyClient}}, []reading{
+		{line: coresLine + sysA, want: "efficiency_ratio=|1|0.5|0.25 limited_by=",
+			concludes: "The server stopped the curve, not loadgen: it used 2.0 of its 8 CPUs"},
+		{line: coresLine + sysB, want: "efficiency_ratio=|1|0.5|0.25 limited_by=||loadgen|loadgen",
+			concludes: "loadgen stopped the curve, not the server"},
+	}},
 	{"stall", systems{sysA: {limit(2000), stall(time.Second, 300*ms)}}, []reading{
 		{line: runLine, loads: allLoads,
 			want:  "max_us=304000 errors=0",
@@ -159,7 +178,7 @@ var truths = []truth{
 	}},
 	{"delay only while a slot moves", systems{sysA: {limit(9000), blockingMoves(400 * ms), slowChecks(300 * ms)}, sysB: {limit(9000)}}, []reading{
 		{line: runLine + "--duration 3s --rate 3000 --arrival constant -c 500" + moveKey,
-			want:  "migration_s=0.4 p99_during_us=397e3 p50_outside_us=111 p99_outside_us=111 p99_us=340e3..400e3 " +
+			want: "migration_s=0.4 p99_during_us=397e3 p50_outside_us=111 p99_outside_us=111 p99_us=340e3..400e3 " +
 				"method=key-by-key moved_bytes=10 checked_keys=1 nodes=3 replicas=0 runs=1 system=fake+1+(3+nodes)",
 			gates: "380ms < during.p99 < 410ms, 100us < outside.p99 < 125us, 100us < outside.p50 < 125us"},
 		{line: runLine + "--duration 3s --rate 3000 --arrival constant -c 500 " + sysA + " " + sysB + moveKey,

@@ -127,7 +127,7 @@ func changesTarget(o *run.Options) bool {
 // events, all keep the nodes and the duration of a run.
 func setVersusDefaults(o *run.Options, hasEvents bool) {
 	o.Migrate = cmp.Or(o.Migrate, new(int))
-	if s := &o.System; s.Nodes == 0 && !s.Attached() && !hasEvents && !hasRecordedShape(o) {
+	if s := &o.System; s.Nodes == 0 && s.Cores == 0 && !s.Attached() && !hasEvents && !hasRecordedShape(o) {
 		s.Nodes = 1
 	}
 	if o.Replays() { // each repetition is the whole recording, from its starting state

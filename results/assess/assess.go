@@ -49,7 +49,7 @@ type rule func(*results.Record) []finding
 // rules holds the rules that bear on figures. Among equally grave findings, the first is quoted.
 var rules = []rule{
 	judgeHarm, judgePorts, judgeErrors, judgeEvents, judgeOutages, judgeIntegrity, judgeCounters, judgeLeftChanged, judgeExtent,
-	judgeConnections, judgeNoiseRange, judgeAgents, judgeLibrary, judgeLag, judgeBusy, judgeStarved, judgeCalibration,
+	judgeCores, judgeConnections, judgeNoiseRange, judgeAgents, judgeLibrary, judgeLag, judgeBusy, judgeStarved, judgeCalibration,
 	judgePace, judgeLimits, judgeBurst, judgeClosedStalls, judgeProbeStall, judgeProbeSwing, judgeLastReplies,
 	judgeBounds, judgeResolution,
 }

@@ -12,17 +12,55 @@ import (
 	"slotbench/results"
 )
 
+// judgeCores withholds the timed figures of servers that did not get their --cores.
+func judgeCores(rec *results.Record) []finding {
+	if rec.Config.CoresShared == "" {
+		return nil
+	}
+	timed := func(m *Metric, value float64) Range {
+		if !m.isDelayable(rec) {
+			return exactly(value)
+		}
+		return worsens(m, value)
+	}
+	return []finding{reason("cores_shared", results.Unsteady, "the CPUs were shared: %s", rec.Config.CoresShared).with(ByShared, timed)}
+}
+
+// CPUUse is what the servers took of their CPUs at their peak throughput.
+type CPUUse struct{ CPUs, PerCPUSecond float64 }
+
+// PeakUse returns the median CPUUse of runs with --cores, or nil if one of them has no peak or no CPU times.
+func PeakUse(runs []*results.Record) *CPUUse {
+	var cpus, rates []float64
+	for _, r := range runs {
+		perSec, micros := r.Totals.OpsPerSec, 0.0
+		if p := r.Probe; p != nil {
+			perSec, micros = p.OpsPerSec, 1e6*p.ServerCPUSeconds/float64(max(1, p.Requests-p.Errors))
+		} else if r.Pacing == nil {
+			micros, _ = serverCPU(r)
+		}
+		if r.Config.Cores == 0 || micros <= 0 {
+			return nil
+		}
+		cpus, rates = append(cpus, perSec*micros/1e6), append(rates, 1e6/micros)
+	}
+	if len(runs) == 0 {
+		return nil
+	}
+	return &CPUUse{lists.Median(cpus), lists.Median(rates)}
+}
+
 // busyCores is the share of their CPUs from which servers count as busy. It is low,
 // because other processes may have taken the rest.
 const busyCores = 0.5
 
 // LacksCores reports whether the servers of a run could have kept more CPUs busy
 // than this machine had for them. One thread that fills its one CPU is the
-// server's own limit, not the machine's.
+// server's own limit, not the machine's, and so are the CPUs of --cores.
 func (a *Assessment) LacksCores() bool {
 	r := a.rec
 	cpus := serverCPUs(r)
-	if !r.Environment.SharedHost || float64(serverThreads(r)) <= cpus {
+	if !r.Environment.SharedHost || r.Config.Cores > 0 || float64(serverThreads(r)) <= cpus {
 		return false
 	}
 	if slices.ContainsFunc(r.Nodes, func(n results.Node) bool { return n.CPUSeconds == nil }) {

@@ -23,6 +23,7 @@ const (
 const (
 	ByErrors      = "errors"       // requests failed or got no reply, or the servers' counters dispute them
 	ByTurns       = "turns"        // the time slices that the user chose are too short
+	ByShared      = "shared"       // the servers did not have their --cores to themselves
 	ByNoise       = "disturbances" // other processes, the host or a quota delayed the run
 	ByLoadgen     = "loadgen"      // the load generator was too busy or too late
 	ByConnections = "connections"  // loadgen chose too few
@@ -33,7 +34,7 @@ const (
 )
 
 // Causes holds all causes, from the gravest.
-var Causes = []string{ByErrors, ByTurns, ByConnections, ByNoise, ByLoadgen, ByBacklog, ByStall, ByMethod, ByWorkload}
+var Causes = []string{ByErrors, ByTurns, ByShared, ByConnections, ByNoise, ByLoadgen, ByBacklog, ByStall, ByMethod, ByWorkload}
 
 var unbounded = math.Inf(1)
 

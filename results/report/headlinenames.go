@@ -11,10 +11,8 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -47,7 +45,7 @@ var (
 func headOf(rec *results.Record, flags []string) head {
 	h := head{product: productText(rec)}
 	if rec.NodesAtStart() > 0 {
-		h.facts = append(h.facts, shapeText(rec))
+		h.facts = append(h.facts, tables.Shape(rec))
 	}
 	if n := rec.Target.Replicas; n > 0 {
 		h.facts = append(h.facts, human.Counted(n, "replica"))
@@ -69,18 +67,6 @@ func productText(rec *results.Record) string {
 	}
 	t.Settings = nil // the shape has the threads
 	return cmp.Or(TargetName(t), rec.Config.Target)
-}
-
-// shapeText returns the nodes, with the threads of each if it has several or divides keys by them.
-func shapeText(rec *results.Record) string {
-	nodes := human.Counted(rec.NodesAtStart(), "node")
-	switch own, each := product.ThreadsIn(rec.Target.Settings), assess.ThreadsOfNode(rec); {
-	case len(own) > 1:
-		return nodes + own.Suffix()
-	case len(own) == 1 || each > 1:
-		return nodes + " × " + human.Counted(each, "thread")
-	}
-	return nodes
 }
 
 // flagsIn returns the flags among the words of a command line, each with its value.

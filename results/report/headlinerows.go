@@ -28,10 +28,11 @@ func (r row) isEmpty() bool {
 func (h *headline) rows() []row {
 	rows := []row{h.systemRow(), h.ownRow("load", workloadTraits), h.ownRow("CPUs", cpuTraits), h.figures("downtime", "downtime")}
 	rows = append(rows, h.throughputRows()...)
+	rows = append(rows, h.useRows()...)
 	rows = append(rows, h.latencyRow("p50"), h.latencyRow("p99"), h.rateRow(),
 		h.migrationRow(), h.words("  method", func(c *column) string { return methodText(c.first()) }), h.words("  moved", movedCell),
 		h.figuresIf("  longest pause", "pause", func(c *column) bool { return !h.isOneRun() && migrates(c.first()) }),
-		h.duringRow(), h.figures("slot skew", "skew"))
+		h.duringRow(), h.figures("slot skew", "skew"), h.threadSkewRow())
 	for _, metric := range h.furtherMetrics() {
 		if !slices.ContainsFunc(rows, func(r row) bool { return r.metric == metric && !r.isEmpty() }) {
 			rows = append(rows, h.figures(cmp.Or(wholeRunTitles[metric], metricTitle(metric)), metric))
@@ -99,6 +100,42 @@ func (h *headline) throughputRows() []row {
 		rows = append(rows, h.words("  with", func(c *column) string { return strings.Replace(clientsAndPipeline(c.first()), ", ", ","+softBreak, 1) }))
 	}
 	return rows
+}
+
+// useRows returns what servers with --cores took of them at their peak.
+func (h *headline) useRows() []row {
+	use := func(title string, text func(*column, *assess.CPUUse) string) row {
+		return row{title: title, cells: lists.Map(h.columns, func(c *column) (shown cell) {
+			if use := assess.PeakUse(c.records); use != nil {
+				shown.text = text(c, use)
+			}
+			return shown
+		})}
+	}
+	return []row{
+		use("  CPUs used", func(c *column, u *assess.CPUUse) string {
+			return fmt.Sprintf("%.2f of %d", u.CPUs, c.first().Config.Cores)
+		}),
+		use("  per CPU second", func(_ *column, u *assess.CPUUse) string { return human.Rate(u.PerCPUSecond) + " ops" }),
+	}
+}
+
+// threadSkewRow returns the skew of single servers that divide their keys among threads.
+func (h *headline) threadSkewRow() row {
+	return row{title: "thread skew", cells: lists.Map(h.columns, func(c *column) (shown cell) {
+		if skew := c.threadSkew(); skew != nil {
+			shown.text = human.Ratio(*skew)
+		}
+		return shown
+	})}
+}
+
+func (c *column) threadSkew() *float64 {
+	skews := lists.Map(c.records, func(rec *results.Record) float64 { return orZero(rec.Skew.Threads).MaxOverMean })
+	if len(skews) == 0 || slices.Contains(skews, 0) {
+		return nil
+	}
+	return new(lists.Median(skews))
 }
 
 // latencyRow returns a percentile of ordinary service. If a system with a migration lacks that

@@ -10,9 +10,11 @@ import (
 
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // This file words what somebody needs to repeat a run: its CPUs and its command.
@@ -32,11 +34,27 @@ func CPUs(rec *results.Record) string {
 	return text
 }
 
+// Shape returns the nodes, with the threads of each if it has several, divides keys by them, or has --cores.
+func Shape(rec *results.Record) string {
+	nodes := human.Counted(rec.NodesAtStart(), "node")
+	switch own, each := product.ThreadsIn(rec.Target.Settings), assess.ThreadsOfNode(rec); {
+	case len(own) > 1:
+		return nodes + own.Suffix()
+	case len(own) == 1 || each > 1 || rec.Config.Cores > 0:
+		return nodes + " × " + human.Counted(each, "thread")
+	}
+	return nodes
+}
+
 // Placement says who used those CPUs.
 func Placement(rec *results.Record) string {
 	c := &rec.Config
 	servers, _ := host.ParseCPUs(c.ServerCPUs) // a list that is none pins nothing
 	load, _ := host.ParseCPUs(c.ClientCPUs)
+	own := "servers on " + host.CPURanges(servers)
+	if m := (*host.Machine)(rec.Environment.Machine); m != nil && c.Cores > 0 && m.CoresOf(servers) < len(servers) {
+		own += " (" + human.Counted(m.CoresOf(servers), "core") + " with SMT)"
+	}
 	switch overlap := slices.ContainsFunc(servers, func(cpu int) bool { return slices.Contains(load, cpu) }); {
 	case rec.Environment.CPUs == 0:
 		return ""
@@ -47,9 +65,9 @@ func Placement(rec *results.Record) string {
 	case len(servers) == 0:
 		return "shared with loadgen"
 	case len(load) == 0 || overlap:
-		return "servers on " + c.ServerCPUs + ", shared with loadgen"
+		return own + ", shared with loadgen"
 	}
-	return "servers on " + c.ServerCPUs + ", loadgen on " + c.ClientCPUs
+	return own + ", loadgen on " + host.CPURanges(load)
 }
 
 // secretOption matches an option of a server or a library with a secret as its value. Records

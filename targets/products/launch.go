@@ -2,6 +2,7 @@ package products
 
 import (
 	"context"
+	"strconv"
 
 	"slotbench/targets"
 	"slotbench/targets/dragonfly"
@@ -55,3 +56,17 @@ func launchDragonfly(ctx context.Context, o Options) (targets.Cluster, error) {
 		FirstPort: o.FirstPort,
 	})
 }
+
+// ioThreads lets the threads read too, which Redis before 8.0 does only when told.
+func ioThreads(n int) []string {
+	if n == 1 {
+		return nil
+	}
+	return []string{"--io-threads", strconv.Itoa(n), "--io-threads-do-reads", "yes"}
+}
+
+func eventLoops(n int) []string {
+	return []string{"--io-threads", strconv.Itoa(n), "--io-threads-always-active", "yes"}
+}
+
+func proactorThreads(n int) []string { return []string{"--proactor_threads=" + strconv.Itoa(n)} }

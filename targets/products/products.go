@@ -53,6 +53,10 @@ type Product struct {
 	// which the experiments gossip and operate need.
 	Gossips bool
 	Program string // the name by which an operator starts the server
+	// Threads returns the options that give a node so many threads for requests; nil: it has one.
+	// Threaded means that one node is meant to use a whole machine.
+	Threads  func(n int) []string
+	Threaded bool
 
 	// Over, if not nil, returns the target for a running cluster whose INFO names
 	// the product Name. Clusters of all other products are treated like Redis.
@@ -62,10 +66,11 @@ type Product struct {
 
 // All is the table of products, in the order in which help and errors name them.
 var All = []Product{
-	{Target: Reference, Launch: launchReference, BuiltIn: true, Replicas: true, Controls: true, Gossips: true, Program: "server"},
-	{Target: Redis, Launch: likeRedis("redis"), Replicas: true, Gossips: true, Program: "redis-server"},
-	{Target: Valkey, Launch: likeRedis("valkey"), Replicas: true, Gossips: true, Program: "valkey-server"},
-	{Target: Dragonfly, Launch: launchDragonfly, Emulates: true, OwnArgs: true, Program: "dragonfly", Name: "dragonfly", Over: dragonfly.Over},
+	{Target: Reference, Launch: launchReference, BuiltIn: true, Replicas: true, Controls: true, Gossips: true, Program: "server", Threads: eventLoops},
+	{Target: Redis, Launch: likeRedis("redis"), Replicas: true, Gossips: true, Program: "redis-server", Threads: ioThreads},
+	{Target: Valkey, Launch: likeRedis("valkey"), Replicas: true, Gossips: true, Program: "valkey-server", Threads: ioThreads},
+	{Target: Dragonfly, Launch: launchDragonfly, Emulates: true, OwnArgs: true, Program: "dragonfly", Name: "dragonfly", Over: dragonfly.Over,
+		Threads: proactorThreads, Threaded: true},
 }
 
 // Find returns the product that a target launches. If there is none, as for a

@@ -19,7 +19,8 @@ var observers = []func(context.Context, *engine, *measurement) (observer, error)
 	observeNoise,
 	observeLibrary,
 	observeQuotas,
-	observeRequests, // makes the recorder, which needs the noise and is needed below
+	observeThreads,
+	observeRequests, // makes the recorder, which needs the noise and the threads, and is needed below
 	observeClients,
 	observeReplication,
 	observeMemory,

@@ -3,11 +3,13 @@ package engine
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/streamspec"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
 	"slotbench/results"
@@ -46,7 +48,7 @@ func (e *engine) raisesConnections() bool {
 // crowded reports whether the servers and the load generator have more busy threads than CPUs.
 func crowded(rec *results.Record) bool {
 	env := &rec.Environment
-	return env.SharedHost && usableCPUs(env) < rec.NodesAtStart()+cmp.Or(rec.Config.MaxThreads, rec.Config.Threads)
+	return env.SharedHost && usableCPUs(env) < max(rec.NodesAtStart(), rec.Config.Cores)+cmp.Or(rec.Config.MaxThreads, rec.Config.Threads)
 }
 
 // usableCPUs returns how many threads can be busy all the time, within the cpuset and the quota.
@@ -83,12 +85,16 @@ func (g *generated) peak(ctx context.Context, length time.Duration) (*results.Ph
 	g.connect(ctx, g.shape.connections)
 	length = max(length-p.spent, length/2)
 	count := sinks.NewCounter(g.driver.Workers())
+	cpuBefore := g.serverCPU(ctx)
 	stop := sliceRates(length, count)
 	phase, step, err := g.sendClosed(ctx, progress.Probing, p.nextLoad(g.shape.connections), length, count)
 	rates := stop()
 	noteQuotas()
 	if err != nil || ctx.Err() != nil {
 		return phase, err
+	}
+	if cpuAfter := g.serverCPU(ctx); cpuBefore >= 0 && cpuAfter > cpuBefore {
+		phase.ServerCPUSeconds = (cpuAfter - cpuBefore).Seconds()
 	}
 	if g.coordinator != nil {
 		rates = nil // agents report their counts too rarely
@@ -98,6 +104,18 @@ func (g *generated) peak(ctx context.Context, length time.Duration) (*results.Ph
 	phase.Steps = p.steps
 	phase.LimitedBy = g.limitIn(inSearch, step)
 	return phase, nil
+}
+
+// serverCPU returns the CPU time of all primaries so far, or -1 if it is unknown or not wanted.
+func (e *engine) serverCPU(ctx context.Context) time.Duration {
+	if e.Cores == 0 {
+		return -1
+	}
+	nodes, err := e.Cluster.Stats(ctx)
+	if err != nil || slices.ContainsFunc(nodes, func(n targets.NodeStats) bool { return n.CPU < 0 }) {
+		return -1
+	}
+	return lists.SumOf(nodes, func(n targets.NodeStats) time.Duration { return n.CPU })
 }
 
 // chooseConnections raises the connections as far as that helps and the statement allows. If

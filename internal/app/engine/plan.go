@@ -107,11 +107,14 @@ type Config struct {
 	// PauseProbe is the interval between probes of a slot around the time
 	// of an event. 0 chooses the shortest interval at which the probes
 	// remain a small share of the load. NoPauseProbes disables the probes.
-	PauseProbe  time.Duration
-	ServerCPUs  string
-	ServerArgs  []string // the user's options for the servers that the run launches
-	ClientCPUs  string
-	SystemFlags []string // as in results.Config
+	PauseProbe time.Duration
+	ServerCPUs string
+	ServerArgs []string // the user's options for the servers that the run launches
+	ClientCPUs string
+	// These are as in results.Config.
+	SystemFlags []string
+	Cores       int
+	CoresShared string
 }
 
 // DefaultConfig returns the default settings for a load generator with the

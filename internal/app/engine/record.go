@@ -86,6 +86,8 @@ func (e *engine) recordedConfig() results.Config {
 	c.ServerArgs = e.ServerArgs
 	c.ClientCPUs = e.ClientCPUs
 	c.SystemFlags = e.SystemFlags
+	c.Cores = e.Cores
+	c.CoresShared = e.CoresShared
 	if !e.SelfTimed {
 		c.ValueBytes = e.workload.ValueBytes()
 	}

@@ -124,6 +124,7 @@ func (o Options) WithTarget(target string) Options {
 	if s.Attached() {
 		s.Credentials = s.Credentials.Beside(s.Target)
 		s.Nodes = 0
+		s.Cores = 0
 		s.ServerCPUs = ""
 		s.ServerArgs = nil
 	} else {
@@ -163,6 +164,7 @@ func (o Options) Beside(target string) Options {
 		o.dropExistingOnly()
 	case s.Attached() && !other.Attached():
 		s.Nodes = 0
+		s.Cores = 0
 		s.ServerCPUs = ""
 		s.ServerArgs = nil
 		if other.Product().Replicas {

@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/run/agents"
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/notice"
 )
 
@@ -35,6 +36,7 @@ type Progress interface {
 // agents, and the list of what is still to be undone.
 type Runner struct {
 	Progress Progress
+	Machine  host.Machine // whose CPUs --cores divides
 	// Interrupted, once closed, ends the slow parts of Prepare, which has no context. It may be nil.
 	Interrupted <-chan struct{}
 
@@ -58,13 +60,17 @@ type Runner struct {
 
 // NewRunner returns a Runner. The caller must call Close.
 func NewRunner(progress Progress) *Runner {
-	return &Runner{Progress: progress, pending: &engine.PendingChanges{}, kept: new(sync.Map), files: new(sync.Map), reservations: new(preflight.Reservations)}
+	return &Runner{
+		Progress: progress, Machine: host.This(),
+		pending: &engine.PendingChanges{}, kept: new(sync.Map), files: new(sync.Map), reservations: new(preflight.Reservations),
+	}
 }
 
 // Part returns a Runner for one of several systems that are under test at the
 // same time. It has its own list of changes, and shows no progress.
 func (r *Runner) Part() *Runner {
 	part := NewRunner(quiet{r.Progress})
+	part.Machine = r.Machine
 	part.files = r.files
 	part.kept = r.kept
 	part.reservations = r.reservations

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/base/host"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/endpoint"
@@ -33,6 +34,7 @@ type Setup struct {
 	checkGatesOn     func(*slot.Topology) error                 // set by CheckGates
 	uses             func(context.Context) map[keyspec.Use]bool // the commands of recorded traffic; nil: those of Spec
 	clientCPUs       []int
+	division         host.Division // of the CPUs, with --cores
 	failoverPatience time.Duration // how much longer a server may be down while another replaces it
 	// costsLibrary is true while a client library's own cost is measured. If
 	// standalone is true too, the library treats the responder as no cluster.
@@ -60,7 +62,7 @@ func (r *Runner) Resolve(o Options) (*Setup, error) {
 	s := &Setup{Options: o, runner: r, typed: o}
 	for _, step := range []func() error{
 		s.setLabels, s.loadSpec, s.suggestSystem, s.System.Check, s.setKept, s.setWorkload,
-		s.setClientCPUs, s.setSettings, s.setRate, s.setLength, s.setEvents, s.setPhases, s.setRateLimit,
+		s.setClientCPUs, s.setCores, s.setSettings, s.setRate, s.setLength, s.setEvents, s.setPhases, s.setRateLimit,
 		s.setReplay, s.setMigration, s.checkDriver, s.setClients, s.checkAgents, s.attachCalibration,
 	} {
 		if err := step(); err != nil {
@@ -72,6 +74,8 @@ func (r *Runner) Resolve(o Options) (*Setup, error) {
 	p.ServerArgs = s.System.ServerArgs
 	p.ServerCPUs = s.System.ServerCPUs
 	p.ClientCPUs = s.Client.CPUs
+	p.Cores = s.System.Cores
+	p.CoresShared = s.whyCoresShared()
 	p.SystemFlags = HidePasswords(s.SystemFlags, "", "")
 	p.Name = s.Spec.Name
 	if s.CommandLine == nil {

@@ -141,7 +141,7 @@ func (s *Setup) Compile() error {
 	if s.Plan.Workload, err = s.Spec.Compile(options); err != nil {
 		return app.Usage(err)
 	}
-	s.Plan.Notices = s.unreachedKeys()
+	s.Plan.Notices = append(s.unreachedKeys(), s.coresNotices()...)
 	if foreign := s.System.ForeignArgs; len(foreign) > 0 {
 		names := human.Enumerate(lists.Map(foreign, system.OptionName), "and")
 		s.Plan.Notices.Add(settingsIgnored.Newf("it ran without --server-arg %s, which only other products take", names).About(names))

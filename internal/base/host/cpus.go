@@ -44,6 +44,21 @@ func FormatCPUs(cpus []int) string {
 	return strings.Join(texts, ",")
 }
 
+// CPURanges returns a set of CPUs for people, such as 0,2-5.
+func CPURanges(cpus []int) string {
+	cpus = slices.Compact(slices.Sorted(slices.Values(cpus)))
+	var parts []string
+	for first, last := 0, 0; first < len(cpus); first = last + 1 {
+		for last = first; last+1 < len(cpus) && cpus[last+1] == cpus[last]+1; {
+			last++
+		}
+		if parts = append(parts, strconv.Itoa(cpus[first])); last > first {
+			parts[len(parts)-1] += "-" + strconv.Itoa(cpus[last])
+		}
+	}
+	return strings.Join(parts, ",")
+}
+
 // AllowedCPUs returns the CPUs on which a process may run, or none if it has ended.
 func (s System) AllowedCPUs(pid int) (cpus []int) {
 	status, _ := ask(s, pid, procfs.Proc.NewStatus)

@@ -17,6 +17,7 @@ import (
 type Driver struct {
 	Cluster   *Cluster
 	Service   time.Duration
+	CPU       time.Duration                    // that a node takes for a request; 0: Service
 	RoundTrip time.Duration                    // delays each reply, but no other request
 	Stall     func(at time.Time) time.Duration // returns how much longer a request takes whose turn comes then
 	Fail      func(r *request.Request) string  // returns the error of a request, or ""
@@ -96,7 +97,7 @@ func (d *Driver) serve(r *request.Request) (blocked time.Duration) {
 	if r.Err == "" {
 		counters := c.countersOf(int(r.Node))
 		counters.Commands++
-		counters.CPU += d.Service
+		counters.CPU += cmp.Or(d.CPU, d.Service)
 		r.Status = c.execute(r.Frame, c.Data[owner], counters)
 	}
 	return 0

@@ -50,6 +50,7 @@ type Statement struct {
 	Needs       []Need      // empty if the run may begin
 	Notices     notice.List // for the record
 	Differences notice.List // between the target and a recorded server
+	Cores       string      // the nodes, threads and CPUs that --cores has chosen, or ""
 
 	run     *Run
 	others  targetstate.Others

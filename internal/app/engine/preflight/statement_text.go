@@ -84,6 +84,9 @@ func (s *Statement) Document() *human.Document {
 		holds = "may hold keys in other databases"
 	}
 	facts.Add("target", s.run.Target.Name+" "+holds)
+	if s.Cores != "" {
+		facts.Add("cores", s.Cores)
+	}
 	for _, n := range s.Differences {
 		facts.Add("recording", n.Text)
 	}

@@ -30,7 +30,7 @@ func (r *Result) answer() (sentences []string) {
 	}
 	for i := range r.Curves {
 		c := &r.Curves[i]
-		sentences = append(sentences, c.Name+": "+r.describe(c))
+		sentences = append(sentences, c.Name+": "+r.describe(c)+r.scalingText(c))
 	}
 	for i := range r.Curves {
 		if text := r.against(&r.Curves[i]); text != "" {

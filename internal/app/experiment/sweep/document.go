@@ -153,6 +153,9 @@ func (r *Result) chart(m *compare.Metric) plot.Curves {
 		c.Lines = append(c.Lines, line)
 	}
 	c.Y.Log = least > 0 && most >= figureLogFrom*least
+	if r.scales() && m == r.metric {
+		return r.withIdeal(c)
+	}
 	return c
 }
 
@@ -162,7 +165,7 @@ func evenlySpaced(xs []float64) bool {
 }
 
 // limitNames holds the words for the limits whose stored names would not be understood.
-var limitNames = map[string]string{compare.ByNoise: "noise", compare.ByTurns: "short time slices"}
+var limitNames = map[string]string{compare.ByNoise: "noise", assess.ByShared: "shared CPUs", compare.ByTurns: "short time slices"}
 
 // doubt says what limited the hollow points.
 func (r *Result) doubt() string {
@@ -181,6 +184,8 @@ func (p *Point) verdictText() string {
 		return "left out"
 	case ByCores:
 		return p.Verdict + ", few cores"
+	case assess.ByShared:
+		return "shared"
 	case compare.ByTurns:
 		return p.Verdict + ", short slices"
 	}
@@ -197,31 +202,43 @@ func (r *Result) section(c *Curve) human.Section {
 		beside = skew
 	}
 	other := metricNamed(beside)
-	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", "efficiency", "against", other.Name, "verdict").Numbers(0).Texts(7).Named(human.Summary)
+	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", "efficiency", "against", "CPUs used", other.Name, "verdict").
+		Numbers(0).Texts(8).Named(human.Summary)
 	s := human.Section{Title: c.Name}
 	notices := r.allNotices()
 	for i, p := range c.Points {
-		efficiency := p.Efficiency.text(human.Percent)
-		if efficiency != "" && (p.doubt != "" || c.Points[i-1].doubt != "") {
-			efficiency = "(" + efficiency + ")"
-		}
 		primary := p.figure(r.Metric)
+		efficiency, used := r.efficiencyCell(c, i), p.usedCell()
+		if r.scales() { // the first table has it
+			efficiency = ""
+		}
 		t.Put(r.pointCell(c, &p),
 			human.Shown(cmp.Or(primary.text(formatOf(r.metric)), human.None)).
 				With("metric", r.Metric).With("unit", gate.UnitName(r.metric.Unit)).With("value", primary.number()),
 			human.Shown(primary.spread()), human.Shown(p.Step.factor()).With("step_ratio", p.Step.number()),
-			human.Shown(efficiency), human.Shown(p.Against.factor()).With("change_ratio", p.Against.number()),
+			human.Shown(efficiency), human.Shown(p.Against.factor()).With("change_ratio", p.Against.number()), human.Shown(used),
 			human.Shown(p.figure(other.Name).text(formatOf(other))),
 			tables.WithNotices(human.Shown(p.verdictText()).With("limited_by", p.LimitedBy).With("verdict", p.Verdict), notices).
 				With("skew_ratio", p.figure(skew).number()).With("bounds", p.bounds(r.Metric)).With("connections", tables.If(p.Connections > 0, p.Connections)).
-				WithAdded("migration_s", p.figure(migration).number()).WithAdded("p99_outside_us", cmp.Or(p.figure(outsideP99), p.figure(p99)).number()))
+				WithAdded("migration_s", p.figure(migration).number()).WithAdded("p99_outside_us", cmp.Or(p.figure(outsideP99), p.figure(p99)).number()).
+				WithAdded("efficiency_ratio", p.Efficiency.number()).WithAdded("server_cpus", tables.If(p.use != nil, cmp.Or(p.use, &assess.CPUUse{}).CPUs)))
 	}
 	s.Table = t.WithoutEmpty()
 	products := slices.Compact(lists.Map(c.where(func(p *Point) bool { return p.Failure == "" }), func(p *Point) string { return p.Product }))
 	if len(products) == 1 && products[0] != "" {
 		s.Title += " (" + report.ProductText(products[0]) + ")"
 	}
+	if last := c.Points[len(c.Points)-1]; r.Varied[0].Name == cores && last.sample != nil {
+		s.Notes = human.Say(fmt.Sprintf("at cores %s: %s", last.Value, tables.Shape(last.sample)))
+	}
 	return s
+}
+
+func (p *Point) usedCell() string {
+	if p.use == nil {
+		return ""
+	}
+	return fmt.Sprintf("%.2f", p.use.CPUs)
 }
 
 // bounds names the columns of a point's row whose values are no plain measurements.
@@ -308,7 +325,7 @@ func (r *Result) notes() []string {
 		legend += "; against: to the first system, or within that to the first curve"
 	}
 	notes := []string{method, r.loadText(), legend + "; ~: not shown to differ from 1"}
-	if r.has(func(p Point) bool { return p.Efficiency != nil }) {
+	if !r.scales() && r.has(func(p Point) bool { return p.Efficiency != nil }) {
 		notes = append(notes, "efficiency: the step divided by the growth of "+r.Varied[0].Name+
 			"; in brackets if one of its points was limited, so that it is not the server's")
 	}
@@ -343,7 +360,9 @@ func (r *Result) loadText() string {
 	add("connections", human.Counted(c.Connections, "connection"))
 	add("pipeline", fmt.Sprint("pipeline ", c.Pipeline))
 	add("keys", human.Counted(c.Keys, "key"))
-	add("nodes", human.Counted(r.sample.NodesAtStart(), "node"))
+	if !slices.ContainsFunc(r.Varied, func(s Setting) bool { return s.Name == cores }) {
+		add("nodes", human.Counted(r.sample.NodesAtStart(), "node"))
+	}
 	if len(r.journal.Systems) > 1 {
 		return "load of " + r.journal.Systems[0] + ": " + load
 	}

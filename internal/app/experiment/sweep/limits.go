@@ -25,6 +25,7 @@ var limitTexts = []limitText{
 	{assess.ByErrors, "Requests failed or were disputed at %s", "requests failed or were disputed"},
 	{ByDropped, "Recorded requests were dropped at %s", "recorded requests were dropped, so the load was lighter"},
 	{assess.ByTurns, "The time slices were too short for %s", "the time slices were too short: leave out --turns"},
+	{assess.ByShared, "The CPUs were shared at %s, so nothing follows from there", "shared: too few CPUs for the servers and loadgen, so nothing follows"},
 	{assess.ByConnections, "The connections limited %s", "limited by the connections, not by the server"},
 	{assess.ByNoise, "The machine was noisy at %s", "the machine was noisy: repeat on a quiet one"},
 	{assess.ByLoadgen, "loadgen itself limited %s", "limited by loadgen, not by the server"},
@@ -53,6 +54,7 @@ func (p *Point) setLimit(m *compare.Metric, runs assess.Runs, launched bool) {
 		p.doubt = ByCores
 	}
 	p.LimitedBy = p.doubt
+	p.byServer = !often(func(a *assess.Assessment) bool { return a.LimitedBy() != results.LimitedByServer })
 	byConnections := func(a *assess.Assessment) bool { return a.LimitedBy() == results.LimitedByConnections }
 	if p.doubt == "" && m.Name == throughput && often(byConnections) {
 		p.LimitedBy = assess.ByConnections

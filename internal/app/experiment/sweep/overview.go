@@ -30,7 +30,13 @@ func (r *Result) overview() human.Section {
 	} else if hasRatios {
 		notes = append(notes, "× is the ratio to the first row; with ~, chance may explain it")
 	}
-	if len(r.journal.Systems) == 1 && !r.hasFigure(migration) {
+	if r.scales() && r.has(func(p Point) bool { return p.Efficiency != nil }) {
+		notes = append(notes, "efficiency: throughput per core, as a share of that in the first row")
+	}
+	if r.scales() && r.Varied[0].Values[0] == "1" && r.smtNote() != "" {
+		notes = append(notes, r.smtNote())
+	}
+	if len(r.journal.Systems) == 1 && !r.hasFigure(migration) && !r.scales() {
 		notes = append(notes, "no slot migrated: add --migrate 100, with --nodes 2 or more")
 	}
 	return human.Section{Lead: r.conditions(), Table: t, Notes: human.Say(notes...)}
@@ -44,8 +50,16 @@ func (r *Result) conditions() (lines []human.Line) {
 	if all, used := r.journal.WorkloadKeys, r.sample.Config.Keys; used < all {
 		lines = human.Say(fmt.Sprintf("Only %s of the workload's %s were used: --keys %d uses all", human.Count(used), human.Counted(all, "key"), all))
 	}
-	if cpus := tables.CPUs(r.sample); cpus != "" {
-		lines = append(lines, human.Say("CPUs: "+cpus+", "+tables.Placement(r.sample))...)
+	shown := r.sample
+	for _, p := range r.Curves[0].Points { // the largest one that fits has the CPUs of all smaller ones
+		if r.Varied[0].Name == cores && p.sample != nil && p.doubt != assess.ByShared {
+			shown = p.sample
+		}
+	}
+	if cpus := tables.CPUs(shown); cpus != "" && r.Varied[0].Name == cores {
+		lines = append(lines, human.Say(fmt.Sprintf("CPUs: %s; at cores %d, %s", cpus, shown.Config.Cores, tables.Placement(shown)))...)
+	} else if cpus != "" {
+		lines = append(lines, human.Say("CPUs: "+cpus+", "+tables.Placement(shown))...)
 	}
 	return lines
 }
@@ -64,7 +78,7 @@ func (r *Result) byMetric(markOf map[string]string) *human.Table {
 	heads := lists.Map(r.Varied, func(s Setting) string { return s.Name })
 	for _, metric := range metrics {
 		if heads = append(heads, cmp.Or(titles[metric], r.metric.Title)); metric == r.Metric {
-			heads = append(heads, "")
+			heads = append(heads, r.ratioHead())
 		}
 	}
 	t := human.NewTable(heads...).Numbers(0)
@@ -88,7 +102,7 @@ func (r *Result) byMetric(markOf map[string]string) *human.Table {
 func (r *Result) bySystem(markOf map[string]string) *human.Table {
 	heads := []string{r.Varied[0].Name}
 	for _, c := range r.Curves {
-		heads = append(heads, c.Name, "")
+		heads = append(heads, c.Name, r.ratioHead())
 	}
 	t := human.NewTable(heads...).Numbers(0)
 	for i, value := range r.Varied[0].Values {
@@ -101,11 +115,21 @@ func (r *Result) bySystem(markOf map[string]string) *human.Table {
 	return t
 }
 
-// primaryCells returns the primary metric of a point with its mark, and its ratio to the first point.
+func (r *Result) ratioHead() string {
+	if r.scales() {
+		return "efficiency"
+	}
+	return ""
+}
+
+// primaryCells returns the primary metric of a point with its mark, and its ratio to the first point
+// or its efficiency.
 func (r *Result) primaryCells(c *Curve, i int, markOf map[string]string) []string {
 	p, first := &c.Points[i], &c.Points[0]
 	ratio := ""
-	if i > 0 && p.isMeasured(r.Metric) && first.isMeasured(r.Metric) {
+	if r.scales() {
+		ratio = r.efficiencyCell(c, i)
+	} else if i > 0 && p.isMeasured(r.Metric) && first.isMeasured(r.Metric) {
 		ratio = p.over(first, len(c.Points)-1).factor()
 	}
 	return []string{p.figureText(r.metric) + markOf[p.LimitedBy], ratio}

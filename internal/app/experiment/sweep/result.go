@@ -72,7 +72,7 @@ type Point struct {
 	Connections int                 `json:"connections,omitempty"`
 	// Step and Against are ratios of the primary metric: to the point before, and to
 	// the point of the base curve. Efficiency is Step divided by the ratio of the
-	// values, for threads and nodes.
+	// values, for threads and nodes; for cores, both ratios are to the first point.
 	Step       *Estimate `json:"step,omitempty"`
 	Against    *Estimate `json:"against,omitempty"`
 	Efficiency *Estimate `json:"efficiency,omitempty"`
@@ -83,7 +83,9 @@ type Point struct {
 	target   string
 	mode     string
 	fewCores bool
-	doubt    string // LimitedBy, unless that names the user's own connections, for which the result holds
+	byServer bool           // the servers limited its closed loops
+	use      *assess.CPUUse // nil without --cores
+	doubt    string         // LimitedBy, unless that names the user's own connections, for which the result holds
 }
 
 // Estimate is a value with its confidence interval.
@@ -193,6 +195,7 @@ func (p *Point) fill(metrics []*compare.Metric, runs []*results.Record) error {
 	p.Connections = runs[0].Config.Connections
 	p.Verdict = compare.VerdictOf(runs)
 	assessed := assess.All(runs)
+	p.use = assess.PeakUse(runs)
 	p.setLimit(metrics[0], assessed, runs[0].Target.Launched)
 	metrics = append(slices.Clone(metrics), metricNamed(skew))
 	if len(runs[0].Migrations) > 0 {
@@ -215,6 +218,9 @@ func (p *Point) fill(metrics []*compare.Metric, runs []*results.Record) error {
 // none. Its interval holds together with those of the given number of comparisons.
 func (p *Point) over(base *Point, comparisons int) *Estimate {
 	if p.primary == nil || base.primary == nil || base.primary.Value == 0 || (p.doubt == assess.ByConnections && p.doubt == base.doubt) {
+		return nil
+	}
+	if p.doubt == assess.ByShared || base.doubt == assess.ByShared {
 		return nil
 	}
 	return &Estimate{Value: p.primary.Value / base.primary.Value, Interval: p.primary.Over(base.primary, comparisons)}
@@ -254,7 +260,9 @@ func (r *Result) relate() {
 			if k > 0 && numbers != nil {
 				p.Step = p.over(&c.Points[k-1], 1)
 			}
-			if k > 0 && setting.countsWorkers() && r.Metric == throughput {
+			if k > 0 && r.scales() {
+				p.Efficiency = p.over(&c.Points[0], 1).times(numbers[0] / numbers[k])
+			} else if k > 0 && setting.countsWorkers() && r.Metric == throughput {
 				p.Efficiency = p.Step.times(numbers[k-1] / numbers[k])
 			}
 		}

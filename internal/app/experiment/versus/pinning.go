@@ -31,9 +31,10 @@ func separateCPUs(all []*Side, m host.Machine) {
 	if len(host.CPUsOf(servers)) < ioThreads {
 		return
 	}
+	loadCPUs := host.Spread(load)
 	for _, c := range all {
 		c.Options.System.ServerCPUs = host.FormatCPUs(host.CPUsOf(servers))
-		c.Options.Client.CPUs = host.FormatCPUs(spread(load, loadThreads))
+		c.Options.Client.CPUs = host.FormatCPUs(loadCPUs[:min(loadThreads, len(loadCPUs))])
 	}
 }
 
@@ -42,7 +43,7 @@ func separateCPUs(all []*Side, m host.Machine) {
 func (c *Side) cannotBePinned() bool {
 	o := &c.Options
 	wire := o.Client.Driver == "" || o.Client.Driver == engine.DriverWire
-	return o.System.Attached() || !wire || o.Agents.Shared() || o.System.ServerCPUs != "" || o.Client.CPUs != ""
+	return o.System.Attached() || !wire || o.Agents.Shared() || o.System.Cores != 0 || o.System.ServerCPUs != "" || o.Client.CPUs != ""
 }
 
 // splitCores divides a machine of at least two CPUs. The load gets a core for each
@@ -70,17 +71,4 @@ func splitCores(m host.Machine, serverThreads, loadThreads int) (servers, load [
 		servers = servers[:min(len(servers), len(nodes[0]))]
 	}
 	return servers, load
-}
-
-// spread returns CPUs for threads: one of each core, before a second of any.
-func spread(cores []host.Core, threads int) (cpus []int) {
-	all := len(host.CPUsOf(cores))
-	for sibling := 0; len(cpus) < all; sibling++ {
-		for _, core := range cores {
-			if sibling < len(core.CPUs) {
-				cpus = append(cpus, core.CPUs[sibling])
-			}
-		}
-	}
-	return cpus[:min(threads, all)]
 }

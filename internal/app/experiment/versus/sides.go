@@ -6,6 +6,7 @@ import (
 	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/client"
 	"slotbench/internal/base/host"
+	"slotbench/internal/base/lists"
 )
 
 // Side is one side of a comparison: the options of its runs, and its name.
@@ -42,7 +43,7 @@ func EqualPriority(all []*Side, setups []*run.Setup) {
 // changes nothing.
 func dropDefaultMigration(all []*Side, drop bool) {
 	given := slices.ContainsFunc(all, func(c *Side) bool { return c.Options.Migrate != nil })
-	drop = drop || slices.ContainsFunc(all, func(c *Side) bool { return c.Options.System.Attached() || c.Options.System.Nodes == 1 })
+	drop = drop || slices.ContainsFunc(all, func(c *Side) bool { return c.Options.System.Attached() || c.Options.System.NodeCount() == 1 })
 	if given || !drop {
 		return
 	}
@@ -51,11 +52,13 @@ func dropDefaultMigration(all []*Side, drop bool) {
 	}
 }
 
-// EqualThreads gives all systems the same default number of threads, also if only
-// some of them are on other machines.
+// EqualThreads gives the loads of all systems the same default number of threads, also if only
+// some of them are on other machines, or if they have different --cores.
 func EqualThreads(all []*Side) {
+	cores := lists.Map(all, func(c *Side) int { return c.Options.System.Cores })
 	beside := slices.ContainsFunc(all, func(c *Side) bool { return !client.Remote(c.Options.System.Hosts()) })
 	for _, c := range all {
 		c.Options.Client.Beside = beside
+		c.Options.System.OtherCores = cores
 	}
 }

@@ -29,6 +29,8 @@ type Options struct {
 	// Beside is true if another system of the same comparison runs on this machine.
 	// All systems then get the same number of threads.
 	Beside bool
+	// ServerCores is the most CPUs that --cores gives to a system. The load gets as many threads.
+	ServerCores int
 
 	fitted int // the default of Threads that Fit has chosen; 0: it was not called
 }

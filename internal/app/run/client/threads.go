@@ -24,7 +24,7 @@ func DefaultThreads() int { return place{cpus: host.This().CPUs()}.threads() }
 // not known or not given.
 func (o *Options) Fit(remote bool, connections, pinnedCPUs int) {
 	o.fitted = place{
-		cpus: host.This().CPUs(), pinnedCPUs: pinnedCPUs, connections: connections,
+		cpus: host.This().CPUs(), pinnedCPUs: pinnedCPUs, connections: connections, serverCores: o.ServerCores,
 		remote: remote && !o.Beside, library: o.External(),
 	}.threads()
 }
@@ -32,6 +32,7 @@ func (o *Options) Fit(remote bool, connections, pinnedCPUs int) {
 // place holds what the default number of threads depends on.
 type place struct {
 	cpus, pinnedCPUs, connections int
+	serverCores                   int
 	remote, library               bool
 }
 
@@ -45,9 +46,9 @@ const (
 )
 
 // threads returns the default number of threads. Beside servers, that is a quarter
-// of the CPUs. No thread is without a connection or shares a pinned CPU.
+// of the CPUs, or one for each of their cores. No thread is without a connection or shares a pinned CPU.
 func (p place) threads() int {
-	n := p.cpus / 4
+	n := max(p.cpus/4, p.serverCores)
 	switch {
 	case p.library:
 		n = min(n, maxLibraryProcesses)

@@ -1,15 +1,12 @@
 package system
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/engine"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/resp"
 	"slotbench/targets/products"
@@ -84,20 +81,6 @@ func CheckNodeTimeout(timeout time.Duration) error {
 // NodeTimeoutArg returns the server option that sets the node timeout.
 func NodeTimeoutArg(timeout time.Duration) string {
 	return fmt.Sprint("cluster-node-timeout ", timeout.Milliseconds())
-}
-
-// Threads returns the number of local servers, and the threads that --server-arg gives
-// each of them by an option such as io-threads or proactor_threads; at least 1.
-func (o *Options) Threads() (servers, each int) {
-	args, _ := o.args() // the error is reported when the options are checked
-	words := strings.Fields(strings.ReplaceAll(strings.Join(args, " "), "=", " "))
-	each = 1
-	for i := 1; i < len(words); i++ {
-		if n, err := strconv.Atoi(words[i]); err == nil && strings.HasSuffix(strings.ToLower(words[i-1]), "threads") {
-			each = max(each, n)
-		}
-	}
-	return cmp.Or(o.Nodes, engine.DefaultNodes) * (1 + o.Replicas), each
 }
 
 // OptionName returns the name in a flag or a server's option, with or without its value.

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/engine"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -27,6 +26,7 @@ type Options struct {
 	Binary     string
 	NodeBinary string // the program "server" that reference nodes run; "": this program
 	Upgrade    string // server binary for restarted nodes; "" keeps the original binary
+	Cores      int    // the CPUs of all nodes together, from which Nodes, ServerCPUs and the threads follow
 	ServerCPUs string
 	ServerArgs []string // as the user gave them
 	Emulated   bool
@@ -42,6 +42,8 @@ type Options struct {
 	SamePriority bool `json:"-"`
 	// ForeignArgs holds the shared options that only the other systems of a command get.
 	ForeignArgs []string `json:"-"`
+	// OtherCores holds the Cores of all systems of a command. Each leaves loadgen the same CPUs.
+	OtherCores []int `json:"-"`
 
 	// These say what a run needs. They determine the default control plane.
 	Partitions bool // an event cuts off nodes from the others
@@ -105,6 +107,10 @@ func (o *Options) Check() error {
 		return o.unknownTarget()
 	case o.Attached() && o.Nodes != 0:
 		return app.Usagef("--nodes says how many local nodes to start: the existing server %s has its own", o.Redacted())
+	case o.Attached() && o.Cores != 0:
+		return app.Usagef("--cores gives CPUs to local servers, but the target %s is an existing server", o.Redacted())
+	case o.Cores < 0 || o.Cores > maxCPU+1:
+		return app.Usagef("--cores %d: want 1 to %d", o.Cores, maxCPU+1)
 	case o.Attached() && o.ServerCPUs != "":
 		return app.Usagef("--server-cpus pins local servers, but the target %s is an existing server", o.Redacted())
 	case o.Attached() && len(o.ServerArgs) > 0:
@@ -123,15 +129,15 @@ func (o *Options) Check() error {
 		return app.Usagef("--map is for an existing cluster, not for %s", o.Redacted())
 	case o.Replicas != 0 && !product.Replicas:
 		return app.Usagef("--replicas is for local servers of %s, not for %s", Those(Replicates, "and"), o.Redacted())
-	case o.Replicas < 0 || o.Replicas > 0 && o.Nodes == 1:
-		return app.Usagef("--replicas %d with --nodes %d: replicas belong to a cluster; use --nodes 3, the fewest that fail over by themselves", o.Replicas, o.Nodes)
+	case o.Replicas < 0 || o.Replicas > 0 && o.NodeCount() == 1:
+		return app.Usagef("--replicas %d with --nodes %d: replicas belong to a cluster; use --nodes 3, the fewest that fail over by themselves", o.Replicas, o.NodeCount())
 	case o.Nodes < 0:
 		return app.Usagef("--nodes %d: want 1 or more", o.Nodes)
 	}
 	if err := o.Credentials.Check(o.Target); err != nil {
 		return app.Usage(err)
 	}
-	o.Nodes = cmp.Or(o.Nodes, engine.DefaultNodes)
+	o.Nodes = o.NodeCount()
 	if err := o.checkControl(); err != nil {
 		return err
 	}

@@ -1,0 +1,104 @@
+package run
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"slotbench/internal/app/engine"
+	"slotbench/internal/app/run/system"
+	"slotbench/internal/base/host"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
+)
+
+var coresUneven = notice.Define("cores_uneven", notice.Warning)
+
+// setCores chooses the CPUs of the servers and of the load that follow from --cores.
+func (s *Setup) setCores() error {
+	m, n := s.runner.Machine, s.System.Cores
+	most := 0 // of all systems that fit
+	for _, cores := range append([]int{n}, s.System.OtherCores...) {
+		if cores < m.UsableCPUs() {
+			most = max(most, cores)
+		}
+	}
+	s.Client.ServerCores = most
+	if n == 0 {
+		return nil
+	}
+	servers, err := system.ParseCPUs("--server-cpus", s.System.ServerCPUs)
+	s.division = m.Divide(host.Division{Servers: servers, Load: s.clientCPUs}, n, most)
+	if m.Assumed || err != nil {
+		return err
+	}
+	s.System.ServerCPUs = cmp.Or(s.System.ServerCPUs, host.CPURanges(s.division.Servers))
+	if s.pinsLoad() {
+		s.clientCPUs = s.division.Load
+		s.Client.CPUs = cmp.Or(s.Client.CPUs, host.FormatCPUs(s.clientCPUs))
+	}
+	return nil
+}
+
+func (s *Setup) pinsLoad() bool { return !s.Agents.Shared() && s.Client.Driver != engine.DriverGoRedis }
+
+// whyCoresShared says why the servers do not have their --cores to themselves, or returns "".
+func (s *Setup) whyCoresShared() string {
+	m, n, d := s.runner.Machine, s.System.Cores, s.division
+	switch {
+	case n == 0:
+		return ""
+	case n >= m.UsableCPUs():
+		return fmt.Sprintf("--cores %d and loadgen need %d CPUs, and this machine has %s", n, n+1, usableText(m))
+	case len(d.Servers) < n:
+		return fmt.Sprintf("--server-cpus or --client-cpus leave the servers fewer CPUs than --cores %d", n)
+	case len(d.Load) == 0 || slices.ContainsFunc(d.Load, func(cpu int) bool { return slices.Contains(d.Servers, cpu) }):
+		return "--server-cpus includes CPUs of loadgen"
+	case m.Assumed:
+		return "nothing can be pinned to the CPUs of this machine"
+	case !s.pinsLoad() && !s.Agents.Shared():
+		return "--driver go-redis cannot be kept off the servers' CPUs"
+	}
+	return ""
+}
+
+func usableText(m host.Machine) string {
+	if m.UsableCPUs() < len(host.CPUsOf(m.Cores)) {
+		return fmt.Sprintf("a quota of %.3g", m.CPUQuota)
+	}
+	return fmt.Sprint(m.UsableCPUs())
+}
+
+// coresNotices warns if what the user has set breaks the rule of --cores.
+func (s *Setup) coresNotices() (notices notice.List) {
+	if _, each := s.System.Threads(); s.System.Cores > 0 && s.System.Nodes*each != s.System.Cores {
+		notices.Addf(coresUneven, "%s are not the %d of --cores", s.shapeText(), s.System.Cores)
+	}
+	return notices
+}
+
+func (s *Setup) shapeText() string {
+	_, each := s.System.Threads()
+	return human.Counted(s.System.Nodes, "node") + " × " + human.Counted(each, "thread")
+}
+
+// coresText says what --cores has chosen, or returns "".
+func (s *Setup) coresText() string {
+	if s.System.Cores == 0 {
+		return ""
+	}
+	on := func(cpus []int) string {
+		switch len(cpus) {
+		case 0:
+			return " on any CPU"
+		case 1:
+			return fmt.Sprint(" on CPU ", cpus[0])
+		}
+		return " on CPUs " + host.CPURanges(cpus)
+	}
+	text := s.shapeText() + on(s.division.Servers) + "; loadgen has " + human.Counted(s.Plan.Threads, "thread") + on(s.division.Load)
+	if why := s.Plan.CoresShared; why != "" {
+		text += "; shared: " + why
+	}
+	return text
+}

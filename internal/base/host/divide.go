@@ -1,0 +1,77 @@
+package host
+
+import (
+	"slices"
+)
+
+// Division says on which CPUs of a machine servers and their load run. A nil list means any.
+type Division struct {
+	Servers []int
+	Load    []int // one CPU of each core, before a second of any
+}
+
+// UsableCPUs returns how many threads can be busy all the time, within the cpuset and the quota.
+func (m Machine) UsableCPUs() int {
+	cpus := len(CPUsOf(m.Cores))
+	if m.CPUQuota > 0 {
+		return min(cpus, int(m.CPUQuota))
+	}
+	return cpus
+}
+
+// Divide completes a division so that the servers have n CPUs: whole cores, of one NUMA node as far
+// as that has them. The load gets the other cores, without those that servers of up to most CPUs
+// would take. If the machine has no CPU beyond the n, Divide adds nothing.
+func (m Machine) Divide(given Division, n, most int) Division {
+	nodes := m.NUMANodes()
+	slices.SortStableFunc(nodes, func(a, b []Core) int { return len(CPUsOf(b)) - len(CPUsOf(a)) })
+	cores := slices.Concat(nodes...)
+	d, reserved := given, given.Servers
+	if d.Servers == nil {
+		var order []int
+		for _, core := range append(coresWithout(cores, d.Load), cores...) {
+			order = append(order, cpusWithout(core.CPUs, order, d.Load)...)
+		}
+		if len(order) < n || len(CPUsOf(cores)) == n {
+			return given
+		}
+		d.Servers = slices.Sorted(slices.Values(order[:n]))
+		reserved = order[:min(max(n, most), len(order))]
+	}
+	if d.Load == nil {
+		if d.Load = Spread(coresWithout(cores, reserved)); d.Load == nil {
+			d.Load = cpusWithout(CPUsOf(cores), reserved)
+		}
+		d.Load = d.Load[:min(len(d.Load), max(1, m.UsableCPUs()-len(reserved)))]
+	}
+	return d
+}
+
+// Spread returns the CPUs of some cores: one of each, before a second of any.
+func Spread(cores []Core) (cpus []int) {
+	all := len(CPUsOf(cores))
+	for sibling := 0; len(cpus) < all; sibling++ {
+		for _, core := range cores {
+			if sibling < len(core.CPUs) {
+				cpus = append(cpus, core.CPUs[sibling])
+			}
+		}
+	}
+	return cpus
+}
+
+// CoresOf returns how many cores have any of some CPUs.
+func (m Machine) CoresOf(cpus []int) int { return len(m.Cores) - len(coresWithout(m.Cores, cpus)) }
+
+func coresWithout(cores []Core, cpus []int) []Core {
+	return slices.DeleteFunc(slices.Clone(cores), func(c Core) bool { return len(cpusWithout(c.CPUs, cpus)) < len(c.CPUs) })
+}
+
+func cpusWithout(cpus []int, taken ...[]int) (rest []int) {
+	for _, cpu := range cpus {
+		if !slices.ContainsFunc(taken, func(list []int) bool { return slices.Contains(list, cpu) }) {
+			rest = append(rest, cpu)
+		}
+	}
+	return rest
+}
