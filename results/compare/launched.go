@@ -19,7 +19,7 @@ func (c *Comparison) launchWarnings() (warnings notice.List) {
 		}
 		var choices []string
 		if threads := chosenThreads(rec); threads != "" && c.anySide(func(other *results.Record) bool { return chosenThreads(other) == "" }) {
-			choices = append(choices, threads+" per node (--server-cpus or --server-arg proactor_threads=N changes that)")
+			choices = append(choices, threads+" per node (--cores N or --server-arg proactor_threads=N changes that)")
 		}
 		standalone := func(other *results.Record) bool { return other.Target.Mode == "standalone" }
 		if rec.Target.Mode == "cluster" && rec.NodesAtStart() == 1 && c.anySide(standalone) {
@@ -33,10 +33,10 @@ func (c *Comparison) launchWarnings() (warnings notice.List) {
 }
 
 // chosenThreads returns words such as "with 4 threads" if loadgen chose a server's threads, or "".
-// It does that with Dragonfly, unless the user sets the number.
+// It does that with Dragonfly, unless the user sets the number or --cores.
 func chosenThreads(rec *results.Record) string {
 	given := slices.ContainsFunc(rec.Config.ServerArgs, func(arg string) bool { return strings.Contains(arg, product.ThreadsSetting) })
-	if given || !rec.Target.Launched || !product.Named(rec.Target.Product).KeysByThread {
+	if given || rec.Config.Cores > 0 || !rec.Target.Launched || !product.Named(rec.Target.Product).KeysByThread {
 		return ""
 	}
 	threads := product.ThreadsIn(rec.Target.Settings)

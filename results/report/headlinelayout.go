@@ -133,7 +133,7 @@ func narrowed(heads []head, rows []row, room int) [][]string {
 	}
 	var top [][]string
 	for i, h := range heads {
-		for n, part := range append(broken(h.product, room), broken(strings.Join(h.facts, ","+softBreak), room)...) {
+		for n, part := range append(broken(h.product, room), broken(strings.ReplaceAll(strings.Join(h.facts, ","+softBreak), " × ", softBreak+"× "), room)...) {
 			if n == len(top) {
 				top = append(top, make([]string, 1+len(heads)))
 			}

@@ -116,7 +116,7 @@ func (h *headline) useRows() []row {
 		use("  CPUs used", func(c *column, u *assess.CPUUse) string {
 			return fmt.Sprintf("%.2f of %d", u.CPUs, c.first().Config.Cores)
 		}),
-		use("  per CPU second", func(_ *column, u *assess.CPUUse) string { return human.Rate(u.PerCPUSecond) + " ops" }),
+		use("  per CPU second", func(_ *column, u *assess.CPUUse) string { return strings.TrimSuffix(human.Ops(u.PerCPUSecond), "/s") }),
 	}
 }
 

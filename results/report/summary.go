@@ -146,6 +146,9 @@ func verdictAdvice(rec *results.Record, noiseIsNoted bool) string {
 	if slices.Contains(rec.Verdict.Codes, "agent_lost") {
 		return "look at the lost agent's output and its network, and run again"
 	}
+	if rec.Config.CoresShared != "" && status != results.Errors {
+		return "run again with fewer --cores, or on a machine that has more"
+	}
 	if status == results.ClientBound && rec.WaitedWithIdleConnections() {
 		return "run again with more --connections, or with fewer threads or agents"
 	}

@@ -138,6 +138,7 @@ func correctForSlices(rec *results.Record, m *measurement) {
 func (e *engine) fillSlots(m *measurement) {
 	rec := e.rec
 	rec.Skew = e.metrics.Skew(&m.Measurement, rec.Nodes, rec.Replicas, e.keyspace(m))
+	rec.Skew.Threads = m.threadSkew
 	touched := append(e.timeline.Touched(), events.ObservedSlots(rec.Migrations...)...)
 	if e.Hooks.Mover != nil { // a balancer keeps its lock there, and sends its probes there
 		touched = append(touched, admin.LockSlot())

@@ -23,19 +23,20 @@ import (
 // measurement holds the results of the measured part of a run, and what its observers share.
 type measurement struct {
 	metrics.Measurement
-	observers observerList
-	recorder  *results.Recorder
-	sampled   request.Sink        // gets the recorder's sample of the requests; may be nil
-	moments   results.Moments     // when this machine was disturbed; nil: unknown
-	intervals *intervalFile       // nil: none is written
-	causes    *diagnosis.Watch    // nil: slow requests are not explained
-	library   *libraryUse         // nil: the load was not sent through a client library
-	keys      []int64             // number of keys in each slot at the end; nil: unknown
-	keySource string              // where the counts in keys came from
-	slices    *interleave.Summary // nil: the load was not sent in interleaved slices
-	hooks     distributed.Hooks   // for the next load
-	ramp      time.Duration       // over which the clients of the next load begin
-	cutShort  error               // set if the traffic could not be read to its end
+	observers  observerList
+	recorder   *results.Recorder
+	threadSkew *results.NodeSkew   // see observeThreads
+	sampled    request.Sink        // gets the recorder's sample of the requests; may be nil
+	moments    results.Moments     // when this machine was disturbed; nil: unknown
+	intervals  *intervalFile       // nil: none is written
+	causes     *diagnosis.Watch    // nil: slow requests are not explained
+	library    *libraryUse         // nil: the load was not sent through a client library
+	keys       []int64             // number of keys in each slot at the end; nil: unknown
+	keySource  string              // where the counts in keys came from
+	slices     *interleave.Summary // nil: the load was not sent in interleaved slices
+	hooks      distributed.Hooks   // for the next load
+	ramp       time.Duration       // over which the clients of the next load begin
+	cutShort   error               // set if the traffic could not be read to its end
 }
 
 // measure sends the measured load while the observers watch, and fills the record.

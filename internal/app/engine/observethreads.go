@@ -26,12 +26,16 @@ func observeThreads(ctx context.Context, e *engine, m *measurement) (observer, e
 	defer client.Close()
 	info, _ := client.Do(ctx, "INFO", "server").Text() // after an error, nothing is known
 	evidence, _ := keythread.Learn(ctx, client, serverinfo.Parse(info))
+	if !e.target.Attached() { // it may scan for a second
+		evidence.Settle(ctx, client, nil)
+	}
 	if evidence.Keys == 0 || len(evidence.Possible) == 0 {
 		return observer{}, nil
 	}
 	counts := newThreadCounts(evidence, e.driver.Workers())
 	o := observer{sink: counts, stop: func() part {
-		return func(rec *results.Record) { rec.Skew.Threads = counts.skew() }
+		m.threadSkew = counts.skew()
+		return nil
 	}}
 	if e.shape.closed {
 		m.sampled, o.sink = sinks.Join(m.sampled, counts), nil

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -86,6 +87,7 @@ const terminalWidth = 80
 // mainTable returns the table of a comparison for the moves of one size, with what their runs have noticed.
 func (r *Report) mainTable(keys int64, view output.View) (human.Section, notice.List) {
 	var sides []compare.Side
+	var records []*results.Record
 	for _, m := range r.Rows {
 		if m.Keys != keys {
 			continue
@@ -96,6 +98,7 @@ func (r *Report) mainTable(keys int64, view output.View) (human.Section, notice.
 		}
 		if m.Record != nil {
 			side.Runs = []compare.Run{{Path: side.Name, Record: firstMove(m.Record)}}
+			records = append(records, m.Record)
 		}
 		sides = append(sides, side)
 	}
@@ -108,7 +111,28 @@ func (r *Report) mainTable(keys int64, view output.View) (human.Section, notice.
 	}
 	view.Medium = human.OnTerminal // the table is the same everywhere
 	whole := report.ComparisonOutput(c, nil, "").Document(view)
-	return whole.Sections[0], whole.Notices.Where(func(n notice.Notice) bool { return slices.ContainsFunc(r.Notices, n.Same) })
+	table := whole.Sections[0]
+	table.Notes = append(table.Notes, methodNotes(records)...)
+	return table, whole.Notices.Where(func(n notice.Notice) bool { return slices.ContainsFunc(r.Notices, n.Same) })
+}
+
+// methodNotes says what the servers got beside the load and one migration.
+func methodNotes(records []*results.Record) (notes []human.Line) {
+	var passes int
+	var probes float64
+	for _, rec := range records {
+		for _, m := range rec.Migrations {
+			passes = max(passes, m.Legs)
+			probes = max(probes, float64(m.ProbeRequests)/max(1, rec.Totals.Seconds))
+		}
+	}
+	if passes > 1 {
+		notes = human.Say(fmt.Sprintf("Migration time: the median of up to %d moves, back and forth.", passes))
+	}
+	if probes > 0 {
+		notes = append(notes, human.Say("Pause probes added up to "+human.Ops(probes)+" to the load.")...)
+	}
+	return notes
 }
 
 var migrationTime, _ = compare.MetricNamed("migration")

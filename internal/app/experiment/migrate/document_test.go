@@ -16,7 +16,7 @@ func TestMovesStandSideBySide(t *testing.T) {
 		m.Fill(&results.Record{
 			Config: results.Config{Target: "local:valkey"}, Target: results.Target{Product: "valkey", Version: "9.1.0"},
 			Totals: results.Totals{Requests: 1000}, Verdict: results.Verdict{Status: results.Valid},
-			Migrations: []results.Migration{{Strategy: strategy, Slots: 2, Seconds: seconds}, {Slots: 2, Seconds: seconds}}, // as older releases moved
+			Migrations: []results.Migration{{Strategy: strategy, Slots: 2, Seconds: seconds, Legs: 5, ProbeRequests: 20}, {Slots: 2, Seconds: seconds}}, // as older releases moved
 		})
 		return m
 	}
@@ -26,7 +26,8 @@ func TestMovesStandSideBySide(t *testing.T) {
 	if err := r.Output().Write(&out, report.FormatTable, human.Style{Width: 80}); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"migration time 2.00 s 500 ms –", "method key by key atomic –", "VALID VALID no result*", "* it is too old"} {
+	for _, want := range []string{"migration time 2.00 s 500 ms –", "method key by key atomic –", "VALID VALID no result*", "* it is too old",
+		"median of up to 5 moves", "probes added up to 20.00 ops/s"} {
 		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 			t.Errorf("want %q in:\n%s", want, &out)
 		}
