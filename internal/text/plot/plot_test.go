@@ -60,6 +60,14 @@ func TestAwkwardCharts(t *testing.T) {
 		}
 	}
 	charts = append(charts, Bars{}, Bars{Title: name, Bars: []Bar{{Group: name, Name: name, Value: 5, Text: name}, {Group: "", Name: "b", Value: nan, Text: "none"}, {Group: "", Name: "c", Value: inf, Text: ""}}})
+	nodes := []SlotOwner{{Name: name, Load: 5, Before: 5}, {Name: name + "b", Fair: 5}}
+	charts = append(charts, Slots{}, Slots{Loads: []float64{0, 0}, Owners: []int{0, -1}, Nodes: make([]SlotOwner, 2)})
+	for _, planned := range []bool{false, true} {
+		charts = append(charts, Slots{
+			Title: name, Finding: name, Cause: name, Nodes: nodes, Planned: planned,
+			Loads: []float64{3, 0, 2}, Names: map[int]string{0: name, 2: name}, Owners: []int{0, -1, 1}, OwnersBefore: []int{1, 1, -1},
+		})
+	}
 	for i, chart := range charts {
 		for _, line := range chart.Text(human.Style{Width: 40}) {
 			if displaywidth.String(line) > 40 || strings.Contains(line, "\x1b") {

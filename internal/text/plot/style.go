@@ -24,7 +24,7 @@ var (
 func Variables(dark bool) string {
 	lines, others := lightLines, "--ground:#ffffff;--ink:#1c2127;--muted:#57606a;--grid:#dfe3e8;--band:#e69f00;--good:#00754f;--bad:#c0152f;--hot:#a10f2b;"
 	if dark {
-		lines, others = darkLines, "--ground:#12161c;--ink:#e8ecf1;--muted:#a3adb8;--grid:#2c343e;--band:#e69f00;--good:#2fd0a0;--bad:#ff7a70;--hot:#ffd75e;"
+		lines, others = darkLines, "--ground:#12161c;--ink:#e8ecf1;--muted:#a3adb8;--grid:#2c343e;--band:#e69f00;--good:#2fd0a0;--bad:#ff7a70;--hot:#ff8f85;"
 	}
 	var b strings.Builder
 	b.WriteString(others)
@@ -49,6 +49,10 @@ func Style() string {
 		`.chart .whisker{fill:none;stroke:var(--ink);stroke-width:1.5}` +
 		`.box rect{fill-opacity:.3;stroke:var(--ground);stroke-width:1.5}.box.group rect{fill-opacity:.12}.box:hover rect{fill-opacity:.45}` +
 		`.chart .span{stroke-width:3;stroke:var(--muted)}.chart .mark{fill:var(--muted)}`)
+	b.WriteString(`.chart .load{fill:var(--l0)}.chart .peaks{fill:color-mix(in srgb,var(--l0) 38%,var(--ground))}.chart .before{fill:var(--muted);fill-opacity:.6}` +
+		`.chart .range{fill:var(--muted);fill-opacity:.08}.chart .owner{fill:var(--muted);fill-opacity:.22}.chart .moved{fill:var(--l0);fill-opacity:.45}` +
+		`.chart .fullest{fill:var(--band)}.chart .range.fullest{fill-opacity:.15}.chart .owner.fullest{fill-opacity:.6}` +
+		`.chart .fair{stroke:var(--ink);stroke-width:1}.chart .hot{fill:var(--hot);font-weight:600}.chart .hot path{stroke:var(--hot);stroke-width:2}`)
 	for _, outcome := range []string{"good", "bad"} {
 		fmt.Fprintf(&b, ".chart .span.%s{stroke:var(--%[1]s)}.chart .mark.%[1]s,.chart text.%[1]s{fill:var(--%[1]s)}", outcome)
 	}

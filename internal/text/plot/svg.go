@@ -73,6 +73,8 @@ const (
 
 func textWidth(text string) float64 { return letterWidth * float64(displaywidth.String(text)) }
 
+func boldTextWidth(text string) float64 { return boldWidth * float64(displaywidth.String(text)) }
+
 // cut shortens a text in its middle to the given number of columns, because names
 // that are alike tend to differ at one of their ends.
 func cut(text string, columns int) string {
