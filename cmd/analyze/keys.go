@@ -17,13 +17,16 @@ import (
 	"slotbench/internal/text/cli"
 )
 
-const keysExamples = `  # what fills the memory? as a table, and as a page to look at
+const keysExamples = `  # how evenly are the keys spread over slots and nodes, and why not?
+  redis-cli --scan > keys.txt
+  analyze keys keys.txt --nodes 6
+
+  # what fills the memory? as a table, and as a page with a chart of all slots
   analyze keys dump.rdb
   analyze keys dump.rdb --format html > keys.html
 
-  # which of 3 nodes would be the fullest, and why: the hash or the tags?
-  redis-cli --scan > keys.txt
-  analyze keys keys.txt
+  # every slot with its node, for a spreadsheet
+  analyze keys dump.rdb --format csv-slots > slots.csv
 
   # 12 nodes, three slot counts, as JSON
   analyze keys keys.txt.zst --nodes 12 --slots 1024,4096,16384 --format json
@@ -49,10 +52,10 @@ const keysExamples = `  # what fills the memory? as a table, and as a page to lo
   # keys that contain line ends
   my-dumper --print0 | analyze keys - --input nul`
 
-const keysLong = `keys shows which key patterns take the memory or get the requests. It also
-counts the keys by hash slot, node and hash tag, and reports whether the
-distribution is more uneven than random hashing would be. INPUT is a file, - for
-standard input, a folder, a tar or zip archive, or a server's URL.
+const keysLong = `keys shows how keys, bytes and requests are spread over hash slots and nodes,
+which node is the fullest (slot skew), and which key or hash tag causes that. It
+also shows which key patterns take the memory or get the requests. INPUT is a
+file, - for standard input, a folder, a tar or zip archive, or a server's URL.
 
 Of a backup, analyze reads the latest data of each server, and says what it has
 left out. Files with disjoint slots are the nodes of a cluster; a nodes.conf or
@@ -114,11 +117,11 @@ Inputs may be compressed with gzip, zstd, lz4 or bzip2, be tar or zip archives,
 or be text in UTF-16. An input that looks like something else, such as an error
 page, is refused, unless --input names its format.
 
-The report begins with the key patterns that take the most (* stands for an
-id), and with suggested improvements. --prefix shop:cart: shows the patterns
-below a prefix, --format html draws them, and --details adds slots, hash tags,
-types and times to live. A terminal gets a summary, unless --details, --format
-or --top is given.
+The report has the key patterns that take the most (* stands for an id),
+suggested improvements, and a bar for each node. --prefix shop:cart: shows the
+patterns below a prefix, --format html draws all slots and the patterns, and
+--details adds the hottest slots, hash tags, types and times to live. A terminal
+gets a summary, unless --details, --format or --top is given.
 
 It compares the fullest node with the mean, and shows next to it ("by chance")
 the band in which random hashing of as many keys stays 95 % of the time. Within
@@ -158,6 +161,7 @@ type keysOptions struct {
 	dragonfly threadFlags
 
 	nodesSet   bool // the user has set --nodes
+	topSet     bool // the user has set --top
 	bySet      bool // the user has set --by
 	slotOwners *slot.Topology
 	measure    keyset.Measure
@@ -173,7 +177,7 @@ const (
 func newKeys(p *program) *cobra.Command {
 	return p.countingCommand(&cobra.Command{
 		Use:     "keys INPUT...",
-		Short:   "Report memory by key pattern, big and hot keys, and skew",
+		Short:   "Show slot skew and its cause, and memory by key pattern",
 		Long:    keysLong,
 		Example: keysExamples,
 	})
@@ -186,6 +190,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	cmd.Args = requireInput
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.nodesSet = cmd.Flags().Changed("nodes")
+		o.topSet = cmd.Flags().Changed("top")
 		o.bySet = cmd.Flags().Changed("by")
 		if o.reading.monitor > 0 && !o.bySet {
 			o.by, o.bySet = "ops", true
@@ -199,7 +204,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	flags.IntVar(&o.nodes, "nodes", 3, "assume this many nodes with equal slots, even if the inputs tell the real ones")
 	flags.IntSliceVar(&o.slots, "slots", []int{int(slot.DefaultCount)},
 		"numbers of slots to report on, powers of two from 1024 to 32768")
-	flags.IntVar(&o.top, "top", 10, "number of key patterns, slots and hash tags to list")
+	flags.IntVar(&o.top, "top", 10, "number of key patterns, slots and hash tags to list; without it, csv-slots has every slot")
 	flags.StringVar(&o.by, "by", "keys", "rank slots and hash tags by keys, bytes or ops")
 	cli.SetChoices(flags, "by", "keys", "bytes", "ops")
 	flags.StringVar(&o.prefix, "prefix", "", "show the key patterns below this prefix, such as shop:cart: or 'user:*:'")
@@ -241,7 +246,7 @@ func (o *keysOptions) validate(inputs []string) error {
 	if len(o.slots) == 0 {
 		f.addf("--slots: want at least one slot count")
 	}
-	f.checkRange("--top", o.top, 0, maxTop)
+	f.checkRange("--top", o.top, 0, int(slot.DefaultCount))
 	var err error
 	if o.measure, err = keyset.ParseMeasure(o.by); err != nil {
 		f.addf("--by: %w", err)
@@ -258,6 +263,12 @@ func (o *keysOptions) validate(inputs []string) error {
 		f.addf("--partial cannot be combined with --templates; run analyze templates on the summary file instead")
 	}
 	return f.err()
+}
+
+// wantsAllSlots reports whether csv-slots is written, and --top does not limit it.
+func (o *keysOptions) wantsAllSlots() bool {
+	written := o.output.format == "csv-slots" || o.output.folder != ""
+	return written && (!o.topSet || o.top == int(slot.DefaultCount))
 }
 
 // keys reads the inputs and prints the report.
@@ -320,11 +331,16 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	if missing := missingMeasure(o.measure, summary); missing != nil {
 		return errors.Join(err, missing)
 	}
-	o.top = p.listed(o.output, o.top, 4) // their groups take rows too
+	briefPatterns := 4 // their groups take rows too
+	if (o.nodesSet || actual != nil) && len(o.slotOwners.Nodes) > 1 {
+		briefPatterns-- // for the bars of the nodes
+	}
+	o.top = p.listed(o.output, o.top, briefPatterns)
 	shown := &keys.Options{
 		Owners:     o.slotOwners,
 		SlotCounts: o.counts,
 		Top:        o.top,
+		AllSlots:   o.wantsAllSlots(),
 		By:         o.measure,
 		ByGiven:    o.bySet,
 		NodesGiven: o.nodesSet || actual != nil,

@@ -47,7 +47,8 @@ func TestTreeOfKinds(t *testing.T) {
 		t.Errorf("with --prefix, want only the kinds below shop:item:*:; got %s", text)
 	}
 	code, page, _ := analyze(t, input.String(), "keys", "-", "--format", "html")
-	wide, _, _ := strings.Cut(page, `<div class="narrow">`)
+	_, treemap, _ := strings.Cut(page, "Key patterns by share")
+	wide, _, _ := strings.Cut(treemap, `<div class="narrow">`)
 	if code != exitOK || strings.Contains(page, "<script") || !strings.Contains(page, "&lt;script&gt;alert") || strings.Count(wide, `class="box"`) != 3 {
 		t.Errorf("exit %d: %s", code, page)
 	}

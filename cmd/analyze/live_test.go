@@ -378,7 +378,7 @@ func TestAHotNodeLeadsToAPlan(t *testing.T) {
 	}
 	for _, test := range []struct{ args, texts []string }{
 		{with("keys"), []string{"- The hash tag {mail} puts 80.0 % of the ops", "!- The hash tag {hooks}", "!- The hot key", "analyze balance"}},
-		{with("keys", "--format", "html"), []string{"Balance of the nodes", "the hash tag {mail}", ">Nodes</h2>"}},
+		{with("keys", "--format", "html"), []string{"Operations by slot", "the hash tag {mail}", ">Nodes</h2>"}},
 		{with("top"), []string{"Keys by ops", "q:{mail}:0"}},
 		{with("plan", "--format", "json"), []string{`"keys":510,`, `"ops":2500,`, `"balanced_by":["ops"]`}},
 		{with("balance", "--by", "ops"), []string{"hash tag {mail}"}},

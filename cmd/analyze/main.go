@@ -138,7 +138,8 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	return exitFailed
 }
 
-const rootExamples = `  analyze keys dump.rdb                         # what fills the memory?
+const rootExamples = `  analyze keys keys.txt --nodes 6               # how skewed are the slots?
+  analyze keys dump.rdb                         # what fills the memory?
   analyze keys redis://HOST:PORT --monitor 10s  # which node and keys are hot?
   analyze latency redis://HOST:PORT             # why is it slow?
   analyze cache redis://HOST:PORT --monitor 1m  # would a larger cache help?
@@ -162,10 +163,11 @@ func newRoot(p *program) *cobra.Command {
 	p.taken = inventories{}
 	root := &cobra.Command{
 		Use:   cli.Called("analyze"),
-		Short: "Find big keys, hot keys and uneven nodes, and size a cluster",
-		Long: `analyze reads keys and traffic from RDB files, logs and running servers. It
-finds big keys, hot keys and stalls, and sizes and balances clusters. Without a
-command, analyze dump.rdb and analyze redis://HOST:PORT mean analyze keys.`,
+		Short: "Find slot skew, big keys and hot keys, and size a cluster",
+		Long: `analyze shows how keys and requests are spread over hash slots and nodes, and
+what causes the skew. It reads key lists, RDB files, logs and running servers.
+It also finds big keys, hot keys and stalls, and sizes and balances clusters.
+Without a command, analyze FILE and analyze redis://HOST:PORT mean analyze keys.`,
 		Example:       rootExamples,
 		Version:       buildinfo.Version(),
 		SilenceUsage:  true,

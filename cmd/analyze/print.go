@@ -1,11 +1,13 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -63,7 +65,9 @@ func (o *outputFlags) save(r output.Report) error {
 	var failed error
 	for _, format := range o.formats {
 		path := filepath.Join(o.folder, o.name+fileEnding(format))
-		if slices.Contains(has, format) {
+		if format == output.Markdown {
+			failed = cmp.Or(failed, o.saveMarkdown(r, path))
+		} else if slices.Contains(has, format) {
 			var text strings.Builder
 			err := r.Write(&text, format, human.Style{Width: pageWidth})
 			failed = cmp.Or(failed, err, os.WriteFile(path, []byte(text.String()), 0o644))
@@ -72,6 +76,23 @@ func (o *outputFlags) save(r output.Report) error {
 		}
 	}
 	return failed
+}
+
+// saveMarkdown writes a report as Markdown with its charts beside it, and removes the
+// charts of the Markdown that it replaces.
+func (o *outputFlags) saveMarkdown(r output.Report, path string) error {
+	earlier, _ := os.ReadFile(path) // usually there is none
+	chart := regexp.MustCompile(`(?m)^!\[.*\]\((` + o.name + `-[a-z0-9-]+\.svg)\)$`)
+	for _, link := range chart.FindAllStringSubmatch(string(earlier), -1) {
+		_ = os.Remove(filepath.Join(o.folder, link[1])) // the user may have moved it
+	}
+	r.Name = o.name
+	var text bytes.Buffer
+	images, failed := r.WriteIllustrated(&text, o.name+"-")
+	for _, image := range images {
+		failed = cmp.Or(failed, os.WriteFile(filepath.Join(o.folder, image.Name), image.Content, 0o644))
+	}
+	return cmp.Or(failed, os.WriteFile(path, text.Bytes(), 0o644))
 }
 
 // fileEnding returns the end of the name of a format's file.

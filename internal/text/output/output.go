@@ -143,6 +143,22 @@ type File struct {
 	Content []byte
 }
 
+// WriteIllustrated writes the report as Markdown, and returns the SVG files that belong beside
+// it. Those of named pictures begin with the prefix, the others with the report's Name.
+func (r Report) WriteIllustrated(w io.Writer, prefix string) (images []File, err error) {
+	charts := 0
+	err = r.Document(View{Medium: human.InMarkdownFiles}).MarkdownWith(w, func(name string, image human.Image) string {
+		file := prefix + name + ".svg"
+		if name == "" {
+			charts++
+			file = fmt.Sprintf("%s-%d.svg", r.Name, charts)
+		}
+		images = append(images, File{file, []byte(plot.File(image))})
+		return file
+	})
+	return images, err
+}
+
 // Files returns the page, the Markdown with its images, the summary as CSV, and the exports
 // that have a file. If some fail, it still returns the others, with an error that names each failure.
 func (r Report) Files() (files []File, failed error) {
@@ -154,18 +170,11 @@ func (r Report) Files() (files []File, failed error) {
 		}
 		files = append(files, File{name, out.Bytes()})
 	}
-	charts := 0
-	addImage := func(name string, image human.Image) string {
-		if name == "" {
-			charts++
-			name = fmt.Sprintf("%s-%d", r.Name, charts)
-		}
-		files = append(files, File{name + ".svg", []byte(plot.File(image))})
-		return name + ".svg"
-	}
 	add(r.Name+".html", func(w io.Writer) error { return r.Write(w, HTML, human.Style{}) })
 	add(r.Name+".md", func(w io.Writer) error {
-		return r.Document(View{Medium: human.InMarkdownFiles}).MarkdownWith(w, addImage)
+		images, err := r.WriteIllustrated(w, "")
+		files = append(files, images...)
+		return err
 	})
 	if doc := r.Document(View{Medium: human.InCSV}); slices.Contains(tableFormats(doc), CSVSummary) {
 		add(r.Name+"-summary.csv", func(w io.Writer) error { return writeTable(w, doc, CSVSummary) })

@@ -238,13 +238,13 @@ func (a *attributionReport) mainCause(keys uint64) string {
 // Hashing cannot spread fewer than fewKeys keys evenly over the nodes.
 const fewKeys = 1000
 
-// slotCause returns the name and share of the key that has more than half of a
-// slot's load. It returns "" if there is no such key.
-func slotCause(s *keyset.Summary, by keyset.Measure, at int, load uint64) string {
+// slotCauses returns, by slot, the name and share of the key that has more than half of its load.
+func slotCauses(s *keyset.Summary, by keyset.Measure, loads []uint64) map[int]string {
+	causes := map[int]string{}
 	for _, k := range s.Heavy.By(by) {
-		if weight := k.Load(by); int(slot.DefaultCount.FromCRC(k.ID.CRC())) == at && 2*weight > load && !k.Unnamed {
-			return fmt.Sprintf("%s %s", report.Printable(k.Text), human.Percent(report.Share(weight, load)))
+		if at := int(slot.DefaultCount.FromCRC(k.ID.CRC())); 2*k.Load(by) > loads[at] && !k.Unnamed {
+			causes[at] = fmt.Sprintf("%s %s", report.Printable(k.Text), human.Percent(report.Share(k.Load(by), loads[at])))
 		}
 	}
-	return ""
+	return causes
 }

@@ -16,6 +16,8 @@ import (
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/template"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
+	"slotbench/internal/text/plot"
 )
 
 // Report is the report of analyze keys, and its JSON output.
@@ -78,7 +80,8 @@ type Report struct {
 	details   bool // show everything
 	kindRows  int  // the largest number of kinds in the table
 
-	clientSlotKeys []uint64 // number of keys in each of the 16384 slots that clients use
+	charts     []plot.Slots    // by measure, the focus first
+	otherSlots [][]human.Field // the rows of csv-slots that follow Hottest
 }
 
 // nodesSkew holds the skew of the nodes by each measure that the inputs contain.
@@ -171,6 +174,7 @@ type Options struct {
 	Owners     *slot.Topology // the owners of the slots
 	SlotCounts []slot.Count   // the numbers of slots to report on
 	Top        int            // the number of kinds, slots and hash tags to list
+	AllSlots   bool           // csv-slots has every slot, not only the first Top
 	By         keyset.Measure // ranks slots and hash tags
 	ByGiven    bool           // By is the user's choice, and ranks the kinds of keys too
 	NodesGiven bool           // Owners is the user's choice or a real cluster, and no default
@@ -233,14 +237,14 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 	}
 	r.FromRDB = s.HasModelledMemory()
 	bySlot := loadsBySlot(s)
-	r.clientSlotKeys = bySlot[keyset.Keys]
 	if r.Assumed = o.Assumed; o.Assumed && o.Actual != nil {
 		r.Actual = ActualOf(s, o.Actual)
 	}
 	r.addNodes(o.Owners, bySlot, s)
 	r.BySlots = lists.Map(o.SlotCounts, func(n slot.Count) slotsReport { return overSlots(s, n) })
 	r.attribute(s, o, mined)
-	r.Hottest = hottest(s, bySlot, o)
+	r.addSlots(s, bySlot, o)
+	r.charts = r.slotCharts(s, o.Owners, bySlot)
 	r.Prefixes = patterns.NewReport(found, r.focus, s)
 	if r.Prefixes.Count == 0 && r.Prefixes.Prefix == "" {
 		r.Prefixes = nil // slot statistics, and parts without names
@@ -363,9 +367,9 @@ func overSlots(s *keyset.Summary, n slot.Count) slotsReport {
 	return r
 }
 
-// hottest returns the slots with the largest load by a measure. Slots of equal
-// load are ordered by number. Slots without load are left out.
-func hottest(summary *keyset.Summary, bySlot [3][]uint64, o *Options) []hotSlot {
+// addSlots ranks the slots by their load, and equal ones by number. The first that have
+// any load become r.Hottest.
+func (r *Report) addSlots(summary *keyset.Summary, bySlot [3][]uint64, o *Options) {
 	load := bySlot[o.By]
 	slots := make([]int, len(load))
 	for i := range slots {
@@ -374,21 +378,25 @@ func hottest(summary *keyset.Summary, bySlot [3][]uint64, o *Options) []hotSlot 
 	slices.SortFunc(slots, func(a, b int) int {
 		return cmp.Or(cmp.Compare(load[b], load[a]), cmp.Compare(a, b))
 	})
-	hot, total := []hotSlot{}, lists.Sum(load)
-	for _, s := range slots[:min(o.Top, len(slots))] {
-		if load[s] == 0 {
-			break
-		}
-		hot = append(hot, hotSlot{
+	r.Hottest = []hotSlot{}
+	total, causes := lists.Sum(load), slotCauses(summary, o.By, load)
+	var others human.Table
+	for rank, s := range slots {
+		h := hotSlot{
 			Slot:     s,
 			Node:     o.Owners.Owner(slot.Slot(s)),
-			Cause:    slotCause(summary, o.By, s, load[s]),
+			Cause:    causes[s],
 			Keys:     bySlot[keyset.Keys][s],
 			Bytes:    bySlot[keyset.Bytes][s],
 			Ops:      bySlot[keyset.Ops][s],
 			Share:    report.Share(load[s], total),
 			OverMean: report.Share(load[s], total) * float64(len(load)),
-		})
+		}
+		if rank < o.Top && load[s] > 0 {
+			r.Hottest = append(r.Hottest, h)
+		} else if o.AllSlots {
+			others.PutHidden(r.slotCells(h)...)
+		}
 	}
-	return hot
+	r.otherSlots = others.Data
 }

@@ -5,6 +5,7 @@ import (
 
 	"slotbench/internal/app/analyze/patterns"
 	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
 
@@ -86,7 +87,7 @@ func (r *Report) addSkew(s *report.Sheet) {
 		s.Add(row)
 	}
 	for _, n := range r.Skew.known() {
-		add(len(r.clientSlotKeys), n.by+".node_max_over_mean", n.MaxOverMean, n.BandLow, n.BandHigh)
+		add(int(slot.DefaultCount), n.by+".node_max_over_mean", n.MaxOverMean, n.BandLow, n.BandHigh)
 	}
 	for _, b := range r.BySlots {
 		k := &b.Skew

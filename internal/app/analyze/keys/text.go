@@ -3,7 +3,6 @@ package keys
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,7 +32,12 @@ func (r *Report) Document() *human.Document {
 	if r.Prefixes != nil && len(r.Prefixes.Tree) > 0 {
 		treemap, outline = r.Prefixes.PageSections()
 	}
-	add(human.Section{Lead: r.lead()}, r.PatternSummary(r.Patterns), treemap)
+	belowPrefix := r.Prefixes != nil && r.Prefixes.Prefix != "" && !r.details
+	add(human.Section{Lead: r.lead()}, r.PatternSummary(r.Patterns))
+	if !belowPrefix {
+		add(r.picturesSection())
+	}
+	add(treemap)
 	var later []human.Section
 	addIf := func(matters bool, s human.Section) {
 		if matters {
@@ -51,12 +55,12 @@ func (r *Report) Document() *human.Document {
 	}
 	if r.Prefixes != nil {
 		add(r.Prefixes.Section(r.kindRows))
-		if r.Prefixes.Prefix != "" && !r.details {
+		if belowPrefix {
 			add(outline)
 			return doc
 		}
 	}
-	add(r.adviceSection(), r.balanceSection())
+	add(r.adviceSection(), r.barsSection(), r.balanceSection())
 	add(later...)
 	add(report.Detail(human.Section{Title: "Inputs", Notes: human.Say(r.describeInputs()...)}))
 	for _, s := range r.detailSections() {
@@ -74,7 +78,7 @@ func (r *Report) Document() *human.Document {
 
 func (r *Report) detailSections() []human.Section {
 	all := append([]human.Section{r.nodesSection()}, r.attributionSections()...)
-	all = append(all, r.slotsSection(), r.hottestSection(), r.heat())
+	all = append(all, r.slotsSection(), r.hottestSection())
 	return append(append(all, r.valueSections()...), r.tagsSection())
 }
 
@@ -175,14 +179,14 @@ func (r *Report) adviceSection() human.Section {
 // balanceSection returns a table with a row for each measure. It compares the
 // skew of the nodes with that of random hashing, and names the cause.
 func (r *Report) balanceSection() human.Section {
-	s := human.Section{Role: human.Detail, Title: "Balance of the nodes"}
+	s := human.Section{Role: human.Detail, Title: "Slot skew"}
 	if len(r.Nodes) < 2 {
 		return s
 	}
 	if r.Assumed {
-		s.Title = fmt.Sprintf("Balance of %d assumed nodes (--nodes, --topology)", len(r.Nodes))
+		s.Title += fmt.Sprintf(" of %d assumed nodes", len(r.Nodes))
 	}
-	if r.balanceMatters() {
+	if effort.StandsOut(r.Efforts) { // the bars do not show time
 		s.Role = human.Body
 	}
 	s.Table = human.NewTable("by", "fullest node", "slot skew", "by chance", "because of").Texts(4).Named("skew")
@@ -213,25 +217,6 @@ func chanceCell(low, high float64) human.Cell {
 		band = human.Ratio(low) + "–" + human.Ratio(high)
 	}
 	return human.Shown(band).With("chance_low_ratio", report.Known(low, high > 0)).With("chance_high_ratio", report.Known(high, high > 0))
-}
-
-// Above unevenSlots, the skew of real nodes matters even if their numbers of slots explain it.
-const unevenSlots = 1.1
-
-// balanceMatters reports whether the balance of the nodes is part of the answer. To
-// a question about memory it is, if a node stands out and no advice says why.
-func (r *Report) balanceMatters() bool {
-	if r.focus != keyset.Bytes || r.focusOnly {
-		return true
-	}
-	a := r.attributionBy(keyset.Bytes)
-	if a != nil && !a.beyondChance && !r.Assumed && a.MaxOverMean > unevenSlots {
-		return true
-	}
-	if a == nil || !a.beyondChance || r.supposed {
-		return false
-	}
-	return len(a.Tags) == 0 || !slices.ContainsFunc(r.Advice, func(given advice) bool { return given.Name == a.Tags[0].Name })
 }
 
 func (r *Report) nodesSection() human.Section {
@@ -265,8 +250,8 @@ func (n *nodeReport) name() string { return cmp.Or(n.Addr, n.File, strconv.Itoa(
 func (r *Report) slotsSection() human.Section {
 	s := human.Section{Title: "Slots (in brackets: what random hashing gives)", Table: human.NewTable("").Named("spread")}
 	rows := [][]string{
-		{"fullest over mean"}, {""}, {"empty slots"}, {"coefficient of variation"}, {"Gini coefficient"},
-		{"share of the fullest 1 %"}, {"share of the fullest 12 %"}, {"χ², as z"},
+		{"fullest over mean"}, {""}, {"empty slots"}, {"coefficient of variation"},
+		{"share of the fullest 1 %"}, {"share of the fullest 12 %"},
 	}
 	add := func(n int, by string, k *rebalance.SlotSkew) {
 		if k == nil {
@@ -277,17 +262,15 @@ func (r *Report) slotsSection() human.Section {
 		for i, cell := range []string{
 			human.Ratio(k.MaxOverMean), "(" + human.Ratio(k.BandLow) + "–" + human.Ratio(k.BandHigh) + ")",
 			withExpected(float64(k.Empty), k.ExpectedEmpty, func(x float64) string { return human.Count(uint64(x + 0.5)) }),
-			withExpected(k.CV, k.ExpectedCV, human.Ratio), withExpected(k.Gini, k.ExpectedGini, human.Ratio),
+			withExpected(k.CV, k.ExpectedCV, human.Ratio),
 			withExpected(k.Top1Share, k.ExpectedTop1Share, human.Percent),
 			withExpected(k.Top12Share, k.ExpectedTop12Share, human.Percent),
-			signed(k.ChiSquareZ),
 		} {
 			rows[i] = append(rows[i], cell)
 		}
 		s.Table.PutHidden(report.Data("slots", n).With("metric", by).With("skew_ratio", k.MaxOverMean).
 			With("chance_low_ratio", k.BandLow).With("chance_high_ratio", k.BandHigh).With("empty_slots", k.Empty).With("variation_ratio", k.CV).
 			With("gini", k.Gini).With("top_1_percent_share", k.Top1Share).With("top_12_percent_share", k.Top12Share).With("chi_square_z", k.ChiSquareZ))
-		s.Lead = append(s.Lead, human.Say(fmt.Sprintf("%s: %s.", name, k.Reading))...)
 	}
 	for i := range r.BySlots {
 		b := &r.BySlots[i]
@@ -308,17 +291,25 @@ func withExpected(seen, expected float64, format func(float64) string) string {
 	return fmt.Sprintf("%s (%s)", format(seen), format(expected))
 }
 
+// hottestSection lists the hottest slots. Its CSV goes on with all others, if they were asked for.
 func (r *Report) hottestSection() human.Section {
 	t := human.NewTable("slot", "node", "keys", "bytes", "ops", "share", "over mean", "mostly").Numbers(0).Names(7).Named("slots")
 	for _, h := range r.Hottest {
-		node := ""
-		if h.Node != slot.NoOwner {
-			node = r.Nodes[h.Node].name()
-		}
-		row := append([]human.Cell{human.Value("slot", h.Slot, strconv.Itoa), human.Shown(strconv.Itoa(h.Node)).With("node", node)}, r.Loads(h.Keys, h.Bytes, h.Ops)...)
-		t.Put(append(row, human.Value("load_share", h.Share, human.Percent), human.Value("skew_ratio", h.OverMean, human.Ratio), human.Text("cause", h.Cause))...)
+		t.Put(r.slotCells(h)...)
 	}
+	t.Data = append(t.Data, r.otherSlots...)
 	return human.Section{Title: "Hottest slots by " + r.RankedBy, Table: t.WithoutEmpty()}
+}
+
+func (r *Report) slotCells(h hotSlot) []human.Cell {
+	node := ""
+	if h.Node != slot.NoOwner {
+		node = r.Nodes[h.Node].name()
+	}
+	return slices.Concat(
+		[]human.Cell{human.Value("slot", h.Slot, strconv.Itoa), human.Shown(strconv.Itoa(h.Node)).With("node", node)},
+		r.Loads(h.Keys, h.Bytes, h.Ops),
+		[]human.Cell{human.Value("load_share", h.Share, human.Percent), human.Value("skew_ratio", h.OverMean, human.Ratio), human.Text("cause", h.Cause)})
 }
 
 func (r *Report) tagsSection() human.Section {
@@ -337,50 +328,4 @@ func (r *Report) tagsSection() human.Section {
 	}
 	lead := human.Say(human.Counted(total.TaggedKeys, "key") + " with " + tags + ".")
 	return human.Section{Title: "Heaviest hash tags by " + r.RankedBy, Lead: lead, Table: t.WithoutEmpty()}
-}
-
-// The map shows the 16384 slots as heatRows lines of heatColumns cells.
-const (
-	heatRows    = 8
-	heatColumns = 64
-	heatCells   = heatRows * heatColumns
-)
-
-// heat draws a map of the slots, and marks ranges with more or fewer keys than
-// random hashing would give them.
-func (r *Report) heat() human.Section {
-	perCell := len(r.clientSlotKeys) / heatCells
-	mean := float64(r.Keys) / heatCells
-	var cells []byte
-	for keys := range slices.Chunk(r.clientSlotKeys, perCell) {
-		cells = append(cells, heatCharacter((float64(lists.Sum(keys))-mean)/math.Sqrt(mean)))
-	}
-	s := human.Section{Title: "Map of the slots by keys"}
-	if string(cells) == strings.Repeat(".", heatCells) {
-		s.Lead = human.Say(fmt.Sprintf("Each of the %d ranges of %d slots is within ±4σ of random hashing.", heatCells, perCell))
-		return s
-	}
-	for first := 0; first < heatCells; first += heatColumns {
-		s.Drawing = append(s.Drawing, fmt.Sprintf("%6d %s", first*perCell, cells[first:first+heatColumns]))
-	}
-	s.Lead = human.Say(fmt.Sprintf("Each character stands for %d slots: . within ±4σ of random hashing, - below, + above, "+
-		"# from 16σ, @ from 64σ.", perCell))
-	return s
-}
-
-// heatCharacter returns the character for a cell that deviates from random
-// hashing by the given number of standard deviations. With random hashing,
-// fewer than one map in a hundred has a cell beyond four standard deviations.
-func heatCharacter(deviations float64) byte {
-	switch {
-	case deviations >= 64:
-		return '@'
-	case deviations >= 16:
-		return '#'
-	case deviations >= 4:
-		return '+'
-	case deviations >= -4:
-		return '.'
-	}
-	return '-'
 }

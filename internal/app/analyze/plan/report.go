@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/plot"
 )
 
 // Report is the report of analyze plan, and its JSON output.
@@ -64,6 +65,8 @@ type Report struct {
 	contained   []Measure   // the measures that the inputs contain, and the number of slots
 	windowed    bool        // slots move only in windows
 	before      *slot.Topology
+	after       *slot.Topology // the owners in the end
+	charts      []plot.Slots   // by balanced measure, without the state after the plan
 	result      *rebalance.Result
 	scored      *rebalance.Problem // has the loads by every measure, by which the plan is judged
 	targets     [][]float64        // the fair shares, by measure and node
@@ -228,6 +231,7 @@ func New(o *Options, s *keyset.Summary) (*Report, error) {
 	r.addLimits(o, &all, s)
 	r.addNodes(&all, found)
 	r.setAfter(found.Plan.After)
+	r.charts = lists.Map(o.balanced(), func(m Measure) plot.Slots { return r.slotChart(s, m, loads[m]) })
 	r.addMoves(loads)
 	r.addLongestOpen(s, loads)
 	err = r.addSchedule(o, loads)
@@ -338,6 +342,7 @@ func (r *Report) addNodes(all *rebalance.Problem, found *rebalance.Result) {
 
 // setAfter sets what the nodes have in the end.
 func (r *Report) setAfter(owners *slot.Topology) {
+	r.after = owners
 	loads := r.scored.Assess(owners).Loads
 	for i := range r.Nodes {
 		n := &r.Nodes[i]

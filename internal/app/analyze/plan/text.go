@@ -20,7 +20,7 @@ import (
 func (r *Report) Document() *human.Document {
 	doc := &human.Document{Title: "Slot migration plan", Sections: []human.Section{{Lead: r.Headline(), Table: r.summaryTable()}}}
 	for _, s := range []human.Section{
-		r.nodesSection(), r.scheduleSection(), r.comparison(), r.otherLoadsSection(), r.movesSection(), r.numbering(),
+		r.picturesSection(), r.nodesSection(), r.scheduleSection(), r.comparison(), r.otherLoadsSection(), r.movesSection(), r.numbering(),
 	} {
 		doc.Sections = append(doc.Sections, report.Detail(s))
 	}
