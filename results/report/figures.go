@@ -231,7 +231,7 @@ func sectionPictures(rec *results.Record, section string) []human.Picture {
 	case sectionNodes:
 		return slices.Concat(nodeBars(rec), pictures(nodesFigures(rec)...), pictures(replicationFigure(rec)))
 	case sectionSkew:
-		return slotMap(rec)
+		return slotsPicture(rec)
 	case sectionCertificate:
 		return distributionsPicture(rec)
 	case sectionClient:

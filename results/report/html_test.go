@@ -115,8 +115,8 @@ func TestPageContent(t *testing.T) {
 	page := pageOf(t, measured())
 	for _, want := range []string{
 		"Verdict: VALID", "Latency by percentile", "Throughput over time", "Latency over time", "Latency by operation",
-		"Service time by node", "migration at 1.50 s for 400 ms (100 slots)", `data-layer="4"`, "Configuration and environment", "Migration", "Slot skew",
-		`"moved":[[5361,5460]]`, "half of the probe",
+		"Service time by node", "migration at 1.50 s for 400 ms (100 slots)", "Requests by slot", "Configuration and environment", "Migration", "Slot skew",
+		`class="owner moved"`, "half of the probe",
 	} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page does not contain %s", want)

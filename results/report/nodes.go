@@ -89,8 +89,8 @@ func skewSection(rec *results.Record) human.Section {
 	if k.SlotsUsed > 0 {
 		text := fmt.Sprintf("%s of %s used", human.Count(k.SlotsUsed), human.Count(len(k.Slots)))
 		if s := k.Statistics; s != nil {
-			text += fmt.Sprintf("; the fullest 1 %% have %s of the operations, the fullest 10 %% %s; Gini %.2f, CV %.2f",
-				human.Percent(s.Top1Pct), human.Percent(s.Top10Pct), s.Gini, s.CV)
+			text += fmt.Sprintf("; the fullest 1 %% have %s of the operations, the fullest 10 %% %s",
+				human.Percent(s.Top1Pct), human.Percent(s.Top10Pct))
 		}
 		t.Add("slots", text)
 	}

@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/text/plot"
 )
 
-// figure is a drawn picture. If it is interactive, it has Curves or Slots, and Data.
+// figure is a drawn picture. If it is interactive, it has Curves and Data.
 type figure struct {
 	ID, Title    string
 	Captioned    bool          // false if the section's heading says the same
@@ -18,8 +18,7 @@ type figure struct {
 	Tables       []*table
 
 	Curves  *plot.Curves
-	Buttons []button // one for each line
-	Slots   *plot.SlotMap
+	Buttons []button    // one for each line
 	Data    template.JS // for the script
 }
 
@@ -42,18 +41,10 @@ func (b *builder) figure(p human.Picture, heading string) figure {
 			f.Tables = append(f.Tables, newTable(f.Title, t))
 		}
 	}
-	switch image := p.Image.(type) {
-	case plot.SlotMap:
+	if curves, ok := p.Image.(plot.Curves); ok && curves.Cursor != nil {
 		b.interactive = true
-		f.Slots = &image
-		f.Data = jsonOf(image)
+		f.drawWithCursor(curves)
 		return f
-	case plot.Curves:
-		if image.Cursor != nil {
-			b.interactive = true
-			f.drawWithCursor(image)
-			return f
-		}
 	}
 	f.Narrow = template.HTML(p.Image.SVG(f.ID, plot.Narrow))
 	if !p.Small {

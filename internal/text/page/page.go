@@ -33,7 +33,6 @@ var (
 var pageTemplate = template.Must(template.New("page.html").Funcs(template.FuncMap{
 	"keep":  human.KeepUnits,
 	"clean": human.Clean,
-	"count": human.Count[int],
 	"short": func(title string) string { short, _, _ := strings.Cut(title, " ("); return short },
 }).ParseFS(layout, "*.html"))
 

@@ -1,7 +1,6 @@
 "use strict";
 (() => {
 const root = document.documentElement;
-const redraws = [];
 
 // The scheme: the system's until a reader chooses.
 const schemes = ["system", "light", "dark"];
@@ -10,9 +9,7 @@ schemeButton.addEventListener("click", () => {
 	const now = schemes[(schemes.indexOf(root.dataset.scheme || "system") + 1) % schemes.length];
 	if (now === "system") delete root.dataset.scheme; else root.dataset.scheme = now;
 	schemeButton.textContent = "Theme: " + now;
-	redraws.forEach(f => f());
 });
-matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => redraws.forEach(f => f()));
 
 const svgns = "http://www.w3.org/2000/svg";
 const make = (name, attributes, parent) => {
@@ -150,88 +147,5 @@ for (const figure of document.querySelectorAll("figure.picture")) {
 			mark();
 		});
 	}
-}
-
-// Maps of slots.
-for (const figure of document.querySelectorAll("figure.slotmap")) {
-	const data = dataOf(figure), canvas = figure.querySelector(".maparea > canvas"), readout = figure.querySelector(".readout");
-	const input = figure.querySelector("input"), ramp = figure.querySelector(".ramp"), keyText = figure.querySelector(".key span");
-	const side = data.side, cell = Math.max(5, Math.floor(640 / side)), node = new Int16Array(data.slots).fill(-1);
-	for (const [from, to, owner] of data.owned || []) node.fill(owner, from, to + 1);
-	input.max = data.slots - 1;
-	canvas.width = canvas.height = side * cell;
-	let layer = 0, at = -1;
-
-	const strength = share => 0.1 + 0.9 * Math.max(0, Math.min(1, share)) ** 2; // the formula of plot/slotmap.go
-	const digits = v => v >= 1000 ? Math.round(v).toLocaleString("en-US") : String(+v.toPrecision(3));
-	const scaled = (v, units) => { let i = 0; while (v >= 999.5 && i < units.length - 1) { v /= 1000; i++; } return digits(v) + " " + units[i]; };
-	const text = (l, v) => l.unit === "µs" ? (v ? scaled(v, ["µs", "ms", "s"]) : "–") : l.unit === "B" ? scaled(v, ["B", "kB", "MB", "GB"]) : v.toLocaleString("en-US");
-
-	function draw() {
-		const c = canvas.getContext("2d"), l = data.layers[layer], colour = name => getComputedStyle(root).getPropertyValue(name).trim();
-		let low = Infinity, high = 0;
-		for (const v of l.values) if (v > 0) { low = Math.min(low, v); high = Math.max(high, v); }
-		c.clearRect(0, 0, canvas.width, canvas.height);
-		c.fillStyle = colour("--hot");
-		l.values.forEach((v, s) => {
-			if (v <= 0) return;
-			c.globalAlpha = strength(high > low ? Math.log(v / low) / Math.log(high / low) : 1);
-			c.fillRect(s % side * cell, Math.floor(s / side) * cell, cell, cell);
-		});
-		c.globalAlpha = 1;
-		c.fillStyle = colour("--l0");
-		for (let s = 0; s < data.slots; s++) {
-			const x = s % side * cell, y = Math.floor(s / side) * cell;
-			if (s >= side && node[s] !== node[s - side]) c.fillRect(x, y - 1, cell, 2);
-			if (s % side && node[s] !== node[s - 1]) c.fillRect(x - 1, y, 2, cell);
-		}
-		c.fillStyle = colour("--ink");
-		for (const [from, to] of data.moved || []) for (let s = from; s <= to; s++)
-			c.fillRect(s % side * cell + Math.floor(cell / 2), Math.floor(s / side) * cell + Math.floor(cell / 2), 1, 1);
-		if (at >= 0) {
-			c.strokeStyle = colour("--ink"); c.lineWidth = 2;
-			c.strokeRect(at % side * cell - 2, Math.floor(at / side) * cell - 2, cell + 4, cell + 4);
-		}
-		const r = ramp.getContext("2d");
-		r.clearRect(0, 0, ramp.width, ramp.height);
-		r.fillStyle = colour("--hot");
-		for (let x = 0; x < ramp.width; x++) { r.globalAlpha = strength(x / (ramp.width - 1)); r.fillRect(x, 0, 1, ramp.height); }
-		keyText.textContent = high ? text(l, low) + " … " + text(l, high) : "nothing";
-	}
-	function go(s) {
-		at = Math.max(0, Math.min(data.slots - 1, s));
-		const where = node[at] >= 0 ? data.nodes[node[at]] : "no node";
-		const moved = (data.moved || []).some(([from, to]) => at >= from && at <= to) ? ", moved there during the run" : "";
-		const values = data.layers.map((l, i) => (i === layer ? "▸ " : "") + l.name + " " + (at < l.values.length ? text(l, l.values[at]) : "–"));
-		readout.textContent = "Slot " + at + " on " + where + moved + "\n" + values.join("\n");
-		input.value = at;
-		draw();
-	}
-	function show(i) {
-		layer = i;
-		for (const button of figure.querySelectorAll("button[data-layer]")) button.setAttribute("aria-pressed", +button.dataset.layer === i);
-		if (at >= 0) go(at); else draw();
-	}
-	for (const button of figure.querySelectorAll("button[data-layer]")) button.addEventListener("click", () => show(+button.dataset.layer));
-	canvas.addEventListener("pointermove", event => {
-		const box = canvas.getBoundingClientRect();
-		const x = Math.floor((event.clientX - box.left - 1) / (box.width - 2) * side), y = Math.floor((event.clientY - box.top - 1) / (box.height - 2) * side);
-		if (x >= 0 && y >= 0 && x < side && y < side && y * side + x < data.slots && y * side + x !== at) go(y * side + x);
-	});
-	canvas.addEventListener("keydown", event => {
-		const values = data.layers[layer].values;
-		const step = {ArrowRight: 1, ArrowLeft: -1, ArrowDown: side, ArrowUp: -side}[event.key];
-		let to = null;
-		if (step) to = at < 0 ? 0 : at + step;
-		else if (event.key === "Home") to = 0;
-		else if (event.key === "End") to = data.slots - 1;
-		else if (event.key === "m" || event.key === "M") to = values.indexOf(values.reduce((a, b) => Math.max(a, b), 0));
-		if (to === null || event.ctrlKey || event.metaKey || event.altKey) return;
-		event.preventDefault();
-		go(to);
-	});
-	input.addEventListener("change", () => { if (input.value !== "") go(+input.value); });
-	redraws.push(draw);
-	draw();
 }
 })();

@@ -24,14 +24,16 @@ func everything(text string, interactive bool) *human.Document {
 		plot.Intervals{Title: text, Rows: []plot.Estimate{{Name: text}}},
 		plot.Stack{Title: text, Name: text, Parts: []plot.StackPart{{Name: text, Value: 1, Text: text}}},
 		plot.Panels{Title: text, Panels: []plot.Curves{curves}, Legend: curves.Lines, Band: text},
+		plot.Slots{
+			Title: text, Finding: text, Measure: text, Nodes: []plot.SlotOwner{{Name: text, Load: 1}, {Name: text, Load: 2}},
+			Loads: []float64{1, 2}, Owners: []int{0, 1}, Names: map[int]string{0: text, 1: text},
+		},
 		plot.Treemap{Title: text, Tiles: []plot.Tile{{Name: text, Value: text, Detail: text, Note: text, Link: "row", Weight: 1}}},
 	}
 	if interactive {
 		withCursor := curves
 		withCursor.Cursor = &plot.Cursor{X: human.Seconds, Y: func(float64) string { return text }, Zoom: true}
-		slots := plot.NewSlotMap(4, []plot.Layer{{Name: text, Values: []float64{1, 2}}})
-		slots.Nodes = []string{text}
-		images = append(images, withCursor, slots)
+		images = append(images, withCursor)
 	}
 	s := human.Section{Title: text, Lead: lines, Drawing: []string{text}, Charts: []human.Chart{curves}, Table: table, Notes: lines}
 	for i, image := range images {

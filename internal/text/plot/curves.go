@@ -1,5 +1,5 @@
-// Package plot describes and draws the images of a human.Document. Curves and Bars are
-// drawn both as SVG and with characters; Intervals, Stack, Panels, SlotMap and Treemap
+// Package plot describes and draws the images of a human.Document. Curves, Bars and Slots
+// are drawn both as SVG and with characters; Intervals, Stack, Panels and Treemap
 // only as SVG. All share the scales of axes, the legend and the colours, which come
 // from the CSS of Style and so follow a page's light or dark scheme.
 //

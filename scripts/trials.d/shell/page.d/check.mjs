@@ -25,26 +25,11 @@ const contrast = selector => {
 	return (Math.max(a, b) + 0.05) / (Math.min(a, b) + 0.05);
 };
 
-// slotContrast returns the contrast of the hottest and of the coldest slot to the
-// map's background.
-const slotContrast = () => {
-	const canvas = document.querySelector("figure.slotmap .ramp");
-	if (!canvas) return null;
-	const probe = document.createElement("canvas").getContext("2d", {willReadFrequently: true});
-	probe.fillStyle = getComputedStyle(document.querySelector(".maparea > canvas")).backgroundColor;
-	probe.fillRect(0, 0, 160, 12);
-	const light = x => { const [r, g, b] = [...probe.getImageData(x, 6, 1, 1).data].map(v => { v /= 255; return v <= 0.03928 ? v / 12.92 : ((v + 0.055) / 1.055) ** 2.4; }); return 0.2126 * r + 0.7152 * g + 0.0722 * b; };
-	const ground = light(0);
-	probe.drawImage(canvas, 0, 0);
-	const ratio = x => (Math.max(light(x), ground) + 0.05) / (Math.min(light(x), ground) + 0.05);
-	return {hot: ratio(159), cold: ratio(0)};
-};
-
 // checkLook checks sizes, colours and texts of a page.
 async function checkLook(page, name) {
 	const at = fault => name + ": " + fault;
 	check(at("wider than the screen"), await page.evaluate(() => document.documentElement.scrollWidth <= document.documentElement.clientWidth));
-	for (const [selector, least] of [["body", 7], [".muted", 4.5], [".chart .tick", 4.5], [".chart .heading", 7], [".toc a", 4.5], [".line.l0", 3], [".line.l1", 3], [".line.l2", 3]]) {
+	for (const [selector, least] of [["body", 7], [".muted", 4.5], [".chart .tick", 4.5], [".chart .heading", 7], [".toc a", 4.5], [".line.l0", 3], [".line.l1", 3], [".line.l2", 3], [".chart .hot", 4.5]]) {
 		const ratio = await page.evaluate(contrast, selector);
 		check(at("too little contrast: " + selector), ratio >= least, ratio);
 	}
@@ -53,7 +38,7 @@ async function checkLook(page, name) {
 		...[...document.querySelectorAll("button")].filter(b => !b.textContent.trim()),
 		...[...document.querySelectorAll("[tabindex='0']")].filter(e => !e.getAttribute("aria-label") && e.tagName !== "PRE"),
 		...[...document.querySelectorAll("table")].filter(t => !t.caption),
-		...[...document.querySelectorAll("figure.picture, figure.slotmap")].filter(f => !f.querySelector("table")),
+		...[...document.querySelectorAll("figure.picture")].filter(f => !f.querySelector("table")),
 	].map(e => e.outerHTML.slice(0, 90)));
 	check(at("elements without a name, or figures without a table"), nameless.length === 0, nameless);
 	const title = await page.evaluate(() => {
@@ -79,8 +64,6 @@ async function checkLook(page, name) {
 		return [0, 1, 2].map(i => of("--l" + i)).filter(c => [of("--good"), of("--bad")].includes(c));
 	});
 	check(at("sides have the colours that mean better and worse"), clash.length === 0, clash);
-	const map = await page.evaluate(slotContrast);
-	check(at("the hottest slot does not stand out"), !map || map.hot >= 4.5 && map.hot > 2 * map.cold, map);
 	const ids = await page.evaluate(() => { const all = [...document.querySelectorAll("[id]")].map(e => e.id); return all.filter((id, i) => all.indexOf(id) !== i); });
 	check(at("several elements with the same id"), ids.length === 0, ids);
 }
@@ -120,23 +103,6 @@ async function checkKeyboard(page, name) {
 		check(at("+ does not zoom in"), await box() !== whole && await zoomed.locator(".reset").isVisible());
 		await keys.press("0");
 		check(at("0 does not show the whole chart again"), await box() === whole && !await zoomed.locator(".reset").isVisible());
-	}
-	const map = page.locator("figure.slotmap").first();
-	if (await map.count()) {
-		const pixels = () => map.locator("canvas").first().evaluate(c => c.toDataURL());
-		await map.locator(".maparea > canvas").focus();
-		await keys.press("m");
-		const hottest = await map.locator(".readout").textContent();
-		check(at("the map does not show slot, node and values"), /^Slot \d+ on \S+:\d+/.test(hottest) && /▸ operations [1-9]/.test(hottest), hottest);
-		await keys.press("ArrowDown");
-		check(at("arrow keys do not move in the map"), await map.locator(".readout").textContent() !== hottest);
-		for (const layer of await map.locator("button[data-layer]").all()) {
-			const before = await pixels();
-			if (await layer.getAttribute("aria-pressed") === "true") continue;
-			await layer.focus();
-			await keys.press("Enter");
-			check(at("the map does not show " + await layer.textContent()), await layer.getAttribute("aria-pressed") === "true" && await pixels() !== before);
-		}
 	}
 	const details = page.locator("figure details:has(table)").first();
 	await details.locator("summary").first().focus();

@@ -1,0 +1,114 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
+	"slotbench/internal/text/plot"
+	"slotbench/results"
+)
+
+// slotsPicture shows the requests by slot and node, or nothing if the record has none.
+func slotsPicture(rec *results.Record) []human.Picture {
+	loads := lists.Map(rec.Skew.Slots, func(ops int64) float64 { return float64(max(ops, 0)) })
+	if lists.Sum(loads) == 0 {
+		return nil
+	}
+	c := plot.Slots{
+		Title:   "Requests by slot",
+		Measure: "requests",
+		Loads:   loads,
+		Names:   slotTags(rec.Skew),
+		Owners:  slotOwners(rec, func(n results.Node) []results.SlotRange { return n.Ranges }),
+	}
+	before := slotOwners(rec, func(n results.Node) []results.SlotRange { return n.RangesStart })
+	if slices.Max(before) >= 0 && !slices.Equal(before, c.Owners) {
+		c.OwnersBefore = before
+	}
+	for i, n := range rec.Nodes {
+		ops := n.Ops
+		for _, replica := range rec.Replicas {
+			if replica.Of == n.Addr { // as in the slot skew
+				ops += replica.Ops
+			}
+		}
+		c.Nodes = append(c.Nodes, plot.SlotOwner{Name: n.Addr, Load: float64(max(ops, 0))})
+		if c.Nodes[i].Load > c.Nodes[c.Fullest].Load {
+			c.Fullest = i
+		}
+	}
+	c.Finding = slotsFinding(&c, rec.Skew.Ops)
+	return picture("slots", c, hottestSlotsTable(rec))
+}
+
+// slotOwners returns the index of each slot's node, or -1 if none has it in its ranges.
+func slotOwners(rec *results.Record, ranges func(results.Node) []results.SlotRange) []int {
+	owners := slices.Repeat([]int{-1}, len(rec.Skew.Slots))
+	for i, node := range rec.Nodes {
+		for _, r := range ranges(node) {
+			for s := max(0, r[0]); s <= min(r[1], len(owners)-1); s++ {
+				owners[s] = i
+			}
+		}
+	}
+	return owners
+}
+
+// slotTags returns, by slot, the hash tag that has more than half of its requests.
+func slotTags(k results.Skew) map[int]string {
+	names := map[int]string{}
+	for _, h := range k.HottestTags {
+		if h.Slot >= 0 && h.Slot < len(k.Slots) && 2*(h.Ops-h.Error) > k.Slots[h.Slot] {
+			names[h.Slot] = "{" + h.Tag + "}"
+		}
+	}
+	return names
+}
+
+// slotsFinding names the busiest node. Its hottest slot is the cause if that exceeds the
+// mean slot by at least half of what the node has above the mean node.
+func slotsFinding(c *plot.Slots, skew results.NodeSkew) string {
+	total := lists.SumOf(c.Nodes, func(n plot.SlotOwner) float64 { return n.Load })
+	if len(c.Nodes) < 2 || total == 0 {
+		return fmt.Sprintf("The slots got %s.", human.Counted(int64(lists.Sum(c.Loads)), "request"))
+	}
+	busiest := c.Nodes[c.Fullest]
+	text := fmt.Sprintf("The busiest of %d nodes is %s, with %s of the requests.", len(c.Nodes), busiest.Name, human.Percent(busiest.Load/total))
+	before := c.Owners
+	if c.OwnersBefore != nil {
+		before = c.OwnersBefore
+	}
+	hottest, most := 0, 0.0
+	for s, load := range c.Loads {
+		if load > most && (c.Owners[s] == c.Fullest || before[s] == c.Fullest) {
+			hottest, most = s, load
+		}
+	}
+	slotExcess := most - total/float64(len(c.Loads))
+	nodeExcess := busiest.Load - total/float64(len(c.Nodes))
+	switch {
+	case !uneven(skew) || 2*slotExcess < nodeExcess:
+		return text
+	case before[hottest] != c.Owners[hottest]: // two nodes have shared its requests
+		return text
+	case c.Names[hottest] != "":
+		return text + " Cause: the hash tag " + c.Names[hottest] + "."
+	}
+	return text + fmt.Sprintf(" Cause: slot %d.", hottest)
+}
+
+// hottestSlotsTable lists the slots with the most requests, and their latency if the record has it.
+func hottestSlotsTable(rec *results.Record) *human.Table {
+	t := human.NewTable("slot", "node", "requests", "share", "response p99").Numbers(0).Texts(1)
+	for _, h := range rec.Skew.HottestSlot {
+		p99 := ""
+		if by := rec.BySlot; by != nil && h.Slot >= 0 && h.Slot < len(by.P99US) {
+			p99 = human.Micros(by.P99US[h.Slot])
+		}
+		t.Add(strconv.Itoa(h.Slot), h.Node, human.Count(h.Ops), human.Percent(h.Share), p99)
+	}
+	return t.WithoutEmpty()
+}
