@@ -29,7 +29,7 @@ type Page struct {
 // guide holds the pages of the guide in reading order. All others are the reference.
 var guide = []string{
 	"first-ten-minutes", "load-generation", "reading-results", "targets", "your-traffic", "capacity-and-costs",
-	"comparing-runs", "events", "gates", "why-is-it-slow", "keyset-analysis", "sizing", "moving-slots", "copying",
+	"comparing-runs", "threads-or-shards", "events", "gates", "why-is-it-slow", "keyset-analysis", "sizing", "moving-slots", "copying",
 }
 
 // position returns the place of a page in the guide, or len(guide) for the reference.

@@ -8,4 +8,5 @@ type Impact struct {
 	LostWrites       *float64 `json:"lost_writes"`
 	MovedSlots       *int64   `json:"moved_slots,omitempty" csv:"-"`
 	MovedKeys        *int64   `json:"moved_keys,omitempty" csv:"-"`
+	MovedBytes       *int64   `json:"moved_bytes,omitempty" csv:"-"`
 }

@@ -8,4 +8,12 @@ type RunCounts struct {
 	MovedSlots  *int64   `json:"moved_slots"`           // in the median run; null: nothing migrated
 	MovedKeys   *int64   `json:"moved_keys"`            // likewise; also null if somebody else moved them
 	MovedBytes  *int64   `json:"moved_bytes,omitempty"` // likewise
+
+	// These are absent from the comparisons of older releases.
+	Nodes       int     `json:"nodes,omitempty"`        // at the start of the first run
+	Requests    int64   `json:"requests,omitempty"`     // in all runs
+	CheckedKeys int64   `json:"checked_keys,omitempty"` // read back, in all runs
+	MaxUS       float64 `json:"max_us,omitempty"`       // the longest response time of any run
+	Seconds     float64 `json:"duration_s,omitempty"`   // of the median measurement
+	RatePerSec  float64 `json:"rate_per_sec,omitempty"` // the median target rate of open loops
 }

@@ -35,7 +35,7 @@ func registerTarget(f *pflag.FlagSet, o *system.Options) {
 // registerServers adds the flags that describe a target's servers.
 func registerServers(f *pflag.FlagSet, o *system.Options) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
-		f.IntVar(&o.Replicas, "replicas", 0, "number of replicas of each local node, with "+system.Those(system.Replicates, "and"))
+		f.IntVar(&o.Replicas, "replicas", 0, "number of replicas of each local node")
 		f.StringVar(&o.Binary, "binary", "", "`path` of the server to launch with local:… (default: from PATH)")
 		f.BoolVar(&o.Emulated, "emulated", false, "with "+system.Those(system.Emulates, "and")+": one node that emulates a cluster")
 		registerAdminOffset(f, &o.AdminOffset)
@@ -49,8 +49,7 @@ func registerServers(f *pflag.FlagSet, o *system.Options) {
 func registerNodes(f *pflag.FlagSet, o *system.Options) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.IntVar(&o.Nodes, "nodes", engine.DefaultNodes, "number of local nodes to start; recordings and existing clusters have their own")
-		f.IntVar(&o.Cores, "cores", 0, "number of CPUs for each local system, which then has that many nodes or, "+
-			"with --nodes or local:dragonfly, threads; loadgen gets the other CPUs")
+		f.IntVar(&o.Cores, "cores", 0, "CPUs for each local system: nodes × threads")
 		f.StringVar(&o.Control, "control", system.ControlAuto, "how local reference nodes agree on who owns the slots: pushed (loadgen tells them), gossip (as in Redis Cluster, so that replicas take over), raft (by consensus; replicas take over too), or auto (gossip for runs that cut nodes off, that move slots atomically, or that have replicas and events that take nodes away)")
 		cli.SetChoices(f, "control", system.ControlPushed, system.ControlGossip, system.ControlRaft, system.ControlAuto)
 		f.StringVar(&o.ServerCPUs, "server-cpus", "", "`CPUs` for local servers, such as 0,2-3 (default: not pinned)")

@@ -125,7 +125,7 @@ func TestSweepUsage(t *testing.T) {
 		"sweep":                                                   "--vary pipeline=",
 		"sweep --vary pipline=1,2":                                "--pipeline",
 		"sweep --vary io-threads=1,2":                             "server.io-threads",
-		"sweep --vary cores=1,2":                                  "server-cpus=",
+		"sweep --vary cpus=1,2":                                   "cores=",
 		"sweep --vary pipeline=1,x":                               "reference at pipeline x",
 		"sweep --vary pipeline=1,2 -P 4":                          "--pipeline is given too",
 		"sweep --vary server.hz=1,2 --server-arg hz=5":            "sets hz too",

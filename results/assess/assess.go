@@ -155,7 +155,7 @@ func (a *Assessment) Impact() *results.Impact {
 	}
 	counts := Counts([]*results.Record{a.rec})
 	return &results.Impact{
-		MovedSlots: counts.MovedSlots, MovedKeys: counts.MovedKeys,
+		MovedSlots: counts.MovedSlots, MovedKeys: counts.MovedKeys, MovedBytes: counts.MovedBytes,
 		MigrationSeconds: value("migration"), PauseMillis: value("pause"),
 		DowntimeSeconds: value("downtime"), LostWrites: value("lost-writes"),
 	}

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -11,11 +12,21 @@ import (
 
 // Counts returns the counts of the repetitions of a run.
 func Counts(records []*results.Record) (t results.RunCounts) {
-	var slots, keys, bytes []float64
+	var slots, keys, bytes, seconds, rates []float64
 	lost := Named("lost-writes")
 	for _, rec := range records {
 		t.Connections = max(t.Connections, rec.Config.Connections)
 		t.Errors += rec.Totals.Errors
+		t.Nodes = cmp.Or(t.Nodes, rec.NodesAtStart())
+		t.Requests += rec.Totals.Requests
+		t.MaxUS = max(t.MaxUS, rec.Totals.Response.Max)
+		seconds = append(seconds, rec.Totals.Window())
+		if rec.Config.RatePerSec > 0 {
+			rates = append(rates, rec.Config.RatePerSec)
+		}
+		if rec.Integrity != nil {
+			t.CheckedKeys += rec.Integrity.Keys
+		}
 		if len(rec.Migrations) == 0 {
 			continue
 		}
@@ -29,6 +40,12 @@ func Counts(records []*results.Record) (t results.RunCounts) {
 	}
 	if slices.ContainsFunc(records, func(rec *results.Record) bool { _, checked := lost.Value(rec); return checked }) {
 		t.LostWrites = new(lost.HarmIn(gate.Count, records...))
+	}
+	if len(seconds) > 0 {
+		t.Seconds = lists.Median(seconds)
+	}
+	if len(rates) > 0 {
+		t.RatePerSec = lists.Median(rates)
 	}
 	t.MovedSlots = typicalCount(slots)
 	t.MovedKeys = typicalCount(keys)

@@ -61,12 +61,11 @@ func (c *column) withConditions(cell human.Cell) human.Cell {
 		}
 		return tables.If(f.Known, f.Value)
 	}
-	checked := lists.SumOf(c.records, func(rec *results.Record) int64 { return orZero(rec.Integrity).Keys })
 	use := assess.PeakUse(c.records)
 	methods := tables.Distinct(lists.Map(rec.Migrations, func(m results.Migration) string { return m.Strategy }))
 	return cell.WithAdded("system", c.head.String()).WithAdded("nodes", tables.If(rec.NodesAtStart() > 0, rec.NodesAtStart())).
 		WithAdded("replicas", tables.If(rec.NodesAtStart() > 0, rec.Target.Replicas)).
-		WithAdded("method", methods).WithAdded("moved_bytes", c.counts.MovedBytes).WithAdded("checked_keys", tables.If(checked > 0, checked)).
+		WithAdded("method", methods).WithAdded("moved_bytes", c.counts.MovedBytes).WithAdded("checked_keys", tables.If(c.counts.CheckedKeys > 0, c.counts.CheckedKeys)).
 		WithAdded("p50_outside_us", latency("p50")).WithAdded("p99_outside_us", latency("p99")).
 		WithAdded("cores", tables.If(rec.Config.Cores > 0, rec.Config.Cores)).WithAdded("server_cpus", tables.If(use != nil, orZero(use).CPUs)).
 		WithAdded("ops_per_cpu_s", tables.If(use != nil, orZero(use).PerCPUSecond)).WithAdded("thread_skew_ratio", c.threadSkew())

@@ -82,7 +82,7 @@ func comparisonDocument(c *compare.Comparison, headline human.Section, o Options
 	}
 	records := slices.Concat(lists.Map(c.Sides, func(s compare.Summary) []*results.Record { return s.Records() })...)
 	doc.Origin = tables.Origin(records...)
-	doc.Origin.Subject = "" // the title has the systems
+	doc.Origin.Subject = tables.Distinct(lists.Map(records, productText))
 	doc.Commands = tables.Commands(records...)
 	doc.Notices = comparisonNotices(c)
 	doc.Sections = []human.Section{headline, {ID: sectionConclusion, Gap: true, Notes: conclusions(c)}, gate.Section(c.Gates)}

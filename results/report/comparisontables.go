@@ -90,28 +90,22 @@ func noticesOfSide(c *compare.Comparison, side *compare.Summary) notice.List {
 
 // withRunColumns adds the columns that otherwise only the summary of a single run has.
 func withRunColumns(row human.Cell, side *compare.Summary) human.Cell {
-	records := side.Records()
-	each := func(value func(*results.Record) *float64) (values []float64) {
-		for _, rec := range records {
+	median := func(value func(*results.Record) *float64) *float64 {
+		var values []float64
+		for _, rec := range side.Records() {
 			if v := value(rec); v != nil {
 				values = append(values, *v)
 			}
 		}
-		return values
-	}
-	median := func(value func(*results.Record) *float64) *float64 {
-		if values := each(value); len(values) > 0 {
-			return new(lists.Median(values))
+		if len(values) == 0 {
+			return nil
 		}
-		return nil
+		return new(lists.Median(values))
 	}
-	var longest *float64
-	if values := each(func(r *results.Record) *float64 { return metricOf(r, "max") }); len(values) > 0 {
-		longest = new(slices.Max(values))
-	}
-	return row.WithAdded("duration_s", median(func(r *results.Record) *float64 { return new(r.Totals.Window()) })).
-		WithAdded("target_rate_ops_per_s", median(targetRate)).WithAdded("p999_us", centerOf(side, "p99.9")).WithAdded("max_us", longest).
-		WithAdded("requests", tables.If(len(records) > 0, lists.SumOf(records, func(r *results.Record) int64 { return r.Totals.Requests }))).
+	return row.WithAdded("duration_s", tables.If(side.Seconds > 0, side.Seconds)).
+		WithAdded("target_rate_ops_per_s", tables.If(side.RatePerSec > 0, side.RatePerSec)).
+		WithAdded("p999_us", centerOf(side, "p99.9")).WithAdded("max_us", tables.If(side.MaxUS > 0, side.MaxUS)).
+		WithAdded("requests", tables.If(side.Seconds > 0, side.Requests)).
 		WithAdded("hit_share", median(func(r *results.Record) *float64 { return r.Totals.HitRatio })).
 		WithAdded("pause_ms", centerOf(side, "pause")).WithAdded("pause_resolution_ms", median(pauseResolution))
 }

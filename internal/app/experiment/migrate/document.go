@@ -76,6 +76,11 @@ func (r *Report) document(view output.View) *human.Document {
 			records = append(records, m.Record)
 		}
 	}
+	table := &doc.Sections[0] // a low screen keeps only its footnotes
+	isFootnote := func(l human.Line) bool { return l.Tone != human.Plain }
+	explanations := slices.DeleteFunc(slices.Clone(table.Notes), isFootnote)
+	table.Notes = slices.DeleteFunc(table.Notes, func(l human.Line) bool { return !isFootnote(l) })
+	doc.Sections = slices.Insert(doc.Sections, 1, human.Section{Role: human.Detail, Notes: append(explanations, methodNotes(records)...)})
 	doc.Origin = tables.Origin(records...)
 	doc.Commands = tables.Commands(records...)
 	return doc
@@ -87,7 +92,6 @@ const terminalWidth = 80
 // mainTable returns the table of a comparison for the moves of one size, with what their runs have noticed.
 func (r *Report) mainTable(keys int64, view output.View) (human.Section, notice.List) {
 	var sides []compare.Side
-	var records []*results.Record
 	for _, m := range r.Rows {
 		if m.Keys != keys {
 			continue
@@ -98,7 +102,6 @@ func (r *Report) mainTable(keys int64, view output.View) (human.Section, notice.
 		}
 		if m.Record != nil {
 			side.Runs = []compare.Run{{Path: side.Name, Record: firstMove(m.Record)}}
-			records = append(records, m.Record)
 		}
 		sides = append(sides, side)
 	}
@@ -111,9 +114,7 @@ func (r *Report) mainTable(keys int64, view output.View) (human.Section, notice.
 	}
 	view.Medium = human.OnTerminal // the table is the same everywhere
 	whole := report.ComparisonOutput(c, nil, "").Document(view)
-	table := whole.Sections[0]
-	table.Notes = append(table.Notes, methodNotes(records)...)
-	return table, whole.Notices.Where(func(n notice.Notice) bool { return slices.ContainsFunc(r.Notices, n.Same) })
+	return whole.Sections[0], whole.Notices.Where(func(n notice.Notice) bool { return slices.ContainsFunc(r.Notices, n.Same) })
 }
 
 // methodNotes says what the servers got beside the load and one migration.
