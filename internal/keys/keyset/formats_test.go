@@ -253,3 +253,15 @@ func TestDumpWithCommands(t *testing.T) {
 		t.Errorf("%d keys, %+v, %v", s.Keys, s.Inputs, err)
 	}
 }
+
+func TestZerosAfterADump(t *testing.T) {
+	zeros := strings.Repeat("\x00", 300<<10)
+	for end, harmless := range map[string]bool{zeros[:1]: true, zeros[:511]: true, zeros: true, zeros + "x": false, "x" + zeros[:9]: false} {
+		for _, checksums := range []Checksums{ChecksumAlways, ChecksumNever} {
+			s, err := Read(t.Context(), []string{writeFile(t, "in", tinyDump(300)+end)}, Options{Checksums: checksums})
+			if (err == nil) != harmless || s.Keys != 300 {
+				t.Errorf("%d more bytes, harmless: %t: %d keys, %v", len(end), harmless, s.Keys, err)
+			}
+		}
+	}
+}

@@ -21,17 +21,25 @@ func (s *Skimmer) Verify() error {
 }
 
 // CheckEnd is like Verify, but also requires that nothing follows the checksum
-// except the end mark of a diskless transfer, or the padding of Dragonfly's last block.
+// except the end mark of a diskless transfer, the padding of Dragonfly's last block, or zeros,
+// with which block storage fills a file up.
 func (s *Skimmer) CheckEnd() error {
 	if err := s.Verify(); err != nil {
 		return err
 	}
 	s.w.fill(BlockBytes)
 	rest := s.w.buf[s.w.at:]
-	isMark := len(rest) == endMarkBytes && len(bytes.Trim(rest, "0123456789abcdef")) == 0
-	isPadding := len(rest) < BlockBytes && (s.Offset()+int64(len(rest)))%BlockBytes == 0
-	if len(rest) > 0 && !isMark && !isPadding {
-		return fmt.Errorf("RDB at offset %d: there is more data after the end of the file", s.Offset())
+	end := s.Offset()
+	if len(rest) < BlockBytes && (end+int64(len(rest)))%BlockBytes == 0 {
+		return nil
+	}
+	if len(rest) >= endMarkBytes && len(bytes.Trim(rest[:endMarkBytes], "0123456789abcdef")) == 0 {
+		s.w.at += endMarkBytes
+	}
+	for ; s.w.fill(1); s.w.at = len(s.w.buf) {
+		if len(bytes.TrimLeft(s.w.buf[s.w.at:], "\x00")) > 0 {
+			return fmt.Errorf("RDB at offset %d: there is more data after the end of the file", end)
+		}
 	}
 	return nil
 }
