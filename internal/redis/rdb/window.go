@@ -9,7 +9,7 @@ import (
 	"strconv"
 )
 
-// windowBytes is the size of the buffer for a stream.
+// windowBytes is the largest size of the buffer for a stream.
 const windowBytes = 1 << 20
 
 // readBytes limits one read, so that its bytes are still in the processor's cache when
@@ -86,7 +86,7 @@ func (w *window) fill(n int) bool {
 		if w.in == nil || w.err != nil {
 			return false
 		}
-		w.slide()
+		w.slide(n)
 		held := len(w.buf)
 		got, err := w.in.Read(w.buf[held:min(cap(w.buf), held+readBytes)])
 		w.buf = w.buf[:held+got]
@@ -106,10 +106,15 @@ func (w *window) fill(n int) bool {
 	return true
 }
 
-// slide removes the bytes before the current position from the buffer.
-func (w *window) slide() {
-	if cap(w.buf) < windowBytes {
-		w.buf = append(make([]byte, 0, windowBytes), w.buf...)
+// slide removes the bytes before the current position from the buffer, and makes room for n bytes. The
+// buffer begins small, since a backup may have hundreds of files, and most need no more.
+func (w *window) slide(n int) {
+	size := readBytes
+	if n > readBytes/2 {
+		size = windowBytes
+	}
+	if cap(w.buf) < size {
+		w.buf = append(make([]byte, 0, size), w.buf...)
 	}
 	if w.at == 0 {
 		return
