@@ -32,7 +32,7 @@ func (p *program) inventoryOf(ctx context.Context, o *readingOptions, inputs []s
 		return nil, err
 	}
 	return p.takeInventory(ctx, inputs, inventory.Options{
-		Traffic: o.traffic, Literal: o.format().Literal(), Complete: p.areRecorded(inputs), Threads: o.threads, Stdin: interruptibleReader(ctx, p.stdin),
+		Traffic: o.traffic || o.byOps, Literal: o.format().Literal(), Complete: p.areRecorded(inputs), Threads: o.threads, Stdin: interruptibleReader(ctx, p.stdin),
 	})
 }
 

@@ -286,7 +286,8 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	if o.slotOwners, err = topologyFrom(ctx, o.topology, o.nodes, &o.reading.live); err != nil {
 		return err
 	}
-	o.reading.traffic = o.measure == keyset.Ops || o.partial
+	o.reading.byOps = o.measure == keyset.Ops
+	o.reading.traffic = o.partial
 	actual, clusterMode := o.slotOwners, len(o.slotOwners.Nodes) > 1
 	if o.topology == "" {
 		v, err := p.inventoryWithNodes(ctx, &o.reading, inputs)

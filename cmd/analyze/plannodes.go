@@ -80,7 +80,7 @@ var slotsGuessed = notice.Define("empty_slots_assumed", notice.Note)
 
 // findNodes takes the topology from the files of a whole cluster, unless flags have decided it.
 func (p *program) findNodes(ctx context.Context, o *planOptions, inputs []string, given bool) error {
-	o.reading.traffic = slices.Contains(o.by, "ops")
+	o.reading.byOps = slices.Contains(o.by, "ops")
 	if o.topology != "" {
 		return nil
 	}

@@ -83,7 +83,7 @@ func (o *templatesOptions) validate(f *faults) {
 }
 
 func (p *program) templates(ctx context.Context, o *templatesOptions, inputs []string) error {
-	o.reading.traffic = o.measure == keyset.Ops
+	o.reading.byOps = o.measure == keyset.Ops
 	m := &templates.Miners{}
 	s, err := p.readWith(ctx, &o.reading, inputs, m.Visit, m.VisitPart)
 	if s == nil {

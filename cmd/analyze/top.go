@@ -93,7 +93,7 @@ func (o *topOptions) validate(f *faults) {
 }
 
 func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error {
-	o.reading.traffic = o.by == "ops"
+	o.reading.byOps = o.by == "ops"
 	topology, err := p.owners(ctx, &o.reading, inputs)
 	if err != nil {
 		return err

@@ -49,7 +49,7 @@ func (in *input) readAOF(ctx context.Context, o *Options, workers []*worker) err
 	err = log.eachCommand(ctx, in.note.Name, p, func(c *aof.Command) {
 		if log.reach == nil || p.offset <= log.ends[in.note.Name] {
 			in.note.Lines++
-			workers[0].applyLogged(log.keys, c.Args, c.Lengths)
+			workers[0].applyLogged(log.keys, c.Args, c.Lengths, o.countsChanges())
 		}
 	})
 	in.note.Period = moment(p.stampSeconds * 1e6)
@@ -60,6 +60,9 @@ func (in *input) readAOF(ctx context.Context, o *Options, workers []*worker) err
 	}
 	return err
 }
+
+// countsChanges reports whether the commands of append-only files count as operations. A MONITOR log has them too.
+func (o *Options) countsChanges() bool { return o.ChangesAsOps && !o.opsFromLog }
 
 // dateLog gives all files of an append-only save one time: its last timestamp, or the time
 // that the inventory has found.
@@ -82,13 +85,14 @@ func (n *Note) ContinuesLog() bool {
 	return n.Format == AOF && strings.Contains(filepath.Base(n.Name), ".incr.aof")
 }
 
-// applyLogged executes a command of an append-only file on the keys in memory,
-// and counts it as an operation on each of its keys.
-func (w *worker) applyLogged(keys *aof.Keyspace, args [][]byte, lengths []uint64) {
+// applyLogged executes a command of an append-only file on the keys in memory.
+// With asTraffic, it also counts it as an operation on each of its keys.
+func (w *worker) applyLogged(keys *aof.Keyspace, args [][]byte, lengths []uint64, asTraffic bool) {
 	spec := keyspec.Find(args)
 	if spec == nil {
 		if len(args) > 1 {
 			w.sums.UnknownCommands++
+			keys.Do(nil, &aof.Command{Args: args})
 		}
 		return
 	}
@@ -99,7 +103,7 @@ func (w *worker) applyLogged(keys *aof.Keyspace, args [][]byte, lengths []uint64
 			return
 		}
 	}
-	if w.o.wantsDB(keys.DB()) {
+	if asTraffic && w.o.wantsDB(keys.DB()) {
 		for _, k := range w.found {
 			op := operation{key: args[k.Arg], times: 1, write: k.Effect.Has(keyspec.Writes), kind: k.Kind}
 			if w.wantsOperation(&op) {
@@ -167,7 +171,7 @@ func (in *input) readInline(ctx context.Context, o *Options, workers []*worker) 
 			lengths = append(lengths, uint64(len(word)))
 		}
 		in.note.Lines++
-		workers[0].applyLogged(keys, words, lengths)
+		workers[0].applyLogged(keys, words, lengths, true)
 	}
 	if errors.Is(lines.Err(), bufio.ErrTooLong) {
 		return fmt.Errorf("line %d: longer than %d bytes", number+1, MaxLineBytes)

@@ -16,7 +16,7 @@ import (
 const dumpHead = "REDIS0009\xfa\x0caof-preamble\xc0\x01\xfe\x00\x00\x02k1\x02v1\x00\x02k2\x02v2\xff\x00\x00\x00\x00\x00\x00\x00\x00"
 
 func TestCommandsAfterADump(t *testing.T) {
-	s := readString(t, dumpHead+commandsOf("SELECT 0", "SET k3 v", "DEL k1", "HSET h f v"), Options{})
+	s := readString(t, dumpHead+commandsOf("SELECT 0", "SET k3 v", "DEL k1", "HSET h f v"), Options{ChangesAsOps: true})
 	if s.Keys != 3 || s.Ops != 3 || s.Values.Kind(rdb.Hash).Keys != 1 || s.Inputs[0].Format != AOF {
 		t.Errorf("read as %s: %d keys, %d operations, values %+v", s.Inputs[0].Format, s.Keys, s.Ops, s.Values.Kind(rdb.Hash))
 	}
@@ -69,6 +69,21 @@ func TestFlushedDatabases(t *testing.T) {
 		s, err := Read(context.Background(), []string{"-"}, Options{Format: AOF, Stdin: strings.NewReader(data)})
 		if err != nil || s.Keys != test.keys {
 			t.Errorf("%s: %d keys, error %v, want %d", test.commands, s.Keys, err, test.keys)
+		}
+	}
+}
+
+func TestUnfollowedCommandsAreNamed(t *testing.T) {
+	const followed = "SELECT 0,XGROUP CREATE q g 0 MKSTREAM,XADD q 1-0 f v,XCLAIM q g c 0 1-0,XACK q g 1-0,XDEL q 1-0,SET a 1,FUNCTION FLUSH"
+	for more, want := range map[string]string{
+		"DEL a": "",
+		"JSON.SET j $ 1,xackdel q g IDS 1 1-0,XACKDEL q g IDS 1 2-0": "XACKDEL (2 times) and JSON.SET (1 time),",
+		"graph.query g text":     "GRAPH.QUERY (1 time),",
+		"XTRIM q MAXLEN 0 ACKED": "XTRIM ACKED (1 time),",
+	} {
+		s := readString(t, commandsOf(strings.Split(followed+","+more, ",")...), Options{})
+		if got := strings.Join(s.Notices().Of(Unfollowed).Texts(), ""); !strings.Contains(got, want) || (want == "") != (got == "") {
+			t.Errorf("%s: got %q, want %q", more, got, want)
 		}
 	}
 }

@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -18,6 +20,7 @@ import (
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/text/human"
 )
 
 // changeLog is an append-only file or folder while it is read:
@@ -189,8 +192,25 @@ func (l *changeLog) count(w *worker, note *Note) {
 	for _, db := range note.DBs {
 		w.sums.Distinct += uint64(db.Keys)
 	}
+	if counts := l.keys.Unfollowed(); len(counts) > 0 {
+		note.Notices.Addf(Unfollowed, "analyze does not follow the effect of %s, so the sizes of their keys may be far off; "+
+			"an RDB file or the running server has them", describeCommands(counts))
+	}
 	if l.stampMillis == 0 && l.modifiedMillis > l.baseMillis+time.Minute.Milliseconds() {
 		note.Notices.Addf(TimeOfFile, "the commands have no timestamps, so TTLs count from %s UTC, when their file was last modified",
 			time.UnixMilli(now).UTC().Format(time.DateTime))
 	}
+}
+
+// describeCommands names the most frequent commands, with their counts.
+func describeCommands(counts map[string]uint64) string {
+	const named = 5
+	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) })
+	texts := lists.Map(names[:min(len(names), named)], func(name string) string {
+		return fmt.Sprintf("%s (%s)", strings.Trim(strconv.Quote(name), `"`), human.Counted(counts[name], "time"))
+	})
+	if len(names) > named {
+		texts = append(texts, human.Counted(len(names)-named, "more command"))
+	}
+	return human.Enumerate(texts, "and")
 }

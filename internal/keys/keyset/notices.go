@@ -35,6 +35,7 @@ var (
 	OnlyFindings        = notice.Define("only_findings", notice.Warning, MetricKeys, MetricMemory)
 	RDBCommands         = notice.Define("rdb_commands_left_out", notice.Warning, MetricKeys, MetricMemory)
 	LogCut              = notice.Define("aof_truncated", notice.Warning, MetricKeys, MetricMemory)
+	Unfollowed          = notice.Define("commands_not_followed", notice.Warning, MetricKeys, MetricMemory)
 	TimeOfFile          = notice.Define("ttl_from_file_time", notice.Note, MetricTTL)
 	PartOfSnapshot      = notice.Define("part_of_snapshot", notice.Warning)
 	ModuleSizes         = notice.Define("module_sizes", notice.Warning, MetricMemory)

@@ -3,6 +3,7 @@ package aof
 import (
 	"bytes"
 	"maps"
+	"slices"
 	"strconv"
 
 	"slotbench/internal/redis/keyspec"
@@ -72,8 +73,14 @@ func joined(all ...map[string]handler) map[string]handler {
 }
 
 // Do applies a command to the keys. spec is the command's description in
-// package keyspec.
+// package keyspec, or nil if it has none.
 func (s *Keyspace) Do(spec *keyspec.Command, c *Command) {
+	if spec == nil {
+		if len(c.Args) > 0 {
+			s.noteUnfollowed(string(bytes.ToUpper(c.Args[0][:min(len(c.Args[0]), maxNameBytes)])))
+		}
+		return
+	}
 	if s.emptied != nil && spec.HasKeys() {
 		s.sweep()
 	}
@@ -87,7 +94,27 @@ func (s *Keyspace) Do(spec *keyspec.Command, c *Command) {
 	for _, k := range s.found {
 		s.assume(c.Args[k.Arg], k)
 	}
+	changesKey := func(k keyspec.Key) bool { return k.Effect.Has(keyspec.Writes) && !k.Effect.Has(keyspec.Removes) }
+	changesGroups := spec.Change == keyspec.Delivers || spec.Change == keyspec.Acknowledges // they count as in the base
+	if slices.ContainsFunc(s.found, changesKey) && !changesGroups {
+		s.noteUnfollowed(spec.Name)
+	}
 }
+
+// The limits for the names of unfollowed commands. A damaged log may have any.
+const (
+	maxNameBytes  = 40
+	maxUnfollowed = 100
+)
+
+func (s *Keyspace) noteUnfollowed(name string) {
+	if s.unfollowed[name] > 0 || len(s.unfollowed) < maxUnfollowed {
+		s.unfollowed[name]++
+	}
+}
+
+// Unfollowed counts by name the commands that may have changed keys in a way that the Keyspace does not model.
+func (s *Keyspace) Unfollowed() map[string]uint64 { return s.unfollowed }
 
 // assume updates a key for a command that has no handler. It applies the
 // generic effect listed in keyspec, such as "may remove the key".

@@ -44,6 +44,7 @@ type Keyspace struct {
 	maxKeys         int // MaxKeys, or less in tests
 	maxElementBytes int
 	missed          bool
+	unfollowed      map[string]uint64
 	emptied         slotSet // slots whose keys s.sweep will remove; nil if there are none
 	estimator       *rdb.Estimator
 	seed            maphash.Seed
@@ -76,7 +77,7 @@ func (k *key) mayBeGone() bool {
 func NewKeyspace() *Keyspace {
 	return &Keyspace{
 		dbs: map[int]database{}, maxKeys: MaxKeys, maxElementBytes: MaxElementBytes,
-		estimator: rdb.NewEstimator(rdb.Info{}, false), seed: maphash.MakeSeed(),
+		estimator: rdb.NewEstimator(rdb.Info{}, false), seed: maphash.MakeSeed(), unfollowed: map[string]uint64{},
 	}
 }
 

@@ -73,6 +73,9 @@ func (s *Keyspace) trimEntries(c *Command, to int) {
 	if stream == nil {
 		return
 	}
+	if at := c.option(2, "ACKED"); at > 0 && at < to { // it spares the entries that a group still needs
+		s.noteUnfollowed(string(bytes.ToUpper(c.Args[0])) + " ACKED")
+	}
 	limit := -1
 	if at := c.trimOption("MAXLEN", to); at > 0 {
 		limit = c.number(at, limit)
