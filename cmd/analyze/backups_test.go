@@ -32,7 +32,7 @@ import (
 // tree holds the content of files by their paths.
 type tree map[string]string
 
-func (files tree) folder(t *testing.T) string {
+func (files tree) folder(t testing.TB) string {
 	root := t.TempDir()
 	for name, text := range files {
 		path, saved := filepath.Join(root, name), time.Unix(dumpedAt, 0)
@@ -170,8 +170,8 @@ var habits = map[string]func(c *savedCluster, files tree, i int, name string){
 		files["README"] = "nightly\n"
 	},
 	"two days": func(c *savedCluster, files tree, i int, name string) {
-		files["thu/"+name+".rdb"] = c.older(i)
-		files["fri/"+name+".rdb"] = c.dump(i)
+		files["2023-11-13/"+name+".rdb"] = c.older(i)
+		files["2023-11-14/"+name+".rdb"] = c.dump(i)
 	},
 	"replicas": func(c *savedCluster, files tree, i int, name string) {
 		files[name+"-a.rdb"] = c.older(i, "repl-id", name, "repl-offset", "5", "ctime", fmt.Sprint(dumpedAt+1))
@@ -313,24 +313,30 @@ func TestDoubtfulBackups(t *testing.T) {
 		files tree
 		want  string // keys, whether the nodes are assumed, warnings
 	}{
-		"standalone servers":     {tree{"a/dump.rdb": rdbOf(users), "b/dump.rdb": rdbOf(carts)}, "1600 true []"},
+		"standalone servers":     {tree{"a/dump.rdb": rdbOf(users), "b/dump.rdb": rdbOf(carts)}, "900 true [ambiguous_inputs]"},
 		"similar keys":           {tree{"a.rdb": old(users), "b.rdb": rdbOf(users[:300])}, "300 true [ambiguous_inputs]"},
 		"dated":                  {tree{"2023-11-13/dump.rdb": old(users), "2023-11-14/dump.rdb": rdbOf(users[:800])}, "800 true []"},
+		"dated tenants":          {tree{"a20231113.rdb": old(users), "b20231114.rdb": rdbOf(users[:800])}, "800 true [ambiguous_inputs]"},
 		"dated, with other keys": {tree{"20231113.rdb": old(users), "20231114.rdb": rdbOf(carts)}, "700 true [ambiguous_inputs]"},
 		"a log that has ended":   {tree{"dump.rdb": rdbOf(users), "appendonly.aof": log}, "900 true [ambiguous_inputs]"},
 		"appendonly no":          {tree{"dump.rdb": rdbOf(users), "appendonly.aof": log, "redis.conf": "appendonly no\n"}, "900 true []"},
 		"appendonly yes":         {tree{"dump.rdb": rdbOf(users), "appendonly.aof": log, "redis.conf": "appendonly yes\n"}, "1 true [ambiguous_inputs]"},
 		"the last night lacks a node": {tree{
 			"mon/0.rdb": old(shard(users, 0, 2)), "mon/1.rdb": old(shard(users, 1, 2)), "tue/0.rdb": rdbOf(shard(users, 0, 2)),
-		}, "900 false [mixed_dates]"},
+		}, "900 false [ambiguous_inputs]"},
+		"no night is whole": {tree{"mon/0.rdb": old(shard(users, 0, 2)), "tue/1.rdb": rdbOf(shard(users, 1, 2))}, "900 false [mixed_dates]"},
+		"a dead primary without nodes.conf": {tree{
+			"a.rdb": rdbOf(shard(users, 0, 3)), "b.rdb": rdbOf(shard(users[:700], 1, 3)),
+			"c.rdb": rdbOf(shard(users, 1, 3), "ctime", fmt.Sprint(dumpedAt+2)), "d.rdb": rdbOf(shard(users, 2, 3), "ctime", fmt.Sprint(dumpedAt+2)),
+		}, "900 false [ambiguous_inputs]"},
 		"resharded": {tree{
 			"mon/0.rdb": old(shard(users, 0, 2)), "mon/1.rdb": old(shard(users, 1, 2)),
 			"tue/0.rdb": rdbOf(shard(users, 0, 3)), "tue/1.rdb": rdbOf(shard(users, 1, 3)), "tue/2.rdb": rdbOf(shard(users, 2, 3)),
-		}, "900 false []"},
+		}, "900 false [ambiguous_inputs]"},
 		"two clusters": {tree{
 			"a/0.rdb": rdbOf(shard(users, 0, 2)), "a/1.rdb": rdbOf(shard(users, 1, 2)), "b/0.rdb": rdbOf(shard(carts, 0, 2)), "b/1.rdb": rdbOf(shard(carts, 1, 2)),
-		}, "1600 true [ambiguous_inputs]"},
-		"other keys in one folder": {tree{"1.rdb": rdbOf(users), "2.rdb": rdbOf(carts)}, "1600 true [ambiguous_inputs]"},
+		}, "900 false [ambiguous_inputs]"},
+		"other keys in one folder": {tree{"1.rdb": rdbOf(users), "2.rdb": rdbOf(carts)}, "900 true [ambiguous_inputs]"},
 		"deleted after the base": {tree{
 			"dump.rdb": rdbOf(users[:500]), "appendonly.aof.1.base.rdb": old(users), "appendonly.aof.manifest": "file appendonly.aof.1.base.rdb seq 1 type b\n",
 		}, "500 true [ambiguous_inputs]"},

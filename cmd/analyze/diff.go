@@ -138,6 +138,7 @@ func expand(name string) []string {
 
 // diff reads both keysets, and prints what has changed.
 func (p *program) diff(ctx context.Context, o *diffOptions) error {
+	p.command = "" // each side is one argument, so no list of files can replace it
 	if o.nodes > 0 {
 		o.reading.slotOwners = slot.Even(slot.DefaultCount, make([]slot.Node, o.nodes))
 	}

@@ -32,7 +32,8 @@ func (p *program) inventoryOf(ctx context.Context, o *readingOptions, inputs []s
 		return nil, err
 	}
 	return p.takeInventory(ctx, inputs, inventory.Options{
-		Traffic: o.traffic || o.byOps, Literal: o.format().Literal(), Complete: p.areRecorded(inputs), Threads: o.threads, Stdin: interruptibleReader(ctx, p.stdin),
+		Command: p.command, Traffic: o.traffic || o.byOps, Literal: o.format().Literal(), Complete: p.areRecorded(inputs), Threads: o.threads,
+		Stdin: interruptibleReader(ctx, p.stdin),
 	})
 }
 

@@ -42,10 +42,11 @@ func main() {
 
 // program holds the standard streams, which all commands share.
 type program struct {
-	stdin  *os.File
-	stdout io.Writer // data
-	stderr io.Writer // messages
-	whole  bool      // reports are not fitted to the screen
+	stdin   *os.File
+	stdout  io.Writer // data
+	stderr  io.Writer // messages
+	command string    // such as "analyze keys"
+	whole   bool      // reports are not fitted to the screen
 
 	taken     inventories
 	described []string      // what they say about the inputs, until a report or a message has shown it
@@ -181,8 +182,11 @@ Without a command, analyze FILE and analyze redis://HOST:PORT mean analyze keys.
 			}
 			return misusef("unknown command %q%s (see analyze --help)", args[0], human.SuggestCommand(cmd.SuggestionsFor(args[0])))
 		},
-		PersistentPreRun: func(cmd *cobra.Command, _ []string) { p.whole = wantsWhole(cmd.Flags()) },
-		RunE:             func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
+			p.command = cmd.CommandPath()
+			p.whole = wantsWhole(cmd.Flags())
+		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if hint := cli.HintForFlag(cmd, err); hint != nil {

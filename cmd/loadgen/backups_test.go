@@ -58,6 +58,24 @@ func TestCopyOfABackupLosesNoShard(t *testing.T) {
 	}
 }
 
+func TestCopyRefusesTwoBackups(t *testing.T) {
+	testkit.Long(t)
+	folder, target := t.TempDir(), peer.Start(t)
+	for name, keys := range map[string]int{"prod": 900, "staging": 600} {
+		if err := os.CopyFS(filepath.Join(folder, name), os.DirFS(savedShards(t, keys))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p := start(t, "copy", folder, "redis://"+target, "--log", filepath.Join(t.TempDir(), "copy.jsonl"))
+	p.expectExit(exitUsage)
+	if said := p.stderr.String(); !strings.Contains(said, "prod/2/dump.rdb") || !strings.Contains(said, "staging/2/dump.rdb") {
+		t.Errorf("the refusal does not list both backups: %s", said)
+	}
+	if keys := string(peer.Dial(t, target).Do("DBSIZE")); !strings.HasPrefix(keys, ":0") {
+		t.Errorf("the target has %q keys, want none", keys)
+	}
+}
+
 func TestReplayRestoresABackup(t *testing.T) {
 	testkit.Long(t)
 	folder, target := savedShards(t, 900), peer.Start(t)

@@ -6,10 +6,8 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cespare/xxhash/v2"
@@ -23,10 +21,11 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// census is what the names of its keys say about a save. For an append-only file, it still counts
+// census is what the names of its keys say about a save. For an append-only file, it may count
 // a collection that has lost its last element, so it serves decisions, and no report.
 type census struct {
 	bySlot   []uint32
+	used     slotSet // the slots with keys
 	keys     uint64
 	live     sample // the keys at the end
 	ever     sample // for an append-only file: deleted keys too
@@ -37,16 +36,25 @@ type census struct {
 }
 
 const (
-	maxReaders = 16      // more would only wait for the disk
-	maxTouched = 1 << 23 // the keys of an append-only file whose deletion is noticed
+	maxReaders    = 16 // more would only wait for the disk
+	maxLogReaders = 4  // each holds the keys that its commands name
 )
 
 func (v *Inventory) takeCensus(ctx context.Context) error {
-	readers := min(cmp.Or(max(v.o.Threads, 0), runtime.GOMAXPROCS(0)), maxReaders)
+	readers, empty := maxReaders, sample{size: roughSampleKeys}
+	if slices.ContainsFunc(v.Saves, (*Save).isLog) {
+		readers, empty = maxLogReaders, sample{size: fineSampleKeys}
+	}
+	readers = min(readers, cmp.Or(max(v.o.Threads, 0), runtime.GOMAXPROCS(0)))
+	reading := unpack.Options{Progress: v.o.Progress}
 	_ = fanout.AtMost(readers, v.Saves, func(_ int, s *Save) error {
-		s.bySlot = make([]uint32, slot.DefaultCount)
-		c := &counter{Save: s, reading: unpack.Options{Progress: v.o.Progress}, touched: map[keyID]presence{}}
-		s.damaged = c.count(ctx) != nil
+		s.census = census{bySlot: make([]uint32, slot.DefaultCount), live: empty, ever: empty, sure: empty, constant: empty}
+		if s.isLog() {
+			s.damaged = s.countLog(ctx, reading) != nil
+		} else {
+			s.damaged = s.skimDump(ctx, reading, func(in *rdb.Skimmer) error { return in.EachName(s.add) }) != nil
+		}
+		s.used = slotsWith(s.bySlot)
 		s.live.trim()
 		s.ever.trim()
 		s.constant.trim()
@@ -56,200 +64,124 @@ func (v *Inventory) takeCensus(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// keyID is a hash of a key's name, whose lowest bits are its slot. It ignores the database, which MOVE and SWAPDB change.
+// keyID is a hash of a key's name. It ignores the database, which MOVE and SWAPDB change.
 type keyID uint64
 
-const slotMask = keyID(slot.DefaultCount - 1)
+func idOf(key []byte) keyID { return keyID(xxhash.Sum64(key)) }
 
-func idOf(key []byte) keyID { return keyID(xxhash.Sum64(key))&^slotMask | keyID(slot.Of(key)) }
-
-// presence says whether a key exists.
-type presence uint8
-
-const (
-	deleted presence = iota
-	shrunk           // it is gone if it has lost its last element
-	present
-)
-
-// counter takes the census of one save.
-type counter struct {
-	*Save
-	reading     unpack.Options
-	touched     map[keyID]presence // whether a key exists after the commands
-	flushed     bool               // the commands have deleted the keys of the dump
-	flushedSome bool               // or those of a database other than 0
-}
-
-// count reads the commands first, so that the keys of the dump need not be held.
-func (c *counter) count(ctx context.Context) (err error) {
-	for _, path := range c.Log() {
-		if !strings.HasSuffix(withoutPacking(path), ".base.rdb") {
-			err = errors.Join(err, open(ctx, path, c.reading, func(in *unpack.File) error { return c.readCommands(ctx, in) }))
-		}
-	}
-	for id, p := range c.touched {
-		c.add(id, p)
-	}
-	if c.isLog() && c.header.Version == 0 {
-		return err
-	}
-	return errors.Join(err, open(ctx, c.first(), c.reading, func(in *unpack.File) error { return c.readDump(ctx, in) }))
-}
-
-func (c *counter) add(id keyID, p presence) {
-	if p == deleted {
-		return
-	}
-	if p == present && c.isLog() {
-		c.sure.add(id)
-	}
+func (c *census) add(key []byte) {
 	c.keys++
-	c.bySlot[id&slotMask]++
-	c.live.add(id)
+	c.bySlot[slot.Of(key)]++
+	c.live.add(idOf(key))
 }
 
-func (c *counter) readDump(ctx context.Context, in io.Reader) error {
-	skimmer := rdb.NewSkimmer(in, false)
-	end, err := dfs.Attach(skimmer, c.path, c.reading.Progress)
-	if err != nil {
-		return err
-	}
-	defer end()
-	err = skim(ctx, skimmer, func(e *rdb.Entry) {
-		id := idOf(e.Key)
-		if _, touched := c.touched[id]; !touched && !c.flushed {
-			c.add(id, present)
-			if c.isLog() && !c.flushedSome && e.EndMillis() == 0 && len(c.touched) < maxTouched {
-				c.constant.add(id)
-			}
+// countLog has package aof apply the commands. It holds only those keys of the dump that they name.
+func (s *Save) countLog(ctx context.Context, reading unpack.Options) error {
+	reach, keys := aof.NewReach(), aof.NewKeyspace()
+	keys.Hold(0)
+	_ = s.eachCommand(ctx, reading, reach.Select, func(c *aof.Command) { // the second reading finds the same error
+		named := reach.Add(c)
+		if len(named) == 0 && len(c.Args) > 1 {
+			named = []keyspec.Key{{Arg: 1}} // as in most commands of unknown modules
 		}
-		if c.isLog() {
-			c.ever.add(id)
+		for _, k := range named {
+			s.ever.add(idOf(c.Args[k.Arg]))
 		}
 	})
-	c.header = skimmer.Info()
-	if err == nil && !c.isLog() {
-		c.checksum, _ = skimmer.Checksum()
+	var inDump error
+	if s.header.Version > 0 {
+		inDump = s.skimDump(ctx, reading, func(in *rdb.Skimmer) error { return s.countBase(in, reach, keys) })
 	}
-	return err
+	inCommands := s.eachCommand(ctx, reading, keys.Select, func(c *aof.Command) { keys.Do(keyspec.Find(c.Args), c) })
+	keys.Each(0, func(k *aof.FoundKey) {
+		name := []byte(k.Name)
+		s.add(name)
+		if !k.Unsure {
+			s.sure.add(idOf(name))
+		}
+	})
+	return errors.Join(inDump, inCommands)
 }
 
-func skim(ctx context.Context, skimmer *rdb.Skimmer, visit func(*rdb.Entry)) error {
-	skimmer.Pulse = func(int64) error { return ctx.Err() }
+// countBase counts the keys that no command names, and loads the others.
+func (c *census) countBase(in *rdb.Skimmer, reach *aof.Reach, keys *aof.Keyspace) error {
 	for {
-		e, err := skimmer.Next()
+		e, err := in.Next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			return err
 		}
-		visit(e)
+		id := idOf(e.Key)
+		c.ever.add(id)
+		if reach.Names(e.Key) {
+			keys.Load(e, 0, 0, nil)
+		} else if _, exists := reach.Follow(e.DB, e.Key); exists {
+			c.add(e.Key)
+			c.sure.add(id)
+			if e.EndMillis() == 0 {
+				c.constant.add(id)
+			}
+		}
 	}
 }
 
-func (c *counter) readCommands(ctx context.Context, in *unpack.File) error {
+// skimDump has skim read an RDB file, a snapshot, or the base of an append-only file.
+func (s *Save) skimDump(ctx context.Context, reading unpack.Options, skim func(*rdb.Skimmer) error) error {
+	return open(ctx, s.first(), reading, func(in *unpack.File) error {
+		skimmer := newSkimmer(ctx, in)
+		end, err := dfs.Attach(skimmer, s.path, reading.Progress)
+		if err != nil {
+			return err
+		}
+		defer end()
+		err = skim(skimmer)
+		s.header = skimmer.Info()
+		if err == nil && !s.isLog() {
+			s.checksum, _ = skimmer.Checksum()
+		}
+		if !s.isLog() {
+			s.history = ReplicationID(&s.header)
+		}
+		return err
+	})
+}
+
+func newSkimmer(ctx context.Context, in io.Reader) *rdb.Skimmer {
+	skimmer := rdb.NewSkimmer(in, false)
+	skimmer.Pulse = func(int64) error { return ctx.Err() }
+	return skimmer
+}
+
+// eachCommand calls do with the commands of an append-only save. Each file begins in database 0.
+func (s *Save) eachCommand(ctx context.Context, reading unpack.Options, selectDB func(int), do func(*aof.Command)) (err error) {
+	for _, path := range s.Log() {
+		if !strings.HasSuffix(withoutPacking(path), ".base.rdb") {
+			selectDB(0)
+			err = errors.Join(err, open(ctx, path, reading, func(in *unpack.File) error { return readCommands(ctx, in, do) }))
+		}
+	}
+	return err
+}
+
+func readCommands(ctx context.Context, in *unpack.File, do func(*aof.Command)) (err error) {
 	log := aof.Reader{In: in}
 	if head, _ := in.Peek(unpack.PeekBytes); IsDump(head) {
-		skimmer := rdb.NewSkimmer(in, false)
-		if err := skim(ctx, skimmer, func(*rdb.Entry) {}); err != nil {
+		skimmer := newSkimmer(ctx, in)
+		if err := skimmer.SkipKeys(); err != nil {
 			return err
 		}
 		held, _ := skimmer.Rest()
 		log.In = io.MultiReader(bytes.NewReader(held), in)
 	}
-	var keys []keyspec.Key
-	for db := 0; ctx.Err() == nil; {
-		args, _, err := log.Next()
-		if errors.Is(err, io.EOF) {
+	var c aof.Command
+	for ctx.Err() == nil {
+		if c.Args, _, err = log.Next(); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			return err
 		}
-		is := func(name string) bool { return len(args) > 0 && strings.EqualFold(string(args[0]), name) }
-		switch {
-		case is("flushall"), is("flushdb") && db == 0:
-			clear(c.touched)
-			c.flushed = true
-		case is("flushdb"):
-			c.flushedSome = true
-		case len(args) < 2:
-		case is("select"):
-			db, _ = strconv.Atoi(string(args[1])) // a server logs only valid commands
-		default:
-			keys = append(keys[:0], keyspec.Key{Arg: 1, Effect: keyspec.MayRemove}) // as in most commands of modules
-			if spec := keyspec.Find(args); spec != nil {
-				keys, _ = spec.Keys(keys[:0], args)
-			}
-			for _, k := range keys {
-				switch id := idOf(args[k.Arg]); {
-				case k.Effect.Has(keyspec.Removes):
-					c.touch(id, deleted)
-				case k.Effect.Has(keyspec.MayRemove):
-					c.touch(id, shrunk)
-				case k.Effect.Has(keyspec.Writes):
-					c.touch(id, present)
-				}
-			}
-		}
+		do(&c)
 	}
 	return ctx.Err()
-}
-
-func (c *counter) touch(id keyID, p presence) {
-	c.ever.add(id)
-	if _, known := c.touched[id]; known || len(c.touched) < maxTouched {
-		c.touched[id] = p
-	} else {
-		c.add(id, min(p, shrunk))
-	}
-}
-
-// sample holds the keys with the smallest hashes. Every save thus samples the same keys.
-type sample struct {
-	ids   []keyID // sorted after trim
-	limit keyID   // all keys up to it are in ids; 0: all keys are
-}
-
-const sampleKeys = 4096
-
-func (s *sample) add(id keyID) {
-	if s.limit == 0 || id < s.limit {
-		if s.ids = append(s.ids, id); len(s.ids) == 2*sampleKeys {
-			s.trim()
-		}
-	}
-}
-
-func (s *sample) trim() {
-	slices.Sort(s.ids)
-	if s.ids = slices.Compact(s.ids); len(s.ids) > sampleKeys {
-		s.ids = s.ids[:sampleKeys]
-		s.limit = s.ids[sampleKeys-1]
-	}
-}
-
-// within counts the keys about which another sample knows, by whether it has them.
-func (s *sample) within(other *sample) (shared, lacking int) {
-	rest := other.ids
-	for _, id := range s.ids {
-		if id > cmp.Or(other.limit, math.MaxUint64) {
-			break
-		}
-		for len(rest) > 0 && rest[0] < id {
-			rest = rest[1:]
-		}
-		if len(rest) > 0 && rest[0] == id {
-			shared++
-		} else {
-			lacking++
-		}
-	}
-	return shared, lacking
-}
-
-// shareIn estimates the share of the keys that another save has too.
-func (s *Save) shareIn(other *Save) float64 {
-	shared, lacking := s.live.within(&other.live)
-	return float64(shared) / float64(max(shared+lacking, 1))
 }

@@ -49,7 +49,7 @@ func (v *Inventory) Describe() (lines []string) {
 	for _, reason := range []struct {
 		fate
 		text string
-	}{{superseded, " (older, or a replica)"}, {ofReplica, " (replica)"}, {notLoaded, " (not what the server loads)"}, {unfinished, " (unfinished)"}, {skipped, ""}} {
+	}{{superseded, " (older, or a replica)"}, {ofOtherBackup, " (another backup)"}, {ofReplica, " (replica)"}, {notLoaded, " (not what the server loads)"}, {unfinished, " (unfinished)"}, {skipped, ""}} {
 		if own := names(func(f *file) bool { return f.fate == reason.fate }); len(own) > 0 {
 			left = append(left, firstOf(own, briefBytes)+reason.text)
 		}

@@ -1,12 +1,14 @@
 // Package inventory decides which files of a backup are read. Arguments, folders,
 // archives and pipes go through the same steps:
 //
-//	list.go    lists the files, after archive.go has opened archives
-//	kind.go    recognises each by its content
-//	saves.go   groups them into saves: the data of one server at one time
-//	census.go  skims the names of the keys, if there is anything to decide
-//	choose.go  keeps one save of each server
-//	layout.go  finds out whether these servers are the nodes of a cluster
+//	list.go        lists the files, after archive.go has opened archives
+//	kind.go        recognises each by its content
+//	saves.go       groups them into saves: the data of one server at one time
+//	census.go      skims the names of the keys, if there is anything to decide
+//	datafolder.go  keeps what a server would load from its folder
+//	backups.go     groups the saves into backups, by the facts of lineage.go and shards.go
+//	choose.go      keeps one whole backup, and the saves that the user has named
+//	layout.go      finds out whether these are the nodes of a cluster
 //
 // It leaves nothing out silently, and a choice without proof is a warning. It connects
 // to no server, and decides nothing by the time of a file alone, since copying changes it. A damaged
@@ -41,6 +43,8 @@ type Options struct {
 	Literal  bool // a file that is named itself is read, whatever it seems to be
 	Complete bool // the caller knows that each file is of another server, so there is nothing to choose or to tell
 	Plain    bool // the caller reads only saves, and needs them as uncompressed files
+	// Command is the beginning of a command line that takes files, such as "analyze keys", for warnings. It may be "".
+	Command string
 	// Stdin is the input "-". If it is nil, Take reads from no pipe. Otherwise the
 	// caller must read those that remain through Inventory.Pipe.
 	Stdin    io.Reader
@@ -91,8 +95,9 @@ func (v *Inventory) take(ctx context.Context, args []string) error {
 			return err
 		}
 		v.chooseInFolders(ctx)
-		v.chooseAmongCopies()
+		v.chooseBackup()
 		v.checkDates()
+		v.checkEpochs()
 		v.findLayout(maps)
 	}
 	for _, s := range v.Saves {
@@ -107,6 +112,9 @@ func (v *Inventory) take(ctx context.Context, args []string) error {
 	}
 	return nil
 }
+
+// Doubts returns the warnings that the Paths may be another backup than the user meant, or a mixture. A command that writes refuses then.
+func (v *Inventory) Doubts() notice.List { return v.Notices.Of(Ambiguous, MixedDates) }
 
 // Pipe returns the whole content of a pipe among the Paths, or nil if Take has not opened it.
 func (v *Inventory) Pipe(path string) io.Reader { return v.pipes[path] }
@@ -123,7 +131,7 @@ func (v *Inventory) SaveAt(path string) *Save {
 
 // IsOneDataFolder reports whether the input is that of one node, with more than a dump.
 func (v *Inventory) IsOneDataFolder() bool {
-	return len(v.Saves) == 1 && (v.Saves[0].shard != "" || len(v.Saves[0].parts) > 0)
+	return len(v.Saves) == 1 && (v.Saves[0].cluster != nil || len(v.Saves[0].parts) > 0)
 }
 
 // OnlyDumps reports whether all Paths are RDB files or snapshots.

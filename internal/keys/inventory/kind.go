@@ -41,22 +41,26 @@ const (
 type fate int
 
 const (
-	read       fate = iota
-	used            // it is a part of another input, or describes one
-	skipped         // it is not what the command needs
-	unfinished      // a server was still writing it
-	notLoaded       // the server has another save in the same folder
-	superseded      // a replica, a copy or an older save
-	ofReplica       // its nodes.conf says so
+	read          fate = iota
+	used               // it is a part of another input, or describes one
+	skipped            // it is not what the command needs
+	unfinished         // a server was still writing it
+	notLoaded          // the server has another save in the same folder
+	superseded         // a replica, a copy or an older save
+	ofOtherBackup      // nothing proves that it is only an older save
+	ofReplica          // its nodes.conf says so
 )
 
 // file is a candidate for reading.
 type file struct {
 	path     string
-	named    bool // it is an argument itself
-	packed   bool // it is compressed
-	linked   bool // path is a link to the archive whose only file it is
-	protocol bool // it begins with an array, which may be a command or a list of keys
+	argument string      // the one that stands for it
+	info     os.FileInfo // nil if unknown
+	loose    bool        // only the lack of other inputs in its folder suggests that it is a list of keys
+	named    bool        // it is an argument itself
+	packed   bool        // it is compressed
+	linked   bool        // path is a link to the archive whose only file it is
+	protocol bool        // it begins with an array, which may be a command or a list of keys
 	kind     kind
 	fate     fate
 	size     int64
@@ -89,6 +93,7 @@ var (
 func recognise(ctx context.Context, path string) *file {
 	f := &file{path: path}
 	if info, err := os.Stat(path); err == nil {
+		f.info = info
 		f.size = info.Size()
 		f.modified = info.ModTime()
 	}
@@ -130,9 +135,12 @@ func (f *file) recogniseByName() {
 // one: traces are too large to unpack, and their readers stream archives.
 func kindOf(content *unpack.File) kind {
 	head, _ := content.Peek(unpack.PeekBytes) // it may be shorter
-	requests := trafficIn(head)
+	requests := unknown
+	if !IsDump(head) {
+		requests = trafficIn(head)
+	}
 	switch {
-	case content.Name != "" && (requests != cacheTrace || IsDump(head)):
+	case content.Name != "" && requests != cacheTrace:
 		return archive
 	case HasPreamble(head), commandsText.Match(head):
 		return commands

@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
@@ -45,6 +44,19 @@ func (v *Inventory) Holders(t *slot.Topology) map[string]int {
 	return byPath
 }
 
+// HasStrays reports whether a save has keys in a slot that a topology does not give to its node among the Holders.
+func (v *Inventory) HasStrays(t *slot.Topology, holders map[string]int) bool {
+	for _, s := range v.Saves {
+		node, known := holders[s.path]
+		for at := range s.used.all {
+			if known && t.Owner(at) != node {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func (v *Inventory) findLayout(maps []slotMap) {
 	if slices.ContainsFunc(v.files, func(f *file) bool { return f.fate == read && !f.isSave() && !f.isTraffic() }) {
 		return
@@ -62,27 +74,22 @@ func (v *Inventory) findLayout(maps []slotMap) {
 		}
 	}
 	if haveOwnSlots(v.Saves...) {
-		v.Layout = v.inferredLayout(v.Saves)
-	} else if slices.ContainsFunc(v.Saves, v.isShard) {
-		rivals := slices.DeleteFunc(slices.Clone(v.Saves), func(s *Save) bool {
-			return !slices.ContainsFunc(v.Saves, func(other *Save) bool { return other != s && min(s.keys, other.keys) > 0 && !haveOwnSlots(s, other) })
-		})
-		if len(rivals) > 0 {
-			v.Notices.Addf(Ambiguous, "Some files are shards, but not all of one cluster at one time: the slots of %s overlap. "+
-				"All are counted; to see the nodes, name the files of one backup.", someOf(namesOf(rivals)))
-		}
-	} else if found := slices.DeleteFunc(slices.Clone(v.Saves), func(s *Save) bool { return s.named }); len(found) > 1 && !areDataFolders(found) {
-		v.Notices.Addf(Ambiguous, "%s are added up as different servers, since their keys differ. If they are saves of one server, "+
-			"name the latest; otherwise name each.", someOf(namesOf(found)))
+		v.Layout = v.inferredLayout(v.Saves, nodesOfFiles)
+		return
 	}
-}
-
-// areDataFolders reports whether each save has a folder of its own.
-func areDataFolders(saves []*Save) bool {
-	return !slices.ContainsFunc(saves, func(s *Save) bool {
-		home := folderEnd.FindString(s.name)
-		return slices.ContainsFunc(saves, func(other *Save) bool { return other != s && strings.HasPrefix(other.name, home) })
-	})
+	withAny := func(related func(a, b *Save) bool) []*Save {
+		return filtered(v.Saves, func(s *Save) bool {
+			return slices.ContainsFunc(v.Saves, func(other *Save) bool { return other != s && related(s, other) })
+		})
+	}
+	areShards := func(a, b *Save) bool { return !overlap(a, b) && haveOwnSlots(a, b) }
+	if rivals := withAny(overlap); len(rivals) > 0 && len(withAny(areShards)) > 0 {
+		v.Notices.Addf(Ambiguous, "Some files are shards, but not all of one cluster at one time: the slots of %s overlap. "+
+			"All are counted; to see the nodes, name the files of one backup.", someOf(namesOf(rivals)))
+	} else if together := withAny(func(a, b *Save) bool { return a.argument == b.argument }); len(together) > 0 {
+		v.Notices.Addf(Ambiguous, "%s are added up, since no slot has keys in two of them. If they are saves of one server, "+
+			"name the latest; otherwise name each.", someOf(namesOf(together)))
+	}
 }
 
 // describedLayout returns the layout of a topology that fits the saves.
@@ -122,21 +129,28 @@ func (v *Inventory) describedLayout(m *slotMap) *Layout {
 }
 
 // inferredLayout gives each slot to the save that has most of its keys. Nodes are in the order of their slots.
-func (v *Inventory) inferredLayout(saves []*Save) *Layout {
-	t := slot.NewTopology(slot.DefaultCount, nil)
+func (v *Inventory) inferredLayout(saves []*Save, nodesOf func([]*Save) []slot.Node) *Layout {
 	keys := make([]uint64, slot.DefaultCount)
+	fullest := make([]*Save, slot.DefaultCount)
+	for _, s := range saves {
+		for at := range s.used.all {
+			if n := uint64(s.bySlot[at]); n > keys[at] {
+				keys[at] = n
+				fullest[at] = s
+			}
+		}
+	}
+	t := slot.NewTopology(slot.DefaultCount, nil)
 	var order []*Save
-	for at := range keys {
-		s := slices.MaxFunc(saves, func(a, b *Save) int { return cmp.Compare(a.bySlot[at], b.bySlot[at]) })
-		if keys[at] = uint64(s.bySlot[at]); keys[at] > 0 {
+	for at, s := range fullest {
+		if s != nil {
 			if !slices.Contains(order, s) {
 				order = append(order, s)
 			}
 			t.SetOwner(slot.Slot(at), slices.Index(order, s))
 		}
 	}
-	order = append(order, slices.DeleteFunc(slices.Clone(saves), func(s *Save) bool { return slices.Contains(order, s) })...)
-	t.Nodes = lists.Map(shortNames(order), nodeNamed)
+	t.Nodes = nodesOf(append(order, filtered(saves, func(s *Save) bool { return !slices.Contains(order, s) })...))
 	gaps := gapsBetweenNodes(t, Gaps(keys, nil))
 	if len(gaps) > 0 {
 		v.Notices.Add(Missing(gaps))
@@ -153,42 +167,14 @@ func (v *Inventory) inferredLayout(saves []*Save) *Layout {
 // backupName matches the files of redis-cli --cluster backup.
 var backupName = regexp.MustCompile(`^(?:redis|valkey)-node-(.+)-(\d+)-([0-9a-f]{40})\.rdb`)
 
+func nodesOfFiles(saves []*Save) []slot.Node { return lists.Map(shortNames(saves), nodeNamed) }
+
 func nodeNamed(file string) slot.Node {
 	if m := backupName.FindStringSubmatch(file); m != nil {
 		port, _ := strconv.Atoi(m[2]) // it consists of digits
 		return slot.Node{Host: m[1], Port: port, ID: m[3]}
 	}
 	return slot.Node{Hostname: file}
-}
-
-// FindNodesInLists sets the Layout if the inputs are lists of keys or summary files with disjoint slots. Only
-// the caller can read those: count returns the keys of a file by slot, or nil if it cannot be of a shard.
-func (v *Inventory) FindNodesInLists(count func(path string, isSummary bool) []uint64) {
-	files := slices.DeleteFunc(slices.Clone(v.files), func(f *file) bool { return f.fate != read || f.isTraffic() })
-	if len(v.Saves) > 0 || v.Layout != nil || len(files) < 2 || slices.ContainsFunc(files, func(f *file) bool { return f.size == 0 }) {
-		return
-	}
-	var shards []*Save
-	taken := make([]bool, slot.DefaultCount)
-	for _, f := range files {
-		s := &Save{file: f, name: v.Name(f.path), census: census{bySlot: make([]uint32, slot.DefaultCount)}}
-		for at, keys := range count(f.path, f.kind == summary) {
-			if keys > 0 && taken[at] {
-				return
-			} else if keys > 0 {
-				taken[at] = true
-				s.bySlot[at] = 1
-				s.keys += keys
-			}
-		}
-		if s.keys == 0 {
-			return
-		}
-		shards = append(shards, s)
-	}
-	if haveOwnSlots(shards...) {
-		v.Layout = v.inferredLayout(shards)
-	}
 }
 
 // fill divides a range of empty slots between its neighbours: as in an even cluster if that has

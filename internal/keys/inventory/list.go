@@ -37,6 +37,7 @@ func (v *Inventory) list(ctx context.Context, arg string, several bool) error {
 		found, err = v.listArchive(ctx, f.path, 0)
 	} else if err == nil && f != nil {
 		f.named = true
+		f.argument = arg
 		if v.o.Plain && f.kind == unknown && f.protocol {
 			f.kind = commands
 		}
@@ -54,7 +55,10 @@ func (v *Inventory) list(ctx context.Context, arg string, several bool) error {
 	}
 	if err != nil { // as the folder of logs among the matches of a shell's pattern
 		found = append(found, &file{path: arg, named: true, kind: clutter})
-		v.Notices.Addf(Ambiguous, "%s holds no keys. If it is the backup of a server, that server is missing.", arg)
+		v.Notices.Addf(Ambiguous, holdsNoKeys, arg)
+	}
+	for _, f := range found {
+		f.argument = arg
 	}
 	v.files = append(v.files, found...)
 	return nil
@@ -101,10 +105,12 @@ func (v *Inventory) listFolder(ctx context.Context, folder string, nesting int) 
 	return found, ctx.Err()
 }
 
-var errNoInput = errors.New("a directory or archive without RDB, append-only, summary or CSV files, and without logs of requests: name the files")
+const holdsNoKeys = "%s holds no keys. If it is the backup of a server, that server is missing."
+
+var errNoInput = errors.New("a directory or archive without RDB, append-only, summary or CSV files, and without lists of keys or logs of requests: name the files")
 
 // pick skips what a folder or an archive holds besides its best kind of input. Any text can be a list
-// of keys, so only an archive, which was packed for a purpose, can stand for files of unknown kinds.
+// of keys, so files of unknown kinds come last. Only in an archive, which was packed for a purpose, do they count next to logs.
 func pick(found []*file, packed bool) error {
 	for _, f := range found {
 		if f.isSave() && unfinishedName.MatchString(f.base()) {
@@ -122,7 +128,13 @@ func pick(found []*file, packed bool) error {
 			return nil
 		}
 	}
-	skipUnless(found, (*file).isSave)
+	skipUnless(found, func(f *file) bool { return f.kind == unknown })
+	for _, f := range found {
+		f.loose = f.fate == read
+	}
+	if slices.ContainsFunc(found, func(f *file) bool { return f.loose }) {
+		return nil
+	}
 	return errNoInput
 }
 

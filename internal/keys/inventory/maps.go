@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"slotbench/internal/redis/clustermap"
-	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 )
 
@@ -15,17 +14,6 @@ import (
 type slotMap struct {
 	*file
 	owners *slot.Topology
-}
-
-// identity is what the nodes.conf in its data folder says about a server.
-type identity struct {
-	shard   string // the id of its primary, or its own; "": unknown
-	replica bool
-	cluster []string // the ids of all servers
-}
-
-func (s *Save) isOfOtherCluster(other *Save) bool {
-	return s.shard != "" && other.shard != "" && !slices.ContainsFunc(s.cluster, func(id string) bool { return slices.Contains(other.cluster, id) })
 }
 
 // readMaps returns the topologies, and gives the saves their identities.
@@ -63,19 +51,6 @@ func (v *Inventory) onlyServerIn(folder string) []*Save {
 	return saves
 }
 
-func identityIn(nodesConf string) (id identity) {
-	for line := range clusternodes.Lines(nodesConf) {
-		id.cluster = append(id.cluster, line.ID)
-		if line.IsMyself() {
-			id.shard = line.ID
-			if id.replica = line.IsReplica(); id.replica {
-				id.shard = line.Of
-			}
-		}
-	}
-	return id
-}
-
 // holders returns the node of each save in a topology, and the number of keys in slots of their own
 // nodes. An empty save may have slot.NoOwner. The result is nil unless each save is another node.
 func holders(saves []*Save, t *slot.Topology) (nodes []int, atHome uint64) {
@@ -88,14 +63,12 @@ func holders(saves []*Save, t *slot.Topology) (nodes []int, atHome uint64) {
 			return nil, 0
 		}
 		keys := make([]uint64, len(t.Nodes))
-		for at, n := range s.bySlot {
-			if owner := t.Owner(slot.Slot(at)); owner != slot.NoOwner {
-				keys[owner] += uint64(n)
+		for at := range s.used.all {
+			if owner := t.Owner(at); owner != slot.NoOwner {
+				keys[owner] += uint64(s.bySlot[at])
 			}
 		}
-		node := slices.IndexFunc(t.Nodes, func(n slot.Node) bool {
-			return n.ID != "" && (n.ID == s.shard || strings.HasSuffix(s.base(), "-"+n.ID+".rdb")) // as redis-cli names it
-		})
+		node := slices.IndexFunc(t.Nodes, s.isOf)
 		fullest := slices.Index(keys, slices.Max(keys))
 		if importing := node >= 0 && t.Slots(node) == 0; s.keys > 0 && !importing {
 			if float64(keys[fullest]) <= needed*float64(s.keys) {
@@ -112,12 +85,19 @@ func holders(saves []*Save, t *slot.Topology) (nodes []int, atHome uint64) {
 	return nodes, atHome
 }
 
-// bestMap returns the topology that explains most keys, and of equal ones that nearest to the saves.
+// bestMap returns the topology that explains most keys. Of equal ones, it prefers that which knows
+// the saves' primaries, as it does not from before a failover, and then that nearest to the saves.
 func (v *Inventory) bestMap(maps []slotMap) (best *slotMap) {
 	var highest []uint64
 	for i, m := range maps {
 		nodes, atHome := holders(v.Saves, m.owners)
-		score := []uint64{atHome, uint64(len(commonFolder([]string{v.Name(m.path), v.Saves[0].name})))}
+		var known uint64
+		for at, node := range nodes {
+			if node != slot.NoOwner && v.Saves[at].isOf(m.owners.Nodes[node]) {
+				known++
+			}
+		}
+		score := []uint64{atHome, known, uint64(len(commonFolder([]string{v.Name(m.path), v.Saves[0].name})))}
 		if nodes != nil && slices.Compare(score, highest) > 0 {
 			best = &maps[i]
 			highest = score

@@ -16,12 +16,17 @@ import (
 // Save is the data of one server at one time: an RDB file, a snapshot of Dragonfly, or an
 // append-only file or folder.
 type Save struct {
-	*file          // stands for all of it
-	parts  []*file // those that a manifest lists, or the numbered files of a snapshot
-	name   string  // for the user
-	header rdb.Info
-	bytes  int64
-	dump   *Save // for an append-only file: the dump in its data folder, or nil
+	*file             // stands for all of it
+	parts     []*file // those that a manifest lists, or the numbered files of a snapshot
+	name      string  // for the user
+	header    rdb.Info
+	bytes     int64
+	dump      *Save      // for an append-only file: the dump in its data folder, or nil
+	series    string     // the name without what differs between the saves of a server
+	day       string     // in the name, as YYYYMMDD; "": none
+	history   string     // the replication id of a dump; "": none
+	index     int        // among the saves that are compared
+	relations []relation // to each of those
 	census
 	identity
 }
@@ -65,6 +70,11 @@ func (v *Inventory) findSaves(ctx context.Context) error {
 	for _, f := range v.files {
 		if f.fate == read && f.isSave() {
 			s := &Save{file: f, name: withoutManifest(v.Name(f.path))}
+			s.series = seriesOf(s.name)
+			s.day = dayIn(s.name)
+			if m := backupName.FindStringSubmatch(f.base()); m != nil {
+				s.identity = identity{id: m[3], primary: m[3], members: m[3:]}
+			}
 			if err := v.addParts(ctx, s); err != nil {
 				return fmt.Errorf("%s: %w", f.path, err)
 			}
@@ -101,6 +111,11 @@ func (v *Inventory) skipNamedClutter() {
 	for _, f := range v.files {
 		if f.kind == clutter || f.kind == topology {
 			f.fate = skipped
+		} else if f.loose {
+			f.fate = skipped
+			if n := Ambiguous.Newf(holdsNoKeys, f.argument); !slices.Contains(v.Notices.Texts(), n.Text) {
+				v.Notices.Add(n)
+			}
 		} else if f.isSave() && unfinishedName.MatchString(f.base()) {
 			f.fate = unfinished
 		}
@@ -120,6 +135,7 @@ func (v *Inventory) groupSnapshots(ctx context.Context) error {
 		if !slices.ContainsFunc(dumps, func(f *file) bool { return f.path == path }) {
 			f := recognise(ctx, path)
 			f.named = true
+			f.argument = path
 			v.files = append(v.files, f)
 		}
 	}

@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"math/bits"
 	"slices"
 
 	"slotbench/internal/base/lists"
@@ -15,46 +16,83 @@ const (
 	nearlyAll    = 0.9
 )
 
+// overlap reports whether two saves have keys in the same ranges of slots, which shards of one backup have not.
+func overlap(a, b *Save) bool {
+	if a.used.to <= b.used.from || b.used.to <= a.used.from {
+		return false
+	}
+	return (a.used.intersects(&b.used) || (a.used.isSpread() && b.used.isSpread())) && !haveOwnSlots(a, b)
+}
+
 // haveOwnSlots reports whether saves divide the slots as the nodes of one cluster do, even during a migration.
 func haveOwnSlots(saves ...*Save) bool {
-	saves = slices.DeleteFunc(slices.Clone(saves), func(s *Save) bool { return s.keys == 0 })
-	if len(saves) < 2 {
-		return false
-	}
-	type slots struct{ used, alone, inRun float64 }
-	each := make([]slots, len(saves))
-	previous := -1
-	for at := range int(slot.DefaultCount) {
-		users, user := 0, 0
-		for i, s := range saves {
-			if s.bySlot[at] > 0 {
-				each[i].used++
-				users++
-				user = i
-			}
-		}
-		if users == 1 {
-			each[user].alone++
-			if previous == user || previous < 0 {
-				each[user].inRun++
-			}
-			previous = user
-		}
-	}
-	all := lists.SumOf(each, func(s slots) float64 { return s.used })
-	alone := lists.SumOf(each, func(s slots) float64 { return s.alone })
-	borders := (all+alone)/2 - lists.SumOf(each, func(s slots) float64 { return s.inRun }) // a shared slot is one too
-	byChance := lists.SumOf(each, func(s slots) float64 { return s.used * (1 - s.used/all) })
-	anyLacks := func(part func(slots) float64) bool {
-		return slices.ContainsFunc(each, func(s slots) bool { return part(s) <= most*s.used && (s.used >= leastBorders || len(saves) == 2) })
-	}
+	d := divisionOf(saves)
 	switch {
-	case anyLacks(func(s slots) float64 { return s.alone }):
-		return false
-	case byChance >= leastBorders && alone >= nearlyAll*float64(slot.DefaultCount):
+	case d.coversNearlyAll():
 		return true
-	case alone == all && !slices.ContainsFunc(saves, func(s *Save) bool { return !s.header.Cluster }):
+	case len(d.each) < 2, d.anyLacks(func(u slotUse) float64 { return u.alone }):
+		return false
+	case d.alone == d.used && !slices.ContainsFunc(saves, func(s *Save) bool { return s.keys > 0 && !s.header.Cluster }):
 		return true
 	}
-	return byChance >= leastBorders && borders <= borderShare*byChance && !anyLacks(func(s slots) float64 { return s.inRun })
+	borders := (d.used+d.alone)/2 - d.inRun - 1 // a shared slot is one too, and the first run has none
+	return d.byChance >= leastBorders && borders <= borderShare*d.byChance && !d.anyLacks(func(u slotUse) float64 { return u.inRun })
+}
+
+// slotUse counts the slots in which a save has keys.
+type slotUse struct {
+	used  float64
+	alone float64 // no other save has keys in them
+	inRun float64 // of those, the previous such slot is of the same save
+}
+
+// division is how the saves with keys divide the slots.
+type division struct {
+	each     []slotUse
+	slotUse          // the sums
+	byChance float64 // how many borders there would be if slots were given away at random
+}
+
+func divisionOf(saves []*Save) (d division) {
+	var once, twice [len(slotSet{}.words)]uint64
+	for _, s := range saves {
+		for i := s.used.from; i < s.used.to; i++ {
+			twice[i] |= once[i] & s.used.words[i]
+			once[i] |= s.used.words[i]
+		}
+	}
+	for _, s := range saves {
+		var used, alone, inRun int
+		var shifted, carry uint64
+		for i := s.used.from; i < s.used.to; i++ {
+			// Adding 1 just above each own slot carries through the vacant ones into the next slot that has an owner.
+			own, vacant := s.used.words[i]&^twice[i], ^once[i]|twice[i]
+			var next uint64
+			next, carry = bits.Add64(vacant, own<<1|shifted, carry)
+			shifted = own >> (wordSlots - 1)
+			used += bits.OnesCount64(s.used.words[i])
+			alone += bits.OnesCount64(own)
+			inRun += bits.OnesCount64(next & own)
+		}
+		if used > 0 {
+			d.each = append(d.each, slotUse{float64(used), float64(alone), float64(inRun)})
+			d.used += float64(used)
+			d.alone += float64(alone)
+			d.inRun += float64(inRun)
+		}
+	}
+	d.byChance = lists.SumOf(d.each, func(u slotUse) float64 { return u.used * (1 - u.used/d.used) })
+	return d
+}
+
+// coversNearlyAll reports whether nearly each slot has keys of just one save, however scattered these slots are.
+func (d *division) coversNearlyAll() bool {
+	return d.byChance >= leastBorders && d.alone >= nearlyAll*float64(slot.DefaultCount) && !d.anyLacks(func(u slotUse) float64 { return u.alone })
+}
+
+// anyLacks reports whether a part is not most of the slots of some save. Among several, one with few slots proves nothing.
+func (d *division) anyLacks(part func(slotUse) float64) bool {
+	return slices.ContainsFunc(d.each, func(u slotUse) bool {
+		return part(u) <= most*u.used && (u.used >= leastBorders || len(d.each) == 2)
+	})
 }

@@ -1,6 +1,11 @@
 package inventory
 
-import "time"
+import (
+	"cmp"
+	"time"
+
+	"slotbench/internal/base/lists"
+)
 
 // savedUnix returns the time of the data by a header, or 0 for an append-only file.
 func (s *Save) savedUnix() int64 {
@@ -31,6 +36,11 @@ func (s *Save) TakenUnix() int64 {
 	return taken
 }
 
+// knownUnix returns the latest time at which a save is known to have been written, or 0.
+func (s *Save) knownUnix() int64 { return max(s.TakenUnix(), s.header.CreatedUnix) }
+
+func secondsApart(aUnix, bUnix int64) int64 { return max(aUnix-bUnix, bUnix-aUnix) }
+
 // CopiedUnix returns the time of the files if TakenUnix is only that of a dump which lacks some
 // of the keys, and otherwise 0.
 func (s *Save) CopiedUnix() int64 {
@@ -52,4 +62,25 @@ func (s *Save) hasOwnTimes() bool {
 		return createdUnix > 0 && f.modified.Sub(time.Unix(createdUnix, 0)).Abs() < f.modified.Sub(changed).Abs()
 	}
 	return (len(s.parts) > 0 && shows(s.parts[0], s.header.CreatedUnix)) || (s.dump != nil && shows(s.dump.file, s.dump.savedUnix()))
+}
+
+// checkDates warns if the saves that are read seem to be of different backups.
+func (v *Inventory) checkDates() {
+	var older []*Save
+	var newest *Save
+	for _, s := range v.Saves {
+		if newest == nil || cmp.Or(cmp.Compare(s.day, newest.day), cmp.Compare(s.savedUnix(), newest.savedUnix())) > 0 {
+			newest = s
+		}
+	}
+	for _, s := range v.Saves {
+		apart := secondsApart(newest.savedUnix(), s.savedUnix())
+		if (s.day != "" && s.day < newest.day) || (min(s.savedUnix(), newest.savedUnix()) > 0 && apart > sameBackupSeconds) {
+			older = append(older, s)
+		}
+	}
+	if len(older) > 0 {
+		v.Notices.Addf(MixedDates, "Not of the same date as %s, but counted with it: %s. The latest backup may lack a node; "+
+			"to read one backup, name its files.", newest.dated(), someOf(lists.Map(older, (*Save).dated)))
+	}
 }

@@ -82,7 +82,7 @@ func (s *Summary) addInventory(o *Options) {
 	}
 }
 
-// FindNodes completes an inventory whose inputs are the lists or summary files of a cluster's nodes. It reads a
+// FindNodes completes an inventory whose inputs are the lists or summary files of a cluster's nodes, or rows that name them. It reads a
 // whole list only if its beginning avoids a range of slots.
 func FindNodes(ctx context.Context, v *inventory.Inventory, format Format, threads int) {
 	const headBytes = 1 << 20
@@ -90,6 +90,7 @@ func FindNodes(ctx context.Context, v *inventory.Inventory, format Format, threa
 		s, _ := Read(ctx, []string{input}, Options{Format: format, Threads: threads, Stdin: stdin}) // the real reading reports errors
 		return s.Bins.BySlot(Keys, slot.DefaultCount)
 	}
+	v.FindNodesInRows(func(path string) []string { return nodesOfRows(ctx, v, path) })
 	v.FindNodesInLists(func(path string, isSummary bool) []uint64 {
 		file, err := os.Open(path)
 		if err != nil {

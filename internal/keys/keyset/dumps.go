@@ -3,6 +3,7 @@ package keyset
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/keys/inventory"
@@ -15,12 +16,8 @@ const maxDumpReaders = 16
 // areDistinctDumps reports whether every input is another RDB file, as those of a
 // cluster are. No such input depends on what was read before it.
 func (o *Options) areDistinctDumps(inputs []string) bool {
-	for i, name := range inputs {
-		if !o.dumps[name] || inventory.Repeats(name, inputs[:i]) {
-			return false
-		}
-	}
-	return len(inputs) > 1
+	isOther := func(name string) bool { return !o.dumps[name] }
+	return len(inputs) > 1 && !slices.ContainsFunc(inputs, isOther) && !slices.Contains(inventory.Repeats(inputs), true)
 }
 
 // dumpLane reads one RDB file at a time, with its own share of the workers.
@@ -52,7 +49,10 @@ func (s *Summary) readDumps(ctx context.Context, inputs []string, o *Options, wo
 		lane.notes.overlaps = nil
 		err := lane.notes.readFiles(ctx, name, &lane.o, lane.workers)
 		read, duplicates := lane.notes.Inputs, lane.notes.overlaps
-		keys := lane.prints.take(name, lane.notes.Bins.Keys, lane.workers)
+		var keys *fingerprint
+		if s.prints != nil {
+			keys = lane.prints.take(name, lane.notes.Bins.Keys, lane.workers)
+		}
 		note[i] = func() {
 			if s.overlaps = append(s.overlaps, duplicates...); len(duplicates) > 0 {
 				return
@@ -62,7 +62,9 @@ func (s *Summary) readDumps(ctx context.Context, inputs []string, o *Options, wo
 				s.Inputs = append(s.Inputs, in)
 				s.Lines += in.Lines
 			}
-			s.compare(keys)
+			if keys != nil {
+				s.compare(keys)
+			}
 			if err != nil && ctx.Err() == nil {
 				failures = append(failures, fmt.Errorf("%s: %w", name, err))
 			}

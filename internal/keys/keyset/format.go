@@ -163,6 +163,10 @@ func recognise(f Format, head []byte) (found recognition, err error) {
 		found.format = f
 		return found, nil
 	}
+	if inventory.IsDump(head) && !inventory.HasPreamble(head) { // the patterns below would search all of a binary head
+		found.format = RDB
+		return found, nil
+	}
 	head = found.skip(head, len(cliMessages.Find(head)))
 	if what := unpack.ForeignName(head); what != "" {
 		return found, notKeys(what)

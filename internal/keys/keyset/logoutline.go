@@ -134,8 +134,9 @@ func eachLog(ctx context.Context, path string, read func(name string, file *unpa
 // outlineLogs returns the outlines of the logs among the inputs, or nil unless there are
 // several. It leaves alone what can be read only once.
 func outlineLogs(ctx context.Context, inputs []string) (logs []*outline) {
+	repeats := inventory.Repeats(inputs)
 	for i, path := range inputs {
-		if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() || inventory.Repeats(path, inputs[:i]) {
+		if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() || repeats[i] {
 			continue
 		}
 		eachLog(ctx, path, func(name string, file *unpack.File) error {

@@ -16,13 +16,19 @@ import (
 func (o *Options) surveyInputs(ctx context.Context, inputs []string) {
 	o.opsFromLog = o.Monitor > 0
 	if o.Format == Auto || o.Format == Monitor {
-		o.logs = CheckLogs(ctx, inputs)
+		o.logs = CheckLogs(ctx, slices.DeleteFunc(slices.Clone(inputs), func(name string) bool { return o.Inventory.SaveAt(name) != nil }))
 	}
 	o.preferPrimaries(ctx, inputs)
 	for _, name := range inputs {
-		if IsLive(name) {
+		switch save := o.Inventory.SaveAt(name); {
+		case IsLive(name):
 			o.keysListed = o.keysListed || !o.MonitorOnly
-		} else if len(inputs) > 1 {
+		case len(inputs) == 1:
+		case save != nil && save.Log() == nil && save.Header().Version > 0 && (o.Format == Auto || o.Format == RDB):
+			o.noteFormat(RDB)
+			o.dumps[name] = true
+			o.sharded[name] = save.Header().Dragonfly.Shards > 0
+		default:
 			o.noteFormat(formatOf(ctx, name, *o))
 		}
 	}

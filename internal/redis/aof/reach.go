@@ -42,11 +42,11 @@ func NewReach() *Reach {
 // Select selects the database for the following commands.
 func (r *Reach) Select(db int) { r.selected = db }
 
-// Add adds the next command.
-func (r *Reach) Add(c *Command) {
+// Add adds the next command. It returns its keys, which are valid until the next call.
+func (r *Reach) Add(c *Command) []keyspec.Key {
 	spec := keyspec.Find(c.Args)
 	if spec == nil {
-		return
+		return nil
 	}
 	r.found, _ = spec.Keys(r.found[:0], c.Args)
 	for _, k := range r.found {
@@ -69,6 +69,7 @@ func (r *Reach) Add(c *Command) {
 	case "CLUSTER", "TRIMSLOTS":
 		r.emptied.addEmptied(c)
 	}
+	return r.found
 }
 
 // Names reports whether a command may name a key. A nil Reach names every key.

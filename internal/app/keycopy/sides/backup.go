@@ -24,8 +24,8 @@ func (s Source) inventory(ctx context.Context, partial bool) (*inventory.Invento
 	} else if err != nil {
 		return nil, app.Usagef("source: %w", err)
 	}
-	const advice = "Nothing was copied: name one file, or a folder with one backup"
-	switch doubts := files.Notices.Of(inventory.Ambiguous, inventory.MixedDates); {
+	const advice = "Nothing was copied: name one file, or a folder with just the backup to copy"
+	switch doubts := files.Doubts(); {
 	case len(doubts) > 0:
 		err = app.Usagef("source %s is ambiguous. %s\n%s", s.path, strings.Join(doubts.Texts(), " "), advice)
 	case len(files.Saves) > 1 && files.Layout == nil:

@@ -1,0 +1,98 @@
+package inventory
+
+import (
+	"net"
+	"slices"
+	"strconv"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
+)
+
+// listsOfKeys returns the inputs with keys, if no server has written any of them and the nodes are still unknown.
+func (v *Inventory) listsOfKeys() []*file {
+	files := filtered(v.files, func(f *file) bool { return f.fate == read && !f.isTraffic() })
+	if len(v.Saves) > 0 || v.Layout != nil || slices.ContainsFunc(files, func(f *file) bool { return f.size == 0 }) {
+		return nil
+	}
+	return files
+}
+
+// FindNodesInLists sets the Layout if the inputs are lists of keys or summary files with disjoint slots. Only
+// the caller can read those: count returns the keys of a file by slot, or nil if it cannot be of a shard.
+func (v *Inventory) FindNodesInLists(count func(path string, isSummary bool) []uint64) {
+	files := v.listsOfKeys()
+	if len(files) < 2 {
+		return
+	}
+	var shards []*Save
+	holders := make([]*Save, slot.DefaultCount)
+	for _, f := range files {
+		s := &Save{file: f, name: v.Name(f.path)}
+		for at, keys := range count(f.path, f.kind == summary) {
+			if keys > 0 && !s.claim(slot.Slot(at), holders) {
+				return
+			}
+		}
+		if s.keys == 0 {
+			return
+		}
+		shards = append(shards, s)
+	}
+	if haveOwnSlots(shards...) {
+		v.Layout = v.inferredLayout(shards, nodesOfFiles)
+	}
+}
+
+// FindNodesInRows sets the Layout if the inputs name the node of each key, as the CSV of analyze dump does. Only the
+// caller can read those: nodesIn returns the NodeName of each slot, "" for a slot without keys, or nil if a file does not tell.
+func (v *Inventory) FindNodesInRows(nodesIn func(path string) []string) {
+	var shards []*Save
+	byName := map[string]*Save{}
+	holders := make([]*Save, slot.DefaultCount)
+	for _, f := range v.listsOfKeys() {
+		if f.kind == summary {
+			return
+		}
+		names := nodesIn(f.path)
+		if names == nil {
+			return
+		}
+		for at, name := range names {
+			if name != "" && byName[name] == nil {
+				byName[name] = &Save{name: name}
+				shards = append(shards, byName[name])
+			}
+			if name != "" && !byName[name].claim(slot.Slot(at), holders) {
+				return
+			}
+		}
+	}
+	if len(shards) > 1 {
+		v.Layout = v.inferredLayout(shards, func(saves []*Save) []slot.Node { return lists.Map(namesOf(saves), parseNodeName) })
+	}
+}
+
+// claim counts a slot as one key of a save. It reports false if another of the holders has it.
+func (s *Save) claim(at slot.Slot, holders []*Save) bool {
+	if holders[at] != nil {
+		return holders[at] == s
+	}
+	if s.bySlot == nil {
+		s.bySlot = make([]uint32, slot.DefaultCount)
+	}
+	holders[at] = s
+	s.bySlot[at] = 1
+	s.used.add(at)
+	s.keys++
+	return true
+}
+
+// parseNodeName is the inverse of NodeName.
+func parseNodeName(name string) slot.Node {
+	host, digits, _ := net.SplitHostPort(name) // the name of a file has no port
+	if port, err := strconv.ParseUint(digits, 10, 16); err == nil && port > 0 {
+		return slot.Node{Host: host, Port: int(port)}
+	}
+	return slot.Node{Hostname: name}
+}

@@ -1,0 +1,63 @@
+package inventory
+
+import (
+	"math/bits"
+
+	"slotbench/internal/redis/slot"
+)
+
+const wordSlots = 64
+
+// slotSet has a bit for each slot, so that hundreds of saves can be compared in pairs.
+type slotSet struct {
+	words    [slot.DefaultCount / wordSlots]uint64
+	from, to int // the words outside [from, to) are 0
+}
+
+// slotsWith returns the slots whose count is not 0.
+func slotsWith(counts []uint32) (s slotSet) {
+	for at, n := range counts {
+		if n > 0 {
+			s.add(slot.Slot(at))
+		}
+	}
+	return s
+}
+
+func (s *slotSet) add(at slot.Slot) {
+	word := int(at / wordSlots)
+	if s.to == 0 || word < s.from {
+		s.from = word
+	}
+	s.to = max(s.to, word+1)
+	s.words[word] |= 1 << (at % wordSlots)
+}
+
+// all yields the slots in ascending order.
+func (s *slotSet) all(yield func(slot.Slot) bool) {
+	for i := s.from; i < s.to; i++ {
+		for word := s.words[i]; word != 0; word &= word - 1 {
+			if !yield(slot.Slot(i*wordSlots + bits.TrailingZeros64(word))) {
+				return
+			}
+		}
+	}
+}
+
+func (s *slotSet) intersects(other *slotSet) bool {
+	for i := max(s.from, other.from); i < min(s.to, other.to); i++ {
+		if s.words[i]&other.words[i] != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// isSpread reports whether each eighth of all slots has some, as those of a standalone server do.
+func (s *slotSet) isSpread() bool {
+	var eighths uint8
+	for i := s.from; i < s.to; i++ {
+		eighths |= uint8(min(s.words[i], 1)) << (i * 8 / len(s.words))
+	}
+	return eighths == 0xFF
+}
