@@ -308,14 +308,22 @@ func TestDoubtfulBackups(t *testing.T) {
 	old := func(keys []stored) string { return rdbOf(keys, "ctime", fmt.Sprint(dumpedAt-86400)) }
 	packed, _ := tree{"1.rdb": rdbOf(shard(users, 1, 2))}.archives(rand.New(rand.NewPCG(1, 0)))
 	many := slices.DeleteFunc(numbered("user:%d", 3000, 10), func(k stored) bool { return slot.Of([]byte(k.name)) >= 16000 })
+	everyOtherSlot := func(first slot.Slot) []stored {
+		return slices.DeleteFunc(numbered("user:%d", 8000, 1), func(k stored) bool { return slot.Of([]byte(k.name))%2 != first })
+	}
 	const log = "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$3\r\na:1\r\n$1\r\nx\r\n"
 	for name, c := range map[string]struct {
 		files tree
 		want  string // keys, whether the nodes are assumed, warnings
 	}{
-		"standalone servers":     {tree{"a/dump.rdb": rdbOf(users), "b/dump.rdb": rdbOf(carts)}, "900 true [ambiguous_inputs]"},
-		"similar keys":           {tree{"a.rdb": old(users), "b.rdb": rdbOf(users[:300])}, "300 true [ambiguous_inputs]"},
-		"dated":                  {tree{"2023-11-13/dump.rdb": old(users), "2023-11-14/dump.rdb": rdbOf(users[:800])}, "800 true []"},
+		"standalone servers": {tree{"a/dump.rdb": rdbOf(users), "b/dump.rdb": rdbOf(carts)}, "900 true [ambiguous_inputs]"},
+		"similar keys":       {tree{"a.rdb": old(users), "b.rdb": rdbOf(users[:300])}, "300 true [ambiguous_inputs]"},
+		"dated":              {tree{"2023-11-13/dump.rdb": old(users), "2023-11-14/dump.rdb": rdbOf(users[:800])}, "800 true []"},
+		"numbered keys turn over": {tree{
+			"a/0.rdb": old(shard(users[:100], 0, 2)), "a/1.rdb": old(shard(users[:100], 1, 2)),
+			"b/0.rdb": rdbOf(shard(users[100:199], 0, 2)), "b/1.rdb": rdbOf(shard(users[100:199], 1, 2)),
+		}, "99 false [ambiguous_inputs]"},
+		"scattered slots":        {tree{"0.rdb": rdbOf(everyOtherSlot(0)), "1.rdb": rdbOf(everyOtherSlot(1))}, "8000 true [ambiguous_inputs]"},
 		"dated tenants":          {tree{"a20231113.rdb": old(users), "b20231114.rdb": rdbOf(users[:800])}, "800 true [ambiguous_inputs]"},
 		"dated, with other keys": {tree{"20231113.rdb": old(users), "20231114.rdb": rdbOf(carts)}, "700 true [ambiguous_inputs]"},
 		"a log that has ended":   {tree{"dump.rdb": rdbOf(users), "appendonly.aof": log}, "900 true [ambiguous_inputs]"},

@@ -62,7 +62,7 @@ func (b backup) covers(saves []*Save) bool {
 
 // findBackups divides saves into backups.
 func findBackups(saves []*Save) (found []backup) {
-	if d := divisionOf(saves); !anyPair(saves, relation.conflicts) || (d.coversNearlyAll() && !anyPair(saves, relation.contradicts)) {
+	if d := divisionOf(saves); !anyPair(saves, relation.conflicts) || (d.isScattered() && !anyPair(saves, relation.contradicts)) {
 		return []backup{saves}
 	}
 	parts := bestPartition(saves)

@@ -18,10 +18,8 @@ const (
 
 // overlap reports whether two saves have keys in the same ranges of slots, which shards of one backup have not.
 func overlap(a, b *Save) bool {
-	if a.used.to <= b.used.from || b.used.to <= a.used.from {
-		return false
-	}
-	return (a.used.intersects(&b.used) || (a.used.isSpread() && b.used.isSpread())) && !haveOwnSlots(a, b)
+	sameRange := a.used.commonSpan(&b.used) > most && min(a.used.count, b.used.count) >= leastBorders
+	return (sameRange || a.used.intersects(&b.used)) && !haveOwnSlots(a, b)
 }
 
 // haveOwnSlots reports whether saves divide the slots as the nodes of one cluster do, even during a migration.
@@ -88,6 +86,12 @@ func divisionOf(saves []*Save) (d division) {
 // coversNearlyAll reports whether nearly each slot has keys of just one save, however scattered these slots are.
 func (d *division) coversNearlyAll() bool {
 	return d.byChance >= leastBorders && d.alone >= nearlyAll*float64(slot.DefaultCount) && !d.anyLacks(func(u slotUse) float64 { return u.alone })
+}
+
+// isScattered reports whether the saves may be nodes with scattered slots, as a rebalance leaves them. Numbered
+// keys can avoid each other's slots too, but only in up to four blocks of 1,000.
+func (d *division) isScattered() bool {
+	return d.coversNearlyAll() || (d.alone == d.used && d.used > float64(slot.DefaultCount)/4)
 }
 
 // anyLacks reports whether a part is not most of the slots of some save. Among several, one with few slots proves nothing.

@@ -12,6 +12,7 @@ const wordSlots = 64
 type slotSet struct {
 	words    [slot.DefaultCount / wordSlots]uint64
 	from, to int // the words outside [from, to) are 0
+	count    int
 }
 
 // slotsWith returns the slots whose count is not 0.
@@ -24,12 +25,14 @@ func slotsWith(counts []uint32) (s slotSet) {
 	return s
 }
 
+// add adds a slot that the set lacks.
 func (s *slotSet) add(at slot.Slot) {
 	word := int(at / wordSlots)
 	if s.to == 0 || word < s.from {
 		s.from = word
 	}
 	s.to = max(s.to, word+1)
+	s.count++
 	s.words[word] |= 1 << (at % wordSlots)
 }
 
@@ -53,11 +56,7 @@ func (s *slotSet) intersects(other *slotSet) bool {
 	return false
 }
 
-// isSpread reports whether each eighth of all slots has some, as those of a standalone server do.
-func (s *slotSet) isSpread() bool {
-	var eighths uint8
-	for i := s.from; i < s.to; i++ {
-		eighths |= uint8(min(s.words[i], 1)) << (i * 8 / len(s.words))
-	}
-	return eighths == 0xFF
+// commonSpan returns the share of the wider span, from the first slot to the last, that both sets have.
+func (s *slotSet) commonSpan(other *slotSet) float64 {
+	return float64(max(min(s.to, other.to)-max(s.from, other.from), 0)) / float64(max(s.to-s.from, other.to-other.from, 1))
 }
