@@ -169,3 +169,15 @@ func busyClient(s *fake.System) {
 		s.Driver.BusyShare = 1
 	}
 }
+
+// losesPreload makes the last node forget its keys when the load after the preload begins.
+func losesPreload(s *fake.System) {
+	loads := 0
+	s.Driver.Begins = func(request.Load) {
+		if loads++; loads == 2 {
+			s.Lock()
+			defer s.Unlock()
+			clear(s.Data[2])
+		}
+	}
+}

@@ -3,7 +3,11 @@ package main
 import (
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -50,5 +54,19 @@ func TestSharedServerArgs(t *testing.T) {
 			slices.Reverse(c.systems)
 			slices.Reverse(c.want)
 		}
+	}
+}
+
+func TestNoFileHasTheSecretOfAServerOption(t *testing.T) {
+	s := simulate(t, plain, "run --duration 1s --rate 100 --keys 100 --server-arg 'tls-client-key-file-pass hush1' reference",
+		"local:redis --server-arg 'tls-key-file-pass hush2'").exits(exitOK)
+	err := filepath.WalkDir(s.out, func(path string, _ fs.DirEntry, err error) error {
+		if text, _ := os.ReadFile(path); strings.Contains(path+string(text), "hush") {
+			t.Errorf("%s has a secret", path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }

@@ -200,6 +200,9 @@ var truths = []truth{
 		{line: runLine + "--rate 400 --ratio 0:1 --gate lost-writes<1 --cannot-tell-exit 4" + moveKey, exit: 4, says: "keys are missing",
 			want: "verdict_reasons=keys_vanished gate_outcome=cannot+tell"},
 	}},
+	{"keys vanish in the warm-up", systems{sysA: {losesPreload}}, []reading{
+		{line: runLine + "--rate 400 --ratio 0:1 --gate lost-writes<1 --cannot-tell-exit 4" + moveKey, exit: 4, says: "keys are missing"},
+	}},
 	{"replicas on one side", systems{}, []reading{
 		{line: runLine + sysB + " '" + sysB + " --replicas 1 --server-arg=hz=50'", loads: openLoop,
 			want: "system=fake+1+(3+nodes)|fake+1+(3+nodes,+3+replicas,+hz=50) replicas=0|3"},

@@ -94,7 +94,11 @@ func (a *Assessment) noClaim() string {
 func judgeHarm(rec *results.Record) []finding {
 	var reasons []finding
 	for _, harm := range rec.Harm {
-		reasons = append(reasons, failure(rec, "target_harmed", "%s", harm))
+		f := failure(rec, "target_harmed", "%s", harm)
+		if len(judgeErrors(rec)) > 0 { // those say why the figures are void
+			f.leaves = nil
+		}
+		reasons = append(reasons, f)
 	}
 	return reasons
 }

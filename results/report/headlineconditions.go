@@ -109,9 +109,7 @@ func mixText(rec *results.Record) string {
 	operations, _ := rec.Config.Workload["operations"].([]any)
 	for _, item := range slices.Concat(operations, lines) {
 		fields, _ := item.(map[string]any)
-		command, _ := fields["command"].(string)
 		name, _ := fields["name"].(string)
-		verb, _, _ := strings.Cut(command, " ")
 		weight, given := fields["weight"].(float64)
 		if fields["clients"] != nil { // their speed decides the mix
 			return sentMixText(rec)
@@ -119,7 +117,16 @@ func mixText(rec *results.Record) string {
 		if !given {
 			weight = 1
 		}
-		weights[cmp.Or(strings.ToUpper(verb), name, "transaction")] += weight
+		steps, _ := fields["steps"].([]any)
+		if len(steps) == 0 || fields["transaction"] == true { // each other step is a request
+			steps = []any{item}
+		}
+		for _, step := range steps {
+			own, _ := step.(map[string]any)
+			command, _ := own["command"].(string)
+			verb, _, _ := strings.Cut(command, " ")
+			weights[cmp.Or(strings.ToUpper(verb), name, "transaction")] += weight
+		}
 	}
 	if len(weights) == 0 {
 		return sentMixText(rec)

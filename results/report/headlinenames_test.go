@@ -149,3 +149,15 @@ func TestNoiseIsSaidOnce(t *testing.T) {
 		t.Errorf("want one footnote, to which the verdict refers:\n%s", text)
 	}
 }
+
+func TestMixCountsEachStepAsARequest(t *testing.T) {
+	command := func(name string) map[string]any { return map[string]any{"command": name} }
+	rec := &results.Record{Config: results.Config{Workload: map[string]any{"operations": []any{
+		map[string]any{"command": "GET", "weight": 2.0},
+		map[string]any{"name": "open", "steps": []any{command("HGETALL"), command("HGETALL {key}")}},
+		map[string]any{"name": "pay", "transaction": true, "steps": []any{command("HSET"), command("EXPIRE")}},
+	}}}}
+	if got, want := mixText(rec), "40 % GET, 40 % HGETALL, 20 % pay"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -31,7 +31,7 @@ func (h *headline) rows() []row {
 	rows = append(rows, h.useRows()...)
 	rows = append(rows, h.latencyRow("p50"), h.latencyRow("p99"), h.rateRow(),
 		h.migrationRow(), h.words("  method", func(c *column) string { return methodText(c.first()) }), h.words("  moved", movedCell),
-		h.figuresIf("  longest pause", "pause", func(c *column) bool { return !h.isOneRun() && migrates(c.first()) }),
+		h.figuresIf(h.pauseTitle(), "pause", func(c *column) bool { return !h.isOneRun() && migrates(c.first()) }),
 		h.duringRow(), h.figures("slot skew", "skew"), h.threadSkewRow())
 	for _, metric := range h.furtherMetrics() {
 		if !slices.ContainsFunc(rows, func(r row) bool { return r.metric == metric && !r.isEmpty() }) {
@@ -214,12 +214,23 @@ func (h *headline) duringRow() row {
 	r := h.figures(h.duringTitle(), "during.p99")
 	for i, c := range h.columns {
 		if slowest := c.figure("during.max"); r.cells[i].text == "" && slowest.Known {
+			if c.side != nil {
+				slowest.Value = slices.Max(c.side.Figure(slowest.Metric).Values)
+			}
 			r.cells[i] = cell{text: "max " + assessedText(slowest), mark: h.mark("too few requests for a p99: move more slots, or raise --rate")}
 		} else if c.side != nil && r.cells[i].text != "" && len(c.side.Figure(r.metric).Values) < c.side.Runs {
 			r.cells[i].mark += h.mark("only from the runs whose event had enough requests")
 		}
 	}
 	return r
+}
+
+// pauseTitle avoids a superlative for the typical value of several runs.
+func (h *headline) pauseTitle() string {
+	if h.comparison != nil && !isSingleRuns(h.comparison) {
+		return "  typical pause"
+	}
+	return "  longest pause"
 }
 
 func (h *headline) duringTitle() string {

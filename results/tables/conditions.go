@@ -70,8 +70,8 @@ func Placement(rec *results.Record) string {
 	return own + ", loadgen on " + host.CPURanges(load)
 }
 
-// secretOption matches an option of a server or a library with a secret as its value. Records
-// keep these, while passwords in addresses never reach them.
+// secretOption matches an option of a server or a library with a secret as its value. The
+// records of older releases have these.
 var secretOption = regexp.MustCompile(`(?i)\b([\w-]*(?:pass|password|auth|secret|token)[ =])\S.*`)
 
 // WithoutSecret returns the value of a flag such as --server-arg without a secret in it.
@@ -93,13 +93,14 @@ func commandLine(words []string) string {
 	if len(words) == 0 {
 		return ""
 	}
+	words = WithoutSecrets(words)
 	kept := []string{filepath.Base(words[0])}
 	for i := 1; i < len(words); i++ {
 		switch {
 		case words[i] == "--out":
 			i++
 		case !strings.HasPrefix(words[i], "--out="):
-			kept = append(kept, withoutSecrets(words[i]))
+			kept = append(kept, words[i])
 		}
 	}
 	return strings.Join(lists.Map(kept, shell.Word), " ")
@@ -107,6 +108,20 @@ func commandLine(words []string) string {
 
 // quotedValue matches the parts of a system's own flags between which a secret may end.
 var quotedValue = regexp.MustCompile(`"[^"]*"|'[^']*'|\S+`)
+
+// takesOption matches the flags whose value is an option of a server or a library.
+var takesOption = regexp.MustCompile(`--(server-arg|driver-option)\b`)
+
+// WithoutSecrets returns the words of a command line without the secrets in such options.
+func WithoutSecrets(words []string) []string {
+	hidden := slices.Clone(words)
+	for i, word := range words {
+		if takesOption.MatchString(word) || i > 0 && words[i-1] != "" && takesOption.FindString(words[i-1]) == words[i-1] {
+			hidden[i] = withoutSecrets(word)
+		}
+	}
+	return hidden
+}
 
 // withoutSecrets is WithoutSecret for an argument, which may be a system with its flags.
 func withoutSecrets(word string) string {

@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -276,8 +277,8 @@ func (n node) addLengths(ctx context.Context, slots []slot.Slot, bytes map[slot.
 	return measured
 }
 
-// lengths returns the total length of the given keys and their strings. It
-// returns -1 if a key has another type.
+// lengths returns the total length of the given keys and their strings, with the memory of
+// keys of other types. It returns -1 if that is unknown.
 func (n node) lengths(ctx context.Context, keys []string) int64 {
 	total := int64(0)
 	for part := range slices.Chunk(keys, maxPipeline) {
@@ -285,12 +286,23 @@ func (n node) lengths(ctx context.Context, keys []string) int64 {
 		if err != nil {
 			return -1
 		}
+		var others []string
 		for i, answer := range answers {
-			length, err := answer.Int64()
-			if err != nil { // the key is not a string
+			if length, err := answer.Int64(); err == nil {
+				total += int64(len(part[i])) + length
+			} else {
+				others = append(others, part[i])
+			}
+		}
+		if answers, err = n.memoryOf(ctx, others); err != nil {
+			return -1
+		}
+		for _, answer := range answers {
+			size, err := answer.Int64()
+			if err != nil && !errors.Is(err, redisclient.ErrNil) {
 				return -1
 			}
-			total += int64(len(part[i])) + length
+			total += size
 		}
 	}
 	return total

@@ -86,12 +86,26 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 	claim.Open = claim.Open || reshaped || withReplicas || e.Participant != nil || e.WaitReplicas > 0 || e.rec.Partial != ""
 	claim.Removes = claim.Removes || e.timeline.SendsCommands()
 	claim.OwnsKeys = !e.target.Shared() && !e.workload.Verbatim() && len(events.ObservedSlots(e.rec.Migrations...)) == 0
+	if claim.OwnsKeys && e.keepsPreload(claim) {
+		claim.Preloaded = e.workload.Preloaded()
+	}
 	claim.Expires = claim.Expires || reshaped
 	if e.traffic.traits().commands == nil { // they may do anything
 		claim.Open, claim.Removes, claim.Expires = true, true, true
 	}
 	claim.OtherLookups = !product.Named(e.target.About.Product).CountsLookupsLikeRedis
 	return counters.Compare(claim, before, after)
+}
+
+// keepsPreload reports whether the run has preloaded keys, and none of its loads removes any.
+func (e *engine) keepsPreload(claim counters.Claim) bool {
+	w := e.workload
+	for i := range w.Ops() {
+		if w.Effects(i).Deletes {
+			return false
+		}
+	}
+	return e.rec.Preload != nil && e.rec.Preload.Errors == 0 && !e.SelfTimed && !w.HasCommands() && !w.PreloadExpires() && !claim.Expires
 }
 
 // claimOf returns what a measurement of a workload must have caused on the

@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/slot"
+	"slotbench/results/tables"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
 )
@@ -71,7 +72,9 @@ func (r *Runner) Resolve(o Options) (*Setup, error) {
 	}
 	p := &s.Plan
 	p.Seed = ValueOr(s.Seed, DefaultSeed)
-	p.ServerArgs = s.System.ServerArgs
+	for _, arg := range s.System.ServerArgs {
+		p.ServerArgs = append(p.ServerArgs, tables.WithoutSecret(arg))
+	}
 	p.ServerCPUs = s.System.ServerCPUs
 	p.ClientCPUs = s.Client.CPUs
 	p.Cores = s.System.Cores
@@ -123,5 +126,5 @@ func HidePasswords(words []string, target, redacted string) []string {
 		}
 		hidden[i] = endpoint.RemoveSecrets(word, []string{words[i]})
 	}
-	return hidden
+	return tables.WithoutSecrets(hidden)
 }

@@ -45,7 +45,9 @@ type Claim struct {
 	// OwnsKeys is true if the servers held no keys of others, and nobody else moved slots. Their
 	// counts of keys are then exact, as long as none expire.
 	OwnsKeys bool
-	Expires  bool // the run may have given keys a time to live
+	// Preloaded is the number of keys that the run has written and never removes or lets expire, or 0.
+	Preloaded int64
+	Expires   bool // the run may have given keys a time to live
 }
 
 // Compare holds a claim against the statistics of the same servers before and
@@ -76,7 +78,11 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 		return out
 	}
 	if evicted := growth(func(n targets.NodeStats) int64 { return n.Evicted }); evicted != nil && !c.Removes && countKeys(before) && countKeys(after) {
-		out.Findings = append(out.Findings, keys(c, primaryKeys(before), primaryKeys(after), *out.Expired+*evicted))
+		held := primaryKeys(before)
+		if sum(before, func(n targets.NodeStats) int64 { return n.Evicted }) == 0 { // keys may vanish in the warm-up too
+			held = max(held, c.Preloaded)
+		}
+		out.Findings = append(out.Findings, keys(c, held, primaryKeys(after), *out.Expired+*evicted))
 	}
 	if !c.Expires && !slices.ContainsFunc(before, func(n targets.NodeStats) bool { return n.Expiring < 0 }) {
 		expiring := sum(before, func(n targets.NodeStats) int64 { return n.Expiring })
