@@ -93,6 +93,7 @@ func (m *mover) count(ctx context.Context, n node, moves []targets.Move) ([]int6
 // slots.
 func (m *mover) announce(ctx context.Context, moves []targets.Move) (failed int, err error) {
 	tell := func(n node) (failed int, err error) {
+		m.awaitClaims(ctx, n, moves)
 		failed, err = n.setSlots(ctx, moves, "NODE", m.nodes[moves[0].To].ID)
 		if err != nil && !isRefusal(err, noReplicas) && !n.isReplica(ctx) {
 			return failed, err

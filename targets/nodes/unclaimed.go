@@ -1,0 +1,52 @@
+package nodes
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"time"
+
+	"slotbench/internal/base/await"
+	"slotbench/targets"
+)
+
+// Some releases of Redis mark a slot as unclaimed when a message of its owner lacks it, and keep
+// that mark when the owner changes (redis/redis#12564). If such a node later takes the slot, any old
+// claim wins against it, whatever its epoch, and it deletes the slot's keys.
+//
+// A destination announces each slot of a group in a message of its own. A node that is told the new
+// owner before it has read them all would keep the mark of the last slot. So it is told afterwards.
+
+var keepsUnclaimedMark = regexp.MustCompile(`^redis 7\.(0\.(1[3-9]|[2-9]\d)|2\.[0-3])$`)
+
+// The wait for the destination's messages. They usually arrive within a millisecond.
+const (
+	claimLimit = 2 * time.Second
+	claimPoll  = 200 * time.Microsecond
+)
+
+func (n node) keepsUnclaimedMark(ctx context.Context) bool {
+	info, _ := n.info(ctx) // a node that does not tell is not known to
+	name, version := info.Product()
+	return keepsUnclaimedMark.MatchString(name + " " + version)
+}
+
+// awaitClaims waits until a node has heard that the destination owns a group, if its release needs
+// that. Once gossip has failed to arrive, it waits no more.
+func (m *mover) awaitClaims(ctx context.Context, n node, moves []targets.Move) {
+	last := moves[len(moves)-1]
+	if len(moves) == 1 || !m.sources[last.From].keepsMark || m.shared.noGossip.Load() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, claimLimit)
+	defer cancel()
+	err := await.Until(ctx, claimPoll, func(ctx context.Context) error {
+		if view, err := n.view(ctx); err != nil || view.Owner(last.Slot) == m.nodes[last.To].ID {
+			return nil // the next command reports an error
+		}
+		return errors.New("not heard yet")
+	})
+	if err != nil {
+		m.shared.noGossip.Store(true)
+	}
+}

@@ -1,0 +1,55 @@
+package nodes
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+
+	"slotbench/internal/redis/resp"
+	"slotbench/targets"
+	"slotbench/targets/nodes/scripted"
+)
+
+// The source and a third node hear of the destination's claims only at their third CLUSTER NODES.
+func TestNodesThatKeepTheMarkAreToldAfterGossip(t *testing.T) {
+	for version, wantEarly := range map[string]bool{"7.0.12": true, "7.0.15": false, "7.2.3": false, "7.2.4": true, "8.0.13": true} {
+		var mu sync.Mutex
+		var looks [3]int
+		var told, early bool
+		id := func(node int) string { return fmt.Sprintf("%040d", node) }
+		c := scripted.Start(t, 3, func(node int, words []string) []byte {
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
+			case words[0] == "INFO":
+				return resp.AppendBulk(nil, []byte("redis_version:"+version+"\r\n"))
+			case words[0] != "CLUSTER":
+				return scripted.Unknown(words)
+			case words[1] == "SETSLOT":
+				told, early = true, early || looks[node] < 3
+				return scripted.OK()
+			case words[1] != "NODES":
+				return scripted.Unknown(words)
+			}
+			slots := []string{"0-99", "100-199", "200-16383"}
+			if looks[node]++; looks[node] >= 3 {
+				slots[0], slots[1] = "2-99", "0-1 100-199"
+			}
+			var text []byte
+			for i := range slots {
+				flags := map[bool]string{true: "myself,master", false: "master"}[i == node]
+				text = fmt.Appendf(text, "%s 127.0.0.1:%d@1 %s - 0 0 %d connected %s\n", id(i), 1+i, flags, 1+i, slots[i])
+			}
+			return resp.AppendBulk(nil, text)
+		})
+		n := New(Options{Cluster: true}, c.Nodes)
+		m := n.plainMover(n.all(), targets.Migration{})
+		m.nodes[1].ID = id(1)
+		m.sources = map[int]sourceTraits{0: m.nodes[0].sourceTraits(t.Context())}
+		_, err := m.announce(t.Context(), []targets.Move{{Slot: 0, To: 1}, {Slot: 1, To: 1}})
+		n.Close()
+		if err != nil || !told || early != wantEarly {
+			t.Errorf("Redis %s: a node was told before it had heard: %t (%v)", version, early, err)
+		}
+	}
+}
