@@ -1,12 +1,14 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 
 	"slotbench/internal/app/engine/events"
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -127,9 +129,20 @@ func correctForSlices(rec *results.Record, m *measurement) {
 			op.OpsPerSec = float64(op.Requests-op.Errors) / t.Seconds
 		}
 	}
-	for i := range rec.Nodes {
-		if seconds := rec.Nodes[i].CPUSeconds; seconds != nil {
-			*seconds *= rec.Turns.CountedShare
+	keepOwnCPU(rec, m.After.At.Sub(m.Before.At).Seconds())
+}
+
+// keepOwnCPU reduces the CPU time that the nodes took in some seconds to that of the measured requests.
+// What they used in the slices of other systems would otherwise grow with the number of those.
+func keepOwnCPU(rec *results.Record, seconds float64) {
+	share := rec.Turns.CountedShare
+	used := lists.SumOf(rec.Nodes, func(n results.Node) float64 { return *cmp.Or(n.CPUSeconds, new(0.0)) })
+	if away := rec.Turns.AwayCPUs * (seconds - rec.Totals.Seconds/share); away > 0 && away < used {
+		share *= 1 - away/used
+	}
+	for _, node := range rec.Nodes {
+		if node.CPUSeconds != nil {
+			*node.CPUSeconds *= share
 		}
 	}
 }

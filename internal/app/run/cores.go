@@ -12,7 +12,11 @@ import (
 	"slotbench/internal/text/human"
 )
 
-var coresUneven = notice.Define("cores_uneven", notice.Warning)
+var (
+	coresUneven   = notice.Define("cores_uneven", notice.Warning)
+	coresSiblings = notice.Define("cores_siblings", notice.Warning)
+	sessionShared = notice.Define("cores_not_own", notice.Warning)
+)
 
 // setCores chooses the CPUs of the servers and of the load that follow from --cores.
 func (s *Setup) setCores() error {
@@ -55,7 +59,7 @@ func (s *Setup) whyCoresShared() string {
 	case len(d.Load) == 0 || slices.ContainsFunc(d.Load, func(cpu int) bool { return slices.Contains(d.Servers, cpu) }):
 		return "--server-cpus includes CPUs of loadgen"
 	case m.Assumed:
-		return "nothing can be pinned to the CPUs of this machine"
+		return "the CPUs are only assumed, so nothing is pinned"
 	case !s.pinsLoad() && !s.Agents.Shared():
 		return "--driver go-redis cannot be kept off the servers' CPUs"
 	}
@@ -69,10 +73,20 @@ func usableText(m host.Machine) string {
 	return fmt.Sprint(m.UsableCPUs())
 }
 
-// coresNotices warns if what the user has set breaks the rule of --cores.
+// coresNotices warns if what the user has set breaks a rule of --cores.
 func (s *Setup) coresNotices() (notices notice.List) {
-	if _, each := s.System.Threads(); s.System.Cores > 0 && s.System.Nodes*each != s.System.Cores {
-		notices.Addf(coresUneven, "%s are not the %d of --cores", s.shapeText(), s.System.Cores)
+	m, n, d := s.runner.Machine, s.System.Cores, s.division
+	if n == 0 {
+		return nil
+	}
+	if _, each := s.System.Threads(); s.System.Nodes*each != n {
+		notices.Addf(coresUneven, "%s are not the %d of --cores", s.shapeText(), n)
+	}
+	if len(d.Servers) > n {
+		notices.Addf(coresUneven, "--server-cpus gives the servers %d CPUs, not the %d of --cores", len(d.Servers), n)
+	}
+	if s.Plan.CoresShared == "" && m.CoresOf(slices.Concat(d.Servers, d.Load)) < m.CoresOf(d.Servers)+m.CoresOf(d.Load) {
+		notices.Addf(coresSiblings, "some CPUs of the servers and of loadgen are SMT siblings, which slow each other down")
 	}
 	return notices
 }

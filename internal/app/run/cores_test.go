@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/host/hosttest"
+	"slotbench/internal/base/notice"
 	"slotbench/targets/products"
 )
 
@@ -82,6 +83,15 @@ func TestUnevenCoresAreNoticed(t *testing.T) {
 	for nodes, want := range map[int]int{2: 0, 3: 1, 9: 1} {
 		if got := resolveOn(t, hosttest.Machine("16"), system.Options{Cores: 8, Nodes: nodes}).coresNotices(); len(got) != want {
 			t.Errorf("%d nodes: %v", nodes, got)
+		}
+	}
+}
+
+func TestCPUsThatBreakTheRuleAreNoticed(t *testing.T) {
+	for code, o := range map[notice.Code]system.Options{coresSiblings.Code: {Cores: 15}, coresUneven.Code: {Cores: 2, ServerCPUs: "0-1,8-9"}} {
+		s := resolveOn(t, hosttest.Machine("16"), o)
+		if got := s.coresNotices(); len(got) != 1 || got[0].Code != code || s.Plan.Migrate != 0 {
+			t.Errorf("%+v: %v, and %d slots migrate", o, got, s.Plan.Migrate)
 		}
 	}
 }

@@ -111,7 +111,8 @@ func (s *Setup) timedGoneAfter() time.Duration {
 func (s *Setup) setMigration() error {
 	c := &s.Plan.Config
 	s.System.SetNeeds(s.events)
-	noDefault := s.System.Attached() || s.System.Nodes == 1 || s.System.Emulated || len(s.events) > 0 || c.SelfTimed || s.Spec.Commands != nil
+	noDefault := s.System.Attached() || s.System.Nodes == 1 || s.System.Emulated || s.System.Cores > 0 ||
+		len(s.events) > 0 || c.SelfTimed || s.Spec.Commands != nil
 	c.Migrate = ValueOr(s.Migrate, engine.DefaultMigrate)
 	s.Plan.MigrateForP99 = s.Migrate == nil
 	c.Events = s.events

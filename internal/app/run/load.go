@@ -55,7 +55,7 @@ func (s *Setup) setRate() error {
 // setLength sets the duration of the run and the number of threads.
 func (s *Setup) setLength() error {
 	c, suggested := &s.Plan.Config, s.Spec.Run
-	s.Client.Fit(client.Remote(s.System.Hosts()), c.Connections, len(s.clientCPUs))
+	s.Client.Fit(client.Remote(s.System.Hosts()), c.Connections, max(len(s.clientCPUs), len(s.division.Load)))
 	c.Threads = s.Client.Workers()
 	c.Pooled = suggested.Pooled
 	if c.Requests == 0 && c.Duration == 0 {

@@ -62,6 +62,7 @@ func (s *Setup) dryRun(ctx context.Context, session bool, state func(context.Con
 	dry.connect(cluster)
 	if statement, err = state(ctx, dry.Plan); err == nil {
 		statement.Cores = s.coresText()
+		statement.Warnings = dry.Plan.Notices.Of(coresUneven, coresSiblings, settingsIgnored)
 		statement.Differences = dry.Plan.Notices.Of(settingsAdopted, settingsDiffer, settingsUnknown, shapeDiffers, commandsLacking)
 	}
 	return statement, errors.Join(err, cluster.Close(context.WithoutCancel(ctx)))
@@ -78,6 +79,9 @@ func (s *Setup) WithSession(ctx context.Context, undoFolder string, use func(*en
 		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
+	if why := s.Plan.CoresShared; why != "" { // a single run has that in its verdict
+		s.Plan.Notices.Addf(sessionShared, "the CPUs were shared, so the results are not the servers' own: %s", why)
+	}
 	s.Plan.Hooks.Watch = s.runner.Progress.Show
 	session, err := engine.Open(ctx, s.Plan, true)
 	if err != nil {

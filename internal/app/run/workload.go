@@ -144,7 +144,7 @@ func (s *Setup) Compile() error {
 	s.Plan.Notices = append(s.unreachedKeys(), s.coresNotices()...)
 	if foreign := s.System.ForeignArgs; len(foreign) > 0 {
 		names := human.Enumerate(lists.Map(foreign, system.OptionName), "and")
-		s.Plan.Notices.Add(settingsIgnored.Newf("it ran without --server-arg %s, which only other products take", names).About(names))
+		s.Plan.Notices.Add(settingsIgnored.Newf("it runs without --server-arg %s, which only other products take", names).About(names))
 	}
 	s.Plan.Unprefixed = nil
 	if s.prefersNoPrefix() {

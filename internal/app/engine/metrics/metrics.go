@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/runconfig"
@@ -21,6 +22,7 @@ import (
 // Snapshot holds the statistics of the nodes and the machine at one moment.
 type Snapshot struct {
 	Nodes []targets.NodeStats
+	At    time.Time             // when Nodes were read
 	Slots [][]targets.SlotStats // nil: the target has no statistics by slot
 	Host  machine.Usage
 
@@ -30,6 +32,7 @@ type Snapshot struct {
 // ReadNodes reads the statistics of the nodes.
 func (s *Snapshot) ReadNodes(ctx context.Context, target targetstate.Target) (err error) {
 	s.Nodes, err = target.Cluster.Stats(ctx)
+	s.At = time.Now()
 	return err
 }
 

@@ -50,7 +50,7 @@ func (r *Run) checkCommands() (notes notice.List, err error) {
 		}
 		if i := slices.IndexFunc(keys, func(key []byte) bool { return count.Of(key) != count.Of(keys[0]) }); i > 0 {
 			return nil, app.Usagef("a cluster refuses %s with keys of several slots, such as %.60q and %.60q. Give them one hash tag, "+
-				"as in MGET {{slot}}:{key} {{slot}}:{key}, or %s",
+				"as in MGET {{key:1}}:a {{key:1}}:b, or %s",
 				strings.ToUpper(string(commands[0][0])), keys[0], keys[i], standaloneAdvice(r.Target.About))
 		}
 	}

@@ -87,6 +87,9 @@ func (s *Statement) Document() *human.Document {
 	if s.Cores != "" {
 		facts.Add("cores", s.Cores)
 	}
+	for _, n := range s.Warnings {
+		facts.Add("warning", n.Text)
+	}
 	for _, n := range s.Differences {
 		facts.Add("recording", n.Text)
 	}

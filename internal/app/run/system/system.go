@@ -129,6 +129,8 @@ func (o *Options) Check() error {
 		return app.Usagef("--map is for an existing cluster, not for %s", o.Redacted())
 	case o.Replicas != 0 && !product.Replicas:
 		return app.Usagef("--replicas is for local servers of %s, not for %s", Those(Replicates, "and"), o.Redacted())
+	case o.Replicas > 0 && o.Nodes == 0 && o.NodeCount() == 1:
+		return app.Usagef("--replicas %d with --cores %d, which gives one node: replicas belong to a cluster; add --nodes 3", o.Replicas, o.Cores)
 	case o.Replicas < 0 || o.Replicas > 0 && o.NodeCount() == 1:
 		return app.Usagef("--replicas %d with --nodes %d: replicas belong to a cluster; use --nodes 3, the fewest that fail over by themselves", o.Replicas, o.NodeCount())
 	case o.Nodes < 0:
