@@ -281,3 +281,27 @@ func TestLoggedChangesAreOperationsOnlyOnRequest(t *testing.T) {
 		t.Errorf("%d operations, want the 50 of the MONITOR log", r.Ops)
 	}
 }
+
+func TestBackupsThatEachLackAShardAreNotJoined(t *testing.T) {
+	users := numbered("user:%d", 900, 10)
+	save := func(node, seconds int) string {
+		return rdbOf(shard(users, node, 3), "ctime", fmt.Sprint(dumpedAt+seconds), "repl-id", fmt.Sprint("id", node), "repl-offset", fmt.Sprint(seconds))
+	}
+	latest := fmt.Sprint(900-len(shard(users, 1, 3)), " [ambiguous_inputs missing_keys]")
+	for name, c := range map[string]struct {
+		files tree
+		want  string
+	}{
+		"a shard twice": {tree{"a/1.rdb": save(1, 0), "a/2.rdb": save(2, 0), "b/0.rdb": save(0, 4), "b/2.rdb": save(2, 4)}, latest},
+		"dated folders": {tree{"2023-11-14T22/1.rdb": save(1, 0), "2023-11-14T23/0.rdb": save(0, 3600), "2023-11-14T23/2.rdb": save(2, 3600)}, latest},
+		"other folders": {tree{"a/1.rdb": save(1, 0), "b/0.rdb": save(0, 3600), "b/2.rdb": save(2, 3600)}, "900 [mixed_dates]"},
+		"hosts with replicas": {tree{
+			"a/0.rdb": save(0, 0), "a/1.rdb": save(1, 0), "b/2.rdb": save(1, 1), "b/3.rdb": save(2, 1), "c/4.rdb": save(2, 2), "c/5.rdb": save(0, 2),
+		}, "900 []"},
+	} {
+		r := keysReport(t, "", c.files.folder(t))
+		if got := fmt.Sprint(r.Keys, r.Notices.Serious().Codes()); got != c.want {
+			t.Errorf("%s: %s, want %s: %q", name, got, c.want, r.Notices.Serious().Texts())
+		}
+	}
+}

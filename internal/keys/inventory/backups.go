@@ -63,9 +63,15 @@ func (b backup) covers(saves []*Save) bool {
 // findBackups divides saves into backups.
 func findBackups(saves []*Save) (found []backup) {
 	if d := divisionOf(saves); !anyPair(saves, relation.conflicts) || (d.isScattered() && !anyPair(saves, relation.contradicts)) {
+		if runs := runsBy(saves, (*Save).datedFolder); runs != nil {
+			return runs
+		}
 		return []backup{saves}
 	}
 	parts := bestPartition(saves)
+	if parts == nil {
+		parts = incompleteBackups(saves)
+	}
 	if parts == nil {
 		return latestFirst(saves)
 	}
@@ -98,6 +104,40 @@ func bestPartition(saves []*Save) (best []backup) {
 	return best
 }
 
+// incompleteBackups divides saves of which no backup is whole, or returns nil. Joining them would fill the
+// gap of one backup with a shard of another.
+func incompleteBackups(saves []*Save) []backup {
+	lacksReplica := func(s *Save) bool {
+		return !slices.ContainsFunc(saves, func(other *Save) bool { return s.to(other).kin && s.isOfMoment(other) })
+	}
+	if !slices.ContainsFunc(saves, lacksReplica) {
+		return nil // hosts, each with some primaries and the replicas of others
+	}
+	for parts := range evidentPartitions(saves) {
+		if len(parts) > 1 && len(parts) < len(saves) && !slices.ContainsFunc(parts, func(b backup) bool { return anyPair(b, relation.conflicts) }) {
+			return parts
+		}
+	}
+	return nil
+}
+
+// runsBy groups saves by a label if that looks like the name of a run: some saves share it, and
+// those with different labels are not of one moment. Otherwise it returns nil.
+func runsBy(saves []*Save, labelOf func(*Save) string) []backup {
+	runs := groupBy(saves, labelOf)
+	if len(runs) < 2 || len(runs) == len(saves) {
+		return nil
+	}
+	for i, run := range runs {
+		for _, other := range slices.Concat(runs[:i]...) {
+			if slices.ContainsFunc(run, func(s *Save) bool { return s.isOfMoment(other) || min(s.savedUnix(), other.savedUnix()) == 0 }) {
+				return nil
+			}
+		}
+	}
+	return runs
+}
+
 var (
 	folderName = regexp.MustCompile(`[^/]*/`)
 	word       = regexp.MustCompile(`[\pL\d]+`)
@@ -107,8 +147,8 @@ var (
 // otherSizeFactor is the least step between the sizes of two clusters' shards. Growth between two saves is smaller.
 const otherSizeFactor = 2
 
-// partitions yields the ways in which users keep backups apart, the most telling first.
-func partitions(saves []*Save) iter.Seq[[]backup] {
+// evidentPartitions yields the ways in which users keep backups apart, the most telling first.
+func evidentPartitions(saves []*Save) iter.Seq[[]backup] {
 	return func(yield func([]backup) bool) {
 		byTime, gapSeconds := cutAtWidestGap(saves, func(s *Save) float64 { return float64(s.knownUnix()) })
 		if gapSeconds > sameMomentSeconds && !yield(byTime) {
@@ -126,14 +166,24 @@ func partitions(saves []*Save) iter.Seq[[]backup] {
 				}
 			}
 		}
-		if !yield(groupBy(saves, func(s *Save) string { return number.ReplaceAllString(s.name, "") })) {
-			return
+		yield(groupBy(saves, func(s *Save) string { return number.ReplaceAllString(s.name, "") }))
+	}
+}
+
+// partitions yields the evident ones, and then those that only a whole part can confirm.
+func partitions(saves []*Save) iter.Seq[[]backup] {
+	return func(yield func([]backup) bool) {
+		for parts := range evidentPartitions(saves) {
+			if !yield(parts) {
+				return
+			}
 		}
 		if !anyPair(saves, func(r relation) bool { return r.overlap && !r.kin }) {
 			return // primaries and their replicas differ in seconds and sizes too
 		}
 		bySize, step := cutAtWidestGap(saves, func(s *Save) float64 { return math.Log1p(float64(s.keys)) })
 		if step <= math.Log(otherSizeFactor) || yield(bySize) {
+			byTime, _ := cutAtWidestGap(saves, func(s *Save) float64 { return float64(s.knownUnix()) })
 			yield(byTime)
 		}
 	}

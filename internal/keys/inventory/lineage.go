@@ -73,6 +73,22 @@ func dayIn(name string) (day string) {
 	return day
 }
 
+// datedFolder returns the path of the innermost folder of a save that has a date in its name, or "".
+func (s *Save) datedFolder() string {
+	folder := s.folder()
+	dates := timestamp.FindAllStringSubmatchIndex(folder, -1)
+	if dates == nil {
+		return ""
+	}
+	const endOfDay = 9 // among the indexes of a match
+	end := dates[len(dates)-1][endOfDay]
+	rest, _, _ := strings.Cut(folder[end:], "/")
+	return folder[:end] + rest
+}
+
+// folder returns the name without its last part.
+func (s *Save) folder() string { return folderEnd.FindString(s.name) }
+
 // compareLineage returns which of two saves is later by replication offsets or epochs, or 0 if these do not tell.
 func compareLineage(a, b *Save) (order int) {
 	if a.sharesHistory(b) {

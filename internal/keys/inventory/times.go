@@ -41,6 +41,11 @@ func (s *Save) knownUnix() int64 { return max(s.TakenUnix(), s.header.CreatedUni
 
 func secondsApart(aUnix, bUnix int64) int64 { return max(aUnix-bUnix, bUnix-aUnix) }
 
+// isOfMoment reports whether two saves are known to have been written at about the same time.
+func (s *Save) isOfMoment(other *Save) bool {
+	return s.knownUnix() > 0 && secondsApart(s.knownUnix(), other.knownUnix()) <= sameMomentSeconds
+}
+
 // CopiedUnix returns the time of the files if TakenUnix is only that of a dump which lacks some
 // of the keys, and otherwise 0.
 func (s *Save) CopiedUnix() int64 {
@@ -79,8 +84,12 @@ func (v *Inventory) checkDates() {
 			older = append(older, s)
 		}
 	}
+	unit := "date"
+	if len(older) == 0 && runsBy(v.Saves, (*Save).folder) != nil { // these may be hosts too, so they are not divided
+		unit, older = "folder and time", filtered(v.Saves, func(s *Save) bool { return s.folder() != newest.folder() })
+	}
 	if len(older) > 0 {
-		v.Notices.Addf(MixedDates, "Not of the same date as %s, but counted with it: %s. The latest backup may lack a node; "+
-			"to read one backup, name its files.", newest.dated(), someOf(lists.Map(older, (*Save).dated)))
+		v.Notices.Addf(MixedDates, "Not of the same %s as %s, but counted with it: %s. The latest backup may lack a node; "+
+			"to read one backup, name its files.", unit, newest.dated(), someOf(lists.Map(older, (*Save).dated)))
 	}
 }
