@@ -305,3 +305,22 @@ func TestBackupsThatEachLackAShardAreNotJoined(t *testing.T) {
 		}
 	}
 }
+
+func TestFactsShowThatSavesAreOneBackup(t *testing.T) {
+	c, quiet, days, midnight := newSavedCluster(1), tree{}, tree{}, tree{}
+	for i := range c.keys {
+		first := 1 - min(i, 1)
+		dump, day := c.dump(i, "ctime", fmt.Sprint(dumpedAt-first*5*3600)), []string{"tue/", "mon/"}[first]
+		quiet[fmt.Sprint(i, "/dump.rdb")], quiet[fmt.Sprint(i, "/nodes.conf")] = dump, c.nodesConf(i)
+		days[fmt.Sprint(day, i, "/dump.rdb")], days[fmt.Sprint(day, i, "/nodes.conf")] = dump, c.nodesConf(i)
+		midnight[fmt.Sprintf("%c-2023-11-%d.rdb", 'a'+i, 14-first)] = c.dump(i)
+	}
+	for name, w := range map[string]struct {
+		files  tree
+		doubts int
+	}{"a quiet shard": {quiet, 0}, "data folders of two days": {days, 1}, "midnight": {midnight, 0}} {
+		if r := keysReport(t, "", w.files.folder(t)); len(r.Nodes) != len(c.keys) || len(r.Notices.Serious()) != w.doubts {
+			t.Errorf("%s: %d nodes with %q, want %d with %d warnings", name, len(r.Nodes), r.Notices.Serious().Texts(), len(c.keys), w.doubts)
+		}
+	}
+}

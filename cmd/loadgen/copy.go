@@ -52,7 +52,8 @@ func newCopy(p *program) *cobra.Command {
 append-only file, to a running cluster or server. Values, types and times to
 live arrive as they are, also in a cluster with other nodes, and between Redis
 and Valkey. SOURCE may also be a folder or an archive with the backup of a
-cluster or a snapshot of Dragonfly, or - for standard input.
+cluster or a snapshot of Dragonfly, each file of such a backup, or - for
+standard input.
 
 copy changes nothing on the source. On the target it overwrites nothing unless
 you ask for it: by default it stops at the first key that already exists.
@@ -78,7 +79,7 @@ with 1. Ctrl-C is the regular end of --follow, but not of --switch.`,
 			switch {
 			case o.undo != "" && len(args) > 1:
 				return app.Usagef("copy --undo takes no source; name the target only if its URL has a password or begins with rediss://")
-			case o.undo == "" && len(args) != 2:
+			case o.undo == "" && len(args) < 2:
 				return app.Usagef("copy wants a source and a target: see %s --help", cmd.CommandPath())
 			}
 			return nil
@@ -147,8 +148,9 @@ func (o *copyOptions) run(ctx context.Context, args []string, given func(string)
 // unless an argument names the target.
 func (o *copyOptions) readSides(args []string, given func(string) bool) (err error) {
 	if o.undo == "" {
-		if o.job.Target, err = sides.ParseTarget(args[1]); err == nil {
-			o.job.Source, err = sides.ParseSource(args[0])
+		last := len(args) - 1
+		if o.job.Target, err = sides.ParseTarget(args[last]); err == nil {
+			o.job.Source, err = sides.ParseSources(args[:last])
 		}
 		return err
 	}

@@ -2,6 +2,7 @@ package inventory
 
 import (
 	"slices"
+	"strings"
 
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
@@ -56,6 +57,23 @@ func (s *Save) isOfOtherCluster(other *Save) bool {
 		}
 	}
 	return true
+}
+
+// isPeerOf reports whether two saves lie in data folders side by side, whose nodes.conf agree on both shards.
+func (s *Save) isPeerOf(other *Save) bool {
+	knows := func(a, b *Save) bool {
+		line, known := a.cluster[b.primary]
+		owned, _ := line.Owned()
+		return known && line.Epoch == b.epoch && slices.Equal(owned, b.slots)
+	}
+	own, others := strings.Split(s.folder(), "/"), strings.Split(other.folder(), "/")
+	differences := 0 // a second one may be the name of a run, as in mon/a and tue/b
+	for i := range max(len(own), len(others)) {
+		if pieceAt(own, i) != pieceAt(others, i) {
+			differences++
+		}
+	}
+	return differences == 1 && knows(s, other) && knows(other, s)
 }
 
 // sharesShard reports whether two servers have served one shard. A primary may have died before it

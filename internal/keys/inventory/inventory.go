@@ -116,6 +116,13 @@ func (v *Inventory) take(ctx context.Context, args []string) error {
 // Doubts returns the warnings that the Paths may be another backup than the user meant, or a mixture. A command that writes refuses then.
 func (v *Inventory) Doubts() notice.List { return v.Notices.Of(Ambiguous, MixedDates) }
 
+// AreNamedShards reports whether the user has named each of several saves, which are the nodes of a cluster
+// or share no slot. That settles whether they belong together.
+func (v *Inventory) AreNamedShards() bool {
+	d := divisionOf(v.Saves)
+	return len(v.Saves) > 1 && (v.Layout != nil || d.alone == d.used) && !slices.ContainsFunc(v.Saves, func(s *Save) bool { return !s.named })
+}
+
 // Pipe returns the whole content of a pipe among the Paths, or nil if Take has not opened it.
 func (v *Inventory) Pipe(path string) io.Reader { return v.pipes[path] }
 

@@ -73,7 +73,7 @@ func (v *Inventory) findLayout(maps []slotMap) {
 			v.Notices.Add(Missing(gaps))
 		}
 	}
-	if haveOwnSlots(v.Saves...) {
+	if haveOwnSlots(v.Saves...) || isOneNodeWithEmptyOnes(v.Saves) {
 		v.Layout = v.inferredLayout(v.Saves, nodesOfFiles)
 		return
 	}

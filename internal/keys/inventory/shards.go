@@ -37,6 +37,14 @@ func haveOwnSlots(saves ...*Save) bool {
 	return d.byChance >= leastBorders && borders <= borderShare*d.byChance && !d.anyLacks(func(u slotUse) float64 { return u.inRun })
 }
 
+// isOneNodeWithEmptyOnes reports whether all keys are in a save of a cluster's node, as with a single hash tag,
+// and the other saves were made with it.
+func isOneNodeWithEmptyOnes(saves []*Save) bool {
+	full := filtered(saves, func(s *Save) bool { return s.keys > 0 || s.damaged })
+	return len(saves) > 1 && len(full) == 1 && full[0].header.Cluster &&
+		!slices.ContainsFunc(saves, func(s *Save) bool { return !s.isOfMoment(full[0]) })
+}
+
 // slotUse counts the slots in which a save has keys.
 type slotUse struct {
 	used  float64

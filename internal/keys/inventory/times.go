@@ -80,7 +80,10 @@ func (v *Inventory) checkDates() {
 	}
 	for _, s := range v.Saves {
 		apart := secondsApart(newest.savedUnix(), s.savedUnix())
-		if (s.day != "" && s.day < newest.day) || (min(s.savedUnix(), newest.savedUnix()) > 0 && apart > sameBackupSeconds) {
+		timed := min(s.savedUnix(), newest.savedUnix()) > 0
+		byName := s.day != "" && s.day < newest.day && (!timed || apart > sameMomentSeconds) // a job may run over midnight
+		byTime := timed && apart > sameBackupSeconds && !s.isPeerOf(newest)                  // a quiet server does not save
+		if byName || byTime {
 			older = append(older, s)
 		}
 	}

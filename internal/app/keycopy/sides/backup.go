@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"slotbench/internal/app"
@@ -18,24 +19,31 @@ func (s Source) inventory(ctx context.Context, partial bool) (*inventory.Invento
 	if !s.IsFile() {
 		return new(inventory.Inventory), nil
 	}
-	files, err := inventory.Take(ctx, []string{s.path}, inventory.Options{Plain: true, Stdin: os.Stdin})
+	files, err := inventory.Take(ctx, s.paths, inventory.Options{Plain: true, Stdin: os.Stdin})
 	if err != nil && ctx.Err() != nil {
 		return nil, err
 	} else if err != nil {
 		return nil, app.Usagef("source: %w", err)
 	}
-	const advice = "Nothing was copied: name one file, or a folder with just the backup to copy"
-	switch doubts := files.Doubts(); {
+	const advice = "Nothing was copied: name each file of the backup to copy, as in `loadgen copy a.rdb b.rdb TARGET`; no two may have keys in the same slot"
+	doubts, named := files.Doubts(), files.AreNamedShards()
+	if named {
+		doubts = doubts.Of(inventory.Ambiguous) // mixed dates remain a warning
+	}
+	switch {
+	case len(s.paths) > 1 && len(files.Paths) > len(files.Saves):
+		other := slices.IndexFunc(files.Paths, func(path string) bool { return files.SaveAt(path) == nil })
+		err = app.Usagef("source %s is no RDB file and no append-only file", files.Name(files.Paths[other]))
 	case len(doubts) > 0:
-		err = app.Usagef("source %s is ambiguous. %s\n%s", s.path, strings.Join(doubts.Texts(), " "), advice)
-	case len(files.Saves) > 1 && files.Layout == nil:
+		err = app.Usagef("source %s is ambiguous. %s\n%s", s.name(), strings.Join(doubts.Texts(), " "), advice)
+	case len(files.Saves) > 1 && files.Layout == nil && !named:
 		err = app.Usagef("source %s has the files of several servers that are no cluster, such as %s and %s. %s",
-			s.path, files.Name(files.Saves[0].Path()), files.Name(files.Saves[1].Path()), advice)
+			s.name(), files.Name(files.Saves[0].Path()), files.Name(files.Saves[1].Path()), advice)
 	case files.Notices.Has(inventory.MissingKeys) && !files.IsOneDataFolder() && !partial:
 		err = app.Usagef("source %s lacks a shard. %s\nNothing was copied: add its file, or pass --assume %s to copy the others",
-			s.path, files.Notices.Of(inventory.MissingKeys)[0].Text, keycopy.AssumePartial)
-	case len(files.Saves) == 0 && !rundir.IsFile(s.path):
-		err = app.Usagef("source %s has no RDB file and no append-only file", s.path)
+			s.name(), files.Notices.Of(inventory.MissingKeys)[0].Text, keycopy.AssumePartial)
+	case len(files.Saves) == 0 && !rundir.IsFile(s.paths[0]):
+		err = app.Usagef("source %s has no RDB file and no append-only file", s.name())
 	default:
 		return files, nil
 	}

@@ -63,7 +63,7 @@ func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
 	if j.Source.URL != "" {
 		r.Source = endpoint.Redacted(j.Source.URL)
 	} else if len(files.Saves) > 1 {
-		r.Source = j.Source.path
+		r.Source = j.Source.name()
 	}
 	end := j.Watch()
 	summary, err := keycopy.Copy(ctx, source, target, options)

@@ -14,18 +14,34 @@ import (
 // Source is where a copy gets its keys. Exactly one field is set.
 type Source struct {
 	URL      string         // of running servers
-	path     string         // of a file, a folder or an archive
+	paths    []string       // of files, folders or archives
 	snapshot keycopy.Source // the values that earlier copies have replaced
 }
 
 // IsFile reports whether the source is a backup.
-func (s Source) IsFile() bool { return s.path != "" }
+func (s Source) IsFile() bool { return len(s.paths) > 0 }
+
+func (s Source) name() string { return strings.Join(s.paths, " ") }
+
+// ParseSources is like ParseSource, but also takes the several files of one backup.
+func ParseSources(texts []string) (Source, error) {
+	if len(texts) == 1 {
+		return ParseSource(texts[0])
+	}
+	for _, text := range texts {
+		if _, err := os.Stat(text); err != nil {
+			return Source{}, app.Usagef("copy wants a source and a target; several sources must be files, but there is no file %s",
+				endpoint.Redacted(text))
+		}
+	}
+	return Source{paths: texts}, nil
+}
 
 // ParseSource returns the source that a user has named: a file if there is one of
 // that name, or else running servers.
 func ParseSource(text string) (Source, error) {
 	if _, err := os.Stat(text); err == nil || text == "-" {
-		return Source{path: text}, nil
+		return Source{paths: []string{text}}, nil
 	}
 	url := endpoint.AddScheme(text)
 	if !redis.IsURL(url) {
