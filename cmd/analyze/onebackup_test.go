@@ -324,3 +324,12 @@ func TestFactsShowThatSavesAreOneBackup(t *testing.T) {
 		}
 	}
 }
+
+func TestNamedDumpsKeepTheirNodesConf(t *testing.T) {
+	s := &shelf{random: rand.New(rand.NewPCG(1, 94)), files: tree{}}
+	s.failover()
+	dumps, _ := filepath.Glob(s.files.folder(t) + "/*/dump.rdb")
+	if r := keysReport(t, "", dumps...); r.Keys != uint64(s.backups[0].keys) || len(r.Notices.Serious()) > 0 {
+		t.Errorf("%d keys with %q, want %d", r.Keys, r.Notices.Serious().Texts(), s.backups[0].keys)
+	}
+}

@@ -2,6 +2,7 @@ package inventory
 
 import (
 	"context"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -39,7 +40,34 @@ func (v *Inventory) readMaps(ctx context.Context) (maps []slotMap) {
 			}
 		}
 	}
+	v.identifyNamed(ctx)
 	return maps
+}
+
+// identifyNamed gives each of several named saves the identity in the nodes.conf next to it. Under other
+// names than the defaults, several servers may share that folder.
+func (v *Inventory) identifyNamed(ctx context.Context) {
+	for _, s := range v.Saves {
+		isDefault := s.base() == "dump.rdb" || strings.HasPrefix(s.base(), "appendonly.aof")
+		if len(v.Saves) < 2 || !s.named || s.cluster != nil || !isDefault {
+			continue
+		}
+		folder := filepath.Dir(s.path)
+		if s.kind == manifest {
+			folder = filepath.Dir(folder)
+		}
+		path := filepath.Join(folder, "nodes.conf")
+		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || v.onlyServerIn(folder) == nil {
+			continue
+		}
+		text, err := recognise(ctx, path).text(ctx)
+		if err == nil {
+			_, _, err = clustermap.Parse(text)
+		}
+		if err == nil { // otherwise the saves decide, as without that file
+			s.identity = identityIn(string(text))
+		}
+	}
 }
 
 // onlyServerIn returns the saves of a data folder, or nil if they may be of several servers.
