@@ -325,6 +325,7 @@ func TestDoubtfulBackups(t *testing.T) {
 		}, "99 false [ambiguous_inputs]"},
 		"scattered slots":        {tree{"0.rdb": rdbOf(everyOtherSlot(0)), "1.rdb": rdbOf(everyOtherSlot(1))}, "8000 true [ambiguous_inputs]"},
 		"dated tenants":          {tree{"a20231113.rdb": old(users), "b20231114.rdb": rdbOf(users[:800])}, "800 true [ambiguous_inputs]"},
+		"numbers like dates":     {tree{"c-20210117/dump.rdb": old(users), "c-20220923/dump.rdb": rdbOf(users[:800])}, "800 true [ambiguous_inputs]"},
 		"dated, with other keys": {tree{"20231113.rdb": old(users), "20231114.rdb": rdbOf(carts)}, "700 true [ambiguous_inputs]"},
 		"a log that has ended":   {tree{"dump.rdb": rdbOf(users), "appendonly.aof": log}, "900 true [ambiguous_inputs]"},
 		"appendonly no":          {tree{"dump.rdb": rdbOf(users), "appendonly.aof": log, "redis.conf": "appendonly no\n"}, "900 true []"},

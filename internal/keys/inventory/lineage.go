@@ -5,6 +5,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"time"
 
 	"slotbench/internal/redis/rdb"
 )
@@ -28,7 +29,7 @@ func kinship(a, b *Save) (proof string) {
 		proof = "has the replication id of"
 	case a.sharesShard(b):
 		proof = "is of the same shard as"
-	case a.series == b.series && !a.isOfOtherCluster(b) && max(a.shareIn(b), b.shareIn(a)) >= most:
+	case a.series == b.series && !a.beliesDates(b) && !a.isOfOtherCluster(b) && max(a.shareIn(b), b.shareIn(a)) >= most:
 		proof = "is an earlier save of the keys of"
 	}
 	if proof == "" || haveOwnSlots(a, b) { // the server has joined another shard
@@ -71,6 +72,19 @@ func dayIn(name string) (day string) {
 		day = strings.Join(date[2:5], "")
 	}
 	return day
+}
+
+// beliesDates reports whether two saves were written closer together than the dates in their names
+// allow. These are then something else, such as the numbers of customers.
+func (s *Save) beliesDates(other *Save) bool {
+	if s.day == other.day || min(s.savedUnix(), other.savedUnix()) == 0 {
+		return false
+	}
+	const layout, daySeconds = "20060102", 24 * 3600
+	own, ownErr := time.Parse(layout, s.day)
+	others, othersErr := time.Parse(layout, other.day)
+	return ownErr == nil && othersErr == nil &&
+		secondsApart(s.savedUnix(), other.savedUnix()) < secondsApart(own.Unix(), others.Unix())-daySeconds
 }
 
 // datedFolder returns the path of the innermost folder of a save that has a date in its name, or "".
