@@ -333,3 +333,8 @@ func TestNamedDumpsKeepTheirNodesConf(t *testing.T) {
 		t.Errorf("%d keys with %q, want %d", r.Keys, r.Notices.Serious().Texts(), s.backups[0].keys)
 	}
 }
+
+func TestAnExportOfValkeyInTheFormatOfRedis(t *testing.T) {
+	dump := "REDIS0011\xfa\x0avalkey-ver\x059.1.0\xfe\x00\x00\x01a\x01b\xff" + strings.Repeat("\x00", 8)
+	expect(t, []string{"keys", writeFile(t, "export.rdb", dump)}, "RDB file of Valkey 9.1.0, format 11")
+}

@@ -330,5 +330,5 @@ func (n *Note) Server() (name, version string) {
 	case n.Dump.Dragonfly.Version != "":
 		return "dragonfly", n.Dump.Dragonfly.Version
 	}
-	return strings.ToLower(n.Dump.Product.String()), n.Dump.Server
+	return strings.ToLower(n.Dump.Writer().String()), n.Dump.Server
 }

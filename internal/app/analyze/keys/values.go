@@ -69,7 +69,7 @@ func newInputs(notes []keyset.Note) []inputReport {
 		r := inputReport{InputRow: n.Row()}
 		r.Servers = nil // the totals have them
 		if n.Dump.Server != "" {
-			r.Server = n.Dump.Product.String() + " " + n.Dump.Server
+			r.Server = n.Dump.Writer().String() + " " + n.Dump.Server
 		}
 		reports = append(reports, r)
 	}
