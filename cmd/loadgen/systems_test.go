@@ -59,7 +59,7 @@ func TestSharedServerArgs(t *testing.T) {
 
 func TestNoFileHasTheSecretOfAServerOption(t *testing.T) {
 	s := simulate(t, plain, "run --duration 1s --rate 100 --keys 100 --server-arg 'tls-client-key-file-pass hush1' reference",
-		"local:redis --server-arg 'tls-key-file-pass hush2'").exits(exitOK)
+		"local:redis --server-arg 'tls-key-file-pass hush2'", "local:valkey --server-arg='tls-key-file-pass hush3'").exits(exitOK)
 	err := filepath.WalkDir(s.out, func(path string, _ fs.DirEntry, err error) error {
 		if text, _ := os.ReadFile(path); strings.Contains(path+string(text), "hush") {
 			t.Errorf("%s has a secret", path)

@@ -175,8 +175,9 @@ var fivePercent = math.Log(1.05)
 // Compare compares every side with the first. Given only one side, it describes
 // the scatter of that side's runs. It returns an error if the comparison would
 // be meaningless.
-func Compare(all []Side, o Options) (*Comparison, error) {
-	sides, unmeasured := splitUnmeasured(all)
+func Compare(sides []Side, o Options) (*Comparison, error) {
+	failures := failureNotices(sides)
+	sides, unmeasured := splitUnmeasured(sides)
 	if err := checkSides(sides); err != nil {
 		return nil, err
 	}
@@ -214,7 +215,7 @@ func Compare(all []Side, o Options) (*Comparison, error) {
 			c.Sides[i].Figures = append(c.Sides[i].Figures, Figure{Metric: "capacity", Unit: PerSecond, Center: rate, Values: []float64{rate}})
 		}
 	}
-	c.Notices = slices.Concat(failureNotices(all), c.stallWarnings(primary), c.Notices)
+	c.Notices = slices.Concat(failures, c.stallWarnings(primary), c.Notices)
 	for i := range c.Sides[1:] {
 		c.Against = append(c.Against, newPair(&c.Sides[0], &c.Sides[1+i], shown, primary, o.Seed))
 	}

@@ -107,7 +107,7 @@ func commandLine(words []string) string {
 }
 
 // quotedValue matches the parts of a system's own flags between which a secret may end.
-var quotedValue = regexp.MustCompile(`"[^"]*"|'[^']*'|\S+`)
+var quotedValue = regexp.MustCompile(`"[^"]*"|'[^']*'|[^\s"']+`)
 
 // takesOption matches the flags whose value is an option of a server or a library.
 var takesOption = regexp.MustCompile(`--(server-arg|driver-option)\b`)
