@@ -61,13 +61,14 @@ func (r *Report) document(view output.View) *human.Document {
 		}
 		doc.Sections = append(doc.Sections, section)
 	}
-	if methods := r.methods(); len(sizes) > 1 { // single points make no curve
+	methods := r.methods()
+	if len(sizes) > 1 { // single points make no curve
 		times := human.Section{Charts: bySize(methods, "migration time", func(row tables.Move) *float64 { return new(row.Seconds * 1e6) })}
 		doc.Sections = slices.Insert(doc.Sections, 1, times)
-		doc.Sections = append(doc.Sections, human.Section{Only: human.OffTerminal, Title: "What clients saw", Charts: slices.Concat(
-			bySize(methods, "longest pause, or the probes' resolution", pauseMicros),
-			bySize(methods, "p99 in migration", func(row tables.Move) *float64 { return row.P99DuringUS }))})
 	}
+	doc.Sections = append(doc.Sections, human.Section{Only: human.OffTerminal, Title: "What clients saw", Charts: slices.Concat(
+		bySize(methods, "longest pause, or the probes' resolution", pauseMicros),
+		bySize(methods, "p99 in migration", func(row tables.Move) *float64 { return row.P99DuringUS }))})
 	doc.Sections = append(doc.Sections, human.Section{Only: human.InCSV, Table: tables.MigrationSummary(r.Rows)})
 	var records []*results.Record
 	for _, m := range r.Rows {
