@@ -138,7 +138,7 @@ func TestSentinelsLeadToThePrimary(t *testing.T) {
 
 func TestSnapshotWithAFieldThatExpires(t *testing.T) {
 	t.Parallel()
-	s := dialServer(t, peer.StartValkey(t, []string{"HEXPIRE"}, "--repl-diskless-sync-delay", "0"))
+	s := dialServer(t, peer.Valkey.Start(t, "--repl-diskless-sync-delay", "0"))
 	s.Text("SET", "a", "1")
 	s.Text("HSET", "session", "token", "x")
 	s.Do("HEXPIRE", "session", "3600", "FIELDS", "1", "token")

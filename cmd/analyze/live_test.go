@@ -288,7 +288,7 @@ func TestWhyAStreamIsLarge(t *testing.T) {
 func TestHashesEndWithTheirFields(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	s := dialServer(t, peer.StartValkey(t, []string{"HEXPIRE"}))
+	s := dialServer(t, peer.Valkey.Start(t))
 	s.lua(`for i = 1, 300 do
 		r('HSET', 'session:'..i, 'a', 1, 'b', 2) r('HEXPIRE', 'session:'..i, 3000, 'FIELDS', 2, 'a', 'b')
 		r('HSET', 'user:'..i, 'a', 1, 'b', 2) r('HEXPIRE', 'user:'..i, 3000, 'FIELDS', 1, 'a') end`)
@@ -300,7 +300,7 @@ func TestHashesEndWithTheirFields(t *testing.T) {
 func TestSmallKeysInADumpOfValkey(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	s := dialServer(t, peer.StartValkey(t, []string{"HEXPIRE"}))
+	s := dialServer(t, peer.Valkey.Start(t))
 	s.lua(`for i = 1, 200 do
 		local name, v = string.rep('k', i), string.rep('v', 1 + i % 40)
 		r('SET', 's:'..name, v) r('HSET', 'h:'..name, 'f', v) r('RPUSH', 'l:'..name, v) r('SADD', 'm:'..name, v) end`)

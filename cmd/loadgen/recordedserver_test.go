@@ -84,7 +84,7 @@ func TestCommandsThatTheReferenceServerLacks(t *testing.T) {
 	testkit.Long(t)
 	const valkey = "redis_version:7.2.4\r\nvalkey_version:9.0.0\r\n"
 	newer := []string{"HEXPIRE h 9 FIELDS 1 a", "ZRANK z a withscore", "SET a 1 IFEQ 2"}
-	path := filepath.Dir(peer.Valkey(t))
+	path := filepath.Dir(peer.Valkey.Binary(t))
 	t.Setenv("PATH", "")
 	for _, command := range newer {
 		start(t, "replay", recordedOn(t, valkey, nil, command)).expectExit(2)

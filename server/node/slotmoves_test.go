@@ -107,7 +107,7 @@ func TestClientsDoNotNoticeThatSlotsMove(t *testing.T) {
 func TestSlotsMoveToValkeyAndBack(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	real := peer.StartValkey(t, []string{"cluster|migrateslots"}, "--cluster-enabled", "yes", "--enable-debug-command", "yes")
+	real := peer.Valkey.Start(t, "--cluster-enabled", "yes", "--enable-debug-command", "yes")
 	addrs := append(startGossiping(t, 1, nil), real)
 	pair(t, addrs)
 	ours, theirs := dial(t, addrs[0]), dial(t, addrs[1])

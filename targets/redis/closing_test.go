@@ -59,7 +59,7 @@ func forProducts(t *testing.T, test func(t *testing.T, product string)) {
 	testkit.Long(t)
 	t.Parallel()
 	peer.Binary(t)
-	peer.Valkey(t)
+	peer.Valkey.Binary(t)
 	for _, product := range []string{"redis", "valkey"} {
 		t.Run(product, func(t *testing.T) {
 			t.Parallel()

@@ -224,7 +224,7 @@ func TestSwitch(t *testing.T) {
 func TestFollowFlushedSlot(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	addr := peer.StartValkey(t, nil, append(quickReplicas, "--cluster-enabled", "yes")...)
+	addr := peer.Valkey.Start(t, append(quickReplicas, "--cluster-enabled", "yes")...)
 	source, target := &server{peer.Dial(t, addr), addr, t}, start(t)
 	source.Text("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 	testkit.Until(t, "the cluster is up", func() bool { return source.infoCluster("cluster_state") == "ok" })

@@ -55,9 +55,9 @@ func TestPieces(t *testing.T) {
 // TestPiecesOfExpiringFields copies a hash in which some fields have their own
 // expiry times.
 func TestPiecesOfExpiringFields(t *testing.T) {
-	source := &server{t: t, addr: peer.StartValkey(t, nil)}
+	source := &server{t: t, addr: peer.Valkey.Start(t)}
 	source.Conn = peer.Dial(t, source.addr)
-	target := &server{t: t, addr: peer.StartValkey(t, nil)}
+	target := &server{t: t, addr: peer.Valkey.Start(t)}
 	target.Conn = peer.Dial(t, target.addr)
 	if source.Value("COMMAND", "INFO", "HPEXPIREAT").Elems[0].Elems == nil {
 		t.Skip("the server does not support hash field expiry")

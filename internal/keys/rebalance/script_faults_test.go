@@ -32,7 +32,7 @@ func TestScriptMovesEveryDatabase(t *testing.T) {
 	cli := peer.CLI(t)
 	before := slot.Even(slot.DefaultCount, make([]slot.Node, 2))
 	valkey := func(t testing.TB, args ...string) string {
-		return peer.StartValkey(t, []string{"cluster|migrateslots"}, args...) // Valkey 9
+		return peer.Valkey.Start(t, args...) // Valkey 9
 	}
 	c := startLiveWith(t, valkey, before, "--cluster-databases", "4")
 	before.Nodes = c.nodes

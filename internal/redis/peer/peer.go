@@ -2,6 +2,8 @@
 // them. If none is installed, it skips the test. It also generates commands for
 // such tests, and runs slotbench's own servers within the test process.
 //
+// A test of what differs between servers runs on all of [Servers], with [Each].
+//
 // It shows the servers' logs when a test fails, forms clusters ([Cluster]), and repeats a manual
 // failover (Promote). Keep the default node timeout, or take [DetectionMillis] if the test waits
 // for a failure to be detected.
@@ -9,7 +11,6 @@ package peer
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,53 +33,6 @@ import (
 // startLimit is how long a server may take to start, to accept a connection or
 // to reply. It is generous, to allow for a busy machine.
 const startLimit = testkit.Timeout
-
-// Binary returns the path of a real redis-server: REDIS_SERVER, or the one in
-// PATH.
-func Binary(t testing.TB) string {
-	t.Helper()
-	return find(t, "redis-server", "REDIS_SERVER")
-}
-
-// find returns the path of a server. If the given environment variable is set,
-// it overrides the name. If the program is not installed, find skips the test.
-func find(t testing.TB, name, variable string) string {
-	t.Helper()
-	path, err := exec.LookPath(cmp.Or(os.Getenv(variable), name))
-	if err != nil {
-		t.Skipf("%s not found: %v; install it with scripts/peers or set %s", name, err, variable)
-	}
-	return path
-}
-
-// CLI returns the path of a real redis-cli: the one next to redis-server, or
-// else the one in PATH.
-func CLI(t testing.TB) string {
-	t.Helper()
-	beside := filepath.Join(filepath.Dir(Binary(t)), "redis-cli")
-	if _, err := os.Stat(beside); err == nil {
-		return beside
-	}
-	path, err := exec.LookPath("redis-cli")
-	if err != nil {
-		t.Skipf("redis-cli not found: %v; install it with scripts/peers", err)
-	}
-	return path
-}
-
-// Start starts a redis-server with the given options on a free port of 127.0.0.1
-// and returns its address. The server is killed when the test ends.
-func Start(t testing.TB, args ...string) (addr string) {
-	t.Helper()
-	return start(t, Binary(t), args)
-}
-
-// Valkey returns the path of a real valkey-server: VALKEY_SERVER, or the one in
-// PATH.
-func Valkey(t testing.TB) string {
-	t.Helper()
-	return find(t, "valkey-server", "VALKEY_SERVER")
-}
 
 // StartTwemproxy starts twemproxy before some servers, until the test ends. It skips
 // the test if the program is not installed.
@@ -133,18 +87,6 @@ func findDaemon(t testing.TB, name string) string {
 		t.Skipf("%s not found: %v; install it with scripts/peers", name, err)
 	}
 	return path
-}
-
-// StartValkey is like Start but starts a valkey-server. It skips the test if
-// the server does not have the given command.
-func StartValkey(t testing.TB, command []string, args ...string) (addr string) {
-	t.Helper()
-	path := Valkey(t)
-	addr = start(t, path, args)
-	if known := Dial(t, addr).Value(append([]string{"COMMAND", "INFO"}, command...)...); len(known.Elems) == 0 || len(known.Elems[0].Elems) == 0 {
-		t.Skipf("%s is too old: it has no %v", path, command)
-	}
-	return addr
 }
 
 func start(t testing.TB, binary string, args []string) (addr string) {

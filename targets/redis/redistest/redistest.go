@@ -41,7 +41,7 @@ func Launch(t testing.TB, nodes int, args ...string) targets.Cluster {
 func LaunchWith(t testing.TB, o redis.LaunchOptions) targets.Cluster {
 	t.Helper()
 	if o.Product == "valkey" {
-		o.Binary = peer.Valkey(t)
+		o.Binary = peer.Valkey.Binary(t)
 	} else {
 		o.Product, o.Binary = "redis", peer.Binary(t)
 	}

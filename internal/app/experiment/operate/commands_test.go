@@ -78,7 +78,7 @@ func TestTypedCommands(t *testing.T) {
 	}
 	bin := t.TempDir()
 	for name, program := range map[string]string{
-		"server": self, "redis-cli": peer.CLI(t), "redis-server": peer.Binary(t), "valkey-server": peer.Valkey(t),
+		"server": self, "redis-cli": peer.CLI(t), "redis-server": peer.Binary(t), "valkey-server": peer.Valkey.Binary(t),
 	} {
 		if err := os.Symlink(program, filepath.Join(bin, name)); err != nil {
 			t.Fatal(err)
