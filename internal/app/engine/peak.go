@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/streamspec"
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
@@ -52,12 +53,7 @@ func crowded(rec *results.Record) bool {
 }
 
 // usableCPUs returns how many threads can be busy all the time, within the cpuset and the quota.
-func usableCPUs(env *results.Environment) int {
-	if env.CPUQuota > 0 {
-		return min(env.CPUs, int(env.CPUQuota))
-	}
-	return env.CPUs
-}
+func usableCPUs(env *results.Environment) int { return host.WithinQuota(env.CPUs, env.CPUQuota) }
 
 // lacksCPUs reports whether CPUs are known to limit a closed loop, so that no other number of
 // connections need be tried. A server that loadgen did not start may be far behind a local tunnel.

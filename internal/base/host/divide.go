@@ -11,10 +11,12 @@ type Division struct {
 }
 
 // UsableCPUs returns how many threads can be busy all the time, within the cpuset and the quota.
-func (m Machine) UsableCPUs() int {
-	cpus := len(CPUsOf(m.Cores))
-	if m.CPUQuota > 0 {
-		return min(cpus, int(m.CPUQuota))
+func (m Machine) UsableCPUs() int { return WithinQuota(len(CPUsOf(m.Cores)), m.CPUQuota) }
+
+// WithinQuota returns how many of some CPUs can be busy all the time. A quota of 0 is none.
+func WithinQuota(cpus int, quota float64) int {
+	if quota > 0 {
+		return min(cpus, int(quota))
 	}
 	return cpus
 }
