@@ -1,7 +1,6 @@
 package workloads
 
 import (
-	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -17,20 +16,12 @@ import (
 // quarter, because callers add a quarter to the estimate. It must be at least a
 // third of the estimate.
 func TestFootprintsAgainstServers(t *testing.T) {
-	for _, variable := range []string{"REDIS_SERVER", "VALKEY_SERVER"} {
-		if variable == "VALKEY_SERVER" && os.Getenv(variable) == "" {
-			continue
+	peer.Each(t, peer.Servers, func(t *testing.T, s *peer.Server) {
+		server := peer.Dial(t, s.Start(t))
+		for _, name := range []string{"uniform", "session", "feed", "mixgraph", "twitter-12", "redis-spec-session-hash"} {
+			compareFootprint(t, server, name)
 		}
-		t.Run(variable, func(t *testing.T) {
-			if variable == "VALKEY_SERVER" {
-				t.Setenv("REDIS_SERVER", os.Getenv(variable))
-			}
-			server := peer.Dial(t, peer.Start(t))
-			for _, name := range []string{"uniform", "session", "feed", "mixgraph", "twitter-12", "redis-spec-session-hash"} {
-				compareFootprint(t, server, name)
-			}
-		})
-	}
+	})
 }
 
 func compareFootprint(t *testing.T, server *peer.Conn, name string) {

@@ -68,7 +68,7 @@ type clusterShape struct {
 func startForeignCluster(t *testing.T, s clusterShape) *foreignCluster {
 	t.Helper()
 	redisclient.Silence()
-	c := &foreignCluster{t: t, binary: realServer(t), mark: strconv.FormatUint(rand.Uint64(), 36)}
+	c := &foreignCluster{t: t, binary: peer.Binary(t), mark: strconv.FormatUint(rand.Uint64(), 36)}
 	if s.password != "" {
 		s.args = append(s.args, "--requirepass", s.password, "--masterauth", s.password)
 	}

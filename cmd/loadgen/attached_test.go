@@ -217,7 +217,7 @@ func (c *foreignCluster) checkUserMoveKept(state map[string]string, s int) {
 // say so, exit with 1, and print a command that restores the cluster.
 func TestAttachedClusterStaysAsItWas(t *testing.T) {
 	testkit.Long(t)
-	realServer(t)
+	peer.Binary(t)
 	all := os.Getenv("ATTACHED") != ""
 	if !all {
 		t.Parallel()

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/testkit"
 	"slotbench/targets/products"
 )
@@ -66,7 +67,7 @@ func TestMessagesArrive(t *testing.T) {
 					text = messages + strings.Replace(referenceReceivers, "channels: 4", "channels: 4, nodes: any", 1)
 				case products.Redis:
 					text, groups = messages+redisReceivers, 3
-					args = append(args, "--binary", realServer(t))
+					args = append(args, "--binary", peer.Binary(t))
 				}
 				t.Parallel()
 				p := start(t, append([]string{"run", "-w", workloadFile(t, text)}, args...)...)

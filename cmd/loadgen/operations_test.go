@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/testkit"
 	"slotbench/targets/products"
 )
@@ -80,7 +81,7 @@ func TestEveryKindOfOperation(t *testing.T) {
 				args := []string{"run", "-w", file, "--target", target, "--driver", by, "--nodes", "2", "--migrate", "40",
 					"--requests", "2000", "--timeout", testkit.Timeout.String(), "--warmup", "100ms", "-c", "8", "--format", "json", "--out", "run"}
 				if target == products.Redis {
-					args = append(args, "--binary", realServer(t))
+					args = append(args, "--binary", peer.Binary(t))
 				}
 				t.Parallel()
 				p := start(t, args...)
@@ -105,7 +106,7 @@ func TestEveryKindOfOperation(t *testing.T) {
 func TestForeignValuesAreFound(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	_, up := bringUp(t, "--target", products.Redis, "--binary", realServer(t), "--nodes", "1")
+	_, up := bringUp(t, "--target", products.Redis, "--binary", peer.Binary(t), "--nodes", "1")
 	c := clientOf(t, up.Addrs[0])
 	for n := range 50 {
 		if err := c.Set(t.Context(), fmt.Sprintf("theirs:key:%d", n), strings.Repeat("x", 100), 0).Err(); err != nil {

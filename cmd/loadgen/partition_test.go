@@ -21,7 +21,7 @@ import (
 func TestPartition(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	server := realServer(t)
+	server := peer.Binary(t)
 	for name, flags := range map[string][]string{
 		"redis":           {"--target", products.Redis, "--binary", server},
 		"redis with WAIT": {"--target", products.Redis, "--binary", server, "--wait-replicas", "1", "--wait-limit", "200ms"},

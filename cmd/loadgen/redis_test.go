@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
-	"os/exec"
 	"strconv"
 	"strings"
 	"sync"
@@ -26,21 +24,6 @@ import (
 	"slotbench/targets/products"
 )
 
-// realServer returns the path of a redis-server. If none is installed, it skips
-// the test.
-func realServer(t *testing.T) string {
-	t.Helper()
-	path := os.Getenv("REDIS_SERVER")
-	if path == "" {
-		path = "redis-server"
-	}
-	found, err := exec.LookPath(path)
-	if err != nil {
-		t.Skipf("redis-server not found: %v", err)
-	}
-	return found
-}
-
 func clientOf(t *testing.T, addr string) *redis.Client {
 	c := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: testkit.Timeout})
 	t.Cleanup(func() { _ = c.Close() })
@@ -52,7 +35,7 @@ func clientOf(t *testing.T, addr string) *redis.Client {
 func TestAttachedRedisStaysAsItWas(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	server := realServer(t)
+	server := peer.Binary(t)
 	for _, test := range []struct {
 		nodes, migrate int
 		driver         string
@@ -159,7 +142,7 @@ func TestStallShowsInResponseTimes(t *testing.T) {
 func TestReadsFromReplicas(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	p := start(t, "run", "--target", products.Redis, "--binary", realServer(t), "--nodes", "2", "--replicas", "1", "--migrate", "0",
+	p := start(t, "run", "--target", products.Redis, "--binary", peer.Binary(t), "--nodes", "2", "--replicas", "1", "--migrate", "0",
 		"--read-from", "replica", "--keys", "500", "--rate", "1000", "--duration", "500ms", "--warmup", "0s", "--format", "json", "--out", "run")
 	if code := p.wait(); code != exitOK {
 		t.Fatalf("exit %d:\n%s", code, p.stderr.String())

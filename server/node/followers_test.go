@@ -50,43 +50,42 @@ func change(c *peer.Conn, load *peer.Load, steps int) {
 // must have the node's data, after a single full sync.
 func TestFollowersHaveTheSameData(t *testing.T) {
 	testkit.LongButRaced(t)
-	eachRealServer(t, func(t *testing.T) {
-		for name, parameters := range map[string][]string{
-			"marked": {"repl-diskless-sync", "yes"}, "by length": {"repl-diskless-sync", "no"},
-		} {
-			t.Run(name, func(t *testing.T) {
-				addr := startNode(t, func(c *server.Config) {
-					c.Loops = 2
-					if err := c.SetParameter(parameters[0], parameters[1]); err != nil {
-						t.Fatal(err)
-					}
-				})
-				ours := peer.Dial(t, addr)
-				change(ours, peer.NewLoad(1, 50, ""), fewer(1000))
-				var working sync.WaitGroup
-				for seed := range uint64(2) {
-					c := peer.Dial(t, addr)
-					working.Go(func() { change(c, peer.NewLoad(2+seed, 50, ""), fewer(3000)) })
+	t.Parallel()
+	for name, parameters := range map[string][]string{
+		"marked": {"repl-diskless-sync", "yes"}, "by length": {"repl-diskless-sync", "no"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			addr := startNode(t, func(c *server.Config) {
+				c.Loops = 2
+				if err := c.SetParameter(parameters[0], parameters[1]); err != nil {
+					t.Fatal(err)
 				}
-				t.Cleanup(working.Wait)
-				theirs := startRealReplica(t, addr)
-				theirs.Await("master_link_status:up", "INFO", "replication")
-				working.Wait()
-				untilEqual(t, ours, theirs)
-
-				before := peer.NewLoad(9, 50, "")
-				for cut := range 3 {
-					change(ours, before, 200)
-					ours.Do("CLIENT", "KILL", "TYPE", "replica")
-					change(ours, before, 200)
-					ours.Await("sync_partial_ok:"+string(rune('1'+cut)), "INFO", "stats")
-				}
-				theirs.Await("master_link_status:up", "INFO", "replication")
-				untilEqual(t, ours, theirs)
-				ours.Await("sync_full:1\r\n", "INFO", "stats")
 			})
-		}
-	})
+			ours := peer.Dial(t, addr)
+			change(ours, peer.NewLoad(1, 50, ""), fewer(1000))
+			var working sync.WaitGroup
+			for seed := range uint64(2) {
+				c := peer.Dial(t, addr)
+				working.Go(func() { change(c, peer.NewLoad(2+seed, 50, ""), fewer(3000)) })
+			}
+			t.Cleanup(working.Wait)
+			theirs := startRealReplica(t, addr)
+			theirs.Await("master_link_status:up", "INFO", "replication")
+			working.Wait()
+			untilEqual(t, ours, theirs)
+
+			before := peer.NewLoad(9, 50, "")
+			for cut := range 3 {
+				change(ours, before, 200)
+				ours.Do("CLIENT", "KILL", "TYPE", "replica")
+				change(ours, before, 200)
+				ours.Await("sync_partial_ok:"+string(rune('1'+cut)), "INFO", "stats")
+			}
+			theirs.Await("master_link_status:up", "INFO", "replication")
+			untilEqual(t, ours, theirs)
+			ours.Await("sync_full:1\r\n", "INFO", "stats")
+		})
+	}
 }
 
 // In TestFollowersOfFollowers, real servers replicate from a node, which itself

@@ -43,43 +43,42 @@ const linked = "master_link_status:up"
 // the same data. Broken connections must not cause another full sync.
 func TestNodeFollowsRedis(t *testing.T) {
 	testkit.Long(t)
-	eachRealServer(t, func(t *testing.T) {
-		for _, diskless := range []string{"yes", "no"} {
-			t.Run("diskless "+diskless, func(t *testing.T) {
-				addr := startReal(t, "--repl-diskless-sync", diskless)
-				theirs := peer.Dial(t, addr)
-				change(theirs, peer.NewLoad(1, 50, ""), 2000)
-				var working sync.WaitGroup
-				for seed := range uint64(2) {
-					c := peer.Dial(t, addr)
-					working.Go(func() { change(c, peer.NewLoad(2+seed, 50, ""), 3000) })
-				}
-				first := startReplica(t, addr, nil)
-				ours := peer.Dial(t, first)
-				ours.Await(linked, "INFO", "replication")
-				behind := peer.Dial(t, startReplica(t, first, func(c *server.Config) { c.Replica.DisklessLoad = "on-empty-db" }))
-				behind.Await(linked, "INFO", "replication")
-				working.Wait()
-				untilEqual(t, ours, theirs)
-				untilEqual(t, behind, theirs)
-				load := peer.NewLoad(9, 50, "")
-				for cut := range 3 {
-					change(theirs, load, 100)
-					theirs.Do("CLIENT", "KILL", "TYPE", "replica")
-					change(theirs, load, 100)
-					theirs.Await(fmt.Sprintf("sync_partial_ok:%d\r\n", cut+1), "INFO", "stats")
-				}
-				untilEqual(t, ours, theirs)
-				untilEqual(t, behind, theirs)
-				theirs.Await("sync_full:1\r\n", "INFO", "stats")
-				ours.Await("sync_full:1\r\n", "INFO", "stats")
-				theirs.Do("SET", "last", "change")
-				if got := string(theirs.Do("WAIT", "1", "0")); got != ":1\r\n" {
-					t.Errorf("WAIT on the primary = %q, want 1", got)
-				}
-			})
-		}
-	})
+	t.Parallel()
+	for _, diskless := range []string{"yes", "no"} {
+		t.Run("diskless "+diskless, func(t *testing.T) {
+			addr := startReal(t, "--repl-diskless-sync", diskless)
+			theirs := peer.Dial(t, addr)
+			change(theirs, peer.NewLoad(1, 50, ""), 2000)
+			var working sync.WaitGroup
+			for seed := range uint64(2) {
+				c := peer.Dial(t, addr)
+				working.Go(func() { change(c, peer.NewLoad(2+seed, 50, ""), 3000) })
+			}
+			first := startReplica(t, addr, nil)
+			ours := peer.Dial(t, first)
+			ours.Await(linked, "INFO", "replication")
+			behind := peer.Dial(t, startReplica(t, first, func(c *server.Config) { c.Replica.DisklessLoad = "on-empty-db" }))
+			behind.Await(linked, "INFO", "replication")
+			working.Wait()
+			untilEqual(t, ours, theirs)
+			untilEqual(t, behind, theirs)
+			load := peer.NewLoad(9, 50, "")
+			for cut := range 3 {
+				change(theirs, load, 100)
+				theirs.Do("CLIENT", "KILL", "TYPE", "replica")
+				change(theirs, load, 100)
+				theirs.Await(fmt.Sprintf("sync_partial_ok:%d\r\n", cut+1), "INFO", "stats")
+			}
+			untilEqual(t, ours, theirs)
+			untilEqual(t, behind, theirs)
+			theirs.Await("sync_full:1\r\n", "INFO", "stats")
+			ours.Await("sync_full:1\r\n", "INFO", "stats")
+			theirs.Do("SET", "last", "change")
+			if got := string(theirs.Do("WAIT", "1", "0")); got != ":1\r\n" {
+				t.Errorf("WAIT on the primary = %q, want 1", got)
+			}
+		})
+	}
 }
 
 // TestNodesSwapRoles makes a replica the new primary of its old primary and

@@ -16,23 +16,6 @@ import (
 	"slotbench/server"
 )
 
-// eachRealServer runs a test with redis-server. If VALKEY_SERVER is set, it
-// also runs the test with that valkey-server. The test is parallel only if
-// VALKEY_SERVER is unset, because parallel tests cannot call t.Setenv.
-func eachRealServer(t *testing.T, test func(t *testing.T)) {
-	valkey := os.Getenv("VALKEY_SERVER")
-	if valkey == "" {
-		t.Parallel()
-	}
-	t.Run("redis", test)
-	if valkey != "" {
-		t.Run("valkey", func(t *testing.T) {
-			t.Setenv("REDIS_SERVER", valkey)
-			test(t)
-		})
-	}
-}
-
 // startRealReplica starts a real server that is a replica of the node at addr.
 func startRealReplica(t *testing.T, addr string, args ...string) *peer.Conn {
 	t.Helper()
@@ -190,20 +173,19 @@ func TestWaitCountsReplicas(t *testing.T) {
 // TestRedisAnswersWait checks WAIT with a real replica, which must acknowledge
 // a change at once when it is asked.
 func TestRedisAnswersWait(t *testing.T) {
-	eachRealServer(t, func(t *testing.T) {
-		addr := startNode(t, nil)
-		ours, theirs := peer.Dial(t, addr), startRealReplica(t, addr)
-		theirs.Await("master_link_status:up", "INFO", "replication")
-		for i := range 100 {
-			ours.Do("SET", "k", strconv.Itoa(i))
-			if got := string(ours.Do("WAIT", "1", "0")); got != ":1\r\n" {
-				t.Fatalf("WAIT = %q, want 1", got)
-			}
-			if got := theirs.Text("GET", "k"); got != strconv.Itoa(i) {
-				t.Fatalf("after WAIT the replica has %s, not %d", got, i)
-			}
+	t.Parallel()
+	addr := startNode(t, nil)
+	ours, theirs := peer.Dial(t, addr), startRealReplica(t, addr)
+	theirs.Await("master_link_status:up", "INFO", "replication")
+	for i := range 100 {
+		ours.Do("SET", "k", strconv.Itoa(i))
+		if got := string(ours.Do("WAIT", "1", "0")); got != ":1\r\n" {
+			t.Fatalf("WAIT = %q, want 1", got)
 		}
-	})
+		if got := theirs.Text("GET", "k"); got != strconv.Itoa(i) {
+			t.Fatalf("after WAIT the replica has %s, not %d", got, i)
+		}
+	}
 }
 
 // TestWritesNeedReplicas checks the parameter min-replicas-to-write: a node

@@ -227,10 +227,21 @@ func plan(t testing.TB, c targets.Cluster, n int) ([]targets.Move, []slot.Slot) 
 	return moves, slots
 }
 
+// TestMigrateUnderWrites moves slots in each way that each server has.
 func TestMigrateUnderWrites(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	c := redistest.Launch(t, 3)
+	for strategy, servers := range map[targets.Strategy][]*peer.Server{targets.KeyByKey: peer.Servers, targets.Atomic: peer.Newer} {
+		t.Run(string(strategy), func(t *testing.T) {
+			t.Parallel()
+			peer.Each(t, servers, func(t *testing.T, s *peer.Server) {
+				migrateUnderWrites(t, redistest.LaunchOn(t, s, redis.LaunchOptions{Nodes: 3}), strategy)
+			})
+		})
+	}
+}
+
+func migrateUnderWrites(t *testing.T, c targets.Cluster, strategy targets.Strategy) {
 	ctx := testkit.Context(t)
 	d, err := c.Describe(ctx)
 	if err != nil || d.Mode != "cluster" || !d.Launched || !d.Can.Migrate || !d.Can.Signal {
@@ -249,9 +260,10 @@ func TestMigrateUnderWrites(t *testing.T) {
 	var mu sync.Mutex
 	begun, ended := 0, 0
 	moved, err := c.Migrate(ctx, moves, targets.Migration{
-		Batch: 7,
-		Begin: func(targets.Move) { mu.Lock(); begun++; mu.Unlock() },
-		End:   func(targets.Moved) { mu.Lock(); ended++; mu.Unlock() },
+		Strategy: strategy,
+		Batch:    7,
+		Begin:    func(targets.Move) { mu.Lock(); begun++; mu.Unlock() },
+		End:      func(targets.Moved) { mu.Lock(); ended++; mu.Unlock() },
 	})
 	close(stop)
 	written := <-counts
@@ -265,7 +277,8 @@ func TestMigrateUnderWrites(t *testing.T) {
 		if done.Keys != keysEach || done.Bytes < keysEach*5 || done.Took <= 0 || done.Started.IsZero() {
 			t.Errorf("unexpected record of a moved slot: %+v", done)
 		}
-		if p := done.Phases; p.Snapshot.Took <= 0 || done.Took < p.Takeover.Began.Add(p.Takeover.Took).Sub(done.Started) {
+		// The phases of an atomic migration come from the servers' clocks, in milliseconds.
+		if p := done.Phases; strategy == targets.KeyByKey && (p.Snapshot.Took <= 0 || done.Took < p.Takeover.Began.Add(p.Takeover.Took).Sub(done.Started)) {
 			t.Errorf("the time of a slot does not cover its keys and its handover: %+v", done)
 		}
 	}

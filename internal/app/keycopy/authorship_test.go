@@ -73,17 +73,12 @@ func TestRestartedTargetWithOwnKeys(t *testing.T) {
 // target encodes differently, and dumps in another order.
 func TestOwnValuesInOtherEncodings(t *testing.T) {
 	testkit.Long(t)
-	binaries := []string{peer.Binary(t)}
-	if other := os.Getenv("VALKEY_SERVER"); other != "" {
-		binaries = append(binaries, other)
-	}
+	t.Parallel()
 	filled := start(t)
 	filled.fill(5)
-	for n, binary := range binaries {
-		t.Setenv("REDIS_SERVER", binary)
-		source := start(t)
-		t.Setenv("REDIS_SERVER", binaries[len(binaries)-1-n])
-		target := start(t, "--rdbcompression", "no", "--hash-max-listpack-entries", "0", "--zset-max-listpack-entries", "0")
+	for n, product := range peer.Servers {
+		source := startOf(t, product)
+		target := startOf(t, peer.Servers[(n+1)%len(peer.Servers)], "--rdbcompression", "no", "--hash-max-listpack-entries", "0", "--zset-max-listpack-entries", "0")
 		mustCopy(t, Running(filled.nodes()), source.nodes(), Options{})
 		large := []string{"SADD", "large"}
 		for i := range 60_000 {

@@ -46,6 +46,10 @@ type FeedOptions struct {
 // errRefused means that the server does not support something in the file.
 var errRefused = errors.New("the server that loads the file does not support everything in it: use the same product and version that wrote the file")
 
+// errMovedSlots means that the file has a command that only a node of a cluster executes.
+var errMovedSlots = errors.New("slots were moved or emptied since this log was rewritten, which only a node of a cluster can repeat: " +
+	"start its server on a copy of the folder, run SAVE, and take that dump")
+
 // Into loads the file into a server. The server must be empty and not part of a
 // cluster. Afterwards it is a primary, and deletes keys that have expired.
 func (l *FileLog) Into(ctx context.Context, server *nodes.Nodes, o FeedOptions) error {
@@ -276,6 +280,8 @@ func (r *replica) sendCommands(file io.Reader, sent *atomic.Int64) error {
 			multi = true
 		case name == "EXEC" || name == "DISCARD":
 			multi = false
+		case name == "CLUSTER" || name == "TRIMSLOTS":
+			return fmt.Errorf("%s: %w", name, errMovedSlots)
 		}
 		if multi {
 			continue

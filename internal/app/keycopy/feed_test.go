@@ -21,9 +21,9 @@ import (
 // write runs a load on a server that writes an append-only file, and returns
 // the server. If rewrites is true, the server also rewrites the file, which
 // creates several files and a dump.
-func write(t *testing.T, dir string, rewrites bool, args ...string) *peer.Conn {
+func write(t *testing.T, s *peer.Server, dir string, rewrites bool, args ...string) *peer.Conn {
 	t.Helper()
-	conn := peer.Dial(t, peer.Start(t, append([]string{"--dir", dir, "--appendonly", "yes"}, args...)...))
+	conn := peer.Dial(t, s.Start(t, append([]string{"--dir", dir, "--appendonly", "yes"}, args...)...))
 	load := peer.NewLoad(3, 40, "")
 	for half := range 2 {
 		var commands [][]string
@@ -50,9 +50,9 @@ func write(t *testing.T, dir string, rewrites bool, args ...string) *peer.Conn {
 }
 
 // into loads an append-only file into a new server, and returns that server.
-func into(t *testing.T, path string) (*peer.Conn, error) {
+func into(t *testing.T, s *peer.Server, path string) (*peer.Conn, error) {
 	t.Helper()
-	return feed(t, logAt(t, path))
+	return feed(t, s, logAt(t, path))
 }
 
 func logAt(t *testing.T, path string) *FileLog {
@@ -65,9 +65,9 @@ func logAt(t *testing.T, path string) *FileLog {
 	return NewFileLog(filepath.Base(path), found.Saves[0].Log())
 }
 
-func feed(t *testing.T, log *FileLog) (*peer.Conn, error) {
+func feed(t *testing.T, s *peer.Server, log *FileLog) (*peer.Conn, error) {
 	t.Helper()
-	addr := peer.Start(t)
+	addr := s.Start(t)
 	host, port, _ := strings.Cut(addr, ":")
 	number, err := strconv.Atoi(port)
 	if err != nil {
@@ -105,13 +105,15 @@ func TestLoadFiles(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			dir := t.TempDir()
-			written := write(t, dir, true, args...)
-			loaded, err := into(t, dir)
-			if err != nil {
-				t.Fatal(err)
-			}
-			same(t, written, loaded)
+			peer.Each(t, peer.Servers, func(t *testing.T, s *peer.Server) {
+				dir := t.TempDir()
+				written := write(t, s, dir, true, args...)
+				loaded, err := into(t, s, dir)
+				if err != nil {
+					t.Fatal(err)
+				}
+				same(t, written, loaded)
+			})
 		})
 	}
 }
@@ -122,7 +124,7 @@ func TestLoadOldFile(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
-	written := write(t, dir, false)
+	written := write(t, peer.Redis7, dir, false)
 	log := logAt(t, dir)
 	var text []byte
 	for _, name := range log.files {
@@ -138,7 +140,7 @@ func TestLoadOldFile(t *testing.T) {
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	loaded, err := feed(t, &FileLog{Name: "one", files: []string{path}})
+	loaded, err := feed(t, peer.Redis7, &FileLog{Name: "one", files: []string{path}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,8 +160,21 @@ func TestBadFiles(t *testing.T) {
 		if err := os.WriteFile(path, []byte(test.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := into(t, path); err == nil || !strings.Contains(err.Error(), test.want) {
+		if _, err := into(t, peer.Redis7, path); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: %v, want %q", name, err, test.want)
+		}
+	}
+}
+
+func TestLogOfMovedSlotsIsRefused(t *testing.T) {
+	t.Parallel()
+	for _, command := range []string{"TRIMSLOTS RANGES 1 0 2999", "CLUSTER FLUSHSLOT 7"} {
+		path := filepath.Join(t.TempDir(), "appendonly.aof")
+		if err := os.WriteFile(path, resp.AppendCommand(resp.AppendCommand(nil, "SET", "k", "v"), strings.Fields(command)...), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := into(t, peer.Redis7, path); !errors.Is(err, errMovedSlots) {
+			t.Errorf("%s: got %v, want %v", command, err, errMovedSlots)
 		}
 	}
 }

@@ -137,41 +137,43 @@ func awaitLastChange(t *testing.T, source, target *server) {
 func TestFollow(t *testing.T) {
 	testkit.LongButRaced(t)
 	t.Parallel()
-	source, target := start(t, quickReplicas...), start(t)
-	source.fill(11)
-	_, end := startFollowing(t, Running(source.nodes()), target, Options{})
-	for i := range 60 {
-		source.Value("DEL", "stream:"+strconv.Itoa(i))
-	}
-	source.fill(12)
-	source.Value("DEL", "many", "expires:3")
-	source.Value("RENAME", "few", "renamed")
-	source.Value("PEXPIREAT", "expires:4", "4000000000123")
-	source.Value("MULTI")
-	source.Value("SET", "in a transaction", "v")
-	source.Value("SELECT", "1")
-	source.Value("SET", "elsewhere", "v")
-	source.Value("EXEC")
-	source.Value("SELECT", "0")
-	awaitLastChange(t, source, target)
-	compare(t, source, target)
-	if got := target.Text("PEXPIRETIME", "expires:4"); got != "4000000000123" {
-		t.Errorf("expires:4 expires at %s, want 4000000000123", got)
-	}
-	source.Value("CLIENT", "KILL", "TYPE", "replica")
-	source.Value("SADD", "few", "after the cut")
-	awaitLastChange(t, source, target)
-	compare(t, source, target)
-	if full := source.infoField("sync_full"); full != "1" {
-		t.Errorf("%s full syncs, want 1: a dropped connection must resume with a partial sync", full)
-	}
-	source.Text("FLUSHALL")
-	source.Text("SET", "after", "v")
-	awaitLastChange(t, source, target)
-	testkit.Until(t, "the flushed keys are deleted", func() bool { return target.Text("DBSIZE") == "2" })
-	if s, err := end(); err != nil || s.Followed == 0 {
-		t.Errorf("copy returned %+v, %v; want followed changes and no error", s, err)
-	}
+	peer.Each(t, peer.Servers, func(t *testing.T, product *peer.Server) {
+		source, target := startOf(t, product, quickReplicas...), startOf(t, product)
+		source.fill(11)
+		_, end := startFollowing(t, Running(source.nodes()), target, Options{})
+		for i := range 60 {
+			source.Value("DEL", "stream:"+strconv.Itoa(i))
+		}
+		source.fill(12)
+		source.Value("DEL", "many", "expires:3")
+		source.Value("RENAME", "few", "renamed")
+		source.Value("PEXPIREAT", "expires:4", "4000000000123")
+		source.Value("MULTI")
+		source.Value("SET", "in a transaction", "v")
+		source.Value("SELECT", "1")
+		source.Value("SET", "elsewhere", "v")
+		source.Value("EXEC")
+		source.Value("SELECT", "0")
+		awaitLastChange(t, source, target)
+		compare(t, source, target)
+		if got := target.Text("PEXPIRETIME", "expires:4"); got != "4000000000123" {
+			t.Errorf("expires:4 expires at %s, want 4000000000123", got)
+		}
+		source.Value("CLIENT", "KILL", "TYPE", "replica")
+		source.Value("SADD", "few", "after the cut")
+		awaitLastChange(t, source, target)
+		compare(t, source, target)
+		if full := source.infoField("sync_full"); full != "1" {
+			t.Errorf("%s full syncs, want 1: a dropped connection must resume with a partial sync", full)
+		}
+		source.Text("FLUSHALL")
+		source.Text("SET", "after", "v")
+		awaitLastChange(t, source, target)
+		testkit.Until(t, "the flushed keys are deleted", func() bool { return target.Text("DBSIZE") == "2" })
+		if s, err := end(); err != nil || s.Followed == 0 {
+			t.Errorf("copy returned %+v, %v; want followed changes and no error", s, err)
+		}
+	})
 }
 
 func (s *server) infoField(name string) string {
@@ -224,8 +226,7 @@ func TestSwitch(t *testing.T) {
 func TestFollowFlushedSlot(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	addr := peer.Valkey.Start(t, append(quickReplicas, "--cluster-enabled", "yes")...)
-	source, target := &server{peer.Dial(t, addr), addr, t}, start(t)
+	source, target := startOf(t, peer.Valkey, append(quickReplicas, "--cluster-enabled", "yes")...), start(t)
 	source.Text("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 	testkit.Until(t, "the cluster is up", func() bool { return source.infoCluster("cluster_state") == "ok" })
 	for _, key := range []string{"{a}1", "{a}2", "b"} {

@@ -2,6 +2,7 @@ package keycopy
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/glob"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
@@ -34,7 +36,12 @@ type server struct {
 
 func start(t testing.TB, args ...string) *server {
 	t.Helper()
-	addr := peer.Start(t, args...)
+	return startOf(t, peer.Redis7, args...)
+}
+
+func startOf(t testing.TB, product *peer.Server, args ...string) *server {
+	t.Helper()
+	addr := product.Start(t, args...)
 	return &server{Conn: peer.Dial(t, addr), addr: addr, t: t}
 }
 
@@ -49,14 +56,19 @@ func (s *server) nodes() *nodes.Nodes {
 	return n
 }
 
-// pipeline sends commands in one write, and returns the number of error
-// replies.
+// pipeline sends commands in few writes, and returns the number of error replies. Nothing follows
+// a blocking command in its write, since Valkey 9.1 may then stop reading (valkey-io/valkey#4531).
 func pipeline(c *peer.Conn, commands [][]string) (failed int) {
-	c.Send(commands...)
-	for range commands {
-		if c.Receive()[0] == '-' {
-			failed++
+	blocks := func(words []string) bool { return keyspec.Named(words[0]).Is(keyspec.Waits) }
+	for len(commands) > 0 {
+		n := cmp.Or(slices.IndexFunc(commands, blocks)+1, len(commands))
+		c.Send(commands[:n]...)
+		for range n {
+			if c.Receive()[0] == '-' {
+				failed++
+			}
 		}
+		commands = commands[n:]
 	}
 	return failed
 }
@@ -145,23 +157,17 @@ func mustCopy(t *testing.T, from Source, to *nodes.Nodes, o Options) *Summary {
 	return s
 }
 
-// TestProducts copies between every pair of available servers: redis-server,
-// and the server in VALKEY_SERVER if that variable is set.
+// TestProducts copies between every pair of servers.
 func TestProducts(t *testing.T) {
 	testkit.Long(t)
-	binaries := []string{peer.Binary(t)}
-	if other := os.Getenv("VALKEY_SERVER"); other != "" {
-		binaries = append(binaries, other)
-	}
-	for _, from := range binaries {
-		t.Setenv("REDIS_SERVER", from)
-		source := start(t)
+	t.Parallel()
+	peer.Each(t, peer.Servers, func(t *testing.T, from *peer.Server) {
+		source := startOf(t, from)
 		source.fill(1)
 		keys, _ := source.Value("DBSIZE").Int()
-		for _, to := range binaries {
-			t.Run(filepath.Base(from)+" to "+filepath.Base(to), func(t *testing.T) {
-				t.Setenv("REDIS_SERVER", to)
-				target := start(t)
+		for _, to := range peer.Servers {
+			t.Run("to "+to.Name, func(t *testing.T) {
+				target := startOf(t, to)
 				s := mustCopy(t, Running(source.nodes()), target.nodes(), Options{Verify: true})
 				if s.Keys != keys || s.Verified.Same != keys {
 					t.Errorf("source has %d keys; copied %d, verified %+v; want all copied and equal", keys, s.Keys, s.Verified)
@@ -169,7 +175,7 @@ func TestProducts(t *testing.T) {
 				compare(t, source, target)
 			})
 		}
-	}
+	})
 }
 
 // TestClusters copies from a server to a cluster, and from the cluster to

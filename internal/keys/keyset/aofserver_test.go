@@ -182,40 +182,43 @@ func (l *load) serverKeys(server *peer.Conn) map[string]string {
 // TestAppendOnlyFileOfARealServer checks that an append-only file gives the same
 // keys and types as the server, whatever commands have changed them.
 func TestAppendOnlyFileOfARealServer(t *testing.T) {
-	seeds, commands := 3, 4000
-	if n, err := strconv.Atoi(os.Getenv("AOF_SEEDS")); err == nil {
-		seeds = n
-	}
-	for seed := range seeds {
-		folder := t.TempDir()
-		server := peer.Dial(t, peer.Start(t, "--appendonly", "yes", "--dir", folder, "--enable-debug-command", "yes"))
-		l := load{rand.New(rand.NewPCG(uint64(seed), 1)), 12}
-		const batch = 100
-		for i := 0; i < commands; i += batch {
-			var some [][]string
-			for range batch {
-				some = append(some, l.command())
+	t.Parallel()
+	peer.Each(t, peer.Servers, func(t *testing.T, s *peer.Server) {
+		seeds, commands := 3, 4000
+		if n, err := strconv.Atoi(os.Getenv("AOF_SEEDS")); err == nil {
+			seeds = n
+		}
+		for seed := range seeds {
+			folder := t.TempDir()
+			server := peer.Dial(t, s.Start(t, "--appendonly", "yes", "--dir", folder, "--enable-debug-command", "yes"))
+			l := load{rand.New(rand.NewPCG(uint64(seed), 1)), 12}
+			const batch = 100
+			for i := 0; i < commands; i += batch {
+				var some [][]string
+				for range batch {
+					some = append(some, l.command())
+				}
+				server.Send(some...)
+				for range some {
+					server.Receive() // the load includes commands that fail
+				}
+				migrate(server, l.random)
+				if i == commands/2 {
+					server.Text("BGREWRITEAOF") // the server replaces the old log with a dump and a new log
+				}
 			}
-			server.Send(some...)
-			for range some {
-				server.Receive() // the load includes commands that fail
+			for again := time.Tick(5 * time.Millisecond); !rewritten(server); {
+				<-again
 			}
-			migrate(server, l.random)
-			if i == commands/2 {
-				server.Text("BGREWRITEAOF") // the server replaces the old log with a dump and a new log
+			server.Text("DEBUG", "SLEEP", "0.01") // waits until keys with a time to live of a millisecond have expired
+			want := l.serverKeys(server)
+			compareLog(t, seed, folder+"/appendonlydir", want, Options{Threads: 1})
+			compareLog(t, seed, folder+"/appendonlydir", want, Options{Threads: 1, elementBytes: 1})
+			if t.Failed() {
+				return
 			}
 		}
-		for again := time.Tick(5 * time.Millisecond); !rewritten(server); {
-			<-again
-		}
-		server.Text("DEBUG", "SLEEP", "0.01") // waits until keys with a time to live of a millisecond have expired
-		want := l.serverKeys(server)
-		compareLog(t, seed, folder+"/appendonlydir", want, Options{Threads: 1})
-		compareLog(t, seed, folder+"/appendonlydir", want, Options{Threads: 1, elementBytes: 1})
-		if t.Failed() {
-			return
-		}
-	}
+	})
 }
 
 // rewritten reports whether no rewrite of the log is in progress.

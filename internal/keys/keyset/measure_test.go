@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/testkit"
 )
@@ -16,7 +17,7 @@ import (
 func TestSizesOfUnevenCollections(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	client, port := realServer(t)
+	client, port := realServer(t, peer.Redis7)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	err := client.Eval(ctx, `

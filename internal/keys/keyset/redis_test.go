@@ -18,11 +18,10 @@ import (
 	"slotbench/internal/testkit"
 )
 
-// realServer starts a redis-server that owns all slots. It skips the test if
-// redis-server is not installed.
-func realServer(t *testing.T) (client *redis.Client, port string) {
+// realServer starts a server that owns all slots.
+func realServer(t *testing.T, s *peer.Server) (client *redis.Client, port string) {
 	t.Helper()
-	addr := peer.Start(t, "--cluster-enabled", "yes")
+	addr := s.Start(t, "--cluster-enabled", "yes")
 	_, port, _ = net.SplitHostPort(addr)
 	client = redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: time.Minute, MaxRetries: -1})
 	t.Cleanup(func() { client.Close() })
@@ -49,7 +48,7 @@ func realServer(t *testing.T) (client *redis.Client, port string) {
 func TestSlotsOfARealServer(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	client, port := realServer(t)
+	client, port := realServer(t, peer.Redis7)
 	ctx, cancel := context.WithTimeout(context.Background(), testkit.Timeout)
 	defer cancel()
 	var keys bytes.Buffer
@@ -102,64 +101,66 @@ func TestSlotsOfARealServer(t *testing.T) {
 func TestEveryFormatOfARealServer(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	client, port := realServer(t)
-	ctx, cancel := context.WithTimeout(context.Background(), testkit.Timeout)
-	defer cancel()
-	pipe := client.Pipeline()
-	for i := range 3000 {
-		key := fmt.Sprintf("k:{%d}:%d", i%300, i)
-		switch i % 4 {
-		case 0:
-			pipe.Set(ctx, key, strings.Repeat("v", i%200), time.Duration(i%8)*time.Hour)
-		case 1:
-			pipe.HSet(ctx, key, "f", i, "g", i)
-		case 2:
-			pipe.RPush(ctx, key, 1, 2, 3)
-		default:
-			pipe.ZAdd(ctx, key, redis.Z{Score: 1, Member: "m"})
-		}
-	}
-	counts := make([]*redis.IntCmd, slot.DefaultCount)
-	for s := range counts {
-		counts[s] = pipe.ClusterCountKeysInSlot(ctx, s)
-	}
-	if _, err := pipe.Exec(ctx); err != nil {
-		t.Fatal(err)
-	}
-	folder := client.ConfigGet(ctx, "dir").Val()["dir"]
-	if err := client.Save(ctx).Err(); err != nil {
-		t.Fatal(err)
-	}
-	if err := client.ConfigSet(ctx, "appendonly", "yes").Err(); err != nil {
-		t.Fatal(err)
-	}
-	for again := time.Tick(10 * time.Millisecond); ; <-again {
-		info := client.Info(ctx, "persistence").Val()
-		if strings.Contains(info, "aof_rewrite_in_progress:0") && strings.Contains(info, "aof_rewrite_scheduled:0") {
-			break
-		}
-	}
-	if err := client.ConfigSet(ctx, "repl-diskless-sync-delay", "0").Err(); err != nil { // otherwise the server would wait for more replicas
-		t.Fatal(err)
-	}
-	url := "redis://127.0.0.1:" + port
-	for name, o := range map[string]Options{
-		folder + "/dump.rdb": {}, folder + "/appendonlydir": {}, url: {Sample: 3}, url + "/0": {Replication: true},
-	} {
-		s, err := Read(ctx, []string{name}, o)
-		if err != nil || s.Keys != 3000 {
-			t.Errorf("%s: %d keys, %v", name, s.Keys, err)
-			continue
-		}
-		for at, got := range s.Bins.BySlot(Keys, slot.DefaultCount) {
-			if want := counts[at].Val(); int64(got) != want {
-				t.Fatalf("%s: slot %d has %d keys, the server says %d", name, at, got, want)
+	peer.Each(t, peer.Servers, func(t *testing.T, server *peer.Server) {
+		client, port := realServer(t, server)
+		ctx, cancel := context.WithTimeout(context.Background(), testkit.Timeout)
+		defer cancel()
+		pipe := client.Pipeline()
+		for i := range 3000 {
+			key := fmt.Sprintf("k:{%d}:%d", i%300, i)
+			switch i % 4 {
+			case 0:
+				pipe.Set(ctx, key, strings.Repeat("v", i%200), time.Duration(i%8)*time.Hour)
+			case 1:
+				pipe.HSet(ctx, key, "f", i, "g", i)
+			case 2:
+				pipe.RPush(ctx, key, 1, 2, 3)
+			default:
+				pipe.ZAdd(ctx, key, redis.Z{Score: 1, Member: "m"})
 			}
 		}
-		for _, kind := range []rdb.Kind{rdb.String, rdb.Hash, rdb.List, rdb.SortedSet} {
-			if got := s.Values.Kind(kind).Keys; o.Sample == 0 && got != 750 {
-				t.Errorf("%s: got %d keys of type %s, want 750", name, got, kind)
+		counts := make([]*redis.IntCmd, slot.DefaultCount)
+		for s := range counts {
+			counts[s] = pipe.ClusterCountKeysInSlot(ctx, s)
+		}
+		if _, err := pipe.Exec(ctx); err != nil {
+			t.Fatal(err)
+		}
+		folder := client.ConfigGet(ctx, "dir").Val()["dir"]
+		if err := client.Save(ctx).Err(); err != nil {
+			t.Fatal(err)
+		}
+		if err := client.ConfigSet(ctx, "appendonly", "yes").Err(); err != nil {
+			t.Fatal(err)
+		}
+		for again := time.Tick(10 * time.Millisecond); ; <-again {
+			info := client.Info(ctx, "persistence").Val()
+			if strings.Contains(info, "aof_rewrite_in_progress:0") && strings.Contains(info, "aof_rewrite_scheduled:0") {
+				break
 			}
 		}
-	}
+		if err := client.ConfigSet(ctx, "repl-diskless-sync-delay", "0").Err(); err != nil { // otherwise the server would wait for more replicas
+			t.Fatal(err)
+		}
+		url := "redis://127.0.0.1:" + port
+		for name, o := range map[string]Options{
+			folder + "/dump.rdb": {}, folder + "/appendonlydir": {}, url: {Sample: 3}, url + "/0": {Replication: true},
+		} {
+			s, err := Read(ctx, []string{name}, o)
+			if err != nil || s.Keys != 3000 {
+				t.Errorf("%s: %d keys, %v", name, s.Keys, err)
+				continue
+			}
+			for at, got := range s.Bins.BySlot(Keys, slot.DefaultCount) {
+				if want := counts[at].Val(); int64(got) != want {
+					t.Fatalf("%s: slot %d has %d keys, the server says %d", name, at, got, want)
+				}
+			}
+			for _, kind := range []rdb.Kind{rdb.String, rdb.Hash, rdb.List, rdb.SortedSet} {
+				if got := s.Values.Kind(kind).Keys; o.Sample == 0 && got != 750 {
+					t.Errorf("%s: got %d keys of type %s, want 750", name, got, kind)
+				}
+			}
+		}
+	})
 }

@@ -41,9 +41,17 @@ func Launch(t testing.TB, nodes int, args ...string) targets.Cluster {
 func LaunchWith(t testing.TB, o redis.LaunchOptions) targets.Cluster {
 	t.Helper()
 	if o.Product == "valkey" {
-		o.Binary = peer.Valkey.Binary(t)
-	} else {
-		o.Product, o.Binary = "redis", peer.Binary(t)
+		return LaunchOn(t, peer.Valkey, o)
+	}
+	return LaunchOn(t, peer.Redis7, o)
+}
+
+// LaunchOn returns a launched target of the given server.
+func LaunchOn(t testing.TB, s *peer.Server, o redis.LaunchOptions) targets.Cluster {
+	t.Helper()
+	o.Product, o.Binary = "redis", s.Binary(t)
+	if s == peer.Valkey {
+		o.Product = "valkey"
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), startLimit)
 	defer cancel()
