@@ -73,9 +73,9 @@ p99<2ms; separate several with commas.`,
 	f.SortFlags = false
 	f.StringVar(&o.slo, "slo", "p99<2ms", "latency `limit` that a rate must meet")
 	f.Float64Var(&o.search.MaxErrorShare, "max-errors", search.DefaultMaxErrorShare, "`share` of a trial's requests that may fail; the report names all errors")
-	f.StringVar(&o.during, "during", "", "repeat each search during an operation; only migrate is supported")
-	f.IntVar(&o.search.Searches, "searches", search.DefaultSearches, "number of searches; their spread gives the interval")
-	f.Float64Var(&o.search.Resolution, "resolution", search.DefaultResolution, "largest difference between the highest passed and the lowest failed rate at the end of a search, as a share")
+	f.StringVar(&o.during, "during", "", "migrate: repeat each search while slots move")
+	f.IntVar(&o.search.Searches, "searches", search.DefaultSearches, "searches, which give the interval")
+	f.Float64Var(&o.search.Resolution, "resolution", search.DefaultResolution, "a search ends when a passed and a failed rate differ by at most this share")
 	f.DurationVar(&o.search.Trial, "trial", search.DefaultTrial, "how long each load is measured")
 	f.DurationVar(&o.search.Hold, "hold", 0, "how long the rate that was found must last; 0: no check (default: ten times --trial)")
 	f.IntVar(&o.search.CurvePoints, "curve", search.DefaultCurvePoints, "number of further trials for the curve of latency against load, or 0")

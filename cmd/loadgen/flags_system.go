@@ -36,7 +36,7 @@ func registerTarget(f *pflag.FlagSet, o *system.Options) {
 func registerServers(f *pflag.FlagSet, o *system.Options) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.IntVar(&o.Replicas, "replicas", 0, "number of replicas of each local node")
-		f.StringVar(&o.Binary, "binary", "", "`path` of the server to launch with local:… (default: from PATH)")
+		f.StringVar(&o.Binary, "binary", "", "`path` of the server for local:… (default: from PATH)")
 		f.BoolVar(&o.Emulated, "emulated", false, "with "+system.Those(system.Emulates, "and")+": one node that emulates a cluster")
 		registerAdminOffset(f, &o.AdminOffset)
 		registerServerArgs(f, &o.ServerArgs)
@@ -59,7 +59,7 @@ func registerNodes(f *pflag.FlagSet, o *system.Options) {
 }
 
 func registerServerArgs(f *pflag.FlagSet, args *[]string) {
-	f.StringArrayVar(args, "server-arg", nil, "`option` of the local servers, such as 'io-threads 4' or, with local:dragonfly, proactor_threads=4; may be repeated")
+	f.StringArrayVar(args, "server-arg", nil, "`option` of the local servers, such as 'io-threads 4' or Dragonfly's cache_mode=true; may be repeated")
 }
 
 func registerAdminOffset(f *pflag.FlagSet, offset *int) {

@@ -39,9 +39,9 @@ func newRoot(p *program) *cobra.Command {
 	o := &runCommand{program: p}
 	root := &cobra.Command{
 		Use:   "loadgen [SYSTEM…]",
-		Short: "Benchmark a Redis or Valkey server or cluster, also while slots migrate",
-		Long: `loadgen benchmarks a Redis or Valkey server or cluster: its throughput and
-latency, also during a slot migration or a failover, and its slot skew.
+		Short: "Benchmark Redis, Valkey or Dragonfly, also while slots migrate",
+		Long: `loadgen benchmarks Redis, Valkey or Dragonfly, single servers or clusters:
+throughput, p99, migration time and slot skew, as a table, Markdown or CSV.
 
 Without a subcommand it does the same as "loadgen run": it starts a reference
 cluster of 3 nodes on this machine, fills it, finds its peak throughput,
@@ -125,12 +125,12 @@ func shortHelp(shared *pflag.FlagSet) cli.Help {
 	return cli.Help{
 		Shared: shared,
 		Groups: []cli.Group{
-			{Title: "Target", Flags: []string{"target", "nodes", "cores", "replicas", "password-file", "allow-data", "dry-run"}},
+			{Title: "Target", Flags: []string{"target", "nodes", "cores", "replicas", "binary", "server-arg", "password-file", "allow-data", "dry-run"}},
 			{Title: "Workload", Flags: []string{"workload", "command", "keys", "value-size", "ratio"}},
 			{Title: "Load", Flags: []string{"rate", "connections", "pipeline", "duration", "requests"}},
 			{Title: "Changes during the load", Flags: []string{"migrate", "event"}},
 			{Title: "Comparison", Flags: []string{"runs", "gate"}},
-			{Title: "Output", Flags: []string{"out", "label", "format", "details"}},
+			{Title: "Output", Flags: []string{"out", "format"}},
 		},
 		Rare: []string{"curve", "assume", "without", "snapshot", "undo", "arrival"},
 	}
