@@ -159,7 +159,19 @@ func TestAForkBetweenTwoRequestsIsNamed(t *testing.T) {
 	fork := block{at: 2150 * ms, length: 30 * ms, cpu: 1, grows: map[string]int64{"total_forks": 1}, sets: map[string]int64{"latest_fork_usec": 30_000}}
 	d := scenario{nodes: []*model{{blocks: []block{fork}}}, perSec: 2}.diagnose(rand.New(rand.NewPCG(1, 1)))
 	if d.StallCount > 0 || !slices.Equal(kindsOf(d), []string{results.CauseFork}) || !strings.Contains(d.Causes[0].Text, "up to 30") {
-		t.Errorf("%d stalls, causes %+v; want only the fork", d.StallCount, d.Causes)
+		t.Fatalf("%d stalls, causes %+v; want only the fork", d.StallCount, d.Causes)
+	}
+	if label := d.Causes[0].Label; !strings.Contains(label, "fork") {
+		t.Errorf("the label %q does not name the fork", label)
+	}
+}
+
+func TestNoLabelIsACode(t *testing.T) {
+	settings := []string{"maxmemory-clients", "client-output-buffer-limit"}
+	for kind := range remedies {
+		if label := (&finding{kind: kind}).label(); strings.Contains(label, "-") && !slices.Contains(settings, label) {
+			t.Errorf("a summary would print %q", label)
+		}
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 // finding puts a large item of an account, or an incident, into words.
 type finding struct {
 	kind     string // of results.LatencyCause
-	what     string // a word or two; "" means the kind
+	what     string // a few words that reports print; "" means those for the kind
 	how      string // continues "stalls … while" or "periods in which"
 	evidence string // what the node reported
 
@@ -34,7 +34,18 @@ type finding struct {
 	longest  time.Duration // for a period, the longest wait that it explains
 }
 
-func (f *finding) label() string { return cmp.Or(f.what, f.kind) }
+// label names a finding for people. Reports print it in sentences, so it is never a code.
+func (f *finding) label() string { return cmp.Or(f.what, kindLabels[f.kind], f.kind) }
+
+// kindLabels has words for the kinds whose codes are none.
+var kindLabels = map[string]string{
+	results.CauseServerTask:    "server task",
+	results.CauseClientPause:   "client pause",
+	results.CauseLoadGenerator: "load generator",
+	results.CauseSlowNode:      "slow node",
+	results.CauseRoleChange:    "role change",
+	results.CauseFrozen:        "frozen process",
+}
 
 const (
 	fsyncText    = "it waited for the disk of its append-only file"

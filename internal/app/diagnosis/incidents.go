@@ -51,7 +51,7 @@ func (n *node) incidents() (all []*finding) {
 		add(finding{kind: results.CauseCommand, what: "replicas", command: "WAIT", how: how}, of(replicaWait))
 	}
 	if took := n.unmetFork(w); took >= notableStall {
-		add(finding{kind: results.CauseFork, what: "unmet", how: "forked, which stopped it for up to " + duration(took)}, of(forks))
+		add(finding{kind: results.CauseFork, what: "fork between requests", how: "forked, which stopped it for up to " + duration(took)}, of(forks))
 	}
 	add(finding{kind: results.CauseRestart, how: "restarted"}, of(restarts))
 	add(finding{kind: results.CauseRoleChange, how: "changed its role"}, of(roleChanges))
