@@ -68,12 +68,12 @@ evenly too. For comparison, the report shows
   - a lower bound that no such plan can beat;
   - the best balance that any distribution of whole slots can reach, with the
     slot and the hash tag that limit it;
-  - the result of valkey-cli --cluster rebalance, which looks only at the number
-    of slots. If that is more even than the tolerance demands, the plan aims for
-    the same.
+  - the result of --cluster rebalance in redis-cli and valkey-cli, which looks
+    only at the number of slots. If that is more even than the tolerance
+    demands, the plan aims for the same.
 
 --by selects what is balanced: bytes, keys, ops, slots, or several with commas;
-count is the rule of valkey-cli itself. The cost is in bytes if the input has
+count is that rule itself. The cost is in bytes if the input has
 them, otherwise in keys. A plan by recorded requests is made from two thirds of
 them, and scored on the rest; if its gain is within the noise, no slot moves.
 
@@ -160,7 +160,7 @@ func newPlan(p *program) *cobra.Command {
 		"weights of all nodes in order, added nodes last; or NODE=WEIGHT,... (default: 1)")
 	f.IntVar(&o.plan.Slots, "slots", int(slot.DefaultCount), "number of slots, a power of two from 1024 to 32768")
 	f.StringSliceVar(&o.by, "by", nil,
-		"what to balance: bytes, keys, ops, slots or count (as valkey-cli does); several are separated by commas (default: bytes "+
+		"what to balance: bytes, keys, ops, slots or count (as --cluster rebalance does); several are separated by commas (default: bytes "+
 			"if the input has them, else keys; ops with --monitor)")
 	cli.SetChoices(f, "by", "bytes", "keys", "ops", "slots", "count")
 	f.StringVar(&o.plan.ToleranceText, "tolerance", "1%", "how far a node may end above its fair share")

@@ -155,7 +155,7 @@ func TestPlanUsage(t *testing.T) {
 				"--pin", "9-1", "--addrs", "a", "--rate", "fast", "--window", "Mon", "--start", "now", "--emit", "magic", "--format", "xml", "--input", "rdbx", "--threads", "-1",
 			},
 			[]string{
-				"--nodes 0", "--add -1", "--remove 7", "--weights: 2 given", `--by "heat"`, "count is valkey-cli's", `--tolerance "x"`, `--contiguity "200%"`,
+				"--nodes 0", "--add -1", "--remove 7", "--weights: 2 given", `--by "heat"`, "count is the rule of", `--tolerance "x"`, `--contiguity "200%"`,
 				"--pin", "--addrs: 1 given", `--addrs "a"`, `--rate "fast"`, "--window", `--start "now"`, `--emit "magic"`, `--format "xml"`, `"rdbx"`, "--threads -1", "2 times",
 			},
 		},

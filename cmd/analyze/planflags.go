@@ -126,7 +126,7 @@ func (o *planOptions) validateMeasures(f *faults) {
 		case name == "count" && len(o.by) == 1:
 			o.plan.ByCount = true
 		case name == "count":
-			f.addf("--by count is valkey-cli's rule and cannot be combined; to balance slot counts together with other " +
+			f.addf("--by count is the rule of --cluster rebalance and cannot be combined; to balance slot counts together with other " +
 				"measures, use slots")
 		case m < 0:
 			f.addf("--by %q: want bytes, keys, ops, slots or count", name)

@@ -31,7 +31,7 @@ INPUT is as for analyze keys. Without one, --pattern generates the keys. Keys
 are kept in memory; --keys limits how many are read. Hash slots use hash tags;
 the other schemes hash the whole key.
 
-Hash slots are redistributed as valkey-cli --cluster rebalance does it.`
+Hash slots are redistributed by the rule of --cluster rebalance.`
 
 // schemesOptions holds the flags of analyze schemes.
 type schemesOptions struct {

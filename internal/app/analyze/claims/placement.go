@@ -31,7 +31,7 @@ var placementRows = []claimRow{
 	},
 	{
 		"ElastiCache and valkey-cli balance by slot count",
-		"valkey-cli's rule on 3 nodes + 1 whose first half of the slots is 10 times as heavy: counts and bytes afterwards " +
+		"--cluster rebalance on 3 nodes + 1 whose first half of the slots is 10 times as heavy: counts and bytes afterwards " +
 			"(that the rule here is the tool's is tested against redis-cli)", countRule,
 	},
 }
@@ -134,6 +134,6 @@ func countRule(_ context.Context, f figures) (Verdict, string) {
 	o := p.Assess(after)
 	counts := f.set("slots_max_over_mean", o.Imbalance[0])
 	bytes := f.set("bytes_max_over_mean", o.Imbalance[1])
-	return verdictOf(counts < 1.001 && bytes > 1.1), fmt.Sprintf("valkey-cli's rule ends at %.4f max/mean by slots and "+
+	return verdictOf(counts < 1.001 && bytes > 1.1), fmt.Sprintf("--cluster rebalance ends at %.4f max/mean by slots and "+
 		"%.4f by bytes: it does not look at bytes. (ElastiCache itself cannot be computed.)", counts, bytes)
 }

@@ -36,7 +36,7 @@ func (r *Report) ownNotices() (found notice.List) {
 		found.Add(r.OpsSample.tooFew())
 	}
 	if r.Tightened {
-		found.Addf(tightened, "valkey-cli's rule ends more even than --tolerance asks for, so the plan aims for the same: %s.", percentOver(r.Tolerance))
+		found.Addf(tightened, "balancing by count ends more even than --tolerance asks for, so the plan aims for the same: %s.", percentOver(r.Tolerance))
 	}
 	if r.Stopped {
 		found.Addf(searchStopped, "The search ended early: this is the best plan that was found so far.")

@@ -109,7 +109,7 @@ func (r *Report) summary() []human.Line {
 	}
 	mover := "The plan"
 	if r.byCount {
-		mover = "valkey-cli's rule"
+		mover = "Balancing by count"
 	}
 	cost := fmt.Sprintf("%s, which is %s of all", r.amount(r.Plan.Moved), human.Percent(r.Plan.MovedShare))
 	if r.costUnknown {
@@ -267,11 +267,12 @@ func (r *Report) duration() string {
 // FormatTime formats a time in its own time zone.
 func FormatTime(t time.Time) string { return t.Format("Mon 2006-01-02 15:04:05 MST") }
 
-// comparison compares the plan with the rule of valkey-cli, and with the lower bound.
+// comparison compares the plan with balancing by count, and with the lower bound.
 func (r *Report) comparison() human.Section {
-	t := human.NewTable("", "before", "this plan", "valkey-cli").Named("plans")
+	t := human.NewTable("", "before", "this plan", "by count").Named("plans")
+	names := []string{"before", "this plan", "valkey-cli"} // released in CSV
 	for i, o := range []*Outcome{&r.Before, &r.Plan, &r.Counted} {
-		t.PutHidden(report.Data("name", t.Columns[i+1].Head).With("skew_ratio", ratioData(o.Worst())).With("ranges", o.Ranges).
+		t.PutHidden(report.Data("name", names[i]).With("skew_ratio", ratioData(o.Worst())).With("ranges", o.Ranges).
 			With("moved_slots", o.SlotsMoved).With("moved_share", o.MovedShare), report.InUnit("moved", o.Moved, r.CostUnit))
 	}
 	add := func(name string, cell func(*Outcome) string) {
@@ -292,7 +293,7 @@ func (r *Report) comparison() human.Section {
 		notes = append(notes, human.Item("for several measures, even the best plan may move far more than the bound, which counts only "+
 			"what overfull nodes must lose, whether or not other nodes have room for it"))
 	}
-	return human.Section{Title: "Compared with valkey-cli's rule, which balances the number of slots", Table: t, Notes: notes}
+	return human.Section{Title: "Compared with --cluster rebalance, which balances the number of slots", Table: t, Notes: notes}
 }
 
 // numbering returns a table of the nodes' numbers, addresses and ids. It is

@@ -163,7 +163,7 @@ func (r *WhatIfReport) Document() *human.Document {
 	notes := []human.Line{
 		human.Item("slot skew: the load of the fullest node, divided by its fair share"),
 		human.Item("floor: no distribution of whole slots gets below this"),
-		human.Item("by count: valkey-cli's rule, which gives every node as many slots"),
+		human.Item("by count: the rule of --cluster rebalance, with equal numbers of slots"),
 	}
 	if len(r.Rows) > 0 && r.Rows[0].OpsSample != nil {
 		notes = append(notes, human.Item(r.Rows[0].OpsSample.method()))
