@@ -6,7 +6,7 @@ type Migration struct {
 	Asked             int         `json:"asked"`
 	From              string      `json:"from"`
 	To                string      `json:"to"`
-	Strategy          string      `json:"strategy"` // key-by-key, atomic, pushed
+	Strategy          string      `json:"strategy"` // key-by-key, atomic, pushed; if Observed, also mixed or ""
 	Batch             int         `json:"batch"`    // keys moved by one command; 0: the servers decide
 	Keys              int64       `json:"keys"`
 	Bytes             int64       `json:"bytes"` // of keys and values; -1 if the target does not report them
@@ -71,10 +71,12 @@ type Observation struct {
 	Ranges            []SlotRange `json:"ranges"`             // the slots that moved
 	ResolutionSeconds float64     `json:"resolution_seconds"` // uncertainty of its start and its end
 	// StartUnseen is set if keys may have moved before the first sign of it: the migration
-	// was atomic, or was under way when the measurement began.
+	// was atomic and no node told its start, or was under way when the measurement began.
 	StartUnseen       bool `json:"start_unseen"`
 	Unfinished        bool `json:"unfinished"`         // slots were still moving when the load ended
 	DuplicatesChecked bool `json:"duplicates_checked"` // the other nodes were searched for keys of its slots
+	// LogError says why the nodes' lists of atomic migrations could not be read, if the start is unseen.
+	LogError string `json:"log_error,omitempty"`
 }
 
 // WhyLonger says why the migration may have taken longer than the run saw. It returns "" if
@@ -82,10 +84,12 @@ type Observation struct {
 func (o *Observation) WhyLonger() string {
 	switch {
 	case o == nil:
+	case o.LogError != "":
+		return "the nodes did not tell when the migration began (" + o.LogError + ")"
 	case o.StartUnseen && o.Unfinished:
 		return "neither the start nor the end of the migration was seen"
 	case o.StartUnseen:
-		return "the start of the migration could not be seen, only the change of owners"
+		return "the migration began before the measurement, or only the change of owners could be seen"
 	case o.Unfinished:
 		return "slots were still moving when the load ended"
 	}

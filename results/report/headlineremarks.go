@@ -121,10 +121,27 @@ func (c *column) migrationText() string {
 	if rec.Migrations[0].Strategy != "" {
 		text += ", " + methodText(rec)
 	}
+	if margin := observedMargin(rec); margin > coarseShare*c.figure("migration").Value {
+		text += "; timed only to ± " + human.Seconds(margin)
+	}
 	if pause := c.figure("pause"); pause.Known {
 		text += "; pause " + assessedText(pause)
 	}
 	return text
+}
+
+// coarseShare is the share of a migration time from which the table shows its resolution.
+const coarseShare = 0.05
+
+// observedMargin returns the seconds by which the time of others' migrations may be off. Those
+// that were seen in part give a lower bound, which needs no margin.
+func observedMargin(rec *results.Record) (seconds float64) {
+	for _, m := range rec.Migrations {
+		if m.Observed != nil && m.Observed.WhyLonger() == "" {
+			seconds += m.Observed.ResolutionSeconds
+		}
+	}
+	return seconds
 }
 
 // unmovedText says why no slot migrated, or returns "" if none was meant to.

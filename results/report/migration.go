@@ -109,7 +109,7 @@ func phasesText(m results.Migration) string {
 
 // observedText says how many slots somebody else moved, and in what time.
 func observedText(m results.Migration) string {
-	text := "somebody else moved " + human.Counted(m.Slots, "slot")
+	text := "somebody else moved " + slotsText(m)
 	switch seen := m.Observed; {
 	case seen.WhyLonger() == "":
 		return fmt.Sprintf("%s in %s (± %s)", text, human.Seconds(m.Seconds), human.Seconds(seen.ResolutionSeconds))
@@ -131,15 +131,19 @@ func duplicatesChecked(m results.Migration) bool {
 	return m.Observed == nil || m.Observed.DuplicatesChecked
 }
 
+// slotsText says how many slots moved, and of how many if those were more.
+func slotsText(m results.Migration) string {
+	if m.Asked != m.Slots {
+		return human.Count(m.Slots) + " of " + human.Counted(m.Asked, "slot")
+	}
+	return human.Counted(m.Slots, "slot")
+}
+
 func movedText(m results.Migration) string {
 	if m.Observed != nil {
 		return clauses(observedText(m), m.From+" → "+m.To, m.Strategy, "seen from "+human.Seconds(m.AtSeconds)+" on")
 	}
-	slots := human.Counted(m.Slots, "slot")
-	if m.Asked != m.Slots {
-		slots = human.Count(m.Slots) + " of " + human.Counted(m.Asked, "slot")
-	}
-	text := slots + ", " + human.Counted(m.Keys, "key")
+	text := slotsText(m) + ", " + human.Counted(m.Keys, "key")
 	if m.Bytes >= 0 {
 		text += ", " + human.Bytes(m.Bytes)
 	}

@@ -429,7 +429,8 @@ func (n *Nodes) atomicMover(ctx context.Context) (RangeMover, error) {
 			return err
 		}
 		for kind, answer := range answers {
-			can[i][kind] = answer.Err() == nil
+			_, err := n.noteList(node, kind, answer)
+			can[i][kind] = err == nil
 		}
 		return nil
 	})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"slotbench/internal/redis/slot"
 )
@@ -60,16 +61,26 @@ func (n *Nodes) Transits(ctx context.Context) ([]Transit, error) {
 // Redis's.
 var listMigrations = [][]any{{"CLUSTER", "GETSLOTMIGRATIONS"}, {"CLUSTER", "MIGRATION", "STATUS", "ALL"}}
 
-// migrationFields holds the names of the fields that describe an atomic
-// migration, and the states in which it has ended. The first entry is for
-// Valkey and the second for Redis, where a failed migration starts again by
-// itself.
-var migrationFields = [2]struct {
-	slots, from, to, name string
-	ended                 []string
-}{
-	{"slot_ranges", "source_node", "target_node", "name", []string{"success", "cancelled", "failed"}},
-	{"slots", "source", "dest", "id", []string{"completed", "canceled"}},
+// taskFields holds the names of the fields that describe an atomic migration,
+// and the states in which it has ended.
+type taskFields struct {
+	slots, from, to, name, endTime string
+	timeUnit                       time.Duration
+	moved                          string // the state after the handover
+	ended                          []string
+}
+
+// migrationFields has an entry for each of listMigrations. In Redis, a failed
+// migration starts again by itself.
+var migrationFields = [2]taskFields{
+	{"slot_ranges", "source_node", "target_node", "name", "last_update_time", time.Second, "success", []string{"success", "cancelled", "failed"}},
+	{"slots", "source", "dest", "id", "end_time", time.Millisecond, "completed", []string{"completed", "canceled"}},
+}
+
+// transit returns the slots and nodes of a task.
+func (f taskFields) transit(task map[string]string) (Transit, error) {
+	ranges, err := slot.ParseRanges(task[f.slots], slot.DefaultCount)
+	return Transit{Slots: ranges, From: task[f.from], To: task[f.to], Task: task[f.name]}, err
 }
 
 // atomicMigrations returns the atomic migrations in which a node takes part. It
@@ -93,11 +104,11 @@ func (n node) atomicMigrations(ctx context.Context) ([]Transit, error) {
 			if slices.Contains(fields.ended, task["state"]) {
 				continue
 			}
-			ranges, err := slot.ParseRanges(task[fields.slots], slot.DefaultCount)
+			transit, err := fields.transit(task)
 			if err != nil {
 				return nil, fmt.Errorf("node %s: atomic migrations: %w", n.Addr(), err)
 			}
-			all = append(all, Transit{Slots: ranges, From: task[fields.from], To: task[fields.to], Task: task[fields.name]})
+			all = append(all, transit)
 		}
 		break // a node that knows both commands returns the same migrations for either
 	}

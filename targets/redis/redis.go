@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/launch"
 	"slotbench/targets/nodes"
@@ -49,6 +50,11 @@ var (
 // CloseSlots ends several unfinished moves together, which may wait for each other.
 func (c *cluster) CloseSlots(ctx context.Context, open []nodes.Transit) error {
 	return c.Nodes.CloseSlots(ctx, open, false)
+}
+
+// MigrationLog returns the atomic migrations that some primaries list.
+func (c *cluster) MigrationLog(ctx context.Context, primaries []slot.Node) ([]nodes.LoggedMigration, error) {
+	return c.Nodes.MigrationLog(ctx, primaries)
 }
 
 // Describe returns the description of the target.

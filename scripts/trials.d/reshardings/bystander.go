@@ -24,8 +24,7 @@ const bystanderUsage = `Changes a cluster of three nodes while loadgen run measu
   failover   a replica takes over, which is no migration
 
 The run must report exactly the slots that changed owner, and lost writes only where
-there are some. It must time redis-cli within a second, and say that it has not seen
-the start of an atomic migration.
+there are some. It must time redis-cli within a second, and name an atomic migration.
 
 ` + trial.ServerHelp
 
@@ -120,7 +119,7 @@ func (c *change) judge(record *results.Record, changed []int, seconds float64, t
 	switch {
 	case m.Observed.Unfinished:
 		return trial.Verdict(errors.New("the change outlasted the run: lengthen -duration"))
-	case !slices.Equal(reported, changed), m.Observed.StartUnseen != c.atomic:
+	case !slices.Equal(reported, changed), m.Observed.StartUnseen, (m.Strategy == "atomic") != c.atomic:
 		return fmt.Errorf("the run has observed %+v", m.Observed)
 	case record.Integrity == nil || record.Integrity.Keys == 0 || (m.Lost+m.Doubled > 0) != c.loses:
 		return fmt.Errorf("the read-back has found %+v", record.Integrity)

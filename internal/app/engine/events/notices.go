@@ -10,6 +10,7 @@ var (
 	pauseProbeKeysLeft  = notice.Define("pause_probe_keys_left", notice.Warning)
 	migrationNotReached = notice.Define("migration_not_reached", notice.Warning, "migration", "pause")
 	migrationObserved   = notice.Define("migration_observed", notice.Warning)
+	migrationAborted    = notice.Define("migration_aborted", notice.Warning)
 	migrationPartlySeen = notice.Define("migration_partly_seen", notice.Warning, "migration")
 	eventNotReached     = notice.Define("event_not_reached", notice.Warning)
 	eventOutlastedLoad  = notice.Define("event_outlasted_load", notice.Warning)

@@ -37,6 +37,10 @@ func (f *filler) fillObserved() {
 			f.notices.Addf(migrationPartlySeen, "the migration time is a lower bound: %s", why)
 		}
 	}
+	if n := f.runner.others.Aborted(); n > 0 {
+		f.notices.Addf(migrationAborted, "%s by somebody else failed or ended with a cancellation: the totals include that time, the migration time does not",
+			human.Counted(n, "atomic migration"))
+	}
 	if n := len(ObservedSlots(f.out.Migrations...)); n > 0 {
 		f.notices.Addf(migrationObserved, "somebody else moved %s during the measurement, which the totals include", human.Counted(n, "slot"))
 	}

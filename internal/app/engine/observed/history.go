@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
+	"slotbench/targets/nodes"
 )
 
 // quietTime ends a migration. Movers pause for a second or so between two nodes or two
@@ -31,13 +32,17 @@ type history struct {
 	migrations []*Migration
 	current    *Migration // has shown a sign within quietTime; no slot need have moved yet
 	lastSign   time.Time
-	handedOver bool    // the last reading showed a new owner
-	calm       *period // since the last migration
-	pending    *period // follows current.during, and joins it if another slot moves
+	lastGoing  time.Time // when only an atomic migration that the nodes list kept current from ending
+	handedOver bool      // the last reading showed a new owner
+	calm       *period   // since the last migration, without the trail
+	trail      trail
+	log        atomicLog
 }
 
 func newHistory(own []slot.Slot, onlyKeyByKey bool) *history {
-	h := &history{own: make([]bool, slot.DefaultCount), calm: newPeriod(), pending: newPeriod()}
+	h := &history{own: make([]bool, slot.DefaultCount), calm: newPeriod()}
+	h.trail.scratch = newPeriod()
+	h.log.ended = map[string]nodes.LoggedMigration{}
 	h.onlyKeyByKey = onlyKeyByKey
 	for _, s := range own {
 		h.own[s] = true
@@ -45,7 +50,7 @@ func newHistory(own []slot.Slot, onlyKeyByKey bool) *history {
 	return h
 }
 
-// add takes a reading, with the requests that have ended since the last one. The view is nil
+// add takes a reading, with the requests that have ended since the last slice. The view is nil
 // if it could not be read. add returns the id of a node that has given slots away, or "".
 func (h *history) add(now time.Time, view *clusternodes.View, requests *period) (source string) {
 	if h.lastReading.IsZero() {
@@ -56,18 +61,17 @@ func (h *history) add(now time.Time, view *clusternodes.View, requests *period) 
 		h.lastView = now
 		h.lastReading = now
 	}
-	requests.from = h.lastReading
-	requests.until = now
+	h.trail.add(now, requests)
+	recent := h.trail.since(h.lastReading)
 	moves, open := h.changes(view)
-	open = open || requests.redirects.Ask > 0
+	open = open || recent.redirects.Ask > 0
 	if open || len(moves) > 0 {
 		if h.current == nil {
-			h.begin(now, requests.longest)
+			h.begin(now, recent.longest)
 		}
 		h.current.keyByKey = h.current.keyByKey || open
 		h.lastSign = now
 	}
-	h.pending.absorb(requests)
 	if len(moves) > 0 {
 		h.current.add(moves, h.lastView, now)
 		source = moves[0].from.ID
@@ -79,20 +83,32 @@ func (h *history) add(now time.Time, view *clusternodes.View, requests *period) 
 			delete(h.stale, m.slot)
 		}
 	}
-	switch {
-	case h.current == nil:
-		h.calm.absorb(h.pending)
-	case len(moves) > 0 || h.handedOver: // requests that a handover has held end after it
-		h.current.during.absorb(h.pending)
-	case view != nil && now.Sub(h.lastSign) >= quietTime:
-		h.end()
-	}
-	h.handedOver = len(moves) > 0
 	h.lastReading = now
 	if view != nil {
 		h.lastView = now
 	}
+	if h.current != nil {
+		h.follow(now, len(moves) > 0, view != nil)
+	}
+	h.handedOver = len(moves) > 0
 	return source
+}
+
+// follow continues or ends the current migration after a reading.
+func (h *history) follow(now time.Time, moved, viewed bool) {
+	isQuiet := viewed && now.Sub(later(h.lastSign, h.lastGoing)) >= quietTime
+	if moved || h.handedOver { // requests that a handover has held end after it
+		h.current.released = now
+		isQuiet = false
+	}
+	if isQuiet || now.Sub(h.log.askedAt) >= quietTime {
+		h.log.update(now, h.own)
+	}
+	if isQuiet && len(h.log.goingAt(now, h.current)) > 0 {
+		h.lastGoing = now
+	} else if isQuiet {
+		h.end()
+	}
 }
 
 // changes returns the slots that others have moved since the last view, and whether they have one open.
@@ -118,29 +134,49 @@ func (h *history) changes(view *clusternodes.View) (moves []move, open bool) {
 // before that, which shows as the stall of a request.
 func (h *history) begin(now time.Time, stall time.Duration) {
 	h.current = &Migration{
-		firstSign: now, lead: max(now.Sub(h.lastView)/2, stall), keyByKey: h.onlyKeyByKey, underWay: h.lastView.Equal(h.firstView),
-		firstGap: h.surveyGap, moved: map[slot.Slot]bool{}, before: h.calm, during: newPeriod(), after: newPeriod(),
+		firstSign: now, lead: max(now.Sub(h.lastView)/2, stall), quietUntil: h.lastView, underWay: h.lastView.Equal(h.firstView),
+		firstRequests: h.lastReading, firstGap: h.surveyGap, moved: map[slot.Slot]bool{}, before: h.calm, during: newPeriod(), after: newPeriod(),
 	}
 }
 
-// end ends the current migration, or drops it if no slot has moved.
+// end ends the current migration, or drops it if no slot has moved or is being copied.
 func (h *history) end() {
-	if m := h.current; len(m.moved) > 0 {
-		h.migrations = append(h.migrations, m)
-		h.calm = m.after
-	}
-	h.calm.absorb(h.pending)
+	m := h.current
 	h.current = nil
-}
-
-// finish is called after the last reading.
-func (h *history) finish() {
-	if h.current == nil {
+	going := h.log.goingAt(h.lastView, m)
+	if len(m.moved) == 0 && len(going) == 0 {
 		return
 	}
-	if h.lastView.Sub(h.lastSign) < idleInterval {
-		h.current.unfinished = true
-		h.current.during.absorb(h.pending)
+	for _, task := range going {
+		m.addCopying(task, h.last, h.own)
 	}
-	h.end()
+	notBefore := h.firstView
+	if n := len(h.migrations); n > 0 {
+		notBefore = h.migrations[n-1].ended
+	}
+	m.keyByKey = m.keyByKey || (h.onlyKeyByKey && !h.log.forbidden())
+	m.timeBySigns()
+	m.timeByLog(h.log.behind(m), going, notBefore, h.lastView)
+	if m.startUnseen && !m.atomic && h.log.err != nil {
+		m.logError = h.log.err.Error()
+	}
+	h.trail.settle(m.before, func(s slice) bool { return !s.until.After(m.firstRequests) })
+	h.trail.settle(m.during, func(s slice) bool { return m.unfinished || s.from.Before(m.released) })
+	h.migrations = append(h.migrations, m)
+	h.calm = m.after
+}
+
+// finish is called after the last reading. If the nodes list atomic migrations, it asks for
+// those that have shown no sign yet.
+func (h *history) finish(nodesList bool) {
+	if h.current != nil {
+		h.current.unfinished = h.lastView.Sub(h.lastSign) < idleInterval
+	} else if nodesList {
+		h.begin(h.lastReading, 0)
+	}
+	if h.current != nil {
+		h.log.update(h.lastReading, h.own)
+		h.end()
+	}
+	h.trail.settle(h.calm, func(slice) bool { return true })
 }

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
+	"slotbench/targets/nodes"
 )
 
 // viewOf returns the view of the nodes a, b, c…, separated by "|". Each is a primary with
@@ -41,6 +42,7 @@ func viewOf(text string) *clusternodes.View {
 // seconds have passed. "=" repeats a view. Slot 9 is the run's own.
 func observe(views string, onlyKeyByKey bool) (events []results.Event, migrations []results.Migration) {
 	h := newHistory([]slot.Slot{9}, onlyKeyByKey)
+	h.log.ask = func() ([]nodes.LoggedMigration, error) { return nil, nil }
 	c := newCollector(2, h.own)
 	origin := time.Unix(1e9, 0)
 	var view *clusternodes.View
@@ -52,7 +54,7 @@ func observe(views string, onlyKeyByKey bool) (events []results.Event, migration
 		c.RecordBatch(1, &request.Batch{Items: make([]request.Item, 999), Done: int64(i) * 1e6})
 		h.add(origin.Add(time.Duration(i)*time.Second), view, c.take())
 	}
-	h.finish()
+	h.finish(false)
 	for _, m := range h.migrations {
 		event, migration := m.Record(origin, slices.Repeat([]int64{1}, 10))
 		events = append(events, event)

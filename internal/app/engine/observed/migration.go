@@ -11,28 +11,43 @@ import (
 	"slotbench/internal/base/hdr"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 // Migration is a series of moves without a long pause.
 type Migration struct {
 	moved        map[slot.Slot]bool
+	copying      int          // slots of atomic migrations that were still going at the end
 	from, to     []string     // addresses
 	sourcesOwned []slot.Range // the slots of the sources before their first move
 
+	quietUntil          time.Time     // the last view before firstSign
 	firstSign, lastMove time.Time     // of the readings that showed them
 	lead                time.Duration // by which the start is taken to precede firstSign
 	firstGap            time.Duration // for which its first slot may have been open unseen
 	lastGap             time.Duration // between lastMove and the view before it
 
 	keyByKey   bool // otherwise the keys may have been copied unseen, before the first sign
+	atomic     bool // the nodes list all of its slots in atomic migrations
+	mixed      bool // they list some
 	underWay   bool // when the measurement began
 	unfinished bool // when it ended
 
-	before, during, after *period
+	// Its one start and end are set when it is over.
+	began, ended time.Time
+	resolution   time.Duration
+	startUnseen  bool
+	logError     string // why the nodes did not tell the start
+
+	// The requests that ended between these times are in it. They include what is uncertain of its
+	// start and end, since a fork and a handover stall the requests just there.
+	firstRequests, released time.Time
+	before, during, after   *period
 }
 
 // add notes moves that took place between two views.
@@ -42,17 +57,37 @@ func (m *Migration) add(moves []move, since, now time.Time) {
 			continue // it has moved on, or another node's view lags
 		}
 		m.moved[one.slot] = true
-		if addr := one.from.Addr(); !slices.Contains(m.from, addr) {
-			m.from = append(m.from, addr)
-			m.sourcesOwned = append(m.sourcesOwned, one.from.Owned...)
-		}
-		if addr := one.to.Addr(); !slices.Contains(m.to, addr) {
-			m.to = append(m.to, addr)
-		}
+		m.addNodes(one.from, one.to)
 	}
 	m.lastMove = now
 	m.lastGap = now.Sub(since)
 }
+
+// addCopying notes an atomic migration that has not handed its slots over.
+func (m *Migration) addCopying(task nodes.LoggedMigration, view *clusternodes.View, own []bool) {
+	for s := range slot.In(task.Slots) {
+		if !own[s] && !m.moved[s] {
+			m.copying++
+		}
+	}
+	from, knowsSource := view.Primary(task.From)
+	to, knowsDestination := view.Primary(task.To)
+	if knowsSource && knowsDestination {
+		m.addNodes(&from, &to)
+	}
+}
+
+func (m *Migration) addNodes(from, to *clusternodes.Primary) {
+	if addr := from.Addr(); !slices.Contains(m.from, addr) {
+		m.from = append(m.from, addr)
+		m.sourcesOwned = append(m.sourcesOwned, from.Owned...)
+	}
+	if addr := to.Addr(); !slices.Contains(m.to, addr) {
+		m.to = append(m.to, addr)
+	}
+}
+
+func (m *Migration) hasMoved(s slot.Slot) bool { return m.moved[s] }
 
 // Slots returns the slots that have moved, in ascending order.
 func (m *Migration) Slots() []slot.Slot { return slices.Sorted(maps.Keys(m.moved)) }
@@ -61,19 +96,12 @@ func (m *Migration) Slots() []slot.Slot { return slices.Sorted(maps.Keys(m.moved
 // sent bySlot requests to each slot. The p99 is only in the event's windows.
 func (m *Migration) Record(origin time.Time, bySlot []int64) (results.Event, results.Migration) {
 	seen := &results.Observation{
-		StartUnseen: m.underWay || !m.keyByKey, Unfinished: m.unfinished, ResolutionSeconds: max(m.lead, m.firstGap-m.lead, m.lastGap).Seconds(),
+		StartUnseen: m.startUnseen, Unfinished: m.unfinished, ResolutionSeconds: m.resolution.Seconds(), LogError: m.logError,
 		Ranges: lists.Map(slot.Ranges(m.Slots()), func(r slot.Range) results.SlotRange { return results.SlotRange{int(r.First), int(r.Last)} }),
 	}
-	began := m.firstSign
-	if !seen.StartUnseen {
-		began = began.Add(-m.lead)
-	}
 	out := results.Migration{
-		Slots: len(m.moved), Asked: len(m.moved), From: strings.Join(m.from, ", "), To: strings.Join(m.to, ", "), Keys: -1, Bytes: -1,
-		AtSeconds: max(0, began.Sub(origin).Seconds()), Seconds: m.lastMove.Sub(began).Seconds(), Observed: seen,
-	}
-	if m.keyByKey {
-		out.Strategy = string(targets.KeyByKey)
+		Slots: len(m.moved), Asked: len(m.moved) + m.copying, From: strings.Join(m.from, ", "), To: strings.Join(m.to, ", "), Keys: -1, Bytes: -1,
+		AtSeconds: max(0, m.began.Sub(origin).Seconds()), Seconds: m.ended.Sub(m.began).Seconds(), Strategy: m.strategy(), Observed: seen,
 	}
 	during := m.during.window(origin)
 	if during != nil {
@@ -85,17 +113,30 @@ func (m *Migration) Record(origin time.Time, bySlot []int64) (results.Event, res
 	}
 	return results.Event{
 		Name: "observed migration", Kind: string(timeline.Migrate), Observed: true, Outcome: results.EventDone,
-		Target: out.From + " → " + out.To, Detail: fmt.Sprintf("%s from %s to %s", human.Counted(out.Slots, "slot"), out.From, out.To),
+		Target: out.From + " → " + out.To, Detail: fmt.Sprintf("%s from %s to %s", human.Counted(out.Asked, "slot"), out.From, out.To),
 		AtSeconds: out.AtSeconds, Seconds: out.Seconds, PauseMillis: out.PauseMillis, PauseResolution: out.PauseResolution,
 		Before: m.before.window(origin), During: during, After: m.after.window(origin),
 	}, out
+}
+
+// strategy returns how the slots moved, or "" if that was not seen.
+func (m *Migration) strategy() string {
+	switch {
+	case m.atomic:
+		return string(targets.Atomic)
+	case m.mixed:
+		return "mixed"
+	case m.keyByKey:
+		return string(targets.KeyByKey)
+	}
+	return ""
 }
 
 // exposed estimates how many requests could have met a pause of one source. MIGRATE blocks the
 // whole node, while an atomic handover may hold only the writes to its slots.
 func (m *Migration) exposed(bySlot []int64) float64 {
 	slots, requests := maps.Keys(m.moved), m.during.writes
-	if m.keyByKey {
+	if m.keyByKey && !m.atomic {
 		slots, requests = slot.In(m.sourcesOwned), m.during.requests
 	}
 	var sent int64
@@ -104,7 +145,7 @@ func (m *Migration) exposed(bySlot []int64) float64 {
 			sent += bySlot[s]
 		}
 	}
-	return float64(requests) * float64(sent) / float64(max(1, lists.Sum(bySlot))) / float64(len(m.from))
+	return float64(requests) * float64(sent) / float64(max(1, lists.Sum(bySlot))) / float64(max(1, len(m.from)))
 }
 
 // Outside returns the response times before, between and after all migrations of a measurement.

@@ -10,15 +10,20 @@ import (
 	"slotbench/results"
 )
 
-// period holds the requests that ended between two readings.
+// period holds the requests that ended between two times.
 type period struct {
+	counts
+	response *hdrhistogram.Histogram
+}
+
+// counts is a period without its response times.
+type counts struct {
 	from, until      time.Time
 	requests, errors int64
 	writes           int64 // estimated from the first request of each batch
 	unanswered       int64
 	longest          time.Duration
 	redirects        results.Redirects
-	response         *hdrhistogram.Histogram
 }
 
 // histogramDigits gives percentiles to 1 %, with histograms small enough to merge at each reading.
@@ -34,23 +39,28 @@ func (p *period) time(nanos, n int64) {
 	_ = p.response.RecordValues(min(max(nanos, 0), results.MaxNanos), n) // cannot fail within the range
 }
 
-// absorb adds the period that follows, and empties it.
-func (p *period) absorb(next *period) {
-	if p.from.IsZero() {
-		p.from = next.from
+// add adds the counts that follow.
+func (c *counts) add(next counts) {
+	if c.from.IsZero() {
+		c.from = next.from
 	}
 	if !next.until.IsZero() {
-		p.until = next.until
+		c.until = next.until
 	}
-	p.requests += next.requests
-	p.errors += next.errors
-	p.writes += next.writes
-	p.unanswered += next.unanswered
-	p.longest = max(p.longest, next.longest)
-	p.redirects.Moved += next.redirects.Moved
-	p.redirects.Ask += next.redirects.Ask
-	p.redirects.TryAgain += next.redirects.TryAgain
-	p.redirects.Requests += next.redirects.Requests
+	c.requests += next.requests
+	c.errors += next.errors
+	c.writes += next.writes
+	c.unanswered += next.unanswered
+	c.longest = max(c.longest, next.longest)
+	c.redirects.Moved += next.redirects.Moved
+	c.redirects.Ask += next.redirects.Ask
+	c.redirects.TryAgain += next.redirects.TryAgain
+	c.redirects.Requests += next.redirects.Requests
+}
+
+// absorb adds the period that follows, and empties it.
+func (p *period) absorb(next *period) {
+	p.add(next.counts)
 	if next.requests > 0 {
 		p.response.Merge(next.response)
 		next.response.Reset()
@@ -157,7 +167,7 @@ func (c *collector) RecordBatch(worker int, b *request.Batch) {
 	s.period.time(b.Done-b.Due, n)
 }
 
-// take returns the requests since the last call. Another period must absorb them before the next.
+// take returns the requests since the last call. The caller must empty the period before the next.
 func (c *collector) take() *period {
 	for i := range c.shards {
 		s := &c.shards[i]

@@ -2,9 +2,12 @@
 // measures what they cost its requests. It needs only the slot map and the redirects, so it
 // works on managed services, and it changes nothing.
 //
+// An atomic migration shows only its handover. Its start and end come from the nodes' own
+// lists, which are read while slots move and once when the load has ended.
+//
 // A migration is noticed after it has begun, and known to be over only after a quiet time,
-// which is too late for the recorder's windows. The requests are therefore collected from
-// one reading of the slot map to the next, and added up once the reading's place is known:
+// which is too late for the recorder's windows. The requests are therefore kept in short
+// slices of time, and added up once a slice's place is known:
 //
 //	readings  |     |     |  |  |  |  |  |  |     |
 //	signs                 x  x     x
@@ -17,10 +20,12 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 // The times between two readings, each of which is one CLUSTER NODES on one node. Together
@@ -45,6 +50,11 @@ type Watch struct {
 	Replaced func(node int, after time.Time)
 }
 
+// migrationLogger is a cluster whose nodes may list their atomic migrations.
+type migrationLogger interface {
+	MigrationLog(ctx context.Context, primaries []slot.Node) ([]nodes.LoggedMigration, error)
+}
+
 var _ request.BatchSink = (*Watch)(nil)
 
 // NewWatch returns a Watch that ignores the slots that the run moves itself.
@@ -61,21 +71,47 @@ func (w *Watch) Run(ctx context.Context, loadOver <-chan struct{}) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer w.survey.asking.Wait()
 	defer cancel()
-	wait := func(d time.Duration, wake <-chan struct{}) (goesOn bool) {
+	w.history.log.ask = func() ([]nodes.LoggedMigration, error) { return w.migrationLog(ctx) }
+	ticks := time.NewTicker(busyInterval)
+	defer ticks.Stop()
+	for goesOn := true; goesOn; {
+		w.read(ctx)
+		ticks.Reset(busyInterval)
+		goesOn = w.awaitReading(ticks.C, loadOver)
+	}
+	w.read(ctx)
+	w.history.finish(slices.Contains(w.target.About.Can.Strategies, targets.Atomic))
+}
+
+// awaitReading waits until the next reading is due, and cuts the requests into slices meanwhile.
+// It returns false when the load is over.
+func (w *Watch) awaitReading(ticks <-chan time.Time, loadOver <-chan struct{}) bool {
+	var redirected <-chan struct{} // nil until the first tick, which spaces the readings
+	for waited := busyInterval; ; waited += busyInterval {
 		select {
 		case <-loadOver:
 			return false
-		case <-wake:
-		case <-time.After(d):
+		case <-redirected:
+			return true
+		case <-ticks:
 		}
-		return true
+		if w.history.current != nil || waited >= idleInterval {
+			return true
+		}
+		w.history.trail.add(time.Now(), w.take())
+		redirected = w.redirected
 	}
-	for goesOn := true; goesOn; {
-		w.read(ctx)
-		goesOn = wait(busyInterval, nil) && (w.history.current != nil || wait(idleInterval-busyInterval, w.redirected))
+}
+
+// migrationLog returns the atomic migrations that the primaries of the last view list.
+func (w *Watch) migrationLog(ctx context.Context) ([]nodes.LoggedMigration, error) {
+	cluster, can := w.target.Cluster.(migrationLogger)
+	if !can || w.history.last == nil {
+		return nil, nil
 	}
-	w.read(ctx)
-	w.history.finish()
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	return cluster.MigrationLog(ctx, lists.Map(w.history.last.Primaries, func(p clusternodes.Primary) slot.Node { return p.Node }))
 }
 
 // read adds a reading to the history.
@@ -141,3 +177,6 @@ func (w *Watch) Emptied(node int) bool {
 
 // Migrations returns what was observed. Call it after Run has returned.
 func (w *Watch) Migrations() []*Migration { return w.history.migrations }
+
+// Aborted counts the atomic migrations that failed or were cancelled. Call it after Run has returned.
+func (w *Watch) Aborted() int { return w.history.log.abortedSince(w.history.firstView) }

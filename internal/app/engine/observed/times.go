@@ -1,0 +1,91 @@
+package observed
+
+import (
+	"slices"
+	"time"
+
+	"slotbench/internal/redis/slot"
+	"slotbench/targets/nodes"
+)
+
+// timeBySigns takes the start and the end from the readings.
+func (m *Migration) timeBySigns() {
+	m.began = m.firstSign
+	m.ended = m.lastMove
+	m.resolution = max(m.lead, m.firstGap-m.lead, m.lastGap)
+	m.startUnseen = m.underWay || !m.keyByKey
+	if !m.startUnseen {
+		m.began = m.began.Add(-m.lead)
+	}
+}
+
+// timeByLog corrects the times by the atomic migrations that are done, and those still going at
+// the last view. The migration counts from notBefore at the earliest.
+func (m *Migration) timeByLog(done, going []nodes.LoggedMigration, notBefore, lastView time.Time) {
+	if len(done)+len(going) == 0 {
+		return
+	}
+	m.atomic = !slices.ContainsFunc(m.Slots(), func(s slot.Slot) bool {
+		return !slices.ContainsFunc(done, func(task nodes.LoggedMigration) bool { return task.Holds(s) })
+	})
+	m.mixed = !m.atomic && m.keyByKey
+	start, end := extent(slices.Concat(done, going))
+	switch {
+	case len(going) > 0:
+		m.unfinished = true
+		end = nodes.Moment{Earliest: lastView, Latest: lastView}
+	case m.atomic: // the views narrow down a timestamp in whole seconds
+		m.unfinished = false
+		end.Latest = earlier(end.Latest, later(m.lastMove, end.Earliest))
+		end.Earliest = later(end.Earliest, earlier(m.lastMove.Add(-m.lastGap), end.Latest))
+		m.released = earlier(m.released, end.Latest.Add(busyInterval))
+	default:
+		end = nodes.Moment{Earliest: m.lastMove, Latest: m.lastMove}
+	}
+	if start.Latest.After(end.Earliest) { // within one second of Valkey's: it took anything from 0 to all of that time
+		start.Latest = start.Earliest.Add(end.Latest.Sub(start.Earliest) / 2)
+		end.Earliest = start.Latest
+	}
+	if m.atomic {
+		m.firstRequests = start.Earliest
+		m.startUnseen = false
+		m.resolution = 0
+	} else {
+		m.firstRequests = earlier(m.firstRequests, start.Earliest)
+		start = nodes.Moment{Earliest: earlier(start.Earliest, m.began), Latest: earlier(start.Latest, m.began)}
+	}
+	m.startUnseen = m.startUnseen || start.Earliest.Before(notBefore)
+	startMargin, endMargin := start.Latest.Sub(start.Earliest)/2, end.Latest.Sub(end.Earliest)/2
+	m.resolution += startMargin + endMargin
+	m.began = start.Earliest.Add(startMargin)
+	m.ended = end.Earliest.Add(endMargin)
+	if m.startUnseen || m.unfinished { // a lower bound holds only what is certain
+		m.began = later(start.Latest, notBefore)
+		m.ended = end.Earliest
+	}
+	m.ended = later(m.ended, m.began)
+}
+
+// extent returns the first start and the last end of some migrations.
+func extent(tasks []nodes.LoggedMigration) (began, ended nodes.Moment) {
+	began = tasks[0].Began
+	for _, task := range tasks {
+		began = nodes.Moment{Earliest: earlier(began.Earliest, task.Began.Earliest), Latest: earlier(began.Latest, task.Began.Latest)}
+		ended = nodes.Moment{Earliest: later(ended.Earliest, task.Ended.Earliest), Latest: later(ended.Latest, task.Ended.Latest)}
+	}
+	return began, ended
+}
+
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

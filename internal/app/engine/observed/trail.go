@@ -1,0 +1,89 @@
+package observed
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"slotbench/internal/base/hdr"
+)
+
+// maxSlices limits a trail. It keeps the last minute as it came, or an hour to about 2 % of each slice's age.
+const maxSlices = 600
+
+// trail holds, in the order of time, the requests that are not yet known to be in a migration or outside.
+type trail struct {
+	slices  []slice
+	until   time.Time // the end of the last slice that was added
+	scratch *period   // empty between calls
+}
+
+// slice is a period that takes little memory.
+type slice struct {
+	counts
+	bars []hdrhistogram.Bar
+}
+
+// cut returns a period as a slice, and empties it.
+func (p *period) cut() slice {
+	s := slice{p.counts, hdr.Bars(p.response)}
+	p.counts = counts{}
+	p.response.Reset()
+	return s
+}
+
+// append adds the slice that follows.
+func (p *period) append(s slice) {
+	p.add(s.counts)
+	for _, bar := range s.bars {
+		_ = p.response.RecordValues(bar.From, bar.Count) // cannot fail: it comes from the same range
+	}
+}
+
+// add takes the requests that have ended since the last call, and empties their period.
+func (t *trail) add(now time.Time, requests *period) {
+	requests.from = t.until
+	requests.until = now
+	if t.until.IsZero() {
+		requests.from = now
+	}
+	t.until = now
+	t.slices = append(t.slices, requests.cut())
+	if len(t.slices) > maxSlices {
+		t.thin()
+	}
+}
+
+// thin joins the two neighbours that are shortest for their age.
+func (t *trail) thin() {
+	best, least := 0, math.Inf(1)
+	for i, next := range t.slices[1:] {
+		from := t.slices[i].from
+		if share := next.until.Sub(from).Seconds() / t.until.Sub(from).Seconds(); share < least {
+			best, least = i, share
+		}
+	}
+	t.scratch.append(t.slices[best])
+	t.scratch.append(t.slices[best+1])
+	t.slices = slices.Replace(t.slices, best, best+2, t.scratch.cut())
+}
+
+// since returns the counts of the slices that end after a time.
+func (t *trail) since(at time.Time) (sum counts) {
+	for _, s := range t.slices {
+		if s.until.After(at) {
+			sum.add(s.counts)
+		}
+	}
+	return sum
+}
+
+// settle moves the oldest slices to a period, for as long as they belong there.
+func (t *trail) settle(p *period, belongs func(slice) bool) {
+	for len(t.slices) > 0 && belongs(t.slices[0]) {
+		p.append(t.slices[0])
+		t.slices = t.slices[1:]
+	}
+}
