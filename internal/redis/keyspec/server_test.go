@@ -2,7 +2,6 @@ package keyspec
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,27 +12,11 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// servers runs a test on each available server: redis-server in PATH, and the
-// programs in REDIS_SERVER and VALKEY_SERVER.
-func servers(t *testing.T, run func(*testing.T, *peer.Conn)) {
-	named := map[string]string{"PATH": "redis-server"}
-	for _, variable := range []string{"REDIS_SERVER", "VALKEY_SERVER"} {
-		if binary := os.Getenv(variable); binary != "" {
-			named[variable] = binary
-		}
-	}
-	for name, binary := range named {
-		t.Run(name, func(t *testing.T) {
-			t.Setenv("REDIS_SERVER", binary)
-			run(t, peer.Dial(t, peer.Start(t)))
-		})
-	}
-}
-
 // The table must contain every command of a server. The positions of the keys
 // and the effects must agree with the server.
 func TestTableAgainstServers(t *testing.T) {
-	servers(t, func(t *testing.T, server *peer.Conn) {
+	peer.Each(t, peer.Servers, func(t *testing.T, s *peer.Server) {
+		server := peer.Dial(t, s.Start(t))
 		for _, c := range server.Value("COMMAND").Elems {
 			const subcommands = 9
 			checkCommand(t, server, c)
@@ -53,7 +36,8 @@ var examples = []string{
 }
 
 func TestExamplesAgainstServers(t *testing.T) {
-	servers(t, func(t *testing.T, server *peer.Conn) {
+	peer.Each(t, peer.Servers, func(t *testing.T, s *peer.Server) {
+		server := peer.Dial(t, s.Start(t))
 		for _, example := range examples {
 			compareKeys(t, server, strings.Fields(strings.ReplaceAll(example, `""`, "\x00")), nil)
 		}
@@ -139,9 +123,9 @@ func differs(c *Command, key Key, has func(string) bool, readonly bool) string {
 	changes := !readonly && (has("update") || has("insert") || has("delete"))
 	e := key.Effect
 	switch {
-	case c.Name == "XREADGROUP" || c.Name == "PFDEBUG":
-		// The server reports these commands as reads, although they
-		// change a stream's group or an encoding.
+	case c.Name == "XREADGROUP" || c.Name == "PFDEBUG" || c.Name == "HGETEX":
+		// Some servers report these commands as reads, although they
+		// change a stream's group, an encoding or the TTLs of fields.
 		return ""
 	case e.Has(Writes) != changes:
 		return fmt.Sprintf("the table has Writes = %t", e.Has(Writes))

@@ -78,6 +78,7 @@ var table = []Command{
 	{Name: "INCRBY", specs: key(rdb.String, fills), Traits: Quick, Change: Counts, Syntax: "key step", Form: "{key} {by}"},
 	{Name: "DECRBY", specs: key(rdb.String, fills), Change: Counts, Syntax: "key step", Form: "{key} {by}"},
 	{Name: "INCRBYFLOAT", specs: key(rdb.String, fills), Change: Counts, Syntax: "key step"},
+	{Name: "INCREX", specs: key(rdb.String, fills|Expires), Traits: AtOption | Quick, Change: Counts, Syntax: "key options"},
 	{Name: "PFADD", specs: key(rdb.String, fills), Change: Sketches, Syntax: "key each text"},
 	{Name: "BITFIELD", specs: key(rdb.String, edits)}, // BITFIELD with only GET does not create the key
 	{Name: "GETDEL", specs: key(rdb.String, removes), Traits: ReturnsValues | Frees, evidence: nullIsMiss,
@@ -227,12 +228,20 @@ var table = []Command{
 		Syntax: "key options"},
 	{Name: "XSETID", specs: key(rdb.Stream, edits), Change: Delivers},
 	{Name: "XACK", specs: key(rdb.Stream, edits), Traits: Consumes, Change: Acknowledges},
-	{Name: "XCLAIM XAUTOCLAIM", specs: key(rdb.Stream, edits), Traits: Consumes, Change: Delivers},
+	{Name: "XCLAIM XAUTOCLAIM XNACK", specs: key(rdb.Stream, edits), Traits: Consumes, Change: Delivers},
 	{Name: "XCFGSET", specs: key(rdb.Stream, edits)},
+	{Name: "XIDMPRECORD", specs: key(rdb.Stream, edits), Traits: Internal},
 	{Name: "XGROUP|CREATE XGROUP|SETID XGROUP|DESTROY XGROUP|CREATECONSUMER XGROUP|DELCONSUMER",
 		specs: specs(span(2, 2, 1, rdb.Stream, edits)), Traits: Consumes, Change: Delivers},
 	{Name: "XREAD", specs: specs(streams(1, reads)), Traits: Consumes | WaitsIfAsked},
 	{Name: "XREADGROUP", specs: specs(streams(4, edits)), Traits: Consumes | WaitsIfAsked, Change: Delivers}, // changes the group's list of delivered entries
+
+	// Arrays.
+	{Name: "ARGET ARMGET ARGETRANGE ARGREP ARLASTITEMS ARNEXT AROP ARSCAN", specs: key(rdb.Array, reads)},
+	{Name: "ARCOUNT ARLEN ARINFO", specs: key(rdb.Array, reads), Traits: Describes},
+	{Name: "ARSET ARMSET ARINSERT ARRING", specs: key(rdb.Array, fills)},
+	{Name: "ARSEEK", specs: key(rdb.Array, edits)},
+	{Name: "ARDEL ARDELRANGE", specs: key(rdb.Array, drains)},
 
 	// Vector sets, and the commands that Redis 8 took over from the modules of Redis Stack.
 	{Name: "VCARD VDIM VEMB VGETATTR VINFO VISMEMBER VLINKS VRANDMEMBER VRANGE VSIM JSON.GET JSON.TYPE JSON.STRLEN JSON.ARRINDEX " +
@@ -272,7 +281,7 @@ var table = []Command{
 	{Name: "FUNCTION", Traits: StoresScripts, Harmless: strings.Fields("LOAD LIST")},
 	{Name: "KEYS RANDOMKEY SCAN", Traits: Lists},
 	{Name: "LATENCY", Harmless: strings.Fields("LATEST HISTOGRAM HISTORY")},
-	{Name: "MODULE SHUTDOWN SWAPDB", Traits: Administers},
+	{Name: "HOTKEYS MODULE SHUTDOWN SWAPDB", Traits: Administers},
 	{Name: "MONITOR REPLCONF", Traits: OfConnection | Internal},
 	{Name: "PSUBSCRIBE PUNSUBSCRIBE SSUBSCRIBE SUBSCRIBE SUNSUBSCRIBE UNSUBSCRIBE", Traits: Subscribes},
 	{Name: "PSYNC SYNC", Traits: OfConnection | Internal | Forks},
