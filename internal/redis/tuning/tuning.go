@@ -78,7 +78,7 @@ const keyspaceEvents = "notify-keyspace-events"
 
 var (
 	plainValue   = regexp.MustCompile(`^(|yes|no|always|everysec|noeviction|(allkeys|volatile)-[a-z]{3,6}|-?\d{1,19}|\d+( \d+){1,31})$`)
-	eventClasses = regexp.MustCompile(`^[AKEa-z$]{0,20}$`)
+	eventClasses = regexp.MustCompile(`^[A-Za-z$]{0,53}$`) // any set of them, since releases add classes
 )
 
 // Harmless reports whether a setting is listed, and has a value that it could have on a server.

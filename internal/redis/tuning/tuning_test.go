@@ -3,7 +3,10 @@ package tuning
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
+
+	"slotbench/internal/redis/peer"
 )
 
 func TestOnlyHarmlessSettingsPass(t *testing.T) {
@@ -29,4 +32,19 @@ func TestDiffering(t *testing.T) {
 	if got := Differing(recorded, map[string]string{"hz": "50", "save": ""}); !slices.Equal(got, []string{"appendonly", "hz"}) {
 		t.Errorf("got %v", got)
 	}
+}
+
+// A server lists the values of these settings when it refuses another. None may be dropped.
+func TestEveryValueOfServersIsHarmless(t *testing.T) {
+	peer.Each(t, peer.Servers, func(t *testing.T, s *peer.Server) {
+		server := peer.Dial(t, s.Start(t))
+		for name, before := range map[string]string{keyspaceEvents: "Use ", "maxmemory-policy": "following: ", "appendfsync": "following: "} {
+			_, values, found := strings.Cut(server.Value("CONFIG", "SET", name, "?").Text, before)
+			for value := range strings.SplitSeq(strings.Trim(values, "'."), ", ") {
+				if !found || !Harmless(name, value) {
+					t.Errorf("%s %q is dropped", name, value)
+				}
+			}
+		}
+	})
 }
