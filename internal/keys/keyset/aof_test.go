@@ -74,10 +74,11 @@ func TestFlushedDatabases(t *testing.T) {
 }
 
 func TestUnfollowedCommandsAreNamed(t *testing.T) {
-	const followed = "SELECT 0,XGROUP CREATE q g 0 MKSTREAM,XADD q 1-0 f v,XCLAIM q g c 0 1-0,XACK q g 1-0,XDEL q 1-0,SET a 1,FUNCTION FLUSH"
+	const followed = "SELECT 0,XGROUP CREATE q g 0 MKSTREAM,XADD q 1-0 f v,XSETID q 1-0,XGROUP SETID q g 1-0,XDEL q 1-0,SET a 1,FUNCTION FLUSH"
 	for more, want := range map[string]string{
 		"DEL a": "",
 		"JSON.SET j $ 1,xackdel q g IDS 1 1-0,XACKDEL q g IDS 1 2-0": "XACKDEL (2 times) and JSON.SET (1 time),",
+		"XCLAIM q g c 0 1-0":     "XCLAIM (1 time),",
 		"graph.query g text":     "GRAPH.QUERY (1 time),",
 		"XTRIM q MAXLEN 0 ACKED": "XTRIM ACKED (1 time),",
 	} {

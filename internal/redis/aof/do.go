@@ -95,8 +95,7 @@ func (s *Keyspace) Do(spec *keyspec.Command, c *Command) {
 		s.assume(c.Args[k.Arg], k)
 	}
 	changesKey := func(k keyspec.Key) bool { return k.Effect.Has(keyspec.Writes) && !k.Effect.Has(keyspec.Removes) }
-	changesGroups := spec.Change == keyspec.Delivers || spec.Change == keyspec.Acknowledges // they count as in the base
-	if slices.ContainsFunc(s.found, changesKey) && !changesGroups {
+	if slices.ContainsFunc(s.found, changesKey) {
 		s.noteUnfollowed(spec.Name)
 	}
 }

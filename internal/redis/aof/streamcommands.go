@@ -13,6 +13,8 @@ var streamCommands = map[string]handler{
 	"XTRIM":         {4, func(s *Keyspace, c *Command) { s.trimEntries(c, len(c.Args)) }},
 	"XDEL":          {3, func(s *Keyspace, c *Command) { s.deleteEntries(c.Args[1], len(c.Args)-2) }},
 	"XGROUP CREATE": {5, (*Keyspace).createGroup},
+	"XSETID":        {1, nothing}, // an ID has a fixed size, unlike the pending entries of XCLAIM
+	"XGROUP SETID":  {1, nothing},
 }
 
 // addEntry applies XADD key [NOMKSTREAM] [MAXLEN|MINID …] id field value …
