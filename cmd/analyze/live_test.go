@@ -177,7 +177,11 @@ func TestMemoryThatINFOOnlyCounts(t *testing.T) {
 func TestCommandsWithoutKeys(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	addr := peer.Start(t)
+	peer.Each(t, peer.Servers, testCommandsWithoutKeys)
+}
+
+func testCommandsWithoutKeys(t *testing.T, server *peer.Server) {
+	addr := server.Start(t)
 	s, watcher := dialServer(t, addr), peer.Dial(t, addr)
 	s.Text("SET", "a", "b")
 	s.Text("PUBLISH", "before", "x")

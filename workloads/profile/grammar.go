@@ -40,6 +40,11 @@ var options = byName(map[string]string{
 	"LIMIT":      "size size",
 	"MAXLEN":     "~ size",
 	"MINID":      "~ =0",
+
+	// Those of INCREX.
+	"BYINT BYFLOAT": "step",
+	"LBOUND UBOUND": "size",
+	"SATURATE ENX":  "",
 })
 
 // distantSeconds stands for a moment of expiry, which would have passed when the workload runs.

@@ -80,11 +80,13 @@ func NewLog() *Log {
 // Add adds the next command of a log, and its time.
 func (l *Log) Add(c *traffic.Command, micros int64) {
 	l.listed.Store(false)
-	verb := "unknown commands"
+	var verb string
 	l.found = l.found[:0]
 	if known := keyspec.Find(c.Args); known != nil {
 		verb = known.Name
 		l.found, _ = known.Keys(l.found, c.Args) // the grammar refuses what is malformed
+	} else {
+		verb = keyspec.Label(c.Args[0])
 	}
 	if publishes(verb) && len(c.Args) > 1 {
 		l.found = append(l.found, keyspec.Key{Arg: 1})

@@ -105,6 +105,22 @@ func TestServerAcceptsFittedCommands(t *testing.T) {
 	}
 }
 
+func TestRedis8AcceptsFittedINCREX(t *testing.T) {
+	f, w := fitTo(t, "INCREX secret BYINT 7654321 UBOUND 100 SATURATE EX 60 ENX; INCREX secret; NOSUCH secret")
+	if text := fmt.Sprint(f.notices); !strings.Contains(text, "NOSUCH") || strings.Contains(text, "INCREX") {
+		t.Errorf("want only NOSUCH left out: %s", text)
+	}
+	server := peer.Dial(t, peer.Redis8.Start(t))
+	if server.Value("COMMAND", "INFO", "INCREX").Elems[0].Elems == nil {
+		t.Skip("INCREX needs Redis 8.8")
+	}
+	for _, words := range append(sent(w.Preload(0, 1), math.MaxInt), sent(w.StandaloneStream(0), 100)...) {
+		if reply := server.Do(words...); reply[0] == '-' {
+			t.Fatalf("%.40q: %s", words, reply)
+		}
+	}
+}
+
 func FuzzLog(f *testing.F) {
 	for _, line := range append(everyGrammar[:2:2], "GET; ZADD z 1; MULTI; EXEC; LMPOP 0; ZUNION 1; MSET a; SET a b EX 1 PX 1; SET a b EX") {
 		f.Add(line)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/keyspec"
 )
 
 func TestPiecesAndDepartures(t *testing.T) {
@@ -29,5 +30,17 @@ func TestPiecesAndDepartures(t *testing.T) {
 	}
 	if counts, _ := trace.Counts(); !slices.Equal(counts.Departures, want) || counts.Dealt != 3 || counts.Ended {
 		t.Errorf("got %+v, want 3 requests before the end, and %v", counts, want)
+	}
+}
+
+func TestOnlyConfinedLearnedCommandsAreSent(t *testing.T) {
+	second := []keyspec.Position{{Place: "fixed", First: 2, Last: 2, Step: 1, Writes: true}}
+	keyspec.Learn([]keyspec.Description{{Name: "NEW.PUT", Keys: second, Confined: true}, {Name: "NEW.RUN", Keys: second}})
+	trace := surveyed(t, Options{}, logOf("0 a new.put v k; 9000 a new.run v l"))
+	var keys []string
+	visit(t, trace, func(r *request.Request) { keys = append(keys, string(r.Key())) })
+	counts, _ := trace.Counts()
+	if d := counts.Departures; !slices.Equal(keys, []string{"k"}) || len(d) != 1 || d[0].Command != "NEW.RUN" || d[0].Treatment != Dropped {
+		t.Errorf("sent the keys %q, with %v", keys, d)
 	}
 }

@@ -50,6 +50,8 @@ func roleOf(c *keyspec.Command) (role, skip) {
 	switch {
 	case c.Is(keyspec.Internal | keyspec.Administers):
 		return roleRefused, skipAdmin
+	case c.Is(keyspec.Unconfined):
+		return roleRefused, "unknown command that may block, or reach other keys"
 	case c.Script():
 		return roleScript, ""
 	case c.HasKeys():

@@ -65,6 +65,7 @@ func TestCommands(t *testing.T) {
 		"EXPIREAT a 160":          "expire a 60000ms",
 		"EXPIRE a -1":             "expire a 1ms",
 		"PERSIST a":               "expire a 0ms",
+		"INCREX a BYINT 2 EX 9":   "edit a integer, expire a 9000ms",
 		"INCR a":                  "edit a integer",
 		"HSET a f v g ww":         "edit a 2×5B",
 		"HDEL a f":                "touch a",

@@ -28,7 +28,7 @@ type command struct {
 func (c *command) appendAccesses(all []Access) (_ []Access, known bool) {
 	spec := keyspec.Find(c.args)
 	switch {
-	case spec == nil, Empties(spec.Name):
+	case spec == nil, Empties(spec.Name), spec.Is(keyspec.Learned) && spec.Writes():
 		return all, false
 	case spec.Script(): // the commands that it calls have lines of their own
 		return all, true
@@ -60,6 +60,9 @@ func (c *command) appendAccesses(all []Access) (_ []Access, known bool) {
 			all = append(all, a)
 		}
 		if writes && c.describeWrite(&a, spec, k) {
+			all = append(all, a)
+		}
+		if spec.Change == keyspec.Counts && c.describeCounterExpiry(&a) {
 			all = append(all, a)
 		}
 	}
@@ -151,6 +154,23 @@ func (c *command) describeSet(a *Access, name string, text []byte) {
 			}
 		}
 	}
+}
+
+// describeCounterExpiry turns the access of INCREX into that of an EXPIRE after it. It reports
+// false if the command leaves the expiry as it is.
+func (c *command) describeCounterExpiry(a *Access) bool {
+	a.Value = Value{}
+	for i := 2; i < len(c.args); i++ {
+		switch option := string(bytes.ToUpper(c.args[i])); option {
+		case "PERSIST":
+			a.Op = Expire
+			a.TTLMillis = 0
+			return true
+		case "EX", "PX", "EXAT", "PXAT":
+			return i+1 < len(c.args) && c.describeExpiry(a, option, c.args[i+1])
+		}
+	}
+	return false
 }
 
 // describeExpiry completes the access that gives a key an expiry. A time in the past

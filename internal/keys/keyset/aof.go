@@ -91,7 +91,7 @@ func (w *worker) applyLogged(keys *aof.Keyspace, args [][]byte, lengths []uint64
 	spec := keyspec.Find(args)
 	if spec == nil {
 		if len(args) > 1 {
-			w.sums.UnknownCommands++
+			w.sums.addUnknown(args[0])
 			keys.Do(nil, &aof.Command{Args: args})
 		}
 		return
@@ -99,7 +99,7 @@ func (w *worker) applyLogged(keys *aof.Keyspace, args [][]byte, lengths []uint64
 	w.found, _ = spec.Keys(w.found[:0], args) // for a command in a log, Keys cannot fail, since a server logs only valid commands
 	for _, k := range w.found {
 		if lengths[k.Arg] > uint64(len(args[k.Arg])) { // only the beginning of a very long key was held in memory
-			w.sums.UnknownCommands++
+			w.sums.addUnknown(args[0])
 			return
 		}
 	}

@@ -2,9 +2,13 @@ package keyset
 
 import (
 	"cmp"
+	"maps"
 	"math/bits"
+	"slices"
 
 	"slotbench/internal/keys/partfile"
+	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/text/human"
 )
 
 // Counters holds the counters of a summary. The JSON names appear in parts
@@ -28,6 +32,8 @@ type Counters struct {
 	// UnknownCommands counts logged commands whose keys are unknown.
 	UnsureKeys      uint64 `json:"unsure_keys,omitempty"`
 	UnknownCommands int64  `json:"unknown_commands,omitempty"`
+	// UnknownByName divides them by name, for the first maxUnknownNames.
+	UnknownByName map[string]uint64 `json:"unknown_commands_by_name,omitempty"`
 
 	// SlotsOnly is set if an input contains slots but no keys. OpsAreMicros is
 	// set if the operations of such inputs are microseconds of CPU time.
@@ -57,6 +63,9 @@ func (c *Counters) add(o *Counters) {
 	c.Untracked = c.Untracked || o.Untracked
 	c.UnsureKeys += o.UnsureKeys
 	c.UnknownCommands += o.UnknownCommands
+	for _, name := range slices.Sorted(maps.Keys(o.UnknownByName)) {
+		c.nameUnknown(name, o.UnknownByName[name])
+	}
 	c.SlotsOnly = c.SlotsOnly || o.SlotsOnly
 	c.OpsAreMicros = c.OpsAreMicros || o.OpsAreMicros
 	c.ResetSlots += o.ResetSlots
@@ -64,6 +73,38 @@ func (c *Counters) add(o *Counters) {
 	c.Guessed += o.Guessed
 	c.Uncounted += o.Uncounted
 	c.Sampled = c.Sampled || o.Sampled
+}
+
+const maxUnknownNames = 100
+
+// addUnknown counts a logged command whose keys are unknown.
+func (c *Counters) addUnknown(name []byte) {
+	c.UnknownCommands++
+	c.nameUnknown(keyspec.Label(name), 1)
+}
+
+func (c *Counters) nameUnknown(name string, times uint64) {
+	if c.UnknownByName == nil {
+		c.UnknownByName = map[string]uint64{}
+	}
+	if c.UnknownByName[name] > 0 || len(c.UnknownByName) < maxUnknownNames {
+		c.UnknownByName[name] += times
+	}
+}
+
+// DescribeUnknown returns the share of the logged commands whose keys are unknown, and their names.
+func (s *Summary) DescribeUnknown() string {
+	var logged int64
+	for _, in := range s.Inputs {
+		if in.Format == Monitor || in.Format == AOF || in.Format == Inline {
+			logged += in.Lines
+		}
+	}
+	text := human.Percent(float64(s.UnknownCommands)/float64(max(logged, s.UnknownCommands))) + " of the logged commands"
+	if len(s.UnknownByName) > 0 { // summary files of older releases lack the names
+		text += ": " + describeCommands(s.UnknownByName)
+	}
+	return text
 }
 
 // add adds the sums of a worker or a part. The sums by CRC16 and by name are

@@ -1,12 +1,14 @@
 package keyset
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"slotbench/internal/base/fanout"
@@ -14,6 +16,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/effort"
 	"slotbench/internal/load/tap"
+	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/impact"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
@@ -85,6 +88,7 @@ func (w Watched) Notices() (found notice.List) {
 
 // RecordMonitor writes the commands of a cluster's primaries in MONITOR's format. It stops early
 // when ctx ends, or when the log of one primary is cut. Calls of o.Warn never overlap.
+// It asks for the keys of an unknown command before it writes that: see [tap.Learner].
 func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOptions, w io.Writer) (watched Watched, err error) {
 	t, err := cluster.Topology(ctx)
 	if err != nil {
@@ -94,8 +98,12 @@ func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOp
 	o.Warn(tap.MonitorWarning(o.Duration))
 	var losses impact.Meter
 	monitors := make([]*tap.Monitor, len(t.Nodes))
+	var learner tap.Learner
+	defer learner.Close()
+	var first sync.Once
 	err = cluster.EachNode(ctx, t, func(i int, options redisclient.Options) (err error) {
 		if !isEmpty(t, i) {
+			first.Do(func() { learner.Server = options }) // the nodes of a cluster have the same commands
 			losses.WatchAt(ctx, options)
 			monitors[i], err = tap.NewMonitor(ctx, options, o)
 		}
@@ -107,7 +115,10 @@ func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOp
 	written := make(chan error, 1)
 	go func() {
 		defer endAll()
-		written <- out.writeTo(w)
+		written <- out.writeTo(writerFunc(func(lines []byte) (int, error) {
+			learnFrom(context.WithoutCancel(ctx), &learner, lines) // after Ctrl-C, the last lines still count
+			return w.Write(lines)
+		}))
 	}()
 	logs := make([]*tap.Log, len(monitors))
 	errLogs := fanout.AtMost(len(monitors), monitors, func(i int, m *tap.Monitor) (failed error) { // all begin together
@@ -128,6 +139,21 @@ func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOp
 	})
 	logs = slices.DeleteFunc(logs, func(l *tap.Log) bool { return l == nil })
 	return Watched{logs, losses.Notices("MONITOR")}, cmp.Or(err, errLogs, <-written)
+}
+
+type writerFunc func([]byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
+
+// learnFrom shows whole lines to a learner. That may take round trips, so it happens after the
+// lines have left the server's memory.
+func learnFrom(ctx context.Context, learner *tap.Learner, lines []byte) {
+	var c traffic.Command
+	for line := range bytes.Lines(lines) {
+		if c.Parse(bytes.TrimSuffix(line, []byte{'\n'})) == nil {
+			learner.See(ctx, &c.MonitorLine)
+		}
+	}
 }
 
 // readLog adds the log of one node to those of all.

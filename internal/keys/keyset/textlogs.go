@@ -46,7 +46,7 @@ func (w *worker) addMonitorLine(line []byte) error {
 	}
 	w.found = w.found[:0]
 	if !w.addCommand(m.Args, m.DB, times) {
-		w.sums.UnknownCommands++
+		w.sums.addUnknown(m.Args[0])
 	}
 	if w.o.VisitCommand != nil && counts && w.picksCommand(m.Args) {
 		w.o.VisitCommand(m, w.micros)

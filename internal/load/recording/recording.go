@@ -22,6 +22,7 @@ import (
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/traffic"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/keythread"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/tuning"
@@ -45,6 +46,8 @@ type Manifest struct {
 	Nodes     []Node   `json:"nodes"`
 	Scripts   []string `json:"scripts,omitempty"`   // files for SCRIPT LOAD
 	Libraries []string `json:"libraries,omitempty"` // files for FUNCTION LOAD
+	// Commands says where the keys are of those commands in the logs that the recorder did not know.
+	Commands []keyspec.Description `json:"commands,omitempty"`
 	// Notices go with every result that is made from the recording.
 	Notices notice.List `json:"notices,omitempty"`
 }
@@ -91,7 +94,8 @@ func Is(path string) bool {
 	return path != "" && err == nil && info.Mode().IsRegular()
 }
 
-// Open reads the manifest in a folder, and checks that its files exist.
+// Open reads the manifest in a folder, and checks that its files exist. It passes the
+// recording's commands to [keyspec.Learn], so that whoever reads the logs finds their keys.
 func Open(dir string) (*Recording, error) {
 	r := &Recording{Dir: dir}
 	text, err := os.ReadFile(r.Path(ManifestName))
@@ -111,6 +115,7 @@ func Open(dir string) (*Recording, error) {
 			r.Notices.Add(CutOff.Newf("%s has only %d of its %d bytes, so traffic is missing: copy the recording again.", n.Log, info.Size(), n.LogBytes).About(n.Log))
 		}
 	}
+	keyspec.Learn(r.Commands)
 	return r, nil
 }
 

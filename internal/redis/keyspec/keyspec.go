@@ -3,7 +3,8 @@
 // table, so that a new command is one row.
 //
 // The table contains the commands of Redis up to 8 and Valkey up to 9; a test compares it
-// with real servers' replies to COMMAND. The package does not execute commands.
+// with real servers' replies to COMMAND. [Learn] adds those that a server has described,
+// with their keys alone. The package does not execute commands.
 //
 // # Adding a command
 //
@@ -191,7 +192,7 @@ func index() (rows, commands map[string]*Command, containers map[string]bool) {
 	return rows, commands, containers
 }
 
-// All returns the commands that Find knows, in any order.
+// All returns the commands of the table that Find knows, in any order.
 func All() iter.Seq[*Command] { return maps.Values(commands) }
 
 var unknown = &Command{}
@@ -219,7 +220,10 @@ func Find(args [][]byte) *Command {
 		}
 		name = name[:alone]
 	}
-	return commands[string(name)]
+	if c := commands[string(name)]; c != nil {
+		return c
+	}
+	return findLearned(name, args)
 }
 
 // Named returns the command with a name such as "GET" or "XGROUP CREATE", in

@@ -55,6 +55,11 @@ const (
 	Forks        // starting a child process
 	Sleeps       // may block the server without using its CPU
 
+	// What is unknown about it.
+
+	Learned    // is not in the table: a server has said where its keys are, but not what it does to them
+	Unconfined // is Learned, and may wait, or act on more than its keys
+
 	// traitsOnly hides a row from all but Of: the command's keys are unknown, or it goes by its container's name.
 	traitsOnly
 )

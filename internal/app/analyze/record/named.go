@@ -2,6 +2,7 @@ package record
 
 import (
 	"bufio"
+	"context"
 	"crypto/sha1"
 	"fmt"
 	"math"
@@ -9,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"slotbench/internal/load/tap"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/resp"
@@ -23,7 +25,7 @@ type named struct {
 
 // readLog reads the finished log. Splitting its lines as they arrive would make a busy
 // server buffer them.
-func (n *node) readLog() (named, error) {
+func (n *node) readLog(ctx context.Context) (named, error) {
 	found := named{scripts: map[string]bool{}, keys: map[int]map[string]bool{}}
 	file, err := os.Open(filepath.Join(n.files.dir, n.Log))
 	if err != nil {
@@ -33,11 +35,14 @@ func (n *node) readLog() (named, error) {
 	lines := bufio.NewScanner(file)
 	lines.Buffer(make([]byte, 256<<10), math.MaxInt)
 	inTransaction := map[string]bool{}
+	learner := tap.Learner{Server: n.options}
+	defer learner.Close()
 	var c traffic.Command
 	for lines.Scan() {
 		if c.Parse(lines.Bytes()) != nil || c.Split() != nil {
 			continue
 		}
+		learner.See(ctx, &c.MonitorLine)
 		switch name := strings.ToUpper(string(c.Args[0])); {
 		case name == "MULTI":
 			inTransaction[string(c.Client)] = true
@@ -59,6 +64,7 @@ func (n *node) readLog() (named, error) {
 			}
 		}
 	}
+	n.commands = learner.Found
 	return found, lines.Err()
 }
 

@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/load/tap"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/keythread"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/serverinfo"
@@ -31,6 +32,7 @@ type node struct {
 	info      serverinfo.Info   // before the recording
 	scripts   map[string]string // by SHA1
 	libraries []string
+	commands  []keyspec.Description // of those that the table lacks
 	notices   notice.List
 }
 
@@ -146,10 +148,10 @@ func (n *node) describe(ctx context.Context, info serverinfo.Info) {
 	}
 }
 
-// followUp asks for what the log names: scripts, and keys unless there is a snapshot.
+// followUp asks for what the log names: unknown commands, scripts, and keys unless there is a snapshot.
 // noDump is why a snapshot has failed, if it has.
 func (n *node) followUp(ctx context.Context, noDump error) error {
-	named, err := n.readLog()
+	named, err := n.readLog(ctx)
 	if err != nil {
 		return err
 	}

@@ -28,6 +28,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/impact"
 	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
@@ -217,6 +218,11 @@ func complete(r *recording.Recording, nodes []*node, files *folder) (err error) 
 		r.Nodes = append(r.Nodes, n.Node)
 		r.Notices = notice.Merge(r.Notices, n.notices)
 		libraries = append(libraries, n.libraries...)
+		for _, c := range n.commands {
+			if !slices.ContainsFunc(r.Commands, func(have keyspec.Description) bool { return have.Name == c.Name }) {
+				r.Commands = append(r.Commands, c)
+			}
+		}
 		for sha, text := range n.scripts {
 			if name := "script-" + sha + ".lua"; !slices.Contains(r.Scripts, name) {
 				r.Scripts = append(r.Scripts, name)

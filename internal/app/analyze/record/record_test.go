@@ -22,10 +22,12 @@ import (
 )
 
 // Known commands are recorded until an interrupt. The cost must be theirs alone.
-func TestRecord(t *testing.T) {
+func TestRecord(t *testing.T) { peer.Each(t, peer.Servers, testRecord) }
+
+func testRecord(t *testing.T, server *peer.Server) {
 	for user, rights := range map[string]string{"snapshot": "+psync", "touched": "-psync"} {
 		t.Run(user, func(t *testing.T) {
-			addr := peer.Start(t, "--repl-diskless-sync-delay", "0", "--hz", "17", "--masterauth", "sesame")
+			addr := server.Start(t, "--repl-diskless-sync-delay", "0", "--hz", "17", "--masterauth", "sesame")
 			client, err := resp.Dial(addr)
 			if err != nil {
 				t.Fatal(err)

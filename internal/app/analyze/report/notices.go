@@ -64,7 +64,8 @@ func NoticesOf(s *keyset.Summary) notice.List {
 		all.Addf(keysUnsure, "%s may no longer exist, because analyze could not follow every command that may have emptied them.", human.Counted(s.UnsureKeys, "key"))
 	}
 	if s.UnknownCommands > 0 {
-		all.Addf(unknownCommands, "analyze left out %s that it does not know.", human.Counted(s.UnknownCommands, "command"))
+		all.Addf(unknownCommands, "analyze cannot find the keys of %s. They are left out. "+
+			"Only --monitor and analyze record can ask the server for them, if their user has +command|info.", s.DescribeUnknown())
 	}
 	return all
 }

@@ -87,7 +87,7 @@ func newTopReport(by string, s *keyset.Summary, all *leaders, t *slot.Topology) 
 		RankedBy:   by,
 		Keys:       s.Keys,
 		Measured:   s.Measured,
-		Exact:      all.estimated == 0 && !s.Partial && !s.Untracked && s.UnsureKeys == 0,
+		Exact:      all.estimated == 0 && !s.Partial && !s.Untracked && s.UnsureKeys == 0 && s.UnknownCommands == 0,
 		UnsureKeys: s.UnsureKeys,
 		Top:        []Key{},
 	}
@@ -96,7 +96,7 @@ func newTopReport(by string, s *keyset.Summary, all *leaders, t *slot.Topology) 
 	if by == "bytes" {
 		r.Streams = s.Streams
 	}
-	if by == "bytes" && s.Sampled {
+	if (by == "bytes" && s.Sampled) || (by != "ops" && s.Notices().Has(keyset.Unfollowed)) {
 		r.Exact = false
 	}
 	for _, n := range s.Inputs {
