@@ -51,7 +51,10 @@ The servers report the sizes of their slots (CLUSTER SLOT-STATS with
 memory-bytes). Where they do not, balance measures every key. If the sizes
 contradict a node's own memory statistics (INFO), nothing moves. --replication
 reads every element of every key, at the price of an RDB file of every primary.
---monitor counts operations on servers that do not count them by slot.
+
+--by ops watches the servers' counters for --count-for (Redis and Valkey need
+cluster-slot-stats-enabled); --monitor reads their commands instead. Slots move
+only if chance cannot explain the gain.
 
 --apply moves slots atomically where the servers can, and otherwise key by key
 in short batches. No node takes more than its maxmemory allows, but the new node
@@ -139,6 +142,7 @@ func newBalance(p *program) *cobra.Command {
 	f.StringVar(&o.pin, "pin", "", "slots that must not move, such as 0-99,200")
 	f.StringVar(&o.contiguity, "contiguity", "0", "how much extra data may move to keep slot ranges contiguous")
 	o.reading.addMonitor(f)
+	o.addCountFor(f)
 	o.reading.live.add(f)
 	_ = f.MarkHidden("db") // a slot moves with the keys of all databases
 	o.output.add(cmd, "nodes", "moves", "plans")
@@ -153,7 +157,7 @@ func (o *balanceOptions) readPlan(flags *pflag.FlagSet) error {
 	} else if o.planFile == "" {
 		return nil
 	}
-	for _, name := range []string{"by", "tolerance", "weights", "contiguity", "monitor", "when", "every"} {
+	for _, name := range []string{"by", "tolerance", "weights", "contiguity", "monitor", "count-for", "when", "every"} {
 		if flags.Changed(name) {
 			return misusef("--%s is for choosing the moves, but --plan gives them: leave one out", name)
 		}

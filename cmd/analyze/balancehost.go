@@ -62,7 +62,8 @@ func (h *balanceHost) Read(ctx context.Context, sample int, useSlotStats bool) (
 func (h *balanceHost) Record(ctx context.Context) (*keyset.Summary, error) {
 	reading := h.round.reading
 	reading.monitorOnly = true
-	return h.program.read(ctx, &reading, []string{h.round.topology}, keyset.Options{SplitOps: true})
+	inputs := []string{h.round.topology}
+	return h.program.read(ctx, &reading, inputs, keyset.Options{SplitOps: true, CountFor: h.round.counting(inputs)})
 }
 
 // Searching implements balance.Host.

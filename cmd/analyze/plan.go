@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"slotbench/internal/app/analyze/keys"
 	"slotbench/internal/app/analyze/plan"
@@ -111,6 +112,7 @@ type planOptions struct {
 	output      outputFlags
 	reading     readingOptions
 	since       []string
+	countFor    time.Duration
 
 	plan        plan.Options
 	inFiles     *inventory.Inventory // nil unless it knows the nodes
@@ -182,6 +184,7 @@ func newPlan(p *program) *cobra.Command {
 	addDetails(f)
 	o.reading.add(f)
 	o.reading.addMonitor(f)
+	o.addCountFor(f)
 	addSince(f, &o.since)
 	return cmd
 }
@@ -222,6 +225,21 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 	return errors.Join(err, report.ToleranceError(&o.plan))
 }
 
+// addCountFor adds the flag --count-for.
+func (o *planOptions) addCountFor(f *pflag.FlagSet) {
+	f.DurationVar(&o.countFor, "count-for", keyset.DefaultCountFor,
+		"with --by ops and without --monitor, how long to count the requests of a running cluster by its slot statistics")
+}
+
+// counting returns how long the servers' counters are watched, or 0 if they are not.
+func (o *planOptions) counting(inputs []string) time.Duration {
+	wanted := slices.Contains(o.plan.Measures, plan.Ops) && o.reading.monitor == 0
+	if !wanted || len(inputs) != 1 || !keyset.IsLive(inputs[0]) || o.plan.Slots != int(slot.DefaultCount) {
+		return 0
+	}
+	return o.countFor
+}
+
 // readForPlan reads the inputs. It returns no summary if there is nothing to
 // plan with. If it returns a summary and an error, not everything was read.
 func (p *program) readForPlan(ctx context.Context, o *planOptions, inputs []string, own keyset.Options) (*keyset.Summary, error) {
@@ -230,6 +248,7 @@ func (p *program) readForPlan(ctx context.Context, o *planOptions, inputs []stri
 	own.Since = o.since
 	own.RankTags = o.plan.RankTags()
 	own.SplitOps = slices.Contains(o.plan.Measures, plan.Ops)
+	own.CountFor = o.counting(inputs)
 	summary, err := p.read(ctx, &o.reading, inputs, own)
 	if summary == nil || err != nil && summary.Keys == 0 {
 		return nil, err

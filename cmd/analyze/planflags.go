@@ -117,6 +117,9 @@ func (o *planOptions) validateWhatIf(f *faults) {
 }
 
 func (o *planOptions) validateMeasures(f *faults) {
+	if o.countFor <= 0 {
+		f.addf("--count-for %s: want a time such as 10s", o.countFor)
+	}
 	if o.reading.monitor > 0 && len(o.by) == 0 {
 		o.by = []string{"ops"}
 	}

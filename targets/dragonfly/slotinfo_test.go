@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
 )
 
@@ -17,7 +16,7 @@ func TestSlotInfoIsPipelined(t *testing.T) {
 	if err != nil || len(stats[0])+len(stats[1]) != int(slot.DefaultCount) {
 		t.Errorf("a run cannot read the statistics of all slots: %v", err)
 	}
-	if _, err := keyset.SlotOps(t.Context(), inspect.Cluster{URL: "redis://" + d.Nodes[0].Addr()}); err != nil {
+	if _, err := keyset.Read(t.Context(), []string{"redis://" + d.Nodes[0].Addr()}, keyset.Options{UseSlotStats: true}); err != nil {
 		t.Errorf("an analysis cannot read them: %v", err)
 	}
 }

@@ -44,6 +44,7 @@ var (
 	TagsRankedOtherwise = notice.Define("tags_ranked_otherwise", notice.Warning, MetricTags)
 	MonitorCut          = notice.Define("monitor_ended_early", notice.Warning, MetricOps)
 	OpsFromLFU          = notice.Define("ops_from_lfu", notice.Warning, MetricOps)
+	OpsAreTotals        = notice.Define("ops_are_totals", notice.Warning, MetricOps)
 	OpsOnly             = notice.Define("ops_only", notice.Note, MetricKeys)
 )
 

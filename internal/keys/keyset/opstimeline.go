@@ -117,8 +117,8 @@ func (s *Summary) addThirds(workers []*worker) {
 
 // OpsInThirds divides the operations of each slot into three parts. With
 // Options.SplitOps, MONITOR logs are divided by time, so that a burst of requests for
-// one key stays in one part. All other operations are divided at random, with a fixed
-// seed. byTime reports whether there were none.
+// one key stays in one part. So are the requests of Options.CountFor. All other operations
+// are divided at random, with a fixed seed. byTime reports whether there were none.
 func (s *Summary) OpsInThirds(n slot.Count) (thirds [3][]float64, byTime bool) {
 	rest := s.Bins.BySlot(Ops, n)
 	for i := range thirds {

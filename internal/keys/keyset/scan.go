@@ -74,7 +74,7 @@ func (n *nodeScan) scan(ctx context.Context, client redisclient.Client) error {
 	for i := range n.large { // after an error too, with the sizes that they have so far
 		n.add(&n.large[i])
 	}
-	if n.hasOps && !n.w.sums.OpsAreMicros {
+	if n.hasOps {
 		n.note.Notices.Addf(OpsFromLFU, "operations are estimated from LFU counters, which are rough and fade with time")
 	}
 	return err

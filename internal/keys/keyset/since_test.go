@@ -35,6 +35,9 @@ func TestSince(t *testing.T) {
 		if err != nil || s.Bins.Ops[5] != test.ops5 || s.Bins.Ops[9] != test.ops9 || s.ResetSlots != test.resets {
 			t.Errorf("%q since %q: %d and %d operations, %d slots reset, %v", test.now, test.before, s.Bins.Ops[5], s.Bins.Ops[9], s.ResetSlots, err)
 		}
+		if s.Notices().Has(OpsAreTotals) {
+			t.Errorf("%q since %q: a warning of totals", test.now, test.before)
+		}
 		if s.Bins.Bytes[5] > 100 || s.Keys == 0 {
 			t.Errorf("%q: %d keys, %d bytes", test.now, s.Keys, s.Bins.Bytes[5])
 		}

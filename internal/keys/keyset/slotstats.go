@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 
 	"slotbench/internal/base/lists"
@@ -22,6 +23,11 @@ const maxSlotStatsBytes = 64 << 20
 type slotStat struct {
 	slot   uint64
 	fields map[string]uint64
+}
+
+// hasOps reports whether the slot has had any operations.
+func (s slotStat) hasOps() bool {
+	return s.fields["cpu-usec"] > 0 || s.fields["total_reads"] > 0 || s.fields["total_writes"] > 0
 }
 
 // slotFields maps the names of fields in CLUSTER SLOT-STATS and DFLYCLUSTER
@@ -48,6 +54,10 @@ func (in *input) readSlotStats(_ context.Context, o *Options, workers []*worker)
 		}
 		o.before.subtractFrom(&s)
 		workers[0].addSlotStat(&s)
+	}
+	if len(o.Since) == 0 && slices.ContainsFunc(stats, slotStat.hasOps) {
+		in.note.Notices.Addf(OpsAreTotals, "its ops are totals, not the present load: they begin at 0 after a restart or a failover, and on "+
+			"each slot that moves. Subtract earlier statistics with --since")
 	}
 	in.note.Lines = int64(len(stats))
 	return err

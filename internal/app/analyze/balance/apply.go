@@ -14,6 +14,7 @@ import (
 
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
@@ -156,7 +157,7 @@ func (o *round) checkStrays(ctx context.Context) error {
 
 // unplannedError returns the error for a plan that could not be made.
 func unplannedError(err error) error {
-	if errors.Is(err, rebalance.ErrOtherCluster) {
+	if errors.Is(err, rebalance.ErrOtherCluster) || errors.Is(err, keyset.ErrNotCounted) {
 		return fmt.Errorf("nothing was moved: %w", err)
 	}
 	return fmt.Errorf("nothing was moved, because the cluster could not be read completely: %w", err)

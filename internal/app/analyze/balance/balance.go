@@ -64,7 +64,7 @@ type Host interface {
 	// Read reads the sizes of the slots, measuring one key in sample. A summary
 	// together with an error means that the cluster was read only in part.
 	Read(ctx context.Context, sample int, useSlotStats bool) (*keyset.Summary, error)
-	// Record records requests for as long as Read does, and reads no keys.
+	// Record records or counts requests as Read does, and reads no keys.
 	Record(ctx context.Context) (*keyset.Summary, error)
 	// Searching shows that a plan is being searched for, until stop is called.
 	Searching() (stop func())

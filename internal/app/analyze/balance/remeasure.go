@@ -3,16 +3,12 @@ package balance
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"time"
 
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/endpoint"
-	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
 )
 
@@ -29,11 +25,7 @@ func (o *round) remeasure(ctx context.Context, r *Report, left []rebalance.SlotM
 		return
 	}
 	o.host.Say("measuring the requests again")
-	read := o.countRequests
-	if r.OpsSample != nil {
-		read = o.recordRequests
-	}
-	thirds, err := read(ctx)
+	thirds, err := o.recordRequests(ctx)
 	if err == nil && lists.SumOf(thirds[:], lists.Sum) == 0 {
 		err = errors.New("no request was seen after the moves")
 	}
@@ -54,33 +46,5 @@ func (o *round) recordRequests(ctx context.Context) (thirds [3][]float64, err er
 		return thirds, err
 	}
 	thirds, _ = summary.OpsInThirds(slot.DefaultCount)
-	return thirds, nil
-}
-
-// countingTime is the time between two readings of the servers' counters.
-const countingTime = time.Second
-
-// countRequests returns what the servers count for each slot in three periods.
-func (o *round) countRequests(ctx context.Context) (thirds [3][]float64, err error) {
-	cluster := inspect.Cluster{URL: o.URL, Access: o.Access}
-	last, err := keyset.SlotOps(ctx, cluster)
-	if err != nil {
-		return thirds, fmt.Errorf("the statistics of slots: %w", err)
-	}
-	for i := range thirds {
-		select {
-		case <-ctx.Done():
-			return thirds, context.Cause(ctx)
-		case <-time.After(countingTime):
-		}
-		now, err := keyset.SlotOps(ctx, cluster)
-		if err != nil {
-			return thirds, fmt.Errorf("the statistics of slots: %w", err)
-		}
-		for at := range now {
-			thirds[i] = append(thirds[i], max(0, now[at]-last[at]))
-		}
-		last = now
-	}
 	return thirds, nil
 }

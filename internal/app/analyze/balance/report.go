@@ -34,7 +34,7 @@ var sizeSources = map[string]string{
 type Report struct {
 	*plan.Report
 	MeasuredBy   string `json:"measured_by"`
-	OpsAreMicros bool   `json:"ops_are_cpu_microseconds,omitempty"`
+	OpsAreMicros bool   `json:"ops_are_cpu_microseconds,omitempty"` // never set; earlier releases balanced CPU time
 	// Stay holds the slots that do not move because of a large key.
 	Stay []stayingSlot `json:"slots_that_stay,omitempty"`
 	// Applied reports the executed part of the plan. It is nil if there was
@@ -65,9 +65,6 @@ func (r *Report) Document() *human.Document {
 		lead = append(human.Say(r.WhyNot), lead...)
 	}
 	method := human.Section{Role: human.Detail, Title: "How the slots were measured", Lead: human.Say(sizeSources[r.MeasuredBy])}
-	if r.OpsAreMicros && slices.Contains(r.BalancedBy, plan.Ops.String()) {
-		lead = append(lead, human.Say("It balances CPU time, not requests.")...)
-	}
 	if r.howToApply != "" && r.WhyNot == "" && r.Plan.SlotsMoved > 0 {
 		lead = append(lead, human.Say("Nothing was moved. To migrate these slots, "+r.howToApply+".")...)
 	}

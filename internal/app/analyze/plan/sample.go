@@ -16,15 +16,18 @@ import (
 type traffic struct {
 	*rebalance.Sample
 	estimate      []float64 // the requests that each slot can expect
+	byCPU         []float64 // as in keyset.SlotRequests; may be nil
 	seconds       float64   // the length of the recording; 0 if it is unknown
 	byTime        bool      // see keyset.Summary.OpsInThirds
+	counted       bool      // the requests come from the servers' counters
 	keysAreLogged bool      // the inputs name only requested keys, so the costs of slots are unknown
 }
 
 // traffic returns the recording in the inputs. It returns nil if requests are not to be
 // balanced, or if the inputs give totals, which are taken as exact.
 func (o *Options) traffic(s *keyset.Summary) *traffic {
-	if !slices.Contains(o.balanced(), Ops) || s.LoggedOps == 0 || s.LoggedOps != s.Ops {
+	logged := s.LoggedOps > 0 && s.LoggedOps == s.Ops
+	if !slices.Contains(o.balanced(), Ops) || (!logged && s.Counted == nil) {
 		return nil
 	}
 	thirds, byTime := s.OpsInThirds(slot.Count(o.Slots))
@@ -34,12 +37,26 @@ func (o *Options) traffic(s *keyset.Summary) *traffic {
 		keys = Loads(s, slot.Count(o.Slots))[Keys]
 	}
 	t.estimate = t.Estimate(o.owners(), keys)
+	if s.Counted != nil {
+		t.counted = true
+		t.seconds = s.Counted.Seconds
+		t.byCPU = s.Counted.ByCPU
+	}
 	for _, in := range s.Inputs {
 		if in.Format == keyset.Monitor {
 			t.seconds = max(t.seconds, in.Period.Seconds())
 		}
 	}
 	return t
+}
+
+// imbalanceByCPU returns the imbalance by the second estimate of the requests, if there is
+// one. Large values mislead the first estimate, and slow commands the second.
+func (t *traffic) imbalanceByCPU(p *rebalance.Problem, owners *slot.Topology) (imbalance float64, known bool) {
+	if t.byCPU == nil {
+		return 0, false
+	}
+	return rebalance.NewSample([3][]float64{t.byCPU, t.byCPU, t.byCPU}).Imbalance(p, owners).Estimate, true
 }
 
 // OpsSample says how certain a plan by recorded requests is.
@@ -61,7 +78,12 @@ type OpsSample struct {
 	NeededRequests float64 `json:"needed_requests,omitempty"`
 	NeededSeconds  float64 `json:"needed_seconds,omitempty"`
 
-	vague bool // slots move, but the result may be notably less even than the plan aims for
+	// Disputed is set, with WithinNoise, if no slot moves because the network bytes and the
+	// CPU time of the slots disagree on where the requests are.
+	Disputed bool `json:"gain_disputed,omitempty"`
+
+	counted bool // the requests come from the servers' counters
+	vague   bool // slots move, but the result may be notably less even than the plan aims for
 }
 
 // notableGain is the smallest gain for which a longer recording is advised.
@@ -70,6 +92,10 @@ const notableGain = 0.05
 // vagueFactor is by how much the interval after a plan may exceed its aim
 // before a longer recording is advised.
 const vagueFactor = 1.15
+
+// minConfirmed is the share of a gain that must remain if the requests of the slots are
+// estimated from their CPU time.
+const minConfirmed = 0.5
 
 // score judges a plan by the requests that it has not seen. If they cannot show that
 // it gains anything, and no slot has to move for another reason, it cancels the plan.
@@ -81,26 +107,35 @@ func (o *Options) score(t *traffic, found *rebalance.Result) *OpsSample {
 		HeldOut:     t.HeldOutRequests(),
 		SplitByTime: t.byTime,
 		Before:      t.Imbalance(p, p.Before),
+		counted:     t.counted,
 	}
 	ops := slices.Index(o.balanced(), Ops)
 	best := found.Floors[ops].Imbalance
 	expected := found.Before.Imbalance[ops] - found.Plan.Imbalance[ops]
 	gain, deviation := t.Gain(p, t.estimate, found.Plan.After)
+	significant := rebalance.IsSignificant(gain, deviation)
+	second, checked := t.imbalanceByCPU(p, found.Plan.After)
+	confirmed := !checked || s.Before.Estimate-second > minConfirmed*gain
 	switch {
 	case found.Plan.Slots == 0:
 		s.WithinNoise = o.isWithin(found, ops) && s.Before.High > best*(1+o.Tolerance) && best <= 1+o.Tolerance
 		deviation = (s.Before.High - s.Before.Estimate) / 2 * math.Sqrt(s.Requests/max(s.HeldOut, 1))
-	case rebalance.IsSignificant(gain, deviation), o.mustMove(found):
+	case significant && confirmed, o.mustMove(found):
 		s.After = t.Score(p, found.Plan.After)
 		s.vague = s.After.High > vagueFactor*found.Plan.Imbalance[ops]
+		if checked {
+			s.After.Low = min(s.After.Low, second)
+			s.After.High = max(s.After.High, second)
+		}
 		return s
 	default:
 		s.WithinNoise = true
+		s.Disputed = significant
 		found.Plan = found.Before
 		found.Whole = found.Before
 	}
 	s.After = s.Before
-	if s.WithinNoise && s.Before.High > best+notableGain {
+	if s.WithinNoise && !s.Disputed && s.Before.High > best+notableGain {
 		s.NeededFor = max(expected, notableGain)
 		s.NeededRequests = roundUp(max(2*s.Requests, t.RequestsToShow(s.NeededFor, deviation)))
 		s.NeededSeconds = roundUp(s.Seconds * s.NeededRequests / s.Requests)
@@ -140,6 +175,10 @@ func FormatInterval(in rebalance.Interval) string {
 
 // noMove says why no slot moves, and what would settle the question.
 func (s *OpsSample) noMove() []human.Line {
+	if s.Disputed {
+		return human.Say(fmt.Sprintf("No slot moves: the slot skew by ops is %s (95 %% interval), but the slots with the most network "+
+			"bytes are not those with the most CPU time. Use --monitor 10s to find the slots with the most requests.", FormatInterval(s.Before)))
+	}
 	return human.Say(fmt.Sprintf("No slot moves: among %s, a gain would be within the noise. The slot skew by ops is %s "+
 		"(95 %% interval).", human.Counted(int64(s.Requests), "request"), FormatInterval(s.Before)))
 }
@@ -150,7 +189,11 @@ func (s *OpsSample) tooFew() notice.Notice {
 	if s.NeededSeconds > 0 {
 		needed = fmt.Sprintf("%s (%s)", human.Seconds(s.NeededSeconds), needed)
 	}
-	return tooFewRequests.Newf("Too few operations: record for longer. It takes about %s to show a gain of %.2f.", needed, s.NeededFor)
+	advice := "record for longer"
+	if s.counted {
+		advice = "raise --count-for"
+	}
+	return tooFewRequests.Newf("Too few operations: %s. It takes about %s to show a gain of %.2f.", advice, needed, s.NeededFor)
 }
 
 // method says where the figures after the plan come from.

@@ -236,3 +236,27 @@ func TestAShortRecordingAdvisesALongerOne(t *testing.T) {
 		}
 	}
 }
+
+// hotOnFirstNode returns traffic with a skew of 2.4 on three nodes, from equally hot slots.
+func hotOnFirstNode(slots int) *mix {
+	hot := map[int]float64{}
+	for i := range slots {
+		hot[10*i] = 1
+	}
+	return evenMix().heat(0.7, hot)
+}
+
+// TestCPUTimeMustConfirmAGain plans from estimates by network bytes, while the CPU time
+// is in the same slots, or in another slot of their node.
+func TestCPUTimeMustConfirmAGain(t *testing.T) {
+	m := hotOnFirstNode(30)
+	s := m.record(t, rand.New(rand.NewPCG(1, 2)), 5000, 1)
+	s.Counted = &keyset.SlotRequests{ByCPU: m.shares}
+	if r := must(plan.New(byOps(3), s)); r.Plan.SlotsMoved == 0 {
+		t.Errorf("both agree, but: %v", r.Headline())
+	}
+	s.Counted.ByCPU = evenMix().heat(0.7, map[int]float64{5: 1}).shares
+	if r := must(plan.New(byOps(3), s)); r.Plan.SlotsMoved > 0 || !r.OpsSample.Disputed {
+		t.Errorf("they disagree, but: %v", r.Headline())
+	}
+}
