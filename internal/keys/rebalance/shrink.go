@@ -13,10 +13,11 @@ import (
 // sample. It does not look at the part that is held out. keys is the number of keys in
 // each slot, or nil if the keyspace is unknown.
 //
-// A slot that stands out in both planning parts is hot, and keeps its count. The counts
-// of the light slots are shrunk towards an expected value (empirical Bayes). That value
-// begins as their mean, and follows the slot's keys, its node, its neighbours and at
-// last its own count, each only as far as chance cannot explain the differences.
+// A slot that stands out in both planning parts is hot, and gets the mean count of the hot
+// slots that are like it. The counts of the light slots are shrunk towards an expected value
+// (empirical Bayes). That value begins as their mean, and follows the slot's keys, its node,
+// its neighbours and at last its own count, each only as far as chance cannot explain the
+// differences.
 func (s *Sample) Estimate(owners *slot.Topology, keys []float64) []float64 {
 	if s.totals[0] == 0 || s.totals[1] == 0 {
 		return scaled(slices.Repeat([]float64{1}, len(s.shares)), s.Requests())
@@ -24,14 +25,18 @@ func (s *Sample) Estimate(owners *slot.Topology, keys []float64) []float64 {
 	half := (s.totals[0] + s.totals[1]) / 2
 	first, second := scaled(s.parts[0], half), scaled(s.parts[1], half)
 	var light lightCounts
+	var hotSlots []int
 	loads := make([]float64, len(first))
 	hot := hotCount(first, second)
 	for at := range loads {
 		loads[at] = first[at] + second[at]
 		if min(first[at], second[at]) < hot {
 			light = append(light, lightCount{slot: slot.Slot(at), count: loads[at], gap: first[at] - second[at]})
+		} else {
+			hotSlots = append(hotSlots, at)
 		}
 	}
+	levelAlike(loads, hotSlots)
 	light.expectMean()
 	if keys != nil {
 		light.followKeys(keys)
@@ -43,6 +48,27 @@ func (s *Sample) Estimate(owners *slot.Topology, keys []float64) []float64 {
 		loads[l.slot] = l.expected
 	}
 	return scaled(loads, s.Requests())
+}
+
+// levelAlike replaces the count of each of some slots by the mean of those among them that
+// chance cannot tell from it. Of equally hot slots, a plan would otherwise move those that
+// were lucky, and so too few.
+func levelAlike(counts []float64, slots []int) {
+	const alikeDeviations = 3
+	sorted := lists.Map(slots, func(at int) float64 { return counts[at] })
+	slices.Sort(sorted)
+	sums := make([]float64, len(sorted)+1) // of the counts before each
+	for i, count := range sorted {
+		sums[i+1] = sums[i] + count
+	}
+	for _, at := range slots {
+		margin := alikeDeviations * math.Sqrt(counts[at])
+		from, _ := slices.BinarySearch(sorted, counts[at]-margin)
+		to, _ := slices.BinarySearch(sorted, counts[at]+margin)
+		if to > from {
+			counts[at] = (sums[to] - sums[from]) / float64(to-from)
+		}
+	}
 }
 
 // neighbourhoods is the number of equal slot ranges whose traffic may differ.

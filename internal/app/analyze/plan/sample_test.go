@@ -246,6 +246,15 @@ func hotOnFirstNode(slots int) *mix {
 	return evenMix().heat(0.7, hot)
 }
 
+// TestEquallyHotSlots checks that a plan does not rely on the slots that were lucky.
+func TestEquallyHotSlots(t *testing.T) {
+	m := hotOnFirstNode(300)
+	r := must(plan.New(byOps(3), m.record(t, rand.New(rand.NewPCG(1, 2)), 20_000, 1)))
+	if _, after := m.skew(r, 3); after > 1.06 {
+		t.Errorf("the true skew after the plan is %.3f, want at most 1.06", after)
+	}
+}
+
 // TestCPUTimeMustConfirmAGain plans from estimates by network bytes, while the CPU time
 // is in the same slots, or in another slot of their node.
 func TestCPUTimeMustConfirmAGain(t *testing.T) {
