@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"slotbench/internal/redis/slot"
+	"slotbench/server/command/datatypes"
 	"slotbench/server/command/handler"
 	"slotbench/server/store"
 	"slotbench/server/value"
@@ -122,6 +123,9 @@ func debugTable(c *Context) {
 	s := c.Store.Count().Of(key)
 	defer c.Store.Unlock(s)
 	e, found := c.Store.Lock(s, c.NowMillis).Peek(key)
+	if e.Type == store.Hash && e.Form == store.Hashtable {
+		e.Object = datatypes.UnpackHash(e.Value, nil) // OBJECT ENCODING has promised a table
+	}
 	table, isTable := e.Object.(interface {
 		Chains() []int
 		Len() int

@@ -166,6 +166,15 @@ func TestDebugTable(t *testing.T) {
 	}
 }
 
+func TestDebugTableOfPackedHashtable(t *testing.T) {
+	t.Parallel()
+	c := peer.Dial(t, startNode(t, false))
+	c.Do("HSET", "h", "short", "1", "long", strings.Repeat("x", 100))
+	if text := c.Text("DEBUG", "HTSTATS-KEY", "h"); !strings.Contains(text, "number of elements: 2\n") {
+		t.Errorf("got %q, want the statistics of 2 elements", text)
+	}
+}
+
 func TestDebugCanBeForbidden(t *testing.T) {
 	addr := startConfigured(t, func(config *node.Config) { config.Server.Debug = "no" })
 	reply := peer.Dial(t, addr).Value("DEBUG", "SLEEP", "0")

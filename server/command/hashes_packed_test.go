@@ -41,6 +41,7 @@ var allocationFree = []string{
 	"HSETNX h gone 1; HDEL h gone",
 	"HSCAN h 0",
 	"HRANDFIELD h",
+	"HSET long" + fields(10, strings.Repeat("x", 100)) + "; HDEL long field3; DEL long",
 	"SADD s a",
 	"SADD s new; SREM s new",
 	"SADD s n1 n2 n3; SREM s n1 n2 n3",
@@ -254,6 +255,34 @@ func TestRandomElements(t *testing.T) {
 			if len(all) != test.of {
 				t.Errorf("%s, size %d: only %d distinct elements were ever returned, want all", test.line, size, len(all))
 			}
+		}
+	}
+}
+
+// TestLongValuesStayPackedWithinLimits checks which hashes are in Go's heap, as
+// they are written and after a reload.
+func TestLongValuesStayPackedWithinLimits(t *testing.T) {
+	for _, test := range []struct {
+		fields, valueBytes int
+		packed             bool
+	}{
+		{10, 100, true},
+		{16, 100, true},
+		{17, 100, false},
+		{2, 2000, true},
+		{2, 2100, false},
+	} {
+		b := newTestContext(t, nil)
+		b.run("HSET h" + fields(test.fields, strings.Repeat("x", test.valueBytes)))
+		key := []byte("h")
+		s := b.Store.Count().Of(key)
+		table := b.Store.Lock(s, b.NowMillis)
+		written, _ := table.Peek(key)
+		err := reload(table, &defaultLimits)
+		reloaded, _ := table.Peek(key)
+		b.Store.Unlock(s)
+		if err != nil || (written.Object == nil) != test.packed || (reloaded.Object == nil) != test.packed {
+			t.Errorf("%+v: the Object is %T, and %T after a reload; error %v", test, written.Object, reloaded.Object, err)
 		}
 	}
 }

@@ -37,7 +37,9 @@ func encoding(e store.Entry, limits *Limits) string {
 		return "skiplist"
 	case e.Type == store.Set && !large && e.Form == store.Intset:
 		return "intset"
-	case e.Type == store.Set && (large || limits.Names70), e.Type == store.Hash && large:
+	case e.Type == store.Set && (large || limits.Names70):
+		return "hashtable"
+	case e.Type == store.Hash && (large || e.Form == store.Hashtable):
 		return "hashtable"
 	}
 	return "listpack"

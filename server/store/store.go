@@ -55,6 +55,11 @@ const (
 	Text
 )
 
+// Hashtable is a Hash in a listpack that Redis would store as a hash table,
+// since it has or had a long field or value. An entry has no room for a fifth
+// Form, so it shares the number of one that only Strings have.
+const Hashtable = Changed
+
 // MaxForm is the largest number that the entries of a table can store as a
 // Form.
 const MaxForm = 3

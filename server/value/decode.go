@@ -56,6 +56,10 @@ func Decode(v *rdb.Value, l *Limits) (e store.Entry) {
 			return e
 		}
 	}
+	if v.Kind == rdb.Hash && v.Len() <= l.HashEntries && PacksHashtable(v.Len(), v.TextBytes()) {
+		e.Form, e.Value = store.Hashtable, v.Listpack(nil)
+		return e
+	}
 	made := newLarge(v.Kind, l)
 	v.Visit(&made)
 	e.Object = made.object

@@ -35,6 +35,9 @@ func TypeOf(e store.Entry) rdb.Type {
 	case store.String:
 		return rdb.TypeString
 	case store.Hash:
+		if e.Form == store.Hashtable {
+			return rdb.TypeHash // Redis would load a listpack as one, however long its values
+		}
 		return rdb.TypeHashListpack
 	case store.SortedSet:
 		return rdb.TypeSortedSetListpack
@@ -59,20 +62,23 @@ func Encode(to *rdb.Encoder, e store.Entry) {
 		to.Count(1)
 		to.Node(e.Value, false)
 	case e.Type == store.Set && e.Form != store.Intset:
-		encodePackedSet(to, e.Value)
+		to.Count(listpack.Len(e.Value))
+		encodeElements(to, e.Value)
+	case e.Type == store.Hash && e.Form == store.Hashtable:
+		to.Count(listpack.Len(e.Value) / 2)
+		encodeElements(to, e.Value)
 	default:
 		to.Text(e.Value)
 	}
 }
 
-// encodePackedSet writes the members of a packed set.
-func encodePackedSet(to *rdb.Encoder, lp []byte) {
+// encodeElements writes each element of a listpack as a string.
+func encodeElements(to *rdb.Encoder, lp []byte) {
 	var scratch [20]byte
-	to.Count(listpack.Len(lp))
 	for at := listpack.First; at < listpack.End(lp); {
-		var member listpack.Value
-		member, at = listpack.Read(lp, at)
-		to.Text(member.Bytes(scratch[:]))
+		var text []byte
+		text, at = listpack.Text(lp, at, scratch[:])
+		to.Text(text)
 	}
 }
 

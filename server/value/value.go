@@ -37,6 +37,22 @@ type Limits struct {
 // push at the head of a packed list must move all elements.
 const PackedListBytes = 2 << 10
 
+// A hash with a field or value beyond hash-max-listpack-value stays packed
+// within these limits, with the form store.Hashtable. As a Hash, it would be in
+// Go's heap, and a full cache that replaces such keys would keep the garbage
+// collector busy. The limits are low, since a lookup walks the fields and a
+// change may copy all bytes.
+const (
+	packedHashtableFields = 16
+	packedHashtableBytes  = 4 << 10
+)
+
+// PacksHashtable reports whether a hash of this size may have the form
+// store.Hashtable.
+func PacksHashtable(fields, bytes int) bool {
+	return fields <= packedHashtableFields && bytes <= packedHashtableBytes
+}
+
 // CloneObject returns a deep copy of a large collection.
 func CloneObject(o store.Object) store.Object {
 	switch o := o.(type) {

@@ -11,7 +11,8 @@ import (
 
 // hashCommands returns the hash commands. A small hash is stored as a listpack,
 // in which each field is followed by its value. A large hash is stored as a
-// value.Hash.
+// value.Hash. The form store.Hashtable marks a hash that is large only by
+// Redis's limits, so each change must keep the form.
 func hashCommands() []handler.Command {
 	return []handler.Command{
 		{Name: "hset", Arity: -4, Flags: write | denyOOM | fast, First: 1, Element: 2, KeySpec: "RW UPDATE", Run: hSet},

@@ -51,8 +51,9 @@ func hSetNX(c *handler.Call) {
 
 // setFields sets fields of a hash, and returns the number of new ones. pairs
 // alternates between fields and values. e is the entry of the key, which may
-// not exist yet. If the hash gets too many fields, or a field or value that is
-// too long, it becomes a value.Hash.
+// not exist yet. If the hash gets too many fields, it becomes a value.Hash. If
+// it gets a field or value that is too long, it has the form store.Hashtable
+// for as long as value.PacksHashtable allows.
 func setFields(c *handler.Call, key []byte, e *store.Entry, pairs [][]byte) (added int64) {
 	table, limits := c.TableOf(key), c.Host.Limits()
 	if h, large := e.Object.(*value.Hash); large {
@@ -63,10 +64,14 @@ func setFields(c *handler.Call, key []byte, e *store.Entry, pairs [][]byte) (add
 	// Redis 7.2 and later compare the number of given fields with the limit,
 	// even if some of them exist already.
 	crowded := !limits.Names70 && len(pairs)/2 > limits.HashEntries
-	if crowded || anyLonger(pairs, limits.HashValueBytes) {
+	form := e.Form
+	if anyLonger(pairs, limits.HashValueBytes) {
+		form = store.Hashtable
+	}
+	if crowded || (form == store.Hashtable && !value.PacksHashtable(len(pairs)/2, textBytes(pairs))) {
 		return setLarge(c, key, e, e.Value, pairs)
 	}
-	if len(pairs) == 2 && overwrite(c, table, key, e.Value, pairs, limits) {
+	if len(pairs) == 2 && form == e.Form && overwrite(table, key, e, pairs, limits) {
 		return 0
 	}
 	lp, done := c.Pack[:0], false
@@ -91,10 +96,13 @@ func setFields(c *handler.Call, key []byte, e *store.Entry, pairs [][]byte) (add
 		}
 	}
 	c.RecyclePack(lp)
-	if e.Type == store.None {
-		table.Set(key, store.Entry{Type: store.Hash, Value: lp})
-	} else {
-		copy(table.Resize(key, len(lp), store.Plain), lp)
+	switch {
+	case form == store.Hashtable && !value.PacksHashtable(listpack.Len(lp)/2, len(lp)):
+		setLarge(c, key, e, lp, nil)
+	case e.Type == store.None:
+		table.Set(key, store.Entry{Type: store.Hash, Form: form, Value: lp})
+	default:
+		copy(table.Resize(key, len(lp), form), lp)
 	}
 	return added
 }
@@ -122,19 +130,30 @@ func setAll(h *value.Hash, pairs [][]byte) (added int64) {
 // listpack lp and then those in pairs. lp may be empty. setLarge returns how
 // many fields in pairs are not in lp.
 func setLarge(c *handler.Call, key []byte, e *store.Entry, lp []byte, pairs [][]byte) (added int64) {
-	packed, textBytes := store.Entry{Value: lp}, len(lp)
-	for _, text := range pairs {
-		textBytes += len(text)
-	}
+	h := UnpackHash(lp, pairs)
+	added = setAll(h, pairs)
+	c.TableOf(key).Set(key, store.Entry{Type: store.Hash, Object: h, ExpireAtMillis: e.ExpireAtMillis})
+	return added
+}
+
+// UnpackHash returns a value.Hash with the fields in the listpack lp, which may
+// be empty. It has room for the fields and values in coming.
+func UnpackHash(lp []byte, coming [][]byte) *value.Hash {
+	packed := store.Entry{Value: lp}
 	h := value.NewHash()
-	h.Reserve(hashLen(packed)+len(pairs)/2, textBytes)
+	h.Reserve(hashLen(packed)+len(coming)/2, len(lp)+textBytes(coming))
 	EachField(packed, func(field, value listpack.Value) {
 		var a, b [handler.MaxIntBytes]byte
 		h.Set(field.Bytes(a[:]), value.Bytes(b[:]))
 	})
-	added = setAll(h, pairs)
-	c.TableOf(key).Set(key, store.Entry{Type: store.Hash, Object: h, ExpireAtMillis: e.ExpireAtMillis})
-	return added
+	return h
+}
+
+func textBytes(texts [][]byte) (total int) {
+	for _, text := range texts {
+		total += len(text)
+	}
+	return total
 }
 
 func anyLonger(texts [][]byte, limitBytes int) bool {
@@ -161,7 +180,8 @@ func distinct(pairs [][]byte) bool {
 // overwrite replaces the value of a field in place. It returns false if this is
 // impossible: the field does not exist, or the new value needs a different
 // number of bytes.
-func overwrite(c *handler.Call, table store.Table, key, lp []byte, pair [][]byte, limits *value.Limits) bool {
+func overwrite(table store.Table, key []byte, e *store.Entry, pair [][]byte, limits *value.Limits) bool {
+	lp := e.Value
 	if len(lp) == 0 || listpack.Len(lp)/2 > limits.HashEntries {
 		return false
 	}
@@ -173,7 +193,7 @@ func overwrite(c *handler.Call, table store.Table, key, lp []byte, pair [][]byte
 	if edit.Grow() != 0 {
 		return false
 	}
-	edit.Apply(table.Resize(key, len(lp), store.Plain), len(lp))
+	edit.Apply(table.Resize(key, len(lp), e.Form), len(lp))
 	return true
 }
 
@@ -219,7 +239,7 @@ func hDel(c *handler.Call) {
 	case len(lp) == listpack.EmptyBytes:
 		table.Delete(key)
 	case removed > 0:
-		copy(table.Resize(key, len(lp), store.Plain), lp)
+		copy(table.Resize(key, len(lp), e.Form), lp)
 	}
 	c.Int(removed)
 }
