@@ -53,3 +53,15 @@ func isFollowedOrNamed(name string) bool {
 	_, remains := s.find([]byte("1"))
 	return !remains || s.Unfollowed()[spec.Name] == 1
 }
+
+func TestIdempotentAddsAreNamed(t *testing.T) {
+	for command, want := range map[string]uint64{"XADD s IDMP p 7 * f v": 1, "XADD s IDMPAUTO p * f v": 1, "XADD s 1-1 IDMP v": 0} {
+		args := bytes.Fields([]byte(command))
+		s := NewKeyspace()
+		s.Select(0)
+		s.Do(keyspec.Find(args), &Command{Args: args})
+		if got := s.Unfollowed()["XADD IDMP"]; got != want {
+			t.Errorf("%s is named %d times, want %d", command, got, want)
+		}
+	}
+}

@@ -33,6 +33,9 @@ func (s *Keyspace) addEntry(c *Command) {
 			stream.textBytes += packedHeadBytes
 		}
 	}
+	if at := max(c.option(2, "IDMP"), c.option(2, "IDMPAUTO")); at > 0 && at < firstField {
+		s.noteUnfollowed("XADD IDMP") // the log has the duplicates too, which the server drops
+	}
 	stream.addedOne()
 	stream.added = append(stream.added, idMillis(c.Args[firstField-1]))
 	s.trimEntries(c, firstField)
