@@ -27,6 +27,7 @@ import (
 // and its CPU time. Their CPU time cannot be compared between nodes: it is elapsed time, which
 // grows on a busy machine, and an idle node takes longer for a command than a busy one. So a
 // node's requests are its own count of commands, and the slots share them by their bytes.
+// See isMixed for where that fails.
 
 // DefaultCountFor is the usual value of Options.CountFor.
 const DefaultCountFor = 10 * time.Second
@@ -40,6 +41,9 @@ type SlotRequests struct {
 	// ByCPU is nil if the servers count the requests of each slot. Otherwise those are
 	// estimates, and ByCPU is a second one: each node's requests, shared by CPU time.
 	ByCPU []float64
+	// Mixed holds the slots of nodes for which neither estimate tells the requests
+	// of a slot. Their sum is still that of the node.
+	Mixed map[slot.Slot]bool
 }
 
 // nodeCounters is one reading of a primary.
@@ -66,27 +70,30 @@ type clusterCounters struct {
 	nodes  []nodeCounters
 }
 
+// hasCounters reports whether a cluster has counters for its slots. It fails if only some nodes do.
+func hasCounters(ctx context.Context, cluster inspect.Cluster) (bool, error) {
+	c, err := readCounters(ctx, cluster)
+	if err != nil || !slices.ContainsFunc(c.nodes, func(n nodeCounters) bool { return n.countsRequests() || n.countsCosts() }) {
+		return false, err
+	}
+	return true, c.checkComplete()
+}
+
 // countRequests adds the requests that a cluster serves during o.CountFor, in three periods.
-// It adds nothing, and does not wait, if no node has counters for its slots.
-func (s *Summary) countRequests(ctx context.Context, url string, o *Options) error {
-	cluster := inspect.Cluster{URL: url, Access: o.Access}
-	last, err := readCounters(ctx, cluster)
-	if err != nil {
-		return err
-	}
-	if !slices.ContainsFunc(last.nodes, func(n nodeCounters) bool { return n.countsRequests() || n.countsCosts() }) {
-		return nil
-	}
-	if err := last.checkComplete(); err != nil {
-		return err
-	}
+func (s *Summary) countRequests(ctx context.Context, url string, o *Options) (err error) {
 	o.warn(fmt.Sprintf("counting the requests of each slot for %s", o.CountFor))
-	readings := [4]*clusterCounters{last}
-	for i := 1; i < len(readings); i++ {
-		if err := await.Pause(ctx, o.CountFor/3); err != nil {
-			return err
+	var readings [4]*clusterCounters
+	for i := range readings {
+		if i > 0 {
+			err = await.Pause(ctx, o.CountFor/3)
 		}
-		if readings[i], err = readCounters(ctx, cluster); err != nil {
+		if err == nil {
+			readings[i], err = readCounters(ctx, inspect.Cluster{URL: url, Access: o.Access})
+		}
+		if err == nil {
+			err = readings[i].checkComplete()
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -133,7 +140,8 @@ func (c *clusterCounters) checkComplete() error {
 
 // addRequests adds the requests between each reading and the next as a third of the operations.
 func (s *Summary) addRequests(readings [4]*clusterCounters, length time.Duration) error {
-	counted := &SlotRequests{Seconds: length.Seconds()}
+	counted := &SlotRequests{Seconds: length.Seconds(), Mixed: map[slot.Slot]bool{}}
+	mixedThirds := make([]int, len(readings[0].nodes)) // by node; a busy machine may inflate one command's time in some
 	thirds := new([3][slot.MaxCount]uint64)
 	byCPU := make([]float64, slot.DefaultCount)
 	total := uint64(0)
@@ -143,12 +151,16 @@ func (s *Summary) addRequests(readings [4]*clusterCounters, length time.Duration
 			return fmt.Errorf("%w: slots have moved, or a replica has taken over, in the meantime; run the command again", ErrNotCounted)
 		}
 		for i, node := range after.owners.Serving() {
-			grown, commands, ok := after.nodes[i].since(before.nodes[i])
+			grown, ran, ok := after.nodes[i].since(before.nodes[i])
 			if !ok {
 				return fmt.Errorf("%w: the counters of %s were reset in the meantime; run the command again", ErrNotCounted, node.Addr())
 			}
 			requests := lists.Map(grown, func(s slotStat) uint64 { return s.fields["total_reads"] + s.fields["total_writes"] })
 			if n := after.nodes[i]; !n.countsRequests() {
+				commands := min(lists.SumOf(ran, func(c effort.Command) uint64 { return c.Calls }), MaxAmount)
+				if isMixed(ran, lists.SumOf(grown, func(s slotStat) float64 { return float64(s.fields["network-bytes-in"]) })) {
+					mixedThirds[i]++
+				}
 				requests = shareOut(commands, grown, n.firstOf("network-bytes-in", "cpu-usec"))
 				for at, share := range shareOut(commands, grown, n.firstOf("cpu-usec", "network-bytes-in")) {
 					byCPU[grown[at].slot] += float64(share)
@@ -158,6 +170,9 @@ func (s *Summary) addRequests(readings [4]*clusterCounters, length time.Duration
 			for at, stat := range grown {
 				thirds[third][stat.slot] = requests[at]
 				total += requests[at]
+				if mixedThirds[i] == len(thirds) {
+					counted.Mixed[slot.Slot(stat.slot)] = true
+				}
 			}
 		}
 	}
@@ -184,35 +199,35 @@ func sameOwners(a, b *slot.Topology) bool {
 
 // since returns by how much the counters of each slot have grown since an earlier reading, and
 // the commands with keys that the node has run. It returns false if a counter was reset.
-func (n nodeCounters) since(earlier nodeCounters) (grown []slotStat, commands uint64, ok bool) {
+func (n nodeCounters) since(earlier nodeCounters) (grown []slotStat, commands []effort.Command, ok bool) {
 	if len(n.slots) != len(earlier.slots) {
-		return nil, 0, false
+		return nil, nil, false
 	}
 	for at, now := range n.slots {
 		was := earlier.slots[at]
 		fields := map[string]uint64{}
 		for name := range cumulative {
 			if now.slot != was.slot || now.fields[name] < was.fields[name] {
-				return nil, 0, false
+				return nil, nil, false
 			}
 			fields[name] = min(now.fields[name]-was.fields[name], MaxAmount)
 		}
 		grown = append(grown, slotStat{now.slot, fields})
 	}
 	if n.countsRequests() {
-		return grown, 0, true
+		return grown, nil, true
 	}
 	work := effort.Between("", earlier.info, n.info, 0, nil)
 	if work == nil {
-		return nil, 0, false
+		return nil, nil, false
 	}
 	for _, c := range work.Commands {
 		container, _, _ := strings.Cut(c.Name, " ")
 		if known := cmp.Or(keyspec.Named(c.Name), keyspec.Named(container)); known == nil || known.HasKeys() { // those of modules mostly have keys
-			commands += c.Calls
+			commands = append(commands, c)
 		}
 	}
-	return grown, min(commands, MaxAmount), true
+	return grown, commands, true
 }
 
 // firstOf returns the name of the preferred counter, or the other if the node lacks it.
@@ -223,13 +238,16 @@ func (n nodeCounters) firstOf(preferred, other string) string {
 	return other
 }
 
-// shareOut divides requests among slots in proportion to a counter. It rounds the running
-// sum, so that none is lost.
+// shareOut divides requests among slots in proportion to a counter, or evenly if that has not
+// grown. It rounds the running sum, so that none is lost.
 func shareOut(requests uint64, slots []slotStat, counter string) []uint64 {
-	all := max(1, lists.SumOf(slots, func(s slotStat) float64 { return float64(s.fields[counter]) }))
-	sum, given := 0.0, uint64(0)
-	return lists.Map(slots, func(s slotStat) uint64 {
-		sum += float64(s.fields[counter])
+	weights := lists.Map(slots, func(s slotStat) float64 { return float64(s.fields[counter]) })
+	if lists.Sum(weights) == 0 {
+		weights = slices.Repeat([]float64{1}, len(slots))
+	}
+	all, sum, given := lists.Sum(weights), 0.0, uint64(0)
+	return lists.Map(weights, func(weight float64) uint64 {
+		sum += weight
 		share := uint64(math.Round(float64(requests)*sum/all)) - given
 		given += share
 		return share

@@ -100,3 +100,19 @@ func TestSavedTotalsGetAWarning(t *testing.T) {
 		}
 	}
 }
+
+// TestScriptsCountForTheirNode gives the first node only scripts, which its slots do not count.
+func TestScriptsCountForTheirNode(t *testing.T) {
+	readings := fourReadings(false)
+	for i, r := range readings {
+		r.nodes[0].slots[0].fields = map[string]uint64{"network-bytes-in": 0, "cpu-usec": 0}
+		r.nodes[0].info = fmt.Sprintf("cmdstat_eval:calls=%d,usec=%d\r\ncmdstat_get:calls=%[1]d,usec=%[1]d\r\n", 100*i, 1500*i)
+	}
+	s := &Summary{}
+	if err := s.addRequests(readings, time.Second); err != nil {
+		t.Fatal(err)
+	}
+	if mixed := s.Counted.Mixed; s.Bins.Ops[0] != 600 || !mixed[0] || mixed[slotB] {
+		t.Errorf("the node has %d requests, and the slots %v are mixed; want 600, and only its own", s.Bins.Ops[0], mixed)
+	}
+}

@@ -125,7 +125,7 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 		w.report.StopBefore(w.left)
 	}
 	o.remeasure(ctx, w.report, w.left, err)
-	return errors.Join(err, o.host.Print(w.report), w.report.refusalError())
+	return errors.Join(err, o.host.Print(w.report), w.report.refusalError(), w.report.worseError())
 }
 
 // connect connects to the primaries. If anyState is true, it accepts a cluster

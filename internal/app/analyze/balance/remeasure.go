@@ -3,6 +3,7 @@ package balance
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"slotbench/internal/app/analyze/plan"
@@ -47,4 +48,17 @@ func (o *round) recordRequests(ctx context.Context) (thirds [3][]float64, err er
 	}
 	thirds, _ = summary.OpsInThirds(slot.DefaultCount)
 	return thirds, nil
+}
+
+// worseError returns an error if the requests are measurably less even after the moves than before.
+func (r *Report) worseError() error {
+	if r.Applied == nil || r.Applied.OpsMeasured == nil || r.OpsSample == nil {
+		return nil
+	}
+	before, after := r.OpsSample.Before, r.Applied.OpsMeasured
+	if before.High <= 0 || after.Low <= before.High { // a node that was to leave has no ratio
+		return nil
+	}
+	return fmt.Errorf("the slot skew by ops has risen from %s to %s: the load has changed, or the forecast was wrong; run the command again with --monitor 10s",
+		plan.FormatRatio(before.Estimate), plan.FormatRatio(after.Estimate))
 }

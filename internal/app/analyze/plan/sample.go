@@ -15,12 +15,13 @@ import (
 // traffic is a recording whose requests are to be balanced.
 type traffic struct {
 	*rebalance.Sample
-	estimate      []float64 // the requests that each slot can expect
-	byCPU         []float64 // as in keyset.SlotRequests; may be nil
-	seconds       float64   // the length of the recording; 0 if it is unknown
-	byTime        bool      // see keyset.Summary.OpsInThirds
-	counted       bool      // the requests come from the servers' counters
-	keysAreLogged bool      // the inputs name only requested keys, so the costs of slots are unknown
+	estimate      []float64          // the requests that each slot can expect
+	byCPU         []float64          // as in keyset.SlotRequests; may be nil
+	mixed         map[slot.Slot]bool // likewise
+	seconds       float64            // the length of the recording; 0 if it is unknown
+	byTime        bool               // see keyset.Summary.OpsInThirds
+	counted       bool               // the requests come from the servers' counters
+	keysAreLogged bool               // the inputs name only requested keys, so the costs of slots are unknown
 }
 
 // traffic returns the recording in the inputs. It returns nil if requests are not to be
@@ -41,6 +42,7 @@ func (o *Options) traffic(s *keyset.Summary) *traffic {
 		t.counted = true
 		t.seconds = s.Counted.Seconds
 		t.byCPU = s.Counted.ByCPU
+		t.mixed = s.Counted.Mixed
 	}
 	for _, in := range s.Inputs {
 		if in.Format == keyset.Monitor {
@@ -57,6 +59,16 @@ func (t *traffic) imbalanceByCPU(p *rebalance.Problem, owners *slot.Topology) (i
 		return 0, false
 	}
 	return rebalance.NewSample([3][]float64{t.byCPU, t.byCPU, t.byCPU}).Imbalance(p, owners).Estimate, true
+}
+
+// movesMixed reports whether a plan moves a slot whose requests the counters do not tell.
+func (t *traffic) movesMixed(before, after *slot.Topology) bool {
+	for s := range t.mixed {
+		if before.Owner(s) != after.Owner(s) {
+			return true
+		}
+	}
+	return false
 }
 
 // OpsSample says how certain a plan by recorded requests is.
@@ -78,8 +90,8 @@ type OpsSample struct {
 	NeededRequests float64 `json:"needed_requests,omitempty"`
 	NeededSeconds  float64 `json:"needed_seconds,omitempty"`
 
-	// Disputed is set, with WithinNoise, if no slot moves because the network bytes and the
-	// CPU time of the slots disagree on where the requests are.
+	// Disputed is set, with WithinNoise, if no slot moves because the commands differ so much
+	// in cost that the slots' network bytes and CPU time do not tell where the requests are.
 	Disputed bool `json:"gain_disputed,omitempty"`
 
 	counted bool // the requests come from the servers' counters
@@ -115,7 +127,7 @@ func (o *Options) score(t *traffic, found *rebalance.Result) *OpsSample {
 	gain, deviation := t.Gain(p, t.estimate, found.Plan.After)
 	significant := rebalance.IsSignificant(gain, deviation)
 	second, checked := t.imbalanceByCPU(p, found.Plan.After)
-	confirmed := !checked || s.Before.Estimate-second > minConfirmed*gain
+	confirmed := (!checked || s.Before.Estimate-second > minConfirmed*gain) && !t.movesMixed(p.Before, found.Plan.After)
 	switch {
 	case found.Plan.Slots == 0:
 		s.WithinNoise = o.isWithin(found, ops) && s.Before.High > best*(1+o.Tolerance) && best <= 1+o.Tolerance
@@ -130,7 +142,7 @@ func (o *Options) score(t *traffic, found *rebalance.Result) *OpsSample {
 		return s
 	default:
 		s.WithinNoise = true
-		s.Disputed = significant
+		s.Disputed = significant && s.Before.Estimate > best+notableGain
 		found.Plan = found.Before
 		found.Whole = found.Before
 	}
@@ -176,8 +188,8 @@ func FormatInterval(in rebalance.Interval) string {
 // noMove says why no slot moves, and what would settle the question.
 func (s *OpsSample) noMove() []human.Line {
 	if s.Disputed {
-		return human.Say(fmt.Sprintf("No slot moves: the slot skew by ops is %s (95 %% interval), but the slots with the most network "+
-			"bytes are not those with the most CPU time. Use --monitor 10s to find the slots with the most requests.", FormatInterval(s.Before)))
+		return human.Say(fmt.Sprintf("No slot moves: the slot skew by ops is %s (95 %% interval), but the slot statistics do not tell "+
+			"which slots have the requests, since scripts or large requests distort them. Use --monitor 10s to count them.", FormatInterval(s.Before)))
 	}
 	return human.Say(fmt.Sprintf("No slot moves: among %s, a gain would be within the noise. The slot skew by ops is %s "+
 		"(95 %% interval).", human.Counted(int64(s.Requests), "request"), FormatInterval(s.Before)))

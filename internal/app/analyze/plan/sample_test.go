@@ -264,6 +264,14 @@ func TestCPUTimeMustConfirmAGain(t *testing.T) {
 	if r := must(plan.New(byOps(3), s)); r.Plan.SlotsMoved == 0 {
 		t.Errorf("both agree, but: %v", r.Headline())
 	}
+	s.Counted.Mixed = map[slot.Slot]bool{}
+	for at := range slot.Slot(5461) {
+		s.Counted.Mixed[at] = true
+	}
+	if r := must(plan.New(byOps(3), s)); r.Plan.SlotsMoved > 0 || !r.OpsSample.Disputed {
+		t.Errorf("the node's commands differ in cost, but: %v", r.Headline())
+	}
+	s.Counted.Mixed = nil
 	s.Counted.ByCPU = evenMix().heat(0.7, map[int]float64{5: 1}).shares
 	if r := must(plan.New(byOps(3), s)); r.Plan.SlotsMoved > 0 || !r.OpsSample.Disputed {
 		t.Errorf("they disagree, but: %v", r.Headline())
