@@ -26,6 +26,7 @@ func (s *Sample) Estimate(owners *slot.Topology, keys []float64) []float64 {
 	first, second := scaled(s.parts[0], half), scaled(s.parts[1], half)
 	var light lightCounts
 	var hotSlots []int
+	var hotBursts float64
 	loads := make([]float64, len(first))
 	hot := hotCount(first, second)
 	for at := range loads {
@@ -34,9 +35,10 @@ func (s *Sample) Estimate(owners *slot.Topology, keys []float64) []float64 {
 			light = append(light, lightCount{slot: slot.Slot(at), count: loads[at], gap: first[at] - second[at]})
 		} else {
 			hotSlots = append(hotSlots, at)
+			hotBursts += math.Pow(first[at]-second[at], 2) / loads[at]
 		}
 	}
-	levelAlike(loads, hotSlots)
+	levelAlike(loads, hotSlots, max(1, hotBursts/float64(max(1, len(hotSlots)))))
 	light.expectMean()
 	if keys != nil {
 		light.followKeys(keys)
@@ -52,8 +54,8 @@ func (s *Sample) Estimate(owners *slot.Topology, keys []float64) []float64 {
 
 // levelAlike replaces the count of each of some slots by the mean of those among them that
 // chance cannot tell from it. Of equally hot slots, a plan would otherwise move those that
-// were lucky, and so too few.
-func levelAlike(counts []float64, slots []int) {
+// were lucky, and so too few. burst is how many requests usually come together.
+func levelAlike(counts []float64, slots []int, burst float64) {
 	const alikeDeviations = 3
 	sorted := lists.Map(slots, func(at int) float64 { return counts[at] })
 	slices.Sort(sorted)
@@ -62,7 +64,7 @@ func levelAlike(counts []float64, slots []int) {
 		sums[i+1] = sums[i] + count
 	}
 	for _, at := range slots {
-		margin := alikeDeviations * math.Sqrt(counts[at])
+		margin := alikeDeviations * math.Sqrt(burst*counts[at])
 		from, _ := slices.BinarySearch(sorted, counts[at]-margin)
 		to, _ := slices.BinarySearch(sorted, counts[at]+margin)
 		if to > from {

@@ -148,7 +148,7 @@ func (o *Options) score(t *traffic, found *rebalance.Result) *OpsSample {
 	}
 	s.After = s.Before
 	if s.WithinNoise && !s.Disputed && s.Before.High > best+notableGain {
-		s.NeededFor = max(expected, notableGain)
+		s.NeededFor = max(min(expected, s.Before.High-best), notableGain)
 		s.NeededRequests = roundUp(max(2*s.Requests, t.RequestsToShow(s.NeededFor, deviation)))
 		s.NeededSeconds = roundUp(s.Seconds * s.NeededRequests / s.Requests)
 	}
