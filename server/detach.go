@@ -4,6 +4,7 @@ import (
 	"runtime"
 	"sync/atomic"
 
+	"slotbench/internal/redis/resp"
 	"slotbench/server/command"
 )
 
@@ -15,10 +16,42 @@ const maxSpareWorkers = 16
 type worker struct {
 	context *command.Context
 	client  *command.Client
+	group   []request  // what to run: one command, or the repetitions of a Grouped one
 	work    chan *conn // closed to end the worker
 	// met is set by the worker when the command has ended, and by the loop when it goes
 	// on. The second of them sees to the reply.
 	met atomic.Bool
+}
+
+// request is a copy of a command, and its size on the wire.
+type request struct {
+	args [][]byte
+	size int
+}
+
+// run runs the worker's commands. Their replies collect in its context.
+func (w *worker) run() {
+	x := w.context
+	for i, r := range w.group {
+		x.Args, x.Followed = r.args, i < len(w.group)-1
+		x.SetBytesIn(r.size)
+		x.RunDetached()
+	}
+}
+
+// takeGroup removes the commands from a connection's input that may run together with
+// the loop's current one, and returns them.
+func (l *loop) takeGroup(c *conn) (group []request) {
+	var reader resp.CommandReader
+	for len(group) < commandsPerTurn && len(c.rest) > 0 && c.rest[0] == '*' { // parsing would change an inline command
+		args, size, err := reader.Next(c.rest, nil)
+		if err != nil || len(args) == 0 || !l.context.Groups(args) {
+			break
+		}
+		group = append(group, request{command.CloneArgs(args), size})
+		c.rest = c.rest[size:]
+	}
+	return group
 }
 
 // detach runs a command on another goroutine, and parks the connection meanwhile. The
@@ -26,13 +59,15 @@ type worker struct {
 //
 // A brief command starts on the loop's thread, and has often ended when the loop goes on.
 // Its pipeline then continues in the same turn. If it lasts, another thread takes the loop.
-func (l *loop) detach(c *conn, args [][]byte, size int, brief bool) {
+// A group always parks the connection, which then skips those commands in the loop's batch.
+func (l *loop) detach(c *conn, args [][]byte, size int, more []request) {
+	brief := l.context.Command.Brief && len(more) == 0
 	w := l.spareWorker()
 	args = command.CloneArgs(args)
 	x := w.context
 	w.client = new(c.client)
-	x.Client, x.Args, x.NowMillis = w.client, args, l.nowMillis()
-	x.SetBytesIn(size)
+	x.Client, x.NowMillis = w.client, l.nowMillis()
+	w.group = append(append(w.group, request{args, size}), more...)
 	w.met.Store(!brief)
 	w.work <- c
 	if brief {
@@ -57,7 +92,7 @@ func (l *loop) spareWorker() *worker {
 	w := &worker{context: l.server.dispatcher.NewContext(l.stats), work: make(chan *conn, 1)}
 	l.server.detached.Go(func() {
 		for c := range w.work {
-			w.context.RunDetached()
+			w.run()
 			if w.met.Swap(true) && !l.post(func() { l.finishDetached(c, w) }) {
 				return
 			}
@@ -78,7 +113,8 @@ func (l *loop) endWorkers() {
 func (l *loop) finishDetached(c *conn, w *worker) {
 	x := w.context
 	client, reply := w.client, x.Out
-	w.client = nil
+	clear(w.group)
+	w.client, w.group = nil, w.group[:0]
 	x.Client, x.Args, x.Out = nil, nil, nil
 	if len(l.workers) < maxSpareWorkers {
 		l.workers = append(l.workers, w)

@@ -289,7 +289,11 @@ func (l *loop) command(c *conn, p command.Prepared, args [][]byte, size int, tex
 		l.server.waiting.Add(1)
 		l.park(c, command.CloneArgs(args), size)
 	case command.Detached:
-		l.detach(c, args, size, x.Command.Brief)
+		var more []request
+		if x.Command.Grouped && text != nil { // otherwise c.rest is of an earlier turn
+			more = l.takeGroup(c)
+		}
+		l.detach(c, args, size, more)
 	case command.Blocked:
 		l.block(c)
 	}

@@ -62,7 +62,7 @@ func clusterCommands() []Command {
 		{Name: "myid", Arity: 2, Flags: query, Run: clusterMyID},
 		{Name: "nodes", Arity: 2, Flags: query, Run: clusterNodes},
 		{Name: "replicas", Arity: 3, Flags: Admin | Stale, Run: clusterReplicas},
-		{Name: "setslot", Arity: -4, Flags: change, Brief: true, Run: setSlot},
+		{Name: "setslot", Arity: -4, Flags: change, Brief: true, Grouped: true, Run: setSlot},
 		{Name: "shards", Arity: 2, Flags: query, Run: clusterShards},
 		{Name: "slot-stats", Arity: -4, Flags: query | OffLoop, Run: slotStats},
 		{Name: "slaves", Arity: 3, Flags: Admin | Stale, Run: clusterReplicas},
@@ -197,7 +197,14 @@ func (c *Context) slotRangeArg(at int, count slot.Count, descending string) (r s
 	return r, true
 }
 
+// committing is a Cluster whose changes of single slots are neither stored nor
+// announced before Commit.
+type committing interface{ Commit() }
+
 func setSlot(c *Context) {
+	if plane, ok := c.Cluster.(committing); ok && !c.Followed {
+		defer plane.Commit()
+	}
 	named, ok := c.slotArg(2, slot.DefaultCount)
 	if !ok {
 		return

@@ -162,6 +162,9 @@ type Command struct {
 	// Brief marks an OffLoop command that mostly ends or begins to wait within
 	// microseconds, which is sooner than another thread could start it.
 	Brief bool
+	// Grouped marks an OffLoop command without keys whose repetitions in a pipeline
+	// leave the loop together, and are answered together: see Context.Followed.
+	Grouped bool
 	// Light reports whether an OffLoop command without keys may stay on the event
 	// loop this time. It may be nil.
 	Light func(*Context) bool

@@ -20,6 +20,10 @@ type Context struct {
 	Text    []byte      // Args as received on the wire, valid until the handler returns; nil: not available
 	Hint    *store.Hint // what Prefetch has found out about the first key; nil: nothing
 
+	// Followed means that the same Grouped command runs again before this reply is sent.
+	// Work that is due before a reply can be left to the last one.
+	Followed bool
+
 	// Store holds the keys. If the Context belongs to a transaction or a
 	// script, Store is a view of the locked slots, whose Lock and Unlock do
 	// nothing.

@@ -3,6 +3,13 @@ package command
 // SetBytesIn sets the size of the received command. Call it before RunDetached.
 func (c *Context) SetBytesIn(bytesIn int) { c.bytesIn = bytesIn }
 
+// Groups reports whether a client's next command may leave the loop together with the
+// one for which Run has just returned Detached. It would pass the same checks.
+func (c *Context) Groups(next [][]byte) bool {
+	cmd, _ := c.find(next)
+	return cmd == c.Command && cmd.Grouped && cmd.arityOK(len(next))
+}
+
 // RunDetached runs a command for which Run has returned Detached. Call it on a
 // goroutine of its own, not on an event loop.
 func (c *Context) RunDetached() {

@@ -57,7 +57,7 @@ func (m *Machine) ChangeSlots(l Local, change func(*topology.Map) (*topology.Map
 		m.note("This node's last slot went to node %s: this node becomes its replica.", successor.id)
 		m.follow(successor)
 	case imported:
-		m.announce() // the other nodes still have the old owner in their records
+		m.unannounced = true // the other nodes still have the old owner in their records
 	}
 	return nil
 }

@@ -50,7 +50,8 @@ type Machine struct {
 	election election
 	handover handover
 
-	following bool // the server has been told to replicate from this node's primary
+	following   bool // the server has been told to replicate from this node's primary
+	unannounced bool // this node has imported slots since the last Take
 
 	lastMap      *topology.Map // the last result of Map; nil: none yet
 	current      bool          // lastMap is up to date
@@ -110,6 +111,10 @@ func (m *Machine) Tick(l Local) {
 
 // Take returns the work from all steps since the last Take.
 func (m *Machine) Take() Effects {
+	if m.unannounced {
+		m.unannounced = false
+		m.announce()
+	}
 	taken := m.effects
 	m.effects = Effects{}
 	return taken

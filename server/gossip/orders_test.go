@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"errors"
 	"slices"
 	"testing"
 
@@ -152,5 +153,26 @@ func TestPublish(t *testing.T) {
 	}
 	if heard := w.nodes[0].heard; len(heard) != 1 || !heard[0].Shard || string(heard[0].Channel) != "shard" {
 		t.Errorf("the primary received %v, want only the shard message", heard)
+	}
+}
+
+func TestImportsBeforeOneTakeShareAMessage(t *testing.T) {
+	w := cluster(t, 3, 0)
+	from, to := w.nodes[0], w.nodes[1]
+	before := to.Stats().Sent[Pong]
+	for s := range slot.Slot(8) {
+		if err := errors.Join(
+			to.ChangeSlots(to.local(), func(m *topology.Map) (*topology.Map, error) { return m.Import(s, from.id()) }),
+			to.ChangeSlots(to.local(), func(m *topology.Map) (*topology.Map, error) { return m.Assign(s, to.id(), false) }),
+		); err != nil {
+			t.Fatal(err)
+		}
+	}
+	effects := to.Take()
+	if sent := to.Stats().Sent[Pong] - before; sent != 2 || len(effects.Send) != 2 || !effects.Save {
+		t.Fatalf("%d pongs for two other nodes, and Save is %t", sent, effects.Save)
+	}
+	if claimed := effects.Send[0].Message.Slots; !claimed.Has(0) || !claimed.Has(7) {
+		t.Error("the message lacks imported slots")
 	}
 }

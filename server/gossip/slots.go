@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"encoding/binary"
 	"math/bits"
 
 	"slotbench/internal/redis/slot"
@@ -100,9 +101,9 @@ func (m *Machine) reassignSlots(from, to *node) {
 func each(set *Slots) func(func(slot.Slot) bool) {
 	all := *set
 	return func(yield func(slot.Slot) bool) {
-		for i, octet := range all {
-			for ; octet != 0; octet &= octet - 1 {
-				if !yield(slot.Slot(i*8 + bits.TrailingZeros8(octet))) {
+		for i := 0; i < len(all); i += 8 {
+			for word := binary.LittleEndian.Uint64(all[i:]); word != 0; word &= word - 1 {
+				if !yield(slot.Slot(i*8 + bits.TrailingZeros64(word))) {
 					return
 				}
 			}

@@ -76,7 +76,8 @@ func (p *Plane) Assign(s slot.Slot, id string) error {
 }
 
 // changeSlot changes one slot while it holds the slot's lock. So no command can
-// add a key between the check for keys and the change.
+// add a key between the check for keys and the change. Commands see the change at
+// once; its other effects wait for Commit, or for any other step.
 func (p *Plane) changeSlot(s slot.Slot, prepare func(store.Table) change) error {
 	p.acting.Lock()
 	defer p.acting.Unlock()
@@ -86,12 +87,19 @@ func (p *Plane) changeSlot(s slot.Slot, prepare func(store.Table) change) error 
 	p.sweeper.Sweep(s)
 	t := p.config.Store.Lock(s, p.config.Node.NowMillis())
 	c := prepare(t)
-	result, err := p.runMachine(func(l gossip.Local) error { return p.machine.ChangeSlots(l, c) })
-	p.publish(&result)
+	l := p.local()
+	p.mu.Lock()
+	err := p.machine.ChangeSlots(l, c)
+	next := p.machine.Map()
+	p.mu.Unlock()
+	p.publish(next)
 	p.config.Store.Unlock(s)
-	p.carryOut(result)
 	return err
 }
+
+// Commit saves what Migrating, Importing, Stable and Assign have changed, and then
+// tells the other nodes of it. Call it before these changes are confirmed.
+func (p *Plane) Commit() { p.step(func(gossip.Local) {}) }
 
 // Meet connects this node to another one, and thereby to that node's cluster.
 func (p *Plane) Meet(host string, port, busPort int) error {

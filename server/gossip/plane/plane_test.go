@@ -179,6 +179,7 @@ func BenchmarkSetSlot(b *testing.B) {
 		if err := p.Stable(5); err != nil {
 			b.Fatal(err)
 		}
+		p.Commit()
 	}
 }
 

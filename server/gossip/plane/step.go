@@ -88,7 +88,9 @@ func (p *Plane) carryOut(r stepResult) {
 	if becomesPrimary { // take the new role before clients may write to this node
 		p.config.Node.Follow(slot.Node{})
 	}
-	p.publish(&r)
+	if r.next != nil {
+		p.publish(r.next)
+	}
 	for _, s := range r.Lost {
 		p.sweeper.Mark(s, p.Map().Stray)
 	}
@@ -150,14 +152,9 @@ func (p *Plane) sync() {
 	}
 }
 
-// publish makes commands use the new topology, if the step has changed it.
-func (p *Plane) publish(r *stepResult) {
-	if r.next == nil {
-		return
-	}
-	next := r.next.With(p.manners)
-	r.next = nil
-	_ = p.Change(func(*topology.Map) (*topology.Map, error) { return next, nil })
+// publish makes commands use a new topology.
+func (p *Plane) publish(next *topology.Map) {
+	_ = p.Change(func(now *topology.Map) (*topology.Map, error) { return next.With(p.manners), nil })
 }
 
 // handler passes the events on the links to the machine.
