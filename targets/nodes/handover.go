@@ -20,7 +20,7 @@ const noReplicas = "NOREPLICAS"
 // in which a slot that moves key by key leaves its owner.
 //
 // The source deletes what it still has of a slot as soon as it hears of the new
-// owner. So handOver first counts the keys on both sides, and then checks that
+// owner. So handOver first counts the keys at the source, and then checks that
 // the source still has the slots open, which keeps clients from adding keys.
 func (m *mover) handOver(ctx context.Context, moves []targets.Move) (failed int, err error) {
 	from, to := m.nodes[moves[0].From], m.nodes[moves[0].To]
@@ -61,12 +61,12 @@ func (m *mover) handOver(ctx context.Context, moves []targets.Move) (failed int,
 	return m.announce(ctx, moves)
 }
 
-// countBoth counts the keys on both sides, and returns those left at the source.
+// countBoth returns the keys left at the source. It asks the destination too, to notice a restart.
 func (m *mover) countBoth(ctx context.Context, moves []targets.Move) (left []int64, err error) {
 	if left, err = m.count(ctx, m.nodes[moves[0].From], moves); err != nil {
 		return nil, err
 	}
-	_, err = m.count(ctx, m.nodes[moves[0].To], moves)
+	_, err = m.count(ctx, m.nodes[moves[0].To], moves[:1])
 	return left, err
 }
 

@@ -14,6 +14,7 @@ type Meter struct {
 	mu      sync.Mutex
 	cost    Cost
 	busy    time.Duration // for which nodes have worked since the last rest
+	broken  time.Duration // the part of busy before the last break
 	payload time.Duration // the most that the keys of the next request can take
 	ended   time.Time     // of the last request
 	fastest time.Duration // of all requests; it stands for the time on the network
@@ -107,7 +108,7 @@ func (m *Meter) due(now time.Time, share float64) time.Duration {
 	}
 	m.owed = min(max(m.owed, -restCredit), longestRest)
 	m.settled = now
-	m.busy = 0
+	m.busy, m.broken = 0, 0
 	return m.owed
 }
 
@@ -116,11 +117,41 @@ func (m *Meter) rest(ctx context.Context, share float64) error {
 	if m == nil || share == 0 {
 		return nil
 	}
-	began := time.Now()
-	wait := m.due(began, share)
+	return m.pause(ctx, m.due(time.Now(), share))
+}
+
+// Between two batches, a node serves one request of each client. So a client that sends one
+// after the other falls behind, until there is a break. Full rests would keep a large slot
+// open for twice as long; what the breaks leave owed is rested after it.
+const (
+	longestStreak = 16 * time.Millisecond
+	streakBreak   = 4 * time.Millisecond
+)
+
+// dueBreak returns streakBreak if the nodes have worked for longestStreak without one, or else 0.
+func (m *Meter) dueBreak() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.busy-m.broken < longestStreak {
+		return 0
+	}
+	m.broken = m.busy
+	return streakBreak
+}
+
+// breakStreak takes a break if one is due.
+func (m *Meter) breakStreak(ctx context.Context) error {
+	if m == nil {
+		return nil
+	}
+	return m.pause(ctx, m.dueBreak())
+}
+
+func (m *Meter) pause(ctx context.Context, wait time.Duration) error {
 	if wait <= 0 {
 		return nil
 	}
+	began := time.Now()
 	err := await.Pause(ctx, wait)
 	m.add(Cost{Rested: time.Since(began)})
 	return err

@@ -94,9 +94,10 @@ type mover struct {
 
 	diskChecked map[int]time.Time // by node: when it was last able to save
 
-	shared *sharedByLanes
-	moved  []targets.Moved
-	broken *group // a failure has left its slots open
+	shared  *sharedByLanes
+	moved   []targets.Moved
+	broken  *group // a failure has left its slots open
+	endTurn func() // lets another lane move a group; may be called again
 
 	weights map[slot.Slot]int64 // see weigh
 	sources map[int]sourceTraits
@@ -144,7 +145,7 @@ func (n *Nodes) newMover(ctx context.Context, moves []targets.Move, how targets.
 // plainMover returns a mover without checking anything.
 func (n *Nodes) plainMover(nodes []node, how targets.Migration) *mover {
 	return &mover{
-		all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(), intakes: intakes{},
+		all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(), intakes: intakes{}, endTurn: func() {},
 		owned: map[int]int{}, ports: map[[2]int]int{}, runIDs: map[string]known.Value[string]{},
 		diskChecked: map[int]time.Time{}, batches: map[int]*batching{}, shared: &sharedByLanes{}, overwritten: map[slot.Slot]error{},
 	}

@@ -60,6 +60,24 @@ func TestOnlyOwnWorkIsRestedFor(t *testing.T) {
 	}
 }
 
+// Each batch of a large slot takes a node 1 ms.
+func TestLongStreaksGetBreaks(t *testing.T) {
+	m := Meter{fastest: time.Millisecond}
+	now := time.Unix(1, 0)
+	var before []int
+	for batch := range 50 {
+		if wait := m.dueBreak(); wait > 0 {
+			before = append(before, batch)
+			now = now.Add(wait)
+		}
+		m.note(0, 1, now, now.Add(2*time.Millisecond))
+		now = now.Add(2 * time.Millisecond)
+	}
+	if !slices.Equal(before, []int{16, 32, 48}) {
+		t.Errorf("breaks before the batches %v, want after every 16", before)
+	}
+}
+
 func TestBatchesFindTheirBlockingTime(t *testing.T) {
 	sizes := slices.Repeat([]int64{1536}, 1000)
 	for _, c := range []struct {

@@ -19,7 +19,8 @@ import (
 
 var keepsUnclaimedMark = regexp.MustCompile(`^redis 7\.(0\.(1[3-9]|[2-9]\d)|2\.[0-3])$`)
 
-// The wait for the destination's messages. They usually arrive within a millisecond.
+// The wait for the destination's messages. They usually arrive within a millisecond, but
+// Nagle's algorithm holds back those of about one group in ten for up to 40 ms.
 const (
 	claimLimit = 2 * time.Second
 	claimPoll  = 200 * time.Microsecond
@@ -44,6 +45,7 @@ func (m *mover) awaitClaims(ctx context.Context, n node, moves []targets.Move) {
 		if view, err := n.view(ctx); err != nil || view.Owner(last.Slot) == m.nodes[last.To].ID {
 			return nil // the next command reports an error
 		}
+		m.endTurn() // the keys have moved, so another source can use the time
 		return errors.New("not heard yet")
 	})
 	if err != nil {

@@ -48,6 +48,7 @@ type race struct {
 	options
 	movers  string
 	repeats int
+	clients int
 }
 
 // DefineRace defines the flags of the trial that races the movers, and returns it.
@@ -60,6 +61,7 @@ func DefineRace(flags *flag.FlagSet) trial.Trial {
 	flags.Int64Var(&o.megabytes, "megabytes", 125, "size of a keyspace in MB of used_memory")
 	flags.Uint64Var(&o.seed, "seed", 1, "seed of the keyspaces")
 	flags.IntVar(&o.rate, "rate", 500, "requests per second of the load")
+	flags.IntVar(&o.clients, "clients", ledger.LoadClients, "clients that share the load; each sends one request after the other")
 	flags.IntVar(&o.repeats, "rounds", 1, "how often each mover runs")
 	return trial.New(raceUsage, o.run)
 }
@@ -94,8 +96,8 @@ func (o *race) run(ctx context.Context) error {
 	}
 	names := strings.Split(o.movers, ",")
 	chosen := slices.DeleteFunc(slices.Clone(racers), func(r racer) bool { return !slices.Contains(names, r.name) })
-	if len(chosen) != len(names) || o.repeats < 1 {
-		return fmt.Errorf("want -movers of those in -help, and 1 round or more: %w", trial.ErrUsage)
+	if len(chosen) != len(names) || o.repeats < 1 || o.clients < 1 {
+		return fmt.Errorf("want -movers of those in -help, and at least 1 round and 1 client: %w", trial.ErrUsage)
 	}
 	table := trial.NewTable("cluster\tmover\tcommand\tmoves\tp99")
 	defer table.Print()
@@ -104,7 +106,7 @@ func (o *race) run(ctx context.Context) error {
 		field := slices.DeleteFunc(slices.Clone(chosen), func(m racer) bool { return m.atomic == (r.product == "redis7") })
 		scores := map[string][]score{}
 		for _, m := range slices.Repeat(field, o.repeats) {
-			s, err := r.runHeat(ctx, m)
+			s, err := r.runHeat(ctx, m, o.clients)
 			if err != nil {
 				return fmt.Errorf("%s, %s: %w", r.name(), m.name, err)
 			}
@@ -133,7 +135,7 @@ func (o *race) run(ctx context.Context) error {
 const farWeight = 0.1
 
 // runHeat lets one mover reshard a new cluster.
-func (r *round) runHeat(ctx context.Context, m racer) (s score, err error) {
+func (r *round) runHeat(ctx context.Context, m racer, clients int) (s score, err error) {
 	if err := r.makeFolder(); err != nil {
 		return s, err
 	}
@@ -161,7 +163,7 @@ func (r *round) runHeat(ctx context.Context, m racer) (s score, err error) {
 	if err := h.makePlan(ctx); err != nil {
 		return s, err
 	}
-	l, err := ledger.StartLoad(ctx, c.Addrs, ledger.NewCounters("load:", 1000), r.rate)
+	l, err := ledger.StartClients(ctx, c.Addrs, ledger.NewCounters("load:", 1000), r.rate, clients)
 	if err != nil {
 		return s, err
 	}

@@ -13,10 +13,10 @@ import (
 	"slotbench/scripts/trials.d/trial"
 )
 
-const (
-	loadWorkers = 16
-	readLimit   = 2 * time.Minute // for reading all keys back
-)
+// LoadClients is the number of clients that StartLoad starts.
+const LoadClients = 16
+
+const readLimit = 2 * time.Minute // for reading all keys back
 
 // Load writes counters at a fixed rate. It reads each one before and after a write,
 // since the write would hide the loss of the previous one.
@@ -34,6 +34,11 @@ type Load struct {
 // StartLoad writes all keys before it returns, so their number stays the same from
 // then on. rate is in requests a second.
 func StartLoad(ctx context.Context, addrs []string, keys Counters, rate int) (*Load, error) {
+	return StartClients(ctx, addrs, keys, rate, LoadClients)
+}
+
+// StartClients is StartLoad with a number of clients, each of which waits for its replies.
+func StartClients(ctx context.Context, addrs []string, keys Counters, rate, clients int) (*Load, error) {
 	c := resp.NewCluster(addrs)
 	defer c.Close()
 	for _, k := range keys {
@@ -42,7 +47,7 @@ func StartLoad(ctx context.Context, addrs []string, keys Counters, rate int) (*L
 		}
 	}
 	l := &Load{addrs: addrs, keys: keys}
-	n := min(loadWorkers, len(keys))
+	n := min(clients, len(keys))
 	gap := time.Second / time.Duration(rate)
 	l.Workers = trial.Go(ctx, n, func(ctx context.Context, i int) error {
 		return l.work(ctx, keys[i*len(keys)/n:(i+1)*len(keys)/n], time.Now().Add(time.Duration(i)*gap), time.Duration(n)*gap)
