@@ -69,7 +69,11 @@ func (w *Workload) Describe() string {
 			values = "in " + human.Counted(len(f.shaping.shapes), "shape")
 		}
 		example, _ := f.appendKey(nil, f.keys/2)
-		line("family", "%s: %d keys like %q, values %s, %s%s", f.name, f.keys, example, values, s.popularity(in), f.spread(in))
+		share := ""
+		if len(w.families) > 1 && !w.HasCommands() {
+			share = fmt.Sprintf("; %.1f %% of the requests", 100*w.requestShare(f))
+		}
+		line("family", "%s: %d keys like %q, values %s, %s%s%s", f.name, f.keys, example, values, s.popularity(in), f.spread(in), share)
 	}
 	for _, op := range w.ops[:len(w.ops)-1] {
 		line("operation", "%5.1f %% %s", op.Weight*100, op.Name)
@@ -81,6 +85,16 @@ func (w *Workload) Describe() string {
 		line("run", "%s", text)
 	}
 	return b.String()
+}
+
+// requestShare returns the share of the requests whose operation has chosen a family.
+func (w *Workload) requestShare(f *family) (share float64) {
+	for _, p := range w.load.picks {
+		for r := p.request; r != nil && p.family == f; r = r.next {
+			share += p.share
+		}
+	}
+	return share
 }
 
 // describeCommands adds the lines about the keys and the commands of a workload.

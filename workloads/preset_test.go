@@ -71,6 +71,23 @@ func TestPresetsAreComplete(t *testing.T) {
 	}
 }
 
+// A family's share follows from its weight among the families of each operation.
+func TestDescriptionHasTheSharesOfFamilies(t *testing.T) {
+	w := mustParse(t, `
+name: shop
+keys: 100
+families:
+  - {name: user, key: "user:%d", weight: 70}
+  - {name: tenant, key: "order:{acme}:%d", weight: 30}
+operations:
+  - {command: GET, weight: 8}
+  - {command: SET, weight: 2, families: [tenant]}
+`, Options{Streams: 1})
+	if text := w.Describe(); !strings.Contains(text, "; 56.0 % of the requests") || !strings.Contains(text, "; 44.0 % of the requests") {
+		t.Errorf("want 56 %% and 44 %% in:\n%s", text)
+	}
+}
+
 // TestEveryFrameIsACommand parses the frames and recomputes the slot of each
 // key.
 func TestEveryFrameIsACommand(t *testing.T) {
