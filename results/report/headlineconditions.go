@@ -228,13 +228,22 @@ func (h *headline) atomicHint() []human.Line {
 		return slices.ContainsFunc(rec.Migrations, func(m results.Migration) bool { return m.Strategy == strategy && m.Observed == nil })
 	}
 	var hints []string
+	able := 0
 	for _, c := range h.columns {
 		rec := c.first()
 		can := slices.Contains(rec.Target.Strategies, atomic) || (rec.Target.Product == referenceProduct && rec.Target.Launched)
 		isShown := !h.all(func(other *results.Record) bool {
 			return other.Config.Target != rec.Config.Target || !movedBy(other, atomic)
 		})
-		if hint := shell.Word(rec.Config.Target + " --strategy atomic"); can && movedBy(rec, keyByKey) && !isShown && !slices.Contains(hints, hint) {
+		if !can || !movedBy(rec, keyByKey) || isShown {
+			continue
+		}
+		able++
+		system := rec.Config.Target
+		if len(rec.Config.SystemFlags) > 0 { // they may hold long paths, or secrets
+			system += " …"
+		}
+		if hint := shell.Word(system + " --strategy atomic"); !slices.Contains(hints, hint) {
 			hints = append(hints, hint)
 		}
 	}
@@ -243,6 +252,8 @@ func (h *headline) atomicHint() []human.Line {
 		return nil
 	case len(h.columns) == 1:
 		return human.Say("It can also move slots atomically: --strategy atomic")
+	case able == len(h.columns):
+		return human.Say("All can also move slots atomically: --strategy atomic")
 	case len(hints) == 1:
 		return human.Say("To move slots atomically: " + hints[0])
 	}

@@ -87,7 +87,7 @@ func (s *series) chooseRate(pilots []*results.Record) {
 		least = min(least, peak)
 		rate = min(rate, max(1, math.Floor(share*peak)))
 	}
-	s.progress.Say("target rate of all runs: %s, %.0f %% of the lowest peak throughput", human.Ops(rate), 100*rate/least)
+	s.progress.Say("target rate of all runs: %s, %.0f %% of the lowest peak throughput of the pilots", human.Ops(rate), 100*rate/least)
 	for i, setup := range s.setups {
 		if setup.ProbesRate() {
 			s.common[i].PerSec = rate
