@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/background"
+	"slotbench/internal/base/lists"
 )
 
 const (
@@ -36,20 +37,27 @@ func benchFull(ctx context.Context, o benchOptions) error {
 		{"strings of 1 kB", "SET " + fullKey + " VALUE", 1000},
 		{"hashes of 10 × 50 B", "HSET " + fullKey + " FIELDS", 50},
 		{"hashes of 10 × 100 B", "HSET " + fullKey + " FIELDS", 100},
+		{"hashes of 10 × 500 B", "HSET " + fullKey + " FIELDS", 500},
 	}) {
-		row := []string{f.name}
-		for _, p := range o.servers {
-			progress("%s: %s", p.name, f)
-			peakBytes, used, err := o.overfill(ctx, p, f)
+		peaks, seconds := make([][]float64, len(o.servers)), make([][]float64, len(o.servers))
+		for round, i := range o.turns() {
+			progress("%s, round %d of %d: %s", f, round+1, o.rounds, o.servers[i].name)
+			peakBytes, used, err := o.overfill(ctx, o.servers[i], f)
 			if err != nil {
 				return err
 			}
-			row = append(row, fmt.Sprintf("%.2f (%.1f s)", float64(peakBytes)/fullBytes, used.Seconds()))
+			peaks[i] = append(peaks[i], float64(peakBytes)/fullBytes)
+			seconds[i] = append(seconds[i], used.Seconds())
+		}
+		row := []string{f.name}
+		for i := range o.servers {
+			row = append(row, fmt.Sprintf("%.2f (%.1f s)", lists.Median(peaks[i]), lists.Median(seconds[i])))
 		}
 		rows = append(rows, row)
 	}
 	progressEnd()
-	fmt.Printf("A full cache: highest resident memory / maxmemory %dmb, and CPU time, while %d times as much is written\n", fullBytes>>20, fullRounds)
+	fmt.Printf("A full cache: highest resident memory / maxmemory %dmb, and CPU time, while %d times as much is written; "+
+		"medians of %d interleaved rounds\n", fullBytes>>20, fullRounds, o.rounds)
 	printRows(append([]string{"keys"}, o.serverNames()...), rows)
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"iter"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -41,6 +42,7 @@ The parts, of which -only chooses some:
   snapshot      time, memory and latency while a million keys are saved
   client        requests per client CPU second
   migrate       slots that move under load; 40 minutes
+  setslot       CPU time of three nodes for pipelined SETSLOTs under gossip
   paced         400 MB that move with and without a rate limit
   stall         p99 with a server that stops for a second, and by a formula
 
@@ -59,7 +61,7 @@ and memtier_benchmark from PATH, or from REDIS_BENCHMARK and so on.
 `
 
 // benchParts holds the names of the measurements, in the order in which they run.
-var benchParts = []string{"plain", "types", "commands", "presets", "durable", "expiry", "memory", "full", "tail", "snapshot", "client", "migrate", "paced", "stall"}
+var benchParts = []string{"plain", "types", "commands", "presets", "durable", "expiry", "memory", "full", "tail", "snapshot", "client", "migrate", "setslot", "paced", "stall"}
 
 // benchmarks maps the name of each measurement to its function.
 var benchmarks = map[string]func(context.Context, benchOptions) error{
@@ -79,6 +81,7 @@ var benchmarks = map[string]func(context.Context, benchOptions) error{
 	"snapshot": benchSnapshot,
 	"client":   benchClients,
 	"migrate":  benchMoves,
+	"setslot":  benchSetSlot,
 	"paced":    benchPaced,
 	"stall":    benchStall,
 }
@@ -104,13 +107,25 @@ func matching[L fmt.Stringer](o benchOptions, loads []L) []L {
 	return slices.DeleteFunc(loads, func(l L) bool { return !o.match.MatchString(l.String()) })
 }
 
+// turns yields each round with the index of each server. Every round begins with another server.
+func (o benchOptions) turns() iter.Seq2[int, int] {
+	return func(yield func(round, server int) bool) {
+		for turn := range o.rounds * len(o.servers) {
+			round := turn / len(o.servers)
+			if !yield(round, (turn+round)%len(o.servers)) {
+				return
+			}
+		}
+	}
+}
+
 // Define defines the flags of the trial, and returns it.
 func Define(flags *flag.FlagSet) trial.Trial {
 	var o benchOptions
 	var only, match string
 	flags.IntVar(&o.rounds, "rounds", 5, "number of interleaved rounds; the medians are printed")
 	flags.StringVar(&only, "only", strings.Join(benchParts, ","), "parts to measure, separated by commas")
-	flags.StringVar(&match, "match", "", "measure only loads whose name matches this regular expression, such as '^GET.*pipeline 1$' (plain, types, commands, presets, client, migrate, paced)")
+	flags.StringVar(&match, "match", "", "measure only loads whose name matches this regular expression, such as '^GET.*pipeline 1$' (plain, types, commands, presets, full, client, migrate, setslot, paced)")
 	flags.BoolVar(&o.quick, "quick", false, "measure fewer loads")
 	flags.BoolVar(&o.tls, "tls", false, "let the load generators use TLS; needs openssl (client)")
 	flags.IntVar(&o.serverCPU, "server-cpu", 0, "core for the server")
