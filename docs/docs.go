@@ -4,7 +4,7 @@
 // The guide has a page for each task, in the order of the variable guide, and reference/ has formats
 // and details. The name of a removed page goes into subjects (topics.go). Pages describe the present,
 // and only reference/measured-figures.md has measured figures. Samples and pictures are real output:
-// "scripts/docs-commands -update" and "scripts/trials pictures" make them again.
+// "scripts/docs-commands -update" makes them again.
 package docs
 
 import (
