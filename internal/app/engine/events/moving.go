@@ -37,7 +37,22 @@ func (r *Runner) moveFor(ctx context.Context, s *step, moves []targets.Move) err
 			return err
 		}
 		moves = Reversed(moves)
+		if s.forP99 && r.target.Attached() { // a local cluster has no distant clients
+			r.wait(ctx, restAfter(len(s.passes), r.recorder.Live().P99US))
+		}
 	}
+}
+
+// restAfter returns how long slots rest after some passes, while the load has the given p99.
+//
+// A request that got ASK in one pass must arrive before its node imports the slot again, two
+// passes later. Otherwise it would create a key that the source still has, and MIGRATE would
+// fail with BUSYKEY. A rest after every second pass lies between all such pairs.
+func restAfter(passes int, p99US float64) time.Duration {
+	if passes%2 == 1 {
+		return 0
+	}
+	return 2 * time.Duration(p99US) * time.Microsecond
 }
 
 // moving follows the passes of one migration. In a pass, all slots move in one direction.
