@@ -150,6 +150,16 @@ func parkedConnection(t *testing.T, start starter) {
 	reader.send("GET xA\r\n")
 	reader.expect("$1", "5")
 
+	// A client that only waits for a step of background work does not count as blocked.
+	s.dispatcher.Store.Step(slot.Of(keys[0]), 0, func(store.Table) {
+		writer.send("PING\r\nINCR k\r\n")
+		writer.expect("+PONG") // sent after the turn that has parked INCR
+		if n := s.waiting.Load(); n != 0 {
+			t.Errorf("%d clients count as blocked", n)
+		}
+	})
+	writer.expect(":3")
+
 	// The client disconnects while its command still waits.
 	flights.Begin(keys)
 	writer.send("INCR k\r\n")

@@ -78,7 +78,10 @@ func (l *loop) resume(c *conn) {
 		l.resumeIntake(c)
 		return
 	}
-	l.server.waiting.Add(-1)
+	if c.client.Postponed {
+		c.client.Postponed = false
+		l.server.waiting.Add(-1)
+	}
 	args, size := c.parkedArgs, c.parkedBytes
 	c.parkedArgs = nil
 	if l.unpark(c) {

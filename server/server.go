@@ -45,7 +45,7 @@ type Server struct {
 	clockPaused     atomic.Bool // the server is not in use, so the clockwork ticks rarely
 	clockWoken      chan struct{}
 
-	nextID, clients, waiting        atomic.Int64 // waiting: number of clients that wait for a key that is being migrated
+	nextID, clients, waiting        atomic.Int64 // waiting: number of clients that are Postponed
 	replicas                        atomic.Int32
 	connections, rejected           atomic.Int64
 	outputLimitHits, queryLimitHits atomic.Int64

@@ -286,7 +286,9 @@ func (l *loop) command(c *conn, p command.Prepared, args [][]byte, size int, tex
 	case command.Done:
 		l.answered(c)
 	case command.Parked:
-		l.server.waiting.Add(1)
+		if c.client.Postponed {
+			l.server.waiting.Add(1)
+		}
 		l.park(c, command.CloneArgs(args), size)
 	case command.Detached:
 		var more []request

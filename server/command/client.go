@@ -35,6 +35,7 @@ type Client struct {
 	Proto         int // version of the protocol, 2 or 3
 	Authenticated bool
 	Asking        bool // set by ASKING: the next command may use a slot that is being imported
+	Postponed     bool // the parked command waits for a pause or a migration, and not only for a busy slot
 	ReadOnly      bool
 	NoEvict       bool
 	NoTouch       bool // reads by this client do not update a key's last access time

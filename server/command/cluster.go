@@ -198,7 +198,7 @@ func (c *Context) slotRangeArg(at int, count slot.Count, descending string) (r s
 }
 
 // committing is a Cluster whose changes of single slots are neither stored nor
-// announced before Commit.
+// announced before Commit. Programs may implement Cluster, so it cannot gain the method.
 type committing interface{ Commit() }
 
 func setSlot(c *Context) {

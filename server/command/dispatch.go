@@ -97,6 +97,13 @@ func (c *Context) Run(p Prepared, bytesIn int) Outcome {
 	return outcome
 }
 
+// postpone parks a client that INFO counts as blocked. One that waits for a busy slot does
+// not count: callers take blocked_clients as proof that their BLPOP or XREAD has run.
+func (c *Context) postpone() Outcome {
+	c.Client.Postponed = true
+	return Parked
+}
+
 // dropSkippedReply removes the reply from c.Out if CLIENT REPLY suppresses it.
 // The reply begins at replyAt.
 func (c *Context) dropSkippedReply(replyAt int) {
@@ -155,8 +162,13 @@ func (c *Context) runLocked(cmd *Command) Outcome {
 			c.reject(cmd)
 			return Done
 		}
-		if c.awaitFlight() || c.awaitPreserved() || c.awaitLateHold(cmd.Flags, c.Client.Resume) {
+		switch {
+		case c.awaitFlight():
+			return c.postpone()
+		case c.awaitPreserved():
 			return Parked
+		case c.awaitLateHold(cmd.Flags, c.Client.Resume):
+			return c.postpone()
 		}
 	}
 	nanos := c.execute(cmd)

@@ -61,7 +61,7 @@ type NodeInfo struct {
 	ActiveLoops                int
 	Clients                    int
 	MaxClients                 int
-	WaitingClients             int // clients that wait until MIGRATE has ended
+	WaitingClients             int // clients that wait until a pause or a migration has ended
 	TotalConnections           int64
 	RejectedConnections        int64
 	RSSBytes                   int64   // resident memory of the process

@@ -147,7 +147,7 @@ func (c *Context) execLocking(tx *transaction) Outcome {
 		}
 		if !c.detached {
 			c.release()
-			return Parked
+			return c.postpone()
 		}
 		if !c.awaitReleased(ready) {
 			return Done
