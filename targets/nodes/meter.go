@@ -14,7 +14,7 @@ type Meter struct {
 	mu      sync.Mutex
 	cost    Cost
 	busy    time.Duration // for which nodes have worked since the last rest
-	broken  time.Duration // the part of busy before the last break
+	atBreak time.Duration // busy at the last break
 	payload time.Duration // the most that the keys of the next request can take
 	ended   time.Time     // of the last request
 	fastest time.Duration // of all requests; it stands for the time on the network
@@ -108,7 +108,7 @@ func (m *Meter) due(now time.Time, share float64) time.Duration {
 	}
 	m.owed = min(max(m.owed, -restCredit), longestRest)
 	m.settled = now
-	m.busy, m.broken = 0, 0
+	m.busy, m.atBreak = 0, 0
 	return m.owed
 }
 
@@ -132,10 +132,10 @@ const (
 func (m *Meter) dueBreak() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.busy-m.broken < longestStreak {
+	if m.busy-m.atBreak < longestStreak {
 		return 0
 	}
-	m.broken = m.busy
+	m.atBreak = m.busy
 	return streakBreak
 }
 

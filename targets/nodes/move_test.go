@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -71,6 +72,23 @@ func TestBlockedIsTheLongestMigrateWithoutTheNetwork(t *testing.T) {
 			m.record(&group{moves: []targets.Move{{}}, slots: []*movingSlot{{}}})
 			if got := m.moved[0].Blocked; got != want {
 				t.Errorf("%s: the source was blocked for %v, want %v", info, got, want)
+			}
+		})
+	}
+}
+
+// The nodes have worked for a whole streak. A benchmark, which has no share, never rests.
+func TestPacedBatchTakesItsBreak(t *testing.T) {
+	for share, want := range map[float64]time.Duration{0: 0, 0.5: streakBreak} {
+		synctest.Test(t, func(t *testing.T) {
+			began, paced := time.Now(), errors.New("the batch is about to be sent")
+			how := targets.Migration{Share: share, Pace: func(context.Context, int64) error { return paced }}
+			m := new(Nodes).plainMover([]node{{client: &farSource{}}}, how)
+			m.intakes[0] = &intake{}
+			ctx := WithMeter(t.Context(), &Meter{busy: longestStreak})
+			err := m.sendBatch(ctx, &movingSlot{listed: []string{"k"}, sizes: []int64{1}}, 0)
+			if got := time.Since(began); !errors.Is(err, paced) || got != want {
+				t.Errorf("with the share %g, the batch waited for %v (%v), want %v", share, got, err, want)
 			}
 		})
 	}

@@ -3,6 +3,7 @@ package nodes
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"slotbench/internal/redis/resp"
@@ -46,10 +47,15 @@ func TestNodesThatKeepTheMarkAreToldAfterGossip(t *testing.T) {
 		m := n.plainMover(n.all(), targets.Migration{})
 		m.nodes[1].ID = id(1)
 		m.sources = map[int]sourceTraits{0: m.nodes[0].sourceTraits(t.Context())}
+		var yielded atomic.Bool
+		m.endTurn = func() { yielded.Store(true) }
 		_, err := m.announce(t.Context(), []targets.Move{{Slot: 0, To: 1}, {Slot: 1, To: 1}})
 		n.Close()
 		if err != nil || !told || early != wantEarly {
 			t.Errorf("Redis %s: a node was told before it had heard: %t (%v)", version, early, err)
+		}
+		if yielded.Load() == wantEarly {
+			t.Errorf("Redis %s: another source got the turn: %t; want that only during a wait", version, yielded.Load())
 		}
 	}
 }
