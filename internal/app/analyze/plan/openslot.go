@@ -9,11 +9,11 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// What a move key by key takes between nearby servers. Machines and types of keys differ from
-// that by openSpread in either direction.
+// What a move key by key takes between nearby servers, with the breaks that the balancer gives
+// a large slot. Machines and types of keys differ from that by openSpread in either direction.
 const (
-	secondsPerKey  = 15e-6
-	secondsPerByte = 10e-9
+	secondsPerKey  = 21e-6
+	secondsPerByte = 14e-9
 	openSpread     = 3
 )
 
