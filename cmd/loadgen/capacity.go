@@ -78,7 +78,7 @@ p99<2ms; separate several with commas.`,
 	f.Float64Var(&o.search.Resolution, "resolution", search.DefaultResolution, "a search ends when a passed and a failed rate differ by at most this share")
 	f.DurationVar(&o.search.Trial, "trial", search.DefaultTrial, "how long each load is measured")
 	f.DurationVar(&o.search.Hold, "hold", 0, "how long the rate that was found must last; 0: no check (default: ten times --trial)")
-	f.IntVar(&o.search.CurvePoints, "curve", search.DefaultCurvePoints, "number of further trials for the curve of latency against load, or 0")
+	f.IntVar(&o.search.CurvePoints, "curve", search.DefaultCurvePoints, "number of points on the curve of latency against load, or 0")
 	o.registerNames(f)
 	f.Lookup("name").Usage = "`name` of a system in all output; repeat the flag in the order of the systems"
 	registerSystem(f, &o.options.System)

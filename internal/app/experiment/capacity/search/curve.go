@@ -34,6 +34,11 @@ func Curve(ctx context.Context, s *engine.Session, p Plan, c *results.Capacity) 
 			continue
 		}
 		for _, rate := range curveRates(cmp.Or(f.PerSec, engine.ProbeShare*c.ProbePerSec), p.CurvePoints, c.Config.Seed) {
+			if held, ok := heldAt(c.Trials, rate, f == c.During); ok {
+				held.Search = ForCurve
+				trials = append(trials, held)
+				continue
+			}
 			trial, err := p.trial(ctx, s, rate, f == c.During)
 			if err != nil {
 				c.Partial = "the curve is not complete: " + err.Error()
@@ -47,6 +52,17 @@ func Curve(ctx context.Context, s *engine.Session, p Plan, c *results.Capacity) 
 		}
 	}
 	return trials
+}
+
+// heldAt returns the hold that has confirmed a rate. That is the curve's point at the capacity:
+// a short trial there fails about every second time, since the searches end where that is so.
+func heldAt(trials []results.CapacityTrial, rate float64, during bool) (held results.CapacityTrial, ok bool) {
+	for _, t := range trials {
+		if t.Hold && t.Passed && t.RatePerSec == rate && t.During == during {
+			return t, true
+		}
+	}
+	return held, false
 }
 
 // curveRates returns the rates of a curve. They lie closer together near the
