@@ -238,5 +238,5 @@ func pointsSection(curves []curve) human.Section {
 		}
 	}
 	return human.Section{Only: human.OffTerminal, Title: "The points of the curves", Table: t.Named("points").WithoutEmpty(),
-		Notes: human.Say("Each point is one trial; that at the capacity is its hold, if there was one. A short trial near the capacity may fall on either side.")}
+		Notes: human.Say("Each point is one trial, or the hold at that rate. A short trial near the capacity may fall on either side.")}
 }

@@ -33,7 +33,11 @@ func Curve(ctx context.Context, s *engine.Session, p Plan, c *results.Capacity) 
 		if f == nil {
 			continue
 		}
-		for _, rate := range curveRates(cmp.Or(f.PerSec, engine.ProbeShare*c.ProbePerSec), p.CurvePoints, c.Config.Seed) {
+		rates := curveRates(cmp.Or(f.PerSec, engine.ProbeShare*c.ProbePerSec), p.CurvePoints, c.Config.Seed)
+		if len(rates) > 0 && f.PerSec > 0 && f.BriefPerSec > 0 { // short trials pass beyond it, so end at the hold that failed
+			rates[len(rates)-1] = f.High
+		}
+		for _, rate := range rates {
 			if held, ok := heldAt(c.Trials, rate, f == c.During); ok {
 				held.Search = ForCurve
 				trials = append(trials, held)
@@ -54,11 +58,11 @@ func Curve(ctx context.Context, s *engine.Session, p Plan, c *results.Capacity) 
 	return trials
 }
 
-// heldAt returns the hold that has confirmed a rate. That is the curve's point at the capacity:
-// a short trial there fails about every second time, since the searches end where that is so.
+// heldAt returns the hold at a rate, which says more than another short trial. At the capacity,
+// that would fail about every second time, since the searches end where that is so.
 func heldAt(trials []results.CapacityTrial, rate float64, during bool) (held results.CapacityTrial, ok bool) {
 	for _, t := range trials {
-		if t.Hold && t.Passed && t.RatePerSec == rate && t.During == during {
+		if t.Hold && t.RatePerSec == rate && t.During == during {
 			return t, true
 		}
 	}

@@ -20,16 +20,20 @@ func TestCurveRates(t *testing.T) {
 }
 
 // Every rate of the curve has been held, so it needs no session.
-func TestCurveShowsTheHold(t *testing.T) {
-	c := &results.Capacity{Idle: results.CapacityFinding{PerSec: 1234.5}}
-	for _, rate := range curveRates(1234.5, 3, 0) {
-		c.Trials = append(c.Trials,
-			results.CapacityTrial{RatePerSec: rate, Passed: true},
-			results.CapacityTrial{RatePerSec: rate, Passed: true, Hold: true, During: true},
-			results.CapacityTrial{RatePerSec: rate, Passed: true, Hold: true})
-	}
-	points := Curve(t.Context(), nil, Plan{CurvePoints: 3}, c)
-	if len(points) != 3 || slices.ContainsFunc(points, func(p results.CapacityTrial) bool { return !p.Hold || p.During || p.Search != ForCurve }) {
-		t.Errorf("got %+v, want the holds without migration", points)
+func TestCurveShowsTheHolds(t *testing.T) {
+	rates := curveRates(1234.5, 3, 0)
+	for brief, last := range map[float64]float64{0: rates[2], 2000: 1300} {
+		c := &results.Capacity{Idle: results.CapacityFinding{PerSec: 1234.5, High: 1300, BriefPerSec: brief}}
+		for _, rate := range append(rates, 1300) {
+			c.Trials = append(c.Trials,
+				results.CapacityTrial{RatePerSec: rate},
+				results.CapacityTrial{RatePerSec: rate, Hold: true, During: true},
+				results.CapacityTrial{RatePerSec: rate, Hold: true})
+		}
+		points := Curve(t.Context(), nil, Plan{CurvePoints: 3}, c)
+		isWrong := func(p results.CapacityTrial) bool { return !p.Hold || p.During || p.Search != ForCurve }
+		if len(points) != 3 || slices.ContainsFunc(points, isWrong) || points[2].RatePerSec != last {
+			t.Errorf("got %+v, want the holds without migration, and the last at %g", points, last)
+		}
 	}
 }
