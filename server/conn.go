@@ -75,7 +75,7 @@ func (c *conn) interest() signals {
 	switch {
 	case !c.unreported:
 		wanted |= readable
-	case c.client.Waiter != nil: // a blocked command ends when its client disconnects
+	case c.endsWithClient():
 		wanted |= ended
 	}
 	if c.writing {
@@ -83,6 +83,10 @@ func (c *conn) interest() signals {
 	}
 	return wanted
 }
+
+// endsWithClient reports whether the parked command is dropped if its client disconnects. A
+// blocked or paused pop would otherwise take an element for nobody.
+func (c *conn) endsWithClient() bool { return c.client.Waiter != nil || c.client.Paused }
 
 // idle reports whether the connection will run no more commands in this round.
 func (c *conn) idle() bool {

@@ -24,6 +24,7 @@ var conformance = []struct {
 	{"ConnectionsChangeLoops", connectionsChangeLoops},
 	{"StateFollowsConnections", stateFollowsConnections},
 	{"ParkedConnection", parkedConnection},
+	{"PausedClientHangsUp", pausedClientHangsUp},
 	{"TransactionsAreAtomic", transactionsAreAtomic},
 	{"WatchedIncrementsAreNotLost", watchedIncrementsAreNotLost},
 	{"QueuesBetweenLoops", queuesBetweenLoops},

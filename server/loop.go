@@ -231,8 +231,8 @@ func (l *loop) event(c *conn, got signals) {
 	case c.closed:
 	case c.parked && got&broken != 0:
 		l.close(c) // the client cannot get the reply any more
-	case c.parked && c.client.Waiter != nil && got&ended != 0:
-		l.close(c) // the client has disconnected, so its blocked command ends
+	case c.parked && c.endsWithClient() && got&ended != 0:
+		l.close(c)
 	case c.parked && !c.unreported && got&readable != 0:
 		c.unreported = true
 		l.engine.change(c)
@@ -250,6 +250,7 @@ func (l *loop) close(c *conn) {
 	if c.timer != nil {
 		c.timer.Stop()
 	}
+	l.endPostponement(c)
 	l.unfeed(c)
 	c.backlog.discard(l.server.dispatcher.Replies())
 	l.server.dispatcher.Leave(&c.client, l.nowMillis())

@@ -175,6 +175,25 @@ func parkedConnection(t *testing.T, start starter) {
 	}
 }
 
+// pausedClientHangsUp disconnects while a pause holds its pop, which must then take nothing.
+func pausedClientHangsUp(t *testing.T, start starter) {
+	s := start(t, 1, command.Config{})
+	admin, gone := s.connect(t), s.connect(t)
+	admin.send("RPUSH jobs a\r\nCLIENT PAUSE 3600000 WRITE\r\n")
+	admin.expect(":1", "+OK")
+	gone.send("BLPOP jobs 0\r\n")
+	testkit.Until(t, "the pop is paused", func() bool { return s.waiting.Load() == 1 })
+	gone.conn.Close()
+	testkit.Until(t, "its client is gone", func() bool { return s.clients.Load() == 1 && s.waiting.Load() == 0 })
+	admin.send("CLIENT UNPAUSE\r\n")
+	admin.expect("+OK")
+	admin.send("LLEN jobs\r\n")
+	admin.expect(":1")
+	if n := s.waiting.Load(); n != 0 {
+		t.Errorf("%d clients count as blocked", n)
+	}
+}
+
 func TestSoftOutputLimit(t *testing.T) {
 	limit := OutputLimit{HardBytes: 100, SoftBytes: 10, SoftSeconds: 2}
 	c := &conn{out: make([]byte, 50)}

@@ -72,16 +72,21 @@ func (l *loop) unpark(c *conn) bool {
 	return true
 }
 
+// endPostponement stops counting a client as blocked by a pause or a migration.
+func (l *loop) endPostponement(c *conn) {
+	if c.client.Postponed {
+		c.client.Postponed, c.client.Paused = false, false
+		l.server.waiting.Add(-1)
+	}
+}
+
 // resume runs a parked command again.
 func (l *loop) resume(c *conn) {
 	if c.client.Intake != nil {
 		l.resumeIntake(c)
 		return
 	}
-	if c.client.Postponed {
-		c.client.Postponed = false
-		l.server.waiting.Add(-1)
-	}
+	l.endPostponement(c)
 	args, size := c.parkedArgs, c.parkedBytes
 	c.parkedArgs = nil
 	if l.unpark(c) {

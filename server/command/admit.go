@@ -96,6 +96,7 @@ func (c *Context) divert(cmd *Command) (o Outcome, diverted bool) {
 		c.reject(cmd)
 		return Done, true
 	case alert&alertPaused != 0 && client.state&replicating == 0 && c.awaitPause(cmd):
+		client.Paused = true
 		return c.postpone(), true
 	case tx != nil && cmd == c.execCommand:
 		return c.exec(), true

@@ -36,6 +36,7 @@ type Client struct {
 	Authenticated bool
 	Asking        bool // set by ASKING: the next command may use a slot that is being imported
 	Postponed     bool // the parked command waits for a pause or a migration, and not only for a busy slot
+	Paused        bool // it is Postponed by a pause, and does not run if the client disconnects
 	ReadOnly      bool
 	NoEvict       bool
 	NoTouch       bool // reads by this client do not update a key's last access time

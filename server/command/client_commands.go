@@ -148,7 +148,7 @@ func (client *Client) flagLetters() string {
 		{'S', client.isReplica()},
 		{'P', client.state&subscribed != 0},
 		{'x', client.tx != nil},
-		{'b', client.Waiter != nil},
+		{'b', client.Waiter != nil || client.Postponed},
 		{'d', client.watch != nil && client.watch.dirty.Load()},
 		{'c', client.CloseAfterReply},
 		{'r', client.ReadOnly},
