@@ -78,19 +78,24 @@ func PutCapacity(t *human.Table, name string, c *results.Capacity, notices notic
 // peakOf returns the highest throughput that a system has shown. Requests that come on a schedule
 // form pipelines on a busy server, so it may sustain more of them than of a closed loop.
 func peakOf(c *results.Capacity) float64 {
-	return slices.Max(append(lists.Map(findingsOf(c), func(f finding) float64 { return f.PerSec }), c.ProbePerSec))
+	return slices.Max(append(lists.Map(findingsOf(c), func(f finding) float64 { return max(f.PerSec, f.BriefPerSec) }), c.ProbePerSec))
 }
 
 // CapacityMethod says how a capacity was searched.
 func CapacityMethod(c *results.Capacity) human.Section {
 	t := human.Facts()
-	t.Add("resolution", human.Percent(c.Resolution)+" of the rate; the interval is that of the searches' median")
+	t.Add("resolution", human.Percent(c.Resolution)+" of the rate")
 	behind := countTrials(c.Trials, func(t results.CapacityTrial) bool { return t.ClientBehind })
-	t.Add("trials", fmt.Sprintf("%d of %s each; loadgen itself was late in %d", len(c.Trials), human.Seconds(c.TrialSeconds), behind))
+	holds := countTrials(c.Trials, func(t results.CapacityTrial) bool { return t.Hold })
+	trials := fmt.Sprintf("%d of %s", len(c.Trials)-holds, human.Seconds(c.TrialSeconds))
+	if holds > 0 {
+		trials += fmt.Sprintf(", %d of %s", holds, human.Seconds(c.HoldSeconds))
+	}
+	t.Add("trials", fmt.Sprintf("%s; loadgen itself was late in %d", trials, behind))
 	t.Add("errors allowed", fmt.Sprintf("%.3g %%", 100*c.MaxErrorShare))
 	switch {
 	case c.ProbePerSec > 0 && peakOf(c) > c.ProbePerSec:
-		t.Add("peak throughput", "at least the capacity; a closed loop reached less")
+		t.Add("peak throughput", "at least "+human.Ops(peakOf(c))+"; a closed loop reached less")
 	case c.ProbeLimitedBy != "":
 		t.Add("peak throughput", human.Ops(c.ProbePerSec))
 		t.Add("peak limited by", "the "+human.Clean(c.ProbeLimitedBy))

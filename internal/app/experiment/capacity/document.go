@@ -184,6 +184,13 @@ func metricOf(t results.CapacityTrial, metric string) float64 {
 	return search.Objective{Metric: metric}.Of(t.Response)
 }
 
+func lengthOf(t results.CapacityTrial) string {
+	if t.Hold {
+		return "long"
+	}
+	return "short"
+}
+
 func latencyChart(title string, curves []curve, metrics []string, objectives []search.Objective) plot.Curves {
 	chart := plot.Curves{
 		Title: title, Description: "Latency by the target rate, with the SLO and the highest rate that meets it.",
@@ -207,7 +214,7 @@ func latencyChart(title string, curves []curve, metrics []string, objectives []s
 				micros := metricOf(t, metric)
 				line.Points = append(line.Points, plot.Point{
 					X: t.RatePerSec, Y: micros, Doubtful: t.ClientBehind || t.Disturbed != "",
-					Note: fmt.Sprintf("%s: %s at %s", line.Name, human.Micros(micros), human.Rate(t.RatePerSec)),
+					Note: fmt.Sprintf("%s: %s at %s, %s trial", line.Name, human.Micros(micros), human.Rate(t.RatePerSec), lengthOf(t)),
 				})
 			}
 			chart.Lines = append(chart.Lines, line)
@@ -222,7 +229,8 @@ func latencyChart(title string, curves []curve, metrics []string, objectives []s
 
 // pointsSection lists what the charts draw.
 func pointsSection(curves []curve) human.Section {
-	t := human.NewTable(slices.Concat([]string{"", "target rate"}, drawnMetrics, []string{"SLO"})...).Texts(2 + len(drawnMetrics))
+	t := human.NewTable(slices.Concat([]string{"", "target rate"}, drawnMetrics, []string{"SLO", "trial"})...).
+		Texts(2+len(drawnMetrics), 3+len(drawnMetrics))
 	for _, c := range curves {
 		for _, trial := range c.trials {
 			row := []human.Cell{
@@ -234,9 +242,10 @@ func pointsSection(curves []curve) human.Section {
 				cell := human.Shown(report.LatencyText(trial.Response, micros)).With(strings.ReplaceAll(metric, ".", "")+"_us", micros)
 				row = append(row, tables.CellsIf(!math.IsNaN(micros), cell)...)
 			}
-			t.Put(append(row, human.Shown(cmp.Or(trial.Why, "met")).With("passed", trial.Passed).With("why", trial.Why))...)
+			row = append(row, human.Shown(cmp.Or(trial.Why, "met")).With("passed", trial.Passed).With("why", trial.Why))
+			t.Put(append(row, human.Shown(lengthOf(trial)).With("hold", trial.Hold))...)
 		}
 	}
 	return human.Section{Only: human.OffTerminal, Title: "The points of the curves", Table: t.Named("points").WithoutEmpty(),
-		Notes: human.Say("Each point is one trial, or the hold at that rate. A short trial near the capacity may fall on either side.")}
+		Notes: human.Say("Each point is one trial. A short one may miss a periodic stall, and near the capacity it may fall on either side.")}
 }

@@ -78,7 +78,7 @@ func curveRates(capacity float64, points int, seed uint64) []float64 {
 	}
 	rates := make([]float64, points)
 	for i := range points - 1 {
-		left := 1 - float64(i)/float64(max(1, points-2))
+		left := float64(points-2-i) / float64(max(1, points-2))
 		rates[i] = capacity * (1 - (1-curveFrom)*left*(1+left)/2)
 	}
 	rates[points-1] = min(capacity*curveTo, engine.MaxRate)

@@ -14,6 +14,9 @@ func TestCurveRates(t *testing.T) {
 	if math.Abs(sorted[0]-100) > 1e-6 || sorted[7] != 1000 || math.Abs(rates[8]-1100) > 1e-6 || slices.IsSorted(rates) {
 		t.Errorf("%v: want 100 to 1000 in a random order, and then 1100", rates)
 	}
+	if rates := curveRates(1000, 2, 1); rates[0] != 1000 {
+		t.Errorf("%v: want the capacity first", rates)
+	}
 	if rates := curveRates(0, DefaultCurvePoints, 1); rates != nil {
 		t.Errorf("no capacity gives the rates %v", rates)
 	}
