@@ -6,6 +6,7 @@ import (
 
 	"github.com/clipperhouse/displaywidth"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 )
 
@@ -85,19 +86,25 @@ func (c Bars) divide(columns int) (names, bars int) {
 	return names, max(1, columns-names-texts-4)
 }
 
+// labels returns the names of the bars, shortened to some columns.
+func (c Bars) labels(columns int) []string {
+	return cutAll(lists.Map(c.Bars, func(b Bar) string { return b.Name }), columns)
+}
+
 // Text implements human.Chart.
 func (c Bars) Text(style human.Style) (lines []string) {
 	names, room := c.divide(columnsOf(style) - 1)
+	labels := c.labels(names)
 	for i, b := range c.Bars {
 		if c.opens(i) {
 			lines = append(lines, " "+cut(b.Group, columnsOf(style)-1))
 		}
-		name := cut(b.Name, names)
+		name := labels[i]
 		bar := strings.Repeat("█", int(math.Round(c.share(b)*float64(room))))
 		if bar == "" && c.share(b) > 0 {
 			bar = "▏"
 		}
-		name += strings.Repeat(" ", names-displaywidth.String(name))
+		name += strings.Repeat(" ", max(0, names-displaywidth.String(name)))
 		lines = append(lines, "   "+name+" "+paint(style, c.colour(b), bar)+" "+cut(b.Text, maxBarText))
 	}
 	return lines
@@ -109,6 +116,7 @@ func (c Bars) SVG(id string, width int) string {
 	names, room := c.divide(columns)
 	var out canvas
 	y := barRow / 2
+	labels := map[int][]string{} // by their width
 	for i, b := range c.Bars {
 		if c.opens(i) {
 			y += edge
@@ -124,7 +132,10 @@ func (c Bars) SVG(id string, width int) string {
 			text = cut(text, maxBarText)
 			x, anchor = edge+c.bar(&out, b, box{float64(names+2) * letterWidth, y - barHeight/2, float64(room) * letterWidth, barHeight}), "start"
 		}
-		out.add(`<text class="value" x="%s" y="%s" dy="0.32em">%s</text>`, edge, y, cut(b.Name, max(names, 1)))
+		if labels[names] == nil {
+			labels[names] = c.labels(max(names, 1))
+		}
+		out.add(`<text class="value" x="%s" y="%s" dy="0.32em">%s</text>`, edge, y, labels[names][i])
 		out.add(`<text class="%s" x="%s" y="%s" dy="0.32em" text-anchor="%s">%s <tspan class="heading">%s</tspan></text>`,
 			b.Remark.Tone, x, y, anchor, b.Remark.Text, text)
 		y += barRow

@@ -25,6 +25,8 @@ type Slots struct {
 	Loads  []float64      // by slot
 	Names  map[int]string // by slot: the key or hash tag that has most of its load
 	Owners []int          // by slot: an index of Nodes, or a negative number
+	// Guessed says that Owners is known only for the slots with load, so no ranges are shown.
+	Guessed bool
 	// OwnersBefore is like Owners, before a migration. It is nil if no slot moves.
 	OwnersBefore []int
 
@@ -55,6 +57,11 @@ func (c Slots) format(load float64) string {
 
 func (c Slots) nodesLoad() float64 {
 	return lists.SumOf(c.Nodes, func(n SlotOwner) float64 { return n.Load })
+}
+
+// labels returns the names of the nodes, shortened to some columns.
+func (c Slots) labels(columns int) []string {
+	return cutNodeNames(lists.Map(c.Nodes, func(n SlotOwner) string { return n.Name }), columns)
 }
 
 // share returns a node's load as a percentage of that of all nodes.

@@ -208,7 +208,7 @@ func TestDistinctParts(t *testing.T) {
 		"node 0,node 1":                   "0,1",
 		"east.example:1,west.elsewhere:2": "east.example:1,west.elsewhere:2",
 	} {
-		if got := strings.Join(distinctParts(strings.Split(names, ",")), ","); got != want {
+		if got := strings.Join(distinctParts(strings.Split(names, ","), ""), ","); got != want {
 			t.Errorf("%s: got %s, want %s", names, got, want)
 		}
 	}

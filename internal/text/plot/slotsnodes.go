@@ -32,16 +32,17 @@ func (c Slots) drawNodes(out *canvas, area box) (bottom float64) {
 		return c.share(n.Load)
 	}
 	var figuresWidth, longest float64
-	nameLetters := 0
+	nameLetters, labels := 0, c.labels(maxNodeName)
 	for _, i := range listed {
 		if i != leftOut {
 			n := c.Nodes[i]
-			nameLetters = max(nameLetters, displaywidth.String(cut(n.Name, maxNodeName)))
+			nameLetters = max(nameLetters, displaywidth.String(labels[i]))
 			figuresWidth = max(figuresWidth, boldTextWidth(figures(n)))
 			longest = max(longest, n.Load, n.Before, c.fair(n))
 		}
 	}
 	nameLetters = min(nameLetters, int((area.w-minBarRoom-figuresWidth)/boldWidth))
+	labels = c.labels(nameLetters)
 	namesWidth := float64(nameLetters) * boldWidth
 	left := area.x + namesWidth + 2*edge
 	length := func(load float64) float64 { return (area.w - namesWidth - figuresWidth - 4*edge) * load / longest }
@@ -58,8 +59,12 @@ func (c Slots) drawNodes(out *canvas, area box) (bottom float64) {
 		if i == c.Fullest {
 			text, bar = "heading", "fullest"
 		}
-		out.add(`<g><title>%s: %s, %s %s</title>`, n.Name, c.ownedText(i), c.Measure, c.format(n.Load))
-		out.add(`<text class="%s" x="%s" y="%s" dy="0.32em">%s</text>`, text, area.x, middle, cut(n.Name, nameLetters))
+		owned := ""
+		if !c.Guessed {
+			owned = c.ownedText(i) + ", "
+		}
+		out.add(`<g><title>%s: %s%s %s</title>`, n.Name, owned, c.Measure, c.format(n.Load))
+		out.add(`<text class="%s" x="%s" y="%s" dy="0.32em">%s</text>`, text, area.x, middle, labels[i])
 		if c.Planned {
 			out.add(`<rect class="before" x="%s" y="%s" width="%s" height="5"/>`, left, y+2, length(n.Before))
 			out.add(`<rect class="%s" x="%s" y="%s" width="%s" height="8"/>`, bar, left, y+8, length(n.Load))
@@ -100,6 +105,9 @@ func (d *slotsDrawing) bands(owners, before []int) (bands []band) {
 	for _, c := range d.columns {
 		s := c.hottest
 		b := band{node: owners[s], from: d.x(c.first), to: d.x(c.end), moved: before != nil && before[s] != owners[s]}
+		if d.Guessed && c.peak == 0 {
+			b.node = -1
+		}
 		if last := len(bands) - 1; last >= 0 && bands[last].node == b.node && bands[last].moved == b.moved {
 			bands[last].to = b.to
 		} else {
@@ -143,7 +151,7 @@ func (d *slotsDrawing) strips(y float64) (bottom float64) {
 func (d *slotsDrawing) strip(title string, bands []band, y float64) (bottom float64) {
 	middle := y + stripHeight/2
 	d.out.add(`<text x="%s" y="%s" dy="0.32em" text-anchor="end">%s</text>`, d.plot.x-6, middle, title)
-	short := distinctParts(lists.Map(d.Nodes, func(n SlotOwner) string { return n.Name }))
+	short := distinctParts(lists.Map(d.Nodes, func(n SlotOwner) string { return n.Name }), "")
 	for _, b := range bands {
 		class, name, width := "owner", d.Nodes[b.node].Name, b.to-b.from
 		if b.moved {
@@ -160,22 +168,4 @@ func (d *slotsDrawing) strip(title string, bands []band, y float64) (bottom floa
 		}
 	}
 	return y + stripHeight
-}
-
-// distinctParts returns the names without the words that all of them begin or end with:
-// 7001 for 127.0.0.1:7001, if the nodes differ only in their ports.
-func distinctParts(names []string) []string {
-	prefix, suffix := names[0], names[0]
-	for _, name := range names {
-		for !strings.HasPrefix(name, prefix) {
-			prefix = prefix[:len(prefix)-1]
-		}
-		for !strings.HasSuffix(name, suffix) {
-			suffix = suffix[1:]
-		}
-	}
-	inWord := func(r rune) bool { return !strings.ContainsRune(" .:/-_", r) }
-	prefix = strings.TrimRightFunc(prefix, inWord)
-	suffix = strings.TrimLeftFunc(suffix, inWord)
-	return lists.Map(names, func(name string) string { return strings.TrimSuffix(strings.TrimPrefix(name, prefix), suffix) })
 }

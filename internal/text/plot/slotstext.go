@@ -40,7 +40,7 @@ func (c Slots) Text(style human.Style) []string {
 	}
 	width := max(minColumns, cmp.Or(style.Width, usualColumns))
 	listed := c.listed(maxRows, textExtremes)
-	table := c.textTable(listed)
+	table := c.textTable(listed, maxTextName)
 
 	// The cause follows the bar, if need be instead of the loads. A long one gets the next line.
 	beside, below := "", ""
@@ -52,7 +52,7 @@ func (c Slots) Text(style human.Style) []string {
 		}
 	}
 	room := width - displaywidth.String(beside)
-	table = table.fitted(room - minNodeBar)
+	table = c.fitted(table, listed, room-minNodeBar)
 	room = max(1, min(maxNodeBar, room-table.width()))
 	longest := slices.Max(lists.Map(c.Nodes, func(n SlotOwner) float64 { return n.Load }))
 
@@ -85,18 +85,22 @@ const (
 	loadColumn
 )
 
-func (c Slots) textTable(listed []int) textTable {
+func (c Slots) textTable(listed []int, nameColumns int) textTable {
+	labels := c.labels(nameColumns)
 	measure := human.Clean(c.Measure)
 	t := textTable{{"node"}, {"slots"}, {measure}, {"of " + measure}, {"× mean"}}
 	for _, i := range listed {
 		cells := make([]string, len(t))
 		if i != leftOut {
 			n := c.Nodes[i]
-			cells = []string{cut(n.Name, maxTextName), c.ownedText(i), c.format(n.Load), c.share(n.Load), human.Ratio(n.Load / c.fair(n))}
+			cells = []string{labels[i], c.ownedText(i), c.format(n.Load), c.share(n.Load), human.Ratio(n.Load / c.fair(n))}
 		}
 		for k, cell := range cells {
 			t[k] = append(t[k], cell)
 		}
+	}
+	if c.Guessed {
+		t[slotsColumn] = make([]string, len(listed)+1)
 	}
 	return t
 }
@@ -106,14 +110,17 @@ func (t textTable) without(column int) textTable { return slices.Concat(t[:colum
 func (t textTable) width() int { return displaywidth.String(t.row(0)) }
 
 // fitted leaves out the loads, then the slots, and then shortens the names, until the table fits.
-func (t textTable) fitted(width int) textTable {
+func (c Slots) fitted(t textTable, listed []int, width int) textTable {
 	for _, column := range []int{loadColumn, slotsColumn} {
 		if t.width() > width {
 			t = t.without(column)
 		}
 	}
-	letters := max(1, widest(t[nameColumn])+width-t.width())
-	t[nameColumn] = lists.Map(t[nameColumn], func(name string) string { return cut(name, letters) })
+	if over := t.width() - width; over > 0 {
+		letters := max(1, widest(t[nameColumn])-over)
+		t[nameColumn] = c.textTable(listed, letters)[nameColumn]
+		t[nameColumn][0] = cut(t[nameColumn][0], letters)
+	}
 	return t
 }
 
@@ -124,7 +131,7 @@ func (t textTable) row(row int) string {
 		padding := strings.Repeat(" ", widest(cells)-displaywidth.String(cells[row]))
 		if k == nameColumn {
 			text += cells[row] + padding + "  "
-		} else {
+		} else if cells[0] != "" {
 			text += padding + cells[row] + "  "
 		}
 	}
