@@ -98,20 +98,20 @@ func TestAutoFormat(t *testing.T) {
 		keys       uint64
 		bytes      uint64
 	}{
-		{"keys.txt", "a,10\nb,10\n", 2, 20},              // CSV, since every record ends in a number
-		{"keys.txt", "a\t10\nb\t10\n", 2, 20},            // TSV
-		{"keys.txt", "a,10\nb,c,x\n", 2, 9},              // lines, because a record does not end in a number
-		{"keys.csv", "a,10\n", 1, 4},                     // lines, because a single record is not enough
-		{"keys.csv", "a,10,3\n", 1, 10},                  // CSV, because the record ends in two numbers
-		{"keys.CSV", "key\na\n", 2, 4},                   // a header of one column is a key
-		{"keys.txt", "key,bytes\na,10\n", 1, 10},         // CSV by its header
-		{"keys.txt", "key:1,bytes\na\n", 2, 12},          // no header
-		{"keys.txt", "\ufeffab\n", 1, 2},                 // a byte order mark is not part of the key
-		{"keys.csv", "\n\na,10\n\nb,5", 2, 15},           // blank lines between records
-		{"keys.txt", "REDIS0011 is a key\n", 1, 18},      // a key that begins like an RDB file
-		{"keys.txt", strings.Repeat("x", 10), 1, 10},     // a line without a newline
-		{"keys.txt", "\"\"\n\"a\\nb\"\n", 2, 3},          // the empty key, and one with a line end in it
-		{"keys.txt", "a\r\n\r\n\n  \nb\r", 3, 1 + 2 + 1}, // carriage returns, blanks; spaces are a key
+		{"keys.txt", "a,10\nb,10\n", 2, 20},          // CSV, since every record ends in a number
+		{"keys.txt", "a\t10\nb\t10\n", 2, 20},        // TSV
+		{"keys.txt", "a,10\nb,c,x\n", 2, 9},          // lines, because a record does not end in a number
+		{"keys.csv", "a,10\n", 1, 4},                 // lines, because a single record is not enough
+		{"keys.csv", "a,10,3\n", 1, 10},              // CSV, because the record ends in two numbers
+		{"keys.CSV", "key\na\n", 2, 4},               // a header of one column is a key
+		{"keys.txt", "key,bytes\na,10\n", 1, 10},     // CSV by its header
+		{"keys.txt", "key:1,bytes\na\n", 2, 12},      // no header
+		{"keys.txt", "\ufeffab\n", 1, 2},             // a byte order mark is not part of the key
+		{"keys.csv", "\n\na,10\n\nb,5", 2, 15},       // blank lines between records
+		{"keys.txt", "REDIS0011 is a key\n", 1, 18},  // a key that begins like an RDB file
+		{"keys.txt", strings.Repeat("x", 10), 1, 10}, // a line without a newline
+		{"keys.txt", "\"\"\n\"a\\nb\"\n", 2, 3},      // the empty key, and one with a line end in it
+		{"keys.txt", "a\r\n\r\n\n  \nb\r", 2, 1 + 1}, // carriage returns, and lines that are empty or have only spaces
 	} {
 		for _, packed := range []func(testing.TB, string) string{nil, gzipped, zstded} {
 			name, data := test.name, test.data

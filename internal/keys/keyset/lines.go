@@ -36,10 +36,17 @@ func (w *worker) addLines(data []byte, separator byte, literal bool) {
 }
 
 // allPlain reports whether every line of a stretch is a plain key, without
-// quotes or a carriage return.
+// quotes, a carriage return or a space at its beginning.
 func (w *worker) allPlain(stretch []byte, literal bool) bool {
 	return w.visit == nil && len(stretch) <= slot.MaxLinesBytes &&
-		(literal || bytes.IndexByte(stretch, '"') < 0 && bytes.IndexByte(stretch, '\r') < 0)
+		(literal || (bytes.IndexByte(stretch, '"') < 0 && bytes.IndexByte(stretch, '\r') < 0 && !hasIndentedLine(stretch)))
+}
+
+// hasIndentedLine reports whether a line begins with a space. Most lists have no space at all, which
+// is much quicker to see.
+func hasIndentedLine(stretch []byte) bool {
+	at := bytes.IndexByte(stretch, ' ')
+	return at == 0 || (at > 0 && bytes.Contains(stretch[at-1:], []byte("\n ")))
 }
 
 // addPlainLines adds lines that are all plain keys. Reading a list of keys
@@ -116,10 +123,10 @@ func (w *worker) addAnyLines(data []byte, at int, separator byte, literal bool) 
 }
 
 // isSpecial reports whether a line needs a closer look: it is empty or very long,
-// or has quotes or a carriage return.
+// or has quotes, a carriage return or a space at its beginning.
 func (w *worker) isSpecial(line []byte, literal bool) bool {
 	return len(line) == 0 || len(line) > w.shortBytes ||
-		!literal && (line[0] == '"' || line[len(line)-1] == '\r')
+		!literal && (line[0] == '"' || line[0] == ' ' || line[len(line)-1] == '\r')
 }
 
 // addLine adds a single line. The argument at is its offset in the block.
@@ -138,7 +145,7 @@ func (w *worker) addLine(line []byte, at int, literal bool) {
 	case uint64(len(key)) > w.o.keyBytes:
 		w.addBad(number, at, line, w.noKey())
 		return
-	case len(key) == 0:
+	case len(key) == 0 || (!literal && len(bytes.TrimLeft(key, " ")) == 0):
 		w.sums.BlankLines++
 		return
 	case quoted:

@@ -91,7 +91,7 @@ func (n *naive) readLines(data string, f Format, limit, keyLimit int) {
 				continue
 			}
 		}
-		if line == "" {
+		if line == "" || ((f == Auto || f == Lines) && strings.Trim(line, " ") == "") {
 			n.blank++
 			continue
 		}

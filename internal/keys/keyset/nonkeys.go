@@ -56,7 +56,7 @@ func checkLines(head []byte) (remark string, err error) {
 			break
 		}
 		line = trimLineEnd(line)
-		if len(line) == 0 {
+		if len(bytes.TrimLeft(line, " ")) == 0 {
 			continue
 		}
 		for i, d := range nonKeyPatterns {
