@@ -68,6 +68,7 @@ func (p *program) owners(ctx context.Context, o *readingOptions, inputs []string
 	v, err := p.inventoryWithNodes(ctx, o, inputs)
 	if err == nil {
 		o.slotOwners = v.Owners()
+		o.slotsGuessed = v.SlotsGuessed()
 	}
 	return o.slotOwners, err
 }

@@ -21,6 +21,9 @@ const keysExamples = `  # how evenly are the keys spread over slots and nodes, a
   redis-cli --scan > keys.txt
   analyze keys keys.txt --nodes 6
 
+  # the same for several sizes of a cluster, from one reading
+  analyze keys keys.txt --nodes 3,6,12
+
   # what fills the memory? as a table, and as a page with a chart of all slots
   analyze keys dump.rdb
   analyze keys dump.rdb --format html > keys.html
@@ -124,14 +127,15 @@ patterns below a prefix, --format html draws all slots and the patterns, and
 gets a summary, unless --details, --format or --top is given.
 
 It compares the fullest node with the mean, and shows next to it ("by chance")
-the band in which random hashing of as many keys stays 95 % of the time. Within
-the band there is nothing to fix. For bytes and operations, the band assumes
-that the keys keep their weights and fall on random slots.
+the band in which random hashing stays 95 % of the time. For that band, the keys
+keep their weights, and those of a hash tag fall on a slot together. A key, a
+hash tag or the number of slots is named as the cause only if at least half of
+the excess goes without it; the band then leaves out that key or tag.
 
---details splits the excess of the fullest node into its causes: more than its
-share of the slots, big or hot keys, hash tags with two or more keys, and
-everything else (hash noise). For each cause, it shows how full the node would
-be if that load were spread evenly.
+--details splits the excess of the fullest node into its parts: more than its
+share of the slots, the keys and hash tags that stand out from the others, and
+everything else (hash noise). For each part, it shows how full the fullest node
+would be if that load were spread evenly.
 
 Hash tags are counted in bounded memory. If there are too many, the counts are
 lower bounds, and the report gives the error. Keys that occur twice count twice,
@@ -146,7 +150,7 @@ then marked as partial); 2 for an invalid command line.`
 // keysOptions holds the flags of analyze keys.
 type keysOptions struct {
 	reading   readingOptions
-	nodes     int
+	nodes     nodeCounts
 	slots     []int
 	top       int
 	by        string
@@ -186,7 +190,7 @@ func newKeys(p *program) *cobra.Command {
 // countingCommand adds the flags and the action to a command that reports sums
 // over its inputs. It returns that command.
 func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
-	o := &keysOptions{}
+	o := &keysOptions{nodes: nodeCounts{3}}
 	cmd.Args = requireInput
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.nodesSet = cmd.Flags().Changed("nodes")
@@ -201,7 +205,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 		return p.keys(cmd.Context(), o, args)
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&o.nodes, "nodes", 3, "assume this many nodes with equal slots, even if the inputs tell the real ones")
+	flags.Var(&o.nodes, "nodes", "assume this many nodes with equal slots, even if the inputs tell the real ones; 3,6,12 compares several sizes")
 	flags.IntSliceVar(&o.slots, "slots", []int{int(slot.DefaultCount)},
 		"numbers of slots to report on, powers of two from 1024 to 32768")
 	flags.IntVar(&o.top, "top", 10, "number of key patterns, slots and hash tags to list; without it, csv-slots has every slot")
@@ -235,7 +239,12 @@ func addSince(f *pflag.FlagSet, since *[]string) {
 func (o *keysOptions) validate(inputs []string) error {
 	f := &faults{}
 	o.reading.validate(f, inputs, o.topology)
-	f.checkRange("--nodes", o.nodes, 1, int(slot.DefaultCount))
+	for _, n := range o.nodes {
+		f.checkRange("--nodes", n, 1, int(slot.DefaultCount))
+	}
+	if len(o.nodes) > 1 && (o.topology != "" || len(o.reading.filters.nodes) > 0 || o.dragonfly.threads > 0) {
+		f.addf("--nodes %s: --topology, --node and --dragonfly-threads are about one cluster; leave them out, or give one number", &o.nodes)
+	}
 	for _, n := range o.slots {
 		if err := slot.Count(n).Validate(); err != nil {
 			f.addf("--slots: %w", err)
@@ -280,10 +289,10 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		o.topology = topologyOf(inputs)
 	}
 	if o.dragonfly.threads > 0 && !o.nodesSet {
-		o.nodes = 1
+		o.nodes = nodeCounts{1}
 	}
 	var err error
-	if o.slotOwners, err = topologyFrom(ctx, o.topology, o.nodes, &o.reading.live); err != nil {
+	if o.slotOwners, err = topologyFrom(ctx, o.topology, o.nodes[0], &o.reading.live); err != nil {
 		return err
 	}
 	o.reading.byOps = o.measure == keyset.Ops
@@ -295,6 +304,7 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 			return err
 		}
 		actual, clusterMode = v.Owners(), v.SavedByCluster()
+		o.reading.slotsGuessed = v.SlotsGuessed()
 	}
 	if actual != nil && !o.nodesSet && o.dragonfly.threads == 0 {
 		o.slotOwners = actual
@@ -347,6 +357,8 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		NodesGiven: o.nodesSet || actual != nil,
 		Assumed:    actual != o.slotOwners,
 		Actual:     actual,
+		Guessed:    o.reading.slotsGuessed,
+		MoreNodes:  o.nodes[1:],
 		WhatIf:     o.dragonfly.words(),
 		Narrowed:   o.reading.filters.text() != "",
 		Arguments:  lists.Map(inputs, keyset.Redacted),

@@ -198,7 +198,7 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 	if o.plan.Current == nil {
 		p.noteAssumed(o.plan.Nodes)
 		if o.inFiles != nil {
-			p.described = append(p.described, keys.ActualOf(summary, o.inFiles.Owners()).String())
+			p.described = append(p.described, keys.ActualOf(summary, o.inFiles.Owners(), o.inFiles.SlotsGuessed()).String())
 		}
 	}
 	o.plan.Stop = ctx.Done()

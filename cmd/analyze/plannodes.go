@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/internal/base/notice"
+	"slotbench/internal/app/analyze/report"
 )
 
 // validateNames resolves the node names given in --remove and --weights.
@@ -76,8 +76,6 @@ func parseWeight(f *faults, text, number string) float64 {
 	return w
 }
 
-var slotsGuessed = notice.Define("empty_slots_assumed", notice.Note)
-
 // findNodes takes the topology from the files of a whole cluster, unless flags have decided it.
 func (p *program) findNodes(ctx context.Context, o *planOptions, inputs []string, given bool) error {
 	o.reading.byOps = slices.Contains(o.by, "ops")
@@ -94,7 +92,7 @@ func (p *program) findNodes(ctx context.Context, o *planOptions, inputs []string
 	}
 	o.plan.SetTopology(v.Whole())
 	if v.Layout.From == "" {
-		p.notices.Addf(slotsGuessed, "The owners of empty slots are assumed from their neighbours. To carry the plan out, make it with --topology.")
+		p.notices.Addf(report.SlotsGuessed, "The owners of empty slots are assumed from their neighbours. To carry the plan out, make it with --topology.")
 	}
 	return nil
 }

@@ -17,6 +17,8 @@ type Layout struct {
 	Owners *slot.Topology
 	// From is the path of the topology. Without one, empty slots are given to their neighbours.
 	From string
+	// Guessed is set if there are such slots.
+	Guessed bool
 }
 
 // NodeName returns the address of a node, or else the name of its file, or "".
@@ -156,12 +158,14 @@ func (v *Inventory) inferredLayout(saves []*Save, nodesOf func([]*Save) []slot.N
 		v.Notices.Add(Missing(gaps))
 	}
 	even := slot.Even(slot.DefaultCount, t.Nodes)
+	l := &Layout{Owners: t}
 	for _, r := range t.Owned(slot.NoOwner) {
 		if !slices.Contains(gaps, r) {
 			fill(t, r, even)
+			l.Guessed = true
 		}
 	}
-	return &Layout{Owners: t}
+	return l
 }
 
 // backupName matches the files of redis-cli --cluster backup.
@@ -207,6 +211,9 @@ func (v *Inventory) Owners() *slot.Topology {
 	}
 	return v.Layout.Owners
 }
+
+// SlotsGuessed reports whether the Layout is Guessed.
+func (v *Inventory) SlotsGuessed() bool { return v.Layout != nil && v.Layout.Guessed }
 
 // SavedByCluster reports whether the Saves are those of servers in cluster mode.
 func (v *Inventory) SavedByCluster() bool { return v.Layout != nil && len(v.Saves) > 0 }

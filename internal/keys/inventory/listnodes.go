@@ -44,33 +44,67 @@ func (v *Inventory) FindNodesInLists(count func(path string, isSummary bool) []u
 	}
 }
 
-// FindNodesInRows sets the Layout if the inputs name the node of each key, as the CSV of analyze dump does. Only the
-// caller can read those: nodesIn returns the NodeName of each slot, "" for a slot without keys, or nil if a file does not tell.
-func (v *Inventory) FindNodesInRows(nodesIn func(path string) []string) {
+// RowNodes is what the rows of analyze dump say about their cluster.
+type RowNodes struct {
+	BySlot  []string // the NodeName of each slot; "" for a slot without keys
+	Cluster string   // the ClusterText that a row has; "" if none has one
+}
+
+// FindNodesInRows sets the Layout if the inputs name the node of each key, as the rows of analyze dump do. Only the
+// caller can read those: nodesIn returns nil if a file does not tell.
+func (v *Inventory) FindNodesInRows(nodesIn func(path string) *RowNodes) {
 	var shards []*Save
+	var clusters []string
 	byName := map[string]*Save{}
+	shard := func(name string) *Save {
+		if byName[name] == nil {
+			byName[name] = &Save{name: name}
+			shards = append(shards, byName[name])
+		}
+		return byName[name]
+	}
 	holders := make([]*Save, slot.DefaultCount)
-	for _, f := range v.listsOfKeys() {
+	files := v.listsOfKeys()
+	for _, f := range files {
 		if f.kind == summary {
 			return
 		}
-		names := nodesIn(f.path)
-		if names == nil {
+		rows := nodesIn(f.path)
+		if rows == nil {
 			return
 		}
-		for at, name := range names {
-			if name != "" && byName[name] == nil {
-				byName[name] = &Save{name: name}
-				shards = append(shards, byName[name])
-			}
-			if name != "" && !byName[name].claim(slot.Slot(at), holders) {
+		clusters = append(clusters, rows.Cluster)
+		for at, name := range rows.BySlot {
+			if name != "" && !shard(name).claim(slot.Slot(at), holders) {
 				return
+			}
+		}
+	}
+	if clusters = slices.Compact(clusters); len(clusters) == 1 {
+		names, owners := parseClusterText(clusters[0])
+		if owners != nil && holdersAgree(holders, names, owners) {
+			v.Layout = &Layout{Owners: owners, From: files[0].path}
+			return
+		}
+		if owners == nil && len(shards) > 0 {
+			for _, name := range names { // also the nodes without keys
+				shard(name)
 			}
 		}
 	}
 	if len(shards) > 1 {
 		v.Layout = v.inferredLayout(shards, func(saves []*Save) []slot.Node { return lists.Map(namesOf(saves), parseNodeName) })
 	}
+}
+
+// holdersAgree reports whether the holder of each slot with keys is its owner.
+func holdersAgree(holders []*Save, names []string, owners *slot.Topology) bool {
+	for at, s := range holders {
+		if owner := owners.Owner(slot.Slot(at)); s != nil && (owner == slot.NoOwner || names[owner] != s.name) {
+			return false
+		}
+	}
+	return true
 }
 
 // claim counts a slot as one key of a save. It reports false if another of the holders has it.

@@ -90,7 +90,7 @@ func FindNodes(ctx context.Context, v *inventory.Inventory, format Format, threa
 		s, _ := Read(ctx, []string{input}, Options{Format: format, Threads: threads, Stdin: stdin}) // the real reading reports errors
 		return s.Bins.BySlot(Keys, slot.DefaultCount)
 	}
-	v.FindNodesInRows(func(path string) []string { return nodesOfRows(ctx, v, path) })
+	v.FindNodesInRows(func(path string) *inventory.RowNodes { return nodesOfRows(ctx, v, path) })
 	v.FindNodesInLists(func(path string, isSummary bool) []uint64 {
 		file, err := os.Open(path)
 		if err != nil {

@@ -99,7 +99,9 @@ func (found *recognition) table(f Format, head []byte) (err error) {
 		}
 	}
 	found.csv, found.format = c, CSV
-	c.padded = f == Auto && !c.rows && !c.literal
+	if !c.rows {
+		c.padded = f == Auto && !c.literal
+	}
 	if !utf8.Valid(head[:bytes.LastIndexByte(head, '\n')+1]) {
 		found.remark = "some text is not in UTF-8; its keys are read as raw bytes. If a spreadsheet saved it, save it as CSV UTF-8"
 	}
@@ -146,6 +148,7 @@ func header(head, separators []byte) (*columns, int) {
 			case c == nil:
 			case c.known() > 1 && (c.fits(rest) || c.onlyTitles(head[:length])):
 				c.literal, c.rows = string(line) == rdbToolsHeader && !c.quotesKeys(rest), areRows(line, separator)
+				c.padded = c.rows && isPadded(line, separator)
 				return c, length + lineBytes
 			case number == 0 && c.known() == 1 && (separator == ',' || len(separators) == 1):
 				alone, aloneBytes = c, lineBytes
@@ -241,9 +244,9 @@ func (c *columns) headerNames(line []byte) []string {
 // them that is present, as "name" and "size (KB)" do.
 func isAdded(name string, all []string) bool {
 	meaning, _, _ := columnMeaning(name)
-	return !slices.Contains(RowColumns, name) && slices.ContainsFunc(all, func(other string) bool {
+	return !slices.Contains(RowColumns, strings.TrimSpace(name)) && slices.ContainsFunc(all, func(other string) bool {
 		its, _, known := columnMeaning(other)
-		return known && its == meaning && slices.Contains(RowColumns, other)
+		return known && its == meaning && slices.Contains(RowColumns, strings.TrimSpace(other))
 	})
 }
 
@@ -420,10 +423,10 @@ var amountCell = regexp.MustCompile(`^"?[0-9][0-9., ']*"?$`)
 // RowColumns holds the columns of the CSV that analyze dump writes, with a row
 // for each key. They include the columns of redis-rdb-tools. An empty cell
 // means that the value is unknown. Keys are written in the form of
-// human.SheetText.
+// human.SheetText. Only the last row has a cluster, as inventory.ClusterText writes it.
 var RowColumns = []string{
 	"database", "type", "key", "size_in_bytes", "encoding", "num_elements", "len_largest_element", "expiry", "ttl", "slot", "node", "ops",
-	"idle",
+	"idle", "cluster",
 }
 
 // areRows reports whether a header is that of RowColumns, after a spreadsheet may have
@@ -435,12 +438,18 @@ func areRows(header []byte, separator byte) bool {
 	return has("key") && has("size_in_bytes") && (has("slot") || (has("len_largest_element") && has("ttl")))
 }
 
+// isPadded reports whether a header has a space after each separator. The keys below it then
+// do not begin with one, unless they are in quotes.
+func isPadded(header []byte, separator byte) bool {
+	return bytes.Count(header, []byte{separator, ' '}) == bytes.Count(header, []byte{separator})
+}
+
 // fromRow converts a record of RowColumns to the form that other programs
 // write.
 func (p *rowValues) fromRow() {
 	hasTTL := p[ttlColumn] != nil // without that column, an empty expiry means never
 	for i := range p {
-		if len(p[i]) == 0 && column(i) != keyColumn && (column(i) != expiryColumn || hasTTL) {
+		if len(bytes.TrimLeft(p[i], " ")) == 0 && column(i) != keyColumn && (column(i) != expiryColumn || hasTTL) {
 			p[i] = nil
 		}
 	}

@@ -168,6 +168,17 @@ func (l *Logged) Error() uint64 {
 	return l.named.Error()
 }
 
+// Repeats returns what Summary.OpSquares lacks, since it counts each logged operation as a key of its own.
+func (l *Logged) Repeats() (squares float64) {
+	if l.named == nil {
+		return 0
+	}
+	for _, it := range l.named.Top(l.named.Len()) {
+		squares += float64(it.Sums[0]) * (float64(it.Sums[0]) - 1)
+	}
+	return squares
+}
+
 // Top returns the k keys with the most operations.
 func (l *Logged) Top(k int) []HeavyKey {
 	if l.named == nil {

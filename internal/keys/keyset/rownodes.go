@@ -2,8 +2,10 @@ package keyset
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/csv"
+	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -18,7 +20,7 @@ import (
 )
 
 // nodesOfRows applies readRowNodes to a file. It leaves alone what can be read only once.
-func nodesOfRows(ctx context.Context, v *inventory.Inventory, path string) (nodes []string) {
+func nodesOfRows(ctx context.Context, v *inventory.Inventory, path string) (nodes *inventory.RowNodes) {
 	if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
@@ -33,11 +35,51 @@ func nodesOfRows(ctx context.Context, v *inventory.Inventory, path string) (node
 	return nodes
 }
 
-// readRowNodes returns the node of each slot in a table of RowColumns, and "" for a slot without rows. It
-// returns nil for any other text, and if a row has no node or contradicts another.
-func readRowNodes(ctx context.Context, text *bufio.Reader) []string {
+// rowPlace holds the fields of an exported row that say where its key is.
+type rowPlace struct {
+	Slot    json.Number `json:"slot"`
+	Node    string      `json:"node"`
+	Cluster string      `json:"cluster"`
+}
+
+// readRowNodes returns the nodes in the output of analyze dump. It returns nil for any other text, and
+// if a row has no node or contradicts another.
+func readRowNodes(ctx context.Context, text *bufio.Reader) *inventory.RowNodes {
+	next := placeReader(text)
+	found := &inventory.RowNodes{BySlot: make([]string, slot.DefaultCount)}
+	for next != nil && ctx.Err() == nil {
+		row, err := next()
+		if errors.Is(err, io.EOF) {
+			return found
+		} else if err != nil {
+			return nil
+		}
+		number, err := strconv.ParseUint(string(row.Slot), 10, 16)
+		if err != nil || number >= uint64(len(found.BySlot)) || row.Node == "" {
+			return nil
+		}
+		if found.BySlot[number] == "" {
+			found.BySlot[number] = strings.Clone(row.Node) // without the rest of its row
+		} else if found.BySlot[number] != row.Node {
+			return nil
+		}
+		found.Cluster = cmp.Or(row.Cluster, found.Cluster)
+	}
+	return nil
+}
+
+// placeReader returns a function that reads the next row of JSON, or of a table of RowColumns. It
+// returns nil for any other text.
+func placeReader(text *bufio.Reader) func() (rowPlace, error) {
 	head, _ := text.Peek(sniffBytes)
 	line, _, _ := firstLine(head)
+	if looksLikeJSON(head) {
+		objects := json.NewDecoder(text)
+		return func() (row rowPlace, err error) {
+			err = objects.Decode(&row)
+			return row, err
+		}
+	}
 	at := slices.IndexFunc(allSeparators, func(separator byte) bool { return areRows(line, separator) })
 	if at < 0 {
 		return nil
@@ -45,25 +87,23 @@ func readRowNodes(ctx context.Context, text *bufio.Reader) []string {
 	rows := csv.NewReader(text)
 	rows.Comma = rune(allSeparators[at])
 	rows.ReuseRecord = true
+	rows.TrimLeadingSpace = isPadded(line, allSeparators[at]) && rows.Comma != '\t'
 	header, _ := rows.Read() // after an error, it lacks the columns
 	names := lists.Map(header, columnName)
-	slotAt, nodeAt := slices.Index(names, "slot"), slices.Index(names, "node")
-	nodes := make([]string, slot.DefaultCount)
-	for slotAt >= 0 && nodeAt >= 0 && ctx.Err() == nil {
-		row, err := rows.Read()
-		if errors.Is(err, io.EOF) {
-			return nodes
-		} else if err != nil {
-			return nil
-		}
-		number, err := strconv.ParseUint(row[slotAt], 10, 16)
-		node := strings.TrimPrefix(row[nodeAt], "'") // as human.SheetText writes it
-		if err != nil || number >= uint64(len(nodes)) || node == "" || (nodes[number] != "" && nodes[number] != node) {
-			return nil
-		}
-		if nodes[number] == "" {
-			nodes[number] = strings.Clone(node) // without the rest of its row
-		}
+	slotAt, nodeAt, clusterAt := slices.Index(names, "slot"), slices.Index(names, "node"), slices.Index(names, "cluster")
+	if slotAt < 0 || nodeAt < 0 {
+		return nil
 	}
-	return nil
+	return func() (row rowPlace, err error) {
+		cells, err := rows.Read()
+		if err != nil {
+			return row, err
+		}
+		row.Slot = json.Number(strings.TrimSpace(cells[slotAt]))
+		row.Node = strings.TrimPrefix(strings.TrimSpace(cells[nodeAt]), "'") // as human.SheetText writes it
+		if clusterAt >= 0 {
+			row.Cluster = strings.TrimSpace(cells[clusterAt])
+		}
+		return row, nil
+	}
 }

@@ -80,13 +80,13 @@ func Attribute(loads []uint64, slotsOwned []int, causes []Cause, noiseDraws int6
 	rest := slices.Clone(loads)
 	for _, c := range causes {
 		over := new(big.Rat).Sub(rat(c.Loads[a.Node]), fair(totalLoad(c.Loads)))
-		add(c.Name, over, skewWithoutPart(loads, c.Loads, slotsOwned))
+		add(c.Name, over, SkewWithout(loads, c.Loads, slotsOwned))
 		for i := range rest {
 			rest[i] -= c.Loads[i]
 		}
 	}
 	over := new(big.Rat).Sub(rat(rest[a.Node]), fair(totalLoad(rest)))
-	add(Noise, over, skewWithoutPart(loads, rest, slotsOwned))
+	add(Noise, over, SkewWithout(loads, rest, slotsOwned))
 	if noiseDraws > 0 {
 		p, _ := owned.Float64()
 		left := ratio(new(big.Rat).SetInt(totalLoad(rest)), mean)
@@ -95,9 +95,9 @@ func Attribute(loads []uint64, slotsOwned []int, causes []Cause, noiseDraws int6
 	return a
 }
 
-// skewWithoutPart returns the ratio of the largest load to the mean if part of
+// SkewWithout returns the ratio of the largest load to the mean if part of
 // the loads were spread evenly over the slots.
-func skewWithoutPart(loads, part []uint64, slotsOwned []int) float64 {
+func SkewWithout(loads, part []uint64, slotsOwned []int) float64 {
 	all, spread, slots := 0.0, 0.0, 0
 	for i, n := range loads {
 		all, spread, slots = all+float64(n), spread+float64(part[i]), slots+slotsOwned[i]
@@ -109,19 +109,15 @@ func skewWithoutPart(loads, part []uint64, slotsOwned []int) float64 {
 	return most / (all / float64(len(loads)))
 }
 
-// evenlyOwned returns the ratio of the largest load to the mean if all nodes
-// owned equally many slots and kept their current load per slot. Nodes without
-// slots have no load.
+// evenlyOwned returns the ratio of the largest load to the mean if all nodes owned equally
+// many slots. The slots that a node gains or loses have the load of the mean slot.
 func evenlyOwned(loads []uint64, slotsOwned []int) float64 {
-	sum, most := 0.0, 0.0
+	total := lists.SumOf(loads, func(n uint64) float64 { return float64(n) })
+	slots, most := float64(lists.Sum(slotsOwned)), 0.0
 	for i, n := range loads {
-		if slotsOwned[i] > 0 {
-			perSlot := float64(n) / float64(slotsOwned[i])
-			sum += perSlot
-			most = max(most, perSlot)
-		}
+		most = max(most, float64(n)-total*float64(slotsOwned[i])/slots)
 	}
-	return most / (sum / float64(len(loads)))
+	return 1 + most/(total/float64(len(loads)))
 }
 
 func totalLoad(loads []uint64) *big.Int {

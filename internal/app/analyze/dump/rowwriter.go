@@ -94,6 +94,7 @@ func (w *RowWriter) fields(k *keyset.Key) {
 	if idle, known := k.Idle(); w.begin(`,"idle":`, known && !k.Estimated) {
 		w.number(uint64(idle / time.Second))
 	}
+	w.begin("", false) // cluster, which a Trailer fills
 }
 
 // begin begins a field, and returns known. CSV also has the unknown fields.

@@ -11,15 +11,16 @@ import (
 
 // Actual describes the real nodes, in a report on assumed ones.
 type Actual struct {
-	Skew  nodesSkew    `json:"skew"`
-	Nodes []nodeReport `json:"nodes"`
+	Skew         nodesSkew    `json:"skew"`
+	Nodes        []nodeReport `json:"nodes"`
+	SlotsGuessed bool         `json:"slots_guessed,omitempty"` // as in Report
 }
 
 // ActualOf sums up the keys by the nodes that hold them.
-func ActualOf(s *keyset.Summary, owners *slot.Topology) *Actual {
-	var r Report
-	r.addNodes(owners, loadsBySlot(s), s)
-	return &Actual{r.Skew, r.Nodes}
+func ActualOf(s *keyset.Summary, owners *slot.Topology, slotsGuessed bool) *Actual {
+	r := Report{SlotsGuessed: slotsGuessed}
+	r.addNodes(owners, loadsBySlot(s), s, nil)
+	return &Actual{r.Skew, r.Nodes, slotsGuessed}
 }
 
 // String returns a sentence on the skew.

@@ -8,7 +8,6 @@ import (
 	"slotbench/internal/app/analyze/patterns"
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -43,6 +42,9 @@ const (
 	smallBytes = 96
 	smallKeys  = 10_000
 )
+
+// Among few keys, a heavy one has at least heavyKeyFactor times the mean key's load.
+const heavyKeyFactor = 10
 
 // longNameBytes is the mean name length at or above which the report
 // recommends shorter names.
@@ -87,22 +89,24 @@ func (r *Report) suggest(name string, share float64, format string, args ...any)
 	r.Advice = append(r.Advice, advice{name, share, fmt.Sprintf(format, args...)})
 }
 
-// adviseTag looks for a hash tag that alone makes some node the fullest by a
+// adviseTag looks for a hash tag that makes some node the fullest by a
 // measure, and reports whether there is one.
 func (r *Report) adviseTag(by keyset.Measure) bool {
 	a := r.attributionBy(by)
 	if a == nil || r.supposed {
 		return false
 	}
-	main := a.largestPart()
-	if !a.beyondChance || main.Cause != hashTags || main.Mean <= tagShare || len(a.Tags) == 0 {
+	if a.kind != hashTags || a.MaxOverMean-a.without <= tagShare {
 		return false
 	}
-	tag := a.Tags[0]
-	share := report.Share(tag.Load, by.Of(r.Keys, r.Bytes, r.Ops))
-	r.suggest(tag.Name, main.Mean/float64(len(r.Nodes)), "The hash tag %s puts %s of the %s into one slot, on node %s. "+
+	node := r.Nodes[a.Node].name()
+	if len(r.ByNodes) > 0 {
+		node += " of " + human.Count(len(r.Nodes))
+	}
+	share := report.Share(a.first.Load, by.Of(r.Keys, r.Bytes, r.Ops))
+	r.suggest(a.first.Name, (a.MaxOverMean-a.without)/float64(len(r.Nodes)), "The hash tag %s puts %s of the %s into one slot, on node %s. "+
 		"Without such tags, the slot skew would be %s, not %s.",
-		tag.Name, human.Percent(share), a.By, r.Nodes[a.Node].name(), human.Ratio(main.Without), human.Ratio(a.MaxOverMean))
+		a.first.Name, human.Percent(share), a.By, node, human.Ratio(a.without), human.Ratio(a.MaxOverMean))
 	return true
 }
 
@@ -189,54 +193,6 @@ func (r *Report) adviseKeys(s *keyset.Summary, by keyset.Measure, minShare float
 	}
 	r.suggest(name, report.Share(sum, all), "%s", text)
 }
-
-// largestPart returns the largest component of the fullest node's excess load.
-func (a *attributionReport) largestPart() (most rebalance.LoadPart) {
-	for _, p := range a.Parts {
-		if p.Mean > most.Mean {
-			most = p
-		}
-	}
-	return most
-}
-
-// hasCause reports whether most of the fullest node's excess load has another
-// cause than chance.
-func (a *attributionReport) hasCause() bool {
-	return slices.Contains([]string{bigKeys, hotKeys, hashTags, rebalance.Ownership}, a.largestPart().Cause)
-}
-
-// mainCause returns the cause of the fullest node's load in a few words.
-func (a *attributionReport) mainCause(keys uint64) string {
-	first := func(list []contributor) string {
-		if len(list) == 0 {
-			return ""
-		}
-		text := report.Shorten(list[0].Name)
-		if len(list) > 1 && list[1].Mean > list[0].Mean/4 {
-			text += " and others"
-		}
-		return text
-	}
-	switch main := a.largestPart(); {
-	case !a.isNotable():
-		return "chance"
-	case main.Cause == bigKeys || main.Cause == hotKeys:
-		return "the key " + first(a.Keys)
-	case main.Cause == hashTags:
-		return "the hash tag " + first(a.Tags)
-	case main.Cause == rebalance.Ownership:
-		return "it owns more slots"
-	case keys < fewKeys:
-		return "there are few keys"
-	case a.beyondChance:
-		return "no single key or tag"
-	}
-	return "chance"
-}
-
-// Hashing cannot spread fewer than fewKeys keys evenly over the nodes.
-const fewKeys = 1000
 
 // slotCauses returns, by slot, the name and share of the key that has more than half of its load.
 func slotCauses(s *keyset.Summary, by keyset.Measure, loads []uint64) map[int]string {

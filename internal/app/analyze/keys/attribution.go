@@ -11,18 +11,19 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
-	"slotbench/internal/keys/sketch"
 	"slotbench/internal/keys/template"
-	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
 
 // attributionReport explains why one node has the largest load by a measure.
 type attributionReport struct {
 	By string `json:"by"`
+	// Cause names what explains at least half of the excess, or says that nothing does.
+	Cause string `json:"cause"`
 	rebalance.Attribution
 	// Keys, Tags and Templates list the contributors whose load on this
-	// node most exceeds the node's fair share of that load.
+	// node most exceeds the node's fair share of that load. Keys and tags
+	// that are like many others count as hash noise.
 	Keys      []contributor `json:"keys,omitempty"`
 	Tags      []contributor `json:"tags,omitempty"`
 	Templates []contributor `json:"templates,omitempty"`
@@ -32,6 +33,9 @@ type attributionReport struct {
 	Floors       bool          `json:"floors,omitempty"`
 	heavy        []contributor // all heavy keys of the node
 	beyondChance bool          // the excess is larger than random hashing would explain
+	kind         string        // the part that Cause names; "" for none
+	first        contributor   // the key or hash tag that it names
+	without      float64       // the skew without all that it names
 }
 
 // isNotable reports whether the fullest node is far enough above the mean for
@@ -55,16 +59,6 @@ const (
 	hashTags = "hash tags"
 )
 
-// A key is heavy in two cases. Either its load is at least 1/heavyDivisor of the
-// mean node's load, and at least heavyKeyFactor times the mean key's load. Or its
-// load is at least 1/obviousDivisor of the mean node's load; this matters if there
-// are so few keys that none is far above the mean key.
-const (
-	heavyDivisor   = 1000
-	heavyKeyFactor = 10
-	obviousDivisor = 20
-)
-
 // maxContributors limits each of the report's lists of keys, hash tags and
 // templates.
 const maxContributors = 5
@@ -73,20 +67,6 @@ const maxContributors = 5
 // gives reasons, even if random hashing can cause such an excess. Another
 // possible cause is that the nodes have different numbers of slots.
 const notableExcess = 0.02
-
-// attribute finds the causes of the fullest node's load, for each measure.
-func (r *Report) attribute(s *keyset.Summary, o *Options, mined []*template.Template) {
-	if len(o.Owners.Nodes) < 2 || s.Keys == 0 {
-		return
-	}
-	owner := func(id sketch.ID, _ string, _ bool) int { return o.Owners.Owner(slot.DefaultCount.FromCRC(id.CRC())) }
-	for _, skew := range r.Skew.known() {
-		loads := lists.Map(r.Nodes, func(n nodeReport) uint64 { return skew.measure.Of(n.Keys, n.Bytes, n.Ops) })
-		a := attributionOf(s, skew.measure, &nodeLoads{owner, loads, slices.Clone(loads)}, r.slotsByNode(), mined)
-		a.beyondChance = a.MaxOverMean > skew.BandHigh
-		r.Attribution = append(r.Attribution, a)
-	}
-}
 
 // attributionBy returns the causes of the fullest node's load by a measure, or nil
 // if there are none.
@@ -99,148 +79,64 @@ func (r *Report) attributionBy(m keyset.Measure) *attributionReport {
 	return nil
 }
 
-// holder returns the node or thread that holds a key, or all keys of a hash tag. It returns
-// slot.NoOwner if there is none.
-type holder func(id sketch.ID, text string, isTag bool) int
-
-// nodeLoads holds the load of each node or thread by one measure.
-type nodeLoads struct {
-	holder holder
-	loads  []uint64
-	left   []uint64 // the part of each node's load that is not yet attributed to a cause
-}
-
-// assign attributes the load of a key or hash tag on a node to a cause, and returns it. It is
-// capped at the part of the node's load that other causes do not yet explain.
-func (n *nodeLoads) assign(node int, load uint64, cause []uint64) (taken uint64) {
-	if node == slot.NoOwner {
-		return 0
+// attribute divides the excess of the fullest node among the units that stand out and all others, whose
+// squared loads add up to lightSquares.
+func (p *placement) attribute(s *keyset.Summary, m keyset.Measure, outstanding []unit, lightSquares float64, mined []*template.Template) attributionReport {
+	r := attributionReport{By: m.String(), Floors: s.Tags.Error() > 0 || (m == keyset.Ops && s.Heavy.OpsError > 0)}
+	left := slices.Clone(p.loads)
+	ofKeys := rebalance.Cause{Name: []string{"", bigKeys, hotKeys}[m], Loads: make([]uint64, len(left))}
+	ofTags := rebalance.Cause{Name: hashTags, Loads: make([]uint64, len(left))}
+	take := func(c rebalance.Cause, name string, node int, load uint64) contributor {
+		load = min(load, left[node])
+		left[node] -= load
+		c.Loads[node] += load
+		return contributor{Name: name, Load: load, node: node}
 	}
-	taken = min(load, n.left[node])
-	n.left[node] -= taken
-	cause[node] += taken
-	return taken
-}
+	var keys, tags []contributor
+	for _, u := range outstanding {
+		if u.key != nil {
+			keys = append(keys, take(ofKeys, keyName(u.key), u.node, u.key.Load(m)))
+			u.load -= u.key.Load(m)
+		}
+		if u.tag != nil {
+			tags = append(tags, take(ofTags, tagName(u.tag), u.node, u.load))
+		}
+	}
+	causes := []rebalance.Cause{ofKeys, ofTags}
+	if m == keyset.Keys {
+		causes = causes[1:]
+	}
+	r.Attribution = rebalance.Attribute(p.loads, p.owned, causes, rebalance.EffectiveDraws(float64(lists.Sum(left)), lightSquares))
 
-// attributionOf explains the load of the fullest node by one measure.
-// Node i owns owned[i] slots.
-func attributionOf(s *keyset.Summary, m keyset.Measure, n *nodeLoads, owned []int, mined []*template.Template) attributionReport {
-	total := lists.Sum(n.loads)
-	r := attributionReport{By: m.String(), Floors: s.Tags.Error() > 0 || m == keyset.Ops && s.Heavy.OpsError > 0}
-	// excess returns by how much a load on a node exceeds the node's fair
+	// excess returns by how much a load on the fullest node exceeds the node's fair
 	// share of that load, divided by the mean node's load.
-	excess := func(node int, load, onNode float64) float64 {
-		return (onNode - load*float64(owned[node])/float64(lists.Sum(owned))) / (float64(total) / float64(len(owned)))
-	}
-	found := n.heavyLoads(s, m, total)
-	left := float64(lists.Sum(n.left))
-	draws := int64(left)
-	if m != keyset.Keys {
-		squares := []float64{0, s.ByteSquares, s.OpSquares}[m]
-		light := float64(total) - found.heavySum
-		draws = rebalance.EffectiveDraws(light, squares-found.heavySquares)
-		if light > 0 {
-			draws = int64(float64(draws) * left / light)
-		}
-		if s.LoggedOps > 0 {
-			draws = 0 // the operations in a log depend on each other
-		}
-	}
-	r.Attribution = rebalance.Attribute(n.loads, owned, found.causes, draws)
+	fair, mean := float64(p.owned[r.Node])/float64(lists.Sum(p.owned)), float64(lists.Sum(p.loads))/float64(len(p.loads))
+	excess := func(load, onNode uint64) float64 { return (float64(onNode) - float64(load)*fair) / mean }
 	onNode := func(all []contributor) (here []contributor) {
 		for _, w := range all {
 			if w.node == r.Node {
-				w.Mean = excess(r.Node, float64(w.Load), float64(w.Load))
+				w.Mean = excess(w.Load, w.Load)
 				here = append(here, w)
 			}
 		}
-		return heaviestFirst(here)
+		return here
 	}
-	r.Keys = onNode(found.keys)
-	r.heavy = slices.DeleteFunc(found.keys, func(k contributor) bool { return k.node != r.Node })
-	r.Tags = onNode(found.tags)
+	r.heavy = onNode(keys)
+	r.Keys = heaviestFirst(r.heavy)
+	r.Tags = heaviestFirst(onNode(tags))
 	for _, t := range mined {
-		byNode := t.ByOwner[m]
-		if byNode == nil || t.Keys < 2 {
-			continue
+		if byNode := t.ByOwner[m]; byNode != nil && t.Keys > 1 {
+			r.Templates = append(r.Templates,
+				contributor{report.Printable(t.Text), byNode[r.Node], excess(lists.Sum(byNode), byNode[r.Node]), t.Span.SlotBits(), r.Node})
 		}
-		r.Templates = append(r.Templates,
-			contributor{
-				report.Printable(t.Text), byNode[r.Node], excess(r.Node, float64(lists.Sum(byNode)), float64(byNode[r.Node])),
-				t.Span.SlotBits(), r.Node,
-			})
 	}
 	r.Templates = heaviestFirst(r.Templates)
 	return r
 }
 
-// heavyLoads holds the heavy keys and the hash tags by name, and the load that
-// they cause on each node.
-type heavyLoads struct {
-	causes     []rebalance.Cause
-	keys, tags []contributor
-	// heavySum and heavySquares are the sum and the sum of squares of the
-	// heavy keys' loads.
-	heavySum, heavySquares float64
-}
-
-func (n *nodeLoads) heavyLoads(s *keyset.Summary, m keyset.Measure, total uint64) (found heavyLoads) {
-	inTag := map[sketch.ID]uint64{} // the load of a tag's heavy keys
-	ofTag := map[sketch.ID]uint64{} // the load of all its keys
-	tags := s.Tags.Top(s.Tags.Len())
-	for _, tag := range tags {
-		if n.holder(tag.ID, tag.Text, true) != slot.NoOwner {
-			ofTag[tag.ID] = m.Of(tag.Keys, tag.Bytes, tag.Ops)
-		}
-	}
-	mean := float64(total) / float64(len(n.loads))
-	least := min(max(mean/heavyDivisor, heavyKeyFactor*float64(total)/float64(max(s.Keys, 1))), mean/obviousDivisor)
-	if m != keyset.Keys {
-		c := rebalance.Cause{Name: []string{"", bigKeys, hotKeys}[m], Loads: make([]uint64, len(n.loads))}
-		for _, k := range s.Heavy.By(m) {
-			load := k.Load(m)
-			if float64(load) < least {
-				break
-			}
-			if 2*load < ofTag[k.Tag] {
-				continue // it is the tag that brings such keys together
-			}
-			node := n.holder(k.ID, k.Text, false)
-			taken := n.assign(node, load, c.Loads)
-			found.keys = append(found.keys, contributor{Name: keyName(&k), Load: taken, node: node})
-			found.heavySum += float64(taken)
-			found.heavySquares += float64(taken) * float64(taken)
-			if k.Tag != 0 {
-				inTag[k.Tag] += taken
-			}
-		}
-		found.causes = append(found.causes, c)
-	}
-	c := rebalance.Cause{Name: hashTags, Loads: make([]uint64, len(n.loads))}
-	for _, tag := range tags {
-		if tag.Keys < 2 {
-			continue // a tag that only one key has does not bring keys together
-		}
-		load := m.Of(tag.Keys, tag.Bytes, tag.Ops)
-		load -= min(load, inTag[tag.ID])
-		node := n.holder(tag.ID, tag.Text, true)
-		taken := n.assign(node, load, c.Loads)
-		name := "{" + report.Printable(tag.Text) + "}"
-		if tag.Text == "" {
-			name = report.Unnamed(tag.ID)
-		}
-		found.tags = append(found.tags, contributor{Name: name, Load: taken, node: node})
-	}
-	found.causes = append(found.causes, c)
-	return found
-}
-
-// keyName returns the name of a heavy key for a report.
-func keyName(k *keyset.HeavyKey) string {
-	if k.Unnamed {
-		return report.Unnamed(k.ID)
-	}
-	return report.Printable(k.Text)
+// largestFirst returns the parts in descending order of their excess.
+func (a *attributionReport) largestFirst() []rebalance.LoadPart {
+	return slices.SortedStableFunc(slices.Values(a.Parts), func(x, y rebalance.LoadPart) int { return cmp.Compare(y.Mean, x.Mean) })
 }
 
 // heaviestFirst returns up to maxContributors entries, in descending order of
@@ -265,9 +161,7 @@ func (r *Report) attributionSections() (all []human.Section) {
 
 func (a *attributionReport) section(node string) human.Section {
 	t := human.NewTable("cause", "excess "+a.By, "of the mean node", "slot skew without it").Named("causes")
-	ordered := slices.Clone(a.Parts)
-	slices.SortStableFunc(ordered, func(x, y rebalance.LoadPart) int { return cmp.Compare(y.Mean, x.Mean) })
-	for _, p := range ordered {
+	for _, p := range a.largestFirst() {
 		if math.Abs(p.Mean) < minShownExcess {
 			continue
 		}

@@ -28,6 +28,7 @@ func (r *Report) slotCharts(s *keyset.Summary, owners *slot.Topology, bySlot [3]
 			InBytes: m == keyset.Bytes,
 			Loads:   lists.Map(bySlot[m], func(load uint64) float64 { return float64(load) }),
 			Owners:  report.SlotOwners(owners),
+			Guessed: r.SlotsGuessed,
 			Fullest: skew.Fullest,
 			Nodes: lists.Map(r.Nodes, func(n nodeReport) plot.SlotOwner {
 				return plot.SlotOwner{Name: report.NodeLabel(n.Addr+n.File, n.Node), Load: float64(m.Of(n.Keys, n.Bytes, n.Ops))}
@@ -38,7 +39,7 @@ func (r *Report) slotCharts(s *keyset.Summary, owners *slot.Topology, bySlot [3]
 		}
 		c.Names = report.SlotNames(s, m, c.Loads)
 		if a := r.attributionBy(m); a != nil {
-			c.Cause = a.mainCause(r.Keys)
+			c.Cause = a.Cause
 		}
 		c.Finding = r.finding(&c, skew.MaxOverMean)
 		if m == r.focus {
@@ -84,7 +85,7 @@ func (r *Report) barsSection() human.Section {
 		c.Title = fmt.Sprintf("Balance of %d assumed nodes (--nodes, --topology)", len(r.Nodes))
 	}
 	s := human.Section{Only: human.OnTerminal | human.InMarkdown, Title: c.Title, Charts: []human.Chart{c}}
-	if r.supposed && r.focus == keyset.Bytes && !r.focusOnly { // the question is what fills one server
+	if len(r.ByNodes) > 0 || (r.supposed && r.focus == keyset.Bytes && !r.focusOnly) { // the question is another: sizes, or what fills one server
 		s.Role = human.Detail
 	}
 	return s

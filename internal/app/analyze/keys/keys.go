@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/keys/sketch"
 	"slotbench/internal/keys/template"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -46,6 +47,11 @@ type Report struct {
 	// Assumed is set if Nodes are not those of a real cluster. Actual then has those, if the inputs tell them.
 	Assumed bool    `json:"topology_assumed"`
 	Actual  *Actual `json:"actual,omitempty"`
+	// SlotsGuessed is set if no topology tells the slots of the nodes. The loads of Nodes are facts, but their
+	// Range and Slots are not.
+	SlotsGuessed bool `json:"slots_guessed,omitempty"`
+	// ByNodes compares several numbers of assumed nodes. The first is that of Nodes.
+	ByNodes []sizeReport `json:"by_nodes,omitempty"`
 	// OrphanSlots and OrphanKeys count the slots that no node of the topology
 	// owns, and their keys.
 	OrphanSlots int    `json:"slots_without_owner,omitempty"`
@@ -180,6 +186,8 @@ type Options struct {
 	NodesGiven bool           // Owners is the user's choice or a real cluster, and no default
 	Assumed    bool           // Owners is no real cluster
 	Actual     *slot.Topology // the real one; nil if unknown
+	Guessed    bool           // the empty slots of the real one were given to their neighbours
+	MoreNodes  []int          // further numbers of nodes, to compare with the assumed Owners
 	Narrowed   bool           // a filter or a database selects the keys
 	Arguments  []string       // the inputs as the user named them, without passwords
 	Access     []string       // the flags for connecting to running servers, which suggested commands repeat
@@ -238,11 +246,14 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 	r.FromRDB = s.HasModelledMemory()
 	bySlot := loadsBySlot(s)
 	if r.Assumed = o.Assumed; o.Assumed && o.Actual != nil {
-		r.Actual = ActualOf(s, o.Actual)
+		r.Actual = ActualOf(s, o.Actual, o.Guessed)
 	}
-	r.addNodes(o.Owners, bySlot, s)
+	r.SlotsGuessed = o.Guessed && !o.Assumed
+	r.addNodes(o.Owners, bySlot, s, mined)
+	if len(o.MoreNodes) > 0 {
+		r.ByNodes = append(r.sizes(), lists.Map(o.MoreNodes, func(nodes int) sizeReport { return sizeOf(s, bySlot, nodes) })...)
+	}
 	r.BySlots = lists.Map(o.SlotCounts, func(n slot.Count) slotsReport { return overSlots(s, n) })
-	r.attribute(s, o, mined)
 	r.addSlots(s, bySlot, o)
 	r.charts = r.slotCharts(s, o.Owners, bySlot)
 	r.Prefixes = patterns.NewReport(found, r.focus, s)
@@ -291,8 +302,8 @@ func areDumps(inputs []keyset.Note) bool {
 }
 
 // addNodes sums up the load of the slots by node, and calculates the skew of the
-// nodes.
-func (r *Report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset.Summary) {
+// nodes and its causes.
+func (r *Report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset.Summary, mined []*template.Template) {
 	r.Nodes = make([]nodeReport, len(topology.Nodes))
 	for at, keys := range bySlot[keyset.Keys] {
 		i := topology.Owner(slot.Slot(at))
@@ -323,9 +334,18 @@ func (r *Report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset
 			node.File = inventory.NodeName(at)
 		}
 	}
+	owner := func(id sketch.ID, _ string, _ bool) int { return topology.Owner(slot.DefaultCount.FromCRC(id.CRC())) }
+	owned := lists.Map(r.Nodes, func(n nodeReport) int { return n.Slots })
+	if r.SlotsGuessed {
+		owned = equalSlots(len(r.Nodes))
+	}
 	skew := func(m keyset.Measure) rebalance.NodeSkew {
-		loads := lists.Map(r.Nodes, func(n nodeReport) float64 { return float64(m.Of(n.Keys, n.Bytes, n.Ops)) })
-		return rebalance.SkewOfNodes(loads, r.slotsByNode(), drawsOf(s, m))
+		p := placement{owner, lists.Map(r.Nodes, func(n nodeReport) uint64 { return m.Of(n.Keys, n.Bytes, n.Ops) }), owned}
+		skew, causes := p.explain(s, m, mined)
+		if len(r.Nodes) > 1 && s.Keys > 0 {
+			r.Attribution = append(r.Attribution, causes)
+		}
+		return skew
 	}
 	r.Skew.Keys = skew(keyset.Keys)
 	if s.HasBytes {
@@ -336,7 +356,8 @@ func (r *Report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset
 	}
 }
 
-// drawsOf returns the number of equal keys whose load would vary by chance as much as a measure.
+// drawsOf returns the number of equal keys whose load would vary by chance as much as a measure,
+// if each key, and each operation of a log, were hashed on its own.
 func drawsOf(s *keyset.Summary, m keyset.Measure) int64 {
 	switch m {
 	case keyset.Bytes:
@@ -345,11 +366,6 @@ func drawsOf(s *keyset.Summary, m keyset.Measure) int64 {
 		return rebalance.EffectiveDraws(float64(s.Ops), s.OpSquares)
 	}
 	return int64(s.Keys)
-}
-
-// slotsByNode returns the number of slots that each node owns.
-func (r *Report) slotsByNode() []int {
-	return lists.Map(r.Nodes, func(n nodeReport) int { return n.Slots })
 }
 
 // overSlots returns the distribution of the keyset over n slots.

@@ -49,13 +49,13 @@ func (r *Report) firstStep(input string) (command, purpose string) {
 	if a := r.attributionBy(r.focus); a != nil && a.isNotable() && !r.supposed {
 		switch {
 		case r.focus == keyset.Ops && effort.StandsOut(r.Efforts) && a.MaxOverMean < evenOps: // its commands cost more
-		case r.focus == keyset.Ops && !a.beyondChance && !a.hasCause(): // moving slots would only follow the noise of this log
+		case r.focus == keyset.Ops && !a.beyondChance && a.kind == "": // moving slots would only follow the noise of this log
 		case r.focus == keyset.Ops && r.monitor > 0:
 			return "analyze balance " + input + " --by ops", "which slots to migrate for balance"
 		case r.focus == keyset.Ops:
-			return "analyze plan " + input + flags(r.layout) + " --by ops", "which slots to migrate for balance"
-		case r.focus == keyset.Bytes && a.largestPart().Cause != bigKeys:
-			return "analyze plan " + input + flags(r.layout) + " --by bytes", "which slots to migrate for balance"
+			return "analyze plan " + input + flags(r.oneLayout()) + " --by ops", "which slots to migrate for balance"
+		case r.focus == keyset.Bytes && a.kind != bigKeys:
+			return "analyze plan " + input + flags(r.oneLayout()) + " --by bytes", "which slots to migrate for balance"
 		}
 	}
 	for i := 0; r.Prefixes != nil && i < len(r.Prefixes.Tree); i++ {

@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/text/human"
@@ -19,6 +20,9 @@ var (
 func (r *Report) ownNotices(s *keyset.Summary) (found notice.List) {
 	if r.OrphanKeys > 0 || (r.OrphanSlots > 0 && !s.Coverage().Has(keyset.MissingKeys)) {
 		found.Addf(unownedSlots, "No node owns %s, which hold %s.", human.Counted(r.OrphanSlots, "slot"), human.Counted(r.OrphanKeys, "key"))
+	}
+	if r.SlotsGuessed {
+		found.Addf(report.SlotsGuessed, "The slot ranges of the nodes are unknown, so their size is not examined as a cause: --topology tells them.")
 	}
 	if r.SlotsOnly {
 		found.Addf(slotsOnly, "Slot statistics contain no keys. The bands of random hashing are therefore computed as if the keys of a slot "+

@@ -14,10 +14,10 @@ import (
 // or a group of kinds) or slot (one slot, for the slot count in the row). The
 // column "value" holds the skew, the elements of a type, or the share of a
 // prefix or tag. Rows of kind skew also have the band of random hashing, if it
-// is known.
+// is known, and those on nodes the number of nodes.
 func (r *Report) Sheet() [][]string {
 	s := report.NewSheet("kind", "slot_count", "name", "slot", "keys", "bytes", "ops", "keys_share", "value", "band_low",
-		"band_high", "error", "never_expire")
+		"band_high", "error", "never_expire", "nodes")
 	s.Add(map[string]string{
 		"kind":  "total",
 		"keys":  report.Uint(r.Keys),
@@ -27,16 +27,19 @@ func (r *Report) Sheet() [][]string {
 	})
 	r.addSkew(s)
 	for _, n := range r.Nodes {
-		s.Add(map[string]string{
+		row := map[string]string{
 			"kind":       "node",
-			"slot_count": strconv.Itoa(n.Slots),
 			"name":       strconv.Itoa(n.Node),
-			"slot":       n.Range,
 			"keys":       report.Uint(n.Keys),
 			"bytes":      report.Uint(n.Bytes),
 			"ops":        report.Uint(n.Ops),
 			"keys_share": report.Float(n.KeysShare),
-		})
+		}
+		if !r.SlotsGuessed {
+			row["slot_count"] = strconv.Itoa(n.Slots)
+			row["slot"] = n.Range
+		}
+		s.Add(row)
 	}
 	r.Values.addTo(s)
 	r.addMemory(s)
@@ -76,19 +79,27 @@ func (r *Report) Sheet() [][]string {
 	return s.Rows()
 }
 
+// AddedColumns implements report.Extended.
+func (r *Report) AddedColumns() int { return 1 }
+
 // addSkew adds the skew of the nodes and of the slots.
 func (r *Report) addSkew(s *report.Sheet) {
+	nodes := ""
 	add := func(slots int, name string, value, low, high float64) {
-		row := map[string]string{"kind": "skew", "slot_count": strconv.Itoa(slots), "name": name, "value": report.Float(value)}
+		row := map[string]string{"kind": "skew", "slot_count": strconv.Itoa(slots), "name": name, "value": report.Float(value), "nodes": nodes}
 		if high > 0 {
 			row["band_low"] = report.Float(low)
 			row["band_high"] = report.Float(high)
 		}
 		s.Add(row)
 	}
-	for _, n := range r.Skew.known() {
-		add(int(slot.DefaultCount), n.by+".node_max_over_mean", n.MaxOverMean, n.BandLow, n.BandHigh)
+	for _, size := range r.sizes() {
+		nodes = strconv.Itoa(size.Count)
+		for _, n := range size.Skew.known() {
+			add(int(slot.DefaultCount), n.by+".node_max_over_mean", n.MaxOverMean, n.BandLow, n.BandHigh)
+		}
 	}
+	nodes = ""
 	for _, b := range r.BySlots {
 		k := &b.Skew
 		add(b.Slots, "keys.slot_max_over_mean", k.MaxOverMean, k.BandLow, k.BandHigh)

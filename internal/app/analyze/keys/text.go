@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
@@ -34,6 +33,11 @@ func (r *Report) Document() *human.Document {
 	}
 	belowPrefix := r.Prefixes != nil && r.Prefixes.Prefix != "" && !r.details
 	add(human.Section{Lead: r.lead()}, r.PatternSummary(r.Patterns))
+	balance := r.balanceSection()
+	if len(r.ByNodes) > 0 { // it is the answer
+		add(balance)
+		balance = human.Section{}
+	}
 	if !belowPrefix {
 		add(r.picturesSection())
 	}
@@ -60,7 +64,7 @@ func (r *Report) Document() *human.Document {
 			return doc
 		}
 	}
-	add(r.adviceSection(), r.barsSection(), r.balanceSection())
+	add(r.adviceSection(), r.barsSection(), balance)
 	add(later...)
 	add(report.Detail(human.Section{Title: "Inputs", Notes: human.Say(r.describeInputs()...)}))
 	for _, s := range r.detailSections() {
@@ -139,8 +143,8 @@ func (r *Report) describeAll() string {
 	}
 	if r.supposed {
 		text += " in " + human.Counted(len(r.Inputs), "file")
-	} else if r.Assumed && len(r.Nodes) > 1 {
-		text += " on " + human.Counted(len(r.Nodes), "assumed node")
+	} else if r.Assumed && len(r.Nodes)+len(r.ByNodes) > 1 {
+		text += " on " + r.describeSizes() + " assumed nodes"
 	} else {
 		text += " on " + human.Counted(len(r.Nodes), "node")
 	}
@@ -176,37 +180,49 @@ func (r *Report) adviceSection() human.Section {
 	}
 }
 
-// balanceSection returns a table with a row for each measure. It compares the
+// balanceSection returns a table with a row for each measure and number of nodes. It compares the
 // skew of the nodes with that of random hashing, and names the cause.
 func (r *Report) balanceSection() human.Section {
 	s := human.Section{Role: human.Detail, Title: "Slot skew"}
-	if len(r.Nodes) < 2 {
+	several := len(r.ByNodes) > 0
+	if len(r.Nodes) < 2 && !several {
 		return s
 	}
 	if r.Assumed {
-		s.Title += fmt.Sprintf(" of %d assumed nodes", len(r.Nodes))
+		s.Title += " of " + r.describeSizes() + " assumed nodes"
 	}
-	if effort.StandsOut(r.Efforts) { // the bars do not show time
+	if several || effort.StandsOut(r.Efforts) { // the bars show neither
 		s.Role = human.Body
 	}
-	s.Table = human.NewTable("by", "fullest node", "slot skew", "by chance", "because of").Texts(4).Named("skew")
-	for i, n := range r.Skew.known() {
-		if n.MaxOverMean == 0 {
-			continue // the logged commands deleted every key, so there is no load
+	t := human.NewTable("nodes", "by", "fullest node", "slot skew", "by chance", "because of").Numbers(0).Texts(1, 5).Named("skew")
+	count := func(nodes int) human.Cell {
+		shown := ""
+		if several {
+			shown = human.Count(nodes)
 		}
-		because := ""
-		if i < len(r.Attribution) {
-			because = r.Attribution[i].mainCause(r.Keys)
+		return human.Shown(shown).WithAdded("nodes", nodes)
+	}
+	for i := range r.Skew.known() {
+		for _, size := range r.sizes() {
+			n := size.Skew.known()[i]
+			if n.MaxOverMean == 0 {
+				continue // the logged commands deleted every key, so there is no load
+			}
+			because := ""
+			if i < len(size.Attribution) {
+				because = size.Attribution[i].Cause
+			}
+			t.Put(count(size.Count), human.Text("metric", n.by), human.Text("node", size.Nodes[n.Fullest].name()),
+				human.Value("skew_ratio", n.MaxOverMean, human.Ratio), chanceCell(n.BandLow, n.BandHigh), human.Text("cause", because))
 		}
-		s.Table.Put(human.Text("metric", n.by), human.Text("node", r.Nodes[n.Fullest].name()), human.Value("skew_ratio", n.MaxOverMean, human.Ratio),
-			chanceCell(n.BandLow, n.BandHigh), human.Text("cause", because))
 	}
 	if effort.StandsOut(r.Efforts) {
 		n := &r.Efforts[0]
 		mean := lists.SumOf(r.Efforts, func(n effort.Node) float64 { return n.Busy() }) / float64(len(r.Efforts))
-		s.Table.Put(human.Text("metric", "time"), human.Text("node", n.Addr), human.Value("skew_ratio", n.Busy()/mean, human.Ratio),
+		t.Put(count(len(r.Efforts)), human.Text("metric", "time"), human.Text("node", n.Addr), human.Value("skew_ratio", n.Busy()/mean, human.Ratio),
 			human.Shown(human.None), human.Text("cause", report.Printable(n.Commands[0].Name)))
 	}
+	s.Table = t.WithoutEmpty()
 	return s
 }
 
@@ -227,14 +243,12 @@ func (r *Report) nodesSection() human.Section {
 		slices.SortStableFunc(nodes, func(a, b nodeReport) int { return cmp.Compare(b.Keys, a.Keys) })
 		s.Title = fmt.Sprintf("Nodes (the %d fullest of %s)", report.MaxNodeRows, human.Count(len(r.Nodes)))
 	}
-	s.Table = human.NewTable("node", "range", "slots", "keys", "bytes", "ops", "of keys", "over mean").Texts(1).Named("nodes")
-	if len(nodes) > 0 && nodes[0].Addr+nodes[0].File == "" {
-		s.Table.Numbers(0)
-	}
+	s.Table = human.NewTable("node", "name", "range", "slots", "keys", "bytes", "ops", "of keys", "over mean").Numbers(0).Texts(1, 2).Named("nodes")
 	for _, n := range nodes {
 		row := append([]human.Cell{
-			human.Shown(strings.TrimSpace(strconv.Itoa(n.Node)+" "+n.Addr+n.File)).With("node", n.name()),
-			human.Value("ranges", n.Range, report.Shorten), human.Value("slots", n.Slots, human.Count),
+			human.Shown(strconv.Itoa(n.Node)).With("node", n.name()), human.Shown(n.Addr + n.File),
+			report.If(!r.SlotsGuessed, human.Value("ranges", n.Range, report.Shorten)),
+			report.If(!r.SlotsGuessed, human.Value("slots", n.Slots, human.Count)),
 		}, r.Loads(n.Keys, n.Bytes, n.Ops)...)
 		s.Table.Put(append(row, human.Value("keys_share", n.KeysShare, human.Percent), human.Value("keys_skew_ratio", n.OverMean, human.Ratio))...)
 	}
@@ -248,7 +262,7 @@ func (n *nodeReport) name() string { return cmp.Or(n.Addr, n.File, strconv.Itoa(
 // slotsSection returns a table with a column for each slot count and measure.
 // The values expected from random hashing are in parentheses.
 func (r *Report) slotsSection() human.Section {
-	s := human.Section{Title: "Slots (in brackets: what random hashing gives)", Table: human.NewTable("").Named("spread")}
+	s := human.Section{Title: "Slots (in brackets: what random hashing of single keys gives)", Table: human.NewTable("").Named("spread")}
 	rows := [][]string{
 		{"fullest over mean"}, {""}, {"empty slots"}, {"coefficient of variation"},
 		{"share of the fullest 1 %"}, {"share of the fullest 12 %"},
@@ -303,7 +317,7 @@ func (r *Report) hottestSection() human.Section {
 
 func (r *Report) slotCells(h hotSlot) []human.Cell {
 	node := ""
-	if h.Node != slot.NoOwner {
+	if h.Node != slot.NoOwner && (!r.SlotsGuessed || h.Keys > 0) {
 		node = r.Nodes[h.Node].name()
 	}
 	return slices.Concat(

@@ -109,22 +109,19 @@ func newThreads(s *keyset.Summary) (r threadsReport) {
 }
 
 func (r *threadsReport) skewOf(s *keyset.Summary, m keyset.Measure, loads []uint64, weights []int) threadSkew {
-	skew := rebalance.SkewOfNodes(lists.Map(loads, func(n uint64) float64 { return float64(n) }), weights, drawsOf(s, m))
+	skew, a := (&placement{threadHolder(s.Threads), loads, weights}).explain(s, m, nil)
 	fullest := r.Threads[skew.Fullest]
-	a := attributionOf(s, m, &nodeLoads{threadHolder(s.Threads), loads, slices.Clone(loads)}, weights, nil)
-	a.beyondChance = skew.MaxOverMean > skew.BandHigh
 	k := threadSkew{
 		By: m.String(), Node: fullest.Node, Thread: fullest.Thread,
 		MaxOverMean: skew.MaxOverMean, BandLow: skew.BandLow, BandHigh: skew.BandHigh,
-		Cause: a.mainCause(s.Keys), Keys: a.Keys, Tags: a.Tags,
+		Cause: a.Cause, Keys: a.Keys, Tags: a.Tags,
 		measure: m, name: fullest.name, total: lists.Sum(loads),
-		// One giant key widens the band of chance, so a cause counts too.
-		hot: skew.MaxOverMean >= evenOps && (a.beyondChance || (a.hasCause() && s.Keys >= fewKeys)),
+		hot: skew.MaxOverMean >= evenOps && (a.beyondChance || a.kind == rebalance.Ownership),
 	}
 	switch {
 	case fullest.ShardBy == "" || s.NamesLeftOut:
 		k.Cause = ""
-	case a.isNotable() && a.largestPart().Cause == rebalance.Ownership:
+	case a.kind == rebalance.Ownership:
 		k.Cause = "its node has more slots per thread"
 	}
 	return k

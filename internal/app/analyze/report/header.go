@@ -83,9 +83,10 @@ func Unmodelled(inputs []keyset.Note) string {
 func (h *Header) addTo(doc *human.Document) {
 	doc.Notices = notice.Merge(h.Notices, doc.Notices)
 	if len(doc.Sections) > 0 {
-		doc.Sections[0].Lead = slices.Concat(doc.Sections[0].Lead, human.Say(h.Inventory...), human.Say(doc.Notices.Of(AssumedTopology).Texts()...))
-		// A short screen leaves out notes, but this one is a part of the answer.
-		doc.Notices = doc.Notices.Where(func(n notice.Notice) bool { return n.Code != AssumedTopology.Code })
+		// A short screen leaves out notes, but these are a part of the answer.
+		assumed := doc.Notices.Of(AssumedTopology, SlotsGuessed)
+		doc.Sections[0].Lead = slices.Concat(doc.Sections[0].Lead, human.Say(h.Inventory...), human.Say(assumed.Texts()...))
+		doc.Notices = doc.Notices.Where(func(n notice.Notice) bool { return n.Code != AssumedTopology.Code && n.Code != SlotsGuessed.Code })
 	}
 	doc.Origin = human.Origin{Subject: h.Source.Target, Time: h.Made, Version: h.Release}
 	if h.Source.Version != "" {

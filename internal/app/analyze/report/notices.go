@@ -15,6 +15,7 @@ var (
 	ServerFull        = notice.Define("server_full", notice.Warning, keyset.MetricKeys, keyset.MetricMemory)
 	MemoryUnexplained = notice.Define("memory_unexplained", notice.Warning, keyset.MetricMemory)
 	AssumedTopology   = notice.Define("topology_assumed", notice.Note, "skew")
+	SlotsGuessed      = notice.Define("empty_slots_assumed", notice.Note)
 	SizesSampled      = notice.Define("sizes_sampled", notice.Note, keyset.MetricMemory)
 
 	sizesModelled   = notice.Define("sizes_modelled", notice.Note, keyset.MetricMemory)

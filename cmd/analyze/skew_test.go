@@ -1,0 +1,62 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"slotbench/internal/testkit"
+)
+
+func TestGuessedSlotsAreNoFacts(t *testing.T) {
+	testkit.Long(t)
+	folder := queueDumps(t)
+	for _, format := range []string{"table", "markdown", "html"} {
+		expect(t, []string{"keys", folder, "--by", "keys", "--details", "--format", format},
+			"the hash tag {", "slot ranges of the nodes are unknown", "!more slots", "!uneven ownership", "! 0 slots", "!-16383")
+	}
+	expect(t, []string{"keys", folder, "--format", "csv-nodes"}, ".rdb,,,0,", "!-16383")
+	expect(t, []string{"keys", folder, "--format", "csv"}, "node,,5,,0,", "!-16383")
+	expect(t, []string{"keys", folder, "--format", "json"}, `"slots_guessed":true`, "#empty_slots_assumed")
+}
+
+func TestSeveralSizes(t *testing.T) {
+	testkit.Long(t)
+	file := writeKeys(t, append(numbered("user:%d", 1800, 10), numbered("{acme}:%d", 200, 10)...))
+	args := []string{"keys", file, "--nodes", "3, 6,12,6"}
+	last := fmt.Sprintf("%.3f", keysReport(t, "", file, "--nodes", "12").Skew.Keys.MaxOverMean)
+	for _, format := range []string{"table", "markdown", "html"} {
+		expect(t, append(args, "--format", format), "3, 6 and 12 assumed nodes", last, "--nodes 3 --by bytes")
+	}
+	expect(t, append(args, "--format", "csv"), ",filter,nodes\n", ",3\n", ",6\n", ",12\n")
+	if r := keysReport(t, "", args[1:]...); len(r.ByNodes) != 3 || len(r.ByNodes[2].Nodes) != 12 || r.ByNodes[0].Skew.Keys != r.Skew.Keys {
+		t.Errorf("by_nodes = %+v", r.ByNodes)
+	}
+	expect(t, []string{"keys", file, "--nodes", "1,2"}, "1 and 2 assumed nodes")
+	expect(t, []string{"keys", file, "--nodes", "6", "--nodes", "4"}, "on 4 assumed nodes")
+	for _, flags := range []string{"3,x", "3,0", "3,", "3,6 --node 0", "3,6 --topology " + file} {
+		if code, _, stderr := analyze(t, "", append([]string{"keys", file, "--nodes"}, strings.Fields(flags)...)...); code != exitUsage || strings.Contains(stderr, "strconv") {
+			t.Errorf("--nodes %s: exit %d: %s", flags, code, stderr)
+		}
+	}
+}
+
+func TestALineOfSpacesIsEmpty(t *testing.T) {
+	for _, text := range []string{"a:1\n  \nb:2\n", " \na:1\nb:2\n   ", "a:1\r\n \r\n b:2\r\n", "\"a\"\n \n\"  \"\n"} {
+		if r := keysReport(t, text, "-", "--slots", "1024"); r.Keys != 2 || r.BlankLines == 0 {
+			t.Errorf("%q: %d keys and %d blank lines, want 2 keys", text, r.Keys, r.BlankLines)
+		}
+	}
+	if r := keysReport(t, "a\n \n", "-", "--input", "raw"); r.Keys != 2 {
+		t.Errorf("raw: %d keys, want 2", r.Keys)
+	}
+}
+
+func TestAnExportThatWasCutShortLacksNodes(t *testing.T) {
+	testkit.Long(t)
+	keys := numbered("user:%d", 1500, 10)
+	files := tree{"a.rdb": rdbOf(shard(keys, 0, 3)), "b.rdb": rdbOf(shard(keys, 1, 3)), "c.rdb": rdbOf(shard(keys, 2, 3))}
+	rows := strings.SplitAfter(expect(t, []string{"dump", files.folder(t)}), "\n")
+	head := strings.Join(rows[:1+len(keys)-len(shard(keys, 2, 3))], "")
+	expect(t, []string{"keys", writeFile(t, "head.csv", head)}, "on 2 nodes", "#missing_keys")
+}

@@ -1,0 +1,63 @@
+package inventory
+
+import (
+	"cmp"
+	"math"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
+)
+
+// What a ClusterText has in place of a node's slots.
+const (
+	noSlots      = "none"
+	unknownSlots = "unknown"
+)
+
+// ClusterText describes all nodes in one cell of a table, which needs no quotes in CSV or JSON:
+//
+//	0-99+200-16383@10.0.0.1:7000 100-199@10.0.0.2:7000 none@10.0.0.3:7000
+//
+// If the slots are guessed, it has only the names. A node without a name has its number.
+func ClusterText(t *slot.Topology, guessed bool) string {
+	words := make([]string, len(t.Nodes))
+	for i, node := range t.Nodes {
+		slots := unknownSlots
+		if !guessed {
+			slots = cmp.Or(strings.Join(lists.Map(t.Owned(i), slot.Range.String), "+"), noSlots)
+		}
+		words[i] = slots + "@" + url.PathEscape(cmp.Or(NodeName(node), strconv.Itoa(i)))
+	}
+	return strings.Join(words, " ")
+}
+
+// parseClusterText is the inverse of ClusterText. owners is nil if the slots are unknown, and names
+// too if the text is damaged.
+func parseClusterText(text string) (names []string, owners *slot.Topology) {
+	owners = slot.NewTopology(slot.DefaultCount, nil)
+	known := true
+	for word := range strings.FieldsSeq(text) {
+		slots, escaped, _ := strings.Cut(word, "@")
+		name, err := url.PathUnescape(escaped)
+		var ranges []slot.Range
+		if err == nil && slots != noSlots && slots != unknownSlots {
+			ranges, err = slot.ParseRanges(strings.ReplaceAll(slots, "+", ","), slot.DefaultCount)
+		}
+		if err != nil || name == "" || len(names) == math.MaxInt16 {
+			return nil, nil
+		}
+		for _, r := range ranges {
+			owners.SetRange(r, len(names))
+		}
+		known = known && slots != unknownSlots
+		names = append(names, name)
+	}
+	if !known || len(names) == 0 {
+		return names, nil
+	}
+	owners.Nodes = lists.Map(names, parseNodeName)
+	return names, owners
+}
