@@ -32,7 +32,7 @@ const balanceExamples = `  # what would balance the memory of this cluster, and 
   analyze balance redis://10.0.0.1:6379 --replication
 
   # one node is hot: even out the operations of the next ten seconds
-  analyze balance redis://10.0.0.1:6379 --by ops --monitor 10s
+  analyze balance redis://10.0.0.1:6379 --by ops
 
   # move the slots, at most 50 MB a second
   analyze balance redis://10.0.0.1:6379 --apply --max-rate 50mb
@@ -52,9 +52,9 @@ memory-bytes). Where they do not, balance measures every key. If the sizes
 contradict a node's own memory statistics (INFO), nothing moves. --replication
 reads every element of every key, at the price of an RDB file of every primary.
 
---by ops watches the servers' counters for --count-for (Redis and Valkey need
-cluster-slot-stats-enabled); --monitor reads their commands instead. Slots move
-only if chance cannot explain the gain.
+--by ops counts the requests for --count-for. Dragonfly counts them by slot. On
+other servers, and with --monitor, balance reads the commands (MONITOR), which
+can saturate a busy server. Slots move only if chance cannot explain the gain.
 
 --apply moves slots atomically where the servers can, and otherwise key by key
 in short batches. No node takes more than its maxmemory allows, but the new node

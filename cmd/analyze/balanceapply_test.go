@@ -169,6 +169,9 @@ func TestBalanceMeasuresRequestsAgain(t *testing.T) {
 	if r.Applied == nil || r.Applied.OpsMeasured == nil || r.Applied.After["ops"] < 2.9 || r.Plan.Imbalance["ops"] > 2.5 {
 		t.Errorf("the plan promises %v, and the result is %+v; want about 1.5 and 3\n%s", r.Plan.Imbalance, r.Applied, stderr)
 	}
+	if most := max(r.Nodes[0].OverAfter, r.Nodes[1].OverAfter, r.Nodes[2].OverAfter); most < 2.9 {
+		t.Errorf("the table of nodes shows a skew of %.2f afterwards, want the measured 3", most)
+	}
 }
 
 // TestBalanceFollowsAPlan moves slots that no search would choose, and finds nothing

@@ -7,17 +7,21 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
+	"slotbench/targets/nodes/scripted"
 )
 
-// loadedCluster is three real servers that keep slot statistics, with 30 keys each.
+// loadedCluster is three real servers with 30 keys each.
 type loadedCluster struct {
 	peer.Cluster
 	url  string
@@ -25,9 +29,13 @@ type loadedCluster struct {
 }
 
 func startLoadedCluster(t *testing.T, server *peer.Server) *loadedCluster {
+	options := []string{"--cluster-enabled", "yes"}
+	if server != peer.Redis7 { // these must not mislead
+		options = append(options, "--cluster-slot-stats-enabled", "yes")
+	}
 	var addrs []string
 	for range 3 {
-		addrs = append(addrs, server.Start(t, "--cluster-enabled", "yes", "--cluster-slot-stats-enabled", "yes"))
+		addrs = append(addrs, server.Start(t, options...))
 	}
 	c := &loadedCluster{Cluster: peer.DialCluster(t, addrs...), url: "redis://" + addrs[0]}
 	c.Form(peer.EvenSlots(3)...)
@@ -89,11 +97,11 @@ func (c *loadedCluster) balance(t *testing.T, load func()) (code int, output str
 	return code, stdout.String() + stderr.String()
 }
 
-// TestBalanceBySlotStatistics balances real servers whose totals differ from their load.
-func TestBalanceBySlotStatistics(t *testing.T) {
+// TestBalanceByRequests balances real servers whose totals differ from their load.
+func TestBalanceByRequests(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	peer.Each(t, peer.Newer, func(t *testing.T, server *peer.Server) {
+	peer.Each(t, peer.Servers, func(t *testing.T, server *peer.Server) {
 		c := startLoadedCluster(t, server)
 		for range 50 {
 			c.get(1)
@@ -108,11 +116,55 @@ func TestBalanceBySlotStatistics(t *testing.T) {
 		const hot = 8
 		before := c.skew(hot)
 		code, output := c.balance(t, func() { c.get(hot) })
-		if after := c.skew(hot); code != exitOK || before != 2.4 || after >= 1.15 {
+		if after := c.skew(hot); code != exitOK || before != 2.4 || after >= 1.15 || !strings.Contains(output, "MONITOR for 900ms") {
 			t.Fatalf("the skew went from %.2f to %.2f, want from 2.4 to below 1.15; exit %d: %s", before, after, code, output)
 		}
 		if code, output := c.balance(t, func() { c.get(hot) }); code != exitOK || !strings.HasPrefix(output, "No slot") {
 			t.Errorf("the second call: exit %d: %s", code, output)
 		}
+		c.Cluster[1].Text("ACL", "SETUSER", "default", "-monitor")
+		if code, output := c.balance(t, func() { c.get(hot) }); code != exitFailed || !strings.Contains(output, "cannot count the requests: ") ||
+			!strings.Contains(output, "NOPERM") || strings.Contains(output, "slot skew") {
+			t.Errorf("a node refuses MONITOR: exit %d: %s", code, output)
+		}
 	})
+}
+
+// TestSavedCPUTimeIsNoCountOfRequests checks that reports say so among their warnings.
+func TestSavedCPUTimeIsNoCountOfRequests(t *testing.T) {
+	for _, command := range []string{"keys", "plan"} {
+		text, _ := analyzeOK(t, `[[5,{"key-count":4,"cpu-usec":150}]]`, command, "-", "--by", "ops")
+		if !strings.Contains(text, "warning: Here, ops are not requests but CPU time") || strings.Contains(text, "150 operations") {
+			t.Errorf("%s: %s", command, text)
+		}
+	}
+}
+
+// TestOwnCountersNeedNoMonitor reads a node that answers as Dragonfly does. Slot 0 gets seven
+// requests between two readings.
+func TestOwnCountersNeedNoMonitor(t *testing.T) {
+	c := scripted.Start(t, 1, nil)
+	var reads atomic.Int64
+	c.Answers(func(_ int, words []string) []byte {
+		switch strings.Join(words[:min(2, len(words))], " ") {
+		case "CLUSTER NODES":
+			return resp.AppendBulk(nil, fmt.Sprintf("%040d %s@1 master - 0 0 1 connected 0-16383\n", 1, c.Nodes[0].Addr()))
+		case "DFLYCLUSTER GETSLOTINFO":
+			asked, _ := slot.ParseRanges(words[3], slot.DefaultCount)
+			reply := fmt.Appendf(nil, "*%d\r\n", asked[0].Len())
+			for at := range slot.In(asked) {
+				n := int64(0)
+				if at == 0 {
+					n = reads.Add(7)
+				}
+				reply = fmt.Appendf(reply, "*3\r\n:%d\r\n+total_reads\r\n:%d\r\n", at, n)
+			}
+			return reply
+		}
+		return scripted.Unknown(words)
+	})
+	s, err := keyset.Read(t.Context(), []string{"redis://" + c.Nodes[0].Addr()}, keyset.Options{CountFor: time.Millisecond, MonitorOnly: true})
+	if err != nil || s.Ops != 21 || s.Counted != time.Millisecond {
+		t.Errorf("%d requests in %s, %v; want 21", s.Ops, s.Counted, err)
+	}
 }

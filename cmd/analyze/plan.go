@@ -228,10 +228,10 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 // addCountFor adds the flag --count-for.
 func (o *planOptions) addCountFor(f *pflag.FlagSet) {
 	f.DurationVar(&o.countFor, "count-for", keyset.DefaultCountFor,
-		"with --by ops and without --monitor, how long to count the requests of a running cluster by its slot statistics")
+		"with --by ops, how long to count the requests of a running cluster: by MONITOR, which can saturate a busy server, or by Dragonfly's own counters")
 }
 
-// counting returns how long the servers' counters are watched, or 0 if they are not.
+// counting returns the value of keyset.Options.CountFor.
 func (o *planOptions) counting(inputs []string) time.Duration {
 	wanted := slices.Contains(o.plan.Measures, plan.Ops) && o.reading.monitor == 0
 	if !wanted || len(inputs) != 1 || !keyset.IsLive(inputs[0]) || o.plan.Slots != int(slot.DefaultCount) {
@@ -250,7 +250,7 @@ func (p *program) readForPlan(ctx context.Context, o *planOptions, inputs []stri
 	own.SplitOps = slices.Contains(o.plan.Measures, plan.Ops)
 	own.CountFor = o.counting(inputs)
 	summary, err := p.read(ctx, &o.reading, inputs, own)
-	if summary == nil || err != nil && summary.Keys == 0 {
+	if summary == nil || (err != nil && summary.Keys == 0) || errors.Is(err, keyset.ErrNotCounted) {
 		return nil, err
 	}
 	if missing := o.plan.CheckMeasures(summary); missing != nil {

@@ -186,22 +186,18 @@ func copiedSlots(ctx context.Context, client redisclient.Client, t *slot.Topolog
 // that those requests have created would seem to predict them.
 func (s *Summary) readRunning(ctx context.Context, url string, o *Options, workers []*worker) (err error) {
 	monitorFirst := o.Monitor > 0 && o.VisitCommand != nil
-	counts := false
 	if monitorFirst {
 		err = s.readMonitor(ctx, url, o, workers)
-	} else if o.CountFor > 0 {
-		counts, err = hasCounters(ctx, inspect.Cluster{URL: url, Access: o.Access})
-		o.opsFromLog = counts
 	}
 	if !o.MonitorOnly && err == nil {
 		err = s.readLive(ctx, url, o, workers)
 	}
 	switch {
-	case err != nil:
+	case err != nil || monitorFirst:
 		return err
-	case counts:
-		return s.countRequests(ctx, url, o)
-	case o.Monitor > 0 && !monitorFirst:
+	case o.CountFor > 0:
+		return s.countRequests(ctx, url, o, workers)
+	case o.Monitor > 0:
 		return s.readMonitor(ctx, url, o, workers)
 	}
 	return nil

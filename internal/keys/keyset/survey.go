@@ -14,7 +14,7 @@ import (
 // since its keys would otherwise count twice. It also compares the logs, and
 // chooses among the inputs that have the same keys.
 func (o *Options) surveyInputs(ctx context.Context, inputs []string) {
-	o.opsFromLog = o.Monitor > 0
+	o.opsFromLog = o.Monitor > 0 || o.CountFor > 0
 	if o.Format == Auto || o.Format == Monitor {
 		o.logs = CheckLogs(ctx, slices.DeleteFunc(slices.Clone(inputs), func(name string) bool { return o.Inventory.SaveAt(name) != nil }))
 	}

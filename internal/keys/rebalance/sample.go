@@ -66,6 +66,9 @@ func (s *Sample) HeldOut() []float64 {
 	return scaled(s.parts[2], s.Requests())
 }
 
+// ScaledTo returns the requests of each slot in all parts, scaled to a total.
+func (s *Sample) ScaledTo(total float64) []float64 { return scaled(s.shares, total) }
+
 // scaled returns loads in the same proportions that add up to total.
 func scaled(loads []float64, total float64) []float64 {
 	factor := total / max(lists.Sum(loads), slack)

@@ -124,7 +124,7 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 	if len(w.left) > 0 && w.report.WhyNot == "" {
 		w.report.StopBefore(w.left)
 	}
-	o.remeasure(ctx, w.report, w.left, err)
+	o.remeasure(ctx, w.report, err)
 	return errors.Join(err, o.host.Print(w.report), w.report.refusalError(), w.report.worseError())
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 )
@@ -16,7 +15,7 @@ import (
 // remeasure replaces the predicted imbalance by ops with one that is measured on the
 // cluster as it is now. A slot's bytes move with it, but its requests are a forecast.
 // The argument failure is the error with which the moves have ended.
-func (o *round) remeasure(ctx context.Context, r *Report, left []rebalance.SlotMove, failure error) {
+func (o *round) remeasure(ctx context.Context, r *Report, failure error) {
 	ops := plan.Ops.String()
 	if r.Applied == nil || r.Applied.Slots == 0 || !slices.Contains(r.BalancedBy, ops) {
 		return
@@ -34,7 +33,7 @@ func (o *round) remeasure(ctx context.Context, r *Report, left []rebalance.SlotM
 		r.Applied.OpsUnmeasured = endpoint.RemoveSecrets(err.Error(), []string{o.URL})
 		return
 	}
-	measured := r.ImbalanceIn(thirds, left)
+	measured := r.Remeasured(thirds)
 	r.Applied.OpsMeasured = &measured
 	r.Applied.After[ops] = measured.Estimate
 	o.metrics.setImbalance(r, r.Applied.After)
@@ -59,6 +58,6 @@ func (r *Report) worseError() error {
 	if before.High <= 0 || after.Low <= before.High { // a node that was to leave has no ratio
 		return nil
 	}
-	return fmt.Errorf("the slot skew by ops has risen from %s to %s: the load has changed, or the forecast was wrong; run the command again with --monitor 10s",
+	return fmt.Errorf("the slot skew by ops has risen from %s to %s: the load has changed; run the command again, with a longer --count-for or --monitor",
 		plan.FormatRatio(before.Estimate), plan.FormatRatio(after.Estimate))
 }

@@ -93,7 +93,7 @@ const notableExpiredShare = 0.01
 // keys, of those that never expire and of idle ones, and the servers' own figure.
 func (r *Report) lead() []human.Line {
 	lines := slices.Concat(busiestNode(r.Efforts), human.Say(r.describeAll()))
-	if r.HasOps && r.LoggedOps == 0 {
+	if r.HasOps && r.LoggedOps == 0 && !r.OpsAreMicros {
 		lines = append(lines, human.Say("They get "+human.Counted(r.Ops, "operation")+".")...)
 	}
 	if v := r.Values; v != nil {

@@ -30,8 +30,7 @@ func (r *Report) ownNotices() (found notice.List) {
 		found.Addf(memoryWorse, "Memory gets less even: the slot skew by bytes goes from %s to %s.", FormatRatio(before), FormatRatio(after))
 	}
 	if r.OpsSample != nil && r.OpsSample.vague {
-		found.Addf(shortRecording, "More requests would make the forecast more certain, and may give a more even plan: "+
-			"record for longer, or raise --monitor or --count-for.")
+		found.Addf(shortRecording, "More requests would make the forecast more certain, and may give a more even plan: %s.", recordLonger)
 	}
 	if r.withinNoise() && r.OpsSample.NeededRequests > 0 {
 		found.Add(r.OpsSample.tooFew())

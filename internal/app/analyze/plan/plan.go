@@ -163,7 +163,7 @@ func (o *Options) CheckMeasures(s *keyset.Summary) error {
 		o.Measures = []Measure{costMeasure(s)}
 	}
 	if slices.Contains(o.Measures, Ops) && !s.HasOps {
-		return errors.New("--by ops: the inputs have no operations; want --monitor 10s or CLUSTER SLOT-STATS (cluster-slot-stats-enabled, and the right to run it) for a running cluster, " +
+		return errors.New("--by ops: the inputs have no operations; want a running cluster as the only input, " +
 			"a MONITOR log, slot statistics, or CSV with a column ops")
 	}
 	if slices.Contains(o.Measures, Bytes) && !s.HasBytes {

@@ -68,10 +68,11 @@ type Report struct {
 	after       *slot.Topology // the owners in the end
 	charts      []plot.Slots   // by balanced measure, without the state after the plan
 	result      *rebalance.Result
-	scored      *rebalance.Problem // has the loads by every measure, by which the plan is judged
-	targets     [][]float64        // the fair shares, by measure and node
-	reached     *Outcome           // has the imbalance after a part of the plan; nil unless StopBefore was called
-	costUnknown bool               // the inputs name only keys that were requested
+	scored      *rebalance.Problem  // has the loads by every measure, by which the plan is judged
+	targets     [][]float64         // the fair shares, by measure and node
+	reached     *Outcome            // has the imbalance after a part of the plan; nil unless StopBefore was called
+	measured    *rebalance.Interval // the imbalance by ops after the moves; nil unless Remeasured was called
+	costUnknown bool                // the inputs name only keys that were requested
 
 	// File holds the moves as a plan file does.
 	File *rebalance.Plan `json:"-"`

@@ -15,60 +15,32 @@ import (
 // traffic is a recording whose requests are to be balanced.
 type traffic struct {
 	*rebalance.Sample
-	estimate      []float64          // the requests that each slot can expect
-	byCPU         []float64          // as in keyset.SlotRequests; may be nil
-	mixed         map[slot.Slot]bool // likewise
-	seconds       float64            // the length of the recording; 0 if it is unknown
-	byTime        bool               // see keyset.Summary.OpsInThirds
-	counted       bool               // the requests come from the servers' counters
-	keysAreLogged bool               // the inputs name only requested keys, so the costs of slots are unknown
+	estimate      []float64 // the requests that each slot can expect
+	seconds       float64   // the length of the recording; 0 if it is unknown
+	byTime        bool      // see keyset.Summary.OpsInThirds
+	keysAreLogged bool      // the inputs name only requested keys, so the costs of slots are unknown
 }
 
 // traffic returns the recording in the inputs. It returns nil if requests are not to be
 // balanced, or if the inputs give totals, which are taken as exact.
 func (o *Options) traffic(s *keyset.Summary) *traffic {
 	logged := s.LoggedOps > 0 && s.LoggedOps == s.Ops
-	if !slices.Contains(o.balanced(), Ops) || (!logged && s.Counted == nil) {
+	if !slices.Contains(o.balanced(), Ops) || (!logged && s.Counted == 0) {
 		return nil
 	}
 	thirds, byTime := s.OpsInThirds(slot.Count(o.Slots))
-	t := &traffic{Sample: rebalance.NewSample(thirds), byTime: byTime, keysAreLogged: s.KeysAreLogged()}
+	t := &traffic{Sample: rebalance.NewSample(thirds), seconds: s.Counted.Seconds(), byTime: byTime, keysAreLogged: s.KeysAreLogged()}
 	var keys []float64
 	if !t.keysAreLogged {
 		keys = Loads(s, slot.Count(o.Slots))[Keys]
 	}
 	t.estimate = t.Estimate(o.owners(), keys)
-	if s.Counted != nil {
-		t.counted = true
-		t.seconds = s.Counted.Seconds
-		t.byCPU = s.Counted.ByCPU
-		t.mixed = s.Counted.Mixed
-	}
 	for _, in := range s.Inputs {
 		if in.Format == keyset.Monitor {
 			t.seconds = max(t.seconds, in.Period.Seconds())
 		}
 	}
 	return t
-}
-
-// imbalanceByCPU returns the imbalance by the second estimate of the requests, if there is
-// one. Large values mislead the first estimate, and slow commands the second.
-func (t *traffic) imbalanceByCPU(p *rebalance.Problem, owners *slot.Topology) (imbalance float64, known bool) {
-	if t.byCPU == nil {
-		return 0, false
-	}
-	return rebalance.NewSample([3][]float64{t.byCPU, t.byCPU, t.byCPU}).Imbalance(p, owners).Estimate, true
-}
-
-// movesMixed reports whether a plan moves a slot whose requests the counters do not tell.
-func (t *traffic) movesMixed(before, after *slot.Topology) bool {
-	for s := range t.mixed {
-		if before.Owner(s) != after.Owner(s) {
-			return true
-		}
-	}
-	return false
 }
 
 // OpsSample says how certain a plan by recorded requests is.
@@ -90,12 +62,7 @@ type OpsSample struct {
 	NeededRequests float64 `json:"needed_requests,omitempty"`
 	NeededSeconds  float64 `json:"needed_seconds,omitempty"`
 
-	// Disputed is set, with WithinNoise, if no slot moves because the commands differ so much
-	// in cost that the slots' network bytes and CPU time do not tell where the requests are.
-	Disputed bool `json:"gain_disputed,omitempty"`
-
-	counted bool // the requests come from the servers' counters
-	vague   bool // slots move, but the result may be notably less even than the plan aims for
+	vague bool // slots move, but the result may be notably less even than the plan aims for
 }
 
 // notableGain is the smallest gain for which a longer recording is advised.
@@ -104,10 +71,6 @@ const notableGain = 0.05
 // vagueFactor is by how much the interval after a plan may exceed its aim
 // before a longer recording is advised.
 const vagueFactor = 1.15
-
-// minConfirmed is the share of a gain that must remain if the requests of the slots are
-// estimated from their CPU time.
-const minConfirmed = 0.5
 
 // score judges a plan by the requests that it has not seen. If they cannot show that
 // it gains anything, and no slot has to move for another reason, it cancels the plan.
@@ -119,35 +82,26 @@ func (o *Options) score(t *traffic, found *rebalance.Result) *OpsSample {
 		HeldOut:     t.HeldOutRequests(),
 		SplitByTime: t.byTime,
 		Before:      t.Imbalance(p, p.Before),
-		counted:     t.counted,
 	}
 	ops := slices.Index(o.balanced(), Ops)
 	best := found.Floors[ops].Imbalance
 	expected := found.Before.Imbalance[ops] - found.Plan.Imbalance[ops]
 	gain, deviation := t.Gain(p, t.estimate, found.Plan.After)
-	significant := rebalance.IsSignificant(gain, deviation)
-	second, checked := t.imbalanceByCPU(p, found.Plan.After)
-	confirmed := (!checked || s.Before.Estimate-second > minConfirmed*gain) && !t.movesMixed(p.Before, found.Plan.After)
 	switch {
 	case found.Plan.Slots == 0:
 		s.WithinNoise = o.isWithin(found, ops) && s.Before.High > best*(1+o.Tolerance) && best <= 1+o.Tolerance
 		deviation = (s.Before.High - s.Before.Estimate) / 2 * math.Sqrt(s.Requests/max(s.HeldOut, 1))
-	case significant && confirmed, o.mustMove(found):
+	case rebalance.IsSignificant(gain, deviation), o.mustMove(found):
 		s.After = t.Score(p, found.Plan.After)
 		s.vague = s.After.High > vagueFactor*found.Plan.Imbalance[ops]
-		if checked {
-			s.After.Low = min(s.After.Low, second)
-			s.After.High = max(s.After.High, second)
-		}
 		return s
 	default:
 		s.WithinNoise = true
-		s.Disputed = significant && s.Before.Estimate > best+notableGain
 		found.Plan = found.Before
 		found.Whole = found.Before
 	}
 	s.After = s.Before
-	if s.WithinNoise && !s.Disputed && s.Before.High > best+notableGain {
+	if s.WithinNoise && s.Before.High > best+notableGain {
 		s.NeededFor = max(min(expected, s.Before.High-best), notableGain)
 		s.NeededRequests = roundUp(max(2*s.Requests, t.RequestsToShow(s.NeededFor, deviation)))
 		s.NeededSeconds = roundUp(s.Seconds * s.NeededRequests / s.Requests)
@@ -187,13 +141,12 @@ func FormatInterval(in rebalance.Interval) string {
 
 // noMove says why no slot moves, and what would settle the question.
 func (s *OpsSample) noMove() []human.Line {
-	if s.Disputed {
-		return human.Say(fmt.Sprintf("No slot moves: the slot skew by ops is %s (95 %% interval), but the slot statistics do not tell "+
-			"which slots have the requests, since scripts or large requests distort them. Use --monitor 10s to count them.", FormatInterval(s.Before)))
-	}
 	return human.Say(fmt.Sprintf("No slot moves: among %s, a gain would be within the noise. The slot skew by ops is %s "+
 		"(95 %% interval).", human.Counted(int64(s.Requests), "request"), FormatInterval(s.Before)))
 }
+
+// recordLonger names the ways to get more requests.
+const recordLonger = "record for longer, or raise --monitor or --count-for"
 
 // tooFew says how long a recording must be to show a gain.
 func (s *OpsSample) tooFew() notice.Notice {
@@ -201,11 +154,7 @@ func (s *OpsSample) tooFew() notice.Notice {
 	if s.NeededSeconds > 0 {
 		needed = fmt.Sprintf("%s (%s)", human.Seconds(s.NeededSeconds), needed)
 	}
-	advice := "record for longer"
-	if s.counted {
-		advice = "raise --count-for"
-	}
-	return tooFewRequests.Newf("Too few operations: %s. It takes about %s to show a gain of %.2f.", advice, needed, s.NeededFor)
+	return tooFewRequests.Newf("Too few operations: %s. It takes about %s to show a gain of %.2f.", recordLonger, needed, s.NeededFor)
 }
 
 // method says where the figures after the plan come from.
@@ -218,9 +167,15 @@ func (s *OpsSample) method() string {
 		third, human.Counted(int64(s.Requests), "request"))
 }
 
-// ImbalanceIn returns the imbalance by ops in other traffic than the plan was made
-// from, with the requests of each slot in three parts. It assumes that all slots of the
-// plan have moved except those in left.
-func (r *Report) ImbalanceIn(thirds [3][]float64, left []rebalance.SlotMove) rebalance.Interval {
-	return rebalance.NewSample(thirds).Imbalance(r.result.Problem, r.ownersWithout(left))
+// Remeasured notes the requests of each slot after the moves, in three parts, and returns
+// their imbalance. What the report calls "after" then has these in place of the forecast,
+// scaled to the same sum.
+func (r *Report) Remeasured(thirds [3][]float64) rebalance.Interval {
+	sample := rebalance.NewSample(thirds)
+	measured := sample.Imbalance(r.result.Problem, r.after)
+	r.measured = &measured
+	r.scored.Loads = slices.Clone(r.scored.Loads)
+	r.scored.Loads[Ops] = sample.ScaledTo(float64(r.Ops))
+	r.setAfter(r.after)
+	return measured
 }

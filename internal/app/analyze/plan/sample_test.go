@@ -254,26 +254,3 @@ func TestEquallyHotSlots(t *testing.T) {
 		t.Errorf("the true skew after the plan is %.3f, want at most 1.06", after)
 	}
 }
-
-// TestCPUTimeMustConfirmAGain plans from estimates by network bytes, while the CPU time
-// is in the same slots, or in another slot of their node.
-func TestCPUTimeMustConfirmAGain(t *testing.T) {
-	m := hotOnFirstNode(30)
-	s := m.record(t, rand.New(rand.NewPCG(1, 2)), 5000, 1)
-	s.Counted = &keyset.SlotRequests{ByCPU: m.shares}
-	if r := must(plan.New(byOps(3), s)); r.Plan.SlotsMoved == 0 {
-		t.Errorf("both agree, but: %v", r.Headline())
-	}
-	s.Counted.Mixed = map[slot.Slot]bool{}
-	for at := range slot.Slot(5461) {
-		s.Counted.Mixed[at] = true
-	}
-	if r := must(plan.New(byOps(3), s)); r.Plan.SlotsMoved > 0 || !r.OpsSample.Disputed {
-		t.Errorf("the node's commands differ in cost, but: %v", r.Headline())
-	}
-	s.Counted.Mixed = nil
-	s.Counted.ByCPU = evenMix().heat(0.7, map[int]float64{5: 1}).shares
-	if r := must(plan.New(byOps(3), s)); r.Plan.SlotsMoved > 0 || !r.OpsSample.Disputed {
-		t.Errorf("they disagree, but: %v", r.Headline())
-	}
-}

@@ -33,9 +33,13 @@ func (r *Report) summaryTable() *human.Table {
 	if r.OpsSample != nil {
 		after = r.promised()
 	}
+	skew := cmp.Or(r.reached, &r.Plan).Worst()
+	if r.measured != nil {
+		skew = slices.Max(lists.Map(r.Nodes, func(n planNode) float64 { return n.OverAfter }))
+	}
 	t := human.Facts().Named(human.Summary)
 	t.PutHidden(report.Data("metric", strings.Join(r.BalancedBy, " ")).With("nodes", len(r.Nodes)).
-		With("skew_before_ratio", ratioData(r.Before.Worst())).With("skew_after_ratio", ratioData(cmp.Or(r.reached, &r.Plan).Worst())),
+		With("skew_before_ratio", ratioData(r.Before.Worst())).With("skew_after_ratio", ratioData(skew)),
 		report.If(r.OpsSample != nil && r.reached == nil, report.Data("skew_after_low_ratio", after.Low).With("skew_after_high_ratio", after.High)),
 		report.Data("within_tolerance", report.Known(r.Within, r.reached == nil)).With("moved_slots", r.Plan.SlotsMoved).With("moved_keys", report.Known(r.MovedKeys, !r.costUnknown)).
 			With("moved_bytes", report.Known(r.MovedBytes, r.HasBytes)).With("moved_share", r.Plan.MovedShare).
@@ -141,7 +145,7 @@ func (r *Report) Promise() string {
 }
 
 func (r *Report) promised() rebalance.Interval {
-	after := r.OpsSample.After
+	after := *cmp.Or(r.measured, &r.OpsSample.After)
 	for _, name := range r.BalancedBy {
 		if name != Ops.String() {
 			after.Low = max(after.Low, r.Plan.Imbalance[name])
@@ -286,6 +290,9 @@ func (r *Report) comparison() human.Section {
 		add("slot skew by "+m.String(), func(o *Outcome) string { return FormatRatio(o.Imbalance[m.String()]) })
 	}
 	notes := []human.Line{human.Item("slot skew: the load of the fullest node, divided by its fair share")}
+	if r.measured != nil {
+		notes = append(notes, human.Item("the ops of both plans are forecasts"))
+	}
 	if r.Plan.SlotsMoved > 0 && !r.prescribed && !r.costUnknown && r.Whole == nil { // the bound applies to r.Whole, if there is one
 		notes = append(notes, human.Item(fmt.Sprintf("lower bound: no plan within the tolerance moves less than %s%s", r.amount(r.Bound), r.gap())))
 	}
@@ -333,6 +340,9 @@ func (r *Report) nodesSection() human.Section {
 	s := human.Section{Title: "Nodes, before → after", Table: t.WithoutEmpty()}
 	if more := len(r.Nodes) - len(shown); more > 0 {
 		s.Notes = human.Say(fmt.Sprintf("These are furthest from their fair share. %s more are in the CSV and JSON.", human.Counted(more, "node")))
+	}
+	if r.measured != nil {
+		s.Notes = append(s.Notes, human.Say("The ops afterwards were measured, and are scaled to the sum of those before.")...)
 	}
 	return s
 }

@@ -19,8 +19,7 @@ var (
 	SizesSampled      = notice.Define("sizes_sampled", notice.Note, keyset.MetricMemory)
 
 	sizesModelled   = notice.Define("sizes_modelled", notice.Note, keyset.MetricMemory)
-	opsAreTime      = notice.Define("ops_are_cpu_time", notice.Note, keyset.MetricOps)
-	opsShared       = notice.Define("slot_ops_estimated", notice.Note, keyset.MetricOps)
+	opsAreTime      = notice.Define("ops_are_cpu_time", notice.Warning, keyset.MetricOps)
 	countersReset   = notice.Define("slot_counters_reset", notice.Warning, keyset.MetricOps)
 	keysUntracked   = notice.Define("keys_untracked", notice.Warning, keyset.MetricKeys)
 	keysUnsure      = notice.Define("keys_may_be_gone", notice.Warning, keyset.MetricKeys, keyset.MetricMemory)
@@ -53,10 +52,8 @@ func NoticesOf(s *keyset.Summary) notice.List {
 		all.Add(SizesSampled.New(describeSample(s)))
 	}
 	if s.OpsAreMicros {
-		all.Addf(opsAreTime, "Here, ops are not requests but CPU time in microseconds, as the slot statistics report it.")
-	}
-	if s.Counted != nil && s.Counted.ByCPU != nil {
-		all.Addf(opsShared, "The ops of each node are its own count of commands. Those of each slot are estimated from the slot statistics; --monitor counts them.")
+		all.Addf(opsAreTime, "Here, ops are not requests but CPU time in microseconds, by which a hot key with cheap commands looks light. "+
+			"To count requests, name the running cluster, with --monitor 10s.")
 	}
 	if s.ResetSlots > 0 {
 		all.Addf(countersReset, "The counters of %s are lower than in the earlier snapshot: a server restarted, its counters were "+
