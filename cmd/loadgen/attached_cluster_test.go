@@ -19,12 +19,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"slotbench/internal/redis/busport"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/redisclient"
@@ -175,6 +177,8 @@ func (c *foreignCluster) start(i int) bool {
 	server := c.servers[i]
 	server.cmd = exec.Command(c.binary, server.args...)
 	server.cmd.Dir = server.dir
+	var complaints strings.Builder
+	server.cmd.Stderr = &complaints
 	server.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := server.cmd.Start(); err != nil {
 		c.t.Fatal(err)
@@ -191,7 +195,9 @@ func (c *foreignCluster) start(i int) bool {
 		}
 		select {
 		case <-ended:
-			return false
+			waiver := busport.Waiver(server.args, complaints.String())
+			server.args = append(server.args, waiver...)
+			return waiver != nil && c.start(i)
 		case <-time.After(10 * time.Millisecond):
 		}
 	}

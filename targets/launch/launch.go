@@ -153,6 +153,13 @@ func (t *tail) mark() {
 	}
 }
 
+// clear drops the stored lines.
+func (t *tail) clear() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.lines = nil
+}
+
 // String returns the stored lines. They include the last line, even if it is
 // incomplete.
 func (t *tail) String() string {

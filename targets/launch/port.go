@@ -94,22 +94,26 @@ func checkPort(host string, port int, bus bool) error {
 }
 
 // await waits until the server is ready. It returns an error if the server
-// exits first.
+// exits first, unless the waiver for its bus helps.
 func (p *Process) await(ctx context.Context, port int, ready func(context.Context, *Process, int) error) error {
-	ctx, cancel := context.WithCancelCause(ctx)
+	running, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+	ended := p.Ended()
 	go func() {
 		select {
-		case <-p.Ended():
+		case <-ended:
 			cancel(errEnded)
-		case <-ctx.Done():
+		case <-running.Done():
 		}
 	}()
-	err := ready(ctx, p, port)
-	if err != nil && errors.Is(context.Cause(ctx), errEnded) {
-		return errEnded
+	err := ready(running, p, port)
+	switch {
+	case err == nil || !errors.Is(context.Cause(running), errEnded):
+		return err
+	case p.waive(ctx):
+		return p.await(ctx, port, ready)
 	}
-	return err
+	return errEnded
 }
 
 // portTaken reports whether a server's output says that its port was in use. It

@@ -23,6 +23,7 @@ func Guard() int {
 
 // Process is a launched server. This system cannot launch any.
 type Process struct {
+	waiver []string
 	output tail
 	port   *ports.Reservation
 }
@@ -46,6 +47,8 @@ func (p *Process) Signal(context.Context, syscall.Signal) error { return errSyst
 func (p *Process) Explain() string { return errSystem.Error() }
 
 func (p *Process) explain(string) string { return p.Explain() }
+
+func (p *Process) waive(context.Context) bool { return false }
 
 func (p *Process) state() string { return "" }
 

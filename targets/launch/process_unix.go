@@ -11,11 +11,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
 
 	"slotbench/internal/base/ports"
+	"slotbench/internal/redis/busport"
 	"slotbench/targets"
 )
 
@@ -27,6 +29,7 @@ const outputTimeout = time.Second
 // stops it. Its methods may be called from several goroutines.
 type Process struct {
 	spec   Spec
+	waiver []string // follows spec.Args; see package busport
 	guard  *exec.Cmd
 	orders *os.File
 	output tail
@@ -182,7 +185,7 @@ func (p *Process) ask(ctx context.Context, o order) error {
 }
 
 func (p *Process) start(ctx context.Context) error {
-	err := p.ask(ctx, order{Path: p.spec.Path, Args: p.spec.Args, CPUs: p.spec.CPUs, Yield: p.spec.Yield, Dir: p.spec.Dir, Piped: p.spec.Input != nil})
+	err := p.ask(ctx, order{Path: p.spec.Path, Args: slices.Concat(p.spec.Args, p.waiver), CPUs: p.spec.CPUs, Yield: p.spec.Yield, Dir: p.spec.Dir, Piped: p.spec.Input != nil})
 	if err != nil {
 		return fmt.Errorf("launch %s: %w", p.spec.Path, err)
 	}
@@ -196,11 +199,26 @@ func (p *Process) Restart(ctx context.Context) error {
 	case <-p.Ended():
 		if p.spec.Upgrade != "" {
 			p.spec.Path, p.spec.Args, p.spec.Upgrade = p.spec.Upgrade, p.spec.Args[p.spec.Own:], ""
+			p.waiver = nil
+			p.output.clear()
 		}
 		return p.start(ctx)
 	default:
 		return fmt.Errorf("start %s: process %d is already running", p.spec.Path, p.PID())
 	}
+}
+
+// waive starts a server that has ended again, if it has asked for the waiver for its bus.
+// It reports whether it has done so.
+func (p *Process) waive(ctx context.Context) bool {
+	if p.waiver != nil {
+		return false
+	}
+	if p.waiver = busport.Waiver(p.spec.Args, p.output.String()); p.waiver == nil {
+		return false
+	}
+	p.output.clear()
+	return p.start(ctx) == nil
 }
 
 // PID returns the process id of the server. It changes with Restart.
@@ -244,6 +262,9 @@ func (p *Process) explain(how string) string {
 	text := p.output.String()
 	if text == "" {
 		return fmt.Sprintf("%s: %s; it printed nothing", p.spec.Path, how)
+	}
+	if busport.Refused(text) {
+		text += fmt.Sprintf("If no untrusted machine can reach the cluster bus, use --server-arg '%s no'.\n", busport.Option)
 	}
 	return fmt.Sprintf("%s: %s; its last lines:\n%s", p.spec.Path, how, text)
 }

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/redis/busport"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -62,6 +63,9 @@ func (s *Servers) Describe(ctx context.Context) (targets.Description, error) {
 	d.Launched, d.Can.Signal, d.Can.Resize = s.Launched, s.Launched, s.Launched && s.FixedSize == ""
 	if len(s.CPUs) > 0 {
 		d.Placement = "CPUs " + strings.Trim(fmt.Sprint(s.CPUs), "[]")
+	}
+	if d.Settings != nil && s.Processes.waived.Load() {
+		d.Settings[busport.Option] = "no"
 	}
 	d.Can.Cannot = map[string]string{}
 	if !s.Launched {
@@ -152,7 +156,11 @@ func (s *Servers) Restart(ctx context.Context, node int) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, StartLimit)
 	defer cancel()
-	return s.Nodes.AwaitServing(ctx, node, p.PID())
+	err = p.await(ctx, 0, func(ctx context.Context, p *Process, _ int) error { return s.Nodes.AwaitServing(ctx, node, p.PID()) })
+	if errors.Is(err, errEnded) {
+		return fmt.Errorf("restart %s: %w\n%s", addr, err, p.Explain())
+	}
+	return err
 }
 
 // StatsOf returns the statistics of replicas. It leaves out the replicas that
@@ -176,6 +184,7 @@ func (s *Servers) StatsOf(ctx context.Context, replicas []slot.Node) (all []targ
 type Processes struct {
 	mu      sync.Mutex
 	servers []serverEntry
+	waived  atomic.Bool // a server has needed the waiver for its bus when it was added
 }
 
 type serverEntry struct {
@@ -188,6 +197,7 @@ func (all *Processes) Add(addr string, p *Process) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	all.servers = append(all.servers, serverEntry{addr, p})
+	all.waived.Store(p.waiver != nil)
 }
 
 // Process returns the server at an address.

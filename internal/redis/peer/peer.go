@@ -26,6 +26,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/redis/busport"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/testkit"
 )
@@ -104,10 +105,11 @@ func start(t testing.TB, binary string, args []string) (addr string) {
 // listens there.
 func startOnFreePort(t testing.TB, binary string, args func(port int) []string) (addr string) {
 	t.Helper()
+	var waiver []string
 	for range 5 { // another process may take the port first
 		port := testkit.Port(t)
 		addr = net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
-		cmd := exec.Command(binary, args(port)...)
+		cmd := exec.Command(binary, append(args(port), waiver...)...)
 		var output bytes.Buffer
 		cmd.Stdout, cmd.Stderr = &output, &output
 		if err := cmd.Start(); err != nil {
@@ -129,6 +131,7 @@ func startOnFreePort(t testing.TB, binary string, args func(port int) []string) 
 			return addr
 		}
 		t.Logf("%s on port %d: %s", binary, port, output.String())
+		waiver = append(waiver, busport.Waiver(cmd.Args, output.String())...)
 	}
 	t.Fatalf("%s failed to start", binary)
 	return ""

@@ -76,6 +76,10 @@ func TestTypedCommands(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	waiver, err := exec.Command("../../../../scripts/trials.d/trial/bus-waiver", peer.Binary(t)).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
 	bin := t.TempDir()
 	for name, program := range map[string]string{
 		"server": self, "redis-cli": peer.CLI(t), "redis-server": peer.Binary(t), "valkey-server": peer.Valkey.Binary(t),
@@ -102,6 +106,7 @@ func TestTypedCommands(t *testing.T) {
 			t.Run(fmt.Sprint(test.target, "-", test.control, "-", task.name), func(t *testing.T) {
 				t.Parallel()
 				e := &Experiment{Nodes: 3, Replicas: replicas, Timeout: DefaultTimeout, atomic: map[plane]bool{test.plane: test.atomic}}
+				e.waived = map[plane]bool{test.plane: test.target == products.Redis && len(waiver) > 0}
 				ports := freePorts(t, e.Nodes*(1+replicas)+1)
 				created := e.newScript(test.plane, func(i int) int { return ports[i] })
 				done := e.newScript(test.plane, func(i int) int { return ports[i] })

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/busport"
 	"slotbench/results/tables"
 	"slotbench/targets"
 )
@@ -45,6 +46,7 @@ func (e *Experiment) create(ctx context.Context, s plane, c *creation, progress 
 			return err
 		}
 		e.atomic[s] = slices.Contains(about.Can.Strategies, targets.Atomic)
+		e.waived[s] = about.Settings[busport.Option] == "no"
 		c.task.Product = about.Product + " " + about.Version
 		c.idle = tables.IdleCluster{Target: s.target, Control: s.control, Product: c.task.Product, Servers: e.Nodes * (1 + e.Replicas)}
 		topology, err := cluster.Topology(ctx)

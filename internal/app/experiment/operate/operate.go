@@ -42,6 +42,7 @@ type Experiment struct {
 	Upgrade    string        // path of the server binary that restarted nodes run
 
 	atomic map[plane]bool // the systems that can move slots as a whole, as their creation has shown
+	waived map[plane]bool // the servers need the waiver of package busport
 }
 
 // Prepare implements experiment.Experiment.
@@ -54,6 +55,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	found.Costs.Tool = buildinfo.Version()
 	found.Costs.NodeTimeoutSeconds = e.Timeout.Seconds()
 	e.atomic = map[plane]bool{}
+	e.waived = map[plane]bool{}
 	created, createFailures := creationTable.Measure(ctx, runner, e.creationPoints(runner.Progress))
 	if ctx.Err() != nil && len(created) > 0 {
 		created = created[:len(created)-1] // it was interrupted

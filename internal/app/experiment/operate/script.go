@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/busport"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 	"slotbench/targets/products"
@@ -27,6 +28,7 @@ type script struct {
 	replicas  int // of each primary
 	timeout   time.Duration
 	atomic    bool           // the servers move slots as a whole
+	waived    bool           // they need the waiver of package busport
 	ports     []int          // by index, with one for the server that joins later
 	slots     *slot.Topology // the owners after the commands so far
 	members   []int          // the servers that have not left
@@ -40,7 +42,7 @@ const host = "127.0.0.1"
 
 // newScript returns an empty script for a new cluster. port gives each server's port.
 func (e *Experiment) newScript(s plane, port func(index int) int) *script {
-	w := &script{plane: s, primaries: e.Nodes, replicas: e.Replicas, timeout: e.Timeout, atomic: e.atomic[s]}
+	w := &script{plane: s, primaries: e.Nodes, replicas: e.Replicas, timeout: e.Timeout, atomic: e.atomic[s], waived: e.waived[s]}
 	for i := range w.joiner() + 1 {
 		w.ports = append(w.ports, port(i))
 	}
@@ -122,6 +124,9 @@ func (w *script) portList(servers []int) string {
 // start starts a server in the background. Under raft, it joins the first one.
 func (w *script) start(server int) {
 	options := "--cluster-enabled yes"
+	if w.waived {
+		options += " --bind " + host + " --" + busport.Option + " no"
+	}
 	if w.control != system.ControlGossip {
 		options += " --control " + w.control
 	}

@@ -1,18 +1,20 @@
 // A cluster of three primaries with a replica each, for a trial that moves its
 // slots and kills its nodes. redis-cli creates it. Its servers end with this
 // process.
-import { execFile, spawn } from 'node:child_process'
+import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { load } from './check.mjs'
 
 const { Redis } = load('ioredis')
 
+const busWaiver = fileURLToPath(new URL('../../trial/bus-waiver', import.meta.url))
 const host = '127.0.0.1'
 const nodeCount = 6
 const nodeTimeoutMillis = 5000
@@ -54,6 +56,8 @@ function startNode(program, dir, port, busPort) {
     'repl-diskless-sync-delay': 0,
   }
   const args = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)])
+  const waiver = execFileSync(busWaiver, [program], { encoding: 'utf8' }).trim()
+  if (waiver) args.push(...`--${waiver}`.split(' '))
   const child = spawn(program, args, { stdio: 'ignore' })
   const client = new Redis({ host, port, protocol: 2, enableOfflineQueue: false, retryStrategy: () => 100 })
   client.on('error', () => {}) // the commands fail too

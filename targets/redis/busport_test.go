@@ -1,0 +1,63 @@
+//go:build unix
+
+package redis_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"slotbench/internal/redis/busport"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
+	"slotbench/targets"
+	"slotbench/targets/redis"
+)
+
+// guardedServer returns a program that, like Redis 8.12, starts only with the waiver for its bus.
+func guardedServer(t *testing.T) string {
+	path := filepath.Join(t.TempDir(), "redis-server")
+	script := `#!/bin/sh
+case "$*" in *"--` + busport.Option + ` no") ;; *) echo '` + busport.Option + ` is enabled but tls-cluster is disabled' >&2; exit 1 ;; esac
+left=$#
+for arg; do shift; [ $((left -= 1)) -lt 2 ] || set -- "$@" "$arg"; done
+exec '` + peer.Binary(t) + `' "$@"
+`
+	if err := os.WriteFile(path, []byte(script), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// TestBusWaiver starts and restarts nodes that need the option, and nodes that refuse it.
+func TestBusWaiver(t *testing.T) {
+	testkit.Long(t)
+	ctx := testkit.Context(t)
+	older, newer := peer.Binary(t), guardedServer(t)
+	for name, o := range map[string]redis.LaunchOptions{
+		"restart":   {Binary: newer},
+		"upgrade":   {Binary: older, Upgrade: newer},
+		"downgrade": {Binary: newer, Upgrade: older},
+	} {
+		o.Product, o.Nodes = "redis", 2
+		c, err := redis.Launch(ctx, o)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		defer c.Close(ctx)
+		if d, err := c.Describe(ctx); err != nil || (d.Settings[busport.Option] == "no") != (o.Binary == newer) {
+			t.Errorf("%s: the settings are %v, %v", name, d.Settings, err)
+		}
+		if err := c.Signal(ctx, 1, targets.Kill); err != nil {
+			t.Fatal(err)
+		}
+		if err := c.Start(ctx, 1); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	_, err := redis.Launch(ctx, redis.LaunchOptions{Product: "redis", Nodes: 2, Binary: newer, Args: []string{"--" + busport.Option, "yes"}})
+	if err == nil || !strings.Contains(err.Error(), "tls-cluster is disabled") || !strings.Contains(err.Error(), "--server-arg '"+busport.Option+" no'") {
+		t.Errorf("with the user's own option: %v; want the server's message, and advice", err)
+	}
+}
