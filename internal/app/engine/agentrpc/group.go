@@ -49,7 +49,7 @@ type member struct {
 // The limits for finding agents.
 const (
 	callEvery   = 300 * time.Millisecond // interval between calls for agents
-	gatherLimit = 15 * time.Minute       // how long to wait for all agents to join
+	GatherLimit = 15 * time.Minute       // how long to wait for all agents to join
 )
 
 // Gather waits until n agents are free, and reserves them for the coordinator.
@@ -67,8 +67,8 @@ func Gather(ctx context.Context, link *Link, n int, version string, acceptable f
 	defer func() { _ = answers.Unsubscribe() }()
 	reported := -1 // the number with which wait was last called
 	for began := time.Now(); len(c.members) < n; {
-		if time.Since(began) > gatherLimit {
-			return nil, errors.Join(fmt.Errorf("%d of %d agents joined within %s", len(c.members), n, gatherLimit), c.Close())
+		if time.Since(began) > GatherLimit {
+			return nil, errors.Join(fmt.Errorf("%d of %d agents joined within %s", len(c.members), n, GatherLimit), c.Close())
 		}
 		infos, err := c.call(ctx, answers)
 		if err != nil {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"time"
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/agentrpc"
@@ -17,10 +16,6 @@ import (
 
 // Max is the largest number of agents in a run.
 const Max = engine.OpenStreams
-
-// joinPatience limits how long a run waits for a NATS server that may still be starting.
-// An agent waits without a limit.
-const joinPatience = 10 * time.Second
 
 // Options chooses the agents that send the load.
 type Options struct {
@@ -41,7 +36,7 @@ type Joined struct {
 // Gather waits until all agents have joined. attached and target serve only to
 // check that the agents can reach the target.
 func (o *Options) Gather(ctx context.Context, attached bool, target string, say Say) (*Joined, error) {
-	joining, cancel := context.WithTimeout(ctx, joinPatience)
+	joining, cancel := context.WithTimeout(ctx, agentrpc.GatherLimit) // the NATS server may still be starting
 	defer cancel()
 	link, err := o.open(joining, say, "agents join with: loadgen agent")
 	if err != nil {
