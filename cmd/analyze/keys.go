@@ -87,7 +87,7 @@ analyze recognises the format of an input by its content, never by its name;
               "ttl":60}, or with the names that CSV may have
   json-list   a list of such objects, or of keys (redis-cli --json); objects
               over several lines, as jq prints them
-  rdb         an RDB file of Redis (to 8.10) or Valkey (to 10), with types,
+  rdb         an RDB file of Redis (to 8.12) or Valkey (to 10), with types,
               encodings and times to live. A model of the server's memory gives
               the bytes. Also a snapshot of Dragonfly: its folder, or its
               NAME-summary.dfs

@@ -26,9 +26,19 @@ type packing struct {
 	open        func(r io.Reader, threads int) (_ io.Reader, stop func(), err error)
 }
 
-// valkeyLZ4 precedes the LZ4 frame in an RDB file that Valkey 10 compressed as a
-// whole.
-const valkeyLZ4 = "VCS\x01\x01\x00\x01"
+// These precede the frame in an RDB file that Valkey 9.2 has compressed as a whole.
+const (
+	valkeyLZ4  = "VCS\x01\x01\x00\x01"
+	valkeyZstd = "VCS\x01\x02\x00\x01"
+)
+
+// envelopeBytes returns the length of what precedes the compressed data.
+func envelopeBytes(head []byte) int {
+	if bytes.HasPrefix(head, []byte(valkeyLZ4)) || bytes.HasPrefix(head, []byte(valkeyZstd)) {
+		return len(valkeyLZ4)
+	}
+	return 0
+}
 
 var packings = []packing{
 	{"gzip", "\x1f\x8b", func(r io.Reader, _ int) (io.Reader, func(), error) {
@@ -44,10 +54,6 @@ var packings = []packing{
 	}},
 	{"lz4", "\x04\x22\x4d\x18", func(r io.Reader, _ int) (io.Reader, func(), error) {
 		return lz4.NewReader(r), nil, nil
-	}},
-	{"lz4", valkeyLZ4 + "\x04\x22\x4d\x18", func(r io.Reader, _ int) (io.Reader, func(), error) {
-		_, err := io.CopyN(io.Discard, r, int64(len(valkeyLZ4)))
-		return lz4.NewReader(r), nil, err
 	}},
 	{"bzip2", "BZh", func(r io.Reader, _ int) (io.Reader, func(), error) {
 		return bzip2.NewReader(r), nil, nil
@@ -69,6 +75,7 @@ var notUnpacked = []struct{ magic, name, command string }{
 // packingOf returns the compression format of a file that begins with head, or
 // nil if it is not compressed.
 func packingOf(head []byte) *packing {
+	head = head[envelopeBytes(head):]
 	for i, p := range packings {
 		if bytes.HasPrefix(head, []byte(p.magic)) && (p.name != "bzip2" || isBzip2(head)) {
 			return &packings[i]
@@ -104,6 +111,7 @@ func (in *Input) unpack(f *File, r *bufio.Reader) error {
 		f.Reader = r
 		return nil
 	}
+	_, _ = r.Discard(envelopeBytes(head)) // Peek has read them
 	unzip, stop, err := p.open(r, in.o.Threads)
 	if err != nil {
 		return fmt.Errorf("%s: %w", p.name, err)

@@ -135,6 +135,10 @@ func TestPackings(t *testing.T) {
 		}), []string{"zstd=" + keys}},
 		"lz4":          {packed(t, keys, func(w io.Writer) io.WriteCloser { return lz4.NewWriter(w) }), []string{"lz4=" + keys}},
 		"Valkey's lz4": {valkeyLZ4 + packed(t, keys, func(w io.Writer) io.WriteCloser { return lz4.NewWriter(w) }), []string{"lz4=" + keys}},
+		"Valkey's zstd": {valkeyZstd + packed(t, keys, func(w io.Writer) io.WriteCloser {
+			z, _ := zstd.NewWriter(w)
+			return z
+		}), []string{"zstd=" + keys}},
 		"bzip2":        {bzipped, []string{"bzip2=" + keys}},
 		"not bzip2":    {"BZh9:key\n", []string{"=BZh9:key\n"}},
 		"tar":          {tarred(t, keys, "b\n"), []string{"tar dumps/1=" + keys, "tar dumps/2=b\n"}},

@@ -233,7 +233,7 @@ func FuzzReadAnything(f *testing.F) {
 // it must be reported, and the report must be marked as partial.
 func TestDumpOfUnknownVersion(t *testing.T) {
 	const keys = "\xfe\x00\x00\x01a\x01v\x00\x01b\x01v"
-	for _, magic := range []string{"REDIS0016", "VALKEY083"} {
+	for _, magic := range []string{"REDIS0018", "VALKEY083"} {
 		path := writeFile(t, "dump.rdb", magic+keys+"\x28\x01c\x01v\xff"+strings.Repeat("\x00", 8))
 		for _, sums := range []Checksums{ChecksumAuto, ChecksumNever} {
 			s, err := Read(context.Background(), []string{path}, Options{Checksums: sums})

@@ -99,7 +99,7 @@ func TestReadDumpRefuses(t *testing.T) {
 		{"an empty payload", nil, ErrChecksum},
 		{"a footer cut short", hello[len(hello)-9:], ErrChecksum},
 		{"a damaged byte", damaged, ErrChecksum},
-		{"version 16", seal([]byte("\x00\x01a"), 16), ErrChecksum},
+		{"version 18", seal([]byte("\x00\x01a"), 18), ErrChecksum},
 		{"version 79", seal([]byte("\x00\x01a"), 79), ErrChecksum},
 		{"version 83", seal([]byte("\x00\x01a"), 83), ErrChecksum},
 		{"no type", seal(nil, 10), ErrFormat},

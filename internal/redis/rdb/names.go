@@ -26,13 +26,14 @@ const (
 	EncodingTemplateListpack
 	EncodingTemplateArray
 	EncodingPathHash
-	Encodings // number of encodings
+	EncodingBTree // large sorted sets since Valkey 9.2
+	Encodings     // number of encodings
 )
 
 var encodingNames = [Encodings]string{
 	"unknown", "int", "embstr", "raw", "listpack", "listpackex", "ziplist", "zipmap", "intset",
 	"quicklist", "hashtable", "skiplist", "stream", "module", "array",
-	"template-listpack", "template-array", "pathhash",
+	"template-listpack", "template-array", "pathhash", "btree",
 }
 
 // String returns the encoding's name.

@@ -138,7 +138,7 @@ func TestReaderNamesUnsupportedData(t *testing.T) {
 		{"a template-encoded hash", file("0015", "\xf2\x01\x02\x01f\x01g", "\x1e\x01h"), `in the value of "h": Bad data format: template-encoded hashes`},
 		{"a path hash", "VALKEY081\x17\x01p\xff12345678", `in the value of "p": Bad data format: path hashes`},
 		{"a command within the file", "VALKEY081\xf2*1\r\n$4\r\nPING\r\n\xff12345678", "commands that arrived while it was written"},
-		{"a newer version", file("0016"), "the file has Redis's format version 16"},
+		{"a newer version", file("0018"), "the file has Redis's format version 18"},
 		{"a newer Valkey", "VALKEY083\xff12345678", "the file has Valkey's format version 83"},
 		{"an unknown type", file("0010", "\x40\x01k"), "value type 64"},
 		{"not an RDB file", "hello, this is text", "no RDB file"},
@@ -149,11 +149,11 @@ func TestReaderNamesUnsupportedData(t *testing.T) {
 	}
 }
 
-// TestNewestVersions reads keys of known types in files of Redis 8.10 and Valkey
+// TestNewestVersions reads keys of known types in files of Redis 8.12 and Valkey
 // 9.2, and their DUMP payloads.
 func TestNewestVersions(t *testing.T) {
 	for _, file := range [][]byte{
-		newDumpFile("REDIS0015").op(opTemplate).lengths(1, 2).texts("f", "g").op(0).texts("a", "v").end(),
+		newDumpFile("REDIS0017").op(opTemplate).lengths(1, 2).texts("f", "g").op(0).texts("a", "v").end(),
 		newDumpFile("VALKEY081").op(0).texts("a", "v").end(),
 	} {
 		got, err := readAll(bytes.NewReader(file), true)
@@ -161,7 +161,7 @@ func TestNewestVersions(t *testing.T) {
 			t.Errorf("%.9q: %q, %v, want %q", file, got, err, want)
 		}
 	}
-	for _, version := range []uint16{14, 15, 80, 81} {
+	for _, version := range []uint16{14, 15, 17, 80, 81} {
 		var v Value
 		if err := v.ReadDump(seal([]byte("\x00\x01v"), version)); err != nil {
 			t.Errorf("a payload of version %d: %v", version, err)

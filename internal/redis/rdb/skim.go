@@ -56,7 +56,7 @@ func Magic(head []byte) (p Product, version int, ok bool) {
 // The newest supported versions. A file with a newer version is read up to the
 // first unknown type or opcode.
 const (
-	NewestRedis  = 15 // Redis 8.10
+	NewestRedis  = 17 // Redis 8.12
 	NewestValkey = 82 // Valkey 10
 )
 

@@ -35,6 +35,10 @@ func (s *Skimmer) unknown(what string, number byte) error {
 		return fmt.Errorf("%s %d, which is not known: the file is of %s's version %d, and versions up to %d are read",
 			what, number, s.info.Product, s.info.Version, newest)
 	}
+	if s.info.Product == Redis && s.info.Version > 15 { // later than 8.10
+		return fmt.Errorf("%s %d, which is not supported: Redis 8.12's compressed bitmaps, set members that expire and blessed keys "+
+			"are not read from files", what, number)
+	}
 	return fmt.Errorf("%s %d, which %s %d does not have", what, number, s.info.Product, s.info.Version)
 }
 
