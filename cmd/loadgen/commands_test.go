@@ -125,14 +125,36 @@ func TestKeptKeysAreReused(t *testing.T) {
 	s.run(reads+"--reuse", exitUsage, "run it once with --keep")
 	s.run("run ADDR --reuse --command 'HGET {key} f'"+closedLoop, exitUsage, "run it once with --keep")
 	s.run(reads+"--keep", 0, "")
-	s.run(reads, exitUsage, "add --reuse --key-prefix slotbench:1:")
+	s.run(reads, exitUsage, "add --reuse --key-prefix slotbench:1:0iin:")
 	record := s.run(reads+"--reuse", 0, "keys_reused").record()
 	if keys := s.admin.DBSize(t.Context()).Val(); keys != 50 || record.Preload != nil || record.Totals.Hits != 400 {
 		t.Errorf("%d keys, %d hits, preload %v; want the 50 kept keys", keys, record.Totals.Hits, record.Preload)
 	}
 	s.run(reads+"--reuse --keys 100", exitUsage, "holds only 50 of 100")
-	s.run(reads+"--reuse --seed 2", exitUsage, "add --key-prefix slotbench:1:")
+	s.run(reads+"--reuse --seed 2", exitUsage, "add --key-prefix slotbench:1:0iin:")
 	s.run(reads+"--reuse --value-size 9000", 0, "reused_sizes_differ")
+}
+
+// TestKeptKeysOfReleasesAreReused crosses the prefix of earlier releases, which was only the
+// stem, with today's.
+func TestKeptKeysOfReleasesAreReused(t *testing.T) {
+	s := newSession(t)
+	const stem, whole = "slotbench:1:", "slotbench:1:0iin:"
+	for _, load := range []string{"-w uniform --ratio 0:1", "--command 'SET {key} 1' --preload none"} {
+		for _, kept := range []string{stem, whole} {
+			line := "run ADDR " + load + closedLoop
+			s.admin.FlushAll(t.Context())
+			s.run(line+"--keep --key-prefix "+kept, 0, "")
+			s.run(line, exitUsage, "add --reuse --key-prefix "+kept+"\n")
+			s.run("run ADDR --reuse --dry-run --keys 50 "+load, 0, "")
+			for _, flags := range []string{"", "--allow-data", "--key-prefix " + stem} {
+				record := s.run(line+"--reuse "+flags, 0, "").record()
+				if record.Config.KeyPrefix != kept || record.Totals.Misses > 0 {
+					t.Errorf("%s --reuse %s: prefix %q, %d misses; want %q", load, flags, record.Config.KeyPrefix, record.Totals.Misses, kept)
+				}
+			}
+		}
+	}
 }
 
 func TestCommandsInACluster(t *testing.T) {

@@ -135,7 +135,7 @@ func registerChanges(f *pflag.FlagSet, o *run.Options) {
 		registerPreloadRate(f, &o.PreloadRate)
 		f.BoolVar(&o.Keep, "keep", false, "leave the run's keys on an existing server")
 		f.BoolVar(&o.Reuse, "reuse", false, "measure on the keys that an earlier run has left with --keep, without a preload, and keep them")
-		pointerFlag(f, &o.KeyPrefix, (*pflag.FlagSet).StringVar, "key-prefix", "", "with --keep or --reuse, `text` before every key on an existing server; may be empty (default: slotbench:SEED:, or a unique text with --allow-data)")
+		pointerFlag(f, &o.KeyPrefix, (*pflag.FlagSet).StringVar, "key-prefix", "", "with --keep or --reuse, `text` before every key on an existing server; may be empty (default: slotbench:SEED:XXXX:, which moves no key to another slot; unique with --allow-data)")
 	})
 }
 

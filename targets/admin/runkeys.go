@@ -18,14 +18,22 @@ import (
 )
 
 // RunsPrefix is the beginning of every prefix that a run chooses for its keys,
-// such as "slotbench:20260102-150405-00ff:".
+// such as "slotbench:1:0iin:". That has a stem, "slotbench:1:", which names the run, and
+// an end that keeps the keys in their slots. Earlier releases used the stem alone.
 const RunsPrefix = "slotbench:"
+
+// NewRunPrefix returns the prefix of the run with an id, which must have no colon or brace.
+func NewRunPrefix(id string) string { return slot.NeutralPrefix(RunsPrefix + id + ":") }
 
 // runKey is appended to a run's prefix to form the key of the run's lock.
 const runKey = "{slotbench}:run"
 
-// PrefixLock returns the options of the lock for the keys with a run's prefix.
+// PrefixLock returns the options of the lock for the keys with a run's prefix. It covers
+// the whole stem, since a clean-up under the stem would remove these keys too.
 func PrefixLock(prefix string) Options {
+	if IsRunPrefix(prefix) {
+		prefix = RunStem([]byte(prefix))
+	}
 	return Options{Key: prefix + runKey, What: "writes keys under the prefix " + prefix}
 }
 
@@ -34,9 +42,9 @@ func IsLock(key []byte) bool {
 	return string(key) == LockKey || bytes.HasSuffix(key, []byte(runKey))
 }
 
-// RunPrefix returns the prefix of the run that may have written a key. It
-// returns "" if the key does not begin with such a prefix.
-func RunPrefix(key []byte) string {
+// RunStem returns the stem of the run that may have written a key. It
+// returns "" if the key does not begin with one.
+func RunStem(key []byte) string {
 	if !bytes.HasPrefix(key, []byte(RunsPrefix)) {
 		return ""
 	}
@@ -45,6 +53,15 @@ func RunPrefix(key []byte) string {
 		return ""
 	}
 	return RunsPrefix + id + ":"
+}
+
+// RunPrefix returns the whole prefix of the run that may have written a key, or "".
+func RunPrefix(key []byte) string {
+	stem := RunStem(key)
+	if prefix := slot.NeutralPrefix(stem); stem != "" && bytes.HasPrefix(key, []byte(prefix)) {
+		return prefix
+	}
+	return stem
 }
 
 // IsRunPrefix reports whether a prefix is one that a run chooses for itself. Only

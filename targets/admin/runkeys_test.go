@@ -42,3 +42,17 @@ func TestSteppedDown(t *testing.T) {
 		}
 	}
 }
+
+// TestRunPrefixes checks today's form and the stem alone, which earlier releases used.
+func TestRunPrefixes(t *testing.T) {
+	const stem = "slotbench:1:"
+	whole := NewRunPrefix("1")
+	for key, want := range map[string]string{whole + "a:b": whole, stem + "user:1": stem, "slotbench:alone": "", "app:1:": ""} {
+		if got := RunPrefix([]byte(key)); got != want || IsRunPrefix(key) || IsRunPrefix(want) != (want != "") {
+			t.Errorf("%q has the prefix %q, want %q", key, got, want)
+		}
+	}
+	if PrefixLock(whole).Key != PrefixLock(stem).Key {
+		t.Errorf("a repair under %q would not wait for a run under %q", stem, whole)
+	}
+}

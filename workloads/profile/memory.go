@@ -47,7 +47,7 @@ type keyMemory struct {
 }
 
 // usualPrefix is what a run puts before each key on an empty server that it has not started.
-const usualPrefix = "slotbench:1:"
+const usualPrefix = "slotbench:1:0iin:"
 
 // sizedKey is all that decides the memory of a key.
 type sizedKey struct {

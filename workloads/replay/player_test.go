@@ -106,7 +106,7 @@ var logCases = []struct {
 	{name: "databases", options: Options{Databases: true}, log: "0 a incr k; 100 3/a select 3; 200 3/a incr k; 300 3/a select 4",
 		want: "0 INCR k; 3/0 SELECT 3; 3/0 INCR k", removal: "0 DEL k; 3/0 DEL k"},
 	{name: "one database", log: "0 a incr k; 100 3/a select 3; 200 3/a incr k; 300 3/a get k",
-		want: "0 INCR db0:k; 0 INCR k; 0 GET k", removal: "0 DEL db0:k; 0 DEL k"},
+		want: "0 INCR db0:12wq:k; 0 INCR k; 0 GET k", removal: "0 DEL db0:12wq:k; 0 DEL k"},
 	{name: "never sent", log: "0 a flushall; 1 a move k 1; 2 a copy k l db 1; 3 a script flush; 4 a swapdb 0 1; 5 a function flush"},
 	{name: "read-only", options: Options{ReadOnly: true}, log: "0 a del k; 1 a publish c m; 2 a evalsha ab 1 k; 3 lua del k"},
 	{name: "NOSCRIPT in the recording", options: Options{Loaded: loaded, Confined: true},

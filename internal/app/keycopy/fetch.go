@@ -101,7 +101,7 @@ func (f *fetcher) readGroup(names [][]byte) error {
 			f.c.count.Unserved.Add(1)
 			continue
 		}
-		if prefix := admin.RunPrefix(name); prefix != "" && prefix != ended && !f.c.Follow {
+		if prefix := admin.RunStem(name); prefix != "" && prefix != ended && !f.c.Follow {
 			running, err := f.isRunning(prefix)
 			if err != nil {
 				return err

@@ -2,11 +2,16 @@ package run
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"path/filepath"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/preflight"
+	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/slot"
+	"slotbench/targets"
+	"slotbench/targets/admin"
 )
 
 // setKept decides whether the keys stay on an attached target, and under which names.
@@ -21,6 +26,29 @@ func (s *Setup) setKept() error {
 	}
 	s.Keep = s.Keep || s.Reuse
 	return nil
+}
+
+// findKeptPrefix lets --reuse find its keys whichever release has kept them: under the stem of
+// a run's prefix, or under the whole prefix. It never leaves a prefix that the user has typed.
+func (s *Setup) findKeptPrefix(ctx context.Context, cluster targets.Cluster) {
+	p := &s.Plan
+	if !s.Reuse || !admin.IsRunPrefix(p.Prefix) {
+		return
+	}
+	other := admin.RunStem([]byte(p.Prefix))
+	if other == p.Prefix {
+		other = slot.NeutralPrefix(other)
+	} else if p.GivenPrefix {
+		return
+	}
+	throttle := redisclient.NewThrottle(ValueOr(p.PreloadRate, p.RateLimit))
+	if preflight.HoldsKept(ctx, cluster, p.Workload, throttle) {
+		return
+	}
+	if w, err := s.compileUnder(other); err == nil && preflight.HoldsKept(ctx, cluster, w, throttle) {
+		p.Prefix = other
+		p.Workload = w
+	}
 }
 
 // Repetition returns the options of one of several runs, with the given seed. Runs

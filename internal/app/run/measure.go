@@ -59,6 +59,7 @@ func (s *Setup) dryRun(ctx context.Context, session bool, state func(context.Con
 	if err != nil {
 		return nil, err
 	}
+	dry.findKeptPrefix(ctx, cluster)
 	dry.connect(cluster)
 	if statement, err = state(ctx, dry.Plan); err == nil {
 		statement.Cores = s.coresText()
@@ -107,6 +108,7 @@ func (s *Setup) openTarget(ctx context.Context, session bool) (targets.Cluster, 
 	if err != nil {
 		return nil, err
 	}
+	s.findKeptPrefix(ctx, cluster)
 	s.connect(cluster)
 	s.findEarlier()
 	return cluster, nil

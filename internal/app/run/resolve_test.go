@@ -299,15 +299,15 @@ func TestPrefixOfTheKeys(t *testing.T) {
 		kept    bool
 	}{
 		"a local server":    {with(), "", false},
-		"an empty server":   {with(target(existing)), "slotbench:1:", false},
+		"an empty server":   {with(target(existing)), "slotbench:1:0iin:", false},
 		"keys of others":    {with(target(existing), allowData), unique, false},
-		"reused keys":       {with(target(existing), allowData, func(o *run.Options) { o.Reuse = true }), "slotbench:1:", true},
+		"reused keys":       {with(target(existing), allowData, func(o *run.Options) { o.Reuse = true }), "slotbench:1:0iin:", true},
 		"the user's choice": {with(target(existing), keep, keyPrefix("app:")), "app:", true},
 		"verbatim keys":     {with(target(existing), verbatim), "", true},
 	} {
 		plan := mustPrepare(t, c.options).Plan
 		got := plan.Prefix
-		if admin.IsRunPrefix(got) && got != "slotbench:1:" {
+		if admin.IsRunPrefix(got) && got != "slotbench:1:0iin:" {
 			got = unique
 		}
 		if got != c.want || plan.Keep != c.kept || plan.Workload.Reach().Prefix != plan.Prefix {

@@ -11,8 +11,8 @@ import (
 // every run.
 func TestOwnPrefix(t *testing.T) {
 	noon := time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
-	if a, b := ownPrefix(7, false, noon), ownPrefix(7, false, noon.Add(time.Hour)); a != "slotbench:7:" || a != b {
-		t.Errorf("prefixes on an empty target: %q and %q; want slotbench:7: both times", a, b)
+	if a, b := ownPrefix(7, false, noon), ownPrefix(7, false, noon.Add(time.Hour)); a != "slotbench:7:2lx0:" || a != b {
+		t.Errorf("prefixes on an empty target: %q and %q; want slotbench:7:2lx0: both times", a, b)
 	}
 	if a, b := ownPrefix(7, true, noon), ownPrefix(7, true, noon.Add(time.Second)); a == b || a == ownPrefix(7, false, noon) {
 		t.Errorf("prefixes on a target with other data: %q and %q; want each to be unique", a, b)

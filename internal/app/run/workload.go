@@ -134,11 +134,8 @@ func isYAML(name string) bool {
 
 // Compile compiles the workload for the number of streams in the plan.
 func (s *Setup) Compile() error {
-	options := s.options
-	options.Prefix = s.Plan.Prefix
-	options.Streams = s.Plan.Streams()
 	var err error
-	if s.Plan.Workload, err = s.Spec.Compile(options); err != nil {
+	if s.Plan.Workload, err = s.compileUnder(s.Plan.Prefix); err != nil {
 		return app.Usage(err)
 	}
 	s.Plan.Notices = append(s.unreachedKeys(), s.coresNotices()...)
@@ -148,13 +145,20 @@ func (s *Setup) Compile() error {
 	}
 	s.Plan.Unprefixed = nil
 	if s.prefersNoPrefix() {
-		options.Prefix = ""
-		s.Plan.Unprefixed = func() (*workloads.Workload, error) { return s.Spec.Compile(options) }
+		s.Plan.Unprefixed = func() (*workloads.Workload, error) { return s.compileUnder("") }
 	}
 	if s.Client.External() && slices.Contains(s.Plan.Workload.Commands(), "EXEC") {
 		return app.Usagef("workload %s has transactions, which only --driver wire and go-redis send", s.Plan.Name)
 	}
 	return nil
+}
+
+// compileUnder returns the workload with a prefix before its keys.
+func (s *Setup) compileUnder(prefix string) (*workloads.Workload, error) {
+	options := s.options
+	options.Prefix = prefix
+	options.Streams = s.Plan.Streams()
+	return s.Spec.Compile(options)
 }
 
 // prefersNoPrefix reports whether the workload imitates a recording, whose bytes a prefix can
@@ -171,7 +175,7 @@ func (s *Setup) prefersNoPrefix() bool {
 // because the data may come from another run.
 func ownPrefix(seed uint64, besideOthers bool, started time.Time) string {
 	if !besideOthers {
-		return fmt.Sprintf("%s%d:", admin.RunsPrefix, seed)
+		return admin.NewRunPrefix(fmt.Sprint(seed))
 	}
-	return fmt.Sprintf("%s%s-%04x:", admin.RunsPrefix, started.Format("20060102-150405"), rand.N(1<<16))
+	return admin.NewRunPrefix(fmt.Sprintf("%s-%04x", started.Format("20060102-150405"), rand.N(1<<16)))
 }

@@ -64,7 +64,7 @@ var alterations = [replay.Alterations]struct {
 	replay.ScriptUnconfined: {traceScriptsReplaced, "prefix", "call a script that may miss the prefix of its keys" + replaced + "; it runs on a local or empty target, if its text is known (--script FILE)"},
 	replay.ScriptExpires:    {traceScriptsReplaced, "expiry", "call a script that sets a time of expiry, which is past by now" + replaced},
 	replay.ScriptCrossSlot:  {traceScriptsReplaced, "slots", "call a script with keys in several slots" + replaced + "; it runs on a standalone server"},
-	replay.FoldedDatabase:   {traceAltered, "databases", "use further databases, whose keys got a prefix such as db1: instead; an empty standalone server keeps them apart"},
+	replay.FoldedDatabase:   {traceAltered, "databases", "use further databases, whose keys got a prefix that begins like db1: instead; an empty standalone server keeps them apart"},
 	replay.SharedConnection: {traceAltered, "clients", "come from more clients than the replay has connections, and share these; " +
 		"raise --connections, or imitate short connections with --reconnect-every"},
 	replay.GuessedID: {traceAltered, "streams", "name stream entries whose IDs the server makes from its clock; some miss their entry, which may then stay pending"},

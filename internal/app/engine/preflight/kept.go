@@ -22,7 +22,7 @@ func (s *Statement) findKept(ctx context.Context) (kept bool, err error) {
 		return false, nil
 	}
 	target := r.Target.Name
-	sample, err := sampleKept(ctx, r.Target.Cluster.Access(), r.Target.Topology, r.Workload, s.Throttle)
+	sample, err := sampleKept(ctx, r.Target.Cluster.Access(), r.Target.Topology, r.Workload, keptSamples, s.Throttle)
 	found := len(sample.Found)
 	held, wanted := float64(sample.HeldBytes), float64(sample.WantedBytes)
 	switch {

@@ -19,8 +19,11 @@ import (
 	"slotbench/workloads"
 )
 
-// keptSamples is the largest number of keys that sampleKept asks for, in each stage.
-const keptSamples = 500
+// The largest numbers of keys that are asked for, in each stage of the preload.
+const (
+	keptSamples  = 500 // to judge the kept keys
+	quickSamples = 50  // to find their prefix
+)
 
 // keptSample compares some keys on a target with what the preload would write.
 type keptSample struct {
@@ -34,13 +37,13 @@ type keptSample struct {
 
 // sampleKept asks for keys from all over a workload's preload, or else for some that its load
 // reads. It only reads.
-func sampleKept(ctx context.Context, access targets.Access, t *slot.Topology, w *workloads.Workload, throttle *redisclient.Throttle) (s keptSample, err error) {
+func sampleKept(ctx context.Context, access targets.Access, t *slot.Topology, w *workloads.Workload, samples int64, throttle *redisclient.Throttle) (s keptSample, err error) {
 	nodes := NewSender(ctx, access, t, redisclient.DefaultTimeout)
 	defer nodes.Close()
 	var r request.Request
-	sources := spreadOver(w)
+	sources := spreadOver(w, samples)
 	if s.OfLoad = len(sources) == 0; s.OfLoad {
-		sources = slices.Repeat([]request.Source{w.Stream(0)}, keptSamples)
+		sources = slices.Repeat([]request.Source{w.Stream(0)}, int(samples))
 	}
 	type question struct {
 		key            string
@@ -86,9 +89,9 @@ func sampleKept(ctx context.Context, access targets.Access, t *slot.Topology, w 
 }
 
 // spreadOver returns sources whose first requests are spread evenly over the preload.
-func spreadOver(w *workloads.Workload) (all []request.Source) {
+func spreadOver(w *workloads.Workload, most int64) (all []request.Source) {
 	spread := func(parts int64, source func(part int) request.Source) {
-		samples := min(parts, keptSamples)
+		samples := min(parts, most)
 		for i := range samples {
 			all = append(all, source(int(i*parts/samples)))
 		}
@@ -102,6 +105,17 @@ func spreadOver(w *workloads.Workload) (all []request.Source) {
 	return all
 }
 
+// HoldsKept reports whether a target shows any key of a workload, or of its prefix if the
+// workload names none. An error counts as no key; the checks of the run will report it.
+func HoldsKept(ctx context.Context, cluster targets.Cluster, w *workloads.Workload, throttle *redisclient.Throttle) bool {
+	t, err := cluster.Topology(ctx)
+	if err != nil {
+		return false
+	}
+	sample, _ := sampleKept(ctx, cluster.Access(), t, w, quickSamples, throttle)
+	return len(sample.Found) > 0 || (sample.Asked == 0 && KeptPrefix(ctx, cluster) == w.Reach().Prefix)
+}
+
 // prefixLooks is the number of keys among which KeptPrefix looks.
 const prefixLooks = "1000"
 
@@ -111,9 +125,8 @@ func KeptPrefix(ctx context.Context, cluster targets.Cluster) string {
 	// An error does not matter, since the result is only a hint.
 	page, _ := cluster.Command(ctx, 0, "SCAN", "0", "MATCH", keyspace.Beginning(admin.RunsPrefix), "COUNT", prefixLooks)
 	for key := range strings.SplitSeq(page, "\n") {
-		rest, ours := strings.CutPrefix(key, admin.RunsPrefix)
-		if name, _, more := strings.Cut(rest, ":"); ours && more && !admin.IsLock([]byte(key)) {
-			return admin.RunsPrefix + human.Clean(name) + ":"
+		if prefix := admin.RunPrefix([]byte(key)); prefix != "" && !admin.IsLock([]byte(key)) {
+			return human.Clean(prefix)
 		}
 	}
 	return ""
