@@ -115,6 +115,8 @@ func (r *Recorder) Record(worker int, q *request.Request) {
 		if s.untilTag == 0 {
 			r.sample(worker, s, q)
 		}
+	} else { // otherwise the slots of a node that is down would seem less popular
+		s.slots.enqueue(q.Slot, 0, 0, true)
 	}
 	if s.pending.accepts(q) {
 		s.pending.add(q)

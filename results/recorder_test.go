@@ -72,8 +72,8 @@ func TestEndings(t *testing.T) {
 		if p := got.Pacing; p.Offered != 1 || p.Sent != w.sent || p.Unsent != 1-w.sent || p.Error.Max != 5 || p.Wait.Count != 1 {
 			t.Errorf("%v: pacing %+v", w.status, p)
 		}
-		if sum := got.Slots[slot.Of([]byte("a"))]; sum != w.sent {
-			t.Errorf("%v: %d operations in the slot, want %d", w.status, sum, w.sent)
+		if sum := got.Slots[slot.Of([]byte("a"))]; sum != 1 { // or a node that is down would change the skew
+			t.Errorf("%v: %d operations in the slot, want 1", w.status, sum)
 		}
 		if op := got.Operations[0]; op.Requests != 1 || op.Errors != 1-w.succeeded || op.Response.Count != w.response {
 			t.Errorf("%v: operation %+v", w.status, op)

@@ -27,7 +27,7 @@ type Result struct {
 	Undisturbed *Undisturbed
 	Intervals   []Interval
 	Nodes       []NodeResult // indexed by Outcome.Node
-	// Slots holds the number of written requests in each slot. It has as
+	// Slots holds the number of requests in each slot, sent or not. It has as
 	// many slots as the target, but at most slot.DefaultCount, since
 	// clients cannot distinguish more.
 	Slots        []int64

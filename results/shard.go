@@ -33,7 +33,7 @@ type shard struct {
 	segments          []*segmentShard
 	redirects         Redirects
 	redirect          *dist
-	slots             slotAccounts // written requests, by the slot that clients compute
+	slots             slotAccounts // requests, by the slot that clients compute
 	pacing            *pacingShard // nil in a closed loop
 	calm              *calmShard   // nil without RecorderOptions.Moments
 

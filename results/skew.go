@@ -3,7 +3,7 @@ package results
 // Skew shows how evenly keys and operations are spread over nodes and slots.
 type Skew struct {
 	Keys        NodeSkew   `json:"keys"`
-	Ops         NodeSkew   `json:"ops"`
+	Ops         NodeSkew   `json:"ops"`        // Slots, laid on the nodes as they were at the start
 	Slots       []int64    `json:"slots"`      // operations in the measurement, by slot
 	SlotsUsed   int        `json:"slots_used"` // slots with at least one operation
 	HottestSlot []HotSlot  `json:"hottest_slots"`
@@ -15,7 +15,14 @@ type Skew struct {
 	Accounts    *Agreement `json:"accounts"`
 	// Threads stands in for Ops in a single server that divides its keys among threads; otherwise nil.
 	Threads *NodeSkew `json:"threads,omitempty" csv:"-"`
+	// OpsAfter is Ops on the nodes as they were at the end, before any roll-back; nil: unknown.
+	OpsAfter *NodeSkew `json:"ops_after,omitempty" csv:"-"`
+	// Method is SkewOfSlotMap. It is "" in older records, whose Ops counts the replies of each node.
+	Method string `json:"method,omitempty" csv:"-"`
 }
+
+// SkewOfSlotMap is the Skew.Method that lays all requests on one slot map.
+const SkewOfSlotMap = "slot map"
 
 // NodeSkew compares the node that has the most keys or operations with the mean
 // of all nodes.

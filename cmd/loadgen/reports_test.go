@@ -112,6 +112,7 @@ func enterStoredResults(t *testing.T) {
 	store := func(path string, day int, faster bool) {
 		rec := *original
 		rec.Gates = nil
+		rec.Skew.Method = results.SkewOfSlotMap // only the stored run shows what an older skew looks like
 		rec.Started = storedAt.AddDate(0, 0, day)
 		rec.Totals.OpsPerSec += float64(day * 7 % 5)
 		if faster {

@@ -34,6 +34,8 @@ type Metric struct {
 	shows func(*results.Record) bool
 	// ofMover is true if the value depends on how loadgen itself moves slots.
 	ofMover bool
+	// outdated is not nil for a skew. It says why an older version got a run's value wrong, or returns "".
+	outdated func(*results.Record) string
 	// queues is true for a time that includes the wait in the load's own queue.
 	queues bool
 	// whyNone says why a run has no value. It is nil if the record does not tell.
@@ -66,6 +68,9 @@ func (m *Metric) MethodsDiffer(a, b *results.Record) string {
 	}
 	if m.during && migrated(a) && migrated(b) && (a.Outside == nil) != (b.Outside == nil) {
 		return "different versions of loadgen, the older of which counted requests from before the first slot opened"
+	}
+	if m.outdated != nil {
+		return m.skewsDiffer(a, b)
 	}
 	return ""
 }
@@ -174,24 +179,13 @@ func buildMetrics() []*Metric {
 				Hidden: true, Longest: true, whyNone: because("no node was away under load"),
 				Synonyms: []string{"unavailable", "outage", "failover", "recovery", "rto"}},
 			outside("p50"), outside("p99"), during("p50"), during("p99"), during("max"),
-			skew("skew", "slot skew", "operations", func(s *results.Skew) results.NodeSkew { return s.Ops }),
-			skew("skew.keys", "slot skew of keys", "keys", func(s *results.Skew) results.NodeSkew { return s.Keys }),
+			skew("skew", "slot skew", "operations", blendedOps, func(s *results.Skew) *results.NodeSkew { return &s.Ops }),
+			skew("skew.keys", "slot skew of keys", "keys", blendedKeys, func(s *results.Skew) *results.NodeSkew { return &s.Keys }),
+			skewAfter(),
 			{Name: "requests", Title: "requests", Unit: gate.Count, Higher: true, Help: "requests in the measurement", Hidden: true,
 				value: func(r *results.Record) (float64, bool) { return float64(r.Totals.Requests), true }},
 		},
 	)
-}
-
-func skew(name, title, things string, of func(*results.Skew) results.NodeSkew) *Metric {
-	return &Metric{
-		Name: name, Title: title, Unit: gate.Ratio, Hidden: true, Synonyms: []string{"imbalance", "slot-skew"},
-		Help:    things + " of the node with the most, over the mean",
-		whyNone: because("it needs several nodes with " + things),
-		value: func(r *results.Record) (float64, bool) {
-			s := of(&r.Skew)
-			return s.MaxOverMean, s.Nodes > 1 && s.MaxOverMean > 0
-		},
-	}
 }
 
 // quantile is a quantile of a latency that is compared.

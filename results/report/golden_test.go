@@ -59,6 +59,7 @@ func full() *results.Record {
 		rec.Operations = append(rec.Operations, results.Operation{Name: name, Requests: 100_052, OpsPerSec: 10_003.2, Response: spread(100_052, 188), Service: spread(100_052, 131)})
 	}
 	rec.Skew = results.Skew{
+		Method:    results.SkewOfSlotMap,
 		Keys:      results.NodeSkew{MaxOverMean: 1.0381, BandLow: 1.001, BandHigh: 1.0092, Nodes: 3, Total: 100_000},
 		Ops:       results.NodeSkew{MaxOverMean: 1.0311, BandLow: 1.0008, BandHigh: 1.0061, Nodes: 3, Total: 200_104},
 		Slots:     make([]int64, 16384),

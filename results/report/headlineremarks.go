@@ -47,8 +47,8 @@ func (c *column) remark(metric string) string {
 		return "of " + human.Counted(orZero(rec.Events[0].During).Samples, "request")
 	case metric == "during.p99":
 		return beforeText(rec, c.figure(metric).Value)
-	case metric == "skew" && outage != nil:
-		return "busiest node / mean, with the outage"
+	case metric == "skew" && c.skewAfter() != "":
+		return clauses("busiest node / mean, before → after the moves", chanceText(rec.Skew.Ops))
 	case metric == "skew":
 		return clauses("busiest node / mean", chanceText(rec.Skew.Ops))
 	case metric == "hits":

@@ -32,7 +32,7 @@ func (h *headline) rows() []row {
 	rows = append(rows, h.latencyRow("p50"), h.latencyRow("p99"), h.rateRow(),
 		h.migrationRow(), h.words("  method", func(c *column) string { return methodText(c.first()) }), h.words("  moved", movedCell),
 		h.figuresIf(h.pauseTitle(), "pause", func(c *column) bool { return !h.isOneRun() && migrates(c.first()) }),
-		h.duringRow(), h.figures("slot skew", "skew"), h.threadSkewRow())
+		h.duringRow(), h.skewRow(), h.threadSkewRow())
 	for _, metric := range h.furtherMetrics() {
 		if !slices.ContainsFunc(rows, func(r row) bool { return r.metric == metric && !r.isEmpty() }) {
 			rows = append(rows, h.figures(cmp.Or(wholeRunTitles[metric], metricTitle(metric)), metric))
@@ -120,11 +120,41 @@ func (h *headline) useRows() []row {
 	}
 }
 
+// skewRow returns the slot skew, followed by that at the end if slots have moved.
+func (h *headline) skewRow() row {
+	r := h.figures("slot skew", "skew")
+	for i, c := range h.columns {
+		shown := &r.cells[i]
+		if shown.text == "" {
+			continue
+		}
+		if after := c.skewAfter(); after != "" {
+			shown.text += " →" + softBreak + after
+		}
+		if why := assess.OutdatedSkew(c.first()); why != "" {
+			shown.mark += h.mark(why)
+		}
+	}
+	return r
+}
+
+// skewAfter returns the slot skew at the end, or "" if it is unknown or reads as that of the start.
+func (c *column) skewAfter() string {
+	before, after := c.figure("skew"), c.figure("skew.after")
+	if !before.Known || !after.Known || human.Ratio(before.Value) == human.Ratio(after.Value) {
+		return ""
+	}
+	return human.Ratio(after.Value)
+}
+
 // threadSkewRow returns the skew of single servers that divide their keys among threads.
 func (h *headline) threadSkewRow() row {
 	return row{title: "thread skew", cells: lists.Map(h.columns, func(c *column) (shown cell) {
 		if skew := c.threadSkew(); skew != nil {
 			shown.text = human.Ratio(*skew)
+			if c.first().Config.KeyPrefix != "" { // threads have another hash function than slots
+				shown.mark = h.mark("the run's prefix moves keys to other threads; --keep --key-prefix= leaves it out")
+			}
 		}
 		return shown
 	})}

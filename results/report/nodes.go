@@ -75,10 +75,14 @@ func skewSection(rec *results.Record) human.Section {
 	k := rec.Skew
 	t := human.Facts().Named("skew")
 	// Leave these tables out for a single node, since they compare nodes.
+	after := orZero(k.OpsAfter)
+	if after.MaxOverMean == k.Ops.MaxOverMean {
+		after = results.NodeSkew{}
+	}
 	for _, by := range []struct {
 		name string
 		skew results.NodeSkew
-	}{{"operations", k.Ops}, {"keys", k.Keys}} {
+	}{{"operations", k.Ops}, {"keys", k.Keys}, {"operations after", after}} {
 		if s := by.skew; s.Nodes > 1 && s.Total > 0 {
 			t.Add("by "+by.name, fmt.Sprintf("%s (busiest node / mean); %s; total %s", overMean(s), evenSpreadText(s), human.Count(s.Total)))
 			t.PutHidden(human.Text("by", by.name).With("nodes", s.Nodes).With("total", s.Total).

@@ -25,22 +25,25 @@ func slotsPicture(rec *results.Record) []human.Picture {
 		Owners:  slotOwners(rec, func(n results.Node) []results.SlotRange { return n.Ranges }),
 	}
 	before := slotOwners(rec, func(n results.Node) []results.SlotRange { return n.RangesStart })
-	if slices.Max(before) >= 0 && !slices.Equal(before, c.Owners) {
+	if slices.Max(before) < 0 { // older records have only the ranges at the end
+		before = c.Owners
+	}
+	if !slices.Equal(before, c.Owners) {
 		c.OwnersBefore = before
 	}
-	for i, n := range rec.Nodes {
-		ops := n.Ops
-		for _, replica := range rec.Replicas {
-			if replica.Of == n.Addr { // as in the slot skew
-				ops += replica.Ops
-			}
+	c.Nodes = lists.Map(rec.Nodes, func(n results.Node) plot.SlotOwner { return plot.SlotOwner{Name: n.Addr} })
+	c.Joined = max(0, len(rec.Nodes)-max(1, rec.NodesAtStart()))
+	for s, owner := range before { // as in the slot skew
+		if owner >= 0 {
+			c.Nodes[owner].Load += loads[s]
 		}
-		c.Nodes = append(c.Nodes, plot.SlotOwner{Name: n.Addr, Load: float64(max(ops, 0))})
+	}
+	for i := range c.Nodes {
 		if c.Nodes[i].Load > c.Nodes[c.Fullest].Load {
 			c.Fullest = i
 		}
 	}
-	c.Finding = slotsFinding(&c, rec.Skew.Ops)
+	c.Finding = slotsFinding(&c, before, rec.Skew.Ops)
 	return picture("slots", c, hottestSlotsTable(rec))
 }
 
@@ -68,31 +71,30 @@ func slotTags(k results.Skew) map[int]string {
 	return names
 }
 
-// slotsFinding names the busiest node. Its hottest slot is the cause if that exceeds the
-// mean slot by at least half of what the node has above the mean node.
-func slotsFinding(c *plot.Slots, skew results.NodeSkew) string {
+// slotsFinding names the busiest node under the owners of the start. Its hottest slot is the cause
+// if that exceeds the mean slot by at least half of what the node has above the mean node.
+func slotsFinding(c *plot.Slots, owners []int, skew results.NodeSkew) string {
 	total := lists.SumOf(c.Nodes, func(n plot.SlotOwner) float64 { return n.Load })
-	if len(c.Nodes) < 2 || total == 0 {
+	nodes := len(c.Nodes) - c.Joined
+	if nodes < 2 || total == 0 {
 		return fmt.Sprintf("The slots got %s.", human.Counted(int64(lists.Sum(c.Loads)), "request"))
 	}
 	busiest := c.Nodes[c.Fullest]
-	text := fmt.Sprintf("The busiest of %d nodes is %s, with %s of the requests.", len(c.Nodes), busiest.Name, human.Percent(busiest.Load/total))
-	before := c.Owners
+	which := "The busiest of %d nodes is"
 	if c.OwnersBefore != nil {
-		before = c.OwnersBefore
+		which = "Before the moves, the busiest of %d nodes is"
 	}
+	text := fmt.Sprintf(which+" %s, with %s of the requests.", nodes, busiest.Name, human.Percent(busiest.Load/total))
 	hottest, most := 0, 0.0
 	for s, load := range c.Loads {
-		if load > most && (c.Owners[s] == c.Fullest || before[s] == c.Fullest) {
+		if load > most && owners[s] == c.Fullest {
 			hottest, most = s, load
 		}
 	}
 	slotExcess := most - total/float64(len(c.Loads))
-	nodeExcess := busiest.Load - total/float64(len(c.Nodes))
+	nodeExcess := busiest.Load - total/float64(nodes)
 	switch {
 	case !uneven(skew) || 2*slotExcess < nodeExcess:
-		return text
-	case before[hottest] != c.Owners[hottest]: // two nodes have shared its requests
 		return text
 	case c.Names[hottest] != "":
 		return text + " Cause: the hash tag " + c.Names[hottest] + "."

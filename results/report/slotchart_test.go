@@ -2,7 +2,6 @@ package report
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"slotbench/internal/text/plot"
@@ -38,9 +37,13 @@ func TestSlotChartNamesTheCause(t *testing.T) {
 		if got := slotsPicture(rec)[0].Image.(plot.Slots).Finding; got != busiest+c.want {
 			t.Errorf("%v: got %q, want %q", c.slots, got, busiest+c.want)
 		}
-		rec.Nodes[0].RangesStart, rec.Nodes[1].RangesStart = []results.SlotRange{{0, 5}}, []results.SlotRange{{6, 7}}
-		if got := slotsPicture(rec)[0].Image.(plot.Slots).Finding; strings.Contains(got, "Cause") {
-			t.Errorf("%v: %q blames a slot that has moved", c.slots, got)
+		// All slots of b move to a node that joins.
+		rec.Nodes = append(rec.Nodes, results.Node{Addr: "c", Joined: true, Ops: ops, Ranges: rec.Nodes[1].Ranges})
+		rec.Nodes[0].RangesStart = rec.Nodes[0].Ranges
+		rec.Nodes[1] = results.Node{Addr: "b", RangesStart: rec.Nodes[1].Ranges}
+		want := "Before the moves, t" + busiest[1:] + c.want
+		if got := slotsPicture(rec)[0].Image.(plot.Slots).Finding; got != want {
+			t.Errorf("%v: got %q, want %q", c.slots, got, want)
 		}
 	}
 }

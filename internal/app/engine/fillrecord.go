@@ -150,7 +150,8 @@ func keepOwnCPU(rec *results.Record, seconds float64) {
 // fillSlots records how keys and requests were spread over the slots and the nodes.
 func (e *engine) fillSlots(m *measurement) {
 	rec := e.rec
-	rec.Skew = e.metrics.Skew(&m.Measurement, rec.Nodes, rec.Replicas, e.keyspace(m))
+	e.usedKeys = e.keyspace(m)
+	rec.Skew = e.metrics.Skew(&m.Measurement, rec.Nodes, e.usedKeys)
 	rec.Skew.Threads = m.threadSkew
 	touched := append(e.timeline.Touched(), events.ObservedSlots(rec.Migrations...)...)
 	if e.Hooks.Mover != nil { // a balancer keeps its lock there, and sends its probes there
@@ -181,6 +182,7 @@ func (e *engine) accounts() *results.Accounts {
 // fillOwners records who owns the slots at the end of the run.
 func (e *engine) fillOwners(t *slot.Topology) {
 	e.rec.Nodes = metrics.WithOwners(e.rec.Nodes, t)
+	e.rec.Skew.OpsAfter = metrics.SkewAfter(&e.rec.Skew, t, e.usedKeys)
 	for i := range e.rec.Skew.HottestSlot {
 		hot := &e.rec.Skew.HottestSlot[i]
 		if hot.Slot >= int(t.Count()) {

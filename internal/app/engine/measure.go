@@ -144,7 +144,6 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement, parts []p
 	// the statistics include them.
 	if topology, err := e.Cluster.Topology(asking); err == nil {
 		e.rec.Nodes = metrics.WithJoined(e.rec.Nodes, topology)
-		m.Topology = topology
 	}
 	m.After.Overhead = e.overhead(m)
 	if m.AfterErr = m.After.ReadNodes(asking, e.target); m.AfterErr == nil {

@@ -58,7 +58,8 @@ type engine struct {
 	driver      request.Driver
 	coordinator *distributed.Coordinator // nil: this process sends the load
 	streamMaker *streamspec.Maker
-	sets        int // number of sets of streams that were made; see streamspec.Spec.Set
+	usedKeys    int64 // number of keys that the measured requests used
+	sets        int   // number of sets of streams that were made; see streamspec.Spec.Set
 
 	ledger       *consistency.Ledger
 	ledgerOrigin int64            // the start of the measurement in the ledger's time

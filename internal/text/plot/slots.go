@@ -31,6 +31,7 @@ type Slots struct {
 	OwnersBefore []int
 
 	Nodes   []SlotOwner
+	Joined  int    // how many of the last Nodes got their slots only by the migration, and so have no bar
 	Fullest int    // the index of the node that is highlighted
 	Cause   string // of its load, in a few words; only a terminal shows it, instead of Finding
 	// Planned says that the nodes have Before and Fair. Otherwise they are compared with their mean.
@@ -72,7 +73,7 @@ func (c Slots) fair(n SlotOwner) float64 {
 	if c.Planned {
 		return n.Fair
 	}
-	return c.nodesLoad() / float64(len(c.Nodes))
+	return c.nodesLoad() / float64(len(c.Nodes)-c.Joined)
 }
 
 // leftOut stands for the nodes between the extremes in the result of Slots.listed.
@@ -81,7 +82,7 @@ const leftOut = -1
 // listed returns the indices of the nodes that get a bar. If all fit into maxRows, they
 // keep their order. Otherwise extremeRows rows hold the fullest, leftOut, and the emptiest.
 func (c Slots) listed(maxRows, extremeRows int) []int {
-	order := make([]int, len(c.Nodes))
+	order := make([]int, len(c.Nodes)-c.Joined)
 	for i := range order {
 		order[i] = i
 	}
@@ -103,7 +104,7 @@ func (c Slots) listed(maxRows, extremeRows int) []int {
 
 // leftOutText describes the row leftOut among the listed rows.
 func (c Slots) leftOutText(listed []int) string {
-	return "… " + human.Count(len(c.Nodes)-len(listed)+1) + " nodes in between"
+	return "… " + human.Count(len(c.Nodes)-c.Joined-len(listed)+1) + " nodes in between"
 }
 
 // slotColumn is a run of neighbouring slots that share one column of the picture.

@@ -118,10 +118,10 @@ func (d *slotsDrawing) bands(owners, before []int) (bands []band) {
 }
 
 // backdrop shades every second band behind the slots, and highlights those of the fullest
-// node. For a plan, these are the bands before it.
+// node. If slots move, these are the bands before that.
 func (d *slotsDrawing) backdrop() {
 	owners := d.Owners
-	if d.Planned && d.OwnersBefore != nil {
+	if d.OwnersBefore != nil {
 		owners = d.OwnersBefore
 	}
 	for i, b := range d.bands(owners, nil) {

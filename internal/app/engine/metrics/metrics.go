@@ -13,7 +13,6 @@ import (
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/load/request"
-	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/workloads"
@@ -55,7 +54,6 @@ type Measurement struct {
 	Before, After Snapshot
 	AfterErr      error               // set if a node did not answer
 	Standby       []targets.NodeStats // statistics of the replicas before the load
-	Topology      *slot.Topology      // the owners of the slots at the end; nil: unknown
 	Unloaded      []targets.NodeStats // statistics of the nodes before the preload, with the run's locks
 	DriverNodes   []string            // addresses of the nodes, in the order in which the driver numbers them
 }

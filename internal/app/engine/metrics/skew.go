@@ -9,46 +9,61 @@ import (
 	"slotbench/results"
 )
 
-// Skew returns how evenly keys and operations were spread over nodes and
-// slots. keyspace is the number of keys that the requests use.
-func (r Run) Skew(m *Measurement, nodes []results.Node, replicas []results.Replica, keyspace int64) (s results.Skew) {
-	s.Slots, s.SlotsUsed = m.Result.Slots, m.Result.SlotsUsed
+// Skew returns how evenly keys and requests were spread over nodes and slots. It lays the
+// requests on the slot map of the start, so it does not matter which server answered, or when
+// slots moved. keyspace is the number of keys that the requests use.
+func (r Run) Skew(m *Measurement, nodes []results.Node, keyspace int64) (s results.Skew) {
+	s.Method = results.SkewOfSlotMap
+	s.Slots = m.Result.Slots
+	s.SlotsUsed = m.Result.SlotsUsed
 	s.HottestSlot = m.Result.HottestSlots
 	s.HottestTags = m.Result.HottestTags
 	s.TagsOneIn = m.Result.TagsOneIn
 	s.TagSamples = m.Result.TagSamples
-	var owned, ownedAtEnd []int
-	var ops, keys []float64
-	var totalOps, totalKeys int64
-	for i, node := range nodes {
-		totalOps += node.Ops
-		if p := r.predecessor(m.Topology, i); p != i {
-			ops[p] += float64(node.Ops)
-			ownedAtEnd[p] += node.Slots
-			continue
-		}
-		owned = append(owned, node.SlotsStart)
-		ownedAtEnd = append(ownedAtEnd, node.Slots)
-		ops = append(ops, float64(node.Ops))
-		keys = append(keys, float64(max(0, node.KeysStart)))
-		totalKeys += max(0, node.KeysStart)
-	}
-	for _, replica := range replicas { // replicas serve reads of their primaries' slots
-		totalOps += replica.Ops
-		primary := slices.IndexFunc(r.Target.Topology.Nodes, func(n slot.Node) bool { return n.Addr() == replica.Of })
-		ops[primary] += float64(replica.Ops)
-	}
-	s.Keys = nodeSkew(rebalance.SkewOfNodes(keys, owned, totalKeys), totalKeys)
-	draws := requestDraws(keyspace, totalOps)
-	opsSkew := rebalance.SkewOfNodes(ops, owned, draws)
-	if atEnd := rebalance.SkewOfNodes(ops, ownedAtEnd, draws); atEnd.BandHigh > opsSkew.BandHigh { // migrated slots are no hot keys
-		atEnd.BandLow = min(atEnd.BandLow, opsSkew.BandLow)
-		opsSkew = atEnd
-	}
-	s.Ops = nodeSkew(opsSkew, totalOps)
-	s.Reading = "operations by node: " + opsSkew.Reading
+	start := r.Target.Topology
+	keys := lists.Map(nodes[:len(start.Nodes)], func(n results.Node) int64 { return max(0, n.KeysStart) })
+	s.Keys = nodeSkew(skewOfPrimaries(start, keys, lists.Sum(keys)), lists.Sum(keys))
+	ops, total := opsSkew(start, s.Slots, keyspace)
+	s.Ops = nodeSkew(ops, total)
+	s.Reading = "operations by node: " + ops.Reading
 	s.Statistics = slotStatistics(m.Result.Slots, keyspace)
 	return s
+}
+
+// SkewAfter returns the skew of the same requests on the slot map at the end of the run. It
+// returns nil if some of them have no node there.
+func SkewAfter(s *results.Skew, end *slot.Topology, keyspace int64) *results.NodeSkew {
+	ops, total := opsSkew(end, s.Slots, keyspace)
+	if total == 0 || total < s.Ops.Total {
+		return nil
+	}
+	return new(nodeSkew(ops, total))
+}
+
+// opsSkew lays requests on the owners of their slots. total counts those that have one.
+func opsSkew(t *slot.Topology, bySlot []int64, keyspace int64) (_ rebalance.NodeSkew, total int64) {
+	byNode := make([]int64, len(t.Nodes))
+	for s, ops := range bySlot {
+		if owner := t.Owner(slot.Slot(s)); owner != slot.NoOwner {
+			byNode[owner] += ops
+			total += ops
+		}
+	}
+	return skewOfPrimaries(t, byNode, requestDraws(keyspace, total)), total
+}
+
+// skewOfPrimaries compares the loads of the primaries, also of those without slots. A node
+// that has failed, left or become a replica is none.
+func skewOfPrimaries(t *slot.Topology, byNode []int64, draws int64) rebalance.NodeSkew {
+	var loads []float64
+	var owned []int
+	for i, node := range t.Nodes {
+		if !node.Away {
+			loads = append(loads, float64(byNode[i]))
+			owned = append(owned, t.Slots(i))
+		}
+	}
+	return rebalance.SkewOfNodes(loads, owned, draws)
 }
 
 // requestDraws returns the number of independent draws that vary as much as requests to
@@ -60,37 +75,6 @@ func requestDraws(keys, requests int64) int64 {
 	}
 	n := float64(requests)
 	return rebalance.EffectiveDraws(n, n+n*(n-1)/float64(keys))
-}
-
-// predecessor returns the node that was replaced by the given one, which joined
-// during the run. A node counts as replaced if it previously owned all of the
-// newcomer's slots and now owns none. If there is no such node, predecessor
-// returns the given node.
-func (r Run) predecessor(end *slot.Topology, node int) int {
-	if node < len(r.Target.Topology.Nodes) {
-		return node
-	}
-	if !r.Target.IsCluster() {
-		return 0 // behind Sentinels there is only one primary at a time
-	}
-	if end == nil {
-		return node
-	}
-	before := slot.NoOwner
-	for s := range int(r.Target.Topology.Count()) {
-		owner := r.Target.Topology.Owner(slot.Slot(s))
-		switch {
-		case end.Owner(slot.Slot(s)) != node || owner == before:
-		case before != slot.NoOwner || owner == slot.NoOwner:
-			return node
-		default:
-			before = owner
-		}
-	}
-	if before == slot.NoOwner || end.Slots(before) > 0 {
-		return node
-	}
-	return before
 }
 
 func nodeSkew(s rebalance.NodeSkew, total int64) results.NodeSkew {

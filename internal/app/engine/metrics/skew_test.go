@@ -25,57 +25,39 @@ func TestTopShare(t *testing.T) {
 	}
 }
 
-// TestAPromotedReplicaIsTheSameShard checks that a promoted replica is counted
-// together with its old primary. Skew compares shards, and the two belong to
-// the same shard.
-func TestAPromotedReplicaIsTheSameShard(t *testing.T) {
-	move := func(end *slot.Topology, from, to, slots int) {
-		for s := 0; slots > 0; s++ {
-			if end.Owner(slot.Slot(s)) == from {
-				end.SetOwner(slot.Slot(s), to)
-				slots--
-			}
-		}
+// TestSkewIsThatOfOneSlotMap has 60, 30 and 30 requests in a slot of each of three nodes.
+// The replies of the nodes play no part.
+func TestSkewIsThatOfOneSlotMap(t *testing.T) {
+	const first, second, third = 0, 8000, 16000
+	r := runOn(3, targetstate.ModeCluster)
+	m := &Measurement{Result: results.Result{Slots: make([]int64, slot.DefaultCount)}}
+	m.Result.Slots[first], m.Result.Slots[second], m.Result.Slots[third] = 60, 30, 30
+	nodes := []results.Node{{KeysStart: 10}, {KeysStart: 10, Ops: 70}, {KeysStart: 10}, {Joined: true, Ops: 50}}
+	s := r.Skew(m, nodes, 1000)
+	if s.Ops.MaxOverMean != 1.5 || s.Ops.Nodes != 3 || s.Ops.Total != 120 || s.Keys.MaxOverMean != 1 {
+		t.Errorf("operations %+v, keys %+v; want 1.5 and 1", s.Ops, s.Keys)
 	}
 	for name, c := range map[string]struct {
-		mode  string
-		moves [][3]int // each move has a source, a destination and a number of slots
-		want  int      // the node that node 3 replaced
+		owners [3]int // of the three slots
+		away   int
+		want   float64 // 0: unknown
 	}{
-		"failed over":                    {targetstate.ModeCluster, [][3]int{{1, 3, 5461}}, 1},
-		"failed over after a migration":  {targetstate.ModeCluster, [][3]int{{1, 2, 300}, {1, 3, 5161}}, 1},
-		"added, with slots of one node":  {targetstate.ModeCluster, [][3]int{{1, 3, 100}}, 3},
-		"added, with slots of two nodes": {targetstate.ModeCluster, [][3]int{{1, 3, 5461}, {0, 3, 1}}, 3},
-		"added, without slots":           {targetstate.ModeCluster, nil, 3},
-		"appointed by Sentinels":         {"standalone", nil, 0},
+		"nothing moved":       {[3]int{0, 1, 2}, 3, 1.5},
+		"a node was emptied":  {[3]int{0, 0, 2}, 3, 2.25},
+		"a replica took over": {[3]int{3, 1, 2}, 0, 1.5},
+		"a node was added":    {[3]int{0, 1, 3}, -1, 2},
+		"a node is down":      {[3]int{0, 1, slot.NoOwner}, 2, 0},
 	} {
-		r := runOn(3, c.mode)
-		topology := slot.NewTopology(r.Target.Topology.Count(), append(r.Target.Topology.Nodes[:3:3], slot.Node{Host: "h", Port: 1}))
-		for s := range int(topology.Count()) {
-			topology.SetOwner(slot.Slot(s), r.Target.Topology.Owner(slot.Slot(s)))
+		end := slot.NewTopology(slot.DefaultCount, make([]slot.Node, 4))
+		for i, at := range []slot.Slot{first, second, third} {
+			end.SetOwner(at, c.owners[i])
 		}
-		for _, m := range c.moves {
-			slots := m[2]
-			if all := topology.Slots(m[0]); slots > all || slots > 5000 && all-slots < 5 {
-				slots = all // all slots of the node, since nodes do not own exactly the same number
-			}
-			move(topology, m[0], m[1], slots)
+		if c.away >= 0 {
+			end.Nodes[c.away].Away = true
 		}
-		if got := r.predecessor(topology, 3); got != c.want {
-			t.Errorf("%s: node 3 took the place of %d, want %d", name, got, c.want)
+		if got := SkewAfter(&s, end, 1000); (got == nil) != (c.want == 0) || (got != nil && got.MaxOverMean != c.want) {
+			t.Errorf("%s: %+v, want %g", name, got, c.want)
 		}
-		if got := r.predecessor(topology, 1); got != 1 {
-			t.Errorf("%s: the predecessor of node 1 is %d, want node 1 itself", name, got)
-		}
-	}
-}
-
-func TestSkewAfterSentinelsReplacedTheServer(t *testing.T) {
-	r := runOn(1, "standalone")
-	nodes := []results.Node{{Ops: 70, SlotsStart: int(r.Target.Topology.Count()), KeysStart: 10}, {Joined: true, Ops: 30}}
-	skew := r.Skew(&Measurement{}, nodes, nil, 2000)
-	if ops := skew.Ops; ops.Nodes != 1 || ops.Total != 100 || ops.MaxOverMean != 1 || skew.Keys.Nodes != 1 {
-		t.Errorf("operations %+v, keys %+v; want a single shard with 100 operations", ops, skew.Keys)
 	}
 }
 
@@ -90,7 +72,7 @@ func runOn(nodes int, mode string) Run {
 }
 
 // TestOnlyAHotNodeIsUneven sends uniform requests to hashed keys, in runs of 300 to 38,400
-// requests. In every fourth run, slots migrate halfway through.
+// requests.
 func TestOnlyAHotNodeIsUneven(t *testing.T) {
 	const runs = 200
 	uneven := func(hotShare float64) (found int) {
@@ -99,25 +81,15 @@ func TestOnlyAHotNodeIsUneven(t *testing.T) {
 			nodes := make([]results.Node, 3+random.IntN(6))
 			r := runOn(len(nodes), targetstate.ModeCluster)
 			keys, requests := 1000<<random.IntN(8), 300<<random.IntN(8)
-			moved := 0
-			if seed%4 == 0 {
-				moved = 500 // from the first node to the second
-			}
-			for i := range nodes {
-				nodes[i].SlotsStart = r.Target.Topology.Slots(i)
-				nodes[i].Slots = nodes[i].SlotsStart
-			}
-			nodes[0].Slots -= moved
-			nodes[1].Slots += moved
-			for i := range requests {
+			m := &Measurement{Result: results.Result{Slots: make([]int64, slot.DefaultCount)}}
+			for range requests {
 				s := rand.NewPCG(uint64(seed), uint64(random.IntN(keys))).Uint64() % uint64(slot.DefaultCount)
-				owner := r.Target.Topology.Owner(slot.Slot(s))
-				if (int(s) < moved && i > requests/2) || random.Float64() < hotShare {
-					owner = 1
+				if random.Float64() < hotShare {
+					s = 0
 				}
-				nodes[owner].Ops++
+				m.Result.Slots[s]++
 			}
-			if ops := r.Skew(&Measurement{}, nodes, nil, int64(keys)).Ops; ops.MaxOverMean > ops.BandHigh {
+			if ops := r.Skew(m, nodes, int64(keys)).Ops; ops.MaxOverMean > ops.BandHigh {
 				found++
 			}
 		}

@@ -1,0 +1,76 @@
+package assess
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/gate"
+	"slotbench/results"
+)
+
+func skew(name, title, things string, outdated func(*results.Record) string, of func(*results.Skew) *results.NodeSkew) *Metric {
+	return &Metric{
+		Name: name, Title: title, Unit: gate.Ratio, Hidden: true, Synonyms: []string{"imbalance", "slot-skew"},
+		Help:     things + " of the node with the most, over the mean",
+		whyNone:  because("it needs several nodes with " + things),
+		outdated: outdated,
+		value: func(r *results.Record) (float64, bool) {
+			s := cmp.Or(of(&r.Skew), &results.NodeSkew{})
+			return s.MaxOverMean, s.Nodes > 1 && s.MaxOverMean > 0
+		},
+	}
+}
+
+func skewAfter() *Metric {
+	m := skew("skew.after", "slot skew afterwards", "operations", blendedOps, func(s *results.Skew) *results.NodeSkew { return s.OpsAfter })
+	m.Help = "skew with the slots' owners at the end"
+	m.whyNone = because("it needs several nodes, and the owners of the slots at the end")
+	m.Synonyms = nil
+	return m
+}
+
+// blendedOps is Metric.outdated for operations. Older versions counted the replies of each node.
+func blendedOps(r *results.Record) string {
+	hadOutage := slices.ContainsFunc(r.Events, func(e results.Event) bool { return e.Outage != nil })
+	if r.Skew.Method == "" && (len(r.Migrations) > 0 || hadOutage) {
+		return "an older loadgen blended the skews before and after a migration or an outage"
+	}
+	return blendedKeys(r)
+}
+
+// blendedKeys is Metric.outdated for keys.
+func blendedKeys(r *results.Record) string {
+	switch {
+	case r.Skew.Method != "":
+	case r.NodesAtStart() < len(r.Nodes):
+		return "an older loadgen blended the skews before and after a node joined"
+	case slices.ContainsFunc(r.Notices, func(n results.Notice) bool { return n.Code == "trace_altered" && n.Subject == "databases" }):
+		return "an older loadgen moved the keys of further databases to other slots"
+	}
+	return ""
+}
+
+// keyShift returns what a run's prefix did to the slots of its keys. Equal values put equal
+// keys into the same slot, and 0 leaves them where they were.
+func keyShift(r *results.Record) uint16 { return slot.CRC16([]byte(r.Config.KeyPrefix)) }
+
+// skewsDiffer is MethodsDiffer for a skew.
+func (m *Metric) skewsDiffer(a, b *results.Record) string {
+	if x, y := m.outdated(a), m.outdated(b); (x == "") != (y == "") {
+		return x + y
+	}
+	if keyShift(a) != keyShift(b) {
+		return fmt.Sprintf("key prefixes that put the keys into different slots (%q and %q)", a.Config.KeyPrefix, b.Config.KeyPrefix)
+	}
+	return ""
+}
+
+// OutdatedSkew says why today's version would give a stored run another slot skew, or returns "".
+func OutdatedSkew(r *results.Record) string {
+	if r.Skew.Method == "" && keyShift(r) != 0 {
+		return "the run's prefix moved keys without a hash tag to other slots"
+	}
+	return blendedOps(r)
+}
