@@ -254,6 +254,21 @@ func Redacted(text string) string {
 	return scheme + "://" + hosts + path
 }
 
+// RedactedWords applies Redacted to the URLs of a command line, also to those that follow "--flag=".
+func RedactedWords(words []string) (redacted []string) {
+	for _, word := range words {
+		flag, value := "", word
+		if name, rest, found := strings.Cut(word, "="); found && strings.HasPrefix(word, "--") {
+			flag, value = name+"=", rest
+		}
+		if strings.Contains(value, "://") {
+			value = Redacted(value)
+		}
+		redacted = append(redacted, flag+value)
+	}
+	return redacted
+}
+
 // At returns the URL of another server of the same cluster, at host:port. It keeps
 // TLS and the database, and has no user or password.
 func (u URL) At(addr string) string {

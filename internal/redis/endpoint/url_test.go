@@ -129,3 +129,10 @@ func TestExplainTLS(t *testing.T) {
 		t.Errorf("plaintext server: got error %v, want io.EOF", err)
 	}
 }
+
+func TestACommandLineKeepsAllButItsSecrets(t *testing.T) {
+	words := RedactedWords([]string{"copy", "--match", "*@example.com", "a=b.rdb", "--topology=redis://:sesame@old:6379", "redis://u:sesame@new:6379"})
+	if got, want := strings.Join(words, " "), "copy --match *@example.com a=b.rdb --topology=redis://old:6379 redis://new:6379"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

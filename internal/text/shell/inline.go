@@ -9,6 +9,9 @@ var inlineCommand = regexp.MustCompile(`(?:: |\(|"|as in )(` +
 	`(?:loadgen|(?:` + PackagePrefix + `)?analyze) (?:-|\w+://|(?:` + subcommands + `)\b)` +
 	`(?:'[^']*'|[,.:]\S|[^',.:;()"])*|(?:redis|valkey)-cli -.*)`)
 
+// markedCommand matches a command line between backticks, as its first group.
+var markedCommand = regexp.MustCompile("(`\\S*(?:loadgen|analyze) [^`]*`)")
+
 // quotedArgument matches an argument in single quotes with its flag, as its first group.
 var quotedArgument = regexp.MustCompile(`[ (]((?:--[\w-]+ )?'[^']*')(?:\W|$)`)
 
@@ -19,7 +22,7 @@ const subcommands = `run|versus|sweep|capacity|migrate|replay|workloads|report|c
 // InlineCommands returns the start and end offsets of the command lines and quoted
 // arguments that a text suggests. A line break within one would make it fail when it is pasted.
 func InlineCommands(text string) (spans [][2]int) {
-	for _, pattern := range []*regexp.Regexp{inlineCommand, quotedArgument} {
+	for _, pattern := range []*regexp.Regexp{inlineCommand, markedCommand, quotedArgument} {
 		for _, match := range pattern.FindAllStringSubmatchIndex(text, -1) {
 			spans = append(spans, [2]int{match[2], match[3]})
 		}

@@ -1,0 +1,57 @@
+package shell
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"slotbench/internal/base/lists"
+)
+
+// Line is a command line as the user has typed it, without secrets.
+type Line []string
+
+// WithFiles returns the line with some files in place of some arguments, or "" if it lacks one of those.
+func (l Line) WithFiles(args, files []string) string {
+	return l.replace(args, cmp.Or(patternOf(files), strings.Join(lists.Map(files, Word), " ")))
+}
+
+// WithPattern is like WithFiles for an argument that the program expands itself, and that may be a list such as {a,b}.
+func (l Line) WithPattern(arg string, files []string) string {
+	return l.replace([]string{arg}, Word(cmp.Or(patternOf(files), "{"+strings.Join(files, ",")+"}")))
+}
+
+func (l Line) replace(args []string, text string) string {
+	words := lists.Map(l, Word)
+	for i, word := range slices.Backward(l) { // a folder may have the name of the command
+		if at := slices.Index(args, word); at >= 0 {
+			words = slices.Delete(words, i, i+1)
+			if args = slices.Concat(args[:at], args[at+1:]); len(args) == 0 {
+				return strings.Join(slices.Insert(words, i, text), " ")
+			}
+		}
+	}
+	return ""
+}
+
+// patternOf returns a pattern that matches just these files, of which there may be hundreds, or "". It needs no quotes.
+func patternOf(files []string) string {
+	prefix, suffix := files[0], files[0]
+	for _, path := range files {
+		for !strings.HasPrefix(path, prefix) {
+			prefix = prefix[:len(prefix)-1]
+		}
+		for !strings.HasSuffix(path, suffix) {
+			suffix = suffix[1:]
+		}
+	}
+	pattern := prefix + "*" + suffix
+	if len(files) == 1 {
+		pattern = prefix
+	}
+	if matches, _ := filepath.Glob(pattern); !slices.Equal(matches, slices.Sorted(slices.Values(files))) || Word(prefix+suffix) != prefix+suffix {
+		return ""
+	}
+	return pattern
+}
