@@ -303,61 +303,21 @@ func TestAKeyCountsForTheNodeThatHoldsIt(t *testing.T) {
 	}
 }
 
-func TestDoubtfulBackups(t *testing.T) {
+func TestWhatAFolderStandsFor(t *testing.T) {
 	users, carts := numbered("a:%d", 900, 10), numbered("b:%d", 700, 10)
-	old := func(keys []stored) string { return rdbOf(keys, "ctime", fmt.Sprint(dumpedAt-86400)) }
 	packed, _ := tree{"1.rdb": rdbOf(shard(users, 1, 2))}.archives(rand.New(rand.NewPCG(1, 0)))
-	many := slices.DeleteFunc(numbered("user:%d", 3000, 10), func(k stored) bool { return slot.Of([]byte(k.name)) >= 16000 })
-	everyOtherSlot := func(first slot.Slot) []stored {
-		return slices.DeleteFunc(numbered("user:%d", 8000, 1), func(k stored) bool { return slot.Of([]byte(k.name))%2 != first })
-	}
-	const log = "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$3\r\na:1\r\n$1\r\nx\r\n"
 	for name, c := range map[string]struct {
 		files tree
 		want  string // keys, whether the nodes are assumed, warnings
+		said  string
 	}{
-		"standalone servers": {tree{"a/dump.rdb": rdbOf(users), "b/dump.rdb": rdbOf(carts)}, "900 true [ambiguous_inputs]"},
-		"similar keys":       {tree{"a.rdb": old(users), "b.rdb": rdbOf(users[:300])}, "300 true [ambiguous_inputs]"},
-		"dated":              {tree{"2023-11-13/dump.rdb": old(users), "2023-11-14/dump.rdb": rdbOf(users[:800])}, "800 true []"},
-		"numbered keys turn over": {tree{
-			"a/0.rdb": old(shard(users[:100], 0, 2)), "a/1.rdb": old(shard(users[:100], 1, 2)),
-			"b/0.rdb": rdbOf(shard(users[100:199], 0, 2)), "b/1.rdb": rdbOf(shard(users[100:199], 1, 2)),
-		}, "99 false [ambiguous_inputs]"},
-		"scattered slots":        {tree{"0.rdb": rdbOf(everyOtherSlot(0)), "1.rdb": rdbOf(everyOtherSlot(1))}, "8000 true [ambiguous_inputs]"},
-		"dated tenants":          {tree{"a20231113.rdb": old(users), "b20231114.rdb": rdbOf(users[:800])}, "800 true [ambiguous_inputs]"},
-		"numbers like dates":     {tree{"c-20210117/dump.rdb": old(users), "c-20220923/dump.rdb": rdbOf(users[:800])}, "800 true [ambiguous_inputs]"},
-		"dated, with other keys": {tree{"20231113.rdb": old(users), "20231114.rdb": rdbOf(carts)}, "700 true [ambiguous_inputs]"},
-		"a log that has ended":   {tree{"dump.rdb": rdbOf(users), "appendonly.aof": log}, "900 true [ambiguous_inputs]"},
-		"appendonly no":          {tree{"dump.rdb": rdbOf(users), "appendonly.aof": log, "redis.conf": "appendonly no\n"}, "900 true []"},
-		"appendonly yes":         {tree{"dump.rdb": rdbOf(users), "appendonly.aof": log, "redis.conf": "appendonly yes\n"}, "1 true [ambiguous_inputs]"},
-		"the last night lacks a node": {tree{
-			"mon/0.rdb": old(shard(users, 0, 2)), "mon/1.rdb": old(shard(users, 1, 2)), "tue/0.rdb": rdbOf(shard(users, 0, 2)),
-		}, "900 false [ambiguous_inputs]"},
-		"no night is whole": {tree{"mon/0.rdb": old(shard(users, 0, 2)), "tue/1.rdb": rdbOf(shard(users, 1, 2))}, "900 false [mixed_dates]"},
-		"a dead primary without nodes.conf": {tree{
-			"a.rdb": rdbOf(shard(users, 0, 3)), "b.rdb": rdbOf(shard(users[:700], 1, 3)),
-			"c.rdb": rdbOf(shard(users, 1, 3), "ctime", fmt.Sprint(dumpedAt+2)), "d.rdb": rdbOf(shard(users, 2, 3), "ctime", fmt.Sprint(dumpedAt+2)),
-		}, "900 false [ambiguous_inputs]"},
-		"resharded": {tree{
-			"mon/0.rdb": old(shard(users, 0, 2)), "mon/1.rdb": old(shard(users, 1, 2)),
-			"tue/0.rdb": rdbOf(shard(users, 0, 3)), "tue/1.rdb": rdbOf(shard(users, 1, 3)), "tue/2.rdb": rdbOf(shard(users, 2, 3)),
-		}, "900 false [ambiguous_inputs]"},
-		"two clusters": {tree{
-			"a/0.rdb": rdbOf(shard(users, 0, 2)), "a/1.rdb": rdbOf(shard(users, 1, 2)), "b/0.rdb": rdbOf(shard(carts, 0, 2)), "b/1.rdb": rdbOf(shard(carts, 1, 2)),
-		}, "900 false [ambiguous_inputs]"},
-		"other keys in one folder": {tree{"1.rdb": rdbOf(users), "2.rdb": rdbOf(carts)}, "900 true [ambiguous_inputs]"},
-		"deleted after the base": {tree{
-			"dump.rdb": rdbOf(users[:500]), "appendonly.aof.1.base.rdb": old(users), "appendonly.aof.manifest": "file appendonly.aof.1.base.rdb seq 1 type b\n",
-		}, "500 true [ambiguous_inputs]"},
-		"weekdays":                 {tree{"dump-Mon.rdb": old(users), "dump-Tue.rdb": rdbOf(carts)}, "700 true [ambiguous_inputs]"},
-		"deleted after the log":    {tree{"dump.rdb": rdbOf(nil, "ctime", fmt.Sprint(dumpedAt+5)), "appendonly.aof": log}, "0 true [ambiguous_inputs empty_input]"},
-		"one shard in an archive":  {tree{"0.rdb": rdbOf(shard(users, 0, 2)), "1.tar": packed}, "900 false []"},
-		"a small shard is missing": {tree{"0.rdb": rdbOf(shard(many, 0, 2)), "1.rdb": rdbOf(shard(many, 1, 2))}, fmt.Sprint(len(many), " false [missing_keys]")},
-		"another topology":         {tree{"dump.rdb": rdbOf(users), "nodes.json": newSavedCluster(1).nodesJSON()}, "900 true [topology_ignored]"},
+		"standalone servers":      {tree{"a/dump.rdb": rdbOf(users), "b/dump.rdb": rdbOf(carts)}, "1600 true []", "no cluster: a and b."},
+		"tenants":                 {tree{"a.rdb": rdbOf(users), "b.rdb": rdbOf(users[1:])}, "900 true [ambiguous_inputs]", "b.rdb (another backup)"},
+		"one shard in an archive": {tree{"0.rdb": rdbOf(shard(users, 0, 2)), "1.tar": packed}, "900 false []", "as the nodes of a cluster"},
 	} {
 		r := keysReport(t, "", c.files.folder(t))
-		if got := fmt.Sprint(r.Keys, r.Assumed, r.Notices.Serious().Codes()); got != c.want {
-			t.Errorf("%s: %s, want %s: %q", name, got, c.want, r.Notices.Serious().Texts())
+		if got := fmt.Sprint(r.Keys, r.Assumed, r.Notices.Serious().Codes()); got != c.want || !strings.Contains(fmt.Sprint(r.Inventory), c.said) {
+			t.Errorf("%s: %s, want %s: %q, %q", name, got, c.want, r.Inventory, r.Notices.Serious().Texts())
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -38,7 +39,8 @@ const diffExamples = `  # what grew between two RDB files?
 
 const diffLong = `diff compares two keyspaces of one system: how much it grew, and which key
 patterns, nodes and single keys did. OLD and NEW are each one INPUT of analyze
-keys, but no log, or a folder or a quoted pattern for several nodes.
+keys, but no log. For several nodes, give a folder, a quoted pattern, or a quoted
+list such as '{a.rdb,b.rdb}'.
 
 Both are grouped by the same key patterns. A change counts only if it exceeds
 the error of both readings, so an unchanged server has none.
@@ -79,6 +81,7 @@ func newDiff(p *program) *cobra.Command {
 			if err := o.validate(cmd, args); err != nil {
 				return err
 			}
+			p.patterns = map[string]string{inputsKey(o.inputs[0]): args[0], inputsKey(o.inputs[1]): args[1]}
 			return p.diff(cmd.Context(), o)
 		},
 	}
@@ -125,10 +128,13 @@ func (o *diffOptions) validate(cmd *cobra.Command, args []string) error {
 	return f.err()
 }
 
-// expand returns the files that match a pattern. It returns the name itself if that
+// expand returns the files that match a pattern, or those of a list such as {a.rdb,b.rdb}. It returns the name itself if that
 // is an input, or if nothing matches.
 func expand(name string) []string {
 	if _, err := os.Stat(name); err != nil && !keyset.IsLive(name) {
+		if strings.HasPrefix(name, "{") && strings.HasSuffix(name, "}") {
+			return strings.Split(name[1:len(name)-1], ",")
+		}
 		if files, _ := filepath.Glob(name); len(files) > 0 { // reading reports a bad pattern as a missing file
 			return files
 		}
@@ -138,7 +144,6 @@ func expand(name string) []string {
 
 // diff reads both keysets, and prints what has changed.
 func (p *program) diff(ctx context.Context, o *diffOptions) error {
-	p.command = "" // each side is one argument, so no list of files can replace it
 	if o.nodes > 0 {
 		o.reading.slotOwners = slot.Even(slot.DefaultCount, make([]slot.Node, o.nodes))
 	}

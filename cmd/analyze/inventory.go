@@ -25,6 +25,8 @@ func (all inventories) close() {
 	}
 }
 
+func inputsKey(inputs []string) string { return fmt.Sprintf("%q", inputs) }
+
 // inventoryOf returns what the inputs stand for.
 func (p *program) inventoryOf(ctx context.Context, o *readingOptions, inputs []string) (*inventory.Inventory, error) {
 	inputs, err := p.expandRecordings(inputs, (*recording.Recording).Inputs)
@@ -32,13 +34,13 @@ func (p *program) inventoryOf(ctx context.Context, o *readingOptions, inputs []s
 		return nil, err
 	}
 	return p.takeInventory(ctx, inputs, inventory.Options{
-		Command: p.command, Traffic: o.traffic || o.byOps, Literal: o.format().Literal(), Complete: p.areRecorded(inputs), Threads: o.threads,
+		Traffic: o.traffic || o.byOps, Literal: o.format().Literal(), Complete: p.areRecorded(inputs), Threads: o.threads,
 		Stdin: interruptibleReader(ctx, p.stdin),
 	})
 }
 
 func (p *program) takeInventory(ctx context.Context, inputs []string, o inventory.Options) (*inventory.Inventory, error) {
-	key := fmt.Sprintf("%q %t", inputs, o.Traffic)
+	key := fmt.Sprint(inputsKey(inputs), o.Traffic)
 	if v := p.taken[key]; v != nil {
 		return v, nil
 	}
@@ -47,6 +49,10 @@ func (p *program) takeInventory(ctx context.Context, inputs []string, o inventor
 	})
 	defer watch.stop()
 	o.Progress = &watch.read
+	o.Command = p.commandLine.WithFiles
+	if pattern := p.patterns[inputsKey(inputs)]; pattern != "" {
+		o.Command = func(_, files []string) string { return p.commandLine.WithPattern(pattern, files) }
+	}
 	v, err := inventory.Take(ctx, inputs, o)
 	if errors.Is(err, errInterrupted) {
 		return nil, fmt.Errorf("%w before any key was counted", errInterrupted)

@@ -42,11 +42,13 @@ func main() {
 
 // program holds the standard streams, which all commands share.
 type program struct {
-	stdin   *os.File
-	stdout  io.Writer // data
-	stderr  io.Writer // messages
-	command string    // such as "analyze keys"
-	whole   bool      // reports are not fitted to the screen
+	stdin  *os.File
+	stdout io.Writer // data
+	stderr io.Writer // messages
+	whole  bool      // reports are not fitted to the screen
+
+	commandLine shell.Line        // nil if it cannot be repeated without a secret
+	patterns    map[string]string // the word of it that stands for some inputs, by inputsKey
 
 	taken     inventories
 	described []string      // what they say about the inputs, until a report or a message has shown it
@@ -115,7 +117,9 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	defer stop()
 	root := newRoot(p)
 	defer p.taken.close()
-	root.SetArgs(cli.SpellOutValues(root, cli.SpellOutHost(root, withDefaultCommand(root, args))))
+	args = cli.SpellOutValues(root, cli.SpellOutHost(root, withDefaultCommand(root, args)))
+	p.commandLine = endpoint.RedactedWords(append([]string{root.Name()}, args...))
+	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	err := root.ExecuteContext(ctx)
@@ -183,7 +187,9 @@ Without a command, analyze FILE and analyze redis://HOST:PORT mean analyze keys.
 			return misusef("unknown command %q%s (see analyze --help)", args[0], human.SuggestCommand(cmd.SuggestionsFor(args[0])))
 		},
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
-			p.command = cmd.CommandPath()
+			if cmd.Flags().Changed("secret") {
+				p.commandLine = nil
+			}
 			p.whole = wantsWhole(cmd.Flags())
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },

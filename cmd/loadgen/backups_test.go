@@ -5,7 +5,10 @@ package main
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -73,6 +76,19 @@ func TestCopyRefusesTwoBackups(t *testing.T) {
 	}
 	if keys := string(peer.Dial(t, target).Do("DBSIZE")); !strings.HasPrefix(keys, ":0") {
 		t.Errorf("the target has %q keys, want none", keys)
+	}
+	var copied []string
+	for _, command := range regexp.MustCompile("`\\S+ (copy [^`]*)`").FindAllStringSubmatch(p.stderr.String(), -1) {
+		words, err := exec.Command("/bin/sh", "-c", "echo "+command[1]).Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		other := peer.Start(t)
+		start(t, append(strings.Fields(strings.ReplaceAll(string(words), target, other)), "--log", filepath.Join(t.TempDir(), "copy.jsonl"))...).expectExit(0)
+		copied = append(copied, strings.TrimSpace(string(peer.Dial(t, other).Do("DBSIZE"))))
+	}
+	if slices.Sort(copied); !slices.Equal(copied, []string{":600", ":900"}) {
+		t.Errorf("the suggested commands copy %s keys, want each backup once: %s", copied, p.stderr.String())
 	}
 }
 

@@ -136,6 +136,7 @@ func (o *copyOptions) run(ctx context.Context, args []string, given func(string)
 	if err := o.check(given); err != nil {
 		return err
 	}
+	o.job.CommandLine = endpoint.RedactedWords(o.commandLine)
 	o.job.Watch = func() func() { return o.watch(ctx) }
 	summary, err := o.job.Run(ctx)
 	if summary == nil {

@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/app/keycopy/aofload"
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 )
 
 // replayFiles is what the arguments of a replay stand for.
@@ -22,7 +23,7 @@ type replayFiles struct {
 
 // suggestSavedNodes gives a local target as many nodes as the backup has.
 func (s *Setup) suggestSavedNodes() error {
-	files, err := s.runner.replayFiles(s.Replay.Files)
+	files, err := s.runner.replayFiles(s.Replay.Files, s.commandLine())
 	if err != nil {
 		return app.Usage(err)
 	}
@@ -38,7 +39,7 @@ func (s *Setup) findFiles(planned *engine.Replay) error {
 	if o.Recording {
 		return o.Check()
 	}
-	files, err := s.runner.replayFiles(o.Files)
+	files, err := s.runner.replayFiles(o.Files, s.commandLine())
 	if err != nil {
 		return err
 	}
@@ -49,7 +50,7 @@ func (s *Setup) findFiles(planned *engine.Replay) error {
 }
 
 // replayFiles takes the inventory once for all runs of a command.
-func (r *Runner) replayFiles(args []string) (files replayFiles, err error) {
+func (r *Runner) replayFiles(args []string, line shell.Line) (files replayFiles, err error) {
 	key := fmt.Sprintf("%q", args)
 	if known, ok := r.files.Load(key); ok {
 		return known.(replayFiles), nil
@@ -65,7 +66,7 @@ func (r *Runner) replayFiles(args []string) (files replayFiles, err error) {
 	}()
 	const quietFor = 2 * time.Second
 	defer time.AfterFunc(quietFor, func() { r.Progress.Say("looking through %s", strings.Join(args, " ")) }).Stop()
-	if files.Inventory, err = inventory.Take(ctx, args, inventory.Options{Traffic: true}); err != nil {
+	if files.Inventory, err = inventory.Take(ctx, args, inventory.Options{Traffic: true, Command: line.WithFiles}); err != nil {
 		return files, err
 	}
 	if files.readable, err = aofload.AsDumps(ctx, files.Inventory, ""); err != nil {

@@ -81,10 +81,7 @@ func (r *Runner) Resolve(o Options) (*Setup, error) {
 	p.CoresShared = s.whyCoresShared()
 	p.SystemFlags = HidePasswords(s.SystemFlags, "", "")
 	p.Name = s.Spec.Name
-	if s.CommandLine == nil {
-		s.CommandLine = os.Args
-	}
-	p.Command = s.Agents.HideToken(HidePasswords(s.CommandLine, s.System.Target, s.System.Redacted()))
+	p.Command = s.commandLine()
 	p.Target = s.System.Redacted()
 	p.Driver = s.Client.Driver
 	p.Pending = r.pending
@@ -114,6 +111,15 @@ func (s *Setup) setSettings() error {
 func (s *Setup) setClientCPUs() (err error) {
 	s.clientCPUs, err = s.Client.PinnedCPUs()
 	return err
+}
+
+// commandLine returns what the user has typed, without secrets.
+func (s *Setup) commandLine() []string {
+	words := s.CommandLine
+	if words == nil {
+		words = os.Args
+	}
+	return s.Agents.HideToken(HidePasswords(words, s.System.Target, s.System.Redacted()))
 }
 
 // HidePasswords returns a command line without passwords. It replaces the target

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/host"
+	"slotbench/internal/base/scratch"
 	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/dfs"
 	"slotbench/internal/text/human"
@@ -27,7 +28,7 @@ func (v *Inventory) listArchive(ctx context.Context, path string, nesting int) (
 	if nesting == maxNesting {
 		return nil, errors.New("an archive within two others: unpack the outer one first")
 	}
-	folder, err := v.tempFolder()
+	folder, err := v.TempFolder()
 	if err != nil {
 		return nil, err
 	}
@@ -52,12 +53,12 @@ func (v *Inventory) listArchive(ctx context.Context, path string, nesting int) (
 		return []*file{{path: path}}, nil
 	}
 	defer in.Close()
-	v.scratch.aliases = append(v.scratch.aliases, alias{folder + "/", path + ":", member.Packed})
+	v.Alias(folder+"/", path+":", member.Packed)
 	for ; err == nil; member, err = in.Next() {
 		if !fits(member) {
 			return nil, lacksRoomFor(member)
 		}
-		if err := store(ctx, placeOf(member, path, folder), member, member.Modified); err != nil {
+		if err := scratch.Store(ctx, placeOf(member, path, folder), member, member.Modified); err != nil {
 			return nil, fmt.Errorf("%s: %w", member.Name, err)
 		}
 	}
@@ -65,6 +66,24 @@ func (v *Inventory) listArchive(ctx context.Context, path string, nesting int) (
 		return nil, err
 	}
 	return v.listFolder(ctx, folder, nesting+1)
+}
+
+// listMember adds a file of an archive, by the name that reports give it. The archive is unpacked once for all its members.
+func (v *Inventory) listMember(ctx context.Context, name string) error {
+	isNamed := func(f *file) bool { return v.Name(f.path) == name }
+	if !slices.ContainsFunc(v.files, isNamed) {
+		members, err := v.listArchive(ctx, unpack.ArchiveOf(name), 0)
+		if err != nil || !slices.ContainsFunc(members, isNamed) {
+			return fmt.Errorf("%s: %w", name, cmp.Or(err, os.ErrNotExist))
+		}
+		skipUnless(members, isNamed)
+		v.files = append(v.files, members...)
+	}
+	f := v.files[slices.IndexFunc(v.files, isNamed)]
+	f.fate = read
+	f.named = true
+	f.argument = name
+	return nil
 }
 
 // placeOf returns the path that a file of an archive gets in a folder.
@@ -96,7 +115,7 @@ func (v *Inventory) linkOnlyFile(ctx context.Context, path, folder string) *file
 	if errors.Join(err, os.MkdirAll(filepath.Dir(f.path), 0o700), os.Symlink(target, f.path)) != nil {
 		return nil
 	}
-	v.scratch.aliases = append(v.scratch.aliases, alias{prefix: folder + "/", name: path + ":"})
+	v.Alias(folder+"/", path+":", "")
 	return f
 }
 
@@ -125,5 +144,30 @@ func fits(member *unpack.File) bool {
 }
 
 func lacksRoomFor(member *unpack.File) error {
-	return lacksRoom(fmt.Errorf("%s has %s", member.Name, human.Bytes(member.Bytes)))
+	return scratch.LacksRoom(fmt.Errorf("%s has %s", member.Name, human.Bytes(member.Bytes)))
+}
+
+// makeReadable decompresses a save if its reader cannot: a log is read in several passes, and a
+// manifest lists its files under their old names.
+func (v *Inventory) makeReadable(ctx context.Context, s *Save) error {
+	files := s.files()
+	if (!v.o.Plain && !s.isLog()) || !slices.ContainsFunc(files, func(f *file) bool { return f.packed }) {
+		return nil
+	}
+	folder, err := v.TempFolder()
+	if err != nil {
+		return err
+	}
+	for _, f := range files {
+		plain := filepath.Join(folder, f.base())
+		err := open(ctx, f.path, unpack.Options{Threads: v.o.Threads, Progress: v.o.Progress}, func(content *unpack.File) error {
+			v.Alias(plain, f.path, content.Packed)
+			return scratch.Store(ctx, plain, content, f.modified)
+		})
+		if err != nil {
+			return fmt.Errorf("%s: %w", f.path, err)
+		}
+		f.path = plain
+	}
+	return nil
 }

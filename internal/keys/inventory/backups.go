@@ -3,75 +3,84 @@ package inventory
 import (
 	"cmp"
 	"iter"
-	"math"
 	"regexp"
 	"slices"
 
 	"slotbench/internal/base/lists"
 )
 
-// A backup is one server's save, or saves with disjoint slots that belong together.
+// A backup is one server's save, or saves that belong together: the nodes of a cluster, or standalone servers.
 //
-// Facts tell which saves cannot be of one backup: those of two clusters, two of one server, and those
+// Facts tell which saves cannot be of one backup: those of two clusters, two of one server, and nodes
 // whose slots overlap. But no file says which others were saved with it. So saves that conflict are
-// divided by time, folder, name or size, and the slots test each division: its parts should be whole.
-// That is an inference, and choose.go warns unless facts prove the other backups to be older.
+// divided by time or name, and the slots test each division: its parts should be whole.
+// That is an inference, and choose.go warns unless the evidence shows the other backups to be older.
 type backup []*Save
 
-// relation is what the facts say about two saves.
-type relation struct {
-	overlap bool // as in overlap
-	kin     bool // as in kinship
-	twins   bool // kin that one backup may hold: identical files, or a primary and its replica
-	foreign bool // of different clusters
-}
+func contradict(a, b *Save) bool { return (a.isKinOf(b) && !a.isTwinOf(b)) || a.isOfOtherCluster(b) }
+func conflict(a, b *Save) bool   { return contradict(a, b) || (overlap(a, b) && !a.isKinOf(b)) }
 
-func (r relation) contradicts() bool { return r.foreign || (r.kin && !r.twins) }
-func (r relation) conflicts() bool   { return r.contradicts() || (r.overlap && !r.kin) }
-
-// relate finds the relations of all pairs.
-func relate(saves []*Save) {
-	for i, a := range saves {
-		a.index = i
-		a.relations = make([]relation, len(saves))
-		for j, b := range saves[:i] {
-			r := relation{overlap: overlap(a, b), kin: kinship(a, b) != "", foreign: a.isOfOtherCluster(b)}
-			r.twins = r.kin && (a.isCopyOf(b) || (a.id != "" && b.id != "" && a.id != b.id))
-			a.relations[j], b.relations[i] = r, r
+// anyPair ends at the first pair that it finds, so a long series costs no more than two backups.
+func anyPair(saves []*Save, are func(a, b *Save) bool) bool {
+	var earlier []*Save
+	for _, a := range saves {
+		if slices.ContainsFunc(earlier, a.isCopyOf) {
+			continue
 		}
-	}
-}
-
-func (s *Save) to(other *Save) relation { return s.relations[other.index] }
-
-func anyPair(saves []*Save, has func(relation) bool) bool {
-	for i, a := range saves {
-		if slices.ContainsFunc(saves[:i], func(b *Save) bool { return has(a.to(b)) }) {
+		if slices.ContainsFunc(earlier, func(b *Save) bool { return are(a, b) }) {
 			return true
 		}
+		earlier = append(earlier, a)
 	}
 	return false
 }
 
-// covers reports whether a backup has a counterpart of each save with keys, so that it lacks no shard of theirs.
-func (b backup) covers(saves []*Save) bool {
-	return !slices.ContainsFunc(saves, func(s *Save) bool {
-		return s.keys > 0 && !slices.ContainsFunc(b, func(own *Save) bool { return own == s || s.to(own).overlap || s.to(own).kin })
+func isOneBackup(saves []*Save) bool {
+	d := divisionOf(saves)
+	return !anyPair(saves, conflict) || (d.isScattered() && !anyPair(saves, contradict)) || areStandaloneServers(saves)
+}
+
+// areStandaloneServers reports whether saves are of different servers outside a cluster, which were saved together: as
+// behind a proxy, or with sharding in the client. Only a replica shares a key with another of them.
+func areStandaloneServers(saves []*Save) bool {
+	if len(byTime(saves)) > 1 || slices.ContainsFunc(saves, func(s *Save) bool { return s.id != "" || s.header.Cluster }) {
+		return false
+	}
+	return !anyPair(saves, func(a, b *Save) bool {
+		shared, _ := a.live.within(&b.live)
+		d := divisionOf([]*Save{a, b})
+		ofTwoDays := a.series == b.series && a.day() != b.day()
+		return !a.sharesHistory(b) && (shared > 0 || ofTwoDays || d.isScattered() || haveOwnSlots(a, b))
+	})
+}
+
+// shardsOf returns one save for each shard. After a resharding, it has those of the finer division.
+func shardsOf(saves []*Save) (shards backup) {
+	narrowerFirst := func(a, b *Save) int { return cmp.Compare(a.used.to-a.used.from, b.used.to-b.used.from) }
+	for _, s := range slices.SortedStableFunc(slices.Values(saves), narrowerFirst) {
+		if s.keys > 0 && !shards.covers(backup{s}) {
+			shards = append(shards, s)
+		}
+	}
+	return shards
+}
+
+// covers reports whether a backup has a counterpart of each of some shards.
+func (b backup) covers(shards backup) bool {
+	return !slices.ContainsFunc(shards, func(s *Save) bool {
+		return !slices.ContainsFunc(b, func(own *Save) bool { return own == s || overlap(s, own) || s.isKinOf(own) })
 	})
 }
 
 // findBackups divides saves into backups.
 func findBackups(saves []*Save) (found []backup) {
-	if d := divisionOf(saves); !anyPair(saves, relation.conflicts) || (d.isScattered() && !anyPair(saves, relation.contradicts)) {
-		if runs := runsBy(saves, (*Save).datedFolder); runs != nil {
+	if isOneBackup(saves) {
+		if runs := runsBy(saves, func(s *Save) string { return stampIn(s.folder()) }); runs != nil {
 			return runs
 		}
 		return []backup{saves}
 	}
-	parts := bestPartition(saves)
-	if parts == nil {
-		parts = incompleteBackups(saves)
-	}
+	parts := divide(saves)
 	if parts == nil {
 		return latestFirst(saves)
 	}
@@ -81,44 +90,66 @@ func findBackups(saves []*Save) (found []backup) {
 	return found
 }
 
-// bestPartition returns the first one with the highest share of whole parts, or nil if none has a whole part.
-func bestPartition(saves []*Save) (best []backup) {
-	if anyPair(saves, func(r relation) bool { return r.foreign }) {
-		clusters := groupBy(saves, func(s *Save) int {
-			return slices.IndexFunc(saves, func(first *Save) bool { return (first.cluster == nil) == (s.cluster == nil) && !s.to(first).foreign })
-		})
-		if len(clusters) > 1 {
-			return clusters
+// divide returns the first division with the highest share of whole parts. If no part is whole, it returns the first whose parts
+// have no conflict, since joining them would fill the gap of one backup with a shard of another. It may return nil.
+func divide(saves []*Save) (best []backup) {
+	shards, highest := shardsOf(saves), 0.0
+	var incomplete []backup
+	for parts := range divisions(saves) {
+		if len(parts) < 2 {
+			continue
 		}
-	}
-	highest := 0.0
-	for parts := range partitions(saves) {
-		whole := filtered(parts, func(b backup) bool { return b.covers(saves) })
-		if share := float64(len(whole)) / float64(max(len(parts), 1)); len(parts) > 1 && share > highest {
+		whole := filtered(parts, func(b backup) bool { return b.covers(shards) })
+		if share := float64(len(whole)) / float64(len(parts)); share == 1 {
+			return parts
+		} else if share > highest {
 			best, highest = parts, share
 		}
-		if highest == 1 {
-			break
+		if incomplete == nil && len(parts) < len(saves) && !slices.ContainsFunc(parts, func(b backup) bool { return anyPair(b, conflict) }) {
+			incomplete = parts
 		}
+	}
+	lacksReplica := func(s *Save) bool {
+		return !slices.ContainsFunc(saves, func(other *Save) bool { return other != s && s.isOfMoment(other) && s.isKinOf(other) })
+	}
+	if best == nil && slices.ContainsFunc(saves, lacksReplica) { // or else they are hosts, each with some primaries and the replicas of others
+		return incomplete
 	}
 	return best
 }
 
-// incompleteBackups divides saves of which no backup is whole, or returns nil. Joining them would fill the
-// gap of one backup with a shard of another.
-func incompleteBackups(saves []*Save) []backup {
-	lacksReplica := func(s *Save) bool {
-		return !slices.ContainsFunc(saves, func(other *Save) bool { return s.to(other).kin && s.isOfMoment(other) })
-	}
-	if !slices.ContainsFunc(saves, lacksReplica) {
-		return nil // hosts, each with some primaries and the replicas of others
-	}
-	for parts := range evidentPartitions(saves) {
-		if len(parts) > 1 && len(parts) < len(saves) && !slices.ContainsFunc(parts, func(b backup) bool { return anyPair(b, relation.conflicts) }) {
-			return parts
+var (
+	folderName = regexp.MustCompile(`[^/]*/`)
+	word       = regexp.MustCompile(`[\pL\d]+`)
+)
+
+// divisions yields the ways in which users keep backups apart, in the order of the evidence.
+func divisions(saves []*Save) iter.Seq[[]backup] {
+	return func(yield func([]backup) bool) {
+		if !yield(groupBy(saves, (*Save).firstID)) || !yield(byTime(saves)) || !yield(groupBy(saves, (*Save).day)) {
+			return
 		}
+		for _, piece := range []*regexp.Regexp{folderName, word} {
+			pieces, longest := map[*Save][]string{}, 0
+			for _, s := range saves {
+				pieces[s] = piece.FindAllString(s.name, -1)
+				longest = max(longest, len(pieces[s]))
+			}
+			for i := range longest {
+				if !yield(groupBy(saves, func(s *Save) string { return pieceAt(pieces[s], i) })) {
+					return
+				}
+			}
+		}
+		yield(groupBy(saves, func(s *Save) string { return s.shape }))
 	}
-	return nil
+}
+
+func pieceAt(pieces []string, i int) string {
+	if i < len(pieces) {
+		return pieces[i]
+	}
+	return ""
 }
 
 // runsBy groups saves by a label if that looks like the name of a run: some saves share it, and
@@ -138,73 +169,25 @@ func runsBy(saves []*Save, labelOf func(*Save) string) []backup {
 	return runs
 }
 
-var (
-	folderName = regexp.MustCompile(`[^/]*/`)
-	word       = regexp.MustCompile(`[\pL\d]+`)
-	number     = regexp.MustCompile(`\d+`)
-)
-
-// otherSizeFactor is the least step between the sizes of two clusters' shards. Growth between two saves is smaller.
-const otherSizeFactor = 2
-
-// evidentPartitions yields the ways in which users keep backups apart, the most telling first.
-func evidentPartitions(saves []*Save) iter.Seq[[]backup] {
-	return func(yield func([]backup) bool) {
-		byTime, gapSeconds := cutAtWidestGap(saves, func(s *Save) float64 { return float64(s.knownUnix()) })
-		if gapSeconds > sameMomentSeconds && !yield(byTime) {
-			return
+// latestFirst gives each save to the first backup that has room for it. It serves where nothing keeps
+// backups apart, as when a dead primary's dump lies among the current ones.
+func latestFirst(saves []*Save) (found []backup) {
+	for _, s := range slices.Backward(slices.SortedStableFunc(slices.Values(saves), byAge)) {
+		at := slices.IndexFunc(found, func(b backup) bool {
+			return !slices.ContainsFunc(b, func(own *Save) bool { return conflict(s, own) && !s.yieldsTo(own) })
+		})
+		if at < 0 {
+			at = len(found)
+			found = append(found, nil)
 		}
-		for _, piece := range []*regexp.Regexp{folderName, word} {
-			pieces, longest := map[*Save][]string{}, 0
-			for _, s := range saves {
-				pieces[s] = piece.FindAllString(s.name, -1)
-				longest = max(longest, len(pieces[s]))
-			}
-			for i := range longest {
-				if !yield(groupBy(saves, func(s *Save) string { return pieceAt(pieces[s], i) })) {
-					return
-				}
-			}
-		}
-		yield(groupBy(saves, func(s *Save) string { return number.ReplaceAllString(s.name, "") }))
+		found[at] = append(found[at], s)
 	}
+	return found
 }
 
-// partitions yields the evident ones, and then those that only a whole part can confirm.
-func partitions(saves []*Save) iter.Seq[[]backup] {
-	return func(yield func([]backup) bool) {
-		for parts := range evidentPartitions(saves) {
-			if !yield(parts) {
-				return
-			}
-		}
-		if !anyPair(saves, func(r relation) bool { return r.overlap && !r.kin }) {
-			return // primaries and their replicas differ in seconds and sizes too
-		}
-		bySize, step := cutAtWidestGap(saves, func(s *Save) float64 { return math.Log1p(float64(s.keys)) })
-		if step <= math.Log(otherSizeFactor) || yield(bySize) {
-			byTime, _ := cutAtWidestGap(saves, func(s *Save) float64 { return float64(s.knownUnix()) })
-			yield(byTime)
-		}
-	}
-}
-
-func pieceAt(pieces []string, i int) string {
-	if i < len(pieces) {
-		return pieces[i]
-	}
-	return ""
-}
-
-// cutAtWidestGap divides two or more saves where a measure differs most. There are no parts if it is the same for all.
-func cutAtWidestGap(saves []*Save, measure func(*Save) float64) (parts []backup, gap float64) {
-	sorted := slices.SortedStableFunc(slices.Values(saves), func(a, b *Save) int { return cmp.Compare(measure(a), measure(b)) })
-	for i := 1; i < len(sorted); i++ {
-		if step := measure(sorted[i]) - measure(sorted[i-1]); step > gap {
-			parts, gap = []backup{sorted[:i:i], sorted[i:]}, step
-		}
-	}
-	return parts, gap
+func byAge(a, b *Save) int {
+	order, _ := compareSaves(a, b)
+	return order
 }
 
 func groupBy[Label comparable](saves []*Save, labelOf func(*Save) Label) (groups []backup) {
@@ -220,25 +203,13 @@ func groupBy[Label comparable](saves []*Save, labelOf func(*Save) Label) (groups
 	return groups
 }
 
-// latestFirst gives each save to the first backup that has room for it. It serves where nothing keeps
-// backups apart, as when a dead primary's dump lies among the current ones.
-func latestFirst(saves []*Save) (found []backup) {
-	for _, s := range slices.Backward(slices.SortedStableFunc(slices.Values(saves), compareAge)) {
-		at := slices.IndexFunc(found, func(b backup) bool {
-			return !slices.ContainsFunc(b, func(own *Save) bool { return s.to(own).conflicts() && !s.to(own).kin })
-		})
-		if at < 0 {
-			at = len(found)
-			found = append(found, nil)
-		}
-		found[at] = append(found[at], s)
-	}
-	return found
-}
-
 // filtered returns a copy with the wanted items.
 func filtered[T any](items []T, wanted func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !wanted(item) })
+}
+
+func without(saves []*Save, unwanted ...*Save) []*Save {
+	return filtered(saves, func(s *Save) bool { return !slices.Contains(unwanted, s) })
 }
 
 func (b backup) keys() uint64 { return lists.SumOf(b, func(s *Save) uint64 { return s.keys }) }

@@ -31,7 +31,8 @@ type census struct {
 	ever     sample // for an append-only file: deleted keys too
 	sure     sample // for an append-only file: the keys that no command can have emptied
 	constant sample // for an append-only file: the keys of its dump that have neither changed nor a TTL
-	checksum uint64 // of an RDB file; 0: none
+	checksum uint64 // of an RDB file with keys; 0: none
+	commands int64  // of an append-only file
 	damaged  bool
 }
 
@@ -80,6 +81,7 @@ func (s *Save) countLog(ctx context.Context, reading unpack.Options) error {
 	reach, keys := aof.NewReach(), aof.NewKeyspace()
 	keys.Hold(0)
 	_ = s.eachCommand(ctx, reading, reach.Select, func(c *aof.Command) { // the second reading finds the same error
+		s.commands++
 		named := reach.Add(c)
 		if len(named) == 0 && len(c.Args) > 1 {
 			named = []keyspec.Key{{Arg: 1}} // as in most commands of unknown modules
@@ -137,7 +139,7 @@ func (s *Save) skimDump(ctx context.Context, reading unpack.Options, skim func(*
 		defer end()
 		err = skim(skimmer)
 		s.header = skimmer.Info()
-		if err == nil && !s.isLog() {
+		if err == nil && !s.isLog() && s.keys > 0 {
 			s.checksum, _ = skimmer.Checksum()
 		}
 		if !s.isLog() {
@@ -166,7 +168,7 @@ func (s *Save) eachCommand(ctx context.Context, reading unpack.Options, selectDB
 
 func readCommands(ctx context.Context, in *unpack.File, do func(*aof.Command)) (err error) {
 	log := aof.Reader{In: in}
-	if head, _ := in.Peek(unpack.PeekBytes); IsDump(head) {
+	if head, _ := in.Peek(unpack.PeekBytes); rdb.IsDump(head) {
 		skimmer := newSkimmer(ctx, in)
 		if err := skimmer.SkipKeys(); err != nil {
 			return err

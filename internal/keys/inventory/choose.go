@@ -6,9 +6,9 @@ import (
 
 // chooseBackup keeps the saves that the user has named, and one backup of all others.
 func (v *Inventory) chooseBackup() {
-	relate(v.Saves)
 	var kept, found []*Save
-	for _, own := range groupBy(v.Saves, func(s *Save) string { return s.argument }) {
+	argument := func(s *Save) string { return s.argument }
+	for _, own := range groupBy(v.Saves, argument) {
 		if len(own) == 1 || own[0].named { // a file, or the data folder of one server
 			kept = append(kept, own...)
 		} else {
@@ -17,38 +17,41 @@ func (v *Inventory) chooseBackup() {
 	}
 	var others []backup
 	var chosen backup
-	for _, b := range rank(findBackups(found), found) {
+	shards := shardsOf(found)
+	for _, b := range rank(findBackups(found), shards) {
 		// Each of several servers may come with its own older saves.
-		ofFurtherServer := len(b) == 1 && !slices.ContainsFunc(kept, func(s *Save) bool { return s.argument == b[0].argument })
-		if chosen == nil || ofFurtherServer {
-			kept = append(kept, b...)
+		ofFurtherServers := len(groupBy(slices.Concat(chosen, b), argument)) == len(groupBy(chosen, argument))+len(b)
+		if chosen == nil || ofFurtherServers {
 			chosen = append(chosen, b...)
 		} else {
 			others = append(others, b)
 		}
 	}
-	kept = bestOfEachShard(kept)
-	others = filtered(others, func(b backup) bool { return !b.isSupersededBy(kept, found) })
-	for _, s := range v.Saves {
-		if !slices.Contains(kept, s) {
-			v.leaveOut(s, kept)
+	kept = bestOfEachShard(append(kept, chosen...))
+	others = filtered(others, func(b backup) bool { return !b.isSupersededBy(kept, shards) })
+	for _, s := range without(v.Saves, kept...) {
+		if s.fate = superseded; s.replica {
+			s.fate = ofReplica
+		}
+		if at := slices.IndexFunc(kept, s.yieldsTo); at >= 0 {
+			v.Notices.Addf(Duplicate, "%s is left out: it %s %s.", s.name, kinship(s, kept[at]), kept[at].name)
 		}
 	}
 	for _, s := range slices.Concat(others...) {
 		s.fate = ofOtherBackup
 	}
-	if len(others) > 0 {
-		v.Notices.Add(Ambiguous.New(v.describeChoice(chosen, others)))
-	}
 	v.forgetLeftOut()
+	if len(others) > 0 {
+		v.Notices.Add(Ambiguous.New(v.describeChoice(chosen, others, shards)))
+	}
 	v.checkOverlap()
 }
 
 // rank returns the backups without replicas, the best first: a whole one before one that lacks a shard, and then the latest.
-func rank(backups []backup, all []*Save) []backup {
+func rank(backups []backup, shards backup) []backup {
 	var whole, partial []backup
 	for _, b := range backups {
-		if b = bestOfEachShard(b); len(b) > 0 && b.covers(all) {
+		if b = bestOfEachShard(b); len(b) > 0 && b.covers(shards) {
 			whole = append(whole, b)
 		} else if len(b) > 0 {
 			partial = append(partial, b)
@@ -60,54 +63,38 @@ func rank(backups []backup, all []*Save) []backup {
 	return append(whole, partial...)
 }
 
-// compareBackups orders backups from old to new: by the offsets and epochs of most shards, or else by time.
+// compareBackups orders backups from old to new: as most of their shards are, or else as their latest saves.
 func compareBackups(a, b backup) (order int) {
 	for _, own := range a {
-		if other := own.kinAmong(b); other != nil {
-			order += compareLineage(own, other)
+		if at := slices.IndexFunc(b, own.isKinOf); at >= 0 {
+			order += byAge(own, b[at])
 		}
 	}
 	if order != 0 {
 		return order
 	}
-	return compareAge(slices.MaxFunc(a, compareAge), slices.MaxFunc(b, compareAge))
+	return byAge(slices.MaxFunc(a, byAge), slices.MaxFunc(b, byAge))
 }
 
-func (s *Save) kinAmong(saves []*Save) *Save {
-	if at := slices.IndexFunc(saves, func(other *Save) bool { return s.to(other).kin }); at >= 0 {
-		return saves[at]
-	}
-	return nil
-}
-
-// bestOfEachShard leaves out copies, replicas and older saves, as far as facts prove them.
+// bestOfEachShard leaves out copies, replicas and older saves, as far as the evidence shows them.
 func bestOfEachShard(saves []*Save) (kept []*Save) {
 	for _, s := range saves {
-		isKin := func(other *Save) bool { return s.to(other).kin }
-		if !slices.ContainsFunc(kept, func(other *Save) bool { return isKin(other) && !s.isAheadOf(other) }) {
-			kept = append(slices.DeleteFunc(kept, isKin), s)
+		if !slices.ContainsFunc(kept, s.yieldsTo) {
+			kept = append(slices.DeleteFunc(kept, func(other *Save) bool { return other.yieldsTo(s) }), s)
 		}
 	}
 	return kept
 }
 
-// isSupersededBy reports whether facts show that nobody would want a backup instead of the kept saves. That is
-// open if it has later data, and was passed over only because it lacks a shard.
-func (b backup) isSupersededBy(kept, all []*Save) bool {
-	whole := b.covers(all)
+// isSupersededBy reports whether the evidence shows that nobody would want a backup instead of the kept saves. Kinship
+// alone does not. But if one job has saved all primaries and all replicas, it does not matter that some of either are ahead.
+func (b backup) isSupersededBy(kept []*Save, shards backup) bool {
+	whole := b.covers(shards)
 	return !slices.ContainsFunc(b, func(s *Save) bool {
-		kin := s.kinAmong(kept)
-		return kin == nil || (!whole && s.isAheadOf(kin))
+		return !slices.ContainsFunc(kept, func(k *Save) bool {
+			return s.yieldsTo(k) || s.isSucceededBy(k) || (whole && s.sharesHistory(k) && s.isOfMoment(k))
+		})
 	})
-}
-
-func (v *Inventory) leaveOut(s *Save, kept []*Save) {
-	if s.fate = superseded; s.replica {
-		s.fate = ofReplica
-	}
-	if kin := s.kinAmong(kept); kin != nil && !s.isAheadOf(kin) {
-		v.Notices.Addf(Duplicate, "%s is left out: it %s %s.", s.name, kinship(s, kin), kin.name)
-	}
 }
 
 // checkOverlap warns of a save if most of its keys are in the earlier ones. After a resharding, several nodes have them.
@@ -116,7 +103,7 @@ func (v *Inventory) checkOverlap() {
 		var nearest *Save
 		var held, holds, largest float64
 		for _, other := range v.Saves[:i] {
-			if r := s.to(other); !r.overlap || r.foreign {
+			if !overlap(s, other) || s.isOfOtherCluster(other) {
 				continue
 			}
 			share := s.shareIn(other)
@@ -127,7 +114,8 @@ func (v *Inventory) checkOverlap() {
 			}
 		}
 		if max(held, holds) >= most {
-			v.Notices.Addf(Overlap, "%s has keys of %s, and they count twice. If it is a replica or an older save, leave it out.", s.name, nearest.name)
+			v.Notices.Addf(Overlap, "%s has keys of %s, and they count twice. It may be a replica or an older save%s.",
+				s.name, nearest.name, v.advise("to leave it out", without(v.Saves, s)))
 		}
 	}
 }

@@ -1,19 +1,32 @@
 package inventory
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"slotbench/internal/base/lists"
 )
 
 // chooseInFolders keeps what a server would load from a data folder with both kinds of saves.
 func (v *Inventory) chooseInFolders(ctx context.Context) {
-	for _, log := range v.Saves {
-		for _, d := range v.Saves {
-			if log.isLog() && !d.isLog() && log.fate == read && d.fate == read && shareFolder(log, d) {
-				v.chooseLoaded(ctx, log, d)
-			}
+	logs, configs := map[string][]*Save{}, map[string][]*file{}
+	for _, log := range filtered(v.Saves, (*Save).isLog) {
+		for _, folder := range log.dataFolders() {
+			logs[folder] = append(logs[folder], log)
+		}
+	}
+	for _, f := range filtered(v.files, func(f *file) bool { return f.kind != topology && filepath.Ext(f.base()) == ".conf" }) {
+		configs[filepath.Dir(f.path)] = append(configs[filepath.Dir(f.path)], f)
+	}
+	for _, d := range filtered(v.Saves, func(s *Save) bool { return !s.isLog() }) {
+		folder := filepath.Dir(d.path)
+		own := filtered(logs[folder], func(log *Save) bool { return log.fate == read && shareFolder(log, d) })
+		if len(own) > 0 {
+			v.chooseLoaded(ctx, cmp.Or(nearest(d.name, own, (*Save).label), own[0]), d, configs[folder])
 		}
 	}
 	v.forgetLeftOut()
@@ -22,33 +35,45 @@ func (v *Inventory) chooseInFolders(ctx context.Context) {
 // shareFolder reports whether an append-only file and a dump are those of one server's data folder.
 // Under other names than the defaults, several servers may share a folder.
 func shareFolder(log, d *Save) bool {
-	if !log.isIn(filepath.Dir(d.path)) || haveOwnSlots(log, d) {
-		return false
-	}
 	shared, lacking := d.live.within(&log.ever)
-	return (d.base() == "dump.rdb" && strings.HasPrefix(log.base(), "appendonly.aof")) || (!d.named && shared > lacking)
+	return ((d.hasDefaultName() && log.hasDefaultName()) || (!d.named && shared > lacking)) && !haveOwnSlots(log, d)
 }
 
-func (v *Inventory) chooseLoaded(ctx context.Context, log, d *Save) {
+func (s *Save) hasDefaultName() bool {
+	return s.base() == "dump.rdb" || strings.HasPrefix(s.base(), "appendonly.aof")
+}
+
+func (v *Inventory) chooseLoaded(ctx context.Context, log, d *Save, configs []*file) {
 	loaded, other := log, d
-	setting, config := v.appendOnly(ctx, filepath.Dir(d.path))
+	setting, config := appendOnly(ctx, configs)
 	stale := log.endsBefore(d)
 	if setting == "no" || (setting == "" && stale) {
 		loaded, other = d, log
 	}
 	other.fate = notLoaded
 	log.dump = d
-	if loaded == log && log.CopiedUnix() > 0 {
-		v.Notices.Addf(DatedByDump, "%s has later keys than %s, but counts as saved with it, since the files have the time of their copying.", log.name, d.name)
-	}
 	_, onlyLogged := log.sure.within(&d.live)
 	switch {
 	case setting == "" && stale:
-		v.Notices.Addf(Ambiguous, "%s is read, since it has later changes than %s. But a server with appendonly yes would load the latter: "+
-			"name the one to read.", d.name, log.name)
+		loaded.doubt = fmt.Sprintf("it has later changes than %s. But a server with appendonly yes would load the latter", log.name)
 	case setting == "yes" && stale, setting == "no" && !stale && onlyLogged > 0:
-		v.Notices.Addf(Ambiguous, "%s is read, since %s says appendonly %s. But %s seems to be newer: name the one to read.",
-			loaded.name, config, setting, other.name)
+		loaded.doubt = fmt.Sprintf("%s says appendonly %s. But %s seems to be newer", config, setting, other.name)
+	default:
+		return
+	}
+	loaded.rival = other
+}
+
+// checkFolders says what is in doubt in the data folders that are read. Those of older backups do not matter.
+func (v *Inventory) checkFolders() {
+	rivals := lists.Map(v.Saves, func(s *Save) *Save { return cmp.Or(s.rival, s) })
+	for _, s := range v.Saves {
+		if s.CopiedUnix() > 0 {
+			v.Notices.Addf(DatedByDump, "%s has later keys than %s, but counts as saved with it, since the files have the time of their copying.", s.name, s.dump.name)
+		}
+		if s.rival != nil {
+			v.Notices.Addf(Ambiguous, "%s is read, since %s%s.", s.name, s.doubt, v.advise("to read that", rivals))
+		}
 	}
 }
 
@@ -64,15 +89,13 @@ func (s *Save) endsBefore(d *Save) bool {
 
 var appendOnlyLine = regexp.MustCompile(`(?im)^[ \t]*appendonly[ \t]+"?(yes|no)\b`)
 
-// appendOnly returns that setting of a configuration in a folder, and its file. The setting is "" if there is none.
-func (v *Inventory) appendOnly(ctx context.Context, folder string) (setting, path string) {
-	for _, f := range v.files {
-		if filepath.Dir(f.path) == folder && filepath.Ext(f.base()) == ".conf" {
-			text, _ := f.text(ctx) // without it, the keys decide
-			for _, line := range appendOnlyLine.FindAllSubmatch(text, -1) {
-				setting = strings.ToLower(string(line[1]))
-				path = f.path
-			}
+// appendOnly returns that setting of some configurations, and its file. The setting is "" if there is none.
+func appendOnly(ctx context.Context, configs []*file) (setting, path string) {
+	for _, f := range configs {
+		text, _ := f.text(ctx) // without it, the keys decide
+		for _, line := range appendOnlyLine.FindAllSubmatch(text, -1) {
+			setting = strings.ToLower(string(line[1]))
+			path = f.path
 		}
 	}
 	return setting, path

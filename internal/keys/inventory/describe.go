@@ -92,7 +92,7 @@ func (v *Inventory) describeSaves(short func(string) string) string {
 	case v.Layout != nil:
 		text += asNodes
 	case len(v.Saves) > 1:
-		text += ", as one keyspace: their slots show no cluster"
+		text += ", as one keyspace, since their slots show no cluster: " + someOf(shortNames(v.Saves))
 	}
 	return text
 }
@@ -139,7 +139,7 @@ func firstOf(names []string, room int) string {
 	return human.Enumerate(names, "and")
 }
 
-func namesOf(saves []*Save) []string { return lists.Map(saves, func(s *Save) string { return s.name }) }
+func namesOf(saves []*Save) []string { return lists.Map(saves, (*Save).label) }
 
 // folderEnd matches up to the end of the last folder or archive in a name. A colon between digits is
 // that of a time or an address.

@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -8,16 +9,17 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// identity is what a server of a cluster knew about itself, by the nodes.conf in its data folder.
-// The name that redis-cli gives to a file tells only its ids.
+// identity is what a server of a cluster knew about itself, by its nodes.conf.
+// The name that redis-cli gives to a file tells its id, and the nodes.json all but the epochs.
 type identity struct {
-	id      string // "": unknown
-	primary string // the id of its primary, or its own
-	replica bool
-	members []string                     // the ids of the primary and its replicas
-	slots   []slot.Range                 // of the primary
-	epoch   uint64                       // of the primary; a failover raises it
-	cluster map[string]clusternodes.Line // all servers, by id
+	id        string // "": unknown
+	primary   string // the id of its primary, or its own
+	replica   bool
+	members   []string                     // the ids of the primary and its replicas
+	slots     []slot.Range                 // of the primary
+	epoch     uint64                       // of the primary; a failover raises it
+	cluster   map[string]clusternodes.Line // all servers, by id
+	hasEpochs bool
 }
 
 func identityIn(nodesConf string) identity {
@@ -25,7 +27,7 @@ func identityIn(nodesConf string) identity {
 	if !found {
 		return identity{}
 	}
-	own := identity{id: myself.ID, primary: myself.ID, replica: myself.IsReplica(), cluster: map[string]clusternodes.Line{}}
+	own := identity{id: myself.ID, primary: myself.ID, replica: myself.IsReplica(), cluster: map[string]clusternodes.Line{}, hasEpochs: true}
 	if own.replica {
 		own.primary = myself.Of
 	}
@@ -43,8 +45,25 @@ func identityIn(nodesConf string) identity {
 	return own
 }
 
+// fits reports whether most keys of a save are in the slots of a server's shard. One without slots may be importing any.
+func (i identity) fits(s *Save) bool {
+	var atHome uint64
+	for at := range slot.In(i.slots) {
+		atHome += uint64(s.bySlot[at])
+	}
+	return len(i.slots) == 0 || float64(atHome) >= most*float64(s.keys)
+}
+
 // isOf reports whether a node is the server's primary, or the server itself as a primary.
 func (i *identity) isOf(n slot.Node) bool { return n.ID != "" && n.ID == i.primary }
+
+// firstID returns the smallest id that a server knows, which its cluster has in common until that node leaves, or "".
+func (i *identity) firstID() (first string) {
+	for id := range i.cluster {
+		first = min(cmp.Or(first, id), id)
+	}
+	return first
+}
 
 // isOfOtherCluster reports whether two servers know no server in common.
 func (s *Save) isOfOtherCluster(other *Save) bool {

@@ -6,13 +6,25 @@
 //	saves.go       groups them into saves: the data of one server at one time
 //	census.go      skims the names of the keys, if there is anything to decide
 //	datafolder.go  keeps what a server would load from its folder
-//	backups.go     groups the saves into backups, by the facts of lineage.go and shards.go
+//	maps.go        gives each save the identity in its nodes.conf
+//	backups.go     groups the saves into backups, by lineage.go, shards.go, times.go and names.go
 //	choose.go      keeps one whole backup, and the saves that the user has named
 //	layout.go      finds out whether these are the nodes of a cluster
 //
-// It leaves nothing out silently, and a choice without proof is a warning. It connects
-// to no server, and decides nothing by the time of a file alone, since copying changes it. A damaged
-// file stays in the inventory, so that its reader reports the damage.
+// The evidence has one order:
+//
+//  1. Facts in the files: node ids, epochs, replication ids and offsets, the position in an append-only
+//     file, and the time of each save.
+//  2. Names that differ only in digits, and agree with those times.
+//  3. Otherwise the files are ambiguous. The choice is then a guess, with a warning that has the
+//     command for the other reading, and a command that writes refuses.
+//
+// The size of a file, the time of its copying and a lower bound of its time never outrank these. That two
+// saves are kin proves no order. A layout that this evidence does not decide gets the warning, not a rule:
+// layouts_test.go has the table of those that are known.
+//
+// It leaves nothing out silently, and connects to no server. A damaged file stays in the inventory, so
+// that its reader reports the damage.
 package inventory
 
 import (
@@ -23,6 +35,7 @@ import (
 	"sync/atomic"
 
 	"slotbench/internal/base/notice"
+	"slotbench/internal/base/scratch"
 )
 
 // The notices of an inventory.
@@ -43,8 +56,8 @@ type Options struct {
 	Literal  bool // a file that is named itself is read, whatever it seems to be
 	Complete bool // the caller knows that each file is of another server, so there is nothing to choose or to tell
 	Plain    bool // the caller reads only saves, and needs them as uncompressed files
-	// Command is the beginning of a command line that takes files, such as "analyze keys", for warnings. It may be "".
-	Command string
+	// Command returns the user's command line with some files in place of the arguments, for warnings. It may be nil.
+	Command func(args, files []string) string
 	// Stdin is the input "-". If it is nil, Take reads from no pipe. Otherwise the
 	// caller must read those that remain through Inventory.Pipe.
 	Stdin    io.Reader
@@ -54,14 +67,16 @@ type Options struct {
 
 // Inventory is what some arguments stand for.
 type Inventory struct {
-	Paths   []string // the files, pipes and URLs to read, in the order of the arguments
-	Saves   []*Save  // those of them that a server has written
-	Layout  *Layout  // nil unless the saves are nodes of one cluster, and no other input has keys
-	Notices notice.List
+	Paths         []string // the files, pipes and URLs to read, in the order of the arguments
+	Saves         []*Save  // those of them that a server has written
+	Layout        *Layout  // nil unless the saves are nodes of one cluster, and no other input has keys
+	Notices       notice.List
+	scratch.Space // holds what is unpacked, and has the names for it
 
 	o       Options
+	args    []string
+	doubts  []string // about inputs that are left out; they become notices when it is known what is read
 	files   []*file
-	scratch scratch
 	pipes   map[string]io.Reader
 	closers []func()
 }
@@ -69,7 +84,7 @@ type Inventory struct {
 // Take makes the inventory of files, folders, archives and pipes. It keeps any other
 // argument as it is. Unless it fails, the caller must call Close.
 func Take(ctx context.Context, args []string, o Options) (*Inventory, error) {
-	v := &Inventory{o: o, pipes: map[string]io.Reader{}}
+	v := &Inventory{o: o, args: args, pipes: map[string]io.Reader{}}
 	if err := v.take(ctx, args); err != nil {
 		v.Close()
 		return nil, v.Error(cmp.Or(context.Cause(ctx), err))
@@ -95,10 +110,15 @@ func (v *Inventory) take(ctx context.Context, args []string) error {
 			return err
 		}
 		v.chooseInFolders(ctx)
+		v.identify(ctx, maps)
 		v.chooseBackup()
+		v.checkFolders()
 		v.checkDates()
 		v.checkEpochs()
 		v.findLayout(maps)
+	}
+	for _, doubt := range slices.Compact(v.doubts) {
+		v.Notices.Addf(Ambiguous, "%s%s.", doubt, v.advise("to read just the others", v.Saves))
 	}
 	for _, s := range v.Saves {
 		if err := v.makeReadable(ctx, s); err != nil {
@@ -116,11 +136,15 @@ func (v *Inventory) take(ctx context.Context, args []string) error {
 // Doubts returns the warnings that the Paths may be another backup than the user meant, or a mixture. A command that writes refuses then.
 func (v *Inventory) Doubts() notice.List { return v.Notices.Of(Ambiguous, MixedDates) }
 
-// AreNamedShards reports whether the user has named each of several saves, which are the nodes of a cluster
-// or share no slot. That settles whether they belong together.
-func (v *Inventory) AreNamedShards() bool {
+// AreShards reports whether there are several saves, which are the nodes of a cluster or share no slot.
+func (v *Inventory) AreShards() bool {
 	d := divisionOf(v.Saves)
-	return len(v.Saves) > 1 && (v.Layout != nil || d.alone == d.used) && !slices.ContainsFunc(v.Saves, func(s *Save) bool { return !s.named })
+	return len(v.Saves) > 1 && (v.Layout != nil || d.alone == d.used)
+}
+
+// AreNamed reports whether the user has named each save. For shards, that settles whether they belong together.
+func (v *Inventory) AreNamed() bool {
+	return !slices.ContainsFunc(v.Saves, func(s *Save) bool { return !s.named })
 }
 
 // Pipe returns the whole content of a pipe among the Paths, or nil if Take has not opened it.
@@ -176,5 +200,5 @@ func (v *Inventory) Close() {
 	for _, release := range slices.Backward(v.closers) {
 		release()
 	}
-	v.scratch.remove()
+	v.Remove()
 }

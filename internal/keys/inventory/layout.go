@@ -87,10 +87,10 @@ func (v *Inventory) findLayout(maps []slotMap) {
 	areShards := func(a, b *Save) bool { return !overlap(a, b) && haveOwnSlots(a, b) }
 	if rivals := withAny(overlap); len(rivals) > 0 && len(withAny(areShards)) > 0 {
 		v.Notices.Addf(Ambiguous, "Some files are shards, but not all of one cluster at one time: the slots of %s overlap. "+
-			"All are counted; to see the nodes, name the files of one backup.", someOf(namesOf(rivals)))
-	} else if together := withAny(func(a, b *Save) bool { return a.argument == b.argument }); len(together) > 0 {
-		v.Notices.Addf(Ambiguous, "%s are added up, since no slot has keys in two of them. If they are saves of one server, "+
-			"name the latest; otherwise name each.", someOf(namesOf(together)))
+			"All are counted%s.", someOf(namesOf(rivals)), v.advise("to read one backup", rank(findBackups(v.Saves), shardsOf(v.Saves))[0]))
+	} else if together := withAny(func(a, b *Save) bool { return a.argument == b.argument }); len(together) > 0 && !areStandaloneServers(v.Saves) {
+		v.Notices.Addf(Ambiguous, "%s are added up, since no slot has keys in two of them. They may be saves of one server%s.",
+			someOf(namesOf(together)), v.advise("to read the latest", []*Save{slices.MaxFunc(together, byAge)}))
 	}
 }
 

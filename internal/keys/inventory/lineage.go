@@ -3,21 +3,13 @@ package inventory
 import (
 	"cmp"
 	"os"
-	"regexp"
+	"slices"
 	"strings"
-	"time"
 
 	"slotbench/internal/redis/rdb"
 )
 
-const (
-	most = 0.5 // of the keys or slots of a save
-
-	// sameBackupSeconds is how far apart the servers of one backup may have been saved.
-	sameBackupSeconds = 3 * 3600
-	// Saves within sameMomentSeconds may be of one job, whose order means nothing.
-	sameMomentSeconds = 60
-)
+const most = 0.5 // of the keys or slots of a save
 
 // kinship returns the proof that two saves are of one server or its replicas, or "". The proof
 // continues "it". Equal names of keys are none, since two tenants may have those.
@@ -29,7 +21,7 @@ func kinship(a, b *Save) (proof string) {
 		proof = "has the replication id of"
 	case a.sharesShard(b):
 		proof = "is of the same shard as"
-	case a.series == b.series && !a.beliesDates(b) && !a.isOfOtherCluster(b) && max(a.shareIn(b), b.shareIn(a)) >= most:
+	case a.series == b.series && a.sharesMostKeys(b) && !a.beliesDates(b) && !a.isOfOtherCluster(b):
 		proof = "is an earlier save of the keys of"
 	}
 	if proof == "" || haveOwnSlots(a, b) { // the server has joined another shard
@@ -38,8 +30,15 @@ func kinship(a, b *Save) (proof string) {
 	return proof
 }
 
+func (s *Save) isKinOf(other *Save) bool { return kinship(s, other) != "" }
+
+// isTwinOf reports whether one backup may hold two kin: as identical files, or as a primary and its replica.
+func (s *Save) isTwinOf(kin *Save) bool {
+	return s.isCopyOf(kin) || (s.id != "" && kin.id != "" && s.id != kin.id)
+}
+
 func (s *Save) isCopyOf(other *Save) bool {
-	return (s.keys > 0 && s.checksum != 0 && s.checksum == other.checksum) || os.SameFile(s.info, other.info)
+	return (s.checksum != 0 && s.checksum == other.checksum) || (s.size == other.size && os.SameFile(s.info, other.info))
 }
 
 func (s *Save) sharesHistory(other *Save) bool { return s.history != "" && s.history == other.history }
@@ -56,88 +55,83 @@ func ReplicationID(header *rdb.Info) string {
 	return header.ReplicationID
 }
 
-var (
-	timestamp = regexp.MustCompile(`(^|\D)(20\d\d)[-_/.]?(0[1-9]|1[0-2])[-_/.]?([0-3]\d)(?:[-_T ]?[0-2]\d(?:[-:_]?[0-5]\d){1,2})?(\D|$)`)
-	oldCopy   = regexp.MustCompile(`(\.rdb|\.aof)[-._](bak|old|orig|prev|backup|save|)$`)
-)
-
-// seriesOf returns a name without its timestamps, and without a suffix such as .bak.
-func seriesOf(name string) string {
-	return oldCopy.ReplaceAllString(timestamp.ReplaceAllString(withoutPacking(name), "$1$5"), "$1")
-}
-
-// dayIn returns the last date in a name as YYYYMMDD, or "".
-func dayIn(name string) (day string) {
-	for _, date := range timestamp.FindAllStringSubmatch(name, -1) {
-		day = strings.Join(date[2:5], "")
+// compareSaves orders two saves from old to new, by the evidence in the order of the package's comment. Unless
+// the order is proven, it is a guess. A proven 0 means that both have the same data.
+func compareSaves(a, b *Save) (order int, proven bool) {
+	if order, proven = compareByFacts(a, b); proven {
+		return order, true
 	}
-	return day
-}
-
-// beliesDates reports whether two saves were written closer together than the dates in their names
-// allow. These are then something else, such as the numbers of customers.
-func (s *Save) beliesDates(other *Save) bool {
-	if s.day == other.day || min(s.savedUnix(), other.savedUnix()) == 0 {
-		return false
+	if a.stamp != "" && b.stamp != "" && a.stamp != b.stamp && !a.beliesDates(b) {
+		return cmp.Compare(a.stamp, b.stamp), true
 	}
-	const layout, daySeconds = "20060102", 24 * 3600
-	own, ownErr := time.Parse(layout, s.day)
-	others, othersErr := time.Parse(layout, other.day)
-	return ownErr == nil && othersErr == nil &&
-		secondsApart(s.savedUnix(), other.savedUnix()) < secondsApart(own.Unix(), others.Unix())-daySeconds
-}
-
-// datedFolder returns the path of the innermost folder of a save that has a date in its name, or "".
-func (s *Save) datedFolder() string {
-	folder := s.folder()
-	dates := timestamp.FindAllStringSubmatchIndex(folder, -1)
-	if dates == nil {
-		return ""
+	switch {
+	case a.isLog() && !b.isLog():
+		return ahead(!a.endsBefore(b)), false
+	case b.isLog() && !a.isLog():
+		return ahead(b.endsBefore(a)), false
+	case a.replica != b.replica:
+		return ahead(b.replica), false
 	}
-	const endOfDay = 9 // among the indexes of a match
-	end := dates[len(dates)-1][endOfDay]
-	rest, _, _ := strings.Cut(folder[end:], "/")
-	return folder[:end] + rest
+	return cmp.Or(slices.Compare(a.position(), b.position()), cmp.Compare(a.aboutUnix(), b.aboutUnix())), false
 }
 
-// folder returns the name without its last part.
-func (s *Save) folder() string { return folderEnd.FindString(s.name) }
-
-// compareLineage returns which of two saves is later by replication offsets or epochs, or 0 if these do not tell.
-func compareLineage(a, b *Save) (order int) {
+func compareByFacts(a, b *Save) (order int, proven bool) {
 	if a.sharesHistory(b) {
 		order = cmp.Compare(a.header.ReplicationOffset, b.header.ReplicationOffset)
 	}
-	if order == 0 && a.sharesShard(b) {
+	if order == 0 && a.hasEpochs && b.hasEpochs && a.sharesShard(b) {
 		order = cmp.Compare(a.epoch, b.epoch)
 	}
-	return order
-}
-
-// isAheadOf reports whether a save is the better one of a shard.
-func (s *Save) isAheadOf(other *Save) bool {
-	together := int64(sameMomentSeconds)
-	if s.isLog() { // its time may be that of its copying
-		together = sameBackupSeconds
-	}
-	switch order := compareLineage(s, other); {
+	isOneServer := a.series == b.series || (a.id != "" && a.id == b.id)
+	switch {
 	case order != 0:
-		return order > 0
-	case s.isLog() && !other.isLog():
-		return !s.endsBefore(other)
-	case !s.isLog() && other.isLog():
-		return other.endsBefore(s)
-	case s.replica != other.replica && secondsApart(s.writtenUnix(), other.writtenUnix()) <= together:
-		return other.replica
+		return order, true
+	case a.replica != b.replica && !isOneServer && a.isOfMoment(b) && a.day() == b.day():
+		return ahead(b.replica), true // a job saves a primary and its replica in any order
+	case a.isAfter(b), b.isAfter(a):
+		return ahead(a.isAfter(b)), true
+	case isOneServer && a.position() != nil && b.position() != nil:
+		return slices.Compare(a.position(), b.position()), true
 	}
-	return compareAge(s, other) > 0
+	return 0, a.sharesHistory(b) || a.isCopyOf(b)
 }
 
-// compareAge orders saves from old to new. Of two copies of an append-only file, the later one is longer.
-func compareAge(a, b *Save) int {
-	order := cmp.Compare(a.knownUnix(), b.knownUnix())
-	if order == 0 && a.isLog() && b.isLog() {
-		order = cmp.Compare(a.bytes, b.bytes)
+func ahead(is bool) int {
+	if is {
+		return 1
 	}
-	return cmp.Or(order, cmp.Compare(a.day, b.day))
+	return -1
+}
+
+// position is to the append-only files of one server what the offset is to its dumps: which rewrite has made
+// the base, and how many commands follow. It is nil for a dump, and if neither a header nor a manifest tells the rewrite.
+func (s *Save) position() []int64 {
+	if !s.isLog() || s.damaged || (s.kind != manifest && s.header.CreatedUnix == 0) {
+		return nil
+	}
+	return []int64{s.header.CreatedUnix, s.baseSeq, s.commands}
+}
+
+// yieldsTo reports whether the evidence shows another save to be the better one of the same shard, or as good.
+func (s *Save) yieldsTo(other *Save) bool {
+	if !s.isKinOf(other) {
+		return false
+	}
+	order, proven := compareSaves(s, other)
+	return order <= 0 && (proven || s.isTwinOf(other))
+}
+
+// isSucceededBy reports whether a save of a later backup has taken the place of one that is not its kin: as after a
+// resharding, or when all keys have expired.
+func (s *Save) isSucceededBy(other *Save) bool {
+	if (s.series != other.series && !overlap(s, other)) || (s.day() == other.day() && s.isOfMoment(other)) {
+		return false
+	}
+	if order, proven := compareSaves(s, other); !proven || order >= 0 {
+		return false
+	}
+	if s.cluster != nil && other.cluster != nil {
+		return !s.isOfOtherCluster(other)
+	}
+	return s.precedesByName(other)
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/base/scratch"
 	"slotbench/internal/base/unpack"
 )
 
@@ -23,6 +24,8 @@ func (v *Inventory) list(ctx context.Context, arg string, several bool) error {
 	var found []*file
 	info, err := os.Stat(arg)
 	switch {
+	case err != nil && unpack.ArchiveOf(arg) != "":
+		return v.listMember(ctx, arg)
 	case arg != "-" && err != nil: // a URL, or a mistake that its reader reports
 		err = nil
 	case arg != "-" && info.IsDir():
@@ -55,7 +58,7 @@ func (v *Inventory) list(ctx context.Context, arg string, several bool) error {
 	}
 	if err != nil { // as the folder of logs among the matches of a shell's pattern
 		found = append(found, &file{path: arg, named: true, kind: clutter})
-		v.Notices.Addf(Ambiguous, holdsNoKeys, arg)
+		v.doubts = append(v.doubts, fmt.Sprintf(holdsNoKeys, arg))
 	}
 	for _, f := range found {
 		f.argument = arg
@@ -97,7 +100,7 @@ func (v *Inventory) listFolder(ctx context.Context, folder string, nesting int) 
 			f.fate = used
 			found = append(found, members...)
 		case slices.ContainsFunc(found, func(f *file) bool { return f.isSave() || f.kind == summary || f.kind == table }):
-			v.Notices.Addf(Ambiguous, "%s is left out, and may hold a node or a later save: %v.", f.path, err)
+			v.doubts = append(v.doubts, fmt.Sprintf("%s is left out, and may hold a node or a later save: %v", f.path, err))
 		default:
 			return nil, fmt.Errorf("%s: %w", filepath.Base(f.path), err)
 		}
@@ -105,7 +108,7 @@ func (v *Inventory) listFolder(ctx context.Context, folder string, nesting int) 
 	return found, ctx.Err()
 }
 
-const holdsNoKeys = "%s holds no keys. If it is the backup of a server, that server is missing."
+const holdsNoKeys = "%s holds no keys. If it is the backup of a server, that server is missing"
 
 var errNoInput = errors.New("a directory or archive without RDB, append-only, summary or CSV files, and without lists of keys or logs of requests: name the files")
 
@@ -177,7 +180,7 @@ func (v *Inventory) listPipe(ctx context.Context, path string, several bool) (*f
 	if f.isSave() && (several || v.o.Plain) {
 		stored, err := v.TempFile(path)
 		if err == nil {
-			err = store(ctx, stored, in, time.Time{})
+			err = scratch.Store(ctx, stored, in, time.Time{})
 		}
 		return recognise(ctx, stored), err
 	}

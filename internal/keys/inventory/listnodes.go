@@ -28,7 +28,7 @@ func (v *Inventory) FindNodesInLists(count func(path string, isSummary bool) []u
 	var shards []*Save
 	holders := make([]*Save, slot.DefaultCount)
 	for _, f := range files {
-		s := &Save{file: f, name: v.Name(f.path)}
+		s := &Save{file: f, naming: naming{name: v.Name(f.path)}}
 		for at, keys := range count(f.path, f.kind == summary) {
 			if keys > 0 && !s.claim(slot.Slot(at), holders) {
 				return
@@ -58,7 +58,7 @@ func (v *Inventory) FindNodesInRows(nodesIn func(path string) *RowNodes) {
 	byName := map[string]*Save{}
 	shard := func(name string) *Save {
 		if byName[name] == nil {
-			byName[name] = &Save{name: name}
+			byName[name] = &Save{naming: naming{name: name}}
 			shards = append(shards, byName[name])
 		}
 		return byName[name]

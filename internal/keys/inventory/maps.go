@@ -2,81 +2,94 @@ package inventory
 
 import (
 	"context"
-	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/redis/clustermap"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 )
 
 // slotMap is a topology among the files.
 type slotMap struct {
 	*file
-	owners *slot.Topology
+	owners  *slot.Topology
+	servers map[string]clusternodes.Line // unless it is a nodes.conf: the ids, with those of the replicas
+	source  string
 }
 
-// readMaps returns the topologies, and gives the saves their identities.
+// readMaps returns the topologies.
 func (v *Inventory) readMaps(ctx context.Context) (maps []slotMap) {
 	for _, f := range v.files {
 		if f.kind != topology || len(v.Saves) == 0 {
 			continue
 		}
-		var owners *slot.Topology
-		text, err := f.text(ctx)
-		if err == nil {
-			owners, _, err = clustermap.Parse(text)
-		}
-		if err != nil {
+		if m, err := readMap(ctx, f); err != nil {
 			v.Notices.Addf(OtherLayout, "%s is ignored: %v.", f.path, err)
-			continue
-		}
-		f.fate = used
-		maps = append(maps, slotMap{f, owners})
-		if f.base() == "nodes.conf" || strings.Contains(string(text), "\nvars ") { // not the answer of just any node
-			for _, s := range v.onlyServerIn(filepath.Dir(f.path)) {
-				s.identity = identityIn(string(text))
-			}
+		} else {
+			f.fate = used
+			maps = append(maps, m)
 		}
 	}
-	v.identifyNamed(ctx)
 	return maps
 }
 
-// identifyNamed gives each of several named saves the identity in the nodes.conf next to it. Under other
-// names than the defaults, several servers may share that folder.
-func (v *Inventory) identifyNamed(ctx context.Context) {
-	for _, s := range v.Saves {
-		isDefault := s.base() == "dump.rdb" || strings.HasPrefix(s.base(), "appendonly.aof")
-		if len(v.Saves) < 2 || !s.named || s.cluster != nil || !isDefault {
-			continue
-		}
-		folder := filepath.Dir(s.path)
-		if s.kind == manifest {
-			folder = filepath.Dir(folder)
-		}
-		path := filepath.Join(folder, "nodes.conf")
-		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || v.onlyServerIn(folder) == nil {
-			continue
-		}
-		text, err := recognise(ctx, path).text(ctx)
-		if err == nil {
-			_, _, err = clustermap.Parse(text)
-		}
-		if err == nil { // otherwise the saves decide, as without that file
-			s.identity = identityIn(string(text))
+var nodeID = regexp.MustCompile(`[0-9a-f]{40}`)
+
+func readMap(ctx context.Context, f *file) (slotMap, error) {
+	text, err := f.text(ctx)
+	m := slotMap{file: f, source: string(text)}
+	if err == nil {
+		m.owners, _, err = clustermap.Parse(text)
+	}
+	if f.base() != "nodes.conf" && !strings.Contains(m.source, "\nvars ") { // the answer of just any node
+		m.servers = map[string]clusternodes.Line{}
+		for _, id := range nodeID.FindAllString(m.source, -1) {
+			m.servers[id] = clusternodes.Line{}
 		}
 	}
+	return m, err
 }
 
-// onlyServerIn returns the saves of a data folder, or nil if they may be of several servers.
-func (v *Inventory) onlyServerIn(folder string) []*Save {
-	saves := slices.DeleteFunc(slices.Clone(v.Saves), func(s *Save) bool { return !s.isIn(folder) })
-	if len(saves) > 2 || (len(saves) == 2 && saves[0].isLog() == saves[1].isLog()) {
-		return nil
+// identify gives each save the identity in its nodes.conf. That is the nearest one, provided that it has the slots of the keys, and
+// that no other save is as near to it. A save with an id in its name learns its slots and its cluster from the nearest topology.
+func (v *Inventory) identify(ctx context.Context, maps []slotMap) {
+	below := map[string][]*slotMap{}
+	for i, m := range maps {
+		for folder, last := filepath.Dir(m.path), ""; folder != last; folder, last = filepath.Dir(folder), folder {
+			below[folder] = append(below[folder], &maps[i])
+		}
 	}
-	return saves
+	claims := map[*slotMap][]*Save{}
+	for _, s := range v.Saves {
+		folders := s.dataFolders()
+		folder := folders[len(folders)-1]
+		if beside := filepath.Join(folder, "nodes.conf"); s.named && s.hasDefaultName() && below[folder] == nil && len(v.Saves) > 1 && unpack.Exists(beside) {
+			if m, err := readMap(ctx, recognise(ctx, beside)); err == nil { // otherwise the saves decide, as without that file
+				below[folder] = []*slotMap{&m}
+			}
+		}
+		for below[folder] == nil && folder != filepath.Dir(folder) {
+			folder = filepath.Dir(folder)
+		}
+		fitting := filtered(below[folder], func(m *slotMap) bool { return (s.id == "") == (m.servers == nil) })
+		if m := nearest(s.name, fitting, func(m *slotMap) string { return v.Name(m.path) }); m != nil && s.id != "" {
+			if node := slices.IndexFunc(m.owners.Nodes, s.isOf); node >= 0 {
+				s.slots, s.cluster = m.owners.Owned(node), m.servers
+			}
+		} else if m != nil {
+			claims[m] = append(claims[m], s)
+		}
+	}
+	for m, saves := range claims {
+		own := identityIn(m.source)
+		if s := nearest(v.Name(m.path), filtered(saves, own.fits), (*Save).label); s != nil {
+			s.identity = own
+		}
+	}
 }
 
 // holders returns the node of each save in a topology, and the number of keys in slots of their own

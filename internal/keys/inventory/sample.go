@@ -60,3 +60,7 @@ func (s *Save) shareIn(other *Save) float64 {
 	shared, lacking := s.live.within(&other.live)
 	return float64(shared) / float64(max(shared+lacking, 1))
 }
+
+func (s *Save) sharesMostKeys(other *Save) bool {
+	return max(s.shareIn(other), other.shareIn(s)) >= most
+}

@@ -16,17 +16,15 @@ import (
 // Save is the data of one server at one time: an RDB file, a snapshot of Dragonfly, or an
 // append-only file or folder.
 type Save struct {
-	*file             // stands for all of it
-	parts     []*file // those that a manifest lists, or the numbered files of a snapshot
-	name      string  // for the user
-	header    rdb.Info
-	bytes     int64
-	dump      *Save      // for an append-only file: the dump in its data folder, or nil
-	series    string     // the name without what differs between the saves of a server
-	day       string     // in the name, as YYYYMMDD; "": none
-	history   string     // the replication id of a dump; "": none
-	index     int        // among the saves that are compared
-	relations []relation // to each of those
+	*file           // stands for all of it
+	parts   []*file // those that a manifest lists, or the numbered files of a snapshot
+	header  rdb.Info
+	baseSeq int64  // in a manifest: counts the rewrites
+	dump    *Save  // for an append-only file: the dump in its data folder, or nil
+	history string // the replication id of a dump; "": none
+	rival   *Save  // the other save of the data folder, if the server may load that instead
+	doubt   string // why this one is read nevertheless
+	naming
 	census
 	identity
 }
@@ -55,10 +53,13 @@ func (s *Save) files() []*file { return append([]*file{s.file}, s.parts...) }
 // first returns the file that may begin with a dump.
 func (s *Save) first() string { return append(s.Log(), s.path)[0] }
 
-// isIn reports whether a folder is the data folder of the server.
-func (s *Save) isIn(folder string) bool {
+// dataFolders returns those in which the server may have run. Its manifest is usually one level below.
+func (s *Save) dataFolders() []string {
 	own := filepath.Dir(s.path)
-	return own == folder || (s.kind == manifest && filepath.Dir(own) == folder)
+	if s.kind == manifest {
+		return []string{own, filepath.Dir(own)}
+	}
+	return []string{own}
 }
 
 // findSaves groups the files that servers have written.
@@ -67,15 +68,18 @@ func (v *Inventory) findSaves(ctx context.Context) error {
 		return err
 	}
 	v.skipNamedClutter()
+	byPath := map[string][]*file{}
+	for _, f := range v.files {
+		path := withoutPacking(filepath.Clean(f.path))
+		byPath[path] = append(byPath[path], f)
+	}
 	for _, f := range v.files {
 		if f.fate == read && f.isSave() {
-			s := &Save{file: f, name: withoutManifest(v.Name(f.path))}
-			s.series = seriesOf(s.name)
-			s.day = dayIn(s.name)
+			s := &Save{file: f, naming: namingOf(withoutManifest(v.Name(f.path)))}
 			if m := backupName.FindStringSubmatch(f.base()); m != nil {
 				s.identity = identity{id: m[3], primary: m[3], members: m[3:]}
 			}
-			if err := v.addParts(ctx, s); err != nil {
+			if err := s.addParts(ctx, byPath); err != nil {
 				return fmt.Errorf("%s: %w", f.path, err)
 			}
 			v.Saves = append(v.Saves, s)
@@ -93,7 +97,6 @@ func (v *Inventory) findSaves(ctx context.Context) error {
 			s.header, err = rdb.ReadHeader(content)
 			return err
 		})
-		s.bytes = lists.SumOf(s.files(), func(f *file) int64 { return f.size })
 	}
 	v.forgetLeftOut()
 	return nil
@@ -113,9 +116,7 @@ func (v *Inventory) skipNamedClutter() {
 			f.fate = skipped
 		} else if f.loose {
 			f.fate = skipped
-			if n := Ambiguous.Newf(holdsNoKeys, f.argument); !slices.Contains(v.Notices.Texts(), n.Text) {
-				v.Notices.Add(n)
-			}
+			v.doubts = append(v.doubts, fmt.Sprintf(holdsNoKeys, f.argument))
 		} else if f.isSave() && unfinishedName.MatchString(f.base()) {
 			f.fate = unfinished
 		}
@@ -126,13 +127,16 @@ func (v *Inventory) skipNamedClutter() {
 func (v *Inventory) groupSnapshots(ctx context.Context) error {
 	dumps := slices.DeleteFunc(slices.Clone(v.files), func(f *file) bool { return f.fate != read || f.kind != dump })
 	grouped, err := dfs.Group(lists.Map(dumps, func(f *file) string { return f.path }))
+	byPath := map[string][]*file{}
 	for _, f := range dumps {
-		if !slices.Contains(grouped, f.path) {
-			f.fate = used
-		}
+		f.fate = used
+		byPath[f.path] = append(byPath[f.path], f)
 	}
 	for _, path := range grouped {
-		if !slices.ContainsFunc(dumps, func(f *file) bool { return f.path == path }) {
+		for _, f := range byPath[path] {
+			f.fate = read
+		}
+		if byPath[path] == nil {
 			f := recognise(ctx, path)
 			f.named = true
 			f.argument = path
@@ -143,7 +147,7 @@ func (v *Inventory) groupSnapshots(ctx context.Context) error {
 }
 
 // addParts finds the other files of a save.
-func (v *Inventory) addParts(ctx context.Context, s *Save) error {
+func (s *Save) addParts(ctx context.Context, byPath map[string][]*file) error {
 	if s.kind != manifest {
 		s.parts = lists.Map(dfs.Shards(s.path), func(path string) *file { return recognise(ctx, path) })
 		return nil
@@ -159,11 +163,12 @@ func (v *Inventory) addParts(ctx context.Context, s *Save) error {
 	if len(m.Live()) == 0 {
 		return fmt.Errorf("%w: it lists no file", aof.ErrManifest)
 	}
+	s.baseSeq = m.Base.Seq
 	for _, listed := range m.Live() {
 		path := filepath.Join(filepath.Dir(s.path), listed.Name)
 		part := recognise(ctx, path)
-		for _, f := range slices.Backward(v.files) {
-			if f != s.file && withoutPacking(filepath.Clean(f.path)) == path {
+		for _, f := range slices.Backward(byPath[path]) {
+			if f != s.file {
 				f.fate = used
 				part = f
 			}

@@ -2,9 +2,17 @@ package inventory
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"slotbench/internal/base/lists"
+)
+
+const (
+	// sameBackupSeconds is how far apart the servers of one backup may have been saved.
+	sameBackupSeconds = 3 * 3600
+	// Saves within sameMomentSeconds may be of one job, whose order means nothing.
+	sameMomentSeconds = 60
 )
 
 // savedUnix returns the time of the data by a header, or 0 for an append-only file.
@@ -23,6 +31,9 @@ func (s *Save) writtenUnix() int64 {
 	return s.savedUnix()
 }
 
+// isTimed reports whether TakenUnix is the time of the data, and not just a lower bound.
+func (s *Save) isTimed() bool { return s.savedUnix() > 0 || (s.isLog() && s.hasOwnTimes()) }
+
 // TakenUnix returns the time of the data, or 0 if it is unknown. For an append-only file, that is its
 // last change, or the time of the dump next to it if that is later or if a copy has lost the former.
 func (s *Save) TakenUnix() int64 {
@@ -36,20 +47,45 @@ func (s *Save) TakenUnix() int64 {
 	return taken
 }
 
-// knownUnix returns the latest time at which a save is known to have been written, or 0.
-func (s *Save) knownUnix() int64 { return max(s.TakenUnix(), s.header.CreatedUnix) }
+// aboutUnix returns the time of the data, or else that of its copying. It groups saves, but proves no order.
+func (s *Save) aboutUnix() int64 {
+	if s.isTimed() {
+		return s.TakenUnix()
+	}
+	return s.writtenUnix()
+}
+
+// isAfter reports whether the times prove a save to be later than another. A lower bound serves only for the later one.
+func (s *Save) isAfter(other *Save) bool {
+	return other.isTimed() && max(s.TakenUnix(), s.header.CreatedUnix) > other.TakenUnix()
+}
 
 func secondsApart(aUnix, bUnix int64) int64 { return max(aUnix-bUnix, bUnix-aUnix) }
 
-// isOfMoment reports whether two saves are known to have been written at about the same time.
+// isOfMoment reports whether two saves were written at about the same time.
 func (s *Save) isOfMoment(other *Save) bool {
-	return s.knownUnix() > 0 && secondsApart(s.knownUnix(), other.knownUnix()) <= sameMomentSeconds
+	return s.aboutUnix() > 0 && secondsApart(s.aboutUnix(), other.aboutUnix()) <= sameMomentSeconds
+}
+
+// byTime divides saves at their longest pauses. There is one part if none is longer than a moment.
+func byTime(saves []*Save) []backup {
+	times, short := slices.Sorted(slices.Values(lists.Map(saves, (*Save).aboutUnix))), int64(sameMomentSeconds)
+	for i := 1; i < len(times); i++ {
+		short = max(short, (times[i]-times[i-1])/2)
+	}
+	parts := map[int64]int{}
+	for i := 1; i < len(times); i++ {
+		if parts[times[i]] = parts[times[i-1]]; times[i]-times[i-1] > short {
+			parts[times[i]]++
+		}
+	}
+	return groupBy(saves, func(s *Save) int { return parts[s.aboutUnix()] })
 }
 
 // CopiedUnix returns the time of the files if TakenUnix is only that of a dump which lacks some
 // of the keys, and otherwise 0.
 func (s *Save) CopiedUnix() int64 {
-	if s.dump == nil || s.hasOwnTimes() {
+	if s.dump == nil || s.isTimed() {
 		return 0
 	}
 	if _, unsaved := s.sure.within(&s.dump.live); unsaved == 0 {
@@ -71,28 +107,24 @@ func (s *Save) hasOwnTimes() bool {
 
 // checkDates warns if the saves that are read seem to be of different backups.
 func (v *Inventory) checkDates() {
-	var older []*Save
-	var newest *Save
-	for _, s := range v.Saves {
-		if newest == nil || cmp.Or(cmp.Compare(s.day, newest.day), cmp.Compare(s.savedUnix(), newest.savedUnix())) > 0 {
-			newest = s
-		}
+	if len(v.Saves) < 2 {
+		return
 	}
-	for _, s := range v.Saves {
+	newest := slices.MaxFunc(v.Saves, func(a, b *Save) int {
+		return cmp.Or(cmp.Compare(a.day(), b.day()), cmp.Compare(a.savedUnix(), b.savedUnix()))
+	})
+	unit := "date"
+	older := filtered(v.Saves, func(s *Save) bool {
 		apart := secondsApart(newest.savedUnix(), s.savedUnix())
 		timed := min(s.savedUnix(), newest.savedUnix()) > 0
-		byName := s.day != "" && s.day < newest.day && (!timed || apart > sameMomentSeconds) // a job may run over midnight
-		byTime := timed && apart > sameBackupSeconds && !s.isPeerOf(newest)                  // a quiet server does not save
-		if byName || byTime {
-			older = append(older, s)
-		}
-	}
-	unit := "date"
+		byName := s.day() != "" && s.day() < newest.day() && (!timed || apart > sameMomentSeconds) // a job may run over midnight
+		return byName || (timed && apart > sameBackupSeconds && !s.isPeerOf(newest))               // a quiet server does not save
+	})
 	if len(older) == 0 && runsBy(v.Saves, (*Save).folder) != nil { // these may be hosts too, so they are not divided
 		unit, older = "folder and time", filtered(v.Saves, func(s *Save) bool { return s.folder() != newest.folder() })
 	}
 	if len(older) > 0 {
-		v.Notices.Addf(MixedDates, "Not of the same %s as %s, but counted with it: %s. The latest backup may lack a node; "+
-			"to read one backup, name its files.", unit, newest.dated(), someOf(lists.Map(older, (*Save).dated)))
+		v.Notices.Addf(MixedDates, "Not of the same %s as %s, but counted with it: %s. The latest backup may lack a node%s.",
+			unit, newest.dated(), someOf(lists.Map(older, (*Save).dated)), v.advise("to leave those out", without(v.Saves, older...)))
 	}
 }

@@ -34,7 +34,7 @@ func (in *input) readAOF(ctx context.Context, o *Options, workers []*worker) err
 		return err
 	}
 	p := &protocol{in: in.reader}
-	if inventory.IsDump(head) {
+	if rdb.IsDump(head) {
 		in.dataMayFollow = true
 		d := newDump(in, o)
 		d.log = log

@@ -17,7 +17,6 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/unpack"
-	"slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/human"
@@ -138,7 +137,7 @@ func (l *changeLog) lookAhead(ctx context.Context, o *Options) {
 
 func (l *changeLog) lookAt(ctx context.Context, name string, file *unpack.File) error {
 	p := &protocol{in: file.Reader}
-	if head, _ := p.in.Peek(sniffBytes); inventory.IsDump(head) {
+	if head, _ := p.in.Peek(sniffBytes); rdb.IsDump(head) {
 		s := rdb.NewSkimmer(p.in, false)
 		s.Pulse = func(int64) error { return ctx.Err() }
 		if err := s.SkipKeys(); err != nil {

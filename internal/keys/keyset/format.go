@@ -11,7 +11,6 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/footprint"
-	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/rdb"
@@ -107,8 +106,8 @@ type recogniser struct {
 // recognisers holds the formats in the order in which they are tried.
 var recognisers = []recogniser{
 	{Part, partfile.IsPart},
-	{AOF, inventory.HasPreamble},
-	{RDB, inventory.IsDump},
+	{AOF, rdb.HasPreamble},
+	{RDB, rdb.IsDump},
 	{SlotStats, looksLikeSlotStats},
 	{AOF, looksLikeCommands},
 	{RESP, resp.LooksRESP},
@@ -163,7 +162,7 @@ func recognise(f Format, head []byte) (found recognition, err error) {
 		found.format = f
 		return found, nil
 	}
-	if inventory.IsDump(head) && !inventory.HasPreamble(head) { // the patterns below would search all of a binary head
+	if rdb.IsDump(head) && !rdb.HasPreamble(head) { // the patterns below would search all of a binary head
 		found.format = RDB
 		return found, nil
 	}

@@ -29,6 +29,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/shell"
 	"slotbench/internal/text/gate"
 	"slotbench/targets"
 	"slotbench/targets/products"
@@ -51,6 +52,8 @@ type Experiment struct {
 	Access   inspect.Access
 	// AccessWords are the flags with which another program reaches the source.
 	AccessWords []string
+	// CommandLine serves the commands in warnings.
+	CommandLine shell.Line
 
 	From, To int
 	Remove   []string

@@ -77,7 +77,7 @@ const namedKeys = 64
 func (e *Experiment) readSource(ctx context.Context, progress run.Progress) (_ *source, err error) {
 	s := &source{Source: Source{Inputs: lists.Map(e.Inputs, keyset.Redacted)}}
 	progress.Say("reading %s", strings.Join(s.Inputs, " "))
-	if s.files, err = inventory.Take(ctx, e.Inputs, inventory.Options{Traffic: true, Stdin: os.Stdin}); err != nil {
+	if s.files, err = inventory.Take(ctx, e.Inputs, inventory.Options{Traffic: true, Command: e.CommandLine.WithFiles, Stdin: os.Stdin}); err != nil {
 		return nil, err
 	}
 	defer s.files.Close()

@@ -2,6 +2,7 @@ package sides
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,18 +16,32 @@ import (
 )
 
 // inventory returns the files of the source. A copy writes, so it refuses what analyze only warns of.
-func (s Source) inventory(ctx context.Context, partial bool) (*inventory.Inventory, error) {
+func (j *Job) inventory(ctx context.Context) (*inventory.Inventory, error) {
+	s := j.Source
 	if !s.IsFile() {
 		return new(inventory.Inventory), nil
 	}
-	files, err := inventory.Take(ctx, s.paths, inventory.Options{Plain: true, Stdin: os.Stdin})
+	files, err := inventory.Take(ctx, s.paths, inventory.Options{Plain: true, Command: j.CommandLine.WithFiles, Stdin: os.Stdin})
 	if err != nil && ctx.Err() != nil {
 		return nil, err
 	} else if err != nil {
 		return nil, app.Usagef("source: %w", err)
 	}
-	const advice = "Nothing was copied: name each file of the backup to copy, as in `loadgen copy a.rdb b.rdb TARGET`; no two may have keys in the same slot"
-	doubts, named := files.Doubts(), files.AreNamedShards()
+	lacksShard := files.Notices.Has(inventory.MissingKeys) && !files.IsOneDataFolder() && !slices.Contains(j.Options.Assume, keycopy.AssumePartial)
+	advice := func(purpose string, saves []*inventory.Save) string {
+		command := files.Command(saves)
+		if command == "" {
+			return "Nothing was copied: store the files, and name each of those to copy"
+		} else if lacksShard {
+			command += " --assume " + keycopy.AssumePartial
+		}
+		return fmt.Sprintf("Nothing was copied. To copy %s, run `%s`", purpose, command)
+	}
+	purpose, taken := "what was taken", files.Saves
+	if len(taken) > 1 && !files.AreShards() {
+		purpose, taken = "the first", taken[:1]
+	}
+	doubts, named := files.Doubts(), files.AreShards() && files.AreNamed()
 	if named {
 		doubts = doubts.Of(inventory.Ambiguous) // mixed dates remain a warning
 	}
@@ -35,13 +50,12 @@ func (s Source) inventory(ctx context.Context, partial bool) (*inventory.Invento
 		other := slices.IndexFunc(files.Paths, func(path string) bool { return files.SaveAt(path) == nil })
 		err = app.Usagef("source %s is no RDB file and no append-only file", files.Name(files.Paths[other]))
 	case len(doubts) > 0:
-		err = app.Usagef("source %s is ambiguous. %s\n%s", s.name(), strings.Join(doubts.Texts(), " "), advice)
+		err = app.Usagef("source %s is ambiguous. %s\n%s", s.name(), strings.Join(doubts.Texts(), " "), advice(purpose, taken))
 	case len(files.Saves) > 1 && files.Layout == nil && !named:
 		err = app.Usagef("source %s has the files of several servers that are no cluster, such as %s and %s. %s",
-			s.name(), files.Name(files.Saves[0].Path()), files.Name(files.Saves[1].Path()), advice)
-	case files.Notices.Has(inventory.MissingKeys) && !files.IsOneDataFolder() && !partial:
-		err = app.Usagef("source %s lacks a shard. %s\nNothing was copied: add its file, or pass --assume %s to copy the others",
-			s.name(), files.Notices.Of(inventory.MissingKeys)[0].Text, keycopy.AssumePartial)
+			s.name(), files.Name(files.Saves[0].Path()), files.Name(files.Saves[1].Path()), advice(purpose, taken))
+	case lacksShard:
+		err = app.Usagef("source %s lacks a shard. %s\n%s", s.name(), files.Notices.Of(inventory.MissingKeys)[0].Text, advice("the others", taken))
 	case len(files.Saves) == 0 && !rundir.IsFile(s.paths[0]):
 		err = app.Usagef("source %s has no RDB file and no append-only file", s.name())
 	default:

@@ -16,6 +16,7 @@ import (
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/shell"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
 )
@@ -30,6 +31,8 @@ type Job struct {
 	Binary  string // the server that loads an append-only file; "": an installed one
 	// Credentials applies to each side whose URL has no user or password.
 	Credentials endpoint.Credentials
+	// CommandLine serves the commands in refusals.
+	CommandLine shell.Line
 	// Watch is called when keys begin to flow, and end when they have stopped.
 	Watch func() (end func())
 }
@@ -37,7 +40,7 @@ type Job struct {
 // Run opens both sides, copies, and closes them. Once the copy has begun, it
 // returns a report even if there is an error.
 func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
-	files, err := j.Source.inventory(ctx, slices.Contains(j.Options.Assume, keycopy.AssumePartial))
+	files, err := j.inventory(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/keycopy"
+	"slotbench/internal/base/unpack"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/targets/redis"
 )
@@ -29,7 +30,7 @@ func ParseSources(texts []string) (Source, error) {
 		return ParseSource(texts[0])
 	}
 	for _, text := range texts {
-		if _, err := os.Stat(text); err != nil {
+		if _, err := os.Stat(text); err != nil && !unpack.Exists(text) {
 			return Source{}, app.Usagef("copy wants a source and a target; several sources must be files, but there is no file %s",
 				endpoint.Redacted(text))
 		}
@@ -40,7 +41,7 @@ func ParseSources(texts []string) (Source, error) {
 // ParseSource returns the source that a user has named: a file if there is one of
 // that name, or else running servers.
 func ParseSource(text string) (Source, error) {
-	if _, err := os.Stat(text); err == nil || text == "-" {
+	if _, err := os.Stat(text); err == nil || text == "-" || unpack.Exists(text) {
 		return Source{paths: []string{text}}, nil
 	}
 	url := endpoint.AddScheme(text)

@@ -1,4 +1,6 @@
-package inventory
+// Package scratch keeps a private temporary folder for inputs that have to be unpacked. Messages name its files as the user
+// knows them. It never leaves a copy of the user's data behind, even after a kill.
+package scratch
 
 import (
 	"cmp"
@@ -16,11 +18,10 @@ import (
 	"time"
 
 	"slotbench/internal/base/notice"
-	"slotbench/internal/base/unpack"
 )
 
-// scratch is a private temporary folder. Archives are unpacked into it.
-type scratch struct {
+// Space is a temporary folder, which is made when it is first needed. The zero value is ready for use.
+type Space struct {
 	root    string
 	folders int
 	aliases []alias
@@ -30,12 +31,16 @@ type scratch struct {
 // alias gives the paths that begin with a prefix the name that the user knows.
 type alias struct{ prefix, name, packed string }
 
-// tempFolder returns a new folder that Close removes.
-func (v *Inventory) tempFolder() (folder string, err error) {
-	s := &v.scratch
+// Alias gives the paths that begin with a prefix a name, and the formats from which they were unpacked.
+func (s *Space) Alias(prefix, name, packed string) {
+	s.aliases = append(s.aliases, alias{prefix, name, packed})
+}
+
+// TempFolder returns a new folder within the Space.
+func (s *Space) TempFolder() (folder string, err error) {
 	if s.root == "" {
 		if s.root, err = os.MkdirTemp("", "slotbench-unpacked-"); err != nil {
-			return "", lacksRoom(err)
+			return "", LacksRoom(err)
 		}
 		s.dismiss = removeAtExit(s.root)
 	}
@@ -59,7 +64,8 @@ func removeAtExit(folder string) (now func()) {
 	}
 }
 
-func (s *scratch) remove() {
+// Remove deletes the Space with all its files.
+func (s *Space) Remove() {
 	_ = os.RemoveAll(s.root) // the result does not depend on it
 	if s.dismiss != nil {
 		s.dismiss()
@@ -67,32 +73,33 @@ func (s *scratch) remove() {
 	}
 }
 
-func lacksRoom(err error) error {
+// LacksRoom explains an error in writing temporary files.
+func LacksRoom(err error) error {
 	return fmt.Errorf("cannot unpack into %s: %w; set TMPDIR to a folder with enough room", os.TempDir(), cmp.Or(errors.Unwrap(err), err))
 }
 
 // Name replaces the temporary paths in a text by names such as backup.tar:data/dump.rdb.
-func (v *Inventory) Name(text string) string {
-	for _, a := range slices.Backward(v.scratch.aliases) { // a later one may lead to an earlier one
+func (s *Space) Name(text string) string {
+	for _, a := range slices.Backward(s.aliases) { // a later one may lead to an earlier one
 		text = strings.ReplaceAll(text, a.prefix, a.name)
 	}
 	return text
 }
 
 // Rename applies Name to notices.
-func (v *Inventory) Rename(notices notice.List) {
+func (s *Space) Rename(notices notice.List) {
 	for i := range notices {
-		notices[i].Text = v.Name(notices[i].Text)
-		notices[i].Subject = v.Name(notices[i].Subject)
+		notices[i].Text = s.Name(notices[i].Text)
+		notices[i].Subject = s.Name(notices[i].Subject)
 	}
 }
 
 // Error is like Name for an error, which may be nil.
-func (v *Inventory) Error(err error) error {
-	if err == nil || len(v.scratch.aliases) == 0 {
+func (s *Space) Error(err error) error {
+	if err == nil || len(s.aliases) == 0 {
 		return err
 	}
-	return renamedError{err, v.Name(err.Error())}
+	return renamedError{err, s.Name(err.Error())}
 }
 
 type renamedError struct {
@@ -104,8 +111,8 @@ func (e renamedError) Error() string { return e.text }
 func (e renamedError) Unwrap() error { return e.cause }
 
 // Packed returns the formats from which a path was unpacked, such as "gzip, tar", or "".
-func (v *Inventory) Packed(path string) string {
-	for _, a := range v.scratch.aliases {
+func (s *Space) Packed(path string) string {
+	for _, a := range s.aliases {
 		if strings.HasPrefix(path, a.prefix) {
 			return a.packed
 		}
@@ -114,47 +121,22 @@ func (v *Inventory) Packed(path string) string {
 }
 
 // TempFile returns the path for a temporary file that stands for an input, and has its name.
-func (v *Inventory) TempFile(input string) (string, error) {
-	folder, err := v.tempFolder()
+func (s *Space) TempFile(input string) (string, error) {
+	folder, err := s.TempFolder()
 	if err != nil {
 		return "", err
 	}
 	path := filepath.Join(folder, filepath.Base(input))
-	v.scratch.aliases = append(v.scratch.aliases, alias{prefix: path, name: input})
+	s.Alias(path, input, "")
 	return path, nil
 }
 
-// makeReadable decompresses a save if its reader cannot: a log is read in several passes, and a
-// manifest lists its files under their old names.
-func (v *Inventory) makeReadable(ctx context.Context, s *Save) error {
-	files := s.files()
-	if (!v.o.Plain && !s.isLog()) || !slices.ContainsFunc(files, func(f *file) bool { return f.packed }) {
-		return nil
-	}
-	folder, err := v.tempFolder()
-	if err != nil {
-		return err
-	}
-	for _, f := range files {
-		plain := filepath.Join(folder, f.base())
-		err := open(ctx, f.path, unpack.Options{Threads: v.o.Threads, Progress: v.o.Progress}, func(content *unpack.File) error {
-			v.scratch.aliases = append(v.scratch.aliases, alias{plain, f.path, content.Packed})
-			return store(ctx, plain, content, f.modified)
-		})
-		if err != nil {
-			return fmt.Errorf("%s: %w", f.path, err)
-		}
-		f.path = plain
-	}
-	return nil
-}
-
-// store writes a new file. If an archive has a name twice, as dump.rdb of several servers, the
+// Store writes a new file. If an archive has a name twice, as dump.rdb of several servers, the
 // later file gets a number in front.
-func store(ctx context.Context, path string, in io.Reader, modified time.Time) error {
+func Store(ctx context.Context, path string, in io.Reader, modified time.Time) error {
 	folder, name := filepath.Split(path)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return lacksRoom(err)
+		return LacksRoom(err)
 	}
 	const flags = os.O_WRONLY | os.O_CREATE | os.O_EXCL
 	out, err := os.OpenFile(path, flags, 0o600)
@@ -162,7 +144,7 @@ func store(ctx context.Context, path string, in io.Reader, modified time.Time) e
 		out, err = os.OpenFile(fmt.Sprintf("%s(%d)%s", folder, n, name), flags, 0o600)
 	}
 	if err != nil {
-		return lacksRoom(err)
+		return LacksRoom(err)
 	}
 	const stepBytes = 8 << 20
 	for err == nil {
@@ -173,7 +155,7 @@ func store(ctx context.Context, path string, in io.Reader, modified time.Time) e
 		err = cmp.Or(closed, os.Chtimes(out.Name(), modified, modified)) // it dates the commands of a log
 	}
 	if failed, ok := errors.AsType[*os.PathError](err); ok && failed.Path == out.Name() {
-		return lacksRoom(err)
+		return LacksRoom(err)
 	}
 	return err
 }
