@@ -92,7 +92,7 @@ func (b backup) isSupersededBy(kept []*Save, shards backup) bool {
 	whole := b.covers(shards)
 	return !slices.ContainsFunc(b, func(s *Save) bool {
 		return !slices.ContainsFunc(kept, func(k *Save) bool {
-			return s.yieldsTo(k) || s.isSucceededBy(k) || (whole && s.sharesHistory(k) && s.isOfMoment(k))
+			return s.yieldsTo(k) || (whole && (s.isSucceededBy(k) || (s.sharesHistory(k) && s.isOfMoment(k))))
 		})
 	})
 }

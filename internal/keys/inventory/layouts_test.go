@@ -93,6 +93,10 @@ var layouts = map[string]layout{
 	"a rewrite, in Redis 6": {files: shelf{
 		"2023-11-13/appendonly.aof": commandsAt(9, slices.Repeat(fewer, 3)), "2023-11-14/appendonly.aof": commandsAt(9, users),
 	}, read: "2023-11-14/*"},
+	"the preamble is turned off": {files: joined(
+		joined(logAt(-day, fewer), shelf{"nodes.conf": testCluster{shards: 1}.nodesConf(0)}).in("2023-11-13"),
+		joined(appendOnlyAt(0, users, 2, shelved{}), shelf{"nodes.conf": testCluster{shards: 1}.nodesConf(0)}).in("2023-11-14"),
+	).copiedAt(9), read: "2023-11-14"},
 	"one node, in no order": {files: shelf{
 		"a/appendonly.aof": commandsAt(0, shard(fewer, 0, 3)), "a/nodes.conf": three.nodesConf(0),
 		"b/appendonly.aof": commandsAt(9, shard(users, 0, 3)), "b/nodes.conf": three.nodesConf(0),
@@ -161,6 +165,11 @@ var layouts = map[string]layout{
 	"a quiet shard": {files: each(3, func(i int) shelf {
 		return shelf{"dump.rdb": rdbAt(-5*hour*(i/2), shard(users, i, 3)), "nodes.conf": three.nodesConf(i)}.in(fmt.Sprint(i))
 	}), read: "*/*"},
+	"a node imports its first slot": {files: joined(each(3, func(i int) shelf {
+		return shelf{"dump.rdb": rdbAt(0, shard(slices.Concat(users, keysLike("{a}%d", 5)), i, 3)), "nodes.conf": three.nodesConf(i)}.in(fmt.Sprint(i))
+	}), shelf{
+		"3/dump.rdb": rdbAt(-120, keysLike("{a}x%d", 5)), "3/nodes.conf": {text: three.id(9) + " 127.0.0.1:7009@0 myself,master - 0 0 0 connected\n" + three.nodesConf(9).text},
+	}), read: "[012]/*", warnings: ambiguous},
 	"midnight": {files: shelf{"a-2023-11-13.rdb": rdbAt(0, shard(users, 0, 2)), "b-2023-11-14.rdb": rdbAt(5, shard(users, 1, 2))}, read: "*"},
 
 	// Several backups of a cluster.

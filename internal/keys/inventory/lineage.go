@@ -90,7 +90,7 @@ func compareByFacts(a, b *Save) (order int, proven bool) {
 		return ahead(b.replica), true // a job saves a primary and its replica in any order
 	case a.isAfter(b), b.isAfter(a):
 		return ahead(a.isAfter(b)), true
-	case isOneServer && a.position() != nil && b.position() != nil:
+	case isOneServer && a.position() != nil && len(a.position()) == len(b.position()):
 		return slices.Compare(a.position(), b.position()), true
 	}
 	return 0, a.sharesHistory(b) || a.isCopyOf(b)
@@ -104,12 +104,15 @@ func ahead(is bool) int {
 }
 
 // position is to the append-only files of one server what the offset is to its dumps: which rewrite has made
-// the base, and how many commands follow. It is nil for a dump, and if neither a header nor a manifest tells the rewrite.
+// the base, and how many commands follow. It is nil if that is unknown, and only those of one length are comparable.
 func (s *Save) position() []int64 {
-	if !s.isLog() || s.damaged || (s.kind != manifest && s.header.CreatedUnix == 0) {
-		return nil
+	switch {
+	case s.isLog() && !s.damaged && s.header.CreatedUnix > 0:
+		return []int64{s.header.CreatedUnix, s.baseSeq, s.commands}
+	case s.kind == manifest && !s.damaged:
+		return []int64{s.baseSeq, s.commands}
 	}
-	return []int64{s.header.CreatedUnix, s.baseSeq, s.commands}
+	return nil
 }
 
 // yieldsTo reports whether the evidence shows another save to be the better one of the same shard, or as good.
