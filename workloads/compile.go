@@ -293,7 +293,7 @@ func (w *Workload) compileFamilies() (err error) {
 		f.stamps = !f.content.plain
 		f.bits = content{pool: w.pool}
 		if in.KeySize != "" {
-			f.padding = newPadding(&f, compileSizes(in.KeySize), newRandom(w.seed, forKeySizes, uint64(i)))
+			f.padding = newPadding(&f, compileSizes(in.KeySize), w.reach.Prefix, newRandom(w.seed, forKeySizes, uint64(i)))
 		}
 		f.popularity = newPopularity(w.spec.popularity(in), keys, w.seed, uint64(i))
 		if rows, _ := in.hotRows(); len(rows) > 0 {

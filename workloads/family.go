@@ -289,13 +289,19 @@ const padTable = 1 << 13
 
 // newPadding draws the sizes of a family's padded keys. It assumes that the text
 // after the filler has the same length in every key as in the last key.
-func newPadding(f *family, keySizes sizes, r random) *padding {
+//
+// A run's prefix that leaves keys in their slots comes on top of the size, since a shorter
+// filler would move them. Any other is part of it, as in the keys that earlier releases kept.
+func newPadding(f *family, keySizes sizes, prefix string, r random) *padding {
+	if slot.CRC16([]byte(prefix)) != 0 {
+		prefix = ""
+	}
 	filler := slices.IndexFunc(f.parts, func(p part) bool { return p.kind == padField })
 	tail := family{parts: f.parts[filler+1:], tags: f.tags}
 	text, _ := tail.appendKey(nil, f.keys-1)
 	p := &padding{after: len(text)}
 	for range padTable {
-		p.sizes = append(p.sizes, uint16(min(keySizes.draw(&r), MaxKeySize)))
+		p.sizes = append(p.sizes, uint16(len(prefix))+uint16(min(keySizes.draw(&r), MaxKeySize)))
 	}
 	return p
 }

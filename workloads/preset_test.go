@@ -272,3 +272,21 @@ func frames(source request.Source, n int) string {
 	}
 	return b.String()
 }
+
+// TestANeutralPrefixMovesNoKey sends every preset with and without a prefix whose CRC16 is 0.
+func TestANeutralPrefixMovesNoKey(t *testing.T) {
+	testkit.Long(t)
+	for _, name := range Names() {
+		plain := mustLoad(t, name, Options{Keys: 1000, Streams: 1}).Stream(0)
+		prefixed := mustLoad(t, name, Options{Keys: 1000, Streams: 1, Prefix: slot.NeutralPrefix("run:")}).Stream(0)
+		var a, b request.Request
+		for range 200 {
+			plain.Next(&a)
+			prefixed.Next(&b)
+			if a.Slot != b.Slot || (b.KeyLen > 0 && slot.Of(b.Key()) != a.Slot) {
+				t.Errorf("%s: %q is in slot %d, and %q in %d", name, a.Key(), a.Slot, b.Key(), b.Slot)
+				break
+			}
+		}
+	}
+}

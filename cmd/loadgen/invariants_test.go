@@ -52,13 +52,13 @@ func TestInvariants(t *testing.T) {
 	}
 }
 
-// lopsidedLoad has a hot key without a hash tag, and a hot tag.
+// lopsidedLoad has a hot key without a hash tag, a hot tag, and padded keys.
 const lopsidedLoad = `
 name: lopsided
 keys: 201
 start_empty: true
 families:
-  - {name: session, key: "session:%d", share: 100}
+  - {name: session, key: "session:%d:%[pad]s", key_size: "40", share: 100}
   - {name: tenant, key: "{acme}:order:%d", share: 100}
   - {name: board, key: "leaderboard", share: 1}
 operations:
