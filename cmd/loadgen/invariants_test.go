@@ -92,7 +92,7 @@ var lopsidedSystems = systems{sysA: {lopsidedCluster}, sysB: {lopsidedCluster}, 
 // runLopsided simulates a run of lopsidedLoad.
 func runLopsided(t *testing.T, flags string) *simulation {
 	t.Helper()
-	return simulate(t, lopsidedSystems.open, lopsidedRun+flags, "-w", workloadFile(t, lopsidedLoad))
+	return simulate(t, lopsidedSystems.open, lopsidedRun+"-w "+workloadFile(t, lopsidedLoad)+" "+flags)
 }
 
 // skewOfRuns asks simulated runs, each with a target and flags of its own.

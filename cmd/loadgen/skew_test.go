@@ -44,6 +44,10 @@ func TestAPrefixThatMovesKeysIsNamed(t *testing.T) {
 		if got := len(noticesWith(s.record(), "prefix_moves_keys")) > 0; got != moves {
 			t.Errorf("%s: notice %t, want %t", flags, got, moves)
 		}
+		dry := simulate(t, lopsidedSystems.open, run+flags+" --dry-run").exits(exitOK)
+		if got := strings.Contains(dry.stdout.String(), "warning"); got != moves {
+			t.Errorf("%s: the dry run warns: %t, want %t", flags, got, moves)
+		}
 	}
 }
 
@@ -56,6 +60,7 @@ func TestOlderSkewsAreNotCompared(t *testing.T) {
 		{sysA + " --migrate 0", "", ""},
 		{sysA + " --migrate 5", "", "skew"},
 		{existing, "slotbench:1:", "skew skew.keys"},
+		{existing + " -w seed-slot --keys 10", "slotbench:1:", ""}, // all keys have a hash tag
 	} {
 		dir := t.TempDir()
 		path := filepath.Join(runLopsided(t, c.flags).exits(exitOK).out, results.RunFile)
@@ -64,7 +69,7 @@ func TestOlderSkewsAreNotCompared(t *testing.T) {
 			editJSON(t, path, filepath.Join(dir, age, fmt.Sprint(day), results.RunFile), func(record map[string]any) {
 				record["started"] = "2026-01-1" + fmt.Sprint(day) + "T02:00:00Z"
 				skew := record["skew"].(map[string]any)
-				skew["keys"] = skew["ops"] // the load has no preload
+				skew["keys"] = skew["ops"] // lopsidedLoad has no preload
 				if age == "old" {
 					delete(skew, "method")
 					record["config"].(map[string]any)["key_prefix"] = c.oldPrefix

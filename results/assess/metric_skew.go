@@ -54,7 +54,21 @@ func blendedKeys(r *results.Record) string {
 
 // keyShift returns what a run's prefix did to the slots of its keys. Equal values put equal
 // keys into the same slot, and 0 leaves them where they were.
-func keyShift(r *results.Record) uint16 { return slot.CRC16([]byte(r.Config.KeyPrefix)) }
+func keyShift(r *results.Record) uint16 {
+	families, _ := r.Config.Workload["families"].([]any)
+	if len(families) > 0 && !slices.ContainsFunc(families, lacksTag) {
+		return 0
+	}
+	return slot.CRC16([]byte(r.Config.KeyPrefix))
+}
+
+// lacksTag reports whether the keys of a recorded workload's family have no hash tag.
+func lacksTag(family any) bool {
+	fields, _ := family.(map[string]any)
+	key, _ := fields["key"].(string)
+	_, tagged := slot.Tag([]byte(key))
+	return !tagged
+}
 
 // skewsDiffer is MethodsDiffer for a skew.
 func (m *Metric) skewsDiffer(a, b *results.Record) string {

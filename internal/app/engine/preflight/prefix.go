@@ -14,8 +14,10 @@ func (s *Statement) checkPrefix() {
 	if r.Unprefixed || slot.CRC16([]byte(r.Prefix)) == 0 || len(r.Target.Topology.Nodes) < 2 || !r.hasUntaggedKeys() {
 		return
 	}
-	s.Notices.Addf(prefixMovesKeys, "the prefix %q moves keys without a hash tag to other slots, so the slot skew is not "+
+	n := prefixMovesKeys.Newf("the prefix %q moves keys without a hash tag to other slots, so the slot skew is not "+
 		"that of the same keys without it; the prefix %q would move none", r.Prefix, slot.NeutralPrefix(r.Prefix))
+	s.Notices.Add(n)
+	s.Warnings.Add(n)
 }
 
 // hasUntaggedKeys reports whether the first requests have a key without a hash tag. So does

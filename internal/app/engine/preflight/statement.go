@@ -51,7 +51,7 @@ type Statement struct {
 	Notices     notice.List // for the record
 	Differences notice.List // between the target and a recorded server
 	Cores       string      // the nodes, threads and CPUs that --cores has chosen, or ""
-	Warnings    notice.List // about options that do not apply as given
+	Warnings    notice.List // about options that do not apply as given, or change the result
 
 	run     *Run
 	others  targetstate.Others
