@@ -91,6 +91,7 @@ func (p *program) findNodes(ctx context.Context, o *planOptions, inputs []string
 		return nil
 	}
 	o.plan.SetTopology(v.Whole())
+	o.plan.Guessed = v.SlotsGuessed()
 	if v.Layout.From == "" {
 		p.notices.Addf(report.SlotsGuessed, "The owners of empty slots are assumed from their neighbours. To carry the plan out, make it with --topology.")
 	}

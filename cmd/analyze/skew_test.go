@@ -18,6 +18,8 @@ func TestGuessedSlotsAreNoFacts(t *testing.T) {
 	expect(t, []string{"keys", folder, "--format", "csv-nodes"}, ".rdb,,,0,", "!-16383")
 	expect(t, []string{"keys", folder, "--format", "csv"}, "node,,5,,0,", "!-16383")
 	expect(t, []string{"keys", folder, "--format", "json"}, `"slots_guessed":true`, "#empty_slots_assumed")
+	expect(t, []string{"plan", folder}, "empty slots are assumed", "!0 → 2,73")
+	expect(t, []string{"plan", folder, "--format", "csv-nodes"}, "node5.rdb,,1,,,0,")
 }
 
 func TestSeveralSizes(t *testing.T) {

@@ -20,6 +20,7 @@ func (r *Report) slotChart(s *keyset.Summary, m Measure, loads []float64) plot.S
 		InBytes:      m == Bytes,
 		Loads:        loads,
 		OwnersBefore: report.SlotOwners(r.before),
+		Guessed:      r.SlotsGuessed,
 		Planned:      true,
 	}
 	if m != Slots {

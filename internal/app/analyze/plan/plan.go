@@ -20,6 +20,7 @@ type Options struct {
 	Slots   int
 	Nodes   int            // the number of nodes before the plan
 	Current *slot.Topology // the owners of the slots; nil if they are divided evenly
+	Guessed bool           // Current is known only for the slots with keys
 	Order   []slot.Node    // the nodes by number; each keeps its number from the first reading
 	Addrs   []string       // HOST:PORT of every node, added nodes last; may be empty
 	IDs     []string       // the ids of the nodes, in the same order; may be empty

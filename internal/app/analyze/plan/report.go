@@ -46,33 +46,34 @@ type Report struct {
 	// LongestOpen is nil unless a slot would be open for a notable time.
 	LongestOpen *OpenSlot `json:"longest_open_slot,omitempty"`
 
-	Bound       float64     `json:"bound"` // a lower bound on the cost of any plan within the tolerance
-	Gap         float64     `json:"gap"`   // how far the plan's cost exceeds Bound, as a fraction of Bound
-	Before      Outcome     `json:"before"`
-	Plan        Outcome     `json:"plan"`
-	Counted     Outcome     `json:"by_count"` // the result of valkey-cli --cluster rebalance
-	Floors      []planFloor `json:"floors"`
-	Nodes       []planNode  `json:"nodes"`
-	Moves       []planMove  `json:"moves"`
-	MovedKeys   float64     `json:"moved_keys"`
-	MovedBytes  float64     `json:"moved_bytes"`
-	Rate        *planRate   `json:"rate,omitempty"`
-	Schedule    []planSpan  `json:"schedule,omitempty"`
-	Overrun     int         `json:"slots_longer_than_a_window,omitempty"`
-	Seconds     float64     `json:"seconds,omitempty"` // how long the moves take, excluding the waits between windows
-	byCount     bool        // the plan follows the rule of valkey-cli
-	prescribed  bool        // the plan is not the result of the search
-	contained   []Measure   // the measures that the inputs contain, and the number of slots
-	windowed    bool        // slots move only in windows
-	before      *slot.Topology
-	after       *slot.Topology // the owners in the end
-	charts      []plot.Slots   // by balanced measure, without the state after the plan
-	result      *rebalance.Result
-	scored      *rebalance.Problem  // has the loads by every measure, by which the plan is judged
-	targets     [][]float64         // the fair shares, by measure and node
-	reached     *Outcome            // has the imbalance after a part of the plan; nil unless StopBefore was called
-	measured    *rebalance.Interval // the imbalance by ops after the moves; nil unless Remeasured was called
-	costUnknown bool                // the inputs name only keys that were requested
+	Bound        float64     `json:"bound"` // a lower bound on the cost of any plan within the tolerance
+	Gap          float64     `json:"gap"`   // how far the plan's cost exceeds Bound, as a fraction of Bound
+	Before       Outcome     `json:"before"`
+	Plan         Outcome     `json:"plan"`
+	Counted      Outcome     `json:"by_count"` // the result of valkey-cli --cluster rebalance
+	Floors       []planFloor `json:"floors"`
+	Nodes        []planNode  `json:"nodes"`
+	Moves        []planMove  `json:"moves"`
+	MovedKeys    float64     `json:"moved_keys"`
+	MovedBytes   float64     `json:"moved_bytes"`
+	Rate         *planRate   `json:"rate,omitempty"`
+	Schedule     []planSpan  `json:"schedule,omitempty"`
+	Overrun      int         `json:"slots_longer_than_a_window,omitempty"`
+	Seconds      float64     `json:"seconds,omitempty"`       // how long the moves take, excluding the waits between windows
+	SlotsGuessed bool        `json:"slots_guessed,omitempty"` // the nodes' numbers of slots are no facts
+	byCount      bool        // the plan follows the rule of valkey-cli
+	prescribed   bool        // the plan is not the result of the search
+	contained    []Measure   // the measures that the inputs contain, and the number of slots
+	windowed     bool        // slots move only in windows
+	before       *slot.Topology
+	after        *slot.Topology // the owners in the end
+	charts       []plot.Slots   // by balanced measure, without the state after the plan
+	result       *rebalance.Result
+	scored       *rebalance.Problem  // has the loads by every measure, by which the plan is judged
+	targets      [][]float64         // the fair shares, by measure and node
+	reached      *Outcome            // has the imbalance after a part of the plan; nil unless StopBefore was called
+	measured     *rebalance.Interval // the imbalance by ops after the moves; nil unless Remeasured was called
+	costUnknown  bool                // the inputs name only keys that were requested
 
 	// File holds the moves as a plan file does.
 	File *rebalance.Plan `json:"-"`
@@ -216,6 +217,7 @@ func New(o *Options, s *keyset.Summary) (*Report, error) {
 		r.contained = append(r.contained, Ops)
 	}
 	r.contained = append(r.contained, Slots)
+	r.SlotsGuessed = o.Guessed
 	r.BalancedBy = lists.Map(o.balanced(), Measure.String)
 	loads := Loads(s, slot.Count(o.Slots))
 	all := *p

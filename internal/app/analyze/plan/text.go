@@ -335,7 +335,11 @@ func (r *Report) nodesSection() human.Section {
 		if n.Weight > 0 {
 			over = human.Then(human.Ratio(n.OverBefore), human.Ratio(n.OverAfter))
 		}
-		t.Add(strconv.Itoa(n.Node), n.Addr+n.File, human.Then(human.Count(n.SlotsBefore), human.Count(n.SlotsAfter)), r.loadsOf(&n)[first], over)
+		slots := ""
+		if !r.SlotsGuessed {
+			slots = human.Then(human.Count(n.SlotsBefore), human.Count(n.SlotsAfter))
+		}
+		t.Add(strconv.Itoa(n.Node), n.Addr+n.File, slots, r.loadsOf(&n)[first], over)
 	}
 	s := human.Section{Title: "Nodes, before → after", Table: t.WithoutEmpty()}
 	if more := len(r.Nodes) - len(shown); more > 0 {
@@ -350,8 +354,9 @@ func (r *Report) nodesSection() human.Section {
 // nodeData returns the values behind all tables of the nodes.
 func (r *Report) nodeData(n *planNode) []human.Cell {
 	return []human.Cell{
-		report.Data("node", n.name()).With("id", n.ID).With("weight", n.Weight).
-			With("slots_before", n.SlotsBefore).With("slots_after", n.SlotsAfter).With("keys_before", n.KeysBefore).With("keys_after", n.KeysAfter),
+		report.Data("node", n.name()).With("id", n.ID).With("weight", n.Weight),
+		report.If(!r.SlotsGuessed, report.Data("slots_before", n.SlotsBefore).With("slots_after", n.SlotsAfter)),
+		report.Data("keys_before", n.KeysBefore).With("keys_after", n.KeysAfter),
 		report.If(r.HasBytes, report.Data("memory_before_bytes", n.BytesBefore).With("memory_after_bytes", n.BytesAfter)),
 		r.WithOps(r.WithOps(human.Cell{}, "_before", n.OpsBefore), "_after", n.OpsAfter),
 		report.If(n.Weight > 0, report.Data("skew_before_ratio", n.OverBefore).With("skew_after_ratio", n.OverAfter)),
