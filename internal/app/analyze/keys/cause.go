@@ -53,7 +53,7 @@ func (p *placement) explain(s *keyset.Summary, m keyset.Measure, mined []*templa
 	}
 	switch {
 	case a.kind != "":
-	case a.beyondChance || unusual:
+	case a.beyondChance || unusual || (a.isNotable() && skew.MaxOverMean-1 > p.chanceExcess(all.squares)): // the band includes unequal slots
 		a.Cause = "no single cause"
 	case a.isNotable() && s.Keys < fewKeys:
 		a.Cause = "there are few keys"

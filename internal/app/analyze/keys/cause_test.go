@@ -137,6 +137,9 @@ func TestCauses(t *testing.T) {
 	wider := newMadeKeys(1, 3)
 	wider.owners.SetRange(slot.Range{First: 5461, Last: 7000}, 0)
 	wider.addGroups("{t%d}", 0, 38, 20).addGroups("{t%d}", 1, 22, 20).addGroups("{t%d}", 2, 30, 20)
+	lopsided := newMadeKeys(1, 3)
+	lopsided.owners.SetRange(slot.Range{First: 5461, Last: 6400}, 0)
+	lopsided.addGroups("{t%d}", 0, 44, 20).addGroups("{t%d}", 1, 22, 20).addGroups("{t%d}", 2, 24, 20)
 	for name, c := range map[string]struct {
 		keys *madeKeys
 		want string // the end of the cause by keys
@@ -149,6 +152,7 @@ func TestCauses(t *testing.T) {
 		"13 equal tags of 30":     {newMadeKeys(1, 3).addGroups("{t%d}", 0, 13, 50).addGroups("{t%d}", 1, 9, 50).addGroups("{t%d}", 2, 8, 50), "chance"},
 		"half a node among noise": {noisy().addGroups("{big%d}", 0, 1, 150), "}"},
 		"more slots among noise":  {wider, "it owns more slots"},
+		"more slots and chance":   {lopsided, "no single cause"},
 		"a tag within the margin": {newMadeKeys(1, 2).addGroups("{s%d}", 0, 1000, 1).addGroups("{s%d}", 1, 1000, 1).addGroups("{t%d}", 0, 1, 120), "chance"},
 	} {
 		if a := c.keys.report(t, keyset.Options{}).attributionBy(keyset.Keys); !strings.HasSuffix(a.Cause, c.want) {
