@@ -20,6 +20,7 @@ import (
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/load/recording"
+	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
@@ -233,7 +234,7 @@ func (o *cacheOptions) cluster(ctx context.Context, all *slot.Topology) (_ *slot
 		places = append(places, i)
 		name := node.Addr()
 		if o.reading.topology == "" {
-			name = cmp.Or(inventory.NodeName(node), fmt.Sprint(i))
+			name = cmp.Or(clustermap.NodeName(node), fmt.Sprint(i))
 		}
 		o.report.NodeNames = append(o.report.NodeNames, name)
 	}

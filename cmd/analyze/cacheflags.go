@@ -11,7 +11,6 @@ import (
 	"slotbench/internal/app/connflags"
 	"slotbench/internal/base/size"
 	"slotbench/internal/keys/hitcurve"
-	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/cli"
@@ -86,7 +85,7 @@ func (o *cacheOptions) validate(cmd *cobra.Command, args []string) error {
 	o.policySet = cmd.Flags().Changed("policy")
 	o.reading.validate(f, args)
 	o.report.Filter = o.reading.filters.text()
-	f.add(inventory.RefuseRepeats(args))
+	f.add(keyset.RefuseRepeats(args))
 	o.validateModel(f)
 	o.validateQuestion(f)
 	f.checkRange("--nodes", o.nodes, 1, maxCacheNodes)

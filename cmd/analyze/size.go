@@ -23,7 +23,6 @@ import (
 	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/typed"
-	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/text/human"
@@ -141,7 +140,7 @@ func (o *sizeOptions) validate(f *faults, flags *pflag.FlagSet) {
 	a.Overhead = o.memory.overhead
 	a.Flags = readingWords(flags)
 	a.OwnFlags = flagWords(flags, assumptionFlags)
-	f.add(inventory.RefuseRepeats(flags.Args()))
+	f.add(keyset.RefuseRepeats(flags.Args()))
 	f.checkRange("--min-nodes", a.MinNodes, 1, size.MaxNodes)
 	a.BaseGiven = flags.Changed("empty-server")
 	f.checkRange("--replicas", a.Replicas, 0, maxReplicas)

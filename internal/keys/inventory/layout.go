@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
 )
 
@@ -19,14 +20,6 @@ type Layout struct {
 	From string
 	// Guessed is set if there are such slots.
 	Guessed bool
-}
-
-// NodeName returns the address of a node, or else the name of its file, or "".
-func NodeName(n slot.Node) string {
-	if n.Port > 0 {
-		return n.Addr()
-	}
-	return n.Hostname
 }
 
 // Holders returns the node of a topology that has written each path. It returns nil unless the
@@ -123,7 +116,7 @@ func (v *Inventory) describedLayout(m *slotMap) *Layout {
 		l.Owners.Nodes = append(l.Owners.Nodes, node)
 	}
 	if absent != nil {
-		missing := lists.Map(absent, func(i int) string { return cmp.Or(NodeName(m.owners.Nodes[i]), m.owners.Nodes[i].ID) })
+		missing := lists.Map(absent, func(i int) string { return cmp.Or(clustermap.NodeName(m.owners.Nodes[i]), m.owners.Nodes[i].ID) })
 		v.Notices.Addf(MissingKeys, "The data of %s is missing, with the slots %s according to %s. The totals are too small: "+
 			"give the files of all primaries.", someOf(missing), DescribeGaps(l.Owners.Owned(slot.NoOwner)), m.path)
 	}

@@ -1,11 +1,10 @@
 package inventory
 
 import (
-	"net"
 	"slices"
-	"strconv"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
 )
 
@@ -47,7 +46,7 @@ func (v *Inventory) FindNodesInLists(count func(path string, isSummary bool) []u
 // RowNodes is what the rows of analyze dump say about their cluster.
 type RowNodes struct {
 	BySlot  []string // the NodeName of each slot; "" for a slot without keys
-	Cluster string   // the ClusterText that a row has; "" if none has one
+	Cluster string   // the clustermap.Cell that a row has; "" if none has one
 }
 
 // FindNodesInRows sets the Layout if the inputs name the node of each key, as the rows of analyze dump do. Only the
@@ -81,7 +80,7 @@ func (v *Inventory) FindNodesInRows(nodesIn func(path string) *RowNodes) {
 		}
 	}
 	if clusters = slices.Compact(clusters); len(clusters) == 1 {
-		names, owners := parseClusterText(clusters[0])
+		names, owners := clustermap.ParseCell(clusters[0])
 		if owners != nil && holdersAgree(holders, names, owners) {
 			v.Layout = &Layout{Owners: owners, From: files[0].path}
 			return
@@ -93,7 +92,7 @@ func (v *Inventory) FindNodesInRows(nodesIn func(path string) *RowNodes) {
 		}
 	}
 	if len(shards) > 1 {
-		v.Layout = v.inferredLayout(shards, func(saves []*Save) []slot.Node { return lists.Map(namesOf(saves), parseNodeName) })
+		v.Layout = v.inferredLayout(shards, func(saves []*Save) []slot.Node { return lists.Map(namesOf(saves), clustermap.NodeNamed) })
 	}
 }
 
@@ -120,13 +119,4 @@ func (s *Save) claim(at slot.Slot, holders []*Save) bool {
 	s.used.add(at)
 	s.keys++
 	return true
-}
-
-// parseNodeName is the inverse of NodeName.
-func parseNodeName(name string) slot.Node {
-	host, digits, _ := net.SplitHostPort(name) // the name of a file has no port
-	if port, err := strconv.ParseUint(digits, 10, 16); err == nil && port > 0 {
-		return slot.Node{Host: host, Port: int(port)}
-	}
-	return slot.Node{Hostname: name}
 }

@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/inventory"
+	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
@@ -73,7 +74,7 @@ func (s *Summary) addInventory(o *Options) {
 	}
 	if len(s.Strays) > 0 {
 		nodes := slices.Compact(lists.Map(s.Strays, func(stray Stray) string {
-			return cmp.Or(inventory.NodeName(o.Owners.Nodes[stray.Node]), fmt.Sprint("node ", stray.Node))
+			return cmp.Or(clustermap.NodeName(o.Owners.Nodes[stray.Node]), fmt.Sprint("node ", stray.Node))
 		}))
 		s.strayNotice.Addf(StrayKeys, "Found %s in slots that their node does not own: on %s, slots %s. A migration was under way, "+
 			"or the topology is of another time. analyze keys counts them where they are; plans and lists of keys follow the slot's owner.",

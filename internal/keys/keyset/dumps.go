@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"slotbench/internal/base/fanout"
-	"slotbench/internal/keys/inventory"
 )
 
 // maxDumpReaders limits the RDB files that are read at once. Each takes megabytes for
@@ -17,7 +16,7 @@ const maxDumpReaders = 16
 // cluster are. No such input depends on what was read before it.
 func (o *Options) areDistinctDumps(inputs []string) bool {
 	isOther := func(name string) bool { return !o.dumps[name] }
-	return len(inputs) > 1 && !slices.ContainsFunc(inputs, isOther) && !slices.Contains(inventory.Repeats(inputs), true)
+	return len(inputs) > 1 && !slices.ContainsFunc(inputs, isOther) && !slices.Contains(Repeats(inputs), true)
 }
 
 // dumpLane reads one RDB file at a time, with its own share of the workers.

@@ -423,7 +423,7 @@ var amountCell = regexp.MustCompile(`^"?[0-9][0-9., ']*"?$`)
 // RowColumns holds the columns of the CSV that analyze dump writes, with a row
 // for each key. They include the columns of redis-rdb-tools. An empty cell
 // means that the value is unknown. Keys are written in the form of
-// human.SheetText. Only the last row has a cluster, as inventory.ClusterText writes it.
+// human.SheetText. Only the last row has a cluster, as clustermap.Cell writes it.
 var RowColumns = []string{
 	"database", "type", "key", "size_in_bytes", "encoding", "num_elements", "len_largest_element", "expiry", "ttl", "slot", "node", "ops",
 	"idle", "cluster",

@@ -12,7 +12,6 @@ import (
 	"slotbench/internal/base/hash"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/unpack"
-	"slotbench/internal/keys/inventory"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/slot"
@@ -134,7 +133,7 @@ func eachLog(ctx context.Context, path string, read func(name string, file *unpa
 // outlineLogs returns the outlines of the logs among the inputs, or nil unless there are
 // several. It leaves alone what can be read only once.
 func outlineLogs(ctx context.Context, inputs []string) (logs []*outline) {
-	repeats := inventory.Repeats(inputs)
+	repeats := Repeats(inputs)
 	for i, path := range inputs {
 		if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() || repeats[i] {
 			continue

@@ -1,7 +1,7 @@
 // Package clustermap reads the owners of slots from the output of a cluster:
 // CLUSTER NODES or nodes.conf, CLUSTER SLOTS, CLUSTER SHARDS, redis-cli
-// --cluster check and backup, Dragonfly's configuration, and the JSON of cloud services. It
-// connects to no server.
+// --cluster check and backup, Dragonfly's configuration, and the JSON of cloud services. It also
+// writes and reads them as one cell of a table. It connects to no server.
 package clustermap
 
 import (

@@ -12,8 +12,8 @@ import (
 	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/footprint"
-	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
 )
 
@@ -205,7 +205,7 @@ func (r *Report) bySlot(a, b *keyset.Summary) []float64 {
 }
 
 func nameOf(t *slot.Topology, i int) string {
-	return cmp.Or(inventory.NodeName(t.Nodes[i]), fmt.Sprintf("node %d", i))
+	return cmp.Or(clustermap.NodeName(t.Nodes[i]), fmt.Sprintf("node %d", i))
 }
 
 // forecastOf returns the forecast for a node whose keys take the given memory, and that

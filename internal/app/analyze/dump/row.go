@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 
 	"slotbench/internal/app/analyze/report"
-	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
 )
 
@@ -88,7 +88,7 @@ func OwnerOf(t *slot.Topology, s slot.Slot) string {
 	if i == slot.NoOwner {
 		return ""
 	}
-	if name := inventory.NodeName(t.Nodes[i]); name != "" {
+	if name := clustermap.NodeName(t.Nodes[i]); name != "" {
 		return name
 	}
 	return strconv.Itoa(i)

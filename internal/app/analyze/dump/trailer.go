@@ -37,7 +37,7 @@ func (t *Trailer) Write(rows []byte) (int, error) {
 	return len(rows), err
 }
 
-// End completes the last row, if there is one. cluster is an inventory.ClusterText, or "".
+// End completes the last row, if there is one. cluster is a clustermap.Cell, or "".
 func (t *Trailer) End(cluster string) error {
 	if len(t.held) == 0 {
 		return nil

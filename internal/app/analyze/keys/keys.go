@@ -11,11 +11,11 @@ import (
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/effort"
-	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/sketch"
 	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
@@ -331,7 +331,7 @@ func (r *Report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset
 		if at := topology.Nodes[i]; at.Port > 0 {
 			node.Addr = at.Addr()
 		} else {
-			node.File = inventory.NodeName(at)
+			node.File = clustermap.NodeName(at)
 		}
 	}
 	owner := func(id sketch.ID, _ string, _ bool) int { return topology.Owner(slot.DefaultCount.FromCRC(id.CRC())) }

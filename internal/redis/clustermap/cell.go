@@ -1,8 +1,9 @@
-package inventory
+package clustermap
 
 import (
 	"cmp"
 	"math"
+	"net"
 	"net/url"
 	"strconv"
 	"strings"
@@ -11,18 +12,18 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// What a ClusterText has in place of a node's slots.
+// What a Cell has in place of a node's slots.
 const (
 	noSlots      = "none"
 	unknownSlots = "unknown"
 )
 
-// ClusterText describes all nodes in one cell of a table, which needs no quotes in CSV or JSON:
+// Cell describes all nodes in one cell of a table, which needs no quotes in CSV or JSON:
 //
 //	0-99+200-16383@10.0.0.1:7000 100-199@10.0.0.2:7000 none@10.0.0.3:7000
 //
 // If the slots are guessed, it has only the names. A node without a name has its number.
-func ClusterText(t *slot.Topology, guessed bool) string {
+func Cell(t *slot.Topology, guessed bool) string {
 	words := make([]string, len(t.Nodes))
 	for i, node := range t.Nodes {
 		slots := unknownSlots
@@ -34,9 +35,9 @@ func ClusterText(t *slot.Topology, guessed bool) string {
 	return strings.Join(words, " ")
 }
 
-// parseClusterText is the inverse of ClusterText. owners is nil if the slots are unknown, and names
+// ParseCell is the inverse of Cell. owners is nil if the slots are unknown, and names
 // too if the text is damaged.
-func parseClusterText(text string) (names []string, owners *slot.Topology) {
+func ParseCell(text string) (names []string, owners *slot.Topology) {
 	owners = slot.NewTopology(slot.DefaultCount, nil)
 	known := true
 	for word := range strings.FieldsSeq(text) {
@@ -58,6 +59,23 @@ func parseClusterText(text string) (names []string, owners *slot.Topology) {
 	if !known || len(names) == 0 {
 		return names, nil
 	}
-	owners.Nodes = lists.Map(names, parseNodeName)
+	owners.Nodes = lists.Map(names, NodeNamed)
 	return names, owners
+}
+
+// NodeName returns the address of a node, or else the name of its file, or "".
+func NodeName(n slot.Node) string {
+	if n.Port > 0 {
+		return n.Addr()
+	}
+	return n.Hostname
+}
+
+// NodeNamed is the inverse of NodeName.
+func NodeNamed(name string) slot.Node {
+	host, digits, _ := net.SplitHostPort(name) // the name of a file has no port
+	if port, err := strconv.ParseUint(digits, 10, 16); err == nil && port > 0 {
+		return slot.Node{Host: host, Port: int(port)}
+	}
+	return slot.Node{Hostname: name}
 }
