@@ -2,8 +2,6 @@ package inventory
 
 import (
 	"cmp"
-	"iter"
-	"regexp"
 	"slices"
 
 	"slotbench/internal/base/lists"
@@ -90,59 +88,38 @@ func findBackups(saves []*Save) (found []backup) {
 	return found
 }
 
-// divide returns the first division with the highest share of whole parts. If no part is whole, it returns the first whose parts
-// have no conflict, since joining them would fill the gap of one backup with a shard of another. It may return nil.
-func divide(saves []*Save) (best []backup) {
-	shards, highest := shardsOf(saves), 0.0
+// divide returns the first division whose parts are all whole, or else the first with a whole part. If there is none, it returns
+// the first without a conflict, since joining its parts would fill the gap of one backup with a shard of another. It may return nil.
+func divide(saves []*Save) (partly []backup) {
+	shards := shardsOf(saves)
 	var incomplete []backup
-	for parts := range divisions(saves) {
-		if len(parts) < 2 {
-			continue
-		}
-		whole := filtered(parts, func(b backup) bool { return b.covers(shards) })
-		if share := float64(len(whole)) / float64(len(parts)); share == 1 {
+	for _, parts := range divisions(saves) {
+		switch whole := filtered(parts, func(b backup) bool { return b.covers(shards) }); {
+		case len(parts) < 2:
+		case len(whole) == len(parts):
 			return parts
-		} else if share > highest {
-			best, highest = parts, share
-		}
-		if incomplete == nil && len(parts) < len(saves) && !slices.ContainsFunc(parts, func(b backup) bool { return anyPair(b, conflict) }) {
+		case partly == nil && len(whole) > 0:
+			partly = parts
+		case incomplete == nil && len(parts) < len(saves) && !slices.ContainsFunc(parts, func(b backup) bool { return anyPair(b, conflict) }):
 			incomplete = parts
 		}
 	}
 	lacksReplica := func(s *Save) bool {
 		return !slices.ContainsFunc(saves, func(other *Save) bool { return other != s && s.isOfMoment(other) && s.isKinOf(other) })
 	}
-	if best == nil && slices.ContainsFunc(saves, lacksReplica) { // or else they are hosts, each with some primaries and the replicas of others
+	if partly == nil && slices.ContainsFunc(saves, lacksReplica) { // or else they are hosts, each with some primaries and the replicas of others
 		return incomplete
 	}
-	return best
+	return partly
 }
 
-var (
-	folderName = regexp.MustCompile(`[^/]*/`)
-	word       = regexp.MustCompile(`[\pL\d]+`)
-)
-
-// divisions yields the ways in which users keep backups apart, in the order of the evidence.
-func divisions(saves []*Save) iter.Seq[[]backup] {
-	return func(yield func([]backup) bool) {
-		if !yield(groupBy(saves, (*Save).firstID)) || !yield(byTime(saves)) || !yield(groupBy(saves, (*Save).day)) {
-			return
-		}
-		for _, piece := range []*regexp.Regexp{folderName, word} {
-			pieces, longest := map[*Save][]string{}, 0
-			for _, s := range saves {
-				pieces[s] = piece.FindAllString(s.name, -1)
-				longest = max(longest, len(pieces[s]))
-			}
-			for i := range longest {
-				if !yield(groupBy(saves, func(s *Save) string { return pieceAt(pieces[s], i) })) {
-					return
-				}
-			}
-		}
-		yield(groupBy(saves, func(s *Save) string { return s.shape }))
+// divisions returns the ways in which users keep backups apart, in the order of the evidence: by time, by date, and by each word of the names.
+func divisions(saves []*Save) [][]backup {
+	all := [][]backup{byTime(saves), groupBy(saves, (*Save).day)}
+	for i := range slices.Max(lists.Map(saves, func(s *Save) int { return len(s.words) })) {
+		all = append(all, groupBy(saves, func(s *Save) string { return pieceAt(s.words, i) }))
 	}
+	return all
 }
 
 func pieceAt(pieces []string, i int) string {

@@ -1,7 +1,6 @@
 package inventory
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -56,14 +55,6 @@ func (i identity) fits(s *Save) bool {
 
 // isOf reports whether a node is the server's primary, or the server itself as a primary.
 func (i *identity) isOf(n slot.Node) bool { return n.ID != "" && n.ID == i.primary }
-
-// firstID returns the smallest id that a server knows, which its cluster has in common until that node leaves, or "".
-func (i *identity) firstID() (first string) {
-	for id := range i.cluster {
-		first = min(cmp.Or(first, id), id)
-	}
-	return first
-}
 
 // isOfOtherCluster reports whether two servers know no server in common.
 func (s *Save) isOfOtherCluster(other *Save) bool {

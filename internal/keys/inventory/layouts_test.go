@@ -170,6 +170,17 @@ var layouts = map[string]layout{
 	}), shelf{
 		"3/dump.rdb": rdbAt(-120, keysLike("{a}x%d", 5)), "3/nodes.conf": {text: three.id(9) + " 127.0.0.1:7009@0 myself,master - 0 0 0 connected\n" + three.nodesConf(9).text},
 	}), read: "[012]/*", warnings: ambiguous},
+	"only the replicas have logs": {files: each(3, func(i int) shelf {
+		primary := shelf{"dump.rdb": rdbAt(-hour, shard(fewer, i, 3)), "nodes.conf": three.nodesConf(i)}
+		replica := joined(logAt(0, shard(users, i, 3)).in("aof"), shelf{"nodes.conf": three.nodesConf(3 + i)})
+		return joined(primary.in(fmt.Sprint(i)), replica.in(fmt.Sprint(3+i))).copiedAt(9)
+	}), read: "[345]/*"},
+	"a slow copy": {files: each(6, func(i int) shelf {
+		return three.dataFoldersAt(0, users, "%d/aof", "%d/nodes.conf").only(fmt.Sprint(i, "/")).copiedAt(100 * i)
+	}), read: "[012]/*"},
+	"a nodes.conf without data": {
+		files: joined(afterFailover.without("0/dump"), shelf{"0.rdb": rdbAt(99, carts)}), read: "0.rdb", warnings: ambiguous + " topology_ignored",
+	},
 	"midnight": {files: shelf{"a-2023-11-13.rdb": rdbAt(0, shard(users, 0, 2)), "b-2023-11-14.rdb": rdbAt(5, shard(users, 1, 2))}, read: "*"},
 
 	// Several backups of a cluster.
@@ -180,7 +191,14 @@ var layouts = map[string]layout{
 	"resharded, without ids":      {files: joined(nodesAt(-day, "mon/%d.rdb", users, 2), nodesAt(0, "tue/%d.rdb", users, 3)), read: "tue/*", warnings: ambiguous},
 	"numbered keys turn over":     {files: joined(nodesAt(-day, "a/%d.rdb", users[:100], 2), nodesAt(0, "b/%d.rdb", users[100:199], 2)), read: "b/*", warnings: ambiguous},
 	"the last night lacks a node": {files: joined(nodesAt(-day, "mon/%d.rdb", users, 2), nodesAt(0, "tue/%d.rdb", users, 2)).without("tue/1"), read: "mon/*", warnings: ambiguous},
-	"no night is whole":           {files: shelf{"mon/0.rdb": rdbAt(-day, shard(users, 0, 2)), "tue/1.rdb": rdbAt(0, shard(users, 1, 2))}, read: "*/*", warnings: mixedDates},
+	"it lacks the new node": {files: joined(
+		nodesAt(-2*day, "20231112/%d.rdb", users, 2), nodesAt(-day, "20231113/%d.rdb", users, 3), nodesAt(0, "20231114/%d.rdb", users, 3),
+	).without("20231114/1"), read: "20231113/*", warnings: ambiguous},
+	"the last hour lacks a shard and its replica": {files: each(6, func(i int) shelf {
+		return shelf{fmt.Sprintf("a/%d-%d.rdb", i%3, i): replicated(-hour+i, i%3), fmt.Sprintf("b/%d-%d.rdb", i%3, i): replicated(i, i%3)}
+	}).without("b/2"), read: "a/*[345].rdb", warnings: ambiguous},
+	"folders whose names grow": {files: joined(nodesAt(0, "manual/%d.rdb", fewer, 3), nodesAt(9, "manual-2/%d.rdb", users, 3)), read: "manual-2/*", warnings: ambiguous},
+	"no night is whole":        {files: shelf{"mon/0.rdb": rdbAt(-day, shard(users, 0, 2)), "tue/1.rdb": rdbAt(0, shard(users, 1, 2))}, read: "*/*", warnings: mixedDates},
 	"data folders of two days": {files: each(3, func(i int) shelf {
 		return shelf{"dump.rdb": rdbAt(-5*hour*(i/2), shard(users, i, 3)), "nodes.conf": three.nodesConf(i)}.in(fmt.Sprint([]string{"tue/", "mon/"}[i/2], i))
 	}), read: "*/*/*", warnings: mixedDates},
@@ -200,7 +218,11 @@ var layouts = map[string]layout{
 	"with other keys":     {files: joined(nodesAt(5, "a/%d.rdb", users, 2), nodesAt(0, "b/%d.rdb", carts, 2)), read: "a/*", warnings: ambiguous},
 	"with numbered names": {files: joined(nodesAt(5, "c1-%d.rdb", users, 3), nodesAt(0, "c2-%d.rdb", fewer, 3)), read: "c1*", warnings: ambiguous},
 	"with their ids":      {files: joined(three.backupAt(-day, users).in("20231113"), testCluster{shards: 3, name: 1}.backupAt(0, users).in("20231114")), read: "20231114/*", warnings: ambiguous},
-	"named":               {files: joined(nodesAt(5, "a/%d.rdb", users, 2), nodesAt(0, "b/%d.rdb", carts, 2)), named: "*/*", read: "*/*", warnings: ambiguous},
+	"in numbered data folders": {files: each(6, func(i int) shelf {
+		c := testCluster{shards: 3, name: i / 3}
+		return shelf{"dump.rdb": rdbAt(9-i, shard(users[i/3:], i%3, 3)), "nodes.conf": c.nodesConf(i % 3)}.in(fmt.Sprint(i))
+	}), read: "[012]/*", warnings: ambiguous},
+	"named": {files: joined(nodesAt(5, "a/%d.rdb", users, 2), nodesAt(0, "b/%d.rdb", carts, 2)), named: "*/*", read: "*/*", warnings: ambiguous},
 	"one job takes longer": {files: joined(
 		nodesAt(0, "prod-%d.rdb", users, 3), shelf{"prod-2.rdb": rdbAt(1200, shard(users, 2, 3))}, nodesAt(9, "staging-%d.rdb", fewer, 3),
 	), read: "prod*", warnings: ambiguous},

@@ -12,6 +12,7 @@ var (
 	timestamp = regexp.MustCompile(`(^|\D)(20\d\d)[-_/.]?(0[1-9]|1[0-2])[-_/.]?([0-3]\d)((?:[-_T ]?[0-2]\d(?:[-:_]?[0-5]\d){0,2})?)(\D|$)`)
 	oldCopy   = regexp.MustCompile(`(\.rdb|\.aof)[-._](bak|old|orig|prev|backup|save|)$`)
 	number    = regexp.MustCompile(`[0-9a-f]{40}|\d+`) // or the id of a node
+	word      = regexp.MustCompile(`[\pL\d]+`)
 	token     = regexp.MustCompile(`\pL+|\d+`)
 )
 
@@ -22,11 +23,12 @@ type naming struct {
 	stamp   string // the last timestamp, beginning with YYYYMMDD; "": none
 	shape   string // without the numbers
 	numbers []uint64
+	words   []string
 }
 
 func namingOf(name string) naming {
 	plain := withoutPacking(name)
-	n := naming{name: name, stamp: stampIn(name), shape: number.ReplaceAllString(plain, "")}
+	n := naming{name: name, words: word.FindAllString(name, -1), stamp: stampIn(name), shape: number.ReplaceAllString(plain, "")}
 	n.series = oldCopy.ReplaceAllString(timestamp.ReplaceAllString(plain, "$1$6"), "$1")
 	for _, digits := range number.FindAllString(plain, -1) {
 		value, _ := strconv.ParseUint(digits, 10, 64) // an id has no order

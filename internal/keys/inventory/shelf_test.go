@@ -143,6 +143,12 @@ func (s shelf) without(prefix string) shelf {
 	return s
 }
 
+func (s shelf) only(prefix string) shelf {
+	s = maps.Clone(s)
+	maps.DeleteFunc(s, func(path string, _ shelved) bool { return !strings.HasPrefix(path, prefix) })
+	return s
+}
+
 func (s shelf) write(t testing.TB) (root string) {
 	root = t.TempDir()
 	for name, f := range s {

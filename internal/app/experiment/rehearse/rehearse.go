@@ -29,8 +29,8 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/text/shell"
 	"slotbench/internal/text/gate"
+	"slotbench/internal/text/shell"
 	"slotbench/targets"
 	"slotbench/targets/products"
 )
