@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -18,6 +17,7 @@ import (
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/gate"
+	"slotbench/internal/text/shell"
 )
 
 const diffExamples = `  # what grew between two RDB files?
@@ -132,8 +132,8 @@ func (o *diffOptions) validate(cmd *cobra.Command, args []string) error {
 // is an input, or if nothing matches.
 func expand(name string) []string {
 	if _, err := os.Stat(name); err != nil && !keyset.IsLive(name) {
-		if strings.HasPrefix(name, "{") && strings.HasSuffix(name, "}") {
-			return strings.Split(name[1:len(name)-1], ",")
+		if files := shell.SplitList(name); files != nil {
+			return files
 		}
 		if files, _ := filepath.Glob(name); len(files) > 0 { // reading reports a bad pattern as a missing file
 			return files

@@ -42,7 +42,7 @@ func TestTheWarningHasTheCommandForTheOtherReading(t *testing.T) {
 			"prod-1.rdb": rdbOf(shard(users, 0, 2)), "prod-2.rdb": later(shard(users, 1, 2)),
 			"test-1.rdb": later(shard(users[:800], 0, 2)), "test-2.rdb": rdbOf(shard(users[:800], 1, 2)),
 		}, []uint64{900, 800}},
-		"tenants":       {tree{"a's/dump.rdb": rdbOf(users), "b b/dump.rdb": later(users[:800])}, []uint64{800, 900, 1700}},
+		"tenants":       {tree{"a's/dump.rdb": rdbOf(users), "b, c/dump.rdb": later(users[:800])}, []uint64{800, 900, 1700}},
 		"a data folder": {tree{"dump.rdb": rdbOf(users), "appendonly.aof": appendOnly("SELECT 0", "SET user:1 x")}, []uint64{900, 1}},
 	} {
 		tarred, _ := c.files.archives(rand.New(rand.NewPCG(1, 0)))

@@ -41,14 +41,15 @@ func isOneBackup(saves []*Save) bool {
 // areStandaloneServers reports whether saves are of different servers outside a cluster, which were saved together: as
 // behind a proxy, or with sharding in the client. Only a replica shares a key with another of them.
 func areStandaloneServers(saves []*Save) bool {
-	if len(byTime(saves)) > 1 || slices.ContainsFunc(saves, func(s *Save) bool { return s.id != "" || s.header.Cluster }) {
+	if len(byTime(saves)) > 1 || slices.ContainsFunc(saves, func(s *Save) bool { return s.id != "" || s.header.Cluster || !s.isTimed() }) {
 		return false
 	}
 	return !anyPair(saves, func(a, b *Save) bool {
 		shared, _ := a.live.within(&b.live)
+		sharedOnce, _ := a.ever.within(&b.ever)
 		d := divisionOf([]*Save{a, b})
 		ofTwoDays := a.series == b.series && a.day() != b.day()
-		return !a.sharesHistory(b) && (shared > 0 || ofTwoDays || d.isScattered() || haveOwnSlots(a, b))
+		return !a.sharesHistory(b) && (shared+sharedOnce > 0 || ofTwoDays || d.isScattered() || haveOwnSlots(a, b))
 	})
 }
 

@@ -17,6 +17,7 @@ func (v *Inventory) chooseBackup() {
 	}
 	var others []backup
 	var chosen backup
+	v.shards = shardsOf(v.Saves)
 	shards := shardsOf(found)
 	for _, b := range rank(findBackups(found), shards) {
 		// Each of several servers may come with its own older saves.
@@ -42,7 +43,7 @@ func (v *Inventory) chooseBackup() {
 	}
 	v.forgetLeftOut()
 	if len(others) > 0 {
-		v.Notices.Add(Ambiguous.New(v.describeChoice(chosen, others, shards)))
+		v.Notices.Add(Ambiguous.New(v.describeChoice(chosen, others)))
 	}
 	v.checkOverlap()
 }

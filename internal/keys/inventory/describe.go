@@ -84,7 +84,11 @@ func (v *Inventory) describeSaves(short func(string) string) string {
 	}
 	times := slices.DeleteFunc(lists.Map(v.Saves, func(s *Save) int64 { return cmp.Or(s.TakenUnix(), s.writtenUnix()) }), func(t int64) bool { return t <= 0 })
 	if len(times) > 0 {
-		text += ", saved " + strings.Join(slices.Compact([]string{minute(slices.Min(times)), minute(slices.Max(times))}), " to ") + " UTC"
+		verb := ", saved "
+		if !slices.ContainsFunc(v.Saves, func(s *Save) bool { return s.TakenUnix() > 0 }) {
+			verb = ", copied or saved "
+		}
+		text += verb + strings.Join(slices.Compact([]string{minute(slices.Min(times)), minute(slices.Max(times))}), " to ") + " UTC"
 	}
 	switch {
 	case v.Layout != nil && v.Layout.From != "":

@@ -15,9 +15,12 @@ import (
 // drawn is a random shelf, and the truth about it.
 type drawn struct {
 	*rand.Rand
-	files   shelf
-	backups [][]string // the answer must be one of these, by the names of its saves
-	decided bool       // the evidence shows that the others are older, so copy accepts it
+	files    shelf
+	backups  [][]string // the answer must be one of these, by the names of its saves
+	decided  bool       // the evidence shows that the others are older, so copy accepts it
+	mayDoubt bool       // unless it is decided, copy may accept it or not
+
+	transferred bool // some files have the time of a later transfer
 }
 
 func (d *drawn) name() string { return fmt.Sprintf("n%xn", d.Uint64()) }
@@ -41,7 +44,9 @@ func (d *drawn) arrangement() func(backup string, shard int) string {
 // copied returns the files of a backup as one of three ways of copying leaves them: with their times, or with
 // that of the backup, or with that of a later transfer.
 func (d *drawn) copied(files shelf, at int) shelf {
-	return []shelf{files, files.copiedAt(at + 30), files.copiedAt(day + d.IntN(hour))}[d.IntN(3)]
+	way := d.IntN(3)
+	d.transferred = d.transferred || way == 2
+	return []shelf{files, files.copiedAt(at + 30), files.copiedAt(day + d.IntN(hour))}[way]
 }
 
 // nights returns the names of the last ones, the oldest first, and whether these are dates.
@@ -116,7 +121,7 @@ func (d *drawn) dataFolders() {
 		{"%d/appendonlydir", "%d/nodes.conf"}, {"appendonlydir-700%d", "nodes-700%d.conf"},
 		{"redis-%d/data/appendonlydir", "redis-%d/node-conf/nodes.conf"}, {"data/redis-%d/appendonlydir", "node-conf/redis-%d/nodes.conf"},
 	}[d.IntN(4)]
-	nights, _ := d.nights(1 + d.IntN(3))
+	nights, dated := d.nights(1 + d.IntN(3))
 	for i, night := range nights {
 		at := (i + 1 - len(nights)) * day
 		c.failedOver = append(c.failedOver, d.IntN(2*c.shards))
@@ -126,7 +131,8 @@ func (d *drawn) dataFolders() {
 	for i := range c.shards {
 		truth = append(truth, nights[len(nights)-1]+"/"+fmt.Sprintf(way[0], c.primaryOf(i)))
 	}
-	d.backups, d.decided = [][]string{truth}, true
+	d.backups, d.decided = [][]string{truth}, dated || len(nights) == 1 || !d.transferred
+	d.mayDoubt = true
 }
 
 // deadPrimary has the dumps of all servers after a failover. That of the dead one is the newest by its header.
@@ -188,7 +194,8 @@ func TestTheAnswerIsOneTrueBackup(t *testing.T) {
 			v := takeIn(t, root, Options{Plain: true}) // as copy does
 			read := savesRead(v, root)
 			isTrue := slices.ContainsFunc(d.backups, func(b []string) bool { return slices.Equal(read, slices.Sorted(slices.Values(b))) })
-			if !isTrue || (len(v.Doubts()) == 0) != d.decided || len(v.Notices.Serious()) != len(v.Doubts()) {
+			accepted := len(v.Doubts()) == 0
+			if !isTrue || (d.decided && !accepted) || (accepted && !d.decided && !d.mayDoubt) || len(v.Notices.Serious()) != len(v.Doubts()) {
 				warnings := strings.ReplaceAll(fmt.Sprint(v.Notices.Serious().Texts()), root, "")
 				t.Errorf("%s, seed %d: read %s, want one of %s; decided: %t; %s", name, seed, read, d.backups, d.decided, warnings)
 			}

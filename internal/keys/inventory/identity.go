@@ -69,7 +69,7 @@ func (s *Save) isOfOtherCluster(other *Save) bool {
 	return true
 }
 
-// isPeerOf reports whether two saves lie in data folders side by side, whose nodes.conf agree on both shards.
+// isPeerOf reports whether two saves lie in one folder or in two side by side, and their nodes.conf agree on both shards.
 func (s *Save) isPeerOf(other *Save) bool {
 	knows := func(a, b *Save) bool {
 		line, known := a.cluster[b.primary]
@@ -83,7 +83,7 @@ func (s *Save) isPeerOf(other *Save) bool {
 			differences++
 		}
 	}
-	return differences == 1 && knows(s, other) && knows(other, s)
+	return differences <= 1 && knows(s, other) && knows(other, s)
 }
 
 // sharesShard reports whether two servers have served one shard. A primary may have died before it

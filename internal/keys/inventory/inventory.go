@@ -13,9 +13,9 @@
 //
 // The evidence has one order:
 //
-//  1. Facts in the files: node ids, epochs, replication ids and offsets, the position in an append-only
-//     file, and the time of each save.
-//  2. Names that differ only in digits, and agree with those times.
+//  1. Facts in the files: node ids, epochs, replication ids and offsets, and the time of each save.
+//  2. Names that differ only in the digits of a date or time, and agree with those times. Other digits
+//     may number servers or clusters. Without dates, the position in one node's append-only file serves.
 //  3. Otherwise the files are ambiguous. The choice is then a guess, with a warning that has the
 //     command for the other reading, and a command that writes refuses.
 //
@@ -74,6 +74,7 @@ type Inventory struct {
 	scratch.Space // holds what is unpacked, and has the names for it
 
 	o       Options
+	shards  backup // one save for each of those among all files
 	args    []string
 	doubts  []string // about inputs that are left out; they become notices when it is known what is read
 	files   []*file

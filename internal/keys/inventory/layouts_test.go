@@ -55,6 +55,11 @@ func (c testCluster) dataFoldersAt(at int, keys []string, data, config string) s
 	})
 }
 
+// oneNode adds the nodes.conf of a server that has all slots.
+func oneNode(files shelf) shelf {
+	return joined(files, shelf{"nodes.conf": testCluster{shards: 1}.nodesConf(0)})
+}
+
 // afterFailover has the dumps of all servers. That of the dead primary is the newest by its header.
 var afterFailover = joined(
 	each(6, func(i int) shelf {
@@ -65,28 +70,35 @@ var afterFailover = joined(
 
 var layouts = map[string]layout{
 	// One server.
-	"dated folders":             {files: shelf{"2023-11-13/dump.rdb": rdbAt(-day, users), "2023-11-14/dump.rdb": rdbAt(0, fewer)}, read: "2023-11-14/*"},
-	"dated, all keys are new":   {files: shelf{"20231113.rdb": rdbAt(-day, users), "20231114.rdb": rdbAt(0, carts)}, read: "20231114.rdb"},
-	"hours, all keys are new":   {files: shelf{"20231114T21.rdb": rdbAt(-hour, users), "20231114T22.rdb": rdbAt(0, carts)}, read: "*22.rdb"},
-	"dated, saved at once":      {files: shelf{"20231113.rdb": rdbAt(-2, users), "20231114.rdb": rdbAt(0, carts)}, read: "20231114.rdb"},
-	"dates against the times":   {files: shelf{"20231113.rdb": rdbAt(0, users), "20231114.rdb": rdbAt(-day, fewer)}, read: "20231113.rdb", warnings: ambiguous},
-	"numbers like dates":        {files: shelf{"c-20210117.rdb": rdbAt(-day, users), "c-20220923.rdb": rdbAt(0, fewer)}, read: "c-2022*", warnings: ambiguous},
-	"dated tenants":             {files: shelf{"a20231113.rdb": rdbAt(-day, users), "b20231114.rdb": rdbAt(0, fewer)}, read: "b*", warnings: ambiguous},
-	"numbered nights":           {files: shelf{"backup-9.rdb": rdbAt(-day, users), "backup-10.rdb": rdbAt(0, fewer)}, read: "backup-10.rdb"},
-	"numbers against the times": {files: shelf{"t1.rdb": rdbAt(0, users), "t2.rdb": rdbAt(-day, fewer)}, read: "t1.rdb", warnings: ambiguous},
-	"numbered, with other keys": {files: shelf{"t1.rdb": rdbAt(-day, users), "t2.rdb": rdbAt(0, carts)}, read: "t2.rdb", warnings: ambiguous},
-	"numbered tenants":          {files: shelf{"t1.rdb": rdbAt(-600, users), "t2.rdb": rdbAt(0, fewer)}, read: "t2.rdb", warnings: ambiguous},
-	"similar keys":              {files: shelf{"a.rdb": rdbAt(-day, users), "b.rdb": rdbAt(0, fewer)}, read: "b.rdb", warnings: ambiguous},
-	"weekdays":                  {files: shelf{"dump-Mon.rdb": rdbAt(-day, users), "dump-Tue.rdb": rdbAt(0, carts)}, read: "*Tue*", warnings: ambiguous},
-	"weekdays with offsets":     {files: shelf{"sun.rdb": rdbAt(-day, users, "id", 5), "mon.rdb": rdbAt(0, carts, "id", 9)}, read: "mon.rdb"},
-	"a replica that lags":       {files: shelf{"a.rdb": rdbAt(9, fewer, "id", 5), "b.rdb": rdbAt(0, users, "id", 9)}, read: "b.rdb"},
-	"a .bak":                    {files: shelf{"dump.rdb": rdbAt(0, fewer), "dump.rdb.bak": rdbAt(-day, users)}, read: "dump.rdb"},
-	"a copy":                    {files: shelf{"a.rdb": rdbAt(0, users), "b.rdb": rdbAt(0, users)}, read: "a.rdb"},
+	"dated folders":           {files: shelf{"2023-11-13/dump.rdb": rdbAt(-day, users), "2023-11-14/dump.rdb": rdbAt(0, fewer)}, read: "2023-11-14/*"},
+	"dated, all keys are new": {files: shelf{"20231113.rdb": rdbAt(-day, users), "20231114.rdb": rdbAt(0, carts)}, read: "20231114.rdb"},
+	"hours, all keys are new": {files: shelf{"20231114T21.rdb": rdbAt(-hour, users), "20231114T22.rdb": rdbAt(0, carts)}, read: "*22.rdb"},
+	"dated, saved at once":    {files: shelf{"20231113.rdb": rdbAt(-2, users), "20231114.rdb": rdbAt(0, carts)}, read: "20231114.rdb"},
+	"dates against the times": {files: shelf{"20231113.rdb": rdbAt(0, users), "20231114.rdb": rdbAt(-day, fewer)}, read: "20231113.rdb", warnings: ambiguous},
+	"numbers like dates":      {files: shelf{"c-20210117.rdb": rdbAt(-day, users), "c-20220923.rdb": rdbAt(0, fewer)}, read: "c-2022*", warnings: ambiguous},
+	"dated tenants":           {files: shelf{"a20231113.rdb": rdbAt(-day, users), "b20231114.rdb": rdbAt(0, fewer)}, read: "b*", warnings: ambiguous},
+	"numbered nights":         {files: shelf{"backup-9.rdb": rdbAt(-day, users), "backup-10.rdb": rdbAt(0, fewer)}, read: "backup-10.rdb", warnings: ambiguous},
+	"Unix times":              {files: shelf{"dump-1699913600.rdb": rdbAt(-day, users), "dump-1700000000.rdb": rdbAt(0, carts)}, read: "dump-17*"},
+	"similar keys":            {files: shelf{"a.rdb": rdbAt(-day, users), "b.rdb": rdbAt(0, fewer)}, read: "b.rdb", warnings: ambiguous},
+	"weekdays":                {files: shelf{"dump-Mon.rdb": rdbAt(-day, users), "dump-Tue.rdb": rdbAt(0, carts)}, read: "*Tue*", warnings: ambiguous},
+	"weekdays with offsets":   {files: shelf{"sun.rdb": rdbAt(-day, users, "id", 5), "mon.rdb": rdbAt(0, carts, "id", 9)}, read: "mon.rdb"},
+	"a replica that lags":     {files: shelf{"a.rdb": rdbAt(9, fewer, "id", 5), "b.rdb": rdbAt(0, users, "id", 9)}, read: "b.rdb"},
+	"a .bak":                  {files: shelf{"dump.rdb": rdbAt(0, fewer), "dump.rdb.bak": rdbAt(-day, users)}, read: "dump.rdb"},
+	"a copy":                  {files: shelf{"a.rdb": rdbAt(0, users), "b.rdb": rdbAt(0, users)}, read: "a.rdb"},
 
 	// Copies of an append-only folder.
-	"cp -a, then cp -r": {files: joined(logAt(-day, fewer).in("2023-11-13"), logAt(0, users).copiedAt(9).in("2023-11-14")), read: "2023-11-14"},
-	"cp -r, then cp -a": {files: joined(logAt(-day, fewer).copiedAt(99).in("2023-11-13"), logAt(0, users).in("2023-11-14")), read: "2023-11-14"},
-	"cp -r on weekdays": {files: joined(logAt(-day, fewer).in("sun"), logAt(0, users).in("mon")).copiedAt(9), read: "mon", warnings: ambiguous},
+	"cp -a, then cp -r":       {files: joined(logAt(-day, fewer).in("2023-11-13"), logAt(0, users).copiedAt(9).in("2023-11-14")), read: "2023-11-14"},
+	"cp -r, then cp -a":       {files: joined(logAt(-day, fewer).copiedAt(99).in("2023-11-13"), logAt(0, users).in("2023-11-14")), read: "2023-11-14"},
+	"cp -r on weekdays":       {files: joined(logAt(-day, fewer).in("sun"), logAt(0, users).in("mon")).copiedAt(9), read: "mon", warnings: ambiguous},
+	"cp -r, all keys are new": {files: joined(logAt(-day, carts).in("sat"), appendOnlyAt(0, users, 2, rdbAt(-9, nil)).in("sun")).copiedAt(9), read: "sun", warnings: ambiguous},
+	"rolled back":             {files: joined(oneNode(logAt(-day, users)).copiedAt(-day).in("20231113"), oneNode(logAt(0, fewer)).copiedAt(0).in("20231114")), read: "20231114"},
+	"rolled back, undated":    {files: joined(oneNode(logAt(-day, users)).copiedAt(-day).in("a"), oneNode(logAt(0, fewer)).copiedAt(0).in("b")), read: "a", warnings: ambiguous},
+	"a primary and its replica": {files: each(2, func(i int) shelf {
+		return joined(logAt(0, users).in("aof"), shelf{"dump.rdb": rdbAt(-9-i, fewer, "id", 5)}).in(fmt.Sprint(i))
+	}), read: "0/aof"},
+	"two servers from one dump": {files: each(2, func(i int) shelf {
+		return joined(logAt(-i, users[:800+i]).in("aof"), shelf{"dump.rdb": rdbAt(-day, fewer, "id", 5)}).in(fmt.Sprint(i))
+	}), read: "0/aof", warnings: ambiguous},
 	"a rewrite has shortened it": {files: joined(
 		appendOnlyAt(-day, slices.Repeat(fewer, 3), 1, shelved{}).in("2023-11-13"), appendOnlyAt(0, users, 2, shelved{}).in("2023-11-14"),
 	), read: "2023-11-14"},
@@ -94,9 +106,8 @@ var layouts = map[string]layout{
 		"2023-11-13/appendonly.aof": commandsAt(9, slices.Repeat(fewer, 3)), "2023-11-14/appendonly.aof": commandsAt(9, users),
 	}, read: "2023-11-14/*"},
 	"the preamble is turned off": {files: joined(
-		joined(logAt(-day, fewer), shelf{"nodes.conf": testCluster{shards: 1}.nodesConf(0)}).in("2023-11-13"),
-		joined(appendOnlyAt(0, users, 2, shelved{}), shelf{"nodes.conf": testCluster{shards: 1}.nodesConf(0)}).in("2023-11-14"),
-	).copiedAt(9), read: "2023-11-14"},
+		oneNode(logAt(-day, fewer)).in("sun"), oneNode(appendOnlyAt(0, users, 2, shelved{})).in("mon"),
+	).copiedAt(9), read: "sun", warnings: ambiguous},
 	"one node, in no order": {files: shelf{
 		"a/appendonly.aof": commandsAt(0, shard(fewer, 0, 3)), "a/nodes.conf": three.nodesConf(0),
 		"b/appendonly.aof": commandsAt(9, shard(users, 0, 3)), "b/nodes.conf": three.nodesConf(0),
@@ -170,6 +181,9 @@ var layouts = map[string]layout{
 	}), shelf{
 		"3/dump.rdb": rdbAt(-120, keysLike("{a}x%d", 5)), "3/nodes.conf": {text: three.id(9) + " 127.0.0.1:7009@0 myself,master - 0 0 0 connected\n" + three.nodesConf(9).text},
 	}), read: "[012]/*", warnings: ambiguous},
+	"a quiet shard in one folder": {files: each(3, func(i int) shelf {
+		return shelf{fmt.Sprint("dump-", i, ".rdb"): rdbAt(-5*hour*(i/2), shard(users, i, 3)), fmt.Sprint("nodes-", i, ".conf"): three.nodesConf(i)}
+	}), read: "*"},
 	"only the replicas have logs": {files: each(3, func(i int) shelf {
 		primary := shelf{"dump.rdb": rdbAt(-hour, shard(fewer, i, 3)), "nodes.conf": three.nodesConf(i)}
 		replica := joined(logAt(0, shard(users, i, 3)).in("aof"), shelf{"nodes.conf": three.nodesConf(3 + i)})
@@ -181,7 +195,7 @@ var layouts = map[string]layout{
 	"a nodes.conf without data": {
 		files: joined(afterFailover.without("0/dump"), shelf{"0.rdb": rdbAt(99, carts)}), read: "0.rdb", warnings: ambiguous + " topology_ignored",
 	},
-	"midnight": {files: shelf{"a-2023-11-13.rdb": rdbAt(0, shard(users, 0, 2)), "b-2023-11-14.rdb": rdbAt(5, shard(users, 1, 2))}, read: "*"},
+	"midnight": {files: shelf{"a-2023-11-13.rdb": rdbAt(0, shard(users, 0, 2)), "b-2023-11-14.rdb": rdbAt(300, shard(users, 1, 2))}, read: "*"},
 
 	// Several backups of a cluster.
 	"two nights":                  {files: joined(nodesAt(-day, "2023-11-13/%d.rdb", fewer, 3), nodesAt(0, "2023-11-14/%d.rdb", users, 3)), read: "2023-11-14/*"},
@@ -217,6 +231,7 @@ var layouts = map[string]layout{
 	"with the same keys":  {files: joined(nodesAt(5, "prod-%d.rdb", users, 3), nodesAt(0, "prod-old-%d.rdb", fewer, 3)), read: "prod-?.rdb", warnings: ambiguous},
 	"with other keys":     {files: joined(nodesAt(5, "a/%d.rdb", users, 2), nodesAt(0, "b/%d.rdb", carts, 2)), read: "a/*", warnings: ambiguous},
 	"with numbered names": {files: joined(nodesAt(5, "c1-%d.rdb", users, 3), nodesAt(0, "c2-%d.rdb", fewer, 3)), read: "c1*", warnings: ambiguous},
+	"by their ports":      {files: joined(nodesAt(-4*hour, "dump-700%d.rdb", users, 3), nodesAt(0, "dump-800%d.rdb", fewer, 3)), read: "dump-8*", warnings: ambiguous},
 	"with their ids":      {files: joined(three.backupAt(-day, users).in("20231113"), testCluster{shards: 3, name: 1}.backupAt(0, users).in("20231114")), read: "20231114/*", warnings: ambiguous},
 	"in numbered data folders": {files: each(6, func(i int) shelf {
 		c := testCluster{shards: 3, name: i / 3}

@@ -17,7 +17,7 @@ func kinship(a, b *Save) (proof string) {
 	switch {
 	case a.isCopyOf(b):
 		return "is a copy of"
-	case a.sharesHistory(b):
+	case a.sharesHistory(b), a.dumpsShareHistory(b):
 		proof = "has the replication id of"
 	case a.sharesShard(b):
 		proof = "is of the same shard as"
@@ -42,6 +42,11 @@ func (s *Save) isCopyOf(other *Save) bool {
 }
 
 func (s *Save) sharesHistory(other *Save) bool { return s.history != "" && s.history == other.history }
+
+// dumpsShareHistory is sharesHistory for append-only files, which have no id. The dumps next to them must be the servers' own.
+func (s *Save) dumpsShareHistory(other *Save) bool {
+	return s.dump != nil && other.dump != nil && s.dump.sharesHistory(other.dump) && !s.dump.isCopyOf(other.dump)
+}
 
 // ReplicationID returns the id that a primary shares with its replicas, or "". A
 // snapshot of Dragonfly has only an id that it shares with its copies.
@@ -72,7 +77,12 @@ func compareSaves(a, b *Save) (order int, proven bool) {
 	case a.replica != b.replica:
 		return ahead(b.replica), false
 	}
-	return cmp.Or(slices.Compare(a.position(), b.position()), cmp.Compare(a.aboutUnix(), b.aboutUnix())), false
+	// A server that was restored from a backup goes on from an earlier position. Only the times of the copies hint at that.
+	order, byCopying := slices.Compare(a.position(), b.position()), cmp.Compare(a.aboutUnix(), b.aboutUnix())
+	if a.isSameServer(b) && a.position() != nil && len(a.position()) == len(b.position()) {
+		return order, order*byCopying >= 0 || (a.isOfMoment(b) && !a.isTimed() && !b.isTimed())
+	}
+	return cmp.Or(order, byCopying), false
 }
 
 func compareByFacts(a, b *Save) (order int, proven bool) {
@@ -82,18 +92,19 @@ func compareByFacts(a, b *Save) (order int, proven bool) {
 	if order == 0 && a.hasEpochs && b.hasEpochs && a.sharesShard(b) {
 		order = cmp.Compare(a.epoch, b.epoch)
 	}
-	isOneServer := a.series == b.series || (a.id != "" && a.id == b.id)
 	switch {
 	case order != 0:
 		return order, true
-	case a.replica != b.replica && !isOneServer && a.isOfMoment(b) && a.day() == b.day():
+	case a.replica != b.replica && !a.isSameServer(b) && a.isOfMoment(b) && a.day() == b.day():
 		return ahead(b.replica), true // a job saves a primary and its replica in any order
 	case a.isAfter(b), b.isAfter(a):
 		return ahead(a.isAfter(b)), true
-	case isOneServer && a.position() != nil && len(a.position()) == len(b.position()):
-		return slices.Compare(a.position(), b.position()), true
 	}
-	return 0, a.sharesHistory(b) || a.isCopyOf(b)
+	return 0, a.sharesHistory(b) || a.isCopyOf(b) || (a.dumpsShareHistory(b) && a.isTimed() && b.isTimed())
+}
+
+func (s *Save) isSameServer(other *Save) bool {
+	return s.series == other.series || (s.id != "" && s.id == other.id)
 }
 
 func ahead(is bool) int {
@@ -136,5 +147,5 @@ func (s *Save) isSucceededBy(other *Save) bool {
 	if s.cluster != nil && other.cluster != nil {
 		return !s.isOfOtherCluster(other)
 	}
-	return s.precedesByName(other)
+	return s.series == other.series && s.stamp < other.stamp && !s.beliesDates(other)
 }

@@ -11,30 +11,28 @@ import (
 var (
 	timestamp = regexp.MustCompile(`(^|\D)(20\d\d)[-_/.]?(0[1-9]|1[0-2])[-_/.]?([0-3]\d)((?:[-_T ]?[0-2]\d(?:[-:_]?[0-5]\d){0,2})?)(\D|$)`)
 	oldCopy   = regexp.MustCompile(`(\.rdb|\.aof)[-._](bak|old|orig|prev|backup|save|)$`)
-	number    = regexp.MustCompile(`[0-9a-f]{40}|\d+`) // or the id of a node
+	unixTime  = regexp.MustCompile(`\d{10,}`)
 	word      = regexp.MustCompile(`[\pL\d]+`)
 	token     = regexp.MustCompile(`\pL+|\d+`)
 )
 
 // naming is what the name of a save says.
 type naming struct {
-	name    string // for the user
-	series  string // without timestamps, and without a suffix such as .bak
-	stamp   string // the last timestamp, beginning with YYYYMMDD; "": none
-	shape   string // without the numbers
-	numbers []uint64
-	words   []string
+	name   string // for the user
+	series string // without timestamps, and without a suffix such as .bak
+	stamp  string // the last timestamp, beginning with YYYYMMDD; "": none
+	words  []string
 }
 
 func namingOf(name string) naming {
-	plain := withoutPacking(name)
-	n := naming{name: name, words: word.FindAllString(name, -1), stamp: stampIn(name), shape: number.ReplaceAllString(plain, "")}
-	n.series = oldCopy.ReplaceAllString(timestamp.ReplaceAllString(plain, "$1$6"), "$1")
-	for _, digits := range number.FindAllString(plain, -1) {
-		value, _ := strconv.ParseUint(digits, 10, 64) // an id has no order
-		n.numbers = append(n.numbers, value)
-	}
-	return n
+	dated := unixTime.ReplaceAllStringFunc(withoutPacking(name), func(digits string) string {
+		if seconds, _ := strconv.ParseInt(digits, 10, 64); len(digits) == 10 && digits[0] == '1' { // any other is no time
+			return time.Unix(seconds, 0).UTC().Format(dayLayout + "150405")
+		}
+		return digits
+	})
+	series := oldCopy.ReplaceAllString(timestamp.ReplaceAllString(dated, "$1$6"), "$1")
+	return naming{name: name, series: series, stamp: stampIn(dated), words: word.FindAllString(name, -1)}
 }
 
 func stampIn(name string) (stamp string) {
@@ -66,18 +64,6 @@ func (s *Save) beliesDates(other *Save) bool {
 	timed := min(s.savedUnix(), other.savedUnix()) > 0
 	return order*cmp.Compare(s.stamp, other.stamp) < 0 ||
 		(timed && secondsApart(s.savedUnix(), other.savedUnix()) < secondsApart(own.Unix(), others.Unix())-daySeconds)
-}
-
-// precedesByName reports whether the name of a later save differs only in digits, which agree with the times. Other
-// digits than a timestamp may number servers, so they need the same keys, and more time than one backup takes.
-func (s *Save) precedesByName(later *Save) bool {
-	if s.shape != later.shape || s.beliesDates(later) {
-		return false
-	}
-	if s.series == later.series {
-		return s.stamp < later.stamp
-	}
-	return slices.Compare(s.numbers, later.numbers) < 0 && secondsApart(s.aboutUnix(), later.aboutUnix()) > sameBackupSeconds && s.sharesMostKeys(later)
 }
 
 // nearest returns the candidate whose name is most like a name, or nil if several are. Names are alike if they share a

@@ -14,25 +14,21 @@ import (
 const maxReadings = 2
 
 // describeChoice says which backup is read, and how to read the others.
-func (v *Inventory) describeChoice(chosen backup, others []backup, shards backup) string {
+func (v *Inventory) describeChoice(chosen backup, others []backup) string {
 	all := slices.Concat(chosen, slices.Concat(others...))
 	root, named := commonFolder(namesOf(all)), without(v.Saves, chosen...)
 	text := fmt.Sprintf("The files hold %d backups, without proof that one replaces the others. Taken: %s.", 1+len(others), chosen.describe(root))
 	for _, b := range others[:min(len(others), maxReadings)] {
 		text += " Left out: " + b.describe(root)
-		whole := b.covers(shards)
-		if !whole {
+		if !b.covers(v.shards) {
 			text += ", which lacks a shard"
 		}
-		if whole || !v.o.Plain {
-			text += v.advise("to read that", slices.Concat(named, b))
-		}
-		text += "."
+		text += v.advise("to read that", slices.Concat(named, b)) + "."
 	}
 	if more := len(others) - maxReadings; more > 0 {
 		text += fmt.Sprintf(" Also left out: %s.", human.Counted(more, "more backup"))
 	}
-	if !v.o.Plain && len(all) == 1+len(others) {
+	if len(all) == 1+len(others) {
 		text += " They may be different servers" + v.advise("to count all", slices.Concat(named, all)) + "."
 	}
 	return text
@@ -47,8 +43,12 @@ func (b backup) describe(root string) string {
 	return text + ")"
 }
 
-// advise returns a clause with the Command for some saves, or "".
+// advise returns a clause with the Command for some saves, or "". A Plain caller refuses all but one server or a whole cluster.
 func (v *Inventory) advise(purpose string, saves []*Save) string {
+	isCluster := haveOwnSlots(saves...) || !anyPair(saves, func(a, b *Save) bool { return a.id == "" || conflict(a, b) })
+	if v.o.Plain && (!isCluster || !backup(saves).covers(v.shards)) {
+		return ""
+	}
 	if command := v.Command(saves); command != "" {
 		return fmt.Sprintf("; %s, run `%s`", purpose, command)
 	}

@@ -115,10 +115,10 @@ func (v *Inventory) checkDates() {
 	})
 	unit := "date"
 	older := filtered(v.Saves, func(s *Save) bool {
-		apart := secondsApart(newest.savedUnix(), s.savedUnix())
-		timed := min(s.savedUnix(), newest.savedUnix()) > 0
-		byName := s.day() != "" && s.day() < newest.day() && (!timed || apart > sameMomentSeconds) // a job may run over midnight
-		return byName || (timed && apart > sameBackupSeconds && !s.isPeerOf(newest))               // a quiet server does not save
+		if min(s.savedUnix(), newest.savedUnix()) == 0 {
+			return s.day() != "" && s.day() < newest.day()
+		}
+		return secondsApart(newest.savedUnix(), s.savedUnix()) > sameBackupSeconds && !s.isPeerOf(newest) // a quiet server does not save
 	})
 	if len(older) == 0 && runsBy(v.Saves, (*Save).folder) != nil { // these may be hosts too, so they are not divided
 		unit, older = "folder and time", filtered(v.Saves, func(s *Save) bool { return s.folder() != newest.folder() })

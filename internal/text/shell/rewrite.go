@@ -19,7 +19,17 @@ func (l Line) WithFiles(args, files []string) string {
 
 // WithPattern is like WithFiles for an argument that the program expands itself, and that may be a list such as {a,b}.
 func (l Line) WithPattern(arg string, files []string) string {
-	return l.replace([]string{arg}, Word(cmp.Or(patternOf(files), "{"+strings.Join(files, ",")+"}")))
+	listed := lists.Map(files, func(path string) string { return strings.ReplaceAll(path, ",", `\,`) })
+	return l.replace([]string{arg}, Word(cmp.Or(patternOf(files), "{"+strings.Join(listed, ",")+"}")))
+}
+
+// SplitList returns the files in a list of WithPattern, or nil for any other argument.
+func SplitList(arg string) []string {
+	if !strings.HasPrefix(arg, "{") || !strings.HasSuffix(arg, "}") {
+		return nil
+	}
+	files := strings.Split(strings.ReplaceAll(arg[1:len(arg)-1], `\,`, "\x00"), ",") // no name has that byte
+	return lists.Map(files, func(path string) string { return strings.ReplaceAll(path, "\x00", ",") })
 }
 
 func (l Line) replace(args []string, text string) string {

@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/app/keycopy/aofload"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/keys/inventory"
+	"slotbench/internal/redis/endpoint"
 )
 
 // inventory returns the files of the source. A copy writes, so it refuses what analyze only warns of.
@@ -35,7 +36,11 @@ func (j *Job) inventory(ctx context.Context) (*inventory.Inventory, error) {
 		} else if lacksShard {
 			command += " --assume " + keycopy.AssumePartial
 		}
-		return fmt.Sprintf("Nothing was copied. To copy %s, run `%s`", purpose, command)
+		text := fmt.Sprintf("Nothing was copied. To copy %s, run `%s`", purpose, command)
+		if strings.Contains(j.Target, "@") {
+			text += "\nThese commands omit the URL's user and password: export " + endpoint.PasswordVariable + ", and add --user if there is one"
+		}
+		return text
 	}
 	purpose, taken := "what was taken", files.Saves
 	if len(taken) > 1 && !files.AreShards() {

@@ -22,11 +22,11 @@ func TestNamingEachFileIsAWayPastARefusal(t *testing.T) {
 		paths   []string
 		refused bool
 	}{{[]string{folder}, true}, {[]string{a, b}, false}, {[]string{a, otherA}, true}} {
-		files, err := Source{paths: c.paths}.inventory(t.Context(), false)
+		files, err := (&Job{Source: Source{paths: c.paths}, Target: "redis://:sesame@new", CommandLine: append([]string{"copy"}, c.paths...)}).inventory(t.Context())
 		if err == nil {
 			files.Close()
 		}
-		if (err != nil) != c.refused || (c.refused && !strings.Contains(err.Error(), "name each file")) {
+		if (err != nil) != c.refused || (c.refused && !strings.Contains(err.Error(), ".rdb`\nThese commands omit")) {
 			t.Errorf("%s: %v, want a refusal: %t", c.paths, err, c.refused)
 		}
 	}
