@@ -254,3 +254,14 @@ func TestEquallyHotSlots(t *testing.T) {
 		t.Errorf("the true skew after the plan is %.3f, want at most 1.06", after)
 	}
 }
+
+// TestAHotCounterGetsANodeOfItsOwn plans with the prices of balance. A third of the cluster has to move, and holds hardly any data.
+func TestAHotCounterGetsANodeOfItsOwn(t *testing.T) {
+	m, o := evenMix().heat(0.34, map[int]float64{100: 1}), byOps(3)
+	o.SlotPrice = 64 << 10
+	o.GiantTolerance = 0.1
+	r := must(plan.New(o, m.record(t, rand.New(rand.NewPCG(1, 103)), 20_000, 1)))
+	if before, after := m.skew(r, 3); after > 1.06 {
+		t.Errorf("the skew goes from %.3f to %.3f, where 1.02 is possible", before, after)
+	}
+}

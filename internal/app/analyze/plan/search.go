@@ -63,6 +63,9 @@ func (o *Options) problem(s *keyset.Summary, t *traffic, add int, remove []int) 
 		Contiguity:     o.Contiguity,
 		Cost:           loads[costMeasure(s)],
 	}
+	if t != nil {
+		p.GiantTolerance = 0 // see search
+	}
 	for _, m := range o.balanced() {
 		p.Loads = append(p.Loads, loads[m])
 	}
@@ -106,7 +109,8 @@ const minSlotPriceShare = 0.25
 // valkey-cli.
 //
 // For recorded traffic, light slots move in whole ranges. Their requests are only
-// estimates, which hold for a range, but not for slots that are picked for being cheap.
+// estimates, which hold for a range, but not for slots that are picked for being cheap. None is spared for
+// holding little data, since that says nothing about its requests.
 func (o *Options) search(p *rebalance.Problem, t *traffic) (*rebalance.Result, error) {
 	if o.Given != nil {
 		after := o.Given.Clone()
@@ -133,7 +137,7 @@ func (o *Options) search(p *rebalance.Problem, t *traffic) (*rebalance.Result, e
 		return nil, err
 	}
 	if inRanges {
-		found.Economize(o.ToleranceGiven || o.SlotPrice == 0)
+		found.Economize(o.ToleranceGiven || o.SlotPrice == 0 || t != nil)
 		found = found.At(p.Cost)
 	}
 	if o.ByCount {
