@@ -4,6 +4,7 @@ import (
 	"hash/maphash"
 	"math"
 	"sync"
+	"sync/atomic"
 
 	"slotbench/internal/redis/slot"
 )
@@ -18,6 +19,8 @@ type owned struct {
 	earlier map[uint64]entry // by hash, for keys of earlier runs that this run has not reached yet
 	deleted map[uint64]bool  // hashes of keys that the copy had written, and has seen gone on both sides
 	history history
+	// continues is set once this run has reached a key of an earlier one.
+	continues atomic.Bool
 }
 
 // entry is what the copy has written to one key.
@@ -63,6 +66,9 @@ func (o *owned) claim(i *item, free bool) (c claimed) {
 	c.ours = known || c.again
 	c.same = known && !c.again && before.sum == e.sum
 	e.twice = c.again
+	if known {
+		o.continues.Store(true)
+	}
 	if !c.ours && free { // what the log says of a deleted key no longer matters
 		o.history.drop(at)
 	}

@@ -64,7 +64,7 @@ type LogLine struct {
 	// Followed, Switched: Changes is the number of keys that were written
 	// or deleted after everything had been copied.
 	Changes  int64    `json:"changes,omitempty"`
-	OfSource *Lineage `json:"of_source,omitempty"` // Origins; nil for a file
+	OfSource *Lineage `json:"of_source,omitempty"` // Origins; for a file, only while slots are suspect
 	OfTarget *Lineage `json:"of_target,omitempty"` // Origins
 	Keys     []LogKey `json:"keys,omitempty"`
 }

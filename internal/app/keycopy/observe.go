@@ -134,7 +134,7 @@ func (c *copying) observeSource(ctx context.Context) error {
 // logLineages records in the log where the data of both sides come from.
 func (c *copying) logLineages() error {
 	line := &LogLine{Event: EventOrigins, OfTarget: &c.target.Lineage}
-	if c.from != nil {
+	if c.from != nil || !c.source.Suspect.isEmpty() {
 		line.OfSource = &c.source.Lineage
 	}
 	return c.journal.write(line)

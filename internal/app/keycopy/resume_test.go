@@ -131,3 +131,30 @@ func TestLogOfAnotherCopy(t *testing.T) {
 		t.Errorf("Copy with the log of another copy: got %v, want a refusal", err)
 	}
 }
+
+// TestAnotherBackupOfTheSameName copies the dump.rdb of two servers into one target.
+func TestAnotherBackupOfTheSameName(t *testing.T) {
+	target, o := start(t), Options{Log: filepath.Join(t.TempDir(), "log")}
+	dump := func(keys ...string) Source {
+		dir := t.TempDir()
+		source := start(t, "--dir", dir)
+		for _, key := range keys {
+			source.Text("SET", key, "v")
+		}
+		source.Text("SAVE")
+		return Files(filepath.Join(dir, "dump.rdb"))
+	}
+	mustCopy(t, dump("order:1", "order:2"), target.nodes(), o)
+	sessions := dump("session:1", "session:2", "session:3")
+	for range 2 { // the second time, it has keys in common with the log
+		if _, err := Copy(context.Background(), sessions, target.nodes(), o); err == nil || target.Text("DBSIZE") != "5" {
+			t.Fatalf("%s of 5 keys are on the target, with the error %v", target.Text("DBSIZE"), err)
+		}
+	}
+	o.Assume = []string{AssumeDeleted}
+	mustCopy(t, sessions, target.nodes(), o)
+	o.Assume = nil
+	if mustCopy(t, dump("session:1", "session:2"), target.nodes(), o); target.Text("DBSIZE") != "2" {
+		t.Errorf("a later dump leaves %s keys, want its own 2", target.Text("DBSIZE"))
+	}
+}

@@ -98,13 +98,17 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 	if err := c.observeSource(ctx); err != nil { // its answers count only if it has not been restarted before them
 		return err
 	}
+	_, isRunning := from.(running)
+	if !isRunning && !c.owned.continues.Load() { // the log knows a backup only by its names, and many are called dump.rdb
+		c.source.Suspect = allSlots
+	}
 	suspect := c.source.Suspect
 	if !flushed && c.Kinds == nil {
 		suspect = suspect.with(emptiedShards(&c.source.Lineage, c.owned.bySlot(), goneBySlot))
 	}
 	if slices.Contains(c.Assume, AssumePartial) {
 		suspect = allSlots
-	} else if _, isRunning := from.(running); !isRunning {
+	} else if !isRunning {
 		suspect = suspect.with(emptiedRanges(c.owned.bySlot(), goneBySlot))
 	}
 	if slices.Contains(c.Assume, AssumeDeleted) {
