@@ -39,8 +39,8 @@ const diffExamples = `  # what grew between two RDB files?
 
 const diffLong = `diff compares two keyspaces of one system: how much it grew, and which key
 patterns, nodes and single keys did. OLD and NEW are each one INPUT of analyze
-keys, but no log. For several nodes, give a folder, a quoted pattern, or a quoted
-list such as '{a.rdb,b.rdb}'.
+keys, but no log. For several nodes, give a folder, a quoted pattern, or a
+quoted list such as '{a.rdb,b.rdb}'.
 
 Both are grouped by the same key patterns. A change counts only if it exceeds
 the error of both readings, so an unchanged server has none.
