@@ -76,14 +76,16 @@ func Attribute(loads []uint64, slotsOwned []int, causes []Cause, noiseDraws int6
 		load, _ := over.Float64()
 		a.Parts = append(a.Parts, LoadPart{name, load, ratio(over, mean), without})
 	}
-	add(Ownership, new(big.Rat).Sub(fair(total), mean), evenlyOwned(loads, slotsOwned))
 	rest := slices.Clone(loads)
 	for _, c := range causes {
-		over := new(big.Rat).Sub(rat(c.Loads[a.Node]), fair(totalLoad(c.Loads)))
-		add(c.Name, over, SkewWithout(loads, c.Loads, slotsOwned))
 		for i := range rest {
 			rest[i] -= c.Loads[i]
 		}
+	}
+	add(Ownership, new(big.Rat).Sub(fair(total), mean), evenlyOwned(loads, rest, slotsOwned))
+	for _, c := range causes {
+		over := new(big.Rat).Sub(rat(c.Loads[a.Node]), fair(totalLoad(c.Loads)))
+		add(c.Name, over, SkewWithout(loads, c.Loads, slotsOwned))
 	}
 	over := new(big.Rat).Sub(rat(rest[a.Node]), fair(totalLoad(rest)))
 	add(Noise, over, SkewWithout(loads, rest, slotsOwned))
@@ -110,14 +112,15 @@ func SkewWithout(loads, part []uint64, slotsOwned []int) float64 {
 }
 
 // evenlyOwned returns the ratio of the largest load to the mean if all nodes owned equally
-// many slots. The slots that a node gains or loses have the load of the mean slot.
-func evenlyOwned(loads []uint64, slotsOwned []int) float64 {
-	total := lists.SumOf(loads, func(n uint64) float64 { return float64(n) })
-	slots, most := float64(lists.Sum(slotsOwned)), 0.0
+// many slots. Only the load without a named cause (rest) follows the slots, since a big key fills any node.
+func evenlyOwned(loads, rest []uint64, slotsOwned []int) float64 {
+	sum := func(all []uint64) float64 { return lists.SumOf(all, func(n uint64) float64 { return float64(n) }) }
+	nodes, slots, spread := float64(len(loads)), float64(lists.Sum(slotsOwned)), sum(rest)
+	most := 0.0
 	for i, n := range loads {
-		most = max(most, float64(n)-total*float64(slotsOwned[i])/slots)
+		most = max(most, float64(n)+spread*(1/nodes-float64(slotsOwned[i])/slots))
 	}
-	return 1 + most/(total/float64(len(loads)))
+	return most / (sum(loads) / nodes)
 }
 
 func totalLoad(loads []uint64) *big.Int {

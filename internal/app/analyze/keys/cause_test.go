@@ -172,3 +172,15 @@ func TestChanceTakesATagAsOneUnit(t *testing.T) {
 		t.Errorf("too many tags to count: %d draws, want about 20,000", draws)
 	}
 }
+
+// TestSlotsAreNotBlamedForABigKey has a node with three quarters of the slots. With equal slots, it would be nearly as full.
+func TestSlotsAreNotBlamedForABigKey(t *testing.T) {
+	k := newMadeKeys(1, 4)
+	k.owners.SetRange(slot.Range{First: 0, Last: 11999}, 0)
+	k.owners.SetRange(slot.Range{First: 12000, Last: 12999}, 1)
+	k.owners.SetRange(slot.Range{First: 13000, Last: 13999}, 2)
+	k.addGroups("s:%d", -1, 4000, 1).add(k.name("big%d", 0), 50_000_000, 1)
+	if a := k.report(t, keyset.Options{}).attributionBy(keyset.Bytes); a.Cause != "no single cause" || a.Parts[0].Without < 3.9 {
+		t.Errorf("the cause of %.2f is %q, and equal slots would give %.2f", a.MaxOverMean, a.Cause, a.Parts[0].Without)
+	}
+}

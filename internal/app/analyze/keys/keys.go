@@ -342,6 +342,9 @@ func (r *Report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset
 	skew := func(m keyset.Measure) rebalance.NodeSkew {
 		p := placement{owner, lists.Map(r.Nodes, func(n nodeReport) uint64 { return m.Of(n.Keys, n.Bytes, n.Ops) }), owned}
 		skew, causes := p.explain(s, m, mined)
+		if r.SlotsGuessed && len(causes.Parts) > 0 {
+			causes.Parts[len(causes.Parts)-1].Cause += " or " + rebalance.Ownership
+		}
 		if len(r.Nodes) > 1 && s.Keys > 0 {
 			r.Attribution = append(r.Attribution, causes)
 		}

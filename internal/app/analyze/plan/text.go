@@ -279,6 +279,9 @@ func (r *Report) comparison() human.Section {
 		t.PutHidden(report.Data("name", names[i]).With("skew_ratio", ratioData(o.Worst())).With("ranges", o.Ranges).
 			With("moved_slots", o.SlotsMoved).With("moved_share", o.MovedShare), report.InUnit("moved", o.Moved, r.CostUnit))
 	}
+	if r.SlotsGuessed { // a plan by count would move guessed slots
+		return human.Section{Table: t}
+	}
 	add := func(name string, cell func(*Outcome) string) {
 		t.Add(append([]string{name}, lists.Map([]*Outcome{&r.Before, &r.Plan, &r.Counted}, cell)...)...)
 	}
