@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"math"
 	"path/filepath"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
+	"slotbench/results"
 )
 
 // An invariant asks one question by several routes, and demands one answer. The planted truths
@@ -31,6 +33,8 @@ type question func(t *testing.T) []float64
 var invariants = []invariant{
 	{name: "skew on a local and an existing system", ask: skewOfRuns(
 		sysA+" --migrate 0", existing, existing+" --allow-data", existing+" --keep")},
+	{name: "skew of keys next to those of others", ask: nextToOthers("-w uniform --keys 300", func(s results.Skew) float64 { return s.Keys.MaxOverMean })},
+	{name: "range of chance next to the keys of others", ask: nextToOthers("--keys 40 --command 'SET {key} x'", func(s results.Skew) float64 { return s.Ops.BandHigh })},
 	{name: "skew with and without a migration", ask: skewOfRuns(
 		sysA+" --migrate 0",
 		sysA+" --event 'at=10% "+there+"' --event 'at=50% "+back+"'",
@@ -102,6 +106,22 @@ func skewOfRuns(routes ...string) question {
 			skews = append(skews, runLopsided(t, route).exits(exitOK).record().Skew.Ops.MaxOverMean)
 		}
 		return skews
+	}
+}
+
+// nextToOthers asks simulated runs on a local system, an empty one, and one whose first node has other keys.
+func nextToOthers(load string, figure func(results.Skew) float64) question {
+	return func(t *testing.T) (answers []float64) {
+		crowded := systems{existing: {lopsidedCluster, func(s *fake.System) {
+			for i := range 2000 {
+				s.Data[0][fmt.Sprint("{b}", i)] = "theirs"
+			}
+		}}}
+		for i, target := range []string{sysA + " --migrate 0", existing + " --keep", existing + " --keep --allow-data"} {
+			open := []systems{lopsidedSystems, lopsidedSystems, crowded}[i].open
+			answers = append(answers, figure(simulate(t, open, lopsidedRun+load+" "+target).exits(exitOK).record().Skew))
+		}
+		return answers
 	}
 }
 

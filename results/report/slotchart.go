@@ -72,7 +72,7 @@ func slotTags(k results.Skew) map[int]string {
 }
 
 // slotsFinding names the busiest node under the owners of the start. Its hottest slot is the cause
-// if that exceeds the mean slot by at least half of what the node has above the mean node.
+// if half of what the node has above the mean would go with that slot's requests spread over all slots, as in analyze.
 func slotsFinding(c *plot.Slots, owners []int, skew results.NodeSkew) string {
 	total := lists.SumOf(c.Nodes, func(n plot.SlotOwner) float64 { return n.Load })
 	nodes := len(c.Nodes) - c.Joined
@@ -86,12 +86,16 @@ func slotsFinding(c *plot.Slots, owners []int, skew results.NodeSkew) string {
 	}
 	text := fmt.Sprintf(which+" %s, with %s of the requests.", nodes, busiest.Name, human.Percent(busiest.Load/total))
 	hottest, most := 0, 0.0
+	ownedShare := 0.0
 	for s, load := range c.Loads {
-		if load > most && owners[s] == c.Fullest {
+		if owners[s] != c.Fullest {
+			continue
+		}
+		if ownedShare += 1 / float64(len(c.Loads)); load > most {
 			hottest, most = s, load
 		}
 	}
-	slotExcess := most - total/float64(len(c.Loads))
+	slotExcess := most * (1 - ownedShare)
 	nodeExcess := busiest.Load - total/float64(nodes)
 	switch {
 	case !uneven(skew) || 2*slotExcess < nodeExcess:

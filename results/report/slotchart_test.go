@@ -18,6 +18,8 @@ func TestSlotChartNamesTheCause(t *testing.T) {
 	}{
 		{[]int64{10, 130, 10, 10}, 120, "80.0 % of the requests. Cause: the hash tag {t}."},
 		{[]int64{10, 130, 10, 10}, 60, "80.0 % of the requests. Cause: slot 5."},
+		{[]int64{30, 70, 30, 30}, 0, "80.0 % of the requests. Cause: slot 5."},
+		{[]int64{35, 55, 35, 35}, 0, "80.0 % of the requests."}, // spread over all slots, half of it would stay on b
 		{[]int64{90, 90, 90, 90}, 90, "90.0 % of the requests."},
 		{[]int64{10, 12, 10, 10}, 12, "51.2 % of the requests."},
 	} {

@@ -151,7 +151,7 @@ func keepOwnCPU(rec *results.Record, seconds float64) {
 func (e *engine) fillSlots(m *measurement) {
 	rec := e.rec
 	e.usedKeys = e.keyspace(m)
-	rec.Skew = e.metrics.Skew(&m.Measurement, rec.Nodes, e.usedKeys)
+	rec.Skew = e.metrics.Skew(&m.Measurement, rec.Nodes, e.othersKeys(), e.usedKeys)
 	rec.Skew.Threads = m.threadSkew
 	touched := append(e.timeline.Touched(), events.ObservedSlots(rec.Migrations...)...)
 	if e.Hooks.Mover != nil { // a balancer keeps its lock there, and sends its probes there
@@ -227,7 +227,7 @@ func (e *engine) whyIncomparable() string {
 }
 
 // keyspace returns how many keys the requests use. After a replay or commands, it is
-// the number of keys on the target, unless the commands can name only a fixed number.
+// the number of the run's keys on the target, unless the commands can name only a fixed number.
 func (e *engine) keyspace(m *measurement) int64 {
 	if e.traffic.traits().numberedKeys {
 		return e.workload.Keys()
@@ -235,5 +235,13 @@ func (e *engine) keyspace(m *measurement) int64 {
 	if reached := e.reachableKeys(); reached != nil && *reached > 0 {
 		return *reached
 	}
-	return max(targetstate.TotalKeys(m.After.Nodes), 1)
+	return max(targetstate.TotalKeys(m.After.Nodes)-targetstate.TotalKeys(e.othersKeys()), int64(m.Result.SlotsUsed), 1)
+}
+
+// othersKeys returns the statistics from before the preload if the keys in them are not the run's, and otherwise nil.
+func (e *engine) othersKeys() []targets.NodeStats {
+	if e.Reuse || e.GivenPrefix || e.Prefix == "" || e.workload.Verbatim() {
+		return nil
+	}
+	return e.unloaded
 }

@@ -7,12 +7,13 @@ import (
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
+	"slotbench/targets"
 )
 
 // Skew returns how evenly keys and requests were spread over nodes and slots. It lays the
 // requests on the slot map of the start, so it does not matter which server answered, or when
-// slots moved. keyspace is the number of keys that the requests use.
-func (r Run) Skew(m *Measurement, nodes []results.Node, keyspace int64) (s results.Skew) {
+// slots moved. others holds the keys that are not the run's, and keyspace is the number that the requests use.
+func (r Run) Skew(m *Measurement, nodes []results.Node, others []targets.NodeStats, keyspace int64) (s results.Skew) {
 	s.Method = results.SkewOfSlotMap
 	s.Slots = m.Result.Slots
 	s.SlotsUsed = m.Result.SlotsUsed
@@ -22,6 +23,9 @@ func (r Run) Skew(m *Measurement, nodes []results.Node, keyspace int64) (s resul
 	s.TagSamples = m.Result.TagSamples
 	start := r.Target.Topology
 	keys := lists.Map(nodes[:len(start.Nodes)], func(n results.Node) int64 { return max(0, n.KeysStart) })
+	for i, node := range others[:min(len(others), len(keys))] {
+		keys[i] = max(0, keys[i]-max(0, node.Keys))
+	}
 	s.Keys = nodeSkew(skewOfPrimaries(start, keys, lists.Sum(keys)), lists.Sum(keys))
 	ops, total := opsSkew(start, s.Slots, keyspace)
 	s.Ops = nodeSkew(ops, total)

@@ -33,7 +33,7 @@ func TestSkewIsThatOfOneSlotMap(t *testing.T) {
 	m := &Measurement{Result: results.Result{Slots: make([]int64, slot.DefaultCount)}}
 	m.Result.Slots[first], m.Result.Slots[second], m.Result.Slots[third] = 60, 30, 30
 	nodes := []results.Node{{KeysStart: 10}, {KeysStart: 10, Ops: 70}, {KeysStart: 10}, {Joined: true, Ops: 50}}
-	s := r.Skew(m, nodes, 1000)
+	s := r.Skew(m, nodes, nil, 1000)
 	if s.Ops.MaxOverMean != 1.5 || s.Ops.Nodes != 3 || s.Ops.Total != 120 || s.Keys.MaxOverMean != 1 {
 		t.Errorf("operations %+v, keys %+v; want 1.5 and 1", s.Ops, s.Keys)
 	}
@@ -89,7 +89,7 @@ func TestOnlyAHotNodeIsUneven(t *testing.T) {
 				}
 				m.Result.Slots[s]++
 			}
-			if ops := r.Skew(m, nodes, int64(keys)).Ops; ops.MaxOverMean > ops.BandHigh {
+			if ops := r.Skew(m, nodes, nil, int64(keys)).Ops; ops.MaxOverMean > ops.BandHigh {
 				found++
 			}
 		}
