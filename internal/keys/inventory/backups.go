@@ -41,7 +41,7 @@ func isOneBackup(saves []*Save) bool {
 // areStandaloneServers reports whether saves are of different servers outside a cluster, which were saved together: as
 // behind a proxy, or with sharding in the client. Only a replica shares a key with another of them.
 func areStandaloneServers(saves []*Save) bool {
-	if len(byTime(saves)) > 1 || slices.ContainsFunc(saves, func(s *Save) bool { return s.id != "" || s.header.Cluster || !s.isTimed() }) {
+	if len(byTime(saves)) > 1 || slices.ContainsFunc(saves, func(s *Save) bool { return s.id != "" || s.header.Cluster || !s.isRoughlyTimed() }) {
 		return false
 	}
 	return !anyPair(saves, func(a, b *Save) bool {

@@ -83,7 +83,7 @@ func (s *Save) countLog(ctx context.Context, reading unpack.Options) error {
 	_ = s.eachCommand(ctx, reading, reach.Select, func(c *aof.Command) { // the second reading finds the same error
 		s.commands++
 		named := reach.Add(c)
-		if len(named) == 0 && len(c.Args) > 1 {
+		if len(named) == 0 && len(c.Args) > 1 && keyspec.Find(c.Args) == nil {
 			named = []keyspec.Key{{Arg: 1}} // as in most commands of unknown modules
 		}
 		for _, k := range named {

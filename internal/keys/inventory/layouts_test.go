@@ -87,12 +87,13 @@ var layouts = map[string]layout{
 	"a copy":                  {files: shelf{"a.rdb": rdbAt(0, users), "b.rdb": rdbAt(0, users)}, read: "a.rdb"},
 
 	// Copies of an append-only folder.
-	"cp -a, then cp -r":       {files: joined(logAt(-day, fewer).in("2023-11-13"), logAt(0, users).copiedAt(9).in("2023-11-14")), read: "2023-11-14"},
-	"cp -r, then cp -a":       {files: joined(logAt(-day, fewer).copiedAt(99).in("2023-11-13"), logAt(0, users).in("2023-11-14")), read: "2023-11-14"},
-	"cp -r on weekdays":       {files: joined(logAt(-day, fewer).in("sun"), logAt(0, users).in("mon")).copiedAt(9), read: "mon", warnings: ambiguous},
-	"cp -r, all keys are new": {files: joined(logAt(-day, carts).in("sat"), appendOnlyAt(0, users, 2, rdbAt(-9, nil)).in("sun")).copiedAt(9), read: "sun", warnings: ambiguous},
-	"rolled back":             {files: joined(oneNode(logAt(-day, users)).copiedAt(-day).in("20231113"), oneNode(logAt(0, fewer)).copiedAt(0).in("20231114")), read: "20231114"},
-	"rolled back, undated":    {files: joined(oneNode(logAt(-day, users)).copiedAt(-day).in("a"), oneNode(logAt(0, fewer)).copiedAt(0).in("b")), read: "a", warnings: ambiguous},
+	"cp -a, then cp -r":             {files: joined(logAt(-day, fewer).in("2023-11-13"), logAt(0, users).copiedAt(9).in("2023-11-14")), read: "2023-11-14"},
+	"cp -r, then cp -a":             {files: joined(logAt(-day, fewer).copiedAt(99).in("2023-11-13"), logAt(0, users).in("2023-11-14")), read: "2023-11-14"},
+	"cp -r on weekdays":             {files: joined(logAt(-day, fewer).in("sun"), logAt(0, users).in("mon")).copiedAt(9), read: "mon", warnings: ambiguous},
+	"cp -r, all keys are new":       {files: joined(logAt(-day, carts).in("sat"), appendOnlyAt(0, users, 2, rdbAt(-9, nil)).in("sun")).copiedAt(9), read: "sun", warnings: ambiguous},
+	"rolled back":                   {files: joined(oneNode(logAt(-day, users)).copiedAt(-day).in("20231113"), oneNode(logAt(0, fewer)).copiedAt(0).in("20231114")), read: "20231114"},
+	"rolled back, undated":          {files: joined(oneNode(logAt(-day, users)).copiedAt(-day).in("a"), oneNode(logAt(0, fewer)).copiedAt(0).in("b")), read: "a", warnings: ambiguous},
+	"rolled back, and copied again": {files: joined(oneNode(logAt(-day, users)).in("a"), oneNode(logAt(0, fewer)).in("b")).copiedAt(9), read: "a", warnings: ambiguous},
 	"a primary and its replica": {files: each(2, func(i int) shelf {
 		return joined(logAt(0, users).in("aof"), shelf{"dump.rdb": rdbAt(-9-i, fewer, "id", 5)}).in(fmt.Sprint(i))
 	}), read: "0/aof"},
@@ -134,6 +135,10 @@ var layouts = map[string]layout{
 	"servers in folders":    {files: servers(0, "cache%d/dump.rdb", 500), read: "*/*"},
 	"servers in one folder": {files: shelf{"1.rdb": rdbAt(0, users), "2.rdb": rdbAt(0, carts)}, read: "*"},
 	"servers by their time": {files: servers(0, "20231114-22130%d.rdb", 500), read: "*"},
+	"servers with logs": {files: each(2, func(i int) shelf {
+		keys := [][]string{users, carts}[i]
+		return joined(logAt(0, keys).in("aof"), shelf{"dump.rdb": rdbAt(i, keys)}).copiedAt(9).in(fmt.Sprint(i))
+	}), read: "*/aof"},
 	"servers with replicas": {files: shelf{
 		"a.rdb": rdbAt(0, users, "a", 9), "b.rdb": rdbAt(1, fewer, "a", 5), "c.rdb": rdbAt(2, carts[1:], "c", 5), "d.rdb": rdbAt(3, carts, "c", 9),
 	}, read: "[ad].rdb"},

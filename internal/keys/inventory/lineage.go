@@ -80,7 +80,7 @@ func compareSaves(a, b *Save) (order int, proven bool) {
 	// A server that was restored from a backup goes on from an earlier position. Only the times of the copies hint at that.
 	order, byCopying := slices.Compare(a.position(), b.position()), cmp.Compare(a.aboutUnix(), b.aboutUnix())
 	if a.isSameServer(b) && a.position() != nil && len(a.position()) == len(b.position()) {
-		return order, order*byCopying >= 0 || (a.isOfMoment(b) && !a.isTimed() && !b.isTimed())
+		return order, order == 0 || (order == byCopying && !a.isOfMoment(b))
 	}
 	return cmp.Or(order, byCopying), false
 }

@@ -28,7 +28,7 @@ func (v *Inventory) describeChoice(chosen backup, others []backup) string {
 	if more := len(others) - maxReadings; more > 0 {
 		text += fmt.Sprintf(" Also left out: %s.", human.Counted(more, "more backup"))
 	}
-	if len(all) == 1+len(others) {
+	if !v.o.Plain && len(all) == 1+len(others) {
 		text += " They may be different servers" + v.advise("to count all", slices.Concat(named, all)) + "."
 	}
 	return text

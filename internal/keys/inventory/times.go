@@ -55,6 +55,11 @@ func (s *Save) aboutUnix() int64 {
 	return s.writtenUnix()
 }
 
+// isRoughlyTimed reports whether the time of a save is known to a moment: it is timed, or was copied right after its dump.
+func (s *Save) isRoughlyTimed() bool {
+	return s.TakenUnix() > 0 && secondsApart(s.TakenUnix(), s.aboutUnix()) <= sameMomentSeconds
+}
+
 // isAfter reports whether the times prove a save to be later than another. A lower bound serves only for the later one.
 func (s *Save) isAfter(other *Save) bool {
 	return other.isTimed() && max(s.TakenUnix(), s.header.CreatedUnix) > other.TakenUnix()
