@@ -276,6 +276,16 @@ func TestLayouts(t *testing.T) {
 	}
 }
 
+func TestTheCommandLeavesOutAFolderWithoutKeys(t *testing.T) {
+	root := shelf{"a/README": {text: "no keys"}, "b/README": {text: "no keys"}, "keys.txt": {text: "k\n"}}.write(t)
+	if got := takeIn(t, root, Options{}, "a", "keys.txt").Doubts().Texts(); len(got) != 1 || !strings.Contains(got[0], "`"+root+"/keys.txt`") {
+		t.Errorf("got %q, want a command with only the list", got)
+	}
+	if got := takeIn(t, root, Options{}, "?").Doubts().Texts(); len(got) != 2 || suggestion.MatchString(got[0]) {
+		t.Errorf("got %q, want no command", got)
+	}
+}
+
 // saves returns the names of those that are to be read.
 func (l layout) saves() (names []string) {
 	for path := range l.files {

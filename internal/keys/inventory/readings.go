@@ -58,8 +58,9 @@ func (v *Inventory) advise(purpose string, saves []*Save) string {
 // Command returns the command line that names each of some saves, and the inputs that are no saves.
 // It returns "" if there is none, as when an input came through a pipe.
 func (v *Inventory) Command(saves []*Save) string {
-	files := append(lists.Map(saves, func(s *Save) *file { return s.file }), filtered(v.files, func(f *file) bool { return f.fate == read && !f.isSave() })...)
-	if v.o.Command == nil || slices.ContainsFunc(files, func(f *file) bool { return !unpack.Exists(f.argument) }) {
+	others := filtered(v.files, func(f *file) bool { return f.fate == read && !f.isSave() && f.kind != clutter })
+	files := append(lists.Map(saves, func(s *Save) *file { return s.file }), others...)
+	if v.o.Command == nil || len(files) == 0 || slices.ContainsFunc(files, func(f *file) bool { return !unpack.Exists(f.argument) }) {
 		return ""
 	}
 	return v.o.Command(v.args, lists.Map(files, func(f *file) string { return v.Name(f.path) }))
