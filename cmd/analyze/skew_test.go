@@ -15,11 +15,24 @@ func TestGuessedSlotsAreNoFacts(t *testing.T) {
 		expect(t, []string{"keys", folder, "--by", "keys", "--details", "--format", format},
 			"the hash tag {", "slot ranges of the nodes are unknown", "!more slots", "!uneven ownership", "! 0 slots", "!-16383")
 	}
-	expect(t, []string{"keys", folder, "--format", "csv-nodes"}, ".rdb,,,0,", "!-16383")
+	expect(t, []string{"keys", folder, "--format", "csv-nodes"}, ",filter,slots_guessed\n", ",true\n", "!,false\n")
 	expect(t, []string{"keys", folder, "--format", "csv"}, "node,,5,,0,", "!-16383")
 	expect(t, []string{"keys", folder, "--format", "json"}, `"slots_guessed":true`, "#empty_slots_assumed")
 	expect(t, []string{"plan", folder}, "empty slots are assumed", "!0 → 2,73")
-	expect(t, []string{"plan", folder, "--format", "csv-nodes"}, "node5.rdb,,1,,,0,")
+	expect(t, []string{"plan", folder, "--format", "csv-nodes"}, ",filter,slots_guessed\n", ",true\n", "!,false\n")
+}
+
+// TestEqualTagsAreListedButNotBlamed has nine of them, of which four fall on the first of three nodes.
+func TestEqualTagsAreListedButNotBlamed(t *testing.T) {
+	all := numbered("user:%d", 2000, 10)
+	for i := range 9 {
+		all = append(all, numbered(fmt.Sprint("{t", i, "}:%d"), 111, 10)...)
+	}
+	file := writeKeys(t, all)
+	expect(t, []string{"keys", file, "--nodes", "3", "--by", "keys", "--details"}, "too few to fall evenly", "!the hash tag {", "!The hash tag {")
+	if a := keysReport(t, "", file, "--nodes", "3").Attribution[0]; a.Cause != "chance" || len(a.Tags) != 4 {
+		t.Errorf("the cause is %q, with the tags %v", a.Cause, a.Tags)
+	}
 }
 
 func TestSeveralSizes(t *testing.T) {

@@ -23,7 +23,7 @@ type attributionReport struct {
 	rebalance.Attribution
 	// Keys, Tags and Templates list the contributors whose load on this
 	// node most exceeds the node's fair share of that load. Keys and tags
-	// that are like many others count as hash noise.
+	// that are like many others count as hash noise, and only JSON lists them.
 	Keys      []contributor `json:"keys,omitempty"`
 	Tags      []contributor `json:"tags,omitempty"`
 	Templates []contributor `json:"templates,omitempty"`
@@ -32,6 +32,8 @@ type attributionReport struct {
 	// random variation.
 	Floors       bool          `json:"floors,omitempty"`
 	heavy        []contributor // all heavy keys of the node
+	heavyTags    []contributor // the hash tags of the node that stand out
+	withoutTags  float64       // the skew without all hash tags, also those that do not stand out
 	beyondChance bool          // the excess is larger than random hashing would explain
 	kind         string        // the part that Cause names; "" for none
 	first        contributor   // the key or hash tag that it names
@@ -81,7 +83,7 @@ func (r *Report) attributionBy(m keyset.Measure) *attributionReport {
 
 // attribute divides the excess of the fullest node among the units that stand out and all others, whose
 // squared loads add up to lightSquares.
-func (p *placement) attribute(s *keyset.Summary, m keyset.Measure, outstanding []unit, lightSquares float64, mined []*template.Template) attributionReport {
+func (p *placement) attribute(s *keyset.Summary, m keyset.Measure, known, outstanding []unit, lightSquares float64, mined []*template.Template) attributionReport {
 	r := attributionReport{By: m.String(), Floors: s.Tags.Error() > 0 || (m == keyset.Ops && s.Heavy.OpsError > 0)}
 	left := slices.Clone(p.loads)
 	ofKeys := rebalance.Cause{Name: []string{"", bigKeys, hotKeys}[m], Loads: make([]uint64, len(left))}
@@ -122,8 +124,22 @@ func (p *placement) attribute(s *keyset.Summary, m keyset.Measure, outstanding [
 		return here
 	}
 	r.heavy = onNode(keys)
-	r.Keys = heaviestFirst(r.heavy)
-	r.Tags = heaviestFirst(onNode(tags))
+	r.heavyTags = onNode(tags)
+	tagged := make([]uint64, len(p.loads))
+	for _, u := range known {
+		if u.key != nil && u.node == r.Node {
+			r.Keys = append(r.Keys, contributor{Name: keyName(u.key), Load: u.key.Load(m), node: u.node})
+		}
+		if u.tag != nil && u.node == r.Node {
+			r.Tags = append(r.Tags, contributor{Name: tagName(u.tag), Load: u.load, node: u.node})
+		}
+		if u.tag != nil {
+			tagged[u.node] = min(p.loads[u.node], lists.AddUp(tagged[u.node], u.load))
+		}
+	}
+	r.Keys = heaviestFirst(onNode(r.Keys))
+	r.Tags = heaviestFirst(onNode(r.Tags))
+	r.withoutTags = rebalance.SkewWithout(p.loads, tagged, p.owned)
 	for _, t := range mined {
 		if byNode := t.ByOwner[m]; byNode != nil && t.Keys > 1 {
 			r.Templates = append(r.Templates,
@@ -171,7 +187,7 @@ func (a *attributionReport) section(node string) human.Section {
 	t.Add("together", signed(lists.SumOf(a.Parts, func(p rebalance.LoadPart) float64 { return p.Load })),
 		human.Change(a.MaxOverMean-1), "")
 	s := human.Section{Title: fmt.Sprintf("Why node %s is the fullest by %s", node, a.By), Table: t}
-	s.Notes = contributorNotes(a.Keys, a.Tags, a.Templates)
+	s.Notes = contributorNotes(heaviestFirst(a.heavy), heaviestFirst(a.heavyTags), a.Templates)
 	if a.NoiseDeviation > 0 {
 		s.Notes = append(s.Notes,
 			human.Item(fmt.Sprintf("hash noise is ± %s on a typical node (one standard deviation)",

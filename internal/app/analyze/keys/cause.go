@@ -37,7 +37,7 @@ func (p *placement) explain(s *keyset.Summary, m keyset.Measure, mined []*templa
 	}
 	outstanding := all.outstanding(skew.Fullest, len(p.loads))
 	lightSquares := max(0, all.squares-lists.SumOf(outstanding, func(u unit) float64 { return square(u.load) }))
-	a := p.attribute(s, m, outstanding, lightSquares, mined)
+	a := p.attribute(s, m, all.known, outstanding, lightSquares, mined)
 	a.beyondChance = skew.MaxOverMean > skew.BandHigh
 	unusual := a.isNotable() && skew.MaxOverMean-1 > chanceMargin*p.chanceExcess(lightSquares)
 	var named []unit

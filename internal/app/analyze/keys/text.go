@@ -247,8 +247,8 @@ func (r *Report) nodesSection() human.Section {
 	for _, n := range nodes {
 		row := append([]human.Cell{
 			human.Shown(strconv.Itoa(n.Node)).With("node", n.name()), human.Shown(n.Addr + n.File),
-			report.If(!r.SlotsGuessed, human.Value("ranges", n.Range, report.Shorten)),
-			report.If(!r.SlotsGuessed, human.Value("slots", n.Slots, human.Count)),
+			report.Guess(r.SlotsGuessed, human.Value("ranges", n.Range, report.Shorten)),
+			report.Guess(r.SlotsGuessed, human.Value("slots", n.Slots, human.Count).WithAdded("slots_guessed", r.SlotsGuessed)),
 		}, r.Loads(n.Keys, n.Bytes, n.Ops)...)
 		s.Table.Put(append(row, human.Value("keys_share", n.KeysShare, human.Percent), human.Value("keys_skew_ratio", n.OverMean, human.Ratio))...)
 	}

@@ -114,7 +114,7 @@ func (r *threadsReport) skewOf(s *keyset.Summary, m keyset.Measure, loads []uint
 	k := threadSkew{
 		By: m.String(), Node: fullest.Node, Thread: fullest.Thread,
 		MaxOverMean: skew.MaxOverMean, BandLow: skew.BandLow, BandHigh: skew.BandHigh,
-		Cause: a.Cause, Keys: a.Keys, Tags: a.Tags,
+		Cause: a.Cause, Keys: heaviestFirst(a.heavy), Tags: heaviestFirst(a.heavyTags),
 		measure: m, name: fullest.name, total: lists.Sum(loads),
 		hot: skew.MaxOverMean >= evenOps && (a.beyondChance || a.kind == rebalance.Ownership),
 	}

@@ -358,7 +358,7 @@ func (r *Report) nodesSection() human.Section {
 func (r *Report) nodeData(n *planNode) []human.Cell {
 	return []human.Cell{
 		report.Data("node", n.name()).With("id", n.ID).With("weight", n.Weight),
-		report.If(!r.SlotsGuessed, report.Data("slots_before", n.SlotsBefore).With("slots_after", n.SlotsAfter)),
+		report.Data("slots_before", n.SlotsBefore).With("slots_after", n.SlotsAfter).WithAdded("slots_guessed", r.SlotsGuessed),
 		report.Data("keys_before", n.KeysBefore).With("keys_after", n.KeysAfter),
 		report.If(r.HasBytes, report.Data("memory_before_bytes", n.BytesBefore).With("memory_after_bytes", n.BytesAfter)),
 		r.WithOps(r.WithOps(human.Cell{}, "_before", n.OpsBefore), "_after", n.OpsAfter),

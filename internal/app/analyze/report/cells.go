@@ -44,6 +44,14 @@ func First(rows int, t *human.Table) *human.Table {
 	return t.WithoutEmpty()
 }
 
+// Guess returns a cell that only CSV has if it is guessed. Scripts read its columns, and another one must mark them.
+func Guess(guessed bool, c human.Cell) human.Cell {
+	if guessed {
+		return human.Cell{Fields: c.Fields}
+	}
+	return c
+}
+
 // InUnit returns the columns NAME_keys and NAME_bytes, with an amount in that of its unit.
 func InUnit(name string, amount float64, unit string) human.Cell {
 	return Data(name+"_keys", Known(amount, unit == keyset.Keys.String())).With(name+"_bytes", Known(amount, unit == keyset.Bytes.String()))
