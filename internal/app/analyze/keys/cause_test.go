@@ -164,8 +164,8 @@ func TestCauses(t *testing.T) {
 func TestChanceTakesATagAsOneUnit(t *testing.T) {
 	testkit.Long(t)
 	few := newMadeKeys(1, 24).addGroups("{u:%d}", -1, 6000, 5).report(t, keyset.Options{})
-	if a := few.Attribution[keyset.Keys]; few.Skew.Keys.Draws != 6000 || a.Tags != nil {
-		t.Errorf("%d draws with the tags %v, want 6000 and none", few.Skew.Keys.Draws, a.Tags)
+	if a := few.Attribution[keyset.Keys]; few.Skew.Keys.Draws != 6000 || a.heavyTags != nil {
+		t.Errorf("%d draws with the tags %v, want 6000 and none", few.Skew.Keys.Draws, a.heavyTags)
 	}
 	many := newMadeKeys(1, 24).addGroups("{a tag that is too long for a cell:%d}", -1, 20_000, 3).report(t, keyset.Options{TagCounters: 1000})
 	if draws := many.Skew.Keys.Draws; !many.Attribution[keyset.Keys].Floors || draws < 18_000 || draws > 22_000 {
