@@ -10,7 +10,6 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
-	"slotbench/internal/text/shell"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -228,44 +227,6 @@ var methodNames = map[string]string{keyByKey: "key by key", "pushed": "streamed"
 // methodText says how the slots of a run moved.
 func methodText(rec *results.Record) string {
 	return tables.Distinct(lists.Map(rec.Migrations, func(m results.Migration) string { return cmp.Or(methodNames[m.Strategy], m.Strategy) }))
-}
-
-// atomicHint says how to measure the atomic migration of the systems that have one, and did not use it.
-func (h *headline) atomicHint() []human.Line {
-	movedBy := func(rec *results.Record, strategy string) bool {
-		return slices.ContainsFunc(rec.Migrations, func(m results.Migration) bool { return m.Strategy == strategy && m.Observed == nil })
-	}
-	var hints []string
-	able := 0
-	for _, c := range h.columns {
-		rec := c.first()
-		can := slices.Contains(rec.Target.Strategies, atomic) || (rec.Target.Product == referenceProduct && rec.Target.Launched)
-		isShown := !h.all(func(other *results.Record) bool {
-			return other.Config.Target != rec.Config.Target || !movedBy(other, atomic)
-		})
-		if !can || !movedBy(rec, keyByKey) || isShown {
-			continue
-		}
-		able++
-		system := rec.Config.Target
-		if len(rec.Config.SystemFlags) > 0 { // they may hold long paths, or secrets
-			system += " …"
-		}
-		if hint := shell.Word(system + " --strategy atomic"); !slices.Contains(hints, hint) {
-			hints = append(hints, hint)
-		}
-	}
-	switch {
-	case len(hints) == 0:
-		return nil
-	case len(h.columns) == 1:
-		return human.Say("It can also move slots atomically: --strategy atomic")
-	case able == len(h.columns):
-		return human.Say("All can also move slots atomically: --strategy atomic")
-	case len(hints) == 1:
-		return human.Say("To move slots atomically: " + hints[0])
-	}
-	return []human.Line{{Text: "To move slots atomically:", Script: "  " + strings.Join(hints, " ")}}
 }
 
 // loadDifferences names the properties in which the loads of separate runs differ.

@@ -11,6 +11,44 @@ import (
 	"slotbench/results/tables"
 )
 
+// atomicHint says how to measure the atomic migration of the systems that have one, and did not use it.
+func (h *headline) atomicHint() []human.Line {
+	movedBy := func(rec *results.Record, strategy string) bool {
+		return slices.ContainsFunc(rec.Migrations, func(m results.Migration) bool { return m.Strategy == strategy && m.Observed == nil })
+	}
+	var hints []string
+	able := 0
+	for _, c := range h.columns {
+		rec := c.first()
+		can := slices.Contains(rec.Target.Strategies, atomic) || (rec.Target.Product == referenceProduct && rec.Target.Launched)
+		isShown := !h.all(func(other *results.Record) bool {
+			return other.Config.Target != rec.Config.Target || !movedBy(other, atomic)
+		})
+		if !can || !movedBy(rec, keyByKey) || isShown {
+			continue
+		}
+		able++
+		system := rec.Config.Target
+		if len(rec.Config.SystemFlags) > 0 { // they may hold long paths, or secrets
+			system += " …"
+		}
+		if hint := shell.Word(system + " --strategy atomic"); !slices.Contains(hints, hint) {
+			hints = append(hints, hint)
+		}
+	}
+	switch {
+	case len(hints) == 0:
+		return nil
+	case len(h.columns) == 1:
+		return human.Say("It can also move slots atomically: --strategy atomic")
+	case able == len(h.columns):
+		return human.Say("All can also move slots atomically: --strategy atomic")
+	case len(hints) == 1:
+		return human.Say("To move slots atomically: " + hints[0])
+	}
+	return []human.Line{{Text: "To move slots atomically:", Script: "  " + strings.Join(hints, " ")}}
+}
+
 // smallSlotBytes is the size below which most of a slot's time is the fixed cost of its handover.
 // On loopback, Redis takes about 1 ms for one of the default slots of 1.3 kB.
 const smallSlotBytes = 10_000
