@@ -107,11 +107,3 @@ func (c *command) suits(f *Family) bool {
 // byDefault reports whether a command works on this family if its operation
 // names no families.
 func (c *command) byDefault(f *Family) bool { return c.suits(f) && c.counter == f.Counter }
-
-// valueOr returns the value that p points to, or the default if p is nil.
-func valueOr[T any](p *T, otherwise T) T {
-	if p == nil {
-		return otherwise
-	}
-	return *p
-}

@@ -235,7 +235,7 @@ func (s *Spec) inRatio(m *Mix, command string) bool {
 func (s *Spec) weightOf(command string) (sum float64) {
 	for i := range s.Operations {
 		if m := &s.Operations[i]; s.inRatio(m, command) {
-			sum += valueOr(m.Weight, 1)
+			sum += lists.ValueOr(m.Weight, 1)
 		}
 	}
 	return sum
@@ -252,7 +252,7 @@ func (s *Spec) setWeight(command string, old, weight float64) {
 		}
 		scaled := weight
 		if old > 0 {
-			scaled *= valueOr(m.Weight, 1) / old
+			scaled *= lists.ValueOr(m.Weight, 1) / old
 		} else if present {
 			scaled = 0
 		}
@@ -296,7 +296,7 @@ func (w *Workload) compileFamilies() (err error) {
 		f := family{name: in.Name, index: i, keys: keys, first: first, counter: in.Counter, elements: newElements(in)}
 		first += keys
 		f.apart = apart[i]
-		f.absent = !valueOr(in.Preload, true) || !in.canPreload()
+		f.absent = !lists.ValueOr(in.Preload, true) || !in.canPreload()
 		if f.absent {
 			w.absent += keys
 		}

@@ -145,7 +145,7 @@ func describeReception(r *request.Reception) string {
 
 // String returns a human-readable description of the popularity.
 func (p Popularity) String() string {
-	exponent := valueOr(p.Exponent, DefaultExponent)
+	exponent := lists.ValueOr(p.Exponent, DefaultExponent)
 	switch p.Kind {
 	case "", Uniform:
 		return Uniform
@@ -154,7 +154,7 @@ func (p Popularity) String() string {
 	case Hotspot:
 		return fmt.Sprintf("hotspot: %g of the keys get %g of the requests", cmp.Or(p.Data, DefaultHotData), cmp.Or(p.Requests, DefaultHotRequests))
 	case Gaussian:
-		return fmt.Sprintf("gaussian: around %.3g of the keys, standard deviation %.3g", valueOr(p.Mean, DefaultMean), cmp.Or(p.Deviation, DefaultDeviation))
+		return fmt.Sprintf("gaussian: around %.3g of the keys, standard deviation %.3g", lists.ValueOr(p.Mean, DefaultMean), cmp.Or(p.Deviation, DefaultDeviation))
 	}
 	return p.Kind
 }

@@ -17,10 +17,10 @@ import (
 func (w *Workload) compileOperations() {
 	w.load = &program{clientRules: clientRules{streams: int64(w.streams), seed: w.seed}, cursors: len(w.families)}
 	// total is the weight of all requests. An operation makes one request per step.
-	total := lists.SumOf(w.spec.Operations, func(m Mix) float64 { return valueOr(m.Weight, 1) * float64(m.requests()) })
+	total := lists.SumOf(w.spec.Operations, func(m Mix) float64 { return lists.ValueOr(m.Weight, 1) * float64(m.requests()) })
 	for i := range w.spec.Operations {
 		m := &w.spec.Operations[i]
-		share := valueOr(m.Weight, 1) / total
+		share := lists.ValueOr(m.Weight, 1) / total
 		families := w.spec.familiesOf(m)
 		calls, ofCalls := m.calls(&w.spec)
 		if leader := w.leader(families[0], ofCalls); len(families) == 1 && leader != families[0] {
@@ -159,7 +159,7 @@ func (w *Workload) stepsOf(m *Mix, word word, ttl *lifetime) []step {
 	case argStart:
 		return number(m.Start)
 	case argEnd:
-		return number(valueOr(m.End, -1))
+		return number(lists.ValueOr(m.End, -1))
 	case argBy:
 		return number(cmp.Or(m.By, 1))
 	case argScript:
@@ -244,7 +244,7 @@ func (m *Mix) requests() int {
 // preloadName is the name of the preload's operation.
 const preloadName = "preload"
 
-func (f *Family) weight() float64 { return valueOr(f.Weight, valueOr(f.Share, 1)) }
+func (f *Family) weight() float64 { return lists.ValueOr(f.Weight, lists.ValueOr(f.Share, 1)) }
 
 // name returns the operation's name in reports.
 func (m *Mix) name() string {

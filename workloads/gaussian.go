@@ -1,6 +1,10 @@
 package workloads
 
-import "cmp"
+import (
+	"cmp"
+
+	"slotbench/internal/base/lists"
+)
 
 // gaussian draws key numbers from a normal distribution that is truncated at
 // the family's first and last keys, as memtier_benchmark does with
@@ -13,7 +17,7 @@ type gaussian struct {
 
 func newGaussian(p Popularity, keys int64) gaussian {
 	return gaussian{
-		mean:      valueOr(p.Mean, DefaultMean) * float64(keys),
+		mean:      lists.ValueOr(p.Mean, DefaultMean) * float64(keys),
 		deviation: cmp.Or(p.Deviation, DefaultDeviation) * float64(keys),
 		keys:      keys,
 	}

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"gonum.org/v1/gonum/stat/distuv"
+
+	"slotbench/internal/base/lists"
 )
 
 // TestGaussianProbabilities compares the probabilities of keys with the normal
@@ -17,7 +19,7 @@ func TestGaussianProbabilities(t *testing.T) {
 		{Kind: Gaussian}, {Kind: Gaussian, Mean: new(0.0), Deviation: 0.01}, {Kind: Gaussian, Mean: new(1.0), Deviation: 1}, {Kind: Gaussian, Mean: new(0.3007), Deviation: 0.3},
 	} {
 		c := newPopularity(p, keys, 1, 0)
-		normal := distuv.Normal{Mu: valueOr(p.Mean, 0.5) * keys, Sigma: cmp.Or(p.Deviation, 1.0/6) * keys}
+		normal := distuv.Normal{Mu: lists.ValueOr(p.Mean, 0.5) * keys, Sigma: cmp.Or(p.Deviation, 1.0/6) * keys}
 		all := normal.CDF(keys) - normal.CDF(0)
 		probabilities := c.probabilities()
 		for n, probability := range probabilities {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"slotbench/internal/base/lists"
 )
 
 // This file fills in the fields that can have only one value, given the rest of a file.
@@ -94,7 +96,7 @@ func (s *Spec) implyType(m *Mix, command, family string) {
 	for _, f := range untyped {
 		// Without elements, a written-out command is valid for strings. These stay strings if the
 		// preload leaves them out, or if the file uses them as such, as a fitted one may.
-		if bare || c.form.has(argElement) || (valueOr(f.Preload, true) && !s.StartEmpty && !s.namedAsStrings(f)) {
+		if bare || c.form.has(argElement) || (lists.ValueOr(f.Preload, true) && !s.StartEmpty && !s.namedAsStrings(f)) {
 			f.Type = kind
 			typed = append(typed, f.Name)
 		}

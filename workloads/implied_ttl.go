@@ -57,7 +57,7 @@ func (s *Spec) splitByTTL(m Mix) []Mix {
 	return lists.Map(groups, func(group []Family) Mix {
 		part := m
 		part.Families = lists.Map(group, func(f Family) string { return f.Name })
-		part.Weight = new(valueOr(m.Weight, 1) * lists.SumOf(group, func(f Family) float64 { return f.weight() }) / total)
+		part.Weight = new(lists.ValueOr(m.Weight, 1) * lists.SumOf(group, func(f Family) float64 { return f.weight() }) / total)
 		if m.Name != "" {
 			part.Name += " " + group[0].Name
 		}

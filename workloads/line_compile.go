@@ -189,7 +189,7 @@ func (w *Workload) compileKeyDraw(p *program, popularity Popularity) *keyDraw {
 		d.walks = true
 	case popularity.Kind == Zipf && popularity.InOrder:
 		first := max(1, keys.first)
-		d.ranked = new(newZipfFrom(first, max(first, keys.first+keys.keys-1), valueOr(popularity.Exponent, DefaultExponent)))
+		d.ranked = new(newZipfFrom(first, max(first, keys.first+keys.keys-1), lists.ValueOr(popularity.Exponent, DefaultExponent)))
 	case p.blocks:
 		d.popularity = newPopularity(popularity, blockKeys(keys.keys, p.streams), w.seed, 0)
 	default:

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/keyspec"
 )
 
@@ -137,7 +138,7 @@ func checkLine(text, valueSize string) ([]lineWord, error) {
 	bytes := 0
 	for _, p := range slices.Concat(words...) {
 		if p.kind == argValue {
-			bytes += valueOr(p.sizes, usual).high
+			bytes += lists.ValueOr(p.sizes, usual).high
 		}
 	}
 	if bytes > MaxCallBytes {

@@ -1,6 +1,10 @@
 package workloads
 
-import "cmp"
+import (
+	"cmp"
+
+	"slotbench/internal/base/lists"
+)
 
 // A workload has either families and operations, or commands. Commands are lines
 // as people type them into redis-cli, with placeholders:
@@ -94,7 +98,7 @@ func (l *Line) weight() float64 {
 	if l.Clients > 0 {
 		return 0
 	}
-	return valueOr(l.Weight, 1)
+	return lists.ValueOr(l.Weight, 1)
 }
 
 // OwnClients returns the number of clients that send only one line.

@@ -34,7 +34,7 @@ func (s *Spec) familyKeys() []int64 {
 		if apart[i] {
 			left--
 		} else {
-			shares = append(shares, valueOr(s.Families[i].Share, 1))
+			shares = append(shares, lists.ValueOr(s.Families[i].Share, 1))
 		}
 	}
 	counts := slices.Repeat([]int64{1}, len(s.Families))
@@ -55,7 +55,7 @@ func (s *Spec) familyKeys() []int64 {
 // files have always been valid, and must send the same requests in every version.
 func (s *Spec) keysApart() []bool {
 	apart := lists.Map(s.Families, func(f Family) bool { return f.isOneKey() })
-	byShare := apportion(s.Keys, lists.Map(s.Families, func(f Family) float64 { return valueOr(f.Share, 1) }))
+	byShare := apportion(s.Keys, lists.Map(s.Families, func(f Family) float64 { return lists.ValueOr(f.Share, 1) }))
 	for i, keys := range byShare {
 		if apart[i] && keys != 1 {
 			return apart

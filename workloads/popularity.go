@@ -51,7 +51,7 @@ type cursor struct {
 // newPopularity compiles a validated Popularity.
 func newPopularity(p Popularity, keys int64, seed, number uint64) popularity {
 	c := popularity{keys: uint64(keys), inOrder: p.InOrder}
-	exponent := valueOr(p.Exponent, DefaultExponent)
+	exponent := lists.ValueOr(p.Exponent, DefaultExponent)
 	switch p.Kind {
 	case Zipf:
 		c.kind, c.zipf = byZipf, newZipf(keys, exponent)

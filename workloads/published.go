@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/typed"
 	"slotbench/internal/text/human"
 )
@@ -48,12 +49,12 @@ func (p *Published) validate(f *Faults) {
 		f.addIf(hottestKeys(part, 1) == 0, "published.hottest", `%q is no part of the keys; want "key", or a share such as "1%%"`, clip(part))
 		check("hottest", p.Hottest[part], 100)
 	}
-	check("key_bytes", valueOr(p.KeyBytes, 0), MaxKeySize)
-	check("value_bytes", valueOr(p.ValueBytes, 0), MaxCallBytes)
-	check("exponent", valueOr(p.Exponent, 0), MaxExponent)
-	check("misses", valueOr(p.Misses, 0), 100)
-	check("used_once", valueOr(p.UsedOnce, 0), 100)
-	check("first_uses", valueOr(p.FirstUses, 0), 100)
+	check("key_bytes", lists.ValueOr(p.KeyBytes, 0), MaxKeySize)
+	check("value_bytes", lists.ValueOr(p.ValueBytes, 0), MaxCallBytes)
+	check("exponent", lists.ValueOr(p.Exponent, 0), MaxExponent)
+	check("misses", lists.ValueOr(p.Misses, 0), 100)
+	check("used_once", lists.ValueOr(p.UsedOnce, 0), 100)
+	check("first_uses", lists.ValueOr(p.FirstUses, 0), 100)
 }
 
 // hottestKeys returns how many of the keys a name in Published.Hottest means, or 0 if it is invalid.

@@ -1,6 +1,9 @@
 package workloads
 
-import "slotbench/internal/redis/slot"
+import (
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
+)
 
 // maxExpectedKeys is the size of the largest family for which per-key
 // probabilities are computed. At this size, that takes about a second.
@@ -65,8 +68,8 @@ func (w *Workload) StepsAtOnce() float64 {
 	for i := range w.spec.Operations {
 		m := &w.spec.Operations[i]
 		steps := float64(m.requests())
-		requests += valueOr(m.Weight, 1) * steps
-		squares += valueOr(m.Weight, 1) * steps * steps
+		requests += lists.ValueOr(m.Weight, 1) * steps
+		squares += lists.ValueOr(m.Weight, 1) * steps * steps
 	}
 	return squares / requests
 }

@@ -89,12 +89,12 @@ func validatePopularity(f *Faults, at string, p *Popularity) {
 		validateKeyRange(f, at, p)
 	}
 	f.addIf(!(p.Percentile >= 0 && p.Percentile < 100), at+".percentile", "is %v; want above 0 and below 100", p.Percentile)
-	if m := valueOr(p.Mean, DefaultMean); !(m >= 0 && m <= 1) {
+	if m := lists.ValueOr(p.Mean, DefaultMean); !(m >= 0 && m <= 1) {
 		f.add(at+".mean", "is %v; want the position of the hottest key as a share of the keys, from 0 to 1", m)
 	}
 	f.addIf(!(p.Deviation >= 0 && p.Deviation <= 1), at+".stddev", "is %v; want the standard deviation as a share of the keys, above 0 and at most 1", p.Deviation)
 	f.addIf(!(p.Fraction >= 0 && p.Fraction <= 1), at+".fraction", "is %v; want the share of the keys that gets the percentile of the requests, above 0 and at most 1", p.Fraction)
-	if e := valueOr(p.Exponent, 0); !(e >= 0 && e <= MaxExponent) {
+	if e := lists.ValueOr(p.Exponent, 0); !(e >= 0 && e <= MaxExponent) {
 		f.add(at+".exponent", "is %v; want a number from 0 to %d", e, MaxExponent)
 	}
 	f.addIf(!(p.Data >= 0 && p.Data <= 1), at+".data", "is %v; want the share of the keys that is hot, above 0 and at most 1", p.Data)
@@ -102,7 +102,7 @@ func validatePopularity(f *Faults, at string, p *Popularity) {
 }
 
 func validateWeight(f *Faults, at string, weight *float64) {
-	if w := valueOr(weight, 1); !(w >= 0 && w <= maxWeight) {
+	if w := lists.ValueOr(weight, 1); !(w >= 0 && w <= maxWeight) {
 		f.add(at, "is %v; want a number from 0 to %g", w, maxWeight)
 	}
 }
@@ -284,7 +284,7 @@ func (r *Suggestions) validate(f *Faults) {
 	f.addIf(r.Pipeline < 0, "run.pipeline", "is %d; want at least 1", r.Pipeline)
 	f.addIf(r.Burst < 0 || r.Burst > maxBurst, "run.burst", "is %d; want 1 to %d", r.Burst, maxBurst)
 	f.addIf(r.Requests < 0, "run.requests", "is %d; want at least 1", r.Requests)
-	if rate := valueOr(r.Rate, 0); !(rate >= 0) || math.IsInf(rate, 1) {
+	if rate := lists.ValueOr(r.Rate, 0); !(rate >= 0) || math.IsInf(rate, 1) {
 		f.add("run.rate", "is %v; want requests a second, or 0 for a closed loop", rate)
 	}
 	if r.Duration != "" {
@@ -336,7 +336,7 @@ func validateCollection(f *Faults, at string, in *Family) {
 	only("universe", in.Universe != 0, Hash, List, Set, SortedSet, Bitmap, Stream, HyperLogLog)
 	only("scores", in.Scores != "", SortedSet)
 	only("counter", in.Counter, String, Hash)
-	f.addIf(!in.canPreload() && valueOr(in.Preload, false), at+".preload", "is true, but for type %s nothing is preloaded; leave it out", kind)
+	f.addIf(!in.canPreload() && lists.ValueOr(in.Preload, false), at+".preload", "is true, but for type %s nothing is preloaded; leave it out", kind)
 	_, _, err := parseContent(in.Content)
 	f.addError(at+".content", err)
 	_, err = parseElement(in.Element)

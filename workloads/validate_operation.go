@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"slotbench/internal/base/lists"
 )
 
 func (s *Spec) validateOperations(f *Faults) {
@@ -27,7 +29,7 @@ func (s *Spec) validateOperations(f *Faults) {
 		m := &s.Operations[i]
 		at := fmt.Sprintf("operations[%d]", i)
 		validateWeight(f, at+".weight", m.Weight)
-		sum += valueOr(m.Weight, 1)
+		sum += lists.ValueOr(m.Weight, 1)
 		for step := range m.requests() {
 			name := m.name()
 			if !m.Transaction {

@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/app/compat"
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/app/run"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/shell"
@@ -120,7 +121,7 @@ func hasRecordedShape(o *run.Options) bool {
 
 // changesTarget reports whether the user has asked for a migration or another event.
 func changesTarget(o *run.Options) bool {
-	return run.ValueOr(o.Migrate, 0) > 0 || len(o.EventTexts)+len(workloadOf(o).Events) > 0
+	return lists.ValueOr(o.Migrate, 0) > 0 || len(o.EventTexts)+len(workloadOf(o).Events) > 0
 }
 
 // setVersusDefaults adds what versus chooses otherwise than a run does. If any side has

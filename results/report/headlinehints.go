@@ -74,7 +74,7 @@ func (h *headline) realMoveHint() []human.Line {
 		return nil
 	}
 	words := slices.Concat([]string{"loadgen", "migrate"}, systems, []string{"--bytes", "100mb", "--slots", "1000"})
-	return human.Say("To time a real move: " + strings.Join(lists.Map(words, shell.Word), " "))
+	return human.Say("To time a real move: " + shell.Join(words))
 }
 
 func movedSmallSlots(rec *results.Record) bool {

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"slotbench/internal/base/host"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
@@ -93,17 +92,9 @@ func commandLine(words []string) string {
 	if len(words) == 0 {
 		return ""
 	}
-	words = WithoutSecrets(words)
-	kept := []string{filepath.Base(words[0])}
-	for i := 1; i < len(words); i++ {
-		switch {
-		case words[i] == "--out":
-			i++
-		case !strings.HasPrefix(words[i], "--out="):
-			kept = append(kept, words[i])
-		}
-	}
-	return strings.Join(lists.Map(kept, shell.Word), " ")
+	line := shell.Line(WithoutSecrets(words)).Without("--out").Without("--output")
+	line[0] = filepath.Base(line[0])
+	return shell.Join(line)
 }
 
 // quotedValue matches the parts of a system's own flags between which a secret may end.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"slotbench/internal/base/lists"
 	"slotbench/internal/text/shell"
 	"slotbench/workloads"
 )
@@ -34,7 +33,7 @@ func Script(specs []*workloads.Spec, flags, later []string) (string, error) {
 		if i > 0 {
 			words = append(words, later...)
 		}
-		fmt.Fprintf(&script, "cat > %s <<'END'\n%sEND\n%s\n", shell.Word(file), text, strings.Join(lists.Map(words, shell.Word), " "))
+		fmt.Fprintf(&script, "cat > %s <<'END'\n%sEND\n%s\n", shell.Word(file), text, shell.Join(words))
 	}
 	return script.String(), nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/targets"
 )
@@ -113,7 +114,7 @@ func (s *Setup) setMigration() error {
 	s.System.SetNeeds(s.events)
 	noDefault := s.System.Attached() || s.System.Nodes == 1 || s.System.Emulated || s.System.Cores > 0 ||
 		len(s.events) > 0 || c.SelfTimed || s.Spec.Commands != nil
-	c.Migrate = ValueOr(s.Migrate, engine.DefaultMigrate)
+	c.Migrate = lists.ValueOr(s.Migrate, engine.DefaultMigrate)
 	s.Plan.MigrateForP99 = s.Migrate == nil
 	c.Events = s.events
 	if s.Migrate == nil && noDefault {

@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/preflight"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -41,7 +42,7 @@ func (s *Setup) findKeptPrefix(ctx context.Context, cluster targets.Cluster) {
 	} else if p.GivenPrefix {
 		return
 	}
-	throttle := redisclient.NewThrottle(ValueOr(p.PreloadRate, p.RateLimit))
+	throttle := redisclient.NewThrottle(lists.ValueOr(p.PreloadRate, p.RateLimit))
 	if preflight.HoldsKept(ctx, cluster, p.Workload, throttle) {
 		return
 	}

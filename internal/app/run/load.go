@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/run/client"
+	"slotbench/internal/base/lists"
 	"slotbench/workloads"
 )
 
@@ -133,10 +134,10 @@ func (s *Setup) setPhases() error {
 // the user has chosen counts as one.
 func (s *Setup) setRateLimit() error {
 	c := &s.Plan.Config
-	if ValueOr(s.PreloadRate, 0) < 0 {
+	if lists.ValueOr(s.PreloadRate, 0) < 0 {
 		return app.Usagef("--preload-rate %g: want 0 (no limit) or more", *s.PreloadRate)
 	}
-	c.RateLimit = ValueOr(s.Rate, 0)
+	c.RateLimit = lists.ValueOr(s.Rate, 0)
 	if len(s.Phases) == 0 || workloads.NeedsCapacity(c.Phases) {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/run/promexport"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -36,7 +37,7 @@ func (s *Setup) Measure(ctx context.Context, undoFolder string) (record *results
 	}
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
 	record, err = engine.Run(ctx, s.Plan)
-	if record != nil && ValueOr(record.EvictedKeys, 0) > 0 { // not every report has room for a run's warnings
+	if record != nil && lists.ValueOr(record.EvictedKeys, 0) > 0 { // not every report has room for a run's warnings
 		s.runner.Progress.Note(fmt.Sprintf("%s evicted %s during the run", s.System.Redacted(), human.Counted(*record.EvictedKeys, "key")))
 	}
 	return record, err

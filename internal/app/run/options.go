@@ -180,14 +180,6 @@ func (o Options) Beside(target string) Options {
 // DefaultSeed is used if the user gives no seed.
 const DefaultSeed = 1
 
-// ValueOr returns *given, or the default value if given is nil.
-func ValueOr[T any](given *T, value T) T {
-	if given != nil {
-		return *given
-	}
-	return value
-}
-
 // Words splits the description of a side or a command into words. Words in quotes
 // stay together, as in --server-arg 'io-threads 4'.
 func Words(text string) []string {

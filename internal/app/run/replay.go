@@ -165,8 +165,8 @@ func (s *Setup) surveyedUses(ctx context.Context) map[keyspec.Use]bool {
 func (o *Options) trace() replay.Options {
 	return replay.Options{
 		Files: o.Replay.Files, Stdin: os.Stdin, Format: cmp.Or(o.Replay.Format, replay.Auto),
-		Speed: ValueOr(o.Replay.Speed, 1), Amplify: cmp.Or(o.Replay.Amplify, 1), Limit: o.Replay.Limit,
+		Speed: lists.ValueOr(o.Replay.Speed, 1), Amplify: cmp.Or(o.Replay.Amplify, 1), Limit: o.Replay.Limit,
 		MaxBad: cmp.Or(o.Replay.MaxBad, replay.DefaultMaxBad), Fill: o.Replay.Fill,
-		Even: o.Arrival == string(workloads.Constant), Seed: ValueOr(o.Seed, DefaultSeed), IsLock: admin.IsLock,
+		Even: o.Arrival == string(workloads.Constant), Seed: lists.ValueOr(o.Seed, DefaultSeed), IsLock: admin.IsLock,
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/base/host"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/endpoint"
@@ -48,7 +49,7 @@ func (r *Runner) Prepare(o Options, started time.Time) (*Setup, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.Plan.Prefix = ValueOr(s.KeyPrefix, "")
+	s.Plan.Prefix = lists.ValueOr(s.KeyPrefix, "")
 	s.Plan.GivenPrefix = s.KeyPrefix != nil
 	if s.System.Attached() && s.KeyPrefix == nil {
 		s.Plan.Prefix = ownPrefix(s.Plan.Seed, s.AllowData && !s.Reuse, started)
@@ -71,7 +72,7 @@ func (r *Runner) Resolve(o Options) (*Setup, error) {
 		}
 	}
 	p := &s.Plan
-	p.Seed = ValueOr(s.Seed, DefaultSeed)
+	p.Seed = lists.ValueOr(s.Seed, DefaultSeed)
 	for _, arg := range s.System.ServerArgs {
 		p.ServerArgs = append(p.ServerArgs, tables.WithoutSecret(arg))
 	}
@@ -103,7 +104,7 @@ func (s *Setup) setSettings() error {
 	if warmup, err := time.ParseDuration(suggested.Warmup); err == nil {
 		s.Plan.Warmup = warmup
 	}
-	s.Plan.Warmup = ValueOr(s.Warmup, s.Plan.Warmup)
+	s.Plan.Warmup = lists.ValueOr(s.Warmup, s.Plan.Warmup)
 	return nil
 }
 

@@ -28,7 +28,7 @@ func (s *Setup) setWorkload() error {
 	if err := s.overrideSpec(); err != nil {
 		return err
 	}
-	s.options = workloads.Options{Seed: ValueOr(s.Seed, DefaultSeed), Keys: s.Keys, ValueSize: s.ValueSize, Ratio: s.Ratio, Content: s.Content}
+	s.options = workloads.Options{Seed: lists.ValueOr(s.Seed, DefaultSeed), Keys: s.Keys, ValueSize: s.ValueSize, Ratio: s.Ratio, Content: s.Content}
 	if s.Content != "" && s.ValueSize != "" {
 		return app.Usagef("--value-size: the values come from a file, which has their sizes")
 	}
@@ -117,7 +117,7 @@ func (s *Setup) suggestSystem() error {
 		return app.Usagef("workload %s has settings of Redis, which %s does not take: %s", s.Spec.Name, system.Target, strings.Join(settings, ", "))
 	}
 	system.ServerArgs = slices.Concat(settings, system.ServerArgs)
-	needsCluster := system.Replicas > 0 || ValueOr(s.Migrate, 0) > 0 || s.eventsNeedCluster()
+	needsCluster := system.Replicas > 0 || lists.ValueOr(s.Migrate, 0) > 0 || s.eventsNeedCluster()
 	if suggested.Recorded != nil {
 		suggested.Nodes = min(suggested.Nodes, maxRecordedNodes)
 		system.Standalone = !needsCluster

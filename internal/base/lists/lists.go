@@ -1,10 +1,11 @@
-// Package lists adds functions to those of package slices: conversions, sums, a
-// search and the median.
+// Package lists adds functions to those of package slices: conversions, groups, sums,
+// a search, common ends and the median.
 package lists
 
 import (
 	"math"
 	"slices"
+	"strings"
 )
 
 type number interface {
@@ -18,6 +19,20 @@ func Map[T, R any](list []T, convert func(T) R) []R {
 		results[i] = convert(element)
 	}
 	return results
+}
+
+// GroupBy returns the elements in groups with equal keys, in the order in which the keys first occur.
+func GroupBy[List ~[]T, T any, K comparable](list List, key func(T) K) (groups []List) {
+	index := map[K]int{}
+	for _, element := range list {
+		k := key(element)
+		if _, known := index[k]; !known {
+			index[k] = len(groups)
+			groups = append(groups, nil)
+		}
+		groups[index[k]] = append(groups[index[k]], element)
+	}
+	return groups
 }
 
 // Sum returns the sum of the numbers.
@@ -54,6 +69,28 @@ func Find[T any](list []T, matches func(*T) bool) *T {
 		}
 	}
 	return nil
+}
+
+// ValueOr returns *p, or the default if p is nil, as it is for an option that was not given.
+func ValueOr[T any](p *T, otherwise T) T {
+	if p == nil {
+		return otherwise
+	}
+	return *p
+}
+
+// CommonEnds returns the longest prefix and the longest suffix of one or more texts. The two may overlap.
+func CommonEnds(texts []string) (prefix, suffix string) {
+	prefix, suffix = texts[0], texts[0]
+	for _, text := range texts {
+		for !strings.HasPrefix(text, prefix) {
+			prefix = prefix[:len(prefix)-1]
+		}
+		for !strings.HasSuffix(text, suffix) {
+			suffix = suffix[1:]
+		}
+	}
+	return prefix, suffix
 }
 
 // Median returns the middle value, or the mean of the two middle values. It

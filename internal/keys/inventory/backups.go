@@ -116,9 +116,9 @@ func divide(saves []*Save) (partly []backup) {
 
 // divisions returns the ways in which users keep backups apart, in the order of the evidence: by time, by date, and by each word of the names.
 func divisions(saves []*Save) [][]backup {
-	all := [][]backup{byTime(saves), groupBy(saves, (*Save).day)}
+	all := [][]backup{byTime(saves), lists.GroupBy(backup(saves), (*Save).day)}
 	for i := range slices.Max(lists.Map(saves, func(s *Save) int { return len(s.words) })) {
-		all = append(all, groupBy(saves, func(s *Save) string { return pieceAt(s.words, i) }))
+		all = append(all, lists.GroupBy(backup(saves), func(s *Save) string { return pieceAt(s.words, i) }))
 	}
 	return all
 }
@@ -133,7 +133,7 @@ func pieceAt(pieces []string, i int) string {
 // runsBy groups saves by a label if that looks like the name of a run: some saves share it, and
 // those with different labels are not of one moment. Otherwise it returns nil.
 func runsBy(saves []*Save, labelOf func(*Save) string) []backup {
-	runs := groupBy(saves, labelOf)
+	runs := lists.GroupBy(backup(saves), labelOf)
 	if len(runs) < 2 || len(runs) == len(saves) {
 		return nil
 	}
@@ -166,19 +166,6 @@ func latestFirst(saves []*Save) (found []backup) {
 func byAge(a, b *Save) int {
 	order, _ := compareSaves(a, b)
 	return order
-}
-
-func groupBy[Label comparable](saves []*Save, labelOf func(*Save) Label) (groups []backup) {
-	places := map[Label]int{}
-	for _, s := range saves {
-		label := labelOf(s)
-		if _, known := places[label]; !known {
-			places[label] = len(groups)
-			groups = append(groups, nil)
-		}
-		groups[places[label]] = append(groups[places[label]], s)
-	}
-	return groups
 }
 
 // filtered returns a copy with the wanted items.

@@ -2,13 +2,15 @@ package inventory
 
 import (
 	"slices"
+
+	"slotbench/internal/base/lists"
 )
 
 // chooseBackup keeps the saves that the user has named, and one backup of all others.
 func (v *Inventory) chooseBackup() {
 	var kept, found []*Save
 	argument := func(s *Save) string { return s.argument }
-	for _, own := range groupBy(v.Saves, argument) {
+	for _, own := range lists.GroupBy(backup(v.Saves), argument) {
 		if len(own) == 1 || own[0].named { // a file, or the data folder of one server
 			kept = append(kept, own...)
 		} else {
@@ -21,7 +23,7 @@ func (v *Inventory) chooseBackup() {
 	shards := shardsOf(found)
 	for _, b := range rank(findBackups(found), shards) {
 		// Each of several servers may come with its own older saves.
-		ofFurtherServers := len(groupBy(slices.Concat(chosen, b), argument)) == len(groupBy(chosen, argument))+len(b)
+		ofFurtherServers := len(lists.GroupBy(slices.Concat(chosen, b), argument)) == len(lists.GroupBy(chosen, argument))+len(b)
 		if chosen == nil || ofFurtherServers {
 			chosen = append(chosen, b...)
 		} else {

@@ -151,12 +151,7 @@ var folderEnd = regexp.MustCompile(`^.*(/|\D:)`)
 
 // commonFolder returns the folder or archive that has all names, with its separator, or "".
 func commonFolder(names []string) string {
-	common := names[0]
-	for _, name := range names {
-		for !strings.HasPrefix(name, common) {
-			common = common[:len(common)-1]
-		}
-	}
+	common, _ := lists.CommonEnds(names)
 	return folderEnd.FindString(common)
 }
 

@@ -84,7 +84,7 @@ func byTime(saves []*Save) []backup {
 			parts[times[i]]++
 		}
 	}
-	return groupBy(saves, func(s *Save) int { return parts[s.aboutUnix()] })
+	return lists.GroupBy(backup(saves), func(s *Save) int { return parts[s.aboutUnix()] })
 }
 
 // CopiedUnix returns the time of the files if TakenUnix is only that of a dump which lacks some

@@ -39,19 +39,10 @@ func distinctParts(names []string, mark string) []string {
 	if len(names) < 2 {
 		return names
 	}
-	prefix, suffix := names[0], names[0]
-	for _, name := range names {
-		for !strings.HasPrefix(name, prefix) {
-			prefix = prefix[:len(prefix)-1]
-		}
-	}
 	inWord := func(r rune) bool { return !strings.ContainsRune(" .:/-_", r) }
+	prefix, _ := lists.CommonEnds(names)
 	prefix = strings.TrimRightFunc(prefix, inWord)
-	for _, name := range names {
-		for !strings.HasSuffix(name[len(prefix):], suffix) {
-			suffix = suffix[1:]
-		}
-	}
+	_, suffix := lists.CommonEnds(lists.Map(names, func(name string) string { return name[len(prefix):] }))
 	suffix = strings.TrimLeftFunc(suffix, inWord)
 	return lists.Map(names, func(name string) string {
 		part := name[len(prefix) : len(name)-len(suffix)]

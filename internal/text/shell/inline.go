@@ -6,7 +6,7 @@ import "regexp"
 // follows a colon, a parenthesis, a quote or "as in". It ends with the text, or with
 // punctuation outside single quotes.
 var inlineCommand = regexp.MustCompile(`(?:: |\(|"|as in )(` +
-	`(?:loadgen|(?:` + PackagePrefix + `)?analyze) (?:-|\w+://|(?:` + subcommands + `)\b)` +
+	`(?:loadgen|(?:` + PackagePrefix + `)?analyze) (?:-|'[^']*'|\w+:[/\w]|(?:reference|` + subcommands + `)\b)` +
 	`(?:'[^']*'|[,.:]\S|[^',.:;()"])*|(?:redis|valkey)-cli -.*)`)
 
 // markedCommand matches a command line between backticks, as its first group.
@@ -17,7 +17,7 @@ var quotedArgument = regexp.MustCompile(`[ (]((?:--[\w-]+ )?'[^']*')(?:\W|$)`)
 
 // subcommands lists the commands of loadgen and analyze that messages suggest.
 const subcommands = `run|versus|sweep|capacity|migrate|replay|workloads|report|compare|trend|up|copy|operate|calibrate|agent|repair|help|` +
-	`keys|merge|top|dump|diff|plan|balance|size|cache|templates|anonymize|fit`
+	`rehearse|memtier|redis-benchmark|latency|record|keys|merge|top|dump|diff|plan|balance|size|cache|templates|anonymize|fit`
 
 // InlineCommands returns the start and end offsets of the command lines and quoted
 // arguments that a text suggests. A line break within one would make it fail when it is pasted.

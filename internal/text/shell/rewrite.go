@@ -12,9 +12,27 @@ import (
 // Line is a command line as the user has typed it, without secrets.
 type Line []string
 
+// Join returns words as a line that a shell splits into the same words.
+func Join(words []string) string { return strings.Join(lists.Map(words, Word), " ") }
+
+// Without returns the line without a flag that takes a value, however often and in whichever form it is given.
+func (l Line) Without(flag string) (kept Line) {
+	for i := 0; i < len(l); i++ {
+		if l[i] == flag {
+			i++
+		} else if !strings.HasPrefix(l[i], flag+"=") {
+			kept = append(kept, l[i])
+		}
+	}
+	return kept
+}
+
+// With returns the line with a flag at its end, in place of any that it has of that name.
+func (l Line) With(flag, value string) Line { return append(l.Without(flag), flag, value) }
+
 // WithFiles returns the line with some files in place of some arguments, or "" if it lacks one of those.
 func (l Line) WithFiles(args, files []string) string {
-	return l.replace(args, cmp.Or(patternOf(files), strings.Join(lists.Map(files, Word), " ")))
+	return l.replace(args, cmp.Or(patternOf(files), Join(files)))
 }
 
 // WithPattern is like WithFiles for an argument that the program expands itself, and that may be a list such as {a,b}.
@@ -47,15 +65,7 @@ func (l Line) replace(args []string, text string) string {
 
 // patternOf returns a pattern that matches just these files, of which there may be hundreds, or "". It needs no quotes.
 func patternOf(files []string) string {
-	prefix, suffix := files[0], files[0]
-	for _, path := range files {
-		for !strings.HasPrefix(path, prefix) {
-			prefix = prefix[:len(prefix)-1]
-		}
-		for !strings.HasSuffix(path, suffix) {
-			suffix = suffix[1:]
-		}
-	}
+	prefix, suffix := lists.CommonEnds(files)
 	pattern := prefix + "*" + suffix
 	if len(files) == 1 {
 		pattern = prefix

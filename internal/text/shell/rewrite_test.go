@@ -39,3 +39,13 @@ func TestACommandBetweenBackticksStaysOnOneLine(t *testing.T) {
 		t.Errorf("got the spans %v of %q", spans, text)
 	}
 }
+
+func TestWithReplacesAFlag(t *testing.T) {
+	line := Line{"loadgen", "--rate=5", "local:redis --rate 7", "--rate", "6", "--rates", "8"}
+	if got, want := Join(line.With("--rate", "9")), "loadgen 'local:redis --rate 7' --rates 8 --rate 9"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	if line[1] != "--rate=5" {
+		t.Errorf("the original has become %q", line)
+	}
+}

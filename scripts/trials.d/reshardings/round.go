@@ -151,7 +151,7 @@ func (r *round) reshardWithCLI(ctx context.Context, snapshots string, bigKeys []
 	if err != nil {
 		return nil, err
 	}
-	return r.reshard(ctx, c, bigKeys, "redis-cli", strings.Join(lists.Map(words, shell.Word), " "))
+	return r.reshard(ctx, c, bigKeys, "redis-cli", shell.Join(words))
 }
 
 // resharding holds what was measured of a real resharding.

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"slotbench/internal/app/analyze/report"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/text/human"
@@ -46,7 +45,7 @@ func (a *Assumptions) onInputs(command string, flags ...string) string {
 	if len(inputs) > maxNamedInputs || slices.Contains(inputs, "-") {
 		inputs = []string{"KEYSPACE"}
 	}
-	return "analyze " + command + " " + strings.Join(lists.Map(slices.Concat(inputs, a.Flags, flags), shell.Word), " ")
+	return "analyze " + command + " " + shell.Join(slices.Concat(inputs, a.Flags, flags))
 }
 
 // commands returns the commands that test the answer on a new cluster.

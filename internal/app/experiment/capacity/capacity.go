@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/capacity/search"
 	"slotbench/internal/app/run"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -62,7 +63,7 @@ func (e *Experiment) blame(s *System, err error) error {
 func (e *Experiment) prepare(runner *run.Runner, s *System) (err error) {
 	options := s.Options
 	s.search = e.Search
-	slots := run.ValueOr(options.Migrate, engine.DefaultMigrate)
+	slots := lists.ValueOr(options.Migrate, engine.DefaultMigrate)
 	switch {
 	case !e.Migrating && options.Migrate != nil:
 		return app.Usagef("--migrate %d: nothing migrates; add --during migrate", slots)
@@ -84,7 +85,7 @@ func (e *Experiment) prepare(runner *run.Runner, s *System) (err error) {
 	for _, other := range e.Systems {
 		s.setup.Plan.Command = run.HidePasswords(s.setup.Plan.Command, other.Options.System.Target, other.Options.System.Redacted())
 	}
-	s.search.Warmup = run.ValueOr(options.Warmup, search.DefaultTrialWarmup)
+	s.search.Warmup = lists.ValueOr(options.Warmup, search.DefaultTrialWarmup)
 	s.search.Strategy = s.setup.Plan.Strategy
 	return s.search.Validate()
 }

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
@@ -38,11 +37,11 @@ func (r *Report) setCommands(from *source, file string, strategy targets.Strateg
 		}
 	}
 	words := append([]string{analyzeProgram(), "balance", url, "--apply", "--strategy", string(strategy), "--plan", file}, access...)
-	r.Command = strings.Join(lists.Map(words, shell.Word), " ")
+	r.Command = shell.Join(words)
 	if r.isPushed() { // redis-cli cannot add or remove its nodes
 		return
 	}
-	cli := strings.Join(lists.Map(append([]string{"redis-cli"}, redisCLIWords(url, access)...), shell.Word), " ")
+	cli := shell.Join(append([]string{"redis-cli"}, redisCLIWords(url, access)...))
 	r.CLINeedsPassword = r.NeedsPassword || slices.Contains(access, "--password-file")
 	r.Before = paced(r.joinCommands(cli, shell.Word(addr)))
 	for _, n := range r.Nodes {
@@ -59,7 +58,7 @@ func (r *Report) setCommands(from *source, file string, strategy targets.Strateg
 // joinCommands returns the commands that add the new primaries to the cluster at addr. Each
 // primary without slots gets its replicas too, so that no moved key is ever without a copy.
 func (r *Report) joinCommands(cli, addr string) (commands []string) {
-	replicas := run.ValueOr(r.Source.Replicas, r.Rehearsal.Replicas)
+	replicas := lists.ValueOr(r.Source.Replicas, r.Rehearsal.Replicas)
 	var newPrimaries, newReplicas int
 	for _, n := range r.Nodes {
 		id := shell.Word(n.id)

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"slotbench/internal/app/analyze/balance"
-	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
@@ -61,13 +60,13 @@ const overloadedMicros = 250_000
 // isOverloaded reports whether requests queued up throughout a window. In a queue that grows,
 // the median is half of the longest wait; a single stall of the machine raises only p99.
 func isOverloaded(w *results.Window) bool {
-	return w != nil && run.ValueOr(w.P99US, 0) > overloadedMicros && run.ValueOr(w.P50US, 0) > overloadedMicros/4
+	return w != nil && lists.ValueOr(w.P99US, 0) > overloadedMicros && lists.ValueOr(w.P50US, 0) > overloadedMicros/4
 }
 
 // hadBacklog reports whether the load's requests queued up during an event: they waited far
 // longer than any slot was unavailable.
 func hadBacklog(event results.Event) bool {
-	return event.During != nil && event.PauseMillis != nil && run.ValueOr(event.During.P99US, 0) > overloadedMicros+2e3**event.PauseMillis
+	return event.During != nil && event.PauseMillis != nil && lists.ValueOr(event.During.P99US, 0) > overloadedMicros+2e3**event.PauseMillis
 }
 
 // dropOverloaded removes the predictions of a run whose requests were queuing before any

@@ -125,7 +125,7 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 		Target:   e.target(from),
 		Nodes:    min(max(report.From, 2), maxStartNodes),
 		Added:    min(max(report.To-max(report.From, 2), 0), maxAddedNodes),
-		Replicas: run.ValueOr(e.Replicas, run.ValueOr(from.Replicas, 0)),
+		Replicas: lists.ValueOr(e.Replicas, lists.ValueOr(from.Replicas, 0)),
 	}
 	if !report.isPushed() {
 		report.EqualShares = equalShares(r.plan, from)
@@ -190,7 +190,7 @@ func (r *rehearsal) replannedFor(m *mover, keys []BigKey) []BigKey {
 // mayMoveAtomically reports whether the source can do what the servers of the rehearsal can.
 // If that is unknown, the rehearsal must run on the source's product, or on the user's choice.
 func (r *rehearsal) mayMoveAtomically() bool {
-	return run.ValueOr(r.from.Atomic, r.from.Product == "" && r.e.Target != "" || r.sameProduct())
+	return lists.ValueOr(r.from.Atomic, r.from.Product == "" && r.e.Target != "" || r.sameProduct())
 }
 
 // sameProduct reports whether the servers of the rehearsal are the source's product.
@@ -299,7 +299,7 @@ func (r *rehearsal) recommend(interrupted bool) targets.Strategy {
 	case measured && r.mayMoveAtomically():
 		atomic.Recommended = true
 		return targets.Atomic
-	case interrupted && !r.report.isPushed() && run.ValueOr(r.from.Atomic, false):
+	case interrupted && !r.report.isPushed() && lists.ValueOr(r.from.Atomic, false):
 		if atomic != nil {
 			atomic.Recommended = true
 		}

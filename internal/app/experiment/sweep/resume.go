@@ -9,11 +9,9 @@ import (
 	"os"
 	"reflect"
 	"slices"
-	"strings"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/run/agents"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
@@ -42,7 +40,7 @@ func (s *series) checkSame() error {
 		isAsked = isAsked || s.isAskedBy(first.Command)
 		if !isAsked || len(s.journal.Runs) != len(s.points) {
 			return fmt.Errorf("%w, or repeat its command to go on\n  %s",
-				s.otherSweep("other systems or flags"), strings.Join(lists.Map(first.Command, shell.Word), " "))
+				s.otherSweep("other systems or flags"), shell.Join(first.Command))
 		}
 		if what := s.points[i].changeSince(&first.Config); what != "" {
 			return s.otherSweep(what)

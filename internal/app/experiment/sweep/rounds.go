@@ -134,7 +134,7 @@ func (s *series) heading(round int, done float64) string {
 }
 
 func (s *series) seed(round int) uint64 {
-	return run.ValueOr(s.points[0].Options.Seed, run.DefaultSeed) + uint64(round)
+	return lists.ValueOr(s.points[0].Options.Seed, run.DefaultSeed) + uint64(round)
 }
 
 // run returns the run of a point in a round.

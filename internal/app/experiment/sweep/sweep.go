@@ -184,7 +184,7 @@ func (e *Experiment) chooseMetric() error {
 
 // chooseTurns decides whether the points take turns.
 func (e *Experiment) chooseTurns() error {
-	turn := run.ValueOr(e.Turn, DefaultTurn)
+	turn := lists.ValueOr(e.Turn, DefaultTurn)
 	if turn == 0 {
 		return nil
 	}
@@ -242,7 +242,7 @@ const (
 func (e *Experiment) roundLength(inTurns bool) (length time.Duration) {
 	var together time.Duration
 	for _, p := range e.points {
-		length += cmp.Or(p.Options.Duration, engine.DefaultDuration) + run.ValueOr(p.Options.Warmup, DefaultWarmup)
+		length += cmp.Or(p.Options.Duration, engine.DefaultDuration) + lists.ValueOr(p.Options.Warmup, DefaultWarmup)
 		length += time.Duration(p.servers()) * serverLaunch
 		switch {
 		case p.servers() < 2:

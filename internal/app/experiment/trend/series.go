@@ -59,7 +59,7 @@ func newMember(run compare.Run) member {
 
 // sortIntoSeries returns the series of runs that are in the order of time.
 func sortIntoSeries(runs []compare.Run) []Series {
-	groups := groupBy(withCPUModels(lists.Map(runs, newMember)), func(m member) string { return fmt.Sprintf("%q", m.key) })
+	groups := lists.GroupBy(withCPUModels(lists.Map(runs, newMember)), func(m member) string { return fmt.Sprintf("%q", m.key) })
 	for _, property := range slices.Concat(systemKind, steadiestFirst(namesWith(labelPrefix, groups), groups), namesWith(settingPrefix, groups)) {
 		groups = slices.Concat(lists.Map(groups, func(group []member) [][]member { return splitIntoSystems(group, property) })...)
 	}
@@ -99,23 +99,10 @@ func steadiestFirst(properties []string, groups [][]member) []string {
 	members := slices.Concat(groups...)
 	values := map[string]int{}
 	for _, property := range properties {
-		values[property] = len(groupBy(members, func(m member) string { return m.others[property] }))
+		values[property] = len(lists.GroupBy(members, func(m member) string { return m.others[property] }))
 	}
 	slices.SortStableFunc(properties, func(a, b string) int { return cmp.Compare(values[a], values[b]) })
 	return properties
-}
-
-func groupBy[K comparable](members []member, key func(member) K) (groups [][]member) {
-	index := map[K]int{}
-	for _, m := range members {
-		k := key(m)
-		if _, known := index[k]; !known {
-			index[k] = len(groups)
-			groups = append(groups, nil)
-		}
-		groups[index[k]] = append(groups[index[k]], m)
-	}
-	return groups
 }
 
 // seriesName returns the name of a run's workload, and the properties that tell its series

@@ -18,7 +18,7 @@ func splitIntoSystems(group []member, property string) [][]member {
 	}
 	t := newTimeline(values, lists.Map(group, func(m member) *results.Record { return m.Record }))
 	systemOf := t.systems()
-	parts := groupBy(group, func(m member) *system { return systemOf[m.others[property]] })
+	parts := lists.GroupBy(group, func(m member) *system { return systemOf[m.others[property]] })
 	if len(parts) > 1 {
 		for _, part := range parts {
 			name := part[len(part)-1].others[property]

@@ -133,7 +133,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	s := &series{Experiment: e, runner: runner, progress: runner.Progress, stalls: make([]time.Duration, len(e.Sides))}
 	s.began = time.Now()
 	s.common = make([]engine.Common, len(e.Sides))
-	s.order = order{Schema: orderSchema, Seed: run.ValueOr(e.Sides[0].Options.Seed, run.DefaultSeed), label: e.Part.label()}
+	s.order = order{Schema: orderSchema, Seed: lists.ValueOr(e.Sides[0].Options.Seed, run.DefaultSeed), label: e.Part.label()}
 	for _, c := range e.Sides {
 		s.order.Sides = append(s.order.Sides, orderSide{Name: c.Name, Runs: []string{}})
 		s.sides = append(s.sides, compare.Side{Name: c.Name})

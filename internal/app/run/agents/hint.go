@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/shell"
@@ -32,7 +31,7 @@ func (o *Link) joinFlags(addr string, server *tls.Config, own []string) string {
 	if o.CA != "" {
 		words = append(words, "--link-cert", absolute(o.Cert), "--link-key", absolute(o.Key))
 	}
-	return strings.Join(lists.Map(words, shell.Word), " ")
+	return shell.Join(words)
 }
 
 func absolute(path string) string {
