@@ -13,6 +13,7 @@
 //
 // Add a row to metric.go, with a function that reads it from a record. Gates, comparisons and the
 // pages of several runs read that table. List it in docs/gates.md too; a test checks that.
+// If it gets a row in the table that leads the reports, list it in table.go.
 package assess
 
 import (
@@ -51,7 +52,7 @@ var rules = []rule{
 	judgeHarm, judgePorts, judgeErrors, judgeEvents, judgeOutages, judgeIntegrity, judgeCounters, judgeLeftChanged, judgeExtent,
 	judgeCores, judgeConnections, judgeNoiseRange, judgeAgents, judgeLibrary, judgeLag, judgeBusy, judgeStarved, judgeCalibration,
 	judgePace, judgeLimits, judgeBurst, judgeClosedStalls, judgeProbeStall, judgeProbeSwing, judgeLastReplies,
-	judgeBounds, judgeResolution,
+	judgeBounds, judgeResolution, judgeThreadSkew,
 }
 
 // Assessment is what a run has shown.
@@ -122,19 +123,12 @@ func (a *Assessment) newNotices() (found notice.List) {
 // unlisted is the severity of a finding that appears only with the figures that it qualifies.
 const unlisted notice.Severity = ""
 
-// headline holds the metrics whose figures a record stores.
-var headline = []string{
-	"throughput", "capacity", "achieved-rate", "p50", "p99", "p99.9", "max", "cpu", "hits",
-	"migration", "pause", "outside.p50", "outside.p99", "during.p99", "downtime", "lost-writes", "skew",
-	"outside.throughput", "during.throughput", "migration.rate", "redirects.moved", "redirects.ask", "redirects.tryagain",
-}
-
 // Fill stores the assessment of a record in it, for readers of its JSON.
 func Fill(rec *results.Record) {
 	a := Run(rec)
 	rec.Figures = nil
-	for _, name := range headline {
-		if f := a.Figure(name); f.Known && (name != "outside.throughput" || len(rec.Migrations) > 0) {
+	for _, t := range table {
+		if f := a.Figure(t.name); f.Known && (t.name != "outside.throughput" || len(rec.Migrations) > 0) {
 			rec.Figures = append(rec.Figures, f.stored())
 		}
 	}

@@ -33,13 +33,8 @@ type CPUUse struct{ CPUs, PerCPUSecond float64 }
 func PeakUse(runs []*results.Record) *CPUUse {
 	var cpus, rates []float64
 	for _, r := range runs {
-		perSec, micros := r.Totals.OpsPerSec, 0.0
-		if p := r.Probe; p != nil {
-			perSec, micros = p.OpsPerSec, 1e6*p.ServerCPUSeconds/float64(max(1, p.Requests-p.Errors))
-		} else if r.Pacing == nil {
-			micros, _ = serverCPU(r)
-		}
-		if r.Config.Cores == 0 || micros <= 0 {
+		perSec, micros := peakCPU(r)
+		if micros <= 0 {
 			return nil
 		}
 		cpus, rates = append(cpus, perSec*micros/1e6), append(rates, 1e6/micros)

@@ -203,6 +203,9 @@ func (a *Assessment) caveat(f finding, m *Metric, value float64) (c Caveat, appl
 		return f.caveat(m, value)
 	}
 	leader := Named(m.follows)
+	if m.follows == "capacity" && a.rec.Probe == nil { // a closed loop is at its peak all along
+		leader = Named("throughput")
+	}
 	led, _ := leader.value(a.rec)
 	c, applies = f.caveat(leader, led)
 	if leader.Higher == m.Higher {

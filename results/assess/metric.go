@@ -163,6 +163,7 @@ func buildMetrics() []*Metric {
 		[]*Metric{
 			{Name: "cpu", Title: "server CPU", Unit: gate.CPUMicros, Help: "CPU time of the servers per operation", value: serverCPU,
 				Meaning: "Server CPU is the CPU time that the servers take for an operation."},
+			cpusUsed(), throughputPerCPU(),
 			{Name: "memory", Title: "server memory", Unit: gate.Bytes, Help: "resident memory of all servers", value: memory},
 			{Name: "memory.key", Title: "memory per key", Unit: gate.Bytes, Help: "memory gained per key gained", value: memoryPerKey},
 			{Name: "capacity", Title: "peak throughput", Unit: gate.PerSecond, Higher: true, Help: "peak throughput, from the probe", value: capacity,
@@ -190,7 +191,7 @@ func buildMetrics() []*Metric {
 			outside("p50"), outside("p99"), during("p50"), during("p99"), during("max"),
 			skew("skew", "slot skew", "operations", blendedOps, func(s *results.Skew) *results.NodeSkew { return &s.Ops }),
 			skew("skew.keys", "slot skew of keys", "keys", blendedKeys, func(s *results.Skew) *results.NodeSkew { return &s.Keys }),
-			skewAfter(),
+			skewAfter(), threadSkew(),
 			{Name: "requests", Title: "requests", Unit: gate.Count, Higher: true, Help: "requests in the measurement", Hidden: true,
 				value: func(r *results.Record) (float64, bool) { return float64(r.Totals.Requests), true }},
 		},

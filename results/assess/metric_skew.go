@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/gate"
 	"slotbench/results"
@@ -29,6 +30,32 @@ func skewAfter() *Metric {
 	m.whyNone = because("it needs several nodes, and the owners of the slots at the end")
 	m.Synonyms = nil
 	return m
+}
+
+func threadSkew() *Metric {
+	return &Metric{
+		Name: "skew.threads", Title: "thread skew", Unit: gate.Ratio, Hidden: true,
+		Help:    "operations of the busiest thread, over the mean",
+		whyNone: because("it needs a single server that divides its keys among threads"),
+		value: func(r *results.Record) (float64, bool) {
+			if r.Skew.Threads == nil {
+				return 0, false
+			}
+			return r.Skew.Threads.MaxOverMean, r.Skew.Threads.MaxOverMean > 0
+		},
+	}
+}
+
+var prefixMovesThreads = notice.Define("prefix_moves_threads", unlisted)
+
+// judgeThreadSkew doubts the thread skew of keys with a prefix. The prefix keeps their slots, but
+// threads have another hash function.
+func judgeThreadSkew(rec *results.Record) []finding {
+	if rec.Skew.Threads == nil || rec.Config.KeyPrefix == "" {
+		return nil
+	}
+	n := prefixMovesThreads.New("the run's prefix moves keys to other threads; --keep --key-prefix= leaves it out")
+	return []finding{{Notice: n, cause: ByMethod, leaves: voids.on("skew.threads")}}
 }
 
 // blendedOps is Metric.outdated for operations. Older versions counted the replies of each node.

@@ -12,16 +12,16 @@ import (
 	"slotbench/results"
 )
 
-// tabled holds the timed metrics of the table that leads every report.
-var tabled = []string{"throughput", "outside.p50", "outside.p99", "migration", "during.p99"}
-
-// judgeNoise gives the verdict UNSTEADY exactly if noise puts a figure of that table in doubt. It
+// judgeNoise gives the verdict UNSTEADY exactly if noise puts a main figure of the table in doubt. It
 // needs the other findings, which may have said so already.
 func (a *Assessment) judgeNoise(rec *results.Record) []finding {
 	said := a.has(func(f finding) bool { return f.cause == ByNoise && gravity(f.status) > 0 })
-	inDoubt := slices.ContainsFunc(tabled, func(name string) bool {
-		f := a.Figure(name)
-		if whole, isOutside := strings.CutPrefix(name, "outside."); isOutside && !f.Known { // the table then has that
+	inDoubt := slices.ContainsFunc(table, func(t tabled) bool {
+		if !t.steady {
+			return false
+		}
+		f := a.Figure(t.name)
+		if whole, isOutside := strings.CutPrefix(t.name, "outside."); isOutside && !f.Known { // the table then has that
 			f = a.Figure(whole)
 		}
 		return f.Only(func(c Caveat) bool { return c.Cause == ByNoise }).Doubt() != nil

@@ -231,15 +231,14 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 }
 
 // describedMetrics returns the metrics that reports show for each side, but do not test for a difference.
-func (c *Comparison) describedMetrics(primary *Metric) []*Metric {
-	names := []string{
-		"during.p99", "during.max", "skew", "skew.after", "downtime",
-		"during.throughput", "migration.rate", "redirects", "redirects.moved", "redirects.ask", "redirects.tryagain",
+func (c *Comparison) describedMetrics(primary *Metric) (described []*Metric) {
+	moved := slices.ContainsFunc(c.Sides, func(s Summary) bool { return s.MovedSlots != nil })
+	for _, m := range assess.Tabled() {
+		if m.Hidden && !m.CountsHarm() && m != primary.def && (moved || !strings.HasPrefix(m.Name, "outside.")) {
+			described = append(described, knownMetric(m.Name))
+		}
 	}
-	if slices.ContainsFunc(c.Sides, func(s Summary) bool { return s.MovedSlots != nil }) {
-		names = append(names, "outside.throughput")
-	}
-	return slices.DeleteFunc(lists.Map(names, knownMetric), func(m *Metric) bool { return m.Name == primary.Name })
+	return described
 }
 
 // maxAmong limits how many sides are compared with each other, since the number

@@ -20,6 +20,7 @@ var columnMetrics = map[string]string{
 	"migration_bytes_per_s": "migration.rate", "redirects_moved": "redirects.moved", "redirects_ask": "redirects.ask",
 	"redirects_tryagain":           "redirects.tryagain",
 	"throughput_outside_ops_per_s": "outside.throughput", "throughput_during_ops_per_s": "during.throughput",
+	"server_cpus": "cpu.used", "ops_per_cpu_s": "cpu.throughput", "thread_skew_ratio": "skew.threads",
 }
 
 // withLimits appends the last columns of a summary's row: which of its values are no plain
@@ -65,31 +66,32 @@ func (c *column) withConditions(cell human.Cell) human.Cell {
 		}
 		return tables.If(f.Known, f.Value)
 	}
-	use := assess.PeakUse(c.records)
 	methods := tables.Distinct(lists.Map(rec.Migrations, func(m results.Migration) string { return m.Strategy }))
 	return cell.WithAdded("system", c.head.String()).WithAdded("nodes", tables.If(rec.NodesAtStart() > 0, rec.NodesAtStart())).
 		WithAdded("replicas", tables.If(rec.NodesAtStart() > 0, rec.Target.Replicas)).
 		WithAdded("method", methods).WithAdded("moved_bytes", c.counts.MovedBytes).WithAdded("checked_keys", tables.If(c.counts.CheckedKeys > 0, c.counts.CheckedKeys)).
 		WithAdded("p50_outside_us", latency("p50")).WithAdded("p99_outside_us", latency("p99")).
-		WithAdded("cores", tables.If(rec.Config.Cores > 0, rec.Config.Cores)).WithAdded("server_cpus", tables.If(use != nil, orZero(use).CPUs)).
-		WithAdded("ops_per_cpu_s", tables.If(use != nil, orZero(use).PerCPUSecond)).WithAdded("thread_skew_ratio", c.threadSkew())
+		WithAdded("cores", tables.If(rec.Config.Cores > 0, rec.Config.Cores)).WithAdded("server_cpus", c.value("cpu.used")).
+		WithAdded("ops_per_cpu_s", c.value("cpu.throughput")).WithAdded("thread_skew_ratio", c.value("skew.threads"))
 }
 
 // withMove adds the columns that describe one move, and what it did to the throughput.
 func (c *column) withMove(cell human.Cell) human.Cell {
-	value := func(metric string) *float64 {
-		f := c.figure(metric)
-		return tables.If(f.Known, f.Value)
-	}
-	outside := value("outside.throughput")
+	outside := c.value("outside.throughput")
 	if outside == nil && c.side != nil && !slices.ContainsFunc(c.records, migrates) { // a comparison has only the metrics that it shows
 		outside = centerOf(c.side, rateMetric(c.side))
 	}
 	return cell.WithAdded("migration_median_of", tables.If(c.counts.MedianOfMoves > 0, c.counts.MedianOfMoves)).
-		WithAdded("migration_bytes_per_s", value("migration.rate")).
-		WithAdded("redirects_moved", value("redirects.moved")).WithAdded("redirects_ask", value("redirects.ask")).
-		WithAdded("redirects_tryagain", value("redirects.tryagain")).
-		WithAdded("throughput_outside_ops_per_s", outside).WithAdded("throughput_during_ops_per_s", value("during.throughput"))
+		WithAdded("migration_bytes_per_s", c.value("migration.rate")).
+		WithAdded("redirects_moved", c.value("redirects.moved")).WithAdded("redirects_ask", c.value("redirects.ask")).
+		WithAdded("redirects_tryagain", c.value("redirects.tryagain")).
+		WithAdded("throughput_outside_ops_per_s", outside).WithAdded("throughput_during_ops_per_s", c.value("during.throughput"))
+}
+
+// value returns the value of a metric, or nil if the system has none.
+func (c *column) value(metric string) *float64 {
+	f := c.figure(metric)
+	return tables.If(f.Known, f.Value)
 }
 
 // pauseResolution returns by how many milliseconds the pause of a run is uncertain, or nil if it has none.

@@ -34,7 +34,7 @@ func (h *headline) rows() []row {
 	rows = append(rows, h.words("  moved", movedCell), h.figures("  data rate", "migration.rate"), h.redirectsRow(),
 		h.figuresIf(h.pauseTitle(), "pause", func(c *column) bool { return !h.isOneRun() && migrates(c.first()) }),
 		h.figuresIf(metricTitle("during.throughput"), "during.throughput", func(c *column) bool { return h.dividesThroughput() && hasOwnRate(c) }),
-		h.duringRow(), h.skewRow(), h.threadSkewRow())
+		h.duringRow(), h.skewRow(), h.figures("thread skew", "skew.threads"))
 	for _, metric := range h.furtherMetrics() {
 		if !slices.ContainsFunc(rows, func(r row) bool { return r.metric == metric && !r.isEmpty() }) {
 			rows = append(rows, h.figures(cmp.Or(h.wholeRunTitle(metric), metricTitle(metric)), metric))
@@ -139,20 +139,14 @@ const includesMigration = "of the whole run, which includes the migration"
 
 // useRows returns what servers with --cores took of them at their peak.
 func (h *headline) useRows() []row {
-	use := func(title string, text func(*column, *assess.CPUUse) string) row {
-		return row{title: title, cells: lists.Map(h.columns, func(c *column) (shown cell) {
-			if use := assess.PeakUse(c.records); use != nil {
-				shown.text = text(c, use)
-			}
-			return shown
-		})}
+	used, each := h.figures("  CPUs used", "cpu.used"), h.figures("  per CPU second", "cpu.throughput")
+	for i, c := range h.columns {
+		if f := c.figure(used.metric); f.Known && f.Kind != assess.Unknown {
+			used.cells[i].text = fmt.Sprintf("%s%.2f of %d", f.Mark(), f.Value, c.first().Config.Cores)
+		}
+		each.cells[i].text = strings.TrimSuffix(each.cells[i].text, "/s")
 	}
-	return []row{
-		use("  CPUs used", func(c *column, u *assess.CPUUse) string {
-			return fmt.Sprintf("%.2f of %d", u.CPUs, c.first().Config.Cores)
-		}),
-		use("  per CPU second", func(_ *column, u *assess.CPUUse) string { return strings.TrimSuffix(human.Ops(u.PerCPUSecond), "/s") }),
-	}
+	return []row{used, each}
 }
 
 // skewRow returns the slot skew, followed by that at the end if slots have moved.
@@ -180,27 +174,6 @@ func (c *column) skewAfter() string {
 		return ""
 	}
 	return human.Ratio(after.Value)
-}
-
-// threadSkewRow returns the skew of single servers that divide their keys among threads.
-func (h *headline) threadSkewRow() row {
-	return row{title: "thread skew", cells: lists.Map(h.columns, func(c *column) (shown cell) {
-		if skew := c.threadSkew(); skew != nil {
-			shown.text = human.Ratio(*skew)
-			if c.first().Config.KeyPrefix != "" { // threads have another hash function than slots
-				shown.mark = h.mark("the run's prefix moves keys to other threads; --keep --key-prefix= leaves it out")
-			}
-		}
-		return shown
-	})}
-}
-
-func (c *column) threadSkew() *float64 {
-	skews := lists.Map(c.records, func(rec *results.Record) float64 { return orZero(rec.Skew.Threads).MaxOverMean })
-	if len(skews) == 0 || slices.Contains(skews, 0) {
-		return nil
-	}
-	return new(lists.Median(skews))
 }
 
 // latencyRow returns a percentile of ordinary service. If a system with a migration lacks that

@@ -89,7 +89,11 @@ func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
 		return "it needs an open loop at a moderate --rate, without --no-wakers; did you mean " + quantile + "?", true
 	case metric == "capacity" && p.Rate != engine.RateProbe:
 		return "only a run without a given rate probes the peak; did you mean throughput?", true
-	case family == "skew" && !s.System.Attached() && s.System.Nodes == 1 && !migrates:
+	case family == "cpu" && quantile != "" && s.System.Cores == 0:
+		return "it needs local servers with --cores; did you mean cpu?", true
+	case family == "cpu" && quantile != "" && p.Rate > 0:
+		return "only a run without a given rate reaches the peak; did you mean cpu?", true
+	case family == "skew" && quantile != "threads" && !s.System.Attached() && s.System.Nodes == 1 && !migrates:
 		return "there is only one node (--nodes)", true
 	case metric == "hits" && !p.SelfTimed && !slices.ContainsFunc(p.Workload.Ops(), isRead):
 		return "the workload only writes", false // some writes also tell whether they found their key
@@ -99,7 +103,7 @@ func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
 
 // whyUnmeasuredOn is like whyUnmeasured, for what only an existing server can tell.
 func (s *Setup) whyUnmeasuredOn(t *slot.Topology, metric string) string {
-	if strings.HasPrefix(metric, "skew") && s.System.Attached() && len(t.Nodes) == 1 {
+	if strings.HasPrefix(metric, "skew") && metric != "skew.threads" && s.System.Attached() && len(t.Nodes) == 1 {
 		return "the target has only one node"
 	}
 	if s.needsOthersMigration(metric) && len(t.Nodes) == 1 && t.Nodes[0].ID == "" {
