@@ -117,6 +117,8 @@ type Record struct {
 	// asked for it.
 	Clients []ClientRequests `json:"clients,omitempty" csv:"-"`
 
+	// IOThreads is nil unless the servers have I/O threads, and count their work.
+	IOThreads *IOThreads `json:"io_threads,omitempty" csv:"-"`
 	// Memory is empty in a short run.
 	Memory Memory `json:"memory,omitempty" csv:"-"`
 	// Unfinished marks a record from ReadIntervals, in which most results are missing.
@@ -194,6 +196,8 @@ type Phase struct {
 	StallSeconds float64 `json:"stall_seconds,omitempty" csv:"-"`
 	// ServerCPUSeconds is the CPU time of all primaries in the probe of a run with --cores; 0: unknown.
 	ServerCPUSeconds float64 `json:"server_cpu_seconds,omitempty" csv:"-"`
+	// IOThreads is as in Record. Only the probe has it.
+	IOThreads *IOThreads `json:"io_threads,omitempty" csv:"-"`
 }
 
 // Client holds the load generator's own use of the machine.

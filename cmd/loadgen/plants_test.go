@@ -163,6 +163,32 @@ var (
 	upToTwo     = scales(func(n float64) float64 { return min(n, 2) })
 )
 
+// perfectShards lets each server answer 200 ops/s, whatever the others do.
+func perfectShards(s *fake.System) {
+	s.Driver.Service = 5 * ms
+	s.Driver.Sharded = true
+}
+
+// hotKey sends half of the requests to one key, and spreads the others. The busiest of n nodes
+// then gets 1/2 + 1/2n of all.
+const hotKey = " --command 'GET hot' --command 'GET {key}' "
+
+// lazyThreads is a Valkey with three I/O threads. They start when it has had no rest for the given time.
+func lazyThreads(after time.Duration) plant {
+	return func(s *fake.System) {
+		s.Product = "valkey"
+		s.IOThreads = 4
+		var since, last time.Time
+		s.Driver.Threaded = func(at time.Time) bool {
+			if at.Sub(last) > 2*s.Driver.Service+10*ms {
+				since = at
+			}
+			last = at
+			return at.Sub(since) >= after
+		}
+	}
+}
+
 // busyClient leaves the load no CPU time with more than two nodes.
 func busyClient(s *fake.System) {
 	if len(s.Data) > 2 {

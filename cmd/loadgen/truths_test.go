@@ -12,6 +12,7 @@ import (
 const (
 	sysA     = "reference"
 	sysB     = "local:redis"
+	valkey   = "local:valkey"
 	existing = "redis://cluster.invalid"
 )
 
@@ -26,12 +27,13 @@ var (
 
 // The commands, each as short as it can be. A comparison costs as much as twelve runs.
 const (
-	fewKeys    = " -w uniform --keys 300 "
-	runLine    = "run --duration 2s --warmup 200ms --migrate 0 --files=false" + fewKeys
-	versusLine = "versus " + sysA + " " + sysB + " --duration 5s" + fewKeys
-	sweepLine  = "sweep --runs 1 --duration 2s" + fewKeys
-	coresLine  = "sweep --runs 5 --duration 1s -c 8 --vary cores=1,2,4,8" + fewKeys
-	searchLine = "capacity --searches 1 --curve 0 --trial 1s --hold 0 --resolution 0.1 --arrival constant" + fewKeys
+	fewKeys     = " -w uniform --keys 300 "
+	runLine     = "run --duration 2s --warmup 200ms --migrate 0 --files=false" + fewKeys
+	versusLine  = "versus " + sysA + " " + sysB + " --duration 5s" + fewKeys
+	sweepLine   = "sweep --runs 1 --duration 2s" + fewKeys
+	coresLine   = "sweep --runs 5 --duration 1s -c 8 --vary cores=1,2,4,8" + fewKeys
+	threadsLine = sweepLine + valkey + " --server-arg io-threads=4 --duration 1s -c 8 --vary value-size=50,100 "
+	searchLine  = "capacity --searches 1 --curve 0 --trial 1s --hold 0 --resolution 0.1 --arrival constant" + fewKeys
 )
 
 // ofA holds the cells that say what was measured.
@@ -113,6 +115,21 @@ var truths = []truth{
 			concludes: "The server stopped the curve, not loadgen: it used 2.0 of its 8 CPUs"},
 		{line: coresLine + sysB, want: "efficiency_ratio=|1|0.5|0.25 limited_by=||loadgen|loadgen",
 			concludes: "loadgen stopped the curve, not the server"},
+	}},
+	{"threads that start after 1.3 s of load", systems{sysA: {limit(1000)}, valkey: {limit(1000), lazyThreads(1300 * ms)}}, []reading{
+		{line: threadsLine, want: "limited_by= notices=", concludes: "starts its I/O threads only under a lasting load"},
+		{line: threadsLine + "--turns 50ms", want: "limited_by=io-threads notices=io_threads_idle", concludes: "leave out --turns"},
+		{line: threadsLine + "--warmup 100ms", want: "limited_by=io-threads notices=io_threads_idle", concludes: "or give it 1.32s"},
+		{line: threadsLine + "--warmup 1s", want: "limited_by=io-threads notices=io_threads_starting"},
+		{line: threadsLine + "--turns 50ms --rate 20", want: "limited_by= notices="}, // they sleep rightly
+		{line: "versus " + sysA + " '" + valkey + " --server-arg io-threads=4' -c 8 --duration 5s" + fewKeys, want: "notices="},
+		{line: "versus " + sysA + " " + valkey + " -c 8 --duration 5s --turns 50ms" + fewKeys, want: "notices=|io_threads_idle"},
+		{line: runLine + valkey + " --rate 0 -c 8 --duration 1s", want: "notices=io_threads_idle"},
+		{line: runLine + valkey, want: "peak_ops_per_s=1000 notices="},
+	}},
+	{"threads that never start", systems{valkey: {limit(1000), lazyThreads(time.Hour)}}, []reading{
+		{line: runLine + valkey, want: "notices=io_threads_idle", concludes: "did not work while the peak was measured"},
+		{line: runLine + valkey + " --rate 0 -c 1", want: "notices=connections_limit"},
 	}},
 	{"stall", systems{sysA: {limit(2000), stall(time.Second, 300*ms)}}, []reading{
 		{line: runLine, loads: allLoads,

@@ -52,7 +52,7 @@ var rules = []rule{
 	judgeHarm, judgePorts, judgeErrors, judgeEvents, judgeOutages, judgeIntegrity, judgeCounters, judgeLeftChanged, judgeExtent,
 	judgeCores, judgeConnections, judgeNoiseRange, judgeAgents, judgeLibrary, judgeLag, judgeBusy, judgeStarved, judgeCalibration,
 	judgePace, judgeLimits, judgeBurst, judgeClosedStalls, judgeProbeStall, judgeProbeSwing, judgeLastReplies,
-	judgeBounds, judgeResolution, judgeThreadSkew,
+	judgeIOThreads, judgeBounds, judgeResolution, judgeThreadSkew,
 }
 
 // Assessment is what a run has shown.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strconv"
 
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
@@ -67,8 +66,7 @@ func (a *Assessment) LacksCores() bool {
 
 // ThreadsOfNode returns how many threads answer requests in the node that has the most.
 func ThreadsOfNode(r *results.Record) int {
-	ioThreads, _ := strconv.Atoi(r.Target.Settings["io-threads"]) // not every server has them
-	return slices.Max(append(product.ThreadsIn(r.Target.Settings), ioThreads, 1))
+	return slices.Max(append(product.ThreadsIn(r.Target.Settings), product.IOThreadsIn(r.Target.Settings)))
 }
 
 // serverThreads returns how many threads of all nodes together answer requests.

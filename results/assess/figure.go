@@ -24,6 +24,7 @@ const (
 	ByErrors      = "errors"       // requests failed or got no reply, or the servers' counters dispute them
 	ByTurns       = "turns"        // the time slices that the user chose are too short
 	ByShared      = "shared"       // the servers did not have their --cores to themselves
+	ByThreads     = "io-threads"   // the server had not started its I/O threads
 	ByNoise       = "disturbances" // other processes, the host or a quota delayed the run
 	ByLoadgen     = "loadgen"      // the load generator was too busy or too late
 	ByConnections = "connections"  // loadgen chose too few
@@ -34,7 +35,9 @@ const (
 )
 
 // Causes holds all causes, from the gravest.
-var Causes = []string{ByErrors, ByTurns, ByShared, ByConnections, ByNoise, ByLoadgen, ByBacklog, ByStall, ByMethod, ByWorkload}
+var Causes = []string{
+	ByErrors, ByTurns, ByShared, ByThreads, ByConnections, ByNoise, ByLoadgen, ByBacklog, ByStall, ByMethod, ByWorkload,
+}
 
 var unbounded = math.Inf(1)
 

@@ -37,6 +37,9 @@ func (e *engine) fill(m *measurement, parts []part) {
 		addTo(rec)
 	}
 	e.note(metrics.Polling(m.Before.Nodes, m.After.Nodes))
+	if !e.Pilot { // it has no warm-up, but its search has started the threads
+		rec.IOThreads = metrics.IOThreads(m.Before.Nodes, m.After.Nodes, e.ioThreads(), e.warmupRamp())
+	}
 	e.fillSlots(m)
 	e.note(e.metrics.Interference(m.Before.Nodes, m.After.Nodes, rec.Environment.StealShare, e.timeline.CarriedOut))
 	if rec.ErrorExamples = e.errorExamples(rec.Totals.ErrorKinds); rec.ErrorExamples != "" {

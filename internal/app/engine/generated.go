@@ -87,12 +87,17 @@ func incomparable(w *workloads.Workload) string {
 }
 
 func (g *generated) phasesAhead() []preflight.Phase {
-	phases := g.phasesAt(g.shape, g.capacity())
+	config := g.Config
+	config.Warmup += g.warmupRamp()
+	phases := config.phasesAt(g.shape, g.capacity())
 	switch {
 	case g.Pilot:
 		phases = slices.Insert(phases, 0, preflight.Phase{Name: "probe", Seconds: searchStretch * g.Probe.Seconds()})
 	case g.raisesConnections() && !g.AwaitsPilots && g.capacity() == 0:
 		phases[0].Seconds *= searchStretch
+	}
+	if len(phases) > 0 && phases[0].Name == "probe" {
+		phases[0].Seconds += rampsInSearch * g.threadRamp().Seconds()
 	}
 	return phases
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/streamspec"
@@ -75,13 +76,13 @@ type peakSearch struct {
 func (g *generated) peak(ctx context.Context, length time.Duration) (*results.Phase, error) {
 	noteQuotas := g.watchQuotas(inSearch, "capacity")
 	p := peakSearch{engine: g.engine, length: length}
-	if err := p.chooseConnections(ctx); err != nil {
+	if err := p.searchSteadily(ctx); err != nil {
 		return nil, err
 	}
 	g.connect(ctx, g.shape.connections)
 	length = max(length-p.spent, length/2)
 	count := sinks.NewCounter(g.driver.Workers())
-	cpuBefore := g.serverCPU(ctx)
+	before := g.statsAtPeak(ctx)
 	stop := sliceRates(length, count)
 	phase, step, err := g.sendClosed(ctx, progress.Probing, p.nextLoad(g.shape.connections), length, count)
 	rates := stop()
@@ -89,9 +90,11 @@ func (g *generated) peak(ctx context.Context, length time.Duration) (*results.Ph
 	if err != nil || ctx.Err() != nil {
 		return phase, err
 	}
-	if cpuAfter := g.serverCPU(ctx); cpuBefore >= 0 && cpuAfter > cpuBefore {
-		phase.ServerCPUSeconds = (cpuAfter - cpuBefore).Seconds()
+	after := g.statsAtPeak(ctx)
+	if from, to := totalCPU(before), totalCPU(after); g.Cores > 0 && from >= 0 && to > from {
+		phase.ServerCPUSeconds = (to - from).Seconds()
 	}
+	phase.IOThreads = metrics.IOThreads(before, after, g.ioThreads(), g.threadRamp())
 	if g.coordinator != nil {
 		rates = nil // agents report their counts too rarely
 	}
@@ -102,13 +105,21 @@ func (g *generated) peak(ctx context.Context, length time.Duration) (*results.Ph
 	return phase, nil
 }
 
-// serverCPU returns the CPU time of all primaries so far, or -1 if it is unknown or not wanted.
-func (e *engine) serverCPU(ctx context.Context) time.Duration {
-	if e.Cores == 0 {
-		return -1
+// statsAtPeak returns the statistics of all primaries, or nil if they are unknown or not wanted.
+func (e *engine) statsAtPeak(ctx context.Context) []targets.NodeStats {
+	if e.Cores == 0 && e.ioThreads() == 1 {
+		return nil
 	}
 	nodes, err := e.Cluster.Stats(ctx)
-	if err != nil || slices.ContainsFunc(nodes, func(n targets.NodeStats) bool { return n.CPU < 0 }) {
+	if err != nil {
+		return nil
+	}
+	return nodes
+}
+
+// totalCPU returns the CPU time of all nodes so far, or -1 if it is unknown.
+func totalCPU(nodes []targets.NodeStats) time.Duration {
+	if nodes == nil || slices.ContainsFunc(nodes, func(n targets.NodeStats) bool { return n.CPU < 0 }) {
 		return -1
 	}
 	return lists.SumOf(nodes, func(n targets.NodeStats) time.Duration { return n.CPU })

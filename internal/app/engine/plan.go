@@ -168,6 +168,8 @@ type Plan struct {
 	Notices  notice.List // about the options, for the user and the record
 	// ChoosesThreads gives an open loop only those of Config.Threads that its work needs.
 	ChoosesThreads bool
+	// ChoosesWarmup lengthens Config.Warmup for a target that needs time to start its I/O threads.
+	ChoosesWarmup bool
 	// GivenConnections is true if the user has set Config.Connections.
 	GivenConnections bool
 	// ChoosesConnections lets the search for the peak raise Config.Connections. Pilot makes

@@ -37,6 +37,8 @@ type RunSpec struct {
 	Common engine.Common
 	// AwaitsPilots is true in a dry run whose connections pilots would choose.
 	AwaitsPilots bool
+	// ChoosesWarmup is true if Options.Warmup is the experiment's own default, which a target may lengthen.
+	ChoosesWarmup bool
 	// MigrateForP99 repeats the default migration as a single run does.
 	MigrateForP99 bool
 	// UntilEvents ends the run shortly after its last event.
@@ -87,6 +89,7 @@ func (r *Runner) setup(spec RunSpec) (*run.Setup, error) {
 	if spec.Participant != nil && spec.Common.PerSec > 0 { // probes at the same time would disturb each other
 		setup.Plan.Rate = spec.Common.PerSec
 	}
+	setup.Plan.ChoosesWarmup = setup.Plan.ChoosesWarmup || spec.ChoosesWarmup
 	setup.Plan.Pilot = spec.isPilot
 	setup.Plan.AwaitsPilots = spec.AwaitsPilots
 	setup.Plan.ChoosesConnections = setup.Plan.ChoosesConnections && (spec.searches || spec.AwaitsPilots)

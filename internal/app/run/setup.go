@@ -105,6 +105,7 @@ func (s *Setup) setSettings() error {
 		s.Plan.Warmup = warmup
 	}
 	s.Plan.Warmup = lists.ValueOr(s.Warmup, s.Plan.Warmup)
+	s.Plan.ChoosesWarmup = s.Warmup == nil
 	return nil
 }
 

@@ -68,6 +68,15 @@ type Product struct {
 	MainThread bool
 	// PollsBefore is the first major version whose I/O threads do not busy-wait for work.
 	PollsBefore int
+	// CountsThreadedIO means that io_threaded_writes_processed is the part of total_writes_processed
+	// that its io-threads took. Other servers may report a constant 0.
+	CountsThreadedIO bool
+
+	// How it adapts to its load.
+
+	// FirstThreadAfter is how long a load must last until it starts an I/O thread, and
+	// NextThreadAfter until it starts each further one. 0 means at once.
+	FirstThreadAfter, NextThreadAfter time.Duration
 
 	// What a diagnosis of its latency must know.
 
@@ -114,7 +123,8 @@ var All = []Product{
 	{Name: Reference, CountsLookupsLikeRedis: true, ServesDuringMigrate: true},
 	{
 		Name: "valkey", Title: "Valkey", CountsLookupsLikeRedis: true, PollsBefore: math.MaxInt, MainThread: true,
-		HoldsSetSlot: true, AtomicSince: []int{9, 0},
+		HoldsSetSlot: true, AtomicSince: []int{9, 0}, CountsThreadedIO: true,
+		FirstThreadAfter: time.Second, NextThreadAfter: 160 * time.Millisecond, // since 9.1
 	},
 	{
 		Name: "dragonfly", Title: "Dragonfly", Probe: []any{"DFLYCLUSTER", "SLOT-MIGRATION-STATUS"},
@@ -126,7 +136,10 @@ var All = []Product{
 	{Name: "kvrocks", Title: "Kvrocks", CountsKeysOnDemand: true, OnDisk: true},
 	{Name: "garnet", Title: "Garnet", Lacks: []string{"PSYNC"}},
 	{Name: "keydb", Title: "KeyDB", Shows: has("mvcc_depth"), CountsLookupsLikeRedis: true},
-	{Name: Redis, Title: "Redis", CountsLookupsLikeRedis: true, AtomicSince: []int{8, 4}, PollsBefore: 8, MainThread: true},
+	{
+		Name: Redis, Title: "Redis", CountsLookupsLikeRedis: true, AtomicSince: []int{8, 4}, PollsBefore: 8, MainThread: true,
+		CountsThreadedIO: true,
+	},
 
 	{
 		Name: "elasticache-serverless", Title: "ElastiCache Serverless", Service: true,

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"slotbench/internal/base/lists"
 )
@@ -51,4 +52,20 @@ func (t Threads) Suffix() string {
 		return " with 1 thread"
 	}
 	return fmt.Sprintf(" with %d threads", t[0])
+}
+
+// IOThreadsIn returns io-threads of a target's settings, which counts the main thread too. It
+// is 1 for a server without that setting.
+func IOThreadsIn(settings map[string]string) int {
+	n, _ := strconv.Atoi(settings["io-threads"])
+	return max(1, n)
+}
+
+// ThreadRamp returns how long a load must last until a server with the given io-threads can have
+// started all of them. It is 0 for a server that does not adapt to its load.
+func (p Product) ThreadRamp(ioThreads int) time.Duration {
+	if ioThreads < 2 {
+		return 0
+	}
+	return p.FirstThreadAfter + time.Duration(ioThreads-2)*p.NextThreadAfter
 }

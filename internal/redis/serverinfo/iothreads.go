@@ -16,6 +16,32 @@ func (f Info) PolledIO() int64 {
 	return max(0, f.Int("io_threaded_reads_processed")) + max(0, f.Int("io_threaded_writes_processed"))
 }
 
+// threadedWrites returns the writes of I/O threads, or -1 if the server does not count them.
+func (f Info) threadedWrites() int64 {
+	if !f.Traits().CountsThreadedIO {
+		return -1
+	}
+	return f.Int("io_threaded_writes_processed")
+}
+
+// startedThreads returns how many I/O threads have been active, or -1 if the server does not
+// tell. Valkey does since 9.1.
+func (f Info) startedThreads() int {
+	listed, started := false, 0
+	for name := range f {
+		if strings.HasPrefix(name, "used_active_time_io_thread_") {
+			listed = true
+			if f.Seconds(name) > 0 {
+				started++
+			}
+		}
+	}
+	if !listed {
+		return -1
+	}
+	return started
+}
+
 // ActiveTime returns the time in which the server's threads worked, or 0 if it does not tell.
 func (f Info) ActiveTime() (sum time.Duration) {
 	for name := range f {

@@ -58,6 +58,11 @@ type Stats struct {
 	OSReplicaPID int
 	// SocketReads counts the reads from clients' sockets since the node started.
 	SocketReads int64
+	// SocketWrites counts the writes to them, and ThreadedWrites the part of it that I/O threads
+	// took. Redis before 8.0 leaves the reads to its main thread unless it is told otherwise.
+	SocketWrites, ThreadedWrites int64
+	// StartedThreads is the number of I/O threads that have ever worked, without the main thread.
+	StartedThreads int
 }
 
 // Stats returns the statistics that a server's INFO contains. The numbers of
@@ -81,6 +86,9 @@ func (f Info) Stats(db int) Stats {
 		BacklogRoomBytes: backlogRoom,
 		PolledIO:         f.PolledIO(),
 		Active:           f.ActiveTime(),
+		SocketWrites:     f.Int("total_writes_processed"),
+		ThreadedWrites:   f.threadedWrites(),
+		StartedThreads:   f.startedThreads(),
 
 		EvictsFromUsedBytes: evictsFromUsed,
 		EvictsFromRSSBytes:  evictsFromRSS,

@@ -6,6 +6,7 @@
 package fake
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,6 +41,9 @@ type Cluster struct {
 	Dead       map[int]bool
 	Log        []string      // the calls that the cluster received
 	LimitBytes map[int]int64 // memory limit of each node
+
+	Product   string // "": fake
+	IOThreads int    // its setting io-threads; 0: it has none
 
 	OtherStrategies []targets.Strategy // besides key by key
 	MovedBy         []targets.Strategy // of each migration so far
@@ -103,8 +107,12 @@ func (c *Cluster) Describe(context.Context) (targets.Description, error) {
 	if len(c.Data) == 1 {
 		mode = "standalone"
 	}
+	settings := map[string]string{targetstate.ReplicaSetting: "yes"}
+	if c.IOThreads > 0 {
+		settings["io-threads"] = fmt.Sprint(c.IOThreads)
+	}
 	return targets.Description{
-		Product: "fake", Version: "1", Mode: mode, Launched: c.Launched, Settings: map[string]string{targetstate.ReplicaSetting: "yes"},
+		Product: cmp.Or(c.Product, "fake"), Version: "1", Mode: mode, Launched: c.Launched, Settings: settings,
 		Can: targets.Abilities{
 			Migrate: len(c.Data) > 1, Strategies: append([]targets.Strategy{targets.KeyByKey}, c.OtherStrategies...),
 			Signal: c.Launched, Resize: c.Launched, Failover: c.FailsOver,

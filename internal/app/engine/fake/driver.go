@@ -11,8 +11,8 @@ import (
 	"slotbench/targets"
 )
 
-// Driver sends a load of GET, SET and DEL to a Cluster, with one worker. All nodes together
-// serve one request of a load at a time, so the peak throughput is exactly 1/Service.
+// Driver sends a load of GET, SET and DEL to a Cluster, with one worker. Unless it is Sharded, all
+// nodes together serve one request of a load at a time, so the peak throughput is exactly 1/Service.
 // Loads do not delay each other, and no request is redirected.
 type Driver struct {
 	Cluster   *Cluster
@@ -22,6 +22,8 @@ type Driver struct {
 	Stall     func(at time.Time) time.Duration // returns how much longer a request takes whose turn comes then
 	Fail      func(r *request.Request) string  // returns the error of a request, or ""
 	Begins    func(load request.Load)          // called at the beginning of each phase
+	Sharded   bool                             // each server has a queue of its own, and serves a request in Service
+	Threaded  func(at time.Time) bool          // reports whether an I/O thread writes a reply; nil: never
 	BusyShare float64                          // that it reports; 0: nearly idle
 	Closed    int                              // number of calls of Close
 
@@ -73,6 +75,15 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 	return tally, nil
 }
 
+// serverOf returns the index in Nodes of the server that answers a request. The caller has locked the cluster.
+func (d *Driver) serverOf(r *request.Request) int16 {
+	server := d.Cluster.Owners.Owner(r.Slot)
+	if d.replicaReads && !r.Write {
+		server += len(d.Cluster.Data)
+	}
+	return int16(server)
+}
+
 // serve applies a request to the cluster, or returns how long its slot is still blocked.
 func (d *Driver) serve(r *request.Request) (blocked time.Duration) {
 	c := d.Cluster
@@ -82,10 +93,7 @@ func (d *Driver) serve(r *request.Request) (blocked time.Duration) {
 		return time.Until(until)
 	}
 	owner := c.Owners.Owner(r.Slot)
-	r.Node = int16(owner)
-	if d.replicaReads && !r.Write {
-		r.Node += int16(len(c.Data))
-	}
+	r.Node = d.serverOf(r)
 	switch {
 	case c.Dead[owner]:
 		r.Err = targets.ClassRefused
@@ -97,6 +105,11 @@ func (d *Driver) serve(r *request.Request) (blocked time.Duration) {
 	if r.Err == "" {
 		counters := c.countersOf(int(r.Node))
 		counters.Commands++
+		counters.SocketWrites++
+		if d.Threaded != nil && d.Threaded(time.Now()) {
+			counters.ThreadedWrites++
+			counters.StartedThreads = c.IOThreads - 1
+		}
 		counters.CPU += cmp.Or(d.CPU, d.Service)
 		r.Status = c.execute(r.Frame, c.Data[owner], counters)
 	}

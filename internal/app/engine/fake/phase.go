@@ -44,15 +44,16 @@ type phase struct {
 	backlog []*flight // due, but no connection has room
 	flights []*flight // written; ordered by endsAt
 	spare   []*flight
-	left    []int64 // by stream, the requests that it may still make
-	pending []int   // by stream, the requests that have not ended
-	idleAt  int64   // when the cluster will have served all flights
+	left    []int64         // by stream, the requests that it may still make
+	pending []int           // by stream, the requests that have not ended
+	idleAt  map[int16]int64 // by queue, when it will have served all its flights
 	batch   request.Batch
 }
 
 func newPhase(d *Driver, load request.Load) *phase {
 	load.Pipeline = max(1, load.Pipeline)
 	p := &phase{Driver: d, load: load, start: cmp.Or(load.Start, time.Now()), pending: make([]int, len(load.Streams))}
+	p.idleAt = map[int16]int64{}
 	if load.Began != nil {
 		load.Began(p.start)
 	}
@@ -147,16 +148,23 @@ func (p *phase) issue(t turn, now int64) {
 	}
 }
 
-// write puts a request into the cluster's queue.
+// write puts a request into its queue.
 func (p *phase) write(f *flight, now int64) {
-	p.idleAt = max(p.idleAt, now)
-	if p.Stall != nil {
-		p.idleAt += int64(p.Stall(p.start.Add(time.Duration(p.idleAt))))
+	var queue int16
+	if p.Sharded {
+		p.Cluster.Lock()
+		queue = p.serverOf(&f.Request)
+		p.Cluster.Unlock()
 	}
-	p.idleAt += int64(p.Service)
+	idleAt := max(p.idleAt[queue], now)
+	if p.Stall != nil {
+		idleAt += int64(p.Stall(p.start.Add(time.Duration(idleAt))))
+	}
+	idleAt += int64(p.Service)
+	p.idleAt[queue] = idleAt
 	f.Written = now
 	p.tally.Sent++
-	p.expect(f, p.idleAt+int64(p.RoundTrip))
+	p.expect(f, idleAt+int64(p.RoundTrip))
 }
 
 func (p *phase) expect(f *flight, replyAt int64) {

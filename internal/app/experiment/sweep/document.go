@@ -170,7 +170,9 @@ func evenlySpaced(xs []float64) bool {
 }
 
 // limitNames holds the words for the limits whose stored names would not be understood.
-var limitNames = map[string]string{compare.ByNoise: "noise", assess.ByShared: "shared CPUs", compare.ByTurns: "short time slices"}
+var limitNames = map[string]string{
+	compare.ByNoise: "noise", assess.ByShared: "shared CPUs", compare.ByTurns: "short time slices", assess.ByThreads: "idle I/O threads",
+}
 
 // doubt says what limited the hollow points.
 func (r *Result) doubt() string {
@@ -191,6 +193,8 @@ func (p *Point) verdictText() string {
 		return p.Verdict + ", few cores"
 	case assess.ByShared:
 		return "shared"
+	case assess.ByThreads:
+		return p.Verdict + ", idle threads"
 	case compare.ByTurns:
 		return p.Verdict + ", short slices"
 	}

@@ -26,6 +26,7 @@ var limitTexts = []limitText{
 	{ByDropped, "Recorded requests were dropped at %s", "recorded requests were dropped, so the load was lighter"},
 	{assess.ByTurns, "The time slices were too short for %s", "the time slices were too short: leave out --turns"},
 	{assess.ByShared, "The CPUs were shared at %s, so nothing follows from there", "shared: too few CPUs for the servers and loadgen, so nothing follows"},
+	{assess.ByThreads, "The server had not started its I/O threads at %s", "the server's I/O threads did not work, or not from the start"},
 	{assess.ByConnections, "The connections limited %s", "limited by the connections, not by the server"},
 	{assess.ByNoise, "The machine was noisy at %s", "the machine was noisy: repeat on a quiet one"},
 	{assess.ByLoadgen, "loadgen itself limited %s", "limited by loadgen, not by the server"},

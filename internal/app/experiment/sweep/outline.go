@@ -26,7 +26,9 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 		if inTurns {
 			options.Warmup = new(time.Duration)
 		}
-		statement, err := runner.DryRun(ctx, experiment.RunSpec{Options: options, AwaitsPilots: e.needsPilots()})
+		statement, err := runner.DryRun(ctx, experiment.RunSpec{
+			Options: options, AwaitsPilots: e.needsPilots(), ChoosesWarmup: p.Options.Warmup == nil,
+		})
 		if err != nil {
 			return outline, fmt.Errorf("%s: %w", p.Name, err)
 		}

@@ -157,6 +157,7 @@ func (s *series) wholeRuns(ctx context.Context, round int) error {
 		}
 		s.progress.BeginRun("%s: %s", s.heading(round, float64(n)/float64(len(s.points))), s.points[index].Name)
 		r := s.run(round, index)
+		r.ChoosesWarmup = r.Options.Warmup == nil
 		r.Options.Warmup = s.points[index].warmup()
 		record, err := s.runner.Run(ctx, r)
 		if err := runError(record, err); err != nil {

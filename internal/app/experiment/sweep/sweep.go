@@ -215,6 +215,8 @@ func (e *Experiment) whyNoTurns() string {
 			return "runs with a warm-up or a duration of their own cannot be split"
 		case p.setup.Agents.Shared(), p.Options.Metrics != "":
 			return "agents and --metrics serve one run at a time"
+		case e.Turn == nil && p.setup.System.ThreadRamp() > 0:
+			return versus.AdaptsToLoad(p.Name)
 		case !p.setup.System.Attached():
 			launched = append(launched, &p.setup.Plan)
 		case attached[target]:
@@ -243,6 +245,9 @@ func (e *Experiment) roundLength(inTurns bool) (length time.Duration) {
 	var together time.Duration
 	for _, p := range e.points {
 		length += cmp.Or(p.Options.Duration, engine.DefaultDuration) + lists.ValueOr(p.Options.Warmup, DefaultWarmup)
+		if !inTurns && p.Options.Warmup == nil {
+			length += p.setup.System.ThreadRamp()
+		}
 		length += time.Duration(p.servers()) * serverLaunch
 		switch {
 		case p.servers() < 2:

@@ -42,6 +42,25 @@ func whyNoTurns(s *run.Setup) string {
 	return ""
 }
 
+// AdaptsToLoad says why a system that needs time to start its threads gets whole runs.
+func AdaptsToLoad(name string) string {
+	return name + " starts its I/O threads only under a lasting load"
+}
+
+// spareAdaptingSides replaces turns with whole runs if an existing server adapts to its load.
+// checkTurns has done that for local ones.
+func (s *series) spareAdaptingSides(ctx context.Context) {
+	for i, setup := range s.setups {
+		if s.Turns == 0 || !s.Adapts {
+			return
+		}
+		if ramp, _ := setup.System.AskThreadRamp(ctx); ramp > 0 { // the run reports a server that does not answer
+			s.useWholeRuns()
+			s.progress.Say("%s: alternating %d whole runs of each system", AdaptsToLoad(s.Sides[i].Name), s.Runs)
+		}
+	}
+}
+
 // checkTurns replaces turns with whole runs where the load needs that. It returns an error
 // if the user has asked for such turns.
 func (e *Experiment) checkTurns(progress run.Progress) error {
@@ -54,8 +73,12 @@ func (e *Experiment) checkTurns(progress run.Progress) error {
 	if len(e.setups) < 2 {
 		return app.Usagef("--turns: only with --vs or --vs-flag")
 	}
-	for _, s := range e.setups {
-		switch why := whyNoTurns(s); {
+	for i, s := range e.setups {
+		why := whyNoTurns(s)
+		if why == "" && e.Adapts && s.System.ThreadRamp() > 0 {
+			why = AdaptsToLoad(e.Sides[i].Name)
+		}
+		switch {
 		case why == "":
 		case !e.Adapts:
 			return app.Usagef("--turns %s: %s; leave it out to alternate whole runs", e.Turns, why)

@@ -45,7 +45,8 @@ func (e *Experiment) useWholeRuns() {
 	}
 	var block time.Duration
 	for _, setup := range e.setups {
-		block += setup.Plan.Warmup + cmp.Or(setup.Plan.Duration, e.Most) + betweenRuns // a load without a duration may take any time
+		block += setup.Plan.Warmup + setup.System.ThreadRamp()
+		block += cmp.Or(setup.Plan.Duration, e.Most) + betweenRuns // a load without a duration may take any time
 	}
 	e.Runs = min(e.Runs, max(compare.MinRuns, int(e.Most/block)))
 	e.Most = 0

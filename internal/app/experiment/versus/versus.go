@@ -143,6 +143,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 		stopped = s.checkSides(ctx)
 	}
 	if stopped == nil {
+		s.spareAdaptingSides(ctx)
 		stopped = s.separateSides(ctx)
 	}
 	if stopped == nil {
