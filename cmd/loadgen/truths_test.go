@@ -32,6 +32,8 @@ const (
 	versusLine  = "versus " + sysA + " " + sysB + " --duration 5s" + fewKeys
 	sweepLine   = "sweep --runs 1 --duration 2s" + fewKeys
 	coresLine   = "sweep --runs 5 --duration 1s -c 8 --vary cores=1,2,4,8" + fewKeys
+	fromTwoLine = "sweep --runs 5 --duration 1s --turns 0 --warmup 0s -c 8 --vary cores=2,4,8 "
+	shardsLine  = "sweep --runs 5 --duration 3s --turns 0 -c 24 --keys 5000 "
 	threadsLine = sweepLine + valkey + " --server-arg io-threads=4 --duration 1s -c 8 --vary value-size=50,100 "
 	searchLine  = "capacity --searches 1 --curve 0 --trial 1s --hold 0 --resolution 0.1 --arrival constant" + fewKeys
 )
@@ -102,6 +104,7 @@ var truths = []truth{
 		{line: coresLine + sysA + " " + sysB,
 			want:      "efficiency_ratio=|1|1|1||0.909|0.769|0.588 server_cpus=1|2|4|8|1|1.82|3.08|4.71 limited_by=",
 			concludes: "local:redis: throughput grows from cores 1 up to 8 (4.7"},
+		{line: fromTwoLine + fewKeys + sysA + " " + sysB, want: "efficiency_ratio=|1|1||0.846|0.647 stopped_by="},
 		{line: runLine + "--cores 4", loads: loads{"", "--rate 0 -c 8"},
 			want: "cores=4 nodes=4 server_cpus=4 ops_per_cpu_s=200 thread_skew_ratio= verdict=VALID"},
 		{line: runLine + sysA + " " + sysB + " '" + sysA + " --nodes 2' --cores 4",
@@ -111,16 +114,32 @@ var truths = []truth{
 		{line: runLine + "--cores 16 --rate 0 -c 32 --gate throughput>10k --cannot-tell-exit 4", exit: 4, want: "verdict_reasons=cores_shared"},
 	}},
 	{"scaling that the server or the client stops", systems{sysA: {upToTwo}, sysB: {upToTwo, busyClient}}, []reading{
-		{line: coresLine + sysA, want: "efficiency_ratio=|1|0.5|0.25 limited_by=",
-			concludes: "The server stopped the curve, not loadgen: it used 2.0 of its 8 CPUs"},
-		{line: coresLine + sysB, want: "efficiency_ratio=|1|0.5|0.25 limited_by=||loadgen|loadgen",
+		{line: coresLine + sysA, want: "efficiency_ratio=|1|0.5|0.25 limited_by= stopped_by=server",
+			concludes: "The server stopped the curve, not loadgen or the keys: it used 2.0 of its 8 CPUs"},
+		{line: coresLine + sysB, want: "efficiency_ratio=|1|0.5|0.25 limited_by=||loadgen|loadgen stopped_by=loadgen",
 			concludes: "loadgen stopped the curve, not the server"},
+	}},
+	{"perfect shards with a hot key", systems{sysA: {perfectShards}}, []reading{
+		// The skew is (n+1)/2, and the busiest node's 200 ops/s are that many nths of all.
+		{line: shardsLine + "--vary cores=1,2,4,8" + hotKey,
+			want: "skew_ratio=|1.5|2.5|4.5 throughput_ops_per_s=200|267|320|356 ceiling_ops_per_s=|267|320|356 " +
+				"efficiency_ratio=|0.667|0.4|0.222 ceiling_efficiency_ratio=|0.667|0.4|0.222 stopped_by=keys",
+			concludes: "and the keys allow 22 %. The keys stopped the curve"},
+		{line: shardsLine + "--vary cores=2,4,8" + hotKey, // the first point is skewed too
+			want: "ceiling_ops_per_s=267|320|356 efficiency_ratio=|0.6|0.333 ceiling_efficiency_ratio=1|0.6|0.333 stopped_by=keys"},
+		{line: shardsLine + "--vary cores=2,4,8 --replicas 1 --read-from replica" + hotKey,
+			want: "throughput_ops_per_s=267|320|356 ceiling_ops_per_s=267|320|356 stopped_by=keys"},
+		{line: shardsLine + "--vary cores=2,4 --nodes 1" + hotKey, want: "skew_ratio= ceiling_ops_per_s= stopped_by=server"},
+	}},
+	{"a hot key, and a server that stops before it", systems{sysA: {upToTwo}}, []reading{
+		{line: shardsLine + "--vary cores=2,4,8 -w mixed",
+			want: "efficiency_ratio=|0.5|0.25 stopped_by=server"},
 	}},
 	{"threads that start after 1.3 s of load", systems{sysA: {limit(1000)}, valkey: {limit(1000), lazyThreads(1300 * ms)}}, []reading{
 		{line: threadsLine, want: "limited_by= notices=", concludes: "starts its I/O threads only under a lasting load"},
 		{line: threadsLine + "--turns 50ms", want: "limited_by=io-threads notices=io_threads_idle", concludes: "leave out --turns"},
 		{line: threadsLine + "--warmup 100ms", want: "limited_by=io-threads notices=io_threads_idle", concludes: "or give it 1.32s"},
-		{line: threadsLine + "--warmup 1s", want: "limited_by=io-threads notices=io_threads_starting"},
+		{line: threadsLine + "--warmup 800ms", want: "limited_by=io-threads notices=io_threads_starting"},
 		{line: threadsLine + "--turns 50ms --rate 20", want: "limited_by= notices="}, // they sleep rightly
 		{line: "versus " + sysA + " '" + valkey + " --server-arg io-threads=4' -c 8 --duration 5s" + fewKeys, want: "notices="},
 		{line: "versus " + sysA + " " + valkey + " -c 8 --duration 5s --turns 50ms" + fewKeys, want: "notices=|io_threads_idle"},
@@ -129,7 +148,7 @@ var truths = []truth{
 	}},
 	{"threads that never start", systems{valkey: {limit(1000), lazyThreads(time.Hour)}}, []reading{
 		{line: runLine + valkey, want: "notices=io_threads_idle", concludes: "did not work while the peak was measured"},
-		{line: runLine + valkey + " --rate 0 -c 1", want: "notices=connections_limit"},
+		{line: runLine + valkey + " --rate 0 -c 1", want: "limited_by=connections notices="},
 	}},
 	{"stall", systems{sysA: {limit(2000), stall(time.Second, 300*ms)}}, []reading{
 		{line: runLine, loads: allLoads,

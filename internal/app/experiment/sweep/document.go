@@ -211,15 +211,22 @@ func (r *Result) section(c *Curve) human.Section {
 		beside = skew
 	}
 	other := metricNamed(beside)
-	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", "efficiency", "against", "CPUs used", other.Name, "verdict").
+	efficiencyHead := "efficiency"
+	if r.scales() { // the first table has the efficiency
+		efficiencyHead = "keys allow"
+	}
+	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", efficiencyHead, "against", "CPUs used", other.Name, "verdict").
 		Numbers(0).Texts(8).Named(human.Summary)
 	s := human.Section{Title: c.Name}
 	notices := r.allNotices()
 	for i, p := range c.Points {
 		primary := p.figure(r.Metric)
 		efficiency, used := r.efficiencyCell(c, i), p.usedCell()
-		if r.scales() { // the first table has it
+		if r.scales() {
 			efficiency = ""
+		}
+		if i > 0 && p.CeilingEfficiency != nil {
+			efficiency = wholePercent(*p.CeilingEfficiency)
 		}
 		t.Put(r.pointCell(c, &p),
 			human.Shown(cmp.Or(primary.text(formatOf(r.metric)), human.None)).
@@ -235,7 +242,8 @@ func (r *Result) section(c *Curve) human.Section {
 				WithAdded("migration_bytes_per_s", p.figure(dataRate).number()).
 				WithAdded("redirects_moved", p.figure("redirects.moved").number()).
 				WithAdded("redirects_ask", p.figure("redirects.ask").number()).
-				WithAdded("redirects_tryagain", p.figure("redirects.tryagain").number()))
+				WithAdded("redirects_tryagain", p.figure("redirects.tryagain").number()).
+				WithAdded("ceiling_ops_per_s", p.Ceiling).WithAdded("ceiling_efficiency_ratio", p.CeilingEfficiency).WithAdded("stopped_by", c.StoppedBy))
 	}
 	s.Table = t.WithoutEmpty()
 	products := slices.Compact(lists.Map(c.where(func(p *Point) bool { return p.Failure == "" }), func(p *Point) string { return p.Product }))
@@ -352,6 +360,9 @@ func (r *Result) notes() []string {
 	if !r.scales() && r.has(func(p Point) bool { return p.Efficiency != nil }) {
 		notes = append(notes, "efficiency: the step divided by the growth of "+r.Varied[0].Name+
 			"; in brackets if one of its points was limited, so that it is not the server's")
+	}
+	if r.has(func(p Point) bool { return p.Ceiling != nil }) {
+		notes = append(notes, "keys allow: the efficiency of perfect shards, which can be no faster than their busiest node")
 	}
 	if r.has(func(p Point) bool { return p.doubt == ByCores }) {
 		notes = append(notes, fmt.Sprintf("few cores: the servers had more threads than loadgen left them of this machine's %s",

@@ -33,6 +33,9 @@ func (r *Result) overview() human.Section {
 	if r.scales() && r.has(func(p Point) bool { return p.Efficiency != nil }) {
 		notes = append(notes, "efficiency: throughput per core, as a share of that in the first row")
 	}
+	if r.hasFigure(skew) && (r.scales() || len(r.journal.Systems) > 1) {
+		notes = append(notes, "skew: requests of the busiest node, over the mean")
+	}
 	if r.scales() && r.Varied[0].Values[0] == "1" && r.smtNote() != "" {
 		notes = append(notes, r.smtNote())
 	}
@@ -111,17 +114,23 @@ func (r *Result) byMetric(markOf map[string]string) *human.Table {
 	return t
 }
 
-// bySystem returns a row for each value of the first setting, and two columns for each curve.
+// bySystem returns a row for each value of the first setting, and for each curve its primary metric,
+// a ratio and the skew.
 func (r *Result) bySystem(markOf map[string]string) *human.Table {
 	heads := []string{r.Varied[0].Name}
 	for _, c := range r.Curves {
-		heads = append(heads, c.Name, r.ratioHead())
+		heads = append(heads, c.Name, r.ratioHead(), skew)
 	}
 	t := human.NewTable(heads...).Numbers(0)
 	for i, value := range r.Varied[0].Values {
 		row := []string{value}
 		for _, c := range r.Curves {
 			row = append(row, r.primaryCells(&c, i, markOf)...)
+			if r.Metric == skew {
+				row = append(row, "")
+			} else {
+				row = append(row, c.Points[i].figure(skew).text(human.Ratio))
+			}
 		}
 		t.Add(row...)
 	}

@@ -71,7 +71,7 @@ func (r *Result) CSV(w io.Writer) error {
 	for _, name := range []string{"step", "efficiency", "against"} {
 		head = append(head, name, name+"_low", name+"_high")
 	}
-	rows := [][]string{append(head, "bounds", "migration_median_of")}
+	rows := [][]string{append(head, "bounds", "migration_median_of", "slot_skew", "ceiling", "ceiling_efficiency", "stopped_by")}
 	for _, c := range r.Curves {
 		for _, p := range c.Points {
 			texts := slices.Concat([]string{c.System, p.Value, c.Second}[:1+len(r.Varied)], []string{p.Product})
@@ -85,7 +85,7 @@ func (r *Result) CSV(w io.Writer) error {
 			if p.MedianOfMoves > 0 {
 				row[len(row)-1] = strconv.Itoa(p.MedianOfMoves)
 			}
-			rows = append(rows, row)
+			rows = append(rows, append(row, numberCell(p.figure(skew).number()), numberCell(p.Ceiling), numberCell(p.CeilingEfficiency), c.StoppedBy))
 		}
 	}
 	return csv.NewWriter(w).WriteAll(rows)
@@ -101,12 +101,15 @@ func (p *Point) figure(metric string) *Estimate {
 
 // cells returns the value and the ends of the interval, or "" for what is missing.
 func (e *Estimate) cells() []string {
-	text := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
-	switch {
-	case e == nil:
-		return make([]string, 3)
-	case e.Interval == nil:
-		return []string{text(e.Value), "", ""}
+	if e == nil || e.Interval == nil {
+		return []string{numberCell(e.number()), "", ""}
 	}
-	return []string{text(e.Value), text(e.Interval.Low), text(e.Interval.High)}
+	return []string{numberCell(&e.Value), numberCell(&e.Interval.Low), numberCell(&e.Interval.High)}
+}
+
+func numberCell(value *float64) string {
+	if value == nil {
+		return ""
+	}
+	return strconv.FormatFloat(*value, 'f', -1, 64)
 }

@@ -2,12 +2,12 @@ package sweep
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results/assess"
+	"slotbench/results/compare"
 )
 
 // This file holds what only a sweep of throughput by --cores has. Its measure is the ideal line,
@@ -17,32 +17,77 @@ const cores = "cores"
 
 func (r *Result) scales() bool { return r.Varied[0].Name == cores && r.Metric == throughput }
 
+// The values of Curve.StoppedBy.
+const (
+	stoppedByServer  = "server"
+	stoppedByLoadgen = "loadgen"
+	stoppedByKeys    = "keys"
+)
+
+// stoppedBy returns Curve.StoppedBy. Where both the keys and the server cost efficiency, it names the
+// one that costs more: in the last step if that brought no gain, and otherwise over the whole curve.
+func (r *Result) stoppedBy(c *Curve) string {
+	if r.Rounds < compare.MinRuns {
+		return ""
+	}
+	for _, p := range slices.Backward(c.Points) {
+		if p.speaks() {
+			break
+		}
+		if p.doubt == assess.ByLoadgen {
+			return stoppedByLoadgen
+		}
+	}
+	server := stretch{c.where((*Point).speaks), r.Varied[0]}
+	n := len(server.points)
+	if n < 2 || !server.points[n-1].byServer {
+		return ""
+	}
+	from, last, stopped := server.points[0], server.points[n-1], server.hasStopped()
+	if stopped {
+		from = server.points[n-2]
+	}
+	efficiency := last.primary.Value / from.primary.Value * float64(from.sample.Config.Cores) / float64(last.sample.Config.Cores)
+	keys := last.keysAllow(from)
+	switch {
+	case keys < 1 && keys <= efficiency/keys && (stopped || max(keys, efficiency) < 1-levelWithin):
+		return stoppedByKeys
+	case stopped:
+		return stoppedByServer
+	}
+	return ""
+}
+
 // scalingText gives the efficiency at the end of a curve, and says what stopped it.
 func (r *Result) scalingText(c *Curve) (text string) {
 	if !r.scales() {
 		return ""
 	}
-	server := stretch{c.where((*Point).speaks), r.Varied[0]}
-	var last *Point
-	if len(server.points) > 0 {
-		last = server.points[len(server.points)-1]
+	last := new(Point)
+	if points := c.where((*Point).speaks); len(points) > 0 {
+		last = points[len(points)-1]
 	}
-	if last != nil && last.Efficiency != nil && c.Points[0].speaks() {
-		text = fmt.Sprintf(" Its efficiency at cores %s is %s.", last.Value, efficiencyText(last.Efficiency))
+	if last.Efficiency != nil && c.Points[0].speaks() {
+		text = fmt.Sprintf(" Its efficiency at cores %s is %s", last.Value, last.Efficiency.text(wholePercent))
+		if allowed := last.CeilingEfficiency; allowed != nil && *allowed < 1-levelWithin {
+			text += ", and the keys allow " + wholePercent(*allowed)
+		}
+		text += "."
 	}
-	later := c.Points
-	if last != nil {
-		later = later[slices.IndexFunc(later, func(p Point) bool { return p.Value == last.Value })+1:]
+	switch c.StoppedBy {
+	case stoppedByLoadgen:
+		text += " loadgen stopped the curve, not the server: give it more CPUs, or a --pipeline."
+	case stoppedByKeys:
+		text += fmt.Sprintf(" The keys stopped the curve, not the server or loadgen: at cores %s, the slot skew is %s."+
+			" With -w uniform, only the server counts.", last.Value, last.figureText(metricNamed(skew)))
+	case stoppedByServer:
+		text += " The server stopped the curve, not loadgen or the keys"
+		if last.use != nil {
+			text += fmt.Sprintf(": it used %.1f of its %s CPUs", last.use.CPUs, last.Value)
+		}
+		text += "."
 	}
-	switch {
-	case slices.ContainsFunc(later, func(p Point) bool { return p.doubt == assess.ByLoadgen }):
-		return text + " loadgen stopped the curve, not the server: give it more CPUs, or a --pipeline."
-	case len(server.points) < 2 || !last.byServer || !server.hasStopped():
-		return text
-	case last.use == nil:
-		return text + " The server stopped the curve, not loadgen."
-	}
-	return text + fmt.Sprintf(" The server stopped the curve, not loadgen: it used %.1f of its %s CPUs.", last.use.CPUs, last.Value)
+	return text
 }
 
 // hasStopped reports whether the runs show that the last step brought no gain that matters.
@@ -51,15 +96,13 @@ func (s stretch) hasStopped() bool {
 	return step.sign() <= 0 && step != nil && step.Interval != nil && step.Interval.High-1 <= levelWithin
 }
 
-func efficiencyText(e *Estimate) string {
-	return e.text(func(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) })
-}
+func wholePercent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
 
 // efficiencyCell returns the efficiency of a point, in brackets unless it is the server's own.
 func (r *Result) efficiencyCell(c *Curve, i int) string {
 	text, base := c.Points[i].Efficiency.text(human.Percent), max(0, i-1)
 	if r.scales() {
-		text, base = efficiencyText(c.Points[i].Efficiency), 0
+		text, base = c.Points[i].Efficiency.text(wholePercent), 0
 	}
 	if text != "" && (c.Points[i].doubt != "" || c.Points[base].doubt != "") {
 		return "(" + text + ")"
@@ -67,19 +110,30 @@ func (r *Result) efficiencyCell(c *Curve, i int) string {
 	return text
 }
 
-// withIdeal adds the ideal line of each curve whose first point had its cores to itself.
+// withIdeal adds the ideal line and the keys' ceiling of each curve that has them.
 func (r *Result) withIdeal(chart plot.Curves) plot.Curves {
 	xs := r.Varied[0].numbers()
 	chart.X.Log, chart.Y.Log = false, false // or the line would bend
 	for i, c := range r.Curves {
 		line := &chart.Lines[i]
 		line.Family, line.Kind = c.Name, "measured"
-		if first := line.Points[0].Y; !math.IsNaN(first) && c.Points[0].doubt != assess.ByShared {
-			ideal := plot.Line{Name: c.Name + ", ideal", Family: c.Name, Kind: "ideal", Shape: plot.Bare}
-			for _, x := range xs {
-				ideal.Add(x, first*x/xs[0])
+		if !c.hasIdeal() {
+			continue
+		}
+		ideal := plot.Line{Name: c.Name + ", ideal", Family: c.Name, Kind: "ideal", Shape: plot.Bare}
+		ceiling := plot.Line{Name: c.Name + ", keys' ceiling", Family: c.Name, Kind: "keys' ceiling", Shape: plot.Bare}
+		for k, p := range c.Points {
+			y := c.Points[0].primary.Value * xs[k] / xs[0]
+			ideal.Add(xs[k], y)
+			if p.Ceiling != nil {
+				ceiling.Add(xs[k], *p.Ceiling)
+			} else if p.usable > 0 { // a single node, where the two lines meet
+				ceiling.Add(xs[k], y)
 			}
-			chart.Lines = append(chart.Lines, ideal)
+		}
+		chart.Lines = append(chart.Lines, ideal)
+		if slices.ContainsFunc(c.Points[1:], func(p Point) bool { return p.Ceiling != nil }) {
+			chart.Lines = append(chart.Lines, ceiling)
 		}
 	}
 	return chart
