@@ -59,6 +59,8 @@ type Config struct {
 	// Cores is the value of --cores, or 0. CoresShared says why the servers did not have them to themselves.
 	Cores       int    `json:"cores,omitempty" csv:"-"`
 	CoresShared string `json:"cores_shared,omitempty" csv:"-"`
+	// TotalMemoryBytes is the value of --total-memory, or 0.
+	TotalMemoryBytes int64 `json:"total_memory_bytes,omitempty" csv:"-"`
 }
 
 // FillName is the name of the operation that writes keys after misses.

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -9,6 +11,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/size"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
 	"slotbench/targets/products"
@@ -36,6 +39,9 @@ func registerTarget(f *pflag.FlagSet, o *system.Options) {
 func registerServers(f *pflag.FlagSet, o *system.Options) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.IntVar(&o.Replicas, "replicas", 0, "number of replicas of each local node")
+		f.Var((*bytesValue)(&o.TotalMemoryBytes), "total-memory",
+			"maxmemory of each local system in all, divided among its nodes and replicas: a `size` such as 4GB or 4GiB. "+
+				"A cache also needs an eviction policy from --server-arg")
 		f.StringVar(&o.Binary, "binary", "", "`path` of the server for local:… (default: from PATH)")
 		f.BoolVar(&o.Emulated, "emulated", false, "with "+system.Those(system.Emulates, "and")+": one node that emulates a cluster")
 		registerAdminOffset(f, &o.AdminOffset)
@@ -65,6 +71,23 @@ func registerServerArgs(f *pflag.FlagSet, args *[]string) {
 func registerAdminOffset(f *pflag.FlagSet, offset *int) {
 	f.IntVar(offset, "admin-port-offset", 0, "for existing Dragonfly clusters whose slots migrate only through admin ports: admin port minus port of a node, such as 10000")
 }
+
+// bytesValue is the value of a flag for an amount of bytes above 0.
+type bytesValue int64
+
+func (v *bytesValue) Set(text string) error {
+	bytes, err := size.Whole(text)
+	if err != nil || bytes == 0 {
+		return errors.New("want a size above 0, such as 500MB, 4GB or 4GiB")
+	}
+	*v = bytesValue(bytes)
+	return nil
+}
+
+func (v *bytesValue) String() string { return strconv.FormatInt(int64(*v), 10) }
+
+// Type returns the name of the type that --help shows.
+func (v *bytesValue) Type() string { return "size" }
 
 // systemValue is the value of --target. An address without a scheme gets the
 // scheme redis://.

@@ -205,6 +205,8 @@ func checkVaried(f *pflag.FlagSet, setting sweep.Setting, systems []namedSystem)
 		return errors.New("name the systems as arguments, as in loadgen sweep local:redis local:valkey")
 	case setting.Name == "cpus":
 		return errors.New("write cores=1,2,4, which gives each system that many CPUs")
+	case setting.Name == "memory":
+		return errors.New("write total-memory=1GB,2GB, which gives each system that much maxmemory in all")
 	case flag == nil:
 		unknown := change(new(run.Options), []string{"--" + setting.Name}) // it suggests a flag
 		return fmt.Errorf("%w; an option of the servers is written server.%s", unknown, setting.Name)

@@ -46,10 +46,11 @@ func records(runs []Run) []*results.Record {
 func RunWarnings(sides []Side) []string { return RunNotices(sides).Texts() }
 
 // RunNotices returns what the runs of an experiment have noticed, the gravest first:
-// failed requests, causes of slow requests, warnings, the other verdicts with a reason,
+// unequal memory, failed requests, causes of slow requests, warnings, the other verdicts with a reason,
 // stalls in dropped runs, and changes of the target between the runs of a side. Each
 // appears once, and its text names its sides.
 func RunNotices(sides []Side) (notices results.Notices) {
+	notices = assess.UnequalMemory(memoryLimits(sides))
 	for _, shared := range sharedNotices(sides) {
 		n := shared.Notice
 		n.Text = shared.sentence(sides)
@@ -64,6 +65,16 @@ func RunNotices(sides []Side) (notices results.Notices) {
 		}
 	}
 	return notices
+}
+
+func memoryLimits(sides []Side) (limits []assess.MemoryLimit) {
+	for _, side := range sides {
+		if len(side.Runs) > 0 {
+			rec := side.Runs[0].Record
+			limits = append(limits, assess.MemoryLimitOf(&rec.Config, &rec.Target, rec.NodesAtStart()))
+		}
+	}
+	return limits
 }
 
 // sharedNotice is a verdict or a warning that several runs may have.

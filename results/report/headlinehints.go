@@ -88,7 +88,7 @@ func movedSmallSlots(rec *results.Record) bool {
 // systemFlags holds the flags that say which system loadgen migrate shall start or reach, and
 // whether each takes a value.
 var systemFlags = map[string]bool{
-	"--binary": true, "--nodes": true, "--replicas": true, "--cores": true, "--control": true, "--server-arg": true,
+	"--binary": true, "--nodes": true, "--replicas": true, "--cores": true, "--total-memory": true, "--control": true, "--server-arg": true,
 	"--strategy": true, "--admin-port-offset": true, "--user": true, "--password-file": true, "--map": true,
 	"--tls-ca": true, "--tls-cert": true, "--tls-key": true, "--tls-server-name": true, "--tls-skip-verify": false,
 }

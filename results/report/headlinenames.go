@@ -34,7 +34,7 @@ func (h head) String() string {
 // The flags that a head leaves out.
 var (
 	// shownFlags have their values in the record, or in a row of the table.
-	shownFlags = []string{"target", "nodes", "replicas", "cores", "server-arg", "user", "password-file"}
+	shownFlags = []string{"target", "nodes", "replicas", "cores", "total-memory", "server-arg", "user", "password-file"}
 	// reserveFlags appear only if two heads would be the same.
 	reserveFlags = []string{"binary", "strategy"}
 	// outputFlags change no result.
@@ -49,6 +49,9 @@ func headOf(rec *results.Record, flags []string) head {
 	}
 	if n := rec.Target.Replicas; n > 0 {
 		h.facts = append(h.facts, human.Counted(n, "replica"))
+	}
+	if limit := tables.MemoryLimit(rec); limit != "" {
+		h.facts = append(h.facts, limit)
 	}
 	if address, isURL := strings.CutPrefix(rec.Config.Target, "redis://"); (isURL || strings.Contains(address, "://")) && rec.Target.Product != "" {
 		h.facts = append(h.facts, address)

@@ -45,6 +45,14 @@ func Shape(rec *results.Record) string {
 	return nodes
 }
 
+// MemoryLimit returns the maxmemory of all servers of a local system together, or "" if they have none.
+func MemoryLimit(rec *results.Record) string {
+	if limit := assess.MemoryLimitOf(&rec.Config, &rec.Target, rec.NodesAtStart()); limit.Bytes > 0 {
+		return human.Bytes(limit.Bytes) + " in all"
+	}
+	return ""
+}
+
 // Placement says who used those CPUs.
 func Placement(rec *results.Record) string {
 	c := &rec.Config

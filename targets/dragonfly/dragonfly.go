@@ -106,8 +106,8 @@ func (o Options) spec(port int, memoryBytes uint64) launch.Spec {
 	return launch.Spec{Path: binary, Args: append(args, o.Args...), CPUs: o.CPUs, Yield: o.Yield}
 }
 
-// threadBytes is the maxmemory that Dragonfly needs for each thread, or it does not start.
-const threadBytes = 256 << 20
+// ThreadBytes is the maxmemory that Dragonfly needs for each thread, or it does not start.
+const ThreadBytes = 256 << 20
 
 // binaryUnits spells out what Dragonfly means by a unit.
 var binaryUnits = strings.NewReplacer("mb", "mib", "gb", "gib")
@@ -121,7 +121,7 @@ func (o Options) threads(memoryBytes uint64) int {
 			memoryBytes = uint64(limit)
 		}
 	}
-	return max(1, min(len(o.CPUs)/o.Nodes, int(memoryBytes/threadBytes)))
+	return max(1, min(len(o.CPUs)/o.Nodes, int(memoryBytes/ThreadBytes)))
 }
 
 // Over returns a target for attached Dragonfly nodes. Closing the target closes

@@ -57,6 +57,8 @@ type Product struct {
 	// Threaded means that one node is meant to use a whole machine.
 	Threads  func(n int) []string
 	Threaded bool
+	// ThreadBytes is the maxmemory that each of those threads needs, or the server does not start.
+	ThreadBytes int64
 
 	// Over, if not nil, returns the target for a running cluster whose INFO names
 	// the product Name. Clusters of all other products are treated like Redis.
@@ -70,7 +72,7 @@ var All = []Product{
 	{Target: Redis, Launch: likeRedis("redis"), Replicas: true, Gossips: true, Program: "redis-server", Threads: ioThreads},
 	{Target: Valkey, Launch: likeRedis("valkey"), Replicas: true, Gossips: true, Program: "valkey-server", Threads: ioThreads},
 	{Target: Dragonfly, Launch: launchDragonfly, Emulates: true, OwnArgs: true, Program: "dragonfly", Name: "dragonfly", Over: dragonfly.Over,
-		Threads: proactorThreads, Threaded: true},
+		Threads: proactorThreads, Threaded: true, ThreadBytes: dragonfly.ThreadBytes},
 }
 
 // Find returns the product that a target launches. If there is none, as for a

@@ -112,9 +112,10 @@ type Config struct {
 	ServerArgs []string // the user's options for the servers that the run launches
 	ClientCPUs string
 	// These are as in results.Config.
-	SystemFlags []string
-	Cores       int
-	CoresShared string
+	SystemFlags      []string
+	Cores            int
+	CoresShared      string
+	TotalMemoryBytes int64
 }
 
 // DefaultConfig returns the default settings for a load generator with the

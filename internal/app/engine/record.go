@@ -88,6 +88,7 @@ func (e *engine) recordedConfig() results.Config {
 	c.SystemFlags = e.SystemFlags
 	c.Cores = e.Cores
 	c.CoresShared = e.CoresShared
+	c.TotalMemoryBytes = e.TotalMemoryBytes
 	if !e.SelfTimed {
 		c.ValueBytes = e.workload.ValueBytes()
 	}

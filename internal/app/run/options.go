@@ -125,6 +125,7 @@ func (o Options) WithTarget(target string) Options {
 		s.Credentials = s.Credentials.Beside(s.Target)
 		s.Nodes = 0
 		s.Cores = 0
+		s.TotalMemoryBytes = 0
 		s.ServerCPUs = ""
 		s.ServerArgs = nil
 	} else {
@@ -165,6 +166,7 @@ func (o Options) Beside(target string) Options {
 	case s.Attached() && !other.Attached():
 		s.Nodes = 0
 		s.Cores = 0
+		s.TotalMemoryBytes = 0
 		s.ServerCPUs = ""
 		s.ServerArgs = nil
 		if other.Product().Replicas {

@@ -26,9 +26,6 @@ var (
 	shapeDiffers    = notice.Define("recorded_shape_differs", notice.Note)
 )
 
-// maxRecordedNodes is the most local nodes that start without --nodes.
-const maxRecordedNodes = 32
-
 // openLikeRecorded opens the target, and adds its differences from a recorded server to the plan.
 func (s *Setup) openLikeRecorded(ctx context.Context, session bool) (targets.Cluster, error) {
 	adopted, err := s.adoptedSettings(ctx, session)
@@ -60,18 +57,6 @@ func (s *Setup) openLikeRecorded(ctx context.Context, session bool) (targets.Clu
 // asking sends commands to the first node of a target.
 func asking(ctx context.Context, cluster targets.Cluster) tuning.Ask {
 	return func(args ...string) (string, error) { return cluster.Command(ctx, 0, args...) }
-}
-
-// recordedSettings returns the settings of the recorded server that the user has not replaced.
-func (s *Setup) recordedSettings() map[string]string {
-	if s.Spec.Run.Recorded == nil {
-		return nil
-	}
-	settings := maps.Clone(s.Spec.Run.Recorded.Settings)
-	for _, arg := range s.System.ServerArgs {
-		delete(settings, tuning.Canonical(system.OptionName(arg)))
-	}
-	return settings
 }
 
 // adoptedSettings returns the options that give local servers the recorded settings. Unlike CONFIG

@@ -79,6 +79,7 @@ func (r *Runner) Resolve(o Options) (*Setup, error) {
 	p.ServerCPUs = s.System.ServerCPUs
 	p.ClientCPUs = s.Client.CPUs
 	p.Cores = s.System.Cores
+	p.TotalMemoryBytes = s.System.TotalMemoryBytes
 	p.CoresShared = s.whyCoresShared()
 	p.SystemFlags = HidePasswords(s.SystemFlags, "", "")
 	p.Name = s.Spec.Name

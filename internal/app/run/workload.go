@@ -11,7 +11,6 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/compat"
-	"slotbench/internal/app/engine"
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
@@ -98,34 +97,6 @@ func (s *Setup) loadSpec() (err error) {
 		Operations: []workloads.Mix{{Command: "GET"}},
 	}
 	return s.openRecording()
-}
-
-// suggestSystem applies what the workload says about servers that the run launches.
-// The user's own settings come last, so they win.
-func (s *Setup) suggestSystem() error {
-	system, suggested := &s.System, s.Spec.Run
-	settings := slices.DeleteFunc(slices.Clone(suggested.Server), func(setting string) bool {
-		return setting == `save ""` // launched servers never save
-	})
-	switch {
-	case system.Attached():
-		if len(settings) > 0 {
-			s.runner.Progress.Notify(settingsIgnored.Newf("the workload's server settings apply only to local servers: %s", strings.Join(settings, ", ")))
-		}
-		return nil
-	case len(settings) > 0 && system.Product().OwnArgs:
-		return app.Usagef("workload %s has settings of Redis, which %s does not take: %s", s.Spec.Name, system.Target, strings.Join(settings, ", "))
-	}
-	system.ServerArgs = slices.Concat(settings, system.ServerArgs)
-	needsCluster := system.Replicas > 0 || lists.ValueOr(s.Migrate, 0) > 0 || s.eventsNeedCluster()
-	if suggested.Recorded != nil {
-		suggested.Nodes = min(suggested.Nodes, maxRecordedNodes)
-		system.Standalone = !needsCluster
-	}
-	if (!system.Emulated || suggested.Nodes == 1) && (!needsCluster || suggested.Nodes > engine.DefaultNodes) {
-		system.Nodes = cmp.Or(system.Nodes, suggested.Nodes)
-	}
-	return nil
 }
 
 func isYAML(name string) bool {

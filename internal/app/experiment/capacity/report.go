@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/tables"
 )
 
@@ -51,13 +52,17 @@ func (r *Report) Partial() string { return r.Systems[len(r.Systems)-1].Partial }
 
 // Notices returns the notices of all systems.
 func (r *Report) Notices() notice.List {
-	return notice.Merge(lists.Map(r.Systems, func(s Record) notice.List {
+	limits := lists.Map(r.Systems, func(s Record) assess.MemoryLimit {
+		return assess.MemoryLimitOf(&s.Config, &s.Target, s.Primaries)
+	})
+	ofEach := lists.Map(r.Systems, func(s Record) notice.List {
 		own := s.ownNotices()
 		if r.several {
 			own = tables.Of(s.name(), own)
 		}
 		return tables.Renewed(own, s.Notices)
-	})...)
+	})
+	return notice.Merge(append(ofEach, assess.UnequalMemory(limits))...)
 }
 
 // Tables names the tables of the report besides its summary.

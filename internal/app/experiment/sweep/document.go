@@ -251,7 +251,11 @@ func (r *Result) section(c *Curve) human.Section {
 		s.Title += " (" + report.ProductText(products[0]) + ")"
 	}
 	if last := c.Points[len(c.Points)-1]; r.Varied[0].Name == cores && last.sample != nil {
-		s.Notes = human.Say(fmt.Sprintf("at cores %s: %s", last.Value, tables.Shape(last.sample)))
+		shape := tables.Shape(last.sample)
+		if limit := tables.MemoryLimit(last.sample); limit != "" {
+			shape += ", " + limit
+		}
+		s.Notes = human.Say(fmt.Sprintf("at cores %s: %s", last.Value, shape))
 	}
 	return s
 }

@@ -74,6 +74,7 @@ func sameBatch(a, b *results.Record, near bool) bool {
 
 func sameServers(a, b *results.Record) bool {
 	return a.Target.Version == b.Target.Version && slices.Equal(a.Config.ServerArgs, b.Config.ServerArgs) &&
+		a.Config.TotalMemoryBytes == b.Config.TotalMemoryBytes &&
 		a.Target.Settings[product.ThreadsSetting] == b.Target.Settings[product.ThreadsSetting]
 }
 

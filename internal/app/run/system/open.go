@@ -63,7 +63,7 @@ func (o *Options) launch(ctx context.Context) (targets.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	args, err := o.args()
+	args, err := o.commandLine(append(o.memoryArgs(), o.ServerArgs...))
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,9 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/tuning"
 	"slotbench/targets/products"
 )
 
@@ -24,8 +26,11 @@ var reservedServerOptions = []string{
 // args returns the user's options in the form of a server's command line.
 // Redis, Valkey and the reference server expect --name value, and Dragonfly
 // expects --name=value.
-func (o *Options) args() (args []string, err error) {
-	for _, text := range o.ServerArgs {
+func (o *Options) args() ([]string, error) { return o.commandLine(o.ServerArgs) }
+
+// commandLine is args for any options.
+func (o *Options) commandLine(options []string) (args []string, err error) {
+	for _, text := range options {
 		parts, ok := resp.SplitWords([]byte(strings.TrimLeft(strings.TrimSpace(text), "-")), nil)
 		if !ok || len(parts) == 0 || len(parts[0]) == 0 {
 			return nil, app.Usagef("--server-arg: want an option and its value, such as 'io-threads 4'; " +
@@ -68,6 +73,13 @@ func (o *Options) ShareServerArgs(targets []string) {
 			o.ForeignArgs = append(o.ForeignArgs, arg)
 		}
 	}
+}
+
+// Decides reports whether a flag other than --server-arg sets a server's option.
+func (o *Options) Decides(option string) bool {
+	name := strings.ToLower(OptionName(option))
+	ofThreads := strings.HasPrefix(name, tuning.IOThreads) || name == product.ThreadsSetting
+	return (o.Cores > 0 && ofThreads) || (o.TotalMemoryBytes > 0 && isMaxMemory(option))
 }
 
 // CheckNodeTimeout returns an error for a --node-timeout beyond its limits.

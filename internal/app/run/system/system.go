@@ -33,6 +33,8 @@ type Options struct {
 	Standalone bool   // a single reference node is no cluster, as a single Redis is none
 	FirstPort  int    // port of the first server, from which the next ones count up; 0: free ports
 	Control    string // how reference nodes agree on the owners of slots
+	// TotalMemoryBytes is the maxmemory of all servers together, from which that of each follows.
+	TotalMemoryBytes int64 `json:",omitempty"`
 	// Yield gives the load generator priority if it needs the same CPU as a
 	// launched server, because requests that are sent late falsify the
 	// measurement. It is not set if the load generator spins, because then
@@ -147,6 +149,9 @@ func (o *Options) Check() error {
 		return app.Usage(err)
 	}
 	if _, err := o.args(); err != nil {
+		return err
+	}
+	if err := o.checkMemory(); err != nil {
 		return err
 	}
 	_, err := ParseCPUs("--server-cpus", o.ServerCPUs)
