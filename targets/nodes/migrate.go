@@ -67,7 +67,7 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 	if err != nil || evicted != nil {
 		return moved, errors.Join(err, evicted)
 	}
-	if err := checkEmptied(ctx, m.nodes, moved, n.countEverywhere); err != nil {
+	if _, err := checkEmptied(ctx, m.nodes, moved, n.countEverywhere); err != nil {
 		return moved, err
 	}
 	return moved, settle(ctx, settleLimit, func(ctx context.Context) error { return checkAgreed(ctx, m.nodes, moved) })
@@ -269,37 +269,6 @@ func (n *Nodes) checkMoves(ctx context.Context, moves []targets.Move) ([]node, e
 		}
 	}
 	return nodes, nil
-}
-
-// checkEmptied returns an error if an old owner has keys in the moved slots. It
-// skips a node that became a replica after its last slot had moved, because
-// such a node copies the keys of the new owner.
-func checkEmptied(ctx context.Context, nodes []node, moved []targets.Moved,
-	count func(ctx context.Context, node int, slots []slot.Slot) ([]int64, error)) error {
-	bySource := map[int][]slot.Slot{}
-	for _, done := range moved {
-		bySource[done.From] = append(bySource[done.From], done.Slot)
-	}
-	for from, slots := range bySource {
-		view, err := nodes[from].view(ctx)
-		if err != nil {
-			return err
-		}
-		if view.IsReplica() {
-			continue
-		}
-		counts, err := count(ctx, from, slots)
-		if err != nil {
-			return err
-		}
-		for i, count := range counts {
-			if count != 0 {
-				return fmt.Errorf("migrate: slot %d has moved, but %s still holds %d of its keys",
-					slots[i], nodes[from].Addr(), count)
-			}
-		}
-	}
-	return nil
 }
 
 // settle calls ask until it returns no error, or until the duration limit has

@@ -112,9 +112,9 @@ func (n *Nodes) MigrateRanges(ctx context.Context, moves []targets.Move, how tar
 	if err := errors.Join(errs...); err != nil {
 		return moved, err
 	}
-	return moved, settle(ctx, settleLimit, func(ctx context.Context) error {
+	return moved, settleWhileFalling(ctx, settleLimit, func(ctx context.Context) (int64, error) {
 		if err := checkAgreed(ctx, nodes, moved); err != nil {
-			return err
+			return 0, err
 		}
 		return checkEmptied(ctx, nodes, moved, by.CountKeys)
 	})
