@@ -22,7 +22,9 @@ const Host = "127.0.0.1"
 
 // The limits of a launched cluster.
 const (
-	MaxServers = 64               // primaries and replicas together
+	// MaxServers counts primaries and replicas together. On a host of 192 CPUs, it allows a node for
+	// each CPU, or a node and its replica for each CPU of one half.
+	MaxServers = 256
 	StartLimit = 30 * time.Second // how long a launched server may take to send its first reply
 )
 
