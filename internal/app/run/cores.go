@@ -15,6 +15,7 @@ import (
 var (
 	coresUneven   = notice.Define("cores_uneven", notice.Warning)
 	coresSiblings = notice.Define("cores_siblings", notice.Warning)
+	coresUnpinned = notice.Define("cores_unpinned", notice.Warning)
 	sessionShared = notice.Define("cores_not_own", notice.Warning)
 )
 
@@ -33,7 +34,7 @@ func (s *Setup) setCores() error {
 	}
 	servers, err := system.ParseCPUs("--server-cpus", s.System.ServerCPUs)
 	s.division = m.Divide(host.Division{Servers: servers, Load: s.clientCPUs}, n, most)
-	if m.Assumed || err != nil {
+	if m.Assumed || s.division.Unpinned || err != nil {
 		return err
 	}
 	s.System.ServerCPUs = cmp.Or(s.System.ServerCPUs, host.CPURanges(s.division.Servers))
@@ -85,7 +86,10 @@ func (s *Setup) coresNotices() (notices notice.List) {
 	if len(d.Servers) > n {
 		notices.Addf(coresUneven, "--server-cpus gives the servers %d CPUs, not the %d of --cores", len(d.Servers), n)
 	}
-	if s.Plan.CoresShared == "" && m.CoresOf(slices.Concat(d.Servers, d.Load)) < m.CoresOf(d.Servers)+m.CoresOf(d.Load) {
+	if s.Plan.CoresShared == "" && d.Unpinned {
+		notices.Addf(coresUnpinned, "under %s, other containers share the %d CPUs, so --cores sets nodes and threads but pins nothing; "+
+			"to pin, start loadgen on as many CPUs as the quota, with taskset or a cpuset", usableText(m), len(host.CPUsOf(m.Cores)))
+	} else if s.Plan.CoresShared == "" && m.CoresOf(slices.Concat(d.Servers, d.Load)) < m.CoresOf(d.Servers)+m.CoresOf(d.Load) {
 		notices.Addf(coresSiblings, "some CPUs of the servers and of loadgen are SMT siblings, which slow each other down")
 	}
 	return notices
@@ -102,10 +106,10 @@ func (s *Setup) coresText() string {
 		return ""
 	}
 	on := func(cpus []int) string {
-		switch len(cpus) {
-		case 0:
+		switch {
+		case len(cpus) == 0 || s.division.Unpinned:
 			return " on any CPU"
-		case 1:
+		case len(cpus) == 1:
 			return fmt.Sprint(" on CPU ", cpus[0])
 		}
 		return " on CPUs " + host.CPURanges(cpus)

@@ -58,7 +58,11 @@ func checkEqualCores(t *testing.T, m host.Machine, n int) {
 	servers, _ := host.ParseCPUs(first.ServerCPUs)
 	load, _ := host.ParseCPUs(first.ClientCPUs)
 	both := slices.Compact(slices.Sorted(slices.Values(slices.Concat(servers, load))))
-	if len(servers) != n || len(load) == 0 || len(both) != n+len(load) || slices.ContainsFunc(both, func(cpu int) bool { return !slices.Contains(all, cpu) }) {
+	if m.CPUQuota > 0 && m.CPUQuota <= float64(len(all)-1) { // other containers have the same CPUs
+		if notices := resolveOn(t, m, system.Options{Cores: n}).coresNotices(); len(both) > 0 || !notices.Has(coresUnpinned) {
+			t.Errorf("pinned to %v under a quota, with the notices %v", both, notices)
+		}
+	} else if len(servers) != n || len(load) == 0 || len(both) != n+len(load) || slices.ContainsFunc(both, func(cpu int) bool { return !slices.Contains(all, cpu) }) {
 		t.Errorf("servers on %v, loadgen on %v", servers, load)
 	}
 	if m.CPUQuota > 0 && float64(n+first.Threads) > m.CPUQuota {

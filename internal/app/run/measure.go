@@ -64,7 +64,7 @@ func (s *Setup) dryRun(ctx context.Context, session bool, state func(context.Con
 	dry.connect(cluster)
 	if statement, err = state(ctx, dry.Plan); err == nil {
 		statement.Cores = s.coresText()
-		statement.Warnings.Add(dry.Plan.Notices.Of(coresUneven, coresSiblings, settingsIgnored)...)
+		statement.Warnings.Add(dry.Plan.Notices.Of(coresUneven, coresSiblings, coresUnpinned, settingsIgnored)...)
 		statement.Differences = dry.Plan.Notices.Of(settingsAdopted, settingsDiffer, settingsUnknown, shapeDiffers, commandsLacking)
 	}
 	return statement, errors.Join(err, cluster.Close(context.WithoutCancel(ctx)))
