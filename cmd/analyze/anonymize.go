@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/human"
 )
 
 const anonymizeExamples = `  # keys that you can share; without --secret the mapping cannot be reproduced
@@ -116,7 +117,7 @@ func (p *program) anonymize(ctx context.Context, o *anonymizeOptions, inputs []s
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	d := anonymize.NewWriter(o.secret, o.output, isTerminal(p.stdout))
+	d := anonymize.NewWriter(o.secret, o.output, human.IsTerminal(p.stdout))
 	out := report.NewStream(p.stdout, report.StreamOptions{Begin: d.Begin, NewFormatter: d.NewFormatter, Failed: cancel})
 	s, err := p.readWith(ctx, &o.reading, inputs, func() func(*keyset.Key) {
 		add := out.Visit()

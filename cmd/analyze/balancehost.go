@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 )
 
 // balanceHost gives a balancer the flags and the streams of the program.
@@ -66,8 +67,10 @@ func (h *balanceHost) Record(ctx context.Context) (*keyset.Summary, error) {
 	return h.program.read(ctx, &reading, inputs, keyset.Options{SplitOps: true, CountFor: h.round.counting(inputs)})
 }
 
-// Searching implements balance.Host.
-func (h *balanceHost) Searching() (stop func()) { return watchSearch(h.program.stderr).stop }
+// Watch implements balance.Host.
+func (h *balanceHost) Watch(poll func() live.Status) (end func()) {
+	return h.program.progress.Watch(poll)
+}
 
 // Print implements balance.Host.
 func (h *balanceHost) Print(r *balance.Report) error { return h.program.print(h.flags.output, r) }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -23,6 +24,7 @@ import (
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 )
 
 const cacheExamples = `  # how much memory does this cache need? An RDB file has the sizes of its keys
@@ -91,7 +93,7 @@ func newCache(p *program) *cobra.Command {
 // cache reads the traffic and the dumps, and prints the curve.
 func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) error {
 	p.filter = o.report.Filter
-	live := o.reading.monitor > 0
+	running := o.reading.monitor > 0
 	if o.reading.topology == "" && !o.nodesSet {
 		o.reading.topology = topologyOf(args[:1])
 	}
@@ -99,7 +101,7 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 	if err != nil {
 		return err
 	}
-	files, err := p.takeInventory(ctx, args, inventory.Options{Traffic: !live, Literal: o.reading.format().Literal(), Complete: p.areRecorded(args)})
+	files, err := p.takeInventory(ctx, args, inventory.Options{Traffic: !running, Literal: o.reading.format().Literal(), Complete: p.areRecorded(args)})
 	if err != nil {
 		return err
 	}
@@ -117,7 +119,7 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 	logs, dumps := splitTraffic(ctx, paths)
 	recorder := hitcurve.NewRecorder(owners, hitcurve.Limits{})
 	var flaws error
-	if live {
+	if running {
 		flaws = p.watchServers(ctx, o, args[0], recorder)
 	} else {
 		flaws = files.Error(p.readTraffic(ctx, o, logs, interruptibleReader(ctx, p.stdin), recorder))
@@ -156,9 +158,11 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 		return errors.Join(flaws, err)
 	}
 	simulator := hitcurve.NewSimulator(sample)
-	watch := watchSimulations(p.stderr, &simulator.Done)
+	simulated := p.progress.Watch(func() live.Status {
+		return live.Status{Step: "simulating caches", Count: human.Count(simulator.Done.Load()) + " so far"}
+	})
 	r, err := cache.New(ctx, sample, simulator, o.report)
-	watch.stop()
+	simulated()
 	if err != nil {
 		return errors.Join(flaws, fmt.Errorf("%w during the simulations, so there is no curve", errInterrupted))
 	}
@@ -252,11 +256,16 @@ func (o *cacheOptions) cluster(ctx context.Context, all *slot.Topology) (_ *slot
 // readTraffic reads the logs into the recorder, and notes them for the report unless
 // they could not be opened.
 func (p *program) readTraffic(ctx context.Context, o *cacheOptions, logs []string, stdin io.Reader, into *hitcurve.Recorder) error {
-	watch := watchProgress(p.stderr, logs)
+	var read atomic.Int64
+	status := live.Reading("reading", &read, keyset.TotalBytes(logs))
+	if o.reading.monitor > 0 {
+		status = live.Timed("recording the requests", o.reading.monitor)
+	}
+	end := p.progress.Watch(status)
 	set := keyset.CheckLogs(ctx, logs)
 	p.notices.Add(set.Coverage()...)
-	inputs, err := accesses.ReadSelected(ctx, logs, unpack.Options{Stdin: stdin, Progress: &watch.read}, set, o.picking(o.slots.noting(into.Add)))
-	watch.stop()
+	inputs, err := accesses.ReadSelected(ctx, logs, unpack.Options{Stdin: stdin, Progress: &read}, set, o.picking(o.slots.noting(into.Add)))
+	end()
 	o.report.Inputs = inputs
 	o.report.Partial = err != nil
 	for _, in := range inputs {

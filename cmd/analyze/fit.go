@@ -135,9 +135,7 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 	if failure != nil {
 		return errors.Join(err, fmt.Errorf("cannot make a workload with the shape of the keyspace: %w", failure))
 	}
-	if w.Keys() > manyKeys {
-		fmt.Fprintf(p.stderr, "analyze: generating %s to compare them with the keyspace\n", human.Counted(w.Keys(), "key"))
-	}
+	p.progress.SetCommand("generating " + human.Counted(w.Keys(), "key") + " to compare them with the keyspace")
 	var lines []string
 	if p.filter != "" { // a workload gets shared, and a pattern may name what was to stay private
 		lines = append(lines, "only the keys that a filter selected: "+strings.Join(filterFlagsIn(p.filter), " "))
@@ -255,10 +253,6 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 	shape.Doubts = append(shape.Doubts, size.DoubtSizes(cmp.Or(today, s), shape.StringBytes())...)
 	return s, shape, err
 }
-
-// If there are more than manyKeys keys, fit prints a message before it
-// generates them, since that takes a while.
-const manyKeys = 5_000_000
 
 func marshalSpec(spec *workloads.Spec) ([]byte, error) {
 	return yaml.MarshalWithOptions(spec, yaml.UseLiteralStyleIfMultiline(true))

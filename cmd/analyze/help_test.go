@@ -29,7 +29,7 @@ func TestHelpIsTrue(t *testing.T) {
 	defer empty.Close()
 	helptest.Check(t, helptest.Program{
 		Root: func(stdout io.Writer) *cobra.Command {
-			return newRoot(&program{stdin: empty, stdout: stdout, stderr: io.Discard})
+			return newRoot(newProgram(empty, stdout, io.Discard))
 		},
 		Refuses:    isMisuse,
 		Companions: []string{"rediss://HOST:PORT", "--topology rediss://HOST:PORT", "--port 7000", "rediss://HOST:PORT --port 7000", "--plan plan.json", "--dragonfly-threads 4"},

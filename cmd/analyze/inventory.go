@@ -5,14 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 )
 
 // inventories holds those that a command has taken, by their arguments. Each is taken once,
@@ -44,11 +43,7 @@ func (p *program) takeInventory(ctx context.Context, inputs []string, o inventor
 	if v := p.taken[key]; v != nil {
 		return v, nil
 	}
-	watch := newWatcher(p.stderr, func(w *watcher, elapsed time.Duration) string {
-		return fmt.Sprintf("looking through the files: %s in %.0f s", human.Bytes(w.read.Load()), elapsed.Seconds())
-	})
-	defer watch.stop()
-	o.Progress = &watch.read
+	o.Watch = p.progress.Watch
 	o.Command = p.commandLine.WithFiles
 	if pattern := p.patterns[inputsKey(inputs)]; pattern != "" {
 		o.Command = func(_, files []string) string { return p.commandLine.WithPattern(pattern, files) }
@@ -83,7 +78,7 @@ func (p *program) owners(ctx context.Context, o *readingOptions, inputs []string
 func (p *program) inventoryWithNodes(ctx context.Context, o *readingOptions, inputs []string) (*inventory.Inventory, error) {
 	v, err := p.inventoryOf(ctx, o, inputs)
 	if err == nil {
-		defer watchWork(p.stderr, "comparing the slots of the files, %.0f s").stop()
+		defer p.progress.Watch(live.Step("comparing the slots of the files"))()
 		keyset.FindNodes(ctx, v, o.format(), o.threads)
 	}
 	return v, err

@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/human"
 )
 
 const keysExamples = `  # how evenly are the keys spread over slots and nodes, and why not?
@@ -282,7 +283,7 @@ func (o *keysOptions) wantsAllSlots() bool {
 
 // keys reads the inputs and prints the report.
 func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) error {
-	if o.partial && isTerminal(p.stdout) {
+	if o.partial && human.IsTerminal(p.stdout) {
 		return misusef("--partial writes a binary file: redirect the output, as in > node.part")
 	}
 	if o.topology == "" && !o.nodesSet {

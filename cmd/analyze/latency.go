@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 )
 
 const latencyExamples = `  # why is it slow now and then? watch for a minute
@@ -103,13 +104,12 @@ func (o *latencyOptions) validate(args []string) error {
 
 // latency probes the servers, and prints the report.
 func (p *program) latency(ctx context.Context, o *latencyOptions) error {
-	stopProgress := func() {}
 	o.probe.Began = func(nodes int) {
 		p.say(fmt.Sprintf("sending PINGs to %s for %s; Ctrl-C ends it early", human.Counted(nodes, "node"), human.Seconds(o.probe.Duration.Seconds())))
-		stopProgress = watchWork(p.stderr, "measuring, %.0f s").stop
+		p.progress.Watch(live.Timed("measuring", o.probe.Duration))
 	}
 	r, err := latency.Measure(ctx, o.probe)
-	stopProgress()
+	p.progress.End()
 	if err != nil {
 		return fmt.Errorf("%s: %w", keyset.Redacted(o.probe.Cluster.URL), err)
 	}

@@ -26,6 +26,7 @@ import (
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 	"slotbench/internal/text/shell"
 )
 
@@ -42,10 +43,11 @@ func main() {
 
 // program holds the standard streams, which all commands share.
 type program struct {
-	stdin  *os.File
-	stdout io.Writer // data
-	stderr io.Writer // messages
-	whole  bool      // reports are not fitted to the screen
+	stdin    *os.File
+	stdout   io.Writer // data
+	stderr   io.Writer // messages
+	progress *live.Line
+	whole    bool // reports are not fitted to the screen
 
 	commandLine shell.Line        // nil if it cannot be repeated without a secret
 	patterns    map[string]string // the word of it that stands for some inputs, by inputsKey
@@ -60,6 +62,12 @@ type program struct {
 
 	passwordAdvice string      // is said at the end, if hinted
 	hinted         atomic.Bool // a command that names a server was suggested
+}
+
+// newProgram returns a program that shows its progress on stderr.
+func newProgram(stdin *os.File, stdout, stderr io.Writer) *program {
+	progress := live.New(stderr)
+	return &program{stdin: stdin, stdout: progress.Stdout(stdout), stderr: progress.Stderr(), progress: progress}
 }
 
 // usageError is an error in the command line.
@@ -102,8 +110,8 @@ func (f *faults) err() error {
 
 // execute runs the command line, and returns the exit code.
 func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
-	stderr = cli.Stderr(stderr)
-	p := &program{stdin: stdin, stdout: stdout, stderr: stderr, passwordAdvice: passwordAdvice(args)}
+	p := newProgram(stdin, stdout, cli.Stderr(stderr))
+	p.passwordAdvice = passwordAdvice(args)
 	defer func() {
 		if p.passwordAdvice != "" && p.hinted.Load() {
 			p.say(p.passwordAdvice)
@@ -121,8 +129,10 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	p.commandLine = endpoint.RedactedWords(append([]string{root.Name()}, args...))
 	root.SetArgs(args)
 	root.SetOut(stdout)
-	root.SetErr(stderr)
+	root.SetErr(p.stderr)
+	stopProgress := p.progress.Start(ctx)
 	err := root.ExecuteContext(ctx)
+	stopProgress()
 	p.sayNotices()
 	if err == nil {
 		return exitOK
@@ -132,7 +142,7 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 		if !strings.HasPrefix(line, "  ") { // an indented line is a command for the user to copy
 			line = "analyze: " + line
 		}
-		fmt.Fprintln(stderr, shell.AsInstalled(line))
+		fmt.Fprintln(p.stderr, shell.AsInstalled(line))
 	}
 	if isMisuse(err) {
 		return exitUsage
@@ -164,6 +174,14 @@ var shortHelp = cli.Help{
 	},
 }
 
+// doing names the work of each command that can take long, for the live line.
+var doing = map[string]string{
+	"keys": "analyzing", "merge": "merging", "top": "ranking the keys", "latency": "asking the servers",
+	"templates": "finding the patterns", "size": "sizing", "cache": "simulating caches", "diff": "comparing",
+	"balance": "balancing", "plan": "planning", "record": "recording", "fit": "fitting a workload",
+	"dump": "reading", "anonymize": "reading", "schemes": "comparing the schemes", "claims": "checking the claims",
+}
+
 func newRoot(p *program) *cobra.Command {
 	p.taken = inventories{}
 	root := &cobra.Command{
@@ -191,6 +209,7 @@ Without a command, analyze FILE and analyze redis://HOST:PORT mean analyze keys.
 				p.commandLine = nil
 			}
 			p.whole = wantsWhole(cmd.Flags())
+			p.progress.SetCommand(doing[cmd.Name()])
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}

@@ -202,17 +202,17 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 		}
 	}
 	o.plan.Stop = ctx.Done()
-	search := watchSearch(p.stderr)
+	searched := p.progress.Watch(plan.Searching)
 	if o.whatIf != "" {
 		sizes, failure := plan.WhatIf(ctx, &o.plan, summary, o.whatIfNodes[0], o.whatIfNodes[1])
-		search.stop()
+		searched()
 		if failure == nil {
 			failure = cmp.Or(p.print(o.output, sizes), context.Cause(ctx))
 		}
 		return errors.Join(err, failure)
 	}
 	report, failure := plan.New(&o.plan, summary)
-	search.stop()
+	searched()
 	if failure != nil {
 		return errors.Join(err, failure)
 	}

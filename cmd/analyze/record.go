@@ -38,7 +38,7 @@ Exit status: 0 if the recording was saved; 1 if not, or if a failure cut it
 short or left out keys; 2 for an invalid command line.`
 
 func newRecord(p *program) *cobra.Command {
-	o := record.Options{Say: p.say}
+	o := record.Options{Say: p.say, Watch: p.progress.Watch}
 	var connection connectionFlags
 	choices := []string{record.Auto, record.All, record.Touched}
 	cmd := &cobra.Command{

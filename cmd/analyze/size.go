@@ -26,6 +26,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 	"slotbench/results"
 )
 
@@ -288,9 +289,9 @@ func (p *program) size(ctx context.Context, o *sizeOptions, inputs []string) err
 		return errors.Join(err, errors.New("the inputs were not read to their end, so any answer would be too small"))
 	}
 	o.assumed.Arguments = lists.Map(inputs, keyset.Redacted)
-	search := watchWork(p.stderr, "placing the slots, %.0f s")
+	placed := p.progress.Watch(live.Step("placing the slots"))
 	r, failure := size.New(summary, o.assumed, ctx.Done())
-	search.stop()
+	placed()
 	if failure == nil {
 		failure = cmp.Or(p.print(o.output, r), p.savePlan(o.planFile, r), r.Err())
 	}
@@ -324,7 +325,7 @@ func (p *program) readAsToday(ctx context.Context, o *readingOptions, inputs []s
 			return nil, usageError{want}
 		}
 	}
-	quiet := &program{stderr: io.Discard, taken: p.taken} // the second reading says the same
+	quiet := &program{stderr: io.Discard, progress: p.progress, taken: p.taken} // the second reading says the same
 	s, err := quiet.read(ctx, o, inputs, keyset.Options{Allocated: true, VisitPart: func(*partfile.File) error { return want }})
 	switch {
 	case s == nil || s.Partial:

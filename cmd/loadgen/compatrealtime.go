@@ -30,6 +30,7 @@ func (p *realtimeProgress) Show(s engine.State) {
 		return
 	}
 	if began {
+		p.End()
 		p.runs++
 		p.next = p.every
 	}
@@ -37,7 +38,6 @@ func (p *realtimeProgress) Show(s engine.State) {
 		return
 	}
 	p.next = s.Elapsed.Truncate(p.every) + p.every
-	p.End()
 	head := fmt.Sprintf("[RUN #%d %3.0f%% %3.0fs]", p.runs, 100*max(0, s.Share), s.Elapsed.Seconds())
 	fmt.Fprintf(p.w, "%s throughput %.0f (avg: %.0f) ops/sec\n", head, s.OpsPerSec, float64(s.Requests)/s.Elapsed.Seconds())
 	if s.P99US > 0 { // otherwise no interval with a reply has ended

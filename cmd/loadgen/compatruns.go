@@ -26,6 +26,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/assess"
@@ -80,7 +81,10 @@ func (o *compatCommand) prepareOutput(f *pflag.FlagSet) error {
 		return app.Usagef("--client-stats is not supported with agents or with --phase")
 	}
 	replaced := o.printsOnly || o.dryRun || o.format != "" || o.several(f.Changed)
-	o.progress.onlyWarnings = !replaced && !isTerminal(o.stderr)
+	o.progress.onlyWarnings = !replaced && !human.IsTerminal(o.stderr)
+	if o.progress.onlyWarnings || o.progress.quiet { // the root command has not seen this line's flags
+		o.progress.Mute()
+	}
 	o.recordIsOptional = o.out == ""
 	return nil
 }
@@ -120,7 +124,7 @@ func (o *compatCommand) runAll(cmd *cobra.Command) (err error) {
 		o.options.Given = specs[i%len(specs)]
 		if series {
 			o.out = filepath.Join(base, fmt.Sprintf("%02d-%s", i+1, rundir.FileName(strings.TrimPrefix(o.options.Given.Name, o.line.Program+"-"))))
-			o.progress.BeginRun("%s", human.Clean(title))
+			o.progress.BeginRun(live.Series{Count: fmt.Sprintf("test %d of %d", i%len(specs)+1, len(specs)), Name: human.Clean(title)})
 		}
 		if compares && series && o.format == "" {
 			fmt.Fprintf(o.stdout, "\n%s\n", human.Clean(title))
@@ -162,7 +166,7 @@ func (o *compatCommand) appendSummary(record *results.Record, path string) error
 // refuseEarly returns an error if one of a line's runs lacks consent, before the first has
 // written anything. On a terminal, each run asks for itself.
 func (o *compatCommand) refuseEarly(ctx context.Context, specs []*workloads.Spec) error {
-	if !o.options.System.Attached() || (isTerminal(os.Stdin) && isTerminal(o.stderr)) || ctx.Err() != nil {
+	if !o.options.System.Attached() || (human.IsTerminal(os.Stdin) && human.IsTerminal(o.stderr)) || ctx.Err() != nil {
 		return nil
 	}
 	var first *engine.Statement
@@ -201,7 +205,7 @@ func (o *compatCommand) presentRun(index int, record *results.Record, path strin
 			err = original.WriteMemtier(o.stdout, o.records)
 		}
 	}
-	if o.details || (isTerminal(o.stdout) && !series && !original.CSV && !original.Quiet) {
+	if o.details || (human.IsTerminal(o.stdout) && !series && !original.CSV && !original.Quiet) {
 		return errors.Join(err, o.print(record, path))
 	}
 	if verdict := record.Verdict; verdict.Status != results.Valid && (!o.progress.onlyWarnings || assess.Run(record).MissedItsLoad()) { // the other verdicts apply to the original too

@@ -137,7 +137,7 @@ func (o *copyOptions) run(ctx context.Context, args []string, given func(string)
 		return err
 	}
 	o.job.CommandLine = endpoint.RedactedWords(o.commandLine)
-	o.job.Watch = func() func() { return o.watch(ctx) }
+	o.job.Watch = o.watch
 	summary, err := o.job.Run(ctx)
 	if summary == nil {
 		return err

@@ -25,7 +25,6 @@ func (p *program) printDryRun(ctx context.Context, setup *run.Setup) error {
 	if err != nil {
 		return err
 	}
-	p.progress.End()
 	return statement.Document().Terminal(p.stdout, human.StyleOf(p.stdout))
 }
 
@@ -38,6 +37,5 @@ func (p *program) printOutline(cmd *cobra.Command, e experiment.Outliner) error 
 	if err != nil {
 		return err
 	}
-	p.progress.End()
 	return doc.Terminal(p.stdout, human.StyleOf(p.stdout))
 }

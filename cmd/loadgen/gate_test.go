@@ -12,6 +12,7 @@ import (
 
 	"slotbench/docs"
 	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
 	"slotbench/results/compare"
 )
 
@@ -92,7 +93,7 @@ func TestNullDeviceIsNotATerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer null.Close()
-	if isTerminal(null) {
+	if human.IsTerminal(null) {
 		t.Error("the null device counts as a terminal")
 	}
 }

@@ -34,6 +34,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/gate"
+	"slotbench/internal/text/live"
 	"slotbench/server/node"
 	"slotbench/targets/launch"
 	"slotbench/targets/null"
@@ -80,10 +81,11 @@ func (p *program) execute(ctx context.Context, args []string) int {
 	root := newRoot(p)
 	p.commandLine = append(os.Args[:1:1], args...)
 	root.SetArgs(cli.SpellOutValues(root, cli.SpellOutHost(root, args)))
-	root.SetOut(p.stdout)
+	root.SetOut(p.help)
 	root.SetErr(p.stderr)
+	stopProgress := p.progress.Start(ctx)
 	err := root.ExecuteContext(ctx)
-	p.progress.End()
+	stopProgress()
 	if err == nil {
 		return exitOK
 	}
@@ -121,6 +123,7 @@ func unreported(err error) error {
 type program struct {
 	stdout   io.Writer // for data
 	stderr   io.Writer // for messages
+	help     io.Writer // stdout itself, which a pager needs
 	progress *progressPrinter
 	runner   *run.Runner
 	// screenRows is the height of the terminal on which a report's answer must remain
@@ -134,8 +137,11 @@ type program struct {
 
 // newProgram returns a program that prints its progress on stderr.
 func newProgram(stdout, stderr io.Writer) *program {
-	progress := &progressPrinter{w: stderr, terminal: isTerminal(stderr)}
-	return &program{stdout: stdout, stderr: stderr, progress: progress, runner: run.NewRunner(progress)}
+	progress := &progressPrinter{Line: live.New(stderr)}
+	return &program{
+		stdout: progress.Stdout(stdout), stderr: progress.Stderr(), help: stdout,
+		progress: progress, runner: run.NewRunner(progress),
+	}
 }
 
 // errReported is the error returned for a run whose record already explains the
@@ -173,7 +179,7 @@ func (p *program) interruptible(ctx context.Context) (_ context.Context, stop fu
 		if !p.runner.Recording() || until.Err() != nil {
 			leave()
 		}
-		fmt.Fprintln(p.stderr, "\nloadgen: interrupted again: writing the record; the remaining changes will not be undone")
+		fmt.Fprintln(p.stderr, "loadgen: interrupted again: writing the record; the remaining changes will not be undone")
 		giveUp(fmt.Errorf("%w a second time (%s)", errInterrupted, s))
 		time.AfterFunc(giveUpLimit, leave)
 	})

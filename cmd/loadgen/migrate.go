@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results/compare"
 	"slotbench/targets/products"
@@ -73,7 +74,7 @@ a slot did not return.`,
 			if p.dryRun {
 				return p.printOutline(cmd, e)
 			}
-			if isTerminal(os.Stdin) && isTerminal(p.stderr) {
+			if human.IsTerminal(os.Stdin) && human.IsTerminal(p.stderr) {
 				e.Confirm = p.confirm
 			}
 			found, err := experiment.Run(cmd.Context(), p.runner, out, e)

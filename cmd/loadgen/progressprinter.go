@@ -2,49 +2,33 @@ package main
 
 import (
 	"fmt"
-	"io"
-	"math"
 	"sync"
-	"time"
-	"unicode/utf8"
 
 	"github.com/spf13/pflag"
-	"golang.org/x/term"
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 )
 
-// progressPrinter prints the progress of a command on stderr. On a terminal, it
-// prints one line and updates it. Otherwise it prints one line for each phase, and
-// one with the state so far after every logEvery of a phase.
+// progressPrinter is the run.Progress of all commands. It adds messages to the live line,
+// and gives a log the name of each run or phase.
 type progressPrinter struct {
-	mu    sync.Mutex
-	w     io.Writer
+	*live.Line
 	quiet bool
 	// onlyWarnings silences all but Note and serious notices.
 	onlyWarnings bool
-	terminal     bool
-	phase        string
-	heading      string        // names the current run if there are several, otherwise ""
-	logged       time.Duration // how far into its phase the last state was
-	drawn        bool          // the terminal currently shows a progress line
+
+	mu       sync.Mutex
+	inSeries bool
+	step     string // the latest one
 }
 
 // register adds the flag --quiet.
 func (t *progressPrinter) register(f *pflag.FlagSet) {
 	f.BoolVar(&t.quiet, "quiet", false, "print no progress on stderr")
 }
-
-// isTerminal reports whether w is a terminal.
-func isTerminal(w io.Writer) bool {
-	file, ok := w.(interface{ Fd() uintptr })
-	return ok && term.IsTerminal(int(file.Fd()))
-}
-
-// eraseLine makes a terminal clear the current line, and go back to its start.
-const eraseLine = "\r\x1b[K"
 
 // Say prints a message on a line of its own.
 func (t *progressPrinter) Say(format string, args ...any) {
@@ -61,16 +45,13 @@ func (t *progressPrinter) Notify(n notice.Notice) {
 }
 
 func (t *progressPrinter) say(text string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	if !t.quiet {
-		t.erase()
-		fmt.Fprintln(t.w, text)
+		fmt.Fprintln(t.Stderr(), text)
 	}
 }
 
 // Note prints a message in spite of --quiet.
-func (t *progressPrinter) Note(text string) { fmt.Fprintln(t.w, "loadgen:", text) }
+func (t *progressPrinter) Note(text string) { fmt.Fprintln(t.Stderr(), "loadgen:", text) }
 
 // Remark is Note for something that has not gone wrong.
 func (t *progressPrinter) Remark(text string) {
@@ -83,115 +64,54 @@ func (t *progressPrinter) Remark(text string) {
 func (t *progressPrinter) InSeries() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.heading != ""
+	return t.inSeries
 }
 
-// BeginRun begins one of several runs. The formatted text is the run's heading.
-// On a terminal, it prefixes the progress line. Otherwise it is printed once,
-// and the run's phases are not printed.
-func (t *progressPrinter) BeginRun(format string, args ...any) {
-	heading := fmt.Sprintf(format, args...)
-	if !t.terminal {
-		t.Say("%s", heading)
+// BeginRun begins one of several runs. A log gets its heading in place of its phases.
+func (t *progressPrinter) BeginRun(s live.Series) {
+	t.SetSeries(s)
+	if !t.Terminal {
+		t.Say("%s", s)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.heading = heading
+	t.inSeries = true
 }
 
-// Show prints the state of a run.
-func (t *progressPrinter) Show(s engine.State) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !t.terminal {
-		t.log(s)
-	}
-	width, heading := human.WidthOf(t.w), ""
-	if t.heading != "" {
-		if !t.terminal {
-			return
-		}
-		heading = t.heading + ": "
-	}
-	if width > 0 {
-		width = max(1, width-utf8.RuneCountInString(heading))
-	}
-	t.print(s.Phase, heading+progressLine(s, width))
-}
+// Show shows the state of a run.
+func (t *progressPrinter) Show(s engine.State) { t.show(statusOf(s)) }
 
-// logEvery is well below the ten minutes of silence after which some CI services end a job.
-const logEvery = time.Minute
-
-// log prints a state if it is the first in a new period of logEvery. The caller must hold t.mu.
-func (t *progressPrinter) log(s engine.State) {
-	if s.Elapsed/logEvery > t.logged/logEvery && !t.quiet && !t.onlyWarnings {
-		fmt.Fprintln(t.w, time.Now().UTC().Format("15:04:05Z"), progressLine(s, 0))
-	}
-	t.logged = s.Elapsed
-}
-
-// ShowStep prints the current step, and the share of it that is done.
+// ShowStep shows the current step, and the share of it that is done.
 func (t *progressPrinter) ShowStep(step string, share float64) {
+	t.show(live.Status{Step: step, Share: share})
+}
+
+func (t *progressPrinter) show(s live.Status) {
+	t.Line.Show(s)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	line := step
-	if share > 0 {
-		line = fmt.Sprintf("%s, %.0f %%", step, 100*share)
+	if !t.Terminal && !t.inSeries && s.Step != t.step {
+		t.Say("%s", s.Step)
 	}
-	t.print(step, line)
+	t.step = s.Step
 }
 
-// print replaces the terminal's progress line with the given one. Without a
-// terminal, it prints the name of each phase once. The caller must hold t.mu.
-func (t *progressPrinter) print(phase, line string) {
-	switch {
-	case t.quiet || t.onlyWarnings:
-	case t.terminal:
-		fmt.Fprint(t.w, eraseLine+cut(line, human.WidthOf(t.w)))
-		t.drawn = true
-	case phase != t.phase:
-		t.phase = phase
-		fmt.Fprintln(t.w, phase)
+// statusOf describes the state of a run, the most important values first.
+func statusOf(s engine.State) live.Status {
+	status := live.Status{Step: s.Phase, Share: s.Share}
+	add := func(format string, args ...any) {
+		status.Details = append(status.Details, fmt.Sprintf(format, args...))
 	}
-}
-
-// End removes the progress line from the terminal.
-func (t *progressPrinter) End() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.erase()
-}
-
-func (t *progressPrinter) erase() {
-	if t.drawn {
-		fmt.Fprint(t.w, eraseLine)
-		t.drawn = false
+	if s.Trial > 0 {
+		status.Count = fmt.Sprintf("load %d, %3.0f %%", s.Trial, 100*s.Share)
 	}
-}
-
-// cut shortens a line to the width of the terminal, because a line that wraps
-// could not be overwritten. A width of 0 means no limit.
-func cut(line string, width int) string {
-	runes := []rune(line)
-	if width <= 0 || len(runes) < width {
-		return line
-	}
-	return string(runes[:width-1])
-}
-
-// progressLine describes a state in one line that is shorter than width. It
-// begins with the most important values, and leaves out those for which there
-// is no room.
-func progressLine(s engine.State, width int) string {
-	var parts []string
-	add := func(format string, args ...any) { parts = append(parts, fmt.Sprintf(format, args...)) }
-	if s.Share >= 0 {
-		add("%-10s %3.0f %%", s.Phase, 100*s.Share)
-	} else {
-		add("%s", s.Phase)
-	}
-	if left := s.Elapsed.Seconds() * (1 - s.Share) / s.Share; s.Share > 0 && s.Elapsed >= time.Second && left >= 1 && s.P99US == 0 {
-		add("%s left", human.Seconds(math.Round(left)))
+	if m := s.Moving; m.Slots > 0 {
+		status.Count = fmt.Sprintf("slot %s of %s", human.Count(m.Moved+1), human.Count(m.Slots))
+		if m.Pass > 1 {
+			status.Count += fmt.Sprint(", pass ", m.Pass)
+		} else if s.Share < 0 { // the run ends with its events
+			status.Share = float64(m.Moved) / float64(m.Slots)
+		}
 	}
 	if s.Requests > 0 {
 		add("%s", human.Ops(s.OpsPerSec))
@@ -221,12 +141,5 @@ func progressLine(s engine.State, width int) string {
 	if s.Requests > 0 {
 		add("%d requests", s.Requests)
 	}
-	line := parts[0]
-	for _, part := range parts[1:] {
-		if width > 0 && utf8.RuneCountInString(line+"  "+part) >= width {
-			break
-		}
-		line += "  " + part
-	}
-	return line
+	return status
 }

@@ -22,6 +22,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/targets/products"
 )
@@ -73,7 +74,7 @@ func newRehearse(p *program) *cobra.Command {
 			if err = errors.Join(err, p.write(found, o.format)); err != nil {
 				return err
 			}
-			if o.format == output.Table && isTerminal(p.stdout) { // the report shows the gates
+			if o.format == output.Table && human.IsTerminal(p.stdout) { // the report shows the gates
 				return o.enforce(io.Discard, found.Gates)
 			}
 			return o.enforce(p.stderr, found.Gates)

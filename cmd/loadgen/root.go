@@ -33,6 +33,16 @@ const rootExamples = `  loadgen                                  # how fast is a
   loadgen rehearse redis://HOST --to 4     # what will resharding cost?
   loadgen --replicas 1 --event 'at=3s kill node=0'  # how long is a failover?`
 
+// doing names the work of each command that can take long, for the live line.
+var doing = map[string]string{
+	"loadgen": "benchmarking", "run": "benchmarking", "memtier": "benchmarking", "redis-benchmark": "benchmarking",
+	"capacity": "finding the capacity", "replay": "replaying", "versus": "comparing", "sweep": "sweeping",
+	"report": "making the report", "compare": "comparing the runs", "trend": "looking for changes",
+	"rehearse": "rehearsing", "migrate": "benchmarking", "copy": "copying",
+	"up": "starting the servers", "calibrate": "calibrating", "repair": "rolling back",
+	"operate": "operating a cluster", "gossip": "measuring the cluster bus",
+}
+
 // newRoot returns the root command. Without a subcommand, it does the same as
 // run.
 func newRoot(p *program) *cobra.Command {
@@ -57,6 +67,10 @@ midway, and stops the cluster. Several systems get a column each.
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
 			if !cmd.Flags().Changed("format") && !cmd.Flags().Changed("details") {
 				p.screenRows = human.ScreenOf(p.stdout).Height
+			}
+			p.progress.SetCommand(doing[cmd.Name()])
+			if p.progress.quiet {
+				p.progress.Mute()
 			}
 		},
 		RunE: o.runSystems,

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment/trend"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 	"slotbench/internal/text/output"
 	"slotbench/results/compare"
 )
@@ -114,14 +114,10 @@ func (o *trendOptions) parse() (options trend.Options, err error) {
 	return options, err
 }
 
-// read reads the runs, and shows its progress if that takes long.
+// read reads the runs, and shows its progress.
 func (o *trendOptions) read(ctx context.Context, words []string) (trend.Stored, error) {
-	const patience = time.Second
-	started := time.Now()
 	defer o.progress.End()
 	return trend.Read(ctx, words, func(share float64) {
-		if time.Since(started) > patience {
-			o.progress.ShowStep("reading runs", share)
-		}
+		o.progress.Line.Show(live.Status{Step: "reading the runs", Share: share})
 	})
 }

@@ -146,7 +146,7 @@ func (g *generated) sendPhases(ctx context.Context, m *measurement, sink request
 		if i > 0 {
 			start = max(int64(time.Since(begun)), total.End, total.DrainEnd)
 		}
-		g.watch.Enter(fmt.Sprintf("%s (%d of %d)", phase.Name, i+1, len(phases)), phase.Duration(), 0, progress.LiveOf(m.recorder, 0))
+		g.watch.Enter(fmt.Sprintf("%s (%d of %d)", phase.Name, i+1, len(phases)), phase.Duration(), 0, g.liveOf(m, 0))
 		load := g.phaseLoad(0, set, phase, profiles[i], i)
 		tally, err := g.sendPart(ctx, m, load, start, &sinks.Shifted{Next: sink, Start: start})
 		if err != nil {

@@ -25,26 +25,29 @@ type measurement struct {
 	metrics.Measurement
 	observers  observerList
 	recorder   *results.Recorder
-	threadSkew *results.NodeSkew   // see observeThreads
-	sampled    request.Sink        // gets the recorder's sample of the requests; may be nil
-	moments    results.Moments     // when this machine was disturbed; nil: unknown
-	intervals  *intervalFile       // nil: none is written
-	causes     *diagnosis.Watch    // nil: slow requests are not explained
-	library    *libraryUse         // nil: the load was not sent through a client library
-	keys       []int64             // number of keys in each slot at the end; nil: unknown
-	keySource  string              // where the counts in keys came from
-	slices     *interleave.Summary // nil: the load was not sent in interleaved slices
-	hooks      distributed.Hooks   // for the next load
-	ramp       time.Duration       // over which the clients of the next load begin
-	cutShort   error               // set if the traffic could not be read to its end
+	threadSkew *results.NodeSkew      // see observeThreads
+	sampled    request.Sink           // gets the recorder's sample of the requests; may be nil
+	moments    results.Moments        // when this machine was disturbed; nil: unknown
+	intervals  *intervalFile          // nil: none is written
+	causes     *diagnosis.Watch       // nil: slow requests are not explained
+	library    *libraryUse            // nil: the load was not sent through a client library
+	keys       []int64                // number of keys in each slot at the end; nil: unknown
+	keySource  string                 // where the counts in keys came from
+	slices     *interleave.Summary    // nil: the load was not sent in interleaved slices
+	hooks      distributed.Hooks      // for the next load
+	ramp       time.Duration          // over which the clients of the next load begin
+	moving     func() progress.Moving // set by observeEvents
+	cutShort   error                  // set if the traffic could not be read to its end
 }
 
 // measure sends the measured load while the observers watch, and fills the record.
 func (e *engine) measure(ctx context.Context) (err error) {
 	m := &measurement{ramp: e.ConnectRamp}
 	planned := e.shape.duration
+	if e.UntilEvents || e.Participant != nil {
+		planned = 0 // the duration is only a limit, or leaves out the turns of the others
+	}
 	if e.UntilEvents {
-		planned = 0 // the duration is only a limit
 		m.hooks.Over = new(atomic.Bool)
 	}
 	e.note(e.receivers.Reset(ctx))
@@ -54,7 +57,7 @@ func (e *engine) measure(ctx context.Context) (err error) {
 	if err := e.openMeasurement(ctx, m); err != nil {
 		return fmt.Errorf("before the measurement: %w", err)
 	}
-	e.watch.Enter(progress.Measuring, planned, e.Requests, progress.LiveOf(m.recorder, e.shape.rate))
+	e.watch.Enter(progress.Measuring, planned, e.Requests, e.liveOf(m, e.shape.rate))
 	m.observers.start()
 	m.Tally, err = send(ctx, m.observers.sink())
 	parts := m.observers.stop()
@@ -75,6 +78,19 @@ func (e *engine) measure(ctx context.Context) (err error) {
 		return fmt.Errorf("after the measurement: %w", m.AfterErr)
 	}
 	return e.lostAgents()
+}
+
+// liveOf returns the progress of a measurement. ratePerSec is as for progress.LiveOf.
+func (e *engine) liveOf(m *measurement, ratePerSec float64) progress.Live {
+	recorded := progress.LiveOf(m.recorder, ratePerSec)
+	return func() progress.State {
+		s := recorded()
+		s.Moving = m.moving()
+		if e.Participant != nil {
+			s.Share = e.Participant.Share()
+		}
+		return s
+	}
 }
 
 // openMeasurement opens the observers, and reads the nodes' statistics before the load.

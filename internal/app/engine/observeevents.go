@@ -18,6 +18,7 @@ func observeEvents(ctx context.Context, e *engine, m *measurement) (observer, er
 	if err != nil {
 		return observer{}, err
 	}
+	m.moving = runner.Moving
 	var once sync.Once // later phases continue the measurement
 	began := func(origin time.Time, _ time.Duration) {
 		once.Do(func() {

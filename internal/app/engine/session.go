@@ -27,10 +27,11 @@ import (
 // Session is a target that is filled once, and then receives several loads.
 // Only one goroutine may call its methods.
 type Session struct {
-	e    *engine
-	stop func()     // stops reporting the run's state
-	done func()     // stops checking the nodes' processes
-	gone chan error // receives an error if a node's process has ended
+	trials int // number of trials that have begun
+	e      *engine
+	stop   func()     // stops reporting the run's state
+	done   func()     // stops checking the nodes' processes
+	gone   chan error // receives an error if a node's process has ended
 }
 
 // trialDrain is how long a load waits for its last answers. If they take
@@ -139,9 +140,11 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 	e.note(e.receivers.Reset(ctx))
 	defer e.watchQuotas("a trial", "capacity")()
 	load.Nanos = int64(load.warmup + length)
+	s.trials++
+	number := s.trials
 	e.watch.Enter(progress.Trying, load.warmup+length, 0, func() progress.State {
 		l := recorder.Live()
-		return progress.State{Requests: l.Requests, Errors: l.Errors, OpsPerSec: l.OpsPerSec, P50US: l.P50US, P99US: l.P99US}
+		return progress.State{Trial: number, Requests: l.Requests, Errors: l.Errors, OpsPerSec: l.OpsPerSec, P50US: l.P50US, P99US: l.P99US}
 	})
 	tally, err := e.send(ctx, load.Load, sinks.After(int64(load.warmup), recorder))
 	if err != nil {

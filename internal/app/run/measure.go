@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 	"slotbench/results"
 	"slotbench/targets"
 )
@@ -104,6 +105,11 @@ func (s *Setup) openTarget(ctx context.Context, session bool) (targets.Cluster, 
 	if !s.runner.Progress.InSeries() {
 		s.runner.Progress.Say("target: %s", s.System.Redacted())
 	}
+	step := "starting the servers"
+	if s.System.Attached() {
+		step = "connecting"
+	}
+	s.runner.Progress.Watch(live.Step(step))
 	s.System.Yield = s.Yields()
 	cluster, err := s.openLikeRecorded(ctx, session)
 	if err != nil {
@@ -125,21 +131,23 @@ func (s *Setup) Yields() bool {
 // With --metrics, it also serves the progress to Prometheus.
 func (s *Setup) watch() (stop func() error, err error) {
 	progress := s.runner.Progress
-	s.Plan.Hooks.Watch = progress.Show
+	if p := s.Plan.Participant; p == nil || p.IsFirst() { // the one line cannot show all systems
+		s.Plan.Hooks.Watch = progress.Show
+	}
 	s.Plan.Hooks.Tell = func(text string) { progress.Say("%s", text) }
 	s.Plan.Hooks.Warn = progress.Notify
 	if s.Metrics == "" {
 		return func() error { return nil }, nil
 	}
 	labels := map[string]string{"workload": s.Spec.Name, "target": s.System.Redacted(), "driver": s.Client.Driver}
-	live, err := promexport.Serve(s.Metrics, labels)
+	exporter, err := promexport.Serve(s.Metrics, labels)
 	if err != nil {
 		return nil, err
 	}
-	progress.Say("metrics: http://%s/metrics", live.Addr())
+	progress.Say("metrics: http://%s/metrics", exporter.Addr())
 	s.Plan.Hooks.Watch = func(state engine.State) {
 		progress.Show(state)
-		live.Show(state)
+		exporter.Show(state)
 	}
-	return live.Close, nil
+	return exporter.Close, nil
 }

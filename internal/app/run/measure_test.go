@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/testkit"
+	"slotbench/internal/text/live"
 	"slotbench/server/node/nodetest"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes/scripted"
@@ -25,14 +26,15 @@ import (
 // silent is a Progress that shows nothing.
 type silent struct{}
 
-func (silent) Say(string, ...any)       {}
-func (silent) Note(string)              {}
-func (silent) Notify(notice.Notice)     {}
-func (silent) BeginRun(string, ...any)  {}
-func (silent) InSeries() bool           { return false }
-func (silent) Show(engine.State)        {}
-func (silent) ShowStep(string, float64) {}
-func (silent) End()                     {}
+func (silent) Say(string, ...any)              {}
+func (silent) Note(string)                     {}
+func (silent) Notify(notice.Notice)            {}
+func (silent) BeginRun(live.Series)            {}
+func (silent) Watch(func() live.Status) func() { return func() {} }
+func (silent) InSeries() bool                  { return false }
+func (silent) Show(engine.State)               {}
+func (silent) ShowStep(string, float64)        {}
+func (silent) End()                            {}
 
 const (
 	fewKeys     = 20

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"time"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/text/live"
 	"slotbench/targets/admin"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
@@ -144,6 +144,7 @@ func (s *Setup) survey(ctx context.Context) (*replay.Survey, error) {
 	if survey, known := s.runner.surveys.Load(key); known {
 		return survey.(*replay.Survey), nil
 	}
+	defer s.runner.Progress.Watch(live.Step("reading the recorded commands and keys"))()
 	survey, err := replay.NewSurvey(ctx, s.traceOptions)
 	if err == nil {
 		s.runner.surveys.Store(key, survey)
@@ -153,8 +154,6 @@ func (s *Setup) survey(ctx context.Context) (*replay.Survey, error) {
 
 // surveyedUses returns the commands of the logs. The run reports why they cannot be read.
 func (s *Setup) surveyedUses(ctx context.Context) map[keyspec.Use]bool {
-	const quietFor = 2 * time.Second
-	defer time.AfterFunc(quietFor, func() { s.runner.Progress.Say("reading the recorded commands and keys") }).Stop()
 	if survey, _ := s.survey(ctx); survey != nil {
 		return survey.Uses
 	}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
-	"time"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
@@ -64,9 +62,7 @@ func (r *Runner) replayFiles(args []string, line shell.Line) (files replayFiles,
 		case <-ctx.Done():
 		}
 	}()
-	const quietFor = 2 * time.Second
-	defer time.AfterFunc(quietFor, func() { r.Progress.Say("looking through %s", strings.Join(args, " ")) }).Stop()
-	if files.Inventory, err = inventory.Take(ctx, args, inventory.Options{Traffic: true, Command: line.WithFiles}); err != nil {
+	if files.Inventory, err = inventory.Take(ctx, args, inventory.Options{Traffic: true, Command: line.WithFiles, Watch: r.Progress.Watch}); err != nil {
 		return files, err
 	}
 	if files.readable, err = aofload.AsDumps(ctx, files.Inventory, ""); err != nil {

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/app/run/agents"
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/live"
 )
 
 // Progress shows the user what goes on. Its methods may be called from several
@@ -20,15 +21,17 @@ type Progress interface {
 	Notify(notice.Notice)
 	// Note prints a message that the user must see in any case.
 	Note(text string)
-	// BeginRun begins one of a series of runs, with the formatted text as heading.
-	BeginRun(format string, args ...any)
+	// BeginRun begins one of a series of runs.
+	BeginRun(live.Series)
 	// InSeries reports whether BeginRun has been called.
 	InSeries() bool
 	// Show shows the state of a run.
 	Show(engine.State)
 	// ShowStep shows any other step, and the share of it that is done.
 	ShowStep(step string, share float64)
-	// End removes what Show and ShowStep have drawn.
+	// Watch shows a step that counts its own work, until end is called.
+	Watch(func() live.Status) (end func())
+	// End ends the current step.
 	End()
 }
 
@@ -67,7 +70,7 @@ func NewRunner(progress Progress) *Runner {
 }
 
 // Part returns a Runner for one of several systems that are under test at the
-// same time. It has its own list of changes, and shows no progress.
+// same time. It has its own list of changes, and prints no messages but notes.
 func (r *Runner) Part() *Runner {
 	part := NewRunner(quiet{r.Progress})
 	part.Machine = r.Machine
@@ -79,17 +82,14 @@ func (r *Runner) Part() *Runner {
 	return part
 }
 
-// quiet is a Progress that passes on only notes.
-type quiet struct{ loud Progress }
+// quiet is the Progress of a part.
+type quiet struct{ Progress }
 
-func (q quiet) Note(text string)       { q.loud.Note(text) }
-func (quiet) Say(string, ...any)       {}
-func (quiet) Notify(notice.Notice)     {}
-func (quiet) BeginRun(string, ...any)  {}
-func (quiet) InSeries() bool           { return false }
-func (quiet) Show(engine.State)        {}
-func (quiet) ShowStep(string, float64) {}
-func (quiet) End()                     {}
+func (quiet) Say(string, ...any)   {}
+func (quiet) Notify(notice.Notice) {}
+
+// Show leaves out the figures, since they are those of one system among several.
+func (q quiet) Show(s engine.State) { q.Progress.Show(engine.State{Phase: s.Phase, Share: s.Share}) }
 
 // Recording reports whether a run has begun, so that there is a record to wait for.
 func (r *Runner) Recording() bool { return r.recording.Load() }

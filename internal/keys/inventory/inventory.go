@@ -36,6 +36,7 @@ import (
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/base/scratch"
+	"slotbench/internal/text/live"
 )
 
 // The notices of an inventory.
@@ -60,9 +61,9 @@ type Options struct {
 	Command func(args, files []string) string
 	// Stdin is the input "-". If it is nil, Take reads from no pipe. Otherwise the
 	// caller must read those that remain through Inventory.Pipe.
-	Stdin    io.Reader
-	Threads  int           // 0: one per processor
-	Progress *atomic.Int64 // counts the bytes that were read; may be nil
+	Stdin   io.Reader
+	Threads int          // 0: one per processor
+	Watch   live.Watcher // shows the progress
 }
 
 // Inventory is what some arguments stand for.
@@ -74,7 +75,8 @@ type Inventory struct {
 	scratch.Space // holds what is unpacked, and has the names for it
 
 	o       Options
-	shards  backup // one save for each of those among all files
+	read    atomic.Int64 // bytes
+	shards  backup       // one save for each of those among all files
 	args    []string
 	doubts  []string // about inputs that are left out; they become notices when it is known what is read
 	files   []*file
@@ -86,6 +88,7 @@ type Inventory struct {
 // argument as it is. Unless it fails, the caller must call Close.
 func Take(ctx context.Context, args []string, o Options) (*Inventory, error) {
 	v := &Inventory{o: o, args: args, pipes: map[string]io.Reader{}}
+	defer o.Watch.Begin(live.Reading("looking through the files", &v.read, 0))()
 	if err := v.take(ctx, args); err != nil {
 		v.Close()
 		return nil, v.Error(cmp.Or(context.Cause(ctx), err))

@@ -190,6 +190,7 @@ func (s *Summary) readRunning(ctx context.Context, url string, o *Options, worke
 		err = s.readMonitor(ctx, url, o, workers)
 	}
 	if !o.MonitorOnly && err == nil {
+		o.Watch.Begin(o.scanStatus)
 		err = s.readLive(ctx, url, o, workers)
 	}
 	switch {

@@ -21,6 +21,7 @@ import (
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 )
 
 // readMonitor reads the commands that running servers execute during o.Monitor.
@@ -28,6 +29,7 @@ func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, worke
 	if err := o.addMonitored(ctx, url); err != nil {
 		return err
 	}
+	o.Watch.Begin(live.Timed("recording the requests", o.Monitor))
 	from, to := io.Pipe()
 	var watched Watched // set before failure is sent
 	failure := make(chan error, 1)

@@ -127,7 +127,7 @@ func (n *nodeScan) connect(db int) *walk.Walker {
 	own := n.options
 	own.DB = db
 	own.NoTouch = true
-	return walk.New(redisclient.New(own), walk.Options{Progress: n.o.Scans, Nodes: n.nodes, Stays: true})
+	return walk.New(redisclient.New(own), walk.Options{Progress: n.o.scans, Nodes: n.nodes, Stays: true})
 }
 
 // scanDB reads the keys of one database. The server filters by type, and by a single

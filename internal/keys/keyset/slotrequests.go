@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/live"
 )
 
 // Dragonfly counts the requests of each slot. Its counters are totals, which begin at 0 on a
@@ -53,6 +54,7 @@ func (s *Summary) countRequests(ctx context.Context, url string, o *Options, wor
 		}
 		return nil
 	}
+	o.Watch.Begin(live.Timed("counting the requests", o.CountFor))
 	o.warn(fmt.Sprintf("counting the requests of each slot for %s", o.CountFor))
 	var readings [4]*slotCounters
 	for i := range readings {

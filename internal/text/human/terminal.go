@@ -42,15 +42,23 @@ func WidthOf(w io.Writer) int {
 
 // sizeOf returns the columns and rows of a terminal, or zeros if w is none.
 func sizeOf(w io.Writer) (width, height int) {
-	file, ok := w.(interface{ Fd() uintptr })
-	if !ok {
-		return 0, 0
-	}
-	width, height, err := term.GetSize(int(file.Fd()))
+	width, height, err := term.GetSize(int(Descriptor(w)))
 	if err != nil {
 		return 0, 0
 	}
 	return width, height
+}
+
+// IsTerminal reports whether w is a terminal.
+func IsTerminal(w io.Writer) bool { return term.IsTerminal(int(Descriptor(w))) }
+
+// Descriptor returns the file descriptor of w. If there is none, it returns an invalid one,
+// as a closed os.File does.
+func Descriptor(w io.Writer) uintptr {
+	if file, ok := w.(interface{ Fd() uintptr }); ok {
+		return file.Fd()
+	}
+	return ^uintptr(0)
 }
 
 // ANSI escape codes.

@@ -19,6 +19,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
@@ -226,7 +227,9 @@ func (w *planExecutor) run(ctx context.Context) error {
 		defer cancel()
 	}
 	begun := time.Now()
+	end := w.showMoved()
 	w.left, err = x.Run(ctx, w.left, w.arrived)
+	end()
 	switch {
 	case errors.Is(err, ErrNoRoom):
 		report.Applied.Why = err.Error()
@@ -292,6 +295,13 @@ func (w *planExecutor) arrived(moved []targets.Moved) {
 	w.o.host.Say(fmt.Sprintf("%s → %s: %s, %s; %s left", from, w.report.Nodes[moved[0].To].Addr,
 		human.Counted(len(moved), "slot"), human.Bytes(lists.SumOf(moved, func(m targets.Moved) int64 { return m.Bytes })),
 		human.Counted(applied.Left, "slot")))
+	w.showMoved()
+}
+
+// showMoved shows how many slots of the plan have moved, until end is called.
+func (w *planExecutor) showMoved() (end func()) {
+	moved, left := w.report.Applied.Slots, w.report.Applied.Left
+	return w.o.host.Watch(func() live.Status { return live.Items("migrating", moved, moved+left, "slot") })
 }
 
 // refresh reads the owners of the slots again, since the balancer may have

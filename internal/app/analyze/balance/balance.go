@@ -19,6 +19,7 @@ import (
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/targets/dflycluster"
@@ -66,8 +67,8 @@ type Host interface {
 	Read(ctx context.Context, sample int, useSlotStats bool) (*keyset.Summary, error)
 	// Record records or counts requests as Read does, and reads no keys.
 	Record(ctx context.Context) (*keyset.Summary, error)
-	// Searching shows that a plan is being searched for, until stop is called.
-	Searching() (stop func())
+	// Watch shows the progress of a step until end is called.
+	Watch(func() live.Status) (end func())
 	// Print prints the report of a round.
 	Print(*Report) error
 	// Say prints a message.

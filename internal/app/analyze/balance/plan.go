@@ -193,7 +193,7 @@ func (o *round) planOnce(ctx context.Context, sample int, useSlotStats bool) (*R
 // planFrom makes a plan from a reading of the cluster.
 func (o *round) planFrom(ctx context.Context, summary *keyset.Summary, measuredBy string) (*Report, error) {
 	o.plan.Stop = ctx.Done()
-	searched := o.host.Searching()
+	searched := o.host.Watch(plan.Searching)
 	planned, err := o.planWithoutGiants(ctx, summary)
 	searched()
 	if err != nil {

@@ -7,7 +7,13 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/live"
 )
+
+// Searching is the status of the search for a plan, whose length is unknown.
+func Searching() live.Status {
+	return live.Status{Step: "searching for a plan", Details: []string{"Ctrl-C keeps the best so far"}}
+}
 
 // Loads returns the load of each slot by every measure: keys, bytes,
 // operations, and 1 for the slot itself.

@@ -54,8 +54,8 @@ func (n *node) check(ctx context.Context, o tap.MonitorOptions) (err error) {
 	return nil
 }
 
-// record writes the node's files.
-func (n *node) record(ctx context.Context, keys string) error {
+// record writes the node's files. It calls began when the log begins.
+func (n *node) record(ctx context.Context, keys string, began func()) error {
 	var dump *snapshot
 	var noDump error
 	if keys != Touched {
@@ -72,6 +72,7 @@ func (n *node) record(ctx context.Context, keys string) error {
 	if err != nil {
 		return err
 	}
+	began()
 	if dump != nil {
 		dump.logBegan <- l.Before
 	}

@@ -33,6 +33,7 @@ import (
 	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 )
 
 // The notices of a recording.
@@ -60,6 +61,7 @@ type Options struct {
 	Dir      string // must be empty, or not exist
 	Duration time.Duration
 	Keys     string
+	Watch    live.Watcher      // shows the progress
 	Say      func(text string) // tells the cost; calls never overlap
 
 	AllowEviction bool // saves the keys even of a node that has no room for a backlog, or for a value
@@ -121,11 +123,13 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 	if err := o.announce(nodes); err != nil {
 		return nil, err
 	}
+	defer o.Watch.Begin(live.Step("waiting for the snapshots to begin"))()
+	began := sync.OnceFunc(func() { o.Watch.Begin(live.Timed("recording", o.Duration)) })
 	err = o.Cluster.EachNode(ctx, t, func(i int, _ redisclient.Options) error {
 		if byIndex[i] == nil {
 			return nil
 		}
-		return byIndex[i].record(ctx, o.Keys)
+		return byIndex[i].record(ctx, o.Keys, began)
 	})
 	if err != nil {
 		return nil, err

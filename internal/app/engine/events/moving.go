@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
@@ -70,6 +71,11 @@ type moving struct {
 // pass moves slots once.
 func (m *moving) pass(ctx context.Context, moves []targets.Move) ([]targets.Moved, error) {
 	left := len(moves)
+	count := func() {
+		m.moving.Store(&progress.Moving{Moved: len(moves) - left, Slots: len(moves), Pass: len(m.step.passes) + 1})
+	}
+	count()
+	defer m.moving.Store(nil)
 	how := targets.Migration{
 		Strategy: m.step.strategy, Batch: m.step.Batch, Measured: m.sizes,
 		KeepPrimary: m.target.Attached() && !m.step.Keep, MayEvict: !m.target.Protected(),
@@ -77,6 +83,8 @@ func (m *moving) pass(ctx context.Context, moves []targets.Move) ([]targets.Move
 		End: func(moved targets.Moved) {
 			if left--; left == 0 {
 				m.passEnds(moved.Started.Add(moved.Took))
+			} else {
+				count()
 			}
 		},
 	}
@@ -90,6 +98,14 @@ func (m *moving) pass(ctx context.Context, moves []targets.Move) ([]targets.Move
 		return m.setup.Mover(ctx, m.target.Cluster, moves, how)
 	}
 	return m.target.Cluster.Migrate(ctx, moves, how)
+}
+
+// Moving returns how far the current migration is. Any goroutine may call it.
+func (r *Runner) Moving() progress.Moving {
+	if now := r.moving.Load(); now != nil {
+		return *now
+	}
+	return progress.Moving{}
 }
 
 func (m *moving) slotOpens() {

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/app/engine/locks"
 	"slotbench/internal/app/engine/observed"
 	"slotbench/internal/app/engine/outage"
+	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/rollback"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/targetstate"
@@ -89,7 +90,8 @@ type Runner struct {
 	shutAt   atomic.Int64 // when the clients had recovered from the latest of these
 	observe  func(*step)  // called for each node that goes down
 
-	disturbed sync.Map // the nodes that events have interrupted
+	moving    atomic.Pointer[progress.Moving] // nil: no slots move
+	disturbed sync.Map                        // the nodes that events have interrupted
 }
 
 // NewRunner prepares the events of a measurement, and their pause probes. The caller

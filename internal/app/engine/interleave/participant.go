@@ -62,9 +62,9 @@ func (s *Participant) take(ctx context.Context) error {
 func (s *Participant) pass() {
 	t := s.scheduler
 	s.left--
-	t.at++
-	last := t.at == len(t.order)
-	groupEnded := t.at%len(t.starts) == 0
+	at := int(t.at.Add(1))
+	last := at == len(t.order)
+	groupEnded := at%len(t.starts) == 0
 	if groupEnded && t.tooShort == nil && !t.plan.Whole() {
 		t.tooShort = t.fit.judge(last)
 	}
@@ -75,7 +75,7 @@ func (s *Participant) pass() {
 	case t.tooShort != nil && !t.plan.Fixed:
 		t.breakOff(true)
 	default:
-		t.starts[t.order[t.at]] <- struct{}{}
+		t.starts[t.order[at]] <- struct{}{}
 	}
 }
 
@@ -91,6 +91,14 @@ func (s *Participant) watched(ctx context.Context) (noise *machine.Watch, comple
 	case <-ctx.Done():
 	}
 	return nil, false
+}
+
+// IsFirst reports whether the side is the first of its plan.
+func (s *Participant) IsFirst() bool { return s.side == 0 }
+
+// Share returns the share of the slices of all sides that have ended. Any goroutine may call it.
+func (s *Participant) Share() float64 {
+	return float64(s.scheduler.at.Load()) / float64(len(s.scheduler.order))
 }
 
 // Leave reports that a side's run has ended. If the side still had slices left,

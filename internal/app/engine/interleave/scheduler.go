@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"slotbench/internal/app/engine/machine"
@@ -60,9 +61,9 @@ type Scheduler struct {
 	starts []chan struct{} // a channel for each side; it receives a message when the side's slice begins
 	broken chan struct{}   // closed if the slices end early
 	over   chan struct{}   // closed after the last slice of all sides
+	at     atomic.Int64    // index of the current slice
 
 	// Only the side that has the slice uses these fields.
-	at       int // index of the current slice
 	cold     *coldStart
 	fit      *sliceFit
 	tooShort *TooShort

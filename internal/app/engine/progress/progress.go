@@ -38,12 +38,20 @@ type State struct {
 	Elapsed   time.Duration // time since the start of the phase
 	Agents    []string      // names of the agents that send the load; empty if this process sends it
 	Lost      int           // number of agents that were lost
+	Trial     int           // number of the session's trial, from 1; 0: the phase is no trial
 
 	// The following fields are only set during the measurement.
 	OfferedPerSec float64               // rate at which requests are due; 0: closed loop
 	LagP99US      float64               // largest p99 of a worker's lag so far; 0: unknown
 	Latest        int                   // index of the agent with that lag; it has no meaning without agents
 	Response      *results.LiveResponse // all response times so far
+	Moving        Moving
+}
+
+// Moving says how far a migration is. It is zero while no slots move.
+type Moving struct {
+	Moved, Slots int // in the current pass
+	Pass         int // from 1; slots may move back and forth
 }
 
 // Live is a function that returns the progress of a phase. If it leaves

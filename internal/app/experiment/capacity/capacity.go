@@ -110,7 +110,6 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	if len(found.Systems) == 0 {
 		return nil, failed
 	}
-	runner.Progress.End()
 	return found, errors.Join(failed, found.keep(runner.Progress.Note))
 }
 

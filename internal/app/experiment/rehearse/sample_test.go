@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/live"
 	"slotbench/workloads"
 	"slotbench/workloads/profile"
 )
@@ -21,14 +22,15 @@ import (
 // silent is a run.Progress that shows nothing.
 type silent struct{}
 
-func (silent) Say(string, ...any)       {}
-func (silent) Note(string)              {}
-func (silent) Notify(notice.Notice)     {}
-func (silent) BeginRun(string, ...any)  {}
-func (silent) InSeries() bool           { return false }
-func (silent) Show(engine.State)        {}
-func (silent) ShowStep(string, float64) {}
-func (silent) End()                     {}
+func (silent) Say(string, ...any)              {}
+func (silent) Note(string)                     {}
+func (silent) Notify(notice.Notice)            {}
+func (silent) BeginRun(live.Series)            {}
+func (silent) Watch(func() live.Status) func() { return func() {} }
+func (silent) InSeries() bool                  { return false }
+func (silent) Show(engine.State)               {}
+func (silent) ShowStep(string, float64)        {}
+func (silent) End()                            {}
 
 // plantedKey is a row of a table of keys.
 type plantedKey struct {

@@ -77,7 +77,7 @@ const namedKeys = 64
 func (e *Experiment) readSource(ctx context.Context, progress run.Progress) (_ *source, err error) {
 	s := &source{Source: Source{Inputs: lists.Map(e.Inputs, keyset.Redacted)}}
 	progress.Say("reading %s", strings.Join(s.Inputs, " "))
-	if s.files, err = inventory.Take(ctx, e.Inputs, inventory.Options{Traffic: true, Command: e.CommandLine.WithFiles, Stdin: os.Stdin}); err != nil {
+	if s.files, err = inventory.Take(ctx, e.Inputs, inventory.Options{Traffic: true, Command: e.CommandLine.WithFiles, Stdin: os.Stdin, Watch: progress.Watch}); err != nil {
 		return nil, err
 	}
 	defer s.files.Close()
@@ -249,7 +249,7 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 	s.summary, err = keyset.Read(ctx, e.Inputs, keyset.Options{
 		Visit: miners.Visit, VisitPart: miners.VisitPart, Stdin: os.Stdin, Access: e.Access, Monitor: e.Monitor,
 		ByLength: true, Lengths: true, Encodings: true, Ranked: namedKeys, ClusterMode: true, RankTags: keyset.Bytes,
-		Warn: progress.Note, Inventory: s.files,
+		Warn: progress.Note, Watch: progress.Watch, Inventory: s.files,
 	})
 	sums := s.summary
 	switch {

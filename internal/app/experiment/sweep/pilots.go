@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/live"
 	"slotbench/results"
 )
 
@@ -25,7 +26,7 @@ func (s *series) pilots(ctx context.Context) error {
 	}
 	pilots := make([]*results.Record, len(s.points))
 	for i, p := range s.points {
-		s.progress.BeginRun("pilot %d of %d: %s", i+1, len(s.points), p.Name)
+		s.progress.BeginRun(live.Series{Count: fmt.Sprintf("pilot %d of %d", i+1, len(s.points)), Name: p.Name})
 		spec := s.run(0, i).Pilot(true)
 		spec.Folder = filepath.Join(experiment.PilotFolder, fmt.Sprintf("point%03d", i+1))
 		record, err := s.runner.Run(ctx, spec)

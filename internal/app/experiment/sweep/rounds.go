@@ -19,9 +19,9 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/system"
-	"slotbench/internal/base/background"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 	"slotbench/results"
 )
 
@@ -123,14 +123,14 @@ func (s *series) announce() {
 	s.each = s.roundLength(s.journal.turn() > 0)
 	if left := s.Rounds - s.journal.complete(); left > 0 {
 		s.progress.Say("%s × %s, %s: about %s", human.Counted(len(s.points), "point"), human.Counted(left, "round"),
-			s.journal.method(), roughly(time.Duration(left)*s.each))
+			s.journal.method(), live.Roughly(time.Duration(left)*s.each))
 	}
 }
 
 // heading names a round, of which the given share is done.
-func (s *series) heading(round int, done float64) string {
+func (s *series) heading(round int, done float64, point string) live.Series {
 	left := time.Duration((float64(s.Rounds-round) - done) * float64(s.each))
-	return fmt.Sprintf("round %d of %d, about %s left", round+1, s.Rounds, roughly(left))
+	return live.Series{Count: fmt.Sprintf("round %d of %d", round+1, s.Rounds), Name: point, Left: left}
 }
 
 func (s *series) seed(round int) uint64 {
@@ -155,7 +155,7 @@ func (s *series) wholeRuns(ctx context.Context, round int) error {
 		if _, out := s.journal.LeftOut[index]; out || s.journal.Runs[index] > round {
 			continue
 		}
-		s.progress.BeginRun("%s: %s", s.heading(round, float64(n)/float64(len(s.points))), s.points[index].Name)
+		s.progress.BeginRun(s.heading(round, float64(n)/float64(len(s.points)), s.points[index].Name))
 		r := s.run(round, index)
 		r.ChoosesWarmup = r.Options.Warmup == nil
 		r.Options.Warmup = s.points[index].warmup()
@@ -191,9 +191,6 @@ func (s *series) count(records map[int]*results.Record) error {
 	return s.journal.write(s.runner.Folder)
 }
 
-// progressEvery is the time between two updates of the progress of a round in turns.
-const progressEvery = 250 * time.Millisecond
-
 // takeTurns launches all points, and loads them in turns. If the turns prove unfit,
 // the round or the whole sweep is repeated in another way.
 func (s *series) takeTurns(ctx context.Context, round int) error {
@@ -204,13 +201,8 @@ func (s *series) takeTurns(ctx context.Context, round int) error {
 		Fixed: s.Turn != nil, Why: s.journal.Why, WatchHoldup: machine.WatchHoldup,
 	}
 	s.schedule = s.schedule.Next(plan, s.seed(round))
-	began, heading := time.Now(), s.heading(round, 0)
-	stop := background.Repeat(progressEvery, func() bool {
-		s.progress.ShowStep(heading, min(0.99, float64(time.Since(began))/float64(s.each)))
-		return true
-	})
+	s.progress.BeginRun(s.heading(round, 0, ""))
 	records, failed := s.launchAll(ctx, round, active)
-	stop()
 	if ctx.Err() != nil {
 		return nil
 	}

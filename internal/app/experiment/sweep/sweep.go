@@ -18,7 +18,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"slotbench/internal/app"
@@ -258,12 +257,4 @@ func (e *Experiment) roundLength(inTurns bool) (length time.Duration) {
 		}
 	}
 	return length + together
-}
-
-// roughly formats a time that is only an estimate.
-func roughly(d time.Duration) string {
-	if d >= 10*time.Minute {
-		return strings.TrimSuffix(d.Round(time.Minute).String(), "0s")
-	}
-	return d.Round(time.Second).String()
 }

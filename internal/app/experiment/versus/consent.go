@@ -6,6 +6,7 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/preflight"
+	"slotbench/internal/text/live"
 	"slotbench/targets"
 )
 
@@ -45,7 +46,7 @@ func (s *series) checkEach(attached bool, check func(side int) error) error {
 		if s.setups[i].System.Attached() != attached {
 			continue
 		}
-		s.progress.BeginRun("checking whether %s can be measured", c.Name)
+		s.progress.BeginRun(live.Series{Count: "checking whether " + c.Name + " can be measured"})
 		if err := check(i); err != nil {
 			return fmt.Errorf("side %s: %w", c.Name, err)
 		}

@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/live"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -108,7 +109,7 @@ func (s *series) takeTurns(ctx context.Context) error {
 		Fixed: !s.Adapts, WatchHoldup: machine.WatchHoldup,
 	}
 	var schedule *interleave.Scheduler
-	began, most := s.began, s.Runs
+	began := s.began
 	kept := time.Now() // when the first start began that has not been dropped
 	interim := ""
 	for n, made := 0, 0; made < s.Runs; n++ {
@@ -118,7 +119,7 @@ func (s *series) takeTurns(ctx context.Context) error {
 		}
 		plan.Sides = lists.Map(active, func(i int) string { return s.Sides[i].Name })
 		seed := s.order.Seed + uint64(n)
-		s.progress.BeginRun("start %d%s%s", made+1, s.timeLeft(began, kept, made, most), interim)
+		s.progress.BeginRun(s.heading(kept, made, interim))
 		schedule = schedule.Next(plan, seed)
 		if err := s.startAll(ctx, parts, schedule, n, seed); err != nil {
 			return err
@@ -151,10 +152,10 @@ func (s *series) takeTurns(ctx context.Context) error {
 			continue
 		}
 		each := time.Since(kept) / time.Duration(made)
-		most = min(s.Runs, max(compare.MinRuns, int((s.Most-kept.Sub(began))/each)))
+		most := min(s.Runs, max(compare.MinRuns, int((s.Most-kept.Sub(began))/each)))
 		c, err := compare.Compare(s.sides, compare.Options{Primary: s.Primary, OnlyPrimary: true, Gates: s.Gates})
 		if err == nil && made >= compare.MinRuns {
-			interim = "; " + interimChanges(c)
+			interim = interimChanges(c)
 			if made >= most || c.Decided(most) && c.GatesDecided(s.Gates) {
 				s.longer = longerTime(c, time.Since(began))
 				return nil
@@ -235,17 +236,14 @@ func longerTime(c *compare.Comparison, took time.Duration) string {
 	return ""
 }
 
-// timeLeft formats the estimated remaining time. made is the number of finished
-// repetitions since the time kept, and most is the planned number.
-func (s *series) timeLeft(began, kept time.Time, made, most int) string {
+// heading names the next repetition. made is the number of those that have ended since the time kept.
+func (s *series) heading(kept time.Time, made int, interim string) live.Series {
 	if s.Most == 0 {
-		return fmt.Sprintf(" of %d%s", most, remaining(time.Since(kept), made, most))
+		return live.Counted("start", made, s.Runs, kept, interim)
 	}
-	left := s.Most - time.Since(began)
-	if made > 0 { // at least MinRuns repetitions are necessary
-		left = max(left, time.Since(kept)/time.Duration(made)*time.Duration(compare.MinRuns-made))
-	}
-	return fmt.Sprintf(", at most %s left", max(0, left).Round(time.Second))
+	necessary := live.Counted("start", made, compare.MinRuns, kept, interim).Left
+	left := max(necessary, s.Most-time.Since(s.began))
+	return live.Series{Count: fmt.Sprint("start ", made+1), Name: interim, Left: left, AtMost: left > necessary}
 }
 
 // interimChanges describes briefly how the sides differ so far in the primary

@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -37,7 +38,7 @@ func (s *series) pilots(ctx context.Context) error {
 	}
 	pilots := make([]*results.Record, len(s.Sides)) // nil: it has failed
 	for i, c := range s.Sides {
-		s.progress.BeginRun("pilot of %s: finding its peak throughput", c.Name)
+		s.progress.BeginRun(live.Series{Count: fmt.Sprintf("pilot %d of %d", i+1, len(s.Sides)), Name: c.Name})
 		record, err := s.pilot(ctx, i)
 		if err := cmp.Or(context.Cause(ctx), s.failIf(i, "pilot", err)); err != nil {
 			return err

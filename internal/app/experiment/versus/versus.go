@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/live"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -179,7 +180,7 @@ func (s *series) blocks(ctx context.Context) error {
 		if s.sides[p.side].Failure != "" {
 			continue
 		}
-		s.progress.BeginRun("run %d of %d: %s%s", made+1, total, c.Name, remaining(time.Since(began), made, total))
+		s.progress.BeginRun(live.Counted("run", made, total, began, c.Name))
 		r := s.run(p.side, p.seed, runFolder(made, p.side))
 		if s.Part != nil {
 			r.Folder = s.Part.Folder(p.side, len(s.sides[p.side].Runs))
@@ -210,16 +211,6 @@ func (s *series) run(side int, seed uint64, dir string) experiment.RunSpec {
 
 // runFolder returns the folder of a side's run, after the given number of runs.
 func runFolder(made, side int) string { return fmt.Sprintf("%03d-%s", made+1, sideLetter(side)) }
-
-// remaining formats the estimated remaining time. It returns "" before the
-// first run has ended.
-func remaining(elapsed time.Duration, made, total int) string {
-	if made == 0 {
-		return ""
-	}
-	left := elapsed / time.Duration(made) * time.Duration(total-made)
-	return fmt.Sprintf(", about %s left", left.Round(time.Second))
-}
 
 // keep adds a finished run to its side, and to order.json in the comparison's
 // folder.
