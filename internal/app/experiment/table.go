@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"slotbench/internal/app"
+	"slotbench/internal/text/live"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -25,6 +26,7 @@ type Point[Row any] struct {
 
 // Table says how the rows of one kind are filled.
 type Table[Row any] struct {
+	Unit  string                      // what the progress calls a point, as in "task 2 of 9"; "": the points are not counted
 	Fill  func(*Row, *results.Record) // needed only for points with a Run
 	Error func(*Row) *string          // returns the column that says why a row has failed
 	// OneTarget says that all points ask the same of one target. If the first is
@@ -35,15 +37,21 @@ type Table[Row any] struct {
 // Measure returns a row for each point, in order, until ctx ends. If a point fails,
 // its row says why, and the next point follows. The error lists all failures.
 func (t Table[Row]) Measure(ctx context.Context, runner *Runner, points []Point[Row]) (rows []Row, failures error) {
-	for _, point := range points {
+	for i, point := range points {
 		if ctx.Err() != nil {
 			break
+		}
+		if t.Unit != "" { // points differ too much for a time left
+			runner.Progress.BeginRun(live.Series{Count: fmt.Sprintf("%s %d of %d", t.Unit, i+1, len(points)), Name: point.Name})
 		}
 		if err := t.measure(ctx, runner, &point); err != nil {
 			if t.OneTarget && rows == nil && errors.As(err, new(app.UsageError)) {
 				return nil, err
 			}
 			*t.Error(&point.Row) = err.Error()
+			if ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) { // Failure says why, once
+				*t.Error(&point.Row) = "it was stopped before its end"
+			}
 			failures = errors.Join(failures, fmt.Errorf("%s: %w", point.Name, err))
 		}
 		rows = append(rows, point.Row)

@@ -84,7 +84,7 @@ func (e *Experiment) Prepare(*run.Runner) (string, error) {
 	return "", cmp.Or(system.CheckNodeTimeout(e.Timeout), o.Check())
 }
 
-var table = experiment.Table[tables.GossipRow]{Error: func(r *tables.GossipRow) *string { return &r.Error }}
+var table = experiment.Table[tables.GossipRow]{Unit: "cluster", Error: func(r *tables.GossipRow) *string { return &r.Error }}
 
 // system returns the options of a cluster of processes.
 //

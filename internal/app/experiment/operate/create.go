@@ -21,7 +21,7 @@ type creation struct {
 	idle tables.IdleCluster
 }
 
-var creationTable = experiment.Table[creation]{Error: func(c *creation) *string { return &c.task.Error }}
+var creationTable = experiment.Table[creation]{Unit: "new cluster", Error: func(c *creation) *string { return &c.task.Error }}
 
 // creationPoints returns a point for each system.
 func (e *Experiment) creationPoints(progress run.Progress) []experiment.Point[creation] {
@@ -36,7 +36,7 @@ func (e *Experiment) creationPoints(progress run.Progress) []experiment.Point[cr
 
 // create launches a cluster, and observes it.
 func (e *Experiment) create(ctx context.Context, s plane, c *creation, progress run.Progress) error {
-	progress.Say("%s: %s", s, createTask.title)
+	progress.ShowStep("starting the servers", 0)
 	begun := time.Now()
 	options := e.cluster(s)
 	return options.With(ctx, func(cluster targets.Cluster) error {

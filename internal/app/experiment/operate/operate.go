@@ -77,6 +77,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 }
 
 var taskTable = experiment.Table[tables.OperatorTask]{
+	Unit:  "task",
 	Fill:  (*tables.OperatorTask).Fill,
 	Error: func(r *tables.OperatorTask) *string { return &r.Error },
 }
@@ -118,5 +119,5 @@ func (e *Experiment) taskRun(t task, s plane) experiment.RunSpec {
 	for _, event := range t.events(e, s) {
 		options.Events = append(options.Events, e.event(s, taskAt+event.At, event))
 	}
-	return s.run(options, t.name, t.title)
+	return s.run(options, t.name)
 }

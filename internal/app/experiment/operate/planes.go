@@ -72,7 +72,7 @@ func (e *Experiment) event(s plane, at time.Duration, event timeline.Event) time
 }
 
 // run returns one of the system's runs. name is that of its folder.
-func (s plane) run(options run.Options, name, title string) experiment.RunSpec {
+func (s plane) run(options run.Options, name string) experiment.RunSpec {
 	dir := filepath.Join(rundir.FileName(s.target)+"-"+s.control, name)
-	return experiment.RunSpec{Options: options, Folder: dir, Title: s.String() + ": " + title, UntilEvents: true}
+	return experiment.RunSpec{Options: options, Folder: dir, UntilEvents: true}
 }

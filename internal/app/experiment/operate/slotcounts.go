@@ -25,6 +25,7 @@ func (s plane) hasConfigurableSlots() bool {
 }
 
 var slotCountTable = experiment.Table[tables.SlotCountCost]{
+	Unit:  "slot count",
 	Fill:  (*tables.SlotCountCost).Fill,
 	Error: func(r *tables.SlotCountCost) *string { return &r.Error },
 }
@@ -37,7 +38,7 @@ func (e *Experiment) slotCountPoints(runner *run.Runner) []experiment.Point[tabl
 		options := run.Options{System: e.cluster(s), Rate: new(0.0), Keys: keys}
 		options.System.ServerArgs = append(options.System.ServerArgs, fmt.Sprint("cluster-slots ", slots))
 		options.Events = []timeline.Event{e.event(s, slotCountDuration, timeline.Event{Kind: timeline.Migrate, Slots: 1})}
-		r := s.run(options, fmt.Sprint("slots-", slots), fmt.Sprint(slots, " slots"))
+		r := s.run(options, fmt.Sprint("slots-", slots))
 		return experiment.Point[tables.SlotCountCost]{
 			Name: fmt.Sprintf("%d slots, %s", slots, s),
 			Row:  tables.SlotCountCost{Target: s.target, Control: s.control, Slots: slots, Strategy: string(e.strategy(s))},
