@@ -133,7 +133,7 @@ func (o *capacityOptions) run(cmd *cobra.Command, args []string) error {
 	case err != nil:
 		return err
 	case found.Partial() != "":
-		fmt.Fprintln(o.stderr, "loadgen: the search is partial:", found.Partial())
+		fmt.Fprintln(o.unlessShown(format), "loadgen: the search is partial:", found.Partial())
 		return errReported
 	case left:
 		return errReported

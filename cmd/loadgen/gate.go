@@ -8,8 +8,6 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/text/gate"
-	"slotbench/internal/text/human"
-	"slotbench/internal/text/output"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
@@ -60,8 +58,5 @@ func (o *gateOptions) enforce(w io.Writer, outcomes []gate.Result) error {
 // print them if the comparison appears as a table on a terminal, since the
 // table already shows the results.
 func (o *gateOptions) enforceCompared(p *program, format string, outcomes []compare.GateResult) error {
-	if format == output.Table && human.IsTerminal(p.stdout) {
-		return o.enforce(io.Discard, outcomes)
-	}
-	return o.enforce(p.stderr, outcomes)
+	return o.enforce(p.unlessShown(format), outcomes)
 }

@@ -34,7 +34,9 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
+	"slotbench/internal/text/output"
 	"slotbench/server/node"
 	"slotbench/targets/launch"
 	"slotbench/targets/null"
@@ -142,6 +144,15 @@ func newProgram(stdout, stderr io.Writer) *program {
 		stdout: progress.Stdout(stdout), stderr: progress.Stderr(), help: stdout,
 		progress: progress, runner: run.NewRunner(progress),
 	}
+}
+
+// unlessShown returns the writer for a message that a report in the given format has too.
+// That is stderr, unless the user has just read the report on a terminal.
+func (p *program) unlessShown(format string) io.Writer {
+	if format == output.Table && human.IsTerminal(p.stdout) {
+		return io.Discard
+	}
+	return p.stderr
 }
 
 // errReported is the error returned for a run whose record already explains the

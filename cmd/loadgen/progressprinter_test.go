@@ -3,12 +3,16 @@ package main
 import (
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/app/run/system"
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/cli/helptest"
 	"slotbench/internal/text/live"
 	"slotbench/results"
@@ -41,4 +45,43 @@ func TestEveryCommandShowsProgress(t *testing.T) {
 		"show": "it reads one workload", "check": "it reads one workload",
 		"agent": "it serves until Ctrl-C, and prints a line for each run; the run shows the progress",
 	})
+}
+
+func TestLiveLineSaysHowFarACommandIs(t *testing.T) {
+	testkit.Long(t)
+	onOneCPU(t)
+	open := systems{existing: {movesIn(time.Second)}}.open
+	for line, want := range map[string]string{
+		runLine + "--duration 10s --rate 100":        `measuring  50 %  [45]s left`,
+		versusLine + "--rate 100":                    `start 1, at most \ds left: measuring +\d+ %`,
+		sweepLine + "--rate 100 --vary pipeline=1,2": `round 1 of 1, about \ds left: measuring +\d+ %`,
+		searchLine: `trying  load 2, +\d+ %`,
+		// Each slot takes a second, so six are left when the fifth begins.
+		tenSlots + "--strategy key-by-key --sizes 40 --runs 2 " + existing: `run 2 of 2, about \d+s left: .*measuring  slot 5 of 10  [56]s left`,
+	} {
+		s := (&simulation{t: t, terminal: true}).run(open, line, "--quiet=false")
+		if !regexp.MustCompile(want).Match(s.stderr.Bytes()) {
+			t.Errorf("loadgen %s never shows %s in %q", line, want, &s.stderr)
+		}
+	}
+}
+
+func TestInterruptionIsSaidOnce(t *testing.T) {
+	testkit.Long(t)
+	onOneCPU(t)
+	for line, inReport := range map[string]int{
+		runLine + "--duration 10s --rate 100": 1, searchLine: 1, // on a terminal, stderr is then silent
+		versusLine + "--rate 100": 0, sweepLine + "--rate 100 --vary pipeline=1,2": 0,
+		tenSlots + "--strategy key-by-key --sizes 40 " + existing: 0,
+	} {
+		s := &simulation{t: t}
+		open := systems{existing: {movesIn(time.Second)}}.open
+		s.run(func(o system.Options) (system.Simulated, error) {
+			time.AfterFunc(3*time.Second, func() { s.interrupt(errInterrupted) })
+			return open(o)
+		}, line, "--format", "table").exits(exitFailed)
+		if out, err := strings.Count(s.stdout.String(), "interrupted"), strings.Count(s.stderr.String(), "interrupted"); out != inReport || err != 1 {
+			t.Errorf("loadgen %s says it %d times on stdout and %d times on stderr, want %d and 1", line, out, err, inReport)
+		}
+	}
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -22,7 +21,6 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
-	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/targets/products"
 )
@@ -74,10 +72,7 @@ func newRehearse(p *program) *cobra.Command {
 			if err = errors.Join(err, p.write(found, o.format)); err != nil {
 				return err
 			}
-			if o.format == output.Table && human.IsTerminal(p.stdout) { // the report shows the gates
-				return o.enforce(io.Discard, found.Gates)
-			}
-			return o.enforce(p.stderr, found.Gates)
+			return o.enforce(p.unlessShown(o.format), found.Gates)
 		},
 	}
 	f := cmd.Flags()

@@ -277,12 +277,12 @@ func (o *runCommand) writeAndPrint(record *results.Record, out string) error {
 		fmt.Fprintf(o.stderr, "loadgen: %v\nloadgen: the record is complete; to write the files again: loadgen report --files %s\n", unwritten, out)
 	}
 	o.printLeftBehind()
-	if record.Partial != "" {
-		fmt.Fprintln(o.stderr, "loadgen: the run is partial:", record.Partial)
-	}
 	format := o.format
 	if o.present == nil { // the output of other tools has no gates
 		format = cmp.Or(format, output.Table)
+	}
+	if record.Partial != "" {
+		fmt.Fprintln(o.unlessShown(format), "loadgen: the run is partial:", record.Partial)
 	}
 	gates := o.enforceCompared(o.program, format, record.Gates)
 	if assess.Run(record).Failed(compare.AcceptsErrors(o.gates, record)) || (unwritten != nil && gates == nil) {

@@ -30,6 +30,7 @@ type simulation struct {
 	t              *testing.T
 	out            string // its folder
 	exit           int
+	terminal       bool // stderr is one
 	stdout, stderr bytes.Buffer
 	interrupt      context.CancelCauseFunc // stands in for Ctrl-C
 }
@@ -81,6 +82,7 @@ func (s *simulation) run(open system.Simulator, line string, more ...string) *si
 		var ctx context.Context
 		ctx, s.interrupt = context.WithCancelCause(t.Context())
 		p := newProgram(&s.stdout, &s.stderr)
+		p.progress.Terminal = s.terminal
 		p.runner.Machine = hosttest.Machine("16")
 		s.exit = p.execute(system.Simulate(ctx, staggered), args)
 	})

@@ -151,6 +151,9 @@ func (h *headline) footnote(f assess.Figure) string {
 	}
 	if doubt := f.Doubt(); doubt != nil && f.Kind == assess.Measured {
 		text = cmp.Or(causeNotes[doubt.Cause], text)
+		if doubt.Code == results.RunPartial.Code {
+			text = "the run is partial" // its verdict says why
+		}
 		if doubt.Cause == assess.ByNoise {
 			h.noiseMark = h.mark(h.noiseNote())
 			return h.noiseMark

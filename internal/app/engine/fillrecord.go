@@ -49,9 +49,6 @@ func (e *engine) fill(m *measurement, parts []part) {
 		rec.Pacing.Postponed = n
 		rec.Notify(requestsPostponed.Newf("the rate is a cap, and the target held back %s, whose latency counts from when they were sent", human.Counted(n, "request")))
 	}
-	if m.Tally.Aborted != "" {
-		rec.Notify(loadEndedEarly.Newf("the load ended early: %s", m.Tally.Aborted))
-	}
 }
 
 // fillImitation compares the load with the recorded traffic that it imitates, if there is any.

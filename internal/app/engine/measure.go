@@ -181,6 +181,9 @@ func (e *engine) closeMeasurement(ctx context.Context, m *measurement, parts []p
 	m.Result = m.recorder.Result(m.Tally, e.shape.rate)
 	nameOps(m.Result.Operations, e.traffic)
 	e.fill(m, parts)
+	if m.Tally.Aborted != "" && ctx.Err() == nil { // otherwise the run is partial, and says why
+		e.rec.Notify(loadEndedEarly.Newf("the load ended early: %s", m.Tally.Aborted))
+	}
 	e.fillNodeSettings(asking)
 	e.checkCounters(asking, m)
 	e.fillImitation(m)

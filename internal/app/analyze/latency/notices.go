@@ -55,7 +55,7 @@ func (r *Report) finish() {
 		r.Notices.Addf(rightsMissing, "To see more, allow the user %s.", strings.Join(r.MissingRights, " "))
 	}
 	if r.Interrupted {
-		r.Notices.Addf(interrupted, "The measurement was interrupted.")
+		r.Notices.Addf(interrupted, "The measurement ended early.")
 	}
 	if r.lacksP99() {
 		r.Notices.Addf(tooFewPings, "Too few PINGs for a p99, which needs %d.", MinForP99)

@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"cmp"
 	"encoding/json"
 	"io"
 	"regexp"
@@ -52,7 +51,9 @@ func rowsOf(size shape, compared *versus.Report) []row {
 				r.FillRuns([]*results.Record{first}, assess.Run(first).Figure)
 			}
 		}
-		r.Error = cmp.Or(r.Error, side.Failure)
+		if r.Error == "" || side.Failure == versus.NoWholeRun { // the command says why it has ended
+			r.Error = side.Failure
+		}
 		r.Notices = notice.Merge(r.Failure(), r.Notices)
 		if summaries != nil {
 			r.others = tableFields(summaries[i])

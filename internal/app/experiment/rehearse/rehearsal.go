@@ -273,7 +273,7 @@ func (r *rehearsal) finish(ctx context.Context) error {
 	ofRuns := r.runner.Notices()
 	if ctx.Err() != nil {
 		ofRuns = nil // they would blame the events that were not reached
-		report.doubts.Addf(wasInterrupted, "The rehearsal was interrupted, so its results rest on less than was planned.")
+		report.doubts.Addf(wasInterrupted, "The rehearsal ended early, so its results rest on less than was planned.")
 	}
 	if !r.sameProduct() && r.from.Product != "" {
 		report.doubts.Add(otherProduct.Newf("The source is %s, but the rehearsal ran on %s, which moves keys at another speed "+

@@ -66,11 +66,14 @@ func (s *series) active() (all []int) {
 	return all
 }
 
+// NoWholeRun is the failure of a side that is not to blame, as after an interruption.
+const NoWholeRun = "the comparison ended before this system had a whole run"
+
 // explainMissing gives a reason to each side that has neither a whole run nor a failure.
 func explainMissing(sides []compare.Side) []compare.Side {
 	for i, side := range sides {
 		if !slices.ContainsFunc(side.Runs, func(r compare.Run) bool { return r.Record.Partial == "" }) {
-			sides[i].Failure = cmp.Or(side.Failure, "the comparison ended before this system had a whole run")
+			sides[i].Failure = cmp.Or(side.Failure, NoWholeRun)
 		}
 	}
 	return sides
