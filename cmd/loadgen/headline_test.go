@@ -3,11 +3,14 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results/compare"
 )
@@ -100,10 +103,47 @@ func TestMigrateTakesSystemsAndPrintsTheMainTable(t *testing.T) {
 func TestASweepOfOneSystemHasAllFourFigures(t *testing.T) {
 	onOneCPU(t)
 	text := simulate(t, plain, "sweep --runs 1 --duration 1s -c 2 --vary nodes=2,3 --migrate 5").exits(exitOK).stdout.String()
-	want := regexp.MustCompile(`Only 10,000 of the workload's 100,000 keys(?s:.*) throughput +p99 outside +migration +data rate +redirects +slot skew\n +2 +10,0\d0/s\S* +2\d\d µs +10.0 ms +\S+ MB/s +0 +1\.\d+\n`)
+	want := regexp.MustCompile(`Only 10,000 of the workload's 100,000 keys(?s:.*) throughput +p99 outside migration +migration time +slot skew.*\n +2 +10,0\d0 ops/s\S* +2\d\d µs +10.0 ms +1\.\d+`)
 	if !want.MatchString(text) {
 		t.Errorf("want %s", want)
 	}
+}
+
+// TestASweepShowsAPointAsAComparisonDoes holds each cell of a sweep's first table against the row with
+// the same title, in a comparison of the same runs.
+func TestASweepShowsAPointAsAComparisonDoes(t *testing.T) {
+	onOneCPU(t)
+	on := systems{sysA: {limit(9000), slowSlot(400 * ms)}}
+	s := simulate(t, on.open, sweepLine+"--nodes 3 --keys 20 --rate 3000 --vary connections=400,500 --format markdown"+moveKey).exits(exitOK)
+	var compared strings.Builder
+	newProgram(&compared, &compared).execute(t.Context(), []string{
+		"compare", filepath.Join(s.out, "round01-point001"), filepath.Join(s.out, "round01-point002"), "--format", "markdown",
+	})
+	swept, rows := firstTable(s.stdout.String()), firstTable(compared.String())
+	for _, title := range []string{"longest pause", "p99 in migration", "lost writes"} {
+		if !slices.Contains(swept[0], title) {
+			t.Errorf("the sweep lacks %q: %q", title, swept[0])
+		}
+	}
+	for column, title := range swept[0] {
+		if column == 0 || title == "" || title == "p99 latency" { // the sweep's primary metric is that of the whole run
+			continue
+		}
+		row := slices.IndexFunc(rows, func(row []string) bool { return row[0] == title })
+		if row < 0 || !strings.HasPrefix(rows[row][1], swept[2][column]) {
+			t.Errorf("the sweep has the %s %q, but the comparison:\n%s", title, swept[2][column], &compared)
+		}
+	}
+}
+
+// firstTable returns the cells of the first table in Markdown, without indents, emphasis and marks.
+func firstTable(markdown string) (rows [][]string) {
+	plain := regexp.MustCompile(`&\w+;|[\\*†‡§¶\x{a0}\x{2003}]`).ReplaceAllString(markdown, "")
+	for line := range strings.Lines(regexp.MustCompile(`(?m)(^\|.*\n)+`).FindString(plain)) {
+		cells := strings.Split(line, "|")
+		rows = append(rows, lists.Map(cells[1:len(cells)-1], strings.TrimSpace))
+	}
+	return rows
 }
 
 func TestEachCommandIsCheckedForAConstantKey(t *testing.T) {

@@ -25,25 +25,6 @@ func judgeCores(rec *results.Record) []finding {
 	return []finding{reason("cores_shared", results.Unsteady, "the CPUs were shared: %s", rec.Config.CoresShared).with(ByShared, timed)}
 }
 
-// CPUUse is what the servers took of their CPUs at their peak throughput.
-type CPUUse struct{ CPUs, PerCPUSecond float64 }
-
-// PeakUse returns the median CPUUse of runs with --cores, or nil if one of them has no peak or no CPU times.
-func PeakUse(runs []*results.Record) *CPUUse {
-	var cpus, rates []float64
-	for _, r := range runs {
-		perSec, micros := peakCPU(r)
-		if micros <= 0 {
-			return nil
-		}
-		cpus, rates = append(cpus, perSec*micros/1e6), append(rates, 1e6/micros)
-	}
-	if len(runs) == 0 {
-		return nil
-	}
-	return &CPUUse{lists.Median(cpus), lists.Median(rates)}
-}
-
 // busyCores is the share of their CPUs from which servers count as busy. It is low,
 // because other processes may have taken the rest.
 const busyCores = 0.5

@@ -19,34 +19,6 @@ import (
 	"slotbench/results/tables"
 )
 
-// unit says how the values of a metric are written in text, and on an axis.
-type unit struct{ text, tick func(float64) string }
-
-var units = map[compare.Unit]unit{
-	compare.PerSecond: {human.Rate, plot.Count},
-	compare.Micros:    {human.Micros, plot.Micros},
-	compare.CPUMicros: {human.Micros, plot.Micros},
-	compare.Millis:    {human.Millis, func(ms float64) string { return plot.Micros(ms * 1e3) }},
-	compare.Seconds:   {human.Seconds, plot.Seconds},
-	compare.Bytes:     {human.Bytes[float64], plot.Bytes},
-	compare.Share:     {human.Percent, plot.Percent},
-	gate.Count:        {human.MeanCount, plot.Count},
-	gate.Ratio:        {human.Ratio, plot.Count},
-	gate.BytesPerSecond: {
-		func(rate float64) string { return gate.Format(rate, gate.BytesPerSecond) },
-		func(rate float64) string { return plot.Bytes(rate) + "/s" },
-	},
-}
-
-func unitOf(m *compare.Metric) unit {
-	if u, ok := units[m.Unit]; ok {
-		return u
-	}
-	return unit{human.Number, plot.Count}
-}
-
-func formatOf(m *compare.Metric) func(float64) string { return unitOf(m).text }
-
 // Document implements experiment.Content.
 func (r *Result) Document() *human.Document {
 	chart := human.Section{Charts: []human.Chart{r.chart(r.metric)}}
@@ -118,7 +90,7 @@ func (r *Result) chart(m *compare.Metric) plot.Curves {
 	c := plot.Curves{
 		Title: m.Title + " by " + setting.Name,
 		X:     plot.Axis{Label: setting.Name},
-		Y:     plot.Axis{Label: m.Title, Zero: true, Format: unitOf(m).tick},
+		Y:     plot.Axis{Label: m.Title, Zero: true, Format: tables.Ticks(m.Unit)},
 		Band:  human.Significant(100*r.Confidence, 2) + " % interval",
 		Doubt: r.doubt(),
 	}
@@ -147,7 +119,7 @@ func (r *Result) chart(m *compare.Metric) plot.Curves {
 			dot := plot.Point{X: xs[i], Y: math.NaN(), Doubtful: p.doubt != ""}
 			if e := p.figure(m.Name); e != nil {
 				dot.Y = e.Value
-				dot.Note = fmt.Sprintf("%s at %s: %s, %s", curve.Name, setting.at(p.Value), e.text(formatOf(m)), p.verdictText())
+				dot.Note = fmt.Sprintf("%s at %s: %s, %s", curve.Name, setting.at(p.Value), p.text(m.Name), p.verdictText())
 				least, most = min(least, e.Value), max(most, e.Value)
 				if e.Interval != nil {
 					dot.Low, dot.High = e.Interval.Low, e.Interval.High
@@ -210,18 +182,17 @@ func (r *Result) section(c *Curve) human.Section {
 	if r.Varied[0].Name == "popularity" && r.Metric != skew && c.Points[0].figure(skew) != nil {
 		beside = skew
 	}
-	other := metricNamed(beside)
 	efficiencyHead := "efficiency"
 	if r.scales() { // the first table has the efficiency
 		efficiencyHead = "keys allow"
 	}
-	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", efficiencyHead, "against", "CPUs used", other.Name, "verdict").
+	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", efficiencyHead, "against", "CPUs used", beside, "verdict").
 		Numbers(0).Texts(8).Named(human.Summary)
 	s := human.Section{Title: c.Name}
 	notices := r.allNotices()
 	for i, p := range c.Points {
 		primary := p.figure(r.Metric)
-		efficiency, used := r.efficiencyCell(c, i), p.usedCell()
+		efficiency := r.efficiencyCell(c, i)
 		if r.scales() {
 			efficiency = ""
 		}
@@ -229,15 +200,15 @@ func (r *Result) section(c *Curve) human.Section {
 			efficiency = wholePercent(*p.CeilingEfficiency)
 		}
 		t.Put(r.pointCell(c, &p),
-			human.Shown(cmp.Or(primary.text(formatOf(r.metric)), human.None)).
+			human.Shown(p.shown[r.Metric].String()).
 				With("metric", r.Metric).With("unit", gate.UnitName(r.metric.Unit)).With("value", primary.number()),
 			human.Shown(primary.spread()), human.Shown(p.Step.factor()).With("step_ratio", p.Step.number()),
-			human.Shown(efficiency), human.Shown(p.Against.factor()).With("change_ratio", p.Against.number()), human.Shown(used),
-			human.Shown(p.figure(other.Name).text(formatOf(other))),
+			human.Shown(efficiency), human.Shown(p.Against.factor()).With("change_ratio", p.Against.number()), human.Shown(p.text(cpusUsed)),
+			human.Shown(p.text(beside)),
 			tables.WithNotices(human.Shown(p.verdictText()).With("limited_by", p.LimitedBy).With("verdict", p.Verdict), notices).
 				With("skew_ratio", p.figure(skew).number()).With("bounds", p.bounds(r.Metric)).With("connections", tables.If(p.Connections > 0, p.Connections)).
 				WithAdded("migration_s", p.figure(migration).number()).WithAdded("p99_outside_us", cmp.Or(p.figure(outsideP99), p.figure(p99)).number()).
-				WithAdded("efficiency_ratio", p.Efficiency.number()).WithAdded("server_cpus", tables.If(p.use != nil, cmp.Or(p.use, &assess.CPUUse{}).CPUs)).
+				WithAdded("efficiency_ratio", p.Efficiency.number()).WithAdded("server_cpus", p.figure(cpusUsed).number()).
 				WithAdded("migration_median_of", tables.If(p.MedianOfMoves > 0, p.MedianOfMoves)).
 				WithAdded("migration_bytes_per_s", p.figure(dataRate).number()).
 				WithAdded("redirects_moved", p.figure("redirects.moved").number()).
@@ -260,11 +231,12 @@ func (r *Result) section(c *Curve) human.Section {
 	return s
 }
 
-func (p *Point) usedCell() string {
-	if p.use == nil {
-		return ""
+// text returns a figure of the point, or "" if it has none.
+func (p *Point) text(metric string) string {
+	if f := p.shown[metric]; f.Known {
+		return f.String()
 	}
-	return fmt.Sprintf("%.2f", p.use.CPUs)
+	return ""
 }
 
 // bounds names the columns of a point's row whose values are no plain measurements.
@@ -310,11 +282,12 @@ func (e *Estimate) number() *float64 {
 	return &e.Value
 }
 
+// text formats a ratio.
 func (e *Estimate) text(format func(float64) string) string {
 	if e == nil {
 		return ""
 	}
-	return assess.Range{Kind: e.Kind}.Mark() + format(e.Value)
+	return format(e.Value)
 }
 
 // spread returns the longer arm of the interval, as a share of the value.

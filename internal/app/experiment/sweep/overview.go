@@ -13,17 +13,16 @@ import (
 	"slotbench/results/tables"
 )
 
-// marks holds the signs of the notes below a table.
-var marks = []string{"*", "†", "‡", "§"}
-
 // overview returns the table with which a report begins, below its conditions.
 func (r *Result) overview() human.Section {
-	markOf, notes := r.footnotes()
-	table := r.bySystem
-	if len(r.journal.Systems) == 1 {
-		table = r.byMetric
+	table := r.byMetric
+	fitsSideBySide := !r.hasFigure(migration) && (len(r.Curves) <= 2 || !r.hasFigure(skew)) // on a screen of 80 columns
+	if len(r.journal.Systems) > 1 && fitsSideBySide {
+		table = r.bySystem
 	}
-	t := table(markOf).WithoutEmpty()
+	var marks footnotes
+	t := table(&marks).WithoutEmpty()
+	notes := marks.lines()
 	hasRatios := slices.ContainsFunc(t.Rows, func(row []string) bool { return strings.Contains(strings.Join(row[1:], ""), "×") })
 	if hasRatios && r.Rounds < compare.MinRuns {
 		notes = append(notes, fmt.Sprintf("× is the ratio to the first row; ~: untested, which needs --runs %d", compare.MinRuns))
@@ -39,8 +38,11 @@ func (r *Result) overview() human.Section {
 	if r.scales() && r.Varied[0].Values[0] == "1" && r.smtNote() != "" {
 		notes = append(notes, r.smtNote())
 	}
+	if r.has(func(p Point) bool { return p.sample != nil && assess.MigrationSetsThroughput(p.sample) }) {
+		notes = append(notes, "throughput: of the whole run, which includes the migration")
+	}
 	if most := r.medianOfMoves(); most > 1 {
-		notes = append(notes, fmt.Sprintf("migration: the median of up to %d moves in a run, back and forth", most))
+		notes = append(notes, fmt.Sprintf("migration time: the median of up to %d moves in a run, back and forth", most))
 	}
 	if len(r.journal.Systems) == 1 && !r.hasFigure(migration) && !r.scales() {
 		notes = append(notes, "no slot migrated: add --migrate 100, with --nodes 2 or more")
@@ -80,32 +82,31 @@ func (r *Result) conditions() (lines []human.Line) {
 	return lines
 }
 
-// byMetric returns a row for each point of the only system, with the figures of a comparison.
-func (r *Result) byMetric(markOf map[string]string) *human.Table {
-	latency, latencyTitle := p99, "p99"
+// byMetric returns a row for each point, with the figures of a comparison. The four main ones come first,
+// and the point has one column, so that each part of a folded table makes sense.
+func (r *Result) byMetric(marks *footnotes) *human.Table {
+	metrics := []string{throughput, p99, migration, skew, threadSkew, dataRate, redirects, pause, duringP99, lostWrites}
 	if r.hasFigure(migration) && r.hasFigure(outsideP99) {
-		latency, latencyTitle = outsideP99, "p99 outside"
+		metrics[1] = outsideP99
 	}
-	titles := map[string]string{throughput: throughput, latency: latencyTitle, migration: migration, dataRate: "data rate", redirects: redirects, skew: "slot skew"}
-	metrics := []string{throughput, latency, migration, dataRate, redirects, skew}
 	if !slices.Contains(metrics, r.Metric) {
 		metrics = slices.Insert(metrics, 0, r.Metric)
 	}
-	heads := lists.Map(r.Varied, func(s Setting) string { return s.Name })
+	heads := []string{r.label("system", lists.Map(r.Varied, func(s Setting) string { return s.Name })...)}
 	for _, metric := range metrics {
-		if heads = append(heads, cmp.Or(titles[metric], r.metric.Title)); metric == r.Metric {
+		if heads = append(heads, r.titleOf(metric)); metric == r.Metric {
 			heads = append(heads, r.ratioHead())
 		}
 	}
 	t := human.NewTable(heads...).Numbers(0)
 	for _, c := range r.Curves {
 		for i, p := range c.Points {
-			row := []string{p.Value, c.Second}[:len(r.Varied)]
+			row := []string{r.label(c.System, p.Value, c.Second)}
 			for _, metric := range metrics {
 				if metric == r.Metric {
-					row = append(row, r.primaryCells(&c, i, markOf)...)
+					row = append(row, r.primaryCells(&c, i, marks)...)
 				} else {
-					row = append(row, p.figureText(metricNamed(metric)))
+					row = append(row, p.cell(metric, marks))
 				}
 			}
 			t.Add(row...)
@@ -114,9 +115,31 @@ func (r *Result) byMetric(markOf map[string]string) *human.Table {
 	return t
 }
 
+// label joins what tells the points apart.
+func (r *Result) label(system string, values ...string) string {
+	text := strings.Join(values[:len(r.Varied)], ", ")
+	if len(r.journal.Systems) > 1 {
+		return system + ", " + text
+	}
+	return text
+}
+
+// titles holds the titles that the table of a comparison has in place of a metric's own.
+var titles = map[string]string{
+	p50: "p50 latency", p99: "p99 latency", migration: "migration time", dataRate: "data rate", redirects: "redirects",
+	pause: "longest pause", duringP99: "p99 in migration",
+}
+
+func (r *Result) titleOf(metric string) string {
+	if metric == pause && r.Rounds > 1 {
+		return "typical pause"
+	}
+	return cmp.Or(titles[metric], metricNamed(metric).Title)
+}
+
 // bySystem returns a row for each value of the first setting, and for each curve its primary metric,
 // a ratio and the skew.
-func (r *Result) bySystem(markOf map[string]string) *human.Table {
+func (r *Result) bySystem(marks *footnotes) *human.Table {
 	heads := []string{r.Varied[0].Name}
 	for _, c := range r.Curves {
 		heads = append(heads, c.Name, r.ratioHead(), skew)
@@ -125,11 +148,11 @@ func (r *Result) bySystem(markOf map[string]string) *human.Table {
 	for i, value := range r.Varied[0].Values {
 		row := []string{value}
 		for _, c := range r.Curves {
-			row = append(row, r.primaryCells(&c, i, markOf)...)
+			row = append(row, r.primaryCells(&c, i, marks)...)
 			if r.Metric == skew {
 				row = append(row, "")
 			} else {
-				row = append(row, c.Points[i].figure(skew).text(human.Ratio))
+				row = append(row, c.Points[i].cell(skew, marks))
 			}
 		}
 		t.Add(row...)
@@ -146,7 +169,7 @@ func (r *Result) ratioHead() string {
 
 // primaryCells returns the primary metric of a point with its mark, and its ratio to the first point
 // or its efficiency.
-func (r *Result) primaryCells(c *Curve, i int, markOf map[string]string) []string {
+func (r *Result) primaryCells(c *Curve, i int, marks *footnotes) []string {
 	p, first := &c.Points[i], &c.Points[0]
 	ratio := ""
 	if r.scales() {
@@ -154,14 +177,19 @@ func (r *Result) primaryCells(c *Curve, i int, markOf map[string]string) []strin
 	} else if i > 0 && p.isMeasured(r.Metric) && first.isMeasured(r.Metric) {
 		ratio = p.over(first, len(c.Points)-1).factor()
 	}
-	return []string{p.figureText(r.metric) + markOf[p.LimitedBy], ratio}
+	return []string{p.shown[r.Metric].String() + marks.of(p.LimitedBy), ratio}
 }
 
-func (p *Point) figureText(m *compare.Metric) string {
-	if e := p.figure(m.Name); e != nil && e.Kind != assess.Unknown {
-		return e.text(formatOf(m))
+// cell returns a figure with the mark of its doubt. The slowest request stands in for the p99 of a
+// migration that met too few.
+func (p *Point) cell(metric string, marks *footnotes) string {
+	if metric == duringP99 && p.text(metric) == "" && p.text(duringMax) != "" {
+		return "max " + p.cell(duringMax, marks)
 	}
-	return human.None
+	if doubt := p.shown[metric].Doubt(); doubt != nil {
+		return p.text(metric) + marks.of(doubt.Cause)
+	}
+	return p.text(metric)
 }
 
 func (r *Result) hasFigure(metric string) bool {
@@ -170,15 +198,25 @@ func (r *Result) hasFigure(metric string) bool {
 
 func (p *Point) isMeasured(metric string) bool { return p.Figures[metric].Kind == assess.Measured }
 
-// footnotes returns the mark of each limit that a point has, and the lines that explain them.
-func (r *Result) footnotes() (markOf map[string]string, notes []string) {
-	markOf = map[string]string{}
-	for _, l := range limitTexts {
-		if r.has(func(p Point) bool { return p.LimitedBy == l.limit }) {
-			n := len(notes)
-			markOf[l.limit] = strings.Repeat(marks[n%len(marks)], 1+n/len(marks))
-			notes = append(notes, markOf[l.limit]+" "+l.note)
-		}
+// footnotes holds the limits that a table has marked, in the order of their marks.
+type footnotes []limitText
+
+// of returns the mark of a limit, or "" for none.
+func (f *footnotes) of(limit string) string {
+	is := func(l limitText) bool { return l.limit == limit }
+	known := slices.IndexFunc(limitTexts, is)
+	if known < 0 {
+		return ""
 	}
-	return markOf, notes
+	if !slices.ContainsFunc(*f, is) {
+		*f = append(*f, limitTexts[known])
+	}
+	return tables.Mark(slices.IndexFunc(*f, is))
+}
+
+func (f footnotes) lines() (lines []string) {
+	for i, l := range f {
+		lines = append(lines, tables.Mark(i)+" "+l.note)
+	}
+	return lines
 }

@@ -79,11 +79,11 @@ func (r *Result) scalingText(c *Curve) (text string) {
 		text += " loadgen stopped the curve, not the server: give it more CPUs, or a --pipeline."
 	case stoppedByKeys:
 		text += fmt.Sprintf(" The keys stopped the curve, not the server or loadgen: at cores %s, the slot skew is %s."+
-			" With -w uniform, only the server counts.", last.Value, last.figureText(metricNamed(skew)))
+			" With -w uniform, only the server counts.", last.Value, last.shown[skew])
 	case stoppedByServer:
 		text += " The server stopped the curve, not loadgen or the keys"
-		if last.use != nil {
-			text += fmt.Sprintf(": it used %.1f of its %s CPUs", last.use.CPUs, last.Value)
+		if used := last.figure(cpusUsed); used != nil {
+			text += fmt.Sprintf(": it used %.1f of its %s CPUs", used.Value, last.Value)
 		}
 		text += "."
 	}

@@ -9,19 +9,8 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
-	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
-
-var tickFormats = map[compare.Unit]func(float64) string{
-	compare.PerSecond: plot.Count,
-	compare.Micros:    plot.Micros,
-	compare.CPUMicros: plot.Micros,
-	compare.Millis:    func(ms float64) string { return plot.Micros(ms * 1e3) },
-	compare.Seconds:   plot.Seconds,
-	compare.Bytes:     plot.Bytes,
-	compare.Share:     plot.Percent,
-}
 
 // chart draws a metric's runs, its baseline with the normal range, and its changes.
 // The batches are at equal distances, however much time lies between them.
@@ -36,7 +25,7 @@ func (s *Series) chart(mh MetricHistory, dates calendar, terminal bool) plot.Cur
 		Title:       m.Title,
 		Description: fmt.Sprintf("The %s of each run, with its baseline and the normal range around it.", m.Title),
 		X:           plot.Axis{Ticks: dates.ticks(s.Batches)},
-		Y:           plot.Axis{Label: m.Help, Format: tickFormats[mh.Unit], Log: low > 0 && high > logFrom*low, Tight: true},
+		Y:           plot.Axis{Label: m.Help, Format: tables.Ticks(mh.Unit), Log: low > 0 && high > logFrom*low, Tight: true},
 		Band:        "normal range",
 		Doubt:       "left out (at the edge if beyond it)",
 		Rows:        terminalRows,
