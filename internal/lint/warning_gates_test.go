@@ -50,6 +50,13 @@ var evidence = map[notice.Code]func(*results.Record){
 	"connections_wait":      func(r *results.Record) { r.Pacing.OfferedPerSec, r.Pacing.Wait.P99 = 10_000, 100 },
 	"peak_not_sustained":    func(r *results.Record) { r.Events, r.Pacing = nil, &results.Pacing{Offered: 2000, OfferedPerSec: 200} },
 	"probe_swung":           func(r *results.Record) { r.Probe.HighPerSec = 2000 },
+	"io_threads_idle": func(r *results.Record) {
+		r.Probe.LimitedBy, r.Probe.IOThreads = results.LimitedByServer, &results.IOThreads{Count: 3}
+	},
+	"io_threads_starting": func(r *results.Record) {
+		r.Pacing, r.Totals.LimitedBy = nil, results.LimitedByServer
+		r.Target.Product, r.IOThreads = "valkey", &results.IOThreads{Count: 3, WriteShare: 1, Started: new(1)}
+	},
 	"slow_last_requests": func(r *results.Record) {
 		r.Pacing, r.Config.Requests = nil, 1000
 		r.Totals.Late, r.Totals.WindowSeconds, r.Totals.OpsPerSec = 1, 1, 999
