@@ -84,6 +84,7 @@ func (e *engine) describe(phases []preflight.Phase) *preflight.Run {
 	return &preflight.Run{
 		Settings:           e.settings(),
 		Earlier:            e.Earlier,
+		DividesMemory:      e.TotalMemoryBytes > 0,
 		Reservations:       e.Reservations,
 		Name:               e.Name,
 		Command:            e.Command,

@@ -2,10 +2,14 @@ package experiment
 
 import (
 	"context"
+	"math"
+	"slices"
+	"strings"
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/run"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 )
 
@@ -18,15 +22,78 @@ type Outliner interface {
 
 // Outline is what an experiment would do.
 type Outline struct {
-	Schedule string // how often and in which order it would make the runs
-	runs     []human.Section
+	Schedule string           // how often and in which order it would make the runs
+	Length   preflight.Length // of all of them
+	Notices  notice.List      // what the experiment would say before it begins
+
+	local []localSystem
+	runs  []human.Section // on the other systems
 }
 
-// Add adds what one kind of run would do.
-func (o *Outline) Add(name string, statement *engine.Statement) {
+// localSystem is a row in the table of local systems.
+type localSystem struct {
+	name string
+	preflight.Brief
+}
+
+// Add adds what each of a number of runs on a system would do. Nothing can be harmed on a local
+// system, so it only gets a row of a table.
+func (o *Outline) Add(system string, runs int, statement *engine.Statement) {
+	o.Length.Add(statement, runs)
+	if brief, enough := statement.Brief(); enough {
+		o.local = append(o.local, localSystem{system, brief})
+	} else {
+		o.addWhole(system+": each run", statement)
+	}
+}
+
+// AddPilot adds the pilot of a system.
+func (o *Outline) AddPilot(system string, statement *engine.Statement) {
+	o.Length.Add(statement, 1)
+	if _, enough := statement.Brief(); !enough {
+		o.addWhole(system+": one pilot run, for its peak throughput", statement)
+	}
+}
+
+func (o *Outline) addWhole(title string, statement *engine.Statement) {
 	sections := statement.Document().Sections
-	sections[0].Title = name
+	sections[0].Title = title
 	o.runs = append(o.runs, sections...)
+}
+
+// localSections returns the table of the local systems, and below it each of their facts once.
+func (o *Outline) localSections() []human.Section {
+	if len(o.local) == 0 {
+		return nil
+	}
+	table := human.NewTable("started by loadgen", "servers", "CPUs", "needs", "maxmemory").Texts(1, 2)
+	var order []preflight.Fact
+	systems := map[preflight.Fact][]string{}
+	mostClients := math.MaxInt // pilots give all systems the same
+	for _, s := range o.local {
+		if s.MostClients > 0 {
+			mostClients = min(mostClients, s.MostClients)
+		}
+		table.Add(s.name, s.Shape, s.CPUs, s.Memory, s.MaxMemory)
+		for _, fact := range s.Facts {
+			if systems[fact] == nil {
+				order = append(order, fact)
+			}
+			systems[fact] = append(systems[fact], s.name)
+		}
+	}
+	facts := human.Facts()
+	for _, fact := range order {
+		text := fact.Text
+		if names := systems[fact]; len(names) < len(o.local) {
+			text = strings.Join(names, "; ") + ": " + text
+		}
+		facts.Add(fact.Label, text)
+	}
+	if mostClients < math.MaxInt {
+		facts.Add("clients", "up to "+human.Count(int64(mostClients))+", while the throughput grows with them")
+	}
+	return []human.Section{{Gap: true, Table: table.WithoutEmpty()}, {Gap: true, Table: facts}}
 }
 
 // DryRun prepares an experiment, and describes what it would do. It makes no folder.
@@ -41,8 +108,12 @@ func DryRun(ctx context.Context, base *run.Runner, e Outliner) (*human.Document,
 	if err != nil {
 		return nil, err
 	}
-	schedule := human.Section{Lead: human.Say(outline.Schedule)}
-	return &human.Document{Title: preflight.DryRunTitle, Sections: append([]human.Section{schedule}, outline.runs...)}, nil
+	lead := human.Say(strings.TrimSpace(outline.Schedule + " " + outline.Length.Sentence()))
+	for _, n := range outline.Notices {
+		lead = append(lead, human.Item(n.Text))
+	}
+	sections := slices.Concat([]human.Section{{Lead: lead}}, outline.localSections(), outline.runs)
+	return &human.Document{Title: preflight.DryRunTitle, Sections: sections}, nil
 }
 
 // DryRun returns what Run would do.

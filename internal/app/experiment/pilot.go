@@ -15,6 +15,11 @@ import (
 // pilotDuration is the time for which a pilot measures the peak that it has found.
 const pilotDuration = time.Second
 
+// PilotLength returns the usual time of a run's pilot, without its launch and preload.
+func PilotLength(s *run.Setup) time.Duration {
+	return engine.DefaultProbe + s.System.ThreadRamp() + pilotDuration
+}
+
 // PilotFolder holds the records of pilots, within the folder of an experiment.
 const PilotFolder = "pilots"
 

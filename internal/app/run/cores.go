@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/notice"
@@ -100,23 +101,15 @@ func (s *Setup) shapeText() string {
 	return human.Counted(s.System.Nodes, "node") + " × " + human.Counted(each, "thread")
 }
 
-// coresText says what --cores has chosen, or returns "".
-func (s *Setup) coresText() string {
+// chosenCores returns what --cores has chosen, or nil.
+func (s *Setup) chosenCores() *preflight.Cores {
 	if s.System.Cores == 0 {
-		return ""
+		return nil
 	}
-	on := func(cpus []int) string {
-		switch {
-		case len(cpus) == 0 || s.division.Unpinned:
-			return " on any CPU"
-		case len(cpus) == 1:
-			return fmt.Sprint(" on CPU ", cpus[0])
-		}
-		return " on CPUs " + host.CPURanges(cpus)
+	c := &preflight.Cores{Shape: s.shapeText(), LoadThreads: s.Plan.Threads, Shared: s.Plan.CoresShared}
+	if !s.division.Unpinned {
+		c.Servers = s.division.Servers
+		c.Load = s.division.Load
 	}
-	text := s.shapeText() + on(s.division.Servers) + "; loadgen has " + human.Counted(s.Plan.Threads, "thread") + on(s.division.Load)
-	if why := s.Plan.CoresShared; why != "" {
-		text += "; shared: " + why
-	}
-	return text
+	return c
 }

@@ -77,7 +77,7 @@ func TestCoresAreWholeAndOfOneNUMANode(t *testing.T) {
 		"2 nodes × 2 threads on CPUs 4-7; loadgen has 4 threads on CPUs 0-3,8-11":      {Cores: 4, ServerCPUs: "4-7", ServerArgs: []string{"io-threads 2"}},
 		"1 node × 8 threads on CPUs 0-3,8-11; loadgen has 8 threads on CPUs 4-7,12-15": {Cores: 8, Target: products.Dragonfly},
 	} {
-		if got := resolveOn(t, hosttest.Machine("16"), o).coresText(); got != want {
+		if got := resolveOn(t, hosttest.Machine("16"), o).chosenCores().String(); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}

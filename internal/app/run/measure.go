@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/run/promexport"
@@ -57,14 +58,17 @@ func (s *Setup) DryRunSession(ctx context.Context) (*engine.Statement, error) {
 func (s *Setup) dryRun(ctx context.Context, session bool, state func(context.Context, engine.Plan) (*engine.Statement, error)) (statement *engine.Statement, err error) {
 	s.findEarlier()
 	dry := *s
+	began := time.Now()
 	cluster, err := dry.openLikeRecorded(ctx, session)
 	if err != nil {
 		return nil, err
 	}
+	opening := time.Since(began)
 	dry.findKeptPrefix(ctx, cluster)
 	dry.connect(cluster)
 	if statement, err = state(ctx, dry.Plan); err == nil {
-		statement.Cores = s.coresText()
+		statement.Cores = s.chosenCores()
+		statement.Opening = opening
 		statement.Warnings.Add(dry.Plan.Notices.Of(coresUneven, coresSiblings, coresUnpinned, settingsIgnored)...)
 		statement.Differences = dry.Plan.Notices.Of(settingsAdopted, settingsDiffer, settingsUnknown, shapeDiffers, commandsLacking)
 	}

@@ -26,7 +26,7 @@ func (s *Statement) allowConnections() {
 		return
 	}
 	search := clients.Search{From: r.Connections}
-	search.Most = min(clients.MaxConnections, maxSearchSockets/max(1, len(r.Target.Topology.Nodes)+r.Replicas))
+	search.Most = mostSearched(len(r.Target.Topology.Nodes) + r.Replicas)
 	for _, node := range r.Target.Before {
 		switch {
 		case node.MaxClients > 0 && node.Clients >= 0:
@@ -41,6 +41,27 @@ func (s *Statement) allowConnections() {
 			return
 		}
 	}
+}
+
+func mostSearched(servers int) int {
+	return min(clients.MaxConnections, maxSearchSockets/max(1, servers))
+}
+
+// ClientsByFiles returns the most connections to each server that a search from some number may
+// try with a limit on open files, the most without that limit, and the files that those need.
+func ClientsByFiles(servers, from int, files uint64) (allowed, most int, needed uint64) {
+	filesFor := func(connections int) uint64 { return uint64(connectionsMargin*connections*servers + spareFiles) }
+	search := clients.Search{From: from, Most: mostSearched(servers)}
+	if !search.Raises() {
+		return from, from, 0
+	}
+	most = search.Most
+	for ; search.Raises(); search.Most /= 2 {
+		if filesFor(search.Most) <= files {
+			return search.Most, most, filesFor(most)
+		}
+	}
+	return from, most, filesFor(most)
 }
 
 // hasRoomFor reports whether this machine and the nodes' memory are sure to have room for

@@ -47,6 +47,8 @@ type Run struct {
 	// RaisesConnections is true if a search for the peak may use more than Connections.
 	// State then sets Connections to the most that it may use.
 	RaisesConnections bool
+	// DividesMemory is true if --total-memory has set the limits of the nodes.
+	DividesMemory bool
 	// RateLimit is the highest rate that the user has chosen for the load; 0: none.
 	RateLimit float64
 	// LoadPhaseRate is the rate of a phase of the kind "load". If it is not 0, it

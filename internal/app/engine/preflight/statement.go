@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/targetstate"
@@ -47,11 +48,12 @@ type Statement struct {
 	// Shared is true if the target may hold keys that neither this run nor an
 	// earlier run of the same command has written.
 	Shared      bool
-	Needs       []Need      // empty if the run may begin
-	Notices     notice.List // for the record
-	Differences notice.List // between the target and a recorded server
-	Cores       string      // the nodes, threads and CPUs that --cores has chosen, or ""
-	Warnings    notice.List // about options that do not apply as given, or change the result
+	Needs       []Need        // empty if the run may begin
+	Notices     notice.List   // for the record
+	Differences notice.List   // between the target and a recorded server
+	Cores       *Cores        // nil without --cores
+	Opening     time.Duration // how long the dry run took to launch the target or to connect to it
+	Warnings    notice.List   // about options that do not apply as given, or change the result
 
 	run     *Run
 	others  targetstate.Others
@@ -99,6 +101,7 @@ func (r *Run) State(ctx context.Context) (*Statement, error) {
 	s.checkFills()
 	s.allowConnections()
 	s.estimateMemory()
+	s.checkOverhead()
 	s.checkQuota()
 	return s, nil
 }

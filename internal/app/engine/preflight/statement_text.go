@@ -18,7 +18,7 @@ func (s *Statement) Summary() string {
 	if len(s.run.Events) > 0 {
 		parts = append(parts, "carries out "+s.eventsText())
 	}
-	return strings.Join(parts, ", ") + ", and " + s.loadText()
+	return strings.Join(parts, ", ") + ", and " + s.loadText(s.run.RaisesConnections)
 }
 
 // Question describes the run, and what it needs consent for.
@@ -84,27 +84,11 @@ func (s *Statement) Document() *human.Document {
 		holds = "may hold keys in other databases"
 	}
 	facts.Add("target", s.run.Target.Name+" "+holds)
-	if s.Cores != "" {
-		facts.Add("cores", s.Cores)
+	if s.Cores != nil {
+		facts.Add("cores", s.Cores.String())
 	}
-	for _, n := range s.Warnings {
-		facts.Add("warning", n.Text)
-	}
-	for _, n := range s.Differences {
-		facts.Add("recording", n.Text)
-	}
-	facts.Add("keys", s.keysText()+s.namesText())
-	if text := s.aliveText(); text != "" {
-		facts.Add("alive", text)
-	}
-	for _, text := range s.scanTexts() {
-		facts.Add("scan", text)
-	}
-	for _, object := range s.Objects {
-		facts.Add("other state", object.text())
-	}
-	if len(s.run.Events) > 0 {
-		facts.Add("events", s.eventsText()+". No rate limits their commands, nor those of their rollback")
+	for _, fact := range s.facts() {
+		facts.Add(fact.Label, fact.Text)
 	}
 	facts.Add("connections", s.connectionsText())
 	for _, line := range s.Memory.lines() {
@@ -114,7 +98,7 @@ func (s *Statement) Document() *human.Document {
 	for _, p := range s.phases() {
 		phases.Add(p.Name, p.rateText(), unlessZero(p.Requests, func(n float64) string { return human.Count(int64(n)) }), unlessZero(p.Seconds, duration))
 	}
-	outcome := human.Say("The run would begin.")
+	outcome := human.Say(strings.TrimSpace("The run would begin. " + s.Length().Sentence()))
 	if len(s.Needs) > 0 {
 		outcome = human.Say("The run would not begin:")
 		for _, need := range s.Needs {
@@ -122,6 +106,34 @@ func (s *Statement) Document() *human.Document {
 		}
 	}
 	return &human.Document{Title: DryRunTitle, Sections: []human.Section{{Table: facts}, {Table: phases}, {Lead: outcome}}}
+}
+
+// Fact is a line of a dry run.
+type Fact struct{ Label, Text string }
+
+// facts returns the warnings of a run, and what it changes.
+func (s *Statement) facts() (all []Fact) {
+	add := func(label, text string) { all = append(all, Fact{label, text}) }
+	for _, n := range s.Warnings {
+		add("warning", n.Text)
+	}
+	for _, n := range s.Differences {
+		add("recording", n.Text)
+	}
+	add("keys", s.keysText()+s.namesText())
+	if text := s.aliveText(); text != "" {
+		add("alive", text)
+	}
+	for _, text := range s.scanTexts() {
+		add("scan", text)
+	}
+	for _, object := range s.Objects {
+		add("other state", object.text())
+	}
+	if len(s.run.Events) > 0 {
+		add("events", s.eventsText()+". No rate limits their commands, nor those of their rollback")
+	}
+	return all
 }
 
 // duration formats a planned time, which needs no decimals if it is whole seconds.
@@ -236,8 +248,8 @@ func (s *Statement) connectionsText() string {
 	return text
 }
 
-// loadText says how hard the run loads the server.
-func (s *Statement) loadText() string {
+// loadText says how hard the run loads the server, and if wanted with how many connections at most.
+func (s *Statement) loadText(withConnections bool) string {
 	var full, limited Phase // the sums of the phases without a rate, and with one
 	probed := 0.0
 	for _, p := range s.run.Phases {
@@ -259,7 +271,7 @@ func (s *Statement) loadText() string {
 	if preload := s.preload(); preload.Requests > 0 && preload.saturates() {
 		lengths = append(lengths, "during the preload")
 	}
-	if full.Seconds > 0 && s.run.RaisesConnections {
+	if full.Seconds > 0 && withConnections {
 		lengths = append(lengths, "for up to "+duration(full.Seconds)+" with up to "+human.Counted(s.Connections(), "connection"))
 	} else if full.Seconds > 0 {
 		lengths = append(lengths, "for "+duration(full.Seconds))

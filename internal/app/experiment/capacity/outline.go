@@ -4,11 +4,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
+	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/text/human"
 	"slotbench/workloads/replay"
 )
+
+// leastTrials is the fewest trials of a search: one that passes, and one that fails.
+const leastTrials = 2
 
 // Outline implements experiment.Outliner.
 func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline experiment.Outline, err error) {
@@ -22,7 +27,8 @@ func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline
 		if err != nil {
 			return outline, e.blame(s, err)
 		}
-		outline.Add(s.Name, statement)
+		outline.Add(s.Name, 1, statement)
+		outline.Length.Timed += time.Duration(s.search.Searches*leastTrials) * (s.search.Warmup + s.search.Trial)
 		if s.setup.Plan.SelfTimed && s == e.Systems[0] {
 			outline.Schedule += fmt.Sprintf(" A trial sends copies of the recorded traffic, over up to %d connections to each node, "+
 				"and in at most half of the free memory.", cmp.Or(s.Options.Connections, replay.MaxClients))
@@ -31,5 +37,6 @@ func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline
 			outline.Schedule += fmt.Sprintf(" Each search of %s is repeated during a migration of %s, back and forth.", s.Name, human.Counted(s.search.Migrate, "slot"))
 		}
 	}
+	outline.Length = preflight.Length{Timed: outline.Length.Timed, Least: true}
 	return outline, nil
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/app/run"
@@ -188,6 +189,7 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 		return outline, err
 	}
 	outline, err = comparison.Outline(ctx, runner)
+	outline.Length = preflight.Length{} // it depends on the speed of the moves
 	outline.Schedule = fmt.Sprintf("Each system and strategy gets %s, of which the largest is shown. A run ends soon after its slots have moved, "+
 		"so the time of its measurement is only a limit. The slots of an existing cluster then move back.", human.Counted(e.Runs*len(e.shapes), "run"))
 	return outline, err

@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run"
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/live"
 	"slotbench/results"
@@ -23,6 +24,9 @@ func (e *Experiment) needsPilots() bool { return experiment.SearchesConnections(
 func (s *series) pilots(ctx context.Context) error {
 	if !s.needsPilots() || s.journal.begun() > 0 {
 		return nil
+	}
+	for _, n := range experiment.CappedClients(s.setups(), host.OpenFilesLimit()) {
+		s.progress.Notify(n)
 	}
 	pilots := make([]*results.Record, len(s.points))
 	for i, p := range s.points {

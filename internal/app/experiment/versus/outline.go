@@ -22,7 +22,7 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 			if err != nil {
 				return outline, fmt.Errorf("pilot of %s: %w", c.Name, err)
 			}
-			outline.Add(c.Name+": one pilot run, for its peak throughput", pilot)
+			outline.AddPilot(c.Name, pilot)
 		}
 		statement, err := e.statement(ctx, i)
 		if err != nil {
@@ -31,9 +31,18 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 		if e.Turns != 0 && e.setups[i].ProbesRate() {
 			statement.OmitProbe()
 		}
-		outline.Add(c.Name+": each run", statement)
+		outline.Add(c.Name, e.leastRuns(), statement)
 	}
+	outline.Length.Least = e.Most > 0
+	outline.Notices = e.cappedClients()
 	return outline, nil
+}
+
+func (e *Experiment) leastRuns() int {
+	if e.Most > 0 {
+		return compare.MinRuns
+	}
+	return e.Runs
 }
 
 // schedule says which runs each side gets.

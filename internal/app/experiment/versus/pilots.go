@@ -11,6 +11,8 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run"
+	"slotbench/internal/base/host"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
 	"slotbench/results"
@@ -31,10 +33,20 @@ func (e *Experiment) choosesConnections() bool {
 
 func (e *Experiment) needsPilots() bool { return e.choosesRate() || e.choosesConnections() }
 
+func (e *Experiment) cappedClients() notice.List {
+	if !e.choosesConnections() {
+		return nil
+	}
+	return experiment.CappedClients(e.setups, host.OpenFilesLimit())
+}
+
 // pilots finds the peak of each side, and from that the connections and the rate of all.
 func (s *series) pilots(ctx context.Context) error {
 	if !s.needsPilots() {
 		return nil
+	}
+	for _, n := range s.cappedClients() {
+		s.progress.Notify(n)
 	}
 	pilots := make([]*results.Record, len(s.Sides)) // nil: it has failed
 	for i, c := range s.Sides {

@@ -1,0 +1,30 @@
+package preflight
+
+import (
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
+	"slotbench/targets"
+)
+
+var memoryOverhead = notice.Define("memory_overhead", notice.Warning)
+
+// noticedOverhead is the share of --total-memory from which a run says what its empty nodes use.
+// Under an even load, the hit ratio falls by that share of itself. Four shards of Redis 7.0 use
+// 7.7 MB: at 64 MB they hit 7 points less than one node, and at 256 MB 2.5.
+const noticedOverhead = 0.04
+
+// checkOverhead warns if the keys do not fit into --total-memory, and the empty nodes take much of it.
+func (s *Statement) checkOverhead() {
+	r := s.run
+	used := lists.SumOf(r.Target.Before, func(n targets.NodeStats) float64 { return float64(n.UsedBytes) })
+	limit := lists.SumOf(r.Target.Before, func(n targets.NodeStats) float64 { return float64(n.LimitBytes) })
+	if !r.DividesMemory || limit == 0 || used < noticedOverhead*limit || used+lists.SumOf(s.Memory.planned, need.total) <= limit {
+		return
+	}
+	n := memoryOverhead.Newf("without any key, %s of the maxmemory of %s are in use on %s: each node has its own overhead, "+
+		"which matters less with a larger --total-memory",
+		human.Bytes(used), human.Bytes(limit), human.Counted(len(r.Target.Topology.Nodes), "node"))
+	s.Notices.Add(n)
+	s.Warnings.Add(n)
+}
