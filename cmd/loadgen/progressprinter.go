@@ -22,7 +22,7 @@ type progressPrinter struct {
 
 	mu       sync.Mutex
 	inSeries bool
-	step     string // the latest one
+	phase    string // the latest one
 }
 
 // register adds the flag --quiet.
@@ -79,21 +79,14 @@ func (t *progressPrinter) BeginRun(s live.Series) {
 }
 
 // Show shows the state of a run.
-func (t *progressPrinter) Show(s engine.State) { t.show(statusOf(s)) }
-
-// ShowStep shows the current step, and the share of it that is done.
-func (t *progressPrinter) ShowStep(step string, share float64) {
-	t.show(live.Status{Step: step, Share: share})
-}
-
-func (t *progressPrinter) show(s live.Status) {
-	t.Line.Show(s)
+func (t *progressPrinter) Show(s engine.State) {
+	t.Watch(func() live.Status { return statusOf(s) })
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.Terminal && !t.inSeries && s.Step != t.step {
-		t.Say("%s", s.Step)
+	if !t.Terminal && !t.inSeries && s.Phase != t.phase {
+		t.Say("%s", s.Phase)
 	}
-	t.step = s.Step
+	t.phase = s.Phase
 }
 
 // statusOf describes the state of a run, the most important values first.

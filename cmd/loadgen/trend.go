@@ -117,7 +117,5 @@ func (o *trendOptions) parse() (options trend.Options, err error) {
 // read reads the runs, and shows its progress.
 func (o *trendOptions) read(ctx context.Context, words []string) (trend.Stored, error) {
 	defer o.progress.End()
-	return trend.Read(ctx, words, func(share float64) {
-		o.progress.Line.Show(live.Status{Step: "reading the runs", Share: share})
-	})
+	return trend.Read(ctx, words, func(share float64) { o.progress.Watch(live.Part("reading the runs", share)) })
 }

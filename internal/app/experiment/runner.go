@@ -31,7 +31,6 @@ type Runner struct {
 type RunSpec struct {
 	Options run.Options
 	Folder  string // of its record, within the runner's folder
-	Title   string // is printed when the run begins, unless it is ""
 	// Common holds what pilots have chosen. No other run searches for its connections,
 	// since an experiment compares them.
 	Common engine.Common
@@ -108,9 +107,6 @@ func (r *Runner) Run(ctx context.Context, spec RunSpec) (*results.Record, error)
 	setup, err := r.setup(spec)
 	if err != nil {
 		return nil, err
-	}
-	if spec.Title != "" {
-		r.Progress.Say("%s", spec.Title)
 	}
 	dir := r.Path(spec.Folder)
 	undoFolder := dir

@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/run/client"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/live"
 	"slotbench/targets"
 	"slotbench/targets/wire"
 )
@@ -72,7 +73,9 @@ func (s *Setup) AwaitAgents(ctx context.Context, target string) error {
 		}
 	}
 	for _, name := range files {
-		show := func(share float64) { r.Progress.ShowStep("sending "+filepath.Base(name)+" to the agents", share) }
+		show := func(share float64) {
+			r.Progress.Watch(live.Part("sending "+filepath.Base(name)+" to the agents", share))
+		}
 		if err := r.joined.SendFile(ctx, name, show); err != nil {
 			return fmt.Errorf("send %s to the agents: %w", name, err)
 		}

@@ -27,9 +27,7 @@ type Progress interface {
 	InSeries() bool
 	// Show shows the state of a run.
 	Show(engine.State)
-	// ShowStep shows any other step, and the share of it that is done.
-	ShowStep(step string, share float64)
-	// Watch shows a step that counts its own work, until end is called.
+	// Watch shows any other step until end is called.
 	Watch(func() live.Status) (end func())
 	// End ends the current step.
 	End()

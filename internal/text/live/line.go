@@ -132,9 +132,6 @@ func (w Watcher) Begin(poll func() Status) (end func()) {
 	return w(poll)
 }
 
-// Show is Watch for a status that stays the same until the next call.
-func (l *Line) Show(s Status) { l.Watch(func() Status { return s }) }
-
 // End ends the current step, and erases the line.
 func (l *Line) End() {
 	l.mu.Lock()

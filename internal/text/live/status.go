@@ -19,7 +19,12 @@ type Status struct {
 }
 
 // Step returns the status of a step whose length is unknown.
-func Step(name string) func() Status { return func() Status { return Status{Step: name} } }
+func Step(name string) func() Status { return Part(name, 0) }
+
+// Part returns the status of a step of which the given share is done.
+func Part(step string, share float64) func() Status {
+	return func() Status { return Status{Step: step, Share: share} }
+}
 
 // Timed returns the status of a step that begins now and is planned to take the given time.
 func Timed(step string, length time.Duration) func() Status {

@@ -20,6 +20,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/tables"
@@ -105,17 +106,17 @@ func (e *Experiment) system(nodes int) system.Options {
 // Measure implements experiment.Experiment.
 func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*Report, error) {
 	started := time.Now()
-	show := runner.Progress.ShowStep
+	watch := runner.Progress.Watch
 	point := func(how string, nodes int) experiment.Point[tables.GossipRow] {
 		return experiment.Point[tables.GossipRow]{
 			Name: fmt.Sprintf("%d nodes, %s", nodes, how),
 			Row:  tables.GossipRow{Nodes: nodes, How: how, Slots: int(slot.DefaultCount)},
 			Observe: func(ctx context.Context, row *tables.GossipRow) (err error) {
 				if how == simulated {
-					*row, err = Simulate(ctx, e.Simulator, nodes, e.Timeout, show)
+					*row, err = Simulate(ctx, e.Simulator, nodes, e.Timeout, watch)
 					return err
 				}
-				return e.launch(ctx, row, show)
+				return e.launch(ctx, row, watch)
 			},
 		}
 	}
@@ -134,17 +135,17 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 }
 
 // launch starts a cluster of real processes, and fills its row.
-func (e *Experiment) launch(ctx context.Context, row *tables.GossipRow, show stepPrinter) error {
-	twin, err := Simulate(ctx, e.Simulator, row.Nodes, e.Timeout, func(string, float64) {})
+func (e *Experiment) launch(ctx context.Context, row *tables.GossipRow, watch live.Watcher) error {
+	twin, err := Simulate(ctx, e.Simulator, row.Nodes, e.Timeout, watch)
 	if err != nil {
 		return err
 	}
-	show(fmt.Sprintf("starting %d processes of %s", row.Nodes, e.Target), 0)
+	watch.Begin(live.Step("starting the servers"))
 	o := e.system(row.Nodes)
 	o.Control = system.ControlGossip
 	o.ServerArgs = []string{system.NodeTimeoutArg(e.Timeout)}
 	return o.With(ctx, func(cluster targets.Cluster) error {
-		measured, err := measureBus(ctx, cluster, e.Timeout, twin.MessageBytes, show)
+		measured, err := measureBus(ctx, cluster, e.Timeout, twin.MessageBytes, watch)
 		if measured.How != "" {
 			*row = measured
 		}

@@ -15,15 +15,12 @@ import (
 	"slotbench/targets/redis/redistest"
 )
 
-// quietly is a stepPrinter that shows nothing.
-func quietly(string, float64) {}
-
 // TestSimulatedGossip compares the simulated results with what the protocol
 // requires. In a cluster of ten nodes, a message has 2256 bytes and some
 // extensions. It also describes up to three other nodes, at 104 bytes each.
 // Every pair of nodes exchanges pings at least twice per node timeout.
 func TestSimulatedGossip(t *testing.T) {
-	row, err := Simulate(context.Background(), sim.Measure, 10, 2*time.Second, quietly)
+	row, err := Simulate(context.Background(), sim.Measure, 10, 2*time.Second, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +35,7 @@ func TestSimulatedGossip(t *testing.T) {
 	}
 	interrupted, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := Simulate(interrupted, sim.Measure, 100, 15*time.Second, quietly); err == nil {
+	if _, err := Simulate(interrupted, sim.Measure, 100, 15*time.Second, nil); err == nil {
 		t.Error("Simulate succeeded with a cancelled context; want an error")
 	}
 }
@@ -61,7 +58,7 @@ func TestGossipOfProcesses(t *testing.T) {
 	t.Parallel()
 	const timeout = peer.DetectionMillis * time.Millisecond
 	c := redistest.LaunchWith(t, redis.LaunchOptions{Nodes: 4, Args: []string{"--cluster-node-timeout", strconv.Itoa(peer.DetectionMillis)}})
-	row, err := measureBus(testkit.Context(t), c, timeout, 2500, quietly)
+	row, err := measureBus(testkit.Context(t), c, timeout, 2500, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

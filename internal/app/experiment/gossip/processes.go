@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/live"
 	"slotbench/results/tables"
 	"slotbench/targets"
 )
@@ -27,7 +28,7 @@ type bus struct{ system.Idle }
 // a message is. The size argument must therefore come from a simulated cluster
 // with the same number of nodes.
 func measureBus(ctx context.Context, cluster targets.Cluster, timeout time.Duration, size float64,
-	show stepPrinter) (row tables.GossipRow, err error) {
+	watch live.Watcher) (row tables.GossipRow, err error) {
 	about, err := cluster.Describe(ctx)
 	if err != nil {
 		return row, err
@@ -39,7 +40,7 @@ func measureBus(ctx context.Context, cluster targets.Cluster, timeout time.Durat
 	nodes := len(topology.Nodes)
 	row = newRow(nodes, about.Product+" "+about.Version)
 	row.MessageBytes = size
-	p := bus{system.Idle{Cluster: cluster, Topology: topology, Show: show}}
+	p := bus{system.Idle{Cluster: cluster, Topology: topology, Watch: watch}}
 	if err := p.Wait(ctx, "waiting until all nodes are linked", timeout/2); err != nil {
 		return row, err
 	}
@@ -51,7 +52,7 @@ func measureBus(ctx context.Context, cluster targets.Cluster, timeout time.Durat
 	row.MemoryBytes = cost.MemoryBytes
 	row.MessagesPerSec = cost.MessagesPerSec
 	row.BytesPerSec = cost.MessagesPerSec * size
-	show(fmt.Sprintf("%d processes: a slot moves, and a node dies", nodes), 0)
+	watch.Begin(live.Step("a slot moves, and a node dies"))
 	moved, err := p.move(ctx, timeout)
 	if err != nil {
 		return row, err

@@ -2,17 +2,16 @@ package gossip
 
 import (
 	"context"
-	"fmt"
 	"math"
 	"runtime"
 	runtimemetrics "runtime/metrics"
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/host"
 	"slotbench/internal/redis/heartbeat"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/live"
 	"slotbench/results/tables"
 )
 
@@ -23,10 +22,6 @@ type Simulator func(heartbeat.Simulation) (heartbeat.Cost, error)
 // simulated says in a row that its cluster was simulated.
 const simulated = "simulated"
 
-// stepPrinter is a function that shows the current step, and the share of
-// this step that is done.
-type stepPrinter func(what string, share float64)
-
 // The work grows with the cube of the number of nodes. If a cluster has more
 // than briefAboveNodes nodes, the measurement is shorter, and takes about a minute.
 // It then does not measure how long a change takes to reach all nodes.
@@ -35,6 +30,9 @@ const (
 	briefDuration   = 2 * time.Second
 )
 
+// memoryEvery is the interval between two readings of the simulation's memory.
+const memoryEvery = 200 * time.Millisecond
+
 // claimedPerNode is the number of messages per second that a Redis Cluster node is
 // commonly said to send.
 const claimedPerNode = 10
@@ -42,11 +40,10 @@ const claimedPerNode = 10
 // Simulate measures the gossip of a simulated cluster. The simulation
 // has its own clock. Half of the nodes are replicas.
 func Simulate(ctx context.Context, simulator Simulator, nodes int, timeout time.Duration,
-	show stepPrinter) (tables.GossipRow, error) {
+	watch live.Watcher) (tables.GossipRow, error) {
 	row := newRow(nodes, simulated)
-	what := fmt.Sprintf("simulating %d nodes", nodes)
-	show(what, 0)
 	var done atomic.Uint64 // share of the simulation that is done, stored as the bits of a float64
+	defer watch.Begin(func() live.Status { return live.Status{Step: "simulating", Share: math.Float64frombits(done.Load())} })()
 	quiet := heartbeat.Simulation{Seed: 1, Nodes: nodes, Timeout: timeout, CPU: ownCPU,
 		Progress: func(share float64) { done.Store(math.Float64bits(share)) }}
 	if nodes > briefAboveNodes {
@@ -62,7 +59,7 @@ func Simulate(ctx context.Context, simulator Simulator, nodes int, timeout time.
 		h, err = simulator(quiet)
 		measured <- err
 	}()
-	most, ticker := before, time.NewTicker(system.ShowEvery)
+	most, ticker := before, time.NewTicker(memoryEvery)
 	defer ticker.Stop()
 	for {
 		select {
@@ -70,7 +67,6 @@ func Simulate(ctx context.Context, simulator Simulator, nodes int, timeout time.
 			return row, context.Cause(ctx)
 		case <-ticker.C:
 			most = max(most, liveBytes())
-			show(what, math.Float64frombits(done.Load()))
 		case err := <-measured:
 			if err != nil {
 				return row, err

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/busport"
+	"slotbench/internal/text/live"
 	"slotbench/results/tables"
 	"slotbench/targets"
 )
@@ -36,7 +37,7 @@ func (e *Experiment) creationPoints(progress run.Progress) []experiment.Point[cr
 
 // create launches a cluster, and observes it.
 func (e *Experiment) create(ctx context.Context, s plane, c *creation, progress run.Progress) error {
-	progress.ShowStep("starting the servers", 0)
+	progress.Watch(live.Step("starting the servers"))
 	begun := time.Now()
 	options := e.cluster(s)
 	return options.With(ctx, func(cluster targets.Cluster) error {
@@ -53,7 +54,7 @@ func (e *Experiment) create(ctx context.Context, s plane, c *creation, progress 
 		if err != nil {
 			return err
 		}
-		idle := system.Idle{Cluster: cluster, Topology: topology, Show: progress.ShowStep}
+		idle := system.Idle{Cluster: cluster, Topology: topology, Watch: progress.Watch}
 		cost, err := idle.Cost(ctx, max(idleDuration, e.Timeout)) // gossip pings each node twice in a timeout
 		c.idle.BytesPerSec = cost.BytesPerSec
 		c.idle.CPUShare = cost.CPUShare

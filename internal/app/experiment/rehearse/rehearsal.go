@@ -236,8 +236,8 @@ func (r *rehearsal) runSpec(m *mover) (experiment.RunSpec, error) {
 		}
 		options.Events = append(options.Events, timeline.Event{At: at, Kind: timeline.Plan, File: file})
 	}
-	title := fmt.Sprintf("rehearsing on %s, %s", setup.Target, methodTitles[folder])
-	return experiment.RunSpec{Options: options, Folder: folder, Title: title, UntilEvents: true, Mover: m.move}, nil
+	r.runner.Progress.Say("rehearsing on %s, %s", setup.Target, methodTitles[folder])
+	return experiment.RunSpec{Options: options, Folder: folder, UntilEvents: true, Mover: m.move}, nil
 }
 
 // localPlan returns moves for the cluster of the rehearsal, whose slots are divided evenly

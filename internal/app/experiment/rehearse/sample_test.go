@@ -29,7 +29,6 @@ func (silent) BeginRun(live.Series)            {}
 func (silent) Watch(func() live.Status) func() { return func() {} }
 func (silent) InSeries() bool                  { return false }
 func (silent) Show(engine.State)               {}
-func (silent) ShowStep(string, float64)        {}
 func (silent) End()                            {}
 
 // plantedKey is a row of a table of keys.

@@ -52,7 +52,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 		_ = os.Remove(runner.Path(journalFile)) // there may be none; without runs it would only stand in the way
 		return nil, stopped
 	}
-	s.progress.ShowStep("working out the curves", 0)
+	s.progress.Watch(live.Step("working out the curves"))
 	found, err := newReport(runner.Folder, s.journal)
 	if found != nil {
 		found.stored = !s.measured

@@ -9,30 +9,22 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/live"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
-
-// ShowEvery is the interval between updates of a step's progress.
-const ShowEvery = 200 * time.Millisecond
 
 // Idle is a launched cluster without clients.
 type Idle struct {
 	Cluster  targets.Cluster
 	Topology *slot.Topology
-	Show     func(step string, share float64) // shows how much of a step is done
+	Watch    live.Watcher // shows the progress
 }
 
 // Wait sleeps for the given duration, and shows its progress meanwhile.
 func (p *Idle) Wait(ctx context.Context, what string, length time.Duration) error {
-	for begun := time.Now(); time.Since(begun) < length; {
-		passed := time.Since(begun)
-		p.Show(fmt.Sprintf("%d processes: %s", len(p.Topology.Nodes), what), passed.Seconds()/length.Seconds())
-		if err := await.Pause(ctx, min(ShowEvery, length-passed)); err != nil {
-			return err
-		}
-	}
-	return nil
+	defer p.Watch.Begin(live.Timed(what, length))()
+	return await.Pause(ctx, length)
 }
 
 // IdleCost holds the resource usage of a cluster without clients.
