@@ -46,10 +46,8 @@ func TestBlocks(t *testing.T) {
 
 func TestGridOrders(t *testing.T) {
 	point := func(system string, setting int) string { return fmt.Sprint(system, setting) }
-	for want, order := range map[string]Order{"a1 a2 a3 b1 b2 b3": BySystem, "a1 b1 a2 b2 a3 b3": BySetting} {
-		if got := strings.Join(Grid([]string{"a", "b"}, []int{1, 2, 3}, order, point), " "); got != want {
-			t.Errorf("%s, want %s", got, want)
-		}
+	if got, want := strings.Join(Grid([]string{"a", "b"}, []int{1, 2, 3}, BySystem, point), " "), "a1 a2 a3 b1 b2 b3"; got != want {
+		t.Errorf("%s, want %s", got, want)
 	}
 }
 

@@ -28,17 +28,7 @@ func BySystem(systems, settings int) (places []Place) {
 	return places
 }
 
-// BySetting measures all systems under a setting before the next setting.
-func BySetting(systems, settings int) (places []Place) {
-	for setting := range settings {
-		for system := range systems {
-			places = append(places, Place{system, setting})
-		}
-	}
-	return places
-}
-
-// InBlocks is BySetting with the systems in a new random order for each setting.
+// InBlocks measures all systems under a setting, in a new random order, before the next setting.
 // Gradual drift in the machine's performance thus affects all systems alike.
 func InBlocks(seed uint64) Order {
 	return func(systems, settings int) (places []Place) {

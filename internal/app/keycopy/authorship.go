@@ -201,7 +201,7 @@ func (c *copying) needsLook(i *item, there bool) bool {
 		c.owned.confirm(i.key)
 		return false
 	}
-	return !c.owned.isSame(i) || c.target.Suspect.has(slot.Of(i.key))
+	return !c.owned.isUnchanged(i) || c.target.Suspect.has(slot.Of(i.key))
 }
 
 // settleOwner decides whether the key of an item stays the copy's. If it does not,

@@ -166,14 +166,6 @@ func (o *owned) isInherited(key []byte) bool {
 	return len(o.history.of(o.hash(key))) > 0 && o.has(key)
 }
 
-// isSame reports whether claim would find that an earlier run wrote the same value.
-func (o *owned) isSame(i *item) bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	before, known := o.earlier[o.hash(i.key)]
-	return known && before.sum == i.sum()
-}
-
 // confirm records that an inherited key holds nothing that others have written.
 func (o *owned) confirm(key []byte) { o.history.drop(o.hash(key)) }
 

@@ -20,6 +20,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
+	"slotbench/results/tables"
 )
 
 // Schema is the version of the JSON of a History.
@@ -158,7 +159,7 @@ func (s *Series) follow(metrics []*compare.Metric) {
 		mh.Spread = fit.Spread
 		for b, baseline := range fit.Baseline {
 			for _, run := range mh.usableRuns(s.Batches[b]) {
-				mh.Baselines[run] = optional(baseline, !math.IsNaN(baseline))
+				mh.Baselines[run] = tables.If(!math.IsNaN(baseline), baseline)
 			}
 		}
 		for _, c := range fit.Changes {

@@ -11,6 +11,7 @@ import (
 	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
+	"slotbench/results/tables"
 )
 
 // MetricHistory is one metric of a series. Its lists have an element for each run.
@@ -36,7 +37,7 @@ func (s *Series) metricHistory(m *compare.Metric) MetricHistory {
 	otherMethod := s.otherMethod(m)
 	for i, rec := range s.records {
 		f := s.assessed[i].WithUsualNoise(usualNoise).Figure(m.Name)
-		mh.Values = append(mh.Values, optional(f.Value, f.Known))
+		mh.Values = append(mh.Values, tables.If(f.Known, f.Value))
 		mh.LeftOut = append(mh.LeftOut, cmp.Or(otherMethod(rec), cmp.Or(f.Doubt(), &assess.Caveat{}).Text))
 	}
 	return mh
@@ -131,11 +132,4 @@ func (s *Series) countedBatches() []Batch {
 	return slices.DeleteFunc(slices.Clone(s.Batches), func(b Batch) bool {
 		return !slices.ContainsFunc(s.Metrics, func(mh MetricHistory) bool { return len(mh.usableRuns(b)) > 0 })
 	})
-}
-
-func optional(value float64, known bool) *float64 {
-	if !known {
-		return nil
-	}
-	return &value
 }

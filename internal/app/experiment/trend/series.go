@@ -13,6 +13,7 @@ import (
 	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
+	"slotbench/results/tables"
 )
 
 var (
@@ -134,7 +135,7 @@ func newSeries(group []member, name string) Series {
 		Machine: fmt.Sprintf("%s, %s", newest.Environment.CPUModel, human.Counted(newest.Environment.CPUs, "CPU")),
 		Probed:  newest.Probe != nil && newest.Config.RatePerSec > 0,
 	}
-	series.ChosenRate = optional(newest.Totals.OpsPerSec, assess.RateIsChosen(newest))
+	series.ChosenRate = tables.If(assess.RateIsChosen(newest), newest.Totals.OpsPerSec)
 	for _, m := range group {
 		rec := m.Record
 		run := Run{
