@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"io"
 	"math"
 	"slices"
 	"strconv"
@@ -142,9 +141,6 @@ func (o *copyOptions) run(ctx context.Context, args []string, given func(string)
 	summary, err := o.job.Run(ctx)
 	if summary == nil {
 		return err
-	}
-	if err != nil && o.unlessShown(o.format) == io.Discard && ctx.Err() != nil {
-		err = errReported
 	}
 	return errors.Join(err, summary.Output().Write(o.stdout, o.format, human.StyleOf(o.stdout)))
 }
