@@ -78,13 +78,13 @@ func TestOtherOutputErasesTheLine(t *testing.T) {
 		l.SetCommand("working")
 		pass(patience)
 		fmt.Fprint(l.Stderr(), "Go on? ")
-		pass(time.Hour)
+		pass(2 * time.Minute)
 		fmt.Fprintln(l.Stderr())
 		pass(drawEvery)
 		fmt.Fprintln(l.Stdout(l.stderr), "result")
-		pass(time.Hour)
+		pass(2 * time.Minute)
 	})
-	want := eraseLine + "working" + eraseLine + "Go on? \n" + eraseLine + "working  for 1h0m" + eraseLine + "result\n"
+	want := eraseLine + "working" + eraseLine + "Go on? \n" + eraseLine + "working  for 2m1s" + eraseLine + "result\n"
 	if got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -96,7 +96,7 @@ func TestLogGetsAPlainLineEachMinute(t *testing.T) {
 		end := l.Watch(Timed("measuring", 200*time.Second))
 		pass(150 * time.Second)
 		end()
-		pass(time.Hour)
+		pass(2 * time.Minute)
 	})
 	if want := "00:01:00Z measuring  30 %  2m20s left\n00:02:00Z measuring  60 %  1m20s left\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
@@ -108,7 +108,7 @@ func TestMutedLineShowsNothing(t *testing.T) {
 		if got := watched(t, terminal, func(l *Line, _ func()) {
 			l.Mute()
 			l.Watch(Step("measuring"))
-			pass(time.Hour)
+			pass(2 * time.Minute)
 		}); got != "" {
 			t.Errorf("got %q", got)
 		}
@@ -123,7 +123,7 @@ func TestLineFitsEveryWidth(t *testing.T) {
 			t.Errorf("%q does not fit %d columns", line, width)
 		}
 	}
-	want := "run 3 of 10, about 1m40s left: reference --strate…: measuring  slot 94 of 1,000"
+	want := "run 3 of 10, about 1m40s left: reference…: measuring  slot 94 of 1,000  3s left"
 	if got := format(series, status, "3s left", 80); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

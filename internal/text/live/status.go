@@ -128,6 +128,9 @@ func format(series Series, s Status, clock string, width int) string {
 	} else if s.Share > 0 {
 		line += fmt.Sprintf(" %3.0f %%", 100*min(1, s.Share))
 	}
+	if clock != "" {
+		line += "  " + clock
+	}
 	if series.Count != "" {
 		for name := []rune(series.Name); len(name) > 0 && !fits(series.String()+": "+line); {
 			name = name[:len(name)-1]
@@ -135,13 +138,11 @@ func format(series Series, s Status, clock string, width int) string {
 		}
 		line = series.String() + ": " + line
 	}
-	for _, part := range append([]string{clock}, s.Details...) {
-		if !fits(line + "  " + part) {
+	for _, detail := range s.Details {
+		if !fits(line + "  " + detail) {
 			break
 		}
-		if part != "" {
-			line += "  " + part
-		}
+		line += "  " + detail
 	}
 	if !fits(line) {
 		return string([]rune(line)[:width-1])
