@@ -231,7 +231,7 @@ type SlotStats struct {
 type SlotSize struct {
 	Keys int64
 	// Bytes is the length of the keys' names, strings and elements, with 8 bytes for each
-	// score. It does not depend on the product.
+	// score. It does not depend on the product. It is -1 if the server has refused to measure a key.
 	Bytes int64
 	// Sampled says that Bytes is extrapolated from some keys or elements.
 	Sampled bool

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"slotbench/internal/base/lists"
@@ -29,6 +28,7 @@ type measuredKey struct {
 	kind            string // of a collection, as TYPE has it
 	content, memory int64
 	sampled         bool // content is extrapolated
+	unknown         bool // the server has refused to tell its size
 }
 
 // measureKeys sets the sizes of keys. It returns how many bytes of collections it has read, which
@@ -43,10 +43,7 @@ func (n node) measureKeys(ctx context.Context, keys []measuredKey, mayRead int64
 		key := &keys[i]
 		key.content, err = answer.Int64()
 		key.memory = int64(len(key.name)) + key.content + stringOverhead
-		if err != nil && !isRefusal(err, "WRONGTYPE") {
-			return 0, fmt.Errorf("node %s: STRLEN: %w", n.Addr(), err)
-		}
-		if err != nil {
+		if err != nil { // also a string, if STRLEN is forbidden
 			collections = append(collections, key)
 		}
 	}
@@ -54,16 +51,21 @@ func (n node) measureKeys(ctx context.Context, keys []measuredKey, mayRead int64
 		return 0, err
 	}
 	for i, answer := range answers {
-		if collections[i].memory, err = answer.Int64(); err != nil && !errors.Is(err, redisclient.ErrNil) {
-			return 0, fmt.Errorf("node %s: MEMORY USAGE: %w", n.Addr(), err)
-		}
+		collections[i].memory, err = answer.Int64()
+		collections[i].unknown = err != nil && !errors.Is(err, redisclient.ErrNil)
 	}
+	collections = slices.DeleteFunc(collections, func(key *measuredKey) bool { return key.unknown })
 	if answers, err = forEach(ctx, n, collections, func(key *measuredKey) []any { return []any{"TYPE", key.name} }); err != nil {
 		return 0, err
 	}
 	for i, answer := range answers {
-		collections[i].kind, _ = answer.Text() // an unknown type is not read
+		key := collections[i]
+		if key.kind, _ = answer.Text(); key.kind == "string" { // an unknown type is not read
+			key.content = max(0, key.memory-int64(len(key.name))-stringOverhead)
+			key.sampled = true
+		}
 	}
+	collections = slices.DeleteFunc(collections, func(key *measuredKey) bool { return key.kind == "string" })
 	return n.measureCollections(ctx, collections, mayRead)
 }
 

@@ -191,10 +191,14 @@ func (k *keySample) flush(ctx context.Context, n node) error {
 	k.keysLeft -= keys
 	k.mayRead -= read
 	for _, key := range k.pending {
-		k.measured[key.slot] = addSizes(k.measured[key.slot], targets.SlotSize{
+		size := targets.SlotSize{
 			Keys: 1, Bytes: int64(len(key.name)) + key.content, Sampled: key.sampled,
 			MemoryBytes: key.memory, LargestBytes: key.memory,
-		})
+		}
+		if key.unknown {
+			size = unknownSize
+		}
+		k.measured[key.slot] = addSizes(k.measured[key.slot], size)
 	}
 	k.pending = k.pending[:0]
 	return nil
@@ -212,7 +216,9 @@ func (k *keySample) addTo(ctx context.Context, n node, slots []slot.Slot, counts
 	}
 	for i, s := range slots {
 		size := k.measured[s]
-		if size.Keys < counts[i] {
+		if size.Keys == 0 && counts[i] > 0 && all == unknownSize {
+			size = unknownSize
+		} else if size.Keys < counts[i] {
 			examined := size.Keys >= maxExaminedKeys
 			if size.Keys == 0 {
 				size = all
@@ -232,6 +238,9 @@ func (k *keySample) addTo(ctx context.Context, n node, slots []slot.Slot, counts
 }
 
 func addSizes(a, b targets.SlotSize) targets.SlotSize {
+	if a == unknownSize || b == unknownSize {
+		return unknownSize
+	}
 	return targets.SlotSize{
 		Keys: a.Keys + b.Keys, Bytes: a.Bytes + b.Bytes, Sampled: a.Sampled || b.Sampled,
 		MemoryBytes: a.MemoryBytes + b.MemoryBytes, LargestBytes: max(a.LargestBytes, b.LargestBytes),

@@ -134,3 +134,26 @@ func TestUnreadKeysAreExtrapolated(t *testing.T) {
 		t.Errorf("want between 20 and 29 HSCANs:\n%s", stats)
 	}
 }
+
+func TestOnlyUnmeasurableSlotsLoseTheirSize(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	n, conns := realCluster(t, peer.Redis7, "0-16383")
+	conns[0].Do("SET", "text", strings.Repeat("v", 10_000))
+	conns[0].Do("HSET", "hash", "field", "value")
+	slots := []slot.Slot{slot.Of([]byte("text")), slot.Of([]byte("hash"))}
+	for _, c := range []struct {
+		forbidden           string
+		least, most, ofHash int64
+	}{
+		{"-memory", 10_004, 10_004, -1},
+		{"-strlen", 10_004, 11_000, 14},
+	} {
+		conns[0].Do("ACL", "SETUSER", "default", "+@all", c.forbidden)
+		sizes, err := n.MeasureSlots(t.Context(), slots)
+		text, hash := sizes[slots[0]], sizes[slots[1]]
+		if err != nil || text.Bytes < c.least || text.Bytes > c.most || text.Sampled != (c.least < c.most) || hash.Bytes != c.ofHash {
+			t.Errorf("%s: the string has %+v, and the hash %+v: %v", c.forbidden, text, hash, err)
+		}
+	}
+}

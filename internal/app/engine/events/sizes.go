@@ -3,10 +3,10 @@ package events
 import (
 	"context"
 	"math"
+	"slices"
 	"time"
 
 	"slotbench/internal/app/engine/targetstate"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -20,9 +20,24 @@ import (
 
 // slotSizes is one measurement of the slots that events move.
 type slotSizes struct {
-	at        time.Time
-	sizes     map[slot.Slot]targets.SlotSize
-	usedBytes int64 // of all nodes; 0: unknown
+	at     time.Time
+	sizes  map[slot.Slot]targets.SlotSize
+	memory nodesMemory
+}
+
+// nodesMemory holds the sums of all nodes.
+type nodesMemory struct {
+	usedBytes int64 // 0: unknown
+	evicted   int64
+}
+
+// gainedSince returns the most that a key may have gained. A full cache makes room for a growing
+// key by evicting others, so its memory then tells nothing.
+func (m nodesMemory) gainedSince(before nodesMemory) int64 {
+	if m.evicted != before.evicted {
+		return math.MaxInt64
+	}
+	return max(0, m.usedBytes-before.usedBytes)
 }
 
 // MeasureSlots measures the slots that events move. Call it before and after the load.
@@ -34,18 +49,25 @@ func (t *Timeline) MeasureSlots(ctx context.Context) (notices notice.List) {
 	sizes, err := measurer.MeasureSlots(ctx, t.MovedSlots())
 	switch {
 	case err == nil:
-		t.measured = append(t.measured, slotSizes{at: time.Now(), sizes: sizes, usedBytes: usedBytes(ctx, t.target)})
+		t.measured = append(t.measured, slotSizes{at: time.Now(), sizes: sizes, memory: readMemory(ctx, t.target)})
+		if slices.ContainsFunc(t.MovedSlots(), func(s slot.Slot) bool { return sizes[s].Bytes < 0 }) {
+			notices.Addf(slotsNotMeasured, "the size of some moving slots could not be measured, since the server refuses MEMORY USAGE")
+		}
 	case ctx.Err() == nil:
 		notices.Addf(slotsNotMeasured, "the size of the moving slots could not be measured: %v", err)
 	}
 	return notices
 }
 
-func usedBytes(ctx context.Context, target targetstate.Target) int64 {
+func readMemory(ctx context.Context, target targetstate.Target) (m nodesMemory) {
 	ctx, cancel := context.WithTimeout(ctx, targetstate.StatsTimeout)
 	defer cancel()
 	stats, _ := target.Cluster.Stats(ctx) // holds only the nodes that answer
-	return lists.SumOf(stats, func(node targets.NodeStats) int64 { return max(0, node.UsedBytes) })
+	for _, node := range stats {
+		m.usedBytes += max(0, node.UsedBytes)
+		m.evicted += max(0, node.Evicted)
+	}
+	return m
 }
 
 // sizesForMover returns the sizes from before the load, or nil. On somebody's cluster, the mover must
@@ -58,7 +80,7 @@ func (t *Timeline) sizesForMover(ctx context.Context) map[slot.Slot]targets.Slot
 	if !t.target.Attached() {
 		return before.sizes
 	}
-	gained := max(0, usedBytes(ctx, t.target)-before.usedBytes)
+	gained := readMemory(ctx, t.target).gainedSince(before.memory)
 	sizes := make(map[slot.Slot]targets.SlotSize, len(before.sizes))
 	for s, size := range before.sizes {
 		if size.LargestBytes >= nodes.BigKeyBytes-gained {
@@ -90,8 +112,8 @@ func (t *Timeline) FillMovedBytes(migrations []results.Migration) {
 	}
 }
 
-// movedBytes returns the size of the keys that had moved in some slots at a time, or -1 if no
-// measurement has found a key there. It is an estimate unless all measurements have counted just that.
+// movedBytes returns the size of the keys that had moved in some slots at a time, or -1 if no measurement
+// has found a key there, or a slot's size is unknown. It is an estimate unless all measurements have counted just that.
 func movedBytes(measured []slotSizes, moved []targets.Moved, keys int64, at time.Time) (bytes int64, estimated bool) {
 	if keys == 0 {
 		return 0, false
@@ -102,6 +124,9 @@ func movedBytes(measured []slotSizes, moved []targets.Moved, keys int64, at time
 		var all targets.SlotSize
 		for _, one := range moved {
 			size := m.sizes[one.Slot]
+			if size.Bytes < 0 {
+				return -1, true
+			}
 			all.Keys += size.Keys
 			all.Bytes += size.Bytes
 			estimated = estimated || size.Sampled

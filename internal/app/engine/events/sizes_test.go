@@ -1,11 +1,14 @@
 package events
 
 import (
+	"context"
 	"testing"
 	"time"
 
+	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 // Ten keys of slot 1 have moved a quarter into the load. Slot 2 has stayed.
@@ -22,6 +25,7 @@ func TestMovedBytes(t *testing.T) {
 		"values grow":       {[]targets.SlotSize{{Keys: 10, Bytes: 1000}, {Keys: 10, Bytes: 5000}}, 2000, true},
 		"without a preload": {[]targets.SlotSize{{}, {Keys: 40, Bytes: 4000}}, 1000, true},
 		"expired since":     {[]targets.SlotSize{{Keys: 20, Bytes: 2000}, {}}, 1000, true},
+		"not measurable":    {[]targets.SlotSize{{Bytes: -1}, {Keys: 10, Bytes: 777}}, -1, true},
 		"never seen":        {[]targets.SlotSize{{}, {}}, -1, true},
 	} {
 		var measured []slotSizes
@@ -32,6 +36,33 @@ func TestMovedBytes(t *testing.T) {
 		bytes, estimated := movedBytes(measured, []targets.Moved{{Move: targets.Move{Slot: 1}}}, 10, began.Add(15*time.Second))
 		if bytes != c.bytes || estimated != c.estimated {
 			t.Errorf("%s: got %d, %t; want %d, %t", name, bytes, estimated, c.bytes, c.estimated)
+		}
+	}
+}
+
+// withStats is a cluster of one node.
+type withStats struct {
+	targets.Cluster
+	node targets.NodeStats
+}
+
+func (c withStats) Stats(context.Context) ([]targets.NodeStats, error) {
+	return []targets.NodeStats{c.node}, nil
+}
+
+func TestSlotsAreExaminedAgainIfAKeyMayHaveGrown(t *testing.T) {
+	before := slotSizes{sizes: map[slot.Slot]targets.SlotSize{1: {Keys: 1, LargestBytes: 100}}, memory: nodesMemory{usedBytes: 1e9, evicted: 5}}
+	for name, c := range map[string]struct {
+		now      targets.NodeStats
+		examined bool
+	}{
+		"unchanged":      {targets.NodeStats{UsedBytes: 1e9, Evicted: 5}, false},
+		"memory grew":    {targets.NodeStats{UsedBytes: 2e9, Evicted: 5}, true},
+		"a cache evicts": {targets.NodeStats{UsedBytes: 1e9, Evicted: 6}, true},
+	} {
+		line := Timeline{target: targetstate.Target{Cluster: withStats{node: c.now}}, measured: []slotSizes{before}}
+		if got := line.sizesForMover(t.Context())[1]; (got.LargestBytes >= nodes.BigKeyBytes) != c.examined {
+			t.Errorf("%s: the mover is told %+v", name, got)
 		}
 	}
 }
