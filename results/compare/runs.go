@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/maxmemory"
 )
 
 // This file is the one path from the notices of runs to the report of an experiment.
@@ -50,7 +51,7 @@ func RunWarnings(sides []Side) []string { return RunNotices(sides).Texts() }
 // stalls in dropped runs, and changes of the target between the runs of a side. Each
 // appears once, and its text names its sides.
 func RunNotices(sides []Side) (notices results.Notices) {
-	notices = assess.UnequalMemory(memoryLimits(sides))
+	notices = maxmemory.Unequal(memoryLimits(sides))
 	for _, shared := range sharedNotices(sides) {
 		n := shared.Notice
 		n.Text = shared.sentence(sides)
@@ -67,11 +68,11 @@ func RunNotices(sides []Side) (notices results.Notices) {
 	return notices
 }
 
-func memoryLimits(sides []Side) (limits []assess.MemoryLimit) {
+func memoryLimits(sides []Side) (limits []maxmemory.Limit) {
 	for _, side := range sides {
 		if len(side.Runs) > 0 {
 			rec := side.Runs[0].Record
-			limits = append(limits, assess.MemoryLimitOf(&rec.Config, &rec.Target, rec.NodesAtStart()))
+			limits = append(limits, maxmemory.Of(&rec.Config, &rec.Target, rec.NodesAtStart()))
 		}
 	}
 	return limits

@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/text/shell"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/maxmemory"
 )
 
 // This file words what somebody needs to repeat a run: its CPUs and its command.
@@ -47,7 +48,7 @@ func Shape(rec *results.Record) string {
 
 // MemoryLimit returns the maxmemory of all servers of a local system together, or "" if they have none.
 func MemoryLimit(rec *results.Record) string {
-	if limit := assess.MemoryLimitOf(&rec.Config, &rec.Target, rec.NodesAtStart()); limit.Bytes > 0 {
+	if limit := maxmemory.Of(&rec.Config, &rec.Target, rec.NodesAtStart()); limit.Bytes > 0 {
 		return human.Bytes(limit.Bytes) + " in all"
 	}
 	return ""

@@ -14,7 +14,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/output"
 	"slotbench/results"
-	"slotbench/results/assess"
+	"slotbench/results/maxmemory"
 	"slotbench/results/tables"
 )
 
@@ -52,8 +52,8 @@ func (r *Report) Partial() string { return r.Systems[len(r.Systems)-1].Partial }
 
 // Notices returns the notices of all systems.
 func (r *Report) Notices() notice.List {
-	limits := lists.Map(r.Systems, func(s Record) assess.MemoryLimit {
-		return assess.MemoryLimitOf(&s.Config, &s.Target, s.Primaries)
+	limits := lists.Map(r.Systems, func(s Record) maxmemory.Limit {
+		return maxmemory.Of(&s.Config, &s.Target, s.Primaries)
 	})
 	ofEach := lists.Map(r.Systems, func(s Record) notice.List {
 		own := s.ownNotices()
@@ -62,7 +62,7 @@ func (r *Report) Notices() notice.List {
 		}
 		return tables.Renewed(own, s.Notices)
 	})
-	return notice.Merge(append(ofEach, assess.UnequalMemory(limits))...)
+	return notice.Merge(append(ofEach, maxmemory.Unequal(limits))...)
 }
 
 // Tables names the tables of the report besides its summary.

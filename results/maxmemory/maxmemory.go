@@ -1,4 +1,5 @@
-package assess
+// Package maxmemory adds up the memory limits of a local system, and says if those of several differ.
+package maxmemory
 
 import (
 	"slices"
@@ -13,16 +14,16 @@ import (
 
 var memoryLimitDiffers = notice.Define("memory_limit_differs", notice.Warning)
 
-// MemoryLimit is the maxmemory of a local system's servers together.
-type MemoryLimit struct {
+// Limit is the maxmemory of a local system's servers together.
+type Limit struct {
 	Bytes   float64 // 0: no limit, or an existing system
 	servers int     // primaries and replicas
 	divided bool    // by --total-memory; otherwise the limit was set for each server
 }
 
-// MemoryLimitOf returns the limit of a system at its start.
-func MemoryLimitOf(c *results.Config, t *results.Target, primaries int) MemoryLimit {
-	limit := MemoryLimit{servers: primaries + t.Replicas, divided: c.TotalMemoryBytes > 0}
+// Of returns the limit of a system at its start.
+func Of(c *results.Config, t *results.Target, primaries int) Limit {
+	limit := Limit{servers: primaries + t.Replicas, divided: c.TotalMemoryBytes > 0}
 	given := slices.ContainsFunc(c.ServerArgs, func(arg string) bool { return strings.Contains(arg, "maxmemory") })
 	switch {
 	case limit.divided:
@@ -34,10 +35,10 @@ func MemoryLimitOf(c *results.Config, t *results.Target, primaries int) MemoryLi
 	return limit
 }
 
-// UnequalMemory warns if systems have different memory in all because a limit for each node met
+// Unequal warns if systems have different memory in all because a limit for each node met
 // different numbers of nodes. It names the two that are furthest apart. Different limits on equally
 // many nodes, and different values of --total-memory, are what the user asks about.
-func UnequalMemory(limits []MemoryLimit) (notices notice.List) {
+func Unequal(limits []Limit) (notices notice.List) {
 	widest := 1.0
 	for _, less := range limits {
 		for _, more := range limits {
