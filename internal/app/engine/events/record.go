@@ -69,7 +69,11 @@ func (f *filler) fillEvents() {
 			continue
 		}
 		if s.outlivedLoad {
-			f.notices.Addf(eventOutlastedLoad, "the load ended before an event did (%s): lengthen --duration", s.Kind.Description().Title)
+			advice := ": lengthen --duration"
+			if s.interrupted {
+				advice = ""
+			}
+			f.notices.Addf(eventOutlastedLoad, "the load ended before an event did (%s)%s", s.Kind.Description().Title, advice)
 		}
 		if s.Kind.Has(timeline.MovesSlots) {
 			event.Detail = f.migration(s, &event)

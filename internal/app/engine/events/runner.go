@@ -332,6 +332,7 @@ func (r *Runner) conclude(ctx context.Context, s *step) {
 	select {
 	case <-r.loadOver:
 		s.outlivedLoad = true
+		s.interrupted = ctx.Err() != nil
 	default:
 	}
 }

@@ -43,6 +43,7 @@ type outcome struct {
 	inMigrate    time.Duration     // of all passes, by the servers' own count; 0: unknown
 	detail       string
 	outlivedLoad bool
+	interrupted  bool  // the run was, when the step ended
 	lasts        bool  // the step affects the cluster even after it was carried out
 	openAt       int64 // start of the step on the load driver's clock
 	haveClock    bool
