@@ -32,15 +32,6 @@ func TestHeadlineCells(t *testing.T) {
 		r.Migrations = nil
 		r.Config.MigrateSlots = 0
 	})
-	unable := changed(migrated, func(r *results.Record) {
-		r.Config.Target, r.Target.Product, r.Target.Strategies = "local:redis", "redis", nil
-		r.Migrations[0].Strategy = keyByKey
-	})
-	able := changed(migrated, func(r *results.Record) {
-		r.Config.Target, r.Target.Product, r.Target.Strategies = "local:redis", "redis", []string{atomic}
-		r.Config.SystemFlags = []string{"--binary", "new"}
-		r.Migrations[0].Strategy = keyByKey
-	})
 	for _, c := range []struct {
 		want    string // the beginning of a line
 		records all
@@ -58,8 +49,6 @@ func TestHeadlineCells(t *testing.T) {
 		{"redirects|44 MOVED, 137 ASK|131 MOVED, 412 ASK", all{migrated(), full()}},
 		{"data rate|0.742 MB/s|44 MOVED, 137 ASK per move", all{migrated()}},
 		{"lost writes|unknown", all{neverBack()}},
-		{"All can also move slots atomically", all{able, able}},
-		{"To move slots atomically: 'local:redis … --strategy atomic'", all{unable, able}},
 	} {
 		lines := headlineLines(runsHeadline(c.records))
 		if !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, c.want) }) {

@@ -11,42 +11,51 @@ import (
 	"slotbench/results/tables"
 )
 
-// atomicHint says how to measure the atomic migration of the systems that have one, and did not use it.
-func (h *headline) atomicHint() []human.Line {
-	movedBy := func(rec *results.Record, strategy string) bool {
-		return slices.ContainsFunc(rec.Migrations, func(m results.Migration) bool { return m.Strategy == strategy && m.Observed == nil })
-	}
-	var hints []string
-	able := 0
+// atomicHint gives the user's command with atomic migration, for the systems that have one and did not use it.
+func (h *headline) atomicHint() (hints []human.Line) {
+	var records []*results.Record
 	for _, c := range h.columns {
-		rec := c.first()
-		can := slices.Contains(rec.Target.Strategies, atomic) || (rec.Target.Product == referenceProduct && rec.Target.Launched)
-		isShown := !h.all(func(other *results.Record) bool {
-			return other.Config.Target != rec.Config.Target || !movedBy(other, atomic)
-		})
-		if !can || !movedBy(rec, keyByKey) || isShown {
+		records = append(records, c.first())
+	}
+	for _, group := range lists.GroupBy(records, func(rec *results.Record) string { return tables.Commands(rec) }) {
+		able := slices.DeleteFunc(slices.Clone(group), func(rec *results.Record) bool { return !leftAtomicUnused(rec) })
+		line := tables.CommandLine(group[0])
+		if len(able) == 0 || line == nil || strings.Contains(shell.Join(line), "strategy") { // the user has chosen
 			continue
 		}
-		able++
-		system := rec.Config.Target
-		if len(rec.Config.SystemFlags) > 0 { // they may hold long paths, or secrets
-			system += " …"
+		if len(able) == len(group) {
+			line = line.With("--strategy", atomic)
+		} else if line = withAtomicSystems(line, able); line == nil {
+			continue
 		}
-		if hint := shell.Word(system + " --strategy atomic"); !slices.Contains(hints, hint) {
-			hints = append(hints, hint)
+		names := lists.Map(able, func(rec *results.Record) string { return ProductText(tables.Product(rec.Target)) })
+		subject := human.Enumerate(slices.Compact(names), "and")
+		hints = append(hints, human.Line{Text: subject + " can also move slots atomically: " + shell.Join(line)})
+	}
+	return hints
+}
+
+func leftAtomicUnused(rec *results.Record) bool {
+	can := slices.Contains(rec.Target.Strategies, atomic) || (rec.Target.Product == referenceProduct && rec.Target.Launched)
+	movedKeyByKey := func(m results.Migration) bool { return m.Strategy == keyByKey && m.Observed == nil }
+	return can && slices.ContainsFunc(rec.Migrations, movedKeyByKey)
+}
+
+// withAtomicSystems returns a line in which the systems of some runs have --strategy atomic
+// among their own flags. It returns nil if one of them is no argument of the line.
+func withAtomicSystems(line shell.Line, records []*results.Record) shell.Line {
+	for _, rec := range records {
+		system := append([]string{rec.Config.Target}, tables.WithoutSecrets(rec.Config.SystemFlags)...)
+		at := slices.IndexFunc(line, func(arg string) bool {
+			words, _ := shell.Split(arg)
+			return slices.Equal(words, system)
+		})
+		if at < 1 || line[at-1] == "--target" {
+			return nil
 		}
+		line[at] += " --strategy " + atomic
 	}
-	switch {
-	case len(hints) == 0:
-		return nil
-	case len(h.columns) == 1:
-		return human.Say("It can also move slots atomically: --strategy atomic")
-	case able == len(h.columns):
-		return human.Say("All can also move slots atomically: --strategy atomic")
-	case len(hints) == 1:
-		return human.Say("To move slots atomically: " + hints[0])
-	}
-	return []human.Line{{Text: "To move slots atomically:", Script: "  " + strings.Join(hints, " ")}}
+	return line
 }
 
 // smallSlotBytes is the size below which most of a slot's time is the fixed cost of its handover.

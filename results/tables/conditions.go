@@ -90,20 +90,21 @@ func WithoutSecret(value string) string { return secretOption.ReplaceAllString(v
 func Commands(records ...*results.Record) string {
 	var commands []string
 	for _, rec := range records {
-		if command := commandLine(rec.Command); command != "" && !slices.Contains(commands, command) {
+		if command := shell.Join(CommandLine(rec)); command != "" && !slices.Contains(commands, command) {
 			commands = append(commands, command)
 		}
 	}
 	return strings.Join(commands, "\n")
 }
 
-func commandLine(words []string) string {
-	if len(words) == 0 {
-		return ""
+// CommandLine returns the words of the command that Commands shows for a run, or nil if the record has none.
+func CommandLine(rec *results.Record) shell.Line {
+	if len(rec.Command) == 0 {
+		return nil
 	}
-	line := shell.Line(WithoutSecrets(words)).Without("--out").Without("--output")
+	line := shell.Line(WithoutSecrets(rec.Command)).Without("--out").Without("--output")
 	line[0] = filepath.Base(line[0])
-	return shell.Join(line)
+	return line
 }
 
 // quotedValue matches the parts of a system's own flags between which a secret may end.
