@@ -24,6 +24,7 @@ import (
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/errtext"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
@@ -138,7 +139,7 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 		return exitOK
 	}
 	p.noteHints(err.Error())
-	for line := range strings.SplitSeq(endpoint.RemoveSecrets(err.Error(), args), "\n") {
+	for line := range strings.SplitSeq(endpoint.RemoveSecrets(errtext.Of(err), args), "\n") {
 		if !strings.HasPrefix(line, "  ") { // an indented line is a command for the user to copy
 			line = "analyze: " + line
 		}
@@ -166,6 +167,7 @@ const rootExamples = `  analyze keys keys.txt --nodes 6               # how skew
 var shortHelp = cli.Help{
 	Groups: []cli.Group{
 		{Title: "Only some keys", Flags: []string{"match", "type", "ttl", "idle", "min-bytes"}},
+		{Title: "Dragonfly", Flags: []string{"dragonfly-threads", "dragonfly-shard-by"}},
 		{Title: "Output", Flags: []string{"format", "out", "details"}},
 	},
 	Rare: []string{
@@ -211,13 +213,23 @@ Without a command, analyze FILE and analyze redis://HOST:PORT mean analyze keys.
 			p.whole = wantsWhole(cmd.Flags())
 			p.progress.SetCommand(doing[cmd.Name()])
 		},
+		PersistentPostRun: func(cmd *cobra.Command, _ []string) {
+			if folder, format, ok := cli.FileMeant(cmd); ok {
+				p.say(fmt.Sprintf("--out has made the folder %s. For a file, write --format %s > FILE instead", folder, format))
+			}
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if hint := cli.HintForFlag(cmd, err); hint != nil {
 			return usageError{hint}
 		}
-		return misusef("%w (see %s --help)", human.SuggestFlag(cmd.Flags(), err), cmd.CommandPath())
+		fault := cli.FlagError(cmd.Flags(), err)
+		if name, _, isList := cli.RefusedList(err); isList && name == "nodes" && cmd.Name() != "keys" {
+			line := cli.Redirect(p.commandLine, cmd, cli.Sibling(cmd, "keys"), nil)
+			return usageError{cli.Suggest(fault.Error(), "see the slot skew of each size", line)}
+		}
+		return misusef("%w (see %s --help)", fault, cmd.CommandPath())
 	})
 	root.SuggestionsMinimumDistance = human.MaxTypos
 	cli.AddCommands(root, "Find a problem", newKeys(p), newMerge(p), newTop(p), newLatency(p), newTemplates(p))

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -73,7 +75,7 @@ func (o *compareOptions) run(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return app.Usagef("compare wants runs: A B, A1 A2 -- B1 B2, or a folder that versus wrote (see loadgen compare --help)")
 	}
-	if err := o.parseComparison(o.format, true); err != nil {
+	if err := cmp.Or(o.refuseSystems(cmd, args), o.parseComparison(o.format, true)); err != nil {
 		return err
 	}
 	sides, err := versus.ReadSides(args, cmd.ArgsLenAtDash())

@@ -218,7 +218,7 @@ func (o *compatCommand) applyLine(f *pflag.FlagSet) (words []string, err error) 
 	}
 	addressed := !f.Changed("target")
 	if err := f.Parse(words); err != nil {
-		return nil, app.Usage(err)
+		return nil, app.Usage(cli.FlagError(f, err))
 	}
 	if addressed {
 		o.options.System.Target = server.URL(true)

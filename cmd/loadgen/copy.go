@@ -136,8 +136,8 @@ func (o *copyOptions) run(ctx context.Context, args []string, given func(string)
 	if err := o.check(given); err != nil {
 		return err
 	}
-	o.job.CommandLine = endpoint.RedactedWords(o.commandLine)
 	o.job.Watch = o.watch
+	o.job.CommandLine = o.shownLine
 	summary, err := o.job.Run(ctx)
 	if summary == nil {
 		return err

@@ -47,6 +47,10 @@ func TestHelpIsTrue(t *testing.T) {
 	})
 }
 
+func TestHintsNameRealFlags(t *testing.T) {
+	helptest.CheckHints(t, newRoot(newProgram(nil, nil)), "../..")
+}
+
 func TestCompletionOfNames(t *testing.T) {
 	for line, want := range map[string]string{"workloads show": "ycsb-a", "compare --primary": "p99", "help": "replay"} {
 		var out strings.Builder

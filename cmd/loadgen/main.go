@@ -22,6 +22,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -33,10 +34,12 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/errtext"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
 	"slotbench/internal/text/output"
+	"slotbench/internal/text/shell"
 	"slotbench/server/node"
 	"slotbench/targets/launch"
 	"slotbench/targets/null"
@@ -82,7 +85,9 @@ func (p *program) execute(ctx context.Context, args []string) int {
 	p.runner.Interrupted = ctx.Done()
 	root := newRoot(p)
 	p.commandLine = append(os.Args[:1:1], args...)
-	root.SetArgs(cli.SpellOutValues(root, cli.SpellOutHost(root, args)))
+	spelled := cli.SpellOutValues(root, cli.SpellOutHost(root, args))
+	p.shownLine = withoutSecrets(append([]string{root.Name()}, spelled...))
+	root.SetArgs(spelled)
 	root.SetOut(p.help)
 	root.SetErr(p.stderr)
 	stopProgress := p.progress.Start(ctx)
@@ -92,7 +97,7 @@ func (p *program) execute(ctx context.Context, args []string) int {
 		return exitOK
 	}
 	if rest := unreported(err); rest != nil {
-		fmt.Fprintln(p.stderr, "loadgen:", endpoint.RemoveSecrets(rest.Error(), args))
+		fmt.Fprintln(p.stderr, "loadgen:", endpoint.RemoveSecrets(errtext.Of(rest), args))
 	}
 	if failure, ok := errors.AsType[gate.Failure](err); ok {
 		return failure.ExitCode
@@ -101,6 +106,12 @@ func (p *program) execute(ctx context.Context, args []string) int {
 		return exitUsage
 	}
 	return exitFailed
+}
+
+// withoutSecrets returns a command line that may be shown. A URL may be part of a system with its flags.
+func withoutSecrets(words []string) shell.Line {
+	redact := func(word string) string { return strings.Join(endpoint.RedactedWords(strings.Split(word, " ")), " ") }
+	return shell.Line(lists.Map(run.HidePasswords(words, "", ""), redact)).Without("--token")
 }
 
 // isUsageError reports whether an error is one in the command line.
@@ -132,7 +143,8 @@ type program struct {
 	// visible. It is 0 for a pipe, and if the user has asked for a format or for details.
 	screenRows  int
 	dryRun      bool
-	commandLine []string // with the name of the program
+	commandLine []string   // with the name of the program
+	shownLine   shell.Line // the same without secrets, from which hints are made
 	// takeSweep, if it is not nil, gets the sweep that the command line describes, which then does not run.
 	takeSweep func(*sweep.Experiment)
 }

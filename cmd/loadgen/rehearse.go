@@ -13,7 +13,6 @@ import (
 	"slotbench/internal/app/connflags"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/rehearse"
-	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/size"
@@ -64,7 +63,7 @@ func newRehearse(p *program) *cobra.Command {
 			if err := o.parse(cmd.Flags(), args); err != nil {
 				return err
 			}
-			o.CommandLine = endpoint.RedactedWords(run.HidePasswords(p.commandLine, "", ""))
+			o.CommandLine = p.shownLine
 			found, err := experiment.Run(cmd.Context(), p.runner, o.out, &o.Experiment)
 			if found == nil {
 				return err

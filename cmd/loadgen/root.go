@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -61,7 +60,7 @@ midway, and stops the cluster. Several systems get a column each.
 --connections and --requests are totals of the run, not of a thread or a client.`,
 		Example:       rootExamples,
 		Version:       buildinfo.Version(),
-		Args:          onlySystems,
+		Args:          p.onlySystems,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
@@ -73,24 +72,10 @@ midway, and stops the cluster. Several systems get a column each.
 				p.progress.Mute()
 			}
 		},
-		RunE: o.runSystems,
+		PersistentPostRun: p.hintAtFile,
+		RunE:              o.runSystems,
 	}
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		if hint := cli.HintForFlag(cmd, err); hint != nil {
-			return app.Usage(hint)
-		}
-		unknown, ok := errors.AsType[*pflag.NotExistError](err)
-		if ok && unknown.GetSpecifiedName() == "gate" && cmd.Flags().Lookup("slo") != nil {
-			return app.Usagef("--gate does not apply to %s, which has no exit code for a limit: give its latency limit as --slo", cmd.Name())
-		}
-		if ok && root.Flags().Lookup(unknown.GetSpecifiedName()) != nil {
-			return app.Usagef("--%s does not apply to %s: leave it out", unknown.GetSpecifiedName(), cmd.Name())
-		}
-		if hint := foreignHint(cmd, err); hint != "" {
-			return app.Usagef("%w. %s", err, hint)
-		}
-		return app.Usagef("%w (see %s --help)", human.SuggestFlag(cmd.Flags(), err), cmd.CommandPath())
-	})
+	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return app.Usage(p.flagError(cmd, err)) })
 	root.SuggestionsMinimumDistance = human.MaxTypos
 	o.register(root.Flags())
 	cli.AddCommands(root, "Benchmark", newRun(p), newCapacity(p), newReplay(p), newMemtier(p), newRedisBenchmark(p))
@@ -139,11 +124,12 @@ func shortHelp(shared *pflag.FlagSet) cli.Help {
 	return cli.Help{
 		Shared: shared,
 		Groups: []cli.Group{
-			{Title: "Target", Flags: []string{"target", "nodes", "cores", "replicas", "binary", "server-arg", "password-file", "allow-data", "dry-run"}},
+			{Title: "Target", Flags: []string{"target", "nodes", "cores", "replicas", "binary", "server-arg", "allow-data", "dry-run"}},
+			{Title: "A running server", Flags: []string{"host", "port", "user", "password-file"}},
 			{Title: "Workload", Flags: []string{"workload", "command", "keys", "value-size", "ratio"}},
 			{Title: "Load", Flags: []string{"rate", "connections", "pipeline", "duration", "requests"}},
 			{Title: "Changes during the load", Flags: []string{"migrate", "event"}},
-			{Title: "Comparison", Flags: []string{"runs", "gate"}},
+			{Title: "Comparison", Flags: []string{"runs", "name", "gate"}},
 			{Title: "Output", Flags: []string{"out", "format"}},
 		},
 		Rare: []string{"curve", "assume", "without", "snapshot", "undo", "arrival"},

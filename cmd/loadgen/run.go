@@ -151,7 +151,7 @@ each event.
 
 ` + timeline.Help() + "\n" + gateHelp,
 		Example: runExamples,
-		Args:    onlySystems,
+		Args:    p.onlySystems,
 		RunE:    o.runSystems,
 	}
 	o.register(cmd.Flags())

@@ -110,7 +110,7 @@ func targetOrSystems(cmd *cobra.Command, args []string) ([]string, error) {
 	if len(args) < 2 && !slices.ContainsFunc(args, isSystemWithFlags) {
 		return oneTarget(cmd, args)
 	}
-	if cmd.Flags().Changed("target") && onlySystems(cmd, args) == nil {
+	if cmd.Flags().Changed("target") && len(otherThanSystems(args)) == 0 {
 		return nil, app.Usagef("both a flag and the arguments name a system: name all systems as arguments")
 	}
 	return args, nil
@@ -121,9 +121,9 @@ func isSystemWithFlags(arg string) bool {
 	return len(words) > 1 && isSystem(words[0]) && strings.HasPrefix(words[1], "-")
 }
 
-// onlySystems is noArgs for a command that takes systems.
-func onlySystems(cmd *cobra.Command, args []string) error {
-	return noArgs(cmd, slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return isSystem(arg) || isSystemWithFlags(arg) }))
+// otherThanSystems returns the arguments that are no systems.
+func otherThanSystems(args []string) []string {
+	return slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return isSystem(arg) || isSystemWithFlags(arg) })
 }
 
 // targetAmongFiles is for a command that reads files. A file may be named like a system.

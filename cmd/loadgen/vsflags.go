@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results/compare"
@@ -226,7 +227,7 @@ func change(o *run.Options, words []string) error {
 		if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && newRun(newProgram(nil, nil)).Flags().Lookup(unknown.GetSpecifiedName()) != nil {
 			return fmt.Errorf("--%s applies to the whole comparison, not to one system", unknown.GetSpecifiedName())
 		}
-		return human.SuggestFlag(f, err)
+		return cli.FlagError(f, err)
 	}
 	if rest := f.Args(); len(rest) > 0 {
 		return fmt.Errorf("%q is not a flag", rest[0])

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"os"
 	"regexp"
 	"slices"
@@ -53,6 +54,19 @@ func TestHelpIsTrue(t *testing.T) {
 	}
 	if code := node.Main(t.Context(), []string{"--loglevel", "loud", "--version"}, os.Stdout, new(strings.Builder)); code != exitUsage {
 		t.Errorf("--version does not check the options: exit code %d", code)
+	}
+}
+
+func TestWrongValuesAreExplained(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, f := range cli.Options(describe("")) {
+		for _, value := range helptest.WrongValues(f) {
+			var messages strings.Builder
+			node.Main(t.Context(), []string{"--" + f.Name, value, "--version"}, io.Discard, &messages)
+			if helptest.GoError.MatchString(messages.String()) {
+				t.Errorf("--%s %s: %s", f.Name, value, &messages)
+			}
+		}
 	}
 }
 

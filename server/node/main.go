@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/host"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/errtext"
 	"slotbench/internal/text/shell"
 	"slotbench/server"
 	"slotbench/server/command"
@@ -66,7 +67,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	o, err := parse(args, os.Stdin)
 	switch {
 	case err != nil:
-		fmt.Fprintf(stderr, "server: %v\nTry --help.\n", err)
+		fmt.Fprintf(stderr, "server: %s\nTry --help.\n", errtext.Of(err))
 		return exitUsage
 	case o.help:
 		var help strings.Builder
@@ -78,7 +79,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return exitOK
 	}
 	if err := run(ctx, o, stdout, stderr); err != nil {
-		fmt.Fprintf(stderr, "server: %v\n", err)
+		fmt.Fprintf(stderr, "server: %s\n", errtext.Of(err))
 		return exitFailed
 	}
 	return exitOK

@@ -139,7 +139,7 @@ func Over(ctx context.Context, n *nodes.Nodes, adminOffset int) (targets.Cluster
 func attach(ctx context.Context, n *nodes.Nodes, adminOffset int) (*cluster, error) {
 	for _, node := range n.List() {
 		if port := node.Port + adminOffset; port < 1 || port > math.MaxUint16 {
-			return nil, fmt.Errorf("attach: admin port offset %d added to port %d gives the invalid port %d", adminOffset, node.Port, port)
+			return nil, fmt.Errorf("admin port offset %d added to port %d gives the invalid port %d", adminOffset, node.Port, port)
 		}
 	}
 	n.FollowTakeovers()

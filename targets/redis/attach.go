@@ -233,7 +233,7 @@ func closeUnlessUsable(n *nodes.Nodes, err error) (*nodes.Nodes, error) {
 	if strings.Contains(err.Error(), "NOPERM") {
 		err = fmt.Errorf("%w (to read the state of the target, the user needs %s, in addition to the workload's commands: ACL SETUSER USER %s)", err, neededRules, neededRules)
 	}
-	return nil, fmt.Errorf("attach: %w", endpoint.ExplainLogin(err))
+	return nil, endpoint.ExplainLogin(err)
 }
 
 // neededRules lists the ACL rules that a user needs for the checks of Attach.

@@ -21,6 +21,12 @@ func AddCommands(root *cobra.Command, task string, commands ...*cobra.Command) {
 	root.AddCommand(commands...)
 }
 
+// Sibling returns the command of some name in the program to which cmd belongs.
+func Sibling(cmd *cobra.Command, name string) *cobra.Command {
+	found, _, _ := cmd.Root().Find([]string{name})
+	return found
+}
+
 // commandsFor returns the subcommands that the help lists for a task, or with "" for none.
 func commandsFor(cmd *cobra.Command, task string) []*cobra.Command {
 	return slices.DeleteFunc(documented(cmd), func(c *cobra.Command) bool { return c.GroupID != task })

@@ -63,11 +63,6 @@ func SpellOutHost(root *cobra.Command, args []string) []string {
 
 // wantsValue reports whether a word is a flag whose value is the next word.
 func wantsValue(f *pflag.FlagSet, word string) bool {
-	var flag *pflag.Flag
-	if name, long := strings.CutPrefix(word, "--"); long {
-		flag = f.Lookup(name)
-	} else if len(word) == 2 && word[0] == '-' {
-		flag = f.ShorthandLookup(word[1:])
-	}
+	flag := optionNamed(f, word)
 	return flag != nil && flag.NoOptDefVal == ""
 }

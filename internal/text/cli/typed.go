@@ -15,7 +15,7 @@ import (
 
 // SpellOutValues returns a command line in which the values of options for numbers
 // and durations have the form that pflag reads: 300,000 becomes 300000, and "1 week"
-// 168h. The format md becomes markdown. Every other word stays, so
+// 168h. A synonym of a choice becomes that choice. Every other word stays, so
 // an error quotes what was typed.
 func SpellOutValues(root *cobra.Command, args []string) []string {
 	cmd, _, err := root.Find(args)
@@ -48,9 +48,18 @@ func optionNamed(flags *pflag.FlagSet, word string) *pflag.Flag {
 	return nil
 }
 
+// synonyms holds other words for the choices of options, as in --format md and --by memory.
+var synonyms = map[string]string{"md": "markdown", "memory": "bytes"}
+
 func spellOut(flag *pflag.Flag, text string) string {
-	if text == "md" && slices.Contains(Choices(flag), "markdown") {
-		return "markdown"
+	if choices := Choices(flag); len(choices) > 0 {
+		words := strings.Split(text, ",")
+		for i, word := range words {
+			if !slices.Contains(choices, word) && slices.Contains(choices, synonyms[word]) {
+				words[i] = synonyms[word]
+			}
+		}
+		text = strings.Join(words, ",")
 	}
 	switch flag.Value.Type() {
 	case "duration":

@@ -125,7 +125,7 @@ func runPaths(words []string) (paths []string, err error) {
 		matches := []string{word}
 		if _, err := os.Stat(word); err != nil {
 			if matches, _ = filepath.Glob(word); len(matches) == 0 {
-				return nil, app.Usagef("no run %s: %w", word, errors.Unwrap(err))
+				return nil, app.Usagef("no run %s: %w", word, err)
 			}
 		}
 		for _, match := range matches {

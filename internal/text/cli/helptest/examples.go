@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"slotbench/internal/text/shell"
 )
 
 // Example is one call of a program in the text of its help.
@@ -14,7 +16,6 @@ type Example struct {
 
 var (
 	shellWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|[^\s'"])+`)
-	quoted    = regexp.MustCompile(`'[^']*'|"[^"]*"`)
 	variable  = regexp.MustCompile(`^[A-Z_]+=`)
 )
 
@@ -56,7 +57,7 @@ func parseCommand(program string, command []string) (e Example, ours bool) {
 		case command[i] == "<" || command[i] == ">>":
 			i++
 		default:
-			e.Args = append(e.Args, unquote(command[i]))
+			e.Args = append(e.Args, words(command[i])...)
 		}
 	}
 	return e, true
@@ -64,13 +65,6 @@ func parseCommand(program string, command []string) (e Example, ours bool) {
 
 // words splits a text as the shell does.
 func words(text string) []string {
-	all := shellWord.FindAllString(text, -1)
-	for i, word := range all {
-		all[i] = unquote(word)
-	}
+	all, _ := shell.Split(text) // the program refuses what an open quote leaves of a line
 	return all
-}
-
-func unquote(word string) string {
-	return quoted.ReplaceAllStringFunc(word, func(part string) string { return part[1 : len(part)-1] })
 }

@@ -1,7 +1,7 @@
 // Package helptest holds the help of a program to its word: it gives the program
 // every example, every option and every value that the help offers, and fails if
-// the program refuses one. It also keeps the program's generated reference
-// current.
+// the program refuses one. It gives every option wrong values, too. It also keeps
+// the program's generated reference current.
 //
 // Nothing is measured. Each command line runs with a context that has ended, so a
 // command checks its arguments and stops before it starts anything. The test fails
@@ -60,6 +60,7 @@ func Check(t *testing.T, p Program) {
 			accepted := tester.checkExamples(t, cmd)
 			if cmd.HasParent() && !cmd.DisableFlagParsing {
 				tester.checkOptions(t, cmd, accepted)
+				tester.checkWrongValues(t, cmd, accepted)
 			}
 			tester.room.checkUntouched(t)
 		})
@@ -139,11 +140,11 @@ func (c *tester) refusalOfAll(lines [][]string, companions []string, option stri
 	return refused
 }
 
-// refusal runs a command line, and returns its error if that is one in the command line.
-func (c *tester) refusal(e Example) error {
+// execute runs a command line with a context that has ended, and returns its output.
+func (c *tester) execute(args []string) (string, error) {
 	var stdout strings.Builder
 	root := c.Root(&stdout)
-	args := c.room.redirect(e.Args)
+	args = c.room.redirect(args)
 	if cmd, _, _ := root.Find(args); cmd.DisableFlagParsing && !slices.Contains(args, "--print") {
 		// A command that takes the arguments of another program checks them with --print.
 		args = slices.Insert(args, len(strings.Fields(cmd.CommandPath()))-1, "--print")
@@ -154,11 +155,17 @@ func (c *tester) refusal(e Example) error {
 	ended, end := context.WithCancel(context.Background())
 	end()
 	err := root.ExecuteContext(ended)
+	return stdout.String(), err
+}
+
+// refusal runs a command line, and returns its error if that is one in the command line.
+func (c *tester) refusal(e Example) error {
+	stdout, err := c.execute(e.Args)
 	if err != nil && c.Refuses(err) && !c.excused(err) {
 		return err
 	}
-	if _, given := c.Files[e.Output]; e.Output != "" && !given && stdout.Len() > 0 { // a later example may read it
-		return os.WriteFile(e.Output, []byte(stdout.String()), 0o600)
+	if _, given := c.Files[e.Output]; e.Output != "" && !given && stdout != "" { // a later example may read it
+		return os.WriteFile(e.Output, []byte(stdout), 0o600)
 	}
 	return nil
 }

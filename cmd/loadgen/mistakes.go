@@ -1,0 +1,83 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"slotbench/internal/app"
+	"slotbench/internal/app/run"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/cli"
+	"slotbench/internal/text/shell"
+	"slotbench/targets/products"
+)
+
+// flagError says what to type instead of a wrong flag or value.
+func (p *program) flagError(cmd *cobra.Command, err error) error {
+	if hint := cli.HintForFlag(cmd, err); hint != nil {
+		return hint
+	}
+	root := cmd.Root()
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if ok && unknown.GetSpecifiedName() == "gate" && cmd.Flags().Lookup("slo") != nil {
+		return fmt.Errorf("--gate does not apply to %s, which has no exit code for a limit: give its latency limit as --slo", cmd.Name())
+	}
+	if ok && root.Flags().Lookup(unknown.GetSpecifiedName()) != nil {
+		return fmt.Errorf("--%s does not apply to %s: leave it out", unknown.GetSpecifiedName(), cmd.Name())
+	}
+	if hint := foreignHint(cmd, err); hint != "" {
+		return fmt.Errorf("%w. %s", err, hint)
+	}
+	fault := cli.FlagError(cmd.Flags(), err)
+	name, list, isList := cli.RefusedList(err)
+	sweeps := slices.Contains([]string{root.Name(), "run", "versus", "sweep"}, cmd.Name())
+	if isList && sweeps && change(new(run.Options), []string{"--" + name, strings.Split(list, ",")[0]}) == nil {
+		line := cli.Redirect(p.shownLine, cmd, cli.Sibling(cmd, "sweep"), nil).Without("--" + name)
+		if short := cmd.Flags().Lookup(name).Shorthand; short != "" {
+			line = line.Without("-" + short)
+		}
+		return cli.Suggest(fault.Error(), "get a row for each", append(line, "--vary", name+"="+list))
+	}
+	return fmt.Errorf("%w (see %s --help)", fault, cmd.CommandPath())
+}
+
+// onlySystems is noArgs for a command that takes systems. It knows products without "local:".
+func (p *program) onlySystems(cmd *cobra.Command, args []string) error {
+	asLocal := func(arg string) string {
+		if products.Find("local:" + arg).Installed() {
+			return "local:" + arg
+		}
+		return arg
+	}
+	others := otherThanSystems(args)
+	if len(others) > 0 && len(otherThanSystems(lists.Map(args, asLocal))) == 0 {
+		line := cli.Redirect(p.shownLine, cmd, cmd, asLocal)
+		return app.Usage(cli.Suggest(fmt.Sprintf("unknown system %q", others[0]), "start servers from PATH", line))
+	}
+	return noArgs(cmd, others)
+}
+
+// refuseSystems returns an error if a command that reads stored runs has got systems instead.
+func (p *program) refuseSystems(cmd *cobra.Command, args []string) error {
+	if len(args) < 2 || len(otherThanSystems(args)) > 0 || slices.ContainsFunc(args, exists) {
+		return nil
+	}
+	line := cli.Redirect(p.shownLine, cmd, cli.Sibling(cmd, "versus"), nil)
+	return app.Usage(cli.Suggest(cmd.Name()+" reads stored runs", "measure and compare systems", line))
+}
+
+// hintAtFile says how to get a file, if --out has made a folder with a name such as results.csv.
+func (p *program) hintAtFile(cmd *cobra.Command, _ []string) {
+	if folder, format, ok := cli.FileMeant(cmd); ok && !p.dryRun {
+		ending := filepath.Ext(folder)
+		file := strings.TrimSuffix(folder, ending) + "-report" + ending // the folder has taken the name
+		fmt.Fprintf(p.stderr, "loadgen: --out has made a folder. For a file, write --format %[1]s > FILE instead, or now:\n"+
+			"  loadgen report %[2]s --format %[1]s > %[3]s\n", format, shell.Word(folder), shell.Word(file))
+	}
+}

@@ -1,0 +1,55 @@
+package cli
+
+import (
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"slotbench/internal/text/human"
+)
+
+// wanted describes the values of pflag's own types, whose errors are those of Go's parsers.
+var wanted = map[string]string{
+	"bool": "true or false", "duration": "a time with a unit, such as 500ms, 30s or 2h",
+	"int": "a whole number", "int64": "a whole number", "intSlice": "whole numbers, separated by commas",
+	"uint": "a whole number, 0 or more", "uint64": "a whole number, 0 or more", "uint16": "a number from 0 to 65535",
+	"float64": "a number", "float64Slice": "numbers, separated by commas", "stringSlice": "values, separated by commas",
+}
+
+// passwordFlags holds the flags with which other programs take a password.
+var passwordFlags = []string{"a", "auth", "authenticate", "pass", "password"}
+
+// FlagError words an error of pflag for users.
+func FlagError(flags *pflag.FlagSet, err error) error {
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		if slices.Contains(passwordFlags, unknown.GetSpecifiedName()) && flags.Lookup("password-file") != nil {
+			return errors.New("no flag takes a password, since other users could see it: " +
+				"use --password-file, or REDISCLI_AUTH in the environment")
+		}
+		return human.SuggestFlag(flags, err)
+	}
+	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
+	if !ok {
+		return err
+	}
+	flag, cause := invalid.GetFlag(), invalid.Unwrap()
+	want, isPlain := wanted[flag.Value.Type()]
+	if errors.Is(cause, strconv.ErrRange) && flag.Value.Type() != "uint16" {
+		cause = errors.New("want a number with fewer digits")
+	} else if isPlain && isOfParser(cause) {
+		cause = errors.New("want " + want)
+	}
+	return fmt.Errorf("--%s %q: %w", flag.Name, invalid.GetValue(), cause)
+}
+
+// isOfParser reports whether an error comes from Go's library, and not from a check of ours.
+// Package time does not export the type of its errors.
+func isOfParser(err error) bool {
+	return errors.As(err, new(*strconv.NumError)) || errors.As(err, new(*csv.ParseError)) ||
+		strings.HasPrefix(err.Error(), "time: ")
+}
