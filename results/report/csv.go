@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"encoding/csv"
 	"io"
 	"slices"
 	"strconv"
@@ -25,7 +24,7 @@ func CSV(w io.Writer, records ...*results.Record) error {
 	for _, rec := range records {
 		lines = append(lines, blankUnknown(rec, "", output.Flatten(recordColumns, rec)).Texts())
 	}
-	return csv.NewWriter(w).WriteAll(lines)
+	return output.WriteCSV(w, lines)
 }
 
 // EventsCSV writes a header and one line for each event of the records. Each
@@ -51,7 +50,7 @@ func linesCSV[T any](w io.Writer, records []*results.Record, of func(*results.Re
 	lines := [][]string{append([]string{"run.name", "run.started"}, output.Flatten[T](recordColumns, nil).Names()...)}
 	for _, rec := range records {
 		for _, element := range of(rec) {
-			run := []string{sheetText(rec.Name), rec.Started.Format(time.RFC3339Nano)}
+			run := []string{human.Clean(rec.Name), rec.Started.Format(time.RFC3339Nano)}
 			row := output.Flatten(recordColumns, &element)
 			if _, isNode := any(element).(results.Node); isNode {
 				row = blankUnknown(rec, "nodes.", row)
@@ -59,7 +58,7 @@ func linesCSV[T any](w io.Writer, records []*results.Record, of func(*results.Re
 			lines = append(lines, append(run, row.Texts()...))
 		}
 	}
-	return csv.NewWriter(w).WriteAll(lines)
+	return output.WriteCSV(w, lines)
 }
 
 // metricRow is one figure of a record. The unit is in ASCII, since spreadsheets
@@ -117,9 +116,6 @@ func unitOf(path string) string {
 	return ""
 }
 
-// sheetText returns a user's text as a cell.
-func sheetText(text string) string { return human.SheetText(human.Clean(text)) }
-
 // comparisonCSV writes a line for each pair and metric. Comparisons with the first side
 // come first. If that is the only side, the columns of the other stay empty.
 func comparisonCSV(w io.Writer, c *compare.Comparison) error {
@@ -129,7 +125,7 @@ func comparisonCSV(w io.Writer, c *compare.Comparison) error {
 		"gate_outcome", "gates", "base.system", "other.system", "base.median_of", "other.median_of"}}
 	heads := map[string]string{}
 	for i, h := range sideHeads(c.Sides) {
-		heads[c.Sides[i].Name] = sheetText(h.String())
+		heads[c.Sides[i].Name] = human.Clean(h.String())
 	}
 	add := func(change *compare.Change, base, other *compare.Summary) {
 		_, gates := gate.Columns(gate.OfSide(c.Gates, cmp.Or(other.Name, base.Name)))
@@ -146,7 +142,7 @@ func comparisonCSV(w io.Writer, c *compare.Comparison) error {
 			add(&compare.Change{Metric: f.Metric, Primary: f.Metric == c.Primary}, &c.Sides[0], &compare.Summary{})
 		}
 	}
-	return csv.NewWriter(w).WriteAll(lines)
+	return output.WriteCSV(w, lines)
 }
 
 func csvChange(change *compare.Change, base, other *compare.Summary) []string {
@@ -155,17 +151,17 @@ func csvChange(change *compare.Change, base, other *compare.Summary) []string {
 	if m, err := compare.MetricNamed(change.Metric); err == nil {
 		unit = strings.ReplaceAll(string(m.Unit), "µ", "u") // spreadsheets often misread µ
 	}
-	return []string{sheetText(base.Name), sheetText(other.Name), change.Metric, unit, strconv.FormatBool(change.Primary),
+	return []string{human.Clean(base.Name), human.Clean(other.Name), change.Metric, unit, strconv.FormatBool(change.Primary),
 		csvNumber(&base.Runs), csvNumber(tables.If(other.Name != "", other.Runs)),
 		csvNumber(centerOf(base, change.Metric)), csvNumber(centerOf(other, change.Metric)),
 		csvNumber(tables.If(change.Ratio > 0, change.Ratio)), csvNumber(low), csvNumber(high),
 		csvNumber(change.P), csvNumber(change.Corrected), csvNumber(change.Detectable),
-		csvNumber(change.Power5), csvNumber(change.RunsFor5), change.Outcome, sheetText(change.Note)}
+		csvNumber(change.Power5), csvNumber(change.RunsFor5), change.Outcome, human.Clean(change.Note)}
 }
 
 func csvSide(side *compare.Summary, metric string) []string {
 	low, high := tables.Bounds(orZero(side.Figure(metric)).Interval)
-	return []string{csvNumber(low), csvNumber(high), sheetText(productOf(side)), verdictOf(side)}
+	return []string{csvNumber(low), csvNumber(high), human.Clean(productOf(side)), verdictOf(side)}
 }
 
 // csvMedianOf returns of how many moves a side's runs took the median, if the metric rests on one.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/tables"
@@ -22,7 +23,7 @@ var recordColumns = &output.Columns{
 			return output.Cells{{Name: names[0], Text: texts[0]}, {Name: names[1], Text: texts[1]}}
 		},
 		"labels": func(labels any) output.Cells {
-			return output.Cells{{Name: "labels", Text: sheetText(tables.Labels(labels.(map[string]string)))}}
+			return output.Cells{{Name: "labels", Text: human.Clean(tables.Labels(labels.(map[string]string)))}}
 		},
 	},
 	Order: map[reflect.Type][]string{

@@ -103,7 +103,7 @@ func Columns(all []Result) (names, texts []string) {
 	outcome, gates := Cells(all)
 	for _, f := range []human.Field{outcome.Fields[0], gates.Fields[0]} {
 		names = append(names, f.Name)
-		texts = append(texts, human.SheetText(human.Clean(fmt.Sprint(f.Value))))
+		texts = append(texts, human.Clean(fmt.Sprint(f.Value)))
 	}
 	return names, texts
 }

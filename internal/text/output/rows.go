@@ -16,6 +16,18 @@ import (
 	"slotbench/internal/text/human"
 )
 
+// WriteCSV writes lines as CSV. It keeps spreadsheets from running any cell as a formula,
+// so callers pass texts as they are.
+func WriteCSV(w io.Writer, lines [][]string) error {
+	safe := func(cell string) string {
+		if _, err := strconv.ParseFloat(cell, 64); err == nil && (cell[0] == '-' || cell == "+Inf") {
+			return cell
+		}
+		return human.SheetText(cell)
+	}
+	return csv.NewWriter(w).WriteAll(lists.Map(lines, func(line []string) []string { return lists.Map(line, safe) }))
+}
+
 // WriteRows writes structs as CSV, with the names of their JSON fields as the header.
 func WriteRows[Row any](w io.Writer, rows []Row) error {
 	c := new(Columns)
@@ -23,7 +35,7 @@ func WriteRows[Row any](w io.Writer, rows []Row) error {
 	for _, row := range rows {
 		lines = append(lines, Flatten(c, &row).Texts())
 	}
-	return csv.NewWriter(w).WriteAll(lines)
+	return WriteCSV(w, lines)
 }
 
 // Columns lists the exceptions to how a struct becomes a row. By default, each
@@ -123,9 +135,6 @@ func cell(v reflect.Value, path string, format func() string) Cells {
 		return Cells{{Name: path}}
 	}
 	text := human.Clean(format()) // on one line, since some programs treat each line as a row
-	if v.Kind() == reflect.String {
-		text = human.SheetText(text)
-	}
 	return Cells{{Name: path, Text: text, Numeric: v.CanInt() || v.CanFloat()}}
 }
 

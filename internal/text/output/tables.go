@@ -1,7 +1,6 @@
 package output
 
 import (
-	"encoding/csv"
 	"fmt"
 	"io"
 	"reflect"
@@ -57,7 +56,7 @@ func writeTable(w io.Writer, doc *human.Document, format string) error {
 
 // WriteFields writes rows as CSV, with a column for each field that any of them has.
 func WriteFields(w io.Writer, rows [][]human.Field) error {
-	return csv.NewWriter(w).WriteAll(sheet(rows))
+	return WriteCSV(w, sheet(rows))
 }
 
 // Fields returns the cells of a flattened struct for WriteFields.
@@ -110,7 +109,7 @@ func fieldText(value any) string {
 		return t.UTC().Format(time.RFC3339)
 	}
 	if v.Kind() == reflect.String {
-		return human.SheetText(human.Clean(v.String()))
+		return human.Clean(v.String())
 	}
 	return scalarText(v)
 }

@@ -405,7 +405,7 @@ func (r *Report) Sheet() [][]string {
 		"old_keys", "new_keys", "old_bytes", "new_bytes", "never_expire_share", "seconds")
 	add := func(row, name string, growth float64, sums [4]uint64, more map[string]string) {
 		more["row"] = row
-		more["name"] = human.SheetText(name)
+		more["name"] = name
 		more["growth"] = whole(growth)
 		more["old_keys"] = report.Uint(sums[0])
 		more["new_keys"] = report.Uint(sums[1])
@@ -441,13 +441,13 @@ func (r *Report) Sheet() [][]string {
 		s.Add(map[string]string{"row": "by_used_memory", "growth": whole(o.Growth)})
 	}
 	for _, g := range r.Gates {
-		s.Add(map[string]string{"row": "gate", "name": human.SheetText(g.Gate), "state": g.Outcome})
+		s.Add(map[string]string{"row": "gate", "name": g.Gate, "state": g.Outcome})
 	}
 	for _, n := range r.Nodes {
 		add("node", n.Name, n.Growth, [4]uint64{n.OldKeys, n.NewKeys, n.OldBytes, n.NewBytes}, map[string]string{})
 	}
 	for _, k := range r.Keys {
-		cells := map[string]string{"row": "key", "name": human.SheetText(k.Name), "state": Grew, "new_bytes": report.Uint(k.Bytes)}
+		cells := map[string]string{"row": "key", "name": k.Name, "state": Grew, "new_bytes": report.Uint(k.Bytes)}
 		if k.OldBytes == 0 {
 			cells["state"] = Appeared
 		}

@@ -6,7 +6,6 @@ import (
 	"slotbench/internal/app/analyze/patterns"
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/text/human"
 )
 
 // Sheet returns the whole report, with every slot. The column "kind" names what
@@ -46,7 +45,7 @@ func (r *Report) Sheet() [][]string {
 	for _, t := range r.Tags {
 		s.Add(map[string]string{
 			"kind":  "tag",
-			"name":  human.SheetText(t.Tag),
+			"name":  t.Tag,
 			"slot":  strconv.Itoa(t.Slot),
 			"keys":  report.Uint(t.Keys),
 			"bytes": report.Uint(t.Bytes),

@@ -78,7 +78,7 @@ func (r *Report) threadsSection() human.Section {
 // addThreads adds a row for each thread, named NODE/THREAD, and their skew.
 func (r *threadsReport) addThreads(s *report.Sheet) {
 	for _, t := range r.Threads {
-		row := map[string]string{"kind": "thread", "name": human.SheetText(t.Node + "/" + strconv.Itoa(t.Thread))}
+		row := map[string]string{"kind": "thread", "name": t.Node + "/" + strconv.Itoa(t.Thread)}
 		for column, load := range map[string]*uint64{"keys": t.Keys, "bytes": t.Bytes, "ops": t.Ops} {
 			if load != nil {
 				row[column] = report.Uint(*load)

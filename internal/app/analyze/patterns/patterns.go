@@ -10,7 +10,6 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/prefixtree"
 	"slotbench/internal/redis/rdb"
-	"slotbench/internal/text/human"
 )
 
 // The tree lists about maxKinds kinds. Each prefix sums up the rest of its kinds
@@ -218,7 +217,7 @@ func AddRows(s *report.Sheet, tree []*Node) {
 	for _, n := range tree {
 		cells := map[string]string{
 			"kind":         "prefix",
-			"name":         human.SheetText(n.Name),
+			"name":         n.Name,
 			"keys":         report.Uint(n.Keys),
 			"bytes":        report.Uint(n.Bytes),
 			"ops":          report.Uint(n.Ops),

@@ -134,7 +134,7 @@ func sheetOf(r Report) [][]string {
 	shared := []string{"input_doubts", "filter"}
 	for i, row := range rows {
 		rows[i] = slices.Insert(slices.Clip(row), len(row)-added, shared...)
-		shared = []string{strings.Join(inputDoubts(h.Notices).Codes(), " "), human.SheetText(h.Source.Filter)}
+		shared = []string{strings.Join(inputDoubts(h.Notices).Codes(), " "), h.Source.Filter}
 	}
 	return rows
 }

@@ -26,7 +26,6 @@
 package report
 
 import (
-	"encoding/csv"
 	"encoding/json"
 	"io"
 
@@ -71,7 +70,7 @@ func Output(r Report) output.Report {
 			return asInstalled(doc)
 		},
 		Exports: []output.Export{
-			{Format: output.CSV, Write: func(w io.Writer) error { return csv.NewWriter(w).WriteAll(sheetOf(r)) }},
+			{Format: output.CSV, Write: func(w io.Writer) error { return output.WriteCSV(w, sheetOf(r)) }},
 			{Format: output.JSON, Write: func(w io.Writer) error { return NewJSONEncoder(w).Encode(r) }},
 		},
 	}

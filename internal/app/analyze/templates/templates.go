@@ -235,11 +235,11 @@ func (r *Report) Sheet() [][]string {
 	}
 	for _, t := range r.Templates {
 		row := []string{
-			human.SheetText(t.Template), report.Uint(t.Keys), report.Float(t.KeysShare), report.Uint(t.Bytes),
+			t.Template, report.Uint(t.Keys), report.Float(t.KeysShare), report.Uint(t.Bytes),
 			report.Float(t.BytesShare), report.Uint(t.Ops), report.Float(t.OpsShare),
 			report.Float(t.KeyBytesMean), strconv.Itoa(t.KeyBytesMin), strconv.Itoa(t.KeyBytesMax), report.Uint(t.Tagged),
 			report.Uint(t.Tags), report.Uint(t.Reachable),
-			t.Type, report.Float(t.TTLShare), human.SheetText(t.Example), report.Float(t.BytesError),
+			t.Type, report.Float(t.TTLShare), t.Example, report.Float(t.BytesError),
 		}
 		for class := range lifetimeNames {
 			if t.Lifetimes == nil {

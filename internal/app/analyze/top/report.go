@@ -236,7 +236,7 @@ func (r *Report) Sheet() [][]string {
 		count := func(n *uint64) string { return formatOptional(n, report.Uint) }
 		ttl := formatOptional(k.TTL, func(seconds float64) string { return strconv.FormatFloat(seconds, 'f', -1, 64) })
 		rows = append(rows, []string{
-			strconv.Itoa(i + 1), formatOptional(k.DB, strconv.Itoa), k.Type, human.SheetText(k.Key), count(k.Bytes), k.Encoding,
+			strconv.Itoa(i + 1), formatOptional(k.DB, strconv.Itoa), k.Type, k.Key, count(k.Bytes), k.Encoding,
 			count(k.Elements), count(k.Ops), ttl, strconv.Itoa(k.Slot), k.Node, count(k.Idle),
 		})
 	}

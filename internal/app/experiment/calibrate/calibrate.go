@@ -4,7 +4,6 @@ package calibrate
 
 import (
 	"context"
-	"encoding/csv"
 	"io"
 	"time"
 
@@ -90,7 +89,7 @@ func (r *Report) CSV(w io.Writer) error {
 	for _, floor := range r.Calibration.Floors {
 		lines = append(lines, append(output.Flatten(columns, &floor).Texts(), output.Number(r.Calibration.CeilingPerSec)))
 	}
-	return csv.NewWriter(w).WriteAll(lines)
+	return output.WriteCSV(w, lines)
 }
 
 // JSON implements experiment.Content.

@@ -1,7 +1,6 @@
 package rehearse
 
 import (
-	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -201,7 +200,7 @@ func (r *Report) CSV(w io.Writer) error {
 		_, gates := gate.Columns(r.gatesOf(&m))
 		lines = append(lines, slices.Concat(shared.Texts(), output.Flatten(columns, &m).Texts(), gates))
 	}
-	return csv.NewWriter(w).WriteAll(lines)
+	return output.WriteCSV(w, lines)
 }
 
 // JSON implements experiment.Content.

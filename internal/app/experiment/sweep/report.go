@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"encoding/csv"
 	"io"
 	"path/filepath"
 	"slices"
@@ -10,8 +9,6 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/base/lists"
-	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 )
@@ -62,7 +59,7 @@ func (r *Result) JSON() any {
 func (r *Result) CSV(w io.Writer) error {
 	head := []string{"system"}
 	for _, s := range r.Varied {
-		head = append(head, human.SheetText(s.Name))
+		head = append(head, s.Name)
 	}
 	head = append(head, "product", "runs", "verdict", "limited_by")
 	for _, m := range r.metrics() {
@@ -75,7 +72,7 @@ func (r *Result) CSV(w io.Writer) error {
 	for _, c := range r.Curves {
 		for _, p := range c.Points {
 			texts := slices.Concat([]string{c.System, p.Value, c.Second}[:1+len(r.Varied)], []string{p.Product})
-			row := append(lists.Map(texts, human.SheetText), strconv.Itoa(len(p.Runs)), p.Verdict, p.LimitedBy)
+			row := append(texts, strconv.Itoa(len(p.Runs)), p.Verdict, p.LimitedBy)
 			var bounds []string
 			for _, m := range r.metrics() {
 				row = append(row, p.figure(m.Name).cells()...)
@@ -88,7 +85,7 @@ func (r *Result) CSV(w io.Writer) error {
 			rows = append(rows, append(row, numberCell(p.figure(skew).number()), numberCell(p.Ceiling), numberCell(p.CeilingEfficiency), c.StoppedBy))
 		}
 	}
-	return csv.NewWriter(w).WriteAll(rows)
+	return output.WriteCSV(w, rows)
 }
 
 // figure returns a metric of a point, or nil.

@@ -1,7 +1,6 @@
 package trend
 
 import (
-	"encoding/csv"
 	"encoding/json"
 	"errors"
 	"io"
@@ -169,7 +168,7 @@ func (h *History) CSV(w io.Writer) error {
 			}
 		}
 	}
-	return csv.NewWriter(w).WriteAll(rows)
+	return output.WriteCSV(w, rows)
 }
 
 func (s *Series) row(i int, mh MetricHistory) []string {
@@ -187,7 +186,7 @@ func (s *Series) row(i int, mh MetricHistory) []string {
 	change := make([]string, 5)
 	for _, c := range s.Changes {
 		if c.Metric == mh.Metric && c.To == i {
-			change = []string{"step", number(c.Size), number(c.Interval.Low), number(c.Interval.High), human.SheetText(factsText(c.With, len(c.With)))}
+			change = []string{"step", number(c.Size), number(c.Interval.Low), number(c.Interval.High), factsText(c.With, len(c.With))}
 			if c.Drift {
 				change[0] = "drift"
 			}
@@ -195,7 +194,7 @@ func (s *Series) row(i int, mh MetricHistory) []string {
 	}
 	outlier := slices.ContainsFunc(s.Outliers, func(o Outliers) bool { return o.Metric == mh.Metric && slices.Contains(o.Runs, i) })
 	return slices.Concat([]string{
-		human.SheetText(s.Name), human.SheetText(run.Path), run.Started.Format(time.RFC3339), human.SheetText(run.Verdict),
-		human.SheetText(run.Version), human.SheetText(tables.Labels(run.Labels)), mh.Metric, string(mh.Unit), value, baseline, low, high,
-	}, change, []string{strconv.Itoa(s.batchOf(i)), human.SheetText(mh.LeftOut[i]), strconv.FormatBool(outlier)})
+		s.Name, run.Path, run.Started.Format(time.RFC3339), run.Verdict,
+		run.Version, tables.Labels(run.Labels), mh.Metric, string(mh.Unit), value, baseline, low, high,
+	}, change, []string{strconv.Itoa(s.batchOf(i)), mh.LeftOut[i], strconv.FormatBool(outlier)})
 }
