@@ -21,7 +21,7 @@ func TestShortHelpFitsTheScreen(t *testing.T) {
 func TestOtherSpellingsAndTopics(t *testing.T) {
 	for line, want := range map[string]string{
 		"run --slo bad":             `--gate "bad"`,
-		"run --warm-up bad":         `"--warmup"`,
+		"run --warm-up bad":         `--warmup "bad"`,
 		"sweep --output":            "flag needs an argument",
 		"capacity --slo bad":        "want METRIC < LIMIT",
 		"capacity --gate p99<1s":    "give its latency limit as --slo",

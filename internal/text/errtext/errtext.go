@@ -33,7 +33,7 @@ func reword(message string, err error) string {
 		return strings.ReplaceAll(message, e.Error(), fmt.Sprintf("cannot start %s: %v", e.Name, cmp.Or(errors.Unwrap(e.Err), e.Err)))
 	case *net.OpError:
 		if e.Op == "dial" {
-			return beforeDial(e).ReplaceAllLiteralString(message, ofConnection(e))
+			message = beforeDial(e).ReplaceAllString(message, "$1$2")
 		}
 		return strings.ReplaceAll(message, e.Error(), ofConnection(e))
 	case *strconv.NumError:
@@ -58,7 +58,8 @@ var fileVerbs = map[string]string{
 // address once more, and a command that was never sent.
 func beforeDial(e *net.OpError) *regexp.Regexp {
 	addr := regexp.QuoteMeta(fmt.Sprint(e.Addr))
-	return regexp.MustCompile(`((node |connect to |\w+://)?` + addr + `: |\b[A-Z]{2,}( [\w-]+)?: )*` + regexp.QuoteMeta(e.Error()))
+	needless := `(?:(?:node |connect to |\w+://)?` + addr + `: |[A-Z]{2,}(?: [\w-]+)?: )*`
+	return regexp.MustCompile(`(?m)(^|: )` + needless + `(` + regexp.QuoteMeta(e.Error()) + `)`)
 }
 
 func ofConnection(e *net.OpError) string {

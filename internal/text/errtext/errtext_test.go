@@ -30,6 +30,8 @@ func TestOf(t *testing.T) {
 	for want, err := range map[string]error{
 		"source: nothing listens on " + addr + ": check the address, and that the server runs": fmt.Errorf(
 			"source: node %s: CLUSTER nodes: %w", addr, refused),
+		"side redis://" + addr + ": nothing listens on " + addr + ": check the address, and that the server runs": fmt.Errorf(
+			"side redis://%s: INFO: %w", addr, refused),
 		"cannot find the address of db (no such host): check the name": unknown,
 		"INFO: " + addr + " did not answer in time":                    fmt.Errorf("INFO: %w", late),
 		"cannot listen on " + addr + ": address already in use":        inUse,
