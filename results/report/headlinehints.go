@@ -28,7 +28,7 @@ func (h *headline) atomicHint() (hints []human.Line) {
 		} else if line = withAtomicSystems(line, able); line == nil {
 			continue
 		}
-		names := lists.Map(able, func(rec *results.Record) string { return ProductText(tables.Product(rec.Target)) })
+		names := lists.Map(able, func(rec *results.Record) string { return TargetName(rec.Target) })
 		subject := human.Enumerate(slices.Compact(names), "and")
 		hints = append(hints, human.Line{Text: subject + " can also move slots atomically: " + shell.Join(line)})
 	}

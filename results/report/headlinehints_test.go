@@ -32,7 +32,7 @@ func TestHintAtAtomicMigration(t *testing.T) {
 			got += hint.Text
 		}
 		if want != "" {
-			want = "redis 8 can also move slots atomically: " + want
+			want = "Redis 8 can also move slots atomically: " + want
 		}
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)
