@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/text/cli"
@@ -23,7 +24,7 @@ func acceptAddresses(root *cobra.Command) {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
 			if topology := cmd.Flags().Lookup("topology"); topology != nil && topology.Changed {
 				if err := topology.Value.Set(keyset.FileOrURL(topology.Value.String())); err != nil {
-					return usageError{err}
+					return app.Usage(err)
 				}
 			}
 			return run(cmd, lists.Map(args, keyset.FileOrURL))

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/balance"
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/size"
@@ -107,7 +108,7 @@ func newBalance(p *program) *cobra.Command {
 		Example: balanceExamples,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return misusef("balance wants one running cluster, as redis://HOST:PORT (see %s --help)", cmd.CommandPath())
+				return app.Usagef("balance wants one running cluster, as redis://HOST:PORT (see %s --help)", cmd.CommandPath())
 			}
 			return nil
 		},
@@ -153,22 +154,22 @@ func newBalance(p *program) *cobra.Command {
 // readPlan reads the file of --plan, if that is given.
 func (o *balanceOptions) readPlan(flags *pflag.FlagSet) error {
 	if o.planFile == "" && o.run.AcceptDoubts {
-		return misusef("--accept-doubts is for the doubts of a plan file: add --plan FILE")
+		return app.Usagef("--accept-doubts is for the doubts of a plan file: add --plan FILE")
 	} else if o.planFile == "" {
 		return nil
 	}
 	for _, name := range []string{"by", "tolerance", "weights", "contiguity", "monitor", "count-for", "when", "every"} {
 		if flags.Changed(name) {
-			return misusef("--%s is for choosing the moves, but --plan gives them: leave one out", name)
+			return app.Usagef("--%s is for choosing the moves, but --plan gives them: leave one out", name)
 		}
 	}
 	file, err := os.Open(o.planFile)
 	if err != nil {
-		return misusef("--plan: %w", err)
+		return app.Usagef("--plan: %w", err)
 	}
 	defer file.Close()
 	if o.run.Plan, err = rebalance.ReadPlan(file); err != nil {
-		return misusef("--plan %s: %w", o.planFile, err)
+		return app.Usagef("--plan %s: %w", o.planFile, err)
 	}
 	return nil
 }
@@ -176,12 +177,12 @@ func (o *balanceOptions) readPlan(flags *pflag.FlagSet) error {
 // checkFlags parses the flags that do not depend on the cluster.
 func (o *balanceOptions) checkFlags() error {
 	if !keyset.IsLive(o.run.URL) {
-		return misusef("%s: want a running cluster, as redis://HOST:PORT; analyze plan takes files", keyset.Redacted(o.run.URL))
+		return app.Usagef("%s: want a running cluster, as redis://HOST:PORT; analyze plan takes files", keyset.Redacted(o.run.URL))
 	}
 	if u, err := endpoint.Parse(o.run.URL); err != nil {
-		return usageError{err}
+		return app.Usage(err)
 	} else if u.DB != 0 {
-		return misusef("the URL names database %d, but a slot moves with its keys in all databases: leave the number out", u.DB)
+		return app.Usagef("the URL names database %d, but a slot moves with its keys in all databases: leave the number out", u.DB)
 	}
 	f := &faults{}
 	var known bool
@@ -318,7 +319,7 @@ func (p *program) balance(ctx context.Context, o *balanceOptions) (err error) {
 		return err
 	}
 	if err := o.reading.live.parseAccess(); err != nil {
-		return usageError{err}
+		return app.Usage(err)
 	}
 	o.topology = o.run.URL
 	o.run.Access = o.reading.live.access
@@ -332,7 +333,7 @@ func (p *program) balance(ctx context.Context, o *balanceOptions) (err error) {
 	}
 	metrics, err := balance.NewMetrics(o.metricsAddr)
 	if err != nil {
-		return misusef("--metrics %s: %w", o.metricsAddr, err)
+		return app.Usagef("--metrics %s: %w", o.metricsAddr, err)
 	}
 	defer func() { err = errors.Join(err, metrics.Close()) }()
 	if addr := metrics.Addr(); addr != "" {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/balance"
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/keys/keyset"
@@ -32,7 +33,7 @@ func (h *balanceHost) Wanted(owners *slot.Topology) (*plan.Options, error) {
 		return nil, err
 	}
 	if i := slices.Index(h.round.plan.Weights, 0); i >= 0 && len(owners.Nodes) > 1 {
-		return nil, misusef("--weights: node %d has weight 0; to empty a node, use analyze plan --remove", i)
+		return nil, app.Usagef("--weights: node %d has weight 0; to empty a node, use analyze plan --remove", i)
 	}
 	return &h.round.plan, nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/cache"
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
@@ -135,7 +136,7 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 		return flaws
 	}
 	if err := accesses.RefuseCopies(o.report.Inputs); err != nil {
-		return usageError{err}
+		return app.Usage(err)
 	}
 	for _, in := range o.report.Inputs {
 		p.noteInputs([]keyset.Note{{Name: in.Name}})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/cache"
 	"slotbench/internal/app/connflags"
 	"slotbench/internal/base/size"
@@ -73,9 +74,9 @@ func (o *cacheOptions) add(cmd *cobra.Command) {
 func (o *cacheOptions) validate(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) == 0:
-		return misusef("no TRAFFIC: name a MONITOR log or a trace, or - for standard input (see %s --help)", cmd.CommandPath())
+		return app.Usagef("no TRAFFIC: name a MONITOR log or a trace, or - for standard input (see %s --help)", cmd.CommandPath())
 	case keyset.IsLive(args[0]) && o.reading.monitor == 0:
-		return misusef("cache needs the traffic of this server: add --monitor 1m, or give it a folder that analyze record has written")
+		return app.Usagef("cache needs the traffic of this server: add --monitor 1m, or give it a folder that analyze record has written")
 	}
 	f := &faults{}
 	o.reading.input = "auto"

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/claims"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
@@ -31,7 +32,7 @@ func newClaims(p *program) *cobra.Command {
   analyze claims --run runs/operate   # judges what loadgen operate has measured`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return misusef("claims takes no INPUT (see %s --help)", cmd.CommandPath())
+				return app.Usagef("claims takes no INPUT (see %s --help)", cmd.CommandPath())
 			}
 			return nil
 		},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/diff"
 	"slotbench/internal/base/typed"
 	"slotbench/internal/keys/keyset"
@@ -101,7 +102,7 @@ func newDiff(p *program) *cobra.Command {
 
 func (o *diffOptions) validate(cmd *cobra.Command, args []string) error {
 	if len(args) != len(o.inputs) {
-		return misusef("want two inputs, OLD and NEW, and got %d: put a pattern for several files in quotes, as in 'monday/*.rdb'", len(args))
+		return app.Usagef("want two inputs, OLD and NEW, and got %d: put a pattern for several files in quotes, as in 'monday/*.rdb'", len(args))
 	}
 	f, flags := &faults{}, cmd.Flags()
 	for i, name := range args {

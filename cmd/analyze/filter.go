@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/size"
@@ -182,14 +183,14 @@ func (p *filterFlags) forTopology(t *slot.Topology) (*keyset.Filter, error) {
 		return &filter, nil
 	}
 	if t == nil {
-		return nil, misusef("--node needs the owners of the slots: add --topology with a file or the URL of a server")
+		return nil, app.Usagef("--node needs the owners of the slots: add --topology with a file or the URL of a server")
 	}
 	named := plan.Options{Current: t} // only used to call findNode
 	picked := map[int]bool{}
 	for _, name := range p.nodes {
 		node, err := named.FindNode(name, len(t.Nodes))
 		if err != nil {
-			return nil, misusef("--node %s: %w", name, err)
+			return nil, app.Usagef("--node %s: %w", name, err)
 		}
 		picked[node] = true
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/keys"
 	"slotbench/internal/app/analyze/patterns"
 	"slotbench/internal/app/analyze/templates"
@@ -284,7 +285,7 @@ func (o *keysOptions) wantsAllSlots() bool {
 // keys reads the inputs and prints the report.
 func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) error {
 	if o.partial && human.IsTerminal(p.stdout) {
-		return misusef("--partial writes a binary file: redirect the output, as in > node.part")
+		return app.Usagef("--partial writes a binary file: redirect the output, as in > node.part")
 	}
 	if o.topology == "" && !o.nodesSet {
 		o.topology = topologyOf(inputs)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/latency"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/inspect"
@@ -80,7 +81,7 @@ func newLatency(p *program) *cobra.Command {
 
 func (o *latencyOptions) validate(args []string) error {
 	if len(args) != 1 || !keyset.IsLive(args[0]) {
-		return misusef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see analyze latency --help)")
+		return app.Usagef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see analyze latency --help)")
 	}
 	f := &faults{}
 	o.connection.validate(f, args)

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/docs"
+	"slotbench/internal/app"
 	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
@@ -71,14 +72,7 @@ func newProgram(stdin *os.File, stdout, stderr io.Writer) *program {
 	return &program{stdin: stdin, stdout: progress.Stdout(stdout), stderr: progress.Stderr(), progress: progress}
 }
 
-// usageError is an error in the command line.
-type usageError struct{ error }
-
-func (u usageError) Unwrap() error { return u.error }
-
-func isMisuse(err error) bool { return errors.As(err, &usageError{}) }
-
-func misusef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
+func isMisuse(err error) bool { return errors.As(err, new(app.UsageError)) }
 
 // faults collects the errors in a command line.
 type faults struct{ list []error }
@@ -101,12 +95,12 @@ func (f *faults) checkRange(flag string, value, least, most int) {
 	}
 }
 
-// err returns a usageError that joins the collected errors, or nil if there are none.
+// err returns a usage error that joins the collected errors, or nil if there are none.
 func (f *faults) err() error {
 	if len(f.list) == 0 {
 		return nil
 	}
-	return usageError{errors.Join(f.list...)}
+	return app.Usage(errors.Join(f.list...))
 }
 
 // execute runs the command line, and returns the exit code.
@@ -202,9 +196,9 @@ Without a command, analyze FILE and analyze redis://HOST:PORT mean analyze keys.
 				return nil
 			}
 			if hint := cli.HintForCommand(args[0]); hint != nil {
-				return usageError{hint}
+				return app.Usage(hint)
 			}
-			return misusef("unknown command %q%s (see analyze --help)", args[0], human.SuggestCommand(cmd.SuggestionsFor(args[0])))
+			return app.Usagef("unknown command %q%s (see analyze --help)", args[0], human.SuggestCommand(cmd.SuggestionsFor(args[0])))
 		},
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
 			if cmd.Flags().Changed("secret") {
@@ -222,14 +216,14 @@ Without a command, analyze FILE and analyze redis://HOST:PORT mean analyze keys.
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if hint := cli.HintForFlag(cmd, err); hint != nil {
-			return usageError{hint}
+			return app.Usage(hint)
 		}
 		fault := cli.FlagError(cmd.Flags(), err)
 		if name, _, isList := cli.RefusedList(err); isList && name == "nodes" && cmd.Name() != "keys" {
 			line := cli.Redirect(p.commandLine, cmd, cli.Sibling(cmd, "keys"), nil)
-			return usageError{cli.Suggest(fault.Error(), "see the slot skew of each size", line)}
+			return app.Usage(cli.Suggest(fault.Error(), "see the slot skew of each size", line))
 		}
-		return misusef("%w (see %s --help)", fault, cmd.CommandPath())
+		return app.Usagef("%w (see %s --help)", fault, cmd.CommandPath())
 	})
 	root.SuggestionsMinimumDistance = human.MaxTypos
 	cli.AddCommands(root, "Find a problem", newKeys(p), newMerge(p), newTop(p), newLatency(p), newTemplates(p))
@@ -241,8 +235,8 @@ Without a command, analyze FILE and analyze redis://HOST:PORT mean analyze keys.
 	cli.AcceptSpellings(root, map[string]string{
 		"warm-up": "warmup", "out": "output", "reserve": "headroom", "rate-reserve": "rate-headroom", "shards": "nodes", "slo": "gate",
 	})
-	docs.AddTopics(root, misusef)
-	cli.AddMan(root, misusef)
+	docs.AddTopics(root, app.Usagef)
+	cli.AddMan(root, app.Usagef)
 	cli.AddHelp(root, shortHelp)
 	root.CompletionOptions.HiddenDefaultCmd = true
 	return root

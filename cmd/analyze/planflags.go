@@ -12,6 +12,7 @@ import (
 	"time"
 	_ "time/tzdata" // --window can name a time zone, and some machines lack the zone database
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/size"
 	"slotbench/internal/base/typed"
@@ -32,7 +33,7 @@ const (
 func (o *planOptions) validate(inputs []string, now time.Time) error {
 	f := &faults{}
 	if err := slot.Count(o.plan.Slots).Validate(); err != nil {
-		return misusef("--slots: %w", err)
+		return app.Usagef("--slots: %w", err)
 	}
 	o.validateNodes(f)
 	o.validateMeasures(f)
@@ -69,7 +70,7 @@ func (o *planOptions) readTopology(ctx context.Context, nodesGiven bool) error {
 		return nil
 	}
 	if nodesGiven || o.plan.Slots != int(slot.DefaultCount) {
-		return misusef("--topology says how many nodes and slots there are: leave out --nodes and --slots")
+		return app.Usagef("--topology says how many nodes and slots there are: leave out --nodes and --slots")
 	}
 	t, err := topologyFrom(ctx, o.topology, 0, &o.reading.live)
 	if err == nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/record"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/load/recording"
@@ -48,7 +49,7 @@ func newRecord(p *program) *cobra.Command {
 		Example: recordExamples,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 || !keyset.IsLive(args[0]) {
-				return misusef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see analyze record --help)")
+				return app.Usagef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see analyze record --help)")
 			}
 			f := &faults{}
 			connection.validate(f, args)

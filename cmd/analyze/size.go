@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/diff"
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/app/analyze/size"
@@ -322,7 +323,7 @@ func (p *program) readAsToday(ctx context.Context, o *readingOptions, inputs []s
 	for _, name := range inputs {
 		info, err := os.Stat(name)
 		if name == "-" || keyset.IsLive(name) || (err == nil && !info.IsDir() && !info.Mode().IsRegular()) {
-			return nil, usageError{want}
+			return nil, app.Usage(want)
 		}
 	}
 	quiet := &program{stderr: io.Discard, progress: p.progress, taken: p.taken} // the second reading says the same

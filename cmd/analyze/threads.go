@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/app"
 	"slotbench/internal/keys/threadload"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/keythread"
@@ -60,7 +61,7 @@ func (t *threadFlags) counter(inputs []string, owners *slot.Topology) (*threadlo
 		return threadsOf(inputs), nil
 	}
 	if len(owners.Nodes)*t.threads > maxSupposedThreads {
-		return nil, misusef("--dragonfly-threads %d on %d nodes: want at most %d threads in all", t.threads, len(owners.Nodes), maxSupposedThreads)
+		return nil, app.Usagef("--dragonfly-threads %d on %d nodes: want at most %d threads in all", t.threads, len(owners.Nodes), maxSupposedThreads)
 	}
 	rules := keythread.Rules
 	if t.shardBy != "" {

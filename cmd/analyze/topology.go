@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
@@ -17,7 +18,7 @@ func topologyFrom(ctx context.Context, from string, nodes int, live *liveFlags) 
 		return slot.Even(slot.DefaultCount, make([]slot.Node, nodes)), nil
 	}
 	if err := live.parseAccess(); err != nil && keyset.IsLive(from) {
-		return nil, usageError{err}
+		return nil, app.Usage(err)
 	}
 	return plan.ReadTopology(ctx, from, live.access)
 }

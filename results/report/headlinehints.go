@@ -29,7 +29,7 @@ func (h *headline) atomicHint() (hints []human.Line) {
 			continue
 		}
 		names := lists.Map(able, func(rec *results.Record) string { return TargetName(rec.Target) })
-		subject := human.Enumerate(slices.Compact(names), "and")
+		subject := upperFirst(human.Enumerate(slices.Compact(names), "and"))
 		hints = append(hints, human.Line{Text: subject + " can also move slots atomically: " + shell.Join(line)})
 	}
 	return hints

@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/shell"
 	"slotbench/targets"
 )
 
@@ -58,7 +59,7 @@ func (m *mover) manualCommands(move targets.Move) string {
 	case 2:
 		auth = ` AUTH "$REDISCLI_AUTH"`
 	case 3:
-		auth = fmt.Sprintf(` AUTH2 %s "$REDISCLI_AUTH"`, quoted(fmt.Sprint(m.auth[1])))
+		auth = fmt.Sprintf(` AUTH2 %s "$REDISCLI_AUTH"`, shell.Quote(fmt.Sprint(m.auth[1])))
 	}
 	if auth != "" {
 		password = " (with the password in the environment: export REDISCLI_AUTH)"
@@ -103,15 +104,10 @@ func (n *Nodes) FixCommand(ctx context.Context, from, to string) string {
 func (n *Nodes) cli(at node) string {
 	text := "redis-cli " + endpoint.CLIAddress(at.Node)
 	if n.options.Username != "" {
-		text += " --user " + quoted(n.options.Username)
+		text += " --user " + shell.Quote(n.options.Username)
 	}
 	if n.options.TLS != nil {
 		text += " --tls"
 	}
 	return text
-}
-
-// quoted quotes a word for a shell.
-func quoted(word string) string {
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

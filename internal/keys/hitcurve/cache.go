@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"slotbench/internal/base/hash"
+	"slotbench/internal/base/lists"
 )
 
 // groups is the number of parts of the sample whose differences give its error.
@@ -98,17 +99,10 @@ func (c *cache) simulate(policy Policy, capacities []int64) {
 			}
 		}
 		if half == 0 {
-			early = sumOf(c.tally.misses[:])
+			early = lists.Sum(c.tally.misses[:])
 		}
 	}
-	c.tally.lateMisses = sumOf(c.tally.misses[:]) - early
-}
-
-func sumOf[T int64 | float64](counts []T) (total T) {
-	for _, n := range counts {
-		total += n
-	}
-	return total
+	c.tally.lateMisses = lists.Sum(c.tally.misses[:]) - early
 }
 
 func (c *cache) reset(policy Policy, capacities []int64) {

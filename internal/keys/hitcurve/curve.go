@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"slotbench/internal/base/lists"
 )
 
 // Misses holds shares of the counted reads, by why they miss.
@@ -127,7 +129,7 @@ func (c *cache) run(t Trial) Point {
 		}
 	}
 	if t.Pooled && t.Bytes > 0 {
-		capacities = []int64{sumOf(capacities)}
+		capacities = []int64{lists.Sum(capacities)}
 	}
 	c.refills = t.Refills
 	c.simulate(t.Policy, capacities)
@@ -147,7 +149,7 @@ func (c *cache) point(bytes int64) Point {
 	}
 	p.KeyspaceHits = c.keyspaceRatio(1-p.Hits, share(t.fills))
 	if early, late := c.middle.requests()-c.from.requests(), c.Sample.now.requests()-c.middle.requests(); early > 0 && late > 0 {
-		p.Drift = (float64(sumOf(t.misses[:])-t.lateMisses)/early - float64(t.lateMisses)/late) / c.Rate
+		p.Drift = (float64(lists.Sum(t.misses[:])-t.lateMisses)/early - float64(t.lateMisses)/late) / c.Rate
 	}
 	for i := range c.nodes {
 		p.nodeEvicted = append(p.nodeEvicted, share(c.nodes[i].evictions))
@@ -159,7 +161,7 @@ func (c *cache) point(bytes int64) Point {
 func (c *cache) replay() (r Replay) {
 	requests := c.Sample.now.requests()
 	share := func(early, late int64) float64 { return float64(early+late) / c.Rate / requests }
-	misses := share(sumOf(c.warmUp.misses[:]), sumOf(c.tally.misses[:]))
+	misses := share(lists.Sum(c.warmUp.misses[:]), lists.Sum(c.tally.misses[:]))
 	for _, h := range c.hot {
 		misses += float64(c.missesOf(h)) / requests
 	}

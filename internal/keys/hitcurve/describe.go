@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/rdb"
 )
 
@@ -62,7 +63,7 @@ func (s *Sample) describeRecorded() {
 		}
 	}
 	sampled := s.Rate * float64(s.CountedReads)
-	atMost := 1 - misses/sampled - sumOf(s.hotMisses[:])/float64(s.CountedReads)
+	atMost := 1 - misses/sampled - lists.Sum(s.hotMisses[:])/float64(s.CountedReads)
 	s.Recorded = Recorded{
 		AtLeast: max(0, atMost-maybe/sampled), AtMost: max(0, atMost),
 		Full: evicted >= fullEvictions*sampled && evictedEarly >= fullEvictions*s.Rate*early.requests() && s.refillsFollowIdleness(),
@@ -139,7 +140,7 @@ func (s *Sample) describeParts() {
 	s.Partial = round(partial)
 	if growing > 0 {
 		most := slices.Index(growth, slices.Max(growth))
-		s.Growth = &Growth{Keys: round(growing), Bytes: round(sumOf(growth)), Pattern: s.patterns.all[most].name}
+		s.Growth = &Growth{Keys: round(growing), Bytes: round(lists.Sum(growth)), Pattern: s.patterns.all[most].name}
 	}
 	for at, bytes := range opaque {
 		if bytes > 0 {

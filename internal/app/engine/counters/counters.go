@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"slices"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/targets"
@@ -61,7 +62,7 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 		Commands: growth(func(n targets.NodeStats) int64 { return n.Commands }),
 		Expired:  growth(func(n targets.NodeStats) int64 { return n.Expired }),
 	}
-	if sum(after, func(n targets.NodeStats) int64 { return n.Hits + n.Misses }) > 0 { // some products always report 0
+	if lists.SumOf(after, func(n targets.NodeStats) int64 { return n.Hits + n.Misses }) > 0 { // some products always report 0
 		out.Hits = growth(func(n targets.NodeStats) int64 { return n.Hits })
 		out.Misses = growth(func(n targets.NodeStats) int64 { return n.Misses })
 	}
@@ -79,13 +80,13 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 	}
 	if evicted := growth(func(n targets.NodeStats) int64 { return n.Evicted }); evicted != nil && !c.Removes && countKeys(before) && countKeys(after) {
 		held := primaryKeys(before)
-		if sum(before, func(n targets.NodeStats) int64 { return n.Evicted }) == 0 { // keys may vanish in the warm-up too
+		if lists.SumOf(before, func(n targets.NodeStats) int64 { return n.Evicted }) == 0 { // keys may vanish in the warm-up too
 			held = max(held, c.Preloaded)
 		}
 		out.Findings = append(out.Findings, keys(c, held, primaryKeys(after), *out.Expired+*evicted))
 	}
 	if !c.Expires && !slices.ContainsFunc(before, func(n targets.NodeStats) bool { return n.Expiring < 0 }) {
-		expiring := sum(before, func(n targets.NodeStats) int64 { return n.Expiring })
+		expiring := lists.SumOf(before, func(n targets.NodeStats) int64 { return n.Expiring })
 		out.Findings = append(out.Findings, expirations(expiring, *out.Expired, alone))
 	}
 	return out
@@ -129,14 +130,7 @@ func grown(before, after []targets.NodeStats, count func(targets.NodeStats) int6
 			return nil
 		}
 	}
-	return new(sum(after, count) - sum(before, count))
-}
-
-func sum(nodes []targets.NodeStats, count func(targets.NodeStats) int64) (total int64) {
-	for _, n := range nodes {
-		total += count(n)
-	}
-	return total
+	return new(lists.SumOf(after, count) - lists.SumOf(before, count))
 }
 
 // countKeys reports whether every primary reports the number of its keys.
