@@ -40,7 +40,7 @@ func testRecord(t *testing.T, server *peer.Server) {
 			done := make(chan error, 1)
 			go func() {
 				defer interrupt()
-				_, err := Record(ctx, Options{inspect.Cluster{URL: "redis://" + user + ":sesame@" + addr}, dir, time.Minute, Auto, func(string) {}, false})
+				_, err := Record(ctx, Options{Cluster: inspect.Cluster{URL: "redis://" + user + ":sesame@" + addr}, Dir: dir, Duration: time.Minute, Keys: Auto, Say: func(string) {}})
 				done <- err
 			}()
 			for ready := false; !ready && await.Pause(ctx, 10*time.Millisecond) == nil; {
@@ -114,7 +114,7 @@ func TestNoWriteIsMissedOrDoubled(t *testing.T) {
 				}
 			}
 		})
-		r, err := Record(await.Patiently(t.Context(), testkit.Timeout), Options{inspect.Cluster{URL: "redis://" + addr}, t.TempDir(), 100 * time.Millisecond, All, func(string) {}, false})
+		r, err := Record(await.Patiently(t.Context(), testkit.Timeout), Options{Cluster: inspect.Cluster{URL: "redis://" + addr}, Dir: t.TempDir(), Duration: 100 * time.Millisecond, Keys: All, Say: func(string) {}})
 		_ = client.Close()
 		writer.Wait()
 		if err != nil {
