@@ -50,7 +50,7 @@ func TestTheLoadLineCountsTheKeysThatExist(t *testing.T) {
 		return n
 	}
 	planned := said(line+" --dry-run", `alive (\d+) of 900 keys`)
-	reported := said(line, `900 keys \((\d+) alive at the start\), mean value`)
+	reported := said(line, `900 keys, (\d+) alive at the start, mean value`)
 	held := len(client.Keys(t.Context(), "*").Val()) - others
 	// The server counts a key that has just expired until it finds it, which KEYS makes it do.
 	if planned != held || reported < held {
@@ -82,7 +82,7 @@ operations:
 		up.Addrs[0], file, filepath.Join(folder, "run"))
 	for _, c := range []struct{ flags, want string }{
 		{" --dry-run", `about (29\d|300) will expire in the 2\S* s before the measurement begins`},
-		{"", `400 keys \(100 alive at the start\)`},
+		{"", `400 keys, 100 alive at the start`},
 	} {
 		out, err := outputOf(t.Context(), line+c.flags)
 		if err != nil || !regexp.MustCompile(c.want).MatchString(strings.Join(strings.Fields(out), " ")) {

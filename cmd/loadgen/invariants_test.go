@@ -42,6 +42,10 @@ var invariants = []invariant{
 		existing+" --event 'at=30% "+there+"'")}, // the run moves it back afterwards
 	{name: "skew of a run, and of analyze on its MONITOR log", ask: skewOfRunAndLog, within: 0.005}, // the log also has the run's lock
 	{name: "a move in run, migrate and sweep", ask: sameMove},
+	{name: "cells of a run in each format", ask: sameCells("run --duration 4s " + sysB)},
+	{name: "cells of a comparison in each format", ask: sameCells("run --duration 1s --warmup 0s --runs 2 -c 4 --keys 2000 " + sysA + " " + sysB)},
+	{name: "cells of a migration in each format", ask: sameCells("migrate --sizes 30 --slots 10 --rate 500 --strategy key-by-key " + sysA + " " + sysB)},
+	{name: "cells of a sweep in each format", ask: sameCells("sweep --vary nodes=2,3 --migrate 10 --runs 1 --duration 2s "+sysB, "2", "3")},
 	{name: "work of a migration, in any order of its moves", ask: workOfScaleOut},
 	{name: "moved keys on each product", ask: movedOnEachProduct(func(m results.Migration) int64 { return m.Keys })},
 	{name: "moved bytes on each product", ask: movedOnEachProduct(func(m results.Migration) int64 { return m.Bytes })},

@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results/compare"
+	"slotbench/results/tables"
 	"slotbench/targets/products"
 )
 
@@ -49,7 +50,7 @@ a slot did not return.`,
   loadgen migrate --server-arg 'cluster-slot-migration-max-rate 100mb'`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := checkFormat(format, output.Standard...); err != nil {
+			if err := checkFormat(format, output.WithTables(tables.SheetName)...); err != nil {
 				return err
 			}
 			if err := cmp.Or(gates.parseGates(true), checkRunCount(e.Runs)); err != nil {
@@ -109,7 +110,7 @@ a slot did not return.`,
 	connflags.RegisterCredentials(f, &e.Credentials)
 	f.StringVar(&out, "out", "", "`folder` of the records (default: runs/TIME-migrate)")
 	f.StringVar(&format, "format", output.Table, "")
-	offerFormats(f, output.Standard)
+	offerFormats(f, output.WithTables(tables.SheetName))
 	p.progress.register(f)
 	p.registerDryRun(f)
 	f.BoolVar(&e.AllowData, "allow-data", false, "run although the target holds keys; the run does not touch them")

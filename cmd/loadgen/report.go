@@ -22,13 +22,14 @@ import (
 	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/report"
+	"slotbench/results/tables"
 )
 
 // offerFormats gives --format its help and the values that shells complete. The manual
 // lists the tables, which are too many for the help.
 func offerFormats(f *pflag.FlagSet, formats []string) {
 	named := slices.DeleteFunc(slices.Clone(formats), func(format string) bool {
-		return strings.HasPrefix(format, "csv-") && format != output.CSVSummary
+		return strings.HasPrefix(format, "csv-") && format != output.CSVSummary && format != "csv-"+tables.SheetName
 	})
 	f.Lookup("format").Usage = "format of the report on stdout: " + human.Enumerate(named, "or")
 	if len(named) < len(formats) {

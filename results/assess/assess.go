@@ -29,6 +29,7 @@ type finding struct {
 	notice.Notice
 	status string // the verdict that it demands; "": it is no reason of the verdict
 	cause  string // as in Caveat
+	brief  string // as in Caveat
 	leaves effect // nil: all figures stand
 	minor  bool   // as in Caveat, however wide the range
 }

@@ -31,7 +31,7 @@ func judgeBounds(rec *results.Record) (found []finding) {
 		if why == whyPartlyIdle(rec) {
 			cause = ByMethod
 		}
-		found = append(found, finding{Notice: n, cause: cause, leaves: atLeast.on(metric)})
+		found = append(found, finding{Notice: n, cause: cause, brief: why, leaves: atLeast.on(metric)})
 	}
 	if rec.Totals.Response.LowerBounds > 0 {
 		n := tailIsLowerBound.New("the highest percentiles are lower bounds, since some requests got no reply")

@@ -90,6 +90,7 @@ type Caveat struct {
 	Code  notice.Code
 	Cause string
 	Text  string
+	Brief string // for a bound, only its reason, which several metrics may share; or ""
 	// Minor is true if the value still describes the target. Gates heed the range all the same.
 	Minor bool
 }
@@ -109,6 +110,7 @@ type Figure struct {
 	Known  bool // the run has a value, though perhaps one of the Kind Unknown
 	// Why says why the figure is not Measured, or does not describe the target. It is "" if it does.
 	Why     string
+	Reason  Caveat   // the one whose text Why is
 	Caveats []Caveat // the gravest first
 }
 
@@ -173,14 +175,15 @@ func (f Figure) Leeway() float64 {
 func newFigure(name string, value float64, caveats []Caveat) Figure {
 	f := Figure{Metric: name, Range: exactly(value), Value: value, Known: true, Caveats: caveats}
 	if doubt := f.Doubt(); doubt != nil {
-		f.Why = doubt.Text
+		f.Reason = *doubt
 	}
 	for _, c := range f.Caveats {
 		if c.Code == fewRequests { // comparisons have an interval for that, but the reader of one run must know
-			f.Why = cmp.Or(f.Why, c.Text)
+			f.Reason = cmp.Or(f.Reason, c)
 		}
 		f.widen(c)
 	}
+	f.Why = f.Reason.Text
 	return f
 }
 
@@ -191,7 +194,7 @@ func (f *Figure) widen(c Caveat) {
 	case c.Kind == Measured || c.Kind == f.Kind || f.Kind == Unknown:
 	case f.Kind == Measured || c.Mark() == "":
 		f.Kind = c.Kind
-		f.Why = c.Text
+		f.Reason = c
 	default: // a bound on both sides is none
 		f.Kind = Unknown
 	}
@@ -223,7 +226,7 @@ func (f finding) caveat(m *Metric, value float64) (c Caveat, applies bool) {
 	if f.leaves == nil {
 		return c, false
 	}
-	c = Caveat{Range: f.leaves(m, value), Code: f.Code, Cause: f.cause, Text: f.Text}
+	c = Caveat{Range: f.leaves(m, value), Code: f.Code, Cause: f.cause, Text: f.Text, Brief: f.brief}
 	tolerance := results.NoiseTolerance
 	if f.status == results.ClientBound {
 		tolerance = loadgenTolerance

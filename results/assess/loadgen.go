@@ -22,7 +22,7 @@ const (
 // delay returns a reason of the verdict that concerns the load generator.
 func delay(rec *results.Record, code notice.Code, status, format string, args ...any) finding {
 	cause := ByLoadgen
-	if rec.Disturber() != "" && slices.Contains(noiseSigns, code) {
+	if rec.Disturber() != "" && slices.Contains(NoiseSigns, code) {
 		cause = ByNoise
 	}
 	return reason(code, status, format, args...).with(cause, func(m *Metric, value float64) Range {

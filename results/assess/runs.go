@@ -39,7 +39,11 @@ func (runs Runs) Figure(name string, value float64) Figure {
 		for i, c := range found {
 			if together.MayBeWorse(c) || Often(i+1, len(runs)) {
 				if len(runs) > 1 {
-					c.Text = fmt.Sprintf("in %d of %s, %s", len(found), human.Counted(len(runs), "run"), c.Text)
+					share := fmt.Sprintf("in %d of %s, ", len(found), human.Counted(len(runs), "run"))
+					c.Text = share + c.Text
+					if c.Brief != "" {
+						c.Brief = share + c.Brief
+					}
 				}
 				shared = append(shared, c)
 				break

@@ -12,8 +12,28 @@ var statuses = []string{results.Valid, results.Unsteady, results.ShortOffered, r
 
 func gravity(status string) int { return slices.Index(statuses, status) }
 
-// noiseSigns holds the reasons for which noise is to blame, if there was any.
-var noiseSigns = []notice.Code{"sent_late", "client_starved", machineNoisy}
+// VerdictOf returns the verdict of several runs together: the worst that they often have. One run
+// with errors is enough.
+func VerdictOf(runs []*results.Record) string {
+	for _, status := range slices.Backward(statuses) {
+		n := 0
+		for _, rec := range runs {
+			if rec.Verdict.Status == status {
+				n++
+			}
+		}
+		if Often(n, len(runs)) || (status == results.Errors && n > 0) {
+			return status
+		}
+	}
+	return results.Valid
+}
+
+// LeftChanged is the reason of a run that has not left its target as it found it.
+const LeftChanged notice.Code = "left_changed"
+
+// NoiseSigns holds the reasons for which noise is to blame, if there was any.
+var NoiseSigns = []notice.Code{"sent_late", "client_starved", machineNoisy}
 
 // verdict returns the gravest status of the findings, with all reasons.
 func (a *Assessment) verdict() results.Verdict {
@@ -26,7 +46,7 @@ func (a *Assessment) verdict() results.Verdict {
 		v.Status = a.findings[0].status
 		v.Reasons = append(v.Reasons, f.Text)
 		v.Codes = append(v.Codes, string(f.Code))
-		if len(rec.Agents) == 0 && slices.Contains(noiseSigns, f.Code) {
+		if len(rec.Agents) == 0 && slices.Contains(NoiseSigns, f.Code) {
 			v.Cause = rec.Disturber()
 		}
 	}

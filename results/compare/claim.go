@@ -101,7 +101,7 @@ func biasOf(base, other *Summary, m *Metric) bias {
 	for _, s := range []*Summary{base, other} {
 		b.existing = b.existing || !s.runs[0].Record.Target.Launched
 		if n := s.Verdicts[results.ClientBound]; Often(n, s.Runs) && m.Unit != Bytes && m.Unit != Share {
-			b.clientBound = fmt.Sprintf("%d of %d runs of %s are %s", n, s.Runs, s.Name, results.ClientBound)
+			b.clientBound = fmt.Sprintf("%d of %d runs of %s are %s", n, s.Runs, s.title(), results.ClientBound)
 		}
 	}
 	if b.existing && m.Name == "memory" && !growthExplains(base, other, m) {
@@ -116,7 +116,7 @@ func (s *Summary) spared(rival *Summary) string {
 	if commands == nil {
 		return ""
 	}
-	return fmt.Sprintf("the replay dropped %s for %s", human.Enumerate(commands, "and"), s.Name)
+	return fmt.Sprintf("the replay dropped %s for %s", human.Enumerate(commands, "and"), s.title())
 }
 
 // growthExplains reports whether the memory that the sides gained in their runs makes
@@ -144,7 +144,7 @@ func (s *Summary) doubt(m *Metric) Doubt {
 	if d.Cause == "" {
 		return d
 	}
-	d.Text = "for " + s.Name + ", " + d.Text
+	d.Text = "for " + s.title() + ", " + d.Text
 	return d
 }
 
@@ -233,7 +233,7 @@ func (s *Summary) stall(m *Metric) string {
 		worst = slices.Min(f.Values)
 	}
 	return fmt.Sprintf("over all requests of %s, %s is %s times as bad as in its typical run; the worst run is %s",
-		s.Name, m.Title, human.Significant(m.worseBy(*f.Pooled/f.Center), 2), s.runs[slices.Index(f.Values, worst)].Path)
+		s.title(), m.Title, human.Significant(m.worseBy(*f.Pooled/f.Center), 2), s.runs[slices.Index(f.Values, worst)].Path)
 }
 
 // leastStallMicros is the shortest stall that is no ordinary wait for a CPU.
@@ -270,7 +270,7 @@ func (s *Summary) droppedStall(m *Metric) string {
 	if !lowersThroughput && !reachesQuantile {
 		return ""
 	}
-	return lostStallText(s.Name, stall)
+	return lostStallText(s.title(), stall)
 }
 
 // hides returns how many times worse the other side may be, if it seems worse by the given

@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/results/assess"
 )
 
 // Limits for reporting differences between the sides.
@@ -67,9 +68,9 @@ func (c *Comparison) checkLoops() error {
 // kindWarnings maps each kind of property to the warning that is issued when
 // the sides differ in a property of that kind.
 var kindWarnings = map[facetKind]notice.Notice{
-	ofLoad:     loadDiffers.New("the load differs between the systems; ignore this if it is what you are comparing"),
+	ofLoad:     assess.LoadDiffers.New("the load differs between the systems; ignore this if it is what you are comparing"),
 	ofClient:   clientDiffers.New("the load generator differs between the systems; ignore this if it is what you are comparing"),
-	ofMethod:   memoryMethodDiffers.New("local servers report resident memory and existing servers used_memory, which distorts this metric"),
+	ofMethod:   assess.MemoryMethodDiffers.New("local servers report resident memory and existing servers used_memory, which distorts this metric"),
 	ofPriority: priorityDiffers.New("the servers ran at different priorities, so other processes delayed one of them more"),
 	ofMachine:  machineDiffers.New("the systems were measured on different machines"),
 }
@@ -123,7 +124,7 @@ func (c *Comparison) findDifferences() {
 		}
 		for i, side := range c.Sides {
 			if len(s.values[i]) > 1 && !(facet{path: path}).identifiesServer() { // RunNotices names the changes of a server
-				warn(runsDiffer.Newf("the runs of %s are not alike: %s is %s", side.Name, path, s.text(i)).About(side.Name), path)
+				warn(runsDiffer.Newf("the runs of %s are not alike: %s is %s", side.title(), path, s.text(i)).About(side.Name), path)
 			}
 		}
 	}
@@ -184,7 +185,7 @@ func (c *Comparison) seedWarnings() notice.List {
 	}
 	for i, set := range sets[1:] {
 		if !slices.Equal(set, sets[0]) {
-			return notice.List{seedsDiffer.Newf("%s and %s did not have the same seeds: they were sent different keys and arrivals", c.Sides[0].Name, c.Sides[1+i].Name)}
+			return notice.List{seedsDiffer.Newf("%s and %s did not have the same seeds: they were sent different keys and arrivals", c.Sides[0].title(), c.Sides[1+i].title())}
 		}
 	}
 	return nil
@@ -194,10 +195,10 @@ func (c *Comparison) seedWarnings() notice.List {
 func (c *Comparison) runWarnings() (warnings notice.List) {
 	for _, side := range c.Sides {
 		if side.LeftOut > 0 {
-			warnings.Add(runsLeftOut.Newf("%s: %d of %d runs are partial or measured nothing, and were left out", side.Name, side.LeftOut, side.LeftOut+side.Runs).About(side.Name))
+			warnings.Add(runsLeftOut.Newf("%s: %d of %d runs are partial or measured nothing, and were left out", side.title(), side.LeftOut, side.LeftOut+side.Runs).About(side.Name))
 		}
 	}
-	return append(warnings, RunNotices(lists.Map(c.Sides, func(s Summary) Side { return Side{Name: s.Name, Runs: s.runs} }))...)
+	return append(warnings, RunNotices(lists.Map(c.Sides, func(s Summary) Side { return Side{Name: s.Name, Runs: s.runs, head: s.head} }))...)
 }
 
 // stallWarnings returns a warning for each side with a few runs that were much worse
@@ -224,7 +225,7 @@ func (c *Comparison) orderWarnings() (warnings notice.List) {
 		firstB, lastB := span(side)
 		if min(base.Runs, side.Runs) >= minOrderRuns && (lastA < firstB || lastB < firstA) {
 			warnings.Add(notInterleaved.Newf("%s and %s were measured one after the other: "+
-				"a drift of the machine's speed looks like a difference between them; loadgen versus interleaves them", base.Name, side.Name).About(side.Name))
+				"a drift of the machine's speed looks like a difference between them; loadgen versus interleaves them", base.title(), side.title()).About(side.Name))
 		}
 	}
 	return warnings

@@ -21,6 +21,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/heads"
 )
 
 // Run holds the record of a run, and the path from which it was read.
@@ -39,7 +40,11 @@ type Side struct {
 	// Failure says why the system lacks runs, or is "". If it has no whole run, the comparison
 	// then lists it in Unmeasured.
 	Failure string
+
+	head string // as in Summary
 }
+
+func (s Side) title() string { return cmp.Or(s.head, s.Name) }
 
 // Unmeasured is a system that failed, or was interrupted, before it had a whole run.
 type Unmeasured struct {
@@ -108,7 +113,10 @@ type Summary struct {
 
 	runs     []Run
 	assessed assess.Runs
+	head     string // names the side in sentences, as in the table; fields for programs have the Name
 }
+
+func (s *Summary) title() string { return cmp.Or(s.head, s.Name) }
 
 // Figure is a metric of one side.
 type Figure struct {
@@ -176,7 +184,7 @@ var fivePercent = math.Log(1.05)
 // the scatter of that side's runs. It returns an error if the comparison would
 // be meaningless.
 func Compare(sides []Side, o Options) (*Comparison, error) {
-	failures := failureNotices(sides)
+	all := sides
 	sides, unmeasured := splitUnmeasured(sides)
 	if err := checkSides(sides); err != nil {
 		return nil, err
@@ -190,6 +198,10 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 		}
 		s.assessed = assessUnder(o.Gates, s.Records()...)
 		c.Sides = append(c.Sides, s)
+	}
+	names := lists.Map(c.Sides, func(s Summary) string { return s.Name })
+	for i, head := range heads.OfSides(names, lists.Map(c.Sides, func(s Summary) *results.Record { return s.runs[0].Record })) {
+		c.Sides[i].head = head.String()
 	}
 	if err := c.checkLoops(); err != nil {
 		return nil, err
@@ -215,7 +227,7 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 			c.Sides[i].Figures = append(c.Sides[i].Figures, Figure{Metric: "capacity", Unit: PerSecond, Center: rate, Values: []float64{rate}})
 		}
 	}
-	c.Notices = slices.Concat(failures, c.stallWarnings(primary), c.Notices)
+	c.Notices = slices.Concat(c.failureNotices(all), c.stallWarnings(primary), c.Notices)
 	for i := range c.Sides[1:] {
 		c.Against = append(c.Against, newPair(&c.Sides[0], &c.Sides[1+i], shown, primary, o.Seed))
 	}
@@ -251,7 +263,7 @@ func (c *Comparison) among(metrics []*Metric, primary *Metric, seed uint64) []Pa
 	others := c.Sides[1:]
 	if len(others) > maxAmong {
 		c.Notices.Addf(tooManySides, "of the %d sides other than %s, only the first %d are compared with each other",
-			len(others), c.Sides[0].Name, maxAmong)
+			len(others), c.Sides[0].title(), maxAmong)
 		others = others[:maxAmong]
 	}
 	for i := range others {
@@ -332,9 +344,9 @@ func (s *Summary) logs(m *Metric) (values, logs []float64, note string) {
 	}
 	switch {
 	case missing > 0:
-		note = m.def.Explained(fmt.Sprintf("%d of %d runs of %s have no value", missing, s.Runs, s.Name), lacking)
+		note = m.def.Explained(fmt.Sprintf("%d of %d runs of %s have no value", missing, s.Runs, s.title()), lacking)
 	case zero > 0:
-		note = fmt.Sprintf("it is 0 in %d of %d runs of %s", zero, s.Runs, s.Name)
+		note = fmt.Sprintf("it is 0 in %d of %d runs of %s", zero, s.Runs, s.title())
 	}
 	return values, logs, note
 }

@@ -247,13 +247,13 @@ func (c *Comparison) turnWarnings() (warnings notice.List) {
 		away /= runs
 		if away > awayLimit {
 			warnings.Add(busyBetweenSlices.Newf("%s used %.0f %% of a CPU outside its turns, while other systems were measured (for example for snapshots, expiry or replicas): "+
-				"this slows the others down, not only itself; turn that off, or launch one system at a time with loadgen A B --runs 10", side.Name, 100*away).About(side.Name))
+				"this slows the others down, not only itself; turn that off, or launch one system at a time with loadgen A B --runs 10", side.title(), 100*away).About(side.Name))
 		} else if forks > 0 {
 			warnings.Add(forkedInSlices.Newf("%s forked %s, for snapshots or the like: its child processes also work in the time slices of the other systems",
-				side.Name, human.Counted(forks, "time")).About(side.Name))
+				side.title(), human.Counted(forks, "time")).About(side.Name))
 		}
 		if !side.runs[0].Record.Target.Launched {
-			attached = append(attached, side.Name)
+			attached = append(attached, side.title())
 		}
 	}
 	if len(attached) > 0 {

@@ -26,7 +26,7 @@ func (c *Comparison) launchWarnings() (warnings notice.List) {
 			choices = append(choices, "in cluster mode, which costs time and memory, while another system is standalone")
 		}
 		if len(choices) > 0 {
-			warnings.Add(launchDiffers.Newf("loadgen started %s %s", side.Name, strings.Join(choices, ", and ")).About(side.Name))
+			warnings.Add(launchDiffers.Newf("loadgen started %s %s", side.title(), strings.Join(choices, ", and ")).About(side.Name))
 		}
 	}
 	return warnings

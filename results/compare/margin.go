@@ -20,7 +20,7 @@ func marginOf(base, other *Summary, m *Metric) margin {
 		if len(f.Caveats) == 0 {
 			return ""
 		}
-		return "for " + s.Name + ", " + cmp.Or(f.Why, f.Caveats[0].Text)
+		return "for " + s.title() + ", " + cmp.Or(f.Why, f.Caveats[0].Text)
 	}
 	twoBounds := from.Mark() != "" && to.Mark() != "" && to.Low <= from.High && from.Low <= to.High
 	widened := margin{

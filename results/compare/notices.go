@@ -15,8 +15,6 @@ var (
 		results.ShortOffered: notice.Define("verdict_short_offered", notice.Warning),
 		results.Unsteady:     notice.Define("verdict_unsteady", notice.Warning),
 	}
-	verdictNoise    = notice.Define("verdict_noise", notice.Warning)
-	slowRequests    = notice.Define("slow_requests", notice.Warning, notice.Latency...)
 	stallUnmeasured = notice.Define("stall_unmeasured", notice.Warning, notice.Latency...)
 	stallInFewRuns  = notice.Define("stall_in_few_runs", notice.Warning)
 	targetChanged   = notice.Define("target_changed", notice.Warning)
@@ -26,16 +24,14 @@ var (
 
 // The notices about the fairness of a comparison.
 var (
-	loadDiffers         = notice.Define("load_differs", notice.Warning)
-	clientDiffers       = notice.Define("client_differs", notice.Warning)
-	memoryMethodDiffers = notice.Define("memory_method_differs", notice.Warning, "memory", "memory.key")
-	priorityDiffers     = notice.Define("priority_differs", notice.Warning)
-	machineDiffers      = notice.Define("machine_differs", notice.Warning)
-	ratesDiffer         = notice.Define("rates_differ", notice.Warning)
-	seedsDiffer         = notice.Define("seeds_differ", notice.Warning)
-	launchDiffers       = notice.Define("launch_differs", notice.Warning)
-	notInterleaved      = notice.Define("not_interleaved", notice.Warning)
-	tooManySides        = notice.Define("too_many_sides", notice.Warning)
+	clientDiffers   = notice.Define("client_differs", notice.Warning)
+	priorityDiffers = notice.Define("priority_differs", notice.Warning)
+	machineDiffers  = notice.Define("machine_differs", notice.Warning)
+	ratesDiffer     = notice.Define("rates_differ", notice.Warning)
+	seedsDiffer     = notice.Define("seeds_differ", notice.Warning)
+	launchDiffers   = notice.Define("launch_differs", notice.Warning)
+	notInterleaved  = notice.Define("not_interleaved", notice.Warning)
+	tooManySides    = notice.Define("too_many_sides", notice.Warning)
 )
 
 // The notices about interleaved time slices.

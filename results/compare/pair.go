@@ -28,7 +28,7 @@ func (s *Summary) noClaim() string {
 	for i, run := range s.runs {
 		if failure := s.assessed[i].Failure(); failure != "" && !run.Record.RareErrors() {
 			return fmt.Sprintf("%d of %d runs of %s have the verdict %s (%s)",
-				s.Verdicts[results.Errors], s.Runs, s.Name, results.Errors, failure)
+				s.Verdicts[results.Errors], s.Runs, s.title(), results.Errors, failure)
 		}
 	}
 	if why := s.tooShort(); why != "" {
@@ -36,7 +36,7 @@ func (s *Summary) noClaim() string {
 	}
 	for _, run := range s.runs {
 		if why := run.Record.Counters.Dispute(results.FigureRequests); why != "" {
-			return fmt.Sprintf("in a run of %s, %s", s.Name, why)
+			return fmt.Sprintf("in a run of %s, %s", s.title(), why)
 		}
 	}
 	return ""

@@ -23,20 +23,7 @@ var worstFirst = []string{results.Errors, results.ClientBound, results.ShortOffe
 
 // VerdictOf returns the verdict of several runs together: the worst that they often
 // have. One run with errors is enough.
-func VerdictOf(runs []*results.Record) string {
-	for _, status := range worstFirst {
-		n := 0
-		for _, rec := range runs {
-			if rec.Verdict.Status == status {
-				n++
-			}
-		}
-		if Often(n, len(runs)) || (status == results.Errors && n > 0) {
-			return status
-		}
-	}
-	return results.Valid
-}
+func VerdictOf(runs []*results.Record) string { return assess.VerdictOf(runs) }
 
 // records returns the records of runs.
 func records(runs []Run) []*results.Record {
@@ -59,10 +46,10 @@ func RunNotices(sides []Side) (notices results.Notices) {
 	}
 	for _, side := range sides {
 		if stall := lostStall(side.Runs); stall > 0 {
-			notices.Add(stallUnmeasured.New(lostStallText(side.Name, stall)).About(side.Name))
+			notices.Add(stallUnmeasured.New(lostStallText(side.title(), stall)).About(side.Name))
 		}
 		if changes := TargetChanges(records(side.Runs)...); changes != "" {
-			notices.Add(targetChanged.Newf("the runs of %s are not alike: %s", side.Name, changes).About(side.Name))
+			notices.Add(targetChanged.Newf("the runs of %s are not alike: %s", side.title(), changes).About(side.Name))
 		}
 	}
 	return notices
@@ -132,7 +119,7 @@ func noticesOf(rec *results.Record) (all []sharedNotice) {
 		if rec.Diagnosis.MainCause() != nil {
 			advice = ""
 		}
-		n := verdictNoise.Newf("noise from %s delayed requests%s", rec.Verdict.Cause, advice).About(rec.Verdict.Cause)
+		n := assess.VerdictNoise.Newf("noise from %s delayed requests%s", rec.Verdict.Cause, advice).About(rec.Verdict.Cause)
 		all = append(all, sharedNotice{Notice: n, verdict: verdict, rank: warningRank + len(worstFirst)})
 	case slices.Contains(worstFirst, status):
 		n := sharedNotice{Notice: verdictKinds[status].New(""), verdict: status, rank: warningRank + slices.Index(worstFirst, status)}
@@ -144,7 +131,7 @@ func noticesOf(rec *results.Record) (all []sharedNotice) {
 	for _, c := range rec.Diagnosis.TargetCauses() {
 		if max(c.Share, c.WaitShare) >= noticedShare {
 			own := c.Client == results.OwnClient || c.Kind == results.CauseEvent || (c.Client == "" && len(rec.Events) > 0)
-			n := slowRequests.New("slow requests fell into " + c.Text).About(strings.TrimSpace(c.Kind + " " + c.Label))
+			n := assess.SlowRequests.New("slow requests fell into " + c.Text).About(strings.TrimSpace(c.Kind + " " + c.Label))
 			all = append(all, sharedNotice{Notice: n, expected: own, rank: warningRank})
 		}
 	}
@@ -166,11 +153,11 @@ func (n *sharedNotice) sentence(sides []Side) string {
 		if n.runs[i] == 0 {
 			continue
 		}
-		names = append(names, side.Name)
+		names = append(names, side.title())
 		if len(side.Runs) == 1 {
-			counts = append(counts, side.Name)
+			counts = append(counts, side.title())
 		} else {
-			counts = append(counts, fmt.Sprintf("%d of %d runs of %s", n.runs[i], len(side.Runs), side.Name))
+			counts = append(counts, fmt.Sprintf("%d of %d runs of %s", n.runs[i], len(side.Runs), side.title()))
 		}
 	}
 	where := human.Enumerate(counts, "and")

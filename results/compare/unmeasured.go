@@ -3,10 +3,10 @@ package compare
 import (
 	"slices"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/results/assess"
 )
-
-var systemFailed = notice.Define("system_failed", notice.Error)
 
 // splitUnmeasured sets the sides apart that have failed without a whole run, unless all have.
 func splitUnmeasured(all []Side) (measured []Side, unmeasured []Unmeasured) {
@@ -25,10 +25,11 @@ func splitUnmeasured(all []Side) (measured []Side, unmeasured []Unmeasured) {
 
 func isWhole(run Run) bool { return run.Record.Partial == "" && run.Record.Totals.Requests > 0 }
 
-func failureNotices(all []Side) (notices notice.List) {
+func (c *Comparison) failureNotices(all []Side) (notices notice.List) {
 	for _, side := range all {
 		if side.Failure != "" {
-			notices.Add(systemFailed.Newf("%s: %s", side.Name, side.Failure).About(side.Name))
+			side.head = lists.ValueOr(c.Side(side.Name), Summary{}).head
+			notices.Add(assess.SystemFailed.Newf("%s: %s", side.title(), side.Failure).About(side.Name))
 		}
 	}
 	return notices

@@ -11,26 +11,17 @@ import (
 	"slotbench/results/tables"
 )
 
-// columnMetrics holds the metrics of the columns of summaries.
-var columnMetrics = map[string]string{
-	"peak_ops_per_s": "capacity", "throughput_ops_per_s": "achieved-rate",
-	"p50_us": "p50", "p99_us": "p99", "p999_us": "p99.9", "max_us": "max", "p99_during_us": "during.p99", "hit_share": "hits",
-	"p50_outside_us": "outside.p50", "p99_outside_us": "outside.p99",
-	"migration_s": "migration", "pause_ms": "pause", "downtime_s": "downtime", "lost_writes": "lost-writes", "skew_ratio": "skew",
-	"migration_bytes_per_s": "migration.rate", "redirects_moved": "redirects.moved", "redirects_ask": "redirects.ask",
-	"redirects_tryagain":           "redirects.tryagain",
-	"throughput_outside_ops_per_s": "outside.throughput", "throughput_during_ops_per_s": "during.throughput",
-	"server_cpus": "cpu.used", "ops_per_cpu_s": "cpu.throughput", "thread_skew_ratio": "skew.threads",
-}
-
 // withLimits appends the last columns of a summary's row: which of its values are no plain
 // measurements, why the runs have their verdict, what limited them, and their conditions.
 func (c *column) withLimits(row ...human.Cell) []human.Cell {
 	records := c.records
 	runs := assess.All(records)
 	figure := func(metric string) assess.Figure {
-		if metric == "achieved-rate" && c.side != nil {
+		switch {
+		case metric == "throughput" && c.side != nil: // the column has the rate that was achieved
 			metric = rateMetric(c.side)
+		case metric == "throughput":
+			metric = "achieved-rate"
 		}
 		return c.figure(metric)
 	}
@@ -39,10 +30,8 @@ func (c *column) withLimits(row ...human.Cell) []human.Cell {
 	var bounds, reasons []string
 	for _, cell := range row {
 		for _, field := range cell.Fields {
-			if metric, has := columnMetrics[field.Name]; has {
-				if f := figure(metric); f.Known && f.Kind != assess.Measured {
-					bounds = append(bounds, field.Name+":"+strings.ReplaceAll(f.Kind, " ", "_"))
-				}
+			if metric := assess.InColumn(field.Name); metric != "" {
+				bounds = append(bounds, tables.FigureValue(figure(metric)).Bounded()...)
 			}
 		}
 	}
@@ -67,7 +56,7 @@ func (c *column) withConditions(cell human.Cell) human.Cell {
 		return tables.If(f.Known, f.Value)
 	}
 	methods := tables.Distinct(lists.Map(rec.Migrations, func(m results.Migration) string { return m.Strategy }))
-	return cell.WithAdded("system", c.head.String()).WithAdded("nodes", tables.If(rec.NodesAtStart() > 0, rec.NodesAtStart())).
+	return cell.WithAdded("system", c.head.Whole()).WithAdded("nodes", tables.If(rec.NodesAtStart() > 0, rec.NodesAtStart())).
 		WithAdded("replicas", tables.If(rec.NodesAtStart() > 0, rec.Target.Replicas)).
 		WithAdded("method", methods).WithAdded("moved_bytes", c.counts.MovedBytes).WithAdded("checked_keys", tables.If(c.counts.CheckedKeys > 0, c.counts.CheckedKeys)).
 		WithAdded("p50_outside_us", latency("p50")).WithAdded("p99_outside_us", latency("p99")).
@@ -85,7 +74,8 @@ func (c *column) withMove(cell human.Cell) human.Cell {
 		WithAdded("migration_bytes_per_s", c.value("migration.rate")).
 		WithAdded("redirects_moved", c.value("redirects.moved")).WithAdded("redirects_ask", c.value("redirects.ask")).
 		WithAdded("redirects_tryagain", c.value("redirects.tryagain")).
-		WithAdded("throughput_outside_ops_per_s", outside).WithAdded("throughput_during_ops_per_s", c.value("during.throughput"))
+		WithAdded("throughput_outside_ops_per_s", outside).WithAdded("throughput_during_ops_per_s", c.value("during.throughput")).
+		WithAdded("max_during_us", tables.FigureValue(c.slowest()).Of).WithAdded("skew_after_ratio", c.value("skew.after"))
 }
 
 // value returns the value of a metric, or nil if the system has none.

@@ -19,6 +19,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
+	"slotbench/results/heads"
 	"slotbench/results/tables"
 )
 
@@ -46,20 +47,17 @@ func Comparison(w io.Writer, format string, c *compare.Comparison, o Options) er
 func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) Output {
 	return Output{
 		Name:   "comparison",
-		Tables: []string{human.Summary, "runs", "metrics", "changes", "differences", gate.TableName},
+		Tables: []string{human.Summary, tables.SheetName, "runs", "metrics", "changes", "differences", gate.TableName},
 		Document: func(view output.View) *human.Document {
 			o := Options{Width: view.Width, Path: path}
-			if view.Medium == human.InCSV {
-				return comparisonTables(c)
-			}
 			h := comparisonHeadline(c)
-			table := h.section(o.Width)
-			named := byHeads(c)
-			named.Notices = named.Notices.Where(h.concerns)
-			if view.Medium == human.OnPage {
-				return comparisonPage(named, table, slices.DeleteFunc(slices.Clone(sides), func(s compare.Side) bool { return c.Side(s.Name) == nil }), o)
+			switch view.Medium {
+			case human.InCSV:
+				return comparisonTables(h)
+			case human.OnPage:
+				return comparisonPage(h, slices.DeleteFunc(slices.Clone(sides), func(s compare.Side) bool { return c.Side(s.Name) == nil }), o)
 			}
-			return comparisonDocument(named, table, o)
+			return comparisonDocument(h.named(), h, o)
 		},
 		Exports: []output.Export{
 			{Format: FormatCSV, File: "comparison.csv", Write: func(w io.Writer) error { return comparisonCSV(w, c) }},
@@ -69,9 +67,31 @@ func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) 
 	}
 }
 
+// named returns the comparison for people, in which every side has the name of its head, as in
+// its sentences. The formats for programs keep the names that the user typed.
+func (h *headline) named() *compare.Comparison {
+	c := *h.comparison
+	c.Sides = slices.Clone(c.Sides)
+	names := map[string]string{}
+	for i, own := range h.columns {
+		names[own.side.Name] = own.head.String()
+		c.Sides[i].Name = own.head.String()
+	}
+	rename := func(p compare.Pair) compare.Pair {
+		p.Base, p.Other = names[p.Base], names[p.Other]
+		return p
+	}
+	c.Against, c.Among = lists.Map(c.Against, rename), lists.Map(c.Among, rename)
+	c.Gates = lists.Map(c.Gates, func(g compare.GateResult) compare.GateResult {
+		g.Side = cmp.Or(names[g.Side], g.Side)
+		return g
+	})
+	return &c
+}
+
 // comparisonDocument returns the comparison as text and tables. The headline, the
 // conclusions and the outcomes of the gates come first.
-func comparisonDocument(c *compare.Comparison, headline human.Section, o Options) *human.Document {
+func comparisonDocument(c *compare.Comparison, h *headline, o Options) *human.Document {
 	names := lists.Map(c.Sides, func(s compare.Summary) string { return s.Name })
 	doc := &human.Document{Title: fmt.Sprintf("%s against %s, %s", human.Enumerate(names[1:], "and"), names[0], c.Workload)}
 	if len(c.Against) == 0 {
@@ -82,10 +102,11 @@ func comparisonDocument(c *compare.Comparison, headline human.Section, o Options
 	}
 	records := slices.Concat(lists.Map(c.Sides, func(s compare.Summary) []*results.Record { return s.Records() })...)
 	doc.Origin = tables.Origin(records...)
-	doc.Origin.Subject = tables.Distinct(lists.Map(records, productText))
+	doc.Origin.Subject = tables.Distinct(lists.Map(records, heads.Product))
 	doc.Commands = tables.Commands(records...)
-	doc.Notices = comparisonNotices(c)
-	doc.Sections = []human.Section{headline, {ID: sectionConclusion, Gap: true, Notes: conclusions(c)}, gate.Section(c.Gates)}
+	doc.Notices = comparisonNotices(c).Where(h.concerns)
+	doc.Sections = []human.Section{h.section(o.Width, whole), h.hints(), {ID: sectionConclusion, Role: human.Answer, Gap: true, Notes: conclusions(c)}}
+	doc.Sections = append(doc.Sections, gate.Section(c.Gates))
 	doc.Sections = append(doc.Sections, departuresOfSides(c, false)...)
 	if len(c.Against) == 0 {
 		doc.Sections = append(doc.Sections, singleSideSection(&c.Sides[0]))

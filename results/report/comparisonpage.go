@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
@@ -11,11 +12,13 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
+	"slotbench/results/heads"
 )
 
 // ComparisonHTML writes a comparison as a self-contained page. The page begins
@@ -27,8 +30,9 @@ func ComparisonHTML(w io.Writer, c *compare.Comparison, sides []compare.Side, o 
 
 // comparisonPage returns the document of a comparison with the additions for a page:
 // an overview, and the pictures.
-func comparisonPage(c *compare.Comparison, headline human.Section, sides []compare.Side, o Options) *human.Document {
-	doc := comparisonDocument(c, headline, o)
+func comparisonPage(h *headline, sides []compare.Side, o Options) *human.Document {
+	c := h.named()
+	doc := comparisonDocument(c, h, o)
 	for i := range c.Against {
 		lists.Find(doc.Sections, func(s *human.Section) bool { return s.ID == pairSection(i) }).Pictures = intervalPictures(c, i)
 	}
@@ -36,7 +40,7 @@ func comparisonPage(c *compare.Comparison, headline human.Section, sides []compa
 		replaced := func(s human.Section) bool {
 			return s.ID == sectionSides || s.ID == sectionConclusion || s.ID == gate.TableName
 		}
-		doc.Sections = slices.Insert(slices.DeleteFunc(doc.Sections, replaced), 1, overview(c)...)
+		doc.Sections = slices.Insert(slices.DeleteFunc(doc.Sections, replaced), 2, overview(c, h, doc.Notices)...)
 	}
 	doc.Sections = append(doc.Sections, human.Section{Title: "Latency of the systems", Pictures: pictures(sidesFigure(c, sides))})
 	return doc
@@ -131,7 +135,7 @@ func sidesFigure(c *compare.Comparison, sides []compare.Side) *figure {
 		}
 		all = append(all, namedHistogram{c.Sides[i].Name, sum})
 	}
-	return percentileFigure("sides", "Response time by percentile", "Latency by percentile, a line for each system, with all its runs combined.", all)
+	return percentileFigure("sides", "Response time by percentile, over whole runs", "Latency by percentile, a line for each system, with all its runs and their migrations combined.", all)
 }
 
 // The limits of the overview.
@@ -140,31 +144,19 @@ const (
 	maxOverviewBars    = 12
 )
 
-// overviewMetrics holds the metrics that are shown as bars after the primary one.
-var overviewMetrics = []string{"capacity", "throughput", "p50", "p99", "cpu", "memory"}
-
 // overview returns what follows the headline of several sides: a sentence on the
 // result of each side, the main metrics as bars, and the properties in which the
 // sides differ.
-func overview(c *compare.Comparison) []human.Section {
+func overview(c *compare.Comparison, h *headline, notices notice.List) []human.Section {
 	answer := human.Section{Lead: append(conclusions(c), human.Remark(basis(c)))}
 	answer.Lead = append(answer.Lead, lists.Map(c.Gates, gate.Line)...)
-	if n := len(comparisonNotices(c).Serious()); n > 0 {
+	if n := len(notices.Serious()); n > 0 {
 		answer.Lead = append(answer.Lead, human.Line{Text: "Read the " + human.Counted(n, "warning") + " first.", Indented: true, Link: human.NoticesID})
 	}
-	shown := map[string]bool{}
-	if slices.ContainsFunc(c.Sides[0].Records(), assess.RateIsChosen) { // both metrics are the peak
-		shown["capacity"] = c.Primary == "throughput"
-		shown["throughput"] = c.Primary != "throughput"
-	}
-	for _, name := range append([]string{c.Primary}, overviewMetrics...) {
-		if name == "throughput" && name != c.Primary && !slices.ContainsFunc(c.Against, func(p compare.Pair) bool { return throughputMatters(p.Change(name)) }) {
-			continue // all sides reached the rate that they were offered
+	for _, r := range h.rows {
+		if r.kind == mainRow || r.metric == c.Primary || r.metric == "cpu" || r.metric == "memory" {
+			answer.Pictures = append(answer.Pictures, rowBars(h.heads, r)...)
 		}
-		if bars, ok := sideBars(c, name); ok && !shown[name] {
-			answer.Pictures = append(answer.Pictures, human.Picture{Image: bars, Small: true})
-		}
-		shown[name] = true
 	}
 	legend := fmt.Sprintf("Changes are relative to %s, and shown only if chance does not explain them.", c.Sides[0].Name)
 	if c.Sides[0].Runs >= c.MinRuns {
@@ -202,36 +194,29 @@ func runsText(c *compare.Comparison) string {
 	return human.Counted(least, "run") + " of each"
 }
 
-// sideBars returns a metric of all sides as bars. It reports false if no side has the metric.
-func sideBars(c *compare.Comparison, metric string) (chart plot.Bars, ok bool) {
-	m, err := compare.MetricNamed(metric)
-	if err != nil {
-		return chart, false
+// rowBars returns the cells of a row as bars, unless none has a value.
+func rowBars(systems []heads.Head, r row) []human.Picture {
+	title := upperFirst(strings.TrimSpace(r.title))
+	chart := plot.Bars{Title: title + " (lower is better)", Description: title + " of each system, as in the table above."}
+	if assess.Named(r.metric).Higher {
+		chart.Title = title + " (higher is better)"
 	}
-	chart.Title = upperFirst(m.Title) + " (lower is better)"
-	if m.Higher {
-		chart.Title = upperFirst(m.Title) + " (higher is better)"
-	}
-	chart.Description = upperFirst(m.Title) + " of each system; the tables below have the numbers."
-	for i := range min(len(c.Sides), maxOverviewBars) {
-		bar := plot.Bar{Name: c.Sides[i].Name, Text: human.None}
-		if f := c.Sides[i].Figure(metric); f != nil {
-			bar.Value = f.Center
-			bar.Text = centerText(f)
-			if f.Interval != nil {
-				bar.Low = f.Interval.Low
-				bar.High = f.Interval.High
-			}
+	for i, c := range r.cells[:min(len(r.cells), maxOverviewBars)] {
+		shown, interval := c.printed(), orZero(c.interval)
+		bar := plot.Bar{Name: systems[i].String(), Text: human.Clean(cmp.Or(shown.text, human.None) + shown.mark), Low: interval.Low, High: interval.High}
+		if len(c.values) > 0 {
+			value, _ := c.values[0].Of.(*float64)
+			bar.Value = orZero(value)
 		}
-		if i > 0 {
-			if change := c.Against[i-1].Change(metric); differs(change) {
-				bar.Remark = human.Line{Text: changeText(change.Ratio) + " " + change.Outcome, Tone: outcomeTones[change.Outcome]}
-			}
+		if differs(c.change) {
+			bar.Remark = human.Line{Text: shown.change + " " + c.change.Outcome, Tone: outcomeTones[c.change.Outcome]}
 		}
 		chart.Bars = append(chart.Bars, bar)
-		ok = ok || bar.Value > 0
 	}
-	return chart, ok
+	if !slices.ContainsFunc(chart.Bars, func(b plot.Bar) bool { return b.Value > 0 }) {
+		return nil
+	}
+	return []human.Picture{{Image: chart, Small: true}}
 }
 
 // systemOf returns the product of a side for people, such as "redis 7.0.15 (cluster, 3 nodes)".

@@ -22,13 +22,13 @@ func TestOverviewConclusions(t *testing.T) {
 		{"three", "local:redis is BETTER than reference in response p99 (−18.9 %) and response p50 (−18.9 %).", human.Good},
 		{"same", "No difference shown between after and before. Response p99: +0.26 %, which may be chance.", human.Plain},
 		{"few", "Too few runs to tell local:redis from reference: at least 5 of each are needed. The response p99 is ×13.6, which may be chance.", human.Plain},
-		{"errors", "Nothing can be said of local:redis against reference: 1 of 5 runs of local:redis have the verdict ERRORS (requests failed).", human.Plain},
+		{"errors", "Nothing can be said of local:redis against reference: 1 of 5 runs of Redis 7.0.15 have the verdict ERRORS (requests failed).", human.Plain},
 	} {
-		if got := overview(all[test.of])[0].Lead[0]; got.Text != test.text || got.Tone != test.tone {
+		if got := overview(all[test.of], comparisonHeadline(all[test.of]), nil)[0].Lead[0]; got.Text != test.text || got.Tone != test.tone {
 			t.Errorf("%s: unexpected conclusion %+v", test.of, got)
 		}
 	}
-	lead := overview(all["three"])[0].Lead
+	lead := overview(all["three"], comparisonHeadline(all["three"]), nil)[0].Lead
 	for _, g := range all["three"].Gates {
 		if !slices.Contains(lead, GateLine(g)) {
 			t.Errorf("the overview lacks the gate %q", g.Gate)
@@ -39,21 +39,22 @@ func TestOverviewConclusions(t *testing.T) {
 		t.Errorf("got %+v, want %q among the lines", lead, want.Text)
 	}
 	alone, err := compare.Compare([]compare.Side{contender("only", 5, 1)}, compare.Options{})
-	if err != nil || comparisonPage(alone, Section{}, nil, Options{}).Sections[0].Pictures != nil {
+	if err != nil || comparisonPage(comparisonHeadline(alone), nil, Options{}).Sections[0].Pictures != nil {
 		t.Errorf("comparing a single side: want no overview and no error; the error is %v", err)
 	}
 }
 
 func TestSideBars(t *testing.T) {
-	c := &compare.Comparison{MinRuns: compare.MinRuns, Sides: []compare.Summary{
+	c := &compare.Comparison{Primary: "p99", Sides: []compare.Summary{
 		{Name: "a", Figures: []compare.Figure{{Metric: "p99", Unit: compare.Micros, Center: 500, Interval: &compare.Interval{Low: 400, High: 600}}}},
 		{Name: "b", Figures: []compare.Figure{{Metric: "p99", Unit: compare.Micros, Center: 1000, Interval: &compare.Interval{Low: 900, High: 9000}}}},
 		{Name: "c"},
 	}, Against: []compare.Pair{
-		{Changes: []compare.Change{{Metric: "p99", Ratio: 2, Outcome: compare.Worse}}},
-		{Changes: []compare.Change{{Metric: "p99", Outcome: compare.NotMeasured}}},
+		{Changes: []compare.Change{{Metric: "p99", Primary: true, Ratio: 2, Outcome: compare.Worse}}},
+		{Changes: []compare.Change{{Metric: "p99", Primary: true, Outcome: compare.NotMeasured}}},
 	}}
-	chart, _ := sideBars(c, "p99")
+	h := comparisonHeadline(c)
+	chart := rowBars(h.heads, h.figures("p99", "p99"))[0].Image.(plot.Bars)
 	want := []plot.Bar{
 		{Name: "a", Text: "500 µs", Value: 500, Low: 400, High: 600},
 		{Name: "b", Text: "1.00 ms", Value: 1000, Low: 900, High: 9000, Remark: human.Line{Text: "+100 % worse", Tone: human.Bad}},
@@ -62,7 +63,7 @@ func TestSideBars(t *testing.T) {
 	if !slices.Equal(chart.Bars, want) {
 		t.Errorf("got  %+v\nwant %+v", chart.Bars, want)
 	}
-	if _, ok := sideBars(c, "pause"); ok {
+	if rowBars(h.heads, h.figures("pause", "pause")) != nil {
 		t.Error("got bars for a metric that was not measured")
 	}
 }

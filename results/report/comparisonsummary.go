@@ -2,6 +2,7 @@ package report
 
 import (
 	"io"
+	"slices"
 
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
@@ -17,15 +18,15 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 		o.Width = summaryWidth
 	}
 	h := comparisonHeadline(c)
-	c = byHeads(c)
+	c = h.named()
 	among := amongSection(c)
 	among.Role = human.Detail
 	details := "Details: --format table"
 	if o.Path != "" {
 		details = "Details: loadgen report " + shell.Word(o.Path)
 	}
-	doc := &human.Document{Sections: []human.Section{h.section(o.Width), {Gap: true, Notes: conclusions(c)}, gate.Section(c.Gates)}}
-	doc.Sections = append(doc.Sections, departuresOfSides(c, true)...)
-	doc.Sections = append(doc.Sections, among, human.Section{Notes: human.Say(details)})
-	return writeScreen(w, doc, h.screenNotices(comparisonNotices(c)), o)
+	return writeScreen(w, h.screenNotices(comparisonNotices(c)), o, func(room squeeze) *human.Document {
+		answer := []human.Section{h.section(o.Width, room), h.hints(), {Gap: true, Notes: conclusions(c)}, gate.Section(c.Gates)}
+		return &human.Document{Sections: slices.Concat(answer, departuresOfSides(c, true), []human.Section{among, {Notes: human.Say(details)}})}
+	})
 }

@@ -10,15 +10,16 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
 
 // comparisonTables returns the document of a comparison for CSV. It adds the tables that
 // people see turned, with a column for each side.
-func comparisonTables(c *compare.Comparison) *human.Document {
-	doc := comparisonDocument(c, human.Section{}, Options{})
-	h := comparisonHeadline(c)
+func comparisonTables(h *headline) *human.Document {
+	c := h.comparison
+	doc := comparisonDocument(c, h, Options{})
 	summary := human.NewTable("").Named(human.Summary)
 	differences := human.NewTable("").Named("differences")
 	for i := range c.Sides {
@@ -48,12 +49,13 @@ func comparisonTables(c *compare.Comparison) *human.Document {
 		}
 	}
 	for _, u := range c.Unmeasured {
-		values := map[string]any{"name": u.Name, "system": u.Name, "workload": c.Workload, "runs": 0, "notices": "system_failed", "failure": u.Reason}
+		values := map[string]any{"name": u.Name, "system": u.Name, "workload": c.Workload, "runs": 0, "notices": assess.SystemFailed.Code, "failure": u.Reason}
 		row := lists.Map(summary.Data[0], func(f human.Field) human.Field {
 			return human.Field{Name: f.Name, Value: values[f.Name], Added: f.Added}
 		})
 		summary.Data = slices.Insert(summary.Data, max(0, min(u.Index, len(summary.Data))), row)
 	}
+	doc.Sections = append(doc.Sections, h.sheet())
 	return doc
 }
 
@@ -64,7 +66,7 @@ func (h *headline) withSystem(row []human.Field) []human.Field {
 	if at < 0 {
 		return row
 	}
-	system := human.Field{Name: "system", Value: h.columns[at].head.String(), Added: true}
+	system := human.Field{Name: "system", Value: h.columns[at].head.Whole(), Added: true}
 	if own := lists.Find(row, func(f *human.Field) bool { return f.Name == system.Name }); own != nil {
 		*own = system
 		return row
@@ -83,7 +85,7 @@ func noticesOfSide(c *compare.Comparison, side *compare.Summary) notice.List {
 		ofAny = append(ofAny, ofRuns(&c.Sides[i])...)
 	}
 	return comparisonNotices(c).Where(func(n notice.Notice) bool {
-		isOthers := n.Subject != side.Name && (c.Side(n.Subject) != nil || n.Code == "system_failed")
+		isOthers := n.Subject != side.Name && (c.Side(n.Subject) != nil || n.Code == assess.SystemFailed.Code)
 		return slices.ContainsFunc(own, n.Same) || (!isOthers && !slices.ContainsFunc(ofAny, n.Same))
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
+	"slotbench/results/tables"
 )
 
 // metricFamilies holds the metrics that a conclusion can name, the most
@@ -154,23 +155,7 @@ func undecidedText(change *compare.Change) string {
 const referenceProduct = product.Reference
 
 // TargetName returns the name of a run's target for people, such as "Redis 7.0.15".
-func TargetName(t results.Target) string {
-	if t.Product == referenceProduct && t.Mode != "cluster" {
-		return "the reference server"
-	}
-	if t.Service != "" {
-		return productName(t.Product, t.Version) + " on " + product.Named(t.Service).String()
-	}
-	return productName(t.Product, t.Version) + product.ThreadsIn(t.Settings).Suffix()
-}
+func TargetName(t results.Target) string { return tables.TargetName(t) }
 
 // ProductText is results.ProductText.
 func ProductText(text string) string { return results.ProductText(text) }
-
-// productName returns a product with its version.
-func productName(name, version string) string {
-	if name == referenceProduct {
-		return "the reference cluster"
-	}
-	return strings.TrimSpace(product.Named(name).String() + " " + version)
-}

@@ -125,7 +125,7 @@ func comparisonCSV(w io.Writer, c *compare.Comparison) error {
 		"gate_outcome", "gates", "base.system", "other.system", "base.median_of", "other.median_of"}}
 	heads := map[string]string{}
 	for i, h := range sideHeads(c.Sides) {
-		heads[c.Sides[i].Name] = human.Clean(h.String())
+		heads[c.Sides[i].Name] = human.Clean(h.Whole())
 	}
 	add := func(change *compare.Change, base, other *compare.Summary) {
 		_, gates := gate.Columns(gate.OfSide(c.Gates, cmp.Or(other.Name, base.Name)))

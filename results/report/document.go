@@ -45,10 +45,10 @@ const (
 // runDocument returns the whole report of a run, the most important part first.
 func runDocument(rec *results.Record, o Options) *human.Document {
 	h := runHeadline(rec)
-	table := h.section(o.Width)
 	doc := &human.Document{Title: runTitle(rec), Origin: tables.Origin(rec), Notices: listedNotices(rec).Where(h.concerns), Commands: tables.Commands(rec)}
 	doc.Sections = append(doc.Sections,
-		table,
+		h.section(o.Width, whole),
+		h.hints(),
 		h.columns[0].commandsSection(),
 		h.verdictSection(maxReasons),
 		departuresSection(rec, false),

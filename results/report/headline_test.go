@@ -19,9 +19,9 @@ func changed(of func() *results.Record, how func(*results.Record)) *results.Reco
 
 // headlineLines returns the rows of a headline with "|" between their cells, and then its notes.
 func headlineLines(h *headline) []string {
-	s := h.section(0)
+	s := h.section(0, whole)
 	rows := lists.Map(s.Table.Rows, func(row []string) string { return strings.Join(lists.Map(row, strings.TrimSpace), "|") })
-	return append(rows, lists.Map(s.Notes, func(l Line) string { return l.Text })...)
+	return append(rows, lists.Map(append(s.Notes, h.hints().Notes...), func(l Line) string { return l.Text })...)
 }
 
 func TestHeadlineCells(t *testing.T) {

@@ -21,14 +21,12 @@ import (
 type trait func(*results.Record) string
 
 var (
-	workloadTraits = []trait{func(rec *results.Record) string { return rec.Name }, mixText, keysText, popularityText, valuesText}
+	workloadTraits = []trait{func(rec *results.Record) string { return rec.Name }, mixText, keysText, aliveText, popularityText, valuesText}
 	cpuTraits      = []trait{tables.CPUs, tables.Placement}
 )
 
-const cpusLead = "CPUs: "
-
 // conditions returns the lines above the table.
-func (h *headline) conditions() []human.Line {
+func (h *headline) conditions(room squeeze) []human.Line {
 	load := "Load: " + cmp.Or(h.sharedText(append(slices.Clone(workloadTraits), clientsAndPipeline, givenRateText)...), human.None)
 	switch c := h.comparison; {
 	case c == nil:
@@ -37,14 +35,18 @@ func (h *headline) conditions() []human.Line {
 	default:
 		load = clauses(load, runsText(c))
 	}
-	cpus := h.sharedText(cpuTraits...)
-	if cpus != "" {
-		cpus = cpusLead + cpus
+	labelled := func(label, text string) string {
+		if text == "" {
+			return ""
+		}
+		return label + ": " + text
 	}
-	if second := clauses(cpus, h.rateChoice()); second != "" {
-		return human.Say(load, upperFirst(second))
+	lines := human.Say(load)
+	systems := labelled("servers", strings.Join(h.columns[0].head.Shared, ", "))
+	if second := clauses(systems, labelled("CPUs", h.sharedText(cpuTraits...)), h.rateChoice()); second != "" && room < withoutConditions {
+		lines = append(lines, human.Say(upperFirst(second))...)
 	}
-	return human.Say(load)
+	return lines
 }
 
 // sharedText lists the traits that all systems have in common.
@@ -61,10 +63,17 @@ func (h *headline) shared(describe trait) string {
 	return ""
 }
 
-// ownRow returns a row with the traits in which the systems differ.
+// ownRow returns a row with the traits in which the systems differ. One that an older record lacks makes no row.
 func (h *headline) ownRow(title string, traits []trait) row {
+	differs := func(describe trait) bool {
+		known := slices.DeleteFunc(lists.Map(h.columns, func(c *column) string { return describe(c.first()) }), func(text string) bool { return text == "" })
+		return len(slices.Compact(known)) > 1
+	}
+	if !slices.ContainsFunc(traits, differs) {
+		return row{}
+	}
 	own := slices.DeleteFunc(slices.Clone(traits), func(describe trait) bool { return h.shared(describe) != "" })
-	return h.words(title, func(c *column) string {
+	return h.words(title, strings.ToLower(title), func(c *column) string {
 		return listed(lists.Map(own, func(describe trait) string { return describe(c.first()) }), ","+softBreak)
 	})
 }
@@ -178,10 +187,14 @@ func valuesText(rec *results.Record) string {
 	return "values of " + size
 }
 
-func keysText(rec *results.Record) string {
-	if rec.KeysAtStart != nil {
-		return fmt.Sprintf("%s (%s alive at the start)", human.Counted(rec.Config.Keys, "key"), human.Count(*rec.KeysAtStart))
+func aliveText(rec *results.Record) string {
+	if rec.KeysAtStart == nil {
+		return ""
 	}
+	return human.Count(*rec.KeysAtStart) + " alive at the start"
+}
+
+func keysText(rec *results.Record) string {
 	if keys := *cmp.Or(rec.ReachableKeys, &rec.Config.Keys); keys > 0 && rec.Replay == nil { // a trace has its own keys
 		return human.Counted(keys, "key")
 	}
@@ -221,13 +234,6 @@ const (
 	keyByKey = "key-by-key"
 	atomic   = "atomic"
 )
-
-var methodNames = map[string]string{keyByKey: "key by key", "pushed": "streamed", "": "not seen"}
-
-// methodText says how the slots of a run moved.
-func methodText(rec *results.Record) string {
-	return tables.Distinct(lists.Map(rec.Migrations, func(m results.Migration) string { return cmp.Or(methodNames[m.Strategy], m.Strategy) }))
-}
 
 // loadDifferences names the properties in which the loads of separate runs differ.
 func loadDifferences(records []*results.Record) []string {

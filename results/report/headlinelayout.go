@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -11,31 +10,41 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/results/compare"
+	"slotbench/results/heads"
 	"slotbench/results/tables"
 )
 
+// sheet returns the table as CSV.
+func (h headline) sheet() human.Section {
+	h.inSheet = true
+	table := h.filled()
+	sheet := tables.Sheet(lists.Map(table.heads, func(head heads.Head) tables.SheetRow { return tables.SheetRow{Name: head.String()} }))
+	for _, r := range table.rows {
+		for i, c := range r.cells {
+			for _, v := range c.values {
+				sheet.Put(i, v, lists.Map(c.marks, func(f *footnote) string { return string(f.code) })...)
+			}
+		}
+	}
+	return sheet.Section()
+}
+
 // maxSideBySide is the largest number of systems that get a column each. More get a row each.
 const maxSideBySide = 6
-
-// boundLead matches the words that the ≥ in a cell makes needless.
-var boundLead = regexp.MustCompile(`^\S+ is only a lower bound, since `)
-
-// withoutBoundLead returns only the reason of a bound, so that metrics with the same share a footnote.
-func withoutBoundLead(text string) string { return boundLead.ReplaceAllString(text, "") }
 
 // softBreak is a space in a cell at which a narrow table may go on in the next line.
 const softBreak = "\t"
 
 // section returns the table with its conditions and footnotes, for a terminal of some width or,
 // with 0, for any medium.
-func (h *headline) section(width int) human.Section {
-	rows := h.rows()
-	s := human.Section{ID: sectionHeadline, Layout: human.Large, Lead: h.conditions()}
-	legend := h.legend(rows)
-	heads, rows := h.withUnmeasured(rows)
-	grid := gridOf(heads, rows)
+func (h *headline) section(width int, room squeeze) human.Section {
+	s := human.Section{ID: sectionHeadline, Role: human.Answer, Layout: human.Large, Lead: h.conditions(room)}
+	rows := slices.DeleteFunc(slices.Clone(h.rows), func(r row) bool { return r.kind == adviceRow && room >= withoutAdvice })
+	texts := lists.Map(rows, printed)
+	grid := append([][]string{append([]string{""}, lists.Map(h.heads, title)...)}, gridOf(texts)...)
 	switch {
-	case len(heads) == 1:
+	case h.hasRemarks():
 		if grid[0] = append(grid[0], ""); width > 0 { // the remarks need the room
 			s.Lead = slices.Insert(s.Lead, 0, human.Line{Text: grid[0][1], Tone: human.Strong})
 			grid[0][1] = ""
@@ -43,49 +52,62 @@ func (h *headline) section(width int) human.Section {
 		for j, r := range rows {
 			grid[1+j] = append(grid[1+j], h.columns[0].remark(r.metric))
 		}
-	case len(heads) > maxSideBySide:
+	case len(h.heads) > maxSideBySide:
 		grid = transposed(grid)
 	case width > 0 && gridWidth(grid) > width:
-		grid = fitted(heads, rows, width)
+		grid = fitted(h.heads, texts, width)
 	}
 	s.Table = human.NewTable(grid[0]...)
 	s.Table.Rows = grid[1:]
-	if len(heads) == 1 {
+	for j, r := range rows {
+		if r.kind == mainRow && len(h.heads) <= maxSideBySide {
+			s.Table.Main = append(s.Table.Main, j)
+		}
+	}
+	if h.hasRemarks() {
 		s.Table = s.Table.Texts(2).WithoutEmpty()
 	}
-	for i, text := range h.footnotes {
-		s.Notes = append(s.Notes, human.Line{Text: footnoteMark(i) + " " + withoutScript(text), Tone: human.Fair})
-	}
-	s.Notes = slices.Concat(s.Notes, legend, h.atomicHint(), h.realMoveHint())
+	s.Notes = append(lists.Map(h.footnotes, (*footnote).line), h.changesLegend(texts)...)
 	return s
 }
 
-// withUnmeasured returns the heads and the rows with a column for each system that has no figures.
-func (h *headline) withUnmeasured(rows []row) ([]head, []row) {
-	heads := lists.Map(h.columns, func(c *column) head { return c.head })
-	for _, u := range orZero(h.comparison).Unmeasured {
-		at := max(0, min(u.Index, len(heads)))
-		heads = slices.Insert(heads, at, head{product: tables.WithoutSecret(u.Name)})
-		for i, r := range rows {
-			var own cell
-			if r.title == "verdict" {
-				own = cell{text: "no result", mark: h.mark(u.Reason)}
-			}
-			rows[i].cells = slices.Insert(r.cells, at, own)
-		}
-	}
-	return heads, rows
+// title returns a head without its method, which has a row.
+func title(h heads.Head) string {
+	h.Method = ""
+	return h.String()
 }
 
-// gridOf returns the texts of the table, beginning with its heads.
-func gridOf(heads []head, rows []row) [][]string {
-	grid := [][]string{append([]string{""}, lists.Map(heads, head.String)...)}
-	for _, r := range rows {
-		grid = append(grid, []string{r.title})
+// textRow is a row as people see it.
+type textRow struct {
+	title string
+	cells []textCell
+}
+
+type textCell struct{ text, mark, change string }
+
+func printed(r row) textRow { return textRow{r.title, lists.Map(r.cells, cell.printed)} }
+
+func (c cell) printed() textCell {
+	shown := textCell{text: c.text}
+	for _, f := range c.marks {
+		shown.mark += f.mark
 	}
-	for i := range heads {
-		for j, text := range aligned(lists.Map(rows, func(r row) cell { return r.cells[i] })) {
-			grid[1+j] = append(grid[1+j], text)
+	switch orZero(c.change).Outcome {
+	case "", compare.NotMeasured, compare.TooFew:
+	case compare.NoClaim:
+		shown.change = "?"
+	default:
+		shown.change = shownChange(c.change)
+	}
+	return shown
+}
+
+// gridOf returns the lines of the table below its heads.
+func gridOf(rows []textRow) [][]string {
+	grid := lists.Map(rows, func(r textRow) []string { return []string{r.title} })
+	for i := 0; len(rows) > 0 && i < len(rows[0].cells); i++ {
+		for j, text := range aligned(lists.Map(rows, func(r textRow) textCell { return r.cells[i] })) {
+			grid[j] = append(grid[j], text)
 		}
 	}
 	return grid
@@ -94,14 +116,14 @@ func gridOf(heads []head, rows []row) [][]string {
 // leastRoom is the width below which a column is not worth narrowing.
 const leastRoom = 13
 
-// fitted is like gridOf, but narrows the columns as little as a width allows. If that is not
+// fitted returns the table with its columns narrowed as little as a width allows. If that is not
 // enough, the terminal folds the table.
-func fitted(heads []head, rows []row, width int) (grid [][]string) {
-	titles := slices.Max(lists.Map(rows, func(r row) int { return displaywidth.String(r.title) }))
-	most := max(leastRoom, (width-titles-1)/len(heads)-columnGap)
-	for _, rows := range [][]row{rows, withChangesBelow(rows)} {
+func fitted(all []heads.Head, rows []textRow, width int) (grid [][]string) {
+	titles := slices.Max(lists.Map(rows, func(r textRow) int { return displaywidth.String(r.title) }))
+	most := max(leastRoom, (width-titles-1)/len(all)-columnGap)
+	for _, rows := range [][]textRow{rows, withChangesBelow(rows)} {
 		for room := most; room >= leastRoom; room-- {
-			if grid = narrowed(heads, rows, room); gridWidth(grid) <= width {
+			if grid = append(narrowHeads(all, room), gridOf(narrowed(rows, room))...); gridWidth(grid) <= width {
 				return grid
 			}
 		}
@@ -109,45 +131,43 @@ func fitted(heads []head, rows []row, width int) (grid [][]string) {
 	return grid
 }
 
-// narrowed is like gridOf, but continues heads and cells in further lines.
-func narrowed(heads []head, rows []row, room int) [][]string {
-	var lines []row
-	for _, r := range rows {
-		parts := lists.Map(r.cells, func(c cell) []string {
-			if !strings.Contains(c.text, softBreak) { // a figure stays whole
-				return []string{c.text}
+// narrowHeads returns the heads in as many lines as they need.
+func narrowHeads(all []heads.Head, room int) (lines [][]string) {
+	for i, h := range all {
+		parts := broken(h.Chosen, room)
+		if h.Chosen == "" {
+			facts := strings.ReplaceAll(strings.Join(h.Own(), ","+softBreak), " × ", softBreak+"× ")
+			parts = append(broken(h.Product, room), broken(facts, room)...)
+		}
+		for n, part := range parts {
+			if n == len(lines) {
+				lines = append(lines, make([]string, 1+len(all)))
 			}
-			return broken(c.text, room-1) // one is left for a mark
-		})
-		for n := range slices.Max(lists.Map(parts, func(p []string) int { return len(p) })) {
-			line := row{cells: make([]cell, len(parts))}
-			if n == 0 {
-				line = row{title: r.title, cells: slices.Clone(r.cells)}
-			}
-			for i := range parts {
-				if n < len(parts[i]) {
-					line.cells[i].text = parts[i][n]
-				} else if n > 0 {
-					line.cells[i].text = blank
-				}
-			}
-			lines = append(lines, line)
+			lines[n][1+i] = part
 		}
 	}
-	var top [][]string
-	for i, h := range heads {
-		for n, part := range append(broken(h.product, room), broken(strings.ReplaceAll(strings.Join(h.facts, ","+softBreak), " × ", softBreak+"× "), room)...) {
-			if n == len(top) {
-				top = append(top, make([]string, 1+len(heads)))
-			}
-			top[n][1+i] = part
-		}
-	}
-	return append(top, gridOf(heads, lines)[1:]...)
+	return lines
 }
 
-// blank is the text of a cell that is empty without being unknown.
-const blank = " "
+// narrowed continues cells in further rows.
+func narrowed(rows []textRow, room int) (lines []textRow) {
+	for _, r := range rows {
+		first := len(lines)
+		lines = append(lines, textRow{r.title, slices.Clone(r.cells)})
+		for i, c := range r.cells {
+			if !strings.Contains(c.text, softBreak) { // a figure stays whole
+				continue
+			}
+			for n, part := range broken(c.text, room-1) { // one is left for a mark
+				if first+n == len(lines) { // a space is empty without being unknown
+					lines = append(lines, textRow{cells: slices.Repeat([]textCell{{text: " "}}, len(r.cells))})
+				}
+				lines[first+n].cells[i].text = part
+			}
+		}
+	}
+	return lines
+}
 
 // broken divides a text into lines of a width: at soft breaks if that suffices, or else between
 // words, or else anywhere.
@@ -168,26 +188,20 @@ func broken(text string, width int) (lines []string) {
 	return slices.DeleteFunc(lists.Map(lines, func(line string) string { return strings.TrimSuffix(line, ",") }), func(line string) bool { return line == "" })
 }
 
-// compact removes from the table's section what a low screen has no room for: the line of the
-// CPUs, and the notes that are no footnotes.
-func compact(s *human.Section) {
-	s.Lead = slices.DeleteFunc(s.Lead, func(l human.Line) bool { return strings.HasPrefix(l.Text, cpusLead) })
-	s.Notes = slices.DeleteFunc(s.Notes, func(l human.Line) bool { return l.Tone == human.Plain && !strings.Contains(l.Text, "~") })
-}
-
 // withChangesBelow gives the changes of each row a row of their own.
-func withChangesBelow(rows []row) (split []row) {
+func withChangesBelow(rows []textRow) (split []textRow) {
 	for _, r := range rows {
-		changes := row{title: "  change", cells: lists.Map(r.cells, func(c cell) cell { return cell{text: c.change} })}
-		r.cells = lists.Map(r.cells, func(c cell) cell { return cell{text: c.text, mark: c.mark} })
-		split = append(split, r, changes)
+		split = append(split, textRow{r.title, lists.Map(r.cells, func(c textCell) textCell { return textCell{text: c.text, mark: c.mark} })})
+		if slices.ContainsFunc(r.cells, func(c textCell) bool { return c.change != "" }) {
+			split = append(split, textRow{"  change", lists.Map(r.cells, func(c textCell) textCell { return textCell{text: c.change} })})
+		}
 	}
-	return slices.DeleteFunc(split, row.isEmpty)
+	return split
 }
 
 // aligned returns the texts of a column's cells, padded so that marks and changes stand
 // to the right of all figures.
-func aligned(cells []cell) []string {
+func aligned(cells []textCell) []string {
 	for i := range cells {
 		cells[i].text = strings.ReplaceAll(cells[i].text, softBreak, " ")
 	}
@@ -202,7 +216,7 @@ func aligned(cells []cell) []string {
 	for _, c := range cells {
 		figureWidth = max(figureWidth, displaywidth.String(c.text)-changeWidth)
 	}
-	return lists.Map(cells, func(c cell) string {
+	return lists.Map(cells, func(c textCell) string {
 		text := fmt.Sprintf("%s%-*s", cmp.Or(c.text, human.None), markWidth, c.mark)
 		if displaywidth.String(c.text) > figureWidth { // longer words may take the room of the changes
 			return text
@@ -211,31 +225,36 @@ func aligned(cells []cell) []string {
 	})
 }
 
-// legend explains the changes in the cells, if there are any, or else the skew.
-func (h *headline) legend(rows []row) []human.Line {
-	var changes string
+// changesLegend explains the changes in the cells, if there are any.
+func (h *headline) changesLegend(rows []textRow) []human.Line {
+	var changes []string
 	for _, r := range rows {
-		for _, c := range r.cells {
-			changes += c.change
-		}
+		changes = append(changes, lists.Map(r.cells, func(c textCell) string { return c.change })...)
 	}
-	if changes == "" && !h.isOneRun() && slices.ContainsFunc(rows, func(r row) bool { return r.metric == "skew" }) {
-		if slices.ContainsFunc(h.columns, func(c *column) bool { return c.skewAfter() != "" }) {
-			return human.Say("Slot skew: requests of the busiest node / mean, before → after the moves.")
-		}
-		return human.Say("Slot skew: requests of the busiest node / mean of all nodes.")
-	}
-	if changes == "" {
+	if strings.Join(changes, "") == "" {
 		return nil
 	}
 	text := "Changes are against the first system. ~: not significant."
 	if len(h.comparison.Unmeasured) > 0 {
 		text = "Changes are against the first measured system. ~: not significant."
 	}
-	if strings.Contains(changes, "?") {
+	if slices.Contains(changes, "?") {
 		text += " ?: no conclusion."
 	}
 	return human.Say(text)
+}
+
+// hints returns what follows the table if there is room: the meaning of the skew, and commands that measure more.
+func (h *headline) hints() human.Section {
+	var legend []human.Line
+	switch {
+	case h.isOneRun() || !slices.ContainsFunc(h.rows, func(r row) bool { return r.metric == "skew" }):
+	case slices.ContainsFunc(h.columns, (*column).skewChanged):
+		legend = human.Say("Slot skew: requests of the busiest node / mean, before → after the moves.")
+	default:
+		legend = human.Say("Slot skew: requests of the busiest node / mean of all nodes.")
+	}
+	return human.Section{Role: human.Detail, Notes: slices.Concat(legend, h.atomicHint(), h.realMoveHint())}
 }
 
 func transposed(grid [][]string) [][]string {

@@ -12,6 +12,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
+	"slotbench/results/heads"
 )
 
 func typed(line string) *results.Record {
@@ -19,7 +20,7 @@ func typed(line string) *results.Record {
 }
 
 func TestRunsAreNamedByWhatTheUserTyped(t *testing.T) {
-	plain := runHeads([]*results.Record{full()})[0].String()
+	plain := heads.OfRuns([]*results.Record{full()})[0].String()
 	for want, other := range map[string]*results.Record{
 		"--ratio 0:1|--ratio 1:0": typed("loadgen --quiet reference --ratio=1:0 --out b"),
 		"#1|#2":                   typed("loadgen --ratio 0:1 --format json"),
@@ -33,8 +34,8 @@ func TestRunsAreNamedByWhatTheUserTyped(t *testing.T) {
 			r.Target.Settings = map[string]string{"repl-diskless-sync-delay": "0"}
 		}),
 	} {
-		got := lists.Map(runHeads([]*results.Record{typed("loadgen --ratio 0:1 --out a"), other}), func(h head) string {
-			return strings.Trim(strings.TrimPrefix(h.String(), strings.TrimSuffix(plain, ")")), ", )")
+		got := lists.Map(heads.OfRuns([]*results.Record{typed("loadgen --ratio 0:1 --out a"), other}), func(h heads.Head) string {
+			return strings.Trim(strings.TrimPrefix(h.Whole(), strings.TrimSuffix(plain, ")")), ", )")
 		})
 		if strings.Join(got, "|") != want {
 			t.Errorf("got %q after %q, want %q", got, plain, want)
@@ -43,9 +44,9 @@ func TestRunsAreNamedByWhatTheUserTyped(t *testing.T) {
 }
 
 func TestEqualRunsAreNamedByTheirFolders(t *testing.T) {
-	got := runHeads([]*results.Record{attached(), attached()}, "nightly/monday/run.json", "runs/20260102-150405-mixed")
-	if !slices.Contains(got[0].facts, "monday") || len(got[1].facts) != len(got[0].facts)-1 {
-		t.Errorf("got %q, want only the first with its folder", got)
+	got := heads.OfRuns([]*results.Record{attached(), attached()}, "nightly/monday/run.json", "runs/20260102-150405-mixed")
+	if !slices.Contains(got[0].Facts, "monday") || len(got[1].Facts) != len(got[0].Facts)-1 {
+		t.Errorf("got %v, want only the first with its folder", got)
 	}
 }
 
@@ -58,6 +59,7 @@ func sideBySide(t *testing.T, systems ...string) *compare.Comparison {
 		rec.Started = rec.Started.Add(time.Duration(i))
 		rec.Command = append([]string{"/tmp/go-build/loadgen", "--out", "taken"}, systems...)
 		rec.Config.Target, _, _ = strings.Cut(system, " ")
+		rec.Config.SystemFlags = strings.Fields(strings.ReplaceAll(system, "hunter2", ""))[1:]
 		rec.Config.Seed = uint64(i)
 		if name, isLocal := strings.CutPrefix(rec.Config.Target, "local:"); isLocal {
 			rec.Target.Product = name
@@ -77,12 +79,12 @@ func sideBySide(t *testing.T, systems ...string) *compare.Comparison {
 
 func TestSentencesUseTheHeads(t *testing.T) {
 	c := sideBySide(t, "local:redis", "local:redis --pipeline 4", "local:valkey --binary /a/long/path")
-	want := "Redis 1.40.1 (3 nodes) and Redis 1.40.1 (3 nodes, --pipeline 4) did not have the same seeds"
-	named := byHeads(c)
+	want := "Redis 1.40.1 and Redis 1.40.1 (--pipeline 4) did not have the same seeds"
+	named := comparisonHeadline(c).named()
 	if texts := strings.Join(named.Notices.Texts(), "\n"); !strings.Contains(texts, want) || c.Sides[0].Name != "local:redis" {
 		t.Errorf("want %q, and the original unchanged:\n%s", want, texts)
 	}
-	if got := named.Sides[2].Name; got != "Valkey 1.40.1 (3 nodes)" {
+	if got := named.Sides[2].Name; got != "Valkey 1.40.1" {
 		t.Errorf("got %q, want no path where the product tells the systems apart", got)
 	}
 }
@@ -112,7 +114,7 @@ func TestMarkdownEndsWithTheCommand(t *testing.T) {
 	if err := Comparison(&out, FormatMarkdown, c, Options{}); err != nil {
 		t.Fatal(err)
 	}
-	want := ` loadgen reference 'local:valkey --server-arg "tls-key-file-pass SECRET" -P 2'` + "\n"
+	want := ` loadgen reference 'local:valkey --server-arg "tls-key-file-pass SECRET" -P 2'` + "\n\n</details>\n"
 	if text := out.String(); !strings.HasSuffix(text, want) || strings.Contains(text, "hunter2") {
 		t.Errorf("want no secret, and %q at the end:\n%s", want, text)
 	}

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/tables"
 )
 
 // remark returns what stands next to a figure of the only system: the conditions of a
@@ -18,7 +19,7 @@ func (c *column) remark(metric string) string {
 	case metric == "migration.rate", metric == "redirects":
 		return c.redirectsText()
 	case c.side != nil && metric == "migration":
-		return clauses(methodText(c.first()), c.medianText(), c.intervalText(metric))
+		return clauses(tables.Method(c.first()), c.medianText(), c.intervalText(metric))
 	case c.side != nil:
 		return c.intervalText(metric)
 	}
@@ -32,7 +33,7 @@ func (c *column) remark(metric string) string {
 	case metric == "capacity":
 		return clauses(c.limitText(metric, rec.Probe.LimitedBy), spreadText(rec.Probe))
 	case metric == "outside.throughput":
-		return clauses(c.remark("throughput"), "whole run: "+assessedText(c.figure("throughput")))
+		return clauses(c.remark("throughput"), "whole run: "+c.figure("throughput").String())
 	case metric == "throughput" && closedLoop(rec):
 		return clauses("closed loop", c.limitText(metric, rec.Totals.LimitedBy))
 	case metric == "throughput" && hasTargetRate(rec) && len(rec.Phases) > 0:
@@ -40,7 +41,7 @@ func (c *column) remark(metric string) string {
 	case metric == "throughput" && hasTargetRate(rec):
 		return "of a target rate of " + human.Ops(rec.Config.RatePerSec)
 	case metric == "outside.p99":
-		return "whole run: p99 " + assessedText(c.figure("p99")) + ", " + c.tailText()
+		return "whole run: p99 " + c.figure("p99").String() + ", " + c.tailText()
 	case metric == "p50", metric == "outside.p50":
 		return c.latencyLoadText()
 	case metric == "p99":
@@ -51,7 +52,7 @@ func (c *column) remark(metric string) string {
 		return "of " + human.Counted(orZero(rec.Events[0].During).Samples, "request")
 	case metric == "during.p99":
 		return beforeText(rec, c.figure(metric).Value)
-	case metric == "skew" && c.skewAfter() != "":
+	case metric == "skew" && c.skewChanged():
 		return clauses("busiest node / mean, before → after the moves", chanceText(rec.Skew.Ops))
 	case metric == "skew":
 		return clauses("busiest node / mean", chanceText(rec.Skew.Ops))
@@ -109,9 +110,9 @@ func (c *column) latencyLoadText() string {
 
 // tailText returns the percentiles beyond the p99, and the p99 without noise.
 func (c *column) tailText() string {
-	text := fmt.Sprintf("p99.9 %s, max %s", assessedText(c.figure("p99.9")), assessedText(c.figure("max")))
+	text := fmt.Sprintf("p99.9 %s, max %s", c.figure("p99.9").String(), c.figure("max").String())
 	if rec := c.first(); disturbed(rec) && !closedLoop(rec) {
-		text += "; p99 without noise " + assessedText(c.figure("undisturbed.p99"))
+		text += "; p99 without noise " + c.figure("undisturbed.p99").String()
 	}
 	return text
 }
@@ -125,23 +126,43 @@ func (c *column) migrationText() string {
 	if m := lists.Find(rec.Migrations, func(m *results.Migration) bool { return m.Error != "" }); m != nil {
 		return fmt.Sprintf("after %s of %s: %s", human.Count(m.Slots), human.Counted(m.Asked, "slot"), withoutScript(m.Error))
 	}
-	text := strings.ReplaceAll(movedCell(c), softBreak, " ")
+	text := strings.ReplaceAll(movedCell(c).text, softBreak, " ")
 	if n := len(rec.Migrations); n > 1 {
 		text += fmt.Sprintf(" in %d migrations", n)
 	} else if rec.Migrations[0].Observed != nil {
 		text += " moved by somebody else"
 	}
 	if rec.Migrations[0].Strategy != "" {
-		text += ", " + methodText(rec)
+		text += ", " + tables.Method(rec)
 	}
 	text = clauses(text, c.medianText())
 	if margin := observedMargin(rec); margin > coarseShare*c.figure("migration").Value {
 		text += "; timed only to ± " + human.Seconds(margin)
 	}
 	if pause := c.figure("pause"); pause.Known {
-		text += "; pause " + assessedText(pause)
+		text += "; pause " + pause.String()
 	}
 	return text
+}
+
+// medianText says that the migration time is the median of several moves, or returns "".
+func (c *column) medianText() string {
+	if c.counts.MedianOfMoves <= 1 {
+		return ""
+	}
+	return "median of " + c.movesCell().text
+}
+
+// redirectsText counts the redirects of one move.
+func (c *column) redirectsText() string {
+	kinds := strings.ReplaceAll(c.redirectKinds().text, softBreak, " ")
+	switch all := c.figure("redirects"); {
+	case kinds == "" && all.Known && all.Kind == assess.Measured:
+		return "no redirects"
+	case kinds != "" && c.counts.MedianOfMoves > 1:
+		return kinds + " per move"
+	}
+	return kinds
 }
 
 // coarseShare is the share of a migration time from which the table shows its resolution.

@@ -11,37 +11,144 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/heads"
+	"slotbench/results/tables"
 )
 
-// row is a line of the headline.
-type row struct {
-	title  string
-	metric string // "" for words and counts
-	cells  []cell
-}
-
-func (r row) isEmpty() bool {
-	return !slices.ContainsFunc(r.cells, func(c cell) bool { return c.text != "" })
-}
-
-// rows returns the rows that some system has, and collects their footnotes.
-func (h *headline) rows() []row {
-	rows := []row{h.systemRow(), h.ownRow("load", workloadTraits), h.ownRow("CPUs", cpuTraits), h.figures("downtime", "downtime")}
+// allRows returns the rows in their order, also those that no system has.
+func (h *headline) allRows() []row {
+	// The only system has these next to its migration time. Heads that only the method tells apart need it first.
+	var medianOf, method, methodFirst row
+	if !h.hasRemarks() {
+		medianOf = h.medianRow()
+		method = h.words("  method", "method", func(c *column) string { return tables.Method(c.first()) })
+	}
+	if slices.ContainsFunc(h.heads, func(head heads.Head) bool { return head.Method != "" }) {
+		methodFirst, method = row{title: "method", cells: method.cells}, row{}
+	}
+	rows := []row{
+		methodFirst, h.words("system", "product", systemText), h.ownRow("load", workloadTraits), h.ownRow("CPUs", cpuTraits),
+		h.figures("downtime", "downtime"),
+	}
 	rows = append(rows, h.throughputRows()...)
-	rows = append(rows, h.useRows()...)
-	rows = append(rows, h.latencyRow("p50"), h.latencyRow("p99"), h.rateRow(), h.migrationRow())
-	rows = append(rows, h.methodRows()...)
-	rows = append(rows, h.words("  moved", movedCell), h.figures("  data rate", "migration.rate"), h.redirectsRow(),
-		h.figuresIf(h.pauseTitle(), "pause", func(c *column) bool { return !h.isOneRun() && migrates(c.first()) }),
-		h.figuresIf(metricTitle("during.throughput"), "during.throughput", func(c *column) bool { return h.dividesThroughput() && hasOwnRate(c) }),
+	rows = append(rows,
+		h.latencyRow("p50"), h.latencyRow("p99").as(mainRow), h.rateRow(),
+		h.migrationRow(), medianOf, method, h.counts("  moved", movedCell), h.figures("  data rate", "migration.rate"), h.redirectsRow(), h.pauseRow(),
+		h.figuresIf("throughput in migration", "during.throughput", func(c *column) bool { return h.dividesThroughput() && hasOwnRate(c) }),
 		h.duringRow(), h.skewRow(), h.figures("thread skew", "skew.threads"))
 	for _, metric := range h.furtherMetrics() {
 		if !slices.ContainsFunc(rows, func(r row) bool { return r.metric == metric && !r.isEmpty() }) {
 			rows = append(rows, h.figures(cmp.Or(h.wholeRunTitle(metric), metricTitle(metric)), metric))
 		}
 	}
-	rows = append(rows, h.words("errors", errorsCell), h.lostRow(), h.words("verdict", verdictCell), h.words("gates", gatesCell))
-	return h.withInterval(slices.DeleteFunc(rows, row.isEmpty))
+	return append(rows, h.counts("errors", errorsCell), h.lostRow(),
+		h.words("verdict", "verdict", verdictText).as(verdictRow), h.words("gates", "gates", gatesText))
+}
+
+// figures returns the row of a metric.
+func (h *headline) figures(title, metric string) row {
+	return h.figuresIf(title, metric, func(*column) bool { return true })
+}
+
+// figuresIf returns the row of a metric that applies only to some systems.
+func (h *headline) figuresIf(title, metric string, applies func(*column) bool) row {
+	r := row{title: title, metric: metric, cells: make([]cell, len(h.columns))}
+	for i, c := range h.columns {
+		if applies(c) {
+			r.cells[i] = h.figureCell(c, metric)
+		}
+	}
+	return r
+}
+
+// counts returns a row that is no metric. It is empty for a single run, which says the same at more
+// length in its remarks and below the table.
+func (h *headline) counts(title string, cellOf func(*column) cell) row {
+	if h.isOneRun() {
+		return row{}
+	}
+	return row{title: title, cells: lists.Map(h.columns, cellOf)}
+}
+
+// words is like counts for texts, whose column of CSV has a name.
+func (h *headline) words(title, name string, text func(*column) string) row {
+	return h.counts(title, func(c *column) cell { return wordsCell(name, text(c)) })
+}
+
+// systemText says what a system is whose name the user chose.
+func systemText(c *column) string {
+	if c.head.Chosen == "" {
+		return ""
+	}
+	return listed(append([]string{c.head.Product}, c.head.Own()...), ","+softBreak)
+}
+
+// throughputRows returns the peaks, the rates that loadgen did not choose, and what both took.
+func (h *headline) throughputRows() []row {
+	metric := "capacity"
+	if h.comparison != nil && h.comparison.Primary == "throughput" && h.all(hasPeak) && h.all(assess.RateIsChosen) {
+		metric = "throughput" // the same figure, with the statistics of the conclusion
+	}
+	peak, own := h.figures("peak throughput", metric).as(mainRow), h.throughputRow()
+	if peak.isEmpty() {
+		own.kind = mainRow
+	}
+	used, each := h.figures("  CPUs used", "cpu.used"), h.figures("  per CPU second", "cpu.throughput")
+	for i, c := range h.columns {
+		for j := range peak.cells[i].values {
+			peak.cells[i].values[j].Column = assess.Column("capacity")
+		}
+		if f := c.figure(used.metric); f.IsShown() {
+			used.cells[i].text = fmt.Sprintf("%s of %d", f, c.first().Config.Cores)
+		}
+		each.cells[i].text = strings.TrimSuffix(each.cells[i].text, "/s")
+	}
+	var with row
+	if h.shared(clientsAndPipeline) == "" || !h.all(func(rec *results.Record) bool { return !rec.Config.GivenConnections }) {
+		with = h.words("  with", "clients", func(c *column) string { return strings.Replace(clientsAndPipeline(c.first()), ", ", ","+softBreak, 1) })
+	}
+	return []row{peak, own, with, used, each}
+}
+
+// hasOwnRate reports whether a system's throughput is not a rate that loadgen chose.
+func hasOwnRate(c *column) bool { return !assess.RateIsChosen(c.first()) }
+
+// isSlowedByMigration reports whether a system's throughput may be another in its migration.
+func isSlowedByMigration(c *column) bool {
+	return hasOwnRate(c) && slices.ContainsFunc(c.records, assess.MigrationSetsThroughput)
+}
+
+func hasMigration(c *column) bool { return slices.ContainsFunc(c.records, migrates) }
+
+// divides reports whether the table has a metric outside the migration. It has that of the whole
+// runs if no migration matters, or if a system lacks the part.
+func (h *headline) divides(metric string, matters func(*column) bool) bool {
+	lacking := func(c *column) bool { return !c.figure("outside."+metric).Known && c.figure(metric).Known }
+	return slices.ContainsFunc(h.columns, matters) && !slices.ContainsFunc(h.columns, lacking)
+}
+
+func (h *headline) dividesThroughput() bool { return h.divides("throughput", isSlowedByMigration) }
+
+// ordinaryRow returns a metric outside the migration, or else that of the whole runs.
+func (h *headline) ordinaryRow(title, metric string, applies, matters func(*column) bool) row {
+	if h.divides(metric, matters) {
+		return h.figuresIf(metricTitle("outside."+metric), "outside."+metric, applies)
+	}
+	r := h.figuresIf(title, metric, applies)
+	for i, c := range h.columns {
+		if matters(c) {
+			h.qualify(&r.cells[i], "includes_migration", "of the whole run, which includes the migration")
+		}
+	}
+	return r
+}
+
+func (h *headline) throughputRow() row {
+	return h.ordinaryRow("throughput", "throughput", hasOwnRate, isSlowedByMigration)
+}
+
+func (h *headline) latencyRow(percentile string) row {
+	return h.ordinaryRow(percentile+" latency", percentile, func(*column) bool { return true }, hasMigration)
 }
 
 // wholeRunTitle names a metric that the table has only if it decides a comparison with migrations.
@@ -53,175 +160,37 @@ func (h *headline) wholeRunTitle(metric string) string {
 	return ""
 }
 
-// systemRow says what the systems are whose names the user chose.
-func (h *headline) systemRow() row {
-	return h.words("system", func(c *column) string {
-		if c.side == nil || len(c.records) == 0 || isAutomaticName(c.side) {
-			return ""
-		}
-		own := headOf(c.first(), flagsIn(c.first().Config.SystemFlags))
-		return strings.Join(append([]string{own.product}, own.facts...), ","+softBreak)
-	})
-}
-
-// figures returns the row of a metric.
-func (h *headline) figures(title, metric string) row {
-	return h.figuresIf(title, metric, func(*column) bool { return true })
-}
-
-// figuresIf returns the row of a metric that applies only to some systems.
-func (h *headline) figuresIf(title, metric string, applies func(*column) bool) row {
-	return row{title, metric, lists.Map(h.columns, func(c *column) cell {
-		if !applies(c) {
-			return cell{}
-		}
-		return h.figureCell(c, metric)
-	})}
-}
-
-// words returns a row of texts. It is empty for a single run, which says the same at more
-// length in its remarks and below the table.
-func (h *headline) words(title string, text func(*column) string) row {
-	if h.isOneRun() {
-		return row{}
-	}
-	return row{title: title, cells: lists.Map(h.columns, func(c *column) cell { return cell{text: text(c)} })}
-}
-
-// all reports whether the configuration of every system has a property.
-func (h *headline) all(has func(*results.Record) bool) bool {
-	return !slices.ContainsFunc(h.columns, func(c *column) bool { return !has(c.first()) })
-}
-
-// throughputRows returns the peaks, and the rates that loadgen did not choose.
-func (h *headline) throughputRows() []row {
-	peak := "capacity"
-	if h.comparison != nil && h.comparison.Primary == "throughput" && h.all(hasPeak) && h.all(assess.RateIsChosen) {
-		peak = "throughput" // the same figure, with the statistics of the conclusion
-	}
-	rows := []row{h.figures("peak throughput", peak), h.throughputRow()}
-	base := clientsAndPipeline(h.columns[0].first())
-	if !h.all(func(rec *results.Record) bool { return !rec.Config.GivenConnections && clientsAndPipeline(rec) == base }) {
-		rows = append(rows, h.words("  with", func(c *column) string { return strings.Replace(clientsAndPipeline(c.first()), ", ", ","+softBreak, 1) }))
-	}
-	return rows
-}
-
-// hasOwnRate reports whether a system's throughput is not a rate that loadgen chose.
-func hasOwnRate(c *column) bool { return !assess.RateIsChosen(c.first()) }
-
-// isSlowedByMigration reports whether a system's throughput may be another in its migration.
-func isSlowedByMigration(c *column) bool {
-	return hasOwnRate(c) && slices.ContainsFunc(c.records, assess.MigrationSetsThroughput)
-}
-
-// dividesThroughput reports whether the table has the throughput outside the migration and in it.
-func (h *headline) dividesThroughput() bool {
-	lacking := func(c *column) bool { return !c.figure("outside.throughput").Known && c.figure("throughput").Known }
-	return slices.ContainsFunc(h.columns, isSlowedByMigration) && !slices.ContainsFunc(h.columns, lacking)
-}
-
-// throughputRow is like latencyRow for the throughput.
-func (h *headline) throughputRow() row {
-	if h.dividesThroughput() {
-		return h.figuresIf(metricTitle("outside.throughput"), "outside.throughput", hasOwnRate)
-	}
-	r := h.figuresIf("throughput", "throughput", hasOwnRate)
-	for i, c := range h.columns {
-		if isSlowedByMigration(c) && r.cells[i].text != "" {
-			r.cells[i].mark += h.mark(includesMigration)
-		}
-	}
-	return r
-}
-
-const includesMigration = "of the whole run, which includes the migration"
-
-// useRows returns what servers with --cores took of them at their peak.
-func (h *headline) useRows() []row {
-	used, each := h.figures("  CPUs used", "cpu.used"), h.figures("  per CPU second", "cpu.throughput")
-	for i, c := range h.columns {
-		if f := c.figure(used.metric); f.Known && f.Kind != assess.Unknown {
-			used.cells[i].text = fmt.Sprintf("%s%.2f of %d", f.Mark(), f.Value, c.first().Config.Cores)
-		}
-		each.cells[i].text = strings.TrimSuffix(each.cells[i].text, "/s")
-	}
-	return []row{used, each}
-}
-
-// skewRow returns the slot skew, followed by that at the end if slots have moved.
-func (h *headline) skewRow() row {
-	r := h.figures("slot skew", "skew")
-	for i, c := range h.columns {
-		shown := &r.cells[i]
-		if shown.text == "" {
-			continue
-		}
-		if after := c.skewAfter(); after != "" {
-			shown.text += " →" + softBreak + after
-		}
-		if why := assess.OutdatedSkew(c.first()); why != "" {
-			shown.mark += h.mark(why)
-		}
-	}
-	return r
-}
-
-// skewAfter returns the slot skew at the end, or "" if it is unknown or reads as that of the start.
-func (c *column) skewAfter() string {
-	before, after := c.figure("skew"), c.figure("skew.after")
-	if !before.Known || !after.Known || human.Ratio(before.Value) == human.Ratio(after.Value) {
-		return ""
-	}
-	return human.Ratio(after.Value)
-}
-
-// latencyRow returns a percentile of ordinary service. If a system with a migration lacks that
-// figure, all have that of their whole runs.
-func (h *headline) latencyRow(percentile string) row {
-	outside := "outside." + percentile
-	lacking := slices.ContainsFunc(h.columns, func(c *column) bool { return !c.figure(outside).Known && c.figure(percentile).Known })
-	if !lacking && slices.ContainsFunc(h.records(), migrates) {
-		return h.figures(metricTitle(outside), outside)
-	}
-	r := h.figures(percentile+" latency", percentile)
-	for i, c := range h.columns {
-		if migrates(c.first()) && r.cells[i].text != "" {
-			r.cells[i].mark += h.mark(includesMigration)
-		}
-	}
-	return r
-}
-
 // rateRow returns the load under which the latencies were measured.
 func (h *headline) rateRow() row {
 	if h.shared(givenRateText) != "" { // the line above the table has it
 		return row{}
 	}
-	return h.words("  measured at", func(c *column) string {
-		if closedLoop(c.first()) {
-			return "saturation"
+	return h.counts("  measured at", func(c *column) cell {
+		switch rate := c.counts.RatePerSec; {
+		case closedLoop(c.first()):
+			return wordsCell("measured_at", "saturation")
+		case rate > 0:
+			return cell{text: human.Ops(rate), values: []tables.Value{valueOf("target_rate_ops_per_s", rate)}}
 		}
-		rates := lists.Map(c.records, func(rec *results.Record) float64 { return rec.Config.RatePerSec })
-		if len(rates) == 0 || slices.Max(rates) <= 0 {
-			return ""
-		}
-		return human.Ops(lists.Median(rates))
+		return cell{}
 	})
 }
 
 // migrationRow returns the time of the migrations, or why a cluster has none.
 func (h *headline) migrationRow() row {
-	r := h.figures("migration time", "migration")
+	r := h.figures("migration time", "migration").as(adviceRow)
 	for i, c := range h.columns {
 		switch rec := c.first(); {
 		case slices.ContainsFunc(c.records, migrationFailed):
-			r.cells[i] = cell{text: "FAILED"}
+			r.cells[i] = wordsCell("migration", "FAILED")
 		case r.cells[i].text != "" || rec.Unfinished:
 		case rec.Config.MigrateSlots > 0:
-			r.cells[i].text = "none moved"
+			r.cells[i] = wordsCell("migration", "none moved")
 		case !rec.Target.Launched && rec.Target.Mode == "cluster" && rec.NodesAtStart() > 1 && len(rec.Events) == 0:
 			r.cells[i].text = "needs --migrate 100"
+		}
+		if r.cells[i].values != nil {
+			r.kind = mainRow
 		}
 	}
 	return r
@@ -233,52 +202,134 @@ func migrationFailed(rec *results.Record) bool {
 	return slices.ContainsFunc(rec.Migrations, func(m results.Migration) bool { return m.Error != "" })
 }
 
-func movedCell(c *column) string {
-	var parts []string
-	if slots := c.counts.MovedSlots; slots != nil {
-		parts = append(parts, human.Counted(*slots, "slot"))
+// medianRow returns the number of moves behind each migration time, if any has several.
+func (h *headline) medianRow() row {
+	if !slices.ContainsFunc(h.columns, func(c *column) bool { return c.counts.MedianOfMoves > 1 }) {
+		return row{}
 	}
-	if keys := c.counts.MovedKeys; keys != nil {
-		parts = append(parts, human.Counted(*keys, "key"))
-	}
-	if bytes := c.counts.MovedBytes; bytes != nil {
-		parts = append(parts, bytesText(*bytes, c.counts.BytesEstimated))
-	}
-	return strings.Join(parts, ","+softBreak)
+	return h.counts("  median of", (*column).movesCell)
 }
 
-// duringRow returns the p99 during events, or their slowest request if they were too short for one.
-func (h *headline) duringRow() row {
-	r := h.figures(h.duringTitle(), "during.p99")
+func (c *column) movesCell() cell {
+	most := c.counts.MedianOfMoves
+	if most == 0 {
+		return cell{}
+	}
+	moves := cell{text: human.Counted(most, "move"), values: []tables.Value{valueOf("migration_median_of", most)}}
+	for _, rec := range c.records {
+		if slices.ContainsFunc(rec.Migrations, func(m results.Migration) bool { return m.TimedMoves() != most }) {
+			moves.text = "up to " + human.Counted(most, "move")
+			moves.values[0].Bound = assess.AtMost
+		}
+	}
+	return moves
+}
+
+// add appends a part to a cell that lists several values.
+func (c *cell) add(text string, v tables.Value) {
+	c.text = listed([]string{c.text, text}, ","+softBreak)
+	c.values = append(c.values, v)
+}
+
+func movedCell(c *column) (moved cell) {
+	if slots := c.counts.MovedSlots; slots != nil {
+		moved.add(human.Counted(*slots, "slot"), valueOf("moved_slots", slots))
+	}
+	if keys := c.counts.MovedKeys; keys != nil {
+		moved.add(human.Counted(*keys, "key"), valueOf("moved_keys", keys))
+	}
+	if bytes := c.counts.MovedBytes; bytes != nil {
+		v := valueOf("moved_bytes", bytes)
+		if c.counts.BytesEstimated {
+			v.Bound = "estimated"
+		}
+		moved.add(bytesText(*bytes, c.counts.BytesEstimated), v)
+	}
+	return moved
+}
+
+// redirectsRow returns the redirects of one move. The only system has them next to its data rate, if it has one.
+func (h *headline) redirectsRow() row {
+	r := h.figuresIf("  redirects", "redirects", func(c *column) bool { return !h.hasRemarks() || !c.figure("migration.rate").Known })
 	for i, c := range h.columns {
-		if slowest := c.figure("during.max"); r.cells[i].text == "" && slowest.Known {
-			if c.side != nil {
-				slowest.Value = slices.Max(c.side.Figure(slowest.Metric).Values)
-			}
-			r.cells[i] = cell{text: "max " + assessedText(slowest), mark: h.mark("too few requests for a p99: move more slots, or raise --rate")}
-		} else if c.side != nil && r.cells[i].text != "" && len(c.side.Figure(r.metric).Values) < c.side.Runs {
-			r.cells[i].mark += h.mark("only from the runs whose event had enough requests")
+		if kinds := c.redirectKinds(); r.cells[i].text != "" && !h.hasRemarks() {
+			r.cells[i].text = cmp.Or(kinds.text, r.cells[i].text)
+			r.cells[i].values = kinds.values
 		}
 	}
 	return r
 }
 
-// pauseTitle avoids a superlative for the typical value of several runs.
-func (h *headline) pauseTitle() string {
-	if h.comparison != nil && !isSingleRuns(h.comparison) {
-		return "  typical pause"
+// redirectKinds counts the redirects of each kind. Its text has those that occurred.
+func (c *column) redirectKinds() (kinds cell) {
+	for _, kind := range []string{"MOVED", "ASK", "TRYAGAIN"} {
+		f, text := c.figure("redirects."+strings.ToLower(kind)), ""
+		if f.Value > 0 {
+			text = f.String() + " " + kind
+		}
+		kinds.add(text, tables.FigureValue(f))
 	}
-	return "  longest pause"
+	return kinds
 }
 
-func (h *headline) duringTitle() string {
-	onlyMigrates := func(rec *results.Record) bool {
-		return !slices.ContainsFunc(rec.Events, func(e results.Event) bool { return migrationOf(rec, e) == nil })
+// pauseRow avoids a superlative for the typical value of several runs.
+func (h *headline) pauseRow() row {
+	title := "  longest pause"
+	if h.comparison != nil && !isSingleRuns(h.comparison) {
+		title = "  typical pause"
 	}
-	if h.all(onlyMigrates) {
-		return "p99 in migration"
+	return h.figuresIf(title, "pause", func(c *column) bool { return !h.isOneRun() && hasMigration(c) })
+}
+
+// duringRow returns the p99 during events, or their slowest request if they were too short for one.
+func (h *headline) duringRow() row {
+	title := "p99 in migration"
+	for _, rec := range h.records() {
+		if slices.ContainsFunc(rec.Events, func(e results.Event) bool { return migrationOf(rec, e) == nil }) {
+			title = "p99 in events"
+		}
 	}
-	return "p99 in events"
+	r := h.figures(title, "during.p99")
+	for i, c := range h.columns {
+		if slowest := c.slowest(); r.cells[i].text == "" && slowest.Known {
+			r.cells[i].add("max "+slowest.String(), tables.FigureValue(slowest))
+			h.qualify(&r.cells[i], "no_p99", "too few requests for a p99: move more slots, or raise --rate")
+		} else if c.side != nil && len(orZero(c.side.Figure(r.metric)).Values) < c.side.Runs {
+			h.qualify(&r.cells[i], "some_runs", "only from the runs whose event had enough requests")
+		}
+	}
+	return r
+}
+
+// slowest returns the slowest request in the events of any run.
+func (c *column) slowest() assess.Figure {
+	f := c.figure("during.max")
+	if f.Known && c.side != nil {
+		f.Value = slices.Max(c.side.Figure(f.Metric).Values)
+	}
+	return f
+}
+
+// skewRow returns the slot skew, followed by that at the end if slots have moved.
+func (h *headline) skewRow() row {
+	r := h.figures("slot skew", "skew").as(mainRow)
+	for i, c := range h.columns {
+		shown := &r.cells[i]
+		if after := c.figure("skew.after"); c.skewChanged() {
+			shown.text += " →" + softBreak + after.String()
+			shown.values = append(shown.values, tables.FigureValue(after))
+		}
+		if why := assess.OutdatedSkew(c.first()); why != "" {
+			h.qualify(shown, "outdated_skew", why)
+		}
+	}
+	return r
+}
+
+// skewChanged reports whether the slot skew at the end is known, and does not read as that of the start.
+func (c *column) skewChanged() bool {
+	before, after := c.figure("skew"), c.figure("skew.after")
+	return before.Known && after.Known && human.Ratio(before.Value) != human.Ratio(after.Value)
 }
 
 // furtherMetrics returns the metrics that only some tables have.
@@ -298,39 +349,33 @@ func (h *headline) furtherMetrics() (metrics []string) {
 
 // lostRow returns the lost writes. A single run without an outage has them next to its errors.
 func (h *headline) lostRow() row {
-	if !h.isOneRun() {
-		r := h.figures("lost writes", "lost-writes")
-		for i, c := range h.columns {
-			if checked := checkedText(c.records...); r.cells[i].text != "" && r.cells[i].text != unknown && checked != "" {
-				r.cells[i].text += " of " + checked
-			}
-		}
-		return r
-	}
 	hasOutage := worstOutage(h.columns[0].first()) != nil
-	r := h.figuresIf("lost writes", "lost-writes", func(c *column) bool { return hasOutage || orZero(c.counts.LostWrites) > 0 })
-	if hasOutage && r.isEmpty() {
-		r.cells[0].text = human.None
+	r := h.figuresIf("lost writes", "lost-writes", func(c *column) bool { return !h.isOneRun() || hasOutage || orZero(c.counts.LostWrites) > 0 })
+	for i, c := range h.columns {
+		switch lost := &r.cells[i]; {
+		case h.isOneRun() && hasOutage:
+			lost.text = cmp.Or(lost.text, human.None)
+		case !h.isOneRun() && c.figure(r.metric).IsShown() && c.counts.CheckedKeys > 0:
+			lost.text += " of " + strings.Replace(checkedText(c.counts.CheckedKeys, c.records...), " ", softBreak, 1)
+			lost.values = append(lost.values, valueOf("checked_keys", c.counts.CheckedKeys))
+		}
 	}
 	return r
 }
 
-// checkedText names the keys that runs have read back, or returns "".
-func checkedText(records ...*results.Record) string {
-	keys := lists.SumOf(records, func(rec *results.Record) int64 { return orZero(rec.Integrity).Keys })
-	which := "moved"
+// checkedText names the keys that runs have read back.
+func checkedText(keys int64, records ...*results.Record) string {
 	if slices.ContainsFunc(records, func(rec *results.Record) bool { return worstOutage(rec) != nil || !migrates(rec) }) {
-		which = "checked"
+		return human.Counted(keys, "checked key")
 	}
-	if keys == 0 {
-		return ""
-	}
-	return strings.Replace(human.Counted(keys, which+" key"), " ", softBreak, 1)
+	return human.Counted(keys, "moved key")
 }
 
-func errorsCell(c *column) string { return human.Count(c.counts.Errors) }
+func errorsCell(c *column) cell {
+	return cell{text: human.Count(c.counts.Errors), values: []tables.Value{valueOf("errors", c.counts.Errors)}}
+}
 
-func verdictCell(c *column) string {
+func verdictText(c *column) string {
 	switch rec := c.first(); {
 	case c.side != nil:
 		return verdictOf(c.side)
@@ -341,7 +386,7 @@ func verdictCell(c *column) string {
 	}
 }
 
-func gatesCell(c *column) string {
+func gatesText(c *column) string {
 	if c.side != nil { // a comparison lists its gates below
 		return ""
 	}
@@ -351,17 +396,19 @@ func gatesCell(c *column) string {
 
 // withInterval inserts the intervals of the changes below the metric that decides a comparison.
 func (h *headline) withInterval(rows []row) []row {
-	if h.comparison == nil {
+	at := slices.IndexFunc(rows, func(r row) bool { return h.comparison != nil && r.metric == h.comparison.Primary })
+	if at < 0 {
 		return rows
 	}
-	intervals := h.words(fmt.Sprintf("  %.0f %% interval", 100*h.comparison.Confidence), func(c *column) string {
+	intervals := h.counts(fmt.Sprintf("  %.0f %% interval", 100*h.comparison.Confidence), func(c *column) cell {
 		if c.against == nil {
-			return ""
+			return cell{}
 		}
-		return intervalText(c.against.Primary().Interval)
+		i := c.against.Primary().Interval
+		low, high := tables.Bounds(i)
+		return cell{text: intervalText(i), values: []tables.Value{valueOf("change_low_ratio", low), valueOf("change_high_ratio", high)}}
 	})
-	at := slices.IndexFunc(rows, func(r row) bool { return r.metric == h.comparison.Primary })
-	if at < 0 || intervals.isEmpty() {
+	if intervals.isEmpty() {
 		return rows
 	}
 	return slices.Insert(rows, at+1, intervals)

@@ -16,6 +16,7 @@ import (
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/tables"
 )
 
 // Options selects the appearance of a report. The zero value means plain text
@@ -93,12 +94,12 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 	}
 	return Output{
 		Name:   "report",
-		Tables: []string{human.Summary, "latency", "migrations", "stages", "phases", "deliveries", "replicas", "stalls", "account", "skew", "agents", gate.TableName},
+		Tables: []string{human.Summary, tables.SheetName, "latency", "migrations", "stages", "phases", "deliveries", "replicas", "stalls", "account", "skew", "agents", gate.TableName},
 		Document: func(view output.View) *human.Document {
 			o.Path = paths[0]
 			switch view.Medium {
 			case human.InCSV:
-				return runsTables(records)
+				return runsTables(records, paths)
 			case human.OnPage:
 				return runsPage(records, paths)
 			case human.InMarkdownFiles:
@@ -135,7 +136,7 @@ func AllFormats() []string { return runsOutput(nil, nil, Options{}).Formats() }
 
 // certainFormats returns the formats that no result lacks.
 func certainFormats(out Output) []string {
-	out.Tables = []string{human.Summary}
+	out.Tables = []string{human.Summary, tables.SheetName}
 	return out.Formats()
 }
 
@@ -166,22 +167,21 @@ func WriteRuns(w io.Writer, format string, records []*results.Record, paths []st
 	if len(records) == 1 || (format != FormatTable && format != FormatMarkdown) {
 		return runsOutput(records, paths, o).Write(w, format, o.style())
 	}
-	overviewWidth := o.Width
 	if format == FormatMarkdown {
-		overviewWidth = 0
-	}
-	overview := runsOverview(records, paths, overviewWidth)
-	if style := o.style(); format == FormatTable && o.Height > 0 {
-		if style.Height--; !overview.Fits(style) { // one more line follows
-			compact(&overview.Sections[0])
-			overview.Sections[1].Gap = false
+		doc := runsOverview(records, paths, 0, whole)
+		for i, rec := range records {
+			doc.Chapters = append(doc.Chapters, runDocument(rec, Options{Path: paths[i]}))
 		}
+		return doc.Markdown(w)
 	}
-	if err := o.write(w, overview, format == FormatMarkdown); err != nil {
-		return err
+	if o.Height > 0 { // the reports would push the table off the screen
+		return writeScreen(w, nil, o, func(room squeeze) *human.Document {
+			doc := runsOverview(records, paths, o.Width, room)
+			doc.Sections = append(doc.Sections, human.Section{Notes: human.Say("The report of each run: --format table")})
+			return doc
+		})
 	}
-	if format == FormatTable && o.Height > 0 { // the reports would push the table off the screen
-		_, err := io.WriteString(w, "The report of each run: --format table\n")
+	if err := runsOverview(records, paths, o.Width, whole).Terminal(w, o.style()); err != nil {
 		return err
 	}
 	for i, rec := range records {

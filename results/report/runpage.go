@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/heads"
 )
 
 // HTML writes the full reports of the records as one self-contained page, side
@@ -20,8 +21,8 @@ func runsPage(records []*results.Record, paths []string) *human.Document {
 	if len(records) == 1 {
 		return runPage(records[0], paths[0])
 	}
-	doc := runsOverview(records, paths, 0)
-	names := lists.Map(runHeads(records, paths...), head.String)
+	doc := runsOverview(records, paths, 0, whole)
+	names := lists.Map(heads.OfRuns(records, paths...), heads.Head.String)
 	for i, rec := range records {
 		chapter := runPage(rec, paths[i])
 		answer := &chapter.Sections[0]
@@ -37,14 +38,13 @@ func runsPage(records []*results.Record, paths []string) *human.Document {
 // the timeline of its events below the answer, the pictures, and the configuration.
 func runPage(rec *results.Record, where string) *human.Document {
 	h := runHeadline(rec)
-	h.section(0) // for its footnotes
-	whole := withPictures(runDocument(rec, Options{}), rec)
-	doc := &human.Document{Title: h.columns[0].head.String() + ", " + rec.Name, Origin: whole.Origin, Notices: whole.Notices, Commands: whole.Commands}
+	report := withPictures(runDocument(rec, Options{}), rec)
+	doc := &human.Document{Title: h.columns[0].head.String() + ", " + rec.Name, Origin: report.Origin, Notices: report.Notices, Commands: report.Commands}
 	timeline := pictures(timelineFigures(rec)...)
 	onTimeline := func(p human.Picture) bool {
 		return slices.ContainsFunc(timeline, func(above human.Picture) bool { return above.Name == p.Name })
 	}
-	for _, s := range whole.Sections {
+	for _, s := range report.Sections {
 		s.Pictures = slices.DeleteFunc(s.Pictures, onTimeline)
 		switch s.ID {
 		case sectionVerdict:

@@ -60,10 +60,10 @@ func firstRows(n int, t *human.Table) *human.Table {
 }
 
 // runsOverview returns the beginning of the report of several runs.
-func runsOverview(records []*results.Record, paths []string, width int) *human.Document {
+func runsOverview(records []*results.Record, paths []string, width int, room squeeze) *human.Document {
 	doc := &human.Document{Title: fmt.Sprintf("%d runs side by side", len(records)), Origin: tables.Origin(records...)}
 	h := runsHeadline(records, paths...)
-	all := h.section(width)
+	all := h.section(width, room)
 	if differ := loadDifferences(records); len(differ) > 0 {
 		all.Notes = append(all.Notes, human.Item("The loads are not alike: they differ in "+strings.Join(differ, ", ")+".").As(human.Fair))
 	}
@@ -71,14 +71,14 @@ func runsOverview(records []*results.Record, paths []string, width int) *human.D
 	for i, c := range h.columns {
 		folders.Add(c.head.String(), paths[i], tables.Labels(records[i].Labels))
 	}
-	doc.Sections = []human.Section{all, {Gap: true, Table: folders.WithoutEmpty()}}
+	doc.Sections = []human.Section{all, h.hints(), {Gap: true, Table: folders.WithoutEmpty()}}
 	return doc
 }
 
 // runsTables returns a document with the tables of all runs, for CSV. Each row begins
 // with its run.
-func runsTables(records []*results.Record) *human.Document {
-	doc := &human.Document{Sections: []human.Section{{Table: runsTable(records).Named(human.Summary)}}}
+func runsTables(records []*results.Record, paths []string) *human.Document {
+	doc := &human.Document{Sections: []human.Section{{Table: runsTable(records).Named(human.Summary)}, runsHeadline(records, paths...).sheet()}}
 	for _, rec := range records {
 		run := human.Cell{}.With("time", rec.Started).With("target", rec.Config.Target).With("labels", tables.Labels(rec.Labels))
 		for _, t := range runDocument(rec, Options{}).NamedTables() {

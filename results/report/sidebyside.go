@@ -39,9 +39,9 @@ func sideBySideTable(records []*results.Record, names []string) *human.Table {
 		t.Add(cleanRow(m.Title, lists.Map(runs, func(run *assess.Assessment) string {
 			f := run.Figure(m.Name)
 			if run == runs[0] || first.Value <= 0 || first.Kind != assess.Measured || f.Kind != assess.Measured {
-				return assessedText(f)
+				return f.String()
 			}
-			return fmt.Sprintf("%s (%.2f×)", assessedText(f), f.Value/first.Value)
+			return fmt.Sprintf("%s (%.2f×)", f.String(), f.Value/first.Value)
 		}))...)
 	}
 	return t

@@ -31,51 +31,71 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 		o.Width = summaryWidth
 	}
 	reasons := summaryReasons
-	if o.Height > 0 {
+	switch {
+	case rec.Verdict.Status == results.Valid && rec.Totals.Errors == 0 && !slices.Contains(rec.Verdict.Codes, string(assess.LeftChanged)):
+		reasons = 0 // they only say how closely a check was passed
+	case o.Height > 0 && isNoisy(rec.Verdict): // one line says so
+		reasons = 0
+	case o.Height > 0:
 		reasons = 1
-		if isNoisy(rec.Verdict) { // one line says so
-			reasons = 0
-		}
 	}
 	h := runHeadline(rec)
-	table := h.section(o.Width)
-	realMove := h.realMoveHint() // advice, for which a low screen gives up no figure
-	table.Notes = slices.DeleteFunc(table.Notes, func(l human.Line) bool { return slices.Contains(realMove, l) })
 	quiet := h.withoutNoise(rec)
 	imitation := imitationSection(rec)
 	imitation.Role = human.Detail
-	doc := &human.Document{Sections: []human.Section{
-		table,
-		outageSection(rec),
-		h.columns[0].commandsSection(),
-		h.verdictSection(reasons),
-		departuresSection(rec, true),
-		h.screenGates(rec.Gates),
-		{Role: human.Detail, Notes: briefDiagnosis(quiet, o.Width)},
-		otherEventsSection(rec),
-		imitation,
-		{Role: human.Detail, Notes: realMove},
-	}}
-	for _, text := range slices.Concat(nextSteps(quiet, h.noiseMark != ""), setupTexts(rec)) {
-		doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: human.Say(upperFirst(text))})
-	}
-	doc.Sections = append(doc.Sections, human.Section{Notes: slices.Concat(detailsLine(o), pathLines(o))})
-	return writeScreen(w, doc, h.screenNotices(listedNotices(rec)), o)
+	return writeScreen(w, h.screenNotices(listedNotices(rec)), o, func(room squeeze) *human.Document {
+		commands, details := h.columns[0].commandsSection(), detailsLine(o, "Details")
+		if room >= withoutCommands && commands.Table != nil {
+			commands = human.Section{}
+			details = append(detailsLine(o, "Each command, and details"), human.Line{Text: "Each command: --details"})[:1]
+		}
+		doc := &human.Document{Sections: []human.Section{
+			h.section(o.Width, room),
+			outageSection(rec),
+			commands,
+			h.verdictSection(reasons),
+			departuresSection(rec, true),
+			h.screenGates(rec.Gates),
+			{Role: human.Detail, Notes: briefDiagnosis(quiet, o.Width)},
+			otherEventsSection(rec),
+			imitation,
+			h.hints(),
+		}}
+		for _, text := range slices.Concat(nextSteps(quiet, h.noiseMark() != ""), setupTexts(rec)) {
+			doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: human.Say(upperFirst(text))})
+		}
+		doc.Sections = append(doc.Sections, human.Section{Notes: slices.Concat(details, pathLines(o))})
+		return doc
+	})
 }
 
-// writeScreen writes a summary with as many of its warnings and empty lines as the screen has room for.
-func writeScreen(w io.Writer, doc *human.Document, warnings notice.List, o Options) error {
-	doc.Notices = tables.ForScreen(warnings, o.Height)
-	if !doc.Fits(o.style()) {
-		doc.Notices = tables.ForScreen(warnings, 1)
+// squeeze says what a summary gives up for a low screen besides its details. Each includes those before it.
+type squeeze int
+
+const (
+	whole             squeeze = iota
+	withoutAdvice             // the row that only names a flag
+	withoutGaps               // empty lines
+	withoutCommands           // a line says where they are
+	withFewWarnings           // the gravest, and a count of the others
+	withoutConditions         // all but the load
+)
+
+// writeScreen writes the fullest form of a summary that fits the screen, or else the shortest.
+func writeScreen(w io.Writer, warnings notice.List, o Options, document func(squeeze) *human.Document) error {
+	for room := whole; ; room++ {
+		doc := document(room)
+		doc.Notices = tables.ForScreen(warnings, o.Height)
+		if room >= withFewWarnings {
+			doc.Notices = tables.ForScreen(warnings, 1)
+		}
 		for i := range doc.Sections {
-			doc.Sections[i].Gap = false
+			doc.Sections[i].Gap = doc.Sections[i].Gap && room < withoutGaps
+		}
+		if room == withoutConditions || doc.Fits(o.style()) {
+			return doc.Terminal(w, o.style())
 		}
 	}
-	if !doc.Fits(o.style()) {
-		compact(&doc.Sections[0])
-	}
-	return doc.Terminal(w, o.style())
 }
 
 // commandsSection returns a row for each command. The headline has the figures of a single one.
@@ -94,7 +114,7 @@ func (c *column) commandsSection() human.Section {
 	for _, op := range busiestOperations(rec.Operations, maxOperations) {
 		t.Add(op.Name, human.Number(op.OpsPerSec), latency("p50", op.Response, op.Response.P50), latency("p99", op.Response, op.Response.P99), human.Count(op.Errors))
 	}
-	return human.Section{Role: human.Detail, Gap: true, Table: t, Notes: more(maxOperations, len(rec.Operations), "operation")}
+	return human.Section{Gap: true, Table: t, Notes: more(maxOperations, len(rec.Operations), "operation")}
 }
 
 // busiestOperations returns all operations in their order, or, if there are too many, those with the most requests.
@@ -136,11 +156,11 @@ func nextSteps(rec *results.Record, noiseIsNoted bool) (steps []string) {
 }
 
 // detailsLine returns the command that prints the whole report.
-func detailsLine(o Options) []human.Line {
+func detailsLine(o Options, what string) []human.Line {
 	if o.Path == "" {
 		return nil
 	}
-	return human.Say("Details: loadgen report " + shell.Word(filepath.Dir(o.Path)))
+	return human.Say(what + ": loadgen report " + shell.Word(filepath.Dir(o.Path)))
 }
 
 // verdictAdvice returns advice that fits the run's verdict.

@@ -22,16 +22,16 @@ var verdictMeanings = map[string]string{
 }
 
 // verdictSection returns the errors, and the verdict of a single run with its first reasons or else
-// with its meaning. Call it after the table has been made.
+// with its meaning.
 func (h *headline) verdictSection(reasons int) human.Section {
 	rec := h.withoutNoise(h.columns[0].first())
 	explained := reasons > 0 && len(rec.Verdict.Reasons) > 0
-	byNoise := h.noiseMark != "" && isNoisy(rec.Verdict)
+	byNoise := h.noiseMark() != "" && isNoisy(rec.Verdict)
 	verdict := verdictLines(rec, !explained && !byNoise)
 	if byNoise {
-		verdict[0].Text += ", see " + h.noiseMark
+		verdict[0].Text += ", see " + h.noiseMark()
 	}
-	s := human.Section{ID: sectionVerdict, Gap: true, Notes: append(human.Say(errorsLine(rec)), verdict...)}
+	s := human.Section{ID: sectionVerdict, Role: human.Answer, Gap: true, Notes: append(human.Say(errorsLine(rec)), verdict...)}
 	if reasons > 0 {
 		s.Notes = append(s.Notes, reasonLines(rec, reasons)...)
 	}
@@ -82,7 +82,7 @@ func arrivalText(rec *results.Record) string {
 	case m.Unknown > 0 || rec.Integrity.Lost > 0 || !duplicatesChecked(m):
 		return "migrated keys: " + harmText(m)
 	}
-	return "0 of " + strings.ReplaceAll(checkedText(rec), softBreak, " ") + " lost or duplicated"
+	return "0 of " + checkedText(rec.Integrity.Keys, rec) + " lost or duplicated"
 }
 
 // verdictLines returns the verdict, and says if the run is partial.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/host"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
@@ -32,6 +33,32 @@ func CPUs(rec *results.Record) string {
 		text += fmt.Sprintf(" with a quota of %.3g", e.CPUQuota)
 	}
 	return text
+}
+
+// TargetName returns the name of a run's target for people, such as "Redis 7.0.15".
+func TargetName(t results.Target) string {
+	if t.Product == product.Reference && t.Mode != "cluster" {
+		return "the reference server"
+	}
+	if t.Service != "" {
+		return productName(t.Product, t.Version) + " on " + product.Named(t.Service).String()
+	}
+	return productName(t.Product, t.Version) + product.ThreadsIn(t.Settings).Suffix()
+}
+
+// productName returns a product with its version.
+func productName(name, version string) string {
+	if name == product.Reference {
+		return "the reference cluster"
+	}
+	return strings.TrimSpace(product.Named(name).String() + " " + version)
+}
+
+var methodNames = map[string]string{"key-by-key": "key by key", "pushed": "streamed", "": "not seen"}
+
+// Method says how the slots of a run moved.
+func Method(rec *results.Record) string {
+	return Distinct(lists.Map(rec.Migrations, func(m results.Migration) string { return cmp.Or(methodNames[m.Strategy], m.Strategy) }))
 }
 
 // Shape returns the nodes, with the threads of each if it has several, divides keys by them, or has --cores.

@@ -13,7 +13,6 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
-	"slotbench/results/compare"
 )
 
 // MigrationRow holds the cost of moving slots once. Of several runs, it has the typical values.
@@ -66,7 +65,7 @@ func FirstMove(rec *results.Record) *results.Record {
 func (r *MigrationRow) fill(records []*results.Record, figure func(metric string) assess.Figure) {
 	counts := assess.Counts(records)
 	r.Product = Product(records[0].Target)
-	r.Verdict = compare.VerdictOf(records)
+	r.Verdict = assess.VerdictOf(records)
 	r.Errors = counts.Errors
 	var moves []results.Migration
 	for _, rec := range records {

@@ -84,7 +84,7 @@ func Section(all []Result) human.Section {
 			With("value", r.Value).With("low", low).With("high", high).With("lower_bound", r.LowerBound).
 			With("reason", r.Reason).With("why", r.Why))
 	}
-	return human.Section{ID: TableName, Lead: lists.Map(all, Line), Table: table}
+	return human.Section{ID: TableName, Role: human.Answer, Lead: lists.Map(all, Line), Table: table}
 }
 
 // Cells returns the two cells of a summary: gate_outcome, the worst outcome, and gates,

@@ -33,7 +33,7 @@ type Document struct {
 	// Commands holds the lines that repeat the result. Markdown and pages end with them.
 	Commands string
 	// Chapters are further documents that follow the sections, such as one for each
-	// run. Only a page shows them.
+	// run. A terminal does not show them.
 	Chapters []*Document
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 )
 
 // Markdown writes the document in GitHub's Markdown. It draws charts with
@@ -26,28 +27,57 @@ func (d *Document) MarkdownWith(w io.Writer, file func(name string, image Image)
 	if file != nil {
 		medium = InMarkdownFiles
 	}
-	for _, s := range d.Filled(medium) {
-		if s.Title != "" {
-			fmt.Fprintf(&out, "\n## %s\n", escape(s.Title))
-		}
-		markdownLines(&out, s.Lead)
-		if len(s.Drawing) > 0 {
-			fmt.Fprintf(&out, "\n```\n%s\n```\n", strings.Join(s.Drawing, "\n"))
-		}
-		for _, chart := range s.Charts {
-			markdownChart(&out, chart, s.Title, file)
-		}
-		if s.Table != nil {
-			s.Table.markdown(&out)
-		}
-		markdownLines(&out, s.Notes)
-		for _, p := range s.Pictures {
-			title := escape(Clean(p.Image.Caption()))
-			fmt.Fprintf(&out, "\n**%s**\n\n![%s](%s)\n", title, title, file(p.Name, p.Image))
+	sections := d.Filled(medium)
+	folds := len(sections) > 0 && sections[0].Role == Answer
+	var warnings, details bytes.Buffer
+	for _, s := range sections {
+		switch {
+		case !folds || s.Role == Answer:
+			s.markdown(&out, file)
+		case s.ID == NoticesID:
+			markdownLines(&warnings, s.Lead)
+		default:
+			s.markdown(&details, file)
 		}
 	}
+	for _, chapter := range d.Chapters {
+		details.WriteByte('\n')
+		if err := chapter.MarkdownWith(&details, file); err != nil {
+			return err
+		}
+	}
+	fold(&out, Counted(len(notice.Merge(d.Notices).Serious()), "warning"), &warnings)
+	fold(&out, "Details", &details)
 	_, err := w.Write(out.Bytes())
 	return err
+}
+
+// fold writes Markdown that the reader can unfold, unless it is empty.
+func fold(out *bytes.Buffer, summary string, content *bytes.Buffer) {
+	if content.Len() > 0 {
+		fmt.Fprintf(out, "\n<details><summary>%s</summary>\n%s\n</details>\n", summary, content)
+	}
+}
+
+func (s *Section) markdown(out *bytes.Buffer, file func(name string, image Image) string) {
+	if s.Title != "" {
+		fmt.Fprintf(out, "\n## %s\n", escape(s.Title))
+	}
+	markdownLines(out, s.Lead)
+	if len(s.Drawing) > 0 {
+		fmt.Fprintf(out, "\n```\n%s\n```\n", strings.Join(s.Drawing, "\n"))
+	}
+	for _, chart := range s.Charts {
+		markdownChart(out, chart, s.Title, file)
+	}
+	if s.Table != nil {
+		s.Table.markdown(out)
+	}
+	markdownLines(out, s.Notes)
+	for _, p := range s.Pictures {
+		title := escape(Clean(p.Image.Caption()))
+		fmt.Fprintf(out, "\n**%s**\n\n![%s](%s)\n", title, title, file(p.Name, p.Image))
+	}
 }
 
 // markdownChart writes a chart below its caption, unless the heading says the same.

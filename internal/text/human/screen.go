@@ -13,6 +13,7 @@ type Role int
 const (
 	Body   Role = iota // is always shown, so a report keeps these short
 	Detail             // is left out if there is no room, the last one first
+	Answer             // is like Body. If the first section has this role, Markdown folds those with another
 )
 
 // promptRows is the number of rows that the shell needs below the output.

@@ -30,6 +30,7 @@ type Column struct {
 type Table struct {
 	Columns []Column
 	Rows    [][]string
+	Main    []int     // the rows that a page shows in bold
 	Name    string    // see Named
 	Data    [][]Field // the rows of its CSV
 }
@@ -108,6 +109,7 @@ func (t *Table) only(columns []int) *Table {
 	return &Table{
 		Columns: pick(t.Columns, columns),
 		Rows:    lists.Map(t.Rows, func(row []string) []string { return pick(row, columns) }),
+		Main:    t.Main,
 		Name:    t.Name,
 		Data:    t.Data,
 	}
@@ -127,6 +129,7 @@ func (t *Table) cleaned() *Table {
 	return &Table{
 		Columns: lists.Map(t.Columns, func(c Column) Column { return Column{Clean(c.Head), c.Kind} }),
 		Rows:    lists.Map(t.Rows, func(row []string) []string { return lists.Map(row, Clean) }),
+		Main:    t.Main,
 	}
 }
 

@@ -12,6 +12,7 @@ type table struct {
 	Caption string // for screen readers
 	Head    []cell
 	Rows    [][]cell
+	Main    map[int]bool // the rows in bold
 }
 
 // cell is a text with its CSS class.
@@ -25,7 +26,10 @@ func newTable(caption string, t *human.Table) *table {
 	if t == nil {
 		return nil
 	}
-	view := &table{Caption: cmp.Or(caption, "Results"), Head: cells(t.Columns, t.Heads())}
+	view := &table{Caption: cmp.Or(caption, "Results"), Head: cells(t.Columns, t.Heads()), Main: map[int]bool{}}
+	for _, row := range t.Main {
+		view.Main[row] = true
+	}
 	for _, row := range t.Rows {
 		view.Rows = append(view.Rows, cells(t.Columns, row))
 	}

@@ -12,7 +12,6 @@ var (
 	slotCountsDiffer     = notice.Define("slot_counts_differ", notice.Warning, "skew")
 	serverThrottled      = notice.Define("server_throttled", notice.Warning, "throughput", "capacity") // each notice names those of its phase
 	ioThreadsPoll        = notice.Define("io_threads_poll", notice.Warning, "cpu")
-	cpuStolen            = notice.Define("cpu_stolen", notice.Warning)
 	connectRampIncluded  = notice.Define("connect_ramp_included", notice.Note)
 	connectionsDropped   = notice.Define("connections_dropped", notice.Note)
 	clientsNotConnected  = notice.Define("clients_not_connected", notice.Warning)

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 
@@ -12,6 +13,7 @@ import (
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -51,27 +53,19 @@ func (r *Report) document(view output.View) *human.Document {
 		for _, side := range size.Sides {
 			records = append(records, lists.Map(side.Runs, func(run compare.Run) *results.Record { return run.Record })...)
 		}
-		table, conclusion, notices := size.answer(view)
+		answer, notices := size.answer(view)
 		doc.Notices.Add(notices...)
 		if i == 0 {
-			doc.Sections = []human.Section{table, conclusion}
+			doc.Sections = answer
 			continue
 		}
-		table.Title = human.Counted(size.keys, "key")
-		table.Role = human.Detail
-		table.Layout = human.Flow
-		table.ID = ""
-		table.Lead = nil // the same conditions
-		if conclusion.Role != human.Detail {
-			table.Notes = append(table.Notes, conclusion.Notes...)
+		table := answer[0] // without its conditions, which are the same
+		smaller = append(smaller, human.Section{Role: human.Detail, Title: human.Counted(size.keys, "key"), Table: table.Table, Notes: table.Notes})
+		if conclusion := answer[len(answer)-1]; len(answer) > 1 && conclusion.Role != human.Detail {
+			smaller[i-1].Notes = slices.Concat(table.Notes, conclusion.Notes)
 		}
-		smaller = append(smaller, table)
 	}
-	table := &doc.Sections[0] // a low screen keeps only its footnotes
-	isFootnote := func(l human.Line) bool { return l.Tone != human.Plain }
-	explanations := slices.DeleteFunc(slices.Clone(table.Notes), isFootnote)
-	table.Notes = slices.DeleteFunc(table.Notes, func(l human.Line) bool { return !isFootnote(l) })
-	doc.Sections = slices.Insert(doc.Sections, 1, human.Section{Role: human.Detail, Notes: append(explanations, probeNotes(records)...)})
+	doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: probeNotes(records)})
 	doc.Sections = append(doc.Sections, gate.Section(r.Gates()))
 
 	methods := r.methods()
@@ -84,6 +78,9 @@ func (r *Report) document(view output.View) *human.Document {
 		bySize(methods, "longest pause, or the probes' resolution", pauseMicros),
 		bySize(methods, "p99 in migration", func(row tables.Move) *float64 { return row.P99DuringUS }))})
 	doc.Sections = append(doc.Sections, human.Section{Only: human.InCSV, Table: r.summary()})
+	if view.Medium == human.InCSV {
+		doc.Sections = append(doc.Sections, r.sheets()...)
+	}
 	for _, row := range r.rows {
 		doc.Notices.Add(row.Failure()...)
 	}
@@ -95,24 +92,39 @@ func (r *Report) document(view output.View) *human.Document {
 // terminalWidth is that of the table, unless a terminal has its own.
 const terminalWidth = 80
 
-// answer returns the table with which the comparison begins, its conclusions, and its notices.
-func (s sized) answer(view output.View) (table, conclusion human.Section, notices notice.List) {
+// answer returns the sections with which the comparison begins: its table, the hints and its conclusions.
+func (s sized) answer(view output.View) ([]human.Section, notice.List) {
 	if s.Comparison == nil { // the rows say why
-		table.Lead = []human.Line{{Text: "No move of " + human.Counted(s.keys, "key") + " succeeded.", Tone: human.Bad}}
-		return table, conclusion, compare.RunNotices(s.Sides)
+		failed := human.Line{Text: "No move of " + human.Counted(s.keys, "key") + " succeeded.", Tone: human.Bad}
+		return []human.Section{{Lead: []human.Line{failed}}}, compare.RunNotices(s.Sides)
 	}
 	if view.Medium == human.OnTerminal {
 		view.Width = cmp.Or(view.Width, terminalWidth)
 	}
 	view.Medium = human.OnTerminal // the table is the same everywhere
 	whole := s.Output().Document(view)
-	table, conclusion = whole.Sections[0], whole.Sections[1]
-	if s.Comparison.Sides[0].Runs == 1 { // it only suggests --runs
-		conclusion.Role = human.Detail
+	if s.Comparison.Sides[0].Runs == 1 { // the conclusion only suggests --runs
+		whole.Sections[2].Role = human.Detail
 	}
 	// The rows report failures. The loads differ only in the strategy and in what the heads show.
-	isNews := func(n notice.Notice) bool { return n.Code != "system_failed" && n.Code != "load_differs" }
-	return table, conclusion, whole.Notices.Where(isNews)
+	isNews := func(n notice.Notice) bool {
+		return n.Code != assess.SystemFailed.Code && n.Code != assess.LoadDiffers.Code
+	}
+	return whole.Sections[:3:3], whole.Notices.Where(isNews)
+}
+
+// sheets returns the tables as CSV. If there are several sizes, each name ends with its size.
+func (r *Report) sheets() (all []human.Section) {
+	for _, size := range r.sizes {
+		rows := rowsIn(size.Report, tables.SheetName)
+		for _, row := range rows {
+			if len(r.sizes) > 1 {
+				row[0].Value = fmt.Sprint(row[0].Value, ", ", human.Counted(size.keys, "key"))
+			}
+		}
+		all = append(all, human.Section{Table: &human.Table{Name: tables.SheetName, Data: rows}})
+	}
+	return all
 }
 
 // probeNotes says what the servers got besides the load.

@@ -73,7 +73,7 @@ func (r *Report) Output() output.Report {
 	if len(r.rows) == 0 {
 		return output.Report{}
 	}
-	out := experiment.Output(r, r.dir)
+	out := experiment.Output(r, r.dir, tables.SheetName)
 	out.Document = func(view output.View) *human.Document { return experiment.Finish(r.document(view), view, r.dir) }
 	return out
 }

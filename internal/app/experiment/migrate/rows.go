@@ -26,14 +26,14 @@ type row struct {
 
 // tableColumns matches the columns of a comparison's summary that belong to the table of a move.
 var tableColumns = regexp.MustCompile(`^(runs|nodes|replicas|throughput_.*|p\d+_(outside|during)_us|migration_.*|moved_.*|redirects_.*|` +
-	`pause_ms|skew_ratio|checked_keys|lost_writes|change_.*|outcome|gate_outcome|gates|bounds)$`)
+	`pause_ms|max_during_us|skew_.*|checked_keys|lost_writes|change_.*|outcome|gate_outcome|gates|bounds)$`)
 
 // strategyFlag matches what sideName adds to a system.
 var strategyFlag = regexp.MustCompile(` --strategy[ =](\S+)`)
 
 // rowsOf returns a row for each side of a comparison.
 func rowsOf(size shape, compared *versus.Report) []row {
-	summaries := summariesOf(compared)
+	summaries := rowsIn(compared, human.Summary)
 	rows := make([]row, len(compared.Sides))
 	for i, side := range compared.Sides {
 		r := &rows[i]
@@ -75,13 +75,13 @@ func measured(c *compare.Comparison, side string) *compare.Summary {
 	return c.Side(side)
 }
 
-// summariesOf returns the rows of a comparison's csv-summary, one for each side, or nil.
-func summariesOf(compared *versus.Report) [][]human.Field {
+// rowsIn returns the rows of a comparison's table with a name, one for each side, or nil.
+func rowsIn(compared *versus.Report, name string) [][]human.Field {
 	if compared.Comparison == nil {
 		return nil
 	}
 	all := compared.Output().Document(output.View{Medium: human.InCSV}).NamedTables()
-	return all[slices.IndexFunc(all, func(t *human.Table) bool { return t.Name == human.Summary })].Data
+	return all[slices.IndexFunc(all, func(t *human.Table) bool { return t.Name == name })].Data
 }
 
 // tableFields returns the tableColumns of a summary. They keep the order of its CSV, in which

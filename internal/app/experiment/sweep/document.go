@@ -22,7 +22,7 @@ import (
 // Document implements experiment.Content.
 func (r *Result) Document() *human.Document {
 	chart := human.Section{Charts: []human.Chart{r.chart(r.metric)}}
-	answer := human.Section{Title: "What the runs show", Notes: human.Say(r.Answer...)}
+	answer := human.Section{Role: human.Answer, Title: "What the runs show", Notes: human.Say(r.Answer...)}
 	doc := &human.Document{Title: r.title(), Origin: r.origin, Sections: []human.Section{r.overview(), chart, answer}, Notices: r.allNotices()}
 	if r.sample != nil {
 		doc.Commands = tables.Commands(r.sample)
@@ -33,8 +33,13 @@ func (r *Result) Document() *human.Document {
 	for i := range r.Curves {
 		doc.Sections = append(doc.Sections, r.section(&r.Curves[i]))
 	}
-	others := lists.Map(r.metrics()[1:], func(m *compare.Metric) human.Chart { return r.chart(m) })
-	doc.Sections = append(doc.Sections,
+	var others []human.Chart
+	for _, metric := range r.tabled() {
+		if metric != r.Metric && slices.Contains([]string{throughput, p99, outsideP99, migration, skew}, metric) {
+			others = append(others, r.chart(metricNamed(metric)))
+		}
+	}
+	doc.Sections = append(doc.Sections, r.sheet(),
 		human.Section{Only: human.OffTerminal, Title: "Other metrics", Charts: others},
 		human.Section{Title: "How it was measured", Notes: lists.Map(r.notes(), human.Item)})
 	return doc
@@ -88,9 +93,9 @@ const (
 func (r *Result) chart(m *compare.Metric) plot.Curves {
 	setting := r.Varied[0]
 	c := plot.Curves{
-		Title: m.Title + " by " + setting.Name,
+		Title: r.titleOf(m.Name) + " by " + setting.Name,
 		X:     plot.Axis{Label: setting.Name},
-		Y:     plot.Axis{Label: m.Title, Zero: true, Format: tables.Ticks(m.Unit)},
+		Y:     plot.Axis{Label: r.titleOf(m.Name), Zero: true, Format: tables.Ticks(m.Unit)},
 		Band:  human.Significant(100*r.Confidence, 2) + " % interval",
 		Doubt: r.doubt(),
 	}
@@ -254,8 +259,8 @@ func (p *Point) bounds(primary string) string {
 
 // appendBound appends the column of a metric with its kind, unless that is a plain measurement.
 func (p *Point) appendBound(bounds []string, column, metric string) []string {
-	if e := p.figure(metric); e != nil && e.Kind != assess.Measured {
-		return append(bounds, column+":"+strings.ReplaceAll(e.Kind, " ", "_"))
+	if f := p.shown[metric]; f.Known {
+		return append(bounds, tables.Value{Column: column, Bound: tables.FigureValue(f).Bound}.Bounded()...)
 	}
 	return bounds
 }

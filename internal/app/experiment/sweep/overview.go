@@ -47,7 +47,7 @@ func (r *Result) overview() human.Section {
 	if len(r.journal.Systems) == 1 && !r.hasFigure(migration) && !r.scales() {
 		notes = append(notes, "no slot migrated: add --migrate 100, with --nodes 2 or more")
 	}
-	return human.Section{Lead: r.conditions(), Table: t, Notes: human.Say(notes...)}
+	return human.Section{Role: human.Answer, Lead: r.conditions(), Table: t, Notes: human.Say(notes...)}
 }
 
 // medianOfMoves returns the largest number of moves whose median is a migration time.
@@ -82,9 +82,8 @@ func (r *Result) conditions() (lines []human.Line) {
 	return lines
 }
 
-// byMetric returns a row for each point, with the figures of a comparison. The four main ones come first,
-// and the point has one column, so that each part of a folded table makes sense.
-func (r *Result) byMetric(marks *footnotes) *human.Table {
+// tabled returns the metrics of the table: those of a comparison, the four main ones first.
+func (r *Result) tabled() []string {
 	metrics := []string{throughput, p99, migration, skew, threadSkew, dataRate, redirects, pause, duringP99, lostWrites}
 	if r.hasFigure(migration) && r.hasFigure(outsideP99) {
 		metrics[1] = outsideP99
@@ -92,6 +91,42 @@ func (r *Result) byMetric(marks *footnotes) *human.Table {
 	if !slices.Contains(metrics, r.Metric) {
 		metrics = slices.Insert(metrics, 0, r.Metric)
 	}
+	return slices.DeleteFunc(metrics, func(metric string) bool { return metric != duringP99 && metric != r.Metric && !r.hasFigure(metric) })
+}
+
+// sheet returns the table as CSV, with a row for each point.
+func (r *Result) sheet() human.Section {
+	var sheet tables.Sheet
+	var points []Point
+	for _, c := range r.Curves {
+		for _, p := range c.Points {
+			name := r.Varied[0].at(p.Value)
+			if len(r.Curves) > 1 {
+				name = c.Name + ", " + name
+			}
+			sheet = append(sheet, tables.SheetRow{Name: name})
+			points = append(points, p)
+		}
+	}
+	for _, metric := range r.tabled() {
+		for i, p := range points {
+			if f, doubt := p.inCell(metric, metric == r.Metric); f.Known {
+				sheet.Put(i, tables.FigureValue(f), strings.Fields(doubt)...)
+			}
+			if metric == r.Metric && r.scales() {
+				sheet.Put(i, tables.Value{Column: "efficiency_ratio", Of: p.Efficiency.number()}, strings.Fields(p.doubt)...)
+			}
+		}
+	}
+	for i, p := range points {
+		sheet.Put(i, tables.Value{Column: "verdict", Of: cmp.Or(p.Verdict, "no result")})
+	}
+	return sheet.Section()
+}
+
+// byMetric returns a row for each point. The point has one column, so that each part of a folded table makes sense.
+func (r *Result) byMetric(marks *footnotes) *human.Table {
+	metrics := r.tabled()
 	heads := []string{r.label("system", lists.Map(r.Varied, func(s Setting) string { return s.Name })...)}
 	for _, metric := range metrics {
 		if heads = append(heads, r.titleOf(metric)); metric == r.Metric {
@@ -180,16 +215,28 @@ func (r *Result) primaryCells(c *Curve, i int, marks *footnotes) []string {
 	return []string{p.shown[r.Metric].String() + marks.of(p.LimitedBy), ratio}
 }
 
-// cell returns a figure with the mark of its doubt. The slowest request stands in for the p99 of a
-// migration that met too few.
+// inCell returns the figure that the table has for a metric, and the limit that its footnote names. The
+// slowest request stands in for the p99 of a migration that met too few.
+func (p *Point) inCell(metric string, isPrimary bool) (f assess.Figure, limit string) {
+	if f = p.shown[metric]; metric == duringP99 && !f.Known && !isPrimary {
+		f = p.shown[duringMax]
+	}
+	if isPrimary {
+		return f, p.LimitedBy
+	}
+	return f, lists.ValueOr(f.Doubt(), assess.Caveat{}).Cause
+}
+
+// cell returns a further figure with the mark of its doubt, or "".
 func (p *Point) cell(metric string, marks *footnotes) string {
-	if metric == duringP99 && p.text(metric) == "" && p.text(duringMax) != "" {
-		return "max " + p.cell(duringMax, marks)
+	switch f, limit := p.inCell(metric, false); {
+	case !f.Known:
+		return ""
+	case f.Metric != metric:
+		return "max " + f.String() + marks.of(limit)
+	default:
+		return f.String() + marks.of(limit)
 	}
-	if doubt := p.shown[metric].Doubt(); doubt != nil {
-		return p.text(metric) + marks.of(doubt.Cause)
-	}
-	return p.text(metric)
 }
 
 func (r *Result) hasFigure(metric string) bool {

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 // Report holds the result of a sweep. It implements experiment.Content.
@@ -46,7 +47,7 @@ func read(dir string) (experiment.Report, error) {
 }
 
 // Output implements experiment.Report.
-func (r *Report) Output() output.Report { return experiment.Output(r, r.Folder) }
+func (r *Report) Output() output.Report { return experiment.Output(r, r.Folder, tables.SheetName) }
 
 // JSON implements experiment.Content.
 func (r *Result) JSON() any {

@@ -1,0 +1,192 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+	"slotbench/results/assess"
+	"slotbench/results/tables"
+)
+
+// footnote qualifies cells. Its code and subject identify it, so its wording changes no mark.
+type footnote struct {
+	code    notice.Code
+	subject string
+	mark    string
+	texts   []quoted
+	quotes  []assess.Caveat // it says all that these do
+}
+
+type quoted struct{ system, text string }
+
+// note returns the footnote with a code and a subject, to which it adds the text of a system.
+func (h *headline) note(code notice.Code, subject, system, text string) *footnote {
+	at := slices.IndexFunc(h.footnotes, func(f *footnote) bool { return f.code == code && f.subject == subject })
+	if at < 0 {
+		at = len(h.footnotes)
+		h.footnotes = append(h.footnotes, &footnote{code: code, subject: subject, mark: tables.Mark(at)})
+	}
+	f := h.footnotes[at]
+	f.texts = append(f.texts, quoted{system, withoutScript(text)})
+	return f
+}
+
+// qualify gives a cell that is not empty a footnote which the table words itself.
+func (h *headline) qualify(c *cell, code notice.Code, text string) {
+	if c.text != "" {
+		c.marks = append(c.marks, h.note(code, "", "", text))
+	}
+}
+
+// line returns the footnote below the table. It names the systems if they have different texts.
+func (f *footnote) line() human.Line {
+	byText := lists.GroupBy(f.texts, func(t quoted) string { return t.text })
+	bySystem := lists.GroupBy(f.texts, func(t quoted) string { return t.system })
+	parts := lists.Map(byText, func(same []quoted) string {
+		if len(byText) == 1 || len(bySystem) == 1 {
+			return same[0].text
+		}
+		return tables.Distinct(lists.Map(same, func(t quoted) string { return t.system })) + ": " + same[0].text
+	})
+	return human.Line{Text: f.mark + " " + strings.Join(parts, ". "), Tone: human.Fair}
+}
+
+// causeNotes words the causes whose evidence the verdict or a warning gives at length.
+var causeNotes = map[string]string{
+	assess.ByErrors:  "the run had errors, so this may not describe the server",
+	assess.ByLoadgen: "loadgen was too busy or late, so the server may do better",
+	assess.ByBacklog: "the rate was too high: requests queued, the longer the run the more",
+}
+
+// notesOn returns the footnote of a figure, if it needs one.
+func (h *headline) notesOn(c *column, f assess.Figure) []*footnote {
+	why := f.Reason
+	var own *footnote
+	switch isDoubt := f.Kind == assess.Measured && f.Doubt() != nil; {
+	case why.Code == "":
+		return nil
+	case isDoubt && why.Cause == assess.ByNoise:
+		own = h.note(noiseCode, "", "", h.noiseText())
+	case why.Code == results.RunPartial.Code: // the verdict says why
+		own = h.note(why.Code, "", "", "the run is partial")
+	case isDoubt && causeNotes[why.Cause] != "":
+		own = h.note(notice.Code(why.Cause), "", "", causeNotes[why.Cause])
+	case f.Metric == "pause" && f.Kind == assess.AtMost: // one text for all resolutions
+		own = h.note(why.Code, f.Metric, "", "no pause showed at this resolution of the probes (--pause-probes)")
+	case why.Brief != "": // the ≥ in the cell says the rest
+		own = h.note("lower_bound", why.Brief, "", why.Brief)
+		own.quotes = append(own.quotes, why)
+	default:
+		own = h.note(why.Code, "", c.head.String(), why.Text)
+		own.quotes = append(own.quotes, why)
+	}
+	return []*footnote{own}
+}
+
+// markOf returns the mark of the footnote that quotes a caveat, or "".
+func (h *headline) markOf(is func(assess.Caveat) bool) string {
+	for _, f := range h.footnotes {
+		if slices.ContainsFunc(f.quotes, is) {
+			return f.mark
+		}
+	}
+	return ""
+}
+
+// screenGates returns the gates, which refer to a footnote instead of repeating it.
+func (h *headline) screenGates(gates []gate.Result) human.Section {
+	return gate.Section(lists.Map(gates, func(g gate.Result) gate.Result {
+		if mark := h.markOf(func(c assess.Caveat) bool { return c.Text == g.Why }); mark != "" {
+			g.Why = "see " + mark
+		}
+		return g
+	}))
+}
+
+// screenNotices returns the warnings that say more than the table and its footnotes.
+func (h *headline) screenNotices(all notice.List) notice.List {
+	return all.Serious().Where(func(n notice.Notice) bool {
+		return h.concerns(n) && h.markOf(func(c assess.Caveat) bool { return c.Code == n.Code }) == ""
+	})
+}
+
+// concerns reports whether people need a notice below the table. Single runs have no row for memory, and
+// their cells show which systems migrated, and how.
+func (h *headline) concerns(n notice.Notice) bool {
+	singleRuns := h.comparison != nil && isSingleRuns(h.comparison)
+	switch n.Code {
+	case assess.VerdictNoise.Code, assess.CPUStolen.Code:
+		return h.noiseMark() == ""
+	case assess.SlowRequests.Code:
+		return h.noiseMark() == "" || !strings.HasPrefix(n.Subject, results.CauseFrozen) || slices.ContainsFunc(h.records(), frozeForLong)
+	case assess.SystemFailed.Code:
+		return h.comparison.Side(n.Subject) != nil
+	case assess.MemoryMethodDiffers.Code:
+		return !singleRuns
+	case assess.LoadDiffers.Code:
+		return !singleRuns || len(loadDifferences(lists.Map(h.records(), withoutMigrations))) > 0
+	}
+	return true
+}
+
+func withoutMigrations(rec *results.Record) *results.Record {
+	still := *rec
+	still.Migrations = nil
+	still.Config.MigrateSlots = 0
+	return &still
+}
+
+// Noise leaves many traces in a record. If the table has a footnote on it, that is the only place
+// that names its source and its remedy.
+const noiseCode notice.Code = "noise"
+
+// noiseText words that footnote, from the run that noise hit hardest.
+func (h *headline) noiseText() string {
+	worst := slices.MaxFunc(h.records(), func(a, b *results.Record) int { return cmp.Compare(a.TakenShare(), b.TakenShare()) })
+	return clauses("noise may have made this worse", assess.NoiseAdvice(worst))
+}
+
+// noiseMark returns the mark of that footnote, or "".
+func (h *headline) noiseMark() string {
+	for _, f := range h.footnotes {
+		if f.code == noiseCode {
+			return f.mark
+		}
+	}
+	return ""
+}
+
+// longestWaitMillis is longer than a noisy machine keeps a server from its CPU.
+const longestWaitMillis = 100
+
+// frozeForLong reports whether a server stood still for longer than noise explains.
+func frozeForLong(rec *results.Record) bool {
+	return slices.ContainsFunc(rec.Diagnosis.TargetCauses(), func(c results.LatencyCause) bool {
+		return c.Kind == results.CauseFrozen && c.LongestMillis > longestWaitMillis
+	})
+}
+
+// withoutNoise returns a single run without the reasons and causes that repeat the footnote.
+func (h *headline) withoutNoise(rec *results.Record) *results.Record {
+	if h.noiseMark() == "" {
+		return rec
+	}
+	quiet := *rec
+	quiet.Verdict.Reasons = nil
+	for i, reason := range rec.Verdict.Reasons {
+		if i >= len(rec.Verdict.Codes) || !slices.Contains(assess.NoiseSigns, notice.Code(rec.Verdict.Codes[i])) { // older records have no codes
+			quiet.Verdict.Reasons = append(quiet.Verdict.Reasons, reason)
+		}
+	}
+	if d := rec.Diagnosis; d != nil && !frozeForLong(rec) {
+		quiet.Diagnosis = new(*d)
+		quiet.Diagnosis.Causes = slices.DeleteFunc(slices.Clone(d.Causes), func(c results.LatencyCause) bool { return c.Kind == results.CauseFrozen })
+	}
+	return &quiet
+}

@@ -1,0 +1,135 @@
+package report
+
+import (
+	"encoding/csv"
+	"slices"
+	"strings"
+	"testing"
+
+	"slotbench/internal/base/lists"
+	"slotbench/results"
+	"slotbench/results/assess"
+)
+
+// structure returns the rows of a table with their marks, and the marks and codes of its footnotes.
+func structure(h *headline) []string {
+	lines := headlineLines(h)[:len(h.rows)]
+	return append(lines, lists.Map(h.footnotes, func(f *footnote) string { return f.mark + string(f.code) })...)
+}
+
+// inCodes returns a figure whose texts are the codes of their notices.
+func inCodes(f assess.Figure) assess.Figure {
+	f.Caveats = slices.Clone(f.Caveats)
+	for i, c := range f.Caveats {
+		f.Caveats[i].Text = string(c.Code)
+	}
+	return f.Only(func(assess.Caveat) bool { return true })
+}
+
+func TestWordingChangesNoTable(t *testing.T) {
+	shared := func(why string) *results.Record {
+		return changed(full, func(r *results.Record) { r.Config.CoresShared = why })
+	}
+	tables := map[string]*headline{
+		"one notice with two texts": runsHeadline([]*results.Record{shared("it has 2"), full(), shared("a quota")}),
+		"bounds with one reason":    runHeadline(changed(migrated, func(r *results.Record) { r.Migrations[0].OutlastedLoad = true })),
+		"outages and noise":         runsHeadline([]*results.Record{neverBack(), outage(), noisy(), nothing()}),
+	}
+	for name, c := range comparisons() {
+		tables[name] = comparisonHeadline(c)
+	}
+	for name, h := range tables {
+		want := structure(h)
+		for _, c := range h.columns {
+			figure := c.figure
+			c.figure = func(metric string) assess.Figure { return inCodes(figure(metric)) }
+		}
+		if got := structure(h.filled()); !slices.Equal(got, want) {
+			t.Errorf("%s: got\n%s\nwant\n%s", name, strings.Join(got, "\n"), strings.Join(want, "\n"))
+		}
+	}
+	want := "* slotbench reference 0.1 (#1): the CPUs were shared: it has 2. slotbench reference 0.1 (#3): the CPUs were shared: a quota"
+	if lines := headlineLines(tables["one notice with two texts"]); !slices.Contains(lines, want) {
+		t.Errorf("want %q in:\n%s", want, strings.Join(lines, "\n"))
+	}
+}
+
+func TestSheetHasTheCellsOfTheTable(t *testing.T) {
+	limited := changed(migrated, func(r *results.Record) {
+		r.Probe.LimitedBy = results.LimitedByClient
+		r.Probe.OpsPerSec = 12_345
+		r.Config.ServerArgs = []string{"hz 50"}
+	})
+	var out strings.Builder
+	if err := WriteRuns(&out, "csv-table", []*results.Record{attached(), limited}, nil, Options{}); err != nil {
+		t.Fatal(err)
+	}
+	rows, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()
+	if err != nil || len(rows) != 3 {
+		t.Fatalf("%v:\n%s", err, &out)
+	}
+	cells := func(column string) string {
+		at := slices.Index(rows[0], column)
+		if at < 0 {
+			return "no such column"
+		}
+		return rows[1][at] + "|" + rows[2][at]
+	}
+	for column, want := range map[string]string{
+		"peak_ops_per_s": "|12345", "migration_s": "|0.4213", "moved_keys": "|1401", "method": "|key by key", "p999_us": "no such column",
+	} {
+		if got := cells(column); got != want {
+			t.Errorf("%s: got %q, want %q", column, got, want)
+		}
+	}
+	if got := cells("bounds"); !strings.Contains(got, "|peak_ops_per_s:at_least") {
+		t.Errorf("got the bounds %q", got)
+	}
+	if header := rows[0]; header[0] != "name" || header[1] != "peak_ops_per_s" || slices.Index(header, "method") < slices.Index(header, "lost_writes") {
+		t.Errorf("want the name, the numbers, and then the texts: %q", header)
+	}
+}
+
+func TestALowScreenKeepsTheCommandsBeforeAdvice(t *testing.T) {
+	rec := changed(attached, func(r *results.Record) {
+		r.Target.Mode, r.Nodes = "cluster", full().Nodes
+		r.Operations = slices.Repeat(full().Operations, 3)
+	})
+	var seen []string
+	for height := 40; height > 5; height-- {
+		text := summary(t, rec, Options{Height: height})
+		seen = append(seen, listed(lists.Map([]string{"needs --migrate", " command ", "Each command: --details"}, func(part string) string {
+			if strings.Contains(text, part) {
+				return strings.TrimSpace(part)
+			}
+			return ""
+		}), ", "))
+	}
+	if got, want := slices.Compact(seen), []string{"needs --migrate, command", "command", "Each command: --details"}; !slices.Equal(got, want) {
+		t.Errorf("on ever lower screens: got %q, want %q", got, want)
+	}
+}
+
+func TestAValidRunPrintsNoReasonsUnlessItHarmedItsTarget(t *testing.T) {
+	for code, shown := range map[string]bool{"sent_late": false, string(assess.LeftChanged): true} {
+		rec := changed(full, func(r *results.Record) {
+			r.Verdict = results.Verdict{Status: results.Valid, Reasons: []string{"the reason"}, Codes: []string{code}}
+		})
+		if text := summary(t, rec, Options{}); strings.Contains(text, "the reason") != shown {
+			t.Errorf("%s:\n%s", code, text)
+		}
+	}
+}
+
+func TestWhatAnOlderRecordLacksIsNoOtherLoad(t *testing.T) {
+	withValues := func(bytes float64) *results.Record {
+		return changed(full, func(r *results.Record) { r.Config.ValueBytes = bytes })
+	}
+	newer := withValues(100)
+	newer.KeysAtStart = new(int64(900))
+	for other, want := range map[float64]bool{0: false, 300: true} {
+		if lines := headlineLines(runsHeadline([]*results.Record{withValues(other), newer})); strings.HasPrefix(lines[0], "load|") != want {
+			t.Errorf("values of %g bytes: the table begins with %q", other, lines[0])
+		}
+	}
+}
