@@ -40,7 +40,7 @@ func comparisonPage(h *headline, sides []compare.Side, o Options) *human.Documen
 		replaced := func(s human.Section) bool {
 			return s.ID == sectionSides || s.ID == sectionConclusion || s.ID == gate.TableName
 		}
-		doc.Sections = slices.Insert(slices.DeleteFunc(doc.Sections, replaced), 2, overview(c, h, doc.Notices)...)
+		doc.Sections = slices.Insert(slices.DeleteFunc(doc.Sections, replaced), 1, overview(c, h, doc.Notices)...)
 	}
 	doc.Sections = append(doc.Sections, human.Section{Title: "Latency of the systems", Pictures: pictures(sidesFigure(c, sides))})
 	return doc
@@ -148,7 +148,10 @@ const (
 // result of each side, the main metrics as bars, and the properties in which the
 // sides differ.
 func overview(c *compare.Comparison, h *headline, notices notice.List) []human.Section {
-	answer := human.Section{Lead: append(conclusions(c), human.Remark(basis(c)))}
+	answer := human.Section{Lead: conclusions(c)}
+	if !isSingleRuns(c) {
+		answer.Lead = append(answer.Lead, human.Remark(basis(c)))
+	}
 	answer.Lead = append(answer.Lead, lists.Map(c.Gates, gate.Line)...)
 	if n := len(notices.Serious()); n > 0 {
 		answer.Lead = append(answer.Lead, human.Line{Text: "Read the " + human.Counted(n, "warning") + " first.", Indented: true, Link: human.NoticesID})
@@ -196,8 +199,8 @@ func runsText(c *compare.Comparison) string {
 
 // rowBars returns the cells of a row as bars, unless none has a value.
 func rowBars(systems []heads.Head, r row) []human.Picture {
-	title := upperFirst(strings.TrimSpace(r.title))
-	chart := plot.Bars{Title: title + " (lower is better)", Description: title + " of each system, as in the table above."}
+	title := strings.TrimSpace(r.title)
+	chart := plot.Bars{Title: title + " (lower is better)", Description: "The row " + title + " of the table above."}
 	if assess.Named(r.metric).Higher {
 		chart.Title = title + " (higher is better)"
 	}

@@ -129,7 +129,7 @@ func TestHintAtARealMove(t *testing.T) {
 		rec := changed(migrated, func(r *results.Record) { r.Config.Target, r.Command = "local:redis", nil })
 		change(rec)
 		hint := runHeadline(rec).realMoveHint()
-		if strings.HasPrefix(want, "no hint") != (hint == nil) || (hint != nil && !strings.HasSuffix(hint[0].Text, ": "+want)) {
+		if strings.HasPrefix(want, "no hint") != (hint == nil) || (hint != nil && hint[0].Script != "  "+want) {
 			t.Errorf("got %v, want %s", hint, want)
 		}
 	}

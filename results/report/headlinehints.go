@@ -11,6 +11,11 @@ import (
 	"slotbench/results/tables"
 )
 
+// hint returns a command below its purpose. It is never wrapped, since it would then not run when pasted.
+func hint(purpose string, command shell.Line) human.Line {
+	return human.Line{Text: purpose + ":", Script: "  " + shell.Join(command)}
+}
+
 // atomicHint gives the user's command with atomic migration, for the systems that have one and did not use it.
 func (h *headline) atomicHint() (hints []human.Line) {
 	var records []*results.Record
@@ -30,7 +35,7 @@ func (h *headline) atomicHint() (hints []human.Line) {
 		}
 		names := lists.Map(able, func(rec *results.Record) string { return TargetName(rec.Target) })
 		subject := upperFirst(human.Enumerate(slices.Compact(names), "and"))
-		hints = append(hints, human.Line{Text: subject + " can also move slots atomically: " + shell.Join(line)})
+		hints = append(hints, hint(subject+" can also move slots atomically", line))
 	}
 	return hints
 }
@@ -83,7 +88,7 @@ func (h *headline) realMoveHint() []human.Line {
 		return nil
 	}
 	words := slices.Concat([]string{"loadgen", "migrate"}, systems, []string{"--bytes", "100mb", "--slots", "1000"})
-	return human.Say("To time a real move: " + shell.Join(words))
+	return []human.Line{hint("To time a real move", words)}
 }
 
 func movedSmallSlots(rec *results.Record) bool {

@@ -29,10 +29,10 @@ func TestHintAtAtomicMigration(t *testing.T) {
 	} {
 		got := ""
 		for _, hint := range runsHeadline(records).atomicHint() {
-			got += hint.Text
+			got += hint.Text + hint.Script
 		}
 		if want != "" {
-			want = "Redis 8 can also move slots atomically: " + want
+			want = "Redis 8 can also move slots atomically:  " + want
 		}
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -26,20 +26,21 @@ func newTable(caption string, t *human.Table) *table {
 	if t == nil {
 		return nil
 	}
-	view := &table{Caption: cmp.Or(caption, "Results"), Head: cells(t.Columns, t.Heads()), Main: map[int]bool{}}
+	view := &table{Caption: cmp.Or(caption, "Results"), Head: cells(t.Columns, t.Heads(), true), Main: map[int]bool{}}
 	for _, row := range t.Main {
 		view.Main[row] = true
 	}
 	for _, row := range t.Rows {
-		view.Rows = append(view.Rows, cells(t.Columns, row))
+		view.Rows = append(view.Rows, cells(t.Columns, row, len(t.Main) == 0))
 	}
 	return view
 }
 
-func cells(columns []human.Column, texts []string) (row []cell) {
+// cells returns a row. In the main table, units may go below their numbers, so that all systems fit a phone.
+func cells(columns []human.Column, texts []string, keepUnits bool) (row []cell) {
 	for i, text := range texts {
 		c := cell{Text: text}
-		if columns[i].Kind != human.NameColumn { // a name must be copied as it is
+		if kind := columns[i].Kind; kind == human.TextColumn || (kind == human.NumberColumn && keepUnits) { // a name must be copied as it is
 			c.Text = human.KeepUnits(text)
 		}
 		switch {
