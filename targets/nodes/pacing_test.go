@@ -64,17 +64,20 @@ func TestOnlyOwnWorkIsRestedFor(t *testing.T) {
 func TestLongStreaksGetBreaks(t *testing.T) {
 	m := Meter{fastest: time.Millisecond}
 	now := time.Unix(1, 0)
-	var before []int
-	for batch := range 50 {
-		if wait := m.dueBreak(); wait > 0 {
-			before = append(before, batch)
-			now = now.Add(wait)
+	for slot := range 2 {
+		var before []int
+		for batch := range 50 {
+			if wait := m.dueBreak(); wait > 0 {
+				before = append(before, batch)
+				now = now.Add(wait)
+			}
+			m.note(0, 1, now, now.Add(2*time.Millisecond))
+			now = now.Add(2 * time.Millisecond)
 		}
-		m.note(0, 1, now, now.Add(2*time.Millisecond))
-		now = now.Add(2 * time.Millisecond)
-	}
-	if !slices.Equal(before, []int{16, 32, 48}) {
-		t.Errorf("breaks before the batches %v, want after every 16", before)
+		if !slices.Equal(before, []int{16, 32, 48}) {
+			t.Errorf("slot %d: breaks before the batches %v, want after every 16", slot, before)
+		}
+		now = now.Add(m.due(now, 0.5))
 	}
 }
 

@@ -23,7 +23,7 @@ func TestEndOfHashesWhoseFieldsExpire(t *testing.T) {
 	d := newDumpFile("REDIS0012")
 	d.op(byte(typeHashExpiring)).texts("all").millis(first).lengths(2, 1).texts("f", "v").lengths(6).texts("g", "w")
 	d.op(byte(typeHashExpiring)).texts("some").millis(first).lengths(2, 1).texts("f", "v").lengths(0).texts("g", "w")
-	d.op(byte(typeHashListpackExpiring)).texts("packed").millis(first).texts(packed(first, first+7))
+	d.op(byte(typeHashListpackExpiring)).texts("packed").millis(first).texts(packed(first+2, first+7, first))
 	d.op(byte(typeHashListpackExpiring)).texts("some packed").millis(first).texts(packed(first, 0))
 	d.op(opExpireMS).millis(first - 1).op(byte(typeHashListpackExpiring)).texts("sooner").millis(first).texts(packed(first))
 	s := NewMemorySkimmer(d.end())
