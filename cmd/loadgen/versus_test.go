@@ -159,6 +159,7 @@ func TestVersusUsage(t *testing.T) {
 		{[]string{"--gate", "pause < 1s", "--migrate", "0"}, "did you mean max?"},
 		{[]string{"--gate", "lost < 1", "--event", "at=1s kill node=0", "--runs", "5"}, "did you mean lost-writes?"},
 		{[]string{"--gate", "undisturbed.p99 < 1s", "--rate", "5000k"}, "moderate --rate"},
+		{[]string{"--gate", "skew.threads < 1.2"}, "only Dragonfly"},
 		{[]string{"--gate", "cpu.used > 1"}, "it needs local servers with --cores"},
 		{[]string{"--gate", "capacity > 1k", "--rate", "0"}, "did you mean throughput?"},
 		{[]string{"--gate", "undisturbed.p95 < 1s", "--rate", "0"}, "did you mean p95?"},

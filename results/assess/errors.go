@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 
@@ -23,6 +24,10 @@ const (
 	minRateRequests = 100  // nor is it with fewer requests, or a shorter run
 	minRateSeconds  = 0.1
 )
+
+// coarseHitMargin is the sampling error, at 95 % confidence, from which a hit ratio gets its range. Two
+// systems may then differ by the three points that matter for a cache, by chance alone.
+const coarseHitMargin = 0.02
 
 const fewRequests notice.Code = "few_requests"
 
@@ -222,6 +227,12 @@ func judgeExtent(rec *results.Record) (found []finding) {
 	if t.Requests < minRateRequests || (0 < t.Seconds && t.Seconds < minRateSeconds) {
 		scatter := 1 + 2/math.Sqrt(float64(min(t.Requests, minRateRequests)))
 		add(fewRequests, ByWorkload, offBy(scatter).on(measuredRates...), "%d requests in %.3g s are too few to state a rate", t.Requests, t.Seconds)
+	}
+	if ratio, known := hits(rec); known && t.Hits+t.Misses > 0 {
+		if margin := 2 * math.Sqrt(ratio*(1-ratio)/float64(t.Hits+t.Misses)); margin > coarseHitMargin {
+			sampled := effect(func(*Metric, float64) Range { return between(ratio-margin, min(1, ratio+margin)) })
+			add(fewRequests, ByWorkload, sampled.on("hits"), "%s give the hit ratio only to ± %.0f points", human.Counted(t.Hits+t.Misses, "read"), 100*margin)
+		}
 	}
 	return found
 }

@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/slot"
 	"slotbench/results/compare"
 	"slotbench/workloads"
@@ -93,6 +94,8 @@ func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
 		return "it needs local servers with --cores; did you mean cpu?", true
 	case family == "cpu" && quantile != "" && p.Rate > 0:
 		return "only a run without a given rate reaches the peak; did you mean cpu?", true
+	case metric == "skew.threads" && !s.System.Attached() && !product.Named(strings.TrimPrefix(s.System.Target, "local:")).KeysByThread:
+		return "only Dragonfly divides its keys among threads; did you mean skew?", true
 	case family == "skew" && quantile != "threads" && !s.System.Attached() && s.System.Nodes == 1 && !migrates:
 		return "there is only one node (--nodes)", true
 	case metric == "hits" && !p.SelfTimed && !slices.ContainsFunc(p.Workload.Ops(), isRead):
