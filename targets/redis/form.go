@@ -49,9 +49,6 @@ func (c *cluster) formPrimaries(ctx context.Context) error {
 	})
 }
 
-// meetAgain is twice the time after which a forming node gives up a handshake.
-const meetAgain = 2 * time.Second
-
 // untilMet is like until, for a condition that needs some nodes to know each other.
 // Meanwhile it repeats CLUSTER MEET for those that do not: a handshake expires without
 // an error if the machine stalls.
@@ -59,7 +56,7 @@ func (c *cluster) untilMet(ctx context.Context, what string, list []slot.Node, c
 	met := time.Now()
 	return until(ctx, what, func(ctx context.Context) error {
 		err := check(ctx)
-		if err != nil && !c.options.Consensus && time.Since(met) > meetAgain {
+		if err != nil && !c.options.Consensus && time.Since(met) > 2*c.options.formingTimeout() { // after which a handshake is given up
 			for _, node := range list {
 				err = errors.Join(err, c.meetUnknown(ctx, node, list))
 			}

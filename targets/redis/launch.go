@@ -40,15 +40,19 @@ type LaunchOptions struct {
 // formLimit is the longest wait for a new cluster to come up.
 const formLimit = 60 * time.Second
 
-// Two values of the node timeout: while a cluster forms, and afterwards. Nodes
-// learn each other's slots from pings, and ping more often when the timeout is
-// short. A cluster therefore forms faster with a short timeout. Afterwards it
-// uses Redis's default.
+// The node timeout of a cluster that has formed is Redis's default.
 const (
 	timeoutOption        = "cluster-node-timeout"
-	formingTimeoutMillis = "1000"
 	servingTimeoutMillis = "15000"
 )
+
+// formingTimeout returns the node timeout while a cluster forms. Nodes learn each other's slots from
+// pings, and ping more often when it is short. But the pings grow with the square of the nodes: with
+// one second, 96 of them kept two CPUs too busy to form a cluster at all.
+func (o LaunchOptions) formingTimeout() time.Duration {
+	servers := o.Nodes * (1 + o.Replicas)
+	return min(max(time.Second, time.Duration(servers*servers)*time.Millisecond), 15*time.Second)
+}
 
 // Validate returns an error if the options are invalid.
 func (o LaunchOptions) Validate() error {
@@ -137,7 +141,7 @@ func (o LaunchOptions) spec(port int) launch.Spec {
 		"--save", "", "--appendonly", "no",
 	)
 	if o.Nodes > 1 {
-		timeout := formingTimeoutMillis
+		timeout := strconv.FormatInt(o.formingTimeout().Milliseconds(), 10)
 		if o.Consensus { // such a cluster forms fast with any timeout, and must keep its leader
 			timeout = servingTimeoutMillis
 			args = append(args, "--control", "raft")
