@@ -67,7 +67,7 @@ func TestTheOverheadOfNodesIsNamedIfItMatters(t *testing.T) {
 	for flags, want := range map[string]bool{"40mb --keys 1m": true, "40mb --keys 100": false, "2gb --keys 10m": false} {
 		p := start(t, strings.Fields("run --nodes 4 --rate 100 -c 4 --dry-run --total-memory "+flags)...)
 		p.expectExit(exitOK)
-		if text := p.stdout.String(); strings.Contains(text, "without any key") != want {
+		if text := p.stdout.String(); strings.Contains(text, "without any key") != want || (want && !strings.Contains(text, "refuses writes")) {
 			t.Errorf("--total-memory %s:\n%s", flags, text)
 		}
 	}

@@ -91,7 +91,7 @@ func (o *Outline) localSections() []human.Section {
 		facts.Add(fact.Label, text)
 	}
 	if mostClients < math.MaxInt {
-		facts.Add("clients", "up to "+human.Count(int64(mostClients))+", while the throughput grows with them")
+		facts.Add("clients", "up to "+human.Count(int64(mostClients))+", while the throughput grows and their buffers fit")
 	}
 	return []human.Section{{Gap: true, Table: table.WithoutEmpty()}, {Gap: true, Table: facts}}
 }

@@ -15,7 +15,11 @@ var clientsCapped = notice.Define("clients_capped_by_files", notice.Note)
 func CappedClients(setups []*run.Setup, files uint64) (notices notice.List) {
 	largest, from := 0, 0
 	for _, s := range setups {
-		if servers, _ := s.System.Threads(); !s.System.Attached() && servers > largest {
+		servers := s.System.NodeCount()
+		if s.Plan.Reads != nil { // only then do clients connect to replicas
+			servers *= 1 + s.System.Replicas
+		}
+		if !s.System.Attached() && servers > largest {
 			largest = servers
 			from = s.Plan.Connections
 		}
@@ -24,7 +28,7 @@ func CappedClients(setups []*run.Setup, files uint64) (notices notice.List) {
 		return nil
 	}
 	if allowed, most, needed := preflight.ClientsByFiles(largest, from, files); allowed < most {
-		notices.Addf(clientsCapped, "no system gets more than %s, since the largest has %s and only %s files may be open; "+
+		notices.Addf(clientsCapped, "open files allow no more than %s, since the largest system has %s and only %s files may be open; "+
 			"ulimit -n %d allows %s (it may need root, or docker's --ulimit nofile)",
 			human.Counted(allowed, "client"), human.Counted(largest, "server"), human.Count(int64(files)), needed, human.Count(int64(most)))
 	}

@@ -14,7 +14,7 @@ func TestTheLargestClusterCapsTheClients(t *testing.T) {
 		files              uint64
 		want               string
 	}{
-		{32, 0, 20_000, "more than 256 clients, since the largest has 32 servers and only 20,000 files may be open; ulimit -n 65664 allows 1,024"},
+		{32, 0, 20_000, "more than 256 clients, since the largest system has 32 servers and only 20,000 files may be open; ulimit -n 65664 allows 1,024"},
 		{32, 0, 65_663, "more than 512 clients"},
 		{32, 0, 65_664, ""},
 		{96, 0, 20_000, "more than 50 clients"},
@@ -24,7 +24,7 @@ func TestTheLargestClusterCapsTheClients(t *testing.T) {
 	} {
 		var setups []*run.Setup
 		for _, nodes := range []int{1, c.nodes, 2} {
-			o := run.Options{System: system.Options{Nodes: nodes}}
+			o := run.Options{System: system.Options{Nodes: nodes, Replicas: nodes / 32}}
 			o.Connections = c.connections
 			s, err := run.NewRunner(nil).Resolve(o)
 			if err != nil {

@@ -7,19 +7,30 @@ import (
 	"slotbench/targets"
 )
 
-var memoryOverhead = notice.Define("memory_overhead", notice.Warning)
+var (
+	memoryOverhead = notice.Define("memory_overhead", notice.Warning)
+	noEviction     = notice.Define("no_eviction_policy", notice.Warning)
+)
 
 // noticedOverhead is the share of --total-memory from which a run says what its empty nodes use.
 // Under an even load, the hit ratio falls by that share of itself. Four shards of Redis 7.0 use
 // 7.7 MB: at 64 MB they hit 7 points less than one node, and at 256 MB 2.5.
 const noticedOverhead = 0.04
 
-// checkOverhead warns if the keys do not fit into --total-memory, and the empty nodes take much of it.
-func (s *Statement) checkOverhead() {
+// checkTotalMemory warns if the keys may not fit into --total-memory, and the nodes then refuse
+// writes, or the empty nodes take much of it.
+func (s *Statement) checkTotalMemory() {
 	r := s.run
 	used := lists.SumOf(r.Target.Before, func(n targets.NodeStats) float64 { return float64(n.UsedBytes) })
 	limit := lists.SumOf(r.Target.Before, func(n targets.NodeStats) float64 { return float64(n.LimitBytes) })
-	if !r.DividesMemory || limit == 0 || used < noticedOverhead*limit || used+lists.SumOf(s.Memory.planned, need.total) <= limit {
+	if !r.DividesMemory || limit == 0 || used+lists.SumOf(s.Memory.planned, need.total) <= limit {
+		return
+	}
+	if r.Target.Before[0].Policy == "noeviction" {
+		s.Warnings.Addf(noEviction, "the keys may not fit into --total-memory, and a full node refuses writes: "+
+			"for a cache, add --server-arg 'maxmemory-policy allkeys-lru'")
+	}
+	if used < noticedOverhead*limit {
 		return
 	}
 	n := memoryOverhead.Newf("without any key, %s of the maxmemory of %s are in use on %s: each node has its own overhead, "+

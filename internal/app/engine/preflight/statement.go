@@ -101,7 +101,7 @@ func (r *Run) State(ctx context.Context) (*Statement, error) {
 	s.checkFills()
 	s.allowConnections()
 	s.estimateMemory()
-	s.checkOverhead()
+	s.checkTotalMemory()
 	s.checkQuota()
 	return s, nil
 }
