@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"html"
 	"math"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -41,7 +42,7 @@ func (c shownCell) text() string {
 var rowTitles = map[string]string{
 	"capacity": "peak throughput", "throughput": "throughput", "outside.throughput": "throughput outside", "during.throughput": "throughput in",
 	"p50": "p50 latency", "p99": "p99 (latency|of the whole)", "outside.p50": "p50 outside", "outside.p99": "p99 outside", "during.p99": "p99 in", "during.max": "p99 in",
-	"migration": "migration time", "migration.rate": "data rate", "pause": "(migration time|\\w+ pause)", "skew": "slot skew", "skew.after": "slot skew",
+	"migration": "migration time", "migration.rate": "data rate", "pause": "(migration time|\\w* ?pause)", "skew": "slot skew", "skew.after": "slot skew",
 	"lost-writes": "(lost writes|Errors)", "memory": "server memory", "cpu": "server CPU", "hits": "hit ratio",
 }
 
@@ -169,12 +170,23 @@ func sameCells(line string, points ...string) question {
 		})
 		charts := regexp.MustCompile(`(?s)<figure.*?</figure>`).FindAllString(s.reported("html"), -1)
 		count("a chart", func(c shownCell) bool {
-			title := regexp.MustCompile(`(?i)^ ?` + rowTitles[c.metric] + `[a-z ]*( \((lower|higher) is better\)| by )`)
+			title := regexp.MustCompile(`^ ?` + strings.Replace(rowTitles[c.metric], "migration time|", "", 1) + `[a-z ]*( \((lower|higher) is better\)| by )`)
 			return !slices.ContainsFunc(charts, func(chart string) bool {
 				text := strings.Join(plainLines(chart), " ")
-				return c.metric != "pause" && c.metric != "during.max" && title.MatchString(text) && !strings.Contains(text, " "+c.text())
+				return c.metric != "during.max" && title.MatchString(text) && !strings.Contains(text, " "+c.text())
 			})
 		})
 		return counts
 	}
+}
+
+func TestTheTableOfAFolderHasItsComparisons(t *testing.T) {
+	testkit.Long(t)
+	dir := t.TempDir()
+	const line = "run --rate 100 --keys 100 --duration 1s --warmup 0s --migrate 0 --files=false "
+	simulate(t, plain, line+sysA, "--out", filepath.Join(dir, "one")).exits(exitOK)
+	s := simulate(t, plain, line+"--name a --name b "+sysA+" "+sysB, "--out", filepath.Join(dir, "two")).exits(exitOK)
+	s.out = dir
+	s.printAgain("csv-table")
+	s.checkCells("name=one:+fake+1+(3+nodes)|two:+a|two:+b errors=0")
 }

@@ -75,8 +75,9 @@ func newReport(p *program) *cobra.Command {
 			if reader := readerOf(args[0]); reader != nil && len(args) == 1 {
 				return reportExperiment(p, reader, args[0], format, files)
 			}
-			if format == output.CSVSummary && !files && slices.ContainsFunc(args, versus.Reader.Holds) {
-				return reportSystems(p, args)
+			table, _ := strings.CutPrefix(format, "csv-")
+			if (format == output.CSVSummary || format == "csv-"+tables.SheetName) && !files && slices.ContainsFunc(args, versus.Reader.Holds) {
+				return reportSystems(p, args, table)
 			}
 			args = withoutExperiments(p, args)
 			if err := cmp.Or(checkFormat(format, report.AllFormats()...), checkRuns(args)); err != nil {

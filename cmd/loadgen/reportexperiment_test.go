@@ -37,7 +37,7 @@ families: [{name: slot, key: "m:%d:%[slot]s", slots: "350 350", share: 700}, {na
 		"c --format json": "12345",
 		"o --format csv":  "remove a node",
 		"m --format json": `"strategy":"atomic","keys":700,"value_bytes":30,"seconds":2,`,
-		"m --format html": "2.00\u00a0s",
+		"m --format html": "2.00 s",
 		"o --format html": "<svg",
 		"c --format csv":  "trial.rate_per_sec",
 		"o --files":       "report.html",

@@ -2,7 +2,8 @@ package main
 
 import (
 	"cmp"
-	"slices"
+	"fmt"
+	"path/filepath"
 
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/app/run/rundir"
@@ -11,27 +12,33 @@ import (
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/report"
+	"slotbench/results/tables"
 )
 
-// reportSystems prints the summary of several results as CSV: a row for each run, and for each
-// system of a comparison. All have the columns of a run.
-func reportSystems(p *program, paths []string) error {
-	summary := human.NewTable("").Named(human.Summary)
-	columns := summaryRows(report.RunOutput(&results.Record{}))[0]
+// reportSystems prints several results as csv-summary or csv-table: a row for each run, and for each
+// system of a comparison. In the summary, all have the columns of a run. In the table, a name begins with its folder.
+func reportSystems(p *program, paths []string, table string) error {
+	var rows [][]human.Field
+	columns := output.Rows(report.RunOutput(&results.Record{}), human.Summary)[0]
 	for _, path := range paths {
 		out, err := storedOutput(p, path)
 		if err != nil {
 			return err
 		}
-		for _, row := range summaryRows(out) {
-			summary.Data = append(summary.Data, lists.Map(columns, func(column human.Field) human.Field {
+		for _, row := range output.Rows(out, table) {
+			if table == tables.SheetName {
+				row[0].Value = fmt.Sprint(filepath.Base(path), ": ", row[0].Value)
+				rows = append(rows, row)
+				continue
+			}
+			rows = append(rows, lists.Map(columns, func(column human.Field) human.Field {
 				column.Value = cmp.Or(lists.Find(row, func(f *human.Field) bool { return f.Name == column.Name }), &human.Field{}).Value
 				return column
 			}))
 		}
 	}
-	whole := output.Report{Document: func(output.View) *human.Document { return &human.Document{Sections: []human.Section{{Table: summary}}} }}
-	return whole.Write(p.stdout, output.CSVSummary, human.Style{})
+	doc := &human.Document{Sections: []human.Section{{Table: &human.Table{Name: table, Data: rows}}}}
+	return output.Report{Document: func(output.View) *human.Document { return doc }}.Write(p.stdout, "csv-"+table, human.Style{})
 }
 
 // storedOutput returns the report of a run or a comparison. Anything else has an empty one, with a note.
@@ -52,12 +59,4 @@ func storedOutput(p *program, path string) (output.Report, error) {
 		return output.Report{}, err
 	}
 	return report.RunOutput(runs[0].Record), nil
-}
-
-func summaryRows(out output.Report) [][]human.Field {
-	if out.Document == nil {
-		return nil
-	}
-	tables := out.Document(output.View{Medium: human.InCSV}).NamedTables()
-	return tables[slices.IndexFunc(tables, func(t *human.Table) bool { return t.Name == human.Summary })].Data
 }

@@ -180,7 +180,7 @@ var truths = []truth{
 	}},
 	{"hot node", systems{sysA: {limit(1000), hotNode}}, []reading{
 		{line: runLine, loads: allLoads,
-			want:  "skew_ratio=1.9..2.1 verdict=VALID",
+			want:  "skew_ratio=1.9..2.1 skew_after_ratio=1.9..2.1 verdict=VALID",
 			gates: "1.8 < skew < 2.2, 1.8 < skew.keys < 2.2"},
 		{line: runLine + "--format csv-nodes", loads: pipelined,
 			want: "slots=10923|2730|2731 keys=190..210|40..60|40..60 ops=1250..1420|270..400|270..400"},
@@ -189,7 +189,7 @@ var truths = []truth{
 	}},
 	{"hot node of one system", systems{sysA: {limit(4000)}, sysB: {limit(4000), hotNode}}, []reading{
 		{line: runLine + "--vs " + sysB + " --runs 1 --event 'at=500ms kill node=2 for=600ms'", loads: openLoop, want: "downtime_s=0.58..0.65"},
-		{line: runLine + "--vs " + sysB + " --runs 1", loads: openLoop, want: "skew_ratio=1..1.15|1.85..2.15"},
+		{line: runLine + "--vs " + sysB + " --runs 1", loads: openLoop, want: "skew_ratio=1..1.15|1.85..2.15 skew_after_ratio=1..1.15|1.85..2.15"},
 	}},
 	{"slot that holds up a twentieth of the requests", systems{sysA: {limit(9000), slowSlot(400 * ms)}, sysB: {limit(9000), slowSlot(600 * ms)}}, []reading{
 		// The slowest 1 % of all are the first fifth of those that wait.
@@ -214,12 +214,12 @@ var truths = []truth{
 	}},
 	{"delay only while a slot moves", systems{sysA: {limit(9000), blockingMoves(400 * ms), slowChecks(300 * ms)}, sysB: {limit(9000)}}, []reading{
 		{line: runLine + "--duration 3s --rate 3000 --arrival constant -c 500" + moveKey,
-			want: "migration_s=0.4 p99_during_us=397e3 p50_outside_us=111 p99_outside_us=111 p99_us=340e3..400e3 " +
+			want: "migration_s=0.4 p99_during_us=397e3 max_during_us=400e3 p50_outside_us=111 p99_outside_us=111 p99_us=340e3..400e3 " +
 				"method=key-by-key moved_bytes=10 checked_keys=1 nodes=3 replicas=0 runs=1 system=fake+1+(3+nodes) " + oneMove +
 				" throughput_during_ops_per_s=0..10 throughput_outside_ops_per_s=3461", // the other 2.6 s serve all 9,000 requests
 			gates: "24B/s < migration.rate < 26B/s, 380ms < during.p99 < 410ms, 100us < outside.p99 < 125us, 100us < outside.p50 < 125us"},
 		{line: runLine + "--duration 3s --rate 3000 --arrival constant -c 500 " + sysA + " " + sysB + moveKey,
-			want: "p99_outside_us=111 method=key-by-key moved_bytes=10 checked_keys=1 nodes=3 " +
+			want: "p99_outside_us=111 max_during_us=400e3|111 method=key-by-key moved_bytes=10 checked_keys=1 nodes=3 " +
 				"migration_median_of=1 migration_bytes_per_s=25|5000 redirects_moved=0 redirects_ask=0 redirects_tryagain=0 " +
 				"throughput_during_ops_per_s=0..10|2900..3100 throughput_outside_ops_per_s=3461|3000"},
 		{line: runLine + "--duration 5s --rate 3000 --arrival constant -c 500 --event 'at=1s migrate slots=1 for=2s'", // the checks between two moves are no part of them

@@ -71,21 +71,22 @@ func OfSides(names []string, runs []*results.Record) []Head {
 	return distinct(all, runs, func(i int) string { return reserves(flags[i]) })
 }
 
-// OfRuns returns the heads of separate runs, each with the flags that not all commands have.
-// Their paths may be missing.
+// OfRuns returns the heads of separate runs. The flags that not all commands have tell equal heads apart; the
+// table has rows for most of them. The paths may be missing.
 func OfRuns(runs []*results.Record, paths ...string) []Head {
 	typed := lists.Map(runs, func(rec *results.Record) []string { return flagsIn(rec.Command) })
 	shared := common(typed)
 	all := make([]Head, len(runs))
 	for i, rec := range runs {
 		typed[i] = slices.DeleteFunc(typed[i], func(flag string) bool { return slices.Contains(shared, flag) })
-		typed[i] = append(typed[i], flagsIn(rec.Config.SystemFlags)...)
-		all[i] = of(rec, typed[i])
+		typed[i] = slices.DeleteFunc(typed[i], func(flag string) bool { return isAnyOf(flag, unnamedFlags) })
+		all[i] = of(rec, flagsIn(rec.Config.SystemFlags))
 	}
 	paths = slices.Concat(paths, make([]string, len(runs)))
 	return distinct(all, runs,
+		func(i int) string { return tables.WithoutSecret(strings.Join(typed[i], ", ")) },
 		func(i int) string { return tables.Labels(runs[i].Labels) },
-		func(i int) string { return reserves(typed[i]) },
+		func(i int) string { return reserves(flagsIn(runs[i].Config.SystemFlags)) },
 		func(i int) string { return folderName(paths[i]) })
 }
 

@@ -19,6 +19,16 @@ func TestASingleRunHasItsFactsButNoFlags(t *testing.T) {
 	}
 }
 
+func TestFlagsOfSeparateRunsOnlyTellEqualHeadsApart(t *testing.T) {
+	run := func(version, line string) *results.Record {
+		return &results.Record{Command: strings.Fields(line), Target: results.Target{Product: "redis", Version: version}}
+	}
+	all := OfRuns([]*results.Record{run("7", "loadgen --rate 5 -P 2"), run("8", "loadgen -P 2 --rate 9"), run("8", "loadgen -P 2")})
+	if got := strings.Join(lists.Map(all, Head.String), " | "); got != "Redis 7 | Redis 8 (--rate 9) | Redis 8" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestSidesAreNamedByWhatTellsThemApart(t *testing.T) {
 	const old, other = "--binary /opt/old", "--binary /opt/other"
 	for want, sides := range map[string][]side{

@@ -123,6 +123,7 @@ func TestHintAtARealMove(t *testing.T) {
 			r.Command = []string{"loadgen", "run", "--rate", "5k", "--server-arg", "requirepass abc"}
 			r.Config.SystemFlags = []string{"--nodes=4", "--migrate", "100"}
 		},
+		"loadgen migrate local:redis --bytes 100mb --slots 1000 --allow-data": func(r *results.Record) { r.Command = []string{"loadgen", "--allow-data"} },
 		"no hint for large slots": func(r *results.Record) { r.Migrations[0].Bytes = 100e6 },
 		"no hint for an event":    func(r *results.Record) { r.Config.MigrateSlots = 0 },
 	} {

@@ -92,7 +92,7 @@ func (h *headline) rateChoice() string {
 		return "rate as given"
 	case !h.all(assess.RateIsChosen):
 		return ""
-	case h.comparison == nil && !h.isOneRun():
+	case !h.all(func(rec *results.Record) bool { return rec.Config.RatePerSec == h.columns[0].first().Config.RatePerSec }):
 		return "each run chose its rate from its peak"
 	}
 	lowest := slices.Min(lists.Map(h.columns, func(c *column) float64 { return c.figure("capacity").Value }))

@@ -22,6 +22,9 @@ func (h *headline) atomicHint() (hints []human.Line) {
 	for _, c := range h.columns {
 		records = append(records, c.first())
 	}
+	if slices.ContainsFunc(records, func(rec *results.Record) bool { return movedBy(rec, atomic) }) { // the user has seen it
+		return nil
+	}
 	for _, group := range lists.GroupBy(records, func(rec *results.Record) string { return tables.Commands(rec) }) {
 		able := slices.DeleteFunc(slices.Clone(group), func(rec *results.Record) bool { return !leftAtomicUnused(rec) })
 		line := tables.CommandLine(group[0])
@@ -42,8 +45,11 @@ func (h *headline) atomicHint() (hints []human.Line) {
 
 func leftAtomicUnused(rec *results.Record) bool {
 	can := slices.Contains(rec.Target.Strategies, atomic) || (rec.Target.Product == referenceProduct && rec.Target.Launched)
-	movedKeyByKey := func(m results.Migration) bool { return m.Strategy == keyByKey && m.Observed == nil }
-	return can && slices.ContainsFunc(rec.Migrations, movedKeyByKey)
+	return can && movedBy(rec, keyByKey)
+}
+
+func movedBy(rec *results.Record, strategy string) bool {
+	return slices.ContainsFunc(rec.Migrations, func(m results.Migration) bool { return m.Strategy == strategy && m.Observed == nil })
 }
 
 // withAtomicSystems returns a line in which the systems of some runs have --strategy atomic
@@ -88,6 +94,9 @@ func (h *headline) realMoveHint() []human.Line {
 		return nil
 	}
 	words := slices.Concat([]string{"loadgen", "migrate"}, systems, []string{"--bytes", "100mb", "--slots", "1000"})
+	if slices.ContainsFunc(h.records(), func(rec *results.Record) bool { return slices.Contains(rec.Command, "--allow-data") }) {
+		words = append(words, "--allow-data")
+	}
 	return []human.Line{hint("To time a real move", words)}
 }
 

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/compare"
 )
 
 // structure returns the rows of a table with their marks, and the marks and codes of its footnotes.
@@ -118,6 +119,17 @@ func TestAValidRunPrintsNoReasonsUnlessItHarmedItsTarget(t *testing.T) {
 		if text := summary(t, rec, Options{}); strings.Contains(text, "the reason") != shown {
 			t.Errorf("%s:\n%s", code, text)
 		}
+	}
+}
+
+func TestRunsAtTheirOwnRatesShareNone(t *testing.T) {
+	faster := changed(full, func(r *results.Record) { r.Config.RatePerSec, r.Started = 30_000, r.Started.Add(1) })
+	c, err := compare.Compare([]compare.Side{{Name: "a", Runs: []compare.Run{{Record: full()}}}, {Name: "b", Runs: []compare.Run{{Record: faster}}}}, compare.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := comparisonHeadline(c).rateChoice(); got != "each run chose its rate from its peak" {
+		t.Errorf("got %q", got)
 	}
 }
 

@@ -315,7 +315,7 @@ func (h *headline) skewRow() row {
 	r := h.figures("slot skew", "skew").as(mainRow)
 	for i, c := range h.columns {
 		shown := &r.cells[i]
-		if after := c.figure("skew.after"); c.skewChanged() {
+		if after := c.figure("skew.after"); after.Known && shown.text != "" && slices.ContainsFunc(h.columns, (*column).skewChanged) {
 			shown.text += " →" + softBreak + after.String()
 			shown.values = append(shown.values, tables.FigureValue(after))
 		}

@@ -33,14 +33,26 @@ func tableFormats(doc *human.Document) []string {
 	return ordered(lists.Map(doc.NamedTables(), func(t *human.Table) string { return tableFormat(t.Name) }))
 }
 
-// writeTable writes the tables of a document that have a format.
-func writeTable(w io.Writer, doc *human.Document, format string) error {
-	var rows [][]human.Field
+// Rows returns the rows of a report's table with a name, or nil.
+func Rows(r Report, name string) [][]human.Field {
+	if r.Document == nil {
+		return nil
+	}
+	return rowsIn(r.Document(View{Medium: human.InCSV}), tableFormat(name))
+}
+
+func rowsIn(doc *human.Document, format string) (rows [][]human.Field) {
 	for _, t := range doc.NamedTables() {
 		if tableFormat(t.Name) == format {
 			rows = append(rows, t.Data...)
 		}
 	}
+	return rows
+}
+
+// writeTable writes the tables of a document that have a format.
+func writeTable(w io.Writer, doc *human.Document, format string) error {
+	rows := rowsIn(doc, format)
 	if len(rows) == 0 {
 		return fmt.Errorf("format %q: this result has no such rows; it has %s", format, human.Enumerate(tableFormats(doc), "and"))
 	}

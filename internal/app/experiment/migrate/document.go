@@ -3,7 +3,6 @@ package migrate
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 
 	"slotbench/internal/base/lists"
@@ -17,28 +16,6 @@ import (
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
-
-// method is a target with a strategy, and its rows that did not fail, by size.
-type method struct {
-	name string
-	rows []tables.Move
-}
-
-func (r *Report) methods() (all []method) {
-	for _, row := range r.rows {
-		if row.Error != "" || row.Product == "" {
-			continue
-		}
-		name := row.Target + ", " + row.Strategy
-		if !slices.ContainsFunc(all, func(m method) bool { return m.name == name }) {
-			all = append(all, method{name: name})
-		}
-		m := lists.Find(all, func(m *method) bool { return m.name == name })
-		m.rows = append(m.rows, row.Move)
-		slices.SortStableFunc(m.rows, func(a, b tables.Move) int { return cmp.Compare(a.Keys, b.Keys) })
-	}
-	return all
-}
 
 // Document implements experiment.Content.
 func (r *Report) Document() *human.Document { return r.document(output.View{}) }
@@ -68,15 +45,12 @@ func (r *Report) document(view output.View) *human.Document {
 	doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: probeNotes(records)})
 	doc.Sections = append(doc.Sections, gate.Section(r.Gates()))
 
-	methods := r.methods()
 	if len(sizes) > 1 { // single points make no curve
-		times := human.Section{Charts: bySize(methods, "migration time", func(row tables.Move) *float64 { return new(row.Seconds * 1e6) })}
-		doc.Sections = append(doc.Sections, times)
+		doc.Sections = append(doc.Sections, human.Section{Charts: r.bySize("migration time", "migration")})
 	}
 	doc.Sections = append(doc.Sections, smaller...)
 	doc.Sections = append(doc.Sections, human.Section{Only: human.OffTerminal, Title: "What clients saw", Charts: slices.Concat(
-		bySize(methods, "longest pause, or the probes' resolution", pauseMicros),
-		bySize(methods, "p99 in migration", func(row tables.Move) *float64 { return row.P99DuringUS }))})
+		r.bySize("pause", "pause"), r.bySize("p99 in migration", "during.p99"))})
 	doc.Sections = append(doc.Sections, human.Section{Only: human.InCSV, Table: r.summary()})
 	if view.Medium == human.InCSV {
 		doc.Sections = append(doc.Sections, r.sheets()...)
@@ -116,7 +90,7 @@ func (s sized) answer(view output.View) ([]human.Section, notice.List) {
 // sheets returns the tables as CSV. If there are several sizes, each name ends with its size.
 func (r *Report) sheets() (all []human.Section) {
 	for _, size := range r.sizes {
-		rows := rowsIn(size.Report, tables.SheetName)
+		rows := output.Rows(size.Output(), tables.SheetName)
 		for _, row := range rows {
 			if len(r.sizes) > 1 {
 				row[0].Value = fmt.Sprint(row[0].Value, ", ", human.Counted(size.keys, "key"))
@@ -141,35 +115,33 @@ func probeNotes(records []*results.Record) []human.Line {
 	return human.Say("Pause probes added up to " + human.Ops(probes) + " to the load.")
 }
 
-func pauseMicros(row tables.Move) *float64 {
-	if row.PauseMillis == nil {
-		return nil
-	}
-	return new(1e3 * max(*row.PauseMillis, row.Resolution))
-}
-
-// bySize returns the chart of a time against the number of keys, or none if no
-// row has that time.
-func bySize(methods []method, title string, micros func(tables.Move) *float64) (charts []human.Chart) {
+// bySize returns the chart of the tables' cells for a metric against the number of keys, or none if no
+// table has it.
+func (r *Report) bySize(title, metric string) []human.Chart {
 	chart := plot.Curves{
-		Title: title, Description: title + " by the number of keys; the table holds the same numbers.", Doubt: "not VALID",
+		Title: title, Description: title + " by the number of keys; the table holds the same numbers.", Doubt: "a bound, or not VALID",
 		X: plot.Axis{Label: "keys that move", Log: true, Format: plot.Count},
-		Y: plot.Axis{Label: "time", Log: true, Format: plot.Micros},
+		Y: plot.Axis{Label: "time", Log: true, Format: tables.Ticks(assess.Named(metric).Unit)},
 	}
-	known := false
-	for _, m := range methods {
-		line := plot.Line{Name: m.name}
-		for _, row := range m.rows {
-			point := plot.Point{X: float64(row.Keys), Y: math.NaN(), Doubtful: row.Verdict != results.Valid}
-			if y := micros(row); y != nil {
-				point.Y = *y
-				known = true
+	var sides []string // of the lines
+	for _, size := range slices.SortedStableFunc(slices.Values(r.sizes), func(a, b sized) int { return cmp.Compare(a.keys, b.keys) }) {
+		for i, row := range output.Rows(size.Output(), tables.SheetName) {
+			side := size.Comparison.Side(size.Sides[i].Name)
+			if side == nil || !side.Assessed(metric).IsShown() {
+				continue
 			}
-			line.Points = append(line.Points, point)
+			if !slices.Contains(sides, side.Name) {
+				sides = append(sides, side.Name)
+				chart.Lines = append(chart.Lines, plot.Line{Name: fmt.Sprint(row[0].Value)})
+			}
+			f, line := side.Assessed(metric), &chart.Lines[slices.Index(sides, side.Name)]
+			line.Points = append(line.Points, plot.Point{
+				X: float64(size.keys), Y: f.Value, Note: fmt.Sprintf("%s with %s: %s", line.Name, human.Counted(size.keys, "key"), f),
+				Doubtful: f.Kind != assess.Measured || assess.VerdictOf(side.Records()) != results.Valid,
+			})
 		}
-		chart.Lines = append(chart.Lines, line)
 	}
-	if !known {
+	if sides == nil {
 		return nil
 	}
 	return []human.Chart{chart}

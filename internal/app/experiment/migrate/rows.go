@@ -33,7 +33,7 @@ var strategyFlag = regexp.MustCompile(` --strategy[ =](\S+)`)
 
 // rowsOf returns a row for each side of a comparison.
 func rowsOf(size shape, compared *versus.Report) []row {
-	summaries := rowsIn(compared, human.Summary)
+	summaries := output.Rows(compared.Output(), human.Summary)
 	rows := make([]row, len(compared.Sides))
 	for i, side := range compared.Sides {
 		r := &rows[i]
@@ -73,15 +73,6 @@ func measured(c *compare.Comparison, side string) *compare.Summary {
 		return nil
 	}
 	return c.Side(side)
-}
-
-// rowsIn returns the rows of a comparison's table with a name, one for each side, or nil.
-func rowsIn(compared *versus.Report, name string) [][]human.Field {
-	if compared.Comparison == nil {
-		return nil
-	}
-	all := compared.Output().Document(output.View{Medium: human.InCSV}).NamedTables()
-	return all[slices.IndexFunc(all, func(t *human.Table) bool { return t.Name == name })].Data
 }
 
 // tableFields returns the tableColumns of a summary. They keep the order of its CSV, in which

@@ -177,7 +177,7 @@ func (r *Result) titleOf(metric string) string {
 func (r *Result) bySystem(marks *footnotes) *human.Table {
 	heads := []string{r.Varied[0].Name}
 	for _, c := range r.Curves {
-		heads = append(heads, c.Name, r.ratioHead(), skew)
+		heads = append(heads, c.Name, cmp.Or(r.ratioHead(), "ratio"), skew)
 	}
 	t := human.NewTable(heads...).Numbers(0)
 	for i, value := range r.Varied[0].Values {
