@@ -1,5 +1,6 @@
 // Package live shows on stderr what a command is doing: its step, how far that is, and the
-// time left. A terminal gets one line that is redrawn, and a log a plain line every minute.
+// time left. A terminal gets one line that is redrawn, and a log a plain line every minute,
+// or after a few seconds if it is still empty.
 //
 // A program writes all its output through its Line, which erases itself first. The Line
 // only reads what the work counts anyway, so it asks no server and delays no request.
@@ -9,6 +10,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"sync"
 	"time"
 
@@ -19,6 +21,7 @@ import (
 const (
 	patience  = time.Second // a command that ends sooner shows nothing
 	drawEvery = 200 * time.Millisecond
+	logFirst  = 5 * time.Second
 	logEvery  = time.Minute // well below the ten minutes of silence after which some CI services end a job
 )
 
@@ -40,10 +43,14 @@ type Line struct {
 	pace    pace
 	drawn   bool // the terminal shows the line
 	midLine bool // the cursor is behind other text, such as a question
+	empty   bool // stderr is a file or a pipe, and has got nothing yet
 }
 
 // New returns a Line that prints on stderr.
-func New(stderr io.Writer) *Line { return &Line{stderr: stderr, Terminal: human.IsTerminal(stderr)} }
+func New(stderr io.Writer) *Line {
+	_, isFile := stderr.(*os.File) // nobody waits for a buffer, whose text should not depend on the machine's speed
+	return &Line{stderr: stderr, Terminal: human.IsTerminal(stderr), empty: isFile}
+}
 
 // Start keeps the line up to date until stop is called. Once ctx has ended, the line says
 // that the command is stopping.
@@ -58,13 +65,15 @@ func (l *Line) Start(ctx context.Context) (stop func()) {
 		}
 		now := time.Now()
 		text := l.text(now, ctx.Err() != nil)
+		due := (l.empty && now.Sub(began) >= logFirst) || (l.poll != nil && now.Sub(logged) >= logEvery)
 		switch {
 		case l.Terminal && !l.midLine && now.Sub(began) >= patience:
 			fmt.Fprint(l.stderr, eraseLine+text)
 			l.drawn = true
-		case !l.Terminal && l.poll != nil && now.Sub(logged) >= logEvery:
+		case !l.Terminal && due:
 			fmt.Fprintln(l.stderr, now.UTC().Format("15:04:05Z"), text)
 			logged = now
+			l.empty = false
 		}
 		return true
 	})

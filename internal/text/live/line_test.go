@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -126,5 +128,32 @@ func TestLineFitsEveryWidth(t *testing.T) {
 	want := "run 3 of 10, about 1m40s left: reference…: measuring  slot 94 of 1,000  3s left"
 	if got := format(series, status, "3s left", 80); got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestEmptyLogFileGetsAnEarlyLine(t *testing.T) {
+	for _, c := range []struct {
+		takes         time.Duration
+		message, want string
+	}{
+		{4 * time.Second, "", ""},
+		{50 * time.Second, "", "00:00:05Z copying  for 5s\n"},
+		{50 * time.Second, "loading\n", "loading\n"},
+	} {
+		log, err := os.Create(filepath.Join(t.TempDir(), "log"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer log.Close()
+		synctest.Test(t, func(t *testing.T) {
+			l := New(log)
+			defer l.Start(t.Context())()
+			l.SetCommand("copying")
+			fmt.Fprint(l.Stderr(), c.message)
+			pass(c.takes)
+		})
+		if got, _ := os.ReadFile(log.Name()); string(got) != c.want {
+			t.Errorf("after %s, the log is %q, want %q", c.takes, got, c.want)
+		}
 	}
 }

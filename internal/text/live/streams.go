@@ -41,6 +41,7 @@ func (s *stream) Write(text []byte) (int, error) {
 	defer l.mu.Unlock()
 	l.erase()
 	if len(text) > 0 {
+		l.empty = false
 		l.midLine = !bytes.HasSuffix(text, []byte("\n"))
 	}
 	return s.to.Write(text)
