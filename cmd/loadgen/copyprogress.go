@@ -30,9 +30,11 @@ func copyStatus(p *keycopy.Progress, took time.Duration) live.Status {
 	status := live.Status{Step: "copying", Details: []string{
 		human.Counted(p.Keys.Load(), "key"), human.Bytes(bytes), human.Bytes(float64(bytes)/took.Seconds()) + "/s",
 	}}
-	if p.Verifying.Load() {
-		status.Step = "verifying"
-	} else if expected := p.Expected.Load(); expected > 0 {
+	if again := p.Verifying.Load(); again != nil {
+		status = live.Status{Step: "verifying"}
+		p = again
+	}
+	if expected := p.Expected.Load(); expected > 0 {
 		status.Share = float64(p.Seen.Load()) / float64(expected)
 	}
 	return status

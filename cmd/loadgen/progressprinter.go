@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 
@@ -91,7 +92,7 @@ func (t *progressPrinter) Show(s engine.State) {
 
 // statusOf describes the state of a run, the most important values first.
 func statusOf(s engine.State) live.Status {
-	status := live.Status{Step: s.Phase, Share: s.Share}
+	status := live.Status{Step: s.Phase, Share: cmp.Or(s.Moving.Share, s.Share)}
 	add := func(format string, args ...any) {
 		status.Details = append(status.Details, fmt.Sprintf(format, args...))
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/app/keycopy"
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/testkit"
 	"slotbench/internal/text/cli/helptest"
@@ -53,7 +54,7 @@ func TestLiveLineSaysHowFarACommandIs(t *testing.T) {
 	open := systems{existing: {movesIn(time.Second)}}.open
 	for line, want := range map[string]string{
 		runLine + "--duration 10s --rate 100":        `measuring  50 %  [45]s left`,
-		versusLine + "--rate 100":                    `start 1, at most \ds left: measuring +\d+ %`,
+		versusLine + "--rate 100":                    `start 2, about \d+s left: measuring +\d+ %`,
 		sweepLine + "--rate 100 --vary pipeline=1,2": `round 1 of 1, about \ds left: measuring +\d+ %`,
 		searchLine: `trying  load 2, +\d+ %`,
 		// Each slot takes a second, so six are left when the fifth begins.
@@ -82,6 +83,22 @@ func TestInterruptionIsSaidOnce(t *testing.T) {
 		}, line, "--format", "table").exits(exitFailed)
 		if out, err := strings.Count(s.stdout.String(), "interrupted"), strings.Count(s.stderr.String(), "interrupted"); out != inReport || err != 1 {
 			t.Errorf("loadgen %s says it %d times on stdout and %d times on stderr, want %d and 1", line, out, err, inReport)
+		}
+	}
+}
+
+func TestStepsWithTheirOwnCountShowAShare(t *testing.T) {
+	copied, compared := new(keycopy.Progress), new(keycopy.Progress)
+	copied.Expected.Store(400)
+	copied.Seen.Store(400)
+	compared.Expected.Store(400)
+	compared.Seen.Store(100)
+	copied.Verifying.Store(compared)
+	rehearsal := engine.State{Phase: "measuring", Share: -1}
+	rehearsal.Moving.Share = 0.25
+	for _, status := range []live.Status{copyStatus(copied, time.Second), statusOf(rehearsal)} {
+		if status.Share != 0.25 || status.Count != "" {
+			t.Errorf("got %+v, want only a share of 0.25", status)
 		}
 	}
 }

@@ -86,7 +86,7 @@ func newReport(p *program) *cobra.Command {
 			if !files && len(args) > 1 && slices.Contains(singleRunFormats, format) {
 				return app.Usagef("--format %s holds one run, but %d were given: name only one", format, len(args))
 			}
-			runs, err := rundir.ReadRuns(args) // read all records first, to print nothing if one of them is invalid
+			runs, err := rundir.ReadRuns(args, p.progress.Watch) // read all records first, to print nothing if one of them is invalid
 			if err != nil {
 				return err
 			}

@@ -54,7 +54,7 @@ func storedOutput(p *program, path string) (output.Report, error) {
 	case isLeftOut(p, path):
 		return output.Report{}, nil
 	}
-	runs, err := rundir.ReadRuns([]string{path})
+	runs, err := rundir.ReadRuns([]string{path}, nil)
 	if err != nil {
 		return output.Report{}, err
 	}

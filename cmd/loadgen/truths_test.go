@@ -80,7 +80,7 @@ var truths = []truth{
 			gates: "19ms < p50 < 22ms, 19ms < service.p90 < 22ms"},
 		{line: runLine + "-c 1 -P 32", loads: openLoop, // one request at a time would give 50 ops/s
 			want: "p99_us=20200 verdict=VALID"},
-		{line: versusLine + "--primary p50 --quiet=false", loads: openLoop, says: "at most 5s left",
+		{line: versusLine + "--primary p50 --quiet=false", loads: openLoop, says: "start 2, about ",
 			want:  "p50_us=20100|10100 metric=p50 change_ratio=|0.5 outcome=|better verdict=VALID",
 			gates: "-55% < p50 < -45%"},
 		{line: runLine + "--rate 0 -c 2 --vs-flag '-P 4' --runs 1",

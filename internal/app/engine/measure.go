@@ -44,6 +44,9 @@ type measurement struct {
 func (e *engine) measure(ctx context.Context) (err error) {
 	m := &measurement{ramp: e.ConnectRamp}
 	planned := e.shape.duration
+	if length, _ := e.traffic.length(ctx); length > 0 && (planned == 0 || length < planned) { // prepare has reported an error
+		planned = length
+	}
 	if e.UntilEvents || e.Participant != nil {
 		planned = 0 // the duration is only a limit, or leaves out the turns of the others
 	}

@@ -16,7 +16,8 @@ type Progress struct {
 	// read so far, and ends at Expected.
 	Expected, Seen atomic.Int64
 
-	Verifying atomic.Bool // the copy is complete, and is now compared with the source
+	// Verifying, if not nil, counts the second reading of the source, which is compared with the complete copy.
+	Verifying atomic.Pointer[Progress]
 
 	Keys, Bytes atomic.Int64 // number of written keys, and the size of their payloads; in a dry run, what would be written
 	Replaced    atomic.Int64 // written keys that the target already had

@@ -32,8 +32,8 @@ type Verified struct {
 func (c *copying) verifyAll(ctx context.Context, from Source) error {
 	again := &copying{Options: c.Options, wanted: c.wanted, to: c.to, pace: c.pace, owned: c.owned, clocks: c.clocks,
 		count: new(Progress), throttle: c.throttle, runs: c.runs, relative: c.relative, sourceRooms: c.sourceRooms}
-	c.count.Verifying.Store(true)
-	defer c.count.Verifying.Store(false)
+	c.count.Verifying.Store(again.count)
+	defer c.count.Verifying.Store(nil)
 	v := &Verified{Examples: []string{}}
 	err := again.pass(ctx, from, func(ctx context.Context, node int) error {
 		w := &verifier{c: c, all: v, redirecting: newRedirectingClient(ctx, c.to)}

@@ -52,10 +52,9 @@ func Reading(step string, counter *atomic.Int64, total int64) func() Status {
 
 // Series says which of several runs is under way.
 type Series struct {
-	Count  string        // such as "run 3 of 5"
-	Name   string        // of the run, or ""
-	Left   time.Duration // of the whole series; 0: unknown
-	AtMost bool          // the series may well end sooner
+	Count string        // such as "run 3 of 5"
+	Name  string        // of the run, or ""
+	Left  time.Duration // of the whole series; 0: unknown
 }
 
 // Counted returns the Series of total similar runs, of which made have ended since began.
@@ -70,11 +69,7 @@ func Counted(unit string, made, total int, began time.Time, name string) Series 
 // String returns a heading such as "run 3 of 5, about 40s left: local:redis".
 func (s Series) String() string {
 	text := s.Count
-	switch {
-	case s.Left < time.Second:
-	case s.AtMost:
-		text += ", at most " + Roughly(s.Left) + " left"
-	default:
+	if s.Left >= time.Second {
 		text += ", about " + Roughly(s.Left) + " left"
 	}
 	if s.Name != "" {

@@ -95,7 +95,9 @@ func (m *moving) pass(ctx context.Context, moves []targets.Move) ([]targets.Move
 	}()
 	if m.setup.Mover != nil {
 		m.slotOpens()
-		return m.setup.Mover(ctx, m.target.Cluster, moves, how)
+		show := func(share float64) { m.moving.Store(&progress.Moving{Share: share}) }
+		show(0)
+		return m.setup.Mover(ctx, m.target.Cluster, moves, show)
 	}
 	return m.target.Cluster.Migrate(ctx, moves, how)
 }

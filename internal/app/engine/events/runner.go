@@ -41,8 +41,8 @@ const (
 )
 
 // Mover moves slots of a cluster as targets.Cluster.Migrate does. It may leave out moves,
-// and returns those whose slots are at their destinations.
-type Mover func(ctx context.Context, cluster targets.Cluster, moves []targets.Move, how targets.Migration) ([]targets.Moved, error)
+// and returns those whose slots are at their destinations. It passes to show how much of its work is done.
+type Mover func(ctx context.Context, cluster targets.Cluster, moves []targets.Move, show func(share float64)) ([]targets.Moved, error)
 
 // Setup holds what a Runner needs of a measurement.
 type Setup struct {

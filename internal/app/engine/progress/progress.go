@@ -50,8 +50,9 @@ type State struct {
 
 // Moving says how far a migration is. It is zero while no slots move.
 type Moving struct {
-	Moved, Slots int // in the current pass
-	Pass         int // from 1; slots may move back and forth
+	Moved, Slots int     // in the current pass
+	Pass         int     // from 1; slots may move back and forth
+	Share        float64 // replaces the others if the mover decides how many slots move; 0: unknown
 }
 
 // Live is a function that returns the progress of a phase. If it leaves

@@ -97,7 +97,7 @@ func runFolders(dir string) (paths []string) {
 }
 
 func read(dir string) (experiment.Report, error) {
-	runs, err := rundir.ReadRuns(runFolders(dir))
+	runs, err := rundir.ReadRuns(runFolders(dir), nil)
 	if err != nil {
 		return nil, err
 	}

@@ -35,7 +35,9 @@ type mover struct {
 	began    time.Time   // plus the time of the moves that are not timed
 	timing   bool        // the moves that run now are timed, and go into history
 	deadline *time.Timer // starts when the first slot of the rest has moved
-	stop     func()      // ends the moves of the rest
+	first    time.Time   // when that was
+	show     func(share float64)
+	stop     func() // ends the moves of the rest
 	failed   bool
 
 	tried           []slot.Slot // of the big keys that began to move
@@ -51,11 +53,12 @@ type mover struct {
 var errEnough = errors.New("the rehearsal has measured for long enough")
 
 // move implements events.Mover. After a failure, it moves nothing more.
-func (m *mover) move(ctx context.Context, cluster targets.Cluster, moves []targets.Move, _ targets.Migration) (moved []targets.Moved, err error) {
+func (m *mover) move(ctx context.Context, cluster targets.Cluster, moves []targets.Move, show func(float64)) (moved []targets.Moved, err error) {
 	if m.failed {
 		return nil, nil
 	}
 	defer func() { m.failed = err != nil }()
+	m.show = show
 	if m.nodes == nil {
 		if err := m.begin(ctx, cluster); err != nil {
 			return nil, err
@@ -146,8 +149,10 @@ func (m *mover) note(line *admin.MoveLine) error {
 	}
 	if m.deadline == nil {
 		m.deadline = time.AfterFunc(m.duration, m.stop)
+		m.first = time.Now()
 	}
 	m.record(line.Step, time.Since(m.began).Seconds(), m.sample.volumes[line.Slots[0].First])
+	m.show(max(m.history.moved.work()/m.sample.rest.work(), time.Since(m.first).Seconds()/m.duration.Seconds()))
 	return nil
 }
 

@@ -241,9 +241,11 @@ func (s *series) heading(kept time.Time, made int, interim string) live.Series {
 	if s.Most == 0 {
 		return live.Counted("start", made, s.Runs, kept, interim)
 	}
-	necessary := live.Counted("start", made, compare.MinRuns, kept, interim).Left
-	left := max(necessary, s.Most-time.Since(s.began))
-	return live.Series{Count: fmt.Sprint("start ", made+1), Name: interim, Left: left, AtMost: left > necessary}
+	next := live.Series{Count: fmt.Sprint("start ", made+1), Name: interim}
+	if made > 0 { // only a start shows whether the necessary ones fit into the time
+		next.Left = max(live.Counted("start", made, compare.MinRuns, kept, interim).Left, s.Most-time.Since(s.began))
+	}
+	return next
 }
 
 // interimChanges describes briefly how the sides differ so far in the primary

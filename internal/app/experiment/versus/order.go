@@ -96,7 +96,7 @@ func readOrder(dir, label string) ([]compare.Side, error) {
 	}
 	sides := make([]compare.Side, len(o.Sides))
 	for i, side := range o.Sides {
-		runs, err := rundir.ReadRuns(lists.Map(side.Runs, func(run string) string { return filepath.Join(dir, run) }))
+		runs, err := rundir.ReadRuns(lists.Map(side.Runs, func(run string) string { return filepath.Join(dir, run) }), nil)
 		if err != nil {
 			return nil, err
 		}

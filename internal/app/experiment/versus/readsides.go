@@ -111,7 +111,7 @@ func readSide(word string) ([]compare.Run, error) {
 	if len(paths) > maxRunFolders {
 		return nil, app.Usagef("%s: %d runs exceed the limit of %d", word, len(paths), maxRunFolders)
 	}
-	return rundir.ReadRuns(paths)
+	return rundir.ReadRuns(paths, nil)
 }
 
 func runPaths(word string) ([]string, error) {

@@ -16,7 +16,7 @@ func TestRateOfOlderComparisons(t *testing.T) {
 		if err := errors.Join(results.WriteRun(run, record), results.WriteFile(filepath.Join(dir, OrderFile), []byte(order))); err != nil {
 			t.Fatal(err)
 		}
-		runs, err := ReadRuns([]string{run, filepath.Join(run, results.RunFile)})
+		runs, err := ReadRuns([]string{run, filepath.Join(run, results.RunFile)}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 
 	"slotbench/internal/app"
+	"slotbench/internal/text/live"
 	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/report"
@@ -34,8 +36,10 @@ func WriteFiles(dir string, record *results.Record) error {
 	return errors.Join(errs...)
 }
 
-// ReadRuns reads the records of runs.
-func ReadRuns(paths []string) ([]compare.Run, error) {
+// ReadRuns reads the records of runs. watch may be nil.
+func ReadRuns(paths []string, watch live.Watcher) ([]compare.Run, error) {
+	var read atomic.Int64
+	defer watch.Begin(func() live.Status { return live.Items("reading", int(read.Load()), len(paths), "run") })()
 	runs := make([]compare.Run, len(paths))
 	for i, path := range paths {
 		record, err := readRun(path)
@@ -43,6 +47,7 @@ func ReadRuns(paths []string) ([]compare.Run, error) {
 			return nil, app.Usage(err)
 		}
 		runs[i] = compare.Run{Path: path, Record: record}
+		read.Add(1)
 	}
 	return runs, nil
 }
