@@ -114,8 +114,8 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	}()
 	// After a signal, the commands still report what they have read, and close
 	// open slots.
-	ctx, stop := cli.Interruptible(context.Background(), func(s os.Signal) error {
-		return fmt.Errorf("%w (%s): the report covers what was read until then", errInterrupted, s)
+	ctx, stop := cli.Interruptible(context.Background(), func(os.Signal) error {
+		return fmt.Errorf("%w: the report covers what was read until then", errInterrupted)
 	}, cli.EndBy)
 	defer stop()
 	root := newRoot(p)

@@ -197,13 +197,16 @@ func (p *program) interruptible(ctx context.Context) (_ context.Context, stop fu
 		os.Exit(exitFailed)
 	}
 	ctx, end := cli.Interruptible(ctx, func(s os.Signal) error {
+		if s == os.Interrupt { // the user knows who has pressed Ctrl-C
+			return errInterrupted
+		}
 		return fmt.Errorf("%w by a signal (%s)", errInterrupted, s)
-	}, func(s os.Signal) {
+	}, func(os.Signal) {
 		if !p.runner.Recording() || until.Err() != nil {
 			leave()
 		}
 		fmt.Fprintln(p.stderr, "loadgen: interrupted again: writing the record; the remaining changes will not be undone")
-		giveUp(fmt.Errorf("%w a second time (%s)", errInterrupted, s))
+		giveUp(fmt.Errorf("%w a second time", errInterrupted))
 		time.AfterFunc(giveUpLimit, leave)
 	})
 	return cleanup.Until(ctx, until), func() {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"regexp"
@@ -100,5 +101,13 @@ func TestStepsWithTheirOwnCountShowAShare(t *testing.T) {
 		if status.Share != 0.25 || status.Count != "" {
 			t.Errorf("got %+v, want only a share of 0.25", status)
 		}
+	}
+}
+
+func TestInterruptedLaunchBlamesNoServer(t *testing.T) {
+	ctx, interrupt := context.WithCancelCause(t.Context())
+	interrupt(errInterrupted)
+	if _, err := (&system.Options{Target: "reference", Nodes: 1}).Open(ctx); fmt.Sprint(err) != "interrupted" {
+		t.Errorf("got %v, want only the interruption", err)
 	}
 }

@@ -165,7 +165,7 @@ func unplannedError(err error) error {
 }
 
 // errStopped is returned when a signal has stopped the balancer.
-var errStopped = errors.New("stopped before the end of the plan: no slot is open, and the same command continues it")
+var errStopped = errors.New("interrupted before the end of the plan: no slot is open, and the same command continues it")
 
 // reason returns the reason for the moves, which the log records.
 func (o *round) reason(r *Report) string {

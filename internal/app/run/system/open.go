@@ -51,6 +51,9 @@ func (o *Options) Open(ctx context.Context) (targets.Cluster, error) {
 		return o.Attach(ctx)
 	}
 	cluster, err := o.launch(ctx)
+	if err != nil && errors.Is(ctx.Err(), context.Canceled) { // servers that had no time to start are not at fault
+		return nil, context.Cause(ctx)
+	}
 	if errors.Is(err, exec.ErrNotFound) && o.Product().Installed() {
 		err = fmt.Errorf("%w: install it, or name it with --binary PATH", err)
 	}
