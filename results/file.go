@@ -97,12 +97,17 @@ func readRun(path string, unmarshal func([]byte) (*Record, error)) (*Record, err
 		return nil, fmt.Errorf("run record %s: longer than %d bytes", path, MaxRecordBytes)
 	}
 	rec, err := unmarshal(text.Bytes())
+	if errors.Is(err, errNoSchema) || !bytes.HasPrefix(bytes.TrimSpace(text.Bytes()), []byte("{")) {
+		return nil, fmt.Errorf("%s is not a run record: want the folder of a run, or the %s that loadgen wrote there", path, RunFile)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("run record %s: %w", path, err)
 	}
 	rec.completeFrom(path)
 	return rec, nil
 }
+
+var errNoSchema = errors.New(`not a run record: no "schema"`)
 
 // Unmarshal reads a record from the content of a run.json.
 func Unmarshal(text []byte) (*Record, error) {
@@ -114,7 +119,7 @@ func Unmarshal(text []byte) (*Record, error) {
 	}
 	switch {
 	case head.Schema == nil:
-		return nil, errors.New(`not a run record: no "schema"`)
+		return nil, errNoSchema
 	case *head.Schema < 1:
 		return nil, fmt.Errorf("schema %d: schema versions begin at 1", *head.Schema)
 	case *head.Schema > Schema:

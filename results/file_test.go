@@ -309,3 +309,15 @@ func TestRecordWithoutASchemaCanBeReadBack(t *testing.T) {
 		t.Errorf("read back %+v, %v", back, err)
 	}
 }
+
+func TestOtherFileIsNoRunRecord(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "keys.txt")
+	for _, text := range []string{"a:1\n", "[1]", `{"name": 1}`} {
+		if err := WriteFile(path, []byte(text)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := ReadRun(path); err == nil || !strings.Contains(err.Error(), "keys.txt is not a run record: want") {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
