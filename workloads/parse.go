@@ -29,7 +29,7 @@ func Parse(file string, data []byte) (*Spec, error) {
 		return nil, &Faults{File: file, List: []Fault{fault}, example: exampleFor(fault.Field)}
 	}
 	if _, _, isRDB := rdb.Magic(data); isRDB {
-		return nil, &Faults{File: file, List: []Fault{{Problem: "is an RDB file, not a workload; make one from it: analyze fit " + shell.Word(file) + " > workload.yaml"}}}
+		return nil, &Faults{File: file, List: []Fault{{Problem: "is an RDB file, not a workload; make one from it: analyze fit " + shell.Path(file) + " > workload.yaml"}}}
 	}
 	data = unpack.DecodeText(data)
 	if text := textBytes(data); text > MaxFileBytes {

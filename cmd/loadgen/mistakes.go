@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/experiment/migrate"
 	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/cli"
@@ -27,6 +28,11 @@ func (p *program) flagError(cmd *cobra.Command, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if ok && unknown.GetSpecifiedName() == "gate" && cmd.Flags().Lookup("slo") != nil {
 		return fmt.Errorf("--gate does not apply to %s, which has no exit code for a limit: give its latency limit as --slo", cmd.Name())
+	}
+	if ok && cmd.Name() == "migrate" {
+		if line := p.withFlagsInSystems(cmd); line != nil {
+			return cli.Suggest("migrate takes the flags of a run only in a system's quotes", "give them to each system", line)
+		}
 	}
 	if ok && root.Flags().Lookup(unknown.GetSpecifiedName()) != nil {
 		return fmt.Errorf("--%s does not apply to %s: leave it out", unknown.GetSpecifiedName(), cmd.Name())
@@ -45,6 +51,36 @@ func (p *program) flagError(cmd *cobra.Command, err error) error {
 		return cli.Suggest(fault.Error(), "get a row for each", append(line, "--vary", name+"="+list))
 	}
 	return fmt.Errorf("%w (see %s --help)", fault, cmd.CommandPath())
+}
+
+// withFlagsInSystems returns the user's line of migrate with the flags of a run moved into each
+// system, or nil if they do not work there.
+func (p *program) withFlagsInSystems(cmd *cobra.Command) shell.Line {
+	rest, flags := cli.SplitForeign(p.shownLine, cmd)
+	var options run.Options
+	if len(flags) == 0 || change(&options, flags) != nil || migrate.SetsWorkload(&options) {
+		return nil
+	}
+	var words shell.Line
+	named := false
+	for _, word := range rest {
+		if word = strings.TrimPrefix(word, "--target="); word == "--target" {
+			continue // its value becomes an argument
+		}
+		words = append(words, splitSystems(word)...)
+		if name, _, _ := strings.Cut(word, "="); slices.Contains([]string{"-h", "-p", "--host", "--port"}, name) {
+			return nil // such a system has no quotes
+		}
+	}
+	own := " " + shell.Join(flags)
+	line := cli.Redirect(words, cmd, cmd, func(system string) string {
+		named = true
+		return system + own
+	})
+	if !named {
+		line = append(line, products.Reference+own)
+	}
+	return line
 }
 
 // onlySystems is noArgs for a command that takes systems. It knows products without "local:".
@@ -78,6 +114,6 @@ func (p *program) hintAtFile(cmd *cobra.Command, _ []string) {
 		ending := filepath.Ext(folder)
 		file := strings.TrimSuffix(folder, ending) + "-report" + ending // the folder has taken the name
 		fmt.Fprintf(p.stderr, "loadgen: --out has made a folder. For a file, write --format %[1]s > FILE instead, or now:\n"+
-			"  loadgen report %[2]s --format %[1]s > %[3]s\n", format, shell.Word(folder), shell.Word(file))
+			"  loadgen report %[2]s --format %[1]s > %[3]s\n", format, shell.Path(folder), shell.Path(file))
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"io"
 	"strings"
 	"testing"
@@ -56,6 +57,21 @@ func TestMistakesAreExplained(t *testing.T) {
 		execute(args, io.Discard, &messages)
 		if got := messages.String(); !strings.Contains(got, want) || strings.Contains(got, "secret") {
 			t.Errorf("%s: got %q, want %q", typed, got, want)
+		}
+	}
+}
+
+func TestMigrateMovesTheFlagsOfARunIntoItsSystems(t *testing.T) {
+	for args, want := range map[string]string{
+		"--warmup 5s": "loadgen migrate 'reference --warmup 5s'\n",
+		"local:redis --threads=2 local:valkey -c 8 --sizes 1,2": "loadgen migrate 'local:redis --threads=2 -c 8' 'local:valkey --threads=2 -c 8' --sizes 1,2\n",
+		"--target reference,local:redis --warmup 5s":            "loadgen migrate 'reference --warmup 5s' 'local:redis --warmup 5s'\n",
+		"--keys 5": "--keys does not apply to migrate: leave it out\n",
+	} {
+		var stdout, stderr bytes.Buffer
+		code := execute(strings.Fields("migrate "+args), &stdout, &stderr)
+		if code != exitUsage || !strings.HasSuffix(stderr.String(), want) {
+			t.Errorf("migrate %s: exit %d, %q, want %q", args, code, &stderr, want)
 		}
 	}
 }

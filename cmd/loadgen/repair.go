@@ -90,7 +90,7 @@ func listUnrepaired(out io.Writer) error {
 			return err
 		}
 		printChanges(out, run.File, "  ")
-		fmt.Fprintln(out, "  loadgen repair", shell.Word(run.Path))
+		fmt.Fprintln(out, "  loadgen repair", shell.Path(run.Path))
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (p *program) warnUnrepaired(target string) {
 	for _, run := range rollbacklog.Unrepaired() {
 		if run.File.Target == target {
 			fmt.Fprintf(p.stderr, "loadgen: another run has changed %s. Unless it is still under way, put that back: loadgen repair %s\n",
-				target, shell.Word(run.Path))
+				target, shell.Path(run.Path))
 		}
 	}
 }

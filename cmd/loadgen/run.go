@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/output"
+	"slotbench/internal/text/shell"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -274,7 +275,8 @@ func (o *runCommand) writeAndPrint(record *results.Record, out string) error {
 		return errors.Join(unwritten, err)
 	}
 	if unwritten != nil {
-		fmt.Fprintf(o.stderr, "loadgen: %v\nloadgen: the record is complete; to write the files again: loadgen report --files %s\n", unwritten, out)
+		fmt.Fprintf(o.stderr, "loadgen: %v\nloadgen: the record is complete; to write the files again: loadgen report --files %s\n",
+			unwritten, shell.Path(out))
 	}
 	o.printLeftBehind()
 	format := o.format

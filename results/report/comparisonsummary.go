@@ -23,7 +23,7 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 	among.Role = human.Detail
 	details := "Details: --format table"
 	if o.Path != "" {
-		details = "Details: loadgen report " + shell.Word(o.Path)
+		details = "Details: loadgen report " + shell.Path(o.Path)
 	}
 	return writeScreen(w, h.screenNotices(comparisonNotices(c)), o, func(room squeeze) *human.Document {
 		answer := []human.Section{h.section(o.Width, room), h.hints(), {Gap: true, Notes: conclusions(c)}, gate.Section(c.Gates)}

@@ -160,7 +160,7 @@ func detailsLine(o Options, what string) []human.Line {
 	if o.Path == "" {
 		return nil
 	}
-	return human.Say(what + ": loadgen report " + shell.Word(filepath.Dir(o.Path)))
+	return human.Say(what + ": loadgen report " + shell.Path(filepath.Dir(o.Path)))
 }
 
 // verdictAdvice returns advice that fits the run's verdict.

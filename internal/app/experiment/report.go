@@ -60,7 +60,7 @@ func Finish(doc *human.Document, view output.View, dir string) *human.Document {
 	if view.Medium != human.OnTerminal || dir == "" {
 		return doc
 	}
-	doc.More = "Details: loadgen report " + shell.Word(dir)
+	doc.More = "Details: loadgen report " + shell.Path(dir)
 	doc.Notices = tables.ForScreen(doc.Notices, view.Height)
 	charts := human.Section{Charts: doc.Sections[0].Charts}
 	doc.Sections[0].Charts = nil

@@ -44,6 +44,23 @@ func Redirect(line shell.Line, from, to *cobra.Command, change func(arg string) 
 	return words
 }
 
+// SplitForeign takes the flags that cmd lacks and the root command has out of a line, with their values.
+func SplitForeign(line shell.Line, cmd *cobra.Command) (rest, foreign shell.Line) {
+	for i := 0; i < len(line); i++ {
+		name, _, _ := strings.Cut(line[i], "=")
+		to, flags := &rest, cmd.Flags()
+		if optionNamed(flags, name) == nil && optionNamed(cmd.Root().Flags(), name) != nil {
+			to, flags = &foreign, cmd.Root().Flags()
+		}
+		*to = append(*to, line[i])
+		if wantsValue(flags, line[i]) && i+1 < len(line) {
+			i++
+			*to = append(*to, line[i])
+		}
+	}
+	return rest, foreign
+}
+
 // Suggest returns an error that ends with a command line to copy.
 func Suggest(fault, purpose string, line shell.Line) error {
 	return fmt.Errorf("%s. To %s:\n  %s", fault, purpose, shell.Join(line))

@@ -15,3 +15,11 @@ func Word(text string) string {
 	}
 	return Quote(text)
 }
+
+// Path is Word for a path, which no program may take for a flag.
+func Path(path string) string {
+	if strings.HasPrefix(path, "-") && path != "-" {
+		path = "./" + path
+	}
+	return Word(path)
+}

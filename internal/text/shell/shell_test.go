@@ -19,3 +19,11 @@ func TestShellReadsOneWord(t *testing.T) {
 		t.Errorf("Word quotes a plain text: %s", got)
 	}
 }
+
+func TestPathIsNoFlag(t *testing.T) {
+	for path, want := range map[string]string{"-o d$x.md": "'./-o d$x.md'", "-": "-", "runs/-a": "runs/-a"} {
+		if got := Path(path); got != want {
+			t.Errorf("Path(%q) = %s, want %s", path, got, want)
+		}
+	}
+}

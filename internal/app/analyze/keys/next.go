@@ -16,7 +16,7 @@ import (
 func (r *Report) nextSteps() (steps []human.Section) {
 	input := "INPUT"
 	if len(r.arguments) > 0 && len(r.arguments) <= 2 && !slices.Contains(r.arguments, "-") {
-		input = shell.Join(r.arguments)
+		input = strings.Join(lists.Map(r.arguments, shell.Path), " ")
 	}
 	input += flags(r.access)
 	if r.monitor > 0 {

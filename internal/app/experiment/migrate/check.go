@@ -50,7 +50,7 @@ func (e *Experiment) check() (shapes []shape, err error) {
 			return nil, app.Usagef("%s: %w", s.Name, err)
 		}
 		options := e.options(s, "")
-		if options.Workload != "" || options.Keys != 0 || options.ValueSize != "" || options.Migrate != nil || options.Commands != nil {
+		if SetsWorkload(&options) {
 			return nil, app.Usagef("%s: migrate makes its own workload, the same for all systems; to move the slots of another, use loadgen run --migrate N", s.Name)
 		}
 		if err := options.System.Check(); err != nil {
@@ -97,4 +97,9 @@ func (e *Experiment) check() (shapes []shape, err error) {
 		}
 	}
 	return shapes, nil
+}
+
+// SetsWorkload reports whether options describe a workload, which no system of an Experiment may do.
+func SetsWorkload(o *run.Options) bool {
+	return o.Workload != "" || o.Keys != 0 || o.ValueSize != "" || o.Migrate != nil || o.Commands != nil
 }

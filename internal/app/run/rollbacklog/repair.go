@@ -129,5 +129,5 @@ func RepairCommand(path string) string {
 	if err != nil {
 		self = os.Args[0]
 	}
-	return shell.Word(self) + " repair " + shell.Word(path)
+	return shell.Path(self) + " repair " + shell.Path(path)
 }
