@@ -58,7 +58,7 @@ func (p *program) flagError(cmd *cobra.Command, err error) error {
 func (p *program) withFlagsInSystems(cmd *cobra.Command) shell.Line {
 	rest, flags := cli.SplitForeign(p.shownLine, cmd)
 	var options run.Options
-	if len(flags) == 0 || change(&options, flags) != nil || migrate.SetsWorkload(&options) {
+	if len(flags) == 0 || change(&options, flags) != nil || migrate.SetsWorkload(&options) || options.Duration != 0 {
 		return nil
 	}
 	var words shell.Line

@@ -5,7 +5,10 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
+	"slotbench/internal/app/experiment"
+	"slotbench/internal/app/run"
 	"slotbench/internal/text/shell"
 )
 
@@ -66,12 +69,19 @@ func TestMigrateMovesTheFlagsOfARunIntoItsSystems(t *testing.T) {
 		"--warmup 5s": "loadgen migrate 'reference --warmup 5s'\n",
 		"local:redis --threads=2 local:valkey -c 8 --sizes 1,2": "loadgen migrate 'local:redis --threads=2 -c 8' 'local:valkey --threads=2 -c 8' --sizes 1,2\n",
 		"--target reference,local:redis --warmup 5s":            "loadgen migrate 'reference --warmup 5s' 'local:redis --warmup 5s'\n",
-		"--keys 5": "--keys does not apply to migrate: leave it out\n",
+		"--duration 5s": "--duration does not apply to migrate: leave it out\n",
+		"--keys 5":      "--keys does not apply to migrate: leave it out\n",
 	} {
 		var stdout, stderr bytes.Buffer
 		code := execute(strings.Fields("migrate "+args), &stdout, &stderr)
 		if code != exitUsage || !strings.HasSuffix(stderr.String(), want) {
 			t.Errorf("migrate %s: exit %d, %q, want %q", args, code, &stderr, want)
 		}
+	}
+}
+
+func TestWarmupOfAMigratingSystemIsKept(t *testing.T) {
+	if got := *experiment.UntilEvents(run.Options{Warmup: new(time.Minute)}).Warmup; got != time.Minute {
+		t.Errorf("the warm-up is %s, want the given minute", got)
 	}
 }

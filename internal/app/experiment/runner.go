@@ -69,7 +69,7 @@ const (
 // UntilEvents returns the options of a run that ends shortly after its last event.
 func UntilEvents(o run.Options) run.Options {
 	o.Duration = maxEventRunDuration
-	o.Warmup = new(eventsWarmup)
+	o.Warmup = cmp.Or(o.Warmup, new(eventsWarmup))
 	return o
 }
 
