@@ -10,7 +10,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	"slotbench/results/assess"
+	"slotbench/results/tables"
 )
 
 // Limits for reporting differences between the sides.
@@ -68,9 +68,9 @@ func (c *Comparison) checkLoops() error {
 // kindWarnings maps each kind of property to the warning that is issued when
 // the sides differ in a property of that kind.
 var kindWarnings = map[facetKind]notice.Notice{
-	ofLoad:     assess.LoadDiffers.New("the load differs between the systems; ignore this if it is what you are comparing"),
+	ofLoad:     tables.LoadDiffers.New("the load differs between the systems; ignore this if it is what you are comparing"),
 	ofClient:   clientDiffers.New("the load generator differs between the systems; ignore this if it is what you are comparing"),
-	ofMethod:   assess.MemoryMethodDiffers.New("local servers report resident memory and existing servers used_memory, which distorts this metric"),
+	ofMethod:   tables.MemoryMethodDiffers.New("local servers report resident memory and existing servers used_memory, which distorts this metric"),
 	ofPriority: priorityDiffers.New("the servers ran at different priorities, so other processes delayed one of them more"),
 	ofMachine:  machineDiffers.New("the systems were measured on different machines"),
 }

@@ -12,6 +12,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/maxmemory"
+	"slotbench/results/tables"
 )
 
 // This file is the one path from the notices of runs to the report of an experiment.
@@ -119,7 +120,7 @@ func noticesOf(rec *results.Record) (all []sharedNotice) {
 		if rec.Diagnosis.MainCause() != nil {
 			advice = ""
 		}
-		n := assess.VerdictNoise.Newf("noise from %s delayed requests%s", rec.Verdict.Cause, advice).About(rec.Verdict.Cause)
+		n := tables.VerdictNoise.Newf("noise from %s delayed requests%s", rec.Verdict.Cause, advice).About(rec.Verdict.Cause)
 		all = append(all, sharedNotice{Notice: n, verdict: verdict, rank: warningRank + len(worstFirst)})
 	case slices.Contains(worstFirst, status):
 		n := sharedNotice{Notice: verdictKinds[status].New(""), verdict: status, rank: warningRank + slices.Index(worstFirst, status)}
@@ -131,7 +132,7 @@ func noticesOf(rec *results.Record) (all []sharedNotice) {
 	for _, c := range rec.Diagnosis.TargetCauses() {
 		if max(c.Share, c.WaitShare) >= noticedShare {
 			own := c.Client == results.OwnClient || c.Kind == results.CauseEvent || (c.Client == "" && len(rec.Events) > 0)
-			n := assess.SlowRequests.New("slow requests fell into " + c.Text).About(strings.TrimSpace(c.Kind + " " + c.Label))
+			n := tables.SlowRequests.New("slow requests fell into " + c.Text).About(strings.TrimSpace(c.Kind + " " + c.Label))
 			all = append(all, sharedNotice{Notice: n, expected: own, rank: warningRank})
 		}
 	}

@@ -5,7 +5,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	"slotbench/results/assess"
+	"slotbench/results/tables"
 )
 
 // splitUnmeasured sets the sides apart that have failed without a whole run, unless all have.
@@ -29,7 +29,7 @@ func (c *Comparison) failureNotices(all []Side) (notices notice.List) {
 	for _, side := range all {
 		if side.Failure != "" {
 			side.head = lists.ValueOr(c.Side(side.Name), Summary{}).head
-			notices.Add(assess.SystemFailed.Newf("%s: %s", side.title(), side.Failure).About(side.Name))
+			notices.Add(tables.SystemFailed.Newf("%s: %s", side.title(), side.Failure).About(side.Name))
 		}
 	}
 	return notices

@@ -10,7 +10,6 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -49,7 +48,7 @@ func comparisonTables(h *headline) *human.Document {
 		}
 	}
 	for _, u := range c.Unmeasured {
-		values := map[string]any{"name": u.Name, "system": u.Name, "workload": c.Workload, "runs": 0, "notices": assess.SystemFailed.Code, "failure": u.Reason}
+		values := map[string]any{"name": u.Name, "system": u.Name, "workload": c.Workload, "runs": 0, "notices": tables.SystemFailed.Code, "failure": u.Reason}
 		row := lists.Map(summary.Data[0], func(f human.Field) human.Field {
 			return human.Field{Name: f.Name, Value: values[f.Name], Added: f.Added}
 		})
@@ -85,7 +84,7 @@ func noticesOfSide(c *compare.Comparison, side *compare.Summary) notice.List {
 		ofAny = append(ofAny, ofRuns(&c.Sides[i])...)
 	}
 	return comparisonNotices(c).Where(func(n notice.Notice) bool {
-		isOthers := n.Subject != side.Name && (c.Side(n.Subject) != nil || n.Code == assess.SystemFailed.Code)
+		isOthers := n.Subject != side.Name && (c.Side(n.Subject) != nil || n.Code == tables.SystemFailed.Code)
 		return slices.ContainsFunc(own, n.Same) || (!isOthers && !slices.ContainsFunc(ofAny, n.Same))
 	})
 }

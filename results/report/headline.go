@@ -128,7 +128,7 @@ func (h headline) filled() *headline {
 			var own cell
 			if r.kind == verdictRow {
 				own = wordsCell("verdict", "no result")
-				own.marks = append(own.marks, h.note(assess.SystemFailed.Code, u.Name, "", u.Reason))
+				own.marks = append(own.marks, h.note(tables.SystemFailed.Code, u.Name, "", u.Reason))
 			}
 			h.rows[i].cells = slices.Insert(r.cells, at, own)
 		}

@@ -121,15 +121,15 @@ func (h *headline) screenNotices(all notice.List) notice.List {
 func (h *headline) concerns(n notice.Notice) bool {
 	singleRuns := h.comparison != nil && isSingleRuns(h.comparison)
 	switch n.Code {
-	case assess.VerdictNoise.Code, assess.CPUStolen.Code:
+	case tables.VerdictNoise.Code, tables.CPUStolen.Code:
 		return h.noiseMark() == ""
-	case assess.SlowRequests.Code:
+	case tables.SlowRequests.Code:
 		return h.noiseMark() == "" || !strings.HasPrefix(n.Subject, results.CauseFrozen) || slices.ContainsFunc(h.records(), frozeForLong)
-	case assess.SystemFailed.Code:
+	case tables.SystemFailed.Code:
 		return h.comparison.Side(n.Subject) != nil
-	case assess.MemoryMethodDiffers.Code:
+	case tables.MemoryMethodDiffers.Code:
 		return !singleRuns
-	case assess.LoadDiffers.Code:
+	case tables.LoadDiffers.Code:
 		return !singleRuns || len(loadDifferences(lists.Map(h.records(), withoutMigrations))) > 0
 	}
 	return true

@@ -4,7 +4,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/human"
-	"slotbench/results/assess"
+	"slotbench/results/tables"
 	"slotbench/targets"
 )
 
@@ -80,7 +80,7 @@ func (r Run) Interference(before, after []targets.NodeStats, stealShare float64,
 		}
 	}
 	if stealShare > stealWarning {
-		notices.Addf(assess.CPUStolen, "the hypervisor took %.1f %% of the CPU time in the measurement", 100*stealShare)
+		notices.Addf(tables.CPUStolen, "the hypervisor took %.1f %% of the CPU time in the measurement", 100*stealShare)
 	}
 	return notices
 }

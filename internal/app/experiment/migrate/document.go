@@ -82,7 +82,7 @@ func (s sized) answer(view output.View) ([]human.Section, notice.List) {
 	}
 	// The rows report failures. The loads differ only in the strategy and in what the heads show.
 	isNews := func(n notice.Notice) bool {
-		return n.Code != assess.SystemFailed.Code && n.Code != assess.LoadDiffers.Code
+		return n.Code != tables.SystemFailed.Code && n.Code != tables.LoadDiffers.Code
 	}
 	return whole.Sections[:3:3], whole.Notices.Where(isNews)
 }
