@@ -229,7 +229,8 @@ func judgeExtent(rec *results.Record) (found []finding) {
 		add(fewRequests, ByWorkload, offBy(scatter).on(measuredRates...), "%d requests in %.3g s are too few to state a rate", t.Requests, t.Seconds)
 	}
 	if ratio, known := hits(rec); known && t.Hits+t.Misses > 0 {
-		if margin := 2 * math.Sqrt(ratio*(1-ratio)/float64(t.Hits+t.Misses)); margin > coarseHitMargin {
+		reads := float64(t.Hits + t.Misses)
+		if margin := max(2*math.Sqrt(ratio*(1-ratio)/reads), 3/reads); margin > coarseHitMargin { // the latter if nearly all were alike
 			sampled := effect(func(*Metric, float64) Range { return between(ratio-margin, min(1, ratio+margin)) })
 			add(fewRequests, ByWorkload, sampled.on("hits"), "%s give the hit ratio only to ± %.0f points", human.Counted(t.Hits+t.Misses, "read"), 100*margin)
 		}

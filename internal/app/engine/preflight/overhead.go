@@ -1,6 +1,8 @@
 package preflight
 
 import (
+	"strings"
+
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
@@ -26,8 +28,8 @@ func (s *Statement) checkTotalMemory() {
 	if !r.DividesMemory || limit == 0 || used+lists.SumOf(s.Memory.planned, need.total) <= limit {
 		return
 	}
-	if r.Target.Before[0].Policy == "noeviction" {
-		s.Warnings.Addf(noEviction, "the keys may not fit into --total-memory, and a full node refuses writes: "+
+	if policy := r.Target.Before[0].Policy; policy == "noeviction" || strings.HasPrefix(policy, "volatile-") {
+		s.Warnings.Addf(noEviction, "the keys may not fit into --total-memory, and a full node refuses writes unless it can evict: "+
 			"for a cache, add --server-arg 'maxmemory-policy allkeys-lru'")
 	}
 	if used < noticedOverhead*limit {
