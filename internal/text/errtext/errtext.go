@@ -5,6 +5,7 @@ package errtext
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -22,6 +23,9 @@ func Of(err error) string { return reword(err.Error(), err) }
 
 // reword replaces the parts of a message that stem from err, or from the errors that it wraps.
 func reword(message string, err error) string {
+	if err == context.Canceled { // only a signal ends a command's context
+		return strings.ReplaceAll(message, err.Error(), "interrupted")
+	}
 	switch e := err.(type) {
 	case *fs.PathError:
 		if strings.Contains(message, e.Path+": "+e.Error()) { // the message names the file already

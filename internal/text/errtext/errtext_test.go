@@ -1,6 +1,7 @@
 package errtext
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -35,11 +36,12 @@ func TestOf(t *testing.T) {
 		"cannot find the address of db (no such host): check the name": unknown,
 		"INFO: " + addr + " did not answer in time":                    fmt.Errorf("INFO: %w", late),
 		"cannot listen on " + addr + ": address already in use":        inUse,
-		"cannot open a: no such file or directory":                     second(os.Open("a")),
-		"no run a: no such file or directory":                          fmt.Errorf("no run a: %w", second(os.Stat("a"))),
-		"cannot start a/b: no such file or directory":                  second(exec.LookPath("a/b")),
-		"cannot create the folder file: not a directory":               os.MkdirAll("file/a", 0o700),
-		"ours\n\"x\" is not a valid number":                            errors.Join(errors.New("ours"), second(strconv.Atoi("x"))),
+		"INFO: interrupted":                              fmt.Errorf("INFO: %w", context.Canceled),
+		"cannot open a: no such file or directory":       second(os.Open("a")),
+		"no run a: no such file or directory":            fmt.Errorf("no run a: %w", second(os.Stat("a"))),
+		"cannot start a/b: no such file or directory":    second(exec.LookPath("a/b")),
+		"cannot create the folder file: not a directory": os.MkdirAll("file/a", 0o700),
+		"ours\n\"x\" is not a valid number":              errors.Join(errors.New("ours"), second(strconv.Atoi("x"))),
 	} {
 		if got := Of(err); got != want {
 			t.Errorf("%q becomes %q, want %q", err, got, want)
