@@ -50,7 +50,7 @@ func wordsIn(text string) string {
 func TestEachFormatShowsItsContent(t *testing.T) {
 	for format, want := range map[string]string{
 		Table:    "everywhere drawn paths",
-		Markdown: "everywhere drawn appendix",
+		Markdown: "everywhere drawn appendix sequel",
 		HTML:     "everywhere drawn appendix christened nameless minutiae nested sequel",
 		"other":  "exported",
 	} {
@@ -96,7 +96,7 @@ func TestFilesSurviveAFailedExport(t *testing.T) {
 	}
 	markdown := string(files[3].Content)
 	linked := strings.Contains(markdown, "](report-1.svg)") && strings.Contains(markdown, "](own.svg)")
-	if !linked || wordsIn(markdown) != "everywhere drawn appendix christened" {
+	if !linked || wordsIn(markdown) != "everywhere drawn appendix christened sequel" {
 		t.Errorf("unexpected Markdown:\n%s", markdown)
 	}
 }
