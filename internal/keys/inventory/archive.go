@@ -39,7 +39,7 @@ func (v *Inventory) listArchive(ctx context.Context, path string, nesting int) (
 	} else if only := v.linkOnlyFile(ctx, path, folder); only != nil {
 		return []*file{only}, nil
 	}
-	in, err := unpack.Open(ctx, from, unpack.Options{Threads: v.o.Threads, Stdin: pipe, Progress: &v.read, AsStored: true})
+	in, err := unpack.Open(ctx, from, unpack.Options{Threads: v.o.Threads, Stdin: pipe, Progress: v.read, AsStored: true})
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func placeOf(member *unpack.File, archive, folder string) string {
 // linkOnlyFile returns the only file of an archive, as a link to the archive that has the file's
 // name. It returns nil if there are several, or if the file's reader needs it on the disk.
 func (v *Inventory) linkOnlyFile(ctx context.Context, path, folder string) *file {
-	in, err := unpack.Open(ctx, path, unpack.Options{Threads: v.o.Threads, Progress: &v.read})
+	in, err := unpack.Open(ctx, path, unpack.Options{Threads: v.o.Threads, Progress: v.read})
 	if err != nil {
 		return nil // unpacking reports that, and any other error
 	}
@@ -160,7 +160,7 @@ func (v *Inventory) makeReadable(ctx context.Context, s *Save) error {
 	}
 	for _, f := range files {
 		plain := filepath.Join(folder, f.base())
-		err := open(ctx, f.path, unpack.Options{Threads: v.o.Threads, Progress: &v.read}, func(content *unpack.File) error {
+		err := open(ctx, f.path, unpack.Options{Threads: v.o.Threads, Progress: v.read}, func(content *unpack.File) error {
 			v.Alias(plain, f.path, content.Packed)
 			return scratch.Store(ctx, plain, content, f.modified)
 		})

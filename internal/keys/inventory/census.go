@@ -47,7 +47,7 @@ func (v *Inventory) takeCensus(ctx context.Context) error {
 		readers, empty = maxLogReaders, sample{size: fineSampleKeys}
 	}
 	readers = min(readers, cmp.Or(max(v.o.Threads, 0), runtime.GOMAXPROCS(0)))
-	reading := unpack.Options{Progress: &v.read}
+	reading := unpack.Options{Progress: v.read}
 	_ = fanout.AtMost(readers, v.Saves, func(_ int, s *Save) error {
 		s.census = census{bySlot: make([]uint32, slot.DefaultCount), live: empty, ever: empty, sure: empty, constant: empty}
 		if s.isLog() {

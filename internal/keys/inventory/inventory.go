@@ -75,8 +75,8 @@ type Inventory struct {
 	scratch.Space // holds what is unpacked, and has the names for it
 
 	o       Options
-	read    atomic.Int64 // bytes
-	shards  backup       // one save for each of those among all files
+	read    *atomic.Int64 // bytes
+	shards  backup        // one save for each of those among all files
 	args    []string
 	doubts  []string // about inputs that are left out; they become notices when it is known what is read
 	files   []*file
@@ -87,8 +87,8 @@ type Inventory struct {
 // Take makes the inventory of files, folders, archives and pipes. It keeps any other
 // argument as it is. Unless it fails, the caller must call Close.
 func Take(ctx context.Context, args []string, o Options) (*Inventory, error) {
-	v := &Inventory{o: o, args: args, pipes: map[string]io.Reader{}}
-	defer o.Watch.Begin(live.Reading("looking through the files", &v.read, 0))()
+	v := &Inventory{o: o, args: args, read: new(atomic.Int64), pipes: map[string]io.Reader{}}
+	defer o.Watch.Begin(live.Reading("looking through the files", v.read, 0))()
 	if err := v.take(ctx, args); err != nil {
 		v.Close()
 		return nil, v.Error(cmp.Or(context.Cause(ctx), err))
