@@ -27,8 +27,8 @@ type collection struct {
 	// the fields of a hash to the packedLength of their values. It is nil if
 	// they are not tracked. While they are tracked, c.minLen equals c.maxLen.
 	members  map[string]float64
-	order    *btree.BTreeG[scored] // the members of a sorted set in order; nil until it is needed
-	expiries map[string]expiry     // of those members that expire; nil if none ever did
+	order    scoreOrder        // the members of a sorted set in order; nil until it is needed
+	expiries map[string]expiry // of those members that expire; nil if none ever did
 	// list holds hashes of a list's elements, or nil if they are not tracked.
 	list        *list
 	memoryBytes int // approximate memory used by c.members, c.order and c.list
@@ -38,6 +38,15 @@ type collection struct {
 type scored struct {
 	score  float64
 	member string
+}
+
+// scoreOrder holds members by score, and finds them by rank. It hides the B-tree, which
+// every package that can reach its type would compile again.
+type scoreOrder interface {
+	Set(scored) (replaced scored, existed bool)
+	Delete(scored) (deleted scored, existed bool)
+	GetAt(rank int) (member scored, exists bool)
+	Len() int
 }
 
 func before(a, b scored) bool {
@@ -177,7 +186,7 @@ func (s *Keyspace) subtractMemory(c *collection, bytes int) {
 
 // ordered returns the members of a sorted set in order. The members must be
 // tracked.
-func (s *Keyspace) ordered(c *collection) *btree.BTreeG[scored] {
+func (s *Keyspace) ordered(c *collection) scoreOrder {
 	if c.order == nil {
 		c.order = btree.NewBTreeGOptions(before, btree.Options{NoLocks: true, Degree: 8})
 		for member, score := range c.members {
