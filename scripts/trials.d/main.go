@@ -36,7 +36,7 @@ const usage = `The trials take long or need other software, so scripts/test does
   scripts/trials NAME -help        shows the arguments of one
   scripts/trials -short [NAME…]    runs the short form of all, or of some
 
-A short form shows that a trial still works, and judges no speed. One that needs a
+A short form judges counts and coarse figures, and no speed. One that needs a
 missing program is skipped; with FORBID_SKIPS=1, that is a failure.
 
   PROGRAMS=FOLDER      has loadgen, analyze and server (default: built once)

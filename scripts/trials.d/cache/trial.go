@@ -61,7 +61,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.Uint64Var(&o.seed, "seed", 1, "seed for the requests")
 	libraries := flags.Bool("libraries", false, "instead of the cases, run applications that use real libraries")
 	speed := flags.Bool("speed", false, "instead of the cases, measure the time and the memory for a long trace")
-	trial.DefineUnjudged(flags)
+	trial.DefineCoarse(flags)
 	return trial.New(usage, func(ctx context.Context) error {
 		if o.rate < batchesPerSecond || o.duration < 10*time.Second {
 			return trial.ErrUsage

@@ -71,7 +71,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.StringVar(&o.only, "only", "", "make only these `draws` of the table, such as valkey-fork,redis7-empty-4")
 	flags.DurationVar(&o.cost, "cost", 20*time.Second, "how long to measure the cost of analyze latency (0: not at all)")
 	flags.StringVar(&o.keep, "keep", "", "`folder` in which each draw's outputs and the trial's own evidence are kept")
-	trial.DefineUnjudged(flags)
+	trial.DefineCoarse(flags)
 	return trial.New(usage, o.run)
 }
 

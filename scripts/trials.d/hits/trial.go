@@ -46,7 +46,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.IntVar(&o.requests, "requests", 1_000_000, "number of requests to count, after the same number of requests to fill the cache")
 	flags.Uint64Var(&o.seed, "seed", 1, "seed for the requests")
 	flags.StringVar(&o.redis, "redis", "redis-server", "server to compare with")
-	trial.DefineUnjudged(flags)
+	trial.DefineCoarse(flags)
 	return trial.New(hitsUsage, func(ctx context.Context) error {
 		for _, text := range strings.Split(*shares, ",") {
 			share, err := strconv.ParseFloat(text, 64)

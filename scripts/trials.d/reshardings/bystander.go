@@ -36,7 +36,7 @@ const (
 
 // DefineBystander defines the flags of the trial bystander, and returns it.
 func DefineBystander(flags *flag.FlagSet) trial.Trial {
-	trial.DefineUnjudged(flags)
+	trial.DefineCoarse(flags)
 	only := flags.String("only", "", "the one change to try")
 	duration := flags.Duration("duration", 15*time.Second, "length of each run, within which its change must end")
 	return trial.New(bystanderUsage, func(ctx context.Context) (err error) {

@@ -54,7 +54,7 @@ type race struct {
 // DefineRace defines the flags of the trial that races the movers, and returns it.
 func DefineRace(flags *flag.FlagSet) trial.Trial {
 	var o race
-	trial.DefineUnjudged(flags)
+	trial.DefineCoarse(flags)
 	flags.StringVar(&o.products, "products", "redis7,valkey,redis8", "servers to test, separated by commas")
 	flags.StringVar(&o.keyspaces, "keyspaces", "strings,collections", "keyspaces as in scripts/trials reshardings, separated by commas")
 	flags.StringVar(&o.movers, "movers", strings.Join(lists.Map(racers, func(r racer) string { return r.name }), ","), "movers, separated by commas")

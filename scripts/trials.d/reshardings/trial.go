@@ -62,7 +62,7 @@ type options struct {
 // Define defines the flags of the trial, and returns it.
 func Define(flags *flag.FlagSet) trial.Trial {
 	var o options
-	trial.DefineUnjudged(flags)
+	trial.DefineCoarse(flags)
 	flags.StringVar(&o.products, "products", "redis7,valkey", "servers to test, separated by commas; not the reference server")
 	flags.StringVar(&o.keyspaces, "keyspaces", "strings,collections,mixed", "keyspaces to test, separated by commas")
 	flags.Int64Var(&o.megabytes, "megabytes", 1000, "size of a keyspace in MB of used_memory")

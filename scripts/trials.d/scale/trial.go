@@ -48,7 +48,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.IntVar(&s.keys, "keys", 10_000_000, "keys of a large server; the other situations take a share")
 	older := flags.String("older", "", "a `folder` with other programs, which are not judged")
 	only := flags.String("only", "", "the `names` of the situations, with commas; default: all")
-	trial.DefineUnjudged(flags)
+	trial.DefineCoarse(flags)
 	return trial.New(usage, func(ctx context.Context) error {
 		chosen := slices.DeleteFunc(slices.Clone(situations), func(one situation) bool {
 			return *only != "" && !slices.Contains(strings.Split(*only, ","), one.name)

@@ -8,8 +8,6 @@ package trial
 import (
 	"context"
 	"errors"
-	"flag"
-	"fmt"
 	"os"
 
 	"slotbench/targets/launch"
@@ -48,23 +46,6 @@ func Self() string {
 		return os.Args[0]
 	}
 	return path
-}
-
-var unjudged bool
-
-// DefineUnjudged defines the flag -unjudged, for a trial that calls Verdict.
-func DefineUnjudged(flags *flag.FlagSet) {
-	flags.BoolVar(&unjudged, "unjudged", false, "report results that are beyond their limits, but do not fail for them")
-}
-
-// Verdict returns err, which depends on the speed of the machine or on the length
-// of the trial. With -unjudged, it prints err and returns nil.
-func Verdict(err error) error {
-	if err != nil && unjudged {
-		fmt.Println("not judged:", err)
-		return nil
-	}
-	return err
 }
 
 // BeGuard does not return if this process was started to stop the servers of its

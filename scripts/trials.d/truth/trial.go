@@ -77,7 +77,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.StringVar(&o.server, "server", "", "`product` behind the proxy (default: redis7 if it is installed, else reference)")
 	flags.StringVar(&o.curves, "curves", "", "check these `curves` instead: all, or some of "+strings.Join(curveNames(), ","))
 	flags.StringVar(&o.machines, "machines", "", "draw only these `machines`, such as "+allMachines)
-	trial.DefineUnjudged(flags)
+	trial.DefineCoarse(flags)
 	return trial.New(usage, o.run)
 }
 

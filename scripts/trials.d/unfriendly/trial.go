@@ -55,7 +55,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.IntVar(&o.keys, "keys", 1_000_000, "number of keys")
 	flags.IntVar(&o.times, "times", 10, "also try this many times as many keys; 0: do not")
 	flags.BoolVar(&o.write, "write", false, "write the dump of one shape, and try nothing")
-	trial.DefineUnjudged(flags)
+	trial.DefineCoarse(flags)
 	return trial.WithArgs(unfriendlyUsage, o.run)
 }
 
