@@ -28,6 +28,13 @@ func repeated(b block) func(*rand.Rand) *model {
 	return func(random *rand.Rand) *model { return &model{blocks: every(random, 1300*ms, b)} }
 }
 
+// shortCalls plants calls that no slow log has, which use a share of their time on the CPU.
+func shortCalls(command string, length, period time.Duration, cpu float64) func(*rand.Rand) *model {
+	return func(random *rand.Rand) *model {
+		return &model{blocks: every(random, period, block{length: length, cpu: cpu, logged: inspect.LogEntry{Command: command}})}
+	}
+}
+
 func steady(m model) func(*rand.Rand) *model { return func(*rand.Rand) *model { return new(m) } }
 
 // with changes the models that a function plants.
@@ -93,6 +100,12 @@ var plantings = map[string]struct {
 	"frequent KEYS, no slow log": {func(random *rand.Rand) *model {
 		return &model{blocks: every(random, 100*ms, block{length: 30 * ms, cpu: 1, logged: keysBlock.logged}), lacks: []string{"slowlog"}}
 	}, results.CauseCommand},
+	"LREM below the slow log": {shortCalls("LREM", 3*ms, 12*ms, 1), results.CauseCommand},
+	"longer LREMs":            {shortCalls("LREM", 8*ms, 50*ms, 1), results.CauseCommand},
+	"short scripts":           {shortCalls("EVALSHA", 2*ms, 9*ms, 1), results.CauseScript},
+	"rare LREMs":              {shortCalls("LREM", 3*ms, 200*ms, 1), ""},
+	"stopped inside LREMs":    {shortCalls("LREM", 3*ms, 12*ms, 0), ""},
+
 	"several busy threads": {steady(model{share: 0.4, info: map[string]int64{"dragonfly_version": 1}}), ""},
 	"one short pause":      {steady(model{blocks: []block{{at: time.Second, length: 60 * ms}}}), ""},
 

@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/stalls"
+	"slotbench/internal/redis/inspect"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -33,6 +34,7 @@ func (n *node) markPeriods() {
 		for w := range n.series(several-1, func(w window) bool { return n.steadyShare(&w.last().tally) >= largeShare }) {
 			n.markBusy(w)
 		}
+		n.markHeavyCommand()
 	}
 	if n.traits.KeysByThread {
 		for w := range n.series(several, n.isQueuing) {
@@ -136,6 +138,29 @@ func (n *node) markBusy(w window) {
 	}
 	f.evidence = fmt.Sprintf("busy for %s of %s; %s", human.Percent(min(1, share)), duration(t.time(elapsed)), f.evidence)
 	w.mark(f, max(n.turn(w), notableStall))
+}
+
+// markHeavyCommand blames another client's command whose calls are too short for the slow log and for
+// stalls, if they take much of the node's time. Few requests may have met one, but the node has counted all.
+func (n *node) markHeavyCommand() {
+	t := n.total
+	if !isMost(t.time(busyTime), t.time(commandTime)) { // the calls of a stopped process look long too
+		return
+	}
+	for _, u := range t.commands {
+		heavy := u.mean() >= standOut && u.mean() < notableStall && u.unlogged() >= scale(t.time(elapsed), backgroundShare)
+		blamed := slices.ContainsFunc(n.readings, func(r reading) bool { return r.period != nil && r.period.command == u.name })
+		if !heavy || blamed || isSimple(u.name) || isReading(u.name) || n.senderOf(u.name, "") == results.OwnClient {
+			continue
+		}
+		f := n.commandFinding(inspect.LogEntry{Command: u.name})
+		f.how += fmt.Sprintf(" for %s of the time, at %s a call", human.Percent(u.took.Seconds()/t.time(elapsed).Seconds()), duration(u.took/time.Duration(u.calls)))
+		f.evidence = useText(u)
+		f.constant = true
+		for w := range n.series(1, func(w window) bool { return useOf(w.last().commands, u.name).calls > 0 }) {
+			w.mark(f, u.mean())
+		}
+	}
 }
 
 // isAllSlow reports whether every reply of an interval stood out, also that to its reading.

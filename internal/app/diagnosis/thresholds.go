@@ -13,8 +13,8 @@ const (
 	mostShare = 0.5
 	// A main thread has no time left from this share on: "neighbour".
 	saturatedShare = 0.9
-	// Work between commands slows a node down from this share on. Redis gives expiry at most
-	// 25 %: "expiry".
+	// Work between commands, or one heavy command, slows a node down from this share on. Redis
+	// gives expiry at most 25 %: "expiry", "LREM below the slow log".
 	backgroundShare = 0.1
 	// Short waits make a cause if they add up to this share of the time: "CPU limit".
 	notableShare = 0.01
