@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"slotbench/internal/redis/resp"
 	"slotbench/server/command/handler"
 	"slotbench/server/store"
 )
@@ -11,9 +12,9 @@ import (
 // setAlgebraCommands returns the set commands that use several sets, such as
 // SINTER.
 func setAlgebraCommands() []handler.Command {
-	reads := func(name string, operation setOperation, distinct bool) handler.Command {
+	reads := func(name string, reply func(*handler.Call, []store.Entry)) handler.Command {
 		return handler.Command{Name: name, Arity: -2, Flags: readOnly, First: 1, Last: -1, KeySpec: "RO ACCESS",
-			Run: func(c *handler.Call) { replySets(c, operation, distinct) }}
+			Run: func(c *handler.Call) { replySets(c, reply) }}
 	}
 	stores := func(name, spec string, operation setOperation) handler.Command {
 		return handler.Command{Name: name, Arity: -3, Flags: write | denyOOM, First: 1, Last: -1, KeySpec: spec + "|RO ACCESS",
@@ -21,7 +22,7 @@ func setAlgebraCommands() []handler.Command {
 	}
 	return []handler.Command{
 		{Name: "smove", Arity: 4, Flags: write | fast, First: 1, Last: 2, KeySpec: "RW ACCESS DELETE|RW INSERT", Run: sMove},
-		reads("sinter", intersection, true), reads("sunion", union, false), reads("sdiff", difference, true),
+		reads("sinter", replyEach(eachCommon)), reads("sunion", replyUnion), reads("sdiff", replyEach(eachOnlyInFirst)),
 		stores("sinterstore", "RW UPDATE", intersection), stores("sunionstore", "OW UPDATE", union),
 		stores("sdiffstore", "OW UPDATE", difference),
 		{Name: "sintercard", Arity: -3, Flags: readOnly | movableKeys, Keys: handler.CountedKeys(1, 1), KeySpec: "RO ACCESS",
@@ -84,26 +85,37 @@ func lookupSets(c *handler.Call, keys [][]byte) (sets []store.Entry, ok bool) {
 // its members to out.
 type setOperation func(sets []store.Entry, out *setBuild)
 
-// replySets replies with the result of an operation. The arguments are the keys
-// of the sets. If `distinct` is true, the operation never adds a member twice.
-func replySets(c *handler.Call, operation setOperation, distinct bool) {
-	sets, ok := lookupSets(c, c.Args[1:])
-	if !ok {
-		return
-	}
-	if len(sets) == 1 {
+// replySets looks up the sets whose keys are the arguments, and lets reply combine them.
+func replySets(c *handler.Call, reply func(*handler.Call, []store.Entry)) {
+	switch sets, ok := lookupSets(c, c.Args[1:]); {
+	case !ok:
+	case len(sets) == 1:
 		replyMembers(c, sets[0])
-		return
+	default:
+		reply(c, sets)
 	}
+}
+
+// replyEach returns a function that replies with the members that each visits. None is
+// visited twice, so they need no set.
+func replyEach(each func([]store.Entry, func(member []byte) bool)) func(*handler.Call, []store.Entry) {
+	return func(c *handler.Call, sets []store.Entry) {
+		members, count := c.Pack[:0], 0
+		each(sets, func(member []byte) bool {
+			members = resp.AppendBulk(members, member)
+			count++
+			return true
+		})
+		c.Set(count)
+		c.Out = append(c.Out, members...)
+		c.RecyclePack(members)
+	}
+}
+
+func replyUnion(c *handler.Call, sets []store.Entry) {
 	b := buildSet(c, store.Entry{})
-	b.reply = distinct
-	operation(sets, &b)
+	union(sets, &b)
 	c.RecyclePack(b.pack)
-	if distinct {
-		c.Set(b.replied)
-		c.Out = append(c.Out, b.pack...)
-		return
-	}
 	replyMembers(c, b.entry())
 }
 
@@ -131,6 +143,14 @@ func eachCommon(sets []store.Entry, visit func(member []byte) bool) {
 			}
 		}
 		return visit(member)
+	})
+}
+
+// eachOnlyInFirst calls visit for each member of the first set that is in no other,
+// until visit returns false.
+func eachOnlyInFirst(sets []store.Entry, visit func(member []byte) bool) {
+	EachElement(sets[0], func(member []byte) bool {
+		return slices.ContainsFunc(sets[1:], func(set store.Entry) bool { return setHas(&set, member) }) || visit(member)
 	})
 }
 
@@ -162,7 +182,7 @@ func difference(sets []store.Entry, out *setBuild) {
 			removals += setLen(set)
 		}
 	}
-	if lookups/2 > removals && !out.reply {
+	if lookups/2 > removals {
 		union(sets[:1], out)
 		for _, set := range sets[1:] {
 			EachElement(set, func(member []byte) bool {
@@ -172,10 +192,8 @@ func difference(sets []store.Entry, out *setBuild) {
 		}
 		return
 	}
-	EachElement(sets[0], func(member []byte) bool {
-		if !slices.ContainsFunc(sets[1:], func(set store.Entry) bool { return setHas(&set, member) }) {
-			out.add(member)
-		}
+	eachOnlyInFirst(sets, func(member []byte) bool {
+		out.add(member)
 		return true
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"strconv"
 
 	"slotbench/internal/redis/listpack"
-	"slotbench/internal/redis/resp"
 	"slotbench/server/command/handler"
 	"slotbench/server/store"
 	"slotbench/server/value"
@@ -48,9 +47,6 @@ type setBuild struct {
 	form   store.Form
 	pack   []byte // intset or listpack; empty: the encoding is not yet chosen
 	object *value.Set
-
-	reply   bool // the pack field holds members encoded as RESP bulk strings
-	replied int  // number of members in the reply
 }
 
 // buildSet returns a setBuild with the members of a small set.
@@ -87,11 +83,6 @@ func (b *setBuild) entry() store.Entry {
 func (b *setBuild) add(member []byte) bool {
 	if b.object != nil {
 		return b.object.Add(member)
-	}
-	if b.reply {
-		b.pack = resp.AppendBulk(b.pack, member)
-		b.replied++
-		return true
 	}
 	n, isInt := int64(0), false
 	if len(b.pack) == 0 || b.form == store.Intset {
