@@ -11,7 +11,9 @@ import (
 
 const (
 	smallStreamBytes = 5 << 10 // a stream of one node, without groups
-	maxExcessShare   = 0.86    // of what MEMORY USAGE reports for pending entries
+	// Redis before 8.6 reports about 284 bytes for a pending entry: its id, its record, and 244 for a node
+	// of the radix tree. The id and the record, 40 bytes, are real, so at most the rest is excess.
+	maxExcessShare = 0.86
 )
 
 // overstatable returns the bytes of a class that may be those of pending entries.

@@ -2,11 +2,12 @@ package replay
 
 import "errors"
 
-// Share limits this trace to the streams i for which i%of == index. Other
-// machines run the other streams. Each machine reads the whole trace, so that
-// the requests do not depend on the number of machines. Call Share before
-// Start. Each machine may start its own multiple of "of" streams if the trace has
-// Options.Clients: client c is on machine c%of in any case.
+// Share makes this machine number index of several that replay the trace together: it
+// runs the streams i for which i%of == index. Each machine reads the whole trace, so that
+// the requests do not depend on the number of machines. Call Share before Start.
+//
+// With Options.Clients, the machines may start different numbers of streams. Each number
+// must be divisible by the number of machines, so that client c always runs on machine c%of.
 func (t *Trace) Share(index, of int) { t.index, t.of = index, of }
 
 // owns reports whether this machine runs the given stream.

@@ -15,8 +15,10 @@ import (
 // That is an inference, and choose.go warns unless the evidence shows the other backups to be older.
 type backup []*Save
 
-func contradict(a, b *Save) bool { return (a.isKinOf(b) && !a.isTwinOf(b)) || a.isOfOtherCluster(b) }
-func conflict(a, b *Save) bool   { return contradict(a, b) || (overlap(a, b) && !a.isKinOf(b)) }
+func contradict(a, b *Save) bool {
+	return (a.isOfSameShard(b) && !a.isCopyOrReplicaOf(b)) || a.isOfOtherCluster(b)
+}
+func conflict(a, b *Save) bool { return contradict(a, b) || (overlap(a, b) && !a.isOfSameShard(b)) }
 
 // anyPair ends at the first pair that it finds, so a long series costs no more than two backups.
 func anyPair(saves []*Save, are func(a, b *Save) bool) bool {
@@ -67,7 +69,7 @@ func shardsOf(saves []*Save) (shards backup) {
 // covers reports whether a backup has a counterpart of each of some shards.
 func (b backup) covers(shards backup) bool {
 	return !slices.ContainsFunc(shards, func(s *Save) bool {
-		return !slices.ContainsFunc(b, func(own *Save) bool { return own == s || overlap(s, own) || s.isKinOf(own) })
+		return !slices.ContainsFunc(b, func(own *Save) bool { return own == s || overlap(s, own) || s.isOfSameShard(own) })
 	})
 }
 
@@ -106,7 +108,7 @@ func divide(saves []*Save) (partly []backup) {
 		}
 	}
 	lacksReplica := func(s *Save) bool {
-		return !slices.ContainsFunc(saves, func(other *Save) bool { return other != s && s.isOfMoment(other) && s.isKinOf(other) })
+		return !slices.ContainsFunc(saves, func(other *Save) bool { return other != s && s.isOfMoment(other) && s.isOfSameShard(other) })
 	}
 	if partly == nil && slices.ContainsFunc(saves, lacksReplica) { // or else they are hosts, each with some primaries and the replicas of others
 		return incomplete

@@ -37,7 +37,7 @@ func (v *Inventory) chooseBackup() {
 			s.fate = ofReplica
 		}
 		if at := slices.IndexFunc(kept, s.yieldsTo); at >= 0 {
-			v.Notices.Addf(Duplicate, "%s is left out: it %s %s.", s.name, kinship(s, kept[at]), kept[at].name)
+			v.Notices.Addf(Duplicate, "%s is left out: it %s %s.", s.name, sameShardProof(s, kept[at]), kept[at].name)
 		}
 	}
 	for _, s := range slices.Concat(others...) {
@@ -69,7 +69,7 @@ func rank(backups []backup, shards backup) []backup {
 // compareBackups orders backups from old to new: as most of their shards are, or else as their latest saves.
 func compareBackups(a, b backup) (order int) {
 	for _, own := range a {
-		if at := slices.IndexFunc(b, own.isKinOf); at >= 0 {
+		if at := slices.IndexFunc(b, own.isOfSameShard); at >= 0 {
 			order += byAge(own, b[at])
 		}
 	}
@@ -89,8 +89,9 @@ func bestOfEachShard(saves []*Save) (kept []*Save) {
 	return kept
 }
 
-// isSupersededBy reports whether the evidence shows that nobody would want a backup instead of the kept saves. Kinship
-// alone does not. But if one job has saved all primaries and all replicas, it does not matter that some of either are ahead.
+// isSupersededBy reports whether the evidence shows that nobody would want a backup instead of the kept saves.
+// That they are of the same shards does not. But if one job has saved all primaries and all replicas, it does not matter
+// that some of either are ahead.
 func (b backup) isSupersededBy(kept []*Save, shards backup) bool {
 	whole := b.covers(shards)
 	return !slices.ContainsFunc(b, func(s *Save) bool {

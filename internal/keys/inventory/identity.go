@@ -99,17 +99,17 @@ func (s *Save) sharesShard(other *Save) bool {
 func (v *Inventory) checkEpochs() {
 	for _, s := range v.Saves {
 		for _, witness := range v.Saves {
-			if heir, found := witness.heirOf(s); found {
+			if successor, found := witness.successorOf(s); found {
 				v.Notices.Addf(MissingKeys, "%s is from before a failover: by the epochs in the nodes.conf of %s, node %s has taken over its slots. "+
-					"Later changes are missing: give the files of that node.", s.name, witness.name, heir)
+					"Later changes are missing: give the files of that node.", s.name, witness.name, successor)
 				break
 			}
 		}
 	}
 }
 
-// heirOf returns the id of the node that has the slots of another save at a newer epoch.
-func (s *Save) heirOf(other *Save) (id string, found bool) {
+// successorOf returns the id of the node that has the slots of another save at a newer epoch.
+func (s *Save) successorOf(other *Save) (id string, found bool) {
 	if len(other.slots) == 0 || s.cluster[other.primary].ListsSlots() || s.isOfOtherCluster(other) {
 		return "", false
 	}

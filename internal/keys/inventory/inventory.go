@@ -20,8 +20,8 @@
 //     command for the other reading, and a command that writes refuses.
 //
 // The size of a file, the time of its copying and a lower bound of its time never outrank these. That two
-// saves are kin proves no order. A layout that this evidence does not decide gets the warning, not a rule:
-// layouts_test.go has the table of those that are known.
+// saves are of one shard proves no order. A layout that this evidence does not decide gets the warning, not
+// a rule: layouts_test.go has the table of those that are known.
 //
 // It leaves nothing out silently, and connects to no server. A damaged file stays in the inventory, so
 // that its reader reports the damage.

@@ -11,9 +11,9 @@ import (
 
 const most = 0.5 // of the keys or slots of a save
 
-// kinship returns the proof that two saves are of one server or its replicas, or "". The proof
+// sameShardProof returns the proof that two saves are of one server or its replicas, or "". The proof
 // continues "it". Equal names of keys are none, since two tenants may have those.
-func kinship(a, b *Save) (proof string) {
+func sameShardProof(a, b *Save) (proof string) {
 	switch {
 	case a.isCopyOf(b):
 		return "is a copy of"
@@ -21,7 +21,7 @@ func kinship(a, b *Save) (proof string) {
 		proof = "has the replication id of"
 	case a.sharesShard(b):
 		proof = "is of the same shard as"
-	case a.series == b.series && a.sharesMostKeys(b) && !a.beliesDates(b) && !a.isOfOtherCluster(b):
+	case a.series == b.series && a.sharesMostKeys(b) && !a.contradictsDates(b) && !a.isOfOtherCluster(b):
 		proof = "is an earlier save of the keys of"
 	}
 	if proof == "" || haveOwnSlots(a, b) { // the server has joined another shard
@@ -30,11 +30,11 @@ func kinship(a, b *Save) (proof string) {
 	return proof
 }
 
-func (s *Save) isKinOf(other *Save) bool { return kinship(s, other) != "" }
+func (s *Save) isOfSameShard(other *Save) bool { return sameShardProof(s, other) != "" }
 
-// isTwinOf reports whether one backup may hold two kin: as identical files, or as a primary and its replica.
-func (s *Save) isTwinOf(kin *Save) bool {
-	return s.isCopyOf(kin) || (s.id != "" && kin.id != "" && s.id != kin.id)
+// isCopyOrReplicaOf reports whether one backup may hold two saves of a shard: as identical files, or as a primary and its replica.
+func (s *Save) isCopyOrReplicaOf(other *Save) bool {
+	return s.isCopyOf(other) || (s.id != "" && other.id != "" && s.id != other.id)
 }
 
 func (s *Save) isCopyOf(other *Save) bool {
@@ -66,7 +66,7 @@ func compareSaves(a, b *Save) (order int, proven bool) {
 	if order, proven = compareByFacts(a, b); proven {
 		return order, true
 	}
-	if a.stamp != "" && b.stamp != "" && a.stamp != b.stamp && !a.beliesDates(b) {
+	if a.stamp != "" && b.stamp != "" && a.stamp != b.stamp && !a.contradictsDates(b) {
 		return cmp.Compare(a.stamp, b.stamp), true
 	}
 	switch {
@@ -128,15 +128,15 @@ func (s *Save) position() []int64 {
 
 // yieldsTo reports whether the evidence shows another save to be the better one of the same shard, or as good.
 func (s *Save) yieldsTo(other *Save) bool {
-	if !s.isKinOf(other) {
+	if !s.isOfSameShard(other) {
 		return false
 	}
 	order, proven := compareSaves(s, other)
-	return order <= 0 && (proven || s.isTwinOf(other))
+	return order <= 0 && (proven || s.isCopyOrReplicaOf(other))
 }
 
-// isSucceededBy reports whether a save of a later backup has taken the place of one that is not its kin: as after a
-// resharding, or when all keys have expired.
+// isSucceededBy reports whether a save of a later backup has taken the place of one from another shard:
+// as after a resharding, or when all keys have expired.
 func (s *Save) isSucceededBy(other *Save) bool {
 	if (s.series != other.series && !overlap(s, other)) || (s.day() == other.day() && s.isOfMoment(other)) {
 		return false
@@ -147,5 +147,5 @@ func (s *Save) isSucceededBy(other *Save) bool {
 	if s.cluster != nil && other.cluster != nil {
 		return !s.isOfOtherCluster(other)
 	}
-	return s.series == other.series && s.stamp < other.stamp && !s.beliesDates(other)
+	return s.series == other.series && s.stamp < other.stamp && !s.contradictsDates(other)
 }

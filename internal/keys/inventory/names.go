@@ -51,9 +51,9 @@ func (n *naming) day() string { return n.stamp[:min(len(n.stamp), len(dayLayout)
 // folder returns the name without its last part.
 func (n *naming) folder() string { return folderEnd.FindString(n.name) }
 
-// beliesDates reports whether the facts put two saves in another order than the dates in their names, or closer
+// contradictsDates reports whether the facts put two saves in another order than the dates in their names, or closer
 // together than these allow. The dates are then something else, such as the numbers of customers.
-func (s *Save) beliesDates(other *Save) bool {
+func (s *Save) contradictsDates(other *Save) bool {
 	own, ownErr := time.Parse(dayLayout, s.day())
 	others, othersErr := time.Parse(dayLayout, other.day())
 	if ownErr != nil || othersErr != nil {

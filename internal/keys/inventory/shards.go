@@ -34,7 +34,7 @@ func haveOwnSlots(saves ...*Save) bool {
 		return true
 	}
 	borders := (d.used+d.alone)/2 - d.inRun - 1 // a shared slot is one too, and the first run has none
-	return d.byChance >= leastBorders && borders <= borderShare*d.byChance && !d.anyLacks(func(u slotUse) float64 { return u.inRun })
+	return d.randomBorders >= leastBorders && borders <= borderShare*d.randomBorders && !d.anyLacks(func(u slotUse) float64 { return u.inRun })
 }
 
 // isOneNodeWithEmptyOnes reports whether all keys are in a save of a cluster's node, as with a single hash tag,
@@ -54,9 +54,9 @@ type slotUse struct {
 
 // division is how the saves with keys divide the slots.
 type division struct {
-	each     []slotUse
-	slotUse          // the sums
-	byChance float64 // how many borders there would be if slots were given away at random
+	each          []slotUse
+	slotUse               // the sums
+	randomBorders float64 // how many borders there would be if slots were given away at random
 }
 
 func divisionOf(saves []*Save) (d division) {
@@ -87,13 +87,13 @@ func divisionOf(saves []*Save) (d division) {
 			d.inRun += float64(inRun)
 		}
 	}
-	d.byChance = lists.SumOf(d.each, func(u slotUse) float64 { return u.used * (1 - u.used/d.used) })
+	d.randomBorders = lists.SumOf(d.each, func(u slotUse) float64 { return u.used * (1 - u.used/d.used) })
 	return d
 }
 
 // coversNearlyAll reports whether nearly each slot has keys of just one save, however scattered these slots are.
 func (d *division) coversNearlyAll() bool {
-	return d.byChance >= leastBorders && d.alone >= nearlyAll*float64(slot.DefaultCount) && !d.anyLacks(func(u slotUse) float64 { return u.alone })
+	return d.randomBorders >= leastBorders && d.alone >= nearlyAll*float64(slot.DefaultCount) && !d.anyLacks(func(u slotUse) float64 { return u.alone })
 }
 
 // isScattered reports whether the saves may be nodes with scattered slots, as a rebalance leaves them. Numbered

@@ -136,8 +136,8 @@ func (l *outline) showsWritesOf(other *outline) bool {
 		reversed[i].hash = other.reverseMarks[i]
 	}
 	found, of := l.shows(other.writeMarks, l.lagged())
-	byChance, _ := l.shows(reversed, l.lagged())
-	return found >= max(leastSequences, sharedSequences*of, aboveChance*byChance)
+	falseMatches, _ := l.shows(reversed, l.lagged())
+	return found >= max(leastSequences, sharedSequences*of, aboveChance*falseMatches)
 }
 
 // writerPort ranks the logs that may be a replica's. The writes of a replica come from the

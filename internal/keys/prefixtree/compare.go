@@ -139,7 +139,7 @@ func (c *comparison) counted(s *shared, side int) Counted {
 	return Counted{s.sides[side], c.sides[side].Errors(&s.sides[side])}
 }
 
-// maxCandidates is the number of patterns, the heaviest, that may take in another.
+// maxCandidates limits the search: a pattern is only merged into one of this many heaviest.
 const maxCandidates = 2 * maxStoredPatterns
 
 // reconciled joins patterns between which the keys of a summary file cannot be divided. A
@@ -151,12 +151,12 @@ func (c *comparison) reconciled(patterns []*shared) []*shared {
 		}
 		slices.SortStableFunc(patterns, func(a, b *shared) int { return cmp.Compare(b.sides[side].Keys, a.sides[side].Keys) })
 		globs := lists.Map(patterns, func(s *shared) glob { return globOf(s.form) })
-		for g, guest := range slices.Backward(patterns) {
-			for h, host := range patterns[:min(len(patterns), maxCandidates)] {
-				if host != nil && h != g && host.mayHide(guest, side) && globs[h].mayHold(globs[g]) {
-					globs[h] = globs[h].widenedBy(globs[g])
-					host.takeIn(guest, globs[h].String())
-					patterns[g] = nil
+		for n, narrow := range slices.Backward(patterns) {
+			for w, wide := range patterns[:min(len(patterns), maxCandidates)] {
+				if wide != nil && w != n && wide.mayHide(narrow, side) && globs[w].mayHold(globs[n]) {
+					globs[w] = globs[w].widenedBy(globs[n])
+					wide.merge(narrow, globs[w].String())
+					patterns[n] = nil
 					break
 				}
 			}
@@ -166,17 +166,17 @@ func (c *comparison) reconciled(patterns []*shared) []*shared {
 	return patterns
 }
 
-// mayHide reports whether the totals suggest that one side counts keys of another
-// pattern in s. That side then lacks the pattern, or the one has lost about what the other
-// has gained.
+// mayHide reports whether the totals suggest that one side counts the keys of pattern o under
+// pattern s. There are two signs of that: o has no keys on that side, or the counts of o and s
+// change in opposite directions between the sides, that of o by at most twice as much.
 func (s *shared) mayHide(o *shared, side int) bool {
 	gain := func(k *shared) float64 { return float64(k.sides[1-side].Keys) - float64(k.sides[side].Keys) }
 	moved := gain(o)*gain(s) < 0 && math.Abs(gain(o)) <= 2*math.Abs(gain(s))
 	return s.sides[side].Keys > 0 && (o.sides[side].Keys == 0 || moved) && sharesType(&s.sides[side], &o.sides[1-side])
 }
 
-// takeIn adds the keys of another pattern. The form must match those of both.
-func (s *shared) takeIn(o *shared, form string) {
+// merge adds the keys of another pattern. The form must match those of both.
+func (s *shared) merge(o *shared, form string) {
 	s.form = form
 	s.valueAt = [2]int{}
 	s.forms = nil

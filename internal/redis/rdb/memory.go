@@ -90,6 +90,9 @@ type model struct {
 	// see trackedStream.
 	tracked       bool
 	consumerBytes uint64
+	// pendingByID is true if a further tree leads from each pending entry of a
+	// stream to its groups (Redis 8.2).
+	pendingByID bool
 	// allocatedStreams is true if streams count with what they add to used_memory.
 	allocatedStreams bool
 	growth
@@ -180,6 +183,7 @@ func newModel(info *Info, cluster bool) model {
 	if cluster && info.LinksSlots() {
 		m.entryBytes += SlotLinkBytes // pointers to the next and the previous key of the slot
 	}
+	m.pendingByID = info.Product == Redis && version >= version82
 	m.tracked = info.Product == Redis && version >= version86
 	m.growth = newGrowth(info, version, m.tables)
 	return m

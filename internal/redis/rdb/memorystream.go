@@ -12,8 +12,7 @@ const (
 	allocatedID       = 26  // the leaf of an id, and the pointer to it
 	allocatedGroup    = 144 // without its tree
 	allocatedConsumer = 64  // without its name and its tree
-	// Since Redis 8.2, a further tree leads from each pending entry to its groups.
-	allocatedReferred = 136 // such an entry, without the trees
+	allocatedReferred = 136 // a pending entry with model.pendingByID, without the trees
 )
 
 // stream returns the memory of a stream. last is the length of its last node.
@@ -43,7 +42,7 @@ func (m *model) radix(tree *radixTree) uint64 {
 // group returns the memory of a consumer group without its consumers.
 func (m *model) group(pending *radixTree) uint64 {
 	switch {
-	case m.allocatedStreams && m.keyInObject && !m.tables:
+	case m.allocatedStreams && m.pendingByID:
 		return allocatedGroup + pending.ids*allocatedReferred + 2*m.radix(pending)
 	case m.allocatedStreams:
 		return allocatedGroup + pending.ids*m.allocated(streamNACKBytes) + m.radix(pending)

@@ -76,7 +76,9 @@ const (
 	enduranceSlices = 4 // an endurance slice is at least as long as this many slices
 	tiredTimes      = 3 // a system must tire in this many starts in a row, since noise can slow it in one
 	// A system tires if its mean response time grows by these factors more than
-	// that of the others. In a closed loop that is the loss of throughput.
+	// that of the others. In a closed loop that is the loss of throughput. In an open
+	// loop the time keeps growing once a system falls behind, so that factor is not a
+	// measured one: it only has to be well above the noise of a mean.
 	tiredClosed = 1.2
 	tiredOpen   = 3.0
 	tiredAlike  = 1.5 // in a closed loop, whatever the others do

@@ -13,6 +13,6 @@ func CheckReference(t *testing.T, page, title, text string) {
 	path := filepath.Join("..", "..", "docs", "reference", page+".md")
 	want := "# " + title + "\n\n`scripts/docs-reference` makes this page from the program's own help.\n" + text
 	if testkit.ReadGolden(t, path, want) != want {
-		t.Errorf("docs/%s.md is not what the program's help says: run scripts/docs-reference", page)
+		t.Errorf("docs/reference/%s.md is not what the program's help says: run scripts/docs-reference", page)
 	}
 }
