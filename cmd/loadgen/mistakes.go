@@ -29,6 +29,11 @@ func (p *program) flagError(cmd *cobra.Command, err error) error {
 	if ok && unknown.GetSpecifiedName() == "gate" && cmd.Flags().Lookup("slo") != nil {
 		return fmt.Errorf("--gate does not apply to %s, which has no exit code for a limit: give its latency limit as --slo", cmd.Name())
 	}
+	if ok && unknown.GetSpecifiedName() == "baseline" {
+		return fmt.Errorf("%w. The baseline is the system, or the folder of runs, that you name first:\n"+
+			"  loadgen versus OLD NEW --gate 'cpu < +15%%'\n"+
+			"  loadgen compare runs/old runs/new --gate 'cpu < +15%%'", err)
+	}
 	if ok && cmd.Name() == "migrate" {
 		if line := p.withFlagsInSystems(cmd); line != nil {
 			return cli.Suggest("migrate takes the flags of a run only in a system's quotes", "give them to each system", line)

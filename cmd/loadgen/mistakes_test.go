@@ -51,6 +51,7 @@ func TestMistakesAreExplained(t *testing.T) {
 	for typed, want := range map[string]string{
 		"--password secret":         "use --password-file, or REDISCLI_AUTH",
 		"migrate --password=secret": "use --password-file, or REDISCLI_AUTH",
+		"--baseline runs/old":       "loadgen compare runs/old runs/new",
 		"--duration 5x":             `--duration "5x": want a time with a unit`,
 		"'reference --nodes x'":     `--nodes "x": want a whole number`,
 		"unix:///no/such.sock":      "loadgen: nothing listens on /no/such.sock",
