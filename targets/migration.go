@@ -77,7 +77,7 @@ func PlanMoves(t *slot.Topology, n int) ([]Move, error) {
 		}
 	}
 	if len(present) < 2 {
-		return nil, fmt.Errorf("cannot migrate: the target has one node")
+		return nil, fmt.Errorf("cannot migrate: the system has one node")
 	}
 	bySlots := func(a, b int) int { return cmp.Compare(t.Slots(a), t.Slots(b)) }
 	from := slices.MaxFunc(present, bySlots)

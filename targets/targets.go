@@ -33,7 +33,7 @@ import (
 // ErrUnsupported is returned when a target cannot make a requested change. The
 // returned error also names the change and the reason. A run does not start if
 // it needs a change that its target's Description excludes.
-var ErrUnsupported = errors.New("not supported by this target")
+var ErrUnsupported = errors.New("not supported by this system")
 
 // Cluster is a system under test. It can be observed and changed while a load
 // runs. Its methods may be called from several goroutines.

@@ -289,7 +289,7 @@ func (p *Phase) validateShape(f *Faults, at string) {
 	case PhaseLoad, PhaseWarmup, PhaseSteady:
 		f.addIf(zero(p.Rate), at+"rate", "is 0: nothing would be sent")
 		if rate, err := ParseRate(p.Rate); err == nil && rate.Share && p.Kind == PhaseLoad {
-			f.add(at+"rate", "%s: the load phase runs before the capacity is probed; want requests per second", p.Rate)
+			f.add(at+"rate", "%s: the load phase runs before the search for the peak; want requests per second", p.Rate)
 		}
 	case PhaseRamp, PhaseStep:
 		f.addIf(zero(p.From, p.To), at+"to", "is 0, and so is from: nothing would be sent")

@@ -56,8 +56,8 @@ first line compares their memory, and is a warning if it differs by over 5 %,
 if used_memory contradicts the input's sizes, or if streams grow under load.
 
 Every slot gets as many keys as in the keyspace, on as many hash tags. Heavy
-tags keep their size, and templates that share tags still do. This takes about
-80 KiB for a template with keys in all slots. Templates beyond 1 MiB, and keys
+tags keep their size, and patterns that share tags still do. This takes about
+80 KiB for a pattern with keys in all slots. Patterns beyond 1 MiB, and keys
 too short for the digits that place them, fall where they hash. With
 --by-slot=false the file is short: tags are of equal size, or follow Zipf's law,
 fitted to the 16 largest.

@@ -77,7 +77,7 @@ func TestDatabaseOverAUnixSocket(t *testing.T) {
 		}
 	}
 	admin.Do("SET", "theirs", "1")
-	reachWith(t, url+"?db=3").must(t, exitUsage, "the target holds 1 key:")
+	reachWith(t, url+"?db=3").must(t, exitUsage, "the system holds 1 key:")
 }
 
 func TestPasswordStaysOffTheCommandLine(t *testing.T) {

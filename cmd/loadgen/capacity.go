@@ -33,7 +33,7 @@ func newCapacity(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "capacity [SYSTEM…]",
 		Short: "Find the highest rate that meets a latency SLO",
-		Long: `capacity fills the target and searches for the highest rate of an open loop that
+		Long: `capacity fills the system and searches for the highest rate of an open loop that
 meets the latency objective (SLO). Each search is a bisection over short trials.
 A trial passes if its latency meets the SLO and does not keep growing, and if
 every request was sent and hardly any failed (--max-errors). Several searches
@@ -41,8 +41,8 @@ give the median and an interval. Short trials miss rare stalls and queues that
 grow slowly, so the median is then held for longer, and lowered until it lasts.
 
 Further trials at lower rates give the curve of latency against load. Several
-systems, each a target with flags of its own in quotes, are searched one after
-the other and drawn in one chart.
+systems, each with flags of its own in quotes, are searched one after the other
+and drawn in one chart.
 
 With a recording (-w), a trial sends as many copies of the traffic as its rate
 needs, each with its own clients and at about the recorded speed.

@@ -25,18 +25,18 @@ func newCompare(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "compare A B… | A1 A2… -- B1 B2… | FOLDER",
 		Short: "Compare runs, and say how sure each difference is",
-		Long: `compare reads run records and compares each side with the first, and then the
-other sides with each other.
+		Long: `compare reads run records and compares each candidate with the baseline, which
+is the first system, and then the candidates with each other.
 
-A side is the runs of one system: a folder of runs, or several runs, with --
-before the next side. A run is given as its folder or its run.json; quoted
-patterns are expanded. A single folder may be one that "versus" wrote, or any
-folder of runs, which are then grouped by configuration and target. Three or
-more single runs without -- are grouped in the same way.
+For each system, give a folder of runs, or several runs with -- before those of
+the next system. A run is given as its folder or its run.json; quoted patterns
+are expanded. A single folder may be one that "versus" wrote, or any folder of
+runs, which are then grouped by configuration and system. Three or more single
+runs without -- are grouped in the same way.
 
 The comparison counts runs, not requests: intervals come from a bootstrap over
-runs, and below 5 runs a side nothing is claimed. One primary metric decides the
-conclusion (response p99 of an open loop, throughput of a closed loop, or
+runs, and below 5 runs of each nothing is claimed. One primary metric decides
+the conclusion (response p99 of an open loop, throughput of a closed loop, or
 --primary). The p-values of the others are corrected for multiple comparisons
 (Holm). If no difference is shown, the report gives the smallest difference that
 these runs could have shown. "loadgen help methods" explains the statistics.
@@ -111,7 +111,7 @@ type comparisonOptions struct {
 }
 
 func (o *comparisonOptions) registerNames(f *pflag.FlagSet) {
-	f.StringArrayVar(&o.names, "name", nil, "`name` of a side in all output, such as 'Redis 8'; repeat the flag in the order of the sides")
+	f.StringArrayVar(&o.names, "name", nil, "`name` of a system in all output, such as 'Redis 8'; repeat the flag in the order of the systems")
 }
 
 // parseComparison checks the format of a comparison, and parses its gates and

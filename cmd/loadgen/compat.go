@@ -33,9 +33,9 @@ type compatCommand struct {
 
 const foreignHelp = `
 The server gets the same commands and keys as from the original: the loop is
-closed, nothing is preloaded, probed or warmed up, and the keys stay. An option
-that loadgen does not support is refused by name. For the options, and for why
-the results differ, see "loadgen help coming-from-memtier".
+closed, there is no preload, warm-up or search for the peak, and the keys stay.
+An option that loadgen does not support is refused by name. For the options, and
+for why the results differ, see "loadgen help coming-from-memtier".
 
 The output is the original's. In a terminal, loadgen's verdict follows. Called
 through a link with the original's name, loadgen runs this command.
@@ -91,7 +91,7 @@ func newForeign(p *program, cmd *cobra.Command, translate func(string, []string)
 	f.BoolVar(&o.printsOnly, "print", false, "run nothing, and print the same as workload files and lines of loadgen run")
 	own := pflag.NewFlagSet("", pflag.ContinueOnError)
 	o.register(own)
-	own.Lookup("allow-data").Usage = "run although the target holds keys, and overwrite those with the original's own names, such as memtier-1 and mylist"
+	own.Lookup("allow-data").Usage = "run although the system holds keys, and overwrite those with the original's own names, such as memtier-1 and mylist"
 	own.Lookup("target").Usage = "`system` to measure in place of the line's server, such as local:redis"
 	own.Lookup("target").DefValue = ""
 	cli.SetDefault(own, "nodes", "1, or 3 for a line in cluster mode")

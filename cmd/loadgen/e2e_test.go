@@ -293,9 +293,9 @@ func TestSignals(t *testing.T) {
 		{syscall.SIGINT, "measuring"},
 		{syscall.SIGTERM, "measuring"},
 		{syscall.SIGHUP, "measuring"},
-		{syscall.SIGINT, "target: reference"},
+		{syscall.SIGINT, "system: reference"},
 		{syscall.SIGKILL, "measuring"},
-		{syscall.SIGKILL, "target: reference"},
+		{syscall.SIGKILL, "system: reference"},
 	} {
 		if signal.Ignored(test.signal) { // under nohup, loadgen would also ignore the signal
 			continue

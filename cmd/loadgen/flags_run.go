@@ -125,11 +125,11 @@ func registerChanges(f *pflag.FlagSet, o *run.Options) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		pointerFlag(f, &o.Migrate, (*pflag.FlagSet).IntVar, "migrate", engine.DefaultMigrate, "number of slots to migrate under load "+
 			fmt.Sprintf("(default %d; 0 on existing servers, with events or --cores)", engine.DefaultMigrate))
-		f.StringVar(&o.Strategy, "strategy", "", "how slots move: key-by-key (SETSLOT and MIGRATE), atomic (by the servers: Valkey 9, Redis 8.4), pushed (Dragonfly's own) (default: the first that the target supports)")
+		f.StringVar(&o.Strategy, "strategy", "", "how slots move: key-by-key (SETSLOT and MIGRATE), atomic (by the servers: Valkey 9, Redis 8.4), pushed (Dragonfly's own) (default: the first that the system supports)")
 		cli.SetChoices(f, "strategy", targets.KeyByKey, targets.Atomic, targets.Pushed)
 		f.StringVar(&o.ReadFrom, "read-from", string(targets.ReadPrimary), "which nodes of a cluster answer reads: primary, replica (the replicas of the slot's owner in turn), or any (both)")
 		cli.SetChoices(f, "read-from", targets.ReadPrimary, targets.ReadReplica, targets.ReadAny)
-		f.BoolVar(&o.AllowData, "allow-data", false, "run although the target holds keys; the run does not touch them, and needs additional memory")
+		f.BoolVar(&o.AllowData, "allow-data", false, "run although the system holds keys; the run does not touch them, and needs additional memory")
 		f.BoolVar(&o.Overwrite, "overwrite", false, "let the run change keys and function libraries that may not be its own, such as existing keys under --key-prefix and keys that scripts name")
 		registerAllowEviction(f, &o.AllowEviction)
 		registerPreloadRate(f, &o.PreloadRate)
@@ -140,7 +140,7 @@ func registerChanges(f *pflag.FlagSet, o *run.Options) {
 }
 
 func registerAllowEviction(f *pflag.FlagSet, to *bool) {
-	f.BoolVar(to, "allow-eviction", false, "run although the target is full or does not report its memory, so that it may evict keys, also yours; the report counts them")
+	f.BoolVar(to, "allow-eviction", false, "run although the system is full or does not report its memory, so that it may evict keys, also yours; the report counts them")
 }
 
 func registerPreloadRate(f *pflag.FlagSet, to **float64) {
@@ -149,7 +149,7 @@ func registerPreloadRate(f *pflag.FlagSet, to **float64) {
 }
 
 func registerPauseProbes(f *pflag.FlagSet, interval *string) {
-	f.StringVar(interval, "pause-probes", "auto", "how often to probe the slots of an event, to measure their pause: "+
-		"auto (with at most a tenth of the load's rate), off, or the `time` between two probes of a slot, such as 1ms")
+	f.StringVar(interval, "pause-probes", "auto", "how often pause probes try the slots of an event, to measure their pause: "+
+		"auto (with at most a tenth of the load's rate), off, or the `time` between two tries of a slot, such as 1ms")
 	cli.SetChoices(f, "pause-probes", "auto", "off")
 }

@@ -60,7 +60,7 @@ func registerNodes(f *pflag.FlagSet, o *system.Options) {
 		cli.SetChoices(f, "control", system.ControlPushed, system.ControlGossip, system.ControlRaft, system.ControlAuto)
 		f.StringVar(&o.ServerCPUs, "server-cpus", "", "`CPUs` for local servers, such as 0,2-3 (default: not pinned)")
 		connflags.RegisterMap(f, &o.Maps, "the existing cluster")
-		f.BoolVar(&o.AddressOnly, "address-only", false, "send all requests to the target's own address, such as a proxy, and not to the cluster nodes that it announces")
+		f.BoolVar(&o.AddressOnly, "address-only", false, "send all requests to the system's own address, such as a proxy, and not to the cluster nodes that it announces")
 	})
 }
 

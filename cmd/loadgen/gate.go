@@ -37,7 +37,7 @@ func (o *gateOptions) parseGates(relative bool) (err error) {
 	}
 	for _, g := range o.gates {
 		if g.Relative && !relative {
-			return app.Usagef("--gate %q: a relative limit needs something to compare with: add --vs TARGET, use loadgen compare, or give an absolute limit", g.Text)
+			return app.Usagef("--gate %q: a relative limit needs something to compare with: add --vs SYSTEM, use loadgen compare, or give an absolute limit", g.Text)
 		}
 	}
 	return nil

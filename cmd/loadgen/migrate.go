@@ -34,10 +34,10 @@ other slots, and moves them to another node. For each size it prints the table
 of a comparison, with a column for each system and strategy. For the resharding
 of your own keys, see loadgen rehearse.
 
-A system is a target as in "loadgen run --target", and may have flags of its own
-in quotes. The folder of each run has its workload and its record. With --runs,
-the columns take turns, and the table shows which differences from the first
-are real. A gate must hold for each size.
+A system is a URL, or a local server such as local:redis, and may have flags of
+its own in quotes. The folder of each run has its workload and its record. With
+--runs, the columns alternate, and the table shows which differences from the
+first are real. A gate must hold for each size.
 
 Slots of a running cluster return to their nodes. If that cluster holds keys,
 migrate asks once, or needs --allow-data. The exit code is 1 if a move failed or
@@ -92,7 +92,7 @@ a slot did not return.`,
 	f := cmd.Flags()
 	f.SortFlags = false
 	f.StringSliceVar(&systems, "target", []string{products.Reference}, "`systems` under test, as in loadgen run, separated by commas")
-	f.StringSliceVar(&e.Strategies, "strategy", nil, "how slots move, separated by commas (default: every strategy of the target)")
+	f.StringSliceVar(&e.Strategies, "strategy", nil, "how slots move, separated by commas (default: every strategy of the system)")
 	f.StringSliceVar(&e.Sizes, "sizes", []string{"100", "1k", "10k", "100k"}, "numbers of `keys` in the slot, such as 100 or 10k")
 	f.StringSliceVar(&e.Bytes, "bytes", nil, "total `bytes` of the slot's values, such as 10mb or 1gb, in place of the default --sizes")
 	f.StringVar(&e.ValueSize, "value-size", "1024", "`bytes` of a value that moves, such as 100 or 16kb")
@@ -104,7 +104,7 @@ a slot did not return.`,
 	registerPauseProbes(f, &e.PauseProbes)
 	f.IntVar(&e.Nodes, "nodes", 3, "number of nodes to launch")
 	f.IntVar(&e.Replicas, "replicas", 0, "number of replicas of each local node")
-	f.StringVar(&e.Binary, "binary", "", "`path` of the server to launch, if there is only one local target")
+	f.StringVar(&e.Binary, "binary", "", "`path` of the server to launch, if there is only one local system")
 	registerServerArgs(f, &e.ServerArgs)
 	registerAdminOffset(f, &e.AdminOffset)
 	connflags.RegisterCredentials(f, &e.Credentials)
@@ -113,7 +113,7 @@ a slot did not return.`,
 	offerFormats(f, output.WithTables(tables.SheetName))
 	p.progress.register(f)
 	p.registerDryRun(f)
-	f.BoolVar(&e.AllowData, "allow-data", false, "run although the target holds keys; the run does not touch them")
+	f.BoolVar(&e.AllowData, "allow-data", false, "run although the system holds keys; the run does not touch them")
 	registerPreloadRate(f, &e.PreloadRate)
 	registerAllowEviction(f, &e.AllowEviction)
 	return cmd

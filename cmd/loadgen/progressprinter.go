@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app/engine"
+	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
@@ -93,6 +94,9 @@ func (t *progressPrinter) Show(s engine.State) {
 // statusOf describes the state of a run, the most important values first.
 func statusOf(s engine.State) live.Status {
 	status := live.Status{Step: s.Phase, Share: cmp.Or(s.Moving.Share, s.Share)}
+	if s.Phase == progress.Probing { // the phase keeps its name in logs and as a label for Prometheus
+		status.Step = "finding the peak"
+	}
 	add := func(format string, args ...any) {
 		status.Details = append(status.Details, fmt.Sprintf(format, args...))
 	}

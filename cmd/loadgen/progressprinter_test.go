@@ -31,6 +31,9 @@ func TestProgressLine(t *testing.T) {
 			t.Errorf("progress line %q does not contain %q", line, want)
 		}
 	}
+	if line := progressLine(engine.State{Phase: "probing"}); !strings.Contains(line, "finding the peak") {
+		t.Errorf("progress line %q does not name the search for the peak", line)
+	}
 	shared := progressLine(engine.State{Phase: "measuring", Share: 0.5, Requests: 1, LagP99US: 1500, Latest: 1, Agents: []string{"a", "b", "c"}, Lost: 1})
 	if want := "2 of 3 agents, b 1.50 ms late"; !strings.Contains(shared, want) {
 		t.Errorf("progress line %q does not contain %q", shared, want)

@@ -40,12 +40,12 @@ append-only file of each server counts.
 
 The keys of RDB files are restored first, and MONITOR logs are merged by time.
 Each client keeps its order, database, transactions and pipelines, and scripts
-run. Keys keep their names, unless the target holds other keys and the log
+run. Keys keep their names, unless the system holds other keys and the log
 writes: then they get a prefix. The report names what was changed or left out.
 
-A local target gets a recording's number of nodes, and its settings for
+A local system gets a recording's number of nodes, and its settings for
 persistence, eviction and encodings, unless --nodes or --server-arg sets them.
-If the reference server lacks a command, the default target is the recorded
+If the reference server lacks a command, the default system is the recorded
 product from PATH.
 
 Cache traces are replayed in order, on an empty keyspace:

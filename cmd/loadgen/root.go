@@ -124,7 +124,7 @@ func shortHelp(shared *pflag.FlagSet) cli.Help {
 	return cli.Help{
 		Shared: shared,
 		Groups: []cli.Group{
-			{Title: "Target", Flags: []string{"target", "nodes", "cores", "replicas", "binary", "server-arg", "allow-data", "dry-run"}},
+			{Title: "System", Flags: []string{"target", "nodes", "cores", "replicas", "binary", "server-arg", "allow-data", "dry-run"}},
 			{Title: "A running server", Flags: []string{"host", "port", "user", "password-file"}},
 			{Title: "Workload", Flags: []string{"workload", "command", "keys", "value-size", "ratio"}},
 			{Title: "Load", Flags: []string{"rate", "connections", "pipeline", "duration", "requests"}},

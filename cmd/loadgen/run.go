@@ -112,7 +112,7 @@ func newRun(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run [SYSTEM…]",
 		Short: "Run a benchmark and report it (the default command)",
-		Long: `run checks the target, preloads the workload's keys, finds the peak throughput
+		Long: `run checks the system, preloads the workload's keys, finds the peak throughput
 in a short closed loop, warms up, and measures latency at half of that rate, or
 at 5 % on few shared CPUs. On a local cluster, slots migrate halfway through.
 
@@ -130,13 +130,13 @@ Exit codes: 0 the run is complete, and its verdict is not ERRORS; 1 the run was
 interrupted or its verdict is ERRORS; 2 the command line is invalid; 3 a --gate
 failed, or the runs cannot tell whether it passed (--cannot-tell-exit 4 gives
 the latter its own code). The first Ctrl-C ends the run early, restores the
-target and keeps the results. The second only keeps the results. The third ends
+system and keeps the results. The second only keeps the results. The third ends
 the program at once.
 
 On an existing server, a run writes keys with a prefix of its own and removes
 exactly these, however it ends; after a second Ctrl-C, it prints the command
 that removes the rest. Before it writes anything, it checks the permissions and
-the memory that it needs. If the target holds other keys, it stops before a node
+the memory that it needs. If the system holds other keys, it stops before a node
 evicts any, and --rate limits the preload too. It refuses what it cannot check,
 and names every flag that would allow it. --dry-run prints what a run would do.
 
@@ -145,8 +145,8 @@ took over become replicas again. If the run could not restore something, the
 verdict says so first. "loadgen repair" restores it later, also after a run that
 was killed.
 
-Events change the target while the load runs. They come from --event or from the
-list "events:" of the workload file. The run refuses events that the target does
+Events change the system while the load runs. They come from --event or from the
+list "events:" of the workload file. The run refuses events that the system does
 not support before it begins. The report shows the load before, during and after
 each event.
 

@@ -46,10 +46,10 @@ and nothing is concluded about the server from them.
 Every round measures all points in a random order, on new servers. Ctrl-C keeps
 the complete rounds, and the same command with --out FOLDER goes on from there.
 
-A system is a target as in "loadgen run --target", and may have flags of its own
-in quotes. Local systems have one node, and workloads at most 10,000 keys,
-unless flags say otherwise. The load is a closed loop, or with --rate an open
-one.`,
+A system is a URL, or a local server such as local:redis, and may have flags of
+its own in quotes. Local systems have one node, and workloads at most 10,000
+keys, unless flags say otherwise. The load is a closed loop, or with --rate an
+open one.`,
 		Example: `  loadgen sweep local:redis local:valkey --vary pipeline=1,4,16,64
   loadgen sweep local:valkey --vary server.io-threads=1,2,4,8 \
     --vary value-size=100,10k

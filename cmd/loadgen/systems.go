@@ -57,7 +57,7 @@ func splitEach(args []string) (described [][]string, err error) {
 	for _, text := range args {
 		words := run.Words(text)
 		if len(words) == 0 || strings.HasPrefix(words[0], "-") {
-			return nil, app.Usagef("%q: want a target first, such as local:redis", endpoint.RemoveSecrets(text, words))
+			return nil, app.Usagef("%q: want a system first, such as local:redis", endpoint.RemoveSecrets(text, words))
 		}
 		described = append(described, words)
 	}

@@ -92,7 +92,7 @@ func takeTarget(cmd *cobra.Command, args []string, is func(string) bool) (rest [
 			if f.Lookup("vs") != nil {
 				advice = "to compare them, put --vs before the second"
 			}
-			return nil, app.Usagef("%s takes one target, not two targets; %s", cmd.CommandPath(), advice)
+			return nil, app.Usagef("%s takes one system, not two; %s", cmd.CommandPath(), advice)
 		}
 		if err := f.Set("target", word); err != nil {
 			return nil, err
@@ -218,7 +218,7 @@ func acceptHostAndPort(root *cobra.Command) {
 				return append(args, url), nil
 			}
 			if f.Changed("target") {
-				return nil, app.Usagef("-h and -p name a target, and so does --target: leave out one of them")
+				return nil, app.Usagef("-h and -p name a system, and so does --target: leave out one of them")
 			}
 			return args, f.Set("target", url)
 		})

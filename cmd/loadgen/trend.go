@@ -35,7 +35,7 @@ changed and what else changed in the records there. Name runs, or folders of
 runs.
 
 Runs that differ in workload, product or kind of machine form separate series.
-So do targets and labels that stay different. The runs of one night are a batch,
+So do systems and labels that stay different. The runs of one night are a batch,
 and count as one observation. A value that errors or noise have spoiled is left
 out. "loadgen run --label commit=…" stores a commit with a run.
 "loadgen help methods" explains the statistics.

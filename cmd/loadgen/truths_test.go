@@ -250,7 +250,7 @@ var truths = []truth{
 	{"system that dies", systems{sysB: {dies(2)}}, []reading{
 		{line: runLine + sysB + " " + sysA + " '" + sysA + " --nodes 2' -c 2", loads: openLoop, exit: exitFailed, says: "connection refused",
 			want: "runs=0|1|1 verdict=|VALID|VALID notices=system_failed||"},
-		{line: runLine + sysB + " " + sysA, exit: exitFailed, says: "pilot (" + sysB, want: "runs=0|1 peak_ops_per_s=|10000"},
+		{line: runLine + sysB + " " + sysA, exit: exitFailed, says: "short trial run (" + sysB, want: "runs=0|1 peak_ops_per_s=|10000"},
 		{line: versusLine + "'" + sysA + " -P 1' -c 2 --rate 400", exit: exitFailed, want: "runs=5|0|5"},
 	}},
 	{"lost write", systems{sysA: {limit(1000), lostWrite}}, []reading{

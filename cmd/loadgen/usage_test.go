@@ -24,7 +24,7 @@ func TestUsageErrors(t *testing.T) {
 	}{
 		{[]string{"frobnicate"}, `"frobnicate"`},
 		{[]string{"run", "extra"}, `"extra"`},
-		{[]string{"run", "redis://h", "--target", "redis://g"}, "two targets"},
+		{[]string{"run", "redis://h", "--target", "redis://g"}, "one system, not two"},
 		{[]string{"reference", "reference", "--target", "reference"}, "name all systems as arguments"},
 		{[]string{"version", "redis://h"}, "unknown command or argument"},
 		{[]string{"capactiy"}, "did you mean capacity?"},
@@ -250,7 +250,7 @@ func TestHelpText(t *testing.T) {
 		wants []string
 	}{
 		{"--help", 45, []string{"loadgen redis://HOST:PORT", "versus local:redis local:valkey", "Studies: ", "workloads", "report", "up, ", "--help-all"}},
-		{"run --help", 90, []string{"Target:", "--rate", "--runs", "--gate", "--help-all"}},
+		{"run --help", 90, []string{"System:", "--rate", "--runs", "--gate", "--help-all"}},
 		{"capacity --help", 90, []string{"Options:", "--target"}},
 		{"copy --help", 80, []string{"csv-summary"}},
 		{"--help-all", 500, []string{"totals", "gossip  ", "--tls-ca"}},

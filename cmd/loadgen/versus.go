@@ -39,10 +39,10 @@ is clear. If a system stalls, answers slowly or does not keep up, versus begins
 again with longer slices or whole runs. Migrations, events, recordings and
 agents always get whole runs, which take longer.
 
-A system is a target as in "loadgen run --target", and may have flags of its own
-in quotes. Local systems have one node; --nodes sets another number. The load
-is a closed loop with the connections that saturate every system; --rate makes
-it an open loop.`,
+A system is a URL, or a local server such as local:redis, and may have flags of
+its own in quotes. Local systems have one node; --nodes sets another number. The
+load is a closed loop with the connections that saturate every system; --rate
+makes it an open loop.`,
 		Example: `  loadgen versus local:redis local:valkey
   loadgen versus local:redis local:valkey -w monitor.log
   loadgen versus local:redis 'local:redis --server-arg "io-threads 4"'

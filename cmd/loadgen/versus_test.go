@@ -135,7 +135,7 @@ func TestVersusUsage(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"--runs", "5", "--gate", "p99 < +5%"}, "--vs TARGET"},
+		{[]string{"--runs", "5", "--gate", "p99 < +5%"}, "--vs SYSTEM"},
 		{[]string{"--primary", "p99"}, "only with --vs"},
 		{[]string{"--name", "x"}, "only with --vs"},
 		{[]string{"--vs", "reference", "--name", "x", "--name", "x"}, "two systems would be called"},
@@ -143,7 +143,7 @@ func TestVersusUsage(t *testing.T) {
 		{[]string{"--vs", "reference", "--runs", "0"}, "--runs 0"},
 		{[]string{"--vs", "memcached://x"}, "memcached"},
 		{[]string{"--vs", "--pipeline 16"}, "--vs-flag"},
-		{[]string{"--vs", ""}, "want a target"},
+		{[]string{"--vs", ""}, "want a system"},
 		{[]string{"--vs-flag", "pipeline 16"}, "want flags"},
 		{[]string{"--vs-flag", "--pipeline 0"}, "want more than 0"},
 		{[]string{"--vs-flag", "--nonsense"}, "--nonsense"},
@@ -153,7 +153,7 @@ func TestVersusUsage(t *testing.T) {
 		{[]string{"--vs", "reference", "--primary", "speed"}, "speed"},
 		{[]string{"--vs", "reference", "--format", "xml"}, "xml"},
 		{[]string{"--vs", "reference", "--gate", "p99"}, "METRIC"},
-		{[]string{"--gate", "p99 < +5%"}, "--vs TARGET"},
+		{[]string{"--gate", "p99 < +5%"}, "--vs SYSTEM"},
 		{[]string{"--gate", "p99"}, "METRIC"},
 		{[]string{"--gate", "downtime < 1s"}, "did you mean pause?"},
 		{[]string{"--gate", "pause < 1s", "--migrate", "0"}, "did you mean max?"},
@@ -205,7 +205,7 @@ func TestVersusHidesPasswords(t *testing.T) {
 func TestAllSidesAreCheckedFirst(t *testing.T) {
 	t.Parallel()
 	p := start(t, quickly("--vs", "redis://127.0.0.1:1", "--runs", "5")...)
-	if code := p.wait(); code != exitFailed || !strings.Contains(p.stderr.String(), "side redis://127.0.0.1:1: ") {
+	if code := p.wait(); code != exitFailed || !strings.Contains(p.stderr.String(), "system redis://127.0.0.1:1: ") {
 		t.Errorf("exit %d: %s", code, p.stderr.String())
 	}
 	if _, err := os.Stat(filepath.Join(p.dir, "vs")); err == nil {

@@ -42,8 +42,8 @@ const defaultRuns = 10
 const maxRunsPerSide = 300
 
 func (o *versusOptions) register(f *pflag.FlagSet) {
-	f.StringArrayVar(&o.versus, "vs", nil, "`target` to compare with, with its own flags, such as 'local:redis --binary /opt/redis-server'; may be repeated")
-	f.StringArrayVar(&o.versusFlags, "vs-flag", nil, "compare with the same target under other `flags`, such as '--pipeline 16'; may be repeated")
+	f.StringArrayVar(&o.versus, "vs", nil, "`system` to compare with, with its own flags, such as 'local:redis --binary /opt/redis-server'; may be repeated")
+	f.StringArrayVar(&o.versusFlags, "vs-flag", nil, "compare with the same system under other `flags`, such as '--pipeline 16'; may be repeated")
 	f.IntVar(&o.runs, "runs", defaultRuns, "number of runs of each system, in random order; 5 or more show which differences are real "+
 		fmt.Sprintf("(default: one run; %d with a relative --gate; %d with --vs)", compare.MinRuns, defaultRuns))
 	o.registerComparison(f)
@@ -174,7 +174,7 @@ func (o *runCommand) parseSides() ([]*versus.Side, error) {
 	}
 	others, err := splitEach(o.versus)
 	if err != nil {
-		return nil, app.Usagef("--vs %w; to compare settings of the same target use --vs-flag", err)
+		return nil, app.Usagef("--vs %w; to compare settings of the same system use --vs-flag", err)
 	}
 	described = append(described, others...)
 	names := map[int]string{}

@@ -184,7 +184,7 @@ func whyLongerPause(r *results.Record) string {
 	case len(r.Migrations) == 0:
 		return cmp.Or(whyLongerOutage(r), whyEventMissing(r))
 	case slices.ContainsFunc(r.Migrations, func(m results.Migration) bool { return m.Slots > 0 && m.PauseMillis == nil }):
-		return "not every migration was probed"
+		return "not every migration had pause probes"
 	case anyObserved(r, func(m results.Migration) bool { return m.PauseResolution > coarsePauseMillis }):
 		return "too few requests went to the moving slots to show a pause: raise --rate"
 	}

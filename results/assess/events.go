@@ -100,7 +100,7 @@ func judgeOutages(rec *results.Record) []finding {
 func judgeLeftChanged(rec *results.Record) []finding {
 	var reasons []finding
 	for _, left := range rec.LeftChanged {
-		reasons = append(reasons, reason(LeftChanged, results.Valid, "the target is not as it was found: %s", left))
+		reasons = append(reasons, reason(LeftChanged, results.Valid, "the system is not as it was found: %s", left))
 	}
 	return reasons
 }

@@ -135,7 +135,7 @@ func judgeConnections(rec *results.Record) []finding {
 	case !rec.LimitedByConnections():
 		return nil
 	}
-	f := finding{Notice: connectionsWait.Newf("requests waited for loadgen's %s, not for the target: raise --connections",
+	f := finding{Notice: connectionsWait.Newf("requests waited for loadgen's %s, not for the system: raise --connections",
 		human.Counted(rec.Config.Connections, "connection"))}
 	if rec.Config.GivenConnections {
 		f.Severity = notice.Note

@@ -166,7 +166,7 @@ func buildMetrics() []*Metric {
 			cpusUsed(), throughputPerCPU(),
 			{Name: "memory", Title: "server memory", Unit: gate.Bytes, Help: "resident memory of all servers", value: memory},
 			{Name: "memory.key", Title: "memory per key", Unit: gate.Bytes, Help: "memory gained per key gained", value: memoryPerKey},
-			{Name: "capacity", Title: "peak throughput", Unit: gate.PerSecond, Higher: true, Help: "peak throughput, from the probe", value: capacity,
+			{Name: "capacity", Title: "peak throughput", Unit: gate.PerSecond, Higher: true, Help: "peak throughput, from the search for it", value: capacity,
 				Synonyms: []string{"peak", "peak-throughput"}},
 			{Name: "achieved-rate", Title: "achieved rate", Unit: gate.PerSecond, Higher: true, Help: "ops/s while latency was measured",
 				value: achievedRate, Hidden: true},

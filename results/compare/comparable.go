@@ -29,11 +29,11 @@ func checkSides(sides []Side) error {
 	for _, side := range sides {
 		switch {
 		case len(side.Runs) == 0:
-			return fmt.Errorf("side %s has no runs", side.Name)
+			return fmt.Errorf("system %s has no runs", side.Name)
 		case len(side.Runs) > MaxRuns:
-			return fmt.Errorf("side %s has %d runs; at most %d can be compared", side.Name, len(side.Runs), MaxRuns)
+			return fmt.Errorf("system %s has %d runs; at most %d can be compared", side.Name, len(side.Runs), MaxRuns)
 		case names[side.Name]:
-			return fmt.Errorf("two sides are called %s", side.Name)
+			return fmt.Errorf("two systems are called %s", side.Name)
 		}
 		names[side.Name] = true
 		for _, run := range side.Runs {

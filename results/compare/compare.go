@@ -262,7 +262,7 @@ func (c *Comparison) among(metrics []*Metric, primary *Metric, seed uint64) []Pa
 	pairs := []Pair{}
 	others := c.Sides[1:]
 	if len(others) > maxAmong {
-		c.Notices.Addf(tooManySides, "of the %d sides other than %s, only the first %d are compared with each other",
+		c.Notices.Addf(tooManySides, "of the %d systems other than %s, only the first %d are compared with each other",
 			len(others), c.Sides[0].title(), maxAmong)
 		others = others[:maxAmong]
 	}
@@ -293,7 +293,7 @@ func summarise(side Side) (Summary, error) {
 	}
 	s.Runs = len(s.runs)
 	if s.Runs == 0 {
-		return s, fmt.Errorf("side %s: all of its %d runs are partial or measured nothing", side.Name, s.LeftOut)
+		return s, fmt.Errorf("system %s: all of its %d runs are partial or measured nothing", side.Name, s.LeftOut)
 	}
 	s.RunCounts = assess.Counts(s.Records())
 	rec := s.runs[0].Record

@@ -129,7 +129,7 @@ func loadText(rec *results.Record) string {
 	if rec.Replay != nil {
 		return fmt.Sprintf("%s on average (%s), %s", human.Ops(c.RatePerSec), c.RateFrom, clients)
 	}
-	from := c.RateFrom
+	from := strings.Replace(c.RateFrom, "the probe", "the peak", 1) // the record keeps its released wording
 	if rec.Probe != nil {
 		from = strings.TrimSpace(fmt.Sprintf("%s, peak throughput %s", from, human.Ops(rec.Probe.OpsPerSec)))
 	}
@@ -188,7 +188,7 @@ func errorKindsText(t results.Totals) string {
 // pauseText returns a pause together with the resolution of its measurement.
 func pauseText(m results.Migration) string {
 	if m.PauseMillis == nil {
-		return "not probed"
+		return "no pause probes"
 	}
 	return tables.Pause(*m.PauseMillis, m.PauseResolution)
 }

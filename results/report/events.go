@@ -135,7 +135,7 @@ func clientsText(e results.Event) string {
 	}
 	text := "clients: " + fmt.Sprintf("%s (± %s)", outageText(&e, "were "), human.Seconds(e.Outage.Resolution))
 	if whole := e.Outage.ClusterUnavailable; whole > 0 {
-		text += fmt.Sprintf(", the whole target for %s", human.Seconds(whole))
+		text += fmt.Sprintf(", the whole system for %s", human.Seconds(whole))
 	}
 	return text
 }

@@ -78,7 +78,7 @@ func (h *headline) notesOn(c *column, f assess.Figure) []*footnote {
 	case isDoubt && causeNotes[why.Cause] != "":
 		own = h.note(notice.Code(why.Cause), "", "", causeNotes[why.Cause])
 	case f.Metric == "pause" && f.Kind == assess.AtMost: // one text for all resolutions
-		own = h.note(why.Code, f.Metric, "", "no pause showed at this resolution of the probes (--pause-probes)")
+		own = h.note(why.Code, f.Metric, "", "no pause showed at this resolution (--pause-probes)")
 	case why.Brief != "": // the ≥ in the cell says the rest
 		own = h.note("lower_bound", why.Brief, "", why.Brief)
 		own.quotes = append(own.quotes, why)

@@ -99,7 +99,7 @@ func (c *column) latencyLoadText() string {
 	case !hasTargetRate(rec):
 		return ""
 	case rec.Pacing.Postponed > 0:
-		return "from the actual send time while the target held the load back"
+		return "from the actual send time while the system held the load back"
 	case len(rec.Phases) > 1:
 		return "over all phases"
 	case assess.RateIsChosen(rec):

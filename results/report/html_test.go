@@ -116,7 +116,7 @@ func TestPageContent(t *testing.T) {
 	for _, want := range []string{
 		"Verdict: VALID", "Latency by percentile", "Throughput over time", "Latency over time", "Latency by operation",
 		"Service time by node", "migration at 1.50 s for 400 ms (100 slots)", "Requests by slot", "Configuration and environment", "Migration", "Slot skew",
-		`class="owner moved"`, "half of the probe",
+		`class="owner moved"`, "half of the peak",
 	} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page does not contain %s", want)

@@ -29,7 +29,7 @@ func factsSection(rec *results.Record, path string) human.Section {
 	}
 	add("Labels", sortedFacts(rec.Labels))
 	add("Configuration", fields(reflect.ValueOf(rec.Config)))
-	add("Target", fields(reflect.ValueOf(rec.Target)))
+	add("System", fields(reflect.ValueOf(rec.Target)))
 	add("Machine of the load generator", fields(reflect.ValueOf(rec.Environment)))
 	add("Timing", timingFacts(rec))
 	if text, err := json.MarshalIndent(rec.Config.Workload, "", "  "); err == nil && len(rec.Config.Workload) > 0 {
@@ -43,7 +43,7 @@ func timingFacts(rec *results.Record) [][]string {
 	for _, p := range []struct {
 		name  string
 		phase *results.Phase
-	}{{"preload", rec.Preload}, {"probe", rec.Probe}} {
+	}{{"preload", rec.Preload}, {"search for the peak", rec.Probe}} {
 		if p.phase != nil {
 			when = append(when, []string{p.name, fmt.Sprintf("%s in %s, %s, %s", human.Counted(p.phase.Requests, "request"),
 				human.Seconds(p.phase.Seconds), human.Rate(p.phase.OpsPerSec), human.Counted(p.phase.Errors, "error"))})

@@ -69,7 +69,7 @@ func RunPrefix(key []byte) string {
 func IsRunPrefix(prefix string) bool { return prefix != "" && RunPrefix([]byte(prefix)) == prefix }
 
 // ReplayedRemedy says how to remove keys that a replay has written under their recorded names.
-const ReplayedRemedy = "the target was empty before, so if nobody else has written to it, send FLUSHALL to each primary"
+const ReplayedRemedy = "the system was empty before, so if nobody else has written to it, send FLUSHALL to each primary"
 
 // RemoveKeys deletes every key that begins with the run's prefix, on all
 // primaries. It leaves the keys under a prefix that a user chose.

@@ -115,7 +115,7 @@ func New(access targets.Access, topology *slot.Topology, o Options) (*Driver, er
 	case len(d.addrs) > targets.MaxNodes:
 		return nil, fmt.Errorf("go-redis: %d nodes: at most %d", len(d.addrs), targets.MaxNodes)
 	case topology != nil && access.Cluster && topology.Count() != slot.DefaultCount:
-		return nil, fmt.Errorf("go-redis: it supports only %d slots, and the target has %d", slot.DefaultCount, topology.Count())
+		return nil, fmt.Errorf("go-redis: it supports only %d slots, and the system has %d", slot.DefaultCount, topology.Count())
 	}
 	d.seen = append(d.seen, d.addrs...)
 	d.recorders = make([]recorder, runtime.GOMAXPROCS(0))

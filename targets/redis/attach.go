@@ -231,7 +231,7 @@ func closeUnlessUsable(n *nodes.Nodes, err error) (*nodes.Nodes, error) {
 		_ = n.Close() // err matters more than an error from Close
 	}
 	if strings.Contains(err.Error(), "NOPERM") {
-		err = fmt.Errorf("%w (to read the state of the target, the user needs %s, in addition to the workload's commands: ACL SETUSER USER %s)", err, neededRules, neededRules)
+		err = fmt.Errorf("%w (to read the state of the server, the user needs %s, in addition to the workload's commands: ACL SETUSER USER %s)", err, neededRules, neededRules)
 	}
 	return nil, endpoint.ExplainLogin(err)
 }

@@ -69,7 +69,7 @@ func (c *cluster) Describe(ctx context.Context) (targets.Description, error) {
 	d.ReplicaOf = c.Nodes.ReplicaOf()
 	if d.Unseen != "" {
 		for _, change := range []string{"migrate", "failover"} {
-			d.Can.Cannot[change] = "the target " + d.Unseen
+			d.Can.Cannot[change] = "the system " + d.Unseen
 		}
 		return d, nil
 	}

@@ -236,7 +236,7 @@ func (d *Driver) check(load request.Load) error {
 	case load.Recorded && len(load.Streams) != min(d.threads(load.Threads), load.Connections):
 		return fmt.Errorf("wire: %d recorded streams: want one for each worker", len(load.Streams))
 	case load.Slots != 0 && d.target.topology != nil && load.Slots != int(d.target.topology.Count()):
-		return fmt.Errorf("wire: the load is for %d slots, but the target has %d", load.Slots, d.target.topology.Count())
+		return fmt.Errorf("wire: the load is for %d slots, but the system has %d", load.Slots, d.target.topology.Count())
 	}
 	return nil
 }

@@ -64,13 +64,13 @@ func (m *familyMaker) addType(classes []*template.Class) {
 	}
 	if 2*tagged <= keys {
 		if tagged > 0 {
-			m.f.note("of %d keys of a template, %d have a hash tag; in the workload, no key has a tag", keys, tagged)
+			m.f.note("of %d keys of a pattern, %d have a hash tag; in the workload, no key has a tag", keys, tagged)
 		}
 		m.addPlain(classes)
 		return
 	}
 	if tagged < keys {
-		m.f.note("of %d keys of a template, %d have a hash tag; in the workload, every key has a tag", keys, tagged)
+		m.f.note("of %d keys of a pattern, %d have a hash tag; in the workload, every key has a tag", keys, tagged)
 	}
 	m.addTagged(classes)
 }

@@ -224,7 +224,7 @@ func (f *Fitted) group(all []*template.Template) {
 		own--
 	}
 	if shared := len(used) - own; shared > 1 {
-		f.note("the %d smallest templates share a family for each type, because only the %d largest have their own", shared, own)
+		f.note("the %d smallest key patterns share a family for each type, because only the %d largest have their own", shared, own)
 	}
 }
 

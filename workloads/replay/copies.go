@@ -103,7 +103,7 @@ func (l *Loop) copies(wanted float64, room Room, pace func(*Copies)) *Copies {
 			return c
 		}
 		c.repeats = c.repeats || c.Count == 1
-		limit(c.Count/2, "more copies need too much of the target's memory")
+		limit(c.Count/2, "more copies need too much of the system's memory")
 	}
 }
 

@@ -13,7 +13,7 @@ func RegisterTLS(f *pflag.FlagSet, o *endpoint.TLS) {
 	f.StringVar(&o.CA, "tls-ca", "", "`file` with the certificates to trust (default: the system's)")
 	f.StringVar(&o.Cert, "tls-cert", "", "`file` with the client's certificate")
 	f.StringVar(&o.Key, "tls-key", "", "`file` with the client's key")
-	f.StringVar(&o.ServerName, "tls-server-name", "", "`name` to send as SNI and to expect in every certificate (default: a node's hostname, or the target's host)")
+	f.StringVar(&o.ServerName, "tls-server-name", "", "`name` to send as SNI and to expect in every certificate (default: a node's hostname, or the URL's host)")
 	f.BoolVar(&o.SkipVerify, "tls-skip-verify", false, "accept any certificate")
 }
 

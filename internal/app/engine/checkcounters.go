@@ -63,7 +63,7 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 	case e.lostAgents() != nil:
 		return counters.NotCompared(lostRequests)
 	case e.target.About.Unseen != "":
-		return counters.NotCompared("the target " + e.target.About.Unseen)
+		return counters.NotCompared("the system " + e.target.About.Unseen)
 	case e.nodes.Disturbed():
 		return counters.NotCompared("a node was away or was replaced")
 	case cachesReplies(e.LibraryOptions):

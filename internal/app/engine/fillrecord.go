@@ -47,7 +47,7 @@ func (e *engine) fill(m *measurement, parts []part) {
 	}
 	if n := m.Tally.Postponed; n > 0 && rec.Pacing != nil {
 		rec.Pacing.Postponed = n
-		rec.Notify(requestsPostponed.Newf("the rate is a cap, and the target held back %s, whose latency counts from when they were sent", human.Counted(n, "request")))
+		rec.Notify(requestsPostponed.Newf("the rate is a cap, and the system held back %s, whose latency counts from when they were sent", human.Counted(n, "request")))
 	}
 }
 

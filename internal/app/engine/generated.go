@@ -92,11 +92,11 @@ func (g *generated) phasesAhead() []preflight.Phase {
 	phases := config.phasesAt(g.shape, g.capacity())
 	switch {
 	case g.Pilot:
-		phases = slices.Insert(phases, 0, preflight.Phase{Name: "probe", Seconds: searchStretch * g.Probe.Seconds()})
+		phases = slices.Insert(phases, 0, preflight.Phase{Name: preflight.PeakSearch, Seconds: searchStretch * g.Probe.Seconds()})
 	case g.raisesConnections() && !g.AwaitsPilots && g.capacity() == 0:
 		phases[0].Seconds *= searchStretch
 	}
-	if len(phases) > 0 && phases[0].Name == "probe" {
+	if len(phases) > 0 && phases[0].Name == preflight.PeakSearch {
 		phases[0].Seconds += rampsInSearch * g.threadRamp().Seconds()
 	}
 	return phases

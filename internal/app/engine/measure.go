@@ -74,7 +74,7 @@ func (e *engine) measure(ctx context.Context) (err error) {
 	}
 	switch {
 	case m.Tally.TargetGone:
-		return fmt.Errorf("the target is gone: %s%s", m.Tally.Aborted, e.outageHint())
+		return fmt.Errorf("the system is gone: %s%s", m.Tally.Aborted, e.outageHint())
 	case m.cutShort != nil:
 		return m.cutShort
 	case m.AfterErr != nil && !e.nodes.AnyDown():

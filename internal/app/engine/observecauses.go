@@ -45,7 +45,7 @@ func observeCauses(ctx context.Context, e *engine, m *measurement) (observer, er
 func (e *engine) nodeToWatch(addr string) diagnosis.Node {
 	switch about := e.target.About; {
 	case about.Unseen != "":
-		return diagnosis.Node{Addr: addr, Unseen: "the target " + about.Unseen}
+		return diagnosis.Node{Addr: addr, Unseen: "the system " + about.Unseen}
 	case product.Named(about.Service).HasQuota:
 		return diagnosis.Node{Addr: addr, Unseen: "the service counts every command against a quota"}
 	}

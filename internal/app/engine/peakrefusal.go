@@ -58,7 +58,7 @@ func (p *peakSearch) openStep(ctx context.Context, connections int) (taken bool,
 		if err = cmp.Or(err, context.Cause(ctx)); err != nil || unanswered == 0 {
 			return err == nil, err
 		}
-		refusal = &clients.Refusal{Server: "the target", Answered: max(0, connections-int(unanswered)), Cause: clients.Unanswered}
+		refusal = &clients.Refusal{Server: "the system", Answered: max(0, connections-int(unanswered)), Cause: clients.Unanswered}
 	}
 	p.giveBack(ctx, refusal, connections, p.last.Connections)
 	return false, nil

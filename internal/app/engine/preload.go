@@ -161,7 +161,7 @@ func (e *engine) keptHint(ctx context.Context) string {
 	if prefix == "" {
 		return ""
 	}
-	return "the target holds keys of an earlier run; to measure on those, add --reuse --key-prefix " + shell.Word(prefix)
+	return "the system holds keys of an earlier run; to measure on those, add --reuse --key-prefix " + shell.Word(prefix)
 }
 
 // sendInOrder sends the requests of a source in order, each after the answer to the

@@ -59,7 +59,7 @@ func (e *engine) prepare(ctx context.Context, reshaping bool) (err error) {
 func (e *engine) describeTarget(ctx context.Context) (targets.Description, error) {
 	about, err := e.Cluster.Describe(ctx)
 	if err != nil {
-		return about, fmt.Errorf("target %s: %w", e.Target, err)
+		return about, fmt.Errorf("system %s: %w", e.Target, err)
 	}
 	return about, nil
 }
@@ -70,7 +70,7 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	target := targetstate.Target{Name: e.Target, Cluster: e.Cluster, About: about}
 	target.CrossSlot = about.CrossSlot && e.Driver == DriverWire // the cluster clients of libraries refuse or split such commands
 	if target.Topology, err = e.Cluster.Topology(ctx); err != nil {
-		return fmt.Errorf("target %s: %w", e.Target, err)
+		return fmt.Errorf("system %s: %w", e.Target, err)
 	}
 	if e.RatePerNode {
 		e.shape.rate *= float64(len(target.Topology.Nodes))
@@ -80,7 +80,7 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	}
 	e.Earlier.CountWrites(ctx, target)
 	if target.Before, err = e.Cluster.Stats(ctx); err != nil {
-		return fmt.Errorf("target %s: %w", e.Target, err)
+		return fmt.Errorf("system %s: %w", e.Target, err)
 	}
 	target.Others = targetstate.CountOthers(ctx, e.Cluster, target.Before, len(e.locks.Keys()))
 	departures, err := e.traffic.fit(ctx, target)
@@ -155,7 +155,7 @@ func (e *engine) beginRecord(target targetstate.Target) {
 	e.rec = e.newRecord(target)
 	e.rec.Environment.SharedHost = target.SharesHost()
 	if why := target.About.Unseen; why != "" {
-		e.rec.Notify(serversUnobserved.Newf("the target %s: the servers' keys, memory, evictions, CPU time and counts of commands could not be checked", why))
+		e.rec.Notify(serversUnobserved.Newf("the system %s: the servers' keys, memory, evictions, CPU time and counts of commands could not be checked", why))
 	}
 	warnings := slices.Concat(e.Notices, e.timeline.Warnings())
 	for i, doubt := range e.workload.Spec().Doubts {
@@ -222,14 +222,14 @@ func (e *engine) findReplicas(ctx context.Context, target targetstate.Target) er
 	}
 	lister, ok := e.Cluster.(targets.ReplicasLister)
 	if !ok || !target.IsCluster() {
-		return app.Usagef("target %s: reads cannot go to replicas: it is not a cluster that lists its replicas", e.Target)
+		return app.Usagef("system %s: reads cannot go to replicas: it is not a cluster that lists its replicas", e.Target)
 	}
 	var err error
 	if e.Reads.Replicas, err = lister.Replicas(ctx); err != nil {
-		return fmt.Errorf("target %s: list replicas: %w", e.Target, err)
+		return fmt.Errorf("system %s: list replicas: %w", e.Target, err)
 	}
 	if len(e.Reads.Replicas) == 0 {
-		return app.Usagef("target %s has no replicas to read from: add some, or leave out --read-from", e.Target)
+		return app.Usagef("system %s has no replicas to read from: add some, or leave out --read-from", e.Target)
 	}
 	return nil
 }

@@ -176,7 +176,7 @@ func (s *Session) ended(ctx context.Context, gone bool, why string) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case gone:
-		return fmt.Errorf("the target is gone: %s", why)
+		return fmt.Errorf("the system is gone: %s", why)
 	}
 	return s.e.lostAgents()
 }

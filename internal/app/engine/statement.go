@@ -128,7 +128,7 @@ func (c *Config) phasesAt(s shape, capacity float64) (all []preflight.Phase) {
 	rate := s.rate
 	probes := c.Rate == RateProbe && capacity == 0
 	if probes {
-		all = append(all, preflight.Phase{Name: "probe", Seconds: c.Probe.Seconds()})
+		all = append(all, preflight.Phase{Name: preflight.PeakSearch, Seconds: c.Probe.Seconds()})
 	}
 	add := func(name string, perSec, requests, seconds float64) {
 		phase := preflight.Phase{Name: name, Seconds: seconds, ByProbe: probes}

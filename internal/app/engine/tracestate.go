@@ -45,16 +45,16 @@ func (r *replayed) preload(ctx context.Context) error {
 	r.rec.Preload = phase
 	switch {
 	case phase.ErrorKinds["OOM"] > 0:
-		return fmt.Errorf("the recorded keys do not fit into the target: %s; raise its maxmemory", refusal)
+		return fmt.Errorf("the recorded keys do not fit into the system: %s; raise its maxmemory", refusal)
 	case phase.Errors == phase.Requests:
-		return fmt.Errorf("the target accepts none of the recorded keys: %s", refusal)
+		return fmt.Errorf("the system accepts none of the recorded keys: %s", refusal)
 	case phase.Errors > 0:
 		r.rec.Notify(keysMissing.Newf("some recorded keys could not be restored: %s", refusal))
 	}
 	stats, _ := r.Cluster.Stats(ctx) // the measurement reports a node that does not answer
 	r.target.Evictions(stats, func(node targets.NodeStats, keys int64) {
 		if !r.rec.Notices.Has(keysMissing) {
-			r.rec.Notify(keysMissing.Newf("the recorded keys do not fit into the target: node %s evicted %s before the replay; raise its maxmemory",
+			r.rec.Notify(keysMissing.Newf("the recorded keys do not fit into the system: node %s evicted %s before the replay; raise its maxmemory",
 				node.Addr, human.Counted(keys, "key")))
 		}
 	})

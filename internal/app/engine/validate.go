@@ -30,10 +30,10 @@ func (c *Config) Validate() error {
 	require(c.Closed() == (c.Arrival == workloads.Closed), "rate %g with arrival %s: a closed loop has no rate, an open loop needs one",
 		c.Rate, c.Arrival)
 	require(c.Warmup >= 0, "warmup %s: want 0 or more", c.Warmup)
-	require(c.Probe >= 0, "probe %s: want 0 or more", c.Probe)
+	require(c.Probe >= 0, "search for the peak of %s: want 0 or more", c.Probe)
 	require(c.Drain >= 0, "drain %s: want 0 or more", c.Drain)
 	require(c.Duration != 0 || c.Requests != 0 || c.SelfTimed, "duration and requests are both 0: the run would never end")
-	require(c.Rate != RateProbe || c.Probe != 0, "a probe of 0 s finds no peak throughput: give a rate")
+	require(c.Rate != RateProbe || c.Probe != 0, "a search of 0 s finds no peak throughput: give a rate")
 	require(!c.SelfTimed || (len(c.Phases) == 0 && c.Requests == 0 && c.Warmup == 0 && c.Rate != RateProbe),
 		"a trace has its own times: leave out phases, --rate, --requests and --warmup")
 	errs = append(errs, c.validatePhases(), c.validateRamp())
@@ -54,7 +54,7 @@ func (c *Config) validatePhases() error {
 	case c.Closed():
 		return errors.New("phases have rates of their own and cannot run in a closed loop: leave out --rate 0 and --arrival closed")
 	case c.Rate != RateProbe && workloads.NeedsCapacity(c.Phases):
-		return errors.New("the rate of a phase is a share of the peak throughput, which only a probe finds: leave out --rate")
+		return errors.New("the rate of a phase is a share of the peak throughput, and a run with --rate does not search for that: leave out --rate")
 	case c.Requests > 0:
 		return errors.New("phases end after their duration, not after a number of requests: leave out --requests")
 	case c.Duration != MeasuredDuration(c.Phases):

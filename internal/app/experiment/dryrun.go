@@ -51,7 +51,7 @@ func (o *Outline) Add(system string, runs int, statement *engine.Statement) {
 func (o *Outline) AddPilot(system string, statement *engine.Statement) {
 	o.Length.Add(statement, 1)
 	if _, enough := statement.Brief(); !enough {
-		o.addWhole(system+": one pilot run, for its peak throughput", statement)
+		o.addWhole(system+": a short trial run, for its peak throughput", statement)
 	}
 }
 

@@ -98,7 +98,7 @@ func (s *Setup) connect(cluster targets.Cluster) {
 			}
 		}
 		if access.KeysOnly && s.Client.RESP == 3 {
-			return app.Usagef("--resp 3: the target is %s, and so not HELLO", endpoint.KeysOnlyText)
+			return app.Usagef("--resp 3: the system is %s, and so not HELLO", endpoint.KeysOnlyText)
 		}
 		if s.NeedsCluster && s.System.Attached() {
 			if about, err := cluster.Describe(ctx); err == nil && about.Mode != "cluster" {

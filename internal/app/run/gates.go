@@ -89,7 +89,7 @@ func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
 	case family == "undisturbed" && !p.MayProbeJitter():
 		return "it needs an open loop at a moderate --rate, without --no-wakers; did you mean " + quantile + "?", true
 	case metric == "capacity" && p.Rate != engine.RateProbe:
-		return "only a run without a given rate probes the peak; did you mean throughput?", true
+		return "only a run without a given rate searches for the peak; did you mean throughput?", true
 	case family == "cpu" && quantile != "" && s.System.Cores == 0:
 		return "it needs local servers with --cores; did you mean cpu?", true
 	case family == "cpu" && quantile != "" && p.Rate > 0:
@@ -107,10 +107,10 @@ func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
 // whyUnmeasuredOn is like whyUnmeasured, for what only an existing server can tell.
 func (s *Setup) whyUnmeasuredOn(t *slot.Topology, metric string) string {
 	if strings.HasPrefix(metric, "skew") && metric != "skew.threads" && s.System.Attached() && len(t.Nodes) == 1 {
-		return "the target has only one node"
+		return "the system has only one node"
 	}
 	if s.needsOthersMigration(metric) && len(t.Nodes) == 1 && t.Nodes[0].ID == "" {
-		return "the target is no cluster, so no slot migrates"
+		return "the system is no cluster, so no slot migrates"
 	}
 	return ""
 }

@@ -60,7 +60,7 @@ func (s *Setup) openLibrary(access targets.Access, t *slot.Topology) (request.Dr
 	}
 	switch form, _ := endpoint.FormOf(s.System.Target); {
 	case form.Sentinel:
-		return nil, app.Usage(errors.New("only the wire and go-redis drivers support Sentinel targets"))
+		return nil, app.Usage(errors.New("only the wire and go-redis drivers support Sentinel"))
 	case access.DB != 0:
 		return nil, app.Usage(errors.New("only the wire and go-redis drivers support a database other than 0"))
 	case slices.ContainsFunc(access.Addrs, slot.IsSocket):

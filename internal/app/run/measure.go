@@ -107,7 +107,7 @@ func (s *Setup) openTarget(ctx context.Context, session bool) (targets.Cluster, 
 		return nil, err
 	}
 	if !s.runner.Progress.InSeries() {
-		s.runner.Progress.Say("target: %s", s.System.Redacted())
+		s.runner.Progress.Say("system: %s", s.System.Redacted())
 	}
 	step := "starting the servers"
 	if s.System.Attached() {

@@ -55,7 +55,7 @@ func (r *Runner) ChooseTarget(ctx context.Context, o *Options) error {
 			continue
 		}
 		if lacking, err := lackedLocally(ctx, p.Target, uses); err == nil && len(lacking) == 0 {
-			r.Progress.Note(fmt.Sprintf("%s, so the target is %s", problem, p.Target))
+			r.Progress.Note(fmt.Sprintf("%s, so the system is %s", problem, p.Target))
 			o.System.Target = p.Target
 			return nil
 		}
@@ -78,7 +78,7 @@ func (s *Setup) checkUses(ctx context.Context, cluster targets.Cluster) (notices
 	if recorded := s.Spec.Run.Recorded; recorded != nil && recorded.Product != "" {
 		needed = human.Clean(recorded.String()) + ", as recorded"
 	}
-	notices.Addf(commandsLacking, "the target lacks %s, so those requests fail: use %s", human.Enumerate(lacking, "and"), needed)
+	notices.Addf(commandsLacking, "the system lacks %s, so those requests fail: use %s", human.Enumerate(lacking, "and"), needed)
 	return notices
 }
 

@@ -110,7 +110,7 @@ func (s *Setup) compareSettings(ask tuning.Ask) (notices notice.List) {
 		info, _ := ask("INFO")
 		own = tuning.Describe(serverinfo.Parse(info), nil).Settings
 		maps.DeleteFunc(recorded, func(name, _ string) bool { return own[name] == "" })
-		notices.Addf(settingsUnknown, "the target does not answer CONFIG GET, so only the settings in its INFO are compared with the recorded ones")
+		notices.Addf(settingsUnknown, "the system does not answer CONFIG GET, so only the settings in its INFO are compared with the recorded ones")
 	}
 	differences := lists.Map(tuning.Differing(recorded, own), func(name string) string {
 		value, has := own[name]
@@ -120,7 +120,7 @@ func (s *Setup) compareSettings(ask tuning.Ask) (notices notice.List) {
 		return fmt.Sprintf("%s is %s (recorded: %s)", name, settingText(value), settingText(recorded[name]))
 	})
 	if len(differences) > 0 {
-		notices.Addf(settingsDiffer, "the target's settings differ from the recorded server's, so time and memory may too: %s", strings.Join(differences, ", "))
+		notices.Addf(settingsDiffer, "the system's settings differ from the recorded server's, so time and memory may too: %s", strings.Join(differences, ", "))
 	}
 	return notices
 }
@@ -132,7 +132,7 @@ func (s *Setup) compareShape(ctx context.Context, cluster targets.Cluster) (noti
 		return nil
 	}
 	if t, err := cluster.Topology(ctx); err == nil && s.typed.System.Nodes == 0 && len(t.Nodes) != recorded {
-		notices.Addf(shapeDiffers, "the traffic was recorded on %s, and the target has %d", human.Counted(recorded, "node"), len(t.Nodes))
+		notices.Addf(shapeDiffers, "the traffic was recorded on %s, and the system has %d", human.Counted(recorded, "node"), len(t.Nodes))
 	}
 	if r := s.recording; r != nil && r.Nodes[0].Replicas > 0 && !s.System.Attached() && s.System.Replicas == 0 {
 		notices.Add(shapeDiffers.Newf("a recorded node had %s, and a local one has none, so writes cost less; --replicas adds them to a cluster",

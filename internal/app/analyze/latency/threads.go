@@ -68,14 +68,14 @@ func (r *Report) noteThreads(s *server, pingOnly bool) {
 	case len(s.threads.keys) == 0:
 		r.Notices.Addf(threadsMissed, "A node did not tell its number of threads, %s", missed)
 	case refusal == "NOPERM":
-		r.Notices.Addf(threadsMissed, "The user may not read the probe's keys, %s", missed)
+		r.Notices.Addf(threadsMissed, "The user may not read the absent keys that reach each thread, %s", missed)
 		r.MissingRights = addOnce(addOnce(r.MissingRights, "+exists"), "%R~"+diagnosis.ProbePrefix+"*")
 	case refusal != "":
-		r.Notices.Addf(threadsMissed, "A node answered %s for a key of the probe, %s", refusal, missed)
+		r.Notices.Addf(threadsMissed, "A node answered %s for an absent key that should reach one thread, %s", refusal, missed)
 	case s.threads.contradicted:
 		r.Notices.Addf(threadsMissed, "A node assigns keys to threads in an unknown way, %s", missed)
 	case !s.threads.checked && len(s.threads.keys) > 1:
-		r.Notices.Addf(threadsUnchecked, "The probe assumes the default mapping of keys to threads: SCAN gave no keys on which to check it.")
+		r.Notices.Addf(threadsUnchecked, "The default mapping of keys to threads is assumed: SCAN gave no keys on which to check it.")
 	}
 }
 

@@ -206,7 +206,7 @@ func (a *Agent) leave(ctx context.Context, why error) {
 	a.mu.Unlock()
 	if part != nil {
 		if (why == errOrphaned || why == errGivenUp) && len(changes) > 0 {
-			a.say("will undo the run's changes to the target in %s", a.link.pace.Cleanup)
+			a.say("will undo the run's changes to the system in %s", a.link.pace.Cleanup)
 			_ = await.Pause(ctx, a.link.pace.Cleanup) // if this process is exiting, Pause returns at once
 			part.Abandon(context.WithoutCancel(ctx), changes, why == errOrphaned)
 		}

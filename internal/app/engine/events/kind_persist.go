@@ -59,11 +59,11 @@ func (k *persistence) plan(p *planner, s *step) error {
 		return fmt.Errorf("%s cannot write %s: %s", about.Product, k.what, why)
 	}
 	if s.Kind.Has(timeline.RewritesLog) && about.Settings["appendonly"] == "no" {
-		return errors.New("the target has no append-only file (appendonly no); " +
+		return errors.New("the system has no append-only file (appendonly no); " +
 			"for local servers, enable it with --server-arg 'appendonly yes'")
 	}
 	if p.target.Attached() && !s.Keep {
-		return fmt.Errorf("the target is an existing server, and %s replaces files on its disk, which cannot be undone: add keep=yes to allow it",
+		return fmt.Errorf("the system is an existing server, and %s replaces files on its disk, which cannot be undone: add keep=yes to allow it",
 			k.what)
 	}
 	return p.onNode(s)

@@ -91,7 +91,7 @@ func readPlan(s *step, m *moveModel) ([]targets.Move, error) {
 // order.
 func movesOfPlan(plan *rebalance.Plan, m *moveModel) (_ []targets.Move, err error) {
 	if plan.Count != int(m.Topology.Count()) {
-		return nil, fmt.Errorf("the plan is for %d slots, but the target has %d", plan.Count, m.Topology.Count())
+		return nil, fmt.Errorf("the plan is for %d slots, but the system has %d", plan.Count, m.Topology.Count())
 	}
 	nodes := make([]int, len(plan.Nodes))
 	for i, n := range plan.Nodes {
@@ -124,5 +124,5 @@ func (m *moveModel) planNode(i int, id, addr string) (int, error) {
 	if addr == "" && i < len(m.Topology.Nodes) {
 		return i, nil
 	}
-	return 0, fmt.Errorf("nodes[%d]: the target has no node %s %s", i, id, addr)
+	return 0, fmt.Errorf("nodes[%d]: the system has no node %s %s", i, id, addr)
 }

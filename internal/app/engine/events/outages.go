@@ -120,7 +120,7 @@ func (n *Nodes) OutageWarnings(measured, end time.Time) (warnings notice.List) {
 			what = "requests to the slots of node " + n.target.Topology.Nodes[outage.node].Addr() + " failed " + when
 		}
 		if !outage.survey.nameChanged.IsZero() { // this outage may have been noticed only at its end
-			warnings.Addf(unplannedFailover, "the target failed over %s: its name now leads to the promoted replica %s", when, outage.survey.successor)
+			warnings.Addf(unplannedFailover, "the system failed over %s: its name now leads to the promoted replica %s", when, outage.survey.successor)
 			continue
 		}
 		warnings.Add(nodeOutage.Newf("%s, and %s", what, outage.describeEnd(end)).About(phase))

@@ -37,7 +37,7 @@ func (p *planner) cannot(ability, what, advice string) error {
 	about := p.target.About
 	why := about.Can.Cannot[ability]
 	if why == "" {
-		why = fmt.Sprintf("the target is %s %s with %s", about.Product, about.Mode, human.Counted(len(p.target.Topology.Nodes), "node"))
+		why = fmt.Sprintf("the system is %s %s with %s", about.Product, about.Mode, human.Counted(len(p.target.Topology.Nodes), "node"))
 	}
 	return fmt.Errorf("cannot %s: %s%s", what, why, advice)
 }

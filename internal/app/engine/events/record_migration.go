@@ -94,7 +94,7 @@ func (f *filler) fillProbes(p pauses.Result, out *results.Migration) {
 	}
 	if load := f.m.Result.Totals.Requests; float64(out.ProbeRequests) > notedProbeShare*float64(load) {
 		f.notices.Addf(pauseProbeLoad, "the pause probes sent %d requests to the nodes of the migration, and the load %d: "+
-			"the results of the load exclude the probes, the CPU time and the counts of the servers include them",
+			"the results of the load exclude the pause probes, the CPU time and the counts of the servers include them",
 			out.ProbeRequests, load)
 	}
 }

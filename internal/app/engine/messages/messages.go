@@ -86,7 +86,7 @@ func Check(ctx context.Context, s targetstate.Target, w *workloads.Workload) err
 	}
 	if serverinfo.Parse(info).Int("cluster_stats_messages_sent") <= 0 { // there is no cluster bus
 		return app.Usagef("%s: nodes: any, but these nodes of %s pass no messages on to each other: "+
-			"remove that setting, enable gossip (--control gossip), or use another target", in.Name, s.About.Product)
+			"remove that setting, enable gossip (--control gossip), or use another system", in.Name, s.About.Product)
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func (r Run) CompareAccounts(m *Measurement, whyNot string, leftOut []slot.Slot,
 	}
 	if a != nil && !a.Explained {
 		notices.Addf(slotCountsDiffer, "in %d slots the servers counted a different number of operations than the load generator sent (%d "+
-			"against %d): somebody else uses the target, or one of the two is wrong",
+			"against %d): somebody else uses the system, or one of the two is wrong",
 			a.SlotsApart, a.ServerOps, a.ClientOps)
 	}
 	return a, apart, notices

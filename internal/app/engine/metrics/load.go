@@ -25,7 +25,7 @@ func (r Run) CheckConnections(tally request.Tally, onDemand bool, requests int64
 	}
 	stay := !onDemand && r.ReconnectEvery == 0 // all clients connect, and stay connected
 	if tally.Connections < r.Connections && stay && requests > 0 {
-		notices.Addf(clientsNotConnected, "only %d of %d clients were connected at once: the target accepted no more (maxclients or its listen "+
+		notices.Addf(clientsNotConnected, "only %d of %d clients were connected at once: the system accepted no more (maxclients or its listen "+
 			"backlog), or the measurement was too short%s",
 			tally.Connections, r.Connections, errorTexts)
 	}

@@ -80,7 +80,7 @@ func (r Run) CheckPlaced(ctx context.Context, lockKeys []string) (k *results.Key
 	k.Apart, k.SlotsApart = differingSlots(server, client)
 	if k.SlotsApart > 0 && !r.FillMisses { // with --fill-misses the target is a cache, which may have evicted keys
 		notices.Addf(preloadSlotsDiffer, "after the preload %d slots hold a different number of keys than were written (%d held, %d written; "+
-			"slot %d: %d held, %d written): keys were evicted, somebody else uses the target, or one of the two counts is wrong",
+			"slot %d: %d held, %d written): keys were evicted, somebody else uses the system, or one of the two counts is wrong",
 			k.SlotsApart, k.Server, k.Client, k.Apart[0].Slot, k.Apart[0].Server, k.Apart[0].Client)
 	}
 	return k, notices

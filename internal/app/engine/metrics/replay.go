@@ -60,8 +60,8 @@ var alterations = [replay.Alterations]struct {
 	kind          notice.Kind
 	subject, text string
 }{
-	replay.ScriptUnknown:    {traceScriptsReplaced, "unknown", "call a script whose text is unknown, or that the target refused" + replaced + "; give its text with --script FILE"},
-	replay.ScriptUnconfined: {traceScriptsReplaced, "prefix", "call a script that may miss the prefix of its keys" + replaced + "; it runs on a local or empty target, if its text is known (--script FILE)"},
+	replay.ScriptUnknown:    {traceScriptsReplaced, "unknown", "call a script whose text is unknown, or that the system refused" + replaced + "; give its text with --script FILE"},
+	replay.ScriptUnconfined: {traceScriptsReplaced, "prefix", "call a script that may miss the prefix of its keys" + replaced + "; it runs on a local or empty system, if its text is known (--script FILE)"},
 	replay.ScriptExpires:    {traceScriptsReplaced, "expiry", "call a script that sets a time of expiry, which is past by now" + replaced},
 	replay.ScriptCrossSlot:  {traceScriptsReplaced, "slots", "call a script with keys in several slots" + replaced + "; it runs on a standalone server"},
 	replay.FoldedDatabase:   {traceAltered, "databases", "use further databases, whose keys got a prefix that begins like db1: instead; an empty standalone server keeps them apart"},
@@ -141,7 +141,7 @@ func CheckAborts(ops []results.Operation) (notices notice.List) {
 	for _, op := range ops {
 		if watches && op.Name == "MULTI" && op.Misses > 0 {
 			notices.Addf(traceAborts, "%s of %s were aborted by WATCH, or only read missing keys, and count as successes: "+
-				"clients overlap more than they did if --speed is higher or the target is slower", human.Count(op.Misses), human.Counted(op.Requests, "transaction"))
+				"clients overlap more than they did if --speed is higher or the system is slower", human.Count(op.Misses), human.Counted(op.Requests, "transaction"))
 		}
 	}
 	return notices
@@ -168,7 +168,7 @@ func CheckCold(trace *replay.Trace, t *results.Totals, shared bool) (notices not
 	switch {
 	case o.Fill || o.Restored() > 0 || o.Recording || t.Misses+t.Undecided == 0:
 	case o.Survey != nil && shared && o.Prefix != "":
-		notices.Addf(tracePrefixMisses, "%s of the reads found nothing: the prefix %q hides the target's own keys from the replay; "+
+		notices.Addf(tracePrefixMisses, "%s of the reads found nothing: the prefix %q hides the system's own keys from the replay; "+
 			"name an RDB file before the log to restore them under the prefix", human.Percent(missed), o.Prefix)
 	case o.Survey != nil && !shared && t.Misses > 0:
 		notices.Addf(traceColdStart, "%s of the reads found nothing: the replay begins with an empty keyspace; "+

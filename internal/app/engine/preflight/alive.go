@@ -85,7 +85,7 @@ func (s *Statement) aliveText() string {
 // secondsBeforeMeasuring returns the planned time from the end of the preload to the measurement.
 func (s *Statement) secondsBeforeMeasuring() (seconds float64) {
 	for _, p := range s.run.Phases {
-		if !slices.Contains([]string{"probe", "warm-up", string(workloads.PhaseWarmup)}, p.Name) {
+		if !slices.Contains([]string{PeakSearch, "warm-up", string(workloads.PhaseWarmup)}, p.Name) {
 			break
 		}
 		seconds += p.Seconds

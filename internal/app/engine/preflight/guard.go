@@ -162,7 +162,7 @@ func stoppedRemedy(node targets.NodeStats) string {
 	if mayEvict(node) {
 		return "send fewer or smaller writes, or add --allow-eviction to let the node evict keys, also yours"
 	}
-	return "send fewer or smaller writes, or use a target with more memory"
+	return "send fewer or smaller writes, or use a system with more memory"
 }
 
 // traceGrowth is what a byte of a trace is charged with. The writes of the last interval

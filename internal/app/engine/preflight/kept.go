@@ -48,7 +48,7 @@ func (s *Statement) findKept(ctx context.Context) (kept bool, err error) {
 		if found < sample.Asked {
 			kind = reusedKeysMissing
 		}
-		s.Notices.Addf(kind, "nothing was preloaded: the target held %d of %d sampled keys from an earlier run", found, sample.Asked)
+		s.Notices.Addf(kind, "nothing was preloaded: the system held %d of %d sampled keys from an earlier run", found, sample.Asked)
 	}
 	return r.AllowData || s.leftByARun(ctx, sample.Found), nil
 }

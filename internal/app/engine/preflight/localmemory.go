@@ -59,7 +59,7 @@ func (m *Memory) machineLacks(needs []need) *Need {
 	short = cmp.Or(room.Lacking(host.Local(), whole, own), short)
 	return &Need{
 		Reason: reason,
-		Remedy: m.lowerNeed(sum, sum.total()*short.Has/short.Needs/memoryMargin) + ", or use a target with more memory",
+		Remedy: m.lowerNeed(sum, sum.total()*short.Has/short.Needs/memoryMargin) + ", or use a system with more memory",
 	}
 }
 

@@ -132,7 +132,7 @@ func (s *Statement) needRoomKnown() {
 				size = "about " + human.Bytes(lists.SumOf(s.Memory.planned, need.total)) + " more"
 			}
 			s.need(AllowEviction, fmt.Sprintf("%v, so the run cannot tell whether its keys would evict others", err),
-				"if you know that the target has room for "+size+", add --allow-eviction")
+				"if you know that the system has room for "+size+", add --allow-eviction")
 			return
 		}
 		s.Notices.Addf(roomUnchecked, "%v: the run could not check that there is room for its keys", unknown)
@@ -184,7 +184,7 @@ func (m *Memory) lacks(stats []targets.NodeStats, needs []need) (all []shortage)
 			l.Flag = AllowEviction
 			l.Remedy += ", or add --allow-eviction although the node may then refuse writes during the run"
 		default:
-			l.Remedy += ", or use a target with more memory"
+			l.Remedy += ", or use a system with more memory"
 		}
 		all = append(all, l)
 	}

@@ -145,11 +145,11 @@ func (s *Statement) findObjects(ctx context.Context) {
 		case err != nil:
 			o.stays = true
 			o.Undo = nil
-			doubt(fmt.Sprintf("loadgen cannot tell whether the target has %s (%v), so the run can neither protect nor remove it", o, err))
+			doubt(fmt.Sprintf("loadgen cannot tell whether the system has %s (%v), so the run can neither protect nor remove it", o, err))
 		case o.exists && !o.replaces:
 			continue // the server will refuse the command
 		case o.exists && !r.Earlier.made(o) && !s.isFixedLibrary(o):
-			doubt(fmt.Sprintf("the target has %s, which the run would replace", o))
+			doubt(fmt.Sprintf("the system has %s, which the run would replace", o))
 		}
 		s.Objects = append(s.Objects, o)
 	}

@@ -32,7 +32,7 @@ func (s *Statement) findForeignKeys(ctx context.Context) {
 	}
 	if doubts := r.doubts(ctx, reach); len(doubts) > 0 {
 		doubt("the workload may change keys outside its prefix, because "+strings.Join(doubts, ", and "),
-			"use an empty target, or add --overwrite if such keys may be changed")
+			"use an empty system, or add --overwrite if such keys may be changed")
 	}
 	if s.ofBenchmarks || (admin.IsRunPrefix(r.Prefix) && (!r.GivenPrefix || r.Reuse)) {
 		return
@@ -53,10 +53,10 @@ func (s *Statement) findForeignKeys(ctx context.Context) {
 	case err != nil:
 		doubt(fmt.Sprintf("loadgen cannot tell whether the run would overwrite keys (%v)", err), remedy)
 	case taken != nil && r.Reuse:
-		doubt(fmt.Sprintf("the target holds the key %.100q, which the run may overwrite or delete, "+
+		doubt(fmt.Sprintf("the system holds the key %.100q, which the run may overwrite or delete, "+
 			"and its value does not show that an earlier run wrote it", *taken), remedy)
 	case taken != nil:
-		doubt(fmt.Sprintf("the target holds the key %.100q, which the run may overwrite or delete", *taken), remedy)
+		doubt(fmt.Sprintf("the system holds the key %.100q, which the run may overwrite or delete", *taken), remedy)
 	}
 	s.scanned = finder.scanned
 }

@@ -114,7 +114,7 @@ func knowsCommands(ctx context.Context, client redisclient.Client, commands []st
 		}
 	}
 	if len(missing) > 0 {
-		return app.Usagef("the target has no %s, which the workload sends: use a target that supports the data type, "+
+		return app.Usagef("the system has no %s, which the workload sends: use a system that supports the data type, "+
 			"or another workload", strings.Join(missing, ", no "))
 	}
 	return nil

@@ -58,6 +58,9 @@ type Run struct {
 	SteadyRate float64
 }
 
+// PeakSearch is the name of the phase that finds the peak throughput.
+const PeakSearch = "search for the peak"
+
 // Phase is one phase of a run, with the most that it sends.
 type Phase struct {
 	Name     string

@@ -16,7 +16,7 @@ func (s *Statement) checkRole() error {
 		return app.Usagef("%s is a replica of %s, and the run would write: use the primary. A replica takes a workload that only reads "+
 			"and has no preload: write its keys on the primary with --keep, and read them here with --reuse", target.Name, primary)
 	default:
-		s.Notices.Addf(targetIsReplica, "the target is a replica of %s", primary)
+		s.Notices.Addf(targetIsReplica, "the system is a replica of %s", primary)
 	}
 	return nil
 }
@@ -31,7 +31,7 @@ func (s *Statement) checkQuota() {
 	const risk = " may use up the quota of requests, after which the clean-up fails too"
 	switch phases := s.run.Phases; {
 	case slices.ContainsFunc(phases, func(p Phase) bool { return p.ByProbe }):
-		s.need("", service.String()+" meters requests, and the probe for the peak throughput"+risk, "choose a rate, such as --rate 100")
+		s.need("", service.String()+" meters requests, and the search for the peak throughput"+risk, "choose a rate, such as --rate 100")
 	case slices.ContainsFunc(phases, func(p Phase) bool { return p.saturates() && p.Requests == 0 }):
 		s.Notices.Addf(requestsMetered, "%s meters requests, and a load without a rate%s", service, risk)
 	}

@@ -47,7 +47,7 @@ func Served(ctx context.Context, target targetstate.Target) error {
 	if t.Slots(slot.NoOwner) == 0 {
 		return nil
 	}
-	return app.Usagef("slots %s of target %s have no owner that serves, so requests for their keys would fail: "+
+	return app.Usagef("slots %s of system %s have no owner that serves, so requests for their keys would fail: "+
 		"start the node that had them, or assign them to another one (redis-cli --cluster fix HOST:PORT)", slot.Text(t.Owned(slot.NoOwner)), target.Name)
 }
 

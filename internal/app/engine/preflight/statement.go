@@ -90,10 +90,10 @@ func (r *Run) State(ctx context.Context) (*Statement, error) {
 	s.ofBenchmarks = s.findLeftovers(ctx)
 	unasked := kept || s.ofBenchmarks || s.lineOnlyReads()
 	if finding := s.others.Finding(); finding != "" && r.Target.Attached() && !r.AllowData && !unasked {
-		s.need(AllowData, "the target "+finding, "use an empty target, or add --allow-data to run the load on this one")
+		s.need(AllowData, "the system "+finding, "use an empty system, or add --allow-data to run the load on this one")
 	}
 	if s.others.AtLeast > 0 {
-		s.Notices.Addf(targetNotEmpty, "the target held %s before the run", s.others.Amount())
+		s.Notices.Addf(targetNotEmpty, "the system held %s before the run", s.others.Amount())
 	}
 	s.findForeignKeys(ctx)
 	s.findObjects(ctx)

@@ -83,7 +83,7 @@ func (s *Statement) Document() *human.Document {
 	} else if s.Shared {
 		holds = "may hold keys in other databases"
 	}
-	facts.Add("target", s.run.Target.Name+" "+holds)
+	facts.Add("system", s.run.Target.Name+" "+holds)
 	if s.Cores != nil {
 		facts.Add("cores", s.Cores.String())
 	}

@@ -26,7 +26,7 @@ func (k *Tracker) LogServers(ctx context.Context) error {
 	}
 	members, err := admin.Members(ctx, k.target.Cluster)
 	if err != nil {
-		return fmt.Errorf("target %s: %w", k.target.Name, err)
+		return fmt.Errorf("system %s: %w", k.target.Name, err)
 	}
 	k.pending.Undo.Servers(members)
 	return nil

@@ -51,7 +51,7 @@ func Fit(ctx context.Context, o replay.Options, target targetstate.Target, s Set
 		if err := target.CheckUnused(ctx); err != nil {
 			ours = false
 			o.Confined = true
-			notices.Addf(targetInUse, "the target is empty, but %v, so the replay keeps to its key prefix; "+
+			notices.Addf(targetInUse, "the system is empty, but %v, so the replay keeps to its key prefix; "+
 				"--overwrite lets it write and delete keys with the recorded names", err)
 		}
 	}
@@ -92,7 +92,7 @@ func caveats(o *replay.Options, s Settings) notice.List {
 	survey := o.Survey
 	notices := survey.Coverage()
 	if o.ReadOnly && survey.Keys > 0 {
-		notices.Addf(keysNotRestored, "the log only reads, so it is replayed on the keys that the target holds; "+
+		notices.Addf(keysNotRestored, "the log only reads, so it is replayed on the keys that the system holds; "+
 			"--key-prefix restores the recorded keys next to them")
 	}
 	if survey.Unlogged > 0 && !o.Recording {

@@ -44,9 +44,9 @@ func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, 
 	})
 	var notices notice.List
 	if other := slices.Max(others); other != "" {
-		notices.Addf(keysUnexplained, "the target was empty, and now holds keys such as %.100q; "+
+		notices.Addf(keysUnexplained, "the system was empty, and now holds keys such as %.100q; "+
 			"they stay, because the recording does not show whether its scripts or another client wrote them; "+
-			"with --overwrite, a replay on an empty target deletes those that look like its scripts' keys", other)
+			"with --overwrite, a replay on an empty system deletes those that look like its scripts' keys", other)
 	}
 	return notices, err
 }

@@ -21,7 +21,7 @@ func (e *Experiment) equalConnections(ctx context.Context, runner *experiment.Ru
 	}
 	var pilots []*results.Record
 	for _, s := range e.Systems {
-		runner.Progress.Say("pilot of %s: finding the connections that saturate it", s.Name)
+		runner.Progress.Say("short trial run of %s: finding the connections that saturate it", s.Name)
 		s.setup.Plan.Pilot = true
 		err := s.setup.WithSession(ctx, runner.Folder, func(session *engine.Session) error {
 			_, err := session.Peak(ctx, min(s.search.Trial, engine.DefaultProbe))

@@ -33,7 +33,7 @@ type curve struct {
 	shape   plot.Shape
 }
 
-func (s *Record) name() string { return cmp.Or(s.System, s.Config.Target, "the target") }
+func (s *Record) name() string { return cmp.Or(s.System, s.Config.Target, "the system") }
 
 // Document implements experiment.Content.
 func (r *Report) Document() *human.Document {

@@ -20,7 +20,7 @@ func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline
 	outline.Schedule = fmt.Sprintf("Each system is filled once, and saturated to find its peak throughput. Its capacity is then searched %s, "+
 		"in trials of %s, some of which overload it.", human.Counted(e.Search.Searches, "time"), e.Search.Trial)
 	if e.needsPilots() {
-		outline.Schedule += " Before that, a pilot fills and saturates each system once more, to find the connections for all."
+		outline.Schedule += " Before that, a short trial run fills and saturates each system once more, to find the connections for all."
 	}
 	for _, s := range e.Systems {
 		statement, err := s.setup.DryRunSession(ctx)

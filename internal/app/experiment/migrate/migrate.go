@@ -123,7 +123,7 @@ func (e *Experiment) sides(ctx context.Context, runner *run.Runner) (all []side,
 	for _, s := range e.Systems {
 		strategies, err := e.strategiesOf(ctx, s)
 		if err != nil && (len(e.Systems) == 1 || ctx.Err() != nil) {
-			return nil, fmt.Errorf("target %s: %w", s.Name, err)
+			return nil, fmt.Errorf("system %s: %w", s.Name, err)
 		}
 		if err != nil { // its runs fail for the same reason, and keep their place in the table
 			strategies = []string{string(targets.KeyByKey)}

@@ -19,7 +19,7 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 		outline.Schedule += " " + versus.TurnsOutline(e.plan.turn(), e.Turn == nil)
 	}
 	if e.needsPilots() {
-		outline.Schedule += " Before that, a pilot fills and saturates each point once more, to find the connections for all."
+		outline.Schedule += " Before that, a short trial run fills and saturates each point once more, to find the connections for all."
 	}
 	var pilots time.Duration
 	for _, p := range e.points {

@@ -30,7 +30,7 @@ func (s *series) pilots(ctx context.Context) error {
 	}
 	pilots := make([]*results.Record, len(s.points))
 	for i, p := range s.points {
-		s.progress.BeginRun(live.Series{Count: fmt.Sprintf("pilot %d of %d", i+1, len(s.points)), Name: p.Name})
+		s.progress.BeginRun(live.Series{Count: fmt.Sprintf("trial run %d of %d", i+1, len(s.points)), Name: p.Name})
 		spec := s.run(0, i).Pilot(true)
 		spec.Folder = filepath.Join(experiment.PilotFolder, fmt.Sprintf("point%03d", i+1))
 		record, err := s.runner.Run(ctx, spec)
@@ -40,7 +40,7 @@ func (s *series) pilots(ctx context.Context) error {
 		case err == nil:
 			pilots[i] = record
 		case record != nil && len(record.Harm) > 0:
-			return fmt.Errorf("pilot of %s: %w", p.Name, err)
+			return fmt.Errorf("short trial run of %s: %w", p.Name, err)
 		}
 	}
 	s.journal.Common = experiment.EqualConnections(pilots)

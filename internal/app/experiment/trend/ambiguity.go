@@ -25,7 +25,7 @@ func (s *Series) whyAmbiguous(g compare.Gate, outcome string) string {
 	if g.Relative && usual > 1 {
 		mh := s.metricHistory(g.Metric)
 		if low, high, found := steadyGap(g, mh, earlier, usual); found {
-			return fmt.Sprintf("the baseline mixes runs at %s and at %s, whose labels or targets are new each night: %s",
+			return fmt.Sprintf("the baseline mixes runs at %s and at %s, whose labels or systems are new each night: %s",
 				mh.text(low), mh.text(high), labelAdvice)
 		}
 	}

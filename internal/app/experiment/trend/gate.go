@@ -161,7 +161,7 @@ func (s *Series) whyWorseRuns(mh MetricHistory, sign, baseline, limit, chance fl
 	case len(runs) == 0:
 		return ""
 	case ownTargets:
-		return s.partText(mh, runs) + ", and the runs' targets differ: " + labelAdvice
+		return s.partText(mh, runs) + ", and the runs' systems differ: " + labelAdvice
 	default:
 		return s.partText(mh, runs)
 	}

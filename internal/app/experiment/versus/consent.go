@@ -48,7 +48,7 @@ func (s *series) checkEach(attached bool, check func(side int) error) error {
 		}
 		s.progress.BeginRun(live.Series{Count: "checking whether " + c.Name + " can be measured"})
 		if err := check(i); err != nil {
-			return fmt.Errorf("side %s: %w", c.Name, err)
+			return fmt.Errorf("system %s: %w", c.Name, err)
 		}
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 )
 
 // errLeftChanges is the failure of a run that is whole, but could not restore its target.
-var errLeftChanges = errors.New("it has left changes on the target")
+var errLeftChanges = errors.New("it has left changes on the system")
 
 // runError returns why a system cannot go on after a run, or nil.
 func (s *series) runError(record *results.Record, err error) error {

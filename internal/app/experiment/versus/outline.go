@@ -20,13 +20,13 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 		if e.needsPilots() {
 			pilot, err := runner.DryRun(ctx, experiment.RunSpec{Options: c.Options}.Pilot(e.choosesConnections()))
 			if err != nil {
-				return outline, fmt.Errorf("pilot of %s: %w", c.Name, err)
+				return outline, fmt.Errorf("short trial run of %s: %w", c.Name, err)
 			}
 			outline.AddPilot(c.Name, pilot)
 		}
 		statement, err := e.statement(ctx, i)
 		if err != nil {
-			return outline, fmt.Errorf("side %s: %w", c.Name, err)
+			return outline, fmt.Errorf("system %s: %w", c.Name, err)
 		}
 		if e.Turns != 0 && e.setups[i].ProbesRate() {
 			statement.OmitProbe()
@@ -52,7 +52,7 @@ func (e *Experiment) schedule() string {
 		runs = fmt.Sprintf("%d runs, and more until the result is clear or %s have passed", compare.MinRuns, e.Most)
 	}
 	if e.needsPilots() {
-		return "a pilot that saturates it for a few seconds, then " + runs
+		return "a short trial run that saturates it for a few seconds, then " + runs
 	}
 	return runs
 }

@@ -50,9 +50,9 @@ func (s *series) pilots(ctx context.Context) error {
 	}
 	pilots := make([]*results.Record, len(s.Sides)) // nil: it has failed
 	for i, c := range s.Sides {
-		s.progress.BeginRun(live.Series{Count: fmt.Sprintf("pilot %d of %d", i+1, len(s.Sides)), Name: c.Name})
+		s.progress.BeginRun(live.Series{Count: fmt.Sprintf("trial run %d of %d", i+1, len(s.Sides)), Name: c.Name})
 		record, err := s.pilot(ctx, i)
-		if err := cmp.Or(context.Cause(ctx), s.failIf(i, "pilot", err)); err != nil {
+		if err := cmp.Or(context.Cause(ctx), s.failIf(i, "short trial run", err)); err != nil {
 			return err
 		}
 		pilots[i] = record
@@ -100,7 +100,7 @@ func (s *series) chooseRate(pilots []*results.Record) {
 		least = min(least, peak)
 		rate = min(rate, max(1, math.Floor(share*peak)))
 	}
-	s.progress.Say("target rate of all runs: %s, %.0f %% of the lowest peak throughput of the pilots", human.Ops(rate), 100*rate/least)
+	s.progress.Say("target rate of all runs: %s, %.0f %% of the lowest peak throughput in the trial runs", human.Ops(rate), 100*rate/least)
 	for i, setup := range s.setups {
 		if setup.ProbesRate() {
 			s.common[i].PerSec = rate

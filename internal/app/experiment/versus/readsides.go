@@ -68,7 +68,7 @@ func explicitSides(words []string, dash int) ([]compare.Side, error) {
 	for i, group := range groups {
 		sides[i].Name = sideLetter(i)
 		if len(group) == 0 {
-			return nil, app.Usagef("side %s is empty: want runs on each side of --, as in A1 A2 -- B1 B2", sides[i].Name)
+			return nil, app.Usagef("system %s has no runs: want runs before and after --, as in A1 A2 -- B1 B2", sides[i].Name)
 		}
 		if folders {
 			sides[i].Name = filepath.Base(filepath.Clean(group[0]))
@@ -96,7 +96,7 @@ func folderSides(word string) ([]compare.Side, error) {
 		return nil, err
 	}
 	if len(runs) == 1 {
-		return nil, app.Usagef("%s is one run: compare wants two sides, as in A B, or A1 A2 -- B1 B2", word)
+		return nil, app.Usagef("%s is one run: compare wants the runs of two systems, as in A B, or A1 A2 -- B1 B2", word)
 	}
 	return grouped(runs)
 }
@@ -165,7 +165,7 @@ func grouped(runs []compare.Run) ([]compare.Side, error) {
 		sides[i].Runs = append(sides[i].Runs, run)
 	}
 	if len(sides) == 1 {
-		return nil, app.Usagef("all %d runs have the same configuration and target: say which belong together, as in A1 A2 -- B1 B2", len(runs))
+		return nil, app.Usagef("all %d runs have the same configuration and system: say which belong together, as in A1 A2 -- B1 B2", len(runs))
 	}
 	nameSides(sides)
 	return sides, nil

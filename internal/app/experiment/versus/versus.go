@@ -78,7 +78,7 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 			options = experiment.UntilEvents(options)
 		}
 		if e.setups[i], err = runner.Prepare(options, time.Now()); err != nil {
-			return "", fmt.Errorf("side %s: %w", c.Name, err)
+			return "", fmt.Errorf("system %s: %w", c.Name, err)
 		}
 		e.setups[i].Plan.UntilEvents = e.UntilEvents
 	}
@@ -88,7 +88,7 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 			gates = e.gatesOfFirst()
 		}
 		if err := e.setups[i].CheckGates(gates, e.UndecidedPasses); err != nil {
-			return "", fmt.Errorf("side %s: %w", e.Sides[i].Name, err)
+			return "", fmt.Errorf("system %s: %w", e.Sides[i].Name, err)
 		}
 	}
 	EqualPriority(e.Sides, e.setups)

@@ -90,9 +90,9 @@ func reachable(attached bool, target, own, agent string) error {
 	}
 	if attached {
 		return fmt.Errorf("%s is an address of this machine only, and the agent runs on another: "+
-			"name the target by an address that all machines reach", target)
+			"name the system by an address that all machines reach", target)
 	}
-	return fmt.Errorf("the target %s is a local server and listens on loopback only, and the agent runs on another: "+
+	return fmt.Errorf("the system %s is a local server and listens on loopback only, and the agent runs on another: "+
 		"attach to a cluster that all machines reach, with --target redis://HOST:PORT", target)
 }
 

@@ -111,7 +111,7 @@ func Parse(text []byte) (*File, error) {
 // open connects to the target, through the first of its servers that answers.
 func (f *File) open(ctx context.Context) (targets.Cluster, error) {
 	if f.Password && !f.Login.HasPassword() && endpoint.EnvironmentPassword() == "" {
-		return nil, app.Usagef("the target %s requires a password: export %s=…, or use --password-file FILE",
+		return nil, app.Usagef("the system %s requires a password: export %s=…, or use --password-file FILE",
 			f.Target, PasswordVariable)
 	}
 	return f.Attach(ctx, f.Login, endpoint.TLS{

@@ -38,7 +38,7 @@ func (o *Options) checkMemory() error {
 	total, ofThread := human.Bytes(o.TotalMemoryBytes), o.Product().ThreadBytes
 	switch {
 	case o.Attached():
-		return app.Usagef("--total-memory limits local servers, but the target %s is an existing server", o.Redacted())
+		return app.Usagef("--total-memory limits local servers, but the system %s is an existing server", o.Redacted())
 	case slices.ContainsFunc(o.ServerArgs, isMaxMemory):
 		return app.Usagef("--total-memory and --server-arg maxmemory both set the limit, for all nodes and for each: leave one of them out")
 	case o.shareOfMemory() < int64(threads)*ofThread:

@@ -110,13 +110,13 @@ func (o *Options) Check() error {
 	case o.Attached() && o.Nodes != 0:
 		return app.Usagef("--nodes says how many local nodes to start: the existing server %s has its own", o.Redacted())
 	case o.Attached() && o.Cores != 0:
-		return app.Usagef("--cores gives CPUs to local servers, but the target %s is an existing server", o.Redacted())
+		return app.Usagef("--cores gives CPUs to local servers, but the system %s is an existing server", o.Redacted())
 	case o.Cores < 0 || o.Cores > maxCPU+1:
 		return app.Usagef("--cores %d: want 1 to %d", o.Cores, maxCPU+1)
 	case o.Attached() && o.ServerCPUs != "":
-		return app.Usagef("--server-cpus pins local servers, but the target %s is an existing server", o.Redacted())
+		return app.Usagef("--server-cpus pins local servers, but the system %s is an existing server", o.Redacted())
 	case o.Attached() && len(o.ServerArgs) > 0:
-		return app.Usagef("--server-arg configures local servers, but the target %s is an existing server", o.Redacted())
+		return app.Usagef("--server-arg configures local servers, but the system %s is an existing server", o.Redacted())
 	case o.Binary != "" && !product.Installed():
 		return app.Usagef("--binary applies only to %s, not to %s", Those(products.Product.Installed, "and"), o.Redacted())
 	case o.Emulated && (!product.Emulates || o.Nodes > 1):
@@ -124,7 +124,7 @@ func (o *Options) Check() error {
 	case o.AdminOffset != 0 && !o.Attached():
 		return app.Usagef("--admin-port-offset is for an existing Dragonfly cluster, not for %s", o.Redacted())
 	case o.TLS != (endpoint.TLS{}) && !redis.IsTLS(o.Target):
-		return app.Usagef("--tls-… flags need a target of rediss:// or rediss+sentinel://, not %s", o.Redacted())
+		return app.Usagef("--tls-… flags need a URL with rediss:// or rediss+sentinel://, not %s", o.Redacted())
 	case o.AddressOnly && !o.Attached():
 		return app.Usagef("--address-only is for an existing server or proxy, not for %s", o.Redacted())
 	case len(o.Maps) > 0 && !o.Attached():
