@@ -18,16 +18,16 @@ jobs:
     runs-on: ubuntu-24.04 # its redis-server is 7.0, with which the reference server is compared
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the version of a package comes from the last tag
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         id: go
         with:
           go-version: "1.26" # as in release.yml; the nightly jobs take the oldest, from go.mod
           check-latest: true
-      - uses: mamba-org/setup-micromamba@v2 # scripts/peers takes Valkey and the linters from conda-forge
-      - uses: actions/cache@v4 # saved once for each set of dependencies and build flags
+      - uses: mamba-org/setup-micromamba@v3 # scripts/peers takes Valkey and the linters from conda-forge
+      - uses: actions/cache@v6 # saved once for each set of dependencies and build flags
         if: github.event_name != 'schedule'
         with:
           path: /tmp/slotbench-ci

@@ -12,8 +12,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
       - run: scripts/newcomer --long
@@ -21,22 +21,24 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: sudo env "PATH=$PATH" scripts/peers
       - run: scripts/test --race
+        env:
+          FORBID_SKIPS: "1"
   short:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - name: Install servers, clients and validators
         run: |
           sudo env "PATH=$PATH" scripts/peers
@@ -50,7 +52,9 @@ jobs:
           FORBID_SKIPS: "1"
       - name: Check the assertions about real time
         run: scripts/trials timing
-      - uses: actions/upload-artifact@v4
+        env:
+          FORBID_SKIPS: "1"
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: logs

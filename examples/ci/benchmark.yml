@@ -10,18 +10,18 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           path: after
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           path: before
           ref: ${{ github.event.pull_request.base.sha }}
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           path: slotbench
           repository: OWNER/slotbench
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version-file: slotbench/go.mod
           cache-dependency-path: slotbench/go.sum
@@ -41,7 +41,7 @@ jobs:
             code=0
           fi
           exit "$code"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: comparison

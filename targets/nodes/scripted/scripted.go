@@ -79,13 +79,12 @@ func (c *Cluster) Leave(node int) {
 	}
 }
 
-// Return makes a node listen on its port again after Leave. It skips the test
-// if another program uses the port now.
+// Return makes a node listen on its port again after Leave. reservePort has kept the port.
 func (c *Cluster) Return(t testing.TB, node int) {
 	t.Helper()
 	listener, err := net.Listen("tcp", c.Nodes[node].Addr())
 	if err != nil {
-		t.Skipf("the node's port was taken: %v", err)
+		t.Fatalf("the node's port was taken: %v", err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
