@@ -24,7 +24,7 @@ docs: ## write the generated pages of the manual
 package: ## make the packages of a release in dist/
 	@scripts/package
 
-trial: ## list the long trials; NAME=soak ARGS='-for 2m' runs one
+trial: ## list the long trials; NAME=pairs ARGS='-for 2m' runs one
 	@scripts/trials $(NAME) $(ARGS)
 
 trials-short: ## run the short form of every trial

@@ -19,7 +19,7 @@ import (
 var seeds = flag.Uint64("seeds", 12, "how many random schemes to try")
 
 // checkSums checks that rows add up to the totals above them, at every level.
-func checkSums(t *testing.T, above *Totals, rows []*Row) {
+func checkSums(t testing.TB, above *Totals, rows []*Row) {
 	t.Helper()
 	if len(rows) == 0 {
 		return

@@ -5,11 +5,11 @@ package bench
 import (
 	"context"
 	"fmt"
-	"math"
 	"syscall"
 	"time"
 
 	"slotbench/results"
+	"slotbench/scripts/trials.d/trial"
 )
 
 // The stall to measure: a server is suspended for one second in the middle of a
@@ -55,8 +55,8 @@ func benchStall(ctx context.Context, o benchOptions) error {
 		measured := run.Totals.Response.P99 / 1e6
 		fmt.Printf("  stopped %.1f ms: response p99 %.1f ms, by the formula %.1f ms (%+.2f %%); service p99 %.2f ms; %d errors\n",
 			1e3*stopped.Seconds(), 1e3*measured, 1e3*theory, 100*(measured/theory-1), run.Totals.Service.P99/1e3, run.Totals.Errors)
-		if math.IsNaN(theory) {
-			return fmt.Errorf("loadgen measured nothing")
+		if err := trial.Roughly("p99 in seconds", measured, theory); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -80,6 +80,11 @@ func (o options) measure(ctx context.Context, p product, threads, clientThreads 
 		return figure{}, fmt.Errorf("%s with %d threads: %w", p.name, threads,
 			cmp.Or(err, fmt.Errorf("no complete measurement: %d requests failed. %s", rec.Totals.Errors, rec.Partial)))
 	}
+	if c := rec.Counters; c != nil && c.Commands != nil {
+		if err := trial.Roughly("the throughput", rec.Totals.OpsPerSec, float64(*c.Commands)/rec.Totals.Seconds); err != nil {
+			return figure{}, fmt.Errorf("%s with %d threads, against its own count: %w", p.name, threads, err)
+		}
+	}
 	busiest := slices.Max(append(rec.Client.WorkerCPUSeconds, 0)) / rec.Totals.Seconds
 	return figure{rec.Totals.OpsPerSec, 1e6 * *rec.Nodes[0].CPUSeconds / float64(rec.Totals.Succeeded), busiest >= clientBoundShare}, nil
 }

@@ -89,6 +89,7 @@ func runCases(ctx context.Context, o options) error {
 	running.Wait()
 	table := trial.NewTable("\tserver\tpolicy\ttraffic\tinput\tmaxmemory\tkeys live\tmeasured\tpredicted\tpoints")
 	defer table.Print()
+	var sumPredicted, sumMeasured float64
 	for i, c := range all {
 		m, predicted, measured := results[i], 0.0, 0.0
 		if failures[i] == nil {
@@ -97,6 +98,8 @@ func runCases(ctx context.Context, o options) error {
 		if failures[i] == nil {
 			table.Cells(strconv.Itoa(i+1), c.product, c.policy, c.name, c.input, human.Bytes(m.maxmemory), fmt.Sprintf("%.0f s", m.lifeSeconds),
 				human.Percent(measured), human.Percent(predicted), fmt.Sprintf("%+.1f", 100*(predicted-measured)))
+			sumPredicted += predicted
+			sumMeasured += measured
 			if math.Abs(predicted-measured) > tolerance {
 				failures[i] = trial.Verdict(errors.New("the prediction is off by more than 2 points"))
 			}
@@ -105,7 +108,8 @@ func runCases(ctx context.Context, o options) error {
 			failures[i] = fmt.Errorf("case %d: %w", i+1, failures[i])
 		}
 	}
-	return errors.Join(failures...)
+	// A short log misleads in single cases. Cases without a figure count in neither sum.
+	return errors.Join(append(failures, trial.Roughly("the sum of the hit ratios", sumPredicted, sumMeasured))...)
 }
 
 // predict runs analyze, and returns its hit ratio with the server's for the same reads.

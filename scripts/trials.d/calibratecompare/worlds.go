@@ -1,6 +1,7 @@
 package calibratecompare
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -76,10 +77,15 @@ func drift(r *rand.Rand, n int) (a, b []float64) {
 // runCounts holds the numbers of runs per side to test.
 var runCounts = []int{5, 7, 10, 20}
 
+// mostFalseAlarms is in percent. It is twice what comparisons promise; 10 cases of each kind give 6.8.
+const mostFalseAlarms = 10
+
 // simulateWorlds prints how often the comparison shows a difference in each world.
 func simulateWorlds(cases int, seed uint64) error {
 	fmt.Printf("%d cases each\n%s", cases, columnsHelp)
 	table := trial.LiveTable("world    \truns\tsame  \tdetectable\tplanted\t5 %   \texpected")
+	var falseAlarms, found, expected float64 // means over all rows, in percent
+	rows := float64(len(worlds) * len(runCounts))
 	for _, w := range worlds {
 		for _, n := range runCounts {
 			same, planted, five, err := calibrate(seed, func(seed uint64, factor float64) [][]compare.Side { return w.cases(n, cases, seed, factor) })
@@ -87,9 +93,17 @@ func simulateWorlds(cases int, seed uint64) error {
 				return err
 			}
 			table.Row("%s\t%d\t%.1f%%\t%.1f%%\t%.1f%%\t%.1f%%\t%.1f%%", w.name, n, same.shown, same.detectable, planted.shown, five.shown, five.expected)
+			falseAlarms += same.shown / rows
+			found += five.shown / rows
+			expected += five.expected / rows
 		}
 	}
-	return nil
+	fmt.Printf("mean: same %.1f%%, 5 %% %.1f%%, expected %.1f%%\n", falseAlarms, found, expected)
+	err := trial.Roughly("the expected share of detections", expected, found)
+	if falseAlarms > mostFalseAlarms {
+		err = errors.Join(err, fmt.Errorf("%.1f %% of the comparisons show a difference between equal systems", falseAlarms))
+	}
+	return err
 }
 
 // cases returns pairs of simulated sides with n runs each. The results of the

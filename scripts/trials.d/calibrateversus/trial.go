@@ -213,8 +213,11 @@ func disturb(ctx context.Context, share float64) {
 	}
 }
 
-// print summarizes the comparisons in the folder.
+// print summarizes the comparisons in the folder. It returns an error if there is none, or if a
+// ratio of throughputs is plainly wrong: no kind plants more than a few percent.
 func (v *versusTrial) print() error {
+	var wrong error
+	judged := false
 	table := trial.NewTable("kind\tmetric\tapart in\tmedian")
 	defer table.Print()
 	for _, kind := range versusKinds {
@@ -247,8 +250,15 @@ func (v *versusTrial) print() error {
 				slices.Sort(ratios)
 				slices.Sort(widths)
 				table.Row("%s\t%s\t%d of %d\t%+.1f %% ± %.1f", kind.name, metric, shown, n, 100*(ratios[n/2]-1), 100*widths[n/2])
+				if metric == "throughput" {
+					judged = true
+					wrong = errors.Join(wrong, trial.Roughly(kind.name+": the ratio of throughputs", ratios[n/2], 1))
+				}
 			}
 		}
 	}
-	return nil
+	if !judged {
+		return fmt.Errorf("%s holds no comparison of throughputs", v.dir)
+	}
+	return wrong
 }

@@ -1,9 +1,13 @@
 package causes
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"slotbench/scripts/trials.d/trial"
 )
 
 // diagnosis is the part of a program's JSON that is judged. The trial declares it by
@@ -171,4 +175,36 @@ func count(all []*result, program int) (t totals) {
 // all-clear, and whether 19 of 20 empty draws had no cause.
 func (t totals) meetsBars() bool {
 	return 10*t.named >= 9*t.due && t.wrong == 0 && t.allClear == 0 && 20*t.silent >= 19*t.empty
+}
+
+// overloadedWait is the prober's longest wait outside of the strikes from which on loadgen run
+// need not name a cause. Its own requests then suffer too much: it missed a script at 77 and
+// 154 ms, which analyze latency still named.
+const overloadedWait = 50 * time.Millisecond
+
+// judgeCoarsely returns an error if a program names fewer than half of the planted causes that
+// the server has shown, or if a busy time is plainly wrong. It does not ask whether p99 rose,
+// since noise hides that on a busy machine.
+func judgeCoarsely(all []*result) (err error) {
+	for i, program := range programs {
+		shown, named := 0, 0
+		for _, r := range all {
+			excused := i == 0 && r.noise >= overloadedWait
+			if d := r.diagnoses[i]; r.dominant != nil && r.shown() && !d.skipped && !excused {
+				shown++
+				if r.names(d, r.dominant) {
+					named++
+				}
+			}
+		}
+		if 2*named < shown {
+			err = errors.Join(err, fmt.Errorf("%s names only %d of %d planted causes", program, named, shown))
+		}
+	}
+	for _, r := range all {
+		if ratio, known := r.busyRatio(); known {
+			err = errors.Join(err, trial.Roughly(r.name+": the busy time over that in /proc", ratio, 1))
+		}
+	}
+	return err
 }

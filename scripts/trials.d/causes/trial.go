@@ -103,7 +103,7 @@ func (o *options) run(ctx context.Context) error {
 	if err == nil && o.cost > 0 {
 		tooHigh, err = b.checkCosts(ctx, os.Stdout, servers, o.cost)
 	}
-	return errors.Join(err, firstFailure(all), trial.Verdict(errors.Join(missed, tooHigh)))
+	return errors.Join(err, firstFailure(all), judgeCoarsely(all), trial.Verdict(errors.Join(missed, tooHigh)))
 }
 
 // fields returns the elements of a list with commas.

@@ -29,7 +29,7 @@ missing key, it writes the key, as applications do.
 
 The maxmemory of each server is this share of the memory that it needs for all keys.
 The script fails if the reference server's hit ratio is lower by more than one
-percentage point.
+percentage point, or if its hit ratio or its number of keys is far from the other's.
 
 `
 
@@ -83,6 +83,7 @@ func hitsRun(ctx context.Context, o hitsOptions) error {
 	fmt.Printf("%s, %d requests, seed %d\n", o.policy, o.requests, o.seed)
 	table := trial.LiveTable("workload  \tmaxmemory\treference\tredis  \tpoints\tour keys\ttheir keys")
 	lower := 0
+	var wrong error
 	for _, name := range o.workloads {
 		w, err := hitsWorkload(name, o.seed)
 		if err != nil {
@@ -98,15 +99,31 @@ func hitsRun(ctx context.Context, o hitsOptions) error {
 			}
 			apart := ours.ratio() - theirs.ratio()
 			table.Row("%s\t%.0f %%\t%.2f %%\t%.2f %%\t%+.2f\t%d\t%d", name, 100*share, 100*ours.ratio(), 100*theirs.ratio(), 100*apart, ours.keys, theirs.keys)
+			if err := judgeCoarsely(ours, theirs); err != nil {
+				wrong = errors.Join(wrong, fmt.Errorf("%s at %.0f %%: %w", name, 100*share, err))
+			}
 			if apart < -hitsTolerance {
 				lower++
 			}
 		}
 	}
 	if lower > 0 {
-		return trial.Verdict(fmt.Errorf("in %d cases, the reference server's hit ratio is lower by more than one percentage point", lower))
+		missed := fmt.Errorf("in %d cases, the reference server's hit ratio is lower by more than one percentage point", lower)
+		return errors.Join(wrong, trial.Verdict(missed))
 	}
-	return nil
+	return wrong
+}
+
+// fewestHits is the count from which chance moves it by only a few percent.
+const fewestHits = 1000
+
+// judgeCoarsely compares the counts of both servers, which no machine's speed changes much.
+func judgeCoarsely(ours, theirs *cache) error {
+	err := trial.Roughly("the number of keys", float64(ours.keys), float64(theirs.keys))
+	if theirs.hits >= fewestHits {
+		err = errors.Join(err, trial.Roughly("the hit ratio", ours.ratio(), theirs.ratio()))
+	}
+	return err
 }
 
 // startCaches starts servers and connects to them.

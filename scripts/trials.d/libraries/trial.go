@@ -147,6 +147,9 @@ func (l *librariesTrial) runKind(ctx context.Context, cluster, kind string) []li
 		fmt.Fprintf(os.Stderr, "scripts/trials libraries: %s, %s, %s\n", cluster, kind, driver)
 		running.Go(func() {
 			r.record, r.err = l.measure(ctx, folder, length, libraryArgs(cluster, driver, rate, event))
+			if r.err == nil && kind == librarySteady {
+				r.err = trial.Roughly("the number of requests", float64(r.record.Totals.Requests), float64(rate)*length.Seconds())
+			}
 		})
 		if kind == librarySteady || kind == libraryMove {
 			running.Wait()

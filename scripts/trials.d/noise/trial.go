@@ -52,6 +52,9 @@ const (
 	neighbourPriority = 50
 )
 
+// longStall is a stall beside which the delays of a busy machine are small.
+const longStall = time.Second
+
 // noiseTrial holds the flags.
 type noiseTrial struct {
 	args       []string // for loadgen
@@ -78,6 +81,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.StringVar(&n.cost, "cost", "", "compare runs with and without wakers at these `rates`, separated by commas")
 	flags.StringVar(&n.of, "of", "wakers", "the `part` of a run whose cost -cost measures: wakers or diagnosis")
 	flags.BoolVar(&n.nightly, "nightly", false, "count how often the documented nightly job passes")
+	trial.DefineCoarse(flags)
 	return trial.WithArgs(noiseUsage, func(ctx context.Context, args []string) error {
 		n.args = args
 		switch {
@@ -141,7 +145,10 @@ func (n *noiseTrial) run(ctx context.Context) error {
 			valid++
 		}
 		if least := float64(n.stall.Microseconds()) / 2; min(all.P999, calm.Response.P999) < least {
-			faults = append(faults, fmt.Errorf("run %d hides the stall of %s", i+1, n.stall))
+			faults = append(faults, trial.Verdict(fmt.Errorf("run %d hides the stall of %s", i+1, n.stall)))
+		}
+		if n.stall >= longStall {
+			faults = append(faults, trial.Roughly("the longest latency in seconds", all.Max/1e6, n.stall.Seconds()))
 		}
 	}
 	fmt.Printf("%d of %d runs are VALID\n", valid, n.runs)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/scripts/trials.d/trial/ledger"
 )
@@ -167,7 +168,8 @@ type client struct {
 	counters [2]ledger.Counter
 	kept     []string // keys that must exist
 	fleeting []fleetingKey
-	cached   int        // number of confirmed keys that may be evicted
+	cached   int // number of confirmed keys that may be evicted
+	anyType  *peer.Load
 	waiters  []*session // connections for blocking commands
 }
 

@@ -42,8 +42,16 @@ func (c *client) freeze(ctx context.Context, s *server, limit time.Duration) err
 	return errors.Join(c.sleep(ctx, limit), s.Signal(context.WithoutCancel(ctx), syscall.SIGCONT))
 }
 
-func stallReplica(ctx context.Context, c *client) error {
-	return c.freeze(ctx, c.replica, maxReplicaStall)
+// disturbReplica stalls the replica, or cuts its link if that is up.
+func disturbReplica(ctx context.Context, c *client) error {
+	if c.random.IntN(2) == 0 {
+		return c.freeze(ctx, c.replica, maxReplicaStall)
+	}
+	if c.replica.Shows("master_link_status:up") != nil {
+		return errRefused // a cut during the first synchronisation would need another full one
+	}
+	_, err := c.send(ctx, c.primaries[0].Addr, []string{"CLIENT", "KILL", "TYPE", "replica"})
+	return err
 }
 
 func snapshot(ctx context.Context, c *client) error {

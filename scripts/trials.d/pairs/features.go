@@ -36,11 +36,12 @@ var counting = &feature{name: "counters", clients: 4, operate: count}
 var features = []*feature{
 	{name: "scripts", does: "short and slow scripts, with undeclared keys and TIME", clients: 6, operate: runScript},
 	{name: "transactions", does: "MULTI and EXEC, also around scripts", clients: 4, operate: transact},
+	{name: "types", does: "random commands on keys of every type", clients: 4, operate: changeAnyType},
 	{name: "sort", does: "SORT with BY and STORE; in a cluster without BY", clients: 2, operate: sortByWeights},
 	{name: "blocking", does: "every blocking command, with two clients on several keys", clients: 4, operate: blockAndPush},
 	{name: expiry, does: "keys that expire, or are prolonged just in time", clients: 4, operate: expireOrProlong},
 	{name: eviction, does: "large values beyond maxmemory, with volatile-lru", clients: 4, operate: fillCache},
-	{name: replicas, does: "a replica that stalls; it must end with its primary's data", disturb: stallReplica},
+	{name: replicas, does: "a replica that stalls or is cut off; it must end with its primary's data", disturb: disturbReplica},
 	{name: snapshots, does: "BGSAVE and BGREWRITEAOF; a restart at the end", disturb: snapshot},
 	{name: "pauses", does: "CLIENT PAUSE WRITE, after whose reply nothing may change", disturb: pauseWrites},
 	{name: slotMoves, does: "CLUSTER MIGRATESLOTS, to a target that stalls", disturb: moveSlot},

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/scripts/trials.d/trial"
 	"slotbench/scripts/trials.d/trial/ledger"
@@ -20,10 +21,48 @@ func count(ctx context.Context, c *client) error {
 		return k.Incremented(c.ask(ctx, "INCR", k.Key))
 	}
 	key := c.key("plain", c.steps)
-	_, err := c.ask(ctx, "SET", key, "v")
-	if err == nil {
-		c.kept = append(c.kept, key)
+	if _, err := c.ask(ctx, "SET", key, "v"); err != nil {
+		return err
 	}
+	return c.keep(ctx, key)
+}
+
+// maxKept is the number of keys that a client keeps. It is reached within a minute, so the
+// data stop growing early in a long round.
+const maxKept = 1000
+
+// keep notes a key that must exist. Beyond maxKept, it checks the oldest one by deleting it.
+func (c *client) keep(ctx context.Context, key string) error {
+	c.kept = append(c.kept, key)
+	if len(c.kept) <= maxKept {
+		return nil
+	}
+	oldest := c.kept[0]
+	c.kept = c.kept[1:]
+	reply, err := c.ask(ctx, "DEL", oldest)
+	if err == nil && reply.Text != "1" {
+		return fmt.Errorf("lost write: %s does not exist", oldest)
+	}
+	return err
+}
+
+// keysOfEachType is small, so that collections grow beyond their compact encodings.
+const keysOfEachType = 50
+
+// changeAnyType sends a random command or transaction, for the other feature to carry: to a
+// replica, a file or another node. Error replies pass, since some commands meet the wrong type.
+func changeAnyType(ctx context.Context, c *client) error {
+	if c.anyType == nil {
+		tag := ""
+		if c.clustered() {
+			tag = strings.Trim(tagMoving, "{}")
+		}
+		c.anyType = peer.NewLoad(c.random.Uint64(), keysOfEachType, tag)
+	}
+	if err := count(ctx, c); err != nil { // which also follows the slot
+		return err
+	}
+	_, err := c.send(ctx, c.addr, c.anyType.Next()...)
 	return err
 }
 
@@ -171,7 +210,7 @@ func expireOrProlong(ctx context.Context, c *client) error {
 	case age > shortLife+time.Millisecond && !c.has(keyMoves): // MIGRATE sends the time that remains, so its delay adds to it
 		return fmt.Errorf("%s still exists %v after it was written with a time to live of %v", old.name, age, shortLife)
 	case !c.has(eviction):
-		c.kept = append(c.kept, old.name)
+		return c.keep(ctx, old.name)
 	}
 	return nil
 }

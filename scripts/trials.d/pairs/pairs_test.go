@@ -37,6 +37,7 @@ func TestPairs(t *testing.T) {
 		{"scripts,slot-moves", "8"},
 		{"blocking,kills", "8"},
 		{"expiry,replicas", "1"},
+		{"types,replicas", "8"},
 	} {
 		t.Run(test.features, func(t *testing.T) {
 			t.Parallel()

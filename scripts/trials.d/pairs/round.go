@@ -59,8 +59,12 @@ func (r *round) run(ctx context.Context) error {
 		}
 	}()
 	err := r.preload(ctx, clients[0])
+	checkMemory := r.watchMemory()
 	if err == nil {
 		err = r.load(ctx, clients[1:])
+	}
+	if err == nil {
+		err = checkMemory()
 	}
 	if err == nil {
 		err = r.check(ctx, clients)
@@ -182,6 +186,9 @@ func (r *round) check(ctx context.Context, clients []*client) error {
 
 func (d draw) clustered() bool { return d.has(slotMoves, keyMoves) }
 func (d draw) persists() bool  { return d.has(snapshots, fullDisk, kills) }
+
+// resumes reports whether there is a replica, and the backlog holds all that it misses in a cut.
+func (d draw) resumes() bool { return d.has(replicas) && !d.persists() && !d.has(eviction) }
 
 // explains reports whether the pair's features may cause an error reply.
 func (d draw) explains(message string) bool {

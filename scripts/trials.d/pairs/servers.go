@@ -8,8 +8,12 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
+	"slotbench/internal/base/host"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 	"slotbench/scripts/trials.d/trial"
 )
 
@@ -41,6 +45,9 @@ func (r *round) serverArgs() []string {
 	}
 	if r.has(kills) {
 		args += " --appendfsync always"
+	}
+	if r.resumes() {
+		args += " --repl-backlog-size 256mb"
 	}
 	if r.has(eviction) {
 		args += " --maxmemory-policy volatile-lru --maxmemory " + strconv.Itoa(cacheBytes)
@@ -128,9 +135,10 @@ func (r *round) restartOrderly(ctx context.Context, s *server) error {
 	return r.restart(ctx, s, syscall.SIGTERM)
 }
 
-// awaitReplica waits until the replica has the same data as its primary.
+// awaitReplica waits until the replica has the same data as its primary. If it could resume
+// after each cut, it must have done so.
 func (r *round) awaitReplica(ctx context.Context) error {
-	return r.await(ctx, func() error {
+	err := r.await(ctx, func() error {
 		want, errPrimary := trial.Ask(r.primaries[0].Addr, "DEBUG", "DIGEST")
 		got, errReplica := trial.Ask(r.replica.Addr, "DEBUG", "DIGEST")
 		if err := errors.Join(errPrimary, errReplica); err != nil || got.Text == want.Text {
@@ -138,4 +146,35 @@ func (r *round) awaitReplica(ctx context.Context) error {
 		}
 		return errors.New("the replica's data differ from the primary's")
 	})
+	if err != nil || !r.resumes() {
+		return err
+	}
+	return r.primaries[0].Shows("sync_full:1\r\n")
+}
+
+// The check for growing memory.
+const (
+	flatFrom     = 10 * time.Minute // in a shorter round, the servers' heaps are still growing
+	growingShare = 0.4              // of a round, in which collections may still grow
+	flatFactor   = 1.1
+)
+
+// watchMemory returns a function for the end of the load, which returns an error if the
+// memory of the primaries has grown after growingShare of the round.
+func (r *round) watchMemory() (check func() error) {
+	if r.round < flatFrom || r.persists() || r.has(replicas) { // a backlog fills for long
+		return func() error { return nil }
+	}
+	resident := func() int64 {
+		return lists.SumOf(r.primaries, func(s *server) int64 { return host.Local().ResidentBytes(s.PID()) })
+	}
+	readings := make(chan int64, 1)
+	time.AfterFunc(time.Duration(growingShare*float64(r.round)), func() { readings <- resident() })
+	return func() error {
+		early, late := <-readings, resident()
+		if early <= 0 || float64(late) > flatFactor*float64(early) {
+			return fmt.Errorf("resident memory is not flat: %s, and %s at the end", human.Bytes(early), human.Bytes(late))
+		}
+		return nil
+	}
 }

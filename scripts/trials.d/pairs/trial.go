@@ -23,11 +23,15 @@ while further clients increment counters. It checks that
 
   every confirmed write is there, once, unless it has expired or was evicted,
   no client stays blocked while its data is there,
-  no request stalls, or gets an error that the pair does not explain.
+  no request stalls, or gets an error that the pair does not explain,
+  in a round of 10 minutes or more, resident memory grows by at most 10 % after the
+  first 40 % of the time, unless the pair restarts servers or has a replica.
 
   scripts/trials pairs                              for 20 minutes
   scripts/trials pairs -for 0                       every pair once
   scripts/trials pairs -features scripts,slot-moves -loops 8 -seed 7 -for 1m
+  scripts/trials pairs -features types,slot-moves -loops 8 -for 0 -round 30m
+                                                    before a release
   PROGRAMS=/old/bin scripts/trials pairs            another build of the server
   scripts/trials pairs -rate 500                    next to other work
 

@@ -17,7 +17,7 @@ import (
 
 const bystanderUsage = `Changes a cluster of three nodes while loadgen run measures it:
 
-  redis-cli  redis-cli --cluster reshard moves 1,500 slots
+  redis-cli  redis-cli --cluster reshard moves some slots
   atomic     Valkey's CLUSTER MIGRATESLOTS moves them
   loss       the same, and then the destination is flushed
   scale-in   the first node gives all slots away, and is removed and stopped
@@ -38,6 +38,7 @@ const (
 func DefineBystander(flags *flag.FlagSet) trial.Trial {
 	trial.DefineCoarse(flags)
 	only := flags.String("only", "", "the one change to try")
+	flags.IntVar(&someSlots, "slots", 1500, "number of slots that move, except in scale-in")
 	duration := flags.Duration("duration", 15*time.Second, "length of each run, within which its change must end")
 	return trial.New(bystanderUsage, func(ctx context.Context) (err error) {
 		chosen := slices.DeleteFunc(slices.Clone(changes), func(c change) bool { return *only != "" && c.name != *only })
@@ -118,9 +119,11 @@ func (c *change) judge(record *results.Record, changed []int, seconds float64, t
 	table.Row("%s\t%d\t%d\t%.2f\t%.2f\t%t\t%d", c.name, len(changed), m.Slots, seconds, m.Seconds, !m.Observed.StartUnseen, m.Lost)
 	switch {
 	case m.Observed.Unfinished:
-		return trial.Verdict(errors.New("the change outlasted the run: lengthen -duration"))
+		return errors.New("the change outlasted the run: lengthen -duration")
 	case !slices.Equal(reported, changed), m.Observed.StartUnseen, (m.Strategy == "atomic") != c.atomic:
 		return fmt.Errorf("the run has observed %+v", m.Observed)
+	case m.Slots != len(changed):
+		return fmt.Errorf("the run counts %d slots, but %d have changed owner", m.Slots, len(changed))
 	case record.Integrity == nil || record.Integrity.Keys == 0 || (m.Lost+m.Doubled > 0) != c.loses:
 		return fmt.Errorf("the read-back has found %+v", record.Integrity)
 	case !c.atomic && math.Abs(m.Seconds-seconds) > toleratedSeconds:

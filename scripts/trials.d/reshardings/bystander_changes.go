@@ -20,10 +20,10 @@ type change struct {
 	act func(ctx context.Context, s *cluster, first, second string) error
 }
 
-const (
-	someSlots  = 1500
-	firstSlots = 5461 // all that the first of three nodes has
-)
+const firstSlots = 5461 // all that the first of three nodes has
+
+// someSlots is the number of slots that the other changes move; -slots sets it.
+var someSlots int
 
 var changes = []change{
 	{name: "redis-cli", product: "redis7", act: func(ctx context.Context, s *cluster, first, second string) error {

@@ -86,6 +86,7 @@ func (o *options) run(ctx context.Context) error {
 		result, err := r.try(ctx)
 		if result != nil {
 			outcomes = append(outcomes, *result)
+			err = errors.Join(err, trial.Roughly("the prediction of bytes", result.predicted.bytes, float64(result.ours.bytes)))
 		}
 		if err != nil {
 			failures = append(failures, fmt.Errorf("%s: %w", r.name(), err))

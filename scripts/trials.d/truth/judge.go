@@ -1,9 +1,12 @@
 package truth
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"strings"
+
+	"slotbench/scripts/trials.d/trial"
 )
 
 // The rules of the judge.
@@ -77,6 +80,17 @@ func (r result) outcome() outcome {
 		worst = max(worst, r.outcomeOf(name))
 	}
 	return worst
+}
+
+// judgeCoarsely returns an error if the throughput or the median of a closed loop is plainly
+// wrong. No doubt excuses that: the planted delay decides both, however busy the machine is.
+func (r result) judgeCoarsely() (err error) {
+	for _, name := range []string{throughput, p50} {
+		if truth, known := r.truth[name]; known && r.instrument == byClosed {
+			err = errors.Join(err, trial.Roughly(r.name()+": "+name, r.stated[name].value, truth))
+		}
+	}
+	return err
 }
 
 // tally counts draws by their outcome.

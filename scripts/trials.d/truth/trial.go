@@ -46,6 +46,9 @@ otherwise idle machine. 26 draws go through all pairs.
 -curves checks curves instead, in about ten minutes: a sweep over the pipeline against
 arithmetic and against versus, and the rate that capacity marks against a limit.
 
+-failover kills a real primary instead. Each step of the failover that loadgen reports
+must be within 100 ms of its time in the servers' logs.
+
 The defaults end with two minutes for each of the machines ` + allMachines + `, whose defaults
 loadgen takes. p50, p99, capacity and peak throughput must be within 10 % of the
 truth. -machines makes only these draws.
@@ -63,6 +66,7 @@ type options struct {
 	server   string
 	curves   string
 	machines string
+	failover string
 	short    bool
 }
 
@@ -77,6 +81,7 @@ func Define(flags *flag.FlagSet) trial.Trial {
 	flags.StringVar(&o.server, "server", "", "`product` behind the proxy (default: redis7 if it is installed, else reference)")
 	flags.StringVar(&o.curves, "curves", "", "check these `curves` instead: all, or some of "+strings.Join(curveNames(), ","))
 	flags.StringVar(&o.machines, "machines", "", "draw only these `machines`, such as "+allMachines)
+	flags.StringVar(&o.failover, "failover", "", "check a failover in these `systems` instead: cluster, sentinel or both, with a comma")
 	trial.DefineCoarse(flags)
 	return trial.New(usage, o.run)
 }
@@ -99,6 +104,9 @@ func (o *options) run(ctx context.Context) error {
 	if o.curves != "" {
 		return b.checkCurves(ctx, o.curves)
 	}
+	if o.failover != "" {
+		return b.checkFailovers(ctx, o.failover)
+	}
 	if o.machines != "" {
 		return b.checkMachines(ctx, o.machines, o.seed)
 	}
@@ -110,7 +118,10 @@ func (o *options) run(ctx context.Context) error {
 	if o.only == strings.Join(instruments, ",") {
 		failed = errors.Join(failed, b.checkMachines(ctx, allMachines, o.seed))
 	}
-	return trial.Verdict(failed)
+	for _, r := range all {
+		err = errors.Join(err, r.judgeCoarsely())
+	}
+	return errors.Join(err, trial.Verdict(failed))
 }
 
 // drawAll returns the situations that a list of instruments and draws names.

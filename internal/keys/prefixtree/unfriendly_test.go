@@ -1,11 +1,14 @@
-package unfriendly
+package prefixtree
 
 import (
-	"bufio"
-	"io"
 	"math/rand/v2"
+	"runtime"
 	"strconv"
 	"strings"
+	"testing"
+	"time"
+
+	"slotbench/internal/keys/keyset"
 )
 
 // shape is a way of naming keys.
@@ -75,24 +78,34 @@ func levels(r *rand.Rand, dst []byte, n int, delimiter, alphabet string, length 
 	return dst
 }
 
-// write writes n keys as a dump of Redis, in which any bytes may be a key.
-func (s shape) write(w io.Writer, n int) error {
-	const typeString, endOfFile, checksumBytes = 0, 0xff, 8
-	out, r := bufio.NewWriterSize(w, 1<<16), rand.New(rand.NewPCG(1, 2))
-	record := []byte("REDIS0009\xfe\x00")
-	var key []byte
-	for range n {
-		key = s.key(r, key[:0])
-		record = append(record, typeString, 0x40|byte(len(key)>>8), byte(len(key))) // a length of 14 bits
-		value := lower[:r.IntN(len(lower))]
-		record = append(append(append(record, key...), byte(len(value))), value...)
-		if _, err := out.Write(record); err != nil {
-			return err
-		}
-		record = record[:0]
+// BenchmarkUnfriendly groups a million keys of each shape. It also reports the memory that the
+// collector holds, and the time for the tree, which a user waits for after Ctrl-C. The goals are
+// 5 s, 200 MB and 1 s. BenchmarkAdd is the baseline.
+func BenchmarkUnfriendly(b *testing.B) {
+	const n = 1_000_000
+	for _, s := range unfriendlyShapes {
+		b.Run(s.name, func(b *testing.B) {
+			for b.Loop() {
+				c, r := New(""), rand.New(rand.NewPCG(1, 2))
+				counter := c.NewCounter()
+				key := keyset.Key{Count: 1, HasBytes: true}
+				for range n {
+					key.Text = s.key(r, key.Text[:0])
+					key.Bytes = r.Uint64N(26)
+					counter.Add(&key)
+				}
+				var memory runtime.MemStats
+				runtime.GC()
+				runtime.ReadMemStats(&memory)
+				began := time.Now()
+				tree := c.Tree()
+				b.ReportMetric(time.Since(began).Seconds(), "tree-s")
+				b.ReportMetric(float64(memory.HeapAlloc)/1e6, "held-MB")
+				if tree.Keys != n {
+					b.Fatalf("%d keys, want %d", tree.Keys, n)
+				}
+				checkSums(b, &tree.Totals, tree.Rows)
+			}
+		})
 	}
-	if _, err := out.Write(append(append(record, endOfFile), make([]byte, checksumBytes)...)); err != nil {
-		return err
-	}
-	return out.Flush()
 }

@@ -1,4 +1,4 @@
-package failover
+package truth
 
 import (
 	"os"
@@ -16,7 +16,7 @@ not a log line
 15:S 18 Dec 2026 15:13:34.250 * Starting a failover election for epoch 7.
 15:S 18 Dec 2026 15:13:34.260 * Failover election won: I'm the new primary.
 `
-	if err := os.WriteFile(filepath.Join(dir, "servers.log"), []byte(text), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, serverLog), []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	killed := time.Date(2026, 12, 18, 15, 13, 30, 0, time.Local)

@@ -1,7 +1,7 @@
-package failover
+package truth
 
 import (
-	"fmt"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,11 +15,10 @@ import (
 var logLine = regexp.MustCompile(`^\d+:\w (\d{2} \w{3} \d{4} \d{2}:\d{2}:\d{2}\.\d{3}) \S (.*)$`)
 
 // logPatterns holds, for each stage of a failover, a pattern that matches the
-// servers' log messages. failoverCompare uses the same names for the stages.
+// servers' log messages. judgeFailover uses the same names for the stages.
 // The timestamp of a stage is that of its first matching line after the kill.
 var logPatterns = map[string]*regexp.Regexp{
 	"agreed":   regexp.MustCompile(`Marking node .* as failing|FAIL message received|^\+odown`),
-	"suspect":  regexp.MustCompile(`^\+sdown master|possibly failing`),
 	"election": regexp.MustCompile(`Starting a failover election|^\+try-failover`),
 	"promoted": regexp.MustCompile(`Failover election won|^\+promoted-slave`),
 	"switched": regexp.MustCompile(`^\+switch-master`),
@@ -29,7 +28,7 @@ var logPatterns = map[string]*regexp.Regexp{
 // readLogs returns, for each stage, the timestamp of its first log line,
 // ignoring lines older than the given instant.
 func readLogs(dir string, after time.Time) (map[string]time.Time, error) {
-	text, err := os.ReadFile(filepath.Join(dir, "servers.log"))
+	text, err := os.ReadFile(filepath.Join(dir, serverLog))
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +49,7 @@ func readLogs(dir string, after time.Time) (map[string]time.Time, error) {
 		}
 	}
 	if found["promoted"].IsZero() {
-		return found, fmt.Errorf("the servers logged no promotion within the run: lengthen -duration, or shorten -node-timeout")
+		return found, errors.New("the servers logged no promotion within the run")
 	}
 	return found, nil
 }
