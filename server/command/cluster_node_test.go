@@ -169,30 +169,38 @@ func TestSlotStats(t *testing.T) {
 }
 
 // TestScanSeesEveryKey runs SCAN while other keys are added and deleted. SCAN
-// must return every key that exists the whole time.
+// must return every key that exists the whole time. Each slot has a table of its own, so
+// the keys share a tag. Between two calls, their table grows fivefold or shrinks back.
 func TestScanSeesEveryKey(t *testing.T) {
-	const stay = 3000
+	const stay, passing, leastRounds = 500, 2000, 10
 	c := peer.Dial(t, startNode(t, false))
 	for i := range stay {
-		c.Text("SET", "stay:"+strconv.Itoa(i), "v")
+		c.Text("SET", "{a}stay:"+strconv.Itoa(i), "v")
+	}
+	grow, shrink := []string{"MSET"}, []string{"DEL"}
+	for i := range passing {
+		name := "{a}go:" + strconv.Itoa(i)
+		grow, shrink = append(grow, name, "v"), append(shrink, name)
 	}
 	seen := make(map[string]bool)
-	for cursor, round := "0", 0; round == 0 || cursor != "0"; round++ {
-		v := c.Value("SCAN", cursor, "MATCH", "stay:*", "COUNT", "50")
+	round := 0
+	for cursor := "0"; round == 0 || cursor != "0"; round++ {
+		v := c.Value("SCAN", cursor, "MATCH", "{a}stay:*", "COUNT", "20")
 		cursor = v.Elems[0].Text
 		for _, key := range v.Elems[1].Elems {
 			seen[key.Text] = true
 		}
-		for i := range 20 { // meanwhile, the hash tables grow and shrink
-			name := fmt.Sprintf("go:%d:%d", round, i)
-			c.Text("SET", name, "v")
-			if i%2 == 0 {
-				c.Text("DEL", name)
-			}
+		change, want := grow, stay+passing
+		if round%2 == 1 {
+			change, want = shrink, stay
+		}
+		c.Text(change...)
+		if keys := c.Text("DBSIZE"); keys != strconv.Itoa(want) {
+			t.Fatalf("round %d: %s keys, want %d", round, keys, want)
 		}
 	}
-	if len(seen) != stay {
-		t.Errorf("SCAN saw %d of %d keys", len(seen), stay)
+	if len(seen) != stay || round < leastRounds {
+		t.Errorf("SCAN saw %d of %d keys in %d calls; want all, in at least %d", len(seen), stay, round, leastRounds)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 	"slotbench/targets"
@@ -157,8 +158,29 @@ func TestMoveToCacheThatEvictsAllAlong(t *testing.T) {
 			p.do(1, "SET", fmt.Sprint(p.own, "new", i), strings.Repeat("x", 10_000))
 		}
 	})
-	if _, err := p.Migrate(t.Context(), p.moves, targets.Migration{}); err != nil {
-		t.Error(err)
+	before := p.stats(1).Evicted
+	moved, err := p.Migrate(t.Context(), p.moves, targets.Migration{})
+	if err != nil || len(moved) != len(p.moves) {
+		t.Fatalf("got %d moves and %v, want %d", len(moved), err, len(p.moves))
+	}
+	if after := p.stats(1).Evicted; before == 0 || after <= before {
+		t.Errorf("%d keys were evicted before the move, and %d after it; want evictions all along", before, after)
+	}
+	topology, err := p.Topology(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range p.moves {
+		if owner := topology.Owner(m.Slot); owner != 1 {
+			t.Errorf("node %d owns slot %d, want node 1", owner, m.Slot)
+		}
+	}
+	// The cache may have evicted the keys since, so count the commands that brought them.
+	info, err := p.Do(t.Context(), 1, "INFO", "commandstats")
+	restored := serverinfo.Parse(fmt.Sprint(info)).Subfields("cmdstat_restore-asking")
+	arrived := restored.Int("calls") - restored.Int("failed_calls")
+	if left := p.stats(0).Keys; err != nil || left != 0 || arrived != 3*hashesPerSlot {
+		t.Errorf("%d keys have arrived and %d are left (%v), want %d and 0", arrived, left, err, 3*hashesPerSlot)
 	}
 }
 

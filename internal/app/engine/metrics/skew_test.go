@@ -61,6 +61,20 @@ func TestSkewIsThatOfOneSlotMap(t *testing.T) {
 	}
 }
 
+// TestSkewCountsPrimariesAndReplicas has primaries with 700 and 100 requests, and a replica
+// of each with 100. So one shard has 800 of 1,000.
+func TestSkewCountsPrimariesAndReplicas(t *testing.T) {
+	r := runOn(2, targetstate.ModeCluster)
+	m := &Measurement{DriverNodes: []string{":7000", ":7001", ":7002", ":7003"}}
+	m.Result.Nodes = []results.NodeResult{{Ops: 700}, {Ops: 100}, {Ops: 100}, {Ops: 100}}
+	m.Result.Slots = make([]int64, slot.DefaultCount)
+	m.Result.Slots[5], m.Result.Slots[16000] = 700+100, 100+100
+	s := r.Skew(m, []results.Node{{Ops: 700}, {Ops: 100}}, nil, 1000)
+	if s.Ops.MaxOverMean != 1.6 || s.Ops.Nodes != 2 || s.Ops.Total != 1000 {
+		t.Errorf("got %+v, want 1.6 for 1,000 requests on 2 nodes", s.Ops)
+	}
+}
+
 // runOn returns a Run on a target whose nodes own equal shares of the slots.
 func runOn(nodes int, mode string) Run {
 	list := make([]slot.Node, nodes)

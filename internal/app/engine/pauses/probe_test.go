@@ -2,6 +2,7 @@ package pauses
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"slotbench/internal/load/request"
@@ -154,23 +155,33 @@ func TestOnlyPausesThatOverlapTheEventCount(t *testing.T) {
 
 // TestServedByTheNewOwner checks which replies show that a new owner serves a
 // slot. Replies from the old owner do not, and neither do replies to requests
-// sent with ASKING.
+// sent with ASKING. The time counts from the takeover to the first reply that does.
 func TestServedByTheNewOwner(t *testing.T) {
-	p := newGaps([]probeTarget{{slot: 7, to: 2}})
-	began := time.Now()
-	moved := []targets.Moved{{Move: targets.Move{Slot: 7, To: 2}, Phases: targets.Phases{Takeover: targets.Phase{Began: began}}}}
-	record := func(node int16, ask uint8) {
-		r := &request.Request{Slot: 7}
-		r.Node, r.Ask = node, ask
-		p.Record(0, r)
-	}
-	record(1, 0)
-	record(2, 1)
-	if got := p.servedMillis(moved); got != nil {
-		t.Errorf("servedMillis = %v; want nil, since the only replies came from another node or followed an ASK", *got)
-	}
-	record(2, 0)
-	if got := p.servedMillis(moved); got == nil || *got < 0 {
-		t.Errorf("servedMillis = %v; want a non-negative value once the new owner has replied", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		p := newGaps([]probeTarget{{slot: 7, to: 2}, {slot: 9, to: 1}})
+		takeover := targets.Phases{Takeover: targets.Phase{Began: time.Now()}}
+		moved := []targets.Moved{
+			{Move: targets.Move{Slot: 7, To: 2}, Phases: takeover},
+			{Move: targets.Move{Slot: 9, To: 1}, Phases: takeover},
+		}
+		record := func(afterMillis time.Duration, s slot.Slot, node int16, ask uint8) {
+			time.Sleep(afterMillis * time.Millisecond)
+			r := &request.Request{Slot: s}
+			r.Node, r.Ask = node, ask
+			p.Record(0, r)
+		}
+		record(2, 7, 1, 0)
+		record(3, 7, 2, 1)
+		if got := p.servedMillis(moved); got != nil {
+			t.Errorf("servedMillis = %v; want nil, since the only replies came from another node or followed an ASK", *got)
+		}
+		record(4, 9, 1, 0)
+		record(8, 7, 2, 0)
+		record(20, 7, 2, 0)
+		if got := p.servedMillis(moved); got == nil {
+			t.Error("servedMillis = nil, although both new owners have replied")
+		} else if *got != 17 {
+			t.Errorf("servedMillis = %v; want 17, when the later slot was first served", *got)
+		}
+	})
 }
