@@ -45,6 +45,10 @@ func (w *Workload) compileOperations() {
 		}
 	}
 	w.load.linkRecent()
+	for i := range w.load.picks {
+		p := &w.load.picks[i]
+		p.onlyPopularity = p.drawsOnlyByPopularity()
+	}
 	w.load.choice = newChoice(lists.Map(w.load.picks, func(p pick) float64 { return p.share }))
 	w.ops = append(w.ops, Operation{Name: preloadName, Command: "SET", Write: true, Stamped: true, Keys: 1})
 }

@@ -46,6 +46,8 @@ type pick struct {
 	times   int64   // with inTurn: how often it is chosen in a row
 	clients int     // number of streams that choose only this pick
 	recentRole
+
+	onlyPopularity bool // the result of drawsOnlyByPopularity; false for a command line
 }
 
 // requestProgram makes the frames of one kind of request.

@@ -115,6 +115,9 @@ func (p *requestProgram) drawsByPopularity(f *family) bool {
 // countArguments counts the value sizes and TTLs in a single-command request.
 func (s *sampleShard) countArguments(r *request.Request, p *requestProgram, f *family, seen *familyCount) {
 	call := p.calls[0]
+	if len(call.steps) == 1 && call.steps[0].kind == argKey {
+		return // spares parsing the commonest requests
+	}
 	words, size, err := s.reader.Next(r.Frame, s.words[:0])
 	s.words = words
 	if err != nil || size != len(r.Frame) || len(words) < call.args {

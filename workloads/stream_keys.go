@@ -43,8 +43,19 @@ func (s *stream) drawFor(p *pick) {
 	}
 }
 
+// drawsOnlyByPopularity reports whether all that drawFor does for a pick on a family is
+// to ask the family's popularity.
+func (p *pick) drawsOnlyByPopularity() bool {
+	r, f := p.request, p.family
+	return !p.tracked && !r.insert && f.hot == nil && f.tags == nil && r.shared == 0
+}
+
 // set makes d key n of a family. If the family has tags, findTag must follow.
-func (d *drawn) set(f *family, n int64) { *d = drawn{family: f, n: n, shared: n} }
+func (d *drawn) set(f *family, n int64) {
+	d.family = f
+	d.n, d.shared = n, n
+	d.tag, d.member = 0, 0
+}
 
 func (d *drawn) findTag() {
 	d.tag, d.member = d.family.tags.tagOf(d.n)

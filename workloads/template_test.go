@@ -52,7 +52,13 @@ func TestTemplates(t *testing.T) {
 // TestStencilsMakeTheSameKeys compares keys made from stencils with the same
 // keys written part by part.
 func TestStencilsMakeTheSameKeys(t *testing.T) {
-	for _, template := range []string{"k:%d", "%d", "%08d", "%020d", "user:{%d}:cart", "{a%d}b", "{%d", "}{%d}x", "{x}%d", "%d{tag}", "é%03d"} {
+	numbers := []int64{11, 1005, 12_345, 70_000_809, 1 << 40, math.MaxInt64}
+	for _, power := range powersOfTen[:19] {
+		numbers = append(numbers, int64(power)-1, int64(power), int64(power)+1)
+	}
+	for _, template := range []string{
+		"k:%d", "%d", "%08d", "%019d", "%020d", "user:{%d}:cart", "{a%d}b", "{%d", "}{%d}x", "{x}%d", "%d{tag}", "é%03d",
+	} {
 		f, err := compiled(template, 1000, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -61,7 +67,7 @@ func TestStencilsMakeTheSameKeys(t *testing.T) {
 		if f.stencils == nil {
 			t.Fatalf("%s has no stencils", template)
 		}
-		for _, n := range []int64{0, 1, 9, 10, 11, 99, 100, 101, 999, 1000, 99_999_999, 100_000_000, 1 << 40} {
+		for _, n := range numbers {
 			m := writer{frame: []byte("before")}
 			at, s := m.key(f, n, 0, 0)
 			key, wantSlot := f.appendKey(nil, n)

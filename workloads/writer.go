@@ -18,9 +18,9 @@ type writer struct {
 // key appends a key of f as a bulk string and returns its position.
 func (m *writer) key(f *family, n, tag, member int64) (at int, s slot.Slot) {
 	if f.stencils != nil {
-		one := f.stencils.pick(uint64(n))
+		frame, one, s := f.stencils.fill(m.frame, uint64(n))
 		at = len(m.frame) + one.keyAt
-		m.frame, s = f.stencils.fill(m.frame, one, uint64(n))
+		m.frame = frame
 		return at, s
 	}
 	// The length comes before the key, but is known only after the key is
