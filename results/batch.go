@@ -7,12 +7,32 @@ import (
 // groups divides a batch into groups of requests that differ only in their
 // keys, and counts the requests of each group.
 type groups struct {
-	counts  [4 * request.MaxOps]int32 // indexed by groupOf; all 0 between batches
-	bytes   [4 * request.MaxOps]struct{ out, in int64 }
-	present []uint16 // indices of the counts above 0
+	sums    [4 * request.MaxOps]groupSums // indexed by groupOf; all 0 between batches
+	present [4 * request.MaxOps]uint16    // begins with the groups of the current batch
 }
 
-// groupOf returns the index of a request's group in groups.counts.
+type groupSums struct{ requests, bytesOut, bytesIn int64 }
+
+// add adds requests to their groups. It returns these groups, and whether a request has lookups.
+func (g *groups) add(items []request.Item) (present []uint16, hasLookups bool) {
+	n, lookups := 0, request.Lookups(0)
+	for i := range items {
+		e := &items[i]
+		group := groupOf(e)
+		sums := &g.sums[group]
+		if sums.requests == 0 {
+			g.present[n] = group
+			n++
+		}
+		sums.requests++
+		sums.bytesOut += int64(e.End - e.At)
+		sums.bytesIn += int64(e.BytesIn)
+		lookups |= e.Lookups
+	}
+	return g.present[:n], lookups != 0
+}
+
+// groupOf returns the index of a request's group in groups.sums.
 func groupOf(e *request.Item) uint16 {
 	group := uint16(e.Op) << 2
 	if e.Write || e.Lookups != 0 { // RecordBatch counts such lookups itself, so the group must count none
@@ -36,6 +56,7 @@ func setGroup(q *request.Request, group uint16) {
 // to calling Record for each of them.
 func (r *Recorder) RecordBatch(worker int, b *request.Batch) {
 	s, n := r.shards[worker], int64(len(b.Items))
+	s.slots.prefetchBatch(b.Items)
 	s.requests += n
 	if s.requests%publishEvery < n {
 		s.publish()
@@ -50,35 +71,23 @@ func (r *Recorder) RecordBatch(worker int, b *request.Batch) {
 		s.untilTag -= left
 	}
 	r.settle(s)
-	a, g := &s.pending, &s.groups
-	var inspected reads
-	nanos := max(0, b.Done-b.Due)
-	for i := range b.Items {
-		e := &b.Items[i]
-		s.slots.enqueue(e.Slot, int64(e.End-e.At)+int64(e.BytesIn), nanos, false)
-		if e.Lookups != 0 {
-			inspected.merge(lookedUp(e.Lookups, 1))
-		}
-		group := groupOf(e)
-		g.counts[group]++
-		g.bytes[group].out += int64(e.End - e.At)
-		g.bytes[group].in += int64(e.BytesIn)
-		if g.counts[group] == 1 {
-			g.present = append(g.present, group)
-		}
-	}
+	present, hasLookups := s.groups.add(b.Items)
+	a := &s.pending
 	a.q.Due = b.Due
 	a.q.Outcome = request.Outcome{Node: b.Node, Ready: b.Ready, Written: b.Written, FirstByte: b.FirstByte, Done: b.Done}
-	for _, group := range g.present {
+	for _, group := range present {
 		setGroup(&a.q, group)
-		a.n, g.counts[group] = int64(g.counts[group]), 0
-		bytes := &g.bytes[group]
-		a.bytesOut, a.bytesIn = bytes.out, bytes.in
-		bytes.out, bytes.in = 0, 0
+		sums := &s.groups.sums[group]
+		a.n, a.bytesOut, a.bytesIn = sums.requests, sums.bytesOut, sums.bytesIn
+		*sums = groupSums{}
 		r.settle(s)
 	}
-	g.present = g.present[:0]
-	if inspected != (reads{}) {
+	if hasLookups {
+		var inspected reads
+		for i := range b.Items {
+			inspected.merge(lookedUp(b.Items[i].Lookups, 1))
+		}
 		s.read(s.segment(r.windows.segment(b.Due)), inspected)
 	}
+	s.slots.countBatch(b.Items, max(0, b.Done-b.Due))
 }

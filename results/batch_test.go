@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/slot"
 )
 
@@ -40,6 +41,9 @@ func TestBatchEqualsSingleRequests(t *testing.T) {
 				b.Add(q)
 				b.Items[i].BytesIn = int32(random.IntN(200))
 				b.Items[i].Status = request.Status(random.IntN(2))
+				if random.IntN(50) == 0 {
+					b.Items[i].Lookups = request.NewLookups(keyspec.Found{Hits: 5, Misses: random.IntN(3)})
+				}
 			}
 			rest = rest[n:]
 			together.RecordBatch(0, &b)

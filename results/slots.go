@@ -64,6 +64,17 @@ type slotCount struct {
 	longest uint32 // longest response time in units of 128 ns, clamped to math.MaxUint32
 }
 
+// add counts a request, and reports whether c.ops has overflowed.
+func (c *slotCount) add(bytes int64, longest uint32) (overflow bool) {
+	c.bytes += bytes
+	c.longest = max(c.longest, longest)
+	c.ops++
+	return c.ops == 0
+}
+
+// inLongestUnits converts a response time to the unit of slotCount.longest.
+func inLongestUnits(nanos int64) uint32 { return uint32(min(nanos>>slotLongestBits, math.MaxUint32)) }
+
 // slotTimes is the distribution of a slot's response times.
 type slotTimes struct {
 	timed, nanos int64
@@ -72,7 +83,7 @@ type slotTimes struct {
 }
 
 // slotAccounts holds one worker's counts for all slots. They do not fit into a
-// processor's cache. So a request waits in a queue while the processor loads the
+// processor's cache. So a single request waits in a queue while the processor loads the
 // memory of its slot, and is counted when it leaves the queue.
 type slotAccounts struct {
 	counts    []slotCount
@@ -113,6 +124,37 @@ func (a *slotAccounts) count(q *request.Request) {
 	a.enqueue(q.Slot, int64(len(q.Frame))+int64(q.BytesIn), max(0, q.Done-q.Due), q.Status == request.Failed)
 }
 
+// slotMask keeps a slot within the accounts.
+const slotMask = slot.Slot(slot.DefaultCount - 1)
+
+// prefetchBatch begins to load the memory that countBatch will need.
+func (a *slotAccounts) prefetchBatch(items []request.Item) {
+	if a.until <= int64(len(items)) {
+		prefetch.Value(&a.times[items[a.until-1].Slot&slotMask])
+	}
+	for i := range items {
+		prefetch.Value(&a.counts[items[i].Slot&slotMask])
+	}
+}
+
+// countBatch counts successful requests that have the same response time. They skip
+// the queue, since the caller has other work to do after prefetchBatch.
+func (a *slotAccounts) countBatch(items []request.Item, nanos int64) {
+	counts, longest := a.counts[:slot.DefaultCount], inLongestUnits(nanos)
+	for i := range items {
+		e := &items[i]
+		if counts[e.Slot&slotMask].add(int64(e.End-e.At)+int64(e.BytesIn), longest) {
+			a.overflows[e.Slot&slotMask]++
+		}
+	}
+	for a.until <= int64(len(items)) {
+		sampled := &items[a.until-1]
+		items = items[a.until:]
+		a.times[sampled.Slot&slotMask].add(nanos, int64(a.sample()))
+	}
+	a.until -= int64(len(items))
+}
+
 // enqueue counts the oldest request of the queue, and puts a new one in its place.
 func (a *slotAccounts) enqueue(s slot.Slot, bytes, nanos int64, failed bool) {
 	e := &a.waiting[a.oldest%slotQueue]
@@ -120,7 +162,7 @@ func (a *slotAccounts) enqueue(s slot.Slot, bytes, nanos int64, failed bool) {
 	if e.used {
 		a.add(e)
 	}
-	s &= slot.Slot(slot.DefaultCount - 1)
+	s &= slotMask
 	prefetch.Value(&a.counts[s])
 	e.slot = s
 	e.used = true
@@ -149,13 +191,9 @@ func (a *slotAccounts) settle() {
 
 // add adds a request to the accounts of its slot.
 func (a *slotAccounts) add(e *slotEntry) {
-	c := &a.counts[e.slot]
-	c.ops++
-	if c.ops == 0 {
+	if a.counts[e.slot].add(e.bytes, inLongestUnits(e.nanos)) {
 		a.overflows[e.slot]++
 	}
-	c.bytes += e.bytes
-	c.longest = max(c.longest, uint32(min(e.nanos>>slotLongestBits, math.MaxUint32)))
 	if e.weight > 0 {
 		a.times[e.slot].add(e.nanos, int64(e.weight))
 	}

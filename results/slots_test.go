@@ -208,3 +208,33 @@ func TestSlotOperationsBeyondTheCount(t *testing.T) {
 		t.Errorf("%d operations, want %d", ops[2], int64(2*(math.MaxUint32+3)))
 	}
 }
+
+// TestSlotsOfBatches compares batches with single requests, well beyond the requests
+// that are all timed. One slot gets most of them, and its counter overflows.
+func TestSlotsOfBatches(t *testing.T) {
+	const hot = 16383
+	together, apart := newSlotAccounts(int(slot.DefaultCount), 1), newSlotAccounts(int(slot.DefaultCount), 1)
+	together.counts[hot].ops, apart.counts[hot].ops = math.MaxUint32-1000, math.MaxUint32-1000
+	random := rand.New(rand.NewPCG(5, 6))
+	for counted := 0; counted < 2*slotAll; {
+		items := make([]request.Item, random.IntN(1<<random.IntN(9)+1))
+		nanos := random.Int64N(1 << random.IntN(42))
+		for i := range items {
+			e := &items[i]
+			*e = request.Item{Slot: hot, At: 7, End: 30 + random.Uint32N(9), BytesIn: random.Int32() >> random.IntN(31)}
+			if random.IntN(4) == 0 {
+				e.Slot = slot.Slot(random.IntN(100))
+			}
+			apart.enqueue(e.Slot, int64(e.End-e.At)+int64(e.BytesIn), nanos, false)
+		}
+		together.countBatch(items, nanos)
+		counted += len(items)
+	}
+	apart.settle()
+	if !slices.Equal(together.counts, apart.counts) || together.overflows[hot] != 1 {
+		t.Errorf("the counts differ; the hot slot has %d operations, want %d", together.opsOf(hot), apart.opsOf(hot))
+	}
+	if !slices.Equal(together.times, apart.times) {
+		t.Errorf("the times differ; the hot slot has %+v, want %+v", together.times[hot], apart.times[hot])
+	}
+}
