@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -84,6 +85,9 @@ func play(t *testing.T, seed uint64, nodes int, batched bool) (ended []request.R
 		return n
 	}
 	load := closedLoad(5, 1+int(seed%20), 500)
+	for _, stream := range load.Streams[:2] { // the replies to some of their requests are inspected
+		stream.Source.(*keySource).verbs = []string{"GET", "GET", "STRLEN", "STRLEN", "GET"}
+	}
 	if batched {
 		for i := range load.Streams {
 			load.Streams[i].Source = &batches{keySource: *load.Streams[i].Source.(*keySource)}
@@ -99,6 +103,11 @@ func play(t *testing.T, seed uint64, nodes int, batched bool) (ended []request.R
 		})
 	}
 	s.run()
+	for i := range s.ended {
+		if r := &s.ended[i]; r.Lookups == request.NewLookups(keyspec.Found{Hits: 1}) {
+			r.Lookups = 0 // says the same of a read, and a flight may leave it so
+		}
+	}
 	slices.SortFunc(s.ended, func(a, b request.Request) int {
 		return cmp.Or(cmp.Compare(a.Stream, b.Stream), cmp.Compare(a.Seq, b.Seq))
 	})

@@ -44,3 +44,29 @@ func TestShapes(t *testing.T) {
 		checkShape(t, raw, []byte("$1\r\nvv\r\n+OK \r\n+OK\r\n$-1\r\n$-10\r\n$1\r\nv\r\n$10\r\n0123456789\r\n:12\r\n:123\r\n"+long))
 	}
 }
+
+func TestCountOfAShape(t *testing.T) {
+	const value = "$3\r\nabc\r\n"
+	three := strings.Repeat(value, 3)
+	shape := ShapeOf([]byte(value))
+	for _, test := range []struct {
+		stream      string
+		limit, want int
+	}{
+		{three, 9, 3},
+		{three, 2, 2},
+		{three, 0, 0},
+		{three[:len(three)-1], 9, 2},
+		{value + "$4\r\nabcd\r\n" + value, 9, 1},
+		{value + "$3\r\nabcd\n" + value, 9, 1},
+		{value + "$3\r\nabc\rd" + value, 9, 1},
+		{"-ERR no\r\n" + three, 9, 0},
+	} {
+		if got := shape.Count([]byte(test.stream), test.limit); got != test.want {
+			t.Errorf("%q with limit %d: counted %d, want %d", test.stream, test.limit, got, test.want)
+		}
+	}
+	if got := new(Shape).Count([]byte(three), 9); got != 0 {
+		t.Errorf("the zero shape counted %d replies, want none", got)
+	}
+}
