@@ -44,32 +44,40 @@ func (d *Digest) Record(worker int, r *request.Request) {
 	}
 	shard := &d.shards[worker]
 	shard.Requests++
-	shard.Sum += d.hash(r.Stream, r.Op, r.Seq, r.Due, size, r.Key())
+	shard.Sum += mixKey(mixIdentity(r.Stream, r.Op, r.Seq)^mixSizes(d.planned(r.Due), size, r.KeyLen), r.Key())
 }
 
 // RecordBatch adds the requests of a batch that were written.
 func (d *Digest) RecordBatch(worker int, b *request.Batch) {
-	sum := uint64(0)
-	for i := range b.Items {
-		e := &b.Items[i]
-		key := b.Frames[e.At+e.KeyAt:][:e.KeyLen]
-		sum += d.hash(b.Stream, e.Op, b.Seq+uint64(e.Nth), b.Due, int(e.End-e.At), key)
+	sum, due := uint64(0), d.planned(b.Due)
+	items := b.Items
+	for i := range items {
+		e := &items[i]
+		hash := mixIdentity(b.Stream, e.Op, b.Seq+uint64(e.Nth)) ^ mixSizes(due, int(e.End-e.At), int(e.KeyLen))
+		keyAt := e.At + e.KeyAt
+		sum += mixKey(hash, b.Frames[keyAt:keyAt+e.KeyLen])
 	}
 	shard := &d.shards[worker]
 	shard.Requests += uint64(len(b.Items))
 	shard.Sum += sum
 }
 
-// hash returns the hash of one request.
-func (d *Digest) hash(stream int32, op request.Op, seq uint64, due int64, size int, key []byte) uint64 {
+// planned returns a due time as the hash takes it: 0 unless it was planned.
+func (d *Digest) planned(due int64) int64 {
 	if !d.open {
-		due = 0
+		return 0
 	}
-	// The two products are independent, so that the CPU can compute them in
-	// parallel.
-	hash := mix(uint64(uint32(stream))<<32^uint64(op)^firstSalt, seq^secondSalt) ^
-		mix(uint64(due)^secondSalt, uint64(size)<<32^uint64(len(key))^firstSalt)
-	return mixKey(hash, key)
+	return due
+}
+
+// mixIdentity and mixSizes hash the fields of a request other than its key. The two
+// products are independent, so that the CPU can compute them in parallel.
+func mixIdentity(stream int32, op request.Op, seq uint64) uint64 {
+	return mix(uint64(uint32(stream))<<32^uint64(op)^firstSalt, seq^secondSalt)
+}
+
+func mixSizes(due int64, frameBytes, keyBytes int) uint64 {
+	return mix(uint64(due)^secondSalt, uint64(frameBytes)<<32^uint64(keyBytes)^firstSalt)
 }
 
 // The salts of the hash.
