@@ -19,6 +19,14 @@ const (
 	maxHeldKeys  = 1 << 15 // in the pages of all nodes; each takes up to 2 kB while it is asked about
 )
 
+// A page is also limited by the time for which the server's other clients wait for it, since a
+// key of one server may cost twenty times as much as that of another.
+const (
+	maxBlock      = 400 * time.Microsecond // for SCAN, or for one pipeline about its keys
+	maxBlockTrips = 4                      // or for this many round trips, so that a distant server is read no slower
+	leastPageKeys = 25                     // which take little longer than the round trip
+)
+
 // InFlight returns how many keys must be in flight to hide a round trip.
 func InFlight(roundTrip time.Duration) int {
 	return int(min(maxInFlight, keysPerMilli*roundTrip/time.Millisecond))
@@ -38,11 +46,20 @@ func (w *Walker) Stretch() int {
 
 // pageKeys returns the COUNT of the next SCAN.
 func (w *Walker) pageKeys() int {
-	keys := idlePageKeys
-	if w.busy && w.o.Throttle == nil { // a throttle counts pages, whatever their size
-		keys = busyPageKeys
+	keys := w.briefKeys
+	if w.o.Unpaced || w.o.Throttle != nil { // a throttle counts pages, whatever their size
+		keys = idlePageKeys
+	} else if w.busy {
+		keys = min(keys, busyPageKeys)
 	}
 	return min(max(keys, InFlight(w.roundTrip)), max(busyPageKeys, maxHeldKeys/max(1, w.o.Nodes)))
+}
+
+// learn adapts briefKeys to the longest block of a page. It falls by a quarter at most, since
+// a single block may be somebody else's stall.
+func (w *Walker) learn(keys int, block time.Duration) {
+	fitting := float64(keys) * float64(max(maxBlock, maxBlockTrips*w.roundTrip)) / float64(max(block, 1))
+	w.briefKeys = max(int(min(fitting, float64(2*w.briefKeys), idlePageKeys)), w.briefKeys*3/4, leastPageKeys)
 }
 
 // Query selects the keys of a scan. The zero value selects all.
@@ -77,6 +94,7 @@ func (w *Walker) Scan(ctx context.Context, q Query, each func(keys []string) err
 		if err != nil {
 			return fmt.Errorf("SCAN: %w", err)
 		}
+		w.page = page{keys: len(keys), block: w.lastCost}
 		fitting = max(fitting, 2*count) // pages without a match take no room
 		if len(keys) > 0 {
 			last = keys
@@ -85,6 +103,7 @@ func (w *Walker) Scan(ctx context.Context, q Query, each func(keys []string) err
 				return err
 			}
 		}
+		w.learn(count, w.page.block)
 		if q.Match == "" && q.Type == "" && len(keys) > 0 { // COUNT is only a hint
 			count = len(keys)
 		}

@@ -42,7 +42,7 @@ type Options struct {
 	// Stays lets pipelines go on reading from a primary that has become a replica, since
 	// the cursor of a SCAN holds on no other server.
 	Stays bool
-	// Unpaced takes every server for idle.
+	// Unpaced takes every server for one without other clients.
 	Unpaced bool
 	// Quiet, if not nil, returns when the caller's other connections to the server are silent.
 	// Their commands would pass for those of other clients.
@@ -59,6 +59,10 @@ type Walker struct {
 	due       time.Time     // of the next pipeline
 	values    Window
 
+	briefKeys int           // that a page may have within maxBlock
+	page      page          // the latest of a scan
+	lastCost  time.Duration // the server's time for the latest round trip
+
 	checked    time.Time       // the time of the last check,
 	info       serverinfo.Info // and its results
 	busy       bool
@@ -67,12 +71,18 @@ type Walker struct {
 	waited     time.Duration // for replies since that check, without the round trips
 }
 
+// page is what a scan learns from.
+type page struct {
+	keys  int
+	block time.Duration // the server's time for its SCAN, or for the longest pipeline about most of its keys
+}
+
 // New returns a Walker that sends through a client. Close closes that client.
 func New(client redisclient.Client, o Options) *Walker {
 	if o.Progress == nil {
 		o.Progress = new(Progress)
 	}
-	return &Walker{Client: client, o: o, cpuShare: 1, replyBytes: maxReplyBytes}
+	return &Walker{Client: client, o: o, cpuShare: 1, briefKeys: busyPageKeys, replyBytes: maxReplyBytes}
 }
 
 // Busy reports whether other clients kept the server busy at the last check.
@@ -100,7 +110,11 @@ func (w *Walker) Send(ctx context.Context, batch redisclient.Batch) error {
 		return nil
 	}
 	return redisclient.InParts(ctx, w.o.Throttle, batch, func(part []*redisclient.Reply) error {
-		return w.paced(ctx, func() error { return w.send(ctx, part) })
+		err := w.paced(ctx, func() error { return w.send(ctx, part) })
+		if 2*len(part) >= w.page.keys { // smaller pages would not shorten the commands for a few big keys
+			w.page.block = max(w.page.block, w.lastCost)
+		}
+		return err
 	})
 }
 
@@ -152,10 +166,10 @@ func (w *Walker) Beside(ctx context.Context, send func() error) error {
 	took := time.Since(began)
 	waited := max(0, took-w.roundTrip)
 	w.waited += waited
+	w.lastCost = time.Duration(w.cpuShare * float64(waited))
 	if w.busy || w.o.Gentle {
-		cost := time.Duration(w.cpuShare * float64(waited))
 		credit := min(began.Sub(w.due), maxCredit)
-		w.due = began.Add(min(timeParts*cost, took+maxRest) - credit)
+		w.due = began.Add(min(timeParts*w.lastCost, took+maxRest) - credit)
 	}
 	return nil
 }

@@ -1,10 +1,12 @@
 package walk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"testing"
 	"testing/synctest"
@@ -29,6 +31,9 @@ type model struct {
 	transfer  time.Duration // of one key
 	opsPerSec float64       // of other clients
 	silent    bool          // INFO is empty
+	full      bool          // every key matches
+	askCost   time.Duration // of a command in a pipeline
+	asked     int           // keys of each page; 0: all
 
 	began   time.Time
 	worked  time.Duration
@@ -51,7 +56,18 @@ func (m *model) Do(_ context.Context, args ...any) *redisclient.Reply {
 	m.largest = max(m.largest, count)
 	m.worked += time.Duration(count) * keyCost
 	time.Sleep(time.Duration(count) * (keyCost + m.transfer))
-	return redisclient.ReplyOf([]any{strconv.Itoa((cursor + count) % heldKeys), []any{"match"}})
+	keys := []any{"match"}
+	if m.full {
+		keys = slices.Repeat(keys, count)
+	}
+	return redisclient.ReplyOf([]any{strconv.Itoa((cursor + count) % heldKeys), keys})
+}
+
+func (m *model) Send(_ context.Context, batch redisclient.Batch) error {
+	cost := time.Duration(len(batch)) * m.askCost
+	m.worked += cost
+	time.Sleep(m.roundTrip + cost)
+	return nil
 }
 
 func TestPaceFollowsTheServersTime(t *testing.T) {
@@ -61,9 +77,10 @@ func TestPaceFollowsTheServersTime(t *testing.T) {
 		share  float64 // of the server's time
 		page   int
 	}{
-		"idle":           {model{roundTrip: near, opsPerSec: 100}, Options{}, 0.93, 1000},
-		"idle, gentle":   {model{roundTrip: near}, Options{Gentle: true}, 0.2, 1000},
-		"no INFO":        {model{roundTrip: near, silent: true}, Options{Gentle: true}, 0.2, 1000},
+		"idle":           {model{roundTrip: near, opsPerSec: 100}, Options{}, 0.78, 200},
+		"unpaced":        {model{roundTrip: near, opsPerSec: 4000}, Options{Unpaced: true}, 0.93, 1000},
+		"idle, gentle":   {model{roundTrip: near}, Options{Gentle: true}, 0.2, 200},
+		"no INFO":        {model{roundTrip: near, silent: true}, Options{Gentle: true}, 0.2, 200},
 		"busy":           {model{roundTrip: near, opsPerSec: 4000}, Options{}, 0.2, 200},
 		"distant":        {model{roundTrip: far, opsPerSec: 4000}, Options{}, 8.0 / (50 + 8), 4000},
 		"very distant":   {model{roundTrip: 3 * far}, Options{}, 8.0 / (150 + 8), 4000},
@@ -113,5 +130,34 @@ func TestAWalkStaysOnADemotedPrimary(t *testing.T) {
 		if err := errors.Join(w.Send(t.Context(), batch), w.Close()); err != nil || (size.Err() == nil) != stays {
 			t.Errorf("Stays is %v: %v, with the reply %v", stays, err, size.Err())
 		}
+	}
+}
+
+// A page costs the server more than its SCAN: each key is asked about.
+func TestPagesBlockANearServerBriefly(t *testing.T) {
+	for name, c := range map[string]struct {
+		server model
+		page   int // in the end
+	}{
+		"strings":           {model{roundTrip: near / 2, askCost: 2500 * time.Nanosecond}, 160},
+		"hashes":            {model{roundTrip: near / 2, askCost: 10 * time.Microsecond}, 40},
+		"long hashes":       {model{roundTrip: near / 2, askCost: time.Millisecond}, leastPageKeys},
+		"a big key in each": {model{roundTrip: near / 2, askCost: time.Millisecond, asked: 1}, 200},
+		"another zone":      {model{roundTrip: time.Millisecond, askCost: 2500 * time.Nanosecond}, 1000},
+		"far":               {model{roundTrip: far, askCost: 100 * time.Microsecond}, 4000},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m := &c.server
+			m.began = time.Now()
+			m.full = true
+			w, last := New(m, Options{}), 0
+			err := w.Scan(t.Context(), Query{Limit: 30 * int64(max(c.page, 200))}, func(keys []string) error {
+				last = len(keys)
+				return w.Send(t.Context(), make(redisclient.Batch, cmp.Or(m.asked, last)))
+			})
+			if !errors.Is(err, ErrLimit) || math.Abs(float64(last)/float64(c.page)-1) > 0.05 {
+				t.Errorf("%s: pages of %d keys (%v), want %d", name, last, err, c.page)
+			}
+		})
 	}
 }
