@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -91,7 +90,7 @@ func startClusterThrottle(ctx context.Context, n *nodes.Nodes, l BalanceLimits, 
 	b := &clusterThrottle{limits: l, nodes: n, keep: keep, say: say, from: -1, to: -1, throttle: NewThrottle(ThrottleLimits{}, nil, time.Now())}
 	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
 	b.stop = stop
-	tags := slotTags()
+	tags := nodes.SlotTags()
 	for lane := range 3 {
 		next := func(number int) Probe {
 			node, s := b.nextTarget(lane, number)
@@ -316,22 +315,4 @@ func moveLatency(l *Latencies) *MoveLatency {
 	q := l.Quantiles()
 	millis := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
 	return &MoveLatency{Probes: q.Probes, P50Millis: millis(q.P50), P99Millis: millis(q.P99)}
-}
-
-// slotKeyTags is the number of hash tags that slotTags tries, enough to find one for each
-// slot.
-const slotKeyTags = 1 << 20
-
-// slotTags returns a hash tag for each slot.
-func slotTags() []string {
-	tags, missing := make([]string, slot.DefaultCount), int(slot.DefaultCount)
-	var tag []byte
-	for i := 0; i < slotKeyTags && missing > 0; i++ {
-		tag = strconv.AppendInt(tag[:0], int64(i), 10)
-		if s := slot.Of(tag); tags[s] == "" {
-			tags[s] = string(tag)
-			missing--
-		}
-	}
-	return tags
 }

@@ -189,7 +189,7 @@ func TestOldSizesEvictNothing(t *testing.T) {
 	for product, strategy := range map[string]targets.Strategy{"redis": targets.KeyByKey, "valkey": targets.Atomic} {
 		t.Run(product, func(t *testing.T) {
 			p := newEvictingPair(t, product, 70<<20)
-			p.do(0, "SETRANGE", "{"+slotTags()[p.moves[0].Slot]+"}grown", 80<<20, "x")
+			p.do(0, "SETRANGE", "{"+nodes.SlotTags()[p.moves[0].Slot]+"}grown", 80<<20, "x")
 			_, err := p.Migrate(t.Context(), p.moves, targets.Migration{Strategy: strategy, Sizes: func(slot.Slot) int64 { return 1 }})
 			if evicted := p.stats(1).Evicted; err == nil || evicted > 0 {
 				t.Errorf("got %v, and %d evicted keys", err, evicted)

@@ -76,7 +76,7 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 // MoverName names the rules by which slots move key by key. Run records keep it, and their migration
 // times are compared only under the same name. So it must change with every rule that changes such
 // a time; TestMoverKeepsItsName pins the commands that belong to it.
-const MoverName = "groups-2"
+const MoverName = "groups-3"
 
 // The limits of a migration.
 const (

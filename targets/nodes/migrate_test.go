@@ -68,6 +68,22 @@ source: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
 other: CLUSTER NODES
 other: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
 `,
+	"groups-3": `
+groups: 32 slots, 131072 to 524288 bytes, stretch 6; batches: 10 to 100 keys, 16384 to 262144 bytes, 2ms
+destination: CLUSTER SETSLOT 3300 IMPORTING, CLUSTER SETSLOT 3301 IMPORTING
+source: CLUSTER SETSLOT 3300 MIGRATING, CLUSTER SETSLOT 3301 MIGRATING
+source: CLUSTER GETKEYSINSLOT, CLUSTER GETKEYSINSLOT
+source: MIGRATE, CLUSTER GETKEYSINSLOT
+source: INFO, CLUSTER COUNTKEYSINSLOT, CLUSTER COUNTKEYSINSLOT
+destination: INFO, CLUSTER COUNTKEYSINSLOT
+destination: CLUSTER NODES
+source: CLUSTER NODES
+destination: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
+source: EXISTS
+source: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
+other: EXISTS
+other: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
+`,
 }
 
 func TestMoverKeepsItsName(t *testing.T) {
@@ -84,7 +100,8 @@ func TestMoverKeepsItsName(t *testing.T) {
 				return
 			}
 			trip := role + ": " + strings.Join(lists.Map(commands, shortCommand), ", ")
-			if !strings.HasSuffix(trip, ": INFO") { // the destination's memory is read by the clock
+			// The destination's memory is read by the clock, and a third node's view only if gossip is late.
+			if !strings.HasSuffix(trip, ": INFO") && trip != "other: CLUSTER NODES" {
 				trips = append(trips, trip)
 			}
 		}}
@@ -99,8 +116,7 @@ func TestMoverKeepsItsName(t *testing.T) {
 	got := "\n" + strings.Join(slices.Compact(trips), "\n") + "\n" // a poll counts once
 	want := commandsOfMover[MoverName]
 	if info, _ := n.Info(t.Context(), 0); !keepsUnclaimedMark(info) {
-		want = strings.ReplaceAll(want, "source: CLUSTER NODES\nsource: CLUSTER SETSLOT", "source: CLUSTER SETSLOT")
-		want = strings.ReplaceAll(want, "other: CLUSTER NODES\n", "")
+		want = strings.NewReplacer("source: EXISTS\n", "", "other: EXISTS\n", "").Replace(want)
 	}
 	if got != want {
 		t.Errorf("the mover sends%s\nbut its name %q stands for%s", got, MoverName, want)

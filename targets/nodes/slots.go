@@ -16,7 +16,7 @@ const maxPipeline = 1000
 // clusterOnly returns an error if the target is a single server.
 func (n *Nodes) clusterOnly(what string) error {
 	if front := n.options.Front; front != nil {
-		return fmt.Errorf("%s: the target %s: %w", what, front.Why, targets.ErrUnsupported)
+		return fmt.Errorf("%s: the system %s: %w", what, front.Why, targets.ErrUnsupported)
 	}
 	if n.options.Cluster {
 		return nil

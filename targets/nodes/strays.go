@@ -64,8 +64,17 @@ func (n node) strays(ctx context.Context, i int, slots []slot.Slot) (found []Str
 		_, open := view.Open[s]
 		return open || slot.Holds(own.Owned, s) || slices.ContainsFunc(tasks, func(t Transit) bool { return t.Holds(s) })
 	})
-	counts, err := n.countEverywhere(ctx, slots)
-	if err != nil {
+	ctx = WithMeter(ctx, &Meter{})
+	counts := make([]int64, 0, len(slots))
+	for part := range slices.Chunk(slots, maxPipeline) {
+		_ = meterOf(ctx).rest(ctx, strayShare) // the end of ctx counts below
+		more, err := n.countKeys(ctx, part)
+		if err != nil {
+			return nil, err
+		}
+		counts = append(counts, more...)
+	}
+	if err := n.addOtherDatabases(ctx, slots, counts); err != nil {
 		return nil, err
 	}
 	for j, keys := range counts {
@@ -75,6 +84,10 @@ func (n node) strays(ctx context.Context, i int, slots []slot.Slot) (found []Str
 	}
 	return found, nil
 }
+
+// strayShare is the share of a node's time that counting the slots of others takes. That adds
+// about 0.1 s on loopback, and nothing from afar, where the round trips are rest enough.
+const strayShare = 0.1
 
 // ErrStrays means that a cluster has strays.
 var ErrStrays = errors.New("no client can read them")

@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 
@@ -40,14 +43,37 @@ func (m *mover) awaitClaims(ctx context.Context, n node, moves []targets.Move) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, claimLimit)
 	defer cancel()
+	heard := n.hasHeard(last.Slot, m.nodes[last.To].Node)
 	err := await.Until(ctx, claimPoll, func(ctx context.Context) error {
-		if view, err := n.view(ctx); err != nil || view.Owner(last.Slot) == m.nodes[last.To].ID {
-			return nil // the next command reports an error
+		if heard(ctx) {
+			return nil
 		}
 		m.endTurn() // the keys have moved, so another source can use the time
 		return errors.New("not heard yet")
 	})
 	if err != nil {
 		m.shared.noGossip.Store(true)
+	}
+}
+
+// hasHeard returns a function that reports whether the node names owner as that of a slot. It
+// asks for a key of the slot, since a redirect costs the node a fiftieth of CLUSTER NODES. That
+// command only decides what a redirect leaves open: the node may know the owner by another
+// address, or refuse the key.
+func (n node) hasHeard(s slot.Slot, owner slot.Node) func(context.Context) bool {
+	key := "slotbench:{" + SlotTags()[s] + "}:probe"
+	outdated := "" // a redirect from before a CLUSTER NODES that had another owner
+	return func(ctx context.Context) bool {
+		_, err := n.do(ctx, "EXISTS", key)
+		reply, _ := redisclient.ErrorReply(err)
+		switch word, addr := resp.Redirect([]byte(reply), n.Addr()); {
+		case word == "MOVED" && addr == owner.Addr():
+			return true
+		case word == "ASK", word == "MOVED" && reply == outdated:
+			return false
+		}
+		outdated = reply
+		view, err := n.view(ctx)
+		return err != nil || view.Owner(s) == owner.ID // the next command reports an error
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes/scripted"
 )
@@ -56,6 +57,41 @@ func TestNodesThatKeepTheMarkAreToldAfterGossip(t *testing.T) {
 		}
 		if yielded.Load() == wantEarly {
 			t.Errorf("Redis %s: another source got the turn: %t; want that only during a wait", version, yielded.Load())
+		}
+	}
+}
+
+// The node names the old owner three times, and then the new one.
+func TestRedirectsSpareClusterNodes(t *testing.T) {
+	owner := slot.Node{ID: fmt.Sprintf("%040d", 2), Host: "127.0.0.1", Port: 2}
+	for name, c := range map[string]struct {
+		before, after string
+		views         int64
+	}{
+		"source":          {"ASK 77 127.0.0.1:2", "MOVED 77 127.0.0.1:2", 0},
+		"third node":      {"MOVED 77 127.0.0.1:1", "MOVED 77 127.0.0.1:2", 1},
+		"other addresses": {"MOVED 77 old.example:1", "MOVED 77 new.example:2", 2},
+		"no permission":   {"NOPERM no", "NOPERM no", 4},
+	} {
+		var asked, views atomic.Int64
+		servers := scripted.Start(t, 1, func(_ int, words []string) []byte {
+			if words[0] == "EXISTS" && slot.Of([]byte(words[1])) == 77 {
+				return resp.AppendError(nil, map[bool]string{true: c.before, false: c.after}[asked.Add(1) <= 3])
+			}
+			if words[0] != "CLUSTER" || words[1] != "NODES" {
+				return scripted.Unknown(words)
+			}
+			views.Add(1)
+			slots := map[bool][]any{true: {"0-77", "78-16383"}, false: {"0-76", "77-16383"}}[asked.Load() <= 3]
+			return resp.AppendBulk(nil, fmt.Appendf(nil, "%040d 127.0.0.1:1@1 myself,master - 0 0 1 connected %s\n%s 127.0.0.1:2@1 master - 0 0 2 connected %s\n",
+				1, slots[0], owner.ID, slots[1]))
+		})
+		n := New(Options{Cluster: true}, servers.Nodes)
+		heard := n.node(0).hasHeard(77, owner)
+		got := [4]bool{heard(t.Context()), heard(t.Context()), heard(t.Context()), heard(t.Context())}
+		n.Close()
+		if got != [4]bool{3: true} || views.Load() != c.views {
+			t.Errorf("%s: heard %v with %d CLUSTER NODES, want only the last with %d", name, got, views.Load(), c.views)
 		}
 	}
 }
