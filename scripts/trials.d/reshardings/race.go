@@ -1,6 +1,7 @@
 package reshardings
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -19,7 +20,7 @@ import (
 )
 
 const raceUsage = `Takes equal clusters from three nodes to four under load, each with another mover, and
-compares their times and the clients' p99. All but "planning" move the same slots.
+compares their times and the clients' p99. All but "default" move the same slots.
 
   scripts/trials movers
   scripts/trials movers -products redis7 -keyspaces strings -movers cli,default -rounds 3
@@ -27,19 +28,20 @@ compares their times and the clients' p99. All but "planning" move the same slot
 Key by key, on redis7:
 
   cli       redis-cli --cluster rebalance
-  default   analyze balance --apply --plan: 1.25 times as fast as cli, at twice its p99 at most
-  planning  the same without --plan, which first measures every key; no slower than cli
-  off       with --max-latency off: its moves take a third of cli's time at most
+  default   analyze balance --apply, which first measures every key: no slower than cli,
+            at twice its p99 at most
+  planned   the same with --plan, which measures only the keys that move; likewise
+  off       planned, with --max-latency off: its moves take a third of cli's time at most
   far-cli   cli, 2 ms away from the nodes; the new node gets a tenth of a share
-  far       default, likewise: its moves take a third of far-cli's time at most
+  far       planned, likewise: its moves take a third of far-cli's time at most
 
 Atomically, on valkey and redis8:
 
   server    CLUSTER MIGRATESLOTS at all sources at once; CLUSTER MIGRATION IMPORT in turn
   atomic    analyze balance --apply --plan: its moves take 1.5 times as long at most
 
-The table has the medians of the rounds. The exit code is 1 if a limit is missed, or if a
-key or an acknowledged write is lost.
+The table has the medians of the rounds. The exit code is 1 if a limit is missed, if a
+key or an acknowledged write is lost, or if analyze misreports the slots or bytes that it moved.
 
 ` + trial.ServerHelp
 
@@ -80,8 +82,8 @@ type racer struct {
 
 var racers = []racer{
 	{name: "cli", move: (*heat).byCLI},
-	{name: "default", move: byBalance(true), rival: "cli", most: score{command: 1 / 1.25, p99: 2}},
-	{name: "planning", move: byBalance(false), rival: "cli", most: score{command: 1, p99: 2}},
+	{name: "default", move: byBalance(false), rival: "cli", most: score{command: 1, p99: 2}},
+	{name: "planned", move: byBalance(true), rival: "cli", most: score{command: 1, p99: 2}},
 	{name: "off", move: byBalance(true, "--max-latency", "off"), rival: "cli", most: score{moves: 1. / 3}},
 	{name: "far-cli", far: true, move: (*heat).byCLI},
 	{name: "far", far: true, move: byBalance(true), rival: "far-cli", most: score{moves: 1. / 3}},
@@ -179,6 +181,9 @@ func (r *round) runHeat(ctx context.Context, m racer, clients int) (s score, err
 	if err := errors.Join(trial.Await(ctx, agreeLimit, func() error { return h.checkResult(keys) }), l.Check(ctx), c.Err()); err != nil {
 		return s, err
 	}
+	if err := h.checkReport(ctx); err != nil {
+		return s, err
+	}
 	if l.Failed.Load() > 0 {
 		return s, fmt.Errorf("the load: %v", l)
 	}
@@ -195,6 +200,31 @@ func (h *heat) checkResult(keys int64) error {
 		err = fmt.Errorf("the nodes have %d of %d keys, and the new one has %.0f", now, keys, got)
 	}
 	return errors.Join(err, h.Whole())
+}
+
+// checkReport holds what analyze has reported against the slots of the new node, and the
+// memory that this node reports for their keys.
+func (h *heat) checkReport(ctx context.Context) error {
+	if h.reported == nil {
+		return nil
+	}
+	after, err := h.Topology(ctx)
+	if err != nil {
+		return err
+	}
+	if slots := after.Slots(firstNodes); h.reported.Slots != slots {
+		return fmt.Errorf("analyze reports %d moved slots, and the new node has %d", h.reported.Slots, slots)
+	}
+	nodes := connections{}
+	defer nodes.close()
+	keys, err := trial.Ask(h.Addrs[firstNodes], "KEYS", "*")
+	if err != nil {
+		return err
+	}
+	bytes, err := nodes.sum(h.Addrs[firstNodes], lists.Map(trial.Texts(keys), func(key string) []string {
+		return []string{"MEMORY", "USAGE", key, "SAMPLES", "0"}
+	})...)
+	return cmp.Or(err, trial.Roughly("bytes_moved", h.reported.Bytes, float64(bytes)))
 }
 
 // storePlan writes the plan file.

@@ -23,6 +23,14 @@ type heat struct {
 	weight   float64 // of the new node; the others have 1
 	plan     *rebalance.Plan
 	planFile string
+	reported *applied // nil unless analyze has moved the slots
+}
+
+// applied is what analyze balance reports of its moves.
+type applied struct {
+	Slots   int     `json:"slots_moved"`
+	Bytes   float64 `json:"bytes_moved"`
+	Seconds float64
 }
 
 // makePlan plans what redis-cli does: each node gives away its lowest slots.
@@ -54,10 +62,9 @@ func byBalance(planned bool, flags ...string) func(*heat, context.Context) (time
 		if planned {
 			line = append(line, "--plan", h.planFile)
 		}
-		var report struct {
-			Applied struct{ Seconds float64 }
-		}
+		var report struct{ Applied applied }
 		_, err := trial.RunJSON(ctx, &report, append(line, flags...)...)
+		h.reported = &report.Applied
 		return time.Duration(report.Applied.Seconds * float64(time.Second)), err
 	}
 }
