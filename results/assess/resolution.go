@@ -104,3 +104,15 @@ func downtimeRange(rec *results.Record) Range {
 	}
 	return between(low, high)
 }
+
+// PauseResolution returns by how many milliseconds the pause of a run is uncertain, or nil if it has none.
+func PauseResolution(rec *results.Record) *float64 {
+	var coarsest float64
+	for _, e := range rec.Events {
+		coarsest = max(coarsest, e.PauseResolution)
+	}
+	if coarsest == 0 {
+		return nil
+	}
+	return &coarsest
+}

@@ -110,6 +110,8 @@ type Summary struct {
 	Paths    []string       `json:"paths"`
 	Figures  []Figure       `json:"figures"`
 	results.RunCounts
+	// PauseResolution is that of the median run, in milliseconds. It is nil if no run has a pause.
+	PauseResolution *float64 `json:"pause_resolution_ms,omitempty"`
 
 	runs     []Run
 	assessed assess.Runs
@@ -296,6 +298,15 @@ func summarise(side Side) (Summary, error) {
 		return s, fmt.Errorf("system %s: all of its %d runs are partial or measured nothing", side.Name, s.LeftOut)
 	}
 	s.RunCounts = assess.Counts(s.Records())
+	var resolutions []float64
+	for _, rec := range s.Records() {
+		if millis := assess.PauseResolution(rec); millis != nil {
+			resolutions = append(resolutions, *millis)
+		}
+	}
+	if len(resolutions) > 0 {
+		s.PauseResolution = new(lists.Median(resolutions))
+	}
 	rec := s.runs[0].Record
 	s.Target = rec.Config.Target
 	nodes := human.Counted(rec.NodesAtStart(), "node") + product.ThreadsIn(rec.Target.Settings).Suffix()

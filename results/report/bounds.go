@@ -83,12 +83,3 @@ func (c *column) value(metric string) *float64 {
 	f := c.figure(metric)
 	return tables.If(f.Known, f.Value)
 }
-
-// pauseResolution returns by how many milliseconds the pause of a run is uncertain, or nil if it has none.
-func pauseResolution(rec *results.Record) *float64 {
-	var coarsest float64
-	for _, e := range rec.Events {
-		coarsest = max(coarsest, e.PauseResolution)
-	}
-	return tables.If(coarsest > 0, coarsest)
-}

@@ -108,7 +108,7 @@ func withRunColumns(row human.Cell, side *compare.Summary) human.Cell {
 		WithAdded("p999_us", centerOf(side, "p99.9")).WithAdded("max_us", tables.If(side.MaxUS > 0, side.MaxUS)).
 		WithAdded("requests", tables.If(side.Seconds > 0, side.Requests)).
 		WithAdded("hit_share", median(func(r *results.Record) *float64 { return r.Totals.HitRatio })).
-		WithAdded("pause_ms", centerOf(side, "pause")).WithAdded("pause_resolution_ms", median(pauseResolution))
+		WithAdded("pause_ms", centerOf(side, "pause")).WithAdded("pause_resolution_ms", side.PauseResolution)
 }
 
 // sideSummary returns the main metrics of a side, and its change against the first.

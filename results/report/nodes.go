@@ -91,7 +91,10 @@ func skewSection(rec *results.Record) human.Section {
 		}
 	}
 	if k.SlotsUsed > 0 {
-		text := fmt.Sprintf("%s of %s used", human.Count(k.SlotsUsed), human.Count(len(k.Slots)))
+		text := human.Count(k.SlotsUsed) + " used"
+		if len(k.Slots) > 0 { // results.ReadBrief leaves the list out
+			text = fmt.Sprintf("%s of %s used", human.Count(k.SlotsUsed), human.Count(len(k.Slots)))
+		}
 		if s := k.Statistics; s != nil {
 			text += fmt.Sprintf("; the fullest 1 %% have %s of the operations, the fullest 10 %% %s",
 				human.Percent(s.Top1Pct), human.Percent(s.Top10Pct))

@@ -31,7 +31,7 @@ func runsTable(records []*results.Record) *human.Table {
 			With("downtime_s", impact.DowntimeSeconds).With("lost_writes", impact.LostWrites).
 			With("skew_ratio", metricOf(rec, "skew")).With("verdict", rec.Verdict.Status)
 		row = tables.WithNotices(tables.WithGates(row, rec.Gates), assessed.Notices()).
-			With("pause_resolution_ms", pauseResolution(rec)).With("p99_during_us", metricOf(rec, "during.p99")).
+			With("pause_resolution_ms", assess.PauseResolution(rec)).With("p99_during_us", metricOf(rec, "during.p99")).
 			With("moved_slots", impact.MovedSlots).With("moved_keys", impact.MovedKeys)
 		t.PutHidden(runHeadline(rec).columns[0].withLimits(row.WithAdded("runs", 1).WithAdded("failure", rec.Partial))...)
 	}
