@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
@@ -60,7 +62,7 @@ type storedResult struct {
 
 var storedResults = map[string]storedResult{
 	"run":      {line: "report run", tables: "events nodes operations metrics intervals latency migrations stalls skew gates"},
-	"several":  {line: "report nights/00 nights/19", tables: "nodes latency"},
+	"several":  {line: "report before after", tables: "nodes latency"},
 	"repeated": {line: "report repeated", tables: "runs metrics"},
 	"versus":   {line: "report versus", tables: "runs metrics changes differences"},
 	"compare":  {line: "compare versus --gate throughput>-3% --cannot-tell-exit 0", tables: "changes gates"},
@@ -95,8 +97,10 @@ func (s storedResult) print(t *testing.T, format string) string {
 	return out.String()
 }
 
-// enterStoredResults changes to a copy of testdata/stored, whose files are in the form of
-// an earlier release. It gives the experiments their runs, as variations of the stored one.
+// enterStoredResults changes to a copy of testdata/stored. Its runs are real ones, which
+// testdata/store-runs.sh makes again; its other files are in the form of an earlier release.
+// The experiments get copies of these runs. A copy has another date, and up to 4 ops/s more
+// throughput, since statistics need some scatter.
 func enterStoredResults(t *testing.T) {
 	t.Helper()
 	check := func(err error) {
@@ -106,32 +110,43 @@ func enterStoredResults(t *testing.T) {
 	}
 	dir := t.TempDir()
 	check(os.CopyFS(dir, os.DirFS(filepath.Join("testdata", "stored"))))
+	records := map[string]*results.Record{}
+	links := []string{"slow", "fast"} // for the trend, which would leave out a run with noise
+	for _, name := range links {
+		rec, err := results.ReadRun(filepath.Join("testdata", "releases", "afbaf0d", name))
+		check(err)
+		rec.Name = outputtest.UserText
+		records[name] = rec
+	}
 	t.Chdir(dir)
-	original, err := results.ReadRun("run")
-	check(err)
-	store := func(path string, day int, faster bool) {
-		rec := *original
+	for _, name := range []string{"run", "before", "after", "pipelined"} {
+		path := filepath.Join(name, results.RunFile)
+		packed, err := gzip.NewReader(bytes.NewReader(testkit.ReadFile(t, path+".gz")))
+		check(err)
+		text, err := io.ReadAll(packed)
+		check(errors.Join(err, os.WriteFile(path, text, 0o644)))
+		records[name], err = results.ReadRun(path)
+		check(err)
+	}
+	store := func(path string, day int, name string) {
+		rec := *records[name]
 		rec.Gates = nil
-		rec.Skew.Method = results.SkewOfSlotMap // only the stored run shows what an older skew looks like
 		rec.Started = storedAt.AddDate(0, 0, day)
 		rec.Totals.OpsPerSec += float64(day * 7 % 5)
-		if faster {
-			rec.Totals.OpsPerSec *= 1.5
-			rec.Target.Version = "9.9.9"
-		}
 		text, err := results.Marshal(&rec)
 		check(errors.Join(err, os.MkdirAll(path, 0o755), os.WriteFile(filepath.Join(path, results.RunFile), text, 0o644)))
 	}
 	for _, path := range []string{"migrate/move", "rehearse/keys", "operate/task"} {
-		store(path, 0, false)
+		store(path, 0, "run")
 	}
+	versions, pipelines := []string{"before", "after"}, []string{"before", "pipelined"}
 	for day := range 20 {
-		store(fmt.Sprintf("nights/%02d", day), day, day >= 10)
+		store(fmt.Sprintf("nights/%02d", day), day, links[day/10])
 	}
 	for i := range 10 {
-		store(fmt.Sprintf("sweep/round%02d-point%03d", i/2+1, i%2+1), i, i%2 == 1)
-		store(fmt.Sprint("versus/", i), i, i%2 == 1)
-		store(fmt.Sprint("repeated/", i/2), i, false)
+		store(fmt.Sprintf("sweep/round%02d-point%03d", i/2+1, i%2+1), i, pipelines[i%2])
+		store(fmt.Sprint("versus/", i), i, versions[i%2])
+		store(fmt.Sprint("repeated/", i/2), i, "run")
 	}
 	for folder, sides := range map[string]string{
 		"versus":   `{"name": "old", "runs": ["0", "2", "4", "6", "8"]}, {"name": %q, "runs": ["1", "3", "5", "7", "9"]}`,
