@@ -15,7 +15,8 @@ import (
 // The stall to measure: a server is suspended for one second in the middle of a
 // ten-second open-loop run.
 const (
-	stallRate    = 5000.0
+	fullRate     = 5000.0
+	quickRate    = 500.0 // which a busy machine sustains too, as the formula assumes
 	stallSeconds = 10.0
 	stallFor     = time.Second
 	stallAfter   = 5 * time.Second // after loadgen's start; the run has no warm-up
@@ -32,6 +33,10 @@ func benchStall(ctx context.Context, o benchOptions) error {
 		return err
 	}
 	defer s.stop()
+	stallRate := fullRate
+	if o.quick {
+		stallRate = quickRate
+	}
 	runAt := func(rate float64) (results.Record, error) {
 		return o.runLoadgen(ctx, clientPort{port: fmt.Sprint(s.Node.Port)}, "--workload", "uniform", "--keys", "10000", "--rate", fmt.Sprint(rate),
 			"--duration", fmt.Sprintf("%.0fs", stallSeconds), "--connections", "50", "--pipeline", "1")
