@@ -151,6 +151,15 @@ func TestEfficiency(t *testing.T) {
 	}
 }
 
+func TestEfficiencyCountsFromTheFirstPoint(t *testing.T) {
+	r := planted{"cores=2,4,8", [][]float64{{100, 180, 240}}, 0, 5, nil}.analyse(t, 1)
+	for i, want := range []float64{0.9, 0.6} {
+		if got := r.Curves[0].Points[i+1].Efficiency.Value; math.Abs(got-want) > 1e-9 {
+			t.Errorf("point %d has an efficiency of %g, want %g", i+1, got, want)
+		}
+	}
+}
+
 func TestNoAnswerFromAPointThatDroppedRequests(t *testing.T) {
 	r := planted{"nodes=1,3", [][]float64{{100, 400}}, 0.01, 5, func(point int, r *results.Record) {
 		r.Replay = &results.Replay{Departures: []results.Departure{
