@@ -57,8 +57,8 @@ func (m *mover) awaitClaims(ctx context.Context, n node, moves []targets.Move) {
 }
 
 // hasHeard returns a function that reports whether the node names owner as that of a slot. It
-// asks for a key of the slot, since a redirect costs the node a fiftieth of CLUSTER NODES. That
-// command only decides what a redirect leaves open: the node may know the owner by another
+// asks for a key of the slot, since that takes the node 3 µs, and CLUSTER NODES 100. The latter
+// only decides what a redirect leaves open: the node may know the owner by another
 // address, or refuse the key.
 func (n node) hasHeard(s slot.Slot, owner slot.Node) func(context.Context) bool {
 	key := "slotbench:{" + SlotTags()[s] + "}:probe"

@@ -20,7 +20,7 @@ const (
 )
 
 // A page is also limited by the time for which the server's other clients wait for it, since a
-// key of one server may cost twenty times as much as that of another.
+// collection costs more to measure than a string. maxBlock is a little below the limit of a paced MIGRATE.
 const (
 	maxBlock      = 400 * time.Microsecond // for SCAN, or for one pipeline about its keys
 	maxBlockTrips = 4                      // or for this many round trips, so that a distant server is read no slower
