@@ -34,6 +34,7 @@ func (n *Nodes) Strays(ctx context.Context) ([]Stray, error) {
 		slots := slices.Collect(slot.In([]slot.Range{{First: 0, Last: slot.Slot(slot.DefaultCount - 1)}}))
 		var found []Stray
 		var err error
+		ctx := WithMeter(ctx, &Meter{}) // each node gets its own rests
 		for range 2 { // a slot may have been moving while it was first counted
 			if found, err = node.strays(ctx, i, slots); err != nil || len(found) == 0 {
 				return err
@@ -64,7 +65,6 @@ func (n node) strays(ctx context.Context, i int, slots []slot.Slot) (found []Str
 		_, open := view.Open[s]
 		return open || slot.Holds(own.Owned, s) || slices.ContainsFunc(tasks, func(t Transit) bool { return t.Holds(s) })
 	})
-	ctx = WithMeter(ctx, &Meter{})
 	counts := make([]int64, 0, len(slots))
 	for part := range slices.Chunk(slots, maxPipeline) {
 		_ = meterOf(ctx).rest(ctx, strayShare) // the end of ctx counts below
