@@ -82,10 +82,14 @@ func (m *Migration) TimedMoves() int { return cmp.Or(m.LoadedLegs, m.Legs, 1) }
 
 // WhyLonger says why Seconds is only a lower bound, or returns "".
 func (m *Migration) WhyLonger() string {
-	if m.OutlastedLoad {
-		return "the load ended before the migration did: lengthen --duration"
+	const outlasted = "the load ended before the migration did"
+	switch {
+	case !m.OutlastedLoad:
+		return m.Observed.WhyLonger()
+	case m.Error != "": // it has failed or was interrupted, so a longer load would not help
+		return outlasted
 	}
-	return m.Observed.WhyLonger()
+	return outlasted + ": lengthen --duration"
 }
 
 // Observation says how much a run has seen of a migration that somebody else made.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -33,6 +34,27 @@ func TestRunsOfOlderReleasesStandSideBySide(t *testing.T) {
 	for _, want := range []string{"migration time 2.00 s 500 ms –", "method key by key atomic –", "VALID VALID no result*", "* it is too old",
 		"median of 5 moves 5 moves", "probes added up to 20.00 ops/s"} {
 		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
+			t.Errorf("want %q in:\n%s", want, &out)
+		}
+	}
+}
+
+func TestInterruptedMoveSaysHowFarItCame(t *testing.T) {
+	for want, moves := range map[string][]results.Migration{
+		"the run ended when 1,367 of 3,000 slots had moved, with 4,449 keys in 8.69 s": {
+			{Slots: 1367, Asked: 3000, Keys: 4449, Seconds: 8.69, Error: "context canceled"},
+		},
+		versus.NoWholeRun: nil,
+	} {
+		run := compare.Run{Record: &results.Record{Partial: "interrupted", Migrations: moves}}
+		side := compare.Side{Name: "local:redis", Runs: []compare.Run{run}, Failure: versus.NoWholeRun}
+		r := &Report{}
+		var out strings.Builder
+		err := r.add(shape{keys: 9765, slots: 3000}, &versus.Report{Sides: []compare.Side{side}})
+		if err := errors.Join(err, r.Output().Write(&out, report.FormatTable, human.Style{})); err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(out.String(), want) {
 			t.Errorf("want %q in:\n%s", want, &out)
 		}
 	}

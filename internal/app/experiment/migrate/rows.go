@@ -1,7 +1,9 @@
 package migrate
 
 import (
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"io"
 	"regexp"
 	"slices"
@@ -51,7 +53,9 @@ func rowsOf(size shape, compared *versus.Report) []row {
 				r.FillRuns([]*results.Record{first}, assess.Run(first).Figure)
 			}
 		}
-		if r.Error == "" || side.Failure == versus.NoWholeRun { // the command says why it has ended
+		if side.Failure == versus.NoWholeRun { // the command says why it has ended
+			r.Error = cmp.Or(progressOf(side.Runs), side.Failure)
+		} else if r.Error == "" {
 			r.Error = side.Failure
 		}
 		r.Notices = notice.Merge(r.Failure(), r.Notices)
@@ -60,6 +64,19 @@ func rowsOf(size shape, compared *versus.Report) []row {
 		}
 	}
 	return rows
+}
+
+// progressOf says how far the move had come in which the runs ended, or returns "".
+func progressOf(runs []compare.Run) string {
+	for _, run := range runs {
+		for _, m := range run.Record.Migrations {
+			if m.Slots < m.Asked {
+				return fmt.Sprintf("the run ended when %s of %s had moved, with %s in %s",
+					human.Count(m.Slots), human.Counted(m.Asked, "slot"), human.Counted(m.Keys, "key"), human.Seconds(m.Seconds))
+			}
+		}
+	}
+	return ""
 }
 
 // systemOf returns the target of a run with its own flags.
