@@ -12,7 +12,7 @@ import (
 // one of them. All that INFO would report is then unknown.
 type Front struct {
 	Product, Version string
-	Why              string // completes "the target …"
+	Why              string // completes "the system …"
 	KeysOnly         bool   // as in targets.Access
 	// Denied means that there is no proxy: the servers are reached, but forbid INFO to the user.
 	Denied bool

@@ -164,8 +164,8 @@ func TestServedByTheNewOwner(t *testing.T) {
 			{Move: targets.Move{Slot: 7, To: 2}, Phases: takeover},
 			{Move: targets.Move{Slot: 9, To: 1}, Phases: takeover},
 		}
-		record := func(stepsAfter time.Duration, s slot.Slot, node int16, ask uint8) {
-			time.Sleep(stepsAfter * time.Millisecond)
+		record := func(millis int, s slot.Slot, node int16, ask uint8) {
+			time.Sleep(time.Duration(millis) * time.Millisecond)
 			r := &request.Request{Slot: s}
 			r.Node, r.Ask = node, ask
 			p.Record(0, r)
