@@ -103,6 +103,8 @@ var plantings = map[string]struct {
 	"LREM below the slow log": {shortCalls("LREM", 3*ms, 12*ms, 1), results.CauseCommand},
 	"longer LREMs":            {shortCalls("LREM", 8*ms, 50*ms, 1), results.CauseCommand},
 	"short scripts":           {shortCalls("EVALSHA", 2*ms, 9*ms, 1), results.CauseScript},
+	"many shorter LREMs":      {shortCalls("LREM", ms/2, 2*ms, 1), results.CauseCommand},
+	"harmless LREMs":          {shortCalls("LREM", ms/4, 2*ms, 1), ""},
 	"rare LREMs":              {shortCalls("LREM", 3*ms, 200*ms, 1), ""},
 	"stopped inside LREMs":    {shortCalls("LREM", 3*ms, 12*ms, 0), ""},
 

@@ -148,9 +148,8 @@ func (n *node) markHeavyCommand() {
 		return
 	}
 	for _, u := range t.commands {
-		heavy := u.mean() >= standOut && u.mean() < notableStall && u.unlogged() >= scale(t.time(elapsed), backgroundShare)
 		blamed := slices.ContainsFunc(n.readings, func(r reading) bool { return r.period != nil && r.period.command == u.name })
-		if !heavy || blamed || isSimple(u.name) || isReading(u.name) || n.senderOf(u.name, "") == results.OwnClient {
+		if !isHeavy(u, t.time(elapsed)) || blamed || isSimple(u.name) || isReading(u.name) || n.senderOf(u.name, "") == results.OwnClient {
 			continue
 		}
 		f := n.commandFinding(inspect.LogEntry{Command: u.name})
@@ -161,6 +160,13 @@ func (n *node) markHeavyCommand() {
 			w.mark(f, u.mean())
 		}
 	}
+}
+
+// isHeavy reports whether a command's calls delay the average request as much as calls that stand
+// out do at backgroundShare. That delay is proportional to their length and to their share of the time.
+func isHeavy(u use, elapsed time.Duration) bool {
+	share := u.unlogged().Seconds() / elapsed.Seconds()
+	return share >= backgroundShare && u.mean() < notableStall && scale(u.mean(), share) >= scale(standOut, backgroundShare)
 }
 
 // isAllSlow reports whether every reply of an interval stood out, also that to its reading.
