@@ -21,11 +21,12 @@ func newRepair(p *program) *cobra.Command {
 		Use:   "repair [RUN]",
 		Short: "Roll back what a run left behind on an existing cluster",
 		Long: `repair restores what a run changed on an existing cluster and could not
-restore itself, because it was killed or a node was down. RUN is the run's
-folder, or the file ` + rollbacklog.FileName + ` in it, which exists only while something is
-left to restore. Without RUN, repair lists the runs in ./runs that left
-something behind, and changes nothing. It also names the logs of interrupted
-balancers in this folder; repeating analyze balance --apply closes their slots.
+restore itself, because it was killed or a node was down. RUN is the folder
+of the run or of its experiment, or the run's file ` + rollbacklog.FileName + `, which exists
+only while something is left to restore. Without RUN, repair lists the runs in
+./runs that left something behind, and changes nothing; it does not see those
+with another --out. It also names the logs of interrupted balancers in this
+folder; repeating analyze balance --apply closes their slots.
 
 repair returns migrated slots, turns replicas that took over into replicas
 again, undoes commands, and removes the run's keys. It looks at the present

@@ -9,12 +9,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/app/run/system"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/targets"
 	"slotbench/targets/admin"
@@ -75,10 +80,12 @@ func Remove(path string) error {
 }
 
 // Read reads an undo file, and also returns its path. The given path
-// may also be the folder that contains the file.
+// may also be the folder of the run, or that of its experiment.
 func Read(path string) (*File, string, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		path = filepath.Join(path, FileName)
+		if path, err = fileOf(path); err != nil {
+			return nil, "", err
+		}
 	}
 	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -92,6 +99,36 @@ func Read(path string) (*File, string, error) {
 		return nil, path, app.Usagef("%s: %w", path, err)
 	}
 	return file, path, nil
+}
+
+// fileOf returns the path of the undo file that a folder stands for. The file may not exist.
+func fileOf(dir string) (string, error) {
+	own := filepath.Join(dir, FileName)
+	if rundir.IsFile(own) {
+		return own, nil
+	}
+	switch below := filesBelow(dir); len(below) {
+	case 0:
+		return own, nil
+	case 1:
+		return below[0], nil
+	default:
+		return "", app.Usagef("%d runs in %s have left something behind; repair each of them:\n%s",
+			len(below), dir, strings.Join(lists.Map(below, RepairCommand), "\n"))
+	}
+}
+
+// filesBelow returns the undo files in the subfolders of dir, sorted by name. The deepest
+// are those of pilots, as in EXPERIMENT/pilots/A.
+func filesBelow(dir string) (paths []string) {
+	for _, depth := range []string{"*/", "*/*/", "*/*/*/"} {
+		names, _ := fs.Glob(os.DirFS(dir), depth+FileName) // can't fail, since the pattern is valid
+		for _, name := range names {
+			paths = append(paths, filepath.Join(dir, name))
+		}
+	}
+	slices.Sort(paths)
+	return paths
 }
 
 // Parse parses the content of an undo file.

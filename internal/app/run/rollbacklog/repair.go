@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -110,15 +108,11 @@ type Run struct {
 // in progress. It skips files that can't be read; the repair command reports
 // what is wrong with them.
 func Unrepaired() (found []Run) {
-	for _, depth := range []string{"*", "*/*"} { // the folder of a comparison contains a folder for each run
-		paths, _ := filepath.Glob(filepath.Join(rundir.Runs, depth, FileName)) // can't fail, since the pattern is valid
-		for _, path := range paths {
-			if file, _, err := Read(path); err == nil {
-				found = append(found, Run{path, file})
-			}
+	for _, path := range filesBelow(rundir.Runs) {
+		if file, _, err := Read(path); err == nil {
+			found = append(found, Run{path, file})
 		}
 	}
-	slices.SortFunc(found, func(a, b Run) int { return strings.Compare(a.Path, b.Path) })
 	return found
 }
 

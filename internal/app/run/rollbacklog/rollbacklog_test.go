@@ -235,6 +235,30 @@ func TestFilesThatAreRefused(t *testing.T) {
 	}
 }
 
+func TestFolderOfAnExperimentLeadsToItsRun(t *testing.T) {
+	t.Chdir(t.TempDir())
+	dir := filepath.Join(rundir.Runs, "versus [1]")
+	leave := func(run string) string {
+		path := filepath.Join(dir, run, rollbacklog.FileName)
+		text := `{"target":"redis://127.0.0.1:1","changes":{"schema":1,"prefix":"a:"}}`
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	pilot := leave("pilots/A")
+	if _, path, err := rollbacklog.Read(dir); err != nil || path != pilot {
+		t.Errorf("got %s (%v), want %s", path, err, pilot)
+	}
+	if left := rollbacklog.Unrepaired(); len(left) != 1 || left[0].Path != pilot {
+		t.Errorf("the list has %v, want %s", left, pilot)
+	}
+	run := leave("001-B")
+	if _, _, err := rollbacklog.Read(dir); err == nil || !strings.Contains(err.Error(), pilot) || !strings.Contains(err.Error(), run) {
+		t.Errorf("got %v, want a refusal that names both files", err)
+	}
+}
+
 func TestUnrepaired(t *testing.T) {
 	t.Chdir(t.TempDir())
 	leave := func(dir string) string {
