@@ -272,5 +272,6 @@ func loadgenRate(ctx context.Context, o benchOptions, to clientPort, l clientLoa
 	if rec.Totals.Errors > 0 || rec.Totals.Misses > 0 {
 		err = fmt.Errorf("loadgen saw %d errors and %d misses", rec.Totals.Errors, rec.Totals.Misses)
 	}
-	return rec.Client.RequestsPerCPUSecond, err
+	rate := rec.Client.RequestsPerCPUSecond
+	return rate, cmp.Or(err, trial.Roughly("the rate times the CPU time", rate*rec.Client.CPUSeconds, float64(l.requests(o))))
 }

@@ -122,6 +122,9 @@ func (m mover) run(ctx context.Context, o benchOptions, move benchMove) (row tab
 	if row.Error != "" || row.Lost > 0 || row.Doubled > 0 {
 		return row, fmt.Errorf("%s: %d keys lost, %d doubled: %s", m.name, row.Lost, row.Doubled, row.Error)
 	}
+	if err := trial.Roughly("the speed times the duration, in MB,", row.MBPerSec*row.Seconds, float64(move.bytes)/1e6); err != nil {
+		return row, fmt.Errorf("%s: %w", m.name, err)
+	}
 	return row, nil
 }
 

@@ -2,6 +2,7 @@ package noise
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -14,6 +15,7 @@ import (
 
 	"slotbench/docs"
 	"slotbench/internal/base/host"
+	"slotbench/results/compare"
 	"slotbench/scripts/trials.d/trial"
 )
 
@@ -75,6 +77,11 @@ func tryNightlyJob(ctx context.Context, loadgen, dir string, nights int, leastPa
 			passed++
 		case code < exitRegression:
 			return fmt.Errorf("the job does not work as written:\n%s", output)
+		}
+		if !isPlanted {
+			if err := job.checkEqual(); err != nil {
+				return err
+			}
 		}
 	}
 	fmt.Printf("%d of %d unchanged jobs passed, and %d of %d planted regressions were reported\n", passed, nights, caught, planted)
@@ -145,6 +152,19 @@ func (j nightlyJob) run(ctx context.Context) (code int, output string, err error
 		}
 	}
 	return code, output, ctx.Err()
+}
+
+// checkEqual returns an error if the last job found equal servers plainly different in CPU time.
+func (j nightlyJob) checkEqual() error {
+	var c compare.Comparison
+	text, err := os.ReadFile(filepath.Join(j.workspace, "reports/versus/comparison.json"))
+	if err := errors.Join(err, json.Unmarshal(text, &c)); err != nil {
+		return err
+	}
+	if len(c.Against) == 0 || c.Against[0].Change("cpu") == nil {
+		return errors.New("the job has compared no CPU times")
+	}
+	return trial.Roughly("the ratio of CPU times", c.Against[0].Change("cpu").Ratio, 1)
 }
 
 func loadAverage() string {
