@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -57,7 +58,8 @@ type planExecutor struct {
 	filling []string // as in admin.LeftOpen
 	left    []rebalance.SlotMove
 	moved   []rebalance.SlotMove
-	until   time.Time // no slot moves after this time; the zero time means no limit
+	served  atomic.Int64 // the slots in moved, and those that have moved in the current step
+	until   time.Time    // no slot moves after this time; the zero time means no limit
 }
 
 // closingTime returns how long before the end of a time window the balancer
@@ -101,10 +103,16 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 	if err := n.CheckSetSlot(ctx); err != nil {
 		return err
 	}
+	w := &planExecutor{o: o, nodes: n, report: report, until: until, filling: log.left.Filling}
+	keep := func(line *admin.MoveLine) error {
+		w.observe(line)
+		o.metrics.observeLine(line)
+		return log.write(line)
+	}
 	balancer, lockedCtx, err := admin.BeginBalance(ctx, n, admin.BalanceOptions{
 		Strategy:    o.Strategy,
 		AdminOffset: o.AdminOffset,
-		Keep:        func(l *admin.MoveLine) error { o.metrics.observeLine(l); return log.write(l) },
+		Keep:        keep,
 		Left:        log.left,
 		Limits:      o.Limits,
 		Why:         o.reason(report),
@@ -113,7 +121,7 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 	if err != nil {
 		return err
 	}
-	w := &planExecutor{o: o, nodes: n, balancer: balancer, report: report, until: until, filling: log.left.Filling}
+	w.balancer = balancer
 	err = w.run(lockedCtx)
 	if ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) && !errors.Is(err, admin.ErrSlotsOpen) {
 		err = errStopped
@@ -227,7 +235,7 @@ func (w *planExecutor) run(ctx context.Context) error {
 		defer cancel()
 	}
 	begun := time.Now()
-	end := w.showMoved()
+	end := w.o.host.Watch(w.progress())
 	w.left, err = x.Run(ctx, w.left, w.arrived)
 	end()
 	switch {
@@ -295,13 +303,19 @@ func (w *planExecutor) arrived(moved []targets.Moved) {
 	w.o.host.Say(fmt.Sprintf("%s → %s: %s, %s; %s left", from, w.report.Nodes[moved[0].To].Addr,
 		human.Counted(len(moved), "slot"), human.Bytes(lists.SumOf(moved, func(m targets.Moved) int64 { return m.Bytes })),
 		human.Counted(applied.Left, "slot")))
-	w.showMoved()
 }
 
-// showMoved shows how many slots of the plan have moved, until end is called.
-func (w *planExecutor) showMoved() (end func()) {
-	moved, left := w.report.Applied.Slots, w.report.Applied.Left
-	return w.o.host.Watch(func() live.Status { return live.Items("migrating", moved, moved+left, "slot") })
+// observe counts each slot as it moves, since a step can take minutes from afar.
+func (w *planExecutor) observe(line *admin.MoveLine) {
+	if line.Event == admin.EventMoved {
+		w.served.Add(1)
+	}
+}
+
+// progress returns the status of the moves, which must not have begun.
+func (w *planExecutor) progress() func() live.Status {
+	total := int64(len(w.left))
+	return func() live.Status { return live.Items("migrating", w.served.Load(), total, "slot") }
 }
 
 // refresh reads the owners of the slots again, since the balancer may have

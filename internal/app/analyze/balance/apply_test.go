@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/testkit"
+	"slotbench/targets/admin"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"
 )
@@ -41,5 +42,16 @@ func TestPlanFailsIfAPrimaryBecomesAReplica(t *testing.T) {
 	}
 	if index, err := w.nodeIndexes(t.Context()); err == nil || !strings.Contains(err.Error(), "no longer a primary") {
 		t.Errorf("nodeIndexes = %v, %v; want an error for the node that became a replica", index, err)
+	}
+}
+
+func TestProgressAdvancesWithinAStep(t *testing.T) {
+	w := &planExecutor{left: make([]rebalance.SlotMove, 7)}
+	status := w.progress()
+	for _, event := range []admin.MoveEvent{admin.EventClosed, admin.EventMove, admin.EventMoved, admin.EventMoved} {
+		w.observe(&admin.MoveLine{Event: event})
+	}
+	if got := status().Count; got != "2 of 7 slots" {
+		t.Errorf("got %q, want 2 of 7 slots", got)
 	}
 }

@@ -107,7 +107,7 @@ func (a *Applied) describe(r *Report) string {
 		text += fmt.Sprintf("The slot skew by %s was %s, and %s", by, plan.FormatRatio(r.Before.Worst()), now)
 	}
 	if a.OpenSlot != nil {
-		text += fmt.Sprintf(" Of the moved slots, %d was open for longest: %s.", *a.OpenSlot, human.Seconds(a.OpenSeconds))
+		text += fmt.Sprintf(" Slot %d was open for longest: %s.", *a.OpenSlot, human.Seconds(a.OpenSeconds))
 	}
 	if a.Left > 0 {
 		text += fmt.Sprintf(" %s of the plan did not move.", human.Counted(a.Left, "slot"))
