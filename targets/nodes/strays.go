@@ -22,8 +22,8 @@ type Stray struct {
 	Keys int64 // in all databases
 }
 
-// Strays asks every primary for keys in the slots of others. It leaves out slots
-// that are moving.
+// Strays asks every primary for keys in the slots of others, and lets each rest in
+// between. It leaves out slots that are moving.
 func (n *Nodes) Strays(ctx context.Context) ([]Stray, error) {
 	var mu sync.Mutex
 	var all []Stray
@@ -34,7 +34,7 @@ func (n *Nodes) Strays(ctx context.Context) ([]Stray, error) {
 		slots := slices.Collect(slot.In([]slot.Range{{First: 0, Last: slot.Slot(slot.DefaultCount - 1)}}))
 		var found []Stray
 		var err error
-		ctx := WithMeter(ctx, &Meter{}) // each node gets its own rests
+		ctx := WithMeter(ctx, &Meter{})
 		for range 2 { // a slot may have been moving while it was first counted
 			if found, err = node.strays(ctx, i, slots); err != nil || len(found) == 0 {
 				return err
