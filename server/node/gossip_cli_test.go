@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -102,6 +103,11 @@ func TestRedisCLIManagesACluster(t *testing.T) {
 	m.run("call "+m.addr+" PING", all[4]+": PONG")
 
 	m.run(fmt.Sprintf("rebalance %s --cluster-weight %s=0", m.addr, idOf(t, all[3])), "Moving ")
+	// Both nodes now follow the owner of their last slot, and refuse commands while they load its keys.
+	emptied, replica := dial(t, all[3]), dial(t, all[4])
+	awaitReply(t, emptied, "INFO replication", "master_link_status:up")
+	primary := regexp.MustCompile(`master_port:\d+\r\n`).FindString(emptied.do("INFO replication"))
+	awaitReply(t, replica, "INFO replication", primary+"master_link_status:up")
 	for _, i := range []int{4, 3} {
 		id := idOf(t, all[i])
 		m.run("del-node "+m.addr+" "+id, "Sending CLUSTER RESET SOFT to the deleted node")

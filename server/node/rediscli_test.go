@@ -26,7 +26,7 @@ func runTool(t *testing.T, input, binary string, args ...string) string {
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Errorf("%s %s: %v", filepath.Base(binary), strings.Join(args, " "), err)
+		t.Errorf("%s %s: %v; its output ends with:\n%s", filepath.Base(binary), strings.Join(args, " "), err, out[max(0, len(out)-500):])
 	}
 	return string(out)
 }
