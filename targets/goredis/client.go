@@ -42,6 +42,7 @@ func (d *Driver) open() error {
 		node.AddHook(hook{node: d.index(node.Options().Addr)})
 	})
 	d.client = cluster
+	d.caches = options.ClientSideCacheConfig != nil
 	return nil
 }
 
@@ -50,11 +51,12 @@ func (d *Driver) open() error {
 // decided a field.
 func commonOptions(access targets.Access, addrs []string, o Options) (common *redis.UniversalOptions, fixed map[string]string) {
 	common = &redis.UniversalOptions{
-		Addrs:     addrs,
-		Protocol:  o.Protocol,
-		Username:  access.Username,
-		Password:  access.Password,
-		TLSConfig: access.TLS.Clone(), // nil without TLS
+		OTelRecorder: writeCounter{},
+		Addrs:        addrs,
+		Protocol:     o.Protocol,
+		Username:     access.Username,
+		Password:     access.Password,
+		TLSConfig:    access.TLS.Clone(), // nil without TLS
 	}
 	if access.NewPassword != nil {
 		common.CredentialsProvider = func() (string, string) { return access.Username, access.NewPassword() }

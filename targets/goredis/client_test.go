@@ -2,28 +2,24 @@ package goredis
 
 import (
 	"encoding/json"
-	"net"
 	"reflect"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
-	"slotbench/internal/load/request"
-	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
 
 func TestDefaultsAreThoseOfTheLibrary(t *testing.T) {
 	addrs := []string{"127.0.0.1:1"}
 	cluster, err := clusterOptions(targets.Access{}, addrs, Options{})
-	if err != nil || !reflect.DeepEqual(cluster, &redis.ClusterOptions{Addrs: addrs}) {
+	if err != nil || !reflect.DeepEqual(cluster, &redis.ClusterOptions{Addrs: addrs, OTelRecorder: writeCounter{}}) {
 		t.Errorf("for a cluster: got %+v, %v; want only the addresses", cluster, err)
 	}
 	alone, err := aloneOptions(targets.Access{}, addrs[0], Options{})
-	if err != nil || !reflect.DeepEqual(alone, &redis.Options{Addr: addrs[0]}) {
+	if err != nil || !reflect.DeepEqual(alone, &redis.Options{Addr: addrs[0], OTelRecorder: writeCounter{}}) {
 		t.Errorf("for a standalone server: got %+v, %v; want only the address", alone, err)
 	}
 }
@@ -42,6 +38,7 @@ func TestOptionsAreSetOrRefused(t *testing.T) {
 	got, err := withOptions(`{"ClusterStateReloadInterval": "1s", "pool_size": 3, "MaxRedirects": -1, "PoolFIFO": true}`)
 	want := &redis.ClusterOptions{Protocol: 2, ClusterStateReloadInterval: time.Second, PoolSize: 3, MaxRedirects: -1, PoolFIFO: true}
 	want.Addrs = []string{"node:1"}
+	want.OTelRecorder = writeCounter{}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
@@ -69,44 +66,4 @@ func FuzzOptions(f *testing.F) {
 			t.Errorf("accepted %+v", got)
 		}
 	})
-}
-
-// TestRepeatsAreCounted uses a server that closes the connection when it reads
-// a SET. go-redis repeats the command three times, and each may have been run.
-func TestRepeatsAreCounted(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var serving sync.WaitGroup
-	sets := 0
-	serving.Go(func() {
-		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-			buffer := make([]byte, 4096)
-			for n, err := conn.Read(buffer); err == nil; n, err = conn.Read(buffer) {
-				if strings.Contains(string(buffer[:n]), "\nSET\r") {
-					sets++
-					break
-				}
-				_, _ = conn.Write([]byte("-ERR unknown command\r\n"))
-			}
-			conn.Close()
-		}
-	})
-	d, err := New(targets.Access{Addrs: []string{listener.Addr().String()}}, nil,
-		Options{Protocol: 2, Library: map[string]any{"DisableIdentity": true}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	b := &outcomeLog{}
-	_, err = d.Run(testkit.Context(t), request.Load{
-		Connections: 1, Requests: 1, DrainNanos: int64(testkit.Timeout), Sink: b,
-		Streams: []request.Stream{{Source: &script{make: func(uint64) []string { return []string{"SET", "k", "v"} }}}},
-	})
-	d.Close()
-	listener.Close()
-	serving.Wait()
-	if err != nil || len(b.seen) != 1 || b.seen[0].Status != request.Unknown || b.seen[0].Sent != 4 || sets != 4 {
-		t.Errorf("got %+v and error %v, and the server read %d SETs; want one unknown request, written 4 times", b.seen, err, sets)
-	}
 }

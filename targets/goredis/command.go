@@ -21,8 +21,7 @@ type command struct {
 	request *request.Request
 	run     *run
 
-	last     watchedWord // the last argument
-	refusals uint8       // number of the command's writes that a server answered with an error
+	refusals uint8 // number of the command's writes that a server answered with an error
 }
 
 // maxKeyPosition is the largest position of a command's first key that go-redis
@@ -37,7 +36,6 @@ func newCommand(ctx context.Context, run *run, r *request.Request) (*command, er
 		return nil, errors.Join(errors.New("go-redis: a request's frame is not one command"), err)
 	}
 	cmd := wrap(ctx, run, r, args)
-	cmd.watchWrites()
 	if position := r.KeyPosition(args); position > 0 && position <= maxKeyPosition {
 		cmd.SetFirstKeyPos(int8(position))
 	}
@@ -56,39 +54,6 @@ func wrap(ctx context.Context, run *run, r *request.Request, args [][]byte) *com
 	}
 	return &command{Cmd: redis.NewCmd(ctx, values...), request: r, run: run}
 }
-
-// watchWrites makes the request count how often go-redis writes the command.
-// Hooks cannot tell: a client repeats commands below them. But go-redis encodes
-// the arguments anew for each write. A client with a cache also encodes them to
-// look up the reply, so its writes stay unknown.
-func (c *command) watchWrites() {
-	if c.run.driver.caches {
-		return
-	}
-	last := &c.Args()[len(c.Args())-1]
-	word, ok := (*last).([]byte)
-	if !ok {
-		word = []byte(c.Args()[0].(string))
-	}
-	c.last = watchedWord{word, c}
-	*last = &c.last
-}
-
-// watchedWord is an argument that notes when it is written.
-type watchedWord struct {
-	word []byte
-	of   *command
-}
-
-// MarshalBinary returns the argument for go-redis to write.
-func (w *watchedWord) MarshalBinary() ([]byte, error) {
-	w.of.request.Written = w.of.run.now()
-	increment(&w.of.request.Sent)
-	return w.word, nil
-}
-
-// String returns the argument for go-redis to compute its slot.
-func (w *watchedWord) String() string { return string(w.word) }
 
 // isDialError reports whether an attempt failed because it got no connection.
 func isDialError(err error) bool {
@@ -112,9 +77,9 @@ func (h hook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		c, ours := cmd.(*command)
 		if !ours {
-			return next(ctx, cmd)
+			return processOwn(ctx, next, cmd)
 		}
-		err := next(ctx, cmd)
+		err := next(withAttempt(ctx, c), cmd)
 		c.end(h.node, err)
 		return err
 	}
@@ -124,16 +89,16 @@ func (h hook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 // sends ASKING and its command as a pipeline.
 func (h hook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return func(ctx context.Context, cmds []redis.Cmder) error {
+		commands := make([]*command, 0, len(cmds))
 		for _, cmd := range cmds {
 			if c, ours := cmd.(*command); ours {
 				c.SetErr(nil) // remove the error of the previous attempt
+				commands = append(commands, c)
 			}
 		}
-		err := next(ctx, cmds)
-		for _, cmd := range cmds {
-			if c, ours := cmd.(*command); ours {
-				c.end(h.node, c.Err())
-			}
+		err := next(withAttempt(ctx, commands...), cmds)
+		for _, c := range commands {
+			c.end(h.node, c.Err())
 		}
 		return err
 	}

@@ -59,7 +59,6 @@ func newTransaction(ctx context.Context, run *run, r *request.Request) ([]*comma
 	if len(commands) == 0 {
 		return nil, errors.New("go-redis: a transaction without a command")
 	}
-	commands[0].watchWrites()
 	return commands, nil
 }
 

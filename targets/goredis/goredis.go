@@ -6,7 +6,9 @@
 // go-redis keeps its defaults, except for what Options sets (client.go). It
 // therefore has a pool of its own size, dials several times, and repeats a
 // command whose connection was lost, although the server may have run it. Only
-// the pace of its new connections is the driver's (clients.Pace).
+// the pace of its new connections is the driver's (clients.Pace). A program that
+// imports this package may choose a newer go-redis, so the driver passes only plain
+// arguments, and observes only through the hooks and the metrics recorder.
 //
 // Both drivers treat loads, timestamps, outcomes and error classes in the same
 // way. After a load ends, both wait for outstanding replies; this wait is
@@ -19,8 +21,9 @@
 //     the due time, the delay counts from the time at which one became free. As
 //     in wire, the wait for a free client is part of the system's response time.
 //   - Taken is the time at which go-redis was called, and Written the time at
-//     which it last wrote the command. FirstByte is unknown and always 0. BytesIn
-//     is the size of the reply's content, without the protocol.
+//     which it last had a connection to write the command to (writes.go).
+//     FirstByte is unknown and always 0. BytesIn is the size of the reply's
+//     content, without the protocol.
 //   - go-redis itself follows redirects. The driver counts them with a hook.
 //   - In a cluster, go-redis splits a pipeline by node and sends the parts at
 //     the same time. All requests in a pipeline end when the last one does.
