@@ -1,0 +1,23 @@
+# Proposes the new releases of direct dependencies once a week, within their major versions.
+version: 2
+updates:
+  - package-ecosystem: gomod
+    directories: ["/", "/scripts/lint.d"]
+    schedule:
+      interval: weekly
+    ignore:
+      - dependency-name: "*"
+        update-types: ["version-update:semver-major"]
+    groups:
+      modules:
+        patterns: ["*"]
+        exclude-patterns:
+          - github.com/redis/go-redis/v9 # it is measured, so its changes are read one by one
+          - github.com/nats-io/nats-server/v2 # from 2.15.4 on it needs Go 1.27, which would hold up the others
+  - package-ecosystem: github-actions
+    directory: "/"
+    schedule:
+      interval: weekly
+    groups:
+      actions:
+        patterns: ["*"]
