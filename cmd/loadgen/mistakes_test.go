@@ -53,6 +53,7 @@ func TestMistakesAreExplained(t *testing.T) {
 		"migrate --password=secret": "use --password-file, or REDISCLI_AUTH",
 		"--baseline runs/old":       "loadgen compare runs/old runs/new",
 		"--duration 5x":             `--duration "5x": want a time with a unit`,
+		"-c 99999999999999999999":   "want a number with fewer digits",
 		"'reference --nodes x'":     `--nodes "x": want a whole number`,
 		"unix:///no/such.sock":      "loadgen: nothing listens on /no/such.sock",
 	} {

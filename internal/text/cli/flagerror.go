@@ -13,7 +13,7 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// wanted describes the values of pflag's own types, whose errors are those of Go's parsers.
+// wanted describes the values of pflag's own types, whose errors say less.
 var wanted = map[string]string{
 	"bool": "true or false", "duration": "a time with a unit, such as 500ms, 30s or 2h",
 	"int": "a whole number", "int64": "a whole number", "intSlice": "whole numbers, separated by commas",
@@ -39,17 +39,24 @@ func FlagError(flags *pflag.FlagSet, err error) error {
 	}
 	flag, cause := invalid.GetFlag(), invalid.Unwrap()
 	want, isPlain := wanted[flag.Value.Type()]
-	if errors.Is(cause, strconv.ErrRange) && flag.Value.Type() != "uint16" {
+	refused := isPlain && isOfParser(cause)
+	if flag.Value.Type() != "uint16" && (errors.Is(cause, strconv.ErrRange) || (refused && overflows(invalid.GetValue(), flag.Value.Type()))) {
 		cause = errors.New("want a number with fewer digits")
-	} else if isPlain && isOfParser(cause) {
+	} else if refused {
 		cause = errors.New("want " + want)
 	}
 	return fmt.Errorf("--%s %q: %w", flag.Name, invalid.GetValue(), cause)
 }
 
-// isOfParser reports whether an error comes from Go's library, and not from a check of ours.
-// Package time does not export the type of its errors.
+// isOfParser reports whether an error comes from pflag or Go's library, and not from a check of
+// ours. Neither pflag nor package time exports the type of its errors.
 func isOfParser(err error) bool {
 	return errors.As(err, new(*strconv.NumError)) || errors.As(err, new(*csv.ParseError)) ||
-		strings.HasPrefix(err.Error(), "time: ")
+		strings.HasPrefix(err.Error(), "time: ") || strings.HasPrefix(err.Error(), "must be ")
+}
+
+// overflows reports whether a value is a number too large for a flag, which pflag does not tell.
+func overflows(value, flagType string) bool {
+	_, err := strconv.ParseInt(value, 0, 64)
+	return strings.Contains(flagType, "int") && errors.Is(err, strconv.ErrRange)
 }
