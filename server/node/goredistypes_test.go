@@ -160,7 +160,7 @@ func (l *library) errors() {
 		{"WRONGTYPE Operation against a key holding the wrong kind of value", l.LPush(l.ctx, "{u}a", 1).Err().Error()},
 		{"ERR value is not an integer or out of range", l.Incr(l.ctx, "{u}a").Err().Error()},
 		{"ERR syntax error", l.Do(l.ctx, "set", "{u}a", "1", "sometimes").Err().Error()},
-		{"ERR wrong number of arguments for 'get' command", l.Do(l.ctx, "get").Err().Error()},
+		{"ERR wrong number of arguments for 'get' command", l.Do(l.ctx, "get", "{u}a", "{u}b").Err().Error()},
 		{"ERR unknown command 'nosuch', with args beginning with: 'x' ", l.Do(l.ctx, "nosuch", "x").Err().Error()},
 	} {
 		l.same(c.want, c.got, nil)
