@@ -11,7 +11,7 @@
 // request is due and a client is free, and the driver calls the library at
 // once. Drivers therefore need no phases or rates. Several processes share one
 // load, since many languages use only one thread. The drivers take their
-// timestamps from the clock that all processes of a machine share.
+// timestamps from a monotonic clock, which is compared with ours at the start.
 //
 // The run ends if a driver exits, hangs, or reports impossible answers or
 // timestamps: every later phase then fails with the same error. All drivers end

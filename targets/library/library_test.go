@@ -69,6 +69,9 @@ func drive(fault string) int {
 		}
 		_, _ = in.Discard(int(binary.LittleEndian.Uint32(head[:])) - requestBytes)
 		now, ending, text := monotonic(), byte(endedOK), ""
+		if fault == "slept" {
+			now += int64(time.Hour)
+		}
 		if n > faultAfter {
 			switch fault {
 			case "dies":

@@ -31,6 +31,7 @@ type process struct {
 	running  *launch.Process
 	in, out  int // pipes to its standard input and from its standard output
 	greeting Greeting
+	clock    offset
 
 	unsent      []byte // messages that did not fit into the pipe
 	unread      []byte // an incomplete answer
@@ -93,8 +94,8 @@ func startProcess(o *Options, clients int) (_ *process, err error) {
 	return p, nil
 }
 
-// greet sends the settings to the driver, reads its first line, and checks its
-// clock.
+// greet sends the settings to the driver, reads its first line, and compares its
+// clock with ours.
 func (p *process) greet(o *Options, clients int) error {
 	settings := o.Settings
 	settings.Version, settings.Clients = Version, clients
@@ -135,22 +136,28 @@ func (p *process) greet(o *Options, clients int) error {
 		}
 		p.longest = maxReplyBytes
 	}
+	p.clock, err = measureOffset(func() (exchange, error) { return p.exchange(deadline) })
+	if errors.Is(err, errClock) {
+		return p.broken(err)
+	}
+	return err
+}
+
+// exchange sends an empty request, and waits for its answer.
+func (p *process) exchange(deadline int64) (exchange, error) {
 	sent := monotonic()
 	p.unsent = appendRequest(p.unsent, aliveNumber, sent, false, 0, nil)
 	for {
 		a, size, err := readAnswer(p.unread, p.longest)
+		if err != nil {
+			return exchange{}, p.broken(err)
+		}
 		if size > 0 {
 			p.unread = p.unread[size:]
-			err = a.checkTimes(sent, monotonic())
-		}
-		if err != nil {
-			return p.broken(err)
-		}
-		if size > 0 {
-			return nil
+			return exchange{sent: sent, taken: a.taken, done: a.done, read: monotonic()}, nil
 		}
 		if err := p.await(deadline, "answered an empty request"); err != nil {
-			return err
+			return exchange{}, err
 		}
 	}
 }
@@ -284,28 +291,3 @@ func (p *process) close() error {
 	}
 	return p.running.Close()
 }
-
-// began and beganAt are the same instant on two clocks. The first clock is that
-// of package time, and the second is common to all processes of the machine.
-// Reading the first clock needs no system call, so monotonic reads it and
-// converts the result.
-var began, beganAt = compareClocks()
-
-// compareClocks reads both clocks one after the other. The thread may be
-// interrupted between the two readings. compareClocks therefore reads them
-// several times, and returns the pair of readings taken closest together.
-func compareClocks() (own time.Time, shared int64) {
-	shortest := time.Hour
-	for range 10 {
-		before := time.Now()
-		var now unix.Timespec
-		_ = unix.ClockGettime(sharedClock, &now) // startProcess detects a wrong clock
-		if took := time.Since(before); took < shortest {
-			shortest, own, shared = took, before.Add(took/2), now.Nano()
-		}
-	}
-	return own, shared
-}
-
-// monotonic returns the time of the shared clock in nanoseconds.
-func monotonic() int64 { return beganAt + int64(time.Since(began)) }

@@ -117,7 +117,7 @@ func appendRequest(dst []byte, number uint32, due int64, write bool, key int, wo
 }
 
 // answer is a driver's report on one request. Its timestamps come from the
-// clock that all processes share.
+// driver's clock.
 type answer struct {
 	number                         uint32
 	ending                         uint8
@@ -160,6 +160,25 @@ func readAnswer(data []byte, longest int) (a answer, size int, err error) {
 // clock and ours that checkTimes accepts.
 const clockSlack = 100_000
 
+// errClock says what a driver must do whose times are impossible.
+var errClock = errors.New("it must read a monotonic clock such as CLOCK_MONOTONIC, in nanoseconds")
+
+// offset is how far a driver's clock is ahead of ours, give or take a margin.
+type offset struct{ nanos, margin int64 }
+
+// convert puts an answer's timestamps on our clock, and returns an error if they are impossible.
+// Times that the driver does not know stay 0.
+func (o offset) convert(a *answer, sent, now int64) error {
+	a.taken -= o.nanos
+	a.done -= o.nanos
+	for _, at := range [...]*int64{&a.written, &a.answered} {
+		if *at != 0 {
+			*at -= o.nanos
+		}
+	}
+	return a.checkTimes(sent-o.margin, now+o.margin)
+}
+
 // checkTimes returns an error if an answer's timestamps are impossible. The
 // arguments are the time at which the driver got the request, and the time at
 // which its answer was read.
@@ -176,7 +195,7 @@ func (a *answer) checkTimes(sent, now int64) error {
 		{a.done, now, "will be done with a request in %.3f ms"},
 	} {
 		if step.later < step.earlier-clockSlack {
-			return fmt.Errorf("by its own times it "+step.text+": it must read the clock CLOCK_MONOTONIC, in nanoseconds", float64(step.earlier-step.later)/1e6)
+			return fmt.Errorf("by its own times it "+step.text+": %w", float64(step.earlier-step.later)/1e6, errClock)
 		}
 	}
 	return nil

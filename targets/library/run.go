@@ -322,7 +322,7 @@ func (r *run) answers(p *process) error {
 			return fmt.Errorf("%w: an answer to request %d, which is not pending", errNoAnswer, a.number)
 		}
 		c := &p.calls[index]
-		if err := a.checkTimes(c.given, now); err != nil {
+		if err := p.clock.convert(&a, c.given, now); err != nil {
 			return err
 		}
 		again, err := r.settle(p, index, &a, now)

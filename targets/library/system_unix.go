@@ -4,8 +4,8 @@ package library
 
 import "golang.org/x/sys/unix"
 
-// sharedClock is the clock that Python's time.monotonic_ns and Node's
-// process.hrtime read on macOS: CLOCK_UPTIME_RAW.
+// sharedClock is the clock that Python's time.monotonic_ns reads on macOS:
+// CLOCK_UPTIME_RAW. Node's process.hrtime adds the time for which the machine has slept.
 const sharedClock = 8
 
 // wait waits until a file descriptor is ready, but at most for the given number
