@@ -1,5 +1,5 @@
 // Package null provides a server that does no work: it reads commands and sends
-// prepared replies of the right type. It runs in its own processes and uses
+// prepared replies of the right type. It runs in its own processes, on Linux with
 // epoll. A measurement against it shows the limits of the load generator, the
 // kernel and the machine: the lowest possible latency and the highest possible
 // throughput.
@@ -17,6 +17,12 @@ import (
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/launch"
+)
+
+// The sizes of a responder's buffers.
+const (
+	readBytes  = 64 << 10 // largest size of a read
+	maxPending = 64 << 20 // largest size of an incomplete command, or of replies that the client has not read
 )
 
 // kind is the type of a reply.

@@ -9,12 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The sizes of a responder's buffers.
-const (
-	readBytes  = 64 << 10 // largest size of a read
-	waitEvents = 256
-	maxPending = 64 << 20 // largest size of an incomplete command, or of replies that the client has not read
-)
+// waitEvents is the most events that one wait returns.
+const waitEvents = 256
 
 // peer is one connection.
 type peer struct {
