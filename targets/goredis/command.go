@@ -55,6 +55,9 @@ func wrap(ctx context.Context, run *run, r *request.Request, args [][]byte) *com
 	return &command{Cmd: redis.NewCmd(ctx, values...), request: r, run: run}
 }
 
+// publishes reports whether the command is PUBLISH.
+func (c *command) publishes() bool { return strings.EqualFold(c.Args()[0].(string), "publish") }
+
 // isDialError reports whether an attempt failed because it got no connection.
 func isDialError(err error) bool {
 	var op *net.OpError

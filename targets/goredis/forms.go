@@ -77,7 +77,7 @@ func (c *logicalClient) settleForm(ctx context.Context, cmd *command) error {
 			return err
 		}
 		r.Err = ""
-		c.run.process(ctx, again)
+		c.run.process(ctx, c.run.client, again)
 		again.finish(c.run.now())
 		cmd = again
 	}

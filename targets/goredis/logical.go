@@ -170,13 +170,7 @@ func (c *logicalClient) send(ctx context.Context, batch []*request.Request) erro
 		}
 		commands = append(commands, cmd)
 	}
-	switch len(commands) {
-	case 0:
-	case 1:
-		c.run.process(ctx, commands[0])
-	default:
-		c.run.processAll(ctx, c.run.client.Pipeline(), commands)
-	}
+	c.run.processBatch(ctx, commands)
 	c.freeAt = c.run.now()
 	for _, cmd := range commands {
 		cmd.finish(c.freeAt)

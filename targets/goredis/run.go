@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -161,11 +162,44 @@ func (r *run) call(ctx context.Context, library func(context.Context)) {
 	library(ctx)
 }
 
-// process sends one command, and waits for its reply.
-func (r *run) process(ctx context.Context, cmd *command) {
-	r.call(ctx, func(ctx context.Context) {
-		_ = r.client.Process(ctx, cmd) // the error is stored in the command
-	})
+// processBatch sends commands together, and waits for their replies.
+//
+// A cluster client sends PUBLISH to any node, but only a cluster that gossips passes the message
+// on to the others. So it goes to the owner of its channel's slot, as with the wire driver.
+func (r *run) processBatch(ctx context.Context, commands []*command) {
+	cluster, isCluster := r.client.(*redis.ClusterClient)
+	if !isCluster || !slices.ContainsFunc(commands, (*command).publishes) {
+		r.process(ctx, r.client, commands...)
+		return
+	}
+	parts := map[redis.UniversalClient][]*command{}
+	for _, cmd := range commands {
+		to := r.client
+		if cmd.publishes() {
+			if owner, err := cluster.MasterForKey(ctx, string(cmd.request.Key())); err == nil {
+				to = owner
+			}
+		}
+		parts[to] = append(parts[to], cmd)
+	}
+	var sending sync.WaitGroup
+	for to, part := range parts {
+		sending.Go(func() { r.process(ctx, to, part...) })
+	}
+	sending.Wait()
+}
+
+// process sends one command, or a pipeline of several, and waits for the replies.
+func (r *run) process(ctx context.Context, to redis.UniversalClient, commands ...*command) {
+	switch len(commands) {
+	case 0:
+	case 1:
+		r.call(ctx, func(ctx context.Context) {
+			_ = to.Process(ctx, commands[0]) // the error is stored in the command
+		})
+	default:
+		r.processAll(ctx, to.Pipeline(), commands)
+	}
 }
 
 // processAll sends commands together, and waits for their replies.

@@ -78,6 +78,7 @@ func TestWritesEqualWhatTheServerRead(t *testing.T) {
 }
 
 // go-redis finds a command's slot only if its key is a plain argument, also the last one.
+// It takes no channel for a key.
 func TestEachCommandIsWrittenOnceToItsOwner(t *testing.T) {
 	c := redistest.Launch(t, 3)
 	ctx := testkit.Context(t)
@@ -86,18 +87,26 @@ func TestEachCommandIsWrittenOnceToItsOwner(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	commands := func(i uint64) []string {
+		if i%3 == 0 {
+			return []string{"PUBLISH", fmt.Sprint("k", i), "news"}
+		}
+		return []string{"INCR", fmt.Sprint("k", i*i%29)}
+	}
 	want := make([]int, len(topology.Nodes))
 	for _, pipeline := range []int{1, 7} {
 		b := &outcomeLog{}
-		if _, err := d.Run(ctx, closed(2, pipeline, 84, func(i uint64) []string { return []string{"INCR", fmt.Sprint("k", i*i%29)} }, b)); err != nil {
+		if _, err := d.Run(ctx, closed(2, pipeline, 84, commands, b)); err != nil {
 			t.Fatal(err)
 		}
 		b.checkTimes(t)
 		for _, r := range b.seen {
-			if r.Status != request.OK || r.Sent != 1 || r.Redirected() || r.Written < r.Taken {
-				t.Fatalf("pipeline %d: got %+v; want one write, and a reply", pipeline, r.Outcome)
+			if r.Status != request.OK || r.Sent != 1 || r.Redirected() || r.Written < r.Taken || int(r.Node) != topology.Owner(r.Slot) {
+				t.Fatalf("pipeline %d: got %+v; want one write to node %d, and a reply", pipeline, r.Outcome, topology.Owner(r.Slot))
 			}
-			want[r.Node]++
+			if r.Seq%3 != 0 {
+				want[r.Node]++
+			}
 		}
 	}
 	for node, calls := range want {

@@ -63,7 +63,6 @@ const maxRedirects = 5
 func NewRouted(o Options, seeds []string) Client {
 	options := libraryOptions(o, seeds).Cluster()
 	options.MaxRedirects = maxRedirects
-	options.DisableRoutingPolicies = true
 	cluster := redis.NewClusterClient(options)
 	return &client{options: o, sender: cluster, close: cluster.Close}
 }
