@@ -115,6 +115,7 @@ func (f *processFinder) replicas(ctx context.Context, n node, info Info) (pids [
 		for link := range strings.Lines(fmt.Sprint(links)) {
 			if port, replicaPort := clientPorts(link); port > 0 && system.MayServe(pid, replicaPort, port) {
 				pids = append(pids, pid)
+				break // during a full sync, Redis 8 has two links to a replica
 			}
 		}
 	}
