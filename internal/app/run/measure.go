@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/run/promexport"
+	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
@@ -69,7 +70,7 @@ func (s *Setup) dryRun(ctx context.Context, session bool, state func(context.Con
 	if statement, err = state(ctx, dry.Plan); err == nil {
 		statement.Cores = s.chosenCores()
 		statement.Opening = opening
-		statement.Warnings.Add(dry.Plan.Notices.Of(coresUneven, coresSiblings, coresUnpinned, settingsIgnored)...)
+		statement.Warnings.Add(dry.Plan.Notices.Of(coresUneven, coresSiblings, coresUnpinned, settingsIgnored, system.OtherProduct)...)
 		statement.Differences = dry.Plan.Notices.Of(settingsAdopted, settingsDiffer, settingsUnknown, shapeDiffers, commandsLacking)
 	}
 	return statement, errors.Join(err, cluster.Close(context.WithoutCancel(ctx)))

@@ -38,7 +38,7 @@ func (s *Setup) openLikeRecorded(ctx context.Context, session bool) (targets.Clu
 	if err != nil {
 		return nil, err
 	}
-	var notices notice.List
+	notices := s.System.Substitute(ctx, cluster)
 	if len(adopted) > 0 {
 		notices.Addf(settingsAdopted, "local servers have the recorded settings: %s; --server-arg overrides each", strings.Join(adopted, ", "))
 	}
