@@ -1,12 +1,12 @@
 // Package testkit is the test kit of the module:
 //
-//   - [Long], [NoRace] and [RealTime] declare in which runs of scripts/test a test takes part.
+//   - [Long], [NoRace], [Linux] and [RealTime] declare in which runs of scripts/test a test takes part.
 //   - [Timeout], [Context], [Eventually] and [Until] wait with a deadline.
 //   - [Golden] compares output with a file, and the flag -rewrite updates the file.
 //   - [ReadFile] and [ReadTree] read what a program has written.
 //   - [Port] reserves a port for a server in another process, or for none.
 //   - [Proxy] injects network faults.
-//   - Terminal opens a pseudo-terminal, on Linux.
+//   - [Terminal] opens a pseudo-terminal, on Linux.
 //
 // A test program that links this package asks no name server.
 //

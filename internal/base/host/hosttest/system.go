@@ -3,20 +3,18 @@ package hosttest
 import (
 	"io/fs"
 	"os"
-	"runtime"
 	"strings"
 	"testing"
 	"testing/fstest"
 
 	"slotbench/internal/base/host"
+	"slotbench/internal/testkit"
 )
 
 // System returns a Linux system that has the given files. Elsewhere it skips the test.
 func System(t testing.TB, files fstest.MapFS) host.System {
 	t.Helper()
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux describes itself in files")
-	}
+	testkit.Linux(t, "it describes itself in files")
 	const self = "99999"
 	linked := fstest.MapFS{"proc/self": {Data: []byte(self), Mode: fs.ModeSymlink}}
 	for name, file := range files {
