@@ -24,6 +24,12 @@ const (
 	DisturbedByOthers = "other processes" // on the load generator's machine
 )
 
+// The values of Environment.Unchecked.
+const (
+	UncheckedWaits  = "cpu waits"       // other processes are judged by the CPU time that they used
+	UncheckedOthers = "other processes" // nor is that known
+)
+
 // NoiseTolerance is the width of a range, as a factor, up to which the measured value
 // still describes the target.
 const NoiseTolerance = 1.25

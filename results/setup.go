@@ -98,7 +98,7 @@ type Environment struct {
 	Affinity      string  `json:"affinity"` // the CPUs that loadgen may use
 	LoadAverage1  float64 `json:"load_average_1"`
 	StealShare    float64 `json:"steal_share"`    // share of all CPU time in the run that the host gave to other guests
-	PressureShare float64 `json:"pressure_share"` // share of the run in which some task waited for a CPU (PSI); -1 if unknown
+	PressureShare float64 `json:"pressure_share"` // share of the run in which some task waited for a CPU (PSI), or outside Linux no CPU was idle; -1 if unknown
 	// Machine is the description from which the run's defaults came; nil in older records.
 	Machine *Machine `json:"machine,omitempty"`
 	// OthersShare is the share of all CPU time during the measurement that went
@@ -118,6 +118,9 @@ type Environment struct {
 	// NoWakers says why the run had no such threads, and hence has no
 	// Undisturbed figures: one of the constants whose names begin with NoWakers.
 	NoWakers string `json:"no_wakers,omitempty"`
+	// Unchecked is the noise that the operating system did not show: UncheckedWaits,
+	// UncheckedOthers or "".
+	Unchecked string `json:"unchecked,omitempty" csv:"-"`
 	// ThrottledSeconds is how long a CPU quota stopped threads during the
 	// measurement, summed over CPUs.
 	ThrottledSeconds float64 `json:"throttled_seconds,omitempty"`

@@ -54,6 +54,7 @@ const (
 	NoWakersUnseenServer = "unseen server"
 	NoWakersHighRate     = "high rate"
 	NoWakersAsked        = "asked"
+	NoWakersSystem       = "operating system"
 )
 
 // WhyNoUndisturbed says why a run has no Undisturbed figures. It returns "" if

@@ -81,7 +81,7 @@ func registerClients(f *pflag.FlagSet, o *run.Options) {
 		f.DurationVar(&o.Client.ConnectTimeout, "connect-timeout", targets.DefaultConnectTimeout, "how long a client of the wire driver waits for its connection and login")
 		f.DurationVar(&o.OutageLimit, "outage-limit", 0, "end the run if no node can be reached for this `time` "+
 			"(default: on existing servers, a timed load goes on to its end)")
-		f.StringVar(&o.Client.CPUs, "client-cpus", "", "`CPUs` for the threads, such as 0,2-3 (default: not pinned)")
+		f.StringVar(&o.Client.CPUs, "client-cpus", "", "`CPUs` for the threads, such as 0,2-3; Linux only (default: not pinned)")
 		registerPauseProbes(f, &o.PauseProbes)
 		f.IntVar(&o.Agents.Count, "agents", 1, "with --join or --listen, number of load machines (loadgen agent) that send the load together")
 		registerLink(f, &o.Agents.Link)

@@ -58,7 +58,7 @@ func registerNodes(f *pflag.FlagSet, o *system.Options) {
 		f.IntVar(&o.Cores, "cores", 0, "CPUs for each local system: nodes × threads")
 		f.StringVar(&o.Control, "control", system.ControlAuto, "how local reference nodes agree on who owns the slots: pushed (loadgen tells them), gossip (as in Redis Cluster, so that replicas take over), raft (by consensus; replicas take over too), or auto (gossip for runs that cut nodes off, that move slots atomically, or that have replicas and events that take nodes away)")
 		cli.SetChoices(f, "control", system.ControlPushed, system.ControlGossip, system.ControlRaft, system.ControlAuto)
-		f.StringVar(&o.ServerCPUs, "server-cpus", "", "`CPUs` for local servers, such as 0,2-3 (default: not pinned)")
+		f.StringVar(&o.ServerCPUs, "server-cpus", "", "`CPUs` for local servers, such as 0,2-3; Linux only (default: not pinned)")
 		connflags.RegisterMap(f, &o.Maps, "the existing cluster")
 		f.BoolVar(&o.AddressOnly, "address-only", false, "send all requests to the system's own address, such as a proxy, and not to the cluster nodes that it announces")
 	})

@@ -73,7 +73,7 @@ func Run(rec *results.Record) *Assessment {
 	a.heedErrorGates()
 	if rec.Verdict.Status == "" {
 		a.apply(judgeDrift, judgeSwing) // slow, and needed only for the verdict
-		a.apply(a.judgeNoise)
+		a.apply(a.judgeNoise, judgeUnchecked)
 		a.Verdict = a.verdict()
 		return a
 	}

@@ -103,7 +103,7 @@ func judgeLag(rec *results.Record) []finding {
 	}
 	advice := NoiseAdvice(rec)
 	if advice == "" {
-		advice = "give it a free CPU (" + pinningFlags(rec) + "), lower --rate, or add --threads where CPUs are free"
+		advice = "give it a free CPU" + ifPinning(rec, " (%s)") + ", lower --rate, or add --threads where CPUs are free"
 		if rec.Environment.PressureShare > results.OverloadedShare {
 			advice += "; this machine was overloaded"
 		}
@@ -171,7 +171,7 @@ func judgeStarved(rec *results.Record) []finding {
 		if busy, got := rec.Client.BusyShare[i], cpu/seconds; busy-got > starvedLimit {
 			return []finding{delay(rec, "client_starved", results.ClientBound,
 				"a worker of the load generator wanted to run %.0f %% of the time and got a CPU for %.0f %%: %s",
-				100*busy, 100*got, cmp.Or(NoiseAdvice(rec), "give it a free CPU ("+pinningFlags(rec)+")"))}
+				100*busy, 100*got, cmp.Or(NoiseAdvice(rec), "give it a free CPU"+ifPinning(rec, " (%s)")))}
 		}
 	}
 	return nil

@@ -34,6 +34,25 @@ func (a *Assessment) judgeNoise(rec *results.Record) []finding {
 
 const machineNoisy notice.Code = "machine_noisy"
 
+// NoiseUnchecked is the reason of a run whose operating system has hidden noise from it.
+const NoiseUnchecked notice.Code = "noise_unchecked"
+
+// judgeUnchecked says what the verdict could not check. It follows all other reasons.
+func judgeUnchecked(rec *results.Record) []finding {
+	var text string
+	switch env := &rec.Environment; {
+	case env.Unchecked == "":
+		return nil
+	case env.Unchecked == results.UncheckedWaits:
+		text = "waits for a CPU, which only Linux counts; other processes were judged by their CPU time"
+	case env.NoWakers == results.NoWakersUnseenServer:
+		text = "noise from other processes, which loadgen cannot tell from a server on this machine"
+	default:
+		text = "noise from other processes; on macOS, that needs a loadgen built with cgo, as by go install"
+	}
+	return []finding{reason(NoiseUnchecked, results.Valid, "not checked: %s", text)}
+}
+
 var noiseRange = notice.Define("noise_range", notice.Note)
 
 // judgeNoiseRange gives each timed metric the range in which it would lie without noise. A note
@@ -140,6 +159,10 @@ func disturbance(rec *results.Record) string {
 	case results.DisturbedByHost:
 		return fmt.Sprintf("the host of this virtual machine took %s of the run's CPU time", human.Percent(rec.TakenShare()))
 	case results.DisturbedByOthers:
+		if env.Unchecked != "" {
+			return fmt.Sprintf("other processes used %s of the CPU time, and no CPU was idle %s of the time",
+				human.Percent(env.OthersShare), human.Percent(env.PressureShare))
+		}
 		return fmt.Sprintf("other processes kept loadgen or a server waiting for a CPU %s of the time", human.Percent(rec.TakenShare()))
 	}
 	return ""
@@ -154,16 +177,19 @@ func NoiseAdvice(rec *results.Record) string {
 	case results.DisturbedByHost:
 		return text + ": repeat the run, or use a machine with CPUs of its own"
 	case results.DisturbedByOthers:
-		return text + ": rerun when they have ended, or reserve CPUs (" + pinningFlags(rec) + ")"
+		return text + ": rerun when they have ended" + ifPinning(rec, ", or reserve CPUs (%s)")
 	}
 	return ""
 }
 
-// pinningFlags returns the flags that keep loadgen and the servers on separate CPUs.
-// Only servers that loadgen has started can be pinned.
-func pinningFlags(rec *results.Record) string {
-	if rec.Target.Launched {
-		return "--client-cpus, --server-cpus"
+// ifPinning fills a format with the flags that keep loadgen and the servers on separate CPUs.
+// It returns "" if the run's system cannot pin. Only servers that loadgen has started can be pinned.
+func ifPinning(rec *results.Record, format string) string {
+	switch system := rec.Environment.OS; {
+	case system != "linux" && system != "":
+		return ""
+	case rec.Target.Launched:
+		return fmt.Sprintf(format, "--client-cpus, --server-cpus")
 	}
-	return "--client-cpus"
+	return fmt.Sprintf(format, "--client-cpus")
 }

@@ -35,7 +35,9 @@ func machineText(e results.Environment) string {
 	if e.OthersShare > 0 {
 		parts = append(parts, "other processes used "+human.Percent(e.OthersShare)+" of its CPU time")
 	}
-	if e.PressureShare > 0 {
+	if e.PressureShare > 0 && e.Unchecked != "" {
+		parts = append(parts, "no CPU was idle "+human.Percent(e.PressureShare)+" of the time")
+	} else if e.PressureShare > 0 {
 		parts = append(parts, "tasks waited for a CPU "+human.Percent(e.PressureShare)+" of the time")
 	}
 	return strings.Join(parts, ", ")

@@ -42,7 +42,7 @@ func (h *headline) allRows() []row {
 		}
 	}
 	return append(rows, h.counts("errors", errorsCell), h.lostRow(),
-		h.words("verdict", "verdict", verdictText).as(verdictRow), h.words("gates", "gates", gatesText))
+		h.counts("verdict", h.verdictCell).as(verdictRow), h.words("gates", "gates", gatesText))
 }
 
 // figures returns the row of a metric.
@@ -373,6 +373,15 @@ func checkedText(keys int64, records ...*results.Record) string {
 
 func errorsCell(c *column) cell {
 	return cell{text: human.Count(c.counts.Errors), values: []tables.Value{valueOf("errors", c.counts.Errors)}}
+}
+
+// verdictCell returns the verdict, with a footnote on what it could not check.
+func (h *headline) verdictCell(c *column) cell {
+	verdict := wordsCell("verdict", verdictText(c))
+	if _, unchecked := splitUnchecked(c.first()); unchecked != "" {
+		h.qualify(&verdict, assess.NoiseUnchecked, unchecked)
+	}
+	return verdict
 }
 
 func verdictText(c *column) string {

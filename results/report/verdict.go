@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
@@ -24,7 +25,7 @@ var verdictMeanings = map[string]string{
 // verdictSection returns the errors, and the verdict of a single run with its first reasons or else
 // with its meaning.
 func (h *headline) verdictSection(reasons int) human.Section {
-	rec := h.withoutNoise(h.columns[0].first())
+	rec, unchecked := splitUnchecked(h.withoutNoise(h.columns[0].first()))
 	explained := reasons > 0 && len(rec.Verdict.Reasons) > 0
 	byNoise := h.noiseMark() != "" && isNoisy(rec.Verdict)
 	verdict := verdictLines(rec, !explained && !byNoise)
@@ -35,7 +36,22 @@ func (h *headline) verdictSection(reasons int) human.Section {
 	if reasons > 0 {
 		s.Notes = append(s.Notes, reasonLines(rec, reasons)...)
 	}
+	if unchecked != "" {
+		s.Notes = append(s.Notes, human.Remark(unchecked))
+	}
 	return s
+}
+
+// splitUnchecked takes from a run's reasons the last, if it says what the verdict could not check.
+// That one is shown however few of the others are.
+func splitUnchecked(rec *results.Record) (rest *results.Record, unchecked string) {
+	v := rec.Verdict
+	if !slices.Contains(v.Codes, string(assess.NoiseUnchecked)) || len(v.Reasons) == 0 {
+		return rec, ""
+	}
+	rest = new(*rec)
+	rest.Verdict.Reasons = v.Reasons[:len(v.Reasons)-1]
+	return rest, v.Reasons[len(v.Reasons)-1]
 }
 
 // isNoisy reports whether noise has decided a verdict.

@@ -7,11 +7,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"go/build"
 	"os"
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,6 +19,7 @@ import (
 
 	"github.com/shirou/gopsutil/v3/process"
 
+	"slotbench/internal/base/host/hosttest"
 	"slotbench/internal/testkit"
 	"slotbench/targets"
 )
@@ -96,16 +97,6 @@ func lineOf(p *Process, prefix string) string {
 	}
 }
 
-// gone reports whether a process has ended. A zombie counts as ended.
-func gone(pid int) bool {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return errors.Is(syscall.Kill(pid, 0), syscall.ESRCH)
-	}
-	_, state, _ := strings.Cut(string(stat), ") ")
-	return strings.HasPrefix(state, "Z")
-}
-
 func startServer(t *testing.T, spec Spec) *Process {
 	t.Helper()
 	p, err := Start(context.Background(), spec)
@@ -134,7 +125,7 @@ func TestCloseEndsServerAndRemovesFolder(t *testing.T) {
 			if want := "exit status 0"; kind == "polite" && !strings.Contains(p.Explain(), want) {
 				t.Errorf("want %q in the explanation, got: %s", want, p.Explain())
 			}
-			if !gone(p.PID()) {
+			if !hosttest.Ended(p.PID()) {
 				t.Error("the server is still running after Close")
 			}
 			if _, err := os.Stat(dir); !os.IsNotExist(err) {
@@ -177,15 +168,15 @@ func TestNothingOutlivesTheLauncher(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if gone(pid) || gone(guard) {
+		if hosttest.Ended(pid) || hosttest.Ended(guard) {
 			t.Fatal("the server or its guard exited before the launcher was killed")
 		}
 		if err := launcher.Process.Kill(); err != nil {
 			t.Fatal(err)
 		}
 		_ = launcher.Wait()
-		testkit.Until(t, "server ended", func() bool { return gone(pid) })
-		testkit.Until(t, "guard ended", func() bool { return gone(guard) })
+		testkit.Until(t, "server ended", func() bool { return hosttest.Ended(pid) })
+		testkit.Until(t, "guard ended", func() bool { return hosttest.Ended(guard) })
 		if _, err := os.Stat(dir); !os.IsNotExist(err) {
 			t.Errorf("the folder is still there: %v", err)
 		}
@@ -193,9 +184,7 @@ func TestNothingOutlivesTheLauncher(t *testing.T) {
 }
 
 func TestServerDiesWithItsGuard(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux kills the server with its guard")
-	}
+	testkit.Linux(t, "it kills the server with its guard")
 	p := startServer(t, server("stubborn"))
 	dir := lineOf(p, "dir=")
 	defer os.RemoveAll(dir)
@@ -203,7 +192,7 @@ func TestServerDiesWithItsGuard(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-p.Ended()
-	testkit.Until(t, "server ended", func() bool { return gone(p.PID()) })
+	testkit.Until(t, "server ended", func() bool { return hosttest.Ended(p.PID()) })
 	if err := p.Signal(context.Background(), syscall.SIGCONT); err == nil {
 		t.Error("Signal succeeded after the guard was killed, want an error")
 	}
@@ -218,25 +207,18 @@ func TestSignalsAndRestart(t *testing.T) {
 	if err := p.Restart(ctx); err == nil {
 		t.Error("Restart of a running server succeeded, want an error")
 	}
-	state := func() string {
-		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
-		_, after, _ := strings.Cut(string(stat), ") ")
-		return after[:min(1, len(after))]
+	if err := group.Signal(ctx, "here", targets.Pause); err != nil {
+		t.Fatal(err)
 	}
-	if runtime.GOOS == "linux" {
-		if err := group.Signal(ctx, "here", targets.Pause); err != nil {
-			t.Fatal(err)
-		}
-		testkit.Until(t, "stopped", func() bool { return state() == "T" })
-		if err := group.Signal(ctx, "here", targets.Resume); err != nil {
-			t.Fatal(err)
-		}
-		testkit.Until(t, "continued", func() bool { return state() != "T" })
+	testkit.Until(t, "stopped", func() bool { return hosttest.Stopped(first) })
+	if err := group.Signal(ctx, "here", targets.Resume); err != nil {
+		t.Fatal(err)
 	}
+	testkit.Until(t, "continued", func() bool { return !hosttest.Stopped(first) })
 	if err := group.Signal(ctx, "here", targets.Kill); err != nil {
 		t.Fatal(err)
 	}
-	if !gone(first) {
+	if !hosttest.Ended(first) {
 		t.Error("the server is still running after Kill")
 	}
 	if err := group.Signal(ctx, "here", targets.Pause); err == nil {
@@ -245,7 +227,7 @@ func TestSignalsAndRestart(t *testing.T) {
 	if err := p.Restart(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if p.PID() == first || gone(p.PID()) {
+	if p.PID() == first || hosttest.Ended(p.PID()) {
 		t.Errorf("pid after Restart is %d, was %d; want a new, running process", p.PID(), first)
 	}
 	testkit.Until(t, "started in the same folder", func() bool {
@@ -260,9 +242,7 @@ func TestSignalsAndRestart(t *testing.T) {
 }
 
 func TestPinning(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("pinning needs Linux")
-	}
+	testkit.Linux(t, "it can pin processes")
 	spec := server("stubborn")
 	spec.CPUs = []int{0}
 	p := startServer(t, spec)
@@ -299,7 +279,7 @@ func priority(t *testing.T, pid int) int {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if runtime.GOOS == "linux" { // on Linux, the system call returns 20 minus the nice value
+	if build.Default.GOOS == "linux" { // there, also under scripts/portable, the system call returns 20 minus the nice value
 		nice = 20 - nice
 	}
 	return int(nice)

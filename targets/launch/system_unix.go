@@ -11,4 +11,6 @@ import (
 // a terminal does not affect it.
 func serverAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
-func pinThread([]int) error { return errors.New("pinning needs Linux") }
+func pinThread([]int) error {
+	return errors.New("only Linux can pin a process to CPUs: leave out --server-cpus")
+}

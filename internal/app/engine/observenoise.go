@@ -64,7 +64,7 @@ func (e *engine) whyNoJitterProbes() string {
 
 // MayProbeJitter reports whether the settings allow jitter probes, and so undisturbed latencies.
 func (c *Config) MayProbeJitter() bool {
-	return whyNoJitterProbes(c.Closed(), c.NoJitterProbes, c.Rate/float64(len(host.CPUsOf(host.Actual().Cores)))) == ""
+	return machine.Threads() > 0 && whyNoJitterProbes(c.Closed(), c.NoJitterProbes, c.Rate/float64(len(host.CPUsOf(host.Actual().Cores)))) == ""
 }
 
 // whyNoJitterProbes returns the reason why a load gets no jitter probes, or "". They would cost
@@ -103,8 +103,12 @@ func noteNoise(env *results.Environment, w *machine.Watch, why string) {
 	env.OthersShare = w.Others()
 	env.OwnCPUs = w.OwnCPUs()
 	env.LateShare = w.Late()
+	env.PressureShare = max(env.PressureShare, w.FullShare())
+	env.Unchecked = w.Unchecked()
 	switch {
 	case w.HasJitterProbes():
+	case machine.Threads() == 0 && !w.MissesServer():
+		env.NoWakers = results.NoWakersSystem
 	case why != "":
 		env.NoWakers = why
 	case w.MissesServer():

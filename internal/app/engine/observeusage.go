@@ -30,7 +30,7 @@ func (e *engine) fillUsage(rec *results.Record, before, after machine.Usage) {
 	if e.Hooks.WatchNoise != nil {
 		rec.Environment.StealShare = after.StealSince(before)
 		if share, known := after.PressureSince(before); known {
-			rec.Environment.PressureShare = share
+			rec.Environment.PressureShare = max(rec.Environment.PressureShare, share) // a Watch may have found more
 		}
 		rec.Environment.ThrottledSeconds = after.ThrottledSince(before).Seconds()
 	}

@@ -87,7 +87,7 @@ func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
 	case family == "delivery" && !receives:
 		return noReceivers + "; did you mean " + quantile + "?", true
 	case family == "undisturbed" && !p.MayProbeJitter():
-		return "it needs an open loop at a moderate --rate, without --no-wakers; did you mean " + quantile + "?", true
+		return "it needs Linux, and an open loop at a moderate --rate, without --no-wakers; did you mean " + quantile + "?", true
 	case metric == "capacity" && p.Rate != engine.RateProbe:
 		return "only a run without a given rate searches for the peak; did you mean throughput?", true
 	case family == "cpu" && quantile != "" && s.System.Cores == 0:

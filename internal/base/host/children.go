@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/prometheus/procfs"
+	"github.com/shirou/gopsutil/v3/process"
 )
 
 // Forks returns the children of a process's main thread, which is where Redis forks.
@@ -15,6 +16,9 @@ func (s System) Forks(pid int) []int { return s.childrenOf(pid, cmp.Or(pid, os.G
 
 // Children returns the children of all threads of a process.
 func (s System) Children(pid int) (pids []int) {
+	if s.proc == nil {
+		return s.searchChildren(cmp.Or(pid, os.Getpid()))
+	}
 	for _, thread := range s.Threads(pid) {
 		pids = append(pids, s.childrenOf(pid, thread.ID())...)
 	}
@@ -25,6 +29,17 @@ func (s System) Children(pid int) (pids []int) {
 func (s System) Descendants(pid int) (pids []int) {
 	for _, child := range s.Children(pid) {
 		pids = append(append(pids, child), s.Descendants(child)...)
+	}
+	return pids
+}
+
+// searchChildren asks every process for its parent.
+func (s System) searchChildren(pid int) (pids []int) {
+	all, _ := process.PidsWithContext(s.rooted())
+	for _, other := range all {
+		if parent, err := (&process.Process{Pid: other}).PpidWithContext(s.rooted()); err == nil && int(parent) == pid {
+			pids = append(pids, int(other))
+		}
 	}
 	return pids
 }

@@ -4,5 +4,5 @@ package host
 
 import "time"
 
-// CPUClock returns 0, since only Linux shows the CPU clock of another process.
-func CPUClock(int) time.Duration { return 0 }
+// CPUClock returns the CPU time of a process, or 0 if it has ended.
+func CPUClock(pid int) time.Duration { return max(0, Local().ProcessCPU(pid)) }

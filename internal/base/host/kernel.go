@@ -3,7 +3,6 @@ package host
 import (
 	"fmt"
 	"os"
-	"runtime"
 	"strings"
 	"sync"
 	"time"
@@ -27,13 +26,10 @@ func (t CPUTimes) Since(before CPUTimes) CPUTimes {
 	return CPUTimes{t.Total - before.Total, t.Idle - before.Idle, t.Steal - before.Steal, t.Interrupts - before.Interrupts}
 }
 
-// CPUTimes returns the times of each CPU by its number, and their sum. They are empty except on
-// Linux, since only there can CPUClock say how much of them a process has used.
+// CPUTimes returns the times of each CPU by its number, and their sum. They are empty if the
+// system does not tell, as macOS does only to a program that was built with cgo.
 func (s System) CPUTimes() (byCPU map[int]CPUTimes, sum CPUTimes) {
 	byCPU = map[int]CPUTimes{}
-	if runtime.GOOS != "linux" {
-		return byCPU, sum
-	}
 	all, _ := cpu.TimesWithContext(s.rooted(), true)
 	for _, c := range all {
 		var number int

@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -37,7 +38,12 @@ func NewSystem(root string) System {
 // Local returns the system on which this process runs.
 func Local() System { return local() }
 
-var local = sync.OnceValue(func() System { return NewSystem("/") })
+var local = sync.OnceValue(func() System {
+	if runtime.GOOS != "linux" {
+		return NewSystem(os.DevNull) // no file lies below it
+	}
+	return NewSystem("/")
+})
 
 // Machine returns what a process may use. It has no cores if the system does not tell.
 func (s System) Machine(pid int) Machine {
@@ -59,6 +65,9 @@ func (s System) Machine(pid int) Machine {
 
 // rooted returns the context that makes gopsutil read this system, whatever HOST_PROC says.
 func (s System) rooted() context.Context {
+	if runtime.GOOS != "linux" {
+		return context.Background()
+	}
 	return context.WithValue(context.Background(), common.EnvKey, common.EnvMap{common.HostProcEnvKey: s.path("proc")})
 }
 

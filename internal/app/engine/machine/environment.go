@@ -81,14 +81,27 @@ func (u Usage) StealSince(before Usage) float64 {
 func (u Usage) ThrottledSince(before Usage) time.Duration { return u.throttled - before.throttled }
 
 // PressureSince returns the share of the time since an earlier reading in which
-// some task waited for a CPU.
+// some task waited for a CPU. Only Linux counts that. Elsewhere it returns the share
+// in which no CPU can have been idle, so that a task which woke up had to wait.
 func (u Usage) PressureSince(before Usage) (share float64, known bool) {
 	elapsed := u.at.Sub(before.at)
+	if !countsWaits && elapsed > 0 && u.cpus > 0 {
+		return u.fullSince(before), true
+	}
 	if elapsed <= 0 || before.stalled < 0 || u.stalled < before.stalled {
 		return 0, false
 	}
 	stalled := u.stalled - before.stalled
 	return min(1, stalled.Seconds()/elapsed.Seconds()), true // at most 1, since the kernel updates the total with a delay
+}
+
+// countsWaits says whether the kernel counts how long threads wait for a CPU.
+var countsWaits = runtime.GOOS == "linux"
+
+// fullSince returns the share of the time since an earlier reading that is left if
+// the idle times of the CPUs never overlapped.
+func (u Usage) fullSince(before Usage) float64 {
+	return max(0, 1-float64(u.times.Since(before.times).Idle)/float64(u.at.Sub(before.at)))
 }
 
 // OthersSince returns the share of all CPU time that other processes have used

@@ -23,9 +23,13 @@ func TestUsageBetweenTwoReadings(t *testing.T) {
 	if others := sampled.OthersSince(before, time.Second); others != 0.3 {
 		t.Errorf("with missed ticks: OthersSince = %g, want 0.3", others)
 	}
+	want := 0.25
+	if !countsWaits {
+		want = 0.65 // the one CPU was idle for 3.5 s
+	}
 	pressure, _ := after.PressureSince(before)
-	if steal := after.StealSince(before); steal != 0.05 || pressure != 0.25 {
-		t.Errorf("got steal %g and pressure %g, want 0.05 and 0.25", steal, pressure)
+	if steal := after.StealSince(before); steal != 0.05 || pressure != want {
+		t.Errorf("got steal %g and pressure %g, want 0.05 and %g", steal, pressure, want)
 	}
 	if use := after.ProcessSince(before); use.CPU != 2*time.Second || use.GCCycles != 2 || use.GCPauseMax != 120*time.Microsecond {
 		t.Errorf("got %+v, want 2 s of CPU, 2 GC cycles, and a longest pause of 120 µs", use)

@@ -2,10 +2,11 @@ package machine
 
 import (
 	"os"
-	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"slotbench/internal/testkit"
 )
 
 // TestHoldup lets two threads wait for a CPU, on a simulated clock. The load
@@ -69,9 +70,7 @@ func TestHoldupOfThisProcess(t *testing.T) {
 }
 
 func TestWatchedThreadsBeginWithMainThreads(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux counts the waits of threads")
-	}
+	testkit.Linux(t, "it counts the waits of threads")
 	pids := []int{os.Getpid(), os.Getppid()}
 	threads := watchedThreads(pids)
 	if len(threads) <= len(pids) || len(threads) > maxHoldupThreads {

@@ -79,13 +79,9 @@ type WatchOptions struct {
 	JitterProbes bool
 }
 
-// StartWatch starts a Watch. It returns nil on an operating system that does not
-// support one. The caller must call End.
+// StartWatch starts a Watch. The caller must call End.
 func StartWatch(o WatchOptions) *Watch {
 	cpus := jitterProbeCPUs()
-	if len(cpus) == 0 {
-		return nil
-	}
 	w := &Watch{started: time.Now(), ends: make(chan struct{}), unseen: slices.Contains(o.Servers, Unseen)}
 	for _, pid := range slices.Concat(o.Servers, host.Local().Descendants(host.Self)) { // the drivers of client libraries are no strangers either
 		if pid != Unseen && !slices.Contains(w.ours, pid) {
@@ -110,6 +106,18 @@ func (w *Watch) HasJitterProbes() bool { return w != nil && len(w.woken) > 0 }
 
 // MissesServer reports whether a server was Unseen.
 func (w *Watch) MissesServer() bool { return w != nil && w.unseen }
+
+// Unchecked returns what this system has kept the Watch from checking, as in
+// results.Environment. The Watch must have ended.
+func (w *Watch) Unchecked() string {
+	switch {
+	case countsWaits:
+		return ""
+	case w.unseen || len(w.last.cpus) == 0:
+		return results.UncheckedOthers
+	}
+	return results.UncheckedWaits
+}
 
 // Begin sets the origin of the load's timestamps. The first call marks the
 // start of the load. Later calls only move the origin.

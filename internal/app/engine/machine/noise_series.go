@@ -59,6 +59,31 @@ func (s *series) thin() {
 	s.samples = kept
 }
 
+// FullShare returns the share of the watch in which no CPU can have been idle. It adds up the
+// samples, so a burst of other processes shows even if the machine was idle otherwise. It
+// returns -1 if the kernel counts the waits themselves, or not even idle time.
+func (w *Watch) FullShare() float64 {
+	if countsWaits || len(w.last.cpus) == 0 {
+		return -1
+	}
+	return w.series.fullShare()
+}
+
+func (s *series) fullShare() float64 {
+	var full, all float64
+	for i := 1; i < len(s.samples); i++ {
+		before, after := s.samples[i-1].usage, s.samples[i].usage
+		if length := after.at.Sub(before.at); length >= minSampleEvery { // the last one may be shorter than a tick
+			full += after.fullSince(before) * length.Seconds()
+			all += length.Seconds()
+		}
+	}
+	if all == 0 {
+		return 0
+	}
+	return full / all
+}
+
 // Fill adds the disturbances to the intervals of the load. If a sample covers
 // several intervals, Fill divides its values among them in proportion to their
 // overlap. Fill does nothing if it is unknown when the load began.

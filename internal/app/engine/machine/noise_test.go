@@ -99,10 +99,8 @@ func TestSeries(t *testing.T) {
 // TestWatch starts a Watch on this machine, and waits until its jitter probes have
 // woken up.
 func TestWatch(t *testing.T) {
+	testkit.Linux(t, "it wakes threads precisely enough")
 	w := StartWatch(WatchOptions{Interval: time.Second, JitterProbes: true})
-	if w == nil {
-		t.Skip("this system cannot wake threads precisely enough")
-	}
 	defer w.End()
 	w.Begin(time.Now())
 	testkit.Until(t, "the watch has observed 5 ms", func() bool { return w.Known() >= 5*milli })
@@ -120,13 +118,26 @@ func TestWatch(t *testing.T) {
 func TestWatchWithoutJitterProbes(t *testing.T) {
 	for _, o := range []WatchOptions{{}, {JitterProbes: true, Servers: []int{Unseen}}} {
 		w := StartWatch(o)
-		if w == nil {
-			t.Skip("this system has no Watch")
-		}
 		w.Begin(w.started)
 		w.End()
 		if _, ok := w.Share(); ok || w.HasJitterProbes() || w.Late() != 0 || w.MissesServer() != o.JitterProbes {
 			t.Errorf("%+v: share known %t, jitter probes %t, late %g, server missed %t", o, ok, w.HasJitterProbes(), w.Late(), w.MissesServer())
 		}
+	}
+}
+
+// Four CPUs are idle but for one second in ten. Over the whole time, more than one is idle.
+func TestABurstThatFillsAllCPUsShows(t *testing.T) {
+	var s series
+	var now Usage
+	for second := range 11 {
+		s.samples = append(s.samples, sample{usage: now})
+		now.at = now.at.Add(time.Second)
+		if second != 3 {
+			now.times.Idle += 3500 * time.Millisecond
+		}
+	}
+	if got, whole := s.fullShare(), s.samples[10].usage.fullSince(s.samples[0].usage); got != 0.1 || whole != 0 {
+		t.Errorf("no CPU was idle %g of the time by the samples, and %g as a whole; want 0.1 and 0", got, whole)
 	}
 }

@@ -84,6 +84,9 @@ func (o *Options) PinnedCPUs() ([]int, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(cpus) > 0 && runtime.GOOS != "linux" {
+		return nil, app.Usagef("--client-cpus %s: only Linux can pin a thread to CPU %d; leave the flag out", o.CPUs, cpus[0])
+	}
 	allowed := host.Actual().Affinity()
 	for _, c := range cpus {
 		if allowed != nil && !slices.Contains(allowed, c) {
