@@ -317,7 +317,7 @@ func TestSmallKeysInADumpOfValkey(t *testing.T) {
 func TestUsersWithFewRights(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	addr := peer.Start(t)
+	addr := peer.Redis7.Start(t) // later versions can read a key without touching it
 	s := dialServer(t, addr)
 	s.lua(`for i = 1, 300 do r('SET', 'user:'..i, string.rep('x', 1000)) r('HSET', 'cart:'..i, 'a', 1) end`)
 	for denied, texts := range map[string][]string{

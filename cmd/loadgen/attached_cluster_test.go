@@ -1,5 +1,3 @@
-//go:build linux
-
 package main
 
 import (
@@ -20,7 +18,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -179,7 +176,7 @@ func (c *foreignCluster) start(i int) bool {
 	server.cmd.Dir = server.dir
 	var complaints strings.Builder
 	server.cmd.Stderr = &complaints
-	server.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	testkit.EndWithParent(server.cmd)
 	if err := server.cmd.Start(); err != nil {
 		c.t.Fatal(err)
 	}

@@ -1,5 +1,3 @@
-//go:build linux
-
 package main
 
 import (
@@ -39,7 +37,7 @@ type application struct {
 }
 
 func newApplication(t *testing.T) *application {
-	addr := peer.Start(t, "--maxmemory-policy", "allkeys-random")
+	addr := peer.Redis7.Start(t, "--maxmemory-policy", "allkeys-random") // the room of each state is sized for it; later versions count a script's memory too
 	open := func(db int) *redis.Client {
 		client := redis.NewClient(&redis.Options{Addr: addr, DB: db, ReadTimeout: testkit.Timeout, MaxRetries: -1})
 		t.Cleanup(func() { _ = client.Close() })

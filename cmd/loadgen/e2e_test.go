@@ -1,5 +1,3 @@
-//go:build linux
-
 package main
 
 import (
@@ -11,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"maps"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -25,6 +24,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/run/system"
+	"slotbench/internal/base/host/hosttest"
 	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/targets/launch"
@@ -51,7 +51,11 @@ func TestMain(m *testing.M) {
 	}
 	defer os.RemoveAll(dir)
 	binary = filepath.Join(dir, "loadgen")
-	self, err := os.ReadFile("/proc/self/exe")
+	path, err := os.Executable()
+	if err != nil {
+		log.Fatal(err)
+	}
+	self, err := os.ReadFile(path)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -83,7 +87,10 @@ type loadgenProcess struct {
 // that still run, and fails the test if there were any.
 func start(t *testing.T, args ...string) *loadgenProcess {
 	t.Helper()
-	dir := t.TempDir()
+	dir, err := filepath.EvalSymlinks(t.TempDir()) // the program may find its own path that way
+	if err != nil {
+		t.Fatal(err)
+	}
 	p := &loadgenProcess{t: t, dir: dir, path: filepath.Join(dir, "loadgen"), phases: make(chan string, 1000), ended: make(chan error, 1)}
 	// Link the binary instead of copying it. A copy could not be executed
 	// if another test forked while the copy was open for writing.
@@ -114,25 +121,16 @@ func start(t *testing.T, args ...string) *loadgenProcess {
 }
 
 // family returns the pids of all processes that run this binary.
-func (p *loadgenProcess) family() (pids []int) {
-	links, _ := filepath.Glob("/proc/[0-9]*/exe")
-	for _, link := range links {
-		if target, err := os.Readlink(link); err == nil && target == p.path {
-			pid, _ := strconv.Atoi(strings.Split(link, "/")[2])
-			pids = append(pids, pid)
-		}
-	}
-	return pids
-}
+func (p *loadgenProcess) family() []int { return slices.Sorted(maps.Keys(hosttest.Running(p.path))) }
 
 // nodes returns the pids of the reference servers that loadgen started.
 func (p *loadgenProcess) nodes() (pids []int) {
-	for _, pid := range p.family() {
-		line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
-		if words := strings.Split(string(line), "\x00"); len(words) > 1 && words[1] == system.NodeArg {
+	for pid, args := range hosttest.Running(p.path) {
+		if len(args) > 0 && args[0] == system.NodeArg {
 			pids = append(pids, pid)
 		}
 	}
+	slices.Sort(pids)
 	return pids
 }
 

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"slotbench/internal/testkit"
 )
 
 // A truth is a row of the table: systems with known properties, and what a user must read about them.
@@ -47,6 +49,9 @@ func TestPlantedTruths(t *testing.T) {
 			command, flags, _ := strings.Cut(r.line, " ")
 			for i, load := range r.loads {
 				t.Run(truth.name+"/"+r.command(), func(t *testing.T) {
+					if command == "sweep" { // each is several runs
+						testkit.Long(t)
+					}
 					line := command + " --quiet --format csv-summary " + flags + " " + load
 					r.check(t, truth.systems, line)
 					if i == 0 && r.command() == "run" { // a comparison costs too much

@@ -71,7 +71,7 @@ func TestSlowLogAsRedis(t *testing.T) {
 	long := strings.Repeat("x", 200)
 	many := strings.Repeat("a b ", 20)
 	var got [2]string
-	for i, addr := range []string{peer.Start(t, "--databases", "1"), startNode(t, false)} {
+	for i, addr := range []string{peer.Redis7.Start(t, "--databases", "1"), startNode(t, false)} {
 		c := peer.Dial(t, addr)
 		for _, line := range []string{"CONFIG SET slowlog-log-slower-than 0", "SLOWLOG RESET", "CLIENT SETNAME n",
 			"SET k " + long, "MSET " + many, "AUTH secret", "MULTI", "SET in transaction", "EXEC", "GET a b", "NOSUCH",
@@ -118,7 +118,7 @@ func TestClientListAsRedis(t *testing.T) {
 		return lines
 	}
 	for _, command := range []string{"CLIENT LIST", "CLIENT LIST TYPE pubsub"} {
-		want := seen(peer.Start(t, "--databases", "1"), command)
+		want := seen(peer.Redis7.Start(t, "--databases", "1"), command)
 		got := seen(startNode(t, false), command)
 		if strings.Join(got, "\n") != strings.Join(want, "\n") || len(want) == 0 {
 			t.Errorf("%s\n     Redis: %q\n slotbench: %q", command, want, got)
@@ -133,7 +133,7 @@ func TestClientMemoryAsRedis(t *testing.T) {
 	fields := regexp.MustCompile(` (qbuf|argv-mem|multi-mem|obl|oll|omem)=\d+`)
 	unmeasured := regexp.MustCompile(` (rbs|tot-mem)=0 | name=reader .* omem=0 `) // these sizes need a moment to become positive
 	var own [2]string
-	for i, addr := range []string{peer.Start(t, "--databases", "1"), startNode(t, false)} {
+	for i, addr := range []string{peer.Redis7.Start(t, "--databases", "1"), startNode(t, false)} {
 		c, reader := peer.Dial(t, addr), peer.Dial(t, addr)
 		for _, command := range []string{"INFO", "LIST"} {
 			line := c.Text("CLIENT", command)
@@ -175,7 +175,7 @@ func TestMonitorAsRedis(t *testing.T) {
 		text += monitor.receive()
 		return regexp.MustCompile(`\d+\.\d{6} \[0 127\.0\.0\.1:\d+\]`).ReplaceAllString(text, "WHEN WHO")
 	}
-	want, got := monitored(peer.Start(t, "--databases", "1")), monitored(startNode(t, false))
+	want, got := monitored(peer.Redis7.Start(t, "--databases", "1")), monitored(startNode(t, false))
 	if want != got {
 		t.Errorf("\nRedis:\n%s\nslotbench:\n%s", want, got)
 	}
@@ -187,7 +187,7 @@ func TestMonitorAsRedis(t *testing.T) {
 func TestServerCommandsInTransactions(t *testing.T) {
 	t.Parallel()
 	var replies [2]string
-	for i, addr := range []string{peer.Start(t, "--databases", "1"), startNode(t, false)} {
+	for i, addr := range []string{peer.Redis7.Start(t, "--databases", "1"), startNode(t, false)} {
 		victim, c := peer.Dial(t, addr), peer.Dial(t, addr)
 		id := victim.Text("CLIENT", "ID")
 		c.Text("MULTI")
@@ -210,7 +210,7 @@ func TestServerCommandsInTransactions(t *testing.T) {
 func TestPauseKeepsExpiredKeys(t *testing.T) {
 	t.Parallel()
 	var replies [2][]string
-	for i, addr := range []string{peer.Start(t, "--databases", "1"), startNode(t, false)} {
+	for i, addr := range []string{peer.Redis7.Start(t, "--databases", "1"), startNode(t, false)} {
 		c := peer.Dial(t, addr)
 		note := func(args ...string) {
 			replies[i] = append(replies[i], strings.Join(args, " ")+": "+oneLine(c.Value(args...)))

@@ -145,7 +145,7 @@ func oracleWithClients(t *testing.T, cluster bool, conversation string) {
 	if cluster {
 		options = []string{"--cluster-enabled", "yes", "--cluster-announce-ip", "127.0.0.1"}
 	}
-	theirs, ours := newTestServer(t, peer.Start(t, options...)), newTestServer(t, startNode(t, cluster))
+	theirs, ours := newTestServer(t, peer.Redis7.Start(t, options...)), newTestServer(t, startNode(t, cluster))
 	if cluster {
 		for _, s := range []*testServer{theirs, ours} {
 			s.stats.Text("CLUSTER", "ADDSLOTSRANGE", "0", "16383")

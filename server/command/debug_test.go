@@ -116,7 +116,7 @@ func TestDebugReloadAsRedis(t *testing.T) {
 // and the clock, which always differ.
 func TestDebugObject(t *testing.T) {
 	t.Parallel()
-	theirs, ours := peer.Dial(t, peer.Start(t, "--enable-debug-command", "yes")), peer.Dial(t, startNode(t, false))
+	theirs, ours := peer.Dial(t, peer.Redis7.Start(t, "--enable-debug-command", "yes")), peer.Dial(t, startNode(t, false))
 	for _, c := range []*peer.Conn{theirs, ours} {
 		c.Text("SET", "n", "100000")
 		c.Text("SET", "s", "hello")
@@ -142,7 +142,7 @@ func TestDebugObject(t *testing.T) {
 // that depend on how keys are hashed.
 func TestDebugTable(t *testing.T) {
 	t.Parallel()
-	theirs, ours := peer.Dial(t, peer.Start(t, "--enable-debug-command", "yes")), peer.Dial(t, startNode(t, false))
+	theirs, ours := peer.Dial(t, peer.Redis7.Start(t, "--enable-debug-command", "yes")), peer.Dial(t, startNode(t, false))
 	values := regexp.MustCompile(` [\d.]+%?`)
 	for _, command := range []string{"SADD", "HSET", "ZADD"} {
 		var lines [2][]string
@@ -247,7 +247,7 @@ var monitored = map[string][]string{
 
 func TestInfoForMonitors(t *testing.T) {
 	t.Parallel()
-	theirs, ours := peer.Dial(t, peer.Start(t)), peer.Dial(t, startNode(t, false))
+	theirs, ours := peer.Dial(t, peer.Redis7.Start(t)), peer.Dial(t, startNode(t, false))
 	for section, fields := range monitored {
 		for name, c := range map[string]*peer.Conn{"Redis": theirs, "slotbench": ours} {
 			c.Value("NOSUCH")

@@ -89,7 +89,7 @@ func TestDifferential(t *testing.T) {
 // TestDifferentialOfTwoRedisServers compares two real redis-servers. If it
 // finds a difference, the test itself has a bug.
 func TestDifferentialOfTwoRedisServers(t *testing.T) {
-	d := newDiffer(t, peer.Start(t, "--databases", "1"))
+	d := newDiffer(t, peer.Redis7.Start(t, "--databases", "1"))
 	for number := range 2 {
 		d.episode(3, number, twoRedisSteps)
 	}
@@ -101,7 +101,7 @@ const twoRedisSteps = 400
 // which has a different encoding limit. The test must find the difference, and
 // must reduce the commands to one or two steps.
 func TestDifferentialFindsADifference(t *testing.T) {
-	d := newDiffer(t, peer.Start(t, "--databases", "1"))
+	d := newDiffer(t, peer.Redis7.Start(t, "--databases", "1"))
 	d.plant = []string{"CONFIG", "SET", "zset-max-listpack-entries", "2"}
 	if d.episode(1, 0, episodeSteps) {
 		t.Fatal("the planted difference was not detected")
@@ -129,7 +129,7 @@ type differ struct {
 }
 
 func newDiffer(t *testing.T, ours string) *differ {
-	d := &differ{t: t, theirs: peer.Dial(t, peer.Start(t, "--databases", "1")), ours: peer.Dial(t, ours)}
+	d := &differ{t: t, theirs: peer.Dial(t, peer.Redis7.Start(t, "--databases", "1")), ours: peer.Dial(t, ours)}
 	d.turns = []*peer.Conn{d.ours}
 	names := "7.0"
 	if version := redisVersion(d.theirs); version >= "7.2" || len(version) > 0 && version[0] == '1' {

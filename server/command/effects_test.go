@@ -481,7 +481,7 @@ func comparableEffects(stream string) string {
 // compares the effects in the journal with the changes that the real server
 // sends to its replica.
 func TestEffectsAsRedis(t *testing.T) {
-	addr := peer.Start(t, "--repl-diskless-sync", "no", "--enable-debug-command", "yes", "--databases", "1")
+	addr := peer.Redis7.Start(t, "--repl-diskless-sync", "no", "--enable-debug-command", "yes", "--databases", "1")
 	link, observer := follow(t, addr), peer.Dial(t, addr)
 	theirs := make(map[string]*peer.Conn)
 	waiting, ids := make(map[string]bool), make(map[string]string)

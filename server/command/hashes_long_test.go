@@ -66,7 +66,7 @@ func longHashChanges() []string {
 // compares what each server makes of its own dump and of the other's.
 func TestLongHashesAsRedis(t *testing.T) {
 	t.Parallel()
-	theirs, ours := newSide(t, peer.Start(t), false), newSide(t, startNode(t, false), false)
+	theirs, ours := newSide(t, peer.Redis7.Start(t), false), newSide(t, startNode(t, false), false)
 	describe := func(s *side, key string) []string {
 		return []string{
 			s.ask(t, "OBJECT ENCODING "+key),

@@ -56,7 +56,7 @@ func TestCountersAsRedis(t *testing.T) {
 		if cluster {
 			options = []string{"--cluster-enabled", "yes"}
 		}
-		want := countersOf(peer.Start(t, options...), cluster)
+		want := countersOf(peer.Redis7.Start(t, options...), cluster)
 		got := countersOf(startNode(t, cluster), cluster)
 		for _, line := range want {
 			if !strings.Contains("\n"+strings.Join(got, "\n")+"\n", "\n"+line+"\n") {
@@ -100,7 +100,7 @@ func TestInfoHasRedisFields(t *testing.T) {
 		return names
 	}
 	ours := fields(startNode(t, false))
-	for _, name := range fields(peer.Start(t, "--databases", "1")) {
+	for _, name := range fields(peer.Redis7.Start(t, "--databases", "1")) {
 		if !slices.Contains(ours, name) && !strings.Contains(without, " "+name+" ") {
 			t.Errorf("INFO lacks %s", name)
 		}

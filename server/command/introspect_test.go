@@ -47,7 +47,7 @@ func withoutNotes(v resp.Value) string {
 // Redis 7.0.
 func TestCommandInfoAsRedis(t *testing.T) {
 	t.Parallel()
-	theirAddr, ourAddr := peer.Start(t, "--databases", "1"), startNode(t, false)
+	theirAddr, ourAddr := peer.Redis7.Start(t, "--databases", "1"), startNode(t, false)
 	for _, proto := range []string{"2", "3"} {
 		theirs, ours := commandInfos(t, theirAddr, proto), commandInfos(t, ourAddr, proto)
 		compared := 0
@@ -149,7 +149,7 @@ func commandDocs(t *testing.T, addr string) map[string]map[string]string {
 // the free-text descriptions.
 func TestCommandDocsAsRedis(t *testing.T) {
 	t.Parallel()
-	theirs, ours := commandDocs(t, peer.Start(t)), commandDocs(t, startNode(t, false))
+	theirs, ours := commandDocs(t, peer.Redis7.Start(t)), commandDocs(t, startNode(t, false))
 	for name, fields := range ours {
 		want, known := theirs[name]
 		if !known {

@@ -206,7 +206,7 @@ func TestJournalLeadsToTheSameKeys(t *testing.T) {
 			all = append(all, f)
 		}
 	}
-	theirs := peer.Dial(t, peer.Start(t, "--databases", "1", "--enable-debug-command", "yes"))
+	theirs := peer.Dial(t, peer.Redis7.Start(t, "--databases", "1", "--enable-debug-command", "yes"))
 	for seed := range uint64(streamSeeds) {
 		theirs.Text("FLUSHALL")
 		for _, limit := range [][]string{redisLimits, smallLimits}[seed%2] {

@@ -23,7 +23,7 @@ func TestLazyFreedObjectsAsRedis(t *testing.T) {
 	repeated := func(n, command string) string {
 		return "for i = 1, " + n + " do redis.call(" + command + ") end"
 	}
-	theirs, ours := peer.Dial(t, peer.Start(t, "--databases", "1")), peer.Dial(t, startNode(t, false))
+	theirs, ours := peer.Dial(t, peer.Redis7.Start(t, "--databases", "1")), peer.Dial(t, startNode(t, false))
 	for _, test := range []struct{ fill, delete string }{
 		{repeated("1000", `'SADD', 'k', 'm' .. i`), "UNLINK k"},
 		{repeated("1000", `'SADD', 'k', 'm' .. i`), "UNLINK k k none"},

@@ -59,7 +59,7 @@ func TestListEncodingThresholds(t *testing.T) {
 // after each one with Redis's. Before Redis 7.2, every list is a quicklist.
 func TestListEncodingsAsRedis(t *testing.T) {
 	t.Parallel()
-	info := peer.Dial(t, peer.Start(t)).Text("INFO", "server")
+	info := peer.Dial(t, peer.Redis7.Start(t)).Text("INFO", "server")
 	names := "7.2"
 	if regexp.MustCompile(`redis_version:([0-6]\.|7\.[01]\.)`).MatchString(info) {
 		names = "7.0"

@@ -17,7 +17,7 @@ import (
 // elements after the cursor.
 func oracleSorted(t *testing.T, conversation string) {
 	t.Helper()
-	theirs, ours := newSide(t, peer.Start(t, "--databases", "1"), false), newSide(t, startNode(t, false), false)
+	theirs, ours := newSide(t, peer.Redis7.Start(t, "--databases", "1"), false), newSide(t, startNode(t, false), false)
 	began := time.Now()
 	for _, proto := range []string{"2", "3"} {
 		theirs.conn.Value("HELLO", proto)

@@ -59,7 +59,7 @@ func oracle(t *testing.T, cluster bool, conversation string) {
 		// seconds.
 		options = append(options, "--cluster-node-timeout", "500")
 	}
-	theirs := peer.Start(t, options...)
+	theirs := peer.Redis7.Start(t, options...)
 	a, b := newSide(t, theirs, cluster), newSide(t, startNode(t, cluster), cluster)
 	began := time.Now()
 	alone := cluster || strings.Contains(conversation, "SET maxmemory 1")

@@ -66,7 +66,7 @@ func TestRedirectionsComeFirstAsRedis(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
 	theirs := joinThree(t, func() string {
-		return peer.Start(t, "--cluster-enabled", "yes")
+		return peer.Redis7.Start(t, "--cluster-enabled", "yes")
 	})
 	ours := joinThree(t, func() string {
 		return startConfigured(t, func(config *node.Config) {

@@ -47,20 +47,20 @@ BLPOP k 0
 // TestRefusalsByNodeStateAsRedis brings both servers into each state in which
 // commands are refused. Both must refuse the same commands with the same errors.
 func TestRefusalsByNodeStateAsRedis(t *testing.T) {
-	peer.Binary(t)                                  // skips here, since the subtests cannot skip their parent
+	peer.Redis7.Binary(t)                           // skips here, since the subtests cannot skip their parent
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // acts as a primary that never replies
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = silent.Close() }()
 	_, silentPort, _ := net.SplitHostPort(silent.Addr().String())
-	start := func(options ...string) *peer.Conn { return peer.Dial(t, peer.Start(t, options...)) }
+	start := func(options ...string) *peer.Conn { return peer.Dial(t, peer.Redis7.Start(t, options...)) }
 	for name, test := range map[string]struct {
 		startRedis func() *peer.Conn
 		ours       commands.Standing
 	}{
 		"read-only replica": {func() *peer.Conn {
-			_, port, _ := net.SplitHostPort(peer.Start(t, "--repl-diskless-sync-delay", "0"))
+			_, port, _ := net.SplitHostPort(peer.Redis7.Start(t, "--repl-diskless-sync-delay", "0"))
 			theirs := start("--replicaof", "127.0.0.1 "+port)
 			theirs.Await("master_link_status:up", "INFO", "replication")
 			return theirs

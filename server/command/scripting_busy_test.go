@@ -55,7 +55,7 @@ func TestBusyScriptWithoutKeys(t *testing.T) {
 		}
 		return replies
 	}
-	want, got := converse(peer.Start(t, "--databases", "1")), converse(startNode(t, false))
+	want, got := converse(peer.Redis7.Start(t, "--databases", "1")), converse(startNode(t, false))
 	for i := range want {
 		if got[i] != want[i] {
 			t.Errorf("\n     Redis: %s\n slotbench: %s", want[i], got[i])

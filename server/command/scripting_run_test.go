@@ -197,7 +197,7 @@ func TestScriptsInSlowLogAndMonitor(t *testing.T) {
 func TestErrorsOfScriptsCountOnce(t *testing.T) {
 	t.Parallel()
 	var counters [2]string
-	for i, addr := range []string{peer.Start(t, "--databases", "1"), startNode(t, false)} {
+	for i, addr := range []string{peer.Redis7.Start(t, "--databases", "1"), startNode(t, false)} {
 		c := peer.Dial(t, addr)
 		for _, text := range []string{
 			"return redis.call('incr', 'text')",

@@ -56,7 +56,7 @@ func sampleScores(rnd *rand.Rand, n int) []float64 {
 // to a real Redis. The scores in replies and the bytes of the listpack must be
 // equal.
 func TestScoresAndPackedBytesAsRedis(t *testing.T) {
-	redis := peer.Dial(t, peer.Start(t))
+	redis := peer.Dial(t, peer.Redis7.Start(t))
 	redis.Text("CONFIG", "SET", "zset-max-listpack-entries", "100000")
 	redis.Text("CONFIG", "SET", "rdbcompression", "no")
 	b := newSortedSetContext(t, 100_000)

@@ -72,7 +72,7 @@ func TestRealServerOpensOurFile(t *testing.T) {
 		if err := os.WriteFile(path, f.Append(nil), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		c := peer.Dial(t, peer.Start(t, "--cluster-enabled", "yes", "--cluster-config-file", path))
+		c := peer.Dial(t, peer.Redis7.Start(t, "--cluster-enabled", "yes", "--cluster-config-file", path))
 		if got, want := facts(c.Text("CLUSTER", "NODES")), facts(string(f.Append(nil))); !slices.Equal(got, want) {
 			t.Errorf("the server has read:\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}

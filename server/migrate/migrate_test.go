@@ -298,7 +298,7 @@ func TestCloseEndsTransfers(t *testing.T) {
 // TestRealServer migrates keys to a real redis-server. The server must accept
 // some of them, and refuse others.
 func TestRealServer(t *testing.T) {
-	addr := peer.Start(t, "--requirepass", "secret")
+	addr := peer.Redis7.Start(t, "--requirepass", "secret")
 	target := peer.Dial(t, addr)
 	target.Text("AUTH", "secret")
 	s := newSource(t, new(net.Dialer).DialContext)

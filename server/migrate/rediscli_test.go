@@ -24,7 +24,7 @@ func cli(t *testing.T, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), cliLimit)
 	defer cancel()
-	output, err := exec.CommandContext(ctx, peer.CLI(t), args...).CombinedOutput()
+	output, err := exec.CommandContext(ctx, peer.Redis7.CLI(t), args...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("redis-cli %s: %v\n%s", strings.Join(args, " "), err, output)
 	}
@@ -53,7 +53,7 @@ func check(t *testing.T, m *member, keys int) {
 // TestRedisCLI checks and reshards a cluster of three nodes with redis-cli. The
 // keys that go-redis wrote before must still be readable afterwards.
 func TestRedisCLI(t *testing.T) {
-	peer.CLI(t)
+	peer.Redis7.CLI(t)
 	const keys = 2000
 	members := startCluster(t, 3)
 	check(t, members[0], 0)

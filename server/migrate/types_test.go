@@ -58,7 +58,7 @@ func withKey(key string, words []string) []string {
 // TestAllTypesThereAndBack migrates keys of all types from a real redis-server
 // to a slotbench node, and back. They must not change.
 func TestAllTypesThereAndBack(t *testing.T) {
-	theirs := peer.Start(t)
+	theirs := peer.Redis7.Start(t)
 	source, ours := peer.Dial(t, theirs), startNode(t, false)
 	source.Text("HELLO", "3")
 	request := []string{"", "0", "30000", "KEYS"}
@@ -128,7 +128,7 @@ var sizes = []int{5, 3000}
 // TestGroupsThereAndBack migrates a stream with a consumer group from a real
 // redis-server to a slotbench node, and back. It must not change.
 func TestGroupsThereAndBack(t *testing.T) {
-	theirs := peer.Start(t)
+	theirs := peer.Redis7.Start(t)
 	source, ours := peer.Dial(t, theirs), startNode(t, false)
 	for i := range 300 {
 		source.Text("XADD", "stream", fmt.Sprint(i/7+1, "-", i), "number", strconv.Itoa(i))

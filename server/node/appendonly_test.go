@@ -150,7 +150,7 @@ func TestKeysOutliveTheNode(t *testing.T) {
 					}
 				})
 			}
-			addr := peer.Start(t, "--dir", dir, "--appendonly", "yes", "--enable-debug-command", "yes")
+			addr := peer.Redis7.Start(t, "--dir", dir, "--appendonly", "yes", "--enable-debug-command", "yes")
 			if got := digest(dialLoaded(t, addr)); got != want {
 				t.Errorf("a real server finds %s, want %s", got, want)
 			}
@@ -163,7 +163,7 @@ func TestKeysOutliveTheNode(t *testing.T) {
 func TestKeysOfARealServer(t *testing.T) {
 	for _, preamble := range []string{"yes", "no"} {
 		dir := t.TempDir()
-		c := peer.Dial(t, peer.Start(t, "--dir", dir, "--appendonly", "yes", "--enable-debug-command", "yes", "--aof-use-rdb-preamble", preamble))
+		c := peer.Dial(t, peer.Redis7.Start(t, "--dir", dir, "--appendonly", "yes", "--enable-debug-command", "yes", "--aof-use-rdb-preamble", preamble))
 		r := newChanger(5)
 		changeKeys(c, r, 1500)
 		c.Do("BGREWRITEAOF")
@@ -299,7 +299,7 @@ func TestSnapshotFileBesideAppendOnly(t *testing.T) {
 // yes succeeds while BGREWRITEAOF is running, as in Redis.
 func TestAppendOnlyTurnedOnDuringARewriteAsRedis(t *testing.T) {
 	t.Parallel()
-	theirs, ours := peer.Dial(t, peer.Start(t)), peer.Dial(t, startNode(t, nil))
+	theirs, ours := peer.Dial(t, peer.Redis7.Start(t)), peer.Dial(t, startNode(t, nil))
 	for _, c := range []*peer.Conn{theirs, ours} {
 		for i := range 100 {
 			c.Text("SET", fmt.Sprint("k", i), "v")

@@ -124,7 +124,7 @@ func TestConfigFromStandardInput(t *testing.T) {
 // TestStartsWithRedisDefaults writes every parameter of a real server with its
 // default value to a file. A node must accept this file.
 func TestStartsWithRedisDefaults(t *testing.T) {
-	real := peer.Dial(t, peer.Start(t))
+	real := peer.Dial(t, peer.Redis7.Start(t))
 	var text strings.Builder
 	parameters := real.Value("CONFIG", "GET", "*").Elems
 	for pair := range slices.Chunk(parameters, 2) {
@@ -152,7 +152,7 @@ func TestRedisCLISetsTimeouts(t *testing.T) {
 		paths = append(paths, config.File.Path)
 	})
 	createCluster(t, addrs)
-	clusterCLI{t, peer.CLI(t), addrs[0]}.run("set-timeout "+addrs[0]+" 20000", "3 OK, 0 ERR")
+	clusterCLI{t, peer.Redis7.CLI(t), addrs[0]}.run("set-timeout "+addrs[0]+" 20000", "3 OK, 0 ERR")
 	for _, path := range paths {
 		if text := content(t, path); !strings.HasPrefix(text, "cluster-enabled yes\ncluster-node-timeout 20000\n") {
 			t.Errorf("%s lacks the new node timeout:\n%s", path, text)

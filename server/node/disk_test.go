@@ -140,7 +140,7 @@ func TestRedisLoadsOurSnapshots(t *testing.T) {
 					t.Errorf("redis-check-rdb: %v\n%s", err, out)
 				}
 			}
-			theirs := peer.Dial(t, peer.Start(t, "--dir", dir, "--enable-debug-command", "yes"))
+			theirs := peer.Dial(t, peer.Redis7.Start(t, "--dir", dir, "--enable-debug-command", "yes"))
 			sameKeys(t, ours, theirs)
 		})
 	}
@@ -153,7 +153,7 @@ func TestRedisSnapshotsAreLoaded(t *testing.T) {
 	for _, compression := range []string{"yes", "no"} {
 		t.Run("rdbcompression "+compression, func(t *testing.T) {
 			dir := t.TempDir()
-			theirs := peer.Dial(t, peer.Start(t, "--dir", dir, "--enable-debug-command", "yes", "--rdbcompression", compression))
+			theirs := peer.Dial(t, peer.Redis7.Start(t, "--dir", dir, "--enable-debug-command", "yes", "--rdbcompression", compression))
 			fill(t, theirs)
 			theirs.Text("SAVE")
 			ours := peer.Dial(t, startNode(t, inFolder(dir)))
@@ -186,6 +186,7 @@ func TestNodeKeepsItsDataOnDisk(t *testing.T) {
 		}
 		c.Text("SET", "k", "w")
 		c.Send([]string{"SHUTDOWN", "NOSAVE"})
+		c.AwaitClosed() // the end of the subtest would shut the node down with a save
 	})
 	t.Run("third", func(t *testing.T) {
 		c := peer.Dial(t, startNode(t, configure))

@@ -47,7 +47,7 @@ func TestFlushedKeysAfterAKillAsRedis(t *testing.T) {
 				awaitLoaded(t, again)
 				return again.Text("DBSIZE")
 			}
-			want := keysOf(peer.Start(t, "--dir", theirs, "--save", test.points), theirs)
+			want := keysOf(peer.Redis7.Start(t, "--dir", theirs, "--save", test.points), theirs)
 			got := keysOf(startNode(t, func(c *server.Config) {
 				c.Dir = ours
 				if err := c.SetParameter("save", test.points); err != nil {
@@ -65,7 +65,7 @@ func TestFlushedKeysAfterAKillAsRedis(t *testing.T) {
 // accept writes if SHUTDOWN cannot save the data, as in Redis.
 func TestWritesAfterAFailedShutdownAsRedis(t *testing.T) {
 	theirs, ours := t.TempDir(), t.TempDir()
-	a := peer.Dial(t, peer.Start(t, "--dir", theirs, "--save", "3600 1"))
+	a := peer.Dial(t, peer.Redis7.Start(t, "--dir", theirs, "--save", "3600 1"))
 	b := peer.Dial(t, startNode(t, func(c *server.Config) {
 		c.Dir, c.Saving.Points = ours, []server.SavePoint{{Seconds: 3600, Changes: 1}}
 	}))

@@ -77,7 +77,7 @@ func TestSavedIdleTimesAndCountersAsRedis(t *testing.T) {
 			}))
 		}
 		theirs := func() *peer.Conn {
-			return dialLoaded(t, peer.Start(t, "--dir", dir, "--maxmemory-policy", test.policy, "--lfu-decay-time", "0"))
+			return dialLoaded(t, peer.Redis7.Start(t, "--dir", dir, "--maxmemory-policy", test.policy, "--lfu-decay-time", "0"))
 		}
 		fill := func(c *peer.Conn) {
 			c.Do("SET", "text", "v")

@@ -102,7 +102,7 @@ func TestGoRedis(t *testing.T) {
 // TestGoRedisOnRedis runs the same uses on a real server. This checks the tests
 // themselves.
 func TestGoRedisOnRedis(t *testing.T) {
-	useLibrary(t, map[string][]string{"redis": {peer.Start(t)}})
+	useLibrary(t, map[string][]string{"redis": {peer.Redis7.Start(t)}})
 }
 
 func useLibrary(t *testing.T, targets map[string][]string) {

@@ -75,7 +75,7 @@ func TestRedisCLIManagesACluster(t *testing.T) {
 	all := startGossiping(t, 5, nil)
 	addrs := all[:3]
 	createCluster(t, addrs)
-	m := clusterCLI{t, peer.CLI(t), addrs[0]}
+	m := clusterCLI{t, peer.Redis7.CLI(t), addrs[0]}
 	var commands strings.Builder
 	for i := range 300 {
 		fmt.Fprintf(&commands, "SET key%d %d\n", i, i)
@@ -129,7 +129,7 @@ func TestRedisCLIRepairsACluster(t *testing.T) {
 	t.Parallel()
 	addrs := startGossiping(t, 3, nil)
 	createCluster(t, addrs)
-	m := clusterCLI{t, peer.CLI(t), addrs[0]}
+	m := clusterCLI{t, peer.Redis7.CLI(t), addrs[0]}
 	a, b := dial(t, addrs[0]), dial(t, addrs[1])
 	a.expect("SET key3 value", "+OK\r\n") // slot 935
 	a.expect("CLUSTER SETSLOT 935 MIGRATING "+idOf(t, addrs[1]), "+OK\r\n")
@@ -159,7 +159,7 @@ func TestRedisCLIImportsAServer(t *testing.T) {
 	}
 	addrs := startGossiping(t, 3, nil)
 	createCluster(t, addrs)
-	m := clusterCLI{t, peer.CLI(t), addrs[0]}
+	m := clusterCLI{t, peer.Redis7.CLI(t), addrs[0]}
 	m.run("import "+m.addr+" --cluster-from "+alone+" --cluster-copy", "Importing data from")
 	m.run("info "+m.addr, "50 keys in 3 masters")
 }

@@ -23,7 +23,7 @@ func TestFailoverAmongRealServers(t *testing.T) {
 	witness := real()
 	primaries := []string{real(), ours[0], witness}
 	createCluster(t, primaries)
-	m := clusterCLI{t, peer.CLI(t), witness}
+	m := clusterCLI{t, peer.Redis7.CLI(t), witness}
 
 	for i, replica := range []string{ours[1], real()} {
 		primary := dial(t, primaries[i])

@@ -66,7 +66,7 @@ func TestRedisCLICreatesACluster(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
 	addrs := startGossiping(t, 6, nil)
-	cli := peer.CLI(t)
+	cli := peer.Redis7.CLI(t)
 	args := append([]string{"--cluster", "create"}, addrs...)
 	if out := runTool(t, "", cli, append(args, "--cluster-replicas", "1", "--cluster-yes")...); !strings.Contains(out, "All 16384 slots covered") {
 		t.Fatal(out)

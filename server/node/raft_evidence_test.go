@@ -123,7 +123,7 @@ func TestRaftKeepsDivergedKeys(t *testing.T) {
 	c.awaitHealth(t, `"status": "ok"`)
 	b.stop()
 	t.Run("Redis", func(t *testing.T) {
-		awaitReply(t, dial(t, peer.Start(t, "--dir", saved)), "GET lost", "value")
-		awaitReply(t, dial(t, peer.Start(t, "--dir", b.config.Dir, "--appendonly", "yes")), "GET later", "value")
+		awaitReply(t, dial(t, peer.Redis7.Start(t, "--dir", saved)), "GET lost", "value")
+		awaitReply(t, dial(t, peer.Redis7.Start(t, "--dir", b.config.Dir, "--appendonly", "yes")), "GET later", "value")
 	})
 }

@@ -47,7 +47,7 @@ func TestRaftOpenSlotSurvivesFailover(t *testing.T) {
 func TestRaftFixKeepsKeys(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	cli := peer.CLI(t)
+	cli := peer.Redis7.CLI(t)
 	source, target, _ := startThree(t, withAppendOnly)
 	awaitReply(t, source.client, "MSET {foo}a 1 {foo}b 2 {foo}c 3", "+OK") // slot 12182
 	target.expect("CLUSTER SETSLOT 12182 IMPORTING "+source.id(), "+OK\r\n")

@@ -53,7 +53,7 @@ func TestRaftCluster(t *testing.T) {
 	awaitReply(t, b, "GET foo", "1")
 	awaitReply(t, a, "GET foo", "-MOVED 12182 "+addrs[1])
 	if t.Run("redis-cli", func(t *testing.T) {
-		cli := peer.CLI(t)
+		cli := peer.Redis7.CLI(t)
 		from, to := a.do("CLUSTER MYID")[5:45], dial(t, addrs[2]).do("CLUSTER MYID")[5:45]
 		runTool(t, "", cli, "--cluster", "reshard", addrs[1], "--cluster-from", from, "--cluster-to", to, "--cluster-slots", "10", "--cluster-yes")
 		if out := runTool(t, "", cli, "--cluster", "check", addrs[2]); !strings.Contains(out, "All 16384 slots covered") || !strings.Contains(out, "10 slots") {

@@ -18,7 +18,7 @@ func TestRepliesAsRedis(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	real := dial(t, peer.Start(t, "--enable-debug-command", "yes"))
+	real := dial(t, peer.Redis7.Start(t, "--enable-debug-command", "yes"))
 	ours := dial(t, startNode(t, nil))
 	for number, line := range strings.Split(string(text), "\n") {
 		line = strings.TrimSpace(line)
@@ -49,7 +49,7 @@ func TestRepliesAsRedis(t *testing.T) {
 // give the same replies as a real one, and close the connection when a real one
 // does.
 func protocolErrorsAsRedis(t *testing.T, start starter) {
-	realAddr, addr := peer.Start(t), start(t, nil)
+	realAddr, addr := peer.Redis7.Start(t), start(t, nil)
 	for _, raw := range []string{
 		"*x\r\n", "*1\r\n:1\r\n", "*1\r\n$-1\r\n", "*1\r\n$x\r\n", "*99999999999\r\n", "*1\r\n$9999999999\r\n",
 		"SET \"a\r\n", "get 'a'b\r\n", "PING\r\n*-5\r\nPING\r\n*1\r\n$00\r\n",
@@ -76,7 +76,7 @@ func protocolErrorsAsRedis(t *testing.T, start starter) {
 // TestCommandTableAsRedis sends COMMAND INFO for every command to a node and to
 // a real server. The replies must be the same.
 func TestCommandTableAsRedis(t *testing.T) {
-	real := dial(t, peer.Start(t))
+	real := dial(t, peer.Redis7.Start(t))
 	ours := dial(t, startNode(t, nil))
 	list, err := resp.Decode([]byte(ours.do("COMMAND LIST")))
 	if err != nil {

@@ -43,7 +43,7 @@ func portOf(t testing.TB, addr string) string {
 
 // TestRedisCLI runs typical uses of redis-cli on a node.
 func TestRedisCLI(t *testing.T) {
-	cli, addr := peer.CLI(t), startNode(t, func(c *server.Config) { c.Debug = "yes" })
+	cli, addr := peer.Redis7.CLI(t), startNode(t, func(c *server.Config) { c.Debug = "yes" })
 	c := dial(t, addr)
 	for _, line := range []string{"SET string 12345", "RPUSH list a b c", "SADD set a b", "ZADD zset 1 a 2.5 b", "HSET hash f v"} {
 		c.do(line)
@@ -122,7 +122,7 @@ func follow(t *testing.T, cli string, args ...string) (await func(text string)) 
 }
 
 func TestRedisCLIFollows(t *testing.T) {
-	cli, addr := peer.CLI(t), startNode(t, nil)
+	cli, addr := peer.Redis7.CLI(t), startNode(t, nil)
 	c := dial(t, addr)
 	monitor := follow(t, cli, "-p", portOf(t, addr), "MONITOR")
 	monitor("OK")
@@ -145,7 +145,7 @@ func TestRedisCLIFollows(t *testing.T) {
 // TestRedisCLICluster checks, reshards and rebalances a cluster with redis-cli.
 // No key may be lost.
 func TestRedisCLICluster(t *testing.T) {
-	cli, addrs := peer.CLI(t), startCluster(t, 3)
+	cli, addrs := peer.Redis7.CLI(t), startCluster(t, 3)
 	port := portOf(t, addrs[0])
 	cluster := func(args ...string) string {
 		t.Helper()
@@ -188,7 +188,7 @@ func TestRedisCLICluster(t *testing.T) {
 func TestRedisBenchmark(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	benchmark := filepath.Join(filepath.Dir(peer.CLI(t)), "redis-benchmark")
+	benchmark := filepath.Join(filepath.Dir(peer.Redis7.CLI(t)), "redis-benchmark")
 	if _, err := os.Stat(benchmark); err != nil {
 		t.Skipf("redis-benchmark not found: %v; install it with scripts/peers", err)
 	}

@@ -17,7 +17,7 @@ import (
 func TestRedisCLIAsReplica(t *testing.T) {
 	t.Parallel()
 	for _, diskless := range []string{"yes", "no"} {
-		cli, addr := peer.CLI(t), startNode(t, nil)
+		cli, addr := peer.Redis7.CLI(t), startNode(t, nil)
 		ours := peer.Dial(t, addr)
 		ours.Do("CONFIG", "SET", "repl-diskless-sync", diskless)
 		ours.Do("SET", "before", "1")

@@ -33,7 +33,7 @@ func startReplica(t *testing.T, addr string, change func(*server.Config)) (repli
 // replica at once. It returns the server's address.
 func startReal(t *testing.T, args ...string) (addr string) {
 	t.Helper()
-	return peer.Start(t, append([]string{"--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0"}, args...)...)
+	return peer.Redis7.Start(t, append([]string{"--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0"}, args...)...)
 }
 
 const linked = "master_link_status:up"

@@ -25,7 +25,7 @@ func BenchmarkReplica(b *testing.B) {
 			})
 		},
 		"redis-server": func(b *testing.B, primary net.Addr) {
-			peer.Start(b, "--replicaof", strings.Replace(primary.String(), ":", " ", 1))
+			peer.Redis7.Start(b, "--replicaof", strings.Replace(primary.String(), ":", " ", 1))
 		},
 	}
 	for _, name := range []string{"node", "redis-server"} {

@@ -20,7 +20,7 @@ import (
 func startRealReplica(t *testing.T, addr string, args ...string) *peer.Conn {
 	t.Helper()
 	host, port, _ := net.SplitHostPort(addr)
-	return peer.Dial(t, peer.Start(t, append([]string{"--replicaof", host + " " + port, "--enable-debug-command", "yes"}, args...)...))
+	return peer.Dial(t, peer.Redis7.Start(t, append([]string{"--replicaof", host + " " + port, "--enable-debug-command", "yes"}, args...)...))
 }
 
 // fakeReplica is a connection on which a test plays the part of a replica, so

@@ -45,7 +45,7 @@ func TestReplicaContinuesAfterRestart(t *testing.T) {
 // must continue without a full sync, and must delete the keys that have expired
 // meanwhile.
 func TestReplicasContinueAfterPrimaryRestart(t *testing.T) {
-	peer.Binary(t) // skips here, since the subtest cannot skip its parent
+	peer.Redis7.Binary(t) // skips here, since the subtest cannot skip its parent
 	dir, addr := t.TempDir(), ""
 	configure := func(c *server.Config) {
 		saveAtEnd(dir, c)

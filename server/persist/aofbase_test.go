@@ -20,7 +20,7 @@ import (
 // server, and checks that it then has the same keys.
 func TestCommandsMakeTheSameKeys(t *testing.T) {
 	dir := t.TempDir()
-	c := peer.Dial(t, peer.Start(t, "--dir", dir, "--enable-debug-command", "yes"))
+	c := peer.Dial(t, peer.Redis7.Start(t, "--dir", dir, "--enable-debug-command", "yes"))
 	for i := range 300 {
 		c.Do("rpush", "list", fmt.Sprint(i))
 		c.Do("sadd", "set", fmt.Sprint("m", i))

@@ -14,7 +14,7 @@ import (
 // folder of redis-server.
 func aofCheck(t testing.TB) string {
 	t.Helper()
-	binary := peer.Binary(t)
+	binary := peer.Redis7.Binary(t)
 	if real, err := filepath.EvalSymlinks(binary); err == nil {
 		binary = real
 	}
@@ -30,7 +30,7 @@ func aofCheck(t testing.TB) string {
 // startOn runs a real Redis server whose append-only file is in dir.
 func startOn(t testing.TB, dir string, args ...string) *peer.Conn {
 	t.Helper()
-	c := peer.Dial(t, peer.Start(t, append([]string{"--dir", dir, "--appendonly", "yes"}, args...)...))
+	c := peer.Dial(t, peer.Redis7.Start(t, append([]string{"--dir", dir, "--appendonly", "yes"}, args...)...))
 	for strings.HasPrefix(string(c.Do("ping")), "-LOADING") {
 	}
 	return c

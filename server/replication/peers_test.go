@@ -66,7 +66,7 @@ func startPrimary(t *testing.T) (addr string) {
 func TestRedisFollows(t *testing.T) {
 	addr := startPrimary(t)
 	host, port, _ := net.SplitHostPort(addr)
-	ours, theirs := peer.Dial(t, addr), peer.Dial(t, peer.Start(t, "--replicaof", host+" "+port))
+	ours, theirs := peer.Dial(t, addr), peer.Dial(t, peer.Redis7.Start(t, "--replicaof", host+" "+port))
 	theirs.Await("master_link_status:up", "INFO", "replication")
 	ours.Do("CHANGE", "SET", "k", "v")
 	ours.Do("CHANGE", "INCR", "n")

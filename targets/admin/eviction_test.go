@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
@@ -147,6 +148,7 @@ func TestMoveReportsEvictions(t *testing.T) {
 }
 
 func TestMoveToCacheThatEvictsAllAlong(t *testing.T) {
+	peer.Redis7.Binary(t) // Redis 8 refuses some of the application's writes meanwhile
 	p := newEvictingPair(t, "redis", 3<<20)
 	p.write(5000)
 	ctx, stop := context.WithCancel(t.Context())

@@ -3,7 +3,6 @@ package nodes
 import (
 	"maps"
 	"net/netip"
-	"runtime"
 	"strconv"
 	"testing"
 	"time"
@@ -16,9 +15,7 @@ import (
 
 // A process of the right name and age is not enough, and the wrong age is no obstacle.
 func TestSearchAsksWhoHoldsTheConnection(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux shows the connections of a process")
-	}
+	testkit.Linux(t, "it shows the connections of a process")
 	start := func() (node, Info) {
 		addr := netip.MustParseAddrPort(peer.Start(t))
 		n := New(Options{}, []slot.Node{{Host: addr.Addr().String(), Port: int(addr.Port())}})

@@ -11,12 +11,12 @@ import (
 	"os/exec"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	goredis "github.com/redis/go-redis/v9"
 
+	"slotbench/internal/base/host/hosttest"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
@@ -392,7 +392,7 @@ func TestMigrateInterruptedWithinASlot(t *testing.T) {
 func TestMigrateRefusesLeftovers(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	c := redistest.Launch(t, 3)
+	c := redistest.LaunchOn(t, peer.Redis7, redis.LaunchOptions{Nodes: 3}) // Redis 8 hides the keys of a slot that a node does not own
 	moves, slots := plan(t, c, 1)
 	key := fill(t, clusterClient(t, c), slots, 1)[slots[0]][0]
 	ctx := testkit.Context(t)
@@ -644,9 +644,6 @@ func TestServersEndWithAKilledLauncher(t *testing.T) {
 		t.Fatal(line, err, killErr)
 	}
 	for _, pid := range pids {
-		testkit.Until(t, fmt.Sprintf("redis-server %d has ended with its launcher", pid), func() bool {
-			stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-			return errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) || strings.Contains(string(stat), ") Z ")
-		})
+		testkit.Until(t, fmt.Sprintf("redis-server %d has ended with its launcher", pid), func() bool { return hosttest.Ended(pid) })
 	}
 }

@@ -40,7 +40,7 @@ func keysIn(t *testing.T, input string) map[string]Key {
 // About half of the base's keys are changed afterwards.
 func TestAppendOnlyFolderEqualsDump(t *testing.T) {
 	folder := t.TempDir()
-	server := peer.Dial(t, peer.Start(t, "--appendonly", "yes", "--dir", folder))
+	server := peer.Dial(t, peer.Redis7.Start(t, "--appendonly", "yes", "--dir", folder)) // a log does not show which encodings a later version uses
 	l := load{rand.New(rand.NewPCG(1, 1)), 400}
 	change := func(commands int) {
 		for range commands {

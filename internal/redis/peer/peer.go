@@ -233,6 +233,14 @@ func (c *Conn) Receive() []byte {
 	return bytes.Clone(reply.Raw)
 }
 
+// AwaitClosed waits until the server closes the connection, without a further reply.
+func (c *Conn) AwaitClosed() {
+	c.t.Helper()
+	if reply, err := c.conn.Next(); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		c.t.Fatalf("after %q: got %q, %v; want a closed connection", c.last, reply.Raw, err)
+	}
+}
+
 // Value sends a command and returns its reply as a tree.
 func (c *Conn) Value(args ...string) resp.Value {
 	c.t.Helper()

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -16,14 +17,25 @@ type Server struct {
 	Name     string // of its subtests
 	program  string // in PATH
 	variable string // names another program
-	oldest   []int  // the first release with all that the tests use; nil: any
+
+	product        string // the first word of its --version; "": any
+	oldest, newest []int  // the releases that have what the tests use; nil: no limit
+	wanted         string // the same, for people
 }
 
-// The real servers. Redis 8.4 and Valkey 9 are the first with atomic slot migration.
+// The real servers. Any is for a test that holds for whichever server a user has installed. A test
+// that takes its truth from one version's replies, files or limits names that version.
 var (
-	Redis7 = &Server{Name: "redis7", program: "redis-server", variable: "REDIS_SERVER"}
-	Redis8 = &Server{Name: "redis8", program: "redis8-server", variable: "REDIS8_SERVER", oldest: []int{8, 4}}
-	Valkey = &Server{Name: "valkey", program: "valkey-server", variable: "VALKEY_SERVER", oldest: []int{9, 0}}
+	Any = &Server{Name: "any", program: "redis-server", variable: "REDIS_SERVER",
+		oldest: []int{7, 0}, wanted: "Redis 7.0 or newer"}
+	// Redis7 is the version with which the reference server is compared.
+	Redis7 = &Server{Name: "redis7", program: "redis-server", variable: "REDIS_SERVER",
+		product: "Redis", oldest: []int{7, 0}, newest: []int{7, 0}, wanted: "Redis 7.0"}
+	// Redis 8.4 and Valkey 9 are the first with atomic slot migration.
+	Redis8 = &Server{Name: "redis8", program: "redis8-server", variable: "REDIS8_SERVER",
+		product: "Redis", oldest: []int{8, 4}, wanted: "Redis 8.4 or newer"}
+	Valkey = &Server{Name: "valkey", program: "valkey-server", variable: "VALKEY_SERVER",
+		product: "Valkey", oldest: []int{9, 0}, wanted: "Valkey 9 or newer"}
 )
 
 // Servers lists them all, and Newer those with slot statistics, atomic slot migration and
@@ -45,32 +57,47 @@ func Each(t *testing.T, servers []*Server, test func(*testing.T, *Server)) {
 	}
 }
 
-// Binary returns the path of the server. It skips the test if that is missing or too old.
+// Binary returns the path of the server. It skips the test if that is missing, or is
+// another product or version.
 func (s *Server) Binary(t testing.TB) string {
 	t.Helper()
 	path, err := exec.LookPath(cmp.Or(os.Getenv(s.variable), s.program))
 	if err != nil {
 		t.Skipf("%s not found: %v; install it with scripts/peers or set %s", s.program, err, s.variable)
 	}
-	if s.oldest != nil && slices.Compare(release(t, path), s.oldest) < 0 {
-		t.Skipf("%s is older than %d.%d; install a newer one with scripts/peers or set %s", path, s.oldest[0], s.oldest[1], s.variable)
+	if banner := bannerOf(t, path); !s.is(banner) {
+		t.Skipf("needs %s: %s is %q; install that with scripts/peers or set %s", s.wanted, path, banner, s.variable)
 	}
 	return path
 }
 
-// release returns the major and minor version of a server.
-func release(t testing.TB, path string) []int {
-	t.Helper()
-	out, err := exec.Command(path, "--version").Output()
-	var major, minor int
-	if err == nil {
-		_, version, _ := strings.Cut(string(out), " v=")
-		_, err = fmt.Sscanf(version, "%d.%d", &major, &minor)
+// is reports whether a banner, such as "Redis server v=7.0.15", is that of the server.
+func (s *Server) is(banner string) bool {
+	name, version, _ := strings.Cut(banner, " v=")
+	release := make([]int, 2)
+	if _, err := fmt.Sscanf(version, "%d.%d", &release[0], &release[1]); err != nil {
+		return false
 	}
+	return strings.HasPrefix(name, s.product) && slices.Compare(release, s.oldest) >= 0 &&
+		(s.newest == nil || slices.Compare(release, s.newest) <= 0)
+}
+
+// banners holds the results of bannerOf by path.
+var banners sync.Map
+
+// bannerOf returns the product and the version with which a server's --version begins.
+func bannerOf(t testing.TB, path string) string {
+	t.Helper()
+	if banner, ok := banners.Load(path); ok {
+		return banner.(string)
+	}
+	out, err := exec.Command(path, "--version").Output()
 	if err != nil {
 		t.Fatalf("%s --version: %q: %v", path, out, err)
 	}
-	return []int{major, minor}
+	banner, _, _ := strings.Cut(strings.TrimSpace(string(out)), " sha=")
+	banners.Store(path, banner)
+	return banner
 }
 
 // CLI returns the path of a real redis-cli: the one next to the server, or else the one in PATH.
@@ -95,21 +122,20 @@ func (s *Server) Start(t testing.TB, args ...string) (addr string) {
 	return start(t, s.Binary(t), args)
 }
 
-// Binary returns the path of Redis 7, with which the reference server is compared, and which
-// serves the tests that any server would do for.
+// Binary returns the path of [Any] server.
 func Binary(t testing.TB) string {
 	t.Helper()
-	return Redis7.Binary(t)
+	return Any.Binary(t)
 }
 
-// CLI returns the path of Redis 7's redis-cli.
+// CLI returns the path of the redis-cli of [Any] server.
 func CLI(t testing.TB) string {
 	t.Helper()
-	return Redis7.CLI(t)
+	return Any.CLI(t)
 }
 
-// Start starts Redis 7, as [Server.Start] does.
+// Start starts [Any] server, as [Server.Start] does.
 func Start(t testing.TB, args ...string) (addr string) {
 	t.Helper()
-	return Redis7.Start(t, args...)
+	return Any.Start(t, args...)
 }

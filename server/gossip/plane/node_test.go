@@ -138,7 +138,7 @@ func startReal(t testing.TB, slots ...string) real {
 	t.Helper()
 	// Redis 7.0 announces that it understands host names only if it has a host
 	// name itself.
-	addr := peer.Start(t, "--cluster-enabled", "yes", "--cluster-node-timeout", strconv.Itoa(nodeTimeoutMillis), "--cluster-announce-hostname", "theirs.example.org")
+	addr := peer.Redis7.Start(t, "--cluster-enabled", "yes", "--cluster-node-timeout", strconv.Itoa(nodeTimeoutMillis), "--cluster-announce-hostname", "theirs.example.org")
 	_, text, _ := net.SplitHostPort(addr)
 	port, err := strconv.Atoi(text)
 	if err != nil {

@@ -133,7 +133,7 @@ func TestPowerFailure(t *testing.T) {
 // running Redis server.
 func TestRealServerLocksNodesFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "nodes.conf")
-	c := peer.Dial(t, peer.Start(t, "--cluster-enabled", "yes", "--cluster-config-file", path))
+	c := peer.Dial(t, peer.Redis7.Start(t, "--cluster-enabled", "yes", "--cluster-config-file", path))
 	c.Text("CLUSTER", "MYID") // a server accepts connections before it locks the file, but answers only afterwards
 	if _, _, err := OpenNodesFile(path); !errors.Is(err, errTaken) {
 		t.Errorf("opening the file of a running Redis server: got %v, want errTaken", err)

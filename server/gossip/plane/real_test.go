@@ -15,7 +15,7 @@ import (
 // TestRealFrames parses the messages that a real server sends after CLUSTER
 // MEET. Encoding the results must give the same bytes again.
 func TestRealFrames(t *testing.T) {
-	addr := peer.Start(t, "--cluster-enabled", "yes", "--cluster-announce-hostname", "real.example.org")
+	addr := peer.Redis7.Start(t, "--cluster-enabled", "yes", "--cluster-announce-hostname", "real.example.org")
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

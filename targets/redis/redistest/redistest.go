@@ -43,7 +43,7 @@ func LaunchWith(t testing.TB, o redis.LaunchOptions) targets.Cluster {
 	if o.Product == "valkey" {
 		return LaunchOn(t, peer.Valkey, o)
 	}
-	return LaunchOn(t, peer.Redis7, o)
+	return LaunchOn(t, peer.Any, o)
 }
 
 // LaunchOn returns a launched target of the given server.

@@ -99,7 +99,7 @@ func collection(r *rand.Rand, key string, kind, n, length int) (commands [][]str
 // the preload, and after some requests, the server must use as much memory as before.
 func TestFittedMemory(t *testing.T) {
 	testkit.Long(t)
-	addr := peer.Start(t)
+	addr := peer.Redis7.Start(t) // the tolerance holds for its allocations
 	loaders := map[string]func(*testing.T, *peer.Conn){}
 	for _, s := range readSchemes(t) {
 		loaders[s.name] = func(t *testing.T, conn *peer.Conn) {

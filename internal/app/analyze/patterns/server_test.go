@@ -27,7 +27,7 @@ const modelSlack = 0.04
 // dump with what MEMORY USAGE says of each key.
 func TestApplicationsOnAServer(t *testing.T) {
 	testkit.Long(t)
-	addr := peer.Start(t)
+	addr := peer.Redis7.Start(t) // modelSlack holds for its allocations
 	for _, s := range readSchemes(t) {
 		if *onServer != "all" && !slices.Contains(strings.Split(*onServer, ","), s.name) {
 			continue
