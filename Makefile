@@ -5,7 +5,7 @@
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' Makefile
 
-test: ## run the short tests of every package
+test: ## run the short tests
 	@scripts/test
 
 test-all: ## run all tests, the race detector, lint and packaging

@@ -17,6 +17,10 @@ jobs:
   test:
     runs-on: ubuntu-24.04 # its redis-server is 7.0, with which the reference server is compared
     timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [newcomer, tests, checks]
     steps:
       - uses: actions/checkout@v7
         with:
@@ -31,12 +35,28 @@ jobs:
         if: github.event_name != 'schedule'
         with:
           path: /tmp/slotbench-ci
-          key: ci-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('go.sum', 'scripts/lint.d/go.sum', 'scripts/test.d/builds.sh') }}
+          key: ci-${{ matrix.part }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('go.sum', 'scripts/lint.d/go.sum', 'scripts/test.d/builds.sh') }}
       - name: Run .ci/run
         # scripts/peers needs root.
         run: |
           sudo git config --system --add safe.directory '*'
-          sudo env "PATH=$PATH" CI_CACHE=/tmp/slotbench-ci .ci/run ${{ github.event_name == 'schedule' && '--cold' || '' }}
+          sudo env "PATH=$PATH" CI_CACHE=/tmp/slotbench-ci .ci/run ${{ github.event_name == 'schedule' && '--cold' || '' }} --only ${{ matrix.part }}
       - name: Let the runner save the cache
         if: github.event_name != 'schedule'
         run: sudo chown -R "$USER" /tmp/slotbench-ci
+  macos: # README's two commands, with cgo as a user has it
+    runs-on: macos-15
+    timeout-minutes: 60
+    env:
+      CGO_ENABLED: "1"
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.26"
+          check-latest: true
+      - run: go run ./cmd/loadgen
+      - run: ./scripts/test
+      - run: brew install redis
+      - run: go run ./cmd/loadgen local:redis
+      - run: go clean -testcache && ./scripts/test

@@ -17,6 +17,28 @@ jobs:
         with:
           go-version-file: go.mod
       - run: scripts/newcomer --long
+  redis8: # the short tests of a user whose redis-server is a current Redis
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - uses: mamba-org/setup-micromamba@v3
+      - run: micromamba create --yes --quiet --prefix "$RUNNER_TEMP/redis" --channel conda-forge 'redis-server>=8'
+      - run: PATH="$RUNNER_TEMP/redis/bin:$PATH" ./scripts/test
+  portable: # the code for macOS, with all real servers
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - uses: mamba-org/setup-micromamba@v3
+      - run: sudo env "PATH=$PATH" scripts/peers
+      - run: scripts/portable
   race: # all short tests, also those that .ci/run leaves out under the race detector
     runs-on: ubuntu-24.04
     timeout-minutes: 90

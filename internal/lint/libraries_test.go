@@ -39,6 +39,9 @@ func TestOnlyHostAsksTheKernel(t *testing.T) {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || within(filepath.ToSlash(path), "internal/base/host") {
 			return err
 		}
+		if filepath.ToSlash(path) == "scripts/test.d/portable.go" { // it hides those files
+			return nil
+		}
 		source, err := os.ReadFile(path)
 		if found := asks.FindSubmatch(source); found != nil {
 			t.Errorf("%s uses %s: ask internal/base/host", path, found[1])

@@ -40,6 +40,7 @@ type tally struct {
 	running        map[test][]string // the output of each test that has not ended
 	passed, failed int
 	long, unraced  int             // skipped by testkit.Long and testkit.NoRace
+	linuxOnly      int             // skipped by testkit.Linux
 	lacking        map[test]string // the reason of each other skip
 	failedPackages []string
 }
@@ -108,6 +109,8 @@ func (t *tally) endTest(id test, outcome string) {
 			t.long++
 		} else if strings.HasPrefix(reason, testkit.NoRaceReason) {
 			t.unraced++
+		} else if strings.HasPrefix(reason, testkit.LinuxReason) {
+			t.linuxOnly++
 		} else {
 			t.lacking[id] = reason
 		}
@@ -168,12 +171,15 @@ func skipReason(output []string) string {
 }
 
 func (t *tally) summarize(listSkips bool) {
-	fmt.Fprintf(t.out, "\n%d passed, %d failed, %d skipped\n", t.passed, t.failed, t.long+t.unraced+len(t.lacking))
+	fmt.Fprintf(t.out, "\n%d passed, %d failed, %d skipped\n", t.passed, t.failed, t.long+t.unraced+t.linuxOnly+len(t.lacking))
 	if t.long > 0 {
 		fmt.Fprintf(t.out, "%6d  long tests: ./scripts/test --all runs them\n", t.long)
 	}
 	if t.unraced > 0 {
 		fmt.Fprintf(t.out, "%6d  %s\n", t.unraced, testkit.NoRaceReason)
+	}
+	if t.linuxOnly > 0 {
+		fmt.Fprintf(t.out, "%6d  %s\n", t.linuxOnly, testkit.LinuxReason)
 	}
 	if listSkips {
 		for _, id := range slices.SortedFunc(maps.Keys(t.lacking), compareTests) {
