@@ -224,6 +224,11 @@ var layouts = map[string]layout{
 	"cp -r of data folders": {files: joined(
 		three.dataFoldersAt(-day, fewer, "sun/%d/appendonlydir", "sun/%d/nodes.conf"), three.dataFoldersAt(0, users, "mon/%d/appendonlydir", "mon/%d/nodes.conf").copiedAt(9),
 	), read: "mon/[012]/*"},
+	"cp -r of data folders with dumps": {files: each(6, func(i int) shelf {
+		at, keys := []int{-day, 0}[i/3], shard([][]string{fewer, users}[i/3], i%3, 3)
+		folder := joined(logAt(at, keys).in("aof"), shelf{"dump.rdb": rdbAt(at, keys), "nodes.conf": three.nodesConf(i % 3)})
+		return folder.in(fmt.Sprint([]string{"mon/", "tue/"}[i/3], i%3)).copiedAt(9)
+	}), read: "tue/*/aof"},
 	"each lacks a shard": {files: shelf{
 		"a/1.rdb": replicated(0, 1), "a/2.rdb": replicated(0, 2), "b/0.rdb": replicated(4, 0), "b/2.rdb": replicated(4, 2),
 	}, read: "b/*", warnings: ambiguous + " " + missing},

@@ -77,12 +77,22 @@ func compareSaves(a, b *Save) (order int, proven bool) {
 	case a.replica != b.replica:
 		return ahead(b.replica), false
 	}
-	// A server that was restored from a backup goes on from an earlier position. Only the times of the copies hint at that.
+	// A server that was restored from a backup goes on from an earlier position. So a time must agree
+	// with the position: that of the dumps in the two folders, or else that of the copies.
 	order, byCopying := slices.Compare(a.position(), b.position()), cmp.Compare(a.aboutUnix(), b.aboutUnix())
 	if a.isSameServer(b) && a.position() != nil && len(a.position()) == len(b.position()) {
-		return order, order == 0 || (order == byCopying && !a.isOfMoment(b))
+		return order, order == 0 || order == compareDumps(a, b) || (order == byCopying && !a.isOfMoment(b))
 	}
 	return cmp.Or(order, byCopying), false
+}
+
+// compareDumps orders two append-only files by the dumps next to them. It returns 0 unless both have one.
+func compareDumps(a, b *Save) int {
+	if a.dump == nil || b.dump == nil {
+		return 0
+	}
+	order, _ := compareByFacts(a.dump, b.dump)
+	return order
 }
 
 func compareByFacts(a, b *Save) (order int, proven bool) {
