@@ -52,9 +52,16 @@ func TestFinishedMigrationOfDragonfly(t *testing.T) {
 // TestExpiringMembersAreNotGathered checks that a set is read in pieces only if
 // its members are known not to expire.
 func TestExpiringMembersAreNotGathered(t *testing.T) {
-	for fieldTTL, want := range map[string]bool{
-		":-1\r\n": true, "-ERR unknown command 'FIELDTTL'\r\n": true,
-		":4996\r\n": false, "-NOPERM this user has no permissions\r\n": false,
+	const unknown, forbidden = "-ERR unknown command\r\n", "-NOPERM this user has no permissions\r\n"
+	type answers struct{ fieldTTL, expireTime string }
+	for answer, want := range map[answers]bool{
+		{unknown, unknown}:                           true,
+		{":-1\r\n", unknown}:                         true,
+		{":4996\r\n", unknown}:                       false,
+		{forbidden, unknown}:                         false,
+		{unknown, "*2\r\n:-1\r\n:-2\r\n"}:            true,
+		{unknown, "*2\r\n:-1\r\n:4000000000000\r\n"}: false,
+		{unknown, forbidden}:                         false,
 	} {
 		server := scripted.Start(t, 1, func(_ int, words []string) []byte {
 			switch words[0] {
@@ -63,7 +70,9 @@ func TestExpiringMembersAreNotGathered(t *testing.T) {
 			case "SSCAN":
 				return scripted.List(resp.AppendBulk(nil, "0"), scripted.Fields("a", "b"))
 			case "FIELDTTL":
-				return []byte(fieldTTL)
+				return []byte(answer.fieldTTL)
+			case "SPEXPIRETIME":
+				return []byte(answer.expireTime)
 			case "EXEC":
 				return scripted.List(resp.AppendInt(nil, 2))
 			}
@@ -76,7 +85,7 @@ func TestExpiringMembersAreNotGathered(t *testing.T) {
 		payload, err := l.gather([]byte("set"), 0, func(int, int) error { return nil })
 		l.Close()
 		if err != nil || (payload != nil) != want {
-			t.Errorf("FIELDTTL answers %q: gathered %q, %v; want pieces: %t", fieldTTL, payload, err, want)
+			t.Errorf("the server answers %q: gathered %q, %v; want pieces: %t", answer, payload, err, want)
 		}
 	}
 }

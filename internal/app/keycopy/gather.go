@@ -233,6 +233,9 @@ func (g *gathering) scan() (whole bool, err error) {
 		if needs, err := g.needsDump(texts, width); needs || err != nil {
 			return false, err
 		}
+		if may, err := g.membersMayExpire(texts); may || err != nil {
+			return false, err
+		}
 		if err := g.take(texts, width); errors.Is(err, errOnlyDump) {
 			return false, nil
 		} else if err != nil {
@@ -275,6 +278,29 @@ func (g *gathering) take(texts [][]byte, width int) error {
 		}
 	}
 	return nil
+}
+
+// membersMayExpire reports whether one of some members of a set expires, or the server
+// will not say. No payload that gathering builds can hold such a time, so only DUMP can read the set.
+func (g *gathering) membersMayExpire(members [][]byte) (bool, error) {
+	if g.kind != rdb.Set || g.l.noMemberTTL || len(members) == 0 {
+		return false, nil
+	}
+	words := [][]byte{[]byte("SPEXPIRETIME"), g.name, []byte("MEMBERS"), strconv.AppendInt(nil, int64(len(members)), 10)}
+	reply, ok, err := g.request(append(words, members...)...)
+	if !ok {
+		g.l.noMemberTTL = err == nil && product.MeansNoCommand(string(reply.Text))
+		return !g.l.noMemberTTL, err
+	}
+	if reply.Kind != resp.Array {
+		return true, nil
+	}
+	for part := range resp.List(reply.Raw) {
+		if at, err := strconv.ParseInt(string(part.Text), 10, 64); err != nil || at >= 0 {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // errOnlyDump means that a server does not say whether fields expire.

@@ -38,6 +38,7 @@ type link struct {
 	sizeless    bool
 	hasFieldTTL bool // the server has answered FIELDTTL
 	noFieldTTL  bool // the server does not have that command
+	noMemberTTL bool // the server does not have SPEXPIRETIME
 }
 
 // dial connects to a server and logs in. announced is the server's address as
