@@ -61,7 +61,8 @@ you ask for it: by default it stops at the first key that already exists.
 After an interruption, start the same command again in the same folder: copy
 learns from its log what it has written, and ends with the same result as a copy
 that was not interrupted. Started after a complete copy, it brings the target up
-to date.
+to date. Only the same servers, or a backup of them that is not older, update
+copied keys, and only a copy with the same filters deletes them.
 
 With --follow, copy then keeps copying the changes on the source until Ctrl-C.
 With --switch, it ends at a moment when clients may switch to the target: the
@@ -116,10 +117,10 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 		"emptied source lacks were deleted on purpose; replicated, that the target's replicas have everything; "+
 		"partial, that a backup lacks shards on purpose; room, that the keys fit in a target that hides its memory; "+
 		"unchanged, that no client has written to copied keys whose values cannot be checked")
-	f.StringVar(&o.job.Options.Snapshot, "snapshot", "", "with --on-conflict replace: `folder` in which to keep the replaced values")
+	f.StringVar(&o.job.Options.Snapshot, "snapshot", "", "`folder` in which to keep every value that copy overwrites or deletes")
 	f.StringVar(&o.job.Binary, "binary", "", "server that loads an append-only file (default: redis-server or valkey-server)")
-	f.StringVar(&o.undo, "undo", "", "restore the replaced values from this `folder` of a copy with --snapshot")
-	f.StringVar(&o.job.Options.Log, "log", "", "`file` in which copy logs what it writes (default: copy-SOURCE-TARGET.jsonl, with their first addresses)")
+	f.StringVar(&o.undo, "undo", "", "restore the values in this `folder` of a copy with --snapshot")
+	f.StringVar(&o.job.Options.Log, "log", "", "`file` in which copy logs what it writes; naming the log of an earlier copy declares that the source is the same (default: copy-SOURCE-TARGET.jsonl, with their first addresses)")
 	f.StringVar(&o.format, "format", output.Table, "format of the report on stdout: "+human.Enumerate(sides.Formats, "or"))
 	cli.SetChoices(f, "format", sides.Formats...)
 	o.progress.register(f)
@@ -181,8 +182,6 @@ func (o *copyOptions) checkCombination(given func(string) bool) error {
 		return app.Usagef("--max-lag, --max-pause and --without require --switch")
 	case o.switches && (o.switchLimits.MaxLag <= 0 || o.switchLimits.Pause < time.Second):
 		return app.Usagef("want a --max-lag above 0 and a --max-pause of 1s or more")
-	case o.job.Options.Snapshot != "" && o.onConflict != string(keycopy.Replace):
-		return app.Usagef("--snapshot keeps what is replaced, so it requires --on-conflict replace")
 	case o.job.Source.URL == o.job.Target:
 		return app.Usagef("source and target are the same: %s", endpoint.Redacted(o.job.Target))
 	case o.job.TLS != (endpoint.TLS{}) && !redis.IsTLS(o.job.Target) && !redis.IsTLS(o.job.Source.URL):

@@ -154,6 +154,17 @@ func (c *copying) readTargetValues(l *link, target *redirectingClient, names [][
 
 // lookAtEach reads keys of any nodes of the target, and calls each for every one.
 func (c *copying) lookAtEach(ctx context.Context, names [][]byte, each func(name []byte, s *targetValue)) error {
+	return c.atOwners(ctx, names, func(l *link, target *redirectingClient, names [][]byte) error {
+		values, err := c.readTargetValues(l, target, names)
+		for n := range values {
+			each(names[n], &values[n])
+		}
+		return err
+	})
+}
+
+// atOwners divides keys by their nodes of the target, and calls do with a link to each node.
+func (c *copying) atOwners(ctx context.Context, names [][]byte, do func(*link, *redirectingClient, [][]byte) error) error {
 	byNode := map[string][][]byte{}
 	for _, name := range names {
 		node, err := c.to.owner(ctx, name)
@@ -170,13 +181,10 @@ func (c *copying) lookAtEach(ctx context.Context, names [][]byte, each func(name
 		if err != nil {
 			return err
 		}
-		values, err := c.readTargetValues(l, target, names)
+		err = do(l, target, names)
 		c.to.done(l, err)
 		if err != nil {
 			return err
-		}
-		for n := range values {
-			each(names[n], &values[n])
 		}
 	}
 	return nil
@@ -263,13 +271,18 @@ func (w *writer) settleSingle(i *item, there bool) (err error) {
 }
 
 // withoutOthers looks at keys that the source no longer has, and gives up those
-// that others have written. It returns the rest, and which of them are in doubt.
+// that others have written. It leaves out those that were copied with other filters
+// or another log. It returns the rest, and which of them are in doubt.
 func (c *copying) withoutOthers(ctx context.Context, names [][]byte) (rest [][]byte, doubtful map[string]bool, err error) {
 	var inherited [][]byte
 	for _, name := range names {
-		if c.owned.isInherited(name) {
+		switch {
+		case c.owned.hasTie(name, borrowed):
+		case c.owned.hasTie(name, otherFilters):
+			c.filtered.add(name)
+		case c.owned.isInherited(name):
 			inherited = append(inherited, name)
-		} else {
+		default:
 			rest = append(rest, name)
 		}
 	}
@@ -312,6 +325,11 @@ func (c *copying) warnOfKept() {
 		c.warn(othersKeysKept.Newf("keys that the source no longer has stay on the target, because others have written them since they were "+
 			"copied (%d), such as %.200q", c.theirs.keys, c.theirs.example))
 		c.theirs = tally{}
+	}
+	if c.filtered.keys > 0 {
+		c.warn(filteredKeysKept.Newf("keys that the source no longer has stay on the target, because they were copied with other filters "+
+			"(%d), such as %.200q", c.filtered.keys, c.filtered.example))
+		c.filtered = tally{}
 	}
 	if c.DryRun {
 		for _, f := range judgeDone(&facts{lost: c.lost, unproved: c.unproved}) {

@@ -259,7 +259,7 @@ func TestFindLog(t *testing.T) {
 		"former": {{Source: []string{source.addr}, Target: []string{target.addr}}, {Source: []string{"x:1"}, Target: []string{target.addr}}},
 		"found":  {{Source: []string{"x:1"}, Target: []string{"x:2"}}, {Source: []string{"x:1", source.addr}, Target: []string{"x:2", target.addr}}},
 	} {
-		j, err := openLog(filepath.Join(dir, name), os.O_RDWR|os.O_CREATE, func(*LogLine) error { return nil })
+		j, err := openLog(filepath.Join(dir, "copy-"+name+".jsonl"), os.O_RDWR|os.O_CREATE, func(*LogLine) error { return nil })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -273,12 +273,10 @@ func TestFindLog(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	got, err := FindLog(t.Context(), filepath.Join(dir, "*"), Running(source.nodes()), target.nodes())
-	if err != nil || filepath.Base(got) != "found" {
-		t.Errorf("FindLog = %s, %v; want the file named \"found\"", got, err)
+	s := mustCopy(t, Running(source.nodes()), target.nodes(), Options{DefaultLog: filepath.Join(dir, "copy-former.jsonl")})
+	if filepath.Base(s.Log) != "copy-found.jsonl" {
+		t.Errorf("the copy has the log %s, want copy-found.jsonl", s.Log)
 	}
-	mustCopy(t, Running(source.nodes()), target.nodes(), Options{Log: got})
-	refused(t, Running(source.nodes()), target.nodes(), Options{Log: filepath.Join(dir, "former")}, "belongs to a copy from x:1")
 }
 
 // TestKeysOfRuns copies a server while a run of loadgen uses it. The copy must

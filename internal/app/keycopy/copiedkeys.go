@@ -18,10 +18,21 @@ type owned struct {
 	now     map[uint64]entry // by hash, for keys that this run has written or found unchanged
 	earlier map[uint64]entry // by hash, for keys of earlier runs that this run has not reached yet
 	deleted map[uint64]bool  // hashes of keys that the copy had written, and has seen gone on both sides
+	ties    map[uint64]tie   // by hash, for those keys in earlier that have any
 	history history
-	// continues is set once this run has reached a key of an earlier one.
-	continues atomic.Bool
+	// common counts the keys that this run has reached, and that an earlier state of the source had too.
+	common atomic.Int64
 }
+
+// tie says what sets a key of an earlier run apart. It ends when this run reaches the key.
+type tie byte
+
+const (
+	otherFilters tie = 1 << iota // no run with this run's filters has copied its value, so this run does not delete it
+	borrowed                     // it is in another log of the same source, so this run does not delete it either
+	sameFiles                    // it came with the files that this run reads, so it does not show them to be of the same server
+	givenUp                      // it has other filters and the source lacks it, which the user says is on purpose
+)
 
 // entry is what the copy has written to one key.
 type entry struct {
@@ -38,16 +49,56 @@ const unknownSum = 0
 
 func newOwned() *owned {
 	return &owned{seed: maphash.MakeSeed(), now: map[uint64]entry{}, earlier: map[uint64]entry{},
-		deleted: map[uint64]bool{}}
+		deleted: map[uint64]bool{}, ties: map[uint64]tie{}}
 }
 
 func (o *owned) hash(key []byte) uint64 { return maphash.Bytes(o.seed, key) }
+
+// setTies is for reading the log.
+func (o *owned) setTies(at uint64, ties tie) {
+	if ties == 0 {
+		delete(o.ties, at)
+	} else {
+		o.ties[at] = ties
+	}
+}
+
+// addTie is for a key of an earlier run.
+func (o *owned) addTie(key []byte, t tie) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.ties[o.hash(key)] |= t
+}
+
+// hasTie reports whether a key has any of some ties.
+func (o *owned) hasTie(key []byte, ties tie) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.ties[o.hash(key)]&ties != 0
+}
+
+// borrow adds the keys of another log, before the first pass. Their checksums stay
+// unknown, so that each is compared with the target, and then written under this log.
+func (o *owned) borrow(other *owned) {
+	for at, e := range other.earlier {
+		if _, own := o.earlier[at]; own {
+			continue
+		}
+		o.earlier[at] = entry{sum: unknownSum, slot: e.slot}
+		o.ties[at] = borrowed
+		delete(o.deleted, at)
+		for _, v := range other.history.of(at) {
+			o.history.add(at, v)
+		}
+	}
+}
 
 // claimed describes what was known about a key before claim recorded it.
 type claimed struct {
 	ours  bool // the copy has written the key, in this run or an earlier one
 	again bool // this run has recorded the key before, since a scan may return a key twice
 	same  bool // an earlier run wrote the same value
+	ties  tie
 }
 
 // claim records that the copy writes a key. If the copy has never written the
@@ -66,8 +117,10 @@ func (o *owned) claim(i *item, free bool) (c claimed) {
 	c.ours = known || c.again
 	c.same = known && !c.again && before.sum == e.sum
 	e.twice = c.again
-	if known {
-		o.continues.Store(true)
+	c.ties = o.ties[at]
+	delete(o.ties, at)
+	if known && c.ties&(borrowed|sameFiles) == 0 {
+		o.common.Add(1)
 	}
 	if !c.ours && free { // what the log says of a deleted key no longer matters
 		o.history.drop(at)
@@ -119,12 +172,14 @@ func (o *owned) bySlot() *perSlot {
 }
 
 // leftSlots returns the slots with keys of earlier runs that this run has not
-// reached.
-func (o *owned) leftSlots() (slots SlotSet) {
+// reached, apart from those with some ties.
+func (o *owned) leftSlots(except tie) (slots SlotSet) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for _, e := range o.earlier {
-		slots.add(e.slot)
+	for at, e := range o.earlier {
+		if o.ties[at]&except == 0 {
+			slots.add(e.slot)
+		}
 	}
 	return slots
 }

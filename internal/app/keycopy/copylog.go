@@ -3,7 +3,7 @@
 // When an interrupted copy continues, it reads from the log which keys of the
 // target it has written itself.
 //
-//	{"event":"begin","schema":1,"time":"…","source":["10.0.0.1:6379"],"target":["10.0.1.1:6379"]}
+//	{"event":"begin","schema":2,"time":"…","source":["10.0.0.1:6379"],"target":["10.0.1.1:6379"]}
 //	{"event":"write","batch":1,"node":"10.0.1.1:6379","keys":[{"key":"user:1","sum":"9f86d081884c7d65"}]}
 //	{"event":"written","batch":1}
 //	{"event":"end","time":"…"}
@@ -17,12 +17,14 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	backups "slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/rdb"
 	"slotbench/targets/admin"
 )
 
-// LogSchema is the version of the format.
-const LogSchema = 1
+// LogSchema is the version of the format. Version 2 has added the backup and the filters
+// of each run, EventFound and EventUnwritten. A program that ignored them would delete keys that must stay.
+const LogSchema = 2
 
 // LogEvent is the event that a line records.
 type LogEvent string
@@ -36,6 +38,13 @@ const (
 	EventRefused LogEvent = "refused" // keys that the target cannot store
 	EventDeleted LogEvent = "deleted" // keys that the copy had written and that no longer exist at the source
 	EventEnd     LogEvent = "end"     // the copy is complete
+
+	// EventFound records keys that a run with other filters had written, and that
+	// this run has found unchanged. They count as copied with both filters.
+	EventFound LogEvent = "found"
+	// EventUnwritten records keys whose new value the target has refused. They keep
+	// a value that a copy wrote earlier.
+	EventUnwritten LogEvent = "unwritten"
 
 	// EventOrigins records where the data of both sides come from. The last such
 	// line counts.
@@ -60,7 +69,12 @@ type LogLine struct {
 	Log    string   `json:"log,omitempty"`    // Begin of a snapshot: log name of the copy that is replacing the keys
 	Batch  int64    `json:"batch,omitempty"`  // Write, Written
 	Node   string   `json:"node,omitempty"`   // Write
-	Why    string   `json:"why,omitempty"`    // Refused
+	Why    string   `json:"why,omitempty"`    // Refused, Unwritten
+	// Begin: Backup is nil for a running source, and Filters is "" if all keys are
+	// copied. Named is set if the user chose the name of the log when it was created.
+	Backup  *backups.Provenance `json:"backup,omitempty"`
+	Filters string              `json:"filters,omitempty"`
+	Named   bool                `json:"named,omitempty"`
 	// Followed, Switched: Changes is the number of keys that were written
 	// or deleted after everything had been copied.
 	Changes  int64    `json:"changes,omitempty"`

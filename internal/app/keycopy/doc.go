@@ -34,12 +34,16 @@ that dies cannot leave it paused.
 
   - The copy writes no key to its source.
   - The log comes first. A key's name is in the log before the key is written, so a copy
-    that is killed at any moment can be continued. A value that is replaced is saved
-    before that, if the options ask for a snapshot.
+    that is killed at any moment can be continued. A value that is replaced or deleted
+    is saved before that, if the options ask for a snapshot.
   - The target's own keys are changed only as Options.OnConflict says. A name in the log
     does not make a key the copy's, since a client may have written it since. Before a key
     of an earlier copy is overwritten or deleted, its value is compared with those in the
     log (authorship.go).
+  - Only the same source updates what a log lists (findlog.go), and only a run with the
+    same filters deletes it (resume.go).
+  - Keys are deleted in one place, copying.erase, and overwritten only as copying.judge
+    says. Both count them.
   - An older value never overwrites a newer one: a round begins only when the previous
     round has written all its keys.
   - A key that the source lacks was not always deleted. After a restart or a failover of
@@ -78,10 +82,11 @@ Reading and writing:
 
 What the copy has written:
 
-	journal.go     finds and writes the log; copylog.go: its format
+	journal.go     writes the log; copylog.go: its format; resume.go: reads it
+	findlog.go     finds the log of a source; otherlogs.go: deals with those of others
 	copiedkeys.go  the keys in the log; history.go: their values
 	authorship.go  finds keys that others have written since
-	snapshot.go    saves replaced values; undo.go: checks them before a rollback
+	snapshot.go    saves replaced and deleted values; undo.go: checks them before a rollback
 
 Following a source:
 

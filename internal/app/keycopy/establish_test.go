@@ -153,6 +153,9 @@ func TestTargetFromOlderSnapshot(t *testing.T) {
 	target.restart()
 	target.Text("SET", "reused", "theirs")
 	source.Text("SET", "recreated", "new")
+	if s := mustCopy(t, Running(source.nodes()), target.nodes(), Options{Log: o.Log, DryRun: true}); s.Keys != 2 || s.Updated != 1 || s.Deleted != 2 {
+		t.Errorf("dry run: %+v, want the counts of the copy", s)
+	}
 	s := incomplete(t, Running(source.nodes()), target.nodes(), o, `had deleted (1), such as "reused"`)
 	if got := target.Text("GET", "changed"); got != "new" || s.Keys != 2 || s.Unchanged != 1 || s.Deleted != 2 {
 		t.Errorf("the target has the %s value after %+v", got, s)

@@ -348,6 +348,7 @@ func (f *follower) readAll(ctx context.Context, flush bool) error {
 		f.c.following = true
 		f.counts.Following.Store(true)
 		f.c.recordEnd()
+		f.c.settleOtherLogs()
 		f.c.tell("everything is copied, and new changes are copied as they happen")
 	}
 	return nil

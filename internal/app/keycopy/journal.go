@@ -1,25 +1,16 @@
 package keycopy
 
 import (
-	"bufio"
-	"bytes"
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
-
-	"slotbench/internal/redis/slot"
-	"slotbench/targets/nodes"
 )
 
 // journal writes the log of a copy. It writes each line with a single system
@@ -36,19 +27,17 @@ type journal struct {
 	failure error // of the first write that failed; a line after a partial one would make the log unreadable
 }
 
-// openJournal opens or creates a log, and records in r what earlier runs
-// have written. The arguments source and target list the node addresses of
-// the two sides. It returns an error if the log belongs to another copy. If dry
-// is true, the journal writes nothing, and is nil if there is no log.
-func openJournal(path string, source, target []string, r *resumeState, dry bool) (j *journal, err error) {
+// openJournal opens or creates a log of copies to a target, and records in r what earlier
+// runs have written. It returns an error if the log belongs to another target. If dry is
+// true, the journal writes nothing, and is nil if there is no log.
+func openJournal(path string, target []string, r *resumeState, dry bool) (j *journal, err error) {
 	flags := os.O_RDWR | os.O_CREATE
 	if dry {
 		flags = os.O_RDONLY
 	}
 	j, err = openLog(path, flags, r.line)
-	if err == nil && r.begin != nil && !isOf(r.begin, source, target) {
-		err = errors.Join(fmt.Errorf("log %s belongs to a copy from %s to %s: choose another log with --log", path, strings.Join(r.begin.Source, ", "), strings.Join(r.begin.Target, ", ")),
-			j.file.Close())
+	if err == nil && r.begin != nil && !overlap(r.begin.Target, target) {
+		err = errors.Join(errOtherCopy(path, r.begin), j.file.Close())
 	}
 	switch {
 	case dry && errors.Is(err, os.ErrNotExist):
@@ -59,7 +48,12 @@ func openJournal(path string, source, target []string, r *resumeState, dry bool)
 		j.dry = true
 		return j, syscall.Flock(int(j.file.Fd()), syscall.LOCK_UN)
 	}
-	return j, j.write(&LogLine{Event: EventBegin, Schema: LogSchema, Time: time.Now().UTC().Format(time.RFC3339), Source: source, Target: target})
+	return j, nil
+}
+
+func errOtherCopy(path string, begin *LogLine) error {
+	return fmt.Errorf("log %s belongs to a copy from %s to %s: choose another log with --log",
+		path, begin.sourceName(), strings.Join(begin.Target, ", "))
 }
 
 // scratchJournal returns a log that no later copy can find. A copy needs the names
@@ -98,89 +92,6 @@ func openLog(path string, flags int, each func(*LogLine) error) (j *journal, err
 	}
 	_, err = file.Seek(j.size, io.SeekStart)
 	return j, err
-}
-
-// resumeState collects the state of an earlier copy from its log.
-type resumeState struct {
-	owned   *owned
-	begin   *LogLine           // first line of the latest run; earlier runs may name other nodes
-	pending map[int64][]LogKey // batches not yet logged as written
-	twice   map[uint64]bool    // hashes of keys that were written twice, so their last value is unknown
-
-	source, target *Lineage // from the last EventOrigins
-	wrote          string   // when the last run began that wrote keys or was complete
-}
-
-// lineages returns what the log knows about the data of both sides.
-func (r *resumeState) lineages() (source, target Lineage) {
-	if r.target != nil {
-		target = *r.target
-	} else if r.wrote != "" { // an earlier release wrote the log
-		target.Suspect = allSlots
-	}
-	if r.source != nil {
-		source = *r.source
-	} else if at, err := time.Parse(time.RFC3339, r.wrote); err == nil {
-		source = *lineageSince(at)
-	}
-	return source, target
-}
-
-// line reads the next line of the log.
-func (r *resumeState) line(l *LogLine) error {
-	o := r.owned
-	switch l.Event {
-	case EventBegin:
-		r.begin = l
-		r.pending, r.twice = map[int64][]LogKey{}, map[uint64]bool{}
-	case EventOrigins:
-		r.source = l.OfSource
-		r.target = l.OfTarget
-	case EventEnd:
-		r.wrote = r.begin.Time
-	case EventWrite:
-		r.wrote = r.begin.Time
-		r.pending[l.Batch] = l.Keys
-		for _, k := range l.Keys {
-			if k.Sum == unknownSum {
-				r.twice[o.hash(k.Name)] = true
-			}
-			o.earlier[o.hash(k.Name)] = entry{sum: unknownSum, slot: slot.Of(k.Name)}
-			o.history.add(o.hash(k.Name), k.version())
-			delete(o.deleted, o.hash(k.Name))
-		}
-	case EventWritten:
-		for _, k := range r.pending[l.Batch] {
-			at := o.hash(k.Name)
-			if e, ours := o.earlier[at]; ours && !r.twice[at] {
-				e.sum = k.Sum
-				o.earlier[at] = e
-				o.history.outdate(at, 1)
-			}
-		}
-		delete(r.pending, l.Batch)
-	case EventSwitched:
-		return fmt.Errorf("clients were told at %s to switch to the target: another copy would overwrite what they have written there since. "+
-			"If none of them did, name another log with --log, and --on-conflict replace", l.Time)
-	case EventDeleted:
-		for _, k := range l.Keys {
-			o.forget(k.Name)
-			o.history.outdate(o.hash(k.Name), 0)
-		}
-	case EventKept, EventRefused:
-		for _, k := range l.Keys {
-			o.history.drop(o.hash(k.Name))
-			delete(o.earlier, o.hash(k.Name))
-			delete(o.deleted, o.hash(k.Name))
-		}
-	}
-	return nil
-}
-
-// isOf reports whether a log belongs to a copy from source to target, judging
-// by the first line of its latest run.
-func isOf(begin *LogLine, source, target []string) bool {
-	return overlap(begin.Source, source) && overlap(begin.Target, target)
 }
 
 // overlap reports whether two lists have an element in common. One common
@@ -294,83 +205,14 @@ func (j *journal) inGroups(which func(name []byte) bool, each func(names [][]byt
 	return each(names)
 }
 
-// knownAs returns the names by which the log of a copy identifies the source or
-// target. For a file these are its names, otherwise the addresses of all nodes.
-// The addresses include replicas, since a replica may be the primary in the
-// next run.
-func knownAs(ctx context.Context, side Source) []string {
-	names := side.Names()
-	source, isRunning := side.(running)
-	if !isRunning {
-		return names
-	}
-	add := func(addr string) {
-		if !slices.Contains(names, addr) {
-			names = append(names, addr)
-		}
-	}
-	for i := range source.nodes.List() {
-		if source.nodes.Access().Cluster {
-			view, err := source.nodes.View(ctx, i)
-			if err != nil {
-				continue
-			}
-			for _, node := range view.Servers() {
-				add(node.Addr())
-			}
-			for _, p := range view.Failed {
-				add(p.Addr())
-			}
-			break
-		}
-		if info, err := source.nodes.Info(ctx, i); err == nil {
-			for _, r := range info.Replicas() {
-				add(r.Addr())
-			}
-		}
-	}
-	return names
-}
-
-// FindLog returns the newest file that matches pattern and is the log of a copy
-// between the two sides, or "" if there is none. It finds the log even if
-// different nodes are the primaries now.
-func FindLog(ctx context.Context, pattern string, from Source, to *nodes.Nodes) (string, error) {
-	paths, err := filepath.Glob(pattern)
-	if err != nil || len(paths) == 0 {
-		return "", err
-	}
-	source, target := knownAs(ctx, from), knownAs(ctx, Running(to))
-	found, newest := "", time.Time{}
-	for _, path := range paths {
-		begin, err := lastBegin(path)
-		if err != nil || begin == nil || !isOf(begin, source, target) {
-			continue // a file that cannot be read is not the log of this copy
-		}
-		if info, err := os.Stat(path); err == nil && info.ModTime().After(newest) {
-			found, newest = path, info.ModTime()
-		}
-	}
-	return found, nil
-}
-
-// lastBegin returns the last line with EventBegin in a log. It parses no other
-// lines.
-func lastBegin(path string) (last *LogLine, err error) {
-	file, err := os.Open(path)
+// giveUp records in the log of another copy that some keys are no longer that copy's.
+func giveUp(path, why string, keys []LogKey) error {
+	j, err := openLog(path, os.O_RDWR, func(*LogLine) error { return nil })
 	if err != nil {
-		return nil, err
+		return err
 	}
-	defer file.Close()
-	lines := bufio.NewScanner(file)
-	lines.Buffer(make([]byte, 1<<16), math.MaxInt)
-	for lines.Scan() {
-		if bytes.HasPrefix(lines.Bytes(), []byte(`{"event":"begin"`)) {
-			var l LogLine
-			if json.Unmarshal(lines.Bytes(), &l) == nil {
-				last = &l
-			}
-		}
+	for some := range slices.Chunk(keys, namesAtOnce) {
+		_ = j.record(EventKept, why, some...) // j.failure keeps the error
 	}
-	return last, lines.Err()
+	return errors.Join(j.failure, j.close(false))
 }

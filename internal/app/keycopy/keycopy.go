@@ -13,6 +13,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	backups "slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
@@ -49,7 +50,7 @@ type Options struct {
 	// writes nothing.
 	DryRun bool
 	// Snapshot is the folder in which the copy saves the values that it
-	// replaces. The function Snapshot reads them, so that they can be restored.
+	// replaces or deletes. The function Snapshot reads them, so that they can be restored.
 	// If it is "", the copy saves nothing.
 	Snapshot string
 	// Verify reads the source again after the copy, and compares it with the
@@ -87,10 +88,16 @@ type Options struct {
 	// events. Several goroutines may call it.
 	Tell func(text string)
 	// Log is the file in which the copy records its work, in the format of
-	// LogLine. If it is "", there is no log. If the file exists, the copy
-	// continues the earlier one. It then updates the keys that were written
-	// before, and deletes keys that the source no longer has.
+	// LogLine. If the file exists, the copy continues the earlier one, whatever its
+	// source was. It then updates the keys that were written before, and deletes
+	// those that were copied with the same filters and that the source no longer has.
 	Log string
+	// DefaultLog is the usual path of the log, whose name matches copy-*.jsonl. Without
+	// a Log, the copy continues the log of the same source in that folder, or
+	// else begins one with this name or a similar one. If both are "", there is no log.
+	DefaultLog string
+	// Backup identifies a source that consists of files. Without it, only their names do.
+	Backup *backups.Provenance
 	// Progress, if not nil, is updated during the copy.
 	Progress *Progress
 
@@ -161,9 +168,12 @@ type copying struct {
 	free    chan *batch   // empty batches for reuse
 	count   *Progress
 	journal *journal
-	// snapshot saves the values that the copy replaces. It is nil if they
-	// are not saved.
-	snapshot *journal
+	others  *otherLogs // nil without a log
+	// relation is what the source is to the one before it in the log. declared is
+	// set if only Options.Log says that they are the same.
+	relation backups.Relation
+	declared bool
+	snapshot *keeper // nil if no values are saved
 	begun    time.Time
 	took     time.Duration // time until everything was copied
 	throttle *throttle     // limits the speed if other clients use the source; may be nil
@@ -183,6 +193,8 @@ type copying struct {
 	lost, back     tally                   // see facts
 	unproved       tally                   // see facts
 	theirs         tally                   // keys that were not deleted, because others have written them
+	filtered       tally                   // keys that were not deleted, because they were copied with other filters
+	wouldBeGone    map[string]bool         // keys that a dry run would have deleted
 	repeats        repeats
 	hurrying       sync.WaitGroup // the requests of hurryReplicas
 	relative       *atomic.Bool   // some expiry times of the source were computed from PTTL
@@ -222,11 +234,12 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 		}
 	}()
 	source, isRunning := from.(running)
-	if o.Follow && (!isRunning || o.Log == "") {
+	if o.Follow && (!isRunning || o.Log+o.DefaultLog == "") {
 		return nil, errors.New("follow: want a running source, and a log")
 	}
 	c := &copying{Options: o, wanted: o.Slots, begun: time.Now(), count: cmp.Or(o.Progress, new(Progress)), owned: newOwned(),
-		refused: map[string]Refusal{}, runs: map[string]bool{}, stale: allSlots, relative: new(atomic.Bool)}
+		refused: map[string]Refusal{}, runs: map[string]bool{}, stale: allSlots, relative: new(atomic.Bool),
+		wouldBeGone: map[string]bool{}}
 	c.pace = &admin.Pace{Rate: float64(o.MaxRate), Credit: paceCredit}
 	if c.to, err = newRoute(ctx, to, "target"); err != nil {
 		return nil, err
@@ -255,6 +268,9 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 	if s, undo := from.(snapshot); undo && err == nil && !o.DryRun {
 		err = s.disown()
 	}
+	if c.switched == nil { // or else clients are waiting, and the follower has done it
+		c.settleOtherLogs()
+	}
 	if err = errors.Join(err, c.close(err == nil)); err != nil {
 		c.switched = nil
 	}
@@ -274,8 +290,8 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 func (c *copying) open(ctx context.Context, from Source) (err error) {
 	earlier := &resumeState{owned: c.owned}
 	switch {
-	case c.Log != "":
-		c.journal, err = openJournal(c.Log, knownAs(ctx, from), knownAs(ctx, Running(c.to.all)), earlier, c.DryRun)
+	case c.Log != "" || c.DefaultLog != "":
+		earlier, err = c.resume(ctx, from)
 	case !c.DryRun:
 		c.journal, err = scratchJournal()
 	}
@@ -310,7 +326,10 @@ func (c *copying) close(complete bool) (err error) {
 	if complete && err == nil {
 		err = c.logLineages()
 	}
-	return errors.Join(err, c.snapshot.close(complete), c.journal.close(complete && err == nil))
+	if c.snapshot != nil {
+		err = errors.Join(err, c.snapshot.close(complete))
+	}
+	return errors.Join(err, c.journal.close(complete && err == nil))
 }
 
 // run copies the keys, while it watches the latency of both sides and the memory

@@ -9,22 +9,26 @@ import (
 
 // The notices about problems that do not end a copy.
 var (
-	wouldFail        = notice.Define("copy_would_fail", notice.Warning)
-	othersKeysKept   = notice.Define("copy_others_keys_kept", notice.Warning)
-	sourceIsReplica  = notice.Define("copy_source_is_replica", notice.Warning)
-	sourceFull       = notice.Define("copy_source_may_evict", notice.Warning)
-	sourceTouched    = notice.Define("copy_touches_source", notice.Warning)
-	sourceRestarted  = notice.Define("copy_source_restarted", notice.Warning)
-	clocksUnknown    = notice.Define("copy_clocks_unknown", notice.Warning)
-	clocksDiffer     = notice.Define("copy_clocks_differ", notice.Warning)
-	runKeysLeftOut   = notice.Define("copy_run_keys_left_out", notice.Warning)
-	fileOfOneThread  = notice.Define("copy_file_of_one_thread", notice.Warning)
-	targetBehind     = notice.Define("copy_target_behind", notice.Warning)
-	renewedMissing   = notice.Define("copy_renewed_keys_missing", notice.Error)
-	renewedRewritten = notice.Define("copy_renewed_keys_rewritten", notice.Warning)
-	sizeUnknown      = notice.Define("copy_size_unknown", notice.Warning)
-	replicaFailed    = notice.Define("copy_replica_failed", notice.Warning)
-	undoUnchecked    = notice.Define("copy_undo_unchecked", notice.Warning)
+	wouldFail         = notice.Define("copy_would_fail", notice.Warning)
+	othersKeysKept    = notice.Define("copy_others_keys_kept", notice.Warning)
+	filteredKeysKept  = notice.Define("copy_filtered_keys_kept", notice.Warning)
+	keysOfOtherSource = notice.Define("copy_keys_of_other_source", notice.Warning)
+	sourceDeclared    = notice.Define("copy_source_declared", notice.Warning)
+	otherLogStale     = notice.Define("copy_other_log_stale", notice.Warning)
+	sourceIsReplica   = notice.Define("copy_source_is_replica", notice.Warning)
+	sourceFull        = notice.Define("copy_source_may_evict", notice.Warning)
+	sourceTouched     = notice.Define("copy_touches_source", notice.Warning)
+	sourceRestarted   = notice.Define("copy_source_restarted", notice.Warning)
+	clocksUnknown     = notice.Define("copy_clocks_unknown", notice.Warning)
+	clocksDiffer      = notice.Define("copy_clocks_differ", notice.Warning)
+	runKeysLeftOut    = notice.Define("copy_run_keys_left_out", notice.Warning)
+	fileOfOneThread   = notice.Define("copy_file_of_one_thread", notice.Warning)
+	targetBehind      = notice.Define("copy_target_behind", notice.Warning)
+	renewedMissing    = notice.Define("copy_renewed_keys_missing", notice.Error)
+	renewedRewritten  = notice.Define("copy_renewed_keys_rewritten", notice.Warning)
+	sizeUnknown       = notice.Define("copy_size_unknown", notice.Warning)
+	replicaFailed     = notice.Define("copy_replica_failed", notice.Warning)
+	undoUnchecked     = notice.Define("copy_undo_unchecked", notice.Warning)
 )
 
 // The notices that follow from the fields of a Summary.
@@ -53,8 +57,12 @@ func (c *copying) warn(n notice.Notice) {
 // shortfalls returns a notice for each way in which the target differs from the source.
 func (s *Summary) shortfalls() (all notice.List) {
 	for _, r := range s.Refused {
-		all.Add(keysRefused.Newf("%s of type %s NOT copied, such as %q: the target answers: %s",
-			human.Counted(r.Keys, "key"), r.Kind, r.Example, r.Reason).About(r.Kind))
+		outdated := ""
+		if r.Outdated > 0 {
+			outdated = ". The target keeps the OUTDATED value of an earlier copy for " + human.Counted(r.Outdated, "key")
+		}
+		all.Add(keysRefused.Newf("%s of type %s NOT copied, such as %q: the target answers: %s%s",
+			human.Counted(r.Keys, "key"), r.Kind, r.Example, r.Reason, outdated).About(r.Kind))
 	}
 	for _, u := range s.Unread {
 		if u.FromReplica {

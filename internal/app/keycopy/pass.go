@@ -45,9 +45,11 @@ func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err
 		c.back.add(name)
 		doubted.add(slot.Of(name))
 	}
-	settled := slots.except(c.stale).except(c.owned.leftSlots())
-	c.source.resolve(settled)
-	c.target.resolve(settled.except(doubted))
+	read := slots.except(c.stale)
+	if c.from != nil || c.lost.keys == 0 { // a log with the keys of two servers' backups stays in doubt as a whole
+		c.source.resolve(read.except(c.owned.leftSlots(borrowed | givenUp)))
+	}
+	c.target.resolve(read.except(c.owned.leftSlots(borrowed)).except(doubted))
 	return c.logLineages()
 }
 
@@ -57,7 +59,7 @@ func (c *copying) rereadStale(ctx context.Context, from Source) error {
 	c.count = new(Progress)
 	defer func() {
 		count.Rewritten.Add(c.count.Keys.Load() + c.count.Again.Load() + c.count.Rewritten.Load())
-		count.Deleted.Add(c.count.Deleted.Load())
+		count.addLosses(c.count)
 		c.count = count
 	}()
 	return c.readStale(ctx, from, false)

@@ -20,9 +20,10 @@ type Progress struct {
 	Verifying atomic.Pointer[Progress]
 
 	Keys, Bytes atomic.Int64 // number of written keys, and the size of their payloads; in a dry run, what would be written
-	Replaced    atomic.Int64 // written keys that the target already had
+	Replaced    atomic.Int64 // written keys that the target already had as its own
+	Updated     atomic.Int64 // written keys that had the value of an earlier copy
 	Unchanged   atomic.Int64 // keys that an earlier run has written and that have not changed
-	Deleted     atomic.Int64 // keys that an earlier run has written and the source no longer has
+	Deleted     atomic.Int64 // keys that were copied, and that the source no longer has
 	Again       atomic.Int64 // keys that were read twice, because their slots were read again
 	Rewritten   atomic.Int64 // keys that were written again, because a node of the target had failed
 	Kept        atomic.Int64 // keys that the target already had, and whose value was not changed
@@ -34,6 +35,24 @@ type Progress struct {
 	Following atomic.Bool  // everything is copied, and the copy now follows the changes of the source
 	Followed  atomic.Int64 // changes that were copied after that; a key counts each time it was written or deleted
 	LagNanos  atomic.Int64 // how far the target is behind the source
+}
+
+// add counts an item as written, or with a sign of -1 as not written after all.
+func (p *Progress) add(i *item, sign int64) {
+	p.Keys.Add(sign)
+	p.Bytes.Add(sign * int64(len(i.payload)))
+	switch i.over {
+	case byOthers:
+		p.Replaced.Add(sign)
+	case byCopy:
+		p.Updated.Add(sign)
+	}
+}
+
+// addLosses adds what a further pass, which has its own counters, has removed from the target.
+func (p *Progress) addLosses(pass *Progress) {
+	p.Replaced.Add(pass.Replaced.Load())
+	p.Deleted.Add(pass.Deleted.Load())
 }
 
 // restart resets the counters, so that the whole source can be read again.
@@ -49,6 +68,8 @@ type Refusal struct {
 	Keys    int64  `json:"keys"`
 	Example string `json:"example"` // name of one of the keys
 	Reason  string `json:"reason"`  // error reply of the target
+	// Outdated is how many of the keys keep the value of an earlier copy.
+	Outdated int64 `json:"outdated,omitempty"`
 }
 
 // Summary reports the result of a copy.
@@ -56,6 +77,7 @@ type Summary struct {
 	Keys      int64     `json:"keys"`
 	Bytes     int64     `json:"bytes"`
 	Replaced  int64     `json:"replaced"`
+	Updated   int64     `json:"updated"`
 	Unchanged int64     `json:"unchanged"`
 	Deleted   int64     `json:"deleted"`
 	Rewritten int64     `json:"rewritten,omitempty"`
@@ -83,6 +105,7 @@ type Summary struct {
 	Lacks    []Lack      `json:"target_lacks,omitempty"`
 	Warnings []string    `json:"warnings,omitempty"`
 	Notices  notice.List `json:"notices"`
+	Log      string      `json:"log,omitempty"` // the path of the log
 }
 
 func (c *copying) summary() *Summary {
@@ -92,7 +115,7 @@ func (c *copying) summary() *Summary {
 		Unchanged: n.Unchanged.Load(), Deleted: n.Deleted.Load(), Rewritten: n.Rewritten.Load(),
 		LeftOut: n.LeftOut.Load(), Expired: n.Expired.Load(), OtherDBs: n.OtherDBs.Load(), Took: c.took, Refused: c.refusals(),
 		Followed: n.Followed.Load(), Verified: c.verified, Switched: c.switched, Latency: c.latency,
-		Unread: c.unreadSlots(), Lacks: c.lacks, Unserved: n.Unserved.Load(),
+		Unread: c.unreadSlots(), Lacks: c.lacks, Unserved: n.Unserved.Load(), Updated: n.Updated.Load(), Log: c.Log,
 	}
 	if seconds := c.took.Seconds(); seconds > 0 {
 		s.BytesPerSecond, s.KeysPerSecond = int64(float64(s.Bytes)/seconds), int64(float64(s.Keys)/seconds)
@@ -125,5 +148,8 @@ func (c *copying) refuse(i *item, reason string) {
 		r = Refusal{Kind: kind, Example: string(i.key), Reason: reason}
 	}
 	r.Keys++
+	if i.over == byCopy {
+		r.Outdated++
+	}
 	c.refused[kind] = r
 }

@@ -59,6 +59,7 @@ func (c *copying) copyRenewed(ctx context.Context) error {
 		c.count = new(Progress)
 		err = c.pass(ctx, named{running{c.from.all}, c.from, ending}, c.write)
 		count.Rewritten.Add(c.count.Keys.Load() + c.count.Again.Load())
+		count.addLosses(c.count)
 		c.count = count
 		if err != nil {
 			return err

@@ -62,6 +62,9 @@ func (w *writer) single(i *item) error {
 		if act == keep && !w.c.DryRun { // correct the log, which may list the key as written by the copy
 			err = errors.Join(err, w.c.journal.record(EventKept, "", LogKey{Name: i.key}))
 		}
+		if act == unchanged && i.found {
+			err = w.c.journal.record(EventFound, "", LogKey{Name: i.key})
+		}
 		if err != nil || !act.writes() || w.c.DryRun {
 			return err
 		}
@@ -80,7 +83,7 @@ func (w *writer) attempt(i *item, act action, there bool) (again bool, err error
 			w.c.abandon(i, act, logged)
 		}
 	}()
-	if act == replaceForeign && w.c.snapshot != nil {
+	if w.c.snapshot.needs(i.key, act, there) {
 		if err := w.keepKeys([][]byte{i.key}, w.redirecting.ask); err != nil {
 			return false, err
 		}
@@ -100,12 +103,7 @@ func (w *writer) attempt(i *item, act action, there bool) (again bool, err error
 		}
 		return false, w.c.journal.written(number)
 	}
-	again, err = w.refusal(i, refusal)
-	replaces := act == replace || act == replaceAgain
-	if err == nil && !again && replaces { // delete the old value, which is outdated
-		_, err = w.redirecting.ask(i.key, wordDelete, i.key)
-	}
-	return again, err
+	return w.refusal(i, refusal)
 }
 
 // set writes one key. If the target refuses, set returns its error
@@ -174,10 +172,17 @@ func (w *writer) refusal(i *item, text string) (again bool, err error) {
 	return false, fmt.Errorf("the target refuses the key %.200q: %s", i.key, text)
 }
 
-// leave records that the target cannot store a key. The copy continues without
-// it.
+// leave records that the target cannot store a value. The copy continues without it,
+// and fails at its end. A value that a copy wrote earlier stays, since it may be the only one left.
 func (w *writer) leave(i *item, why string) error {
-	w.c.disown(i)
+	event := EventRefused
+	if i.over == byCopy {
+		event = EventUnwritten
+		w.c.owned.markUnsure(i.key)
+		w.c.uncount(i)
+	} else {
+		w.c.disown(i)
+	}
 	w.c.refuse(i, strings.TrimPrefix(why, "ERR "))
-	return w.c.journal.record(EventRefused, why, LogKey{Name: i.key})
+	return w.c.journal.record(event, why, LogKey{Name: i.key})
 }

@@ -41,6 +41,7 @@ func (f *follower) copy(ctx context.Context, names []string) error {
 	f.c.changed, f.c.count = f.changed, new(Progress)
 	err := f.c.pass(ctx, named{f.source, f.from, rest}, f.c.write)
 	f.counts.Followed.Add(f.c.count.Keys.Load() + f.c.count.Again.Load())
+	f.counts.addLosses(f.c.count)
 	f.c.changed, f.c.count = nil, f.counts
 	gone := f.changed.takeGone()
 	if err != nil {
@@ -68,14 +69,13 @@ func (f *follower) remove(ctx context.Context, gone [][]byte) error {
 			return err
 		}
 		f.c.warnOfKept()
-		deleted, err := f.c.to.askEach(ctx, wordDelete, names)
+		deleted, err := f.c.erase(ctx, names)
 		if err != nil {
 			return err
 		}
 		for n, keys := range deleted {
 			f.c.owned.confirm(names[n])
 			f.c.owned.markGone(names[n])
-			f.c.keyCount.added.Add(-keys)
 			f.counts.Followed.Add(keys)
 		}
 	}

@@ -45,7 +45,8 @@ func (c *copying) picks(key []byte) bool {
 // payload.
 func (s *sink) put(key, payload []byte, expireMillis int64) error {
 	i := item{key: key, payload: payload}
-	if s.c.Kinds != nil && !slices.Contains(s.c.Kinds, kindOf(&i)) {
+	// An encoding that is newer than this program has no kind. TYPE has picked such a key.
+	if s.c.Kinds != nil && kindOf(&i) != rdb.None && !slices.Contains(s.c.Kinds, kindOf(&i)) {
 		s.c.count.LeftOut.Add(1)
 		return nil
 	}
@@ -135,6 +136,11 @@ const (
 type item struct {
 	key, payload []byte
 	expireMillis int64 // Unix time in milliseconds; 0: never
+
+	// judge sets these.
+	over    author // who has written the value that the item overwrites
+	counted bool   // it is in Progress.Keys
+	found   bool   // its key was copied only with other filters so far
 }
 
 // sum returns a checksum of the value and the expiry. It is never 0.

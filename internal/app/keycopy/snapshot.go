@@ -4,48 +4,103 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"slotbench/internal/redis/resp"
 )
 
 // snapshotFile is the name of the file in a snapshot's folder. A snapshot holds
-// the values that a copy has replaced on the target. The file's lines have the
+// the values that a copy has replaced or deleted on the target. The file's lines have the
 // format of the log.
 const snapshotFile = "replaced.jsonl"
 
-// openSnapshot opens the file in which a copy saves the values that it
-// replaces. log is the name of the copy's log.
-func openSnapshot(folder string, target []string, log string) (*journal, error) {
-	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return nil, fmt.Errorf("snapshot: %w", err)
-	}
-	names := []string{snapshotFile} // all saved values are from the target, so the source's names do not matter
-	j, err := openJournal(filepath.Join(folder, snapshotFile), names, target, &resumeState{owned: newOwned()}, false)
-	if err != nil || log == "" {
-		return j, err
-	}
-	if log, err = filepath.Abs(log); err == nil {
-		err = j.write(&LogLine{Event: EventBegin, Schema: LogSchema, Source: names, Target: target, Log: log})
-	}
-	return j, err
+// keeper saves the value that each key had before a run first changed it. A nil keeper saves nothing.
+type keeper struct {
+	*journal
+	seed maphash.Seed
+	mu   sync.Mutex
+	done map[uint64]bool // hashes of the keys that are saved, or that the target did not have
 }
 
-// keep saves the values that a batch is about to replace, except those that the
-// copy wrote itself.
-func (w *writer) keep(b *batch) error {
-	if w.c.snapshot == nil {
-		return nil
+// openSnapshot opens the file in which a copy saves the values that it
+// replaces or deletes. log is the name of the copy's log.
+func openSnapshot(folder string, target []string, log string) (_ *keeper, err error) {
+	if log != "" {
+		log, err = filepath.Abs(log)
 	}
+	if err = errors.Join(err, os.MkdirAll(folder, 0o700)); err != nil {
+		return nil, fmt.Errorf("snapshot: %w", err)
+	}
+	j, err := openJournal(filepath.Join(folder, snapshotFile), target, &resumeState{owned: newOwned()}, false)
+	if err != nil {
+		return nil, err
+	}
+	begin := &LogLine{Event: EventBegin, Schema: LogSchema, Time: time.Now().UTC().Format(time.RFC3339),
+		Source: []string{snapshotFile}, Target: target, Log: log}
+	return &keeper{journal: j, seed: maphash.MakeSeed(), done: map[uint64]bool{}}, j.write(begin)
+}
+
+// needs reports whether a key must be saved before it is changed. there reports whether the target has it.
+func (k *keeper) needs(name []byte, act action, there bool) bool {
+	if k == nil {
+		return false
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	at := maphash.Bytes(k.seed, name)
+	if !there {
+		k.done[at] = true
+	}
+	return !k.done[at] || act == replaceForeign // a client may have created it just before the copy did
+}
+
+// save writes values to the snapshot.
+func (k *keeper) save(values []LogKey) error {
+	if err := k.record(EventReplaced, "", values...); err != nil {
+		return err
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, v := range values {
+		k.done[maphash.Bytes(k.seed, v.Name)] = true
+	}
+	return nil
+}
+
+// keep saves the values that a batch is about to replace.
+func (w *writer) keep(b *batch) error {
 	var names [][]byte
 	for n := range b.items {
-		if w.actions[n] == replaceForeign {
+		if w.actions[n].writes() && w.c.snapshot.needs(b.items[n].key, w.actions[n], w.there[n]) {
 			names = append(names, b.items[n].key)
 		}
+	}
+	return w.keepOfNode(names)
+}
+
+// keepBeforeDeleting saves the values of keys of any nodes.
+func (c *copying) keepBeforeDeleting(ctx context.Context, names [][]byte) error {
+	names = slices.DeleteFunc(slices.Clone(names), func(name []byte) bool { return !c.snapshot.needs(name, replace, true) })
+	return c.atOwners(ctx, names, func(l *link, target *redirectingClient, names [][]byte) error {
+		return (&writer{c: c, l: l, redirecting: target}).keepOfNode(names)
+	})
+}
+
+// keepOfNode saves the values of keys of the writer's node.
+func (w *writer) keepOfNode(names [][]byte) error {
+	next := func(name []byte, words ...[]byte) (resp.Reply, error) {
+		reply, err := w.l.next()
+		if err == nil && redirects(reply) {
+			return w.redirecting.ask(name, words...)
+		}
+		return reply, err
 	}
 	for some := range w.l.fitting(names, snapshotKeys) {
 		for _, name := range some {
@@ -55,7 +110,7 @@ func (w *writer) keep(b *batch) error {
 		if err := w.l.send(); err != nil {
 			return err
 		}
-		if err := w.keepKeys(some, func([]byte, ...[]byte) (resp.Reply, error) { return w.l.next() }); err != nil {
+		if err := w.keepKeys(some, next); err != nil {
 			return err
 		}
 	}
@@ -97,12 +152,12 @@ func (w *writer) keepKeys(names [][]byte, ask func(key []byte, words ...[]byte) 
 		}
 	}
 	if failed != nil {
-		return fmt.Errorf("snapshot: keys that would be replaced cannot be read: %w", failed)
+		return fmt.Errorf("snapshot: keys that would be replaced or deleted cannot be read: %w", failed)
 	}
-	return w.c.snapshot.record(EventReplaced, "", kept...)
+	return w.c.snapshot.save(kept)
 }
 
-// snapshot is a source that consists of the values that copies have replaced.
+// snapshot is a source that consists of the values that copies have replaced or deleted.
 type snapshot struct {
 	folder string
 	target []string
@@ -156,14 +211,9 @@ func (s snapshot) disown() error {
 		return nil
 	})
 	for _, path := range logs {
-		j, failed := openLog(path, os.O_RDWR, func(*LogLine) error { return nil })
-		if errors.Is(failed, os.ErrNotExist) {
-			continue
+		if failed := giveUp(path, "put back", names[path]); !errors.Is(failed, os.ErrNotExist) {
+			err = errors.Join(err, failed)
 		}
-		if failed == nil {
-			failed = errors.Join(j.record(EventKept, "put back", names[path]...), j.close(false))
-		}
-		err = errors.Join(err, failed)
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	backups "slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/slot"
 )
 
@@ -76,9 +77,16 @@ func emptiedRanges(has, gone *perSlot) (slots SlotSet) {
 	return slots
 }
 
+// seemsForeign reports whether a source is probably another server than the one that was
+// copied before, given how many of the copied keys it has (common) and lacks (gone). A loop may
+// fetch the backup of each server to one path, and two applications may share a few names.
+func seemsForeign(proof backups.Proof, common, gone int) bool {
+	return common == 0 || (proof < backups.SameID && gone >= max(fewShardKeys, fewKeysRatio*common))
+}
+
 // tidy deletes the keys that the copy has written earlier, but that the source no
 // longer has. An interrupted copy then ends with the same result as one without
-// an interruption. Keys that the filters exclude stay, and so do
+// an interruption. Keys that were copied with other filters stay, and so do
 // those that others have written since.
 //
 // The target may have the last copy of a key that the source has lost. So tidy
@@ -99,14 +107,14 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 		return err
 	}
 	_, isRunning := from.(running)
-	if !isRunning && !c.owned.continues.Load() { // the log knows a backup only by its names, and many are called dump.rdb
+	if (!isRunning || c.declared) && seemsForeign(c.relation.Proof, int(c.owned.common.Load()), len(gone)) {
 		c.source.Suspect = allSlots
 	}
 	suspect := c.source.Suspect
 	if !flushed && c.Kinds == nil {
 		suspect = suspect.with(emptiedShards(&c.source.Lineage, c.owned.bySlot(), goneBySlot))
 	}
-	if slices.Contains(c.Assume, AssumePartial) {
+	if slices.Contains(c.Assume, AssumePartial) || c.relation.Partial {
 		suspect = allSlots
 	} else if !isRunning {
 		suspect = suspect.with(emptiedRanges(c.owned.bySlot(), goneBySlot))
@@ -149,7 +157,7 @@ func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bo
 	asked := map[uint64]bool{}
 	err = c.journal.inGroups(func(name []byte) bool {
 		at := c.owned.hash(name)
-		if asked[at] || !c.owned.isLeft(name) || !c.picks(name) || c.unreadable(name) {
+		if asked[at] || !c.owned.isLeft(name) || !c.picks(name) || c.unreadable(name) || c.owned.hasTie(name, borrowed) {
 			return false
 		}
 		asked[at] = true
@@ -160,6 +168,11 @@ func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bo
 			return err
 		}
 		_, names = split(names, there)
+		for _, name := range names {
+			if slices.Contains(c.Assume, AssumeDeleted) && c.owned.hasTie(name, otherFilters) {
+				c.owned.addTie(name, givenUp)
+			}
+		}
 		if there, err = c.to.askEach(ctx, wordExists, names); err != nil {
 			return err
 		}
@@ -171,7 +184,7 @@ func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bo
 			gone[c.owned.hash(name)] = true
 			bySlot[slot.Of(name)]++
 		}
-		return c.forgetKeys(absent)
+		return c.forgetKeys(slices.DeleteFunc(absent, func(name []byte) bool { return c.owned.hasTie(name, otherFilters) }))
 	})
 	return gone, bySlot, err
 }
@@ -191,18 +204,33 @@ func split(names [][]byte, there []int64) (present, absent [][]byte) {
 // deleteKeys deletes keys of the copy on the target.
 func (c *copying) deleteKeys(ctx context.Context, names [][]byte) error {
 	if c.DryRun {
+		for _, name := range names {
+			c.wouldBeGone[string(name)] = true
+		}
 		c.count.Deleted.Add(int64(len(names)))
 		return nil
 	}
+	if _, err := c.erase(ctx, names); err != nil {
+		return err
+	}
+	return c.forgetKeys(names)
+}
+
+// erase is the only way in which a copy deletes keys of the target. It saves them in
+// the snapshot first, and counts them. It returns the reply to DEL for each.
+func (c *copying) erase(ctx context.Context, names [][]byte) ([]int64, error) {
+	if err := c.keepBeforeDeleting(ctx, names); err != nil {
+		return nil, err
+	}
 	deleted, err := c.to.askEach(ctx, wordDelete, names)
 	if err != nil {
-		return fmt.Errorf("delete keys that the source no longer has: %w", err)
+		return nil, fmt.Errorf("delete keys that the source no longer has: %w", err)
 	}
 	for _, keys := range deleted { // 0 if the key has just expired
 		c.count.Deleted.Add(keys)
 		c.keyCount.added.Add(-keys)
 	}
-	return c.forgetKeys(names)
+	return deleted, nil
 }
 
 // forgetKeys records that keys of the copy no longer exist.
@@ -219,7 +247,7 @@ func (c *copying) forgetKeys(names [][]byte) error {
 // older data has again. It deletes those with a value that the copy wrote. The
 // others may be a client's: it returns their names, unless the user keeps such keys.
 func (c *copying) deleteReappeared(ctx context.Context) (others [][]byte, err error) {
-	if c.DryRun || c.target.Suspect.isEmpty() || !c.owned.hasDeleted() {
+	if c.target.Suspect.isEmpty() || !c.owned.hasDeleted() {
 		return nil, nil
 	}
 	sent := map[string][]version{}

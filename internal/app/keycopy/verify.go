@@ -217,7 +217,7 @@ func (w *verifier) judge(i *item, same bool) {
 	defer w.c.mu.Unlock()
 	_, refused := w.c.refused[kindOf(i).String()]
 	switch v := w.all; {
-	case theirs, refused && !ours && !same: // do not count the key; the report already names keys that the target refused
+	case theirs, refused && !same && copied.sum == unknownSum: // do not count the key; the report already names keys that the target refused
 	case same:
 		v.Same++
 	case !unchanged:

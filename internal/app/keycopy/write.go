@@ -116,10 +116,7 @@ func (c *copying) abandon(i *item, act action, logged bool) {
 	default:
 		c.owned.markUnsure(i.key)
 	}
-	if act.writes() && act != replaceAgain {
-		c.count.Keys.Add(-1)
-		c.count.Bytes.Add(-int64(len(i.payload)))
-	}
+	c.uncount(i)
 }
 
 // confirm compares the doubted keys of a batch with the target. Those that differ,
@@ -157,9 +154,23 @@ func (w *writer) confirm(b *batch) error {
 // rewrite returns the action for a doubted key that is not known to be right, and
 // counts it.
 func (c *copying) rewrite(i *item) action {
-	c.count.Keys.Add(1)
-	c.count.Bytes.Add(int64(len(i.payload)))
+	c.countWrite(i, byCopy)
 	return replace
+}
+
+// countWrite counts an item that is about to be written over a value of some author.
+func (c *copying) countWrite(i *item, over author) {
+	i.over = over
+	i.counted = true
+	c.count.add(i, 1)
+}
+
+// uncount reverses countWrite, if it was called.
+func (c *copying) uncount(i *item) {
+	if i.counted {
+		i.counted = false
+		c.count.add(i, -1)
+	}
 }
 
 // logBatch records in the log which keys of a batch will be written next.
@@ -167,13 +178,17 @@ func (w *writer) logBatch(b *batch) (number int64, err error) {
 	if w.c.journal == nil {
 		return 0, nil
 	}
-	var kept []LogKey
+	var kept, found []LogKey
 	w.keys = w.keys[:0]
 	for n := range b.items {
 		switch i := &b.items[n]; w.actions[n] {
 		case keep:
 			kept = append(kept, LogKey{Name: i.key})
-		case unchanged, undecided:
+		case unchanged:
+			if i.found {
+				found = append(found, LogKey{Name: i.key})
+			}
+		case undecided:
 		case replaceAgain:
 			if k, log := w.c.repeats.filter(i.logKey(replaceAgain)); log {
 				w.keys = append(w.keys, k)
@@ -182,7 +197,7 @@ func (w *writer) logBatch(b *batch) (number int64, err error) {
 			w.keys = append(w.keys, i.logKey(w.actions[n]))
 		}
 	}
-	if err := w.c.journal.record(EventKept, "", kept...); err != nil {
+	if err := errors.Join(w.c.journal.record(EventKept, "", kept...), w.c.journal.record(EventFound, "", found...)); err != nil {
 		return 0, err
 	}
 	return w.c.journal.begin(w.l.addr, w.keys)
@@ -242,7 +257,12 @@ func (w *writer) decide(b *batch, conflict *error) error {
 // judge chooses the action for a key, and counts it. The second argument
 // reports whether the target has the key.
 func (c *copying) judge(i *item, there bool) (action, error) {
+	there = there && !c.wouldBeGone[string(i.key)]
 	before := c.owned.claim(i, !there || c.OnConflict == Replace)
+	i.found = before.ties&otherFilters != 0
+	if there && !before.ours {
+		c.others.noteConflict(c.owned.hash(i.key))
+	}
 	switch {
 	case before.same && there && c.target.Suspect.has(slot.Of(i.key)):
 		return doubted, nil
@@ -251,6 +271,9 @@ func (c *copying) judge(i *item, there bool) (action, error) {
 		return unchanged, nil
 	case before.again:
 		c.count.Again.Add(1)
+		if there && !i.counted {
+			i.over = byCopy
+		}
 		return replaceAgain, nil
 	case there && !before.ours && c.OnConflict != Replace:
 		c.count.Kept.Add(1)
@@ -258,13 +281,14 @@ func (c *copying) judge(i *item, there bool) (action, error) {
 			return keep, nil
 		}
 		return keep, conflictError(i.key)
-	}
-	c.count.Keys.Add(1)
-	c.count.Bytes.Add(int64(len(i.payload)))
-	if there && !before.ours {
-		c.count.Replaced.Add(1)
+	case there && !before.ours:
+		c.countWrite(i, byOthers)
 		return replaceForeign, nil
+	case there:
+		c.countWrite(i, byCopy)
+		return replace, nil
 	}
+	c.countWrite(i, byNobody)
 	if before.ours {
 		return replace, nil
 	}
@@ -274,14 +298,14 @@ func (c *copying) judge(i *item, there bool) (action, error) {
 // disown reverses what judge has recorded, because the key was not written.
 func (c *copying) disown(i *item) {
 	c.owned.remove(i.key)
-	c.count.Keys.Add(-1)
-	c.count.Bytes.Add(-int64(len(i.payload)))
+	c.uncount(i)
 }
 
 // conflictError returns the error for a key that the copy must not overwrite.
 func conflictError(key []byte) error {
 	return fmt.Errorf("the target already has the key %.200q, and the copy overwrites nothing unless you ask for it: "+
-		"--on-conflict skip keeps the target's value, --on-conflict replace takes the source's", key)
+		"--on-conflict skip keeps the target's value, --on-conflict replace takes the source's. "+
+		"If an earlier copy of this source wrote the key, name its log with --log", key)
 }
 
 // restore writes the keys of a batch according to their actions.

@@ -1,4 +1,4 @@
-// Package sides opens the two sides of a copy, whatever their kind, and finds its
+// Package sides opens the two sides of a copy, whatever their kind, and names its
 // log. internal/app/keycopy does the copying. If the source is an append-only file,
 // it launches the server that loads the file.
 package sides
@@ -57,10 +57,11 @@ func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
 	}
 	defer func() { _ = closeSource() }() // all data have been copied by then, so an error does not matter
 	options := j.Options
-	if options.Log == "" && j.Source.snapshot == nil {
-		if options.Log, err = findLog(ctx, source, target, options.Tell); err != nil {
-			return nil, err
-		}
+	if j.Source.snapshot == nil {
+		options.DefaultLog = fmt.Sprintf("copy-%s-%s.jsonl", firstNodeName(source.Names()), firstNodeName(keycopy.Running(target).Names()))
+	}
+	if options.Backup, err = files.Provenance(); err != nil {
+		return nil, fmt.Errorf("source: %w", err)
 	}
 	r := &Report{Source: strings.Join(source.Names(), " "), Target: endpoint.Redacted(j.Target), Began: time.Now(), DryRun: options.DryRun}
 	if j.Source.URL != "" {
@@ -74,8 +75,8 @@ func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
 	if summary == nil {
 		return nil, err
 	}
-	if err != nil && ctx.Err() != nil && options.Log != "" {
-		err = fmt.Errorf("%w; to resume, start the same command again (%s records what was written)", err, options.Log)
+	if err != nil && ctx.Err() != nil && summary.Log != "" {
+		err = fmt.Errorf("%w; to resume, start the same command again (%s records what was written)", err, summary.Log)
 	}
 	r.finish(summary, err)
 	r.Notices = slices.Concat(r.Notices, files.Notices.Serious(), files.Description())
@@ -131,19 +132,3 @@ func (j *Job) connect(ctx context.Context, url string, onlyReads bool) (_ *nodes
 // or target. It is the first node in alphabetical order, so it does not depend
 // on which nodes own the slots now.
 func firstNodeName(names []string) string { return rundir.FileName(slices.Min(names)) }
-
-// findLog returns the path of this copy's log in the current folder. After a
-// failover the default name may differ from the name of an earlier copy's log.
-// findLog then returns the earlier log.
-func findLog(ctx context.Context, source keycopy.Source, target *nodes.Nodes, say func(string)) (string, error) {
-	name := fmt.Sprintf("copy-%s-%s.jsonl", firstNodeName(source.Names()), firstNodeName(keycopy.Running(target).Names()))
-	if rundir.IsFile(name) {
-		return name, nil
-	}
-	earlier, err := keycopy.FindLog(ctx, "copy-*.jsonl", source, target)
-	if err == nil && earlier != "" {
-		say("the log of earlier copies between these servers is " + earlier)
-		return earlier, nil
-	}
-	return name, err
-}

@@ -17,7 +17,7 @@ import (
 func TestReport(t *testing.T) {
 	r := &Report{Source: outputtest.UserText, Target: "redis://new:6379", Began: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	r.finish(&keycopy.Summary{
-		Keys: 1200, Bytes: 340_000, Kept: 7, Took: 2 * time.Second, BytesPerSecond: 170_000, KeysPerSecond: 600,
+		Keys: 1200, Bytes: 340_000, Kept: 7, Updated: 30, Took: 2 * time.Second, BytesPerSecond: 170_000, KeysPerSecond: 600,
 		Verified: &keycopy.Verified{Same: 1197, Different: 3},
 		Latency:  &keycopy.Latencies{Target: &keycopy.Latency{During: admin.Quantiles{Probes: 200, P99: time.Millisecond}}},
 	}, errors.New("3 keys differ"))

@@ -1,0 +1,214 @@
+// A log belongs to one source, and only that source updates the keys in it. A
+// running source is known by its addresses, and a backup by its provenance. Any
+// other source gets a log of its own, to which those keys are the target's.
+
+package keycopy
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	backups "slotbench/internal/keys/inventory"
+)
+
+// relationTo compares the source of a run with that of an earlier one, by their first lines.
+func (l *LogLine) relationTo(earlier *LogLine) backups.Relation {
+	switch {
+	case l.Backup != nil && earlier.Backup != nil:
+		return l.Backup.RelationTo(earlier.Backup)
+	case overlap(l.Source, earlier.Source): // version 1 knows a backup only by the names of its files
+		return backups.Relation{Proof: backups.SamePath}
+	}
+	return backups.Relation{}
+}
+
+// continues reports whether the evidence shows that a run has the source of an earlier one, in no older state.
+func (l *LogLine) continues(earlier *LogLine) bool {
+	r := l.relationTo(earlier)
+	return r.Proof != backups.NoProof && !r.Older
+}
+
+// sourceName returns the source in the first line of a run, for a message.
+func (l *LogLine) sourceName() string {
+	if l.Backup != nil {
+		return l.Backup.Name()
+	}
+	return strings.Join(l.Source, ", ")
+}
+
+// foundLog is the log of earlier copies to the target.
+type foundLog struct {
+	path     string
+	begin    *LogLine // of its latest run
+	modified time.Time
+}
+
+// findLogs returns the logs of copies to a target in a folder. It finds them even
+// if different nodes are the primaries now.
+func findLogs(folder string, target []string) (found []foundLog) {
+	entries, _ := os.ReadDir(folder) // opening the log reports a folder that is of no use
+	for _, entry := range entries {
+		if !strings.HasPrefix(entry.Name(), "copy-") || filepath.Ext(entry.Name()) != logSuffix {
+			continue
+		}
+		path := filepath.Join(folder, entry.Name())
+		begin, err := lastBegin(path)
+		if err != nil || begin == nil || !overlap(begin.Target, target) {
+			continue // a file that cannot be read is not the log of this copy
+		}
+		if info, err := os.Stat(path); err == nil {
+			found = append(found, foundLog{path, begin, info.ModTime()})
+		}
+	}
+	return found
+}
+
+const logSuffix = ".jsonl"
+
+// chooseLog returns the log that a run continues, or else a free name like the usual one.
+func chooseLog(now *LogLine, logs []foundLog, usual string) (path string, isNew bool) {
+	own := slices.DeleteFunc(slices.Clone(logs), func(l foundLog) bool { return !now.continues(l.begin) })
+	if len(own) == 0 {
+		path = usual
+		for n := 2; ; n++ {
+			if begin, _ := lastBegin(path); begin == nil { // opening it reports any error
+				return path, true
+			}
+			path = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(usual, logSuffix), n, logSuffix)
+		}
+	}
+	return slices.MaxFunc(own, func(a, b foundLog) int {
+		toA, toB := now.relationTo(a.begin), now.relationTo(b.begin)
+		return cmp.Or(
+			prefer(!a.begin.Named, !b.begin.Named),
+			prefer(!toA.Partial, !toB.Partial),
+			cmp.Compare(toA.Proof, toB.Proof),
+			prefer(a.begin.Backup != nil, b.begin.Backup != nil),
+			prefer(a.begin.continues(b.begin), b.begin.continues(a.begin)), // the later save
+			prefer(a.path == usual, b.path == usual),
+			a.modified.Compare(b.modified),
+		)
+	}).path, false
+}
+
+// prefer orders false before true.
+func prefer(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// resume opens the log of the copy, and begins a run in it. It returns what the log says of earlier runs.
+func (c *copying) resume(ctx context.Context, from Source) (_ *resumeState, err error) {
+	named := c.Log != ""
+	now := &LogLine{Event: EventBegin, Schema: LogSchema, Time: time.Now().UTC().Format(time.RFC3339), Named: named,
+		Source: knownAs(ctx, from), Target: knownAs(ctx, Running(c.to.all)), Backup: c.Backup, Filters: c.filterText()}
+	var logs []foundLog
+	if c.DefaultLog != "" {
+		logs = findLogs(filepath.Dir(c.DefaultLog), now.Target)
+	}
+	if !named {
+		var isNew bool
+		switch c.Log, isNew = chooseLog(now, logs, c.DefaultLog); {
+		case c.Log == c.DefaultLog:
+		case isNew:
+			c.tell(fmt.Sprintf("%s is the log of another source, or of a later save: this copy has the log %s", c.DefaultLog, c.Log))
+		default:
+			c.tell("the log of earlier copies between these servers is " + c.Log)
+		}
+	}
+	r := &resumeState{owned: c.owned, now: *now}
+	if c.journal, err = openJournal(c.Log, now.Target, r, c.DryRun); err != nil {
+		return nil, err
+	}
+	if r.begin != nil {
+		now.Named = r.begin.Named
+		c.declared = !now.continues(r.begin)
+	}
+	if c.declared && !named { // another copy has just taken the name
+		return nil, errOtherCopy(c.Log, r.begin)
+	} else if c.declared {
+		c.warn(sourceDeclared.Newf("--log declares that this source continues the copy from %s, although nothing else shows that: "+
+			"the keys that were copied from there are updated, or deleted if it lacks them", r.begin.sourceName()))
+	}
+	r.start(now)
+	c.relation = r.relation
+	c.others = newOtherLogs(now, logs, c.Log)
+	if c.declared || (!named && c.Backup != nil) {
+		c.others.lendTo(c.owned)
+	}
+	return r, c.journal.write(now)
+}
+
+// knownAs returns the names by which the log of a copy identifies the source or
+// target. For a file these are its names, otherwise the addresses of all nodes.
+// The addresses include replicas, since a replica may be the primary in the
+// next run.
+func knownAs(ctx context.Context, side Source) []string {
+	names := side.Names()
+	source, isRunning := side.(running)
+	if !isRunning {
+		return names
+	}
+	add := func(addr string) {
+		if !slices.Contains(names, addr) {
+			names = append(names, addr)
+		}
+	}
+	for i := range source.nodes.List() {
+		if source.nodes.Access().Cluster {
+			view, err := source.nodes.View(ctx, i)
+			if err != nil {
+				continue
+			}
+			for _, node := range view.Servers() {
+				add(node.Addr())
+			}
+			for _, p := range view.Failed {
+				add(p.Addr())
+			}
+			break
+		}
+		if info, err := source.nodes.Info(ctx, i); err == nil {
+			for _, r := range info.Replicas() {
+				add(r.Addr())
+			}
+		}
+	}
+	return names
+}
+
+// lastBegin returns the last line with EventBegin in a log. It parses no other
+// lines.
+func lastBegin(path string) (last *LogLine, err error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	lines := bufio.NewScanner(file)
+	lines.Buffer(make([]byte, 1<<16), math.MaxInt)
+	for lines.Scan() {
+		if bytes.HasPrefix(lines.Bytes(), []byte(`{"event":"begin"`)) {
+			var l LogLine
+			if json.Unmarshal(lines.Bytes(), &l) == nil {
+				last = &l
+			}
+		}
+	}
+	return last, lines.Err()
+}
