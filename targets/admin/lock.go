@@ -70,8 +70,8 @@ func NewHolder(command string) Holder {
 // prefix does not depend on which slots the run is moving.
 func valuePrefix(run string) string { return fmt.Sprintf(`{"run":%q,`, run) }
 
-// setLock sets a lock unless another program holds it. In that case it returns
-// the other program's value. It calls DEL first: a server whose memory is full
+// setLock sets a lock unless another program holds it, and returns the value that
+// the key has afterwards. It calls DEL first: a server whose memory is full
 // refuses a SET unless the script has written something before. removeLock
 // deletes a lock of this run.
 const (
@@ -79,7 +79,7 @@ const (
 if held and string.sub(held, 1, #ARGV[1]) ~= ARGV[1] and string.sub(held, 1, #ARGV[2]) ~= ARGV[2] then return held end
 redis.call('DEL', KEYS[1])
 redis.call('SET', KEYS[1], ARGV[3], 'PX', ARGV[4])
-return false`
+return redis.call('GET', KEYS[1])`
 	removeLock = `local held = redis.call('GET', KEYS[1])
 if held and string.sub(held, 1, #ARGV[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end
 return 0`
@@ -159,16 +159,18 @@ func (l *Lock) Under(ctx context.Context) (_ context.Context, stop func()) {
 // Lost returns the reason why the lock was lost, or nil.
 func (l *Lock) Lost() error { return context.Cause(l.alive) }
 
-// Stored reports whether the server has stored the lock.
+// Stored reports whether the lock's own value was read back from the server.
 func (l *Lock) Stored() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return !l.renewed.IsZero()
 }
 
-// CommandsPerLockWrite is the number of commands that a server runs to store a lock: EVAL, and
-// its GET, DEL and SET. In a renewal, the GET is a hit.
-const CommandsPerLockWrite = 4
+// What a server counts when it renews a lock: EVAL, and its GET, DEL, SET and GET.
+const (
+	CommandsPerLockWrite = 5
+	HitsPerLockWrite     = 2
+)
 
 // Writes returns how often the server has stored the lock, which may be nil.
 func (l *Lock) Writes() int64 {
@@ -278,8 +280,9 @@ func (l *Lock) set(ctx context.Context, change func(*Holder)) (other *Holder, er
 	l.followPrimary()
 	asking, cancel := context.WithTimeout(ctx, lockRenew)
 	defer cancel()
-	text, err := l.write(asking)
-	silent := err != nil && !nodes.IsErrorReply(err)
+	value := string(Marshal(l.own))
+	text, err := l.write(asking, value)
+	silent := err != nil && !nodes.IsErrorReply(err) && !errors.Is(err, errNotReadBack)
 	switch {
 	case err != nil && strings.Contains(err.Error(), "WRONGTYPE"):
 		return nil, l.foreign("something else")
@@ -294,7 +297,7 @@ func (l *Lock) set(ctx context.Context, change func(*Holder)) (other *Holder, er
 			l.warned = true
 		}
 		return nil, nil
-	case text == "":
+	case text == value:
 		l.renewed, l.warned = asked, false
 		l.writes.Add(1)
 		return nil, nil
@@ -316,29 +319,41 @@ func (l *Lock) followPrimary() {
 	l.client = connect(l.access)
 }
 
-// write stores the lock. If another program holds it, write returns that
-// program's value.
-func (l *Lock) write(ctx context.Context) (other string, err error) {
-	own, before, text := valuePrefix(l.own.Run), valuePrefix(l.o.Before), string(Marshal(l.own))
-	other, err = l.client.Do(ctx, "EVAL", setLock, 1, l.o.Key, own, before, text, lockTTL.Milliseconds()).Text()
-	switch {
-	case errors.Is(err, redisclient.ErrNil):
-		return "", nil
-	case !nodes.IsErrorReply(err):
-		return other, err
+// errNotReadBack means that no command has failed, and yet the key does not have the lock's value.
+var errNotReadBack = errors.New("its value could not be read back")
+
+// maxLockTries limits the attempts without a script. The key may expire between two commands.
+const maxLockTries = 3
+
+// write stores a value as the lock, unless another program holds it. It returns what it has
+// then read from the key. A nil reply proves nothing: a proxy or a client library may give it
+// for a command that no server has run.
+func (l *Lock) write(ctx context.Context, value string) (held string, err error) {
+	own, before := valuePrefix(l.own.Run), valuePrefix(l.o.Before)
+	held, err = l.client.Do(ctx, "EVAL", setLock, 1, l.o.Key, own, before, value, lockTTL.Milliseconds()).Text()
+	if !nodes.IsErrorReply(err) {
+		return held, err
 	}
 	// The ACL user may be allowed to set keys but not to run scripts.
-	if err := l.client.Do(ctx, "SET", l.o.Key, text, "PX", lockTTL.Milliseconds(), "NX").Err(); !errors.Is(err, redisclient.ErrNil) {
-		return "", err
-	}
-	other, err = l.client.Do(ctx, "GET", l.o.Key).Text()
-	if err == nil && (strings.HasPrefix(other, own) || strings.HasPrefix(other, before)) {
-		if err := l.client.Do(ctx, "SET", l.o.Key, text, "PX", lockTTL.Milliseconds(), "XX").Err(); !errors.Is(err, redisclient.ErrNil) {
+	condition := "NX"
+	for range maxLockTries {
+		err := l.client.Do(ctx, "SET", l.o.Key, value, "PX", lockTTL.Milliseconds(), condition).Err()
+		if err != nil && !errors.Is(err, redisclient.ErrNil) {
 			return "", err
 		}
-		return "", nil // the lock has just expired, and the next renewal stores it again
+		renewed := err == nil
+		switch held, err = l.client.Do(ctx, "GET", l.o.Key).Text(); {
+		case errors.Is(err, redisclient.ErrNil):
+			condition = "NX"
+		case err != nil, renewed && held == value:
+			return held, err
+		case strings.HasPrefix(held, own) || strings.HasPrefix(held, before):
+			condition = "XX"
+		default:
+			return held, nil
+		}
 	}
-	return other, err
+	return "", errNotReadBack
 }
 
 // remove deletes the lock if it belongs to this run.

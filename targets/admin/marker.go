@@ -25,6 +25,10 @@ func ShareKeys(ctx context.Context, first, second targets.Access, prefix string)
 		return known.Not[bool](err)
 	}
 	err := reader.Do(ctx, "GET", key).Err()
+	// STRLEN is never nil, unless the nil comes from something that has asked no server.
+	if errors.Is(err, redisclient.ErrNil) && errors.Is(reader.Do(ctx, "STRLEN", key).Err(), redisclient.ErrNil) {
+		err = errors.New("every command gets a nil reply")
+	}
 	if ctx := context.WithoutCancel(ctx); writer.Do(ctx, "DEL", key).Err() != nil {
 		writer.Do(ctx, "UNLINK", key) // the ACL may allow only one of the two
 	}

@@ -18,6 +18,7 @@ func TestShareKeys(t *testing.T) {
 	}{
 		"a proxy":             {other: testkit.Proxy(t, server, tcpproxy.Options{}).Addr(), same: true},
 		"another server":      {other: peer.Start(t)},
+		"nil for everything":  {other: answersNil(t, nil), unknown: true},
 		"a server that hides": {other: peer.Start(t, "--rename-command", "GET", ""), unknown: true},
 	} {
 		same, err := ShareKeys(t.Context(), at(server), at(c.other), RunsPrefix).Get()

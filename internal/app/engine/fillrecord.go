@@ -71,7 +71,7 @@ func (e *engine) overhead(m *measurement) metrics.Overhead {
 	return metrics.Overhead{
 		Commands:    m.causes.Commands() + polls + admin.CommandsPerLockWrite*lockWrites,
 		SocketReads: m.causes.Readings() + polls + lockWrites,
-		Hits:        lockWrites,
+		Hits:        admin.HitsPerLockWrite * lockWrites,
 	}
 }
 
