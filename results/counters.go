@@ -10,6 +10,8 @@ type Counters struct {
 	// Connections is the growth of total_connections_received. It is null unless the
 	// run has Client.Connects.
 	Connections *int64 `json:"connections,omitempty"`
+	// NoRequests is true if requests got replies, and the servers counted none of them.
+	NoRequests bool `json:"no_requests,omitempty"`
 	// Findings has an entry for each figure that could be compared.
 	Findings []Finding `json:"findings"`
 	// NotCompared says why nothing could be compared; the other fields are then empty.

@@ -187,10 +187,15 @@ func judgeIntegrity(rec *results.Record) []finding {
 	return reasons
 }
 
-// judgeCounters reports keys that vanished according to the servers' counters.
-// Other disputes leave the status alone. Too few commands are no proof of an
-// error, since INFO behind a proxy may be that of one server.
+// judgeCounters reports a load that the servers never got, and keys that vanished according
+// to their counters. Other disputes leave the status alone. Too few commands are no proof of
+// an error, since INFO behind a proxy may be that of one server.
 func judgeCounters(rec *results.Record) []finding {
+	if rec.Counters != nil && rec.Counters.NoRequests {
+		const advice = "check the client library, and any proxy before the servers"
+		text := rec.Counters.Dispute(results.FigureRequests)
+		return []finding{reason("requests_not_received", results.Errors, "%s: %s", text, advice).with(ByErrors, voids)}
+	}
 	if text := rec.Counters.Dispute(results.FigureKeys); text != "" {
 		return []finding{reason("keys_vanished", results.Unsteady, "%s", text)}
 	}

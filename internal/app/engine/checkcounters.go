@@ -8,9 +8,14 @@ import (
 
 	"slotbench/internal/app/engine/counters"
 	"slotbench/internal/app/engine/events"
+	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/product"
+	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
+	"slotbench/targets/admin"
 	"slotbench/workloads"
 )
 
@@ -44,6 +49,7 @@ func (e *engine) checkCounters(ctx context.Context, m *measurement) {
 		case f.Outcome == results.Disagrees && f.Figure == results.FigureHits:
 			e.rec.WithholdHitRatios()
 			e.rec.Notify(hitsDisputed.Newf("no hit ratio is stated: %s", f.Text))
+		case f.Figure == results.FigureRequests && e.rec.Counters.NoRequests: // the verdict says it
 		case f.Outcome == results.Disagrees && f.Figure == results.FigureRequests:
 			e.rec.Notify(requestsDisputed.Newf("%s: something else answered, INFO is not that of all servers, or it was reset", f.Text))
 		case f.Outcome == results.Disagrees:
@@ -94,7 +100,35 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 		claim.Open, claim.Removes, claim.Expires = true, true, true
 	}
 	claim.OtherLookups = !product.Named(e.target.About.Product).CountsLookupsLikeRedis
+	calls := e.readCalls(ctx)
+	sent := slices.Concat(e.traffic.traits().commands, e.traffic.opNames())
+	primaries := len(m.Before.Nodes)
+	claim.Candidates = counters.Candidates(m.calls.nodes, calls.nodes, sent, before[primaries:], after[min(primaries, len(after)):])
+	unfinished := int64(len(e.locks.Keys())) // a renewal of each lock may await its reply
+	claim.LockCommands = admin.CommandsPerLockWrite * (calls.lockWrites - m.calls.lockWrites + unfinished)
 	return counters.Compare(claim, before, after)
+}
+
+// callsReading holds how often the primaries have run each command.
+type callsReading struct {
+	nodes      []serverinfo.Info // nil: unknown
+	lockWrites int64
+}
+
+// readCalls reads the primaries' statistics of commands, which their usual statistics lack.
+func (e *engine) readCalls(ctx context.Context) callsReading {
+	r := callsReading{lockWrites: e.locks.Writes()}
+	if e.target.About.Unseen != "" {
+		return r
+	}
+	all, err := fanout.Map(ctx, e.target.Topology.Nodes, targetstate.StatsTimeout, func(ctx context.Context, i int, _ slot.Node) (serverinfo.Info, error) {
+		text, err := e.Cluster.Command(ctx, i, "INFO", "all")
+		return serverinfo.Parse(text), err
+	})
+	if err == nil {
+		r.nodes = all
+	}
+	return r
 }
 
 // keepsPreload reports whether the run has preloaded keys, and none of its loads removes any.

@@ -37,6 +37,7 @@ type measurement struct {
 	hooks      distributed.Hooks      // for the next load
 	ramp       time.Duration          // over which the clients of the next load begin
 	moving     func() progress.Moving // set by observeEvents
+	calls      callsReading           // before the load
 	cutShort   error                  // set if the traffic could not be read to its end
 }
 
@@ -99,6 +100,7 @@ func (e *engine) liveOf(m *measurement, ratePerSec float64) progress.Live {
 // openMeasurement opens the observers, and reads the nodes' statistics before the load.
 func (e *engine) openMeasurement(ctx context.Context, m *measurement) error {
 	m.Standby = e.target.Standby(ctx)
+	m.calls = e.readCalls(ctx)
 	if err := e.metrics.ReadSlots(ctx, &m.Before); err != nil {
 		return err
 	}

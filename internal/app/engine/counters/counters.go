@@ -49,6 +49,10 @@ type Claim struct {
 	// Preloaded is the number of keys that the run has written and never removes or lets expire, or 0.
 	Preloaded int64
 	Expires   bool // the run may have given keys a time to live
+	// Candidates is the number of commands on the servers that may have been requests of the
+	// run, or nil if it is unknown. The run's locks explain up to LockCommands of them.
+	Candidates   *int64
+	LockCommands int64
 }
 
 // Compare holds a claim against the statistics of the same servers before and
@@ -67,7 +71,8 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 		out.Misses = growth(func(n targets.NodeStats) int64 { return n.Misses })
 	}
 	alone := !c.Open && *out.Commands <= c.Commands
-	out.Findings = append(out.Findings, requests(c, *out.Commands))
+	out.NoRequests = c.Candidates != nil && *c.Candidates <= c.LockCommands && exceeds(c.Succeeded, *c.Candidates, c.Succeeded)
+	out.Findings = append(out.Findings, requests(c, *out.Commands, out.NoRequests))
 	if out.Hits != nil && out.Misses != nil && !c.OtherLookups && c.Hits+c.Misses+c.Undecided > 0 {
 		out.Findings = append(out.Findings, hits(c, *out.Hits, *out.Misses, alone))
 	}
@@ -152,9 +157,12 @@ func exceeds(a, b, whole int64) bool {
 	return float64(a-b) > toleratedShare*float64(whole)+toleratedCount
 }
 
-func requests(c Claim, commands int64) results.Finding {
+func requests(c Claim, commands int64, none bool) results.Finding {
 	f := results.Finding{Figure: results.FigureRequests, Outcome: results.Agrees}
 	switch {
+	case none:
+		f.Outcome = results.Disagrees
+		f.Text = fmt.Sprintf("%s requests got a reply, but the servers counted none of them", human.Count(c.Succeeded))
 	case exceeds(c.Succeeded, commands, c.Succeeded):
 		f.Outcome = results.Disagrees
 		f.Text = fmt.Sprintf("%s requests succeeded, but the servers counted only %s commands", human.Count(c.Succeeded), human.Count(commands))
