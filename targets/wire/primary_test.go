@@ -53,3 +53,20 @@ func TestAppointedPrimaryIsFollowed(t *testing.T) {
 		}
 	}
 }
+
+// TestPhaseBeginsAtTheNewPrimary replaces the primary between two phases, as before a clean-up.
+// The old one still answers.
+func TestPhaseBeginsAtTheNewPrimary(t *testing.T) {
+	s := newSim(t, 1, false, Options{})
+	for want, addr := range []string{"10.0.0.1:7000", "10.0.0.2:7000"} {
+		s.core.primary = func() string { return addr }
+		s.serve = func(k *conn, _ []string) (string, int64) {
+			if int(k.node.index) != want {
+				t.Errorf("a request went to node %d, want %d", k.node.index, want)
+			}
+			return "+OK\r\n", s.now + 1_000_000
+		}
+		s.begin(closedLoad(2, 1, 10))
+		s.run()
+	}
+}
