@@ -82,7 +82,7 @@ func fillDiagnosis(rec *results.Record, m *measurement, primaries []string) {
 		return rec.Measured.Add(time.Duration(seconds * float64(time.Second)))
 	}
 	for _, event := range rec.Events {
-		if event.Outage != nil && event.ToBeExpected && event.AtSeconds >= 0 {
+		if event.Outage != nil && event.ToBeExpected && event.AtSeconds >= 0 && event.Outcome != results.EventFailed {
 			events = append(events, diagnosis.Event{Name: event.Kind, Node: event.Target, From: at(event.AtSeconds), Until: at(event.AtSeconds + event.Seconds)})
 		}
 	}
