@@ -157,7 +157,7 @@ type handover struct{ from, to slot.Node }
 // cluster, Close reverses the failover.
 func (c *cluster) Failover(ctx context.Context, node int) error {
 	if c.watch != nil {
-		return c.watch.failover(ctx)
+		return c.SentinelFailover(ctx, func(context.Context) error { return nil })
 	}
 	if !c.Access().Cluster {
 		return fmt.Errorf("failover: %s: %w", noCluster, targets.ErrUnsupported)

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/base/cleanup"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
@@ -77,32 +79,75 @@ func (w *watch) ask(ctx context.Context, args ...any) (any, error) {
 	return nil, errors.Join(errs...)
 }
 
-// failover makes the Sentinels choose a new primary, and returns when that
-// server reports itself as the primary. The Sentinels refuse while no replica
-// is suitable, for example just after a failover; in that case it retries.
-func (w *watch) failover(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, failoverLimit)
-	defer cancel()
-	from, ordered := w.primary(), false
-	return until(ctx, fmt.Sprintf("failover of %s from %s by its Sentinels", w.master, from), func(ctx context.Context) error {
+// SentinelFailover makes the Sentinels choose a new primary, and returns when that
+// server reports itself as the primary. The old one still accepts writes then, which it
+// loses when the Sentinels make it a replica; see CheckOnePrimary.
+//
+// The Sentinels refuse while no replica is suitable, for example just after a failover, so
+// the order is repeated. permit is called before each one, and its error ends the attempts.
+// An order cannot be taken back, so only a second interruption ends the wait for its outcome.
+func (c *cluster) SentinelFailover(ctx context.Context, permit func(context.Context) error) error {
+	w := c.watch
+	if w == nil {
+		return errNoSentinels
+	}
+	from := w.primary()
+	what := fmt.Sprintf("failover of %s from %s by its Sentinels", w.master, from)
+	following, endFollowing := cleanup.Within(ctx, failoverLimit)
+	defer endFollowing()
+	ordering, endOrdering := context.WithTimeout(ctx, failoverLimit)
+	defer endOrdering()
+	var forbidden error
+	err := until(ordering, what, func(ctx context.Context) error {
+		// An earlier SENTINEL FAILOVER may have succeeded even if its reply was lost.
+		if err := w.refresh(ctx); err != nil || w.primary() != from {
+			return err
+		}
+		if err := w.checkReplicas(ctx, from); err != nil {
+			return err
+		}
+		if forbidden = cmp.Or(permit(ctx), context.Cause(ctx)); forbidden != nil {
+			return nil
+		}
+		_, err := w.ask(following, "SENTINEL", "FAILOVER", w.master)
+		if err != nil && !strings.Contains(err.Error(), "INPROG") {
+			return err
+		}
+		return nil
+	})
+	if err := cmp.Or(forbidden, err); err != nil {
+		return err
+	}
+	return until(following, what, func(ctx context.Context) error {
 		if err := w.refresh(ctx); err != nil {
 			return err
 		}
-		if to := w.primary(); to != from { // an earlier SENTINEL FAILOVER may have succeeded even if its reply was lost
-			return w.checkPrimary(ctx, to)
-		}
-		if !ordered {
-			if err := w.checkReplicas(ctx, from); err != nil {
-				return err
-			}
-			_, err := w.ask(ctx, "SENTINEL", "FAILOVER", w.master)
-			if err != nil && !strings.Contains(err.Error(), "INPROG") {
-				return err
-			}
-			ordered = true
+		if to := w.primary(); to != from {
+			return w.checkRole(ctx, to, true)
 		}
 		return errors.New("the Sentinels have not promoted a new primary yet")
 	})
+}
+
+var errNoSentinels = fmt.Errorf("the system has no Sentinels: %w", targets.ErrUnsupported)
+
+// CheckOnePrimary returns an error unless the server that the Sentinels name says that it
+// is a primary, and each earlier primary says that it is none.
+func (c *cluster) CheckOnePrimary(ctx context.Context) error {
+	w := c.watch
+	if w == nil {
+		return errNoSentinels
+	}
+	if err := w.refresh(ctx); err != nil {
+		return err
+	}
+	primary := w.primary()
+	for _, server := range w.servers.List() {
+		if err := w.checkRole(ctx, server.Addr(), server.Addr() == primary); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkReplicas returns an error if the primary has no up-to-date replica. The
@@ -120,9 +165,8 @@ func (w *watch) checkReplicas(ctx context.Context, addr string) error {
 	return err
 }
 
-// checkPrimary returns an error if the new primary does not yet report itself
-// as a primary.
-func (w *watch) checkPrimary(ctx context.Context, addr string) error {
+// checkRole returns an error if a server does not yet report the role that the Sentinels give it.
+func (w *watch) checkRole(ctx context.Context, addr string, wantPrimary bool) error {
 	at, err := w.index(addr)
 	if err != nil {
 		return err
@@ -132,10 +176,13 @@ func (w *watch) checkPrimary(ctx context.Context, addr string) error {
 		return err
 	}
 	primary, err := w.servers.IsPrimary(ctx, at, info).Get()
-	if err == nil && !primary {
-		err = fmt.Errorf("%s is not a primary yet", addr)
+	switch {
+	case err != nil || primary == wantPrimary:
+		return err
+	case primary:
+		return fmt.Errorf("%s is still a primary", addr)
 	}
-	return err
+	return fmt.Errorf("%s is not a primary yet", addr)
 }
 
 // index returns the index of the server at an address.

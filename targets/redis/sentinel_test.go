@@ -134,3 +134,64 @@ func TestSentinelFailover(t *testing.T) {
 		t.Errorf("got nodes %s, want servers 0 and 1", strings.Join(addrs, " "))
 	}
 }
+
+func attachSentinels(t *testing.T, s *sentinels) *cluster {
+	t.Helper()
+	c, err := Attach(t.Context(), "redis+sentinel://"+s.Nodes[2].Addr()+"/main", AttachOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close(context.Background()) })
+	return c.(*cluster)
+}
+
+// TestEachOrderNeedsPermission withdraws the permission after the Sentinel has refused the first order.
+func TestEachOrderNeedsPermission(t *testing.T) {
+	s := startSentinels(t)
+	withdrawn := errors.New("withdrawn")
+	err := attachSentinels(t, s).SentinelFailover(t.Context(), func(context.Context) error {
+		if s.ordered.Load() > 0 {
+			return withdrawn
+		}
+		return nil
+	})
+	if !errors.Is(err, withdrawn) || s.ordered.Load() != 1 {
+		t.Errorf("got %v after %d orders, want the objection after one", err, s.ordered.Load())
+	}
+}
+
+// TestOrderOutlivesAnInterruption interrupts a failover that the Sentinel has accepted. The caller must
+// still learn of the new primary, and then of the old one that has kept its role.
+func TestOrderOutlivesAnInterruption(t *testing.T) {
+	s := startSentinels(t)
+	c := attachSentinels(t, s)
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	var demoted atomic.Bool
+	s.Answers(func(node int, words []string) []byte {
+		switch {
+		case words[0] == "INFO" && node == 0 && demoted.Load():
+			return resp.AppendBulk(nil, "role:slave\r\n")
+		case words[0] == "INFO":
+			return resp.AppendBulk(nil, "role:master\r\nconnected_slaves:1\r\nmaster_repl_offset:0\r\nslave0:ip=h,port=1,state=online,offset=0\r\n")
+		case words[0] == "SENTINEL" && words[1] == "FAILOVER":
+			interrupt()
+			s.primary.Store(1)
+			return scripted.OK()
+		case words[0] == "SENTINEL":
+			primary := s.Nodes[s.primary.Load()]
+			return scripted.Fields(primary.Host, strconv.Itoa(primary.Port))
+		}
+		return scripted.Unknown(words)
+	})
+	if err := c.Failover(ctx, 0); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.CheckOnePrimary(t.Context()); err == nil || !strings.Contains(err.Error(), s.Nodes[0].Addr()+" is still a primary") {
+		t.Errorf("with two primaries: got %v", err)
+	}
+	demoted.Store(true)
+	if err := c.CheckOnePrimary(t.Context()); err != nil {
+		t.Errorf("with one primary: got %v", err)
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/engine/rollback"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/targets"
@@ -52,7 +53,14 @@ func (e *engine) prepare(ctx context.Context, reshaping bool) (err error) {
 	if err := e.admit(ctx); err != nil {
 		return err
 	}
-	return e.openDriver()
+	if err := e.openDriver(); err != nil {
+		return err
+	}
+	if guard := e.statement.Writers; guard != nil {
+		e.warn(e.statement.WriterWarnings())
+		e.changes.GuardFailovers(ctx, guard, e.Hooks.Tell)
+	}
+	return nil
 }
 
 // describeTarget asks the target what it is.
@@ -164,6 +172,11 @@ func (e *engine) beginRecord(target targetstate.Target) {
 	if where := target.About.Bypassed; where != "" {
 		warnings.Addf(proxyBypassed, "%s; --address-only measures a proxy", where)
 	}
+	e.warn(warnings)
+}
+
+// warn records warnings, and shows them at once.
+func (e *engine) warn(warnings notice.List) {
 	e.note(warnings)
 	if e.Hooks.Warn != nil {
 		for _, n := range warnings {

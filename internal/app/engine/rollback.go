@@ -16,6 +16,7 @@ func (e *engine) leaveTarget(ctx context.Context) {
 	e.receivers.Close()
 	e.receivers = nil
 	e.rollBack(ctx)
+	e.statement.Writers.Close()
 	e.changes.ReportEvictions(ctx)
 	report := e.changes.Report()
 	e.note(report.Notices)
@@ -38,6 +39,7 @@ func (e *engine) rollBack(ctx context.Context) {
 		return
 	}
 	e.watch.Enter(progress.Restoring, 0, 0, nil)
+	e.changes.AwaitOnePrimary(ctx)
 	e.changes.RemoveKeys(ctx, e.traffic.removeKeys)
 	e.changes.RollBack(ctx)
 	for _, keys := range e.timeline.LeftProbeKeys() {

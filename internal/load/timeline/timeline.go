@@ -13,7 +13,8 @@
 // Its row in kinds.go has the name, options, traits and words, which workload files and reports
 // need without an engine. A file kind_NAME.go in internal/app/engine/events plans it, carries it
 // out, and logs how to undo it. Help, verdict and reports ask for its traits, and a test fails if
-// either file is missing. A new option also needs a setter and a getter in options.go.
+// either file is missing. A kind that existing systems allow also needs a row in risks_test.go there.
+// A new option also needs a setter and a getter in options.go.
 package timeline
 
 import (

@@ -40,6 +40,13 @@ type (
 	targetChecker interface {
 		checkTarget(ctx context.Context, target targetstate.Target, s *step) error
 	}
+	// risky is a kind that can lose a write which an existing system has acknowledged to
+	// another client. TestLossesOfOtherClients has the answer for every kind.
+	risky interface {
+		// risk continues the sentence "EVENT can lose acknowledged writes of other clients".
+		// It returns "" if this step cannot.
+		risk(target targetstate.Target, s *step) string
+	}
 	// reshaper is a kind whose options decide whether it changes slots or roles.
 	reshaper interface {
 		reshapes(event *timeline.Event) bool

@@ -3,8 +3,11 @@ package events
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
+	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/keyspec"
 )
@@ -37,6 +40,27 @@ func (command) act(ctx context.Context, r *Runner, s *step) error {
 		s.detail = reply[:maxReplyBytes] + "…"
 	}
 	return err
+}
+
+func (command) risk(_ targetstate.Target, s *step) string {
+	for _, words := range [][]string{s.Run, s.Undo} {
+		if words != nil && !keepsData(lists.Map(words, func(word string) []byte { return []byte(word) })) {
+			return fmt.Sprintf(", depending on what %s does: loadgen sends it unchecked", strings.ToUpper(words[0]))
+		}
+	}
+	return ""
+}
+
+// keepsData reports whether a command is known to change no key, function, role or setting.
+func keepsData(words [][]byte) bool {
+	c := keyspec.Find(words)
+	if c == nil || c.Writes() {
+		return false
+	}
+	if c.Is(keyspec.Administers) {
+		return c.IsHarmless(words)
+	}
+	return !c.Is(keyspec.Wipes | keyspec.StoresScripts | keyspec.Unconfined)
 }
 
 func (command) describe(s *step, _ float64) string { return strings.Join(s.Run, " ") }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
 )
@@ -27,11 +28,16 @@ func (failover) plan(p *planner, s *step) error {
 func (failover) act(ctx context.Context, r *Runner, s *step) error {
 	ctx, cancel := context.WithTimeout(ctx, actLimit)
 	defer cancel()
-	if err := r.setup.Changes.LogFailover(s.node); err != nil {
-		return err
-	}
 	r.nodes.disturbed.Store(true)
-	return r.target.Cluster.Failover(ctx, s.node)
+	return r.setup.Changes.FailOver(ctx, s.node)
+}
+
+func (failover) risk(target targetstate.Target, _ *step) string {
+	if target.FailsOverBySentinel() {
+		return ", and so can its rollback: after SENTINEL FAILOVER, the old primary accepts writes for some seconds and then discards them"
+	}
+	return " only if a primary is down at the event or its rollback: loadgen then sends CLUSTER FAILOVER FORCE, " +
+		"which does not wait for that primary's last writes"
 }
 
 func (failover) describe(*step, float64) string { return "ordered; a replica took its place" }

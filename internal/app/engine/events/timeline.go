@@ -118,6 +118,25 @@ func (t *Timeline) CheckTarget(ctx context.Context) error {
 	return nil
 }
 
+// Risks says of each event that can lose acknowledged writes of other clients how it can.
+func (t *Timeline) Risks() (risks []string) {
+	for _, s := range t.steps {
+		k, can := kinds[s.Kind].(risky)
+		if !can || !t.target.Attached() {
+			continue
+		}
+		if how := k.risk(t.target, s); how != "" {
+			risks = append(risks, fmt.Sprintf("'%s' can lose acknowledged writes of other clients%s", strings.TrimSpace(s.Text), how))
+		}
+	}
+	return risks
+}
+
+// FailsOverBySentinel reports whether an event orders a failover from the target's Sentinels.
+func (t *Timeline) FailsOverBySentinel() bool {
+	return t.target.FailsOverBySentinel() && slices.ContainsFunc(t.steps, func(s *step) bool { return s.Kind == timeline.Failover })
+}
+
 // Len returns the number of events.
 func (t *Timeline) Len() int { return len(t.steps) }
 

@@ -22,6 +22,7 @@ var (
 	requestsMetered     = notice.Define("requests_metered", notice.Note)
 	foreignMigration    = notice.Define("foreign_migration", notice.Note)
 	targetNotEmpty      = notice.Define("target_not_empty", notice.Note)
+	failoverLosesWrites = notice.Define("failover_loses_writes", notice.Warning)
 	keysReused          = notice.Define("keys_reused", notice.Note)
 	reusedKeysMissing   = notice.Define("reused_keys_missing", notice.Warning)
 )

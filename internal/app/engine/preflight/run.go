@@ -8,7 +8,8 @@
 // they cannot disagree. A flag of consent covers only its own part of the statement:
 //
 //	--allow-data      load a server that holds keys
-//	--overwrite       change keys and function libraries that are not proven to be the run's
+//	--overwrite       change keys and function libraries that are not proven to be the run's,
+//	                  and fail over by Sentinel where other clients' writes cannot be seen
 //	--allow-eviction  go on although a node may evict keys
 package preflight
 
@@ -43,6 +44,8 @@ type Run struct {
 	Listens            bool    // the run starts the workload's receivers
 	Phases             []Phase // of the load, after the preload
 	Events             []string
+	Risks              []string // how events can lose acknowledged writes of other clients
+	SentinelFailover   bool     // an event orders a failover from Sentinels
 
 	// RaisesConnections is true if a search for the peak may use more than Connections.
 	// State then sets Connections to the most that it may use.

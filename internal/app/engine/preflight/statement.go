@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/app/engine/writers"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/keyspec"
@@ -41,6 +42,7 @@ type Statement struct {
 	Writes  bool
 	Objects []Object // what it creates or replaces besides keys
 	Memory  *Memory
+	Writers *writers.Guard // looks for other clients' writes; nil if no event needs that
 	// PerSec limits the commands outside the load: checks, preload, read-back and
 	// clean-up. 0 means no limit. Throttle enforces it.
 	PerSec   float64
@@ -59,6 +61,8 @@ type Statement struct {
 	others  targetstate.Others
 	foreign []string // why keys of others may change; empty if none can
 	scanned bool     // a check has gone through the keys of others without a limit
+	// unseenWriters says why other clients may write unnoticed, which the user has accepted.
+	unseenWriters error
 	// ofBenchmarks is true if the run is part of a Line, and its database holds only keys that
 	// the line may change without consent.
 	ofBenchmarks bool
@@ -96,6 +100,7 @@ func (r *Run) State(ctx context.Context) (*Statement, error) {
 		s.Notices.Addf(targetNotEmpty, "the system held %s before the run", s.others.Amount())
 	}
 	s.findForeignKeys(ctx)
+	s.findWriters(ctx)
 	s.findObjects(ctx)
 	s.checkPrefix()
 	s.checkFills()

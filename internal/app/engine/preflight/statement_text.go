@@ -34,6 +34,9 @@ func (s *Statement) Question() string {
 	if unknown := s.Memory.unknownLimit(); unknown != "" && s.Writes {
 		text += " " + sentence(unknown)
 	}
+	for _, risk := range s.run.Risks {
+		text += " " + sentence("the event "+risk)
+	}
 	for _, need := range s.Needs {
 		if need.Flag != AllowData {
 			text += " " + sentence(need.Reason)
@@ -133,6 +136,9 @@ func (s *Statement) facts() (all []Fact) {
 	if len(s.run.Events) > 0 {
 		add("events", s.eventsText()+". No rate limits their commands, nor those of their rollback")
 	}
+	for _, risk := range s.run.Risks {
+		add("lost writes", risk)
+	}
 	return all
 }
 
@@ -229,7 +235,10 @@ func (s *Statement) namesText() string {
 	case s.run.Prefix != "":
 		text = fmt.Sprintf(". Their names begin with %q", s.run.Prefix)
 	}
-	if len(s.foreign) == 0 {
+	switch {
+	case len(s.foreign) == 0 && len(s.run.Risks) > 0:
+		return text + ". The load changes no other key"
+	case len(s.foreign) == 0:
 		return text + ". No other key changes"
 	}
 	return text + ". Other keys may change: " + strings.Join(s.foreign, "; ")

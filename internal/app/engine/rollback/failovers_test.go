@@ -1,41 +1,112 @@
 package rollback
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 
-// promoting is a cluster in which each failover gives slot 0 to another node.
-type promoting struct {
+// deployment imitates servers under Sentinels, and an application beside them.
+type deployment struct {
 	targets.Cluster
-	topology *slot.Topology
-	next     []int // the nodes that the next failovers promote, in order
+	primary  string
+	next     []string      // the servers that the next failovers promote
+	demotion time.Duration // for which an old primary keeps its role
+	switched time.Time
+	// writesFrom is the number of failovers after which the application writes; negative: never.
+	writesFrom int
+	failovers  int
+	lost       bool // a failover was ordered beside writes, or beside two primaries
 }
 
-func (c *promoting) Topology(context.Context) (*slot.Topology, error) { return c.topology, nil }
+func (d *deployment) writes() bool { return d.writesFrom >= 0 && d.failovers >= d.writesFrom }
 
-func (c *promoting) Failover(context.Context, int) error {
-	c.topology.SetOwner(0, c.next[0])
-	c.next = c.next[1:]
+func (d *deployment) Access() targets.Access {
+	return targets.Access{Primary: func() string { return d.primary }}
+}
+
+func (d *deployment) SentinelFailover(ctx context.Context, permit func(context.Context) error) error {
+	if err := cmp.Or(ctx.Err(), permit(ctx)); err != nil {
+		return err
+	}
+	d.lost = d.lost || d.writes() || d.CheckOnePrimary(ctx) != nil
+	d.primary = d.next[d.failovers]
+	d.failovers++
+	d.switched = time.Now()
 	return nil
 }
 
-// TestReappoint makes node 2 the primary again. The failovers may promote other
-// nodes first.
-func TestReappoint(t *testing.T) {
-	for _, test := range []struct {
-		promoted []int
-		fails    bool
-	}{{[]int{2}, false}, {[]int{1, 2}, false}, {[]int{1, 0, 2}, true}} {
-		c := &promoting{topology: slot.Even(slot.DefaultCount, []slot.Node{{Port: 1}, {Port: 2}, {Port: 3}}), next: test.promoted}
-		k := &Tracker{target: targetstate.Target{Cluster: c}}
-		if err := k.reappoint(t.Context(), c.topology.Nodes[2]); (err != nil) != test.fails {
-			t.Errorf("reappoint with failovers promoting nodes %v: unexpected result %v", test.promoted, err)
-		}
+func (d *deployment) CheckOnePrimary(context.Context) error {
+	if time.Since(d.switched) < d.demotion {
+		return errors.New("still a primary")
+	}
+	return nil
+}
+
+func (d *deployment) Check(context.Context) error {
+	if d.writes() {
+		return errors.New("other clients write")
+	}
+	return nil
+}
+
+func (d *deployment) Restart(context.Context) {}
+func (d *deployment) EndLoad()                {}
+
+// TestSentinelFailoversAreUndone fails over from the server "a", and rolls back after an interruption.
+func TestSentinelFailoversAreUndone(t *testing.T) {
+	const never, usual = -1, 10 * time.Second
+	for name, c := range map[string]struct {
+		events, writesFrom int
+		promoted           string
+		demotion           time.Duration
+		primary, harm      string
+	}{
+		"one replica":             {1, never, "b a", usual, "a", ""},
+		"two replicas":            {1, never, "b c a", usual, "a", ""},
+		"two events":              {2, never, "b c a", usual, "a", ""},
+		"the second event undoes": {2, never, "b a", usual, "a", ""},
+		"never chosen":            {1, never, "b c b", usual, "b", "another replica took over"},
+		"writes before the event": {1, 0, "", usual, "a", ""},
+		"writes after the event":  {1, 1, "b", usual, "b", "other clients write"},
+		"writes in the fail-back": {1, 2, "b c", usual, "c", "other clients write"},
+		"two primaries remain":    {1, never, "b", time.Hour, "b", "two primaries"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			d := &deployment{primary: "a", next: strings.Fields(c.promoted), demotion: c.demotion, writesFrom: c.writesFrom}
+			k := &Tracker{pending: &Pending{}}
+			k.sentinel = &sentinelFailovers{cluster: d, guard: d, pending: k.pending, tell: func(string) {}, home: "a"}
+			ctx, interrupt := context.WithCancel(t.Context())
+			for range c.events {
+				if err := k.FailOver(ctx, 0); (err != nil) != (c.writesFrom == 0) {
+					t.Errorf("%s: the event returned %v", name, err)
+				}
+			}
+			interrupt()
+			k.AwaitOnePrimary(ctx)
+			if err := d.CheckOnePrimary(ctx); (err != nil) != (c.harm == "two primaries") {
+				t.Errorf("%s: before the clean-up: %v", name, err)
+			}
+			k.failBack(ctx)
+			harm := strings.Join(k.Report().Harm, "")
+			if d.lost || d.primary != c.primary || (harm == "") != (c.harm == "") || !strings.Contains(harm, c.harm) {
+				t.Errorf("%s: writes lost: %t, primary %s, harm %q", name, d.lost, d.primary, harm)
+			}
+			if left := k.pending.Lines(); (len(left) == 0) != (c.primary == "a") {
+				t.Errorf("%s: left to roll back: %q", name, left)
+			}
+			if err := d.CheckOnePrimary(ctx); (err != nil) != (c.harm == "two primaries") {
+				t.Errorf("%s: at the end: %v", name, err)
+			}
+		})
 	}
 }
 

@@ -31,10 +31,10 @@ type Tracker struct {
 	locks   *locks.Locks
 	prefix  string // of the run's keys
 
-	keepsNames bool              // see KeepNames
-	forgetKeys func()            // removes the line about the run's keys from pending; nil: there is none
-	server     *targets.Identity // of a standalone target; nil: it is not checked
-	failedOver []pendingFailover
+	keepsNames bool               // see KeepNames
+	forgetKeys func()             // removes the line about the run's keys from pending; nil: there is none
+	server     *targets.Identity  // of a standalone target; nil: it is not checked
+	sentinel   *sentinelFailovers // nil: no event orders a failover from Sentinels
 	report     Report
 }
 
@@ -63,14 +63,12 @@ func (k *Tracker) harmf(format string, args ...any) {
 // HasPending reports whether keys, slots or primaries must be rolled back.
 func (k *Tracker) HasPending() bool {
 	changes := k.pending.Undo.Changes()
-	return k.forgetKeys != nil || len(changes.Slots)+len(changes.Promoted)+len(k.failedOver) > 0
+	return k.forgetKeys != nil || len(changes.Slots)+len(changes.Promoted) > 0 || k.sentinel.ordered()
 }
 
 // RollBack restores the primaries, and returns the slots to their owners.
 func (k *Tracker) RollBack(ctx context.Context) {
-	failingBack, cancel := cleanup.Within(ctx, restoreTimeout)
-	defer cancel()
-	k.failBack(failingBack)
+	k.failBack(ctx)
 	pending := k.pending.Undo.Changes()
 	o := k.ReturnSlots(ctx)
 	if len(o.Stuck) == 0 && k.target.About.Settings[targetstate.ReplicaSetting] == "yes" {

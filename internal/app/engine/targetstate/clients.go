@@ -2,6 +2,7 @@ package targetstate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -18,24 +19,45 @@ func (s Target) CheckUnused(ctx context.Context) error {
 		if s.Topology.Slots(i) == 0 {
 			return nil
 		}
-		list, err := s.Cluster.Command(ctx, i, "CLIENT", "LIST")
+		clients, _, err := s.OtherClients(ctx, i)
 		if err != nil {
 			return fmt.Errorf("%s does not list its clients (%w)", node.Addr(), err)
 		}
-		reply, _ := s.Cluster.Command(ctx, i, "CLIENT", "ID")
-		own, _ := strconv.Atoi(strings.TrimSpace(reply))
-		if user := firstUser(list, own); user != "" {
+		if user := firstUser(clients); user != "" {
 			return fmt.Errorf("the client %s uses %s", user, node.Addr())
 		}
 		return nil
 	})
 }
 
-// firstUser returns the address of a client in a CLIENT LIST whose last command used keys or
-// channels, unlike that of an exporter. The IDs from own on may be the run's; 0 means unknown.
-func firstUser(list string, own int) string {
+// Client holds the fields of a line of CLIENT LIST.
+type Client map[string]string
+
+// LastCommand returns the client's last command, or nil if that is unknown.
+func (c Client) LastCommand() *keyspec.Command {
+	name, subcommand, _ := strings.Cut(c["cmd"], "|")
+	return keyspec.Find([][]byte{[]byte(name), []byte(subcommand)})
+}
+
+// OtherClients returns the clients that connected to a node before the run did. If the node
+// does not tell when that was, it returns all clients, and onlyOthers is false.
+func (s Target) OtherClients(ctx context.Context, node int) (clients []Client, onlyOthers bool, err error) {
+	list, err := s.Cluster.Command(ctx, node, "CLIENT", "LIST")
+	if err != nil {
+		return nil, false, err
+	}
+	if strings.TrimSpace(list) == "" { // a true list has at least the client that asks
+		return nil, false, errors.New("the reply to CLIENT LIST is empty")
+	}
+	reply, _ := s.Cluster.Command(ctx, node, "CLIENT", "ID")
+	own, _ := strconv.Atoi(strings.TrimSpace(reply))
+	return clientsBefore(list, own), own > 0, nil
+}
+
+// clientsBefore parses a CLIENT LIST. The IDs from own on may be the run's; 0 means unknown.
+func clientsBefore(list string, own int) (clients []Client) {
 	for line := range strings.Lines(list) {
-		client := map[string]string{}
+		client := Client{}
 		for field := range strings.FieldsSeq(line) {
 			name, value, _ := strings.Cut(field, "=")
 			client[name] = value
@@ -43,12 +65,19 @@ func firstUser(list string, own int) string {
 		if id, _ := strconv.Atoi(client["id"]); own > 0 && id >= own {
 			continue
 		}
-		name, subcommand, _ := strings.Cut(client["cmd"], "|")
-		if name == "restore-asking" { // a node keeps the connection of its last MIGRATE for ten seconds
-			continue
+		if client["cmd"] != "restore-asking" { // a node keeps the connection of its last MIGRATE for ten seconds
+			clients = append(clients, client)
 		}
-		command := keyspec.Find([][]byte{[]byte(name), []byte(subcommand)})
-		if (command != nil && command.HasKeys()) || name == "exec" || strings.ContainsAny(client["flags"], "xP") {
+	}
+	return clients
+}
+
+// firstUser returns the address of a client whose last command used keys or channels, unlike
+// that of an exporter.
+func firstUser(clients []Client) string {
+	for _, client := range clients {
+		command := client.LastCommand()
+		if (command != nil && command.HasKeys()) || client["cmd"] == "exec" || strings.ContainsAny(client["flags"], "xP") {
 			return client["addr"]
 		}
 	}

@@ -54,6 +54,12 @@ func (s Target) poll(ctx context.Context) []targets.NodeStats {
 // MayFailOver reports whether a replica may take over during the run.
 func (t Target) MayFailOver() bool { return t.About.Can.Failover || t.OthersFailOver }
 
+// FailsOverBySentinel reports whether the run's failovers are ordered from the Sentinels of an
+// existing server.
+func (s Target) FailsOverBySentinel() bool {
+	return s.Attached() && !s.IsCluster() && s.About.Can.Failover
+}
+
 // IsCluster reports whether the target distributes keys over nodes by slot.
 func (s Target) IsCluster() bool { return s.About.Mode == ModeCluster }
 

@@ -1,0 +1,49 @@
+package preflight
+
+import (
+	"context"
+	"errors"
+
+	"slotbench/internal/app/engine/writers"
+	"slotbench/internal/base/notice"
+)
+
+// findWriters looks for other clients whose writes a failover by Sentinel would lose.
+func (s *Statement) findWriters(ctx context.Context) {
+	r := s.run
+	if !r.SentinelFailover {
+		return
+	}
+	s.Writers = writers.NewGuard(r.Target, writers.Options{
+		Prefix:       r.Prefix,
+		Unconfined:   s.Writes && (r.Unprefixed || r.Prefix == "" || len(r.doubts(ctx, r.Workload.Reach())) > 0),
+		KeysVanish:   r.LosesKeys || r.AllowEviction,
+		AllowUnknown: r.Overwrite,
+	})
+	const lost = "a failover by Sentinel loses what the old primary acknowledges in the next seconds, and "
+	switch err := s.Writers.Survey(ctx); {
+	case errors.Is(err, writers.ErrFound):
+		s.need("", lost+err.Error(), "stop those clients, or leave out the event: a run also measures a failover that you start yourself")
+	case err != nil && !r.Overwrite:
+		s.need(Overwrite, lost+err.Error(), "add --overwrite if such writes may be lost, or leave out the event: "+
+			"a run also measures a failover that you start yourself")
+	default:
+		s.unseenWriters = err
+	}
+}
+
+// WriterWarnings returns the warning for a run that fails over by Sentinel where others may write.
+func (s *Statement) WriterWarnings() notice.List {
+	var looks string
+	switch {
+	case s.unseenWriters != nil:
+		looks = s.unseenWriters.Error()
+	case !s.Writers.SeesUnderLoad():
+		looks = "none writes now, but during the load their keys cannot be told from the run's"
+	case s.Shared:
+		looks = "none writes now, and loadgen looks again before the event and before its rollback"
+	default:
+		return nil
+	}
+	return notice.List{failoverLosesWrites.New("a failover by Sentinel loses what other clients write in the next seconds: " + looks)}
+}

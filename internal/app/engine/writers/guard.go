@@ -1,0 +1,172 @@
+// Package writers finds out whether other clients write to a server that Sentinels monitor.
+// It only reads, and needs no administrator's rights.
+//
+// Counters cannot tell a few writes of others from the many of a load, and a list of clients
+// misses those that connect for each write. So a server reports the name of every key that
+// changes, in any database and by any command or script (CLIENT TRACKING in broadcast mode).
+// A key without the run's prefix is another client's, unless expiry or eviction explains it.
+package writers
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/await"
+	"slotbench/targets/admin"
+)
+
+// ErrFound is wrapped by the error that describes the writes of other clients. Any other error
+// of a Guard means that it cannot tell.
+var ErrFound = errors.New("other clients write")
+
+// lookTime is how long a Guard watches if it has not been watching. It decides only how early
+// a writer is found, since a run also watches from its start until the failover.
+const lookTime = 3 * time.Second
+
+// Options describes a run to its Guard.
+type Options struct {
+	Prefix       string // of the run's keys
+	Unconfined   bool   // its load may also write keys without Prefix
+	KeysVanish   bool   // its keys may expire or be evicted
+	AllowUnknown bool   // Check objects only to writes that it has seen
+}
+
+// Guard looks for the writes of other clients during one run. One goroutine at a time may use it.
+type Guard struct {
+	o        Options
+	target   targetstate.Target
+	lookTime time.Duration
+	loaded   bool      // the run may be writing keys
+	tracking *tracking // nil: nothing is watched
+}
+
+// NewGuard returns the Guard of a run. It opens no connection.
+func NewGuard(target targetstate.Target, o Options) *Guard {
+	return &Guard{o: o, target: target, lookTime: lookTime}
+}
+
+// SeesUnderLoad reports whether the guard can tell the keys of others from those of the load.
+func (g *Guard) SeesUnderLoad() bool { return !g.o.Unconfined }
+
+// Survey looks for other clients' writes before the run sends any. It leaves nothing open.
+func (g *Guard) Survey(ctx context.Context) error {
+	defer g.Close()
+	unknown := g.look(ctx)
+	g.loaded = true
+	if errors.Is(unknown, ErrFound) {
+		return unknown
+	}
+	// A client that seldom writes shows only by its last command. That counts unless it came
+	// while the guard watched, and so is known to have changed nothing.
+	watched := g.lookTime
+	if unknown != nil {
+		watched = 0
+	}
+	if clients, onlyOthers, _ := g.target.OtherClients(ctx, g.target.Topology.Owner(0)); onlyOthers {
+		for _, c := range clients {
+			idle, _ := strconv.Atoi(c["idle"])
+			if time.Duration(idle)*time.Second >= watched && mayHaveWritten(c) {
+				return fmt.Errorf("%w (%s sent %s %d s ago)", ErrFound, c["addr"], strings.ToUpper(c["cmd"]), idle)
+			}
+		}
+	}
+	return unknown
+}
+
+// mayHaveWritten reports whether a client's last command can change keys.
+func mayHaveWritten(c targetstate.Client) bool {
+	command := c.LastCommand()
+	return c["cmd"] == "exec" || (command != nil && command.Writes())
+}
+
+// Restart forgets what the guard has seen, and watches the present servers until Close. If that
+// fails, Check tries again.
+func (g *Guard) Restart(ctx context.Context) {
+	g.Close()
+	if !g.isBlind() {
+		g.tracking, _ = g.track(ctx)
+	}
+}
+
+// EndLoad says that the run writes no more keys.
+func (g *Guard) EndLoad() { g.loaded = false }
+
+// Check returns an error if other clients have written since Restart, or may have. It answers at
+// once, unless the watch was interrupted.
+func (g *Guard) Check(ctx context.Context) error {
+	if g.isBlind() {
+		return nil
+	}
+	err := g.look(ctx)
+	if g.o.AllowUnknown && !errors.Is(err, ErrFound) {
+		return nil
+	}
+	return err
+}
+
+// Close ends the watch. g may be nil.
+func (g *Guard) Close() {
+	if g != nil && g.tracking != nil {
+		g.tracking.close()
+		g.tracking = nil
+	}
+}
+
+func (g *Guard) isBlind() bool { return g.loaded && g.o.Unconfined }
+
+// look returns what the current watch has seen. If there is none that works, it starts one.
+func (g *Guard) look(ctx context.Context) (err error) {
+	defer func() {
+		if err != nil && !errors.Is(err, ErrFound) {
+			err = fmt.Errorf("loadgen cannot tell whether other clients write (%w)", err)
+		}
+	}()
+	if g.tracking != nil {
+		if err := g.judge(ctx); !errors.Is(err, errInterrupted) {
+			return err
+		}
+		g.Close()
+	}
+	if g.tracking, err = g.track(ctx); err != nil {
+		return err
+	}
+	if err := await.Pause(ctx, g.lookTime); err != nil {
+		return err
+	}
+	return g.judge(ctx)
+}
+
+// judge holds the changes to other keys against the number of keys that have vanished by themselves.
+func (g *Guard) judge(ctx context.Context) error {
+	t := g.tracking
+	interrupted := t.catchUp(ctx)
+	changes, key := t.changed()
+	if changes == 0 {
+		return errors.Join(interrupted, t.partial)
+	}
+	vanished, err := t.vanished(ctx)
+	switch {
+	case err != nil:
+		return err
+	case changes > vanished && vanished == 0:
+		return fmt.Errorf("%w (the key %.60q has changed)", ErrFound, key)
+	case changes > vanished:
+		return fmt.Errorf("%w (their keys changed %d times, and only %d expired or were evicted)", ErrFound, changes, vanished)
+	case g.o.KeysVanish && t.underLoad:
+		return fmt.Errorf("the key %.60q has changed, perhaps by expiry or eviction", key)
+	}
+	return errors.Join(interrupted, t.partial)
+}
+
+// track starts a watch. Under load it prefers a replica, so that the measured server has no more work.
+func (g *Guard) track(ctx context.Context) (*tracking, error) {
+	prefix, loaded := []byte(g.o.Prefix), g.loaded
+	isOwn := func(key []byte) bool { return admin.IsLock(key) || (loaded && bytes.HasPrefix(key, prefix)) }
+	return startTracking(ctx, g.target.Cluster.Access(), isOwn, loaded)
+}

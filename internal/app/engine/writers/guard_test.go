@@ -1,0 +1,154 @@
+package writers
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"testing"
+
+	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
+	"slotbench/targets/admin"
+	"slotbench/targets/redis"
+)
+
+// The outcomes of a look.
+const (
+	none    = "none"
+	found   = "found"
+	unknown = "unknown"
+)
+
+func outcome(err error) string {
+	switch {
+	case err == nil:
+		return none
+	case errors.Is(err, ErrFound):
+		return found
+	}
+	return unknown
+}
+
+// send sends commands that are separated by semicolons.
+func send(t *testing.T, c *peer.Conn, commands string) {
+	t.Helper()
+	for command := range strings.SplitSeq(commands, ";") {
+		if reply := c.Do(strings.Fields(command)...); reply[0] == '-' {
+			t.Fatalf("%s: %s", command, reply)
+		}
+	}
+}
+
+// guardAt returns the guard of a run under the prefix "own:". It does not wait when it starts a watch.
+func guardAt(t *testing.T, url string, o Options) *Guard {
+	t.Helper()
+	cluster, err := redis.Attach(t.Context(), url, redis.AttachOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cluster.Close(context.Background()) })
+	topology, err := cluster.Topology(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.Prefix = "own:"
+	g := NewGuard(targetstate.Target{Cluster: cluster, Topology: topology}, o)
+	g.lookTime = 0
+	t.Cleanup(g.Close)
+	return g
+}
+
+// TestWritesUnderLoad sends commands between the start of a run and its failover.
+func TestWritesUnderLoad(t *testing.T) {
+	testkit.Long(t)
+	peer.Each(t, peer.Servers, func(t *testing.T, server *peer.Server) {
+		addr := server.Start(t, "--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes")
+		host, port, _ := net.SplitHostPort(addr)
+		replica := peer.Dial(t, server.Start(t, "--replicaof", host, port))
+		primary := peer.Dial(t, addr)
+		send(t, primary, "SET idle 1;DEBUG SET-ACTIVE-EXPIRE 0") // a key then expires when it is read
+		replica.Await(":1", "EXISTS", "idle")
+		primary.Await("state=online", "INFO", "replication")
+		const expires = "GET session"
+		for _, c := range []struct {
+			commands string
+			o        Options
+			want     string
+		}{
+			{"SET own:1 1;DEL own:1;SET " + admin.LockKey + " 1", Options{}, none},
+			{"GET idle;EVAL return(redis.call('get','idle')) 0;PUBLISH news 1", Options{}, none},
+			{"SET order 1", Options{}, found},
+			{"DEL order;SET order 1", Options{AllowUnknown: true}, found},
+			{"SELECT 5;INCR orders", Options{}, found},
+			{"EVAL return(redis.call('incr','orders')) 0", Options{}, found},
+			{"MULTI;LPUSH jobs 1;RPOP jobs;EXEC", Options{}, found},
+			{"SET order 1", Options{Unconfined: true}, none},
+			{expires, Options{}, none},
+			{expires + ";SET order 1", Options{}, found},
+			{expires, Options{KeysVanish: true}, unknown},
+			{expires, Options{KeysVanish: true, AllowUnknown: true}, none},
+		} {
+			g := guardAt(t, "redis://"+addr, c.o)
+			g.loaded = true
+			send(t, primary, "SELECT 0;SET session 1 PX 1;WAIT 1 0")
+			g.Restart(t.Context())
+			if strings.HasPrefix(c.commands, expires) {
+				primary.Await(":0", "EXISTS", "session")
+			}
+			send(t, primary, c.commands+";SET own:last 1;WAIT 1 0")
+			if err := g.Check(t.Context()); outcome(err) != c.want {
+				t.Errorf("%s with %+v: %v, want %s", c.commands, c.o, err, c.want)
+			}
+			if clients := primary.Text("INFO", "clients"); !strings.Contains(clients, "tracking_clients:0") {
+				t.Error("the measured server names the keys, although it has a replica")
+			}
+			g.Close()
+		}
+	})
+}
+
+// TestSurvey looks at a server whose only other client is idle.
+func TestSurvey(t *testing.T) {
+	addr := peer.Start(t)
+	other := peer.Dial(t, addr)
+	for _, c := range []struct{ last, rules, want string }{
+		{"GET a", "~* +@all", none},
+		{"SET a 1", "~* +@all", found},
+		{"EVAL return(1) 0", "~* +@all", found},
+		{"MULTI;INCR a;EXEC", "~* +@all", found},
+		{"GET a", "~* +@all -@dangerous +info", none},
+		{"GET a", "~* +@all -client|tracking", unknown},
+		{"SET a 1", "~* +@all -client|tracking", found},
+		{"GET a", "~own:* +@all", unknown},
+	} {
+		send(t, other, "ACL SETUSER bench reset on >secret "+c.rules+";"+c.last)
+		if err := guardAt(t, "redis://bench:secret@"+addr, Options{}).Survey(t.Context()); outcome(err) != c.want {
+			t.Errorf("after %s, with the rules %s: %v, want %s", c.last, c.rules, err, c.want)
+		}
+	}
+}
+
+// TestInterruptedWatch closes the guard's connection, as Sentinels do.
+func TestInterruptedWatch(t *testing.T) {
+	addr := peer.Start(t)
+	other := peer.Dial(t, addr)
+	g := guardAt(t, "redis://"+addr, Options{})
+	g.Restart(t.Context())
+	for _, step := range []struct{ commands, want string }{
+		{"CLIENT KILL TYPE normal", none},
+		{"SET order 1", found},             // by the new watch
+		{"CLIENT KILL TYPE normal", found}, // it is not forgotten
+	} {
+		send(t, other, step.commands)
+		if err := g.Check(t.Context()); outcome(err) != step.want {
+			t.Errorf("after %s: %v, want %s", step.commands, err, step.want)
+		}
+	}
+	g.Restart(t.Context())
+	send(t, other, "ACL SETUSER default -client|tracking;CLIENT KILL TYPE normal")
+	if err := g.Check(t.Context()); outcome(err) != unknown {
+		t.Errorf("without a watch: %v, want %s", err, unknown)
+	}
+}
