@@ -86,6 +86,7 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	if err := e.fitTarget(ctx, target); err != nil {
 		return err
 	}
+	target.WatchesWriters = e.timeline.FailsOverBySentinel()
 	e.Earlier.CountWrites(ctx, target)
 	if target.Before, err = e.Cluster.Stats(ctx); err != nil {
 		return fmt.Errorf("system %s: %w", e.Target, err)

@@ -68,7 +68,6 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	run.Listens = e.listens()
 	run.Events = e.timeline.Texts()
 	run.Risks = e.timeline.Risks()
-	run.SentinelFailover = e.timeline.FailsOverBySentinel()
 	effects := claimOf(e.rec, make([]results.Operation, len(e.workload.Ops())), e.workload, 0)
 	run.LosesKeys = effects.Removes || effects.Expires
 	run.Scans = e.watchScans(progress.Checking)

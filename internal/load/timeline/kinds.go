@@ -127,7 +127,8 @@ take over, or with replicas=primary on their primary's side`,
 		Kind: Failover, Title: "failover", Verb: "Failing over",
 		Options: options("node!"),
 		Traits:  Reshapes | FailsRequests | Interrupts | LosesWrites | Promotes | AsksReplica,
-		Help:    "promote a replica of the node (CLUSTER FAILOVER, or through its Sentinels)",
+		Help: `promote a replica of the node (CLUSTER FAILOVER, or through its
+Sentinels, which loses writes and is refused where other clients write)`,
 	},
 	{
 		Kind: AddNode, Title: "node added",

@@ -45,7 +45,6 @@ type Run struct {
 	Phases             []Phase // of the load, after the preload
 	Events             []string
 	Risks              []string // how events can lose acknowledged writes of other clients
-	SentinelFailover   bool     // an event orders a failover from Sentinels
 
 	// RaisesConnections is true if a search for the peak may use more than Connections.
 	// State then sets Connections to the most that it may use.

@@ -11,7 +11,7 @@ import (
 // findWriters looks for other clients whose writes a failover by Sentinel would lose.
 func (s *Statement) findWriters(ctx context.Context) {
 	r := s.run
-	if !r.SentinelFailover {
+	if !r.Target.WatchesWriters {
 		return
 	}
 	s.Writers = writers.NewGuard(r.Target, writers.Options{

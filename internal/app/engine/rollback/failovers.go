@@ -78,6 +78,7 @@ type sentinelCluster interface {
 type writeGuard interface {
 	Check(ctx context.Context) error
 	Restart(ctx context.Context)
+	AwaitClients()
 	EndLoad()
 }
 
@@ -165,5 +166,6 @@ func (s *sentinelFailovers) awaitOnePrimary(ctx context.Context) error {
 	if err := await.Until(ctx, onePrimaryPoll, cluster.CheckOnePrimary); err != nil {
 		return fmt.Errorf("it may have two primaries, of which one will lose its writes (%w): see the Sentinels' logs, and ROLE on each server", err)
 	}
+	s.guard.AwaitClients()
 	return nil
 }

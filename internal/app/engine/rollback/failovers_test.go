@@ -24,6 +24,7 @@ type deployment struct {
 	// writesFrom is the number of failovers after which the application writes; negative: never.
 	writesFrom int
 	failovers  int
+	awaited    int  // the number of failovers at the last AwaitClients
 	lost       bool // a failover was ordered beside writes, or beside two primaries
 }
 
@@ -52,13 +53,14 @@ func (d *deployment) CheckOnePrimary(context.Context) error {
 }
 
 func (d *deployment) Check(context.Context) error {
-	if d.writes() {
+	if d.writes() && d.awaited == d.failovers { // until then, it writes to the old primary
 		return errors.New("other clients write")
 	}
 	return nil
 }
 
 func (d *deployment) Restart(context.Context) {}
+func (d *deployment) AwaitClients()           { d.awaited = d.failovers }
 func (d *deployment) EndLoad()                {}
 
 // TestSentinelFailoversAreUndone fails over from the server "a", and rolls back after an interruption.

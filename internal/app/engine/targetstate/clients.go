@@ -13,8 +13,12 @@ import (
 )
 
 // CheckUnused returns an error if another client uses the target, or if a node does not tell.
-// Such a client may write any key at any time, even if the target is empty now.
+// Such a client may write any key at any time, even if the target is empty now. It also
+// returns one if the run must notice a client that comes later.
 func (s Target) CheckUnused(ctx context.Context) error {
+	if s.WatchesWriters {
+		return errors.New("a failover by Sentinel must tell the run's writes from those of other clients")
+	}
 	return fanout.Each(ctx, s.Topology.Nodes, StatsTimeout, func(ctx context.Context, i int, node slot.Node) error {
 		if s.Topology.Slots(i) == 0 {
 			return nil

@@ -1,10 +1,41 @@
 package targetstate
 
-import "testing"
+import (
+	"context"
+	"testing"
+
+	"slotbench/internal/redis/slot"
+	"slotbench/targets"
+)
 
 func TestFirstUserIsAnApplication(t *testing.T) {
 	const list = "id=1 addr=exporter cmd=info\nid=2 addr=node cmd=restore-asking\nid=3 addr=application cmd=restore\n"
 	if got := firstUser(clientsBefore(list, 4)); got != "application" {
 		t.Errorf("got %q", got)
+	}
+}
+
+// listing is a server that answers every command with the same text.
+type listing struct {
+	targets.Cluster
+	reply string
+}
+
+func (l listing) Command(context.Context, int, ...string) (string, error) { return l.reply, nil }
+
+func TestCheckUnused(t *testing.T) {
+	const exporter = "id=1 addr=exporter cmd=info"
+	for name, c := range map[string]struct {
+		reply           string
+		watches, unused bool
+	}{
+		"an exporter":            {reply: exporter, unused: true},
+		"a nil reply":            {},
+		"a failover by Sentinel": {reply: exporter, watches: true},
+	} {
+		target := Target{Cluster: listing{reply: c.reply}, Topology: slot.Even(slot.DefaultCount, make([]slot.Node, 1)), WatchesWriters: c.watches}
+		if err := target.CheckUnused(t.Context()); (err == nil) != c.unused {
+			t.Errorf("%s: got %v", name, err)
+		}
 	}
 }

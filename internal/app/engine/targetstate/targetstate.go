@@ -36,6 +36,9 @@ type Target struct {
 	Others   Others              // keys before anything was sent
 	// OthersFailOver says that somebody else may promote a replica, even if the run cannot.
 	OthersFailOver bool
+	// WatchesWriters says that the run must tell its writes from those of other clients, because
+	// it orders a failover from Sentinels.
+	WatchesWriters bool
 	// CrossSlot says that both a cluster and the driver take commands with keys of several slots.
 	CrossSlot bool
 	// Polls, if not nil, counts the INFO commands that the watches have sent to primaries.

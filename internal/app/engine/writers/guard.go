@@ -31,7 +31,7 @@ const lookTime = 3 * time.Second
 
 // Options describes a run to its Guard.
 type Options struct {
-	Prefix       string // of the run's keys
+	Prefix       string // of the run's keys; "" if it writes none, or is Unconfined
 	Unconfined   bool   // its load may also write keys without Prefix
 	KeysVanish   bool   // its keys may expire or be evicted
 	AllowUnknown bool   // Check objects only to writes that it has seen
@@ -39,11 +39,12 @@ type Options struct {
 
 // Guard looks for the writes of other clients during one run. One goroutine at a time may use it.
 type Guard struct {
-	o        Options
-	target   targetstate.Target
-	lookTime time.Duration
-	loaded   bool      // the run may be writing keys
-	tracking *tracking // nil: nothing is watched
+	o         Options
+	target    targetstate.Target
+	lookTime  time.Duration
+	loaded    bool      // the run may be writing keys
+	tracking  *tracking // nil: nothing is watched
+	notBefore time.Time // see AwaitClients
 }
 
 // NewGuard returns the Guard of a run. It opens no connection.
@@ -97,17 +98,27 @@ func (g *Guard) Restart(ctx context.Context) {
 // EndLoad says that the run writes no more keys.
 func (g *Guard) EndLoad() { g.loaded = false }
 
+// AwaitClients says that a former primary has just closed its connections. The next Check gives
+// their clients time to write to the watched one.
+func (g *Guard) AwaitClients() { g.notBefore = time.Now().Add(g.lookTime) }
+
 // Check returns an error if other clients have written since Restart, or may have. It answers at
-// once, unless the watch was interrupted.
+// once, except after AwaitClients or an interruption of the watch.
 func (g *Guard) Check(ctx context.Context) error {
 	if g.isBlind() {
 		return nil
 	}
-	err := g.look(ctx)
-	if g.o.AllowUnknown && !errors.Is(err, ErrFound) {
-		return nil
+	if err := await.Pause(ctx, time.Until(g.notBefore)); err != nil {
+		return err
 	}
-	return err
+	switch err := g.look(ctx); {
+	case err == nil || errors.Is(err, ErrFound):
+		return err
+	case g.o.AllowUnknown:
+		return nil
+	default:
+		return fmt.Errorf("%w; --overwrite accepts that risk", err)
+	}
 }
 
 // Close ends the watch. g may be nil.
@@ -167,6 +178,8 @@ func (g *Guard) judge(ctx context.Context) error {
 // track starts a watch. Under load it prefers a replica, so that the measured server has no more work.
 func (g *Guard) track(ctx context.Context) (*tracking, error) {
 	prefix, loaded := []byte(g.o.Prefix), g.loaded
-	isOwn := func(key []byte) bool { return admin.IsLock(key) || (loaded && bytes.HasPrefix(key, prefix)) }
+	isOwn := func(key []byte) bool {
+		return admin.IsLock(key) || (loaded && len(prefix) > 0 && bytes.HasPrefix(key, prefix))
+	}
 	return startTracking(ctx, g.target.Cluster.Access(), isOwn, loaded)
 }

@@ -135,6 +135,8 @@ func TestInterruptedWatch(t *testing.T) {
 	addr := peer.Start(t)
 	other := peer.Dial(t, addr)
 	g := guardAt(t, "redis://"+addr, Options{})
+	g.loaded = true
+	g.o.Prefix = "" // of a run that only reads
 	g.Restart(t.Context())
 	for _, step := range []struct{ commands, want string }{
 		{"CLIENT KILL TYPE normal", none},
