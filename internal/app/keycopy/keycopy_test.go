@@ -36,7 +36,7 @@ type server struct {
 
 func start(t testing.TB, args ...string) *server {
 	t.Helper()
-	return startOf(t, peer.Redis7, args...)
+	return startOf(t, peer.Any, args...)
 }
 
 func startOf(t testing.TB, product *peer.Server, args ...string) *server {

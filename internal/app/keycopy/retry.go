@@ -13,7 +13,8 @@ const (
 	replyBusy    = "BUSYKEY"
 	replyVersion = "DUMP payload version or checksum"
 	replyFormat  = "Bad data format"
-	replyType    = "unsupported type" // Kvrocks's, for a stream
+	replyType    = "unsupported type"        // Kvrocks's, for a stream
+	replyNewer   = "unsupported rdb version" // Kvrocks's, for a stream of Redis 8
 	replyMemory  = "OOM"
 	replyTooLong = "invalid bulk length" // an argument is too long
 )
@@ -157,7 +158,7 @@ func (w *writer) refusal(i *item, text string) (again bool, err error) {
 	case strings.HasPrefix(text, replyBusy):
 		w.refusedCreate(i, text)
 		return true, nil
-	case containsAny(text, replyVersion, replyFormat, replyType):
+	case containsAny(text, replyVersion, replyFormat, replyType, replyNewer):
 		if older := rdb.Older(i.payload); len(older) > 0 && &older[0] != &i.payload[0] {
 			i.payload = older
 			w.c.older.Store(true)

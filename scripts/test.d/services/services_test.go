@@ -137,7 +137,9 @@ func TestServices(t *testing.T) {
 		})
 	}
 	begin("least rights", func(t *testing.T) { leastRights(t, p) })
-	begin("a stream to Kvrocks", func(t *testing.T) { streamToKvrocks(t, p) })
+	for _, server := range []*peer.Server{peer.Redis7, peer.Redis8} { // Kvrocks refuses their streams in other words
+		begin("a stream of "+server.Name+" to Kvrocks", func(t *testing.T) { streamToKvrocks(t, p, server.Start(t)) })
+	}
 	begin("kept keys on a reader", func(t *testing.T) { keptKeysOnReader(t, p) })
 	begin("guards of copy", func(t *testing.T) { guardsOfCopy(t, p) })
 }
@@ -166,8 +168,8 @@ func leastRights(t *testing.T, p programs) {
 }
 
 // streamToKvrocks checks that a copy goes on after a key that the target cannot hold.
-func streamToKvrocks(t *testing.T, p programs) {
-	source := plain(t).fill()
+func streamToKvrocks(t *testing.T, p programs, addr string) {
+	source := before(t, addr, addr).fill()
 	held := source.contents()
 	source.write("XADD", "events", "*", "a", "b")
 	target := kvrocks(t)
