@@ -78,7 +78,7 @@ func FuzzActivityReplies(f *testing.F) {
 
 // TestActivityHasEachEntryOnce lets a real server log every command.
 func TestActivityHasEachEntryOnce(t *testing.T) {
-	addr := peer.Start(t, "--slowlog-log-slower-than", "0", "--slowlog-max-len", "1000")
+	addr := peer.Redis7.Start(t, "--slowlog-log-slower-than", "0", "--slowlog-max-len", "1000") // it lacks COMMANDLOG
 	other := peer.Dial(t, addr)
 	client := redisclient.New(redisclient.Options{Addr: addr})
 	defer client.Close()
