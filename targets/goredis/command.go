@@ -22,6 +22,7 @@ type command struct {
 	run     *run
 
 	refusals uint8 // number of the command's writes that a server answered with an error
+	quiet    bool  // its last attempt showed no error, which go-redis hides in a transaction
 }
 
 // maxKeyPosition is the largest position of a command's first key that go-redis
@@ -99,11 +100,34 @@ func (h hook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessP
 				commands = append(commands, c)
 			}
 		}
+		if len(commands) > 0 && commands[0].inTransaction() {
+			commands[0].noteRedirect(h.node, cmds[0].Name() == "asking")
+		}
 		err := next(withAttempt(ctx, commands...), cmds)
 		for _, c := range commands {
+			c.quiet = err == nil && c.Err() == nil
 			c.end(h.node, c.Err())
 		}
 		return err
+	}
+}
+
+// inTransaction reports whether the command stands between MULTI and EXEC.
+func (c *command) inTransaction() bool { return c.request.Form != nil && c.request.Form.Answers > 1 }
+
+// noteRedirect is called before each attempt of a transaction, whose redirects no hook gets to
+// see. If one follows an attempt without an error, that was refused, and another node means a redirect.
+func (c *command) noteRedirect(node int16, asking bool) {
+	if !c.quiet {
+		return
+	}
+	c.refusals = min(c.refusals+1, c.request.Sent)
+	switch {
+	case node == c.request.Node:
+	case asking:
+		increment(&c.request.Ask)
+	default:
+		increment(&c.request.Moved)
 	}
 }
 

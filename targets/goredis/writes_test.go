@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/redis/redistest"
@@ -113,5 +114,44 @@ func TestEachCommandIsWrittenOnceToItsOwner(t *testing.T) {
 		if stats, err := c.Command(ctx, node, "INFO", "commandstats"); !strings.Contains(stats, fmt.Sprintf("cmdstat_incr:calls=%d,", calls)) {
 			t.Errorf("node %d: the driver counted %d INCRs, and the server says %q, %v", node, calls, stats, err)
 		}
+	}
+}
+
+// transaction is a source of one transaction on a key, again and again.
+type transaction string
+
+func (key transaction) Next(r *request.Request) bool {
+	r.Frame = resp.AppendCommand(r.Frame[:0], "MULTI")
+	r.Frame = resp.AppendCommand(r.Frame, "INCR", string(key))
+	r.KeyAt, r.KeyLen = len(r.Frame)-len(key)-2, len(key)
+	r.Frame = resp.AppendCommand(r.Frame, "EXPIRE", string(key), "3600")
+	r.Frame = resp.AppendCommand(r.Frame, "EXEC")
+	r.Slot, r.Write, r.Form = slot.Of([]byte(key)), true, &request.Form{Answers: 4}
+	return true
+}
+
+func TestARedirectedTransactionCountsOnce(t *testing.T) {
+	c := redistest.Launch(t, 2)
+	ctx := testkit.Context(t)
+	d := driver(t, c, Options{})
+	send := func() request.Outcome {
+		b := &outcomeLog{}
+		load := closed(1, 1, 1, nil, b)
+		load.Streams[0].Source = transaction("k")
+		if _, err := d.Run(ctx, load); err != nil || len(b.seen) != 1 {
+			t.Fatal(b.seen, err)
+		}
+		return b.seen[0].Outcome
+	}
+	first := send()
+	if first.Status != request.OK || first.Sent != 1 || first.Redirected() {
+		t.Fatalf("before the move: got %+v, want one write and no redirect", first)
+	}
+	move := targets.Move{Slot: slot.Of([]byte("k")), From: int(first.Node), To: 1 - int(first.Node)}
+	if _, err := c.Migrate(ctx, []targets.Move{move}, targets.Migration{}); err != nil {
+		t.Fatal(err)
+	}
+	if got := send(); got.Status != request.OK || got.Sent != 2 || got.Moved != 1 || got.Ask != 0 || int(got.Node) != move.To {
+		t.Errorf("after the move: got %+v, want two writes and one MOVED", got)
 	}
 }
