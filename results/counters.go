@@ -11,7 +11,7 @@ type Counters struct {
 	// run has Client.Connects.
 	Connections *int64 `json:"connections,omitempty"`
 	// NoRequests is true if requests got replies, and the servers counted none of them.
-	NoRequests bool `json:"no_requests,omitempty"`
+	NoRequests bool `json:"no_requests,omitempty" csv:"-"`
 	// Findings has an entry for each figure that could be compared.
 	Findings []Finding `json:"findings"`
 	// NotCompared says why nothing could be compared; the other fields are then empty.
