@@ -45,10 +45,11 @@ func judgeUnchecked(rec *results.Record) []finding {
 		return nil
 	case env.Unchecked == results.UncheckedWaits:
 		text = "waits for a CPU, which only Linux counts; other processes were judged by their CPU time"
-	case env.NoWakers == results.NoWakersUnseenServer:
-		text = "noise from other processes, which loadgen cannot tell from a server on this machine"
-	default:
+	case env.PressureShare < 0:
 		text = "noise from other processes; on macOS, that needs a loadgen built with cgo, as by go install"
+	default:
+		text = "noise from other processes, which loadgen cannot tell from a server in a container here; no CPU was idle " +
+			human.Percent(env.PressureShare) + " of the time"
 	}
 	return []finding{reason(NoiseUnchecked, results.Valid, "not checked: %s", text)}
 }
@@ -183,10 +184,10 @@ func NoiseAdvice(rec *results.Record) string {
 }
 
 // ifPinning fills a format with the flags that keep loadgen and the servers on separate CPUs.
-// It returns "" if the run's system cannot pin. Only servers that loadgen has started can be pinned.
+// It returns "" if the run's system or driver cannot pin. Only servers that loadgen has started can be pinned.
 func ifPinning(rec *results.Record, format string) string {
 	switch system := rec.Environment.OS; {
-	case system != "linux" && system != "":
+	case system != "linux" && system != "", rec.Config.Driver == results.DriverGoRedis:
 		return ""
 	case rec.Target.Launched:
 		return fmt.Sprintf(format, "--client-cpus, --server-cpus")

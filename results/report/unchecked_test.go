@@ -29,7 +29,8 @@ func TestVerdictsOutsideLinux(t *testing.T) {
 	}{
 		"a browser, and idle CPUs": {onAMac(results.UncheckedWaits, 10, 0.3, 0), results.Valid, waits},
 		"a build":                  {onAMac(results.UncheckedWaits, 10, 0.9, 1), results.Unsteady, waits},
-		"built without cgo":        {onAMac(results.UncheckedOthers, 10, 0, -1), results.Valid, others},
+		"built without cgo":        {onAMac(results.UncheckedOthers, 10, 0, -1), results.Valid, others + "; on macOS, that needs a loadgen built with cgo"},
+		"a server in Docker":       {onAMac(results.UncheckedOthers, 10, 0, 1), results.Valid, others + ", which loadgen cannot tell"},
 	} {
 		if c.rec.Verdict.Status != c.verdict {
 			t.Errorf("%s: got %+v, want %s", name, c.rec.Verdict, c.verdict)
