@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -37,9 +38,13 @@ var floorShares = []float64{0.02, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8}
 func Calibrate(ctx context.Context, s *Session, length time.Duration) (*results.CalibrationFile, error) {
 	out := s.e.calibrationConfig()
 	out.Measured = time.Now()
+	before := machine.ReadUsage()
 	closed, err := s.Trial(ctx, ClosedLoop, 0, length)
 	if err != nil {
 		return nil, err
+	}
+	if closed.CPUSeconds == 0 { // only Linux tells that of single threads
+		closed.CPUSeconds = machine.ReadUsage().SelfSince(before).Seconds()
 	}
 	if closed.Totals.Errors > 0 {
 		return nil, fmt.Errorf("%d of %d requests failed (%s): the responder does not support the workload",

@@ -132,7 +132,7 @@ func newSeries(group []member, name string) Series {
 	series := Series{
 		Name:    name,
 		System:  report.SystemName(newest),
-		Machine: fmt.Sprintf("%s, %s", newest.Environment.CPUModel, human.Counted(newest.Environment.CPUs, "CPU")),
+		Machine: fmt.Sprintf("%s, %s", cmp.Or(newest.Environment.CPUModel, newest.Environment.Arch), human.Counted(newest.Environment.CPUs, "CPU")),
 		Probed:  newest.Probe != nil && newest.Config.RatePerSec > 0,
 	}
 	series.ChosenRate = tables.If(assess.RateIsChosen(newest), newest.Totals.OpsPerSec)
