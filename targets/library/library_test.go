@@ -63,11 +63,14 @@ func drive(fault string) int {
 	out.Write(append(greeting, '\n'))
 	out.Flush()
 	var head [sizeBytes + requestBytes]byte
-	for n := 0; ; n++ {
+	for n := 0; ; {
 		if _, err := io.ReadFull(in, head[:]); err != nil {
 			return 0
 		}
 		_, _ = in.Discard(int(binary.LittleEndian.Uint32(head[:])) - requestBytes)
+		if binary.LittleEndian.Uint32(head[4:]) != aliveNumber { // the empty requests of the start vary in number
+			n++
+		}
 		now, ending, text := monotonic(), byte(endedOK), ""
 		if fault == "slept" {
 			now += int64(time.Hour)

@@ -14,6 +14,7 @@ import (
 	"maps"
 	"os"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -98,6 +99,9 @@ func (c *tester) checkOptions(t *testing.T, cmd *cobra.Command, accepted [][]str
 		undeclared := func(value string) bool { return !slices.Contains(cli.Choices(f), value) }
 		if values := listed(f); len(values) > 1 && slices.ContainsFunc(values, undeclared) {
 			t.Errorf("the help of --%s lists %q, but shells complete %q: call cli.SetChoices", f.Name, values, cli.Choices(f))
+		}
+		if runtime.GOOS != "linux" && strings.Contains(f.Usage, "Linux only") {
+			continue
 		}
 		companions := c.companionsOf(cmd, f)
 		for _, value := range valuesOf(f) {
