@@ -44,7 +44,10 @@ func stampIn(name string) (stamp string) {
 
 func (n *naming) label() string { return n.name }
 
-const dayLayout = "20060102"
+const (
+	dayLayout  = "20060102"
+	daySeconds = 24 * 3600
+)
 
 func (n *naming) day() string { return n.stamp[:min(len(n.stamp), len(dayLayout))] }
 
@@ -54,16 +57,27 @@ func (n *naming) folder() string { return folderEnd.FindString(n.name) }
 // contradictsDates reports whether the facts put two saves in another order than the dates in their names, or closer
 // together than these allow. The dates are then something else, such as the numbers of customers.
 func (s *Save) contradictsDates(other *Save) bool {
-	own, ownErr := time.Parse(dayLayout, s.day())
-	others, othersErr := time.Parse(dayLayout, other.day())
-	if ownErr != nil || othersErr != nil {
+	if dayUnix(s.stamp) == 0 || dayUnix(other.stamp) == 0 {
 		return false
 	}
-	const daySeconds = 24 * 3600
 	order, _ := compareByFacts(s, other)
-	timed := min(s.savedUnix(), other.savedUnix()) > 0
-	return order*cmp.Compare(s.stamp, other.stamp) < 0 ||
-		(timed && secondsApart(s.savedUnix(), other.savedUnix()) < secondsApart(own.Unix(), others.Unix())-daySeconds)
+	return order*cmp.Compare(s.stamp, other.stamp) < 0 || s.isCloserThan(other, s.stamp, other.stamp)
+}
+
+// isCloserThan reports whether two saves were written closer together than two stamps allow.
+func (s *Save) isCloserThan(other *Save, stamp, otherStamp string) bool {
+	own, others := dayUnix(stamp), dayUnix(otherStamp)
+	timed := min(s.savedUnix(), other.savedUnix(), own, others) > 0
+	return timed && secondsApart(s.savedUnix(), other.savedUnix()) < secondsApart(own, others)-daySeconds
+}
+
+// dayUnix returns the beginning of a stamp's day, or 0 if there is no such day.
+func dayUnix(stamp string) int64 {
+	day, err := time.Parse(dayLayout, stamp[:min(len(stamp), len(dayLayout))])
+	if err != nil {
+		return 0
+	}
+	return day.Unix()
 }
 
 // nearest returns the candidate whose name is most like a name, or nil if several are. Names are alike if they share a

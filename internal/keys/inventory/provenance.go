@@ -177,10 +177,12 @@ func (p *Provenance) RelationTo(earlier *Provenance) (r Relation) {
 		return Relation{}
 	}
 	counterparts := 0
+	paths := lists.Map(p.Saves, func(f SaveFacts) *datedPath { return datedPathOf(f.Path, f.SavedUnix) })
 	for _, old := range earlier.Saves {
 		found := false
-		for _, now := range p.Saves {
-			if proof := now.proofFor(&old); proof != NoProof {
+		oldPath := datedPathOf(old.Path, old.SavedUnix)
+		for n, now := range p.Saves {
+			if proof := now.proofFor(&old, paths[n], oldPath); proof != NoProof {
 				found = true
 				r.Proof = max(r.Proof, proof)
 				r.Older = r.Older || now.compare(&old) < 0
@@ -193,7 +195,8 @@ func (p *Provenance) RelationTo(earlier *Provenance) (r Relation) {
 	if r.Proof == NoProof { // within one folder or archive, the subfolders may have new names each time
 		now, old := p.latest(), earlier.latest()
 		r.Older = now.compare(old) < 0
-		if isSamePath(now.save(now.asNamed()), old.save(old.asNamed())) {
+		path, oldPath := datedPathOf(now.asNamed(), now.SavedUnix), datedPathOf(old.asNamed(), old.SavedUnix)
+		if isSamePath(path, oldPath, now.save(path.name), old.save(oldPath.name)) {
 			r.Proof = SamePath
 		}
 		counterparts = len(p.Saves)
@@ -224,11 +227,11 @@ func (p *Provenance) Name() string {
 	return someOf(slices.Compact(lists.Map(p.Saves, func(f SaveFacts) string { return cmp.Or(f.Argument, "a pipe") })))
 }
 
-func (f *SaveFacts) proofFor(other *SaveFacts) Proof {
+func (f *SaveFacts) proofFor(other *SaveFacts, path, otherPath *datedPath) Proof {
 	switch a, b := f.save(f.Path), other.save(other.Path); {
 	case a.sharesHistory(b), a.sharesShard(b):
 		return SameID
-	case isSamePath(a, b):
+	case isSamePath(path, otherPath, a, b):
 		return SamePath
 	}
 	return NoProof
@@ -242,11 +245,9 @@ func (f *SaveFacts) asNamed() string {
 	return filepath.Join(f.Argument, filepath.Base(f.Path))
 }
 
-func isSamePath(a, b *Save) bool {
-	if a.stamp == b.stamp { // then another number that looks like a date is none
-		return a.name != "" && withoutPacking(a.name) == withoutPacking(b.name)
-	}
-	return a.series == b.series && !a.contradictsDates(b)
+func isSamePath(a, b *datedPath, ofA, ofB *Save) bool {
+	_, dated := compareDates(a, b, ofA, ofB)
+	return dated || (a.name != "" && a.name == b.name)
 }
 
 // compare orders two saves of one server from old to new. It returns 0 if nothing tells.
@@ -255,7 +256,9 @@ func (f *SaveFacts) compare(other *SaveFacts) (order int) {
 	if order, proven := compareByFacts(a, b); proven {
 		return order
 	}
-	if a.stamp != "" && b.stamp != "" {
+	if byDates, ok := compareDates(datedPathOf(f.Path, f.SavedUnix), datedPathOf(other.Path, other.SavedUnix), a, b); ok {
+		order = byDates
+	} else if a.stamp != "" && b.stamp != "" {
 		order = cmp.Compare(a.stamp, b.stamp)
 	}
 	if order == 0 && f.Position != nil && other.Position != nil {
