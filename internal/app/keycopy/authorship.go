@@ -1,7 +1,8 @@
 // A name in the log does not make a key the copy's: a client, or a copy from
 // another source, may have written it since. Before a key of an earlier copy is
 // overwritten or deleted, its value on the target is therefore compared with the
-// values in the log.
+// values in the log. A copy that follows its source does the same for its own keys, with
+// the last values that it has sent. needsLook has the one exception.
 
 package keycopy
 
@@ -9,8 +10,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -109,7 +112,7 @@ func (c *copying) readTargetValue(target *redirectingClient, name, payload []byt
 	}
 	s := c.targetValueOf(name, payload)
 	millis, err := target.expiry(name, c.targetClock(name))
-	if err != nil && slices.Contains(c.Assume, AssumeUnchanged) && !isTemporary(err) {
+	if err != nil && !isTemporary(err) && (slices.Contains(c.Assume, AssumeUnchanged) || c.owned.isFollowed(name)) {
 		return targetValue{hidden: true}, nil
 	}
 	s.expires(millis, c.to.product.MaxTTL)
@@ -140,16 +143,28 @@ func (c *copying) readTargetValues(l *link, target *redirectingClient, names [][
 				return nil, err
 			}
 			var s targetValue
-			if unknown == nil && reply.Kind == resp.Bulk && millis != goneMillis {
+			switch {
+			case unknown == nil && millis == goneMillis && reply.Kind != resp.Bulk:
+				s.absent = true
+			case unknown == nil && reply.Kind == resp.Bulk && millis != goneMillis:
 				s = c.targetValueOf(name, reply.Text)
 				s.expires(millis, c.to.product.MaxTTL)
-			} else if s, err = c.readTargetValue(target, name, nil); err != nil {
-				return nil, err
+			case reply.IsError() && isRefusal(string(reply.Text)):
+				s.hidden = true
+			default: // this takes round trips for each key
+				if s, err = c.readTargetValue(target, name, nil); err != nil {
+					return nil, err
+				}
 			}
 			all = append(all, s)
 		}
 	}
 	return all, nil
+}
+
+// isRefusal reports whether an error reply refuses a command for all keys.
+func isRefusal(reply string) bool {
+	return strings.HasPrefix(reply, "NOPERM") || product.MeansNoCommand(reply)
 }
 
 // lookAtEach reads keys of any nodes of the target, and calls each for every one.
@@ -190,8 +205,11 @@ func (c *copying) atOwners(ctx context.Context, names [][]byte, do func(*link, *
 	return nil
 }
 
-// author returns who has written a key of an earlier copy.
+// author returns who has written a key of the copy.
 func (c *copying) author(name []byte, s *targetValue) author {
+	if c.owned.isFollowed(name) {
+		return c.authorOfFollowed(name, s)
+	}
 	who := authorOf(s, c.owned.history.of(c.owned.hash(name)), c.target.Suspect.has(slot.Of(name)))
 	if who == byUnknown && slices.Contains(c.Assume, AssumeUnchanged) {
 		return byCopy
@@ -199,10 +217,30 @@ func (c *copying) author(name []byte, s *targetValue) author {
 	return who
 }
 
-// needsLook reports whether writing an item would overwrite a value that only the
-// log says is the copy's. there reports whether the target has the key.
+// authorOfFollowed returns who has written a key since this run did. A doubt does not end
+// the run: the value then counts as the copy's, but the snapshot saves it.
+func (c *copying) authorOfFollowed(name []byte, s *targetValue) author {
+	who := authorOf(s, c.owned.sent.of(c.owned.hash(name)), false)
+	wentBack := who == byOthers && c.target.Suspect.has(slot.Of(name)) // perhaps to a value that is forgotten
+	if who != byUnknown && !wentBack {
+		return who
+	}
+	if !slices.Contains(c.Assume, AssumeUnchanged) {
+		c.snapshot.expire(name)
+	}
+	return byCopy
+}
+
+// needsLook reports whether writing an item would overwrite a value that others may
+// have written. there reports whether the target has the key.
 func (c *copying) needsLook(i *item, there bool) bool {
 	switch {
+	case c.owned.isFollowed(i.key):
+		// A DUMP for each change would slow down every copy. So without a
+		// snapshot, it looks only at a key that should not be there.
+		if !there || (c.snapshot == nil && c.owned.livesAt(i.key, time.Now().UnixMilli()+c.targetClock(i.key))) {
+			return false
+		}
 	case !c.owned.isInherited(i.key):
 		return false
 	case !there:
@@ -216,11 +254,15 @@ func (c *copying) needsLook(i *item, there bool) bool {
 // judge treats it like any other key of the target.
 func (c *copying) settleOwner(i *item, s *targetValue) error {
 	who := c.author(i.key, s)
-	if who == byUnknown && !s.hidden && s.shows(version{sum: i.sum(), value: rdb.FingerprintOf(i.payload), expireMillis: i.expireMillis}) {
+	followed := c.owned.isFollowed(i.key)
+	if (who == byUnknown || (who == byOthers && followed)) && !s.hidden && s.shows(i.version()) {
 		who = byCopy // writing the same value loses nothing
 	}
 	switch {
 	case who == byCopy, who == byNobody:
+		if who == byCopy && !followed { // the target keeps this value until the write succeeds
+			c.owned.sent.push(c.owned.hash(i.key), version{sum: s.sums[0], value: s.value, expireMillis: s.expireMillis})
+		}
 		c.owned.confirm(i.key)
 	case who == byUnknown && !c.OnConflict.resolves() && !c.DryRun:
 		return fmt.Errorf("the target already has the key %.200q, and %s. If no client has written to copied keys, pass --assume %s. "+
@@ -228,6 +270,10 @@ func (c *copying) settleOwner(i *item, s *targetValue) error {
 			i.key, unprovedText, AssumeUnchanged)
 	default:
 		c.owned.release(i.key)
+		c.uncount(i) // if this is a second attempt
+		if followed && c.OnConflict == Skip {
+			c.warn(othersKeysKept.New("others have written to copied keys on the target: these keep their values, and no longer follow the source"))
+		}
 	}
 	return nil
 }
@@ -274,21 +320,21 @@ func (w *writer) settleSingle(i *item, there bool) (err error) {
 // that others have written. It leaves out those that were copied with other filters
 // or another log. It returns the rest, and which of them are in doubt.
 func (c *copying) withoutOthers(ctx context.Context, names [][]byte) (rest [][]byte, doubtful map[string]bool, err error) {
-	var inherited [][]byte
+	var toCheck [][]byte
 	for _, name := range names {
 		switch {
 		case c.owned.hasTie(name, borrowed):
 		case c.owned.hasTie(name, otherFilters):
 			c.filtered.add(name)
-		case c.owned.isInherited(name):
-			inherited = append(inherited, name)
+		case c.owned.isInherited(name), c.owned.isFollowed(name):
+			toCheck = append(toCheck, name)
 		default:
 			rest = append(rest, name)
 		}
 	}
 	var kept []LogKey
 	doubtful = map[string]bool{}
-	err = c.lookAtEach(ctx, inherited, func(name []byte, s *targetValue) {
+	err = c.lookAtEach(ctx, toCheck, func(name []byte, s *targetValue) {
 		switch who := c.author(name, s); {
 		case who == byOthers, who == byUnknown && c.OnConflict == Skip:
 			c.owned.release(name)

@@ -176,3 +176,46 @@ func TestUndoKeepsNewerValues(t *testing.T) {
 	mustCopy(t, before, to, Options{})
 	target.wantValues("old old", "a", "b")
 }
+
+// TestWrittenByOthersWhileFollowing lets a client write to keys that the same run has copied or deleted.
+func TestWrittenByOthersWhileFollowing(t *testing.T) {
+	t.Parallel()
+	keys := []string{"changed", "deleted", "recreated", "ours", "ours:deleted"}
+	for name, c := range map[string]struct {
+		rule         Conflict
+		want, undone string // undone is "" without a snapshot
+		replaced     int64
+	}{
+		"skip":                 {rule: Skip, want: "new own own new "},
+		"skip with a snapshot": {rule: Skip, want: "own own own new ", undone: "own own own new "},
+		"replace":              {rule: Replace, want: "new own new new ", undone: "own own own new ", replaced: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			source, target := start(t, quickReplicas...), start(t, "--rdbcompression", "no")
+			long := strings.Repeat("v", 100) // the two servers dump it differently
+			source.Text("MSET", "changed", long, "deleted", long, "recreated", long, "ours", long, "ours:deleted", long)
+			o := Options{OnConflict: c.rule}
+			if c.undone != "" {
+				o.Snapshot = t.TempDir()
+			}
+			_, end := startFollowing(t, Running(source.nodes()), target, o)
+			source.Value("DEL", "recreated")
+			for range followedVersions + 1 {
+				source.Value("APPEND", "ours", "v")
+				awaitLastChange(t, source, target)
+			}
+			target.Text("MSET", "changed", "own", "deleted", "own", "recreated", "own")
+			source.Text("MSET", "changed", "new", "recreated", "new", "ours", "new")
+			source.Value("DEL", "deleted", "ours:deleted")
+			if s, err := end(); err != nil || s.Replaced != c.replaced || s.Deleted != 2 || !s.Notices.Has(othersKeysKept) {
+				t.Fatalf("%+v, %v; want %d keys replaced, two deleted, and a warning", s, err, c.replaced)
+			}
+			target.wantValues(c.want, keys...)
+			if c.undone != "" {
+				target.undo(o.Snapshot)
+				target.wantValues(c.undone, keys...)
+			}
+		})
+	}
+}

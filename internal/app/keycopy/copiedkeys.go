@@ -11,7 +11,7 @@ import (
 
 // owned records the keys that the copy itself has written, in this run or,
 // according to the log, in earlier ones. It stores hashes instead of names, and
-// so needs only 24 bytes per key, beside the history of earlier runs.
+// so needs only 24 bytes per key, beside the histories of their values.
 type owned struct {
 	seed    maphash.Seed
 	mu      sync.Mutex
@@ -20,6 +20,7 @@ type owned struct {
 	deleted map[uint64]bool  // hashes of keys that the copy had written, and has seen gone on both sides
 	ties    map[uint64]tie   // by hash, for those keys in earlier that have any
 	history history
+	sent    *history // the last values that this run has written; nil unless it follows its source
 	// common counts the keys that this run has reached, and that an earlier state of the source had too.
 	common atomic.Int64
 }
@@ -198,6 +199,7 @@ func (o *owned) change(key []byte, how func(*entry)) {
 // markUnsure records that the target has not acknowledged the write of a key.
 func (o *owned) markUnsure(key []byte) {
 	o.change(key, func(e *entry) { e.sum = unknownSum })
+	o.sent.push(o.hash(key), version{})
 }
 
 // markGone records that the target does not have a key. The key stays the copy's,
@@ -221,15 +223,20 @@ func (o *owned) isInherited(key []byte) bool {
 	return len(o.history.of(o.hash(key))) > 0 && o.has(key)
 }
 
+// isFollowed reports whether a key is the copy's by what this run has done, while it follows its source.
+func (o *owned) isFollowed(key []byte) bool {
+	return o.sent != nil && o.has(key) && !o.isInherited(key)
+}
+
 // confirm records that an inherited key holds nothing that others have written.
 func (o *owned) confirm(key []byte) { o.history.drop(o.hash(key)) }
 
-// release records that an inherited key is the target's own. It does nothing if
+// release records that a key is the target's own. Without o.sent, it does nothing if
 // another writer has confirmed the key, and may have written it, in the meantime.
 func (o *owned) release(key []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if at := o.hash(key); o.history.drop(at) {
+	if at := o.hash(key); o.history.drop(at) || o.sent != nil {
 		delete(o.earlier, at)
 		delete(o.now, at)
 	}

@@ -39,7 +39,8 @@ that dies cannot leave it paused.
   - The target's own keys are changed only as Options.OnConflict says. A name in the log
     does not make a key the copy's, since a client may have written it since. Before a key
     of an earlier copy is overwritten or deleted, its value is compared with those in the
-    log (authorship.go).
+    log (authorship.go). While it follows the source, the copy checks its own keys too,
+    except for a plain overwrite without a snapshot.
   - Only the same source updates what a log lists (findlog.go), and only a run with the
     same filters deletes it (resume.go).
   - Keys are deleted in one place, copying.erase, and overwritten only as copying.judge

@@ -106,7 +106,8 @@ func (c *copying) follow(ctx context.Context, source running) (err error) {
 			return err
 		case err != nil:
 			f.reportTrouble("", err)
-			_ = c.to.refresh(work) // perhaps a replica has replaced a primary; if no node answers, the next attempt fails too
+			f.watchedAt = time.Time{} // or the older values of a restarted target would pass for those of clients
+			_ = c.to.refresh(work)    // perhaps a replica has replaced a primary; if no node answers, the next attempt fails too
 			_ = await.Pause(ctx, retryPause)
 		default:
 			f.reportTrouble("", nil)

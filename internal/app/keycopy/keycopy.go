@@ -240,6 +240,9 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 	c := &copying{Options: o, wanted: o.Slots, begun: time.Now(), count: cmp.Or(o.Progress, new(Progress)), owned: newOwned(),
 		refused: map[string]Refusal{}, runs: map[string]bool{}, stale: allSlots, relative: new(atomic.Bool),
 		wouldBeGone: map[string]bool{}}
+	if o.Follow {
+		c.owned.sent = &history{versions: map[uint64][]version{}}
+	}
 	c.pace = &admin.Pace{Rate: float64(o.MaxRate), Credit: paceCredit}
 	if c.to, err = newRoute(ctx, to, "target"); err != nil {
 		return nil, err

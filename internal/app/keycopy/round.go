@@ -76,6 +76,7 @@ func (f *follower) remove(ctx context.Context, gone [][]byte) error {
 		for n, keys := range deleted {
 			f.c.owned.confirm(names[n])
 			f.c.owned.markGone(names[n])
+			f.c.owned.sent.drop(f.c.owned.hash(names[n]))
 			f.counts.Followed.Add(keys)
 		}
 	}

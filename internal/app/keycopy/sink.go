@@ -141,6 +141,15 @@ type item struct {
 	over    author // who has written the value that the item overwrites
 	counted bool   // it is in Progress.Keys
 	found   bool   // its key was copied only with other filters so far
+
+	value rdb.Fingerprint // zero until version has computed it
+}
+
+func (i *item) version() version {
+	if i.value.Sum == 0 {
+		i.value = rdb.FingerprintOf(i.payload)
+	}
+	return version{sum: i.sum(), value: i.value, expireMillis: i.expireMillis}
 }
 
 // sum returns a checksum of the value and the expiry. It is never 0.

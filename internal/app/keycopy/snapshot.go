@@ -61,6 +61,16 @@ func (k *keeper) needs(name []byte, act action, there bool) bool {
 	return !k.done[at] || act == replaceForeign // a client may have created it just before the copy did
 }
 
+// expire makes needs true again for a key, since a client may have written it.
+func (k *keeper) expire(name []byte) {
+	if k == nil {
+		return
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	delete(k.done, maphash.Bytes(k.seed, name))
+}
+
 // save writes values to the snapshot.
 func (k *keeper) save(values []LogKey) error {
 	if err := k.record(EventReplaced, "", values...); err != nil {

@@ -206,7 +206,7 @@ func (w *writer) logBatch(b *batch) (number int64, err error) {
 // logKey returns the entry for the log. If the key was read twice, its checksum
 // is unknown, since either value may be written last.
 func (i *item) logKey(act action) LogKey {
-	k := LogKey{Name: i.key, Value: rdb.FingerprintOf(i.payload), ExpireMillis: i.expireMillis}
+	k := LogKey{Name: i.key, Value: i.version().value, ExpireMillis: i.expireMillis}
 	if act != replaceAgain {
 		k.Sum = i.sum()
 	}
@@ -260,6 +260,9 @@ func (c *copying) judge(i *item, there bool) (action, error) {
 	there = there && !c.wouldBeGone[string(i.key)]
 	before := c.owned.claim(i, !there || c.OnConflict == Replace)
 	i.found = before.ties&otherFilters != 0
+	if c.owned.isFollowed(i.key) {
+		c.owned.sent.push(c.owned.hash(i.key), i.version())
+	}
 	if there && !before.ours {
 		c.others.noteConflict(c.owned.hash(i.key))
 	}
