@@ -205,7 +205,9 @@ func (o *copyOptions) check(given func(string) bool) error {
 	o.job.Options.Follow = o.follow || o.switches
 	o.job.Options.Probe = true
 	o.job.Options.Progress = new(keycopy.Progress)
-	o.job.Options.Tell = o.say
+	if !o.progress.quiet { // otherwise the report has the warnings
+		o.job.Options.Tell = o.say
+	}
 	if o.switches {
 		o.job.Options.Switch = &o.switchLimits
 	}

@@ -137,6 +137,7 @@ func (c *copying) resume(ctx context.Context, from Source) (_ *resumeState, err 
 	}
 	if r.begin != nil {
 		now.Named = r.begin.Named
+		c.oldLog = r.begin.Schema == 1
 		c.declared = !now.continues(r.begin)
 	}
 	if c.declared && !named { // another copy has just taken the name
@@ -152,6 +153,14 @@ func (c *copying) resume(ctx context.Context, from Source) (_ *resumeState, err 
 		c.others.lendTo(c.owned)
 	}
 	return r, c.journal.write(now)
+}
+
+// warnOfOldLog warns if keys are updated or deleted on the word of a log that cannot tell sources apart.
+func (c *copying) warnOfOldLog() {
+	if c.oldLog && c.count.Updated.Load()+c.count.Deleted.Load() > 0 {
+		c.warn(oldLogContinued.Newf("%s is from an earlier release, and records neither paths nor filters. So this copy updates and deletes "+
+			"its keys, even if they came from another backup or with other filters. Repeating the earlier command once records both", c.Log))
+	}
 }
 
 // knownAs returns the names by which the log of a copy identifies the source or

@@ -173,6 +173,7 @@ type copying struct {
 	// set if only Options.Log says that they are the same.
 	relation backups.Relation
 	declared bool
+	oldLog   bool    // the log's last run has schema 1
 	snapshot *keeper // nil if no values are saved
 	begun    time.Time
 	took     time.Duration // time until everything was copied
@@ -195,6 +196,7 @@ type copying struct {
 	theirs         tally                   // keys that were not deleted, because others have written them
 	filtered       tally                   // keys that were not deleted, because they were copied with other filters
 	wouldBeGone    map[string]bool         // keys that a dry run would have deleted
+	conflicted     sync.Once               // a dry run warns of its first conflict
 	repeats        repeats
 	hurrying       sync.WaitGroup // the requests of hurryReplicas
 	relative       *atomic.Bool   // some expiry times of the source were computed from PTTL

@@ -14,6 +14,8 @@ var (
 	filteredKeysKept  = notice.Define("copy_filtered_keys_kept", notice.Warning)
 	keysOfOtherSource = notice.Define("copy_keys_of_other_source", notice.Warning)
 	sourceDeclared    = notice.Define("copy_source_declared", notice.Warning)
+	oldLogContinued   = notice.Define("copy_old_log_continued", notice.Warning)
+	typeDeletesNone   = notice.Define("copy_type_deletes_nothing", notice.Warning)
 	otherLogStale     = notice.Define("copy_other_log_stale", notice.Warning)
 	sourceIsReplica   = notice.Define("copy_source_is_replica", notice.Warning)
 	sourceFull        = notice.Define("copy_source_may_evict", notice.Warning)

@@ -18,6 +18,7 @@ func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err
 	c.Slots = slots.filter(c.wanted)
 	defer func() {
 		c.Slots = c.wanted
+		c.warnOfOldLog()
 		if err != nil {
 			c.stale = c.stale.with(slots)
 		}

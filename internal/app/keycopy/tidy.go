@@ -94,6 +94,9 @@ func seemsForeign(proof backups.Proof, common, gone int) bool {
 // keys, unless the copy has seen the command that emptied it (flushed). It counts
 // these keys in c.lost.
 func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
+	if c.Kinds != nil && !c.owned.leftSlots(otherFilters|borrowed).isEmpty() {
+		c.warn(typeDeletesNone.New("with --type, keys that were copied before stay on the target, even if the source no longer has them"))
+	}
 	skipsTypes := c.Kinds != nil && !c.Follow
 	if _, left := c.owned.counts(); left == 0 || skipsTypes {
 		return nil

@@ -280,6 +280,9 @@ func (c *copying) judge(i *item, there bool) (action, error) {
 		return replaceAgain, nil
 	case there && !before.ours && c.OnConflict != Replace:
 		c.count.Kept.Add(1)
+		if c.OnConflict != Skip && c.DryRun {
+			c.conflicted.Do(func() { c.warn(wouldFail.Newf("the real copy would fail: %v", conflictError(i.key))) })
+		}
 		if c.OnConflict == Skip || c.DryRun {
 			return keep, nil
 		}

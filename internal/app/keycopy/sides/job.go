@@ -64,6 +64,7 @@ func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
 		return nil, fmt.Errorf("source: %w", err)
 	}
 	r := &Report{Source: strings.Join(source.Names(), " "), Target: endpoint.Redacted(j.Target), Began: time.Now(), DryRun: options.DryRun}
+	r.told = options.Tell != nil
 	if j.Source.URL != "" {
 		r.Source = endpoint.Redacted(j.Source.URL)
 	} else if len(files.Saves) > 1 {

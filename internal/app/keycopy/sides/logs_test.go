@@ -10,6 +10,9 @@ import (
 
 	"slotbench/internal/app/keycopy"
 	"slotbench/internal/redis/glob"
+	"slotbench/internal/redis/rdb"
+	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 )
 
 // numbered returns n keys with a prefix, and some more keys and their values.
@@ -46,6 +49,56 @@ func (s *testServer) want(t *testing.T, keys keyspace) {
 	}
 }
 
+func wantWarning(t *testing.T, r *Report, part string) {
+	t.Helper()
+	if !strings.Contains(strings.Join(r.Warnings, " "), part) {
+		t.Errorf("the warnings are %q, want %q", r.Warnings, part)
+	}
+}
+
+func TestDryRunNamesAConflict(t *testing.T) {
+	target := emptyTarget(t)
+	target.Text("SET", "k0", "theirs")
+	writeDump(t, "dump.rdb", numbered("k", 2), 0, "")
+	wantWarning(t, target.mustCopy(t, "dump.rdb", keycopy.Options{DryRun: true}), `would fail: the target already has the key "k0"`)
+	if r := target.mustCopy(t, "dump.rdb", keycopy.Options{DryRun: true, OnConflict: keycopy.Skip}); len(r.Warnings) > 0 {
+		t.Errorf("with skip, the warnings are %q", r.Warnings)
+	}
+}
+
+func TestWarningsAreShownOnce(t *testing.T) {
+	target := emptyTarget(t)
+	target.Text("SET", "k0", "theirs")
+	writeDump(t, "dump.rdb", numbered("k", 1), 0, "")
+	var told []string
+	for _, tell := range []func(string){nil, func(text string) { told = append(told, text) }} {
+		r := target.mustCopy(t, "dump.rdb", keycopy.Options{DryRun: true, Tell: tell})
+		shown := append(r.document(output.View{Medium: human.OnTerminal}).Notices.Texts(), told...)
+		if strings.Count(strings.Join(shown, " "), "would fail") != 1 {
+			t.Errorf("the user reads %q, want the warning once", shown)
+		}
+	}
+}
+
+func TestTypeSaysThatItDeletesNothing(t *testing.T) {
+	target := emptyTarget(t)
+	o := keycopy.Options{Kinds: []rdb.Kind{rdb.String}}
+	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 3), 0, ""), o)
+	wantWarning(t, target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 2), 1, ""), o), "with --type")
+	target.want(t, numbered("k", 3))
+}
+
+// TestLeavingASharedLog follows the advice to give a server its own log.
+func TestLeavingASharedLog(t *testing.T) {
+	target := emptyTarget(t)
+	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 3), 0, ""), keycopy.Options{})
+	r, _ := target.copyFrom(t, "dump.rdb", keycopy.Options{Log: "own.jsonl"})
+	wantWarning(t, r, "pass --on-conflict replace once")
+	target.mustCopy(t, "dump.rdb", keycopy.Options{Log: "own.jsonl", OnConflict: keycopy.Replace})
+	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 2), 1, ""), keycopy.Options{Log: "own.jsonl"})
+	target.want(t, numbered("k", 2))
+}
+
 // TestTheLogInAConflictWorks follows the advice after a first attempt has already written a key.
 func TestTheLogInAConflictWorks(t *testing.T) {
 	target := emptyTarget(t)
@@ -56,6 +109,7 @@ func TestTheLogInAConflictWorks(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "--log") || advice == nil {
 		t.Fatalf("%v with the warnings %q, want a conflict that names a log", err, r.Warnings)
 	}
+	wantWarning(t, r, "from now on")
 	target.want(t, numbered("k", 5, "new", "v"))
 	target.mustCopy(t, "tue/dump.rdb", keycopy.Options{Log: advice[1]})
 	target.want(t, later)
@@ -114,7 +168,10 @@ func TestLogOfSchemaOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeDump(t, "tue/dump.rdb", numbered("a", 2), 1, "")
-	target.mustCopy(t, "tue/dump.rdb", keycopy.Options{Names: glob.Selection{Match: []string{"a*"}}})
+	for _, dry := range []bool{true, false} {
+		r := target.mustCopy(t, "tue/dump.rdb", keycopy.Options{Names: glob.Selection{Match: []string{"a*"}}, DryRun: dry})
+		wantWarning(t, r, "is from an earlier release")
+	}
 	target.want(t, numbered("a", 2, "b", "v"))
 	target.mustCopy(t, "tue/dump.rdb", keycopy.Options{})
 	target.mustCopy(t, writeDump(t, "wed/dump.rdb", numbered("a", 1), 2, ""), keycopy.Options{OnConflict: keycopy.Skip})

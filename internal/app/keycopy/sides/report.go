@@ -29,6 +29,8 @@ type Report struct {
 	Seconds float64   `json:"seconds"` // of the initial copy
 	DryRun  bool      `json:"dry_run"`
 	Tool    string    `json:"tool"` // the version of slotbench
+
+	told bool // the user has read the Warnings already
 }
 
 // finish adds the outcome of the copy.
@@ -63,7 +65,10 @@ func (r *Report) document(view output.View) *human.Document {
 	}
 	if view.Medium == human.OnTerminal {
 		doc.Title = ""
-		doc.Notices = r.Notices.Where(func(n notice.Notice) bool { return n.Code != incomplete.Code }) // the error message follows
+		doc.Notices = r.Notices.Where(func(n notice.Notice) bool {
+			repeated := r.told && slices.Contains(r.Warnings, n.Text)
+			return !repeated && n.Code != incomplete.Code // the error message follows
+		})
 	}
 	return doc
 }
