@@ -3,6 +3,7 @@ package preflight
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"slotbench/internal/app/engine/writers"
 	"slotbench/internal/base/notice"
@@ -14,9 +15,11 @@ func (s *Statement) findWriters(ctx context.Context) {
 	if !r.Target.WatchesWriters {
 		return
 	}
+	_, isTrace := r.Demand.(OfTrace)
 	s.Writers = writers.NewGuard(r.Target, writers.Options{
 		Prefix:       r.Prefix,
 		Unconfined:   s.Writes && (r.Unprefixed || r.Prefix == "" || len(r.doubts(ctx, r.Workload.Reach())) > 0),
+		UsesGroups:   (isTrace && s.Writes) || writers.UsesGroups(slices.Concat(r.Workload.Commands(), r.Workload.Scripts(), r.Events)),
 		KeysVanish:   r.LosesKeys || r.AllowEviction,
 		AllowUnknown: r.Overwrite,
 	})
@@ -39,7 +42,7 @@ func (s *Statement) WriterWarnings() notice.List {
 	case s.unseenWriters != nil:
 		looks = s.unseenWriters.Error()
 	case !s.Writers.SeesUnderLoad():
-		looks = "none writes now, but during the load their keys cannot be told from the run's"
+		looks = "none writes now, but during the load not all their writes can be told from the run's"
 	case s.Shared:
 		looks = "none writes now, and loadgen looks again before the event and before its rollback"
 	default:

@@ -5,6 +5,7 @@
 // misses those that connect for each write. So a server reports the name of every key that
 // changes, in any database and by any command or script (CLIENT TRACKING in broadcast mode).
 // A key without the run's prefix is another client's, unless expiry or eviction explains it.
+// The commands of consumer groups name no key, so they are counted in INFO commandstats.
 package writers
 
 import (
@@ -18,6 +19,7 @@ import (
 
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/await"
+	"slotbench/internal/text/human"
 	"slotbench/targets/admin"
 )
 
@@ -33,6 +35,7 @@ const lookTime = 3 * time.Second
 type Options struct {
 	Prefix       string // of the run's keys; "" if it writes none, or is Unconfined
 	Unconfined   bool   // its load may also write keys without Prefix
+	UsesGroups   bool   // its load may send commands of consumer groups
 	KeysVanish   bool   // its keys may expire or be evicted
 	AllowUnknown bool   // Check objects only to writes that it has seen
 }
@@ -52,8 +55,8 @@ func NewGuard(target targetstate.Target, o Options) *Guard {
 	return &Guard{o: o, target: target, lookTime: lookTime}
 }
 
-// SeesUnderLoad reports whether the guard can tell the keys of others from those of the load.
-func (g *Guard) SeesUnderLoad() bool { return !g.o.Unconfined }
+// SeesUnderLoad reports whether the guard can tell all writes of others from those of the load.
+func (g *Guard) SeesUnderLoad() bool { return !g.o.Unconfined && !g.o.UsesGroups }
 
 // Survey looks for other clients' writes before the run sends any. It leaves nothing open.
 func (g *Guard) Survey(ctx context.Context) error {
@@ -131,7 +134,8 @@ func (g *Guard) Close() {
 
 func (g *Guard) isBlind() bool { return g.loaded && g.o.Unconfined }
 
-// look returns what the current watch has seen. If there is none that works, it starts one.
+// look returns what the current watch has seen. If there is none that works, or the load
+// has hidden writes from it and is over, it starts one.
 func (g *Guard) look(ctx context.Context) (err error) {
 	defer func() {
 		if err != nil && !errors.Is(err, ErrFound) {
@@ -139,7 +143,9 @@ func (g *Guard) look(ctx context.Context) (err error) {
 		}
 	}()
 	if g.tracking != nil {
-		if err := g.judge(ctx); !errors.Is(err, errInterrupted) {
+		err := g.judge(ctx)
+		seesMoreNow := err == nil && g.tracking.underLoad && !g.loaded && !g.SeesUnderLoad()
+		if !seesMoreNow && !errors.Is(err, errInterrupted) {
 			return err
 		}
 		g.Close()
@@ -153,15 +159,20 @@ func (g *Guard) look(ctx context.Context) (err error) {
 	return g.judge(ctx)
 }
 
-// judge holds the changes to other keys against the number of keys that have vanished by themselves.
+// judge returns what the current watch has seen until now.
 func (g *Guard) judge(ctx context.Context) error {
-	t := g.tracking
-	interrupted := t.catchUp(ctx)
-	changes, key := t.changed()
-	if changes == 0 {
-		return errors.Join(interrupted, t.partial)
+	interrupted := g.tracking.catchUp(ctx)
+	err := g.o.findWrites(ctx, g.tracking)
+	if changes, _ := g.tracking.changed(); errors.Is(err, ErrFound) || (err != nil && changes > 0) {
+		return err
 	}
-	vanished, err := t.vanished(ctx)
+	return errors.Join(interrupted, err, g.tracking.partial)
+}
+
+// findWrites holds the changes to other keys against the number of keys that have vanished by themselves.
+func (o Options) findWrites(ctx context.Context, t *tracking) error {
+	changes, key := t.changed()
+	vanished, groupCalls, err := t.counted(ctx)
 	switch {
 	case err != nil:
 		return err
@@ -169,10 +180,12 @@ func (g *Guard) judge(ctx context.Context) error {
 		return fmt.Errorf("%w (the key %.60q has changed)", ErrFound, key)
 	case changes > vanished:
 		return fmt.Errorf("%w (their keys changed %d times, and only %d expired or were evicted)", ErrFound, changes, vanished)
-	case g.o.KeysVanish && t.underLoad:
+	case groupCalls > 0 && !(o.UsesGroups && t.underLoad):
+		return fmt.Errorf("%w (%s of consumer groups, such as XREADGROUP or XACK)", ErrFound, human.Counted(groupCalls, "command"))
+	case changes > 0 && o.KeysVanish && t.underLoad:
 		return fmt.Errorf("the key %.60q has changed, perhaps by expiry or eviction", key)
 	}
-	return errors.Join(interrupted, t.partial)
+	return nil
 }
 
 // track starts a watch. Under load it prefers a replica, so that the measured server has no more work.

@@ -154,3 +154,30 @@ func TestInterruptedWatch(t *testing.T) {
 		t.Errorf("without a watch: %v, want %s", err, unknown)
 	}
 }
+
+// TestConsumerGroups has a worker whose commands make the server name no key.
+func TestConsumerGroups(t *testing.T) {
+	addr := peer.Start(t)
+	worker := peer.Dial(t, addr)
+	send(t, worker, "XADD jobs 1-1 a 1;XADD jobs 2-1 a 1;XGROUP CREATE jobs g 0")
+	for _, c := range []struct {
+		commands string
+		o        Options
+		want     string
+	}{
+		{"XREAD STREAMS jobs 0;XPENDING jobs g;XINFO GROUPS jobs", Options{}, none},
+		{"XREADGROUP GROUP g c STREAMS jobs >", Options{}, found},
+		{"XCLAIM jobs g d 0 1-1", Options{}, found},
+		{"XACK jobs g 1-1", Options{}, found},
+		{"XACK jobs g 2-1", Options{UsesGroups: true}, none},
+		{"SET order 1", Options{UsesGroups: true}, found},
+	} {
+		g := guardAt(t, "redis://"+addr, c.o)
+		g.loaded = true
+		g.Restart(t.Context())
+		send(t, worker, c.commands)
+		if err := g.Check(t.Context()); outcome(err) != c.want {
+			t.Errorf("%s with %+v: %v, want %s", c.commands, c.o, err, c.want)
+		}
+	}
+}

@@ -25,8 +25,8 @@ var errInterrupted = errors.New("the watch on their keys was interrupted")
 type tracking struct {
 	access    targets.Access
 	conn      *nodes.Conn
-	primary   string // the server that counts expired and evicted keys
-	before    int64  // its count before the first name
+	primary   string          // the server that counts commands, and expired and evicted keys
+	before    serverinfo.Info // its counts before the first name
 	underLoad bool
 	partial   error // why the server may withhold names; nil: it does not
 
@@ -49,7 +49,7 @@ func startTracking(ctx context.Context, access targets.Access, isOwn func(key []
 	if err != nil {
 		return nil, err
 	}
-	t.before = vanishedKeys(info)
+	t.before = info
 	var servers []string
 	if underLoad {
 		for _, replica := range info.Replicas() {
@@ -185,10 +185,13 @@ func (t *tracking) catchUp(ctx context.Context) error {
 	return errInterrupted
 }
 
-// vanished returns how many keys have expired or were evicted since the tracking began.
-func (t *tracking) vanished(ctx context.Context) (int64, error) {
+// counted returns how many keys have expired or were evicted since the tracking began, and how
+// many commands of consumer groups were run.
+func (t *tracking) counted(ctx context.Context) (vanished, groupCalls int64, err error) {
 	info, err := t.primaryInfo(ctx)
-	return max(0, vanishedKeys(info)-t.before), err
+	vanished = vanishedKeys(info) - vanishedKeys(t.before)
+	groupCalls = calls(info, groupCommand.MatchString) - calls(t.before, groupCommand.MatchString)
+	return max(0, vanished), max(0, groupCalls), err
 }
 
 // vanishedKeys adds up the counters of changes that no client has made. One that a server lacks
@@ -207,7 +210,7 @@ func (t *tracking) primaryInfo(ctx context.Context) (serverinfo.Info, error) {
 	}
 	defer conn.Close()
 	conn.ReadTimeout = replyLimit
-	text, err := ask(conn, "INFO")
+	text, err := ask(conn, "INFO", "all")
 	if err != nil {
 		return nil, fmt.Errorf("%s: INFO: %w", t.primary, err)
 	}
