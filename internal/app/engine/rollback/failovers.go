@@ -66,6 +66,9 @@ func (k *Tracker) failBack(ctx context.Context) {
 	if err := k.sentinel.failBack(ctx); err != nil {
 		k.harmf("%s is not as it was before the run: %v", k.target.Name, err)
 	}
+	for _, err := range k.sentinel.losses {
+		k.harmf("a failover of %s may have lost acknowledged writes: %v", k.target.Name, err)
+	}
 }
 
 // sentinelCluster is a target whose primary is chosen by Sentinels. targets/redis describes the methods.
@@ -78,6 +81,8 @@ type sentinelCluster interface {
 type writeGuard interface {
 	Check(ctx context.Context) error
 	Restart(ctx context.Context)
+	BeginHandover(ctx context.Context) error
+	EndHandover(ctx context.Context, primary string) error
 	AwaitClients()
 	EndLoad()
 }
@@ -90,8 +95,9 @@ type sentinelFailovers struct {
 	guard   writeGuard
 	pending *Pending
 	tell    func(string)
-	home    string // address of the primary before the run
-	forget  func() // removes the line about home from pending; nil: no failover was ordered
+	home    string  // address of the primary before the run
+	forget  func()  // removes the line about home from pending; nil: no failover was ordered
+	losses  []error // writes of other clients to former primaries
 }
 
 // ordered reports whether a failover must be undone. s may be nil.
@@ -114,7 +120,11 @@ func (s *sentinelFailovers) order(ctx context.Context) error {
 		return targets.ErrUnsupported
 	}
 	err := cluster.SentinelFailover(ctx, func(ctx context.Context) error {
-		if err := s.guard.Check(ctx); err != nil {
+		err := s.guard.Check(ctx)
+		if err == nil {
+			err = s.guard.BeginHandover(ctx)
+		}
+		if err != nil {
 			return fmt.Errorf("SENTINEL FAILOVER was not sent, since it loses acknowledged writes, and %w", err)
 		}
 		if s.forget == nil {
@@ -133,6 +143,7 @@ func (s *sentinelFailovers) order(ctx context.Context) error {
 func (s *sentinelFailovers) failBack(ctx context.Context) error {
 	ctx, end := cleanup.Context(ctx)
 	defer end()
+	defer s.endHandover(ctx) // even if two primaries remain
 	s.guard.EndLoad()
 	for failovers := 0; ; failovers++ {
 		err := s.awaitOnePrimary(ctx)
@@ -160,12 +171,21 @@ func (s *sentinelFailovers) awaitOnePrimary(ctx context.Context) error {
 	defer cancel()
 	cluster := s.cluster.(sentinelCluster) // order has checked that
 	if cluster.CheckOnePrimary(ctx) == nil {
+		s.endHandover(ctx)
 		return nil
 	}
 	s.tell(fmt.Sprintf("waiting up to %.0f s until the Sentinels have made the old primary a replica", onePrimaryLimit.Seconds()))
 	if err := await.Until(ctx, onePrimaryPoll, cluster.CheckOnePrimary); err != nil {
 		return fmt.Errorf("it may have two primaries, of which one will lose its writes (%w): see the Sentinels' logs, and ROLE on each server", err)
 	}
+	s.endHandover(ctx)
 	s.guard.AwaitClients()
 	return nil
+}
+
+// endHandover notes what other clients have written to the former primary.
+func (s *sentinelFailovers) endHandover(ctx context.Context) {
+	if err := s.guard.EndHandover(ctx, s.cluster.Access().Primary()); err != nil {
+		s.losses = append(s.losses, err)
+	}
 }

@@ -23,6 +23,8 @@ type deployment struct {
 	switched time.Time
 	// writesFrom is the number of failovers after which the application writes; negative: never.
 	writesFrom int
+	strayIn    int  // the failover during which it writes only to the old primary; 0: none
+	watched    bool // the old primary is
 	failovers  int
 	awaited    int  // the number of failovers at the last AwaitClients
 	lost       bool // a failover was ordered beside writes, or beside two primaries
@@ -55,6 +57,19 @@ func (d *deployment) CheckOnePrimary(context.Context) error {
 func (d *deployment) Check(context.Context) error {
 	if d.writes() && d.awaited == d.failovers { // until then, it writes to the old primary
 		return errors.New("other clients write")
+	}
+	return nil
+}
+
+func (d *deployment) BeginHandover(context.Context) error {
+	d.watched = true
+	return nil
+}
+
+func (d *deployment) EndHandover(context.Context, string) error {
+	defer func() { d.watched = false }()
+	if d.watched && d.failovers == d.strayIn {
+		return errors.New("stray writes")
 	}
 	return nil
 }
@@ -107,6 +122,24 @@ func TestSentinelFailoversAreUndone(t *testing.T) {
 			}
 			if err := d.CheckOnePrimary(ctx); (err != nil) != (c.harm == "two primaries") {
 				t.Errorf("%s: at the end: %v", name, err)
+			}
+		})
+	}
+}
+
+// TestWritesToTheOldPrimaryAreHarm has such writes during the event, and during the fail-back.
+func TestWritesToTheOldPrimaryAreHarm(t *testing.T) {
+	for _, strayIn := range []int{1, 2} {
+		synctest.Test(t, func(t *testing.T) {
+			d := &deployment{primary: "a", next: []string{"b", "a"}, demotion: time.Second, writesFrom: -1, strayIn: strayIn}
+			k := &Tracker{pending: &Pending{}}
+			k.sentinel = &sentinelFailovers{cluster: d, guard: d, pending: k.pending, tell: func(string) {}, home: "a"}
+			if err := k.FailOver(t.Context(), 0); err != nil {
+				t.Fatal(err)
+			}
+			k.failBack(t.Context())
+			if harm := k.Report().Harm; len(harm) != 1 || !strings.Contains(harm[0], "stray writes") {
+				t.Errorf("in failover %d: harm %q", strayIn, harm)
 			}
 		})
 	}

@@ -47,6 +47,7 @@ type Guard struct {
 	lookTime  time.Duration
 	loaded    bool      // the run may be writing keys
 	tracking  *tracking // nil: nothing is watched
+	handover  *handover // nil: no failover is under way
 	notBefore time.Time // see AwaitClients
 }
 
@@ -92,9 +93,9 @@ func mayHaveWritten(c targetstate.Client) bool {
 // Restart forgets what the guard has seen, and watches the present servers until Close. If that
 // fails, Check tries again.
 func (g *Guard) Restart(ctx context.Context) {
-	g.Close()
+	g.endWatch()
 	if !g.isBlind() {
-		g.tracking, _ = g.track(ctx)
+		g.tracking, _ = g.track(ctx, g.loaded)
 	}
 }
 
@@ -124,9 +125,19 @@ func (g *Guard) Check(ctx context.Context) error {
 	}
 }
 
-// Close ends the watch. g may be nil.
+// Close ends all watches. g may be nil.
 func (g *Guard) Close() {
-	if g != nil && g.tracking != nil {
+	if g == nil {
+		return
+	}
+	g.endWatch()
+	if g.handover != nil {
+		_ = g.closeHandover()
+	}
+}
+
+func (g *Guard) endWatch() {
+	if g.tracking != nil {
 		g.tracking.close()
 		g.tracking = nil
 	}
@@ -148,9 +159,9 @@ func (g *Guard) look(ctx context.Context) (err error) {
 		if !seesMoreNow && !errors.Is(err, errInterrupted) {
 			return err
 		}
-		g.Close()
+		g.endWatch()
 	}
-	if g.tracking, err = g.track(ctx); err != nil {
+	if g.tracking, err = g.track(ctx, g.loaded); err != nil {
 		return err
 	}
 	if err := await.Pause(ctx, g.lookTime); err != nil {
@@ -177,9 +188,9 @@ func (o Options) findWrites(ctx context.Context, t *tracking) error {
 	case err != nil:
 		return err
 	case changes > vanished && vanished == 0:
-		return fmt.Errorf("%w (the key %.60q has changed)", ErrFound, key)
+		return fmt.Errorf("%w (the key %.60q has changed; %s in all)", ErrFound, key, human.Counted(changes, "change"))
 	case changes > vanished:
-		return fmt.Errorf("%w (their keys changed %d times, and only %d expired or were evicted)", ErrFound, changes, vanished)
+		return fmt.Errorf("%w (keys such as %.60q changed %d times, and only %d expired or were evicted)", ErrFound, key, changes, vanished)
 	case groupCalls > 0 && !(o.UsesGroups && t.underLoad):
 		return fmt.Errorf("%w (%s of consumer groups, such as XREADGROUP or XACK)", ErrFound, human.Counted(groupCalls, "command"))
 	case changes > 0 && o.KeysVanish && t.underLoad:
@@ -188,11 +199,11 @@ func (o Options) findWrites(ctx context.Context, t *tracking) error {
 	return nil
 }
 
-// track starts a watch. Under load it prefers a replica, so that the measured server has no more work.
-func (g *Guard) track(ctx context.Context) (*tracking, error) {
+// track starts a watch. One on a replica gives the measured server no more work.
+func (g *Guard) track(ctx context.Context, onReplica bool) (*tracking, error) {
 	prefix, loaded := []byte(g.o.Prefix), g.loaded
 	isOwn := func(key []byte) bool {
 		return admin.IsLock(key) || (loaded && len(prefix) > 0 && bytes.HasPrefix(key, prefix))
 	}
-	return startTracking(ctx, g.target.Cluster.Access(), isOwn, loaded)
+	return startTracking(ctx, g.target.Cluster.Access(), isOwn, loaded, onReplica)
 }

@@ -181,3 +181,28 @@ func TestConsumerGroups(t *testing.T) {
 		}
 	}
 }
+
+// TestHandover writes to a primary after the order of a failover. The Sentinels then close its connections.
+func TestHandover(t *testing.T) {
+	addr := peer.Start(t)
+	other := peer.Dial(t, addr)
+	for _, c := range []struct{ commands, primary, want string }{
+		{"SET own:1 1", "another:1", ""},
+		{"SET order 1;SET own:1 1;SET bill 1", "another:1", `"order" has changed; 2 changes`},
+		{"SET order 1", addr, ""}, // the order had no effect
+	} {
+		g := guardAt(t, "redis://"+addr, Options{})
+		g.loaded = true
+		if err := g.BeginHandover(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		g.Restart(t.Context())
+		send(t, other, c.commands)
+		_ = g.handover.catchUp(t.Context())
+		send(t, other, "CLIENT KILL TYPE normal")
+		err := g.EndHandover(t.Context(), c.primary)
+		if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
+			t.Errorf("%s: %v, want %q", c.commands, err, c.want)
+		}
+	}
+}

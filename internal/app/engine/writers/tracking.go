@@ -38,9 +38,9 @@ type tracking struct {
 	key     string // the first of them
 }
 
-// startTracking connects to the primary, or under load to a replica that allows it. It ignores
+// startTracking connects to the primary, or if onReplica to a replica that allows it. It ignores
 // the keys for which isOwn is true. The caller must call close.
-func startTracking(ctx context.Context, access targets.Access, isOwn func(key []byte) bool, underLoad bool) (*tracking, error) {
+func startTracking(ctx context.Context, access targets.Access, isOwn func(key []byte) bool, underLoad, onReplica bool) (*tracking, error) {
 	t := &tracking{
 		access: access, primary: access.Addrs[0], underLoad: underLoad,
 		replies: make(chan serverinfo.Info, 1), ended: make(chan struct{}),
@@ -51,7 +51,7 @@ func startTracking(ctx context.Context, access targets.Access, isOwn func(key []
 	}
 	t.before = info
 	var servers []string
-	if underLoad {
+	if onReplica {
 		for _, replica := range info.Replicas() {
 			servers = append(servers, replica.Addr())
 		}
