@@ -46,11 +46,12 @@ func TestSentinelFailoverBesideAnApplication(t *testing.T) {
 		says   []string
 	}{
 		{"--dry-run", exitOK, 0, []string{"can lose acknowledged writes of other clients", "The run would begin"}},
+		{"--dry-run --keep --key-prefix app:", exitOK, 0, []string{"not all their writes can be told from the run's"}},
 		{"--quiet=false", exitFailed, 1, []string{"warning: a failover by Sentinel", "SENTINEL FAILOVER was not sent", `"order" has changed`}},
 		{"--overwrite", exitUsage, 1, []string{"other clients write", "a run also measures a failover that you start yourself"}},
 	} {
-		p := start(t, "run", "redis+sentinel://"+sentinel.Nodes[0].Addr()+"/main", "--allow-data", "--rate", "200", "--keys", "20",
-			"--warmup", "0s", "--duration", "1s", "--files=false", "--event", "at=0s failover node=0", step.flag)
+		p := start(t, append([]string{"run", "redis+sentinel://" + sentinel.Nodes[0].Addr() + "/main", "--allow-data", "--rate", "200", "--keys", "20",
+			"--warmup", "0s", "--duration", "1s", "--files=false", "--event", "at=0s failover node=0"}, strings.Fields(step.flag)...)...)
 		p.expectExit(step.exit)
 		output := strings.Join(strings.Fields(p.stdout.String()+p.stderr.String()), " ")
 		if orders.Load() != step.orders || slices.ContainsFunc(step.says, func(text string) bool { return !strings.Contains(output, text) }) {

@@ -62,7 +62,8 @@ type Statement struct {
 	foreign []string // why keys of others may change; empty if none can
 	scanned bool     // a check has gone through the keys of others without a limit
 	// unseenWriters says why other clients may write unnoticed, which the user has accepted.
-	unseenWriters error
+	unseenWriters  error
+	refusesWriters bool // one of Needs is about other clients' writes
 	// ofBenchmarks is true if the run is part of a Line, and its database holds only keys that
 	// the line may change without consent.
 	ofBenchmarks bool

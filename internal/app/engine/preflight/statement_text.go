@@ -139,6 +139,9 @@ func (s *Statement) facts() (all []Fact) {
 	for _, risk := range s.run.Risks {
 		add("lost writes", risk)
 	}
+	for _, warning := range s.WriterWarnings() {
+		add("other clients", warning.Text)
+	}
 	return all
 }
 

@@ -19,6 +19,7 @@ func (s *Statement) findWriters(ctx context.Context) {
 	s.Writers = writers.NewGuard(r.Target, writers.Options{
 		Prefix:       r.Prefix,
 		Unconfined:   s.Writes && (r.Unprefixed || r.Prefix == "" || len(r.doubts(ctx, r.Workload.Reach())) > 0),
+		SharedPrefix: r.GivenPrefix,
 		UsesGroups:   (isTrace && s.Writes) || writers.UsesGroups(slices.Concat(r.Workload.Commands(), r.Workload.Scripts(), r.Events)),
 		KeysVanish:   r.LosesKeys || r.AllowEviction,
 		AllowUnknown: r.Overwrite,
@@ -26,8 +27,10 @@ func (s *Statement) findWriters(ctx context.Context) {
 	const lost = "a failover by Sentinel loses what the old primary acknowledges in the next seconds, and "
 	switch err := s.Writers.Survey(ctx); {
 	case errors.Is(err, writers.ErrFound):
+		s.refusesWriters = true
 		s.need("", lost+err.Error(), "stop those clients, or leave out the event: a run also measures a failover that you start yourself")
 	case err != nil && !r.Overwrite:
+		s.refusesWriters = true
 		s.need(Overwrite, lost+err.Error(), "add --overwrite if such writes may be lost, or leave out the event: "+
 			"a run also measures a failover that you start yourself")
 	default:
@@ -39,6 +42,8 @@ func (s *Statement) findWriters(ctx context.Context) {
 func (s *Statement) WriterWarnings() notice.List {
 	var looks string
 	switch {
+	case s.Writers == nil || s.refusesWriters:
+		return nil
 	case s.unseenWriters != nil:
 		looks = s.unseenWriters.Error()
 	case !s.Writers.SeesUnderLoad():

@@ -35,6 +35,7 @@ const lookTime = 3 * time.Second
 type Options struct {
 	Prefix       string // of the run's keys; "" if it writes none, or is Unconfined
 	Unconfined   bool   // its load may also write keys without Prefix
+	SharedPrefix bool   // keys of others may have Prefix too
 	UsesGroups   bool   // its load may send commands of consumer groups
 	KeysVanish   bool   // its keys may expire or be evicted
 	AllowUnknown bool   // Check objects only to writes that it has seen
@@ -57,7 +58,7 @@ func NewGuard(target targetstate.Target, o Options) *Guard {
 }
 
 // SeesUnderLoad reports whether the guard can tell all writes of others from those of the load.
-func (g *Guard) SeesUnderLoad() bool { return !g.o.Unconfined && !g.o.UsesGroups }
+func (g *Guard) SeesUnderLoad() bool { return !g.o.Unconfined && !g.o.SharedPrefix && !g.o.UsesGroups }
 
 // Survey looks for other clients' writes before the run sends any. It leaves nothing open.
 func (g *Guard) Survey(ctx context.Context) error {

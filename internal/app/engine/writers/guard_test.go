@@ -206,3 +206,19 @@ func TestHandover(t *testing.T) {
 		}
 	}
 }
+
+// TestNewLookAfterTheLoad has an application that writes under the run's prefix.
+func TestNewLookAfterTheLoad(t *testing.T) {
+	addr := peer.Start(t)
+	g := guardAt(t, "redis://"+addr, Options{SharedPrefix: true})
+	g.loaded = true
+	g.Restart(t.Context())
+	g.EndLoad()
+	if err := g.Check(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	send(t, peer.Dial(t, addr), "SET own:order 1")
+	if err := g.Check(t.Context()); outcome(err) != found {
+		t.Errorf("%v, want %s", err, found)
+	}
+}
