@@ -6,9 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/admin"
+	"slotbench/targets/nodes/scripted"
 )
 
 // TestRunsRespectLocks checks two refusals. A run must not move slots while
@@ -37,6 +39,35 @@ func TestRunsRespectLocks(t *testing.T) {
 		}
 		if err := lock.Release(t.Context(), true); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+// TestLockThatIsNotStored has a proxy that answers each command on a lock by itself.
+func TestLockThatIsNotStored(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	for _, c := range []struct {
+		reply, says string
+		exit        int
+	}{
+		{"$-1\r\n", "could not be read back", exitUsage},
+		{"-NOPERM no\r\n", "cannot be stored", exitOK},
+	} {
+		proxy := scripted.StartFront(t, peer.Start(t), func(words []string) []byte {
+			if slices.Contains(words, admin.PrefixLock("ours:").Key) {
+				return []byte(c.reply)
+			}
+			return nil
+		})
+		p := start(t, briefly("redis://"+proxy, "--key-prefix", "ours:", "--keep", "--keys", "20", "-c", "2", "--requests", "100", "--quiet")...)
+		p.expectExit(c.exit)
+		said := p.stderr.String()
+		if c.exit == exitOK {
+			said = fmt.Sprint(p.record().Notices)
+		}
+		if !strings.Contains(said, c.says) {
+			t.Errorf("%q: want %q in:\n%s", c.reply, c.says, said)
 		}
 	}
 }

@@ -124,6 +124,7 @@ type Lock struct {
 	renewed time.Time // time of the last renewal; zero: the server has not stored the lock
 	primary string    // the server to which client is connected, if the primary may change
 	warned  bool      // the user has been warned that the lock is not stored
+	warning string    // the last such warning
 }
 
 // Take acquires a lock and renews it until Release. If another program holds
@@ -132,7 +133,8 @@ type Lock struct {
 // renewed, the other program is still running, and Take returns a Busy error.
 //
 // If the server cannot store the lock, Take warns the user and returns without
-// an error. The process continues to try to store the lock.
+// an error. The process continues to try to store the lock. If no command fails
+// and yet the lock is not there, the error wraps ErrNotReadBack.
 func Take(ctx context.Context, access targets.Access, o Options) (l *Lock, dead Holder, err error) {
 	o.Key, o.What = cmp.Or(o.Key, LockKey), cmp.Or(o.What, "moves slots of this cluster")
 	l = &Lock{o: o, begun: time.Now(), own: o.Own, access: access, client: connect(access), ended: make(chan struct{})}
@@ -164,6 +166,16 @@ func (l *Lock) Stored() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return !l.renewed.IsZero()
+}
+
+// Warning returns the last warning that the work went on without the lock, or "". l may be nil.
+func (l *Lock) Warning() string {
+	if l == nil {
+		return ""
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.warning
 }
 
 // What a server counts when it renews a lock: EVAL, and its GET, DEL, SET and GET.
@@ -282,8 +294,10 @@ func (l *Lock) set(ctx context.Context, change func(*Holder)) (other *Holder, er
 	defer cancel()
 	value := string(Marshal(l.own))
 	text, err := l.write(asking, value)
-	silent := err != nil && !nodes.IsErrorReply(err) && !errors.Is(err, errNotReadBack)
+	silent := err != nil && !nodes.IsErrorReply(err)
 	switch {
+	case errors.Is(err, ErrNotReadBack):
+		return nil, fmt.Errorf("the lock %s got no error, but %w, so it cannot show that nobody else %s: check any proxy before the servers", l.o.Key, err, l.o.What)
 	case err != nil && strings.Contains(err.Error(), "WRONGTYPE"):
 		return nil, l.foreign("something else")
 	case silent && !l.renewed.IsZero() && asked.Sub(l.renewed) > lockTTL-lockMargin:
@@ -293,7 +307,8 @@ func (l *Lock) set(ctx context.Context, change func(*Holder)) (other *Holder, er
 	case err != nil:
 		l.renewed = time.Time{}
 		if !l.warned && ctx.Err() == nil {
-			l.o.Say(fmt.Sprintf("the lock %s cannot be stored (%v): going on without it, so make sure that nobody else %s", l.o.Key, err, l.o.What))
+			l.warning = fmt.Sprintf("the lock %s cannot be stored (%v): going on without it, so make sure that nobody else %s", l.o.Key, err, l.o.What)
+			l.o.Say(l.warning)
 			l.warned = true
 		}
 		return nil, nil
@@ -319,8 +334,8 @@ func (l *Lock) followPrimary() {
 	l.client = connect(l.access)
 }
 
-// errNotReadBack means that no command has failed, and yet the key does not have the lock's value.
-var errNotReadBack = errors.New("its value could not be read back")
+// ErrNotReadBack means that no command has failed, and yet the key does not have the lock's value.
+var ErrNotReadBack = errors.New("its value could not be read back")
 
 // maxLockTries limits the attempts without a script. The key may expire between two commands.
 const maxLockTries = 3
@@ -353,7 +368,7 @@ func (l *Lock) write(ctx context.Context, value string) (held string, err error)
 			return held, nil
 		}
 	}
-	return "", errNotReadBack
+	return "", ErrNotReadBack
 }
 
 // remove deletes the lock if it belongs to this run.

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -37,14 +38,17 @@ func TestLockIsHeldOnlyIfReadBack(t *testing.T) {
 		access := targets.Access{Addrs: []string{answersNil(t, peer.Dial(t, addr), strings.Fields(passed)...)}}
 		said := ""
 		l, _, err := Take(t.Context(), access, Options{Own: NewHolder("test"), Say: func(text string) { said += text }})
-		if err != nil {
+		if !held && errors.Is(err, ErrNotReadBack) {
+			continue
+		}
+		if !held || err != nil {
 			t.Fatalf("%q: %v", passed, err)
 		}
 		if err := l.Note(t.Context(), func(h *Holder) { h.From = "renewed" }); err != nil {
 			t.Errorf("%q: %v", passed, err)
 		}
 		value := server.Value("GET", LockKey).Text
-		if l.Stored() != held || strings.Contains(value, "renewed") != held || strings.Contains(said, "going on without it") == held {
+		if !l.Stored() || !strings.Contains(value, "renewed") || said != "" {
 			t.Errorf("only %q arrive: held: %t, value %q, messages %q", passed, l.Stored(), value, said)
 		}
 		_ = l.Release(t.Context(), false)

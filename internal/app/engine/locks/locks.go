@@ -10,8 +10,11 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/cleanup"
+	"slotbench/internal/base/notice"
 	"slotbench/targets/admin"
 )
+
+var lockNotStored = notice.Define("lock_not_stored", notice.Warning)
 
 // Locks holds the locks that a run takes on an attached target.
 type Locks struct {
@@ -56,7 +59,7 @@ func (l *Locks) lock(ctx context.Context, o admin.Options) (*admin.Lock, error) 
 	o.Own = admin.NewHolder("loadgen run")
 	o.Say = l.tell
 	lock, err := l.take(ctx, o)
-	if errors.As(err, new(admin.Busy)) {
+	if errors.As(err, new(admin.Busy)) || errors.Is(err, admin.ErrNotReadBack) {
 		return nil, app.Usage(err)
 	}
 	return lock, err
@@ -71,6 +74,16 @@ func (l *Locks) Keys() (keys []string) {
 		keys = append(keys, l.prefixKey)
 	}
 	return keys
+}
+
+// Notices returns a warning for each lock that a server has refused. Call it before Release.
+func (l *Locks) Notices() (notices notice.List) {
+	for _, lock := range []*admin.Lock{l.cluster, l.prefix} {
+		if text := lock.Warning(); text != "" {
+			notices.Add(lockNotStored.New(text))
+		}
+	}
+	return notices
 }
 
 // Writes returns how often the locks have been stored or renewed.
