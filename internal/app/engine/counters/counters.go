@@ -71,7 +71,9 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 		out.Misses = growth(func(n targets.NodeStats) int64 { return n.Misses })
 	}
 	alone := !c.Open && *out.Commands <= c.Commands
-	out.NoRequests = c.Candidates != nil && *c.Candidates <= c.LockCommands && exceeds(c.Succeeded, *c.Candidates, c.Succeeded)
+	// A stored value comes from some server, and a proxy may send reads to any replica.
+	answeredElsewhere := c.Hits > 0 || hasUnseenReplicas(after)
+	out.NoRequests = !answeredElsewhere && c.Candidates != nil && *c.Candidates <= c.LockCommands && exceeds(c.Succeeded, *c.Candidates, c.Succeeded)
 	out.Findings = append(out.Findings, requests(c, *out.Commands, out.NoRequests))
 	if out.Hits != nil && out.Misses != nil && !c.OtherLookups && c.Hits+c.Misses+c.Undecided > 0 {
 		out.Findings = append(out.Findings, hits(c, *out.Hits, *out.Misses, alone))
@@ -136,6 +138,22 @@ func grown(before, after []targets.NodeStats, count func(targets.NodeStats) int6
 		}
 	}
 	return new(lists.SumOf(after, count) - lists.SumOf(before, count))
+}
+
+// hasUnseenReplicas reports whether the primaries may have replicas that are not among the nodes.
+func hasUnseenReplicas(nodes []targets.NodeStats) bool {
+	var unseen int64
+	for _, n := range nodes {
+		switch {
+		case n.Replica:
+			unseen--
+		case n.Copies < 0:
+			return true
+		default:
+			unseen += n.Copies
+		}
+	}
+	return unseen > 0
 }
 
 // countKeys reports whether every primary reports the number of its keys.

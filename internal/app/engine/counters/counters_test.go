@@ -14,26 +14,23 @@ func TestCompare(t *testing.T) {
 		change func(*Claim, *stats)
 		want   string // the findings that do not agree, or why there are none
 	}{
-		"ordinary":              {func(*Claim, *stats) {}, ""},
-		"a proxy answers":       {func(_ *Claim, s *stats) { s.Commands, s.Hits = 600, 200 }, "requests disagrees, hits disagrees"},
-		"only the lock arrives": {func(c *Claim, _ *stats) { c.Candidates, c.LockCommands = new(int64(10)), 15 }, "requests disagrees"},
-		"a request arrives":     {func(c *Claim, _ *stats) { c.Candidates, c.LockCommands = new(int64(16)), 15 }, ""},
-		"as few as the lock's":  {func(c *Claim, _ *stats) { c.Succeeded, c.Candidates, c.LockCommands = 10, new(int64(10)), 15 }, ""},
-		"misses as hits":        {func(c *Claim, _ *stats) { c.Hits, c.Misses = 1000, 0 }, "hits disagrees"},
-		"undecided":             {func(c *Claim, _ *stats) { c.Misses, c.Undecided = 0, 300 }, ""},
-		"more misses":           {func(_ *Claim, s *stats) { s.Misses = 900 }, "hits disagrees"},
-		"another client":        {func(_ *Claim, s *stats) { s.Commands, s.Misses = 1700, 900 }, "requests others, hits others"},
-		"scripts":               {func(c *Claim, s *stats) { c.Open, s.Commands, s.Misses = true, 1700, 900 }, "hits others"},
-		"hits unknown":          {func(_ *Claim, s *stats) { s.Hits, s.Misses = -1, -1 }, ""},
-		"hits always zero":      {func(_ *Claim, s *stats) { s.Hits, s.Misses = 0, 0 }, ""},
-		"reset":                 {func(_ *Claim, s *stats) { s.Commands, s.Accepted = 500, 0 }, "the statistics of a:1 were reset"},
-		"cached INFO":           {func(_ *Claim, s *stats) { s.Commands = 100 }, "INFO of a:1 did not change, as if it were cached"},
-		"another backend":       {func(_ *Claim, s *stats) { s.Commands, s.RunID = 600, "b" }, "another process answered INFO at a:1 afterwards"},
-		"demoted":               {func(_ *Claim, s *stats) { s.Commands, s.Replica = 600, true }, "servers joined, left or changed roles"},
-		"no commands":           {func(_ *Claim, s *stats) { s.Commands = -1 }, "a:1 reports no count of its commands"},
-		"flushed":               {func(_ *Claim, s *stats) { s.Keys = 0 }, "keys disagrees"},
-		"evicted":               {func(_ *Claim, s *stats) { s.Keys, s.Evicted = 0, 500 }, ""},
-		"expired":               {func(_ *Claim, s *stats) { s.Keys, s.Expired = 0, 500 }, "expirations disagrees"},
+		"ordinary":         {func(*Claim, *stats) {}, ""},
+		"a proxy answers":  {func(_ *Claim, s *stats) { s.Commands, s.Hits = 600, 200 }, "requests disagrees, hits disagrees"},
+		"misses as hits":   {func(c *Claim, _ *stats) { c.Hits, c.Misses = 1000, 0 }, "hits disagrees"},
+		"undecided":        {func(c *Claim, _ *stats) { c.Misses, c.Undecided = 0, 300 }, ""},
+		"more misses":      {func(_ *Claim, s *stats) { s.Misses = 900 }, "hits disagrees"},
+		"another client":   {func(_ *Claim, s *stats) { s.Commands, s.Misses = 1700, 900 }, "requests others, hits others"},
+		"scripts":          {func(c *Claim, s *stats) { c.Open, s.Commands, s.Misses = true, 1700, 900 }, "hits others"},
+		"hits unknown":     {func(_ *Claim, s *stats) { s.Hits, s.Misses = -1, -1 }, ""},
+		"hits always zero": {func(_ *Claim, s *stats) { s.Hits, s.Misses = 0, 0 }, ""},
+		"reset":            {func(_ *Claim, s *stats) { s.Commands, s.Accepted = 500, 0 }, "the statistics of a:1 were reset"},
+		"cached INFO":      {func(_ *Claim, s *stats) { s.Commands = 100 }, "INFO of a:1 did not change, as if it were cached"},
+		"another backend":  {func(_ *Claim, s *stats) { s.Commands, s.RunID = 600, "b" }, "another process answered INFO at a:1 afterwards"},
+		"demoted":          {func(_ *Claim, s *stats) { s.Commands, s.Replica = 600, true }, "servers joined, left or changed roles"},
+		"no commands":      {func(_ *Claim, s *stats) { s.Commands = -1 }, "a:1 reports no count of its commands"},
+		"flushed":          {func(_ *Claim, s *stats) { s.Keys = 0 }, "keys disagrees"},
+		"evicted":          {func(_ *Claim, s *stats) { s.Keys, s.Evicted = 0, 500 }, ""},
+		"expired":          {func(_ *Claim, s *stats) { s.Keys, s.Expired = 0, 500 }, "expirations disagrees"},
 	} {
 		claim := Claim{Succeeded: 1000, Commands: 1050, Hits: 700, Misses: 300}
 		after := stats{Addr: "a:1", Commands: 1110, Hits: 700, Misses: 300, Keys: 500, Accepted: 9}
@@ -47,6 +44,33 @@ func TestCompare(t *testing.T) {
 		}
 		if text := out.NotCompared + strings.Join(got, ", "); text != c.want {
 			t.Errorf("%s: %q, want %q", name, text, c.want)
+		}
+	}
+}
+
+func TestNoRequests(t *testing.T) {
+	for name, c := range map[string]struct {
+		succeeded, candidates, hits, replicas int64
+		replicaSeen, want                     bool
+	}{
+		"only the lock arrives": {succeeded: 1000, candidates: 10, want: true},
+		"a request arrives":     {succeeded: 1000, candidates: 16},
+		"as few as the lock's":  {succeeded: 10, candidates: 10},
+		"stored values":         {succeeded: 1000, hits: 1},
+		"an unseen replica":     {succeeded: 1000, replicas: 1},
+		"replicas unknown":      {succeeded: 1000, replicas: -1},
+		"a replica is counted":  {succeeded: 1000, replicas: 1, replicaSeen: true, want: true},
+	} {
+		reading := func(commands int64) []targets.NodeStats {
+			nodes := []targets.NodeStats{{Commands: commands, Copies: c.replicas}}
+			if c.replicaSeen {
+				nodes = append(nodes, targets.NodeStats{Commands: commands, Replica: true})
+			}
+			return nodes
+		}
+		claim := Claim{Succeeded: c.succeeded, Hits: c.hits, Candidates: &c.candidates, LockCommands: 15}
+		if got := Compare(claim, reading(100), reading(2000)).NoRequests; got != c.want {
+			t.Errorf("%s: %t, want %t", name, got, c.want)
 		}
 	}
 }
