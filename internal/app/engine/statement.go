@@ -67,6 +67,7 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	run.RaisesConnections = e.raisesConnections()
 	run.Listens = e.listens()
 	run.Events = e.timeline.Texts()
+	run.LockWrites = e.locks.Writes
 	run.Risks = e.timeline.Risks()
 	effects := claimOf(e.rec, make([]results.Operation, len(e.workload.Ops())), e.workload, 0)
 	run.LosesKeys = effects.Removes || effects.Expires

@@ -29,6 +29,7 @@ type Run struct {
 
 	Reservations *Reservations  // of other runs at the same time; may be nil
 	Scans        *walk.Progress // counts the keys that the checks scan; may be nil
+	LockWrites   func() int64   // how often the run has stored its locks; may be nil
 
 	Name        string   // of the workload
 	Command     []string // the command line, which a refusal repeats with the missing flags

@@ -23,6 +23,7 @@ func (s *Statement) findWriters(ctx context.Context) {
 		UsesGroups:   (isTrace && s.Writes) || writers.UsesGroups(slices.Concat(r.Workload.Commands(), r.Workload.Scripts(), r.Events)),
 		KeysVanish:   r.LosesKeys || r.AllowEviction,
 		AllowUnknown: r.Overwrite,
+		LockWrites:   r.LockWrites,
 	})
 	const lost = "a failover by Sentinel loses what the old primary acknowledges in the next seconds, and "
 	switch err := s.Writers.Survey(ctx); {

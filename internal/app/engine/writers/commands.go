@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/serverinfo"
 )
 
@@ -24,4 +25,16 @@ func calls(info serverinfo.Info, matches func(name string) bool) (n int64) {
 		}
 	}
 	return n
+}
+
+// showsNoWrites reports whether a server counts its commands, and has run no write but one DEL
+// and one SET for each write of a lock. It counts the commands within scripts and transactions too.
+func showsNoWrites(info serverinfo.Info, lockWrites int64) bool {
+	named := func(want string) int64 { return calls(info, func(name string) bool { return name == want }) }
+	writes := calls(info, func(name string) bool {
+		container, subcommand, _ := strings.Cut(name, "|")
+		command := keyspec.Find([][]byte{[]byte(container), []byte(subcommand)})
+		return command == nil || (command.Writes() && !command.Script())
+	})
+	return named("info") > 0 && writes == min(named("set"), lockWrites)+min(named("del"), lockWrites)
 }

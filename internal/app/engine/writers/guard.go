@@ -19,6 +19,7 @@ import (
 
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/await"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 	"slotbench/targets/admin"
 )
@@ -39,6 +40,8 @@ type Options struct {
 	UsesGroups   bool   // its load may send commands of consumer groups
 	KeysVanish   bool   // its keys may expire or be evicted
 	AllowUnknown bool   // Check objects only to writes that it has seen
+
+	LockWrites func() int64 // how often the run has stored its locks; nil: never
 }
 
 // Guard looks for the writes of other clients during one run. One goroutine at a time may use it.
@@ -74,21 +77,36 @@ func (g *Guard) Survey(ctx context.Context) error {
 	if unknown != nil {
 		watched = 0
 	}
-	if clients, onlyOthers, _ := g.target.OtherClients(ctx, g.target.Topology.Owner(0)); onlyOthers {
-		for _, c := range clients {
-			idle, _ := strconv.Atoi(c["idle"])
-			if time.Duration(idle)*time.Second >= watched && mayHaveWritten(c) {
-				return fmt.Errorf("%w (%s sent %s %d s ago)", ErrFound, c["addr"], strings.ToUpper(c["cmd"]), idle)
-			}
+	clients, onlyOthers, _ := g.target.OtherClients(ctx, g.target.Topology.Owner(0))
+	if !onlyOthers {
+		return unknown
+	}
+	var doubt string
+	for _, c := range clients {
+		idle, _ := strconv.Atoi(c["idle"])
+		last := fmt.Sprintf("%s sent %s %d s ago", c["addr"], strings.ToUpper(c["cmd"]), idle)
+		switch command := c.LastCommand(); {
+		case time.Duration(idle)*time.Second < watched:
+		case c["cmd"] == "exec" || (command != nil && command.Writes() && command.Script()):
+			doubt = last
+		case command != nil && command.Writes():
+			return fmt.Errorf("%w (%s)", ErrFound, last)
 		}
+	}
+	if unknown == nil && doubt != "" && !g.wasNeverWritten(ctx) {
+		return fmt.Errorf("loadgen cannot tell whether other clients write (%s)", doubt)
 	}
 	return unknown
 }
 
-// mayHaveWritten reports whether a client's last command can change keys.
-func mayHaveWritten(c targetstate.Client) bool {
-	command := c.LastCommand()
-	return c["cmd"] == "exec" || (command != nil && command.Writes())
+// wasNeverWritten reports whether the primary's statistics show no write but those of the run's locks.
+func (g *Guard) wasNeverWritten(ctx context.Context) bool {
+	text, err := g.target.Cluster.Command(ctx, g.target.Topology.Owner(0), "INFO", "commandstats")
+	var lockWrites int64
+	if g.o.LockWrites != nil {
+		lockWrites = g.o.LockWrites()
+	}
+	return err == nil && showsNoWrites(serverinfo.Parse(text), lockWrites)
 }
 
 // Restart forgets what the guard has seen, and watches the present servers until Close. If that

@@ -115,16 +115,19 @@ func TestSurvey(t *testing.T) {
 	other := peer.Dial(t, addr)
 	for _, c := range []struct{ last, rules, want string }{
 		{"GET a", "~* +@all", none},
+		{"SET " + admin.LockKey + " 1;MULTI;GET a;EXEC", "~* +@all", none}, // nothing else was ever written
+		{"EVAL return(1) 0", "~* +@all", none},
 		{"SET a 1", "~* +@all", found},
-		{"EVAL return(1) 0", "~* +@all", found},
-		{"MULTI;INCR a;EXEC", "~* +@all", found},
+		{"EVAL return(1) 0", "~* +@all", unknown},
+		{"MULTI;INCR a;EXEC", "~* +@all", unknown},
 		{"GET a", "~* +@all -@dangerous +info", none},
 		{"GET a", "~* +@all -client|tracking", unknown},
 		{"SET a 1", "~* +@all -client|tracking", found},
 		{"GET a", "~own:* +@all", unknown},
 	} {
 		send(t, other, "ACL SETUSER bench reset on >secret "+c.rules+";"+c.last)
-		if err := guardAt(t, "redis://bench:secret@"+addr, Options{}).Survey(t.Context()); outcome(err) != c.want {
+		o := Options{LockWrites: func() int64 { return 1 }}
+		if err := guardAt(t, "redis://bench:secret@"+addr, o).Survey(t.Context()); outcome(err) != c.want {
 			t.Errorf("after %s, with the rules %s: %v, want %s", c.last, c.rules, err, c.want)
 		}
 	}
