@@ -19,7 +19,7 @@ import (
 func TestSentinelFailoverBesideAnApplication(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	addr := peer.Start(t, "--repl-diskless-sync-delay", "0")
+	addr := peer.Start(t, "--repl-diskless-sync-delay", "0", "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru")
 	host, port, _ := net.SplitHostPort(addr)
 	replica := peer.Dial(t, peer.Start(t, "--replicaof", host, port))
 	application := peer.Dial(t, addr)
@@ -47,6 +47,7 @@ func TestSentinelFailoverBesideAnApplication(t *testing.T) {
 	}{
 		{"--dry-run", exitOK, 0, []string{"can lose acknowledged writes of other clients", "The run would begin"}},
 		{"--dry-run --keep --key-prefix app:", exitOK, 0, []string{"not all their writes can be told from the run's"}},
+		{"--allow-eviction", exitUsage, 0, []string{"the run may evict their keys", "add --overwrite"}},
 		{"--quiet=false", exitFailed, 1, []string{"warning: a failover by Sentinel", "SENTINEL FAILOVER was not sent", `"order" has changed`}},
 		{"--overwrite", exitUsage, 1, []string{"other clients write", "a run also measures a failover that you start yourself"}},
 	} {

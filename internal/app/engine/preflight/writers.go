@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app/engine/writers"
 	"slotbench/internal/base/notice"
+	"slotbench/targets"
 )
 
 // findWriters looks for other clients whose writes a failover by Sentinel would lose.
@@ -16,7 +17,7 @@ func (s *Statement) findWriters(ctx context.Context) {
 		return
 	}
 	_, isTrace := r.Demand.(OfTrace)
-	s.Writers = writers.NewGuard(r.Target, writers.Options{
+	o := writers.Options{
 		Prefix:       r.Prefix,
 		Unconfined:   s.Writes && (r.Unprefixed || r.Prefix == "" || len(r.doubts(ctx, r.Workload.Reach())) > 0),
 		SharedPrefix: r.GivenPrefix,
@@ -24,9 +25,15 @@ func (s *Statement) findWriters(ctx context.Context) {
 		KeysVanish:   r.LosesKeys || r.AllowEviction,
 		AllowUnknown: r.Overwrite,
 		LockWrites:   r.LockWrites,
-	})
+	}
+	s.Writers = writers.NewGuard(r.Target, o)
+	err := s.Writers.Survey(ctx)
+	evicts := func(node targets.NodeStats) bool { return node.LimitBytes != 0 && mayEvict(node) }
+	if err == nil && !o.Unconfined && r.AllowEviction && s.Shared && slices.ContainsFunc(r.Target.Before, evicts) {
+		err = errors.New("loadgen cannot tell whether other clients write (the run may evict their keys, which looks the same)")
+	}
 	const lost = "a failover by Sentinel loses what the old primary acknowledges in the next seconds, and "
-	switch err := s.Writers.Survey(ctx); {
+	switch {
 	case errors.Is(err, writers.ErrFound):
 		s.refusesWriters = true
 		s.need("", lost+err.Error(), "stop those clients, or leave out the event: a run also measures a failover that you start yourself")
