@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/shell"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
@@ -30,6 +32,7 @@ type watch struct {
 	*tracker
 	master    string
 	sentinels []*nodes.Nodes
+	byHand    string // see SentinelFailoverLine
 }
 
 // sentinelAccess returns the options for the Sentinels, given those for the servers.
@@ -45,6 +48,7 @@ func (a address) follow(servers *nodes.Nodes, access nodes.Options) *watch {
 	for _, host := range a.url.Hosts {
 		w.sentinels = append(w.sentinels, nodes.New(access, []slot.Node{host}))
 	}
+	w.byHand = failoverLine(a.url.Hosts[0], access, w.master)
 	w.poll(watchEvery, w.refresh)
 	return w
 }
@@ -127,6 +131,26 @@ func (c *cluster) SentinelFailover(ctx context.Context, permit func(context.Cont
 		}
 		return errors.New("the Sentinels have not promoted a new primary yet")
 	})
+}
+
+// SentinelFailoverLine returns a command line that orders a failover, or "" if there are no
+// Sentinels. It has no password, which redis-cli reads from its environment.
+func (c *cluster) SentinelFailoverLine() string {
+	if c.watch == nil {
+		return ""
+	}
+	return c.watch.byHand
+}
+
+func failoverLine(sentinel slot.Node, access nodes.Options, master string) string {
+	words := []string{"redis-cli", "-h", sentinel.Host, "-p", strconv.Itoa(sentinel.Port)}
+	if access.TLS != nil {
+		words = append(words, "--tls")
+	}
+	if access.Username != "" {
+		words = append(words, "--user", access.Username)
+	}
+	return shell.Join(append(words, "SENTINEL", "FAILOVER", master))
 }
 
 var errNoSentinels = fmt.Errorf("the system has no Sentinels: %w", targets.ErrUnsupported)

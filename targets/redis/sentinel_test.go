@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
+	"slotbench/targets/nodes"
 	"slotbench/targets/nodes/scripted"
 )
 
@@ -193,5 +195,12 @@ func TestOrderOutlivesAnInterruption(t *testing.T) {
 	demoted.Store(true)
 	if err := c.CheckOnePrimary(t.Context()); err != nil {
 		t.Errorf("with one primary: got %v", err)
+	}
+}
+
+func TestFailoverLine(t *testing.T) {
+	got := failoverLine(slot.Node{Host: "127.0.0.1", Port: 26379}, nodes.Options{Username: "ops", Password: "secret"}, "my shop")
+	if want := "redis-cli -h 127.0.0.1 -p 26379 --user ops SENTINEL FAILOVER 'my shop'"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

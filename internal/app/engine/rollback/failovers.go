@@ -74,6 +74,7 @@ func (k *Tracker) failBack(ctx context.Context) {
 // sentinelCluster is a target whose primary is chosen by Sentinels. targets/redis describes the methods.
 type sentinelCluster interface {
 	SentinelFailover(ctx context.Context, permit func(context.Context) error) error
+	SentinelFailoverLine() string
 	CheckOnePrimary(ctx context.Context) error
 }
 
@@ -129,7 +130,7 @@ func (s *sentinelFailovers) order(ctx context.Context) error {
 		}
 		if s.forget == nil {
 			s.forget = s.pending.add(fmt.Sprintf("a replica took over from %s; to make it the primary again, stop all writes, "+
-				"and send SENTINEL FAILOVER NAME to one of its Sentinels", s.home))
+				"and run: %s", s.home, cluster.SentinelFailoverLine()))
 		}
 		return nil
 	})

@@ -47,6 +47,8 @@ func (d *deployment) SentinelFailover(ctx context.Context, permit func(context.C
 	return nil
 }
 
+func (d *deployment) SentinelFailoverLine() string { return "redis-cli SENTINEL FAILOVER main" }
+
 func (d *deployment) CheckOnePrimary(context.Context) error {
 	if time.Since(d.switched) < d.demotion {
 		return errors.New("still a primary")
@@ -117,7 +119,7 @@ func TestSentinelFailoversAreUndone(t *testing.T) {
 			if d.lost || d.primary != c.primary || (harm == "") != (c.harm == "") || !strings.Contains(harm, c.harm) {
 				t.Errorf("%s: writes lost: %t, primary %s, harm %q", name, d.lost, d.primary, harm)
 			}
-			if left := k.pending.Lines(); (len(left) == 0) != (c.primary == "a") {
+			if left := k.pending.Lines(); strings.HasSuffix(strings.Join(left, ""), d.SentinelFailoverLine()) == (c.primary == "a") {
 				t.Errorf("%s: left to roll back: %q", name, left)
 			}
 			if err := d.CheckOnePrimary(ctx); (err != nil) != (c.harm == "two primaries") {
