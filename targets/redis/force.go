@@ -43,6 +43,12 @@ func (c *cluster) failoverOrder(ctx context.Context, replica *nodes.Nodes, h han
 	return orderly, nil
 }
 
+// WasForced reports whether the last failover of a node was ordered with FORCE.
+func (c *cluster) WasForced(node int) bool {
+	_, forced := c.forced.Load(node)
+	return forced
+}
+
 // mustForce decides by a replica's INFO whether it takes over by force from a
 // primary that does not answer. failing says whether the replica's gossip counts
 // that primary as failing. The result is unknown if the replica may not have the

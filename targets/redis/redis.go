@@ -36,6 +36,8 @@ type cluster struct {
 
 	mu        sync.Mutex
 	failovers []handover // failovers of an attached cluster, which Close must reverse
+
+	forced sync.Map // the numbers of the nodes whose last failover was forced
 }
 
 var (

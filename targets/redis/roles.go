@@ -146,7 +146,10 @@ func (c *cluster) checkSeenAs(ctx context.Context, id, of string) error {
 
 // handover records a failover: the server that was the primary, and the replica
 // that replaced it.
-type handover struct{ from, to slot.Node }
+type handover struct {
+	from, to slot.Node
+	onForce  func() // called when it is ordered with FORCE; may be nil
+}
 
 // Failover promotes a replica of a node: the first replica that answers. It
 // returns when all nodes report that the replica serves the slots. If the
@@ -173,6 +176,8 @@ func (c *cluster) Failover(ctx context.Context, node int) error {
 	if h.to, err = c.Successor(ctx, h.from); err != nil {
 		return err
 	}
+	h.onForce = func() { c.forced.Store(node, true) }
+	c.forced.Delete(node)
 	if err := c.promote(ctx, h); err != nil {
 		return err
 	}
@@ -235,6 +240,9 @@ func (c *cluster) promote(ctx context.Context, h handover) error {
 				return err
 			}
 			ordered = time.Now()
+			if slices.Contains(order, "FORCE") && h.onForce != nil {
+				h.onForce()
+			}
 		}
 		return errors.New("the replica has not been promoted yet")
 	})

@@ -29,7 +29,16 @@ func (failover) act(ctx context.Context, r *Runner, s *step) error {
 	ctx, cancel := context.WithTimeout(ctx, actLimit)
 	defer cancel()
 	r.nodes.disturbed.Store(true)
-	return r.setup.Changes.FailOver(ctx, s.node)
+	err := r.setup.Changes.FailOver(ctx, s.node)
+	if cluster, tells := r.nodes.target.Cluster.(forcer); tells && err == nil && cluster.WasForced(s.node) {
+		s.detail = "ordered with FORCE, since the primary was down; a replica took its place"
+	}
+	return err
+}
+
+// forcer is a cluster that fails over by force if a primary is down.
+type forcer interface {
+	WasForced(node int) bool
 }
 
 func (failover) risk(target targetstate.Target, _ *step) string {
