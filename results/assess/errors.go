@@ -176,10 +176,11 @@ func judgeIntegrity(rec *results.Record) []finding {
 	}
 	var reasons []finding
 	if n := rec.Integrity.LostToEvents; n > 0 {
-		reasons = append(reasons, reason("lost_to_event", results.Valid, "%d keys lost an acknowledged write to an event: their node was killed, failed over or cut off", n))
+		reasons = append(reasons, reason("lost_to_event", results.Valid, "%s lost an acknowledged write to an event: the node was killed, failed over or cut off",
+			human.Counted(n, "key")))
 	}
 	if n := rec.Integrity.Lost - rec.Integrity.LostToEvents; n > 0 {
-		reasons = append(reasons, failure(rec, "writes_lost", "%d keys lost an acknowledged write", n))
+		reasons = append(reasons, failure(rec, "writes_lost", "%s lost an acknowledged write", human.Counted(n, "key")))
 	}
 	if n := rec.Integrity.Doubled; n > 0 {
 		reasons = append(reasons, failure(rec, "keys_duplicated", "%d keys are on two primaries", n))

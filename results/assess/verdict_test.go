@@ -143,7 +143,7 @@ var judgedErrors = map[string]judgeCase{
 		r.Events = []results.Event{{Name: "failover", Target: "a:1", Outcome: results.EventFailed, Error: "no replica"}}
 	}, results.Errors, "failover a:1 failed: no replica"},
 	"lost to an event":                  {goodRecord, func(r *results.Record) { r.Integrity = &results.Integrity{Lost: 3, LostToEvents: 3} }, results.Valid, "3 keys lost an acknowledged write to an event"},
-	"lost outside an event":             {goodRecord, func(r *results.Record) { r.Integrity = &results.Integrity{Lost: 3, LostToEvents: 2} }, results.Errors, "1 keys lost"},
+	"lost outside an event":             {goodRecord, func(r *results.Record) { r.Integrity = &results.Integrity{Lost: 3, LostToEvents: 2} }, results.Errors, "1 key lost"},
 	"calibrated, with headroom":         {goodRecord, func(r *results.Record) { r.Calibration = calibratedRun(0.5, 1.1) }, results.Valid, ""},
 	"calibrated, harness dominates p99": {goodRecord, func(r *results.Record) { r.Calibration = calibratedRun(0.51, 5) }, results.ClientBound, "51 % of the p99 latency"},
 	"calibrated, no headroom": {goodRecord, func(r *results.Record) {
