@@ -27,18 +27,20 @@ const (
 // detect that only after it has sent a request. The outcome of that request is
 // then unknown.
 type netLoop struct {
-	core   *core
-	spin   bool
-	start  time.Time
-	idle   int64
-	events chan netEvent
-	woken  chan struct{}
-	done   chan struct{} // closed by netLoop.close
-	timer  *time.Timer
-	links  map[int]*link // connections that are not closed, by their numbers
-	number int
-	serves sync.WaitGroup
-	pages  sync.Pool
+	core    *core
+	spin    bool
+	start   time.Time
+	idle    int64
+	events  chan netEvent
+	woken   chan struct{}
+	done    chan struct{} // closed by netLoop.close
+	timer   *time.Timer
+	alarm   *alarm
+	awaited int64         // the last due time for which the alarm was set early
+	links   map[int]*link // connections that are not closed, by their numbers
+	number  int
+	serves  sync.WaitGroup
+	pages   sync.Pool
 }
 
 // link is one connection of a netLoop.
@@ -62,11 +64,13 @@ type netEvent struct {
 }
 
 func newNetLoop(c *core, t target, o Options) *netLoop {
-	return &netLoop{
+	l := &netLoop{
 		core: c, spin: o.Spin, events: make(chan netEvent, netEvents), woken: make(chan struct{}, 1),
-		done: make(chan struct{}), timer: time.NewTimer(time.Hour), links: map[int]*link{},
+		done: make(chan struct{}), timer: time.NewTimer(time.Hour), alarm: newAlarm(), links: map[int]*link{},
 		pages: sync.Pool{New: func() any { page := make([]byte, netReadBytes); return &page }},
 	}
+	l.serves.Go(func() { l.alarm.run(l.wake, l.done) })
+	return l
 }
 
 func (l *netLoop) starts(at time.Time, _ bool) { l.start, l.idle = at, 0 }
@@ -106,11 +110,13 @@ func (l *netLoop) close() {
 func (l *netLoop) wait() {
 	before := l.now()
 	due := l.core.wake()
-	if l.spin {
-		due -= SpinNanos
-	}
-	if due > before {
-		l.timer.Reset(time.Duration(due - before))
+	switch left := time.Duration(due - before); {
+	case left <= 0:
+	case !l.setWakeUp(due, left):
+		for len(l.events) == 0 && l.now() < due {
+		}
+		l.idle += l.now() - before
+	default:
 		select {
 		case n := <-l.events:
 			l.idle += l.now() - before
@@ -122,6 +128,24 @@ func (l *netLoop) wait() {
 		}
 	}
 	l.catchUp()
+}
+
+// setWakeUp ends the coming sleep early enough for what is due in the time left. It returns
+// false if the loop must spin instead. Without spin it does so only at the end of a longer
+// wait, since it would take a whole CPU at high rates.
+func (l *netLoop) setWakeUp(due int64, left time.Duration) bool {
+	switch {
+	case left > timerError:
+		l.timer.Reset(left - timerError)
+	case left > alarmError:
+		l.awaited = due
+		l.alarm.set(left - alarmError)
+	case l.spin || due == l.awaited:
+		return false
+	default:
+		l.alarm.set(left)
+	}
+	return true
 }
 
 // catchUp handles the events that are already waiting.
