@@ -157,6 +157,7 @@ func claimOf(rec *results.Record, sent []results.Operation, w *workloads.Workloa
 	for i, op := range w.Ops()[:min(len(sent), len(w.Ops()))] {
 		effects := w.Effects(i)
 		c.Commands += sent[i].Requests * int64(effects.Commands)
+		c.Writes = c.Writes || (op.Write && sent[i].Requests > sent[i].Errors)
 		if op.Weight > 0 {
 			c.Open = c.Open || effects.Hidden
 			c.Removes = c.Removes || (effects.Deletes && effects.Hidden)

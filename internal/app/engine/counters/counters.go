@@ -53,6 +53,7 @@ type Claim struct {
 	// run, or nil if it is unknown. The run's locks explain up to LockCommands of them.
 	Candidates   *int64
 	LockCommands int64
+	Writes       bool // some of the requests write, so no replica has answered them
 }
 
 // Compare holds a claim against the statistics of the same servers before and
@@ -72,7 +73,7 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 	}
 	alone := !c.Open && *out.Commands <= c.Commands
 	// A stored value comes from some server, and a proxy may send reads to any replica.
-	answeredElsewhere := c.Hits > 0 || hasUnseenReplicas(after)
+	answeredElsewhere := c.Hits > 0 || (!c.Writes && hasUnseenReplicas(after))
 	out.NoRequests = !answeredElsewhere && c.Candidates != nil && *c.Candidates <= c.LockCommands && exceeds(c.Succeeded, *c.Candidates, c.Succeeded)
 	out.Findings = append(out.Findings, requests(c, *out.Commands, out.NoRequests))
 	if out.Hits != nil && out.Misses != nil && !c.OtherLookups && c.Hits+c.Misses+c.Undecided > 0 {

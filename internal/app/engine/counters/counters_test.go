@@ -51,13 +51,14 @@ func TestCompare(t *testing.T) {
 func TestNoRequests(t *testing.T) {
 	for name, c := range map[string]struct {
 		succeeded, candidates, hits, replicas int64
-		replicaSeen, want                     bool
+		replicaSeen, writes, want             bool
 	}{
 		"only the lock arrives": {succeeded: 1000, candidates: 10, want: true},
 		"a request arrives":     {succeeded: 1000, candidates: 16},
 		"as few as the lock's":  {succeeded: 10, candidates: 10},
 		"stored values":         {succeeded: 1000, hits: 1},
 		"an unseen replica":     {succeeded: 1000, replicas: 1},
+		"writes, and a replica": {succeeded: 1000, replicas: 1, writes: true, want: true},
 		"replicas unknown":      {succeeded: 1000, replicas: -1},
 		"a replica is counted":  {succeeded: 1000, replicas: 1, replicaSeen: true, want: true},
 	} {
@@ -68,7 +69,7 @@ func TestNoRequests(t *testing.T) {
 			}
 			return nodes
 		}
-		claim := Claim{Succeeded: c.succeeded, Hits: c.hits, Candidates: &c.candidates, LockCommands: 15}
+		claim := Claim{Succeeded: c.succeeded, Hits: c.hits, Candidates: &c.candidates, LockCommands: 15, Writes: c.writes}
 		if got := Compare(claim, reading(100), reading(2000)).NoRequests; got != c.want {
 			t.Errorf("%s: %t, want %t", name, got, c.want)
 		}
