@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -48,7 +49,7 @@ func TestTurnsOfRealServers(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if u := rec.Undisturbed; (u == nil) != (rate == "0") || u != nil && u.Response.Count > rec.Totals.Requests {
+			if u := rec.Undisturbed; (u == nil) != (rate == "0" || runtime.GOOS != "linux") || u != nil && u.Response.Count > rec.Totals.Requests {
 				t.Errorf("%s: undisturbed statistics %+v with %d requests in total; want them only in an open loop, and within the total", name, u, rec.Totals.Requests)
 			}
 		}
