@@ -57,6 +57,16 @@ type date struct {
 	bare  bool   // its day is a plain number, which may be something else
 }
 
+// suits reports whether a date can be one for a save. Many ids of six digits read as a
+// date, so such a number must lie within a year of the save.
+func (d date) suits(savedUnix int64) bool {
+	if !d.bare || d.bytes != len("261231") || savedUnix == 0 {
+		return true
+	}
+	day, _ := time.Parse(dayLayout, d.stamp)
+	return secondsApart(day.Unix(), savedUnix) <= 366*daySeconds
+}
+
 // datedPath is a path with its dates, in each order of dateForms.
 type datedPath struct {
 	name     string
@@ -114,7 +124,7 @@ func dateAt(name string, at int, forms []*regexp.Regexp, savedUnix int64) (longe
 	}
 	for _, form := range forms {
 		for _, d := range datesIn(rest, form) {
-			if end := at + d.bytes; d.bytes > longest.bytes && !splitsNumber(name, end) && !splitsAddress(name, at, end) {
+			if end := at + d.bytes; d.bytes > longest.bytes && !splitsNumber(name, end) && !splitsAddress(name, at, end) && d.suits(savedUnix) {
 				longest = d
 			}
 		}
