@@ -161,6 +161,7 @@ func TestEveryReport(t *testing.T) {
 }
 
 func TestColumnsDependOnNoOption(t *testing.T) {
+	testkit.Long(t)
 	writeInputs(t)
 	for line, options := range map[string][]string{
 		"keys new.rdb --nodes 3":             {"--db 0", "monitor.log --by ops", "--slots 1024", "new.rdb"},

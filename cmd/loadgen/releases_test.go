@@ -43,6 +43,7 @@ func editJSON(t *testing.T, from, to string, edit func(fields map[string]any)) {
 }
 
 func TestRecordsOfReleasesKeepTheirOutcomes(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	day := time.Date(2026, 1, 1, 2, 0, 0, 0, time.UTC)
@@ -94,6 +95,7 @@ func TestRecordsOfReleasesKeepTheirOutcomes(t *testing.T) {
 }
 
 func TestSweepsOfReleasesResume(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	today := simulate(t, plain, releasedSweep+" --turns 0").exits(exitOK)
 	pinned, err := results.ReadRun(filepath.Join(today.out, "round01-point001"))

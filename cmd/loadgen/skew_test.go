@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/testkit"
 	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
@@ -51,6 +52,7 @@ func TestAPrefixThatMovesKeysIsNamed(t *testing.T) {
 
 // TestOlderSkewsAreNotCompared turns records into those of earlier releases.
 func TestOlderSkewsAreNotCompared(t *testing.T) {
+	testkit.Long(t)
 	for _, c := range []struct {
 		flags, oldPrefix string
 		ended            string // the metrics that are no longer compared

@@ -145,6 +145,7 @@ func TestSweepUsage(t *testing.T) {
 }
 
 func TestSweepRefusesOtherValues(t *testing.T) {
+	testkit.Long(t)
 	t.Parallel()
 	out, values := t.TempDir(), filepath.Join(t.TempDir(), "values")
 	for i, c := range []struct {

@@ -49,7 +49,7 @@ func TestPlantedTruths(t *testing.T) {
 			command, flags, _ := strings.Cut(r.line, " ")
 			for i, load := range r.loads {
 				t.Run(truth.name+"/"+r.command(), func(t *testing.T) {
-					if command == "sweep" { // each is several runs
+					if r.command() == "sweep" || r.command() == "versus" { // each is several runs
 						testkit.Long(t)
 					}
 					line := command + " --quiet --format csv-summary " + flags + " " + load

@@ -66,5 +66,8 @@ func runTool(command []string) error {
 	if err != nil {
 		return err
 	}
+	if filepath.Base(path) == "link" && os.Getenv("GOMEMLIMIT") != "" { // it keeps nearly all that it allocates
+		_ = os.Setenv("GOGC", "off")
+	}
 	return syscall.Exec(path, command, os.Environ())
 }
