@@ -14,7 +14,7 @@ import (
 // TestEstimatedSizesOfCollections holds the estimates for short and long collections of
 // every type against MEMORY USAGE.
 func TestEstimatedSizesOfCollections(t *testing.T) {
-	addr := peer.Start(t)
+	addr := peer.Redis7.Start(t) // the tolerance holds for its allocations
 	conn := peer.Dial(t, addr)
 	r := rand.New(rand.NewPCG(1, 2))
 	want := map[string]float64{}
