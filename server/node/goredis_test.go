@@ -369,7 +369,7 @@ func (l *library) scans() {
 
 func (l *library) walk(it *redis.ScanIterator) (n int) {
 	l.Helper()
-	for it.Next(l.ctx) {
+	for range it.Vals(l.ctx) {
 		n++
 	}
 	l.must(it.Err())
