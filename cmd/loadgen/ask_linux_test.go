@@ -11,27 +11,34 @@ import (
 	"slotbench/server/node/nodetest"
 )
 
-// TestAnswerOnATerminal checks that a run which lacks consent writes only after a yes.
+// TestAnswerOnATerminal checks that a run or a comparison which lacks consent asks once, and writes only after a yes.
 func TestAnswerOnATerminal(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		typed string
-		code  int
+		typed   string
+		code    int
+		systems int
 	}{
-		"yes":    {"yes\n", exitOK},
-		"no":     {"no\n", exitFailed},
-		"Ctrl-D": {"\x04", exitFailed},
+		"yes":        {"yes\n", exitOK, 1},
+		"no":         {"no\n", exitFailed, 1},
+		"Ctrl-D":     {"\x04", exitFailed, 1},
+		"yes to two": {"yes\n", exitOK, 2},
+		"no to two":  {"no\n", exitFailed, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			addr := nodetest.Start(t)
-			server := peer.Dial(t, addr)
-			server.Text("SET", "mine", "1")
+			args := strings.Fields("run --keys 10 --keep --rate 0 --warmup 0s -n 10 -c 1 --files=false --timeout " + testkit.Timeout.String())
+			var server *peer.Conn
+			for range c.systems {
+				addr := nodetest.Start(t)
+				server = peer.Dial(t, addr)
+				server.Text("SET", "mine", "1")
+				args = append(args, "redis://"+addr)
+			}
 			screen, terminal := testkit.Terminal(t, 80, 24)
 			if _, err := screen.WriteString(c.typed); err != nil {
 				t.Fatal(err)
 			}
-			run := exec.CommandContext(testkit.Context(t), binary, "run", "--target", "redis://"+addr, "--keys", "10", "--keep",
-				"--rate", "0", "--warmup", "0s", "-n", "10", "-c", "1", "--timeout", testkit.Timeout.String(), "--files=false")
+			run := exec.CommandContext(testkit.Context(t), binary, args...)
 			run.Dir = t.TempDir()
 			run.Stdin = terminal
 			run.Stderr = terminal
@@ -40,8 +47,8 @@ func TestAnswerOnATerminal(t *testing.T) {
 			}
 			_ = terminal.Close()
 			shown, _ := io.ReadAll(screen) // ends with EIO when loadgen has ended
-			if err := run.Wait(); run.ProcessState.ExitCode() != c.code || !strings.Contains(string(shown), "(yes/no)") {
-				t.Errorf("got %v, want a question and exit code %d:\n%s", err, c.code, shown)
+			if err := run.Wait(); run.ProcessState.ExitCode() != c.code || strings.Count(string(shown), "(yes/no)") != 1 {
+				t.Errorf("got %v, want one question and exit code %d:\n%s", err, c.code, shown)
 			}
 			if keys := server.Value("KEYS", "*").Elems; (len(keys) > 1) != (c.code == exitOK) {
 				t.Errorf("the server had 1 key, and now has %d:\n%s", len(keys), shown)

@@ -129,6 +129,9 @@ func (o *runCommand) runComparison(cmd *cobra.Command, e *versus.Experiment) err
 	if o.dryRun {
 		return o.printOutline(cmd, e)
 	}
+	if o.canAsk() {
+		e.Confirm = o.confirm
+	}
 	found, stopped := experiment.Run(cmd.Context(), o.runner, o.out, e)
 	if found == nil {
 		return stopped

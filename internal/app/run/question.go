@@ -25,6 +25,11 @@ func (s *Setup) Question(ctx context.Context) (Question, error) {
 	if err != nil {
 		return Question{}, err
 	}
+	return s.QuestionOf(busy, statement)
+}
+
+// QuestionOf is Question for a caller that has the system's BusyWarning and the run's statement.
+func (s *Setup) QuestionOf(busy string, statement *preflight.Statement) (Question, error) {
 	flags, agreeable := statement.Flags()
 	switch {
 	case !agreeable:

@@ -3,41 +3,87 @@ package versus
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/preflight"
+	"slotbench/internal/app/run"
 	"slotbench/internal/text/live"
 	"slotbench/targets"
 )
 
 // checkSides opens every side once, before any side is measured, so that a wrong address, a
-// missing program or an invalid server option is reported early. One refusal names the
-// consent that all existing servers lack.
+// missing program or an invalid server option is reported early.
 func (s *series) checkSides(ctx context.Context) error {
-	s.writes = make([]bool, len(s.Sides))
-	var statements []*engine.Statement
-	err := s.checkEach(true, func(side int) error {
-		statement, err := s.statement(ctx, side)
-		if err != nil {
+	s.stated = make([]*engine.Statement, len(s.Sides))
+	busy := make([]string, len(s.Sides))
+	err := s.checkEach(true, func(side int) (err error) {
+		if s.stated[side], err = s.statement(ctx, side); err != nil {
 			return err
 		}
-		statements = append(statements, statement)
-		s.writes[side] = statement.Writes
-		busy, err := s.setups[side].System.BusyWarning(ctx)
-		if busy != "" {
-			s.progress.Note(busy)
-		}
+		busy[side], err = s.setups[side].System.BusyWarning(ctx)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	if err := preflight.RefusalOf(statements...); err != nil {
-		return fmt.Errorf("each system would get %s:\n%w", s.schedule(), err)
+	if err := s.obtainConsent(ctx, busy); err != nil {
+		return err
 	}
 	return s.checkEach(false, func(side int) error {
 		return s.setups[side].System.With(ctx, func(targets.Cluster) error { return nil })
 	})
+}
+
+// obtainConsent asks one question for all existing servers about which a single run would ask.
+// A yes gives each of them only the consent that it lacks. busy holds each side's BusyWarning.
+func (s *series) obtainConsent(ctx context.Context, busy []string) (err error) {
+	if s.Confirm == nil {
+		return s.refusal(busy)
+	}
+	questions := make([]run.Question, len(s.Sides))
+	var paragraphs []string
+	for i, statement := range s.stated {
+		if statement == nil {
+			continue
+		}
+		if questions[i], err = s.setups[i].QuestionOf(busy[i], statement); err != nil {
+			return s.refusal(busy)
+		}
+		if text := questions[i].Text; text != "" && !slices.Contains(paragraphs, text) {
+			paragraphs = append(paragraphs, text)
+		}
+	}
+	if len(paragraphs) == 0 {
+		return nil
+	}
+	paragraphs = append(paragraphs, "Each system gets "+s.schedule()+".")
+	if err := s.Confirm(ctx, strings.Join(paragraphs, "\n")); err != nil {
+		return err
+	}
+	for i, c := range s.Sides {
+		c.Options = questions[i].Agreed(c.Options)
+	}
+	_, err = s.Prepare(s.runner.Runner)
+	return err
+}
+
+// refusal warns of busy servers. It returns one error that names all consent that is missing, or nil.
+func (s *series) refusal(busy []string) error {
+	var statements []*engine.Statement
+	for i, statement := range s.stated {
+		if busy[i] != "" {
+			s.progress.Note(busy[i])
+		}
+		if statement != nil {
+			statements = append(statements, statement)
+		}
+	}
+	if err := preflight.RefusalOf(statements...); err != nil {
+		return fmt.Errorf("each system would get %s:\n%w", s.schedule(), err)
+	}
+	return nil
 }
 
 // checkEach checks either the existing servers or the local ones.

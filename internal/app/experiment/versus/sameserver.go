@@ -24,7 +24,7 @@ func (s *series) separateSides(ctx context.Context) error {
 			if s.Turns == 0 || !first.System.Attached() || !second.System.Attached() {
 				continue
 			}
-			why, err := sameServer(ctx, first, second, s.writes[i] && s.writes[j])
+			why, err := sameServer(ctx, first, second, s.stated[i].Writes && s.stated[j].Writes)
 			if err != nil {
 				return err
 			}

@@ -46,6 +46,9 @@ type Experiment struct {
 	UntilEvents bool
 	// Part is nil unless the comparison is one of several in another experiment.
 	Part *Part
+	// Confirm asks the user a question, and returns an error unless the answer is yes. If it
+	// is nil, a comparison that lacks consent is refused.
+	Confirm func(ctx context.Context, question string) error
 
 	setups []*run.Setup // one for each side; set by Prepare
 }
@@ -115,10 +118,10 @@ type series struct {
 	progress run.Progress
 	began    time.Time
 	order    order
-	common   []engine.Common // by side
-	sides    []compare.Side  // with the runs so far
-	writes   []bool          // by side: its runs write to an existing server
-	failures []error         // of the sides that get no further runs
+	common   []engine.Common     // by side
+	sides    []compare.Side      // with the runs so far
+	stated   []*engine.Statement // by side: what each of its runs does; nil for a local server
+	failures []error             // of the sides that get no further runs
 	partial  int
 	hopeless bool            // a run has failed in a way that rules out any conclusion
 	stalls   []time.Duration // by side, the longest in runs that were dropped
@@ -132,7 +135,6 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 		return nil, app.Usagef("--out %s: it holds a comparison already", runner.Folder)
 	}
 	s := &series{Experiment: e, runner: runner, progress: runner.Progress, stalls: make([]time.Duration, len(e.Sides))}
-	s.began = time.Now()
 	s.common = make([]engine.Common, len(e.Sides))
 	s.order = order{Schema: orderSchema, Seed: lists.ValueOr(e.Sides[0].Options.Seed, run.DefaultSeed), label: e.Part.label()}
 	for _, c := range e.Sides {
@@ -143,6 +145,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	if e.Part == nil {
 		stopped = s.checkSides(ctx)
 	}
+	s.began = time.Now() // the wait for the user's answer is no part of the time budget
 	if stopped == nil {
 		s.spareAdaptingSides(ctx)
 		stopped = s.separateSides(ctx)
