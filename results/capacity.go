@@ -39,6 +39,9 @@ type Capacity struct {
 	Departures []Departure `json:"departures,omitempty" csv:"-"`
 	// ProbeLimitedBy says what limited ProbePerSec, as Totals.LimitedBy does.
 	ProbeLimitedBy string `json:"probe_limited_by,omitempty"`
+	// RoundTripUS is the fastest reply of all if even that missed the objective, so that
+	// no rate was searched. Otherwise it is 0.
+	RoundTripUS float64 `json:"round_trip_us,omitempty" csv:"-"`
 }
 
 // CapacityFinding holds the capacity that several searches found.

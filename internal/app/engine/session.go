@@ -119,6 +119,9 @@ func (s *Session) Peak(ctx context.Context, length time.Duration) (*results.Phas
 	return peak, cmp.Or(s.ended(ctx, false, ""), err)
 }
 
+// FastestReply returns the shortest time from a request to its reply during Peak, or 0 if none came.
+func (s *Session) FastestReply() time.Duration { return s.e.roundTrip }
+
 // Trial sends a load at the given rate and for the given duration, after a
 // warm-up.
 func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.Duration) (t Trial, err error) {

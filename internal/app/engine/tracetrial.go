@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/runconfig"
+	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/staging"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
@@ -34,7 +35,10 @@ func (r *replayed) peak(ctx context.Context, length time.Duration) (*results.Pha
 	}
 	defer end()
 	load.Nanos = int64(length)
-	return r.unmeasured(ctx, progress.Probing, 0, load)
+	count := sinks.NewCounter(r.driver.Workers())
+	phase, err := r.counted(ctx, progress.Probing, 0, load, count)
+	r.roundTrip = time.Duration(count.Flow().State().FastestNanos)
+	return phase, err
 }
 
 // readLoop prepares the copies of all trials. The target must be in the starting state.

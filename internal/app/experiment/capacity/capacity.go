@@ -119,7 +119,7 @@ func (s *System) measure(ctx context.Context, runner *experiment.Runner) (Record
 	var runs []compare.Run
 	err := s.setup.WithSession(ctx, runner.Folder, func(session *engine.Session) (err error) {
 		runs = append(runs, compare.Run{Record: session.Record()})
-		if record.Capacity, err = search.Find(ctx, session, s.search); err == nil && record.Partial == "" {
+		if record.Capacity, err = search.Find(ctx, session, s.search); err == nil && record.Partial == "" && record.RoundTripUS == 0 {
 			record.Curve = search.Curve(ctx, session, s.search, record.Capacity)
 		}
 		return err

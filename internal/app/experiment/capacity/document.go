@@ -98,6 +98,8 @@ func (s *Record) answer() []human.Line {
 	text := fmt.Sprintf("%s meets %s up to %s", who, s.Objective, s.findingText(&s.Idle))
 	switch {
 	case s.Idle.PerSec > 0:
+	case s.RoundTripUS > 0:
+		text = fmt.Sprintf("%s meets %s at no rate, since a round trip takes %s", who, s.Objective, human.Micros(s.RoundTripUS))
 	case len(s.Idle.Searches) == 0:
 		text = who + ": no search came to its end"
 	default:

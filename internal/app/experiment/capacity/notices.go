@@ -68,6 +68,11 @@ func (s *Record) allNotices() notice.List { return tables.Renewed(s.ownNotices()
 // ownNotices returns what the trials say about the use of a system's capacity.
 func (s *Record) ownNotices() notice.List {
 	notices := tables.CapacityNotices(s.Capacity)
+	if s.RoundTripUS > 0 {
+		notices.Addf(neverMet, "no rate was searched, because even the fastest round trip took %s: "+
+			"set an --slo above that, or run loadgen closer to the servers", human.Micros(s.RoundTripUS))
+		return notices
+	}
 	if len(notices.Serious()) == 0 && s.loadgenDecided() {
 		notices.Addf(limitedByLoadgen, "loadgen itself was late in the trials that failed, so the server may handle more")
 	}

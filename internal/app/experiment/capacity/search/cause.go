@@ -21,6 +21,9 @@ const (
 
 // explain adds to a finding what decided it, if that was not the target's latency.
 func explain(f *results.CapacityFinding, c *results.Capacity, during bool) {
+	if c.RoundTripUS > 0 {
+		return
+	}
 	f.Disturbed = disturbedFinding(c.Trials, during)
 	deciding := decidingTrials(c.Trials, during)
 	switch {

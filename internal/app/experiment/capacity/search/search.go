@@ -113,7 +113,9 @@ func Find(ctx context.Context, s *engine.Session, p Plan) (*results.Capacity, er
 		try := func(ctx context.Context, rate float64, during bool) (results.CapacityTrial, error) {
 			return p.trial(ctx, s, rate, during)
 		}
-		err = p.searchAll(ctx, out, engine.ProbeShare*out.ProbePerSec, try)
+		if err = p.checkRoundTrip(ctx, out, s.FastestReply(), try); err == nil && out.RoundTripUS == 0 {
+			err = p.searchAll(ctx, out, engine.ProbeShare*out.ProbePerSec, try)
+		}
 	}
 	if err == nil && p.Hold > 0 {
 		err = p.holdAll(ctx, s, out)

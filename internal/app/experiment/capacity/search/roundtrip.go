@@ -1,0 +1,36 @@
+package search
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"slotbench/results"
+)
+
+// checkRoundTrip completes out with a capacity of 0 if no request at all is answered within an
+// objective. fastest is the fastest reply at the peak throughput. That one may have waited in a
+// queue, so a trial at the lowest rate must confirm it.
+func (p *Plan) checkRoundTrip(ctx context.Context, out *results.Capacity, fastest time.Duration, try trialFunc) error {
+	if !p.exceededBy(fastest) {
+		return nil
+	}
+	trial, err := try(ctx, minSearchRate, false)
+	fastest = min(fastest, time.Duration(1e3*trial.Response.Min))
+	if err != nil || !p.exceededBy(fastest) {
+		return err
+	}
+	trial.Disturbed = "" // it would have failed on any machine
+	p.add(out, trial)
+	out.RoundTripUS = float64(fastest) / 1e3
+	out.Idle = sumUp([]float64{0})
+	if p.Migrate > 0 {
+		out.During = new(out.Idle)
+	}
+	return nil
+}
+
+// exceededBy reports whether a latency is above the limit of any objective.
+func (p *Plan) exceededBy(latency time.Duration) bool {
+	return slices.ContainsFunc(p.Objectives, func(o Objective) bool { return latency > o.Limit })
+}
