@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/app/connflags"
 	"slotbench/internal/app/run/rollbacklog"
 	"slotbench/internal/app/run/rundir"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/shell"
 )
@@ -51,13 +52,15 @@ before the run, else 1.`,
 			if advice := rollbacklog.InterruptedBalancer(args[0]); advice != "" {
 				return errors.New(advice)
 			}
-			file, path, err := rollbacklog.Read(args[0])
-			if err != nil {
-				return err
-			}
-			printChanges(p.stderr, file, "loadgen: ")
-			file.Login = login
-			return rollbacklog.Repair(cmd.Context(), file, path, p.progress.Note)
+			return errors.Join(lists.Map(rollbacklog.Paths(args[0]), func(path string) error {
+				file, path, err := rollbacklog.Read(path)
+				if err != nil {
+					return err
+				}
+				printChanges(p.stderr, file, "loadgen: ")
+				file.Login = login
+				return rollbacklog.Repair(cmd.Context(), file, path, p.progress.Note)
+			})...)
 		},
 	}
 	connflags.RegisterPasswordFile(cmd.Flags(), &login)

@@ -35,7 +35,7 @@ func (e *engine) openDriver() (err error) {
 	workers := e.driver.Workers()
 	e.ledger = consistency.NewLedger(e.ledgerSlots(), workers)
 	e.ledger.Allow(host.FreeBytes() / ledgerMemoryParts)
-	if e.cleansUp() && e.traffic.traits().recomputable && e.cleanUpWay(0) == removal.ByRequests {
+	if e.cleansUp() && e.Dataset == nil && e.traffic.traits().recomputable && e.cleanUpWay(0) == removal.ByRequests {
 		e.written = removal.NewWritten(workers, e.preloaders())
 	}
 	return nil

@@ -28,7 +28,7 @@ type generated struct {
 // fit takes the prefix off the keys, if the plan and the target allow it. The lock and the
 // probes keep it.
 func (g *generated) fit(ctx context.Context, target targetstate.Target) (notice.List, error) {
-	if g.Unprefixed == nil || target.Shared() || (target.Attached() && !g.Overwrite && target.CheckUnused(ctx) != nil) {
+	if g.Unprefixed == nil || g.needsPrefix(ctx, target) {
 		return nil, nil
 	}
 	w, err := g.Unprefixed()
@@ -39,6 +39,13 @@ func (g *generated) fit(ctx context.Context, target targetstate.Target) (notice.
 	g.streamMaker = streamspec.NewMaker(w, g.WaitReplicas, g.WaitLimit)
 	g.prefix = ""
 	return nil, nil
+}
+
+func (g *generated) needsPrefix(ctx context.Context, target targetstate.Target) bool {
+	if g.Dataset != nil {
+		return !g.Dataset.e.statement.KeepsNames()
+	}
+	return target.Shared() || (target.Attached() && !g.Overwrite && target.CheckUnused(ctx) != nil)
 }
 
 func (g *generated) traits() traits {

@@ -186,6 +186,8 @@ type Plan struct {
 	// Earlier, if not nil, holds what earlier runs of the same command have left on
 	// the target. The run adds its own.
 	Earlier *preflight.Earlier
+	// Dataset, if not nil, holds the keys of the preload, under Prefix.
+	Dataset *Dataset
 	// Reservations, if not nil, holds the memory of the runs that go on at the same time.
 	Reservations *preflight.Reservations
 	// GivenPrefix is true if the user chose Prefix, so that other keys may

@@ -57,6 +57,10 @@ func (g *generated) preload(ctx context.Context) (err error) {
 	if g.workload.Spec().StartEmpty || g.Reuse {
 		return nil
 	}
+	if g.Dataset != nil {
+		g.adoptPreload(g.Dataset)
+		return nil
+	}
 	if note := g.statement.PreloadNote(); note != "" {
 		g.Hooks.Tell(note)
 	}
@@ -154,7 +158,7 @@ func (g *generated) sendStage(ctx context.Context, i int, stage workloads.Preloa
 // keptHint returns how to measure on keys that an earlier run has left, or "" if
 // there seem to be none.
 func (e *engine) keptHint(ctx context.Context) string {
-	if e.Reuse || e.GivenPrefix || !e.traffic.traits().recomputable || !e.target.Attached() || e.target.Others.AtLeast == 0 {
+	if e.Reuse || e.Dataset != nil || e.GivenPrefix || !e.traffic.traits().recomputable || !e.target.Attached() || e.target.Others.AtLeast == 0 {
 		return ""
 	}
 	prefix := preflight.KeptPrefix(ctx, e.Cluster)

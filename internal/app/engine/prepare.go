@@ -32,6 +32,9 @@ func (e *engine) prepare(ctx context.Context, reshaping bool) (err error) {
 	if !about.Launched {
 		e.locks = locks.New(e.Hooks.Lock, e.Hooks.Tell)
 	}
+	if e.Dataset != nil {
+		e.locks.BorrowPrefix(e.Dataset.e.locks)
+	}
 	defer func() {
 		if err != nil {
 			e.locks.Release(ctx)
@@ -92,6 +95,9 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 		return fmt.Errorf("system %s: %w", e.Target, err)
 	}
 	target.Others = targetstate.CountOthers(ctx, e.Cluster, target.Before, len(e.locks.Keys()))
+	if e.Dataset != nil {
+		target.Others = e.Dataset.others(target.Others)
+	}
 	departures, err := e.traffic.fit(ctx, target)
 	if err != nil {
 		return err
@@ -199,7 +205,7 @@ func (e *engine) admit(ctx context.Context) error {
 		return err
 	}
 	// Verbatim runs remove nothing, and people start several at once.
-	if e.target.Attached() && e.writes() && !e.workload.Verbatim() {
+	if e.target.Attached() && e.writes() && !e.workload.Verbatim() && e.Dataset == nil {
 		if err := e.locks.TakePrefix(ctx, e.Prefix); err != nil {
 			return err
 		}

@@ -65,6 +65,9 @@ func (g *generated) removeKeys(ctx context.Context) error {
 		},
 		Watch: func(live progress.Live) { g.watch.Enter(progress.Restoring, 0, 0, live) },
 	}
+	if g.Dataset != nil {
+		return job.Do(ctx)
+	}
 	way, reach := g.cleanUpWay(wrote.Requests()), g.workload.Reach()
 	if way == removal.ByNames {
 		job.Written = nil

@@ -130,8 +130,11 @@ func (e *engine) begin(ctx context.Context, reshaping bool) (stopWatching func()
 // writes reports whether the run may write keys. The pause probes of events do.
 func (e *engine) writes() bool { return e.statement.Writes || e.timeline.Len() > 0 }
 
-// cleansUp reports whether the run removes its keys at the end.
-func (e *engine) cleansUp() bool { return e.target.Attached() && !e.Keep && e.writes() }
+// cleansUp reports whether the run removes its keys at the end. On a dataset, it has
+// only those of its pause probes.
+func (e *engine) cleansUp() bool {
+	return e.target.Attached() && !e.Keep && e.writes() && (e.Dataset == nil || e.timeline.Len() > 0)
+}
 
 // guarded runs all phases. It stops them if a node's process exits and the node
 // does not come back.

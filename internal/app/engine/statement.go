@@ -93,6 +93,7 @@ func (e *engine) describe(phases []preflight.Phase) *preflight.Run {
 		Workload:           e.workload,
 		Demand:             e.traffic.traits().demand,
 		Prefix:             e.Prefix,
+		Preloaded:          e.Dataset != nil,
 		GivenPrefix:        e.GivenPrefix,
 		PreloadConnections: preloadConnections,
 		Phases:             phases,

@@ -32,7 +32,7 @@ func SearchesConnections(setups []*run.Setup) bool {
 func (spec RunSpec) Pilot(searches bool) RunSpec {
 	o := spec.Options.ClosedLoop(pilotDuration, 0)
 	o.Keep = o.Keep && o.KeyPrefix != nil // the first run must not meet the pilot's keys
-	return RunSpec{Options: o, Folder: spec.Folder, Among: spec.Among, GoesOn: spec.GoesOn, isPilot: true, searches: searches}
+	return RunSpec{Options: o, Folder: spec.Folder, Among: spec.Among, GoesOn: spec.GoesOn, Dataset: spec.Dataset, isPilot: true, searches: searches}
 }
 
 // EqualConnections returns the connections of the runs that follow some pilots, with what

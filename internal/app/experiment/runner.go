@@ -34,6 +34,8 @@ type RunSpec struct {
 	// Common holds what pilots have chosen. No other run searches for its connections,
 	// since an experiment compares them.
 	Common engine.Common
+	// Dataset, if not nil, holds the keys, so that the run needs no preload and no clean-up.
+	Dataset *run.Dataset
 	// AwaitsPilots is true in a dry run whose connections pilots would choose.
 	AwaitsPilots bool
 	// ChoosesWarmup is true if Options.Warmup is the experiment's own default, which a target may lengthen.
@@ -80,6 +82,9 @@ func (r *Runner) setup(spec RunSpec) (*run.Setup, error) {
 	}
 	spec.Options.Connections = cmp.Or(spec.Common.Connections, spec.Options.Connections)
 	setup, err := r.Prepare(spec.Options, time.Now())
+	if err == nil && spec.Dataset != nil {
+		err = setup.Use(spec.Dataset)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -126,6 +131,15 @@ func (r *Runner) Run(ctx context.Context, spec RunSpec) (*results.Record, error)
 		return record, errors.Join(err, results.WriteRun(dir, record))
 	}
 	return record, errors.Join(err, rundir.WriteRun(dir, record, r.Progress.Note))
+}
+
+// WriteDataset is run.Setup.WriteDataset for the run that spec describes.
+func (r *Runner) WriteDataset(ctx context.Context, spec RunSpec, show func(engine.State)) (*run.Dataset, error) {
+	setup, err := r.setup(spec)
+	if err != nil {
+		return nil, err
+	}
+	return setup.WriteDataset(ctx, r.Path(spec.Folder), show)
 }
 
 // Part returns a Runner with the same folder, for runs that go on at the same time as

@@ -12,6 +12,13 @@ import (
 // key must be consecutive, and each request must have one key.
 func (l *Ledger) Preloaded(source func() request.Source) { l.preload = source }
 
+// Inherited is Preloaded for keys that an earlier load may have written again. Without a
+// recorded write, such a key is only checked for its presence.
+func (l *Ledger) Inherited(source func() request.Source) {
+	l.preload = source
+	l.inherited = true
+}
+
 // Dropped returns the number of writes for which the ledger had no room.
 func (l *Ledger) Dropped() (writes int64) {
 	for i := range l.shards {
@@ -30,6 +37,7 @@ func (l *Ledger) All(wanted func(slot.Slot) bool) iter.Seq2[string, *Account] {
 			seen[s] = make([]bool, l.shards[s].keys.len())
 		}
 		complete := func(key []byte, a *Account) bool {
+			preloaded := a.Acked
 			for s := range l.shards {
 				keys := &l.shards[s].keys
 				if i, _, found := keys.find(key); found {
@@ -37,6 +45,7 @@ func (l *Ledger) All(wanted func(slot.Slot) bool) iter.Seq2[string, *Account] {
 					a.merge(keys.open(i))
 				}
 			}
+			a.Unstamped = a.Unstamped || (l.inherited && preloaded && !a.Rewritten)
 			return l.missed(key) || yield(string(key), a)
 		}
 		if l.preload != nil && !eachPreloaded(l.preload(), func(s slot.Slot) bool { return l.watched[s] && wanted(s) }, complete) {

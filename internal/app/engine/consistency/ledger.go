@@ -78,10 +78,11 @@ func (a *Account) crowded() bool { return a.Omitted > 0 && a.Omitted >= a.Newest
 // ledger puts the phases one after the other on a single time scale, the
 // ledger's time.
 type Ledger struct {
-	watched []bool // for each slot, whether its writes are recorded
-	shards  []ledgerShard
-	preload func() request.Source // see Preloaded; may be nil
-	base    int64                 // start of the current phase, in the ledger's time
+	watched   []bool // for each slot, whether its writes are recorded
+	shards    []ledgerShard
+	preload   func() request.Source // see Preloaded; may be nil
+	inherited bool                  // see Inherited
+	base      int64                 // start of the current phase, in the ledger's time
 	// Slack is the largest difference between the clocks of the machines
 	// that write, in nanoseconds. Two writes that are closer together than
 	// this count as overlapping.

@@ -25,6 +25,7 @@ type Locks struct {
 	cluster   *admin.Lock // nil if the run neither moves slots nor changes a primary
 	prefix    *admin.Lock // nil if no other run could mistake this run's keys for its own
 	prefixKey string
+	borrowed  bool // prefix is held and released by somebody else
 }
 
 // Taker takes one lock on a target.
@@ -50,6 +51,13 @@ func (l *Locks) TakePrefix(ctx context.Context, prefix string) (err error) {
 	l.prefixKey = options.Key
 	l.prefix, err = l.lock(ctx, options)
 	return err
+}
+
+// BorrowPrefix counts the owner's lock on a prefix among the run's, but Release leaves it.
+func (l *Locks) BorrowPrefix(owner *Locks) {
+	l.prefix = owner.prefix
+	l.prefixKey = owner.prefixKey
+	l.borrowed = true
 }
 
 func (l *Locks) lock(ctx context.Context, o admin.Options) (*admin.Lock, error) {
@@ -131,6 +139,9 @@ func (l *Locks) Renew(ctx context.Context) error {
 func (l *Locks) Release(ctx context.Context) {
 	ctx, cancel := cleanup.Within(ctx, targetstate.StatsTimeout)
 	defer cancel()
+	if l.borrowed {
+		l.prefix = nil
+	}
 	for _, lock := range []*admin.Lock{l.cluster, l.prefix} {
 		if lock != nil {
 			_ = lock.Release(ctx, true) // if the release fails, the lock expires by itself

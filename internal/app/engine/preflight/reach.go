@@ -17,7 +17,7 @@ import (
 // wrote it. A trace must be confined to the prefix.
 func (s *Statement) findForeignKeys(ctx context.Context) {
 	r := s.run
-	if !s.Writes || !s.Shared {
+	if !s.Writes || !s.Shared || r.Preloaded {
 		return
 	}
 	doubt := func(reason, remedy string) {

@@ -38,6 +38,7 @@ type Run struct {
 	Prefix      string // of all keys that the run writes
 	Unprefixed  bool   // the keys of the load go without Prefix
 	GivenPrefix bool   // the user chose Prefix, so that other keys may have it
+	Preloaded   bool   // the command has checked and written the keys, and will remove them
 	LosesKeys   bool   // the load deletes keys, or lets them expire
 
 	PreloadConnections int     // to each node, during the preload

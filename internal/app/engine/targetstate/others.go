@@ -63,8 +63,16 @@ func CountOthers(ctx context.Context, cluster targets.Cluster, stats []targets.N
 			atLeast += held.AtLeastIn(db)
 		}
 	}
-	others := func(keys int64) int64 { return max(0, keys-int64(own)) }
-	return Others{db, others(atLeast), known.Of(others(beside), besideErr), known.Of(others(total), totalErr)}
+	return Others{db, atLeast, known.Of(beside, besideErr), known.Of(total, totalErr)}.Without(int64(own))
+}
+
+// Without leaves out a number of keys in the run's database, which are the caller's own.
+func (o Others) Without(own int64) Others {
+	less := func(keys known.Value[int64]) known.Value[int64] {
+		n, err := keys.Get()
+		return known.Of(max(0, n-own), err)
+	}
+	return Others{o.DB, max(0, o.AtLeast-own), less(o.Beside), less(o.Total)}
 }
 
 // None reports whether the target is known to hold no other keys.

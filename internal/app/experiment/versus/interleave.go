@@ -110,6 +110,7 @@ func (s *series) takeTurns(ctx context.Context) error {
 	}
 	var schedule *interleave.Scheduler
 	began := s.began
+	budget := s.Most - s.cleanUp
 	kept := time.Now() // when the first start began that has not been dropped
 	interim := ""
 	for n, made := 0, 0; made < s.Runs; n++ {
@@ -134,7 +135,7 @@ func (s *series) takeTurns(ctx context.Context) error {
 		if tooShort := schedule.TooShort(); tooShort != nil && s.Adapts {
 			side := active[tooShort.Side]
 			s.stalls[side] = max(s.stalls[side], tooShort.Stall)
-			plan = lengthened(plan, tooShort, s.Most-time.Since(began))
+			plan = lengthened(plan, tooShort, budget-time.Since(began))
 			s.progress.Say("%s", plan.Why)
 			if err := s.dropRuns(); err != nil {
 				return err
@@ -152,7 +153,7 @@ func (s *series) takeTurns(ctx context.Context) error {
 			continue
 		}
 		each := time.Since(kept) / time.Duration(made)
-		most := min(s.Runs, max(compare.MinRuns, int((s.Most-kept.Sub(began))/each)))
+		most := min(s.Runs, max(compare.MinRuns, int((budget-kept.Sub(began))/each)))
 		c, err := compare.Compare(s.sides, compare.Options{Primary: s.Primary, OnlyPrimary: true, Gates: s.Gates})
 		if err == nil && made >= compare.MinRuns {
 			interim = interimChanges(c)
@@ -243,7 +244,7 @@ func (s *series) heading(kept time.Time, made int, interim string) live.Series {
 	}
 	next := live.Series{Count: fmt.Sprint("start ", made+1), Name: interim}
 	if made > 0 { // only a start shows whether the necessary ones fit into the time
-		next.Left = max(live.Counted("start", made, compare.MinRuns, kept, interim).Left, s.Most-time.Since(s.began))
+		next.Left = max(live.Counted("start", made, compare.MinRuns, kept, interim).Left+s.cleanUp, s.Most-time.Since(s.began))
 	}
 	return next
 }
@@ -300,7 +301,7 @@ func (s *series) startAll(ctx context.Context, parts []*experiment.Runner, sched
 	}
 	for i, record := range records {
 		if record != nil && (failed.err == nil || i == failed.side) {
-			if err := s.keep(i, name(i), record); err != nil {
+			if err := s.keep(ctx, i, name(i), record); err != nil {
 				return err
 			}
 		}

@@ -55,7 +55,7 @@ func TestDropRuns(t *testing.T) {
 		}
 	}
 	for side, name := range []string{"001-a", "002-b"} {
-		if err := s.keep(side, name, &results.Record{Verdict: results.Verdict{Status: results.Errors}}); err != nil {
+		if err := s.keep(t.Context(), side, name, &results.Record{Verdict: results.Verdict{Status: results.Errors}}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -49,8 +49,8 @@ func (s *series) pilots(ctx context.Context) error {
 		s.progress.Notify(n)
 	}
 	pilots := make([]*results.Record, len(s.Sides)) // nil: it has failed
-	for i, c := range s.Sides {
-		s.progress.BeginRun(live.Series{Count: fmt.Sprintf("trial run %d of %d", i+1, len(s.Sides)), Name: c.Name})
+	for _, i := range s.active() {
+		s.progress.BeginRun(live.Series{Count: fmt.Sprintf("trial run %d of %d", i+1, len(s.Sides)), Name: s.Sides[i].Name})
 		record, err := s.pilot(ctx, i)
 		if err := cmp.Or(context.Cause(ctx), s.failIf(i, "short trial run", err)); err != nil {
 			return err

@@ -21,14 +21,19 @@ const betweenRuns = time.Second
 func (s *series) separateSides(ctx context.Context) error {
 	for i, first := range s.setups {
 		for j, second := range s.setups[:i] {
-			if s.Turns == 0 || !first.System.Attached() || !second.System.Attached() {
+			if !s.wantsTurns || !first.System.Attached() || !second.System.Attached() {
 				continue
 			}
 			why, err := sameServer(ctx, first, second, s.stated[i].Writes && s.stated[j].Writes)
 			if err != nil {
 				return err
 			}
-			if why != "" {
+			if why == "" {
+				continue
+			}
+			s.sharesServer[i] = true
+			s.sharesServer[j] = true
+			if s.Turns != 0 {
 				s.progress.Say("%s and %s %s: alternating whole runs, so that each has the server to itself", s.Sides[j].Name, s.Sides[i].Name, why)
 				s.useWholeRuns()
 			}

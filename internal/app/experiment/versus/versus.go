@@ -50,7 +50,9 @@ type Experiment struct {
 	// is nil, a comparison that lacks consent is refused.
 	Confirm func(ctx context.Context, question string) error
 
-	setups []*run.Setup // one for each side; set by Prepare
+	setups       []*run.Setup // one for each side; set by Prepare
+	wantsTurns   bool         // Turns was not 0 at first
+	sharesServer []bool       // by side: another side may lead to the same server
 }
 
 // Part describes a comparison in whole runs that shares the folder of another experiment. That
@@ -74,6 +76,8 @@ func (p *Part) label() string {
 
 // Prepare implements experiment.Experiment.
 func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
+	e.wantsTurns = e.wantsTurns || e.Turns != 0
+	e.sharesServer = make([]bool, len(e.Sides))
 	e.setups = make([]*run.Setup, len(e.Sides))
 	for i, c := range e.Sides {
 		options := c.Options
@@ -121,6 +125,8 @@ type series struct {
 	common   []engine.Common     // by side
 	sides    []compare.Side      // with the runs so far
 	stated   []*engine.Statement // by side: what each of its runs does; nil for a local server
+	datasets []*run.Dataset      // by side; nil if each of its runs has its own preload
+	cleanUp  time.Duration       // of the time budget, kept for removing them: as long as their preload took
 	failures []error             // of the sides that get no further runs
 	partial  int
 	hopeless bool            // a run has failed in a way that rules out any conclusion
@@ -136,6 +142,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	}
 	s := &series{Experiment: e, runner: runner, progress: runner.Progress, stalls: make([]time.Duration, len(e.Sides))}
 	s.common = make([]engine.Common, len(e.Sides))
+	s.datasets = make([]*run.Dataset, len(e.Sides))
 	s.order = order{Schema: orderSchema, Seed: lists.ValueOr(e.Sides[0].Options.Seed, run.DefaultSeed), label: e.Part.label()}
 	for _, c := range e.Sides {
 		s.order.Sides = append(s.order.Sides, orderSide{Name: c.Name, Runs: []string{}})
@@ -151,6 +158,9 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 		stopped = s.separateSides(ctx)
 	}
 	if stopped == nil {
+		stopped = s.preload(ctx)
+	}
+	if stopped == nil {
 		stopped = s.pilots(ctx)
 	}
 	switch {
@@ -160,7 +170,8 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	default:
 		stopped = s.blocks(ctx)
 	}
-	return s.conclude(), errors.Join(append(s.failures, stopped)...)
+	left := s.removeDatasets(ctx)
+	return s.conclude(), errors.Join(append(s.failures, stopped, left)...)
 }
 
 // blocks makes the runs in blocks. In each block, every side runs once, with
@@ -191,7 +202,7 @@ func (s *series) blocks(ctx context.Context) error {
 		}
 		record, err := s.runner.Run(ctx, r)
 		if record != nil {
-			err = errors.Join(err, s.keep(p.side, r.Folder, record))
+			err = errors.Join(err, s.keep(ctx, p.side, r.Folder, record))
 		}
 		if ctx.Err() != nil {
 			return fmt.Errorf("%w after %d of %d runs", context.Cause(ctx), made, total)
@@ -206,9 +217,12 @@ func (s *series) blocks(ctx context.Context) error {
 // run returns one run of the comparison, whose record goes to the given folder.
 func (s *series) run(side int, seed uint64, dir string) experiment.RunSpec {
 	systems := lists.Map(s.Sides, func(c *Side) system.Options { return c.Options.System })
+	if s.keepsSeed() {
+		seed = s.order.Seed
+	}
 	return experiment.RunSpec{
 		Options: s.Sides[side].Options.Repetition(seed), Folder: dir, Among: systems, GoesOn: true,
-		Common: s.common[side], MigrateForP99: s.RepeatsMigration, UntilEvents: s.UntilEvents,
+		Common: s.common[side], Dataset: s.datasets[side], MigrateForP99: s.RepeatsMigration, UntilEvents: s.UntilEvents,
 	}
 }
 
@@ -217,7 +231,7 @@ func runFolder(made, side int) string { return fmt.Sprintf("%03d-%s", made+1, si
 
 // keep adds a finished run to its side, and to order.json in the comparison's
 // folder.
-func (s *series) keep(side int, name string, record *results.Record) error {
+func (s *series) keep(ctx context.Context, side int, name string, record *results.Record) error {
 	s.sides[side].Runs = append(s.sides[side].Runs, compare.Run{Path: filepath.Join(s.runner.Folder, name), Record: record})
 	s.order.Sides[side].Runs = append(s.order.Sides[side].Runs, name)
 	assessed, errorsAllowed := assess.Run(record), compare.AcceptsErrors(s.Gates, record)
@@ -225,7 +239,7 @@ func (s *series) keep(side int, name string, record *results.Record) error {
 		s.partial++
 	}
 	s.hopeless = s.hopeless || assessed.Stopped() != nil || assessed.RulesOutConclusion(errorsAllowed)
-	err := s.order.write(s.runner.Folder)
+	err := errors.Join(s.order.write(s.runner.Folder), s.dropDamaged(ctx, side, record))
 	if s.Part != nil {
 		err = errors.Join(err, s.Part.Keep(s.runner.Path(name)))
 	}

@@ -101,6 +101,21 @@ func Read(path string) (*File, string, error) {
 	return file, path, nil
 }
 
+// PreloadFolder holds the undo files for the keys that all runs of a comparison share.
+const PreloadFolder = "preloads"
+
+// Paths returns what to Read for a repair of path. A comparison that has preloaded its
+// systems has an undo file for each, and perhaps one for a run.
+func Paths(path string) []string {
+	if len(filesBelow(filepath.Join(path, PreloadFolder))) == 0 {
+		return []string{path}
+	}
+	if own := filepath.Join(path, FileName); rundir.IsFile(own) {
+		return append([]string{own}, filesBelow(path)...)
+	}
+	return filesBelow(path)
+}
+
 // fileOf returns the path of the undo file that a folder stands for. The file may not exist.
 func fileOf(dir string) (string, error) {
 	own := filepath.Join(dir, FileName)

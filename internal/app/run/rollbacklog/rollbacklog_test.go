@@ -257,6 +257,10 @@ func TestFolderOfAnExperimentLeadsToItsRun(t *testing.T) {
 	if _, _, err := rollbacklog.Read(dir); err == nil || !strings.Contains(err.Error(), pilot) || !strings.Contains(err.Error(), run) {
 		t.Errorf("got %v, want a refusal that names both files", err)
 	}
+	preload := leave(rollbacklog.PreloadFolder + "/A")
+	if paths := rollbacklog.Paths(dir); len(paths) != 3 || paths[2] != preload {
+		t.Errorf("a comparison with a preload: got %q, want all three files", paths)
+	}
 }
 
 func TestUnrepaired(t *testing.T) {

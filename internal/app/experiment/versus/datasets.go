@@ -1,0 +1,134 @@
+package versus
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"slotbench/internal/app/engine"
+	"slotbench/internal/app/run/rollbacklog"
+	"slotbench/internal/text/live"
+	"slotbench/results"
+	"slotbench/workloads"
+)
+
+// An existing server is not restarted between repetitions, so one preload can serve them all.
+
+// preloadsOnce reports whether all runs of a side share a dataset. Only a comparison that was
+// meant for turns expects the keys of all sides to fit at the same time.
+func (e *Experiment) preloadsOnce(side int) bool {
+	return e.wantsTurns && !e.sharesServer[side] && e.setups[side].MayPreloadOnce()
+}
+
+// keepsSeed reports whether all repetitions need the first seed, since another one would
+// ask a dataset for other keys.
+func (e *Experiment) keepsSeed() bool {
+	for i, setup := range e.setups {
+		padded := slices.ContainsFunc(setup.Spec.Families, func(f workloads.Family) bool { return f.KeySize != "" })
+		if e.preloadsOnce(i) && (padded || setup.Plan.Workload.HasCommands()) {
+			return true
+		}
+	}
+	return false
+}
+
+// preload writes all datasets at the same time.
+func (s *series) preload(ctx context.Context) error {
+	began := time.Now()
+	failures := make([]error, len(s.Sides))
+	slowest := s.slowestPreload()
+	if slowest < 0 {
+		return nil
+	}
+	s.progress.BeginRun(live.Series{Count: "one preload for all runs"})
+	if note := s.stated[slowest].PreloadNote(); note != "" {
+		s.progress.Say("%s", note)
+	}
+	var sides sync.WaitGroup
+	for i := range s.Sides {
+		if !s.preloadsOnce(i) {
+			continue
+		}
+		var show func(engine.State)
+		if i == slowest { // the one line cannot show all systems
+			show = s.progress.Show
+		}
+		part := s.runner.Part()
+		spec := s.run(i, s.order.Seed, datasetFolder(i))
+		sides.Go(func() { s.datasets[i], failures[i] = part.WriteDataset(ctx, spec, show) })
+	}
+	sides.Wait()
+	s.cleanUp = time.Since(began)
+	for i, err := range failures {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if err := s.failIf(i, "preload", err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// slowestPreload returns the side whose dataset is planned to take longest, or -1 if none has one.
+func (s *series) slowestPreload() int {
+	slowest := -1
+	for i, statement := range s.stated {
+		if s.preloadsOnce(i) && (slowest < 0 || statement.Length().Timed > s.stated[slowest].Length().Timed) {
+			slowest = i
+		}
+	}
+	return slowest
+}
+
+func datasetFolder(side int) string {
+	return filepath.Join(rollbacklog.PreloadFolder, sideLetter(side))
+}
+
+// dropDamaged removes a side's dataset if a run has lost some of its keys, which every later run
+// would count again. Those runs then write their own.
+func (s *series) dropDamaged(ctx context.Context, side int, record *results.Record) error {
+	if found := record.Integrity; found == nil || found.Lost+found.Doubled == 0 {
+		return nil
+	}
+	return s.removeDataset(ctx, side)
+}
+
+// removeDatasets removes all datasets at the same time, however the comparison has ended.
+func (s *series) removeDatasets(ctx context.Context) error {
+	if cmp.Or(s.datasets...) != nil {
+		s.progress.BeginRun(live.Series{Count: "clean-up"})
+	}
+	failures := make([]error, len(s.Sides))
+	var sides sync.WaitGroup
+	for i := range s.Sides {
+		sides.Go(func() {
+			failures[i] = s.removeDataset(ctx, i)
+			_ = os.Remove(s.runner.Path(datasetFolder(i))) // it stays if it says what is left to undo
+		})
+	}
+	sides.Wait()
+	_ = os.Remove(s.runner.Path(rollbacklog.PreloadFolder))
+	return errors.Join(failures...)
+}
+
+func (s *series) removeDataset(ctx context.Context, side int) error {
+	if s.datasets[side] == nil {
+		return nil
+	}
+	warnings, err := s.datasets[side].Remove(ctx)
+	s.datasets[side] = nil
+	for _, n := range warnings {
+		s.progress.Note(n.Text)
+	}
+	if err != nil {
+		return fmt.Errorf("clean-up (%s): %w", s.Sides[side].Name, err)
+	}
+	return nil
+}
