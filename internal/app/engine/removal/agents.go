@@ -8,7 +8,7 @@ import (
 )
 
 // Progress is an agent's progress in removing its keys. Removed is the
-// number of removed keys. Made is the number of requests that the agent
+// number of removed keys. Made is the number of writes that the agent
 // generated again to find the keys.
 type Progress struct{ Removed, Made int64 }
 

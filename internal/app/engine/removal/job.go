@@ -58,7 +58,7 @@ func (j *Job) Do(ctx context.Context) error {
 		}
 		j.Watch(func() progress.State {
 			done := r.made.Load() + min(r.removed.Load(), listed)
-			return progress.State{Requests: r.removed.Load(), Share: float64(done) / float64(max(r.total+listed, 1))}
+			return progress.State{Requests: r.removed.Load(), Share: min(1, float64(done)/max(r.total+float64(listed), 1))}
 		})
 		if err := j.remove(ctx, r, &last); err != nil || !r.overflow {
 			return err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -255,4 +256,35 @@ func TestRemovalLeavesADemotedPrimary(t *testing.T) {
 			t.Errorf("%d keys are left, and the error is %v", len(cluster.keys), err)
 		}
 	})
+}
+
+func TestProgressFollowsTheTime(t *testing.T) {
+	for _, preset := range []string{"uniform", "ycsb-d"} { // the latter inserts, among many reads
+		w := compile(t, preset, 1000)
+		synctest.Test(t, func(t *testing.T) {
+			cluster := newFakeCluster(never)
+			written := cluster.preload(w, 0, 1, 2, 3)
+			for i := range streams {
+				send(w.Stream(i), 1000, written, func(*request.Request) {})
+			}
+			job := cluster.job(w, written)
+			job.PerSec = 500
+			shares := map[time.Duration]float64{}
+			job.Watch = func(live progress.Live) {
+				cluster.fails = func(_ string, _ int, elapsed time.Duration) string {
+					shares[elapsed] = live().Share
+					return ""
+				}
+			}
+			if err := job.Do(t.Context()); err != nil || len(shares) == 0 {
+				t.Fatalf("%s: %d readings; error: %v", preset, len(shares), err)
+			}
+			took := time.Since(cluster.began)
+			for elapsed, share := range shares {
+				if math.Abs(share-elapsed.Seconds()/took.Seconds()) > 0.1 {
+					t.Fatalf("%s: %.0f %% after %s of %s", preset, 100*share, elapsed, took)
+				}
+			}
+		})
+	}
 }

@@ -51,8 +51,8 @@ type Removal struct {
 	command    string
 	removers   []*remover
 	removed    atomic.Int64
-	made       atomic.Int64 // number of requests that were generated again
-	total      int64        // number of requests that must be generated again
+	made       atomic.Int64 // number of writes that were generated again; other requests take no time
+	total      float64      // what made will reach
 	perSec     float64
 	inFlight   int  // as in Job
 	shared     bool // in the next pass, agents remove the keys that they have written
@@ -83,7 +83,7 @@ func newRemoval(keys []string, all []regenerator, perSec float64) *Removal {
 	for i, one := range all {
 		to := r.removers[i%len(r.removers)]
 		to.rest = append(to.rest, one)
-		r.total += int64(one.until)
+		r.total += one.writes
 	}
 	return r
 }

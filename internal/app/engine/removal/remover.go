@@ -78,10 +78,10 @@ func (m *remover) findKeys() {
 			m.rest = m.rest[1:]
 			continue
 		}
-		made++
 		if !writes {
 			continue
 		}
+		made++
 		m.keys = m.finder.appendWritten(m.keys, &m.again)
 		m.keys = slices.DeleteFunc(m.keys, func(key string) bool {
 			return !strings.HasPrefix(key, m.rest[0].prefix) || m.removedRecently(key)

@@ -1,6 +1,7 @@
 package removal
 
 import (
+	"math"
 	"slices"
 
 	"slotbench/internal/load/request"
@@ -81,14 +82,12 @@ type regenerator struct {
 	source request.Source
 	made   uint64 // sequence number of the request that was generated last
 	until  uint64
+	writes float64              // about so many of the requests write keys that it collects
 	prefix string               // a key without it is not the run's
 	counts [request.MaxOps]bool // for each operation, whether to collect the keys that it writes
 }
 
-// regenerators returns the regenerators that find all written keys. If the
-// preload has written every key of the workload and nothing inserts, the other streams can
-// only add keys outside the families, so only the keys of such operations are collected. With
-// inserts, any write may add a key: one of the latest, say, that no stream has inserted yet.
+// regenerators returns the regenerators that find all written keys.
 // standalone is as in streamspec.Spec.
 func (w *Written) regenerators(workload *workloads.Workload, standalone bool) []regenerator {
 	if w == nil {
@@ -104,20 +103,16 @@ func (w *Written) regenerators(workload *workloads.Workload, standalone bool) []
 		if until > 0 {
 			every.source = workload.Preload(part, w.Preloaders)
 			every.until = until
+			every.writes = math.Ceil(float64(until) / float64(w.Preloaders)) // the streams take the numbers in turn
 			all = append(all, every)
 		}
 	}
 	added := every
-	inserts := slices.ContainsFunc(workload.Ops(), func(op workloads.Operation) bool { return op.Insert })
-	if workload.Preloaded() == workload.Keys() && !inserts {
-		added.counts = [request.MaxOps]bool{}
-		for i, op := range workload.Ops() {
-			added.counts[i] = op.OtherKeys
-		}
-		if !slices.Contains(added.counts[:], true) {
-			return all
-		}
+	added.counts = addingOps(workload)
+	if !slices.Contains(added.counts[:], true) {
+		return all
 	}
+	share, _ := AddedByRequest(workload)
 	stream := workload.Stream
 	if standalone {
 		stream = workload.StandaloneStream
@@ -126,10 +121,35 @@ func (w *Written) regenerators(workload *workloads.Workload, standalone bool) []
 		if until > 0 {
 			added.source = stream(i)
 			added.until = until
+			added.writes = float64(until) * share
 			all = append(all, added)
 		}
 	}
 	return all
+}
+
+// addingOps reports for each operation whether its writes may add keys. If the preload has written
+// every key of the workload and nothing inserts, these can only be keys outside the families. With
+// inserts, any write may add a key: one of the latest, say, that no stream has inserted yet.
+func addingOps(w *workloads.Workload) (adds [request.MaxOps]bool) {
+	inserts := slices.ContainsFunc(w.Ops(), func(op workloads.Operation) bool { return op.Insert })
+	for i, op := range w.Ops() {
+		adds[i] = op.OtherKeys || inserts || w.Preloaded() != w.Keys()
+	}
+	return adds
+}
+
+// AddedByRequest returns the share of a load's requests that may add keys to those of the preload,
+// and the most keys that a request adds on average.
+func AddedByRequest(w *workloads.Workload) (share, keys float64) {
+	adds := addingOps(w)
+	for i, op := range w.Ops() {
+		if op.Write && adds[i] {
+			share += op.Weight
+			keys += op.Weight * float64(max(1, op.Keys))
+		}
+	}
+	return share, keys
 }
 
 // next generates the next request. The result ok is false once every request
