@@ -208,7 +208,8 @@ func (o *compatCommand) presentRun(index int, record *results.Record, path strin
 	if o.details || (human.IsTerminal(o.stdout) && !series && !original.CSV && !original.Quiet) {
 		return errors.Join(err, o.print(record, path))
 	}
-	if verdict := record.Verdict; verdict.Status != results.Valid && (!o.progress.onlyWarnings || assess.Run(record).MissedItsLoad()) { // the other verdicts apply to the original too
+	hasFindings := record.Verdict.Status != results.Valid && !assess.OnlyInterrupted(record)
+	if verdict := record.Verdict; hasFindings && (!o.progress.onlyWarnings || assess.Run(record).MissedItsLoad()) { // the other verdicts apply to the original too
 		text := fmt.Sprintf("%s is %s", human.Clean(o.line.Runs[index].Title), verdict.Status)
 		first := !slices.ContainsFunc(o.records, func(r *results.Record) bool { return r != record && r.Verdict.Status == verdict.Status })
 		if (first || verdict.Status == results.Errors) && len(verdict.Reasons) > 0 {

@@ -29,7 +29,10 @@ const (
 // systems may then differ by the three points that matter for a cache, by chance alone.
 const coarseHitMargin = 0.02
 
-const fewRequests notice.Code = "few_requests"
+const (
+	fewRequests     notice.Code = "few_requests"
+	nothingMeasured notice.Code = "nothing_measured"
+)
 
 // requestErrors holds the findings that say no more than that requests failed.
 var requestErrors = []notice.Code{"requests_failed", "outage_errors", "many_errors"}
@@ -111,7 +114,11 @@ func judgeHarm(rec *results.Record) []finding {
 func judgeErrors(rec *results.Record) []finding {
 	var reasons []finding
 	if rec.Totals.Requests == 0 {
-		reasons = append(reasons, failure(rec, "nothing_measured", "nothing was measured: no request ended in the measurement"))
+		why := "no request ended in the measurement"
+		if rec.Interrupted {
+			why = "the run was interrupted first"
+		}
+		reasons = append(reasons, failure(rec, nothingMeasured, "nothing was measured: %s", why))
 	}
 	// Requests that were due but never sent do not count as errors here;
 	// judgePace reports them.

@@ -31,3 +31,10 @@ func (a *Assessment) Failed(errorsAllowed bool) bool {
 func (a *Assessment) MissedItsLoad() bool {
 	return a.Verdict.Status == results.Errors || a.MissedRate()
 }
+
+// OnlyInterrupted reports whether a run was interrupted before it had measured anything, and nothing
+// failed. Its status is ERRORS, so that no script takes it for a result, but there is no error to look for.
+func OnlyInterrupted(rec *results.Record) bool {
+	isFailure := func(f finding) bool { return f.status == results.Errors && f.Code != nothingMeasured }
+	return rec.Interrupted && rec.Totals.Requests == 0 && !Run(rec).has(isFailure)
+}

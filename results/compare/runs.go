@@ -111,6 +111,7 @@ const noticedShare = 0.25
 func noticesOf(rec *results.Record) (all []sharedNotice) {
 	const warningRank = 1
 	switch status := rec.Verdict.Status; {
+	case assess.OnlyInterrupted(rec):
 	case status == results.Errors:
 		errorKinds := strings.Join(slices.Sorted(maps.Keys(rec.Totals.ErrorKinds)), ", ")
 		all = append(all, sharedNotice{Notice: verdictKinds[status].New(Failure(rec)).About(errorKinds), verdict: status})

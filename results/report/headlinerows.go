@@ -386,6 +386,8 @@ func (h *headline) verdictCell(c *column) cell {
 
 func verdictText(c *column) string {
 	switch rec := c.first(); {
+	case assess.OnlyInterrupted(rec):
+		return "interrupted"
 	case c.side != nil:
 		return verdictOf(c.side)
 	case rec.Partial != "":

@@ -165,6 +165,9 @@ func detailsLine(o Options, what string) []human.Line {
 
 // verdictAdvice returns advice that fits the run's verdict.
 func verdictAdvice(rec *results.Record, noiseIsNoted bool) string {
+	if assess.OnlyInterrupted(rec) {
+		return ""
+	}
 	status := rec.Verdict.Status
 	if slices.Contains(rec.Verdict.Codes, "agent_lost") {
 		return "look at the lost agent's output and its network, and run again"

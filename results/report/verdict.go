@@ -103,6 +103,9 @@ func arrivalText(rec *results.Record) string {
 
 // verdictLines returns the verdict, and says if the run is partial.
 func verdictLines(rec *results.Record, withMeaning bool) []human.Line {
+	if assess.OnlyInterrupted(rec) {
+		return []human.Line{{Text: "Verdict: " + rec.Partial + " before the measurement", Tone: human.Fair}}
+	}
 	v := rec.Verdict
 	lines := []human.Line{{Text: "Verdict: " + statusText(rec), Tone: tone(v.Status)}}
 	meaning := verdictMeanings[v.Status]
@@ -120,6 +123,9 @@ func verdictLines(rec *results.Record, withMeaning bool) []human.Line {
 
 // reasonLines returns the first reasons of the verdict, and examples of harmed keys.
 func reasonLines(rec *results.Record, most int) []human.Line {
+	if assess.OnlyInterrupted(rec) && len(rec.Verdict.Reasons) == 1 { // verdictLines has said it
+		return nil
+	}
 	most = max(most, len(rec.Harm)) // the first reasons are these lasting changes
 	lines := atMost(most, lists.Map(rec.Verdict.Reasons, reasonLine), "reason")
 	if n := rec.Integrity; n != nil && len(n.Examples) > 0 {

@@ -97,11 +97,23 @@ func (g *generated) sendPreload(ctx context.Context, parts streamspec.Spec, tota
 	load := g.loadOf(parts, parts.Streams, g.preloadDepth(parts.Stage, parts.Streams))
 	load.Fills = true
 	phase, err := g.unmeasured(ctx, progress.Preloading, total, load)
+	if err == nil && ctx.Err() != nil {
+		dropAbandoned(phase)
+	}
 	if err == nil && ctx.Err() == nil && phase.Errors > 0 && (!g.workload.Verbatim() || phase.Errors == phase.Requests) {
 		err = fmt.Errorf("preload: %d of %d writes failed (%s)%s",
 			phase.Errors, phase.Requests, assess.ErrorKinds(phase.ErrorKinds), g.errorTexts(phase.ErrorKinds))
 	}
 	return phase, err
+}
+
+// dropAbandoned takes from a phase the requests that the end of the run has left without a reply.
+func dropAbandoned(phase *results.Phase) {
+	for _, kind := range []string{request.CutOff.String(), request.Unsent.String()} {
+		phase.Requests -= phase.ErrorKinds[kind]
+		phase.Errors -= phase.ErrorKinds[kind]
+		delete(phase.ErrorKinds, kind)
+	}
 }
 
 // preloadStages sends the preload of a workload with commands. The record has the

@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"slotbench/internal/app"
@@ -182,6 +183,7 @@ func (e *engine) finish(ctx context.Context, started time.Time, err error) {
 	}
 	if err != nil {
 		e.rec.Partial = err.Error()
+		e.rec.Interrupted = errors.Is(err, context.Cause(ctx))
 	}
 	e.rec.Seconds = time.Since(started).Seconds()
 	e.rec.LeftChanged = e.Pending.Lines()

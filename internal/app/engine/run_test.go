@@ -20,6 +20,7 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 	"slotbench/results"
+	"slotbench/results/report"
 	"slotbench/targets"
 	"slotbench/workloads"
 )
@@ -443,6 +444,40 @@ func TestInsertedKeysAreRemoved(t *testing.T) {
 			mustRun(t, t.Context(), plan)
 			if left := c.Keys(); left != 0 || most < 1000 {
 				t.Errorf("closed loop %v: %d keys left after a peak of %d; want 0 after at least 1000", closed, left, most)
+			}
+		})
+	}
+}
+
+func TestAnInterruptedPreloadIsNoError(t *testing.T) {
+	for _, fails := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			plan, d := fakePlan(t, fake.NewCluster(2, false))
+			plan.PreloadRate = new(500.0)
+			d.RoundTrip = 2 * plan.Drain // so that requests are cut off
+			d.Fail = func(r *request.Request) string {
+				if fails && r.Stream == request.PreloadStream && r.Seq == 1 {
+					return "OOM"
+				}
+				return ""
+			}
+			ctx, interrupt := context.WithCancelCause(t.Context())
+			time.AfterFunc(3*time.Second, func() {
+				interrupt(errors.New("interrupted"))
+			})
+			d.Begins = func(request.Load) {
+				if ctx.Err() != nil {
+					d.RoundTrip = 0
+				}
+			}
+			var summary strings.Builder
+			if err := report.Summary(&summary, mustRun(t, ctx, plan), report.Options{}); err != nil {
+				t.Fatal(err)
+			}
+			for text, want := range map[string]bool{"Verdict: interrupted": !fails, "ERRORS": fails, "cause of the errors": fails} {
+				if strings.Contains(summary.String(), text) != want {
+					t.Errorf("want %q: %t\n%s", text, want, &summary)
+				}
 			}
 		})
 	}
