@@ -61,7 +61,7 @@ func (d *Dataset) fill(ctx context.Context) error {
 	ctx, end := e.untilMemoryLow(ctx)
 	defer end()
 	e.rec.Notices = nil // each run makes the same checks
-	for _, phase := range []func(context.Context) error{e.measureDistance, e.traffic.preload, d.disconnect} {
+	for _, phase := range []func(context.Context) error{e.traffic.preload, d.disconnect} {
 		if err := phase(ctx); err != nil || ctx.Err() != nil {
 			return cmp.Or(context.Cause(ctx), err)
 		}

@@ -4,35 +4,38 @@ import (
 	"context"
 	"time"
 
+	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/load/request"
-	"slotbench/internal/redis/walk"
 	"slotbench/targets/nodes"
 )
 
 const (
 	distancePings = 3 // the fastest counts: one may have to connect, and one may meet a stall
+	// leastDistance is above what a PING takes on loopback, where most of it is the client's own time.
+	leastDistance = 500 * time.Microsecond
 	// maxFlightBytes limits the requests of a preload that are in flight because of the
 	// distance. A link of 10 Mbit/s takes under 2 s for them, so none times out.
 	maxFlightBytes = 2 << 20
 	sizedParts     = 64 // parts of a preload whose first requests show its sizes
 )
 
-// measureDistance finds out how many requests of the preload and the clean-up must be in
-// flight to hide the network.
-func (e *engine) measureDistance(ctx context.Context) error {
-	if !e.target.Attached() || !e.writes() {
-		return nil
+// measureRoundTrip returns targetstate.Target.RoundTrip.
+func measureRoundTrip(ctx context.Context, target targetstate.Target) time.Duration {
+	if !target.Attached() {
+		return 0
 	}
 	fastest := nodes.CallTimeout
 	for range distancePings {
 		began := time.Now()
-		if _, err := e.Cluster.Command(ctx, 0, "PING"); err != nil && !nodes.IsErrorReply(err) {
-			return nil // the load will report it
+		if _, err := target.Cluster.Command(ctx, 0, "PING"); err != nil && !nodes.IsErrorReply(err) {
+			return 0 // the load will report it
 		}
 		fastest = min(fastest, time.Since(began))
 	}
-	e.inFlight = walk.InFlight(fastest)
-	return nil
+	if fastest < leastDistance {
+		return 0
+	}
+	return fastest
 }
 
 // preloadDepth returns the pipeline of each stream in a stage of the preload.

@@ -27,6 +27,8 @@ type Hooks struct {
 	// Ready, if not nil, prepares the target for the workload. It returns an
 	// app.UsageError if the target lacks something that the workload needs.
 	Ready func(ctx context.Context, t *slot.Topology, s *Statement) error
+	// Admitted, if not nil, is called when the run has passed its checks.
+	Admitted func(*Statement)
 	// Mover, if not nil, moves the slots of events in place of Cluster.Migrate.
 	Mover events.Mover
 	// Lock, if not nil, takes a lock on a target, so that other programs do

@@ -16,6 +16,7 @@ import (
 	"slotbench/internal/app/engine/rollback"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/walk"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/targets"
@@ -83,6 +84,8 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	if target.Topology, err = e.Cluster.Topology(ctx); err != nil {
 		return fmt.Errorf("system %s: %w", e.Target, err)
 	}
+	target.RoundTrip = measureRoundTrip(ctx, target)
+	e.inFlight = walk.InFlight(target.RoundTrip)
 	if e.RatePerNode {
 		e.shape.rate *= float64(len(target.Topology.Nodes))
 	}
@@ -230,6 +233,9 @@ func (e *engine) admit(ctx context.Context) error {
 		if err := e.Hooks.Ready(ctx, e.target.Topology, e.statement); err != nil {
 			return err
 		}
+	}
+	if e.Hooks.Admitted != nil {
+		e.Hooks.Admitted(e.statement)
 	}
 	e.Earlier.Add(e.statement)
 	return nil

@@ -99,7 +99,7 @@ func (r *replayed) traits() traits {
 }
 
 func (r *replayed) phasesAhead() []preflight.Phase {
-	return []preflight.Phase{{Name: "replay", Seconds: r.shape.duration.Seconds(), ByTrace: !r.trace.Closed()}}
+	return []preflight.Phase{{Name: "replay", Seconds: r.timeline.Duration().Seconds(), ByTrace: !r.trace.Closed()}}
 }
 
 func (r *replayed) measured(m *measurement) sender {

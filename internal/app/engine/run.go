@@ -53,7 +53,7 @@ type engine struct {
 
 	lighter     clients.Step  // a closed loop with fewer connections than the run; zero if there was none
 	saturated   bool          // a search has shown that more connections gain nothing
-	inFlight    int           // see measureDistance
+	inFlight    int           // requests of the preload and the clean-up that hide the network
 	roundTrip   time.Duration // the fastest reply in the search for the peak
 	quotaUsedUp bool          // by the load generator, in the last phase that watchQuotas saw
 	driver      request.Driver
@@ -151,7 +151,7 @@ func (e *engine) guarded(ctx context.Context) error {
 // phases runs the phases one after the other, until one of them fails.
 func (e *engine) phases(ctx context.Context) error {
 	for _, phase := range []func(context.Context) error{
-		e.logObjects, e.measureDistance, e.traffic.preload, e.slowStart, e.listen, e.probe,
+		e.logObjects, e.traffic.preload, e.slowStart, e.listen, e.probe,
 		e.measureSlots, e.warmUp, e.measure, e.verify, e.measureSlots,
 	} {
 		err := phase(ctx)

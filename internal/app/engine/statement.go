@@ -71,6 +71,9 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	run.Risks = e.timeline.Risks()
 	effects := claimOf(e.rec, make([]results.Operation, len(e.workload.Ops())), e.workload, 0)
 	run.LosesKeys = effects.Removes || effects.Expires
+	run.TakesKeys = e.traffic.traits().numberedKeys && !e.UntilEvents
+	run.UntilEvents = e.UntilEvents
+	run.EventTimes = e.timeline.Forecast(ctx, e.shape.rate, run.PreloadIn)
 	run.Scans = e.watchScans(progress.Checking)
 	if e.statement, err = run.State(ctx); err != nil {
 		return err

@@ -56,7 +56,7 @@ func (o *Outline) AddPilot(system string, statement *engine.Statement) {
 }
 
 func (o *Outline) addWhole(title string, statement *engine.Statement) {
-	sections := statement.Document().Sections
+	sections := statement.Sections(preflight.Length{})
 	sections[0].Title = title
 	o.runs = append(o.runs, sections...)
 }

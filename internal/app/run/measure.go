@@ -31,6 +31,7 @@ func (s *Setup) Measure(ctx context.Context, undoFolder string) (record *results
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, stop()) }()
+	began := time.Now()
 	cluster, err := s.openTarget(ctx, false)
 	if err != nil {
 		if ctx.Err() != nil {
@@ -39,11 +40,24 @@ func (s *Setup) Measure(ctx context.Context, undoFolder string) (record *results
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
+	if s.System.Attached() && !s.runner.Progress.InSeries() {
+		s.announceLength(time.Since(began))
+	}
 	record, err = engine.Run(ctx, s.Plan)
 	if record != nil && lists.ValueOr(record.EvictedKeys, 0) > 0 { // not every report has room for a run's warnings
 		s.runner.Progress.Note(fmt.Sprintf("%s evicted %s during the run", s.System.Redacted(), human.Counted(*record.EvictedKeys, "key")))
 	}
 	return record, err
+}
+
+// announceLength makes the run say how long it takes, as soon as it may begin.
+func (s *Setup) announceLength(opening time.Duration) {
+	s.Plan.Hooks.Admitted = func(statement *engine.Statement) {
+		statement.Opening = opening
+		if text := statement.Length().Sentence(); text != "" {
+			s.runner.Progress.Say("%s", text)
+		}
+	}
 }
 
 // DryRun opens the target, and returns what the run would do to it. It writes nothing.

@@ -10,8 +10,9 @@ import (
 
 // Question is what a user should know before a run on an existing server.
 type Question struct {
-	Text  string   // what the run does, in numbers; "" if there is nothing to ask
-	Flags []string // the consent that a yes gives
+	Text   string           // what the run does, in numbers; "" if there is nothing to ask
+	Flags  []string         // the consent that a yes gives
+	Length preflight.Length // of the run
 }
 
 // Question returns the question for a run that lacks consent, or whose target other
@@ -40,7 +41,7 @@ func (s *Setup) QuestionOf(busy string, statement *preflight.Statement) (Questio
 		s.runner.Progress.Say("%s", busy)
 		return Question{}, nil
 	}
-	return Question{strings.TrimSpace(busy + " " + statement.Question()), flags}, nil
+	return Question{strings.TrimSpace(busy + " " + statement.Question()), flags, statement.Length()}, nil
 }
 
 // Warning returns what to tell a user who cannot be asked: whether other clients use

@@ -11,25 +11,35 @@ import (
 // Length is the planned time of one run or of several.
 type Length struct {
 	Timed   time.Duration
-	Untimed []string // the names of the phases whose time depends on the server's speed
-	Least   bool     // more runs may follow
+	IfBusy  time.Duration // what migrations between busy nodes may add
+	Untimed []string      // the names of the phases whose time depends on the server's speed
+	Least   bool          // more runs may follow
 }
 
-// Length returns the time of the run's phases.
+// Length returns the time of the whole run, from connecting to the end of its rollback.
 func (s *Statement) Length() (l Length) {
 	for _, p := range s.phases() {
-		l.Timed += time.Duration(p.Seconds * float64(time.Second))
+		l.Timed += fromSeconds(p.Seconds)
 		if p.Seconds == 0 {
 			l.Untimed = append(l.Untimed, p.Name)
 		}
 	}
+	for _, e := range s.errands() {
+		l.Timed += fromSeconds(e.seconds)
+	}
+	l.IfBusy = fromSeconds(s.run.EventTimes.IfBusy)
 	return l
 }
 
+func fromSeconds(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
+
 // Add adds a number of runs like that of a statement, each on a target that is opened anew.
-func (l *Length) Add(s *Statement, runs int) {
-	each := s.Length()
-	l.Timed += time.Duration(runs) * (s.Opening + each.Timed)
+func (l *Length) Add(s *Statement, runs int) { l.Extend(s.Length(), runs) }
+
+// Extend adds another length a number of times.
+func (l *Length) Extend(each Length, times int) {
+	l.Timed += time.Duration(times) * each.Timed
+	l.IfBusy += time.Duration(times) * each.IfBusy
 	for _, name := range each.Untimed {
 		if !slices.Contains(l.Untimed, name) {
 			l.Untimed = append(l.Untimed, name)
@@ -39,20 +49,26 @@ func (l *Length) Add(s *Statement, runs int) {
 
 // Sentence says how long it takes in all, or returns "" if nothing is known.
 func (l Length) Sentence() string {
-	if l.Timed == 0 {
+	if l.Timed == 0 || (l.Timed < time.Second && len(l.Untimed) > 0) {
 		return ""
 	}
 	text := "In all, it takes about "
 	if l.Least {
 		text = "In all, it takes at least "
 	}
-	if l.Timed < 5*time.Minute {
-		text += fmt.Sprintf("%.0f s", max(1, l.Timed.Seconds()))
-	} else {
-		text += fmt.Sprintf("%.0f min", l.Timed.Minutes())
-	}
+	text += roughly(l.Timed)
 	if len(l.Untimed) > 0 {
 		text += ", without the " + human.Enumerate(l.Untimed, "and the")
 	}
+	if l.IfBusy > l.Timed/2 {
+		text += ". Busy nodes move keys in smaller batches, which can add " + roughly(l.IfBusy)
+	}
 	return text + "."
+}
+
+func roughly(d time.Duration) string {
+	if d < 5*time.Minute {
+		return fmt.Sprintf("%.0f s", max(1, d.Seconds()))
+	}
+	return fmt.Sprintf("%.0f min", d.Minutes())
 }

@@ -14,6 +14,7 @@
 package preflight
 
 import (
+	"slotbench/internal/app/engine/events"
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/redis/walk"
@@ -47,6 +48,10 @@ type Run struct {
 	Phases             []Phase // of the load, after the preload
 	Events             []string
 	Risks              []string // how events can lose acknowledged writes of other clients
+
+	EventTimes  events.Forecast
+	UntilEvents bool // the measurement ends after its last event
+	TakesKeys   bool // --keys sets the size of the preload
 
 	// RaisesConnections is true if a search for the peak may use more than Connections.
 	// State then sets Connections to the most that it may use.

@@ -54,13 +54,14 @@ type Statement struct {
 	Notices     notice.List   // for the record
 	Differences notice.List   // between the target and a recorded server
 	Cores       *Cores        // nil without --cores
-	Opening     time.Duration // how long the dry run took to launch the target or to connect to it
+	Opening     time.Duration // how long it took to launch the target or to connect to it
 	Warnings    notice.List   // about options that do not apply as given, or change the result
 
-	run     *Run
-	others  targetstate.Others
-	foreign []string // why keys of others may change; empty if none can
-	scanned bool     // a check has gone through the keys of others without a limit
+	run      *Run
+	checking time.Duration // how long State took, which may scan all keys
+	others   targetstate.Others
+	foreign  []string // why keys of others may change; empty if none can
+	scanned  bool     // a check has gone through the keys of others without a limit
 	// unseenWriters says why other clients may write unnoticed, which the user has accepted.
 	unseenWriters  error
 	refusesWriters bool // one of Needs is about other clients' writes
@@ -72,6 +73,7 @@ type Statement struct {
 // State finds out what a run will do, and which consent is missing for it. It only
 // reads. An error means that the run cannot work with any consent.
 func (r *Run) State(ctx context.Context) (*Statement, error) {
+	began := time.Now()
 	notes, err := r.checkCommands()
 	if err != nil {
 		return nil, err
@@ -109,6 +111,7 @@ func (r *Run) State(ctx context.Context) (*Statement, error) {
 	s.estimateMemory()
 	s.checkTotalMemory()
 	s.checkQuota()
+	s.checking = time.Since(began)
 	return s, nil
 }
 

@@ -61,8 +61,20 @@ func (s *Statement) PreloadNote() string {
 	if s.removes() {
 		cleanUp = ", and the clean-up about as long"
 	}
-	return fmt.Sprintf("at %s the preload takes %s%s; --preload-rate 0 lifts this limit",
-		rate(s.PerSec), duration(preload.Seconds), cleanUp)
+	fewer := ""
+	if keys := shortPreloadKeys(preload.PerSec); s.run.TakesKeys && 2*keys < preload.Requests {
+		fewer = fmt.Sprintf("--keys %.0f shortens it to %s, and ", keys, duration(keys/preload.PerSec))
+	}
+	return fmt.Sprintf("at %s the preload takes %s%s; %s--preload-rate 0 lifts this limit",
+		rate(preload.PerSec), duration(preload.Seconds), cleanUp, fewer)
+}
+
+// shortPreloadKeys returns a round number of keys that a rate writes in a few seconds.
+func shortPreloadKeys(perSec float64) float64 {
+	const seconds, leastKeys = 5, 100 // some workloads need a key for each stream
+	keys := max(leastKeys, seconds*perSec)
+	unit := math.Pow10(int(math.Log10(keys)))
+	return math.Floor(keys/unit) * unit
 }
 
 // OmitProbe removes the probe from a run that has one, if its caller finds the peak
@@ -76,6 +88,12 @@ const DryRunTitle = "Dry run: nothing was written"
 
 // Document returns the whole statement, for --dry-run.
 func (s *Statement) Document() *human.Document {
+	return &human.Document{Title: DryRunTitle, Sections: s.Sections(s.Length())}
+}
+
+// Sections returns the content of Document. It states total as the time of the whole command,
+// unless that is zero.
+func (s *Statement) Sections(total Length) []human.Section {
 	facts := human.Facts()
 	holds := "is started by loadgen"
 	if s.run.Target.Attached() {
@@ -93,6 +111,9 @@ func (s *Statement) Document() *human.Document {
 	for _, fact := range s.facts() {
 		facts.Add(fact.Label, fact.Text)
 	}
+	if note := s.PreloadNote(); note != "" {
+		facts.Add("preload", note)
+	}
 	facts.Add("connections", s.connectionsText())
 	for _, line := range s.Memory.lines() {
 		facts.Add("memory", line)
@@ -101,14 +122,17 @@ func (s *Statement) Document() *human.Document {
 	for _, p := range s.phases() {
 		phases.Add(p.Name, p.rateText(), unlessZero(p.Requests, func(n float64) string { return human.Count(int64(n)) }), unlessZero(p.Seconds, duration))
 	}
-	outcome := human.Say(strings.TrimSpace("The run would begin. " + s.Length().Sentence()))
+	for _, e := range s.errands() {
+		phases.Add(e.name, human.None, human.None, duration(e.seconds))
+	}
+	outcome := human.Say(strings.TrimSpace("The run would begin. " + total.Sentence()))
 	if len(s.Needs) > 0 {
-		outcome = human.Say("The run would not begin:")
+		outcome = human.Say(strings.TrimSpace(total.Sentence() + " The run would not begin:"))
 		for _, need := range s.Needs {
 			outcome = append(outcome, human.Item(need.Reason+": "+need.Remedy))
 		}
 	}
-	return &human.Document{Title: DryRunTitle, Sections: []human.Section{{Table: facts}, {Table: phases}, {Lead: outcome}}}
+	return []human.Section{{Table: facts}, {Table: phases}, {Lead: outcome}}
 }
 
 // Fact is a line of a dry run.
@@ -182,33 +206,6 @@ func (p Phase) rateText() string {
 
 // removes reports whether the run deletes its keys at the end.
 func (s *Statement) removes() bool { return s.Writes && s.run.Target.Attached() && !s.run.Keep }
-
-// preload returns the phase of the preload. It has no requests if there is none.
-func (s *Statement) preload() Phase {
-	p := Phase{Name: "preload", PerSec: s.PerSec, Requests: float64(s.run.preloadRequests())}
-	if s.run.LoadPhaseRate > 0 {
-		p.PerSec = s.run.LoadPhaseRate
-	}
-	if p.PerSec > 0 {
-		p.Seconds = p.Requests / p.PerSec
-	}
-	return p
-}
-
-// phases returns all phases in which the run sends many requests.
-func (s *Statement) phases() (all []Phase) {
-	if preload := s.preload(); preload.Requests > 0 {
-		all = append(all, preload)
-	}
-	if s.Memory.StartsSlowly() {
-		all = append(all, Phase{Name: "slow start", PerSec: s.SlowStartPerSec(), Requests: SlowStartRequests, Seconds: SlowStartTime.Seconds()})
-	}
-	all = append(all, s.run.Phases...)
-	if s.removes() {
-		all = append(all, Phase{Name: "clean-up", PerSec: s.CleanUpPerSec()})
-	}
-	return all
-}
 
 // keysText says how many keys the run writes, and what becomes of them.
 func (s *Statement) keysText() string {

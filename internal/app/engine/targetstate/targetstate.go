@@ -34,6 +34,8 @@ type Target struct {
 	Topology *slot.Topology      // owners of the slots before the run
 	Before   []targets.NodeStats // statistics of the nodes before anything was sent
 	Others   Others              // keys before anything was sent
+	// RoundTrip is the time that the network adds to a command. It is 0 if that is too short to tell.
+	RoundTrip time.Duration
 	// OthersFailOver says that somebody else may promote a replica, even if the run cannot.
 	OthersFailOver bool
 	// WatchesWriters says that the run must tell its writes from those of other clients, because

@@ -1,0 +1,163 @@
+package preflight
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"slotbench/internal/app/engine/events"
+	"slotbench/internal/app/engine/removal"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/walk"
+	"slotbench/workloads"
+)
+
+// checkTrips is the number of round trips in which a run on an existing server makes its checks, takes
+// its lock, opens its connections and reads statistics. It follows from runs at 20 and at 100 ms.
+const checkTrips = 110
+
+// A phase that only the server limits is counted at a round speed, but only if it is so brief that
+// the error does not matter.
+const (
+	usualPerSec      = 100_000
+	usualBytesPerSec = 100e6
+	briefSeconds     = 3
+)
+
+// preload returns the phase of the preload, with the time that its rate demands. It has no
+// requests if there is none.
+func (s *Statement) preload() Phase {
+	p := Phase{Name: "preload", PerSec: cmp.Or(s.run.LoadPhaseRate, s.PerSec), Requests: float64(s.run.preloadRequests())}
+	if p.PerSec > 0 {
+		p.Seconds = p.Requests / p.PerSec
+	}
+	return p
+}
+
+// phases returns all phases in which the run sends many requests, with their expected times.
+func (s *Statement) phases() (all []Phase) {
+	r := s.run
+	inFlight := walk.InFlight(r.Target.RoundTrip)
+	if preload := s.preload(); preload.Requests > 0 {
+		all = append(all, r.timed(preload, inFlight, s.Memory.preloaded))
+	}
+	if s.Memory.StartsSlowly() {
+		all = append(all, Phase{Name: "slow start", PerSec: s.SlowStartPerSec(), Requests: SlowStartRequests, Seconds: SlowStartTime.Seconds()})
+	}
+	load := r.loadPhases()
+	all = append(all, load...)
+	if keys := r.EventTimes.ReadBackKeys; keys > 0 && r.Target.Attached() {
+		all = append(all, r.timed(Phase{Name: "read-back", PerSec: s.PerSec, Requests: keys}, inFlight, 0))
+	}
+	if s.removes() && !r.Preloaded {
+		all = append(all, r.timed(Phase{Name: "clean-up", PerSec: s.CleanUpPerSec(), Requests: s.deletions(load)}, inFlight, 0))
+	}
+	return all
+}
+
+// loadPhases returns Phases with the times that are expected, where those hold limits.
+func (r *Run) loadPhases() []Phase {
+	all := slices.Clone(r.Phases)
+	if len(all) == 0 {
+		return nil
+	}
+	switch last := &all[len(all)-1]; {
+	case r.UntilEvents:
+		last.Seconds = min(last.Seconds, r.EventTimes.LoadSeconds())
+		last.Requests = math.Round(last.PerSec * last.Seconds)
+	case last.saturates() && last.Requests > 0 && r.Target.RoundTrip > 0:
+		if counted := r.timed(*last, r.Connections*r.Pipeline, 0).Seconds; counted > 0 {
+			last.Seconds = min(counted, cmp.Or(last.Seconds, counted))
+		}
+	}
+	return all
+}
+
+// timed sets the time of a phase that sends some bytes, with a number of requests in flight. It
+// is 0 if it depends on the server's speed, rather than on the rate or the distance.
+func (r *Run) timed(p Phase, inFlight int, bytes float64) Phase {
+	p.Seconds = p.Requests / float64(max(1, inFlight)) * r.Target.RoundTrip.Seconds()
+	if p.PerSec > 0 {
+		p.Seconds = max(p.Seconds, p.Requests/p.PerSec)
+	}
+	switch usual := max(p.Requests/usualPerSec, bytes/usualBytesPerSec); {
+	case usual <= p.Seconds:
+	case usual <= briefSeconds:
+		p.Seconds = usual
+	default:
+		p.Seconds = 0
+	}
+	return p
+}
+
+// deletions returns about how many keys the clean-up deletes after a load, or 0 if that is unknown.
+func (s *Statement) deletions(load []Phase) float64 {
+	w := s.run.Workload
+	preloaded := float64(s.run.preloadRequests())
+	requests, _, open := plannedLoad(load)
+	_, each := removal.AddedByRequest(w)
+	if _, generated := s.run.Demand.(OfWorkload); !generated || each == 0 {
+		return preloaded
+	}
+	most := math.Inf(1)
+	if reach := w.Reach(); reach.Names != nil {
+		most = float64(reach.NameCount)
+	} else if !w.HasCommands() && !slices.ContainsFunc(w.Ops(), func(op workloads.Operation) bool { return op.Insert }) {
+		most = float64(w.Keys())
+	}
+	switch {
+	case !open:
+		return math.Round(min(most, preloaded+each*requests))
+	case most <= briefSeconds*usualPerSec:
+		return most
+	}
+	return 0
+}
+
+// errand is a part of a run in which it waits for single commands.
+type errand struct {
+	name    string
+	seconds float64
+}
+
+// errands returns what the run takes besides its phases.
+func (s *Statement) errands() []errand {
+	r := s.run
+	checks := s.Opening + s.checking + checkTrips*r.Target.RoundTrip
+	var overtime float64
+	if _, loaded, _ := plannedLoad(r.loadPhases()); !r.UntilEvents {
+		overtime = max(0, r.EventTimes.End-cmp.Or(r.Duration.Seconds(), loaded))
+	}
+	all := []errand{
+		{"connecting and checks", checks.Seconds() + r.EventTimes.Checks},
+		{"events after the load", overtime},
+		{"rollback of events", r.EventTimes.Rollback},
+	}
+	return slices.DeleteFunc(all, func(p errand) bool { return p.seconds == 0 })
+}
+
+// PreloadIn returns about what the preload writes to some slots.
+func (r *Run) PreloadIn(slots []slot.Slot) events.Volume {
+	if len(slots) == 0 {
+		return events.Volume{}
+	}
+	wanted := map[slot.Slot]bool{}
+	for _, s := range slots {
+		wanted[s] = true
+	}
+	w, count := r.Workload, r.Target.Topology.Count()
+	if _, generated := r.Demand.(OfWorkload); !generated || w.HasCommands() {
+		return events.Volume{Keys: float64(r.preloadRequests()) * float64(len(wanted)) / float64(count)}
+	}
+	var v events.Volume
+	for _, f := range w.Footprints() {
+		step := max(1, f.Keys/placedSamples)
+		for i := int64(0); i < f.Keys && f.Preload > 0; i += step {
+			if wanted[count.Of(w.Key(f.First+i))] {
+				v.Keys += float64(step)
+				v.Bytes += float64(step) * f.KeyBytes
+			}
+		}
+	}
+	return v
+}
