@@ -80,6 +80,7 @@ func (c *Conn) Send(commands []byte) error {
 	if err := c.SetWriteDeadline(time.Now().Add(c.WriteLimit)); err != nil {
 		return err
 	}
+	defer c.SetWriteDeadline(time.Time{}) // other writes set no deadline of their own
 	_, err := c.Write(commands)
 	return err
 }

@@ -77,6 +77,7 @@ func (c *Conn) fill() error {
 		if err := c.SetReadDeadline(time.Now().Add(c.ReadTimeout)); err != nil {
 			return err
 		}
+		defer c.SetReadDeadline(time.Time{}) // a deadline stays on the socket, and would end a later read that has no limit
 	}
 	n, err := c.Read(c.buf[len(c.buf):cap(c.buf)])
 	c.buf = c.buf[:len(c.buf)+n]

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"testing"
+	"time"
 )
 
 // TestConnReturnsWholeReplies sends replies byte by byte and in one piece,
@@ -59,5 +60,33 @@ func TestConnBufferGrowsGeometrically(t *testing.T) {
 	c := Conn{Conn: server}
 	if _, err := c.Next(); err != nil || server.reads > 20 {
 		t.Errorf("%d reads, want at most 20; %v", server.reads, err)
+	}
+}
+
+// deadlines is a connection that answers each read with OK, and notes whether it had a deadline.
+type deadlines struct {
+	net.Conn
+	deadline time.Time
+	limited  bool
+}
+
+func (d *deadlines) SetReadDeadline(t time.Time) error {
+	d.deadline = t
+	return nil
+}
+
+func (d *deadlines) Read(p []byte) (int, error) {
+	d.limited = !d.deadline.IsZero()
+	return copy(p, "+OK\r\n"), nil
+}
+
+// TestReadTimeoutCanBeLifted reads as a subscriber does: with a limit only for its login.
+func TestReadTimeoutCanBeLifted(t *testing.T) {
+	socket := &deadlines{}
+	c := Conn{Conn: socket}
+	for _, c.ReadTimeout = range []time.Duration{time.Second, 0} {
+		if _, err := c.Next(); err != nil || socket.limited != (c.ReadTimeout > 0) {
+			t.Errorf("timeout %v: the read had a deadline: %t; error: %v", c.ReadTimeout, socket.limited, err)
+		}
 	}
 }

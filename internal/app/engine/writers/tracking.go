@@ -98,7 +98,7 @@ func (t *tracking) subscribe(ctx context.Context, addr string) (err error) {
 	}
 	conn.ReadTimeout = 0
 	t.conn = conn
-	return conn.SetReadDeadline(time.Time{})
+	return nil
 }
 
 // getsWrites reports whether a server is a primary, or a replica that is connected to one.
