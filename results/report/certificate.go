@@ -62,8 +62,12 @@ func imitationSection(rec *results.Record) human.Section {
 		t.Add(strings.ReplaceAll(row.Metric, "_", " "), text(row.Original, format), text(row.Imitation, format), text(row.Ratio, human.Ratio), remark)
 	}
 	section := human.Section{Title: "Workload fidelity: this run and the recording", Table: t.WithoutEmpty()}
-	if len(rec.Events) > 0 && rec.Imitation[0].Imitation == nil {
+	switch {
+	case rec.Imitation[0].Imitation != nil:
+	case len(rec.Events) > 0:
 		section.Notes = human.Say("The servers' counters are left out, because they include the run's events.")
+	case rec.Counters != nil && rec.Counters.Commands != nil:
+		section.Notes = human.Say("The servers' counters are left out, because they may include other clients.")
 	}
 	return section
 }

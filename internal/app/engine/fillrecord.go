@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"slotbench/internal/app/engine/counters"
 	"slotbench/internal/app/engine/events"
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/targetstate"
@@ -60,6 +61,7 @@ func (e *engine) fillImitation(m *measurement) {
 	}
 	counts := metrics.Counts{Driver: e.Plan.Driver, Totals: e.rec.Totals, Nodes: e.rec.Nodes, Counters: e.rec.Counters, Turns: e.rec.Turns}
 	counts.HadEvents = len(e.rec.Events) > 0
+	counts.HadOthers = e.target.Attached() && counters.MayIncludeOthers(e.rec.Counters, *t.original, metrics.CostOf(counts, &m.Measurement))
 	rows, notices := metrics.Imitation(*t.original, metrics.CostOf(counts, &m.Measurement), t.tolerance.WithPrefix(t.prefix))
 	e.rec.Imitation = rows
 	e.note(notices)

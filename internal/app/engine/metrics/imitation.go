@@ -54,6 +54,7 @@ type Counts struct {
 	Counters  *results.Counters
 	Turns     *results.Turns
 	HadEvents bool // such as a migration
+	HadOthers bool // the servers' counters may include other clients
 }
 
 // CostOf returns what the load of a record caused on the servers, without the run's overhead.
@@ -68,18 +69,18 @@ func CostOf(rec Counts, m *Measurement) traffic.Cost {
 		c.BytesIn = t.BytesOut + m.Tally.WaitBytesOut
 		c.BytesOut = t.BytesIn + m.Tally.WaitBytesIn
 	}
+	if (rec.HadEvents || rec.HadOthers) && t.HitRatio != nil {
+		c.Hits = t.Hits
+		c.Misses = t.Misses
+	}
 	if rec.HadEvents { // the servers have also counted their commands and probes, and slots may have other owners
-		if t.HitRatio != nil {
-			c.Hits = t.Hits
-			c.Misses = t.Misses
-		}
 		return c
 	}
 	for _, node := range rec.Nodes {
 		c.BusiestShare = max(c.BusiestShare, node.OpsShare)
 	}
 	counted := rec.Counters
-	if counted == nil || counted.Commands == nil {
+	if rec.HadOthers || counted == nil || counted.Commands == nil {
 		return c
 	}
 	before, after := m.Before.Overhead, m.After.Overhead
