@@ -13,21 +13,19 @@ import (
 	"net"
 	"sync"
 	"time"
-
-	"slotbench/internal/base/await"
 )
 
 // The limits of forwarding.
 const (
-	chunkBytes  = 64 << 10 // size of a read, and the most data that waits in each direction
+	chunkBytes  = 64 << 10 // size of a read
 	dialTimeout = 3 * time.Second
 	acceptPause = 10 * time.Millisecond // after a failed Accept, for example for lack of file descriptors
 )
 
 // Options configures a Proxy. The zero value forwards all data at once.
 type Options struct {
-	// Delay is added to each chunk of data, in both directions. The next chunk is
-	// read after the delay, so Delay also limits the throughput.
+	// Delay is the time that data takes in each direction. As in a network, more data is
+	// sent while some is under way.
 	Delay time.Duration
 	// OnConnect is called on the goroutine of each new connection, before the proxy
 	// dials the target. It may block until ctx ends, and may set the hooks of conn.
@@ -193,7 +191,14 @@ func (p *Proxy) forward(client net.Conn) {
 
 	// A direction that ends closes only its destination, so that the other one can
 	// still deliver what it has read.
-	pass := func(relay Relay, to, from net.Conn) {
+	pass := func(relay Relay, to net.Conn, from io.Reader) {
+		if p.options.Delay > 0 {
+			line := newDelayLine(p.options.Delay)
+			defer line.close()
+			socket := from
+			p.running.Go(func() { line.fill(socket) })
+			from = readerFunc(func(buf []byte) (int, error) { return line.read(ctx, buf) })
+		}
 		relay(ctx, to, readerFunc(func(buf []byte) (int, error) {
 			n, err := from.Read(buf)
 			p.hold(ctx, conn.Hold)
@@ -226,11 +231,8 @@ func (p *Proxy) remove(s *session) {
 	s.close()
 }
 
-// hold waits for the delay, a thaw and the connection's hook, or until ctx ends.
+// hold waits for a thaw and the connection's hook, or until ctx ends.
 func (p *Proxy) hold(ctx context.Context, hook func(context.Context)) {
-	if p.options.Delay > 0 {
-		_ = await.Pause(ctx, p.options.Delay)
-	}
 	p.mu.Lock()
 	thawed := p.thawed
 	p.mu.Unlock()

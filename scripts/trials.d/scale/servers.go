@@ -1,11 +1,9 @@
 package scale
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"time"
 
@@ -22,35 +20,9 @@ const (
 	formLimit = time.Minute
 )
 
-// distant returns a proxy that delays each reply of a server, and limits nothing else.
+// distant returns a proxy that puts a server a round trip away.
 func distant(addr string) (*tcpproxy.Proxy, error) {
-	return tcpproxy.Listen(addr, tcpproxy.Options{OnConnect: func(_ context.Context, conn *tcpproxy.Conn) bool {
-		conn.Replies = delay
-		return true
-	}})
-}
-
-func delay(_ context.Context, to io.Writer, from io.Reader) {
-	type chunk struct {
-		data []byte
-		due  time.Time
-	}
-	underWay := make(chan chunk, 256)
-	go func() {
-		defer close(underWay)
-		buffer := make([]byte, 16<<10)
-		for {
-			n, err := from.Read(buffer)
-			if err != nil {
-				return
-			}
-			underWay <- chunk{bytes.Clone(buffer[:n]), time.Now().Add(roundTrip)}
-		}
-	}()
-	for c := range underWay {
-		time.Sleep(time.Until(c.due))
-		_, _ = to.Write(c.data) // the proxy ends the reading if the client has gone
-	}
+	return tcpproxy.Listen(addr, tcpproxy.Options{Delay: roundTrip / 2})
 }
 
 // startFilled starts a server with strings.
