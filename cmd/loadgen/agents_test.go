@@ -168,7 +168,7 @@ func (p *loadgenProcess) lineWith(text string) string {
 func TestAgentsJoinOverTLS(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	cert, key := certificate(t)
+	cert, key := testkit.Certificate(t)
 	link := []string{"--link-ca", cert, "--link-cert", cert, "--link-key", key}
 	plain, _ := startAgents(t, "plain")
 	if p := start(t, append([]string{"agent", "--join", plain}, link...)...); p.lineWith("require TLS") == "" || p.wait() == exitOK {

@@ -5,13 +5,13 @@
 //   - [Golden] compares output with a file, and the flag -rewrite updates the file.
 //   - [ReadFile] and [ReadTree] read what a program has written.
 //   - [Port] reserves a port for a server in another process, or for none.
-//   - [Proxy] injects network faults.
+//   - [Proxy] injects network faults, and [Certificate] makes the files for TLS.
 //   - [Terminal] opens a pseudo-terminal, on Linux.
 //
 // A test program that links this package asks no name server.
 //
-// Real servers and the fixture that forms clusters are in internal/redis/peer. No
-// product imports this package.
+// Real servers and the fixture that forms clusters are in internal/redis/peer, and a cluster as
+// users have it in internal/redis/peer/staging. No product imports this package.
 //
 // # Tests that fail only for a fault
 //

@@ -122,6 +122,19 @@ func (s *Server) Start(t testing.TB, args ...string) (addr string) {
 	return start(t, s.Binary(t), args)
 }
 
+// StartSentinel starts the server as a Sentinel, with these lines in its configuration file.
+func (s *Server) StartSentinel(t testing.TB, config ...string) (addr string) {
+	t.Helper()
+	return startOnFreePort(t, s.Binary(t), func(port int) []string {
+		dir := t.TempDir()
+		path := filepath.Join(dir, "sentinel.conf")
+		if err := os.WriteFile(path, []byte(strings.Join(config, "\n")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return []string{path, "--sentinel", "--port", fmt.Sprint(port), "--bind", "127.0.0.1", "--dir", dir}
+	})
+}
+
 // Binary returns the path of [Any] server.
 func Binary(t testing.TB) string {
 	t.Helper()
