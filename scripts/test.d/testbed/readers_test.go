@@ -1,0 +1,108 @@
+package testbed
+
+import (
+	"encoding/json"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/recording"
+	"slotbench/internal/load/traffic"
+	"slotbench/internal/redis/peer/staging"
+)
+
+const watching = "analyze keys, analyze record"
+
+var readerRows = []row{
+	{name: "analyze keys", rights: "analyze keys", on: anywhere, ci: least, check: func(s *site) {
+		out := s.run("analyze keys URL --format json")
+		s.want("keys", s.field(out, "keys")[0], staging.Keys)
+		s.want("bytes", s.field(out, "bytes")[0], float64(lists.Sum(s.bytesByNode())))
+		s.countFields(out, "nodes.keys", "nodes.bytes", "patterns.keys")
+	}},
+	{name: "analyze top", rights: "analyze keys", on: anywhere, ci: sentinel, check: report("top URL", "keys", "top.bytes")},
+	{name: "analyze templates", rights: "analyze keys", on: anywhere, ci: tls, check: report("templates URL", "keys", "templates.template", "templates.keys")},
+	{name: "analyze size", rights: "analyze size", on: anywhere, ci: least, check: report("size URL --node-memory 1gb", "keys", "bytes", "nodes")},
+	{name: "analyze plan", rights: "analyze keys", on: clusters, ci: cluster, check: report("plan URL --tolerance 10%", "keys", "moves")},
+	{name: "analyze schemes", rights: "analyze keys", on: anywhere, check: report("schemes URL --timing 1ms", "keys", "schemes.moved_share")},
+	{name: "analyze diff", rights: "analyze keys", on: anywhere, ci: cluster, check: func(s *site) {
+		report("diff URL "+s.URL, "new.keys", "old.bytes", "growth")(s)
+	}},
+	{name: "analyze dump", rights: "analyze keys", on: anywhere, ci: cluster, check: listing("dump URL", `0,\w+,[^,]+,\d+`)},
+	{name: "analyze anonymize", rights: "analyze keys", on: anywhere, check: listing("anonymize URL --secret example", `[^,\n]+,\d+`)},
+	{name: "analyze fit", rights: "analyze keys", on: anywhere, ci: cluster, check: func(s *site) {
+		out := s.run("analyze fit URL --exact")
+		s.want("the workload", regexp.MustCompile(`(?m)^keys: (\d+)`).FindStringSubmatch(out.stdout)[1], staging.Keys)
+		s.count("shares", regexp.MustCompile(`(?m)^  share: .*`).FindAllString(out.stdout, -1))
+	}},
+	{name: "analyze latency", rights: "analyze latency", on: anywhere, ci: least, check: latency},
+	{name: "analyze record", rights: watching, on: anywhere, ci: least, check: record},
+	{name: "analyze cache", rights: watching, on: anywhere, check: func(s *site) {
+		s.says(s.run("analyze cache URL --monitor 30s --warmup 0%"), "100 %") // the application never misses
+	}},
+}
+
+// report counts fields of a report. The first is the number of keys.
+func report(line string, fields ...string) func(*site) {
+	return func(s *site) {
+		out := s.run("analyze " + line + " --format json")
+		s.want("keys", s.field(out, fields[0])[0], staging.Keys)
+		s.countFields(out, fields...)
+	}
+}
+
+// listing counts the beginnings of lines, one for each key.
+func listing(line, beginning string) func(*site) {
+	return func(s *site) {
+		rows := regexp.MustCompile("(?m)^"+beginning).FindAllString(s.run("analyze "+line).stdout, -1)
+		slices.Sort(rows)
+		s.want("keys", len(rows), staging.Keys)
+		s.count("rows", rows)
+	}
+}
+
+func latency(s *site) {
+	out := s.run("analyze latency URL --duration 2s --format json")
+	fastest := s.field(out, "nodes.min_us")
+	if !s.options.Sentinel {
+		s.want("nodes", len(fastest), len(s.Nodes))
+	}
+	for _, micros := range fastest {
+		if micros.(float64) < float64(staging.DefaultRoundTrip.Microseconds()) {
+			s.t.Errorf("a PING is said to have taken %v µs, less than the round trip", micros)
+		}
+	}
+}
+
+// record counts the application's requests in the logs by their last commands.
+func record(s *site) {
+	s.run("analyze record URL --duration 2s")
+	logs := ""
+	for _, node := range s.recording().Nodes {
+		logs += s.read("recording/" + node.Log)
+	}
+	requests := regexp.MustCompile(`\d\] "(GET|SET|MGET|EXEC|EVAL)"`).FindAllString(logs, -1)
+	s.want("requests", s.recorded().Requests, len(requests))
+	s.want("the logs have the application's script", strings.Contains(logs, `"EVAL"`), true)
+}
+
+func (s *site) read(name string) string {
+	s.t.Helper()
+	text, err := os.ReadFile(s.dir + "/" + name)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return string(text)
+}
+
+func (s *site) recording() (m *recording.Manifest) {
+	s.t.Helper()
+	if err := json.Unmarshal([]byte(s.read("recording/recording.json")), &m); err != nil {
+		s.t.Fatal(err)
+	}
+	return m
+}
+
+func (s *site) recorded() *traffic.Cost { return s.recording().Cost() }
