@@ -25,15 +25,17 @@ const (
 // client wants to use it. Such a server mistakes the handshake for the start of
 // a long command and waits for the rest, so both sides would wait forever.
 // Therefore CheckTLS sends a PING without TLS if the handshake takes longer
-// than patience. If the certificate is not trusted, the error names the flags
-// that help. CheckTLS does not report other errors, because the client will run
-// into them anyway.
+// than patience. If either side does not accept the other's certificate, the error
+// names the flags that help. CheckTLS does not report other errors, because the
+// client will run into them anyway.
 func CheckTLS(ctx context.Context, addr string, config *tls.Config, patience time.Duration) error {
 	soon, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	conn, err := (&tls.Dialer{Config: config}).DialContext(soon, "tcp", addr)
+	request := certificateRequest{config: config}
+	conn, err := (&tls.Dialer{Config: request.watching()}).DialContext(soon, "tcp", addr)
 	if err == nil {
-		return conn.Close()
+		defer conn.Close()
+		return request.confirm(ctx, addr, conn)
 	}
 	var distrusted *tls.CertificateVerificationError
 	if name, is := errors.AsType[x509.HostnameError](err); is && len(name.Certificate.DNSNames)+len(name.Certificate.IPAddresses) == 0 {
@@ -42,6 +44,9 @@ func CheckTLS(ctx context.Context, addr string, config *tls.Config, patience tim
 	}
 	if errors.As(err, &distrusted) {
 		return fmt.Errorf("%s: %w; --tls-ca FILE names the certificates to trust, --tls-server-name the host name to verify", addr, distrusted.Err)
+	}
+	if request.made {
+		return request.refusal(ctx, addr, err)
 	}
 	if ctx.Err() == nil && speaksPlain(ctx, addr) {
 		return fmt.Errorf("%s speaks no TLS on this port: use redis:// (for Sentinels redis+sentinel://)", addr)
@@ -68,16 +73,25 @@ func speaksPlain(ctx context.Context, addr string) bool {
 		return false
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(probeLimit)); err != nil {
-		return false
+	first, err := ping(conn, probeLimit)
+	return err == nil && (first == '+' || first == '-')
+}
+
+// ping sends a PING, and returns the first byte of the answer.
+func ping(conn net.Conn, limit time.Duration) (byte, error) {
+	if err := conn.SetDeadline(time.Now().Add(limit)); err != nil {
+		return 0, err
 	}
-	if _, err := io.WriteString(conn, "PING\r\n"); err != nil {
-		return false
+	if _, err := io.WriteString(conn, pingCommand); err != nil {
+		return 0, err
 	}
 	var first [1]byte
-	_, err = io.ReadFull(conn, first[:])
-	return err == nil && (first[0] == '+' || first[0] == '-')
+	_, err := io.ReadFull(conn, first[:])
+	return first[0], err
 }
+
+// pingCommand is a PING in the form that proxies understand too.
+const pingCommand = "*1\r\n$4\r\nPING\r\n"
 
 // speaksTLS reports whether a server completes a handshake, or refuses it with a
 // TLS alert, for example because it wants a client certificate. The certificate
