@@ -17,7 +17,7 @@ import (
 )
 
 func newRepair(p *program) *cobra.Command {
-	var login endpoint.Credentials
+	var login, sentinelLogin endpoint.Credentials
 	cmd := &cobra.Command{
 		Use:   "repair [RUN]",
 		Short: "Roll back what a run left behind on an existing cluster",
@@ -59,11 +59,13 @@ before the run, else 1.`,
 				}
 				printChanges(p.stderr, file, "loadgen: ")
 				file.Login = login
+				file.SentinelLogin = sentinelLogin
 				return rollbacklog.Repair(cmd.Context(), file, path, p.progress.Note)
 			})...)
 		},
 	}
 	connflags.RegisterPasswordFile(cmd.Flags(), &login)
+	connflags.RegisterSentinelPasswordFile(cmd.Flags(), &sentinelLogin)
 	return cmd
 }
 

@@ -83,7 +83,7 @@ func Over(n *nodes.Nodes, rawURL string, options AttachOptions) (targets.Cluster
 	c.Use(n)
 	switch access := n.Access(); {
 	case target.url.Sentinel:
-		c.watch = target.follow(n, target.access(options))
+		c.watch = target.follow(n, options)
 		c.tracker = c.watch.tracker
 	case !access.Cluster && access.Reach != nil: // Connect has pinned its name
 		c.tracker = followName(n, options)
@@ -91,8 +91,7 @@ func Over(n *nodes.Nodes, rawURL string, options AttachOptions) (targets.Cluster
 	return c, nil
 }
 
-// access returns the options for connecting to the servers and Sentinels of a
-// URL.
+// access returns the options for connecting to the servers of a URL.
 func (a address) access(options AttachOptions) nodes.Options {
 	c := a.url.Connection(options.TLS)
 	return nodes.Options{Username: c.Username, Password: c.Password, TLS: c.TLS, NamePerNode: c.NamePerNode, DB: c.DB}
@@ -124,8 +123,8 @@ func findNodes(ctx context.Context, rawURL string, options AttachOptions) (*node
 	access := target.access(options)
 	node := target.url.Hosts[0]
 	if target.url.Sentinel {
-		if node, err = inspect.PrimaryOf(ctx, target.url, options.TLS); err != nil {
-			return closeUnlessUsable(nil, err)
+		if node, err = inspect.PrimaryOf(ctx, target.url, options.TLS, options.Credentials); err != nil {
+			return nil, err
 		}
 	}
 	if err := checkTLS(ctx, node, access); err != nil {
@@ -387,8 +386,8 @@ func CheckURL(text string) error {
 // With Sentinels, the form is
 // redis+sentinel://[[user:]password@]host[:port][,host…]/name[/database], as in Python's
 // clients, or redis-sentinel://…#name, as in Lettuce. The user and password
-// apply to the primary. The Sentinels' credentials go in the parameters
-// sentinel_username and sentinel_password.
+// apply to the primary, and to Sentinels that ask for a login. Their own goes in the
+// parameters sentinel_username and sentinel_password.
 //
 // Errors never repeat the URL, because it may contain a password.
 func parseURL(text string) (address, error) {

@@ -126,13 +126,13 @@ func (w *watch) observe(ctx context.Context, node slot.Node) (targets.Sighting, 
 	var ask []func() (targets.Sighting, error)
 	for _, sentinel := range w.sentinels[:min(observers, len(w.sentinels))] {
 		ask = append(ask, func() (targets.Sighting, error) {
-			answer, err := sentinel.Do(ctx, 0, "SENTINEL", "MASTER", w.master)
+			answer, err := sentinel.Do(ctx, "SENTINEL", "MASTER", w.master)
 			if err != nil {
 				return targets.Sighting{}, err
 			}
 			return parseSentinelPrimary(answer, node)
 		}, func() (targets.Sighting, error) {
-			answer, err := sentinel.Do(ctx, 0, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", w.master)
+			answer, err := sentinel.Do(ctx, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", w.master)
 			if err != nil {
 				return targets.Sighting{}, err
 			}

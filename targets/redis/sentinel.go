@@ -31,24 +31,17 @@ const (
 type watch struct {
 	*tracker
 	master    string
-	sentinels []*nodes.Nodes
-	byHand    string // see SentinelFailoverLine
-}
-
-// sentinelAccess returns the options for the Sentinels, given those for the servers.
-func (a address) sentinelAccess(servers nodes.Options) nodes.Options {
-	return nodes.Options{Username: a.sentinels.Username, Password: a.sentinels.Password, TLS: servers.TLS}
+	sentinels []*inspect.Sentinel
 }
 
 // follow starts polling the Sentinels that the URL names. Call stop and close at
 // the end.
-func (a address) follow(servers *nodes.Nodes, access nodes.Options) *watch {
-	access = a.sentinelAccess(access)
+func (a address) follow(servers *nodes.Nodes, options AttachOptions) *watch {
+	logins := options.Credentials.SentinelLogins(a.sentinels, a.url.Connection(options.TLS))
 	w := &watch{master: a.sentinels.Master, tracker: newTracker(servers)}
 	for _, host := range a.url.Hosts {
-		w.sentinels = append(w.sentinels, nodes.New(access, []slot.Node{host}))
+		w.sentinels = append(w.sentinels, inspect.NewSentinel(host.Addr(), logins))
 	}
-	w.byHand = failoverLine(a.url.Hosts[0], access, w.master)
 	w.poll(watchEvery, w.refresh)
 	return w
 }
@@ -73,7 +66,7 @@ func (w *watch) ask(ctx context.Context, args ...any) (any, error) {
 	var errs []error
 	for _, sentinel := range w.sentinels {
 		ctx, cancel := context.WithTimeout(ctx, watchLimit)
-		answer, err := sentinel.Do(ctx, 0, args...)
+		answer, err := sentinel.Do(ctx, args...)
 		cancel()
 		if err == nil {
 			return answer, nil
@@ -139,7 +132,8 @@ func (c *cluster) SentinelFailoverLine() string {
 	if c.watch == nil {
 		return ""
 	}
-	return c.watch.byHand
+	first := c.watch.sentinels[0].Options()
+	return failoverLine(slot.NodeAt(first.Addr), nodes.Options{Username: first.Username, TLS: first.TLS}, c.watch.master)
 }
 
 func failoverLine(sentinel slot.Node, access nodes.Options, master string) string {
@@ -220,5 +214,5 @@ func (w *watch) index(addr string) (int, error) {
 
 // close closes the connections to the Sentinels.
 func (w *watch) close() error {
-	return errors.Join(lists.Map(w.sentinels, (*nodes.Nodes).Close)...)
+	return errors.Join(lists.Map(w.sentinels, (*inspect.Sentinel).Close)...)
 }

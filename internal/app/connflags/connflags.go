@@ -36,7 +36,12 @@ func RegisterPasswordFile(f *pflag.FlagSet, c *endpoint.Credentials) {
 		"`file` with the password of running servers (default: the URL's, or the variable "+endpoint.PasswordVariable+")")
 }
 
-// passwordFile is the value of --password-file. It reads the file at once.
+// RegisterSentinelPasswordFile adds the flag --sentinel-password-file to f.
+func RegisterSentinelPasswordFile(f *pflag.FlagSet, c *endpoint.Credentials) {
+	f.Var(&passwordFile{to: c}, "sentinel-password-file", "`file` with the Sentinels' own password (default: the server's, if they ask for one)")
+}
+
+// passwordFile is the value of a flag such as --password-file. It reads the file at once.
 type passwordFile struct {
 	path string
 	to   *endpoint.Credentials

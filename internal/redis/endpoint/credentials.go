@@ -36,6 +36,9 @@ type Credentials struct {
 	User     string
 	password *string       // a pointer, so that printing the struct does not show it
 	file     *passwordFile // nil: the password does not change
+
+	// Sentinel, if not nil, is the login of Sentinels whose URL has none for them.
+	Sentinel *Credentials
 }
 
 // WithPassword returns the credentials with a password. "" means none.
@@ -123,6 +126,15 @@ func (c Credentials) Check(names ...string) error {
 // A password from the environment may be meant for another server. Unless a user
 // is named, it is therefore used only if the server demands a login.
 func (c Credentials) Complete(ctx context.Context, to Connection, addr string) Connection {
+	to = c.fill(to)
+	if ambient := EnvironmentPassword(); to.Password == "" && ambient != "" && (to.Username != "" || demandsLogin(ctx, to, addr)) {
+		to.Password = ambient
+	}
+	return to
+}
+
+// fill is Complete without the environment.
+func (c Credentials) fill(to Connection) Connection {
 	to.Username = cmp.Or(to.Username, c.User)
 	if to.Password == "" && c.password != nil {
 		to.Password = *c.password
@@ -130,9 +142,6 @@ func (c Credentials) Complete(ctx context.Context, to Connection, addr string) C
 			to.NewPassword = c.file.read
 			to.Password = c.file.read()
 		}
-	}
-	if ambient := EnvironmentPassword(); to.Password == "" && ambient != "" && (to.Username != "" || demandsLogin(ctx, to, addr)) {
-		to.Password = ambient
 	}
 	return to
 }
@@ -153,7 +162,7 @@ func demandsLogin(ctx context.Context, c Connection, addr string) bool {
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	if _, err := io.WriteString(conn, "*1\r\n$4\r\nPING\r\n"); err != nil {
+	if _, err := io.WriteString(conn, pingCommand); err != nil {
 		return false
 	}
 	line, _ := bufio.NewReader(conn).ReadSlice('\n')

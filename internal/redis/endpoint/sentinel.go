@@ -35,3 +35,28 @@ func (u URL) Sentinels() (s Sentinels, err error) {
 	}
 	return s, nil
 }
+
+// SentinelLogins returns the logins to try at a Sentinel, each after it has refused the one
+// before. server is the connection of the URL.
+//
+// The first is the Sentinels' own login, which may be empty. Unless that has a password, the
+// server's follows: with the server's user, and then alone, as requirepass takes it.
+func (c Credentials) SentinelLogins(s Sentinels, server Connection) []Connection {
+	server.DB = 0
+	own := Connection{Username: s.Username, Password: s.Password, TLS: server.TLS, NamePerNode: server.NamePerNode}
+	if c.Sentinel != nil {
+		own = c.Sentinel.fill(own)
+	}
+	server = c.fill(server)
+	server.Username = cmp.Or(own.Username, server.Username)
+	server.Password = cmp.Or(server.Password, EnvironmentPassword())
+	switch {
+	case own.Password != "" || server.Auth() == nil:
+		return []Connection{own}
+	case server.Username == own.Username:
+		return []Connection{own, server}
+	}
+	nameless := server
+	nameless.Username = ""
+	return []Connection{own, server, nameless}
+}

@@ -104,7 +104,7 @@ func (c Cluster) clientOptions(ctx context.Context) (redisclient.Options, error)
 		return redisclient.Options{}, err
 	}
 	if u.Sentinel {
-		primary, err := PrimaryOf(ctx, u, c.TLS)
+		primary, err := PrimaryOf(ctx, u, c.TLS, c.Credentials)
 		if err != nil {
 			return redisclient.Options{}, err
 		}

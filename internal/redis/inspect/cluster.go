@@ -172,6 +172,9 @@ func (c Cluster) EachNode(ctx context.Context, t *slot.Topology, call func(node 
 	return fanout.AtMost(len(t.Nodes), t.Nodes, func(i int, node slot.Node) error {
 		own := options
 		own.Addr = c.addressOf(&node)
+		if node.ID == "" && own.Addr != options.Addr { // the URL is a Sentinel's, which may have asked for no password
+			own.Connection = c.Credentials.Complete(ctx, own.Connection, own.Addr)
+		}
 		shards := c.ShardsAt(t, own.Addr)
 		if slices.Index(shards, i) > 0 {
 			return nil // the first of them stands for all

@@ -53,6 +53,7 @@ func (c Cluster) Members(ctx context.Context) (Members, error) {
 	case err == nil && t.Nodes[0].ID == "":
 		if primary := t.Nodes[0]; primary.Addr() != options.Addr { // the URL is a Sentinel's
 			alone.List[0].Addr = c.addressOf(&primary)
+			alone.List[0].Connection = c.Credentials.Complete(ctx, options.Connection, alone.List[0].Addr)
 		}
 		return alone, nil
 	case errors.Is(err, errWhichPrimary), redisclient.IsErrorReply(err) && !refusesLogin(err):

@@ -13,17 +13,15 @@ import (
 )
 
 // PrimaryOf asks the Sentinels of a URL for the primary, one after the other until one knows it.
-func PrimaryOf(ctx context.Context, u endpoint.URL, config *tls.Config) (slot.Node, error) {
+func PrimaryOf(ctx context.Context, u endpoint.URL, config *tls.Config, login endpoint.Credentials) (slot.Node, error) {
 	sentinels, err := u.Sentinels()
 	if err != nil {
 		return slot.Node{}, err
 	}
-	u.Username = sentinels.Username
-	u.Password = sentinels.Password
-	u.DB = 0
+	logins := login.SentinelLogins(sentinels, u.Connection(config))
 	var errs []error
 	for _, host := range u.Hosts {
-		primary, err := askSentinel(ctx, redisclient.Options{Connection: u.Connection(config), Addr: host.Addr()}, sentinels.Master)
+		primary, err := askSentinel(ctx, host.Addr(), logins, sentinels.Master)
 		if err == nil {
 			return primary, nil
 		}
@@ -32,20 +30,21 @@ func PrimaryOf(ctx context.Context, u endpoint.URL, config *tls.Config) (slot.No
 	return slot.Node{}, errors.Join(errs...)
 }
 
-func askSentinel(ctx context.Context, options redisclient.Options, master string) (slot.Node, error) {
-	if options.TLS != nil {
-		if err := endpoint.CheckTLS(ctx, options.Addr, options.TLSFor(options.Addr), endpoint.HandshakeTimeout); err != nil {
+func askSentinel(ctx context.Context, addr string, logins []endpoint.Connection, master string) (slot.Node, error) {
+	config := logins[0].TLSFor(addr)
+	if config != nil {
+		if err := endpoint.CheckTLS(ctx, addr, config, endpoint.HandshakeTimeout); err != nil {
 			return slot.Node{}, err
 		}
 	}
-	client := redisclient.New(options)
-	defer client.Close()
-	answer, err := client.Do(ctx, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", master).Result()
+	sentinel := NewSentinel(addr, logins)
+	defer sentinel.Close()
+	answer, err := sentinel.do(ctx, []any{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", master})
 	switch {
-	case err == nil || errors.Is(err, redisclient.ErrNil):
+	case err == nil:
 		return ParseSentinelAddr(answer)
-	case options.TLS == nil && !redisclient.IsErrorReply(err):
-		err = endpoint.ExplainTLS(ctx, options.Addr, err)
+	case config == nil && !redisclient.IsErrorReply(err):
+		err = endpoint.ExplainTLS(ctx, addr, err)
 	}
 	return slot.Node{}, err
 }
@@ -60,7 +59,8 @@ func keyHolder(ctx context.Context, client redisclient.Client) (slot.Node, error
 	case -1:
 		return slot.NodeAt(client.Options().Addr), nil
 	case 1:
-		return askSentinel(ctx, client.Options(), info.Subfields("master0")["name"])
+		options := client.Options()
+		return askSentinel(ctx, options.Addr, []endpoint.Connection{options.Connection}, info.Subfields("master0")["name"])
 	default:
 		return slot.Node{}, fmt.Errorf("this is a Sentinel of %d primaries: %w", count, errWhichPrimary)
 	}

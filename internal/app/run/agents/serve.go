@@ -53,7 +53,7 @@ func (w *worker) Prepare(ctx context.Context, text []byte, index, count int, loc
 	if err != nil {
 		return nil, err
 	}
-	p := &part{access: access, index: index, say: w.say}
+	p := &part{access: access, followed: s.Followed, index: index, say: w.say}
 	if s.Followed != "" {
 		target := system.Options{Target: s.Followed, AddressOnly: s.AddressOnly, OneNode: true, Maps: s.Maps, TLS: endpoint.TLS{Made: access.TLS}}
 		target.Credentials = endpoint.Credentials{User: access.Username}.WithPassword(access.Password)
@@ -77,10 +77,11 @@ func (w *worker) Prepare(ctx context.Context, text []byte, index, count int, loc
 // part is an agent's part of a run.
 type part struct {
 	*distributed.Part
-	access  targets.Access
-	watched targets.Cluster // finds the current primary; nil if it never changes
-	index   int
-	say     Say
+	access   targets.Access
+	watched  targets.Cluster // finds the current primary; nil if it never changes
+	followed string          // the URL of watched
+	index    int
+	say      Say
 }
 
 // Close closes the connections to the target.
@@ -114,6 +115,9 @@ func (p *part) repair(ctx context.Context, changes []byte, slotsToo bool) (err e
 	file, err := rollbacklog.Parse(changes)
 	if err != nil {
 		return err
+	}
+	if form, _ := endpoint.FormOf(p.followed); form.Sentinel {
+		file.Target = p.followed // it may have the Sentinels' own password
 	}
 	ctx, cancel := context.WithTimeout(ctx, rollbacklog.Limit)
 	defer cancel()

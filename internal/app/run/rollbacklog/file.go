@@ -40,6 +40,7 @@ type File struct {
 	Target        string            `json:"target"`
 	Username      string            `json:"username,omitempty"`
 	Password      bool              `json:"password,omitempty"` // the target needs a password
+	SentinelUser  string            `json:"sentinel_username,omitempty"`
 	TLSCA         string            `json:"tls_ca,omitempty"`
 	TLSCert       string            `json:"tls_cert,omitempty"`
 	TLSKey        string            `json:"tls_key,omitempty"`
@@ -50,8 +51,9 @@ type File struct {
 	Maps          []string          `json:"map,omitempty"`
 	Changes       *admin.RunChanges `json:"changes"`
 
-	// Login holds the password that was given for a repair. It is never stored.
-	Login endpoint.Credentials `json:"-"`
+	// Login and SentinelLogin hold the passwords that were given for a repair. They are never stored.
+	Login         endpoint.Credentials `json:"-"`
+	SentinelLogin endpoint.Credentials `json:"-"`
 }
 
 // For returns the undo file of a run on an attached system, without any changes.
@@ -67,6 +69,9 @@ func For(o *system.Options) (*File, error) {
 	if u, err := endpoint.Parse(o.Target); err == nil {
 		file.Username = cmp.Or(u.Username, o.Credentials.User)
 		file.Password = u.Password != "" || o.Credentials.HasPassword()
+		if sentinels, err := u.Sentinels(); err == nil {
+			file.SentinelUser = sentinels.Username
+		}
 	}
 	return file, nil
 }
@@ -175,6 +180,8 @@ func (f *File) open(ctx context.Context) (targets.Cluster, error) {
 // settings supplied by the caller.
 func (f *File) Attach(ctx context.Context, login endpoint.Credentials, secrets endpoint.TLS) (targets.Cluster, error) {
 	login.User = f.Username
+	login.Sentinel = new(f.SentinelLogin)
+	login.Sentinel.User = f.SentinelUser
 	u, err := endpoint.Parse(f.Target)
 	if err != nil {
 		return nil, fmt.Errorf("target URL: %w", err)
