@@ -325,6 +325,7 @@ func (p *program) balance(ctx context.Context, o *balanceOptions) (err error) {
 	o.run.Access = o.reading.live.access
 	o.run.Sample = o.reading.live.sample
 	o.run.Replication = o.reading.live.replication
+	o.run.ReadsRequests = o.reading.monitor > 0 || slices.Contains(o.by, plan.Ops.String())
 	o.run.Headroom = o.headroom
 	o.run.DryRun = o.times.dryRun
 	o.run.Agenda = o.times.agenda

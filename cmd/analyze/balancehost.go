@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -54,8 +55,8 @@ func (h *balanceHost) Read(ctx context.Context, sample int, useSlotStats bool) (
 	}
 	if summary != nil && summary.Keys > 0 && !summary.HasBytes && len(h.round.by) == 0 {
 		return nil, errors.Join(err,
-			errors.New("the servers do not answer MEMORY USAGE: balance the number of keys with --by keys, "+
-				"or allow it to this user where an ACL forbids it (ACL SETUSER USER +memory|usage)"))
+			fmt.Errorf("%w: balance the number of keys with --by keys, "+
+				"or allow it to this user where an ACL forbids it (+memory|usage ~*)", balance.ErrNoSizes))
 	}
 	return summary, err
 }

@@ -105,6 +105,11 @@ func (b *Balancer) Topology(ctx context.Context) (*slot.Topology, error) {
 	return b.nodes.Topology(ctx)
 }
 
+// CheckKeysAllowed returns an error if a key-by-key move would stop at a key that the user may not move.
+func (b *Balancer) CheckKeysAllowed(ctx context.Context, moves []targets.Move) error {
+	return b.nodes.CheckKeysAllowed(ctx, moves)
+}
+
 // Cost returns what the steps have waited for so far.
 func (b *Balancer) Cost() nodes.Cost { return b.meter.Cost() }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -17,79 +18,126 @@ import (
 // slotsAtOnce is the number of slots whose keys are listed in one round trip.
 const slotsAtOnce = 500
 
-// movingCommands returns the commands that a node receives when slots move.
-// Some come from this program, the rest from the peer's MIGRATE, which logs in
-// as the same user. Their arguments are invalid, so that they have no effect
-// even if a server carries them out.
-func movingCommands(to node) [][]any {
-	commands := [][]any{
-		{"MIGRATE", to.Host, to.Port, "", 0, 1, "KEYS"},
-		{"SELECT", 0}, {"ASKING"}, {"RESTORE-ASKING", "", 0, ""},
+// AllKeys is the ACL rule that allows access to all keys.
+const AllKeys = "~*"
+
+// movingProbes holds the commands that a node receives when slots move key by key. Some come
+// from this program, the rest from the peer's MIGRATE, which logs in as the same user. They
+// have no effect even if a server carries them out.
+var movingProbes = [][]any{
+	migrateProbe(nil), {"SELECT", 0}, {"ASKING"}, restoreProbe,
+	{"CLUSTER", "SETSLOT", "none", 1}, {"CLUSTER", "GETKEYSINSLOT", "none", 1}, {"CLUSTER", "COUNTKEYSINSLOT", "none"},
+}
+
+// restoreProbe names a key that only AllKeys allows.
+var restoreProbe = []any{"RESTORE-ASKING", "", 0, ""}
+
+// migrateProbe returns a MIGRATE that fails on its database before it connects.
+func migrateProbe(keys []string) []any {
+	command := []any{"MIGRATE", "", 0, "", "none", 1, "KEYS"}
+	for _, key := range keys {
+		command = append(command, key)
 	}
-	for _, subcommand := range []string{"SETSLOT", "GETKEYSINSLOT", "COUNTKEYSINSLOT"} {
-		commands = append(commands, []any{"CLUSTER", subcommand, "none", 1})
-	}
-	return commands
+	return command
+}
+
+// RightsError returns the error for a user who lacks ACL rules on a node.
+func RightsError(addr, user string, rules []string) error {
+	return fmt.Errorf("node %s: user %s lacks the permissions to move slots; run this on every node: ACL SETUSER %[2]s %s",
+		addr, cmp.Or(user, "default"), strings.Join(slices.Compact(slices.Sorted(slices.Values(rules))), " "))
+}
+
+// MissingRules sends commands, and returns the ACL rules of those that the user may not run.
+// They must have no effect, but a valid number of arguments, which a server checks first.
+func MissingRules(ctx context.Context, client redisclient.Client, probes [][]any) ([]string, error) {
+	answers, err := node{client: client}.pipeline(ctx, CallTimeout, probes)
+	return commandRules(answers), err
+}
+
+// MissingKeyByKey returns the ACL rules for commands that the user lacks to move slots key by
+// key. If there are any, the client may be left in a transaction.
+func MissingKeyByKey(ctx context.Context, client redisclient.Client) ([]string, error) {
+	return node{client: client}.missingKeyByKey(ctx)
+}
+
+// ListsMigrations reports whether a server has atomic migrations, and lets the user list them.
+func ListsMigrations(ctx context.Context, client redisclient.Client) bool {
+	answers, _ := node{client: client}.pipeline(ctx, CallTimeout, listMigrations)
+	return slices.ContainsFunc(answers, func(answer *redisclient.Reply) bool { return answer.Err() == nil })
 }
 
 // checkAllowed returns an error if a node's ACL lacks a rule that the moves
-// need. Otherwise a move could stop halfway, with keys on both nodes.
-//
-// A server checks commands when it queues them after MULTI. checkAllowed
-// therefore queues the commands, and then discards them. Both nodes must allow
-// all commands, because slots may have to move back.
+// need. Otherwise a move could stop halfway, with keys on both nodes. Both nodes
+// must allow all commands, because slots may have to move back. Of each slot, it
+// tests only the first key.
 func (n *Nodes) checkAllowed(ctx context.Context, nodes []node, moves []targets.Move) error {
-	slots := map[int][]slot.Slot{} // indexed by owner
-	peers := map[int]int{}
-	for _, move := range moves {
-		slots[move.From] = append(slots[move.From], move.Slot)
-		peers[move.From], peers[move.To] = move.To, move.From
-	}
-	return fanout.Each(ctx, nodes, fanout.NoTimeout, func(ctx context.Context, i int, _ node) error {
-		peer, takesPart := peers[i]
-		if !takesPart {
-			return nil
+	return n.checkRules(ctx, nodes, moves, func(ctx context.Context, asked node, slots []slot.Slot) ([]string, error) {
+		if rules, err := asked.missingKeyByKey(ctx); err != nil || len(rules) > 0 {
+			return rules, err
 		}
-		rules, err := nodes[i].missingRules(ctx, nodes[peer], slots[i])
-		if err != nil {
-			return err
-		}
-		if len(rules) > 0 {
-			user := cmp.Or(n.options.Username, "default")
-			return fmt.Errorf("node %s: user %s lacks the permissions to move slots; run this on every node: ACL SETUSER %s %s",
-				nodes[i].Addr(), user, user, strings.Join(rules, " "))
-		}
-		return nil
+		return asked.missingForKeys(ctx, slots, slotsAtOnce, 1)
 	})
 }
 
-// missingRules returns the rules that a node's ACL lacks for moving slots to
-// peer.
-func (n node) missingRules(ctx context.Context, peer node, slots []slot.Slot) ([]string, error) {
-	answers, err := n.queueAndDiscard(ctx, movingCommands(peer))
-	if err != nil {
-		return nil, err
-	}
-	var rules []string
-	for _, answer := range answers {
-		rule := missingRule(answer)
-		if rule == "" || rule == allKeys || slices.Contains(rules, rule) { // allKeys is checked below, with real keys
-			continue
+// CheckKeysAllowed returns an error if the user may not move some key in the slots of the
+// moves. It lists the keys only if the user lacks AllKeys.
+func (n *Nodes) CheckKeysAllowed(ctx context.Context, moves []targets.Move) error {
+	return n.checkRules(ctx, n.all(), moves, func(ctx context.Context, asked node, slots []slot.Slot) ([]string, error) {
+		if answers, _, err := asked.queueAndDiscard(ctx, [][]any{restoreProbe}); err != nil || missingRule(answers[0]) != AllKeys {
+			return nil, err
 		}
-		rules = append(rules, rule)
+		return asked.missingForKeys(ctx, slots, sizedAtOnce, maxExaminedKeys)
+	})
+}
+
+// checkRules calls missing for each node of the moves, with the slots that it gives away.
+func (n *Nodes) checkRules(ctx context.Context, nodes []node, moves []targets.Move,
+	missing func(context.Context, node, []slot.Slot) ([]string, error)) error {
+	slots := map[int][]slot.Slot{} // indexed by owner
+	receives := map[int]bool{}
+	for _, move := range moves {
+		slots[move.From] = append(slots[move.From], move.Slot)
+		receives[move.To] = true
 	}
-	if len(rules) > 0 {
-		return rules, nil
+	return fanout.Each(ctx, nodes, fanout.NoTimeout, func(ctx context.Context, i int, asked node) error {
+		if slots[i] == nil && !receives[i] {
+			return nil
+		}
+		rules, err := missing(ctx, asked, slots[i])
+		if err != nil || len(rules) == 0 {
+			return err
+		}
+		return RightsError(asked.Addr(), n.options.Username, rules)
+	})
+}
+
+func (n node) missingKeyByKey(ctx context.Context) ([]string, error) {
+	answers, queued, err := n.queueAndDiscard(ctx, movingProbes)
+	rules := commandRules(answers)
+	if !queued && slices.Equal(rules, []string{"+asking"}) {
+		return nil, nil // earlier releases accept this user, and only the repair of a broken MIGRATE sends ASKING
 	}
-	for part := range slices.Chunk(slots, slotsAtOnce) {
-		commands, err := n.migrations(ctx, peer, part)
+	return rules, err
+}
+
+// missingForKeys returns the rule that a node's ACL lacks for moving the first keys of slots.
+func (n node) missingForKeys(ctx context.Context, slots []slot.Slot, slotsPerTrip, keysPerSlot int) ([]string, error) {
+	for part := range slices.Chunk(slots, slotsPerTrip) {
+		answers, err := n.listKeys(ctx, part, keysPerSlot)
 		if err != nil {
 			return nil, err
+		}
+		var commands [][]any
+		for _, answer := range answers {
+			keys, _ := answer.StringSlice() // the move reports an error
+			for some := range slices.Chunk(keys, keysAtOnce) {
+				commands = append(commands, migrateProbe(some))
+			}
 		}
 		if len(commands) == 0 {
 			continue
 		}
-		if answers, err = n.queueAndDiscard(ctx, commands); err != nil {
+		if answers, _, err = n.queueAndDiscard(ctx, commands); err != nil {
 			return nil, err
 		}
 		for _, answer := range answers {
@@ -101,34 +149,24 @@ func (n node) missingRules(ctx context.Context, peer node, slots []slot.Slot) ([
 	return nil, nil
 }
 
-// migrations returns a MIGRATE for the first key of each slot that has keys.
-func (n node) migrations(ctx context.Context, peer node, slots []slot.Slot) ([][]any, error) {
-	answers, err := n.listKeys(ctx, slots, 1)
-	if err != nil {
-		return nil, err
+// queueAndDiscard queues commands after MULTI, where a server checks them but does not count
+// them. It returns their replies, and that to DISCARD. If the user may not use MULTI, queued is
+// false, and the server has carried them out.
+func (n node) queueAndDiscard(ctx context.Context, commands [][]any) (answers []*redisclient.Reply, queued bool, err error) {
+	answers, err = n.pipeline(ctx, CallTimeout, slices.Concat([][]any{{"MULTI"}}, commands, [][]any{{"DISCARD"}}))
+	switch {
+	case err != nil:
+		return nil, false, err
+	case answers[0].Err() != nil:
+		return answers[1 : len(answers)-1], false, nil
 	}
-	var commands [][]any
-	for _, answer := range answers {
-		if keys, err := answer.StringSlice(); err == nil && len(keys) > 0 {
-			commands = append(commands, []any{"MIGRATE", peer.Host, peer.Port, "", 0, 1, "KEYS", keys[0]})
-		}
-	}
-	return commands, nil
+	return answers[1:], true, nil
 }
 
-// queueAndDiscard queues commands after MULTI, discards them, and returns the
-// node's replies. The result is empty if the user may not use MULTI.
-func (n node) queueAndDiscard(ctx context.Context, commands [][]any) ([]*redisclient.Reply, error) {
-	all := append(append([][]any{{"MULTI"}}, commands...), []any{"DISCARD"})
-	answers, err := n.pipeline(ctx, CallTimeout, all)
-	if err != nil || answers[0].Err() != nil {
-		return nil, err
-	}
-	return answers[1 : len(answers)-1], nil
+// commandRules returns the rules for the commands that were denied.
+func commandRules(answers []*redisclient.Reply) []string {
+	return slices.DeleteFunc(lists.Map(answers, missingRule), func(rule string) bool { return rule == "" || rule == AllKeys })
 }
-
-// allKeys is the ACL rule that allows access to all keys.
-const allKeys = "~*"
 
 // refusedCommand finds the command's name in a NOPERM error reply.
 var refusedCommand = regexp.MustCompile(`run the '([^']+)' command`)
@@ -144,7 +182,7 @@ func missingRule(answer *redisclient.Reply) string {
 		return "+" + strings.ToLower(found[1])
 	}
 	if strings.Contains(err.Error(), " key") {
-		return allKeys
+		return AllKeys
 	}
 	return "+" + strings.ToLower(fmt.Sprint(answer.Args()[0]))
 }

@@ -201,6 +201,9 @@ func (n *nodeScan) add(k *liveKey) {
 	} else {
 		n.note.addDB(Database{DB: e.DB, Keys: 1})
 	}
+	if !n.o.ByLength && strings.HasPrefix(k.refused, "NOPERM") { // an estimate counts its own failures
+		w.sums.Unsized++
+	}
 	if e.Estimated {
 		w.sums.Guessed++
 	}

@@ -86,23 +86,23 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 		return err
 	} else if len(open) == 0 && len(log.left.Steps) == 0 {
 		if report, err = o.makePlan(ctx); err != nil { // a plan based on a partial scan would ignore the unread keys
-			return unplannedError(err)
+			return o.withRights(ctx, unplannedError(err))
+		}
+		if errors.Is(report.refused, ErrNoSizes) {
+			return o.withRights(ctx, errors.Join(o.host.Print(report), report.refused))
 		}
 		if report.WhyNot != "" || report.Plan.SlotsMoved == 0 {
-			return errors.Join(o.host.Print(report), report.ToleranceError(o.plan), report.refusalError())
+			return errors.Join(o.host.Print(report), report.ToleranceError(o.plan), report.refused)
 		}
 	}
 	// If slots are open, accept a cluster that reports itself as down. A
 	// node that was importing a slot from a node that has died reports
 	// the cluster as down until the slot is closed.
-	n, err := o.connect(ctx, report == nil)
+	n, err := o.connectToMove(ctx, report == nil)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, n.Close()) }()
-	if err := n.CheckSetSlot(ctx); err != nil {
-		return err
-	}
 	w := &planExecutor{o: o, nodes: n, report: report, until: until, filling: log.left.Filling}
 	keep := func(line *admin.MoveLine) error {
 		w.observe(line)
@@ -134,7 +134,7 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 		w.report.StopBefore(w.left)
 	}
 	o.remeasure(ctx, w.report, err)
-	return errors.Join(err, o.host.Print(w.report), w.report.refusalError(), w.report.worseError())
+	return errors.Join(err, o.host.Print(w.report), w.report.refused, w.report.worseError())
 }
 
 // connect connects to the primaries. If anyState is true, it accepts a cluster
@@ -226,6 +226,9 @@ func (w *planExecutor) run(ctx context.Context) error {
 	}
 	evicted, err := w.allowEvictions(ctx, x)
 	if err != nil {
+		return fmt.Errorf("nothing was moved: %w", err)
+	}
+	if err := w.checkRoomForUnsized(ctx, x); err != nil {
 		return fmt.Errorf("nothing was moved: %w", err)
 	}
 	report.Applied = &Applied{Left: len(w.left)}

@@ -35,9 +35,10 @@ type Options struct {
 	URL    string
 	Access inspect.Access
 
-	Sample      int  // the first reading measures one key in Sample
-	SampleGiven bool // the user chose Sample, so it stays even if the sizes are inexact
-	Replication bool // the Host reads exact sizes, as a replica does
+	Sample        int  // the first reading measures one key in Sample
+	SampleGiven   bool // the user chose Sample, so it stays even if the sizes are inexact
+	Replication   bool // the Host reads exact sizes, as a replica does
+	ReadsRequests bool // the Host records or counts requests too
 
 	Apply  bool // move the slots
 	DryRun bool // move nothing, and report what Apply would do in the next window
@@ -147,6 +148,9 @@ func (o *round) run(ctx context.Context, span rebalance.Span) error {
 		o.awaitNewNodes(ctx)
 	}
 	if err := o.readOwners(ctx); err != nil {
+		if o.Apply && isDenial(err) {
+			return o.withRights(ctx, err)
+		}
 		return err
 	}
 	if o.Apply && !o.DryRun {
@@ -166,6 +170,11 @@ func (o *round) run(ctx context.Context, span rebalance.Span) error {
 	report, err := o.makePlan(ctx)
 	if report == nil {
 		return err
+	}
+	if o.DryRun && report.Plan.SlotsMoved > 0 {
+		if err := o.checkRights(ctx, false); err != nil {
+			o.host.Say("warning: " + err.Error())
+		}
 	}
 	report.howToApply = o.howToApply()
 	return errors.Join(err, o.host.Print(report), report.ToleranceError(o.plan))

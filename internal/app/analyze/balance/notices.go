@@ -50,10 +50,14 @@ func (o *Options) refusal(r *plan.Report) string {
 		"Make the plan again from sound inputs, or add --accept-doubts.", plan.FormatRatio(r.Plan.Worst()))
 }
 
-// refusalError returns an error if the moves were refused.
-func (r *Report) refusalError() error {
-	if !r.refused {
-		return nil
+// judge notes in a report whether its moves are to be made.
+func (o *round) judge(r *Report) {
+	if err := o.sizesError(r); err != nil {
+		r.WhyNot = fmt.Sprintf("Nothing moves, because %v. The figures below leave these keys out.", err)
+		r.refused = fmt.Errorf("nothing was moved: %w", err)
+	} else if r.WhyNot = o.refusal(r.Report); r.WhyNot != "" {
+		r.refused = errors.New("the plan was not applied, because it has doubts and leaves the cluster uneven")
+	} else {
+		r.WhyNot = o.whyNot(r.Report)
 	}
-	return errors.New("the plan was not applied, because it has doubts and leaves the cluster uneven")
 }

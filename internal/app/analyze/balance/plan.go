@@ -1,7 +1,6 @@
 package balance
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,9 +26,7 @@ func (o *round) makePlan(ctx context.Context) (_ *Report, err error) {
 	}
 	report, err := o.accuratePlan(ctx)
 	if report != nil {
-		refusal := o.refusal(report.Report)
-		report.refused = refusal != ""
-		report.WhyNot = cmp.Or(refusal, o.whyNot(report.Report))
+		o.judge(report)
 		o.metrics.observePlan(report)
 	}
 	return report, err
@@ -43,7 +40,7 @@ func (o *round) accuratePlan(ctx context.Context) (*Report, error) {
 		return o.planFrom(ctx, summary, measuredBy)
 	}
 	report, err := o.planOnce(ctx, o.Sample, !o.Replication)
-	if report == nil || err != nil || o.Replication {
+	if report == nil || err != nil || o.Replication || o.sizesError(report) != nil {
 		return report, err
 	}
 	sample, why := o.Sample, ""
@@ -203,6 +200,7 @@ func (o *round) planFrom(ctx context.Context, summary *keyset.Summary, measuredB
 		Report:       planned,
 		MeasuredBy:   measuredBy,
 		bytesBySlot:  plan.Loads(summary, slot.Count(o.plan.Slots))[plan.Bytes],
+		unsized:      summary.Unsized,
 		sizeMismatch: sizeMismatch(summary.Servers()),
 	}
 	if o.pushed || o.Strategy == targets.Atomic {

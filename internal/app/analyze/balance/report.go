@@ -44,7 +44,8 @@ type Report struct {
 	// WhyNot is the reason not to execute the plan, or "" if there is none.
 	WhyNot string `json:"why_not,omitempty"`
 
-	refused      bool   // WhyNot is a fault of the plan file
+	refused      error  // not nil if WhyNot is a fault, with which --apply fails
+	unsized      uint64 // the keys that count as 0 bytes
 	howToApply   string // what to change in a command that only plans; "" with --apply
 	bytesBySlot  []float64
 	sizeMismatch string // the difference between bytesBySlot and the nodes' own statistics; "" if it is small

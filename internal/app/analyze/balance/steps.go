@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync"
 
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
@@ -98,6 +99,8 @@ var ErrNoRoom = errors.New("no destination node has room for them below its maxm
 // Run makes moves step by step, and returns those that are left. After each step it calls
 // arrived with the slots that have moved, if any have. Nodes are numbered as in the moves.
 func (x *Execution) Run(ctx context.Context, left []rebalance.SlotMove, arrived func([]targets.Moved)) (_ []rebalance.SlotMove, err error) {
+	// Moves may begin to go key by key after the first step.
+	checkKeys := sync.OnceValue(func() error { return x.Balancer.CheckKeysAllowed(ctx, lists.Map(left, x.move)) })
 	for len(left) > 0 && err == nil {
 		if err := context.Cause(ctx); err != nil {
 			return left, err
@@ -111,6 +114,9 @@ func (x *Execution) Run(ctx context.Context, left []rebalance.SlotMove, arrived 
 			return left, ErrNoRoom
 		}
 		if x.Balancer.Strategy() == targets.KeyByKey {
+			if err := checkKeys(); err != nil {
+				return left, err
+			}
 			owners, err := x.Balancer.Topology(ctx)
 			if err != nil {
 				return left, err
