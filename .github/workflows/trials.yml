@@ -52,6 +52,17 @@ jobs:
       - run: scripts/test --race
         env:
           FORBID_SKIPS: "1"
+  staging: # the whole table of commands, of which .ci/run has a part
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - uses: mamba-org/setup-micromamba@v3
+      - run: sudo env "PATH=$PATH" scripts/peers
+      - run: scripts/trials staging
   short:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

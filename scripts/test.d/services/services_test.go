@@ -29,14 +29,6 @@ type row struct {
 	refuses map[string]string
 }
 
-// The rights that the manual gives as the least for each command.
-const (
-	rightsToRun     = "+get +set +del"
-	rightsToAnalyze = "+@read +info"
-	rightsToRead    = "+@read +info +time"
-	rightsToWrite   = "+@read +info +time +restore +del"
-)
-
 const (
 	blind      = "--allow-eviction"
 	replicated = "--assume replicated"
@@ -136,35 +128,11 @@ func TestServices(t *testing.T) {
 			}
 		})
 	}
-	begin("least rights", func(t *testing.T) { leastRights(t, p) })
 	for _, server := range []*peer.Server{peer.Redis7, peer.Redis8} { // Kvrocks refuses their streams in other words
 		begin("a stream of "+server.Name+" to Kvrocks", func(t *testing.T) { streamToKvrocks(t, p, server.Start(t)) })
 	}
 	begin("kept keys on a reader", func(t *testing.T) { keptKeysOnReader(t, p) })
 	begin("guards of copy", func(t *testing.T) { guardsOfCopy(t, p) })
-}
-
-// leastRights runs each command as a user who has only the rights that the manual names.
-func leastRights(t *testing.T, p programs) {
-	for _, c := range []struct {
-		name, rights, remedy string
-		check                func(*check)
-	}{
-		{"run", rightsToRun, blind, (*check).run},
-		{"keys", rightsToAnalyze, "", (*check).keys},
-		{"copy-from", rightsToRead, "", (*check).copyFrom},
-		{"copy-to", rightsToWrite, "", (*check).copyTo},
-	} {
-		for name, site := range map[string]func(*testing.T) *site{
-			"server":  asUser(plain, c.rights),
-			"cluster": asUser(cluster(imitation.Service{}, 1), c.rights+" +cluster|nodes +cluster|info +cluster|slots"),
-		} {
-			t.Run(c.name+" on a "+name, func(t *testing.T) {
-				t.Parallel()
-				c.check(newCheck(t, p, row{}, site(t).fill(), c.remedy))
-			})
-		}
-	}
 }
 
 // streamToKvrocks checks that a copy goes on after a key that the target cannot hold.

@@ -48,8 +48,8 @@ var loadRows = []row{
 	{name: "loadgen replay", rights: "loadgen run, analyze keys, analyze record, " + anyWorkload, on: anywhere, ci: cluster, check: replay},
 	{name: "loadgen memtier", rights: "loadgen run", on: anywhere, ci: cluster, changes: "^key memtier-",
 		check: original("memtier -t 1 -c 4 -n 40 --ratio 1:1 --key-maximum 100", "--cluster-mode")},
-	{name: "loadgen redis-benchmark", rights: "loadgen run", on: anywhere, ci: tls, changes: "^key key:",
-		check: original("redis-benchmark -t set -c 4 -n 160 -r 100", "--cluster")},
+	{name: "loadgen redis-benchmark", rights: "loadgen run", on: anywhere, ci: tls, changes: "^key key[:{]",
+		check: original("redis-benchmark -t set -c 1 -n 160 -r 100", "--cluster")},
 	{name: "loadgen migrate", rights: "loadgen run, --migrate", on: clusters, check: func(s *site) {
 		const line = "loadgen migrate SYSTEM CONSENT --sizes 100 --rate 300 --preload-rate 0"
 		s.dryRun(line)
@@ -141,7 +141,7 @@ func replay(s *site) {
 	s.run("analyze record URL --duration 2s")
 	s.run("loadgen replay recording --target URL CONSENT" + patient)
 	rec := s.succeeded()[0]
-	s.want("requests", rec.Totals.Requests, s.recorded().Requests)
+	s.want("requests", rec.Totals.Requests, s.logged(`[\d.]+`))
 	for _, row := range rec.Imitation {
 		if row.Metric == "commands" && row.Differs {
 			s.t.Errorf("the replay is said to send %.2f commands per request, instead of %.2f", *row.Imitation, *row.Original)

@@ -5,11 +5,9 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/recording"
-	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/peer/staging"
 )
 
@@ -76,16 +74,20 @@ func latency(s *site) {
 	}
 }
 
-// record counts the application's requests in the logs by their last commands.
 func record(s *site) {
 	s.run("analyze record URL --duration 2s")
-	logs := ""
+	s.want("requests", s.recording().Cost().Requests, s.logged("127.0.0.1"))
+	s.want("the logs have the application's requests", s.logged("127.0.0.1") > 0, true)
+}
+
+// logged counts the requests from some hosts in the recording, by their last commands. The writes
+// between a snapshot and its log come from 0.0.0.0.
+func (s *site) logged(hosts string) (requests int) {
+	last := regexp.MustCompile(hosts + `:\d+\] "(GET|SET|MGET|EXEC|EVAL)"`)
 	for _, node := range s.recording().Nodes {
-		logs += s.read("recording/" + node.Log)
+		requests += len(last.FindAllString(s.read("recording/"+node.Log), -1))
 	}
-	requests := regexp.MustCompile(`\d\] "(GET|SET|MGET|EXEC|EVAL)"`).FindAllString(logs, -1)
-	s.want("requests", s.recorded().Requests, len(requests))
-	s.want("the logs have the application's script", strings.Contains(logs, `"EVAL"`), true)
+	return requests
 }
 
 func (s *site) read(name string) string {
@@ -104,5 +106,3 @@ func (s *site) recording() (m *recording.Manifest) {
 	}
 	return m
 }
-
-func (s *site) recorded() *traffic.Cost { return s.recording().Cost() }

@@ -45,6 +45,7 @@ type row struct {
 	rights    string    // rows of the manual's table and ACL rules, separated by commas
 	on        []variant // where it holds
 	ci        variant   // where CI runs it; "": only in the trial
+	timed     bool      // it asserts real times, so only the trial runs it, and beside few others
 	servers   []*peer.Server
 	roundTrip time.Duration
 	changes   string // matches the parts of a staging.State that the command is meant to change
@@ -52,18 +53,19 @@ type row struct {
 }
 
 func table() []row {
-	return slices.Concat(comparisonRows, loadRows, copyRows, balanceRows, readerRows, presetRows())
+	return slices.Concat(comparisonRows, loadRows, copyRows, balanceRows, readerRows, presetRows(), timedRows())
 }
 
 func TestTable(t *testing.T) {
 	testkit.Long(t)
-	runRows(t, table(), *atOnce)
+	peer.Binary(t)
+	programs := build(t)
+	runRows(t, programs, slices.DeleteFunc(table(), func(r row) bool { return r.timed }), *atOnce)
+	runRows(t, programs, slices.DeleteFunc(table(), func(r row) bool { return !r.timed }), max(1, *atOnce/3))
 }
 
 // runRows runs rows as subtests named SERVER/VARIANT/ROW.
-func runRows(t *testing.T, rows []row, atOnce int) {
-	peer.Binary(t)
-	programs := build(t)
+func runRows(t *testing.T, programs string, rows []row, atOnce int) {
 	var running errgroup.Group
 	running.SetLimit(atOnce)
 	for _, r := range rows {
