@@ -62,3 +62,22 @@ func TestTurnsPreloadAnExistingServerOnce(t *testing.T) {
 		})
 	}
 }
+
+// TestRangesIncludePreloadAndCleanUp reads dry runs in which each of the two takes 20 minutes.
+func TestRangesIncludePreloadAndCleanUp(t *testing.T) {
+	t.Parallel()
+	a, b := peer.Start(t), peer.Start(t)
+	for line, minutes := range map[string]int{
+		"capacity " + a:                             40,
+		"versus " + a + " " + b:                     40,
+		"versus --rate 500 --ttl 9h " + a + " " + b: 5 * 40,
+	} {
+		var out bytes.Buffer
+		execute(strings.Fields(line+" -w uniform --keys 12000 --preload-rate 10 --dry-run"), &out, &out)
+		_, text, _ := strings.Cut(strings.Join(strings.Fields(out.String()), " "), "it takes between ")
+		var least, most int
+		if _, err := fmt.Sscanf(text, "%d min and %d min", &least, &most); err != nil || least > minutes || least < minutes/2 || most <= minutes {
+			t.Errorf("%s: want a range around %d min (%v):\n%s", line, minutes, err, &out)
+		}
+	}
+}

@@ -123,7 +123,7 @@ func CheckTogether(plans []*Plan) error {
 // rates are known by now.
 func (e *engine) loadPhases() []preflight.Phase {
 	if e.isSession {
-		return []preflight.Phase{{Name: "trials"}}
+		return []preflight.Phase{{Name: preflight.Trials}}
 	}
 	return e.traffic.phasesAhead()
 }

@@ -25,6 +25,7 @@ type Outline struct {
 	Schedule string           // how often and in which order it would make the runs
 	Length   preflight.Length // of all of them
 	Notices  notice.List      // what the experiment would say before it begins
+	Refused  bool             // one of the runs would not begin
 
 	local []localSystem
 	runs  []human.Section // on the other systems
@@ -40,6 +41,7 @@ type localSystem struct {
 // system, so it only gets a row of a table.
 func (o *Outline) Add(system string, runs int, statement *engine.Statement) {
 	o.Length.Add(statement, runs)
+	o.Refused = o.Refused || len(statement.Needs) > 0
 	if brief, enough := statement.Brief(); enough {
 		o.local = append(o.local, localSystem{system, brief})
 	} else {

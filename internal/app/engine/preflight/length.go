@@ -14,6 +14,7 @@ type Length struct {
 	IfBusy  time.Duration // what migrations between busy nodes may add
 	Untimed []string      // the names of the phases whose time depends on the server's speed
 	Least   bool          // more runs may follow
+	Most    time.Duration // if not 0, the time is a range from Timed to Most
 }
 
 // Length returns the time of the whole run, from connecting to the end of its rollback.
@@ -29,6 +30,29 @@ func (s *Statement) Length() (l Length) {
 	}
 	l.IfBusy = fromSeconds(s.run.EventTimes.IfBusy)
 	return l
+}
+
+// Parts divides the Length of a run, for experiments that repeat only some of it.
+type Parts struct {
+	Keys      time.Duration // the preload and the clean-up
+	Load      time.Duration
+	Rest      time.Duration // checks, and what events add
+	RoundTrip time.Duration
+}
+
+// Parts returns the parts of Length.
+func (s *Statement) Parts() Parts {
+	parts := Parts{RoundTrip: s.run.Target.RoundTrip}
+	for _, p := range s.phases() {
+		if p.Name == preloadPhase || p.Name == cleanUpPhase {
+			parts.Keys += fromSeconds(p.Seconds)
+		}
+	}
+	for _, p := range s.run.loadPhases() {
+		parts.Load += fromSeconds(p.Seconds)
+	}
+	parts.Rest = s.Length().Timed - parts.Keys - parts.Load
+	return parts
 }
 
 func fromSeconds(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
@@ -57,6 +81,9 @@ func (l Length) Sentence() string {
 		text = "In all, it takes at least "
 	}
 	text += roughly(l.Timed)
+	if l.Most > 0 {
+		text = "In all, it takes between " + roughly(l.Timed) + " and " + roughly(l.Most)
+	}
 	if len(l.Untimed) > 0 {
 		text += ", without the " + human.Enumerate(l.Untimed, "and the")
 	}

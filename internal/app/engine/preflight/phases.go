@@ -24,10 +24,16 @@ const (
 	briefSeconds     = 3
 )
 
+// The names of the phases around the load.
+const (
+	preloadPhase = "preload"
+	cleanUpPhase = "clean-up"
+)
+
 // preload returns the phase of the preload, with the time that its rate demands. It has no
 // requests if there is none.
 func (s *Statement) preload() Phase {
-	p := Phase{Name: "preload", PerSec: cmp.Or(s.run.LoadPhaseRate, s.PerSec), Requests: float64(s.run.preloadRequests())}
+	p := Phase{Name: preloadPhase, PerSec: cmp.Or(s.run.LoadPhaseRate, s.PerSec), Requests: float64(s.run.preloadRequests())}
 	if p.PerSec > 0 {
 		p.Seconds = p.Requests / p.PerSec
 	}
@@ -50,7 +56,7 @@ func (s *Statement) phases() (all []Phase) {
 		all = append(all, r.timed(Phase{Name: "read-back", PerSec: s.PerSec, Requests: keys}, inFlight, 0))
 	}
 	if s.removes() && !r.Preloaded {
-		all = append(all, r.timed(Phase{Name: "clean-up", PerSec: s.CleanUpPerSec(), Requests: s.deletions(load)}, inFlight, 0))
+		all = append(all, r.timed(Phase{Name: cleanUpPhase, PerSec: s.CleanUpPerSec(), Requests: s.deletions(load)}, inFlight, 0))
 	}
 	return all
 }

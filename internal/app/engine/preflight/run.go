@@ -70,6 +70,9 @@ type Run struct {
 // PeakSearch is the name of the phase that finds the peak throughput.
 const PeakSearch = "search for the peak"
 
+// Trials is the name of the phase that stands for all loads of a session.
+const Trials = "trials"
+
 // Phase is one phase of a run, with the most that it sends.
 type Phase struct {
 	Name     string

@@ -93,6 +93,7 @@ func (e *Experiment) prepare(runner *run.Runner, s *System) (err error) {
 // Measure implements experiment.Experiment. It stops at the first system whose
 // search does not come to its end.
 func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*Report, error) {
+	e.announce(ctx, runner)
 	if err := e.equalConnections(ctx, runner); err != nil {
 		return nil, err
 	}

@@ -4,16 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"time"
+	"slices"
 
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/text/human"
 	"slotbench/workloads/replay"
 )
-
-// leastTrials is the fewest trials of a search: one that passes, and one that fails.
-const leastTrials = 2
 
 // Outline implements experiment.Outliner.
 func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline experiment.Outline, err error) {
@@ -22,13 +19,23 @@ func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline
 	if e.needsPilots() {
 		outline.Schedule += " Before that, a short trial run fills and saturates each system once more, to find the connections for all."
 	}
+	var total experiment.Span
 	for _, s := range e.Systems {
 		statement, err := s.setup.DryRunSession(ctx)
 		if err != nil {
 			return outline, e.blame(s, err)
 		}
 		outline.Add(s.Name, 1, statement)
-		outline.Length.Timed += time.Duration(s.search.Searches*leastTrials) * (s.search.Warmup + s.search.Trial)
+		parts := statement.Parts()
+		span, err := e.span(ctx, s, parts)
+		if err != nil {
+			return outline, e.blame(s, err)
+		}
+		total = total.Then(span)
+		if s.search.ExceededBy(parts.RoundTrip) {
+			outline.Schedule += fmt.Sprintf(" A round trip to %s takes %s, which misses the SLO, so its search ends after one trial.",
+				s.Name, human.Seconds(parts.RoundTrip.Seconds()))
+		}
 		if s.setup.Plan.SelfTimed && s == e.Systems[0] {
 			outline.Schedule += fmt.Sprintf(" A trial sends copies of the recorded traffic, over up to %d connections to each node, "+
 				"and in at most half of the free memory.", cmp.Or(s.Options.Connections, replay.MaxClients))
@@ -37,6 +44,7 @@ func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline
 			outline.Schedule += fmt.Sprintf(" Each search of %s is repeated during a migration of %s, back and forth.", s.Name, human.Counted(s.search.Migrate, "slot"))
 		}
 	}
-	outline.Length = preflight.Length{Timed: outline.Length.Timed, Least: true}
+	untimed := slices.DeleteFunc(outline.Length.Untimed, func(phase string) bool { return phase == preflight.Trials })
+	outline.Length = preflight.Length{Timed: total.Least, Most: total.Most, Untimed: untimed}
 	return outline, nil
 }

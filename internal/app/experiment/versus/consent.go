@@ -31,8 +31,12 @@ func (s *series) checkSides(ctx context.Context) error {
 	if err := s.obtainConsent(ctx, busy); err != nil {
 		return err
 	}
-	return s.checkEach(false, func(side int) error {
-		return s.setups[side].System.With(ctx, func(targets.Cluster) error { return nil })
+	return s.checkEach(false, func(side int) (err error) {
+		if !s.wantsTurns {
+			return s.setups[side].System.With(ctx, func(targets.Cluster) error { return nil })
+		}
+		s.stated[side], err = s.statement(ctx, side) // for the length of the comparison
+		return err
 	})
 }
 

@@ -80,7 +80,7 @@ func (s *series) preload(ctx context.Context) error {
 func (s *series) slowestPreload() int {
 	slowest := -1
 	for i, statement := range s.stated {
-		if s.preloadsOnce(i) && (slowest < 0 || statement.Length().Timed > s.stated[slowest].Length().Timed) {
+		if s.preloadsOnce(i) && (slowest < 0 || statement.Parts().Keys > s.stated[slowest].Parts().Keys) {
 			slowest = i
 		}
 	}

@@ -12,6 +12,9 @@ import (
 
 // Outline implements experiment.Outliner.
 func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (outline experiment.Outline, err error) {
+	s := &series{Experiment: e, progress: runner.Progress}
+	s.spareAdaptingSides(ctx)
+	_ = s.separateSides(ctx, false) // the statements below name a system that does not answer
 	outline.Schedule = "Each system gets " + e.schedule() + "."
 	if e.Turns != 0 {
 		outline.Schedule += " " + TurnsOutline(e.Turns, e.Adapts)
@@ -32,8 +35,14 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 			statement.OmitProbe()
 		}
 		outline.Add(c.Name, e.leastRuns(), statement)
+		s.stated = append(s.stated, statement)
+		if e.preloadsOnce(i) {
+			outline.Schedule += " All runs of " + c.Name + " share one preload and one clean-up."
+		}
 	}
-	outline.Length.Least = e.Most > 0
+	if e.wantsTurns {
+		outline.Length = s.length()
+	}
 	outline.Notices = e.cappedClients()
 	return outline, nil
 }

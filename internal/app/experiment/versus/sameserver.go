@@ -17,14 +17,14 @@ const betweenRuns = time.Second
 
 // separateSides replaces turns with whole runs if two sides lead to the same server, as its
 // plain and its TLS port do. In turns, the keys of all sides exist together, and the server's
-// memory, CPU time and counters would be those of both.
-func (s *series) separateSides(ctx context.Context) error {
+// memory, CPU time and counters would be those of both. mayWrite allows a marker key.
+func (s *series) separateSides(ctx context.Context, mayWrite bool) error {
 	for i, first := range s.setups {
 		for j, second := range s.setups[:i] {
 			if !s.wantsTurns || !first.System.Attached() || !second.System.Attached() {
 				continue
 			}
-			why, err := sameServer(ctx, first, second, s.stated[i].Writes && s.stated[j].Writes)
+			why, err := sameServer(ctx, first, second, mayWrite && s.stated[i].Writes && s.stated[j].Writes)
 			if err != nil {
 				return err
 			}

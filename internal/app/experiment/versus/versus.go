@@ -124,7 +124,7 @@ type series struct {
 	order    order
 	common   []engine.Common     // by side
 	sides    []compare.Side      // with the runs so far
-	stated   []*engine.Statement // by side: what each of its runs does; nil for a local server
+	stated   []*engine.Statement // by side: what each of its runs does; may be nil for a local server
 	datasets []*run.Dataset      // by side; nil if each of its runs has its own preload
 	cleanUp  time.Duration       // of the time budget, kept for removing them: as long as their preload took
 	failures []error             // of the sides that get no further runs
@@ -155,9 +155,10 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	s.began = time.Now() // the wait for the user's answer is no part of the time budget
 	if stopped == nil {
 		s.spareAdaptingSides(ctx)
-		stopped = s.separateSides(ctx)
+		stopped = s.separateSides(ctx, true)
 	}
 	if stopped == nil {
+		s.announce()
 		stopped = s.preload(ctx)
 	}
 	if stopped == nil {

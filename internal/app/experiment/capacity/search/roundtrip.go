@@ -12,12 +12,12 @@ import (
 // objective. fastest is the fastest reply at the peak throughput. That one may have waited in a
 // queue, so a trial at the lowest rate must confirm it.
 func (p *Plan) checkRoundTrip(ctx context.Context, out *results.Capacity, fastest time.Duration, try trialFunc) error {
-	if !p.exceededBy(fastest) {
+	if !p.ExceededBy(fastest) {
 		return nil
 	}
 	trial, err := try(ctx, minSearchRate, false)
 	fastest = min(fastest, time.Duration(1e3*trial.Response.Min))
-	if err != nil || !p.exceededBy(fastest) {
+	if err != nil || !p.ExceededBy(fastest) {
 		return err
 	}
 	trial.Disturbed = "" // it would have failed on any machine
@@ -30,7 +30,7 @@ func (p *Plan) checkRoundTrip(ctx context.Context, out *results.Capacity, fastes
 	return nil
 }
 
-// exceededBy reports whether a latency is above the limit of any objective.
-func (p *Plan) exceededBy(latency time.Duration) bool {
+// ExceededBy reports whether a latency is above the limit of any objective.
+func (p *Plan) ExceededBy(latency time.Duration) bool {
 	return slices.ContainsFunc(p.Objectives, func(o Objective) bool { return latency > o.Limit })
 }
