@@ -17,7 +17,7 @@ const trialTrips = 10
 func (e *Experiment) span(ctx context.Context, s *System, parts preflight.Parts) (experiment.Span, error) {
 	p := &s.search
 	probe := min(p.Trial, engine.DefaultProbe)
-	total := experiment.About(parts.Keys + parts.Rest).Then(experiment.Span{Least: probe / 2, Most: 2*probe + parts.Rest})
+	total := experiment.About(parts.Keys + parts.Rest).Then(experiment.Span{Least: probe / 2, Most: 2 * (engine.DefaultProbe + parts.Rest)})
 	if e.needsPilots() {
 		total = total.Times(2, 2)
 	}

@@ -56,7 +56,7 @@ func (s *series) length() preflight.Length {
 func (s *series) loadSpan(side int, parts preflight.Parts) experiment.Span {
 	plan := &s.setups[side].Plan
 	if s.Turns == 0 { // the statement may be from when turns were planned, which have no warm-up
-		return experiment.Span{Least: parts.Load, Most: parts.Load + plan.Warmup + betweenRuns}
+		return experiment.About(max(parts.Load, plan.Warmup+plan.Duration)).Then(experiment.Span{Most: betweenRuns})
 	}
 	sending := plan.Duration + max(unmeasuredTurns, 3*s.Turns)
 	waiting := sending / s.Turns * parts.RoundTrip // each turn ends with its last reply
