@@ -131,3 +131,27 @@ func BenchmarkRecord(b *testing.B) {
 		l.Record(0, r)
 	}
 }
+
+func TestInheritedKeysMayHoldAnyValueUntilTheyAreWritten(t *testing.T) {
+	spec, err := workloads.Load("uniform")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w, err := spec.Compile(workloads.Options{Keys: 10, Ratio: "1:0"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := ledgerOfAllSlots(1)
+	l.Inherited(func() request.Source { return w.Preload(0, 1) })
+	var r request.Request
+	w.Stream(0).Next(&r)
+	r.Outcome = request.Outcome{Status: request.OK, Written: 1, Done: 2}
+	l.Record(0, &r)
+	for key, account := range l.All(func(slot.Slot) bool { return true }) {
+		older, _ := account.Judge(key, []byte("of an earlier run"), true)
+		absent, _ := account.Judge(key, nil, false)
+		if written := key == string(r.Key()); (older == FoundLost) != written || absent != FoundLost {
+			t.Errorf("%s (written: %t): finding %d for an older value, and %d for none", key, written, older, absent)
+		}
+	}
+}
