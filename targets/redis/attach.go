@@ -122,15 +122,18 @@ func findNodes(ctx context.Context, rawURL string, options AttachOptions) (*node
 	}
 	access := target.access(options)
 	node := target.url.Hosts[0]
+	reachable := node
 	if target.url.Sentinel {
 		if node, err = inspect.PrimaryOf(ctx, target.url, options.TLS, options.Credentials); err != nil {
 			return nil, err
 		}
+		access.Reach = options.Reach // the Sentinels announce addresses, as a cluster does
+		reachable = slot.NodeAt(targets.Access{Reach: access.Reach}.Dial(node.Addr()))
 	}
-	if err := checkTLS(ctx, node, access); err != nil {
+	if err := checkTLS(ctx, reachable, access); err != nil {
 		return closeUnlessUsable(nil, err)
 	}
-	login := options.Credentials.Complete(ctx, target.url.Connection(options.TLS), node.Addr())
+	login := options.Credentials.Complete(ctx, target.url.Connection(options.TLS), reachable.Addr())
 	access.Username = login.Username
 	access.Password = login.Password
 	access.NewPassword = login.NewPassword
@@ -140,8 +143,8 @@ func findNodes(ctx context.Context, rawURL string, options AttachOptions) (*node
 	asked := nodes.New(access, []slot.Node{node})
 	info, err := asked.Info(ctx, 0)
 	if err != nil {
-		if access.Front, err = frontWithoutInfo(ctx, login, node, err); err != nil {
-			return closeUnlessUsable(asked, target.explainTLS(ctx, node, err))
+		if access.Front, err = frontWithoutInfo(ctx, login, reachable, err); err != nil {
+			return closeUnlessUsable(asked, target.explainTLS(ctx, reachable, err))
 		}
 		_ = asked.Close() // its connections have failed, or are idle
 		asked = nodes.New(access, []slot.Node{node})
