@@ -78,11 +78,19 @@ func roleOf(c *keyspec.Command) (role, skip) {
 	return roleRefused, skipAdmin
 }
 
+// sentinelChannel is where Sentinels tell each other which server is the primary. Those of the
+// target would believe a recorded message.
+const sentinelChannel = "__sentinel__:hello"
+
 // refusal returns why no replay sends a line, or "".
 func (l *line) refusal() skip {
 	switch l.name {
 	case "SCRIPT":
 		if !l.command.IsHarmless(l.args) {
+			return skipAdmin
+		}
+	case "PUBLISH":
+		if l.has(1, sentinelChannel) {
 			return skipAdmin
 		}
 	case "COPY", "MOVE":
