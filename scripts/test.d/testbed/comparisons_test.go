@@ -21,7 +21,9 @@ var comparisonRows = []row{
 		s.run("loadgen capacity URL CONSENT --slo 'p50<1m' --keys 300 -c 4 --trial 500ms --searches 1 --resolution 0.3 --hold 0 --curve 0" + patient)
 	}},
 	{name: "loadgen capacity below the round trip", rights: "loadgen run", on: anywhere, ci: cluster, check: func(s *site) {
-		s.says(s.run("loadgen capacity URL CONSENT --keys 300 -c 4 --trial 300ms"+patient), "round trip", "!fails")
+		out := s.run("loadgen capacity URL CONSENT --keys 300 -c 4 --trial 300ms" + patient)
+		s.says(out, "round trip")
+		s.want("trials", strings.Count(out.text, "fails:"), 1)
 	}},
 }
 

@@ -20,7 +20,7 @@ var copyRows = []row{
 	{name: "loadgen copy to", rights: "target of", on: anywhere, ci: least, check: copyTo},
 	{name: "loadgen copy --follow", rights: "source of, copy --follow", on: anywhere, check: follow},
 	{name: "loadgen rehearse", rights: "loadgen rehearse", on: clusters, check: func(s *site) {
-		out := s.run("loadgen rehearse URL --to 4 --duration 1s --replicas 0 --rate 100 --target reference --format json")
+		out := s.run("loadgen rehearse URL --to 4 --duration 10s --replicas 0 --rate 100 --target reference --format json")
 		s.want("keys", s.field(out, "source.keys")[0], staging.Keys)
 		s.countFields(out, "source.bytes", "moved_slots", "moved_keys", "moved_bytes")
 	}},

@@ -20,7 +20,7 @@ const (
 )
 
 // anyWorkload has the rules for the commands of all presets, and of the application.
-const anyWorkload = "+@read +@write +@transaction +@scripting +@pubsub &*"
+const anyWorkload = "+@read +@write +@transaction +@scripting +@pubsub +ping &*"
 
 var loadRows = []row{
 	{name: "loadgen run", rights: "loadgen run", on: anywhere, ci: least, check: plainRun("")},
@@ -41,15 +41,22 @@ var loadRows = []row{
 		s.says(s.start("loadgen run --tls-skip-verify "+s.URL).wait(1), "--tls-cert")
 		s.says(s.start("analyze keys --tls-skip-verify "+s.URL).wait(1), "--tls-cert")
 	}},
-	{name: "loadgen repair", rights: "loadgen run, loadgen repair", on: anywhere, ci: sentinel, check: func(s *site) {
+	{name: "loadgen repair", rights: "loadgen run, loadgen repair", on: anywhere, ci: least, check: func(s *site) {
 		s.endInPreload(os.Kill).wait(killed)
 		s.run("loadgen repair run")
 	}},
-	{name: "loadgen replay", rights: "loadgen run, analyze keys, analyze record, " + anyWorkload, on: anywhere, ci: cluster, check: replay},
+	{name: "loadgen repair with two passwords", rights: "loadgen run, loadgen repair", on: only(sentinel), ci: sentinel, check: func(s *site) {
+		s.Sentinel.Text("ACL", "SETUSER", staging.User, "resetpass", ">another")
+		s.URL += "?sentinel_password=another&sentinel_username=" + staging.User
+		s.endInPreload(os.Kill).wait(killed)
+		s.write("password", "another")
+		s.run("loadgen repair run --sentinel-password-file password")
+	}},
+	{name: "loadgen replay", rights: "loadgen run, analyze keys, analyze record, " + anyWorkload, on: anywhere, ci: sentinel, check: replay},
 	{name: "loadgen memtier", rights: "loadgen run", on: anywhere, ci: cluster, changes: "^key memtier-",
 		check: original("memtier -t 1 -c 4 -n 40 --ratio 1:1 --key-maximum 100", "--cluster-mode")},
 	{name: "loadgen redis-benchmark", rights: "loadgen run", on: anywhere, ci: tls, changes: "^key key[:{]",
-		check: original("redis-benchmark -t set -c 1 -n 160 -r 100", "--cluster")},
+		check: original("redis-benchmark -t set -c 1 -n 160 -r 100 --seed 1", "--cluster")},
 	{name: "loadgen migrate", rights: "loadgen run, --migrate", on: clusters, check: func(s *site) {
 		const line = "loadgen migrate SYSTEM CONSENT --sizes 100 --rate 300 --preload-rate 0"
 		s.dryRun(line)
@@ -80,9 +87,7 @@ func subscribers(s *site) {
 	const news = "name: news\nkeys: 5\npopularity: {kind: uniform}\nvalue_size: '128'\n" +
 		"families: [{name: channel, key: 'news:{%d}', type: channel}]\n" +
 		"operations: [{command: SPUBLISH}]\nsubscribers: [{command: SSUBSCRIBE, connections: 10}]\n"
-	if err := os.WriteFile(s.dir+"/news.yaml", []byte(news), 0o600); err != nil {
-		s.t.Fatal(err)
-	}
+	s.write("news.yaml", news)
 	s.run("loadgen run URL CONSENT -w news.yaml --rate 50 -n 200 -c 4 --warmup 0s" + patient)
 	delivery := s.succeeded()[0].Deliveries[0]
 	s.want("messages received", delivery.Delivered, 400)
@@ -138,10 +143,10 @@ func (s *site) endInPreload(signal os.Signal) *process {
 
 // replay sends the application's own traffic beside it.
 func replay(s *site) {
-	s.run("analyze record URL --duration 2s")
+	s.run("analyze record URL --duration 3s")
 	s.run("loadgen replay recording --target URL CONSENT" + patient)
 	rec := s.succeeded()[0]
-	s.want("requests", rec.Totals.Requests, s.logged(`[\d.]+`))
+	s.want("requests", rec.Totals.Requests, s.logged(`[\d.]+`, requestEnds))
 	for _, row := range rec.Imitation {
 		if row.Metric == "commands" && row.Differs {
 			s.t.Errorf("the replay is said to send %.2f commands per request, instead of %.2f", *row.Imitation, *row.Original)

@@ -2,7 +2,6 @@ package testbed
 
 import (
 	"encoding/json"
-	"os"
 	"regexp"
 	"slices"
 
@@ -76,27 +75,22 @@ func latency(s *site) {
 
 func record(s *site) {
 	s.run("analyze record URL --duration 2s")
-	s.want("requests", s.recording().Cost().Requests, s.logged("127.0.0.1"))
-	s.want("the logs have the application's requests", s.logged("127.0.0.1") > 0, true)
+	s.want("requests", s.recording().Cost().Requests, s.logged("127.0.0.1", requestEnds+"|PUBLISH"))
+	s.want("the logs have the application's script", s.logged("127.0.0.1", "EVAL") > 0, true)
 }
 
-// logged counts the requests from some hosts in the recording, by their last commands. The writes
-// between a snapshot and its log come from 0.0.0.0.
-func (s *site) logged(hosts string) (requests int) {
-	last := regexp.MustCompile(hosts + `:\d+\] "(GET|SET|MGET|EXEC|EVAL)"`)
+// requestEnds matches the last command of each request of the application, and a Sentinel's PING.
+// A Sentinel also sends PUBLISH, which no replay may repeat.
+const requestEnds = "GET|SET|MGET|EXEC|EVAL|PING"
+
+// logged counts commands from some hosts in the recording. The writes between a snapshot and its
+// log come from 0.0.0.0.
+func (s *site) logged(hosts, commands string) (requests int) {
+	last := regexp.MustCompile(hosts + `:\d+\] "(` + commands + `)"`)
 	for _, node := range s.recording().Nodes {
 		requests += len(last.FindAllString(s.read("recording/"+node.Log), -1))
 	}
 	return requests
-}
-
-func (s *site) read(name string) string {
-	s.t.Helper()
-	text, err := os.ReadFile(s.dir + "/" + name)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return string(text)
 }
 
 func (s *site) recording() (m *recording.Manifest) {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -143,4 +144,20 @@ func (s *site) keys() (sum int64) {
 		sum += n
 	}
 	return sum
+}
+
+func (s *site) read(name string) string {
+	s.t.Helper()
+	text, err := os.ReadFile(s.dir + "/" + name)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return string(text)
+}
+
+func (s *site) write(name, text string) {
+	s.t.Helper()
+	if err := os.WriteFile(s.dir+"/"+name, []byte(text), 0o600); err != nil {
+		s.t.Fatal(err)
+	}
 }

@@ -55,15 +55,15 @@ type Options struct {
 
 // Cluster is a running staging cluster. It ends with the test.
 type Cluster struct {
-	URL   string
-	Flags []string     // --map and --tls-…, with which the programs reach the servers
-	Nodes peer.Cluster // direct connections with all rights; the primaries come first
-	App   *Application // nil on a bare system
+	URL      string
+	Flags    []string     // --map and --tls-…, with which the programs reach the servers
+	Nodes    peer.Cluster // direct connections with all rights; the primaries come first
+	Sentinel *peer.Conn   // likewise, or nil
+	App      *Application // nil on a bare system
 
 	t         testing.TB
 	primaries int
 	addrs     []string // of Nodes, without TLS
-	sentinel  *peer.Conn
 	isCluster bool
 }
 
@@ -112,8 +112,8 @@ func (c *Cluster) Grant(rules string) {
 			}
 		}
 	}
-	if c.sentinel != nil {
-		c.sentinel.Text(append(login, "&*", "+@all")...)
+	if c.Sentinel != nil {
+		c.Sentinel.Text(append(login, "&*", "+@all")...)
 	}
 }
 
@@ -180,9 +180,9 @@ func (c *Cluster) startSentinel(o Options) {
 		"requirepass "+adminPassword,
 		"sentinel monitor "+sentinelName+" 127.0.0.1 "+portOf(c.addrs[0])+" 1",
 		"sentinel auth-pass "+sentinelName+" "+adminPassword)
-	c.sentinel = peer.Dial(c.t, addr)
-	c.sentinel.Text("AUTH", adminPassword)
-	c.sentinel.Await(c.addrs[1], "SENTINEL", "REPLICAS", sentinelName)
+	c.Sentinel = peer.Dial(c.t, addr)
+	c.Sentinel.Text("AUTH", adminPassword)
+	c.Sentinel.Await(c.addrs[1], "SENTINEL", "REPLICAS", sentinelName)
 	c.URL = "redis+sentinel://" + distant(c.t, addr, o.RoundTrip) + "/" + sentinelName
 }
 
