@@ -252,7 +252,7 @@ type Migration struct {
 	// before it moves anything.
 	Strategy Strategy
 	// Batch is the number of keys in one MIGRATE. 0 means as many as MaxBlock
-	// allows, up to DefaultBatch.
+	// allows; up to DefaultBatch if a round trip takes less than 2 ms.
 	Batch   int
 	Timeout time.Duration // for one MIGRATE; 0 means DefaultMigrateTimeout
 	// If KeepPrimary is true, a node that gives away its last slot stays a
@@ -264,7 +264,7 @@ type Migration struct {
 	// clients. A larger key is moved alone. 0 means no limit.
 	BatchBytes int64
 	// MaxBlock is how long the keys of one MIGRATE should take. 0 means 2 ms,
-	// or no limit if Batch is set.
+	// or no limit if Batch is set. From a round trip of 2 ms on, it is at least 2 ms.
 	MaxBlock time.Duration
 	// Share, if positive, is the fraction of each node's time that slots may
 	// take while they move key by key. A source rests only with no slot open.

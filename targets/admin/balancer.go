@@ -189,7 +189,8 @@ type Step struct {
 }
 
 // pacedBlock is how long the keys of one MIGRATE should block their source if the moves are
-// paced: about what a request takes within a data centre, so that clients hardly notice.
+// paced: about what a request takes within a data centre, so that clients hardly notice. From
+// a distance, the mover allows more.
 const pacedBlock = 500 * time.Microsecond
 
 // Move moves the slots of a step, and returns the moves that were completed. Even without an

@@ -67,7 +67,7 @@ func (m *mover) manualCommands(move targets.Move) string {
 	drain := fmt.Sprintf(`for n in %[1]s; do while [ "$(%[2]s CLUSTER COUNTKEYSINSLOT %[3]d)" -gt 0 ]; do `+
 		`%[2]s CLUSTER GETKEYSINSLOT %[3]d %[4]d | tr '\n' '\0' | xargs -0 %[2]s -e MIGRATE %[5]s %[6]d "" "$n" %[7]d REPLACE%[8]s KEYS || break; `+
 		`done; done`,
-		databases, source+` -n "$n"`, move.Slot, m.how.Batch, to.Host, m.knownPort(move), m.how.Timeout.Milliseconds(), auth)
+		databases, source+` -n "$n"`, move.Slot, m.batchKeys(), to.Host, m.knownPort(move), m.how.Timeout.Milliseconds(), auth)
 	lines := []string{
 		setSlot(source, "MIGRATING", destination),
 		setSlot(destination, "NODE", source), // see tellOwner

@@ -32,14 +32,46 @@ type batching struct {
 	maxBlock time.Duration // 0: the work is not limited
 	work     int64
 	fastest  time.Duration // of all MIGRATEs: what the network takes, and no smaller batch saves
+	distant  bool          // see distance.go
+	clock    *migrateClock // nil: our own clock times the MIGRATEs
 }
 
-// batchingOf returns the batching of a source.
-func (m *mover) batchingOf(source int) *batching {
-	if m.batches[source] == nil {
-		m.batches[source] = &batching{maxBlock: m.how.MaxBlock, work: leastWork}
+// newBatching returns the batching of a source that is a round trip of distance away.
+func newBatching(maxBlock, distance time.Duration) *batching {
+	b := &batching{maxBlock: maxBlock}
+	if maxBlock > 0 && distance >= farAway {
+		b.clock = &migrateClock{}
 	}
-	return m.batches[source]
+	if maxBlock > 0 && IsDistant(distance) {
+		b.distant = true
+		b.maxBlock = max(maxBlock, defaultMaxBlock)
+	}
+	b.work = b.least()
+	return b
+}
+
+// least returns the work with which batches begin, and below which they never shrink.
+func (b *batching) least() int64 {
+	if b.distant {
+		return distantWork
+	}
+	return leastWork
+}
+
+// isLong reports whether a MIGRATE should not overlap with others. From a distance, taking turns
+// with ordinary batches would keep each slot open for the round trips of all sources.
+func (b *batching) isLong(work int64) bool { return work > longWork && (!b.distant || work > mostWork) }
+
+// beginBatching gives a source its batching, unless it has one.
+func (m *mover) beginBatching(ctx context.Context, source int) {
+	if m.batches[source] != nil {
+		return
+	}
+	traits, prepared := m.sources[source]
+	if !prepared { // the mover ends an interrupted move
+		traits.distance = m.nodes[source].roundTrip(ctx)
+	}
+	m.batches[source] = newBatching(m.how.MaxBlock, traits.distance)
 }
 
 // servesDuringMigrate reports whether a node serves other commands during a
@@ -55,10 +87,13 @@ func (b *batching) learnWork(work int64, took time.Duration) {
 	if b.fastest == 0 || took < b.fastest {
 		b.fastest = took
 	}
+	if !b.distant || b.fastest > b.maxBlock { // otherwise the fastest batch was mostly work, too
+		took -= b.fastest
+	}
 	switch {
 	case work < b.work/2: // the rest of a slot says little about a full batch
-	case took-b.fastest > b.maxBlock:
-		b.work = max(b.work*3/4, leastWork)
+	case took > b.maxBlock:
+		b.work = max(b.work*3/4, b.least())
 	default:
 		b.work = min(b.work*9/8, mostWork)
 	}
@@ -86,7 +121,7 @@ func workOf(keys int, bytes int64) int64 { return int64(keys)*keyWork + bytes }
 // sizeListed sets the sizes of the listed keys of slots, as exactly as the limits need them.
 func (m *mover) sizeListed(ctx context.Context, db int, moving ...*movingSlot) error {
 	defer m.checking(time.Now())
-	b := m.batchingOf(moving[0].From)
+	b := m.batches[moving[0].From]
 	from, to := m.nodes[moving[0].From].in(db), m.intakes[moving[0].To]
 	exact := m.how.BatchBytes > 0 || to.limited()
 	var asked []*movingSlot
@@ -95,7 +130,7 @@ func (m *mover) sizeListed(ctx context.Context, db int, moving ...*movingSlot) e
 		switch bytes := size.MemoryBytes; {
 		case len(p.listed) == 0 || (!exact && b.maxBlock <= 0):
 			p.sizes = make([]int64, len(p.listed))
-		case !exact && p.keys == 0 && len(p.listed) < m.how.Batch && bytes > 0 && bytes <= b.work: // no key of this slot is large
+		case !exact && p.keys == 0 && len(p.listed) < m.batchKeys() && bytes > 0 && bytes <= b.work: // no key of this slot is large
 			p.sizes = slices.Repeat([]int64{bytes / int64(len(p.listed))}, len(p.listed))
 		case !exact && isEven(size):
 			p.sizes = slices.Repeat([]int64{size.MemoryBytes / size.Keys}, len(p.listed))
@@ -134,7 +169,11 @@ func (s sizesAhead) hasAll(keys []string) bool {
 
 // sizeAhead measures the keys of a slot, if that is large and its batches will need their sizes.
 func (m *mover) sizeAhead(ctx context.Context, p *movingSlot) error {
-	if m.sizes[p.Slot].MemoryBytes < mostGroupWork || m.how.MaxBlock <= 0 || m.how.BatchBytes > 0 || m.intakes[p.To].tight() {
+	large := int64(mostGroupWork)
+	if IsDistant(m.sources[p.From].distance) {
+		large = distantWork
+	}
+	if m.sizes[p.Slot].MemoryBytes < large || m.how.MaxBlock <= 0 || m.how.BatchBytes > 0 || m.intakes[p.To].tight() {
 		return nil
 	}
 	if isEven(m.sizes[p.Slot]) && !m.intakes[p.To].limited() {
@@ -176,7 +215,7 @@ func (m *mover) proposeBatch(ctx context.Context, db int, to *intake, p *movingS
 			return nil, err
 		}
 	}
-	sizes = p.sizes[:m.batchingOf(p.From).fitting(p.sizes, m.how.BatchBytes)]
+	sizes = p.sizes[:m.batches[p.From].fitting(p.sizes, m.how.BatchBytes)]
 	if m.how.Pace != nil {
 		sizes = sizes[:to.fitting(sizes)]
 		err = m.how.Pace(ctx, sum(sizes))

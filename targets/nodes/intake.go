@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"slotbench/internal/base/await"
@@ -124,6 +125,23 @@ func (in *intake) refresh(ctx context.Context) error {
 		return nil
 	}
 	return in.look(ctx)
+}
+
+// lookMeanwhile looks at a distant node while a batch is under way, if the next batch would
+// otherwise wait a round trip for that. The caller must not use in until it has called wait.
+func (in *intake) lookMeanwhile(ctx context.Context, distance time.Duration) (wait func()) {
+	if !IsDistant(distance) || in.tight() || time.Since(in.looked) < room.ReadEvery-2*distance {
+		return func() {}
+	}
+	var looking sync.WaitGroup
+	looking.Go(func() {
+		sending := in.sending
+		if in.look(ctx) == nil { // refresh reports an error
+			in.sending = sending // the reading may lack the batch
+			in.budget.Spend(sending)
+		}
+	})
+	return looking.Wait
 }
 
 // isAmple reports whether the last look is recent, and leaves ampleBytes even if all that

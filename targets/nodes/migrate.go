@@ -76,7 +76,7 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 // MoverName names the rules by which slots move key by key. Run records keep it, and their migration
 // times are compared only under the same name. So it must change with every rule that changes such
 // a time; TestMoverKeepsItsName pins the commands that belong to it.
-const MoverName = "groups-3"
+const MoverName = "groups-4"
 
 // The limits of a migration.
 const (
@@ -202,10 +202,12 @@ func withDefaults(how targets.Migration) targets.Migration {
 	if how.Batch <= 0 && how.MaxBlock <= 0 {
 		how.MaxBlock = defaultMaxBlock
 	}
-	how.Batch = cmp.Or(max(0, how.Batch), targets.DefaultBatch)
 	how.Timeout = cmp.Or(max(0, how.Timeout), targets.DefaultMigrateTimeout)
 	return how
 }
+
+// batchKeys returns the most keys of one MIGRATE. Only keysToList goes beyond it.
+func (m *mover) batchKeys() int { return cmp.Or(max(0, m.how.Batch), targets.DefaultBatch) }
 
 // auth returns the arguments of MIGRATE that contain the destination's
 // password, or nil if there is no password.

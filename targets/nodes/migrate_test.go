@@ -84,6 +84,22 @@ source: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
 other: EXISTS
 other: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
 `,
+	"groups-4": `
+groups: 32 slots, 131072 to 524288 bytes, stretch 6; batches: 10 to 100 keys, 16384 to 262144 bytes, 2ms; from a distance: any keys, from 98304 bytes
+destination: CLUSTER SETSLOT 3300 IMPORTING, CLUSTER SETSLOT 3301 IMPORTING
+source: CLUSTER SETSLOT 3300 MIGRATING, CLUSTER SETSLOT 3301 MIGRATING
+source: CLUSTER GETKEYSINSLOT, CLUSTER GETKEYSINSLOT
+source: MIGRATE, CLUSTER GETKEYSINSLOT
+source: INFO, CLUSTER COUNTKEYSINSLOT, CLUSTER COUNTKEYSINSLOT
+destination: INFO, CLUSTER COUNTKEYSINSLOT
+destination: CLUSTER NODES
+source: CLUSTER NODES
+destination: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
+source: EXISTS
+source: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
+other: EXISTS
+other: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
+`,
 }
 
 func TestMoverKeepsItsName(t *testing.T) {
@@ -91,8 +107,8 @@ func TestMoverKeepsItsName(t *testing.T) {
 	t.Parallel()
 	n, conns := realCluster(t, peer.Redis7, "0-5000", "5001-10000", "10001-16383")
 	conns[0].Text("SET", "b", "in slot 3300")
-	trips := []string{fmt.Sprintf("groups: %d slots, %d to %d bytes, stretch %d; batches: %d to %d keys, %d to %d bytes, %s",
-		MaxOpenSlots, firstGroupWork, mostGroupWork, unpacedStretch, leastKeys, targets.DefaultBatch, leastWork, mostWork, defaultMaxBlock)}
+	trips := []string{fmt.Sprintf("groups: %d slots, %d to %d bytes, stretch %d; batches: %d to %d keys, %d to %d bytes, %s; from a distance: any keys, from %d bytes",
+		MaxOpenSlots, firstGroupWork, mostGroupWork, unpacedStretch, leastKeys, targets.DefaultBatch, leastWork, mostWork, defaultMaxBlock, distantWork)}
 	open := false
 	for i, role := range []string{"source", "destination", "other"} {
 		n.nodes[i].client = tapped{n.nodes[i].client, func(commands ...[]any) {
@@ -100,6 +116,7 @@ func TestMoverKeepsItsName(t *testing.T) {
 				return
 			}
 			trip := role + ": " + strings.Join(lists.Map(commands, shortCommand), ", ")
+			trip = strings.TrimSuffix(trip, ", INFO") // a busy machine may look like a distance
 			// The destination's memory is read by the clock, and a third node's view only if gossip is late.
 			if !strings.HasSuffix(trip, ": INFO") && trip != "other: CLUSTER NODES" {
 				trips = append(trips, trip)

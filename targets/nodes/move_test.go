@@ -63,6 +63,7 @@ func TestBlockedIsTheLongestMigrateWithoutTheNetwork(t *testing.T) {
 			source := &farSource{info: info, roundTrip: 5 * ms}
 			m := new(Nodes).plainMover([]node{{client: source}}, targets.Migration{})
 			m.sources = map[int]sourceTraits{0: m.nodes[0].sourceTraits(t.Context())}
+			m.beginBatching(t.Context(), 0)
 			for _, work := range []time.Duration{10 * ms, 30 * ms, 20 * ms} {
 				source.work = work
 				if _, err := m.sendTimed(t.Context(), 0, 0, [][]any{{"MIGRATE"}}, keyWork); err != nil {
@@ -85,6 +86,7 @@ func TestPacedBatchTakesItsBreak(t *testing.T) {
 			how := targets.Migration{Share: share, Pace: func(context.Context, int64) error { return paced }}
 			m := new(Nodes).plainMover([]node{{client: &farSource{}}}, how)
 			m.intakes[0] = &intake{}
+			m.beginBatching(t.Context(), 0)
 			ctx := WithMeter(t.Context(), &Meter{busy: longestStreak})
 			err := m.sendBatch(ctx, &movingSlot{listed: []string{"k"}, sizes: []int64{1}}, 0)
 			if got := time.Since(began); !errors.Is(err, paced) || got != want {

@@ -112,6 +112,11 @@ func (n node) keySizes(ctx context.Context, keys [][]string) (sizes [][]int64, e
 	return sizes, nil
 }
 
+// WeighSlots estimates the memory of slots at a node from a sample of their keys.
+func (n *Nodes) WeighSlots(ctx context.Context, i int, slots []slot.Slot) ([]int64, error) {
+	return n.node(i).weighSlots(ctx, slots)
+}
+
 // weighSlots estimates the memory of each slot's keys in all databases that the
 // user can reach.
 func (n node) weighSlots(ctx context.Context, slots []slot.Slot) ([]int64, error) {
