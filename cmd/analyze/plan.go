@@ -19,6 +19,7 @@ import (
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
 )
@@ -148,6 +149,9 @@ func newPlan(p *program) *cobra.Command {
 			}
 			if err := p.refuseOpen(cmd.Context(), o); err != nil {
 				return err
+			}
+			if keyset.IsLive(o.topology) && o.plan.Current != nil {
+				o.plan.RoundTrip = inspect.Cluster{URL: o.topology, Access: o.reading.live.access}.RoundTrip(cmd.Context(), o.plan.Current)
 			}
 			return p.plan(cmd.Context(), o, args)
 		},

@@ -211,7 +211,7 @@ func (w *planExecutor) run(ctx context.Context) error {
 	for _, n := range report.Notices.Serious() { // while the user can still stop
 		w.o.host.Say(human.NoticeLine(n).Cleaned().Text)
 	}
-	if lines := report.LongestOpen.Warning(); len(lines) > 0 && w.balancer.Strategy() == targets.KeyByKey {
+	if lines := plan.OpenWarning(report.LongestOpen); len(lines) > 0 && w.balancer.Strategy() == targets.KeyByKey {
 		w.o.host.Say(lines[0].Cleaned().Text)
 	}
 	w.o.host.Say(fmt.Sprintf("migrating %s with %s; Ctrl-C stops and leaves no slot open",

@@ -248,6 +248,7 @@ func (o *round) readOwners(ctx context.Context) error {
 	if len(owners.Nodes) < 2 {
 		return fmt.Errorf("%s is not a cluster of several nodes: there is nowhere to move a slot", keyset.Redacted(o.URL))
 	}
+	o.plan.RoundTrip = inspect.Cluster{URL: o.URL, Access: o.Access}.RoundTrip(ctx, owners)
 	if o.Plan == nil {
 		SetRules(o.plan)
 	}

@@ -1,42 +1,20 @@
 package plan
 
 import (
-	"fmt"
+	"time"
 
-	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/app/openslot"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
 
-// What a move key by key takes between nearby servers, with the breaks that the balancer gives
-// a large slot. Machines and types of keys differ from that by openSpread in either direction.
-const (
-	secondsPerKey  = 21e-6
-	secondsPerByte = 14e-9
-	openSpread     = 3
-)
-
-// NotableOpenSeconds is the time from which clients give up their retries in an open slot.
-const NotableOpenSeconds = 0.1
-
-// OpenSlot predicts how long a slot is half moved if it moves key by key.
-type OpenSlot struct {
-	Slot        slot.Slot `json:"slot"`
-	Keys        float64   `json:"keys"`
-	Tag         string    `json:"tag,omitempty"` // the hash tag that explains its size
-	Seconds     float64   `json:"seconds"`
-	SecondsLow  float64   `json:"seconds_low"`
-	SecondsHigh float64   `json:"seconds_high"`
-}
-
-// LongestOpenBy returns the moving slot with the longest predicted time, which may be off by
-// the factor spread. It returns nil if none takes any.
-func (r *Report) LongestOpenBy(s *keyset.Summary, seconds func(slot.Slot) float64, spread float64) *OpenSlot {
-	var o OpenSlot
+// LongestOpenBy returns the moving slot with the longest predicted time, or nil if none takes any.
+func (r *Report) LongestOpenBy(s *keyset.Summary, predict func(slot.Slot) openslot.Time) *openslot.Estimate {
+	var o openslot.Estimate
 	for m := range r.File.Slots() {
-		if own := seconds(m.Slot); own > o.Seconds {
-			o = OpenSlot{Slot: m.Slot, Seconds: own, SecondsLow: own / spread, SecondsHigh: own * spread}
+		if own := predict(m.Slot); own.Seconds > o.Seconds {
+			o = openslot.Estimate{Slot: m.Slot, Time: own}
 		}
 	}
 	if o.Seconds == 0 {
@@ -51,25 +29,20 @@ func (r *Report) LongestOpenBy(s *keyset.Summary, seconds func(slot.Slot) float6
 }
 
 // addLongestOpen sets LongestOpen from typical speeds.
-func (r *Report) addLongestOpen(s *keyset.Summary, loads [][]float64) {
-	typical := func(at slot.Slot) float64 { return loads[Keys][at]*secondsPerKey + loads[Bytes][at]*secondsPerByte }
-	if o := r.LongestOpenBy(s, typical, openSpread); o.notable() {
+func (r *Report) addLongestOpen(s *keyset.Summary, loads [][]float64, roundTrip time.Duration) {
+	typical := func(at slot.Slot) openslot.Time {
+		return openslot.Typical(loads[Keys][at], loads[Bytes][at], r.Plan.SlotsMoved-1, roundTrip)
+	}
+	if o := r.LongestOpenBy(s, typical); o.Notable() {
 		r.LongestOpen = o
 	}
 }
 
-func (o *OpenSlot) notable() bool { return o != nil && o.Seconds >= NotableOpenSeconds }
-
-// Warning returns a line about the slot, or none if o is nil or its time is short.
-func (o *OpenSlot) Warning() []human.Line {
-	if !o.notable() {
+// OpenWarning returns a line about an open slot, or none if o is nil or its time is short.
+func OpenWarning(o *openslot.Estimate) []human.Line {
+	if !o.Notable() {
 		return nil
 	}
-	what := human.Counted(int64(o.Keys), "key")
-	if o.Tag != "" {
-		what += fmt.Sprintf(", hash tag {%s}", report.Shorten(o.Tag))
-	}
-	return []human.Line{{Tone: human.Fair, Text: fmt.Sprintf("Key by key, slot %d (%s) stays open for %s to %s, and its scripts and "+
-		"multi-key commands fail meanwhile. Move it atomically if the servers can (Valkey 9, Redis 8.4), or keep it in place with --pin.",
-		o.Slot, what, human.Seconds(o.SecondsLow), human.Seconds(o.SecondsHigh))}}
+	const remedy = " Move it atomically if the servers can (Valkey 9, Redis 8.4), or keep it in place with --pin."
+	return []human.Line{{Tone: human.Fair, Text: o.Warning() + remedy}}
 }

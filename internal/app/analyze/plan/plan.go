@@ -48,6 +48,8 @@ type Options struct {
 	Windows []rebalance.Window
 	Begin   time.Time
 
+	RoundTrip time.Duration // to the cluster; 0: it is nearby, or not running
+
 	Stop <-chan struct{} // ends the search early; may be nil
 }
 

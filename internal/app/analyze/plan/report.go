@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/app/openslot"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
@@ -44,7 +45,7 @@ type Report struct {
 	// are then those of the requests that it has not seen, scaled to all.
 	OpsSample *OpsSample `json:"ops_sample,omitempty"`
 	// LongestOpen is nil unless a slot would be open for a notable time.
-	LongestOpen *OpenSlot `json:"longest_open_slot,omitempty"`
+	LongestOpen *openslot.Estimate `json:"longest_open_slot,omitempty"`
 
 	Bound        float64     `json:"bound"` // a lower bound on the cost of any plan within the tolerance
 	Gap          float64     `json:"gap"`   // how far the plan's cost exceeds Bound, as a fraction of Bound
@@ -236,7 +237,7 @@ func New(o *Options, s *keyset.Summary) (*Report, error) {
 	r.setAfter(found.Plan.After)
 	r.charts = lists.Map(o.balanced(), func(m Measure) plot.Slots { return r.slotChart(s, m, loads[m]) })
 	r.addMoves(loads)
-	r.addLongestOpen(s, loads)
+	r.addLongestOpen(s, loads, o.RoundTrip)
 	err = r.addSchedule(o, loads)
 	r.Notices = append(report.NoticesOf(s), r.ownNotices()...)
 	return r, err

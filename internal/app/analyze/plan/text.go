@@ -52,7 +52,7 @@ func ratioData(x float64) *float64 { return report.Known(x, x >= 0) }
 
 // Headline returns the plan in a few sentences.
 func (r *Report) Headline() []human.Line {
-	return slices.Concat(r.summary(), r.fullest(), r.Remarks(), r.LongestOpen.Warning())
+	return slices.Concat(r.summary(), r.fullest(), r.Remarks(), OpenWarning(r.LongestOpen))
 }
 
 // namedNodes is how many of the fullest nodes the headline names.

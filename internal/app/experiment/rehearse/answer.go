@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/app/analyze/balance"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
@@ -33,7 +34,7 @@ func (r *Report) answer() (lines []human.Line) {
 		lines = append(lines, human.Line{Text: text})
 	}
 	for _, method := range r.Methods {
-		lines = append(lines, method.LongestOpen.Warning()...)
+		lines = append(lines, plan.OpenWarning(method.LongestOpen)...)
 	}
 	if len(r.Staying) > 0 {
 		lines = append(lines, human.Line{Text: r.blocks(&r.Staying[0], "would") + " The plan therefore leaves it in place.", Tone: human.Fair})

@@ -6,9 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/app/openslot"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 // openGroup is what some slots took that were open together.
@@ -58,7 +60,13 @@ func openTime(groups []openGroup, largest float64, network Network) func(Volume)
 	fixed := lists.Median(lists.Map(groups, func(g openGroup) float64 { return g.otherSeconds })) + openTrips*network.RTTSeconds
 	usual := lists.Median(lists.Map(groups, func(g openGroup) float64 { return g.keySeconds })) // a small slot waits for its group
 	return func(v Volume) float64 {
-		return fixed + network.transfer(v.Bytes) + max(usual, (seconds+batches*batchTrips*network.RTTSeconds)*v.sending()/max(work, 1))
+		scale := v.sending() / max(work, 1)
+		trips := batches * batchTrips * scale
+		if rtt := time.Duration(network.RTTSeconds * float64(time.Second)); nodes.IsDistant(rtt) { // batches are larger than here
+			_, most := nodes.OpenTrips(int64(v.Keys), int64(v.Bytes), 0, rtt)
+			trips = min(trips, float64(most))
+		}
+		return fixed + network.transfer(v.Bytes) + max(usual, seconds*scale+trips*network.RTTSeconds)
 	}
 }
 
@@ -81,8 +89,8 @@ func (r *rehearsal) fillOpen(row *Method, m *mover) {
 		largest = max(largest, small.sending())
 	}
 	predict := openTime(groupsOf(m.timed, r.sample.volumes), largest, r.e.Network)
-	row.LongestOpen = r.plan.LongestOpenBy(r.from.summary, func(s slot.Slot) float64 {
+	row.LongestOpen = r.plan.LongestOpenBy(r.from.summary, func(s slot.Slot) openslot.Time {
 		small, bigSeconds := split(s)
-		return predict(small) + bigSeconds
-	}, openSpread)
+		return openslot.Around(predict(small)+bigSeconds, openSpread)
+	})
 }

@@ -19,7 +19,7 @@ func TestOpenTimeOfASlotThatWasNotSampled(t *testing.T) {
 		moved = append(moved, m)
 	}
 	queue := Volume{Slots: 1, Keys: 20_000, Bytes: 2e6}
-	for rtt, want := range map[float64]float64{0: 1, 0.001: 2.2} {
+	for rtt, want := range map[float64]float64{0: 1, 0.001: 2.2, 0.03: 12} {
 		if got := openTime(groupsOf(moved, volumes), queue.sending(), Network{RTTSeconds: rtt})(queue); got < 0.9*want || got > 1.1*want {
 			t.Errorf("%v s away: got %.2f s, want %v", rtt, got, want)
 		}

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/app/experiment"
+	"slotbench/internal/app/openslot"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/gate"
@@ -143,7 +143,7 @@ type Method struct {
 	PauseLow  float64 `json:"longest_pause_low_seconds,omitempty" csv:"-"`
 	PauseHigh float64 `json:"longest_pause_high_seconds,omitempty" csv:"-"`
 
-	LongestOpen *plan.OpenSlot `json:"longest_open_slot,omitempty" csv:"-"` // only key by key
+	LongestOpen *openslot.Estimate `json:"longest_open_slot,omitempty" csv:"-"` // only key by key
 
 	run *results.Record // nil in a report that was read from a file
 }
