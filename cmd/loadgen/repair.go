@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -47,7 +48,7 @@ before the run, else 1.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return listUnrepaired(p.stdout)
+				return listUnrepaired(cmd.Context(), p.stdout, login)
 			}
 			if advice := rollbacklog.InterruptedBalancer(args[0]); advice != "" {
 				return errors.New(advice)
@@ -81,7 +82,7 @@ func printChanges(w io.Writer, f *rollbacklog.File, prefix string) {
 
 // listUnrepaired prints the changes that runs have left on their targets, and the
 // commands that undo them.
-func listUnrepaired(out io.Writer) error {
+func listUnrepaired(ctx context.Context, out io.Writer, login endpoint.Credentials) error {
 	left := rollbacklog.Unrepaired()
 	balancers := rollbacklog.InterruptedBalancers()
 	for _, advice := range balancers {
@@ -96,6 +97,10 @@ func listUnrepaired(out io.Writer) error {
 			return err
 		}
 		printChanges(out, run.File, "  ")
+		run.File.Login = login
+		if open := run.File.OpenSlots(ctx); open != "" {
+			fmt.Fprintln(out, " ", open)
+		}
 		fmt.Fprintln(out, "  loadgen repair", shell.Path(run.Path))
 	}
 	return nil

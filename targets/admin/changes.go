@@ -55,8 +55,9 @@ type ChangedSlots struct {
 	Ranges SlotRanges `json:"ranges"`
 	Home   string     `json:"home"`
 	At     string     `json:"at"`
-	Stay   bool       `json:"stay,omitempty"` // the slots must not move back; only an interrupted move is ended
-	Via    string     `json:"via,omitempty"`  // see SlotChange
+	Stay   bool       `json:"stay,omitempty"`   // the slots must not move back; only an interrupted move is ended
+	Via    string     `json:"via,omitempty"`    // see SlotChange
+	Atomic bool       `json:"atomic,omitempty"` // see SlotChange
 }
 
 // SlotRanges is a list of slots with the text form "0-99,200".
@@ -207,6 +208,8 @@ type SlotChange struct {
 	// Via is the source of the slot's latest move, if that is neither Home nor At.
 	// The slot is still there if the move has failed.
 	Via string
+	// Atomic says that the latest move was atomic, so that the slot returns in the same way.
+	Atomic bool
 }
 
 // SlotChanges returns the change of each slot that moved.
@@ -214,7 +217,7 @@ func (c *RunChanges) SlotChanges() map[slot.Slot]SlotChange {
 	changes := map[slot.Slot]SlotChange{}
 	for _, c := range c.Slots {
 		for s := range slot.In(c.Ranges) {
-			changes[s] = SlotChange{c.Home, c.At, c.Stay, c.Via}
+			changes[s] = SlotChange{c.Home, c.At, c.Stay, c.Via, c.Atomic}
 		}
 	}
 	return changes
@@ -228,7 +231,7 @@ func (c *RunChanges) SetSlotChanges(changes map[slot.Slot]SlotChange) {
 	}
 	c.Slots = nil
 	for change, list := range slots {
-		c.Slots = append(c.Slots, ChangedSlots{slot.Ranges(list), change.Home, change.At, change.Stay, change.Via})
+		c.Slots = append(c.Slots, ChangedSlots{slot.Ranges(list), change.Home, change.At, change.Stay, change.Via, change.Atomic})
 	}
 	slices.SortFunc(c.Slots, func(a, b ChangedSlots) int { return cmp.Compare(a.Ranges[0].First, b.Ranges[0].First) })
 }
@@ -254,9 +257,9 @@ func (move SlotChange) after(earlier SlotChange) SlotChange {
 	case move.Home:
 		return move
 	case move.At:
-		return SlotChange{Home: earlier.Home, At: move.Home}
+		return SlotChange{Home: earlier.Home, At: move.Home, Atomic: move.Atomic}
 	}
-	return SlotChange{Home: earlier.Home, At: move.At, Via: move.Home}
+	return SlotChange{Home: earlier.Home, At: move.At, Via: move.Home, Atomic: move.Atomic}
 }
 
 // Replaced records that a replica replaces the server with the given id. If
@@ -299,4 +302,20 @@ func (c *RunChanges) Lines() []string {
 		lines = append(lines, fmt.Sprintf("%s still needs the command %.200q", name(u.Server), strings.Join(u.Words, " ")))
 	}
 	return lines
+}
+
+// OpenSlots returns the slots that the run's moves have left open at some of the servers.
+func (c *RunChanges) OpenSlots(members []targets.Member) (open []slot.Slot) {
+	v := newClusterView(c.Servers, members)
+	for s, change := range c.SlotChanges() {
+		ends := []string{v.root(change.Home), v.root(change.At), v.root(change.Via)}
+		if slices.ContainsFunc(members, func(m targets.Member) bool {
+			peer, has := m.Open[s]
+			return has && slices.Contains(ends, v.root(m.ID)) && slices.Contains(ends, v.root(peer))
+		}) {
+			open = append(open, s)
+		}
+	}
+	slices.Sort(open)
+	return open
 }

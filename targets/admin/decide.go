@@ -208,6 +208,9 @@ const maxShownRanges = 8
 
 // ShortSlots formats the number of slots and their first few ranges.
 func ShortSlots(slots []slot.Slot) string {
+	if len(slots) == 1 {
+		return fmt.Sprintf("1 slot (%d)", slots[0])
+	}
 	ranges, more := slot.Ranges(slots), ""
 	if len(ranges) > maxShownRanges {
 		ranges, more = ranges[:maxShownRanges], " …"

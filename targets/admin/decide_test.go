@@ -117,7 +117,7 @@ func TestChanges(t *testing.T) {
 	changes := c.SlotChanges()
 	delete(changes, 9)
 	c.SetSlotChanges(changes)
-	if got := fmt.Sprint(c.Slots); got != "[{[1] a b false } {[2] a c false b}]" {
+	if got := fmt.Sprint(c.Slots); got != "[{[1] a b false  false} {[2] a c false b false}]" {
 		t.Errorf("Slots = %s, want slot 1 moved from a to b and slot 2 from a to c", got)
 	}
 }

@@ -66,7 +66,7 @@ func (b *Balancer) closeLeft(ctx context.Context, left LeftOpen) error {
 // atomic migration by themselves. If slots were moving key by key, closeSlots
 // completes or undoes each move, so that all keys of a slot are on one node.
 func (b *Balancer) closeSlots(ctx context.Context, left LeftOpen) error {
-	if err := b.awaitTasks(ctx, left.Slots()); err != nil {
+	if err := awaitTasks(ctx, b.nodes, left.Slots(), b.options.Say); err != nil {
 		return err
 	}
 	open, err := halfMoved(ctx, b.nodes, left.Steps)
@@ -139,12 +139,20 @@ func halfMoved(ctx context.Context, n *nodes.Nodes, steps []OpenStep) (open []no
 	return open, nil
 }
 
+// transitLister is a cluster that knows which slots are moving.
+type transitLister interface {
+	Transits(ctx context.Context) ([]nodes.Transit, error)
+}
+
+var errStillMoving = errors.New("an atomic migration that the last run started has not finished: " +
+	"see CLUSTER GETSLOTMIGRATIONS, or CLUSTER MIGRATION STATUS ALL")
+
 // awaitTasks waits until no atomic migration contains any of the slots.
-func (b *Balancer) awaitTasks(ctx context.Context, slots []slot.Slot) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, taskTimeout, errors.New("an atomic migration that the last run started has not finished: see CLUSTER GETSLOTMIGRATIONS, or CLUSTER MIGRATION STATUS ALL"))
+func awaitTasks(ctx context.Context, cluster transitLister, slots []slot.Slot, say func(string)) error {
+	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
 	defer cancel()
 	for said := false; ; said = true {
-		transits, err := b.nodes.Transits(ctx)
+		transits, err := cluster.Transits(ctx)
 		if err != nil {
 			return err
 		}
@@ -153,10 +161,10 @@ func (b *Balancer) awaitTasks(ctx context.Context, slots []slot.Slot) error {
 			return nil
 		}
 		if !said {
-			b.options.Say(fmt.Sprintf("the servers are still moving slots %s for the last run: waiting until they have finished", slot.Text(transits[running].Slots)))
+			say(fmt.Sprintf("the servers are still moving slots %s for the last run: waiting until they have finished", slot.Text(transits[running].Slots)))
 		}
 		if err := await.Pause(ctx, taskPoll); err != nil {
-			return err
+			return fmt.Errorf("%w (%w)", errStillMoving, err)
 		}
 	}
 }

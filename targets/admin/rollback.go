@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -30,6 +31,9 @@ type Outcome struct {
 	Left  *RunChanges // changes that are not undone yet
 	Stuck []string    // why those changes remain
 	Kept  []string    // changes that others made in the meantime; they are kept
+
+	KeyByKey []targets.Moved // the slots that did not return atomically
+	Notices  notice.List     // about those of them that had moved atomically
 }
 
 // RollBack restores the primaries, then the owners of slots, then the replicas.
@@ -52,6 +56,9 @@ func rollBack(ctx context.Context, cluster targets.Cluster, c *RunChanges, mayEv
 		return Outcome{Left: &left}
 	}
 	recall(cluster, c.Servers, c.Since)
+	if err := r.awaitAtomic(ctx); err != nil {
+		return Outcome{Left: &left, Stuck: []string{err.Error()}}
+	}
 	var p plan
 	var errs []error
 	for progress := time.Now(); ; {
@@ -66,7 +73,7 @@ func rollBack(ctx context.Context, cluster targets.Cluster, c *RunChanges, mayEv
 			}
 			if p.idle() && len(p.stuck) == 0 {
 				left.Slots, left.Promoted = nil, nil
-				return Outcome{Left: &left, Kept: append(p.theirs, r.overwritten...)}
+				return r.outcome(&left, p)
 			}
 			var done int
 			done, errs = r.carryOut(ctx, p)
@@ -80,7 +87,7 @@ func rollBack(ctx context.Context, cluster targets.Cluster, c *RunChanges, mayEv
 		}
 		_ = await.Pause(ctx, retryPause) // the loop checks whether ctx has ended
 	}
-	o := Outcome{Left: &left, Stuck: p.stuck, Kept: append(p.theirs, r.overwritten...)}
+	o := r.outcome(&left, p)
 	for _, err := range errs {
 		o.Stuck = append(o.Stuck, err.Error())
 	}
@@ -167,6 +174,14 @@ type rollback struct {
 
 	mayEvict    bool
 	overwritten []string // what closing has reported with nodes.ErrOverwritten
+
+	atomicFailures []error // of attempts to return slots atomically
+	keyByKey       []targets.Moved
+}
+
+// outcome returns the result of a rollback whose last plan was p.
+func (r *rollback) outcome(left *RunChanges, p plan) Outcome {
+	return Outcome{Left: left, Stuck: p.stuck, Kept: append(p.theirs, r.overwritten...), KeyByKey: r.keyByKey, Notices: r.departures()}
 }
 
 // carryOut executes a plan. It returns the number of steps that succeeded.
@@ -229,8 +244,8 @@ func (r *rollback) close(ctx context.Context, moves []move) error {
 	return nil
 }
 
-// move moves slots back to their old nodes. If a move fails, it continues with
-// the next one. It returns the first error.
+// move moves slots back to their old nodes. If some can return atomically, the
+// others wait for the next plan.
 func (r *rollback) move(ctx context.Context, moves []move) (done int, err error) {
 	if len(moves) == 0 {
 		return 0, nil
@@ -246,10 +261,20 @@ func (r *rollback) move(ctx context.Context, moves []move) (done int, err error)
 			list = append(list, targets.Move{Slot: m.slot, From: from, To: to})
 		} // otherwise a node does not know the current owner yet
 	}
+	if atomic := r.atomicMoves(ctx, t, list); len(atomic) > 0 {
+		return r.moveAtomically(ctx, atomic)
+	}
+	return r.moveByDefault(ctx, list)
+}
+
+// moveByDefault moves slots with the cluster's first strategy. If a move fails, it
+// continues with the next one. It returns the first error.
+func (r *rollback) moveByDefault(ctx context.Context, list []targets.Move) (done int, err error) {
 	var errs []error
 	for failures := 0; len(list) > 0 && failures < maxFailures && ctx.Err() == nil; {
 		moved, err := r.cluster.Migrate(ctx, list, targets.Migration{KeepPrimary: true, MayEvict: r.mayEvict})
 		done += len(moved)
+		r.keyByKey = append(r.keyByKey, moved...)
 		if err == nil {
 			break
 		}

@@ -24,6 +24,16 @@ func (c *cluster) CheckMoves(ctx context.Context, moves []targets.Move) error {
 	return c.Nodes.Movable(ctx, moves)
 }
 
+// Transits returns the slots that are moving.
+func (c *cluster) Transits(ctx context.Context) ([]nodes.Transit, error) {
+	return c.Nodes.Transits(ctx)
+}
+
+// WeighSlots estimates the memory of slots at a node.
+func (c *cluster) WeighSlots(ctx context.Context, node int, slots []slot.Slot) ([]int64, error) {
+	return c.Nodes.WeighSlots(ctx, node, slots)
+}
+
 // Promote makes a replica the primary, in place of the primary that it copies.
 // If that reverses a failover that this target made, Close does not reverse it
 // again.

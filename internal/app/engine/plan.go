@@ -213,4 +213,6 @@ type Plan struct {
 	// Pending holds the changes on the target that are not yet undone. The
 	// program must print them if it ends early.
 	Pending *rollback.Pending
+
+	trialSlots int // how many slots the trials of a session move
 }

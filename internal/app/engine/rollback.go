@@ -20,6 +20,7 @@ func (e *engine) leaveTarget(ctx context.Context) {
 	e.changes.ReportEvictions(ctx)
 	report := e.changes.Report()
 	e.note(report.Notices)
+	e.note(e.statement.Exposure.Outcome(append(e.timeline.MovedKeyByKey(), report.KeyByKey...)))
 	e.note(e.locks.Notices())
 	e.rec.Harm = report.Harm
 	e.rec.EvictedKeys = report.EvictedKeys

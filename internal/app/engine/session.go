@@ -43,6 +43,7 @@ const trialDrain = time.Second
 // whether slots may move later.
 func Open(ctx context.Context, plan Plan, fill bool) (*Session, error) {
 	reshaping := plan.reshapes()
+	plan.trialSlots = plan.Migrate
 	plan.Migrate, plan.Events = 0, nil
 	e, err := newEngine(plan)
 	if err != nil {
@@ -225,6 +226,7 @@ func (s *Session) TrialWithMigration(ctx context.Context, rate float64, warmup, 
 	t.MovedSlots, t.MovedKeys = len(moved), lists.SumOf(moved, func(m targets.Moved) int64 { return m.Keys })
 	o := e.changes.ReturnSlots(ctx)
 	e.Pending.Undo.Left(o.Left)
+	e.warn(o.Notices)
 	if len(o.Stuck) > 0 && err == nil {
 		err = fmt.Errorf("move the slots back: %s", strings.Join(o.Stuck, "; "))
 	}
@@ -244,7 +246,7 @@ func (s *Session) PlanTrialMoves(slots int, strategy targets.Strategy) ([]target
 	if err != nil {
 		return nil, err
 	}
-	return moves, e.changes.LogMoves(e.target.Topology, moves, false)
+	return moves, e.changes.LogMoves(e.target.Topology, moves, settings.Strategy, false)
 }
 
 // WatchTrial begins to watch this machine for a trial, in steps of interval. The

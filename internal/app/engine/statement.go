@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app/engine/distributed"
 	"slotbench/internal/app/engine/events"
+	"slotbench/internal/app/engine/exposure"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/streamspec"
@@ -28,6 +29,7 @@ func DryRun(ctx context.Context, plan Plan) (*Statement, error) {
 // DryRunSession is DryRun for the session that Open would return.
 func DryRunSession(ctx context.Context, plan Plan) (*Statement, error) {
 	slots := plan.Migrate
+	plan.trialSlots = slots
 	plan.Migrate = 0
 	plan.Events = nil
 	e, err := surveyed(ctx, plan, true)
@@ -67,6 +69,7 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	run.RaisesConnections = e.raisesConnections()
 	run.Listens = e.listens()
 	run.Events = e.timeline.Texts()
+	run.Migrations = e.migrations(target)
 	run.LockWrites = e.locks.Writes
 	run.Risks = e.timeline.Risks()
 	effects := claimOf(e.rec, make([]results.Operation, len(e.workload.Ops())), e.workload, 0)
@@ -82,6 +85,17 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	notices, err := run.CheckMachine(usableCPUs(&e.rec.Environment))
 	e.note(notices)
 	return err
+}
+
+// migrations returns the moves of the run's events, or those of a session's trials.
+func (e *engine) migrations(target targetstate.Target) []exposure.Migration {
+	if e.trialSlots == 0 {
+		return e.timeline.Migrations()
+	}
+	// A trial reports what cannot be planned.
+	moves, _ := events.PlanMigration(target, e.eventSettings(), e.trialSlots)
+	strategy, _ := target.About.Can.Choose(e.Strategy)
+	return []exposure.Migration{{Moves: moves, Strategy: strategy}}
 }
 
 // describe returns what the checks need to know of the run.

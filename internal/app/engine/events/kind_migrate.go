@@ -41,7 +41,7 @@ func (migrate) act(ctx context.Context, r *Runner, s *step) error {
 	}
 	before := r.setup.Changes.SlotChanges()
 	if r.target.Attached() {
-		if err := r.setup.Changes.LogMoves(topology, moves, s.Keep); err != nil {
+		if err := r.setup.Changes.LogMoves(topology, moves, s.strategy, s.Keep); err != nil {
 			return err
 		}
 	}

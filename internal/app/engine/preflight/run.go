@@ -15,6 +15,7 @@ package preflight
 
 import (
 	"slotbench/internal/app/engine/events"
+	"slotbench/internal/app/engine/exposure"
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/redis/walk"
@@ -47,6 +48,7 @@ type Run struct {
 	Listens            bool    // the run starts the workload's receivers
 	Phases             []Phase // of the load, after the preload
 	Events             []string
+	Migrations         []exposure.Migration
 	Risks              []string // how events can lose acknowledged writes of other clients
 
 	EventTimes  events.Forecast

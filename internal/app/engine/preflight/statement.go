@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine/exposure"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/app/engine/writers"
 	"slotbench/internal/base/lists"
@@ -43,6 +44,8 @@ type Statement struct {
 	Objects []Object // what it creates or replaces besides keys
 	Memory  *Memory
 	Writers *writers.Guard // looks for other clients' writes; nil if no event needs that
+	// Exposure says what its migrations mean for other clients.
+	Exposure exposure.Exposure
 	// PerSec limits the commands outside the load: checks, preload, read-back and
 	// clean-up. 0 means no limit. Throttle enforces it.
 	PerSec   float64
@@ -104,6 +107,7 @@ func (r *Run) State(ctx context.Context) (*Statement, error) {
 	}
 	s.findForeignKeys(ctx)
 	s.findWriters(ctx)
+	s.Exposure = exposure.Survey(ctx, r.Target, r.Migrations, s.Shared && !s.ofBenchmarks)
 	s.findObjects(ctx)
 	s.checkPrefix()
 	s.checkFills()
@@ -184,6 +188,9 @@ func (s *Statement) refusalText() string {
 	fmt.Fprintf(&text, "the run did not begin, and wrote nothing to %s. As planned, it %s.", s.run.Target.Name, s.Summary())
 	if unknown := s.Memory.unknownLimit(); unknown != "" && s.Writes {
 		text.WriteString(" " + sentence(unknown))
+	}
+	if risk := s.Exposure.Risk(); risk != "" {
+		text.WriteString(" " + risk)
 	}
 	for _, need := range s.Needs {
 		fmt.Fprintf(&text, "\n- %s: %s", need.Reason, need.Remedy)

@@ -37,6 +37,9 @@ func (s *Statement) Question() string {
 	for _, risk := range s.run.Risks {
 		text += " " + sentence("the event "+risk)
 	}
+	if risk := s.Exposure.Risk(); risk != "" {
+		text += " " + risk
+	}
 	for _, need := range s.Needs {
 		if need.Flag != AllowData {
 			text += " " + sentence(need.Reason)
@@ -159,6 +162,12 @@ func (s *Statement) facts() (all []Fact) {
 	}
 	if len(s.run.Events) > 0 {
 		add("events", s.eventsText()+". No rate limits their commands, nor those of their rollback")
+	}
+	if risk := s.Exposure.Risk(); risk != "" {
+		add("open slots", risk)
+	}
+	if way := s.Exposure.WayBack(); way != "" {
+		add("way back", way)
 	}
 	for _, risk := range s.run.Risks {
 		add("lost writes", risk)

@@ -33,12 +33,12 @@ func (k *Tracker) LogServers(ctx context.Context) error {
 }
 
 // LogMoves records which node owns each slot before the first slot moves, so
-// that the slots can be returned. It also records slots that are to stay at
+// that the slots can return by the same strategy. It also records slots that are to stay at
 // their destination, because their move may be interrupted.
-func (k *Tracker) LogMoves(t *slot.Topology, moves []targets.Move, stay bool) error {
+func (k *Tracker) LogMoves(t *slot.Topology, moves []targets.Move, strategy targets.Strategy, stay bool) error {
 	changes := map[slot.Slot]admin.SlotChange{}
 	for _, move := range moves {
-		changes[move.Slot] = admin.SlotChange{Home: t.Nodes[move.From].ID, At: t.Nodes[move.To].ID, Stay: stay}
+		changes[move.Slot] = admin.SlotChange{Home: t.Nodes[move.From].ID, At: t.Nodes[move.To].ID, Stay: stay, Atomic: strategy == targets.Atomic}
 	}
 	return k.pending.Undo.Note(func(c *admin.RunChanges) { c.Moving(changes) })
 }

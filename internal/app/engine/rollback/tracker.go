@@ -49,8 +49,9 @@ func (k *Tracker) KeepNames() { k.keepsNames = true }
 // Report says what a Tracker has found, and what it could not undo.
 type Report struct {
 	Notices     notice.List
-	Harm        []string // changes to the target that remain
-	EvictedKeys *int64   // on a target with keys of others; nil: not counted
+	Harm        []string        // changes to the target that remain
+	EvictedKeys *int64          // on a target with keys of others; nil: not counted
+	KeyByKey    []targets.Moved // see admin.Outcome
 }
 
 // Report returns the report. Call it after the rollback.
@@ -81,6 +82,8 @@ func (k *Tracker) RollBack(ctx context.Context) {
 // verdict says so.
 func (k *Tracker) recordRollback(o admin.Outcome) {
 	k.pending.Undo.Left(o.Left)
+	k.report.Notices.Add(o.Notices...)
+	k.report.KeyByKey = append(k.report.KeyByKey, o.KeyByKey...)
 	for _, kept := range o.Kept {
 		k.report.Notices.Add(changeKept.New(kept))
 	}

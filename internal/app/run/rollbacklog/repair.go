@@ -27,6 +27,9 @@ func Repair(ctx context.Context, file *File, path string, say func(text string))
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
 	ctx, cancel := context.WithTimeout(ctx, Limit)
 	defer cancel()
+	if open := file.openSlotsOn(ctx, cluster); open != "" {
+		say(open)
+	}
 	locks := []admin.Options{{}}
 	if file.Changes.Prefix != "" {
 		locks = append(locks, admin.PrefixLock(file.Changes.Prefix))
@@ -81,8 +84,8 @@ func (f *File) RollBack(ctx context.Context, cluster targets.Cluster, say func(s
 	type step = func(context.Context, targets.Cluster, *admin.RunChanges) admin.Outcome
 	for _, undo := range []step{admin.UndoCommands, admin.RollBack, admin.RemoveKeys} {
 		o := undo(ctx, cluster, f.Changes)
-		for _, kept := range o.Kept {
-			say(kept)
+		for _, text := range append(o.Kept, o.Notices.Texts()...) {
+			say(text)
 		}
 		stuck = append(stuck, o.Stuck...)
 		f.Changes = o.Left

@@ -1,0 +1,28 @@
+package events
+
+import (
+	"slices"
+
+	"slotbench/internal/app/engine/exposure"
+	"slotbench/targets"
+)
+
+// Migrations returns the planned events that move slots.
+func (t *Timeline) Migrations() (all []exposure.Migration) {
+	for _, s := range t.steps {
+		if len(s.moves) > 0 {
+			all = append(all, exposure.Migration{Moves: s.moves, Strategy: s.strategy, Keep: s.Keep})
+		}
+	}
+	return all
+}
+
+// MovedKeyByKey returns every move in which a slot was open.
+func (t *Timeline) MovedKeyByKey() (moved []targets.Moved) {
+	for _, s := range t.steps {
+		if s.strategy == targets.KeyByKey {
+			moved = append(moved, slices.Concat(s.passes...)...)
+		}
+	}
+	return moved
+}

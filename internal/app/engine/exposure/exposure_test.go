@@ -1,0 +1,72 @@
+package exposure
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
+	"slotbench/targets"
+)
+
+// tenants is a cluster 30 ms away, whose slot N has N thousand keys.
+type tenants struct{ targets.Cluster }
+
+func (tenants) CountKeys(_ context.Context, _ int, slots []slot.Slot) ([]int64, error) {
+	return lists.Map(slots, func(s slot.Slot) int64 { return 1000 * int64(s) }), nil
+}
+
+func (tenants) KeysInSlot(context.Context, int, slot.Slot, int) ([]string, error) {
+	return []string{"user", "{shop}:1", "{shop}:2"}, nil
+}
+
+func (tenants) Command(context.Context, int, ...string) (string, error) {
+	time.Sleep(30 * time.Millisecond)
+	return "PONG", nil
+}
+
+func survey(t *testing.T, strategy targets.Strategy, shared bool, slots ...slot.Slot) (e Exposure) {
+	target := targetstate.Target{Cluster: tenants{}, Topology: slot.Even(slot.DefaultCount, make([]slot.Node, 2))}
+	target.About.Can.Strategies = []targets.Strategy{targets.KeyByKey, targets.Atomic}
+	moves := lists.Map(slots, func(s slot.Slot) targets.Move { return targets.Move{Slot: s, To: 1} })
+	synctest.Test(t, func(t *testing.T) {
+		e = Survey(t.Context(), target, []Migration{{Moves: moves, Strategy: strategy}}, shared)
+	})
+	return e
+}
+
+func TestWhatIsSaidBeforeARun(t *testing.T) {
+	for _, c := range []struct {
+		e         Exposure
+		risk, way string
+		warnings  int
+	}{
+		{survey(t, targets.KeyByKey, true, 0, 2, 1), "slot 2 (2,000 keys, hash tag {shop}) stays open", "return key by key", 1},
+		{survey(t, targets.KeyByKey, true, 0), "can get TRYAGAIN. --strategy atomic", "return key by key", 0},
+		{survey(t, targets.KeyByKey, false, 1), "", "return key by key", 0},
+		{survey(t, targets.Atomic, true, 1), "", "return atomically", 0},
+	} {
+		risk, way := c.e.Risk(), c.e.WayBack()
+		if (risk == "") != (c.risk == "") || !strings.Contains(risk, c.risk) || !strings.Contains(way, c.way) || len(c.e.Warnings()) != c.warnings {
+			t.Errorf("%v: %q, %q, %v", c.e.migrations, risk, way, c.e.Warnings())
+		}
+	}
+}
+
+func TestOnlySlotsWithKeysCountAndEachGroupOnce(t *testing.T) {
+	open := func(s slot.Slot, at int64, seconds time.Duration) targets.Moved {
+		return targets.Moved{Move: targets.Move{Slot: s}, Started: time.Unix(at, 0), Took: seconds * time.Second}
+	}
+	e := survey(t, targets.KeyByKey, true, 0, 1, 2)
+	moved := []targets.Moved{open(0, 0, 9), open(1, 10, 2), open(2, 10, 2), open(1, 20, 1)}
+	if said := strings.Join(e.Outcome(moved).Texts(), ""); !strings.Contains(said, "3.00 s in all, and slot 2 (2,000 keys) was open for 2.00 s") {
+		t.Error(said)
+	}
+	if said := e.Outcome(moved[:1]); said != nil {
+		t.Errorf("an empty slot: %v", said)
+	}
+}
