@@ -6,11 +6,10 @@ import (
 
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/load/request"
-	"slotbench/targets/nodes"
+	"slotbench/internal/redis/inspect"
 )
 
 const (
-	distancePings = 3 // the fastest counts: one may have to connect, and one may meet a stall
 	// leastDistance is above what a PING takes on loopback, where most of it is the client's own time.
 	leastDistance = 500 * time.Microsecond
 	// maxFlightBytes limits the requests of a preload that are in flight because of the
@@ -24,14 +23,10 @@ func measureRoundTrip(ctx context.Context, target targetstate.Target) time.Durat
 	if !target.Attached() {
 		return 0
 	}
-	fastest := nodes.CallTimeout
-	for range distancePings {
-		began := time.Now()
-		if _, err := target.Cluster.Command(ctx, 0, "PING"); err != nil && !nodes.IsErrorReply(err) {
-			return 0 // the load will report it
-		}
-		fastest = min(fastest, time.Since(began))
-	}
+	fastest := inspect.RoundTrip(func() error { // the load will report an error
+		_, err := target.Cluster.Command(ctx, 0, "PING")
+		return err
+	})
 	if fastest < leastDistance {
 		return 0
 	}

@@ -24,6 +24,9 @@ const (
 // notableSeconds is the time from which clients give up their retries in an open slot.
 const notableSeconds = 0.1
 
+// Risk is what a dry run says if no slot is open for a notable time.
+const Risk = "While a slot moves key by key, other clients' scripts and multi-key commands in it can get TRYAGAIN."
+
 // Time is a predicted time with its range.
 type Time struct {
 	Seconds     float64 `json:"seconds"`

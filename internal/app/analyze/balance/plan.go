@@ -205,6 +205,8 @@ func (o *round) planFrom(ctx context.Context, summary *keyset.Summary, measuredB
 	}
 	if o.pushed || o.Strategy == targets.Atomic {
 		r.LongestOpen = nil
+	} else {
+		r.opensBriefly = o.DryRun && r.LongestOpen == nil
 	}
 	r.Notices.Add(o.planNotices()...)
 	if o.pushed && planned.Plan.SlotsMoved > 0 {

@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/app/openslot"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 )
@@ -46,6 +47,7 @@ type Report struct {
 
 	refused      error  // not nil if WhyNot is a fault, with which --apply fails
 	unsized      uint64 // the keys that count as 0 bytes
+	opensBriefly bool   // a dry run may move slots key by key, and has no warning of one
 	howToApply   string // what to change in a command that only plans; "" with --apply
 	bytesBySlot  []float64
 	sizeMismatch string // the difference between bytesBySlot and the nodes' own statistics; "" if it is small
@@ -67,6 +69,9 @@ func (r *Report) Document() *human.Document {
 	}
 	method := human.Section{Role: human.Detail, Title: "How the slots were measured", Lead: human.Say(sizeSources[r.MeasuredBy])}
 	if r.howToApply != "" && r.WhyNot == "" && r.Plan.SlotsMoved > 0 {
+		if r.opensBriefly {
+			lead = append(lead, human.Say(openslot.Risk)...)
+		}
 		lead = append(lead, human.Say("Nothing was moved. To migrate these slots, "+r.howToApply+".")...)
 	}
 	d.Sections[0].Lead = lead

@@ -61,7 +61,7 @@ func (e Exposure) Risk() string {
 	if !e.shared || !slices.ContainsFunc(e.migrations, opens) {
 		return ""
 	}
-	text := "While a slot moves key by key, other clients' scripts and multi-key commands in it can get TRYAGAIN."
+	text := openslot.Risk
 	if e.longest.Notable() {
 		text = e.longest.Warning() + " That can hit other clients in every slot that moves, and the run's own keys add to the time."
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"slotbench/internal/app/engine/targetstate"
@@ -13,7 +12,7 @@ import (
 	"slotbench/targets"
 )
 
-// tenants is a cluster 30 ms away, whose slot N has N thousand keys.
+// tenants is a cluster whose slot N has N thousand keys.
 type tenants struct{ targets.Cluster }
 
 func (tenants) CountKeys(_ context.Context, _ int, slots []slot.Slot) ([]int64, error) {
@@ -24,19 +23,11 @@ func (tenants) KeysInSlot(context.Context, int, slot.Slot, int) ([]string, error
 	return []string{"user", "{shop}:1", "{shop}:2"}, nil
 }
 
-func (tenants) Command(context.Context, int, ...string) (string, error) {
-	time.Sleep(30 * time.Millisecond)
-	return "PONG", nil
-}
-
-func survey(t *testing.T, strategy targets.Strategy, shared bool, slots ...slot.Slot) (e Exposure) {
-	target := targetstate.Target{Cluster: tenants{}, Topology: slot.Even(slot.DefaultCount, make([]slot.Node, 2))}
+func survey(t *testing.T, strategy targets.Strategy, shared bool, slots ...slot.Slot) Exposure {
+	target := targetstate.Target{Cluster: tenants{}, RoundTrip: 30 * time.Millisecond, Topology: slot.Even(slot.DefaultCount, make([]slot.Node, 2))}
 	target.About.Can.Strategies = []targets.Strategy{targets.KeyByKey, targets.Atomic}
 	moves := lists.Map(slots, func(s slot.Slot) targets.Move { return targets.Move{Slot: s, To: 1} })
-	synctest.Test(t, func(t *testing.T) {
-		e = Survey(t.Context(), target, []Migration{{Moves: moves, Strategy: strategy}}, shared)
-	})
-	return e
+	return Survey(t.Context(), target, []Migration{{Moves: moves, Strategy: strategy}}, shared)
 }
 
 func TestWhatIsSaidBeforeARun(t *testing.T) {

@@ -8,7 +8,6 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/app/openslot"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
@@ -55,7 +54,7 @@ func Survey(ctx context.Context, target targetstate.Target, migrations []Migrati
 		others := len(slots) - 1
 		slots = slices.DeleteFunc(slots, func(s slot.Slot) bool { return !opened[s] || e.keys[s] == 0 })
 		if len(slots) > 0 {
-			e.estimate(ctx, target.Cluster, node, slots, others)
+			e.estimate(ctx, target, node, slots, others)
 		}
 	}
 	if o := e.longest; o.Notable() {
@@ -79,21 +78,17 @@ func (e *Exposure) count(ctx context.Context, cluster targets.Cluster, node int,
 }
 
 // estimate updates e.longest with slots of a node, each of which moves among a number of others.
-func (e *Exposure) estimate(ctx context.Context, cluster targets.Cluster, node int, slots []slot.Slot, others int) {
+func (e *Exposure) estimate(ctx context.Context, target targetstate.Target, node int, slots []slot.Slot, others int) {
 	slices.SortStableFunc(slots, func(a, b slot.Slot) int { return cmp.Compare(e.keys[b], e.keys[a]) })
 	slots = slots[:min(len(slots), weighedSlots)]
 	bytes := make([]int64, len(slots))
-	if w, can := cluster.(weigher); can {
+	if w, can := target.Cluster.(weigher); can {
 		weighed, _ := w.WeighSlots(ctx, node, slots) // without sizes, the keys count as small
 		copy(bytes, weighed)
 	}
-	roundTrip := inspect.RoundTrip(func() error {
-		_, err := cluster.Command(ctx, node, "PING")
-		return err
-	})
 	for i, s := range slots {
 		keys := float64(e.keys[s])
-		if t := openslot.Typical(keys, float64(bytes[i]), others, roundTrip); e.longest == nil || t.Seconds > e.longest.Seconds {
+		if t := openslot.Typical(keys, float64(bytes[i]), others, target.RoundTrip); e.longest == nil || t.Seconds > e.longest.Seconds {
 			e.longest = &openslot.Estimate{Slot: s, Keys: keys, Time: t}
 		}
 	}
