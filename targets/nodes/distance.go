@@ -63,6 +63,15 @@ func (c *migrateClock) lastMigrate(stats string, seen time.Duration) (took time.
 	return time.Duration(c.micros-before.micros) * time.Microsecond, c.calls == before.calls+1
 }
 
+// Batches returns how many MIGRATEs move keys of a total size by default, on fast nodes and on busy ones.
+func Batches(keys, bytes int64, roundTrip time.Duration) (fewest, most int64) {
+	of := func(work int64) int64 { return min(keys, 1+workOf(int(keys), bytes)/work) }
+	if IsDistant(roundTrip) {
+		return of(mostWork), of(distantWork)
+	}
+	return max(of(mostWork), keys/targets.DefaultBatch), of(leastWork)
+}
+
 // The round trips that open a slot and hand it over. Replicas, further databases and the wait for
 // gossip add some; TestMoverKeepsItsName lists the usual ones.
 const (
@@ -73,13 +82,7 @@ const (
 // OpenTrips returns for how many round trips a slot is open if it moves key by key with the default
 // batches. bytes is the memory of its keys, and others the number of further slots with keys that move.
 func OpenTrips(keys, bytes int64, others int, roundTrip time.Duration) (fewest, most int64) {
-	b := newBatching(defaultMaxBlock, roundTrip)
-	batchesOf := func(work int64) int64 { return min(keys, 1+workOf(int(keys), bytes)/work) }
-	fewest = batchesOf(mostWork)
-	if !b.distant {
-		fewest = max(fewest, keys/targets.DefaultBatch)
-	}
-	most = batchesOf(b.least())
+	fewest, most = Batches(keys, bytes, roundTrip)
 	if bytes < mostGroupWork { // it waits for the rest of its group
 		most += int64(min(others, MaxOpenSlots-1))
 	}

@@ -40,11 +40,10 @@ const (
 	rollbackTrips  = 60 // besides the pass or the failover that it makes
 	failoverTrips  = 55
 
-	heldGroupSlots  = 4 // in a group, if the nodes wait for their replicas at each SETSLOT
-	keysPerTrip     = 40
-	bytesPerTrip    = 128 << 10
-	busyKeysPerTrip = 7
-	sizedPerTrip    = 500 // keys; they are measured twice
+	heldGroupSlots = 4 // in a group, if the nodes wait for their replicas at each SETSLOT
+	keysPerTrip    = 40
+	bytesPerTrip   = 128 << 10
+	sizedPerTrip   = 500 // keys; they are measured twice
 )
 
 // movedPerSec is a round number for the keys of a kilobyte that two nodes move on their own.
@@ -69,7 +68,7 @@ func (t *Timeline) Forecast(ctx context.Context, perSec float64, preloadIn func(
 			f.IfBusy += pass.ifBusy
 			f.Checks += trip * (moveCheckTrips + (others+own.Keys)/sizedPerTrip)
 			if !s.Keep { // the run's keys are gone by then
-				back := forecastPass(t.target, targets.KeyByKey, len(s.moves), Volume{Keys: others})
+				back := forecastPass(t.target, s.strategy, len(s.moves), Volume{Keys: others})
 				undo = trip*rollbackTrips + back.seconds
 				f.IfBusy += back.ifBusy
 			}
@@ -134,9 +133,10 @@ func forecastPass(target targetstate.Target, strategy targets.Strategy, slots in
 			group = heldGroupSlots
 		}
 		occupied := n * (1 - math.Exp(-v.Keys/n)) // each of them takes a MIGRATE of its own
-		batches := max(v.Keys/keysPerTrip, min(v.Keys, v.Bytes/bytesPerTrip))
+		_, most := nodes.Batches(int64(v.Keys), int64(v.Bytes), target.RoundTrip)
+		batches := min(float64(most), max(v.Keys/keysPerTrip, v.Bytes/bytesPerTrip))
 		trips = groupTrips*math.Ceil(n/group) + occupied + batches
-		p.ifBusy = trip * max(0, v.Keys/busyKeysPerTrip-batches)
+		p.ifBusy = trip * (float64(most) - batches)
 	}
 	p.open = trip*trips + max(v.Keys, v.Bytes/1e3)/movedPerSec
 	p.seconds = trip*passTrips + p.open
