@@ -40,7 +40,7 @@ type Config struct {
 	// RampSeconds is the time over which the clients began.
 	ReconnectEvery int     `json:"reconnect_every,omitempty"`      // 0: never
 	RampSeconds    float64 `json:"connect_ramp_seconds,omitempty"` // 0: at once
-	// StartConnections and MaxConnections are the range in which the search for the peak
+	// StartConnections and MaxConnections are the range in which the search for the peak, or a given rate,
 	// chose Connections. They are 0 if it could not choose.
 	StartConnections int `json:"start_connections,omitempty"`
 	MaxConnections   int `json:"max_connections,omitempty"`

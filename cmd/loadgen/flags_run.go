@@ -58,7 +58,7 @@ func registerClients(f *pflag.FlagSet, o *run.Options) {
 		f.StringVar(&o.Arrival, "arrival", string(workloads.Poisson), "how requests arrive: closed, constant or poisson")
 		cli.SetChoices(f, "arrival", workloads.Closed, workloads.Constant, workloads.Poisson)
 		f.IntVarP(&o.Connections, "connections", "c", runconfig.DefaultConnections, "number of clients, each with at most one connection per node "+
-			"(default: 50, or as many as the search for the peak throughput needs)")
+			"(default: 50, or as many as the peak throughput or a distant --rate needs)")
 		f.IntVar(&o.Client.Threads, "threads", client.DefaultThreads(), "number of threads that run the clients "+
 			"(default: as many as the rate needs and the CPUs allow)")
 		f.IntVarP(&o.Pipeline, "pipeline", "P", runconfig.DefaultPipeline, "maximum number of requests in flight per connection")

@@ -32,10 +32,10 @@ const maxSettles = 5
 
 // MayRaiseConnections reports whether the load stays the same with other connections, and
 // the user has left their number open.
-func (p *Plan) MayRaiseConnections() bool {
-	if !p.ChoosesConnections {
-		return false
-	}
+func (p *Plan) MayRaiseConnections() bool { return p.ChoosesConnections && p.ignoresConnections() }
+
+// ignoresConnections reports whether the load stays the same with other connections.
+func (p *Plan) ignoresConnections() bool {
 	keysByClient := p.StreamPerClient || (p.Closed() && p.Workload.DealsOut())
 	return !keysByClient && p.ReconnectEvery == 0
 }

@@ -71,7 +71,7 @@ func (p *peakSearch) giveBack(ctx context.Context, refusal *clients.Refusal, tri
 		// A proxy still passes on the connections in its queue. One more shows when that is over.
 		p.connect(ctx, kept-1)
 		p.tryConnect(ctx, kept)
-		outcome = fmt.Sprintf("The search for the peak went back to %d; other clients may have been refused for a moment. "+
+		outcome = fmt.Sprintf("The run went back to %d; other clients may have been refused for a moment. "+
 			"To avoid that, pass --connections %[1]d, or raise", kept)
 	}
 	p.refused = true

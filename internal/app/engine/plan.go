@@ -177,6 +177,10 @@ type Plan struct {
 	// a closed loop begin with that search.
 	ChoosesConnections bool
 	Pilot              bool
+	// FitsConnections lets a given rate raise Config.Connections, as far as the round trip demands.
+	// RateConnections, if not 0, is what the most distant system of a comparison demands.
+	FitsConnections bool
+	RateConnections int
 	// AwaitsPilots makes a dry run state the most connections that pilots may choose for it.
 	AwaitsPilots bool
 	// Common holds the choices of the pilots. Config.Connections agrees with it.

@@ -151,7 +151,7 @@ func (e *engine) guarded(ctx context.Context) error {
 // phases runs the phases one after the other, until one of them fails.
 func (e *engine) phases(ctx context.Context) error {
 	for _, phase := range []func(context.Context) error{
-		e.logObjects, e.traffic.preload, e.slowStart, e.listen, e.probe,
+		e.logObjects, e.traffic.preload, e.slowStart, e.listen, e.fitConnections, e.probe,
 		e.measureSlots, e.warmUp, e.measure, e.verify, e.measureSlots,
 	} {
 		err := phase(ctx)

@@ -67,6 +67,7 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	run.Unprefixed = e.traffic.traits().prefix != e.Prefix
 	run.Replicas = len(e.replicas())
 	run.RaisesConnections = e.raisesConnections()
+	run.RateConnections = e.connectionsForRate(target, run.Phases)
 	run.Listens = e.listens()
 	run.Events = e.timeline.Texts()
 	run.Migrations = e.migrations(target)

@@ -29,6 +29,8 @@ type Outline struct {
 
 	local []localSystem
 	runs  []human.Section // on the other systems
+
+	rateConnections []int // of each system whose rate chooses them
 }
 
 // localSystem is a row in the table of local systems.
@@ -42,6 +44,9 @@ type localSystem struct {
 func (o *Outline) Add(system string, runs int, statement *engine.Statement) {
 	o.Length.Add(statement, runs)
 	o.Refused = o.Refused || len(statement.Needs) > 0
+	if n := statement.RateConnections(); n > 0 {
+		o.rateConnections = append(o.rateConnections, n)
+	}
 	if brief, enough := statement.Brief(); enough {
 		o.local = append(o.local, localSystem{system, brief})
 	} else {
@@ -114,6 +119,9 @@ func DryRun(ctx context.Context, base *run.Runner, e Outliner) (*human.Document,
 	for _, n := range outline.Notices {
 		lead = append(lead, human.Item(n.Text))
 	}
+	if all := outline.rateConnections; len(all) > 0 && slices.Min(all) < slices.Max(all) {
+		lead = append(lead, human.Item("all runs get up to "+human.Counted(slices.Max(all), "connection")+" to each node, since one of them needs so many for its rate"))
+	}
 	sections := slices.Concat([]human.Section{{Lead: lead}}, outline.localSections(), outline.runs)
 	return &human.Document{Title: preflight.DryRunTitle, Sections: sections}, nil
 }
@@ -124,5 +132,6 @@ func (r *Runner) DryRun(ctx context.Context, spec RunSpec) (*engine.Statement, e
 	if err != nil {
 		return nil, err
 	}
+	setup.Plan.RateConnections = 0 // the statement says what its own system needs
 	return setup.DryRun(ctx)
 }

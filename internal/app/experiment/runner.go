@@ -24,7 +24,14 @@ type Runner struct {
 	*run.Runner
 	Folder string // "" if the experiment keeps none
 
-	points []compare.Side // the runs that Tables have made
+	points          []compare.Side // the runs that Tables have made
+	rateConnections int            // see ShareConnections
+}
+
+// ShareConnections gives all later runs at a given rate at least the connections that a statement needs
+// for it. Call it for each existing server, so that all systems and repetitions get the same.
+func (r *Runner) ShareConnections(s *engine.Statement) {
+	r.rateConnections = max(r.rateConnections, s.RateConnections())
 }
 
 // RunSpec describes one run of an experiment.
@@ -98,6 +105,7 @@ func (r *Runner) setup(spec RunSpec) (*run.Setup, error) {
 	setup.Plan.AwaitsPilots = spec.AwaitsPilots
 	setup.Plan.ChoosesConnections = setup.Plan.ChoosesConnections && (spec.searches || spec.AwaitsPilots)
 	setup.Plan.MigrateForP99 = setup.Plan.MigrateForP99 && spec.MigrateForP99
+	setup.Plan.RateConnections = r.rateConnections
 	setup.Plan.Hooks.Mover = spec.Mover
 	setup.Plan.Participant = spec.Participant
 	for _, other := range spec.Among {
@@ -144,7 +152,9 @@ func (r *Runner) WriteDataset(ctx context.Context, spec RunSpec, show func(engin
 
 // Part returns a Runner with the same folder, for runs that go on at the same time as
 // those of other parts.
-func (r *Runner) Part() *Runner { return &Runner{Runner: r.Runner.Part(), Folder: r.Folder} }
+func (r *Runner) Part() *Runner {
+	return &Runner{Runner: r.Runner.Part(), Folder: r.Folder, rateConnections: r.rateConnections}
+}
 
 // Notices returns what the runs of all Tables so far have noticed.
 func (r *Runner) Notices() notice.List { return compare.RunNotices(r.points) }

@@ -27,6 +27,8 @@ func (s *Setup) setClients() error {
 	usual := s.Given == nil && suggested == runconfig.DefaultConnections && slices.Contains(workloads.Names(), s.Workload)
 	p.GivenConnections = s.Connections != 0 || (suggested != 0 && !usual)
 	p.ChoosesConnections = !p.GivenConnections && !p.SelfTimed && s.Client.Driver == engine.DriverWire // a library's pool is part of what is measured
+	// Agents have round trips of their own.
+	p.FitsConnections = p.ChoosesConnections && !s.Agents.Shared()
 	return nil
 }
 

@@ -18,15 +18,21 @@ const maxSearchSockets = 1 << 15
 // Connections returns the most connections that the run may open to a node.
 func (s *Statement) Connections() int { return s.run.Connections }
 
-// allowConnections raises the run's connections to the most that a search for the peak may
-// try, so that the rest of the statement counts them. A run never needs consent for that.
+// RateConnections returns Run.RateConnections.
+func (s *Statement) RateConnections() int { return s.run.RateConnections }
+
+// allowConnections raises the run's connections to the most that its rate or a search for the peak
+// may take, so that the rest of the statement counts them. A run never needs consent for that.
 func (s *Statement) allowConnections() {
 	r := s.run
-	if !r.RaisesConnections {
+	if !r.RaisesConnections && r.RateConnections == 0 {
 		return
 	}
 	search := clients.Search{From: r.Connections}
 	search.Most = mostSearched(len(r.Target.Topology.Nodes) + r.Replicas)
+	if r.RateConnections > 0 {
+		search.Most = min(search.Most, r.RateConnections)
+	}
 	for _, node := range r.Target.Before {
 		switch {
 		case node.MaxClients > 0 && node.Clients >= 0:

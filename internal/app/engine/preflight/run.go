@@ -58,6 +58,9 @@ type Run struct {
 	// RaisesConnections is true if a search for the peak may use more than Connections.
 	// State then sets Connections to the most that it may use.
 	RaisesConnections bool
+	// RateConnections is what a given rate needs; 0: it does not choose them. State raises
+	// Connections to that, as far as a search could.
+	RateConnections int
 	// DividesMemory is true if --total-memory has set the limits of the nodes.
 	DividesMemory bool
 	// RateLimit is the highest rate that the user has chosen for the load; 0: none.

@@ -117,7 +117,7 @@ func (s *Statement) Sections(total Length) []human.Section {
 	if note := s.PreloadNote(); note != "" {
 		facts.Add("preload", note)
 	}
-	facts.Add("connections", s.connectionsText())
+	facts.Add("connections", s.ConnectionsText())
 	for _, line := range s.Memory.lines() {
 		facts.Add("memory", line)
 	}
@@ -257,11 +257,14 @@ func (s *Statement) eventsText() string {
 	return human.Enumerate(lists.Map(s.run.Events, func(text string) string { return "'" + text + "'" }), "and")
 }
 
-// connectionsText says how many connections the load opens.
-func (s *Statement) connectionsText() string {
+// ConnectionsText says how many connections the load opens.
+func (s *Statement) ConnectionsText() string {
 	text := human.Count(int64(s.Connections())) + " to each node"
 	if s.run.RaisesConnections {
 		return "up to " + text + ", while the throughput grows with them; --connections sets a fixed number"
+	}
+	if trip := s.run.Target.RoundTrip; trip > 0 && s.run.RateConnections == s.Connections() {
+		return fmt.Sprintf("%s, for the rate at a round trip of %s; --connections sets another number", text, human.Seconds(trip.Seconds()))
 	}
 	return text
 }

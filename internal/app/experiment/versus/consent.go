@@ -22,6 +22,7 @@ func (s *series) checkSides(ctx context.Context) error {
 		if s.stated[side], err = s.statement(ctx, side); err != nil {
 			return err
 		}
+		s.runner.ShareConnections(s.stated[side])
 		busy[side], err = s.setups[side].System.BusyWarning(ctx)
 		return err
 	})
