@@ -362,3 +362,17 @@ func TestTooManyEvents(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+func TestDistantSlotsGetTheTimeToReturn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := fake.NewCluster(2, false)
+		c.MoveTook = 2 * time.Second // two minutes for all
+		plan, _ := fakePlan(t, c)
+		plan.Cluster = distantCluster{Cluster: c, roundTrip: 600 * time.Millisecond}
+		plan.PauseProbe = NoPauseProbes
+		plan.Rate = 100
+		if rec := mustRun(t, t.Context(), plan); len(rec.Harm) > 0 || rec.Migrations[0].Slots != plan.Migrate {
+			t.Errorf("%d slots moved; harm: %q", rec.Migrations[0].Slots, rec.Harm)
+		}
+	})
+}

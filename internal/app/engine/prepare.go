@@ -118,6 +118,7 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	e.unloaded = target.Before
 	e.nodes = events.NewNodes(target, e.timeline)
 	e.changes = rollback.NewTracker(target, e.Pending, e.locks, e.Prefix)
+	e.changes.ExpectRollback(e.statement.MostRollbackSeconds())
 	if e.statement.KeepsNames() {
 		e.changes.KeepNames()
 	}

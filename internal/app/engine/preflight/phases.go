@@ -142,6 +142,11 @@ func (s *Statement) errands() []errand {
 	return slices.DeleteFunc(all, func(p errand) bool { return p.seconds == 0 })
 }
 
+// MostRollbackSeconds returns how long busy nodes may take to undo the run's events.
+func (s *Statement) MostRollbackSeconds() float64 {
+	return s.run.EventTimes.Rollback + s.run.EventTimes.IfBusy
+}
+
 // PreloadIn returns about what the preload writes to some slots.
 func (r *Run) PreloadIn(slots []slot.Slot) events.Volume {
 	if len(slots) == 0 {

@@ -65,7 +65,7 @@ func (k *Tracker) KeepSlots(before map[slot.Slot]admin.SlotChange, moves []targe
 // the lock on the cluster. If the run has lost the lock, ReturnSlots takes it
 // again first.
 func (k *Tracker) ReturnSlots(ctx context.Context) admin.Outcome {
-	ctx, cancel := cleanup.Within(ctx, restoreTimeout)
+	ctx, cancel := cleanup.Within(ctx, restoreTimeout+k.slotsTime)
 	defer cancel()
 	pending := k.pending.Undo.Changes()
 	if err := k.locks.Renew(ctx); err != nil && len(pending.Slots)+len(pending.Promoted) > 0 {

@@ -35,6 +35,7 @@ type Tracker struct {
 	forgetKeys func()             // removes the line about the run's keys from pending; nil: there is none
 	server     *targets.Identity  // of a standalone target; nil: it is not checked
 	sentinel   *sentinelFailovers // nil: no event orders a failover from Sentinels
+	slotsTime  time.Duration      // see ExpectRollback
 	report     Report
 }
 
@@ -45,6 +46,12 @@ func NewTracker(s targetstate.Target, pending *Pending, held *locks.Locks, prefi
 
 // KeepNames says that the run's keys have no prefix, on a target that was empty.
 func (k *Tracker) KeepNames() { k.keepsNames = true }
+
+// ExpectRollback adds a multiple of the time that slots are expected to need to the limit for their return.
+func (k *Tracker) ExpectRollback(seconds float64) {
+	const margin = 4
+	k.slotsTime = time.Duration(margin * seconds * float64(time.Second))
+}
 
 // Report says what a Tracker has found, and what it could not undo.
 type Report struct {
