@@ -19,6 +19,7 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/compat"
 	"slotbench/internal/app/engine"
+	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/app/run/system"
@@ -111,6 +112,9 @@ func (o *compatCommand) runAll(cmd *cobra.Command) (err error) {
 			return err
 		}
 	}
+	if series && o.dryRun && !compares && o.format == "" {
+		return o.printDryRuns(cmd.Context(), specs)
+	}
 	base := rundir.Path(o.out, time.Now(), cmd.Name())
 	if series && !cmd.Flags().Changed("files") {
 		o.files = false
@@ -152,6 +156,39 @@ func (o *compatCommand) runAll(cmd *cobra.Command) (err error) {
 	return cmp.Or(err, gates)
 }
 
+// printDryRuns prints what the runs of a line would do, and the time of all of them.
+func (o *compatCommand) printDryRuns(ctx context.Context, specs []*workloads.Spec) error {
+	if err := o.parseGates(false); err != nil {
+		return err
+	}
+	doc := human.Document{Title: preflight.DryRunTitle}
+	total := preflight.Length{Least: o.line.Forever}
+	for i, spec := range specs {
+		statement, err := o.statementOf(ctx, spec)
+		if err != nil {
+			return err
+		}
+		total.Add(statement, 1)
+		sections := statement.Sections(preflight.Length{})
+		sections[0].Title = human.Clean(o.line.Runs[i].Title)
+		doc.Sections = append(doc.Sections, sections...)
+	}
+	if text := total.Sentence(); text != "" {
+		doc.Sections = append(doc.Sections, human.Section{Gap: true, Lead: human.Say(text)})
+	}
+	return doc.Terminal(o.stdout, human.StyleOf(o.stdout))
+}
+
+// statementOf returns what the line's run with a workload would do.
+func (o *compatCommand) statementOf(ctx context.Context, spec *workloads.Spec) (*engine.Statement, error) {
+	o.options.Given = spec
+	setup, err := o.runner.Prepare(o.options, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	return setup.DryRun(ctx)
+}
+
 // appendSummary prints the row of a run below those of the line's earlier runs.
 func (o *compatCommand) appendSummary(record *results.Record, path string) error {
 	var table strings.Builder
@@ -174,12 +211,7 @@ func (o *compatCommand) refuseEarly(ctx context.Context, specs []*workloads.Spec
 		if first != nil && !first.Shared && !o.line.Runs[i].LoadsFunctions {
 			continue // there is nothing that the run could harm
 		}
-		o.options.Given = spec
-		setup, err := o.runner.Prepare(o.options, time.Now())
-		if err != nil {
-			return err
-		}
-		statement, err := setup.DryRun(ctx)
+		statement, err := o.statementOf(ctx, spec)
 		switch {
 		case err != nil:
 			return err

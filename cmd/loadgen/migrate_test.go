@@ -124,7 +124,7 @@ func TestInterruptedMigrateKeepsItsRunsAndRestoresTheCluster(t *testing.T) {
 	s := &simulation{t: t}
 	var opened []*fake.System
 	open := systems{existing: {movesIn(100 * ms), func(system *fake.System) {
-		if opened = append(opened, system); len(opened) == 3 {
+		if opened = append(opened, system); len(opened) == 5 { // the third run, after a dry run for each size
 			system.Opens = func(move targets.Move) {
 				if move.Slot == 4 {
 					s.interrupt(context.Canceled)

@@ -126,6 +126,15 @@ func DryRun(ctx context.Context, base *run.Runner, e Outliner) (*human.Document,
 	return &human.Document{Title: preflight.DryRunTitle, Sections: sections}, nil
 }
 
+// Announce says how long an experiment on existing servers takes, in the words of its dry run. Its runs
+// then get the connections that the outline states.
+func (r *Runner) Announce(o Outline) {
+	r.rateConnections = slices.Max(append([]int{r.rateConnections}, o.rateConnections...))
+	if text := o.Length.Sentence(); text != "" && !o.Refused {
+		r.Progress.Say("%s", text)
+	}
+}
+
 // DryRun returns what Run would do.
 func (r *Runner) DryRun(ctx context.Context, spec RunSpec) (*engine.Statement, error) {
 	setup, err := r.setup(spec)

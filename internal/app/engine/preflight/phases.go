@@ -134,12 +134,11 @@ func (s *Statement) errands() []errand {
 	if _, loaded, _ := plannedLoad(r.loadPhases()); !r.UntilEvents {
 		overtime = max(0, r.EventTimes.End-cmp.Or(r.Duration.Seconds(), loaded))
 	}
-	all := []errand{
+	return []errand{
 		{"connecting and checks", checks.Seconds() + r.EventTimes.Checks},
 		{"events after the load", overtime},
 		{"rollback of events", r.EventTimes.Rollback},
 	}
-	return slices.DeleteFunc(all, func(p errand) bool { return p.seconds == 0 })
 }
 
 // MostRollbackSeconds returns how long busy nodes may take to undo the run's events.

@@ -126,7 +126,9 @@ func (s *Statement) Sections(total Length) []human.Section {
 		phases.Add(p.Name, p.rateText(), unlessZero(p.Requests, func(n float64) string { return human.Count(int64(n)) }), unlessZero(p.Seconds, duration))
 	}
 	for _, e := range s.errands() {
-		phases.Add(e.name, human.None, human.None, duration(e.seconds))
+		if e.seconds >= 1 {
+			phases.Add(e.name, human.None, human.None, duration(math.Round(e.seconds)))
+		}
 	}
 	outcome := human.Say(strings.TrimSpace("The run would begin. " + total.Sentence()))
 	if len(s.Needs) > 0 {

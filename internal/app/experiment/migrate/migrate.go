@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/app/run"
@@ -90,6 +89,9 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	sides, err := e.sides(ctx, runner.Runner)
 	if err != nil {
 		return nil, err
+	}
+	if all, err := e.allRuns(ctx, runner, sides); err == nil { // otherwise the runs report it
+		runner.Announce(all)
 	}
 	found := &Report{dir: runner.Folder}
 	var failures []error
@@ -188,11 +190,34 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 	if err != nil {
 		return outline, err
 	}
-	outline, err = comparison.Outline(ctx, runner)
-	outline.Length = preflight.Length{} // it depends on the speed of the moves
+	if outline, err = comparison.Outline(ctx, runner); err != nil {
+		return outline, err
+	}
+	all, err := e.allRuns(ctx, runner, sides)
+	outline.Length = all.Length
 	outline.Schedule = fmt.Sprintf("Each system and strategy gets %s, of which the largest is shown. A run ends soon after its slots have moved, "+
-		"so the time of its measurement is only a limit. The slots of an existing cluster then move back.", human.Counted(e.Runs*len(e.shapes), "run"))
+		"so the time of its measurement is only an estimate. The slots of an existing cluster then move back.", human.Counted(e.Runs*len(e.shapes), "run"))
 	return outline, err
+}
+
+// allRuns returns the outline of the runs of all sizes on existing servers. The time of a local
+// system depends only on the speed that is to be measured.
+func (e *Experiment) allRuns(ctx context.Context, runner *experiment.Runner, sides []side) (all experiment.Outline, err error) {
+	existing := slices.DeleteFunc(slices.Clone(sides), func(s side) bool { return !s.Options.System.Attached() })
+	if len(existing) < len(sides) {
+		all.Length.Untimed = []string{"runs on local systems"}
+	}
+	for _, s := range existing {
+		for _, size := range e.shapes {
+			s.Options.Given = size.workload()
+			statement, err := runner.DryRun(ctx, experiment.RunSpec{Options: s.Options, UntilEvents: true, MigrateForP99: true})
+			if err != nil {
+				return all, fmt.Errorf("system %s: %w", s.Name, err)
+			}
+			all.Add(s.Name, e.Runs, statement)
+		}
+	}
+	return all, nil
 }
 
 // ask asks the user once for all runs on a target, with the figures of the largest. It

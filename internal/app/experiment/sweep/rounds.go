@@ -88,6 +88,7 @@ func (s *series) open() (err error) {
 }
 
 func (s *series) rounds(ctx context.Context) error {
+	s.announceTotal(ctx)
 	if err := s.pilots(ctx); err != nil {
 		return err
 	}

@@ -71,7 +71,8 @@ type Experiment struct {
 // point is one system under one value of each setting.
 type point struct {
 	versus.Side
-	setup *run.Setup
+	setup       *run.Setup
+	besidesLoad time.Duration // of each run on an existing server; set by outline
 }
 
 // Prepare implements experiment.Experiment.
@@ -248,12 +249,14 @@ func (e *Experiment) roundLength(inTurns bool) (length time.Duration) {
 			length += p.setup.System.ThreadRamp()
 		}
 		length += time.Duration(p.servers()) * serverLaunch
-		switch {
-		case p.servers() < 2:
-		case inTurns:
-			together = clusterLaunch
-		default:
-			length += clusterLaunch
+		around := p.besidesLoad
+		if p.servers() >= 2 {
+			around += clusterLaunch
+		}
+		if inTurns {
+			together = max(together, around)
+		} else {
+			length += around
 		}
 	}
 	return length + together
