@@ -22,9 +22,9 @@ func TestLengthCoversTheWholeRun(t *testing.T) {
 		"preload and clean-up": {situation: slow, seconds: 200},
 		"kept keys":            {situation: situation{holds: usersKey, rateLimit: 1, flags: flags{Keep: true}}, seconds: 100},
 		"inserted keys":        {situation: situation{holds: usersKey, rateLimit: 1, preset: "ycsb-d"}, seconds: 250},
-		"distant checks":       {roundTrip: time.Second, seconds: 110},
+		"distant checks":       {roundTrip: time.Second, seconds: 140},
 		"events":               {situation: slow, events: events.Forecast{End: 110, Rollback: 50, ReadBackKeys: 30}, seconds: 380},
-		"counted requests":     {situation: situation{phase: preflight.Phase{Requests: 510}}, roundTrip: time.Second, seconds: 610},
+		"counted requests":     {situation: situation{phase: preflight.Phase{Requests: 510}}, roundTrip: time.Second, seconds: 640},
 	} {
 		t.Run(name, func(t *testing.T) {
 			run := c.run(t, c.start(t))

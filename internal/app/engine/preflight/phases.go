@@ -13,8 +13,9 @@ import (
 )
 
 // checkTrips is the number of round trips in which a run on an existing server makes its checks, takes
-// its lock, opens its connections and reads statistics. It follows from runs at 20 and at 100 ms.
-const checkTrips = 110
+// its lock, opens its connections and reads statistics. Runs at 20 and at 100 ms took 120, and the
+// warning about other clients takes some more.
+const checkTrips = 140
 
 // A phase that only the server limits is counted at a round speed, but only if it is so brief that
 // the error does not matter.

@@ -1,11 +1,14 @@
 package versus
 
 import (
+	"context"
+	"slices"
 	"time"
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/experiment"
+	"slotbench/internal/app/run"
 )
 
 const (
@@ -64,11 +67,14 @@ func (s *series) loadSpan(side int, parts preflight.Parts) experiment.Span {
 }
 
 // announce says how long existing servers will be in use.
-func (s *series) announce() {
-	for _, setup := range s.setups {
-		if s.wantsTurns && setup.System.Attached() {
-			s.progress.Say("%s", s.length().Sentence())
-			return
+func (s *series) announce(ctx context.Context) {
+	switch {
+	case s.Part != nil || !slices.ContainsFunc(s.setups, func(setup *run.Setup) bool { return setup.System.Attached() }):
+	case s.wantsTurns:
+		s.progress.Say("%s", s.length().Sentence())
+	default:
+		if outline, err := s.outline(ctx, s.runner); err == nil { // otherwise a run reports it
+			s.runner.Announce(outline)
 		}
 	}
 }

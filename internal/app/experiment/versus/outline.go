@@ -11,10 +11,19 @@ import (
 )
 
 // Outline implements experiment.Outliner.
-func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (outline experiment.Outline, err error) {
+func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (experiment.Outline, error) {
 	s := &series{Experiment: e, progress: runner.Progress}
 	s.spareAdaptingSides(ctx)
 	_ = s.separateSides(ctx, false) // the statements below name a system that does not answer
+	return e.outline(ctx, runner)
+}
+
+// sideCheckTrips is about the number of round trips in which a side is checked before all runs.
+const sideCheckTrips = 80
+
+// outline is Outline, once it is settled whether the sides take turns.
+func (e *Experiment) outline(ctx context.Context, runner *experiment.Runner) (outline experiment.Outline, err error) {
+	s := &series{Experiment: e}
 	outline.Schedule = "Each system gets " + e.schedule() + "."
 	if e.Turns != 0 {
 		outline.Schedule += " " + TurnsOutline(e.Turns, e.Adapts)
@@ -35,6 +44,7 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 			statement.OmitProbe()
 		}
 		outline.Add(c.Name, e.leastRuns(), statement)
+		outline.Length.Timed += sideCheckTrips * statement.Parts().RoundTrip
 		s.stated = append(s.stated, statement)
 		if e.preloadsOnce(i) {
 			outline.Schedule += " All runs of " + c.Name + " share one preload and one clean-up."

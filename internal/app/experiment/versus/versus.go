@@ -158,7 +158,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 		stopped = s.separateSides(ctx, true)
 	}
 	if stopped == nil {
-		s.announce()
+		s.announce(ctx)
 		stopped = s.preload(ctx)
 	}
 	if stopped == nil {
