@@ -76,6 +76,10 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	effects := claimOf(e.rec, make([]results.Operation, len(e.workload.Ops())), e.workload, 0)
 	run.LosesKeys = effects.Removes || effects.Expires
 	run.TakesKeys = e.traffic.traits().numberedKeys && !e.UntilEvents
+	run.InFlight = preloadConnections * preloadPipeline
+	if !e.SelfTimed { // a recording's keys may have any size
+		run.InFlight = max(run.InFlight, e.inFlight)
+	}
 	run.UntilEvents = e.UntilEvents
 	run.EventTimes = e.timeline.Forecast(ctx, e.shape.rate, run.PreloadIn)
 	run.Scans = e.watchScans(progress.Checking)

@@ -49,6 +49,9 @@ const (
 // movedPerSec is a round number for the keys of a kilobyte that two nodes move on their own.
 const movedPerSec = 50_000
 
+// election is how long nodes take for a failover, and clients to find the new primary.
+const election = 700 * time.Millisecond
+
 // sentinelHandover is how long Sentinels usually take to make the old primary a replica.
 const sentinelHandover = 12 * time.Second
 
@@ -73,7 +76,8 @@ func (t *Timeline) Forecast(ctx context.Context, perSec float64, preloadIn func(
 				f.IfBusy += back.ifBusy
 			}
 		case s.Kind == timeline.Failover:
-			takes = trip * failoverTrips
+			takes = trip*failoverTrips + election.Seconds()
+			f.Checks += trip * failoverTrips
 			if t.target.FailsOverBySentinel() {
 				takes += sentinelHandover.Seconds()
 			}
@@ -85,7 +89,9 @@ func (t *Timeline) Forecast(ctx context.Context, perSec float64, preloadIn func(
 			reshaped = end
 		}
 		f.End = max(f.End, end)
-		f.Rollback += undo
+		if t.target.Attached() {
+			f.Rollback += undo
+		}
 	}
 	examined := slices.Clone(t.watched)
 	for _, s := range t.steps {

@@ -29,6 +29,7 @@ func TestLengthCoversTheWholeRun(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			run := c.run(t, c.start(t))
 			run.Target.RoundTrip = c.roundTrip
+			run.InFlight = 4000
 			run.EventTimes = c.events
 			began := time.Now()
 			got := must(run.State(t.Context())).Length() // it includes the time of State

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"time"
 
 	"slotbench/internal/app/engine/events"
 	"slotbench/internal/app/engine/removal"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/redis/walk"
 	"slotbench/workloads"
 )
 
@@ -16,6 +16,9 @@ import (
 // its lock, opens its connections and reads statistics. Runs at 20 and at 100 ms took 120, and the
 // warning about other clients takes some more.
 const checkTrips = 140
+
+// ownTime is what such a run takes besides, to set up its connections and write its record.
+const ownTime = 700 * time.Millisecond
 
 // A phase that only the server limits is counted at a round speed, but only if it is so brief that
 // the error does not matter.
@@ -44,7 +47,7 @@ func (s *Statement) preload() Phase {
 // phases returns all phases in which the run sends many requests, with their expected times.
 func (s *Statement) phases() (all []Phase) {
 	r := s.run
-	inFlight := walk.InFlight(r.Target.RoundTrip)
+	inFlight := r.InFlight
 	if preload := s.preload(); preload.Requests > 0 {
 		all = append(all, r.timed(preload, inFlight, s.Memory.preloaded))
 	}
@@ -101,9 +104,15 @@ func (r *Run) timed(p Phase, inFlight int, bytes float64) Phase {
 func (s *Statement) deletions(load []Phase) float64 {
 	w := s.run.Workload
 	preloaded := float64(s.run.preloadRequests())
+	if trace, replays := s.run.Demand.(OfTrace); replays {
+		if survey := trace.Options.Survey; preloaded == 0 && survey != nil && s.PerSec == 0 && survey.Lines <= usualPerSec {
+			return float64(survey.Lines) // too few for it to matter how many of them write
+		}
+		return preloaded
+	}
 	requests, _, open := plannedLoad(load)
 	_, each := removal.AddedByRequest(w)
-	if _, generated := s.run.Demand.(OfWorkload); !generated || each == 0 {
+	if each == 0 {
 		return preloaded
 	}
 	most := math.Inf(1)
@@ -131,6 +140,9 @@ type errand struct {
 func (s *Statement) errands() []errand {
 	r := s.run
 	checks := s.Opening + s.checking + checkTrips*r.Target.RoundTrip
+	if r.Target.RoundTrip > 0 {
+		checks += ownTime
+	}
 	var overtime float64
 	if _, loaded, _ := plannedLoad(r.loadPhases()); !r.UntilEvents {
 		overtime = max(0, r.EventTimes.End-cmp.Or(r.Duration.Seconds(), loaded))

@@ -44,6 +44,7 @@ type Run struct {
 	LosesKeys   bool   // the load deletes keys, or lets them expire
 
 	PreloadConnections int     // to each node, during the preload
+	InFlight           int     // requests of the preload and the clean-up
 	Replicas           int     // number of replicas that answer reads
 	Listens            bool    // the run starts the workload's receivers
 	Phases             []Phase // of the load, after the preload
