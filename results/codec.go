@@ -216,6 +216,7 @@ func (c *codec) shard(s *shard) {
 	for _, segment := range s.segments {
 		c.int(&segment.requests, &segment.errors, &segment.served, &segment.reads.hits, &segment.reads.misses, &segment.reads.undecided)
 		c.dist(segment.response)
+		c.dist(segment.redirected)
 		c.redirects(&segment.redirects)
 	}
 	c.redirects(&s.redirects)

@@ -31,12 +31,18 @@ type Migration struct {
 	SamplesBefore     int64       `json:"samples_before"`
 	SamplesDuring     int64       `json:"samples_during"`
 	SamplesAfter      int64       `json:"samples_after"`
-	Redirects         *Redirects  `json:"redirects"` // during the migration, of all legs together
+	Redirects         *Redirects  `json:"redirects"` // during and after the migration, of all legs together
 	Error             string      `json:"error,omitempty"`
 	// Legs is the number of times that the slots moved, if they moved back
 	// and forth. It is 0 if they moved once. Keys and Bytes count one move,
 	// and Seconds is the median duration of a move.
 	Legs int `json:"legs,omitempty"`
+	// MovedOnce is the number of MOVED replies by which the clients first learnt of the move. It
+	// is set if there are Legs and such replies, unless agents sent the load.
+	MovedOnce *int64 `json:"moved_once,omitempty" csv:"-"`
+	// WithRedirected says that the response times during the migration include all requests that
+	// it redirected. Older versions counted the later ones as outside it.
+	WithRedirected bool `json:"with_redirected,omitempty" csv:"-"`
 	// BytesMethod is "counted", or "estimated" if the load changed the keys, or if they were too
 	// many or too large to read whole. It is "" if Bytes is whatever the target has reported, as
 	// in records from older versions.

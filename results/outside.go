@@ -1,6 +1,7 @@
 package results
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 )
@@ -14,6 +15,9 @@ import (
 // Slots that move back and forth rest between two moves. The backlog lasts as long as the slowest
 // request of the migration took: at up to half of the peak throughput, the queue behind that
 // request is gone by then. Rests and backlogs count only in the figures of the whole run.
+//
+// A request that a migration has redirected belongs to it, whenever it was due. Clients learn of
+// an atomic move only after the handover, and pay a round trip for that.
 
 // edgeRole says what begins at an edge.
 type edgeRole uint8
@@ -22,6 +26,7 @@ const (
 	plainEdge edgeRole = iota
 	migrationBegins
 	migrationEnds
+	faultBegins
 )
 
 // OpenMigration is OpenWindow for a migration, at the instant at which its first slot opens. Only
@@ -50,15 +55,35 @@ func (w *windows) setResting(at int64, resting bool) {
 
 // timed returns the distribution for the response time of a request in segment i, or nil if it was
 // due in a rest or a backlog.
-func (w *windows) timed(s *shard, i int, due int64) *dist {
+func (w *windows) timed(s *shard, i int, due int64, redirected bool) *dist {
 	switch {
+	case redirected:
+		return s.segment(i).redirected
 	case i == 0:
-	case w.roles[i-1] == migrationEnds && due < w.edges[i-1].Load()+s.segment(i-1).response.max:
+	case w.roles[i-1] == migrationEnds && due < w.edges[i-1].Load()+max(s.segment(i-1).response.max, s.segment(i-1).redirected.max):
 		return nil
 	case w.roles[i-1] == migrationBegins && w.resting(i, due):
 		return nil
 	}
 	return s.segment(i).response
+}
+
+// assignRedirected gives each migration the redirects that follow it, with their response times, up
+// to the next migration or fault. Other redirected requests stay in their segments.
+func (w *windows) assignRedirected(segments []*segmentShard) {
+	var cause *segmentShard // the last of a migration
+	for i, segment := range segments {
+		switch {
+		case w.inMigration(i):
+			cause = segment
+		case i > 0 && i <= int(w.set.Load()) && w.roles[i-1] == faultBegins && !w.dropped[i-1]:
+			cause = nil
+		case cause != nil:
+			cause.redirects.merge(segment.redirects)
+			segment.redirects = Redirects{}
+		}
+		cmp.Or(cause, segment).response.merge(segment.redirected)
+	}
 }
 
 // resting reports whether an instant in segment i lies between two moves of a migration.

@@ -2,6 +2,7 @@ package results
 
 import (
 	"cmp"
+	"sync/atomic"
 	"time"
 
 	"slotbench/internal/load/request"
@@ -62,6 +63,7 @@ type Recorder struct {
 	shards  []*shard
 	windows windows
 	series  series
+	moved   atomic.Pointer[request.Sink] // see ShareMoved
 
 	past   *shard // records of earlier phases; nil: there are none
 	phases extent // of the earlier phases together
@@ -125,7 +127,16 @@ func (r *Recorder) Record(worker int, q *request.Request) {
 	r.settle(s)
 	s.pending.begin(q)
 	s.pending.add(q)
+	if q.Moved > 0 {
+		if sink := r.moved.Load(); sink != nil {
+			(*sink).Record(worker, q)
+		}
+	}
 }
+
+// ShareMoved passes each further request that got a MOVED to a sink, which replaces any earlier
+// one. It may be called while workers record.
+func (r *Recorder) ShareMoved(sink request.Sink) { r.moved.Store(&sink) }
 
 // isFill reports whether an operation writes keys after cache misses. Its
 // requests are left out of the totals.
@@ -199,7 +210,7 @@ func (r *Recorder) settle(s *shard) {
 	}
 	response := q.Done - q.Due
 	op.response.record(response, n)
-	if timed := r.windows.timed(s, part, q.Due); timed != nil {
+	if timed := r.windows.timed(s, part, q.Due, redirected); timed != nil {
 		timed.record(response, n)
 		if !q.Status.Succeeded() {
 			timed.unanswered += n

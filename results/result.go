@@ -64,6 +64,7 @@ func (r *Recorder) Result(t request.Tally, ratePerSec float64) Result {
 		e = r.extent(m, t)
 	}
 	totals := r.totals(m, e)
+	r.windows.assignRedirected(m.segments)
 	result := Result{
 		Totals:      totals,
 		Operations:  r.operations(m, totals.RateSeconds()),

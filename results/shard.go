@@ -75,6 +75,8 @@ type segmentShard struct {
 	reads     reads
 	response  *dist
 	redirects Redirects
+	// redirected holds the response times of redirected requests, until assignRedirected.
+	redirected *dist
 }
 
 // pacingShard holds the delays from when requests were due until they were
@@ -110,7 +112,7 @@ func newShard(o *RecorderOptions, worker int) *shard {
 	return s
 }
 
-func newSegment() *segmentShard { return &segmentShard{response: newDist()} }
+func newSegment() *segmentShard { return &segmentShard{response: newDist(), redirected: newDist()} }
 
 // grow makes room for the given number of nodes.
 func (s *shard) grow(nodes int) {

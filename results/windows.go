@@ -56,8 +56,11 @@ func (w *windows) segment(due int64) int {
 // after the window's beginning, or at most lead nanoseconds earlier. With a
 // lead, the window also includes requests that were sent but not yet answered.
 // The lead does not lengthen the window, since most requests due during it have
-// already been recorded.
+// already been recorded. A lead marks a fault, whose redirects no earlier migration has caused.
 func (r *Recorder) OpenWindow(at, lead int64) (number int) {
+	if lead > 0 {
+		return r.windows.open(at, lead, faultBegins)
+	}
 	return r.windows.open(at, lead, plainEdge)
 }
 
@@ -190,17 +193,13 @@ func (r *Recorder) windowResults(segments []*segmentShard, origin, end int64) []
 		result := EventWindow{OpenedAt: edge(span.opened)}
 		result.Before, _ = stretch(w.next(span.opened-1, -1), span.opened)
 		closed := set
-		var later Redirects
 		if span.closed != stillOpen {
 			closed = span.closed
 			result.ClosedAt = edge(closed)
-			result.After, later = stretch(closed, w.next(closed+1, 1))
+			result.After, _ = stretch(closed, w.next(closed+1, 1))
 		}
 		var redirects Redirects
 		result.During, redirects = stretch(span.opened, closed)
-		if span.migration {
-			redirects.merge(later)
-		}
 		if !r.options.HideRedirects {
 			result.Redirects = &redirects
 		}
@@ -236,5 +235,6 @@ func (s *segmentShard) merge(from *segmentShard) {
 	s.served += from.served
 	s.reads.merge(from.reads)
 	s.response.merge(from.response)
+	s.redirected.merge(from.redirected)
 	s.redirects.merge(from.redirects)
 }

@@ -40,6 +40,7 @@ func sameMove(t *testing.T) (seconds []float64) {
 			}
 			m := &rec.Migrations[0]
 			m.Redirects = &results.Redirects{Moved: int64(7 * max(1, m.Legs))} // the fake redirects nothing
+			m.MovedOnce = new(int64(7))
 			text, err := results.Marshal(rec)
 			if err := errors.Join(err, results.WriteFile(path, text)); err != nil {
 				t.Fatal(err)

@@ -51,7 +51,7 @@ func judgeBounds(rec *results.Record) (found []finding) {
 		case m.during:
 			bound(partlySeen, whySlowerDuring(rec, m), m.Name)
 		case m.redirects:
-			bound(partlySeen, cmp.Or(whyPartlyIdle(rec), whyPartlySeen(rec)), m.Name)
+			bound(partlySeen, cmp.Or(whyPartlyIdle(rec), whyPartlySeen(rec), whyMoreMoved(rec, m.Name)), m.Name)
 		}
 	}
 	return found

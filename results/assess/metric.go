@@ -73,6 +73,9 @@ func (m *Metric) MethodsDiffer(a, b *results.Record) string {
 	if m.during && migrated(a) && migrated(b) && (a.Outside == nil) != (b.Outside == nil) {
 		return "different versions of loadgen, the older of which counted requests from before the first slot opened"
 	}
+	if (m.during || m.outside || m.redirects) && (redirectsOutdated(a, b) || redirectsOutdated(b, a)) {
+		return "different versions of loadgen, the older of which did not count all redirects of a move with it"
+	}
 	if m.follows == "migration" && measuredBytes(a) != measuredBytes(b) {
 		return "different versions of loadgen, the older of which took memory for the moved bytes"
 	}

@@ -64,16 +64,47 @@ func (r Range) inverted(seconds, rate float64) Range {
 // redirectMetrics returns the metrics of all redirects, and of each kind.
 func redirectMetrics() []*Metric {
 	return []*Metric{
-		redirects("", func(r *results.Redirects) int64 { return r.Moved + r.Ask + r.TryAgain }),
-		redirects("MOVED", func(r *results.Redirects) int64 { return r.Moved }),
-		redirects("ASK", func(r *results.Redirects) int64 { return r.Ask }),
-		redirects("TRYAGAIN", func(r *results.Redirects) int64 { return r.TryAgain }),
+		redirects("", func(r moveRedirects) float64 { return r.moved + r.ask + r.tryAgain }),
+		redirects("MOVED", func(r moveRedirects) float64 { return r.moved }),
+		redirects("ASK", func(r moveRedirects) float64 { return r.ask }),
+		redirects("TRYAGAIN", func(r moveRedirects) float64 { return r.tryAgain }),
 	}
 }
 
-// redirects returns the metric of the redirects of one move. A record has those of all legs, since
-// a client may learn of one leg only during the next. So the metric is their mean.
-func redirects(kind string, count func(*results.Redirects) int64) *Metric {
+// moveRedirects holds the redirects of one move.
+type moveRedirects struct{ moved, ask, tryAgain float64 }
+
+// redirectsOfOneMove takes the mean of all legs for ASK and TRYAGAIN, which every open slot causes.
+// For MOVED the mean is too low: a client that has missed one leg is right again after the next.
+func redirectsOfOneMove(m results.Migration) moveRedirects {
+	mean := func(n int64) float64 { return float64(n) / float64(m.TimedMoves()) }
+	one := moveRedirects{mean(m.Redirects.Moved), mean(m.Redirects.Ask), mean(m.Redirects.TryAgain)}
+	if m.MovedOnce != nil {
+		one.moved = float64(*m.MovedOnce)
+	}
+	return one
+}
+
+// whyMoreMoved says that a metric rests on the mean MOVED of several legs, or returns "".
+func whyMoreMoved(r *results.Record, metric string) string {
+	isMean := func(m results.Migration) bool { return m.Legs > 1 && m.MovedOnce == nil && causedMoved(m) }
+	if (metric == "redirects" || metric == "redirects.moved") && slices.ContainsFunc(r.Migrations, isMean) {
+		return "it is the mean of moves back and forth, some of which the clients did not notice"
+	}
+	return ""
+}
+
+func causedMoved(m results.Migration) bool { return m.Redirects != nil && m.Redirects.Moved > 0 }
+
+// redirectsOutdated reports whether the first run has left redirected requests outside its
+// migration, whereas the second counts them in it.
+func redirectsOutdated(older, newer *results.Record) bool {
+	return slices.ContainsFunc(older.Migrations, func(m results.Migration) bool { return !m.WithRedirected && causedMoved(m) }) &&
+		slices.ContainsFunc(newer.Migrations, func(m results.Migration) bool { return m.WithRedirected })
+}
+
+// redirects returns the metric of the redirects of one move.
+func redirects(kind string, count func(moveRedirects) float64) *Metric {
 	m := &Metric{
 		Name: "redirects", Title: "redirects of a move", Unit: gate.Count, Hidden: true, ofMover: true, redirects: true,
 		Help:    "redirects that one move caused the load",
@@ -88,7 +119,7 @@ func redirects(kind string, count func(*results.Redirects) int64) *Metric {
 			if migration.Redirects == nil || migration.Error != "" {
 				return 0, false
 			}
-			perMove += float64(count(migration.Redirects)) / float64(migration.TimedMoves())
+			perMove += count(redirectsOfOneMove(migration))
 		}
 		return perMove, len(r.Migrations) > 0
 	}

@@ -11,7 +11,7 @@ import (
 func movedRecord() *results.Record {
 	rec := goodRecord()
 	rec.Migrations = []results.Migration{
-		{Slots: 60, AtSeconds: 1, Bytes: 6e6, Seconds: 0.3, Legs: 5, Redirects: &results.Redirects{Moved: 35, Ask: 200, TryAgain: 1}},
+		{Slots: 60, AtSeconds: 1, Bytes: 6e6, Seconds: 0.3, Legs: 5, MovedOnce: new(int64(7)), Redirects: &results.Redirects{Moved: 11, Ask: 200, TryAgain: 1}},
 		{Slots: 10, AtSeconds: 7, Bytes: 1e6, Seconds: 0.2, Redirects: &results.Redirects{Moved: 2}},
 	}
 	return rec
@@ -50,6 +50,24 @@ func TestDataRateHasTheDoubtOfTheTime(t *testing.T) {
 		time, rate := a.Figure("migration"), a.Figure("migration.rate")
 		if time.Why == "" || rate.Why != time.Why || rate.Kind != c.kind || math.Abs(rate.Low-7e6/time.High) > 1 || math.Abs(rate.High-7e6/time.Low) > 1 {
 			t.Errorf("%s: the time is %+v, the rate %+v", name, time, rate)
+		}
+	}
+}
+
+func TestRedirectsOfOlderRecords(t *testing.T) {
+	older, newer := movedRecord(), movedRecord()
+	older.Migrations[0].MovedOnce = nil
+	newer.Migrations[0].WithRedirected = true
+	newer.Migrations[1].WithRedirected = true
+	if a := Run(older); a.Figure("redirects.moved").Kind != AtLeast || a.Figure("redirects.ask").Kind != Measured {
+		t.Error("the mean of all legs must be a lower bound for MOVED, and only for that")
+	}
+	for metric, differs := range map[string]bool{
+		"outside.p99": true, "during.p99": true, "redirects": true, "p99": false, "migration": false, "outside.throughput": false,
+	} {
+		m := Named(metric)
+		if why := m.MethodsDiffer(newer, older); (why != "") != differs || m.MethodsDiffer(older, older)+m.MethodsDiffer(newer, newer) != "" {
+			t.Errorf("%s: the methods differ: %q", metric, why)
 		}
 	}
 }

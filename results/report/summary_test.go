@@ -36,6 +36,7 @@ func migrated() *results.Record {
 	rec := full()
 	rec.Checks = nil
 	rec.Migrations[0].Legs = 3
+	rec.Migrations[0].MovedOnce = new(int64(44))
 	rec.Outside = new(rec.Totals.Response)
 	rec.Probe.LowPerSec, rec.Probe.HighPerSec = 31_200, 52_400
 	rec.Events = []results.Event{{

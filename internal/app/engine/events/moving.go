@@ -31,6 +31,10 @@ func (r *Runner) moveFor(ctx context.Context, s *step, moves []targets.Move) err
 	}
 	m := &moving{Runner: r, step: s, called: time.Now(), sizes: r.timeline.sizesForMover(ctx)}
 	defer m.end()
+	if s.forP99 || s.For > 0 {
+		s.learning = newLearning(moves, r.setup.ReloadsSlotMap)
+		r.recorder.ShareMoved(s.learning)
+	}
 	for {
 		moved, err := m.pass(ctx, moves)
 		s.moved = moved

@@ -38,14 +38,28 @@ func (f *filler) migration(s *step, event *results.Event) (detail string) {
 	fillP99(&out, event)
 	if event.During != nil {
 		out.Redirects = f.m.Result.Windows[s.window].Redirects
+		out.MovedOnce = movedOnce(s, out.Redirects)
 	}
 	f.out.Migrations = append(f.out.Migrations, out)
 	s.migration = len(f.out.Migrations)
 	return fmt.Sprintf("%d slots from %s to %s", out.Slots, out.From, out.To)
 }
 
+// movedOnce returns the MOVED replies of one move among all of several passes, or nil if this
+// process has seen none.
+func movedOnce(s *step, all *results.Redirects) *int64 {
+	if len(s.passes) < 2 || s.learning == nil || all == nil {
+		return nil
+	}
+	if replies, _ := s.learning.count(); replies > 0 {
+		return new(min(replies, all.Moved)) // the others followed a later event
+	}
+	return nil
+}
+
 // fillP99 copies the p99 before, during and after a migration from its event.
 func fillP99(out *results.Migration, event *results.Event) {
+	out.WithRedirected = true
 	if w := event.Before; w != nil {
 		out.P99BeforeUS = w.P99US
 		out.SamplesBefore = w.Samples

@@ -54,6 +54,8 @@ type Setup struct {
 	Witness bool
 	// Observe makes it look for migrations that others make. It needs Witness.
 	Observe bool
+	// ReloadsSlotMap says that the workers share one slot map, and read all of it after a MOVED.
+	ReloadsSlotMap bool
 
 	Changes *rollback.Tracker
 	Locks   *locks.Locks
@@ -350,12 +352,32 @@ func (r *Runner) wait(ctx context.Context, d time.Duration) {
 // EndWithEvents. It is long enough to measure the period after the event.
 const eventsTail = 2 * time.Second
 
+// longestTail limits the wait for redirects. At 500 requests a second to 1,000 moved slots, two
+// workers have then met 98 % of them.
+const longestTail = 16 * time.Second
+
+// awaitLearnt waits until the migrations that are repeated for a p99 have caused no new redirect for
+// eventsTail. Otherwise a quick move would have fewer only because its load ends sooner.
+func (r *Runner) awaitLearnt(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, longestTail-eventsTail)
+	defer cancel()
+	for _, s := range r.timeline.steps {
+		if s.forP99 && s.learning != nil {
+			r.poll(ctx, clientsEvery, func() bool {
+				_, latest := s.learning.count()
+				return time.Since(latest) >= eventsTail
+			})
+		}
+	}
+}
+
 // EndWithEvents ends the load once the last event has finished and eventsTail
 // has passed. It does so by setting the given flag. Call it after Start.
 func (r *Runner) EndWithEvents(ctx context.Context, over *atomic.Bool) {
 	r.observers.Go(func() {
 		r.done.Wait()
 		r.wait(context.WithoutCancel(ctx), eventsTail)
+		r.awaitLearnt(ctx)
 		over.Store(true)
 	})
 }

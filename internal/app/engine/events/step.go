@@ -41,6 +41,7 @@ type outcome struct {
 	passes       [][]targets.Moved // the slots of each pass; in a pass, all slots move in the same direction
 	cpuSeconds   *float64          // CPU time of all nodes while slots moved; nil: unknown
 	inMigrate    time.Duration     // of all passes, by the servers' own count; 0: unknown
+	learning     *learning         // nil unless slots may move back and forth
 	detail       string
 	outlivedLoad bool
 	interrupted  bool  // the run was, when the step ended

@@ -65,6 +65,7 @@ func (h *history) add(now time.Time, view *clusternodes.View, requests *period) 
 	h.trail.add(now, requests)
 	recent := h.trail.since(h.lastReading)
 	moves, open := h.changes(view)
+	h.noteFailover()
 	open = open || recent.redirects.Ask > 0
 	if open || len(moves) > 0 {
 		if h.current == nil {
@@ -93,6 +94,15 @@ func (h *history) add(now time.Time, view *clusternodes.View, requests *period) 
 	}
 	h.handedOver = len(moves) > 0
 	return source
+}
+
+// noteFailover ends the redirects of the latest migrations if the view has shown a failover.
+func (h *history) noteFailover() {
+	for _, m := range []*Migration{h.current, h.trail.cause} {
+		if len(h.replaced) > 0 && m != nil && m.failover.IsZero() {
+			m.failover = h.lastView.Add(-viewLag)
+		}
+	}
 }
 
 // follow continues or ends the current migration after a reading.
@@ -162,6 +172,7 @@ func (h *history) end() {
 		m.logError = h.log.err.Error()
 	}
 	h.trail.settle(m.before, func(s slice) bool { return !s.until.After(m.firstRequests) })
+	h.trail.cause = m
 	h.trail.settle(m.during, func(s slice) bool { return m.unfinished || s.from.Before(m.released) })
 	h.migrations = append(h.migrations, m)
 	h.calm = m.after

@@ -155,3 +155,26 @@ func TestEachRequestIsInOneWindow(t *testing.T) {
 		t.Errorf("a pause of %g ms at a resolution of %g ms, want 6 and 2", *e.PauseMillis, e.PauseResolution)
 	}
 }
+
+// Slot 0 moves after 4 s, and node c fails over after 11 s. From the move on, one request in each second is redirected.
+func TestLaterRedirectsBelongToTheMigration(t *testing.T) {
+	h := newHistory(nil, true)
+	h.log.ask = func() ([]nodes.LoggedMigration, error) { return nil, nil }
+	c := newCollector(1, h.own)
+	views := map[int]string{0: "0-1|2|3|of c", 4: "1|0,2|3|of c", 11: "1|0,2|failed|3"}
+	var view *clusternodes.View
+	for i := range 13 {
+		if views[i] != "" {
+			view = viewOf(views[i])
+		}
+		if i >= 4 {
+			c.Record(0, &request.Request{Outcome: request.Outcome{Done: 2e6, Moved: 1}})
+		}
+		h.add(time.Unix(1e9+int64(i), 0), view, c.take())
+	}
+	h.finish(false)
+	event, m := h.migrations[0].Record(time.Unix(1e9, 0), nil)
+	if outside := Outside(h.migrations).Count; m.Redirects.Moved != 6 || event.During.Samples != 6 || outside != 3 {
+		t.Errorf("%+v and %d requests in the migration, and %d outside; want 6, 6 and 3", m.Redirects, event.During.Samples, outside)
+	}
+}

@@ -46,6 +46,12 @@ type Migration struct {
 	// start and end, since a fork and a handover stall the requests just there.
 	firstRequests, released time.Time
 	before, during, after   *period
+	failover                time.Time // the earliest at which a replica took over after its last move; zero: none did
+}
+
+// redirectsAt reports whether the migration explains a later redirect.
+func (m *Migration) redirectsAt(at time.Time) bool {
+	return m.failover.IsZero() || at.Before(m.failover)
 }
 
 // add notes moves that took place between two views.
@@ -58,6 +64,7 @@ func (m *Migration) add(moves []move, since, now time.Time) {
 		m.addNodes(one.from, one.to)
 	}
 	m.lastMove = now
+	m.failover = time.Time{}
 	m.lastGap = now.Sub(since)
 }
 

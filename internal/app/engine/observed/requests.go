@@ -14,6 +14,8 @@ import (
 type period struct {
 	counts
 	response *hdrhistogram.Histogram
+	// redirected holds the response times of redirected requests, until a trail settles them.
+	redirected *hdrhistogram.Histogram
 }
 
 // counts is a period without its response times.
@@ -30,13 +32,19 @@ type counts struct {
 const histogramDigits = 2
 
 func newPeriod() *period {
-	return &period{response: hdrhistogram.New(1, results.MaxNanos, histogramDigits)}
+	return &period{response: newHistogram(), redirected: newHistogram()}
+}
+
+func newHistogram() *hdrhistogram.Histogram {
+	return hdrhistogram.New(1, results.MaxNanos, histogramDigits)
 }
 
 // time adds n response times.
-func (p *period) time(nanos, n int64) {
+func (p *period) time(nanos, n int64) { p.timeIn(p.response, nanos, n) }
+
+func (p *period) timeIn(h *hdrhistogram.Histogram, nanos, n int64) {
 	p.longest = max(p.longest, time.Duration(nanos))
-	_ = p.response.RecordValues(min(max(nanos, 0), results.MaxNanos), n) // cannot fail within the range
+	_ = h.RecordValues(min(max(nanos, 0), results.MaxNanos), n) // cannot fail within the range
 }
 
 // add adds the counts that follow.
@@ -65,7 +73,11 @@ func (p *period) absorb(next *period) {
 		p.response.Merge(next.response)
 		next.response.Reset()
 	}
-	*next = period{response: next.response}
+	if next.redirects.Requests > 0 {
+		p.redirected.Merge(next.redirected)
+		next.redirected.Reset()
+	}
+	next.counts = counts{}
 }
 
 // window returns the period for the record of a measurement that began at origin, or nil
@@ -128,7 +140,10 @@ func (c *collector) Record(worker int, r *request.Request) {
 	if r.Write {
 		p.writes++
 	}
+	redirected := r.Redirected() && !c.own[r.Slot]
 	switch {
+	case redirected && r.Status.Succeeded():
+		p.timeIn(p.redirected, r.ResponseNanos(), 1)
 	case r.Status.Succeeded():
 		p.time(r.ResponseNanos(), 1)
 	case r.Status == request.Failed && !r.Unreached():
@@ -138,7 +153,7 @@ func (c *collector) Record(worker int, r *request.Request) {
 		p.unanswered++
 		p.time(r.ResponseNanos(), 1)
 	}
-	if !r.Redirected() || c.own[r.Slot] {
+	if !redirected {
 		return
 	}
 	p.redirects.Moved += int64(r.Moved)

@@ -8,6 +8,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/base/hdr"
+	"slotbench/results"
 )
 
 // maxSlices limits a trail. It keeps the last minute as it came, or an hour to about 2 % of each slice's age.
@@ -16,21 +17,23 @@ const maxSlices = 600
 // trail holds, in the order of time, the requests that are not yet known to be in a migration or outside.
 type trail struct {
 	slices  []slice
-	until   time.Time // the end of the last slice that was added
-	scratch *period   // empty between calls
+	until   time.Time  // the end of the last slice that was added
+	scratch *period    // empty between calls
+	cause   *Migration // the latest whose requests were settled; clients go on learning of it
 }
 
 // slice is a period that takes little memory.
 type slice struct {
 	counts
-	bars []hdrhistogram.Bar
+	bars, redirected []hdrhistogram.Bar
 }
 
 // cut returns a period as a slice, and empties it.
 func (p *period) cut() slice {
-	s := slice{p.counts, hdr.Bars(p.response)}
+	s := slice{p.counts, hdr.Bars(p.response), hdr.Bars(p.redirected)}
 	p.counts = counts{}
 	p.response.Reset()
+	p.redirected.Reset()
 	return s
 }
 
@@ -39,6 +42,9 @@ func (p *period) append(s slice) {
 	p.add(s.counts)
 	for _, bar := range s.bars {
 		_ = p.response.RecordValues(bar.From, bar.Count) // cannot fail: it comes from the same range
+	}
+	for _, bar := range s.redirected {
+		p.timeIn(p.redirected, bar.From, bar.Count)
 	}
 }
 
@@ -80,10 +86,21 @@ func (t *trail) since(at time.Time) (sum counts) {
 	return sum
 }
 
-// settle moves the oldest slices to a period, for as long as they belong there.
+// settle moves the oldest slices to a period, for as long as they belong there. Their redirected
+// requests go to the migration that has caused them, if there is one.
 func (t *trail) settle(p *period, belongs func(slice) bool) {
 	for len(t.slices) > 0 && belongs(t.slices[0]) {
-		p.append(t.slices[0])
+		s, cause := t.slices[0], p
+		if t.cause != nil && t.cause.redirectsAt(s.until) {
+			cause = t.cause.during
+		}
+		cause.add(counts{redirects: s.redirects})
+		for _, bar := range s.redirected {
+			cause.time(bar.From, bar.Count)
+		}
+		s.redirects = results.Redirects{}
+		s.redirected = nil
+		p.append(s)
 		t.slices = t.slices[1:]
 	}
 }

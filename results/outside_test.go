@@ -1,0 +1,41 @@
+package results
+
+import (
+	"testing"
+
+	"slotbench/internal/load/request"
+)
+
+// A migration lasts from 100 to 200 ms, a save from 300 to 400, and a fault begins at 600.
+// A request takes 1 ms, or 2 ms with a redirect.
+func TestRedirectedRequestsBelongToTheirMigration(t *testing.T) {
+	const ms = 1_000_000
+	for _, byAgent := range []bool{false, true} {
+		options := RecorderOptions{Ops: []string{"GET"}}
+		r := NewRecorder(options)
+		r.CloseWindow(r.OpenMigration(100*ms), 200*ms)
+		r.CloseWindow(r.OpenWindow(300*ms, 0), 400*ms)
+		fault := r.OpenWindow(600*ms, ms)
+		sink := r
+		if byAgent {
+			sink = NewRecorder(options)
+			sink.FollowEdges(r.Edges())
+		}
+		for _, due := range []int64{150 * ms, 250 * ms, 350 * ms, 450 * ms, 650 * ms} {
+			sink.Record(0, &request.Request{Due: due, Outcome: request.Outcome{Done: due + ms}})
+			sink.Record(0, &request.Request{Due: due, Outcome: request.Outcome{Done: due + 2*ms, Moved: 1}})
+		}
+		if byAgent {
+			if state, err := sink.State(); err != nil || r.Add(state, nil) != nil {
+				t.Fatal("the agent's state was not added", err)
+			}
+		}
+		got := r.Result(request.Tally{End: 700 * ms}, 1)
+		if w := got.Windows[0]; w.During.Samples != 5 || w.Redirects.Moved != 4 || *w.After.MaxUS != 1000 || got.Outside.Count != 5 {
+			t.Errorf("agent %t: %d requests in the migration with %+v, and %d outside", byAgent, w.During.Samples, w.Redirects, got.Outside.Count)
+		}
+		if w := got.Windows[fault]; w.During.Samples != 2 || w.Redirects.Moved != 1 {
+			t.Errorf("agent %t: %d requests in the fault with %+v", byAgent, w.During.Samples, w.Redirects)
+		}
+	}
+}
