@@ -26,6 +26,7 @@ type Shared interface {
 	Members(ctx context.Context) ([]targets.Member, error)
 	CloseSlot(ctx context.Context, open slot.Slot, from, to string) error
 
+	nodes.AheadChecker
 	targets.KeyspaceReader
 	targets.SlotMeasurer
 	targets.DatabaseCounter

@@ -102,6 +102,9 @@ func (n *Nodes) refuseBigKeys(ctx context.Context, moves []targets.Move, sizes m
 			slots = append(slots, move.Slot)
 		}
 	}
+	if len(slots) == 0 {
+		return nil
+	}
 	bigKeys, err := n.BigKeys(ctx, slots)
 	if err != nil || len(bigKeys) == 0 {
 		return err

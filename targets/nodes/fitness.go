@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -38,13 +39,12 @@ func (n *Nodes) CheckDestinations(ctx context.Context, moves []targets.Move) err
 // write at its source too. Small slots move faster than INFO is read, so a node is asked
 // at most once in room.ReadEvery.
 func (m *mover) checkDisks(ctx context.Context, move targets.Move) error {
-	for _, i := range []int{move.To, move.From} {
-		if time.Since(m.diskChecked[i]) < room.ReadEvery {
-			continue
-		}
-		if err := m.all.CheckPersistence(ctx, i); err != nil {
-			return err
-		}
+	due := slices.DeleteFunc([]int{move.To, move.From}, func(i int) bool { return time.Since(m.diskChecked[i]) < room.ReadEvery })
+	err := fanout.Each(ctx, due, fanout.NoTimeout, func(ctx context.Context, _, i int) error { return m.all.CheckPersistence(ctx, i) })
+	if err != nil {
+		return fanout.First(err)
+	}
+	for _, i := range due {
 		m.diskChecked[i] = time.Now()
 	}
 	return nil
@@ -53,14 +53,16 @@ func (m *mover) checkDisks(ctx context.Context, move targets.Move) error {
 // checkDisks returns an error if an atomic move would abort a server. A source that
 // cannot save may give slots away, but its replicas must be able to delete the keys.
 func (r *rangeMigration) checkDisks(ctx context.Context, b Batch) error {
-	if err := r.all.CheckPersistence(ctx, b.To); err != nil {
-		return err
-	}
-	info, err := r.nodes[b.From].statusInfo(ctx)
-	if err != nil {
-		return err
-	}
-	return r.all.checkReplicasSave(ctx, b.From, info)
+	return fanout.First(fanout.Each(ctx, []int{b.To, b.From}, fanout.NoTimeout, func(ctx context.Context, _, i int) error {
+		if i == b.To {
+			return r.all.CheckPersistence(ctx, i)
+		}
+		info, err := r.nodes[i].statusInfo(ctx)
+		if err != nil {
+			return err
+		}
+		return r.all.checkReplicasSave(ctx, i, info)
+	}))
 }
 
 // CheckOwners returns an error unless each slot is served by the destination of its last

@@ -44,12 +44,16 @@ import (
 // stays at the source if the destination has none of its keys. Otherwise the
 // move is completed (close.go), unless the destination would evict keys for it
 // (intake.go): then the slot stays open.
-func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how targets.Migration) (moved []targets.Moved, err error) {
-	m, err := n.newMover(ctx, moves, how)
-	if err == nil {
-		err = m.prepare(ctx, moves)
+func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how targets.Migration, a *arrangement) (moved []targets.Moved, err error) {
+	if a.ahead {
+		if err := n.checkAgain(ctx, moves); err != nil {
+			return nil, err
+		}
 	}
-	if err != nil {
+	m := n.plainMover(n.all(), how)
+	m.ports = a.ports
+	m.sources = a.sources
+	if err := m.prepare(ctx, moves); err != nil {
 		return nil, err
 	}
 	work := lanesOf(byPair(moves), how.Parallel)
@@ -130,10 +134,8 @@ func (n *Nodes) newMover(ctx context.Context, moves []targets.Move, how targets.
 	if err := n.checkAllowed(ctx, nodes, moves); err != nil {
 		return nil, err
 	}
-	for _, b := range batches(moves) {
-		if err := checkDatabases(ctx, nodes[b.From], nodes[b.To], b.slots()); err != nil {
-			return nil, fmt.Errorf("migrate: nothing was moved: %w", err)
-		}
+	if err := checkAllDatabases(ctx, nodes, moves); err != nil {
+		return nil, err
 	}
 	m := n.plainMover(nodes, how)
 	for _, move := range moves {
@@ -145,6 +147,24 @@ func (n *Nodes) newMover(ctx context.Context, moves []targets.Move, how targets.
 		}
 	}
 	return m, nil
+}
+
+// checkAgain repeats those checks of newMover that do not stay true.
+func (n *Nodes) checkAgain(ctx context.Context, moves []targets.Move) error {
+	nodes, err := n.checkMoves(ctx, moves)
+	if err != nil {
+		return err
+	}
+	return checkAllDatabases(ctx, nodes, moves)
+}
+
+func checkAllDatabases(ctx context.Context, nodes []node, moves []targets.Move) error {
+	for _, b := range batches(moves) {
+		if err := checkDatabases(ctx, nodes[b.From], nodes[b.To], b.slots()); err != nil {
+			return fmt.Errorf("migrate: nothing was moved: %w", err)
+		}
+	}
+	return nil
 }
 
 // plainMover returns a mover without checking anything.
@@ -180,9 +200,7 @@ func (m *mover) prepare(ctx context.Context, moves []targets.Move) error {
 	if err != nil {
 		return err
 	}
-	m.sources = map[int]sourceTraits{}
 	for _, b := range batches(moves) {
-		m.sources[b.From] = m.nodes[b.From].sourceTraits(ctx)
 		m.owned[b.From] = topology.Slots(b.From)
 		m.owned[b.To] = topology.Slots(b.To)
 		if _, err := m.count(ctx, m.nodes[b.From], b.Moves[:1]); err != nil {
@@ -317,32 +335,23 @@ func (n *Nodes) Migrate(ctx context.Context, moves []targets.Move, how targets.M
 	if err := n.clusterOnly("migrate slots"); err != nil {
 		return nil, err
 	}
-	can, atomic, err := n.strategies(ctx, how.Strategy)
-	if err != nil {
+	a, err := n.arranged(ctx, moves, how.Strategy)
+	switch {
+	case err != nil:
 		return nil, err
+	case a.atomic != nil:
+		return n.migrateInParts(ctx, moves, how, a.atomic)
+	case a.ownSlots < slot.DefaultCount:
+		return n.migrateGroups(ctx, moves, how, a)
 	}
-	strategy, err := targets.Abilities{Strategies: can}.Choose(how.Strategy)
-	if err != nil {
-		return nil, err
-	}
-	if strategy == targets.Atomic {
-		return n.migrateInParts(ctx, moves, how, atomic)
-	}
-	own, err := n.OwnSlots(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if own < slot.DefaultCount {
-		return n.migrateGroups(ctx, moves, how, int(slot.DefaultCount/own))
-	}
-	return n.migrateKeyByKey(ctx, moves, how)
+	return n.migrateKeyByKey(ctx, moves, how, a)
 }
 
 // migrateGroups moves slots key by key between servers that have fewer slots
 // than the protocol. Each of their slots stands for a group of neighbouring
-// slots. When the first slot of a group moves, the others move with it. The
-// parameter each is the group size.
-func (n *Nodes) migrateGroups(ctx context.Context, moves []targets.Move, how targets.Migration, each int) ([]targets.Moved, error) {
+// slots. When the first slot of a group moves, the others move with it.
+func (n *Nodes) migrateGroups(ctx context.Context, moves []targets.Move, how targets.Migration, a *arrangement) ([]targets.Moved, error) {
+	each := int(slot.DefaultCount / a.ownSlots)
 	firsts := slices.DeleteFunc(slices.Clone(moves), func(m targets.Move) bool { return int(m.Slot)%each != 0 })
 	group := func(first targets.Moved) []targets.Moved {
 		all := []targets.Moved{first}
@@ -360,7 +369,7 @@ func (n *Nodes) migrateGroups(ctx context.Context, moves []targets.Move, how tar
 			}
 		}
 	}
-	moved, err := n.migrateKeyByKey(ctx, firsts, how)
+	moved, err := n.migrateKeyByKey(ctx, firsts, how, a)
 	return slices.Concat(lists.Map(moved, group)...), err
 }
 

@@ -76,7 +76,8 @@ type Nodes struct {
 	growths sync.Map // a growth for each pair of source and destination, by their indexes
 	// replicasChecked holds, by a primary's index, when its replicas were last able to save.
 	replicasChecked sync.Map
-	refusedLists    sync.Map // the error for each listAt that a node lacks or forbids
+	refusedLists    sync.Map                    // the error for each listAt that a node lacks or forbids
+	ahead           atomic.Pointer[arrangement] // see CheckAhead
 	processes       processFinder
 
 	options   Options

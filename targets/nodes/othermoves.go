@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -210,14 +211,11 @@ func awaitEpochs(ctx context.Context, nodes []node, moves []targets.Move) error 
 			return err
 		}
 		if err := settle(ctx, epochLimit, func(ctx context.Context) error {
-			own, err := from.view(ctx)
+			views, err := fanout.Map(ctx, []node{from, to}, fanout.NoTimeout, func(ctx context.Context, _ int, n node) (View, error) { return n.view(ctx) })
 			if err != nil {
-				return err
+				return fanout.First(err)
 			}
-			seen, err := to.view(ctx)
-			if err != nil {
-				return err
-			}
+			own, seen := views[0], views[1]
 			if epoch := own.Statuses[from.ID].Epoch; seen.Statuses[from.ID].Epoch < epoch {
 				return fmt.Errorf("migrate: %s has not heard yet that %s is at epoch %d", to.Addr(), from.Addr(), epoch)
 			}

@@ -4,15 +4,19 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 func init() { define(timeline.Migrate, migrate{}) }
@@ -142,22 +146,36 @@ func Reversed(moves []targets.Move) []targets.Move {
 	return lists.Map(moves, func(m targets.Move) targets.Move { return targets.Move{Slot: m.Slot, From: m.To, To: m.From} })
 }
 
-// serverCPU returns the total CPU time that all nodes have used. The second
-// result is false if a node does not report its CPU time.
-func (r *Runner) serverCPU(ctx context.Context) (total time.Duration, known bool) {
+// checksLead is how long before a migration its lasting checks begin: their 20 round trips at 250 ms.
+const checksLead = 5 * time.Second
+
+// checkAhead makes the lasting checks of a step's moves, so that they begin on time at a distance.
+// The last four arguments say when the step is due, as in await.
+func (r *Runner) checkAhead(ctx context.Context, s *step, start time.Time, at time.Duration, timed bool, requests int64) {
+	cluster, can := r.target.Cluster.(nodes.AheadChecker)
+	if can && len(s.moves) > 0 && r.target.Attached() && r.setup.Mover == nil && r.await(ctx, start, at-checksLead, timed, requests/4) {
+		cluster.CheckAhead(ctx, s.moves, s.strategy)
+	}
+}
+
+// readStats returns the statistics of the nodes that answer, and whether all do.
+func readStats(ctx context.Context, target targetstate.Target) (stats []targets.NodeStats, complete bool) {
 	ctx, cancel := context.WithTimeout(ctx, targetstate.StatsTimeout)
 	defer cancel()
-	stats, err := r.target.Cluster.Stats(ctx)
-	if err != nil {
-		return 0, false
-	}
+	stats, err := target.Cluster.Stats(ctx)
+	return stats, err == nil
+}
+
+// serverCPU returns the total CPU time that all nodes have used. The second
+// result is false if a node does not report its CPU time.
+func serverCPU(stats []targets.NodeStats, complete bool) (total time.Duration, known bool) {
 	for _, node := range stats {
 		if node.CPU < 0 {
 			return 0, false
 		}
 		total += node.CPU
 	}
-	return total, len(stats) > 0
+	return total, complete && len(stats) > 0
 }
 
 // timeInMigrate returns how long the nodes of some moves have spent in MIGRATE, by their own count.
@@ -167,17 +185,17 @@ func (r *Runner) timeInMigrate(ctx context.Context, strategy targets.Strategy, m
 	}
 	ctx, cancel := context.WithTimeout(ctx, targetstate.StatsTimeout)
 	defer cancel()
-	nodes := map[int]bool{}
+	involved := map[int]bool{}
 	for _, m := range moves {
-		nodes[m.From] = true
-		nodes[m.To] = true
+		involved[m.From] = true
+		involved[m.To] = true
 	}
-	for node := range nodes {
+	each, err := fanout.Map(ctx, slices.Collect(maps.Keys(involved)), fanout.NoTimeout, func(ctx context.Context, _, node int) (int64, error) {
 		text, err := r.target.Cluster.Command(ctx, node, "INFO", "commandstats")
-		if err != nil {
-			return 0, false
-		}
-		total += time.Duration(max(0, serverinfo.Parse(text).Subfields("cmdstat_migrate").Int("usec"))) * time.Microsecond
+		return max(0, serverinfo.Parse(text).Subfields("cmdstat_migrate").Int("usec")), err
+	})
+	if err != nil {
+		return 0, false
 	}
-	return total, true
+	return time.Duration(lists.Sum(each)) * time.Microsecond, true
 }

@@ -17,9 +17,10 @@ import (
 // moveFor moves a step's slots to their destination, and then back and forth until they have
 // moved enough. The slots always end at the destination.
 func (r *Runner) moveFor(ctx context.Context, s *step, moves []targets.Move) error {
-	before, known := r.serverCPU(ctx)
+	stats, complete := readStats(ctx, r.target)
+	before, known := serverCPU(stats, complete)
 	defer func() {
-		if after, knownAfter := r.serverCPU(context.WithoutCancel(ctx)); known && knownAfter && after >= before {
+		if after, knownAfter := serverCPU(readStats(context.WithoutCancel(ctx), r.target)); known && knownAfter && after >= before {
 			s.cpuSeconds = new((after - before).Seconds())
 		}
 	}()
@@ -29,7 +30,7 @@ func (r *Runner) moveFor(ctx context.Context, s *step, moves []targets.Move) err
 			s.inMigrate = max(0, later-earlier)
 		}()
 	}
-	m := &moving{Runner: r, step: s, called: time.Now(), sizes: r.timeline.sizesForMover(ctx)}
+	m := &moving{Runner: r, step: s, called: time.Now(), sizes: r.timeline.sizesForMover(stats)}
 	defer m.end()
 	if s.forP99 || s.For > 0 {
 		s.learning = newLearning(moves, r.setup.ReloadsSlotMap)

@@ -68,7 +68,7 @@ func (f *filler) fillEvents() {
 			}
 			continue
 		}
-		if s.outlivedLoad {
+		if s.outlivedLoad && !f.movedUnderLoad(s) {
 			advice := ": lengthen --duration"
 			if s.interrupted {
 				advice = ""

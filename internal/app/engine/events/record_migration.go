@@ -137,16 +137,26 @@ func addMoved(out *results.Migration, moved []targets.Moved) {
 	}
 }
 
+// loadEnded returns the end of the load, for a step that has the load's clock.
+func (f *filler) loadEnded(s *step) time.Time {
+	return s.begun.Add(time.Duration(f.m.Tally.End - s.openAt))
+}
+
+// movedUnderLoad reports whether a step's slots had all moved when the load ended. The checks
+// that follow need no load.
+func (f *filler) movedUnderLoad(s *step) bool {
+	return s.haveClock && s.err == nil && len(s.moved) > 0 && !lastEnd(s.moved).After(f.loadEnded(s))
+}
+
 // fillTime records how long a move took. Idle servers move slots faster, so passes that ended
 // after the load count only if there is no other.
 func (f *filler) fillTime(s *step, out *results.Migration) {
 	if len(s.passes) > 1 {
 		out.Legs = len(s.passes)
 	}
-	loadEnded := s.begun.Add(time.Duration(f.m.Tally.End - s.openAt))
 	timed := s.passes
 	firstIdle := slices.IndexFunc(s.passes, func(pass []targets.Moved) bool {
-		return s.haveClock && len(pass) > 0 && lastEnd(pass).After(loadEnded)
+		return s.haveClock && len(pass) > 0 && lastEnd(pass).After(f.loadEnded(s))
 	})
 	switch {
 	case firstIdle == 0:

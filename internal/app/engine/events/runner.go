@@ -188,6 +188,7 @@ func (r *Runner) Close() {
 func (r *Runner) runStep(ctx context.Context, start time.Time, s *step) {
 	at, timed := s.Due(r.timeline.duration)
 	requests := int64(float64(r.setup.Requests) * s.Share)
+	r.checkAhead(ctx, s, start, at, timed, requests)
 	if s.probe == nil {
 		if r.await(ctx, start, at, timed, requests) && r.awaitActed(ctx, s.after) {
 			r.carryOut(ctx, s)

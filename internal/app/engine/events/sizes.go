@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -49,7 +48,8 @@ func (t *Timeline) MeasureSlots(ctx context.Context) (notices notice.List) {
 	sizes, err := measurer.MeasureSlots(ctx, t.MovedSlots())
 	switch {
 	case err == nil:
-		t.measured = append(t.measured, slotSizes{at: time.Now(), sizes: sizes, memory: readMemory(ctx, t.target)})
+		stats, _ := readStats(ctx, t.target)
+		t.measured = append(t.measured, slotSizes{at: time.Now(), sizes: sizes, memory: memoryOf(stats)})
 		if slices.ContainsFunc(t.MovedSlots(), func(s slot.Slot) bool { return sizes[s].Bytes < 0 }) {
 			notices.Addf(slotsNotMeasured, "the size of some moving slots could not be measured, since the server refuses MEMORY USAGE")
 		}
@@ -59,10 +59,7 @@ func (t *Timeline) MeasureSlots(ctx context.Context) (notices notice.List) {
 	return notices
 }
 
-func readMemory(ctx context.Context, target targetstate.Target) (m nodesMemory) {
-	ctx, cancel := context.WithTimeout(ctx, targetstate.StatsTimeout)
-	defer cancel()
-	stats, _ := target.Cluster.Stats(ctx) // holds only the nodes that answer
+func memoryOf(stats []targets.NodeStats) (m nodesMemory) {
 	for _, node := range stats {
 		m.usedBytes += max(0, node.UsedBytes)
 		m.evicted += max(0, node.Evicted)
@@ -72,7 +69,7 @@ func readMemory(ctx context.Context, target targetstate.Target) (m nodesMemory) 
 
 // sizesForMover returns the sizes from before the load, or nil. On somebody's cluster, the mover must
 // still find a key that has become too large to move, so any key may have all that the nodes have gained.
-func (t *Timeline) sizesForMover(ctx context.Context) map[slot.Slot]targets.SlotSize {
+func (t *Timeline) sizesForMover(now []targets.NodeStats) map[slot.Slot]targets.SlotSize {
 	if len(t.measured) == 0 {
 		return nil
 	}
@@ -80,7 +77,7 @@ func (t *Timeline) sizesForMover(ctx context.Context) map[slot.Slot]targets.Slot
 	if !t.target.Attached() {
 		return before.sizes
 	}
-	gained := readMemory(ctx, t.target).gainedSince(before.memory)
+	gained := memoryOf(now).gainedSince(before.memory)
 	sizes := make(map[slot.Slot]targets.SlotSize, len(before.sizes))
 	for s, size := range before.sizes {
 		if size.LargestBytes >= nodes.BigKeyBytes-gained {

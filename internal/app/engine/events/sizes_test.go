@@ -1,11 +1,9 @@
 package events
 
 import (
-	"context"
 	"testing"
 	"time"
 
-	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -40,16 +38,6 @@ func TestMovedBytes(t *testing.T) {
 	}
 }
 
-// withStats is a cluster of one node.
-type withStats struct {
-	targets.Cluster
-	node targets.NodeStats
-}
-
-func (c withStats) Stats(context.Context) ([]targets.NodeStats, error) {
-	return []targets.NodeStats{c.node}, nil
-}
-
 func TestSlotsAreExaminedAgainIfAKeyMayHaveGrown(t *testing.T) {
 	before := slotSizes{sizes: map[slot.Slot]targets.SlotSize{1: {Keys: 1, LargestBytes: 100}}, memory: nodesMemory{usedBytes: 1e9, evicted: 5}}
 	for name, c := range map[string]struct {
@@ -60,8 +48,8 @@ func TestSlotsAreExaminedAgainIfAKeyMayHaveGrown(t *testing.T) {
 		"memory grew":    {targets.NodeStats{UsedBytes: 2e9, Evicted: 5}, true},
 		"a cache evicts": {targets.NodeStats{UsedBytes: 1e9, Evicted: 6}, true},
 	} {
-		line := Timeline{target: targetstate.Target{Cluster: withStats{node: c.now}}, measured: []slotSizes{before}}
-		if got := line.sizesForMover(t.Context())[1]; (got.LargestBytes >= nodes.BigKeyBytes) != c.examined {
+		line := Timeline{measured: []slotSizes{before}}
+		if got := line.sizesForMover([]targets.NodeStats{c.now})[1]; (got.LargestBytes >= nodes.BigKeyBytes) != c.examined {
 			t.Errorf("%s: the mover is told %+v", name, got)
 		}
 	}
