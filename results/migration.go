@@ -43,6 +43,9 @@ type Migration struct {
 	// WithRedirected says that the response times during the migration include all requests that
 	// it redirected. Older versions counted the later ones as outside it.
 	WithRedirected bool `json:"with_redirected,omitempty" csv:"-"`
+	// RoundTripSeconds is the part of Seconds that round trips between loadgen and an existing
+	// cluster took at least: their number times the fastest.
+	RoundTripSeconds float64 `json:"round_trip_seconds,omitempty" csv:"-"`
 	// BytesMethod is "counted", or "estimated" if the load changed the keys, or if they were too
 	// many or too large to read whole. It is "" if Bytes is whatever the target has reported, as
 	// in records from older versions.

@@ -183,7 +183,9 @@ func (h *headline) migrationRow() row {
 		switch rec := c.first(); {
 		case slices.ContainsFunc(c.records, migrationFailed):
 			r.cells[i] = wordsCell("migration", "FAILED")
-		case r.cells[i].text != "" || rec.Unfinished:
+		case r.cells[i].text != "":
+			h.noteRoundTrips(c, &r.cells[i])
+		case rec.Unfinished:
 		case rec.Config.MigrateSlots > 0:
 			r.cells[i] = wordsCell("migration", "none moved")
 		case !rec.Target.Launched && rec.Target.Mode == "cluster" && rec.NodesAtStart() > 1 && len(rec.Events) == 0:
@@ -194,6 +196,21 @@ func (h *headline) migrationRow() row {
 		}
 	}
 	return r
+}
+
+// noteRoundTrips marks a migration time that says more about the distance than about the servers.
+func (h *headline) noteRoundTrips(c *column, time *cell) {
+	var trips, all float64
+	for _, rec := range c.records {
+		for _, m := range rec.Migrations {
+			trips += m.RoundTripSeconds
+			all += m.Seconds
+		}
+	}
+	if trips > all/2 {
+		text := fmt.Sprintf("at least %d %% of it is round trips between loadgen and the nodes", int(100*trips/all))
+		time.marks = append(time.marks, h.note("round_trips", "", c.head.String(), text))
+	}
 }
 
 func migrates(rec *results.Record) bool { return len(rec.Migrations) > 0 }

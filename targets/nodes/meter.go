@@ -18,6 +18,7 @@ type Meter struct {
 	payload time.Duration // the most that the keys of the next request can take
 	ended   time.Time     // of the last request
 	fastest time.Duration // of all requests; it stands for the time on the network
+	waits   int           // requests, without those that began before an earlier one had ended
 
 	settled time.Time // when owed was last brought up to date
 	owed    time.Duration
@@ -62,6 +63,22 @@ func (m *Meter) request(command []any) (done func()) {
 	return func() { m.note(before, trips, began, time.Now()) }
 }
 
+// onNetwork returns a function that says how long the requests from now on, and some more, have
+// been on the network at least.
+func (m *Meter) onNetwork() func(more int) time.Duration {
+	if m == nil {
+		return func(int) time.Duration { return 0 }
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	before := m.waits
+	return func(more int) time.Duration {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		return time.Duration(m.waits-before+more) * m.fastest
+	}
+}
+
 // What a request takes beyond these limits, the node or this program has spent on others.
 // Resting for that too would slow the moves most where a busy cluster needs them.
 const (
@@ -86,6 +103,9 @@ func (m *Meter) note(before, trips int, began, ended time.Time) {
 	took := ended.Sub(began)
 	if m.fastest == 0 || took < m.fastest {
 		m.fastest = took
+	}
+	if !began.Before(m.ended) {
+		m.waits++
 	}
 	m.cost.Trips = max(m.cost.Trips, before+trips)
 	m.busy += max(0, min(took-time.Duration(trips)*m.fastest, ended.Sub(m.ended), longestRequest+m.payload))

@@ -207,6 +207,7 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	}
 	started := time.Now()
 	r.seen = observedPhases{}
+	onNetwork := meterOf(ctx).onNetwork()
 	task, err := r.by.Begin(ctx, b)
 	if err != nil {
 		outcome := "the slots stay where they were"
@@ -219,7 +220,8 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	if err != nil {
 		progress, err = r.end(ctx, b, task, err)
 	}
-	took := time.Since(started)
+	timing := targets.Moved{Started: started, Took: time.Since(started), Checking: progress.Late}
+	timing.RoundTrips = max(0, onNetwork(1)-progress.Late) // the servers worked during all polls but the last
 	if !progress.Moved && err == nil {
 		var where string
 		progress.Moved, where = r.findOwner(ctx, b, task)
@@ -233,7 +235,7 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	} else if by, ok := r.by.(PhaseReporter); ok {
 		r.seen.Phases = by.Phases(ctx, b, task, r.seen.Phases)
 	}
-	return r.movedSlots(ctx, b, started, took, progress.Late), err
+	return r.movedSlots(ctx, b, timing), err
 }
 
 // refuseLeftovers returns an error if the destination already has keys in one
@@ -316,13 +318,16 @@ func (r *rangeMigration) moveError(b Batch, cause error, outcome string) error {
 
 // movedSlots returns the moves of a batch whose slots have moved, with the
 // number of keys at the destination.
-func (r *rangeMigration) movedSlots(ctx context.Context, b Batch, started time.Time, took, late time.Duration) []targets.Moved {
+func (r *rangeMigration) movedSlots(ctx context.Context, b Batch, timing targets.Moved) []targets.Moved {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), CallTimeout)
 	defer cancel()
 	counts, err := r.by.CountKeys(ctx, b.To, b.slots())
 	moved := make([]targets.Moved, len(b.Moves))
 	for i, move := range b.Moves {
-		moved[i] = targets.Moved{Move: move, Bytes: r.sizes[move.Slot].Bytes, Started: started, Took: took, Checking: late, Phases: r.seen.Phases}
+		moved[i] = timing
+		moved[i].Move = move
+		moved[i].Bytes = r.sizes[move.Slot].Bytes
+		moved[i].Phases = r.seen.Phases
 		if err == nil {
 			moved[i].Keys = counts[i]
 		}

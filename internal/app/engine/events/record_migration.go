@@ -166,6 +166,15 @@ func (f *filler) fillTime(s *step, out *results.Migration) {
 		timed = s.passes[:firstIdle]
 	}
 	out.Seconds = passSeconds(s, timed)
+	if f.target.Attached() && f.runner.setup.Mover == nil { // another mover's groups may overlap
+		out.RoundTripSeconds = lists.Median(lists.Map(timed, roundTripSeconds))
+	}
+}
+
+// roundTripSeconds returns the time of a pass's round trips. Slots that moved together count once.
+func roundTripSeconds(pass []targets.Moved) float64 {
+	groups := slices.CompactFunc(slices.Clone(pass), func(a, b targets.Moved) bool { return a.Started.Equal(b.Started) })
+	return lists.SumOf(groups, func(m targets.Moved) float64 { return m.RoundTrips.Seconds() })
 }
 
 // passSeconds returns the median duration of some passes, in each of which all of the step's
