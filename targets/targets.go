@@ -284,6 +284,9 @@ type Migration struct {
 	// migration stops before that, and an eviction is an error, unless the
 	// node was evicting keys already.
 	MayEvict bool
+	// Disposable says that the cluster is discarded once the context has ended. A move that
+	// this interrupts is then left as it is, since ending it can take as long as the move.
+	Disposable bool
 	// Sizes, if not nil, returns the size of a slot in bytes. Migrate then
 	// need not ask the servers for it.
 	Sizes func(slot.Slot) int64

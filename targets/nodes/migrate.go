@@ -60,7 +60,7 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 	m.shared.turns = make(chan struct{}, m.lanesAtOnce(len(work)))
 	lanes := lists.Map(work, func([]targets.Move) *mover { return m.newLane() })
 	err = runLanes(ctx, len(lanes), func(ctx context.Context, i int) error { return lanes[i].moveLane(ctx, work[i]) })
-	if err != nil {
+	if err != nil && !isDiscarded(ctx, how) {
 		err = closeLanes(context.WithoutCancel(ctx), lanes, err)
 	}
 	var evicted error
@@ -75,6 +75,11 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 		return moved, err
 	}
 	return moved, settle(ctx, settleLimit, func(ctx context.Context) error { return checkAgreed(ctx, m.nodes, moved) })
+}
+
+// isDiscarded reports whether nobody needs the cluster any more.
+func isDiscarded(ctx context.Context, how targets.Migration) bool {
+	return how.Disposable && ctx.Err() != nil
 }
 
 // MoverName names the rules by which slots move key by key. Run records keep it, and their migration

@@ -185,3 +185,21 @@ func TestMovesOfOneSourceFormGroupsInAnyOrder(t *testing.T) {
 		t.Errorf("the groups have %v slots, want one for each source: %v", groups, err)
 	}
 }
+
+func TestInterruptedMoveOfADisposableClusterIsLeft(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	n, conns := realCluster(t, peer.Redis7, "0-8000", "8001-16383")
+	conns[0].Text("SET", "b", "in slot 3300")
+	for _, disposable := range []bool{false, true} {
+		ctx, interrupt := context.WithCancel(testkit.Context(t))
+		_, err := n.Migrate(ctx, []targets.Move{{Slot: 3300, To: 1}}, targets.Migration{Disposable: disposable, Pace: func(context.Context, int64) error {
+			interrupt()
+			return ctx.Err()
+		}})
+		interrupt()
+		if open := strings.Contains(conns[0].Text("CLUSTER", "NODES"), "[3300->"); err == nil || open != disposable {
+			t.Errorf("disposable %t: the slot is open: %t, after %v", disposable, open, err)
+		}
+	}
+}

@@ -217,6 +217,9 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 		return nil, r.moveError(b, err, outcome)
 	}
 	progress, err := r.await(ctx, b, task)
+	if err != nil && isDiscarded(ctx, r.how) {
+		return nil, r.moveError(b, err, "it was left unfinished")
+	}
 	if err != nil {
 		progress, err = r.end(ctx, b, task, err)
 	}

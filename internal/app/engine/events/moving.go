@@ -83,7 +83,7 @@ func (m *moving) pass(ctx context.Context, moves []targets.Move) ([]targets.Move
 	defer m.moving.Store(nil)
 	how := targets.Migration{
 		Strategy: m.step.strategy, Batch: m.step.Batch, Measured: m.sizes,
-		KeepPrimary: m.target.Attached() && !m.step.Keep, MayEvict: !m.target.Protected(),
+		KeepPrimary: m.target.Attached() && !m.step.Keep, MayEvict: !m.target.Protected(), Disposable: !m.target.Attached(),
 		Begin: func(targets.Move) { m.slotOpens() },
 		End: func(moved targets.Moved) {
 			if left--; left == 0 {
