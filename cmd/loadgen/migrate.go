@@ -64,7 +64,8 @@ a slot did not return.`,
 			if !cmd.Flags().Changed("rate") && e.PreloadRate == nil {
 				e.PreloadRate = new(float64) // the default rate is no limit of the user's
 			}
-			if cmd.Flags().Changed("bytes") && !cmd.Flags().Changed("sizes") {
+			e.DefaultSizes = !cmd.Flags().Changed("sizes")
+			if cmd.Flags().Changed("bytes") && e.DefaultSizes {
 				e.Sizes = nil
 			}
 			described, err := splitEach(systems)

@@ -45,13 +45,11 @@ func (h *headline) section(width int, room squeeze) human.Section {
 	grid := append([][]string{append([]string{""}, lists.Map(h.heads, title)...)}, gridOf(texts)...)
 	switch {
 	case h.hasRemarks():
-		if grid[0] = append(grid[0], ""); width > 0 { // the remarks need the room
+		if width > 0 { // the remarks need the room
 			s.Lead = slices.Insert(s.Lead, 0, human.Line{Text: grid[0][1], Tone: human.Strong})
 			grid[0][1] = ""
 		}
-		for j, r := range rows {
-			grid[1+j] = append(grid[1+j], h.columns[0].remark(r.metric))
-		}
+		grid = append([][]string{append(grid[0], "")}, h.withRemarks(rows, width)...)
 	case len(h.heads) > maxSideBySide:
 		grid = transposed(grid)
 	case width > 0 && gridWidth(grid) > width:
@@ -69,6 +67,31 @@ func (h *headline) section(width int, room squeeze) human.Section {
 	}
 	s.Notes = append(lists.Map(h.footnotes, (*footnote).line), h.changesLegend(texts)...)
 	return s
+}
+
+// remarksRoom is the least width to which a terminal wraps remarks. With less, it folds the table.
+const remarksRoom = 24
+
+// withRemarks returns the lines of the only system. If its remarks lack the room, long cells go on in further lines.
+func (h *headline) withRemarks(rows []row, width int) [][]string {
+	texts := lists.Map(rows, printed)
+	remarks := lists.Map(rows, func(r row) string { return h.columns[0].remark(r.metric) })
+	needed := 0
+	for _, remark := range remarks {
+		needed = max(needed, min(remarksRoom, displaywidth.String(remark)))
+	}
+	grid := gridOf(texts)
+	for room := width; room >= leastRoom && needed > 0 && gridWidth(grid)+columnGap+needed > width; room-- {
+		grid = gridOf(narrowed(texts, room))
+	}
+	for j, line := range grid {
+		remark := ""
+		if line[0] != "" { // otherwise it continues a row
+			remark, remarks = remarks[0], remarks[1:]
+		}
+		grid[j] = append(line, remark)
+	}
+	return grid
 }
 
 // title returns a head without its method, which has a row.

@@ -375,6 +375,9 @@ func (h *headline) lostRow() row {
 		case !h.isOneRun() && c.figure(r.metric).IsShown() && c.counts.CheckedKeys > 0:
 			lost.text += " of " + strings.Replace(checkedText(c.counts.CheckedKeys, c.records...), " ", softBreak, 1)
 			lost.values = append(lost.values, valueOf("checked_keys", c.counts.CheckedKeys))
+			if slices.ContainsFunc(c.records, movedOthersKeys) {
+				h.qualify(lost, "own_keys", "only the keys that the run wrote are checked; others moved with their slots")
+			}
 		}
 	}
 	return r
@@ -385,7 +388,16 @@ func checkedText(keys int64, records ...*results.Record) string {
 	if slices.ContainsFunc(records, func(rec *results.Record) bool { return worstOutage(rec) != nil || !migrates(rec) }) {
 		return human.Counted(keys, "checked key")
 	}
+	if slices.ContainsFunc(records, movedOthersKeys) {
+		return human.Counted(keys, "own key")
+	}
 	return human.Counted(keys, "moved key")
+}
+
+// movedOthersKeys reports whether a migration on an existing cluster took more keys than the run has read back.
+func movedOthersKeys(rec *results.Record) bool {
+	return !rec.Target.Launched && rec.Integrity != nil &&
+		slices.ContainsFunc(rec.Migrations, func(m results.Migration) bool { return m.Keys > rec.Integrity.Keys })
 }
 
 func errorsCell(c *column) cell {

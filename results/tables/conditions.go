@@ -54,7 +54,7 @@ func productName(name, version string) string {
 	return strings.TrimSpace(product.Named(name).String() + " " + version)
 }
 
-var methodNames = map[string]string{"key-by-key": "key by key", "pushed": "streamed", "": "not seen"}
+var methodNames = map[string]string{"key-by-key": "key by key", "": "not seen"}
 
 // Method says how the slots of a run moved.
 func Method(rec *results.Record) string {

@@ -75,6 +75,12 @@ func (e *Experiment) check() (shapes []shape, err error) {
 		}
 		sizes = append(sizes, int64(math.Round(n)))
 	}
+	if e.DefaultSizes && len(sizes) > 0 {
+		sizes = slices.DeleteFunc(sizes, func(n int64) bool { return n < int64(e.Slots) || n > maxMigratedBytes/valueBytes })
+		if len(sizes) == 0 {
+			sizes = []int64{int64(e.Slots)}
+		}
+	}
 	for _, text := range e.Bytes {
 		n, err := size.Whole(text)
 		if err != nil || n < 1 || n > maxMigratedBytes {

@@ -45,9 +45,7 @@ func (r *Report) document(view output.View) *human.Document {
 	doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: probeNotes(records)})
 	doc.Sections = append(doc.Sections, gate.Section(r.Gates()))
 
-	if len(sizes) > 1 { // single points make no curve
-		doc.Sections = append(doc.Sections, human.Section{Charts: r.bySize("migration time", "migration")})
-	}
+	doc.Sections = append(doc.Sections, human.Section{Charts: r.bySize("migration time", "migration")})
 	doc.Sections = append(doc.Sections, smaller...)
 	doc.Sections = append(doc.Sections, human.Section{Only: human.OffTerminal, Title: "What clients saw", Charts: slices.Concat(
 		r.bySize("pause", "pause"), r.bySize("p99 in migration", "during.p99"))})
@@ -116,7 +114,7 @@ func probeNotes(records []*results.Record) []human.Line {
 }
 
 // bySize returns the chart of the tables' cells for a metric against the number of keys, or none if no
-// table has it.
+// system has it for two sizes.
 func (r *Report) bySize(title, metric string) []human.Chart {
 	chart := plot.Curves{
 		Title: title, Description: title + " by the number of keys; the table holds the same numbers.", Doubt: "a bound, or not VALID",
@@ -141,7 +139,7 @@ func (r *Report) bySize(title, metric string) []human.Chart {
 			})
 		}
 	}
-	if sides == nil {
+	if !slices.ContainsFunc(chart.Lines, func(l plot.Line) bool { return len(l.Points) > 1 }) {
 		return nil
 	}
 	return []human.Chart{chart}

@@ -39,6 +39,30 @@ func TestRunsOfOlderReleasesStandSideBySide(t *testing.T) {
 	}
 }
 
+func TestOneSystemAndSizeGetOneTableAndNoChart(t *testing.T) {
+	size := shape{keys: 1953, valueBytes: 1024, slots: 1000}
+	compared, err := readComparison(t.TempDir(), size, []compare.Run{{Path: "run", Record: &results.Record{
+		Config: results.Config{Target: "redis://host"}, Totals: results.Totals{Requests: 1000}, Verdict: results.Verdict{Status: results.Valid},
+		Outside: &results.Latency{Count: 1000}, Integrity: &results.Integrity{Keys: 1953},
+		Migrations: []results.Migration{{Strategy: "pushed", Slots: 1000, Keys: 2140, Bytes: 2e6, Seconds: 1, Legs: 15, PauseMillis: new(5.0)}},
+	}}})
+	r := &Report{}
+	var out strings.Builder
+	if err := errors.Join(err, r.add(size, compared), r.Output().Write(&out, report.FormatTable, human.Style{Width: 80})); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"migration time", "pushed; median", "2,140 keys", "only the keys that the run wrote"} {
+		if strings.Count(out.String(), want) != 1 {
+			t.Errorf("want %q once in:\n%s", want, &out)
+		}
+	}
+	for _, s := range r.Document().Sections {
+		if len(s.Charts) > 0 {
+			t.Errorf("%q has a chart of one point", s.Title)
+		}
+	}
+}
+
 func TestInterruptedMoveSaysHowFarItCame(t *testing.T) {
 	for want, moves := range map[string][]results.Migration{
 		"the run ended when 1,367 of 3,000 slots had moved, with 4,449 keys in 8.69 s": {

@@ -40,6 +40,9 @@ type Experiment struct {
 	Rate        float64
 	PauseProbes string
 
+	// DefaultSizes says that the user has not chosen Sizes. Those that do not fit are then left out.
+	DefaultSizes bool
+
 	Runs            int // of each system and strategy
 	Gates           []compare.Gate
 	UndecidedPasses bool // as in versus.Experiment
