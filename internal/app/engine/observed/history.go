@@ -38,6 +38,8 @@ type history struct {
 	calm       *period   // since the last migration, without the trail
 	trail      trail
 	log        atomicLog
+
+	listed, listedBefore listing // see pushed.go
 }
 
 func newHistory(own []slot.Slot, onlyKeyByKey bool) *history {
@@ -67,7 +69,7 @@ func (h *history) add(now time.Time, view *clusternodes.View, requests *period) 
 	moves, open := h.changes(view)
 	h.noteFailover()
 	open = open || recent.redirects.Ask > 0
-	if open || len(moves) > 0 {
+	if open || len(moves) > 0 || h.isPushing() {
 		if h.current == nil {
 			h.begin(now, recent.longest)
 		}
@@ -107,6 +109,9 @@ func (h *history) noteFailover() {
 
 // follow continues or ends the current migration after a reading.
 func (h *history) follow(now time.Time, moved, viewed bool) {
+	if h.current.pushed {
+		h.current.followPushed(now, h.listedBefore, h.listed, moved)
+	}
 	isQuiet := viewed && now.Sub(later(h.lastSign, h.lastGoing)) >= quietTime
 	if moved || h.handedOver { // requests that a handover has held end after it
 		h.current.released = now
@@ -148,6 +153,9 @@ func (h *history) begin(now time.Time, stall time.Duration) {
 		firstSign: now, lead: max(now.Sub(h.lastView)/2, stall), quietUntil: h.lastView, underWay: h.lastView.Equal(h.firstView),
 		firstRequests: h.lastReading, firstGap: h.surveyGap, moved: map[slot.Slot]bool{}, before: h.calm, during: newPeriod(), after: newPeriod(),
 	}
+	if !h.listed.at.IsZero() {
+		h.current.beginPushed(h.listedBefore)
+	}
 }
 
 // end ends the current migration, or drops it if no slot has moved or is being copied.
@@ -155,8 +163,11 @@ func (h *history) end() {
 	m := h.current
 	h.current = nil
 	going := h.log.goingAt(h.lastView, m)
-	if len(m.moved) == 0 && len(going) == 0 {
+	if len(m.moved) == 0 && len(going) == 0 && (len(h.listed.copying) == 0 || h.last == nil) {
 		return
+	}
+	for _, transit := range h.listed.copying {
+		m.addCopying(nodes.LoggedMigration{Transit: transit}, h.last, h.own)
 	}
 	for _, task := range going {
 		m.addCopying(task, h.last, h.own)
@@ -167,6 +178,7 @@ func (h *history) end() {
 	}
 	m.keyByKey = m.keyByKey || (h.onlyKeyByKey && !h.log.forbidden())
 	m.timeBySigns()
+	m.timeByListings(len(h.listed.copying) > 0, h.lastView)
 	m.timeByLog(h.log.behind(m), going, notBefore, h.lastView)
 	if m.startUnseen && !m.atomic && h.log.err != nil {
 		m.logError = h.log.err.Error()
@@ -182,7 +194,9 @@ func (h *history) leftOpen() (open []slot.Slot) {
 	if h.last == nil || slices.ContainsFunc(h.migrations, func(m *Migration) bool { return m.unfinished }) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(h.last.Open)), func(s slot.Slot) bool { return h.own[s] })
+	open = slices.AppendSeq(slices.Collect(maps.Keys(h.last.Open)), slot.In(h.listed.unclosed))
+	slices.Sort(open)
+	return slices.DeleteFunc(slices.Compact(open), func(s slot.Slot) bool { return h.own[s] })
 }
 
 // finish is called after the last reading. If the nodes list atomic migrations, it asks for

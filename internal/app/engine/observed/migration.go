@@ -29,10 +29,13 @@ type Migration struct {
 	lead                time.Duration // by which the start is taken to precede firstSign
 	firstGap            time.Duration // for which its first slot may have been open unseen
 	lastGap             time.Duration // between lastMove and the view before it
+	lastListed          time.Time     // of the last reading that listed a pushed migration
+	copied              nodes.Moment  // when a pushed migration was handed over; zero: not yet
 
 	keyByKey   bool // otherwise the keys may have been copied unseen, before the first sign
 	atomic     bool // the nodes list all of its slots in atomic migrations
 	mixed      bool // they list some
+	pushed     bool // the nodes are Dragonfly's
 	underWay   bool // when the measurement began
 	unfinished bool // when it ended
 
@@ -133,6 +136,8 @@ func (m *Migration) strategy() string {
 	switch {
 	case m.atomic:
 		return string(targets.Atomic)
+	case m.pushed:
+		return string(targets.Pushed)
 	case m.mixed:
 		return "mixed"
 	case m.keyByKey:

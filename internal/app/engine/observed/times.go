@@ -13,7 +13,7 @@ func (m *Migration) timeBySigns() {
 	m.began = m.firstSign
 	m.ended = m.lastMove
 	m.resolution = max(m.lead, m.firstGap-m.lead, m.lastGap)
-	m.startUnseen = m.underWay || !m.keyByKey
+	m.startUnseen = m.underWay || !(m.keyByKey || m.pushed) || m.logError != ""
 	if !m.startUnseen {
 		m.began = m.began.Add(-m.lead)
 	}

@@ -3,7 +3,7 @@
 // works on managed services, and it changes nothing.
 //
 // An atomic migration shows only its handover. Its start and end come from the nodes' own
-// lists, which are read while slots move and once when the load has ended.
+// lists, which are read while slots move and once when the load has ended. For Dragonfly, see pushed.go.
 //
 // A migration is noticed after it has begun, and known to be over only after a quiet time,
 // which is too late for the recorder's windows. The requests are therefore kept in short
@@ -23,6 +23,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/clusternodes"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -124,6 +125,7 @@ func (w *Watch) read(ctx context.Context) {
 		w.survey.note(w.asked, view)
 		view.Open = w.survey.all()
 	}
+	w.listPushed(ctx)
 	before := w.history.lastView
 	source := w.history.add(time.Now(), view, w.take())
 	for i, node := range w.target.Topology.Nodes {
@@ -137,6 +139,19 @@ func (w *Watch) read(ctx context.Context) {
 	} else if i := slices.IndexFunc(w.nodes, func(n slot.Node) bool { return source != "" && n.ID == source }); i >= 0 {
 		w.asked = i // only the nodes of a move list its open slots
 	}
+}
+
+// listPushed asks Dragonfly's nodes for their migrations. Like a survey, it spares a large cluster.
+func (w *Watch) listPushed(ctx context.Context) {
+	cluster, can := w.target.Cluster.(migrationLister)
+	if about := w.target.About; !can || !product.Named(about.Product).DflyCluster || about.CrossSlot { // an emulated cluster has none
+		return
+	}
+	l := w.history.listed
+	if !l.isRefused() && time.Since(l.at) >= time.Duration(len(w.nodes))*surveyPerNode {
+		l = list(ctx, cluster, w.nodes, w.history.own)
+	}
+	w.history.takeListing(l)
 }
 
 // askNext turns to the next node. After the last one, it looks for promoted replicas.
