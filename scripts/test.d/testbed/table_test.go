@@ -53,7 +53,7 @@ type row struct {
 }
 
 func table() []row {
-	return slices.Concat(comparisonRows, loadRows, copyRows, balanceRows, readerRows, openSlotRows, presetRows(), timedRows())
+	return slices.Concat(comparisonRows, loadRows, moveFigureRows(), copyRows, balanceRows, readerRows, openSlotRows, presetRows(), timedRows())
 }
 
 func TestTable(t *testing.T) {
