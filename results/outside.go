@@ -68,6 +68,17 @@ func (w *windows) timed(s *shard, i int, due int64, redirected bool) *dist {
 	return s.segment(i).response
 }
 
+// redirectedIn returns the segment for a redirected request: that in which it was due, unless a
+// migration began while it waited.
+func (w *windows) redirectedIn(due int, done int64) int {
+	for i := w.segment(done); i > due; i-- {
+		if w.roles[i-1] == migrationBegins {
+			return i
+		}
+	}
+	return due
+}
+
 // assignRedirected gives each migration the redirects that follow it, with their response times, up
 // to the next migration or fault. Other redirected requests stay in their segments.
 func (w *windows) assignRedirected(segments []*segmentShard) {

@@ -39,3 +39,12 @@ func TestRedirectedRequestsBelongToTheirMigration(t *testing.T) {
 		}
 	}
 }
+
+func TestMigrationRedirectsAnEarlierBacklog(t *testing.T) {
+	r := NewRecorder(RecorderOptions{Ops: []string{"GET"}})
+	r.CloseWindow(r.OpenMigration(100), 200)
+	r.Record(0, &request.Request{Due: 50, Outcome: request.Outcome{Done: 300, Moved: 1}})
+	if got := r.Result(request.Tally{End: 400}, 1); got.Windows[0].Redirects.Moved != 1 || got.Outside.Count != 0 {
+		t.Errorf("%+v in the migration, and %d requests outside", got.Windows[0].Redirects, got.Outside.Count)
+	}
+}

@@ -183,7 +183,8 @@ func (r *Recorder) settle(s *shard) {
 	if redirected {
 		s.redirects.add(q, n)
 		op.redirects.add(q, n)
-		segment.redirects.add(q, n)
+		part = r.windows.redirectedIn(part, q.Done)
+		s.segment(part).redirects.add(q, n)
 		s.span.redirected += n
 	}
 	lag := int64(noLag)
