@@ -19,6 +19,8 @@ type codec struct {
 	at    int // position of the next byte to read
 	reads bool
 	bad   bool // the input is invalid
+
+	isVersion6 bool // of a State, whose redirected requests are among the others
 }
 
 // The largest sizes that a State may contain.
@@ -216,7 +218,9 @@ func (c *codec) shard(s *shard) {
 	for _, segment := range s.segments {
 		c.int(&segment.requests, &segment.errors, &segment.served, &segment.reads.hits, &segment.reads.misses, &segment.reads.undecided)
 		c.dist(segment.response)
-		c.dist(segment.redirected)
+		if !c.isVersion6 {
+			c.dist(segment.redirected)
+		}
 		c.redirects(&segment.redirects)
 	}
 	c.redirects(&s.redirects)

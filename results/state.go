@@ -78,10 +78,10 @@ func (r *Recorder) Add(state []byte, nodes []int) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errState, err)
 	}
-	if len(text) == 0 || text[0] != stateVersion {
+	if len(text) == 0 || (text[0] != stateVersion && text[0] != 6) {
 		return errState
 	}
-	c := &codec{text: text, at: 1, reads: true}
+	c := &codec{text: text, at: 1, reads: true, isVersion6: text[0] == 6}
 	from, other := newShard(&r.options, 0), series{}
 	other.init(int64(r.options.Interval))
 	c.shard(from)
