@@ -20,7 +20,7 @@ const (
 )
 
 // anyWorkload has the rules for the commands of all presets, and of the application.
-const anyWorkload = "+@read +@write +@transaction +@scripting +@pubsub +ping &*"
+const anyWorkload = "+@read +@write +@transaction +@scripting +@pubsub +ping +time &*"
 
 var loadRows = []row{
 	{name: "loadgen run", rights: "loadgen run", on: anywhere, ci: least, check: plainRun("")},
