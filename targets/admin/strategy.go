@@ -54,11 +54,17 @@ func (b *Balancer) moveAtomically(ctx context.Context, s Step) ([]targets.Moved,
 		b.notify(mayBecomeReplica.Newf("An emptied node may become a replica, because its last slot cannot move key by key (%v).", err))
 	}
 	moved, err := b.moveBy(ctx, &s, targets.Atomic)
-	if b.chosen || len(moved) > 0 || !errors.Is(err, nodes.ErrNoPrimaryAuth) || errors.Is(err, ErrSlotsOpen) || errors.Is(err, nodes.ErrEvicted) {
+	switch {
+	case b.chosen || len(moved) > 0 || errors.Is(err, ErrSlotsOpen) || errors.Is(err, nodes.ErrEvicted):
+		return moved, err
+	case errors.Is(err, nodes.ErrNoPrimaryAuth):
+		b.notify(atomicRefused.New("Slots move key by key, because the nodes cannot log in to each other. For atomic moves, set primaryauth (masterauth) on all nodes."))
+	case errors.Is(err, nodes.ErrOtherDatabases):
+		b.notify(atomicRefused.New("Slots move key by key, because some have keys outside database 0. An atomic move could put new writes into the wrong database."))
+	default:
 		return moved, err
 	}
 	b.options.Strategy = targets.KeyByKey
-	b.notify(atomicRefused.New("Slots move key by key, because the nodes cannot log in to each other. For atomic moves, set primaryauth (masterauth) on all nodes."))
 	return nil, nil
 }
 

@@ -2,7 +2,9 @@ package nodes
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,6 +15,7 @@ import (
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
+	"slotbench/targets"
 )
 
 // A node of Valkey 9 may have several databases. A slot belongs to a node in
@@ -191,7 +194,7 @@ func checkDatabases(ctx context.Context, from, to node, slots []slot.Slot) error
 	for _, db := range databases[1:] {
 		if err := from.reach(ctx, db); err != nil {
 			return fmt.Errorf("slots move with their keys in all databases, but database %d is closed to this user; "+
-				"allow it, or move the slots atomically: %w", db, err)
+				"allow it: %w", db, err)
 		}
 		counts, err := from.in(db).countKeys(ctx, slots)
 		if err != nil {
@@ -205,6 +208,28 @@ func checkDatabases(ctx context.Context, from, to node, slots []slot.Slot) error
 				return fmt.Errorf("slot %d has keys in database %d, which its destination cannot take (see cluster-databases): %w", slots[i], db, err)
 			}
 			break
+		}
+	}
+	return nil
+}
+
+// ErrOtherDatabases refuses an atomic migration that could lose writes. After the snapshot of a slot,
+// Valkey 9.1 applies the writes to database 0 that came meanwhile to the snapshot's last database.
+var ErrOtherDatabases = errors.New("an atomic migration by Valkey can then put new writes into the wrong database: use the strategy key-by-key")
+
+// refuseOtherDatabases returns ErrOtherDatabases if a source has keys outside database 0, unless
+// it shows that none of them moves.
+func (n *Nodes) refuseOtherDatabases(ctx context.Context, moves []targets.Move) error {
+	for _, b := range batches(moves) {
+		if databases, _ := n.node(b.From).databases(ctx); len(databases) < 2 {
+			continue
+		}
+		counts, err := n.CountInOtherDatabases(ctx, b.From, b.slots())
+		if err != nil {
+			return fmt.Errorf("migrate: the slots may have keys outside database 0 (%w), and %w", err, ErrOtherDatabases)
+		}
+		if i := slices.IndexFunc(counts, func(keys int64) bool { return keys > 0 }); i >= 0 {
+			return fmt.Errorf("migrate: slot %d has keys outside database 0, and %w", b.Moves[i].Slot, ErrOtherDatabases)
 		}
 	}
 	return nil

@@ -237,6 +237,11 @@ func sum(sizes []int64) int64 { return lists.SumOf(sizes, func(size int64) int64
 // a node that can evict gets only as many slots at once as surely fit.
 func (n *Nodes) migrateInParts(ctx context.Context, moves []targets.Move, how targets.Migration,
 	by RangeMover) (moved []targets.Moved, err error) {
+	if _, isValkey := by.(valkeyMover); isValkey {
+		if err := n.refuseOtherDatabases(ctx, moves); err != nil {
+			return nil, err
+		}
+	}
 	watched := intakes{}
 	defer func() { err = errors.Join(err, watched.evictions(ctx)) }()
 	for _, b := range batches(moves) {

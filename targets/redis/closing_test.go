@@ -418,3 +418,16 @@ func TestEqualDuplicatesAreReplaced(t *testing.T) {
 		r.checkWhole("new")
 	})
 }
+
+func TestSlotInSeveralDatabasesDoesNotMoveAtomically(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	peer.Valkey.Binary(t)
+	r := newRig(t, "valkey", 0)
+	for s, want := range map[slot.Slot]error{rigSlot: nodes.ErrOtherDatabases, rigSlot + 1: nil} {
+		moved, err := r.c.Migrate(testkit.Context(t), []targets.Move{{Slot: s, From: 0, To: 1}}, targets.Migration{Strategy: targets.Atomic})
+		if !errors.Is(err, want) || (len(moved) == 0) != (want != nil) {
+			t.Errorf("slot %d: moved %v, and %v; want %v", s, moved, err, want)
+		}
+	}
+}
