@@ -117,38 +117,47 @@ func (n *Nodes) refuseBigKeys(ctx context.Context, moves []targets.Move, sizes m
 func (n node) bigKeys(ctx context.Context, slots []slot.Slot, timeout time.Duration) (found []BigKey, err error) {
 	asked := false
 	for part := range slices.Chunk(slots, sizedAtOnce) {
-		answers, err := n.listKeys(ctx, part, maxExaminedKeys)
+		large, err := n.largeKeysIn(ctx, part)
 		if err != nil {
 			return nil, err
 		}
-		for i, answer := range answers {
-			keys, err := n.listedKeys(answer, part[i])
-			if err != nil {
+		for _, g := range large {
+			if !asked {
+				if n.servesDuringMigrate(ctx) {
+					return nil, nil
+				}
+				timeout = cmp.Or(timeout, n.nodeTimeout(ctx))
+				asked = true
+			}
+			g.Node, g.Timeout = n.Addr(), timeout
+			if g.Takes, err = n.timeToMove(ctx, &g); err != nil {
 				return nil, err
 			}
-			large, err := n.largeKeys(ctx, keys)
-			if err != nil {
-				return nil, err
-			}
-			for _, g := range large {
-				if !asked {
-					if n.servesDuringMigrate(ctx) {
-						return nil, nil
-					}
-					timeout = cmp.Or(timeout, n.nodeTimeout(ctx))
-					asked = true
-				}
-				g.Slot, g.Node, g.Timeout = part[i], n.Addr(), timeout
-				if g.Takes, err = n.timeToMove(ctx, &g); err != nil {
-					return nil, err
-				}
-				if NeededTimeout(g.Takes) > timeout {
-					found = append(found, g)
-				}
+			if NeededTimeout(g.Takes) > timeout {
+				found = append(found, g)
 			}
 		}
 	}
 	return found, nil
+}
+
+// largeKeysIn is largeKeys for the keys of some slots, which share their round trips.
+func (n node) largeKeysIn(ctx context.Context, slots []slot.Slot) ([]BigKey, error) {
+	answers, err := n.listKeys(ctx, slots, maxExaminedKeys)
+	if err != nil {
+		return nil, err
+	}
+	keys := make([][]string, len(slots))
+	for i, answer := range answers {
+		if keys[i], err = n.listedKeys(answer, slots[i]); err != nil {
+			return nil, err
+		}
+	}
+	large, err := n.largeKeys(ctx, slices.Concat(keys...))
+	for i, g := range large {
+		large[i].Slot = slots[slices.IndexFunc(keys, func(own []string) bool { return slices.Contains(own, g.Key) })]
+	}
+	return large, err
 }
 
 // largeKeys returns the keys whose size is at least BigKeyBytes.

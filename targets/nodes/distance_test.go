@@ -100,3 +100,21 @@ func TestDistantDestinationIsReadDuringABatch(t *testing.T) {
 		}
 	}
 }
+
+func TestSlotsShareTheRoundTripsForBigKeys(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	n, conns := realCluster(t, peer.Any, "0-16383")
+	var slots []slot.Slot
+	for i := range sizedAtOnce {
+		conns[0].Text("SET", fmt.Sprint(i), "small")
+		slots = append(slots, slot.Of(fmt.Append(nil, i)))
+	}
+	conns[0].Text("SETRANGE", "5", fmt.Sprint(BigKeyBytes), "big")
+	trips := 0
+	n.nodes[0].client = tapped{n.nodes[0].client, func(commands ...[]any) { trips += min(1, len(commands)) }}
+	large, err := n.node(0).largeKeysIn(testkit.Context(t), slots)
+	if err != nil || len(large) != 1 || large[0].Slot != slots[5] || trips != 2 {
+		t.Errorf("found %v in %d round trips: %v", large, trips, err)
+	}
+}
