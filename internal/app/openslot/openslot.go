@@ -51,6 +51,19 @@ func Typical(keys, bytes float64, others int, roundTrip time.Duration) Time {
 	return t
 }
 
+// InBatches is Typical for a batch size that the user has chosen, or 0 for the mover's own.
+func InBatches(batch int, keys, bytes float64, others int, roundTrip time.Duration) Time {
+	t := Typical(keys, bytes, others, roundTrip)
+	if batch == 0 {
+		return t
+	}
+	batches := math.Ceil(keys / float64(batch))
+	t.SecondsLow = Typical(keys, bytes, others, 0).SecondsLow + batches*roundTrip.Seconds()
+	t.SecondsHigh += 2 * batches * max(roundTrip, nearby).Seconds() // as in nodes.OpenTrips
+	t.Seconds = math.Sqrt(t.SecondsLow * t.SecondsHigh)
+	return t
+}
+
 // Estimate says how long a slot will be open.
 type Estimate struct {
 	Slot slot.Slot `json:"slot"`

@@ -18,3 +18,10 @@ func TestTypicalCountsRoundTrips(t *testing.T) {
 		t.Errorf("an empty slot: %+v", empty)
 	}
 }
+
+// At 20 ms, a slot of 1,000 keys was open for 12.8 s with two keys in each MIGRATE.
+func TestSmallBatchesTakeMoreRoundTrips(t *testing.T) {
+	if got := InBatches(2, 1000, 2e5, 0, 20*time.Millisecond); got.SecondsLow < 10 || got.SecondsLow > 12.8 || got.SecondsHigh < 12.8 {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -11,7 +11,7 @@ import (
 func (t *Timeline) Migrations() (all []exposure.Migration) {
 	for _, s := range t.steps {
 		if len(s.moves) > 0 {
-			all = append(all, exposure.Migration{Moves: s.moves, Strategy: s.strategy, Keep: s.Keep})
+			all = append(all, exposure.Migration{Moves: s.moves, Strategy: s.strategy, Batch: s.Batch, Keep: s.Keep})
 		}
 	}
 	return all

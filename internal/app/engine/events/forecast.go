@@ -66,12 +66,12 @@ func (t *Timeline) Forecast(ctx context.Context, perSec float64, preloadIn func(
 		switch {
 		case len(s.moves) > 0:
 			others, own := t.heldBy(ctx, s.moves), preloadIn(slotsOf(s.moves))
-			pass := forecastPass(t.target, s.strategy, len(s.moves), Volume{others + own.Keys, own.Bytes})
+			pass := forecastPass(t.target, s.strategy, len(s.moves), s.Batch, Volume{others + own.Keys, own.Bytes})
 			takes = pass.repeated(s, perSec)
 			f.IfBusy += pass.ifBusy
 			f.Checks += trip * (moveCheckTrips + (others+own.Keys)/sizedPerTrip)
 			if !s.Keep { // the run's keys are gone by then
-				back := forecastPass(t.target, s.strategy, len(s.moves), Volume{Keys: others})
+				back := forecastPass(t.target, s.strategy, len(s.moves), 0, Volume{Keys: others})
 				undo = trip*rollbackTrips + back.seconds
 				f.IfBusy += back.ifBusy
 			}
@@ -130,7 +130,7 @@ type passForecast struct {
 	ifBusy  float64 // as in Forecast
 }
 
-func forecastPass(target targetstate.Target, strategy targets.Strategy, slots int, v Volume) (p passForecast) {
+func forecastPass(target targetstate.Target, strategy targets.Strategy, slots, batch int, v Volume) (p passForecast) {
 	trip := target.RoundTrip.Seconds()
 	trips := float64(atomicTrips)
 	if strategy == targets.KeyByKey {
@@ -141,8 +141,12 @@ func forecastPass(target targetstate.Target, strategy targets.Strategy, slots in
 		occupied := n * (1 - math.Exp(-v.Keys/n)) // each of them takes a MIGRATE of its own
 		_, most := nodes.Batches(int64(v.Keys), int64(v.Bytes), target.RoundTrip)
 		batches := min(float64(most), max(v.Keys/keysPerTrip, v.Bytes/bytesPerTrip))
+		if batch > 0 {
+			batches = v.Keys / float64(batch)
+		} else {
+			p.ifBusy = trip * (float64(most) - batches)
+		}
 		trips = groupTrips*math.Ceil(n/group) + occupied + batches
-		p.ifBusy = trip * (float64(most) - batches)
 	}
 	p.open = trip*trips + max(v.Keys, v.Bytes/1e3)/movedPerSec
 	p.seconds = trip*passTrips + p.open

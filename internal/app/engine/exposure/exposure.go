@@ -24,6 +24,7 @@ var (
 type Migration struct {
 	Moves    []targets.Move
 	Strategy targets.Strategy
+	Batch    int  // keys in a MIGRATE; 0: as the mover chooses
 	Keep     bool // the slots do not return
 }
 

@@ -73,7 +73,9 @@ func (e *Exposure) count(ctx context.Context, cluster targets.Cluster, node int,
 	}
 	add(cluster.CountKeys(ctx, node, slots))
 	if several, has := cluster.(targets.DatabaseCounter); has {
-		add(several.CountInOtherDatabases(ctx, node, slots))
+		counts, err := several.CountInOtherDatabases(ctx, node, slots)
+		add(counts, err)
+		e.hasAtomic = e.hasAtomic && lists.Sum(counts) == 0 // see nodes.ErrOtherDatabases
 	}
 }
 
@@ -88,8 +90,12 @@ func (e *Exposure) estimate(ctx context.Context, target targetstate.Target, node
 	}
 	for i, s := range slots {
 		keys := float64(e.keys[s])
-		if t := openslot.Typical(keys, float64(bytes[i]), others, target.RoundTrip); e.longest == nil || t.Seconds > e.longest.Seconds {
-			e.longest = &openslot.Estimate{Slot: s, Keys: keys, Time: t}
+		for _, m := range e.migrations {
+			moves := opens(m) && slices.ContainsFunc(m.Moves, func(move targets.Move) bool { return move.Slot == s })
+			t := openslot.InBatches(m.Batch, keys, float64(bytes[i]), others, target.RoundTrip)
+			if moves && (e.longest == nil || t.Seconds > e.longest.Seconds) {
+				e.longest = &openslot.Estimate{Slot: s, Keys: keys, Time: t}
+			}
 		}
 	}
 }
