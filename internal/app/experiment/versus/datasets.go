@@ -91,13 +91,25 @@ func datasetFolder(side int) string {
 	return filepath.Join(rollbacklog.PreloadFolder, sideLetter(side))
 }
 
-// dropDamaged removes a side's dataset if a run has lost some of its keys, which every later run
-// would count again. Those runs then write their own.
+// dropDamaged removes a side's dataset if some of its keys are gone, which every later run would
+// miss or count as lost again. Those runs then write their own.
 func (s *series) dropDamaged(ctx context.Context, side int, record *results.Record) error {
-	if found := record.Integrity; found == nil || found.Lost+found.Doubled == 0 {
+	if !lacksKeys(record, s.setups[side].Plan.Workload.Preloaded(), s.Sides[side].Options.AllowEviction) {
 		return nil
 	}
 	return s.removeDataset(ctx, side)
+}
+
+// lacksKeys reports whether a run has lost preloaded keys, or has missed some that were removed or may be evicted.
+func lacksKeys(record *results.Record, preloaded int64, mayEvict bool) bool {
+	if found := record.Integrity; found != nil && found.Lost+found.Doubled > 0 {
+		return true
+	}
+	before := record.KeysAtStart != nil && *record.KeysAtStart < preloaded
+	during := record.Counters != nil && slices.ContainsFunc(record.Counters.Findings, func(f results.Finding) bool {
+		return f.Figure == results.FigureKeys && f.Outcome == results.Disagrees
+	})
+	return record.Totals.Misses > 0 && (before || during || mayEvict) // the counts of keys also fall if an application deletes its own
 }
 
 // removeDatasets removes all datasets at the same time, however the comparison has ended.
