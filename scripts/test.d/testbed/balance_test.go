@@ -27,6 +27,7 @@ var balanceRows = []row{
 	{name: "analyze balance of hidden keys", rights: "balance --apply", on: only(cluster), ci: cluster, check: func(s *site) {
 		s.Grant(rulesOf(s.t, "balance --apply", s.variant) + " resetkeys ~report:* ~slotbench*")
 		s.says(s.run(balance), "570 keys without a size", "!The plan moves")
+		s.says(s.run(balance+" --format csv-summary"), "bytes,3,,,")
 		s.start(balance + " --apply").wait(1)
 	}},
 }

@@ -54,6 +54,7 @@ func (o *Options) refusal(r *plan.Report) string {
 func (o *round) judge(r *Report) {
 	if err := o.sizesError(r); err != nil {
 		r.WhyNot = fmt.Sprintf("Nothing moves, because %v. The figures below leave these keys out.", err)
+		r.SkewUnknown = true
 		r.refused = fmt.Errorf("nothing was moved: %w", err)
 	} else if r.WhyNot = o.refusal(r.Report); r.WhyNot != "" {
 		r.refused = errors.New("the plan was not applied, because it has doubts and leaves the cluster uneven")

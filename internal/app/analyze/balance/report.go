@@ -2,7 +2,6 @@ package balance
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -65,7 +64,7 @@ func (r *Report) Document() *human.Document {
 		lead = slices.Concat(human.Say(r.Applied.describe(r)), r.Remarks())
 	case r.Applied != nil:
 		lead = append(human.Say(r.Applied.describe(r)), lead...)
-	case errors.Is(r.refused, ErrNoSizes): // the plan's sentences would state a skew
+	case r.SkewUnknown: // the plan's sentences would state a skew
 		lead = human.Say(r.WhyNot)
 	case r.WhyNot != "":
 		lead = append(human.Say(r.WhyNot), lead...)

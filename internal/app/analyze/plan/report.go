@@ -27,11 +27,12 @@ type Report struct {
 	BytesError float64 `json:"bytes_error,omitempty"` // half the width of the 95 % confidence interval
 	Slots      int     `json:"slots"`
 
-	BalancedBy []string `json:"balanced_by"`
-	CostUnit   string   `json:"cost_unit"` // the unit of Moved and Bound: bytes or keys
-	Tolerance  float64  `json:"tolerance"` // the tolerance of the search; lower than the flag if Tightened is set
-	Tightened  bool     `json:"tightened"` // the rule of valkey-cli gives a more even result than the flag demands
-	Within     bool     `json:"within_tolerance"`
+	BalancedBy  []string `json:"balanced_by"`
+	CostUnit    string   `json:"cost_unit"` // the unit of Moved and Bound: bytes or keys
+	Tolerance   float64  `json:"tolerance"` // the tolerance of the search; lower than the flag if Tightened is set
+	Tightened   bool     `json:"tightened"` // the rule of valkey-cli gives a more even result than the flag demands
+	Within      bool     `json:"within_tolerance"`
+	SkewUnknown bool     `json:"skew_unknown,omitempty"` // the figures leave out keys whose sizes are hidden
 	// The heaviest slot of the fullest node is a lower bound on that
 	// node's load. Spared is the minimum number of other slots that would
 	// have to leave the node to bring its load within the tolerance of

@@ -38,10 +38,10 @@ func (r *Report) summaryTable() *human.Table {
 		skew = slices.Max(lists.Map(r.Nodes, func(n planNode) float64 { return n.OverAfter }))
 	}
 	t := human.Facts().Named(human.Summary)
-	t.PutHidden(report.Data("metric", strings.Join(r.BalancedBy, " ")).With("nodes", len(r.Nodes)).
-		With("skew_before_ratio", ratioData(r.Before.Worst())).With("skew_after_ratio", ratioData(skew)),
+	t.PutHidden(report.Data("metric", strings.Join(r.BalancedBy, " ")).With("nodes", len(r.Nodes)),
+		report.If(!r.SkewUnknown, report.Data("skew_before_ratio", ratioData(r.Before.Worst())).With("skew_after_ratio", ratioData(skew))),
 		report.If(r.OpsSample != nil && r.reached == nil, report.Data("skew_after_low_ratio", after.Low).With("skew_after_high_ratio", after.High)),
-		report.Data("within_tolerance", report.Known(r.Within, r.reached == nil)).With("moved_slots", r.Plan.SlotsMoved).With("moved_keys", report.Known(r.MovedKeys, !r.costUnknown)).
+		report.Data("within_tolerance", report.Known(r.Within, r.reached == nil && !r.SkewUnknown)).With("moved_slots", r.Plan.SlotsMoved).With("moved_keys", report.Known(r.MovedKeys, !r.costUnknown)).
 			With("moved_bytes", report.Known(r.MovedBytes, r.HasBytes)).With("moved_share", r.Plan.MovedShare).
 			With("migration_s", report.Known(r.Seconds, r.Seconds > 0)))
 	return t
