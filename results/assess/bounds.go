@@ -28,7 +28,7 @@ func judgeBounds(rec *results.Record) (found []finding) {
 		}
 		n := kind.Newf("%s is only a lower bound, since %s", metric, why)
 		cause := ByErrors
-		if why == whyPartlyIdle(rec) {
+		if why == whyPartlyIdle(rec) || why == whyMoreMoved(rec, metric) {
 			cause = ByMethod
 		}
 		found = append(found, finding{Notice: n, cause: cause, brief: why, leaves: atLeast.on(metric)})
