@@ -34,7 +34,7 @@ func effectOf(code notice.Code, rec *results.Record) (cause string, leaves effec
 	case "latency_capped", "latency_negative", "migration_not_reached", "migration_partly_seen", "owners_not_settled",
 		"messages_untracked", "pause_probe_problem":
 		return ByMethod, atLeast
-	case "io_threads_poll":
+	case "io_threads_poll", "other_clients":
 		return ByMethod, atMost
 	case "server_throttled", "fills_failed", "pause_probe_errors", "no_failover_expected":
 		return ByMethod, worsens

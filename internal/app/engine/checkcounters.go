@@ -87,9 +87,14 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 		after = slices.Concat(after, byAddr(e.target.Standby(ctx)))
 	}
 	claim := claimOf(e.rec, m.Result.Operations, e.workload, len(before))
+	if turns := e.rec.Turns; turns != nil && turns.CountedShare > 0 && e.target.Attached() {
+		claim.Sliced = true
+		polls := commandsPerSecond * float64(len(before)) * m.After.At.Sub(m.Before.At).Seconds() // also in the slices of others
+		claim.Commands = int64(float64(claim.Commands)/turns.CountedShare + polls)
+	}
 	claim.Commands += m.causes.Commands()
 	reshaped := e.timeline.Len() > 0 || len(e.rec.Migrations) > 0
-	claim.Open = claim.Open || reshaped || withReplicas || e.Participant != nil || e.WaitReplicas > 0 || e.rec.Partial != ""
+	claim.Open = claim.Open || reshaped || withReplicas || (e.Participant != nil && !claim.Sliced) || e.WaitReplicas > 0 || e.rec.Partial != ""
 	claim.Removes = claim.Removes || e.timeline.SendsCommands()
 	claim.OwnsKeys = !e.target.Shared() && !e.workload.Verbatim() && len(events.ObservedSlots(e.rec.Migrations...)) == 0
 	if claim.OwnsKeys && e.keepsPreload(claim) {

@@ -11,7 +11,7 @@ var (
 	hitsWithheld           = notice.Define("hits_withheld", notice.Warning, "hits")
 	hitsDisputed           = notice.Define("hits_disputed", notice.Warning, "hits")
 	requestsDisputed       = notice.Define("requests_disputed", notice.Warning)
-	otherClients           = notice.Define("other_clients", notice.Warning)
+	otherClients           = notice.Define("other_clients", notice.Warning, "cpu")
 	requestsPostponed      = notice.Define("requests_postponed", notice.Note, notice.Response...)
 	loadEndedEarly         = notice.Define("load_ended_early", notice.Warning)
 	proxyClosedConnections = notice.Define("proxy_closed_connections", notice.Warning)

@@ -83,7 +83,7 @@ func (e *engine) fitConnections(ctx context.Context) error {
 	switch {
 	case connections < wanted:
 		e.Hooks.Tell(fmt.Sprintf("%s to each node, though the rate may need %s: no more are known to fit into maxclients, "+
-			"the nodes' memory, a proxy's limit and ulimit -n; --pipeline sends more on each",
+			"the nodes' memory, a proxy's limit and ulimit -n; --connections sets the number, and --pipeline sends more on each",
 			human.Counted(connections, "connection"), human.Count(wanted)))
 	case e.RateConnections == 0:
 		e.Hooks.Tell("connections: " + e.statement.ConnectionsText())

@@ -4,10 +4,12 @@ import (
 	"strings"
 
 	"slotbench/internal/redis/peer/staging"
+	"slotbench/results/assess"
 )
 
 var comparisonRows = []row{
 	{name: "loadgen versus", rights: "loadgen run", on: anywhere, ci: cluster, check: versus},
+	{name: "loadgen versus bounds the CPU time", rights: "loadgen run", on: only(sentinel), timed: true, check: cpuOfOthers},
 	{name: "loadgen run A B", rights: "loadgen run", on: anywhere, ci: tls, check: func(s *site) {
 		other, _ := s.other()
 		s.askedOnce("loadgen SYSTEM " + other + " --name a --name b --out both" + counted)
@@ -43,5 +45,14 @@ func versus(s *site) {
 	const planted = staging.Keys // at most
 	if sets := staging.Calls(s.Primaries(), "set") - s.App.Rounds(); sets >= planted+2*300 {
 		s.t.Errorf("%d SETs for 300 keys: the cluster was preloaded more than once", sets)
+	}
+}
+
+// cpuOfOthers demands that the application's CPU time is not charged to the requests of the load.
+func cpuOfOthers(s *site) {
+	other, _ := s.other()
+	s.run("loadgen versus SYSTEM " + other + " -c 16 --duration 5s --turns 250ms" + small)
+	for _, rec := range s.succeeded() {
+		s.want("the CPU time of "+rec.Config.Target+" is a bound", assess.Run(rec).Figure("cpu").Kind == assess.AtMost, rec.Config.Target != other)
 	}
 }

@@ -18,7 +18,7 @@ import (
 
 var (
 	whole  = flag.Bool("whole", false, "run every row on every variant and server")
-	atOnce = flag.Int("rows", 6, "number of rows that run at once; they mostly wait, so -parallel would be too few")
+	atOnce = flag.Int("rows", 8, "number of rows that run at once; they mostly wait, so -parallel would be too few")
 )
 
 // variant is a kind of staging cluster.

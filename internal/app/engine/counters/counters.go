@@ -38,6 +38,8 @@ type Claim struct {
 	// Open is true if the run caused commands that it cannot count, such as
 	// those in scripts and migrations.
 	Open bool
+	// Sliced is true if the run left some requests of its time slices out of all counts but Commands.
+	Sliced bool
 	// OtherLookups is true if the servers may count other commands as hits and
 	// misses than the run does.
 	OtherLookups bool
@@ -71,7 +73,7 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 		out.Hits = growth(func(n targets.NodeStats) int64 { return n.Hits })
 		out.Misses = growth(func(n targets.NodeStats) int64 { return n.Misses })
 	}
-	alone := !c.Open && *out.Commands <= c.Commands
+	alone := !c.Open && !c.Sliced && *out.Commands <= c.Commands
 	// A stored value comes from some server, and a proxy may send reads to any replica.
 	answeredElsewhere := c.Hits > 0 || (!c.Writes && hasUnseenReplicas(after))
 	out.NoRequests = !answeredElsewhere && c.Candidates != nil && *c.Candidates <= c.LockCommands && exceeds(c.Succeeded, *c.Candidates, c.Succeeded)
