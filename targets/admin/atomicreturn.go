@@ -83,7 +83,7 @@ func (r *rollback) departures() notice.List {
 	}
 	why := "a node that gives up its last slot atomically becomes a replica"
 	if len(r.atomicFailures) >= maxFailures {
-		why = fmt.Sprintf("the atomic return failed (%v)", r.atomicFailures[0])
+		why = fmt.Sprintf("the atomic return had failed with \"%v\"", r.atomicFailures[0])
 	}
 	return notice.List{returnedKeyByKey.Newf("%s returned key by key, so scripts and multi-key commands may have got TRYAGAIN: %s",
 		ShortSlots(slots), why)}

@@ -60,7 +60,7 @@ func (b *Balancer) moveAtomically(ctx context.Context, s Step) ([]targets.Moved,
 	case errors.Is(err, nodes.ErrNoPrimaryAuth):
 		b.notify(atomicRefused.New("Slots move key by key, because the nodes cannot log in to each other. For atomic moves, set primaryauth (masterauth) on all nodes."))
 	case errors.Is(err, nodes.ErrOtherDatabases):
-		b.notify(atomicRefused.New("Slots move key by key, because some have keys outside database 0. An atomic move could put new writes into the wrong database."))
+		b.notify(atomicRefused.New("Slots move key by key, because a node has keys outside database 0. An atomic move could put keys into the wrong database."))
 	default:
 		return moved, err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -213,23 +212,18 @@ func checkDatabases(ctx context.Context, from, to node, slots []slot.Slot) error
 	return nil
 }
 
-// ErrOtherDatabases refuses an atomic migration that could lose writes. After the snapshot of a slot,
-// Valkey 9.1 applies the writes to database 0 that came meanwhile to the snapshot's last database.
-var ErrOtherDatabases = errors.New("an atomic migration by Valkey can then put new writes into the wrong database: use the strategy key-by-key")
+// ErrOtherDatabases refuses an atomic migration that could lose writes. Valkey 9.1 loses track of the
+// selected database in one: the destination applies new writes to the last database of the snapshot,
+// and its replicas store the slots' keys in the one that a client last wrote to, in whatever slot.
+var ErrOtherDatabases = errors.New("an atomic migration by Valkey can then put keys into the wrong database: use the strategy key-by-key")
 
-// refuseOtherDatabases returns ErrOtherDatabases if a source has keys outside database 0, unless
-// it shows that none of them moves.
+// refuseOtherDatabases returns ErrOtherDatabases if a node of the moves reports keys outside database 0.
 func (n *Nodes) refuseOtherDatabases(ctx context.Context, moves []targets.Move) error {
 	for _, b := range batches(moves) {
-		if databases, _ := n.node(b.From).databases(ctx); len(databases) < 2 {
-			continue
-		}
-		counts, err := n.CountInOtherDatabases(ctx, b.From, b.slots())
-		if err != nil {
-			return fmt.Errorf("migrate: the slots may have keys outside database 0 (%w), and %w", err, ErrOtherDatabases)
-		}
-		if i := slices.IndexFunc(counts, func(keys int64) bool { return keys > 0 }); i >= 0 {
-			return fmt.Errorf("migrate: slot %d has keys outside database 0, and %w", b.Moves[i].Slot, ErrOtherDatabases)
+		for _, node := range []node{n.node(b.From), n.node(b.To)} {
+			if databases, _ := node.databases(ctx); len(databases) > 1 {
+				return fmt.Errorf("migrate: %s has keys in database %d, and %w", node.Addr(), databases[1], ErrOtherDatabases)
+			}
 		}
 	}
 	return nil

@@ -419,15 +419,19 @@ func TestEqualDuplicatesAreReplaced(t *testing.T) {
 	})
 }
 
-func TestSlotInSeveralDatabasesDoesNotMoveAtomically(t *testing.T) {
+func TestNoAtomicMoveBesideOtherDatabases(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
 	peer.Valkey.Binary(t)
 	r := newRig(t, "valkey", 0)
-	for s, want := range map[slot.Slot]error{rigSlot: nodes.ErrOtherDatabases, rigSlot + 1: nil} {
-		moved, err := r.c.Migrate(testkit.Context(t), []targets.Move{{Slot: s, From: 0, To: 1}}, targets.Migration{Strategy: targets.Atomic})
+	for move, want := range map[targets.Move]error{ // only node 0 has keys in database 2
+		{Slot: rigSlot, From: 0, To: 1}: nodes.ErrOtherDatabases,
+		{Slot: 8000, From: 1, To: 0}:    nodes.ErrOtherDatabases,
+		{Slot: 8001, From: 1, To: 2}:    nil,
+	} {
+		moved, err := r.c.Migrate(testkit.Context(t), []targets.Move{move}, targets.Migration{Strategy: targets.Atomic})
 		if !errors.Is(err, want) || (len(moved) == 0) != (want != nil) {
-			t.Errorf("slot %d: moved %v, and %v; want %v", s, moved, err, want)
+			t.Errorf("%+v: moved %v, and %v; want %v", move, moved, err, want)
 		}
 	}
 }

@@ -14,6 +14,7 @@ var timedLines = [][2]string{
 	{"loadgen run", "URL" + gentle},
 	{"loadgen run without a rate", "URL CONSENT --keys 10k -c 100"},
 	{"loadgen run with a migration", "URL --migrate 100" + gentle},
+	{"loadgen run with many slots", "URL --event 'at=1s migrate slots=400'" + gentle},
 	{"loadgen run with a failover", "URL --event 'at=2s failover node=0'" + gentle},
 	{"loadgen run with a script", "URL -w redis-spec-rate-limiter --duration 5s" + gentle},
 	{"loadgen run A B", "SYSTEM OTHER --duration 5s" + gentle},

@@ -31,9 +31,10 @@ func Survey(ctx context.Context, target targetstate.Target, migrations []Migrati
 	if !target.Attached() {
 		return Exposure{}
 	}
+	inOtherDatabases, _ := target.Others.Beside.Get() // see nodes.ErrOtherDatabases
 	e := Exposure{
 		migrations: migrations, shared: shared, keys: map[slot.Slot]int64{},
-		hasAtomic: slices.Contains(target.About.Can.Strategies, targets.Atomic),
+		hasAtomic: slices.Contains(target.About.Can.Strategies, targets.Atomic) && inOtherDatabases == 0,
 	}
 	if !shared {
 		return e
@@ -73,9 +74,7 @@ func (e *Exposure) count(ctx context.Context, cluster targets.Cluster, node int,
 	}
 	add(cluster.CountKeys(ctx, node, slots))
 	if several, has := cluster.(targets.DatabaseCounter); has {
-		counts, err := several.CountInOtherDatabases(ctx, node, slots)
-		add(counts, err)
-		e.hasAtomic = e.hasAtomic && lists.Sum(counts) == 0 // see nodes.ErrOtherDatabases
+		add(several.CountInOtherDatabases(ctx, node, slots))
 	}
 }
 
