@@ -217,8 +217,8 @@ func checkDatabases(ctx context.Context, from, to node, slots []slot.Slot) error
 // and its replicas store the slots' keys in the one that a client last wrote to, in whatever slot.
 var ErrOtherDatabases = errors.New("an atomic migration by Valkey can then put keys into the wrong database: use the strategy key-by-key")
 
-// refuseOtherDatabases returns ErrOtherDatabases if a node of the moves reports keys outside database 0.
-func (n *Nodes) refuseOtherDatabases(ctx context.Context, moves []targets.Move) error {
+// CheckAtomic returns ErrOtherDatabases if a node of the moves reports keys outside database 0.
+func (n *Nodes) CheckAtomic(ctx context.Context, moves []targets.Move) error {
 	for _, b := range batches(moves) {
 		for _, node := range []node{n.node(b.From), n.node(b.To)} {
 			if databases, _ := node.databases(ctx); len(databases) > 1 {

@@ -238,7 +238,7 @@ func sum(sizes []int64) int64 { return lists.SumOf(sizes, func(size int64) int64
 func (n *Nodes) migrateInParts(ctx context.Context, moves []targets.Move, how targets.Migration,
 	by RangeMover) (moved []targets.Moved, err error) {
 	if _, isValkey := by.(valkeyMover); isValkey {
-		if err := n.refuseOtherDatabases(ctx, moves); err != nil {
+		if err := n.CheckAtomic(ctx, moves); err != nil {
 			return nil, err
 		}
 	}

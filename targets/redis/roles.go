@@ -24,6 +24,11 @@ func (c *cluster) CheckMoves(ctx context.Context, moves []targets.Move) error {
 	return c.Nodes.Movable(ctx, moves)
 }
 
+// CheckAtomic returns an error if slots must not move atomically.
+func (c *cluster) CheckAtomic(ctx context.Context, moves []targets.Move) error {
+	return c.Nodes.CheckAtomic(ctx, moves)
+}
+
 // Transits returns the slots that are moving.
 func (c *cluster) Transits(ctx context.Context) ([]nodes.Transit, error) {
 	return c.Nodes.Transits(ctx)

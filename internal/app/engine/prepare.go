@@ -90,9 +90,11 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	if e.RatePerNode {
 		e.shape.rate *= float64(len(target.Topology.Nodes))
 	}
+	began := time.Now()
 	if err := e.fitTarget(ctx, target); err != nil {
 		return err
 	}
+	planning := time.Since(began)
 	target.WatchesWriters = e.timeline.FailsOverBySentinel()
 	e.Earlier.CountWrites(ctx, target)
 	if target.Before, err = e.Cluster.Stats(ctx); err != nil {
@@ -108,7 +110,7 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	}
 	e.beginRecord(target)
 	e.note(slices.Concat(e.Common.Refusals, departures))
-	if err := e.state(ctx, target); err != nil {
+	if err := e.state(ctx, target, planning); err != nil {
 		return err
 	}
 	target.MayEvict = e.AllowEviction || !e.statement.Shared

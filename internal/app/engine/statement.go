@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"slotbench/internal/app/engine/distributed"
 	"slotbench/internal/app/engine/events"
@@ -59,8 +60,8 @@ func surveyed(ctx context.Context, plan Plan, isSession bool) (*engine, error) {
 	return e, e.survey(ctx, about)
 }
 
-// state makes the run's statement.
-func (e *engine) state(ctx context.Context, target targetstate.Target) (err error) {
+// state makes the run's statement. planning is how long fitTarget took, which examines each slot that moves.
+func (e *engine) state(ctx context.Context, target targetstate.Target, planning time.Duration) (err error) {
 	run := e.describe(e.loadPhases())
 	run.Target = target
 	run.SteadyRate = e.steadyRate()
@@ -71,6 +72,9 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	run.Listens = e.listens()
 	run.Events = e.timeline.Texts()
 	run.Migrations = e.migrations(target)
+	if err := preflight.AtomicMoves(ctx, target, run.Migrations); err != nil {
+		return err
+	}
 	run.LockWrites = e.locks.Writes
 	run.Risks = e.timeline.Risks()
 	effects := claimOf(e.rec, make([]results.Operation, len(e.workload.Ops())), e.workload, 0)
@@ -82,6 +86,9 @@ func (e *engine) state(ctx context.Context, target targetstate.Target) (err erro
 	}
 	run.UntilEvents = e.UntilEvents
 	run.EventTimes = e.timeline.Forecast(ctx, e.shape.rate, run.PreloadIn)
+	if target.RoundTrip > 0 {
+		run.EventTimes.Checks += 2 * planning.Seconds() // once for the question or the warning
+	}
 	run.Scans = e.watchScans(progress.Checking)
 	if e.statement, err = run.State(ctx); err != nil {
 		return err

@@ -17,8 +17,6 @@ const (
 	tenantKeys = 5000
 )
 
-var atomicServers = []*peer.Server{peer.Redis8, peer.Valkey}
-
 var openSlotRows = []row{
 	{name: "loadgen run opens a tenant's slot", rights: toMigrate, on: clusters, ci: cluster, check: func(s *site) {
 		line, _ := s.tenantMove("--duration 2s")
@@ -28,14 +26,14 @@ var openSlotRows = []row{
 			s.t.Errorf("there and back took %d MIGRATEs, no fewer than with 100 keys in each", batches)
 		}
 	}},
-	{name: "loadgen run returns atomically", rights: toMigrate, on: only(cluster, tls), ci: cluster, servers: atomicServers, check: func(s *site) {
+	{name: "loadgen run returns atomically", rights: toMigrate, on: only(cluster, tls), ci: cluster, servers: peer.Newer, check: func(s *site) {
 		line, _ := s.tenantMove("--duration 2s --strategy atomic")
 		s.says(s.dryRun(line), "return atomically", "!TRYAGAIN")
 		s.says(s.run(line), "!TRYAGAIN")
 		s.want("slots moved", s.succeeded()[0].Migrations[0].Slots, 1)
 		s.want("keys moved by MIGRATE", s.movedKeyByKey(), false)
 	}},
-	{name: "loadgen repair returns atomically", rights: toRepair, on: only(cluster), servers: atomicServers, check: func(s *site) {
+	{name: "loadgen repair returns atomically", rights: toRepair, on: only(cluster), servers: peer.Newer, check: func(s *site) {
 		line, source := s.tenantMove("--duration 5m --strategy atomic")
 		before, _ := staging.Slots(source)
 		s.start(line).signalWhen(os.Kill, "the slot has moved", func() bool {
@@ -54,6 +52,17 @@ var openSlotRows = []row{
 		s.says(s.run("loadgen repair"), open)
 		s.says(s.run("loadgen repair runs/move"), open)
 	}},
+	{name: "analyze balance beside a second database", rights: toMigrate + ", balance --apply", on: only(cluster), ci: cluster,
+		servers: []*peer.Server{peer.Valkey}, args: []string{"--cluster-databases", "2"}, changes: "^slots ", check: func(s *site) {
+			s.Nodes[0].Text("SELECT", "1")
+			s.Nodes[0].Text("SET", "b", "in slot 3300")
+			s.Nodes[0].Text("SELECT", "0")
+			const line = "loadgen run URL --event 'at=1s migrate slots=0-9'" + small
+			s.says(s.start(line+" --strategy atomic --dry-run").wait(2), "wrong database")
+			s.says(s.dryRun(line), "!--strategy atomic")
+			s.says(s.run(balance+" --apply"), "Slots move key by key")
+			s.want("atomic migrations", len(s.Nodes[0].Value("CLUSTER", "GETSLOTMIGRATIONS").Elems), 0)
+		}},
 	{name: "analyze balance counts round trips", rights: "balance --apply", on: only(cluster), ci: cluster, check: func(s *site) {
 		least := s.field(s.run(balance+" --strategy key-by-key --format json"), "longest_open_slot.seconds_low")[0].(float64)
 		s.want("a slot is said to be open for at least 8 round trips", least >= 8*staging.DefaultRoundTrip.Seconds(), true)

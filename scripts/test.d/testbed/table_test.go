@@ -47,6 +47,7 @@ type row struct {
 	ci        variant   // where CI runs it; "": only in the trial
 	timed     bool      // it asserts real times, so only the trial runs it, and beside few others
 	servers   []*peer.Server
+	args      []string // of the servers
 	roundTrip time.Duration
 	changes   string // matches the parts of a staging.State that the command is meant to change
 	check     func(*site)
@@ -87,7 +88,7 @@ func runRows(t *testing.T, programs string, rows []row, atOnce int) {
 }
 
 func (r row) run(t *testing.T, programs string, server *peer.Server, v variant) {
-	options := staging.Options{Server: server, RoundTrip: r.roundTrip, TLS: v == tls, Sentinel: v == sentinel}
+	options := staging.Options{Server: server, Args: r.args, RoundTrip: r.roundTrip, TLS: v == tls, Sentinel: v == sentinel}
 	s := newSite(t, programs, options, v)
 	s.Grant(rulesOf(t, r.rights, v))
 	defer func() { t.Logf("the servers refused %q", s.Denied()) }()

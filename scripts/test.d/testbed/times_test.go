@@ -12,7 +12,7 @@ const gentle = " CONSENT --rate 500 --keys 2k"
 // timedLines are commands that announce their time. OTHER is an empty server on loopback.
 var timedLines = [][2]string{
 	{"loadgen run", "URL" + gentle},
-	{"loadgen run without a rate", "URL CONSENT --keys 10k -c 100"},
+	{"loadgen run without a rate", "URL CONSENT"},
 	{"loadgen run with a migration", "URL --migrate 100" + gentle},
 	{"loadgen run with many slots", "URL --event 'at=1s migrate slots=400'" + gentle},
 	{"loadgen run with a failover", "URL --event 'at=2s failover node=0'" + gentle},

@@ -33,7 +33,7 @@ type Volume struct{ Keys, Bytes float64 }
 
 // The round trips of events, from their times on three primaries with replicas, 20 and 100 ms away.
 const (
-	moveCheckTrips = 150 // rights, sizes and owners, before and after the load
+	moveCheckTrips = 120 // sizes and owners, before and after the load
 	passTrips      = 55  // the mover's checks in each pass
 	groupTrips     = 25  // to open a group of slots and hand it over
 	atomicTrips    = 8

@@ -31,10 +31,11 @@ func Survey(ctx context.Context, target targetstate.Target, migrations []Migrati
 	if !target.Attached() {
 		return Exposure{}
 	}
-	inOtherDatabases, _ := target.Others.Beside.Get() // see nodes.ErrOtherDatabases
+	inAllDatabases, _ := target.Others.Total.Get()
+	inOwnDatabase, _ := target.Others.Beside.Get()
 	e := Exposure{
 		migrations: migrations, shared: shared, keys: map[slot.Slot]int64{},
-		hasAtomic: slices.Contains(target.About.Can.Strategies, targets.Atomic) && inOtherDatabases == 0,
+		hasAtomic: slices.Contains(target.About.Can.Strategies, targets.Atomic) && inAllDatabases <= inOwnDatabase, // see nodes.ErrOtherDatabases
 	}
 	if !shared {
 		return e

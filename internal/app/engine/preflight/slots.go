@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine/exposure"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/notice"
@@ -49,6 +50,24 @@ func Served(ctx context.Context, target targetstate.Target) error {
 	}
 	return app.Usagef("slots %s of system %s have no owner that serves, so requests for their keys would fail: "+
 		"start the node that had them, or assign them to another one (redis-cli --cluster fix HOST:PORT)", slot.Text(t.Owned(slot.NoOwner)), target.Name)
+}
+
+// atomicChecker is a cluster that knows when an atomic migration would harm its keys.
+type atomicChecker interface {
+	CheckAtomic(ctx context.Context, moves []targets.Move) error
+}
+
+// AtomicMoves refuses before the run what the mover would refuse when an atomic migration is due.
+func AtomicMoves(ctx context.Context, target targetstate.Target, planned []exposure.Migration) error {
+	checker, can := target.Cluster.(atomicChecker)
+	for _, m := range planned {
+		if can && target.Attached() && m.Strategy == targets.Atomic {
+			if err := checker.CheckAtomic(ctx, m.Moves); err != nil {
+				return app.Usage(err)
+			}
+		}
+	}
+	return nil
 }
 
 // Moves checks the planned migrations before the run. It returns an error

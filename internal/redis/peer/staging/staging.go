@@ -45,6 +45,7 @@ const sentinelName = "shop"
 // Options describes a staging cluster. The zero value is three primaries with a replica each.
 type Options struct {
 	Server    *peer.Server  // nil: peer.Any
+	Args      []string      // further options of each server
 	RoundTrip time.Duration // 0: DefaultRoundTrip
 	Sentinel  bool          // one primary and its replica under a Sentinel, which has a password too
 	TLS       bool          // with client certificates; not with Sentinel
@@ -78,7 +79,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	}
 	if o.Bare {
 		for range c.primaries {
-			c.startNode(o.Server)
+			c.startNode(o)
 		}
 		c.URL = "redis://" + c.addrs[0]
 	} else {
@@ -117,12 +118,12 @@ func (c *Cluster) Grant(rules string) {
 	}
 }
 
-func (c *Cluster) startNode(server *peer.Server, args ...string) {
+func (c *Cluster) startNode(o Options, args ...string) {
 	common := []string{"--maxmemory", "1gb", "--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0"}
 	if c.isCluster {
 		common = append(common, "--cluster-enabled", "yes")
 	}
-	addr := server.Start(c.t, append(common, args...)...)
+	addr := o.Server.Start(c.t, slices.Concat(common, o.Args, args)...)
 	c.addrs = append(c.addrs, addr)
 	c.Nodes = append(c.Nodes, peer.Dial(c.t, addr))
 }
@@ -141,10 +142,10 @@ func (c *Cluster) startDistantNodes(o Options) {
 		var announced string
 		if o.TLS {
 			port := strconv.Itoa(testkit.Port(c.t))
-			c.startNode(o.Server, slices.Concat(args, []string{"--tls-port", port})...)
+			c.startNode(o, slices.Concat(args, []string{"--tls-port", port})...)
 			announced = "127.0.0.1:" + port
 		} else {
-			c.startNode(o.Server, args...)
+			c.startNode(o, args...)
 			announced = c.addrs[i]
 		}
 		c.Nodes[i].Text("AUTH", adminPassword)
