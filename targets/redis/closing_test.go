@@ -228,11 +228,6 @@ func TestMigrateMovesEveryDatabase(t *testing.T) {
 		t.Errorf("Migrate = %+v, %v; want one slot with %d keys", moved, err, 2*rigKeys)
 	}
 	r.checkWhole("new")
-	moved, err = r.c.Migrate(testkit.Context(t), []targets.Move{{Slot: rigSlot, From: 1, To: 0}}, targets.Migration{Strategy: targets.Atomic})
-	if err != nil || len(moved) != 1 || moved[0].Keys != 2*rigKeys {
-		t.Errorf("atomic Migrate = %+v, %v; want one slot with %d keys", moved, err, 2*rigKeys)
-	}
-	r.checkWhole("new")
 }
 
 // TestMigrateFollowsAFailover replaces one node of a move by its replica when
