@@ -9,8 +9,10 @@ import (
 
 	"slotbench/internal/app/engine/interleave"
 	"slotbench/internal/app/experiment"
+	"slotbench/internal/app/run"
 	"slotbench/results"
 	"slotbench/results/compare"
+	"slotbench/workloads"
 )
 
 func TestLengthened(t *testing.T) {
@@ -54,6 +56,16 @@ func TestDropRuns(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	spec, err := workloads.Load("uniform")
+	if err != nil {
+		t.Fatal(err)
+	}
+	setup := &run.Setup{}
+	if setup.Plan.Workload, err = spec.Compile(workloads.Options{}); err != nil {
+		t.Fatal(err)
+	}
+	s.Sides = []*Side{{}, {}}
+	s.setups = []*run.Setup{setup, setup}
 	for side, name := range []string{"001-a", "002-b"} {
 		if err := s.keep(t.Context(), side, name, &results.Record{Verdict: results.Verdict{Status: results.Errors}}); err != nil {
 			t.Fatal(err)
