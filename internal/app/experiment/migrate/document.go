@@ -3,6 +3,7 @@ package migrate
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"slices"
 
 	"slotbench/internal/base/lists"
@@ -45,10 +46,11 @@ func (r *Report) document(view output.View) *human.Document {
 	doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: probeNotes(records)})
 	doc.Sections = append(doc.Sections, gate.Section(r.Gates()))
 
-	doc.Sections = append(doc.Sections, human.Section{Charts: r.bySize("migration time", "migration")})
-	doc.Sections = append(doc.Sections, smaller...)
-	doc.Sections = append(doc.Sections, human.Section{Only: human.OffTerminal, Title: "What clients saw", Charts: slices.Concat(
-		r.bySize("pause", "pause"), r.bySize("p99 in migration", "during.p99"))})
+	if len(sizes) > 1 { // single points make no curve
+		doc.Sections = append(doc.Sections, human.Section{Charts: r.bySize("migration time", "migration")})
+		doc.Sections = append(doc.Sections, smaller...)
+		doc.Sections = append(doc.Sections, human.Section{Only: human.OffTerminal, Title: "What clients saw", Charts: r.clientCharts()})
+	}
 	doc.Sections = append(doc.Sections, human.Section{Only: human.InCSV, Table: r.summary()})
 	if view.Medium == human.InCSV {
 		doc.Sections = append(doc.Sections, r.sheets()...)
@@ -113,8 +115,26 @@ func probeNotes(records []*results.Record) []human.Line {
 	return human.Say("Pause probes added up to " + human.Ops(probes) + " to the load.")
 }
 
+func (r *Report) clientCharts() []human.Chart {
+	return slices.Concat(r.bySize("pause", "pause"), r.bySize("p99 in migration", "during.p99"))
+}
+
+// unshownCharts returns the files of the charts that a report of one size leaves out. Scripts may expect them.
+func (r *Report) unshownCharts(name string) (files []output.Export) {
+	if len(r.sizes) > 1 {
+		return nil
+	}
+	for i, chart := range r.clientCharts() {
+		files = append(files, output.Export{File: fmt.Sprintf("%s-%d.svg", name, i+1), Write: func(w io.Writer) error {
+			_, err := io.WriteString(w, plot.File(chart))
+			return err
+		}})
+	}
+	return files
+}
+
 // bySize returns the chart of the tables' cells for a metric against the number of keys, or none if no
-// system has it for two sizes.
+// system has it for two sizes, or for the only one.
 func (r *Report) bySize(title, metric string) []human.Chart {
 	chart := plot.Curves{
 		Title: title, Description: title + " by the number of keys; the table holds the same numbers.", Doubt: "a bound, or not VALID",
@@ -139,7 +159,7 @@ func (r *Report) bySize(title, metric string) []human.Chart {
 			})
 		}
 	}
-	if !slices.ContainsFunc(chart.Lines, func(l plot.Line) bool { return len(l.Points) > 1 }) {
+	if !slices.ContainsFunc(chart.Lines, func(l plot.Line) bool { return len(l.Points) >= min(2, len(r.sizes)) }) {
 		return nil
 	}
 	return []human.Chart{chart}

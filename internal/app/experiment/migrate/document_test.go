@@ -2,11 +2,13 @@ package migrate
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/report"
@@ -55,6 +57,9 @@ func TestOneSystemAndSizeGetOneTableAndNoChart(t *testing.T) {
 		if strings.Count(out.String(), want) != 1 {
 			t.Errorf("want %q once in:\n%s", want, &out)
 		}
+	}
+	if files, _ := r.Output().Files(); !slices.ContainsFunc(files, func(f output.File) bool { return f.Name == "report-1.svg" }) {
+		t.Error("the folder lacks report-1.svg, which earlier releases wrote")
 	}
 	for _, s := range r.Document().Sections {
 		if len(s.Charts) > 0 {
