@@ -54,7 +54,7 @@ jobs:
           FORBID_SKIPS: "1"
   staging: # the whole table of commands, of which .ci/run has a part
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7

@@ -45,7 +45,7 @@ type row struct {
 	rights    string    // rows of the manual's table and ACL rules, separated by commas
 	on        []variant // where it holds
 	ci        variant   // where CI runs it; "": only in the trial
-	timed     bool      // it asserts real times, so only the trial runs it, and beside few others
+	timed     bool      // it asserts real times, so only the trial runs it, and alone
 	servers   []*peer.Server
 	args      []string // of the servers
 	roundTrip time.Duration
@@ -62,7 +62,7 @@ func TestTable(t *testing.T) {
 	peer.Binary(t)
 	programs := build(t)
 	runRows(t, programs, slices.DeleteFunc(table(), func(r row) bool { return r.timed }), *atOnce)
-	runRows(t, programs, slices.DeleteFunc(table(), func(r row) bool { return !r.timed }), max(1, *atOnce/3))
+	runRows(t, programs, slices.DeleteFunc(table(), func(r row) bool { return !r.timed }), 1)
 }
 
 // runRows runs rows as subtests named SERVER/VARIANT/ROW.
