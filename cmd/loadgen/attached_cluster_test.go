@@ -40,7 +40,7 @@ type foreignServer struct {
 	args []string
 	dir  string
 	cmd  *exec.Cmd
-	end  chan struct{} // closed when the process ends
+	end  <-chan struct{} // closed when the process ends
 	*redis.Client
 }
 
@@ -141,22 +141,13 @@ func (c *foreignCluster) start(i int) bool {
 	server.cmd.Dir = server.dir
 	var complaints strings.Builder
 	server.cmd.Stderr = &complaints
-	testkit.EndWithParent(server.cmd)
-	if err := server.cmd.Start(); err != nil {
-		c.t.Fatal(err)
-	}
-	ended := make(chan struct{})
-	server.end = ended
-	go func() {
-		_ = server.cmd.Wait() // the exit code does not matter
-		close(ended)
-	}()
+	server.end = testkit.StartChild(c.t, server.cmd)
 	for deadline := time.Now().Add(testkit.Timeout); time.Now().Before(deadline); {
 		if server.Ping(context.Background()).Err() == nil {
 			return true
 		}
 		select {
-		case <-ended:
+		case <-server.end:
 			waiver := busport.Waiver(server.args, complaints.String())
 			server.args = append(server.args, waiver...)
 			return waiver != nil && c.start(i)

@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// EndWithParent makes the kernel kill a command's process if the test program dies first.
-func EndWithParent(cmd *exec.Cmd) {
+// endWithThread makes the kernel kill a command's process when the thread that starts it ends.
+func endWithThread(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 }

@@ -4,5 +4,5 @@ package testkit
 
 import "os/exec"
 
-// EndWithParent does nothing, since only Linux can kill a process when its parent dies.
-func EndWithParent(*exec.Cmd) {}
+// endWithThread does nothing, since only Linux can kill a process when its parent dies.
+func endWithThread(*exec.Cmd) {}
