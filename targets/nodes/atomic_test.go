@@ -32,7 +32,7 @@ type atomicFake struct {
 	task    *fakeTask
 	left    bool // Redis's source still lists a task that its destination has cancelled
 	started int
-	asked   func(times int) // called on each status poll
+	asked   func(times int) // called on each status poll, and with 0 when a task begins
 	behind  int             // number of replies in which node 0 still claims the slots that it lost
 }
 
@@ -196,6 +196,9 @@ func (f *atomicFake) begin(from, to int, words []string) {
 			f.task.slots = append(f.task.slots, slot.Slot(s))
 		}
 	}
+	if f.asked != nil {
+		f.asked(0)
+	}
 }
 
 // step advances the task by one state. When the state equals done, the slots
@@ -340,6 +343,18 @@ func TestUnclearOwner(t *testing.T) {
 				t.Errorf("findOwner = %v, %s; want false and a message that contains %q", moved, where, c.want)
 			}
 		})
+	}
+}
+
+func TestInterruptedOrderIsCancelled(t *testing.T) {
+	for _, valkey := range []bool{true, false} {
+		f, n := newAtomicFake(t, valkey, "connecting")
+		ctx, cancel := context.WithCancel(t.Context())
+		f.asked = func(int) { cancel() }
+		_, err := n.Migrate(ctx, atomicMoves()[:4], targets.Migration{Strategy: targets.Atomic})
+		if !errors.Is(err, context.Canceled) || !strings.HasPrefix(f.task.state, "cancel") {
+			t.Errorf("valkey %t: the task is %q after %v", valkey, f.task.state, err)
+		}
 	}
 }
 

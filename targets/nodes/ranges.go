@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/cleanup"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -200,6 +201,9 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	if err := r.checkDisks(ctx, b); err != nil {
 		return nil, fmt.Errorf("migrate: slots %s stay where they are: %w", slot.Text(b.Ranges), err)
 	}
+	if err := context.Cause(ctx); err != nil {
+		return nil, r.moveError(b, err, "the slots stay where they were")
+	}
 	if r.how.Begin != nil {
 		for _, move := range b.Moves {
 			r.how.Begin(move)
@@ -208,7 +212,7 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	started := time.Now()
 	r.seen = observedPhases{}
 	onNetwork := meterOf(ctx).onNetwork()
-	task, err := r.by.Begin(ctx, b)
+	task, err := r.begin(ctx, b)
 	if err != nil {
 		outcome := "the slots stay where they were"
 		if commands := r.by.ManualCommands(b, task); commands != "" {
@@ -255,6 +259,13 @@ func (n *Nodes) refuseLeftovers(ctx context.Context, moves []targets.Move, count
 	}
 	return fmt.Errorf("migrate: slot %d: %s already holds %d keys of it, leftovers of another migration; nothing was touched%s",
 		moves[i].Slot, n.node(moves[i].To).Addr(), counts[i], advice)
+}
+
+// begin orders a batch. An interruption waits for the task's name, without which nobody could cancel it.
+func (r *rangeMigration) begin(ctx context.Context, b Batch) (task string, err error) {
+	ctx, cancel := cleanup.Context(ctx)
+	defer cancel()
+	return r.by.Begin(ctx, b)
 }
 
 // await waits until a batch has ended. It returns an error if ctx ends, or if
