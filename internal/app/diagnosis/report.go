@@ -192,6 +192,10 @@ func (t *measurement) describe(g *group, all group) results.LatencyCause {
 	c.Remedy, c.Setting = remedyOf(f, n.traits, n.settings)
 	// Every node has some short stalls, which do not make it one of those affected.
 	maps.DeleteFunc(g.byNode, func(_ *node, waited float64) bool { return waited < backgroundShare*g.byNode[n] })
+	is, was := " is", " was"
+	if len(g.byNode) > 1 {
+		is, was = " are", " were"
+	}
 	switch where := t.nodesText(len(g.byNode), c.Node); {
 	case c.Kind == results.CauseLoadGenerator:
 		c.Node = ""
@@ -202,12 +206,12 @@ func (t *measurement) describe(g *group, all group) results.LatencyCause {
 		c.Text = where + " " + f.how
 	case f.distance && g.requests == 0:
 		c.Constant = true
-		c.Text = where + " is far away: " + f.how
+		c.Text = where + is + " far away: " + f.how
 	case f.distance:
 		c.Text = "the round trips to " + where + ": " + f.how
 	case f.constant && g.requests == 0:
 		c.Constant = true
-		c.Text = where + " was slow while " + f.how
+		c.Text = where + was + " slow while " + f.how
 	case f.longest > 0:
 		c.Text = fmt.Sprintf("slow periods of %s, in which %s", where, f.how)
 	case onlyLengthened:
