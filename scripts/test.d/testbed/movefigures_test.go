@@ -79,6 +79,14 @@ func (m move) redirects(s *site) {
 		s.t.Errorf("%s MOVED for %d slots", f, slots)
 	}
 	s.want("the slots moved back and forth", repeated.Migrations[0].Legs > 1, true)
+	if m.driver == results.DriverGoRedis { // two single moves differ severalfold, so neither is a witness
+		all := repeated.Migrations[0]
+		if all.MovedOnce == nil || *all.MovedOnce >= all.Redirects.Moved {
+			s.t.Fatalf("the first move has no count of its own among %d MOVED", all.Redirects.Moved)
+		}
+		s.want("MOVED of a move", assess.Run(repeated).Figure("redirects.moved").Value, float64(*all.MovedOnce))
+		return
+	}
 	workloads, _ := fs.Glob(os.DirFS(s.dir), "a/*/workload.yaml")
 	once := m.run(s, "b", "--rate 1000 --duration 8s --strategy atomic -w "+workloads[0])
 	const underWay = 8 // requests to these slots in four round trips; chance decides how many follow a MOVED
