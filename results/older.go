@@ -1,6 +1,7 @@
 package results
 
 import (
+	"cmp"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -32,6 +33,39 @@ func (r *Record) complete() {
 			r.Outside = &Latency{} // older releases counted the moments before its first sign
 		}
 	}
+}
+
+// GivenFlags returns the flags of a run in their order, with the system's own last. Older
+// records and the lines of other programs have only words, in which a short flag keeps its letter.
+func (r *Record) GivenFlags() []Flag {
+	if r.Flags != nil {
+		return r.Flags
+	}
+	return append(flagsIn(r.Command, false), flagsIn(r.Config.SystemFlags, true)...)
+}
+
+var (
+	isFlag   = regexp.MustCompile(`^--?[a-zA-Z]`)
+	isSystem = regexp.MustCompile(`^(reference$|local:)|://`)
+	// isSwitch matches the flags without a value that hints repeat.
+	isSwitch = regexp.MustCompile(`^--(allow-data|tls-skip-verify|emulated|address-only)$`)
+)
+
+func flagsIn(words []string, own bool) (flags []Flag) {
+	takesValue := false
+	for _, word := range words {
+		switch last := len(flags) - 1; {
+		case takesValue && (flags[last].Name == "server-arg" || !(isFlag.MatchString(word) || isSystem.MatchString(word))):
+			flags[last].Value = word
+			flags[last].Words = append(flags[last].Words, word)
+			takesValue = false
+		case isFlag.MatchString(word):
+			name, value, joined := strings.Cut(strings.TrimLeft(word, "-"), "=")
+			flags = append(flags, Flag{Name: name, Value: cmp.Or(value, "true"), Words: []string{word}, Own: own})
+			takesValue = !joined && !isSwitch.MatchString(word)
+		}
+	}
+	return flags
 }
 
 // endedAfterLoad reports whether the load had no time left after one of the run's own migrations.

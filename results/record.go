@@ -136,6 +136,9 @@ type Record struct {
 	// Imitation is the workload fidelity of a replay or a fitted workload, against its recording.
 	Imitation []Imitated `json:"imitation,omitempty" csv:"-"`
 
+	// Flags holds the flags of Command as loadgen parsed them. Read them with GivenFlags.
+	Flags []Flag `json:"flags,omitempty" csv:"-"`
+
 	Labels map[string]string `json:"labels,omitempty"` // the user's own facts about the run, such as a commit
 }
 

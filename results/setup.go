@@ -63,6 +63,14 @@ type Config struct {
 	TotalMemoryBytes int64 `json:"total_memory_bytes,omitempty" csv:"-"`
 }
 
+// Flag is a flag that the user gave, without passwords and tokens.
+type Flag struct {
+	Name  string   `json:"name"`          // such as "pipeline"
+	Value string   `json:"value"`         // "true" for a switch
+	Words []string `json:"words"`         // as typed, such as "-P" and "4"
+	Own   bool     `json:"own,omitempty"` // only this one of several systems got it
+}
+
 // FillName is the name of the operation that writes keys after misses.
 const FillName = "fill"
 

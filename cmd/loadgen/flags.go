@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"slotbench/results"
+	"slotbench/results/tables"
 	"slotbench/workloads"
 )
 
@@ -27,6 +29,25 @@ func withZeroDefaults[T any](f *pflag.FlagSet, options *T, register func(*pflag.
 		}
 		f.AddFlag(flag)
 	})
+}
+
+// givenFlags returns the flags among words that f has accepted, for a record. It sets none of them.
+func givenFlags(f *pflag.FlagSet, words []string, own bool) (flags []results.Flag) {
+	parser := pflag.NewFlagSet("", pflag.ContinueOnError) // f keeps its arguments
+	parser.SetNormalizeFunc(f.GetNormalizeFunc())
+	parser.AddFlagSet(f)
+	var typed []string
+	take := func(flag *pflag.Flag, value string) error {
+		flags = append(flags, results.Flag{Name: flag.Name, Value: value, Words: typed, Own: own})
+		return nil
+	}
+	for _, word := range withoutSecrets(words) {
+		typed = append(typed, tables.WithoutSecret(word))
+		if err := parser.ParseAll(typed, take); !errors.As(err, new(*pflag.ValueRequiredError)) {
+			typed = nil
+		}
+	}
+	return flags
 }
 
 // isZero reports whether the text of a flag's value stands for zero or an empty

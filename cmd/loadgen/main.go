@@ -85,7 +85,8 @@ func (p *program) execute(ctx context.Context, args []string) int {
 	p.runner.Interrupted = ctx.Done()
 	root := newRoot(p)
 	p.commandLine = append(os.Args[:1:1], args...)
-	spelled := cli.SpellOutValues(root, cli.SpellOutHost(root, args))
+	p.args = cli.SpellOutHost(root, args)
+	spelled := cli.SpellOutValues(root, p.args)
 	p.shownLine = withoutSecrets(append([]string{root.Name()}, spelled...))
 	root.SetArgs(spelled)
 	root.SetOut(p.help)
@@ -145,6 +146,7 @@ type program struct {
 	dryRun      bool
 	commandLine []string   // with the name of the program
 	shownLine   shell.Line // the same without secrets, from which hints are made
+	args        []string   // as pflag can parse them, but with the values as typed
 	// takeSweep, if it is not nil, gets the sweep that the command line describes, which then does not run.
 	takeSweep func(*sweep.Experiment)
 }

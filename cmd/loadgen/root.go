@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -16,10 +17,12 @@ import (
 	"slotbench/internal/app/experiment/sweep"
 	"slotbench/internal/app/experiment/trend"
 	"slotbench/internal/app/experiment/versus"
+	"slotbench/internal/app/run"
 	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
+	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/workloads"
 )
@@ -66,6 +69,12 @@ midway, and stops the cluster. Several systems get a column each.
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
 			if !cmd.Flags().Changed("format") && !cmd.Flags().Changed("details") {
 				p.screenRows = human.ScreenOf(p.stdout).Height
+			}
+			if !cmd.DisableFlagParsing { // otherwise it is the line of another program
+				common := givenFlags(cmd.Flags(), p.args, false)
+				p.runner.Flags = func(o run.Options) []results.Flag {
+					return slices.Concat(common, givenFlags(ownFlags(&o), o.SystemFlags, true))
+				}
 			}
 			p.progress.SetCommand(doing[cmd.Name()])
 			if p.progress.quiet {

@@ -210,8 +210,8 @@ func (o *runCommand) parseSides() ([]*versus.Side, error) {
 	return lists.Map(all, func(s namedSystem) *versus.Side { return &versus.Side{Name: s.name, Options: s.options} }), nil
 }
 
-// change applies further flags to the options of a run.
-func change(o *run.Options, words []string) error {
+// ownFlags returns the flags that one of several systems may have.
+func ownFlags(o *run.Options) *pflag.FlagSet {
 	f := pflag.NewFlagSet("side", pflag.ContinueOnError)
 	f.Usage = func() {}
 	registerTarget(f, &o.System)
@@ -219,6 +219,12 @@ func change(o *run.Options, words []string) error {
 	if len(o.Replay.Files) > 0 {
 		registerTrace(f, &o.Replay)
 	}
+	return f
+}
+
+// change applies further flags to the options of a run.
+func change(o *run.Options, words []string) error {
+	f := ownFlags(o)
 	f.VisitAll(func(flag *pflag.Flag) {
 		if list, ok := flag.Value.(pflag.SliceValue); ok {
 			for _, text := range list.GetSlice() {

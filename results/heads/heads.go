@@ -52,19 +52,21 @@ func (h Head) with(facts []string) string {
 // A side whose run is nil keeps its name.
 func OfSides(names []string, runs []*results.Record) []Head {
 	all := make([]Head, len(names))
-	flags := make([][]string, len(names))
+	flags := make([][]results.Flag, len(names))
 	for i, rec := range runs {
 		if rec == nil {
 			all[i].Chosen = names[i]
 			continue
 		}
-		flags[i] = flagsIn(rec.Config.SystemFlags)
+		flags[i] = flagsOf(rec, true)
 		typed, hasTarget := strings.CutPrefix(names[i]+" ", rec.Config.Target+" ")
-		if len(flags[i]) == 0 && isFlag.MatchString(typed) { // older records have them only in the name
-			flags[i] = []string{strings.TrimSpace(typed)}
+		namedByFlags := strings.HasPrefix(typed, "-")
+		if len(flags[i]) == 0 && namedByFlags { // older records have them only in the name
+			words := strings.Fields(typed)
+			flags[i] = []results.Flag{{Name: strings.TrimLeft(words[0], "-"), Words: words}}
 		}
 		all[i] = of(rec, flags[i])
-		if !hasTarget && !isFlag.MatchString(typed) && names[i] != tables.Product(rec.Target) {
+		if !hasTarget && !namedByFlags && names[i] != tables.Product(rec.Target) {
 			all[i].Chosen = names[i]
 		}
 	}
@@ -74,24 +76,23 @@ func OfSides(names []string, runs []*results.Record) []Head {
 // OfRuns returns the heads of separate runs. The flags that not all commands have tell equal heads apart; the
 // table has rows for most of them. The paths may be missing.
 func OfRuns(runs []*results.Record, paths ...string) []Head {
-	typed := lists.Map(runs, func(rec *results.Record) []string { return flagsIn(rec.Command) })
+	typed := lists.Map(runs, func(rec *results.Record) []string { return texts(flagsOf(rec, false), unnamedFlags) })
 	shared := common(typed)
 	all := make([]Head, len(runs))
 	for i, rec := range runs {
 		typed[i] = slices.DeleteFunc(typed[i], func(flag string) bool { return slices.Contains(shared, flag) })
-		typed[i] = slices.DeleteFunc(typed[i], func(flag string) bool { return isAnyOf(flag, unnamedFlags) })
-		all[i] = of(rec, flagsIn(rec.Config.SystemFlags))
+		all[i] = of(rec, flagsOf(rec, true))
 	}
 	paths = slices.Concat(paths, make([]string, len(runs)))
 	return distinct(all, runs,
 		func(i int) string { return tables.WithoutSecret(strings.Join(typed[i], ", ")) },
 		func(i int) string { return tables.Labels(runs[i].Labels) },
-		func(i int) string { return reserves(flagsIn(runs[i].Config.SystemFlags)) },
+		func(i int) string { return reserves(flagsOf(runs[i], true)) },
 		func(i int) string { return folderName(paths[i]) })
 }
 
 // of returns the head of a run, with some of the flags that the user has typed for it.
-func of(rec *results.Record, flags []string) Head {
+func of(rec *results.Record, flags []results.Flag) Head {
 	h := Head{Product: Product(rec)}
 	if rec.NodesAtStart() > 0 {
 		h.Facts = append(h.Facts, tables.Shape(rec))
@@ -105,8 +106,8 @@ func of(rec *results.Record, flags []string) Head {
 	if strings.Contains(rec.Config.Target, "://") && rec.Target.Product != "" {
 		h.Facts = append(h.Facts, strings.TrimPrefix(rec.Config.Target, "redis://"))
 	}
-	flags = slices.DeleteFunc(slices.Clone(flags), func(flag string) bool { return isAnyOf(flag, unnamedFlags) || isAnyOf(flag, reserveFlags) })
-	h.Facts = lists.Map(slices.Concat(h.Facts, rec.Config.ServerArgs, flags), tables.WithoutSecret)
+	named := texts(flags, slices.Concat(unnamedFlags, reserveFlags))
+	h.Facts = lists.Map(slices.Concat(h.Facts, rec.Config.ServerArgs, named), tables.WithoutSecret)
 	return h
 }
 
@@ -128,34 +129,26 @@ var (
 	}
 	// reserveFlags appear only if two heads would be the same.
 	reserveFlags = []string{"binary", "strategy"}
-
-	isFlag   = regexp.MustCompile(`^--?[a-zA-Z]`)
-	isSystem = regexp.MustCompile(`^(reference$|local:)|://`)
 )
 
-// flagsIn returns the flags among the words of a command line, each with its value.
-func flagsIn(words []string) (flags []string) {
-	takesValue := false
-	for _, word := range words {
-		switch {
-		case isFlag.MatchString(word):
-			name, value, joined := strings.Cut(word, "=")
-			flags = append(flags, strings.TrimSpace(name+" "+value))
-			takesValue = !joined
-		case takesValue && !isSystem.MatchString(word):
-			flags[len(flags)-1] += " " + word
+// flagsOf returns the flags that only the system of a run got, or else those of the whole command.
+func flagsOf(rec *results.Record, own bool) []results.Flag {
+	return slices.DeleteFunc(slices.Clone(rec.GivenFlags()), func(f results.Flag) bool { return f.Own != own })
+}
+
+// texts returns flags as the user spelled them, but without the = in --name=value.
+func texts(flags []results.Flag, except []string) (all []string) {
+	for _, f := range flags {
+		if len(f.Words) > 0 && !slices.Contains(except, f.Name) {
+			all = append(all, strings.TrimSpace(strings.Replace(f.Words[0], "=", " ", 1)+" "+strings.Join(f.Words[1:], " ")))
 		}
 	}
-	return flags
+	return all
 }
 
-func isAnyOf(flag string, names []string) bool {
-	name, _, _ := strings.Cut(strings.TrimLeft(flag, "-"), " ")
-	return slices.Contains(names, name)
-}
-
-func reserves(flags []string) string {
-	return strings.Join(slices.DeleteFunc(slices.Clone(flags), func(flag string) bool { return !isAnyOf(flag, reserveFlags) }), " ")
+func reserves(flags []results.Flag) string {
+	flags = slices.DeleteFunc(slices.Clone(flags), func(f results.Flag) bool { return !slices.Contains(reserveFlags, f.Name) })
+	return strings.Join(texts(flags, nil), " ")
 }
 
 // datedFolder matches the names that loadgen gives to the folders of runs.

@@ -28,7 +28,7 @@ func (h *headline) atomicHint() (hints []human.Line) {
 	for _, group := range lists.GroupBy(records, func(rec *results.Record) string { return tables.Commands(rec) }) {
 		able := slices.DeleteFunc(slices.Clone(group), func(rec *results.Record) bool { return !leftAtomicUnused(rec) })
 		line := tables.CommandLine(group[0])
-		if len(able) == 0 || line == nil || strings.Contains(shell.Join(line), "strategy") { // the user has chosen
+		if len(able) == 0 || line == nil || slices.ContainsFunc(group, choseStrategy) {
 			continue
 		}
 		if len(able) == len(group) {
@@ -41,6 +41,11 @@ func (h *headline) atomicHint() (hints []human.Line) {
 		hints = append(hints, hint(subject+" can also move slots atomically", line))
 	}
 	return hints
+}
+
+// choseStrategy reports whether the user has named a strategy, also within an event or for another system.
+func choseStrategy(rec *results.Record) bool {
+	return slices.ContainsFunc(rec.GivenFlags(), func(f results.Flag) bool { return f.Name == "strategy" || strings.Contains(f.Value, "strategy") })
 }
 
 func leftAtomicUnused(rec *results.Record) bool {
@@ -83,7 +88,7 @@ func (h *headline) realMoveHint() []human.Line {
 			continue
 		}
 		system := rec.Config.Target
-		if flags := systemFlagsIn(slices.Concat(rec.Command, rec.Config.SystemFlags)); len(flags) > 0 {
+		if flags := systemWords(rec); len(flags) > 0 {
 			system = strings.Join(lists.Map(append([]string{system}, flags...), quotedWithin), " ")
 		}
 		if !slices.Contains(systems, system) {
@@ -94,7 +99,8 @@ func (h *headline) realMoveHint() []human.Line {
 		return nil
 	}
 	words := slices.Concat([]string{"loadgen", "migrate"}, systems, []string{"--bytes", "100mb", "--slots", "1000"})
-	if slices.ContainsFunc(h.records(), func(rec *results.Record) bool { return slices.Contains(rec.Command, "--allow-data") }) {
+	allowsData := func(f results.Flag) bool { return f.Name == "allow-data" && f.Value == "true" && !f.Own }
+	if slices.ContainsFunc(h.records(), func(rec *results.Record) bool { return slices.ContainsFunc(rec.GivenFlags(), allowsData) }) {
 		words = append(words, "--allow-data")
 	}
 	return []human.Line{hint("To time a real move", words)}
@@ -108,30 +114,20 @@ func movedSmallSlots(rec *results.Record) bool {
 	return m.Error == "" && m.Bytes >= 0 && m.Bytes < smallSlotBytes*int64(m.Slots)
 }
 
-// systemFlags holds the flags that say which system loadgen migrate shall start or reach, and
-// whether each takes a value.
-var systemFlags = map[string]bool{
-	"--binary": true, "--nodes": true, "--replicas": true, "--cores": true, "--total-memory": true, "--control": true, "--server-arg": true,
-	"--strategy": true, "--admin-port-offset": true, "--user": true, "--password-file": true, "--map": true,
-	"--tls-ca": true, "--tls-cert": true, "--tls-key": true, "--tls-server-name": true, "--tls-skip-verify": false,
+// systemFlags holds the flags that say which system loadgen migrate shall start or reach.
+var systemFlags = []string{
+	"binary", "nodes", "replicas", "cores", "total-memory", "control", "server-arg", "strategy", "admin-port-offset",
+	"user", "password-file", "map", "tls-ca", "tls-cert", "tls-key", "tls-server-name", "tls-skip-verify",
 }
 
-// systemFlagsIn returns the words of those flags in a command line, without secrets.
-func systemFlagsIn(words []string) (kept []string) {
-	words = tables.WithoutSecrets(words)
-	for i := 0; i < len(words); i++ {
-		name, _, joined := strings.Cut(words[i], "=")
-		takesValue, wanted := systemFlags[name]
-		if !wanted {
-			continue
-		}
-		kept = append(kept, words[i])
-		if takesValue && !joined && i+1 < len(words) {
-			i++
-			kept = append(kept, words[i])
+// systemWords returns those flags of a run as they were typed, without the secrets of older records.
+func systemWords(rec *results.Record) (words []string) {
+	for _, f := range rec.GivenFlags() {
+		if slices.Contains(systemFlags, f.Name) {
+			words = append(words, f.Words...)
 		}
 	}
-	return kept
+	return tables.WithoutSecrets(words)
 }
 
 // quotedWithin quotes a word of a system that is itself in single quotes.

@@ -157,8 +157,9 @@ type (
 type Plan struct {
 	Config
 	Hooks    Hooks
-	Name     string            // name of the run
-	Command  []string          // the command line for the record
+	Name     string   // name of the run
+	Command  []string // the command line for the record
+	Flags    []results.Flag
 	Labels   map[string]string // for the record
 	Target   string            // the target as the user gave it, without passwords
 	Driver   string            // name of the load driver

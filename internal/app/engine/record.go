@@ -30,6 +30,7 @@ func (e *engine) newRecord(target targetstate.Target) *results.Record {
 		Schema:        results.Schema,
 		Name:          e.Name,
 		Command:       e.Command,
+		Flags:         e.Flags,
 		Labels:        e.Labels,
 		Config:        e.recordedConfig(),
 		Environment:   machine.Describe(),

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/live"
+	"slotbench/results"
 )
 
 // Progress shows the user what goes on. Its methods may be called from several
@@ -40,6 +41,8 @@ type Runner struct {
 	Machine  host.Machine // whose CPUs --cores divides
 	// Interrupted, once closed, ends the slow parts of Prepare, which has no context. It may be nil.
 	Interrupted <-chan struct{}
+	// Flags returns the given flags of a run, for its record. It may be nil.
+	Flags func(Options) []results.Flag
 
 	pending *engine.PendingChanges
 	// undoPath is the file in which a run on an attached target records its
@@ -72,6 +75,7 @@ func NewRunner(progress Progress) *Runner {
 func (r *Runner) Part() *Runner {
 	part := NewRunner(quiet{r.Progress})
 	part.Machine = r.Machine
+	part.Flags = r.Flags
 	part.files = r.files
 	part.kept = r.kept
 	part.reservations = r.reservations

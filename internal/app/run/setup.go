@@ -84,6 +84,9 @@ func (r *Runner) Resolve(o Options) (*Setup, error) {
 	p.SystemFlags = HidePasswords(s.SystemFlags, "", "")
 	p.Name = s.Spec.Name
 	p.Command = s.commandLine()
+	if r.Flags != nil {
+		p.Flags = r.Flags(o)
+	}
 	p.Target = s.System.Redacted()
 	p.Driver = s.Client.Driver
 	p.Pending = r.pending
