@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/results/facets"
 	"slotbench/results/tables"
 )
 
@@ -67,12 +68,12 @@ func (c *Comparison) checkLoops() error {
 
 // kindWarnings maps each kind of property to the warning that is issued when
 // the sides differ in a property of that kind.
-var kindWarnings = map[facetKind]notice.Notice{
-	ofLoad:     tables.LoadDiffers.New("the load differs between the systems; ignore this if it is what you are comparing"),
-	ofClient:   clientDiffers.New("the load generator differs between the systems; ignore this if it is what you are comparing"),
-	ofMethod:   tables.MemoryMethodDiffers.New("local servers report resident memory and existing servers used_memory, which distorts this metric"),
-	ofPriority: priorityDiffers.New("the servers ran at different priorities, so other processes delayed one of them more"),
-	ofMachine:  machineDiffers.New("the systems were measured on different machines"),
+var kindWarnings = map[facets.Kind]notice.Notice{
+	facets.Load:     tables.LoadDiffers.New("the load differs between the systems; ignore this if it is what you are comparing"),
+	facets.Client:   clientDiffers.New("the load generator differs between the systems; ignore this if it is what you are comparing"),
+	facets.Method:   tables.MemoryMethodDiffers.New("local servers report resident memory and existing servers used_memory, which distorts this metric"),
+	facets.Priority: priorityDiffers.New("the servers ran at different priorities, so other processes delayed one of them more"),
+	facets.Machine:  machineDiffers.New("the systems were measured on different machines"),
 }
 
 // Difference is a property in which the sides differ.
@@ -106,14 +107,14 @@ func (c *Comparison) findDifferences() {
 	}
 	c.Differs, c.Differences = []string{}, []Difference{}
 	all := collectFacets(c.Sides)
-	kinds := map[facetKind][]string{}
+	kinds := map[facets.Kind][]string{}
 	paths := slices.SortedFunc(maps.Keys(all), func(a, b string) int {
 		return cmp.Or(cmp.Compare(all[a].rank(a), all[b].rank(b)), cmp.Compare(a, b))
 	})
 	for _, path := range paths {
 		s := all[path]
 		unknown := slices.ContainsFunc(s.values, func(values []string) bool { return len(values) == 0 })
-		if s.differs() && !(unknown && (s.kind == ofPriority || path == moverPath)) {
+		if s.differs() && !(unknown && (s.kind == facets.Priority || path == facets.Mover)) {
 			kinds[s.kind] = append(kinds[s.kind], path)
 			d := Difference{What: path}
 			for i := range c.Sides {
@@ -123,12 +124,12 @@ func (c *Comparison) findDifferences() {
 			c.Differs = append(c.Differs, d.sentence(c.Sides))
 		}
 		for i, side := range c.Sides {
-			if len(s.values[i]) > 1 && !(facet{path: path}).identifiesServer() { // RunNotices names the changes of a server
+			if len(s.values[i]) > 1 && !identifiesServer(path) { // RunNotices names the changes of a server
 				warn(runsDiffer.Newf("the runs of %s are not alike: %s is %s", side.title(), path, s.text(i)).About(side.Name), path)
 			}
 		}
 	}
-	for _, kind := range []facetKind{ofLoad, ofClient, ofMethod, ofPriority, ofMachine} {
+	for _, kind := range []facets.Kind{facets.Load, facets.Client, facets.Method, facets.Priority, facets.Machine} {
 		if paths := kinds[kind]; len(paths) > 0 {
 			n := kindWarnings[kind]
 			n.Text += ": " + listed(paths)
@@ -160,7 +161,7 @@ func (c *Comparison) rateWarnings() notice.List {
 	var rates []float64
 	for _, side := range c.Sides {
 		for _, run := range side.runs {
-			if probed(run.Record) {
+			if facets.Probed(run.Record) {
 				rates = append(rates, run.Record.Config.RatePerSec)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/facets"
 	"slotbench/results/maxmemory"
 	"slotbench/results/tables"
 )
@@ -183,9 +184,9 @@ func (n *sharedNotice) sentence(sides []Side) string {
 func TargetChanges(runs ...*results.Record) string {
 	values := map[string][]string{}
 	for _, rec := range runs {
-		for _, f := range facets(rec) {
-			if f.identifiesServer() && !slices.Contains(values[f.path], f.value) {
-				values[f.path] = append(values[f.path], f.value)
+		for _, f := range facets.Of(rec) {
+			if identifiesServer(f.Path) && !slices.Contains(values[f.Path], f.Value) {
+				values[f.Path] = append(values[f.Path], f.Value)
 			}
 		}
 	}
@@ -199,6 +200,6 @@ func TargetChanges(runs ...*results.Record) string {
 }
 
 // identifiesServer reports whether a change of the property makes the target another server.
-func (f facet) identifiesServer() bool {
-	return strings.HasPrefix(f.path, settingPrefix) || slices.Contains([]string{"product", "version", "mode", "nodes", "CPU model"}, f.path)
+func identifiesServer(path string) bool {
+	return strings.HasPrefix(path, facets.SettingPrefix) || slices.Contains([]string{"product", "version", "mode", "nodes", "CPU model"}, path)
 }

@@ -139,6 +139,9 @@ func withoutMigrations(rec *results.Record) *results.Record {
 	still := *rec
 	still.Migrations = nil
 	still.Config.MigrateSlots = 0
+	if rec.Config.MigrateSlots > 0 && len(rec.Config.Events) == 1 { // that of --migrate
+		still.Config.Events = nil
+	}
 	return &still
 }
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/facets"
 )
 
 // batchLabel is the label with which users name a run's batch themselves.
@@ -73,9 +73,7 @@ func sameBatch(a, b *results.Record, near bool) bool {
 }
 
 func sameServers(a, b *results.Record) bool {
-	return a.Target.Version == b.Target.Version && slices.Equal(a.Config.ServerArgs, b.Config.ServerArgs) &&
-		a.Config.TotalMemoryBytes == b.Config.TotalMemoryBytes &&
-		a.Target.Settings[product.ThreadsSetting] == b.Target.Settings[product.ThreadsSetting]
+	return maps.Equal(dividing(a, facets.Batches), dividing(b, facets.Batches))
 }
 
 // batchOf returns the index of a run's batch.

@@ -10,26 +10,16 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
+	"slotbench/results/facets"
 	"slotbench/results/report"
 	"slotbench/results/tables"
 )
 
-var (
-	// machineKind lists the properties that make a kind of machine.
-	machineKind = []string{"CPU model", "CPUs", "architecture"}
-	// systemKind lists the properties that tell systems apart which are measured next to
-	// each other, as settings and labels do. If one of them changes for good, that is a
-	// change within a series.
-	systemKind = []string{"target", "host", "port", "mode", "nodes", "server options", "reads from", "driver", "version"}
-)
-
-// The prefixes of the properties that are settings of the servers, and labels.
-const (
-	settingPrefix = "setting "
-	labelPrefix   = "label "
-)
+// labelPrefix begins the properties that are labels.
+const labelPrefix = "label "
 
 // member is a run with the properties that decide its series.
 type member struct {
@@ -39,13 +29,7 @@ type member struct {
 }
 
 func newMember(run compare.Run) member {
-	m := member{Run: run}
-	m.key, m.others = compare.Properties(run.Record)
-	m.key["events"] = strings.Join(run.Record.Config.Events, ", ")
-	for _, name := range machineKind {
-		m.key[name] = m.others[name]
-	}
-	m.key["product"] = m.others["product"]
+	m := member{Run: run, key: dividing(run.Record, facets.Series), others: dividing(run.Record, facets.Systems)}
 	if target, err := url.Parse(run.Record.Config.Target); err == nil { // in CI, one of the two is often new each night
 		m.others["host"] = target.Hostname()
 		m.others["port"] = target.Port()
@@ -58,10 +42,24 @@ func newMember(run compare.Run) member {
 	return m
 }
 
+// dividing returns the values of a run's facets that make a division, by their paths.
+func dividing(rec *results.Record, d facets.Division) map[string]string {
+	values := map[string]string{}
+	for _, f := range facets.Of(rec) {
+		if f.Divides&d != 0 {
+			values[f.Path] = f.Value
+		}
+	}
+	return values
+}
+
 // sortIntoSeries returns the series of runs that are in the order of time.
 func sortIntoSeries(runs []compare.Run) []Series {
 	groups := lists.GroupBy(withCPUModels(lists.Map(runs, newMember)), func(m member) string { return fmt.Sprintf("%q", m.key) })
-	for _, property := range slices.Concat(systemKind, steadiestFirst(namesWith(labelPrefix, groups), groups), namesWith(settingPrefix, groups)) {
+	fixed := slices.DeleteFunc(facets.Of(&results.Record{}), func(f facets.Facet) bool { return f.Divides&facets.Systems == 0 })
+	paths := lists.Map(fixed, func(f facets.Facet) string { return f.Path })
+	paths = slices.Insert(paths, slices.Index(paths, "target")+1, "host", "port")
+	for _, property := range slices.Concat(paths, steadiestFirst(namesWith(labelPrefix, groups), groups), namesWith(facets.SettingPrefix, groups)) {
 		groups = slices.Concat(lists.Map(groups, func(group []member) [][]member { return splitIntoSystems(group, property) })...)
 	}
 	all := lists.Map(groups, func(group []member) Series { return newSeries(group, seriesName(group[0], groups)) })
@@ -133,7 +131,7 @@ func newSeries(group []member, name string) Series {
 		Name:    name,
 		System:  report.SystemName(newest),
 		Machine: fmt.Sprintf("%s, %s", cmp.Or(newest.Environment.CPUModel, newest.Environment.Arch), human.Counted(newest.Environment.CPUs, "CPU")),
-		Probed:  newest.Probe != nil && newest.Config.RatePerSec > 0,
+		Probed:  facets.Probed(newest),
 	}
 	series.ChosenRate = tables.If(assess.RateIsChosen(newest), newest.Totals.OpsPerSec)
 	for _, m := range group {
