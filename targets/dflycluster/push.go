@@ -114,8 +114,8 @@ func (c *Cluster) Configuration(ctx context.Context) (nodes.DflyConfig, error) {
 	if !errors.Is(err, errDiffer) {
 		return p, err
 	}
-	return p, fmt.Errorf("%w. A node deletes the keys of the slots that a configuration takes from it, so none is pushed. %s",
-		err, c.advice(ctx, p, reports))
+	return p, fmt.Errorf("%w. A node deletes the keys of the slots that a configuration takes from it, so none is pushed%s",
+		err, c.Nodes.Remedy(". "+c.advice(ctx, p, reports)))
 }
 
 // Served returns the node that serves each slot, by the nodes' own word. That is

@@ -100,7 +100,7 @@ func (c *cluster) checkClosed(ctx context.Context, p nodes.DflyConfig) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("%s. To close it, send this to every node and replica:\n  DFLYCLUSTER CONFIG '%s'", text, config)
+	return errors.New(text + c.Nodes.Remedy(fmt.Sprintf(". To close it, send this to every node and replica:\n  DFLYCLUSTER CONFIG '%s'", config)))
 }
 
 func addrOf(t *slot.Topology, node int) string {

@@ -38,6 +38,7 @@ type Shared interface {
 
 // Use sets the nodes of the servers. It must be called before any other method.
 func (s *Servers) Use(n *nodes.Nodes) {
+	n.Temporary = s.Launched
 	s.Nodes = n
 	s.Shared = n
 }

@@ -13,6 +13,15 @@ import (
 	"slotbench/targets"
 )
 
+// Remedy returns the end of an error, with the commands that repair the cluster. It returns ""
+// for temporary servers, on which nobody could run them.
+func (n *Nodes) Remedy(text string) string {
+	if n.Temporary {
+		return ""
+	}
+	return text
+}
+
 // leftOpen returns the error of moves that could not be ended, or nil if there are none.
 // It wraps ErrLeftOpen. For each pair of nodes, it has the commands that end the first.
 func (m *mover) leftOpen(moves []*unfinished) error {
@@ -33,7 +42,7 @@ func (m *mover) leftOpen(moves []*unfinished) error {
 			advice = fmt.Sprintf(". Nor could slots %s, which need the same remedy", slot.Text(slot.Ranges(alike)))
 		}
 		if min(first.From, first.To) >= 0 && first.From != first.To {
-			advice += ".\n" + m.manualCommands(first.Move)
+			advice += m.all.Remedy(".\n" + m.manualCommands(first.Move))
 		}
 		errs = append(errs, fmt.Errorf("between %s and %s, slot %d %w: %w%s",
 			m.all.Name(first.source), m.all.Name(first.destination), first.Slot, ErrLeftOpen, first.err, advice))

@@ -37,9 +37,9 @@ func (n *Nodes) checkLibraries(ctx context.Context, from, to int) error {
 	}
 	source := n.node(from)
 	destination := n.node(to)
-	return fmt.Errorf("node %s lacks function libraries of node %s, or has other versions (%s), so FCALL could fail on the slots that it gets. "+
-		"Copy the libraries first:\n  %s -D '' --raw FUNCTION DUMP | %s -X dump FUNCTION RESTORE dump REPLACE",
-		destination.Addr(), source.Addr(), lacking, n.cli(source), n.cli(destination))
+	command := fmt.Sprintf("%s -D '' --raw FUNCTION DUMP | %s -X dump FUNCTION RESTORE dump REPLACE", n.cli(source), n.cli(destination))
+	return fmt.Errorf("node %s lacks function libraries of node %s, or has other versions (%s), so FCALL could fail on the slots that it gets%s",
+		destination.Addr(), source.Addr(), lacking, n.Remedy(". Copy the libraries first:\n  "+command))
 }
 
 // lackingLibraries names the libraries of one node that another does not have with the

@@ -73,6 +73,8 @@ func (o Options) access() targets.Access {
 
 // Nodes is an ordered set of primaries. A node's index never changes.
 type Nodes struct {
+	Temporary bool // the servers end with this program
+
 	growths sync.Map // a growth for each pair of source and destination, by their indexes
 	// replicasChecked holds, by a primary's index, when its replicas were last able to save.
 	replicasChecked sync.Map

@@ -216,7 +216,7 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	if err != nil {
 		outcome := "the slots stay where they were"
 		if commands := r.by.ManualCommands(b, task); commands != "" {
-			outcome += ", unless the command was executed and only its reply was lost:\n" + commands
+			outcome += ", unless the command was executed and only its reply was lost" + r.all.Remedy(":\n"+commands)
 		}
 		return nil, r.moveError(b, err, outcome)
 	}
@@ -306,9 +306,9 @@ func (r *rangeMigration) end(ctx context.Context, b Batch, task string, cause er
 	}
 	switch {
 	case err != nil && cancelErr != nil:
-		return progress, r.moveError(b, cause, fmt.Sprintf("and it could not be cancelled: %v.\n%s", cancelErr, r.by.ManualCommands(b, task)))
+		return progress, r.moveError(b, cause, fmt.Sprintf("and it could not be cancelled: %v%s", cancelErr, r.all.Remedy(".\n"+r.by.ManualCommands(b, task))))
 	case err != nil:
-		return progress, r.moveError(b, cause, fmt.Sprintf("it was cancelled, but its outcome is not known: %v.\n%s", err, r.by.ManualCommands(b, task)))
+		return progress, r.moveError(b, cause, fmt.Sprintf("it was cancelled, but its outcome is not known: %v%s", err, r.all.Remedy(".\n"+r.by.ManualCommands(b, task))))
 	case progress.Moved:
 		return progress, r.moveError(b, cause, "the slots had moved already")
 	}
@@ -363,7 +363,7 @@ func (r *rangeMigration) findOwner(ctx context.Context, b Batch, task string) (m
 	})
 	switch {
 	case err != nil:
-		return false, fmt.Sprintf("and the owner of the slots is not certain: %v.\n%s", err, r.by.ManualCommands(b, task))
+		return false, fmt.Sprintf("and the owner of the slots is not certain: %v%s", err, r.all.Remedy(".\n"+r.by.ManualCommands(b, task)))
 	case moved:
 		return true, "but the slots have moved; what was written to their old node meanwhile may be lost"
 	}

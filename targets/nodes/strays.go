@@ -119,5 +119,5 @@ func (n *Nodes) strayAdvice(ctx context.Context, move targets.Move) string {
 	}
 	m := n.plainMover(n.all(), targets.Migration{})
 	_, _ = m.migratePort(ctx, move) // if this fails, the commands name the clients' port
-	return ". Finishing the move makes these keys readable, even those that clients have deleted since.\n" + m.manualCommands(move)
+	return ". Finishing the move makes these keys readable, even those that clients have deleted since" + n.Remedy(".\n"+m.manualCommands(move))
 }

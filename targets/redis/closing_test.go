@@ -47,6 +47,9 @@ func newRig(t *testing.T, product string, replicas int) rig {
 		o.Args = []string{"--cluster-databases", "4"}
 	}
 	r.c = redistest.LaunchWith(t, o)
+	if !redis.WithRemedies(r.c) {
+		t.Error("the errors of a launched cluster have commands that nobody could run")
+	}
 	for node := range 3 {
 		r.ids = append(r.ids, r.do(node, "CLUSTER", "MYID"))
 	}

@@ -189,7 +189,6 @@ func (e *engine) finish(ctx context.Context, started time.Time, err error) {
 	e.rec.LeftChanged = e.Pending.Lines()
 	e.applyCalibration()
 	e.measureOwnCost(ctx)
-	dropScripts(e.rec)
 	for i := range e.rec.Phases {
 		e.rec.Phases[i].Steadiness = assess.Steadiness(e.rec, &e.rec.Phases[i])
 	}
