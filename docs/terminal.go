@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 )
 
 // terminalWidth is the longest line that Terminal writes, except for a single
@@ -30,11 +31,14 @@ func (p Page) Terminal() string {
 		switch {
 		case strings.HasPrefix(line, "```"):
 			for at++; at < len(lines) && !strings.HasPrefix(lines[at], "```"); at++ {
+				if !strings.HasPrefix(line, "```output") {
+					lines[at] = shell.AsInstalled(lines[at])
+				}
 				out.WriteString("    " + lines[at] + "\n")
 			}
 			at++
 		case line == "" || strings.HasPrefix(line, "    "):
-			out.WriteString(line + "\n")
+			out.WriteString(shell.AsInstalled(line) + "\n")
 			at++
 		case strings.HasPrefix(line, "#"):
 			out.WriteString(heading(line))

@@ -11,7 +11,6 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
-	"slotbench/internal/text/shell"
 )
 
 // subjects maps words that people ask for, and the names of former pages, to the pages that explain them.
@@ -38,7 +37,7 @@ func AddTopics(root *cobra.Command, usageError func(format string, args ...any) 
 	for _, page := range Pages() {
 		command := &cobra.Command{Use: page.Name, Short: page.Title}
 		command.SetHelpFunc(func(command *cobra.Command, _ []string) {
-			human.Page(command.OutOrStdout(), shell.AsInstalled(page.Terminal()))
+			human.Page(command.OutOrStdout(), page.Terminal())
 		})
 		root.AddCommand(command)
 	}

@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
+	"slotbench/internal/text/shell"
 )
 
 // balanceHost gives a balancer the flags and the streams of the program.
@@ -34,7 +35,7 @@ func (h *balanceHost) Wanted(owners *slot.Topology) (*plan.Options, error) {
 		return nil, err
 	}
 	if i := slices.Index(h.round.plan.Weights, 0); i >= 0 && len(owners.Nodes) > 1 {
-		return nil, app.Usagef("--weights: node %d has weight 0; to empty a node, use analyze plan --remove", i)
+		return nil, app.Usagef("--weights: node %d has weight 0; to empty a node, use "+shell.Program("analyze")+" plan --remove", i)
 	}
 	return &h.round.plan, nil
 }

@@ -26,6 +26,7 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
+	"slotbench/internal/text/shell"
 )
 
 const cacheExamples = `  # how much memory does this cache need? An RDB file has the sizes of its keys
@@ -47,7 +48,7 @@ const cacheExamples = `  # how much memory does this cache need? An RDB file has
   analyze cache cluster52.sort.zst --format html \
     --policy allkeys-lru,allkeys-lfu,volatile-ttl > cache.html`
 
-const cacheLong = `cache computes the hit ratio that recorded traffic would have at each maxmemory.
+var cacheLong = `cache computes the hit ratio that recorded traffic would have at each maxmemory.
 It reads the traffic once, in bounded memory, and plays a sample of the keys
 through caches that count memory, expire and evict as Redis does.
 
@@ -68,7 +69,7 @@ The first half of the traffic fills the caches, and the second is counted. For a
 size that the traffic cannot fill, there are bounds instead of one number. The
 report ends with all its assumptions.
 
-"analyze help sizing" has more.
+"` + shell.Program("analyze") + ` help sizing" has more.
 
 Exit status: 0 if the inputs were read; 1 if an input failed, had bad lines, or
 shows too few reads or sizes; 2 for an invalid command line.`

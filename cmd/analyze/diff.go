@@ -38,7 +38,7 @@ const diffExamples = `  # what grew between two RDB files?
   # lists of keys do not tell when they were made
   analyze diff old.csv new.csv --interval 7d`
 
-const diffLong = `diff compares two keyspaces of one system: how much it grew, and which key
+var diffLong = `diff compares two keyspaces of one system: how much it grew, and which key
 patterns, nodes and single keys did. OLD and NEW are each one INPUT of analyze
 keys, but no log. For several nodes, give a folder, a quoted pattern, or a
 quoted list such as '{a.rdb,b.rdb}'.
@@ -52,7 +52,7 @@ their summary files have recorded. For other inputs, --interval gives it. With
 when the first one cuts into its headroom. Keys that expire grow only for as
 long as they live, and a loss or an upgrade is taken to happen once.
 
-"analyze help sizing" has more.
+"` + shell.Program("analyze") + ` help sizing" has more.
 
 Exit status: 0 if both were read, changed or not; 1 if an input failed or had
 bad lines; 2 for an invalid command line; 3 if a --gate did not pass.`

@@ -44,13 +44,14 @@ func TestReleasedTopicsRemain(t *testing.T) {
 }
 
 func TestHintsNameThePackagedProgram(t *testing.T) {
-	commands := cli.Commands(newRoot(&program{}))[1:]
 	before := os.Args
 	t.Cleanup(func() { os.Args = before })
 	os.Args = []string{shell.PackagePrefix + "analyze"}
-	for _, cmd := range commands {
-		if got := shell.AsInstalled(cmd.CommandPath()); got != shell.PackagePrefix+cmd.CommandPath() {
-			t.Errorf("a system package prints the hint %q, but has no such program", got)
+	for _, line := range []string{"--help", "keys --help-all", "help sizing", "bigkeys", "latency", "keys " + writeKeys(t, numbered("user:%d", 1, 100))} {
+		var out strings.Builder
+		execute(strings.Fields(line), nil, &out, &out)
+		if text := out.String(); strings.Contains(text, "\n  analyze ") || !strings.Contains(text, os.Args[0]) {
+			t.Errorf("%s: a system package has no program analyze, but prints:\n%s", line, text)
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
+	"slotbench/internal/text/shell"
 )
 
 const latencyExamples = `  # why is it slow now and then? watch for a minute
@@ -27,7 +28,7 @@ const latencyExamples = `  # why is it slow now and then? watch for a minute
   # for cron: exit status 3 if a PING takes 100 ms or more
   analyze latency redis://127.0.0.1:7000 --gate 'max < 100ms'`
 
-const latencyLong = `latency finds out why a running server or cluster is slow. It sends PINGs to
+var latencyLong = `latency finds out why a running server or cluster is slow. It sends PINGs to
 every node, and splits the node's time by its own counters: in commands, busy
 outside commands, and not running. A cause is a large item of that account, or
 an event that hurts clients, such as paused writes or refused connections. It
@@ -39,7 +40,7 @@ slow log it shows commands and key patterns, and never a value. With few rights,
 or on a managed service, it says what it could not read. Ctrl-C reports what was
 measured until then.
 
-"analyze help why-is-it-slow" has more.
+"` + shell.Program("analyze") + ` help why-is-it-slow" has more.
 
 Exit status: 0 if it has measured, whatever it found; 1 if no node answered, or
 after Ctrl-C; 2 for an invalid command line; 3 if a --gate did not pass.`
@@ -81,7 +82,7 @@ func newLatency(p *program) *cobra.Command {
 
 func (o *latencyOptions) validate(args []string) error {
 	if len(args) != 1 || !keyset.IsLive(args[0]) {
-		return app.Usagef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see analyze latency --help)")
+		return app.Usagef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see " + shell.Program("analyze") + " latency --help)")
 	}
 	f := &faults{}
 	o.connection.validate(f, args)

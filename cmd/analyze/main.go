@@ -137,7 +137,7 @@ func execute(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 		if !strings.HasPrefix(line, "  ") { // an indented line is a command for the user to copy
 			line = "analyze: " + line
 		}
-		fmt.Fprintln(p.stderr, shell.AsInstalled(line))
+		fmt.Fprintln(p.stderr, line)
 	}
 	if isMisuse(err) {
 		return exitUsage
@@ -181,7 +181,7 @@ var doing = map[string]string{
 func newRoot(p *program) *cobra.Command {
 	p.taken = inventories{}
 	root := &cobra.Command{
-		Use:   cli.Called("analyze"),
+		Use:   shell.Program("analyze"),
 		Short: "Find slot skew, big keys and hot keys, and size a cluster",
 		Long: `analyze shows how keys and requests are spread over hash slots and nodes, and
 what causes the skew. It reads key lists, RDB files, logs and running servers.
@@ -198,7 +198,7 @@ Without a command, analyze FILE and analyze redis://HOST:PORT mean analyze keys.
 			if hint := cli.HintForCommand(args[0]); hint != nil {
 				return app.Usage(hint)
 			}
-			return app.Usagef("unknown command %q%s (see analyze --help)", args[0], human.SuggestCommand(cmd.SuggestionsFor(args[0])))
+			return app.Usagef("unknown command %q%s (see %s --help)", args[0], human.SuggestCommand(cmd.SuggestionsFor(args[0])), cmd.Name())
 		},
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
 			if cmd.Flags().Changed("secret") {

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/shell"
 )
 
 const mergeExamples = `  # on each machine, where its RDB file is stored
@@ -25,7 +26,7 @@ const mergeExamples = `  # on each machine, where its RDB file is stored
   # combine several summary files into one
   analyze merge rack1-*.part --partial > rack1.part`
 
-const mergeLong = `merge adds up summary files and reports on them as analyze keys does on the
+var mergeLong = `merge adds up summary files and reports on them as analyze keys does on the
 inputs that they were made from. A summary file is small, and holds the sums of
 a keyspace, which analyze keys --partial writes on the machine that has the
 data.
@@ -38,7 +39,7 @@ A summary file names only the heaviest keys and hash tags. With --no-names it
 names none. All files must be made with the same filters, --db and --sample.
 Files that are damaged, or were given twice, are left out and reported.
 
-"analyze help keyspace-details" says what a summary file holds.
+"` + shell.Program("analyze") + ` help keyspace-details" says what a summary file holds.
 
 Exit status: as for analyze keys.`
 

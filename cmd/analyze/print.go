@@ -21,7 +21,6 @@ import (
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
-	"slotbench/internal/text/shell"
 )
 
 // outputFlags holds the flags of every command with a report.
@@ -165,7 +164,7 @@ func (p *program) print(o outputFlags, r report.Report) error {
 // say prints a message on standard error.
 func (p *program) say(text string) {
 	p.noteHints(text)
-	fmt.Fprintln(p.stderr, "analyze:", shell.AsInstalled(text))
+	fmt.Fprintln(p.stderr, "analyze:", text)
 }
 
 // sayNotices prints the notices on the inputs, and some more, on standard error.

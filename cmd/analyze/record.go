@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 )
 
 const recordExamples = `  # record 30 seconds, and replay them on Redis and on Valkey
@@ -49,7 +50,7 @@ func newRecord(p *program) *cobra.Command {
 		Example: recordExamples,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 || !keyset.IsLive(args[0]) {
-				return app.Usagef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see analyze record --help)")
+				return app.Usagef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see " + shell.Program("analyze") + " record --help)")
 			}
 			f := &faults{}
 			connection.validate(f, args)

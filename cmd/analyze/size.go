@@ -28,6 +28,7 @@ import (
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
+	"slotbench/internal/text/shell"
 	"slotbench/results"
 )
 
@@ -52,7 +53,7 @@ const sizeExamples = `  # how many nodes of 13 GB hold these keys, if they grow 
   # next year, if it goes on as analyze diff --format json found last week
   analyze size sunday.part --node-memory 13gb --growth week.json --horizon 1y`
 
-const sizeLong = `size finds the smallest number of primaries that hold a keyspace and keep
+var sizeLong = `size finds the smallest number of primaries that hold a keyspace and keep
 headroom, with the slots placed as analyze plan would. It says which limit
 decides: memory, requests, or a key or hash tag that no number of nodes helps.
 It prints every assumption with its flag, and the commands that test the answer.
@@ -65,7 +66,7 @@ MONITOR logs of all nodes. Requests count only with --node-rate. Their rate is
 that of the logs, unless --rate gives the peak; without logs, all keys are taken
 to be requested equally often. A request for several keys counts for each.
 
-"analyze help sizing" has more.
+"` + shell.Program("analyze") + ` help sizing" has more.
 
 Exit status: 0 if a cluster fits; 1 if none does, or not that of --nodes, or if
 an input failed or had bad lines; 2 for an invalid command line.`
@@ -184,7 +185,7 @@ func (o *sizeOptions) validateGrowth(f *faults, flags *pflag.FlagSet) {
 	}
 	text, err := readFileStart(o.growth, maxRunBytes)
 	if err != nil {
-		f.addf("--growth: want a share such as 40%%, or a file from analyze diff --format json: %w", err)
+		f.addf("--growth: want a share such as 40%%, or a file from "+shell.Program("analyze")+" diff --format json: %w", err)
 	} else if o.assumed.Growth, err = diff.Extend(text, horizon); err != nil {
 		f.addf("--growth %s: %w", o.growth, err)
 	}

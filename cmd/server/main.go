@@ -14,6 +14,7 @@ import (
 
 	"slotbench/docs"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/shell"
 	"slotbench/server"
 	"slotbench/server/node"
 )
@@ -40,7 +41,7 @@ func main() {
 func help(topics []string, stdout, stderr io.Writer) int {
 	if len(topics) == 0 {
 		code := node.Main(context.Background(), []string{"--help"}, stdout, stderr)
-		fmt.Fprintf(stdout, "\n%s help TOPIC prints a page of the manual.\n%s", cli.Called("server"), docs.Index())
+		fmt.Fprintf(stdout, "\n%s help TOPIC prints a page of the manual.\n%s", shell.Program("server"), docs.Index())
 		return code
 	}
 	if page := docs.Find(topics[0]); page != nil && len(topics) == 1 {
@@ -63,7 +64,7 @@ func isForShell(argument string) bool {
 // --port="", which the server does not accept.
 func describe(argument string) *cobra.Command {
 	root := &cobra.Command{
-		Use:   cli.Called("server") + " [FILE] [--OPTION VALUE ...]",
+		Use:   shell.Program("server") + " [FILE] [--OPTION VALUE ...]",
 		Short: "Run one node of the reference cluster",
 		Long: `One node of slotbench's reference cluster, with redis-server's options. FILE is a
 configuration file like redis.conf (-: standard input); options take precedence. Unless told otherwise it keeps no data on disk. It prints "ready addr=HOST:PORT pid=N" when it accepts

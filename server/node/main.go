@@ -70,9 +70,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "server: %s\nTry --help.\n", errtext.Of(err))
 		return exitUsage
 	case o.help:
-		var help strings.Builder
-		printHelp(&help, o.all)
-		fmt.Fprint(stdout, shell.AsInstalled(help.String()))
+		printHelp(stdout, o.all)
 		return exitOK
 	case o.version:
 		fmt.Fprintf(stdout, "slotbench server %s, as Redis %s (%s)\n", buildinfo.Version(), command.Version, runtime.Version())
@@ -237,7 +235,7 @@ var oftenUsed = []string{
 func printHelp(w io.Writer, all bool) {
 	parameters := server.ParameterHelp(server.DefaultConfig(host.Actual().CPUs()))
 	if all {
-		fmt.Fprintf(w, `Usage: server [FILE] [--OPTION VALUE ...]
+		fmt.Fprintf(w, `Usage: %s [FILE] [--OPTION VALUE ...]
 
 Every option. They are those of redis-server, and override FILE.
 
@@ -245,7 +243,7 @@ Every option. They are those of redis-server, and override FILE.
   --%-28s end when this inherited file descriptor closes
   --%-28s print the options that are often used
   --%-28s print the version
-`, parameters, slotsOption, slot.DefaultCount, parentOption, "help", "version")
+`, shell.Program("server"), parameters, slotsOption, slot.DefaultCount, parentOption, "help", "version")
 		return
 	}
 	const mark = "\n  --" // the text before each parameter
@@ -255,19 +253,19 @@ Every option. They are those of redis-server, and override FILE.
 			often.WriteString(mark + paragraph)
 		}
 	}
-	fmt.Fprintf(w, `Usage: server [FILE] [--OPTION VALUE ...]
+	fmt.Fprintf(w, `Usage: %s [FILE] [--OPTION VALUE ...]
 
 One node of the reference cluster, with redis-server's options. FILE is a
 configuration file like redis.conf; - is standard input. Options override it.
 
-  server                                    # a single node on port 6379
-  server --port 7000 --cluster-enabled yes  # a node that a cluster can take in
-  server redis.conf --appendonly yes        # your settings, and one more
+  %[1]s                                    # a single node on port 6379
+  %[1]s --port 7000 --cluster-enabled yes  # a node that a cluster can take in
+  %[1]s redis.conf --appendonly yes        # your settings, and one more
 
 "loadgen up" starts a whole cluster.
-%s
+%[2]s
 
 The server prints "ready addr=HOST:PORT pid=N" when it accepts connections.
-Every option: server --help-all. The manual: server help.
-`, often.String())
+Every option: %[1]s --help-all. The manual: %[1]s help.
+`, shell.Program("server"), often.String())
 }

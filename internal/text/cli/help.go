@@ -63,7 +63,7 @@ func AddHelp(root *cobra.Command, h Help) {
 		} else {
 			h.write(&text, cmd)
 		}
-		human.Page(cmd.OutOrStdout(), shell.AsInstalled(text.String()))
+		human.Page(cmd.OutOrStdout(), text.String())
 	})
 	eachCommand(root, func(cmd *cobra.Command) { addHelpAll(cmd, &all) })
 	if len(os.Args) > 1 && strings.HasPrefix(os.Args[1], cobra.ShellCompRequestCmd) {
@@ -150,7 +150,7 @@ func writeWhole(w io.Writer, cmd *cobra.Command) {
 func writeHead(w io.Writer, cmd *cobra.Command, purpose, examples string) {
 	fmt.Fprintf(w, "%s\n\nUsage: %s\n", cmp.Or(purpose, cmd.Short), useLine(cmd))
 	if examples != "" {
-		fmt.Fprintf(w, "\nExamples:\n%s\n", examples)
+		fmt.Fprintf(w, "\nExamples:\n%s\n", shell.AsInstalled(examples))
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"slotbench/internal/text/shell"
 )
 
 // Hint leads from what people guess to the command line that does it, which may
@@ -45,7 +47,7 @@ var Hints = []Hint{
 func hintFor(guess, fault string) error {
 	for _, h := range Hints {
 		if slices.Contains(strings.Split(h.Guesses, ","), guess) {
-			return fmt.Errorf("%s. To %s:\n  %s", fault, h.Purpose, h.Line)
+			return fmt.Errorf("%s. To %s:\n  %s", fault, h.Purpose, shell.AsInstalled(h.Line))
 		}
 	}
 	return nil

@@ -30,16 +30,6 @@ import (
 	"slotbench/internal/text/shell"
 )
 
-// Called returns the name under which this program was called: its own, or
-// "slotbench-NAME" if it comes from a system package. Man pages, completions and
-// usage lines contain this name.
-func Called(name string) string {
-	if filepath.Base(os.Args[0]) == shell.PackagePrefix+name {
-		return shell.PackagePrefix + name
-	}
-	return name
-}
-
 // AddMan adds the command "man FOLDER", which writes the program's man pages.
 // Only scripts/package needs it, so --help does not list it. The usageError function
 // builds the error for an invalid command line.
@@ -85,7 +75,7 @@ func manPage(cmd *cobra.Command, date time.Time) string {
 	fmt.Fprintf(&b, ".SH NAME\n%s \\- %s\n", roff(pageName(cmd)), roff(cmd.Short))
 	fmt.Fprintf(&b, ".SH SYNOPSIS\n\\fB%s\\fP\n", roff(cmd.UseLine()))
 	b.WriteString(".SH DESCRIPTION\n")
-	writeParagraphs(&b, shell.AsInstalled(cmp.Or(cmd.Long, cmd.Short)))
+	writeParagraphs(&b, cmp.Or(cmd.Long, cmd.Short))
 	for i, f := range Options(cmd) {
 		if i == 0 {
 			b.WriteString(".SH OPTIONS\n")

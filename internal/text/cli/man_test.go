@@ -62,18 +62,3 @@ func TestManWantsAFolder(t *testing.T) {
 		t.Error(err)
 	}
 }
-
-func TestCalled(t *testing.T) {
-	before := os.Args
-	t.Cleanup(func() { os.Args = before })
-	for path, want := range map[string]string{
-		"/usr/bin/slotbench-analyze": "slotbench-analyze",
-		"bin/analyze":                "analyze",
-		"/tmp/other":                 "analyze",
-	} {
-		os.Args = []string{path}
-		if got := Called("analyze"); got != want {
-			t.Errorf("run as %s: Called = %s, want %s", path, got, want)
-		}
-	}
-}

@@ -23,10 +23,9 @@ func TestAsInstalled(t *testing.T) {
 	t.Cleanup(func() { os.Args = before })
 	for text, want := range map[string]string{
 		"  analyze keys a | analyze top -":        "  slotbench-analyze keys a | slotbench-analyze top -",
-		"(see analyze --help)":                    "(see slotbench-analyze --help)",
-		"The manual: server help.":                "The manual: slotbench-server help.",
+		"for p in 1 2; do server --port $p; done": "for p in 1 2; do slotbench-server --port $p; done",
 		"slotbench-analyze keys, redis-server -h": "slotbench-analyze keys, redis-server -h",
-		"analyze counts what the server helps":    "analyze counts what the server helps",
+		"loadgen # then analyze keys":             "loadgen # then analyze keys",
 	} {
 		os.Args = []string{"/usr/bin/slotbench-analyze"}
 		if got := AsInstalled(text); got != want {

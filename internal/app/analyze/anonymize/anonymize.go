@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/keys/template"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 )
 
 // Writer holds what the goroutines share that replace the text of keys.
@@ -97,7 +98,7 @@ func (d *Writer) PrintLeaks(w io.Writer) {
 	if l.Unchanged > 0 {
 		say("%s did not change at all: too short, or only delimiters and dates.", human.Counted(l.Unchanged, "key"))
 	}
-	say("Each piece of the hashed part keeps its CRC16, from which likely names can be guessed (see analyze anonymize --help).")
+	say("Each piece of the hashed part keeps its CRC16, from which likely names can be guessed (see " + shell.Program("analyze") + " anonymize --help).")
 }
 
 // column is a column of the CSV output.

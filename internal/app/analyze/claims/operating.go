@@ -12,6 +12,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 	"slotbench/results"
 	"slotbench/results/tables"
 )
@@ -52,7 +53,7 @@ func operatingRows(run *OperateRun) []claimRow {
 			if verdict, truth := check(cmp.Or(run, &OperateRun{}), f); verdict != NotComputed {
 				return verdict, truth
 			}
-			return NotComputed, settle + command + ", and then analyze claims --run with its folder."
+			return NotComputed, settle + command + ", and then " + shell.Program("analyze") + " claims --run with its folder."
 		}
 	}
 	return []claimRow{

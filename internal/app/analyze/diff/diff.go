@@ -23,6 +23,7 @@ import (
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/gate"
+	"slotbench/internal/text/shell"
 )
 
 // Options says what is known besides the keysets, and how much is shown.
@@ -259,7 +260,7 @@ func (r *Report) chooseUnit(a, b *keyset.Summary) {
 	case (!a.HasBytes && a.Keys > 0) || (!b.HasBytes && b.Keys > 0):
 	case methodsDiffer && other != "" && other == report.Unmodelled(b.Inputs):
 		r.Notices.Addf(onlyOneSized, "A file does not tell the sizes that its keys have on %s, so the keyspaces are compared by the number of keys. "+
-			"To compare bytes, keep a summary of the running server (analyze keys URL --partial).", other)
+			"To compare bytes, keep a summary of the running server ("+shell.Program("analyze")+" keys URL --partial).", other)
 	default:
 		r.byBytes = true
 		r.Unit = "bytes"

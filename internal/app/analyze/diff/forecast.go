@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/shell"
 )
 
 // Node is the change of one node. Its slots are those of today on both sides, so a
@@ -97,7 +98,7 @@ func (r *Report) addNodes(a, b *keyset.Summary, o Options) error {
 	}
 	switch {
 	case !r.byBytes && r.Old.HasBytes && r.New.HasBytes:
-		return errors.New("--node-memory: this product's files and servers give different sizes; keep a summary of the server as OLD (analyze keys URL --partial)")
+		return errors.New("--node-memory: this product's files and servers give different sizes; keep a summary of the server as OLD (" + shell.Program("analyze") + " keys URL --partial)")
 	case !r.byBytes:
 		return errors.New("--node-memory: an input has no sizes; want RDB files, running servers, or CSV with a column bytes")
 	case r.Seconds == 0:

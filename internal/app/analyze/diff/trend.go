@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 )
 
 // maxShare limits the growth that a report may lead to.
@@ -28,7 +29,7 @@ func Extend(text []byte, horizon time.Duration) (size.Growth, error) {
 	err := json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &r)
 	switch {
 	case err != nil || r.Version < 1:
-		return none, errors.New("want the output of analyze diff --format json")
+		return none, errors.New("want the output of " + shell.Program("analyze") + " diff --format json")
 	case r.Version > Version:
 		return none, fmt.Errorf("a report of version %d, and this analyze reads up to %d: update it", r.Version, Version)
 	case r.Seconds <= 0:

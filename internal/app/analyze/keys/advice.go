@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 )
 
 // advice is a recommendation to change some keys.
@@ -64,7 +65,7 @@ func (r *Report) advise(s *keyset.Summary) {
 		r.adviseKeys(s, keyset.Bytes, bigKeyShare)
 		if idle := s.Values.Idle; report.Share(idle.Bytes, s.Bytes) > idleShare {
 			r.suggest("idle", report.Share(idle.Bytes, s.Bytes), "%s were not used for 30 days: they take %s (%s). "+
-				"analyze dump --idle '>30d' lists them.",
+				shell.Program("analyze")+" dump --idle '>30d' lists them.",
 				human.Counted(idle.Keys, "key"), human.Bytes(idle.Bytes), human.Percent(report.Share(idle.Bytes, s.Bytes)))
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/shell"
 )
 
 // OpenSlots asks a running cluster which of its slots are open. If a node
@@ -59,7 +60,7 @@ func OpenSlotsError(open []clusternodes.Open, dragonfly bool, owners *slot.Topol
 	what := fmt.Sprintf("slots are open: %s%s (the first from %s to %s), so their keys may lie on two nodes, and a plan "+
 		"could make some unreachable", report.Ranges(ranges), more, from, to)
 	if dragonfly {
-		return fmt.Errorf("%s\nif analyze balance --apply was interrupted, start it again with the same URL in the same folder\n"+
+		return fmt.Errorf("%s\nif "+shell.Program("analyze")+" balance --apply was interrupted, start it again with the same URL in the same folder\n"+
 			"otherwise, when DFLYCLUSTER SLOT-MIGRATION-STATUS says FINISHED, push a configuration (DFLYCLUSTER "+
 			"CONFIG) in which the destination owns them, without migrations, to every node; then plan again", what)
 	}

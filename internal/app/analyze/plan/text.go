@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 )
 
 // Document returns the plan in a readable form, with the answer first.
@@ -253,7 +254,7 @@ func (f *planFloor) describe() string {
 		return text + "."
 	}
 	if f.By == Ops.String() {
-		return text + ". No hash tag explains it: analyze top --by ops lists the hot keys."
+		return text + ". No hash tag explains it: " + shell.Program("analyze") + " top --by ops lists the hot keys."
 	}
 	return text + ". No hash tag explains it: look for one big key."
 }

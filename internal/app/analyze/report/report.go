@@ -67,7 +67,7 @@ func Output(r Report) output.Report {
 				doc.More = moreDetails
 				doc.WarningsBelowAnswer = true
 			}
-			return asInstalled(doc)
+			return doc
 		},
 		Exports: []output.Export{
 			{Format: output.CSV, Write: func(w io.Writer) error { return output.WriteCSV(w, sheetOf(r)) }},
@@ -79,24 +79,6 @@ func Output(r Report) output.Report {
 // moreDetails is the last line of a report whose details did not fit on the screen.
 const moreDetails = "Add --details for the whole report."
 
-// asInstalled makes the hints in a document name the programs as they are installed.
-func asInstalled(doc *human.Document) *human.Document {
-	for i := range doc.Notices {
-		doc.Notices[i].Text = shell.AsInstalled(doc.Notices[i].Text)
-	}
-	for _, s := range doc.Sections {
-		for _, lines := range [][]human.Line{s.Lead, s.Notes} {
-			for i := range lines {
-				lines[i].Text = shell.AsInstalled(lines[i].Text)
-			}
-		}
-		for i := range s.Drawing {
-			s.Drawing[i] = shell.AsInstalled(s.Drawing[i])
-		}
-	}
-	return doc
-}
-
 // NewJSONEncoder returns an encoder that leaves <, > and & in keys unescaped.
 func NewJSONEncoder(w io.Writer) *json.Encoder {
 	encoder := json.NewEncoder(w)
@@ -107,7 +89,7 @@ func NewJSONEncoder(w io.Writer) *json.Encoder {
 // Commands returns a section of commands to copy. Each has a line of its own, which
 // is never wrapped.
 func Commands(title string, commands ...string) human.Section {
-	return human.Section{Title: title, Drawing: lists.Map(commands, func(command string) string { return "  " + human.Clean(command) })}
+	return human.Section{Title: title, Drawing: lists.Map(commands, func(command string) string { return "  " + human.Clean(shell.AsInstalled(command)) })}
 }
 
 // Detail returns a section as one that a screen leaves out if it lacks the room.

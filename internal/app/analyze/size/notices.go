@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 )
 
 var (
@@ -58,7 +59,7 @@ const justFits = 0.8
 func (r *Report) layoutNotices() (found notice.List) {
 	if r.Fits && !r.Size(r.chosen()).FitsUnplanned {
 		found.Addf(needsMigration, "It fits only after a slot migration, since a new cluster divides its slots evenly. "+
-			"--save-plan writes the moves for analyze balance --plan.")
+			"--save-plan writes the moves for "+shell.Program("analyze")+" balance --plan.")
 	}
 	for _, g := range firstOfEach(r.Bottlenecks) {
 		if g.Fill >= justFits && !r.MemoryFound {

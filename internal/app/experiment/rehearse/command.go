@@ -112,7 +112,7 @@ func redisCLIWords(url string, access []string) (words []string) {
 // analyzeProgram returns the word that starts analyze: its name if the shell finds it, or
 // else its path if it lies next to this program.
 func analyzeProgram() string {
-	name, _, _ := strings.Cut(shell.AsInstalled("analyze balance"), " ")
+	name := shell.Program("analyze")
 	self, err := os.Executable()
 	if err != nil {
 		return name
