@@ -68,7 +68,7 @@ func (p *program) claims(ctx context.Context, run *claims.OperateRun, out output
 	err := claims.Recompute(ctx, run, func(f claims.Finding) {
 		found.Findings = append(found.Findings, f)
 		if out.format == output.Table {
-			failed = errors.Join(failed, p.printClaim(found))
+			failed = errors.Join(failed, p.printClaim(f, len(found.Findings)))
 		}
 	})
 	if out.format == output.Table {
@@ -79,13 +79,11 @@ func (p *program) claims(ctx context.Context, run *claims.OperateRun, out output
 	return errors.Join(err, failed)
 }
 
-// printClaim prints the last of the findings. It wraps lines at the width of the
+// printClaim prints the finding with a number. It wraps lines at the width of the
 // terminal, or at pageWidth if the output is not a terminal.
-func (p *program) printClaim(found *claims.Report) error {
-	doc := found.Document()
-	doc.Title = ""
-	doc.Sections = doc.Sections[len(found.Findings)-1:]
-	if len(found.Findings) > 1 {
+func (p *program) printClaim(f claims.Finding, number int) error {
+	doc := &human.Document{Sections: []human.Section{f.Section(number)}}
+	if number > 1 {
 		fmt.Fprintln(p.stdout)
 	}
 	style := human.StyleOf(p.stdout)

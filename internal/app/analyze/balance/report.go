@@ -56,9 +56,7 @@ type Report struct {
 // Document returns the plan's document. Its answer says what was moved, or how to
 // move it.
 func (r *Report) Document() *human.Document {
-	d := r.Report.Document()
-	d.Title = "Rebalancing"
-	lead := d.Sections[0].Lead
+	lead := r.Headline()
 	switch {
 	case r.Applied != nil && r.Applied.Left == 0: // the plan's numbers are those of the result
 		lead = slices.Concat(human.Say(r.Applied.describe(r)), r.Remarks())
@@ -76,9 +74,7 @@ func (r *Report) Document() *human.Document {
 		}
 		lead = append(lead, human.Say("Nothing was moved. To migrate these slots, "+r.howToApply+".")...)
 	}
-	d.Sections[0].Lead = lead
-	summary := d.Sections[0].Table
-	summary.Data[0] = append(summary.Data[0], r.appliedData().Fields...)
+	d := r.DocumentWith("Rebalancing", lead, r.appliedData())
 	d.Sections = append(d.Sections, method)
 	return d
 }

@@ -105,13 +105,18 @@ func (r *Report) MarshalJSON() ([]byte, error) {
 func (r *Report) Document() *human.Document {
 	doc := &human.Document{Title: "Claims, recomputed"}
 	for i, f := range r.Findings {
-		doc.Sections = append(doc.Sections, human.Section{
-			Title: fmt.Sprintf("%d. %s", i+1, f.Claim),
-			Lead:  human.Say(strings.ToUpper(string(f.Verdict))+". "+f.Truth, "How: "+f.How+"."),
-		})
-		doc.Sections[i].Table = report.Summary(report.Data("claim", f.Claim).With("outcome", f.Verdict).With("truth", f.Truth).With("how", f.How)).Table
+		doc.Sections = append(doc.Sections, f.Section(i+1))
 	}
 	return doc
+}
+
+// Section returns the part of the document on the claim with a number.
+func (f Finding) Section(number int) human.Section {
+	return human.Section{
+		Title: fmt.Sprintf("%d. %s", number, f.Claim),
+		Lead:  human.Say(strings.ToUpper(string(f.Verdict))+". "+f.Truth, "How: "+f.How+"."),
+		Table: report.Summary(report.Data("claim", f.Claim).With("outcome", f.Verdict).With("truth", f.Truth).With("how", f.How)).Table,
+	}
 }
 
 // Sheet returns a row for each claim.

@@ -19,7 +19,12 @@ import (
 
 // Document returns the plan in a readable form, with the answer first.
 func (r *Report) Document() *human.Document {
-	doc := &human.Document{Title: "Slot migration plan", Sections: []human.Section{{Lead: r.Headline(), Table: r.summaryTable()}}}
+	return r.DocumentWith("Slot migration plan", r.Headline(), human.Cell{})
+}
+
+// DocumentWith is Document with another title and answer, and with further columns in the summary.
+func (r *Report) DocumentWith(title string, answer []human.Line, further human.Cell) *human.Document {
+	doc := &human.Document{Title: title, Sections: []human.Section{{Lead: answer, Table: r.summaryTable(further)}}}
 	for _, s := range []human.Section{
 		r.picturesSection(), r.nodesSection(), r.scheduleSection(), r.comparison(), r.otherLoadsSection(), r.movesSection(), r.numbering(),
 	} {
@@ -29,7 +34,7 @@ func (r *Report) Document() *human.Document {
 }
 
 // summaryTable returns the values behind the headline.
-func (r *Report) summaryTable() *human.Table {
+func (r *Report) summaryTable(further human.Cell) *human.Table {
 	var after rebalance.Interval
 	if r.OpsSample != nil {
 		after = r.promised()
@@ -44,7 +49,7 @@ func (r *Report) summaryTable() *human.Table {
 		report.If(r.OpsSample != nil && r.reached == nil, report.Data("skew_after_low_ratio", after.Low).With("skew_after_high_ratio", after.High)),
 		report.Data("within_tolerance", report.Known(r.Within, r.reached == nil && !r.SkewUnknown)).With("moved_slots", r.Plan.SlotsMoved).With("moved_keys", report.Known(r.MovedKeys, !r.costUnknown)).
 			With("moved_bytes", report.Known(r.MovedBytes, r.HasBytes)).With("moved_share", r.Plan.MovedShare).
-			With("migration_s", report.Known(r.Seconds, r.Seconds > 0)))
+			With("migration_s", report.Known(r.Seconds, r.Seconds > 0)), further)
 	return t
 }
 
